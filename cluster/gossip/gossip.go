@@ -46,6 +46,8 @@ type State struct {
 	Bytes      int64  `json:"b"`
 	LoadPerS   int64  `json:"l"`           // requests a second
 	Leads      bool   `json:"n,omitempty"` // it is the Raft leader
+	Format     int    `json:"f,omitempty"` // the newest topology format that it understands
+	Shards     string `json:"q,omitempty"` // the MySQL shards that it leads, a bit set in base64
 	Address    string `json:"a"`
 	Host       string `json:"h,omitempty"`
 	Rack       string `json:"r,omitempty"`

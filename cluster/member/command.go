@@ -38,7 +38,7 @@ func (n *Node) runCommand(ctx context.Context, name string, args, result any) er
 		}
 		attempt, cancel := context.WithTimeout(ctx, most)
 		err := n.callVoter(attempt, name, args, result)
-		late := attempt.Err() != nil || errors.Is(err, ErrNoVoter)
+		late := attempt.Err() != nil || errors.Is(err, ErrNoVoter) || err != nil && err.Error() == errUnconfirmed.Error()
 		cancel()
 		switch {
 		case again && name == "leave" && err != nil && err.Error() == errNoSuchNode.Error(): // an earlier attempt succeeded, but its reply was lost

@@ -93,6 +93,7 @@ func listenControl(n *Node) (*control, error) {
 	}))
 	mux.HandleFunc("POST /query/{name}", c.authenticate(c.serveQuery))
 	mux.HandleFunc("POST /backup", c.authenticate(c.serveBackup))
+	mux.HandleFunc("POST /service/{name}", c.authenticate(c.serveService))
 	mux.HandleFunc("POST /join", c.serveJoin)
 	c.server = http.Server{
 		Handler: mux, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleMax, ErrorLog: log.New(io.Discard, "", 0),

@@ -11,6 +11,7 @@
 //	POST /do                 operations that only a voter can execute (operations.go)
 //	GET /tell/{what}         a node's reports for operators (report.go)
 //	POST /backup             a stream for backing up or restoring the node's keys (stream.go)
+//	POST /service/{name}     a stream of MySQL's shards: Raft messages, a copy, or a session (service.go)
 //
 // # Failover and the lease
 //

@@ -116,6 +116,7 @@ func (n *Node) reconcileMembers() {
 				reconcileMember(s, m, p.Alive || m.ID == n.Self(), p.State.Generation, n.downtime(m.ID), released[m.ID], vanished)
 			}
 		}
+		s.PlanShards()
 		return nil
 	})
 	if err != nil {
@@ -177,14 +178,14 @@ func reconcileMember(s *topology.State, m topology.Member, alive bool, generatio
 	}
 }
 
-// hasDrained reports whether a leaving node has no slots left. Until then it keeps its vote: voters learn of new
+// hasDrained reports whether a leaving node has no slots and no shards left. Until then it keeps its vote: voters learn of new
 // owners first, and requests for those slots wait for this node.
 func hasDrained(s *topology.State, m *topology.Member) bool {
 	if m.Phase != topology.Leaving {
 		return false
 	}
 	_, left := s.Table.Count(m.ID)
-	return left == 0
+	return left == 0 && !s.MySQL.NeedsNode(m.ID)
 }
 
 // hasReleased asks a node whether it has delivered all its data, because other nodes ignore what a non-member sends.

@@ -50,6 +50,8 @@ type Config struct {
 	Lost          func() int64                                    // changes received from nodes that no longer owned their slots
 	SwapDataOwner func(name string) (before string)               // records which membership the data directory belongs to, and returns the previous one; nil: it stores no replicas
 	Left          func(id route.NodeID)                           // a node has left, died or moved, so its replies will not come
+	LedShards     func() string                                   // the MySQL shards that this node leads, for gossip; may be nil
+	OnGossip      func()                                          // another node has died, returned or changed its gossip; may be nil, and must not block
 
 	// Opened is called before the node knows any state. The function that it returns receives each new state before
 	// anything acts on it, and that function's result is called once the router has the table. Neither may block.
@@ -84,6 +86,7 @@ type Node struct {
 	changed     func(*topology.State) func()
 	suspects    chan route.NodeID
 	serves      atomic.Bool
+	services    atomic.Pointer[ServiceHandler]
 	dataIntact  bool                      // the data directory holds the previous process's data; guarded by membership
 	describedAt time.Time                 // last check of updateDescription; owned by run
 	lease       atomic.Int64              // its expiry, as a time.Duration since started
@@ -309,6 +312,9 @@ func (n *Node) publishLocked(s *topology.State) {
 // onGossip receives gossip's news about a node.
 func (n *Node) onGossip(p gossip.Peer) {
 	n.nudge()
+	if n.config.OnGossip != nil {
+		n.config.OnGossip()
+	}
 	if !p.Alive {
 		select {
 		case n.deaths <- struct{}{}:
@@ -451,7 +457,12 @@ func (n *Node) gossipState() gossip.State {
 		n.last, n.lastAt = load, now
 	}
 	c, l := &n.config, n.log.Load()
+	shards := ""
+	if c.LedShards != nil {
+		shards = c.LedShards()
+	}
 	return gossip.State{
+		Format: format, Shards: shards,
 		Leads:      l != nil && l.IsLeader(),
 		Generation: n.Generation(), Status: "up", Epoch: n.State().Epoch, Release: c.Release, Address: c.Address,
 		Items: n.last.Items, Bytes: n.last.Bytes, LoadPerS: n.perS, Host: c.Host, Rack: c.Rack, DataCenter: c.DataCenter,
@@ -460,6 +471,17 @@ func (n *Node) gossipState() gossip.State {
 
 // Generation distinguishes this process from the node's earlier ones.
 func (n *Node) Generation() int64 { return n.generation }
+
+// Peers returns gossip's view of the nodes, by ID.
+func (n *Node) Peers() map[int]gossip.Peer {
+	if g := n.gossip.Load(); g != nil {
+		return g.Peers()
+	}
+	return nil
+}
+
+// Announce gossips the result of Config.LedShards without waiting for the next periodic update.
+func (n *Node) Announce() { n.nudge() }
 
 // alive reports whether gossip considers a node alive.
 func (n *Node) alive(id route.NodeID) bool {

@@ -267,6 +267,7 @@ type joinRequest struct {
 	Secure bool            `json:"secure"`
 	Member topology.Member `json:"member"`
 	For    route.NodeID    `json:"for,omitempty"` // a dead member that it replaces
+	Format int             `json:"format,omitempty"`
 }
 
 type joinResponse struct {
@@ -295,7 +296,7 @@ func (n *Node) Replace(ctx context.Context, dead route.NodeID, address, token st
 	if err != nil {
 		return err
 	}
-	body, err := json.Marshal(joinRequest{tokenSecret, public, n.config.Secure, n.describe(), dead})
+	body, err := json.Marshal(joinRequest{tokenSecret, public, n.config.Secure, n.describe(), dead, format})
 	if err != nil {
 		return err
 	}
@@ -435,6 +436,7 @@ var voterHandlers = map[string]func(n *Node, ctx context.Context, args json.RawM
 	"confirm":  handleConfirm,
 	"describe": handleDescribe,
 	"returned": handleReturned,
+	"mysql":    handleChangeMySQL,
 }
 
 func (n *Node) execute(ctx context.Context, o voterRPC) ([]byte, error) {
@@ -500,6 +502,9 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 func (a *joinRequest) addMember(s *topology.State, now time.Time) (route.NodeID, error) {
 	if s.Secure != a.Secure {
 		return 0, fmt.Errorf("the cluster uses TLS between nodes: %v; cluster.tls of the new node says otherwise", s.Secure)
+	}
+	if s.MySQL != nil && a.Format < topology.FormatMySQL {
+		return 0, errors.New("this cluster serves MySQL, which the new node's version of panda cannot; upgrade it first")
 	}
 	key := sha256.Sum256(a.Public)
 	for _, u := range s.Used {
@@ -568,6 +573,9 @@ func (n *Node) changeMember(ctx context.Context, args json.RawMessage, phase top
 		}
 		if phase == topology.Serving && m.Phase == topology.Lost { // it gets its slots back when it returns
 			return nil
+		}
+		if err := s.CheckDeparture(id, dead); phase == topology.Leaving && err != nil {
+			return err
 		}
 		m.Phase = phase
 		switch {

@@ -10,6 +10,7 @@
 //   - A Table lists each slot's nodes, the owner first. It is immutable once published (table.go).
 //   - A Router is an atomic pointer to the current Table.
 //   - A Member is a node's capacity and location, the input of Place (place.go).
+//   - A Candidate is the input of PlaceGroups, which places the replicas of MySQL's shards (groups.go).
 //
 // # Invariants
 //

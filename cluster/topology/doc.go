@@ -11,6 +11,9 @@
 // (log.go). plan.go turns membership changes into slot changes: rebalancing, failover, and adding or
 // removing replicas.
 //
+// MySQL is the part of the state that describes MySQL's shards (shards.go). A MySQLChange modifies it
+// (shardchange.go), and State.PlanShards places the replicas and leaders (shardplan.go).
+//
 // # Ownership
 //
 // One goroutine owns the Raft state machine and the file, and other goroutines send it calls. It calls

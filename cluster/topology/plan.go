@@ -28,6 +28,7 @@ func (s *State) Rebalance() {
 	}
 	s.Target = route.Place(old, s.PlacementMembers(), s.Copies)
 	s.updateRows(func(_ uint16, row []route.NodeID) []route.NodeID { return row })
+	s.PlanShards()
 }
 
 // updateRows rewrites the rows of Table. A slot that has all the replicas of Target loses its other ones.

@@ -80,6 +80,8 @@ type State struct {
 	CA      []byte         `json:"ca"`     // certificate of the cluster's authority
 	CAKey   []byte         `json:"ca_key"` // and its key
 
+	MySQL *MySQL `json:"mysql,omitempty"` // nil: the cluster holds keys only
+
 	Table  *route.Table `json:"-"` // the current placement
 	Target *route.Table `json:"-"` // the intended placement: owners copy what is missing
 }
@@ -98,6 +100,7 @@ func (s *State) Clone() *State {
 	n := *s
 	n.Members, n.Voters, n.Tokens = slices.Clone(s.Members), slices.Clone(s.Voters), slices.Clone(s.Tokens)
 	n.Used, n.Keys = slices.Clone(s.Used), slices.Clone(s.Keys)
+	n.MySQL = s.MySQL.clone()
 	return &n
 }
 

@@ -1,0 +1,325 @@
+package topology
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/pandabeardb/panda/cluster/route"
+)
+
+// A MySQLChange is a request to the voters. One of its fields is set. Applying it twice has the effect of applying it
+// once, because a request is repeated when its reply is lost.
+type MySQLChange struct {
+	Enable   *Enabling     `json:"enable,omitempty"`
+	Enlist   *Enlisting    `json:"enlist,omitempty"`
+	Spread   *Spreading    `json:"spread,omitempty"`
+	KeepHome []string      `json:"keep_home,omitempty"` // added to MySQL.AtHome
+	Create   int           `json:"create,omitempty"`    // the number of a shard to be born
+	Replicas int           `json:"replicas,omitempty"`
+	Voters   []ShardVoters `json:"voters,omitempty"`
+	Recover  *Recovering   `json:"recover,omitempty"`
+}
+
+// Enabling makes MySQL a part of the cluster, with one node's tables as the home shard.
+type Enabling struct {
+	Enlisting
+	Replicas int            `json:"replicas"`
+	ServerID uint32         `json:"server_id"`
+	Trusted  []route.NodeID `json:"trusted"` // the other nodes that have ever joined
+	Former   *MySQL         `json:"former"`  // of a cluster that the node has abandoned; its shards continue
+}
+
+// Enlisting makes a member a MySQLNode, or updates it.
+type Enlisting struct {
+	Node      MySQLNode `json:"node"`
+	FoldNames bool      `json:"fold_names"`
+	Groups    []uint64  `json:"groups"` // of which it has a replica
+}
+
+// Spreading adds a pattern.
+type Spreading struct {
+	Pattern string `json:"pattern"`
+	Shards  int    `json:"shards"` // 0: as many as before
+}
+
+// ShardVoters is a leader's report of its group's configuration.
+type ShardVoters struct {
+	Shard  int            `json:"shard"`
+	Group  uint64         `json:"group"`
+	Voters []route.NodeID `json:"voters"` // sorted
+}
+
+// Recovering removes dead members, and gives the shards that lose their majority a new Raft group.
+type Recovering struct {
+	Remove []route.NodeID `json:"remove"`
+	Shards []Survivor     `json:"shards"`
+}
+
+// A Survivor is the replica from which a shard continues.
+type Survivor struct {
+	Shard int          `json:"shard"`
+	Group uint64       `json:"group"`
+	Node  route.NodeID `json:"node"` // 0: there is none, and the shard starts empty
+}
+
+// spreadShardsDefault gives each of ten nodes about ten replicas, at 21 MB for an empty one.
+const spreadShardsDefault = 32
+
+// Errors of a MySQLChange.
+var (
+	ErrNoMySQL       = errors.New("MySQL is not enabled in this cluster; `panda cluster enable-mysql` on the node that has the tables enables it")
+	errReplicas      = errors.New("a shard has 1, 3 or 5 replicas")
+	errLastMySQLNode = errors.New("this is the last node that holds MySQL's tables, so it cannot give them away")
+)
+
+// Removes returns the members that the change removes.
+func (c *MySQLChange) Removes() []route.NodeID {
+	if c.Recover == nil {
+		return nil
+	}
+	return c.Recover.Remove
+}
+
+// ChangeMySQL applies a change. After an error, s must be discarded.
+func (s *State) ChangeMySQL(c *MySQLChange) (err error) {
+	switch m := s.MySQL; {
+	case c.Enable != nil:
+		err = s.enableMySQL(c.Enable)
+	case m == nil:
+		err = ErrNoMySQL
+	case c.Enlist != nil:
+		err = s.enlist(c.Enlist)
+	case c.Spread != nil:
+		err = m.addPattern(c.Spread)
+	case c.KeepHome != nil:
+		m.AtHome = slices.Compact(slices.Sorted(slices.Values(append(m.AtHome, c.KeepHome...))))
+	case c.Create != 0:
+		err = m.createShard(c.Create)
+	case c.Replicas != 0:
+		m.Replicas, err = c.Replicas, checkReplicas(c.Replicas)
+	case c.Recover != nil:
+		err = s.recoverShards(c.Recover)
+	default:
+		for _, v := range c.Voters {
+			s.recordVoters(v)
+		}
+	}
+	if err == nil {
+		s.PlanShards()
+	}
+	return err
+}
+
+func checkReplicas(n int) error {
+	if n != 1 && n != 3 && n != 5 {
+		return errReplicas
+	}
+	return nil
+}
+
+// newGroup returns an ID that no other Raft group has. JSON readers that use floating point read it exactly.
+func newGroup() uint64 { return 1 + rand.Uint64N(1<<53-1) }
+
+func (s *State) enableMySQL(e *Enabling) error {
+	if s.MySQL != nil {
+		if node := s.MySQL.Node(e.Node.ID); node != nil && node.Disk == e.Node.Disk {
+			return nil
+		}
+		return errors.New("another node has just enabled MySQL, with its own tables; repeat the command to serve those")
+	}
+	if err := errors.Join(checkReplicas(e.Replicas), s.checkTrusted(e)); err != nil {
+		return err
+	}
+	s.Tokens = nil // any local user may have requested them
+	s.MySQL = &MySQL{Replicas: e.Replicas, SpreadShards: spreadShardsDefault, FoldNames: e.FoldNames, ServerID: e.ServerID}
+	if f := e.Former; f != nil {
+		m := s.MySQL
+		m.SpreadShards, m.FoldNames, m.ServerID, m.Patterns, m.AtHome = f.SpreadShards, f.FoldNames, f.ServerID, f.Patterns, f.AtHome
+		for _, shard := range f.Shards {
+			switch {
+			case shard.Ready:
+				m.Shards = append(m.Shards, Shard{Number: shard.Number, Group: newGroup(), Former: shard.Group, Birth: Birth{Origin: FormerGroup}})
+			case shard.Birth.Origin == FormerGroup: // an earlier recovery did not finish
+				m.Shards = append(m.Shards, Shard{Number: shard.Number, Group: newGroup(), Former: shard.Former, Birth: Birth{Origin: FormerGroup}})
+			}
+		}
+	}
+	if s.MySQL.Shard(HomeShard) == nil {
+		home := Shard{Number: HomeShard, Group: newGroup(), Birth: Birth{e.Node.ID, e.Node.Disk, OwnDirectory}}
+		s.MySQL.Shards = slices.Insert(s.MySQL.Shards, 0, home)
+	}
+	return s.enlist(&e.Enlisting)
+}
+
+// checkTrusted makes the operator vouch for every node that has ever joined. Each has the keys of the cluster, with
+// which it can read all tables, and until now any local user could have obtained a token.
+func (s *State) checkTrusted(e *Enabling) error {
+	var others, lines []string
+	complete := true
+	for i := 1; i <= int(s.Last); i++ {
+		id := route.NodeID(i)
+		if id == e.Node.ID {
+			continue
+		}
+		complete = complete && slices.Contains(e.Trusted, id)
+		where := "has left, but may have kept the cluster's keys"
+		if m := s.Member(id); m != nil {
+			where = fmt.Sprintf("at %q", m.Address)
+		}
+		others, lines = append(others, fmt.Sprint(id)), append(lines, fmt.Sprintf("  node %d %s", id, where))
+	}
+	if complete {
+		return nil
+	}
+	return fmt.Errorf("every node that has joined this cluster can read and change all its tables without a login:\n%s\n"+
+		"If all of them are yours, repeat the command with --trust %s", strings.Join(lines, "\n"), strings.Join(others, ","))
+}
+
+func (s *State) enlist(e *Enlisting) error {
+	m := s.MySQL
+	if s.Member(e.Node.ID) == nil {
+		return fmt.Errorf("node %d is no member", e.Node.ID)
+	}
+	if e.FoldNames != m.FoldNames {
+		return errors.New("this node's lower_case_table_names differs from the cluster's; change it in mysql.config and restart the node")
+	}
+	if known := m.Node(e.Node.ID); known != nil {
+		*known = e.Node
+	} else {
+		m.Nodes = append(m.Nodes, e.Node)
+	}
+	for i := range m.Shards {
+		if shard := &m.Shards[i]; shard.Birth.Node == 0 && shard.Birth.Origin == FormerGroup && slices.Contains(e.Groups, shard.Former) {
+			shard.Birth = Birth{e.Node.ID, e.Node.Disk, FormerGroup}
+		}
+	}
+	return nil
+}
+
+// CheckPattern returns an error unless a text can be a pattern of database names.
+func CheckPattern(pattern string) error {
+	if pattern == "" || !utf8.ValidString(pattern) || utf8.RuneCountInString(pattern) > patternRunesMax || strings.ContainsFunc(pattern, unicode.IsControl) {
+		return fmt.Errorf("a pattern has 1 to %d printable characters", patternRunesMax)
+	}
+	if strings.ContainsAny(pattern, "*?") {
+		return errors.New("a pattern is written as for LIKE: % stands for any text and _ for one character")
+	}
+	return nil
+}
+
+func (m *MySQL) addPattern(s *Spreading) error {
+	if err := CheckPattern(s.Pattern); err != nil {
+		return err
+	}
+	switch {
+	case s.Shards == 0 || s.Shards == m.SpreadShards:
+	case s.Shards < 1 || s.Shards > SpreadShardsMax:
+		return fmt.Errorf("databases are spread over 1 to %d shards", SpreadShardsMax)
+	case len(m.Shards) > 1:
+		return fmt.Errorf("databases are already spread over %d shards, and that number cannot change", m.SpreadShards)
+	default:
+		m.SpreadShards = s.Shards
+	}
+	if slices.Contains(m.Patterns, s.Pattern) {
+		return nil
+	}
+	if len(m.Patterns) >= patternsMax {
+		return fmt.Errorf("a cluster has at most %d patterns", patternsMax)
+	}
+	m.Patterns = append(m.Patterns, s.Pattern)
+	return nil
+}
+
+// createShard adds a shard without a Birth, which PlanShards then chooses.
+func (m *MySQL) createShard(number int) error {
+	if number < 1 || number > m.SpreadShards {
+		return fmt.Errorf("there is no shard %d", number)
+	}
+	if i, found := m.findShard(number); !found {
+		m.Shards = slices.Insert(m.Shards, i, Shard{Number: number, Group: newGroup(), Birth: Birth{Origin: Empty}})
+	}
+	return nil
+}
+
+// recordVoters ignores the report of a group that has been replaced. A new, empty shard becomes ready once its live
+// targets vote and are a majority, so that its first commit is as safe as the later ones.
+func (s *State) recordVoters(v ShardVoters) {
+	shard := s.MySQL.Shard(v.Shard)
+	if shard == nil || shard.Group != v.Group || len(v.Voters) == 0 {
+		return
+	}
+	shard.Voters = v.Voters
+	shard.Ready = shard.Ready || shard.Birth.Origin != Empty || s.HasItsVoters(shard, v.Voters)
+}
+
+// HasItsVoters reports whether voters include all live targets of a shard, and a majority of the targets.
+func (s *State) HasItsVoters(shard *Shard, voters []route.NodeID) bool {
+	voting := 0
+	for _, id := range shard.Target {
+		if slices.Contains(voters, id) {
+			voting++
+		} else if s.isUp(id) {
+			return false
+		}
+	}
+	return 2*voting > len(shard.Target)
+}
+
+func (s *State) isUp(id route.NodeID) bool {
+	m := s.Member(id)
+	return m != nil && !m.Down
+}
+
+func (s *State) recoverShards(r *Recovering) error {
+	for _, survivor := range r.Shards {
+		shard := s.MySQL.Shard(survivor.Shard)
+		if shard == nil || shard.Group != survivor.Group {
+			continue
+		}
+		next := Shard{Number: shard.Number, Group: newGroup(), Former: shard.Group, Birth: Birth{Origin: Empty}, Target: shard.Target}
+		if survivor.Node != 0 {
+			node := s.MySQL.Node(survivor.Node)
+			if node == nil {
+				return fmt.Errorf("node %d holds no replicas", survivor.Node)
+			}
+			next.Birth = Birth{node.ID, node.Disk, FormerGroup}
+		}
+		*shard = next
+	}
+	for _, id := range r.Remove {
+		if s.Member(id) != nil {
+			s.Remove(id)
+		}
+	}
+	return nil
+}
+
+// CheckDeparture returns an error if a member must not leave: nobody could take its replicas, or it is dead and a
+// shard would never have a majority again.
+func (s *State) CheckDeparture(id route.NodeID, dead bool) error {
+	m := s.MySQL
+	if m.Node(id) == nil {
+		return nil
+	}
+	if !slices.ContainsFunc(m.Nodes, func(n MySQLNode) bool { return n.ID != id && s.Member(n.ID).Phase != Leaving }) {
+		return errLastMySQLNode
+	}
+	for i := 0; dead && i < len(m.Shards); i++ {
+		holders, staying := m.Shards[i].holders(), 0
+		for _, other := range holders {
+			if other != id && s.Member(other) != nil {
+				staying++
+			}
+		}
+		if slices.Contains(holders, id) && 2*staying <= len(holders) && (m.Shards[i].Ready || m.Shards[i].Birth.Origin != Empty) {
+			return fmt.Errorf("without node %d, MySQL's shard %d would never have a majority again; start the node, "+
+				"or if it is gone for good, see `panda cluster recover-mysql %[1]d`", id, m.Shards[i].Number)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,77 @@
+package topology
+
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/cluster/route"
+)
+
+// PlanShards recomputes the Target of every shard for the present members, and chooses where new shards are born. It
+// changes nothing if the members are as they were at the last call.
+func (s *State) PlanShards() {
+	m := s.MySQL
+	if m == nil {
+		return
+	}
+	m.Nodes = slices.DeleteFunc(m.Nodes, func(n MySQLNode) bool { return s.Member(n.ID) == nil })
+	rows := make([][]route.NodeID, len(m.Shards))
+	for i := range m.Shards {
+		shard := &m.Shards[i]
+		if rows[i] = shard.Target; len(rows[i]) == 0 && shard.Birth.Node != 0 {
+			rows[i] = []route.NodeID{shard.Birth.Node}
+		}
+	}
+	for i, row := range route.PlaceGroups(rows, s.shardCandidates(), m.Replicas) {
+		if len(row) > 0 {
+			m.Shards[i].Target = row
+		}
+		s.planBirth(&m.Shards[i])
+	}
+}
+
+// shardCandidates lists the nodes that may have replicas. A node that drains or is lost keeps those that no other
+// host can take, since a shard with fewer voters would be less safe.
+func (s *State) shardCandidates() (list []route.Candidate) {
+	center := ""
+	for _, n := range s.MySQL.Nodes {
+		if center == "" {
+			center = n.Leaders
+		}
+	}
+	for _, n := range s.MySQL.Nodes {
+		m := s.Member(n.ID)
+		if m.Phase == Leaving {
+			continue
+		}
+		c := route.Candidate{ID: m.ID, Host: m.Host, Rack: m.Rack, DataCenter: m.DataCenter, Reserve: m.Phase != Serving}
+		switch {
+		case m.Down:
+			c.LeaderRank = 3
+		case c.Reserve:
+			c.LeaderRank = 2
+		case center != "" && m.DataCenter != center:
+			c.LeaderRank = 1
+		}
+		list = append(list, c)
+	}
+	return list
+}
+
+// planBirth chooses the first voter of an empty shard. If that node fails before the shard is ready, no client has
+// used the shard, and it is born again under another group ID.
+func (s *State) planBirth(shard *Shard) {
+	if shard.Ready || shard.Birth.Origin != Empty || len(shard.Target) == 0 || !s.isUp(shard.Target[0]) {
+		return
+	}
+	if first := s.MySQL.Node(shard.Birth.Node); first != nil && first.Disk == shard.Birth.Disk && s.isUp(first.ID) {
+		return
+	}
+	node := s.MySQL.Node(shard.Target[0])
+	if node == nil {
+		return
+	}
+	if shard.Birth.Node != 0 {
+		shard.Abandoned, shard.Group, shard.Voters = append(slices.Clip(shard.Abandoned), shard.Group), newGroup(), nil
+	}
+	shard.Birth = Birth{node.ID, node.Disk, Empty}
+}

@@ -1,0 +1,177 @@
+package topology
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/pandabeardb/panda/cluster/route"
+)
+
+// FormatMySQL is the topology format that has State.MySQL. Format 0 is that of release 0.3.0.
+const FormatMySQL = 1
+
+// HomeShard holds the accounts, and every database that no pattern spreads.
+const HomeShard = 0
+
+// Limits of the MySQL configuration.
+const (
+	SpreadShardsMax = 255 // gossip has room for one bit per shard
+	patternsMax     = 100 // each statement that names a database is matched against them
+	patternRunesMax = 128 // twice the longest name of a database
+)
+
+// MySQL is the cluster's MySQL configuration: which nodes take part, which shard has which databases, and where the
+// replicas belong. A shard's own Raft configuration says where they are.
+type MySQL struct {
+	Replicas     int    `json:"replicas"`      // of each shard, as far as there are hosts
+	SpreadShards int    `json:"spread_shards"` // numbered from 1
+	FoldNames    bool   `json:"fold_names"`    // lower_case_table_names
+	ServerID     uint32 `json:"server_id"`     // of all binary logs
+
+	Patterns []string `json:"patterns"` // LIKE patterns of the databases that are spread
+	AtHome   []string `json:"at_home"`  // databases that were created in the home shard while their pattern was added
+
+	Nodes  []MySQLNode `json:"nodes"`
+	Shards []Shard     `json:"shards"` // those that are born, by number
+}
+
+// A MySQLNode is a member that holds replicas of shards and serves MySQL's clients.
+type MySQLNode struct {
+	ID      route.NodeID `json:"id"`
+	Disk    string       `json:"disk"`    // random; it changes when the node loses its replicas
+	Leaders string       `json:"leaders"` // the data center in which it wants the leaders; "": any
+}
+
+// An Origin is where the first replica of a shard's Raft group gets its data.
+type Origin string
+
+// The origins of a shard.
+const (
+	Empty        Origin = "empty"
+	OwnDirectory Origin = "directory" // the data directory that the node served on its own
+	FormerGroup  Origin = "replica"   // the node's replica of Shard.Former
+)
+
+// A Birth names the only node, and the only disk of it, that may bootstrap a shard's Raft group.
+type Birth struct {
+	Node   route.NodeID `json:"node"` // 0: the shard waits for a node that has a replica of Shard.Former
+	Disk   string       `json:"disk"`
+	Origin Origin       `json:"origin"`
+}
+
+// A Shard is a MySQL data directory with its own Raft group.
+type Shard struct {
+	Number int    `json:"number"`
+	Group  uint64 `json:"group"` // random, and new at each birth
+	Birth  Birth  `json:"birth"`
+	Ready  bool   `json:"ready"` // clients may use it
+
+	Former    uint64   `json:"former,omitempty"`    // the group that lost its majority
+	Abandoned []uint64 `json:"abandoned,omitempty"` // groups that never became ready, and so have no data
+
+	Target []route.NodeID `json:"target"` // the intended voters, the intended leader first
+	Voters []route.NodeID `json:"voters"` // as its leader last reported them
+}
+
+func (m *MySQL) clone() *MySQL {
+	if m == nil {
+		return nil
+	}
+	n := *m // the slices within shards are replaced, never modified
+	n.Patterns, n.AtHome, n.Nodes, n.Shards = slices.Clone(m.Patterns), slices.Clone(m.AtHome), slices.Clone(m.Nodes), slices.Clone(m.Shards)
+	return &n
+}
+
+// Shard returns a shard, or nil if it is not born. m may be nil.
+func (m *MySQL) Shard(number int) *Shard {
+	if m == nil {
+		return nil
+	}
+	if i, found := m.findShard(number); found {
+		return &m.Shards[i]
+	}
+	return nil
+}
+
+func (m *MySQL) findShard(number int) (int, bool) {
+	return slices.BinarySearchFunc(m.Shards, number, func(s Shard, n int) int { return s.Number - n })
+}
+
+// Node returns a node, or nil if it does not take part. m may be nil.
+func (m *MySQL) Node(id route.NodeID) *MySQLNode {
+	for i := 0; m != nil && i < len(m.Nodes); i++ {
+		if m.Nodes[i].ID == id {
+			return &m.Nodes[i]
+		}
+	}
+	return nil
+}
+
+// NeedsNode reports whether a shard counts on a node: as a voter, or to be born. m may be nil.
+func (m *MySQL) NeedsNode(id route.NodeID) bool {
+	return m != nil && slices.ContainsFunc(m.Shards, func(s Shard) bool { return slices.Contains(s.holders(), id) })
+}
+
+// holders returns the nodes whose majority the shard needs.
+func (s *Shard) holders() []route.NodeID {
+	if len(s.Voters) == 0 && s.Birth.Node != 0 && s.Birth.Origin != Empty {
+		return []route.NodeID{s.Birth.Node}
+	}
+	return s.Voters
+}
+
+// ShardOf returns the number of the shard that has a database, or would have it.
+func (m *MySQL) ShardOf(database string) int {
+	if len(m.Patterns) == 0 {
+		return HomeShard
+	}
+	if m.FoldNames {
+		database = strings.ToLower(database)
+	}
+	if !slices.ContainsFunc(m.Patterns, func(p string) bool { return m.Spreads(p, database) }) {
+		return HomeShard
+	}
+	return 1 + int(route.Slot([]byte(database)))*m.SpreadShards/route.Slots
+}
+
+// Spreads reports whether a pattern takes a database out of the home shard.
+func (m *MySQL) Spreads(pattern, database string) bool {
+	if m.FoldNames {
+		pattern, database = strings.ToLower(pattern), strings.ToLower(database)
+	}
+	switch database {
+	case "", "mysql", "performance_schema", "panda":
+		return false
+	}
+	return !strings.EqualFold(database, "information_schema") && matchLike(pattern, database) && !slices.Contains(m.AtHome, database)
+}
+
+// matchLike matches a name against a pattern of SQL's LIKE, in time proportional to the product of their lengths.
+func matchLike(pattern, name string) bool {
+	retryPattern, retryName, canRetry := "", "", false // where to continue if the last % takes one more character
+	for pattern != "" || name != "" {
+		if strings.HasPrefix(pattern, "%") {
+			pattern = pattern[1:]
+			retryPattern, retryName, canRetry = pattern, name, true
+			continue
+		}
+		want, wantBytes := utf8.DecodeRuneInString(pattern)
+		isWild := want == '_'
+		if want == '\\' && len(pattern) > 1 {
+			want, wantBytes = utf8.DecodeRuneInString(pattern[1:])
+			wantBytes++
+		}
+		if got, gotBytes := utf8.DecodeRuneInString(name); pattern != "" && name != "" && (isWild || got == want) {
+			pattern, name = pattern[wantBytes:], name[gotBytes:]
+			continue
+		}
+		if !canRetry || retryName == "" {
+			return false
+		}
+		_, skipped := utf8.DecodeRuneInString(retryName)
+		retryName = retryName[skipped:]
+		pattern, name = retryPattern, retryName
+	}
+	return true
+}
