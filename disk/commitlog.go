@@ -2,6 +2,7 @@ package disk
 
 import (
 	"cmp"
+	"errors"
 	"io"
 )
 
@@ -43,6 +44,27 @@ type CommitLog interface {
 	Discard()
 	// Abandon says that only crash recovery can determine whether the batch is committed.
 	Abandon(cause error)
+}
+
+// A ReplicatedLog is a CommitLog whose Append is the commit point: it returns once a majority of replicas has the
+// batch. The engine then stores Index with the rows and does not wait for its own disk.
+type ReplicatedLog interface {
+	CommitLog
+	// NoteSource adds a slave's position to the batch of the next Append, which may have no records.
+	NoteSource(p SourcePosition)
+	// Index returns the index of the last entry that was appended.
+	Index() uint64
+}
+
+// ErrCommitUnknown means that a batch is or may be in a ReplicatedLog, although the engine has not committed it.
+var ErrCommitUnknown = errors.New("the outcome of the commit is unknown")
+
+// A ReplicatedPipeline is a CommitPipeline that accepts a ReplicatedLog.
+type ReplicatedPipeline interface {
+	CommitPipeline
+	// StoredIndex returns the index that was committed last. ok is false if there is none, or if a server that does
+	// not maintain it has used the directory since.
+	StoredIndex() (index uint64, ok bool, err error)
 }
 
 // CommitOptions are what a commit carries besides its rows.

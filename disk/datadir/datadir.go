@@ -53,6 +53,10 @@ type Options struct {
 	// LogFiles and LogFileBytes size the redo log of a new directory; 0: MySQL's default.
 	LogFiles     int
 	LogFileBytes int64
+	// Replica opens the directory for a cluster. Without it, Write is refused for a directory that has a ReplicaFile.
+	Replica bool
+	// Budget is memory that several directories share. It replaces PoolBytes.
+	Budget *Budget
 }
 
 // uncommittedMemoryDivisor limits the changes of open transactions to this fraction (1/n) of memory. During commit,
@@ -95,8 +99,13 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	snapshots := newSnapshotFS(folder)
 	descriptors := newDescriptorCache(snapshots)
 	folder = descriptors
-	d := &Dir{path: path, disk: folder, descriptors: descriptors, snapshots: snapshots, pool: buffer.New(o.PoolBytes), o: o}
-	if o.Write {
+	d := &Dir{path: path, disk: folder, descriptors: descriptors, snapshots: snapshots, o: o}
+	if o.Write && !o.Replica && d.exists(ReplicaFile) {
+		return nil, ErrReplica
+	}
+	if o.Budget != nil {
+		d.pool = o.Budget.pool
+	} else if d.pool = buffer.New(o.PoolBytes); o.Write {
 		memlimit.PlanCache(int64(d.pool.Pages()) * buffer.PageSize)
 	}
 	names, err := d.listFRMFiles(".")
@@ -112,7 +121,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		return nil, err
 	}
 	d.innodb = sync.OnceValues(func() (*innodb.Engine, error) {
-		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
+		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, Replicated: o.Replica, ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
 			err = d.recoverDDL(e)
 		}

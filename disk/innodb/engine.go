@@ -59,6 +59,8 @@ type Options struct {
 	Write bool
 	// ChangesBytes limits the memory for uncommitted changes. 0 means no limit.
 	ChangesBytes int64
+	// Replicated says that the engine will get a disk.ReplicatedLog. Its pages must then hold only committed rows.
+	Replicated bool
 }
 
 var systemFile = regexp.MustCompile(`(?i)^ibdata(\d+)$`)

@@ -92,7 +92,7 @@ func (s *store) groupCommit(c *commitRequest) error {
 	defer s.queue.release(batch)
 	defer s.writing.Unlock()
 	err := s.commitBatch(batch)
-	if err != nil && len(batch) > 1 { // retry singly, since only one may be at fault
+	if err != nil && len(batch) > 1 && !errors.Is(err, disk.ErrCommitUnknown) { // retry singly, since only one may be at fault
 		for i := range batch {
 			s.finishBatch(batch[i:i+1], s.commitBatch(batch[i:i+1]))
 		}
@@ -109,6 +109,9 @@ func (s *store) groupCommit(c *commitRequest) error {
 //  3. The log's end is stored in the same pages, and the redo group is written. That is the commit point.
 //  4. The pages are published, and then the records.
 func (s *store) commitBatch(batch []*commitRequest) error {
+	if s.replicatedLog != nil {
+		return s.commitReplicated(batch)
+	}
 	if !slices.ContainsFunc(batch, (*commitRequest).changesPages) {
 		return s.withRecordsLogged(batch, func(disk.LogPosition) error { return nil })
 	}
@@ -121,17 +124,20 @@ func (s *store) commitBatch(batch []*commitRequest) error {
 	if err = w.applyBatch(batch); err != nil {
 		return err
 	}
-	return s.withRecordsLogged(batch, func(end disk.LogPosition) error {
-		if end.File != "" {
-			if err := w.storePosition(page.BinlogPosition, end, 0); err != nil {
-				return err
-			}
+	return s.withRecordsLogged(batch, func(end disk.LogPosition) error { return w.commitBatch(batch, end) })
+}
+
+// commitBatch commits the pages of a batch together with the end of the commit log, unless that is zero.
+func (w *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
+	if end.File != "" {
+		if err := w.storePosition(page.BinlogPosition, end, 0); err != nil {
+			return err
 		}
-		return w.commit(func() {
-			for _, c := range batch {
-				s.MarkCommitted(&c.t.Trx, c.partial)
-			}
-		})
+	}
+	return w.commit(func() {
+		for _, c := range batch {
+			w.store.MarkCommitted(&c.t.Trx, c.partial)
+		}
 	})
 }
 

@@ -23,6 +23,7 @@ func (p pipeline) SetLog(log disk.CommitLog) {
 	p.writing.Lock()
 	defer p.writing.Unlock()
 	p.commitLog = log
+	p.replicatedLog, _ = log.(disk.ReplicatedLog)
 }
 
 func (p pipeline) StoredPositions() (log disk.LogPosition, source disk.SourcePosition, err error) {
@@ -80,6 +81,8 @@ func (w *mtr) storePosition(field page.PositionField, at disk.LogPosition, mark 
 	page.SetPosition(d.Data, field, at.File, at.Offset)
 	if field == page.MasterPosition {
 		page.SetApplierMark(d.Data, mark)
+	} else if log := w.store.replicatedLog; log != nil {
+		page.SetReplicaIndex(d.Data, log.Index())
 	}
 	return nil
 }

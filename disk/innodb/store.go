@@ -41,6 +41,8 @@ type store struct {
 	commitLog disk.CommitLog      // nil: commits have no records
 	records   []disk.CommitRecord // scratch space for one batch
 
+	replicatedLog disk.ReplicatedLog // commitLog, if it is one
+
 	// Its latch guards row versions and locks, and is held exclusively while new pages replace old ones.
 	*mvcc.Store
 	nextRowID uint64 // for tables without a primary key

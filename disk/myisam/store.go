@@ -23,6 +23,7 @@ type store struct {
 	data, index dio.File
 	trees       []*tree // one a key; nil: it is not in use
 	changes     uint64  // cursors look for their key anew when it grew
+	synced      uint64  // changes at the last Engine.Sync
 	rewrites    uint64  // of what was in the data file: they read that anew
 	dirty       bool    // the header is not written
 	marked      bool    // as open, in the file
@@ -83,6 +84,23 @@ func (e *Engine) Close() (err error) {
 		err = errors.Join(err, s.close())
 	}
 	clear(e.stores)
+	return err
+}
+
+// Sync makes the changes of all open tables durable. They stay marked as open.
+func (e *Engine) Sync() (err error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, s := range e.stores {
+		s.mu.Lock()
+		if s.synced != s.changes {
+			failed := errors.Join(s.flush(), s.data.Sync(), s.index.Sync())
+			if err = errors.Join(err, failed); failed == nil {
+				s.synced = s.changes
+			}
+		}
+		s.mu.Unlock()
+	}
 	return err
 }
 

@@ -11,8 +11,9 @@ import (
 //	4    8  byte offset in the log file
 //	12 512  the file's name, ended by NUL
 //
-// Two words of our own follow MasterPosition, in space that InnoDB does not use: the applier's mark, and a copy of
-// the page's transaction ID. Every server raises that ID, so a copy that differs shows that the positions are stale.
+// Three words of our own follow MasterPosition, in space that InnoDB does not use: the applier's mark, a copy of the
+// page's transaction ID, and a replica's log index plus one. Every server raises the transaction ID, so a copy that
+// differs shows that the positions are stale.
 type PositionField int
 
 const (
@@ -27,6 +28,7 @@ const (
 	positionSize    = positionNameAt + PositionNameMax + 1
 	applierMarkAt   = int(MasterPosition) + positionSize
 	positionStampAt = applierMarkAt + 8
+	replicaIndexAt  = positionStampAt + 8
 )
 
 func positionsAreCurrent(p []byte) bool {
@@ -46,7 +48,7 @@ func Position(p []byte, at PositionField) (name string, offset uint64) {
 func SetPosition(p []byte, at PositionField, name string, offset uint64) {
 	if !positionsAreCurrent(p) {
 		clear(p[BinlogPosition : BinlogPosition+positionSize])
-		clear(p[MasterPosition:positionStampAt])
+		clear(p[MasterPosition : replicaIndexAt+8])
 		binary.BigEndian.PutUint64(p[positionStampAt:], NextTransaction(p))
 	}
 	field := p[at : at+positionSize]
@@ -76,3 +78,14 @@ func AdvanceNextTransaction(p []byte, n uint64) {
 	}
 	SetNextTransaction(p, n)
 }
+
+// ReplicaIndex returns the log index that was stored with BinlogPosition. ok is false if there is none, or if it is stale.
+func ReplicaIndex(p []byte) (index uint64, ok bool) {
+	if !positionsAreCurrent(p) || u64(p, replicaIndexAt) == 0 {
+		return 0, false
+	}
+	return u64(p, replicaIndexAt) - 1, true
+}
+
+// SetReplicaIndex stores a log index with BinlogPosition, which must have been set first.
+func SetReplicaIndex(p []byte, index uint64) { binary.BigEndian.PutUint64(p[replicaIndexAt:], index+1) }

@@ -185,6 +185,9 @@ func (t *composite) CarrySource(at disk.SourcePosition, delayedSync bool) {
 	t.carried.Source, t.carried.DelayedSync = &at, delayedSync
 }
 
+// CarryRecord makes the next commit pass a record to the commit log. It is for a session without a Journal.
+func (t *composite) CarryRecord(r disk.CommitRecord) { t.carried.Record = r }
+
 func (t *composite) rollback() (err error) {
 	if t.journal != nil {
 		t.journal.RollBack()

@@ -106,6 +106,7 @@ var fieldHooks = map[string]hook{
 	"sql_auto_is_null":           boolHook(func(s *Session) *bool { return &s.AutoIsNull }),
 	"sql_notes":                  boolHook(func(s *Session) *bool { return &s.Notes }),
 	"sql_quote_show_create":      boolHook(func(s *Session) *bool { return &s.QuoteShowCreate }),
+	"panda_stale_reads":          boolHook(func(s *Session) *bool { return &s.StaleReads }),
 	"sql_warnings":               boolHook(func(s *Session) *bool { return &s.SQLWarnings }),
 	"updatable_views_with_limit": boolHook(func(s *Session) *bool { return &s.UpdatableViewsWithLimit }),
 	"profiling":                  boolHook(func(s *Session) *bool { return &s.Profiling }),

@@ -32,6 +32,7 @@ type Session struct {
 	SQLWarnings, UpdatableViewsWithLimit                             bool // sql_warnings; updatable_views_with_limit
 	StrictInnoDB, OldPasswords, BinaryLog                            bool
 	BinlogDirect                                                     bool // binlog_direct_non_transactional_updates
+	StaleReads                                                       bool // panda_stale_reads
 	BinlogFormat                                                     uint8
 	Engine, TimeNames                                                string
 	SelectLimit, MaxJoinSize                                         uint64 // sql_select_limit, max_join_size

@@ -37,6 +37,7 @@ var Support = support.Lists{
 		{Note: "full-text search", Names: `ft_boolean_syntax ft_max_word_len ft_min_word_len ft_query_expansion_limit ft_stopword_file`},
 		{Note: "files and memory", Names: `datadir innodb_buffer_pool_size innodb_data_file_path innodb_data_home_dir innodb_log_file_size
 			innodb_log_files_in_group innodb_log_group_home_dir innodb_open_files open_files_limit pid_file sort_buffer_size table_open_cache tmpdir`},
+		{Note: "on a cluster's read port, reads do not wait until the replica has caught up", Names: `panda_stale_reads`},
 		{Note: "logs", Names: `general_log general_log_file log log_error log_output log_queries_not_using_indexes log_slow_queries log_warnings
 			long_query_time min_examined_row_limit slow_query_log slow_query_log_file sql_log_off`},
 		{Note: "read-only variables that describe the server or the session; `--version` prints the version", Names: descriptive},

@@ -206,6 +206,7 @@ var sysVars = []sysVar{
 	{"optimizer_search_depth", bothScopes, integerKind{0, 63, 1}, "62"},
 	{"optimizer_switch", bothScopes, flagSetKind{"index_merge", "index_merge_union", "index_merge_sort_union", "index_merge_intersection", "engine_condition_pushdown"}, "index_merge=on,index_merge_union=on,index_merge_sort_union=on,index_merge_intersection=on,engine_condition_pushdown=on"},
 	{"panda_optimizer", bothScopes, boolKind{}, "ON"},
+	{"panda_stale_reads", bothScopes | unlisted, boolKind{}, "OFF"},
 	{"performance_schema", hasGlobal | readOnly, boolKind{}, "OFF"},
 	{"performance_schema_events_waits_history_long_size", hasGlobal | readOnly, integerKind{0, unlimited, 1}, "10000"},
 	{"performance_schema_events_waits_history_size", hasGlobal | readOnly, integerKind{0, unlimited, 1}, "10"},

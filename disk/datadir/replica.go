@@ -1,0 +1,46 @@
+package datadir
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/internal/memlimit"
+)
+
+// ReplicaFile marks a directory that belongs to a cluster. Only the cluster's log may change it.
+const ReplicaFile = "panda-replica"
+
+// ErrReplica means that a cluster's directory was to be changed from outside.
+var ErrReplica = errors.New("the directory is a replica in a cluster, and changing it here would bypass the cluster's log; " +
+	"connect to the cluster, or work on a copy without the file " + ReplicaFile)
+
+// A Budget is the memory that the directories of one node share.
+type Budget struct {
+	pool *buffer.Pool
+}
+
+// NewBudget returns a Budget with one buffer pool. A size of 0 means the default.
+func NewBudget(poolBytes int64) *Budget {
+	b := &Budget{pool: buffer.New(cmp.Or(poolBytes, defaultPoolBytes))}
+	memlimit.PlanCache(int64(b.pool.Pages()) * buffer.PageSize)
+	return b
+}
+
+// SyncMyISAM makes the changes of MyISAM tables durable.
+func (d *Dir) SyncMyISAM() error { return d.myisam.Sync() }
+
+// TableID returns InnoDB's number for a table or for its first partition, and 0 for other engines.
+func (d *Dir) TableID(t *disk.Table) uint64 {
+	e, err := d.innodb()
+	if err != nil {
+		return 0
+	}
+	if len(t.Partitions) > 0 {
+		if parts, err := d.findPartitions(t); err == nil {
+			return e.TableID(t.Path + partitionSeparator + parts[0].File)
+		}
+	}
+	return e.TableID(t.Path)
+}

@@ -1,0 +1,87 @@
+package innodb
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+)
+
+var errBypassesLog = errors.New("a replica's tables can be changed only through its log")
+
+// commitReplicated is commitBatch for a disk.ReplicatedLog. The log's Append is the commit point, so the redo is not
+// synced, and a failure afterwards cannot be reported as a rollback.
+func (s *store) commitReplicated(batch []*commitRequest) error {
+	log, records := s.replicatedLog, s.records[:0]
+	defer func() {
+		clear(records)
+		s.records = records
+	}()
+	var source *disk.SourcePosition
+	for _, c := range batch {
+		if c.record != nil {
+			records = append(records, c.record)
+		} else if err := c.checkUnlogged(); err != nil {
+			return err
+		}
+		if c.source != nil {
+			source = c.source
+		}
+	}
+	w, err := s.startMtr()
+	if err != nil {
+		return err
+	}
+	defer w.Drop()
+	w.delayedSync = true
+	if err = w.applyBatch(batch); err != nil {
+		return err
+	}
+	if source != nil {
+		log.NoteSource(*source)
+	} else if len(records) == 0 {
+		return w.commitBatch(batch, disk.LogPosition{})
+	}
+	end, err := log.Append(records)
+	if err != nil {
+		return err
+	}
+	if err = w.commitBatch(batch, end); err != nil {
+		log.Abandon(err)
+		return errors.Join(disk.ErrCommitUnknown, err)
+	}
+	log.Publish()
+	return nil
+}
+
+// checkUnlogged refuses rows that no record describes, except those of the copy that ALTER TABLE fills.
+func (c *commitRequest) checkUnlogged() error {
+	for _, row := range c.rows {
+		if t := row.EngineTable().(*tableState).table; !strings.HasPrefix(t.Name, tempTablePrefix) {
+			return fmt.Errorf("%s: %w", t, errBypassesLog)
+		}
+	}
+	return nil
+}
+
+// StoredIndex implements disk.ReplicatedPipeline.
+func (p pipeline) StoredIndex() (index uint64, ok bool, err error) {
+	system, err := p.engine.system.Get(tablespace.TrxSystemPage)
+	if err != nil {
+		return 0, false, err
+	}
+	defer system.Release()
+	index, ok = page.ReplicaIndex(system.Data)
+	return index, ok, nil
+}
+
+// TableID returns the number that the dictionary has for a table, or 0. Renaming a table keeps it.
+func (e *Engine) TableID(path string) uint64 {
+	if entry := e.dictionaryEntry(path); entry != nil {
+		return entry.id
+	}
+	return 0
+}
