@@ -1,0 +1,25 @@
+package consensus
+
+import (
+	"fmt"
+
+	"github.com/pandabeardb/panda/cluster/route"
+)
+
+// A GroupID names a group. All its replicas use the same one.
+type GroupID uint64
+
+// An ID is a replica's Raft id: its node in the top 16 bits, and a random number that is drawn when its log is created.
+// A node that has lost its log is therefore a stranger to the group, and cannot vote twice or forget a commit.
+type ID uint64
+
+const nodeShift = 48
+
+func newID(node route.NodeID, random uint64) ID {
+	return ID(uint64(node)<<nodeShift | random>>(64-nodeShift+1))
+}
+
+// Node returns the node that the replica is on.
+func (id ID) Node() route.NodeID { return route.NodeID(id >> nodeShift) }
+
+func (id ID) String() string { return fmt.Sprintf("%d/%x", id.Node(), uint64(id)&(1<<nodeShift-1)) }

@@ -1,0 +1,317 @@
+package consensus
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/pandabeardb/panda/cluster/route"
+)
+
+const (
+	// activeTimeout is how long a peer counts as alive after its last message.
+	activeTimeout = time.Second
+
+	// quorumTimeout is how long a leader continues without responses from a majority.
+	quorumTimeout = 2 * electionTimeout
+
+	// A leader gives up when one write takes stallTimeout longer than it would at stallBytesPerSecond.
+	stallTimeout        = 10 * time.Second
+	stallBytesPerSecond = 10 << 20
+
+	// transferTimeout is how long a leader waits for its successor's election.
+	transferTimeout = electionTimeout
+)
+
+// leadership is the state of a replica during one term as Raft's leader. The state machine leads for part of it.
+type leadership struct {
+	term        uint64
+	established bool // an entry of this term is committed
+	peers       []*peer
+	sightings   map[route.NodeID]sighting
+
+	accepting   bool        // proposals are allowed
+	proposals   []*proposal // in flight
+	unpublished []uint64    // indexes of the proposals that the state machine has not yet made visible
+
+	pendingConfig uint64 // index of the last proposed change of members
+	reconciled    bool   // nothing has happened since the last call of reconcile
+	samples       []sample
+	delay         time.Duration // of each proposal, while all followers lag
+
+	rounds
+
+	successor  ID   // set from the start of a transfer
+	leaving    bool // the lease is given up for the rest of the term
+	leavingAt  time.Duration
+	handedOver bool
+}
+
+// A peer is the leader's view of another member.
+type peer struct {
+	id ID
+	report
+	heardAt    time.Duration // of the last response; the start of the term at first
+	heard      bool
+	progressAt time.Duration // when applied last rose
+	match      uint64
+	told       uint64 // the highest commit index that it was sent
+	wanted     uint64 // the commit index that its readers wait for
+	probing    bool   // it has just sent a response that may call for an empty append
+	pacer
+}
+
+func (c *core) beginLeadership(term uint64) {
+	c.logger.Info("this replica was elected leader", "term", term)
+	c.leading = &leadership{term: term, sightings: map[route.NodeID]sighting{}}
+	c.updatePeers()
+}
+
+// endLeadership revokes the lease and fails the proposals in flight, whose entries a later leader may still commit.
+func (c *core) endLeadership() {
+	l := c.leading
+	if l == nil {
+		return
+	}
+	c.lease.Store(nil)
+	c.leading, c.campaigns = nil, 0
+	for _, p := range l.proposals {
+		p.finish(ErrUnknown)
+	}
+	c.resetElectionTimer()
+}
+
+// abdicate ends the term. etcd's Raft has no call for that, but it follows any message with a higher term.
+func (c *core) abdicate(reason string) {
+	c.logger.Warn("this replica stops leading", "term", c.leading.term, "reason", reason)
+	term := c.leading.term
+	c.endLeadership()
+	_ = c.raft.Step(&pb.Message{Type: pb.MsgAppResp.Enum(), From: new(uint64(c.id)), Term: new(term + 1)}) // a leader is a member
+}
+
+func (c *core) updatePeers() {
+	l := c.leading
+	l.peers = slices.DeleteFunc(l.peers, func(p *peer) bool { return !slices.Contains(c.members, p.id) })
+	for _, id := range c.members {
+		if id != c.id && l.peer(id) == nil {
+			l.peers = append(l.peers, &peer{id: id, heardAt: c.awake})
+		}
+	}
+	l.reconciled = false
+}
+
+func (l *leadership) peer(id ID) *peer {
+	for _, p := range l.peers {
+		if p.id == id {
+			return p
+		}
+	}
+	return nil
+}
+
+func (c *core) isActive(p *peer) bool { return p.heard && c.awake-p.heardAt < activeTimeout }
+
+// isMajority reports whether this replica and the peers that pass a test are a majority of voters.
+func (c *core) isMajority(voters []uint64, test func(*peer) bool) bool {
+	count := 0
+	for _, id := range voters {
+		if p := c.leading.peer(ID(id)); ID(id) == c.id || p != nil && test(p) {
+			count++
+		}
+	}
+	return count > len(voters)/2 || len(voters) == 0
+}
+
+// isQuorum is isMajority for both halves of a joint configuration.
+func (c *core) isQuorum(test func(*peer) bool) bool {
+	return c.isMajority(c.state.config.Voters, test) && c.isMajority(c.state.config.VotersOutgoing, test)
+}
+
+func (c *core) noteReport(m *message) {
+	l := c.leading
+	l.sightings[m.from.Node()] = sighting{m.from, c.awake}
+	if p := l.peer(m.from); p != nil {
+		if m.applied > p.applied {
+			p.progressAt = c.awake
+		}
+		p.report = m.report
+	}
+}
+
+func (c *core) noteResponse(from ID, r *pb.Message) {
+	p := c.leading.peer(from)
+	if p == nil {
+		return
+	}
+	p.heard, p.heardAt = true, c.awake
+	if p.probing = r.GetReject() || r.GetType() == pb.MsgHeartbeatResp; !p.probing {
+		p.match = max(p.match, r.GetIndex())
+	}
+}
+
+// publishedLimit is the highest commit index that followers may learn. A follower that applied a proposal before the
+// leader's state machine did could show a reader what a later read on the leader would not.
+func (c *core) publishedLimit() uint64 {
+	if l := c.leading; l != nil && len(l.unpublished) > 0 {
+		return l.unpublished[0] - 1
+	}
+	return math.MaxUint64
+}
+
+// replicate sends a leader's message to a follower.
+func (c *core) replicate(r *pb.Message) {
+	if c.leading == nil {
+		return
+	}
+	p := c.leading.peer(ID(r.GetTo()))
+	if p == nil {
+		return
+	}
+	if limit := c.publishedLimit(); r.GetCommit() > limit {
+		r.Commit = new(limit)
+	}
+	switch {
+	case r.GetType() == pb.MsgSnap:
+		c.transmit(r)
+		c.raft.ReportSnapshot(r.GetTo(), raft.SnapshotFinish) // if it is lost, the next append is rejected
+	case r.GetType() == pb.MsgHeartbeat:
+		p.told = max(p.told, r.GetCommit())
+		c.transmit(r)
+	case len(r.GetEntries()) > 0 || p.probing:
+		c.sendAppend(p, r)
+	}
+	// Any other append only announces a commit. The next proposal or tick does that, which halves the messages.
+}
+
+// announceCommit tells a follower the commit index, unless it knows it.
+func (c *core) announceCommit(p *peer) {
+	if commit := min(p.match, c.state.commit, c.publishedLimit()); commit > p.told {
+		c.replicate(&pb.Message{Type: pb.MsgHeartbeat.Enum(), To: new(uint64(p.id)), Term: new(c.leading.term), Commit: &commit})
+	}
+}
+
+func (c *core) tickLeader(elapsed time.Duration, beat bool) {
+	l := c.leading
+	switch {
+	case !c.isQuorum(func(p *peer) bool { return c.awake-p.heardAt < quorumTimeout }):
+		c.abdicate("no majority answers")
+		return
+	case c.writing != nil && c.awake-c.writingSince > stallTimeout+time.Duration(c.writing.bytes/stallBytesPerSecond)*time.Second:
+		c.abdicate("the disk does not answer")
+		return
+	case l.leaving && c.awake-l.leavingAt > transferTimeout:
+		c.abdicate("the transfer of leadership timed out")
+		return
+	}
+	if beat {
+		c.raft.Tick()
+	}
+	unneeded, cached := c.state.applied, c.state.applied
+	for _, p := range l.peers {
+		if unneeded = min(unneeded, p.match); c.isActive(p) {
+			cached = min(cached, p.match)
+		}
+		if !beat {
+			c.announceCommit(p)
+		}
+	}
+	c.unneeded = max(c.unneeded, unneeded)
+	c.log.Release(cached)
+	c.refillPacers(elapsed)
+	c.sampleLag()
+	l.reconciled = false
+	if !c.fit() {
+		_ = c.transfer(0) // without a successor it keeps replicating the log, which lets one catch up
+	}
+}
+
+// advanceLeader does what has become possible through the last event.
+func (c *core) advanceLeader() {
+	l := c.leading
+	for _, p := range l.peers {
+		p.probing = false
+		c.releaseAppends(p)
+		if p.wanted > p.told {
+			c.announceCommit(p)
+		}
+	}
+	c.answerReads()
+	if l.successor != 0 && !l.accepting && !l.leaving {
+		c.leave()
+	}
+	if l.leaving && !l.handedOver && len(l.proposals) == 0 {
+		l.handedOver = true
+		c.raft.TransferLeader(uint64(l.successor))
+	}
+	if !l.reconciled {
+		l.reconciled = true
+		c.reconcile()
+	}
+}
+
+// transfer starts to hand leadership to a node, or to the best successor if node is 0. The term ends in any case.
+func (c *core) transfer(node route.NodeID) error {
+	l := c.leading
+	switch {
+	case l == nil:
+		return ErrNotLeader
+	case l.successor != 0:
+		return errTransferring
+	}
+	var best *peer
+	for _, p := range l.peers {
+		eligible := slices.Contains(c.state.config.Voters, uint64(p.id)) && c.isCaughtUp(p) && (node == 0 || p.id.Node() == node)
+		if eligible && (best == nil || c.isBetterSuccessor(p, best)) {
+			best = p
+		}
+	}
+	if best == nil {
+		return errNoSuccessor
+	}
+	c.logger.Info("transferring leadership", "to", best.id.Node())
+	l.successor = best.id
+	return nil
+}
+
+func (c *core) isBetterSuccessor(p, other *peer) bool {
+	if stays := slices.Contains(c.target, p.id.Node()); stays != slices.Contains(c.target, other.id.Node()) {
+		return stays
+	}
+	return p.applied > other.applied
+}
+
+// leave gives up the lease for good. The successor's request for votes overrides the followers' promises, and it can
+// arrive at any later time.
+func (c *core) leave() {
+	l := c.leading
+	l.leaving, l.leavingAt = true, c.awake
+	c.lease.Store(nil)
+}
+
+// requestTransfer is transfer for the driver.
+func (c *core) requestTransfer(node route.NodeID) error {
+	if err := c.transfer(node); err != nil {
+		return err
+	}
+	defer c.catchFault()
+	c.advance()
+	return nil
+}
+
+// resign ends the state machine's leadership at once, and has its condition read again.
+func (c *core) resign() {
+	c.machine.stale = true
+	l := c.leading
+	if l == nil || !l.accepting {
+		return
+	}
+	defer c.catchFault()
+	l.accepting = false
+	if l.successor == 0 && c.transfer(0) != nil {
+		c.abdicate("the state machine resigned")
+	}
+	c.advance()
+}
