@@ -69,13 +69,15 @@ func (n *Node) openCluster() error {
 			member.ReportReleased:  func(context.Context) (any, error) { return p.replica.Released(), nil },
 			member.ReportFunctions: n.redis.reportFunctions,
 		},
-		Queries: map[string]func([]byte) ([]byte, error){keytables.QueryName: n.answerKeyScan},
-		Pause:   func() time.Duration { return p.replica.LongestPause() }, Copied: func() int64 { return p.replica.Copied() }, Lost: func() int64 { return p.replica.Lost() },
+		Queries: map[string]func([]byte) ([]byte, error){
+			keytables.QueryName: n.answerKeyScan, queryDefinitions: n.redis.answerDefinitions, queryConfirm: n.answerConfirm,
+		},
+		Pause: func() time.Duration { return p.replica.LongestPause() }, Copied: func() int64 { return p.replica.Copied() }, Lost: func() int64 { return p.replica.Lost() },
 		SwapDataOwner: n.keptCopies(), Left: func(id route.NodeID) {
 			if f := p.forward; f != nil {
 				f.Forget(id)
 			}
-		}, Opened: n.openReplica, Backup: n.backups.serveMember, Log: n.log,
+		}, Opened: n.openReplica, Databases: n.store.Databases, Backup: n.backups.serveMember, Log: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("cluster: %w", err)
@@ -93,6 +95,10 @@ func (n *Node) openCluster() error {
 		Count: replica.CountRequest, CountProtocol: replica.Protocol, Nodes: n.redis.clusterNodes, Open: func(loop int, peer wire.Peer) forward.LocalRedisSession {
 			return n.redis.server.Open(loop, peer).(forward.LocalRedisSession)
 		}}
+	if p.redisEnv.OneOwner = p.replica.OneOwner; c.Confirms() {
+		p.redisEnv.BeforePop = p.replica.BeforePop
+	}
+	p.links.Tunnel = n.redis.openTunnel
 	p.links.ServesAll, p.links.Log = p.replica.ServesAll, n.log
 	p.links.Secrets, p.links.Owns, p.links.Open = m.Secrets, p.replica.Owns, []func(int, wire.Peer) wire.Session{
 		forward.Text:     n.openTrusted(memcache.ProtocolASCII),
@@ -109,7 +115,7 @@ func (n *Node) openForward() (err error) {
 	p, m := &n.clusterPart, n.member
 	p.forward, err = forward.New(forward.Env{
 		Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Others: m.Serving, Dial: n.dialNode, Resume: n.net.ResumeOne,
-		Ready: p.replica.Ready,
+		Ready: p.replica.Ready, Nudge: n.net.Nudge,
 		Open: func(p forward.Protocol, loop int, peer wire.Peer) wire.Session {
 			return n.memcache.OpenAs(memcacheProtocols[p], loop, peer)
 		},
@@ -146,6 +152,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 		Store: n.store, Stream: n.effects, Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Generation: m.Generation(), HasLog: n.keptCopies() != nil,
 		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: m.ReportSynced, ReportStale: m.ReportStale, Log: n.log,
 	}
+	env.DatabasesChanged = func() { n.objects.SetDatabases(n.store.Databases()) }
 	if n.config.Cluster.Confirms() {
 		env.Confirmed, env.OnConfirmed, env.Cut, env.Leased = &p.confirmed, n.net.Passed, n.cutWaiting, m.Leased
 		if env.HasLog {

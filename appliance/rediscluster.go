@@ -1,9 +1,13 @@
 package appliance
 
 import (
+	"context"
+	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/forward"
+	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis"
@@ -38,7 +42,7 @@ func (m *redisMembership) Publish(loop int, command string, channel, message []b
 func (m *redisMembership) Partial() bool {
 	n := m.node
 	table := n.member.Router.Load()
-	if table == nil || table == m.ownsAll.Load() || !n.redisEnv.Proxy() {
+	if table == nil || table == m.ownsAll.Load() || n.replica.OneOwner() || !n.redisEnv.Proxy() {
 		return false
 	}
 	for slot := range uint16(route.Slots) {
@@ -48,6 +52,72 @@ func (m *redisMembership) Partial() bool {
 	}
 	m.ownsAll.Store(table)
 	return false
+}
+
+// Whole implements redis.Cluster.
+func (m *redisMembership) Whole() bool { return m.node.replica.OneOwner() && m.node.redisEnv.Proxy() }
+
+// OwnSlots implements redis.Cluster.
+func (m *redisMembership) OwnSlots() (owns func(slot uint16) bool, redirects bool) {
+	table, self := m.node.member.Router.Load(), m.node.member.Self()
+	return func(slot uint16) bool { return table == nil || table.Owner(slot) == self }, table != nil && !m.node.redisEnv.Proxy()
+}
+
+// queryConfirm asks a node how many replicas have its changes. Request and reply are decimal numbers.
+const queryConfirm = "confirm"
+
+// failoverDoubt is how long after a failover WAIT confirms nothing: the write before it may have been the dead owner's.
+const failoverDoubt = 2 * time.Second
+
+func (n *Node) answerConfirm(request []byte) ([]byte, error) {
+	enough, err := strconv.Atoi(string(request))
+	if err != nil {
+		return nil, err
+	}
+	return strconv.AppendInt(nil, int64(n.replica.Confirm(context.Background(), enough)), 10), nil
+}
+
+// Confirm implements redis.Cluster.
+func (m *redisMembership) Confirm(enough int, since time.Time) (replicas int, lost bool) {
+	n, forwards := m.node, m.Partial()
+	ctx, cancel := context.WithTimeout(context.Background(), definitionsTimeout)
+	defer cancel()
+	var others []route.NodeID
+	if table := n.member.Router.Load(); forwards && table != nil {
+		for _, other := range n.member.State().Members {
+			if owned, _ := table.Count(other.ID); other.ID != n.member.Self() && (owned > 0 || !other.Down) {
+				others = append(others, other.ID)
+			}
+		}
+	}
+	counts := make(chan int, len(others))
+	for _, id := range others {
+		go func() {
+			reply, _ := n.member.Query(ctx, id, queryConfirm, strconv.AppendInt(nil, int64(enough), 10))
+			count, _ := strconv.Atoi(string(reply)) // 0 from a node that does not answer
+			counts <- count
+		}()
+	}
+	replicas = n.replica.Confirm(ctx, enough)
+	for range others {
+		replicas = min(replicas, <-counts)
+	}
+	failover, deposed := n.replica.LastFailover()
+	if !forwards {
+		failover = deposed
+	}
+	if replicas >= route.CopiesMax { // the node owns no slot
+		replicas = 0
+	}
+	return replicas, failover.After(since.Add(-failoverDoubt))
+}
+
+// openTunnel creates the session for a Redis client of another node.
+func (p *redisPart) openTunnel(loop int, peer wire.Peer) link.TunnelSession {
+	if p.server == nil {
+		return nil
+	}
+	return p.node.forward.OpenRedisTunnel(&p.node.redisEnv, loop, peer)
 }
 
 // openSession creates the session for a Redis client.

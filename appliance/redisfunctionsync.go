@@ -21,7 +21,7 @@ const (
 	functionSyncTries = 30
 )
 
-// functionSync is the goroutine that copies function libraries from other nodes.
+// functionSync is the goroutine that copies function libraries and users from other nodes.
 type functionSync struct {
 	wake    chan struct{}
 	started atomic.Bool // the node has loaded its own libraries
@@ -99,6 +99,7 @@ func (p *redisPart) runFunctionSync(ctx context.Context) {
 func (p *redisPart) syncFunctions(ctx context.Context) (again bool) {
 	self, replies := p.node.member.Self(), p.node.member.CollectReports(ctx, member.ReportFunctions)
 	again = len(replies) <= len(p.node.member.Serving()) // gossip has not found all of them yet
+	again = p.exchangeDefinitions(ctx, definitions{}) != nil || again
 	for _, report := range replies {
 		if report.Node == self {
 			continue

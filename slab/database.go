@@ -129,6 +129,11 @@ func (x *Held) SwapDatabases(a, b uint16, nowMS int64) error {
 	return x.keepDatabases(list, nowMS)
 }
 
+// SetDatabases makes a list that another store's Databases returned this one's. LockEvery holds.
+func (x *Held) SetDatabases(list []uint16, nowMS int64) error {
+	return x.keepDatabases(slices.Clone(list), nowMS)
+}
+
 // FlushDatabases empties some of the clients' databases. LockEvery holds. The memory is found as it
 // is needed, and by ticks.
 func (x *Held) FlushDatabases(nowMS int64, dbs ...uint16) error {

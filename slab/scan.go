@@ -30,6 +30,12 @@ func (h *Handle) Scan(cursor uint64, nowMS int64, buckets int, locked bool, f fu
 	return 0
 }
 
+// SlotCursors returns the range of Scan's cursors in which the items of a slot are found, among others.
+func (s *Store) SlotCursors(slot uint16) (from, end uint64) {
+	shard := uint64(slot & s.shardMask)
+	return shard << homeBits, (shard + 1) << homeBits
+}
+
 // scan shows the items whose home bits are from first up to end, which span at most so many home buckets.
 func (sh *shard) scan(first uint64, nowMS int64, homes uint32, f func(Item)) (end uint64, scanned int) {
 	x := &sh.index

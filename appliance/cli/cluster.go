@@ -65,10 +65,18 @@ func clusterCommands(code *int, stderr io.Writer) []*cobra.Command {
 	c := &cobra.Command{Use: "cluster", Short: "Form a cluster of nodes, and see how it stands", Long: clusterLong}
 	c.PersistentFlags().StringVar(&o.at, "at", operatorAddress, "the node's operator's port, host:port")
 	copies, force := 2, false
-	start := o.order("init", "Begin a cluster, of which this node is the first", cobra.NoArgs, func([]string) (member.Order, error) {
-		return orderOfCopies(copies)
+	var oneOwner bool
+	var start *cobra.Command
+	start = o.order("init", "Begin a cluster, of which this node is the first", cobra.NoArgs, func([]string) (member.Order, error) {
+		if oneOwner && !start.Flags().Changed("copies") {
+			copies = route.CopiesMax
+		}
+		order, err := orderOfCopies(copies)
+		order.OneOwner = oneOwner
+		return order, err
 	})
 	start.Flags().IntVar(&copies, "copies", copies, "how many nodes have each key")
+	start.Flags().BoolVar(&oneOwner, "one-owner", false, "one node owns all keys, and up to four others are its replicas: Redis works as on a single server")
 	leave := o.order("leave [NODE]", "Take a node out of the cluster; this one, unless its number is given", cobra.MaximumNArgs(1), func(args []string) (member.Order, error) {
 		order, err := orderOfNode(args)
 		if order.Force = force; force && order.Node != 0 {
@@ -307,6 +315,9 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 		leader = fmt.Sprint("node ", s.Leader)
 	}
 	p.Line("cluster %s, nodes: %d, copies of each key: %d, epoch %d, seen by node %d; leader: %s", s.Cluster, len(s.Nodes), s.Copies, s.Epoch, s.Self, leader)
+	if s.Owner != 0 {
+		p.Line("node %d owns all keys", s.Owner)
+	}
 	if n := hostsOf(&s); n > 0 {
 		p.Line("Each key is on %d only: nodes of one host keep no copies for each other. `panda cluster nodes` lists their hosts, cluster.host sets them.", n)
 	}

@@ -21,6 +21,7 @@ type Env struct {
 	Others func() []route.NodeID                                        // the other nodes that execute requests
 	Ready  func(slot uint16) bool                                       // reports whether this node already serves a slot that it owns
 	Resume func(loop, fd int)                                           // of netio
+	Nudge  func(loop, fd int)                                           // of netio
 	Watch  func(loop, fd int, ready, after func()) error                // of netio: ready runs when fd is readable, after runs after each batch of events
 
 	// Open creates a client's local session.
@@ -40,6 +41,8 @@ type Cluster struct {
 	loops   []*loop
 	changes atomic.Uint64 // counts calls of Changed, after which refused requests are retried at once
 
+	owner atomic.Uint32 // of slot 0, at the last call of Changed
+
 	// Connections lists the client connections.
 	Connections link.Registry
 
@@ -50,6 +53,13 @@ type Cluster struct {
 func (c *Cluster) Changed() {
 	c.changes.Add(1)
 	c.waiting.Each(c.env.Resume)
+	owner := route.NodeID(0)
+	if table := c.env.Router.Load(); table != nil {
+		owner = table.Owner(0)
+	}
+	if c.owner.Swap(uint32(owner)) != uint32(owner) { // the sessions of oneowner.go end
+		c.Connections.Each(c.env.Nudge)
+	}
 }
 
 // New returns a Cluster.

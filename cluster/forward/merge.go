@@ -2,6 +2,7 @@ package forward
 
 import (
 	"bytes"
+	"strconv"
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
@@ -14,13 +15,15 @@ import (
 type mergeKind uint8
 
 const (
-	mergeNone  mergeKind = iota
-	mergeSum             // adds integers
-	mergeSame            // all replies are equal
-	mergeArray           // concatenates arrays
-	mergeKeys            // likewise, but omits keys that the replying node does not own
-	mergeScan            // one reply, whose cursor leads to the next node
-	mergeSkip            // drops the replies that precede EXEC's
+	mergeNone   mergeKind = iota
+	mergeSum              // adds integers
+	mergeSame             // all replies are equal
+	mergeArray            // concatenates arrays
+	mergeKeys             // likewise, but omits keys that the replying node does not own
+	mergeScan             // one reply, whose cursor leads to the next node
+	mergeSkip             // drops the replies that precede EXEC's
+	mergeCounts           // adds the counts in arrays of names and counts
+	mergeUnion            // concatenates arrays without duplicates
 )
 
 // writeRedis merges the parts' replies and writes the result.
@@ -47,6 +50,10 @@ func writeRedis(out *wire.Out, parts []*part) {
 			n += p.writeElements(&w)
 		}
 		w.InsertArray(mark, n)
+	case mergeCounts:
+		writeCounts(&w, parts)
+	case mergeUnion:
+		writeUnion(&w, parts)
 	case mergeScan:
 		first.writeScan(&w)
 	case mergeSkip:
@@ -59,6 +66,42 @@ func writeRedis(out *wire.Out, parts []*part) {
 		w.Buf = append(w.Buf, first.call.Reply...)
 	}
 	out.Buf = w.Buf
+}
+
+// writeCounts writes the reply to PUBSUB NUMSUB.
+func writeCounts(w *resp.Writer, parts []*part) {
+	var sums []resp.Value
+	for _, p := range parts {
+		v, _, _ := resp.ParseValue(p.call.Reply)
+		if sums == nil {
+			sums = v.Values
+			continue
+		}
+		for i := 1; i < min(len(sums), len(v.Values)); i += 2 {
+			a, _ := resp.ParseInt(sums[i].Text)
+			b, _ := resp.ParseInt(v.Values[i].Text)
+			sums[i].Text = strconv.AppendInt(nil, a+b, 10)
+		}
+	}
+	w.Array(len(sums))
+	for _, v := range sums {
+		w.Value(v)
+	}
+}
+
+// writeUnion writes the reply to PUBSUB CHANNELS.
+func writeUnion(w *resp.Writer, parts []*part) {
+	mark, seen := w.Mark(), map[string]bool{}
+	for _, p := range parts {
+		list, _, _ := resp.ParseValue(p.call.Reply)
+		for _, v := range list.Values {
+			if !seen[string(v.Text)] {
+				seen[string(v.Text)] = true
+				w.Value(v)
+			}
+		}
+	}
+	w.InsertArray(mark, len(seen))
 }
 
 // redisError returns the error reply for a part, or nil if it succeeded.

@@ -2,13 +2,10 @@ package forward
 
 import (
 	"bytes"
-	"crypto/sha1"
-	"encoding/hex"
 	"fmt"
-	"net"
-	"strconv"
 	"strings"
 
+	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/command"
@@ -36,6 +33,7 @@ type LocalRedisSession interface {
 	Limit(input *resp.Request) // applies the client's current request limits to input
 	May(args [][]byte) bool    // the client is allowed to run the request now
 	GiveUp() bool              // cancels a blocked command without a reply; false: it already has one
+	Abandon()                  // cancels a blocked or postponed command, unless it has a reply
 	Modern() bool              // the client speaks RESP3
 
 	Command(args [][]byte) *command.Spec // the command of a request; nil: unknown
@@ -55,13 +53,19 @@ type RedisEnv struct {
 	Proxy         func() bool // clients do not speak Redis Cluster, so requests are proxied
 	Count         []byte      // a request, in link protocol CountProtocol, for the number of keys that a node owns
 	CountProtocol uint8
+
+	OneOwner  func() bool // one node owns all slots
+	BeforePop func()      // announces a blocking pop whose reply does not wait for the replicas; nil: no reply waits
 }
 
 // A redisSession wraps a Redis client's local session and redirects or proxies requests for other nodes' keys.
 type redisSession struct {
 	cluster      *Cluster
 	env          *RedisEnv
+	peer         wire.Peer
 	localSession LocalRedisSession
+	current      link.TunnelSession // localSession, or the tunnel that has replaced it
+	whole        wholeState
 	input        resp.Request
 	localInput   []byte // a request that the local session has not consumed yet
 	hasUnread    bool   // input is unread because the local session is blocked
@@ -76,7 +80,9 @@ type redisSession struct {
 
 // OpenRedis creates the session for a new Redis connection.
 func (c *Cluster) OpenRedis(env *RedisEnv, loop int, peer wire.Peer) wire.Session {
-	return &redisSession{cluster: c, env: env, localSession: env.Open(loop, peer), proxy: env.Proxy(), relay: c.newRelay(loop, peer)}
+	local := env.Open(loop, peer)
+	c.Connections.Add(loop, peer.FD)
+	return &redisSession{cluster: c, env: env, peer: peer, localSession: local, current: local, proxy: env.Proxy(), relay: c.newRelay(loop, peer)}
 }
 
 // passesThrough reports whether all input goes to the local session: the node is in no cluster, or was in none when
@@ -87,7 +93,10 @@ func (s *redisSession) passesThrough() bool {
 
 // Feed implements wire.Session.
 func (s *redisSession) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
-	if s.passesThrough() {
+	if s.isWhole() {
+		return s.feedWhole(in, out)
+	}
+	if s.whole.used = true; s.passesThrough() {
 		return s.localSession.Feed(in, out)
 	}
 	if s.relay.waits {
@@ -185,7 +194,7 @@ const (
 func (s *redisSession) request(args [][]byte, out *wire.Out) {
 	s.localSession.RefreshUser()
 	row := s.localSession.Command(args)
-	relays := row != nil && (s.proxy || row.Name == "publish" && !s.multi) // Redis Cluster broadcasts PUBLISH, too
+	relays := row != nil && (s.proxy || !s.multi && (row.Name == "publish" || row.Name == "dbsize")) // Redis Cluster broadcasts PUBLISH, too
 	if relays && s.localSession.Known() && s.tryRelay(row, args, out) {
 		return
 	}
@@ -230,7 +239,7 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 		s.info(args, out)
 		return
 	}
-	if strings.HasPrefix(row.Name, "cluster") && (row.Run == nil || s.localSession.May(args)) { // otherwise the local session refuses it
+	if strings.HasPrefix(row.Name, "cluster") && !readsSlot(row) && (row.Run == nil || s.localSession.May(args)) { // otherwise the local session refuses it
 		s.clusterCommand(args, out)
 		return
 	}
@@ -298,118 +307,13 @@ func (s *redisSession) redirect(row *command.Spec, args [][]byte) string {
 	return redisDown
 }
 
-// clusterCommand answers the CLUSTER subcommands that clients use to discover the nodes.
-func (s *redisSession) clusterCommand(args [][]byte, out *wire.Out) {
-	name, nodes := s.env.Nodes()
-	is := func(sub string, words int) bool { return len(args) == words && command.Equal(args[1], sub) }
-	switch {
-	case is("slots", 2):
-		out.Buf = appendSlots(out.Buf, s.ranges(), name, nodes)
-	case is("nodes", 2):
-		out.Buf = appendBulk(out.Buf, s.nodesText(name, nodes))
-	case is("myid", 2):
-		out.Buf = appendBulk(out.Buf, []byte(redisName(name, s.cluster.env.Self())))
-	case is("keyslot", 3):
-		out.Buf = fmt.Appendf(out.Buf, ":%d\r\n", route.Slot(args[2]))
-	case is("info", 2):
-		table, epoch := s.cluster.env.Router.Load(), uint64(0)
-		if table != nil {
-			epoch = table.Epoch
-		}
-		out.Buf = appendBulk(out.Buf, fmt.Appendf(nil, "cluster_state:ok\r\ncluster_slots_assigned:%d\r\ncluster_slots_ok:%d\r\ncluster_slots_pfail:0\r\n"+
-			"cluster_slots_fail:0\r\ncluster_known_nodes:%d\r\ncluster_size:%d\r\ncluster_current_epoch:%d\r\ncluster_my_epoch:%d\r\n",
-			route.Slots, route.Slots, len(nodes), len(nodes), epoch, epoch))
-	default:
-		out.Buf = append(out.Buf, "-ERR Unknown subcommand or wrong number of arguments. `panda cluster` changes the cluster.\r\n"...)
-	}
-}
-
-func appendBulk(b, text []byte) []byte {
-	return append(append(fmt.Appendf(b, "$%d\r\n", len(text)), text...), '\r', '\n')
-}
-
-// A slotRange is a run of consecutive slots with one owner.
-type slotRange struct {
-	from, to uint16
-	owner    route.NodeID
-}
-
-func (s *redisSession) ranges() (list []slotRange) {
-	table := s.cluster.env.Router.Load()
-	for slot := uint16(0); table != nil && slot < route.Slots; slot++ {
-		owner := table.Owner(slot)
-		if n := len(list); n > 0 && list[n-1].owner == owner {
-			list[n-1].to = slot
-		} else {
-			list = append(list, slotRange{slot, slot, owner})
-		}
-	}
-	return list
-}
-
-// redisName returns a node's ID in Redis Cluster's format of 40 hex digits.
-func redisName(cluster string, id route.NodeID) string {
-	sum := sha1.Sum(fmt.Appendf(nil, "%s %d", cluster, id))
-	return hex.EncodeToString(sum[:])
-}
-
-func appendSlots(b []byte, ranges []slotRange, cluster string, nodes []RedisNode) []byte {
-	texts := map[route.NodeID][]byte{}
-	for _, n := range nodes {
-		host, port, err := net.SplitHostPort(n.Address)
-		if err == nil {
-			texts[n.ID] = fmt.Appendf(nil, "*4\r\n$%d\r\n%s\r\n:%s\r\n$40\r\n%s\r\n*0\r\n", len(host), host, port, redisName(cluster, n.ID))
-		}
-	}
-	count := 0
-	for _, r := range ranges {
-		if texts[r.owner] != nil {
-			count++
-		}
-	}
-	b = fmt.Appendf(b, "*%d\r\n", count)
-	for _, r := range ranges {
-		if text := texts[r.owner]; text != nil {
-			b = append(fmt.Appendf(b, "*3\r\n:%d\r\n:%d\r\n", r.from, r.to), text...)
-		}
-	}
-	return b
-}
-
-// nodesText returns the reply to CLUSTER NODES.
-func (s *redisSession) nodesText(cluster string, nodes []RedisNode) (b []byte) {
-	ranges := s.ranges()
-	for _, n := range nodes {
-		if n.Address == "" { // it does not serve Redis
-			continue
-		}
-		flags, state := "master", "connected"
-		if n.ID == s.cluster.env.Self() {
-			flags = "myself,master"
-		}
-		if !n.Alive {
-			flags, state = flags+",fail", "disconnected"
-		}
-		_, port, _ := net.SplitHostPort(n.Address)
-		b = fmt.Appendf(b, "%s %s@%s %s - 0 0 %d %s", redisName(cluster, n.ID), n.Address, port, flags, n.ID, state)
-		for _, r := range ranges {
-			if r.owner != n.ID {
-				continue
-			}
-			b = strconv.AppendUint(append(b, ' '), uint64(r.from), 10)
-			if r.to != r.from {
-				b = strconv.AppendUint(append(b, '-'), uint64(r.to), 10)
-			}
-		}
-		b = append(b, '\n')
-	}
-	return b
-}
-
 // Resume implements wire.Parked.
 func (s *redisSession) Resume(out *wire.Out) wire.Next {
-	if s.localSession.Killed() {
+	if s.current.Killed() {
 		return wire.Cut
+	}
+	if s.isWhole() {
+		return s.resumeWhole(out)
 	}
 	if s.hasMoved() {
 		return s.endRelay(s.runPending(out), out)
@@ -438,22 +342,24 @@ func (s *redisSession) Resume(out *wire.Out) wire.Next {
 	return next
 }
 
-// Killed implements wire.Killable.
-func (s *redisSession) Killed() bool { return s.localSession.Killed() }
+// Killed implements wire.Killable. It is asked only while output waits.
+func (s *redisSession) Killed() bool {
+	return s.current.Killed() || s.whole.tunnel == nil && s.cluster.Connections.Cutting()
+}
 
 // Interrupts implements wire.Interrupting.
-func (s *redisSession) Interrupts() bool { return s.localSession.Interrupts() }
+func (s *redisSession) Interrupts() bool { return s.current.Interrupts() }
 
 // OutputBudget implements wire.Buffering.
-func (s *redisSession) OutputBudget() *wire.Budget { return s.localSession.OutputBudget() }
+func (s *redisSession) OutputBudget() *wire.Budget { return s.current.OutputBudget() }
 
 // OutputWaits implements wire.Buffering.
 func (s *redisSession) OutputWaits(bytes, nowMS int64) bool {
-	return s.localSession.OutputWaits(bytes, nowMS)
+	return s.current.OutputWaits(bytes, nowMS)
 }
 
 // OutputDropped implements wire.Buffering.
-func (s *redisSession) OutputDropped(bytes int64) { s.localSession.OutputDropped(bytes) }
+func (s *redisSession) OutputDropped(bytes int64) { s.current.OutputDropped(bytes) }
 
 // Body implements wire.Session.
 func (s *redisSession) Body(dst [][]byte) [][]byte {
@@ -463,8 +369,8 @@ func (s *redisSession) Body(dst [][]byte) [][]byte {
 		}
 		return dst
 	}
-	if s.passesThrough() {
-		return s.localSession.Body(dst)
+	if s.passesThrough() || s.isWhole() {
+		return s.current.Body(dst)
 	}
 	return dst
 }
@@ -486,5 +392,9 @@ func (s *redisSession) Close(why wire.Reason) {
 	}
 	s.relay.closeDedicated()
 	s.endWaiting()
-	s.localSession.Close(why)
+	s.cluster.Connections.Remove(s.peer.FD)
+	if t := s.whole.tunnel; t != nil && s.current != link.TunnelSession(t) {
+		t.Close(why)
+	}
+	s.current.Close(why)
 }

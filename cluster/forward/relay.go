@@ -31,6 +31,7 @@ const (
 var broadcastCommands = map[string]mergeKind{
 	"flushall": mergeSame, "flushdb": mergeSame, "publish": mergeSum, "spublish": mergeSum, "dbsize": mergeSum, "keys": mergeKeys,
 	"script|load": mergeSame, "script|flush": mergeSame, "function|load": mergeSame, "function|delete": mergeSame, "function|flush": mergeSame, "function|restore": mergeSame,
+	"pubsub|numsub": mergeCounts, "pubsub|shardnumsub": mergeCounts, "pubsub|numpat": mergeSum, "pubsub|channels": mergeUnion, "pubsub|shardchannels": mergeUnion,
 }
 
 // splitCommands lists the commands whose keys may be in several slots.
@@ -165,6 +166,9 @@ func (s *redisSession) relaySplit(table *route.Table, row *command.Spec, how mer
 // relayAll sends a request to all nodes.
 func (s *redisSession) relayAll(table *route.Table, how mergeKind, args [][]byte, out *wire.Out) {
 	nodes := s.liveNodes()
+	if !s.proxy && command.Equal(args[0], "dbsize") { // clients of Redis Cluster add up all nodes themselves
+		nodes = []route.NodeID{s.cluster.env.Self()}
+	}
 	for i, id := range nodes {
 		p := s.relayPart(table, nil, 0, out)
 		p.target.Anywhere, p.node, p.table = true, id, table

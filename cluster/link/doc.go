@@ -17,6 +17,7 @@
 //   - A Poller lets an event loop read and write its Clients without TLS. Otherwise goroutines do.
 //   - A Call is a request in flight with its reply, and a Batch counts the calls that one session waits for.
 //   - A Server creates the sessions for connections from other nodes (session.go).
+//   - A tunnel is a connection that carries one client's bytes unchanged (tunnel.go).
 //
 // # Layout
 //

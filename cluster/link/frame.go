@@ -16,6 +16,7 @@ const (
 	flagAnywhere              // it concerns no slot
 	flagMany                  // it concerns other slots, too
 	flagDedicated             // the connection has no other stream, so its session may block indefinitely
+	flagTunnel                // the connection becomes a tunnel
 )
 
 // Reply flags.

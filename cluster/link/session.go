@@ -19,6 +19,9 @@ type Server struct {
 	// Open creates a session of each protocol. The client was authenticated by the node that it is connected to.
 	Open []func(loop int, peer wire.Peer) wire.Session
 
+	// Tunnel creates the session for a client of another node, who has yet to log in. It may return nil to refuse.
+	Tunnel func(loop int, peer wire.Peer) TunnelSession
+
 	// Owns reports whether this node executes a slot's requests for a node with the given epoch. nil means that it
 	// does.
 	Owns func(epoch uint32, slot uint16) bool
@@ -66,6 +69,7 @@ type session struct {
 	loop    int
 	peer    wire.Peer
 	streams map[uint32]wire.Session
+	tunnel  TunnelSession // serves the whole connection
 
 	trusted bool // it began with a secret
 	refused bool // an unknown protocol was logged
@@ -82,6 +86,9 @@ type session struct {
 
 // Feed implements wire.Session.
 func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
+	if s.tunnel != nil {
+		return s.tunnel.Feed(in, out)
+	}
 	if !s.trusted {
 		if len(in) < SecretLen {
 			return 0, wire.More
@@ -96,7 +103,12 @@ func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 			if len(in)-n < requestHead {
 				return n, wire.More
 			}
-			if !s.begin(parseRequest(in[n:])) {
+			r := parseRequest(in[n:])
+			if r.flags&flagTunnel != 0 {
+				used, next := s.beginTunnel(r, in[n:], out)
+				return n + used, next
+			}
+			if !s.begin(r) {
 				return n, wire.Cut
 			}
 			n += requestHead
@@ -242,6 +254,9 @@ func (s *session) endReply(out *wire.Out, more uint8) {
 
 // Body implements wire.Session.
 func (s *session) Body(dst [][]byte) [][]byte {
+	if s.tunnel != nil {
+		return s.tunnel.Body(dst)
+	}
 	if !s.busy || s.current == nil {
 		return dst
 	}
@@ -258,6 +273,9 @@ func (s *session) Body(dst [][]byte) [][]byte {
 
 // Filled implements wire.Session.
 func (s *session) Filled(n int, out *wire.Out) wire.Next {
+	if s.tunnel != nil {
+		return s.tunnel.Filled(n, out)
+	}
 	s.beginReply(out)
 	s.left -= n
 	_, next := s.after(s.current.Filled(n, out), 0, 0, out)
@@ -266,6 +284,9 @@ func (s *session) Filled(n int, out *wire.Out) wire.Next {
 
 // Resume implements wire.Parked.
 func (s *session) Resume(out *wire.Out) wire.Next {
+	if s.tunnel != nil {
+		return s.tunnel.Resume(out)
+	}
 	p, ok := s.current.(wire.Parked)
 	if !s.busy || !ok {
 		return wire.More
@@ -306,10 +327,15 @@ type Waiter interface {
 }
 
 // Killed implements wire.Killable.
-func (s *session) Killed() bool { return s.server.Connections.Cutting() }
+func (s *session) Killed() bool {
+	return s.server.Connections.Cutting() || s.tunnel != nil && s.tunnel.Killed()
+}
 
 // Close implements wire.Session.
 func (s *session) Close(why wire.Reason) {
+	if s.tunnel != nil {
+		s.tunnel.Close(why)
+	}
 	s.endWait()
 	s.server.Connections.Remove(s.peer.FD)
 	for _, c := range s.streams {

@@ -45,6 +45,7 @@ type Config struct {
 	Backup        func(net.Conn)                                  // serves another member's DialBackup; may be nil
 	Reports       map[string]func(context.Context) (any, error)   // the reports that operators may request from each node
 	Queries       map[string]func(request []byte) ([]byte, error) // what other members may ask, see Node.Query
+	Databases     func() []uint16                                 // for topology.State.Databases
 	Pause         func() time.Duration                            // the longest time that a slot's requests waited during a handover
 	Copied        func() int64                                    // bytes that this node has copied to others
 	Lost          func() int64                                    // changes received from nodes that no longer owned their slots

@@ -40,7 +40,12 @@ var (
 )
 
 // Init creates a cluster with this node as its first member.
-func (n *Node) Init(copies int) error {
+func (n *Node) Init(copies int) error { return n.initCluster(copies, false) }
+
+// InitOneOwner is Init for a cluster in which one node owns all slots.
+func (n *Node) InitOneOwner(copies int) error { return n.initCluster(copies, true) }
+
+func (n *Node) initCluster(copies int, oneOwner bool) error {
 	n.membership.Lock()
 	defer n.membership.Unlock()
 	if n.Self() != 0 {
@@ -60,6 +65,9 @@ func (n *Node) Init(copies int) error {
 	first := &topology.State{
 		Cluster: base64.RawURLEncoding.EncodeToString(name), Copies: copies, Last: 1, Keys: [][]byte{key},
 		Secure: n.config.Secure, CA: ca, CAKey: caKey,
+	}
+	if oneOwner {
+		first.OneOwner, first.Databases = true, n.config.Databases()
 	}
 	m := n.describe()
 	m.ID = 1
@@ -503,8 +511,8 @@ func (a *joinRequest) addMember(s *topology.State, now time.Time) (route.NodeID,
 	if s.Secure != a.Secure {
 		return 0, fmt.Errorf("the cluster uses TLS between nodes: %v; cluster.tls of the new node says otherwise", s.Secure)
 	}
-	if s.MySQL != nil && a.Format < topology.FormatMySQL {
-		return 0, errors.New("this cluster serves MySQL, which the new node's version of panda cannot; upgrade it first")
+	if (s.MySQL != nil || s.OneOwner) && a.Format < topology.FormatMySQL {
+		return 0, errors.New("this cluster serves MySQL or has one owner, which the new node's version of panda does not support; upgrade it first")
 	}
 	key := sha256.Sum256(a.Public)
 	for _, u := range s.Used {

@@ -13,7 +13,8 @@ import (
 
 // A query is a request with a body that one member answers for another, such as a page of its keys.
 
-var errUnknownQuery = errors.New("its version is too old for this")
+// ErrUnknownQuery is the answer of a member of an older release.
+var ErrUnknownQuery = errors.New("its version is too old for this")
 
 // Query sends a query to a member, which may be this node, and returns its answer. Members of releases before
 // Config.Queries answer with an error.
@@ -29,7 +30,7 @@ func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request 
 	if _, unreachable := errors.AsType[*url.Error](err); unreachable {
 		err = errSilent
 	} else if err != nil && strings.HasPrefix(err.Error(), "404 ") { // net/http's reply for an unknown path
-		err = errUnknownQuery
+		err = ErrUnknownQuery
 	}
 	return reply, err
 }
@@ -37,7 +38,7 @@ func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request 
 func (n *Node) answerQuery(name string, request []byte) ([]byte, error) {
 	answer := n.config.Queries[name]
 	if answer == nil {
-		return nil, errUnknownQuery
+		return nil, ErrUnknownQuery
 	}
 	return answer(request)
 }

@@ -20,11 +20,12 @@ type Status struct {
 	Epoch   uint64       `json:"epoch"`
 	Copies  int          `json:"copies"`
 	TLS     bool         `json:"tls"`
-	Missing int          `json:"missing_replicas"` // being copied, or waiting for a dead node
-	Waiting int          `json:"waiting_replicas"` // those of Missing that belong to dead nodes
-	PauseMS float64      `json:"longest_pause_ms"` // of a slot handed over by a live node
-	Copied  int64        `json:"copied_bytes"`     // sent by this node in full syncs
-	Lost    int64        `json:"lost_changes"`     // rejected because this node already owned their slots
+	Owner   route.NodeID `json:"one_owner,omitempty"` // of all slots, in a cluster with one owner
+	Missing int          `json:"missing_replicas"`    // being copied, or waiting for a dead node
+	Waiting int          `json:"waiting_replicas"`    // those of Missing that belong to dead nodes
+	PauseMS float64      `json:"longest_pause_ms"`    // of a slot handed over by a live node
+	Copied  int64        `json:"copied_bytes"`        // sent by this node in full syncs
+	Lost    int64        `json:"lost_changes"`        // rejected because this node already owned their slots
 	Nodes   []NodeStatus `json:"nodes"`
 }
 
@@ -60,6 +61,9 @@ func (n *Node) Status() Status {
 	st := Status{Cluster: s.Cluster, Self: n.Self(), Leader: leaderOf(s, n.Self(), l.Leader(), g.Peers()), Epoch: s.Epoch, Copies: s.Copies, TLS: s.Secure}
 	if s.Table != nil && s.Target != nil {
 		st.Missing, st.Waiting = s.Target.Moved(s.Table), countWaitingReplicas(s)
+		if s.OneOwner {
+			st.Owner = s.Table.Owner(0)
+		}
 	}
 	if n.config.Pause != nil {
 		st.PauseMS = n.config.Pause().Seconds() * 1000
@@ -137,12 +141,13 @@ const (
 
 // An Order is an operator's command.
 type Order struct {
-	Name    string       `json:"name"`    // init, join, replace, token, drain, resume, leave, copies, keys
-	Copies  int          `json:"copies"`  // init, copies
-	Address string       `json:"address"` // join, replace
-	Token   string       `json:"token"`   // join, replace
-	Node    route.NodeID `json:"node"`    // replace, drain, resume, leave; 0: the node that receives the order
-	Force   bool         `json:"force"`   // leave
+	Name     string       `json:"name"`                // init, join, replace, token, drain, resume, leave, copies, keys
+	Copies   int          `json:"copies"`              // init, copies
+	Address  string       `json:"address"`             // join, replace
+	Token    string       `json:"token"`               // join, replace
+	Node     route.NodeID `json:"node"`                // replace, drain, resume, leave; 0: the node that receives the order
+	OneOwner bool         `json:"one_owner,omitempty"` // init
+	Force    bool         `json:"force"`               // leave
 }
 
 // Handler returns the HTTP handler for operators.
@@ -197,7 +202,7 @@ func (n *Node) runOrder(ctx context.Context, o Order) (token string, err error) 
 	}
 	switch o.Name {
 	case "init":
-		return "", n.Init(max(o.Copies, 1))
+		return "", n.initCluster(max(o.Copies, 1), o.OneOwner)
 	case "token":
 		return n.Token(ctx)
 	case "drain":

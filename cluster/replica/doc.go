@@ -59,6 +59,8 @@
 // that may still be running, and reconciles the replicas: it fetches the dead owner's last changes that it
 // lacks, and sends the others those that they lack (failover.go).
 //
+// Where one node owns all slots, a failover keeps each command whole (oneowner.go).
+//
 // # Anti-entropy
 //
 // Every ten minutes, and after a failover, the owner compares per-slot checksums with its replicas and has

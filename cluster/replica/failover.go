@@ -178,7 +178,7 @@ func (r *Replicator) catchUpReplica(ctx context.Context, s *topology.State, numb
 func (r *Replicator) sendMissed(ctx context.Context, id route.NodeID, epoch, number uint64, records []byte) error {
 	for len(records) > 0 {
 		n := 0
-		for n < len(records) && n < frameBytes {
+		for n < len(records) && (n < frameBytes || r.OneOwner()) {
 			_, _, size := record.Peek(records[n:])
 			n += size
 		}

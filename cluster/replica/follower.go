@@ -100,7 +100,7 @@ func (f *follower) append(kind byte, round, epoch uint64, record []byte, most in
 	if f.building = append(f.building, record...); kind == frameRecords {
 		f.lastChange = f.sealed + 1
 	}
-	if len(f.building) >= most {
+	if len(f.building) >= most && (kind != frameRecords || !f.sender.ownership.whole.Load()) {
 		f.seal()
 	}
 }

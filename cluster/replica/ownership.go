@@ -18,6 +18,7 @@ type ownership struct {
 	startReconcile func() // starts Replicator.reconcileAll
 
 	// Written under mu, and read without it.
+	whole       atomic.Bool   // one node owns all slots; see oneowner.go
 	closedCount atomic.Int64  // number of closed slots
 	closed      atomicSlotSet // owned, and not served yet
 	mine        atomicSlotSet // owned in the adopted state or in a later one

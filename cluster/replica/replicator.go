@@ -62,6 +62,8 @@ type Env struct {
 
 	WakeLoop func(loop int) // resumes a loop's sessions that wait for the log
 
+	DatabasesChanged func() // Store.Databases has changed
+
 	// Logged is the last group that the log has on disk; nil if no reply waits for that. Full reports to a loop that the
 	// log has no room, as worker.Log does; nil if there is no log.
 	Logged *atomic.Uint64
@@ -107,7 +109,11 @@ type Replicator struct {
 	rounds       atomic.Uint32 // begun by this node
 	attached     atomic.Bool   // changes are being replicated
 	lost         atomic.Int64  // changes received from nodes that no longer owned their slots
-	suspectSlots chan slotSet  // for anti-entropy to compare soon
+	applying     atomic.Bool   // see beginWhole
+	repliesFirst atomic.Bool   // see BeforePop
+	failedOver   atomic.Int64  // see LastFailover
+	deposed      atomic.Int64
+	suspectSlots chan slotSet // for anti-entropy to compare soon
 }
 
 // New returns a Replicator that does nothing before Follow.
@@ -168,7 +174,7 @@ func (r *Replicator) Wake(int) { r.nudge() }
 
 // Ready reports whether this node may execute requests for a slot that it owns.
 func (r *Replicator) Ready(slot uint16) bool {
-	return r.ownership.isOpen(slot) && (r.env.Leased == nil || r.env.Leased())
+	return r.ownership.isOpen(slot) && (!r.OneOwner() || r.servesWhole()) && (r.env.Leased == nil || r.env.Leased())
 }
 
 // Owns reports whether this node executes a slot's requests for a node whose table has the given epoch.
@@ -199,6 +205,8 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 	defer o.mu.Unlock()
 	old := o.latest
 	o.latest = s
+	o.whole.Store(s.OneOwner)
+	r.noteFailovers(old, s)
 	published = func() { r.publish(s) }
 	if s.Table == nil {
 		r.emptyStale()

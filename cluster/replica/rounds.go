@@ -24,6 +24,8 @@ type receiverState struct {
 	copiedUpTo [route.Slots]uint64        // sequences up to here are in the running copy, or deleted
 	minEpoch   [route.Slots]uint64        // first epoch of the owner that began the round; older changes are rejected
 	backlog    backlog
+
+	acceptsFrame bool // with one owner: the frame at hand is applied
 }
 
 // A round is one attempt of an owner to bring a node up to date. Its number fences off earlier attempts.
@@ -139,7 +141,7 @@ func (r *Replicator) shouldApply(kind byte, epoch, round, number uint64, what re
 		seq++
 	}
 	switch {
-	case r.ownership.executes(slot):
+	case r.rejects(slot):
 		return false, true
 	case kind == frameItems:
 		return r.round[slot].Load() == round && r.items[slot] < number, false // a repeated frame could restore a deleted item
@@ -149,6 +151,14 @@ func (r *Replicator) shouldApply(kind byte, epoch, round, number uint64, what re
 		return false, true
 	}
 	return seq > max(r.last[slot].Load(), r.copiedUpTo[slot]), false
+}
+
+// rejects reports whether a change is too late, because this node executes its slot. applyMu is held.
+func (r *Replicator) rejects(slot uint16) bool {
+	if r.OneOwner() {
+		return !r.acceptsFrame
+	}
+	return r.ownership.executes(slot)
 }
 
 // applicable holds the records of a frame that must be applied.
@@ -203,7 +213,7 @@ func (r *Replicator) appendFlush(dst, b []byte, epoch uint64) []byte {
 	all, _ := record.ParseChecked(b)
 	var marks []byte
 	for mark := range record.Marks(all.Value) {
-		if slot := uint16(mark & slotMask); epoch >= r.minEpoch[slot] && !r.ownership.executes(slot) {
+		if slot := uint16(mark & slotMask); epoch >= r.minEpoch[slot] && !r.rejects(slot) {
 			marks = record.AppendMark(marks, mark)
 		}
 	}

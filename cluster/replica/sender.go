@@ -33,9 +33,10 @@ type sender struct {
 	changes        []change
 	commitPoints   []commitPoint // unconfirmed groups
 	confirmedGroup record.Group  // the last confirmed group
-	batching       bool          // newer changes wait for a confirmation, see isBatching
-	replan         bool          // syncs must be planned again
-	unplanned      int64         // closedCount when planSyncs last skipped a closed slot
+	confirmations  confirmations
+	batching       bool  // newer changes wait for a confirmation, see isBatching
+	replan         bool  // syncs must be planned again
+	unplanned      int64 // closedCount when planSyncs last skipped a closed slot
 
 	adopted    atomic.Uint64 // epoch of state
 	hintStatus atomic.Pointer[[]Hint]
@@ -68,7 +69,9 @@ func (snd *sender) run() {
 			sent = snd.stepSync(c) || sent
 		}
 		snd.sendHintBackups()
+		snd.markConfirmations()
 		sent = snd.pumpFollowers() || sent
+		snd.answerConfirmations()
 		snd.ownership.failOverOverdue()
 		snd.verifyInherited()
 		snd.updateHintStatus()
@@ -126,6 +129,9 @@ func (snd *sender) drain() (any bool) {
 		case records == nil:
 			return any
 		default:
+			if snd.r.repliesFirst.Load() {
+				snd.awaitReplies()
+			}
 			snd.send(records)
 			any = true
 		}
@@ -177,6 +183,11 @@ func (snd *sender) send(records []byte) {
 		}
 		for _, h := range g.hints {
 			h.add(records[c.from:c.to])
+		}
+	}
+	for _, f := range snd.followers {
+		if len(f.building) >= frameBytes { // with one owner, frames end only here
+			f.seal()
 		}
 	}
 }

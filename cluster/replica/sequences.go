@@ -113,13 +113,14 @@ func (r *Replicator) answerQuery(b, ask []byte) []byte {
 	case n == nil || !r.beginRound(n):
 		return append(b, errStaleRound.Error()...)
 	}
-	ahead := false
+	ahead, gaps := false, false
 	for slot := range r.last {
 		last := r.last[slot].Load()
 		b = binary.LittleEndian.AppendUint64(b, last)
 		ahead = ahead || n.slots.has(uint16(slot)) && last > n.from[slot]
+		gaps = gaps || last > n.from[slot] && (r.backlog.gone[slot] > n.from[slot] || r.backlog.upTo[slot] != last)
 	}
-	if ahead {
+	if ahead && !(gaps && r.OneOwner()) {
 		b = r.backlog.appendSince(b, &n.slots, &n.from)
 	}
 	return b

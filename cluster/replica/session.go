@@ -173,7 +173,7 @@ func (s *session) reset(b, in []byte, out *wire.Out) (n int, next wire.Next) {
 	}
 	defer s.r.applyMu.Unlock()
 	round := parseRound(b)
-	if round == nil || !s.r.beginCopy(round) {
+	if round == nil || s.r.adoptDatabases(s.loop, out.NowMS) != nil || !s.r.beginCopy(round) {
 		out.Buf = append(out.Buf, errStaleRound.Error()...)
 		s.done()
 		return len(in), wire.More
@@ -281,6 +281,10 @@ func (s *session) done() {
 // applyRecords applies complete records, except late ones. It returns how many changes were lost because their
 // sender no longer owned the slots.
 func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err error) {
+	if s.r.OneOwner() {
+		s.r.acceptsFrame = s.r.beginWhole()
+		defer s.r.endWhole()
+	}
 	f, err := s.r.filterRecords(kind, frameEpoch(s.frame), b)
 	if err != nil {
 		return 0, err

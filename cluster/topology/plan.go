@@ -26,7 +26,11 @@ func (s *State) Rebalance() {
 	if old == nil {
 		old = s.Table
 	}
-	s.Target = route.Place(old, s.PlacementMembers(), s.Copies)
+	if s.OneOwner {
+		s.rebalanceWhole()
+	} else {
+		s.Target = route.Place(old, s.PlacementMembers(), s.Copies)
+	}
 	s.updateRows(func(_ uint16, row []route.NodeID) []route.NodeID { return row })
 	s.PlanShards()
 }
@@ -35,6 +39,10 @@ func (s *State) Rebalance() {
 func (s *State) updateRows(f func(slot uint16, row []route.NodeID) []route.NodeID) {
 	if s.Table == nil {
 		s.Table = new(route.Table)
+	}
+	if s.OneOwner {
+		s.updateWhole(f)
+		return
 	}
 	rows := map[uint16][]route.NodeID{}
 	var changed []uint16
@@ -255,7 +263,7 @@ func (s *State) AddReplicas(c *Copy) {
 		return
 	}
 	listed := slotSet(c.Slots)
-	s.updateRows(func(slot uint16, row []route.NodeID) []route.NodeID {
+	s.updateReplicas(func(slot uint16, row []route.NodeID) []route.NodeID {
 		if !listed[slot] || len(row) == 0 || row[0] != c.From || slices.Contains(row, c.To) || !s.Target.Has(slot, c.To) {
 			return row
 		}
@@ -272,7 +280,7 @@ func (s *State) RemoveStaleReplicas(c *Copy) {
 		to.Missed = s.Epoch + 1
 	}
 	listed := slotSet(c.Slots)
-	s.updateRows(func(slot uint16, row []route.NodeID) []route.NodeID {
+	s.updateReplicas(func(slot uint16, row []route.NodeID) []route.NodeID {
 		if !listed[slot] || len(row) == 0 || row[0] == c.To {
 			return row
 		}

@@ -82,6 +82,10 @@ type State struct {
 
 	MySQL *MySQL `json:"mysql,omitempty"` // nil: the cluster holds keys only
 
+	// OneOwner gives all slots to one node; see oneowner.go. Databases is then the first node's slab.Store.Databases.
+	OneOwner  bool     `json:"one_owner,omitempty"`
+	Databases []uint16 `json:"databases,omitempty"`
+
 	Table  *route.Table `json:"-"` // the current placement
 	Target *route.Table `json:"-"` // the intended placement: owners copy what is missing
 }

@@ -1,6 +1,10 @@
 package object
 
-import "github.com/pandabeardb/panda/slab"
+import (
+	"bytes"
+
+	"github.com/pandabeardb/panda/slab"
+)
 
 // DatabasesMax is how many databases clients can select. The numbers above are the store's own.
 const DatabasesMax = slab.CacheDB
@@ -11,6 +15,28 @@ const DatabasesMax = slab.CacheDB
 func (s *Space) Flush(dbs ...uint16) error {
 	s.End()
 	return s.moved(s.held.FlushDatabases(s.nowMS, dbs...))
+}
+
+// FlushInPlace is Flush for a store with replicas, which follow removals but not a change of where a database is
+// stored. It removes the keys one by one, except in the store's database 0. LockEvery holds.
+func (s *Space) FlushInPlace(dbs ...uint16) (err error) {
+	var names [][]byte
+	for _, db := range dbs {
+		if s.Select(db); s.db == slab.CacheDB {
+			err = s.Flush(db)
+			continue
+		}
+		var count [1]slab.KeyCount
+		s.Count(count[:], db, s.nowMS)
+		for cursor, more := uint64(0), count[0].Keys > 0; more; more = cursor != 0 {
+			names = names[:0]
+			cursor = s.Walk(cursor, 64, func(name []byte, _ Type) { names = append(names, bytes.Clone(name)) })
+			for _, name := range names {
+				s.Remove(name)
+			}
+		}
+	}
+	return err
 }
 
 // Swap has two databases change places.

@@ -6,6 +6,7 @@
 #	redis-clients.sh install
 #
 # Those that are called cluster-… want a node of a cluster of three, and are only run when they are named.
+# Those called queue-… enqueue and run $JOBS jobs, and list their numbers in the files $JOBS_DIR/sent and done.
 # The clients come from the package registries into .cache/peers/redis-clients: nothing is installed
 # on the system. What could not be had is named, and left out. It fails when a program does, or says
 # something else than with Redis.
@@ -92,7 +93,7 @@ php() {
 ruby() {
 	libraries=$root/usr/lib/ruby/vendor_ruby:$(echo "$root"/usr/lib/ruby/3.*):$(echo "$root"/usr/lib/*-linux-gnu/ruby/3.*)
 	gems=/usr/share/rubygems-integration/all
-	RUBYLIB=$libraries GEM_PATH=$root$gems:$gems within "$(had /usr/bin/ruby3.1)" "$programs/ruby/check.rb" "$@"
+	RUBYLIB=$libraries GEM_PATH=$root$gems:$gems within "$(had /usr/bin/ruby3.1)" "$@"
 }
 
 root=$cache/debian/root
@@ -104,6 +105,12 @@ if [ "$host" = install ]; then # what cannot be had is named when it is wanted
 	done
 	exit 0
 fi
+case $wanted in # they run until they are killed
+queue-rq | queue-celery) python && cd "$programs/python" && exec "$cache/python/bin/python" -B jobs.py "${wanted#queue-}" "$host" "$port" ;;
+queue-bullmq) node_modules && exec node "$cache/node/jobs.mjs" "$host" "$port" ;;
+queue-sidekiq) debian && ruby "$programs/ruby/jobs.rb" "$host" "$port" ;;
+esac
+case $wanted in queue-*) exit 1 ;; esac
 work=$(mktemp -d)
 original=
 trap '[ -z "$original" ] || kill "$original"; rm -rf "$work"' EXIT
@@ -146,7 +153,7 @@ for program in $wanted; do
 	go) run go-redis go_program timeout 100 "$cache/go/program" ;;
 	c) run hiredis c_program timeout 100 "$cache/check" ;;
 	php) run 'phpredis, Predis, Laravel queues' debian php ;;
-	ruby) run 'redis-rb, Sidekiq' debian ruby ;;
+	ruby) run 'redis-rb, Sidekiq' debian ruby "$programs/ruby/check.rb" ;;
 	java) run 'Jedis, Lettuce, Redisson, Spring Session' java_classes timeout 200 java -cp "$cache/java/classes:$cache/java/jars/*" Check ;;
 	redisson) run "Redisson's scripts" java_classes timeout 200 java -cp "$cache/java/classes:$cache/java/jars/*" Scripts ;;
 	cluster-python) run "redis-py's cluster" python timeout 100 "$cache/python/bin/python" "$programs/python/cluster.py" ;;

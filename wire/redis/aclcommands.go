@@ -9,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/command"
 	"github.com/pandabeardb/panda/wire/redis/conf"
+	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
 // openUsers reads the users of the configuration, or of the file that it names.
@@ -53,7 +54,9 @@ func (srv *Server) usersChanged(by *session) {
 		s.newUser.Store(u)
 		s.nudge()
 	}
-	by.takeUser()
+	if by != nil {
+		by.takeUser()
+	}
 	srv.hub.Each(func(kind subscriptionKind, name string, s *session) {
 		if u := srv.users.Find(s.shown.userText()); u != nil && !u.ChannelAllowed(name, kind == patternSubscription) {
 			s.kill(by)
@@ -104,12 +107,13 @@ func aclSetUser(c *command.Call) {
 	for _, a := range c.Args[3:] {
 		rules = append(rules, string(a))
 	}
-	if err := s.worker.server.users.Set(name, rules); err != nil {
+	srv := s.worker.server
+	if err := srv.changeUsers(c.Args[2:3], func() error { return srv.users.Set(name, rules) }); err != nil {
 		c.Error("ERR " + err.Error())
 		return
 	}
-	s.worker.server.usersChanged(s)
-	c.OK()
+	srv.usersChanged(s)
+	replyWhenShared(c, false, (*resp.Writer).OK)
 }
 
 func aclDelUser(c *command.Call) {
@@ -121,15 +125,18 @@ func aclDelUser(c *command.Call) {
 			return
 		}
 	}
-	for _, a := range c.Args[2:] {
-		if srv.users.Delete(string(a)) {
-			n++
+	_ = srv.changeUsers(c.Args[2:], func() error {
+		for _, a := range c.Args[2:] {
+			if srv.users.Delete(string(a)) {
+				n++
+			}
 		}
-	}
+		return nil
+	})
 	if n > 0 {
 		srv.usersChanged(s)
 	}
-	c.Int(n)
+	replyWhenShared(c, false, func(w *resp.Writer) { w.Int(n) })
 }
 
 func aclLoad(c *command.Call) {
@@ -138,7 +145,7 @@ func aclLoad(c *command.Call) {
 		c.Error(errNoFile)
 		return
 	}
-	if err := s.worker.server.loadUsers(); err != nil {
+	if err := s.worker.server.changeUsers(nil, s.worker.server.loadUsers); err != nil {
 		c.Error("ERR " + err.Error())
 		return
 	}
@@ -148,7 +155,7 @@ func aclLoad(c *command.Call) {
 		}
 	}
 	s.worker.server.usersChanged(s)
-	c.OK()
+	replyWhenShared(c, false, (*resp.Writer).OK)
 }
 
 func aclSave(c *command.Call) {
@@ -158,11 +165,15 @@ func aclSave(c *command.Call) {
 		c.Error(errNoFile)
 		return
 	}
-	if err := conf.WriteFile(name, strings.Join(srv.users.Lines(), "\n")+"\n"); err != nil {
+	if err := saveUsers(name, srv.users); err != nil {
 		c.Error("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
 		return
 	}
-	c.OK()
+	replyWhenShared(c, true, (*resp.Writer).OK)
+}
+
+func saveUsers(file string, users *acl.Users) error {
+	return conf.WriteFile(file, strings.Join(users.Lines(), "\n")+"\n")
 }
 
 func usersCommands(run func(*acl.Users, *command.Call)) func(*command.Call) {

@@ -2,7 +2,9 @@ package redis
 
 import (
 	"strconv"
+	"time"
 
+	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/slab/slots"
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
@@ -10,12 +12,22 @@ import (
 // Cluster describes the node's place in a cluster. Package cluster/forward routes a request by the
 // keys that it names; the checks in this file cover the keys that a command finds by itself.
 type Cluster interface {
-	// Member reports whether the node belongs to a cluster, which has database 0 only.
+	// Member reports whether the node belongs to a cluster.
 	Member() bool
 	// Owns reports whether this node executes the requests of a slot.
 	Owns(slot uint16) bool
 	// Partial reports whether clients see one keyspace of which other nodes own a part.
 	Partial() bool
+	// Whole reports whether this node executes all requests of its clients, which then see a single server.
+	Whole() bool
+	// OwnSlots returns the slots that the table gives to this node, and whether clients speak Redis Cluster.
+	OwnSlots() (owns func(slot uint16) bool, redirects bool)
+	// Confirm returns how many replicas have the changes made so far. It waits a moment for enough of them. lost means
+	// that a failover may have lost changes made shortly before since.
+	Confirm(enough int, since time.Time) (replicas int, lost bool)
+	// ShareDefinitions passes changed users and functions to the live nodes, and waits for them. With save, they write
+	// their ACL files.
+	ShareDefinitions(save bool) error
 	// Publish passes a message to the other nodes' subscribers; false: too many are under way.
 	Publish(loop int, command string, channel, message []byte) bool
 }
@@ -25,10 +37,88 @@ const (
 	errSelectInCluster  = "ERR SELECT is not allowed in cluster mode"
 )
 
-// InCluster reports whether the node belongs to a cluster.
+// isMember reports whether the node belongs to a cluster of any kind.
+func (srv *Server) isMember() bool { return srv.env.Cluster != nil && srv.env.Cluster.Member() }
+
+// InCluster reports whether the node belongs to a cluster that routes requests by key, and has database 0 only.
 func (s *session) InCluster() bool {
-	c := s.worker.server.env.Cluster
-	return c != nil && c.Member()
+	return s.worker.server.isMember() && !s.worker.server.env.Cluster.Whole()
+}
+
+// Abandon cancels a blocked or postponed command, unless it has a reply.
+func (s *session) Abandon() {
+	s.forgetPostponed()
+	s.GiveUp()
+}
+
+// ownSlots returns the slots that this node owns, and whether it hides the keys of the others, of which it has replicas.
+func (w *worker) ownSlots() (owns func(slot uint16) bool, hides bool) {
+	if !w.server.isMember() {
+		return nil, false
+	}
+	return w.server.env.Cluster.OwnSlots()
+}
+
+// walkSlot calls f with this node's keys of the slot that a CLUSTER subcommand names. It reports false after an error.
+func walkSlot(c *command.Call, invalid string, f func(name []byte)) bool {
+	s := of(c)
+	if !s.InCluster() {
+		noCluster(c)
+		return false
+	}
+	n, ok := c.IntArg(2)
+	if !ok {
+		return false
+	}
+	if n < 0 || n >= slots.Count {
+		c.Error(invalid)
+		return false
+	}
+	w, slot := s.worker, uint16(n)
+	if owns, _ := w.server.env.Cluster.OwnSlots(); !owns(slot) {
+		return true
+	}
+	if !w.locked {
+		w.space.SetTime(c.NowMS)
+	}
+	for cursor, end := w.server.env.Store.SlotCursors(slot); ; {
+		cursor = w.space.Walk(cursor, walkBuckets, func(name []byte, _ object.Type) {
+			if slots.Of(name) == slot {
+				f(name)
+			}
+		})
+		if cursor == 0 || cursor >= end {
+			return true
+		}
+	}
+}
+
+func countKeysInSlot(c *command.Call) {
+	n := int64(0)
+	if walkSlot(c, "ERR Invalid slot", func([]byte) { n++ }) {
+		c.Int(n)
+	}
+}
+
+func getKeysInSlot(c *command.Call) {
+	const invalid = "ERR Invalid slot or number of keys"
+	most, ok := c.IntArg(3)
+	if !ok {
+		return
+	}
+	if most < 0 {
+		c.Error(invalid)
+		return
+	}
+	mark, n := c.Mark(), 0
+	if walkSlot(c, invalid, func(name []byte) {
+		if int64(n) < most {
+			c.Bulk(name)
+			n++
+		}
+	}) {
+		c.InsertArray(mark, n)
+	}
 }
 
 // OwnsKey reports whether a command that was routed here by the key routed may also use key.

@@ -3,6 +3,7 @@ package redis
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
@@ -26,11 +27,33 @@ func (s *session) AskCopies() int64 {
 
 // waitForCopies has a client that has just asked wait for their answers.
 func (srv *Server) waitForCopies(t *waiter) {
+	if srv.isMember() {
+		go srv.waitForClusterReplicas(t)
+	}
 	x := &srv.copyWaits
 	x.mu.Lock()
 	x.list = append(x.list, t)
 	x.mu.Unlock()
 	srv.endCopyWaits() // one may have answered meanwhile
+}
+
+// confirmPause separates two questions to a cluster that has confirmed nothing new.
+const confirmPause = 20 * time.Millisecond
+
+// waitForClusterReplicas counts the nodes that have the changes before a WAIT, until that ends.
+func (srv *Server) waitForClusterReplicas(t *waiter) {
+	for since := time.Now(); !t.claimed.Load() && srv.isMember(); srv.endCopyWaits() {
+		before := t.confirmed.Load()
+		n, lost := srv.env.Cluster.Confirm(int(before)+1, since)
+		switch {
+		case lost:
+			t.hopeless.Store(true)
+		case int64(n) > before:
+			t.confirmed.Store(int64(n))
+		default:
+			time.Sleep(confirmPause)
+		}
+	}
 }
 
 // Acknowledged is for package dump.
@@ -43,8 +66,8 @@ func (srv *Server) endCopyWaits() {
 	defer x.mu.Unlock()
 	x.list = slices.DeleteFunc(x.list, func(t *waiter) bool {
 		want, _ := resp.ParseInt(t.args[1])
-		have := srv.replica.Copies.Have(t.question)
-		if have < want || !t.claimed.CompareAndSwap(false, true) {
+		have := srv.replica.Copies.Have(t.question) + t.confirmed.Load()
+		if have < want && !t.hopeless.Load() || !t.claimed.CompareAndSwap(false, true) {
 			return t.claimed.Load()
 		}
 		reply := resp.Writer{}

@@ -59,6 +59,9 @@ func (srv *Server) versionChanges(before map[string]*script.Library) {
 		}
 	}
 	srv.setVersions(versions)
+	if len(versions) > 0 && srv.env.Cluster.Whole() {
+		go srv.env.Cluster.ShareDefinitions(false)
+	}
 }
 
 func (srv *Server) setVersions(versions map[string]int64) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/object"
+	"github.com/pandabeardb/panda/slab/slots"
 	"github.com/pandabeardb/panda/wire/redis/command"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
@@ -21,8 +22,14 @@ func (w *worker) walk(f func(name []byte, t object.Type)) {
 	if !w.locked {
 		w.space.SetTime(w.call.NowMS)
 	}
-	for cursor := w.space.Walk(0, walkBuckets, f); cursor != 0; {
-		cursor = w.space.Walk(cursor, walkBuckets, f)
+	owns, hides := w.ownSlots()
+	visit := func(name []byte, t object.Type) {
+		if !hides || owns(slots.Of(name)) {
+			f(name, t)
+		}
+	}
+	for cursor := w.space.Walk(0, walkBuckets, visit); cursor != 0; {
+		cursor = w.space.Walk(cursor, walkBuckets, visit)
 	}
 }
 
@@ -46,6 +53,12 @@ func keysOf(c *command.Call) {
 }
 
 func dbSize(c *command.Call) {
+	if _, hides := of(c).worker.ownSlots(); hides {
+		n := int64(0)
+		of(c).worker.walk(func([]byte, object.Type) { n++ })
+		c.Int(n)
+		return
+	}
 	var count [1]slab.KeyCount
 	c.Space.Count(count[:], of(c).db, c.NowMS)
 	c.Int(count[0].Keys)
@@ -61,7 +74,12 @@ func randomKey(c *command.Call) {
 		w.space.SetTime(c.NowMS)
 	}
 	var found []string
-	look := func(name []byte, _ object.Type) { found = append(found, string(name)) }
+	owns, hides := w.ownSlots()
+	look := func(name []byte, _ object.Type) {
+		if !hides || owns(slots.Of(name)) {
+			found = append(found, string(name))
+		}
+	}
 	for range randomTries {
 		w.space.Walk(rand.Uint64N(w.lastCursor()), 1, look)
 		if len(found) > 0 {
@@ -97,12 +115,13 @@ func scan(c *command.Call) {
 		w.space.SetTime(c.NowMS)
 	}
 	mark, seen, found := c.Mark(), 0, 0
+	owns, hides := w.ownSlots()
 	for left := max(scanBuckets, o.Count); left > 0 && seen < o.Count; {
 		buckets := min(left, max(1, (o.Count-seen)/keysPerBucket))
 		left -= buckets
 		cursor = w.space.Walk(cursor, buckets, func(name []byte, t object.Type) {
 			seen++
-			if (!o.Typed || command.Equal([]byte(o.Type), t.String())) && o.Shows(name) {
+			if (!hides || owns(slots.Of(name))) && (!o.Typed || command.Equal([]byte(o.Type), t.String())) && o.Shows(name) {
 				c.Bulk(name)
 				found++
 			}
@@ -161,7 +180,11 @@ func (w *worker) flush(databases []uint16) error {
 		w.space.LockEvery(w.call.NowMS)
 		defer w.unlock(nil)
 	}
-	err := w.space.Flush(databases...)
+	flush := w.space.Flush
+	if w.server.isMember() && w.server.env.Cluster.Whole() {
+		flush = w.space.FlushInPlace
+	}
+	err := flush(databases...)
 	w.space.Select(w.current.db)
 	w.made.Add(1)
 	w.emptied = w.server.tracking.Any() || w.server.tracking.Size() > 0
@@ -171,7 +194,7 @@ func (w *worker) flush(databases []uint16) error {
 
 func swapDB(c *command.Call) {
 	w := of(c).worker
-	if c.InCluster() {
+	if w.server.isMember() {
 		c.Error("ERR SWAPDB is not allowed in cluster mode")
 		return
 	}

@@ -114,10 +114,16 @@ func (srv *Server) applyPassword() error {
 		return nil
 	}
 	srv.password = password
+	rules := []string{"resetpass", ">" + password}
 	if password == "" {
-		return srv.users.Set("default", []string{"resetpass", "nopass"})
+		rules[1] = "nopass"
 	}
-	return srv.users.Set("default", []string{"resetpass", ">" + password})
+	set := func() error { return srv.users.Set("default", rules) }
+	if len(srv.clients.all()) == 0 || !srv.isMember() || !srv.env.Cluster.Whole() {
+		return set()
+	}
+	defer func() { go srv.env.Cluster.ShareDefinitions(false) }() // a client reaches no other node's CONFIG SET
+	return srv.changeUsers(nil, set)
 }
 
 var classLetters = map[rune]command.Class{

@@ -69,36 +69,37 @@ type Server struct {
 
 	generalPathOnly bool // tests: no command takes the short path
 
-	clients   clients
-	users     *acl.Users
-	refusals  acl.Log
-	reporting sync.Mutex // see reportLogin
-	password  string     // requirepass, as it was applied
-	waiters   *keyWaiters[*waiter]
-	absences  *keyWaiters[*absence]
-	hub       *pubSubHub[*session]
-	tracking  *trackingTable[int64] // by their numbers
-	slow      stats.SlowLog
-	latency   stats.LatencyMonitor
-	monitors  monitors
-	postponed atomic.Int64 // clients whose request waits for the end of a pause
-	pause     pause
-	ends      ends
-	knobs     knobs
-	errors    stats.ErrorStats
-	scripts   script.Scripts
-	libraries script.Libraries
-	versions  libraryVersions
-	ending    atomic.Bool               // no script may run on for long
-	running   atomic.Pointer[scriptRun] // the script that runs, unless it is confined
-	busy      atomic.Pointer[scriptRun] // a script that has run for too long
-	debug     debugState
-	saving    saving
-	rewrites  rewrites
-	replica   *replication.State
-	counts    serverCounts
-	copyWaits copyWaits
-	places    conf.Places
+	clients      clients
+	users        *acl.Users
+	refusals     acl.Log
+	reporting    sync.Mutex // see reportLogin
+	password     string     // requirepass, as it was applied
+	waiters      *keyWaiters[*waiter]
+	absences     *keyWaiters[*absence]
+	hub          *pubSubHub[*session]
+	tracking     *trackingTable[int64] // by their numbers
+	slow         stats.SlowLog
+	latency      stats.LatencyMonitor
+	monitors     monitors
+	postponed    atomic.Int64 // clients whose request waits for the end of a pause
+	pause        pause
+	ends         ends
+	knobs        knobs
+	errors       stats.ErrorStats
+	scripts      script.Scripts
+	libraries    script.Libraries
+	versions     libraryVersions
+	userVersions userVersions
+	ending       atomic.Bool               // no script may run on for long
+	running      atomic.Pointer[scriptRun] // the script that runs, unless it is confined
+	busy         atomic.Pointer[scriptRun] // a script that has run for too long
+	debug        debugState
+	saving       saving
+	rewrites     rewrites
+	replica      *replication.State
+	counts       serverCounts
+	copyWaits    copyWaits
+	places       conf.Places
 
 	output       wire.Budget  // of replies that clients have not read
 	httpLoggedMS atomic.Int64 // see refuseHTTP

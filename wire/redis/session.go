@@ -43,8 +43,9 @@ type session struct {
 	track         trackState
 	monitors      bool
 	syncing       dump.Syncing
-	outputSinceMS int64  // since when its unread replies exceed the soft limit
-	question      uint64 // to the replicas, of the last WAIT
+	outputSinceMS int64                        // since when its unread replies exceed the soft limit
+	background    func(*waiter) (reply []byte) // the rest of the command that has just asked to wait; it runs on a goroutine
+	question      uint64                       // to the replicas, of the last WAIT
 
 	shown shown // for other clients
 

@@ -168,6 +168,6 @@ var clusterRows = []command.Spec{
 	{Name: "cluster|shards", Run: noCluster},
 	{Name: "cluster|myid", Run: noCluster},
 	{Name: "cluster|keyslot", Run: noCluster},
-	{Name: "cluster|countkeysinslot", Run: noCluster},
-	{Name: "cluster|getkeysinslot", Run: noCluster},
+	{Name: "cluster|countkeysinslot", Run: countKeysInSlot},
+	{Name: "cluster|getkeysinslot", Run: getKeysInSlot},
 }

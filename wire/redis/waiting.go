@@ -27,7 +27,10 @@ type waiter struct {
 	keys    []waitKey
 	targets []string // keys that it changes besides
 
-	question uint64 // to the replicas, of WAIT
+	question  uint64       // to the replicas, of WAIT
+	confirmed atomic.Int64 // replicas in the cluster, likewise
+
+	hopeless atomic.Bool // a failover may have lost what WAIT asks about
 
 	silent  bool          // the client wants no reply
 	took    time.Duration // to be served, before done
@@ -53,6 +56,15 @@ func (s *session) wait(row *command.Spec, args [][]byte) {
 	}
 	s.waiter = t
 	w.server.waiters.Add(t, t.keys, t.targets)
+	if rest := s.background; rest != nil {
+		s.background = nil
+		go func() {
+			if reply := rest(t); t.claimed.CompareAndSwap(false, true) {
+				t.end(reply)
+			}
+		}()
+		return
+	}
 	switch row.Name {
 	case "xreadgroup":
 		w.server.watchEnds()
@@ -212,7 +224,7 @@ func (s *session) GiveUp() bool {
 // timeOut is the reply of a command for which nothing came.
 func (s *session) timeOut(t *waiter) {
 	if t.row.Name == "wait" {
-		s.worker.call.Int(s.worker.server.replica.Copies.Have(t.question))
+		s.worker.call.Int(s.worker.server.replica.Copies.Have(t.question) + t.confirmed.Load())
 	} else {
 		s.worker.call.NullArray()
 	}

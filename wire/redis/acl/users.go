@@ -147,6 +147,12 @@ func (x *Users) Restricted(name, selectors string) (*User, error) {
 	return u, nil
 }
 
+// Replace gives a user the rules of a line that User.Text returned.
+func (x *Users) Replace(name, text string) error {
+	rules := strings.Split(strings.TrimPrefix(text, name+" "), " ")
+	return x.Set(name, append([]string{"reset"}, rules...))
+}
+
 // Delete removes a user, and reports whether he was there.
 func (x *Users) Delete(name string) bool {
 	x.mu.Lock()

@@ -1,0 +1,159 @@
+package appliance
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
+)
+
+// startOneOwner starts three nodes. The first is the owner, and has run prepare before it became one.
+func startOneOwner(t *testing.T, conf string, prepare func(*redistest.Client), set ...string) (nodes []*Node) {
+	t.Helper()
+	for i := range 3 {
+		nodes = append(nodes, startMember(t, fmt.Sprint("host", i), redisSettings(t, conf, set...)...))
+	}
+	prepare(redisClient(t, nodes[0]))
+	if err := nodes[0].member.InitOneOwner(route.CopiesMax); err != nil {
+		t.Fatal(err)
+	}
+	joinTo(t, nodes[1], nodes[0])
+	joinTo(t, nodes[2], nodes[0])
+	untilAgreed(t, nodes)
+	return nodes
+}
+
+func wantPush(t *testing.T, c *redistest.Client, want string) {
+	t.Helper()
+	if got := string(c.Reply(patience)); !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestOneOwnerIsOneServer(t *testing.T) {
+	nodes := startOneOwner(t, "requirepass boss", func(c *redistest.Client) {
+		c.Pipeline([]string{"auth", "boss"}, []string{"select", "5"}, []string{"set", "dropped", "1"}, []string{"flushdb"}, []string{"set", "early", "5"})
+	}, "cluster.level", "quorum")
+	login := func(n *Node) *redistest.Client {
+		c := redisClient(t, n)
+		wantReply(t, c, "NOAUTH", "get", "a")
+		wantReply(t, c, "+OK", "auth", "boss")
+		return c
+	}
+	a, b, c := login(nodes[0]), login(nodes[1]), login(nodes[2])
+
+	wantReply(t, b, "+OK", "mset", "a", "1", "b", "2")
+	c.Pipeline([]string{"watch", "a", "b"}, []string{"multi"}, []string{"rename", "a", "z"}, []string{"dbsize"})
+	wantReply(t, c, "*2\r\n+OK\r\n:2\r\n", "exec")
+	wantReply(t, b, ":2", "eval", "redis.call('select', 3) redis.call('mset', 'x', 1, 'y', 2) return #redis.call('keys', '*')", "0")
+	wantReply(t, c, ":1", "move", "z", "4")
+	wantReply(t, c, "not allowed", "swapdb", "0", "1")
+	wantReply(t, c, "cluster_enabled:0", "info")
+	wantReply(t, c, ":2", "wait", "2", "0")
+	wantReply(t, c, ":2", "wait", "3", "300")
+
+	b.Send("brpop", "urgent", "mail", "0")
+	until(t, "a blocked client", func() bool { return strings.Contains(string(a.Call("info", "clients")), "blocked_clients:1") })
+	wantReply(t, c, ":1", "lpush", "mail", "job")
+	wantPush(t, b, "job")
+	wantReply(t, b, "subscribe", "subscribe", "news")
+	wantReply(t, c, ":1", "publish", "news", "hello")
+	wantPush(t, b, "hello")
+
+	t.Run("pipeline that is written before it is read", func(t *testing.T) {
+		conn := dial(t, redisAddr(nodes[1]))
+		value := strings.Repeat("v", 60_000)
+		reply := fmt.Sprintf("$%d\r\n%s\r\n", len(value), value)
+		exchange(t, conn, "auth boss\r\n"+strings.Repeat("*2\r\n$4\r\necho\r\n"+reply, 600), "+OK\r\n"+strings.Repeat(reply, 600))
+	})
+	t.Run("health check that closes its side", func(t *testing.T) {
+		conn := dial(t, redisAddr(nodes[1])).(*net.TCPConn)
+		conn.SetDeadline(time.Now().Add(patience))
+		io.WriteString(conn, "ping\r\n")
+		conn.CloseWrite()
+		if got, _ := io.ReadAll(conn); !strings.HasPrefix(string(got), "-NOAUTH") {
+			t.Errorf("got %q", got)
+		}
+	})
+
+	wantReply(t, c, "+OK", "acl", "setuser", "app", "on", ">pw", "~app:*", "+get")
+	wantReply(t, c, "l", "function", "load", "#!lua name=l\nredis.register_function('f', function() return 7 end)")
+	c.Pipeline([]string{"select", "3"}, []string{"flushdb"}, []string{"set", "late", "3"})
+	wantReply(t, c, "+OK", "config", "set", "requirepass", "chief")
+	for _, n := range nodes[1:] {
+		until(t, "the function and the password", func() bool {
+			return len(n.redis.server.LibraryVersions()) == 1 && n.redis.server.Passwords()("default", "chief")
+		})
+	}
+
+	end(t, nodes[0])
+	for _, n := range nodes[1:] {
+		c := redisClient(t, n)
+		wantReply(t, c, "+OK", "auth", "app", "pw")
+		wantReply(t, c, "NOPERM", "get", "b")
+		wantReply(t, c, "+OK", "auth", "default", "chief")
+		wantReply(t, c, ":7", "fcall", "f", "0")
+		for db, want := range map[string]string{"0": "b", "3": "late", "4": "z", "5": "early"} {
+			c.Call("select", db)
+			wantReply(t, c, fmt.Sprintf("*1\r\n$%d\r\n%s\r\n", len(want), want), "keys", "*")
+		}
+	}
+}
+
+func TestRedisToolsInCluster(t *testing.T) {
+	t.Run("plain clients", func(t *testing.T) {
+		nodes := startRedisPair(t, "")
+		a, b := redisClient(t, nodes[0]), redisClient(t, nodes[1])
+		for _, n := range nodes {
+			redisClient(t, n).Call("subscribe", "both")
+			wantReply(t, a, "+OK", "set", keyOf(n, "k"), "v")
+			wantReply(t, a, ":1", "wait", "1", "0")
+		}
+		wantReply(t, a, "*4\r\n$4\r\nboth\r\n:2\r\n$4\r\nnone\r\n:0\r\n", "pubsub", "numsub", "both", "none")
+		wantReply(t, a, "*1\r\n$4\r\nboth\r\n", "pubsub", "channels")
+
+		wantReply(t, a, "+OK", "acl", "setuser", "app", "on", ">pw", "+@all", "(~x:* +get)")
+		wantReply(t, b, string(a.Call("acl", "list")), "acl", "list")
+		late := startMember(t, "host2", redisSettings(t, "")...)
+		joinTo(t, late, nodes[0])
+		until(t, "the user on a new node", func() bool { return string(redisClient(t, late).Call("auth", "app", "pw")) == "+OK\r\n" })
+		wantReply(t, b, ":1", "acl", "deluser", "app")
+		wantReply(t, a, "WRONGPASS", "auth", "app", "pw")
+	})
+
+	t.Run("clients of Redis Cluster", func(t *testing.T) {
+		nodes := startRedisPair(t, "cluster-enabled yes")
+		var clients []*redistest.Client
+		for _, n := range nodes {
+			c := redisClient(t, n)
+			clients = append(clients, c)
+			until(t, "an open slot", func() bool { return string(c.Call("set", keyOf(n, "k"), "v")) == "+OK\r\n" })
+			wantReply(t, c, ":1", "wait", "1", "0")
+		}
+		for i, c := range clients {
+			key := keyOf(nodes[i], "k")
+			only, slot := fmt.Sprintf("*1\r\n$%d\r\n%s\r\n", len(key), key), fmt.Sprint(route.Slot([]byte(key)))
+			wantReply(t, c, only, "keys", "*")
+			wantReply(t, c, only, "scan", "0", "count", "1000000")
+			wantReply(t, c, key, "randomkey")
+			wantReply(t, c, ":1", "dbsize")
+			wantReply(t, c, ":1", "cluster", "countkeysinslot", slot)
+			wantReply(t, clients[1-i], ":0", "cluster", "countkeysinslot", slot)
+			wantReply(t, c, only, "cluster", "getkeysinslot", slot, "10")
+			wantReply(t, c, "Invalid slot", "cluster", "countkeysinslot", "16384")
+		}
+		var ports []string
+		for _, shard := range clients[0].Value("cluster", "shards").Values {
+			ports = append(ports, "127.0.0.1:"+string(shard.Values[3].Values[0].Values[3].Text))
+		}
+		if want := []string{redisAddr(nodes[0]).String(), redisAddr(nodes[1]).String()}; !slices.Equal(ports, want) {
+			t.Errorf("CLUSTER SHARDS has %v, want %v", ports, want)
+		}
+	})
+}

@@ -1,0 +1,188 @@
+package appliance
+
+import (
+	"bufio"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
+)
+
+// launchOneOwner starts three processes, of which the first owns all slots, and returns their Redis addresses.
+func launchOneOwner(t *testing.T, level string) (nodes []*clusterProcess, redis []string) {
+	t.Helper()
+	for _, host := range []string{"a", "b", "c"} {
+		redis = append(redis, ports.Address(t))
+		nodes = append(nodes, launchNode(t, host, "--set", "cluster.level="+level, "--redis-listen", redis[len(redis)-1]))
+	}
+	nodes[0].order(t, "init", "--one-owner")
+	for _, n := range nodes[1:] {
+		n.order(t, "join", nodes[0].nodes, nodes[0].order(t, "token"))
+	}
+	until(t, "three copies and three voters", func() bool {
+		status := nodes[2].order(t, "status", "--json")
+		return strings.Count(status, `"replicas": 16384`) == 3 && strings.Count(status, `"voter": true`) == 3
+	})
+	return nodes, redis
+}
+
+// repeat calls step with a connection to a node until stop is set, and connects again after an error.
+func repeat(address string, stop *atomic.Bool, step func(call func(request string, lines int) (last string, err error)) error) {
+	for retry := time.Tick(5 * time.Millisecond); !stop.Load(); <-retry {
+		conn, err := net.Dial("tcp", address)
+		if err != nil {
+			continue
+		}
+		replies := bufio.NewReader(conn)
+		call := func(request string, lines int) (last string, err error) {
+			conn.SetDeadline(time.Now().Add(patience))
+			_, err = conn.Write([]byte(request))
+			for ; lines > 0 && err == nil && last != "*-1\r\n"; lines-- {
+				last, err = replies.ReadString('\n')
+			}
+			return strings.TrimSpace(last), err
+		}
+		for err == nil && !stop.Load() {
+			err = step(call)
+		}
+		conn.Close()
+	}
+}
+
+// A script that changes far more than fits into one frame is on the next owner wholly or not at all. At level quorum,
+// every acknowledged push reaches a client that pops.
+func TestOneOwnerIsKilled(t *testing.T) {
+	for _, level := range slices.Repeat([]string{"quorum", "one"}, 10)[:testenv.Scale(1, 20)] {
+		t.Run(level, func(t *testing.T) {
+			nodes, redis := launchOneOwner(t, level)
+			var stop, stopPopping atomic.Bool
+			var scripts, jobs, pops atomic.Int64
+			var pushed, popped sync.Map
+			var clients, poppers sync.WaitGroup
+			defer poppers.Wait()
+			defer stopPopping.Store(true)
+			clients.Go(func() {
+				const script = `eval "local v = redis.call('incr', 'version') .. string.rep(' ', 5000) for i = 1, 100 do redis.call('set', 'k' .. i, v) end" 0` + "\r\n"
+				var broken atomic.Bool // no script runs after the failover, which would repair a torn one
+				repeat(redis[0], &broken, func(call func(string, int) (string, error)) error {
+					_, err := call(script, 1)
+					broken.Store(err != nil || stop.Load())
+					scripts.Add(1)
+					return err
+				})
+			})
+			for _, address := range redis {
+				clients.Go(func() {
+					repeat(address, &stop, func(call func(string, int) (string, error)) error {
+						job := fmt.Sprint(jobs.Add(1))
+						reply, err := call("lpush queue "+job+"\r\n", 1)
+						if err == nil && reply[0] == ':' {
+							pushed.Store(job, true)
+						}
+						return err
+					})
+				})
+				poppers.Go(func() {
+					repeat(address, &stopPopping, func(call func(string, int) (string, error)) error {
+						job, err := call("*3\r\n$5\r\nBRPOP\r\n$5\r\nqueue\r\n$3\r\n0.1\r\n", 5)
+						if err == nil {
+							popped.Store(job, true)
+							pops.Add(1)
+						}
+						return err
+					})
+				})
+			}
+			until(t, "some work", func() bool { return scripts.Load() > 20 && pops.Load() > 50 })
+			nodes[0].Process.Kill()
+			nodes[0].exit(t)
+			before := pops.Load()
+			until(t, "work after the failover", func() bool { return pops.Load() > before+50 })
+			stop.Store(true)
+			clients.Wait()
+
+			c := redistest.Connect(t, "tcp", redis[2])
+			until(t, "an empty queue", func() bool { return string(c.Call("llen", "queue")) == ":0\r\n" })
+			stopPopping.Store(true)
+			poppers.Wait()
+			version := string(c.Value("get", "version").Text)
+			for i := range 100 {
+				if got := strings.TrimSpace(string(c.Value("get", fmt.Sprint("k", i+1)).Text)); got != version {
+					t.Fatalf("key %d is of script %q, and the version is %q", i+1, got, version)
+				}
+			}
+			pushed.Range(func(job, _ any) bool {
+				if _, ok := popped.Load(job); !ok && level == "quorum" {
+					t.Errorf("job %s is lost", job)
+				}
+				return true
+			})
+		})
+	}
+}
+
+// The job queues keep their default settings, and talk to a node that survives.
+func TestJobQueuesSurviveTheOwner(t *testing.T) {
+	testenv.LongOnly(t)
+	const jobs = 400
+	for _, queue := range []string{"sidekiq", "rq", "celery", "bullmq"} {
+		t.Run(queue, func(t *testing.T) {
+			nodes, redis := launchOneOwner(t, "quorum")
+			host, port, _ := net.SplitHostPort(redis[2])
+			dir := t.TempDir()
+			app := exec.Command("sh", "../wire/compat/redis-clients.sh", host, port, "queue-"+queue)
+			app.Env = append(os.Environ(), "JOBS_DIR="+dir, "JOBS="+strconv.Itoa(jobs), "C_FORCE_ROOT=1")
+			app.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+			log, err := os.Create(filepath.Join(dir, "log"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer log.Close()
+			app.Stdout, app.Stderr = log, log
+			if err := app.Start(); err != nil {
+				t.Fatal(err)
+			}
+			read := func(name string) []string {
+				b, _ := os.ReadFile(filepath.Join(dir, name))
+				return strings.Split(string(b), "\n")
+			}
+			var missing []string
+			defer func() {
+				syscall.Kill(-app.Process.Pid, syscall.SIGKILL)
+				app.Wait()
+				if t.Failed() {
+					t.Logf("missing: %v\n%s", missing, strings.Join(read("log"), "\n"))
+				}
+			}()
+			until(t, "the first jobs", func() bool { return len(read("done")) > 20 })
+			nodes[0].Process.Kill()
+			until(t, "the last job is enqueued", func() bool { return slices.Contains(read("sent"), "end") })
+			complete := func() bool {
+				done := read("done")
+				missing = slices.DeleteFunc(read("sent"), func(job string) bool { return job == "end" || slices.Contains(done, job) })
+				return len(missing) == 0
+			}
+			for tick, end := time.Tick(100*time.Millisecond), time.Now().Add(3*time.Minute); !complete(); <-tick { // BullMQ finds a stalled job within a minute
+				if time.Now().After(end) {
+					t.Fatal("jobs are lost")
+				}
+			}
+			if sent := len(read("sent")); sent < jobs-10 {
+				t.Errorf("only %d of %d jobs were enqueued", sent, jobs)
+			}
+		})
+	}
+}

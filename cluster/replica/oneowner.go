@@ -1,0 +1,69 @@
+package replica
+
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/slab"
+)
+
+// Where one node owns all slots, a command may change any of them, and a failover must keep all of its changes or
+// none. A command's changes are in one group, so:
+//
+//   - a frame holds whole groups, however long it gets, and is applied or rejected as a whole;
+//   - a new owner serves no slot until all are open, and no frame is being applied;
+//   - a new owner takes all the changes that another replica is ahead by, or none.
+
+// OneOwner reports whether the cluster has one owner for all slots.
+func (r *Replicator) OneOwner() bool { return r.ownership.whole.Load() }
+
+// servesWhole reports whether the owner of all slots may begin to execute requests.
+func (r *Replicator) servesWhole() bool {
+	return r.ownership.closedCount.Load() == 0 && !r.applying.Load()
+}
+
+// beginWhole reports whether a frame is applied, and holds back requests until endWhole. applyMu is held.
+func (r *Replicator) beginWhole() bool {
+	executes := func() bool {
+		t := r.env.Router.Load()
+		return t != nil && t.Owner(0) == r.env.Self() && r.ownership.closedCount.Load() == 0
+	}
+	if executes() {
+		return false
+	}
+	r.applying.Store(true)
+	return !executes()
+}
+
+func (r *Replicator) endWhole() {
+	if r.applying.Swap(false) && r.ownership.executes(0) {
+		r.env.Wake()
+	}
+}
+
+// BeforePop announces a blocking pop whose reply does not wait for the replicas. From then on a group is sent only
+// after the loops have written the replies that it gave rise to, so that no replica has a pop that no client received.
+func (r *Replicator) BeforePop() {
+	if !r.repliesFirst.Load() {
+		r.repliesFirst.Store(true)
+	}
+}
+
+// awaitReplies returns when the loops have written the replies of the commands that have run so far.
+func (snd *sender) awaitReplies() {
+	snd.env.WaitTurns() // the turn that served a blocked client has woken its loop
+	snd.env.WaitWoken() // that loop may have been at the end of a batch
+	snd.env.WaitWoken()
+}
+
+// adoptDatabases makes this node store each of Redis's databases where the owner does, before it gets a copy.
+func (r *Replicator) adoptDatabases(loop int, nowMS int64) error {
+	s := r.ownership.latestState()
+	if s == nil || !s.OneOwner || slices.Equal(s.Databases, r.env.Store.Databases()) {
+		return nil
+	}
+	var held slab.Held
+	r.env.Store.Handle(loop).LockEvery(&held)
+	defer held.Unlock()
+	defer r.env.DatabasesChanged()
+	return held.SetDatabases(s.Databases, nowMS)
+}

@@ -1,0 +1,113 @@
+package topology
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/pandabeardb/panda/cluster/route"
+)
+
+// In a cluster with OneOwner, all slots have the same owner in every epoch. A replica is synced and found stale slot
+// by slot, as in any cluster, but only one that has every slot can become the owner.
+
+// placeWhole returns the nodes that should each have all slots: those of old that still serve, and then the others
+// that spread the copies best. No two share a host.
+func placeWhole(old []route.NodeID, members []route.Member, copies int) (row []route.NodeID) {
+	var chosen []route.Member
+	position := func(m route.Member) int {
+		if i := slices.Index(old, m.ID); i >= 0 {
+			return i
+		}
+		return len(old)
+	}
+	neighbors := func(m route.Member) (n int) {
+		for _, c := range chosen {
+			if c.DataCenter == m.DataCenter {
+				if n++; c.Rack == m.Rack {
+					n += route.CopiesMax
+				}
+			}
+		}
+		return n
+	}
+	for members = slices.Clone(members); len(members) > 0 && len(row) < min(copies, route.CopiesMax); {
+		best := slices.MinFunc(members, func(a, b route.Member) int {
+			return cmp.Or(position(a)-position(b), neighbors(a)-neighbors(b), cmp.Compare(b.Capacity, a.Capacity), cmp.Compare(a.ID, b.ID))
+		})
+		row, chosen = append(row, best.ID), append(chosen, best)
+		members = slices.DeleteFunc(members, func(m route.Member) bool { return m.Host == best.Host })
+	}
+	return row
+}
+
+// completeReplicas returns the nodes that have every slot of a table, the owner first.
+func completeReplicas(t *route.Table) []route.NodeID {
+	row := slices.Clone(t.Replicas(0))
+	for slot := range uint16(route.Slots) {
+		row = slices.DeleteFunc(row, func(id route.NodeID) bool { return !t.Has(slot, id) })
+	}
+	return row
+}
+
+// withAllRows returns a table in which every slot has the given replicas: t itself if that is so already.
+func withAllRows(t *route.Table, epoch uint64, row []route.NodeID) *route.Table {
+	var changed []uint16
+	for slot := range uint16(route.Slots) {
+		if !slices.Equal(t.Replicas(slot), row) {
+			changed = append(changed, slot)
+		}
+	}
+	if len(changed) == 0 {
+		return t
+	}
+	return t.With(epoch, changed, func(uint16) []route.NodeID { return row })
+}
+
+// rebalanceWhole recomputes Target.
+func (s *State) rebalanceWhole() {
+	if s.Target == nil {
+		s.Target = new(route.Table)
+	}
+	s.Target = withAllRows(s.Target, s.Target.Epoch, placeWhole(s.Target.Replicas(0), s.PlacementMembers(), s.Copies))
+}
+
+// updateWhole is updateRows for the one row that all slots share. Incomplete replicas are dropped, and synced again.
+func (s *State) updateWhole(f func(slot uint16, row []route.NodeID) []route.NodeID) {
+	s.Table = withAllRows(s.Table, s.Epoch+1, s.convergeWhole(f(0, completeReplicas(s.Table))))
+}
+
+// convergeWhole is convergeRow for that row. The owner stays for as long as Target includes it: a former owner
+// returns as a replica, which spares clients a second interruption.
+func (s *State) convergeWhole(row []route.NodeID) []route.NodeID {
+	lives, want := s.living(), s.Target.Replicas(0)
+	if len(row) > 0 && lives[row[0]] && slices.Index(want, row[0]) > 0 {
+		want = append([]route.NodeID{row[0]}, without(want, row[0])...)
+		s.Target = withAllRows(s.Target, s.Target.Epoch, want)
+	}
+	if len(row) < 2 || lives[row[0]] {
+		return convergeRow(row, want, lives)
+	}
+	return row
+}
+
+// updateReplicas is updateRows for a function that adds or removes replicas of some slots, and changes no owner.
+func (s *State) updateReplicas(f func(slot uint16, row []route.NodeID) []route.NodeID) {
+	if !s.OneOwner {
+		s.updateRows(f)
+		return
+	}
+	var changed []uint16
+	before := s.Table
+	for slot := range uint16(route.Slots) {
+		if row := before.Replicas(slot); !slices.Equal(f(slot, row), row) {
+			changed = append(changed, slot)
+		}
+	}
+	if len(changed) == 0 {
+		return
+	}
+	s.Table = before.With(s.Epoch+1, changed, func(slot uint16) []route.NodeID { return f(slot, before.Replicas(slot)) })
+	if row := s.convergeWhole(completeReplicas(s.Table)); slices.Equal(row, s.Target.Replicas(0)) {
+		s.Table = withAllRows(s.Table, s.Epoch+1, row)
+	}
+}

@@ -1,0 +1,136 @@
+package redis
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// In a cluster, a user that a client has changed or deleted is changed on all nodes. For each user the last change
+// wins. Users that only a node's files define have no version, and stay that node's own.
+
+// UserVersion is what a node tells other nodes about one user.
+type UserVersion struct {
+	Name    []byte `json:"name"`
+	Version int64  `json:"version"` // Unix nanoseconds of the change
+	Rules   []byte `json:"rules"`   // as in ACL LIST; empty: the user was deleted
+}
+
+// userVersions records when each user was last changed.
+type userVersions struct {
+	mu     sync.Mutex // held during every change that gets a version
+	byName map[string]int64
+}
+
+// changeUsers runs change. In a cluster it gives a new version to the users that are named or that differ afterwards.
+func (srv *Server) changeUsers(named [][]byte, change func() error) error {
+	if !srv.isMember() {
+		return change()
+	}
+	v := &srv.userVersions
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	before := srv.userRules()
+	if err := change(); err != nil {
+		return err
+	}
+	after, now := srv.userRules(), time.Now().UnixNano()
+	for _, set := range []map[string]string{before, after} {
+		for name := range set {
+			if before[name] != after[name] {
+				named = append(named[:len(named):len(named)], []byte(name))
+			}
+		}
+	}
+	for _, name := range named {
+		v.set(string(name), max(now, v.byName[string(name)]+1))
+	}
+	return nil
+}
+
+func (v *userVersions) set(name string, version int64) {
+	if v.byName == nil {
+		v.byName = map[string]int64{}
+	}
+	v.byName[name] = version
+}
+
+func (srv *Server) userRules() map[string]string {
+	all := map[string]string{}
+	for _, u := range srv.users.All() {
+		all[u.Name] = u.Text(srv.users)
+	}
+	return all
+}
+
+// UserVersions lists the users that clients have changed, including deleted ones.
+func (srv *Server) UserVersions() (list []UserVersion) {
+	v := &srv.userVersions
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	rules := srv.userRules()
+	for name, version := range v.byName {
+		list = append(list, UserVersion{Name: []byte(name), Version: version, Rules: []byte(rules[name])})
+	}
+	return list
+}
+
+// MergeUsers applies those of another node's users that are newer than this node's. A user whose rules this node
+// cannot parse is switched off.
+func (srv *Server) MergeUsers(theirs []UserVersion) (err error) {
+	v, changed := &srv.userVersions, false
+	v.mu.Lock()
+	for _, u := range theirs {
+		name := string(u.Name)
+		if u.Version <= v.byName[name] || len(u.Rules) == 0 && name == "default" {
+			continue
+		}
+		if len(u.Rules) == 0 {
+			srv.users.Delete(name)
+		} else if failed := srv.users.Replace(name, string(u.Rules)); failed != nil {
+			err = errors.Join(err, failed, srv.users.Set(name, []string{"reset"}))
+		}
+		v.set(name, u.Version)
+		changed = true
+	}
+	v.mu.Unlock()
+	if changed {
+		srv.usersChanged(nil)
+	}
+	return err
+}
+
+// SaveUsers writes the ACL file, if the node has one.
+func (srv *Server) SaveUsers() error {
+	if name := srv.conf.Text("aclfile"); name != "" {
+		return saveUsers(name, srv.users)
+	}
+	return nil
+}
+
+// replyWhenShared answers a command that has changed users, or saved them, once the other live nodes have done so, too.
+func replyWhenShared(c *command.Call, save bool, reply func(*resp.Writer)) {
+	s := of(c)
+	if !s.worker.server.isMember() {
+		reply(&c.Writer)
+		return
+	}
+	cluster := s.worker.server.env.Cluster
+	if s.closing || !c.Wait(0) {
+		go cluster.ShareDefinitions(save)
+		reply(&c.Writer)
+		return
+	}
+	s.background = func(*waiter) []byte {
+		var w resp.Writer
+		if err := cluster.ShareDefinitions(save); err != nil {
+			w.Error("ERR done on this node, but not yet on all others: " + err.Error())
+		} else {
+			reply(&w)
+		}
+		return w.Buf
+	}
+}
