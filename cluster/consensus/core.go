@@ -76,8 +76,7 @@ type core struct {
 	reads   reads
 	machine machineState
 
-	target   []route.NodeID
-	unneeded uint64 // every member has the log up to this index
+	target []route.NodeID
 
 	halted   error // why the replica takes no part in the group; it restarts at haltedAt + retryInterval
 	haltedAt time.Duration
@@ -202,7 +201,7 @@ func (c *core) tick() {
 
 // receive handles a message from another replica.
 func (c *core) receive(m *message) {
-	if c.halted != nil || m.from == c.id || m.to != c.id && m.kind != kindHello || !c.sameLineage(m) {
+	if c.halted != nil || m.from == c.id || m.to != c.id && m.to != 0 || !c.sameLineage(m) {
 		return
 	}
 	defer c.catchFault()
@@ -214,6 +213,8 @@ func (c *core) receive(m *message) {
 		c.step(m)
 	case kindHello:
 		c.answerHello(m)
+	case kindInvite:
+		c.sendTo(m.from.Node(), message{kind: kindHello})
 	case kindRemoved:
 		if m.index >= c.state.configIndex && c.state.resetIndex > 0 {
 			c.remove()
@@ -239,7 +240,7 @@ func (c *core) sameLineage(m *message) bool {
 		if m.kind == kindRaft {
 			c.state.lineage, c.dirty = m.lineage, true
 		}
-		return m.kind == kindRaft
+		return m.kind == kindRaft || m.kind == kindInvite
 	case m.lineage > c.state.lineage:
 		c.remove()
 	default:
@@ -269,7 +270,7 @@ func (c *core) step(m *message) {
 		if r.GetType() == pb.MsgHeartbeat && r.GetCommit() > c.last {
 			panic(fault{fmt.Errorf("%w: it lacks entries that this replica has acknowledged", raftlog.ErrDamaged)})
 		}
-		c.unneeded = m.unneeded
+		c.state.unneeded = m.unneeded
 		c.hearLeader()
 	case pb.MsgAppResp, pb.MsgHeartbeatResp:
 		if c.leading != nil && r.GetTerm() == c.leading.term {
@@ -382,7 +383,7 @@ func (c *core) sendTo(node route.NodeID, m message) {
 		return // a former id of this node
 	}
 	m.group, m.from, m.lineage = c.group, c.id, c.state.lineage
-	m.report = report{applied: c.visible(), configIndex: c.durable.configIndex, unneeded: c.unneeded, usable: c.fit()}
+	m.report = report{applied: c.visible(), configIndex: c.durable.configIndex, unneeded: c.state.unneeded, usable: c.fit()}
 	c.outgoing = m
 	c.send(node, &c.outgoing)
 	c.outgoing.raft = nil

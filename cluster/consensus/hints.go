@@ -43,7 +43,7 @@ func defaultHints() HintLimits { return HintLimits{Window: defaultHintWindow, By
 // trimmable returns the index up to which the log could be trimmed once the state machine is synced, or 0.
 func (c *core) trimmable() uint64 {
 	limits := c.hints()
-	r := raftlog.Retention{Unneeded: c.unneeded, Window: limits.Window, Bytes: limits.Bytes, Grace: hintGrace}
+	r := raftlog.Retention{Unneeded: c.state.unneeded, Window: limits.Window, Bytes: limits.Bytes, Grace: hintGrace}
 	return c.log.Trimmable(r, min(c.durable.applied, c.state.lastProposal, c.visible()))
 }
 

@@ -208,6 +208,7 @@ func (c *core) tickLeader(elapsed time.Duration, beat bool) {
 	}
 	if beat {
 		c.raft.Tick()
+		c.invite()
 	}
 	unneeded, cached := c.state.applied, c.state.applied
 	for _, p := range l.peers {
@@ -218,7 +219,7 @@ func (c *core) tickLeader(elapsed time.Duration, beat bool) {
 			c.announceCommit(p)
 		}
 	}
-	c.unneeded = max(c.unneeded, unneeded)
+	c.state.unneeded = max(c.state.unneeded, unneeded)
 	c.log.Release(cached)
 	c.refillPacers(elapsed)
 	c.sampleLag()

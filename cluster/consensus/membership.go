@@ -116,6 +116,15 @@ func (c *core) proposeConfig(change *pb.ConfChangeV2) {
 	}
 }
 
+// invite looks for replicas on the target nodes that are silent. A new one may not know the leader's node.
+func (c *core) invite() {
+	for _, node := range c.target {
+		if s, seen := c.leading.sightings[node]; !seen || c.awake-s.at >= activeTimeout {
+			c.sendTo(node, message{kind: kindInvite})
+		}
+	}
+}
+
 // answerHello tells a former member that it may delete its data. It waits until a majority has stored the
 // configuration without that member, because until then an election might need its vote.
 func (c *core) answerHello(m *message) {

@@ -10,17 +10,18 @@ type messageKind uint64
 
 const (
 	kindRaft    messageKind = iota
-	kindHello               // the sender has no leader; addressed to a node, not to a replica
+	kindHello               // the sender has no leader
 	kindRemoved             // the leader's committed configuration lacks the receiver
 	kindRead                // asks the leader for a read index
 	kindReadIndex
+	kindInvite // the leader asks a target node for a hello
 )
 
 // A message goes from one replica to another. Each one also reports its sender's progress.
 type message struct {
 	group    GroupID
 	kind     messageKind
-	from, to ID
+	from, to ID // to is 0 in a hello and an invitation, which go to whichever replica a node has
 	lineage  uint64
 	report
 

@@ -36,9 +36,10 @@ func splitProposal(data []byte, pieceSize int) (entries []*pb.Entry) {
 	return entries
 }
 
-// readProposals returns the proposals from index from on: about bytesMax bytes of them, and none beyond index to,
-// which must not lie inside a proposal. end is the last entry that was read.
-func readProposals(log *raftlog.Log, from, to uint64, bytesMax int) (proposals []Entry, end uint64, err error) {
+// readProposals returns the proposals from index from on: at most countMax, about applyBytes bytes, and none beyond
+// index to, which must not lie inside a proposal. end is the last entry that was read.
+func readProposals(log *raftlog.Log, from, to uint64, countMax int) (proposals []Entry, end uint64, err error) {
+	bytesMax := applyBytes
 	var entries []raftlog.Entry
 	var pieces [][]byte
 	for end = from - 1; end < to && (bytesMax > 0 || len(pieces) > 0); {
@@ -59,6 +60,9 @@ func readProposals(log *raftlog.Log, from, to uint64, bytesMax int) (proposals [
 				proposals, pieces = append(proposals, Entry{e.Index, slices.Concat(append(pieces, data)...)}), pieces[:0]
 			default:
 				pieces = append(pieces, data)
+			}
+			if len(proposals) == countMax {
+				return proposals, end, nil
 			}
 		}
 	}

@@ -152,7 +152,8 @@ func (c *core) noteReadIndex(ticket, index uint64) {
 func (c *core) readsDone() uint64 {
 	r := &c.reads
 	for len(r.pending) > 0 && r.pending[0].index <= c.visible() {
-		r.done, r.pending = r.pending[0].ticket, slices.Delete(r.pending, 0, 1)
+		r.done = r.pending[0].ticket
+		r.pending = slices.Delete(r.pending, 0, 1)
 	}
 	return r.done
 }

@@ -28,6 +28,8 @@ type state struct {
 	// The log began after resetIndex. resetProposal is the last proposal up to there.
 	resetIndex, resetProposal uint64
 
+	unneeded uint64 // every member has the log up to this index
+
 	// seeded is set once the state machine's data is known to belong to this lineage.
 	seeded bool
 }
@@ -37,7 +39,7 @@ const lineageStep = 1 << 32
 
 func appendState(dst []byte, s *state) []byte {
 	dst = appendNumbers(dst, s.term, s.vote, s.commit, s.lineage, s.applied, s.lastProposal, s.configIndex,
-		s.resetIndex, s.resetProposal, boolNumber(s.seeded))
+		s.resetIndex, s.resetProposal, s.unneeded, boolNumber(s.seeded))
 	return appendConfig(dst, s.config)
 }
 
@@ -47,7 +49,7 @@ func readState(log *raftlog.Log) (s state, err error) {
 	if len(d.rest) == 0 {
 		return state{config: &pb.ConfState{AutoLeave: new(false)}}, nil
 	}
-	d.numbers(&s.term, &s.vote, &s.commit, &s.lineage, &s.applied, &s.lastProposal, &s.configIndex, &s.resetIndex, &s.resetProposal)
+	d.numbers(&s.term, &s.vote, &s.commit, &s.lineage, &s.applied, &s.lastProposal, &s.configIndex, &s.resetIndex, &s.resetProposal, &s.unneeded)
 	s.seeded, s.config = d.number() != 0, d.config()
 	if base, last := log.Bounds(); d.bad || s.applied < base || s.commit < s.applied || s.commit > last {
 		return s, fmt.Errorf("%w: its entries do not match its state", raftlog.ErrDamaged)

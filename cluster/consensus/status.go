@@ -61,7 +61,7 @@ func (c *core) status() Status {
 			p := c.leading.peer(id)
 			m.Active, m.Usable, m.Match, m.Applied, m.Lag = c.isActive(p), p.usable, p.match, p.applied, c.lag(p)
 			// Until a member has answered this leader, it is only known to have what every member has.
-			if has := max(p.match, c.unneeded); has >= base && has < s.Commit && (!m.Active || m.Lag > caughtUpLag) {
+			if has := max(p.match, c.state.unneeded); has >= base && has < s.Commit && (!m.Active || m.Lag > caughtUpLag) {
 				m.HintEntries, m.HintBytes = s.Commit-has, c.log.BytesAfter(has)
 			}
 		}

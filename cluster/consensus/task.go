@@ -13,6 +13,10 @@ const (
 	// applyBytes is about how much one call of Apply receives.
 	applyBytes = 1 << 20
 
+	// applyDuration is about how long one call of Apply should take. Readers and the leader see progress only
+	// between calls.
+	applyDuration = 300 * time.Millisecond
+
 	// trimInterval is the time between two checks for segments to trim.
 	trimInterval = time.Second
 )
@@ -36,6 +40,8 @@ type task struct {
 	log      *raftlog.Log
 	term     uint64 // to lead
 	from, to uint64 // the entries to apply; to is also the index to trim at
+	count    int    // of proposals to apply
+	started  time.Duration
 	sources  []route.NodeID
 	request  copyRequest
 
@@ -62,6 +68,7 @@ type machineState struct {
 	ledTerm uint64 // from the start of Lead to the end of StepDown
 	serving bool   // Lead has returned
 	copies  int
+	pace    time.Duration // that the last Apply took for each proposal
 
 	failure error // of the last task
 	retryAt time.Duration
@@ -159,7 +166,8 @@ func (c *core) takeTask() *task {
 	case taskInspect:
 		m.stale = false
 	case taskApply:
-		t.from, t.to = c.visible()+1, c.state.applied
+		t.from, t.to, t.started = c.visible()+1, c.state.applied, c.now()
+		t.count = int(applyDuration/max(m.pace, time.Microsecond)) + 1
 	case taskLead:
 		t.term, m.ledTerm, m.scanned, c.leading.accepting = c.leading.term, c.leading.term, c.visible(), true
 	case taskCopy:
@@ -176,8 +184,8 @@ func (t *task) run(machine StateMachine, fetch func(route.NodeID, copyRequest) e
 	switch t.kind {
 	case taskApply:
 		var proposals []Entry
-		proposals, t.to, t.err = readProposals(t.log, t.from, t.to, applyBytes)
-		if t.unreadable = t.err != nil; len(proposals) > 0 {
+		proposals, t.to, t.err = readProposals(t.log, t.from, t.to, t.count)
+		if t.count, t.unreadable = len(proposals), t.err != nil; t.count > 0 {
 			t.err = machine.Apply(proposals)
 		}
 	case taskLead:
@@ -246,7 +254,9 @@ func (c *core) finishApply(t *task) {
 	case t.unreadable && errors.Is(t.err, raftlog.ErrDamaged):
 		c.state.seeded, c.dirty = false, true // a copy gets past the damage
 	case t.err == nil && t.log == c.log:
-		c.machine.scanned = max(c.machine.scanned, t.to)
+		if c.machine.scanned = max(c.machine.scanned, t.to); t.count > 0 {
+			c.machine.pace = (c.now() - t.started) / time.Duration(t.count)
+		}
 	}
 	c.noteOutcome(t.err)
 }
