@@ -479,6 +479,9 @@ func (s *Session) SetVariable(name string, v values.Value, t *values.Type) {
 		t = &values.Type{Column: disk.TypeVarString, Collation: collation.DefaultOf("latin1"), Coercibility: values.CoercibilityImplicit,
 			Length: uint32(len(v.Bytes())), Decimals: values.NotFixedDecimals, Nullable: true}
 	}
+	if s.ChangedVariables != nil {
+		s.ChangedVariables[name] = struct{}{}
+	}
 	s.Variables[name] = v.Clone()
 	if _, known := s.VariableTypes[name]; !known || t.Column != disk.TypeNull { // the literal NULL keeps the type
 		s.VariableTypes[name] = *t

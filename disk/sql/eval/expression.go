@@ -95,7 +95,8 @@ type Session struct {
 	TimeNames             string                  // lc_time_names; "" is en_US
 	Variables             map[string]values.Value // user variables by lower-case name; see SetVariable
 	VariableTypes         map[string]values.Type
-	Random                cipher.Random // of RAND()
+	ChangedVariables      map[string]struct{} // SetVariable adds the name, unless this is nil
+	Random                cipher.Random       // of RAND()
 	Limits                Limits
 	Memory                memlimit.Meter     // see Frame.Reserve
 	TempDir               string             // for rows that spill to disk

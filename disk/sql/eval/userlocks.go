@@ -53,3 +53,11 @@ func (l *UserLocks) Holder(name string) (connection uint64, held bool) {
 	connection, held = l.holders[name]
 	return connection, held
 }
+
+// Holds reports whether a connection holds a lock.
+func (l *UserLocks) Holds(connection uint64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, holds := l.names[connection]
+	return holds
+}

@@ -20,15 +20,39 @@ const catalogName = "def"
 
 func secondsSince(t time.Time) time.Duration { return time.Since(t) / time.Second }
 
+// A Database is a row of SCHEMATA.
+type Database struct {
+	Name      string
+	Collation uint16
+}
+
+// A shardServer is a Server that may be one shard of a cluster.
+type shardServer interface {
+	// OtherDatabases returns the visible databases of the other shards.
+	OtherDatabases() ([]Database, error)
+}
+
 func fillSchemata(w *filler) error {
-	return w.eachSchema(func(schema string) error {
+	var all []Database
+	err := w.eachSchema(func(schema string) error {
 		id, err := w.server.SchemaCollation(schema)
-		if err != nil {
-			return err
-		}
-		info, _ := collation.Lookup(id)
-		return w.addRow(catalogName, schema, info.Charset, info.Name, null)
+		all = append(all, Database{schema, id})
+		return err
 	})
+	if s, ok := w.server.(shardServer); ok && err == nil && (w.schema == "" || len(all) == 0) {
+		var others []Database
+		others, err = s.OtherDatabases()
+		if others = slices.DeleteFunc(others, func(d Database) bool { return w.schema != "" && d.Name != w.schema }); len(others) > 0 {
+			first := min(len(all), 1) // information_schema
+			all = append(all, others...)
+			slices.SortFunc(all[first:], func(a, b Database) int { return strings.Compare(a.Name, b.Name) })
+		}
+	}
+	for i := 0; i < len(all) && err == nil; i++ {
+		info, _ := collation.Lookup(all[i].Collation)
+		err = w.addRow(catalogName, all[i].Name, info.Charset, info.Name, null)
+	}
+	return err
 }
 
 // fillEngines lists the engines of MySQL 5.5.9 and marks the one that default_storage_engine names.

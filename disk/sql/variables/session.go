@@ -19,6 +19,7 @@ type Session struct {
 	overrides []override // values set in this session; usually few
 
 	schemaCollation uint16 // the collation of the current database
+	version         uint64 // counts the assignments
 
 	Mode                                                             eval.Mode
 	Client, Connection, Results                                      uint16 // collations; Results is 0 if strings are sent unconverted
@@ -82,6 +83,7 @@ func (s *Session) get(i index) setting {
 }
 
 func (s *Session) put(i index, value setting) {
+	s.version++
 	base := aliasTargets[i]
 	value = mergeSetting(i, s.get(i), value)
 	if hook := hooks[base]; hook != nil {

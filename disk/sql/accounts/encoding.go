@@ -1,0 +1,93 @@
+package accounts
+
+import "github.com/pandabeardb/panda/internal/varbin"
+
+// A coder passes each field of a snapshot to the encoding or takes it from there, so one list of fields serves both.
+type coder struct {
+	out []byte
+	in  *varbin.Reader // nil: it encodes
+}
+
+// AppendEncoded appends the snapshot for Decode. The shards of a cluster get their accounts this way.
+func (a *Accounts) AppendEncoded(dst []byte) []byte {
+	c := coder{out: dst}
+	c.accounts(a)
+	return c.out
+}
+
+// Decode reads a snapshot.
+func Decode(r *varbin.Reader) *Accounts {
+	a := &Accounts{}
+	(&coder{in: r}).accounts(a)
+	return a
+}
+
+func (c *coder) accounts(a *Accounts) {
+	codeList(c, &a.users, func(u *userRow) {
+		c.texts(&u.User, &u.Host, &u.Password, &u.Plugin, &u.AuthString, &u.TLS.Type, &u.TLS.Cipher, &u.TLS.Issuer, &u.TLS.Subject)
+		codeNumbers(c, &u.QuestionsMax, &u.UpdatesMax, &u.ConnectionsMax, &u.UserConnectionsMax)
+		codeNumbers(c, &u.access)
+	})
+	for _, list := range []*[]schemaGrant{&a.schemas, &a.hosts} {
+		codeList(c, list, func(g *schemaGrant) {
+			c.texts(&g.host, &g.user, &g.schema)
+			codeNumbers(c, &g.access)
+		})
+	}
+	for _, list := range []*[]objectGrant{&a.tables, &a.routines} {
+		codeList(c, list, c.objectGrant)
+	}
+	codeList(c, &a.proxies, func(g *proxyGrant) {
+		c.texts(&g.host, &g.user, &g.proxiedHost, &g.proxiedUser)
+		c.flag(&g.withGrant)
+	})
+}
+
+func (c *coder) objectGrant(g *objectGrant) {
+	c.texts(&g.host, &g.user, &g.schema, &g.name, &g.grantor)
+	c.flag(&g.function)
+	codeNumbers(c, &g.access)
+	codeList(c, &g.columns, func(column *columnGrant) {
+		c.texts(&column.name)
+		codeNumbers(c, &column.access)
+	})
+}
+
+func (c *coder) texts(fields ...*string) {
+	for _, field := range fields {
+		if c.in != nil {
+			c.in.Text(field)
+		} else {
+			c.out = varbin.AppendBytes(c.out, *field)
+		}
+	}
+}
+
+func (c *coder) flag(field *bool) {
+	if c.in != nil {
+		c.in.Flags(field)
+	} else {
+		c.out = varbin.AppendFlags(c.out, *field)
+	}
+}
+
+func codeNumbers[T ~uint32 | ~uint64](c *coder, fields ...*T) {
+	for _, field := range fields {
+		if c.in != nil {
+			*field = T(c.in.Uint())
+		} else {
+			c.out = varbin.AppendUints(c.out, uint64(*field))
+		}
+	}
+}
+
+func codeList[T any](c *coder, list *[]T, element func(*T)) {
+	if c.in != nil {
+		*list = make([]T, c.in.Count())
+	} else {
+		c.out = varbin.AppendUints(c.out, uint64(len(*list)))
+	}
+	for i := range *list {
+		element(&(*list)[i])
+	}
+}

@@ -1,0 +1,17 @@
+package txn
+
+import "github.com/pandabeardb/panda/disk"
+
+// Pristine reports whether the transaction, if there is one, has not yet read, written or set a savepoint. It could
+// then begin again on another server without any difference.
+func (t *Txn) Pristine() bool {
+	return t.onDisk == nil && !t.irreversible && len(t.savepoints) == 0 && !t.InXA()
+}
+
+// InXA reports whether the session has an XA branch.
+func (t *Txn) InXA() bool { return t.xa.state != xaNone }
+
+// NextIsolation returns the level that SetNextIsolation has set, if it is still pending.
+func (t *Txn) NextIsolation() (level disk.Isolation, set bool) {
+	return max(t.nextIsolation, 1) - 1, t.nextIsolation > 0
+}

@@ -1,0 +1,53 @@
+package values
+
+import (
+	"bytes"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/internal/varbin"
+)
+
+// Values and types travel between the nodes of a cluster without any conversion, so that a result or a user variable
+// is the same on each of them.
+
+// AppendMessage appends the value for ReadMessage.
+func (v *Value) AppendMessage(dst []byte) []byte {
+	return varbin.AppendUints(v.AppendEncoded(dst), uint64(v.ignoredSuffix), uint64(v.charset))
+}
+
+// ReadMessage reads a value whose text points into the message.
+func (v *Value) ReadMessage(r *varbin.Reader) {
+	if *v = (Value{}); !r.More() {
+		r.Fail()
+		return
+	}
+	r.Consume(func(src []byte) (rest []byte) {
+		*v, rest = Decode(src)
+		return rest
+	})
+	v.ignoredSuffix, v.charset = uint8(r.Uint()), uint16(r.Uint())
+}
+
+// AppendMessage appends the type for ReadMessage.
+func (t *Type) AppendMessage(dst []byte) []byte {
+	dst = varbin.AppendBytes(dst, t.Name)
+	dst = varbin.AppendUints(dst, uint64(t.Column), uint64(t.Length), uint64(t.Decimals), uint64(t.Digits), uint64(t.Collation),
+		uint64(t.Coercibility), uint64(t.class), uint64(len(t.Values)))
+	for _, member := range t.Values {
+		dst = varbin.AppendBytes(dst, member)
+	}
+	return varbin.AppendFlags(dst, t.LengthInBytes, t.Merged, t.Textual, t.HoursMayOverflow, t.VariableScale, t.Unsigned, t.Nullable,
+		t.Zerofill, t.Float32, t.ASCII)
+}
+
+// ReadMessage reads a type, which keeps no reference to the message.
+func (t *Type) ReadMessage(r *varbin.Reader) {
+	r.Text(&t.Name)
+	t.Column, t.Length, t.Decimals, t.Digits = disk.Type(r.Uint()), uint32(r.Uint()), uint8(r.Uint()), uint8(r.Uint())
+	t.Collation, t.Coercibility, t.class, t.Values = uint16(r.Uint()), Coercibility(r.Uint()), uint8(r.Uint()), nil
+	for range r.Count() {
+		t.Values = append(t.Values, bytes.Clone(r.Bytes()))
+	}
+	r.Flags(&t.LengthInBytes, &t.Merged, &t.Textual, &t.HoursMayOverflow, &t.VariableScale, &t.Unsigned, &t.Nullable,
+		&t.Zerofill, &t.Float32, &t.ASCII)
+}
