@@ -17,6 +17,11 @@ func isProfiled(statement ast.Statement) bool {
 
 // authorizeAndRun counts a statement, checks privileges and server options, and runs it.
 func (s *Session) authorizeAndRun(statement ast.Statement, parameters []values.Value, out Output) error {
+	if s.route != nil {
+		if err := s.route.admit(statement, parameters); err != nil {
+			return err
+		}
+	}
 	if err := s.checkVirtualWrite(statement); err != nil {
 		return err
 	}

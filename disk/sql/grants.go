@@ -53,7 +53,7 @@ func (s *Server) loadAccounts(before *accounts.Accounts) error {
 	return s.withInternalSession(func(own *Session) error {
 		a, err := accounts.Load(grantTableReader{own}, before)
 		if err == nil {
-			s.accounts.Store(a)
+			s.storeAccounts(a)
 		}
 		return err
 	})
@@ -159,10 +159,13 @@ func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *account
 		Context: rights, Schema: s.schema, NoAutoCreate: s.evalSession.Mode&eval.ModeNoAutoCreateUser != 0, OldPasswords: s.variables.OldPasswords,
 		SafeCreate: s.server.options.SafeUserCreate, Columns: s.columnNames,
 		RoutineExists: func(schema, name string, function bool) bool {
-			return s.server.routines.Get(schema, name, function) != nil
+			_, exists, _ := s.route.describeElsewhere(Object{Database: schema, Name: name, Routine: true, Function: function})
+			return exists || s.server.routines.Get(schema, name, function) != nil
 		},
 	})
-	if len(changes) > 0 {
+	if s.server.copiesGrants() {
+		s.forwardGrants(changes)
+	} else if len(changes) > 0 {
 		err := s.server.withInternalSession(func(own *Session) error {
 			own.variables.Timestamp = uint64(s.evalSession.Now.Unix()) // so that a slave stores the same time
 			for i := range changes {
@@ -184,6 +187,9 @@ func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *account
 
 // columnNames returns the column names of a table or view, and whether it exists.
 func (s *Session) columnNames(schema, table string) (names []string, exists bool) {
+	if names, exists, elsewhere := s.route.describeElsewhere(Object{Database: schema, Name: table}); elsewhere {
+		return names, exists
+	}
 	source, err := infoSchemaHost{s}.Table(schema, table)
 	if err != nil {
 		return nil, false

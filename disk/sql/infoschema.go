@@ -25,7 +25,7 @@ func (s infoSchemaHost) Schemas() ([]string, error) {
 	all, err := s.server.tables.Dir.Schemas()
 	r := s.securityContext()
 	for _, schema := range all {
-		if r == nil || r.CanSeeSchema(schema.Name) {
+		if (r == nil || r.CanSeeSchema(schema.Name)) && (s.route == nil || s.route.owns(schema.Name)) {
 			names = append(names, schema.Name)
 		}
 	}
@@ -102,7 +102,15 @@ func variableScope(global bool) ast.Scope {
 }
 
 // Processes returns the visible connections in the order in which they connected.
-func (s infoSchemaHost) Processes() (all []infoschema.Process) {
+func (s infoSchemaHost) Processes() []infoschema.Process {
+	if s.route != nil {
+		return s.route.addProcesses(s.ownProcesses())
+	}
+	return s.ownProcesses()
+}
+
+// ownProcesses is Processes without the other servers of a cluster.
+func (s infoSchemaHost) ownProcesses() (all []infoschema.Process) {
 	r := s.securityContext()
 	if r == nil || r.Global&accounts.Process != 0 {
 		all = s.server.events.Processes()

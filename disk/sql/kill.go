@@ -35,6 +35,9 @@ func (s *Session) execKill(q *ast.Kill, parameters []values.Value) error {
 		return err
 	}
 	id := v.Uint()
+	if s.route != nil && id > InternalIDMax {
+		return s.route.kill(id, q.Query)
+	}
 	s.server.mu.Lock()
 	other := s.server.sessions[id]
 	s.server.mu.Unlock()

@@ -22,6 +22,7 @@ type Prepared struct {
 	tree       ast.Statement
 	text       []byte
 	schema     string // the current database when it was prepared, in which it runs
+	dialect    dialect
 	parameters int
 	columns    []Column
 	executing  bool
@@ -29,6 +30,9 @@ type Prepared struct {
 
 // Prepare parses a statement for later execution.
 func (s *Session) Prepare(text []byte) (p *Prepared, err error) {
+	if s.route != nil && s.route.image.restored != nil {
+		return s.route.image.restored, nil
+	}
 	err = s.runAsStatement(text, func() (err error) {
 		p, err = s.prepare(text)
 		return err
@@ -60,12 +64,17 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 	if !parser.Preparable(statement) {
 		return nil, errno.New(errno.UnsupportedPs)
 	}
+	if s.route != nil {
+		if err := s.route.place(statement, nil, false); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.authorize(statement); err != nil {
 		return nil, err
 	}
 	_, changed := privilege.Targets(statement)
 	s.stmt.usedTable = len(changed) > 0
-	p := &Prepared{session: s, tree: statement, text: text, schema: s.schema, parameters: parser.CountParameters(statement)}
+	p := &Prepared{session: s, tree: statement, text: text, schema: s.schema, dialect: dialect{s.variables.Mode, s.variables.Client}, parameters: parser.CountParameters(statement)}
 	if p.parameters > parametersMax {
 		return nil, errno.New(errno.PsManyParam)
 	}

@@ -20,6 +20,11 @@ import (
 // findRoutine finds the procedure or function that a statement names.
 func (s *Session) findRoutine(n ast.CallProcedure, function bool) (*programs.Routine, error) {
 	schema := s.resolveSchema(n.Schema)
+	if s.route != nil {
+		if err := s.route.checkRoutine(schema); err != nil {
+			return nil, err
+		}
+	}
 	if r := s.server.routines.Get(schema, n.Name, function); r != nil {
 		return r, nil
 	}

@@ -43,6 +43,8 @@ type Server struct {
 	options     Options
 	viewDialect *parser.Options // how the text of views is parsed
 	accountState
+	shared           sharedPart
+	clustered        atomic.Bool // a session has had a Route
 	events           eventScheduler
 	master           masterState
 	serverIDChanged  atomic.Bool
@@ -115,7 +117,13 @@ func (s *Server) Close() error {
 }
 
 // NextID allocates a connection ID.
-func (s *Server) NextID() uint64 { return s.lastConnectionID.Add(1) }
+func (s *Server) NextID() uint64 {
+	id := s.lastConnectionID.Add(1)
+	if s.clustered.Load() {
+		return (id-1)%InternalIDMax + 1
+	}
+	return id
+}
 
 // LastID returns the most recently allocated connection ID.
 func (s *Server) LastID() uint64 { return s.lastConnectionID.Load() }
@@ -197,6 +205,11 @@ func (s *Session) Use(schema string) error {
 		return errno.New(errno.NoDbError)
 	}
 	schema = s.server.foldName(schema)
+	if s.route != nil {
+		if err := s.route.use(schema); err != nil {
+			return err
+		}
+	}
 	if err := s.authorizeUse(schema); err != nil {
 		return err
 	}

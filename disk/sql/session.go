@@ -45,6 +45,7 @@ type Session struct {
 	parseCache parseCache
 	plans      planCache
 	binlog     *sessionLog // nil: the session is not logged
+	route      *Route      // nil outside a cluster
 
 	tempTables        map[string]*planner.Source
 	parkedTempTables  map[uint64]map[string]*planner.Source // of other values of pseudo_thread_id
@@ -172,6 +173,11 @@ func (s *Session) Run(text []byte, out Output) error {
 		}
 		if !more {
 			return nil
+		}
+		if s.route != nil {
+			if err := s.route.router.StatementEnded(len(text) - len(rest)); err != nil {
+				return err
+			}
 		}
 		text = rest
 	}

@@ -202,6 +202,9 @@ func (s *Session) setVariable(name string, scope ast.Scope, v *values.Value) err
 		return err
 	}
 	s.applySlaveVariable(name, scope)
+	if s.route != nil && scope == ast.ScopeGlobal {
+		s.route.noteGlobal(name, v == nil)
+	}
 	if s.variables.Autocommit && !before {
 		err = s.txn.Commit()
 	}

@@ -265,7 +265,7 @@ func (s *Session) showEngine(q *ast.Show, out Output) error {
 	case q.What != "engine status" || known != "" && known != "InnoDB":
 		return s.sendRows(out, columns)
 	}
-	return s.sendRows(out, columns, []values.Value{stringValue("InnoDB"), stringValue(""), stringValue(infoschema.InnoDBStatus(infoSchemaHost{s}.Processes(), s.server.started))})
+	return s.sendRows(out, columns, []values.Value{stringValue("InnoDB"), stringValue(""), stringValue(infoschema.InnoDBStatus(infoSchemaHost{s}.ownProcesses(), s.server.started))})
 }
 
 func (s *Session) showProfiles(out Output) error {

@@ -22,6 +22,11 @@ func (s txnHost) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error
 
 // CheckCommit waits for the end of a global read lock, and refuses changes that were made before read_only was set.
 func (s txnHost) CheckCommit() error {
+	if s.route != nil {
+		if err := s.route.router.AnnounceWrite(); err != nil {
+			return err
+		}
+	}
 	if err := s.locks.acquireGlobalIntention(); err != nil {
 		return err
 	}

@@ -56,7 +56,14 @@ func (c *conn) quit([]byte) error {
 	return errClosed
 }
 
-func (c *conn) ping([]byte) error { return c.done() }
+func (c *conn) ping([]byte) error {
+	if p, ok := c.session.(Pinger); ok {
+		if err := p.Ping(); err != nil {
+			return err
+		}
+	}
+	return c.done()
+}
 
 func (c *conn) use(p []byte) error {
 	if err := c.session.Use(string(p)); err != nil {

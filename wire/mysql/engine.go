@@ -21,6 +21,16 @@ type Engine interface {
 	Connect(c *sql.Client, hangUp func()) (Session, error)
 }
 
+// A ShardedEngine is an Engine whose accounts may lie on other nodes. The protocol calls LoginTo instead of Login, and
+// tells Connect in Client.Schema which database it will select next.
+type ShardedEngine interface {
+	// LoginTo is Login for a client that asks for a database, which may be empty.
+	LoginTo(user, host, ip, schema string) (*accounts.Login, error)
+}
+
+// A Pinger is a Session that can find out at COM_PING that it is broken.
+type Pinger interface{ Ping() error }
+
 // A Greeting is what a server says of itself.
 type Greeting struct {
 	ID        uint64 // CONNECTION_ID()

@@ -149,7 +149,10 @@ func terminated(p []byte) (text string, rest []byte, ok bool) {
 
 // authenticate finds the account, and has the client prove its password.
 func (c *conn) authenticate(who credentials) (*accounts.Login, error) {
-	login := c.server.Engine.Login(who.user, c.peer.host, c.peer.ip)
+	login, err := c.findAccount(who)
+	if err != nil {
+		return nil, err
+	}
 	if login == nil { // the client is asked all the same, so that it learns nothing
 		login = &accounts.Login{Password: "none"}
 	}
@@ -178,6 +181,13 @@ func (c *conn) authenticate(who credentials) (*accounts.Login, error) {
 		return nil, denied
 	}
 	return login, nil
+}
+
+func (c *conn) findAccount(who credentials) (*accounts.Login, error) {
+	if e, ok := c.server.Engine.(ShardedEngine); ok {
+		return e.LoginTo(who.user, c.peer.host, c.peer.ip, who.schema)
+	}
+	return c.server.Engine.Login(who.user, c.peer.host, c.peer.ip), nil
 }
 
 func (c *conn) authenticateOld(who credentials, login *accounts.Login, denied *errno.Error) error {
@@ -255,6 +265,9 @@ func (c *conn) connect(who credentials, login *accounts.Login) error {
 		AccountUser:     login.User,
 		AccountHost:     login.Host,
 		AllPrivileges:   login.SkipGrants,
+	}
+	if _, sharded := c.server.Engine.(ShardedEngine); sharded {
+		c.client.Schema = who.schema
 	}
 	session, err := c.server.Engine.Connect(c.client, c.stream.Abort)
 	if err != nil {

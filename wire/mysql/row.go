@@ -21,6 +21,12 @@ const (
 	rowMax   = 1 << 30
 )
 
+// CheckRow returns the error with which a row would be refused.
+func CheckRow(row []values.Value) error {
+	_, err := checkRow(row)
+	return err
+}
+
 // checkRow refuses a row that is too large. It returns about how many bytes a large one takes, and 0 for others.
 func checkRow(row []values.Value) (size int, err error) {
 	const lengthBytes = 9

@@ -1,0 +1,204 @@
+package sqlproxy
+
+import (
+	"context"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/accounts"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
+	"github.com/pandabeardb/panda/wire/mysql"
+)
+
+// A callOp is what a call asks of a node. The numbers travel between nodes. All calls may be repeated.
+type callOp uint8
+
+const (
+	callPing callOp = iota
+	callOpen        // the stream then carries the requests of a session
+	callGreet
+	callAborted
+	callLogin
+	callKill
+	callInterrupt
+	callProcesses
+	callDatabases
+	callDescribe
+	callShared
+	callFetchShared
+	callWriteGrants
+)
+
+// noShard is the shard of a call that concerns a whole node.
+const noShard = -1
+
+// A call is a message to a node outside of any session. It is encoded with gob, so fields can be added.
+type call struct {
+	Op     callOp
+	Shard  int
+	Access access
+
+	Client       sql.Client
+	DefaultShard int
+	Open         int // connections of the front
+	Error        *errno.Error
+	Kill         sql.Kill
+	Object       sql.Object
+	Digest       []byte
+	Statements   []string
+}
+
+// An answer is the result of a call.
+type answer struct {
+	Unavailable bool
+	Error       *errno.Error
+
+	Term      uint64
+	Greeting  mysql.Greeting
+	Login     *accounts.Login
+	Processes []infoschema.Process
+	Databases []infoschema.Database
+	Columns   []string
+	Exists    bool
+	Shared    []byte
+}
+
+func (a *answer) setError(err error) {
+	a.Error, _ = err.(*errno.Error)
+	a.Unavailable = err != nil && (a.Error == nil || isLost(err) || err == error(sql.ErrOutcomeUnknown))
+}
+
+func (a *answer) err() error {
+	switch {
+	case a.Unavailable:
+		return errUnavailable
+	case a.Error != nil:
+		return a.Error
+	}
+	return nil
+}
+
+// call sends a call to a node, which may be this one. Errors other than MySQL's mean that it may help to try again.
+func (f *Front) call(ctx context.Context, node route.NodeID, q *call) (*answer, error) {
+	if node == f.config.Self {
+		a := &answer{}
+		a.setError(f.answer(ctx, q, a))
+		return a, a.err()
+	}
+	s, a, err := f.exchange(ctx, node, q)
+	if err != nil {
+		return nil, err
+	}
+	f.peers.release(s)
+	return a, a.err()
+}
+
+// exchange sends a call to another node, and returns the stream that has carried it.
+func (f *Front) exchange(ctx context.Context, node route.NodeID, q *call) (*stream, *answer, error) {
+	var w watched
+	if q.Shard != noShard && q.Access == onLeader {
+		_, term := f.config.Directory.Leader(q.Shard)
+		w = watched{shard: q.Shard, term: term, leads: true}
+	}
+	for {
+		s, reused, err := f.peers.acquire(ctx, node, w)
+		if err != nil {
+			return nil, nil, err
+		}
+		stop := context.AfterFunc(ctx, s.close)
+		a := &answer{}
+		if err = s.sendObject(frameCall, q); err == nil {
+			err = s.receiveObject(frameAnswer, a)
+		}
+		if stop() && err == nil {
+			return s, a, nil
+		}
+		givenUp := s.closed.Load() || ctx.Err() != nil
+		s.close()
+		if f.peers.release(s); !reused || givenUp {
+			return nil, nil, errUnavailable
+		}
+		f.peers.closeIdle(node) // the node has restarted since they were used
+	}
+}
+
+// open opens a session on a node, which may be this one. abort closes the client's connection.
+func (f *Front) open(ctx context.Context, node route.NodeID, q *call, abort func()) (*attachment, error) {
+	attached := &attachment{node: node, shard: q.Shard, statements: map[uint32]bool{}}
+	if node == f.config.Self {
+		h, err := f.host(ctx, node, q, abort)
+		if err != nil {
+			return nil, err
+		}
+		attached.link, attached.term = h, h.replica.term
+		return attached, nil
+	}
+	s, a, err := f.exchange(ctx, node, q)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.err(); err != nil {
+		f.peers.release(s)
+		return nil, err
+	}
+	f.peers.watch(s, watched{shard: q.Shard, term: a.Term, leads: q.Access == onLeader, session: true})
+	attached.link, attached.term = &remote{front: f, stream: s, key: hostedKey{q.Shard, q.Client.ID}}, a.Term
+	return attached, nil
+}
+
+// answer executes any call but callOpen.
+func (f *Front) answer(ctx context.Context, q *call, a *answer) error {
+	switch q.Op {
+	case callPing:
+		return nil
+	case callKill:
+		return f.kill(q.Kill)
+	case callProcesses:
+		a.Processes = f.processes()
+		return nil
+	case callInterrupt:
+		f.mu.Lock()
+		h := f.hosted[hostedKey{q.Shard, q.Client.ID}]
+		f.mu.Unlock()
+		if h != nil {
+			h.interrupt()
+		}
+		return nil
+	}
+	l, err := f.enter(ctx, q.Shard, q.Access)
+	if err != nil {
+		return err
+	}
+	return f.answerOnReplica(ctx, l, q, a)
+}
+
+func (f *Front) answerOnReplica(ctx context.Context, l local, q *call, a *answer) (err error) {
+	switch q.Op {
+	case callGreet:
+		a.Greeting, err = l.engine.Greet(q.Client.Host, q.Client.IP, q.Open)
+	case callAborted:
+		var why error
+		if q.Error != nil {
+			why = q.Error
+		}
+		l.engine.Aborted(q.Client.Host, q.Client.IP, why)
+	case callLogin:
+		a.Login = findAccount(l.engine, &q.Client)
+	case callDatabases:
+		a.Databases, err = l.engine.SQL().Databases()
+	case callDescribe:
+		a.Columns, a.Exists = l.engine.SQL().Describe(q.Object)
+	case callShared:
+		a.Shared = sharedUnless(l.engine.SQL(), q.Digest)
+	case callFetchShared:
+		err = f.fetchShared(ctx, q.Shard, l)
+	case callWriteGrants:
+		if err = l.engine.SQL().WriteGrantTables(q.Statements); err == nil {
+			f.pushShared()
+		}
+	default:
+		err = errno.New(errno.UnknownComError)
+	}
+	return err
+}

@@ -1,0 +1,161 @@
+package sqlproxy
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/master"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/wire/mysql"
+)
+
+func (s *session) Run(text []byte, out results.Output) error {
+	_, err := s.do(request{op: opRun, text: text}, out)
+	return err
+}
+
+func (s *session) Use(database string) error {
+	_, err := s.do(request{op: opUse, text: []byte(database)}, nil)
+	return err
+}
+
+func (s *session) Fields(table, like string, out results.Output) error {
+	_, err := s.do(request{op: opFields, text: []byte(table), data: []byte(like)}, out)
+	return err
+}
+
+func (s *session) Schema() string           { return s.state.Schema }
+func (s *session) Settings() mysql.Settings { return s.settings }
+
+func (s *session) Traffic(received, sent uint64) {
+	s.received, s.sent = s.received+received, s.sent+sent
+}
+
+func (s *session) Statistics() string {
+	r, err := s.do(request{op: opStatistics}, nil)
+	if err == errPinnedLost {
+		s.hangUp()
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return string(r.text)
+}
+
+// Shutdown stops the node that the client is connected to.
+func (s *session) Shutdown() error {
+	_, err := s.do(request{op: opMayShutDown}, nil)
+	if err == nil {
+		s.front.config.Stop()
+	}
+	return err
+}
+
+// Ping asks the leader only if the session holds locks, whose loss the client must notice.
+func (s *session) Ping() (err error) {
+	if s.state.Pinned {
+		_, err = s.do(request{op: opPing}, nil)
+	}
+	return err
+}
+
+func (s *session) RegisterSlave(h master.Host) error {
+	_, err := s.do(request{op: opRegisterSlave, slave: &h}, nil)
+	return err
+}
+
+func (s *session) DumpBinaryLog(dump *master.Request, events master.Stream) error {
+	_, err := s.do(request{op: opDump, dump: dump, events: startedStream{events, s}}, nil)
+	return err
+}
+
+// A startedStream notes that a dump has begun, after which it cannot move to another link.
+type startedStream struct {
+	master.Stream
+	session *session
+}
+
+func (d startedStream) Start(acknowledged func(disk.LogPosition)) <-chan struct{} {
+	d.session.dumping.Store(true)
+	return d.Stream.Start(acknowledged)
+}
+
+// A statement is a prepared statement at the front. Each link prepares it again at its first execution.
+type statement struct {
+	session    *session
+	id         uint32
+	image      []byte
+	word       word
+	parameters int
+	columns    []results.Column
+	noCursor   error
+}
+
+func (s *session) Prepare(text []byte) (mysql.Statement, error) {
+	s.lastStatement++
+	r, err := s.do(request{op: opPrepare, text: text, statement: s.lastStatement}, nil)
+	if err != nil {
+		return nil, err
+	}
+	return &statement{s, s.lastStatement, bytes.Clone(r.text), firstWord(text), r.parameters, r.columns, r.noCursor}, nil
+}
+
+func (p *statement) Parameters() int           { return p.parameters }
+func (p *statement) Columns() []results.Column { return p.columns }
+func (p *statement) MayOpenCursor() error      { return p.noCursor }
+
+func (p *statement) Execute(parameters []values.Value, out results.Output) error {
+	_, err := p.session.doWith(request{op: opExecute, statement: p.id, parameters: parameters}, p, out)
+	return err
+}
+
+func (p *statement) Close() {
+	closeOn := func(a *attachment) {
+		if a != nil && a.statements[p.id] {
+			delete(a.statements, p.id)
+			a.do(&request{op: opCloseStatement, statement: p.id}, nil)
+		}
+	}
+	closeOn(p.session.link.Load())
+	for _, a := range p.session.parked {
+		closeOn(a)
+	}
+}
+
+// A word classifies the first word of a statement. It is only a guess at what the statement does: a wrong one costs a
+// round trip, or closes a connection that could have survived.
+type word uint8
+
+const (
+	otherWord word = iota
+	commitWord
+	changeWord
+)
+
+var changeWords = [][]byte{[]byte("insert"), []byte("update"), []byte("delete"), []byte("replace")}
+
+func firstWord(text []byte) word {
+	text = bytes.TrimLeft(text, " \t\r\n")
+	begins := func(w []byte) bool { return len(text) >= len(w) && bytes.EqualFold(text[:len(w)], w) }
+	switch {
+	case begins([]byte("commit")):
+		return commitWord
+	case slices.ContainsFunc(changeWords, begins):
+		return changeWord
+	}
+	return otherWord
+}
+
+func (s *session) likelyCommits(w word) bool {
+	autocommits := s.state.Transaction == sql.NoTransaction && s.settings.Status&results.StatusAutocommit != 0
+	return w == commitWord || w == changeWord && autocommits
+}
+
+// isRollback reports whether a text is a plain ROLLBACK, which succeeds after the loss of its transaction.
+func isRollback(text []byte) bool {
+	text = bytes.Trim(text, " \t\r\n;")
+	return bytes.EqualFold(text, []byte("rollback")) || bytes.EqualFold(text, []byte("rollback work"))
+}

@@ -1,0 +1,308 @@
+package sqlproxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+// Service is the name of the streams that Front.Serve takes.
+const Service = "mysql"
+
+const (
+	// leaderWait is how long a command waits for a leader. It covers three elections.
+	leaderWait = 10 * time.Second
+	// callTimeout bounds one attempt to reach a node.
+	callTimeout = 3 * time.Second
+	// detourAfter is how long a request that any shard can take waits for the one that it prefers.
+	detourAfter = time.Second
+	// staleAfter is how long a login on the read port waits for a majority, before it uses the replica's own accounts.
+	staleAfter = 4 * time.Second
+	// retryMin and retryMax bound the pause between two rounds of attempts.
+	retryMin, retryMax = 10 * time.Millisecond, 200 * time.Millisecond
+)
+
+// A Config is what a Front needs of its node.
+type Config struct {
+	Self      route.NodeID
+	Directory Directory
+	Log       *slog.Logger
+	Dial      func(ctx context.Context, to route.NodeID, service string) (net.Conn, error)
+	Stop      func() // called for COM_SHUTDOWN
+
+	leaderWait time.Duration // 0: the constant of that name
+}
+
+// A Front serves the MySQL clients of one node, and the sessions that other nodes open on its replicas.
+type Front struct {
+	config Config
+	ctx    context.Context // ends with Close
+	cancel func()
+	work   sync.WaitGroup
+	peers  peers
+	panics sql.Server // serves only to log panics
+
+	stopping atomic.Bool
+	lastID   atomic.Uint64
+	changed  chan struct{}
+
+	mu       sync.Mutex
+	sessions map[uint64]*session
+	hosted   map[hostedKey]*hosted
+	wake     chan struct{} // closed and replaced when the Directory has changed
+	copies   map[int]*sharedCopy
+}
+
+// New returns a Front, which must be closed.
+func New(c Config) *Front {
+	if c.leaderWait == 0 {
+		c.leaderWait = leaderWait
+	}
+	f := &Front{config: c, changed: make(chan struct{}, 1), wake: make(chan struct{}),
+		sessions: map[uint64]*session{}, hosted: map[hostedKey]*hosted{}, copies: map[int]*sharedCopy{}}
+	f.ctx, f.cancel = context.WithCancel(context.Background())
+	f.peers.init(c.Dial)
+	f.lastID.Store(rand.Uint64N(sql.InternalIDMax)) // a leader may still have sessions of the node's previous process
+	f.panics.LogPanics(func(cause, stack string) {
+		c.Log.Error("[mysql] panic in a statement, whose connection is closed", "cause", cause, "stack", stack)
+	})
+	f.work.Go(f.watch)
+	return f
+}
+
+// Changed tells the Front that a leader, a local replica or the topology has changed. It never blocks.
+func (f *Front) Changed() {
+	select {
+	case f.changed <- struct{}{}:
+	default:
+	}
+}
+
+// Interrupt ends the running commands of the node's clients, for shutdown.
+func (f *Front) Interrupt() {
+	f.stopping.Store(true)
+	for _, s := range f.allSessions() {
+		if a := s.link.Load(); a != nil && s.busy.Load() && !a.interrupted.Swap(a.node != f.config.Self) {
+			go func() {
+				if a.interrupt() != nil {
+					a.sever()
+				}
+			}()
+		}
+	}
+}
+
+// InterruptDumps ends the connections of the node's clients that read the binary log, which never become idle.
+func (f *Front) InterruptDumps() {
+	for _, s := range f.allSessions() {
+		if s.dumping.Load() {
+			s.hangUp()
+		}
+	}
+}
+
+// Close ends the sessions of other nodes. The node's own clients must have been disconnected.
+func (f *Front) Close() {
+	f.mu.Lock()
+	f.cancel()
+	f.mu.Unlock()
+	f.peers.closeAll()
+	for _, h := range f.allHosted() {
+		h.hangUp()
+	}
+	f.work.Wait()
+}
+
+// background runs do in a goroutine that Close waits for, unless the Front is closed.
+func (f *Front) background(do func()) {
+	if f.enterWork() {
+		go func() {
+			defer f.work.Done()
+			do()
+		}()
+	}
+}
+
+func (f *Front) enterWork() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.ctx.Err() != nil {
+		return false
+	}
+	f.work.Add(1)
+	return true
+}
+
+func (f *Front) allSessions() []*session {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Collect(maps.Values(f.sessions))
+}
+
+func (f *Front) allHosted() []*hosted {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Collect(maps.Values(f.hosted))
+}
+
+// errUnavailable means that a node cannot serve a shard now. Another one, or a later attempt, may.
+var errUnavailable = errors.New("the shard is not available on this node")
+
+// An access says which replicas of a shard will do.
+type access uint8
+
+const (
+	onLeader access = iota
+	onCurrentReplica
+	onAnyReplica
+)
+
+// A search describes the replica that a request needs.
+type search struct {
+	shard    int
+	access   access
+	anyShard bool         // another shard will do if this one is down
+	deadline time.Time    // zero: leaderWait from now
+	stop     *atomic.Bool // ends the search with error 1317; may be nil
+}
+
+// reach calls try for one node after the other until it succeeds or returns a MySQL error, or the time is up.
+func (f *Front) reach(want search, try func(ctx context.Context, node route.NodeID, shard int, a access) error) error {
+	began, pause := time.Now(), retryMin
+	if want.deadline.IsZero() {
+		want.deadline = began.Add(f.config.leaderWait)
+	}
+	attempt := func(node route.NodeID, shard int) (done bool, err error) {
+		a := want.access
+		if a == onCurrentReplica && time.Since(began) > min(staleAfter, f.config.leaderWait/2) {
+			a = onAnyReplica
+		}
+		ctx, cancel := context.WithTimeout(f.ctx, callTimeout)
+		defer cancel()
+		err = try(ctx, node, shard, a)
+		_, refused := err.(*errno.Error)
+		return err == nil || refused, err
+	}
+	for {
+		wake := f.wakeUp()
+		for _, node := range f.candidates(want.shard, want.access) {
+			if done, err := attempt(node, want.shard); done {
+				return err
+			}
+		}
+		if want.anyShard && time.Since(began) > min(detourAfter, f.config.leaderWait/2) {
+			for _, shard := range f.config.Directory.Shards() {
+				if nodes := f.candidates(shard, want.access); shard != want.shard && len(nodes) > 0 && time.Now().Before(want.deadline) {
+					if done, err := attempt(nodes[0], shard); done {
+						return err
+					}
+				}
+			}
+		}
+		switch {
+		case f.stopping.Load(), f.ctx.Err() != nil, want.stop != nil && want.stop.Load():
+			return errno.New(errno.QueryInterrupted)
+		case time.Now().After(want.deadline):
+			return f.noLeader(want.shard)
+		}
+		f.pause(wake, pause)
+		pause = min(2*pause, retryMax)
+	}
+}
+
+// candidates returns the nodes to try for a shard, the most promising first.
+func (f *Front) candidates(shard int, a access) []route.NodeID {
+	nodes := f.config.Directory.Replicas(shard)
+	if leader, _ := f.config.Directory.Leader(shard); leader != 0 && a == onLeader {
+		nodes = append([]route.NodeID{leader}, slices.DeleteFunc(slices.Clone(nodes), func(n route.NodeID) bool { return n == leader })...)
+	}
+	return nodes
+}
+
+func (f *Front) wakeUp() <-chan struct{} {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.wake
+}
+
+func (f *Front) pause(wake <-chan struct{}, most time.Duration) {
+	timer := time.NewTimer(most)
+	defer timer.Stop()
+	select {
+	case <-wake:
+	case <-timer.C:
+	case <-f.ctx.Done():
+	}
+}
+
+func (f *Front) noLeader(shard int) *errno.Error {
+	text := fmt.Sprintf("Shard %d has no leader that this node can reach", shard)
+	if missing := f.config.Directory.Missing(shard); len(missing) > 0 {
+		text += "; missing nodes: " + strings.Join(missing, ", ")
+	}
+	return temporaryError(text)
+}
+
+func temporaryError(text string) *errno.Error {
+	return &errno.Error{Code: errno.GetTemporaryErrmsg, State: errno.State(errno.GetTemporaryErrmsg), Text: text}
+}
+
+// ask sends a call to a replica that fits, wherever that is.
+func (f *Front) ask(want search, q call) (a *answer, err error) {
+	err = f.reach(want, func(ctx context.Context, node route.NodeID, shard int, access access) (err error) {
+		q.Shard, q.Access = shard, access
+		a, err = f.call(ctx, node, &q)
+		return err
+	})
+	return a, err
+}
+
+// A local is a replica of this node that may serve a request.
+type local struct {
+	Replica
+	engine Engine
+	term   uint64 // 0 unless it was asked to lead
+}
+
+// enter returns this node's replica of a shard, if it gives the access that is asked for.
+func (f *Front) enter(ctx context.Context, shard int, a access) (l local, err error) {
+	if l, err = f.confirm(ctx, shard, a); err != nil || shard == sql.HomeShard {
+		return l, err
+	}
+	if a == onLeader {
+		f.fetchSharedOnce(ctx, shard, l)
+	}
+	if l.engine.SQL().Shared() == nil { // its own grant tables have a root without a password
+		return l, errUnavailable
+	}
+	return l, nil
+}
+
+func (f *Front) confirm(ctx context.Context, shard int, a access) (l local, err error) {
+	if l.Replica = f.config.Directory.Local(shard); l.Replica == nil {
+		return l, errUnavailable
+	}
+	switch a {
+	case onLeader:
+		l.term, err = l.Confirm(ctx)
+	case onCurrentReplica:
+		err = l.ReadBarrier(ctx)
+	}
+	if l.engine = l.Engine(); err != nil || l.engine == nil {
+		return l, errUnavailable
+	}
+	return l, nil
+}

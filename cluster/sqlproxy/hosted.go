@@ -1,0 +1,368 @@
+package sqlproxy
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/wire/mysql"
+)
+
+const (
+	// interruptEvery is how often a session that must end is interrupted, since a statement may just be starting.
+	interruptEvery = 50 * time.Millisecond
+	// abortAfter is how long such a session may wait for its client to read, while a new leader waits for its locks.
+	abortAfter = 3 * time.Second
+	// scratchMax is the largest buffer that a connection keeps between two commands.
+	scratchMax = 32 << 10
+)
+
+// A backend is a session of an Engine.
+type backend interface {
+	mysql.Session
+	mysql.MasterSession
+	Route(router sql.Router, shard, defaultShard int) *sql.Route
+	MayShutDown() error
+}
+
+type hostedKey struct {
+	shard int
+	id    uint64
+}
+
+// A hosted is a client's session on a replica of this node. It is the link of a local session, and the results.Output
+// and sql.Router of its statements.
+type hosted struct {
+	front   *Front
+	replica local
+	key     hostedKey
+	from    route.NodeID // the client's node
+	client  sql.Client
+	abort   func() // makes a command that waits for its client fail
+
+	dropped atomic.Bool             // the replica wants it gone
+	running atomic.Pointer[backend] // for interrupt
+
+	mu         sync.Mutex // held during a command
+	session    backend    // nil once it is closed
+	route      *sql.Route
+	statements map[uint32]mysql.Statement
+	unexclude  func() // not nil for the console's session
+
+	request    *request
+	to         receiver
+	announced  bool // the current statement must not be repeated
+	unshared   bool // its SET GLOBAL may not have been replicated
+	reply      reply
+	changes    []byte
+	parameters []values.Value
+}
+
+// host opens a session on a replica of this node.
+func (f *Front) host(ctx context.Context, from route.NodeID, q *call, abort func()) (*hosted, error) {
+	l, err := f.enter(ctx, q.Shard, q.Access)
+	if err != nil {
+		return nil, err
+	}
+	h := &hosted{front: f, replica: l, key: hostedKey{q.Shard, q.Client.ID}, from: from, client: q.Client, abort: abort, statements: map[uint32]mysql.Statement{}}
+	c := &h.client
+	if c.ReadOnly = q.Access != onLeader; c.AllPrivileges { // the front's word is not enough
+		login := l.engine.Login(c.User, c.Host, c.IP)
+		c.AllPrivileges = login != nil && login.SkipGrants
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if err := f.register(h); err != nil {
+		return nil, err
+	}
+	opened, err := l.engine.Connect(c, h.hangUp)
+	if err != nil {
+		f.unregister(h)
+		if isLost(err) {
+			return nil, errUnavailable
+		}
+		return nil, err
+	}
+	session := opened.(backend)
+	h.session, h.route = session, session.Route(h, q.Shard, q.DefaultShard)
+	h.running.Store(&session)
+	return h, nil
+}
+
+// register waits until an earlier session of the same connection has ended, since a server knows sessions by their ID.
+func (f *Front) register(h *hosted) error {
+	for {
+		f.mu.Lock()
+		earlier := f.hosted[h.key]
+		closed := f.ctx.Err() != nil
+		if earlier == nil && !closed {
+			f.hosted[h.key] = h
+		}
+		f.mu.Unlock()
+		switch {
+		case closed:
+			return errUnavailable
+		case earlier == nil:
+			return nil
+		case earlier.from != h.from:
+			return temporaryError("Another node has given the same ID to a connection; please reconnect")
+		}
+		earlier.dropped.Store(true)
+		earlier.drop()
+	}
+}
+
+func (f *Front) unregister(h *hosted) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.hosted[h.key] == h {
+		delete(f.hosted, h.key)
+	}
+}
+
+// hangUp ends the session soon, but not the client's connection. It never blocks.
+func (h *hosted) hangUp() {
+	if !h.dropped.Swap(true) {
+		go h.drop()
+	}
+}
+
+// drop closes the session as soon as its command has ended.
+func (h *hosted) drop() {
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		h.close(false)
+	}()
+	ticker := time.NewTicker(interruptEvery)
+	defer ticker.Stop()
+	for waited := time.Duration(0); ; waited += interruptEvery {
+		if h.interrupt(); waited == abortAfter {
+			h.abort()
+		}
+		select {
+		case <-closed:
+			return
+		case <-ticker.C:
+		}
+	}
+}
+
+func (h *hosted) sever() { h.hangUp() }
+
+func (h *hosted) interrupt() error {
+	if s := h.running.Load(); s != nil {
+		(*s).Interrupt()
+	}
+	return nil
+}
+
+func (h *hosted) close(aborted bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.session == nil {
+		return
+	}
+	for _, p := range h.statements {
+		p.Close()
+	}
+	if h.unexclude != nil {
+		h.unexclude()
+	}
+	h.client.Aborted = aborted
+	h.session.Close()
+	h.session, h.route, h.statements = nil, nil, nil
+	h.running.Store(nil)
+	h.front.unregister(h)
+}
+
+// isLost reports whether an error says that the replica no longer leads, and that the statement has committed nothing.
+func isLost(err error) bool {
+	return errors.Is(err, sql.ErrNotLeader) || errors.Is(err, sql.ErrRolledBack)
+}
+
+func (h *hosted) do(q *request, to receiver) *reply {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	r := &h.reply
+	if *r = (reply{outcome: lost}); h.session == nil || h.dropped.Load() {
+		return r
+	}
+	h.request, h.to, h.announced = q, to, false
+	if q.op == opCloseStatement || q.op == opImport {
+		r.err = h.runOwn(q)
+	} else {
+		h.prepareClient(q)
+		r.err = h.run(q, r)
+		h.publish()
+	}
+	h.request, h.to = nil, nil
+	var hasMoved bool
+	switch r.move, hasMoved = h.route.TakeMove(); {
+	case r.err != nil && errors.Is(r.err, sql.ErrOutcomeUnknown), h.unshared:
+		r.outcome = unknown
+	case r.err != nil && isLost(r.err), h.dropped.Load() && !h.announced: // an interrupted SLEEP() or GET_LOCK() has no error
+		r.outcome = lost
+	case hasMoved:
+		r.outcome, r.settings, r.state = moved, h.session.Settings(), h.route.State()
+	case q.op == opCloseStatement || q.op == opImport:
+		r.outcome = done
+	default:
+		r.outcome = done
+		h.measure(&r.progress)
+	}
+	return r
+}
+
+// measure fills in the state of the session.
+func (h *hosted) measure(p *progress) {
+	p.settings, p.state, p.changes = h.session.Settings(), h.route.State(), h.route.AppendChanges(h.changes[:0])
+	if cap(p.changes) <= scratchMax {
+		h.changes = p.changes
+	}
+}
+
+// prepareClient applies what the front reports with every request.
+func (h *hosted) prepareClient(q *request) {
+	if h.client.MultiStatements = q.multiStatements; q.received+q.sent > 0 {
+		h.session.Traffic(q.received, q.sent)
+	}
+	if q.console && h.unexclude == nil {
+		h.client.GuardsExplain, h.unexclude = true, func() {}
+		if e, ok := h.replica.engine.(interface{ Exclude(uint64) (done func()) }); ok {
+			h.unexclude = e.Exclude(h.client.ID)
+		}
+	}
+}
+
+// runOwn runs the requests that the front makes on its own account.
+func (h *hosted) runOwn(q *request) error {
+	if q.op == opImport {
+		return h.route.Import(q.data, q.transaction)
+	}
+	if p := h.statements[q.statement]; p != nil {
+		p.Close()
+		delete(h.statements, q.statement)
+	}
+	return nil
+}
+
+func (h *hosted) run(q *request, r *reply) error {
+	switch q.op {
+	case opRun:
+		return h.session.Run(q.text, h)
+	case opExecute:
+		return h.execute(q)
+	case opPrepare:
+		return h.prepare(q, r)
+	case opUse:
+		return h.session.Use(string(q.text))
+	case opFields:
+		return h.session.Fields(string(q.text), string(q.data), h)
+	case opStatistics:
+		r.text = []byte(h.session.Statistics())
+		return nil
+	case opMayShutDown:
+		return h.session.MayShutDown()
+	case opPing:
+		return h.confirm()
+	case opLoggedIn:
+		return h.replica.engine.LoggedIn(h.session)
+	case opRegisterSlave:
+		return h.session.RegisterSlave(*q.slave)
+	case opDump:
+		return h.session.DumpBinaryLog(q.dump, q.events)
+	}
+	return errno.New(errno.UnknownComError)
+}
+
+// confirm checks that the session's locks still count.
+func (h *hosted) confirm() error {
+	if h.client.ReadOnly || !h.route.State().Pinned {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(h.front.ctx, h.front.config.leaderWait)
+	defer cancel()
+	if term, err := h.replica.Confirm(ctx); err != nil || term != h.replica.term {
+		return sql.ErrNotLeader
+	}
+	return nil
+}
+
+func (h *hosted) prepare(q *request, r *reply) error {
+	p, err := h.session.Prepare(q.text)
+	if err != nil {
+		return err
+	}
+	h.statements[q.statement] = p
+	r.text = p.(interface{ AppendImage([]byte) []byte }).AppendImage(nil)
+	r.parameters, r.columns, r.noCursor = p.Parameters(), p.Columns(), p.MayOpenCursor()
+	return nil
+}
+
+func (h *hosted) execute(q *request) error {
+	p := h.statements[q.statement]
+	if p == nil {
+		err := h.route.Restore(q.data, func(text []byte) (err error) {
+			p, err = h.session.Prepare(text)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		h.statements[q.statement] = p
+	}
+	h.parameters = append(h.parameters[:0], q.parameters...) // Execute converts them in place, and may be repeated
+	defer clear(h.parameters)
+	return p.Execute(h.parameters, h)
+}
+
+func (h *hosted) Columns(columns []results.Column) error {
+	return h.to.columns(columns, h.session.Settings())
+}
+
+func (h *hosted) Row(row []values.Value) error { return h.to.row(row) }
+func (h *hosted) End(s *results.Status) error  { return h.to.end(s) }
+
+func (h *hosted) File(name string, each func(piece []byte) error) error {
+	return h.to.file(name, each)
+}
+
+// AnnounceWrite implements sql.Router.
+func (h *hosted) AnnounceWrite() error {
+	if h.announced || h.request == nil {
+		return nil
+	}
+	if !h.request.mayWrite {
+		if err := h.to.announceWrite(); err != nil {
+			h.hangUp() // so that no handler of a stored program goes on
+			return err
+		}
+	}
+	h.announced = true
+	return nil
+}
+
+// StatementEnded implements sql.Router.
+func (h *hosted) StatementEnded(length int) error {
+	if h.request.op != opRun { // init_connect
+		return nil
+	}
+	switch h.publish(); {
+	case h.unshared:
+		return sql.ErrOutcomeUnknown
+	case h.dropped.Load() && !h.announced:
+		return sql.ErrNotLeader
+	}
+	p := progress{length: length}
+	h.measure(&p)
+	h.announced, h.request.mayWrite = false, false
+	return h.to.statementEnded(&p)
+}

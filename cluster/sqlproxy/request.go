@@ -1,0 +1,265 @@
+package sqlproxy
+
+import (
+	"bytes"
+	"errors"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/binlog/master"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/internal/varbin"
+	"github.com/pandabeardb/panda/wire/mysql"
+)
+
+// An operation is what a request asks of a session. The numbers travel between nodes.
+type operation uint8
+
+const (
+	opRun operation = iota
+	opPrepare
+	opExecute
+	opCloseStatement // has no reply
+	opUse
+	opFields
+	opStatistics
+	opMayShutDown
+	opPing
+	opLoggedIn
+	opImport
+	opRegisterSlave
+	opDump
+	opClose
+)
+
+// A request is one command for a hosted session. Its slices are valid until the command ends.
+type request struct {
+	op          operation
+	text        []byte // SQL, or the name of a database or a table
+	data        []byte // the image of the session or of a statement that the link lacks; the pattern of opFields
+	statement   uint32
+	parameters  []values.Value
+	transaction sql.TransactionState // of opImport
+
+	multiStatements bool
+	mayWrite        bool // the first statement need not announce a write
+	console         bool
+	aborted         bool // of opClose
+	received, sent  uint64
+
+	slave  *master.Host
+	dump   *master.Request
+	events master.Stream // does not travel
+}
+
+// An outcome says what a request has done.
+type outcome uint8
+
+const (
+	done    outcome = iota // it has ended, perhaps with an error
+	moved                  // nothing; the rest of it belongs in another shard
+	lost                   // the session is gone with its transaction; the current statement has had no lasting effect
+	unknown                // the session is gone, and the current statement may have committed
+)
+
+// progress is the state of a session after a statement.
+type progress struct {
+	length   int // of the statement, if others follow in its text
+	settings mysql.Settings
+	state    sql.State
+	changes  []byte // of the image
+}
+
+// A reply ends a request. It is valid until the next one.
+type reply struct {
+	outcome outcome
+	err     error
+	progress
+	move sql.Move
+
+	text       []byte // of opStatistics; the statement's image for opPrepare
+	parameters int
+	columns    []results.Column
+	noCursor   error
+}
+
+// A receiver takes what a request produces before its reply.
+type receiver interface {
+	columns(columns []results.Column, s mysql.Settings) error
+	row(row []values.Value) error
+	end(s *results.Status) error
+	file(name string, each func(piece []byte) error) error
+	// announceWrite returns once the front knows that the current statement must not be repeated.
+	announceWrite() error
+	statementEnded(p *progress) error
+}
+
+// A link is the front's connection to a hosted session.
+type link interface {
+	do(q *request, to receiver) *reply
+	// interrupt ends the running statement, and sever the session. Any goroutine may call them.
+	interrupt() error
+	sever()
+	close(aborted bool)
+}
+
+func appendRequest(dst []byte, q *request) []byte {
+	dst = varbin.AppendUints(dst, uint64(q.op), uint64(q.statement), uint64(q.transaction), q.received, q.sent)
+	dst = varbin.AppendFlags(dst, q.multiStatements, q.mayWrite, q.console, q.aborted)
+	dst = appendValues(varbin.AppendBytes(varbin.AppendBytes(dst, q.text), q.data), q.parameters)
+	switch q.op {
+	case opRegisterSlave:
+		h := q.slave
+		dst = varbin.AppendUints(dst, uint64(h.ServerID), uint64(h.MasterID), uint64(h.Port))
+		dst = varbin.AppendBytes(varbin.AppendBytes(varbin.AppendBytes(dst, h.Name), h.User), h.Password)
+	case opDump:
+		d := q.dump
+		dst = varbin.AppendFlags(varbin.AppendBytes(varbin.AppendUints(dst, uint64(d.ServerID), d.From.Offset), d.From.File), d.StopAtEnd)
+	}
+	return dst
+}
+
+func decodeRequest(r *varbin.Reader, q *request) {
+	q.op, q.statement, q.transaction, q.received, q.sent = operation(r.Uint()), uint32(r.Uint()), sql.TransactionState(r.Uint()), r.Uint(), r.Uint()
+	r.Flags(&q.multiStatements, &q.mayWrite, &q.console, &q.aborted)
+	q.text, q.data = r.Bytes(), r.Bytes()
+	q.parameters = decodeValues(r, q.parameters)
+	switch q.op {
+	case opRegisterSlave:
+		h := &master.Host{ServerID: uint32(r.Uint()), MasterID: uint32(r.Uint()), Port: uint16(r.Uint())}
+		h.Name, h.User, h.Password, q.slave = string(r.Bytes()), string(r.Bytes()), string(r.Bytes()), h
+	case opDump:
+		d := &master.Request{ServerID: uint32(r.Uint())}
+		d.From.Offset, d.From.File, q.dump = r.Uint(), string(r.Bytes()), d
+		r.Flags(&d.StopAtEnd)
+	}
+}
+
+func appendReply(dst []byte, a *reply) []byte {
+	dst = varbin.AppendUints(dst, uint64(a.outcome), uint64(a.move.Shard), uint64(a.parameters))
+	dst = appendProgress(appendError(appendError(varbin.AppendFlags(dst, a.move.Birth), a.err), a.noCursor), &a.progress)
+	return appendColumns(varbin.AppendBytes(dst, a.text), a.columns)
+}
+
+func decodeReply(r *varbin.Reader, a *reply) {
+	a.outcome, a.move.Shard, a.parameters = outcome(r.Uint()), int(r.Uint()), int(r.Uint())
+	r.Flags(&a.move.Birth)
+	a.err, a.noCursor = decodeError(r), decodeError(r)
+	decodeProgress(r, &a.progress)
+	a.text, a.columns = r.Bytes(), decodeColumns(r, nil)
+}
+
+func appendProgress(dst []byte, p *progress) []byte {
+	dst = appendSettings(varbin.AppendUints(dst, uint64(p.length), uint64(p.state.Transaction)), p.settings)
+	return varbin.AppendBytes(varbin.AppendBytes(varbin.AppendFlags(dst, p.state.Pinned), p.state.Schema), p.changes)
+}
+
+func decodeProgress(r *varbin.Reader, p *progress) {
+	p.length, p.state.Transaction, p.settings = int(r.Uint()), sql.TransactionState(r.Uint()), decodeSettings(r)
+	r.Flags(&p.state.Pinned)
+	r.Text(&p.state.Schema)
+	p.changes = r.Bytes()
+}
+
+func appendSettings(dst []byte, s mysql.Settings) []byte {
+	dst = varbin.AppendUints(dst, uint64(s.Packet), uint64(s.Wait), uint64(s.Read), uint64(s.Write), uint64(s.Results), uint64(s.Status))
+	return varbin.AppendFlags(dst, s.Released)
+}
+
+func decodeSettings(r *varbin.Reader) (s mysql.Settings) {
+	s.Packet, s.Wait, s.Read, s.Write = int(r.Uint()), time.Duration(r.Uint()), time.Duration(r.Uint()), time.Duration(r.Uint())
+	s.Results, s.Status = uint16(r.Uint()), results.StatusFlags(r.Uint())
+	r.Flags(&s.Released)
+	return s
+}
+
+// appendError appends nil, a MySQL error, or the text of an error that ends the client's connection.
+func appendError(dst []byte, err error) []byte {
+	e, isSQL := err.(*errno.Error)
+	switch dst = varbin.AppendFlags(dst, err != nil, isSQL); {
+	case isSQL:
+		return varbin.AppendBytes(varbin.AppendBytes(varbin.AppendUints(dst, uint64(e.Code)), e.State), e.Text)
+	case err != nil:
+		return varbin.AppendBytes(dst, err.Error())
+	}
+	return dst
+}
+
+func decodeError(r *varbin.Reader) error {
+	var failed, isSQL bool
+	switch r.Flags(&failed, &isSQL); {
+	case isSQL:
+		return &errno.Error{Code: errno.Code(r.Uint()), State: string(r.Bytes()), Text: string(r.Bytes())}
+	case failed:
+		return errors.New(string(r.Bytes()))
+	}
+	return nil
+}
+
+func appendValues(dst []byte, row []values.Value) []byte {
+	dst = varbin.AppendUints(dst, uint64(len(row)))
+	for i := range row {
+		dst = row[i].AppendMessage(dst)
+	}
+	return dst
+}
+
+// decodeValues reuses the memory of row.
+func decodeValues(r *varbin.Reader, row []values.Value) []values.Value {
+	row = row[:0]
+	for i := range r.Count() {
+		row = append(row, values.Value{})
+		row[i].ReadMessage(r)
+	}
+	return row
+}
+
+func appendColumns(dst []byte, columns []results.Column) []byte {
+	dst = varbin.AppendUints(dst, uint64(len(columns)))
+	for i := range columns {
+		c := &columns[i]
+		for _, name := range [...]string{c.Schema, c.Table, c.TableOrigin, c.Name, c.Origin} {
+			dst = varbin.AppendBytes(dst, name)
+		}
+		dst = varbin.AppendBytes(varbin.AppendFlags(varbin.AppendUints(c.Type.AppendMessage(dst), uint64(c.Flags)), c.Default != nil), c.Default)
+	}
+	return dst
+}
+
+// decodeColumns reuses the memory of columns, and their names if the same result comes again.
+func decodeColumns(r *varbin.Reader, columns []results.Column) []results.Column {
+	n := r.Count()
+	if n == 0 {
+		return nil
+	}
+	if n > cap(columns) {
+		columns = make([]results.Column, n)
+	}
+	for i := range columns[:n] {
+		c := &columns[:n][i]
+		for _, name := range [...]*string{&c.Schema, &c.Table, &c.TableOrigin, &c.Name, &c.Origin} {
+			r.Text(name)
+		}
+		c.Type.ReadMessage(r)
+		c.Flags, c.Default = results.ColumnFlags(r.Uint()), nil
+		var hasDefault bool
+		r.Flags(&hasDefault)
+		if text := r.Bytes(); hasDefault {
+			c.Default = bytes.Clone(text)
+		}
+	}
+	return columns[:n]
+}
+
+func appendStatus(dst []byte, s *results.Status) []byte {
+	dst = varbin.AppendUints(dst, s.Affected, s.InsertID, uint64(s.Warnings), uint64(s.Flags))
+	return varbin.AppendFlags(varbin.AppendBytes(dst, s.Info), s.EndsResultSet)
+}
+
+func decodeStatus(r *varbin.Reader, s *results.Status) {
+	s.Affected, s.InsertID, s.Warnings, s.Flags = r.Uint(), r.Uint(), int(r.Uint()), results.StatusFlags(r.Uint())
+	r.Text(&s.Info)
+	r.Flags(&s.EndsResultSet)
+}

@@ -1,0 +1,162 @@
+package sqlproxy
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
+)
+
+// This file has the methods of sql.Router by which a statement learns of the rest of the cluster.
+
+// listTimeout is how long SHOW PROCESSLIST waits for a node. It leaves out those that do not answer.
+const listTimeout = 2 * time.Second
+
+func (h *hosted) Spreads() bool { return h.front.config.Directory.Spreads() }
+
+func (h *hosted) Locate(database string, fresh bool) (l sql.Location) {
+	if fresh {
+		h.front.refresh()
+	}
+	l.Shard, l.Spread = h.front.config.Directory.ShardOf(database)
+	l.Born = l.Shard == sql.HomeShard || l.Shard == h.key.shard || h.front.isBorn(l.Shard)
+	return l
+}
+
+// refresh catches up with the topology. If that has no majority, it cannot have changed lately.
+func (f *Front) refresh() {
+	ctx, cancel := context.WithTimeout(f.ctx, callTimeout)
+	defer cancel()
+	f.config.Directory.Refresh(ctx)
+}
+
+// inParallel calls do for all elements at once, and waits for the calls.
+func inParallel[T any](all []T, do func(i int, element T)) {
+	var calls sync.WaitGroup
+	for i, element := range all {
+		calls.Go(func() { do(i, element) })
+	}
+	calls.Wait()
+}
+
+// OtherDatabases fails if a shard is down, since a dump would otherwise lack its databases without a warning.
+func (h *hosted) OtherDatabases() ([]infoschema.Database, error) {
+	f := h.front
+	if !h.Spreads() && h.key.shard == sql.HomeShard {
+		return nil, nil
+	}
+	f.refresh()
+	shards := slices.DeleteFunc(slices.Clone(f.config.Directory.Shards()), func(shard int) bool { return shard == h.key.shard })
+	lists, failures := make([][]infoschema.Database, len(shards)), make([]error, len(shards))
+	inParallel(shards, func(i, shard int) {
+		want := search{shard: shard, stop: &h.dropped}
+		if h.client.ReadOnly {
+			want.access = onCurrentReplica
+		}
+		var a *answer
+		if a, failures[i] = f.ask(want, call{Op: callDatabases}); failures[i] == nil {
+			lists[i] = slices.DeleteFunc(a.Databases, func(d infoschema.Database) bool {
+				return shard != sql.HomeShard && h.Locate(d.Name, false).Shard != shard
+			})
+		}
+	})
+	for _, err := range failures {
+		if err != nil {
+			return nil, err
+		}
+	}
+	return slices.Concat(lists...), nil
+}
+
+func (h *hosted) OtherProcesses() []infoschema.Process {
+	f := h.front
+	ctx, cancel := context.WithTimeout(f.ctx, listTimeout)
+	defer cancel()
+	nodes := f.config.Directory.Nodes()
+	lists := make([][]infoschema.Process, len(nodes))
+	inParallel(nodes, func(i int, node route.NodeID) {
+		if a, err := f.call(ctx, node, &call{Op: callProcesses, Shard: noShard}); err == nil {
+			lists[i] = a.Processes
+		}
+	})
+	all := slices.Concat(lists...)
+	slices.SortStableFunc(all, func(a, b infoschema.Process) int { return b.Since.Compare(a.Since) }) // a connection may be listed twice
+	return all
+}
+
+// processes returns the clients' sessions on the node's replicas, and the node's clients that have none.
+func (f *Front) processes() (all []infoschema.Process) {
+	for _, shard := range f.config.Directory.Shards() {
+		if l, err := f.confirm(f.ctx, shard, onAnyReplica); err == nil {
+			all = append(all, l.engine.SQL().Processes()...)
+		}
+	}
+	for _, s := range f.allSessions() { // the oldest entry, which counts only if no replica has one
+		p := infoschema.Process{ID: s.client.ID, User: s.client.User, Host: s.client.Host, Command: "Sleep", Since: s.connected}
+		if s.busy.Load() {
+			p.Command, p.State = "Query", "Waiting for a leader"
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+func (h *hosted) Describe(shard int, o sql.Object) (columns []string, exists bool) {
+	a, err := h.front.ask(search{shard: shard, stop: &h.dropped}, call{Op: callDescribe, Object: o})
+	if err != nil {
+		return nil, false
+	}
+	return a.Columns, a.Exists
+}
+
+// Kill asks the node of the connection. If that is gone, it ends what is left of the connection on this node.
+func (h *hosted) Kill(k sql.Kill) error {
+	f := h.front
+	ctx, cancel := context.WithTimeout(f.ctx, 2*callTimeout)
+	defer cancel()
+	for _, node := range f.config.Directory.Nodes() {
+		if nodeNumber(node) != k.ID/idsPerNode {
+			continue
+		}
+		_, err := f.call(ctx, node, &call{Op: callKill, Shard: noShard, Kill: k})
+		if e, refused := err.(*errno.Error); err == nil || refused && e.Code != errno.NoSuchThread {
+			return err
+		}
+	}
+	for _, other := range f.allHosted() {
+		if other.key.id != k.ID {
+			continue
+		}
+		if !k.Super && k.AccountUser != other.client.AccountUser {
+			return errno.New(errno.KillDeniedError, k.ID)
+		}
+		if other.interrupt(); !k.Query {
+			other.hangUp()
+			other.abort()
+		}
+		return nil
+	}
+	return errno.New(errno.NoSuchThread, k.ID)
+}
+
+// kill ends a connection of this node, or its statement.
+func (f *Front) kill(k sql.Kill) error {
+	f.mu.Lock()
+	s := f.sessions[k.ID]
+	f.mu.Unlock()
+	switch {
+	case s == nil:
+		return errno.New(errno.NoSuchThread, k.ID)
+	case !k.Super && k.AccountUser != s.client.AccountUser:
+		return errno.New(errno.KillDeniedError, k.ID)
+	case !k.Query:
+		s.hangUp()
+	}
+	s.Interrupt()
+	return nil
+}

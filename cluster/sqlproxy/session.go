@@ -1,0 +1,308 @@
+package sqlproxy
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/wire/mysql"
+)
+
+// These errors end the client's connection.
+var (
+	errOutcomeUnknown = errors.New("the leader was lost while the statement may have committed")
+	errPinnedLost     = errors.New("the leader was lost with the session's locks or temporary tables")
+)
+
+// birthTimeout is how long CREATE DATABASE waits for a new shard.
+const birthTimeout = time.Minute
+
+// A session is a client's connection at the front. It implements mysql.Session.
+type session struct {
+	front        *Front
+	connection   *sql.Client // the protocol's, which changes it between commands
+	client       sql.Client  // as the shards see it
+	hangUp       func()
+	defaultShard int
+	connected    time.Time
+
+	// Other goroutines use these.
+	link                          atomic.Pointer[attachment] // nil: the next command attaches
+	busy, killed, pinned, dumping atomic.Bool
+	console                       atomic.Bool
+
+	shard      int                 // where the next command goes first
+	parked     map[int]*attachment // by shard: the snapshots of a Roaming transaction
+	image      sql.Image
+	state      sql.State
+	settings   mysql.Settings
+	rolledBack bool // the client has yet to learn that its transaction is gone
+
+	request        request
+	relay          relay
+	lastStatement  uint32
+	received, sent uint64 // not yet reported
+}
+
+// An attachment is a link with what the front knows of it.
+type attachment struct {
+	link
+	node        route.NodeID
+	shard       int
+	term        uint64 // of its leader; 0 on the read port
+	statements  map[uint32]bool
+	interrupted atomic.Bool // for shutdown
+}
+
+// do runs a command, in whichever shards and on however many links it takes. out may be nil if it has no results.
+func (s *session) do(q request, out results.Output) (*reply, error) {
+	return s.doWith(q, nil, out)
+}
+
+// doWith is do for a command that needs a prepared statement.
+func (s *session) doWith(q request, p *statement, out results.Output) (*reply, error) {
+	s.killed.Store(false)
+	s.busy.Store(true)
+	s.request, s.relay = q, relay{session: s, out: out}
+	defer func() {
+		s.request, s.relay = request{}, relay{} // an idle connection holds no buffer
+		s.busy.Store(false)
+	}()
+	want := search{anyShard: true, stop: &s.killed}
+	origin := s.shard
+	for attempts := 0; ; attempts++ {
+		if err := s.reportRollback(); err != nil {
+			return nil, err
+		}
+		a, err := s.attach(&want)
+		if err != nil {
+			s.shard = origin
+			return nil, err
+		}
+		if a == nil { // a parked snapshot was lost
+			continue
+		}
+		remaining := len(s.request.text)
+		r := s.send(a, p)
+		if len(s.request.text) < remaining { // some statements of the text have ended
+			attempts, want.deadline = 0, time.Time{}
+		}
+		wasMoved := r.outcome == moved
+		switch r.outcome {
+		case done:
+			return r, s.finish(r)
+		case moved:
+			err, want.anyShard = s.move(r), false
+		case lost:
+			err = s.lose()
+		default:
+			s.detach(true)
+			err = errOutcomeUnknown
+		}
+		if err == nil && attempts >= 2 {
+			err = s.backOff(&want, wasMoved)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// send passes the current request over a link.
+func (s *session) send(a *attachment, p *statement) *reply {
+	q := &s.request
+	q.multiStatements, q.console = s.connection.MultiStatements, s.console.Load()
+	q.received, q.sent, s.received, s.sent = s.received, s.sent, 0, 0
+	q.mayWrite = q.op == opRun && s.likelyCommits(firstWord(q.text))
+	if p != nil {
+		if q.mayWrite, q.data = s.likelyCommits(p.word), nil; !a.statements[p.id] {
+			q.data = p.image
+		}
+	}
+	r := a.do(q, &s.relay)
+	if (p != nil || q.op == opPrepare && r.err == nil) && r.outcome <= moved {
+		a.statements[q.statement] = true
+	}
+	return r
+}
+
+// finish ends a command that has run.
+func (s *session) finish(r *reply) error {
+	failed := s.relay.release()
+	if err := s.advance(&r.progress); err != nil {
+		return err
+	}
+	if failed != nil {
+		return failed
+	}
+	return r.err
+}
+
+// advance records the state of the session after a statement.
+func (s *session) advance(p *progress) error {
+	if p.state.Pinned != s.state.Pinned {
+		s.pinned.Store(p.state.Pinned)
+	}
+	if s.settings, s.state = p.settings, p.state; s.state.Transaction != sql.Roaming {
+		s.closeParked()
+	}
+	return s.image.Apply(p.changes)
+}
+
+// move leaves the current shard for the one that a reply names.
+func (s *session) move(r *reply) error {
+	s.state.Transaction, s.settings.Status = r.state.Transaction, r.settings.Status // it may have committed implicitly
+	target := r.move
+	if target.Birth {
+		ctx, cancel := context.WithTimeout(s.front.ctx, birthTimeout)
+		defer cancel()
+		if err := s.front.config.Directory.Birth(ctx, target.Shard); err != nil {
+			return temporaryError("The shard for this database could not be created: " + err.Error())
+		}
+	}
+	if t := s.state.Transaction; t == sql.Snapshot || t == sql.Roaming {
+		if s.parked == nil {
+			s.parked = map[int]*attachment{}
+		}
+		s.parked[s.shard], s.state.Transaction = s.link.Swap(nil), sql.Roaming
+	} else {
+		s.closeParked()
+		s.detach(false)
+	}
+	s.shard = target.Shard
+	return nil
+}
+
+// lose handles the loss of the hosted session. It returns nil if the command may be repeated.
+func (s *session) lose() error {
+	s.detach(true)
+	s.closeParked()
+	switch {
+	case s.state.Pinned:
+		return errPinnedLost
+	case s.dumping.Load():
+		return errOutcomeUnknown // the slave reconnects at its position
+	case s.state.Transaction > sql.Begun || s.relay.sent:
+		s.state.Transaction, s.rolledBack = sql.NoTransaction, true
+		s.settings.Status &^= results.StatusInTransaction
+	}
+	s.relay.discard()
+	return nil
+}
+
+// reportRollback returns error 1213 to the first command after the loss of a transaction that can take an error.
+func (s *session) reportRollback() error {
+	if !s.rolledBack || s.request.op == opStatistics {
+		return nil
+	}
+	s.rolledBack = false
+	if s.request.op == opRun && isRollback(s.request.text) && !s.relay.sent {
+		return nil
+	}
+	return &errno.Error{Code: errno.LockDeadlock, State: errno.State(errno.LockDeadlock),
+		Text: "The transaction was rolled back because the leader of its shard changed; try restarting transaction"}
+}
+
+// backOff pauses a command that keeps being moved or lost, and ends it when its time is up.
+func (s *session) backOff(want *search, wasMoved bool) error {
+	f := s.front
+	if wasMoved { // the nodes disagree about the topology
+		f.refresh()
+	}
+	f.pause(f.wakeUp(), 5*retryMin)
+	switch {
+	case s.killed.Load() || f.stopping.Load():
+		return errno.New(errno.QueryInterrupted)
+	case !want.deadline.IsZero() && time.Now().After(want.deadline):
+		return f.noLeader(s.shard)
+	}
+	return nil
+}
+
+// attach returns the session's link, and opens one if there is none. It returns nil after the loss of a transaction.
+func (s *session) attach(want *search) (*attachment, error) {
+	if a := s.link.Load(); a != nil {
+		return a, nil
+	}
+	if a := s.parked[s.shard]; a != nil {
+		delete(s.parked, s.shard)
+		if s.link.Store(a); s.restore(a) != nil {
+			return nil, s.lose()
+		}
+		return a, nil
+	}
+	if want.deadline.IsZero() {
+		want.deadline = time.Now().Add(s.front.config.leaderWait)
+	}
+	if want.shard = s.shard; s.client.ReadOnly {
+		want.access = onAnyReplica // each statement waits for the replica to catch up
+	}
+	want.anyShard = want.anyShard && len(s.parked) == 0
+	err := s.front.reach(*want, func(ctx context.Context, node route.NodeID, shard int, access access) error {
+		a, err := s.front.open(ctx, node, &call{Op: callOpen, Shard: shard, Access: access, Client: s.client, DefaultShard: s.defaultShard}, s.hangUp)
+		if err != nil {
+			return err
+		}
+		if err := s.restore(a); err != nil {
+			a.close(false)
+			return err
+		}
+		s.shard = shard
+		s.link.Store(a)
+		return nil
+	})
+	return s.link.Load(), err
+}
+
+// restore sends the image over a link.
+func (s *session) restore(a *attachment) error {
+	if len(s.image) == 0 {
+		return nil
+	}
+	r := a.do(&request{op: opImport, data: s.image.AppendEncoded(nil), transaction: s.state.Transaction}, &relay{session: s})
+	if r.outcome != done {
+		return errUnavailable
+	}
+	return r.err
+}
+
+func (s *session) detach(broken bool) {
+	if a := s.link.Swap(nil); a != nil {
+		a.close(!broken && s.connection.Aborted)
+	}
+}
+
+func (s *session) closeParked() {
+	if len(s.parked) == 0 {
+		return
+	}
+	for _, a := range s.parked {
+		a.close(false)
+	}
+	clear(s.parked)
+}
+
+// Close ends the session.
+func (s *session) Close() {
+	f := s.front
+	f.mu.Lock()
+	if f.sessions[s.client.ID] == s {
+		delete(f.sessions, s.client.ID)
+	}
+	f.mu.Unlock()
+	s.closeParked()
+	s.detach(false)
+}
+
+// Interrupt ends the running statement.
+func (s *session) Interrupt() {
+	s.killed.Store(true)
+	if a := s.link.Load(); a != nil && s.busy.Load() {
+		a.interrupt()
+	}
+}

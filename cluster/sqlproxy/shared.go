@@ -1,0 +1,148 @@
+package sqlproxy
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+const (
+	// fetchEvery is how often the leader of a shard compares its copy with the home shard's state. That covers the
+	// changes of which it was not told, such as those of events and of the slave thread.
+	fetchEvery = 3 * time.Second
+	// pushWait is how long GRANT waits for a shard that has a leader but does not confirm the change.
+	pushWait = 5 * time.Second
+)
+
+// A sharedCopy serializes the changes of one shard's shared state on this node.
+type sharedCopy struct {
+	mu       sync.Mutex
+	term     atomic.Uint64 // in which this node last tried to fetch it as the leader
+	fetching atomic.Bool   // in the background
+}
+
+func (f *Front) copyOf(shard int) *sharedCopy {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.copies[shard] == nil {
+		f.copies[shard] = &sharedCopy{}
+	}
+	return f.copies[shard]
+}
+
+// publish passes on the changes that a statement has made to accounts and global variables, before its client learns
+// that it has ended.
+func (h *hosted) publish() {
+	f, changes := h.front, h.route.TakeSharedChanges()
+	if len(changes.Forwarded) > 0 {
+		if _, err := f.ask(search{shard: sql.HomeShard}, call{Op: callWriteGrants, Statements: changes.Forwarded}); err != nil {
+			f.config.Log.Warn("[mysql] the automatic privileges of a stored routine could not be changed", "user", h.client.AccountUser, "error", err)
+		}
+	}
+	if h.key.shard != sql.HomeShard || h.client.ReadOnly {
+		return
+	}
+	if changes.Globals() {
+		c := f.copyOf(sql.HomeShard)
+		c.mu.Lock()
+		h.unshared = h.replica.Share(h.replica.term, h.replica.engine.SQL().SharedAfter(changes)) != nil
+		c.mu.Unlock()
+	}
+	if changes.Globals() || changes.Accounts {
+		f.pushShared()
+	}
+}
+
+// pushShared has the leader of every other shard fetch the state. A shard without one fetches it after its election.
+func (f *Front) pushShared() {
+	d := f.config.Directory
+	if !d.Spreads() && len(d.Shards()) <= 1 {
+		return
+	}
+	f.refresh()
+	inParallel(d.Shards(), func(_, shard int) {
+		if shard == sql.HomeShard {
+			return
+		}
+		want := search{shard: shard, deadline: time.Now()}
+		leader, _ := d.Leader(shard)
+		if leader != 0 {
+			want.deadline = want.deadline.Add(min(pushWait, f.config.leaderWait))
+		}
+		if _, err := f.ask(want, call{Op: callFetchShared}); err != nil && leader != 0 {
+			f.config.Log.Warn("[mysql] a shard has not confirmed a change of accounts or global variables; it will fetch it when it can", "shard", shard, "error", err)
+		}
+	})
+}
+
+// fetchSharedOnce makes a new leader ask the home shard before it serves. If that fails, it serves with its copy.
+func (f *Front) fetchSharedOnce(ctx context.Context, shard int, l local) {
+	c := f.copyOf(shard)
+	upToDate := func() bool { return c.term.Load() == l.term && l.engine.SQL().Shared() != nil }
+	if upToDate() {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !upToDate() {
+		f.fetchSharedLocked(ctx, c, l)
+	}
+}
+
+// fetchShared brings the copy of a shard that this node leads up to date.
+func (f *Front) fetchShared(ctx context.Context, shard int, l local) error {
+	c := f.copyOf(shard)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return f.fetchSharedLocked(ctx, c, l)
+}
+
+func (f *Front) fetchSharedLocked(ctx context.Context, c *sharedCopy, l local) error {
+	defer c.term.Store(l.term)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout/2)
+	defer cancel()
+	digest := sha256.Sum256(l.engine.SQL().Shared())
+	for _, node := range f.candidates(sql.HomeShard, onLeader) {
+		a, err := f.call(ctx, node, &call{Op: callShared, Shard: sql.HomeShard, Digest: digest[:]})
+		switch {
+		case err != nil:
+		case a.Shared == nil || l.Share(l.term, a.Shared) == nil:
+			return nil
+		default:
+			return errUnavailable
+		}
+	}
+	return errUnavailable
+}
+
+// sharedUnless returns the home shard's state, or nil if it has the given digest.
+func sharedUnless(home *sql.Server, digest []byte) []byte {
+	state := home.SharedForOthers()
+	if sum := sha256.Sum256(state); bytes.Equal(sum[:], digest) {
+		return nil
+	}
+	return state
+}
+
+// fetchInBackground updates the copy of a shard if this node leads it.
+func (f *Front) fetchInBackground(shard int, leader route.NodeID) {
+	if leader != f.config.Self || shard == sql.HomeShard {
+		return
+	}
+	if c := f.copyOf(shard); !c.fetching.Swap(true) {
+		f.background(func() {
+			defer c.fetching.Store(false)
+			ctx, cancel := context.WithTimeout(f.ctx, callTimeout)
+			defer cancel()
+			if l, err := f.confirm(ctx, shard, onLeader); err == nil {
+				f.fetchShared(ctx, shard, l)
+			}
+		})
+	}
+}

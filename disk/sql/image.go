@@ -1,0 +1,292 @@
+package sql
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/accounts"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/parser"
+	"github.com/pandabeardb/panda/disk/sql/programs"
+	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/internal/varbin"
+)
+
+// An Image is the state of a session that can follow it to another server: the current database, system and user
+// variables, the results of LAST_INSERT_ID(), FOUND_ROWS() and ROW_COUNT(), warnings, global privileges, and the
+// statements of PREPARE. It is a set of records, so that a statement sends only those that it has changed.
+//
+// An encoded image, or a change of one, is a sequence of keys and values. An empty value removes its record.
+type Image map[string]*[]byte
+
+// The first byte of a record's key.
+const (
+	recordStatement = 's' // what any statement may change
+	recordVariables = 'v'
+	recordUser      = 'u' // followed by the name of a user variable
+	recordPrepared  = 'p' // followed by the name of a prepared statement
+)
+
+// Apply applies the result of Route.AppendChanges.
+func (m Image) Apply(changes []byte) error {
+	r := varbin.NewReader(changes)
+	for r.More() {
+		key, value := r.Bytes(), r.Bytes()
+		switch old := m[string(key)]; {
+		case len(value) == 0:
+			delete(m, string(key))
+		case old != nil && cap(*old) <= 4*len(value):
+			*old = append((*old)[:0], value...)
+		default:
+			m[string(key)] = new(bytes.Clone(value))
+		}
+	}
+	return r.Err()
+}
+
+// AppendEncoded appends the image for Route.Import.
+func (m Image) AppendEncoded(dst []byte) []byte {
+	for key, value := range m {
+		dst = varbin.AppendBytes(varbin.AppendBytes(dst, key), *value)
+	}
+	return dst
+}
+
+// A TransactionState says what a session would lose with its transaction.
+type TransactionState uint8
+
+const (
+	NoTransaction TransactionState = iota
+	Begun                          // nothing: it has only begun
+	InTransaction                  // its reads, locks and changes
+	Snapshot                       // it began WITH CONSISTENT SNAPSHOT and has only read, so it may go on in another shard
+	Roaming                        // a Snapshot that has done so; it keeps one snapshot per shard, and cannot write
+)
+
+// A State is what the node that holds a session's Image must know of the session.
+type State struct {
+	Schema      string
+	Transaction TransactionState
+	Pinned      bool // it has locks or temporary tables that no Image can carry
+}
+
+// State returns the state of the session between two statements.
+func (r *Route) State() State {
+	return State{Schema: r.session.schema, Transaction: r.transactionState(), Pinned: r.pinnedBy() != ""}
+}
+
+func (r *Route) transactionState() TransactionState {
+	switch t := r.session.txn; {
+	case !t.Active():
+		return NoTransaction
+	case r.snapshot != NoTransaction:
+		return r.snapshot
+	case t.Pristine():
+		return Begun
+	}
+	return InTransaction
+}
+
+// An imageTracker finds the records that have changed since the last call of AppendChanges.
+type imageTracker struct {
+	statement        []byte // the last value of recordStatement
+	variablesVersion uint64 // plus 1
+	prepared         map[string]struct{}
+	scratch          []byte
+	restored         *Prepared // see Restore
+}
+
+// imageScratchMax is how much memory a session keeps for encoding records.
+const imageScratchMax = 4 << 10
+
+func (t *imageTracker) start(s *Session) {
+	s.evalSession.ChangedVariables, t.prepared = map[string]struct{}{}, map[string]struct{}{}
+}
+
+func (t *imageTracker) notePrepared(name string) { t.prepared[strings.ToLower(name)] = struct{}{} }
+
+func appendRecord(dst []byte, kind byte, name string, value []byte) []byte {
+	dst = append(append(varbin.AppendUints(dst, uint64(1+len(name))), kind), name...)
+	return varbin.AppendBytes(dst, value)
+}
+
+// AppendChanges appends what has changed in the session's Image since the last call. The first call appends all of it.
+func (r *Route) AppendChanges(dst []byte) []byte {
+	s, t := r.session, &r.image
+	if t.scratch = r.appendStatementRecord(t.scratch[:0]); !bytes.Equal(t.scratch, t.statement) {
+		t.statement = append(t.statement[:0], t.scratch...)
+		dst = appendRecord(dst, recordStatement, "", t.statement)
+	}
+	if version := s.variables.Version() + 1; version != t.variablesVersion {
+		t.scratch, t.variablesVersion = s.variables.AppendImage(t.scratch[:0]), version
+		dst = appendRecord(dst, recordVariables, "", t.scratch)
+	}
+	if changed := s.evalSession.ChangedVariables; len(changed) > 0 {
+		for name := range changed {
+			t.scratch = t.scratch[:0]
+			if v, exists := s.evalSession.Variables[name]; exists {
+				typ := s.evalSession.VariableTypes[name]
+				t.scratch = typ.AppendMessage(v.AppendMessage(t.scratch))
+			}
+			dst = appendRecord(dst, recordUser, name, t.scratch)
+		}
+		clear(changed)
+	}
+	if len(t.prepared) > 0 {
+		for name := range t.prepared {
+			t.scratch = t.scratch[:0]
+			if p := s.prepared[name]; p != nil {
+				t.scratch = p.AppendImage(t.scratch)
+			}
+			dst = appendRecord(dst, recordPrepared, name, t.scratch)
+		}
+		clear(t.prepared)
+	}
+	if cap(t.scratch) > imageScratchMax {
+		t.scratch = nil
+	}
+	return dst
+}
+
+func (r *Route) appendStatementRecord(dst []byte) []byte {
+	s := r.session
+	var global accounts.Privileges
+	rights := s.securityContext()
+	if rights != nil {
+		global = rights.Global
+	}
+	level, hasLevel := s.txn.NextIsolation()
+	dst = varbin.AppendFlags(varbin.AppendBytes(dst, s.schema), rights != nil, hasLevel, s.generatedInsertID)
+	dst = varbin.AppendInt(varbin.AppendInt(dst, s.evalSession.FoundRows), s.evalSession.RowCount)
+	dst = varbin.AppendUints(s.variables.AppendStatementFields(dst), uint64(global), uint64(level), uint64(len(s.stmt.warnings.Conditions)))
+	for _, c := range s.stmt.warnings.Conditions {
+		dst = varbin.AppendBytes(varbin.AppendBytes(varbin.AppendBytes(varbin.AppendUints(dst, uint64(c.Code)), c.State), c.Text), c.Level)
+	}
+	return dst
+}
+
+// Import gives the session an encoded Image, and begins the transaction that the session had begun elsewhere.
+func (r *Route) Import(image []byte, transaction TransactionState) error {
+	s := r.session
+	for name, p := range s.prepared {
+		p.uncount()
+		delete(s.prepared, name)
+	}
+	records := varbin.NewReader(image)
+	for records.More() {
+		key, value := records.Bytes(), varbin.NewReader(records.Bytes())
+		if len(key) == 0 {
+			return varbin.ErrMalformed
+		}
+		if err := r.importRecord(key[0], string(key[1:]), &value); err != nil {
+			return err
+		}
+	}
+	s.syncEvalSession()
+	s.setProcessInfo(nil)
+	r.image.statement, r.image.variablesVersion = nil, 0
+	clear(s.evalSession.ChangedVariables)
+	clear(r.image.prepared)
+	if transaction == Roaming {
+		r.snapshot = Roaming
+	}
+	if err := records.Err(); err != nil || transaction == NoTransaction || s.txn.Active() {
+		return err
+	}
+	if transaction == Roaming {
+		return s.runAsStatement(nil, func() error { return s.txn.Begin(true) })
+	}
+	return s.txn.Begin(false)
+}
+
+func (r *Route) importRecord(kind byte, name string, in *varbin.Reader) error {
+	s := r.session
+	switch kind {
+	case recordStatement:
+		r.importStatementRecord(in)
+	case recordVariables:
+		s.variables.ImportImage(in)
+	case recordUser:
+		var v values.Value
+		var t values.Type
+		v.ReadMessage(in)
+		t.ReadMessage(in)
+		s.evalSession.Variables[name], s.evalSession.VariableTypes[name] = v.Clone(), t
+	case recordPrepared:
+		p, err := s.restorePrepared(in)
+		if err != nil {
+			return err
+		}
+		s.prepared[name] = p
+	}
+	return in.Err()
+}
+
+func (r *Route) importStatementRecord(in *varbin.Reader) {
+	s := r.session
+	var hasRights, hasLevel bool
+	in.Text(&s.schema)
+	in.Flags(&hasRights, &hasLevel, &s.generatedInsertID)
+	s.evalSession.FoundRows, s.evalSession.RowCount = in.Int(), in.Int()
+	s.variables.ImportStatementFields(in)
+	global, level := accounts.Privileges(in.Uint()), disk.Isolation(in.Uint())
+	if rights := s.securityContext(); rights != nil {
+		if rights.SetSchema(s.schema); hasRights { // as on one server, they are those of the login
+			rights.Global = global
+		}
+	}
+	if hasLevel && !s.txn.Active() {
+		s.txn.SetNextIsolation(level)
+	}
+	s.stmt.warnings = programs.DiagnosticsArea{}
+	count := in.Count()
+	for range count {
+		var level string
+		e := &errno.Error{Code: errno.Code(in.Uint())}
+		in.Text(&e.State)
+		in.Text(&e.Text)
+		in.Text(&level)
+		s.stmt.warnings.Add(level, e, count)
+	}
+}
+
+// A dialect is the settings with which a prepared statement was parsed.
+type dialect struct {
+	mode    eval.Mode
+	charset uint16
+}
+
+// AppendImage appends what Route.Restore needs to prepare the statement on another server.
+func (p *Prepared) AppendImage(dst []byte) []byte {
+	dst = varbin.AppendUints(dst, uint64(p.dialect.mode), uint64(p.dialect.charset))
+	return varbin.AppendBytes(varbin.AppendBytes(dst, p.schema), p.text)
+}
+
+// restorePrepared only parses the statement. Each execution resolves its names and checks privileges anyway.
+func (s *Session) restorePrepared(in *varbin.Reader) (p *Prepared, err error) {
+	p = &Prepared{session: s, dialect: dialect{eval.Mode(in.Uint()), uint16(in.Uint())}}
+	in.Text(&p.schema)
+	p.text = bytes.Clone(in.Bytes())
+	options := programs.ParserOptions(p.dialect.mode, p.dialect.charset)
+	options.FoldNames = s.evalSession.FoldNames
+	if p.tree, _, err = parser.Parse(p.text, options); err != nil {
+		return nil, err
+	}
+	p.parameters = parser.CountParameters(p.tree)
+	s.server.preparedCount.Add(1)
+	s.preparedCount++
+	return p, nil
+}
+
+// Restore prepares a statement from the result of AppendImage, and leaves the session's warnings alone. It calls
+// prepare, which must pass the text on to Session.Prepare, so that the session's wrappers see the statement.
+func (r *Route) Restore(image []byte, prepare func(text []byte) error) (err error) {
+	in := varbin.NewReader(image)
+	if r.image.restored, err = r.session.restorePrepared(&in); err != nil {
+		return err
+	}
+	defer func() { r.image.restored = nil }()
+	return prepare(r.image.restored.text)
+}

@@ -1,0 +1,445 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/accounts"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// HomeShard is the shard that has the accounts and every database that is not spread.
+const HomeShard = 0
+
+// A Router connects a session to the cluster whose shard its server is. The session's goroutine calls it.
+type Router interface {
+	// Spreads reports whether any database can lie outside the home shard.
+	Spreads() bool
+	// Locate returns where a database lies, or would lie if it existed. With fresh, it first catches up with the topology.
+	Locate(database string, fresh bool) Location
+
+	// AnnounceWrite is called before a statement does anything that must not be repeated. An error aborts the statement.
+	AnnounceWrite() error
+	// StatementEnded is called between two statements of one text, with the length of the first.
+	StatementEnded(length int) error
+
+	// OtherDatabases returns the databases of all other shards.
+	OtherDatabases() ([]infoschema.Database, error)
+	// OtherProcesses returns the clients' connections on all other servers.
+	OtherProcesses() []infoschema.Process
+	// Kill passes a KILL to the node that the client is connected to.
+	Kill(k Kill) error
+	// Describe looks an object up in its shard.
+	Describe(shard int, o Object) (columns []string, exists bool)
+}
+
+// A Location says in which shard a database lies.
+type Location struct {
+	Shard  int
+	Spread bool // its name matches a pattern, so it is independent of all other databases
+	Born   bool // the shard exists
+}
+
+// A Move says that a statement has done nothing, and must be repeated in another shard.
+type Move struct {
+	Shard int
+	Birth bool // the shard must be created first
+}
+
+// A Route is the part of a session that only a cluster needs: it decides in which shard each statement belongs, and
+// keeps the session's Image current.
+type Route struct {
+	session      *Session
+	router       Router
+	shard        int // of this server
+	defaultShard int // chosen at login; HomeShard: that of the current database
+
+	names           map[ast.Statement]*statementNames // of the ASTs that run repeatedly
+	statementUnit   unit
+	transactionUnit unit
+	snapshot        TransactionState // Snapshot or Roaming in such a transaction, or else NoTransaction
+	move            Move
+	moved           bool
+
+	image    imageTracker
+	shared   SharedChanges
+	accounts *accounts.Accounts // before the statement, if that might change them
+}
+
+// A unit is a set of databases that one statement or transaction may combine: a spread database, or all others.
+type unit struct {
+	database string // the first that was named; "": the unit is not known yet
+	Location
+}
+
+func (u unit) conflicts(other unit) bool {
+	return u.database != "" && other.database != "" && (u.Spread || other.Spread) && u.database != other.database
+}
+
+func crossesShards(what string, a, b unit) error {
+	return errno.New(errno.NotSupportedYet, what+" that uses both "+a.database+" and "+b.database+", since a spread database is independent of all others")
+}
+
+// Route makes the session one of a cluster. It must be called before the first statement.
+func (s *Session) Route(router Router, shard, defaultShard int) *Route {
+	s.server.clustered.Store(true)
+	s.route = &Route{session: s, router: router, shard: shard, defaultShard: defaultShard}
+	s.route.image.start(s)
+	return s.route
+}
+
+// TakeMove reports whether the last command has failed only because it belongs in another shard.
+func (r *Route) TakeMove() (m Move, moved bool) {
+	moved, r.moved = r.moved, false
+	return r.move, moved
+}
+
+// admit is called before each statement, also those of stored programs.
+func (r *Route) admit(statement ast.Statement, parameters []values.Value) error {
+	if err := r.place(statement, parameters, true); err != nil {
+		return err
+	}
+	s, unrepeatable := r.session, false
+	switch q := statement.(type) {
+	case *ast.SelectStatement:
+		into := q.Query.Selects[len(q.Query.Selects)-1].Into
+		unrepeatable = into != nil && len(into.Variables) == 0
+	case *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData: // a MEMORY table is changed without a commit
+		unrepeatable = s.variables.Autocommit && !s.txn.Active()
+	case *ast.Begin:
+		if r.snapshot, r.transactionUnit = NoTransaction, (unit{}); q.Snapshot && r.router.Spreads() {
+			r.snapshot = Snapshot
+		}
+	case *ast.EndTransaction:
+		if q.To == "" {
+			r.snapshot = NoTransaction
+		}
+	case *ast.Prepare:
+		r.image.notePrepared(q.Name)
+	case *ast.Deallocate:
+		r.image.notePrepared(q.Name)
+	case *ast.SetStatement:
+		unrepeatable = slices.ContainsFunc(q.Items, isServerAssignment)
+	case *ast.Admin, *ast.Replication, *ast.Binlog, *ast.Kill:
+		unrepeatable = true
+	case *ast.LockTables:
+	default:
+		unrepeatable = commitsImplicitly(statement)
+	}
+	if !unrepeatable {
+		return nil
+	}
+	if r.accounts == nil {
+		r.accounts = s.server.accounts.Load()
+	}
+	return r.router.AnnounceWrite()
+}
+
+func isServerAssignment(a ast.Assignment) bool {
+	return a.Scope == ast.ScopeGlobal || a.Kind == ast.AssignPassword
+}
+
+// commitsImplicitly reports whether dispatch commits the transaction before it runs a statement.
+func commitsImplicitly(statement ast.Statement) bool {
+	switch statement.(type) {
+	case *ast.SelectStatement, *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData, *ast.Handler, *ast.SetStatement, *ast.Show,
+		*ast.Describe, *ast.Use, *ast.Do, *ast.Begin, *ast.EndTransaction, *ast.Savepoint, *ast.XA, *ast.CallProcedure, *ast.Signal,
+		*ast.Explain, *ast.Admin, *ast.Help, *ast.Comment, *ast.UnlockTables, *ast.Replication, *ast.Binlog, *ast.Kill,
+		*ast.Prepare, *ast.Execute, *ast.Deallocate:
+		return false
+	}
+	return !isTempTableDDL(statement)
+}
+
+// place returns nil if a statement belongs in this shard. Otherwise it records a move, or refuses the statement.
+// runs is false if the statement is only being prepared.
+func (r *Route) place(statement ast.Statement, parameters []values.Value, runs bool) error {
+	s := r.session
+	created, creates := statement.(*ast.CreateSchema)
+	if creates = creates && runs; creates {
+		r.router.Locate(created.Name, true) // a pattern may be new
+	}
+	if r.shard == HomeShard && !r.router.Spreads() {
+		return nil
+	}
+	if !r.inProgram() {
+		r.statementUnit = unit{}
+	}
+	if !s.txn.Active() {
+		r.snapshot = NoTransaction
+	}
+	if s.txn.Pristine() {
+		r.transactionUnit = unit{}
+	}
+	names := r.namesOf(statement)
+	u, err := r.unitOf(names, parameters)
+	if err != nil {
+		return err
+	}
+	commits := runs && commitsImplicitly(statement)
+	if len(names.databases) > 0 && runs {
+		if err := r.bind(u, names.writes, commits); err != nil {
+			return err
+		}
+	}
+	switch {
+	case u.database == "":
+		u.Shard = r.shardWithoutNames(names)
+	case creates && !u.Born:
+		if err := s.authorize(statement); err != nil {
+			return err
+		}
+	case !u.Born: // then the database does not exist, as this shard can tell
+		return nil
+	}
+	if u.Shard != r.shard {
+		return r.moveTo(Move{Shard: u.Shard, Birth: creates && !u.Born}, commits)
+	}
+	if r.transactionUnit.database == "" && len(names.databases) > 0 && runs {
+		r.transactionUnit = u
+	}
+	return nil
+}
+
+func (r *Route) inProgram() bool {
+	return len(r.session.calls.routines) > 0 || r.session.calls.inSubStatement()
+}
+
+// unitOf returns the unit of the databases that a statement names.
+func (r *Route) unitOf(names *statementNames, parameters []values.Value) (u unit, err error) {
+	add := func(database string) {
+		next := r.locate(database)
+		if u.conflicts(next) {
+			err = crossesShards("a statement", u, next)
+		} else if u.database == "" {
+			u = next
+		}
+	}
+	for _, database := range names.databases {
+		add(r.session.resolveSchema(database))
+	}
+	for _, condition := range names.conditions {
+		add(r.databaseIn(condition, parameters))
+	}
+	if names.needsHome {
+		add(mysqlSchema)
+	}
+	return u, err
+}
+
+// locate returns the unit of a database, which is unknown for those that every server has.
+func (r *Route) locate(database string) unit {
+	if database == "" || r.session.server.isVirtual(database) {
+		return unit{}
+	}
+	l := r.router.Locate(database, false)
+	if !l.Born {
+		l = r.router.Locate(database, true)
+	}
+	return unit{database, l}
+}
+
+// databaseIn returns the database with which a condition on a catalog table compares.
+func (r *Route) databaseIn(e ast.Expr, parameters []values.Value) string {
+	s := r.session
+	switch e := e.(type) {
+	case *ast.Literal:
+		name, _ := values.ConvertCharset(nil, e.Text, s.variables.Client, utf8ID)
+		return s.server.foldName(string(name))
+	case *ast.Parameter:
+		if e.Index < len(parameters) && parameters[e.Index].Kind == values.String {
+			name, _ := values.ConvertCharset(nil, parameters[e.Index].Bytes(), s.variables.Connection, utf8ID)
+			return s.server.foldName(string(name))
+		}
+	case *ast.UserVariable:
+		v := s.evalSession.Variables[strings.ToLower(e.Name)]
+		return s.server.foldName(string(v.Bytes()))
+	case *ast.Call: // DATABASE()
+		return s.schema
+	}
+	return ""
+}
+
+// bind refuses a unit that conflicts with that of the calling statement or of the transaction.
+func (r *Route) bind(u unit, writes, commits bool) error {
+	if r.statementUnit.conflicts(u) {
+		return crossesShards("a statement", r.statementUnit, u)
+	}
+	if r.statementUnit.database == "" {
+		r.statementUnit = u
+	}
+	if commits {
+		return nil
+	}
+	if r.snapshot == Snapshot && writes {
+		r.snapshot = NoTransaction
+	}
+	conflicts := r.transactionUnit.conflicts(u)
+	switch {
+	case r.snapshot == Roaming && writes:
+		return errno.New(errno.NotSupportedYet, "writing in a transaction that has read several spread databases")
+	case conflicts && r.snapshot != NoTransaction:
+		r.snapshot = Roaming
+	case conflicts:
+		return crossesShards("a transaction", r.transactionUnit, u)
+	}
+	return nil
+}
+
+// shardWithoutNames returns the shard for a statement that names no database.
+func (r *Route) shardWithoutNames(names *statementNames) int {
+	s := r.session
+	switch {
+	case names.affinity == anyShard, r.inProgram():
+		return r.shard
+	case names.affinity == prefersDefault && (r.pinnedBy() != "" || !s.txn.Pristine()):
+		return r.shard
+	case s.server.userLocks.Holds(s.client.ID): // so that it can be released after DROP DATABASE
+		return r.shard
+	case r.defaultShard != HomeShard:
+		return r.defaultShard
+	}
+	if u := r.locate(s.schema); u.Born {
+		return u.Shard
+	}
+	return HomeShard
+}
+
+// moveTo records a move, if the session is free to leave this shard. It always returns an error.
+func (r *Route) moveTo(m Move, commits bool) error {
+	s := r.session
+	if r.inProgram() {
+		return errno.New(errno.NotSupportedYet, "a stored program that uses another shard")
+	}
+	if reason := r.pinnedBy(); reason != "" {
+		return errno.New(errno.NotSupportedYet, "using another shard while the session has "+reason)
+	}
+	if commits {
+		if err := s.txn.Commit(); err != nil {
+			return err
+		}
+		s.releaseTransactionMDL()
+	}
+	if r.transactionState() == InTransaction {
+		return errno.New(errno.NotSupportedYet, "a transaction that uses two shards")
+	}
+	r.move, r.moved = m, true
+	return errno.New(errno.NotSupportedYet, "a statement for another shard")
+}
+
+// use is called before a database becomes the current one.
+func (r *Route) use(database string) error {
+	return r.place(&ast.Use{Schema: database}, nil, true)
+}
+
+// checkRoutine refuses a routine that the statement reaches without naming its database.
+func (r *Route) checkRoutine(database string) error {
+	if !r.router.Spreads() {
+		return nil
+	}
+	u := r.locate(database)
+	if r.statementUnit.conflicts(u) {
+		return crossesShards("a statement", r.statementUnit, u)
+	}
+	if u.Born && u.Shard != r.shard {
+		return errno.New(errno.NotSupportedYet, "calling a function of another shard")
+	}
+	return nil
+}
+
+// pinnedBy names what ties the session to this server, or returns "".
+func (r *Route) pinnedBy() string {
+	switch s := r.session; {
+	case len(s.tempTables) > 0 || len(s.parkedTempTables) > 0:
+		return "temporary tables"
+	case s.locks.lockedTables != nil || s.locks.holdsGlobalReadLock():
+		return "locked tables"
+	case len(s.handlers) > 0:
+		return "an open HANDLER"
+	case s.txn.InXA():
+		return "an XA transaction"
+	case s.registeredSlave:
+		return "registered as a slave"
+	case s.server.userLocks.Holds(s.client.ID):
+		return "a lock of GET_LOCK"
+	}
+	return ""
+}
+
+// InternalIDMax bounds the connection IDs that a server in a cluster gives its own sessions. Clients get higher ones.
+const InternalIDMax = 1<<21 - 1
+
+// A Kill is a KILL statement with what is needed to check it.
+type Kill struct {
+	ID          uint64
+	Query       bool   // KILL QUERY
+	AccountUser string // who sent it
+	Super       bool
+}
+
+// kill passes on the KILL of a client's connection.
+func (r *Route) kill(id uint64, query bool) error {
+	s := r.session
+	return r.router.Kill(Kill{ID: id, Query: query, AccountUser: s.client.AccountUser, Super: s.HasSuper()})
+}
+
+// Processes returns the connections of the cluster's clients on this server.
+func (s *Server) Processes() (all []infoschema.Process) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id, session := range s.sessions {
+		if id > InternalIDMax {
+			all = append(all, session.processListEntry())
+		}
+	}
+	return all
+}
+
+// addProcesses adds the visible connections of other servers to those of this one.
+func (r *Route) addProcesses(all []infoschema.Process) []infoschema.Process {
+	rights := r.session.securityContext()
+	listed := map[uint64]bool{}
+	for _, p := range all {
+		listed[p.ID] = true
+	}
+	for _, p := range r.router.OtherProcesses() {
+		if !listed[p.ID] && (rights == nil || rights.Global&accounts.Process != 0 || p.User == r.session.client.AccountUser) {
+			all, listed[p.ID] = append(all, p), true
+		}
+	}
+	slices.SortFunc(all, func(a, b infoschema.Process) int { return int(a.ID) - int(b.ID) })
+	return all
+}
+
+// Databases returns the databases in the server's directory.
+func (s *Server) Databases() (all []infoschema.Database, err error) {
+	schemas, err := s.tables.Dir.Schemas()
+	if err != nil {
+		return nil, err
+	}
+	for _, schema := range schemas {
+		if id, err := s.schemaCollation(schema.Name, uint16(s.variables.Number("collation_server"))); err == nil { // else it has just been dropped
+			all = append(all, infoschema.Database{Name: schema.Name, Collation: id})
+		}
+	}
+	return all, nil
+}
+
+// owns reports whether a database of the directory is visible. Every shard has a mysql database, but only that of the
+// home shard counts.
+func (r *Route) owns(database string) bool {
+	return r.shard == HomeShard || r.router.Locate(database, false).Shard == r.shard
+}
+
+// OtherDatabases returns the visible databases of the other shards.
+func (s infoSchemaHost) OtherDatabases() ([]infoschema.Database, error) {
+	if s.route == nil {
+		return nil, nil
+	}
+	all, err := s.route.router.OtherDatabases()
+	rights := s.securityContext()
+	return slices.DeleteFunc(all, func(d infoschema.Database) bool { return rights != nil && !rights.CanSeeSchema(d.Name) }), err
+}

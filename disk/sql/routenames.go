@@ -1,0 +1,292 @@
+package sql
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
+)
+
+// statementNames is what the AST of a statement says about its shard.
+type statementNames struct {
+	databases  []string   // of its tables, routines and so on; "" is the current one
+	conditions []ast.Expr // with which it compares the database column of a catalog table
+	needsHome  bool       // it changes what all shards share, or concerns the slave threads
+	writes     bool       // it may change or lock rows
+	affinity   affinity   // counts if it names nothing
+}
+
+// An affinity says whether a statement must run in the shard of the current database.
+type affinity uint8
+
+const (
+	anyShard affinity = iota
+	prefersDefault
+	needsDefault
+)
+
+const namesCacheMax = 256 // statements per session
+
+// namesOf returns the names in a statement.
+func (r *Route) namesOf(statement ast.Statement) *statementNames {
+	if names := r.names[statement]; names != nil {
+		return names
+	}
+	c := &nameCollector{current: r.session.schema}
+	c.visit(reflect.ValueOf(statement))
+	c.finish(statement)
+	if _, reads := statement.(*ast.SelectStatement); (r.session.stmt.astReusable || r.inProgram()) && (reads || c.writes) {
+		if r.names == nil || len(r.names) >= namesCacheMax {
+			r.names = map[ast.Statement]*statementNames{}
+		}
+		r.names[statement] = &c.statementNames
+	}
+	return &c.statementNames
+}
+
+// A nameCollector walks an AST by reflection, so that it misses no place in which a table can stand.
+type nameCollector struct {
+	statementNames
+	current       string // the session's database
+	qualifiedOnly int    // above 0, a table without a database is not one of the current database
+	programDepth  int    // above 0, it walks the body of a stored program
+	readsCatalog  bool
+	readsFiles    bool // information_schema.FILES, which is empty in every shard; mysqldump asks it about all its databases
+}
+
+func (c *nameCollector) visit(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Interface:
+		c.visit(v.Elem())
+	case reflect.Pointer:
+		if !v.IsNil() && (!v.CanInterface() || c.node(v.Interface())) {
+			c.visit(v.Elem())
+		}
+	case reflect.Struct:
+		if v.CanAddr() && v.Type() == reflect.TypeFor[ast.ForeignKey]() {
+			c.visitQualified(v.Addr().Interface().(*ast.ForeignKey).Table)
+			return
+		}
+		for i := range v.NumField() {
+			c.visit(v.Field(i))
+		}
+	case reflect.Slice, reflect.Array:
+		if kind := v.Type().Elem().Kind(); kind == reflect.Uint8 || kind == reflect.String {
+			return
+		}
+		for i := range v.Len() {
+			c.visit(v.Index(i))
+		}
+	}
+}
+
+func (c *nameCollector) visitQualified(node any) {
+	c.qualifiedOnly++
+	c.visit(reflect.ValueOf(node))
+	c.qualifiedOnly--
+}
+
+// visitBody walks a stored program, whose unqualified names belong to its own database.
+func (c *nameCollector) visitBody(body ast.Statement) {
+	c.programDepth++
+	c.visitQualified(body)
+	c.programDepth--
+}
+
+func (c *nameCollector) add(database string) {
+	if (database != "" || c.qualifiedOnly == 0) && !slices.Contains(c.databases, database) {
+		c.databases = append(c.databases, database)
+	}
+}
+
+// node records the names in one node, and reports whether its children remain to be visited.
+func (c *nameCollector) node(node any) bool {
+	switch n := node.(type) {
+	case *ast.Literal, *ast.Column, *ast.Parameter:
+		return false
+	case *ast.TableName:
+		c.table(n)
+		return false
+	case *ast.Call:
+		c.call(n)
+	case *ast.Binary:
+		if n.Op == ast.OpEqual || n.Op == ast.OpNullSafeEqual {
+			c.comparison(n.X, n.Y)
+			c.comparison(n.Y, n.X)
+		}
+	case *ast.Like:
+		if pattern, ok := n.Pattern.(*ast.Literal); ok && !n.Not && !slices.Contains(pattern.Text, '%') {
+			c.comparison(n.X, &ast.Literal{Kind: pattern.Kind, Text: []byte(strings.ReplaceAll(string(pattern.Text), `\_`, "_"))})
+		}
+	case *ast.In:
+		for i := 0; i < len(n.List) && !n.Not; i++ {
+			c.comparison(n.X, n.List[i])
+		}
+	case *ast.Select:
+		c.writes = c.writes || n.ForUpdate || n.ShareMode
+	case *ast.Delete:
+		c.writes = true
+		if n.From != nil && n.MultiTable { // its targets may be aliases
+			for _, part := range []any{n.From, n.Where} {
+				c.visit(reflect.ValueOf(part))
+			}
+			return false
+		}
+	case *ast.Insert, *ast.Update, *ast.LoadData:
+		c.writes = true
+	default:
+		return c.definition(node)
+	}
+	return true
+}
+
+// definition is node for statements that name a database without a table.
+func (c *nameCollector) definition(node any) bool {
+	switch n := node.(type) {
+	case *ast.CallProcedure:
+		c.writes = true
+		c.add(n.Schema)
+	case *ast.Use:
+		c.add(n.Schema)
+	case *ast.CreateSchema:
+		c.add(n.Name)
+	case *ast.AlterSchema:
+		c.add(n.Name)
+	case *ast.DropSchema:
+		c.add(n.Name)
+	case *ast.AlterRoutine:
+		c.add(n.Schema)
+	case *ast.DropRoutine:
+		c.add(n.Schema)
+	case *ast.DropTrigger:
+		c.add(n.Schema)
+	case *ast.DropEvent:
+		c.add(n.Schema)
+	case *ast.CreateRoutine:
+		c.add(n.Schema)
+		c.visitBody(n.Body)
+		return false
+	case *ast.CreateTrigger:
+		c.add(n.Schema)
+		c.visitQualified(n.Table)
+		c.visitBody(n.Body)
+		return false
+	case *ast.CreateEvent:
+		c.add(n.Schema)
+		c.visit(reflect.ValueOf([]any{n.RenameTo, n.At, n.Every, n.Starts, n.Ends}))
+		c.visitBody(n.Body)
+		return false
+	case *ast.Show:
+		c.show(n)
+	case *ast.SetStatement:
+		c.needsHome = c.needsHome || slices.ContainsFunc(n.Items, isServerAssignment)
+	case *ast.Grant, *ast.CreateUser, *ast.DropUser, *ast.RenameUser, *ast.Replication, *ast.Plugin, *ast.Server, *ast.Help:
+		c.needsHome = true
+	case *ast.Flush:
+		c.needsHome = c.needsHome || slices.Contains(n.What, "privileges") || slices.Contains(n.What, "hosts") || slices.Contains(n.What, "relay logs")
+		c.affinity = needsDefault
+	case *ast.Reset:
+		c.needsHome = c.needsHome || slices.Contains(n.What, "slave") || slices.Contains(n.What, "slave all")
+		c.affinity = needsDefault
+	case *ast.Purge, *ast.Binlog:
+		c.affinity = needsDefault
+	case *ast.Begin:
+		if n.Snapshot {
+			c.affinity = max(c.affinity, prefersDefault)
+		}
+	case *ast.Savepoint, *ast.XA:
+		c.affinity = max(c.affinity, prefersDefault)
+	case *ast.Handler: // only OPEN names a table; the others name the alias of one that pins the session
+		return n.Open
+	}
+	return true
+}
+
+func (c *nameCollector) table(t *ast.TableName) {
+	if strings.EqualFold(t.Schema, infoschema.Schema) || t.Schema == "" && strings.EqualFold(c.current, infoschema.Schema) {
+		if !strings.HasSuffix(strings.ToUpper(t.Name), "_PRIVILEGES") { // all shards have the same accounts
+			c.readsCatalog, c.affinity = true, max(c.affinity, prefersDefault)
+		}
+		if c.readsFiles = c.readsFiles || strings.EqualFold(t.Name, "files"); t.Schema != "" {
+			return
+		}
+	}
+	c.add(t.Schema)
+}
+
+func (c *nameCollector) call(f *ast.Call) {
+	switch {
+	case f.Schema != "":
+		c.add(f.Schema)
+	case f.Name == "get_lock", f.Name == "release_lock", f.Name == "is_free_lock", f.Name == "is_used_lock":
+		c.affinity = needsDefault
+	case f.Name == "master_pos_wait":
+		c.needsHome = true
+	case !expressions.IsBuiltin(f.Name):
+		c.affinity = max(c.affinity, prefersDefault)
+	}
+}
+
+// comparison records column = value, if the column is one by which catalog tables name a database.
+func (c *nameCollector) comparison(column, value ast.Expr) {
+	x, ok := column.(*ast.Column)
+	if !ok || c.programDepth > 0 {
+		return
+	}
+	if name := strings.ToLower(x.Name); name != "db" && name != "schema_name" && !strings.HasSuffix(name, "_schema") {
+		return
+	}
+	switch v := value.(type) {
+	case *ast.Literal, *ast.Parameter, *ast.UserVariable:
+		c.conditions = append(c.conditions, value)
+	case *ast.Call:
+		if v.Name == "database" || v.Name == "schema" {
+			c.conditions = append(c.conditions, value)
+		}
+	}
+}
+
+func (c *nameCollector) show(q *ast.Show) {
+	switch q.What {
+	case "tables", "triggers", "events", "table status", "columns", "keys", "create table", "create view", "create procedure",
+		"create function", "create trigger", "create event", "create database", "procedure code", "function code":
+		c.add(q.Schema)
+	case "open tables":
+		if c.affinity = max(c.affinity, prefersDefault); q.Schema != "" {
+			c.add(q.Schema)
+		}
+	case "procedure status", "function status":
+		c.readsCatalog, c.affinity = true, max(c.affinity, prefersDefault)
+	case "slave status", "relaylog events":
+		c.needsHome = true
+	case "master status", "master logs", "binlog events", "slave hosts":
+		c.affinity = needsDefault
+	case "status", "engine status", "engine mutex", "engine logs":
+		c.affinity = max(c.affinity, prefersDefault)
+	}
+}
+
+// finish drops the conditions that do not choose a shard.
+func (c *nameCollector) finish(statement ast.Statement) {
+	only := onlyTable(statement)
+	switch {
+	case only != nil && only.Schema == mysqlSchema && (only.Name == "proc" || only.Name == "event") && len(c.conditions) > 0:
+		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return name == mysqlSchema }) // routines lie with their database
+	case only != nil && c.readsCatalog && (strings.EqualFold(only.Name, "schemata") || strings.EqualFold(only.Name, "processlist")):
+		c.conditions, c.affinity = nil, anyShard // these tables cover all shards
+	case !c.readsCatalog, c.readsFiles:
+		c.conditions = nil
+	}
+}
+
+// onlyTable returns the table of a query that reads only one, or nil.
+func onlyTable(statement ast.Statement) *ast.TableName {
+	if q, ok := statement.(*ast.SelectStatement); ok && len(q.Query.Selects) == 1 {
+		t, _ := q.Query.Selects[0].From.(*ast.TableName)
+		return t
+	}
+	return nil
+}

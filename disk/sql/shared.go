@@ -1,0 +1,201 @@
+package sql
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/pandabeardb/panda/disk/sql/accounts"
+	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/disk/sql/variables"
+	"github.com/pandabeardb/panda/internal/varbin"
+)
+
+// A sharedPart is what all servers of a cluster have in common: the values of SET GLOBAL, and the accounts. The home
+// shard decides both. Each shard replicates an encoded copy, which in the home shard lacks the accounts, because its
+// grant tables have them.
+type sharedPart struct {
+	mu           sync.Mutex
+	encoded      []byte
+	globals      map[string]variables.Assignment
+	copiesGrants bool // the accounts are a copy, and the server's own grant tables do not count
+}
+
+// SharedChanges are the changes that a statement has made to what all shards share.
+type SharedChanges struct {
+	Accounts  bool
+	Forwarded []string                         // statements on the grant tables that the home shard has yet to run
+	globals   map[string]*variables.Assignment // nil value: DEFAULT
+}
+
+// Globals reports whether SET GLOBAL has run.
+func (c *SharedChanges) Globals() bool { return len(c.globals) > 0 }
+
+// TakeSharedChanges returns the changes since the last call.
+func (r *Route) TakeSharedChanges() (c SharedChanges) {
+	c, r.shared = r.shared, SharedChanges{}
+	c.Accounts, r.accounts = r.accounts != nil && r.accounts != r.session.server.accounts.Load(), nil
+	return c
+}
+
+// noteGlobal records a SET GLOBAL. After DEFAULT the variable is no longer shared, so at their next start the servers
+// take it from their options again.
+func (r *Route) noteGlobal(name string, toDefault bool) {
+	a := r.session.server.variables.Assignment(name)
+	if a.Name() == "sql_slave_skip_counter" { // the slave thread counts it down
+		return
+	}
+	if r.shared.globals == nil {
+		r.shared.globals = map[string]*variables.Assignment{}
+	}
+	if r.shared.globals[a.Name()] = &a; toDefault {
+		r.shared.globals[a.Name()] = nil
+	}
+}
+
+// Shared returns the state that ApplyShared has applied last, or nil.
+func (s *Server) Shared() []byte {
+	s.shared.mu.Lock()
+	defer s.shared.mu.Unlock()
+	return s.shared.encoded
+}
+
+// SharedAfter returns the state of the home shard with a statement's changes.
+func (s *Server) SharedAfter(c SharedChanges) []byte {
+	s.shared.mu.Lock()
+	defer s.shared.mu.Unlock()
+	globals := map[string]variables.Assignment{}
+	maps.Copy(globals, s.shared.globals)
+	for name, a := range c.globals {
+		if delete(globals, name); a != nil {
+			globals[name] = *a
+		}
+	}
+	return varbin.AppendFlags(appendGlobals(nil, globals), false)
+}
+
+// SharedForOthers returns the state that the home shard gives the other shards.
+func (s *Server) SharedForOthers() []byte {
+	s.shared.mu.Lock()
+	state := appendGlobals(nil, s.shared.globals)
+	s.shared.mu.Unlock()
+	a := s.accounts.Load()
+	if state = varbin.AppendFlags(state, true, a != nil); a != nil {
+		state = a.AppendEncoded(state)
+	}
+	return state
+}
+
+func appendGlobals(dst []byte, globals map[string]variables.Assignment) []byte {
+	dst = varbin.AppendUints(dst, uint64(len(globals)))
+	for _, name := range slices.Sorted(maps.Keys(globals)) {
+		dst = globals[name].AppendEncoded(dst)
+	}
+	return dst
+}
+
+// ApplyShared applies the result of SharedAfter or SharedForOthers. Every replica of a shard calls it.
+func (s *Server) ApplyShared(state []byte) error {
+	r := varbin.NewReader(state)
+	globals := map[string]variables.Assignment{}
+	for range r.Count() {
+		a := variables.DecodeAssignment(&r)
+		globals[a.Name()] = a
+	}
+	var copiesGrants, checksPrivileges bool
+	var copied *accounts.Accounts
+	if r.Flags(&copiesGrants, &checksPrivileges); checksPrivileges {
+		copied = accounts.Decode(&r)
+	}
+	if err := r.Err(); err != nil {
+		return err
+	}
+	s.shared.mu.Lock()
+	before := s.shared.globals
+	s.shared.encoded, s.shared.globals, s.shared.copiesGrants = slices.Clone(state), globals, copiesGrants
+	if copiesGrants {
+		s.accounts.Store(copied)
+	}
+	s.shared.mu.Unlock()
+	for name := range before {
+		if _, stays := globals[name]; !stays {
+			s.variables.AssignDefault(name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(globals)) {
+		if globals[name] != before[name] { // otherwise it could undo a SET GLOBAL that is about to be shared
+			s.variables.Assign(globals[name])
+		}
+	}
+	return nil
+}
+
+// storeAccounts puts a snapshot of the server's own grant tables into effect, unless it uses those of the home shard.
+func (s *Server) storeAccounts(a *accounts.Accounts) {
+	s.shared.mu.Lock()
+	defer s.shared.mu.Unlock()
+	if !s.shared.copiesGrants {
+		s.accounts.Store(a)
+	}
+}
+
+// copiesGrants reports whether the server uses the accounts of the home shard.
+func (s *Server) copiesGrants() bool {
+	s.shared.mu.Lock()
+	defer s.shared.mu.Unlock()
+	return s.shared.copiesGrants
+}
+
+// forwardGrants has the home shard make the changes that CREATE or DROP of a routine causes in another shard. They
+// are made after the statement, and only for a client: a replica that repeats the statement has nothing to do.
+func (s *Session) forwardGrants(changes []accounts.Change) {
+	for i := 0; i < len(changes) && s.route != nil; i++ {
+		s.route.shared.Forwarded = append(s.route.shared.Forwarded, changes[i].SQL())
+	}
+}
+
+// WriteGrantTables runs the forwarded statements of SharedChanges in the home shard.
+func (s *Server) WriteGrantTables(statements []string) error {
+	own, err := s.Connect(&Client{ID: s.NextID(), User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost", Collation: utf8ID, AllPrivileges: true}, nil)
+	if err != nil {
+		return err
+	}
+	defer own.Close()
+	for _, text := range slices.Concat([]string{"SET sql_mode = '', autocommit = 1, sql_safe_updates = 0, NAMES utf8"}, statements, []string{"FLUSH PRIVILEGES"}) {
+		if err := own.Run([]byte(text), results.Discard{}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// An Object is a table, view or routine on which a privilege is to be granted.
+type Object struct {
+	Database, Name    string
+	Routine, Function bool
+}
+
+// Describe reports whether an object exists, and returns the columns of a table or view.
+func (s *Server) Describe(o Object) (columns []string, exists bool) {
+	if o.Routine {
+		return nil, s.routines.Get(o.Database, o.Name, o.Function) != nil
+	}
+	s.withInternalSession(func(own *Session) error {
+		columns, exists = own.columnNames(o.Database, o.Name)
+		return nil
+	})
+	return columns, exists
+}
+
+// describeElsewhere looks up an object if it belongs to another shard.
+func (r *Route) describeElsewhere(o Object) (columns []string, exists, elsewhere bool) {
+	if r == nil || !r.router.Spreads() {
+		return nil, false, false
+	}
+	u := r.locate(o.Database)
+	if !u.Born || u.Shard == r.shard {
+		return nil, false, false
+	}
+	columns, exists = r.router.Describe(u.Shard, o)
+	return columns, exists, true
+}
