@@ -35,7 +35,7 @@ type Client struct {
 	AllPrivileges   bool   // accounts are not checked (--skip-grant-tables)
 	OutParameters   bool   // it accepts the OUT parameters of a prepared CALL as a result set
 	GuardsExplain   bool   // EXPLAIN runs no stored function, since the client explains other users' statements
-	ReadOnly        bool   // a session of a cluster's read port
+	ReadOnly        bool   // on a replica: it changes nothing, and needs no leadership
 	internal        bool   // it is the server itself
 
 	replicator   *replicator    // not nil for a session that applies a binary log
