@@ -123,6 +123,9 @@ func (r *Route) admit(statement ast.Statement, parameters []values.Value) error 
 		r.image.notePrepared(q.Name)
 	case *ast.SetStatement:
 		unrepeatable = slices.ContainsFunc(q.Items, isServerAssignment)
+		if unrepeatable && s.client.ReadOnly { // it would change one replica only
+			return errno.New(errno.OptionPreventsStatement, "--read-only")
+		}
 	case *ast.Admin, *ast.Replication, *ast.Binlog, *ast.Kill:
 		unrepeatable = true
 	case *ast.LockTables:
