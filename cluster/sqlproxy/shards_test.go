@@ -1,0 +1,132 @@
+package sqlproxy
+
+import (
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+func TestSeveralShards(t *testing.T) {
+	c := startCluster(t, time.Minute)
+	c.connect(t, 1, "root", "").expect(`
+		USE tenant_1a -> error 1049
+		CREATE DATABASE shop; CREATE TABLE shop.t (a INT); INSERT INTO shop.t VALUES (0)
+		CREATE DATABASE tenant_1a; CREATE TABLE tenant_1a.t (a INT PRIMARY KEY); INSERT INTO tenant_1a.t VALUES (1)
+		CREATE DATABASE tenant_1b; CREATE TABLE tenant_1b.t (a INT); INSERT INTO tenant_1b.t VALUES (2)
+		CREATE DATABASE tenant_2a CHARACTER SET utf8; USE tenant_2a; CREATE TABLE t (a INT); INSERT INTO t VALUES (3)
+		CREATE FUNCTION f() RETURNS INT RETURN (SELECT a FROM t)`)
+	for _, test := range []struct {
+		name string
+		run  func(*testing.T, *testCluster)
+	}{{"moves", testMoves}, {"refusals", testRefusals}, {"catalog", testCatalog}, {"snapshot", testSnapshot}, {"shared", testSharedState}} {
+		t.Run(test.name, func(t *testing.T) { test.run(t, c) })
+	}
+}
+
+func testMoves(t *testing.T, c *testCluster) {
+	conn := c.connect(t, 2, "root", "shop")
+	conn.expect(`SET @v = 10, div_precision_increment = 1; PREPARE named FROM 'SELECT a + @v FROM tenant_2a.t'`)
+	here, there := conn.prepare("SELECT a + ? FROM t"), conn.prepare("SELECT a + ? FROM tenant_1a.t")
+	conn.expect(`
+		SELECT a FROM t; SELECT @v := @v + a FROM tenant_1a.t; SELECT a / 2 FROM tenant_2a.t; SELECT DATABASE(), @v -> 0 | 11 | 1.5 | shop,11
+		SELECT SQL_CALC_FOUND_ROWS a FROM tenant_1b.t LIMIT 0; SELECT FOUND_ROWS() FROM t ->  | 1
+		EXECUTE named -> 14
+		USE tenant_2a; SELECT a FROM shop.t; SELECT f(), @@character_set_database -> 0 | 3,utf8
+		BEGIN; UPDATE tenant_1a.t SET a = 9; SELECT a FROM tenant_1a.t; ROLLBACK; SELECT a FROM tenant_1a.t -> 9 | 1
+		DELETE x FROM tenant_1a.t x WHERE a = 100
+		SET autocommit = 0; INSERT INTO t VALUES (4); CREATE TABLE shop.u (a INT); ROLLBACK; SET autocommit = 1
+		SELECT COUNT(*) FROM t; DELETE FROM t WHERE a = 4; DROP TABLE shop.u -> 2
+		SELECT * FROM tenant_7.t -> error 1146`)
+	conn.expectPrepared(here, "5", 5)
+	conn.expectPrepared(there, "6", 5)
+	conn.expect("SELECT a FROM shop.t; DO GET_LOCK('l', 0) -> 0")
+	c.connect(t, 1, "root", "tenant_2a").expect("SELECT a FROM tenant_1a.t; SELECT IS_FREE_LOCK('l') -> 1 | 0")
+}
+
+func testRefusals(t *testing.T, c *testCluster) {
+	c.connect(t, 3, "root", "tenant_1a").expect(`
+		SELECT * FROM t, shop.t -> error 1235
+		SELECT * FROM t JOIN tenant_1b.t u -> error 1235
+		SELECT (SELECT a FROM tenant_2a.t) FROM t -> error 1235
+		SELECT tenant_2a.f() FROM t -> error 1235
+		INSERT INTO t SELECT * FROM shop.t -> error 1235
+		CREATE TABLE u LIKE shop.t -> error 1235
+		CREATE VIEW v AS SELECT * FROM tenant_1b.t -> error 1235
+		CREATE TRIGGER g AFTER INSERT ON t FOR EACH ROW INSERT INTO shop.t VALUES (1) -> error 1235
+		CREATE PROCEDURE p() BEGIN IF 1 THEN DELETE FROM shop.t; END IF; END -> error 1235
+		CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DELETE FROM tenant_2a.t -> error 1235
+		CREATE TABLE tenant_1b.u (a INT, FOREIGN KEY (a) REFERENCES tenant_1a.t (a)) -> error 1235
+		ALTER TABLE shop.t ADD FOREIGN KEY (a) REFERENCES tenant_1a.t (a) -> error 1235
+		RENAME TABLE t TO tenant_1b.u -> error 1235
+		ALTER TABLE t RENAME TO shop.u -> error 1235
+		CREATE PROCEDURE dynamic(text TEXT) BEGIN SET @s = text; PREPARE s FROM @s; EXECUTE s; END
+		CALL dynamic('DELETE FROM shop.t') -> error 1235
+		CALL dynamic('DELETE FROM tenant_1b.t') -> error 1235
+		BEGIN; UPDATE t SET a = 8
+		UPDATE shop.t SET a = 8 -> error 1235
+		SELECT * FROM tenant_1b.t -> error 1235
+		USE shop -> error 1235
+		SELECT a FROM t; ROLLBACK -> 8
+		CREATE TEMPORARY TABLE scratch (a INT)
+		SELECT * FROM shop.t -> error 1235
+		DROP TABLE scratch; SELECT * FROM shop.t -> 0
+		USE tenant_2a; SELECT f() FROM shop.t -> error 1235`)
+}
+
+func testCatalog(t *testing.T, c *testCluster) {
+	for _, database := range []string{"", "tenant_1b"} {
+		conn := c.connect(t, 3, "root", database)
+		conn.expect(`
+			SHOW DATABASES -> information_schema mysql performance_schema shop tenant_1a tenant_1b tenant_2a
+			SHOW DATABASES LIKE 'tenant\_2%' -> tenant_2a
+			SELECT default_character_set_name FROM information_schema.schemata WHERE schema_name = 'tenant_2a' -> utf8
+			SELECT table_name FROM information_schema.tables WHERE table_schema = 'tenant_2a' -> t
+			SELECT COUNT(*) FROM information_schema.tables WHERE table_schema IN ('shop', 'tenant_2a') -> error 1235
+			SELECT name FROM mysql.proc WHERE db = 'tenant_2a' -> f
+			SHOW TABLES FROM shop -> t`)
+		conn.expectPrepared(conn.prepare("SELECT routine_name FROM information_schema.routines WHERE routine_schema = ?"), "f", "tenant_2a")
+	}
+}
+
+// This is what mysqldump --single-transaction does.
+func testSnapshot(t *testing.T, c *testCluster) {
+	dump, writer := c.connect(t, 1, "root", ""), c.connect(t, 2, "root", "")
+	dump.expect("START TRANSACTION WITH CONSISTENT SNAPSHOT; USE tenant_1a; SELECT a FROM t; USE tenant_2a; SET @x = 5 -> 1")
+	writer.expect("UPDATE shop.t SET a = a + 100; UPDATE tenant_1b.t SET a = a + 100")
+	dump.expect(`
+		USE shop; SELECT a, @x FROM t; SELECT a FROM tenant_1b.t -> 0,5 | 2
+		DELETE FROM t -> error 1235
+		COMMIT; SELECT a FROM t; SELECT a FROM tenant_1b.t -> 100 | 102
+		START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT a FROM tenant_1a.t -> 1`)
+	c.elect(sql.HomeShard, 2)
+	dump.expect("SELECT a FROM t -> error 1213")
+}
+
+func testSharedState(t *testing.T, c *testCluster) {
+	root := c.connect(t, 3, "root", "tenant_2a")
+	root.expect(`
+		GRANT SELECT (a) ON tenant_1a.t TO bob@'%' IDENTIFIED BY 'pw'
+		GRANT SELECT (nothing) ON tenant_1a.t TO bob@'%' -> error 1054
+		GRANT CREATE ROUTINE ON tenant_2a.* TO bob@'%'
+		SET GLOBAL group_concat_max_len = 77`)
+	bob := c.connect(t, 1, "bob:pw", "tenant_1a")
+	bob.expect(`
+		SELECT a, @@group_concat_max_len FROM t -> 1,77
+		SHOW DATABASES -> information_schema tenant_1a tenant_2a
+		SELECT * FROM tenant_1b.t -> error 1142
+		CREATE DATABASE tenant_5 -> error 1044
+		CREATE PROCEDURE tenant_2a.own() SELECT 5; CALL tenant_2a.own() -> 5`)
+	if shards := c.fronts[1].config.Directory.Shards(); len(shards) != 3 {
+		t.Errorf("a refused CREATE DATABASE has made a shard: %v", shards)
+	}
+	root.expect("REVOKE SELECT (a) ON tenant_1a.t FROM bob@'%'; SET GLOBAL group_concat_max_len = DEFAULT")
+	bob.expect("SELECT a FROM t -> error 1142")
+	c.connect(t, 2, "root#1", "").expect("SELECT @@global.group_concat_max_len, USER() -> 1024,root@127.0.0.1")
+
+	c.elect(sql.HomeShard, 0)
+	c.connect(t, 1, "bob:pw", "tenant_2a").expect("CALL own() -> 5")
+	if _, err := c.dial(t, 1, "bob:wrong", "tenant_2a"); format(nil, err) != "error 1045" {
+		t.Errorf("a wrong password while the home shard is down: %v", err)
+	}
+}
