@@ -18,10 +18,23 @@ type Group struct {
 	WithEngine bool
 	// Durable syncs the log whatever sync_binlog says.
 	Durable bool
+	// Note and Mark are for the other replicas of a shared log, and are not written to its files.
+	Note []byte
+	Mark uint64
 
 	// Set by the log.
 	End       disk.LogPosition
 	Published bool
+	InDoubt   bool // it is not published, but other replicas may commit it
+}
+
+// Len returns the size of the events.
+func (g *Group) Len() int64 {
+	n := int64(len(g.Head) + len(g.Tail))
+	if g.Body != nil {
+		n += g.Body.Len()
+	}
+	return n
 }
 
 func (g *Group) Atomic() bool                { return g.WithEngine }

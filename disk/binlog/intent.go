@@ -33,6 +33,7 @@ type Intent struct {
 type ObjectState struct {
 	Kind, Schema, Name string
 	Digest             string // "": it does not exist
+	TableID            uint64 `json:",omitempty"` // InnoDB's, which a replica notes
 }
 
 const intentInfix = ".ddl"

@@ -43,8 +43,9 @@ func (e *WriteError) Unwrap() error { return e.Err }
 // A Log is a server's binary log. It implements disk.CommitLog, and is safe for concurrent use: it writes only within
 // the serial stage of its disk.CommitPipeline.
 type Log struct {
-	options LogOptions
-	files   *logfiles.Set
+	options   LogOptions
+	files     *logfiles.Set
+	sequencer Sequencer // nil unless replicas share the log
 
 	// Guarded by the pipeline.
 	placer       placer
@@ -76,7 +77,7 @@ func OpenLog(o LogOptions) (*Log, error) {
 			return err
 		}
 		if err = l.startFile(true, incident, store); err == nil && crashed != "" {
-			err = l.markClosed(crashed)
+			err = l.MarkClosed(crashed)
 		}
 		return err
 	})
@@ -99,17 +100,9 @@ func (l *Log) Header() Header {
 // startFile creates the next file and stores its position. first tells slaves that no session of before has survived,
 // so that they drop its temporary tables. An incident, unless it is empty, stops them.
 func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition) error) error {
-	h := l.Header()
-	created := uint32(0)
-	if first {
-		created = h.Timestamp
-	}
-	format := h
-	format.Flags = FlagInUse
-	head := AppendFormat(nil, format, l.options.Version, created)
-	SetEnd(head, uint32(len(Magic)+len(head)))
+	head := l.FileHead(first)
 	if at := len(head); incident != "" {
-		head = AppendIncident(head, h, incident)
+		head = AppendIncident(head, l.Header(), incident)
 		SetEnd(head[at:], uint32(len(Magic)+len(head)))
 	}
 	if err := l.files.Create(head); err != nil {
@@ -122,8 +115,8 @@ func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition
 	return l.failed
 }
 
-// markClosed clears the flag that a file is in use.
-func (l *Log) markClosed(name string) error {
+// MarkClosed clears the flag that a file is in use.
+func (l *Log) MarkClosed(name string) error {
 	f, err := l.files.OpenFile(name, 0)
 	if errors.Is(err, logfiles.ErrNotInIndex) || errors.Is(err, fs.ErrNotExist) { // an operator has renamed or removed it
 		return nil
@@ -155,9 +148,14 @@ const lostEventsMessage = "error writing to the binary log"
 // ReportLostEvents says that a change which cannot be rolled back was not logged. The log then stops its slaves with an
 // incident, as soon as it can be written.
 func (l *Log) ReportLostEvents(cause error) {
+	if l.sequencer != nil && l.Write(&Group{Head: AppendIncident(nil, l.Header(), lostEventsMessage)}) != nil {
+		return // it no longer leads, so the change ends with its term
+	}
 	l.options.Warn(fmt.Sprintf("a change could not be written to the binary log, so slaves will stop with an incident: %v", cause))
-	l.lostEvents.Store(true)
-	l.Write(&Group{Durable: true}) // if it fails, the next batch tries again
+	if l.sequencer == nil {
+		l.lostEvents.Store(true)
+		l.Write(&Group{Durable: true}) // if it fails, the next batch tries again
+	}
 }
 
 // Append implements disk.CommitLog. Groups that recovery may remove come last.
@@ -240,7 +238,7 @@ func (l *Log) Rotate() error { return l.rotate(false) }
 // RotateIfFull rotates if the active file has reached its size. Sessions call it after their commits. After a failure
 // the file keeps growing.
 func (l *Log) RotateIfFull() {
-	if !l.full.Load() {
+	if !l.full.Load() && l.sequencer == nil {
 		return
 	}
 	if err := l.rotate(true); err != nil {
@@ -249,6 +247,9 @@ func (l *Log) RotateIfFull() {
 }
 
 func (l *Log) rotate(ifFull bool) error {
+	if l.sequencer != nil {
+		return l.sequencer.Rotate(ifFull)
+	}
 	err := l.options.Commits.Pause(func(store func(disk.LogPosition) error) error {
 		if full := l.full.Swap(false); ifFull && !full || l.failed != nil {
 			return l.failed
@@ -265,7 +266,7 @@ func (l *Log) rotate(ifFull bool) error {
 			l.Discard()
 			return &WriteError{next, err}
 		}
-		return l.markClosed(previous)
+		return l.MarkClosed(previous)
 	})
 	if err == nil {
 		l.purgeExpired()
@@ -288,6 +289,9 @@ func (l *Log) writeLast(event []byte) error {
 
 // Reset removes all files and starts again with the first number.
 func (l *Log) Reset() error {
+	if l.sequencer != nil {
+		return l.sequencer.Reset()
+	}
 	return l.options.Commits.Pause(func(store func(disk.LogPosition) error) error {
 		if l.failed != nil {
 			return l.failed
@@ -313,7 +317,7 @@ func (l *Log) Reset() error {
 
 // PurgeBefore removes the files that were last written before a time.
 func (l *Log) PurgeBefore(t time.Time) ([]logfiles.FileInfo, error) {
-	return l.files.Purge(func(f logfiles.FileInfo) bool { return !f.Missing && f.Modified.Unix() >= t.Unix() })
+	return l.purge(func(f logfiles.FileInfo) bool { return !f.Missing && f.Modified.Unix() >= t.Unix() })
 }
 
 // PurgeTo removes the files before the named one. It returns logfiles.ErrNotInIndex if there is no such file.
@@ -325,7 +329,14 @@ func (l *Log) PurgeTo(name string) ([]logfiles.FileInfo, error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	return l.files.Purge(func(f logfiles.FileInfo) bool { return f.Name == name })
+	return l.purge(func(f logfiles.FileInfo) bool { return f.Name == name })
+}
+
+func (l *Log) purge(keep func(logfiles.FileInfo) bool) ([]logfiles.FileInfo, error) {
+	if l.sequencer != nil {
+		return l.sequencer.Purge(keep)
+	}
+	return l.files.Purge(keep)
 }
 
 func (l *Log) purgeExpired() {
@@ -338,6 +349,9 @@ func (l *Log) purgeExpired() {
 
 // Close ends the active file with a stop event. A log that has failed stays marked as in use, for recovery.
 func (l *Log) Close() error {
+	if l.sequencer != nil {
+		return l.sequencer.Close()
+	}
 	err := l.options.Commits.Pause(func(func(disk.LogPosition) error) error {
 		if l.failed != nil {
 			return l.failed
@@ -351,7 +365,7 @@ func (l *Log) Close() error {
 			return err
 		}
 		l.files.Publish()
-		return l.markClosed(l.files.End().File)
+		return l.MarkClosed(l.files.End().File)
 	})
 	return errors.Join(err, l.files.Close())
 }

@@ -44,3 +44,15 @@ func (d *Dir) TableID(t *disk.Table) uint64 {
 	}
 	return e.TableID(t.Path)
 }
+
+// IsReplica reports whether the directory was opened for a cluster.
+func (d *Dir) IsReplica() bool { return d.o.Replica }
+
+// Failed returns the error after which InnoDB accepts no changes until the directory is opened again, or nil.
+func (d *Dir) Failed() error {
+	e, err := d.innodb()
+	if err != nil {
+		return err
+	}
+	return e.Failed()
+}

@@ -107,6 +107,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 			return 0, false, err
 		}
 	}
+	s.pinAlter(details)
 	d := ddl.BuilderFrom(source.Table, details, defaults)
 	parts, err := partitions.Detach(d)
 	if err == nil {
@@ -139,6 +140,9 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		s.warn("Warning", &errno.Error{Code: errno.UnknownError, State: "HY000",
 			Text: "ORDER BY ignored as there is a user-defined clustered index in the table '" + source.Name + "'"})
 		ordered = nil
+	}
+	if ordered, err = s.replicaCopyOrder(source, d, ordered, q.Ignore); err != nil {
+		return 0, false, err
 	}
 	d.Table.Name, d.Table.Path = copy, ""
 	made, err := s.createFromDefinition(d, temporary)

@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -57,10 +56,7 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 		}
 		s.serverIDChanged.Store(false)
 	}
-	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: Version + "-log", Warn: o.Warn, Settings: func() binlog.LogSettings {
-		return binlog.LogSettings{ServerID: uint32(g.Number("server_id")), FileBytes: int64(g.Number("max_binlog_size")), SyncEvery: g.Number("sync_binlog"),
-			Retention: time.Duration(g.Number("expire_logs_days")) * 24 * time.Hour}
-	}})
+	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: Version + "-log", Warn: o.Warn, Settings: s.binaryLogSettings})
 	if err != nil {
 		return err
 	}
@@ -98,7 +94,7 @@ type sessionLog struct {
 
 // startLogging gives a new session its Recorder, if there is a binary log.
 func (s *Session) startLogging() {
-	if s.server.master.shared == nil || s.client.internal {
+	if s.server.master.shared == nil || s.client.internal || s.client.follower || s.onlyReads() {
 		return
 	}
 	l := &sessionLog{session: s}

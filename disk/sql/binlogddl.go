@@ -33,11 +33,24 @@ type loggedDDL struct {
 	unsaved bool // the intent has new objects
 	tables  bool // the tables that the statement locks exclusively are the objects of the intent
 	late    bool // the intent is saved before the first table is dropped, and not with each lock
+	advice  bool // it changes no data
 	create  *ast.CreateTable
 }
 
 // execDefinition is execDDL with the binary log, if there is one.
 func (s *Session) execDefinition(statement ast.Statement, parameters []values.Value, out Output) error {
+	if s.server.replica == nil || s.client.internal {
+		return s.execAndLogDDL(statement, parameters, out)
+	}
+	if s.replica != nil && s.binlog != nil {
+		if err := s.replica.prepareDefinition(statement); err != nil {
+			return err
+		}
+	}
+	return s.withReplicatedEngine(statement, func(q ast.Statement) error { return s.execAndLogDDL(q, parameters, out) })
+}
+
+func (s *Session) execAndLogDDL(statement ast.Statement, parameters []values.Value, out Output) error {
 	l := s.binlog
 	if l == nil {
 		return s.execDDL(statement, parameters, out)
@@ -123,7 +136,9 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 	}
 	switch q := statement.(type) {
 	case *ast.CreateTable:
-		d.tables, d.UsesZone = true, usesZone(q)
+		if d.tables, d.UsesZone = true, usesZone(q); s.replica != nil { // a replica can undo it
+			d.intent.Remedy = remedyDrop
+		}
 		if q.Like != nil && isUnknownToSlaves(q.Like) {
 			d.Text, d.UsesZone = l.createText(q, s.tempTables[s.resolveSchema(q.Like.Schema)+"."+q.Like.Name].Table, nil), true
 		}
@@ -163,6 +178,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 		if q.Local || q.ReadLock || slices.Contains(q.What, "slave") {
 			return nil, nil
 		}
+		d.advice = true
 	default:
 		return l.describeProgram(d, statement)
 	}
@@ -223,7 +239,9 @@ func (l *sessionLog) describeCatalog(d *loggedDDL, catalog, first string, object
 		if err == nil && first != "" {
 			err = locks.manager.Acquire(&locks.owner, first, mdl.Exclusive, &d.held)
 		}
-		if err == nil {
+		if rs := l.session.replica; err == nil && rs != nil {
+			err = rs.lockCatalogs(&d.held)
+		} else if err == nil {
 			err = locks.manager.Acquire(&locks.owner, catalog, mdl.Exclusive, &d.held)
 		}
 		if err != nil {
@@ -407,6 +425,9 @@ func (l *sessionLog) withIntent(d *loggedDDL, do func() error) error {
 		s.locks.manager.Release(&s.locks.owner, &d.held)
 	}()
 	err := do()
+	if s.replica != nil {
+		s.replica.endDefinition(d, err)
+	}
 	if failed := s.server.master.shared.Log.RemoveIntent(&d.intent); err == nil {
 		err = failed
 	}
@@ -427,7 +448,7 @@ func (l *sessionLog) announce(o binlog.ObjectState) error {
 	if slices.ContainsFunc(d.intent.Objects, func(known binlog.ObjectState) bool { return known.Schema == o.Schema && known.Name == o.Name }) {
 		return nil
 	}
-	o.Digest = l.session.server.digest(&o)
+	o.Digest, o.TableID = l.session.server.digest(&o), l.session.server.tableID(&o)
 	if d.intent.Objects, d.unsaved = append(d.intent.Objects, o), true; d.late {
 		return nil
 	}
@@ -446,6 +467,9 @@ func (s *Session) saveIntent() error {
 	in := &d.intent
 	if in.Start, in.Thread, d.unsaved = log.Files().End(), uint32(s.variables.ThreadID), false; d.create == nil {
 		in.Text, in.Events = d.Text, s.binlog.Event(&d.Definition)
+	}
+	if s.replica != nil {
+		return s.replica.setMark(&s.replica.ddlMark, in)
 	}
 	return log.SaveIntent(in)
 }
@@ -533,7 +557,7 @@ func (l *sessionLog) dropTables(q *ast.DropTable, out Output, run func(Output) e
 					names = append(names, l.QualifiedName(t))
 				}
 			}
-			if len(names) == 0 {
+			if len(names) == 0 || s.replica != nil { // a cluster's slaves never have temporary tables
 				continue
 			}
 			d := &recorder.Definition{Text: l.toClient(verb + strings.Join(names, ",") + generatedSuffix), UsesTemporary: true}
@@ -593,6 +617,7 @@ func (l *sessionLog) execAdmin(q *ast.Admin, out Output) error {
 	if err != nil {
 		return err
 	}
+	d.advice = true
 	return l.runLogged(d, out, run)
 }
 

@@ -105,7 +105,7 @@ func (s *Server) describeAccounts(w io.Writer) {
 
 func (s *Server) countChanged(objects []binlog.ObjectState) (n int) {
 	for i := range objects {
-		if s.digest(&objects[i]) != objects[i].Digest {
+		if s.digest(&objects[i]) != objects[i].Digest || s.tableID(&objects[i]) != objects[i].TableID {
 			n++
 		}
 	}

@@ -36,6 +36,7 @@ type Client struct {
 	OutParameters   bool   // it accepts the OUT parameters of a prepared CALL as a result set
 	GuardsExplain   bool   // EXPLAIN runs no stored function, since the client explains other users' statements
 	ReadOnly        bool   // on a replica: it changes nothing, and needs no leadership
+	follower        bool   // it applies a cluster's log
 	internal        bool   // it is the server itself
 
 	replicator   *replicator    // not nil for a session that applies a binary log

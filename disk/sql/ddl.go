@@ -382,6 +382,9 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters 
 		d.Table.Schema, d.Table.Name = schema, q.Table.Name
 		parts, err := partitions.Detach(d)
 		if err == nil {
+			err = s.replicaLike(&d.Table, q.Temporary)
+		}
+		if err == nil {
 			err = d.Finish()
 		}
 		if err == nil && parts != nil {

@@ -176,7 +176,9 @@ func (s *Server) StoreEvent(statement string) error { return s.writeSystemTable(
 // LockEvents runs a change for the scheduler while no statement defines an event.
 func (s *Server) LockEvents(change func() error) error {
 	return s.withInternalSession(func(own *Session) error {
-		return own.runAsStatement([]byte("event scheduler"), func() error { return own.locks.changeCatalog(programsLock, change) })
+		return own.runAsStatement([]byte("event scheduler"), func() error {
+			return own.locks.changeCatalog(programsLock, func() error { return s.replicateSystemWrites(change) })
+		})
 	})
 }
 

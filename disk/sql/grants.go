@@ -172,6 +172,7 @@ func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *account
 				if err := own.Run([]byte(changes[i].SQL()), results.Discard{}); err != nil {
 					return err
 				}
+				s.server.captureSystemWrite(changes[i].SQL())
 			}
 			return nil
 		})

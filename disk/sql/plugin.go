@@ -35,7 +35,8 @@ func (s *Session) execPlugin(q *ast.Plugin) error {
 	if q.Remove {
 		statement = "DELETE FROM mysql.plugin WHERE name = '" + name + "'"
 	}
-	if err := s.locks.changeCatalog(programsLock, func() error { return s.server.writeSystemTable("plugin", statement) }); err != nil {
+	write := func() error { return s.server.writeSystemTable("plugin", statement) }
+	if err := s.locks.changeCatalog(programsLock, func() error { return s.server.replicateSystemWrites(write) }); err != nil {
 		return err
 	}
 	if g.SetInstalled(name, !q.Remove); q.Remove {

@@ -30,7 +30,11 @@ func (s *Server) writeSystemTable(table, statement string) error {
 	if !s.hasSystemTable(table) {
 		return nil
 	}
-	return s.RunInternal(statement)
+	err := s.RunInternal(statement)
+	if err == nil {
+		s.captureSystemWrite(statement)
+	}
+	return err
 }
 
 // loadPrograms loads routines and events from mysql.proc and mysql.event.

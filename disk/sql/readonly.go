@@ -12,7 +12,7 @@ import (
 
 // checkWritable fails if read_only is on and the session lacks SUPER.
 func (s *Session) checkWritable() error {
-	if s.server.variables.Number("read_only") == 0 || s.HasSuper() {
+	if !s.onlyReads() && (s.server.variables.Number("read_only") == 0 || s.HasSuper()) {
 		return nil
 	}
 	return errno.New(errno.OptionPreventsStatement, "--read-only")
@@ -23,7 +23,7 @@ func (s *Session) checkReadOnly(statement ast.Statement) error {
 	if _, reads := statement.(*ast.SelectStatement); reads {
 		return nil
 	}
-	if err := s.checkWritable(); err != nil && s.writesPermanentData(statement) {
+	if err := s.checkWritable(); err != nil && (s.writesPermanentData(statement) || s.onlyReads() && changesReplication(statement)) {
 		return err
 	}
 	return nil

@@ -42,6 +42,9 @@ func (s *Session) recoverPanic(err *error) {
 	s.txn.Rollback() // tables without transactions keep their changes
 	s.locks.releaseStatement()
 	s.locks.releaseTransaction()
+	if s.replica != nil {
+		s.replica.afterPanic()
+	}
 	*err = s.recordError(errno.Internal())
 }
 

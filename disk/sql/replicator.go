@@ -36,6 +36,7 @@ type replicator struct {
 	origin      uint32                     // the server ID of the current event
 	loadFile    io.Reader
 	userLocks   eval.UserLocks // GET_LOCK neither waits for clients nor blocks them
+	note        *replicaNote   // of the DDL that a follower is repeating
 
 	// What the last statement's context became, so that an equal one is not set again.
 	zoneName              string
@@ -46,8 +47,12 @@ type replicator struct {
 
 // newReplicator connects a session that has all privileges and the server's settings.
 func (s *Server) newReplicator(connections *replicatedConnections, kill func(), state func() string) (*replicator, error) {
-	r := &replicator{state: state, connections: connections, schemaCollations: map[string]uint16{}}
-	session, err := s.Connect(&Client{ID: s.NextID(), User: "system user", AllPrivileges: true, replicator: r}, kill)
+	return s.connectReplicator(&replicator{state: state, connections: connections}, false, kill)
+}
+
+func (s *Server) connectReplicator(r *replicator, follower bool, kill func()) (*replicator, error) {
+	r.schemaCollations = map[string]uint16{}
+	session, err := s.Connect(&Client{ID: s.NextID(), User: "system user", AllPrivileges: true, replicator: r, follower: follower}, kill)
 	if err != nil {
 		return nil, err
 	}
@@ -261,6 +266,11 @@ func (r *replicator) StorePosition(p disk.SourcePosition, delayedSync bool) erro
 
 // beforeReplicatedWrite tells the applier, if the session has one, of a change that cannot be rolled back.
 func (s *Session) beforeReplicatedWrite(source *planner.Source) error {
+	if s.replica != nil {
+		if err := s.replica.beforeWrite(source); err != nil {
+			return err
+		}
+	}
 	r := s.client.replicator
 	if r == nil || r.applier == nil || source.Table.Transactional() {
 		return nil

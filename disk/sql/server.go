@@ -49,6 +49,7 @@ type Server struct {
 	master           masterState
 	serverIDChanged  atomic.Bool
 	slave            *slave.Slave    // nil before OpenSlave
+	replica          *Replica        // nil outside a cluster
 	virtualSchema    *virtual.Schema // may be nil
 	panicLog         atomic.Pointer[func(cause, stack string)]
 	lastConnectionID atomic.Uint64 // the most recently assigned
@@ -156,14 +157,19 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	}
 	session.txn = txn.New(txnHost{session}, session.variables, session.counters, &s.xaRegistry)
 	session.dmlState = dml.Statement{Host: dmlHost{session}, EvalSession: &session.evalSession, Variables: session.variables, Transaction: session.txn, Counts: session.counters}
+	err := session.joinReplica()
+	if err != nil {
+		return nil, err
+	}
 	session.startLogging()
-	var err error
 	if session.usage, err = s.countConnection(c, session.variables); err != nil {
+		session.leaveReplica()
 		return nil, err
 	}
 	if c.Schema != "" {
 		if err := session.Use(c.Schema); err != nil {
 			session.uncountConnection()
+			session.leaveReplica()
 			return nil, err
 		}
 	}
@@ -176,6 +182,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 
 // Close ends the session and rolls back its open transaction.
 func (s *Session) Close() {
+	defer s.leaveReplica()
 	if s.client.Aborted {
 		s.server.status.Add(variables.AbortedClients, 1)
 	}
@@ -214,6 +221,9 @@ func (s *Session) Use(schema string) error {
 		return err
 	}
 	exists, err := s.server.hasSchema(schema)
+	if !exists && s.replica != nil {
+		exists, err = s.replica.recheckSchema(schema)
+	}
 	if err != nil {
 		return err
 	}

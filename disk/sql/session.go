@@ -44,8 +44,9 @@ type Session struct {
 	calls      callStack
 	parseCache parseCache
 	plans      planCache
-	binlog     *sessionLog // nil: the session is not logged
-	route      *Route      // nil outside a cluster
+	route      *Route          // nil outside a cluster
+	binlog     *sessionLog     // nil: the session is not logged
+	replica    *replicaSession // nil outside a cluster, and for the server's own sessions
 
 	tempTables        map[string]*planner.Source
 	parkedTempTables  map[uint64]map[string]*planner.Source // of other values of pseudo_thread_id
@@ -216,7 +217,12 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	if s.binlog != nil {
 		out = s.binlog.beginCommand(text, out)
 	}
-	err = s.checkResourceLimits(statement)
+	if s.replica != nil {
+		err = s.replica.begin(statement)
+	}
+	if err == nil {
+		err = s.checkResourceLimits(statement)
+	}
 	s.profiles.EndStage("starting")
 	if err == nil {
 		err = s.authorizeAndRun(statement, parameters, out)
@@ -232,6 +238,9 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	s.locks.releaseStatement()
 	if s.binlog != nil {
 		err = s.binlog.endCommand(err)
+	}
+	if s.replica != nil {
+		err = s.replica.end(err)
 	}
 	switch {
 	case showsWarnings(statement):
@@ -251,11 +260,19 @@ func (s *Session) runAsStatement(text []byte, do func() error) (err error) {
 	s.resetStatement(text)
 	defer s.stmt.publishCounters(s.counters)
 	defer s.setProcessInfo(nil)
-	err = do()
+	if s.replica != nil {
+		err = s.replica.begin(nil)
+	}
+	if err == nil {
+		err = do()
+	}
 	s.releaseTransactionMDL()
 	s.locks.releaseStatement()
 	if s.binlog != nil {
 		err = s.binlog.endCommand(err)
+	}
+	if s.replica != nil {
+		err = s.replica.end(err)
 	}
 	return s.recordError(err)
 }
@@ -401,6 +418,9 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 		if err = s.lockMergeChildren(found, mdl.SharedRead); err == nil { // DDL on a child may have closed it meanwhile
 			found, err = s.server.tables.Open(schema, name)
 		}
+	}
+	if err == nil {
+		err = s.checkReadable(found)
 	}
 	if err == nil {
 		s.plans.openedTables = append(s.plans.openedTables, found)

@@ -186,6 +186,11 @@ func (s *Session) setVariable(name string, scope ast.Scope, v *values.Value) err
 	if err := s.checkSlaveVariable(name, scope); err != nil {
 		return err
 	}
+	if s.replica != nil {
+		if err := checkReplicaVariable(name, v); err != nil {
+			return err
+		}
+	}
 	if s.binlog != nil {
 		if err := s.binlog.checkVariable(name, scope, v); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
@@ -21,6 +22,9 @@ import (
 func (s *Server) OpenSlave(o slave.Options) *slave.Slave {
 	if o.Commits = s.tables.Dir.Commits(); o.Commits == nil {
 		return nil
+	}
+	if dir, ok := s.tables.Dir.(*datadir.Dir); ok {
+		o.Replicated = dir.IsReplica()
 	}
 	connections := &replicatedConnections{}
 	o.Variables, o.FoldNames, o.DropTemporaryTables = s.variables, s.options.FoldNames, connections.clear

@@ -15,7 +15,7 @@ import (
 type txnHost struct{ *Session }
 
 func (s txnHost) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error) {
-	o.Connection = s.client.ID
+	o.Connection, o.Isolation = s.client.ID, s.limitIsolation(o.Isolation)
 	o.Killed = func() <-chan struct{} { return s.evalSession.Killed }
 	return s.server.tables.Dir.Begin(o)
 }

@@ -115,6 +115,10 @@ func (s *Set) Create(head []byte) error {
 	if err != nil {
 		return err
 	}
+	return s.create(name, head)
+}
+
+func (s *Set) create(name string, head []byte) error {
 	dir, _ := path.Split(s.options.Base)
 	s.indexMu.Lock()
 	defer s.indexMu.Unlock()

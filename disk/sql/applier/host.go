@@ -1,6 +1,7 @@
 package applier
 
 import (
+	"errors"
 	"io"
 
 	"github.com/pandabeardb/panda/disk"
@@ -10,6 +11,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/txn"
 )
+
+// ErrSkipTable is returned by RowHost.OpenForRows for a table whose events are to be passed over.
+var ErrSkipTable = errors.New("the table is not replicated")
 
 // A RowHost is the session in which row events are applied.
 type RowHost interface {

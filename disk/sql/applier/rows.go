@@ -166,7 +166,7 @@ func (r *RowApplier) applyPending() (described, cause error) {
 		e := &r.pending[i]
 		switch err := w.open(e.table); {
 		case err == nil:
-		case r.skips(err):
+		case err == ErrSkipTable || r.skips(err):
 			continue
 		case r.host.MySQLError(err).Code == errno.SlaveConversionFailed:
 			return err, err

@@ -54,7 +54,7 @@ func (r *Recorder) Event(d *Definition) []byte {
 // WriteDefinition logs a statement that has done its work. One that has an intent is synced, and is committed with
 // InnoDB, so that recovery knows whether it is whole.
 func (r *Recorder) WriteDefinition(d *Definition, hasIntent bool) error {
-	err := r.write(&binlog.Group{Head: r.Event(d), WithEngine: hasIntent, Durable: hasIntent})
+	err := r.write(r.annotated(&binlog.Group{Head: r.Event(d), WithEngine: hasIntent, Durable: hasIntent}, GroupDefinition))
 	if err != nil {
 		r.server.Log.ReportLostEvents(err)
 	}
@@ -64,6 +64,8 @@ func (r *Recorder) WriteDefinition(d *Definition, hasIntent bool) error {
 // WriteTemporaryDefinition logs CREATE or DROP TEMPORARY TABLE, which neither commits nor can be rolled back.
 func (r *Recorder) WriteTemporaryDefinition(d *Definition, transactional bool) error {
 	switch {
+	case r.server.Replicated:
+		return nil
 	case r.unit.rows:
 		r.unit.afterwards = append(r.unit.afterwards, r.Event(d))
 		return nil

@@ -21,6 +21,9 @@ type Server struct {
 	Filter        Filter
 	RowEventBytes int               // binlog-row-event-max-size
 	Warn          func(text string) // writes to the error log; may be nil
+	// Replicated says that the log is the one of a cluster. It has only rows and permanent DDL, and no group that
+	// ends with ROLLBACK.
+	Replicated bool
 
 	unsafeLogged atomic.Int64 // the last second in which the error log got an unsafe statement
 }
@@ -42,12 +45,30 @@ type Host interface {
 	ClientError(err error) *errno.Error
 	// DefinitionOf returns CREATE TABLE for the new table of CREATE TABLE … SELECT, in the client's character set.
 	DefinitionOf(source *planner.Source) []byte
+	// Annotate gives a group of a replicated log what the other replicas need to know about it.
+	Annotate(g *binlog.Group, kind GroupKind)
 }
+
+// A GroupKind says what a group has besides rows of InnoDB.
+type GroupKind uint8
+
+const (
+	GroupDefinition       GroupKind = iota // a statement
+	GroupCreatesTable                      // CREATE TABLE, and the rows of its SELECT
+	GroupNonTransactional                  // the rows of one statement
+)
+
+// ReplicatedBytesMax limits the events of a transaction in a replicated log. It is the same on all nodes, since each
+// must hold whatever one of them commits.
+const ReplicatedBytesMax = 256 << 20
 
 // A Recorder writes one session's changes to the binary log. It implements txn.Journal and dml.ChangeLog.
 type Recorder struct {
 	// Origin is the server ID of the events; 0: this server's. A slave's applier sets it.
 	Origin uint32
+	// Proposed is set when a group has, or may have, entered the log, and Lost when a change that cannot be rolled back
+	// has not. The Host clears them.
+	Proposed, Lost bool
 
 	server    *Server
 	host      Host
@@ -94,6 +115,9 @@ func (r *Recorder) configureCaches() {
 		g := r.server.Variables
 		c.MemoryMax, c.TempDir = int(min(g.Number(memory), 1<<30)), r.session.TempDir
 		c.SizeMax = int64(min(g.Number(size), 1<<62)) + int64(c.MemoryMax) // as in MySQL, the limit is that of the file
+		if r.server.Replicated {
+			c.SizeMax = min(c.SizeMax, ReplicatedBytesMax)
+		}
 	}
 	configure(&r.transaction.cache, "binlog_cache_size", "max_binlog_cache_size")
 	configure(&r.statement.cache, "binlog_stmt_cache_size", "max_binlog_stmt_cache_size")
@@ -163,10 +187,17 @@ func (r *Recorder) frame(s *stream, end []byte) *binlog.Group {
 // write logs a group that accompanies no commit.
 func (r *Recorder) write(g *binlog.Group) error {
 	err := r.server.Log.Write(g)
-	if err == nil {
+	if r.Proposed = r.Proposed || g.Published || g.InDoubt; err == nil {
 		r.written = g.End
 	}
 	return err
+}
+
+func (r *Recorder) annotated(g *binlog.Group, kind GroupKind) *binlog.Group {
+	if r.server.Replicated {
+		r.host.Annotate(g, kind)
+	}
+	return g
 }
 
 // TakeWritten returns the end of the last group that the session has written since the previous call, or zero.
@@ -177,7 +208,7 @@ func (r *Recorder) TakeWritten() (end disk.LogPosition) {
 
 // Record returns the group of a transaction that is about to commit, or nil.
 func (r *Recorder) Record() disk.CommitRecord {
-	r.group.Published = false
+	r.group.Published, r.group.InDoubt = false, false
 	switch {
 	case r.transaction.cache.Len() == 0:
 		return nil
@@ -188,12 +219,15 @@ func (r *Recorder) Record() disk.CommitRecord {
 	default:
 		r.frame(&r.transaction, commitText)
 	}
-	r.group.Durable = r.pending.createsTable
+	if r.group.Durable = r.pending.createsTable; r.pending.createsTable {
+		r.annotated(&r.group, GroupCreatesTable)
+	}
 	return &r.group
 }
 
 // Committed is called after the commit that followed Record, whether or not it succeeded.
 func (r *Recorder) Committed() {
+	r.Proposed = r.Proposed || r.group.Published || r.group.InDoubt
 	if r.transaction.cache.Len() > 0 && !r.group.Published {
 		r.RollBack()
 		return
@@ -213,7 +247,7 @@ func (r *Recorder) RollBack() {
 
 func (r *Recorder) logRollback() {
 	p := &r.pending
-	if r.transaction.cache.Len() == 0 || p.unframed || p.keep == 0 && !p.definedTemporary && !(p.changedNonTransactional && r.variables.BinlogFormat == variables.FormatStatement) {
+	if r.server.Replicated || r.transaction.cache.Len() == 0 || p.unframed || p.keep == 0 && !p.definedTemporary && !(p.changedNonTransactional && r.variables.BinlogFormat == variables.FormatStatement) {
 		return
 	}
 	err := r.transaction.endRows()
@@ -243,10 +277,15 @@ func (r *Recorder) resetStream(s *stream, use, diskUse variables.Counter) {
 // flushStatement writes the statement cache.
 func (r *Recorder) flushStatement() (err error) {
 	if r.statement.cache.Len() > 0 {
-		err = r.write(r.frame(&r.statement, commitText))
+		g := r.frame(&r.statement, commitText)
+		if r.lost == nil {
+			r.annotated(g, GroupNonTransactional)
+		}
+		err = r.write(g)
 		r.resetStream(&r.statement, variables.BinlogStmtCacheUse, variables.BinlogStmtCacheDiskUse)
 	}
 	if lost := errors.Join(r.lost, err); lost != nil {
+		r.Lost = true
 		r.server.Log.ReportLostEvents(lost)
 	}
 	r.lost, r.readOnlyFunctions = nil, nil
@@ -308,7 +347,7 @@ func (r *Recorder) RollBackTo(name string, at any) error {
 		s.reset()
 		r.pending.keep = 0
 		return nil
-	case r.pending.keep == 0 && !r.pending.changedNonTransactional && !r.pending.definedTemporary:
+	case r.server.Replicated || r.pending.keep == 0 && !r.pending.changedNonTransactional && !r.pending.definedTemporary:
 		s.undo(p.mark)
 		p.logged = false
 		return nil

@@ -102,7 +102,7 @@ func (s *Slave) ChangeMaster(o Settings) (warnings []*errno.Error, err error) {
 	if err := s.checkpoint(); err != nil {
 		return nil, s.fileError(err)
 	}
-	return warnings, nil
+	return warnings, s.share(Threads{})
 }
 
 // movePosition returns the position that CHANGE MASTER asks for. It discards the relay log, unless the statement names a

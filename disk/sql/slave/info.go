@@ -204,7 +204,7 @@ func (s *Slave) checkpoint() error {
 	if err := s.saveInfo(); err != nil || s.applied.master.Mark != 0 {
 		return err
 	}
-	return s.options.Commits.Commit(disk.CommitOptions{Source: &disk.SourcePosition{}})
+	return s.clearPosition()
 }
 
 // load reads the files at the start of the server. It does nothing if the server is not a slave.
@@ -237,7 +237,9 @@ func (s *Slave) load() error {
 		if s.applied.master = stored; stored.File == applier.StartOfLog {
 			s.applied.master.File = ""
 		}
-		s.options.Log.Warn("[mysql] the slave did not stop cleanly; it fetches the relay log again", "file", s.applied.master.File, "position", stored.Offset)
+		if !s.options.Replicated {
+			s.options.Log.Warn("[mysql] the slave did not stop cleanly; it fetches the relay log again", "file", s.applied.master.File, "position", stored.Offset)
+		}
 		return s.discardRelayLog()
 	case lines == nil: // as after a restore without relay-log.info
 		s.applied.master.LogPosition = s.master.received

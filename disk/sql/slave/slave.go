@@ -35,6 +35,8 @@ type Options struct {
 	Variables *variables.Global
 	Commits   disk.CommitPipeline
 	FoldNames bool
+	// Replicated says that the directory belongs to a cluster. The slave then does nothing until Resume.
+	Replicated bool
 	// DropTemporaryTables is called by RESET SLAVE.
 	DropTemporaryTables func()
 	// Connect returns the session of a new thread. KILL calls kill, and SHOW PROCESSLIST calls state.
@@ -59,6 +61,7 @@ type Slave struct {
 	closed  bool  // under control
 	damage  error // under control: why the files could not be read
 	saving  sync.Mutex
+	save    func(state []byte) error // under control; nil unless the server leads a cluster
 
 	mu        sync.Mutex
 	relay     *relayLog // nil until the first CHANGE MASTER; changed under control too
@@ -90,7 +93,10 @@ type thread struct {
 // Open reads the slave's files, if there are any. If they are damaged, it logs why, and the slave refuses to start.
 func Open(o Options) *Slave {
 	s := &Slave{options: o, skip: o.Variables.Number("sql_slave_skip_counter")}
-	s.master = s.defaultMaster()
+	if s.master = s.defaultMaster(); o.Replicated {
+		s.closed = true
+		return s
+	}
 	if s.damage = s.load(); s.damage != nil {
 		o.Log.Error("[mysql] the slave's files cannot be read; repair them and restart, or use RESET SLAVE and CHANGE MASTER", "error", s.damage)
 	}
@@ -147,6 +153,9 @@ func (s *Slave) Start(which Threads, until Until) (notes []*errno.Error, err err
 	if which.SQL && err == nil {
 		s.update(func() { s.until, s.eventTime = until, 0 })
 		err = s.launch(&s.sql, stateReading, s.applyRelayLog)
+	}
+	if err == nil {
+		err = s.share(Threads{IO: running.IO || which.IO, SQL: running.SQL || which.SQL})
 	}
 	return notes, err
 }
@@ -246,7 +255,7 @@ func (s *Slave) Stop(which Threads) (notes []*errno.Error, err error) {
 	if err := s.stop(which); err != nil {
 		return nil, s.fileError(err)
 	}
-	return notes, nil
+	return notes, s.share(s.Running())
 }
 
 func (s *Slave) stop(which Threads) error {
@@ -317,7 +326,7 @@ func (s *Slave) Reset(all bool) error {
 	})
 	s.damage = nil
 	s.options.DropTemporaryTables()
-	return nil
+	return s.share(Threads{})
 }
 
 // RelayFiles returns the relay log, or nil if there is none.

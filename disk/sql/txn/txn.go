@@ -49,6 +49,11 @@ func New(host Host, v *variables.Session, counters *variables.SessionStatus, reg
 // Active reports whether a multi-statement transaction is open.
 func (t *Txn) Active() bool { return t.active }
 
+// HasSnapshot reports whether the open transaction has begun to read, at a level at which it keeps its read view.
+func (t *Txn) HasSnapshot() bool {
+	return t.active && t.onDisk != nil && t.Isolation() >= disk.RepeatableRead
+}
+
 func (t *Txn) autocommits() bool { return !t.active && t.variables.Autocommit }
 
 // Isolation returns the level of the open transaction, or else of the next one.

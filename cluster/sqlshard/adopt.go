@@ -1,0 +1,65 @@
+package sqlshard
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/frm"
+)
+
+// A Problem is a table that keeps a directory from becoming a shard.
+type Problem struct {
+	Table, Engine string
+	Remedy        string // a statement, or advice
+}
+
+// catalogTables are those that the server writes by itself, which it does outside of transactions.
+var catalogTables = []string{"user", "db", "host", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "proc", "event", "plugin"}
+
+// Unreplicable lists the tables of a directory that a cluster cannot replicate. A server may be running on it.
+func Unreplicable(dir *datadir.Dir) (problems []Problem, err error) {
+	names, err := dir.Tables("")
+	if err != nil && !errors.Is(err, datadir.ErrNoTables) {
+		return nil, err
+	}
+	for _, n := range names {
+		t, err := dir.Definition(n)
+		if errors.Is(err, frm.ErrView) {
+			continue
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", n, err)
+		}
+		engine := t.Engine
+		if len(t.Partitions) > 0 {
+			engine = frm.EngineName(t.PartitionsEngine)
+		}
+		if remedy := remedyFor(t, strings.ToUpper(engine)); remedy != "" {
+			problems = append(problems, Problem{n.String(), engine, remedy})
+		}
+	}
+	return problems, nil
+}
+
+// remedyFor returns what makes a table fit for a cluster, or "" if it is.
+func remedyFor(t *disk.Table, engine string) string {
+	alter := "ALTER TABLE " + frm.QuoteIdentifier(t.Schema) + "." + frm.QuoteIdentifier(t.Name) + " "
+	switch system := t.Schema == "mysql"; {
+	case system && engine != "MYISAM" && slices.Contains(catalogTables, t.Name):
+		return alter + "ENGINE=MyISAM"
+	case system && (engine == "MYISAM" || engine == "CSV") || slices.Contains([]string{"INNODB", "MEMORY", "HEAP", "PERFORMANCE_SCHEMA"}, engine):
+		return ""
+	case engine == "MRG_MYISAM":
+		return "replace it by a partitioned table or a view"
+	}
+	for i := range t.Indexes {
+		if !t.Indexes[i].Ordered() { // InnoDB has no FULLTEXT and SPATIAL keys
+			alter += "DROP KEY " + frm.QuoteIdentifier(t.Indexes[i].Name) + ", "
+		}
+	}
+	return alter + "ENGINE=InnoDB"
+}

@@ -1,0 +1,379 @@
+package sqlshard
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/results"
+)
+
+// A cluster is one shard on simulated disks and a simulated network, in virtual time.
+type cluster struct {
+	t     *testing.T
+	nodes []*node
+	first consensus.ID
+
+	mu    sync.Mutex
+	conns map[net.Conn][2]*node
+}
+
+type node struct {
+	*Shard    // nil while it is stopped; guarded by the cluster's mu
+	id        route.NodeID
+	data, log *diotest.FS
+	host      *consensus.Host
+	isolated  bool
+}
+
+var smallDirectory = datadir.Options{Write: true, LogFiles: 2, LogFileBytes: 1 << 20}
+
+// simulate runs a test with a cluster of n nodes whose shard has settled.
+func simulate(t *testing.T, n int, test func(c *cluster)) {
+	synctest.Test(t, func(t *testing.T) { test(newCluster(t, n, diotest.New())) })
+}
+
+func newCluster(t *testing.T, size int, adopted *diotest.FS) *cluster {
+	c := &cluster{t: t, conns: map[net.Conn][2]*node{}}
+	for i := range size {
+		c.nodes = append(c.nodes, &node{id: route.NodeID(i + 1), data: diotest.New(), log: diotest.New()})
+	}
+	c.nodes[0].data = adopted
+	var err error
+	c.first, err = consensus.Identify(c.nodes[0].log, 1)
+	c.check(err)
+	t.Cleanup(func() {
+		for _, n := range c.nodes {
+			c.stop(n)
+		}
+	})
+	for _, n := range c.nodes {
+		c.start(n)
+	}
+	c.await("all replicas vote", func() bool { return c.leader().Group().Status().Settled })
+	return c
+}
+
+func (c *cluster) check(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *cluster) await(what string, done func() bool) {
+	c.t.Helper()
+	for deadline := time.Now().Add(2 * time.Minute); !done(); <-time.After(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			for _, n := range c.running() {
+				c.t.Logf("node %d: %+v", n.id, n.Group().Status())
+			}
+			c.t.Fatalf("it never happens that %s", what)
+		}
+	}
+}
+
+func assemble(dir *datadir.Dir) (*sql.Server, func(), error) {
+	s, err := sql.Open(dir)
+	if err == nil {
+		err = s.OpenAccounts()
+	}
+	return s, nil, err
+}
+
+func (c *cluster) start(n *node) {
+	log := slog.New(slog.NewTextHandler(c.t.Output(), nil)).With("node", n.id)
+	dial := func(_ context.Context, to route.NodeID, service string) (net.Conn, error) {
+		return c.dial(n, c.nodes[to-1], service)
+	}
+	host := consensus.NewHost(consensus.HostConfig{Self: n.id, Dial: dial, Log: log})
+	s, err := Open(Options{DataFS: n.data, LogFS: n.log, Host: host, Group: 1, Self: n.id, First: c.first, Dial: dial, Directory: smallDirectory, Assemble: assemble, Log: log})
+	c.check(err)
+	c.mu.Lock()
+	n.Shard, n.host = s, host
+	c.mu.Unlock()
+	var all []route.NodeID
+	for _, n := range c.nodes {
+		all = append(all, n.id)
+	}
+	s.Group().SetTarget(all)
+}
+
+func (c *cluster) dial(from, to *node, service string) (net.Conn, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if from.isolated || to.isolated || to.Shard == nil {
+		return nil, errors.New("unreachable")
+	}
+	near, far := net.Pipe()
+	c.conns[near] = [2]*node{from, to}
+	if s := to.Shard; service == ServiceCompare {
+		go ServeComparison(far, func(consensus.GroupID) *Shard { return s })
+	} else {
+		go to.host.Serve(from.id, service, far)
+	}
+	return near, nil
+}
+
+func (c *cluster) isolate(n *node, isolated bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n.isolated = isolated
+	for conn, ends := range c.conns {
+		if isolated && slices.Contains(ends[:], n) {
+			conn.Close()
+			delete(c.conns, conn)
+		}
+	}
+}
+
+func (c *cluster) stop(n *node) {
+	c.mu.Lock()
+	s := n.Shard
+	n.Shard = nil
+	c.mu.Unlock()
+	if s != nil {
+		c.isolate(n, true)
+		s.Close() // its disks may have failed
+		n.host.Close()
+		c.isolate(n, false)
+	}
+}
+
+// crash stops nodes as a power failure does.
+func (c *cluster) crash(tear diotest.Tear, nodes ...*node) {
+	for _, n := range nodes {
+		c.isolate(n, true)
+		n.data.StopAt(1)
+		n.log.StopAt(1)
+	}
+	for _, n := range nodes {
+		c.stop(n)
+		n.data, n.log = n.data.Crash(tear), n.log.Crash(tear)
+	}
+}
+
+var losesAll, keepsAll = diotest.Tears(1)[0], diotest.Tears(1)[2]
+
+func (c *cluster) running() (all []*node) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, n := range c.nodes {
+		if n.Shard != nil && !n.isolated {
+			all = append(all, n)
+		}
+	}
+	return all
+}
+
+func (c *cluster) leader() (leader *node) {
+	c.t.Helper()
+	c.await("a replica leads", func() bool {
+		for _, n := range c.running() {
+			if _, err := n.Confirm(context.Background()); err == nil {
+				leader = n
+			}
+		}
+		return leader != nil
+	})
+	return leader
+}
+
+func (c *cluster) followers() []*node {
+	leader := c.leader()
+	return slices.DeleteFunc(c.running(), func(n *node) bool { return n == leader })
+}
+
+// transfer makes a node the leader.
+func (c *cluster) transfer(to *node) {
+	c.await("the leadership is transferred", func() bool {
+		c.leader().Group().Transfer(context.Background(), to.id) // the node may not have caught up yet
+		return c.leader() == to
+	})
+}
+
+// A client is a session that closes itself when the server hangs up, as the protocol's code does.
+type client struct {
+	c *cluster
+
+	mu      sync.Mutex
+	session *sql.Session
+	hungUp  bool
+	holding bool // it does not close itself
+}
+
+func (c *cluster) connect(n *node, readOnly bool) *client {
+	c.t.Helper()
+	c.await("the replica has a directory", func() bool { return n.Server() != nil })
+	k, err := c.tryConnect(n.Server(), readOnly)
+	c.check(err)
+	return k
+}
+
+func (c *cluster) tryConnect(s *sql.Server, readOnly bool) (*client, error) {
+	k := &client{c: c}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	var err error
+	k.session, err = s.Connect(&sql.Client{ID: s.NextID(), User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost",
+		MultiStatements: true, ReadOnly: readOnly}, func() { go k.hangUp() })
+	return k, err
+}
+
+func (k *client) hangUp() {
+	k.mu.Lock()
+	k.hungUp = true
+	holding := k.holding
+	k.mu.Unlock()
+	if !holding {
+		k.close()
+	}
+}
+
+func (k *client) close() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.session != nil {
+		k.session.Close()
+		k.session = nil
+	}
+}
+
+var errHungUp = errors.New("the server has hung up")
+
+// try returns the last result as lines of values.
+func (k *client) try(text string) (string, error) {
+	k.mu.Lock()
+	session, holding := k.session, k.holding
+	k.holding = true
+	k.mu.Unlock()
+	if session == nil {
+		return "", errHungUp
+	}
+	var out results.Collector
+	err := session.Run([]byte(text), &out)
+	k.mu.Lock()
+	k.holding = holding
+	closes := k.hungUp && !holding
+	k.mu.Unlock()
+	if closes {
+		k.close()
+	}
+	var lines []string
+	for _, row := range out.Rows {
+		var cells []string
+		for i := range row {
+			cells = append(cells, string(row[i].Text(nil)))
+		}
+		lines = append(lines, strings.Join(cells, " "))
+	}
+	return strings.Join(lines, "\n"), err
+}
+
+func (k *client) run(text string) string {
+	k.c.t.Helper()
+	got, err := k.try(text)
+	if err != nil {
+		k.c.t.Fatalf("%.300s: %v", text, err)
+	}
+	return got
+}
+
+func (k *client) want(text, want string) {
+	k.c.t.Helper()
+	if got := k.run(text); got != want {
+		k.c.t.Errorf("%s:\ngot  %q\nwant %q", text, got, want)
+	}
+}
+
+func (k *client) refuses(text string, code errno.Code) {
+	k.c.t.Helper()
+	_, err := k.try(text)
+	if e, ok := errors.AsType[*errno.Error](err); !ok || e.Code != code {
+		k.c.t.Errorf("%s: got %v, want error %d", text, err, code)
+	}
+}
+
+// run runs statements in a new session of the leader.
+func (c *cluster) run(text string) string {
+	c.t.Helper()
+	k := c.connect(c.leader(), false)
+	defer k.close()
+	return k.run(text)
+}
+
+// read runs a query in a new read-only session, once the node can answer.
+func (c *cluster) read(n *node, text string) string {
+	c.t.Helper()
+	c.await(fmt.Sprintf("node %d catches up", n.id), func() bool {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		return n.ReadBarrier(ctx) == nil && n.Server() != nil
+	})
+	k := c.connect(n, true)
+	defer k.close()
+	return k.run(text)
+}
+
+func (c *cluster) wantEverywhere(text, want string) {
+	c.t.Helper()
+	for _, n := range c.running() {
+		if got := c.read(n, text); got != want {
+			c.t.Errorf("node %d: %s:\ngot  %q\nwant %q", n.id, text, got, want)
+		}
+	}
+}
+
+// copies returns how many copies the nodes have installed since they were started.
+func (c *cluster) copies() (n int) {
+	for _, node := range c.running() {
+		n += node.Group().Status().Copies
+	}
+	return n
+}
+
+// wantEqual checks that all replicas have the same tables and the same files of the binary log.
+func (c *cluster) wantEqual() {
+	c.t.Helper()
+	leader := c.leader()
+	c.wantEverywhere("SHOW MASTER LOGS", c.read(leader, "SHOW MASTER LOGS"))
+	if got, err := leader.Compare(context.Background()); err != nil || got.Differing != nil || len(got.Silent) > len(c.nodes)-len(c.running()) {
+		c.t.Fatalf("comparison: %+v, %v", got, err)
+	}
+	for line := range strings.Lines(c.read(leader, "SHOW MASTER LOGS")) {
+		name := strings.Fields(line)[0]
+		for _, n := range c.followers() {
+			if !bytes.Equal(c.readFile(n.data, name), c.readFile(leader.data, name)) {
+				c.t.Errorf("node %d has another %s than the leader", n.id, name)
+			}
+		}
+	}
+}
+
+func (c *cluster) readFile(folder dio.FS, name string) []byte {
+	f, err := folder.Open(name, dio.ReadOnly)
+	c.check(err)
+	defer f.Close()
+	size, err := f.Size()
+	c.check(err)
+	data, err := io.ReadAll(io.NewSectionReader(f, 0, size))
+	c.check(err)
+	return data
+}

@@ -1,0 +1,33 @@
+// Package sqlshard makes a MySQL data directory the state machine of a consensus group.
+//
+// A Shard is one node's replica: a folder with the data directory and the Raft log. The node's cluster code opens it,
+// tells its Group where the replicas should be, and connects sessions to its Server. The work is divided like this:
+//
+//	cluster/consensus        agrees on the log, elects, and asks for copies
+//	sqlshard                 opens and replaces the directory, copies files, compares replicas
+//	sql.Replica              tenures, the lease in statements, DDL's marks, applying entries
+//	disk/binlog/replicated   entries, the binary log's files, checkpoints
+//
+// # A commit
+//
+// InnoDB's group commit applies a batch to copies of its pages, and proposes its row events. When a majority has them on
+// disk, it writes the redo group, unsynced, with the entry's index. Followers apply many entries in one commit.
+//
+// # Unusable directories
+//
+// A directory is unusable if it is missing, if another server has run on it, if it cannot apply an entry, if it has DDL
+// that the log lacks, or if a comparison has outvoted it. The replica then keeps its log and its vote, serves nothing,
+// and fetches a copy. A full or failing disk only halts it: the directory is opened again, which is a crash recovery.
+//
+// # Copies
+//
+// A copy is a datadir.Snapshot, which keeps one moment by copy-on-write, together with the binary log up to that
+// moment. So no commit waits for a last round of copying, as it would if changed ranges were sent again; the target
+// recovers as after a crash, and the log supplies the rest. The stream is a header in JSON with its length before it,
+// the files' contents, and a CRC-32C of both.
+//
+// # Invariants
+//
+//  1. A directory is adopted only by the group's first replica, and only while its log is empty.
+//  2. From the start of a copy until its last file is durable, the directory is marked as unusable.
+package sqlshard

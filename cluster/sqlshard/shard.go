@@ -1,0 +1,226 @@
+package sqlshard
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/cluster/raftlog"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/replicated"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+// The subfolders of a replica's folder.
+const (
+	DataFolder = "data"
+	LogFolder  = "raft"
+)
+
+const defaultBinlogName = "mysql-bin"
+
+// Options describe one replica of a shard.
+type Options struct {
+	Folder string
+	// DataFS and LogFS replace the subfolders of Folder, for simulated disks.
+	DataFS, LogFS dio.FS
+
+	Host  *consensus.Host
+	Group consensus.GroupID
+	Self  route.NodeID
+	// First is the replica that founds the shard. It adopts whatever its data folder has, even a former replica.
+	First consensus.ID
+	Hints func() consensus.HintLimits
+	// Dial opens a stream to another node's ServeComparison, under the name ServiceCompare.
+	Dial func(ctx context.Context, to route.NodeID, service string) (net.Conn, error)
+
+	Directory datadir.Options
+	// Assemble makes the server each time the directory is opened: everything but its binary log and the start of its
+	// events and its slave. release, which may be nil, is called when its sessions have ended, before it is closed.
+	Assemble func(dir *datadir.Dir) (server *sql.Server, release func(), err error)
+	// BinlogName is the base name of the first replica's binary log. Existing files of that name are continued.
+	BinlogName string
+
+	Changed func() // the group's status or Server has changed; it must not block
+	Log     *slog.Logger
+}
+
+// A Shard is one node's replica of a shard. It is safe for concurrent use.
+type Shard struct {
+	machine
+	group  *consensus.Group
+	opened chan struct{} // closed once group is set
+
+	// A follower that nobody reads from collects entries for a while, which makes them cheaper to apply.
+	readers atomic.Int32
+	reading chan struct{}
+}
+
+// Identify returns the id of the replica in a folder, and creates an empty log if there is none.
+func Identify(folder string, node route.NodeID) (consensus.ID, error) {
+	log, err := dio.Folder(filepath.Join(folder, LogFolder))
+	if err != nil {
+		return 0, err
+	}
+	return consensus.Identify(log, node)
+}
+
+// Remove deletes a closed replica. The log goes last, since it knows that the replica is no member.
+func Remove(folder string) error {
+	if err := os.RemoveAll(filepath.Join(folder, DataFolder)); err != nil {
+		return err
+	}
+	return os.RemoveAll(folder)
+}
+
+// Open starts a replica. A missing or unusable directory is no error: the replica fetches a copy.
+func Open(o Options) (s *Shard, err error) {
+	o.Log, o.Directory.Write, o.Directory.Replica = cmp.Or(o.Log, slog.Default()), true, true
+	if o.Changed == nil {
+		o.Changed = func() {}
+	}
+	s = &Shard{opened: make(chan struct{}), reading: make(chan struct{}, 1)}
+	if o.DataFS == nil {
+		s.path = filepath.Join(o.Folder, DataFolder)
+		if o.DataFS, err = dio.Folder(s.path); err == nil {
+			o.LogFS, err = dio.Folder(filepath.Join(o.Folder, LogFolder))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	s.options, s.shard = o, s
+	founds, err := isUnborn(o)
+	if err == nil && founds {
+		err = s.adopt()
+	} else if err == nil {
+		err = s.open("")
+	}
+	if err != nil && (founds || !errors.Is(err, replicated.ErrDiverged)) {
+		return nil, err
+	}
+	s.group, err = o.Host.Open(consensus.Config{Group: o.Group, FS: o.LogFS, First: o.First, Machine: &s.machine, Hints: o.Hints, Changed: o.Changed, Log: o.Log})
+	if close(s.opened); err != nil {
+		return nil, errors.Join(err, s.closeDirectory())
+	}
+	return s, nil
+}
+
+// isUnborn reports whether the replica is the first one, and has not founded the group yet.
+func isUnborn(o Options) (bool, error) {
+	if o.First == 0 || o.First.Node() != o.Self {
+		return false, nil
+	}
+	if id, err := consensus.Identify(o.LogFS, o.Self); id != o.First || err != nil {
+		return false, err
+	}
+	log, err := raftlog.Open(o.LogFS, raftlog.Options{})
+	if err != nil {
+		return false, err
+	}
+	_, last := log.Bounds()
+	return last == 0, log.Close()
+}
+
+// Group returns the consensus group.
+func (s *Shard) Group() *consensus.Group {
+	<-s.opened
+	return s.group
+}
+
+// Server returns the SQL server, or nil while there is no usable directory. Each copy brings a new one.
+func (s *Shard) Server() *sql.Server {
+	if in := s.serving(); in != nil {
+		return in.server
+	}
+	return nil
+}
+
+// Dir returns the directory of Server, or nil.
+func (s *Shard) Dir() *datadir.Dir {
+	if in := s.serving(); in != nil {
+		return in.dir
+	}
+	return nil
+}
+
+// Confirm returns the term in which this replica serves as the leader, once it has the lease. Otherwise it returns
+// sql.ErrNotLeader or the context's error.
+func (s *Shard) Confirm(ctx context.Context) (term uint64, err error) {
+	if in := s.serving(); in != nil {
+		term = in.replica.Term()
+	}
+	if term == 0 {
+		return 0, sql.ErrNotLeader
+	}
+	if err = s.group.Confirm(ctx, term); errors.Is(err, consensus.ErrNotLeader) {
+		err = sql.ErrNotLeader
+	}
+	return term, err
+}
+
+// ReadBarrier waits until this replica has applied all that was committed before the call.
+func (s *Shard) ReadBarrier(ctx context.Context) error {
+	s.readers.Add(1)
+	defer s.readers.Add(-1)
+	select {
+	case s.reading <- struct{}{}:
+	default:
+	}
+	return s.Group().ReadIndex(ctx)
+}
+
+// Share gives all replicas a state for sql.Server.ApplyShared.
+func (s *Shard) Share(term uint64, state []byte) error {
+	in := s.acquire()
+	if in == nil {
+		return sql.ErrNotLeader
+	}
+	defer in.users.Done()
+	return in.replica.Share(term, state)
+}
+
+// Close stops the replica and closes its directory.
+func (s *Shard) Close() error { return errors.Join(s.group.Close(), s.closeDirectory()) }
+
+// sqlConsensus is the group as a sql.Replica uses it.
+type sqlConsensus struct{ *Shard }
+
+func (c sqlConsensus) Propose(term uint64, data []byte) (uint64, error) {
+	index, err := c.Group().Propose(term, data)
+	switch {
+	case errors.Is(err, consensus.ErrNotLeader):
+		return 0, replicated.ErrNotLeader
+	case err != nil:
+		return 0, disk.ErrCommitUnknown
+	}
+	return index, nil
+}
+
+func (c sqlConsensus) Published(index uint64)              { c.group.Published(index) }
+func (c sqlConsensus) Leased(term uint64) bool             { return c.group.Leased(term) }
+func (c sqlConsensus) ReadIndex(ctx context.Context) error { return c.ReadBarrier(ctx) }
+func (c sqlConsensus) Resign()                             { c.group.Resign() }
+
+func (c sqlConsensus) Confirm(ctx context.Context, term uint64) error {
+	return c.group.Confirm(ctx, term)
+}
+
+func (c sqlConsensus) IsLastUsable() bool {
+	status := c.group.Status()
+	for _, m := range status.Members {
+		if m.Voter && m.ID != status.ID && (m.Usable || !m.Active) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,34 @@
+// Package replicated is a binary log that is fed by a consensus log, so that all replicas of a data directory write
+// identical files.
+//
+// disk/sql uses a Log as the disk.ReplicatedLog of InnoDB's group commit. On the leader, Append gives a batch's events
+// their final positions, proposes them, and writes them once they are committed. On a follower it writes the events of
+// the entries whose rows are being committed. Rotation, purging and RESET MASTER are entries too.
+//
+// # Entries
+//
+//	kind 1 | control, as JSON
+//	kind 2 | offset | source file | source offset | source mark | mark | note | events
+//
+// Numbers are uvarints, and strings have their length before them. offset is where the events belong in the active
+// file. The source is the position of a slave, if its file is not "=". A note is what disk/sql tells the other replicas
+// about a group that is more than rows of InnoDB; such a group has an entry of its own.
+//
+// # Durability
+//
+// Neither the files nor the redo log are synced by a commit, because the consensus log is. A checkpoint syncs both and
+// then writes the State: an index, and the end of the binary log at that index. After a crash the files are cut back to
+// that end, and the entries after the index are applied again. InnoDB stores the index of its last commit with the rows,
+// so for the entries up to that one only the files are written (Replay).
+//
+// # Marks
+//
+// DDL and changes of MyISAM tables take effect before they are proposed, or before their index is stored. A Mark
+// announces such work in the State, through a checkpoint. The entry that names the mark removes it.
+//
+// # Invariants
+//
+//  1. The files, the index and the marks change only in the serial stage of the commit pipeline.
+//  2. State.Index is at most InnoDB's index, and the files are durable up to State.End.
+//  3. After a proposal has failed, nothing is proposed in its term.
+package replicated

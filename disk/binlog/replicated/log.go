@@ -1,0 +1,356 @@
+package replicated
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+	"github.com/pandabeardb/panda/disk/dio"
+)
+
+const (
+	// entryBytesTarget is the size after which the further groups of a batch go into another entry.
+	entryBytesTarget = 8 << 20
+	// bufferBytesKept is the largest buffer that outlasts its batch.
+	bufferBytesKept = 1 << 20
+)
+
+// ErrNotLeader means that a proposal is certainly not committed, because the replica does not lead.
+var ErrNotLeader = errors.New("this replica is not the leader")
+
+// A Proposer is the consensus group.
+type Proposer interface {
+	// Propose returns when data is committed. Its errors are ErrNotLeader and disk.ErrCommitUnknown.
+	Propose(term uint64, data []byte) (index uint64, err error)
+	// Published says that the proposals up to an index are visible here.
+	Published(index uint64)
+}
+
+// Options configure a Log.
+type Options struct {
+	Folder   dio.FS // the data directory
+	Commits  disk.ReplicatedPipeline
+	Proposer Proposer
+	// Deposed is called, in the pipeline, when the replica cannot go on leading. It must not block.
+	Deposed func()
+
+	Version  string
+	Settings func() binlog.LogSettings
+	Warn     func(text string)
+}
+
+// A Log is one replica's binary log. It implements disk.ReplicatedLog and binlog.Sequencer.
+type Log struct {
+	options Options
+	files   *logfiles.Set
+	binlog  *binlog.Log
+	stored  uint64 // InnoDB's index when the directory was opened
+
+	term    atomic.Uint64 // 0: the replica does not lead
+	index   atomic.Uint64 // of the last entry that was appended
+	applied atomic.Uint64 // of the last entry that is visible
+	marks   atomic.Pointer[[]Mark]
+	broken  atomic.Bool // failed is set
+
+	// Guarded by the pipeline.
+	state     State // as it is stored
+	failed    error // the directory must be opened again
+	source    *disk.SourcePosition
+	groups    []*binlog.Group // of the batch that is not yet published
+	doneMarks []uint64        // likewise
+	previous  uint64          // the index before that batch
+	proposed  bool            // that batch is the leader's own
+	buffer    bytes.Buffer
+}
+
+func (o *Options) binlogOptions(base string) binlog.LogOptions {
+	files := logfiles.Options{Base: "./" + base, Index: "./" + base + ".index", Folder: func(string) (dio.FS, error) { return o.Folder, nil }}
+	return binlog.LogOptions{Files: files, Commits: o.Commits, Version: o.Version, Settings: o.Settings, Warn: o.Warn}
+}
+
+// Adopt makes a directory the first replica, at index 0. It continues the binary log that is named by s.Base.
+func Adopt(o Options, s State) error {
+	old, err := binlog.OpenLog(o.binlogOptions(s.Base))
+	if err != nil {
+		return err
+	}
+	s.End = old.Files().End()
+	if err = old.Files().Close(); err != nil {
+		return err
+	}
+	o.Commits.SetLog(&Log{})
+	if err = o.Commits.Pause(func(store func(disk.LogPosition) error) error { return store(s.End) }); err != nil {
+		return err
+	}
+	return s.Write(o.Folder)
+}
+
+// Open cuts the files back to the last checkpoint, and attaches the Log to the pipeline.
+func Open(o Options, s State) (*Log, error) {
+	stored, ok, err := o.Commits.StoredIndex()
+	switch {
+	case err != nil:
+		return nil, err
+	case !ok:
+		return nil, fmt.Errorf("%w: another server has used the directory", ErrDiverged)
+	case stored < s.Index:
+		return nil, fmt.Errorf("%w: InnoDB's files are at entry %d, before the checkpoint at %d", ErrDiverged, stored, s.Index)
+	}
+	options := o.binlogOptions(s.Base)
+	files, err := logfiles.Open(options.Files)
+	if err != nil {
+		return nil, err
+	}
+	l := &Log{options: o, files: files, state: s, stored: stored}
+	l.binlog = binlog.NewSharedLog(options, files, l)
+	l.index.Store(s.Index)
+	l.applied.Store(s.Index)
+	l.marks.Store(&s.Marks)
+	if s.Head != nil {
+		err = l.restartFiles(s.End.File, s.Head)
+	} else {
+		err = files.Resume(s.End)
+	}
+	if errors.Is(err, logfiles.ErrNotInIndex) || errors.Is(err, logfiles.ErrBadOffset) || errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w: its binary log is incomplete: %w", ErrDiverged, err)
+	}
+	if err != nil {
+		return nil, errors.Join(err, files.Close())
+	}
+	o.Commits.SetLog(l)
+	return l, nil
+}
+
+// Binlog returns the log as sessions and slaves use it.
+func (l *Log) Binlog() *binlog.Log { return l.binlog }
+
+// Index implements disk.ReplicatedLog.
+func (l *Log) Index() uint64 { return l.index.Load() }
+
+// Applied returns the index of the last entry whose changes are visible.
+func (l *Log) Applied() uint64 { return l.applied.Load() }
+
+// HasRows reports whether the tables already had an entry's changes when the directory was opened.
+func (l *Log) HasRows(index uint64) bool { return index <= l.stored }
+
+// Broken reports whether the directory must be opened again before it can go on.
+func (l *Log) Broken() bool { return l.broken.Load() }
+
+// SetTerm lets the Log propose in a term, or with 0 no longer.
+func (l *Log) SetTerm(term uint64) {
+	if term != 0 {
+		l.binlog.BeginTerm(term)
+	}
+	l.term.Store(term)
+}
+
+func (l *Log) depose() {
+	if l.term.Swap(0) != 0 {
+		l.options.Deposed()
+	}
+}
+
+func (l *Log) fail(cause error) error {
+	l.failed = cause
+	l.broken.Store(true)
+	l.depose()
+	return cause
+}
+
+func (l *Log) propose(data []byte) (uint64, error) {
+	term := l.term.Load()
+	if term == 0 {
+		return 0, ErrNotLeader
+	}
+	index, err := l.options.Proposer.Propose(term, data)
+	if err != nil {
+		l.depose()
+	}
+	return index, err
+}
+
+// NoteSource implements disk.ReplicatedLog.
+func (l *Log) NoteSource(p disk.SourcePosition) { l.source = &p }
+
+// Append implements disk.CommitLog.
+func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err error) {
+	source := l.source
+	if l.source = nil; l.failed != nil {
+		return end, l.failed
+	}
+	l.previous, l.proposed = l.Index(), true
+	if len(records) > 0 {
+		if applied, ok := records[0].(*Applied); ok {
+			l.proposed, err = false, l.writeEntries(applied.Entries)
+		}
+	}
+	if l.proposed {
+		err = l.proposeBatch(records, source)
+	}
+	if l.buffer.Cap() > bufferBytesKept {
+		l.buffer = bytes.Buffer{}
+	}
+	if err != nil {
+		l.Discard()
+		return end, err
+	}
+	return disk.LogPosition{File: l.files.End().File, Offset: uint64(l.files.Written())}, nil
+}
+
+// proposeBatch commits a batch in as many entries as it needs. The slave's position goes with the last one.
+func (l *Log) proposeBatch(records []disk.CommitRecord, source *disk.SourcePosition) (err error) {
+	for _, r := range records {
+		g, ok := r.(*binlog.Group)
+		if !ok {
+			return ErrNotLeader
+		}
+		l.groups = append(l.groups, g)
+	}
+	if source != nil && len(l.groups) > 1 && countForEntry(l.groups) < len(l.groups) {
+		return errSplitsSource
+	}
+	for rest, first := l.groups, true; err == nil && (first || len(rest) > 0); first = false {
+		n := countForEntry(rest)
+		err, rest = l.proposeEntry(rest[:n], source), rest[n:]
+	}
+	if err != nil && (l.Index() != l.previous || errors.Is(err, disk.ErrCommitUnknown)) {
+		for _, g := range l.groups {
+			g.InDoubt = true
+		}
+		l.depose()
+		return errors.Join(disk.ErrCommitUnknown, err)
+	}
+	return err
+}
+
+// errSplitsSource makes the engine commit the transactions of a batch singly.
+var errSplitsSource = errors.New("a slave's position must be in the entry that has its rows")
+
+// countForEntry returns how many of the first groups share an entry.
+func countForEntry(groups []*binlog.Group) int {
+	var size int64
+	for i, g := range groups {
+		if size += g.Len(); i > 0 && (g.Note != nil || groups[0].Note != nil || size > entryBytesTarget) {
+			return i
+		}
+	}
+	return len(groups)
+}
+
+func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) (err error) {
+	e := Entry{offset: uint64(l.files.Written()), Source: source}
+	size := 0
+	for _, g := range groups {
+		e.Note, e.Mark, size = g.Note, g.Mark, size+int(g.Len())
+	}
+	l.buffer.Reset()
+	l.buffer.Write(e.appendHeader(l.buffer.AvailableBuffer()))
+	l.buffer.Grow(size + bytes.MinRead)
+	start, file := l.buffer.Len(), l.files.End().File
+	for _, g := range groups {
+		if _, err := g.WriteTo(&l.buffer); err != nil {
+			return &binlog.WriteError{File: file, Err: err}
+		}
+		g.Placed(disk.LogPosition{File: file, Offset: e.offset + uint64(l.buffer.Len()-start)})
+	}
+	e.Events = l.buffer.Bytes()[start:]
+	if err = binlog.PlaceEvents(e.Events, e.offset); err != nil {
+		return err
+	}
+	if len(e.Events) > 0 { // first, so that a full disk refuses the commit; readers see nothing before Publish
+		if err = l.files.Write(e.Events); err != nil {
+			return &binlog.WriteError{File: file, Err: err}
+		}
+	}
+	if e.Index, err = l.propose(l.buffer.Bytes()); err == nil {
+		l.noteAppended(&e)
+	}
+	return err
+}
+
+func (l *Log) noteAppended(e *Entry) {
+	if l.index.Store(e.Index); e.Mark != 0 {
+		l.doneMarks = append(l.doneMarks, e.Mark)
+	}
+}
+
+// writeEntries appends the events of committed entries with one write.
+func (l *Log) writeEntries(entries []Entry) error {
+	l.buffer.Reset()
+	for i := range entries {
+		e := &entries[i]
+		if at := uint64(l.files.Written()) + uint64(l.buffer.Len()); e.offset != at {
+			return fmt.Errorf("%w: entry %d belongs at offset %d of the binary log, which ends at %d", ErrDiverged, e.Index, e.offset, at)
+		}
+		if l.noteAppended(e); len(entries) == 1 && len(e.Events) > 0 {
+			return l.files.Write(e.Events)
+		}
+		l.buffer.Write(e.Events)
+	}
+	if l.buffer.Len() == 0 {
+		return nil
+	}
+	return l.files.Write(l.buffer.Bytes())
+}
+
+// Publish implements disk.CommitLog.
+func (l *Log) Publish() {
+	for _, g := range l.groups {
+		g.Published = true
+	}
+	for _, id := range l.doneMarks {
+		l.forgetMark(id)
+	}
+	l.endBatch()
+	l.applied.Store(l.Index())
+	if l.files.Publish(); l.proposed {
+		l.options.Proposer.Published(l.Index())
+	}
+}
+
+// Discard implements disk.CommitLog.
+func (l *Log) Discard() {
+	l.endBatch()
+	l.index.Store(l.previous)
+	if err := l.files.Discard(); err != nil {
+		l.fail(err)
+	}
+}
+
+// Abandon implements disk.CommitLog. The batch is committed, and the next opening of the directory applies it.
+func (l *Log) Abandon(cause error) {
+	for _, g := range l.groups {
+		g.InDoubt = true
+	}
+	l.Discard()
+	l.fail(cause)
+}
+
+func (l *Log) endBatch() {
+	clear(l.groups)
+	l.groups, l.doneMarks = l.groups[:0], l.doneMarks[:0]
+}
+
+// Replay writes the events of entries for which HasRows is true.
+func (l *Log) Replay(entries []Entry) error {
+	return l.pause(func() error {
+		_, err := l.Append([]disk.CommitRecord{&Applied{entries}})
+		if err == nil {
+			l.Publish()
+		}
+		return err
+	})
+}
+
+// Close writes a checkpoint, unless the Log is broken, and closes the files.
+func (l *Log) Close() (err error) {
+	if !l.Broken() {
+		_, err = l.Checkpoint()
+	}
+	return errors.Join(err, l.files.Close())
+}

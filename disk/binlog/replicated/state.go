@@ -1,0 +1,229 @@
+package replicated
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio"
+)
+
+const (
+	stateVersion = 1
+	// sharedPrefix begins the names of the shared files, which entries replace whole.
+	sharedPrefix = datadir.ReplicaFile + "."
+	newSuffix    = "-new"
+)
+
+var (
+	// ErrNoState means that a directory is no replica.
+	ErrNoState = errors.New("the directory has no file " + datadir.ReplicaFile)
+	// ErrDiverged means that a directory does not match the log, and must be replaced by a copy of another replica.
+	ErrDiverged = errors.New("the replica does not match the cluster's log")
+)
+
+// State is the content of datadir.ReplicaFile.
+type State struct {
+	Version int `json:"version"`
+	// Unusable is why the directory must be replaced.
+	Unusable string `json:"unusable,omitempty"`
+
+	// Fixed when the first replica is made.
+	Base      string `json:"binlog"`
+	ServerID  uint32 `json:"server_id"`
+	FoldNames bool   `json:"lower_case_table_names"`
+
+	Index uint64           `json:"index"`
+	End   disk.LogPosition `json:"end"`
+	Head  []byte           `json:"head,omitempty"` // during RESET MASTER: the only event of the only file
+	Marks []Mark           `json:"marks,omitempty"`
+}
+
+// A Mark announces work that cannot be rolled back, and that is not yet stored with its index.
+type Mark struct {
+	ID       uint64
+	Follower bool // the work is that of a committed entry; otherwise the leader had not proposed it yet
+	Intent   binlog.Intent
+}
+
+// ReadState reads a directory's State. The error wraps ErrDiverged if the directory is unusable.
+func ReadState(folder dio.FS) (s State, err error) {
+	text, err := readFile(folder, datadir.ReplicaFile)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return s, ErrNoState
+	case err != nil:
+		return s, err
+	case json.Unmarshal(text, &s) != nil:
+		return s, fmt.Errorf("%w: %s is damaged", ErrDiverged, datadir.ReplicaFile)
+	case s.Version != stateVersion:
+		return s, fmt.Errorf("%s has version %d, which this release cannot read", datadir.ReplicaFile, s.Version)
+	case s.Unusable != "":
+		return s, fmt.Errorf("%w: %s", ErrDiverged, s.Unusable)
+	}
+	return s, nil
+}
+
+// Write replaces a directory's State durably.
+func (s State) Write(folder dio.FS) error {
+	s.Version = stateVersion
+	text, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return replaceFile(folder, datadir.ReplicaFile, append(text, '\n'))
+}
+
+// Disown makes a closed directory one that Adopt accepts, and removes shared files. If it was a replica, it returns the
+// base name of its binary log.
+func Disown(folder dio.FS, shared ...string) (base string, err error) {
+	former, _ := ReadState(folder) // whatever is wrong with it
+	names := []string{datadir.ReplicaFile}
+	for _, name := range shared {
+		names = append(names, sharedPrefix+name)
+	}
+	for _, name := range slices.Backward(names) {
+		if err := folder.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return "", err
+		}
+	}
+	return former.Base, folder.SyncFolder(".")
+}
+
+// Condemn durably marks the directory as unusable.
+func (l *Log) Condemn(reason string) error {
+	return l.pause(func() error {
+		l.state.Unusable = reason
+		return l.state.Write(l.options.Folder)
+	})
+}
+
+func readFile(folder dio.FS, name string) ([]byte, error) {
+	f, err := folder.Open(name, dio.ReadOnly)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	size, err := f.Size()
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.NewSectionReader(f, 0, size))
+}
+
+// replaceFile writes a file so that a crash leaves its old or its new content.
+func replaceFile(folder dio.FS, name string, content []byte) error {
+	f, err := folder.Open(name+newSuffix, dio.Create)
+	if err != nil {
+		return err
+	}
+	if err = f.Truncate(0); err == nil && len(content) > 0 {
+		_, err = f.WriteAt(content, 0)
+	}
+	if err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = folder.Rename(name+newSuffix, name)
+	}
+	if err != nil {
+		return err
+	}
+	return folder.SyncFolder(".")
+}
+
+// Checkpoint makes the directory durable, and returns the index at which it would resume after a crash.
+func (l *Log) Checkpoint() (index uint64, err error) {
+	err = l.pause(func() error {
+		if index = l.Index(); index == l.state.Index {
+			return nil
+		}
+		return l.checkpoint()
+	})
+	return index, err
+}
+
+// pause calls do between two batches, when all commits are durable.
+func (l *Log) pause(do func() error) error {
+	return l.options.Commits.Pause(func(func(disk.LogPosition) error) error {
+		if l.failed != nil {
+			return l.failed
+		}
+		return do()
+	})
+}
+
+// checkpoint writes the State. The pipeline is paused.
+func (l *Log) checkpoint() error {
+	if err := l.files.Sync(); err != nil {
+		return l.fail(err) // the kernel may have dropped the pages
+	}
+	s := l.state
+	s.Index, s.End, s.Head, s.Marks = l.Index(), l.files.End(), nil, l.Marks()
+	err := s.Write(l.options.Folder)
+	if err == nil {
+		l.state = s
+	}
+	return err
+}
+
+// Marks returns the marks that no entry has removed.
+func (l *Log) Marks() []Mark {
+	if marks := l.marks.Load(); marks != nil {
+		return *marks
+	}
+	return nil
+}
+
+// FindMark returns the mark with an ID, or nil.
+func (l *Log) FindMark(id uint64) *Mark {
+	marks := l.Marks()
+	if i := slices.IndexFunc(marks, func(m Mark) bool { return m.ID == id }); i >= 0 {
+		return &marks[i]
+	}
+	return nil
+}
+
+func (l *Log) forgetMark(id uint64) {
+	if id != 0 {
+		marks := slices.DeleteFunc(slices.Clone(l.Marks()), func(m Mark) bool { return m.ID == id })
+		l.marks.Store(&marks)
+	}
+}
+
+// SetMark durably adds a mark, or replaces the one with the same ID.
+func (l *Log) SetMark(m Mark) error {
+	m.Intent.Objects = slices.Clone(m.Intent.Objects)
+	return l.pause(func() error {
+		l.forgetMark(m.ID)
+		marks := append(slices.Clone(l.Marks()), m)
+		l.marks.Store(&marks)
+		return l.checkpoint()
+	})
+}
+
+// RemoveMark durably removes the mark of work that has left no trace.
+func (l *Log) RemoveMark(id uint64) error {
+	return l.pause(func() error {
+		l.forgetMark(id)
+		if err := l.checkpoint(); err != nil { // after a crash, later changes would be taken for the marked work
+			return l.fail(err)
+		}
+		return nil
+	})
+}
+
+// ReadShared returns the content of a shared file, or nil if no entry has written it.
+func (l *Log) ReadShared(name string) ([]byte, error) {
+	content, err := readFile(l.options.Folder, sharedPrefix+name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return content, err
+}

@@ -1,0 +1,68 @@
+package binlog
+
+import (
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+)
+
+// A Sequencer writes the files of a Log that several replicas share. It is the pipeline's disk.CommitLog, and the Log
+// passes it every other change of the files.
+type Sequencer interface {
+	// Rotate ends the active file. With ifFull it does so only if the file has reached its size.
+	Rotate(ifFull bool) error
+	Reset() error
+	Purge(keep func(logfiles.FileInfo) bool) ([]logfiles.FileInfo, error)
+	Close() error
+}
+
+// NewSharedLog returns a Log whose files a Sequencer has opened.
+func NewSharedLog(o LogOptions, files *logfiles.Set, s Sequencer) *Log {
+	return &Log{options: o, files: files, sequencer: s}
+}
+
+// BeginTerm moves table IDs and XIDs away from those of earlier leaders, since readers cache table maps by their IDs.
+func (l *Log) BeginTerm(term uint64) {
+	const tableIDBits, xidBits = 16, 40
+	l.lastXID.Store(term << xidBits)
+	l.tablesMu.Lock()
+	defer l.tablesMu.Unlock()
+	l.tableIDs, l.lastTableID = nil, term<<tableIDBits
+}
+
+// FileHead returns the event that begins a new file. first says that no session of before has survived.
+func (l *Log) FileHead(first bool) []byte {
+	h := l.Header()
+	created := uint32(0)
+	if first {
+		created = h.Timestamp
+	}
+	h.Flags = FlagInUse
+	head := AppendFormat(nil, h, l.options.Version, created)
+	SetEnd(head, uint32(len(Magic)+len(head)))
+	return head
+}
+
+// PlaceEvents sets the end positions of whole events that will be written at an offset.
+func PlaceEvents(events []byte, offset uint64) error {
+	for len(events) > 0 {
+		event, rest, err := CutEvent(events)
+		if err != nil {
+			return err
+		}
+		offset += uint64(len(event))
+		SetEnd(event, uint32(offset))
+		events = rest
+	}
+	return nil
+}
+
+// CutEvent splits the first event off a sequence of whole events.
+func CutEvent(events []byte) (event, rest []byte, err error) {
+	h, err := ParseHeader(events)
+	if err != nil || h.Size < HeaderSize || int64(h.Size) > int64(len(events)) {
+		return nil, nil, ErrCorrupt
+	}
+	return events[:h.Size], events[h.Size:], nil
+}
+
+// TypeOfEvent returns the type of an event that CutEvent has returned.
+func TypeOfEvent(event []byte) EventType { return EventType(event[typeOffset]) }

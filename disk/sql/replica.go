@@ -1,0 +1,312 @@
+package sql
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/replicated"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/sql/recorder"
+)
+
+const (
+	// drainGrace is how long open transactions may go on before a planned change of leader.
+	drainGrace = 2 * time.Second
+	// sessionPollInterval is how often a replica looks at the sessions that it waits for.
+	sessionPollInterval = 5 * time.Millisecond
+	// replicaRowEventBytes is the size of row events. It is larger than MySQL's default, which costs more headers.
+	replicaRowEventBytes = 8 << 10
+
+	// SharedStateFile is the shared file that has the state of Replica.Share.
+	SharedStateFile = "shared"
+	sharedSlaveFile = "slave"
+)
+
+// Consensus is the group of replicas, as one of them sees it.
+type Consensus interface {
+	replicated.Proposer
+	// Leased reports, without waiting, that no other replica can be leading. Confirm waits until that is so.
+	Leased(term uint64) bool
+	Confirm(ctx context.Context, term uint64) error
+	// ReadIndex waits until this replica has applied all that was committed before the call.
+	ReadIndex(ctx context.Context) error
+	// Resign ends the leadership. It must not block.
+	Resign()
+	// IsLastUsable reports whether no other voter could lead.
+	IsLastUsable() bool
+}
+
+// ReplicaOptions configure a Replica.
+type ReplicaOptions struct {
+	Folder    dio.FS // of the server's directory
+	Consensus Consensus
+	// Adopt makes a directory that is no replica yet the first one, with a binary log of this base name.
+	Adopt string
+	Warn  func(text string)
+}
+
+// A Replica makes a Server the state machine of a consensus group. The group calls Apply, Lead, Drain and StepDown one
+// at a time. An error that wraps replicated.ErrDiverged means that the directory must be replaced.
+type Replica struct {
+	server    *Server
+	dir       *datadir.Dir
+	log       *replicated.Log
+	consensus Consensus
+	warn      func(text string)
+	closing   context.Context
+	close     context.CancelFunc
+
+	tenure   atomic.Pointer[tenure] // nil: it does not lead
+	doubtful atomic.Bool            // the directory may have changes that the log lacks
+	readers  atomic.Int64           // read-only sessions that are not closed yet
+	follower *follower              // nil until the first entry after a start or a tenure
+
+	// captured collects the statements that change the system tables for the holder of programsLock.
+	captured atomic.Pointer[[][]byte]
+	sums     tableSums
+}
+
+// A tenure is one term of leadership. Sessions that may write belong to one, and end with it.
+type tenure struct {
+	term     uint64
+	ctx      context.Context
+	cancel   context.CancelFunc
+	over     atomic.Bool
+	draining atomic.Bool
+	sessions atomic.Int64 // those that are not closed yet
+}
+
+// OpenReplica takes the place of OpenBinaryLog for a directory that was opened with datadir.Options.Replica.
+func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
+	dir, _ := s.tables.Dir.(*datadir.Dir)
+	commits, ok := s.tables.Dir.Commits().(disk.ReplicatedPipeline)
+	if dir == nil || !ok {
+		return nil, errors.New("a replica needs InnoDB's system tablespace")
+	}
+	r, g := &Replica{server: s, dir: dir, consensus: o.Consensus, warn: o.Warn}, s.variables
+	options := replicated.Options{Folder: o.Folder, Commits: commits, Proposer: o.Consensus, Deposed: r.resign,
+		Version: Version + "-log", Settings: s.binaryLogSettings, Warn: o.Warn}
+	state, err := r.readState(options, o.Adopt)
+	if err != nil {
+		return nil, err
+	}
+	if state.FoldNames != s.options.FoldNames {
+		return nil, errors.New("lower_case_table_names must have the value that it has on the cluster's other nodes")
+	}
+	if !g.IsSet("log_bin_trust_function_creators") { // only rows are logged
+		err = g.Configure("log_bin_trust_function_creators", "ON")
+	}
+	for name, value := range map[string]string{"server_id": strconv.Itoa(int(state.ServerID)), "log_bin": "ON", "sql_log_bin": "ON", "binlog_format": "ROW", "log_slave_updates": "ON"} {
+		err = errors.Join(err, g.Configure(name, value))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if r.log, err = replicated.Open(options, state); err != nil {
+		return nil, err
+	}
+	r.closing, r.close = context.WithCancel(context.Background())
+	r.doubtful.Store(len(state.Marks) > 0)
+	s.master.Serve(r.log.Binlog())
+	s.master.shared = &recorder.Server{Log: r.log.Binlog(), Variables: g, RowEventBytes: replicaRowEventBytes, Warn: o.Warn, Replicated: true}
+	s.master.SemiSync.Warn, s.replica = o.Warn, r
+	s.configureSemiSync()
+	shared, err := r.log.ReadShared(SharedStateFile)
+	if err == nil && shared != nil {
+		err = r.applyShared(shared)
+	}
+	return r, err
+}
+
+func (r *Replica) readState(o replicated.Options, adopt string) (replicated.State, error) {
+	state, err := replicated.ReadState(o.Folder)
+	if adopt == "" || !errors.Is(err, replicated.ErrNoState) {
+		return state, err
+	}
+	g := r.server.variables
+	id := uint32(max(g.Number("server_id"), 1))
+	if err := errors.Join(g.Configure("server_id", strconv.Itoa(int(id))), r.dir.SyncMyISAM()); err != nil {
+		return state, err
+	}
+	if err := replicated.Adopt(o, replicated.State{Base: adopt, ServerID: id, FoldNames: r.server.options.FoldNames}); err != nil {
+		return state, err
+	}
+	return replicated.ReadState(o.Folder)
+}
+
+// Log returns the replica's binary log, which knows its index, and makes checkpoints and images.
+func (r *Replica) Log() *replicated.Log { return r.log }
+
+// Broken reports whether the directory must be closed and opened again, because a write has failed.
+func (r *Replica) Broken() bool { return r.log.Broken() || r.dir.Failed() != nil }
+
+// Term returns the term in which the replica serves as the leader, or 0.
+func (r *Replica) Term() uint64 {
+	if t := r.tenure.Load(); t != nil && !t.over.Load() {
+		return t.term
+	}
+	return 0
+}
+
+// Lead starts a tenure. All entries of earlier terms have been applied. After an error StepDown must follow.
+func (r *Replica) Lead(term uint64) error {
+	r.closeFollower()
+	r.log.SetTerm(term)
+	err := r.settleMarks()
+	if errors.Is(err, replicated.ErrDiverged) && r.consensus.IsLastUsable() {
+		err = r.imposeMarks()
+	}
+	if err == nil {
+		err = r.announce(&replicaNote{BeginsTerm: true}, nil)
+	}
+	s := r.server
+	if err == nil {
+		s.tables.EmptyMemoryTables()
+		err = errors.Join(s.logEmptiedMemoryTables(), r.reloadCatalogs())
+	}
+	if err != nil {
+		return err
+	}
+	t := &tenure{term: term}
+	t.ctx, t.cancel = context.WithCancel(r.closing)
+	r.tenure.Store(t)
+	s.RunEvents(r.warn)
+	if s.slave == nil {
+		return nil
+	}
+	stored, err := r.log.ReadShared(sharedSlaveFile)
+	if err != nil {
+		return err
+	}
+	return s.slave.Resume(stored, func(state []byte) error { return r.log.WriteShared(term, sharedSlaveFile, state) })
+}
+
+func (r *Replica) announce(note *replicaNote, then func()) error {
+	text, err := json.Marshal(note)
+	if err != nil {
+		return err
+	}
+	return r.log.Announce(text, then)
+}
+
+// resign ends the tenure at once, so that no statement goes on with the locks that a failed commit releases.
+func (r *Replica) resign() {
+	if t := r.tenure.Load(); t != nil && !t.over.Swap(true) {
+		t.cancel()
+		for _, s := range r.sessionsOf(t) {
+			s.Interrupt()
+		}
+	}
+	r.consensus.Resign()
+}
+
+// sessionsOf returns the sessions of a tenure, or for nil those that only read.
+func (r *Replica) sessionsOf(t *tenure) (all []*Session) {
+	s := r.server
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, session := range s.sessions {
+		if session.replica != nil && session.replica.tenure == t {
+			all = append(all, session)
+		}
+	}
+	return all
+}
+
+// Drain holds back new transactions, and waits a while for the open ones. StepDown must follow.
+func (r *Replica) Drain() {
+	t := r.tenure.Load()
+	if t == nil {
+		return
+	}
+	t.draining.Store(true)
+	for deadline := time.Now().Add(drainGrace); time.Now().Before(deadline) && !t.over.Load(); time.Sleep(sessionPollInterval) {
+		busy := false
+		for _, s := range r.sessionsOf(t) {
+			busy = busy || s.replica.busy.Load() && s.processListEntry().Command != dumpCommand
+		}
+		if !busy {
+			return
+		}
+	}
+}
+
+// StepDown ends the tenure. When it returns, its sessions are closed, and have left no transaction and no lock.
+func (r *Replica) StepDown() {
+	r.log.SetTerm(0)
+	if t := r.tenure.Load(); t != nil {
+		t.over.Store(true)
+		t.cancel()
+		var stopping sync.WaitGroup
+		stopping.Go(r.server.events.Close)
+		if slave := r.server.slave; slave != nil {
+			stopping.Go(slave.Suspend)
+		}
+		r.endSessions(t, &t.sessions)
+		stopping.Wait()
+		r.tenure.Store(nil)
+	}
+	r.server.tables.EmptyMemoryTables()
+	r.doubtful.Store(len(r.log.Marks()) > 0)
+}
+
+// endSessions disconnects the sessions of a tenure, or the readers, and waits until their count is 0.
+func (r *Replica) endSessions(t *tenure, count *atomic.Int64) {
+	for told := map[*Session]bool{}; count.Load() > 0; time.Sleep(sessionPollInterval) {
+		for _, s := range r.sessionsOf(t) {
+			if s.Interrupt(); !told[s] && s.disconnect != nil {
+				told[s] = true
+				s.disconnect()
+			}
+		}
+	}
+}
+
+// Close ends all sessions. The caller then closes the Server and the directory.
+func (r *Replica) Close() {
+	r.StepDown()
+	r.close()
+	r.endSessions(nil, &r.readers)
+	r.closeFollower()
+	r.sums.running.Wait()
+	if slave := r.server.slave; slave != nil {
+		slave.Suspend()
+	}
+}
+
+// Share gives all replicas a state, which each passes to Server.ApplyShared now and whenever it is opened.
+func (r *Replica) Share(term uint64, state []byte) error {
+	err := r.log.WriteShared(term, SharedStateFile, state)
+	switch {
+	case errors.Is(err, disk.ErrCommitUnknown):
+		return ErrOutcomeUnknown
+	case errors.Is(err, replicated.ErrNotLeader):
+		return ErrNotLeader
+	case err != nil:
+		return err
+	}
+	return r.applyShared(state)
+}
+
+func (r *Replica) applyShared(state []byte) error {
+	if err := r.server.ApplyShared(state); err != nil {
+		return fmt.Errorf("the cluster's accounts and variables cannot be applied: %w", err)
+	}
+	return nil
+}
+
+// binaryLogSettings returns the variables that the binary log follows.
+func (s *Server) binaryLogSettings() binlog.LogSettings {
+	g := s.variables
+	return binlog.LogSettings{ServerID: uint32(g.Number("server_id")), FileBytes: int64(g.Number("max_binlog_size")), SyncEvery: g.Number("sync_binlog"),
+		Retention: time.Duration(g.Number("expire_logs_days")) * 24 * time.Hour}
+}

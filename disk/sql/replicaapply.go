@@ -1,0 +1,432 @@
+package sql
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/replicated"
+	"github.com/pandabeardb/panda/disk/sql/applier"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/disk/sql/variables"
+)
+
+const (
+	// mergedBytesMax bounds the events of the entries that a follower commits together.
+	mergedBytesMax = 1 << 20
+	// Sessions that have kept the log from being applied for blockedChecksMax checks are ended.
+	blockedCheckInterval = time.Second
+	blockedChecksMax     = 5
+)
+
+// A follower is the session that applies committed entries.
+type follower struct {
+	*replicator
+	replica *Replica
+	rows    *applier.RowApplier
+	applied replicated.Applied
+}
+
+// idempotentSettings make row events tolerate that a crash has left a part of them applied.
+var idempotentSettings = sync.OnceValue(func() *variables.Global {
+	g := variables.NewGlobal(nil)
+	g.Configure("slave_exec_mode", "IDEMPOTENT") // a valid value
+	return g
+})
+
+func (r *Replica) openFollower() (*follower, error) {
+	if r.follower != nil {
+		return r.follower, nil
+	}
+	session, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}}, true, nil)
+	if err != nil {
+		return nil, err
+	}
+	v := session.variables
+	v.RowLockWait, v.MaxHeapTableSize, v.StrictInnoDB, v.Isolation = v.TableLockWait, math.MaxInt64, false, uint8(disk.ReadCommitted)
+	r.follower = &follower{replicator: session, replica: r}
+	r.follower.rows = applier.NewRowApplier(r.follower, applier.RowOptions{Variables: defaultSettings()})
+	return r.follower, nil
+}
+
+func (r *Replica) closeFollower() {
+	if r.follower != nil {
+		r.follower.Close()
+		r.follower = nil
+	}
+}
+
+// Apply applies committed entries in order. After an error, Log().Applied() tells how far it has got.
+func (r *Replica) Apply(entries []replicated.Entry) error {
+	defer r.watchBlockers()()
+	for limit := mergedBytesMax; len(entries) > 0; {
+		n := r.countMerged(entries, limit)
+		err := r.applyMerged(entries[:n])
+		if err != nil {
+			r.closeFollower()
+		}
+		switch {
+		case err == nil:
+			entries = entries[n:]
+		case n > 1 && !r.Broken(): // together they may be too large
+			limit = -1
+		case errors.Is(err, replicated.ErrDiverged) || errors.Is(err, replicated.ErrUnknownEntry) || r.Broken() || isTemporaryFailure(err):
+			return err
+		default:
+			return fmt.Errorf("%w: entry %d: %w", replicated.ErrDiverged, entries[0].Index, err)
+		}
+	}
+	if len(r.log.Marks()) == 0 {
+		r.doubtful.Store(false)
+	}
+	return nil
+}
+
+// isTemporaryFailure reports whether an entry may succeed later on the same directory.
+func isTemporaryFailure(err error) bool {
+	switch toMySQLError(err).Code {
+	case errno.GetErrno, errno.RecordFileFull, errno.ErrorOnWrite, errno.LockWaitTimeout, errno.LockDeadlock, errno.QueryInterrupted, errno.OutOfResources:
+		return true
+	}
+	return disk.IOErrno(err) != 0
+}
+
+// countMerged returns how many of the first entries are applied together.
+func (r *Replica) countMerged(entries []replicated.Entry, limit int) int {
+	size := 0
+	for i := range entries {
+		e := &entries[i]
+		if size += len(e.Events); e.IsControl() || len(e.Note) > 0 || size > limit || r.log.HasRows(e.Index) != r.log.HasRows(entries[0].Index) {
+			return max(i, 1)
+		}
+	}
+	return len(entries)
+}
+
+func (r *Replica) applyMerged(entries []replicated.Entry) error {
+	e := &entries[0]
+	var note *replicaNote
+	if len(e.Note) > 0 && !r.log.HasRows(e.Index) {
+		note = &replicaNote{}
+		decoder := json.NewDecoder(bytes.NewReader(e.Note))
+		if decoder.DisallowUnknownFields(); decoder.Decode(note) != nil {
+			return replicated.ErrUnknownEntry
+		}
+	}
+	switch {
+	case e.IsControl():
+		return r.applyControl(e, note)
+	case r.log.HasRows(e.Index):
+		return r.log.Replay(entries)
+	}
+	f, err := r.openFollower()
+	if err != nil {
+		return err
+	}
+	if note != nil {
+		return f.applyNoted(entries, note)
+	}
+	return f.commitRows(entries, f.rows)
+}
+
+func (r *Replica) applyControl(e *replicated.Entry, note *replicaNote) error {
+	switch name, content := e.SharedFile(); {
+	case name == SharedStateFile && !r.log.HasRows(e.Index):
+		if err := r.applyShared(content); err != nil {
+			return err
+		}
+	case note == nil:
+	case note.BeginsTerm:
+		if err := r.settleMarks(); err != nil {
+			return err
+		}
+	case note.Imposes != nil && r.log.FindMark(note.Imposes[0]) == nil:
+		return fmt.Errorf("%w: the leader has kept a statement that was interrupted", replicated.ErrDiverged)
+	case note.Sum != nil:
+		r.sumAsFollower(note.Sum)
+	}
+	return r.log.Control(e)
+}
+
+// OpenForRows implements applier.RowHost. It passes over the tables that each replica has for itself.
+func (f *follower) OpenForRows(schema, name string) (*planner.Source, error) {
+	source, err := f.rowHost.OpenForRows(schema, name)
+	if err == nil && !source.Table.Transactional() && !isReplicatedTable(source) {
+		return nil, applier.ErrSkipTable
+	}
+	return source, err
+}
+
+// RunRows implements applier.RowHost. commitRows has begun the statement.
+func (f *follower) RunRows(h binlog.Header, flags uint16, do func() error) error {
+	return f.rowHost.RunRows(h, flags, do)
+}
+
+// commitRows applies the row events of entries with rows, unless that is nil, and commits them with the entries.
+func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowApplier) error {
+	var failure error // with its causes, which the statement reduces to a code
+	err := f.runAsStatement(rowEventText, func() error {
+		f.txn.Begin(false) // fails only with a snapshot
+		for i := 0; i < len(entries) && rows != nil && failure == nil; i++ {
+			failure = applyRowEvents(rows, entries[i].Events)
+		}
+		if failure == nil && len(entries[0].Note) > 0 {
+			failure = f.replica.dir.SyncMyISAM()
+		}
+		if failure != nil {
+			f.txn.Rollback()
+			return failure
+		}
+		for i := range entries {
+			if p := entries[i].Source; p != nil {
+				f.txn.CarrySource(*p, true)
+			}
+		}
+		f.applied.Entries = entries
+		f.txn.CarryRecord(&f.applied)
+		failure, f.applied.Entries = f.txn.Commit(), nil
+		return failure
+	})
+	return firstError(failure, err)
+}
+
+func applyRowEvents(rows *applier.RowApplier, events []byte) error {
+	for len(events) > 0 {
+		event, rest, err := binlog.CutEvent(events)
+		if err != nil {
+			return err
+		}
+		if kind := binlog.TypeOfEvent(event); kind == binlog.TableMapEvent || kind.IsRows() {
+			if _, err := rows.Add(event); err != nil {
+				return err
+			}
+		}
+		events = rest
+	}
+	return rows.Flush()
+}
+
+// applyNoted applies one entry that has work which cannot be rolled back.
+func (f *follower) applyNoted(entries []replicated.Entry, note *replicaNote) error {
+	r, e := f.replica, &entries[0]
+	var held []string
+	defer f.locks.manager.Release(&f.locks.owner, &held)
+	err := f.runAsStatement(rowEventText, func() error { // a global read lock must not come between the work and its position
+		err := f.locks.manager.Acquire(&f.locks.owner, mdl.GlobalKey, mdl.SharedWrite, &held)
+		if err == nil && note.Remedy == remedyDrop && len(note.Objects) > 0 && r.log.FindMark(e.Mark) == nil { // nor a reader between a table and its rows
+			err = f.locks.manager.Acquire(&f.locks.owner, note.Objects[0].Schema+"."+note.Objects[0].Name, mdl.Exclusive, &held)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	rows, err := f.doMarkedWork(e, note)
+	if err == nil {
+		err = f.commitRows(entries, rows)
+	}
+	if err != nil {
+		return err
+	}
+	r.server.tables.EmptyMemoryTables() // ALTER TABLE may have filled one
+	return r.dir.Commits().Sync()       // so that a crash rarely finds the mark
+}
+
+// doMarkedWork runs an entry's statements under a mark, as far as the directory lacks their work. It returns the applier
+// for the entry's rows, or nil if they are there.
+func (f *follower) doMarkedWork(e *replicated.Entry, note *replicaNote) (*applier.RowApplier, error) {
+	r := f.replica
+	m := r.log.FindMark(e.Mark)
+	switch {
+	case m == nil && e.Mark != 0:
+		in := binlog.Intent{Remedy: note.Remedy, Objects: slices.Clone(note.Objects)}
+		for i := range in.Objects {
+			o := &in.Objects[i]
+			o.Digest, o.TableID = r.server.digest(o), r.server.tableID(o)
+		}
+		if note.Remedy == remedyRows {
+			in.Objects = []binlog.ObjectState{{Kind: objectTable, Schema: mysqlSchema}}
+		}
+		if err := r.log.SetMark(replicated.Mark{ID: e.Mark, Follower: true, Intent: in}); err != nil {
+			return nil, err
+		}
+	case m == nil:
+	case m.Intent.Remedy == remedyDrop:
+		if err := r.dropCreated(&m.Intent); err != nil {
+			return nil, err
+		}
+	case !m.Follower: // this replica proposed the entry when the work was done
+		return nil, nil
+	case note.Remedy == remedyRows:
+		return applier.NewRowApplier(f, applier.RowOptions{Variables: idempotentSettings()}), nil
+	case r.server.countChanged(m.Intent.Objects) > 0:
+		return nil, f.finishInterrupted(e, note, &m.Intent)
+	}
+	return f.rows, f.runStatements(e, note)
+}
+
+// finishInterrupted completes the statement of an entry, which had begun to take effect before a crash.
+func (f *follower) finishInterrupted(e *replicated.Entry, note *replicaNote, in *binlog.Intent) error {
+	if note.Catalog { // its statements replace or delete rows, unless they rename accounts
+		if slices.ContainsFunc(note.System, func(text []byte) bool { return bytes.HasPrefix(text, []byte("UPDATE ")) }) {
+			return fmt.Errorf("%w: a crash interrupted the renaming of accounts", replicated.ErrDiverged)
+		}
+		return f.runStatements(e, note)
+	}
+	if note.Remedy == remedyFinish || note.Remedy == remedyRepeat {
+		if err := f.runStatements(e, note); isTemporaryFailure(err) { // otherwise it reports what is gone already
+			return err
+		}
+	}
+	if !slices.Equal(f.replica.outcomeOf(in.Objects), note.Objects) {
+		return fmt.Errorf("%w: a crash interrupted a statement on %s.%s", replicated.ErrDiverged, in.Objects[0].Schema, in.Objects[0].Name)
+	}
+	return nil
+}
+
+// runStatements repeats what the leader has done for an entry, except for its rows.
+func (f *follower) runStatements(e *replicated.Entry, note *replicaNote) error {
+	if !note.Catalog && !note.Advice && len(note.Objects) == 0 {
+		return nil
+	}
+	zone, err := zoneOf(note.Zone)
+	if err != nil {
+		return err
+	}
+	if note.Catalog {
+		return f.replica.runSystemWrites(note, zone)
+	}
+	for events := e.Events; len(events) > 0 && err == nil; {
+		var event []byte
+		if event, events, err = binlog.CutEvent(events); err == nil && binlog.TypeOfEvent(event) == binlog.QueryEvent {
+			err = f.runDefinition(event, note, zone)
+		}
+	}
+	if note.Advice {
+		return nil
+	}
+	return err
+}
+
+func (f *follower) runDefinition(event []byte, note *replicaNote, systemZone *time.Location) (err error) {
+	q := &applier.Statement{}
+	if q.Header, err = binlog.ParseHeader(event); err == nil {
+		err = q.Parse(event)
+	}
+	if err != nil || q.IsBegin() || q.IsCommit() || q.Header.Flags&binlog.FlagSuppressUse != 0 && bytes.HasPrefix(q.Text, []byte("SAVEPOINT")) {
+		return err
+	}
+	q.Admit = func(ast.Statement) (bool, error) {
+		if f.variables.Engine = note.Engine; q.TimeZone == "" || sameName(q.TimeZone, "SYSTEM") {
+			f.variables.Zone = systemZone
+		}
+		return true, nil
+	}
+	f.note = note
+	defer func() { f.note = nil }()
+	clear(f.schemaCollations)
+	err = f.RunQuery(q)
+	switch {
+	case err == nil && q.ErrorCode != 0:
+		return fmt.Errorf("'%.200s' succeeds here, and failed on the leader with error %d", q.Text, q.ErrorCode)
+	case err != nil && toMySQLError(err).Code != errno.Code(q.ErrorCode):
+		return fmt.Errorf("'%.200s': %w", q.Text, err)
+	}
+	return nil
+}
+
+// runSystemWrites changes the system tables as the leader did.
+func (r *Replica) runSystemWrites(note *replicaNote, zone *time.Location) error {
+	err := r.server.withInternalSession(func(own *Session) error {
+		own.variables.Timestamp, own.variables.Zone = uint64(note.Now/int64(time.Second)), zone
+		for _, statement := range note.System {
+			if err := own.Run(statement, results.Discard{}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return r.reloadCatalogs()
+}
+
+// reloadCatalogs reads accounts, routines, events and plugins from the system tables again.
+func (r *Replica) reloadCatalogs() (err error) {
+	s := r.server
+	if a := s.accounts.Load(); a != nil && s.hasSystemTable("user") {
+		err = s.loadAccounts(a)
+	}
+	routines, events := s.routines.List(), s.events.List()
+	if err = errors.Join(err, s.loadPrograms()); err != nil {
+		return err
+	}
+	for _, old := range routines { // those that were read are new objects
+		if s.routines.Get(old.Schema, old.Name, old.Function) == old && s.hasSystemTable("proc") {
+			s.routines.Drop(old)
+		}
+	}
+	for _, old := range events {
+		if s.events.Get(old.Schema, old.Name) == old && s.hasSystemTable("event") {
+			s.events.Drop(old)
+		}
+	}
+	return s.readSystemTable("plugin", "SELECT name FROM mysql.plugin", func(row []values.Value) {
+		if name := strings.ToLower(string(row[0].Bytes())); PluginLibraries[name] != "" {
+			s.variables.SetInstalled(name, true)
+		}
+	})
+}
+
+// watchBlockers ends the sessions whose locks keep entries from being applied for long, until stop is called.
+func (r *Replica) watchBlockers() (stop func()) {
+	done := make(chan struct{})
+	timer := time.AfterFunc(blockedCheckInterval, func() {
+		for checks := map[uint64]int{}; ; {
+			checks = r.checkBlockers(checks)
+			select {
+			case <-done:
+				return
+			case <-time.After(blockedCheckInterval):
+			}
+		}
+	})
+	return func() {
+		timer.Stop()
+		close(done)
+	}
+}
+
+// checkBlockers returns in how many checks in a row each session has blocked the log, and ends those at the limit.
+func (r *Replica) checkBlockers(before map[uint64]int) map[uint64]int {
+	s, now := r.server, map[uint64]int{}
+	for _, w := range append(s.MetadataLockWaits(), r.dir.LockWaits()...) {
+		s.mu.Lock()
+		waiter, blocker := s.sessions[w.Waiter], s.sessions[w.Blocker]
+		s.mu.Unlock()
+		if waiter != nil && waiter.replica != nil || blocker == nil || blocker.client.follower {
+			continue
+		}
+		if now[w.Blocker] = before[w.Blocker] + 1; now[w.Blocker] >= blockedChecksMax {
+			r.warn(fmt.Sprintf("connection %d is closed, because its locks keep this replica from applying the log", w.Blocker))
+			if blocker.Interrupt(); blocker.disconnect != nil {
+				blocker.disconnect()
+			}
+		}
+	}
+	return now
+}

@@ -1,0 +1,151 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/ddl"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/parser"
+	"github.com/pandabeardb/panda/disk/sql/partitions"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/recorder"
+)
+
+// These hooks make DDL give the same table on all replicas.
+
+func isMemoryTable(t *disk.Table) bool {
+	engine := partitions.Engine(t)
+	return sameName(engine, "MEMORY") || sameName(engine, "HEAP")
+}
+
+// isReplicatedTable reports whether all replicas have a table's rows. MyISAM is for the system tables.
+func isReplicatedTable(source *planner.Source) bool {
+	engine := partitions.Engine(source.Table)
+	return (sameName(engine, "InnoDB") || sameName(engine, "MyISAM")) && !recorder.IsLogTable(source.Schema, source.Name)
+}
+
+// replicaEngine returns the engine that a permanent table gets in a cluster if a statement asks for one.
+func (s *Session) replicaEngine(engine, schema, table string) (string, error) {
+	switch known := ddl.CanonicalEngineName(engine); {
+	case known == "" || known == "InnoDB" || known == "MEMORY" || schema == mysqlSchema && known != "MRG_MYISAM":
+		return engine, nil
+	case known == "MRG_MYISAM":
+		return "", errno.New(errno.NotSupportedYet, "MERGE tables in a cluster")
+	}
+	s.warn("Warning", errno.New(errno.WarnUsingOtherHandler, "InnoDB", table))
+	return "InnoDB", nil
+}
+
+// withReplicatedEngine runs DDL with InnoDB in the place of the engines that are not replicated, both in the statement
+// and as the default.
+func (s *Session) withReplicatedEngine(statement ast.Statement, run func(ast.Statement) error) (err error) {
+	var options *ast.TableOptions
+	var table *ast.TableName
+	switch q := statement.(type) {
+	case *ast.CreateTable:
+		if c := *q; !c.Temporary {
+			statement, options, table = &c, &c.Options, c.Table
+		}
+	case *ast.AlterTable:
+		if c := *q; !s.isTemporary(s.resolveSchema(c.Table.Schema), c.Table.Name) {
+			statement, options, table = &c, &c.Options, c.Table
+		}
+	}
+	if table == nil {
+		return run(statement)
+	}
+	schema, standard := s.resolveSchema(table.Schema), s.variables.Engine
+	defer func() { s.variables.Engine = standard }()
+	create, creates := statement.(*ast.CreateTable)
+	switch named := ddl.CanonicalEngineName(options.Engine) != ""; {
+	case named:
+		options.Engine, err = s.replicaEngine(options.Engine, schema, table.Name)
+	case creates && create.Like == nil || options.Engine != "" && s.evalSession.Mode&eval.ModeNoEngineSubstitution == 0:
+		s.variables.Engine, err = s.replicaEngine(standard, schema, table.Name)
+	}
+	if err != nil {
+		return err
+	}
+	return run(statement)
+}
+
+// replicaLike is withReplicatedEngine for the definition that CREATE TABLE … LIKE has copied.
+func (s *Session) replicaLike(t *disk.Table, temporary bool) (err error) {
+	if s.server.replica != nil && !temporary {
+		t.Engine, err = s.replicaEngine(t.Engine, t.Schema, t.Name)
+	}
+	return err
+}
+
+// lockMissing locks the names that DROP will find missing. Otherwise a table could be created and logged in between,
+// and followers would drop it.
+func (rs *replicaSession) lockMissing(tables []*ast.TableName) error {
+	s := rs.session
+	for _, t := range tables {
+		schema := s.resolveSchema(t.Schema)
+		if _, err := s.server.tables.ResolveName(schema, t.Name); len(tables) == 1 || !errno.IsNoSuchTable(err) || s.isTemporary(schema, t.Name) || s.locks.lockedTables != nil {
+			continue
+		}
+		if err := firstError(s.locks.beginWrite(), s.locks.acquire(schema+"."+t.Name, mdl.Exclusive)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// prepareDefinition is called before a leader runs DDL.
+func (rs *replicaSession) prepareDefinition(statement ast.Statement) error {
+	switch q := statement.(type) {
+	case *ast.DropTable:
+		if !q.Temporary {
+			return rs.lockMissing(q.Tables)
+		}
+	case *ast.DropView:
+		return rs.lockMissing(q.Views)
+	}
+	return nil
+}
+
+// pinAlter gives ALTER TABLE the leader's time and AUTO_INCREMENT counter. details may be nil.
+func (s *Session) pinAlter(details *disk.Details) {
+	switch f := s.client.replicator; {
+	case s.replica != nil && details != nil:
+		s.replica.note.Counter = details.AutoIncrement
+	case f != nil && f.note != nil:
+		if s.evalSession.Now = time.Unix(0, f.note.Now).In(s.evalSession.Zone); details != nil {
+			details.AutoIncrement = f.note.Counter
+		}
+	}
+}
+
+// replicaCopyOrder returns the order in which ALTER TABLE must copy rows. Replicas store the rows of a table without a
+// key in different orders, so that they would number them differently, or keep different ones of several duplicates.
+func (s *Session) replicaCopyOrder(source *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, ignore bool) ([]ast.OrderItem, error) {
+	if s.server.replica == nil || s.isTemporary(source.Schema, source.Name) {
+		return ordered, nil
+	}
+	if !isReplicatedTable(source) && isReplicatedTable(&planner.Source{Schema: source.Schema, Name: source.Name, Table: &d.Table}) && source.Rows.Count() > 0 {
+		return nil, errno.New(errno.NotSupportedYet, "converting a table whose rows only the leader has; use CREATE TABLE ... SELECT")
+	}
+	numbers := slices.ContainsFunc(d.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
+	if !numbers && !ignore || sameName(partitions.Engine(source.Table), "InnoDB") && ddl.HasNotNullUniqueKey(source.Table) {
+		return ordered, nil
+	}
+	var byValue, byBytes []string // values that a collation takes as equal still differ
+	for i := range source.Table.Columns {
+		name := frm.QuoteIdentifier(source.Table.Columns[i].Name)
+		byValue, byBytes = append(byValue, name), append(byBytes, "MD5("+name+")")
+	}
+	q, _, err := parser.Parse([]byte("DELETE FROM t ORDER BY "+strings.Join(append(byValue, byBytes...), ",")), s.server.viewDialect)
+	if err != nil {
+		return nil, err
+	}
+	return append(slices.Clip(ordered), q.(*ast.Delete).Order...), nil
+}

@@ -1,0 +1,65 @@
+package sql
+
+import (
+	"encoding/binary"
+	"math"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/binlog"
+)
+
+// A replicaNote is what an entry tells the other replicas besides its events. It is stored in the log as JSON.
+type replicaNote struct {
+	// Of DDL. Followers run the statement if it has objects.
+	Objects []binlog.ObjectState `json:",omitempty"` // with the digests that outcomeOf gave after the statement
+	Remedy  string               `json:",omitempty"`
+	Advice  bool                 `json:",omitempty"` // it changes no data, as ANALYZE or FLUSH: followers run it and ignore errors
+	Engine  string               `json:",omitempty"` // the session's default
+	Now     int64                `json:",omitempty"` // in nanoseconds
+	Zone    []zoneSpan           `json:",omitempty"` // the leader's system time zone
+	Counter uint64               `json:",omitempty"` // AUTO_INCREMENT of the table before ALTER TABLE
+
+	// Of a change of accounts, routines, events or plugins. Followers run these statements, and not the logged one.
+	Catalog bool     `json:",omitempty"`
+	System  [][]byte `json:",omitempty"`
+
+	// Of entries without events.
+	BeginsTerm bool        `json:",omitempty"`
+	Imposes    []uint64    `json:",omitempty"` // marks whose work the leader keeps: whoever lacks them needs a copy
+	Sum        *sumRequest `json:",omitempty"`
+}
+
+// remedyRows is the remedy of a mark for rows of MyISAM tables, which cannot be told from the tables.
+const remedyRows = "rows"
+
+// A zoneSpan is the first second of an offset from UTC, and that offset.
+type zoneSpan [2]int32
+
+// describeZone returns the offsets that a zone has within the range of TIMESTAMP.
+func describeZone(zone *time.Location) (spans []zoneSpan) {
+	for at := time.Unix(0, 0); !at.IsZero() && at.Unix() <= math.MaxInt32; {
+		_, offset := at.In(zone).Zone()
+		spans = append(spans, zoneSpan{int32(at.Unix()), int32(offset)})
+		_, at = at.In(zone).ZoneBounds()
+	}
+	return spans
+}
+
+// zoneOf is the inverse of describeZone. The time package builds zones only from the format of RFC 8536.
+func zoneOf(spans []zoneSpan) (*time.Location, error) {
+	var times, kinds, types []byte
+	known := map[int32]byte{}
+	for _, span := range spans {
+		if _, ok := known[span[1]]; !ok {
+			known[span[1]] = byte(len(known))
+			types = append(binary.BigEndian.AppendUint32(types, uint32(span[1])), 0, 0)
+		}
+		times, kinds = binary.BigEndian.AppendUint32(times, uint32(span[0])), append(kinds, known[span[1]])
+	}
+	const names, reservedBytes = "SYSTEM\x00", 16
+	data := append([]byte("TZif"), make([]byte, reservedBytes)...)
+	for _, count := range []int{0, 0, 0, len(spans), len(known), len(names)} {
+		data = binary.BigEndian.AppendUint32(data, uint32(count))
+	}
+	return time.LoadLocationFromTZData("SYSTEM", append(append(append(append(data, times...), kinds...), types...), names...))
+}

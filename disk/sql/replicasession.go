@@ -1,0 +1,243 @@
+package sql
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/disk/sql/variables"
+)
+
+// catchUpWaitMax is how long a read-only session waits for a leader, and for its replica to catch up.
+const catchUpWaitMax = 10 * time.Second
+
+// The errors of statements on a replica. They are compared by identity.
+var (
+	// ErrNotLeader means that the statement has committed nothing, and that no transaction was open.
+	ErrNotLeader = clusterError(errno.GetTemporaryErrmsg, "This node does not lead the shard; try again")
+	// ErrRolledBack means that the open transaction has ended with the leadership, and has committed nothing.
+	ErrRolledBack = clusterError(errno.LockDeadlock, "The shard's leader has changed; try restarting transaction")
+	// ErrOutcomeUnknown means that the statement, or a part of it, may be committed.
+	ErrOutcomeUnknown = clusterError(errno.ErrorDuringCommit, "The shard's leader changed during the commit, which may or may not have succeeded")
+	// ErrNoMajority means that a read-only session cannot know that its replica is current.
+	ErrNoMajority = clusterError(errno.GetTemporaryErrmsg, "This replica cannot catch up with a majority of the shard; SET panda_stale_reads = 1 reads what it has")
+)
+
+func clusterError(code errno.Code, text string) *errno.Error {
+	return &errno.Error{Code: code, State: errno.State(code), Text: text}
+}
+
+// A replicaSession is the part of a client's session that knows that the server is a replica.
+type replicaSession struct {
+	*Replica
+	session *Session
+	tenure  *tenure     // nil: the session only reads
+	busy    atomic.Bool // it runs a statement, or has a transaction or locked tables
+
+	depth          int  // of nested calls of begin
+	wasTransaction bool // when the statement began
+	leftChanges    bool // the statement has changed the directory, and the log may lack that
+	left           bool // it is closed
+	leaderMarks
+}
+
+// joinReplica binds a new session to the current tenure, unless it only reads.
+func (s *Session) joinReplica() error {
+	r, c := s.server.replica, s.client
+	if r == nil || c.internal || c.follower {
+		return nil
+	}
+	rs := &replicaSession{Replica: r, session: s}
+	if !c.ReadOnly {
+		if rs.tenure = r.tenure.Load(); rs.tenure == nil {
+			return ErrNotLeader
+		}
+	}
+	if rs.count().Add(1); rs.isOver() { // in this order, so that whoever ends the sessions waits for this one
+		rs.count().Add(-1)
+		return ErrNotLeader
+	}
+	s.replica = rs
+	return nil
+}
+
+// leaveReplica is the last thing that a session does.
+func (s *Session) leaveReplica() {
+	if rs := s.replica; rs != nil && !rs.left {
+		rs.left = true
+		rs.count().Add(-1)
+	}
+}
+
+func (rs *replicaSession) count() *atomic.Int64 {
+	if rs.tenure == nil {
+		return &rs.readers
+	}
+	return &rs.tenure.sessions
+}
+
+func (rs *replicaSession) isOver() bool {
+	if rs.tenure == nil {
+		return rs.closing.Err() != nil
+	}
+	return rs.tenure.over.Load()
+}
+
+// begin is called before each statement, which is nil for other commands. A lease or a read index at this moment makes
+// the statement's reads current: whatever they see later was committed, and includes all that was acknowledged before.
+func (rs *replicaSession) begin(statement ast.Statement) error {
+	if rs.depth++; rs.depth > 1 {
+		return nil
+	}
+	s, t := rs.session, rs.tenure
+	rs.wasTransaction, rs.leftChanges = s.txn.Active(), false
+	if t == nil {
+		return rs.catchUp(statement)
+	}
+	s.variables.BinaryLog, s.variables.BinlogFormat, s.binlog.Proposed = true, variables.FormatRow, false
+	if s.client.replicator == nil && !rs.busy.Swap(true) && t.draining.Load() {
+		rs.busy.Store(false)
+		<-t.ctx.Done()
+	}
+	return rs.confirm()
+}
+
+// confirm returns an error unless the session's tenure lasts and has the lease.
+func (rs *replicaSession) confirm() error {
+	t := rs.tenure
+	if t.over.Load() {
+		return ErrNotLeader
+	}
+	if !rs.consensus.Leased(t.term) && rs.consensus.Confirm(t.ctx, t.term) != nil {
+		rs.abdicate()
+		return ErrNotLeader
+	}
+	return nil
+}
+
+// abdicate ends the session's tenure.
+func (rs *replicaSession) abdicate() {
+	if !rs.tenure.over.Load() { // it is the current one, since StepDown waits for this session
+		rs.resign()
+	}
+}
+
+// catchUp waits until the replica has all that was committed, if the statement could notice.
+func (rs *replicaSession) catchUp(statement ast.Statement) error {
+	s := rs.session
+	switch {
+	case rs.isOver():
+		return ErrNotLeader
+	case readsNothing(statement):
+		return nil
+	case s.variables.StaleReads:
+	case s.txn.HasSnapshot() || s.locks.lockedTables != nil || s.locks.holdsGlobalReadLock(): // the log may be waiting for it
+	default:
+		ctx, cancel := context.WithTimeout(rs.closing, catchUpWaitMax)
+		defer cancel()
+		if rs.consensus.ReadIndex(ctx) != nil {
+			return ErrNoMajority
+		}
+	}
+	if rs.doubtful.Load() {
+		return ErrNoMajority
+	}
+	return nil
+}
+
+// readsNothing reports whether a statement can reach no table.
+func readsNothing(statement ast.Statement) bool {
+	switch q := statement.(type) {
+	case *ast.EndTransaction, *ast.UnlockTables, *ast.Kill, *ast.Savepoint, *ast.Comment:
+		return true
+	case *ast.Begin:
+		return !q.Snapshot
+	case *ast.SetStatement:
+		return !slices.ContainsFunc(q.Items, func(a ast.Assignment) bool {
+			switch a.Value.(type) {
+			case nil, *ast.Literal, *ast.Column, *ast.SystemVariable:
+				return false
+			}
+			return true
+		})
+	}
+	return false
+}
+
+// end is called when a statement has ended. If the tenure has too, it replaces the error by what the client must know.
+func (rs *replicaSession) end(err error) error {
+	if rs.depth--; rs.depth > 0 || rs.tenure == nil {
+		return err
+	}
+	s := rs.session
+	rs.settleMarks()
+	rs.busy.Store(s.client.replicator == nil && (s.txn.Active() || s.locks.lockedTables != nil))
+	switch {
+	case !rs.tenure.over.Load() || err == nil && !rs.leftChanges:
+		return err
+	case rs.leftChanges || s.binlog.Proposed:
+		return ErrOutcomeUnknown
+	case rs.wasTransaction:
+		return ErrRolledBack
+	}
+	return ErrNotLeader
+}
+
+// recheckSchema is called when USE has not found a database, which the replica may not have applied yet.
+func (rs *replicaSession) recheckSchema(name string) (bool, error) {
+	if err := rs.end(rs.begin(nil)); err != nil {
+		return false, err
+	}
+	return rs.server.hasSchema(name)
+}
+
+// onlyReads reports whether the session may change nothing but its temporary tables.
+func (s *Session) onlyReads() bool { return s.replica != nil && s.replica.tenure == nil }
+
+// changesReplication reports whether a statement changes what replicas share, although read_only permits it.
+func changesReplication(statement ast.Statement) bool {
+	switch q := statement.(type) {
+	case *ast.Replication, *ast.Purge, *ast.Plugin, *ast.Binlog:
+		return true
+	case *ast.Reset:
+		return slices.ContainsFunc(q.What, func(what string) bool { return what != "query cache" })
+	case *ast.Flush:
+		return slices.Contains(q.What, "master") || slices.Contains(q.What, "slave")
+	}
+	return false
+}
+
+// checkReadable refuses a read-only session the tables whose rows only the leader has.
+func (s *Session) checkReadable(source *planner.Source) error {
+	if s.onlyReads() && !s.stmt.inShow && source.Table != nil && isMemoryTable(source.Table) {
+		return errno.New(errno.NotSupportedYet, "reading a MEMORY table on the read port")
+	}
+	return nil
+}
+
+// checkReplicaVariable refuses the settings with which changes would not reach the other replicas as rows.
+func checkReplicaVariable(name string, to *values.Value) error {
+	if to == nil {
+		return nil
+	}
+	text := strings.ToUpper(string(to.Text(nil)))
+	if sameName(name, "sql_log_bin") && (text == "0" || text == "OFF" || text == "FALSE") || sameName(name, "binlog_format") && text != "ROW" && text != "2" {
+		return errno.New(errno.NotSupportedYet, strings.ToLower(name)+" = "+text+" in a cluster")
+	}
+	return nil
+}
+
+// limitIsolation keeps a read-only session from locking the rows that the log changes. Its snapshot is serializable.
+func (s *Session) limitIsolation(level disk.Isolation) disk.Isolation {
+	if s.onlyReads() {
+		return min(level, disk.RepeatableRead)
+	}
+	return level
+}

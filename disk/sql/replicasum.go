@@ -1,0 +1,184 @@
+package sql
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"sync"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// sumsKept is how many sums a follower keeps until the leader asks for them.
+const sumsKept = 16
+
+// A sumRequest has each replica sum a table as of the request's entry.
+type sumRequest struct {
+	ID            uint64
+	Schema, Table string
+}
+
+// tableSums holds a follower's recent sums.
+type tableSums struct {
+	mu      sync.Mutex
+	recent  []*tableSum
+	running sync.WaitGroup
+}
+
+type tableSum struct {
+	id   uint64
+	done chan struct{}
+	text string
+	err  error
+}
+
+// ComparedTables lists the tables and views that must be equal on all replicas.
+func (r *Replica) ComparedTables() (names []datadir.Name, err error) {
+	all, err := r.dir.Tables("")
+	for _, n := range all {
+		if n.Schema != mysqlSchema || n.Table != "event" { // replicas may differ in when an event last ran
+			names = append(names, n)
+		}
+	}
+	return names, err
+}
+
+// SumTable has all replicas sum a table's definition and rows at one index. It returns the leader's sum, and the ID for
+// the followers' AwaitSum.
+func (r *Replica) SumTable(ctx context.Context, schema, table string) (id uint64, sum string, err error) {
+	q := &sumRequest{ID: newMarkID(), Schema: schema, Table: table}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	sum, err = r.sumTable(ctx, &Client{ID: r.server.NextID(), User: "system user", AllPrivileges: true}, cancel, q, func(takeView func()) error {
+		return r.announce(&replicaNote{Sum: q}, takeView)
+	}, func() {})
+	return q.ID, sum, err
+}
+
+// sumAsFollower returns when later entries can no longer affect the sum.
+func (r *Replica) sumAsFollower(q *sumRequest) {
+	sum, fixed := &tableSum{id: q.ID, done: make(chan struct{})}, make(chan struct{})
+	r.sums.mu.Lock()
+	r.sums.recent = append(r.sums.recent[max(len(r.sums.recent)-sumsKept+1, 0):], sum)
+	r.sums.mu.Unlock()
+	r.sums.running.Go(func() {
+		defer close(sum.done)
+		ctx, cancel := context.WithCancel(r.closing)
+		defer cancel()
+		sum.text, sum.err = r.sumTable(ctx, &Client{ID: r.server.NextID(), User: "system user", AllPrivileges: true, internal: true}, cancel, q,
+			func(takeView func()) error {
+				takeView()
+				return nil
+			}, func() { close(fixed) })
+	})
+	select {
+	case <-fixed:
+	case <-sum.done:
+	}
+}
+
+// AwaitSum returns a follower's sum. The follower must have applied the request.
+func (r *Replica) AwaitSum(ctx context.Context, id uint64) (string, error) {
+	r.sums.mu.Lock()
+	recent := r.sums.recent
+	r.sums.mu.Unlock()
+	for _, sum := range recent {
+		if sum.id != id {
+			continue
+		}
+		select {
+		case <-sum.done:
+			return sum.text, sum.err
+		case <-ctx.Done():
+			return "", ctx.Err()
+		}
+	}
+	return "", errors.New("the replica has not summed the table")
+}
+
+// sumTable locks a table, and has atIndex call its argument at the moment of the sum. It calls fixed as soon as the table
+// may be changed again.
+func (r *Replica) sumTable(ctx context.Context, c *Client, hangUp func(), q *sumRequest, atIndex func(takeView func()) error, fixed func()) (sum string, err error) {
+	s, err := r.server.Connect(c, hangUp)
+	if err != nil {
+		return "", err
+	}
+	defer s.Close()
+	defer context.AfterFunc(ctx, s.Interrupt)()
+	s.variables.Isolation = uint8(disk.RepeatableRead)
+	err = s.runAsStatement([]byte("comparing "+q.Schema+"."+q.Table), func() error {
+		var held []string
+		defer s.locks.manager.Release(&s.locks.owner, &held)
+		source, err := s.lockForSum(q, &held)
+		if err != nil {
+			return err
+		}
+		var viewErr error
+		if err = firstError(atIndex(func() { viewErr = s.txn.Begin(true) }), viewErr); err != nil {
+			return err
+		}
+		sum = s.server.digest(&binlog.ObjectState{Kind: objectTable, Schema: q.Schema, Name: q.Table})
+		if source == nil || source.View != nil || !isReplicatedTable(source) {
+			return nil
+		}
+		if source.Table.Transactional() {
+			fixed()
+		}
+		rows, err := s.sumRows(ctx, source)
+		sum += rows
+		return err
+	})
+	return sum, err
+}
+
+// lockForSum keeps a table's definition as it is, and also its rows if it has no read views. It returns nil if there is
+// no such table.
+func (s *Session) lockForSum(q *sumRequest, held *[]string) (*planner.Source, error) {
+	if q.Schema == mysqlSchema && s.replica != nil { // a leader changes the catalogs before it proposes that
+		for _, name := range []string{programsLock, accountsLock} {
+			if err := s.locks.manager.Acquire(&s.locks.owner, name, mdl.Exclusive, held); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if err := s.locks.acquire(q.Schema+"."+q.Table, mdl.SharedRead); err != nil {
+		return nil, err
+	}
+	source, err := s.server.tables.Open(q.Schema, q.Table)
+	if errno.IsNoSuchTable(err) {
+		return nil, nil
+	}
+	if err == nil && source.View == nil {
+		err = s.locks.lockNonTransactional(source)
+	}
+	return source, err
+}
+
+// sumRows returns the number of rows and a sum that does not depend on their order.
+func (s *Session) sumRows(ctx context.Context, source *planner.Source) (string, error) {
+	c, err := s.txn.Scan(source.Rows, &disk.Scan{Index: -1}, disk.LockNone)
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	var count, total uint64
+	var image []byte
+	for h := fnv.New128a(); ; count++ {
+		row, err := c.Next()
+		if err = firstError(err, ctx.Err()); row == nil || err != nil {
+			return fmt.Sprintf(" %d %x", count, total), err
+		}
+		image = binlog.AppendRow(image[:0], source.Table, source.Rows.Form(), row.Values)
+		h.Reset()
+		h.Write(image)
+		image = h.Sum(image[:0])
+		total += binary.BigEndian.Uint64(image) * (binary.BigEndian.Uint64(image[8:]) | 1)
+	}
+}

@@ -1,0 +1,101 @@
+package slave
+
+import (
+	"encoding/json"
+	"errors"
+
+	"github.com/pandabeardb/panda/disk"
+)
+
+// In a cluster only the leader is a slave. The applied position is in the entries of the cluster's log, and so is a
+// sharedState. The files of the slave are the leader's own, and each term makes them anew.
+
+// sharedState is what a new leader needs to go on.
+type sharedState struct {
+	MasterInfo []byte // the file; nil: the cluster is no slave
+	Running    Threads
+}
+
+// Resume makes the slave work on a new leader. stored is what save was last called with, on any replica. If it is nil,
+// the directory has just been adopted, and its files count.
+func (s *Slave) Resume(stored []byte, save func(state []byte) error) error {
+	state := sharedState{Running: Threads{IO: !s.options.SkipStart, SQL: !s.options.SkipStart}}
+	if stored != nil {
+		if err := json.Unmarshal(stored, &state); err != nil {
+			return err
+		}
+	}
+	s.control.Lock()
+	s.closed, s.save = false, save
+	var err error
+	if stored != nil {
+		err = errors.Join(s.removeInfo(s.options.MasterInfo), s.removeInfo(s.options.RelayInfo))
+	}
+	if err == nil && state.MasterInfo != nil {
+		err = s.writeInfo(s.options.MasterInfo, string(state.MasterInfo))
+	}
+	if s.damage = err; err == nil {
+		s.damage = s.load()
+	}
+	damage, configured := s.damage, s.master.Host != ""
+	if damage == nil && configured && stored == nil {
+		err = errors.Join(s.storePosition(), s.share(Threads{}))
+	}
+	s.control.Unlock()
+	if damage != nil {
+		s.options.Log.Error("[mysql] the slave's files cannot be read or written", "error", damage)
+	} else if configured && err == nil && state.Running != (Threads{}) {
+		if _, failed := s.Start(state.Running, Until{}); failed != nil {
+			s.options.Log.Error("[mysql] the slave does not start", "error", failed)
+		}
+	}
+	return err
+}
+
+// Suspend stops the threads and forgets the master, without telling the other replicas.
+func (s *Slave) Suspend() {
+	s.control.Lock()
+	defer s.control.Unlock()
+	s.closed, s.save = true, nil
+	s.join(&s.sql)
+	s.join(&s.io)
+	if s.relay != nil {
+		s.relay.mu.Lock()
+		s.relay.files.Close() // the next term fetches them again
+		s.relay.mu.Unlock()
+	}
+	s.update(func() {
+		s.relay, s.master, s.applied, s.until, s.io.err, s.sql.err = nil, s.defaultMaster(), progress{}, Until{}, nil, nil
+	})
+	s.options.DropTemporaryTables()
+}
+
+// share tells the other replicas the settings, and which threads they are to start. The caller holds control.
+func (s *Slave) share(running Threads) error {
+	if s.save == nil {
+		return nil
+	}
+	state := sharedState{Running: running}
+	lines, err := s.readInfo(s.options.MasterInfo)
+	if err != nil {
+		return err
+	}
+	if s.mu.Lock(); lines != nil {
+		state.MasterInfo = []byte(s.master.format())
+	}
+	state.Running.SQL = running.SQL && s.until == Until{} // another leader would not stop there
+	s.mu.Unlock()
+	text, err := json.Marshal(state)
+	if err != nil {
+		return err
+	}
+	return s.save(text)
+}
+
+// clearPosition removes the stored position, since the files now have it. In a cluster the stored one always counts.
+func (s *Slave) clearPosition() error {
+	if s.options.Replicated {
+		return s.storePosition()
+	}
+	return s.options.Commits.Commit(disk.CommitOptions{Source: &disk.SourcePosition{}})
+}
