@@ -151,6 +151,17 @@ install_mysql57() {
 	missing "MySQL 5.7" "$(tail -n 1 "$work/log")"
 }
 
+# Galera's library, for the comparison of clusters.
+install_galera() {
+	galera=$cache/galera
+	[ -e "$galera/complete" ] && return 0
+	command -v apt-get >/dev/null || return 0 # said above
+	rm -rf "$galera"
+	mkdir -p "$galera"
+	(cd "$work" && apt-get -q download galera-4) >"$work/log" 2>&1 && dpkg -x "$work"/galera-4_*.deb "$galera" && touch "$galera/complete" && return 0
+	missing "Galera" "$(tail -n 1 "$work/log")"
+}
+
 install_server
 install_tools
 install_frameworks
@@ -162,5 +173,6 @@ install_node sequelize 6.37.8
 install_node typeorm 0.3.31
 install_wordpress
 install_mysql57
+install_galera
 "$(dirname "$0")/mysql-follower-peers.sh"
 exit 0

@@ -18,8 +18,13 @@ type Conn struct {
 }
 
 // Dial connects to a Unix socket as a user without a password. The character set is utf8.
-func Dial(socket, user string) (*Conn, error) {
-	conn, err := net.Dial("unix", socket)
+func Dial(socket, user string) (*Conn, error) { return dial("unix", socket, user) }
+
+// DialTCP is Dial for a host and port.
+func DialTCP(address, user string) (*Conn, error) { return dial("tcp", address, user) }
+
+func dial(network, address, user string) (*Conn, error) {
+	conn, err := net.DialTimeout(network, address, startMax)
 	if err != nil {
 		return nil, err
 	}

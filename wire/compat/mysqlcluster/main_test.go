@@ -1,0 +1,5 @@
+package mysqlcluster
+
+import "testing"
+
+func TestMain(m *testing.M) { Main(m) }

@@ -1,0 +1,227 @@
+package mysqlcluster
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+// The ports of every node.
+const (
+	Port     = 3306
+	ReadPort = 3316
+
+	clusterPort  = 21211
+	adminAddress = "127.0.0.1:8088"
+)
+
+// logTailSize is how much of each node's log a failed test prints.
+const logTailSize = 6000
+
+// A Node is one panda serve. Dial and Running are safe for concurrent use.
+type Node struct {
+	Number int    // of its host
+	Dir    string // holds "own" (the data directory from before the cluster) and "cluster"
+	Binary string // what the next Start runs
+
+	t       testing.TB
+	cluster *Cluster
+	cmd     *exec.Cmd
+	exited  chan struct{}
+	running atomic.Bool
+}
+
+// Add prepares another node on a host of its own, and does not start it.
+func (c *Cluster) Add() *Node {
+	c.t.Helper()
+	dir, err := os.MkdirTemp("", "node-") // a socket's path has at most 107 bytes
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	n := &Node{Number: len(c.Nodes) + 1, Dir: dir, Binary: testenv.Binary(c.t), t: c.t, cluster: c}
+	c.AddHost(n.Number)
+	c.Nodes = append(c.Nodes, n)
+	c.t.Cleanup(func() {
+		n.Kill()
+		if log := n.Log(); c.t.Failed() {
+			c.t.Logf("node %d:\n%s", n.Number, log[max(0, len(log)-logTailSize):])
+		}
+		os.RemoveAll(dir)
+	})
+	return n
+}
+
+// Address returns the node's address with a port, such as Port or ReadPort.
+func (n *Node) Address(port int) string {
+	return net.JoinHostPort(n.cluster.IP(n.Number), strconv.Itoa(port))
+}
+
+// Socket returns the path of a Unix socket that is equivalent to Port.
+func (n *Node) Socket() string { return filepath.Join(n.Dir, "socket") }
+
+// Start starts the process, and waits until it takes orders.
+func (n *Node) Start() {
+	n.t.Helper()
+	args := []string{
+		"serve", "--listen", "127.0.0.1:11211", "--redis-listen", "", "--admin", adminAddress,
+		"--mysql-datadir", filepath.Join(n.Dir, "own"), "--mysql-socket", n.Socket(), "--mysql-listen", n.Address(Port),
+		"--cluster-listen", n.Address(clusterPort), "--cluster-dir", filepath.Join(n.Dir, "cluster"), "--set", fmt.Sprint("cluster.host=host", n.Number),
+	}
+	if n.Binary == testenv.Binary(n.t) { // earlier releases have no read port
+		args = append(args, "--mysql-read-listen", n.Address(ReadPort))
+	}
+	if more := n.cluster.options.Args; more != nil {
+		args = append(args, more(n.Number)...)
+	}
+	log, err := os.OpenFile(filepath.Join(n.Dir, "log"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	defer log.Close()
+	cmd, exited := n.cluster.Command(n.Number, n.Binary, args...), make(chan struct{})
+	cmd.Stdout, cmd.Stderr = log, log
+	if err := cmd.Start(); err != nil {
+		n.t.Fatal(err)
+	}
+	n.cmd, n.exited = cmd, exited
+	n.running.Store(true)
+	go func() {
+		if err := cmd.Wait(); n.running.Swap(false) {
+			n.t.Errorf("node %d ended by itself: %v", n.Number, err)
+		}
+		close(exited)
+	}()
+	Await(n.t, fmt.Sprintf("node %d to start", n.Number), func() bool {
+		if !n.Running() {
+			n.t.FailNow()
+		}
+		text, _ := n.TryOrder("status", "--json")
+		return strings.HasPrefix(text, "{")
+	})
+}
+
+// Running reports whether the process exists and is not paused.
+func (n *Node) Running() bool { return n.running.Load() }
+
+// Pid returns the id of the process.
+func (n *Node) Pid() int { return n.cmd.Process.Pid }
+
+func (n *Node) signal(s syscall.Signal, running bool) {
+	if n.cmd != nil {
+		n.running.Store(running)
+		_ = n.cmd.Process.Signal(s) // fails if the process has ended
+	}
+}
+
+// Kill ends the given nodes at the same moment, with SIGKILL.
+func Kill(nodes ...*Node) { end(syscall.SIGKILL, nodes...) }
+
+func end(s syscall.Signal, nodes ...*Node) {
+	for _, n := range nodes {
+		n.signal(s, false)
+	}
+	for _, n := range nodes {
+		if n.cmd != nil {
+			<-n.exited
+			n.cmd = nil
+		}
+	}
+}
+
+// Kill ends the process with SIGKILL, if there is one.
+func (n *Node) Kill() { Kill(n) }
+
+// Stop ends the process as an operator does.
+func (n *Node) Stop() { end(syscall.SIGTERM, n) }
+
+// Pause stops the process with SIGSTOP, until Resume.
+func (n *Node) Pause() { n.signal(syscall.SIGSTOP, false) }
+
+// Resume ends a Pause.
+func (n *Node) Resume() { n.signal(syscall.SIGCONT, true) }
+
+// ShardsDir returns the folder of the node's replicas. Removing it while the node is stopped is a wiped disk.
+func (n *Node) ShardsDir() string { return filepath.Join(n.Dir, "cluster", "mysql") }
+
+// Log returns what all processes of the node have written.
+func (n *Node) Log() string {
+	text, _ := os.ReadFile(filepath.Join(n.Dir, "log")) // empty before the first start
+	return string(text)
+}
+
+// TryOrder runs panda cluster with arguments on the node's host, and returns its standard output.
+func (n *Node) TryOrder(args ...string) (string, error) {
+	var stderr bytes.Buffer
+	cmd := n.cluster.Command(n.Number, n.Binary, append([]string{"cluster", "--at", adminAddress}, args...)...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("node %d: panda cluster %s: %w: %s%s", n.Number, strings.Join(args, " "), err, out, &stderr)
+	}
+	return strings.TrimSpace(string(out)), err
+}
+
+// Order is TryOrder for a command that must succeed.
+func (n *Node) Order(args ...string) string {
+	n.t.Helper()
+	out, err := n.TryOrder(args...)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	return out
+}
+
+// Dial logs in as root, at Port or ReadPort.
+func (n *Node) Dial(port int) (*mysqld.Conn, error) { return mysqld.DialTCP(n.Address(port), "root") }
+
+// Connect returns a connection through the node's Socket, as soon as it accepts one. It is closed when the test ends.
+func (n *Node) Connect() (conn *mysqld.Conn) {
+	n.t.Helper()
+	Await(n.t, fmt.Sprintf("a login at node %d", n.Number), func() bool {
+		conn, _ = mysqld.Dial(n.Socket(), "root")
+		return conn != nil
+	})
+	n.t.Cleanup(func() { conn.Close() })
+	return conn
+}
+
+// Query runs statements that must not fail, on a new connection, and returns their rows as text: values are separated
+// by a space, and rows by a newline.
+func (n *Node) Query(format string, args ...any) string {
+	n.t.Helper()
+	conn := n.Connect()
+	defer conn.Close()
+	conn.Within(Patience)
+	text, err := Text(conn, fmt.Sprintf(format, args...))
+	if err != nil {
+		n.t.Fatalf("node %d: %.200s: %v", n.Number, fmt.Sprintf(format, args...), err)
+	}
+	return text
+}
+
+// Must is Query without a result.
+func (n *Node) Must(format string, args ...any) {
+	n.t.Helper()
+	n.Query(format, args...)
+}
+
+// Text runs statements, and returns their rows as Node.Query does.
+func Text(conn *mysqld.Conn, statements string) (string, error) {
+	var lines []string
+	err := conn.Each(statements, func(values [][]byte) error {
+		lines = append(lines, string(bytes.Join(values, []byte(" "))))
+		return nil
+	})
+	return strings.Join(lines, "\n"), err
+}
