@@ -53,6 +53,7 @@ type nameCollector struct {
 	current       string // the session's database
 	qualifiedOnly int    // above 0, a table without a database is not one of the current database
 	programDepth  int    // above 0, it walks the body of a stored program
+	tables        int
 	readsCatalog  bool
 	readsFiles    bool // information_schema.FILES, which is empty in every shard; mysqldump asks it about all its databases
 }
@@ -206,6 +207,7 @@ func (c *nameCollector) definition(node any) bool {
 }
 
 func (c *nameCollector) table(t *ast.TableName) {
+	c.tables++
 	if strings.EqualFold(t.Schema, infoschema.Schema) || t.Schema == "" && strings.EqualFold(c.current, infoschema.Schema) {
 		if !strings.HasSuffix(strings.ToUpper(t.Name), "_PRIVILEGES") { // all shards have the same accounts
 			c.readsCatalog, c.affinity = true, max(c.affinity, prefersDefault)
@@ -272,6 +274,9 @@ func (c *nameCollector) show(q *ast.Show) {
 // finish drops the conditions that do not choose a shard.
 func (c *nameCollector) finish(statement ast.Statement) {
 	only := onlyTable(statement)
+	if c.tables > 1 { // in a subquery
+		only = nil
+	}
 	switch {
 	case only != nil && only.Schema == mysqlSchema && (only.Name == "proc" || only.Name == "event") && len(c.conditions) > 0:
 		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return name == mysqlSchema }) // routines lie with their database
