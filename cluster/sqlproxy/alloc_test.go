@@ -7,15 +7,13 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/results"
-	"github.com/pandabeardb/panda/internal/invariant"
+	"github.com/pandabeardb/panda/internal/alloctest"
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
 // Neither the local nor the remote path adds an allocation to those of the statement.
 func TestNoAllocations(t *testing.T) {
-	if invariant.Enabled {
-		t.Skip("the race detector allocates")
-	}
+	alloctest.SkipUnderRace(t)
 	c := startCluster(t, time.Minute)
 	c.connect(t, 1, "root", "").expect("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v CHAR(9)); INSERT INTO d.t VALUES (1, 'a')")
 	count := func(node route.NodeID, e mysql.Engine) float64 {

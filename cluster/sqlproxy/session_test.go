@@ -109,7 +109,8 @@ func testKill(t *testing.T, c *testCluster, conn *client) {
 		t.Error("KILL QUERY has not interrupted SLEEP")
 	}
 	c.elect(sql.HomeShard, 2) // the connection has no session on any server now
-	killer.expect("SELECT COUNT(*) FROM information_schema.processlist WHERE id = " + id + " -> 1\nKILL " + id)
+	killer.await("SELECT COUNT(*) FROM information_schema.processlist WHERE id = "+id, "1")
+	killer.expect("KILL " + id)
 	conn.expect("SELECT 1 -> closed")
 	killer.await("KILL "+id, "error 1094")
 }
