@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
@@ -33,6 +34,9 @@ type Dir struct {
 	descriptors *descriptorCache // disk, as its concrete type
 	snapshots   *snapshotFS      // below descriptors
 
+	syncKeepsName bool                   // see syncKeepsName
+	creating      atomic.Pointer[string] // the path of the table whose .frm file is not valid yet
+
 	ddlMu  sync.Mutex // serializes changes of definitions
 	locks  []*os.File
 	innodb func() (*innodb.Engine, error)
@@ -53,6 +57,8 @@ type Options struct {
 	// LogFiles and LogFileBytes size the redo log of a new directory; 0: MySQL's default.
 	LogFiles     int
 	LogFileBytes int64
+	// SyncKeepsName says that syncing a new file also makes its name durable. Open finds that out by itself.
+	SyncKeepsName bool
 	// Replica opens the directory for a cluster. Without it, Write is refused for a directory that has a ReplicaFile.
 	Replica bool
 	// Budget is memory that several directories share. It replaces PoolBytes.
@@ -100,6 +106,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	descriptors := newDescriptorCache(snapshots)
 	folder = descriptors
 	d := &Dir{path: path, disk: folder, descriptors: descriptors, snapshots: snapshots, o: o}
+	d.syncKeepsName = o.SyncKeepsName || path != "" && syncKeepsName(path)
 	if o.Write && !o.Replica && d.exists(ReplicaFile) {
 		return nil, ErrReplica
 	}
@@ -121,9 +128,9 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		return nil, err
 	}
 	d.innodb = sync.OnceValues(func() (*innodb.Engine, error) {
-		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, Replicated: o.Replica, ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
+		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
-			err = d.recoverDDL(e)
+			err = errors.Join(d.recoverDDL(e), d.settleAll(e))
 		}
 		return e, err
 	})
@@ -269,7 +276,7 @@ func (d *Dir) listFRMFiles(folder string) (names []string, err error) {
 		if !ok && !d.o.Write {
 			name, ok = strings.CutSuffix(f.Name(), ".FRM")
 		}
-		if ok && !strings.HasPrefix(name, "#sql") && !isForeignFile(name) {
+		if ok && !strings.HasPrefix(name, "#sql") && !isForeignFile(name) && !d.isBeingCreated(folder+"/"+name) {
 			names = append(names, name)
 		}
 	}
@@ -279,7 +286,7 @@ func (d *Dir) listFRMFiles(folder string) (names []string, err error) {
 // Find looks up a table by name. In read-only mode, case matters only if two names differ by it. An empty schema
 // searches all databases.
 func (d *Dir) Find(schema, table string) (Name, error) {
-	if exact := PathOf(schema, table); d.o.Write && schema != "" && !d.singleSchema && d.exists(exact+".frm") {
+	if exact := PathOf(schema, table); d.o.Write && schema != "" && !d.singleSchema && d.exists(exact+".frm") && !d.isBeingCreated(exact) {
 		return Name{schema, table, exact}, nil // nothing is listed: there may be many thousand
 	}
 	if d.o.Write && schema != "" && !d.singleSchema && !strings.HasPrefix(schema, "#") && !strings.HasPrefix(table, "#") {

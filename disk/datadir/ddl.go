@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -39,6 +40,15 @@ func (d *Dir) Schemas() (schemas []Schema, err error) {
 		schemas = append(schemas, Schema{collation.TableName(f.Name()), id})
 	}
 	return schemas, nil
+}
+
+// HasSchema reports whether a database exists. It lists no other.
+func (d *Dir) HasSchema(name string) (bool, error) {
+	if folder := collation.FileName(name); collation.TableName(folder) == name && d.o.Write && d.exists(folder+"/"+schemaFile) {
+		return true, nil
+	}
+	all, err := d.Schemas()
+	return slices.ContainsFunc(all, func(s Schema) bool { return s.Name == name }), err
 }
 
 // CreateSchema creates a database, or changes the default collation of an existing one.
@@ -85,17 +95,29 @@ func (d *Dir) checkWritable() error {
 
 const tempSuffix = ".new" // ends the name of a file that will replace another
 
-// writeAtomically writes a small file so that a crash leaves either the old or the new contents.
-func (d *Dir) writeAtomically(name string, data []byte) error {
-	f, err := d.disk.Open(name+tempSuffix, dio.Create)
+// writeFile writes and syncs a small file, or removes it.
+func (d *Dir) writeFile(name string, data []byte) error {
+	f, err := d.disk.Open(name, dio.Create)
 	if err != nil {
 		return err
 	}
-	if err = f.Truncate(0); err == nil {
+	if size, failed := f.Size(); failed != nil || size > 0 {
+		err = f.Truncate(0)
+	}
+	if err == nil {
 		_, err = f.WriteAt(data, 0)
 	}
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, d.disk.Remove(name+tempSuffix))
+		return errors.Join(err, d.disk.Remove(name))
+	}
+	return nil
+}
+
+// writeAtomically writes a small file so that a crash leaves either the old or the new contents.
+func (d *Dir) writeAtomically(name string, data []byte) error {
+	err := d.writeFile(name+tempSuffix, data)
+	if err != nil {
+		return err
 	}
 	if err = d.disk.Rename(name+tempSuffix, name); err != nil {
 		return err
@@ -154,23 +176,18 @@ func (d *Dir) Create(t *disk.Table, details *disk.Details) error {
 	if err != nil {
 		return err
 	}
-	release, err := d.lockForDDL(t)
-	if err != nil {
-		return err
+	if isInnoDB(t) {
+		return d.createInnoDB(t, details, definition)
 	}
-	defer release()
-	return d.runLoggedDDL(t, intentCreate, t.Path, "", func() error {
-		if engine != nil {
-			if err := engine.Create(t, details); err != nil {
-				return err
-			}
+	if engine != nil {
+		if err := engine.Create(t, details); err != nil {
+			return err
 		}
-		err := d.writeAtomically(t.Path+".frm", definition)
-		if err != nil && engine != nil {
-			err = errors.Join(err, engine.Drop(t))
-		}
-		return err
-	})
+	}
+	if err = d.writeAtomically(t.Path+".frm", definition); err != nil && engine != nil {
+		err = errors.Join(err, engine.Drop(t))
+	}
+	return err
 }
 
 // Drop removes a table, which must not be open.
@@ -182,19 +199,15 @@ func (d *Dir) Drop(t *disk.Table) error {
 	if err != nil {
 		return err
 	}
-	release, err := d.lockForDDL(t)
-	if err != nil {
-		return err
+	if isInnoDB(t) {
+		return d.dropInnoDB(t)
 	}
-	defer release()
-	return d.runLoggedDDL(t, intentDrop, t.Path, "", func() error {
-		if engine != nil {
-			if err := engine.Drop(t); err != nil {
-				return err
-			}
+	if engine != nil {
+		if err := engine.Drop(t); err != nil {
+			return err
 		}
-		return d.removeIfExists(t.Path + ".frm")
-	})
+	}
+	return d.removeIfExists(t.Path + ".frm")
 }
 
 // Rename renames a table, which must not be open. to has the new schema and name.
@@ -213,19 +226,15 @@ func (d *Dir) Rename(t, to *disk.Table) error {
 	if err != nil {
 		return err
 	}
-	release, err := d.lockForDDL(t, t)
-	if err != nil {
-		return err
+	if isInnoDB(t) {
+		return d.renameInnoDB(t, to, false)
 	}
-	defer release()
-	return d.runLoggedDDL(t, intentRename, t.Path, to.Path, func() error {
-		if engine != nil {
-			if err := engine.Rename(t, to); err != nil {
-				return err
-			}
+	if engine != nil {
+		if err := engine.Rename(t, to); err != nil {
+			return err
 		}
-		return d.renameDurably(t.Path+".frm", to.Path+".frm")
-	})
+	}
+	return d.renameDurably(t.Path+".frm", to.Path+".frm")
 }
 
 // lockForDDL calls innodb.Engine.LockForDDL if t is an InnoDB table.
@@ -245,22 +254,7 @@ func (d *Dir) Replace(old, by *disk.Table) error {
 	if !isInnoDB(old) || !isInnoDB(by) {
 		return d.exchangeTables(old, by)
 	}
-	e, err := d.innodb()
-	if err != nil {
-		return err
-	}
-	release, err := d.lockForDDL(old, old, by)
-	if err != nil {
-		return err
-	}
-	defer release()
-	return d.runLoggedDDL(old, intentReplace, old.Path, by.Path, func() error {
-		err := e.Replace(old, by)
-		if err == nil {
-			err = d.renameDurably(by.Path+".frm", old.Path+".frm")
-		}
-		return err
-	})
+	return d.renameInnoDB(by, old, true)
 }
 
 // ReferencedBy returns the foreign keys of other tables that refer to an InnoDB table.

@@ -2,7 +2,6 @@ package datadir
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"strings"
@@ -12,9 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb"
 )
 
-// ddlLogFile records a DDL operation before it starts. An InnoDB table is defined in three places: InnoDB's data
-// dictionary, which changes atomically, the tablespace file, and the .frm file. After a crash, the log lets startup
-// make all three agree with the dictionary.
+// ddlLogFile records an operation on a partitioned table before it starts. Earlier releases also recorded there the
+// operations that pending.go now covers.
 const ddlLogFile = "panda-definition"
 
 // Kinds of intents.
@@ -25,37 +23,7 @@ const (
 	intentReplace = "replace"
 )
 
-// runLoggedDDL changes the definition of an InnoDB table so that a crash or an error leaves all of the change or
-// none. For other engines it only calls do.
-func (d *Dir) runLoggedDDL(t *disk.Table, kind, table, other string, do func() error) error {
-	if !strings.EqualFold(t.Engine, "InnoDB") {
-		return do()
-	}
-	d.ddlMu.Lock()
-	defer d.ddlMu.Unlock()
-	e, err := d.innodb()
-	if err == nil {
-		err = e.Failed()
-	}
-	if err != nil {
-		return err
-	}
-	if kind == intentCreate && e.Has(table) || kind == intentRename && e.Has(other) {
-		return do() // which refuses: that table is none of ours
-	}
-	if err := d.writeAtomically(ddlLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n", kind, table, other)); err != nil {
-		return err
-	}
-	if err = do(); err != nil {
-		if e.Failed() == nil {
-			err = errors.Join(err, d.recoverDDL(e))
-		}
-		return err
-	}
-	return errors.Join(d.disk.Remove(ddlLogFile), d.disk.SyncFolder(".")) // it may not come back, when the table has another engine
-}
-
-// recoverDDL completes or undoes the operation in ddlLogFile.
+// recoverDDL completes or undoes an operation that an earlier release has left in ddlLogFile.
 func (d *Dir) recoverDDL(e *innodb.Engine) error {
 	data, err := d.readFile(ddlLogFile)
 	if errors.Is(err, fs.ErrNotExist) {

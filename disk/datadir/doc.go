@@ -7,7 +7,7 @@
 // path of its files.
 //
 //   - ddl.go: creating, dropping, renaming and truncating tables
-//   - ddllog.go, exchange.go, partition.go: crash-safe DDL and its recovery
+//   - pending.go, ddllog.go, exchange.go, partition.go: crash-safe DDL and its recovery
 //   - transaction.go: one transaction across several engines
 //   - composite.go, mergetable.go, mergecursor.go: partitioned and MERGE tables
 //   - descriptors.go: the cache of open file descriptors
@@ -16,13 +16,13 @@
 //
 // # Crash-safe DDL
 //
-// An operation on an InnoDB table or a partitioned table, and the replacement of one table by
-// another, is recorded in a small log file before it starts. When the directory is next opened for
-// writing, an interrupted operation is completed or undone and leftover files are removed.
+// An operation on an InnoDB table leaves a marker file beside the table while it runs (pending.go). One on a
+// partitioned table, or the replacement of a table of another engine, is recorded in a small log file. When
+// the directory is next opened for writing, an interrupted operation is completed or undone and leftover
+// files are removed.
 //
 // # Invariants
 //
-//  1. The engine creates a table's data before its .frm file is written, and drops the data before
-//     the .frm file is removed. A partitioned table is dropped in the opposite order, under the log.
+//  1. A .frm file without a marker or a log belongs to a table whose data exists.
 //  2. Nothing in the directory is written, created or removed unless Options.Write is set.
 package datadir

@@ -135,6 +135,14 @@ func (t *transaction) Update(r disk.OpenTable, row *disk.Row, values [][]byte) e
 	return err
 }
 
+// BeginLoad is innodb.Transaction.BeginLoad. It returns nil for a table of another engine.
+func (t *transaction) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*Load, error) {
+	if _, several := r.(*compositeTable); several || !isInnoDB(r.Table()) {
+		return nil, nil
+	}
+	return t.parts[0].(*innodb.Transaction).BeginLoad(r, skipDuplicates)
+}
+
 // wrapFullError adds the table's name to an out-of-space error.
 func wrapFullError(r disk.OpenTable, err error) error {
 	if errors.Is(err, disk.ErrFull) || errors.Is(err, syscall.ENOSPC) {

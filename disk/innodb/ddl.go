@@ -89,7 +89,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	})
 	if err != nil && made && e.Failed() == nil { // after a fatal error the redo log may contain the table
 		e.store.writing.Lock()
-		err = errors.Join(err, e.dropFile(t.Path+".ibd"))
+		err = errors.Join(err, e.dropFile(t.Path+".ibd"), e.syncFolders(t.Path, t.Path))
 		e.store.writing.Unlock()
 	}
 	return err
@@ -158,7 +158,10 @@ func (e *Engine) createFile(name string, id, flags, pages uint32) (*tablespace.S
 	if err = f.Allocate(0, int64(pages)*page.Size); err == nil {
 		_, err = f.WriteAt(first, 0)
 	}
-	if err = errors.Join(err, f.Sync(), f.Close(), e.disk.SyncFolder(path.Dir(name))); err != nil {
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil && !e.syncKeepsName {
+		err = e.disk.SyncFolder(path.Dir(name))
+	}
+	if err != nil {
 		return nil, errors.Join(err, e.disk.Remove(name))
 	}
 	s, err := e.acquire(name)
@@ -187,7 +190,7 @@ func (e *Engine) dropFile(name string) error {
 	if failed := e.disk.Remove(name); !errors.Is(failed, fs.ErrNotExist) {
 		err = errors.Join(err, failed)
 	}
-	return errors.Join(err, e.disk.SyncFolder(path.Dir(name)))
+	return err
 }
 
 // dropDirtyPages discards the dirty pages of a tablespace that is being removed.
@@ -236,15 +239,21 @@ func (c *catalog) addTable(t *disk.Table, entry *tableEntry) error {
 		if err != nil {
 			return err
 		}
-		column := &t.Columns[i]
-		kind, precise := ColumnType(column)
-		length := column.Pack
-		if column.Type == disk.TypeVarChar {
-			length = column.Length
-		}
-		err = c.insert(systemColumns, c.Columns, id, encodeUint(uint64(i), 4), []byte(column.Name), encodeUint(kind, 4), encodeUint(precise, 4), encodeUint(uint64(length), 4), encodeUint(0, 4))
+		column := describeColumn(&t.Columns[i])
+		err = c.insert(systemColumns, c.Columns, id, encodeUint(uint64(i), 4), []byte(t.Columns[i].Name), encodeUint(column.kind, 4), encodeUint(column.precise, 4), encodeUint(column.length, 4), encodeUint(0, 4))
 	}
 	return err
+}
+
+// A columnEntry is how SYS_COLUMNS describes a column: MTYPE, PRTYPE and LEN.
+type columnEntry struct{ kind, precise, length uint64 }
+
+func describeColumn(c *disk.Column) (e columnEntry) {
+	e.kind, e.precise = ColumnType(c)
+	if e.length = uint64(c.Pack); c.Type == disk.TypeVarChar {
+		e.length = uint64(c.Length)
+	}
+	return e
 }
 
 // addIndexes creates a table's clustered index, and then its secondary indexes in order.
@@ -270,15 +279,21 @@ func (c *catalog) addIndexes(t *disk.Table, entry *tableEntry, s *tablespace.Spa
 
 // addKey creates the index for one key of a table.
 func (c *catalog) addKey(t *disk.Table, key int, kind uint32, entry *tableEntry, s *tablespace.Space) error {
+	unique, fields := describeKey(t, key)
+	return c.addIndex(entry, s, t.Indexes[key].Name, kind|unique, fields)
+}
+
+// describeKey returns a secondary index's type in SYS_INDEXES, and POS and COL_NAME of its rows in SYS_FIELDS.
+func describeKey(t *disk.Table, key int) (kind uint32, fields [][2][]byte) {
 	x := &t.Indexes[key]
 	if x.Unique {
-		kind |= indexUnique
+		kind = indexUnique
 	}
 	prefixes := false
 	for _, p := range x.Parts {
 		prefixes = prefixes || p.Prefix
 	}
-	fields := make([][2][]byte, len(x.Parts))
+	fields = make([][2][]byte, len(x.Parts))
 	for i, p := range x.Parts {
 		position := uint64(i)
 		if prefixes {
@@ -289,7 +304,7 @@ func (c *catalog) addKey(t *disk.Table, key int, kind uint32, entry *tableEntry,
 		}
 		fields[i] = [2][]byte{encodeUint(position, 4), []byte(t.Columns[p.Column].Name)}
 	}
-	return c.addIndex(entry, s, x.Name, kind, fields)
+	return kind, fields
 }
 
 func (c *catalog) addIndex(entry *tableEntry, s *tablespace.Space, name string, kind uint32, fields [][2][]byte) error {
@@ -299,19 +314,46 @@ func (c *catalog) addIndex(entry *tableEntry, s *tablespace.Space, name string, 
 	if err != nil {
 		return err
 	}
-	entry.indexes = append(entry.indexes, indexEntry{id: c.IndexID, name: name, kind: kind, space: s.ID, root: root})
-	err = c.insert(systemIndexes, c.Indexes, encodeUint(entry.id, 8), encodeUint(c.IndexID, 8), []byte(name),
-		encodeUint(uint64(len(fields)), 4), encodeUint(uint64(kind), 4), encodeUint(uint64(s.ID), 4), encodeUint(uint64(root), 4))
+	return c.enterIndex(entry, indexEntry{id: c.IndexID, name: name, kind: kind, space: s.ID, root: root}, fields)
+}
+
+// enterIndex adds an index whose tree exists to the dictionary and to a table's entry.
+func (c *catalog) enterIndex(entry *tableEntry, x indexEntry, fields [][2][]byte) error {
+	entry.indexes = append(entry.indexes, x)
+	err := c.insertIndex(entry.id, &x, len(fields))
 	for _, f := range fields {
 		if err == nil {
-			err = c.insert(systemFields, c.Fields, encodeUint(c.IndexID, 8), f[0], f[1])
+			err = c.insert(systemFields, c.Fields, encodeUint(x.id, 8), f[0], f[1])
 		}
 	}
 	return err
 }
 
+// insertIndex adds a row to SYS_INDEXES.
+func (c *catalog) insertIndex(table uint64, x *indexEntry, fields int) error {
+	return c.insert(systemIndexes, c.Indexes, encodeUint(table, 8), encodeUint(x.id, 8), []byte(x.name),
+		encodeUint(uint64(fields), 4), encodeUint(uint64(x.kind), 4), encodeUint(uint64(x.space), 4), encodeUint(uint64(x.root), 4))
+}
+
 // Drop removes a table.
 func (e *Engine) Drop(t *disk.Table) error {
+	if err := e.DropUnsynced(t); err != nil {
+		return err
+	}
+	return e.syncFolders(t.Path, t.Path)
+}
+
+// syncFolders makes changes to the names of two files durable.
+func (e *Engine) syncFolders(a, b string) error {
+	err := e.disk.SyncFolder(path.Dir(a))
+	if err == nil && path.Dir(a) != path.Dir(b) {
+		err = e.disk.SyncFolder(path.Dir(b))
+	}
+	return err
+}
+
+// DropUnsynced is Drop for a caller that syncs the table's folder afterwards.
+func (e *Engine) DropUnsynced(t *disk.Table) error {
 	entry, err := e.unusedEntry(t)
 	if err != nil {
 		return err
@@ -422,6 +464,9 @@ func (c *catalog) drop(name string, entry *tableEntry) error {
 
 func (c *catalog) dropIndexes(entry *tableEntry) error {
 	_, err := c.remove(systemIndexes, c.Indexes, encodeUint(entry.id, 8))
+	if err == nil {
+		err = c.forgetUnfinished(entry)
+	}
 	for _, x := range entry.indexes {
 		if err == nil {
 			_, err = c.remove(systemFields, c.Fields, encodeUint(x.id, 8))
@@ -432,6 +477,14 @@ func (c *catalog) dropIndexes(entry *tableEntry) error {
 
 // Rename renames a table to the path of to.
 func (e *Engine) Rename(t, to *disk.Table) error {
+	if err := e.RenameUnsynced(t, to); err != nil {
+		return err
+	}
+	return e.syncFolders(to.Path, t.Path)
+}
+
+// RenameUnsynced is Rename for a caller that syncs both folders afterwards.
+func (e *Engine) RenameUnsynced(t, to *disk.Table) error {
 	if e.dictionaryEntry(to.Path) != nil {
 		return fmt.Errorf("%s: %w", to, errTableExists)
 	}
@@ -439,7 +492,7 @@ func (e *Engine) Rename(t, to *disk.Table) error {
 }
 
 // Replace drops a table and puts another in its place. Foreign keys that referenced the old table then reference
-// the new one.
+// the new one. The caller syncs the folder.
 func (e *Engine) Replace(old, by *disk.Table) error {
 	entry, err := e.unusedEntry(old)
 	if err != nil {
@@ -519,10 +572,7 @@ func (e *Engine) renameFile(from, to string) error {
 		e.spaces[to] = s
 	}
 	e.mu.Unlock()
-	if err = e.disk.SyncFolder(path.Dir(to)); path.Dir(from) != path.Dir(to) {
-		err = errors.Join(err, e.disk.SyncFolder(path.Dir(from)))
-	}
-	return err
+	return nil
 }
 
 // Truncate empties a table by recreating its indexes.
@@ -576,7 +626,7 @@ func (e *Engine) recoverFileNames() error {
 	names, err := tablespace.FileNames(e.disk)
 	for at, entry := range e.tables {
 		if have := names[entry.space]; entry.space != 0 && have != "" && have != at+".ibd" && err == nil {
-			err = e.renameFile(have, at+".ibd")
+			err = errors.Join(e.renameFile(have, at+".ibd"), e.syncFolders(at, have))
 		}
 	}
 	return err

@@ -76,10 +76,16 @@ func readDictionary(s *tablespace.Space) (dictionary, error) {
 	}
 	return tables, scanSystemTable(s, systemIndexes, roots.Indexes, func(v [][]byte) error {
 		if t := byID[u(v[0])]; t != nil {
-			t.indexes = append(t.indexes, indexEntry{id: u(v[1]), name: string(v[4]), kind: uint32(u(v[6])), space: uint32(u(v[7])), root: uint32(u(v[8]))})
+			t.indexes = append(t.indexes, parseIndexEntry(v))
 		}
 		return nil
 	})
+}
+
+// parseIndexEntry parses a row of SYS_INDEXES.
+func parseIndexEntry(v [][]byte) indexEntry {
+	u := disk.FormIndex.Uint
+	return indexEntry{id: u(v[1]), name: string(v[4]), kind: uint32(u(v[6])), space: uint32(u(v[7])), root: uint32(u(v[8]))}
 }
 
 // scanSystemTable calls do with every record of a system table.

@@ -33,6 +33,8 @@ type Engine struct {
 
 	foreignKeyCache atomic.Pointer[foreignKeyMap] // nil: must be read again
 
+	syncKeepsName bool
+
 	mode  dio.Mode
 	store *store       // nil: read-only
 	ddlMu sync.RWMutex // held while a table's definition and data disagree
@@ -61,6 +63,8 @@ type Options struct {
 	ChangesBytes int64
 	// Replicated says that the engine will get a disk.ReplicatedLog. Its pages must then hold only committed rows.
 	Replicated bool
+	// SyncKeepsName says that syncing a new file makes its name durable too, so that its folder need not be synced.
+	SyncKeepsName bool
 }
 
 var systemFile = regexp.MustCompile(`(?i)^ibdata(\d+)$`)
@@ -68,7 +72,7 @@ var systemFile = regexp.MustCompile(`(?i)^ibdata(\d+)$`)
 // Open opens the InnoDB files of a data directory and, with Options.Write, runs crash recovery. Without ibdata1
 // every table must have its own file.
 func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
-	e := &Engine{disk: folder, pool: pool, onDamage: o.Damaged, mode: dio.ReadOnly, spaces: map[string]*sharedSpace{}, states: map[string]*tableState{}, foreignKeyOrder: map[string]int{}}
+	e := &Engine{disk: folder, pool: pool, onDamage: o.Damaged, syncKeepsName: o.SyncKeepsName, mode: dio.ReadOnly, spaces: map[string]*sharedSpace{}, states: map[string]*tableState{}, foreignKeyOrder: map[string]int{}}
 	if o.Write {
 		e.mode = 0
 	}
@@ -103,6 +107,9 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
 	}
 	if err == nil && crashed {
 		err = e.recoverFileNames()
+	}
+	if err == nil && o.Write {
+		err = e.recoverBuilds()
 	}
 	if err != nil && o.Damaged != nil {
 		o.Damaged(err) // .ibd files can be read without the dictionary

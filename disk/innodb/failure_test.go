@@ -220,7 +220,7 @@ func TestSyncsOfDefinitions(t *testing.T) {
 		do   func() error
 	}{
 		{"CREATE: the file, its name, the log", 3, func() error { return g.e.Create(&made, nil) }},
-		{"ALTER: the log, the names", 2, func() error { return g.e.Replace(g.r.Table(), &made) }},
+		{"ALTER: the log", 1, func() error { return g.e.Replace(g.r.Table(), &made) }},
 		{"TRUNCATE: the log", 1, func() error { return g.e.Truncate(g.r.Table()) }},
 		{"RENAME: the log, the name", 2, func() error { return g.e.Rename(g.r.Table(), &made) }},
 		{"DROP: the log, the name", 2, func() error { return g.e.Drop(&made) }},

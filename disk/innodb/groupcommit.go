@@ -137,6 +137,7 @@ func (w *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	return w.commit(func() {
 		for _, c := range batch {
 			w.store.MarkCommitted(&c.t.Trx, c.partial)
+			c.t.load.publish()
 		}
 	})
 }
@@ -149,7 +150,13 @@ func (w *mtr) applyBatch(batch []*commitRequest) error {
 	var meter memlimit.Meter
 	limit := w.store.MaxBytes
 	for _, c := range batch {
+		if err := c.t.load.writeRoots(w); err != nil {
+			return err
+		}
 		for _, row := range c.rows {
+			if c.t.load.covers(row.EngineTable()) {
+				continue
+			}
 			drafts := len(w.Copies)
 			err := w.applyRow(row)
 			if errors.Is(err, syscall.ENOSPC) {

@@ -60,6 +60,9 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	if lock == disk.LockNone && t.Options.Isolation == disk.Serializable && !t.Options.ReadOnly {
 		lock = disk.LockShared
 	}
+	if err := t.awaitLoad(l, lock); err != nil {
+		return nil, err
+	}
 	c := &mvccScan{t: t, index: l.indexStates[0], lock: lock, low: s.Low, lowOpen: s.LowOpen, high: s.High, highOpen: s.HighOpen}
 	c.id = c.shortID[:0]
 	if s.Index >= 0 {
@@ -102,7 +105,7 @@ func (c *mvccScan) open(r *openTable, pages *disk.Scan) error {
 		return err
 	}
 	c.pages = under.(*cursor)
-	c.pages.owner = c
+	c.pages.owner, c.done = c, c.lock == disk.LockNone && t.predatesLoad(c.index.state)
 	c.beginUnchanged()
 	return nil
 }

@@ -24,6 +24,7 @@ func (c *mvccScan) Seek(low, high [][]byte) (ok bool, err error) {
 		c.run.open = false
 		return true, err
 	}
+	c.done = c.t.predatesLoad(c.index.state)
 	c.beginUnchanged()
 	return true, nil
 }

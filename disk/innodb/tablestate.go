@@ -16,6 +16,7 @@ import (
 type tableState struct {
 	*openTable
 	mvcc.TableVersions
+	builds
 	indexStates []*indexState // the clustered index first
 	counter     autoIncrement
 	dropped     bool        // its rows are gone; guarded by store.writing

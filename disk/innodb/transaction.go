@@ -18,6 +18,9 @@ type Transaction struct {
 	skipForeignKeys bool   // foreign_key_checks is off
 	cascadeDepth    int    // nesting of the current cascade
 	replacing       bool   // a duplicate of the new row will be changed
+
+	load         *Load         // has built pages that the commit makes reachable; nil: none
+	adoptedLoads []*tableState // see predatesLoad
 }
 
 var errEnded = fmt.Errorf("the transaction has ended")
@@ -52,7 +55,9 @@ func (t *Transaction) writableState(opened disk.OpenTable) (*tableState, error) 
 	if err := r.canWrite(); err != nil {
 		return nil, err
 	}
-	return t.engine.stateOf(r), nil
+	l := t.engine.stateOf(r)
+	t.adoptLoad(l)
+	return l, nil
 }
 
 // stateOf returns a table's in-memory state. A transaction that reached a since-dropped table through a foreign key
@@ -91,6 +96,7 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 	}
 	at := t.Savepoint()
 	if err = t.insert(l, row); err == nil {
+		l.noteChange(nil, row.values, row.id)
 		err = t.undoOnError(at, t.checkReferences(l, nil, row.values))
 	}
 	if err == nil && t.ChangeBytes() > t.store.partialCommitSize() && strings.HasPrefix(l.table.Name, tempTablePrefix) {
@@ -205,6 +211,7 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 	}
 	at, old := t.Savepoint(), row.Values
 	if err = t.update(l, row, now); err == nil {
+		l.noteRowChange(row, now.values)
 		if err = t.checkReferences(l, old, now.values); err == nil {
 			err = t.cascade(l, old, now.values)
 		}
@@ -252,6 +259,7 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 	}
 	at := t.Savepoint()
 	if err = t.remove(l, row); err == nil {
+		l.noteRowChange(row, nil)
 		err = t.undoOnError(at, t.cascade(l, row.Values, nil))
 	}
 	return err
@@ -312,7 +320,7 @@ func (t *Transaction) Undo(to disk.Savepoint) error {
 
 // Rollback discards the changes.
 func (t *Transaction) Rollback() error {
-	if t.Ended != nil {
+	if t.discardLoad(); t.Ended != nil {
 		return nil
 	}
 	if t.store == nil {

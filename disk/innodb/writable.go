@@ -30,10 +30,18 @@ func (r *openTable) checkWritable() error {
 		if x == nil {
 			return fmt.Errorf("%s: key %s: %w", r.table, r.table.Indexes[i].Name, disk.ErrReadOnly)
 		}
-		for _, p := range r.table.Indexes[i].Parts {
-			if c := &r.table.Columns[p.Column]; c.IsText() && !collation.Proved(c.Collation) {
-				return fmt.Errorf("%s: column %s has an order that is not known to be the server's: %w", r.table, c.Name, disk.ErrReadOnly)
-			}
+		if err := checkOrder(r.table, &r.table.Indexes[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkOrder returns an error unless an index would have its entries in the same order as in MySQL.
+func checkOrder(t *disk.Table, x *disk.Index) error {
+	for _, p := range x.Parts {
+		if c := &t.Columns[p.Column]; c.IsText() && !collation.Proved(c.Collation) {
+			return fmt.Errorf("%s: column %s has an order that is not known to be the server's: %w", t, c.Name, disk.ErrReadOnly)
 		}
 	}
 	return nil

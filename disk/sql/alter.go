@@ -17,10 +17,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// execAlterTable executes ALTER TABLE by copying the rows into a new table, which then replaces the old one.
+// execAlterTable executes ALTER TABLE in place, or by copying the rows into a new table that replaces the old one.
 func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
 	schema := s.resolveSchema(q.Table.Schema)
-	source, err := s.lockAndFind(schema, q.Table.Name, mdl.SharedNoWrite)
+	source, err := s.lockAndFind(schema, q.Table.Name, firstAlterLock(q))
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,8 @@ func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
 const alterCopyPrefix = "#sql-"
 
 // alterByCopy creates the new table under an intermediate name, fills it, and replaces the old table with it. stay
-// reports that MySQL 5.5 would leave the rows in place and not check their values.
+// reports that MySQL 5.5 would leave the rows in place and not check their values. Where InnoDB can do that too, nothing
+// is copied.
 func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, ordered []ast.OrderItem, change *ast.AlterSpec, q *ast.AlterTable) (copied uint64, stay bool, err error) {
 	defaults, err := s.tableDefaults(source.Schema)
 	if err != nil {
@@ -133,6 +134,14 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 			err = r.ValidateNew(d, copy)
 		}
 		if err != nil {
+			return 0, false, err
+		}
+	}
+	if dir := s.inPlaceAltererFor(source, d, changes, q); dir != nil && !temporary && change == nil && ordered == nil {
+		return 0, true, s.alterInPlace(dir, source, &d.Table)
+	}
+	if !temporary && firstAlterLock(q) != mdl.SharedNoWrite {
+		if err = s.excludeWriters(source, d); err != nil {
 			return 0, false, err
 		}
 	}

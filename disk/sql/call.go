@@ -272,6 +272,7 @@ func (s *Session) resolveFunctionUnchecked(c *ast.Call, args []eval.Expression) 
 // resolveFunction resolves a call of a stored function for a caller with the given privileges.
 func (s *Session) resolveFunction(c *ast.Call, args []eval.Expression, by *accounts.SecurityContext) (eval.Expression, error) {
 	s.plans.markUncacheable()
+	s.stmt.callsFunction = true
 	r, err := s.findRoutine(ast.CallProcedure{Schema: c.Schema, Name: c.Name}, true)
 	if err == nil {
 		err = privilege.CheckExecute(by, r)

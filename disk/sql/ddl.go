@@ -467,6 +467,9 @@ func (s *Session) insertSelected(q *ast.CreateTable, source *planner.Source, que
 		return nil, err
 	}
 	i := dml.NewCreateSelect(w, query, q.Replace)
+	if !q.Temporary {
+		s.allowBulkLoad(i)
+	}
 	return i, s.inTransaction(i.Run)
 }
 

@@ -77,7 +77,9 @@ func (s *Session) execInsert(q *ast.Insert, parameters []values.Value, out Outpu
 	if err != nil {
 		return err
 	}
-	i.Begin(w)
+	if i.Begin(w); q.Query != nil && s.txn.CommitsAfterStatement() {
+		s.allowBulkLoad(i)
+	}
 	if err := s.inTransaction(i.Run); err != nil {
 		return err
 	}
@@ -85,6 +87,14 @@ func (s *Session) execInsert(q *ast.Insert, parameters []values.Value, out Outpu
 		s.evalSession.FoundRows = int64(i.Records)
 	}
 	return s.sendInsertResult(i, out)
+}
+
+// allowBulkLoad lets a statement that commits at its end fill an empty table bottom up, unless a stored program could
+// look at the table meanwhile.
+func (s *Session) allowBulkLoad(i *dml.Insert) {
+	if !s.stmt.callsFunction && !s.calls.inSubStatement() {
+		i.AllowBulkLoad()
+	}
 }
 
 // sendInsertResult sends the row count and the insert ID.

@@ -130,7 +130,9 @@ func (s *Session) execLoadData(q *ast.LoadData, parameters []values.Value, out O
 	if err != nil {
 		return err
 	}
-	l.Begin(w)
+	if l.Begin(w); s.txn.CommitsAfterStatement() && !l.ReadsTarget(p) {
+		s.allowBulkLoad(&l.Insert)
+	}
 	if err := s.inTransaction(func() error { return s.readLoadFile(l, q, out) }); err != nil {
 		return err
 	}

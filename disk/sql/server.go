@@ -2,6 +2,7 @@ package sql
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -241,13 +242,11 @@ func (s *Server) hasSchema(name string) (bool, error) {
 	if s.isVirtual(name) {
 		return true, nil
 	}
-	all, err := s.tables.Dir.Schemas()
-	for _, have := range all {
-		if have.Name == name {
-			return true, err
-		}
+	if d, ok := s.tables.Dir.(*datadir.Dir); ok {
+		return d.HasSchema(name)
 	}
-	return false, err
+	all, err := s.tables.Dir.Schemas()
+	return slices.ContainsFunc(all, func(have datadir.Schema) bool { return have.Name == name }), err
 }
 
 // schemaCollation returns the default collation of a database.

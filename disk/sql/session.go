@@ -73,6 +73,7 @@ type statement struct {
 	usedTable                  bool                     // it names a table, which clears the previous warnings
 	astReusable                bool                     // its AST may run again, so its plan is worth caching
 	inShow                     bool                     // it is a SHOW that is being answered from information_schema
+	callsFunction              bool                     // it calls a stored function
 	inExplain                  bool                     // it is an EXPLAIN
 	outParameters              bool                     // the current result has the OUT parameters of a CALL
 	moreResults                bool                     // another result follows the current one
@@ -81,6 +82,7 @@ type statement struct {
 
 func (st *statement) reset() {
 	st.previousWarnings, st.warnings, st.usedTable = st.warnings, programs.DiagnosticsArea{}, false
+	st.callsFunction = false
 	clear(st.tablesInUse)
 }
 

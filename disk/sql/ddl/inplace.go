@@ -44,3 +44,27 @@ func IsInPlaceAlter(changes []ast.AlterSpec, o *ast.TableOptions, isInnoDB bool)
 		return true
 	})
 }
+
+// KeepsColumnOrder reports whether each column comes from the old one in the same position.
+func (d *Builder) KeepsColumnOrder() bool {
+	for i, from := range d.Origin {
+		if from != i {
+			return false
+		}
+	}
+	return true
+}
+
+// WithoutRenames applies the new names of columns to old, and returns the changes as if it had had them before.
+func WithoutRenames(changes []ast.AlterSpec, old, now *disk.Table) []ast.AlterSpec {
+	changes = slices.Clone(changes)
+	for i := range changes {
+		if c := &changes[i]; c.Kind == ast.ChangeColumn {
+			c.Name = c.Column.Name
+		}
+	}
+	for i := range min(len(old.Columns), len(now.Columns)) {
+		old.Columns[i].Name = now.Columns[i].Name
+	}
+	return changes
+}

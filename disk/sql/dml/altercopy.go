@@ -21,15 +21,26 @@ func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) 
 	for i := range named {
 		named[i] = true // nothing is warned of
 	}
+	w.AllowBulkLoad()
+	defer w.bulk.close()
+	same := w.unchangedColumns(from, origin)
+	made := make([][]byte, len(named))
 	for {
 		row, err := rows.Next()
-		if err != nil || row == nil {
+		if err != nil {
+			return copied, err
+		}
+		if row == nil {
+			skipped, err := w.finishBulkLoad()
+			w.Dropped += int(skipped)
 			return copied, err
 		}
 		w.Row++
-		made := w.newDefaultRow(named)
+		made = w.appendDefaultRow(made[:0], named)
 		for i := 0; i < len(made) && err == nil; i++ {
-			if origin[i] >= 0 {
+			if same[i] && row.Form == w.form {
+				made[i] = row.Values[origin[i]]
+			} else if origin[i] >= 0 {
 				made[i], err = w.convertColumn(from, origin[i], i, row)
 			}
 		}
@@ -54,6 +65,21 @@ func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) 
 		}
 		copied++
 	}
+}
+
+// unchangedColumns marks the new columns of an InnoDB table that can take the bytes of their old ones. Dates are not
+// among them, because the SQL mode may refuse a stored one.
+func (w *Writer) unchangedColumns(from *planner.Source, origin []int) []bool {
+	same := make([]bool, len(origin))
+	for i, at := range origin {
+		if at < 0 || !w.transactional || !from.Table.Transactional() {
+			continue
+		}
+		a, b := &from.Table.Columns[at], &w.table.Columns[i]
+		plain := a.Type.IsInteger() || a.Type.IsBlob() || a.Type == disk.TypeVarChar || a.Type == disk.TypeString || a.Type == disk.TypeDecimal
+		same[i] = plain && a.Type == b.Type && a.Length == b.Length && a.Pack == b.Pack && a.Collation == b.Collation && (a.Flags^b.Flags)&^disk.FlagNoDefault == 0
+	}
+	return same
 }
 
 // isNoPartitionError reports whether err says that a row fits no partition.

@@ -121,7 +121,7 @@ func (i *Insert) Run() (err error) {
 		return err
 	}
 	if i.query != nil {
-		return i.insertSelect(i.query)
+		return i.endBulkLoad(i.insertSelect(i.query))
 	}
 	if err = i.insertValues(); err == nil && i.isDelayed() { // nobody has counted yet
 		i.Copied, i.Records, i.Duplicates = i.Records, 0, 0

@@ -114,6 +114,9 @@ func (l *LoadData) Begin(w *Writer) {
 	l.MultiRow, l.AssignsAutoIncrement = true, false
 }
 
+// ReadsTarget reports whether a subquery of the SET clause reads the table.
+func (l *LoadData) ReadsTarget(p *planner.Planner) bool { return p.SubqueryReads(l.target.Table) }
+
 // Info returns the info string of the OK packet.
 func (l *LoadData) Info() string {
 	deleted, skipped := l.Duplicates, uint64(0)
@@ -128,8 +131,12 @@ func (l *LoadData) Load(r io.Reader) (err error) {
 	defer l.applyStrictError(&err)
 	defer l.unlockAutoIncrement()
 	if l.load.XML {
-		return l.readXML(r)
+		return l.endBulkLoad(l.readXML(r))
 	}
+	return l.endBulkLoad(l.readLines(r))
+}
+
+func (l *LoadData) readLines(r io.Reader) error {
 	in := rowfile.NewReader(r, l.format)
 	if l.format.Fixed() {
 		in.Widths = l.widths()

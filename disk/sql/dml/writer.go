@@ -40,6 +40,7 @@ type Writer struct {
 	copying          bool            // ALTER TABLE copies the rows
 	keepZeroID       bool            // 0 is an ordinary AUTO_INCREMENT value, because rows are being copied
 	view             *planner.Source // the view that rows are inserted through, or nil
+	bulk             bulkLoad
 }
 
 // NewWriter returns a Writer for a table that the session has locked.
@@ -283,8 +284,11 @@ func (w *Writer) checkHasDefault(c *disk.Column, strict bool) error {
 }
 
 // newDefaultRow returns a row of defaults. given marks the columns that the statement assigns.
-func (w *Writer) newDefaultRow(given []bool) [][]byte {
-	row := slices.Clone(w.columnDefaults())
+func (w *Writer) newDefaultRow(given []bool) [][]byte { return w.appendDefaultRow(nil, given) }
+
+// appendDefaultRow is newDefaultRow with the memory of an empty slice.
+func (w *Writer) appendDefaultRow(row [][]byte, given []bool) [][]byte {
+	row = append(row, w.columnDefaults()...)
 	for i := range w.table.Columns {
 		c := &w.table.Columns[i]
 		switch {
@@ -487,6 +491,9 @@ func (w *Writer) insert(values [][]byte, over bool) error {
 	insert := w.Transaction.Insert
 	if over {
 		insert = w.Transaction.InsertForReplace
+	}
+	if w.bulk.allowed {
+		insert = w.insertInBulk
 	}
 	err := w.logChange(insert(w.Source.Rows, values), nil, values)
 	return w.countWrite(err, variables.HandlerWrite, variables.InnodbRowsInserted)

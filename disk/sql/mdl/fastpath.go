@@ -102,7 +102,7 @@ func (l *Manager) publish(h *Owner, matches func(key string) bool) {
 		return
 	}
 	for _, held := range p.locks {
-		l.granted[held.key] = append(l.granted[held.key], ticket{h, held.mode})
+		l.granted[held.key] = append(l.granted[held.key], ticket{owner: h, mode: held.mode})
 	}
 	p.tickets, p.locks = p.tickets+len(p.locks), p.locks[:0]
 }

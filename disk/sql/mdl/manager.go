@@ -22,21 +22,23 @@ const (
 	SharedWrite                   // rows are changed
 	ReadLocal                     // existing rows may not be changed: LOCK TABLES … READ LOCAL
 	ReadOnly                      // rows may not be added either: LOCK TABLES … READ
+	Upgradable                    // the definition is about to change: ALTER TABLE, while it builds indexes
 	SharedNoWrite                 // other sessions may only read: ALTER TABLE, while it copies
 	Exclusive                     // no other session may use the table: DDL, LOCK TABLES … WRITE
 )
 
 // Writes reports whether the mode allows rows to be inserted, changed or deleted.
-func (m Mode) Writes() bool { return m == SharedInsert || m == SharedWrite || m >= SharedNoWrite }
+func (m Mode) Writes() bool { return m == SharedInsert || m == SharedWrite || m >= Upgradable }
 
-var conflicts = [Exclusive + 1]uint8{
+var conflicts = [Exclusive + 1]uint16{
 	SharedRead:    1 << Exclusive,
 	SharedInsert:  1<<ReadOnly | 1<<SharedNoWrite | 1<<Exclusive,
 	SharedWrite:   1<<ReadLocal | 1<<ReadOnly | 1<<SharedNoWrite | 1<<Exclusive,
 	ReadLocal:     1<<SharedWrite | 1<<SharedNoWrite | 1<<Exclusive,
 	ReadOnly:      1<<SharedInsert | 1<<SharedWrite | 1<<SharedNoWrite | 1<<Exclusive,
-	SharedNoWrite: 1<<SharedInsert | 1<<SharedWrite | 1<<ReadLocal | 1<<ReadOnly | 1<<SharedNoWrite | 1<<Exclusive,
-	Exclusive:     1<<SharedRead | 1<<SharedInsert | 1<<SharedWrite | 1<<ReadLocal | 1<<ReadOnly | 1<<SharedNoWrite | 1<<Exclusive,
+	Upgradable:    1<<Upgradable | 1<<SharedNoWrite | 1<<Exclusive,
+	SharedNoWrite: 1<<SharedInsert | 1<<SharedWrite | 1<<ReadLocal | 1<<ReadOnly | 1<<Upgradable | 1<<SharedNoWrite | 1<<Exclusive,
+	Exclusive:     1<<SharedRead | 1<<SharedInsert | 1<<SharedWrite | 1<<ReadLocal | 1<<ReadOnly | 1<<Upgradable | 1<<SharedNoWrite | 1<<Exclusive,
 }
 
 // An Owner is a session as a holder of locks.
@@ -81,6 +83,8 @@ type Manager struct {
 type ticket struct {
 	owner *Owner
 	mode  Mode
+	// awaitedBy is the owner whose WaitForHolders lasts until the ticket is released, or nil.
+	awaitedBy *Owner
 }
 
 // A request is a lock that an owner is waiting for.
@@ -149,17 +153,46 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 		if l.findDeadlock(h, h, map[*Owner]bool{}) {
 			return errno.New(errno.LockDeadlock)
 		}
-		changed := l.changed
-		l.mu.Unlock()
-		select {
-		case <-changed:
-			l.mu.Lock()
-		case <-timeout:
-			l.mu.Lock()
-			return errno.New(errno.LockWaitTimeout)
-		case <-stop:
-			l.mu.Lock()
-			return disk.ErrKilled
+		if err := l.waitForChange(timeout, stop); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// waitForChange releases Manager.mu until a lock is released.
+func (l *Manager) waitForChange(timeout <-chan time.Time, stop <-chan struct{}) error {
+	changed := l.changed
+	l.mu.Unlock()
+	defer l.mu.Lock()
+	select {
+	case <-changed:
+		return nil
+	case <-timeout:
+		return errno.New(errno.LockWaitTimeout)
+	case <-stop:
+		return disk.ErrKilled
+	}
+}
+
+// WaitForHolders waits until the locks that conflict with a mode now have been released. Unlike Acquire it holds up no
+// other request. The owner has the table locked Upgradable or stronger.
+func (l *Manager) WaitForHolders(h *Owner, table string, mode Mode) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i, u := range l.granted[table] {
+		if l.granted[table][i].awaitedBy = nil; u.owner != h && conflicts[mode]>>u.mode&1 != 0 {
+			l.granted[table][i].awaitedBy = h
+		}
+	}
+	wait, killed := h.WaitLimit()
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	l.requests[h] = request{table: table, mode: SharedNoWrite} // for WaitState and for the deadlock detection of others
+	defer l.endWait(h)
+	for slices.ContainsFunc(l.granted[table], func(u ticket) bool { return u.awaitedBy == h }) {
+		if err := l.waitForChange(timer.C, killed); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -180,7 +213,7 @@ func (l *Manager) grant(h *Owner, table string, mode Mode) {
 	if all == nil {
 		all, l.spare = l.spare, nil
 	}
-	l.granted[table] = append(all, ticket{h, mode})
+	l.granted[table] = append(all, ticket{owner: h, mode: mode})
 	h.countTickets(1)
 }
 

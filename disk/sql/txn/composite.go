@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/memory"
 )
 
@@ -89,6 +90,15 @@ func (t *composite) Delete(r disk.OpenTable, row *disk.Row) error {
 	}
 	t.diskChanged = t.diskChanged || part == t.onDisk
 	return part.Delete(r, row)
+}
+
+// BeginLoad turns the transaction, which has inserted rows into a table, into a bulk load of it. It returns nil if it cannot.
+func (t *composite) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*datadir.Load, error) {
+	part, err := t.transactionFor(r)
+	if loader, ok := part.(datadir.Loader); ok && err == nil {
+		return loader.BeginLoad(r, skipDuplicates)
+	}
+	return nil, err
 }
 
 // LockTable locks a table of the directory.

@@ -54,6 +54,9 @@ func (t *Txn) HasSnapshot() bool {
 	return t.active && t.onDisk != nil && t.Isolation() >= disk.RepeatableRead
 }
 
+// CommitsAfterStatement reports whether the running statement is a transaction of its own.
+func (t *Txn) CommitsAfterStatement() bool { return t.autocommits() }
+
 func (t *Txn) autocommits() bool { return !t.active && t.variables.Autocommit }
 
 // Isolation returns the level of the open transaction, or else of the next one.

@@ -1,0 +1,28 @@
+package datadir
+
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/innodb"
+)
+
+// InnoDB's bulk operations, for the SQL server.
+type (
+	Load              = innodb.Load
+	IndexBuild        = innodb.IndexBuild
+	DuplicateRowError = innodb.DuplicateRowError
+)
+
+// A Loader is a transaction that can fill an empty table bottom up.
+type Loader interface {
+	BeginLoad(r disk.OpenTable, skipDuplicates bool) (*Load, error)
+}
+
+// CanAlterInPlace reports whether AlterInPlace can give an open table a new definition.
+func (d *Dir) CanAlterInPlace(r disk.OpenTable, now *disk.Table) bool {
+	return isInnoDB(now) && len(now.Partitions) == 0 && innodb.CanAlterInPlace(r, now)
+}
+
+// BeginIndexBuild is innodb.BeginIndexBuild.
+func (d *Dir) BeginIndexBuild(r disk.OpenTable, now *disk.Table, o disk.TransactionOptions) *IndexBuild {
+	return innodb.BeginIndexBuild(r, now, o)
+}

@@ -1,0 +1,250 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/innodb"
+)
+
+// An InnoDB table is defined in three places: the dictionary, which changes atomically, its .ibd file and its .frm file.
+// While they may disagree, a marker file with this extension lies beside them, and settle makes them agree after a crash
+// or an error. Each operation needs three syncs:
+//
+//	CREATE            marker, .frm (sync), .ibd (sync), dictionary (sync)
+//	DROP              marker (sync), dictionary (sync), remove both files (sync)
+//	RENAME            marker with the new name (sync), dictionary (sync), rename both files (sync)
+//	ALTER in place    marker, new .frm (sync), dictionary gains indexes (sync), rename .frm (sync), dictionary loses indexes
+//
+// A folder's changes reach the disk in order. So the marker is durable as soon as any later name is, and its removal needs
+// no sync: the next operation that depends on it makes it durable.
+const markerExtension = ".pnd"
+
+// A marker is empty, or has one of these words and the path that the table moves to, each on a line.
+const moveRename, moveReplace = "rename", "replace"
+
+// withMarker runs an operation on an InnoDB table. It first waits for the transactions that have reached the tables in
+// waitFor through foreign keys.
+func (d *Dir) withMarker(table, text string, waitFor []*disk.Table, do func(e *innodb.Engine) error) error {
+	e, err := d.innodb()
+	if err != nil {
+		return err
+	}
+	release, err := e.LockForDDL(waitFor...)
+	if err != nil {
+		return err
+	}
+	defer release()
+	d.ddlMu.Lock()
+	defer d.ddlMu.Unlock()
+	if err = e.Failed(); err == nil {
+		err = d.createMarker(table, text)
+	}
+	if err != nil {
+		return err
+	}
+	defer d.creating.Store(nil)
+	if err = do(e); err != nil && e.Failed() == nil { // otherwise only recovery knows what the dictionary has
+		err = errors.Join(err, d.settle(e, table))
+	}
+	return err
+}
+
+func (d *Dir) createMarker(table, text string) error {
+	if text != "" {
+		return d.writeNamedFile(table+markerExtension, []byte(text))
+	}
+	f, err := d.disk.Open(table+markerExtension, dio.Create)
+	if err != nil {
+		return err
+	}
+	return f.Close()
+}
+
+// writeNamedFile is writeFile for a file whose name must be durable too.
+func (d *Dir) writeNamedFile(name string, data []byte) error {
+	err := d.writeFile(name, data)
+	if err == nil && !d.syncKeepsName {
+		err = d.disk.SyncFolder(path.Dir(name))
+	}
+	return err
+}
+
+// endOperation removes a table's marker and syncs its folder.
+func (d *Dir) endOperation(table string) error {
+	return errors.Join(d.removeUnsynced(table+markerExtension), d.disk.SyncFolder(path.Dir(table)))
+}
+
+func (d *Dir) removeUnsynced(name string) error {
+	if err := d.disk.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// isBeingCreated reports whether a .frm file that the caller has seen must still be ignored.
+func (d *Dir) isBeingCreated(table string) bool {
+	creating := d.creating.Load()
+	return creating != nil && *creating == table
+}
+
+func (d *Dir) createInnoDB(t *disk.Table, details *disk.Details, definition []byte) error {
+	if e, err := d.innodb(); err == nil && e.Has(t.Path) {
+		return e.Create(t, details) // which refuses; settle would drop that table, which is not ours
+	}
+	table := t.Path
+	return d.withMarker(table, "", nil, func(e *innodb.Engine) error {
+		d.creating.Store(&table)
+		err := d.writeFile(table+".frm", definition)
+		if err == nil {
+			err = e.Create(t, details) // syncs the folder, if names need that
+		}
+		if err == nil {
+			err = d.disk.Remove(table + markerExtension)
+		}
+		return err
+	})
+}
+
+func (d *Dir) dropInnoDB(t *disk.Table) error {
+	return d.withMarker(t.Path, "", nil, func(e *innodb.Engine) (err error) {
+		if err = d.disk.SyncFolder(path.Dir(t.Path)); err == nil {
+			err = e.DropUnsynced(t)
+		}
+		if err == nil {
+			err = d.removeUnsynced(t.Path + ".frm")
+		}
+		if err == nil {
+			err = d.endOperation(t.Path)
+		}
+		return err
+	})
+}
+
+// renameInnoDB gives a table the name of to. With replace, to is a table that is dropped.
+func (d *Dir) renameInnoDB(t, to *disk.Table, replace bool) error {
+	kind, waitFor := moveRename, []*disk.Table{t}
+	if replace {
+		kind, waitFor = moveReplace, []*disk.Table{to, t}
+	}
+	if e, err := d.innodb(); err == nil && !e.Has(t.Path) { // settle would take it for moved
+		return fmt.Errorf("%s: %w", t, innodb.ErrNotInDictionary)
+	}
+	return d.withMarker(t.Path, kind+"\n"+to.Path+"\n", waitFor, func(e *innodb.Engine) (err error) {
+		if replace {
+			err = e.Replace(to, t)
+		} else {
+			err = e.RenameUnsynced(t, to)
+		}
+		if err == nil {
+			err = d.finishMove(t.Path, to.Path)
+		}
+		return err
+	})
+}
+
+// finishMove renames the .frm file of a table that has moved in the dictionary, unless that is done.
+func (d *Dir) finishMove(from, to string) error {
+	err := d.disk.Rename(from+".frm", to+".frm")
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	if err == nil && path.Dir(from) != path.Dir(to) {
+		err = d.disk.SyncFolder(path.Dir(to))
+	}
+	if err == nil {
+		err = d.endOperation(from)
+	}
+	return err
+}
+
+// AlterInPlace gives an InnoDB table, which must not be open, a definition for which CanAlterInPlace holds. build has the
+// new indexes, if there are any. Replacing the .frm file is the commit point.
+func (d *Dir) AlterInPlace(old, now *disk.Table, build *IndexBuild) error {
+	definition, err := frm.Append(nil, now)
+	if err != nil {
+		return err
+	}
+	return d.withMarker(old.Path, "", []*disk.Table{old}, func(e *innodb.Engine) error {
+		err := d.writeNamedFile(old.Path+newDefinitionExtension, definition)
+		if err == nil && build != nil {
+			err = e.AttachIndexes(old, build)
+		}
+		if err == nil {
+			err = d.renameDurably(old.Path+newDefinitionExtension, old.Path+".frm")
+		}
+		if err == nil {
+			err = e.MatchDefinition(now)
+		}
+		if err == nil {
+			err = d.disk.Remove(old.Path + markerExtension)
+		}
+		return err
+	})
+}
+
+// newDefinitionExtension is that of a .frm file before it replaces another. It is no longer than ".frm", so every table
+// can have it.
+const newDefinitionExtension = ".pnf"
+
+// settle completes or undoes the operation whose marker a table has, and removes the marker.
+func (d *Dir) settle(e *innodb.Engine, table string) error {
+	text, err := d.readFile(table + markerExtension)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	lines := strings.Split(string(text), "\n")
+	switch moved := len(lines) == 3 && (lines[0] == moveRename || lines[0] == moveReplace); {
+	case moved && !e.Has(table) && e.Has(lines[1]):
+		return d.finishMove(table, lines[1])
+	case len(text) == 0:
+		err = d.matchFiles(e, table)
+	}
+	if err != nil {
+		return err
+	}
+	return d.endOperation(table)
+}
+
+// matchFiles removes the files of a table that the dictionary lacks, or else makes the dictionary follow the .frm file.
+func (d *Dir) matchFiles(e *innodb.Engine, table string) error {
+	if err := d.removeUnsynced(table + newDefinitionExtension); err != nil {
+		return err
+	}
+	t, err := frm.ReadTable(d.disk, table)
+	switch {
+	case errors.Is(err, frm.ErrView) || err == nil && !isInnoDB(t): // MySQL has reused the name since
+		return nil
+	case !e.Has(table):
+		return errors.Join(d.removeUnsynced(table+".frm"), d.removeUnsynced(table+".ibd"))
+	case err != nil:
+		return nil // the table's users get the error
+	}
+	if err = e.MatchDefinition(t); errors.Is(err, fs.ErrNotExist) { // likewise without its .ibd file
+		err = nil
+	}
+	return err
+}
+
+// settleAll settles the operations that a crash has interrupted.
+func (d *Dir) settleAll(e *innodb.Engine) error {
+	schemas, err := d.SchemaNames()
+	for _, s := range schemas {
+		files, _ := d.disk.List(path.Clean(s.Path)) // removeLeftovers reports a failure
+		for _, f := range files {
+			if name, ok := strings.CutSuffix(f.Name(), markerExtension); ok && err == nil {
+				err = d.settle(e, s.Path+name)
+			}
+		}
+	}
+	return err
+}

@@ -1,0 +1,19 @@
+// Package extsort is an external merge sort for tuples of byte strings. Without an order it is a spool.
+//
+// disk/innodb sorts index entries and loaded rows with it, and the SQL executor keeps in it the rows that a
+// statement has found and will change.
+//
+// A Sorter collects tuples in memory. Whenever that is full, it sorts them and appends them to a temporary
+// file as a run. Next then merges the runs. Runs that continue each other are joined, so sorted input is
+// written once and never compared with more than its predecessor.
+//
+// # Layout
+//
+//	tuple   uvarint(length of the fields) field…
+//	field   uvarint(length + 1) bytes, or a single 0 for NULL
+//
+// # Invariants
+//
+//  1. The sort is stable.
+//  2. Memory stays near Options.Memory however many tuples there are, but holds at least two tuples.
+package extsort

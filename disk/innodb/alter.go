@@ -1,0 +1,94 @@
+package innodb
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+)
+
+// CanAlterInPlace reports whether a table can get a new definition without a change to its rows. The columns must be
+// stored alike. An index that keeps its name must keep its fields.
+func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
+	r, ok := opened.(*openTable)
+	if !ok || r.engine.store == nil || r.canWrite() != nil || len(now.Columns) != len(r.table.Columns) || now.RowFormat != r.table.RowFormat {
+		return false
+	}
+	for i := range now.Columns {
+		if describeColumn(&now.Columns[i]) != describeColumn(&r.table.Columns[i]) {
+			return false
+		}
+	}
+	if clusteredIndex(now).name != r.clustered.name {
+		return false
+	}
+	return !slices.ContainsFunc(now.Indexes, func(x disk.Index) bool {
+		at := r.table.Index(x.Name)
+		if at < 0 {
+			return !x.Ordered() || checkOrder(now, &x) != nil
+		}
+		old := &r.table.Indexes[at]
+		return old.Name != x.Name || old.Unique != x.Unique || !x.Ordered() || !slices.EqualFunc(old.Parts, x.Parts, func(a, b disk.KeyPart) bool {
+			return a.Column == b.Column && a.Length == b.Length && a.Prefix == b.Prefix
+		})
+	})
+}
+
+// MatchDefinition makes the dictionary agree with a table's definition after an ALTER TABLE in place, or after a crash
+// in one: it drops the indexes that the definition lacks, and takes over the names of the columns. No row is read.
+func (e *Engine) MatchDefinition(t *disk.Table) error {
+	entry, err := e.unusedEntry(t)
+	if err != nil {
+		return err
+	}
+	s, err := e.spaceOf(t.Path, entry)
+	if err != nil {
+		return err
+	}
+	changed := *entry
+	changed.indexes = nil
+	return e.runDDL(func(_ *mtr, c *catalog) (func(), error) {
+		renamed, err := c.renameColumns(t, entry)
+		for _, x := range entry.indexes {
+			switch at := t.Index(x.name); {
+			case err != nil:
+			case at < 0 && x.kind&indexClustered != 0:
+				changed.indexes = append(changed.indexes, x)
+			case at < 0:
+				err = errors.Join(c.removeIndex(entry, x.id), c.freeTree(s, x.root))
+			case renamed:
+				_, fields := describeKey(t, at)
+				err = errors.Join(c.removeIndex(entry, x.id), c.enterIndex(&changed, x, fields))
+			default:
+				changed.indexes = append(changed.indexes, x)
+			}
+		}
+		return func() { e.replaceEntry(t.Path, &changed) }, err
+	})
+}
+
+// renameColumns gives the rows of SYS_COLUMNS the names that a definition has in their positions.
+func (c *catalog) renameColumns(t *disk.Table, entry *tableEntry) (renamed bool, err error) {
+	const nameField = 4
+	rows, err := c.find(systemColumns.tree(c.system, c.Columns), [][]byte{encodeUint(entry.id, 8)})
+	if err == nil && len(rows) != len(t.Columns) {
+		err = fmt.Errorf("%s: %w: it has %d columns there", t, ErrNotInDictionary, len(rows))
+	}
+	for i := 0; i < len(rows) && err == nil; i++ {
+		if v := rows[i]; string(v[nameField]) != t.Columns[i].Name {
+			v[nameField], renamed = []byte(t.Columns[i].Name), true
+			err = c.insert(systemColumns, c.Columns, slices.Delete(v, systemColumns.unique, nameField)...) // replaces the row
+		}
+	}
+	return renamed, err
+}
+
+// removeIndex removes an index from the dictionary.
+func (c *catalog) removeIndex(entry *tableEntry, id uint64) error {
+	_, err := c.remove(systemIndexes, c.Indexes, encodeUint(entry.id, 8), encodeUint(id, 8))
+	if err == nil {
+		_, err = c.remove(systemFields, c.Fields, encodeUint(id, 8))
+	}
+	return err
+}

@@ -1,0 +1,328 @@
+package innodb
+
+import (
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/extsort"
+	"github.com/pandabeardb/panda/disk/innodb/page"
+)
+
+// A Load fills an empty table bottom up. It sorts the rows, builds all trees below their roots, and leaves the roots to
+// the transaction's commit. It needs no undo log: until that commit the table is empty for readers and for recovery.
+//
+// No lock is taken while the rows are collected. If another transaction has used the table by the end, the sorted rows
+// are inserted one by one.
+type Load struct {
+	t              *Transaction
+	state          *tableState
+	skipDuplicates bool
+	sorted         *extsort.Sorter // records of the clustered index
+	fields         [][]byte        // scratch for one of them
+	padding        []byte
+	nextID, lastID uint64 // reserved values of DB_ROW_ID
+	id             []byte
+	trees          []*treeBuilder // not nil from the first page that is written
+	built          bool           // the trees lack only their roots
+}
+
+// builds is the part of a tableState that loads and index builds use.
+type builds struct {
+	build     atomic.Pointer[IndexBuild]
+	loading   atomic.Bool   // a Load may have locked the table
+	loadedSeq atomic.Uint64 // the commit of the last Load; earlier snapshots see no row
+}
+
+// loadRowIDs is how many values of DB_ROW_ID a Load reserves at a time.
+const loadRowIDs = 1024
+
+// In place of DB_TRX_ID, a sorted record says whether the row also is a version of the transaction.
+var inserted, notInserted = []byte{1}, []byte{}
+
+// BeginLoad turns a transaction that has only inserted rows into an empty table into a Load of that table. It returns nil
+// if the table does not qualify. Until it commits, the transaction must not read the table or use a savepoint.
+//
+// With skipDuplicates, the first row with each primary key is kept. The table must then have no other unique key.
+func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Load, error) {
+	l, err := t.writableState(opened)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := t.engine.foreignKeys()
+	if err != nil || slices.ContainsFunc(keys.byParent[l.table.Path], func(r reference) bool { return r.table == l.table.Path }) {
+		return nil, err
+	}
+	if skipDuplicates && slices.ContainsFunc(l.indexStates[1:], func(o *indexState) bool { return o.UniqueFields > 0 }) {
+		return nil, nil
+	}
+	t.store.Latch.RLock()
+	rows, empty := t.ChangedRows(), l.hasNoRecords()
+	var first []*rowImage
+	for _, row := range rows {
+		if values := row.Newest().Values; row.EngineTable() == l && values != nil {
+			first = append(first, l.makeRow(values, row.Key))
+		}
+	}
+	t.store.Latch.RUnlock()
+	if !empty || len(first) != t.Changes() {
+		return nil, nil
+	}
+	d := &Load{t: t, state: l, skipDuplicates: skipDuplicates, sorted: t.engine.newSorter(l.table, l.clustered, sortBytes), fields: make([][]byte, len(l.clustered.fields))}
+	for _, row := range first {
+		if row.trx = inserted; err == nil {
+			err = d.sorted.Add(l.clustered.fillFields(d.fields, l.table, row, nil))
+		}
+	}
+	if err != nil {
+		d.Close()
+		return nil, err
+	}
+	return d, nil
+}
+
+// hasNoRecords reports whether all roots are empty. The latch is held.
+func (l *tableState) hasNoRecords() bool {
+	return !slices.ContainsFunc(l.indexStates, func(o *indexState) bool {
+		p, err := l.space.Get(o.root)
+		if err != nil {
+			return true // an ordinary insert reports it
+		}
+		defer p.Release()
+		return page.ParseIndex(p.Data).Records > 0
+	})
+}
+
+// Add is Transaction.Insert, but leaves duplicate keys to Finish.
+func (d *Load) Add(values [][]byte) error {
+	l, x := d.state, d.state.clustered
+	row := rowImage{values: values, trx: notInserted}
+	if err := l.checkRow(&row); err != nil {
+		return err
+	}
+	if err := d.t.checkReferences(l, nil, values); err != nil {
+		return err
+	}
+	if x.fields[0].column == columnRowID {
+		row.id = d.newRowID()
+	}
+	d.padding = d.padding[:0]
+	return d.sorted.Add(x.fillFields(d.fields, l.table, &row, &d.padding))
+}
+
+func (d *Load) newRowID() []byte {
+	if s := d.t.store; d.nextID == d.lastID {
+		s.Latch.Lock()
+		d.nextID, d.lastID = s.nextRowID, s.nextRowID+loadRowIDs
+		s.nextRowID = d.lastID
+		s.Latch.Unlock()
+	}
+	d.id = disk.FormIndex.AppendInt(d.id[:0], int64(d.nextID), 6, false)
+	d.nextID++
+	return d.id
+}
+
+// Finish writes the rows, and returns how many it skipped. A duplicate key gives a *DuplicateRowError. After an error the
+// transaction must be rolled back.
+func (d *Load) Finish() (skipped uint64, err error) {
+	defer d.Close()
+	t, l := d.t, d.state
+	if t.Ended != nil {
+		return 0, t.Ended
+	}
+	t.store.Latch.Lock()
+	alone := l.build.Load() == nil && l.hasNoRecords() && t.LockWholeTable(&l.TableVersions)
+	if alone {
+		l.loading.Store(true)
+	}
+	t.store.Latch.Unlock()
+	if !alone {
+		return d.insertSingly()
+	}
+	t.load = d
+	skipped, err = d.buildTrees()
+	d.built = err == nil
+	return skipped, err
+}
+
+// Close releases the collected rows. It may follow Finish.
+func (d *Load) Close() { d.sorted.Close() }
+
+// eachRow calls do with each row in key order, and with its record.
+func (d *Load) eachRow(do func(row *rowImage, fields [][]byte) error) (skipped uint64, err error) {
+	l := d.state
+	x, row := keyedIndex{l.clustered, l.table, l.indexStates[0].number}, rowImage{values: make([][]byte, len(l.table.Columns))}
+	err = x.eachSorted(d.sorted, &d.t.Options, func(fields [][]byte, duplicate bool) error {
+		switch {
+		case duplicate && d.skipDuplicates:
+			skipped++
+			return nil
+		case duplicate:
+			return x.duplicateError(fields)
+		}
+		for i := range x.fields {
+			if f := &x.fields[i]; f.column >= 0 && f.prefix == 0 {
+				row.values[f.column] = fields[i]
+			}
+		}
+		if row.trx = fields[x.keyFieldCount]; x.number < 0 {
+			row.id = fields[0]
+		}
+		return do(&row, fields)
+	})
+	return skipped, err
+}
+
+// insertSingly passes the collected rows to Transaction.Insert.
+func (d *Load) insertSingly() (skipped uint64, err error) {
+	taken := uint64(0)
+	skipped, err = d.eachRow(func(row *rowImage, _ [][]byte) error {
+		if len(row.trx) == len(inserted) {
+			return nil
+		}
+		err := d.t.Insert(d.state.openTable, row.values)
+		var duplicate *disk.DuplicateError
+		switch {
+		case !errors.As(err, &duplicate):
+			return err
+		case d.skipDuplicates:
+			taken++
+			return nil
+		}
+		return &DuplicateRowError{*duplicate, (&disk.Row{Values: row.values}).Clone(nil).Values}
+	})
+	return skipped + taken, err
+}
+
+// buildTrees builds the clustered index while it sorts the entries of the others, and then those.
+func (d *Load) buildTrees() (skipped uint64, err error) {
+	l, rows := d.state, newTreeBuilder(d.state.openTable, d.state.clustered)
+	trx, err := d.beginBuild()
+	if err != nil {
+		return 0, err
+	}
+	d.trees = append(d.trees, rows)
+	var sorters []*entrySorter
+	for _, o := range l.indexStates[1:] {
+		s := l.engine.newEntrySorter(keyedIndex{o.index, l.table, o.number}, sortBytes/(len(l.indexStates)-1))
+		defer s.Close()
+		sorters = append(sorters, s)
+	}
+	at, rollPointer := l.clustered.keyFieldCount, encodeUint(noHistory, 7)
+	skipped, err = d.eachRow(func(row *rowImage, fields [][]byte) (err error) {
+		fields[at], fields[at+1] = trx, rollPointer
+		err = rows.add(fields)
+		for i := 0; i < len(sorters) && err == nil; i++ {
+			err = sorters[i].addRow(row)
+		}
+		return err
+	})
+	if d.Close(); err == nil {
+		err = rows.finish()
+	}
+	for i := 0; i < len(sorters) && err == nil; i++ {
+		var tree *treeBuilder
+		tree, err = sorters[i].buildSecondary(l.openTable, sorters[i].Sorter, &d.t.Options)
+		d.trees = append(d.trees, tree)
+	}
+	return skipped, err
+}
+
+// beginBuild records the trees as unfinished, and returns DB_TRX_ID for the rows.
+func (d *Load) beginBuild() (trx []byte, err error) {
+	err = d.t.store.changeCatalog(func(c *catalog) error {
+		trx = slices.Clone(c.w.trx)
+		err := d.freePages(c) // of an earlier load whose commit failed
+		for _, o := range d.state.indexStates {
+			if err == nil {
+				err = c.addUnfinished(unfinishedLoad, d.state.space.ID, o.index)
+			}
+		}
+		return err
+	})
+	return trx, err
+}
+
+func (d *Load) freePages(c *catalog) (err error) {
+	for _, o := range d.state.indexStates {
+		if err == nil {
+			err = c.discardUnfinished(unfinishedLoad, d.state.space, o.id, o.root)
+		}
+	}
+	return err
+}
+
+// covers reports whether the trees contain the changed rows of a table, so that a commit must not apply those. d may be nil.
+func (d *Load) covers(table any) bool { return d != nil && table == any(d.state) }
+
+var errLoadFailed = errors.New("BUG: innodb: a load that failed was to be committed")
+
+// writeRoots adds the roots to the mini-transaction of the commit. d may be nil.
+func (d *Load) writeRoots(w *mtr) error {
+	if d == nil {
+		return nil
+	}
+	if !d.built {
+		return errLoadFailed
+	}
+	c, err := w.catalog()
+	for _, tree := range d.trees {
+		if err == nil {
+			err = tree.writeRoot(w)
+		}
+		if err == nil {
+			_, err = c.removeUnfinished(tree.tree.id)
+		}
+	}
+	if w.isDDL = false; err == nil && d.state.clustered.fields[0].column == columnRowID {
+		err = w.persistRowID(encodeUint(d.rowIDBound(), 6))
+	}
+	return err
+}
+
+// rowIDBound returns an upper bound of DB_ROW_ID in the loaded rows.
+func (d *Load) rowIDBound() uint64 {
+	d.t.store.Latch.RLock()
+	defer d.t.store.Latch.RUnlock()
+	return d.t.store.nextRowID
+}
+
+// publish follows the commit. d may be nil. The latch is held.
+func (d *Load) publish() {
+	if d != nil {
+		d.state.loadedSeq.Store(d.t.store.Seq())
+		d.state.loading.Store(false)
+	}
+}
+
+// discardLoad frees the pages of the transaction's Load, while it still has the table locked. If that fails, the next load
+// or the next start frees them.
+func (t *Transaction) discardLoad() {
+	if d := t.load; d != nil && t.Ended == nil {
+		t.load = nil
+		t.store.changeCatalog(d.freePages)
+		d.state.loading.Store(false)
+	}
+}
+
+// awaitLoad makes a locking read wait for the rows that a Load is about to commit.
+func (t *Transaction) awaitLoad(l *tableState, lock disk.LockMode) (err error) {
+	if lock != disk.LockNone && l.loading.Load() {
+		_, err = t.acquireTableLock(l, false, lock != disk.LockShared)
+	}
+	return err
+}
+
+// predatesLoad reports whether the transaction's consistent reads must find a table empty, because a Load filled it after
+// their snapshot. The rows have no versions to tell that. A transaction that goes on to change the table sees them all.
+func (t *Transaction) predatesLoad(l *tableState) bool {
+	return t.SnapshotPredates(l.loadedSeq.Load()) && !slices.Contains(t.adoptedLoads, l)
+}
+
+// adoptLoad is called before the transaction changes a table.
+func (t *Transaction) adoptLoad(l *tableState) {
+	if t.predatesLoad(l) {
+		t.adoptedLoads = append(t.adoptedLoads, l)
+	}
+}

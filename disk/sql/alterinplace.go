@@ -1,0 +1,118 @@
+package sql
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/ddl"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// An inPlaceAlterer is a Directory that changes a table's definition and indexes without copying its rows.
+type inPlaceAlterer interface {
+	CanAlterInPlace(r disk.OpenTable, now *disk.Table) bool
+	BeginIndexBuild(r disk.OpenTable, now *disk.Table, o disk.TransactionOptions) *datadir.IndexBuild
+	AlterInPlace(old, now *disk.Table, build *datadir.IndexBuild) error
+}
+
+// firstAlterLock returns the lock with which an ALTER TABLE begins. One that only adds and drops indexes admits writers
+// until it turns out to need a copy.
+func firstAlterLock(q *ast.AlterTable) mdl.Mode {
+	adds := slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind == ast.AddKey })
+	if adds && !q.Options.HasAny() && !slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind != ast.AddKey && c.Kind != ast.DropKey }) {
+		return mdl.Upgradable
+	}
+	return mdl.SharedNoWrite
+}
+
+// renameInPlaceBytes is the size from which a table's columns are renamed in place. A smaller one is copied, so that the
+// client gets the number of rows as from MySQL.
+const renameInPlaceBytes = 1 << 20
+
+// inPlaceAltererFor returns the means to give a permanent table the definition d in place, or nil if it must be copied.
+func (s *Session) inPlaceAltererFor(source *planner.Source, d *ddl.Builder, changes []ast.AlterSpec, q *ast.AlterTable) inPlaceAlterer {
+	dir, ok := s.server.tables.Dir.(inPlaceAlterer)
+	if !ok || !isInnoDB(source.Table) || q.Ignore || !d.KeepsColumnOrder() {
+		return nil
+	}
+	old := *source.Table
+	if source.Rows.Bytes() >= renameInPlaceBytes {
+		old.Columns = slices.Clone(old.Columns)
+		changes = ddl.WithoutRenames(changes, &old, &d.Table)
+	}
+	if !ddl.IsInPlaceAlter(ddl.EffectiveChanges(changes, &old, &d.Table), &q.Options, true) || !dir.CanAlterInPlace(source.Rows, &d.Table) {
+		return nil
+	}
+	return dir
+}
+
+// alterInPlace builds the new indexes while other sessions use the table, and then replaces its definition.
+func (s *Session) alterInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table) (err error) {
+	now.Path = source.Table.Path
+	wait, _ := s.locks.owner.WaitLimit()
+	build := dir.BeginIndexBuild(source.Rows, now, disk.TransactionOptions{LockWait: wait, Connection: s.client.ID,
+		Killed: func() <-chan struct{} { return s.evalSession.Killed }})
+	if build != nil {
+		defer build.Close() // if it cannot free the pages, the next start does
+		err = s.buildIndexes(source, build)
+	}
+	if err == nil {
+		err = s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive)
+	}
+	if err == nil {
+		err = s.withoutCascades(func() error {
+			return s.server.tables.Redefine(source, func() error { return dir.AlterInPlace(source.Table, now, build) })
+		}, source)
+	}
+	var duplicate *datadir.DuplicateRowError
+	if errors.As(err, &duplicate) {
+		x := &now.Indexes[duplicate.Index]
+		return errno.New(errno.DupEntry, values.AppendKey(nil, now, x, disk.FormIndex, duplicate.Values, s.evalSession.Zone), x.Name)
+	}
+	return err
+}
+
+// buildIndexes brings a build to the point where little remains to be done under the exclusive lock. Its waits hold up no
+// other session, so that lock is not requested behind a dump or another long transaction.
+func (s *Session) buildIndexes(source *planner.Source, build *datadir.IndexBuild) error {
+	waitFor := func(mode mdl.Mode) error {
+		return s.locks.manager.WaitForHolders(&s.locks.owner, s.locks.keyOf(source.Schema, source.Name), mode)
+	}
+	err := waitFor(mdl.SharedNoWrite) // their earlier changes are not in the build's log
+	if err == nil {
+		err = s.withoutCascades(func() error { return nil }, source)
+	}
+	if err == nil {
+		err = build.Run()
+	}
+	if err == nil {
+		err = waitFor(mdl.Exclusive)
+	}
+	if err == nil {
+		err = build.CatchUp()
+	}
+	return err
+}
+
+// excludeWriters prepares the copy of a table that was locked for an index build. They may have used AUTO_INCREMENT
+// values since the definition was read.
+func (s *Session) excludeWriters(source *planner.Source, d *ddl.Builder) error {
+	if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.SharedNoWrite); err != nil {
+		return err
+	}
+	describer, ok := source.Rows.(disk.Describer)
+	if !ok {
+		return nil
+	}
+	details, err := describer.Details()
+	if err == nil {
+		d.Details.AutoIncrement = max(d.Details.AutoIncrement, details.AutoIncrement)
+	}
+	return err
+}

@@ -1,0 +1,98 @@
+package dml
+
+import (
+	"errors"
+	"slices"
+	"syscall"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
+)
+
+// A statement tries to become a bulk load after so many rows or bytes. Smaller ones gain nothing from it.
+const bulkLoadRows, bulkLoadBytes = 500, 128 << 10
+
+// A bulkLoad is the state of a Writer whose rows may fill an empty InnoDB table bottom up.
+type bulkLoad struct {
+	allowed     bool
+	rows, bytes int           // inserted so far
+	load        *datadir.Load // nil: not begun
+}
+
+// AllowBulkLoad says that the transaction commits right after the statement, which does not read the table. Duplicate
+// keys may then be found only after the last row.
+func (w *Writer) AllowBulkLoad() {
+	w.bulk.allowed = w.transactional && !w.HasTriggers && (!w.ignore || w.canSkipDuplicatesLate())
+}
+
+// canSkipDuplicatesLate reports whether a skipped row affects nothing but the counts. It would be in the binary log, and
+// would have used an AUTO_INCREMENT value that belongs to the next row.
+func (w *Writer) canSkipDuplicatesLate() bool {
+	if w.Log != nil && !w.copying && !w.Log.LogsText() {
+		return false
+	}
+	return w.autoColumn < 0 || !slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool { return x.Unique && x.Parts[0].Column != w.autoColumn })
+}
+
+// AllowBulkLoad is Writer.AllowBulkLoad, unless the statement changes the rows that have the same keys.
+func (i *Insert) AllowBulkLoad() {
+	if !i.statement.Replace && len(i.updates) == 0 && len(i.rows) == 0 {
+		i.Writer.AllowBulkLoad()
+	}
+}
+
+// insertInBulk inserts the first rows as usual, and adds the others to a bulk load.
+func (w *Writer) insertInBulk(r disk.OpenTable, values [][]byte) (err error) {
+	b := &w.bulk
+	if b.load != nil {
+		return w.reportFullDisk(b.load.Add(values))
+	}
+	if err = w.Transaction.Insert(r, values); err != nil {
+		return err
+	}
+	for _, v := range values {
+		b.bytes += len(v)
+	}
+	if b.rows++; b.rows >= bulkLoadRows || b.bytes >= bulkLoadBytes {
+		b.load, err = w.Transaction.BeginLoad(r, w.ignore)
+		b.allowed = b.load != nil
+	}
+	return err
+}
+
+func (w *Writer) reportFullDisk(err error) error {
+	if err != nil && errors.Is(err, syscall.ENOSPC) {
+		return &disk.FullError{Table: w.table.Name, Err: err}
+	}
+	return err
+}
+
+// finishBulkLoad writes the rows of a bulk load, if one has begun, and returns the number of duplicates that it skipped.
+func (w *Writer) finishBulkLoad() (skipped uint64, err error) {
+	if w.bulk.load == nil {
+		return 0, nil
+	}
+	skipped, err = w.bulk.load.Finish()
+	var duplicate *datadir.DuplicateRowError
+	if errors.As(err, &duplicate) {
+		return 0, w.duplicateKeyError(&duplicate.DuplicateError, duplicate.Values)
+	}
+	return skipped, w.reportFullDisk(err)
+}
+
+func (b *bulkLoad) close() {
+	if b.load != nil {
+		b.load.Close()
+	}
+}
+
+// endBulkLoad follows a statement's last row, or its error.
+func (i *Insert) endBulkLoad(err error) error {
+	defer i.bulk.close()
+	if err != nil || i.StrictError != nil {
+		return err
+	}
+	skipped, err := i.finishBulkLoad()
+	i.Copied, i.Duplicates = i.Copied-skipped, i.Duplicates+skipped
+	return err
+}
