@@ -181,7 +181,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 // dropUnfinishedTable drops a table that was created by a statement which then failed.
 func (s *Session) dropUnfinishedTable(made *planner.Source, temporary bool) error {
 	if temporary {
-		delete(s.tempTables, made.Schema+"."+made.Name)
+		s.dropTempTable(made.Schema + "." + made.Name)
 		return nil
 	}
 	return s.dropTable(made.Schema, made.Name)
@@ -230,6 +230,7 @@ func (s *Session) moveTable(from, to *ast.TableName, temporary bool) error {
 	}
 	t, schema := s.tempTables[from.Schema+"."+from.Name], s.resolveSchema(to.Schema)
 	delete(s.tempTables, from.Schema+"."+from.Name)
+	s.dropTempTable(schema + "." + to.Name)
 	t.Schema, t.Name, t.Table.Schema, t.Table.Name = schema, to.Name, schema, to.Name
 	s.tempTables[schema+"."+to.Name] = t
 	return nil
@@ -278,5 +279,9 @@ func (s *Session) scanForCopy(from *planner.Source, ordered []ast.OrderItem) (di
 		return nil, err
 	}
 	found, err := executor.CollectRows(s.newEvalContext(p, nil), plan.Select, plan.Select.Tables)
-	return dml.NewSliceCursor(found), err
+	if err != nil {
+		found.Close()
+		return nil, err
+	}
+	return dml.NewFoundCursor(found), nil
 }

@@ -110,12 +110,16 @@ func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err err
 	}
 	err = s.inTransaction(func() error {
 		f := s.newEvalContext(p, nil)
+		defer executor.ReleaseDerivedTables(f)
 		rows = executor.OpenCursor(f, plan)
 		if !plan.Selects[0].CalcFoundRows {
-			s.evalSession.FoundRows = int64(len(rows.Rows))
+			s.evalSession.FoundRows = int64(rows.Len())
 		}
 		return f.Err
 	})
+	if err != nil && rows != nil {
+		rows.Close()
+	}
 	return rows, err
 }
 

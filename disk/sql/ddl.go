@@ -424,22 +424,14 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters 
 	return d, query, p, err
 }
 
-// createFromDefinition creates a table in the data directory, or in memory if it is temporary.
+// createFromDefinition creates a table in the data directory, or a temporary one.
 func (s *Session) createFromDefinition(d *ddl.Builder, temporary bool) (*planner.Source, error) {
 	t := d.Table
 	if err := ddl.CheckEngineSupport(&t); err != nil {
 		return nil, err
 	}
 	if temporary {
-		m := memory.New(&t, t.Transactional())
-		if d.Details.AutoIncrement > 0 {
-			m.AdvancePast(d.Details.AutoIncrement - 1)
-		}
-		source := &planner.Source{Schema: t.Schema, Name: t.Name, Table: &t, Rows: m}
-		s.tempTables[t.Schema+"."+t.Name] = source
-		s.plans.tempTableVersion++
-		s.limitHeap(source)
-		return source, nil
+		return s.createTempTable(&t, d.Details.AutoIncrement)
 	}
 	for _, n := range ddl.RowFormatWarnings(&t) {
 		s.warn("Warning", n)
@@ -487,8 +479,7 @@ func (s *Session) dropTables(q *ast.DropTable) error {
 	for _, t := range q.Tables {
 		schema := s.resolveSchema(t.Schema)
 		if key := schema + "." + t.Name; s.tempTables[key] != nil {
-			delete(s.tempTables, key)
-			s.plans.tempTableVersion++
+			s.dropTempTable(key)
 			continue
 		}
 		if q.Temporary {
@@ -685,6 +676,11 @@ func (s *Session) truncateTable(name *ast.TableName) error {
 	if m, ok := source.Rows.(*memory.Table); ok {
 		m.Truncate()
 		return nil
+	}
+	if s.isTemporary(source.Schema, source.Name) {
+		empty := *source.Table
+		_, err = s.createTempTable(&empty, 0)
+		return err
 	}
 	if by, err := s.referencingKey(source, ""); err != nil || by != nil {
 		return firstError(err, errno.New(errno.TruncateIllegalFk, frm.ConstraintText(by, true)))

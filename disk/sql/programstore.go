@@ -60,10 +60,18 @@ func (s *Server) readSystemTable(table, query string, each func(row []values.Val
 		if err != nil {
 			return err
 		}
-		for _, row := range rows.Rows {
-			each(row)
+		defer rows.Close()
+		for {
+			row, err := rows.Next()
+			if row == nil {
+				return err
+			}
+			kept := make([]values.Value, len(row))
+			for i := range row {
+				kept[i] = row[i].Clone()
+			}
+			each(kept)
 		}
-		return nil
 	})
 }
 

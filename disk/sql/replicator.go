@@ -276,7 +276,7 @@ func (s *Session) beforeReplicatedWrite(source *planner.Source) error {
 		return nil
 	}
 	_, volatile := source.Rows.(*memory.Table)
-	return r.applier.BeforeWrite(!volatile)
+	return r.applier.BeforeWrite(!volatile && !s.isTemporary(source.Schema, source.Name))
 }
 
 // markReplicatedEvent keeps an event that the master defined from running here too.
@@ -343,6 +343,9 @@ func (r *replicator) DropTemporaryTables() {
 			r.binlog.logDroppedTemporaryTables()
 		}
 		r.tempTables = r.noTables
+	}
+	for _, tables := range r.connections.tables {
+		r.server.tempStorage.dropAll(tables)
 	}
 	r.connections.clear()
 }

@@ -44,6 +44,7 @@ type Server struct {
 	options     Options
 	viewDialect *parser.Options // how the text of views is parsed
 	accountState
+	tempStorage      tempStorage
 	shared           sharedPart
 	clustered        atomic.Bool // a session has had a Route
 	events           eventScheduler
@@ -111,6 +112,7 @@ func (s *Server) threadsRunning() (n uint64) {
 // Close stops the event scheduler and closes all tables. The sessions must be closed first.
 func (s *Server) Close() error {
 	s.events.Close()
+	s.tempStorage.close()
 	var err error
 	if log := s.BinaryLog(); log != nil {
 		err = log.Close()
@@ -197,6 +199,7 @@ func (s *Session) Close() {
 		s.server.master.Unregister(s.client.ID)
 	}
 	s.txn.Close()
+	s.dropAllTempTables()
 	s.locks.releaseStatement()
 	s.locks.releaseTransaction()
 	s.locks.releaseGlobalRead()

@@ -31,6 +31,9 @@ func TestLittleMemory(t *testing.T) {
 		"SELECT s, COUNT(*), SUM(n), MIN(id), AVG(k) FROM t GROUP BY s",
 		"SELECT k, s, COUNT(*), SUM(n) FROM t GROUP BY k, s WITH ROLLUP",
 		"SELECT COUNT(*), SUM(c) FROM (SELECT k, s, COUNT(*) c FROM t GROUP BY k, s ORDER BY NULL) d",
+		"SELECT COUNT(DISTINCT s), COUNT(DISTINCT k, n), SUM(DISTINCT n), AVG(DISTINCT k), SUM(DISTINCT k / 7e0) FROM t",
+		"SELECT id % 9, COUNT(DISTINCT s), SUM(DISTINCT n) FROM t GROUP BY 1 WITH ROLLUP",
+		"SELECT id % 3, GROUP_CONCAT(k), GROUP_CONCAT(DISTINCT n ORDER BY k DESC), GROUP_CONCAT(id ORDER BY s), GROUP_CONCAT(DISTINCT k % 100) FROM t GROUP BY 1",
 		"SELECT s FROM t UNION SELECT CONCAT(s, n) FROM t ORDER BY 1",
 		"SELECT SUM(d.id + e.id), COUNT(d.s) FROM (SELECT id, s FROM t ORDER BY k) d JOIN (SELECT * FROM t WHERE id < 7) e",
 		"SELECT COUNT(*) FROM t WHERE id < 100 AND s IN (SELECT s FROM t WHERE k > 9)",
@@ -49,5 +52,33 @@ func TestLittleMemory(t *testing.T) {
 			}
 			t.Fatalf("%s: %d lines, want %d", query, len(a), len(b))
 		}
+	}
+}
+
+// TestChangesWithLittleMemory changes more rows than a statement keeps in memory, in each kind of table.
+func TestChangesWithLittleMemory(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE d (n INT)", "")
+	g.run("INSERT INTO d VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9)", "")
+	g.run("SET sort_buffer_size = 32768", "")
+	for _, kind := range []string{"TABLE t (%s) ENGINE=InnoDB", "TEMPORARY TABLE t (%s) ENGINE=InnoDB", "TEMPORARY TABLE t (%s) ENGINE=MyISAM"} {
+		for _, step := range [][2]string{
+			{"CREATE " + fmt.Sprintf(kind, "id INT PRIMARY KEY, k INT, s VARCHAR(20), KEY (k)"), "0 NULL NULL"},
+			{"INSERT INTO t SELECT a.n + 10 * b.n + 100 * c.n + 1000 * e.n, 0, NULL FROM d a, d b, d c, d e WHERE e.n < 7", "7000 0 NULL"},
+			{"UPDATE t SET s = 'ab', s = CONCAT(s, 'c')", "7000 0 21000"},
+			{"UPDATE t SET k = k + 1 WHERE k < 5 ORDER BY id DESC", "7000 7000 21000"},
+			{"UPDATE d STRAIGHT_JOIN t SET k = k + 1 WHERE n < 2", "7000 14000 21000"},
+			{"DELETE t FROM d STRAIGHT_JOIN t WHERE n < 2 AND id >= 1000", "1000 2000 3000"},
+			{"ALTER TABLE t MODIFY k BIGINT, ORDER BY k", "1000 2000 3000"},
+			{"TRUNCATE t", "0 NULL NULL"},
+		} {
+			if have := sqltest.Run(g.Session, step[0]); strings.Contains(have, "ERROR") {
+				t.Fatalf("%s: %s: %s", kind, step[0], have)
+			}
+			if have := sqltest.Run(g.Session, "SELECT CONCAT_WS(' ', COUNT(*), IFNULL(SUM(k), 'NULL'), IFNULL(SUM(LENGTH(s)), 'NULL')) x FROM t"); !strings.Contains(have, step[1]) {
+				t.Fatalf("%s: after %s: %s, want %s", kind, step[0], have, step[1])
+			}
+		}
+		g.run("DROP TABLE t", "")
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/dml"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/executor"
+	"github.com/pandabeardb/panda/disk/sql/executor/spill"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -127,20 +129,28 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 	deleted := uint64(0)
 	err = s.inTransaction(func() error {
 		rows, err := executor.CollectRows(f, plan.Select, tables)
-		seen := map[string]bool{}
-		for _, found := range rows {
-			for i := range tables {
-				if found.Rows[i] == nil {
+		defer rows.Close()
+		var seen *spill.Set // a join may find a row several times
+		if len(plan.Select.Tables) > 1 {
+			seen = spill.NewSet(expressions.SpillSpace(f))
+			defer seen.Close()
+		}
+		for {
+			found, failed := rows.Next()
+			if found == nil {
+				return firstError(failed, err)
+			}
+			for i, row := range found {
+				first := row != nil
+				if first && seen != nil {
+					if first, failed = seen.Add(i, row.ID); failed != nil {
+						return failed
+					}
+				}
+				if !first {
 					continue
 				}
-				if len(plan.Select.Tables) > 1 {
-					id := fmt.Sprint(i, " ") + string(found.Rows[i].ID)
-					if seen[id] {
-						continue
-					}
-					seen[id] = true
-				}
-				switch err := writers[i].DeleteRow(found.Rows[i]); {
+				switch err := writers[i].DeleteRow(row); {
 				case err == nil:
 					deleted++
 				case q.Ignore && errors.Is(err, disk.ErrForeignKey):
@@ -150,7 +160,6 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 				}
 			}
 		}
-		return err
 	})
 	if err != nil {
 		return err

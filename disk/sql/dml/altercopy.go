@@ -120,20 +120,18 @@ func copiesAsText(from, to disk.Type) bool {
 	return from == disk.TypeFloat && to.IsString()
 }
 
-// A sliceCursor is a disk.Cursor over rows in memory.
-type sliceCursor struct{ remaining []executor.JoinedRow }
+// A foundCursor is a disk.Cursor over rows of one table that were collected earlier.
+type foundCursor struct{ *executor.FoundRows }
 
-// NewSliceCursor returns a cursor over rows of one table that were collected earlier.
-func NewSliceCursor(found []executor.JoinedRow) disk.Cursor { return &sliceCursor{found} }
+// NewFoundCursor returns a cursor that closes the rows with itself.
+func NewFoundCursor(found *executor.FoundRows) disk.Cursor { return foundCursor{found} }
 
-func (r *sliceCursor) Bytes() int64 { return 0 }
-func (r *sliceCursor) Close()       {}
+func (foundCursor) Bytes() int64 { return 0 }
 
-func (r *sliceCursor) Next() (*disk.Row, error) {
-	if len(r.remaining) == 0 {
-		return nil, nil
+func (c foundCursor) Next() (*disk.Row, error) {
+	rows, err := c.FoundRows.Next()
+	if rows == nil {
+		return nil, err
 	}
-	row := r.remaining[0].Rows[0]
-	r.remaining = r.remaining[1:]
-	return row, nil
+	return rows[0], nil
 }

@@ -1,12 +1,15 @@
 package dml
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/executor"
+	"github.com/pandabeardb/panda/disk/sql/executor/spill"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
@@ -20,11 +23,9 @@ type pendingUpdate struct {
 // first ones for a row win. The rows are written after the join ends.
 func (u *Update) runMultiTable() error {
 	u.Searched = true
-	seen := make([]map[string]bool, len(u.tables))
-	for i := range seen {
-		seen[i] = map[string]bool{}
-	}
-	var found []pendingUpdate
+	seen := spill.NewSet(expressions.SpillSpace(u.f))
+	defer seen.Close()
+	defer func() { u.moreFound.Close() }()
 	err := executor.ScanJoin(u.f, u.plan.Select, func() bool {
 		u.Row++
 		for i, t := range u.tables {
@@ -32,7 +33,12 @@ func (u *Update) runMultiTable() error {
 			if row == nil {
 				continue
 			}
-			again := seen[i][string(row.ID)]
+			added, err := seen.Add(i, row.ID)
+			if err != nil {
+				u.f.Fail(err)
+				return false
+			}
+			again := !added
 			if again && u.plan.UpdatesDuringJoin(t) {
 				continue
 			}
@@ -44,11 +50,7 @@ func (u *Update) runMultiTable() error {
 				u.f.Fail(err)
 				return false
 			}
-			if again {
-				continue
-			}
-			seen[i][string(row.ID)] = true
-			if found = append(found, pendingUpdate{i, row, changed}); !u.reserveMemory(row, changed) {
+			if !again && !u.addFound(pendingUpdate{i, row, changed}) {
 				return false
 			}
 		}
@@ -60,31 +62,78 @@ func (u *Update) runMultiTable() error {
 	if err != nil {
 		u.StrictError, u.f.Err = nil, nil // they belong to a later row
 	}
-	for _, one := range found {
+	return cmp.Or(u.applyFound(err != nil), err)
+}
+
+// addFound keeps a pending update until the scan ends, and reports whether the statement goes on. In the file, its new
+// version has only the assigned columns.
+func (u *Update) addFound(one pendingUpdate) bool {
+	const rowBytes, valueBytes = 256, 48
+	if u.foundBytes < executor.FoundRowsInMemory(u.f) {
+		u.found, u.foundBytes = append(u.found, one), u.foundBytes+rowBytes+valueBytes*len(one.row.Values)+one.row.Size()+one.changed.Size()
+		return u.f.Err == nil
+	}
+	if u.moreFound == nil {
+		u.moreFound = spill.NewRowQueue(expressions.SpillSpace(u.f))
+	}
+	u.assigned.Values = u.assigned.Values[:0]
+	for _, set := range u.plan.Assignments {
+		if set.Table == u.tables[one.writer] {
+			u.assigned.Values = append(u.assigned.Values, one.changed.Values[set.Column])
+		}
+	}
+	if err := u.moreFound.Add(one.writer, one.row, &u.assigned); err != nil {
+		u.f.Fail(err)
+	}
+	return u.f.Err == nil
+}
+
+// nextFound returns the next pending update, or one without a row.
+func (u *Update) nextFound() (one pendingUpdate, err error) {
+	if len(u.found) > 0 {
+		one, u.found = u.found[0], u.found[1:]
+		return one, nil
+	}
+	if u.moreFound == nil {
+		return one, nil
+	}
+	writer, rows, err := u.moreFound.Next()
+	if rows == nil {
+		return one, err
+	}
+	row, assigned := rows[0], rows[1].Values
+	u.assigned = disk.Row{Form: row.Form, ID: row.ID, Values: append(u.assigned.Values[:0], row.Values...)}
+	for _, set := range u.plan.Assignments {
+		if set.Table == u.tables[writer] {
+			u.assigned.Values[set.Column], assigned = assigned[0], assigned[1:]
+		}
+	}
+	return pendingUpdate{writer, row, &u.assigned}, nil
+}
+
+// applyFound writes the pending updates. After a failed join, only those are written that MySQL would have written during
+// it and could not roll back.
+func (u *Update) applyFound(joinFailed bool) error {
+	for {
+		one, err := u.nextFound()
+		if one.row == nil {
+			return err
+		}
 		w, t := u.writers[one.writer], u.tables[one.writer]
-		if err != nil && (w.transactional || !u.plan.UpdatesDuringJoin(t)) { // other rows that precede the error stay changed
+		if joinFailed && (w.transactional || !u.plan.UpdatesDuringJoin(t)) {
 			continue
 		}
 		if err := u.applyUpdate(w, t, one.row, one.changed); err != nil {
 			return err
 		}
 	}
-	return err
-}
-
-// reserveMemory accounts for the memory of a pending update. If none is available, the transaction fails.
-func (u *Update) reserveMemory(row, changed *disk.Row) bool {
-	const rowBytes, valueBytes = 256, 48
-	if !u.f.Session.Memory.Add(rowBytes + valueBytes*len(row.Values) + max(row.Size(), changed.Size())) {
-		u.f.Fail(disk.ErrTransactionTooLarge)
-	}
-	return u.f.Err == nil
 }
 
 // runDuringScan is Run for a single table that MySQL 5.5 updates during the scan: a row's values are computed before
 // the next row is read.
 func (u *Update) runDuringScan(t *planner.Table, w *Writer) error {
 	u.found = u.firstFound[:0]
+	defer func() { u.moreFound.Close() }()
 	looked, err := executor.ScanForUpdate(u.f, u.plan.Select, func() bool {
 		u.Row++
 		row := u.f.Rows[t.Number].Clone(nil)
@@ -96,8 +145,7 @@ func (u *Update) runDuringScan(t *planner.Table, w *Writer) error {
 		if u.StrictError != nil {
 			return false
 		}
-		u.found = append(u.found, pendingUpdate{0, row, changed})
-		return u.reserveMemory(row, changed)
+		return u.addFound(pendingUpdate{0, row, changed})
 	})
 	if err == nil && u.StrictError != nil {
 		err = u.StrictError
@@ -107,12 +155,7 @@ func (u *Update) runDuringScan(t *planner.Table, w *Writer) error {
 	}
 	u.StrictError, u.f.Err = nil, nil // they belong to a later row
 	u.Searched = len(u.found) > 0 || looked && !u.plan.Select.Impossible()
-	for _, one := range u.found {
-		if err := u.applyUpdate(w, t, one.row, one.changed); err != nil {
-			return err
-		}
-	}
-	return err // without transactions, the rows before the one that failed stay changed
+	return cmp.Or(u.applyFound(false), err) // without transactions, the rows before the one that failed stay changed
 }
 
 // failsAtRow reports whether an error comes from the values of a row, so that a slave meets it at the same row.

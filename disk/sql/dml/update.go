@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor"
+	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
@@ -22,7 +23,10 @@ type Update struct {
 	tables      []*planner.Table
 	writers     []*Writer
 	updatedRows map[rowIdentity][][]byte // current values of updated rows; nil unless a table has several aliases
-	found       []pendingUpdate          // by runDuringScan
+	found       []pendingUpdate          // the first rows that a scan has found
+	foundBytes  int
+	moreFound   *spill.RowQueue // the other ones; nil: there are none
+	assigned    disk.Row        // scratch for moreFound
 
 	// The first elements of tables, writers and found, which are all that a single-row UPDATE needs.
 	firstTable  [1]*planner.Table
@@ -64,15 +68,20 @@ func (u *Update) Run() (err error) {
 		return u.runDuringScan(t, w)
 	}
 	rows, err := executor.CollectRows(u.f, u.plan.Select, u.tables)
+	defer rows.Close()
 	u.StrictWriter = w
 	if err != nil {
 		return err
 	}
-	u.Searched = len(rows) > 0 || rows != nil && !u.plan.Select.Impossible()
+	u.Searched = rows.Count > 0 || rows.Searched && !u.plan.Select.Impossible()
 	u.f.RowNumber = max(u.f.RowNumber, 1)
-	for _, found := range rows {
+	for {
+		found, err := rows.Next()
+		if found == nil {
+			return err
+		}
 		u.Row++
-		row := found.Rows[0]
+		row := found[0]
 		u.f.Rows[t.Number] = row
 		changed, err := u.evalNewRow(w, t, row, true)
 		if err == nil {
@@ -83,7 +92,6 @@ func (u *Update) Run() (err error) {
 		}
 		u.f.RowNumber++ // a subquery among the values counts on
 	}
-	return nil
 }
 
 // applyUpdate updates one row of one table.
@@ -176,7 +184,7 @@ func (u *Update) writeRow(w *Writer, row *disk.Row, changed [][]byte, sets []ass
 	}
 	u.Changed++
 	if u.updatedRows != nil {
-		u.updatedRows[rowIdentity{w.Source, string(row.ID)}] = changed
+		u.updatedRows[rowIdentity{w.Source, string(row.ID)}] = (&disk.Row{Values: changed}).Clone(nil).Values
 	}
 	return w.fireTriggers("AFTER", "UPDATE", row.Values, changed)
 }

@@ -2,45 +2,37 @@ package executor
 
 import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Cursor holds a copy of a query's rows.
+// A Cursor holds a copy of a query's rows, in memory and then in a temporary file.
 type Cursor struct {
-	Rows  [][]values.Value // not yet fetched
-	types []*values.Type
-	arena []byte
+	rows   *spill.Buffer
+	reader *spill.Reader // nil before the first Next
+	types  []*values.Type
 }
 
 // OpenCursor executes a query and stores its rows in a Cursor.
 func OpenCursor(f *eval.Context, q *planner.Query) *Cursor {
-	c := &Cursor{}
+	c := &Cursor{rows: BufferRows(f, q)}
 	for i := range q.Columns {
 		c.types = append(c.types, q.Columns[i].Type)
 	}
-	Run(f, q, func(row []values.Value) bool {
-		copied := make([]values.Value, len(row))
-		for i := range row {
-			if !f.Reserve(valueBytes+len(row[i].Bytes()), "the rows of a cursor") {
-				return false
-			}
-			copied[i], c.arena = row[i].Retain(c.arena)
-		}
-		c.Rows = append(c.Rows, copied)
-		return true
-	})
 	return c
 }
 
 func (c *Cursor) Types() []*values.Type { return c.types }
-func (c *Cursor) Close()                { c.Rows = nil }
+func (c *Cursor) Len() int              { return c.rows.Len() }
+func (c *Cursor) Close()                { c.rows.Close() }
 
-func (c *Cursor) Next() ([]values.Value, error) {
-	if len(c.Rows) == 0 {
-		return nil, nil
+// Next returns the next row, which is valid until the next call, or nil.
+func (c *Cursor) Next() (row []values.Value, err error) {
+	if c.reader == nil {
+		if c.reader, err = c.rows.NewReader(); err != nil {
+			return nil, err
+		}
 	}
-	row := c.Rows[0]
-	c.Rows = c.Rows[1:]
-	return row, nil
+	return c.reader.Next()
 }

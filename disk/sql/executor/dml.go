@@ -1,35 +1,75 @@
 package executor
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// A JoinedRow is a combination of table rows that satisfies the conditions.
-type JoinedRow struct{ Rows []*disk.Row }
+// FoundRows holds the combinations of table rows that an UPDATE or DELETE has matched. The first are in memory, and the
+// others in a temporary file.
+type FoundRows struct {
+	Searched bool // false: no search was made, because no row can match
+	Count    int
+
+	first []savedRows
+	bytes int
+	rest  *spill.RowQueue // nil: all are in first
+}
+
+// FoundRowsInMemory returns how many bytes of found rows a statement keeps in memory.
+func FoundRowsInMemory(f *eval.Context) int {
+	return min(1<<20, cmp.Or(f.Session.Limits.SpillThreshold, math.MaxInt))
+}
 
 // savedRowBytes is the memory of a copied row, without its values.
-const savedRowBytes = 128
+const savedRowBytes = 256
 
-// CollectRows returns the rows of tables that an UPDATE or DELETE matches, in the statement's order. It returns nil
-// if no search was made because no row can match.
-func CollectRows(f *eval.Context, s *planner.Select, tables []*planner.Table) (rows []JoinedRow, err error) {
-	defer ReleaseDerivedTables(f)
-	l := newLimiter(f, s.Limit, false)
-	if !shouldSearch(f, s, &l) {
-		return nil, f.Err
+// add stores the current rows of some tables.
+func (r *FoundRows) add(f *eval.Context, tables []*planner.Table) {
+	rows, bytes := saveRows(f, tables)
+	if r.Count++; r.bytes < FoundRowsInMemory(f) {
+		r.first, r.bytes = append(r.first, rows), r.bytes+bytes+savedRowBytes
+		return
 	}
-	rows = []JoinedRow{}
+	if r.rest == nil {
+		r.rest = spill.NewRowQueue(spillSpace(f))
+	}
+	if err := r.rest.Add(0, rows...); err != nil {
+		f.Fail(err)
+	}
+}
+
+// Next returns one row of each table, or nil at the end. They are valid until the next call.
+func (r *FoundRows) Next() (rows []*disk.Row, err error) {
+	if len(r.first) > 0 {
+		rows, r.first = r.first[0], r.first[1:]
+	} else if r.rest != nil {
+		_, rows, err = r.rest.Next()
+	}
+	return rows, err
+}
+
+// Close releases the file.
+func (r *FoundRows) Close() { r.rest.Close() }
+
+// CollectRows returns the rows of tables that an UPDATE or DELETE matches, in the statement's order. The caller closes
+// them, also after an error.
+func CollectRows(f *eval.Context, s *planner.Select, tables []*planner.Table) (*FoundRows, error) {
+	defer ReleaseDerivedTables(f)
+	l, rows := newLimiter(f, s.Limit, false), &FoundRows{}
+	if rows.Searched = shouldSearch(f, s, &l); !rows.Searched {
+		return rows, f.Err
+	}
 	keep := func() bool {
-		row, bytes := saveRows(f, tables)
-		if rows = append(rows, JoinedRow{row}); !f.Session.Memory.Add(bytes + savedRowBytes) {
-			f.Fail(disk.ErrTransactionTooLarge)
-		}
+		rows.add(f, tables)
 		return f.Err == nil
 	}
 	how := numberPerScan

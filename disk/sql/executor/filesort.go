@@ -6,6 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -164,17 +165,7 @@ func truncatedCompare(t *values.Type, texts collation.Compare) collation.Compare
 	return func(a, b []byte) int { return texts(cut(a), cut(b)) }
 }
 
-// defaultSpillThreshold applies to sessions without settings.
-const defaultSpillThreshold = 16 << 20
-
-// spillSpace returns the memory budget and the directory for rows that spill to disk.
-func spillSpace(f *eval.Context) spill.Space {
-	memory := f.Session.Limits.SpillThreshold
-	if memory == 0 {
-		memory = defaultSpillThreshold
-	}
-	return spill.NewSpace(f.Session.TempDir, memory)
-}
+func spillSpace(f *eval.Context) spill.Space { return expressions.SpillSpace(f) }
 
 // BufferRows executes a query and buffers all its rows.
 func BufferRows(f *eval.Context, q *planner.Query) *spill.Buffer {

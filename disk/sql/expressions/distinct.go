@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"math/bits"
-	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -12,114 +11,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
-
-// bufferedRow holds the argument values of one input row, and the row's number.
-type bufferedRow struct {
-	values []values.Value
-	number int
-}
-
-// rowBuffer buffers the rows of a group for DISTINCT aggregates and GROUP_CONCAT.
-type rowBuffer struct {
-	args        []eval.Expression
-	comparators []eval.Comparator
-	distinct    int // number of leading values that identify a row; 0: keep duplicates
-	rows        []bufferedRow
-	unique      int // number of rows after the last compaction
-	number      int
-}
-
-func newRowBuffer(args []eval.Expression, distinct int) *rowBuffer {
-	k := &rowBuffer{args: args, distinct: distinct}
-	for _, arg := range args {
-		how := eval.ComparatorFor(arg.Type())
-		if arg.Type().SortsByNumber() {
-			how = eval.Comparator{Mode: eval.AsInts}
-		}
-		k.comparators = append(k.comparators, how)
-	}
-	return k
-}
-
-const (
-	compactMin         = 64
-	bufferedValueBytes = 96 // a value with its share of the row
-)
-
-// add buffers the current row, unless one of its first notNull values is NULL.
-func (k *rowBuffer) add(f *eval.Context, notNull int) {
-	row := bufferedRow{make([]values.Value, len(k.args)), k.number}
-	k.number++
-	for i, arg := range k.args {
-		if at := slices.Index(k.args[:i], arg); at >= 0 { // ORDER BY 1
-			row.values[i] = row.values[at]
-			continue
-		}
-		v := arg.Eval(f)
-		if i < notNull && v.IsNull() {
-			return
-		}
-		if !f.Reserve(bufferedValueBytes+len(v.Bytes()), "the values of an aggregate") {
-			return
-		}
-		row.values[i] = v.Clone()
-	}
-	k.rows = append(k.rows, row)
-	if k.distinct > 0 && len(k.rows) >= max(2*k.unique, compactMin) {
-		k.compact(f)
-	}
-}
-
-// compare orders two rows by some of their values; NULL comes first.
-func (k *rowBuffer) compare(f *eval.Context, a, b *bufferedRow, from, end int) int {
-	for i := from; i < end; i++ {
-		if c := k.compareValue(f, a, b, i); c != 0 {
-			return c
-		}
-	}
-	return 0
-}
-
-func (k *rowBuffer) compareValue(f *eval.Context, a, b *bufferedRow, i int) int {
-	x, y := &a.values[i], &b.values[i]
-	if x.IsNull() || y.IsNull() {
-		switch {
-		case !x.IsNull():
-			return 1
-		case !y.IsNull():
-			return -1
-		}
-		return 0
-	}
-	t := k.args[i].Type()
-	return k.comparators[i].CompareValues(f, x, y, t, t)
-}
-
-// compact removes duplicates, keeping the first of each.
-func (k *rowBuffer) compact(f *eval.Context) {
-	slices.SortFunc(k.rows, func(a, b bufferedRow) int {
-		mark := f.Mark()
-		defer f.Release(mark)
-		if c := k.compare(f, &a, &b, 0, k.distinct); c != 0 {
-			return c
-		}
-		return a.number - b.number
-	})
-	k.rows = slices.CompactFunc(k.rows, func(a, b bufferedRow) bool {
-		mark := f.Mark()
-		defer f.Release(mark)
-		return k.compare(f, &a, &b, 0, k.distinct) == 0
-	})
-	k.unique = len(k.rows)
-}
-
-// finish removes duplicates and restores the input order.
-func (k *rowBuffer) finish(f *eval.Context) {
-	if k.distinct > 0 {
-		k.compact(f)
-		slices.SortFunc(k.rows, func(a, b bufferedRow) int { return a.number - b.number })
-	}
-}
 
 // distinctAggregate passes each distinct value to another aggregate once.
 type distinctAggregate struct{ *aggregate }
@@ -135,13 +26,17 @@ func (d distinctAggregate) New() Accumulator {
 	return &distinctAccumulator{newRowBuffer(d.args, len(d.args)), d.aggregate}
 }
 
-func (d *distinctAccumulator) Add(f *eval.Context) { d.add(f, len(d.args)) }
+func (d *distinctAccumulator) Add(f *eval.Context) {
+	if row := d.evalRow(f, len(d.args)); row != nil {
+		d.add(f, row)
+	}
+}
 
 func (d *distinctAccumulator) Result(f *eval.Context) values.Value {
-	d.compact(f)
+	var order rowOrder
 	if d.of.sign == 0 && d.args[0].Type().Column == disk.TypeDouble { // rounding depends on the order: MySQL adds in that of the stored bytes
-		stored := func(r bufferedRow) uint64 { return bits.ReverseBytes64(math.Float64bits(r.values[0].Double())) }
-		slices.SortFunc(d.rows, func(a, b bufferedRow) int { return cmp.Compare(stored(a), stored(b)) })
+		stored := func(row []values.Value) uint64 { return bits.ReverseBytes64(math.Float64bits(row[0].Double())) }
+		order = func(a, b []values.Value) int { return cmp.Compare(stored(a), stored(b)) }
 	}
 	inner := *d.of
 	inner.args = make([]eval.Expression, len(d.args))
@@ -150,15 +45,20 @@ func (d *distinctAccumulator) Result(f *eval.Context) values.Value {
 	}
 	sum := inner.New()
 	before := f.SetCells(nil)
-	for i := range d.rows {
-		for j, v := range d.rows[i].values { // they are read as texts, without a word on what is no number
+	var cells []values.Value
+	d.each(f, order, func(row []values.Value) bool {
+		mark := f.Mark()
+		defer f.Release(mark)
+		cells = append(cells[:0], row[:len(d.args)]...)
+		for j, v := range cells { // they are read as texts, without a word on what is no number
 			if v.IsTemporal() || v.Kind == values.String && !v.IsEnum() {
-				d.rows[i].values[j] = values.OfString(f.ToString(&v, nil)).WithoutWarning()
+				cells[j] = values.OfString(f.ToString(&v, nil)).WithoutWarning()
 			}
 		}
-		f.SetCells(d.rows[i].values)
+		f.SetCells(cells)
 		sum.Add(f)
-	}
+		return true
+	})
 	f.SetCells(before)
 	return sum.Result(f)
 }
@@ -222,58 +122,76 @@ func (g *groupConcat) New() Accumulator {
 	if g.distinct {
 		distinct = g.valueCount
 	}
-	return &concatAccumulator{newRowBuffer(g.args, distinct), g}
+	return &concatAccumulator{rowBuffer: newRowBuffer(g.args, distinct), of: g}
 }
 
 type concatAccumulator struct {
 	*rowBuffer
-	of *groupConcat
+	of     *groupConcat
+	length int // a lower bound of the result's length plus one separator
 }
 
-func (c *concatAccumulator) Add(f *eval.Context) { c.add(f, c.of.valueCount) }
+func (c *concatAccumulator) Add(f *eval.Context) {
+	g := c.of
+	row := c.evalRow(f, g.valueCount)
+	if row == nil || c.length-len(g.separator) > g.limit { // the result is cut before this row
+		return
+	}
+	if c.add(f, row); !g.distinct && len(g.descending) == 0 {
+		c.length += len(g.separator)
+		for i := range g.valueCount {
+			if row[i].Kind == values.String && g.args[i].Type().Column != disk.TypeBit {
+				c.length += len(row[i].Bytes())
+			}
+		}
+	}
+}
+
+// order returns the order of ORDER BY.
+func (c *concatAccumulator) order(f *eval.Context) rowOrder {
+	return func(a, b []values.Value) int {
+		for i, descending := range c.of.descending {
+			if order := c.compareValue(f, a, b, c.of.valueCount+i); order != 0 {
+				if descending {
+					return -order
+				}
+				return order
+			}
+		}
+		return 0
+	}
+}
 
 func (c *concatAccumulator) Result(f *eval.Context) values.Value {
-	if len(c.rows) == 0 {
-		return values.Value{}
-	}
-	c.finish(f)
 	g := c.of
-	if len(g.descending) > 0 {
-		slices.SortStableFunc(c.rows, func(a, b bufferedRow) int {
-			mark := f.Mark()
-			defer f.Release(mark)
-			for i, descending := range g.descending {
-				if order := c.compareValue(f, &a, &b, g.valueCount+i); order != 0 {
-					if descending {
-						return -order
-					}
-					return order
-				}
-			}
-			return 0
-		})
-	}
-	if g.countedIn != f {
-		g.countedIn, g.rows = f, 0
-	}
-	joined := []byte{}
-	for i := range c.rows {
-		g.rows++
-		if i > 0 {
+	var joined []byte
+	c.each(f, c.order(f), func(row []values.Value) bool {
+		if g.countedIn != f {
+			g.countedIn, g.rows = f, 0
+		}
+		if g.rows++; joined == nil {
+			joined = []byte{}
+		} else {
 			joined = append(joined, g.separator...)
 		}
 		start := len(joined)
 		for j := range g.valueCount {
-			joined = g.appendValue(joined, &c.rows[i].values[j], g.args[j])
+			joined = g.appendValue(joined, &row[j], g.args[j])
 		}
 		if !f.Reserve(len(g.separator)+len(joined)-start, "the result of GROUP_CONCAT") {
-			return values.Value{}
+			joined = nil
+			return false
 		}
-		if len(joined) > g.limit {
-			f.Warn(errno.CutValueGroupConcat, g.rows)
-			cut := joined[min(start, g.limit):g.limit]
-			return values.OfString(joined[:min(start, g.limit)+values.WellFormedLen(cut, g.typ.Collation)])
+		if len(joined) <= g.limit {
+			return true
 		}
+		f.Warn(errno.CutValueGroupConcat, g.rows)
+		start = min(start, g.limit)
+		joined = joined[:start+values.WellFormedLen(joined[start:g.limit], g.typ.Collation)]
+		return false
+	})
+	if joined == nil {
+		return values.Value{}
 	}
 	return values.OfString(joined)
 }

@@ -8,15 +8,17 @@ import (
 	"github.com/pandabeardb/panda/disk/memory"
 )
 
-// A composite spans the transaction of the in-memory tables and that of the data directory.
+// A composite spans the transactions of the data directory, of the temporary tables in files, and of the in-memory tables.
 type composite struct {
 	begin        func() (disk.Transaction, error) // starts onDisk when a table of the directory is first used
 	beforeCommit func() error                     // called before changes on disk are committed
+	beginScratch func() (disk.Transaction, error) // likewise for scratch
 	onDisk       disk.Transaction
-	diskChanged  bool // rows of the directory were written
-	irreversible bool // rows of a non-transactional table were written
+	scratch      disk.Transaction // of a datadir.Scratch
+	diskChanged  bool             // rows of the directory were written
+	irreversible bool             // rows of a non-transactional table were written
 	memory       memory.Transaction
-	positions    []disk.Savepoint   // pairs: one of onDisk, one of memory
+	positions    []disk.Savepoint   // triples: of onDisk, of memory and of scratch
 	carried      disk.CommitOptions // what the next commit carries besides its rows
 	journal      Journal            // nil: there is no binary log
 }
@@ -25,6 +27,9 @@ type composite struct {
 func (t *composite) transactionFor(r disk.OpenTable) (disk.Transaction, error) {
 	if _, ok := r.(*memory.Table); ok {
 		return &t.memory, nil
+	}
+	if r != nil && datadir.InScratch(r) {
+		return t.scratchTransaction()
 	}
 	if t.onDisk == nil {
 		stored, err := t.begin()
@@ -37,10 +42,28 @@ func (t *composite) transactionFor(r disk.OpenTable) (disk.Transaction, error) {
 	return t.onDisk, nil
 }
 
+func (t *composite) scratchTransaction() (_ disk.Transaction, err error) {
+	if t.scratch == nil {
+		t.scratch, err = t.beginScratch()
+	}
+	return t.scratch, err
+}
+
+// endScratch commits or rolls back the changes of temporary tables in files.
+func (t *composite) endScratch(end func(disk.Transaction) error) (err error) {
+	if t.scratch != nil {
+		err, t.scratch = end(t.scratch), nil
+	}
+	return err
+}
+
 // BeginStatement lets the next reads under READ COMMITTED see what has been committed so far.
 func (t *composite) BeginStatement() {
 	if t.onDisk != nil {
 		t.onDisk.BeginStatement()
+	}
+	if t.scratch != nil {
+		t.scratch.BeginStatement()
 	}
 }
 
@@ -68,7 +91,7 @@ func (t *composite) Insert(r disk.OpenTable, values [][]byte) error {
 func (t *composite) InsertForReplace(r disk.OpenTable, values [][]byte) error {
 	part, err := t.transactionFor(r)
 	if replacer, ok := part.(disk.Replacer); ok && err == nil {
-		t.diskChanged = true
+		t.diskChanged = t.diskChanged || part == t.onDisk
 		return replacer.InsertForReplace(r, values)
 	}
 	return t.Insert(r, values)
@@ -129,14 +152,18 @@ func (t *composite) rollbackTo(to disk.Savepoint) (err error) {
 // NoteIrreversible records that the transaction has changed a non-transactional table.
 func (t *composite) NoteIrreversible() { t.irreversible = true }
 
-// Savepoint returns the index of a new pair of savepoints.
+// Savepoint returns the index of a new triple of savepoints.
 func (t *composite) Savepoint() disk.Savepoint {
 	stored := notBegun
 	if t.onDisk != nil {
 		stored = t.onDisk.Savepoint()
 	}
-	t.positions = append(t.positions, stored, t.memory.Savepoint())
-	return disk.Savepoint(len(t.positions) - 2)
+	scratch := disk.Savepoint(0)
+	if t.scratch != nil {
+		scratch = t.scratch.Savepoint()
+	}
+	t.positions = append(t.positions, stored, t.memory.Savepoint(), scratch)
+	return disk.Savepoint(len(t.positions) - 3)
 }
 
 // Undo rolls back to a position that Savepoint returned.
@@ -146,6 +173,9 @@ func (t *composite) Undo(to disk.Savepoint) (err error) {
 	}
 	if t.onDisk != nil {
 		err = t.onDisk.Undo(max(t.positions[to], 0))
+	}
+	if t.scratch != nil {
+		err = errors.Join(err, t.scratch.Undo(t.positions[to+2]))
 	}
 	return errors.Join(err, t.memory.Undo(t.positions[to+1]))
 }
@@ -172,7 +202,7 @@ func (t *composite) commit() (err error) {
 		err = t.onDisk.Commit()
 	}
 	t.onDisk, t.positions, t.diskChanged, t.irreversible, t.carried = nil, t.positions[:0], false, false, disk.CommitOptions{}
-	return errors.Join(err, t.memory.Commit())
+	return errors.Join(err, t.memory.Commit(), t.endScratch(disk.Transaction.Commit))
 }
 
 // commitCarried commits the directory's transaction with what it carries, beginning one if there is none.
@@ -206,5 +236,5 @@ func (t *composite) rollback() (err error) {
 		err = t.onDisk.Rollback()
 	}
 	t.onDisk, t.positions, t.diskChanged, t.irreversible, t.carried = nil, t.positions[:0], false, false, disk.CommitOptions{}
-	return errors.Join(err, t.memory.Rollback())
+	return errors.Join(err, t.memory.Rollback(), t.endScratch(disk.Transaction.Rollback))
 }

@@ -2,6 +2,7 @@ package txn
 
 import (
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/memory"
 )
 
@@ -29,7 +30,7 @@ type autoIncrementLocker interface {
 // LockAutoIncrement takes an InnoDB table's AUTO-INC lock. acquired is false if the transaction has it already, or if
 // the table has none.
 func (t *composite) LockAutoIncrement(r disk.OpenTable) (acquired bool, err error) {
-	if _, temporary := r.(*memory.Table); temporary {
+	if _, temporary := r.(*memory.Table); temporary || datadir.InScratch(r) {
 		return false, nil
 	}
 	part, err := t.transactionFor(r)

@@ -13,6 +13,7 @@ import (
 // A Host is the session that owns a Txn.
 type Host interface {
 	BeginOnDisk(disk.TransactionOptions) (disk.Transaction, error)
+	BeginScratch() (disk.Transaction, error)
 	CheckCommit() error       // called before changes on disk are committed; an error rolls them back
 	RollsBackOnTimeout() bool // innodb_rollback_on_timeout
 	Warn(*errno.Error)
@@ -42,7 +43,7 @@ type savepoint struct {
 // New returns the Txn of a new session.
 func New(host Host, v *variables.Session, counters *variables.SessionStatus, registry *XARegistry) *Txn {
 	t := &Txn{host: host, variables: v, counters: counters, xa: xaBranch{registry: registry}}
-	t.composite = composite{begin: t.beginOnDisk, beforeCommit: host.CheckCommit}
+	t.composite = composite{begin: t.beginOnDisk, beginScratch: host.BeginScratch, beforeCommit: host.CheckCommit}
 	return t
 }
 

@@ -179,3 +179,5 @@ func TestOnlyOneSessionGetsAnXID(t *testing.T) {
 		t.Errorf("%d sessions started the same branch", started.Load())
 	}
 }
+
+func (f *fixture) BeginScratch() (disk.Transaction, error) { return nil, disk.ErrReadOnly }

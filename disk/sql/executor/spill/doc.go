@@ -6,7 +6,8 @@
 //
 // A Space gives the memory budget and the directory for files. A Buffer accepts rows and can then
 // be read any number of times, each through a Reader. A HashTable stores the build side of a hash
-// join, or the rows of an IN subquery.
+// join, or the rows of an IN subquery. A RowQueue stores the rows that an UPDATE or DELETE has found, and a Set
+// their IDs. Chains stores the input of DISTINCT aggregates and GROUP_CONCAT.
 //
 // # The file
 //

@@ -1,0 +1,76 @@
+package spill
+
+import (
+	"encoding/binary"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/extsort"
+)
+
+// A RowQueue stores groups of table rows, and returns them once in the same order.
+type RowQueue struct {
+	space  Space
+	tuples *extsort.Sorter
+	tuple  [][]byte
+	head   []byte
+	memory []disk.Row
+	rows   []*disk.Row
+}
+
+// rowQueueBytes is the most that a RowQueue keeps in memory. It only has to make the writes large.
+const rowQueueBytes = 1 << 20
+
+// NewRowQueue returns an empty RowQueue.
+func NewRowQueue(space Space) *RowQueue {
+	return &RowQueue{space: space, tuples: extsort.New(extsort.Options{Memory: min(space.Memory, rowQueueBytes),
+		CreateFile: func() (extsort.File, error) { return space.createFile() }})}
+}
+
+// Add stores a number and copies of some rows, which may be nil.
+func (q *RowQueue) Add(number int, rows ...*disk.Row) error {
+	q.tuple, q.head = append(q.tuple[:0], nil), binary.BigEndian.AppendUint16(q.head[:0], uint16(number))
+	for _, row := range rows { // the first field has three bytes for each row: its form plus one, and its width
+		if row == nil {
+			q.head = append(q.head, 0, 0, 0)
+			continue
+		}
+		q.head = binary.BigEndian.AppendUint16(append(q.head, byte(row.Form)+1), uint16(len(row.Values)))
+		q.tuple = append(append(q.tuple, row.ID), row.Values...)
+	}
+	q.tuple[0] = q.head
+	if err := q.tuples.Add(q.tuple); err != nil {
+		return toMySQLError(q.space.Dir, err)
+	}
+	return nil
+}
+
+// Next returns what an Add has stored, or no rows at the end. They are valid until the next call.
+func (q *RowQueue) Next() (number int, rows []*disk.Row, err error) {
+	tuple, err := q.tuples.Next()
+	if err != nil {
+		return 0, nil, toMySQLError(q.space.Dir, err)
+	}
+	if tuple == nil {
+		return 0, nil, nil
+	}
+	number, head, tuple := int(binary.BigEndian.Uint16(tuple[0])), tuple[0][2:], tuple[1:]
+	if n := len(head) / 3; len(q.rows) != n {
+		q.memory, q.rows = make([]disk.Row, n), make([]*disk.Row, n)
+	}
+	for i := range q.rows {
+		if q.rows[i] = nil; head[3*i] == 0 {
+			continue
+		}
+		end := 1 + int(binary.BigEndian.Uint16(head[3*i+1:]))
+		q.memory[i] = disk.Row{Form: disk.Form(head[3*i] - 1), ID: tuple[0], Values: tuple[1:end:end]}
+		q.rows[i], tuple = &q.memory[i], tuple[end:]
+	}
+	return number, q.rows, nil
+}
+
+// Close releases the file. q may be nil.
+func (q *RowQueue) Close() {
+	if q != nil {
+		q.tuples.Close()
+	}
+}

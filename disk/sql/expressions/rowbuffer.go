@@ -1,0 +1,271 @@
+package expressions
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/executor/spill"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// SpillSpace returns the memory budget and the directory for rows that spill to disk.
+func SpillSpace(f *eval.Context) spill.Space {
+	const withoutSettings = 16 << 20
+	return spill.NewSpace(f.Session.TempDir, cmp.Or(f.Session.Limits.SpillThreshold, withoutSettings))
+}
+
+// rowBuffer buffers the rows of a group for DISTINCT aggregates and GROUP_CONCAT. A row has the values of the arguments
+// and then its number. All buffers of a statement share one memory budget and one file.
+type rowBuffer struct {
+	args        []eval.Expression
+	comparators []eval.Comparator
+	distinct    int // number of leading values that identify a row; 0: keep duplicates
+	rows        [][]values.Value
+	unique      int // number of rows after the last compaction
+	number      int64
+
+	bytes   int           // of rows
+	counted int           // the part of bytes that is in file.InMemory
+	file    *spill.Chains // nil while the buffer is small
+	spilled spill.Chunk
+}
+
+func newRowBuffer(args []eval.Expression, distinct int) *rowBuffer {
+	k := &rowBuffer{args: args, distinct: distinct}
+	for _, arg := range args {
+		how := eval.ComparatorFor(arg.Type())
+		if arg.Type().SortsByNumber() {
+			how = eval.Comparator{Mode: eval.AsInts}
+		}
+		k.comparators = append(k.comparators, how)
+	}
+	return k
+}
+
+const (
+	compactMin         = 64
+	bufferedValueBytes = 64   // a value with its share of the row
+	smallBufferBytes   = 1024 // is not worth a write
+)
+
+func rowBytes(row []values.Value) (n int) {
+	for i := range row {
+		n += bufferedValueBytes + len(row[i].Bytes())
+	}
+	return n
+}
+
+// evalRow evaluates the arguments for the current row. It returns nil if one of the first notNull values is NULL.
+func (k *rowBuffer) evalRow(f *eval.Context, notNull int) []values.Value {
+	row := make([]values.Value, len(k.args)+1)
+	row[len(k.args)] = values.OfInt(k.number)
+	k.number++
+	for i, arg := range k.args {
+		if at := slices.Index(k.args[:i], arg); at >= 0 { // ORDER BY 1
+			row[i] = row[at]
+			continue
+		}
+		v := arg.Eval(f)
+		if i < notNull && v.IsNull() || !f.Reserve(bufferedValueBytes+len(v.Bytes()), "the values of an aggregate") {
+			return nil
+		}
+		row[i] = v.Clone()
+	}
+	return row
+}
+
+// add buffers a row of evalRow.
+func (k *rowBuffer) add(f *eval.Context, row []values.Value) {
+	if k.distinct > 0 && k.unique > 0 && k.unique <= searchedRowsMax {
+		if _, known := slices.BinarySearchFunc(k.rows[:k.unique], row, k.keyOrder(f)); known {
+			return
+		}
+	}
+	k.rows, k.bytes = append(k.rows, row), k.bytes+rowBytes(row)
+	if k.distinct > 0 && len(k.rows) >= max(2*k.unique, compactMin) {
+		k.compact(f)
+	}
+	if k.bytes-k.counted >= smallBufferBytes {
+		k.count(f)
+	}
+}
+
+// searchedRowsMax is up to how many distinct rows a new one is first looked for. With few of them, most rows are duplicates.
+const searchedRowsMax = 4096
+
+// count adds the buffer's growth to the statement's total, and moves its rows to the file if that is too large.
+func (k *rowBuffer) count(f *eval.Context) {
+	if k.file == nil {
+		k.file = aggregateFile(f)
+	}
+	if k.file.InMemory, k.counted = k.file.InMemory+k.bytes-k.counted, k.bytes; k.file.InMemory <= k.file.Space.Memory {
+		return
+	}
+	var err error
+	if k.spilled, err = k.file.Append(k.spilled, len(k.rows), func(i int) []values.Value { return k.rows[i] }); err != nil {
+		f.Fail(err)
+	}
+	k.uncount()
+	k.rows, k.unique, k.bytes = nil, 0, 0
+}
+
+func (k *rowBuffer) uncount() {
+	if k.file != nil {
+		k.file.InMemory, k.counted = k.file.InMemory-k.counted, 0
+	}
+}
+
+// aggregateFile returns the file that the aggregates of a statement share.
+func aggregateFile(f *eval.Context) *spill.Chains {
+	for _, file := range f.Files {
+		if chains, ok := file.(*spill.Chains); ok {
+			return chains
+		}
+	}
+	chains := &spill.Chains{Space: SpillSpace(f)}
+	f.Files = append(f.Files, chains)
+	return chains
+}
+
+// A rowOrder orders the rows of a rowBuffer.
+type rowOrder func(a, b []values.Value) int
+
+// keyOrder orders rows by the values that identify them.
+func (k *rowBuffer) keyOrder(f *eval.Context) rowOrder {
+	return func(a, b []values.Value) int {
+		for i := range k.distinct {
+			if c := k.compareValue(f, a, b, i); c != 0 {
+				return c
+			}
+		}
+		return 0
+	}
+}
+
+// thenByNumber makes an order total.
+func thenByNumber(order rowOrder) rowOrder {
+	return func(a, b []values.Value) int {
+		if c := order(a, b); c != 0 {
+			return c
+		}
+		return cmp.Compare(a[len(a)-1].Uint64(), b[len(b)-1].Uint64())
+	}
+}
+
+// compareValue orders two rows by one of their values; NULL comes first.
+func (k *rowBuffer) compareValue(f *eval.Context, a, b []values.Value, i int) int {
+	x, y := &a[i], &b[i]
+	switch {
+	case x.Kind == values.Int && y.Kind == values.Int && k.comparators[i].Mode == eval.AsInts:
+		return cmp.Compare(int64(x.Uint64()), int64(y.Uint64()))
+	case x.IsNull() && y.IsNull():
+		return 0
+	case x.IsNull():
+		return -1
+	case y.IsNull():
+		return 1
+	}
+	mark, t := f.Mark(), k.args[i].Type()
+	defer f.Release(mark)
+	return k.comparators[i].CompareValues(f, x, y, t, t)
+}
+
+// compact sorts the rows in memory and removes duplicates, keeping the first of each.
+func (k *rowBuffer) compact(f *eval.Context) {
+	order := k.keyOrder(f)
+	old, added := k.rows[:k.unique], k.rows[k.unique:]
+	if len(added) == 0 {
+		return
+	}
+	slices.SortFunc(added, thenByNumber(order))
+	merged := make([][]values.Value, 0, len(k.rows))
+	for _, row := range added {
+		for len(old) > 0 && order(old[0], row) <= 0 {
+			merged, old = append(merged, old[0]), old[1:]
+		}
+		if len(merged) > 0 && order(merged[len(merged)-1], row) == 0 {
+			k.bytes -= rowBytes(row)
+		} else {
+			merged = append(merged, row)
+		}
+	}
+	k.rows = append(merged, old...)
+	k.unique = len(k.rows)
+}
+
+// each calls do with the rows, without duplicates, until it returns false. Their order is that of their keys, unless
+// another is given. A row is valid during the call, which may change it.
+func (k *rowBuffer) each(f *eval.Context, order rowOrder, do func(row []values.Value) bool) {
+	if k.uncount(); k.spilled != (spill.Chunk{}) {
+		if err := k.eachSpilled(f, order, do); err != nil {
+			f.Fail(err)
+		}
+		return
+	}
+	if k.distinct > 0 {
+		k.compact(f)
+	}
+	if order != nil {
+		slices.SortFunc(k.rows, thenByNumber(order))
+		k.unique = 0
+	}
+	for i := 0; i < len(k.rows) && do(k.rows[i]); i++ {
+	}
+}
+
+func (k *rowBuffer) eachSpilled(f *eval.Context, order rowOrder, do func(row []values.Value) bool) error {
+	first := order
+	if k.distinct > 0 {
+		first = k.keyOrder(f)
+	}
+	sorted := spill.NewBuffer(k.file.Space, thenByNumber(first))
+	defer sorted.Close()
+	err := k.file.Read(k.spilled, len(k.args)+1, sorted.Add)
+	for i := 0; i < len(k.rows) && err == nil; i++ {
+		err = sorted.Add(k.rows[i])
+	}
+	switch {
+	case err != nil:
+		return err
+	case k.distinct == 0:
+		return readSorted(sorted, nil, do)
+	case order == nil:
+		return readSorted(sorted, first, do)
+	}
+	unique := spill.NewBuffer(k.file.Space, thenByNumber(order))
+	defer unique.Close()
+	failed := readSorted(sorted, first, func(row []values.Value) bool { err = unique.Add(row); return err == nil })
+	if err = cmp.Or(err, failed); err != nil {
+		return err
+	}
+	return readSorted(unique, nil, do)
+}
+
+// readSorted calls do with the rows of a buffer. With an order, it skips each row that equals the one before.
+func readSorted(rows *spill.Buffer, order rowOrder, do func(row []values.Value) bool) error {
+	reader, err := rows.NewReader()
+	if err != nil {
+		return err
+	}
+	var previous []values.Value
+	var memory []byte
+	for {
+		row, err := reader.Next()
+		if err != nil || row == nil {
+			return err
+		}
+		if order != nil {
+			if previous != nil && order(previous, row) == 0 {
+				continue
+			}
+			previous, memory = append(previous[:0], row...), memory[:0]
+			for i := range previous {
+				previous[i], memory = previous[i].Retain(memory)
+			}
+		}
+		if !do(row) {
+			return nil
+		}
+	}
+}

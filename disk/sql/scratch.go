@@ -1,0 +1,101 @@
+package sql
+
+import (
+	"sync"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/memory"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// tempStorage holds the rows of a server's temporary tables. Those of InnoDB and MyISAM are in a datadir.Scratch, which
+// the first of them opens. The others are in memory.
+type tempStorage struct {
+	mu      sync.Mutex
+	scratch *datadir.Scratch
+}
+
+// open returns the Scratch, or nil if tmpdir cannot be written.
+func (t *tempStorage) open(tempDir string) *datadir.Scratch {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.scratch == nil {
+		t.scratch, _ = datadir.OpenScratch(tempDir) // small tables work without it
+	}
+	return t.scratch
+}
+
+// opened returns the Scratch of an existing table.
+func (t *tempStorage) opened() *datadir.Scratch {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.scratch
+}
+
+// create returns the empty rows of a table.
+func (t *tempStorage) create(table *disk.Table, autoIncrement uint64, tempDir string) (disk.OpenTable, error) {
+	if table.Path = ""; datadir.FitsScratch(table) {
+		if scratch := t.open(tempDir); scratch != nil {
+			return scratch.Create(table, autoIncrement)
+		}
+	}
+	m := memory.New(table, table.Transactional())
+	if autoIncrement > 0 {
+		m.AdvancePast(autoIncrement - 1)
+	}
+	return m, nil
+}
+
+// drop frees the rows of a table, which may be nil.
+func (t *tempStorage) drop(source *planner.Source) {
+	if source != nil && datadir.InScratch(source.Rows) {
+		t.opened().Drop(source.Rows) // after a failure its files stay until the server stops
+	}
+}
+
+func (t *tempStorage) dropAll(tables map[string]*planner.Source) {
+	for _, source := range tables {
+		t.drop(source)
+	}
+	clear(tables)
+}
+
+func (t *tempStorage) close() {
+	if scratch := t.opened(); scratch != nil {
+		scratch.Close()
+	}
+}
+
+// createTempTable gives the session an empty temporary table, in place of any with the same name.
+func (s *Session) createTempTable(t *disk.Table, autoIncrement uint64) (*planner.Source, error) {
+	rows, err := s.server.tempStorage.create(t, autoIncrement, s.evalSession.TempDir)
+	if err != nil {
+		return nil, err
+	}
+	source := &planner.Source{Schema: t.Schema, Name: t.Name, Table: t, Rows: rows}
+	s.dropTempTable(t.Schema + "." + t.Name)
+	s.tempTables[t.Schema+"."+t.Name] = source
+	s.limitHeap(source)
+	return source, nil
+}
+
+// dropTempTable drops the temporary table with a qualified name, if there is one.
+func (s *Session) dropTempTable(key string) {
+	s.server.tempStorage.drop(s.tempTables[key])
+	delete(s.tempTables, key)
+	s.plans.tempTableVersion++
+}
+
+// dropAllTempTables drops the temporary tables of all values of pseudo_thread_id.
+func (s *Session) dropAllTempTables() {
+	s.server.tempStorage.dropAll(s.tempTables)
+	for _, tables := range s.parkedTempTables {
+		s.server.tempStorage.dropAll(tables)
+	}
+}
+
+// BeginScratch starts the transaction of the temporary tables that are not in memory.
+func (s txnHost) BeginScratch() (disk.Transaction, error) {
+	return s.server.tempStorage.opened().Begin(disk.TransactionOptions{Killed: func() <-chan struct{} { return s.evalSession.Killed }})
+}
