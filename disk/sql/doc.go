@@ -46,6 +46,8 @@
 //   - Routines, triggers and events: routine.go, trigger.go, event.go and scheduler.go.
 //   - Privilege checks: authorize.go. GRANT and the grant tables: grants.go.
 //   - SHOW: show.go and infoschema.go. SET: set.go.
+//   - In a cluster: the shard of a statement, route.go and routenames.go; the state that follows a session to another
+//     server, image.go; accounts and SET GLOBAL for all shards, shared.go.
 //   - Mapping of storage engine errors to MySQL's: errors.go. Panics: recover.go.
 //
 // # Invariants

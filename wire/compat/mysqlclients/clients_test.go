@@ -20,6 +20,10 @@ const clientMax = time.Minute
 // start runs panda mysqld on a new data directory and returns its socket.
 func start(t *testing.T, options ...string) string {
 	t.Helper()
+	if follower != nil {
+		follower.Reset()
+		return follower.Socket()
+	}
 	socket, _ := startOn(t, t.TempDir(), options...)
 	return socket
 }
@@ -121,7 +125,9 @@ func TestConnectorJ(t *testing.T) {
 			one, other := ports.Free(t), ports.Free(t)
 			network := []string{"--skip-networking=0", "--bind-address=127.0.0.1"}
 			mysqld.Start(t, mysqld.NewDir(t), append(network, "--port="+one)...)
-			start(t, append(network, "--port="+other)...)
+			if start(t, append(network, "--port="+other)...); follower != nil {
+				other = follower.port
+			}
 			compare(t, talk(t, home, command, one), talk(t, home, command, other))
 		})
 	}

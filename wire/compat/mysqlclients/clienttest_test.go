@@ -21,6 +21,9 @@ var clientTestFailures = map[string]string{
 	"test_ps_query_cache": "there is no query cache",
 }
 
+// clientTestFailuresInCluster are those that fail only in a cluster.
+var clientTestFailuresInCluster = map[string]string{}
+
 // TestClientTest runs MariaDB's mysql_client_test, each test by name, on MySQL 5.5.9 and on panda.
 func TestClientTest(t *testing.T) {
 	testenv.LongOnly(t)
@@ -33,8 +36,8 @@ func TestClientTest(t *testing.T) {
 	all := strings.Fields(names)
 
 	const fast = "--innodb-flush-log-at-trx-commit=0"
-	unfit := runClientTests(t, program, all, func() *mysqld.Server {
-		return mysqld.Start(t, mysqld.NewDir(t), "--skip-grant-tables=0", fast)
+	unfit := runClientTests(t, program, all, func() (string, func()) {
+		return disposable(mysqld.Start(t, mysqld.NewDir(t), "--skip-grant-tables=0", fast))
 	})
 	var fit []string
 	for _, name := range all {
@@ -45,10 +48,17 @@ func TestClientTest(t *testing.T) {
 	if len(fit) < 200 {
 		t.Fatalf("only %d of %d tests pass on MySQL 5.5.9", len(fit), len(all))
 	}
-	failed := runClientTests(t, program, fit, func() *mysqld.Server { return mysqld.StartPanda(t, mysqld.NewDir(t), fast) })
+	failed := runClientTests(t, program, fit, func() (string, func()) {
+		if follower == nil {
+			return disposable(mysqld.StartPanda(t, mysqld.NewDir(t), fast))
+		}
+		follower.Reset()
+		follower.Must("CREATE DATABASE test")
+		return follower.Socket(), func() {}
+	})
 	for _, name := range fit {
 		output, fails := failed[name]
-		switch _, known := clientTestFailures[name]; {
+		switch known := clientTestFailures[name] != "" || follower != nil && clientTestFailuresInCluster[name] != ""; {
 		case fails && !known:
 			t.Errorf("%s fails:\n%s", name, output[max(len(output)-500, 0):])
 		case known && !fails:
@@ -60,21 +70,28 @@ func TestClientTest(t *testing.T) {
 
 // runClientTests returns the output of the tests that fail. A failed test leaves its objects behind, so the next
 // one gets a new server.
-func runClientTests(t *testing.T, program string, names []string, start func() *mysqld.Server) map[string]string {
-	failed, work, server := map[string]string{}, t.TempDir(), start()
+func runClientTests(t *testing.T, program string, names []string, start func() (socket string, stop func())) map[string]string {
+	failed, work := map[string]string{}, t.TempDir()
+	socket, stop := start()
 	for _, name := range names {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-		client := exec.CommandContext(ctx, "unshare", "-rn", program, "--no-defaults", "--user=root", "--socket="+server.Socket(), "--testcase", "--vardir="+work, name)
+		client := exec.CommandContext(ctx, "unshare", "-rn", program, "--no-defaults", "--user=root", "--socket="+socket, "--testcase", "--vardir="+work, name)
 		client.Dir, client.Env = work, append(os.Environ(), "MYSQL_TMP_DIR="+work)
 		output, err := client.CombinedOutput()
 		cancel()
 		if err != nil {
 			failed[name] = string(output)
-			server.Kill()
-			os.RemoveAll(server.Dir)
-			server = start()
+			stop()
+			socket, stop = start()
 		}
 	}
-	server.Kill()
+	stop()
 	return failed
+}
+
+func disposable(server *mysqld.Server) (socket string, stop func()) {
+	return server.Socket(), func() {
+		server.Kill()
+		os.RemoveAll(server.Dir)
+	}
 }

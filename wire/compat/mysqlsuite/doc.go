@@ -6,6 +6,8 @@
 //
 //   - TestSuite runs the single-server tests in testdata/suite.txt, which a real 5.5.9 passes.
 //     ../mysql-skips.txt names those that panda fails, with the reason.
+//   - TestThroughFollower runs those of them that concern InnoDB in a cluster, through a node that does not lead. It
+//     needs PANDA_TEST=long. ../mysql-cluster-skips.txt names those that fail only there.
 //   - TestReplication runs the rpl and binlog tests in testdata/replication.txt, which two real
 //     5.5.9 servers pass, with panda as master, as slave and as both. ../mysql-replication-skips.txt
 //     names those that fail, with the reason.
