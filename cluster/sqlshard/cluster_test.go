@@ -80,7 +80,7 @@ func (c *cluster) check(err error) {
 
 func (c *cluster) await(what string, done func() bool) {
 	c.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); <-time.After(50 * time.Millisecond) {
+	for deadline := time.Now().Add(2 * time.Minute); !done(); elapse(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			for _, n := range c.running() {
 				c.t.Logf("node %d: %+v", n.id, n.Group().Status())
@@ -170,7 +170,7 @@ func (c *cluster) crash(tear diotest.Tear, nodes ...*node) {
 	}
 }
 
-var losesAll, keepsAll = diotest.Tears(1)[0], diotest.Tears(1)[2]
+var losesAll = diotest.Tears(1)[0]
 
 func (c *cluster) running() (all []*node) {
 	c.mu.Lock()
@@ -376,4 +376,9 @@ func (c *cluster) readFile(folder dio.FS, name string) []byte {
 	data, err := io.ReadAll(io.NewSectionReader(f, 0, size))
 	c.check(err)
 	return data
+}
+
+// elapse lets the simulation run for a while.
+func elapse(d time.Duration) {
+	<-time.After(d) // the time is virtual
 }

@@ -2,6 +2,7 @@ package sqlshard
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -215,9 +216,12 @@ func receiveFile(folder dio.FS, info datadir.SnapshotFile, r io.Reader, buffer [
 	if err != nil {
 		return err
 	}
+	if info.Size > 0 {
+		err = f.Allocate(0, info.Size)
+	}
 	for at := int64(0); at < info.Size && err == nil; {
 		data := buffer[:min(int64(len(buffer)), info.Size-at)]
-		if _, err = io.ReadFull(r, data); err == nil {
+		if _, err = io.ReadFull(r, data); err == nil && bytes.Count(data, []byte{0}) < len(data) { // new files are mostly zeros
 			_, err = f.WriteAt(data, at)
 		}
 		if at += int64(len(data)); err == nil && (at%copySyncBytes == 0 || at == info.Size) {

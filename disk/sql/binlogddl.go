@@ -404,6 +404,9 @@ func (l *sessionLog) runLogged(d *loggedDDL, out Output, run func(Output) error)
 		if d.Failure = err; err != nil && s.server.countChanged(d.intent.Objects) == 0 {
 			return err
 		}
+		if err != nil && s.replica != nil && !s.replica.failsEverywhere(d, err) {
+			return err
+		}
 		if d.compose != nil {
 			if d.Text = d.compose(); d.Text == nil {
 				return err

@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/recorder"
@@ -124,6 +125,15 @@ func (s *Server) tableID(o *binlog.ObjectState) uint64 {
 		return 0
 	}
 	return s.replica.dir.TableID(source.Table)
+}
+
+// failsEverywhere reports whether followers can repeat DDL that has failed after a part of its work. Otherwise it is
+// not proposed, and only this replica is left with that work.
+func (rs *replicaSession) failsEverywhere(d *loggedDDL, err error) bool {
+	if code := toMySQLError(err).Code; disk.IOErrno(err) != 0 || code == errno.GetErrno || code == errno.UnknownError {
+		return false
+	}
+	return rs.note.Catalog || d.compose != nil || !isTemporaryFailure(err) // the first two log only what was done
 }
 
 // endDefinition is called when DDL has ended with err, and still has its locks.
