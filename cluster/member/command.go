@@ -59,7 +59,7 @@ func (n *Node) runCommand(ctx context.Context, name string, args, result any) er
 
 // Token creates a token with which one node may join.
 func (n *Node) Token(ctx context.Context) (token string, err error) {
-	err = n.runCommand(ctx, "token", nil, &token)
+	err = n.runCommand(ctx, "token", tokenRequest{Owner: ctx.Value(ownerKey{}) != nil}, &token)
 	return token, err
 }
 

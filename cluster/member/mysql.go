@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/topology"
 )
@@ -61,5 +62,37 @@ func handleChangeMySQL(n *Node, ctx context.Context, args json.RawMessage) (any,
 	return s.Epoch, nil
 }
 
-// HasQuorum reports whether a majority of the voters is alive.
-func (n *Node) HasQuorum() bool { return n.hasQuorum() }
+// Refresh returns once State includes everything that the voters had committed before the call.
+func (n *Node) Refresh(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, rpcTimeout)
+	defer cancel()
+	for {
+		var epoch uint64
+		err := n.callVoter(ctx, "confirm", nil, &epoch)
+		switch {
+		case err == nil && n.awaitTable(ctx, epoch):
+			return nil
+		case errors.Is(err, ErrAlone):
+			return err
+		case ctx.Err() != nil || !n.hasQuorum() && n.age() > startupGrace:
+			return ErrNoVoter
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(pollEvery / 5):
+		}
+	}
+}
+
+type ownerKey struct{}
+
+// AsOwner marks the context of a request to Handler as coming from root or the node's own user. Nobody else gets a
+// token for a cluster that serves MySQL.
+func AsOwner(ctx context.Context) context.Context { return context.WithValue(ctx, ownerKey{}, true) }
+
+// A tokenRequest is checked by the voter, since the node that was asked may not know yet that MySQL is enabled.
+type tokenRequest struct {
+	Owner bool `json:"owner"`
+}
+
+var errOwnerOnly = errors.New("this cluster serves MySQL, so only root and the node's own user get a token")

@@ -52,6 +52,7 @@ type Config struct {
 	SwapDataOwner func(name string) (before string)               // records which membership the data directory belongs to, and returns the previous one; nil: it stores no replicas
 	Left          func(id route.NodeID)                           // a node has left, died or moved, so its replies will not come
 	LedShards     func() string                                   // the MySQL shards that this node leads, for gossip; may be nil
+	MySQLStatus   func(context.Context) any                       // the state of the shards, for operators; may be nil
 	OnGossip      func()                                          // another node has died, returned or changed its gossip; may be nil, and must not block
 
 	// Opened is called before the node knows any state. The function that it returns receives each new state before

@@ -541,9 +541,19 @@ func (a *joinRequest) addMember(s *topology.State, now time.Time) (route.NodeID,
 	return m.ID, nil
 }
 
-func handleToken(n *Node, ctx context.Context, _ json.RawMessage) (any, error) {
+func handleToken(n *Node, ctx context.Context, args json.RawMessage) (any, error) {
+	var request tokenRequest
+	if err := json.Unmarshal(args, &request); err != nil {
+		return nil, err
+	}
 	token := ""
-	_, err := n.update(ctx, func(s *topology.State) error { token = newToken(s, time.Now()); return nil })
+	_, err := n.update(ctx, func(s *topology.State) error {
+		if s.MySQL != nil && !request.Owner {
+			return errOwnerOnly
+		}
+		token = newToken(s, time.Now())
+		return nil
+	})
 	return token, err
 }
 

@@ -63,6 +63,8 @@ func (n *Node) CollectReports(ctx context.Context, what string) []NodeReport {
 	switch what {
 	case ReportHints, ReportLag:
 		most = hintsTimeout
+	case ReportMySQL:
+		most = 2 * hintsTimeout
 	case ReportFunctions:
 		most = answerMax
 	}

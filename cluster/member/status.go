@@ -27,6 +27,8 @@ type Status struct {
 	Copied  int64        `json:"copied_bytes"`        // sent by this node in full syncs
 	Lost    int64        `json:"lost_changes"`        // rejected because this node already owned their slots
 	Nodes   []NodeStatus `json:"nodes"`
+
+	MySQL json.RawMessage `json:"mysql,omitempty"` // from Config.MySQLStatus; only in Handler's replies
 }
 
 // NodeStatus is the status of one member.
@@ -136,6 +138,7 @@ const (
 	ReportLag       = "lag"
 	ReportCheck     = "check"
 	ReportReleased  = "released"  // whether the node has delivered all its data
+	ReportMySQL     = "mysql"     // its replicas of shards
 	ReportFunctions = "functions" // Redis's function libraries
 )
 
@@ -153,7 +156,13 @@ type Order struct {
 // Handler returns the HTTP handler for operators.
 func (n *Node) Handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+PathStatus, func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, n.Status(), nil) })
+	mux.HandleFunc("GET "+PathStatus, func(w http.ResponseWriter, r *http.Request) {
+		s, err := n.Status(), error(nil)
+		if f := n.config.MySQLStatus; f != nil && n.State().MySQL != nil {
+			s.MySQL, err = json.Marshal(f(r.Context()))
+		}
+		writeJSON(w, s, err)
+	})
 	mux.HandleFunc("GET "+PathSlots, func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, n.slots(), nil) })
 	mux.HandleFunc("GET "+PathHints, func(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, n.CollectReports(r.Context(), ReportHints), nil)

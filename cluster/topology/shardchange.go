@@ -29,7 +29,6 @@ type MySQLChange struct {
 type Enabling struct {
 	Enlisting
 	Replicas int            `json:"replicas"`
-	ServerID uint32         `json:"server_id"`
 	Trusted  []route.NodeID `json:"trusted"` // the other nodes that have ever joined
 	Former   *MySQL         `json:"former"`  // of a cluster that the node has abandoned; its shards continue
 }
@@ -49,9 +48,10 @@ type Spreading struct {
 
 // ShardVoters is a leader's report of its group's configuration.
 type ShardVoters struct {
-	Shard  int            `json:"shard"`
-	Group  uint64         `json:"group"`
-	Voters []route.NodeID `json:"voters"` // sorted
+	Shard   int            `json:"shard"`
+	Group   uint64         `json:"group"`
+	Voters  []route.NodeID `json:"voters"`  // sorted
+	Elected route.NodeID   `json:"elected"` // the leader, if an election and not the Target has chosen it
 }
 
 // Recovering removes dead members, and gives the shards that lose their majority a new Raft group.
@@ -136,10 +136,10 @@ func (s *State) enableMySQL(e *Enabling) error {
 		return err
 	}
 	s.Tokens = nil // any local user may have requested them
-	s.MySQL = &MySQL{Replicas: e.Replicas, SpreadShards: spreadShardsDefault, FoldNames: e.FoldNames, ServerID: e.ServerID}
+	s.MySQL = &MySQL{Replicas: e.Replicas, SpreadShards: spreadShardsDefault, FoldNames: e.FoldNames}
 	if f := e.Former; f != nil {
 		m := s.MySQL
-		m.SpreadShards, m.FoldNames, m.ServerID, m.Patterns, m.AtHome = f.SpreadShards, f.FoldNames, f.ServerID, f.Patterns, f.AtHome
+		m.SpreadShards, m.FoldNames, m.Patterns, m.AtHome = f.SpreadShards, f.FoldNames, f.Patterns, f.AtHome
 		for _, shard := range f.Shards {
 			switch {
 			case shard.Ready:
@@ -254,6 +254,10 @@ func (s *State) recordVoters(v ShardVoters) {
 		return
 	}
 	shard.Voters = v.Voters
+	if i := slices.Index(shard.Target, v.Elected); i > 0 { // PlanShards undoes this if the balance demands it
+		shard.Target = slices.Clone(shard.Target)
+		shard.Target[0], shard.Target[i] = shard.Target[i], shard.Target[0]
+	}
 	shard.Ready = shard.Ready || shard.Birth.Origin != Empty || s.HasItsVoters(shard, v.Voters)
 }
 
@@ -282,6 +286,9 @@ func (s *State) recoverShards(r *Recovering) error {
 			continue
 		}
 		next := Shard{Number: shard.Number, Group: newGroup(), Former: shard.Group, Birth: Birth{Origin: Empty}, Target: shard.Target}
+		if !shard.Ready { // an earlier recovery did not finish
+			next.Former = shard.Former
+		}
 		if survivor.Node != 0 {
 			node := s.MySQL.Node(survivor.Node)
 			if node == nil {

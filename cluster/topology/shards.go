@@ -24,10 +24,9 @@ const (
 // MySQL is the cluster's MySQL configuration: which nodes take part, which shard has which databases, and where the
 // replicas belong. A shard's own Raft configuration says where they are.
 type MySQL struct {
-	Replicas     int    `json:"replicas"`      // of each shard, as far as there are hosts
-	SpreadShards int    `json:"spread_shards"` // numbered from 1
-	FoldNames    bool   `json:"fold_names"`    // lower_case_table_names
-	ServerID     uint32 `json:"server_id"`     // of all binary logs
+	Replicas     int  `json:"replicas"`      // of each shard, as far as there are hosts
+	SpreadShards int  `json:"spread_shards"` // numbered from 1
+	FoldNames    bool `json:"fold_names"`    // lower_case_table_names
 
 	Patterns []string `json:"patterns"` // LIKE patterns of the databases that are spread
 	AtHome   []string `json:"at_home"`  // databases that were created in the home shard while their pattern was added

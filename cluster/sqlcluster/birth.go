@@ -1,0 +1,158 @@
+package sqlcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlshard"
+	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/durable"
+)
+
+// copyChunkBytes is how much of a file is copied between two checks of whether the node stops.
+const copyChunkBytes = 64 << 20
+
+var errNotOffered = errors.New("the topology wants this node's own tables as the home shard, but nobody has run `panda cluster enable-mysql` here")
+
+// mayBootstrap reports whether a node is to prepare the first replica of a shard's group. A group that this disk has
+// bootstrapped once is never bootstrapped again, even if the replica is gone and the topology is outdated.
+func (d *disk) mayBootstrap(shard *topology.Shard, self route.NodeID) bool {
+	return shard.Birth.Node == self && shard.Birth.Disk == d.ID && d.firstReplica(shard.Group) == 0
+}
+
+// giveBirth creates the first replica of a shard, if that is this node's task. It prepares a staging folder, records
+// the replica's Raft ID, and then gives the folder its name. After a crash it continues or starts again.
+func (k *keeper) giveBirth(shard *topology.Shard) error {
+	folder := k.disk.folder(k.number, shard.Group)
+	staging := folder + stagingSuffix
+	if k.disk.mayBootstrap(shard, k.self) {
+		if err := k.prepareData(shard, staging); err != nil {
+			return fmt.Errorf("the shard cannot be created: %w", err)
+		}
+		first, err := sqlshard.Identify(staging, k.self)
+		if err == nil {
+			err = k.disk.recordBirth(shard.Group, first)
+		}
+		if err != nil {
+			return err
+		}
+		k.node.config.Log.Info("[mysql] a shard is born", "shard", k.number, "from", shard.Birth.Origin)
+	}
+	if k.disk.firstReplica(shard.Group) == 0 || !exists(staging) {
+		return nil
+	}
+	return durable.Rename(staging, folder)
+}
+
+// prepareData fills the staging folder with the data directory from which the shard starts, if there is one.
+func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
+	data := filepath.Join(staging, sqlshard.DataFolder)
+	if shard.Birth.Origin == topology.FormerGroup {
+		if !exists(staging) {
+			if err := k.applyFormerLog(shard.Former); err != nil {
+				return err
+			}
+			if err := durable.Rename(k.disk.folder(k.number, shard.Former), staging); err != nil {
+				return err
+			}
+		}
+		return errors.Join(os.RemoveAll(filepath.Join(staging, sqlshard.LogFolder)), sqlshard.Detach(data), writeJSON(filepath.Join(staging, ownerFile), k.self))
+	}
+	if err := errors.Join(os.RemoveAll(staging), createFolder(staging, k.self)); err != nil || shard.Birth.Origin == topology.Empty {
+		return err
+	}
+	if k.node.consent.Load().Offered != k.cluster {
+		return errNotOffered
+	}
+	if err := copyTree(k.ctx, k.node.server.Options().DataDir, data); err != nil {
+		return errors.Join(err, os.RemoveAll(staging)) // the disk may be full
+	}
+	return sqlshard.Detach(data) // it may have been restored from the backup of a replica
+}
+
+// applyFormerLog lets a surviving replica lead alone and without a network, until it has applied its whole log. That
+// includes commits that were acknowledged just before the majority was lost.
+func (k *keeper) applyFormerLog(group uint64) error {
+	var self route.NodeID // in the cluster that the replica comes from
+	folder := k.disk.folder(k.number, group)
+	if err := readJSON(filepath.Join(folder, ownerFile), &self); err != nil || self == 0 {
+		return errors.Join(fmt.Errorf("the replica in %s is missing", folder), err)
+	}
+	host := consensus.NewHost(consensus.HostConfig{Self: self, Dial: dialNobody, Log: k.node.config.Log})
+	defer host.Close()
+	changed := make(chan struct{}, 1)
+	r, err := k.openReplica(k.number, group, host, self, func() { signal(changed) })
+	if err != nil {
+		return err
+	}
+	for err = r.Group().Recover(); err == nil && !r.Group().Status().Serving; {
+		select {
+		case <-changed:
+		case <-time.After(reconcileEvery):
+			err = r.Group().Status().Err
+		case <-k.ctx.Done():
+			err = k.ctx.Err()
+		}
+	}
+	return errors.Join(err, r.Close())
+}
+
+// copyTree copies a closed data directory durably. It follows symbolic links, and skips sockets.
+func copyTree(ctx context.Context, source, target string) error {
+	entries, err := os.ReadDir(source)
+	if err != nil {
+		return err
+	}
+	if err := durable.MkdirAll(target, folderMode); err != nil {
+		return err
+	}
+	for _, e := range entries {
+		from, to := filepath.Join(source, e.Name()), filepath.Join(target, e.Name())
+		switch info, err := os.Stat(from); {
+		case err != nil:
+			return err
+		case info.IsDir() && e.Name() != "lost+found":
+			if err := copyTree(ctx, from, to); err != nil {
+				return err
+			}
+		case info.Mode().IsRegular():
+			if err := copyFile(ctx, from, to); err != nil {
+				return err
+			}
+		}
+	}
+	return durable.SyncDir(target)
+}
+
+func copyFile(ctx context.Context, source, target string) error {
+	in, err := os.Open(source)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.OpenFile(target, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+	if err != nil {
+		return err
+	}
+	for err == nil {
+		if _, err = io.CopyN(out, in, copyChunkBytes); err == nil {
+			err = ctx.Err()
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		err = out.Sync()
+	}
+	return errors.Join(err, out.Close())
+}
+
+func dialNobody(context.Context, route.NodeID, string) (net.Conn, error) {
+	return nil, errors.New("the replica is being recovered")
+}

@@ -1,0 +1,34 @@
+// Package sqlcluster runs a node's part of MySQL in the cluster: it keeps the local replicas in line with the topology,
+// tells the proxy where each shard is, and executes the operator's commands.
+//
+// appliance opens a Node beside the membership and gives it a Server, which owns MySQL's listeners and options.
+//
+//	topology ──> Node.run ──> one keeper per shard ──> sqlshard.Shard ──> consensus.Group
+//	gossip ────> view ──────> directory ─────────────> sqlproxy.Front ──> clients
+//
+// The topology names each shard's target nodes; the shard's own Raft configuration is the truth. A keeper opens the
+// local replica, passes the target to its group, hands leadership to the first target, and deletes the replica once
+// the group has removed it (keeper.go). Leaders report their voters back to the topology, so that a leaving node stays
+// a member until no shard counts on it.
+//
+// # Consent
+//
+// A node takes part only after root or its own user has said so on that node (enable.go), and never because a topology
+// says so. Otherwise any local user could join the node to a cluster of their own and read its tables and files. From
+// then on the node never returns to its own data directory by itself, not even after it has left: clients would get
+// outdated rows.
+//
+// # Invariants
+//
+//  1. The node's own data directory is only read. The home shard starts as a copy of it.
+//  2. A Raft group is bootstrapped once: by the node and disk that its Birth names, which record that first (birth.go).
+//  3. A replica is deleted only if a committed configuration lacks it, it never joined its group, or no client can have
+//     used that group. Any other folder is left alone and reported.
+//  4. Clients reach a shard only once the topology calls it ready.
+//
+// # Files
+//
+//	cluster.dir/mysql.json           the consent, and the last known patterns and groups
+//	cluster.mysql_dir/disk.json      the disk's identity, and the groups that it has bootstrapped
+//	cluster.mysql_dir/shard-N-GROUP  a replica
+package sqlcluster

@@ -1,0 +1,239 @@
+package sqlcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/pandabeardb/panda/cluster/member"
+	"github.com/pandabeardb/panda/cluster/sqlshard"
+	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/disk/datadir"
+)
+
+const (
+	replicasDefault = 3
+	problemsMax     = 50       // tables that an error lists
+	spareBytes      = 64 << 20 // free on the disk beyond a copy of the node's tables
+)
+
+var errNoMySQL = errors.New("this node was started without MySQL; restart it with --mysql and --data, or with --mysql-datadir")
+
+// awaitStart waits until MySQL is served, which takes some seconds if its data directory is new.
+func (n *Node) awaitStart(ctx context.Context) error {
+	if !n.config.HasMySQL {
+		return errNoMySQL
+	}
+	select {
+	case <-n.started:
+		return n.server.Options().Unsuitable
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// checkOffer returns an error unless this node can enable MySQL in a cluster. former describes the shards of an
+// abandoned cluster if the node has replicas of them, and is nil if its own tables are to become the home shard.
+func (n *Node) checkOffer(ctx context.Context) (former *topology.MySQL, err error) {
+	if err := n.awaitStart(ctx); err != nil {
+		return nil, err
+	}
+	c := n.consent.Load()
+	if c.Cluster == "" {
+		return nil, n.server.InspectOwn(func(dir *datadir.Dir, _ bool) error { return errors.Join(checkTables(dir), n.checkRoom()) })
+	}
+	folders := (&disk{path: n.config.ReplicaDir}).folders()
+	if c.Known != nil && slices.ContainsFunc(c.Known.Shards, func(s topology.Shard) bool { return folders[s.Group]+folders[s.Former] != "" }) {
+		return c.Known, nil
+	}
+	return nil, fmt.Errorf("this node has left a cluster and has none of its tables; to start from its own data directory, remove %s and restart it", n.consentPath())
+}
+
+// checkTables lists the tables that cannot be replicated.
+func checkTables(dir *datadir.Dir) error {
+	problems, err := sqlshard.Unreplicable(dir)
+	if err != nil || len(problems) == 0 {
+		return err
+	}
+	var text strings.Builder
+	for _, p := range problems[:min(len(problems), problemsMax)] {
+		fmt.Fprintf(&text, "\n  %s -- %s is %s", p.Remedy, p.Table, p.Engine)
+	}
+	if more := len(problems) - problemsMax; more > 0 {
+		fmt.Fprintf(&text, "\n  and %d more", more)
+	}
+	return fmt.Errorf("a cluster replicates only InnoDB tables; convert these first:%s", text.String())
+}
+
+// checkRoom returns an error unless the replicas' folder can take a copy of the node's own data directory.
+func (n *Node) checkRoom() error {
+	if _, err := openDisk(n.config.ReplicaDir); err != nil {
+		return err
+	}
+	own, err := filepath.EvalSymlinks(n.server.Options().DataDir)
+	if err != nil {
+		return err
+	}
+	replicas, err := os.Stat(n.config.ReplicaDir)
+	if err != nil {
+		return err
+	}
+	needed := int64(spareBytes)
+	err = filepath.WalkDir(own, func(_ string, e fs.DirEntry, err error) error {
+		if err != nil { // a temporary table has gone meanwhile
+			return nil
+		}
+		info, err := e.Info()
+		if err == nil && os.SameFile(info, replicas) {
+			return fmt.Errorf("%s is inside MySQL's data directory; set cluster.mysql_dir to another folder", n.config.ReplicaDir)
+		} else if err == nil {
+			needed += info.Size()
+		}
+		return nil
+	})
+	var space syscall.Statfs_t
+	if err := errors.Join(err, syscall.Statfs(n.config.ReplicaDir, &space)); err != nil {
+		return err
+	}
+	if free := int64(space.Bavail) * int64(space.Bsize); free < needed {
+		return fmt.Errorf("the home shard starts as a copy of %s, which needs %d MB, but %s has %d MB free; cluster.mysql_dir names another folder",
+			own, needed>>20, n.config.ReplicaDir, free>>20)
+	}
+	return nil
+}
+
+// enable makes this node serve the cluster's tables. The first node to do so supplies them.
+func (n *Node) enable(ctx context.Context, o *Order) (note string, err error) {
+	m := n.member.Load()
+	if m.Self() == 0 {
+		return "", member.ErrAlone
+	}
+	if err := errors.Join(n.awaitStart(ctx), m.Refresh(ctx)); err != nil {
+		return "", err
+	}
+	s, self := m.State(), m.Self()
+	if o.Replicas != 0 && s.MySQL != nil {
+		if err := m.ChangeMySQL(ctx, &topology.MySQLChange{Replicas: o.Replicas}); err != nil {
+			return "", err
+		}
+	}
+	if !n.consent.Load().covers(s, self) {
+		if s.MySQL == nil && o.Joined {
+			return "", topology.ErrNoMySQL
+		} else if s.MySQL == nil {
+			note, err = n.offerTables(ctx, s, o)
+		} else if note, err = n.enlist(ctx, s, o); errors.Is(err, errKeepsOwn) {
+			return note, nil
+		}
+		if err == nil {
+			err = n.changeConsent(func(c *consent) { c.Cluster, c.Node = s.Cluster, self })
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	if err := n.reconcile(); err != nil {
+		return "", err
+	}
+	return note, n.awaitFirstReplicas(ctx)
+}
+
+func (n *Node) changeConsent(change func(*consent)) error {
+	n.changing.Lock()
+	defer n.changing.Unlock()
+	next := *n.consent.Load()
+	change(&next)
+	return n.storeConsent(&next)
+}
+
+// offerTables enables MySQL in the cluster, with this node's tables.
+func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (note string, err error) {
+	former, err := n.checkOffer(ctx)
+	if err != nil {
+		return "", err
+	}
+	d, err := openDisk(n.config.ReplicaDir)
+	if err != nil {
+		return "", err
+	}
+	m := n.member.Load()
+	change := &topology.MySQLChange{Enable: &topology.Enabling{Enlisting: n.enlisting(m.Self(), d), Replicas: replicasDefault, Trusted: o.Trust, Former: former}}
+	if o.Replicas != 0 {
+		change.Enable.Replicas = o.Replicas
+	}
+	if err := s.Clone().ChangeMySQL(change); err != nil { // the voters check it too, but are not trusted yet
+		return "", err
+	}
+	if former != nil {
+		note = "MySQL continues from this node's replicas. Commits that had not reached them are lost.\n" +
+			"A shard of which this node has no replica waits for a node that has one to join; see `panda cluster status`."
+	} else {
+		note = fmt.Sprintf("The cluster serves a copy of %s, which is no longer used or changed.", n.server.Options().DataDir)
+		err = n.changeConsent(func(c *consent) { c.Offered = s.Cluster })
+	}
+	if err != nil {
+		return "", err
+	}
+	return note, m.ChangeMySQL(ctx, change)
+}
+
+var errKeepsOwn = errors.New("the node goes on serving its own tables")
+
+// enlist adds this node to those that serve the cluster's tables. A join alone does not hide tables of its own.
+func (n *Node) enlist(ctx context.Context, s *topology.State, o *Order) (note string, err error) {
+	if c := n.consent.Load(); c.Cluster == "" && c.Offered != s.Cluster {
+		own := n.server.Options().DataDir
+		err = n.server.InspectOwn(func(_ *datadir.Dir, hasTables bool) error {
+			if hasTables && o.Joined {
+				note = fmt.Sprintf("This node has MySQL tables of its own in %s, and goes on serving those.\n"+
+					"`panda cluster enable-mysql` makes it serve the cluster's instead, and leaves its own untouched.", own)
+				return errKeepsOwn
+			} else if hasTables {
+				note = fmt.Sprintf("This node's own tables stay in %s, and are no longer served.", own)
+			}
+			return nil
+		})
+		if err != nil {
+			return note, err
+		}
+	}
+	d, err := openDisk(n.config.ReplicaDir)
+	if err != nil {
+		return "", err
+	}
+	m := n.member.Load()
+	e := n.enlisting(m.Self(), d)
+	return note, m.ChangeMySQL(ctx, &topology.MySQLChange{Enlist: &e})
+}
+
+// awaitFirstReplicas waits until the shards that start from this node's tables are ready, or one of them has failed.
+func (n *Node) awaitFirstReplicas(ctx context.Context) (failure error) {
+	t := n.tenure.Load()
+	if t == nil {
+		return member.ErrAlone
+	}
+	isReady := func(v *view) bool {
+		return !slices.ContainsFunc(v.state.MySQL.Shards, func(s topology.Shard) bool {
+			return !s.Ready && s.Birth.Node == t.self && s.Birth.Origin != topology.Empty
+		})
+	}
+	for {
+		step, cancel := context.WithTimeout(ctx, reconcileEvery)
+		err := t.await(step, isReady)
+		cancel()
+		if err == nil || ctx.Err() != nil || t.ctx.Err() != nil {
+			return err
+		}
+		for _, r := range t.localStatus() {
+			if r.Error != "" {
+				return fmt.Errorf("shard %d: %s; the node keeps trying", r.Shard, r.Error)
+			}
+		}
+	}
+}

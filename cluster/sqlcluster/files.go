@@ -1,0 +1,164 @@
+package sqlcluster
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/durable"
+)
+
+const (
+	consentFile = "mysql.json"
+	diskFile    = "disk.json"
+	ownerFile   = "node.json" // in a replica's folder: the node ID under which it was created
+
+	stagingSuffix = ".new"     // a replica that is being born
+	trashSuffix   = ".deleted" // one that is being deleted
+
+	folderMode = 0o700
+	fileMode   = 0o600
+)
+
+// A consent records that the node's owner has let it serve a cluster's tables.
+type consent struct {
+	Cluster string       `json:"cluster"` // "": the node has never taken part
+	Node    route.NodeID `json:"node"`
+	Offered string       `json:"offered"` // the cluster whose home shard may copy the node's own data directory
+
+	Known *topology.MySQL `json:"known"` // for the cluster that follows `panda cluster leave --force`
+}
+
+func (c *consent) covers(s *topology.State, self route.NodeID) bool {
+	return self != 0 && c.Cluster == s.Cluster && c.Node == self && s.MySQL != nil
+}
+
+// readJSON leaves v unchanged if the file does not exist.
+func readJSON(path string, v any) error {
+	b, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil {
+		err = json.Unmarshal(b, v)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+func writeJSON(path string, v any) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(path, b, fileMode)
+}
+
+// A disk is the folder that holds the node's replicas.
+type disk struct {
+	path string
+
+	mu     sync.Mutex
+	ID     string                  `json:"id"`
+	Births map[uint64]consensus.ID `json:"births"` // by group: the replica that bootstraps it
+}
+
+// openDisk creates the folder, with a new identity, if it is missing.
+func openDisk(path string) (*disk, error) {
+	d := &disk{path: path, Births: map[uint64]consensus.ID{}}
+	if err := errors.Join(durable.MkdirAll(path, folderMode), readJSON(filepath.Join(path, diskFile), d)); err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(path)
+	for _, e := range entries {
+		if _, _, ok := parseFolder(strings.TrimSuffix(e.Name(), trashSuffix)); ok && strings.HasSuffix(e.Name(), trashSuffix) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(path, e.Name())))
+		}
+	}
+	if err != nil || d.ID != "" {
+		return d, err
+	}
+	d.ID = rand.Text()
+	return d, writeJSON(filepath.Join(path, diskFile), d)
+}
+
+// firstReplica returns the replica of this disk that bootstraps a group, or 0.
+func (d *disk) firstReplica(group uint64) consensus.ID {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.Births[group]
+}
+
+func (d *disk) recordBirth(group uint64, first consensus.ID) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.Births[group] = first
+	err := writeJSON(filepath.Join(d.path, diskFile), d)
+	if err != nil {
+		delete(d.Births, group)
+	}
+	return err
+}
+
+func folderName(shard int, group uint64) string { return fmt.Sprintf("shard-%d-%x", shard, group) }
+
+func parseFolder(name string) (shard int, group uint64, ok bool) {
+	_, err := fmt.Sscanf(name, "shard-%d-%x", &shard, &group)
+	return shard, group, err == nil && name == folderName(shard, group)
+}
+
+func (d *disk) folder(shard int, group uint64) string {
+	return filepath.Join(d.path, folderName(shard, group))
+}
+
+// folders returns the paths of all replicas, by group.
+func (d *disk) folders() map[uint64]string {
+	found := map[uint64]string{}
+	entries, _ := os.ReadDir(d.path) // what cannot be listed cannot be opened either
+	for _, e := range entries {
+		if _, group, ok := parseFolder(e.Name()); ok {
+			found[group] = filepath.Join(d.path, e.Name())
+		}
+	}
+	return found
+}
+
+// exists counts a path that cannot be examined as present, so that using it reports the error.
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// createFolder creates a replica's folder, unless it is there.
+func createFolder(path string, self route.NodeID) error {
+	if exists(filepath.Join(path, ownerFile)) {
+		return nil
+	}
+	if err := durable.MkdirAll(path, folderMode); err != nil {
+		return err
+	}
+	return writeJSON(filepath.Join(path, ownerFile), self)
+}
+
+// removeFolder renames the folder first, so that a crash leaves all of a replica or nothing.
+func removeFolder(path string) error {
+	if !exists(path) {
+		return nil
+	}
+	trash := strings.TrimSuffix(path, stagingSuffix) + trashSuffix
+	if err := errors.Join(os.RemoveAll(trash), durable.Rename(path, trash)); err != nil {
+		return err
+	}
+	return os.RemoveAll(trash)
+}

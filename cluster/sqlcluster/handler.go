@@ -1,0 +1,111 @@
+package sqlcluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/pandabeardb/panda/cluster/route"
+)
+
+// Paths of Handler, on the admin port.
+const (
+	PathPrefix = "/cluster/mysql/"
+	PathOrder  = PathPrefix + "do"     // POST an Order
+	PathHealth = PathPrefix + "health" // for load balancers
+	PathLocate = PathPrefix + "locate" // ?database=NAME
+)
+
+// The names of Orders.
+const (
+	OrderCheck   = "check" // whether OrderEnable would accept this node's tables
+	OrderEnable  = "enable"
+	OrderSpread  = "spread"
+	OrderRecover = "recover"
+)
+
+const orderBytesMax = 1 << 20
+
+// An Order is an operator's command.
+type Order struct {
+	Name     string         `json:"name"`
+	Replicas int            `json:"replicas"` // enable; 0: the default, or as before
+	Trust    []route.NodeID `json:"trust"`    // enable
+	Joined   bool           `json:"joined"`   // enable: it follows a join, and was not asked for by itself
+	Pattern  string         `json:"pattern"`  // spread
+	Shards   int            `json:"shards"`   // spread; 0: as before
+	Remove   []route.NodeID `json:"remove"`   // recover
+	Force    bool           `json:"force"`    // recover
+}
+
+// A Reply answers an Order that has succeeded.
+type Reply struct {
+	Note string `json:"note"` // what the operator should know
+}
+
+// A Location answers PathLocate.
+type Location struct {
+	Shard int `json:"shard"`
+}
+
+// Handler returns the HTTP handler for operators. The caller admits a POST only from root or the node's own user.
+func (n *Node) Handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST "+PathOrder, func(w http.ResponseWriter, r *http.Request) {
+		var o Order
+		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, orderBytesMax)).Decode(&o); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+		} else if note, err := n.runOrder(r.Context(), &o); err != nil {
+			http.Error(w, err.Error(), http.StatusConflict)
+		} else {
+			reply(w, Reply{note})
+		}
+	})
+	mux.HandleFunc("GET "+PathLocate, func(w http.ResponseWriter, r *http.Request) {
+		if m := n.member.Load().State().MySQL; m == nil {
+			http.Error(w, "MySQL is not enabled in this cluster", http.StatusConflict)
+		} else {
+			reply(w, Location{m.ShardOf(r.URL.Query().Get("database"))})
+		}
+	})
+	mux.HandleFunc("GET "+PathHealth, func(w http.ResponseWriter, _ *http.Request) {
+		switch s := n.Summary(); {
+		case s == nil:
+			http.Error(w, "this node does not serve the cluster's tables", http.StatusServiceUnavailable)
+		case len(s.Leaderless) == s.Shards:
+			http.Error(w, "this node reaches no shard's leader", http.StatusServiceUnavailable)
+		default:
+			fmt.Fprintln(w, "ok")
+		}
+	})
+	return mux
+}
+
+func reply(w http.ResponseWriter, v any) {
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(v) // fails only if the client has disconnected
+}
+
+func (n *Node) runOrder(ctx context.Context, o *Order) (note string, err error) {
+	if !n.commands.TryLock() {
+		return "", errors.New("another command for MySQL is running on this node")
+	}
+	defer n.commands.Unlock()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(n.ctx, cancel)()
+	switch o.Name {
+	case OrderCheck:
+		_, err = n.checkOffer(ctx)
+		return "", err
+	case OrderEnable:
+		return n.enable(ctx, o)
+	case OrderSpread:
+		return n.spread(ctx, o)
+	case OrderRecover:
+		return n.recoverShards(ctx, o)
+	}
+	return "", errors.New("no such order")
+}

@@ -1,0 +1,217 @@
+package sqlcluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
+)
+
+const (
+	// leadMin is how long a node leads before it hands a shard over for balance, and how long it waits after a failed
+	// transfer. Each transfer ends the transactions that last longer than 2 s.
+	leadMin     = 3 * time.Second
+	transferMax = 5 * time.Second
+
+	// seedingMax is how many copies a node receives at once, so that they leave disk and network to the clients. A
+	// replica whose copy has not begun after seedingWait, such as one without a leader, no longer counts.
+	seedingMax  = 2
+	seedingWait = 5 * time.Second
+
+	retryMax = 30 * time.Second // between attempts to open or create a replica
+)
+
+// A keeper keeps the local replica of one shard in line with the topology. It has its own goroutine, because opening a
+// replica may take long.
+type keeper struct {
+	*tenure
+	number int
+	wake   chan struct{}
+
+	replica    atomic.Pointer[replica]
+	failure    atomic.Pointer[error]
+	settled    atomic.Bool                          // only an event can give it work
+	report     atomic.Pointer[topology.ShardVoters] // for the voters; nil: they are up to date
+	unreported atomic.Bool                          // it leads, and the topology may name another leader
+
+	// Owned by run.
+	target     []route.NodeID // as last given to the group
+	leader     route.NodeID
+	ledTerm    uint64
+	transferAt time.Time
+}
+
+func newKeeper(t *tenure, number int) *keeper {
+	return &keeper{tenure: t, number: number, wake: make(chan struct{}, 1)}
+}
+
+func (k *keeper) run() {
+	for pause := reconcileEvery; k.ctx.Err() == nil; {
+		settled, err := k.step(k.view.Load())
+		k.settled.Store(settled)
+		k.failure.Store(&err)
+		wake, retry := k.wake, (<-chan time.Time)(nil)
+		if err != nil && k.ctx.Err() == nil {
+			k.node.config.Log.Error("[mysql] a replica cannot be kept", "shard", k.number, "error", err)
+			wake, retry, pause = nil, time.After(pause), min(2*pause, retryMax)
+		} else {
+			pause = reconcileEvery
+		}
+		select {
+		case <-k.ctx.Done():
+		case <-wake:
+		case <-retry:
+		}
+	}
+}
+
+// step does what the view demands. It reports whether nothing remains to be done.
+func (k *keeper) step(v *view) (settled bool, err error) {
+	shard := v.state.MySQL.Shard(k.number)
+	if r := k.replica.Load(); r != nil && r.group != shard.Group {
+		if err := k.closeReplica(); err != nil {
+			return false, err
+		}
+	}
+	folder := k.disk.folder(k.number, shard.Group)
+	for _, group := range shard.Abandoned {
+		old := k.disk.folder(k.number, group)
+		if err := errors.Join(removeFolder(old), removeFolder(old+stagingSuffix)); err != nil {
+			return false, err
+		}
+	}
+	isTarget := slices.Contains(shard.Target, k.self)
+	if k.replica.Load() == nil {
+		if err := k.giveBirth(shard); err != nil {
+			return false, err
+		}
+		if !exists(folder) && !isTarget {
+			return true, nil
+		}
+		if opened, err := k.open(shard, folder); !opened {
+			return false, err
+		}
+	}
+	group := k.replica.Load().Group()
+	status := group.Status()
+	if mayDelete(&status, isTarget) {
+		k.node.config.Log.Info("[mysql] deleting a replica that its shard no longer has", "shard", k.number)
+		signal(k.wake) // it may be a target again
+		return false, errors.Join(k.closeReplica(), removeFolder(folder))
+	}
+	if target := reachableTarget(v, shard, votersOf(&status)); len(target) > 0 && !slices.Equal(target, k.target) {
+		k.target = target
+		group.SetTarget(target)
+	}
+	if status.Leader != k.leader {
+		k.leader = status.Leader
+		k.member.Announce()
+	}
+	if !status.Serving {
+		k.report.Store(nil)
+		return isTarget && status.Usable, nil
+	}
+	return k.lead(v, shard, &status), nil
+}
+
+// mayDelete reports whether a replica's group cannot be counting on it. The topology alone never decides that.
+func mayDelete(s *consensus.Status, isTarget bool) bool { return s.Removed || s.Empty && !isTarget }
+
+// open opens the replica, unless it would need a copy while the node receives enough of them.
+func (k *keeper) open(shard *topology.Shard, folder string) (opened bool, err error) {
+	if !exists(folder) && shard.Ready {
+		k.seeding.Lock()
+		defer k.seeding.Unlock()
+		if k.countSeeding() >= seedingMax {
+			return false, nil
+		}
+	}
+	if err := createFolder(folder, k.self); err != nil {
+		return false, err
+	}
+	r, err := k.openReplica(k.number, shard.Group, k.host, k.self, func() {
+		signal(k.wake)
+		k.front.Changed()
+	})
+	if err != nil {
+		return false, err
+	}
+	k.replica.Store(r)
+	k.target, k.ledTerm = nil, 0
+	k.front.Changed()
+	return true, nil
+}
+
+func (t *tenure) countSeeding() (n int) {
+	for _, r := range t.replicas() {
+		if s := r.Group().Status(); s.Copying || !s.Usable && time.Since(r.opened) < seedingWait {
+			n++
+		}
+	}
+	return n
+}
+
+func (k *keeper) closeReplica() error {
+	r := k.replica.Swap(nil)
+	if r == nil {
+		return nil
+	}
+	k.report.Store(nil)
+	k.front.Changed()
+	k.member.Announce()
+	return r.Close()
+}
+
+// reachableTarget returns the voters that a group should work towards now. A target that is down cannot be added, and
+// until it returns the present voters stay, so that the group does not shrink.
+func reachableTarget(v *view, shard *topology.Shard, voters []route.NodeID) (target []route.NodeID) {
+	isMember := func(id route.NodeID) bool { return v.state.Member(id) != nil }
+	for _, id := range shard.Target {
+		if m := v.state.Member(id); m != nil && (!m.Down || slices.Contains(voters, id)) {
+			target = append(target, id)
+		}
+	}
+	for _, id := range voters {
+		if len(target) < len(shard.Target) && isMember(id) && !slices.Contains(target, id) {
+			target = append(target, id)
+		}
+	}
+	slices.Sort(target)
+	return target
+}
+
+// lead does a leader's duties: it reports to the voters, and hands over to the node that should lead. A leader that
+// an election has chosen reports that first, and stays if the balance allows it.
+func (k *keeper) lead(v *view, shard *topology.Shard, status *consensus.Status) (settled bool) {
+	if status.Term != k.ledTerm {
+		k.ledTerm, k.transferAt = status.Term, time.Now().Add(leadMin)
+		k.unreported.Store(len(shard.Target) > 0 && shard.Target[0] != k.self)
+	}
+	report := &topology.ShardVoters{Shard: k.number, Group: shard.Group, Voters: votersOf(status)}
+	if k.unreported.Load() {
+		report.Elected = k.self
+	}
+	if report.Elected != 0 || !slices.Equal(report.Voters, shard.Voters) || !shard.Ready && v.state.HasItsVoters(shard, report.Voters) {
+		k.report.Store(report)
+		signal(k.toReport)
+		return false
+	}
+	k.report.Store(nil)
+	if len(shard.Target) == 0 || shard.Target[0] == k.self {
+		return status.Settled
+	}
+	if heir := shard.Target[0]; time.Now().After(k.transferAt) && v.isLive(heir) && slices.Contains(report.Voters, heir) && !k.stopping.Load() {
+		ctx, cancel := context.WithTimeout(k.ctx, transferMax)
+		defer cancel()
+		if err := k.replica.Load().Group().Transfer(ctx, heir); err != nil {
+			k.node.config.Log.Debug("[mysql] a shard has not been handed over yet", "shard", k.number, "to", heir, "error", err)
+		}
+		k.transferAt = time.Now().Add(leadMin)
+	}
+	return false
+}

@@ -1,0 +1,258 @@
+package sqlcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/member"
+	"github.com/pandabeardb/panda/cluster/sqlproxy"
+	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/wire/mysql"
+)
+
+// reconcileEvery is how often the node retries what has failed. Changes of the topology, of gossip and of a group
+// wake it at once.
+const reconcileEvery = time.Second
+
+// Config is what a Node needs to know of its process.
+type Config struct {
+	Dir        string // of the membership's files
+	ReplicaDir string
+	Leaders    string // the data center for the leaders; "": any
+	HintWindow time.Duration
+	HintLimit  int64  // bytes, for all shards together
+	HasMySQL   bool   // the process will call Node.Start
+	Stop       func() // a client has sent COM_SHUTDOWN
+	Log        *slog.Logger
+}
+
+// A Server owns the node's MySQL listeners and options. The first three methods replace whatever was served before,
+// and close its connections.
+type Server interface {
+	ServeOwn() error
+	ServeCluster(normal, readOnly mysql.Config, interrupt func()) error
+	Refuse(reason string) error
+
+	// InspectOwn calls f with the node's own data directory. It fails unless that is being served.
+	InspectOwn(f func(dir *datadir.Dir, hasTables bool) error) error
+	// Options returns the options that the cluster depends on.
+	Options() Options
+	// Assemble builds the SQL server of a replica. The caller calls release before it closes that server.
+	Assemble(shard int, dir *datadir.Dir) (e sqlproxy.Engine, release func(), err error)
+}
+
+// Options are MySQL's options on this node.
+type Options struct {
+	DataDir    string // the node's own
+	Directory  datadir.Options
+	FoldNames  bool
+	BinlogName string // "": the default
+	Unsuitable error  // an option that a node of a cluster cannot have
+}
+
+// A Node is a process's part in the cluster's MySQL. It exists on every node that may join a cluster.
+type Node struct {
+	config Config
+	member atomic.Pointer[member.Node]
+	server Server // set before started is closed
+
+	consent atomic.Pointer[consent]
+	tenure  atomic.Pointer[tenure] // nil: the node does not serve the cluster's tables
+	failure atomic.Pointer[error]  // why it does not, although it should
+
+	commands sync.Mutex // held by the operator's command that runs
+	changing sync.Mutex // held while the consent or the tenure changes
+	refuses  bool       // the Server turns clients away; guarded by changing
+
+	started chan struct{}
+	wake    chan struct{}
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+// Open reads whether the node has taken part before.
+func Open(c Config) (*Node, error) {
+	n := &Node{config: c, started: make(chan struct{}), wake: make(chan struct{}, 1)}
+	known := &consent{}
+	if err := readJSON(n.consentPath(), known); err != nil {
+		return nil, err
+	}
+	if known.Cluster != "" && !c.HasMySQL {
+		return nil, fmt.Errorf("this node serves MySQL for its cluster, so it needs --mysql; once it has left the cluster, remove %s", n.consentPath())
+	}
+	n.consent.Store(known)
+	n.ctx, n.cancel = context.WithCancel(context.Background())
+	return n, nil
+}
+
+func (n *Node) consentPath() string { return filepath.Join(n.config.Dir, consentFile) }
+
+// Attach gives the Node its membership, before any other method is called but Changed, LedShards and Released.
+func (n *Node) Attach(m *member.Node) { n.member.Store(m) }
+
+// Start serves MySQL: the cluster's tables if the node takes part, and otherwise its own.
+func (n *Node) Start(server Server) (err error) {
+	n.server = server
+	if n.consent.Load().Cluster == "" {
+		err = server.ServeOwn()
+	} else if err = server.Options().Unsuitable; err == nil {
+		err = n.reconcile()
+	}
+	if err != nil {
+		return err
+	}
+	close(n.started)
+	n.running.Go(n.run)
+	return nil
+}
+
+// Changed tells the Node that the topology or gossip has changed. It does not block.
+func (n *Node) Changed() { signal(n.wake) }
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+func (n *Node) run() {
+	ticker := time.NewTicker(reconcileEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-n.wake:
+		case <-ticker.C:
+		}
+		err := n.reconcile()
+		if before := n.failure.Swap(&err); err != nil && (before == nil || *before == nil || (*before).Error() != err.Error()) {
+			n.config.Log.Error("[mysql] this node cannot serve the cluster's tables", "error", err)
+		}
+	}
+}
+
+// reconcile begins or ends the node's tenure as consent and membership demand, and passes changes on to it.
+func (n *Node) reconcile() error {
+	n.changing.Lock()
+	defer n.changing.Unlock()
+	m, c, t := n.member.Load(), n.consent.Load(), n.tenure.Load()
+	s, self := m.State(), m.Self()
+	if c.Cluster == "" || n.ctx.Err() != nil {
+		return nil
+	}
+	takesPart := c.covers(s, self)
+	if !n.refuses && !takesPart || t != nil && (t.cluster != s.Cluster || t.self != self) {
+		if err := n.refuseClients(); err != nil {
+			return err
+		}
+		t = nil
+	}
+	if !takesPart {
+		return nil
+	}
+	if t == nil {
+		var err error
+		if t, err = n.beginTenure(s, self); err != nil {
+			return err
+		}
+		n.refuses = false
+	}
+	t.follow(s)
+	return n.remember(s.MySQL)
+}
+
+// refuseClients ends the tenure of a node that has left its cluster. Its replicas, if any, stay on disk.
+func (n *Node) refuseClients() error {
+	n.config.Log.Warn("[mysql] this node has left its cluster and refuses MySQL's clients; "+
+		"to serve its own data directory again, remove the file and restart", "file", n.consentPath())
+	err := n.server.Refuse("this node has left its cluster")
+	n.refuses = err == nil
+	return errors.Join(err, n.tenure.Swap(nil).close())
+}
+
+// remember stores what a later cluster needs in order to continue with this one's shards. changing is held.
+func (n *Node) remember(m *topology.MySQL) error {
+	known := &topology.MySQL{SpreadShards: m.SpreadShards, FoldNames: m.FoldNames, Patterns: m.Patterns, AtHome: m.AtHome}
+	for _, s := range m.Shards {
+		known.Shards = append(known.Shards, topology.Shard{Number: s.Number, Group: s.Group, Former: s.Former, Ready: s.Ready, Birth: s.Birth})
+	}
+	next := *n.consent.Load()
+	if reflect.DeepEqual(next.Known, known) {
+		return nil
+	}
+	next.Known = known
+	return n.storeConsent(&next)
+}
+
+// storeConsent is called with changing held.
+func (n *Node) storeConsent(c *consent) error {
+	if err := writeJSON(n.consentPath(), c); err != nil {
+		return err
+	}
+	n.consent.Store(c)
+	return nil
+}
+
+// NeedsOwner reports whether only root and the node's user may change the cluster, since a member can read all tables.
+func (n *Node) NeedsOwner() bool {
+	return n.consent.Load().Cluster != "" || n.member.Load().State().MySQL != nil
+}
+
+// LedShards returns the shards that this node leads, for gossip.
+func (n *Node) LedShards() string {
+	if t := n.tenure.Load(); t != nil {
+		return t.ledShards()
+	}
+	return ""
+}
+
+// Released reports whether no shard's group counts on this node.
+func (n *Node) Released() bool {
+	t := n.tenure.Load()
+	if t == nil {
+		return n.consent.Load().Cluster == "" || n.isStarted()
+	}
+	return t.isEmpty()
+}
+
+func (n *Node) isStarted() bool {
+	select {
+	case <-n.started:
+		return true
+	default:
+		return false
+	}
+}
+
+// Resign hands over the shards that this node leads, before it stops.
+func (n *Node) Resign(ctx context.Context) {
+	if t := n.tenure.Load(); t != nil {
+		t.resign(ctx)
+	}
+}
+
+// Halt keeps the Node from using its Server again, which the caller then closes.
+func (n *Node) Halt() {
+	n.cancel()
+	n.running.Wait()
+	n.changing.Lock() // a command may be switching the Server
+	defer n.changing.Unlock()
+	n.refuses = true
+}
+
+// Close closes the replicas. The Server's listeners must be closed.
+func (n *Node) Close() error {
+	n.Halt()
+	return n.tenure.Swap(nil).close()
+}

@@ -1,0 +1,91 @@
+package sqlcluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
+)
+
+// recoverShards removes nodes that are gone for good, and continues each shard that loses its majority by that from
+// its most advanced replica. Without Order.Force it only says what it would do.
+func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err error) {
+	m := n.member.Load()
+	if err := m.Refresh(ctx); err != nil {
+		return "", fmt.Errorf("%w; if that majority is gone for good, use `panda cluster leave --force`", err)
+	}
+	s := m.State()
+	if s.MySQL == nil {
+		return "", topology.ErrNoMySQL
+	}
+	reports, silent := n.collect(ctx)
+	for _, id := range o.Remove {
+		if _, answers := reports[id]; s.Member(id) == nil {
+			return "", fmt.Errorf("there is no node %d", id)
+		} else if answers {
+			return "", fmt.Errorf("node %d is alive; `panda cluster leave %[1]d` removes it without a loss", id)
+		}
+	}
+	if silent = slices.DeleteFunc(silent, func(id route.NodeID) bool { return slices.Contains(o.Remove, id) }); len(silent) > 0 {
+		return "", fmt.Errorf("node %d does not answer, and may have the newest replica; try again", silent[0])
+	}
+	plan := &topology.Recovering{Remove: o.Remove, Shards: planRecovery(s, reports, o.Remove)}
+	if len(plan.Shards) == 0 {
+		return "", errors.New("no shard has lost its majority for good; name the nodes that will not return, or remove them with `panda cluster leave`")
+	}
+	var text strings.Builder
+	for _, survivor := range plan.Shards {
+		if survivor.Node == 0 {
+			fmt.Fprintf(&text, "shard %d has no usable replica on a live node: it starts empty, and ALL ITS DATA IS LOST\n", survivor.Shard)
+		} else {
+			fmt.Fprintf(&text, "shard %d continues from node %d: commits that had not reached that node are lost\n", survivor.Shard, survivor.Node)
+		}
+	}
+	if !o.Force {
+		return "", fmt.Errorf("nothing has been changed; with --force:\n%s", strings.TrimSpace(text.String()))
+	}
+	return strings.TrimSpace(text.String()), m.ChangeMySQL(ctx, &topology.MySQLChange{Recover: plan})
+}
+
+// planRecovery finds the shards that can never have a leader again. A voter that is down counts as one that returns,
+// unless it is among the gone ones.
+func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone []route.NodeID) (plan []topology.Survivor) {
+	stays := func(id route.NodeID) bool { return s.Member(id) != nil && !slices.Contains(gone, id) }
+	for _, shard := range s.MySQL.Shards {
+		survivor := topology.Survivor{Shard: shard.Number, Group: shard.Group}
+		if !shard.Ready {
+			if first := s.MySQL.Node(shard.Birth.Node); shard.Birth.Origin == topology.Empty || first != nil && stays(first.ID) && first.Disk == shard.Birth.Disk {
+				continue
+			}
+			for id, r := range reports {
+				if slices.ContainsFunc(r.Unused, func(u UnusedReplica) bool { return u.Group == shard.Former }) {
+					survivor.Node = max(survivor.Node, id)
+				}
+			}
+			plan = append(plan, survivor)
+			continue
+		}
+		replicas, votes := replicasOf(&shard, reports), 0
+		for _, id := range shard.Voters {
+			i := slices.IndexFunc(replicas, func(r ReplicaStatus) bool { return r.Node == id })
+			if stays(id) && (reports[id] == nil || i >= 0 && (replicas[i].Voter || replicas[i].Error != "")) {
+				votes++
+			}
+		}
+		if 2*votes > len(shard.Voters) || slices.ContainsFunc(replicas, func(r ReplicaStatus) bool { return r.Leads }) {
+			continue
+		}
+		if replicas = slices.DeleteFunc(replicas, func(r ReplicaStatus) bool { return !r.Usable }); len(replicas) > 0 {
+			survivor.Node = slices.MaxFunc(replicas, func(a, b ReplicaStatus) int {
+				return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
+			}).Node
+		}
+		plan = append(plan, survivor)
+	}
+	return plan
+}

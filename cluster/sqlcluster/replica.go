@@ -1,0 +1,69 @@
+package sqlcluster
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlproxy"
+	"github.com/pandabeardb/panda/cluster/sqlshard"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+// A replica is an open local replica of a shard. It implements sqlproxy.Replica.
+type replica struct {
+	*sqlshard.Shard
+	number int
+	group  uint64
+	opened time.Time
+	engine atomic.Pointer[sqlproxy.Engine] // of the directory that was assembled last
+}
+
+func (r *replica) Engine() sqlproxy.Engine {
+	if e := r.engine.Load(); e != nil && (*e).SQL() == r.Server() {
+		return *e
+	}
+	return nil
+}
+
+// openReplica opens a replica in a folder that exists. host and self differ from the tenure's only in a recovery.
+func (t *tenure) openReplica(number int, group uint64, host *consensus.Host, self route.NodeID, changed func()) (r *replica, err error) {
+	r = &replica{number: number, group: group, opened: time.Now()}
+	options := t.node.server.Options()
+	r.Shard, err = sqlshard.Open(sqlshard.Options{
+		Folder: t.disk.folder(number, group), Host: host, Group: consensus.GroupID(group), First: t.disk.firstReplica(group), Self: self,
+		Hints: t.hintLimits, Directory: options.Directory, BinlogName: options.BinlogName, Changed: changed, Log: t.node.config.Log.With("shard", number),
+		Assemble: func(dir *datadir.Dir) (*sql.Server, func(), error) {
+			e, release, err := t.node.server.Assemble(number, dir)
+			if err != nil {
+				return nil, nil, err
+			}
+			r.engine.Store(&e)
+			return e.SQL(), release, nil
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// hintLimits gives each local replica an equal share of the node's limit.
+func (t *tenure) hintLimits() consensus.HintLimits {
+	c := &t.node.config
+	return consensus.HintLimits{Window: c.HintWindow, Bytes: c.HintLimit / int64(max(1, len(t.replicas())))}
+}
+
+// votersOf returns the sorted nodes that vote in a group.
+func votersOf(s *consensus.Status) (voters []route.NodeID) {
+	for _, m := range s.Members {
+		if m.Voter {
+			voters = append(voters, m.Node)
+		}
+	}
+	slices.Sort(voters)
+	return slices.Compact(voters)
+}

@@ -1,0 +1,295 @@
+package sqlcluster
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/pandabeardb/panda/cluster/member"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
+)
+
+// What a node serves on MySQL's port.
+const (
+	ServesCluster = "cluster"
+	ServesOwn     = "own"     // its own data directory
+	ServesNothing = "nothing" // it refuses clients
+	ServesNoMySQL = "no mysql"
+)
+
+// Status is the state of the cluster's MySQL, as the live nodes report it.
+type Status struct {
+	Replicas     int           `json:"replicas"`
+	SpreadShards int           `json:"spread_shards"`
+	Patterns     []string      `json:"patterns"`
+	Moving       int           `json:"moving"`  // replicas that are being added or removed
+	Waiting      int           `json:"waiting"` // those that cannot be until a node or a majority is back
+	Shards       []ShardStatus `json:"shards"`
+	Nodes        []NodeStatus  `json:"nodes"`
+}
+
+// ShardStatus is the state of one shard.
+type ShardStatus struct {
+	Shard    int             `json:"shard"`
+	Ready    bool            `json:"ready"`
+	Orphaned bool            `json:"orphaned,omitempty"` // it waits for a node that has a replica from the former cluster
+	Leader   route.NodeID    `json:"leader"`             // 0: none
+	Voters   []route.NodeID  `json:"voters"`
+	Target   []route.NodeID  `json:"target"` // the intended leader first
+	Replicas []ReplicaStatus `json:"replicas"`
+}
+
+// ReplicaStatus is a node's report about one of its replicas.
+type ReplicaStatus struct {
+	Shard     int              `json:"shard"`
+	Group     uint64           `json:"group"`
+	Node      route.NodeID     `json:"node"`
+	Leader    route.NodeID     `json:"leader"`
+	Leads     bool             `json:"leads"`
+	Voter     bool             `json:"voter"`
+	Usable    bool             `json:"usable"`
+	Copying   bool             `json:"copying"`
+	Copies    int              `json:"copies"` // installed since it was opened
+	Term      uint64           `json:"term"`
+	LastTerm  uint64           `json:"last_term"`
+	LastIndex uint64           `json:"last_index"`
+	Commit    uint64           `json:"commit"`
+	Applied   uint64           `json:"applied"`
+	LogBytes  int64            `json:"log_bytes"`
+	Error     string           `json:"error,omitempty"`
+	Followers []FollowerStatus `json:"followers,omitempty"` // on the leader
+}
+
+// FollowerStatus is a leader's view of another replica.
+type FollowerStatus struct {
+	Node        route.NodeID `json:"node"`
+	Voter       bool         `json:"voter"`
+	Active      bool         `json:"active"`
+	LagSeconds  float64      `json:"lag_seconds"`
+	HintEntries uint64       `json:"hint_entries"`
+	HintBytes   int64        `json:"hint_bytes"`
+}
+
+// NodeStatus is a member's part in the cluster's MySQL.
+type NodeStatus struct {
+	ID       route.NodeID    `json:"id"`
+	Serves   string          `json:"serves"` // "": it has not answered
+	Replicas int             `json:"replicas"`
+	Leads    int             `json:"leads"`
+	Unused   []UnusedReplica `json:"unused,omitempty"`
+	Error    string          `json:"error,omitempty"`
+}
+
+// An UnusedReplica belongs to a group that the cluster no longer has. The operator may delete it.
+type UnusedReplica struct {
+	Group  uint64 `json:"group"`
+	Folder string `json:"folder"`
+}
+
+// A NodeReport is what one node knows by itself.
+type NodeReport struct {
+	Serves   string          `json:"serves"`
+	Replicas []ReplicaStatus `json:"replicas"`
+	Unused   []UnusedReplica `json:"unused"`
+	Error    string          `json:"error"`
+}
+
+func (n *Node) serves() string {
+	switch {
+	case !n.config.HasMySQL:
+		return ServesNoMySQL
+	case n.tenure.Load() != nil:
+		return ServesCluster
+	case n.consent.Load().Cluster == "":
+		return ServesOwn
+	}
+	return ServesNothing
+}
+
+// Report returns this node's part of the Status.
+func (n *Node) Report() *NodeReport {
+	r := &NodeReport{Serves: n.serves()}
+	if err := n.failure.Load(); err != nil && *err != nil {
+		r.Error = (*err).Error()
+	}
+	if t := n.tenure.Load(); t != nil {
+		r.Replicas = t.localStatus()
+		for group, folder := range t.disk.folders() {
+			if !slices.ContainsFunc(t.view.Load().state.MySQL.Shards, func(s topology.Shard) bool { return s.Group == group }) {
+				r.Unused = append(r.Unused, UnusedReplica{group, folder})
+			}
+		}
+		slices.SortFunc(r.Unused, func(a, b UnusedReplica) int { return cmp.Compare(a.Folder, b.Folder) })
+	}
+	return r
+}
+
+// localStatus describes the replicas that are open, or that cannot be opened.
+func (t *tenure) localStatus() (list []ReplicaStatus) {
+	for _, shard := range t.view.Load().state.MySQL.Shards {
+		k := t.keepers[shard.Number%len(t.keepers)].Load()
+		if k == nil {
+			continue
+		}
+		if r := k.replica.Load(); r != nil {
+			list = append(list, r.status(t.self))
+		} else if err := k.failure.Load(); err != nil && *err != nil {
+			list = append(list, ReplicaStatus{Shard: shard.Number, Group: shard.Group, Node: t.self, Error: (*err).Error()})
+		}
+	}
+	return list
+}
+
+func (r *replica) status(self route.NodeID) ReplicaStatus {
+	s := r.Group().Status()
+	out := ReplicaStatus{
+		Shard: r.number, Group: r.group, Node: self, Leader: s.Leader, Leads: s.Serving, Usable: s.Usable, Copying: s.Copying, Copies: s.Copies,
+		Term: s.Term, LastTerm: s.LastTerm, LastIndex: s.LastIndex, Commit: s.Commit, Applied: s.Applied, LogBytes: s.LogBytes,
+	}
+	if s.Err != nil {
+		out.Error = s.Err.Error()
+	}
+	for _, m := range s.Members {
+		if m.ID == s.ID {
+			out.Voter = m.Voter
+		} else if s.Leader == self {
+			out.Followers = append(out.Followers, FollowerStatus{m.Node, m.Voter, m.Active, m.Lag.Seconds(), m.HintEntries, m.HintBytes})
+		}
+	}
+	return out
+}
+
+// collect asks the live members for their reports. silent lists those that gave none.
+func (n *Node) collect(ctx context.Context) (reports map[route.NodeID]*NodeReport, silent []route.NodeID) {
+	reports = map[route.NodeID]*NodeReport{}
+	for _, answer := range n.member.Load().CollectReports(ctx, member.ReportMySQL) {
+		if r := new(NodeReport); answer.Error == "" && json.Unmarshal(answer.Reply, r) == nil {
+			reports[answer.Node] = r
+		} else {
+			silent = append(silent, answer.Node)
+		}
+	}
+	return reports, silent
+}
+
+// replicasOf returns what the nodes report about a shard, by node.
+func replicasOf(shard *topology.Shard, reports map[route.NodeID]*NodeReport) []ReplicaStatus {
+	list := []ReplicaStatus{}
+	for _, report := range reports {
+		for _, r := range report.Replicas {
+			if r.Group == shard.Group {
+				list = append(list, r)
+			}
+		}
+	}
+	slices.SortFunc(list, func(a, b ReplicaStatus) int { return cmp.Compare(a.Node, b.Node) })
+	return list
+}
+
+// Status asks all live members. It returns nil unless MySQL is enabled in the cluster.
+func (n *Node) Status(ctx context.Context) *Status {
+	if n.member.Load().State().MySQL == nil {
+		return nil
+	}
+	reports, _ := n.collect(ctx)
+	s := n.member.Load().State()
+	if s.MySQL == nil {
+		return nil
+	}
+	out := &Status{Replicas: s.MySQL.Replicas, SpreadShards: s.MySQL.SpreadShards, Patterns: append([]string{}, s.MySQL.Patterns...)}
+	for _, shard := range s.MySQL.Shards {
+		one := describeShard(&shard, reports)
+		moves := one.countMoves()
+		if one.Orphaned || shard.Ready && one.Leader == 0 && !one.hasLiveMajority(s) || slices.ContainsFunc(shard.Target, func(id route.NodeID) bool {
+			m := s.Member(id)
+			return (m == nil || m.Down) && !slices.Contains(shard.Voters, id)
+		}) {
+			out.Waiting += moves
+		}
+		out.Moving += moves
+		out.Shards = append(out.Shards, one)
+	}
+	for _, m := range s.Members {
+		node := NodeStatus{ID: m.ID}
+		if r := reports[m.ID]; r != nil {
+			node.Serves, node.Unused, node.Error = r.Serves, r.Unused, r.Error
+		}
+		for _, shard := range out.Shards {
+			if slices.Contains(shard.Voters, m.ID) {
+				node.Replicas++
+			}
+			if shard.Leader == m.ID {
+				node.Leads++
+			}
+		}
+		out.Nodes = append(out.Nodes, node)
+	}
+	return out
+}
+
+func describeShard(shard *topology.Shard, reports map[route.NodeID]*NodeReport) ShardStatus {
+	s := ShardStatus{
+		Shard: shard.Number, Ready: shard.Ready, Orphaned: shard.Birth.Node == 0 && shard.Birth.Origin == topology.FormerGroup,
+		Voters: append([]route.NodeID{}, shard.Voters...), Target: shard.Target, Replicas: replicasOf(shard, reports),
+	}
+	term := uint64(0)
+	for _, r := range s.Replicas {
+		if r.Leads && r.Term > term {
+			s.Leader, term = r.Node, r.Term
+		}
+	}
+	return s
+}
+
+// countMoves counts the targets that have no usable, voting replica yet, and the voters that are no targets.
+func (s *ShardStatus) countMoves() (n int) {
+	for _, id := range s.Target {
+		if !slices.Contains(s.Voters, id) || slices.ContainsFunc(s.Replicas, func(r ReplicaStatus) bool { return r.Node == id && (!r.Usable || !r.Voter) }) {
+			n++
+		}
+	}
+	for _, id := range s.Voters {
+		if !slices.Contains(s.Target, id) {
+			n++
+		}
+	}
+	return n
+}
+
+func (s *ShardStatus) hasLiveMajority(state *topology.State) bool {
+	live := 0
+	for _, id := range s.Voters {
+		if m := state.Member(id); m != nil && !m.Down {
+			live++
+		}
+	}
+	return 2*live > len(s.Voters)
+}
+
+// A Summary is what one node knows of the cluster's MySQL without asking others.
+type Summary struct {
+	Shards     int
+	Leaderless []int // the shards for which this node knows no leader
+	Replicas   []ReplicaStatus
+}
+
+// Summary returns nil unless the node serves the cluster's tables.
+func (n *Node) Summary() *Summary {
+	t := n.tenure.Load()
+	if t == nil {
+		return nil
+	}
+	s := &Summary{Replicas: t.localStatus()}
+	for _, shard := range t.view.Load().state.MySQL.Shards {
+		if !shard.Ready && shard.Birth.Origin == topology.Empty {
+			continue
+		}
+		s.Shards++
+		if leader, _ := (directory{t}).Leader(shard.Number); leader == 0 {
+			s.Leaderless = append(s.Leaderless, shard.Number)
+		}
+	}
+	return s
+}
