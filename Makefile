@@ -28,12 +28,13 @@ run: build
 	./bin/panda serve --data "$(DATA)" --mysql
 
 # Three nodes on this machine, until Ctrl-C: memcache's ports begin at PORT, their own at NODEPORT, and
-# Redis's at REDISPORT, if that is set.
+# Redis's at REDISPORT, if that is set, and MySQL's at MYSQLPORT, unless that is empty.
 PORT      ?= 11211
 NODEPORT  ?= 21211
 REDISPORT ?=
+MYSQLPORT ?= 3306
 cluster: build
-	@sh cluster/try.sh bin/panda $(PORT) $(NODEPORT) $(REDISPORT)
+	@sh cluster/try.sh bin/panda $(PORT) $(NODEPORT) '$(REDISPORT)' '$(MYSQLPORT)'
 
 build:
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/panda ./appliance/cmd/panda

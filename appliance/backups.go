@@ -86,9 +86,13 @@ func (n *Node) listenBackups() {
 	if srv := n.redis.server; srv != nil {
 		keys.Databases, keys.Functions, keys.LoadFunctions = int(n.config.Redis.Settings.Int("databases")), srv.Functions, srv.LoadFunctions
 	}
-	s := &backup.Service{Release: n.config.Version, Log: n.log, Keys: keys, Tables: n.mysql}
+	s := &backup.Service{Release: n.config.Version, Log: n.log, Keys: keys}
+	if n.mysql != nil {
+		s.Tables = n.mysql
+	}
 	if m := n.member; m != nil {
-		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, Dial: m.DialBackup}
+		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, Dial: m.DialBackup,
+			HasTables: func() bool { return m.State().MySQL != nil }, ServesTables: n.shards.Serves, Holders: n.shards.Holders}
 	}
 	n.backups.listen(s)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/replica"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlcluster"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/netio"
@@ -30,6 +31,7 @@ type clusterPart struct {
 	member   *member.Node     // nil: no cluster.listen
 	forward  *forward.Cluster // routes clients' requests to the keys' owners
 	replica  *replica.Replicator
+	shards   *sqlcluster.Node // MySQL's
 	turns    *turns
 	redisEnv forward.RedisEnv
 	links    link.Server
@@ -59,19 +61,25 @@ func (n *Node) openCluster() error {
 	if p.turns, err = watchTurns(n.net, n.config.Loops); err != nil {
 		return err
 	}
+	if err = n.openShards(); err != nil {
+		return fmt.Errorf("cluster: %w", err)
+	}
 	m, err := member.Open(member.Config{
 		Dir: c.Dir, Address: c.Listen, Clients: n.clientsAddress, Redis: n.redis.address, Host: member.HostLabel(c.Host), Rack: c.Rack, DataCenter: c.DataCenter,
 		Capacity: n.config.Memcache.Settings.MaxBytes, Secure: c.Secure(), Lease: c.Confirms(), Release: n.config.Version, Load: n.clusterLoad,
 		Reports: map[string]func(context.Context) (any, error){
 			member.ReportHints:     func(context.Context) (any, error) { return p.replica.Hints(), nil },
 			member.ReportLag:       func(context.Context) (any, error) { return p.replica.Lags(), nil },
-			member.ReportCheck:     func(ctx context.Context) (any, error) { return p.replica.Check(ctx) },
-			member.ReportReleased:  func(context.Context) (any, error) { return p.replica.Released(), nil },
+			member.ReportCheck:     n.compareReplicas,
+			member.ReportMySQL:     func(context.Context) (any, error) { return p.shards.Report(), nil },
+			member.ReportReleased:  func(context.Context) (any, error) { return p.replica.Released() && p.shards.Released(), nil },
 			member.ReportFunctions: n.redis.reportFunctions,
 		},
 		Queries: map[string]func([]byte) ([]byte, error){
 			keytables.QueryName: n.answerKeyScan, queryDefinitions: n.redis.answerDefinitions, queryConfirm: n.answerConfirm,
+			sqlcluster.QueryDatabases: p.shards.AnswerDatabases,
 		},
+		LedShards: p.shards.LedShards, OnGossip: p.shards.Changed, MySQLStatus: func(ctx context.Context) any { return p.shards.Status(ctx) },
 		Pause: func() time.Duration { return p.replica.LongestPause() }, Copied: func() int64 { return p.replica.Copied() }, Lost: func() int64 { return p.replica.Lost() },
 		SwapDataOwner: n.keptCopies(), Left: func(id route.NodeID) {
 			if f := p.forward; f != nil {
@@ -83,6 +91,7 @@ func (n *Node) openCluster() error {
 		return fmt.Errorf("cluster: %w", err)
 	}
 	p.member = m
+	p.shards.Attach(m)
 	n.store.FlushOwn(func(slot uint16) bool {
 		t := m.Router.Load()
 		return t == nil || t.Owner(slot) == m.Self()
@@ -180,6 +189,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 		return func() {
 			then()
 			n.redis.requestFunctionSync()
+			p.shards.Changed()
 		}
 	}
 }
@@ -302,6 +312,9 @@ func (n *Node) clusterLoad() member.Load {
 	}
 	if n.redis.server != nil {
 		load.Requests = n.redis.server.CommandsDone()
+	}
+	if mysql := n.monitored.Load(); mysql != nil {
+		load.Requests += int64(mysql.Statements().Totals().Count)
 	}
 	for _, row := range server.Snapshot(time.Now().UnixMilli()).General {
 		switch row.Name {

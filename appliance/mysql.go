@@ -16,6 +16,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/keytables"
 	"github.com/pandabeardb/panda/appliance/mysqld"
+	"github.com/pandabeardb/panda/cluster/sqlcluster"
 	"github.com/pandabeardb/panda/slab/object"
 )
 
@@ -34,16 +35,29 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	if err != nil {
 		return err
 	}
-	if n.mysql, err = options.Beside(others, n.log, func() { n.requestShutdown(false) }); err != nil {
-		return err
+	n.mysql = mysqld.NewService(options, others, n.log, func() { n.requestShutdown(false) })
+	if err := n.startMySQL(); err != nil {
+		return fmt.Errorf("mysql: %w", errors.Join(err, n.closeMySQL()))
 	}
 	if options.Monitored {
 		n.monitored.Store(n.mysql)
 	}
-	if n.member != nil {
-		n.log.Info("[mysql] the cluster holds keys only: this node's tables are its own, while panda.keys and panda.items show all nodes' keys")
-	}
 	return nil
+}
+
+// startMySQL serves the cluster's tables if the node takes part in them, and otherwise its own.
+func (n *Node) startMySQL() error {
+	if n.shards == nil {
+		return n.mysql.ServeOwn()
+	}
+	logDir, err := n.replicaDir()
+	if err == nil {
+		err = n.shards.Start(shardServer{n.mysql, logDir})
+	}
+	if err == nil && n.shards.Report().Serves == sqlcluster.ServesOwn {
+		n.log.Info("[mysql] this node's tables are its own until `panda cluster enable-mysql`, while panda.keys and panda.items show all nodes' keys")
+	}
+	return err
 }
 
 // keyTables returns the keys as SQL sees them.
@@ -87,7 +101,7 @@ func checkMySQL(c *config.MySQL) (err error) {
 func takeNewMySQL(c *config.Config, l *launch) (later config.MySQL) {
 	files, err := os.ReadDir(c.MySQL.DataDir)
 	if (err == nil || errors.Is(err, fs.ErrNotExist)) && len(files) == 0 && !l.parent.inUpgrade() {
-		later, c.MySQL = c.MySQL, later
+		later, c.MySQL = c.MySQL, config.MySQL{Enabled: c.MySQL.DataDir != ""}
 	}
 	return later
 }

@@ -48,7 +48,7 @@ type Node struct {
 	loops    *worker.Shared // state shared by the sessions of all protocols
 	memcache *memcache.Server
 	redis    redisPart
-	mysql    *mysqld.Server // nil: MySQL is not served
+	mysql    *mysqld.Service // nil: MySQL is not served
 	backups  backups
 	clusterPart
 	tier      *tier.Tier // nil: none
@@ -71,8 +71,8 @@ type Node struct {
 	next      *slab.Handover // where the memory goes at the end; nil: nowhere
 	given     inheritance    // sockets that the process was started with
 
-	monitored   atomic.Pointer[mysqld.Server] // mysql, for the admin port, which may start before it
-	adminSocket *givenSocket                  // the operator's port, for the next process
+	monitored   atomic.Pointer[mysqld.Service] // mysql, for the admin port, which may start before it
+	adminSocket *givenSocket                   // the operator's port, for the next process
 }
 
 // New builds a node and binds its addresses; Start makes it serve. level is
@@ -273,6 +273,9 @@ func (n *Node) end(ctx context.Context, endLoops func(context.Context) error) er
 	from := time.Now()
 	n.backups.close()
 	n.resign()
+	if n.shards != nil {
+		n.shards.Resign(context.WithoutCancel(ctx))
+	}
 	ctx, cancel := delayed(ctx, time.Since(from)) // clients have as long as without a cluster
 	defer cancel()
 	n.pulse.rest()
@@ -287,7 +290,7 @@ func (n *Node) end(ctx context.Context, endLoops func(context.Context) error) er
 	if err != nil {
 		err = fmt.Errorf("connections were cut: %w", err)
 	}
-	err = errors.Join(err, n.mysql.Close(), n.closeCluster(), n.closeStore())
+	err = errors.Join(err, n.closeMySQL(), n.closeCluster(), n.closeStore())
 	if n.admin != nil {
 		err = errors.Join(err, n.admin.Close())
 	}

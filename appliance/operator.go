@@ -40,7 +40,7 @@ func (n *Node) listenAdmin() (err error) {
 		},
 	}
 	if n.member != nil {
-		source.Cluster, source.OwnerOnly = n.member.Handler(), n.config.OwnerOnly
+		source.Cluster, source.OwnerOnly = n.clusterHandler(), n.config.OwnerOnly
 	}
 	n.addPersist(&source)
 	n.addFlash(&source)
@@ -116,7 +116,7 @@ func (n *Node) warnOfOpenAdminPort() {
 	if len(n.keyLogins()) == 0 {
 		return
 	}
-	if n.member != nil && !n.config.OwnerOnly {
+	if n.member != nil && !n.config.OwnerOnly && !n.shards.NeedsOwner() {
 		n.log.Warn("the keys need a login, but any user of this host can get a join token from the admin port, and read them through a node of their own; " +
 			"admin.cluster_commands = owner prevents that")
 	}

@@ -1,8 +1,9 @@
 #!/bin/sh
 # Starts a cluster of three nodes on this machine in a temporary folder, until Ctrl-C. make cluster
-# runs it: try.sh PANDA PORT NODEPORT [REDISPORT], where clients' and nodes' ports begin.
+# runs it: try.sh PANDA PORT NODEPORT [REDISPORT [MYSQLPORT]], where clients' and nodes' ports begin.
 set -eu
-panda=$1 port=$2 nodes=$3 redis=${4:-}
+panda=$1 port=$2 nodes=$3 redis=${4:-} mysql=${5:-}
+[ "$(uname)" = Linux ] || mysql= # only there can a node tell that its owner gives a command
 folder=$(mktemp -d "${TMPDIR:-/tmp}/panda-cluster.XXXXXX")
 pids=
 end() {
@@ -19,6 +20,7 @@ admin() { echo "127.0.0.1:$((nodes + 10 * $1 + 2))"; }
 
 for i in 0 1 2; do
 	"$panda" serve --port $((port + i)) --redis-listen "${redis:+127.0.0.1:$((redis + i))}" --admin "$(admin $i)" --cluster-listen "127.0.0.1:$((nodes + 10 * i))" \
+		${mysql:+--mysql-datadir "$folder/node$((i + 1))/own" --mysql-listen "127.0.0.1:$((mysql + i))" --mysql-read-listen "127.0.0.1:$((mysql + 10 + i))"} \
 		--cluster-dir "$folder/node$((i + 1))" --set cluster.host="host$((i + 1))" 2>"$folder/node$((i + 1)).log" &
 	pids="$pids $!"
 done
@@ -30,10 +32,11 @@ for i in 0 1 2; do
 		sleep 0.1
 	done
 done
-"$panda" cluster init --at "$(admin 0)"
+"$panda" cluster init ${mysql:+--mysql} --at "$(admin 0)"
 for i in 1 2; do
-	"$panda" cluster join --at "$(admin $i)" "127.0.0.1:$nodes" "$("$panda" cluster token --at "$(admin 0)")"
+	"$panda" cluster join --wait --at "$(admin $i)" "127.0.0.1:$nodes" "$("$panda" cluster token --at "$(admin 0)")"
 done
+set -- $pids
 cat <<TEXT
 Three nodes serve memcache on 127.0.0.1, ports $port, $((port + 1)) and $((port + 2)). Any of them answers for all:
 
@@ -42,6 +45,12 @@ Three nodes serve memcache on 127.0.0.1, ports $port, $((port + 1)) and $((port 
   $panda cluster status --at $(admin 0)
 
 ${redis:+  redis-cli -c -p $redis set key hello
+
+}${mysql:+They serve MySQL on ports $mysql, $((mysql + 1)) and $((mysql + 2)), and read-only on $((mysql + 10)) to $((mysql + 12)). A commit survives its leader:
+
+  mysql -h 127.0.0.1 -P $mysql -u root -e 'CREATE DATABASE shop; CREATE TABLE shop.t (n INT); INSERT shop.t VALUES (1)'
+  kill -9 $1    # node 1, which leads at first; nodes 2 and 3 are $2 and $3
+  mysql -h 127.0.0.1 -P $((mysql + 1)) -u root -e 'SELECT * FROM shop.t'
 
 }A fourth one:
 

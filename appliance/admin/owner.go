@@ -23,17 +23,27 @@ var errUnknownPeer = errors.New("the system does not say which user made this co
 func restrictChanges(next http.Handler, owner int, userOf func(*http.Request) (int, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
-			uid, err := userOf(r)
-			if err == nil && uid != 0 && uid != owner {
-				err = fmt.Errorf("you are user %d", uid)
-			}
-			if err != nil {
-				http.Error(w, fmt.Sprintf("admin.cluster_commands admits only root and user %d, and %v", owner, err), http.StatusForbidden)
+			if err := checkUser(r, owner, userOf); err != nil {
+				http.Error(w, fmt.Sprint("admin.cluster_commands ", err), http.StatusForbidden)
 				return
 			}
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// CheckOwner returns an error, which continues a sentence, unless root or the node's own user has made a request.
+func CheckOwner(r *http.Request) error { return checkUser(r, os.Geteuid(), peerUser) }
+
+func checkUser(r *http.Request, owner int, userOf func(*http.Request) (int, error)) error {
+	uid, err := userOf(r)
+	if err == nil && uid != 0 && uid != owner {
+		err = fmt.Errorf("you are user %d", uid)
+	}
+	if err != nil {
+		return fmt.Errorf("admits only root and user %d, and %w", owner, err)
+	}
+	return nil
 }
 
 // peerUser returns the user who owns the client's end of a loopback connection.

@@ -208,7 +208,7 @@ func checkDamageIsRefused(t *testing.T, dir string) {
 		{"mysql/bank/account.frm", nil, "account.frm is missing"},
 		{"BACKUP", flip, "BACKUP is damaged"},
 		{"BACKUP", nil, "is an incomplete backup"},
-		{"BACKUP", func(b []byte) []byte { return bytes.Replace(b, []byte("version 1"), []byte("version 2"), 1) }, "has the format version 2"},
+		{"BACKUP", func(b []byte) []byte { return bytes.Replace(b, []byte("version 1"), []byte("version 3"), 1) }, "has the format version 3"},
 	} {
 		name, target := filepath.Join(dir, c.file), dir+"-refused"
 		intact, err := os.ReadFile(name)

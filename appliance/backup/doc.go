@@ -18,7 +18,8 @@
 //	                        Manifest, and the Manifest as JSON, which lists every file with its SHA-256
 //	keys/NODE-NUMBER.keys   frames: 'S' scanned records or 'C' one group of effects, a length of 4 bytes,
 //	                        and records of slab/effects/record
-//	mysql/                  the data directory, as after a kill of the server
+//	mysql/                  the data directory, as after a kill of the server; in a cluster, the home shard
+//	mysql-shards/NUMBER/    each further shard of a cluster, of a later moment of its own
 //
 // A key file has all records of some slots, about 128 MiB. A restore replays one file at a time in a
 // temporary store, and takes the resulting items from there.
@@ -28,6 +29,6 @@
 //  1. A directory without BACKUP is no backup. Every other file is durable before it is written.
 //  2. A restore uses no file whose checksum is wrong, and none that the manifest does not list.
 //  3. Writers never wait for the client. If it falls too far behind, the backup fails.
-//  4. Tables are served only to the local socket. Joining a cluster gives no access to another node's tables.
+//  4. A node's own tables are served only to the local socket. Other members get only the cluster's shards.
 //  5. A backup fails if one of the slots changes its owner meanwhile.
 package backup

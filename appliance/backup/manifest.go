@@ -12,17 +12,20 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// FormatVersion is the version of the backups that Take writes, and the newest that Open reads.
-const FormatVersion = 1
+// FormatVersion is the newest version that Open reads. Take writes it only for a backup with a Layout, whose spread
+// shards a reader of version 1 would silently leave out.
+const FormatVersion = 2
 
 const (
 	manifestName   = "BACKUP"
@@ -40,7 +43,10 @@ type Manifest struct {
 	Release string    `json:"release"` // of the node
 	Time    time.Time `json:"time"`
 	Keys    *Keys     `json:"keys,omitempty"`
-	Tables  *Tables   `json:"tables,omitempty"`
+	Tables  *Tables   `json:"tables,omitempty"` // in a cluster, the home shard
+
+	Layout *topology.Layout `json:"layout,omitempty"` // nil: no databases are spread
+	Shards []ShardTables    `json:"shards,omitempty"`
 }
 
 // Keys describes the keys of a backup.
@@ -97,7 +103,24 @@ func (t *Tables) files() []File {
 }
 
 // Files lists all files and directories.
-func (m *Manifest) Files() []File { return append(m.Keys.files(), m.Tables.files()...) }
+func (m *Manifest) Files() []File {
+	return slices.Concat(m.Keys.files(), m.Tables.files(), m.ShardFiles())
+}
+
+// ShardFiles lists the files and directories of the spread shards.
+func (m *Manifest) ShardFiles() (list []File) {
+	for _, s := range m.Shards {
+		list = append(list, s.Files...)
+	}
+	return list
+}
+
+func (m *Manifest) version() int {
+	if m.Layout == nil {
+		return 1
+	}
+	return FormatVersion
+}
 
 // Size returns the total size of files.
 func Size(files []File) (bytes int64) {
@@ -114,7 +137,7 @@ func (m *Manifest) write(dir string) error {
 	}
 	body = append(body, '\n')
 	sum := sha256.Sum256(body)
-	return durable.WriteFile(filepath.Join(dir, manifestName), append(fmt.Appendf(nil, manifestHeader, FormatVersion, hex.EncodeToString(sum[:])), body...), fileMode)
+	return durable.WriteFile(filepath.Join(dir, manifestName), append(fmt.Appendf(nil, manifestHeader, m.version(), hex.EncodeToString(sum[:])), body...), fileMode)
 }
 
 // A Backup is a directory whose manifest is intact.
@@ -137,12 +160,16 @@ func Open(dir string) (*Backup, error) {
 	if n, _ := fmt.Sscanf(string(text), manifestHeader, &version, &want); n >= 1 && version > FormatVersion {
 		return nil, fmt.Errorf("%s has the format version %d, and this panda reads up to %d; use the panda that wrote it", dir, version, FormatVersion)
 	}
-	body, intact := bytes.CutPrefix(text, fmt.Appendf(nil, manifestHeader, FormatVersion, want))
+	body, intact := bytes.CutPrefix(text, fmt.Appendf(nil, manifestHeader, version, want))
 	b := &Backup{Dir: dir}
-	if sum := sha256.Sum256(body); !intact || hex.EncodeToString(sum[:]) != want || json.Unmarshal(body, &b.Manifest) != nil {
+	if sum := sha256.Sum256(body); !intact || hex.EncodeToString(sum[:]) != want || json.Unmarshal(body, &b.Manifest) != nil || version != b.version() {
 		return nil, fmt.Errorf("%s is damaged: its checksum is wrong", name)
 	}
-	for prefix, files := range map[string][]File{keysDir: b.Keys.files(), tablesDir: b.Tables.files()} {
+	folders := map[string][]File{keysDir: b.Keys.files(), tablesDir: b.Tables.files()}
+	for _, s := range b.Shards {
+		folders[folderOfShard(s.Shard)] = append(folders[folderOfShard(s.Shard)], s.Files...)
+	}
+	for prefix, files := range folders {
 		for _, f := range files {
 			if rest, ok := strings.CutPrefix(f.Name, prefix+"/"); !ok || !filepath.IsLocal(rest) {
 				return nil, fmt.Errorf("%s is damaged: it lists the file %q", name, f.Name)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/slab"
 )
@@ -32,6 +33,8 @@ type request struct {
 	Node      route.NodeID `json:"node,omitempty"`  // the member to relay to; 0: this node
 	Slots     []uint16     `json:"slots,omitempty"` // whose keys are read or written
 	Tables    bool         `json:"tables,omitempty"`
+	Sharded   bool         `json:"sharded,omitempty"`   // the client knows that a cluster's tables have several shards
+	Shard     int          `json:"shard,omitempty"`     // whose tables
 	Functions [][]byte     `json:"functions,omitempty"` // Redis's libraries, to restore
 }
 
@@ -48,6 +51,13 @@ type description struct {
 	DataDir    string         `json:"data_dir"`  // "": MySQL is not served
 	UserTables bool           `json:"user_tables"`
 	Logins     []string       `json:"logins"` // as in Keys
+
+	// The following are set if the node serves a cluster's tables.
+	Layout *topology.Layout `json:"layout,omitempty"`
+	Shards []ShardSource    `json:"shards,omitempty"`
+	Unsure string           `json:"unsure,omitempty"` // why there may be further shards
+	// Outside means that the node's cluster has tables, which the node does not serve.
+	Outside bool `json:"outside,omitempty"`
 }
 
 // slotsByOwner returns the owners in ascending order, and the slots of each.

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/sqlshard"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/rdb"
@@ -80,8 +82,13 @@ func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (r Re
 		}
 	}
 	if r.Tables = tables; tables {
-		if err := b.restoreTables(ctx, staging, p); err != nil {
+		if err := b.restoreTables(ctx, staging, topology.HomeShard, b.Tables, p); err != nil {
 			return r, err
+		}
+		if !to.TablesOnTop {
+			if err := b.restoreShards(ctx, staging, p); err != nil {
+				return r, err
+			}
 		}
 	}
 	if to.Replay != nil {
@@ -165,22 +172,25 @@ func publish(staging, dir string) error {
 }
 
 // restoreTables copies the files and runs crash recovery, so that the directory is that of a stopped server.
-func (b *Backup) restoreTables(ctx context.Context, staging string, p *Progress) error {
-	p.begin("restoring tables", Size(b.Tables.Files))
-	dir := filepath.Join(staging, tablesDir)
+func (b *Backup) restoreTables(ctx context.Context, staging string, shard int, t *Tables, p *Progress) error {
+	p.begin("restoring tables", Size(t.Files))
+	dir := filepath.Join(staging, folderOfShard(shard))
 	if err := os.Mkdir(dir, dirMode); err != nil {
 		return err
 	}
 	buffer := make([]byte, copyBytes)
-	for _, f := range b.Tables.Files {
+	for _, f := range t.Files {
 		if err := b.restoreFile(ctx, f, filepath.Join(staging, f.Name), buffer, p); err != nil {
 			return err
 		}
 	}
-	if err := syncDirs(staging, b.Tables.Files); err != nil {
+	if err := syncDirs(staging, folderOfShard(shard), t.Files); err != nil {
 		return err
 	}
 	p.begin("recovering tables", 0)
+	if err := sqlshard.Detach(dir); err != nil {
+		return fmt.Errorf("recovering the tables: %w", err)
+	}
 	d, err := datadir.Open(dir, datadir.Options{Write: true})
 	if err != nil {
 		return fmt.Errorf("recovering the tables: %w", err)

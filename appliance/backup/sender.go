@@ -88,6 +88,9 @@ func (s *sender) run(ctx context.Context, in *frameReader) error {
 	}
 	if m.snapshot != nil {
 		if err := m.snapshot.Copy(func(data []byte) error { return writeFrame(s.out, frameData, data) }); err != nil {
+			return cmp.Or(m.snapshot.Check(), err)
+		}
+		if err := m.snapshot.Check(); err != nil {
 			return err
 		}
 	}
@@ -195,7 +198,7 @@ func (s *sender) freeze(ctx context.Context) (m moment, err error) {
 		return m, writeMessage(s.out, report{Frozen: true})
 	}
 	noted := false
-	m.snapshot, err = s.service.Tables.Snapshot(ctx, mark, func() error {
+	m.snapshot, err = s.service.Tables.Snapshot(ctx, s.request.Shard, mark, func() error {
 		if !noted {
 			noted = true
 			return writeMessage(s.out, report{Note: "waiting for a long write statement or LOCK TABLES to end"})

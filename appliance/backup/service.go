@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/persist"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
@@ -31,15 +34,22 @@ const (
 type Service struct {
 	Release string
 	Log     *slog.Logger
-	Keys    *Keyspace      // nil: the process serves only MySQL
-	Tables  *mysqld.Server // nil: MySQL is not served
-	Cluster *Cluster       // nil: the node cannot be in one
+	Keys    *Keyspace   // nil: the process serves only MySQL
+	Tables  TableSource // nil: MySQL is not served
+	Cluster *Cluster    // nil: the node cannot be in one
 
 	mu      sync.Mutex
 	closed  bool
 	cancels map[net.Conn]context.CancelFunc
 	serving sync.WaitGroup
 	busy    sync.Mutex // held by the one backup or restore that may run
+}
+
+// A TableSource is a mysqld.Server or a mysqld.Service.
+type TableSource interface {
+	Snapshot(ctx context.Context, shard int, whileLocked func(), waiting func() error) (*mysqld.Snapshot, error)
+	DataDir() string
+	HasUserTables() bool
 }
 
 // A Keyspace is a node's keys.
@@ -66,6 +76,10 @@ type Cluster struct {
 	Table func() *route.Table // nil: the node has joined none
 	Ready func(slot uint16) bool
 	Dial  func(context.Context, route.NodeID) (net.Conn, error)
+
+	HasTables    func() bool                                                           // MySQL is enabled in the cluster
+	ServesTables func() bool                                                           // this node serves the cluster's tables
+	Holders      func(context.Context) (*topology.Layout, map[int]route.NodeID, error) // as sqlcluster.Node.Holders
 }
 
 // Serve performs one operation and closes conn. The caller has authenticated the peer: as root or the node's own user
@@ -110,8 +124,10 @@ func (s *Service) perform(ctx context.Context, q *request, local bool, in *frame
 		}
 		return s.relay(ctx, q, in, out)
 	case q.Op == opDescribe:
-		return writeMessage(out, s.describe())
-	case q.Tables && (!local || s.Tables == nil):
+		return writeMessage(out, s.describe(ctx, local))
+	case q.Tables && q.Sharded != s.servesShards():
+		return fmt.Errorf("the node's tables are not where this backup looks for them; try again, with panda %s", s.Release)
+	case q.Tables && (!local && !q.Sharded || s.Tables == nil):
 		return errors.New("the node's tables are not available here")
 	case len(q.Slots) > 0 && s.Keys == nil:
 		return errors.New("the node has no keys")
@@ -235,8 +251,24 @@ func (s *Service) checkOwned(slots []uint16) error {
 	return nil
 }
 
-func (s *Service) describe() *description {
+func (s *Service) servesShards() bool { return s.Cluster != nil && s.Cluster.ServesTables() }
+
+// describeShards adds where the cluster's tables are.
+func (s *Service) describeShards(ctx context.Context, d *description) {
+	layout, holders, err := s.Cluster.Holders(ctx)
+	if d.Layout, d.Outside = layout, layout == nil && s.Cluster.HasTables(); err != nil {
+		d.Unsure = err.Error()
+	}
+	for _, shard := range slices.Sorted(maps.Keys(holders)) {
+		d.Shards = append(d.Shards, ShardSource{shard, holders[shard]})
+	}
+}
+
+func (s *Service) describe(ctx context.Context, local bool) *description {
 	d := &description{Release: s.Release, Node: s.self()}
+	if local && s.Cluster != nil {
+		s.describeShards(ctx, d)
+	}
 	if s.Tables != nil {
 		d.DataDir, d.UserTables = s.Tables.DataDir(), s.Tables.HasUserTables()
 	}

@@ -39,7 +39,7 @@ type source struct {
 	cut         *cut
 }
 
-// Take writes a backup of the dialled node, and of the keys of its whole cluster, into dir, which must be new or empty.
+// Take writes a backup of the dialled node, and of the keys and shards of its whole cluster, into dir, which must be new or empty.
 // After an error nothing of it remains.
 func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress, note func(string)) (m *Manifest, err error) {
 	local, err := dial.describe(ctx, 0)
@@ -47,16 +47,30 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 		return nil, err
 	}
 	sources, err := plan(ctx, dial, local, parts, note)
+	var shards []*source
+	if err == nil && parts.Tables {
+		shards, err = planShards(local)
+	}
 	if err != nil {
 		return nil, err
+	}
+	if len(sources)+len(shards) == 0 {
+		return nil, errors.New("the node does not serve what --only names")
 	}
 	undo, err := prepareTarget(dir, local.DataDir)
 	if err != nil {
 		return nil, err
 	}
 	t := &taker{dir: dir, progress: p, note: note, frozen: make(chan struct{})}
-	if err = t.receiveAll(ctx, dial, sources); err == nil {
-		m = manifestOf(local, sources)
+	if m = (&Manifest{Release: local.Release}); len(sources) > 0 {
+		if err = t.receiveAll(ctx, dial, sources); err == nil {
+			m = manifestOf(local, sources)
+		}
+	}
+	if err == nil {
+		err = t.receiveShards(ctx, dial, shards, local.Layout, m)
+	}
+	if err == nil {
 		err = m.write(dir)
 	}
 	if err != nil {
@@ -71,7 +85,16 @@ func plan(ctx context.Context, dial Dialer, local *description, parts Parts, not
 	if !parts.Keys {
 		owners, slots = nil, nil
 	}
-	if q := (request{Op: opBackup, Node: local.Node, Slots: slots[local.Node], Tables: parts.Tables && local.DataDir != ""}); q.Tables || q.Slots != nil {
+	hasHome := local.DataDir != ""
+	if local.Layout != nil {
+		hasHome = slices.Contains(local.Shards, ShardSource{Node: local.Node})
+	}
+	if parts.Tables && local.Outside {
+		note("the cluster has MySQL tables, which this backup lacks; run panda backup on the host of a node that serves them")
+	} else if parts.Tables && local.Unsure != "" {
+		note("this backup lacks any shard that was created while this node was cut off: " + local.Unsure)
+	}
+	if q := (request{Op: opBackup, Node: local.Node, Slots: slots[local.Node], Tables: parts.Tables && hasHome, Sharded: local.Layout != nil}); q.Tables || q.Slots != nil {
 		sources = append(sources, &source{description: local, request: q})
 	}
 	for _, id := range owners {
@@ -89,9 +112,6 @@ func plan(ctx context.Context, dial Dialer, local *description, parts Parts, not
 			note(fmt.Sprintf("node %d has MySQL tables of its own, which this backup lacks; run panda backup --only tables on its host", id))
 		}
 		sources = append(sources, &source{description: d, request: request{Op: opBackup, Node: id, Slots: slots[id]}})
-	}
-	if len(sources) == 0 {
-		return nil, errors.New("the node does not serve what --only names")
 	}
 	return sources, nil
 }
@@ -120,7 +140,7 @@ func prepareTarget(dir, dataDir string) (undo func() error, err error) {
 		return nil, err
 	}
 	return func() error {
-		err := errors.Join(os.RemoveAll(filepath.Join(dir, tablesDir)), os.RemoveAll(filepath.Join(dir, keysDir)))
+		err := errors.Join(os.RemoveAll(filepath.Join(dir, tablesDir)), os.RemoveAll(filepath.Join(dir, shardsDir)), os.RemoveAll(filepath.Join(dir, keysDir)))
 		if created && err == nil {
 			err = os.Remove(dir)
 		}
@@ -204,7 +224,7 @@ func (t *taker) receive(ctx context.Context, s *source, scanned func()) error {
 			close(t.frozen)
 		case r.Cut != nil:
 			if s.cut = r.Cut; s.request.Tables {
-				s.tables, err = newTableWriter(t.dir, r.Cut.Files)
+				s.tables, err = newTableWriter(t.dir, folderOfShard(s.request.Shard), r.Cut.Files)
 				t.progress.begin("copying tables", Size(s.tables.files))
 			}
 		case r.Done && s.cut != nil:

@@ -157,21 +157,22 @@ func (w *keyWriter) describe(c *cut) NodeKeys {
 // A tableWriter cuts the bytes of a snapshot into its files.
 type tableWriter struct {
 	dir     string
+	folder  string // within dir
 	files   []File
 	next    int         // index of the file after current
 	current *fileWriter // nil: between files
 	left    int64       // bytes that current lacks
 }
 
-func newTableWriter(dir string, files []datadir.SnapshotFile) (*tableWriter, error) {
-	w := &tableWriter{dir: dir}
+func newTableWriter(dir, folder string, files []datadir.SnapshotFile) (*tableWriter, error) {
+	w := &tableWriter{dir: dir, folder: folder}
 	for _, f := range files {
 		if !filepath.IsLocal(f.Name) {
 			return w, errProtocol
 		}
-		w.files = append(w.files, File{Name: tablesDir + "/" + f.Name, Size: f.Size})
+		w.files = append(w.files, File{Name: folder + "/" + f.Name, Size: f.Size})
 	}
-	if err := os.Mkdir(filepath.Join(dir, tablesDir), dirMode); err != nil {
+	if err := durable.MkdirAll(filepath.Join(dir, folder), dirMode); err != nil {
 		return w, err
 	}
 	return w, w.advance()
@@ -218,11 +219,11 @@ func (w *tableWriter) finish() error {
 	if w.current != nil {
 		return errProtocol
 	}
-	return syncDirs(w.dir, w.files)
+	return syncDirs(w.dir, w.folder, w.files)
 }
 
 // syncDirs syncs the tables' directories below root.
-func syncDirs(root string, files []File) error {
+func syncDirs(root, folder string, files []File) error {
 	for _, f := range files {
 		if f.isDir() {
 			if err := durable.SyncDir(filepath.Join(root, path.Clean(f.Name))); err != nil {
@@ -230,7 +231,7 @@ func syncDirs(root string, files []File) error {
 			}
 		}
 	}
-	return durable.SyncDir(filepath.Join(root, tablesDir))
+	return durable.SyncDir(filepath.Join(root, folder))
 }
 
 // abandon closes an unfinished file. It accepts nil.

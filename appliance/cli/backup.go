@@ -163,6 +163,9 @@ func describeBackup(m *backup.Manifest) string {
 	}
 	if t := m.Tables; t != nil {
 		fmt.Fprintf(&b, "  tables   %s\n", console.Bytes(float64(backup.Size(t.Files))))
+		if len(m.Shards) > 0 {
+			fmt.Fprintf(&b, "  shards   %d beside the home shard, %s; each has its own moment\n", len(m.Shards), console.Bytes(float64(backup.Size(m.ShardFiles()))))
+		}
 		if t.Binlog != nil {
 			fmt.Fprintf(&b, "  binlog   %s\n", t.Binlog)
 		}

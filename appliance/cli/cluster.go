@@ -37,6 +37,8 @@ panda serve with --cluster-listen and --data or --cluster-dir, and is alone at f
   panda cluster join ADDRESS TOKEN        on the new node; ADDRESS is the first one's cluster.listen.
                                           What the new node has is given up
 
+With init --mysql, the nodes that were started with --mysql serve the first one's tables together.
+
 Every command talks to the node of this machine by its operator's port; --at
 names another port.
 
@@ -55,6 +57,7 @@ type clusterCommand struct {
 	at     string
 	wait   bool
 	json   bool
+	mysql  bool // init
 	code   *int
 	stderr io.Writer
 }
@@ -77,6 +80,7 @@ func clusterCommands(code *int, stderr io.Writer) []*cobra.Command {
 	})
 	start.Flags().IntVar(&copies, "copies", copies, "how many nodes have each key")
 	start.Flags().BoolVar(&oneOwner, "one-owner", false, "one node owns all keys, and up to four others are its replicas: Redis works as on a single server")
+	start.Flags().BoolVar(&o.mysql, "mysql", false, "serve MySQL from the cluster too, beginning with this node's tables")
 	leave := o.order("leave [NODE]", "Take a node out of the cluster; this one, unless its number is given", cobra.MaximumNArgs(1), func(args []string) (member.Order, error) {
 		order, err := orderOfNode(args)
 		if order.Force = force; force && order.Node != 0 {
@@ -108,6 +112,7 @@ func clusterCommands(code *int, stderr io.Writer) []*cobra.Command {
 		o.slotsView(),
 		o.view("hints", "List what is kept for nodes that are away", o.hints),
 	)
+	c.AddCommand(o.mysqlCommands()...)
 	return []*cobra.Command{c}
 }
 
@@ -150,12 +155,15 @@ func (o *clusterCommand) order(use, short string, args cobra.PositionalArgs, mak
 			return err
 		},
 		Run: func(c *cobra.Command, _ []string) {
+			if o.beforeOrder(c, order); *o.code != config.ExitOK {
+				return
+			}
+			var reply member.OrderReply
 			o.run(c, clusterTimeout, func(ctx context.Context, w io.Writer) error {
 				body, err := json.Marshal(order)
 				if err != nil {
 					return err
 				}
-				var reply struct{ Token string }
 				if err := o.ask(ctx, http.MethodPost, member.PathOrder, body, &reply); err != nil {
 					return err
 				}
@@ -164,9 +172,8 @@ func (o *clusterCommand) order(use, short string, args cobra.PositionalArgs, mak
 				}
 				return nil
 			})
-			if o.wait && *o.code == config.ExitOK {
-				o.untilCopied(c)
-			}
+			o.afterOrder(c, order, reply)
+			o.waitIfAsked(c)
 		},
 	}
 	switch name, _, _ := strings.Cut(use, " "); name {
@@ -174,6 +181,12 @@ func (o *clusterCommand) order(use, short string, args cobra.PositionalArgs, mak
 		c.Flags().BoolVar(&o.wait, "wait", false, "return when everything is where it belongs")
 	}
 	return c
+}
+
+func (o *clusterCommand) waitIfAsked(c *cobra.Command) {
+	if o.wait && *o.code == config.ExitOK {
+		o.untilCopied(c)
+	}
 }
 
 // copiesEvery is how often is looked how far copies are.
@@ -187,6 +200,9 @@ func (o *clusterCommand) untilCopied(c *cobra.Command) {
 	most, told := 0, false
 	for {
 		s, err := o.read(ctx)
+		if m := shardsOf(&s); m != nil {
+			s.Missing, s.Waiting = s.Missing+m.Moving, s.Waiting+m.Waiting
+		}
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -337,6 +353,9 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 			console.Bytes(float64(n.Bytes)), map[bool]string{true: "yes", false: "no"}[n.Voter])
 	}
 	p.Table(t)
+	if m := shardsOf(&s); m != nil {
+		printShards(p, m)
+	}
 	return o.print(w, p)
 }
 
@@ -431,7 +450,8 @@ func (o *clusterCommand) told(ctx context.Context, w io.Writer, path string, f f
 }
 
 func (o *clusterCommand) check(ctx context.Context, w io.Writer) error {
-	return o.told(ctx, w, member.PathCheck, func(t member.NodeReport) error {
+	var failed error
+	err := o.told(ctx, w, member.PathCheck, func(t member.NodeReport) error {
 		var c replica.Comparison
 		if err := json.Unmarshal(t.Reply, &c); err != nil {
 			return err
@@ -447,8 +467,10 @@ func (o *clusterCommand) check(ctx context.Context, w io.Writer) error {
 			fmt.Fprintf(w, "; node %d has no room for all and cannot be compared", id)
 		}
 		fmt.Fprintln(w)
+		failed = errors.Join(failed, printComparisons(w, t))
 		return nil
 	})
+	return errors.Join(err, failed)
 }
 
 func (o *clusterCommand) hints(ctx context.Context, w io.Writer) error {
@@ -473,12 +495,17 @@ func (o *clusterCommand) hints(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	p := &console.Page{}
-	if rows == 0 {
-		p.Line("Nothing is kept: no node is away, or it will be copied anew.")
-	} else {
+	s, unread := o.read(ctx)
+	shards := shardHints(shardsOf(&s))
+	if rows > 0 {
 		p.Table(t)
 	}
-	return errors.Join(err, o.print(w, p))
+	if shards != nil {
+		p.Table(shards)
+	} else if rows == 0 {
+		p.Line("Nothing is kept: no node is away, or it will be copied anew.")
+	}
+	return errors.Join(err, unread, o.print(w, p))
 }
 
 func (o *clusterCommand) slots(ctx context.Context, w io.Writer) error {

@@ -178,6 +178,17 @@ func (o *restoreOptions) restoreFiles(ctx context.Context, b *backup.Backup, p *
 	}
 	if r.Tables {
 		fmt.Fprintf(&s, "  tables   %s\n", console.Bytes(float64(backup.Size(b.Tables.Files))))
+		switch {
+		case len(b.Shards) == 0:
+		case to.TablesOnTop:
+			note("this is only the home shard; --data DIR also restores the spread databases")
+		default:
+			fmt.Fprintf(&s, "  shards   %d beside the home shard, %s\n", len(b.Shards), console.Bytes(float64(backup.Size(b.ShardFiles()))))
+			note("the spread databases are served once the node has --cluster-listen and you run panda cluster init --mysql")
+		}
+		if len(b.Shards) > 0 && to.Replay != nil {
+			note("only the home shard's binary log is replayed: the spread databases are as of the backup")
+		}
 		if b.Tables.Settings.FoldsNames {
 			note("the tables need lower_case_table_names=1")
 		}

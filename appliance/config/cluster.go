@@ -19,6 +19,9 @@ type Cluster struct {
 
 	HintWindow time.Duration // for how long changes are kept for a node that is away; 0: they are not
 	HintLimit  int64         // bytes of them, for each node
+
+	MySQLDir     string // of the replicas of shards; "": within Dir
+	MySQLLeaders string // the data center for their leaders; "": any
 }
 
 // clusterSettings are the rows of settings that are about the cluster.
@@ -59,6 +62,14 @@ var clusterSettings = []setting{
 		help:   "Maximum size of the stored changes for one node. Beyond it, the node gets a full copy.",
 		reason: "replaying more costs about as much as a full copy",
 		set:    func(p *parser, v value) error { p.c.Cluster.HintLimit = v.n; return nil }},
+	{name: "cluster.mysql_dir", kind: text, initial: "", zero: "the subdirectory mysql of cluster.dir",
+		help:   "Directory for this node's replicas of MySQL's shards, with their logs.",
+		reason: "one disk serves most nodes",
+		set:    func(p *parser, v value) error { p.c.Cluster.MySQLDir = v.text; return nil }},
+	{name: "cluster.mysql_leaders", kind: text, initial: "", zero: "any",
+		help:   "The data center that should lead MySQL's shards while it can. Use the same value on all nodes.",
+		reason: "leaders are spread evenly",
+		set:    func(p *parser, v value) error { p.c.Cluster.MySQLLeaders = v.text; return nil }},
 }
 
 func setClusterListen(p *parser, v value) error {

@@ -17,9 +17,14 @@ type MySQL struct {
 	File      string   // a my.cnf
 	ServerID  uint32   // 0: as File says
 	BinaryLog bool     // it is written even if File does not ask for it
+
+	ReadAddresses []string // of a cluster's read-only port
 }
 
-const mysqlPort = "3306" // where clients look for MySQL
+const (
+	mysqlPort     = "3306" // where clients look for MySQL
+	mysqlReadPort = "3316"
+)
 
 // mysqlSettings are the rows of settings that are about MySQL.
 var mysqlSettings = []setting{
@@ -34,7 +39,17 @@ var mysqlSettings = []setting{
 	{name: "mysql.listen", kind: list, initial: "localhost", flag: "mysql-listen",
 		help:   "Addresses for MySQL: host, host:port, [v6]:port; \"*\" is all. The default port is 3306.",
 		reason: "loopback only, as for memcache.listen",
-		set:    setMySQLAddresses},
+		set: func(p *parser, v value) (err error) {
+			p.c.MySQL.Addresses, err = parseMySQLAddresses(v, mysqlPort)
+			return err
+		}},
+	{name: "mysql.read_listen", kind: list, initial: "", flag: "mysql-read-listen", zero: "none",
+		help:   "Addresses for read-only sessions on the nearest replica, once the node serves a cluster's tables. The default port is 3316.",
+		reason: "only applications that separate their reads need it",
+		set: func(p *parser, v value) (err error) {
+			p.c.MySQL.ReadAddresses, err = parseMySQLAddresses(v, mysqlReadPort)
+			return err
+		}},
 	{name: "mysql.socket", kind: text, initial: "", flag: "mysql-socket", zero: "the one that mysql.config names, or none",
 		help:   "Also serve MySQL on this Unix socket. The mysql client and PHP use one for the host localhost.",
 		reason: "the usual path may belong to another server",
@@ -53,23 +68,23 @@ var mysqlSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.MySQL.ServerID = uint32(v.n); return nil }},
 }
 
-func setMySQLAddresses(p *parser, v value) error {
-	p.c.MySQL.Addresses = []string{} // an empty list means no TCP port; nil would mean bind-address
+func parseMySQLAddresses(v value, defaultPort string) ([]string, error) {
+	addresses := []string{} // an empty list means no TCP port; nil would mean bind-address
 	for _, text := range v.list {
 		if isDigits(text) {
-			return portAlone(text)
+			return nil, portAlone(text)
 		}
 		host, port, err := net.SplitHostPort(text)
 		if err != nil {
-			host, port = strings.Trim(text, "[]"), mysqlPort
+			host, port = strings.Trim(text, "[]"), defaultPort
 		}
 		if _, err := strconv.ParseUint(port, 10, 16); err != nil || host == "" {
-			return fmt.Errorf("%s is no address; it wants host, host:port, or [v6]:port", quote(text))
+			return nil, fmt.Errorf("%s is no address; it wants host, host:port, or [v6]:port", quote(text))
 		}
 		if host == "*" {
 			host = ""
 		}
-		p.c.MySQL.Addresses = append(p.c.MySQL.Addresses, net.JoinHostPort(host, port))
+		addresses = append(addresses, net.JoinHostPort(host, port))
 	}
-	return nil
+	return addresses, nil
 }

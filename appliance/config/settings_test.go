@@ -69,6 +69,7 @@ func TestEverySettingIsApplied(t *testing.T) {
 		"redis.listen": "*", "redis.config": "r", "redis.share_keys": "off", "mysql.datadir": "m", "mysql.listen": "*", "mysql.enabled": "true", "mysql.socket": "s", "mysql.config": "c",
 		"mysql.binary_log": "true", "mysql.server_id": "2",
 		"cluster.listen": "h:1", "cluster.dir": "d", "cluster.host": "h", "cluster.rack": "r", "cluster.data_center": "d", "cluster.tls": "on", "cluster.level": "quorum",
+		"cluster.mysql_dir": "d", "cluster.mysql_leaders": "d", "mysql.read_listen": "h",
 		"cluster.hint_window": "10m",
 		"cluster.hint_limit":  "2GB",
 	}

@@ -3,13 +3,9 @@ package mysqld
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"log/slog"
-	"os"
 	"strings"
 
 	"github.com/pandabeardb/panda/appliance/config"
-	"github.com/pandabeardb/panda/disk/sql/virtual"
 )
 
 // nodeSettings name, for the options of a my.cnf that `panda serve` does not use, what decides instead.
@@ -39,24 +35,7 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 		return nil, err
 	}
 	c.Addresses, c.Socket, c.socketOptional = m.Addresses, cmp.Or(m.Socket, c.given["socket"].Value), m.Socket == ""
+	c.ReadAddresses = m.ReadAddresses
 	_, err := (&Config{Variables: c.Variables, given: c.given}).loadTLS() // on a copy, since Open gives the warnings
 	return c, err
-}
-
-// Beside serves MySQL's clients in a process that serves others, too, whose data they see as tables. It creates the
-// data directory if that is not there.
-func (c *Config) Beside(others *virtual.Schema, log *slog.Logger, stop func()) (*Server, error) {
-	if err := os.MkdirAll(c.DataDir, 0o750); err != nil {
-		return nil, fmt.Errorf("mysql: %w", err)
-	}
-	s, err := open(c, others, log, stop)
-	if err != nil {
-		return nil, fmt.Errorf("mysql: %w", err)
-	}
-	s.tell(c, log)
-	if c.Socket == "" {
-		log.Info("[mysql] no Unix socket: clients connect to 127.0.0.1, not to localhost; mysql.socket names one")
-	}
-	s.runEvents(log)
-	return s, nil
 }

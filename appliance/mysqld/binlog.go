@@ -95,11 +95,8 @@ func (c *Config) binaryLogFiles() logfiles.Options {
 	return logfiles.Options{Base: base, Index: index, Folder: logfiles.Folders(c.DataDir)}
 }
 
-// openBinaryLog installs the plugins, and starts the binary log if the options ask for one.
+// openBinaryLog starts the binary log if the options ask for one.
 func (c *Config) openBinaryLog(tables *sql.Server, log *slog.Logger) error {
-	for _, name := range c.binlog.plugins {
-		tables.Variables().SetInstalled(name, true)
-	}
 	if !c.binlog.enabled {
 		for _, name := range []string{"binlog_do_db", "binlog_ignore_db", "log_bin_index", "log_slave_updates", "rpl_semi_sync_master_enabled"} {
 			if c.isSet(name) {

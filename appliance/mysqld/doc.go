@@ -8,6 +8,8 @@
 //
 //   - Config holds mysqld's options, and Read parses them.
 //   - Server serves one data directory.
+//   - Service is MySQL within `panda serve`: the node's own Server, or the listeners of a cluster's proxy
+//     with one Server for each local replica.
 //   - Log is the error log, which logrotate may move.
 //
 // # Invariants

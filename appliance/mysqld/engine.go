@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/pandabeardb/panda/appliance/fingerprint"
 	"github.com/pandabeardb/panda/appliance/querylog"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -20,8 +19,8 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// A engine gives the protocol what it wants of the SQL engine: neither knows the other.
-type engine struct {
+// An Engine gives the protocol what it wants of the SQL engine: neither knows the other.
+type Engine struct {
 	*sql.Server
 	logs querylog.Log
 	most atomic.Uint64 // Max_used_connections
@@ -29,23 +28,23 @@ type engine struct {
 	stop func()        // COM_SHUTDOWN
 	log  *slog.Logger
 
-	statements       *fingerprint.Table // nil: they are not counted
-	exclusions       exclusions
-	resolver         *resolver
-	hostErrors       *hostErrors
+	*common
 	ignoresHandshake bool // --skip-character-set-client-handshake
 }
 
-func newEngine(c *Config, tables *sql.Server, log *slog.Logger, stop func()) *engine {
-	cached := c.Resolves && !c.isSet("skip_host_cache")
-	e := &engine{Server: tables, stop: stop, log: log, resolver: newResolver(cached), ignoresHandshake: c.isUnset("character_set_client_handshake")}
-	if cached {
-		e.hostErrors = &hostErrors{}
+func newEngine(c *Config, tables *sql.Server, log *slog.Logger, stop func()) *Engine {
+	e := &Engine{Server: tables, stop: stop, log: log, common: c.common, ignoresHandshake: c.isUnset("character_set_client_handshake")}
+	if e.common == nil {
+		e.common = newCommon(c)
 	}
 	return e
 }
 
-func (e *engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
+// SQL returns the SQL server.
+func (e *Engine) SQL() *sql.Server { return e.Server }
+
+// Greet implements mysql.Engine.
+func (e *Engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
 	if err := cmp.Or(e.refuseBlocked(host, ip), e.Admits(host, ip)); err != nil {
 		return mysql.Greeting{}, err
 	}
@@ -63,7 +62,7 @@ func (e *engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
 }
 
 // count has SHOW STATUS tell of connections.
-func (e *engine) count() {
+func (e *Engine) count() {
 	started := time.Now()
 	uptime := func() uint64 { return uint64(time.Since(started) / time.Second) }
 	for c, number := range map[variables.Counter]func() uint64{
@@ -77,7 +76,8 @@ func (e *engine) count() {
 	}
 }
 
-func (e *engine) Connect(c *sql.Client, hangUp func()) (mysql.Session, error) {
+// Connect implements mysql.Engine.
+func (e *Engine) Connect(c *sql.Client, hangUp func()) (mysql.Session, error) {
 	if e.ignoresHandshake {
 		c.Collation = 0
 	}
@@ -94,7 +94,7 @@ func (e *engine) Connect(c *sql.Client, hangUp func()) (mysql.Session, error) {
 
 type session struct {
 	*sql.Session
-	engine *engine
+	engine *Engine
 	client *sql.Client
 	known  querylog.Client // to the logs
 
@@ -125,7 +125,7 @@ func (s *session) Close() {
 }
 
 // runFile runs the statements of --init-file.
-func (e *engine) runFile(name string) error {
+func (e *Engine) runFile(name string) error {
 	if name == "" {
 		return nil
 	}
@@ -146,7 +146,7 @@ func (e *engine) runFile(name string) error {
 }
 
 // runAlone runs statements for the server itself.
-func (e *engine) runAlone(text []byte) error {
+func (e *Engine) runAlone(text []byte) error {
 	s, err := e.Server.Connect(&sql.Client{User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost", MultiStatements: true, AllPrivileges: true}, nil)
 	if err != nil {
 		return err

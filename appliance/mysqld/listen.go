@@ -1,16 +1,29 @@
 package mysqld
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
 	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/pandabeardb/panda/wire/mysql"
 )
 
+// ports are the listeners of one protocol server.
+type ports struct {
+	server *mysql.Server
+	addrs  []net.Addr
+	names  []socketName // of addrs, as configured
+	socket string       // to remove at the end; "": none
+}
+
+type socketName struct{ network, address string }
+
 // listen binds the addresses: the port first, since whoever has it has the socket, too.
-func (m *Server) listen(c *Config) error {
+func (p *ports) listen(c *Config) error {
 	addresses := c.Addresses
 	if addresses == nil {
 		for _, host := range append(c.Hosts, make([]string, max(0, 1-len(c.Hosts)))...) {
@@ -21,37 +34,32 @@ func (m *Server) listen(c *Config) error {
 		addresses = nil
 	}
 	for _, address := range addresses {
-		if err := m.serve(c, "tcp", address); err != nil {
+		if err := p.serve(c, "tcp", address); err != nil {
 			return fmt.Errorf("can't start server: Bind on TCP/IP port: %w", err)
 		}
 	}
-	if len(m.addrs) > 0 {
-		if err := m.engine.Variables().Configure("port", strconv.Itoa(m.addrs[0].(*net.TCPAddr).Port)); err != nil {
-			return err
-		}
-	}
 	if c.Socket != "" {
-		switch err := m.serve(c, "unix", c.Socket); {
+		switch err := p.serve(c, "unix", c.Socket); {
 		case err == nil:
-			m.socket = c.Socket
+			p.socket = c.Socket
 		case c.socketOptional:
 			c.warn("the Unix socket is not served: %v", err)
 		default:
 			return fmt.Errorf("can't start server: Bind on unix socket: %w", err)
 		}
 	}
-	return m.engine.Variables().Configure("socket", m.socket)
+	return nil
 }
 
-func (m *Server) serve(c *Config, network, address string) error {
+func (p *ports) serve(c *Config, network, address string) error {
 	l, err := c.bindOrInherit(network, address)
 	if err != nil {
 		return err
 	}
-	if err := m.server.Listen(l); err != nil {
+	if err := p.server.Listen(l); err != nil {
 		return errors.Join(err, l.Close())
 	}
-	m.addrs = append(m.addrs, l.Addr())
+	p.addrs, p.names = append(p.addrs, l.Addr()), append(p.names, socketName{network, address})
 	return nil
 }
 
@@ -83,20 +91,90 @@ func (c *Config) bindOrInherit(network, address string) (net.Listener, error) {
 	return l, nil
 }
 
-// Descriptors returns the listening sockets, for the process that takes over in an upgrade. m may be nil.
-func (m *Server) Descriptors() []int {
-	if m == nil {
-		return nil
+// portOf returns the first TCP port, or 0.
+func portOf(addrs []net.Addr) int {
+	for _, a := range addrs {
+		if tcp, ok := a.(*net.TCPAddr); ok {
+			return tcp.Port
+		}
 	}
-	return m.server.Descriptors()
+	return 0
 }
 
-// Drain prepares Close in an upgrade. New connections wait for the next process, running statements may finish
-// until ctx ends, and the Unix socket keeps its name. m may be nil.
-func (m *Server) Drain(ctx context.Context) {
-	if m != nil {
-		m.socket = ""
-		m.engine.InterruptDumps()
-		m.server.Drain(ctx)
+const interruptEvery = 100 * time.Millisecond
+
+// close closes the listeners and connections, and ends the statements that run, as mysqld does. p and interrupt may be nil.
+func (p *ports) close(interrupt func()) {
+	if p == nil {
+		return
+	}
+	closed := make(chan struct{})
+	go func() {
+		p.server.Close()
+		close(closed)
+	}()
+	for waits := true; waits; {
+		if interrupt != nil {
+			interrupt()
+		}
+		select {
+		case <-closed:
+			waits = false
+		case <-time.After(interruptEvery):
+		}
+	}
+	if p.socket != "" {
+		os.Remove(p.socket)
+	}
+}
+
+// sockets are listening sockets on their way from one server to the next. Clients wait in their backlogs meanwhile.
+type sockets map[socketName][]*os.File
+
+func (s sockets) add(network, address string, file *os.File) {
+	name := socketName{network, address}
+	s[name] = append(s[name], file)
+}
+
+// duplicate adds copies of the listening sockets to kept. p may be nil.
+func (p *ports) duplicate(kept sockets) error {
+	if p == nil {
+		return nil
+	}
+	for i, fd := range p.server.Descriptors() {
+		syscall.ForkLock.RLock()
+		dup, err := syscall.Dup(fd)
+		if err == nil {
+			syscall.CloseOnExec(dup)
+		}
+		syscall.ForkLock.RUnlock()
+		if err != nil {
+			return os.NewSyscallError("dup", err)
+		}
+		kept.add(p.names[i].network, p.names[i].address, os.NewFile(uintptr(dup), p.names[i].address))
+	}
+	return nil
+}
+
+// before returns a Config.Inherited that offers these sockets before those of another, which may be nil.
+func (s sockets) before(other func(network, address string) (*os.File, bool)) func(string, string) (*os.File, bool) {
+	return func(network, address string) (*os.File, bool) {
+		name := socketName{network, address}
+		if files := s[name]; len(files) > 0 {
+			s[name] = files[1:]
+			return files[0], true
+		} else if other != nil {
+			return other(network, address)
+		}
+		return nil, false
+	}
+}
+
+// close closes the sockets that nobody has taken.
+func (s sockets) close() {
+	for _, files := range s {
+		for _, f := range files {
+			f.Close()
+		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // openLogs begins the general and the slow query log, and has them follow their variables.
-func (e *engine) openLogs(dir string) error {
+func (e *Engine) openLogs(dir string) error {
 	v := e.Variables()
 	if err := e.nameLogs(dir); err != nil {
 		return err
@@ -60,7 +60,7 @@ func (e *engine) openLogs(dir string) error {
 }
 
 // nameLogs names the files that have no name after the host.
-func (e *engine) nameLogs(dir string) error {
+func (e *Engine) nameLogs(dir string) error {
 	host, _ := os.Hostname()
 	for name, end := range map[string]string{"general_log_file": ".log", "slow_query_log_file": "-slow.log"} {
 		if e.Variables().Text(name) != "" {
@@ -74,7 +74,7 @@ func (e *engine) nameLogs(dir string) error {
 }
 
 // logged is a session whose commands are logged.
-func (e *engine) logged(inner *sql.Session, c *sql.Client) *session {
+func (e *Engine) logged(inner *sql.Session, c *sql.Client) *session {
 	s := &session{Session: inner, engine: e, client: c, known: querylog.Client{ID: c.ID, User: c.User, Host: c.Host, IP: c.IP, AccountUser: c.AccountUser}}
 	if c.AllPrivileges {
 		s.known.AccountUser = "" // nobody has looked for it

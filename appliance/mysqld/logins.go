@@ -63,10 +63,10 @@ func (h *hostErrors) flush() {
 
 // limitsHostErrors says whether max_connect_errors counts. It does only once it has been set: MySQL's default
 // of 10 would lock out every load balancer that checks the port without a login.
-func (e *engine) limitsHostErrors() bool { return e.Variables().IsSet("max_connect_errors") }
+func (e *Engine) limitsHostErrors() bool { return e.Variables().IsSet("max_connect_errors") }
 
 // refuseBlocked refuses a host that has broken off too many handshakes.
-func (e *engine) refuseBlocked(host, ip string) error {
+func (e *Engine) refuseBlocked(host, ip string) error {
 	if e.hostErrors.count(ip) > e.Variables().Number("max_connect_errors") {
 		return errno.New(errno.HostIsBlocked, host)
 	}
@@ -74,13 +74,13 @@ func (e *engine) refuseBlocked(host, ip string) error {
 }
 
 // flushHosts is FLUSH HOSTS.
-func (e *engine) flushHosts() {
+func (e *Engine) flushHosts() {
 	e.hostErrors.flush()
 	e.resolver.flush()
 }
 
-// aborted counts a client that left without a login, and logs it if log_warnings is above 1.
-func (e *engine) aborted(host, ip string, why error) {
+// Aborted counts a client that left without a login, and logs it if log_warnings is above 1.
+func (e *Engine) Aborted(host, ip string, why error) {
 	e.Status().Add(variables.AbortedConnects, 1)
 	var refused *errno.Error
 	if !errors.As(why, &refused) || refused.Code == errno.HandshakeError {
@@ -92,8 +92,8 @@ func (e *engine) aborted(host, ip string, why error) {
 	}
 }
 
-// loggedIn admits a client whose password was right, and runs init_connect for it.
-func (e *engine) loggedIn(opened mysql.Session) error {
+// LoggedIn admits a client whose password was right, and runs init_connect for it.
+func (e *Engine) LoggedIn(opened mysql.Session) error {
 	s := opened.(*session)
 	e.hostErrors.forget(s.client.IP)
 	if uint64(e.open.Load()) > e.Variables().Number("max_connections") && !s.HasSuper() { // the last one is an administrator's

@@ -80,14 +80,15 @@ func (m *Server) openMonitor(c *Config) (err error) {
 	}
 	m.engine.Status().SetFunc(variables.Queries, func() uint64 { return m.engine.Status().Count(variables.Questions) })
 	if c.Monitored {
-		m.engine.statements = fingerprint.NewTable()
 		m.monitor.session, err = m.engine.NewMonitor()
 	}
 	return err
 }
 
 // State reads the server's state. Config.Monitored must be set.
-func (m *Server) State() *State {
+func (m *Server) State() *State { return m.state(true) }
+
+func (m *Server) state(withReplication bool) *State {
 	s := &State{
 		Status: make(Fields, 0, 384), MaxConnections: m.engine.Variables().Number("max_connections"),
 		Transactions: m.engine.OpenTransactions(), Engine: m.dir.EngineStats(), Statements: m.engine.statements.Totals(),
@@ -95,6 +96,9 @@ func (m *Server) State() *State {
 	m.monitor.mu.Lock()
 	defer m.monitor.mu.Unlock()
 	m.monitor.session.EachStatus(func(name, value string) { s.Status = append(s.Status, Field{name, value}) })
+	if !withReplication {
+		return s
+	}
 	if rows := m.monitor.show("SHOW SLAVE STATUS"); len(rows) > 0 {
 		s.Slave = rows[0]
 	}
@@ -166,8 +170,9 @@ type exclusions struct {
 
 // Exclude marks a connection as the console's, if it runs a text statement before done is called. Its statements stay out
 // of the statistics, and its EXPLAIN runs no stored function.
-func (m *Server) Exclude(connection uint64) (done func()) {
-	x := &m.engine.exclusions
+func (m *Server) Exclude(connection uint64) (done func()) { return m.engine.exclusions.add(connection) }
+
+func (x *exclusions) add(connection uint64) (done func()) {
 	x.ids.Store(connection, true)
 	x.count.Add(1)
 	return func() {

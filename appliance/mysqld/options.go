@@ -35,6 +35,8 @@ type Config struct {
 	Version    bool
 	Defaults   []string // --print-defaults: all options as they are written, which do nothing else
 
+	ReadAddresses []string // of a cluster's read-only port
+
 	// Inherited returns the listener for an address if the process was started with one. It may be nil.
 	Inherited func(network, address string) (*os.File, bool)
 
@@ -42,7 +44,15 @@ type Config struct {
 	maxima         []optionfile.Option          // --maximum-name
 	slave          slaveConfig
 	binlog         binaryLogConfig
-	socketOptional bool // failing to bind Socket is only a warning
+	socketOptional bool    // failing to bind Socket is only a warning
+	common         *common // nil: the server shares nothing with others
+}
+
+// clone returns a copy for one server, which adds its own warnings.
+func (c *Config) clone() *Config {
+	own := *c
+	own.Warnings = slices.Clone(c.Warnings)
+	return &own
 }
 
 // groups are those of an option file that count.

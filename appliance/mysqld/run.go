@@ -12,9 +12,7 @@ import (
 
 // tell says where clients are served, and what the options had wrong.
 func (m *Server) tell(c *Config, log *slog.Logger) {
-	m.engine.LogPanics(func(cause, stack string) {
-		log.Error("[mysql] panic in a statement; its connection is closed", "cause", cause, "stack", stack)
-	})
+	m.logPanics(log)
 	for _, text := range c.Warnings {
 		log.Warn("[mysql] " + text)
 	}
@@ -27,6 +25,12 @@ func (m *Server) tell(c *Config, log *slog.Logger) {
 	for _, text := range doors(c.OpenToAll, beyond, m.engine.Unprotected()) {
 		log.Warn("[mysql] " + text)
 	}
+}
+
+func (m *Server) logPanics(log *slog.Logger) {
+	m.engine.LogPanics(func(cause, stack string) {
+		log.Error("[mysql] panic in a statement; its connection is closed", "cause", cause, "stack", stack)
+	})
 }
 
 // runEvents lets events run, which report to the log.

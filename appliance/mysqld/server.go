@@ -5,9 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"os"
-	"time"
+	"strconv"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql"
@@ -19,17 +18,17 @@ import (
 // Version is what clients are told.
 const Version = sql.Version
 
-// A Server serves a data directory to MySQL's clients.
+// A Server serves a data directory to MySQL's clients. The Server of a replica has no ports.
 type Server struct {
+	ports
 	dir    *datadir.Dir
-	engine *engine
-	server *mysql.Server
+	engine *Engine
 	slave  *slave.Slave // nil if InnoDB cannot be written
-	addrs  []net.Addr
-	socket string // to remove at the end; "": none
 
 	monitor    monitor
-	binlogBase string // the binary log's path without its number, if there is one
+	binlogBase string        // the binary log's path without its number, if there is one
+	sharers    atomic.Uint64 // replicas that share the process's descriptors; 0: it is no replica
+	closed     atomic.Bool
 }
 
 // Open opens the data directory, which is made if it is empty, and listens. stop is called
@@ -54,14 +53,50 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if m.dir, err = datadir.Open(c.DataDir, c.directoryOptions()); err != nil {
 		return m, err
 	}
+	if err := m.assemble(c, others, log, stop); err != nil {
+		return m, err
+	}
+	e, v := m.engine, m.engine.Variables()
+	if err := c.openBinaryLog(e.Server, log); err != nil {
+		return m, err
+	}
+	if err := m.openLogs(c.DataDir); err != nil {
+		return m, err
+	}
+	if err := m.openSlave(c, log); err != nil {
+		return m, err
+	}
+	if err := e.runFile(c.InitFile); err != nil {
+		return m, err
+	}
+	if encryption != nil {
+		if err := errors.Join(v.Configure("have_ssl", "YES"), v.Configure("have_openssl", "YES")); err != nil {
+			return m, err
+		}
+	}
+	m.server = mysql.NewServer(c.protocol(mysql.Config{Engine: e, Recovered: e.Recovered, LoggedIn: e.LoggedIn, Aborted: e.Aborted}, e.resolver, encryption, log))
+	if err := m.listen(c); err != nil {
+		return m, err
+	}
+	if port := portOf(m.addrs); port != 0 {
+		err = v.Configure("port", strconv.Itoa(port))
+	}
+	if err = errors.Join(err, v.Configure("socket", m.socket)); err == nil && m.slave != nil {
+		m.slave.AutoStart()
+	}
+	return m, err
+}
+
+// assemble opens the SQL engine on the open directory, and applies the options.
+func (m *Server) assemble(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) error {
 	tables, err := sql.Open(m.dir)
 	if err != nil {
-		return m, err
+		return err
 	}
 	m.engine = newEngine(c, tables, log, stop)
 	v := tables.Variables()
 	if err := errors.Join(c.configure(v), c.describeDirectory(m.dir, v)); err != nil {
-		return m, err
+		return err
 	}
 	tables.Configure(sql.Options{
 		FoldNames: v.Number("lower_case_table_names") == 1, SafeUserCreate: c.isSet("safe_user_create"),
@@ -69,56 +104,52 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	})
 	if others != nil {
 		if err := tables.Attach(others); err != nil {
-			return m, err
+			return err
 		}
 	}
 	m.engine.count()
 	if err := m.openMonitor(c); err != nil {
-		return m, err
+		return err
 	}
 	if !c.OpenToAll {
 		switch err := tables.OpenAccounts(); {
 		case errors.Is(err, sql.ErrAccountsNotPersisted):
 			c.Warnings = append(c.Warnings, err.Error()+"; there is only root")
 		case err != nil:
-			return m, fmt.Errorf("the accounts of the mysql schema cannot be read: %w", err)
+			return fmt.Errorf("the accounts of the mysql schema cannot be read: %w", err)
 		}
 	}
+	for _, name := range c.binlog.plugins {
+		v.SetInstalled(name, true)
+	}
 	m.limitOpenFiles()
-	if err := c.openBinaryLog(tables, log); err != nil {
-		return m, err
+	return nil
+}
+
+// openLogs begins the query logs in a folder, and follows the variables that SET GLOBAL changes.
+func (m *Server) openLogs(dir string) error {
+	if err := m.engine.openLogs(dir); err != nil {
+		return err
 	}
-	if err := m.engine.openLogs(c.DataDir); err != nil {
-		return m, err
-	}
-	changed := tables.OnSetGlobal
-	tables.OnSetGlobal = func(name string) {
+	changed := m.engine.OnSetGlobal
+	m.engine.OnSetGlobal = func(name string) {
 		if changed(name); name == "table_open_cache" {
 			m.limitOpenFiles()
 		}
 	}
-	if err := m.openSlave(c, log); err != nil {
-		return m, err
-	}
-	if err := m.engine.runFile(c.InitFile); err != nil {
-		return m, err
-	}
-	settings := mysql.Config{Engine: m.engine, Host: hostOf, Recovered: tables.Recovered, LoggedIn: m.engine.loggedIn, Aborted: m.engine.aborted}
-	if c.Resolves {
-		settings.Host = m.engine.resolver.host
+	return nil
+}
+
+// protocol completes the settings of a listener with TLS and the lookup of host names.
+func (c *Config) protocol(settings mysql.Config, names *resolver, encryption *tls.Config, log *slog.Logger) mysql.Config {
+	if settings.Host = hostOf; c.Resolves {
+		settings.Host = names.host
 	}
 	if encryption != nil {
 		settings.TLS = func() *tls.Config { return encryption }
-		if err := errors.Join(v.Configure("have_ssl", "YES"), v.Configure("have_openssl", "YES")); err != nil {
-			return m, err
-		}
 	}
 	mysql.OnSocketWarning(func(message string) { log.Warn("[mysql] " + message) })
-	m.server = mysql.NewServer(settings)
-	if err = m.listen(c); err == nil && m.slave != nil {
-		m.slave.AutoStart()
-	}
-	return m, err
+	return settings
 }
 
 // limitOpenFiles applies the variables that say how many table files stay open.
@@ -126,7 +157,7 @@ func (m *Server) limitOpenFiles() {
 	const most = 1 << 20
 	v := m.engine.Variables()
 	innodbFiles, tables := min(v.Number("innodb_open_files"), most), min(v.Number("table_open_cache"), most)
-	if all := v.Number("open_files_limit"); all > 0 { // half of them are for connections; a MyISAM table has two files
+	if all := v.Number("open_files_limit") / max(1, m.sharers.Load()); all > 0 { // half of them are for connections; a MyISAM table has two files
 		innodbFiles, tables = min(innodbFiles, all/4), min(tables, all/8)
 	}
 	m.dir.LimitOpenFiles(int(innodbFiles), int(tables))
@@ -137,11 +168,9 @@ func (m *Server) Close() (err error) {
 	if m == nil {
 		return nil
 	}
+	m.closed.Store(true)
 	if m.server != nil {
-		m.hangUp()
-	}
-	if m.socket != "" {
-		os.Remove(m.socket)
+		m.ports.close(m.engine.Interrupt)
 	}
 	if m.slave != nil {
 		err = m.slave.Close()
@@ -154,25 +183,4 @@ func (m *Server) Close() (err error) {
 		err = errors.Join(err, m.dir.Close())
 	}
 	return err
-}
-
-const interruptEvery = 100 * time.Millisecond
-
-// hangUp closes the connections, and ends the statements that run, as mysqld does.
-func (m *Server) hangUp() {
-	closed := make(chan struct{})
-	go func() {
-		m.server.Close()
-		close(closed)
-	}()
-	for {
-		if m.engine != nil {
-			m.engine.Interrupt()
-		}
-		select {
-		case <-closed:
-			return
-		case <-time.After(interruptEvery):
-		}
-	}
 }

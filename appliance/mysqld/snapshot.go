@@ -34,6 +34,15 @@ func (p Position) String() string { return fmt.Sprintf("%s:%d", p.File, p.Offset
 type Snapshot struct {
 	*datadir.Snapshot
 	SnapshotState
+	server *Server
+}
+
+// Check fails if the directory was closed meanwhile, after which what was read of its files means nothing.
+func (s *Snapshot) Check() error {
+	if s.server.closed.Load() {
+		return errors.New("the data directory was closed or replaced during the backup; try again")
+	}
+	return nil
 }
 
 // SnapshotState is what a backup records beside the files.
@@ -46,8 +55,9 @@ type SnapshotState struct {
 }
 
 // Snapshot takes a snapshot under the global read lock, and calls whileLocked at that moment. While a running
-// statement keeps the lock from being granted, it calls waiting often, and ends with its error.
-func (m *Server) Snapshot(ctx context.Context, whileLocked func(), waiting func() error) (*Snapshot, error) {
+// statement keeps the lock from being granted, it calls waiting often, and ends with its error. A Server has one
+// directory, so it ignores the shard.
+func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waiting func() error) (*Snapshot, error) {
 	session, err := m.engine.Server.Connect(&sql.Client{User: "backup", Host: "localhost", AccountUser: "root", AccountHost: "localhost",
 		MultiStatements: true, AllPrivileges: true}, nil)
 	if err != nil {
@@ -71,7 +81,7 @@ func (m *Server) Snapshot(ctx context.Context, whileLocked func(), waiting func(
 			}
 		}
 	}
-	s := &Snapshot{}
+	s := &Snapshot{server: m}
 	if s.SnapshotState, err = m.readState(session); err != nil {
 		return nil, err
 	}

@@ -70,5 +70,8 @@ func (p *Report) replicationLines(page *console.Page) {
 	}
 	if c := p.Cluster; c != nil {
 		page.Line("cluster: node %d; %d of %d nodes up, %d replicas missing, %s of hints", c.Self, c.Alive(), len(c.Nodes), c.Missing, console.Bytes(float64(c.HintBytes)))
+		if s := c.MySQL; s != nil {
+			page.Line("mysql: %d shards in the cluster; this node has %d replicas and leads %d", s.Count, len(s.Replicas), s.Led())
+		}
 	}
 }

@@ -111,6 +111,7 @@ type Cluster struct {
 	HintBytes  int64         `json:"hint_bytes"`       // that this node keeps for others
 	LagSeconds float64       `json:"lag_seconds"`      // of this node's slowest replica
 	Nodes      []ClusterNode `json:"nodes"`
+	MySQL      *Shards       `json:"mysql,omitempty"` // nil: this node does not serve the cluster's tables
 }
 
 // ClusterNode is a member of a cluster.

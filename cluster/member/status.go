@@ -153,6 +153,13 @@ type Order struct {
 	Force    bool         `json:"force"`               // leave
 }
 
+// An OrderReply answers an Order that has succeeded.
+type OrderReply struct {
+	Token string `json:"token"`
+	MySQL bool   `json:"mysql,omitempty"` // the cluster serves MySQL
+	Alone bool   `json:"alone,omitempty"` // with MySQL: the node has just left it
+}
+
 // Handler returns the HTTP handler for operators.
 func (n *Node) Handler() http.Handler {
 	mux := http.NewServeMux()
@@ -180,11 +187,12 @@ func (n *Node) Handler() http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
+		hadMySQL := n.State().MySQL != nil
 		token, err := n.runOrder(r.Context(), o)
 		if err == nil && n.Self() != 0 {
 			n.confirmCurrent() // so that the next status request sees the result
 		}
-		writeJSON(w, map[string]string{"token": token}, err)
+		writeJSON(w, OrderReply{Token: token, MySQL: hadMySQL || n.State().MySQL != nil, Alone: hadMySQL && n.Self() == 0}, err)
 	})
 	return mux
 }

@@ -72,10 +72,10 @@ func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
 	if k.node.consent.Load().Offered != k.cluster {
 		return errNotOffered
 	}
-	if err := copyTree(k.ctx, k.node.server.Options().DataDir, data); err != nil {
+	if err := copyTree(k.ctx, k.node.ownDirectory(k.number), data); err != nil {
 		return errors.Join(err, os.RemoveAll(staging)) // the disk may be full
 	}
-	return sqlshard.Detach(data) // it may have been restored from the backup of a replica
+	return sqlshard.Detach(data) // the operator may have taken it from a replica
 }
 
 // applyFormerLog lets a surviving replica lead alone and without a network, until it has applied its whole log. That

@@ -114,6 +114,9 @@ func (n *Node) enable(ctx context.Context, o *Order) (note string, err error) {
 	if m.Self() == 0 {
 		return "", member.ErrAlone
 	}
+	if o.Joined && !n.config.HasMySQL {
+		return "", nil
+	}
 	if err := errors.Join(n.awaitStart(ctx), m.Refresh(ctx)); err != nil {
 		return "", err
 	}
@@ -164,6 +167,11 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 	}
 	m := n.member.Load()
 	change := &topology.MySQLChange{Enable: &topology.Enabling{Enlisting: n.enlisting(m.Self(), d), Replicas: replicasDefault, Trusted: o.Trust, Former: former}}
+	if former == nil {
+		if change.Enable.Restored, err = n.restoredLayout(); err != nil {
+			return "", err
+		}
+	}
 	if o.Replicas != 0 {
 		change.Enable.Replicas = o.Replicas
 	}

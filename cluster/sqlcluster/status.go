@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
@@ -36,6 +38,7 @@ type ShardStatus struct {
 	Ready    bool            `json:"ready"`
 	Orphaned bool            `json:"orphaned,omitempty"` // it waits for a node that has a replica from the former cluster
 	Leader   route.NodeID    `json:"leader"`             // 0: none
+	State    string          `json:"state"`              // "ok", or what is amiss, for people
 	Voters   []route.NodeID  `json:"voters"`
 	Target   []route.NodeID  `json:"target"` // the intended leader first
 	Replicas []ReplicaStatus `json:"replicas"`
@@ -201,6 +204,7 @@ func (n *Node) Status(ctx context.Context) *Status {
 	out := &Status{Replicas: s.MySQL.Replicas, SpreadShards: s.MySQL.SpreadShards, Patterns: append([]string{}, s.MySQL.Patterns...)}
 	for _, shard := range s.MySQL.Shards {
 		one := describeShard(&shard, reports)
+		one.State = one.describe(s.MySQL.Replicas)
 		moves := one.countMoves()
 		if one.Orphaned || shard.Ready && one.Leader == 0 && !one.hasLiveMajority(s) || slices.ContainsFunc(shard.Target, func(id route.NodeID) bool {
 			m := s.Member(id)
@@ -241,6 +245,49 @@ func describeShard(shard *topology.Shard, reports map[route.NodeID]*NodeReport) 
 		}
 	}
 	return s
+}
+
+// LeaderReplica returns the leader's report, or nil.
+func (s *ShardStatus) LeaderReplica() *ReplicaStatus {
+	for i := range s.Replicas {
+		if s.Replicas[i].Node == s.Leader {
+			return &s.Replicas[i]
+		}
+	}
+	return nil
+}
+
+// describe lists what is amiss.
+func (s *ShardStatus) describe(replicas int) string {
+	var list []string
+	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
+	switch {
+	case s.Orphaned:
+		return "waits for a node that has it to join; `panda cluster recover-mysql` gives it up"
+	case !s.Ready:
+		add("being created")
+	case s.Leader == 0:
+		add("no leader")
+	}
+	for _, id := range s.Voters {
+		if !slices.ContainsFunc(s.Replicas, func(r ReplicaStatus) bool { return r.Node == id }) {
+			add("node %d is away", id)
+		}
+	}
+	for _, r := range s.Replicas {
+		if r.Error != "" {
+			add("halted on node %d: %s", r.Node, r.Error)
+		} else if r.Copying {
+			add("copying to node %d", r.Node)
+		}
+	}
+	if s.Ready && s.countMoves() > 0 {
+		add("moving to %s", strings.Trim(fmt.Sprint(slices.Sorted(slices.Values(s.Target))), "[]"))
+	}
+	if len(s.Target) < replicas {
+		add("hosts for only %d of %d replicas", len(s.Target), replicas)
+	}
+	return cmp.Or(strings.Join(list, "; "), "ok")
 }
 
 // countMoves counts the targets that have no usable, voting replica yet, and the voters that are no targets.

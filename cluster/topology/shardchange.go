@@ -29,8 +29,9 @@ type MySQLChange struct {
 type Enabling struct {
 	Enlisting
 	Replicas int            `json:"replicas"`
-	Trusted  []route.NodeID `json:"trusted"` // the other nodes that have ever joined
-	Former   *MySQL         `json:"former"`  // of a cluster that the node has abandoned; its shards continue
+	Trusted  []route.NodeID `json:"trusted"`  // the other nodes that have ever joined
+	Former   *MySQL         `json:"former"`   // of a cluster that the node has abandoned; its shards continue
+	Restored *Layout        `json:"restored"` // of the backup that the node's own tables come from
 }
 
 // Enlisting makes a member a MySQLNode, or updates it.
@@ -147,6 +148,11 @@ func (s *State) enableMySQL(e *Enabling) error {
 			case shard.Birth.Origin == FormerGroup: // an earlier recovery did not finish
 				m.Shards = append(m.Shards, Shard{Number: shard.Number, Group: newGroup(), Former: shard.Former, Birth: Birth{Origin: FormerGroup}})
 			}
+		}
+	}
+	if e.Restored != nil {
+		if err := s.MySQL.restore(e.Restored, Birth{e.Node.ID, e.Node.Disk, OwnDirectory}); err != nil {
+			return err
 		}
 	}
 	if s.MySQL.Shard(HomeShard) == nil {

@@ -27,6 +27,7 @@ export function cluster(root, page) {
 
 function members(page) {
   const [summary, nodes, placement, links] = [h("div.card"), h("div.stack"), h("div.card.stack"), h("div.card.flush")];
+  const shards = h("div.stack", { hidden: true });
   let epoch = null;
   page.every(summary, async () => {
     const [status, hints, lags] = await Promise.all(["/cluster", "/cluster/hints", "/cluster/lag"].map(get));
@@ -48,8 +49,10 @@ function members(page) {
       })),
     ]));
     refresh(links, linkTable(hints, lags));
+    shards.hidden = !status.mysql;
+    refresh(shards, status.mysql ? shardTable(status.mysql) : []);
   });
-  return [summary, nodes, h("h2.section-title", "Placement of slots"), placement,
+  return [summary, nodes, shards, h("h2.section-title", "Placement of slots"), placement,
     h("div.toolbar.section-title", h("h2", "Replication between nodes"), rangeButtons()),
     h("div.grid",
       chart(page, "Lag of this node's replicas", seconds, [["cluster.lag", "slowest", "c4"]]),
@@ -87,6 +90,18 @@ function placementBars(status, ranges) {
   return [h("div.placement", bars),
     h("div.legend", status.nodes.map(n => h("span", dot(nodeColor(n.id)), "Node " + n.id, h("b", "owns " + exact(n.owned_slots)))),
       h("span", `of ${plural(slotCount, "slot")}, sorted by owner`))];
+}
+
+// shardTable has a row for each of MySQL's shards.
+function shardTable({ shards, patterns }) {
+  const followers = s => s.replicas.find(r => r.node === s.leader)?.followers ?? [];
+  const most = (s, active, field) => Math.max(0, ...followers(s).filter(f => f.active === active).map(f => f[field]));
+  return [h("h2.section-title", "MySQL shards"), patterns.length > 0 && h("span.muted.wrap", "Spread databases: " + patterns.join(", ")), h("div.card.flush", table([
+    { name: "Shard", cell: s => s.shard ? String(s.shard) : "0 (home)" }, { name: "Leader", cell: s => s.leader ? "Node " + s.leader : "none" },
+    { name: "Voters", cell: s => s.voters.join(", ") },
+    { name: "State", cell: s => h("span.toned." + (s.state === "ok" ? "good" : s.leader ? "warning" : "critical"), s.state) },
+    { name: "Lag", kind: "number", cell: s => seconds(most(s, true, "lag_seconds")) }, { name: "Hints", kind: "number", cell: s => bytes(most(s, false, "hint_bytes")) },
+  ], shards))];
 }
 
 // linkTable has a row for each node that sends changes to another, or keeps them for it.

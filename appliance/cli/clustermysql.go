@@ -1,0 +1,243 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pandabeardb/panda/appliance/console"
+	"github.com/pandabeardb/panda/cluster/member"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlcluster"
+	"github.com/pandabeardb/panda/cluster/topology"
+)
+
+// enableTimeout allows for the copy of a large data directory.
+const enableTimeout = 24 * time.Hour
+
+const enableLong = `Make this node serve the cluster's MySQL tables. Run it on each node, as root or as the
+node's user, and first on the node whose tables the cluster is to serve: a copy of its data
+directory becomes the home shard. No node's own directory is changed.
+A node that joins later does this by itself, unless it has tables of its own.`
+
+const spreadLong = `Declare that future databases whose names match a LIKE pattern are independent of each
+other, such as those of tenants. Each is hashed to one of the shards. A statement or transaction
+that uses such a database together with another fails with error 1235.`
+
+const recoverLong = `Remove nodes that are gone for good, and continue each shard that loses its majority from its
+most advanced replica. Commits may be lost, so without --force it only says what it would do.`
+
+// mysqlCommands are the subcommands for MySQL in the cluster.
+func (o *clusterCommand) mysqlCommands() []*cobra.Command {
+	var order sqlcluster.Order
+	var trusted []string
+	command := func(name, use, short, long string, args cobra.PositionalArgs, read func([]string) error) *cobra.Command {
+		return &cobra.Command{
+			Use: use, Short: short, Long: long, Args: args, ValidArgsFunction: noFiles,
+			PreRunE: func(_ *cobra.Command, args []string) error { order.Name = name; return read(args) },
+			Run:     func(c *cobra.Command, _ []string) { o.orderMySQL(c, order); o.waitIfAsked(c) },
+		}
+	}
+	enable := command(sqlcluster.OrderEnable, "enable-mysql", "Have this node serve the cluster's MySQL tables; the first one supplies them", enableLong, cobra.NoArgs,
+		func([]string) (err error) {
+			order.Trust, err = parseNodes(trusted)
+			return errors.Join(err, checkReplicas(order.Replicas))
+		})
+	enable.Flags().StringSliceVar(&trusted, "trust", nil, "the other nodes that have ever joined, to confirm that they may read all tables")
+	enable.Flags().IntVar(&order.Replicas, "replicas", 0, "how many nodes have each shard: 1, 3 or 5 (at first 3)")
+	enable.Flags().BoolVar(&o.wait, "wait", false, "return when everything is where it belongs")
+	spread := command(sqlcluster.OrderSpread, "spread PATTERN", "Spread future databases whose names match PATTERN over the shards", spreadLong, cobra.ExactArgs(1),
+		func(args []string) error { order.Pattern = args[0]; return topology.CheckPattern(args[0]) })
+	spread.Flags().IntVar(&order.Shards, "shards", 0, "over how many shards (at first 32); it cannot change once a database is spread")
+	recovery := command(sqlcluster.OrderRecover, "recover-mysql [NODE...]", "Continue the shards whose majority is gone for good", recoverLong, cobra.ArbitraryArgs,
+		func(args []string) (err error) { order.Remove, err = parseNodes(args); return err })
+	recovery.Flags().BoolVar(&order.Force, "force", false, "accept that commits may be lost")
+	locate := &cobra.Command{
+		Use: "locate DATABASE", Short: "Print the number of the shard that has a database", Args: cobra.ExactArgs(1), ValidArgsFunction: noFiles,
+		Run: func(c *cobra.Command, args []string) {
+			o.run(c, clusterTimeout, func(ctx context.Context, w io.Writer) error {
+				var at sqlcluster.Location
+				err := o.ask(ctx, http.MethodGet, sqlcluster.PathLocate+"?database="+url.QueryEscape(args[0]), nil, &at)
+				if err == nil {
+					fmt.Fprintln(w, at.Shard)
+				}
+				return err
+			})
+		},
+	}
+	return []*cobra.Command{enable, spread, locate, recovery}
+}
+
+func checkReplicas(n int) error {
+	if !slices.Contains([]int{0, 1, 3, 5}, n) {
+		return errors.New("a shard has 1, 3 or 5 replicas")
+	}
+	return nil
+}
+
+func parseNodes(texts []string) (ids []route.NodeID, err error) {
+	for i := range texts {
+		one, err := orderOfNode(texts[i:])
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, one.Node)
+	}
+	return ids, nil
+}
+
+// orderMySQL sends an order, unless an earlier step of the command has failed, and prints the node's note.
+func (o *clusterCommand) orderMySQL(c *cobra.Command, order sqlcluster.Order) {
+	if *o.code != 0 {
+		return
+	}
+	o.run(c, enableTimeout, func(ctx context.Context, _ io.Writer) error {
+		body, err := json.Marshal(order)
+		if err != nil {
+			return err
+		}
+		var reply sqlcluster.Reply
+		if err := o.ask(ctx, http.MethodPost, sqlcluster.PathOrder, body, &reply); err != nil {
+			if order.Name == sqlcluster.OrderEnable && c.Name() != "enable-mysql" {
+				return fmt.Errorf("the node is a member now, but `panda cluster enable-mysql` remains to be done: %w", err)
+			}
+			return err
+		}
+		if reply.Note != "" {
+			fmt.Fprintln(o.stderr, reply.Note)
+		}
+		return nil
+	})
+}
+
+// beforeOrder and afterOrder do MySQL's part of init, join, replace and leave.
+func (o *clusterCommand) beforeOrder(c *cobra.Command, order member.Order) {
+	if order.Name == "init" && o.mysql {
+		o.orderMySQL(c, sqlcluster.Order{Name: sqlcluster.OrderCheck})
+	}
+}
+
+func (o *clusterCommand) afterOrder(c *cobra.Command, order member.Order, reply member.OrderReply) {
+	switch {
+	case order.Name == "init" && o.mysql:
+		o.orderMySQL(c, sqlcluster.Order{Name: sqlcluster.OrderEnable})
+	case !reply.MySQL:
+	case order.Name == "join" || order.Name == "replace":
+		o.orderMySQL(c, sqlcluster.Order{Name: sqlcluster.OrderEnable, Joined: true})
+	case order.Name == "leave" && reply.Alone:
+		fmt.Fprintln(o.stderr, "This node keeps its replicas of MySQL's shards, and refuses MySQL's clients. `panda cluster init --mysql` continues\n"+
+			"from them in a new cluster. Commits that had not reached this node are then lost.")
+	}
+}
+
+// shardsOf returns nil unless MySQL is enabled in the cluster.
+func shardsOf(s *member.Status) (m *sqlcluster.Status) {
+	if json.Unmarshal(s.MySQL, &m) != nil {
+		return nil
+	}
+	return m
+}
+
+func joinNodes(ids []route.NodeID) string { return strings.Trim(fmt.Sprint(ids), "[]") }
+
+// printShards adds MySQL's part of `panda cluster status` to a page.
+func printShards(p *console.Page, m *sqlcluster.Status) {
+	p.Line("")
+	spread := "all databases are in the home shard, 0"
+	if len(m.Patterns) > 0 {
+		spread = fmt.Sprintf("databases like %s are spread over %d shards", strings.Join(m.Patterns, " or "), m.SpreadShards)
+	}
+	p.Line("MySQL: replicas of each shard: %d; %s", m.Replicas, spread)
+	t := console.NewTable(
+		console.Column{Name: "shard"}, console.Column{Name: "leader"}, console.Column{Name: "voters", Left: true}, console.Column{Name: "commit"},
+		console.Column{Name: "lag"}, console.Column{Name: "hints"}, console.Column{Name: "state", Left: true},
+	)
+	for _, s := range m.Shards {
+		leader, commit, lag, hints := "none", "", "", ""
+		if r := s.LeaderReplica(); r != nil {
+			seconds, bytes := 0.0, int64(0)
+			for _, f := range r.Followers {
+				if f.Active {
+					seconds = max(seconds, f.LagSeconds)
+				} else {
+					bytes = max(bytes, f.HintBytes)
+				}
+			}
+			leader, commit, lag, hints = fmt.Sprint(r.Node), fmt.Sprint(r.Commit), fmt.Sprintf("%.1f s", seconds), console.Bytes(float64(bytes))
+		}
+		t.Row(fmt.Sprint(s.Shard), leader, joinNodes(s.Voters), commit, lag, hints, s.State)
+	}
+	p.Table(t)
+	for _, n := range m.Nodes {
+		switch {
+		case n.Error != "":
+			p.Line("Node %d cannot serve the cluster's tables: %s", n.ID, n.Error)
+		case n.Serves == sqlcluster.ServesOwn:
+			p.Line("Node %d serves its own MySQL tables; `panda cluster enable-mysql` there makes it serve the cluster's.", n.ID)
+		case n.Serves == sqlcluster.ServesNothing:
+			p.Line("Node %d refuses MySQL's clients until `panda cluster enable-mysql` is run there.", n.ID)
+		case n.Serves == sqlcluster.ServesCluster && len(m.Shards) > 1:
+			p.Line("Node %d has %d replicas and leads %d.", n.ID, n.Replicas, n.Leads)
+		}
+		for _, u := range n.Unused {
+			p.Line("Node %d has a replica from before a recovery, which you may delete: %s", n.ID, u.Folder)
+		}
+	}
+}
+
+// shardHints returns a table of the log that leaders keep for absent replicas, or nil if there is none.
+func shardHints(m *sqlcluster.Status) (t *console.Table) {
+	for i := 0; m != nil && i < len(m.Shards); i++ {
+		r := m.Shards[i].LeaderReplica()
+		if r == nil {
+			continue
+		}
+		for _, f := range r.Followers {
+			if f.HintEntries == 0 || f.Active && f.LagSeconds < 1 {
+				continue
+			}
+			if t == nil {
+				t = console.NewTable(
+					console.Column{Name: "MySQL shard"}, console.Column{Name: "leader"}, console.Column{Name: "for"}, console.Column{Name: "entries"},
+					console.Column{Name: "bytes"}, console.Column{Name: "state", Left: true},
+				)
+			}
+			t.Row(fmt.Sprint(r.Shard), fmt.Sprint(r.Node), fmt.Sprint(f.Node), fmt.Sprint(f.HintEntries), console.Bytes(float64(f.HintBytes)),
+				map[bool]string{true: "being sent", false: "waits"}[f.Active])
+		}
+	}
+	return t
+}
+
+// printComparisons prints a node's comparisons of the shards that it leads, and returns those that failed.
+func printComparisons(w io.Writer, report member.NodeReport) (failed error) {
+	var reply struct{ MySQL []sqlcluster.Comparison }
+	if err := json.Unmarshal(report.Reply, &reply); err != nil {
+		return err
+	}
+	for _, c := range reply.MySQL {
+		if c.Error != "" {
+			failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: %s", c.Shard, c.Error))
+			continue
+		}
+		fmt.Fprintf(w, "MySQL shard %d: %d tables compared, %d differences", c.Shard, c.Tables, len(c.Different))
+		if len(c.Different) > 0 {
+			fmt.Fprintf(w, " on nodes %s; the log of node %d names the tables, and outvoted replicas are copied anew",
+				joinNodes(slices.Compact(slices.Sorted(slices.Values(c.Different)))), report.Node)
+		}
+		if len(c.Silent) > 0 {
+			fmt.Fprintf(w, "; no answer from nodes %s", joinNodes(c.Silent))
+		}
+		fmt.Fprintln(w)
+	}
+	return failed
+}

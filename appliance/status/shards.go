@@ -1,0 +1,76 @@
+package status
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Shards is a node's view of MySQL's shards.
+type Shards struct {
+	Count      int            `json:"count"`
+	Leaderless []int          `json:"leaderless"` // the shards for which this node knows no leader
+	Replicas   []ShardReplica `json:"replicas"`   // on this node
+}
+
+// ShardReplica is a replica of a shard.
+type ShardReplica struct {
+	Shard     int             `json:"shard"`
+	Leader    int             `json:"leader"` // 0: none
+	Leads     bool            `json:"leads"`
+	Usable    bool            `json:"usable"`  // it has a sound data directory
+	Copying   bool            `json:"copying"` // it receives a copy
+	Copies    int             `json:"copies"`  // received since it was opened
+	Term      uint64          `json:"term"`
+	Commit    uint64          `json:"commit"`
+	Applied   uint64          `json:"applied"`
+	LogBytes  int64           `json:"log_bytes"`
+	Error     string          `json:"error,omitempty"`
+	Followers []ShardFollower `json:"followers,omitempty"` // if it leads
+}
+
+// ShardFollower is a leader's view of another replica.
+type ShardFollower struct {
+	Node       int     `json:"node"`
+	Active     bool    `json:"active"`
+	LagSeconds float64 `json:"lag_seconds"`
+	HintBytes  int64   `json:"hint_bytes"`
+}
+
+// Led counts the shards that this node leads.
+func (s *Shards) Led() (n int) {
+	for _, r := range s.Replicas {
+		if r.Leads {
+			n++
+		}
+	}
+	return n
+}
+
+// shardLagHigh is the lag in seconds from which a leader slows writers down, if all its followers have it.
+const shardLagHigh = 5
+
+func (p *Report) shardProblems(s *Shards) {
+	if s == nil {
+		return
+	}
+	if len(s.Leaderless) > 0 {
+		p.problem("cluster_shard_leader", critical, "If this lasts over 5 s, start the nodes that panda cluster status shows as down.",
+			"MySQL shards without a leader: %s", strings.Trim(fmt.Sprint(s.Leaderless), "[]"))
+	}
+	var slowest ShardFollower
+	for _, r := range s.Replicas {
+		if r.Error != "" {
+			p.problem(fmt.Sprint("cluster_shard_", r.Shard), warning, "Remove the cause, such as a full disk; the replica then continues by itself.",
+				"This node's replica of MySQL shard %d has halted: %s", r.Shard, r.Error)
+		}
+		for _, f := range r.Followers {
+			if f.Active && f.LagSeconds > slowest.LagSeconds {
+				slowest = f
+			}
+		}
+	}
+	if slowest.LagSeconds > shardLagHigh {
+		p.problem("cluster_shard_lag", warning, "Check that node's disk and load, or wait for a running ALTER TABLE.",
+			"A MySQL replica on node %d is %.0f s behind this node", slowest.Node, slowest.LagSeconds)
+	}
+}

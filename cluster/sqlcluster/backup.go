@@ -1,0 +1,62 @@
+package sqlcluster
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
+)
+
+// Holders returns the cluster's layout, and for each shard the nearest live voter, or 0. The layout is nil unless this
+// node serves the cluster's tables.
+func (n *Node) Holders(ctx context.Context) (layout *topology.Layout, nodes map[int]route.NodeID, err error) {
+	t := n.tenure.Load()
+	if t == nil {
+		return nil, nil, nil
+	}
+	if len(t.view.Load().state.MySQL.Patterns) > 0 { // a shard may just have been born
+		err = directory{t}.Refresh(ctx)
+	}
+	v := t.view.Load()
+	layout, nodes = v.state.MySQL.Layout(), map[int]route.NodeID{}
+	for _, number := range append([]int{topology.HomeShard}, layout.Shards...) {
+		nodes[number] = 0
+		if s := v.readyShard(number); s != nil {
+			if i := slices.IndexFunc(v.live, func(id route.NodeID) bool { return slices.Contains(s.Voters, id) }); i >= 0 {
+				nodes[number] = v.live[i]
+			}
+		}
+	}
+	return layout, nodes, err
+}
+
+// Serves reports whether this node serves the cluster's tables.
+func (n *Node) Serves() bool { return n.tenure.Load() != nil }
+
+// restoredLayout returns the layout of the spread shards that a restore has put beside the node's own data directory,
+// or nil.
+func (n *Node) restoredLayout() (layout *topology.Layout, err error) {
+	if err := readJSON(filepath.Join(n.restoredDir(), topology.LayoutFile), &layout); err != nil || layout == nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(layout.Shards, func(shard int) bool { return !exists(n.ownDirectory(shard)) }) {
+		return nil, errors.New(n.restoredDir() + " lacks some shards of its backup; restore it again")
+	}
+	return layout, nil
+}
+
+func (n *Node) restoredDir() string {
+	return filepath.Clean(n.server.Options().DataDir) + topology.RestoredSuffix
+}
+
+// ownDirectory returns the directory from which a shard with the origin topology.OwnDirectory starts.
+func (n *Node) ownDirectory(shard int) string {
+	if shard == topology.HomeShard {
+		return n.server.Options().DataDir
+	}
+	return filepath.Join(n.restoredDir(), strconv.Itoa(shard))
+}

@@ -1,0 +1,45 @@
+package topology
+
+// A restored backup of a cluster has its spread shards, by number, in the folder that is named like the home shard's
+// data directory with RestoredSuffix. LayoutFile in that folder is a Layout in JSON.
+const (
+	RestoredSuffix = "-shards"
+	LayoutFile     = "layout.json"
+)
+
+// A Layout says which shard has which databases. It is what another cluster needs in order to serve copies of the shards.
+type Layout struct {
+	SpreadShards int      `json:"spread_shards"`
+	FoldNames    bool     `json:"fold_names"`
+	Patterns     []string `json:"patterns"`
+	AtHome       []string `json:"at_home"`
+	Shards       []int    `json:"shards"` // the spread shards that exist
+}
+
+// Layout returns the present layout.
+func (m *MySQL) Layout() *Layout {
+	l := &Layout{SpreadShards: m.SpreadShards, FoldNames: m.FoldNames, Patterns: m.Patterns, AtHome: m.AtHome}
+	for _, s := range m.Shards {
+		if s.Number != HomeShard && (s.Ready || s.Birth.Origin != Empty) {
+			l.Shards = append(l.Shards, s.Number)
+		}
+	}
+	return l
+}
+
+// restore gives a new configuration a layout, whose shards all start from directories of one node.
+func (m *MySQL) restore(l *Layout, first Birth) error {
+	m.FoldNames, m.AtHome = l.FoldNames, l.AtHome
+	for _, pattern := range l.Patterns {
+		if err := m.addPattern(&Spreading{Pattern: pattern, Shards: l.SpreadShards}); err != nil {
+			return err
+		}
+	}
+	for _, number := range l.Shards {
+		if err := m.createShard(number); err != nil {
+			return err
+		}
+		m.Shard(number).Birth = first
+	}
+	return nil
+}
