@@ -108,6 +108,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees no leader"
           description: "Start the voters that are down. Until a majority is back, no slot can fail over."
+      - alert: PandaShardNoLeader
+        expr: panda_mysql_shards_without_leader > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} sees no leader for {{ $value }} MySQL shards"
+          description: "Start the nodes that panda cluster status shows as down."
+      - alert: PandaShardReplicaUnhealthy
+        expr: panda_mysql_shard_healthy == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The replica of MySQL shard {{ $labels.shard }} on {{ $labels.instance }} has halted or lacks its copy"
+          description: "panda cluster status shows the cause, such as a full disk."
+      - alert: PandaShardReplicaLag
+        expr: panda_mysql_shard_lag_seconds > 5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "MySQL shard {{ $labels.shard }} is {{ $value | humanizeDuration }} behind on node {{ $labels.node }}"
+          description: "Check that node's disk and load, or wait for a running ALTER TABLE."
       - alert: PandaClusterNodeDown
         expr: max by (job, node, address) (panda_cluster_node_up) == 0
         for: 1m
