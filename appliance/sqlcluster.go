@@ -50,6 +50,8 @@ type shardServer struct {
 
 func (s shardServer) Options() sqlcluster.Options { return sqlcluster.Options(s.ClusterOptions()) }
 
+func (s shardServer) ServeCluster(f *sqlproxy.Front) error { return s.ServeProxy(f) }
+
 func (s shardServer) Assemble(shard int, dir *datadir.Dir) (sqlproxy.Engine, func(), error) {
 	return s.AssembleReplica(shard, dir, s.logDir)
 }

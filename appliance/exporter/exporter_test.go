@@ -34,7 +34,8 @@ func ReplicatingNode() string {
 			"Last_Error", "secret", "Skip_Counter", "0", "Seconds_Behind_Master", "31"),
 		BinaryLogs: []mysqld.Fields{fields("Log_name", "bin.000001", "File_size", "100"), fields("Log_name", "bin.000002", "File_size", "7")},
 	}, fields("read_only", "ON", "datadir", "/x"))
-	t.Cluster(&status.Cluster{Nodes: []status.ClusterNode{{ID: 1, Address: "a:1", Alive: true}, {ID: 2, Address: "b:1"}}})
+	t.Cluster(&status.Cluster{Nodes: []status.ClusterNode{{ID: 1, Address: "a:1", Alive: true}, {ID: 2, Address: "b:1"}},
+		MySQL: &status.Shards{Count: 2, Replicas: []status.ShardReplica{{Leads: true, Followers: []status.ShardFollower{{Node: 2, HintBytes: 9}}}, {Shard: 7}}}})
 	return string(t.Bytes)
 }
 
@@ -43,6 +44,7 @@ func TestReplicatingNode(t *testing.T) {
 	const slave = `{channel_name="",connection_name="",master_host="10.0.0.1",master_uuid=""} `
 	for _, want := range []string{
 		`panda_request_duration_seconds_bucket{protocol="redis",le="1e-06"} 2`, `panda_request_duration_seconds_bucket{protocol="redis",le="+Inf"} 3`,
+		`panda_mysql_shard_leader{shard="0"} 1`, `panda_mysql_shard_leader{shard="7"} 0`, `panda_mysql_shard_hint_bytes{shard="0",node="2"} 9`,
 		`redis_master_link_up{master_host="a\"b",master_port="1"} 0`, `redis_connected_slave_offset_bytes{slave_ip="::1",slave_port="7",slave_state="online"} 40`,
 		"mysql_global_status_commands_total{command=\"select\"} 3\nmysql_global_status_commands_total{command=\"update\"} 4", "mysql_global_variables_read_only 1",
 		"mysql_slave_status_slave_io_running" + slave + "0", "mysql_slave_status_seconds_behind_master" + slave + "31", "mysql_slave_status_master_log_file" + slave + "12",

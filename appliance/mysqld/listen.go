@@ -103,20 +103,15 @@ func portOf(addrs []net.Addr) int {
 
 const interruptEvery = 100 * time.Millisecond
 
-// close closes the listeners and connections, and ends the statements that run, as mysqld does. p and interrupt may be nil.
+// close closes the listeners and connections, and ends the statements that run, as mysqld does.
 func (p *ports) close(interrupt func()) {
-	if p == nil {
-		return
-	}
 	closed := make(chan struct{})
 	go func() {
 		p.server.Close()
 		close(closed)
 	}()
 	for waits := true; waits; {
-		if interrupt != nil {
-			interrupt()
-		}
+		interrupt()
 		select {
 		case <-closed:
 			waits = false

@@ -172,6 +172,9 @@ type exclusions struct {
 // of the statistics, and its EXPLAIN runs no stored function.
 func (m *Server) Exclude(connection uint64) (done func()) { return m.engine.exclusions.add(connection) }
 
+// Exclude is Server.Exclude, for a proxy.
+func (e *Engine) Exclude(connection uint64) (done func()) { return e.exclusions.add(connection) }
+
 func (x *exclusions) add(connection uint64) (done func()) {
 	x.ids.Store(connection, true)
 	x.count.Add(1)

@@ -106,7 +106,7 @@ func (s *Service) AssembleReplica(shard int, dir *datadir.Dir, logDir string) (e
 func (s *Service) describeNode(m *Server, c *Config) error {
 	v := m.engine.Variables()
 	err := v.Configure("datadir", strings.TrimSuffix(c.DataDir, "/")+"/")
-	if encryption, _ := c.clone().loadTLS(); encryption != nil { // ServeCluster reports the error
+	if encryption, _ := c.clone().loadTLS(); encryption != nil { // ServeProxy reports the error
 		err = errors.Join(err, v.Configure("have_ssl", "YES"), v.Configure("have_openssl", "YES"))
 	}
 	if port := portOf(s.Addrs()); port != 0 {

@@ -34,8 +34,16 @@ type Service struct {
 	own       *Server      // nil: the node's own directory is not served
 	ports     *ports       // of own, or of the cluster; nil: nothing is served yet
 	readPorts *ports
-	interrupt func()          // ends the statements of the cluster's clients
+	proxy     Proxy           // nil unless it gets the clients
 	replicas  map[int]*Server // by shard; they have no ports
+}
+
+// A Proxy serves the clients of a cluster's node.
+type Proxy interface {
+	Protocol(readOnly bool) mysql.Config
+	Interrupt()                // ends the statements that run
+	InterruptDumps()           // ends the streams of the binary log
+	Exclude(connection uint64) // as Server.Exclude, until the connection ends
 }
 
 // common is what the servers of one process share.
@@ -91,8 +99,8 @@ func (s *Service) ServeOwn() error {
 	return nil
 }
 
-// ServeCluster closes what was served, and passes new clients to the cluster's proxy.
-func (s *Service) ServeCluster(normal, readOnly mysql.Config, interrupt func()) (err error) {
+// ServeProxy closes what was served, and passes new clients to a proxy.
+func (s *Service) ServeProxy(proxy Proxy) error {
 	s.switching.Lock()
 	defer s.switching.Unlock()
 	c := s.config.clone()
@@ -111,11 +119,11 @@ func (s *Service) ServeCluster(normal, readOnly mysql.Config, interrupt func()) 
 	}
 	c.Inherited, read.Inherited = kept.before(c.Inherited), kept.before(c.Inherited)
 	next, nextRead := &ports{}, &ports{}
-	next.server = mysql.NewServer(c.protocol(normal, s.common.resolver, encryption, s.log))
-	nextRead.server = mysql.NewServer(c.protocol(readOnly, s.common.resolver, encryption, s.log))
+	next.server = mysql.NewServer(c.protocol(proxy.Protocol(false), s.common.resolver, encryption, s.log))
+	nextRead.server = mysql.NewServer(c.protocol(proxy.Protocol(true), s.common.resolver, encryption, s.log))
 	err = errors.Join(next.listen(c), nextRead.listen(read))
 	s.mu.Lock()
-	s.ports, s.readPorts, s.interrupt = next, nextRead, interrupt
+	s.ports, s.readPorts, s.proxy = next, nextRead, proxy
 	s.mu.Unlock()
 	if err != nil {
 		return errors.Join(err, s.closePorts(false))
@@ -154,16 +162,17 @@ func (s *Service) keepSockets(read *Config) (sockets, error) {
 }
 
 // Refuse closes what was served, and turns new clients away.
-func (s *Service) Refuse(reason string) error {
-	refusing := mysql.Config{Engine: refusal(reason)}
-	return s.ServeCluster(refusing, refusing, nil)
-}
+func (s *Service) Refuse(reason string) error { return s.ServeProxy(refusal(reason)) }
 
-// A refusal is an engine that greets every client with an error.
+// A refusal is a Proxy and an engine that greets every client with an error.
 type refusal string
 
 func (r refusal) err() error { return errno.New(errno.GetTemporaryErrmsg, 0, string(r), "panda") }
 
+func (r refusal) Protocol(bool) mysql.Config                         { return mysql.Config{Engine: r} }
+func (r refusal) Interrupt()                                         {}
+func (r refusal) InterruptDumps()                                    {}
+func (r refusal) Exclude(uint64)                                     {}
 func (r refusal) Greet(string, string, int) (mysql.Greeting, error)  { return mysql.Greeting{}, r.err() }
 func (r refusal) Login(string, string, string) *accounts.Login       { return nil }
 func (r refusal) Connect(*sql.Client, func()) (mysql.Session, error) { return nil, r.err() }
@@ -171,8 +180,8 @@ func (r refusal) Connect(*sql.Client, func()) (mysql.Session, error) { return ni
 // closePorts ends all connections, and closes the node's own directory.
 func (s *Service) closePorts(keepName bool) error {
 	s.mu.Lock()
-	own, p, read, interrupt := s.own, s.ports, s.readPorts, s.interrupt
-	s.own, s.ports, s.readPorts, s.interrupt = nil, nil, nil, nil
+	own, p, read, proxy := s.own, s.ports, s.readPorts, s.proxy
+	s.own, s.ports, s.readPorts, s.proxy = nil, nil, nil, nil
 	s.mu.Unlock()
 	if p != nil && keepName {
 		p.socket = ""
@@ -180,8 +189,10 @@ func (s *Service) closePorts(keepName bool) error {
 	if own != nil {
 		return own.Close()
 	}
-	p.close(interrupt)
-	read.close(interrupt)
+	if proxy != nil {
+		p.close(proxy.Interrupt)
+		read.close(proxy.Interrupt)
+	}
 	return nil
 }
 
@@ -203,13 +214,23 @@ func (s *Service) Drain(ctx context.Context) {
 	}
 	s.switching.Lock()
 	defer s.switching.Unlock()
-	s.eachServer(func(_ int, m *Server) { m.engine.InterruptDumps() })
+	if proxy := s.currentProxy(); proxy != nil {
+		proxy.InterruptDumps()
+	} else {
+		s.eachServer(func(_ int, m *Server) { m.engine.InterruptDumps() })
+	}
 	var draining sync.WaitGroup
 	for _, p := range s.allPorts() {
 		p.socket = ""
 		draining.Go(func() { p.server.Drain(ctx) })
 	}
 	draining.Wait()
+}
+
+func (s *Service) currentProxy() Proxy {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.proxy
 }
 
 func (s *Service) allPorts() (list []*ports) {

@@ -84,8 +84,12 @@ func (s *Service) GlobalVariables() (all Fields) {
 // Statements returns the statistics of the statements that this node has executed. Config.Monitored must be set.
 func (s *Service) Statements() *fingerprint.Table { return s.common.statements }
 
-// Exclude is Server.Exclude for the statements that this node executes.
+// Exclude is Server.Exclude.
 func (s *Service) Exclude(connection uint64) (done func()) {
+	if proxy := s.currentProxy(); proxy != nil {
+		proxy.Exclude(connection)
+		return func() {}
+	}
 	return s.common.exclusions.add(connection)
 }
 

@@ -54,7 +54,6 @@ func (k *keeper) giveBirth(shard *topology.Shard) error {
 
 // prepareData fills the staging folder with the data directory from which the shard starts, if there is one.
 func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
-	data := filepath.Join(staging, sqlshard.DataFolder)
 	if shard.Birth.Origin == topology.FormerGroup {
 		if !exists(staging) {
 			if err := k.applyFormerLog(shard.Former); err != nil {
@@ -64,7 +63,7 @@ func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
 				return err
 			}
 		}
-		return errors.Join(os.RemoveAll(filepath.Join(staging, sqlshard.LogFolder)), sqlshard.Detach(data), writeJSON(filepath.Join(staging, ownerFile), k.self))
+		return errors.Join(os.RemoveAll(filepath.Join(staging, sqlshard.LogFolder)), writeJSON(filepath.Join(staging, ownerFile), k.self))
 	}
 	if err := errors.Join(os.RemoveAll(staging), createFolder(staging, k.self)); err != nil || shard.Birth.Origin == topology.Empty {
 		return err
@@ -72,10 +71,10 @@ func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
 	if k.node.consent.Load().Offered != k.cluster {
 		return errNotOffered
 	}
-	if err := copyTree(k.ctx, k.node.ownDirectory(k.number), data); err != nil {
+	if err := copyTree(k.ctx, k.node.ownDirectory(k.number), filepath.Join(staging, sqlshard.DataFolder)); err != nil {
 		return errors.Join(err, os.RemoveAll(staging)) // the disk may be full
 	}
-	return sqlshard.Detach(data) // the operator may have taken it from a replica
+	return nil
 }
 
 // applyFormerLog lets a surviving replica lead alone and without a network, until it has applied its whole log. That

@@ -15,7 +15,6 @@ import (
 	"github.com/pandabeardb/panda/cluster/sqlproxy"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/datadir"
-	"github.com/pandabeardb/panda/wire/mysql"
 )
 
 // reconcileEvery is how often the node retries what has failed. Changes of the topology, of gossip and of a group
@@ -38,7 +37,7 @@ type Config struct {
 // and close its connections.
 type Server interface {
 	ServeOwn() error
-	ServeCluster(normal, readOnly mysql.Config, interrupt func()) error
+	ServeCluster(*sqlproxy.Front) error
 	Refuse(reason string) error
 
 	// InspectOwn calls f with the node's own data directory. It fails unless that is being served.

@@ -15,6 +15,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/sqlproxy"
+	"github.com/pandabeardb/panda/cluster/sqlshard"
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
@@ -54,7 +55,7 @@ func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error
 	t.view.Store(newView(s, self, m.Peers()))
 	t.host = consensus.NewHost(consensus.HostConfig{Self: self, Dial: m.DialService, Log: n.config.Log})
 	t.front = sqlproxy.New(sqlproxy.Config{Self: self, Directory: directory{t}, Log: n.config.Log, Dial: m.DialService, Stop: n.config.Stop})
-	if err := n.server.ServeCluster(t.front.Protocol(false), t.front.Protocol(true), t.front.Interrupt); err != nil {
+	if err := n.server.ServeCluster(t.front); err != nil {
 		return nil, errors.Join(err, t.close())
 	}
 	m.HandleServices(t.serve)
@@ -66,11 +67,23 @@ func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error
 
 // serve dispatches a stream of another member.
 func (t *tenure) serve(from route.NodeID, service string, conn net.Conn) {
-	if strings.HasPrefix(service, consensus.ServiceMessages) {
+	switch {
+	case service == sqlshard.ServiceCompare:
+		sqlshard.ServeComparison(conn, t.findGroup)
+	case strings.HasPrefix(service, consensus.ServiceMessages):
 		t.host.Serve(from, service, conn)
-	} else {
+	default:
 		t.front.Serve(from, service, conn)
 	}
+}
+
+func (t *tenure) findGroup(group consensus.GroupID) *sqlshard.Shard {
+	for _, r := range t.replicas() {
+		if r.group == uint64(group) {
+			return r.Shard
+		}
+	}
+	return nil
 }
 
 // follow publishes the present topology and gossip, and wakes whoever acts on them.
