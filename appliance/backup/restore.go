@@ -13,12 +13,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pandabeardb/panda/cluster/sqlshard"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/disk/binlog/replicated"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/rdb"
 	"github.com/pandabeardb/panda/disk/snapshot"
+	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/internal/durable"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects/record"
@@ -188,7 +189,11 @@ func (b *Backup) restoreTables(ctx context.Context, staging string, shard int, t
 		return err
 	}
 	p.begin("recovering tables", 0)
-	if err := sqlshard.Detach(dir); err != nil {
+	folder, err := dio.Folder(dir)
+	if err == nil { // the copy of a replica becomes an ordinary directory
+		_, err = replicated.Disown(folder, sql.SharedStateFile)
+	}
+	if err != nil {
 		return fmt.Errorf("recovering the tables: %w", err)
 	}
 	d, err := datadir.Open(dir, datadir.Options{Write: true})

@@ -58,8 +58,10 @@ type SnapshotState struct {
 // statement keeps the lock from being granted, it calls waiting often, and ends with its error. A Server has one
 // directory, so it ignores the shard.
 func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waiting func() error) (*Snapshot, error) {
+	ctx, hangUp := context.WithCancel(ctx) // a replica that closes waits for this session
+	defer hangUp()
 	session, err := m.engine.Server.Connect(&sql.Client{User: "backup", Host: "localhost", AccountUser: "root", AccountHost: "localhost",
-		MultiStatements: true, AllPrivileges: true}, nil)
+		MultiStatements: true, AllPrivileges: true, ReadOnly: m.sharers.Load() > 0}, hangUp)
 	if err != nil {
 		return nil, err
 	}
