@@ -65,8 +65,7 @@ type Options struct {
 	Budget *Budget
 }
 
-// uncommittedMemoryDivisor limits the changes of open transactions to this fraction (1/n) of memory. During commit,
-// the pages that they modify take about as much again.
+// uncommittedMemoryDivisor limits the changes of open transactions to this fraction (1/n) of memory.
 const uncommittedMemoryDivisor = 3
 
 // defaultPoolBytes is enough for the upper levels of large B-trees and for read-ahead.
@@ -128,7 +127,8 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		return nil, err
 	}
 	d.innodb = sync.OnceValues(func() (*innodb.Engine, error) {
-		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
+		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica,
+			NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
 			err = errors.Join(d.recoverDDL(e), d.settleAll(e))
 		}

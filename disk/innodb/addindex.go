@@ -314,7 +314,12 @@ func (x *newIndex) sharesUniqueKey(s *tablespace.Space, entry [][]byte) (bool, e
 	t, scratch, seen := btree{x.index, s}, make([][]byte, x.keyFieldCount), 0
 	p, err := t.seek(prefix, scratch)
 	for err == nil {
-		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, func() bool { seen++; return seen == 1 })
+		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, func(deleted bool) bool {
+			if !deleted {
+				seen++
+			}
+			return seen < 2
+		})
 		no, next := p.No, page.Next(p.Data)
 		p.Release()
 		switch {

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
-	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
 // applyRow writes the newest version of a row to the pages, which hold its last committed version.
@@ -15,6 +15,12 @@ func (w *mtr) applyRow(c *mvcc.VersionChain) error {
 	l := c.EngineTable().(*tableState)
 	if l.dropped {
 		return nil
+	}
+	var err error
+	if c.Logged, err = w.needsUndo(l, c); c.Logged {
+		return w.applyLogged(&loggedChange{table: l, key: c.Key, old: c.Committed().Values, now: c.Newest().Values})
+	} else if err != nil {
+		return err
 	}
 	r := l.openTable
 	w.padding = w.padding[:0]
@@ -32,7 +38,6 @@ func (w *mtr) applyRow(c *mvcc.VersionChain) error {
 		}
 	}
 	for _, o := range l.indexStates {
-		var err error
 		x := o.index
 		switch {
 		case old == nil && now == nil:
@@ -50,6 +55,17 @@ func (w *mtr) applyRow(c *mvcc.VersionChain) error {
 	return nil
 }
 
+// needsUndo reports whether the commit of a row must write an undo record, instead of leaving the old version in memory.
+// It must if memory is short, or if a reader reaches older versions through the stored record.
+func (w *mtr) needsUndo(l *tableState, c *mvcc.VersionChain) (bool, error) {
+	if w.horizon.HistoryFull || !c.Committed().InPages() || !l.HasUndoAfter(w.horizon.Seq) {
+		return w.horizon.HistoryFull, nil
+	}
+	v := w.probe.bind(l, w.Writer)
+	found, err := v.find(c.Key)
+	return found && !w.isSeenByAll(v.trxID()), err
+}
+
 // persistRowID keeps the dictionary's DB_ROW_ID counter within rowMargin of id.
 func (w *mtr) persistRowID(id []byte) error {
 	n := disk.FormIndex.Uint(id)
@@ -64,120 +80,88 @@ func (w *mtr) persistRowID(id []byte) error {
 	return err
 }
 
-// insertRecord inserts a row's record into an index.
+// insertRecord inserts a row's record into an index, or replaces the one with the same key. It may change values.
 func (w *mtr) insertRecord(r *openTable, x *index, values [][]byte) error {
-	apart, err := x.chooseOffPage(r, values)
+	apart, err := w.storeOffPage(r, x, values, nil)
 	if err != nil {
 		return err
 	}
-	t := btree{x, r.space}
-	key := values[:x.keyFieldCount]
-	if apart != nil {
-		values = slices.Clone(values)
-		for i := range values {
-			if apart[i] {
-				if values[i], err = w.storeBlob(&t, values[i]); err != nil {
-					return err
-				}
-			}
+	return w.insertTuple(&indexTuple{tree: btree{x, r.space}, layout: x.fieldLayout, record: w.encodeRecord(x, values, apart), key: values[:x.keyFieldCount]})
+}
+
+// storeOffPage replaces the values that do not fit in a record with references, and marks them. kept, unless it is nil,
+// marks those that are references already.
+func (w *mtr) storeOffPage(r *openTable, x *index, values [][]byte, kept []bool) (apart []bool, err error) {
+	apart, err = x.chooseMoreOffPage(r, values, slices.Clone(kept))
+	for i := 0; i < len(apart) && err == nil; i++ {
+		if apart[i] && (kept == nil || !kept[i]) {
+			values[i], err = w.storeBlob(&btree{x, r.space}, values[i])
 		}
 	}
-	record, extra := x.fieldLayout.AppendRecord(w.record[:0], values, apart, x.compact)
-	w.record = record
-	return w.insertTuple(&indexTuple{tree: t, layout: x.fieldLayout, record: page.Record{Bytes: record, Extra: extra}, key: key})
+	return apart, err
+}
+
+// encodeRecord builds a leaf record, which is valid until the next call.
+func (w *mtr) encodeRecord(x *index, values [][]byte, apart []bool) (record page.Record) {
+	w.record, record.Extra = x.fieldLayout.AppendRecord(w.record[:0], values, apart, x.compact)
+	record.Bytes = w.record
+	return record
 }
 
 // updateRecord replaces a row's old record with the new one.
 func (w *mtr) updateRecord(r *openTable, x *index, old, now *rowImage) error {
 	before, after := w.oldFieldsOf(r.table, x, old, x.keyFieldCount), w.fieldsOf(r.table, x, now)
-	if !x.clustered && slices.EqualFunc(before, after, equalValues) {
-		return nil
-	}
-	if x.clustered {
-		done, err := w.updateInPlace(r, x, after)
-		if done || err != nil {
+	if !x.clustered {
+		if slices.EqualFunc(before, after, equalValues) {
+			return nil
+		}
+		if err := w.deleteRecord(&btree{x, r.space}, before); err != nil {
 			return err
 		}
-	}
-	if err := w.deleteRecord(&btree{x, r.space}, before); err != nil {
-		return err
 	}
 	return w.insertRecord(r, x, after)
 }
 
 func equalValues(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
-// updateInPlace overwrites a record if its length stays the same and it has no off-page columns.
-func (w *mtr) updateInPlace(r *openTable, x *index, values [][]byte) (done bool, err error) {
-	apart, err := x.chooseOffPage(r, values)
-	if apart != nil || err != nil {
-		return false, err
+// findRecord returns the place of a record that must exist and not be delete-marked.
+func (w *mtr) findRecord(t *btree, key [][]byte) (place, error) {
+	at, err := w.locate(t, key)
+	if err == nil && (!at.found || page.Deleted(at.page.Data, at.origin, t.compact)) {
+		err = t.pageError(at.no, disk.ErrNoRow)
 	}
-	t := btree{x, r.space}
-	no, d, _, origin, err := w.findRecord(&t, values[:x.keyFieldCount])
-	if err != nil {
-		return false, err
-	}
-	var few [16][]byte
-	if extern, _, err := x.fieldLayout.Parse(d.Data, origin, x.compact, slices.Grow(few[:0], len(x.fields))[:len(x.fields)], nil); err != nil || len(extern) > 0 {
-		return false, err
-	}
-	record, extra := x.fieldLayout.AppendRecord(w.record[:0], values, nil, x.compact)
-	w.record = record
-	done, err = x.fieldLayout.Overwrite(d.Data, origin, record, extra)
-	if err != nil {
-		err = t.pageError(no, err)
-	}
-	return done, err
+	return at, err
 }
 
-// findRecord returns the leaf that holds a record, the preceding record, and the record's origin.
-func (w *mtr) findRecord(t *btree, key [][]byte) (no uint32, d *tablespace.PageCopy, previous, origin int, err error) {
-	path, err := w.descend(t, key, true)
-	if err != nil {
-		return 0, nil, 0, 0, err
-	}
-	no = path[len(path)-1]
-	if d, err = w.Modify(t.space, no); err != nil {
-		return no, nil, 0, 0, err
-	}
-	scratch := w.keyBuffer(t)
-	previous, err = t.previous(d.Data, key, scratch)
-	ok := false
-	if err == nil {
-		origin, ok, err = page.NextRecord(d.Data, previous, t.compact)
-	}
-	if ok && err == nil {
-		_, _, err = t.keyLayout.Parse(d.Data, origin, t.compact, scratch, nil)
-	}
-	if err == nil && (!ok || t.compareKey(scratch, key) != 0 || page.Deleted(d.Data, origin, t.compact)) {
-		err = disk.ErrNoRow
-	}
-	if err != nil {
-		err = t.pageError(no, err)
-	}
-	return no, d, previous, origin, err
-}
-
-// deleteRecord removes the record with a key from an index and frees its off-page columns. A leaf's last record is
-// freed with the leaf or only delete-marked, because a B-tree has no empty pages.
+// deleteRecord removes the record with a key from an index.
 func (w *mtr) deleteRecord(t *btree, key [][]byte) error {
-	no, d, previous, origin, err := w.findRecord(t, key)
+	at, err := w.findRecord(t, key)
 	if err != nil {
 		return err
 	}
+	return w.remove(t, at)
+}
+
+// remove removes a record and frees its off-page columns. A leaf's last record is freed with the leaf or only
+// delete-marked, because a B-tree has no empty pages.
+func (w *mtr) remove(t *btree, at place) error {
+	p := at.page.Data
 	if t.clustered {
-		if err = w.freeBlobs(t, d.Data, origin); err != nil {
-			return t.pageError(no, err)
+		if err := w.freeBlobs(t, p, at.origin); err != nil {
+			return t.pageError(at.no, err)
 		}
 	}
-	if page.ParseIndex(d.Data).Records == 1 {
-		if done, err := w.freeLeaf(t, w.pathBuf); done || err != nil {
-			return err
+	if page.ParseIndex(p).Records > 1 {
+		if err := t.fieldLayout.Delete(p, at.previous, at.origin); err != nil {
+			return t.pageError(at.no, err)
 		}
-		page.MarkDeleted(d.Data, origin)
-	} else if err = t.fieldLayout.Delete(d.Data, previous, origin); err != nil {
-		return t.pageError(no, err)
+		return w.noteLeafChange(t, at.no, at.page)
 	}
-	return w.noteLeafChange(t, no, d)
+	if done, err := w.freeLeaf(t, at.path); done || err != nil {
+		return err
+	}
+	if page.MarkDeleted(p, at.origin); t.clustered { // no reader may look for an older version
+		return w.setSystemFields(t, at, 0, undo.NoHistory)
+	}
+	return w.noteLeafChange(t, at.no, at.page)
 }

@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"cmp"
 	"sort"
 
 	"github.com/pandabeardb/panda/disk"
@@ -43,7 +44,10 @@ func (c *mvccScan) NextBatch() (*disk.Batch, error) {
 // collectBatch lists the records of the next batch, moving on to the next leaf if necessary. The latch is held.
 func (c *mvccScan) collectBatch() (found bool, err error) {
 	pages, records := c.pages, &c.batch.locator
-	if err = c.abortError(); err == nil && c.last == nil && c.onPage {
+	if err = cmp.Or(c.t.Ended, c.refresh()); err != nil || c.readsUndo {
+		return false, err
+	}
+	if c.last == nil && c.onPage {
 		if err = pages.readKey(); err == nil {
 			c.savePosition(pages.record)
 		}
@@ -93,7 +97,7 @@ func (c *mvccScan) Split(leaves int) (disk.Cursor, error) {
 	}
 	c.t.store.Latch.RLock()
 	defer c.t.store.Latch.RUnlock()
-	if err := c.abortError(); err != nil {
+	if err := c.t.Ended; err != nil {
 		return nil, err
 	}
 	boundary, err := pages.keyAhead(leaves)
@@ -106,6 +110,7 @@ func (c *mvccScan) Split(leaves int) (disk.Cursor, error) {
 		return nil, err
 	}
 	c.t.store.CopyView(&rest.view, &c.view)
+	rest.notePages()
 	c.high, c.highOpen, pages.high, pages.highOpen = boundary, true, boundary, true
 	return rest, nil
 }

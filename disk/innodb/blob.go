@@ -38,42 +38,50 @@ func (w *mtr) storeBlob(t *btree, value []byte) ([]byte, error) {
 		}
 		n := min(len(rest), blobBytes)
 		last = w.InitPage(t.space, no, page.TypeBlob)
+		last.Unlinked = !w.Freed
 		page.PutBlob(last.Data, rest[:n])
 		rest = rest[n:]
 	}
 	return page.AppendReference(slices.Clip(value[:keep]), reference), nil
 }
 
-// freeBlobs frees the pages of a record's off-page columns and clears the references, because MySQL would otherwise
-// free them again.
+// freeBlobs frees the pages of a record's off-page columns.
 func (w *mtr) freeBlobs(t *btree, p []byte, origin int) error {
-	values := make([][]byte, len(t.fields))
+	var few [16][]byte
+	values := slices.Grow(few[:0], len(t.fields))[:len(t.fields)]
 	apart, _, err := t.fieldLayout.Parse(p, origin, t.compact, values, nil)
-	if err != nil || len(apart) == 0 {
-		return err
+	for i := 0; i < len(apart) && err == nil; i++ {
+		err = w.freeBlob(t, values[apart[i]])
 	}
-	root, err := w.Modify(t.space, t.root)
+	return err
+}
+
+// freeBlob frees the pages of an off-page value. It clears the reference, which may remain in a delete-marked record or
+// an undo record, so that they are not freed again.
+func (w *mtr) freeBlob(t *btree, value []byte) error {
+	if len(value) < page.ReferenceLen {
+		return ErrCorruptBlob
+	}
+	reference := value[len(value)-page.ReferenceLen:]
+	if !page.OwnsBlob(reference) {
+		return nil
+	}
+	root, p, err := w.readPage(t, t.root)
 	if err != nil {
 		return err
 	}
-	leaves, _ := page.Segments(root.Data)
-	a := tablespace.Allocator{W: w.Writer, Space: t.space}
-	for _, i := range apart {
-		value := values[i]
-		if len(value) < page.ReferenceLen {
-			return ErrCorruptBlob
+	leaves, _ := page.Segments(root)
+	releaseIfPinned(p)
+	a, r := tablespace.Allocator{W: w.Writer, Space: t.space}, page.ParseReference(reference)
+	for no, left := r.Page, r.Length; left > 0; {
+		n, next, err := w.blobPart(t.space, no)
+		if err != nil {
+			return err
 		}
-		r := page.ParseReference(value[len(value)-page.ReferenceLen:])
-		for no, left := r.Page, r.Length; left > 0; {
-			n, next, err := w.blobPart(t.space, no)
-			if err != nil {
-				return err
-			}
-			a.FreePage(leaves, no)
-			no, left = next, left-int64(n)
-		}
-		page.ClearReference(value[len(value)-page.ReferenceLen:]) // the record may remain, delete-marked
+		a.FreePage(leaves, no)
+		no, left = next, left-int64(n)
 	}
+	page.ClearReference(reference)
 	return a.Err()
 }
 

@@ -27,18 +27,12 @@ const (
 // changePages runs a mini-transaction on pages that no reader can reach. It does not wait for the disk, because the commit
 // that makes them reachable comes later in the redo log.
 func (s *store) changePages(change func(w *mtr) error) error {
+	if err := s.throttle(); err != nil {
+		return err
+	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	w, err := s.startMtr()
-	if err != nil {
-		return err
-	}
-	defer w.Drop()
-	w.delayedSync = true
-	if err = change(w); err != nil {
-		return err
-	}
-	return w.commit(func() {})
+	return s.trySlice(func(w *mtr) (func(), error) { return nil, change(w) }, sliceSteps)
 }
 
 var sortFiles atomic.Uint64

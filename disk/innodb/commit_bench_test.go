@@ -6,12 +6,25 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/innodb/redo"
+	"github.com/pandabeardb/panda/disk/buffer"
 )
+
+// newBenchWorkload returns a workload whose engine has the default limits.
+func newBenchWorkload(b *testing.B) *workload {
+	w := newWorkload(b, 1)
+	err := w.e.Close()
+	if err == nil {
+		w.e, err = Open(w.disk, buffer.New(0), Options{Write: true})
+	}
+	if err != nil {
+		b.Fatal(err)
+	}
+	return w
+}
 
 // BenchmarkCommit inserts a row and commits it, on an in-memory disk.
 func BenchmarkCommit(b *testing.B) {
-	w := newWorkload(b, 1)
+	w := newBenchWorkload(b)
 	rows, err := w.rows(0)
 	if err != nil {
 		b.Fatal(err)
@@ -30,8 +43,7 @@ func BenchmarkCommit(b *testing.B) {
 
 // BenchmarkLoad commits a thousand rows at once, and reports the time per row.
 func BenchmarkLoad(b *testing.B) {
-	w := newWorkload(b, 1)
-	w.e.store.groupMax = redo.GroupMax
+	w := newBenchWorkload(b)
 	rows, err := w.rows(0)
 	if err != nil {
 		b.Fatal(err)

@@ -6,16 +6,17 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/innodb/page"
-	"github.com/pandabeardb/panda/disk/innodb/redo"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
@@ -183,19 +184,12 @@ func TestServerRecovers(t *testing.T) {
 	atCalls(t, seed, testenv.Scale(4, 200), func(w *workload, call int) {
 		tear := tears[call%len(tears)]
 		after := w.disk.Crash(tear)
-		if fenced, err := redo.Fenced(after); err != nil || fenced { // a large commit, which only panda can complete
-			return
-		}
 		if torn, err := tornForServers(after); err != nil || torn {
 			return
 		}
 		what := fmt.Sprintf("call %d, %s", call, tear.Name)
-		dir := mysqld.NewDir(t)
 		t.Log(what)
-		if err := unload(after, dir); err != nil {
-			t.Fatal(err)
-		}
-		s := mysqld.Start(t, dir, "--innodb-file-per-table")
+		s, _ := recoverWithServer(t, after)
 		have := world{}
 		for _, table := range w.tables {
 			rows, err := s.Rows("select * from d." + table.Name)
@@ -225,6 +219,49 @@ func TestServerRecovers(t *testing.T) {
 		}
 		s.Kill()
 	})
+}
+
+// recoverWithServer starts MySQL on a copy of a directory, and waits until it has rolled back what was not committed.
+func recoverWithServer(t *testing.T, folder dio.FS, options ...string) (s *mysqld.Server, dir string) {
+	dir = mysqld.NewDir(t)
+	if err := unload(folder, dir); err != nil {
+		t.Fatal(err)
+	}
+	s = mysqld.Start(t, dir, append(options, "--innodb-file-per-table")...)
+	for deadline := time.Now().Add(time.Minute); strings.Contains(s.Log(), "must be rolled back") && !strings.Contains(s.Log(), "transactions completed"); {
+		if s.Query("do sleep(0.02)"); time.Now().After(deadline) {
+			t.Fatalf("the rollback does not end:\n%s", s.Log())
+		}
+	}
+	return s, dir
+}
+
+// TestServerRollsBack crashes the model while it has spilled transactions and undo logs that await purge. Both panda and
+// MySQL must recover the committed rows, and panda must find them again after MySQL has purged.
+func TestServerRollsBack(t *testing.T) {
+	mysqld.Home(t, "mysql-5.5.9")
+	for i := range uint64(testenv.Scale(1, 24)) {
+		m := newModel(t, testenv.Seed(t)+i)
+		m.e.store.SpillBytes = 1
+		for m.serial < 600 || len(m.e.store.history.logs) == 0 || !slices.ContainsFunc(m.active, func(x *modelTrx) bool { return x.Spilled() > 2+m.ids/10 }) {
+			m.step()
+		}
+		m.must(m.e.store.log.Sync())
+		after := m.e.disk.(*diotest.FS).Crash(diotest.Tears(1)[0])
+		s, dir := recoverWithServer(t, after, "--innodb-log-file-size=1M", "--innodb-fast-shutdown=0", "--innodb-file-format=Barracuda")
+		for _, name := range []string{"parents", "children"} {
+			if check := s.Query("check table d." + name + " extended"); len(check) != 1 || string(check[0][3]) != "OK" {
+				t.Errorf("%q\n%s", check, s.Log())
+			}
+		}
+		if s.Stop(); !strings.Contains(s.Log(), "must be rolled back") || strings.Contains(strings.ToLower(s.Log()), "innodb: error") {
+			t.Errorf("the server's log has\n%s", s.Log())
+		}
+		purged, err := dio.Folder(dir)
+		m.must(err)
+		m.checkRecovered(after)
+		m.checkRecovered(purged)
+	}
 }
 
 // tornForServers reports whether the page that MySQL reads before its doublewrite recovery is torn. MySQL then

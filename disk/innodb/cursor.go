@@ -32,13 +32,13 @@ type cursor struct {
 	blobs     [][]byte // buffers for off-page values, by column
 	done      bool
 	salvage   *salvage  // set if the scan skips damaged pages
-	owner     *mvccScan // the MVCC scan that drives this cursor: rows with versions are located but not read; nil: the pages never change
+	owner     *mvccScan // the MVCC scan that drives this cursor; nil: the pages never change
 
 	staysInLeaf bool   // the last seek ended in the same leaf as the one before, or in the next
 	freedLeaves uint64 // Space.FreedLeaves when the cursor reached the page
 }
 
-// Next returns the next row that is not deleted.
+// Next returns the next row that is not deleted. For an owner it only moves to the next record within the bounds.
 func (c *cursor) Next() (*disk.Row, error) {
 	for !c.done {
 		ok, err := c.step()
@@ -52,7 +52,7 @@ func (c *cursor) Next() (*disk.Row, error) {
 		if !ok {
 			continue
 		}
-		if c.deleted() {
+		if c.owner == nil && c.deleted() {
 			continue
 		}
 		if len(c.low) > 0 || len(c.high) > 0 {
@@ -65,13 +65,7 @@ func (c *cursor) Next() (*disk.Row, error) {
 			}
 		}
 		if c.owner != nil {
-			if c.owner.unread, err = c.owner.hasVersions(); err != nil {
-				c.Close()
-				return nil, err
-			}
-			if c.owner.unread {
-				return &c.row, nil
-			}
+			return &c.row, nil
 		}
 		if err := c.read(); err != nil {
 			if c.salvage != nil {

@@ -193,17 +193,6 @@ func (e *Engine) dropFile(name string) error {
 	return err
 }
 
-// dropDirtyPages discards the dirty pages of a tablespace that is being removed.
-func (s *store) dropDirtyPages(gone *tablespace.Space) {
-	for at, p := range s.dirty {
-		if at.Space == gone {
-			p.Release()
-			delete(s.dirty, at)
-			s.dirtyCount.Store(int64(len(s.dirty)))
-		}
-	}
-}
-
 // createTable enters a table into the dictionary and creates its indexes in a new tablespace.
 func (c *catalog) createTable(t *disk.Table, entry *tableEntry, s *tablespace.Space) error {
 	if err := c.w.NewSpace(s, s.Pages(), spaceFlags(entry.flags)); err != nil {
@@ -221,8 +210,8 @@ func (c *catalog) addName(name string, entry *tableEntry, columns int) error {
 	if entry.flags&tableCompact != 0 {
 		count |= columnsCompactFlag
 	}
-	if entry.flags == tableDynamic {
-		kind = tableDynamic
+	if entry.flags > tableCompact {
+		kind = uint64(entry.flags)
 	}
 	id := encodeUint(entry.id, 8)
 	err := c.insert(systemTables, c.Tables, []byte(name), id, encodeUint(count, 4), encodeUint(kind, 4), encodeUint(0, 8), encodeUint(0, 4), nil, encodeUint(uint64(entry.space), 4))
@@ -593,7 +582,12 @@ func (e *Engine) Truncate(t *disk.Table) error {
 	fresh.indexes, fresh.autoIncrement = nil, 0
 	pages := uint32(len(t.Indexes) + firstRootPage + 1)
 	return e.runDDL(func(w *mtr, c *catalog) (func(), error) {
-		err := c.dropIndexes(entry)
+		c.TableID++ // undo records of the old rows must not apply to the new ones
+		fresh.id = c.TableID
+		err := c.drop(t.Path, entry)
+		if err == nil {
+			err = c.addTable(t, &fresh)
+		}
 		if entry.space != 0 && err == nil {
 			err = w.NewSpace(s, pages, spaceFlags(entry.flags))
 		}

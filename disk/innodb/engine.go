@@ -18,6 +18,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
 // An Engine reads and writes the InnoDB tables of a data directory.
@@ -59,12 +60,15 @@ type Options struct {
 	Damaged func(error)
 	// Write allows changes to tables. If MySQL used the directory last, it must have shut down cleanly.
 	Write bool
-	// ChangesBytes limits the memory for uncommitted changes. 0 means no limit.
+	// ChangesBytes limits the memory for uncommitted changes and locks. 0 means no limit.
 	ChangesBytes int64
-	// Replicated says that the engine will get a disk.ReplicatedLog. Its pages must then hold only committed rows.
+	// Replicated says that the engine will get a disk.ReplicatedLog. A transaction's changes then stay in memory until
+	// its commit.
 	Replicated bool
 	// SyncKeepsName says that syncing a new file makes its name durable too, so that its folder need not be synced.
 	SyncKeepsName bool
+	// NoPageCleaner leaves the writing of dirty pages to the transactions, which makes a simulated disk deterministic.
+	NoPageCleaner bool
 }
 
 var systemFile = regexp.MustCompile(`(?i)^ibdata(\d+)$`)
@@ -92,7 +96,8 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
 	if e.system, err = tablespace.Open(pool, folder, names, e.mode, false); err != nil {
 		return nil, err
 	}
-	if err = e.system.CheckClean(folder); err == nil || o.Damaged != nil {
+	canRollBack := func(log []byte) bool { return o.Write && undo.IsOurs(log) }
+	if err = e.system.CheckClean(folder, canRollBack); err == nil || o.Damaged != nil {
 		e.unclean = err
 		e.tables, err = readDictionary(e.system)
 	}
@@ -102,11 +107,15 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
 	if err == nil && o.Write {
 		var s *store
 		if s, err = openStore(e, folder); err == nil {
-			e.store, s.MaxBytes = s, o.ChangesBytes
+			e.store, s.MaxBytes, s.keepsChangesInMemory = s, o.ChangesBytes, o.Replicated
+			s.cleaner.stopped = o.NoPageCleaner
 		}
 	}
 	if err == nil && crashed {
 		err = e.recoverFileNames()
+	}
+	if err == nil && e.store != nil {
+		err = e.rollBackRecovered()
 	}
 	if err == nil && o.Write {
 		err = e.recoverBuilds()

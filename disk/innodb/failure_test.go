@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/innodb/page"
-	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+	"github.com/pandabeardb/panda/disk/innodb/redo"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -78,23 +78,20 @@ func TestNumbersOfAFailedCommit(t *testing.T) {
 	}
 }
 
-// TestCreateOnAFullDisk checks that a failed CREATE leaves nothing, and that the next table gets its own
+// TestFailedCreate checks that a failed CREATE leaves nothing, and that the next table gets its own
 // tablespace.
-func TestCreateOnAFullDisk(t *testing.T) {
+func TestFailedCreate(t *testing.T) {
 	g := newRig(t)
 	like := *g.r.Table()
 	like.Name, like.Path = "u", "d/u"
-	g.e.store.groupMax = 1 // no commit goes through the log
-	g.fails(tablespace.LargeName)
-	if err := g.e.Create(&like, nil); !errors.Is(err, syscall.ENOSPC) {
+	g.e.store.groupMax = 1 // the commit fails after the file is made
+	if err := g.e.Create(&like, nil); !errors.Is(err, redo.ErrGroupTooLarge) {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"d/u.ibd", tablespace.LargeName} {
-		if _, err := g.onDisk().Open(name, 0); !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("%s: %v", name, err)
-		}
+	if _, err := g.onDisk().Open("d/u.ibd", 0); !errors.Is(err, fs.ErrNotExist) {
+		t.Error(err)
 	}
-	g.fails("")
+	g.e.store.groupMax = redo.GroupMax
 	other := like
 	other.Name, other.Path = "v", "d/v"
 	if err := errors.Join(g.e.Create(&other, nil), g.e.Create(&like, nil)); err != nil {
@@ -105,50 +102,40 @@ func TestCreateOnAFullDisk(t *testing.T) {
 	}
 }
 
-// TestHalfWrittenCommit fails the disk in the middle of a commit. Nothing more may be written, not even by Close,
-// and recovery must complete the commit.
-func TestHalfWrittenCommit(t *testing.T) {
+// TestFailedRollback fails the disk during the rollback of a spilled transaction. Its rows must stay invisible, nothing
+// more may be written, and recovery must complete the rollback.
+func TestFailedRollback(t *testing.T) {
 	g := newRig(t)
-	g.e.store.writing.Lock()
-	err := g.e.store.checkpoint() // flush the earlier changes
-	g.e.store.writing.Unlock()
-	if err != nil {
-		t.Fatal(err)
-	}
-	g.e.store.groupMax = 1
-	g.fails("d/t.ibd")
+	g.writeDefinition()
+	g.e.store.SpillBytes = 1
 	x := g.begin(disk.RepeatableRead)
-	for id := 100; id < 110; id++ {
-		x.insert(id, id, fmt.Sprint("v", id))
-	}
-	if err := x.Commit(); !errors.Is(err, errNeedsRecovery) {
+	x.insert(15, 15, "v15")
+	x.must(x.change(20, -1, ""))
+	g.fails("ib_logfile0")
+	if err := x.Rollback(); !errors.Is(err, syscall.ENOSPC) {
 		t.Fatal(err)
 	}
 	g.fails("")
 	x = g.begin(disk.RepeatableRead)
-	x.insert(200, 1, "later")
-	if err := x.Commit(); !errors.Is(err, errNeedsRecovery) {
-		t.Errorf("a commit after it: %v", err)
+	x.sees(0, 0, 100, all)
+	if err := x.tryInsert(200, 1, "later"); !errors.Is(err, errRollbackFailed) {
+		t.Errorf("a change after it: %v", err)
 	}
-	if err := g.e.Close(); !errors.Is(err, errNeedsRecovery) {
+	if err := g.e.Close(); !errors.Is(err, errRollbackFailed) {
 		t.Error(err)
 	}
-	e, err := Open(g.onDisk(), buffer.New(0), Options{Write: true})
+	again, err := reopen(t, g.onDisk(), g.r.Table())
 	if err != nil {
 		t.Fatal(err)
 	}
-	again := &rig{t: t, e: e}
-	if again.r, err = e.Open(g.r.Table()); err != nil {
-		t.Fatal(err)
-	}
-	x = again.begin(disk.RepeatableRead)
-	have, err := x.read(0, 100, 300, disk.LockNone)
-	if err != nil || strings.Count(have, ":") != 20 {
-		t.Errorf("%q, %v", have, err)
-	}
-	x.commit()
-	if err := errors.Join(again.r.Close(), e.Close()); err != nil {
-		t.Error(err)
+	again.begin(disk.RepeatableRead).sees(1, 0, 1000, all)
+}
+
+// writeDefinition writes the .frm file of the rig's table, by which recovery and purge open it.
+func (g *rig) writeDefinition() {
+	g.t.Helper()
+	if err := writeDefinition(g.onDisk(), g.r.Table()); err != nil {
+		g.t.Fatal(err)
 	}
 }
 

@@ -5,30 +5,30 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
-	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
 // A commitRequest is a transaction that waits in the group commit queue.
 type commitRequest struct {
-	t       *Transaction
-	partial bool                 // the transaction continues afterwards
-	record  disk.CommitRecord    // for the commit log; may be nil
-	source  *disk.SourcePosition // a slave's position; may be nil
-	rows    []*mvcc.VersionChain // the changed rows, without duplicates
-	turn    sync.WaitGroup       // done once the request is finished, or is to lead the next batch
-	done    bool
-	err     error
+	t      *Transaction
+	record disk.CommitRecord    // for the commit log; may be nil
+	source *disk.SourcePosition // a slave's position; may be nil
+	rows   []*mvcc.VersionChain // the rows with changes in memory, without duplicates
+	turn   sync.WaitGroup       // done once the request is finished, or is to lead the next batch
+	done   bool
+	err    error
 }
 
 // changesPages reports whether a request needs a mini-transaction.
 func (c *commitRequest) changesPages() bool {
-	return len(c.rows) > 0 || c.source != nil || c.record != nil && c.record.Atomic()
+	return len(c.rows) > 0 || c.t.ID != 0 || c.source != nil || c.record != nil && c.record.Atomic()
 }
+
+// needsSync reports whether a request is answered only once its redo is durable.
+func (c *commitRequest) needsSync() bool { return c.changesPages() && !c.t.Options.DelayedSync }
 
 // A commitQueue collects the commits that arrive while a batch is being written.
 type commitQueue struct {
@@ -76,8 +76,30 @@ func (q *commitQueue) release(batch []*commitRequest) {
 	}
 }
 
+// batchPagesMax is the most pages that one group commit changes, which bounds how long others wait for it.
+const batchPagesMax = 512
+
+var errBatchTooLarge = errors.New("too many pages for one mini-transaction")
+
+// commit commits a transaction. One that has spilled, or that changes too many pages, first writes all its changes with
+// undo records, so that the commit itself is short.
+func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePosition) (err error) {
+	if t.ID == 0 {
+		err = t.store.groupCommit(&commitRequest{t: t, record: record, source: source})
+	}
+	if t.Ended == nil && (t.ID != 0 || err == errBatchTooLarge && t.load == nil) {
+		if err = t.spill(); err == nil {
+			err = t.store.groupCommit(&commitRequest{t: t, record: record, source: source})
+		}
+	}
+	if err != nil {
+		t.Rollback() // if that fails, all later changes report it
+	}
+	return err
+}
+
 // groupCommit queues a transaction for commit. The first in the queue is the leader, and commits the whole queue with
-// one redo write. If that batch fails, each transaction is retried alone.
+// one redo write and one sync. After errBatchTooLarge the transaction is still active.
 func (s *store) groupCommit(c *commitRequest) error {
 	s.Latch.RLock()
 	c.rows = c.t.ChangedRows()
@@ -90,16 +112,36 @@ func (s *store) groupCommit(c *commitRequest) error {
 	s.writing.Lock()
 	batch := s.queue.take()
 	defer s.queue.release(batch)
-	defer s.writing.Unlock()
-	err := s.commitBatch(batch)
-	if err != nil && len(batch) > 1 && !errors.Is(err, disk.ErrCommitUnknown) { // retry singly, since only one may be at fault
-		for i := range batch {
-			s.finishBatch(batch[i:i+1], s.commitBatch(batch[i:i+1]))
-		}
-		return c.err
-	}
-	s.finishBatch(batch, err)
+	s.finishBatch(batch, s.writeAndSync(batch))
 	return c.err
+}
+
+// writeAndSync writes a batch, releases store.writing, and then syncs the redo log. It returns the error of the sync.
+func (s *store) writeAndSync(batch []*commitRequest) error {
+	syncs := s.replicatedLog == nil && slices.ContainsFunc(batch, (*commitRequest).needsSync)
+	end := func() uint64 {
+		defer s.writing.Unlock()
+		s.writeBatch(batch)
+		return s.publishedLSN.Load()
+	}()
+	if !syncs {
+		return nil
+	}
+	return s.log.SyncTo(end)
+}
+
+// writeBatch commits a batch and sets the error of each request. If it fails, its halves are retried, since only one
+// transaction may be at fault.
+func (s *store) writeBatch(batch []*commitRequest) {
+	err := s.commitBatch(batch)
+	if err != nil && len(batch) > 1 && !errors.Is(err, disk.ErrCommitUnknown) {
+		s.writeBatch(batch[:len(batch)/2])
+		s.writeBatch(batch[len(batch)/2:])
+		return
+	}
+	for _, c := range batch {
+		c.err = err
+	}
 }
 
 // commitBatch commits several transactions as one mini-transaction:
@@ -108,6 +150,9 @@ func (s *store) groupCommit(c *commitRequest) error {
 //  2. Their records are appended to the commit log.
 //  3. The log's end is stored in the same pages, and the redo group is written. That is the commit point.
 //  4. The pages are published, and then the records.
+//
+// With records, the redo is synced before step 4. Otherwise the caller syncs it, and as in MySQL others can see a commit
+// a moment before it is durable.
 func (s *store) commitBatch(batch []*commitRequest) error {
 	if s.replicatedLog != nil {
 		return s.commitReplicated(batch)
@@ -120,7 +165,8 @@ func (s *store) commitBatch(batch []*commitRequest) error {
 		return err
 	}
 	defer w.Drop()
-	w.delayedSync = !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.changesPages() && !c.t.Options.DelayedSync })
+	w.delayedSync = !slices.ContainsFunc(batch, (*commitRequest).needsSync)
+	w.unsynced = !w.delayedSync && !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.record != nil })
 	if err = w.applyBatch(batch); err != nil {
 		return err
 	}
@@ -135,20 +181,18 @@ func (w *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 		}
 	}
 	return w.commit(func() {
+		seq := uint64(0)
 		for _, c := range batch {
-			w.store.MarkCommitted(&c.t.Trx, c.partial)
+			seq = w.store.MarkCommitted(&c.t.Trx, w.trxID)
 			c.t.load.publish()
 		}
+		w.store.addToHistory(&w.batchUndo, seq)
 	})
 }
 
-// smallCommitPages is how many pages a commit may change however short memory is.
-const smallCommitPages = 64
-
 // applyBatch writes the rows of several transactions, and a slave's position, to copies of the pages.
 func (w *mtr) applyBatch(batch []*commitRequest) error {
-	var meter memlimit.Meter
-	limit := w.store.MaxBytes
+	w.horizon = w.store.Horizon()
 	for _, c := range batch {
 		if err := c.t.load.writeRoots(w); err != nil {
 			return err
@@ -157,18 +201,15 @@ func (w *mtr) applyBatch(batch []*commitRequest) error {
 			if c.t.load.covers(row.EngineTable()) {
 				continue
 			}
-			drafts := len(w.Copies)
-			err := w.applyRow(row)
-			if errors.Is(err, syscall.ENOSPC) {
-				err = &disk.FullError{Table: row.EngineTable().(*tableState).table.Name, Err: err}
+			if err := w.applyRow(row); err != nil {
+				return row.EngineTable().(*tableState).nameIfFull(err)
 			}
-			if err == nil && limit > 0 && int64(len(w.Copies))*page.Size > limit { // scattered rows modify too many pages
-				err = disk.ErrTransactionTooLarge
+			if len(w.Copies) > w.store.diffPagesMax {
+				return errBatchTooLarge
 			}
-			if err == nil && !meter.Add((len(w.Copies)-drafts)*page.Size) && len(w.Copies) > smallCommitPages {
-				err = disk.ErrTransactionTooLarge
-			}
-			if err != nil {
+		}
+		if c.t.ID != 0 {
+			if err := w.commitLogs(c.t.logs); err != nil {
 				return err
 			}
 		}
@@ -178,7 +219,21 @@ func (w *mtr) applyBatch(batch []*commitRequest) error {
 			}
 		}
 	}
+	if !w.fitsInGroup() { // this must be known before the commit log gets the batch
+		return errBatchTooLarge
+	}
 	return nil
+}
+
+// fitsInGroup reports whether the mini-transaction can be committed, even with a log position added.
+func (w *mtr) fitsInGroup() bool {
+	const pageRedoMax, positionRedoMax = 2 * page.Size, 2048
+	room := w.store.groupMax - positionRedoMax
+	if len(w.Copies)*pageRedoMax < room {
+		return true
+	}
+	_, fits := w.encode(false)
+	return fits && w.store.group.Len() < room
 }
 
 // withRecordsLogged appends a batch's records to the commit log, calls commit with the log's end, and reports the
@@ -209,16 +264,12 @@ func (s *store) withRecordsLogged(batch []*commitRequest, commit func(end disk.L
 }
 
 // finishBatch ends transactions whose commit succeeded or failed.
-func (s *store) finishBatch(batch []*commitRequest, err error) {
+func (s *store) finishBatch(batch []*commitRequest, syncErr error) {
 	s.Latch.Lock()
 	defer s.Latch.Unlock()
 	for _, c := range batch {
-		if c.done {
-			continue
-		}
-		if c.done, c.err = true, err; !c.partial {
+		if c.done, c.err = true, cmp.Or(c.err, syncErr); c.err != errBatchTooLarge {
 			c.t.End(errEnded)
 		}
 	}
-	s.ExpireViews()
 }

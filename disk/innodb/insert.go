@@ -11,6 +11,10 @@ import (
 // recordMax is the maximum record size, chosen so that two records fit in a page.
 const recordMax = 8126
 
+// recordGoal is the size down to which values are moved off-page if possible. MySQL's rollback cannot restore a longer
+// REDUNDANT record.
+const recordGoal = 8122
+
 // An indexTuple is a record to be inserted into an index.
 type indexTuple struct {
 	tree   btree
@@ -27,18 +31,31 @@ const (
 
 // chooseOffPage selects the values of a row to store off-page: the longest ones, until the record fits.
 func (x *index) chooseOffPage(r *openTable, values [][]byte) (apart []bool, err error) {
+	return x.chooseMoreOffPage(r, values, nil)
+}
+
+// chooseMoreOffPage is chooseOffPage for a row of which apart, unless it is nil, marks values that are references already.
+func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (_ []bool, err error) {
 	total := x.recordSize(values)
+	for i := range apart {
+		if apart[i] && x.compact && len(values[i]) <= 0x7f { // the length of a reference takes two bytes
+			total++
+		}
+	}
 	keep := blobPrefixBytes
 	if r.space.Flags&tableDynamic == tableDynamic {
 		keep = 0
 	}
-	for total > recordMax {
+	for total > recordGoal {
 		longest := -1
 		for i := x.keyFieldCount; i < len(values); i++ {
 			if f := &x.fields[i]; f.Fixed == 0 && f.Wide && len(values[i]) > max(keep+page.ReferenceLen, offPageMin) && (apart == nil || !apart[i]) &&
 				(longest < 0 || len(values[i]) > len(values[longest])) {
 				longest = i
 			}
+		}
+		if longest < 0 && total <= recordMax {
+			break
 		}
 		if longest < 0 {
 			return nil, fmt.Errorf("%s: %w", r.table, errRowTooLong)
@@ -79,13 +96,59 @@ func (x *index) recordSize(values [][]byte) int {
 	return total + x.columnLayout.NullBytes + 5
 }
 
-// insertTuple inserts a record into the leaf to which it belongs.
+// insertTuple inserts a record into the leaf to which it belongs, or replaces the one with the same key.
 func (w *mtr) insertTuple(e *indexTuple) error {
-	path, err := w.descend(&e.tree, e.key, true)
-	if err == nil {
-		err = w.insertAt(&e.tree, path, e.layout, e.record, e.key)
+	t := &e.tree
+	at, err := w.locate(t, e.key)
+	if err == nil && at.found && t.clustered {
+		err = w.freeBlobs(t, at.page.Data, at.origin)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return w.put(t, at, e.layout, e.record)
+}
+
+// A place is where a key is or belongs in a page that is being modified.
+type place struct {
+	path             []uint32 // from the root to the page; valid until the next descent
+	no               uint32
+	page             *tablespace.PageCopy
+	previous, origin int  // the last record before the key, and the next one
+	found            bool // the record at origin has the key; it may be delete-marked
+}
+
+// locate returns the place of a key among the leaves.
+func (w *mtr) locate(t *btree, key [][]byte) (place, error) {
+	path, err := w.descend(t, key, true)
+	if err != nil {
+		return place{}, err
+	}
+	return w.locateIn(t, path, key)
+}
+
+// locateIn returns the place of a key in the last page of a path.
+func (w *mtr) locateIn(t *btree, path []uint32, key [][]byte) (at place, err error) {
+	at.path, at.no = path, path[len(path)-1]
+	if at.page, err = w.Modify(t.space, at.no); err != nil {
+		return at, err
+	}
+	if at.previous, at.origin, at.found, err = t.searchExact(at.page.Data, key, w.keyBuffer(t)); err != nil {
+		err = t.pageError(at.no, err)
+	}
+	return at, err
+}
+
+// searchExact returns the last record of a page before key, the next record, and whether that one has the key.
+func (t *btree) searchExact(p []byte, key, scratch [][]byte) (previous, origin int, found bool, err error) {
+	if previous, err = t.previous(p, key, scratch); err == nil {
+		origin, found, err = page.NextRecord(p, previous, t.compact)
+	}
+	if found {
+		_, _, err = t.keyLayout.Parse(p, origin, t.compact, scratch, nil)
+		found = err == nil && t.compareKey(scratch, key) == 0
+	}
+	return previous, origin, found, err
 }
 
 // descend returns the pages from the root to the leaf with the records that follow key or, if exact, to the leaf to
@@ -134,19 +197,23 @@ func (t *btree) childFor(p []byte, key, scratch [][]byte, exact bool) (uint32, e
 
 // insertAt inserts a record into the last page of a path, splitting the page if it is full.
 func (w *mtr) insertAt(t *btree, path []uint32, layout *page.Layout, record page.Record, key [][]byte) error {
-	no := path[len(path)-1]
-	d, err := w.Modify(t.space, no)
+	at, err := w.locateIn(t, path, key)
 	if err != nil {
 		return err
 	}
-	records, at, err := t.insert(d.Data, layout, record, key, w.keyBuffer(t))
+	return w.put(t, at, layout, record)
+}
+
+// put stores a record at its place, instead of the one that may be there.
+func (w *mtr) put(t *btree, at place, layout *page.Layout, record page.Record) error {
+	records, position, err := t.insert(at, layout, record)
 	if err != nil {
-		return t.pageError(no, err)
+		return t.pageError(at.no, err)
 	}
 	if records != nil {
-		return w.splitPage(t, path, records, at)
+		return w.splitPage(t, at.path, records, position)
 	}
-	return w.noteLeafChange(t, no, d)
+	return w.noteLeafChange(t, at.no, at.page)
 }
 
 // noteLeafChange updates PAGE_MAX_TRX_ID and the change buffer bitmap for a modified secondary index leaf.
@@ -173,38 +240,45 @@ func (w *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error 
 	return err
 }
 
-// insert adds a record to a page, replacing a delete-marked record with the same key. If the record does not fit,
-// the page is unchanged, and insert returns all its records with the new one in position.
-func (t *btree) insert(p []byte, layout *page.Layout, record page.Record, key, scratch [][]byte) (records []page.Record, at int, err error) {
-	previous, err := t.previous(p, key, scratch)
-	if err != nil {
-		return nil, 0, err
+// rebuildGainMin is the least free space for which a full page is rebuilt instead of split. With less, the next insert
+// would have to rebuild it again.
+const rebuildGainMin = page.Size / 16
+
+// insert adds a record to a page, replacing the one with the same key. If the page must be split, insert returns all its
+// records with the new one in position.
+func (t *btree) insert(at place, layout *page.Layout, record page.Record) (records []page.Record, position int, err error) {
+	p, isLeaf := at.page.Data, page.Level(at.page.Data) == 0
+	if at.found && isLeaf {
+		if done, err := layout.Overwrite(p, at.origin, record.Bytes, record.Extra); done || err != nil {
+			return nil, 0, err
+		}
+		if page.ParseIndex(p).Records > 1 {
+			if err = layout.Delete(p, at.previous, at.origin); err != nil {
+				return nil, 0, err
+			}
+			at.found = false
+		}
 	}
-	next, ok, err := page.NextRecord(p, previous, t.compact)
-	equal := false
-	if ok {
-		_, _, err = t.keyLayout.Parse(p, next, t.compact, scratch, nil)
-		equal = t.compareKey(scratch, key) == 0
-	}
-	if err != nil || !equal && page.Insert(p, previous, record.Bytes, record.Extra) {
-		return nil, 0, err
+	if !at.found && (isLeaf && layout.InsertInFreed(p, at.previous, record.Bytes, record.Extra) || page.Insert(p, at.previous, record.Bytes, record.Extra)) {
+		return nil, 0, nil
 	}
 	if records, err = layout.Records(p); err != nil {
 		return nil, 0, err
 	}
-	for origin := page.Infimum(p); origin != previous; at++ {
+	for origin, ok := page.Infimum(p), false; origin != at.previous; position++ {
 		if origin, ok, err = page.NextRecord(p, origin, t.compact); err != nil || !ok {
 			return nil, 0, page.ErrList
 		}
 	}
-	if equal {
-		records = slices.Delete(records, at, at+1)
+	if at.found {
+		records = slices.Delete(records, position, position+1)
 	}
-	records = slices.Insert(records, at, record)
-	if page.Rebuild(p, records) {
+	records = slices.Insert(records, position, record)
+	const few = 8 // splitting a page of long records would waste much of it
+	if (len(records) <= few || page.RoomAfterRebuild(p, records) >= rebuildGainMin) && page.Rebuild(p, records) {
 		return nil, 0, nil
 	}
-	return records, at, nil
+	return records, position, nil
 }
 
 // previous returns the last record of a leaf that is less than key, or the infimum.
@@ -219,9 +293,9 @@ func (t *btree) previous(p []byte, key, scratch [][]byte) (int, error) {
 	return page.Infimum(p), nil
 }
 
-// containsPrefix reports whether a leaf has a record that begins with key and is not delete-marked; more means that
-// the next leaf may. pass excludes the record in scratch.
-func (t *btree) containsPrefix(p []byte, key, scratch [][]byte, pass func() bool) (found, more bool, err error) {
+// containsPrefix reports whether a leaf has a record that begins with key; more means that the next leaf may. pass
+// excludes the record in scratch.
+func (t *btree) containsPrefix(p []byte, key, scratch [][]byte, pass func(deleted bool) bool) (found, more bool, err error) {
 	origin, err := t.previous(p, key, scratch)
 	if err != nil {
 		return false, false, err
@@ -231,7 +305,7 @@ func (t *btree) containsPrefix(p []byte, key, scratch [][]byte, pass func() bool
 		if _, _, err = t.keyLayout.Parse(p, origin, t.compact, scratch, nil); err != nil {
 			break
 		}
-		if c := t.compareKey(scratch, key); c > 0 || c == 0 && !page.Deleted(p, origin, t.compact) && !pass() {
+		if c := t.compareKey(scratch, key); c > 0 || c == 0 && !pass(page.Deleted(p, origin, t.compact)) {
 			return c == 0, false, nil
 		}
 	}

@@ -3,13 +3,14 @@ package innodb
 import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
 // A KeyReader reads single rows by their clustered key, without a cursor, a latch or a pin. It belongs to one goroutine.
 //
-// The pages hold exactly the latest committed rows, which is what a new read view sees. The reader therefore only has to
-// make sure that no commit replaced pages while it descended the tree, which store.publishing tells.
+// Unless a transaction has spilled to the table, its pages hold exactly the latest committed rows, which is what a new read
+// view sees. The reader then only has to make sure that no commit replaced pages while it descended the tree, which store.publishing tells.
 type KeyReader struct {
 	tree    btree
 	state   *tableState
@@ -42,7 +43,11 @@ func newOwnLines(n int) [][]byte { return make([][]byte, n, (n+7)&^7) }
 // reports any error.
 func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) {
 	before := k.store.publishing.Load()
-	if before%2 != 0 || t != nil && !k.pagesServe(t, key) {
+	seq := uint64(mvcc.Latest)
+	if t != nil {
+		seq = t.ViewSeq()
+	}
+	if before%2 != 0 || k.state.HasUndoAfter(seq) || t != nil && !k.pagesServe(t, key) {
 		return nil, false
 	}
 	row, ok = k.find(key)
@@ -57,11 +62,11 @@ func (k *KeyReader) pagesServe(t *Transaction, key [][]byte) bool {
 		return false
 	}
 	if !k.state.HasVersions() {
-		return !t.ViewExpired() // an expired view no longer keeps versions, so this is checked last
+		return true
 	}
 	k.store.Latch.RLock()
 	defer k.store.Latch.RUnlock()
-	return !t.ViewExpired() && !k.state.HasChain(key, &t.Probe)
+	return !k.state.HasChain(key, &t.Probe)
 }
 
 func (k *KeyReader) find(key [][]byte) (row *disk.Row, ok bool) {

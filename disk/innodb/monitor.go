@@ -7,8 +7,9 @@ func (e *Engine) Stats() disk.EngineStats {
 	pool := e.pool.Stats()
 	stats := disk.EngineStats{PoolPages: e.pool.Pages(), DataPages: pool.Cached, PoolMisses: pool.Misses, PagesRead: pool.PagesRead}
 	if s := e.store; s != nil {
-		stats.DirtyPages, stats.LSN = int(s.dirtyCount.Load()), s.publishedLSN.Load()
+		stats.DirtyPages, stats.LSN = int(s.cleaner.pinned.Load()), s.publishedLSN.Load()
 		s.AddStats(&stats)
+		stats.HistoryLength += int(s.undoLogs.Load())
 	}
 	return stats
 }

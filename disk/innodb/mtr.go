@@ -5,8 +5,10 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
 // An mtr is a mini-transaction: it modifies private copies of pages, which store.commitPages logs and publishes
@@ -24,20 +26,37 @@ type mtr struct {
 	old     [][]byte // the fields of a record that is replaced
 	padding []byte   // the padded values of the row being applied
 
-	trx, rollPointer []byte // DB_TRX_ID and DB_ROLL_PTR of the records that it writes
+	places []tablespace.PageID
+
+	trx, rollPointer []byte // DB_TRX_ID and DB_ROLL_PTR of the records that it writes without undo
+
+	// For changes with undo records, their rollback and their purge.
+	horizon       mvcc.Horizon
+	rollsBack     uint64 // the transaction that it rolls back
+	undo          undo.Writer
+	undoRecord    undo.Record
+	batchUndo     batchUndo
+	stored, probe storedVersion
+	systemFields  [trxIDBytes + rollPointerBytes]byte
+	purged        []*tableState // the tables from which it removes records
+	stepsLeft     int           // see isFull
 
 	// The store's previous ID limits, which are restored if the commit fails.
 	oldTrxIDLimit, oldRowIDLimit uint64
 	committed                    bool
 
 	delayedSync bool                // the redo may reach the disk a moment later
+	unsynced    bool                // the caller syncs the redo, if that is necessary
 	freedIn     []*tablespace.Space // tablespaces in which it frees leaves
 	isDDL       bool                // dictionary trees, whose readers hold no latch, keep all their leaves
 }
 
 // commit makes the changes durable; see store.commitPages.
 func (w *mtr) commit(shown func()) error {
-	err := w.store.commitPages(w.Copies, w.delayedSync, func() {
+	err := w.store.commitPages(w, func() {
+		for _, l := range w.purged {
+			l.NotePagesChanged()
+		}
 		for _, s := range w.freedIn {
 			s.FreedLeaves.Add(1)
 		}
@@ -55,6 +74,9 @@ func (w *mtr) Drop() {
 	w.Writer.Drop()
 	clear(w.values)
 	clear(w.old)
+	w.batchUndo, w.purged, w.undoRecord.Key = batchUndo{}, nil, nil
+	clear(w.stored.blobs)
+	clear(w.probe.blobs)
 	w.store.spareMtr = w
 }
 
@@ -68,28 +90,38 @@ func (s *store) startMtr() (*mtr, error) {
 	if s.fatal != nil {
 		return nil, s.fatal
 	}
-	if len(s.dirty) >= s.engine.pool.Pages()/3 { // leave the rest of the pool to readers
-		if err := s.checkpoint(); err != nil {
-			return nil, err
-		}
+	if err := s.cleanWhile(s.hasTooManyDirtyPages); err != nil {
+		return nil, err
 	}
 	w := s.spareMtr
 	if s.spareMtr = nil; w == nil {
-		w = &mtr{store: s, Writer: tablespace.NewWriter(), rollPointer: encodeUint(noHistory, 7)}
+		w = &mtr{store: s, Writer: tablespace.NewWriter(), rollPointer: encodeUint(noHistory, rollPointerBytes)}
+		w.undo = undo.Writer{Pages: w.Writer, System: s.engine.system, Rollback: s.rollbackSegment}
 	}
-	w.DiffPagesMax, w.trxID, w.trx = s.diffPagesMax, s.nextTrxID, disk.FormIndex.AppendInt(w.trx[:0], int64(s.nextTrxID), 6, false)
-	w.oldTrxIDLimit, w.oldRowIDLimit = s.trxIDLimit, s.rowIDLimit
-	w.committed, w.delayedSync, w.isDDL, w.freedIn = false, false, false, nil
-	s.nextTrxID++
-	if w.trxID < s.trxIDLimit {
-		return w, nil
+	w.DiffPagesMax, w.oldTrxIDLimit, w.oldRowIDLimit = s.diffPagesMax, s.trxIDLimit, s.rowIDLimit
+	w.committed, w.delayedSync, w.unsynced, w.isDDL, w.freedIn, w.rollsBack = false, false, false, false, nil, 0
+	var err error
+	if w.trxID, err = w.newTrxID(); err != nil {
+		w.Drop()
+		return nil, err
+	}
+	w.trx = disk.FormIndex.AppendInt(w.trx[:0], int64(w.trxID), trxIDBytes, false)
+	return w, nil
+}
+
+// newTrxID assigns a transaction ID.
+func (w *mtr) newTrxID() (uint64, error) {
+	s := w.store
+	id := s.nextTrxID
+	if s.nextTrxID++; id < s.trxIDLimit {
+		return id, nil
 	}
 	d, err := w.Modify(s.engine.system, tablespace.TrxSystemPage)
 	if err == nil { // after a restart, IDs continue transactionMargin above the stored one
-		page.AdvanceNextTransaction(d.Data, w.trxID)
-		s.trxIDLimit = w.trxID + transactionMargin
+		page.AdvanceNextTransaction(d.Data, id)
+		s.trxIDLimit = id + transactionMargin
 	}
-	return w, err
+	return id, err
 }
 
 // fieldsOf returns all of a row's fields in an index. They are valid until the next call.
@@ -140,7 +172,7 @@ type rowImage struct {
 }
 
 // noHistory is the roll pointer of a record without an older version.
-const noHistory = 1 << 55
+const noHistory = uint64(undo.NoHistory)
 
 // fieldsOf returns the first n of a row's fields in an index.
 func (x *index) fieldsOf(t *disk.Table, row *rowImage, n int) [][]byte {

@@ -94,10 +94,10 @@ func (t *Transaction) CommitWith(o disk.CommitOptions) error {
 		t.Options.DelayedSync = t.Options.DelayedSync || o.DelayedSync
 		return t.Commit()
 	case t.Ended != nil:
-		return t.Ended
+		return errors.Join(t.Ended, t.Rollback())
 	case t.store == nil:
 		return disk.ErrReadOnly
 	}
 	t.Options.DelayedSync = t.Options.DelayedSync || o.DelayedSync
-	return t.store.groupCommit(&commitRequest{t: t, record: o.Record, source: o.Source})
+	return t.commit(o.Record, o.Source)
 }

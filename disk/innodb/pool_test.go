@@ -88,7 +88,8 @@ func TestMoreChangesThanPool(t *testing.T) {
 	}
 }
 
-// TestForgottenReader checks that an abandoned read view does not fill memory with old versions.
+// TestForgottenReader checks that an abandoned read view does not fill memory with old versions, and still sees
+// its rows.
 func TestForgottenReader(t *testing.T) {
 	g := newRig(t)
 	g.e.store.MaxBytes = 1 << 20
@@ -106,45 +107,20 @@ func TestForgottenReader(t *testing.T) {
 		x.commit()
 		most = max(most, g.e.store.HistoryLength())
 	}
-	if most > 3000 {
+	if most > 1000 {
 		t.Errorf("%d changes are remembered", most)
 	}
-	if _, err := old.read(0, 0, 100, disk.LockNone); !errors.Is(err, disk.ErrTransactionTooLarge) {
-		t.Errorf("who began to read long ago: %v", err)
-	}
-	if _, err := c.Next(); !errors.Is(err, disk.ErrTransactionTooLarge) {
-		t.Errorf("who is reading: %v", err)
+	old.sees(0, 0, 100, all)
+	old.sees(1, 0, 10000, all)
+	if row, err := c.Next(); err != nil || string(row.Values[2]) != "v10" {
+		t.Errorf("the open cursor returns %v, %v", row, err)
 	}
 	old.must(old.Rollback())
 	g.begin(disk.RepeatableRead).sees(0, 10, 10, "10:4999:w4999")
 }
 
-// TestCopyIsNotRemembered checks that ALTER TABLE keeps no versions of the copied rows, although it has a read
-// view.
-func TestCopyIsNotRemembered(t *testing.T) {
-	g := newRig(t)
-	reader := g.begin(disk.RepeatableRead)
-	reader.sees(0, 0, 100, all)
-	copied := *g.widen()
-	copied.Name, copied.Path = tempTablePrefix+"-1", "d/"+tempTablePrefix+"-1"
-	if err := g.e.Create(&copied, nil); err != nil {
-		t.Fatal(err)
-	}
-	var err error
-	if g.r, err = g.e.Open(&copied); err != nil {
-		t.Fatal(err)
-	}
-	x, long := g.begin(disk.RepeatableRead), strings.Repeat("x", 5000)
-	for id := 0; x.Changes() > 0 || id == 0; id++ { // until a part is committed
-		x.insert(id, 0, long)
-	}
-	if n := g.e.store.HistoryLength(); n > 10 {
-		t.Errorf("%d rows are remembered", n)
-	}
-	x.commit()
-}
-
-// TestChangesFarApart checks that a commit is refused if its rows are small but their pages do not fit in memory.
+// TestChangesFarApart checks that a commit succeeds if its rows are small but their pages are too many for one
+// mini-transaction.
 func TestChangesFarApart(t *testing.T) {
 	const count, apart = 600, 6 // rows, and rows per page
 	g := newRig(t)
@@ -154,18 +130,15 @@ func TestChangesFarApart(t *testing.T) {
 		x.insert(id, 0, strings.Repeat("x", 2500))
 	}
 	x.commit()
-	g.e.store.MaxBytes = 1 << 20
+	g.e.store.diffPagesMax = count / apart / 2
 	x = g.begin(disk.RepeatableRead)
 	for id := 0; id < count; id += apart {
 		x.must(x.change(id, 1, "short"))
 	}
-	if err := x.Commit(); !errors.Is(err, disk.ErrTransactionTooLarge) {
-		t.Errorf("%d pages are changed: %v", count/apart, err)
-	}
-	x = g.begin(disk.RepeatableRead)
-	x.must(x.change(0, 2, "one"))
 	x.commit()
-	g.begin(disk.RepeatableRead).sees(0, 0, 0, "0:2:one")
+	for _, id := range []int{0, count - apart} {
+		g.begin(disk.RepeatableRead).sees(0, id, id, fmt.Sprint(id, ":1:short"))
+	}
 }
 
 // TestLongValueGoes checks that deleting an off-page value reads its pages without modifying them.
@@ -186,11 +159,16 @@ func TestLongValueGoes(t *testing.T) {
 	x.insert(1, 1, strings.Repeat("x", 4<<20))
 	x.insert(2, 2, "short")
 	x.commit()
+	x = g.begin(disk.RepeatableRead)
+	if have, err := x.read(0, 1, 1, disk.LockNone); err != nil || have != "1:1:"+strings.Repeat("x", 4<<20) {
+		t.Fatalf("%d bytes, %v", len(have), err)
+	}
+	x.commit()
 	lsn := g.e.store.log.LSN()
 	x = g.begin(disk.RepeatableRead)
 	x.must(x.change(1, -1, ""))
 	x.commit()
-	if logged := g.e.store.log.LSN() - lsn; logged == 0 || logged > 16<<10 { // 0: the commit bypassed the log
+	if logged := g.e.store.log.LSN() - lsn; logged > 16<<10 {
 		t.Errorf("the log has %d bytes of it", logged)
 	}
 }

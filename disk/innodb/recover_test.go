@@ -33,6 +33,7 @@ func reopen(t *testing.T, folder dio.FS, table *disk.Table) (*rig, error) {
 func TestCrashWhileRecovering(t *testing.T) {
 	const count = 250
 	g := newRig(t)
+	g.e.store.stopBackground()
 	table, long := g.widen(), strings.Repeat("x", 5000)
 	for id := range count { // each goes through the log
 		x := g.begin(disk.RepeatableRead)
@@ -161,43 +162,5 @@ func TestRecoverWhereFoldersAre(t *testing.T) {
 	again.begin(disk.RepeatableRead).sees(0, 0, 100, all)
 	if err = errors.Join(again.r.Close(), again.e.Close()); err != nil {
 		t.Error(err)
-	}
-}
-
-// TestReadWhileLargeCommitIsWritten checks that a reader finds all rows while a large commit overwrites pages in
-// place, even if the old pages are not all cached.
-func TestReadWhileLargeCommitIsWritten(t *testing.T) {
-	const count = 10000 // six rows per page: more pages than the smallest pool has
-	g := newRig(t)
-	table := g.widen()
-	x := g.begin(disk.RepeatableRead)
-	for id := range count {
-		x.insert(id, 0, strings.Repeat("x", 2500))
-	}
-	x.commit()
-	x = g.begin(disk.RepeatableRead)
-	for id := 1; id < count; id += 2 { // pages split, which moves unchanged rows
-		x.must(x.change(id, 1, strings.Repeat("x", 5000)))
-	}
-	writes, reads := 0, 0
-	g.onDisk().Before(func(e diotest.Event) error {
-		if e.Call != "write" || e.Name != table.Path+".ibd" {
-			return nil
-		}
-		if writes++; writes%100 == 0 {
-			y := g.begin(disk.RepeatableRead)
-			for id := writes / 100 * 2; id < count; id += 100 { // different rows each time
-				reads++
-				if have, err := y.read(0, id, id, disk.LockNone); err != nil || !strings.HasPrefix(have, fmt.Sprintf("%d:0:x", id)) {
-					t.Errorf("after %d writes row %d is %.20q (%v)", writes, id, have, err)
-				}
-			}
-			y.commit()
-		}
-		return nil
-	})
-	x.commit()
-	if reads == 0 {
-		t.Error("nobody has read")
 	}
 }

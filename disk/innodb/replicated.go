@@ -3,6 +3,8 @@ package innodb
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -59,9 +61,13 @@ func (s *store) commitReplicated(batch []*commitRequest) error {
 
 // checkUnlogged refuses rows that no record describes, except those of the copy that ALTER TABLE fills.
 func (c *commitRequest) checkUnlogged() error {
+	tables := slices.Collect(maps.Values(c.t.spilledTo))
 	for _, row := range c.rows {
-		if t := row.EngineTable().(*tableState).table; !strings.HasPrefix(t.Name, tempTablePrefix) {
-			return fmt.Errorf("%s: %w", t, errBypassesLog)
+		tables = append(tables, row.EngineTable().(*tableState))
+	}
+	for _, l := range tables {
+		if !strings.HasPrefix(l.table.Name, tempTablePrefix) {
+			return fmt.Errorf("%s: %w", l.table, errBypassesLog)
 		}
 	}
 	return nil

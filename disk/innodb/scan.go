@@ -29,8 +29,8 @@ type mvccScan struct {
 	lastBuf    keyCopy   // storage for last
 	skipped    keyCopy   // key of a stored row that was skipped
 	onPage     bool      // the page cursor is on the row returned last
-	pending    *disk.Row // the page cursor's next row
-	unread     bool      // pending has no values yet
+	pending    *disk.Row // the page cursor's next row, which has no values before readStored
+	emitted    bool      // a row has been returned
 	pendingKey [][]byte
 	done       bool
 	failed     error
@@ -42,6 +42,11 @@ type mvccScan struct {
 	run        unchangedRun
 	probe      mvcc.Probe
 	batch      *pageBatch // nil before the first NextBatch
+
+	epoch     uint64  // the table's when the page cursor was positioned
+	resume    keyCopy // the page cursor's lower bound after a refresh
+	readsUndo bool    // in this epoch, stored records may be too new for the view
+	stored    *storedVersion
 }
 
 // Scan reads a table as the transaction sees it.
@@ -97,112 +102,118 @@ func (c *mvccScan) open(r *openTable, pages *disk.Scan) error {
 	t.store.Latch.RLock()
 	defer t.store.Latch.RUnlock()
 	t.OpenView(&c.view, c.lock != disk.LockNone, t.Options.Isolation == disk.ReadUncommitted)
-	if err := c.abortError(); err != nil {
-		return err
-	}
 	under, err := r.Scan(pages)
 	if err != nil {
 		return err
 	}
 	c.pages = under.(*cursor)
 	c.pages.owner, c.done = c, c.lock == disk.LockNone && t.predatesLoad(c.index.state)
+	c.notePages()
 	c.beginUnchanged()
 	return nil
 }
 
-// abortError returns why the scan cannot continue, or nil.
-func (c *mvccScan) abortError() error {
-	if c.t.Ended == nil && c.view.Expired() {
-		return disk.ErrTransactionTooLarge
-	}
-	return c.t.Ended
-}
-
-// hasVersions reports whether the record under the page cursor has versions in memory, which then determine where
-// the row is. Closing the last read view of an old version purges them, so each record is checked only when its turn
-// comes.
-func (c *mvccScan) hasVersions() (bool, error) {
+// isOverridden reports whether versions in memory determine where the row of the pending record is. Closing the last
+// read view of an old version purges them, so each record is checked only when its turn comes.
+func (c *mvccScan) isOverridden() bool {
 	if !c.index.state.HasVersions() {
-		return false, nil
+		return false
 	}
-	if err := c.pages.readKey(); err != nil {
-		return false, err
-	}
-	c.scratch = c.index.rowKey(c.pages.record, c.scratch)
-	return c.index.state.HasChain(c.scratch, &c.probe), nil
+	c.scratch = c.index.rowKey(c.pendingKey, c.scratch)
+	return c.index.state.Overrides(&c.view, c.scratch, &c.probe)
 }
 
 // A candidate is the next row of a cursor.
 type candidate struct {
-	key       [][]byte
-	version   *mvcc.Version // nil: use the stored row
-	versioned bool          // the row has versions in memory
+	key     [][]byte
+	version *mvcc.Version // nil: use the stored row
+	absent  bool          // there is no row to return, but a locking read must wait for the transaction that is adding one
+	gap     bool          // the key is past the end and has no row
 }
 
-var storedCandidate candidate // the stored row, when the table has no versions
-
-// nextCandidate finds the row after the last one returned. It returns nil at the end.
+// nextCandidate finds the row after the last one returned. It returns nil at the end. It may release the latch
+// meanwhile.
 func (c *mvccScan) nextCandidate() (*candidate, error) {
-	l := c.index.state
-	if c.last == nil && c.onPage && (l.HasVersions() || c.lock != disk.LockNone) { // versions and locks need the position as a key
-		if err := c.pages.readKey(); err != nil {
+	for {
+		if err := c.refresh(); err != nil {
 			return nil, err
+		}
+		found, tired, err := c.searchCandidate()
+		if !tired {
+			return found, err
+		}
+		if c.pastEnd(c.skipped.key) {
+			c.found = candidate{key: c.skipped.key, gap: true}
+			return &c.found, nil
+		}
+		if err = c.yield(); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// searchCandidate is nextCandidate without releasing the latch. tired means that it has given up at c.skipped.
+func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
+	plain := !c.index.state.HasVersions() && c.lock == disk.LockNone && !c.readsUndo
+	if c.last == nil && c.onPage && !plain { // versions and locks need the position as a key
+		if err := c.pages.readKey(); err != nil {
+			return nil, false, err
 		}
 		c.savePosition(c.pages.record)
 	}
-	passed := false // whether c.skipped is set: no version up to that key is visible
-	for {
+	for skips := range skipsPerLatch {
 		if c.pending == nil && !c.pages.done {
-			row, err := c.pages.Next()
-			if err != nil {
-				return nil, err
+			if c.pending, err = c.pages.Next(); err != nil {
+				return nil, false, err
 			}
-			c.pending, c.onPage = row, false
+			c.onPage = false
 		}
-		if !l.HasVersions() && c.lock == disk.LockNone {
-			if c.pending == nil {
-				return nil, nil
+		if plain && c.pending != nil {
+			c.pendingKey = nil
+			if found, err = c.readStored(); found != nil || err != nil {
+				return found, false, err
 			}
-			return &storedCandidate, c.readPending()
 		}
 		if c.pending != nil {
 			if err := c.pages.readKey(); err != nil {
-				return nil, err
+				return nil, false, err
 			}
 			c.pendingKey = c.pages.record
 		}
-		if found := c.nextVersioned(passed); found != nil {
-			return found, nil
+		if !plain {
+			if found, err = c.mergeCandidate(skips > 0); found != nil || err != nil {
+				return found, false, err
+			}
 		}
 		if c.pending == nil {
-			return nil, nil
+			return nil, false, nil
 		}
-		changed, err := c.hasVersions()
-		if err != nil {
-			return nil, err
-		}
-		if changed { // in this view the row is moved, deleted or not yet inserted; many such rows may follow
-			c.skipped.set(c.pendingKey)
-			c.pending, passed = nil, true
-			continue
-		}
-		c.found = candidate{key: c.pendingKey}
-		return &c.found, c.readPending()
+		c.skipped.set(c.pendingKey) // in this view the row is moved, deleted or not yet inserted
+		c.pending = nil
 	}
+	return nil, true, nil
 }
 
-// readPending reads a row that had versions when the cursor reached it but has none now.
-func (c *mvccScan) readPending() error {
-	if !c.unread {
-		return nil
+// mergeCandidate returns the first row up to the pending record, from memory or from the pages. With passed, the search
+// starts after c.skipped.
+func (c *mvccScan) mergeCandidate(passed bool) (found *candidate, err error) {
+	key, v := c.nextVersioned(passed)
+	storedCounts := c.pending != nil && (key == nil || v == nil && c.index.compareKeys(key, c.pendingKey) == 0)
+	if storedCounts && !c.isOverridden() {
+		found, err = c.readStored()
 	}
-	c.unread = false
-	return c.pages.read()
+	if found == nil && err == nil && key != nil {
+		c.found = candidate{key: key, version: v, absent: v == nil}
+		return &c.found, nil
+	}
+	return found, err
 }
 
-// nextVersioned returns the next row if it is one with versions in memory. With passed, the search starts after
-// c.skipped.
-func (c *mvccScan) nextVersioned(passed bool) *candidate {
+// nextVersioned returns the next row if it is one with versions in memory; see mvcc.Index.NextVisible.
+func (c *mvccScan) nextVersioned(passed bool) (key [][]byte, v *mvcc.Version) {
+	if !c.index.state.HasVersions() {
+		return nil, nil
+	}
 	from, open := c.last, true
 	switch {
 	case passed:
@@ -214,11 +225,7 @@ func (c *mvccScan) nextVersioned(passed bool) *candidate {
 	if c.pending != nil {
 		until = c.pendingKey
 	}
-	if key, v := c.index.NextVisible(&c.view, from, open, until, &c.probe); key != nil {
-		c.found = candidate{key, v, true}
-		return &c.found
-	}
-	return nil
+	return c.index.NextVisible(&c.view, from, open, until, &c.probe)
 }
 
 // A keyCopy is an index key that owns its memory.
@@ -240,7 +247,7 @@ func (c *mvccScan) Next() (*disk.Row, error) {
 	if c.done || c.failed != nil {
 		return nil, c.failed
 	}
-	if c.run.open && !c.view.Expired() {
+	if c.run.open {
 		if row := c.nextUnchanged(); row != nil || c.done {
 			return row, nil
 		}
@@ -254,7 +261,7 @@ func (c *mvccScan) Next() (*disk.Row, error) {
 	}
 	latch.RLock()
 	defer latch.RUnlock()
-	if err := c.abortError(); err != nil {
+	if err := c.t.Ended; err != nil {
 		return c.finish(nil, err)
 	}
 	found, err := c.nextCandidate()
@@ -284,7 +291,7 @@ func (c *mvccScan) pastEnd(key [][]byte) bool {
 
 // emit makes a candidate the current row.
 func (c *mvccScan) emit(found *candidate) *disk.Row {
-	if found.version == nil {
+	if c.emitted = true; found.version == nil {
 		row := c.pending
 		c.pending, c.last, c.onPage = nil, nil, true
 		return row
@@ -304,7 +311,7 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 	exclusive := c.lock != disk.LockShared
 	insists := c.skipSemiConsistent()
 	for {
-		if err := c.abortError(); err != nil || c.uniqueLookup && (c.last != nil || c.onPage) {
+		if err := t.Ended; err != nil || c.uniqueLookup && c.emitted {
 			return nil, err
 		}
 		found, err := c.nextCandidate()
@@ -312,7 +319,7 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 			return nil, err
 		}
 		end := found == nil || c.pastEnd(found.key)
-		if found == nil || end && c.equality {
+		if found == nil || end && (c.equality || found.gap) {
 			return nil, c.lockLastGap(found)
 		}
 		rowKey := found.key
@@ -337,6 +344,9 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 		}
 		if !now {
 			continue
+		}
+		if found.absent {
+			return nil, c.pages.pageError(o.root, ErrCorruptIndex) // its writer could not be found
 		}
 		if err = c.lockNextKey(found.key, exclusive); err != nil {
 			return nil, err
@@ -364,11 +374,11 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 func (c *mvccScan) readSemiConsistent(found *candidate) *disk.Row {
 	c.semiConsistentKey = mvcc.Clone(found.key)
 	switch {
-	case !found.versioned:
-		c.row = *c.pending
-	case found.version == nil:
+	case found.absent:
 		c.skipSemiConsistent()
 		return nil
+	case found.version == nil:
+		c.row = *c.pending
 	default:
 		c.row = disk.Row{Form: disk.FormIndex, Values: found.version.Values}
 	}
@@ -422,7 +432,7 @@ func (c *mvccScan) lockNextKey(key [][]byte, exclusive bool) error {
 
 // beginRangeLock starts a range lock after the row that precedes the scan's first.
 func (c *mvccScan) beginRangeLock() error {
-	if c.rangeLock != nil {
+	if c.rangeLock != nil && !c.rangeLock.Merged() {
 		return nil
 	}
 	from, err := c.index.gapStart(c.low, c.lowOpen)

@@ -13,12 +13,15 @@ func (c *mvccScan) Seek(low, high [][]byte) (ok bool, err error) {
 	}
 	c.low, c.high = c.index.truncateBound(c.index.state.table, low), c.index.truncateBound(c.index.state.table, high)
 	c.lowOpen, c.highOpen = false, false
-	c.pending, c.pendingKey, c.last, c.onPage, c.unread, c.done, c.failed = nil, nil, nil, false, false, false, nil
+	c.pending, c.pendingKey, c.last, c.onPage, c.done, c.failed = nil, nil, nil, false, false, nil
 	latch := &c.t.store.Latch
 	latch.RLock()
 	defer latch.RUnlock()
-	if err := c.abortError(); err != nil {
+	if err := c.t.Ended; err != nil {
 		return false, err
+	}
+	if c.epoch != c.index.state.Epoch() {
+		c.dropPages()
 	}
 	if err := c.pages.seekAgain(c.low, c.high); err != nil {
 		c.run.open = false

@@ -1,8 +1,8 @@
 package innodb
 
 import (
-	"bytes"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/redo"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
 // A store writes redo at commit and flushes dirty pages later through the doublewrite buffer, from which recovery
@@ -21,20 +22,25 @@ import (
 type store struct {
 	engine       *Engine
 	log          *redo.Log
-	writing      sync.Mutex // held while pages are changed: by a group commit or by DDL
-	dirty        map[tablespace.PageID]*buffer.Page
+	writing      sync.Mutex // held during a mini-transaction: a group commit, a slice of longer work, or DDL
+	cleaner      cleaner
 	nextTrxID    uint64 // the next transaction ID
 	trxIDLimit   uint64 // lower transaction IDs are covered by the system tablespace
 	rowIDLimit   uint64 // lower row IDs are covered by the dictionary
 	doublewrite  uint32 // first page of the doublewrite buffer
-	groupMax     int    // largest commit, in bytes, that goes through the redo log
+	groupMax     int    // the most redo of a mini-transaction, in bytes
 	diffPagesMax int    // pages per commit that are logged as differences
 	group        redo.Group
 	spareMtr     *mtr  // the last mini-transaction, whose memory the next one uses
 	fatal        error // a durable commit could not be applied: no more writes
 
-	dirtyCount   atomic.Int64  // len(dirty), for Stats
-	publishedLSN atomic.Uint64 // the end of the last commit's redo, likewise
+	rollbackSegment      uint32 // its page
+	history              undoHistory
+	recovered            []undo.Logs // transactions that Open has yet to roll back
+	keepsChangesInMemory bool        // see spillIfLarge
+
+	undoLogs     atomic.Int64  // len(history.logs), for Stats
+	publishedLSN atomic.Uint64 // the pages of all groups before it are in the buffer pool
 	publishing   atomic.Uint64 // odd while a commit replaces pages: a sequence lock for readers without the latch
 
 	queue     commitQueue
@@ -57,7 +63,9 @@ const (
 func alignUp(n, unit uint64) uint64 { return (n + unit - 1) / unit * unit }
 
 func openStore(e *Engine, folder dio.FS) (*store, error) {
-	s := &store{engine: e, dirty: map[tablespace.PageID]*buffer.Page{}, Store: mvcc.NewStore(), groupMax: redo.GroupMax, diffPagesMax: e.pool.Pages() / 8}
+	s := &store{engine: e, Store: mvcc.NewStore(), diffPagesMax: min(e.pool.Pages()/8, batchPagesMax)}
+	s.cleaner.pages, s.cleaner.job = map[tablespace.PageID]*buffer.Page{}, s.clean
+	s.history.purger.job, s.WakePurge = s.purgeInBackground, s.history.purger.wake
 	p, err := e.system.Get(tablespace.TrxSystemPage)
 	if err != nil {
 		return nil, err
@@ -74,21 +82,30 @@ func openStore(e *Engine, folder dio.FS) (*store, error) {
 	}
 	s.nextRowID = alignUp(page.ParseDictionary(p.Data).RowID, rowMargin) + rowMargin
 	p.Release()
-	if s.log, err = redo.Open(folder); err == nil {
-		if err = s.log.Replay(func(*redo.Record) error { return errChanged }); err != nil { // recovery has already emptied the log
-			err = errors.Join(err, s.log.Close())
-		}
+	found, err := undo.Recover(e.system)
+	if err != nil {
+		return nil, err
 	}
-	return s, err
+	s.rollbackSegment, s.recovered = found.Rollback, found.Active
+	s.addToHistory(&batchUndo{committed: found.History}, 0) // the end of the first transaction starts the purge
+	s.SetIDLimit(s.nextTrxID)
+	if s.log, err = redo.Open(folder); err != nil {
+		return nil, err
+	}
+	if err = s.log.Replay(func(*redo.Record) error { return errChanged }); err != nil { // recovery has already emptied the log
+		return nil, errors.Join(err, s.log.Close())
+	}
+	s.groupMax, s.cleaner.checkpoint = int(min(redo.GroupMax, s.log.Usable()/2)), s.log.LSN()
+	s.publishedLSN.Store(s.log.LSN())
+	return s, nil
 }
 
 var errChanged = errors.New("BUG: innodb: the log has changed since it was recovered")
 
 var errNoDoublewrite = errors.New("the shared space has no room for copies of pages")
 
-// commitPages makes modified pages durable and publishes them. It calls shown before any reader can see them. With
-// later, the redo log is synced only a moment afterwards.
-func (s *store) commitPages(drafts map[tablespace.PageID]*tablespace.PageCopy, later bool, shown func()) (err error) {
+// commitPages logs a mini-transaction's pages and publishes them. It calls shown before any reader can see them.
+func (s *store) commitPages(w *mtr, shown func()) (err error) {
 	if s.fatal != nil {
 		return s.fatal
 	}
@@ -97,132 +114,133 @@ func (s *store) commitPages(drafts map[tablespace.PageID]*tablespace.PageCopy, l
 			s.fatal = err
 		}
 	}()
-	places := make([]tablespace.PageID, 0, len(drafts))
-	for at, d := range drafts {
-		if d.Fresh || !bytes.Equal(d.Before.Data, d.Data) {
-			places = append(places, at)
+	places, fits := w.encode(true)
+	if !fits {
+		if places, fits = w.encode(false); !fits {
+			return redo.ErrGroupTooLarge
+		}
+		if err = s.logAhead(w); err != nil {
+			return err
 		}
 	}
-	slices.SortFunc(places, tablespace.ComparePageIDs)
-	g := &s.group
-	g.Reset(later)
-	for _, at := range places {
-		if d := drafts[at]; d.Fresh {
-			g.InitPage(at.Space.ID, at.No, d.Data)
-		} else {
-			g.Diff(at.Space.ID, at.No, d.Before.Data, d.Data)
-		}
-		if g.Len() >= s.groupMax {
-			break
-		}
+	end, err := s.appendRedo(&s.group)
+	switch {
+	case err != nil || w.unsynced:
+	case w.delayedSync:
+		s.log.SyncSoon()
+	default:
+		err = s.log.SyncTo(end)
 	}
-	show := func(end uint64, dirty bool) error { // the latch is held
-		err := s.publishPages(places, drafts, end, dirty)
-		if err == nil {
-			shown()
-		}
-		return err
-	}
-	if g.Len() >= s.groupMax {
-		return s.commitLarge(places, drafts, func(end uint64) error { return show(end, false) })
-	}
-	end, err := s.appendRedo(g)
 	if err != nil {
 		return err
+	}
+	if s.needsCleaning() {
+		defer s.cleaner.wake()
 	}
 	s.Latch.Lock()
 	defer s.Latch.Unlock()
 	s.publishing.Add(1)
 	defer s.publishing.Add(1)
-	return show(end, true)
+	if err = s.publishPages(places, w.Copies, end); err == nil {
+		s.SetIDLimit(s.nextTrxID)
+		shown()
+	}
+	return err
 }
 
-// appendRedo appends a group to the redo log, after a checkpoint if the log is full.
+// encode fills store.group with the changes of the pages, with or without the unlinked ones, and lists those pages.
+// fits is false if the group would be too large.
+func (w *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
+	g := &w.store.group
+	g.Reset()
+	places = w.places[:0]
+	for at, d := range w.Copies {
+		if unlinked || !d.Unlinked {
+			places = append(places, at)
+		}
+	}
+	slices.SortFunc(places, tablespace.ComparePageIDs)
+	changed := places[:0]
+	for _, at := range places {
+		before := g.Len()
+		if d := w.Copies[at]; d.Fresh {
+			g.InitPage(at.Space.ID, at.No, d.Data)
+		} else {
+			g.Diff(at.Space.ID, at.No, d.Before.Data, d.Data)
+		}
+		if g.Len() >= w.store.groupMax {
+			return nil, false
+		}
+		if g.Len() > before {
+			changed = append(changed, at)
+		}
+	}
+	w.places = changed
+	return changed, true
+}
+
+// logAhead logs the pages of long values, each in a group of its own, when they do not fit in that of their
+// mini-transaction. They are free pages until that group is logged, so a crash in between changes nothing.
+func (s *store) logAhead(w *mtr) error {
+	var g redo.Group
+	for _, at := range slices.SortedFunc(maps.Keys(w.Copies), tablespace.ComparePageIDs) {
+		if !w.Copies[at].Unlinked {
+			continue
+		}
+		g.Reset()
+		g.InitPage(at.Space.ID, at.No, w.Copies[at].Data)
+		end, err := s.appendRedo(&g)
+		if err == nil {
+			err = s.publishPages([]tablespace.PageID{at}, w.Copies, end)
+		}
+		if err == nil {
+			err = s.cleanWhile(s.hasTooManyDirtyPages)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *store) hasTooManyDirtyPages() bool { return s.cleaner.pinned.Load() >= int64(s.dirtyMax()) }
+
+// appendRedo appends a group to the redo log, after making room if the page cleaner has fallen behind.
 func (s *store) appendRedo(g *redo.Group) (end uint64, err error) {
 	if g.Empty() {
 		return s.log.LSN(), nil
 	}
-	end, err = s.log.Append(g)
-	if errors.Is(err, redo.ErrLogFull) {
-		if err = s.checkpoint(); err == nil {
-			end, err = s.log.Append(g)
-		}
+	if end, err = s.log.Append(g); !errors.Is(err, redo.ErrLogFull) {
+		return end, err
 	}
-	return end, err
+	if err = s.cleanWhile(func() bool { return !s.log.HasRoom(g) }); err != nil {
+		return 0, err
+	}
+	return s.log.Append(g)
 }
 
-// publishPages replaces the old pages in the buffer pool. dirty means that they still have to be flushed. The latch
-// is held.
-func (s *store) publishPages(places []tablespace.PageID, drafts map[tablespace.PageID]*tablespace.PageCopy, end uint64, dirty bool) error {
-	s.publishedLSN.Store(end)
+// publishPages replaces the old pages in the buffer pool, and passes the new ones to the page cleaner.
+func (s *store) publishPages(places []tablespace.PageID, drafts map[tablespace.PageID]*tablespace.PageCopy, end uint64) error {
+	start := s.publishedLSN.Load()
 	for _, at := range places {
 		d := drafts[at]
-		if dirty { // otherwise the page already has its LSN, and readers may be using it
-			page.SetLSN(d.Data, end)
-		}
+		page.SetLSN(d.Data, end)
 		p, err := at.Space.Replace(at.No, d.Data)
-		if errors.Is(err, buffer.ErrFull) { // flush without a checkpoint: only the log has the rest of this commit
-			if err = s.flushDirtyPages(); err == nil {
+		for progress := true; progress && errors.Is(err, buffer.ErrFull); {
+			if progress, err = s.flushOldest(); err == nil {
 				p, err = at.Space.Replace(at.No, d.Data)
 			}
 		}
 		if err != nil { // the commit is in the log, and recovery will apply it
 			return errors.Join(errNeedsRecovery, err)
 		}
-		if !dirty {
-			p.Release()
-			continue
-		}
-		if old := s.dirty[at]; old != nil {
-			old.Release()
-		}
-		s.dirty[at] = p
-		s.dirtyCount.Store(int64(len(s.dirty)))
+		s.cleaner.add(at, p, start)
 	}
+	s.publishedLSN.Store(end)
 	return nil
 }
 
 var errNeedsRecovery = errors.New("what was committed is in the log only: the server has to be started anew")
-
-// checkpoint flushes all dirty pages and writes a checkpoint, which frees the redo log before it.
-func (s *store) checkpoint() error {
-	if err := s.flushDirtyPages(); err != nil {
-		return err
-	}
-	return s.log.Checkpoint()
-}
-
-func (s *store) flushDirtyPages() error {
-	err := s.log.Sync()
-	places := make([]tablespace.PageID, 0, len(s.dirty))
-	for at := range s.dirty {
-		places = append(places, at)
-	}
-	slices.SortFunc(places, tablespace.ComparePageIDs)
-	for _, some := range slices.Collect(slices.Chunk(places, page.DoublewritePages)) {
-		if err == nil {
-			err = s.flushPages(some)
-		}
-	}
-	return err
-}
-
-// flushPages writes one batch of dirty pages through the doublewrite buffer.
-func (s *store) flushPages(places []tablespace.PageID) error {
-	pages := make([]tablespace.Page, len(places))
-	for i, at := range places {
-		pages[i] = tablespace.Page{Files: at.Space.Files, No: at.No, Data: s.dirty[at].Data}
-	}
-	if err := tablespace.Doublewrite(s.engine.system.Files, s.doublewrite, pages); err != nil {
-		return err
-	}
-	for _, at := range places {
-		s.dirty[at].Release()
-		delete(s.dirty, at)
-		s.dirtyCount.Store(int64(len(s.dirty)))
-	}
-	return nil
-}
 
 // Failed returns the error that prevents all changes until a restart, or nil. Only recovery can determine whether
 // the last DDL statement committed.
@@ -235,9 +253,16 @@ func (e *Engine) Failed() error {
 	return errors.Join(e.store.fatal, e.store.log.Failed())
 }
 
+// stopBackground ends purging and page cleaning in the background.
+func (s *store) stopBackground() {
+	s.history.purger.stop()
+	s.cleaner.stop()
+}
+
 // close performs a clean shutdown: all pages are flushed, and the redo log and the system tablespace record the same
 // LSN.
 func (s *store) close() error {
+	s.stopBackground()
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	if s.fatal != nil { // no checkpoint, or recovery would miss the last commit

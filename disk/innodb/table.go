@@ -17,6 +17,7 @@ import (
 type openTable struct {
 	engine      *Engine
 	table       *disk.Table
+	id          uint64 // in the dictionary; 0: it is not there
 	file        string
 	space       *tablespace.Space
 	ownsFile    bool // the table has its own .ibd file
@@ -56,6 +57,7 @@ func (r *openTable) open(entry *tableEntry) error {
 		r.canWrite = func() error { return fmt.Errorf("%s: %w: %w", r.table, errCopied, disk.ErrReadOnly) }
 		return r.findRoots()
 	}
+	r.id = entry.id
 	for _, x := range append([]*index{r.clustered}, r.indexes...) {
 		if x == nil {
 			continue

@@ -11,16 +11,19 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// A tableState is a table's in-memory state in addition to its pages, which hold only committed rows: uncommitted
-// changes, old versions for read views, and locks. The store's latch guards it.
+// A tableState is a table's in-memory state in addition to its pages: recent changes, old versions for read views, and
+// locks. The store's latch guards it.
 type tableState struct {
 	*openTable
 	mvcc.TableVersions
 	builds
-	indexStates []*indexState // the clustered index first
-	counter     autoIncrement
-	dropped     bool        // its rows are gone; guarded by store.writing
-	evicted     atomic.Bool // no longer the engine's: a foreign key lookup must get a new state
+	indexStates   []*indexState // the clustered index first
+	fieldOf       []int         // by column: the field of the clustered index with its whole value
+	indexedFields []int         // those of the columns that are in an index
+	probe         storedVersion // for lookups under the exclusive latch
+	counter       autoIncrement
+	dropped       bool        // its rows are gone; guarded by store.writing
+	evicted       atomic.Bool // no longer the engine's: a foreign key lookup must get a new state
 }
 
 // An indexState is an index together with its row versions and locks.
@@ -42,6 +45,15 @@ func newTableState(r *openTable) *tableState {
 			l.addIndex(x, i)
 		}
 	}
+	l.StoredWriter, l.fieldOf = l.storedWriter, make([]int, len(r.table.Columns))
+	for i, f := range r.clustered.fields {
+		if f.prefix == 0 && f.column >= 0 {
+			l.fieldOf[f.column] = i
+		}
+		if f.prefix == 0 && slices.ContainsFunc(l.indexStates, func(o *indexState) bool { return o.hasKeyColumn(f.column) }) {
+			l.indexedFields = append(l.indexedFields, i)
+		}
+	}
 	return l
 }
 
@@ -56,6 +68,11 @@ func (l *tableState) addIndex(x *index, number int) {
 	}
 	o.Index = l.TableVersions.AddIndex(distinct, x.compareKeys, func(values, row [][]byte) [][]byte { return x.keyOf(l.table, l.makeRow(values, row)) })
 	l.indexStates = append(l.indexStates, o)
+}
+
+// hasKeyColumn reports whether the index's key has a column or a prefix of it.
+func (x *index) hasKeyColumn(column int) bool {
+	return slices.ContainsFunc(x.fields[:x.keyFieldCount], func(f field) bool { return f.column == column })
 }
 
 // clusteredPositions returns the positions of the clustered key's fields in this index's key.
@@ -147,14 +164,16 @@ func (l *tableState) parseRowID(id []byte) ([][]byte, error) {
 	return key, nil
 }
 
-// findStored returns the key of a stored row that begins with prefix and has no versions in memory, or nil.
-func (o *indexState) findStored(prefix [][]byte) ([][]byte, error) {
+// findStored returns the key of a stored row that begins with prefix and has no newer version in memory, or nil. It also
+// returns an entry that a transaction other than of is removing.
+func (o *indexState) findStored(of *mvcc.Trx, prefix [][]byte) ([][]byte, error) {
 	t := btree{o.index, o.state.space}
 	scratch := make([][]byte, t.keyFieldCount)
 	p, err := t.seek(prefix, scratch)
 	for err == nil {
-		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, func() bool {
-			return o.state.Chain(o.rowKey(scratch, nil)) != nil
+		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, func(deleted bool) bool {
+			c := o.state.Chain(o.rowKey(scratch, nil))
+			return (deleted || c != nil && !c.Newest().InPages()) && o.StoredHolder(of, scratch) == nil
 		})
 		var key [][]byte
 		if found {

@@ -1,16 +1,19 @@
 package innodb
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
-// A Transaction keeps its changes in memory as row versions until Commit writes them to the pages.
+// A Transaction keeps its changes in memory as row versions until Commit writes them to the pages. A large one
+// spills: it writes them earlier, with undo records.
 type Transaction struct {
 	mvcc.Trx
 	engine          *Engine
@@ -21,6 +24,9 @@ type Transaction struct {
 
 	load         *Load         // has built pages that the commit makes reachable; nil: none
 	adoptedLoads []*tableState // see predatesLoad
+
+	logs      undo.Logs              // if it has spilled
+	spilledTo map[uint64]*tableState // by table ID
 }
 
 var errEnded = fmt.Errorf("the transaction has ended")
@@ -97,24 +103,9 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 	at := t.Savepoint()
 	if err = t.insert(l, row); err == nil {
 		l.noteChange(nil, row.values, row.id)
-		err = t.undoOnError(at, t.checkReferences(l, nil, row.values))
-	}
-	if err == nil && t.ChangeBytes() > t.store.partialCommitSize() && strings.HasPrefix(l.table.Name, tempTablePrefix) {
-		err = t.store.groupCommit(&commitRequest{t: t, partial: true})
+		err = t.finishChange(l, at, t.checkReferences(l, nil, row.values))
 	}
 	return err
-}
-
-// partialCommitBytes is the amount of changes after which the rows of an ALTER TABLE copy are committed early. No
-// other session sees that table, and it is dropped after an error.
-const partialCommitBytes = 16 << 20
-
-// partialCommitSize is partialCommitBytes, or less where memory is short.
-func (s *store) partialCommitSize() int64 {
-	if s.MaxBytes > 0 {
-		return min(partialCommitBytes, s.MaxBytes/4)
-	}
-	return partialCommitBytes
 }
 
 // InsertForReplace is Insert for a caller that will change the row that has the same key.
@@ -134,12 +125,16 @@ func (t *Transaction) insert(l *tableState, row *rowImage) error {
 	return t.addVersion(l, row, nil)
 }
 
-// undoOnError rolls back to a savepoint if err is not nil, and returns err.
-func (t *Transaction) undoOnError(to disk.Savepoint, err error) error {
-	if err != nil && t.Ended == nil {
-		t.Undo(to)
+// finishChange ends the change of a row that began at a savepoint and has resulted in err. It rolls the change back if
+// that or the spill is an error.
+func (t *Transaction) finishChange(l *tableState, began disk.Savepoint, err error) error {
+	if err == nil {
+		err = t.spillIfLarge(l)
 	}
-	return err
+	if err != nil {
+		return cmp.Or(t.Undo(began), err)
+	}
+	return nil
 }
 
 // paddings holds buffers for the padded CHAR values of a row.
@@ -174,9 +169,12 @@ func (t *Transaction) addVersion(l *tableState, row *rowImage, old *mvcc.Version
 		keys[i] = o.keyOf(l.table, row)
 	}
 	order, taken, err := t.InsertVersion(&l.TableVersions, &mvcc.Insertion{Values: row.values, Keys: keys, Old: old, Replacing: t.replacing,
-		FindStored:    func(order int, prefix [][]byte) ([][]byte, error) { return l.indexStates[order].findStored(prefix) },
+		FindStored: func(order int, prefix [][]byte) ([][]byte, error) {
+			return l.indexStates[order].findStored(&t.Trx, prefix)
+		},
 		LockDuplicate: func(order int, key [][]byte) error { return t.lockDuplicate(l.indexStates[order], key) }})
 	if taken {
+		t.CompactLocks()
 		err = &disk.DuplicateError{Index: l.indexStates[order].number}
 	}
 	return err
@@ -215,7 +213,7 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 		if err = t.checkReferences(l, old, now.values); err == nil {
 			err = t.cascade(l, old, now.values)
 		}
-		err = t.undoOnError(at, err)
+		err = t.finishChange(l, at, err)
 	}
 	return err
 }
@@ -260,7 +258,7 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 	at := t.Savepoint()
 	if err = t.remove(l, row); err == nil {
 		l.noteRowChange(row, nil)
-		err = t.undoOnError(at, t.cascade(l, row.Values, nil))
+		err = t.finishChange(l, at, t.cascade(l, row.Values, nil))
 	}
 	return err
 }
@@ -295,14 +293,21 @@ func (t *Transaction) lockForWrite(l *tableState, row *disk.Row) (*mvcc.VersionC
 		}
 	}
 	t.LockRecord(rows, key, true)
-	c := l.Chain(key)
-	if c == nil {
-		c = l.TableVersions.NewChain(key, mvcc.Clone(row.Values))
+	c, values := l.Chain(key), [][]byte(nil)
+	switch {
+	case c != nil && !c.Newest().InPages():
+		values = c.Newest().Values
+	case t.store.MayNeedUndo(&l.TableVersions): // the row may have changed since it was read, and no version shows it
+		if values, err = l.storedValues(key); err != nil {
+			return nil, err
+		}
+	default:
+		values = mvcc.Clone(row.Values)
 	}
-	if c.Newest().Values == nil {
+	if values == nil {
 		return nil, fmt.Errorf("%s: %w", l.table, disk.ErrNoRow)
 	}
-	return c, nil
+	return l.Track(c, key, values), nil
 }
 
 // Savepoint returns the transaction's current position.
@@ -310,27 +315,33 @@ func (t *Transaction) Savepoint() disk.Savepoint { return disk.Savepoint(t.Chang
 
 // Undo rolls back to a savepoint. Locks are kept.
 func (t *Transaction) Undo(to disk.Savepoint) error {
-	if t.store != nil && t.Changes() > int(to) {
-		t.store.Latch.Lock()
-		t.Trx.Undo(int(to))
-		t.store.Latch.Unlock()
-	}
-	return nil
-}
-
-// Rollback discards the changes.
-func (t *Transaction) Rollback() error {
-	if t.discardLoad(); t.Ended != nil {
-		return nil
-	}
-	if t.store == nil {
-		t.Ended = errEnded
+	if t.store == nil || t.Ended != nil || t.Changes() <= int(to) {
 		return nil
 	}
 	t.store.Latch.Lock()
-	defer t.store.Latch.Unlock()
-	t.End(errEnded)
-	return nil
+	t.Trx.Undo(int(to))
+	t.store.Latch.Unlock()
+	if t.Spilled() <= int(to) {
+		return nil
+	}
+	return t.undoSpilled(int(to))
+}
+
+// Rollback discards the changes. It must also be called for a transaction that an error has ended.
+func (t *Transaction) Rollback() error {
+	switch t.discardLoad(); {
+	case t.Ended != nil:
+	case t.store == nil:
+		t.Ended = errEnded
+	default:
+		t.store.Latch.Lock()
+		t.End(errEnded)
+		t.store.Latch.Unlock()
+	}
+	if t.ID == 0 {
+		return nil
+	}
+	return t.undoSpilled(0)
 }
 
 // Commit makes the changes durable and visible to other transactions.
@@ -339,9 +350,9 @@ func (t *Transaction) Commit() error {
 	case t.Ended == errEnded:
 		return nil
 	case t.Ended != nil:
-		return t.Ended
+		return errors.Join(t.Ended, t.Rollback())
 	case t.Changes() == 0:
 		return t.Rollback()
 	}
-	return t.store.groupCommit(&commitRequest{t: t})
+	return t.commit(nil, nil)
 }

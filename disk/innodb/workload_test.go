@@ -51,9 +51,10 @@ type workload struct {
 	tables      []*disk.Table
 	e           *Engine
 	open        map[string]disk.OpenTable
-	after, next world   // the acknowledged state, and the state after the change in progress
-	later       bool    // commits do not wait for the disk
-	past        []world // acknowledged states that may not be durable
+	after, next world        // the acknowledged state, and the state after the change in progress
+	later       bool         // commits do not wait for the disk
+	past        []world      // acknowledged states that may not be durable
+	reader      *Transaction // has an old snapshot, so that commits write undo records
 	serial      int
 	defines     bool // the change in progress is DDL
 }
@@ -64,15 +65,9 @@ func newWorkload(t testing.TB, seed uint64) *workload {
 	w := &workload{t: t, r: rand.New(rand.NewPCG(seed, 1)), disk: diotest.New(), tables: shapes(t), open: map[string]disk.OpenTable{}, after: world{}, next: world{}}
 	err := errors.Join(Bootstrap(w.disk, LogSize{}), w.disk.MakeFolder("d"))
 	for _, table := range w.tables {
-		definition, failed := frm.Append(nil, table)
-		f, missing := w.disk.Open(table.Path+".frm", dio.Create)
-		if err = errors.Join(err, failed, missing); err != nil {
-			t.Fatal(err)
-		}
-		_, failed = f.WriteAt(definition, 0)
-		err = errors.Join(failed, f.Sync(), f.Close())
+		err = errors.Join(err, writeDefinition(w.disk, table))
 	}
-	if err = errors.Join(err, w.disk.SyncFolder("d"), w.disk.SyncFolder("."), w.start()); err != nil {
+	if err = errors.Join(err, w.start()); err != nil {
 		t.Fatal(err)
 	}
 	tag := disk.ForeignKey{Columns: []string{"item"}, Schema: "d", Table: "items", References: []string{"id"}, OnDelete: "CASCADE"}
@@ -82,13 +77,32 @@ func newWorkload(t testing.TB, seed uint64) *workload {
 	return w
 }
 
+// writeDefinition durably writes a table's .frm file.
+func writeDefinition(folder dio.FS, table *disk.Table) error {
+	stored := *table
+	stored.Version = 50509
+	definition, err := frm.Append(nil, &stored)
+	f, missing := folder.Open(table.Path+".frm", dio.Create)
+	if err != nil || missing != nil {
+		return errors.Join(err, missing)
+	}
+	_, err = f.WriteAt(definition, 0)
+	return errors.Join(err, f.Sync(), f.Close(), folder.SyncFolder("d"), folder.SyncFolder("."))
+}
+
 func (w *workload) start() (err error) {
 	if w.e, err = Open(w.disk, buffer.New(0), Options{Write: true}); err == nil {
-		w.e.store.groupMax = 30000 // some commits are too large for the log
-		w.e.store.diffPagesMax = 4 // others change more pages than are logged as differences
+		s := w.e.store
+		s.stopBackground()
+		s.groupMax = 100000                       // a slice has few pages
+		s.diffPagesMax = 7                        // some commits change too many pages
+		s.SpillBytes, s.HistoryBytes = 3000, 4000 // a few rows
+		w.reader = nil
 	}
 	return err
 }
+
+func (s *store) purgeAll() error { return s.purge(func() bool { return false }) }
 
 // rows opens a table, which stays open until a definition changes.
 func (w *workload) rows(at int) (disk.OpenTable, error) {
@@ -114,10 +128,18 @@ func (w *workload) closeTables() (err error) {
 // run executes a number of steps, and stops at a disk error.
 func (w *workload) run(steps int) (err error) {
 	for i := 0; i < steps && err == nil; i++ {
-		switch n := w.r.IntN(20); {
+		switch n := w.r.IntN(26); {
 		case n == 0:
 			err = w.define()
-		case n < 4:
+		case n == 1 && w.reader != nil:
+			err, w.reader = w.reader.Rollback(), nil
+		case n < 3 && w.reader == nil:
+			w.reader, err = w.e.Begin(disk.TransactionOptions{Isolation: disk.RepeatableRead, Snapshot: true})
+		case n < 5:
+			err = w.e.store.purgeAll()
+		case n < 7:
+			err = w.flushSome()
+		case n < 9:
 			w.e.store.writing.Lock()
 			err = w.e.store.checkpoint()
 			w.e.store.writing.Unlock()
@@ -128,6 +150,16 @@ func (w *workload) run(steps int) (err error) {
 			err = w.transact()
 		}
 	}
+	return err
+}
+
+// flushSome writes the older half of the dirty pages, with a fuzzy checkpoint.
+func (w *workload) flushSome() error {
+	c := &w.e.store.cleaner
+	if len(c.taken) == 0 {
+		c.take(len(c.queue) / 2)
+	}
+	_, err := w.e.store.flushOldest()
 	return err
 }
 

@@ -9,7 +9,7 @@ func (t *Trx) SnapshotPredates(seq uint64) bool { return t.view != nil && t.view
 // LockWholeTable locks a table and all its gaps exclusively, if no other transaction has a lock in it and the only
 // versions are rows that this one has inserted. It never waits. The latch is held.
 func (t *Trx) LockWholeTable(r *TableVersions) bool {
-	if r.changed.Load() != int64(len(t.changes)) || r.pending.Load() != int64(len(t.changes)) || !r.eachTableConflict(tableLock{t, true, true}, stopAtFirst) {
+	if t.ID != 0 || r.changed.Load() != int64(len(t.changes)) || r.pending.Load() != int64(len(t.changes)) || !r.eachTableConflict(tableLock{t, true, true}, stopAtFirst) {
 		return false
 	}
 	for _, o := range r.versionIndexes {

@@ -8,6 +8,7 @@ type recordLock struct {
 	exclusive *Trx
 	shared    []*Trx
 	memory    []byte // of key
+	implied   bool   // the exclusive holder's record in the pages locks the row, too
 }
 
 // findRecordLock returns the lock on a row, if there is one. The latch is held exclusively.
@@ -45,6 +46,8 @@ type RangeLock struct {
 	from, to  [][]byte
 	open      bool // the row at to is not locked
 	keyOnly   bool // only the key to is locked, whether or not a row has it
+	rowsOnly  bool // merged record locks: the row at from is locked, too, but no gap
+	merged    bool // a wider lock has replaced it
 }
 
 // A heldLock is an entry in a transaction's list of locks.
@@ -114,8 +117,10 @@ func (s *RangeLock) covers(o *Index, key [][]byte) bool {
 	if s.keyOnly {
 		return o.compare(key, s.to) == 0
 	}
-	if s.from != nil && o.compare(key, s.from) <= 0 {
-		return false
+	if s.from != nil {
+		if order := o.compare(key, s.from); order < 0 || order == 0 && !s.rowsOnly {
+			return false
+		}
 	}
 	if s.to == nil {
 		return true
@@ -127,7 +132,7 @@ func (s *RangeLock) covers(o *Index, key [][]byte) bool {
 // eachGapHolder calls each with every other transaction that has a gap lock where key would be inserted.
 func (o *Index) eachGapHolder(of *Trx, key [][]byte, each func(*Trx) bool) (more bool) {
 	for _, s := range o.foreignRangeLocks(of) {
-		if s.holder != of && s.covers(o, key) && !each(s.holder) {
+		if s.holder != of && !s.rowsOnly && s.covers(o, key) && !each(s.holder) {
 			return false
 		}
 	}
@@ -186,11 +191,22 @@ func (s *RangeLock) SetEnd(to [][]byte, open bool) {
 	}
 }
 
-// LockCount returns how many locks the transaction holds.
-func (t *Trx) LockCount() int { return len(t.locks) }
+// Merged reports whether the lock was merged into a wider one. A scan that wants to extend it needs a new one.
+func (s *RangeLock) Merged() bool { return s.merged }
 
-// ReleaseLocks releases the locks taken since LockCount was to. The latch is held.
+// LockCount returns a number that grows with each lock that the transaction takes.
+func (t *Trx) LockCount() int { return t.compaction.offset + len(t.locks) }
+
+// ReleaseLocks releases the locks taken since LockCount was to, unless they have been compacted since. The latch is
+// held.
 func (t *Trx) ReleaseLocks(to int) {
+	if to >= t.compaction.floor {
+		t.releaseFrom(to - t.compaction.offset)
+	}
+}
+
+// releaseFrom releases t.locks[to:].
+func (t *Trx) releaseFrom(to int) {
 	for _, h := range slices.Backward(t.locks[to:]) {
 		t.lockBytes -= int64(h.bytes)
 		t.store.activeBytes -= int64(h.bytes)
@@ -204,23 +220,32 @@ func (t *Trx) ReleaseLocks(to int) {
 			}
 			continue
 		}
-		p := h.record
-		if h.exclusive {
-			p.exclusive = nil
-		} else { // a shared lock, possibly taken before an exclusive one
-			p.shared = slices.DeleteFunc(p.shared, func(other *Trx) bool { return other == t })
-		}
-		if p.exclusive == nil && len(p.shared) == 0 {
-			h.index.recordLocks.Delete(p)
-			if len(t.store.spareLocks) < spareLocksMax && cap(p.memory) <= spareKeyBytesMax {
-				t.store.spareLocks = append(t.store.spareLocks, p)
-			}
-		}
+		t.releaseRecord(h)
 	}
 	clear(t.locks[to:])
 	t.locks = t.locks[:to]
 	t.store.wakeWaiters()
 }
 
-// CheckLockMemory ends the transaction if its locks no longer fit into memory. The latch is held.
-func (t *Trx) CheckLockMemory() error { return t.checkMemory(lockBytes) }
+// releaseRecord releases a record lock.
+func (t *Trx) releaseRecord(h heldLock) {
+	p := h.record
+	if h.exclusive {
+		p.exclusive, p.implied = nil, false
+	} else { // a shared lock, possibly taken before an exclusive one
+		p.shared = slices.DeleteFunc(p.shared, func(other *Trx) bool { return other == t })
+	}
+	if p.exclusive == nil && len(p.shared) == 0 {
+		h.index.recordLocks.Delete(p)
+		if len(t.store.spareLocks) < spareLocksMax && cap(p.memory) <= spareKeyBytesMax {
+			t.store.spareLocks = append(t.store.spareLocks, p)
+		}
+	}
+}
+
+// CheckLockMemory compacts the transaction's locks if it has many, and ends it if they still do not fit into memory.
+// The latch is held.
+func (t *Trx) CheckLockMemory() error {
+	t.CompactLocks()
+	return t.checkMemory(lockBytes)
+}

@@ -98,7 +98,10 @@ func (t *Trx) eachBlocker(o *Index, key, row [][]byte, exclusive bool, each func
 	if o != rows && !o.holdsLock(t, key, exclusive) && !o.eachConflict(t, key, exclusive, each) {
 		return false
 	}
-	return rows.holdsLock(t, row, exclusive) || rows.eachConflict(t, row, exclusive, each)
+	if rows.holdsLock(t, row, exclusive) || t.ID != 0 && !rows.eachConflict(t, row, exclusive, stopAtFirst) && t.wrote(o.versions, row) {
+		return true
+	}
+	return rows.eachConflict(t, row, exclusive, each)
 }
 
 // An Insertion is a row version to be added to a table's indexes.
@@ -107,7 +110,8 @@ type Insertion struct {
 	Keys      [][][]byte    // one per index
 	Old       *VersionChain // the chain that it extends; nil: a new row
 	Replacing bool          // a duplicate row will be changed
-	// FindStored returns the key of a stored row without versions whose key in an index begins with prefix, or nil.
+	// FindStored returns the key of a stored row without newer versions whose key in an index begins with prefix, or nil.
+	// A row that another transaction is deleting counts.
 	FindStored func(order int, prefix [][]byte) (key [][]byte, err error)
 	// LockDuplicate locks the duplicate row with key, and possibly the gap before it.
 	LockDuplicate func(order int, key [][]byte) error
@@ -118,9 +122,10 @@ type Insertion struct {
 // InsertVersion adds a row, waiting for conflicting locks. taken reports a duplicate key in the index numbered
 // order; the duplicate is then locked. The latch is held, except while waiting.
 func (t *Trx) InsertVersion(r *TableVersions, c *Insertion) (order int, taken bool, err error) {
-	changes := len(t.changes)
+	changes := t.Changes()
 	if order, taken, err = t.checkInsert(r, c); taken || err != nil {
 		if c.published && t.Ended == nil {
+			t.dequeue() // its request refers to the row
 			t.Undo(changes)
 		}
 		return order, taken, err
@@ -134,14 +139,10 @@ func (t *Trx) InsertVersion(r *TableVersions, c *Insertion) (order int, taken bo
 
 // chain returns the version chain that the insertion extends.
 func (c *Insertion) chain(r *TableVersions) *VersionChain {
-	row := c.Old
-	if row == nil {
-		row = r.Chain(c.Keys[0])
+	if c.Old != nil {
+		return c.Old
 	}
-	if row == nil {
-		row = r.NewChain(c.Keys[0], nil)
-	}
-	return row
+	return r.Track(r.Chain(c.Keys[0]), c.Keys[0], nil)
 }
 
 // publishPartial enters a new row into the indexes before the one at which it must wait, so that other transactions
@@ -340,5 +341,5 @@ func (t *Trx) weight() int {
 		kinds[kind{order: h.index, exclusive: h.exclusive, span: h.keyRange != nil}] = true
 		kinds[kind{recent: h.index.versions, exclusive: h.exclusive}] = true
 	}
-	return len(t.changes) + len(kinds)
+	return t.Changes() + len(kinds)
 }

@@ -3,7 +3,6 @@ package mvcc
 import (
 	"math"
 	"sync"
-	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk"
 )
@@ -11,9 +10,19 @@ import (
 // A Store holds the state that all transactions share: read views, the history list and the lock queue.
 type Store struct {
 	Latch sync.RWMutex
-	// MaxBytes limits, approximately, the memory for the changes of all active transactions, and for the committed
-	// versions retained for read views. 0 means no limit.
+	// MaxBytes limits, approximately, the memory for the changes and locks of all active transactions. 0 means no limit.
 	MaxBytes int64
+	// SpillBytes is the memory of changes above which a transaction should move them to the pages.
+	SpillBytes int64
+	// HistoryBytes is the memory of old versions above which commits should write undo records instead.
+	HistoryBytes int64
+	// LockBytes is the memory of a transaction's locks above which neighbouring ones are merged.
+	LockBytes int64
+	// WakePurge is called when all read views see the commit that was given to PurgeAfter. The latch is held.
+	WakePurge func()
+
+	ids      Snapshot // what a new read view sees
+	purgeSeq uint64   // one more than the argument of PurgeAfter; 0: no request
 
 	activeBytes  int64          // memory of active transactions
 	seq          uint64         // sequence number of the last commit
@@ -33,9 +42,23 @@ type historyEntry struct {
 	bytes int64
 }
 
+const (
+	defaultSpillBytes   = 4 << 20  // a few thousand rows, whose commit takes some milliseconds
+	defaultHistoryBytes = 8 << 20  // more than ordinary queries need beside a busy writer
+	defaultLockBytes    = 32 << 20 // about 170,000 locks
+)
+
+// capped returns limit, or less where memory is short.
+func (s *Store) capped(limit int64) int64 {
+	if s.MaxBytes > 0 {
+		return min(limit, s.MaxBytes/4)
+	}
+	return limit
+}
+
 // NewStore returns an empty Store.
 func NewStore() *Store {
-	s := &Store{}
+	s := &Store{SpillBytes: defaultSpillBytes, HistoryBytes: defaultHistoryBytes, LockBytes: defaultLockBytes}
 	s.views.older, s.views.newer = &s.views, &s.views
 	return s
 }
@@ -46,21 +69,18 @@ func (s *Store) HistoryLength() int { return len(s.history) }
 // A ReadView is a snapshot: everything committed up to one point, plus its own transaction's changes.
 type ReadView struct {
 	seq         uint64
-	trx         *Trx        // nil: the view of a whole transaction
-	changeLimit int         // own changes that are visible; the reading statement must not see its later ones
-	latest      bool        // sees the latest committed versions
-	dirty       bool        // also sees uncommitted versions
-	locking     bool        // belongs to a locking read
-	expired     atomic.Bool // versions that it needs were purged
+	trx         *Trx     // nil: the view of a whole transaction
+	changeLimit int      // own changes that are visible; the reading statement must not see its later ones
+	latest      bool     // sees the latest committed versions
+	dirty       bool     // also sees uncommitted versions
+	locking     bool     // belongs to a locking read
+	ids         Snapshot // the same point in time, for records in the pages
 
-	older, newer *ReadView // nil: closed or expired
+	older, newer *ReadView // nil: closed
 }
 
-// Expired reports whether the view's versions were purged; see Store.ExpireViews.
-func (v *ReadView) Expired() bool { return v.expired.Load() }
-
 func (s *Store) newView() *ReadView {
-	v := &ReadView{seq: s.seq}
+	v := &ReadView{seq: s.seq, ids: s.ids}
 	v.linkAfter(s.views.older)
 	return v
 }
@@ -82,7 +102,7 @@ func (v *ReadView) unlink() {
 func (s *Store) CopyView(v, of *ReadView) {
 	s.viewsMu.Lock()
 	defer s.viewsMu.Unlock()
-	*v = ReadView{seq: of.seq, trx: of.trx, changeLimit: of.changeLimit, latest: of.latest, dirty: of.dirty, locking: of.locking}
+	*v = *of
 	v.linkAfter(of)
 }
 
@@ -97,7 +117,7 @@ func (s *Store) ReleaseView(v *ReadView) {
 	s.Latch.RLock()
 	s.viewsMu.Lock()
 	v.unlink()
-	idle := len(s.history) == 0 || s.history[0].seq > s.oldestView()
+	idle := (len(s.history) == 0 || s.history[0].seq > s.oldestView()) && !s.canPurgeUndo()
 	s.viewsMu.Unlock()
 	s.Latch.RUnlock()
 	if !idle {
@@ -117,6 +137,9 @@ func (s *Store) oldestView() uint64 {
 
 // purge drops the versions that no read view can see any more.
 func (s *Store) purge() {
+	if s.canPurgeUndo() {
+		s.WakePurge()
+	}
 	if len(s.history) == 0 {
 		return
 	}
@@ -130,43 +153,28 @@ func (s *Store) purge() {
 	s.history = s.history[n:]
 }
 
-// schedulePurge puts a row without uncommitted changes on the history list.
-func (s *Store) schedulePurge(r *VersionChain) {
-	if r.newest != nil && r.newest.trx == nil {
-		s.history = append(s.history, historyEntry{s.seq, r, 0})
-	}
-}
-
-// MarkCommitted turns a transaction's versions into committed ones once the pages hold them. alone means that no
-// other session sees the table, so the versions are purged at once. The latch is held.
-func (s *Store) MarkCommitted(o *Trx, alone bool) {
+// MarkCommitted turns a transaction's versions into committed ones once the pages hold them, and returns the commit's
+// sequence number. id is the DB_TRX_ID with which its rows in memory were written. The latch is held.
+func (s *Store) MarkCommitted(o *Trx, id uint64) (seq uint64) {
 	s.seq++
 	rows := o.ChangedRows()
 	for _, r := range rows {
+		if r.Logged {
+			r.table.noteLogged(id)
+			r.table.noteLoggedCommit(s.seq)
+		}
 		r.commit(s.seq)
 	}
 	for _, r := range rows {
-		bytes := r.newest.bytes
-		if alone {
-			r.purge(math.MaxUint64)
+		if r.newest.inPages {
+			r.purge(s.oldestView())
+			continue
 		}
-		if r.newest != nil {
-			s.history = append(s.history, historyEntry{s.seq, r, bytes})
-			s.historyBytes += bytes
-		}
+		s.history = append(s.history, historyEntry{s.seq, r, int64(r.newest.bytes)})
+		s.historyBytes += int64(r.newest.bytes)
 	}
 	o.changes = nil
 	o.addBytes(-o.bytes)
-}
-
-// ExpireViews expires the oldest read views when the history exceeds MaxBytes, as happens when a client leaves a
-// transaction open. The latch is held.
-func (s *Store) ExpireViews() {
-	for s.MaxBytes > 0 && s.historyBytes > s.MaxBytes && s.views.newer != &s.views {
-		for oldest := s.oldestView(); s.oldestView() == oldest; {
-			s.views.newer.expired.Store(true)
-			s.views.newer.unlink()
-		}
-		s.purge()
-	}
+	o.leavePages(s.seq)
+	return s.seq
 }

@@ -11,6 +11,14 @@ type VersionChain struct {
 	pins   int // writers that may be waiting for a lock; a pinned chain is not purged
 
 	clears int // TableVersions.clears at creation; the next clear drops the chain
+
+	// The active transaction that has changed the row in the pages, and its first such change. Its own read views need
+	// the pages, however old they are. They are set only if the chain stays for old views.
+	spiller *Trx
+	spillNo int
+
+	// Logged says that the commit in progress has written an undo record for the row, so that no version needs to stay.
+	Logged bool
 }
 
 // A Version is a row as one transaction wrote it.
@@ -20,10 +28,21 @@ type Version struct {
 	seq        uint64   // commit sequence number; 0: older than all that are retained
 	changeNo   int      // its position among its transaction's changes, from 1
 	older      *Version
-	bytes      int64          // approximate memory charged to its transaction
+	bytes      int32          // approximate memory charged to its transaction
+	inPages    bool           // see InPages
 	entries    []*indexEntry  // one per index; nil: not in that index
 	fewEntries [2]*indexEntry // the memory of entries, if it suffices
 }
+
+// InPages reports whether the version stands for what the pages and their undo records hold. Readers then use the pages.
+// Its Values are those of the stored record while an uncommitted version follows it, and are otherwise not reliable.
+func (v *Version) InPages() bool { return v.inPages }
+
+// Older returns the version that an uncommitted one replaces.
+func (v *Version) Older() *Version { return v.older }
+
+// has reports whether the row exists in this version and has an index entry.
+func (v *Version) has(o *Index, s *indexEntry) bool { return v.Values != nil && v.entries[o.at] == s }
 
 // An indexEntry is a key that a changed row has or had in an index.
 type indexEntry struct {
@@ -66,7 +85,7 @@ func (r *VersionChain) visible(view *ReadView) (v *Version, blocked bool) {
 			return v, blocked
 		case v.trx != nil:
 			blocked = true
-		case view.latest || v.seq <= view.seq:
+		case view.latest || v.seq <= view.seq || r.spiller == view.trx && r.spillNo <= view.changeLimit:
 			return v, blocked
 		}
 	}
@@ -123,12 +142,14 @@ func (r *VersionChain) entryFor(o *Index, key [][]byte, older *Version) *indexEn
 	return s
 }
 
-// removeEntries removes a version from the indexes.
-func (r *VersionChain) removeEntries(v *Version) {
-	for i, s := range v.entries {
+// removeEntries removes a version from the indexes, beginning with the one numbered first.
+func (r *VersionChain) removeEntries(v *Version, first int) {
+	for i := first; i < len(v.entries); i++ {
+		s := v.entries[i]
 		if s == nil {
 			continue
 		}
+		v.entries[i] = nil
 		if s.versions--; s.versions == 0 {
 			r.table.versionIndexes[i].changed.Delete(s)
 			if i == 0 {
@@ -138,11 +159,30 @@ func (r *VersionChain) removeEntries(v *Version) {
 	}
 }
 
+// setStored replaces the values of the newest version, which stands for the pages.
+func (r *VersionChain) setStored(values [][]byte) {
+	r.removeEntries(r.newest, 1)
+	r.newest.Values = values
+	r.addEntries(r.newest, len(r.table.versionIndexes), nil)
+}
+
+// entryUse reports whether any and whether all of the versions from the newest back to the committed one have an index
+// entry. A rollback to a savepoint can bring back each of them.
+func (r *VersionChain) entryUse(o *Index, s *indexEntry) (some, all bool) {
+	all = true
+	for v := r.newest; ; v = v.older {
+		some, all = some || v.has(o, s), all && v.has(o, s)
+		if v.trx == nil {
+			return some, all
+		}
+	}
+}
+
 // Sizes on the Go heap, in bytes. TestBytesMatchTheHeap compares their sum with the runtime's figures.
 const (
 	sliceBytes   = 24
-	versionBytes = 112 + 48 // with its entries in Trx.changes, commitRequest.rows and Store.history
-	rowBytes     = 160      // a VersionChain with its first Version
+	versionBytes = 112 + 56 // with its entries in Trx.changes, commitRequest.rows and Store.history
+	rowBytes     = 192      // a VersionChain with its first Version
 	entryBytes   = 48 + 16  // with its share of the tree
 	lockBytes    = 80 + 64  // a record lock or a RangeLock, with its entries in Trx.locks and in its Index
 )
@@ -175,7 +215,7 @@ func (r *VersionChain) pop() {
 	v := r.newest
 	r.newest = v.older
 	r.table.pending.Add(-1)
-	r.removeEntries(v)
+	r.removeEntries(v, 0)
 }
 
 // commit marks the newest version as committed and drops the transaction's intermediate ones.
@@ -183,10 +223,23 @@ func (r *VersionChain) commit(seq uint64) {
 	v, base := r.newest, r.Committed()
 	for between := v.older; between != base; between = between.older {
 		r.table.pending.Add(-1)
-		r.removeEntries(between)
+		r.removeEntries(between, 0)
 	}
 	r.table.pending.Add(-1)
-	v.trx, v.seq, v.older = nil, seq, base
+	v.older = base
+	if r.Logged {
+		r.Logged = false
+		r.moveToPages(v)
+		return
+	}
+	v.trx, v.seq, base.inPages = nil, seq, false
+}
+
+// moveToPages drops the committed version below v, after v was written to the pages with an undo record.
+func (r *VersionChain) moveToPages(v *Version) {
+	base := v.older
+	v.trx, v.seq, v.older, v.inPages = nil, base.seq, base.older, true
+	r.removeEntries(base, 0)
 }
 
 // purge drops the versions that no read view from commit oldest on can see.
@@ -202,15 +255,18 @@ func (r *VersionChain) purge(oldest uint64) {
 	for v != nil && (v.trx != nil || v.seq > oldest) {
 		v = v.older
 	}
+	if v != r.newest && r.newest.inPages { // the chain stays only for older versions
+		r.setStored(nil)
+	}
 	if v == nil {
 		return
 	}
 	for older := v.older; older != nil; older = older.older {
-		r.removeEntries(older)
+		r.removeEntries(older, 0)
 	}
 	v.older = nil
 	if v == r.newest {
-		r.removeEntries(v)
+		r.removeEntries(v, 0)
 		r.newest = nil
 	}
 }

@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"math"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -14,16 +15,30 @@ type Trx struct {
 	Ended error
 	Probe Probe // for searches of its own goroutine
 
+	// ID is the DB_TRX_ID of its records while it has changes in the pages, and otherwise 0.
+	ID uint64
+
 	store        *Store
-	view         *ReadView       // its snapshot; nil: created by the next read
-	changes      []*VersionChain // one entry per added version, oldest first
-	bytes        int64           // approximate memory of the changes
+	view         *ReadView        // its snapshot; nil: created by the next read
+	spilled      int              // how many changes are in the pages
+	changes      []Change         // the later ones, oldest first
+	overfull     bool             // see ShouldSpill
+	spilledTo    []*TableVersions // the tables that have its changes in their pages
+	spilledOver  []*VersionChain  // the chains whose spiller it is, in the order of its changes
+	bytes        int64            // approximate memory of the changes
 	locks        []heldLock
 	lockBytes    int64
+	compaction   lockCompaction
 	meter        memlimit.Meter
 	lockedTables []*TableVersions // tables on which it has a table or intention lock
 	request      *lockRequest     // the lock that it is waiting for
 	waitTimer    *time.Timer      // the lock wait timeout
+}
+
+// A Change is a version that a transaction added to a row.
+type Change struct {
+	Row     *VersionChain
+	Version *Version
 }
 
 // NewTrx begins a transaction.
@@ -38,14 +53,14 @@ func (s *Store) NewTrx(options disk.TransactionOptions) Trx {
 }
 
 // Changes returns the number of changes that the transaction has made.
-func (t *Trx) Changes() int { return len(t.changes) }
+func (t *Trx) Changes() int { return t.spilled + len(t.changes) }
 
-// ChangedRows returns the rows that the transaction changed, each once.
+// ChangedRows returns the rows with changes in memory, each once.
 func (t *Trx) ChangedRows() []*VersionChain {
 	rows := make([]*VersionChain, 0, len(t.changes))
-	for i, r := range t.changes {
-		if r.newest.changeNo == i+1 { // its last change
-			rows = append(rows, r)
+	for _, c := range t.changes {
+		if c.Row.newest == c.Version {
+			rows = append(rows, c.Row)
 		}
 	}
 	return rows
@@ -56,27 +71,21 @@ func (t *Trx) ChangedRows() []*VersionChain {
 func (t *Trx) OpenView(v *ReadView, locking, dirty bool) {
 	t.store.viewsMu.Lock()
 	defer t.store.viewsMu.Unlock()
-	*v = ReadView{trx: t, changeLimit: len(t.changes), latest: locking || dirty, dirty: dirty && !locking, locking: locking}
+	*v = ReadView{trx: t, changeLimit: t.Changes(), latest: locking || dirty, dirty: dirty && !locking, locking: locking}
 	if v.latest {
-		v.seq = t.store.seq
+		v.seq, v.ids = t.store.seq, t.store.ids
 		v.linkAfter(t.store.views.older)
 		return
 	}
 	if t.view == nil {
 		t.view = t.store.newView()
 	}
-	if v.seq = t.view.seq; t.view.Expired() {
-		v.expired.Store(true)
-	} else {
-		v.linkAfter(t.view) // both views have the same sequence number
-	}
+	v.seq, v.ids = t.view.seq, t.view.ids
+	v.linkAfter(t.view) // both views have the same sequence number
 }
 
 // HasView reports whether the transaction has taken its snapshot. It needs no latch.
 func (t *Trx) HasView() bool { return t.view != nil }
-
-// ViewExpired reports whether the versions that its snapshot needs were purged. It needs no latch.
-func (t *Trx) ViewExpired() bool { return t.view != nil && t.view.Expired() }
 
 // DropView discards the snapshot, so that the next read takes a new one. The latch is held.
 func (t *Trx) DropView() {
@@ -103,14 +112,17 @@ func (t *Trx) PushWithSameKeys(r *VersionChain, values [][]byte) error {
 }
 
 func (t *Trx) push(r *VersionChain, values [][]byte, orders int, keys [][][]byte) error {
-	v := &Version{Values: values, trx: t, changeNo: len(t.changes) + 1}
+	v := &Version{Values: values, trx: t, changeNo: t.Changes() + 1}
 	r.push(v, orders, keys)
-	t.changes = append(t.changes, r)
-	if v.bytes = v.size(); v.older.trx == nil { // the committed version is in memory because of this change
-		v.bytes += rowBytes - versionBytes + v.older.size()
+	t.changes = append(t.changes, Change{r, v})
+	bytes := v.size()
+	if v.older.trx == nil { // the committed version is in memory because of this change
+		bytes += rowBytes - versionBytes + v.older.size()
 	}
-	t.addBytes(v.bytes)
-	return t.checkMemory(v.bytes)
+	v.bytes = int32(min(bytes, math.MaxInt32))
+	t.addBytes(int64(v.bytes))
+	t.overfull = t.bytes > t.spillLimit()
+	return t.checkMemory(bytes)
 }
 
 // smallBytes is the memory that a transaction may always use. So small a transaction is not the cause of a
@@ -130,23 +142,20 @@ func (t *Trx) checkMemory(grown int64) error {
 // Bytes returns the memory of the transaction's changes and locks.
 func (t *Trx) Bytes() int64 { return t.bytes + t.lockBytes }
 
-// ChangeBytes returns the part of Bytes that a commit frees even if the transaction continues.
-func (t *Trx) ChangeBytes() int64 { return t.bytes }
-
 func (t *Trx) addBytes(bytes int64) {
 	t.bytes += bytes
 	t.store.activeBytes += bytes
 }
 
-// Undo rolls back all changes after the first to. The latch is held.
+// Undo rolls back all changes after the first to, as far as they are in memory. The latch is held.
 func (t *Trx) Undo(to int) {
-	for len(t.changes) > to {
-		r := t.changes[len(t.changes)-1]
-		t.changes[len(t.changes)-1] = nil
+	for t.Changes() > max(to, t.spilled) {
+		r := t.changes[len(t.changes)-1].Row
+		t.changes[len(t.changes)-1] = Change{}
 		t.changes = t.changes[:len(t.changes)-1]
-		t.addBytes(-r.newest.bytes)
+		t.addBytes(-int64(r.newest.bytes))
 		r.pop()
-		t.store.schedulePurge(r)
+		r.purge(t.store.oldestView())
 	}
 	t.store.wakeWaiters()
 }
@@ -178,19 +187,22 @@ func (t *Trx) PinRow(r *VersionChain) {
 func (t *Trx) UnpinRow(r *VersionChain) {
 	r.pins--
 	r.table.pins--
-	t.store.schedulePurge(r)
+	r.purge(t.store.oldestView())
 }
 
-// End discards uncommitted changes and releases the transaction's locks and read view. The latch is held.
+// End discards uncommitted changes and releases the transaction's locks and read view. Changes in the pages keep
+// their implicit locks until the engine has rolled them back and calls MarkRolledBack. The latch is held.
 func (t *Trx) End(why error) {
-	t.Undo(0)
 	t.Ended = why
 	if t.request != nil { // wake it if another transaction ended it during a lock wait
 		t.request.signal()
 		t.dequeue()
 	}
-	t.releaseTables()
-	t.ReleaseLocks(0)
+	t.Undo(0)
+	if t.ID == 0 {
+		t.releaseTables()
+	}
+	t.releaseFrom(0)
 	t.DropView()
 	t.store.purge()
 }

@@ -20,6 +20,8 @@ type TableVersions struct {
 	probe          Probe // for searches under the exclusive latch
 
 	autoIncrementHolder *Trx // has the AUTO-INC lock, unless it has ended
+
+	storedState
 }
 
 // An Index holds a table's changed rows and its locks in the order of one of its indexes.
@@ -78,16 +80,41 @@ func (r *TableVersions) HasChain(key [][]byte, p *Probe) bool {
 	return r.HasVersions() && r.versionIndexes[0].changed.Has(p.at(key, 0))
 }
 
+// Overrides reports whether a read view must take a row from its versions, or skip it, instead of reading the pages.
+func (r *TableVersions) Overrides(view *ReadView, key [][]byte, p *Probe) bool {
+	if !r.HasVersions() {
+		return false
+	}
+	s, ok := r.versionIndexes[0].changed.Get(p.at(key, 0))
+	if !ok {
+		return false
+	}
+	v, _ := s.row.visible(view)
+	return v == nil || !v.inPages
+}
+
 // NewChain starts a row's version chain with its stored values, which are nil if the row does not exist. The latch
 // is held.
 func (r *TableVersions) NewChain(key, values [][]byte) *VersionChain {
 	both := &struct { // one allocation, since both are freed together
 		VersionChain
 		first Version
-	}{VersionChain: VersionChain{Key: key, table: r, clears: r.clears}, first: Version{Values: values}}
+	}{VersionChain: VersionChain{Key: key, table: r, clears: r.clears}, first: Version{Values: values, inPages: true}}
 	r.changed.Add(1)
 	both.push(&both.first, len(r.versionIndexes), nil)
 	return &both.VersionChain
+}
+
+// Track prepares a row for a change. row is its chain or nil, and stored are its values in the pages, which count
+// unless the chain has newer ones.
+func (r *TableVersions) Track(row *VersionChain, key, stored [][]byte) *VersionChain {
+	if row == nil {
+		return r.NewChain(key, stored)
+	}
+	if row.newest.inPages {
+		row.setStored(stored)
+	}
+	return row
 }
 
 // purgeAll drops all chains at once, when each has a single version that all readers see. It returns false if a row
@@ -112,14 +139,18 @@ func (o *Index) endsBefore(key [][]byte) bool {
 
 // implicitLockHolder returns the other transaction with an uncommitted change of a row, or nil.
 func (r *TableVersions) implicitLockHolder(of *Trx, key [][]byte) *Trx {
-	if row := r.Chain(key); row != nil && row.newest.trx != of {
+	if row := r.Chain(key); row != nil && row.newest.trx != nil {
+		if row.newest.trx == of {
+			return nil
+		}
 		return row.newest.trx
 	}
-	return nil
+	return r.versionIndexes[0].StoredHolder(of, key)
 }
 
 // NextVisible returns the first changed row at or, if open, after from that a read view sees, up to until if that is
-// not nil. A locking read also gets rows that another transaction has not committed yet.
+// not nil. It omits rows that the view reads from the pages. A locking read also gets rows that another transaction has
+// not committed yet; v is then the committed version, or nil.
 func (o *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]byte, p *Probe) (key [][]byte, v *Version) {
 	found := false
 	step := func(s *indexEntry) bool {
@@ -128,9 +159,10 @@ func (o *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]
 		}
 		blocked := false
 		v, blocked = s.row.visible(view)
-		found = v != nil && v.Values != nil && v.entries[o.at] == s
-		if newest := s.row.newest; blocked && view.locking && newest.Values != nil && newest.entries[o.at] == s {
-			found = true
+		if v != nil && v.has(o, s) {
+			found = !v.inPages
+		} else {
+			v, found = nil, blocked && view.locking && s.row.newest.has(o, s)
 		}
 		if found {
 			key = s.key
@@ -194,14 +226,12 @@ func (o *Index) uniquePrefix(key [][]byte) [][]byte {
 // at key.
 func (o *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
 	s, ok := o.changed.Get(o.versions.probe.at(key, 0))
-	if !ok || s.row.newest.trx == nil || s.row.newest.trx == of {
-		return nil
+	if ok && s.row.newest.trx != nil && s.row.newest.trx != of {
+		if _, all := s.row.entryUse(o, s); !all {
+			return s.row.newest.trx
+		}
 	}
-	now, base := s.row.newest, s.row.Committed()
-	if now.Values != nil && now.entries[o.at] == s && base.Values != nil && base.entries[o.at] == s {
-		return nil
-	}
-	return now.trx
+	return o.StoredHolder(of, key)
 }
 
 // findDuplicate finds a changed row, other than old, whose key begins with prefix. If the answer depends on another
@@ -217,11 +247,11 @@ func (o *Index) findDuplicate(of *Trx, prefix [][]byte, old *VersionChain) (by *
 		if s.row == old {
 			return true
 		}
-		now, base := s.row.newest, s.row.Committed()
-		switch {
-		case now.trx != nil && now.trx != of && (now.entries[o.at] == s && now.Values != nil || base.entries[o.at] == s && base.Values != nil):
-			by = now.trx
-		case (now.trx == nil || now.trx == of) && now.Values != nil && now.entries[o.at] == s:
+		if now := s.row.newest; now.trx != nil && now.trx != of {
+			if some, _ := s.row.entryUse(o, s); some {
+				by = now.trx
+			}
+		} else if !now.inPages && now.has(o, s) {
 			found = s
 		}
 		return by == nil && found == nil

@@ -84,6 +84,7 @@ func (l *Layout) Overwrite(p []byte, origin int, record []byte, extra int) (done
 	head := formatOf(p).head
 	copy(p[start:origin-head], record)
 	copy(p[origin:end], record[extra:])
+	p[origin-head] = p[origin-head]&^infoDeleted | record[extra-head]&infoDeleted
 	if !Compact(p) { // the field count is the same, but the flag for 1-byte offsets may differ
 		p[origin-3] = p[origin-3]&^1 | record[extra-3]&1
 	}

@@ -87,6 +87,26 @@ func Link(list []byte, node Address, at func(Address) []byte) {
 	PutUint32(list, u32(list, 0)+1)
 }
 
+// LinkFirst inserts a node at the head of a list.
+func LinkFirst(list []byte, node Address, at func(Address) []byte) {
+	first := FirstNode(list)
+	putAddress(at(node), Address{None, 0})
+	putAddress(at(node)[nodeNext:], first)
+	if first.Page == None {
+		putAddress(list[listLast:], node)
+	} else {
+		putAddress(at(first), node)
+	}
+	putAddress(list[listFirst:], node)
+	PutUint32(list, u32(list, 0)+1)
+}
+
+// LastNode is the last node of a list.
+func LastNode(list []byte) Address { return address(list[listLast:]) }
+
+// NextNode is the successor of a node.
+func NextNode(node []byte) Address { return address(node[nodeNext:]) }
+
 // Unlink removes a node from its list.
 func Unlink(list []byte, node Address, at func(Address) []byte) {
 	previous, next := address(at(node)), address(at(node)[nodeNext:])

@@ -154,9 +154,3 @@ func NewLog(head []byte) {
 		PutCheckpoint(b, Checkpoint{uint64(i), FirstLSN, LogHead + LogBlockStart})
 	}
 }
-
-// InvalidateCheckpoint corrupts a checkpoint's checksums, so that no server accepts it.
-func InvalidateCheckpoint(b []byte) {
-	PutUint32(b[checkpointSum1:], ^Fold(b[:checkpointSum1]))
-	PutUint32(b[checkpointSum2:], ^Fold(b[8:checkpointSum2]))
-}

@@ -182,18 +182,44 @@ func Insert(p []byte, previous int, record []byte, extra int) bool {
 		return false
 	}
 	copy(p[h.HeapTop:], record)
-	origin := h.HeapTop + extra
-	f.setNext(p, origin, f.next(p, previous))
-	f.setHeap(p, origin, h.Heap)
-	f.setNext(p, previous, origin)
 	put16(p, heapTopOffset, h.HeapTop+len(record))
 	put16(p, heapOffset, u16(p, heapOffset)+1)
-	put16(p, recordsOffset, h.Records+1)
+	f.link(p, previous, h.HeapTop+extra, h.Heap)
+	return true
+}
+
+// InsertInFreed inserts a leaf record after the one at previous, in the space of the record that was deleted last. It
+// returns false if that space is too small. l has all fields of the index.
+func (l *Layout) InsertInFreed(p []byte, previous int, record []byte, extra int) bool {
+	f, free := formatOf(p), u16(p, freeOffset)
+	if free < f.heap+f.head || free > Size-TrailerSize {
+		return false
+	}
+	start, end, err := l.recordBounds(p, free)
+	if err != nil || end-start < len(record) {
+		return false
+	}
+	number, next := u16(p, free-f.head+1)>>3, 0
+	if u16(p, free-2) != 0 {
+		next = f.next(p, free)
+	}
+	copy(p[start:], record)
+	put16(p, freeOffset, next)
+	put16(p, garbageOffset, u16(p, garbageOffset)-len(record))
+	f.link(p, previous, start+extra, number)
+	return true
+}
+
+// link enters a new record into the page's list and directory.
+func (f *recordFormat) link(p []byte, previous, origin, heapNumber int) {
+	f.setNext(p, origin, f.next(p, previous))
+	f.setHeap(p, origin, heapNumber)
+	f.setNext(p, previous, origin)
+	put16(p, recordsOffset, u16(p, recordsOffset)+1)
 	put16(p, lastInsertOffset, origin)
 	put16(p, directionOffset, noDirection)
 	put16(p, directionOffset+2, 0)
 	f.own(p, origin)
-	return true
 }
 
 // own counts a new record in its directory slot, and splits the slot if it has too many.
@@ -227,6 +253,15 @@ func (f *recordFormat) own(p []byte, origin int) {
 type Record struct {
 	Bytes []byte // the whole record, starting with its lengths
 	Extra int    // bytes before its origin
+}
+
+// MarkDeleted delete-marks the record.
+func (r Record) MarkDeleted(compact bool) {
+	head := redundantExtra
+	if compact {
+		head = extraSize
+	}
+	r.Bytes[r.Extra-head] |= infoDeleted
 }
 
 // redundantExtent is extent for a REDUNDANT record, which stores its own offsets.
@@ -310,6 +345,15 @@ const ownedRebuilt = 4 // records per directory slot in a rebuilt page
 func (f *recordFormat) fits(bytes, records int) bool {
 	reserved := (slotSize*records + ownedRebuilt - 1) / ownedRebuilt
 	return f.heap+bytes+reserved+2*slotSize <= Size-TrailerSize
+}
+
+// RoomAfterRebuild returns about how many bytes would be free if a page held these records.
+func RoomAfterRebuild(p []byte, records []Record) int {
+	room := Size - TrailerSize - formatOf(p).heap - slotSize*(2+len(records)/ownedRebuilt)
+	for _, r := range records {
+		room -= len(r.Bytes)
+	}
+	return room
 }
 
 // Rebuild reorganizes a page to hold exactly these records. It returns false if they do not fit.

@@ -5,25 +5,6 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// Fence durably invalidates both checkpoints, so that no server opens the directory until Checkpoint, or Unfence
-// after a crash, restores them. A crash during Fence may leave one of them valid.
-func (l *Log) Fence() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.failed != nil {
-		return l.failed
-	}
-	heads, err := readHeader(l.files[0])
-	if err != nil {
-		return err
-	}
-	for _, at := range page.CheckpointOffsets {
-		page.InvalidateCheckpoint(heads[at : at+page.LogBlock])
-	}
-	l.failed = writeHeader(l.files[0], heads)
-	return l.failed
-}
-
 func readHeader(f dio.File) ([]byte, error) {
 	heads := make([]byte, page.LogHead)
 	_, err := f.ReadAt(heads, 0)
@@ -38,14 +19,7 @@ func writeHeader(f dio.File, heads []byte) error {
 	return err
 }
 
-// Header returns the blocks that Fence changes, for Unfence.
-func (l *Log) Header() ([]byte, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return readHeader(l.files[0])
-}
-
-// Fenced reports whether a log has no checkpoint, as after Fence.
+// Fenced reports whether a log has no checkpoint, as after the crash of an earlier version in a large commit.
 func Fenced(folder dio.FS) (bool, error) {
 	f, err := folder.Open("ib_logfile0", 0)
 	if err != nil {
@@ -61,7 +35,7 @@ func Fenced(folder dio.FS) (bool, error) {
 	return true, err
 }
 
-// Unfence restores the blocks that Log.Header returned.
+// Unfence restores the header blocks of such a log.
 func Unfence(folder dio.FS, heads []byte) error {
 	f, err := folder.Open("ib_logfile0", 0)
 	if err != nil {

@@ -19,8 +19,7 @@ const (
 
 // A Group holds the redo records of one mini-transaction.
 type Group struct {
-	records     []byte
-	delayedSync bool // see Reset
+	records []byte
 }
 
 // appendNumber appends a number in 1 to 5 bytes (mach_write_compressed).
@@ -98,14 +97,15 @@ func (g *Group) Empty() bool { return len(g.records) == 0 }
 // Len returns the group's current length in bytes.
 func (g *Group) Len() int { return len(g.records) }
 
-// Reset empties the group and keeps its memory. With later, the next group is synced within a second instead of
-// before Append returns.
-func (g *Group) Reset(later bool) { g.records, g.delayedSync = g.records[:0], later }
+// Reset empties the group and keeps its memory.
+func (g *Group) Reset() { g.records = g.records[:0] }
 
 // finish returns the complete group in its log format. It is valid until the next call of any method.
 func (g *Group) finish() ([]byte, error) {
 	if len(g.records) >= GroupMax {
 		return nil, ErrGroupTooLarge
 	}
-	return append(g.records, kindEnd), nil
+	whole := append(g.records, kindEnd)
+	g.records = whole[:len(g.records)]
+	return whole, nil
 }

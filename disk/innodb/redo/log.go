@@ -1,9 +1,11 @@
 package redo
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"sync"
 	"time"
 
@@ -13,13 +15,14 @@ import (
 
 // A Log is the set of redo log files. It is safe for concurrent use.
 type Log struct {
+	syncing    sync.Mutex // held during a sync or a checkpoint; taken before mu
 	mu         sync.Mutex
 	files      []dio.File
 	fileBytes  int64
 	checkpoint page.Checkpoint
 	lsn        uint64
 	synced     uint64              // the log is durable up to this LSN
-	timer      *time.Timer         // syncs delayed groups; nil: there are none
+	timer      *time.Timer         // see SyncSoon; nil: not set
 	block      [page.LogBlock]byte // the last, partly filled block
 	blocks     []byte              // buffer for a group's blocks
 	failed     error               // once set, nothing more is written
@@ -114,64 +117,90 @@ func (l *Log) offset(lsn uint64) int64 {
 	panic("BUG: redo: a place in no file")
 }
 
-// Append writes a group and syncs it, unless its sync is delayed. It returns the group's end LSN, which its pages
-// must carry. After a write error the log accepts nothing more.
+// Usable returns how much redo may follow the checkpoint. Like MySQL, the log keeps a margin.
+func (l *Log) Usable() int64 { return l.capacity() * 3 / 4 }
+
+// Backlog returns how much redo follows the checkpoint, and how much is not synced.
+func (l *Log) Backlog() (used, unsynced int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return int64(l.lsn - l.checkpoint.LSN), int64(l.lsn - l.synced)
+}
+
+// HasRoom reports whether a group can be appended without a checkpoint.
+func (l *Log) HasRoom(g *Group) bool {
+	used, _ := l.Backlog()
+	return used+int64(g.Len()+1)*page.LogBlock/page.LogBlockData+2*page.LogBlock <= l.Usable()
+}
+
+// Append writes a group without syncing it, and returns its end LSN, which its pages must carry. Only one goroutine at
+// a time may call it. After a write error the log accepts nothing more.
 func (l *Log) Append(g *Group) (end uint64, err error) {
 	data, err := g.finish()
 	if err != nil {
 		return 0, err
 	}
+	if !l.HasRoom(g) {
+		return 0, cmp.Or(l.Failed(), ErrLogFull)
+	}
+	if _, unsynced := l.Backlog(); unsynced > 0 && unsynced+int64(len(data)) > GroupMax { // Replay discards at most this much unsynced log
+		l.Sync()
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.failed != nil {
-		return 0, l.failed
-	}
-	used := int64(l.lsn - l.checkpoint.LSN)
-	if used+int64(len(data))*page.LogBlock/page.LogBlockData+2*page.LogBlock > l.capacity()*3/4 { // keep a margin, as MySQL does
-		return 0, ErrLogFull
-	}
-	if ahead := l.lsn - l.synced; ahead > 0 && ahead+uint64(len(data)) > GroupMax { // Replay discards at most this much unsynced log
-		l.sync()
-	}
 	if l.failed == nil {
 		l.failed = l.write(data)
-	}
-	if !g.delayedSync {
-		l.sync()
-	} else if l.timer == nil {
-		l.timer = time.AfterFunc(syncDelayMax, func() { l.Sync() })
 	}
 	return l.lsn, l.failed
 }
 
-// syncDelayMax is the longest that a delayed group stays unsynced.
+// syncDelayMax is the longest that SyncSoon leaves a group unsynced.
 const syncDelayMax = time.Second
 
-// Sync makes all groups durable. Pages are written only after it.
-func (l *Log) Sync() error {
+// SyncSoon makes all groups durable within a second.
+func (l *Log) SyncSoon() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.sync()
-	return l.failed
+	if l.timer == nil && l.synced < l.lsn {
+		l.timer = time.AfterFunc(syncDelayMax, func() { l.Sync() })
+	}
 }
 
-func (l *Log) sync() {
+// Sync makes all groups durable. Pages are written only after it.
+func (l *Log) Sync() error { return l.SyncTo(math.MaxUint64) }
+
+// SyncTo makes the groups up to an LSN durable. Appending continues meanwhile.
+func (l *Log) SyncTo(lsn uint64) error {
+	l.syncing.Lock()
+	defer l.syncing.Unlock()
+	l.mu.Lock()
+	from, to, err := l.synced, l.lsn, l.failed
+	if lsn <= from {
+		l.mu.Unlock()
+		return nil
+	}
 	if l.timer != nil {
 		l.timer.Stop()
 		l.timer = nil
 	}
-	if l.failed != nil || l.synced == l.lsn {
-		return
+	if err != nil || from == to {
+		l.mu.Unlock()
+		return err
 	}
-	first, _ := l.locate(l.synced)
-	if last, _ := l.locate(l.lsn); first == last {
-		l.failed = last.Sync()
+	first, _ := l.locate(from)
+	last, _ := l.locate(to)
+	l.mu.Unlock()
+	if first == last && int64(to-from) < l.fileBytes-page.LogHead {
+		err = last.Sync()
 	} else {
-		l.failed = l.syncFiles()
+		err = l.syncFiles()
 	}
-	if l.failed == nil {
-		l.synced = l.lsn
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.failed = cmp.Or(l.failed, err); err == nil {
+		l.synced = to
 	}
+	return err
 }
 
 func (l *Log) syncFiles() (err error) {
@@ -225,32 +254,44 @@ func (l *Log) writeBlocks(start uint64, blocks []byte) error {
 	return nil
 }
 
-// Checkpoint records that all logged changes are in the data files, so that recovery starts here. It writes both
-// checkpoint slots, one after the other.
+// Checkpoint records in both checkpoint slots that all logged changes are in the data files.
 func (l *Log) Checkpoint() error {
+	lsn := l.LSN()
+	err := l.CheckpointAt(lsn)
+	if err == nil {
+		err = l.CheckpointAt(lsn)
+	}
+	return err
+}
+
+// CheckpointAt records that the changes before an LSN, where a group ends, are in the data files, so that recovery
+// starts there. Appending continues meanwhile.
+func (l *Log) CheckpointAt(lsn uint64) error {
+	if err := l.SyncTo(lsn); err != nil {
+		return err
+	}
+	l.syncing.Lock()
+	defer l.syncing.Unlock()
+	l.mu.Lock()
+	next, err := page.Checkpoint{Number: l.checkpoint.Number + 1, LSN: lsn, Offset: l.offset(lsn)}, l.failed
+	l.mu.Unlock()
+	at, block := int64(page.CheckpointOffsets[next.Number%2]), make([]byte, page.LogBlock)
+	if err == nil {
+		_, err = l.files[0].ReadAt(block, at) // preserve the rest of the block
+	}
+	if err != nil {
+		return err
+	}
+	page.PutCheckpoint(block, next)
+	if _, err = l.files[0].WriteAt(block, at); err == nil {
+		err = l.files[0].Sync()
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.failed != nil {
-		return l.failed
-	}
-	offset := l.offset(l.lsn)
-	for range page.CheckpointOffsets {
-		next := page.Checkpoint{Number: l.checkpoint.Number + 1, LSN: l.lsn, Offset: offset}
-		at := int64(page.CheckpointOffsets[next.Number%2])
-		block := make([]byte, page.LogBlock)
-		if _, err := l.files[0].ReadAt(block, at); err != nil { // preserve the rest of the block
-			return err
-		}
-		page.PutCheckpoint(block, next)
-		if _, l.failed = l.files[0].WriteAt(block, at); l.failed == nil {
-			l.failed = l.files[0].Sync()
-		}
-		if l.failed != nil {
-			return l.failed
-		}
+	if l.failed = cmp.Or(l.failed, err); err == nil {
 		l.checkpoint = next
 	}
-	return nil
+	return err
 }
 
 // Close closes the files.

@@ -12,8 +12,8 @@ import (
 )
 
 // CheckClean returns nil after a clean shutdown, and otherwise the reason why the tables may not be in their last
-// committed state.
-func (s *Space) CheckClean(folder dio.FS) error {
+// committed state. canRollBack, if not nil, accepts the first page of an unfinished transaction's undo log.
+func (s *Space) CheckClean(folder dio.FS, canRollBack func(first []byte) bool) error {
 	first, err := s.Get(0)
 	if err != nil {
 		return err
@@ -22,7 +22,7 @@ func (s *Space) CheckClean(folder dio.FS) error {
 	first.Release()
 	checkpoint, err := readCheckpoint(folder)
 	if errors.Is(err, fs.ErrNotExist) {
-		return s.checkTransactions(flushed) // deleting the log files requires a clean shutdown
+		return s.checkTransactions(flushed, nil) // deleting the log files requires a clean shutdown
 	}
 	switch {
 	case err != nil:
@@ -37,7 +37,7 @@ func (s *Space) CheckClean(folder dio.FS) error {
 	if more {
 		return fmt.Errorf("%w: the log has changes behind its last checkpoint, %d", ErrUnclean, checkpoint.LSN)
 	}
-	return s.checkTransactions(math.MaxUint64)
+	return s.checkTransactions(math.MaxUint64, canRollBack)
 }
 
 const firstLog = "ib_logfile0"
@@ -90,7 +90,7 @@ func hasRedoAfter(folder dio.FS, c page.Checkpoint) (bool, error) {
 
 // checkTransactions looks for transactions that are neither committed nor rolled back. Prepared XA transactions can
 // survive a clean shutdown. No page that it reads may have an LSN above newest.
-func (s *Space) checkTransactions(newest uint64) error {
+func (s *Space) checkTransactions(newest uint64, canRollBack func([]byte) bool) error {
 	get := func(no uint32) (*buffer.Page, error) {
 		p, err := s.Get(no)
 		if err == nil && page.LSN(p.Data) > newest {
@@ -115,12 +115,12 @@ func (s *Space) checkTransactions(newest uint64) error {
 			if p, err = get(no); err != nil {
 				return err
 			}
-			state := page.UndoState(p.Data)
+			state, accepted := page.UndoState(p.Data), canRollBack != nil && canRollBack(p.Data)
 			p.Release()
-			switch state {
-			case page.UndoActive:
+			switch {
+			case state == page.UndoActive && !accepted:
 				return fmt.Errorf("%w: a transaction was not finished", ErrUnclean)
-			case page.UndoPrepared:
+			case state == page.UndoPrepared:
 				return fmt.Errorf("%w: a distributed transaction is prepared, and neither committed nor rolled back", ErrUnclean)
 			}
 		}

@@ -1,7 +1,6 @@
 package tablespace
 
 import (
-	"errors"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -101,41 +100,4 @@ func MarkClean(system *Files, lsn uint64) error {
 		}
 	}
 	return system.Sync()
-}
-
-// ServeFromMemory makes readers get these pages from memory until there is called to report that the files have
-// them.
-func ServeFromMemory(pages []Page) (there func()) {
-	files := map[*Files]map[uint32][]byte{}
-	for _, p := range pages {
-		if files[p.Files] == nil {
-			files[p.Files] = map[uint32][]byte{}
-		}
-		files[p.Files][p.No] = p.Data
-	}
-	for f, some := range files {
-		f.unwritten.Store(&some)
-	}
-	return func() {
-		for f := range files {
-			f.unwritten.Store(nil)
-		}
-	}
-}
-
-// WriteInPlace writes pages to their files. They must be stamped, and have copies elsewhere.
-func WriteInPlace(pages []Page) (err error) {
-	memory := dio.Aligned(page.Size)
-	files := map[*Files]bool{}
-	for _, p := range pages {
-		copy(memory, p.Data)
-		if err = p.Files.Write(p.No, memory); err != nil {
-			return err
-		}
-		files[p.Files] = true
-	}
-	for f := range files {
-		err = errors.Join(err, f.Sync())
-	}
-	return err
 }

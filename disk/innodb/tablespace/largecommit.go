@@ -11,10 +11,9 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/redo"
 )
 
-// A commit that does not fit in one redo group bypasses the log. Its pages are written to a separate
-// file, and then both checkpoints of the log are invalidated. That is the commit point, and from then
-// on MySQL refuses the directory. Finally the pages are written in place, a new checkpoint is written
-// and the file is removed. After a crash, the file is applied only if the log has no checkpoint.
+// Versions up to 0.9.0 had no undo logs. They wrote the pages of a large commit to a separate file, invalidated both
+// checkpoints of the log as the commit point, and then wrote the pages in place. After their crash, the file is applied
+// only if the log has no checkpoint.
 //
 //	0     8  magic         16    4  page count
 //	8     8  LSN           20    4  checksum of all that follows
@@ -25,47 +24,9 @@ const (
 	largeMagic = 0x70616e64612d3031
 	largeHeads = dio.BlockSize
 	largePages = 2 * dio.BlockSize
-	largeChunk = 64 // pages that are written at once
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// WriteLarge writes the file of a large commit. The pages are stamped with an LSN, and heads are the log's header
-// blocks.
-func WriteLarge(folder dio.FS, heads []byte, pages []Page, lsn uint64) error {
-	f, err := folder.Open(LargeName, dio.Create)
-	if err != nil {
-		return err
-	}
-	if err = f.Truncate(0); err == nil {
-		err = f.Allocate(0, largePages+int64(len(pages))*page.Size)
-	}
-	head := make([]byte, largePages)
-	copy(head[largeHeads:], heads)
-	sum := crc32.Checksum(head[largeHeads:], castagnoli)
-	chunk := make([]byte, 0, largeChunk*page.Size)
-	offset := int64(largePages)
-	for i, p := range pages {
-		if err != nil {
-			break
-		}
-		chunk = append(chunk, p.Data...)
-		if len(chunk) == cap(chunk) || i == len(pages)-1 {
-			sum = crc32.Update(sum, castagnoli, chunk)
-			_, err = f.WriteAt(chunk, offset)
-			offset += int64(len(chunk))
-			chunk = chunk[:0]
-		}
-	}
-	binary.BigEndian.PutUint64(head, largeMagic)
-	binary.BigEndian.PutUint64(head[8:], lsn)
-	binary.BigEndian.PutUint32(head[16:], uint32(len(pages)))
-	binary.BigEndian.PutUint32(head[20:], sum)
-	if err == nil {
-		_, err = f.WriteAt(head, 0)
-	}
-	return errors.Join(err, f.Sync(), f.Close(), folder.SyncFolder("."))
-}
 
 // RecoverLarge completes or discards a large commit that a crash interrupted.
 func RecoverLarge(folder dio.FS, names []string) error {

@@ -20,6 +20,8 @@ type Writer struct {
 	// DiffPagesMax is for how many pages the before-image stays pinned in the buffer pool, so that only differences are logged.
 	// Further pages are logged whole, which lets a transaction change more than the pool holds.
 	DiffPagesMax int
+	// Freed says that a page has been freed, so that a new page may be one whose old contents still count.
+	Freed bool
 }
 
 // NewWriter returns an empty Writer.
@@ -27,22 +29,17 @@ func NewWriter() *Writer { return &Writer{Copies: map[PageID]*PageCopy{}} }
 
 // A PageCopy is a page being modified. Its bytes are valid until Writer.Drop.
 type PageCopy struct {
-	Before   *buffer.Page // nil for a new page
-	Data     []byte
-	Fresh    bool // the whole page counts as changed
-	detached bool
+	Before *buffer.Page // nil for a new page
+	Data   []byte
+	Fresh  bool // the whole page counts as changed
+	// Unlinked says that the page was free before the mini-transaction, so that it may be logged ahead of the others.
+	Unlinked bool
 }
 
 // pageCopies holds the copies of earlier commits, to spare the garbage collector.
 var pageCopies = sync.Pool{New: func() any { return &PageCopy{Data: make([]byte, page.Size)} }}
 
 func newPageCopy() *PageCopy { return pageCopies.Get().(*PageCopy) }
-
-// Detach returns the page's bytes and keeps them valid after Writer.Drop.
-func (d *PageCopy) Detach() []byte {
-	d.detached = true
-	return d.Data
-}
 
 // Modify returns the writer's copy of a page, making it on first use.
 func (w *Writer) Modify(s *Space, no uint32) (*PageCopy, error) {
@@ -62,6 +59,20 @@ func (w *Writer) Modify(s *Space, no uint32) (*PageCopy, error) {
 	}
 	w.Copies[at] = d
 	return d, nil
+}
+
+// Read returns a page as the writer sees it, without copying it. The caller must release p if it is not nil. A nil
+// Writer reads the buffer pool.
+func (w *Writer) Read(s *Space, no uint32) (data []byte, p *buffer.Page, err error) {
+	if w != nil {
+		if d := w.Copies[PageID{s, no}]; d != nil {
+			return d.Data, nil, nil
+		}
+	}
+	if p, err = s.Get(no); err != nil {
+		return nil, nil, err
+	}
+	return p.Data, p, nil
 }
 
 // InitPage returns a zeroed copy of a newly allocated page.
@@ -87,11 +98,10 @@ func (w *Writer) Drop() {
 		if d.Before != nil {
 			d.Before.Release()
 		}
-		if !d.detached {
-			d.Before, d.Fresh = nil, false
-			pageCopies.Put(d)
-		}
+		d.Before, d.Fresh, d.Unlinked = nil, false, false
+		pageCopies.Put(d)
 	}
+	w.Freed = false
 	if len(w.Copies) > keptCopiesMax {
 		w.Copies = map[PageID]*PageCopy{}
 	}

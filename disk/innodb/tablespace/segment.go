@@ -88,6 +88,7 @@ func (a *Allocator) DropTree(root uint32) error {
 
 // dropSegment frees a segment and its pages.
 func (a *Allocator) dropSegment(s page.Segment) {
+	a.W.Freed = true
 	inode := a.at(page.Address{Page: s.Page, Offset: s.Offset})
 	for i := range page.InodeFragSlots {
 		if no := page.Uint32(inode[page.InodeFragArray+4*i:]); no != page.None && a.err == nil {
@@ -134,6 +135,7 @@ func (a *Allocator) freeFragment(no uint32) {
 
 // FreePage frees a page of a segment.
 func (a *Allocator) FreePage(s page.Segment, no uint32) {
+	a.W.Freed = true
 	inode := a.at(page.Address{Page: s.Page, Offset: s.Offset})
 	for i := range page.InodeFragSlots {
 		if slot := inode[page.InodeFragArray+4*i:]; page.Uint32(slot) == no {

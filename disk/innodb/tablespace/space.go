@@ -25,9 +25,8 @@ type Space struct {
 
 // Files are the concatenated files of a tablespace.
 type Files struct {
-	files     []dio.File
-	sizes     []int64
-	unwritten atomic.Pointer[map[uint32][]byte] // pages that readers must get from memory; nil: none
+	files []dio.File
+	sizes []int64
 }
 
 func (j *Files) Size() (total int64, err error) {
@@ -54,25 +53,8 @@ func (j *Files) end(i int) int64 {
 	return j.sizes[i]
 }
 
-// ReadVec reads pages, including those that are not written yet.
+// ReadVec reads from one file, or from several if the range crosses a file boundary.
 func (j *Files) ReadVec(buffers [][]byte, offset int64) (n int, err error) {
-	coming := j.unwritten.Load() // load this first: once it is nil, the files have the pages
-	n, err = j.readVec(buffers, offset)
-	if coming == nil {
-		return n, err
-	}
-	no := uint32(offset / page.Size)
-	for _, b := range buffers {
-		for ; len(b) >= page.Size; b = b[page.Size:] {
-			copy(b, (*coming)[no])
-			no++
-		}
-	}
-	return n, err
-}
-
-// readVec reads from one file, or from several if the range crosses a file boundary.
-func (j *Files) readVec(buffers [][]byte, offset int64) (n int, err error) {
 	for i := range j.files {
 		size := j.end(i)
 		if offset >= size {

@@ -183,13 +183,9 @@ func settlePayers(s *mysqld.Server, all []*payer) {
 	all[0].table = fate{len(s.Query("show tables from b like 'comes'")) > 0, true}
 }
 
-// recoverCopy has a real server recover a copy, unless a commit was under way that only panda can
-// end.
+// recoverCopy has a real server recover a copy.
 func recoverCopy(t *testing.T, dir string, all []*payer) {
 	t.Helper()
-	if _, err := os.Stat(filepath.Join(dir, "panda-commit")); err == nil {
-		return
-	}
 	copied := t.TempDir()
 	if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
 		t.Fatal(err)

@@ -1,0 +1,205 @@
+package innodb
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+)
+
+// cleanRoundPages is how many pages the page cleaner writes between two checkpoints. A commit that finds the redo log
+// full waits for about one round.
+const cleanRoundPages = 4 * page.DoublewritePages
+
+// A cleaner holds the dirty pages, and writes the oldest ones while commits continue. Pages are immutable, so it needs
+// neither store.writing nor the latch.
+type cleaner struct {
+	background
+	eager atomic.Bool // a large transaction is writing, so cleaning starts earlier
+
+	mu     sync.Mutex
+	pages  map[tablespace.PageID]*buffer.Page // pinned
+	queue  []queuedPage                       // the flush list: the same pages in the order of their first change
+	pinned atomic.Int64                       // the pages in both pages and taken
+
+	flushing   sync.Mutex  // held while pages or a checkpoint are written; guards the rest
+	taken      []takenPage // being written; after an error they are the first to be written again
+	checkpoint uint64
+}
+
+type queuedPage struct {
+	at     tablespace.PageID
+	oldest uint64 // the LSN before its first change
+}
+
+type takenPage struct {
+	at   tablespace.PageID
+	page *buffer.Page
+}
+
+// add takes over a pinned page that has been changed by the group that begins at an LSN.
+func (c *cleaner) add(at tablespace.PageID, p *buffer.Page, lsn uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if old := c.pages[at]; old != nil {
+		old.Release()
+	} else {
+		c.queue = append(c.queue, queuedPage{at, lsn})
+		c.pinned.Add(1)
+	}
+	c.pages[at] = p
+}
+
+// take moves the oldest pages to taken. A page that changes again joins the queue anew.
+func (c *cleaner) take(most int) {
+	c.mu.Lock()
+	n := min(len(c.queue), most)
+	for _, q := range c.queue[:n] {
+		c.taken = append(c.taken, takenPage{q.at, c.pages[q.at]})
+		delete(c.pages, q.at)
+	}
+	c.queue = c.queue[n:]
+	c.mu.Unlock()
+	slices.SortFunc(c.taken, func(a, b takenPage) int { return tablespace.ComparePageIDs(a.at, b.at) })
+}
+
+// dirtyMax is the most dirty pages. The rest of the buffer pool is left to readers.
+func (s *store) dirtyMax() int { return s.engine.pool.Pages() / 3 }
+
+// isDirtierThan reports whether more than so many eighths of the redo log or of the dirty pages are used.
+func (s *store) isDirtierThan(eighths int64) bool {
+	used, _ := s.log.Backlog()
+	return 8*used > eighths*s.log.Usable() || 8*s.cleaner.pinned.Load() > eighths*int64(s.dirtyMax())
+}
+
+// needsCleaning reports whether the page cleaner should run. It starts late, because a page that stays dirty for longer
+// takes more changes with one write.
+func (s *store) needsCleaning() bool {
+	if s.cleaner.eager.Load() {
+		return s.isDirtierThan(3)
+	}
+	return s.isDirtierThan(6)
+}
+
+// clean is the page cleaner's job. An error reaches the commit that finally has to clean for itself.
+func (s *store) clean() {
+	for s.needsCleaning() && !s.cleaner.isStopped() {
+		if progress, err := s.flushOldest(); err != nil || !progress {
+			break
+		}
+	}
+	s.cleaner.eager.Store(false)
+}
+
+// flushOldest writes one round of dirty pages, and then a fuzzy checkpoint before the oldest change that remains.
+// progress is false if there was nothing to do.
+func (s *store) flushOldest() (progress bool, err error) {
+	c := &s.cleaner
+	c.flushing.Lock()
+	defer c.flushing.Unlock()
+	if progress, err = s.flushRound(); err != nil {
+		return false, err
+	}
+	lsn := s.publishedLSN.Load() // first: the pages of a later group may not all be in the queue yet
+	c.mu.Lock()
+	if len(c.queue) > 0 {
+		lsn = min(lsn, c.queue[0].oldest)
+	}
+	c.mu.Unlock()
+	if lsn <= c.checkpoint {
+		return progress, nil
+	}
+	if err = s.log.CheckpointAt(lsn); err == nil {
+		c.checkpoint = lsn
+	}
+	return true, err
+}
+
+// flushRound writes the oldest dirty pages through the doublewrite buffer. cleaner.flushing is held.
+func (s *store) flushRound() (progress bool, err error) {
+	c := &s.cleaner
+	if len(c.taken) == 0 {
+		c.take(cleanRoundPages)
+	}
+	newest := uint64(0)
+	for _, p := range c.taken {
+		newest = max(newest, page.LSN(p.page.Data))
+	}
+	if err = s.log.SyncTo(newest); err != nil {
+		return false, err
+	}
+	var pages []tablespace.Page
+	for progress = len(c.taken) > 0; len(c.taken) > 0; pages = pages[:0] {
+		for _, p := range c.taken[:min(len(c.taken), page.DoublewritePages)] {
+			pages = append(pages, tablespace.Page{Files: p.at.Space.Files, No: p.at.No, Data: p.page.Data})
+		}
+		if err = tablespace.Doublewrite(s.engine.system.Files, s.doublewrite, pages); err != nil {
+			return false, err
+		}
+		for _, p := range c.taken[:len(pages)] {
+			p.page.Release()
+		}
+		c.taken = slices.Delete(c.taken, 0, len(pages))
+		c.pinned.Add(-int64(len(pages)))
+	}
+	return progress, nil
+}
+
+// cleanWhile helps the page cleaner for as long as a condition holds.
+func (s *store) cleanWhile(condition func() bool) error {
+	for condition() {
+		s.cleaner.flushing.Lock() // a round that is under way may be enough
+		needed := condition()
+		s.cleaner.flushing.Unlock()
+		if !needed {
+			break
+		}
+		if progress, err := s.flushOldest(); err != nil || !progress {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkpoint flushes all dirty pages and writes a checkpoint, which frees the whole redo log. store.writing is held.
+func (s *store) checkpoint() error {
+	c := &s.cleaner
+	c.flushing.Lock()
+	defer c.flushing.Unlock()
+	for c.pinned.Load() > 0 {
+		if _, err := s.flushRound(); err != nil {
+			return err
+		}
+	}
+	err := s.log.Checkpoint()
+	if err == nil {
+		c.checkpoint = s.log.LSN()
+	}
+	return err
+}
+
+// dropDirtyPages discards the dirty pages of a tablespace that is being removed.
+func (s *store) dropDirtyPages(gone *tablespace.Space) {
+	c := &s.cleaner
+	c.flushing.Lock()
+	defer c.flushing.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.queue = slices.DeleteFunc(c.queue, func(q queuedPage) bool {
+		if q.at.Space == gone {
+			c.pages[q.at].Release()
+			delete(c.pages, q.at)
+		}
+		return q.at.Space == gone
+	})
+	c.taken = slices.DeleteFunc(c.taken, func(p takenPage) bool {
+		if p.at.Space == gone {
+			p.page.Release()
+		}
+		return p.at.Space == gone
+	})
+	c.pinned.Store(int64(len(c.pages) + len(c.taken)))
+}

@@ -1,0 +1,184 @@
+package innodb
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// total returns the number of rows and the sum of k, read through an index.
+func (p *player) total(index int) (rows, sum int, err error) {
+	c, err := p.Scan(p.g.r, &disk.Scan{Index: index}, disk.LockNone)
+	if err != nil {
+		return 0, 0, err
+	}
+	defer c.Close()
+	row, err := c.Next()
+	for ; row != nil; row, err = c.Next() {
+		rows, sum = rows+1, sum+int(disk.FormIndex.Int(row.Values[1]))
+	}
+	return rows, sum, err
+}
+
+// TestSpilledTransfers moves amounts between rows in concurrent transactions of all sizes, which deadlock and roll
+// back, beside readers with old snapshots, the purge and the page cleaner. Every snapshot and every crash must show the
+// same total.
+func TestSpilledTransfers(t *testing.T) {
+	const accounts, writers, each = 600, 4, 1000
+	g := newRig(t)
+	g.writeDefinition()
+	s := g.e.store
+	s.SpillBytes, s.HistoryBytes, s.LockBytes = 8000, 20000, 8000
+	x := g.begin(disk.RepeatableRead)
+	for _, id := range []int{10, 20, 30} {
+		x.must(x.change(id, -1, ""))
+	}
+	for id := range accounts {
+		x.insert(id, each, fmt.Sprintf("%090d", id))
+	}
+	x.commit()
+	check := func(x *player, index int) {
+		if rows, sum, err := x.total(index); err != nil || rows != accounts || sum != accounts*each {
+			t.Errorf("by index %d: %d rows with %d (%v)", index, rows, sum, err)
+		}
+	}
+	var writing, reading sync.WaitGroup
+	var done atomic.Bool
+	for n := range uint64(writers) {
+		writing.Go(func() {
+			r := rand.New(rand.NewPCG(testenv.Seed(t), n))
+			for range testenv.Scale(25, 600) {
+				x := g.begin(disk.ReadCommitted + disk.Isolation(r.IntN(2)))
+				var err error
+				for left := []int{1, 1, 8, 40}[r.IntN(4)]; left > 0 && err == nil; left-- {
+					at := x.Savepoint()
+					if err = x.addTo(r.IntN(accounts), -1); err == nil && r.IntN(8) == 0 {
+						err = x.Undo(at)
+					} else if err == nil {
+						err = x.addTo(r.IntN(accounts), 1)
+					}
+				}
+				if err == nil && r.IntN(5) > 0 {
+					err = x.Commit()
+				}
+				if err = errors.Join(err, x.Rollback()); err != nil && !errors.Is(err, disk.ErrDeadlock) {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	for _, scans := range []int{1, 30} {
+		reading.Go(func() {
+			for n := 0; !done.Load() && n < testenv.Scale(60, 3000); {
+				x := g.begin(disk.RepeatableRead)
+				for range scans {
+					n++
+					check(x, n%3)
+				}
+				x.Rollback()
+			}
+		})
+	}
+	var crashed *diotest.FS
+	reading.Go(func() {
+		for range 20 {
+			s.flushOldest()
+		}
+		crashed = g.onDisk().Crash(diotest.Tears(1)[7])
+	})
+	writing.Wait()
+	done.Store(true)
+	reading.Wait()
+	again, err := reopen(t, crashed, g.r.Table())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for index := range 3 {
+		check(g.begin(disk.ReadCommitted), index)
+		check(again.begin(disk.ReadCommitted), index)
+	}
+	if err := errors.Join(g.e.Close(), again.e.Close()); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestCommitsPassThePageCleaner blocks the page cleaner in a write, and a large transaction behind it. Small commits
+// must go on.
+func TestCommitsPassThePageCleaner(t *testing.T) {
+	g := newRig(t)
+	small := *g
+	table := g.widen()
+	var err error
+	if small.r, err = g.e.Open(small.r.Table()); err != nil {
+		t.Fatal(err)
+	}
+	blocked, resume := make(chan struct{}), make(chan struct{})
+	block := sync.OnceFunc(func() {
+		close(blocked)
+		<-resume
+	})
+	g.onDisk().Before(func(e diotest.Event) error {
+		if e.Call == "write" && e.Name == table.Path+".ibd" {
+			block()
+		}
+		return nil
+	})
+	large, loaded := g.begin(disk.RepeatableRead), make(chan error)
+	go func() {
+		var err error
+		for id := 0; id < 2500 && err == nil; id++ { // more than the redo log holds
+			err = large.tryInsert(id, 0, strings.Repeat("x", 5000))
+		}
+		loaded <- err
+	}()
+	<-blocked
+	for id := 100; id < 200; id++ {
+		x := small.begin(disk.RepeatableRead)
+		x.insert(id, id, fmt.Sprint("v", id))
+		x.commit()
+	}
+	close(resume)
+	large.must(<-loaded)
+	if bytes := g.e.Stats().UncommittedBytes; bytes > 1<<20 {
+		t.Errorf("the large transaction has %d bytes in memory", bytes)
+	}
+	large.commit()
+}
+
+// TestLocksStayBounded locks many rows one by one. The locks must fit in their limit and still hold, but must not cover a
+// row that another transaction has locked.
+func TestLocksStayBounded(t *testing.T) {
+	const rows, theirs = 3000, 1500
+	g := newRig(t)
+	x := g.begin(disk.RepeatableRead)
+	for id := 100; id < rows; id++ {
+		x.insert(id, id, fmt.Sprint("v", id))
+	}
+	x.commit()
+	g.e.store.LockBytes = 20000
+	other, x := g.begin(disk.ReadCommitted), g.begin(disk.ReadCommitted)
+	other.Options.LockWait, x.Options.LockWait = 0, 0
+	other.must(reads(0, theirs, theirs, disk.LockExclusive)(other))
+	for id := 100; id < rows; id++ {
+		if err := reads(0, id, id, disk.LockExclusive)(x); (id == theirs) != errors.Is(err, disk.ErrLockWaitTimeout) {
+			t.Fatalf("row %d: %v", id, err)
+		}
+	}
+	if x.Bytes() > 2*g.e.store.LockBytes {
+		t.Errorf("the locks take %d bytes", x.Bytes())
+	}
+	for id := 100; id < rows; id += 7 {
+		if err := other.change(id, 0, "changed"); (id != theirs) != errors.Is(err, disk.ErrLockWaitTimeout) {
+			t.Fatalf("row %d: %v", id, err)
+		}
+	}
+	other.insert(50, 50, "v50")
+}

@@ -1,0 +1,537 @@
+package innodb
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// The model has two tables (id, k, v, t) with a unique id, a key on k, a unique v and a key on a prefix of t. The
+// children's k references the parents' id, with ON DELETE CASCADE.
+const parents, children = 0, 1
+
+const byID, byK, byV, byT = 0, 1, 2, 3
+
+type modelKey struct{ table, id int }
+
+type modelRow struct {
+	id, k int
+	v, t  string // an empty v is NULL
+}
+
+func (r modelRow) String() string {
+	return fmt.Sprintf("%d:%d:%.8s:%.3s%d", r.id, r.k, r.v, r.t, len(r.t))
+}
+
+func (r modelRow) values() [][]byte {
+	values := [][]byte{integer(r.id), integer(r.k), nil, []byte(r.t)}
+	if r.v != "" {
+		values[2] = []byte(r.v)
+	}
+	return values
+}
+
+func parseModelRow(values [][]byte) modelRow {
+	return modelRow{int(disk.FormIndex.Int(values[0])), int(disk.FormIndex.Int(values[1])), string(values[2]), string(values[3])}
+}
+
+// A modelChange writes a row, or deletes it if row is nil.
+type modelChange struct {
+	key modelKey
+	row *modelRow
+}
+
+// A modelRange is what a scan asks for. low and high count only for the indexes on numbers.
+type modelRange struct{ table, index, low, high int }
+
+func (q modelRange) has(key modelKey, r modelRow) bool {
+	n := []int{r.id, r.k, q.low, q.low}[q.index]
+	return key.table == q.table && q.low <= n && n <= q.high
+}
+
+// A modelTrx is a transaction and what the model expects of it.
+type modelTrx struct {
+	*Transaction
+	snapshot   map[modelKey]modelRow // nil: not taken yet
+	changes    []modelChange
+	savepoints [][2]int          // of the engine and of changes
+	locked     map[modelKey]bool // exclusively or not
+	ranges     []modelRange      // which no row may enter
+	cursor     disk.Cursor       // a consistent read in progress
+	unread     map[int]modelRow  // by that cursor
+}
+
+// A model interleaves transactions on one goroutine, so that a lock wait times out at once.
+type model struct {
+	*testing.T
+	r         *rand.Rand
+	e         *Engine
+	tables    [2]disk.OpenTable
+	ids       int
+	committed map[modelKey]modelRow
+	active    []*modelTrx
+	serial    int
+	spilled   int // steps after which the transaction had changes in the pages
+}
+
+func newModel(t *testing.T, seed uint64) *model {
+	m := &model{T: t, r: rand.New(rand.NewPCG(seed, 35)), committed: map[modelKey]modelRow{}, ids: []int{12, 60, 400}[seed%3]}
+	folder := diotest.New()
+	m.must(errors.Join(Bootstrap(folder, LogSize{FileBytes: 1 << 20}), folder.MakeFolder("d")))
+	var err error
+	m.e, err = Open(folder, buffer.New(0), Options{Write: true})
+	m.must(err)
+	s := m.e.store
+	s.stopBackground()
+	s.SpillBytes, s.HistoryBytes = []int64{1, 3000, 20000}[m.r.IntN(3)], []int64{0, 5000, 100000}[m.r.IntN(3)]
+	if m.r.IntN(2) == 0 {
+		s.LockBytes = 3000
+	}
+	for i, name := range []string{"parents", "children"} {
+		table, details := modelTable(name, m.r), &disk.Details{}
+		if i == children {
+			details.ForeignKeys = []disk.ForeignKey{{Columns: []string{"k"}, Schema: "d", Table: "parents", References: []string{"id"}, OnDelete: "CASCADE"}}
+		}
+		m.must(errors.Join(frm.Layout(table, nil), writeDefinition(folder, table), m.e.Create(table, details)))
+		m.tables[i], err = m.e.Open(table)
+		m.must(err)
+	}
+	return m
+}
+
+// modelTable returns a table in a random row format, with or without a primary key.
+func modelTable(name string, r *rand.Rand) *disk.Table {
+	table := &disk.Table{Schema: "d", Name: name, Path: "d/" + name, Engine: "InnoDB", Collation: 8,
+		Columns: []disk.Column{
+			{Name: "id", Type: disk.TypeLong, Length: 11, Flags: disk.FlagSigned, Collation: 8},
+			{Name: "k", Type: disk.TypeLong, Length: 11, Flags: disk.FlagSigned, Collation: 8},
+			{Name: "v", Type: disk.TypeVarChar, Length: 700, Flags: disk.FlagNullable, Collation: 8},
+			{Name: "t", Type: disk.TypeBlob, Flags: disk.FlagNullable, Collation: 8}},
+		Indexes: []disk.Index{{Name: "PRIMARY", Unique: true, Parts: []disk.KeyPart{{Column: 0}}}, {Name: "k", Parts: []disk.KeyPart{{Column: 1}}},
+			{Name: "v", Unique: true, Parts: []disk.KeyPart{{Column: 2}}}, {Name: "t", Parts: []disk.KeyPart{{Column: 3, Length: 5, Prefix: true}}}}}
+	switch r.IntN(3) {
+	case 0:
+		table.RowFormat = disk.RowFormatRedundant
+	case 1:
+		table.RowFormat = disk.RowFormatDynamic
+	}
+	if r.IntN(3) == 0 {
+		table.Indexes[0].Name, table.Columns[0].Flags = "id", disk.FlagSigned|disk.FlagNullable
+	}
+	return table
+}
+
+func (m *model) must(err error) {
+	m.Helper()
+	if err != nil {
+		m.Fatalf("step %d: %v", m.serial, err)
+	}
+}
+
+func applied(base map[modelKey]modelRow, changes []modelChange) map[modelKey]modelRow {
+	rows := maps.Clone(base)
+	for _, c := range changes {
+		if delete(rows, c.key); c.row != nil {
+			rows[c.key] = *c.row
+		}
+	}
+	return rows
+}
+
+// visible returns the rows that a read sees.
+func (m *model) visible(x *modelTrx, lock disk.LockMode) map[modelKey]modelRow {
+	rows := m.committed
+	switch {
+	case lock != disk.LockNone:
+	case x.Options.Isolation == disk.ReadUncommitted:
+		for _, other := range m.active {
+			rows = applied(rows, other.changes)
+		}
+	default:
+		if x.snapshot == nil {
+			x.snapshot = m.committed
+		}
+		rows = x.snapshot
+	}
+	return applied(rows, x.changes)
+}
+
+// noteLock fails if the engine has granted a row lock that conflicts with another transaction's.
+func (m *model) noteLock(x *modelTrx, key modelKey, exclusive bool) {
+	for _, other := range m.active {
+		theirs, locked := other.locked[key]
+		if other != x && (locked && (theirs || exclusive) || slices.ContainsFunc(other.changes, func(c modelChange) bool { return c.key == key })) {
+			m.Fatalf("step %d: two transactions have locked %v", m.serial, key)
+		}
+	}
+	x.locked[key] = x.locked[key] || exclusive
+}
+
+// write records a change that the engine has accepted.
+func (m *model) write(x *modelTrx, key modelKey, row *modelRow) {
+	for _, other := range m.active {
+		if other == x {
+			continue
+		}
+		if slices.ContainsFunc(other.changes, func(c modelChange) bool {
+			return c.key == key || row != nil && c.row != nil && c.key.table == key.table && row.v != "" && strings.EqualFold(c.row.v, row.v)
+		}) {
+			m.Fatalf("step %d: two transactions have written %v, or its unique value", m.serial, key)
+		}
+		if row != nil && slices.ContainsFunc(other.ranges, func(q modelRange) bool { return q.has(key, *row) }) {
+			m.Fatalf("step %d: %v is a phantom", m.serial, row)
+		}
+	}
+	x.changes = append(x.changes, modelChange{key, row})
+}
+
+// blocked reports whether err is a lock wait, which another transaction must explain.
+func (m *model) blocked(err error) bool {
+	if errors.Is(err, disk.ErrLockWaitTimeout) && len(m.active) > 1 {
+		return true
+	}
+	m.must(err)
+	return false
+}
+
+func (m *model) randomRange() modelRange {
+	low := m.r.IntN(m.ids)
+	return modelRange{m.r.IntN(2), m.r.IntN(4), low, low + []int{0, 3, m.ids}[m.r.IntN(3)]}
+}
+
+func (m *model) open(x *modelTrx, q modelRange, lock disk.LockMode, reverse bool) (disk.Cursor, map[int]modelRow) {
+	s := &disk.Scan{Index: q.index, Reverse: reverse}
+	if q.index <= byK {
+		s.Low, s.High = [][]byte{integer(q.low)}, [][]byte{integer(q.high)}
+	}
+	c, err := x.Scan(m.tables[q.table], s, lock)
+	m.must(err)
+	want := map[int]modelRow{}
+	for key, row := range m.visible(x, lock) {
+		if q.has(key, row) {
+			want[key.id] = row
+		}
+	}
+	return c, want
+}
+
+// next reads a row, which must be one of unread. It returns nil at the end and after a lock wait.
+func (m *model) next(c disk.Cursor, unread map[int]modelRow) (row *disk.Row, waited bool) {
+	row, err := c.Next()
+	if m.blocked(err) {
+		return nil, true
+	}
+	if row == nil {
+		if len(unread) > 0 {
+			m.Fatalf("step %d: a scan has missed %v", m.serial, unread)
+		}
+		return nil, false
+	}
+	have := parseModelRow(row.Values)
+	if want, ok := unread[have.id]; !ok || have != want {
+		m.Fatalf("step %d: a scan returns %v, want %v (%v)", m.serial, have, want, ok)
+	}
+	delete(unread, have.id)
+	return row, false
+}
+
+// scan reads a range and returns copies of its rows, or those before a lock wait.
+func (m *model) scan(x *modelTrx, q modelRange, lock disk.LockMode) (rows []disk.Row) {
+	reverse := m.r.IntN(6) == 0 && q.index <= byK && x.Options.Isolation != disk.ReadUncommitted
+	c, unread := m.open(x, q, lock, reverse)
+	defer c.Close()
+	row, waited := m.next(c, unread)
+	for ; row != nil; row, waited = m.next(c, unread) {
+		rows = append(rows, disk.Row{Form: row.Form, Values: mvcc.Clone(row.Values), ID: bytes.Clone(row.ID)})
+		if lock != disk.LockNone {
+			m.noteLock(x, modelKey{q.table, parseModelRow(row.Values).id}, lock != disk.LockShared)
+		}
+	}
+	if q.index <= byK && !slices.IsSortedFunc(rows, func(a, b disk.Row) int {
+		if reverse {
+			a, b = b, a
+		}
+		return bytes.Compare(a.Values[q.index], b.Values[q.index])
+	}) {
+		m.Fatalf("step %d: a scan is out of order", m.serial)
+	}
+	if lock != disk.LockNone && !waited && x.Options.Isolation >= disk.RepeatableRead && len(rows) > 1 {
+		x.ranges = append(x.ranges, q)
+	}
+	return rows
+}
+
+// mutate gives some columns of a row random values.
+func (m *model) mutate(row modelRow, oneIn int) modelRow {
+	if m.r.IntN(oneIn) == 0 {
+		row.k = m.r.IntN(m.ids)
+	}
+	if m.r.IntN(oneIn) == 0 {
+		n := m.r.IntN(3 * m.ids)
+		row.v = []string{"", "v", "V", "v"}[m.r.IntN(4)]
+		if row.v != "" {
+			row.v += fmt.Sprint(n, strings.Repeat(".", n%7*100))
+		}
+	}
+	if m.r.IntN(oneIn) == 0 {
+		row.t = strings.Repeat(string(rune('a'+m.r.IntN(4))), []int{0, 9, 300, 2000, 7000, 20000}[m.r.IntN(6)])
+	}
+	return row
+}
+
+// store checks the outcome of an insert, or of the update of the row old, and records it.
+func (m *model) store(x *modelTrx, table int, old *modelRow, row modelRow, err error) {
+	rows, duplicate := m.visible(x, disk.LockExclusive), false
+	for key, other := range rows {
+		if key.table == table && (old == nil || key.id != old.id) {
+			duplicate = duplicate || other.id == row.id || row.v != "" && strings.EqualFold(other.v, row.v)
+		}
+	}
+	_, hasParent := rows[modelKey{parents, row.k}]
+	refused := table == children && !hasParent
+	if table == parents && old != nil && old.id != row.id {
+		refused = len(childrenOf(rows, old.id)) > 0
+	}
+	switch {
+	case duplicate && errors.Is(err, disk.ErrDuplicate), refused && errors.Is(err, disk.ErrForeignKey), m.blocked(err):
+	case duplicate || refused:
+		m.Fatalf("step %d: %v was accepted (duplicate: %v)", m.serial, row, duplicate)
+	default:
+		if old != nil && old.id != row.id {
+			m.write(x, modelKey{table, old.id}, nil)
+		}
+		m.write(x, modelKey{table, row.id}, &row)
+	}
+}
+
+func childrenOf(rows map[modelKey]modelRow, id int) (keys []modelKey) {
+	for key, row := range rows {
+		if key.table == children && row.k == id {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// change updates or deletes the rows of a range.
+func (m *model) change(x *modelTrx, q modelRange, deletes bool) {
+	rows := m.scan(x, q, disk.LockExclusive)
+	for i := range rows[:min(len(rows), 40)] {
+		old := parseModelRow(rows[i].Values)
+		if !deletes {
+			row := m.mutate(old, 3)
+			if m.r.IntN(10) == 0 {
+				row.id = m.r.IntN(m.ids)
+			}
+			m.store(x, q.table, &old, row, x.Update(m.tables[q.table], &rows[i], row.values()))
+			continue
+		}
+		if m.blocked(x.Delete(m.tables[q.table], &rows[i])) {
+			return
+		}
+		if m.write(x, modelKey{q.table, old.id}, nil); q.table == parents {
+			for _, key := range childrenOf(m.visible(x, disk.LockExclusive), old.id) {
+				m.write(x, key, nil)
+			}
+		}
+	}
+}
+
+func (x *modelTrx) closeCursor() {
+	if x.cursor != nil {
+		x.cursor.Close()
+		x.cursor = nil
+	}
+}
+
+func (m *model) end(x *modelTrx, commits bool) {
+	if x.closeCursor(); commits {
+		m.must(x.Commit())
+		m.committed = applied(m.committed, x.changes)
+	} else {
+		m.must(x.Rollback())
+	}
+	m.active = slices.DeleteFunc(m.active, func(other *modelTrx) bool { return other == x })
+}
+
+// readKey checks a KeyReader, where it answers.
+func (m *model) readKey(x *modelTrx, table int) {
+	if ClusteredKey(m.tables[table].Table()) < 0 {
+		return
+	}
+	key, trx, rows := modelKey{table, m.r.IntN(m.ids)}, x.Transaction, m.committed
+	if x.snapshot == nil {
+		trx = nil
+	} else {
+		rows = m.visible(x, disk.LockNone)
+	}
+	row, ok := NewKeyReader(m.tables[table], nil, 0).Read(trx, [][]byte{integer(key.id)})
+	if want, exists := rows[key]; ok && (exists != (row != nil) || exists && parseModelRow(row.Values) != want) {
+		m.Fatalf("step %d: the key reader returns %v, want %v", m.serial, row, want)
+	}
+}
+
+func (m *model) step() {
+	if m.serial++; len(m.active) == 0 || len(m.active) < 4 && m.r.IntN(12) == 0 {
+		trx, err := m.e.Begin(disk.TransactionOptions{Isolation: []disk.Isolation{disk.ReadUncommitted, disk.ReadCommitted, disk.RepeatableRead, disk.RepeatableRead}[m.r.IntN(4)]})
+		m.must(err)
+		m.active = append(m.active, &modelTrx{Transaction: trx, locked: map[modelKey]bool{}})
+	}
+	x, q, n := m.active[m.r.IntN(len(m.active))], m.randomRange(), m.r.IntN(100)
+	if x == m.active[0] && len(m.active) > 1 && x.Options.Isolation == disk.RepeatableRead && len(x.locked)+len(x.changes) == 0 && m.r.IntN(12) > 0 {
+		n = m.r.IntN(30) // it stays an old reader for a while
+	}
+	if x.BeginStatement(); x.Options.Isolation < disk.RepeatableRead {
+		x.snapshot = nil
+	}
+	switch {
+	case n < 14:
+		m.scan(x, q, disk.LockNone)
+		m.readKey(x, q.table)
+	case n < 17 && x.Options.Isolation != disk.ReadUncommitted:
+		x.closeCursor()
+		x.cursor, x.unread = m.open(x, q, disk.LockNone, false)
+	case n < 27:
+		for i := 0; i < 3 && x.cursor != nil; i++ {
+			if row, _ := m.next(x.cursor, x.unread); row == nil {
+				x.closeCursor()
+			}
+		}
+	case n < 30:
+		m.must(m.e.store.purgeAll())
+	case n < 33:
+		m.scan(x, q, []disk.LockMode{disk.LockShared, disk.LockExclusive}[n%2])
+	case n < 55:
+		for range 1 + m.r.IntN(1+m.ids/20) {
+			row := m.mutate(modelRow{id: m.r.IntN(m.ids)}, 1)
+			m.store(x, q.table, nil, row, x.Insert(m.tables[q.table], row.values()))
+		}
+	case n < 76:
+		if n%4 > 0 {
+			q.index, q.high = q.index%2, min(q.high, q.low+3)
+		}
+		m.change(x, q, n < 60)
+	case n < 80:
+		x.savepoints = append(x.savepoints, [2]int{int(x.Savepoint()), len(x.changes)})
+	case n < 84 && len(x.savepoints) > 0:
+		at := m.r.IntN(len(x.savepoints))
+		x.closeCursor()
+		m.must(x.Undo(disk.Savepoint(x.savepoints[at][0])))
+		for _, c := range x.changes[x.savepoints[at][1]:] { // an inserted row takes its lock with it
+			if _, ok := m.committed[c.key]; !ok {
+				delete(x.locked, c.key)
+			}
+		}
+		x.changes, x.savepoints = x.changes[:x.savepoints[at][1]], x.savepoints[:at+1]
+	case n >= 84:
+		m.end(x, n < 96)
+	}
+	if x.ID != 0 {
+		m.spilled++
+	}
+}
+
+// checkPurged fails unless the purge has left only the rows: no undo log, no version, and no page that is not in use.
+func (m *model) checkPurged() {
+	m.must(m.e.store.purgeAll())
+	if stats := m.e.Stats(); stats.HistoryLength > 0 || stats.UncommittedBytes != 0 {
+		m.Errorf("%+v", stats)
+	}
+	for _, opened := range m.tables {
+		l := m.e.stateOf(opened.(*openTable))
+		if l.HasVersions() {
+			m.Errorf("%s has versions", l.table)
+		}
+		for _, o := range l.indexStates {
+			m.checkLeaves(o)
+		}
+	}
+}
+
+func (m *model) checkLeaves(o *indexState) {
+	t, fields := btree{o.index, o.state.space}, make([][]byte, len(o.fields))
+	used, leaves, marked := int64(0), 0, 0
+	for p, err := t.seek(nil, fields); ; p, err = t.page(page.Next(p.Data), 0, false) {
+		m.must(cmp.Or(err, page.Check(p.Data)))
+		defer p.Release()
+		if leaves++; p.No != t.root {
+			used++
+		}
+		for origin, ok, _ := page.First(p.Data); ok; origin, ok, _ = page.NextRecord(p.Data, origin, t.compact) {
+			extern, _, err := t.fieldLayout.Parse(p.Data, origin, t.compact, fields, nil)
+			m.must(err)
+			for _, i := range extern {
+				used += (page.ParseReference(fields[i][len(fields[i])-page.ReferenceLen:]).Length + blobBytes - 1) / blobBytes
+			}
+			if page.Deleted(p.Data, origin, t.compact) {
+				marked++
+			}
+		}
+		if page.Next(p.Data) == page.None {
+			break
+		}
+	}
+	if have := o.state.leafBytes(o.index) / page.Size; have != max(used, 1) || o.LockCount() > 0 {
+		m.Errorf("%s, index %s: %d pages are allocated and %d used; %d locks", o.state.table, o.name, have, used, o.LockCount())
+	}
+	if marked > leaves+2 { // the record that was a leaf's last stays
+		m.Errorf("%s, index %s: %d delete-marked records in %d leaves", o.state.table, o.name, marked, leaves)
+	}
+}
+
+// checkRecovered fails unless a directory opens with the committed rows in every index.
+func (m *model) checkRecovered(folder dio.FS) {
+	again := &model{T: m.T, r: m.r, committed: m.committed}
+	var err error
+	again.e, err = Open(folder, buffer.New(0), Options{Write: true})
+	m.must(err)
+	again.e.store.stopBackground()
+	trx, err := again.e.Begin(disk.TransactionOptions{Isolation: disk.RepeatableRead})
+	m.must(err)
+	for table, opened := range m.tables {
+		again.tables[table], err = again.e.Open(opened.Table())
+		m.must(err)
+		for index := range opened.Table().Indexes {
+			again.scan(&modelTrx{Transaction: trx}, modelRange{table, index, 0, m.ids}, disk.LockNone)
+		}
+	}
+	m.must(trx.Rollback())
+	again.checkPurged()
+	m.must(errors.Join(again.tables[parents].Close(), again.tables[children].Close(), again.e.Close()))
+}
+
+// TestModel compares interleaved random transactions with a model, while tiny limits make them spill, write undo records
+// for old snapshots, and escalate their locks.
+func TestModel(t *testing.T) {
+	for i := range uint64(testenv.Scale(6, 150)) {
+		seed := testenv.Seed(t) + i
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			m := newModel(t, seed)
+			for range testenv.Scale(500, 1500) {
+				m.step()
+			}
+			m.checkRecovered(m.e.disk.(*diotest.FS).Crash(diotest.Tears(seed)[i%4]))
+			for len(m.active) > 0 {
+				m.end(m.active[0], len(m.active)%2 == 0)
+			}
+			if m.checkPurged(); m.spilled == 0 {
+				t.Error("no transaction has spilled")
+			}
+		})
+	}
+}

@@ -1,0 +1,196 @@
+package mvcc
+
+import (
+	"cmp"
+	"slices"
+)
+
+// A lockCompaction is the state of a transaction whose list of locks is kept short.
+type lockCompaction struct {
+	implied int   // record locks that the pages make redundant
+	left    int64 // the memory of the locks after the last escalation
+	offset  int   // of LockCount from the position in Trx.locks
+	floor   int   // lower values of LockCount are from before a compaction
+}
+
+const (
+	impliedLocksMin = 1024 // fewer redundant locks are not worth a pass
+	mergedLocksMin  = 16   // range locks are searched one by one, so each must replace many locks
+)
+
+// markImplied notes that the transaction's record in the pages now locks a row.
+func (t *Trx) markImplied(rows *Index, key [][]byte) {
+	if p, ok := rows.findRecordLock(key); ok && p.exclusive == t && !p.implied {
+		p.implied = true
+		t.compaction.implied++
+	}
+}
+
+// Relock locks a row explicitly, after the rollback to a savepoint has removed the transaction's record. The latch is
+// held.
+func (t *Trx) Relock(rows *Index, key [][]byte) {
+	t.LockRecord(rows, key, true)
+	if p, ok := rows.findRecordLock(key); ok && p.exclusive == t {
+		p.implied = false
+	}
+}
+
+// CompactLocks bounds the memory of the transaction's locks. It first drops those of rows that it has changed in the
+// pages. If too many remain, it escalates: neighbouring locks become one that also covers what lies between them. The
+// latch is held.
+func (t *Trx) CompactLocks() {
+	c := &t.compaction
+	escalates := t.lockBytes > max(t.store.capped(t.store.LockBytes), c.left+c.left/2)
+	if !escalates && c.implied < max(impliedLocksMin, len(t.locks)/2) {
+		return
+	}
+	count := t.LockCount()
+	t.locks = slices.DeleteFunc(t.locks, func(h heldLock) bool {
+		implied := h.record != nil && h.exclusive && h.record.implied
+		if implied {
+			t.drop(h)
+		}
+		return implied
+	})
+	if escalates {
+		t.escalate()
+		c.left = t.lockBytes
+	}
+	c.implied, c.floor, c.offset = 0, count+1, count+1-len(t.locks)
+}
+
+// drop releases a lock that another one replaces. A range lock stays in its index until escalate removes it.
+func (t *Trx) drop(h heldLock) {
+	t.lockBytes -= int64(h.bytes)
+	t.store.activeBytes -= int64(h.bytes)
+	if h.keyRange != nil {
+		h.keyRange.merged = true
+	} else {
+		t.releaseRecord(h)
+	}
+}
+
+// A lockClass is what locks must have in common to be merged.
+type lockClass struct {
+	index           *Index
+	exclusive, gaps bool
+}
+
+// bounds returns the first and last key of a lock; nil is unbounded.
+func (h heldLock) bounds() (from, to [][]byte, open bool) {
+	if h.record != nil {
+		return h.record.key, h.record.key, false
+	}
+	return h.keyRange.bounds()
+}
+
+func (s *RangeLock) bounds() (from, to [][]byte, open bool) {
+	if s.keyOnly {
+		return s.to, s.to, false
+	}
+	return s.from, s.to, s.open
+}
+
+// escalate merges the transaction's locks, except across conflicting locks of others.
+func (t *Trx) escalate() {
+	var classes []lockClass
+	byClass := map[lockClass][]heldLock{}
+	for _, h := range t.locks {
+		class := lockClass{h.index, h.exclusive, h.keyRange != nil && !h.keyRange.keyOnly && !h.keyRange.rowsOnly}
+		if byClass[class] == nil {
+			classes = append(classes, class)
+		}
+		byClass[class] = append(byClass[class], h)
+	}
+	t.locks = nil
+	for _, class := range classes {
+		t.mergeClass(class, byClass[class])
+		class.index.rangeLocks = slices.DeleteFunc(class.index.rangeLocks, (*RangeLock).Merged)
+	}
+}
+
+// mergeClass adds the locks of one class to t.locks again, each long run of them as one.
+func (t *Trx) mergeClass(class lockClass, locks []heldLock) {
+	o := class.index
+	slices.SortFunc(locks, func(a, b heldLock) int {
+		x, _, _ := a.bounds()
+		y, _, _ := b.bounds()
+		if x == nil || y == nil {
+			return cmp.Compare(len(x), len(y))
+		}
+		return o.compare(x, y)
+	})
+	foreign := t.conflictsOf(class)
+	for len(locks) > 0 {
+		from, to, open := locks[0].bounds()
+		n := 1
+		for ; n < len(locks); n++ {
+			start, end, endOpen := locks[n].bounds()
+			if to != nil && start != nil && foreign.anyWithin(to, start) {
+				break
+			}
+			if to != nil && (end == nil || o.endsLater(end, endOpen, to, open)) {
+				to, open = end, endOpen
+			}
+		}
+		run := locks[:n]
+		if locks = locks[n:]; n < mergedLocksMin {
+			t.locks = append(t.locks, run...)
+			continue
+		}
+		if from != nil {
+			from = Clone(from)
+		}
+		merged := t.LockRange(o, from, class.exclusive)
+		merged.rowsOnly = !class.gaps
+		merged.SetEnd(to, open)
+		for _, h := range run {
+			t.drop(h)
+		}
+	}
+}
+
+// endsLater reports whether a range that ends at a covers more than one that ends at b. A shorter key covers all keys
+// that begin with it.
+func (o *Index) endsLater(a [][]byte, aOpen bool, b [][]byte, bOpen bool) bool {
+	if order := o.compare(a, b); order != 0 {
+		return order > 0
+	}
+	return !aOpen && (bOpen || len(a) < len(b))
+}
+
+// conflicts are the locks of other transactions on one index that a merged lock must not cover.
+type conflicts struct {
+	index   *Index
+	records [][][]byte // sorted
+	ranges  []*RangeLock
+}
+
+func (t *Trx) conflictsOf(class lockClass) conflicts {
+	c := conflicts{index: class.index}
+	isOther := func(holder *Trx) bool { return holder != nil && holder != t }
+	c.index.recordLocks.Ascend(func(p *recordLock) bool {
+		if isOther(p.exclusive) || class.exclusive && slices.ContainsFunc(p.shared, isOther) {
+			c.records = append(c.records, p.key)
+		}
+		return true
+	})
+	for _, s := range c.index.rangeLocks {
+		if s.holder != t && (s.exclusive || class.exclusive) {
+			c.ranges = append(c.ranges, s)
+		}
+	}
+	return c
+}
+
+// anyWithin reports whether one of the locks touches the keys from low to high.
+func (c *conflicts) anyWithin(low, high [][]byte) bool {
+	compare := c.index.compare
+	if at, _ := slices.BinarySearchFunc(c.records, low, compare); at < len(c.records) && compare(c.records[at], high) <= 0 {
+		return true
+	}
+	return slices.ContainsFunc(c.ranges, func(s *RangeLock) bool {
+		from, to, _ := s.bounds()
+		return (from == nil || compare(from, high) <= 0) && (to == nil || compare(to, low) >= 0)
+	})
+}

@@ -1,0 +1,240 @@
+package mvcc
+
+import (
+	"math"
+	"slices"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/internal/memlimit"
+)
+
+// A Snapshot says which transactions had committed at one time, by the IDs in their records. It is immutable.
+type Snapshot struct {
+	limit  uint64   // this ID and higher ones were not in use
+	active []uint64 // these had spilled and not ended
+}
+
+// Sees reports whether a transaction had committed.
+func (s *Snapshot) Sees(id uint64) bool { return id < s.limit && !slices.Contains(s.active, id) }
+
+// SetIDLimit announces that the pages have no transaction IDs from limit on. The latch is held.
+func (s *Store) SetIDLimit(limit uint64) { s.ids.limit = limit }
+
+// A Horizon is what all open and future read views see. What was replaced before it is no longer needed.
+type Horizon struct {
+	Snapshot
+	Seq uint64
+	// HistoryFull says that commits must write undo records, because memory has enough old versions.
+	HistoryFull bool
+}
+
+// Horizon returns the current horizon. The latch is not held.
+func (s *Store) Horizon() Horizon {
+	s.Latch.RLock()
+	defer s.Latch.RUnlock()
+	s.viewsMu.Lock()
+	defer s.viewsMu.Unlock()
+	if v := s.views.newer; v != &s.views {
+		return Horizon{v.ids, v.seq, s.historyBytes >= s.capped(s.HistoryBytes)}
+	}
+	return Horizon{Snapshot: s.ids, Seq: s.seq}
+}
+
+// PurgeAfter asks for WakePurge once all read views see a commit. The latch is held.
+func (s *Store) PurgeAfter(seq uint64) { s.purgeSeq = seq + 1 }
+
+// CancelPurge withdraws the request of PurgeAfter. The latch is held.
+func (s *Store) CancelPurge() { s.purgeSeq = 0 }
+
+func (s *Store) canPurgeUndo() bool { return s.purgeSeq != 0 && s.purgeSeq-1 <= s.oldestView() }
+
+// A storedState says whether a table's pages hold records that some readers must not see.
+type storedState struct {
+	// StoredWriter returns the ID of the active transaction whose change in the pages locks a row, or adds or removes
+	// the entry of a secondary index. It returns 0 if there is none. The latch is held exclusively.
+	StoredWriter func(order int, key [][]byte) uint64
+
+	writers       []*Trx        // the active transactions with changes in the pages
+	loggedSeq     uint64        // the last commit that wrote undo records
+	undoSeq       atomic.Uint64 // loggedSeq, or the highest number while there are writers
+	firstLoggedID uint64        // records with lower IDs have no undo record that a reader needs; 0: none has
+	epoch         uint64
+}
+
+// Epoch returns a number that changes when the pages change without a version in memory to show for it. A cursor must
+// then read them again. The latch is held, at least shared.
+func (r *storedState) Epoch() uint64 { return r.epoch }
+
+// NotePagesChanged starts a new epoch. The latch is held.
+func (r *storedState) NotePagesChanged() { r.epoch++ }
+
+// HasUndoAfter reports whether a reader that sees the commits up to seq may have to read undo records. It needs no
+// latch.
+func (r *storedState) HasUndoAfter(seq uint64) bool { return r.undoSeq.Load() > seq }
+
+// MayNeedUndo reports whether any reader of a table may have to read undo records. The latch is held exclusively.
+func (s *Store) MayNeedUndo(r *TableVersions) bool {
+	return len(r.writers) > 0 || r.loggedSeq > s.oldestView()
+}
+
+// IsActive reports whether a transaction has changed the pages and not ended. The latch is held, at least shared.
+func (r *storedState) IsActive(id uint64) bool { return r.writer(id) != nil }
+
+func (r *storedState) writer(id uint64) *Trx {
+	for _, t := range r.writers {
+		if t.ID == id {
+			return t
+		}
+	}
+	return nil
+}
+
+func (r *storedState) noteLogged(id uint64) {
+	if r.epoch++; r.firstLoggedID == 0 || id < r.firstLoggedID {
+		r.firstLoggedID = id
+	}
+}
+
+func (r *storedState) noteLoggedCommit(seq uint64) {
+	if r.loggedSeq = max(r.loggedSeq, seq); len(r.writers) == 0 {
+		r.undoSeq.Store(r.loggedSeq)
+	}
+}
+
+// NeedsUndo reports whether a read view may see other versions than the stored records. The answer holds for one epoch.
+func (r *storedState) NeedsUndo(v *ReadView) bool {
+	for _, t := range r.writers {
+		if t != v.trx || t.spilled > v.changeLimit {
+			return true
+		}
+	}
+	return !v.latest && r.loggedSeq > v.seq
+}
+
+// Sees reports whether a read view sees a record that another transaction wrote.
+func (r *storedState) Sees(v *ReadView, id uint64) bool {
+	if v.latest {
+		return v.dirty || !r.IsActive(id)
+	}
+	return id < r.firstLoggedID || v.ids.Sees(id)
+}
+
+// ChangeLimit returns how many of its own transaction's changes the view sees.
+func (v *ReadView) ChangeLimit() int { return v.changeLimit }
+
+// StoredHolder returns the other transaction whose change in the pages locks a row or a secondary index entry, or nil.
+func (o *Index) StoredHolder(of *Trx, key [][]byte) *Trx {
+	r := o.versions
+	if len(r.writers) == 0 || len(r.writers) == 1 && r.writers[0] == of {
+		return nil
+	}
+	if by := r.writer(r.StoredWriter(o.at, key)); by != of {
+		return by
+	}
+	return nil
+}
+
+// wrote reports whether the stored record of a row is the transaction's.
+func (t *Trx) wrote(r *TableVersions, key [][]byte) bool {
+	return slices.Contains(r.writers, t) && r.StoredWriter(0, key) == t.ID
+}
+
+// Latest is a sequence number above those of all commits.
+const Latest = math.MaxUint64 - 1
+
+// ViewSeq returns the last commit that the transaction's snapshot sees, or Latest if it has none. It needs no latch.
+func (t *Trx) ViewSeq() uint64 {
+	if t.view == nil {
+		return Latest
+	}
+	return t.view.seq
+}
+
+// spillLimit returns how much memory the transaction's changes should take.
+func (t *Trx) spillLimit() int64 {
+	s := t.store
+	limit := s.capped(s.SpillBytes)
+	if t.ID != 0 || s.MaxBytes > 0 && s.activeBytes > s.MaxBytes/2 { // small pieces stay in the processor's cache
+		limit = min(limit/8, smallBytes)
+	}
+	return limit
+}
+
+// ShouldSpill reports whether the transaction's last change has made it too large for memory.
+func (t *Trx) ShouldSpill() bool { return t.overfull }
+
+// Spilled returns how many of the transaction's changes are in the pages.
+func (t *Trx) Spilled() int { return t.spilled }
+
+// Unspilled returns the changes that are in memory, oldest first.
+func (t *Trx) Unspilled() []Change { return t.changes }
+
+// MarkSpilled drops the oldest n changes from memory, after they were written to the pages with undo records and an
+// ID. The latch is held.
+func (t *Trx) MarkSpilled(n int, id uint64) {
+	s := t.store
+	if t.ID == 0 {
+		t.ID, s.ids.active = id, append(slices.Clip(s.ids.active), id)
+	}
+	for _, c := range t.changes[:n] {
+		r := c.Row.table
+		if !slices.Contains(r.writers, t) {
+			r.writers, t.spilledTo = append(r.writers, t), append(t.spilledTo, r)
+			r.undoSeq.Store(math.MaxUint64)
+		}
+		r.noteLogged(id)
+		r.pending.Add(-1)
+		t.addBytes(-int64(c.Version.bytes))
+		c.Row.moveToPages(c.Version)
+		if c.Row.spiller == nil && c.Version.seq > s.oldestView() {
+			c.Row.spiller, c.Row.spillNo, t.spilledOver = t, c.Version.changeNo, append(t.spilledOver, c.Row)
+		}
+		t.markImplied(r.versionIndexes[0], c.Row.Key)
+	}
+	for _, c := range t.changes[:n] {
+		c.Row.purge(s.oldestView())
+	}
+	t.changes = slices.Delete(t.changes, 0, n)
+	t.spilled, t.overfull, t.meter = t.spilled+n, false, memlimit.Meter{}
+	t.CompactLocks()
+}
+
+// MarkUndone notes that only the first n changes are still in the pages. The latch is held.
+func (t *Trx) MarkUndone(n int) {
+	t.spilled = n
+	t.leaveChains(n)
+	for _, r := range t.spilledTo {
+		r.epoch++
+	}
+	t.store.wakeWaiters()
+}
+
+// leaveChains forgets that the transaction's changes after the first n were spilled over old versions.
+func (t *Trx) leaveChains(n int) {
+	for last := len(t.spilledOver) - 1; last >= 0 && t.spilledOver[last].spillNo > n; last-- {
+		t.spilledOver[last].spiller, t.spilledOver = nil, t.spilledOver[:last]
+	}
+}
+
+// MarkRolledBack releases what an ended transaction kept while it had changes in the pages. The latch is held.
+func (t *Trx) MarkRolledBack() {
+	t.leavePages(0)
+	t.releaseTables()
+	t.store.wakeWaiters()
+}
+
+// leavePages ends the transaction's part in the pages. seq is its commit, or 0.
+func (t *Trx) leavePages(seq uint64) {
+	if t.ID == 0 {
+		return
+	}
+	for _, r := range t.spilledTo {
+		r.writers = slices.DeleteFunc(r.writers, func(other *Trx) bool { return other == t })
+		r.epoch++
+		r.noteLoggedCommit(seq)
+	}
+	t.leaveChains(0)
+	ids := &t.store.ids
+	ids.active = slices.DeleteFunc(slices.Clone(ids.active), func(id uint64) bool { return id == t.ID })
+	t.ID, t.spilled, t.spilledTo = 0, 0, nil
+}

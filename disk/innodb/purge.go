@@ -1,0 +1,285 @@
+package innodb
+
+import (
+	"slices"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/undo"
+)
+
+const (
+	// sharedLogPages is the size at which small commits start a new undo log: a segment's single pages and one extent.
+	sharedLogPages = page.InodeFragSlots + page.ExtentPages - 1
+	purgeRetry     = 10 * time.Second // after an error
+)
+
+// An undoHistory is the history list: the undo logs of committed changes. store.writing guards it.
+type undoHistory struct {
+	logs      []committedLog // oldest first
+	sharing   bool           // small commits append to the last log
+	number    uint64         // of their next undo record
+	position  undo.Pointer   // how far the first log is purged; 0: not at all
+	purger    background
+	notBefore time.Time // only the purger uses it
+}
+
+type committedLog struct {
+	undo.Log
+	seq uint64 // its last commit
+}
+
+// A batchUndo is what a group commit adds to the history list.
+type batchUndo struct {
+	shared    undo.Log
+	continues bool // shared is the history's last log
+	committed []undo.Log
+}
+
+// appendShared appends an undo record to the log that small commits share.
+func (w *mtr) appendShared(r *undo.Record) (undo.Pointer, error) {
+	h, b := &w.store.history, &w.batchUndo
+	if !b.shared.Exists() {
+		if b.continues = h.sharing && h.logs[len(h.logs)-1].Pages < sharedLogPages; b.continues {
+			b.shared = h.logs[len(h.logs)-1].Log
+		} else {
+			id, err := w.newTrxID()
+			if err == nil {
+				b.shared, err = w.undo.CreateShared(id)
+			}
+			if err != nil {
+				return 0, err
+			}
+		}
+	}
+	r.Number = h.number
+	h.number++
+	return w.undo.Append(&b.shared, r)
+}
+
+// commitLogs commits a transaction whose changes are all in the pages. Only a rollback needs its insert log.
+func (w *mtr) commitLogs(logs undo.Logs) error {
+	if err := w.undo.Free(logs.Insert); err != nil || !logs.Update.Exists() {
+		return err
+	}
+	number, err := w.newTrxID()
+	if err == nil {
+		err = w.undo.Commit(&logs.Update, number)
+	}
+	w.batchUndo.committed = append(w.batchUndo.committed, logs.Update)
+	return err
+}
+
+// addToHistory publishes the logs of a group commit. The latch is held.
+func (s *store) addToHistory(b *batchUndo, seq uint64) {
+	h := &s.history
+	if b.shared.Exists() {
+		if b.continues {
+			h.logs = h.logs[:len(h.logs)-1]
+		}
+		h.logs, h.sharing = append(h.logs, committedLog{b.shared, seq}), true
+	}
+	for _, log := range b.committed {
+		h.logs, h.sharing = append(h.logs, committedLog{log, seq}), false
+	}
+	s.schedulePurge()
+}
+
+// schedulePurge has the purger woken when no read view needs the oldest log. store.writing and the latch are held.
+func (s *store) schedulePurge() {
+	s.undoLogs.Store(int64(len(s.history.logs)))
+	if len(s.history.logs) == 0 {
+		s.CancelPurge()
+	} else {
+		s.PurgeAfter(s.history.logs[0].seq)
+	}
+}
+
+// purgeInBackground is the purger's job.
+func (s *store) purgeInBackground() {
+	h := &s.history
+	if time.Now().After(h.notBefore) && s.purge(h.purger.isStopped) != nil {
+		h.notBefore = time.Now().Add(purgeRetry)
+	}
+}
+
+// A purge removes what the undo logs that no read view needs have left behind: delete-marked records, old off-page
+// values, and the logs themselves. Purging a record twice does no harm, so a restart begins with the whole oldest log.
+type purge struct {
+	*store
+	tables map[uint64]*tableState // by ID; nil: dropped
+	wanted uint64                 // a table that must be opened before the next slice
+	done   bool
+}
+
+// purge runs until nothing more can be purged, or until it is told to stop.
+func (s *store) purge(stops func() bool) error {
+	p := purge{store: s, tables: map[uint64]*tableState{}}
+	for !p.done && !stops() {
+		if p.wanted != 0 {
+			p.tables[p.wanted], _ = s.engine.stateByID(p.wanted) // a table that cannot be opened keeps its delete marks
+			p.wanted = 0
+		}
+		if err := s.runSlice(p.slice); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *purge) slice(w *mtr) (publish func(), err error) {
+	h := &p.history
+	if p.done = len(h.logs) == 0 || h.logs[0].seq > w.horizon.Seq; p.done {
+		return nil, nil
+	}
+	log, at := h.logs[0].Log, h.position
+	if h.sharing = h.sharing && len(h.logs) > 1; at == 0 && log.NeedsPurge {
+		at = log.Start()
+	}
+	for full := false; at != 0 && p.wanted == 0 && !full; full = w.isFull() {
+		if at, err = p.step(w, at); err != nil {
+			return nil, err
+		}
+	}
+	if at != 0 {
+		return func() { h.position = at }, nil
+	}
+	return func() {
+		h.logs, h.position = h.logs[1:], 0
+		p.schedulePurge()
+	}, w.undo.Free(log)
+}
+
+// step purges the record at a position of a log, and returns the next position, or 0 at the end.
+func (p *purge) step(w *mtr, from undo.Pointer) (next undo.Pointer, err error) {
+	data, pinned, err := w.Read(p.engine.system, from.Page())
+	if err != nil {
+		return 0, err
+	}
+	defer releaseIfPinned(pinned)
+	at, found := undo.Seek(data, from)
+	if !found {
+		return at, nil
+	}
+	r := &w.undoRecord
+	if err = r.ParseHead(data, at); err != nil {
+		return 0, err
+	}
+	if r.NeedsPurge() {
+		l, known := p.tables[r.TableID]
+		if !known || l != nil && l.evicted.Load() {
+			p.wanted = r.TableID
+			return at, nil
+		}
+		if l != nil {
+			err = w.purgeRecord(l, data, at)
+			if !slices.Contains(w.purged, l) {
+				w.purged = append(w.purged, l)
+			}
+		}
+	}
+	return undo.After(data, at), err
+}
+
+// purgeRecord removes what the change with an undo record has left behind. p is the record's page.
+func (w *mtr) purgeRecord(l *tableState, p []byte, pointer undo.Pointer) error {
+	t, r := &btree{l.clustered, l.space}, &w.undoRecord
+	if r.OffPage { // freeing a value clears its reference in the undo record
+		d, err := w.Modify(l.engine.system, pointer.Page())
+		if err != nil {
+			return err
+		}
+		p = d.Data
+	}
+	err := r.Parse(p, pointer, t.keyFieldCount, len(t.fields))
+	if err == nil && len(r.Indexed) > 0 {
+		err = w.purgeEntries(l, r)
+	}
+	for _, f := range r.Changed {
+		if f.OffPage && err == nil {
+			err = w.freeBlob(t, f.Value)
+		}
+	}
+	if err != nil || r.Type != undo.DeleteMark {
+		return err
+	}
+	at, err := w.locate(t, r.Key)
+	if err != nil || !at.found || !page.Deleted(at.page.Data, at.origin, t.compact) {
+		return err
+	}
+	id, err := t.writerOf(at.page.Data, at.origin, w.keyBuffer(t))
+	if err != nil || id == 0 || !w.isSeenByAll(id) { // the row was inserted and deleted again
+		return err
+	}
+	return w.remove(t, at)
+}
+
+// purgeEntries removes the secondary index entries of a row's old version, unless a newer version has them.
+func (w *mtr) purgeEntries(l *tableState, r *undo.Record) error {
+	row, known := rowImage{values: make([][]byte, len(l.table.Columns)), id: r.Key[0]}, make([]bool, len(l.table.Columns))
+	for _, f := range r.Indexed {
+		if column := l.clustered.fields[f.Position].column; column >= 0 {
+			row.values[column], known[column] = f.Value, true
+		}
+	}
+	for _, o := range l.indexStates[1:] {
+		if slices.ContainsFunc(o.fields, func(f field) bool { return f.column >= 0 && !known[f.column] }) {
+			continue // the index is newer than the change
+		}
+		t, key := &btree{o.index, l.space}, o.keyOf(l.table, &row)
+		at, err := w.locate(t, key)
+		if err != nil {
+			return err
+		}
+		if !at.found || !page.Deleted(at.page.Data, at.origin, t.compact) {
+			continue
+		}
+		needed, err := w.isEntryNeeded(o, r.Key, key)
+		if err == nil && !needed {
+			err = w.remove(t, at)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isEntryNeeded reports whether a version of a row that a reader or a rollback can reach has a secondary index entry.
+func (w *mtr) isEntryNeeded(o *indexState, row, key [][]byte) (needed bool, err error) {
+	v := w.probe.bind(o.state, w.Writer)
+	exists, err := v.find(row)
+	for ; exists && err == nil; exists, err = v.toPrevious() {
+		if needed, err = v.hasEntry(o, key); needed || err != nil || w.isSeenByAll(v.trxID()) {
+			break
+		}
+	}
+	return needed, err
+}
+
+// stateByID returns the state of the table with an ID, or nil if it has been dropped.
+func (e *Engine) stateByID(id uint64) (*tableState, error) {
+	for path := e.pathOfID(id); path != ""; {
+		l, err := e.relatedTable(path)
+		if l != nil && l.id == id {
+			return l, nil
+		}
+		now := e.pathOfID(id)
+		if now == path {
+			return nil, err
+		}
+		path = now // it has been renamed meanwhile
+	}
+	return nil, nil
+}
+
+func (e *Engine) pathOfID(id uint64) string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for path, entry := range e.tables {
+		if entry.id == id {
+			return path
+		}
+	}
+	return ""
+}

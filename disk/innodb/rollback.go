@@ -1,0 +1,248 @@
+package innodb
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/undo"
+)
+
+// A rollback undoes a transaction's changes in the pages, newest first. A change and its undo record disappear in one
+// mini-transaction, so recovery continues where a crash has stopped it.
+type rollback struct {
+	engine *Engine
+	trx    *Transaction // nil: a transaction that recovery has found
+	logs   *undo.Logs
+	tables map[uint64]*tableState // by ID; nil: dropped
+	to     int                    // how many changes stay
+	ends   bool                   // the logs are freed afterwards
+
+	wanted uint64 // a table that must be opened before the next slice
+	done   bool
+}
+
+// undoSpilled rolls back the changes in the pages after the first to. Only recovery can complete a rollback that fails.
+func (t *Transaction) undoSpilled(to int) error {
+	r := rollback{engine: t.engine, trx: t, logs: &t.logs, tables: t.spilledTo, to: to, ends: t.Ended != nil}
+	err := r.run()
+	if err != nil {
+		t.store.writing.Lock()
+		defer t.store.writing.Unlock()
+		if t.store.fatal == nil {
+			t.store.fatal = errors.Join(errRollbackFailed, err)
+		}
+	}
+	return err
+}
+
+var errRollbackFailed = errors.New("a transaction could not be rolled back: restart the server, whose recovery completes it")
+
+// rollBackRecovered rolls back the transactions that were active at a crash.
+func (e *Engine) rollBackRecovered() error {
+	for i := range e.store.recovered {
+		r := rollback{engine: e, logs: &e.store.recovered[i], tables: map[uint64]*tableState{}, ends: true}
+		if err := r.run(); err != nil {
+			return fmt.Errorf("rolling back an unfinished transaction: %w", err)
+		}
+	}
+	e.store.recovered = nil
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	clear(e.states) // the caller may yet complete interrupted DDL
+	return nil
+}
+
+func (r *rollback) run() error {
+	for !r.done {
+		if r.wanted != 0 {
+			l, err := r.engine.stateByID(r.wanted)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) { // like MySQL, it skips a table whose file is gone
+				return err
+			}
+			r.tables[r.wanted], r.wanted = l, 0
+		}
+		if err := r.engine.store.runSlice(r.slice); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A rowName identifies a row.
+type rowName struct {
+	table *tableState
+	key   [][]byte
+}
+
+func (r *rollback) slice(w *mtr) (publish func(), err error) {
+	logs, left, done, wanted := *r.logs, -1, false, uint64(0)
+	var relock []rowName
+	w.rollsBack = logs.TrxID
+	for record := &w.undoRecord; ; {
+		log, p, at, err := w.newestUndo(&logs)
+		if err != nil {
+			return nil, err
+		}
+		if done = log == nil || record.Number < uint64(r.to); done {
+			left = r.to
+			break
+		}
+		l, known := r.tables[record.TableID]
+		if !known {
+			wanted = record.TableID
+			break
+		}
+		if left = int(record.Number); l != nil && !l.dropped {
+			if err = w.undoChange(l, p, at); err != nil {
+				return nil, err
+			}
+			if !r.ends && record.Type != undo.Insert {
+				relock = append(relock, rowName{l, mvcc.Clone(record.Key)})
+			}
+		}
+		if err = w.undo.Pop(log, p, at); err != nil {
+			return nil, err
+		}
+		if w.isFull() {
+			break
+		}
+	}
+	if done && r.ends {
+		err = errors.Join(w.undo.Free(logs.Insert), w.undo.Free(logs.Update))
+		logs = undo.Logs{}
+	}
+	return func() {
+		*r.logs, r.done, r.wanted = logs, done, wanted
+		r.publish(left, relock)
+	}, err
+}
+
+// publish tells the transaction that left changes remain in the pages. The latch is held.
+func (r *rollback) publish(left int, relock []rowName) {
+	t := r.trx
+	if t == nil || left < 0 {
+		return
+	}
+	for _, row := range relock { // the rollback to a savepoint keeps locks
+		t.Relock(row.table.indexStates[0].Index, row.key)
+	}
+	t.MarkUndone(left)
+	if r.done && r.ends {
+		t.MarkRolledBack()
+	} else {
+		t.CompactLocks()
+	}
+}
+
+// newestUndo finds the last record of a transaction, and parses its head into w.undoRecord. log is nil if there is none.
+func (w *mtr) newestUndo(logs *undo.Logs) (log *undo.Log, p []byte, at undo.Pointer, err error) {
+	newest := uint64(0)
+	for _, candidate := range [...]*undo.Log{&logs.Insert, &logs.Update} {
+		data, top, err := w.undo.Top(candidate)
+		if err == nil && data != nil {
+			err = w.undoRecord.ParseHead(data, top)
+		}
+		if err != nil {
+			return nil, nil, 0, err
+		}
+		if data != nil && (log == nil || w.undoRecord.Number > newest) {
+			log, p, at, newest = candidate, data, top, w.undoRecord.Number
+		}
+	}
+	if log != nil {
+		err = w.undoRecord.ParseHead(p, at)
+	}
+	return log, p, at, err
+}
+
+// undoChange applies the undo record at a pointer, whose page is p, and leaves it in w.undoRecord.
+func (w *mtr) undoChange(l *tableState, p []byte, pointer undo.Pointer) error {
+	t, r := &btree{l.clustered, l.space}, &w.undoRecord
+	if err := r.Parse(p, pointer, t.keyFieldCount, len(t.fields)); err != nil {
+		return err
+	}
+	at, err := w.locate(t, r.Key)
+	v := w.stored.bind(l, w.Writer)
+	if err == nil && at.found {
+		err = v.load(at.page.Data, at.origin)
+	}
+	if err == nil && (!at.found || v.pointer() != pointer) {
+		err = t.pageError(at.no, fmt.Errorf("%w: a row does not match its undo record", ErrCorruptIndex))
+	}
+	var newer, older [][][]byte
+	if err == nil && !r.KeepsKeys {
+		newer, err = v.secondaryKeys()
+	}
+	switch {
+	case err != nil:
+		return err
+	case r.Type == undo.Insert:
+		err, older = w.remove(t, at), make([][][]byte, len(newer))
+	default:
+		if err = w.restoreClustered(t, at); err == nil && !r.KeepsKeys {
+			older, err = v.secondaryKeys()
+		}
+	}
+	for i := 1; i < len(newer) && err == nil; i++ {
+		err = w.restoreEntry(l.indexStates[i], r, newer[i], older[i])
+	}
+	return err
+}
+
+// restoreClustered applies w.undoRecord to w.stored, and writes the result to its place.
+func (w *mtr) restoreClustered(t *btree, at place) error {
+	r, v := &w.undoRecord, &w.stored
+	for _, f := range r.Changed {
+		if v.offPage[f.Position] {
+			if err := w.freeBlob(t, v.fields[f.Position]); err != nil {
+				return err
+			}
+		}
+	}
+	v.undo(r)
+	record := w.encodeRecord(t.index, v.fields, v.offPage)
+	if v.deleted {
+		record.MarkDeleted(t.compact)
+	}
+	err := w.put(t, at, t.fieldLayout, record)
+	if err == nil && v.deleted && w.isSeenByAll(v.trxID()) { // purge may have passed it by
+		if at, err = w.locate(t, r.Key); err == nil {
+			err = w.remove(t, at)
+		}
+	}
+	return err
+}
+
+// restoreEntry replaces a row's entry in a secondary index with the one that it had before. Either may be nil.
+func (w *mtr) restoreEntry(o *indexState, r *undo.Record, newer, older [][]byte) error {
+	if slices.EqualFunc(newer, older, equalValues) {
+		return nil
+	}
+	if newer != nil {
+		t := &btree{o.index, o.state.space}
+		at, err := w.findRecord(t, newer)
+		needed := false
+		if err == nil && r.Type != undo.Insert {
+			needed, err = w.isEntryNeeded(o, r.Key, newer)
+		}
+		switch {
+		case err != nil:
+		case needed:
+			page.MarkDeleted(at.page.Data, at.origin)
+			err = w.noteLeafChange(t, at.no, at.page)
+		default:
+			err = w.remove(t, at)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if older == nil {
+		return nil
+	}
+	return w.insertRecord(o.state.openTable, o.index, older)
+}

@@ -1,0 +1,64 @@
+package innodb
+
+import (
+	"errors"
+
+	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/redo"
+)
+
+// Long work changes pages in slices: mini-transactions that are so short that commits hardly wait for them.
+const (
+	slicePages = 48
+	sliceSteps = 1000
+)
+
+// runSlice runs one slice of a spill, a rollback, a purge or a build. It does not sync the redo log. do may be called a
+// second time, so it must keep its results to the function that it returns, which runs under the latch when the pages
+// are published. That function may be nil.
+func (s *store) runSlice(do func(w *mtr) (publish func(), err error)) error {
+	if err := s.throttle(); err != nil {
+		return err
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	err := s.trySlice(do, sliceSteps)
+	if errors.Is(err, redo.ErrGroupTooLarge) {
+		err = s.trySlice(do, 1)
+	}
+	return err
+}
+
+// throttle does the slow I/O that a slice would otherwise have to do, or leave to a commit, under store.writing.
+func (s *store) throttle() error {
+	s.cleaner.eager.Store(true)
+	if _, unsynced := s.log.Backlog(); unsynced > redo.GroupMax/2 {
+		if err := s.log.Sync(); err != nil {
+			return err
+		}
+	}
+	return s.cleanWhile(func() bool { return s.isDirtierThan(6) })
+}
+
+func (s *store) trySlice(do func(w *mtr) (func(), error), steps int) error {
+	w, err := s.startMtr()
+	if err != nil {
+		return err
+	}
+	defer w.Drop()
+	w.unsynced, w.stepsLeft, w.horizon = true, steps, s.Horizon()
+	publish, err := do(w)
+	if err != nil {
+		return err
+	}
+	if publish == nil {
+		publish = func() {}
+	}
+	return w.commit(publish)
+}
+
+// isFull counts one step of a slice, and reports whether it must be the last.
+func (w *mtr) isFull() bool {
+	w.stepsLeft--
+	return w.stepsLeft <= 0 || len(w.Copies) >= min(slicePages, w.store.groupMax/(2*page.Size))
+}

@@ -1,0 +1,64 @@
+package innodb
+
+import (
+	"errors"
+	"strings"
+	"syscall"
+
+	"github.com/pandabeardb/panda/disk"
+)
+
+// spillIfLarge moves the transaction's changes to the pages if they take too much memory. l is the table that it has
+// just changed. A replicated engine keeps them until the commit, except for the copy that ALTER TABLE fills.
+func (t *Transaction) spillIfLarge(l *tableState) error {
+	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory && !strings.HasPrefix(l.table.Name, tempTablePrefix) {
+		return nil
+	}
+	return t.spill()
+}
+
+// spill writes all changes that are in memory to the pages, each with an undo record. After an error the remaining
+// ones are still in memory.
+func (t *Transaction) spill() error {
+	for len(t.Unspilled()) > 0 {
+		if err := t.store.runSlice(t.spillSlice); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *Transaction) spillSlice(w *mtr) (publish func(), err error) {
+	logs, n := t.logs, 0
+	if t.ID == 0 {
+		logs.TrxID = w.trxID
+	}
+	if t.spilledTo == nil {
+		t.spilledTo = map[uint64]*tableState{}
+	}
+	var l *tableState
+	for _, c := range t.Unspilled() {
+		if next := c.Row.EngineTable().(*tableState); next != l {
+			l, t.spilledTo[next.id] = next, next
+		}
+		change := loggedChange{table: l, key: c.Row.Key, old: c.Version.Older().Values, now: c.Version.Values, logs: &logs, number: t.Spilled() + n}
+		if err = w.applyLogged(&change); err != nil {
+			return nil, l.nameIfFull(err)
+		}
+		if n++; w.isFull() || w.Freed { // a long value must not get pages that this slice has freed
+			break
+		}
+	}
+	return func() {
+		t.logs = logs
+		t.MarkSpilled(n, logs.TrxID)
+	}, nil
+}
+
+// nameIfFull adds the table's name to the error of a full disk.
+func (l *tableState) nameIfFull(err error) error {
+	if errors.Is(err, syscall.ENOSPC) {
+		return &disk.FullError{Table: l.table.Name, Err: err}
+	}
+	return err
+}
