@@ -304,6 +304,9 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 			return err
 		}
 	}
+	if query == nil && !q.Temporary && isInnoDB(&d.Table) { // it is opened when it is used
+		return s.sendOK(s.createInDirectory(d), out)
+	}
 	source, err := s.createFromDefinition(d, q.Temporary)
 	if err != nil || query == nil {
 		return s.sendOK(err, out)
@@ -424,22 +427,30 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters 
 	return d, query, p, err
 }
 
-// createFromDefinition creates a table in the data directory, or a temporary one.
-func (s *Session) createFromDefinition(d *ddl.Builder, temporary bool) (*planner.Source, error) {
+// createInDirectory creates a permanent table.
+func (s *Session) createInDirectory(d *ddl.Builder) error {
 	t := d.Table
 	if err := ddl.CheckEngineSupport(&t); err != nil {
-		return nil, err
-	}
-	if temporary {
-		return s.createTempTable(&t, d.Details.AutoIncrement)
+		return err
 	}
 	for _, n := range ddl.RowFormatWarnings(&t) {
 		s.warn("Warning", n)
 	}
-	if err := s.server.tables.Dir.Create(&t, &d.Details); err != nil {
+	return s.server.tables.Dir.Create(&t, &d.Details)
+}
+
+// createFromDefinition creates and opens a permanent or a temporary table.
+func (s *Session) createFromDefinition(d *ddl.Builder, temporary bool) (*planner.Source, error) {
+	if t := d.Table; temporary {
+		if err := ddl.CheckEngineSupport(&t); err != nil {
+			return nil, err
+		}
+		return s.createTempTable(&t, d.Details.AutoIncrement)
+	}
+	if err := s.createInDirectory(d); err != nil {
 		return nil, err
 	}
-	source, err := s.findPermanentTable(t.Schema, t.Name)
+	source, err := s.findPermanentTable(d.Table.Schema, d.Table.Name)
 	if err != nil {
 		return nil, err
 	}

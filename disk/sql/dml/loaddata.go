@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -196,7 +195,7 @@ func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 	for i, p := range l.fields {
 		v := values.Value{}
 		if i < len(fields) && !fields[i].Null {
-			v = values.OfString(slices.Clone(fields[i].Text))
+			v = values.OfString(fields[i].Text)
 		}
 		switch {
 		case p.column < 0:

@@ -488,15 +488,16 @@ func (w *Writer) rowsEqual(a, b [][]byte) bool {
 // insert, update and remove are the only functions that write rows; they also update the status counters. over means
 // that a conflicting row, if any, will be modified.
 func (w *Writer) insert(values [][]byte, over bool) error {
-	insert := w.Transaction.Insert
-	if over {
-		insert = w.Transaction.InsertForReplace
+	var err error
+	switch {
+	case over:
+		err = w.Transaction.InsertForReplace(w.Source.Rows, values)
+	case w.bulk.allowed:
+		err = w.insertInBulk(w.Source.Rows, values)
+	default:
+		err = w.Transaction.Insert(w.Source.Rows, values)
 	}
-	if w.bulk.allowed {
-		insert = w.insertInBulk
-	}
-	err := w.logChange(insert(w.Source.Rows, values), nil, values)
-	return w.countWrite(err, variables.HandlerWrite, variables.InnodbRowsInserted)
+	return w.countWrite(w.logChange(err, nil, values), variables.HandlerWrite, variables.InnodbRowsInserted)
 }
 
 func (w *Writer) update(row *disk.Row, values [][]byte) error {

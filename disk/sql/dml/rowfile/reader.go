@@ -19,12 +19,32 @@ type Reader struct {
 	ExtraFields bool  // the last line had more fields than requested
 
 	fields    []Field
-	lineEnded bool // the last field ended its line
+	lineEnded bool      // the last field ended its line
+	special   [256]bool // bytes that may begin a terminator, a quote, an escape or a character of several bytes
 }
 
 // NewReader makes a Reader.
 func NewReader(r io.Reader, f *Format) *Reader {
-	return &Reader{Format: f, input: newInput(r, f.Charset)}
+	made := &Reader{Format: f, input: newInput(r, f.Charset)}
+	for _, text := range [][]byte{f.lineEnd, f.fieldEnd, f.quote, f.escape} {
+		if len(text) > 0 {
+			made.special[text[0]] = true
+		}
+	}
+	for b := 0x80; b < len(made.special) && made.multibyte != nil; b++ {
+		made.special[b] = true
+	}
+	return made
+}
+
+// plainLength returns how many of the buffered bytes are just text.
+func (r *Reader) plainLength() int {
+	for i, b := range r.ahead {
+		if r.special[b] {
+			return i
+		}
+	}
+	return len(r.ahead)
 }
 
 // Skip skips n lines.
@@ -92,6 +112,7 @@ func (r *Reader) readField() Field {
 			r.text = append(r.text, r.quote...)
 		default:
 			r.take(r.charLength())
+			r.take(r.plainLength())
 		}
 	}
 	return r.fieldFrom(start, escapedN, quoted)
