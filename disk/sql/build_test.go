@@ -1,0 +1,144 @@
+package sql_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/pandabeardb/panda/disk/sql/sqltest"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// thousands is a query for the numbers from 0 to 2999, which are not in order.
+const thousands = "(SELECT (a.n * 100 + b.n * 10 + c.n) * 3 + e.n AS n FROM d c, d b, d a, d e WHERE e.n < 3) numbers"
+
+func newHouseWithDigits(t *testing.T) (*house, *guest) {
+	h := newHouse(t)
+	g := h.guest("test")
+	g.run("CREATE TABLE d (n INT) ENGINE=MyISAM", "")
+	g.run("INSERT INTO d VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9)", "")
+	return h, g
+}
+
+// TestAddIndexAdmitsWriters holds an index build at both of its waits, and changes rows meanwhile.
+func TestAddIndexAdmitsWriters(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, g := newHouseWithDigits(t)
+		early, reader, writer := h.guest("test"), h.guest("test"), h.guest("test")
+		for _, c := range []struct{ last, want string }{
+			{"UPDATE t SET k = 5000 WHERE id = 8", "Duplicate entry '5000' for key 'k'"},
+			{"UPDATE t SET k = 7 WHERE id = 8", "Records: 0"},
+		} {
+			g.run("CREATE TABLE t (id INT PRIMARY KEY, k INT) SELECT n id, n k FROM "+thousands, "3000 affected")
+			early.run("BEGIN", "")
+			early.run("UPDATE t SET k = 5000 WHERE id = 7", "")
+			reader.run("BEGIN", "")
+			reader.run("SELECT COUNT(*) FROM t", "3000")
+			done := make(chan string, 1)
+			go func() { done <- sqltest.Run(g.Session, "ALTER TABLE t ADD UNIQUE (k)") }()
+			synctest.Wait()
+			writer.run("INSERT INTO t VALUES (4000, 4000)", "1 affected")
+			early.run("COMMIT", "")
+			synctest.Wait() // the tree is built
+			writer.run("UPDATE t SET k = 2 WHERE id = 1", "1 affected")
+			writer.run("DELETE FROM t WHERE id = 2", "1 affected")
+			writer.run(c.last, "1 affected")
+			reader.run("COMMIT", "")
+			if said := <-done; !strings.Contains(said, c.want) {
+				t.Errorf("%s, want %s", said, c.want)
+			}
+			g.run("SELECT GROUP_CONCAT(id ORDER BY id) FROM t WHERE k IN (1, 2, 8, 4000)", "\n1,4000\n")
+			g.run("CHECK TABLE t", "OK")
+			g.run("DROP TABLE t", "")
+		}
+	})
+}
+
+// TestAddIndexBesideRandomWriters builds indexes while rows change directly and through a foreign key.
+func TestAddIndexBesideRandomWriters(t *testing.T) {
+	h, g := newHouseWithDigits(t)
+	g.run("SET GLOBAL innodb_flush_log_at_trx_commit = 2", "")
+	g.run("CREATE TABLE p (id INT PRIMARY KEY) SELECT n id FROM "+thousands, "")
+	g.run("CREATE TABLE t (p INT, k INT, s VARCHAR(9), FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE) SELECT n p, n % 50 k, 'a' s FROM "+thousands, "")
+	var writers sync.WaitGroup
+	var stop atomic.Bool
+	for i := range 3 {
+		w, r := h.guest("test"), rand.New(rand.NewPCG(testenv.Seed(t), uint64(i)))
+		writers.Go(func() {
+			for n := 0; n < testenv.Scale(300, 30000) && !stop.Load(); n++ {
+				change := []string{"UPDATE t SET k = k + 1 WHERE p = ?", "UPDATE t SET s = IF(BINARY s = 'a', 'A', 'a') WHERE p = ?", "INSERT INTO t VALUES (?, 3, NULL)",
+					"DELETE FROM t WHERE p = ?", "DELETE FROM p WHERE id = ? AND id % 4 = 0"}[r.IntN(5)]
+				for _, statement := range []string{"BEGIN", strings.Replace(change, "?", fmt.Sprint(r.IntN(3000)), 1), []string{"COMMIT", "COMMIT", "ROLLBACK"}[r.IntN(3)]} {
+					if said := sqltest.Run(w.Session, statement); strings.Contains(said, "ERROR") && !strings.Contains(said, "foreign key") && !strings.Contains(said, "Deadlock") {
+						t.Errorf("%s: %s", statement, said)
+					}
+				}
+			}
+		})
+	}
+	for range testenv.Scale(4, 200) {
+		g.run("ALTER TABLE t ADD KEY a (k), ADD KEY b (s, k)", "Records: 0")
+		const rows = "(SELECT CONCAT(COUNT(*), ' ', SUM(CRC32(CONCAT_WS(',', %s)))) FROM t %s)"
+		g.run("SELECT "+fmt.Sprintf(rows+" = "+rows+" AND "+rows+" = "+rows, "k", "FORCE INDEX (a)", "k", "USE INDEX ()", "s, k", "FORCE INDEX (b)", "s, k", "USE INDEX ()")+" same", "same\n1\n")
+		g.run("ALTER TABLE t DROP KEY a, DROP KEY b", "Records: 0")
+	}
+	stop.Store(true)
+	writers.Wait()
+}
+
+func TestLoadIntoEmptyTable(t *testing.T) {
+	h, g := newHouseWithDigits(t)
+	old := h.guest("test")
+	var lines strings.Builder
+	for i := range 3000 {
+		fmt.Fprintf(&lines, "%d\t%d\n", i*7%2900, i)
+	}
+	file := filepath.Join(t.TempDir(), "rows")
+	if err := os.WriteFile(file, []byte(lines.String()), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	g.run("CREATE TABLE t (id INT PRIMARY KEY, k INT, KEY (k))", "")
+	g.run("LOAD DATA INFILE '"+file+"' INTO TABLE t", "Duplicate entry '0' for key 'PRIMARY'")
+	g.run("SELECT COUNT(*) FROM t", "\n0\n")
+	old.run("START TRANSACTION WITH CONSISTENT SNAPSHOT", "")
+	g.run("TRUNCATE t", "")
+	g.run("LOAD DATA INFILE '"+file+"' IGNORE INTO TABLE t", "Records: 3000  Deleted: 0  Skipped: 100")
+	g.run("SELECT COUNT(*), MAX(k) FROM t", "\n2900|2899\n")
+	for _, query := range []string{"SELECT COUNT(*) FROM t", "SELECT COUNT(*) FROM t WHERE id = 2000", "SELECT COUNT(*) FROM d STRAIGHT_JOIN t ON k = n + 2000"} {
+		old.run(query, "\n0\n")
+	}
+	old.run("SELECT COUNT(*) FROM t FOR UPDATE", "\n2900\n")
+	old.run("COMMIT", "")
+
+	g.run("ALTER TABLE t MODIFY k BIGINT, ADD c INT DEFAULT 3, ADD UNIQUE (c)", "Duplicate entry '3' for key 'c'")
+	g.run("UPDATE t SET k = 2000 WHERE k = 2001", "1 affected")
+	g.run("ALTER TABLE t MODIFY k BIGINT, ADD UNIQUE u (k)", "Duplicate entry '2000' for key 'u'")
+	g.run("ALTER IGNORE TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (k)", "Records: 2900  Duplicates: 1")
+	g.run("CHECK TABLE t", "OK")
+
+	// With another transaction's row in the table, the sorted rows are inserted one by one.
+	g.run("CREATE TABLE u (k INT, KEY (k))", "")
+	old.run("BEGIN", "")
+	old.run("INSERT INTO u VALUES (-1)", "")
+	g.run("INSERT INTO u SELECT n FROM "+thousands, "3000 affected")
+	old.run("COMMIT", "")
+	g.run("SELECT COUNT(*), COUNT(DISTINCT k) FROM u", "\n3001|3001\n")
+}
+
+// TestRenameColumnInPlace renames a column of a table that is too large to be copied for that.
+func TestRenameColumnInPlace(t *testing.T) {
+	_, g := newHouseWithDigits(t)
+	g.run("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, k INT, s VARCHAR(500), KEY (k)) SELECT n k, REPEAT('x', 500) s FROM "+thousands, "")
+	g.run("INSERT INTO t VALUES (9000, 0, NULL)", "")
+	g.run("DELETE FROM t WHERE id = 9000", "")
+	g.run("ALTER TABLE t CHANGE k renamed INT, ALTER s SET DEFAULT 'y'", "Records: 0")
+	g.run("INSERT INTO t (renamed) VALUES (-1)", "")
+	g.run("SELECT id, s FROM t WHERE renamed = -1", "\n9001|y\n")
+	g.run("ALTER TABLE t CHANGE renamed k BIGINT", "Records: 3001")
+}
