@@ -24,8 +24,7 @@ type inPlaceAlterer interface {
 // firstAlterLock returns the lock with which an ALTER TABLE begins. One that only adds and drops indexes admits writers
 // until it turns out to need a copy.
 func firstAlterLock(q *ast.AlterTable) mdl.Mode {
-	adds := slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind == ast.AddKey })
-	if adds && !q.Options.HasAny() && !slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind != ast.AddKey && c.Kind != ast.DropKey }) {
+	if len(q.Specs) > 0 && !q.Options.HasAny() && !slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind != ast.AddKey && c.Kind != ast.DropKey }) {
 		return mdl.Upgradable
 	}
 	return mdl.SharedNoWrite

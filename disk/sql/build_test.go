@@ -33,7 +33,7 @@ func TestAddIndexAdmitsWriters(t *testing.T) {
 		early, reader, writer := h.guest("test"), h.guest("test"), h.guest("test")
 		for _, c := range []struct{ last, want string }{
 			{"UPDATE t SET k = 5000 WHERE id = 8", "Duplicate entry '5000' for key 'k'"},
-			{"UPDATE t SET k = 7 WHERE id = 8", "Records: 0"},
+			{"UPDATE t SET k = 7 WHERE id = 8", ""},
 		} {
 			g.run("CREATE TABLE t (id INT PRIMARY KEY, k INT) SELECT n id, n k FROM "+thousands, "3000 affected")
 			early.run("BEGIN", "")
@@ -50,7 +50,7 @@ func TestAddIndexAdmitsWriters(t *testing.T) {
 			writer.run("DELETE FROM t WHERE id = 2", "1 affected")
 			writer.run(c.last, "1 affected")
 			reader.run("COMMIT", "")
-			if said := <-done; !strings.Contains(said, c.want) {
+			if said := <-done; !strings.Contains(said, c.want) || c.want == "" && said != "" {
 				t.Errorf("%s, want %s", said, c.want)
 			}
 			g.run("SELECT GROUP_CONCAT(id ORDER BY id) FROM t WHERE k IN (1, 2, 8, 4000)", "\n1,4000\n")
@@ -83,10 +83,10 @@ func TestAddIndexBesideRandomWriters(t *testing.T) {
 		})
 	}
 	for range testenv.Scale(4, 200) {
-		g.run("ALTER TABLE t ADD KEY a (k), ADD KEY b (s, k)", "Records: 0")
+		g.run("ALTER TABLE t ADD KEY a (k), ADD KEY b (s, k)", "")
 		const rows = "(SELECT CONCAT(COUNT(*), ' ', SUM(CRC32(CONCAT_WS(',', %s)))) FROM t %s)"
 		g.run("SELECT "+fmt.Sprintf(rows+" = "+rows+" AND "+rows+" = "+rows, "k", "FORCE INDEX (a)", "k", "USE INDEX ()", "s, k", "FORCE INDEX (b)", "s, k", "USE INDEX ()")+" same", "same\n1\n")
-		g.run("ALTER TABLE t DROP KEY a, DROP KEY b", "Records: 0")
+		g.run("ALTER TABLE t DROP KEY a, DROP KEY b", "")
 	}
 	stop.Store(true)
 	writers.Wait()
@@ -108,7 +108,7 @@ func TestLoadIntoEmptyTable(t *testing.T) {
 	g.run("SELECT COUNT(*) FROM t", "\n0\n")
 	old.run("START TRANSACTION WITH CONSISTENT SNAPSHOT", "")
 	g.run("TRUNCATE t", "")
-	g.run("LOAD DATA INFILE '"+file+"' IGNORE INTO TABLE t", "Records: 3000  Deleted: 0  Skipped: 100")
+	g.run("LOAD DATA INFILE '"+file+"' IGNORE INTO TABLE t", "2900 affected")
 	g.run("SELECT COUNT(*), MAX(k) FROM t", "\n2900|2899\n")
 	for _, query := range []string{"SELECT COUNT(*) FROM t", "SELECT COUNT(*) FROM t WHERE id = 2000", "SELECT COUNT(*) FROM d STRAIGHT_JOIN t ON k = n + 2000"} {
 		old.run(query, "\n0\n")
@@ -119,7 +119,8 @@ func TestLoadIntoEmptyTable(t *testing.T) {
 	g.run("ALTER TABLE t MODIFY k BIGINT, ADD c INT DEFAULT 3, ADD UNIQUE (c)", "Duplicate entry '3' for key 'c'")
 	g.run("UPDATE t SET k = 2000 WHERE k = 2001", "1 affected")
 	g.run("ALTER TABLE t MODIFY k BIGINT, ADD UNIQUE u (k)", "Duplicate entry '2000' for key 'u'")
-	g.run("ALTER IGNORE TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (k)", "Records: 2900  Duplicates: 1")
+	g.run("ALTER IGNORE TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (k)", "")
+	g.run("SELECT COUNT(*) FROM t", "\n2899\n")
 	g.run("CHECK TABLE t", "OK")
 
 	// With another transaction's row in the table, the sorted rows are inserted one by one.
@@ -137,8 +138,31 @@ func TestRenameColumnInPlace(t *testing.T) {
 	g.run("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, k INT, s VARCHAR(500), KEY (k)) SELECT n k, REPEAT('x', 500) s FROM "+thousands, "")
 	g.run("INSERT INTO t VALUES (9000, 0, NULL)", "")
 	g.run("DELETE FROM t WHERE id = 9000", "")
-	g.run("ALTER TABLE t CHANGE k renamed INT, ALTER s SET DEFAULT 'y'", "Records: 0")
+	if said := sqltest.Run(g.Session, "ALTER TABLE t CHANGE k renamed INT, ALTER s SET DEFAULT 'y'"); said != "" {
+		t.Error(said)
+	}
 	g.run("INSERT INTO t (renamed) VALUES (-1)", "")
 	g.run("SELECT id, s FROM t WHERE renamed = -1", "\n9001|y\n")
-	g.run("ALTER TABLE t CHANGE renamed k BIGINT", "Records: 3001")
+	g.run("ALTER TABLE t CHANGE renamed k BIGINT", "3001 affected")
+}
+
+// TestCopyIsNotStarved checks that new writers queue behind an ALTER TABLE that waits for earlier ones, and readers do not.
+func TestCopyIsNotStarved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHouse(t)
+		g, early, late := h.guest("test"), h.guest("test"), h.guest("test")
+		g.run("CREATE TABLE t (a INT)", "")
+		early.run("BEGIN", "")
+		early.run("INSERT INTO t VALUES (1)", "")
+		done := make(chan string, 2)
+		go func() { done <- sqltest.Run(g.Session, "ALTER TABLE t ADD b INT") }()
+		synctest.Wait()
+		late.run("SELECT COUNT(*) FROM t", "\n0\n")
+		go func() { done <- sqltest.Run(late.Session, "INSERT INTO t VALUES (2, 2)") }()
+		synctest.Wait()
+		early.run("COMMIT", "")
+		if said := <-done + <-done; strings.Contains(said, "ERROR") {
+			t.Error(said)
+		}
+	})
 }

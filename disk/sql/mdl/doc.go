@@ -13,6 +13,6 @@
 // # Invariants
 //
 //  1. A pending Exclusive request blocks new shared requests, but only from owners that hold no
-//     transaction lock yet.
+//     transaction lock yet. A pending SharedNoWrite request likewise blocks new writers.
 //  2. Deadlock detection follows the wait-for graph. The request that closes a cycle fails.
 package mdl

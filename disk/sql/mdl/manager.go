@@ -188,7 +188,7 @@ func (l *Manager) WaitForHolders(h *Owner, table string, mode Mode) error {
 	wait, killed := h.WaitLimit()
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
-	l.requests[h] = request{table: table, mode: SharedNoWrite} // for WaitState and for the deadlock detection of others
+	l.requests[h] = request{table: table, mode: SharedNoWrite} // for WaitState and deadlock detection; without a sequence it is in no queue
 	defer l.endWait(h)
 	for slices.ContainsFunc(l.granted[table], func(u ticket) bool { return u.awaitedBy == h }) {
 		if err := l.waitForChange(timer.C, killed); err != nil {
@@ -305,7 +305,7 @@ func (l *Manager) isBlockedByDDL(h *Owner, want request) bool {
 			return true
 		}
 	}
-	return l.pendingExclusive[want.table] > 0
+	return l.pendingExclusive[want.table] > 0 || want.mode.Writes() && l.queuesBehindCopy(h, want.table)
 }
 
 // findDeadlock reports whether the wait-for graph has a path from at back to h.
@@ -327,6 +327,9 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 	if !l.isCompatible(h, table, mode) {
 		return false
 	}
+	if (mode == SharedInsert || mode == SharedWrite) && l.queuesBehindCopy(h, table) {
+		return false
+	}
 	if mode != Exclusive {
 		return l.pendingExclusive[table] == 0 || len(h.TransactionLocks) > 0
 	}
@@ -337,6 +340,17 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 		}
 	}
 	return true
+}
+
+// queuesBehindCopy reports whether a new writer must let an ALTER TABLE go first, which overlapping writers would starve.
+// Nobody can be waiting for a writer that has only read this table, so no deadlock comes of it.
+func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
+	for other, want := range l.requests {
+		if other != h && want.table == table && want.mode == SharedNoWrite && want.sequence > 0 {
+			return l.heldMode(h, table) <= SharedRead && !slices.ContainsFunc(h.TransactionLocks, func(key string) bool { return key != table })
+		}
+	}
+	return false
 }
 
 // isCompatible reports whether no granted lock of another owner conflicts with the mode.
