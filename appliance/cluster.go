@@ -105,7 +105,7 @@ func (n *Node) openCluster() error {
 			return n.redis.server.Open(loop, peer).(forward.LocalRedisSession)
 		}}
 	if p.redisEnv.OneOwner = p.replica.OneOwner; c.Confirms() {
-		p.redisEnv.BeforePop = p.replica.BeforePop
+		p.redisEnv.Deliveries = p.replica
 	}
 	p.links.Tunnel = n.redis.openTunnel
 	p.links.ServesAll, p.links.Log = p.replica.ServesAll, n.log
@@ -161,6 +161,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 		Store: n.store, Stream: n.effects, Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Generation: m.Generation(), HasLog: n.keptCopies() != nil,
 		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: m.ReportSynced, ReportStale: m.ReportStale, Log: n.log,
 	}
+	env.Redeliver = n.redeliver
 	env.DatabasesChanged = func() { n.objects.SetDatabases(n.store.Databases()) }
 	if n.config.Cluster.Confirms() {
 		env.Confirmed, env.OnConfirmed, env.Cut, env.Leased = &p.confirmed, n.net.Passed, n.cutWaiting, m.Leased

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/forward"
 	"github.com/pandabeardb/panda/cluster/link"
+	"github.com/pandabeardb/panda/cluster/replica"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis"
@@ -110,6 +111,17 @@ func (m *redisMembership) Confirm(enough int, since time.Time) (replicas int, lo
 		replicas = 0
 	}
 	return replicas, failover.After(since.Add(-failoverDoubt))
+}
+
+// redeliver puts back the elements that clients of the previous owner may not have received.
+func (n *Node) redeliver(list []replica.Delivery) {
+	failed := 0
+	for _, d := range list {
+		if !n.forward.Push(d.DB, d.Left, d.Key, d.Element) {
+			failed++
+		}
+	}
+	n.log.Info("elements that were popped just before the owner changed are back on their lists", "elements", len(list)-failed, "failed", failed)
 }
 
 // openTunnel creates the session for a Redis client of another node.

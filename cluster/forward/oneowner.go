@@ -2,6 +2,9 @@ package forward
 
 import (
 	"bytes"
+	"context"
+	"net"
+	"strconv"
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/wire"
@@ -17,6 +20,35 @@ const ownerWaitMS = 10_000
 
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"
 
+// Deliveries keeps popped elements from being lost with their owner; see cluster/replica.
+type Deliveries interface {
+	BeforePop()
+	Deliver(db uint16, left bool, key, element []byte) (id uint64)
+	Settle(id uint64)
+}
+
+// Push puts an element back onto a list of this node, and reports whether it did.
+func (c *Cluster) Push(db uint16, left bool, key, element []byte) bool {
+	client := link.NewClient(func(ctx context.Context) (net.Conn, error) { return c.env.Dial(ctx, c.env.Self()) })
+	defer client.Close()
+	name, done := "RPUSH", make(answered)
+	if left {
+		name = "LPUSH"
+	}
+	call := &link.Call{Batch: &link.Batch{Waker: done}}
+	client.Send(call, link.Target{Protocol: uint8(Redis2), Last: true},
+		appendRequest(nil, []byte("SELECT"), strconv.AppendUint(nil, uint64(db), 10)), appendRequest(nil, []byte(name), key, element))
+	client.Flush()
+	<-done
+	return bytes.HasPrefix(call.Reply, []byte(redisOK+":"))
+}
+
+// answered is closed when its batch is done.
+type answered chan struct{}
+
+// Wake implements link.Waker.
+func (a answered) Wake(int) { close(a) }
+
 // wholeState is a redisSession's state in a cluster with one owner.
 type wholeState struct {
 	used        bool    // the local session has had requests
@@ -24,7 +56,9 @@ type wholeState struct {
 	tunnel      *tunnel // to the owner; it is open once redisSession.current is this
 	waitUntilMS int64   // nonzero while input waits for an owner
 	dialAtMS    int64
-	popping     bool // a blocking pop waits in the local session
+	popping     bool   // a blocking pop waits in the local session
+	left        bool   // it is a BLPOP
+	delivery    uint64 // of the last request, if that popped an element
 }
 
 // OpenRedisTunnel creates the session for a client of another node.
@@ -54,20 +88,22 @@ func (s *redisSession) feedWhole(in []byte, out *wire.Out) (n int, next wire.Nex
 		return t.Feed(in, out)
 	}
 	s.whole.used = true
-	if s.env.BeforePop == nil || s.localSession.Partial() {
+	if s.env.Deliveries == nil || len(in) == 0 || s.localSession.Partial() {
 		return s.localSession.Feed(in, out)
 	}
-	if n = blockingPopLen(in); n == 0 || s.localSession.Waits() {
-		return s.localSession.Feed(in, out)
+	s.settleDelivery()
+	mark, n := len(out.Buf), blockingPopLen(in)
+	if n == 0 || s.localSession.Waits() {
+		n = len(in)
+	} else {
+		s.env.Deliveries.BeforePop()
+		s.whole.popping, s.whole.left = true, in[bytes.IndexByte(in, '$')+5]|0x20 == 'l'
 	}
-	s.env.BeforePop()
-	barrier := out.Barrier
-	s.whole.popping = true
-	if n, next = s.localSession.Feed(in[:n], out); next == wire.More && n < len(in) {
+	used, next := s.localSession.Feed(in[:n], out)
+	if s.noteDelivery(out.Buf[mark:]); next == wire.More && n < len(in) {
 		next = wire.Yield
 	}
-	s.releasePop(out, barrier)
-	return n, next
+	return used, next
 }
 
 func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
@@ -85,24 +121,39 @@ func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
 	case (w.used || w.remote) && !s.isOwner():
 		return s.leave(out)
 	}
-	barrier := out.Barrier
+	return s.resumeLocal(out)
+}
+
+func (s *redisSession) resumeLocal(out *wire.Out) wire.Next {
+	mark := len(out.Buf)
 	next := s.localSession.Resume(out)
-	s.releasePop(out, barrier)
+	s.noteDelivery(out.Buf[mark:])
 	return next
 }
 
-// releasePop sends the reply of a blocking pop without waiting for the replicas. If it waited, an owner that died
-// between their confirmation and the reply would take the element with it; now it is delivered again instead.
-func (s *redisSession) releasePop(out *wire.Out, barrier uint64) {
-	if s.whole.popping && !s.localSession.Waits() {
-		s.whole.popping, out.Barrier = false, barrier
+// noteDelivery tells the replicas of the element in the reply to a blocking pop.
+func (s *redisSession) noteDelivery(reply []byte) {
+	if !s.whole.popping {
+		return
 	}
+	s.whole.popping = s.localSession.Waits()
+	if v, _, _ := resp.ParseValue(reply); v.Kind == '*' && len(v.Values) == 2 {
+		s.whole.delivery = s.env.Deliveries.Deliver(s.localSession.SelectedDB(), s.whole.left, v.Values[0].Text, v.Values[1].Text)
+	}
+}
+
+// settleDelivery is called when a client goes on, or goes away, by itself.
+func (s *redisSession) settleDelivery() {
+	if s.whole.delivery != 0 && s.isOwner() {
+		s.env.Deliveries.Settle(s.whole.delivery)
+	}
+	s.whole.delivery = 0
 }
 
 // leave ends a session whose node is no longer the owner. A blocked command that was served gets its reply.
 func (s *redisSession) leave(out *wire.Out) wire.Next {
 	s.localSession.Abandon()
-	s.localSession.Resume(out)
+	s.resumeLocal(out)
 	return wire.Close
 }
 
@@ -150,11 +201,10 @@ func (s *redisSession) adoptTunnel(nowMS int64) bool {
 	return opened
 }
 
-// blockingPopLen returns the length of the BLPOP, BRPOP or BLMPOP that in begins with, or 0.
+// blockingPopLen returns the length of the BLPOP or BRPOP that in begins with, or 0.
 func blockingPopLen(in []byte) int {
 	_, rest, _ := bytes.Cut(in[:min(len(in), 24)], []byte("\r\n$"))
-	if len(rest) < 9 || rest[3]|0x20 != 'b' ||
-		!command.Equal(rest[3:8], "blpop") && !command.Equal(rest[3:8], "brpop") && !command.Equal(rest[3:9], "blmpop") {
+	if len(rest) < 8 || rest[0] != '5' || !command.Equal(rest[3:8], "blpop") && !command.Equal(rest[3:8], "brpop") {
 		return 0
 	}
 	request := resp.Request{MaxBulk: len(in), MaxQuery: len(in)}

@@ -33,8 +33,9 @@ type LocalRedisSession interface {
 	Limit(input *resp.Request) // applies the client's current request limits to input
 	May(args [][]byte) bool    // the client is allowed to run the request now
 	GiveUp() bool              // cancels a blocked command without a reply; false: it already has one
-	Abandon()                  // cancels a blocked or postponed command, unless it has a reply
-	Modern() bool              // the client speaks RESP3
+	SelectedDB() uint16
+	Abandon()     // cancels a blocked or postponed command, unless it has a reply
+	Modern() bool // the client speaks RESP3
 
 	Command(args [][]byte) *command.Spec // the command of a request; nil: unknown
 	Restrictions() (name, rules string)  // of the client's user; no rules: it may do everything
@@ -54,8 +55,8 @@ type RedisEnv struct {
 	Count         []byte      // a request, in link protocol CountProtocol, for the number of keys that a node owns
 	CountProtocol uint8
 
-	OneOwner  func() bool // one node owns all slots
-	BeforePop func()      // announces a blocking pop whose reply does not wait for the replicas; nil: no reply waits
+	OneOwner   func() bool // one node owns all slots
+	Deliveries Deliveries  // nil: no reply waits for the replicas
 }
 
 // A redisSession wraps a Redis client's local session and redirects or proxies requests for other nodes' keys.
@@ -392,6 +393,7 @@ func (s *redisSession) Close(why wire.Reason) {
 	}
 	s.relay.closeDedicated()
 	s.endWaiting()
+	s.settleDelivery()
 	s.cluster.Connections.Remove(s.peer.FD)
 	if t := s.whole.tunnel; t != nil && s.current != link.TunnelSession(t) {
 		t.Close(why)

@@ -55,6 +55,7 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.sendEarly()
 	snd.env.WaitTurns()
 	snd.flushAll()
+	snd.sendDeliveries()
 	snd.handOverHeld(s)
 	snd.handOverFirst()
 	if m := s.Member(snd.env.Self()); m != nil && m.Down && !m.Resigned && len(snd.commitPoints) > 0 {

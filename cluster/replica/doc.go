@@ -59,7 +59,8 @@
 // that may still be running, and reconciles the replicas: it fetches the dead owner's last changes that it
 // lacks, and sends the others those that they lack (failover.go).
 //
-// Where one node owns all slots, a failover keeps each command whole (oneowner.go).
+// Where one node owns all slots, a failover keeps each command whole (oneowner.go), and puts back the
+// jobs that clients have just popped (deliveries.go).
 //
 // # Anti-entropy
 //

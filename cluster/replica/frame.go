@@ -24,6 +24,7 @@ const (
 	frameChecksum   = 's' // a time in ms, and the slots whose checksums are requested
 	framePurge      = 'l' // to this node itself: stale slots to remove
 	frameCount      = 'c' // asks how many keys of database 0 the node owns; the reply is a RESP integer
+	frameDeliveries = 'd' // popped elements: see deliveries.go
 	frameQuery      = 'a' // an epoch and a round; a node that knows the epoch returns its sequence of each slot
 )
 

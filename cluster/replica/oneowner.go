@@ -40,21 +40,6 @@ func (r *Replicator) endWhole() {
 	}
 }
 
-// BeforePop announces a blocking pop whose reply does not wait for the replicas. From then on a group is sent only
-// after the loops have written the replies that it gave rise to, so that no replica has a pop that no client received.
-func (r *Replicator) BeforePop() {
-	if !r.repliesFirst.Load() {
-		r.repliesFirst.Store(true)
-	}
-}
-
-// awaitReplies returns when the loops have written the replies of the commands that have run so far.
-func (snd *sender) awaitReplies() {
-	snd.env.WaitTurns() // the turn that served a blocked client has woken its loop
-	snd.env.WaitWoken() // that loop may have been at the end of a batch
-	snd.env.WaitWoken()
-}
-
 // adoptDatabases makes this node store each of Redis's databases where the owner does, before it gets a copy.
 func (r *Replicator) adoptDatabases(loop int, nowMS int64) error {
 	s := r.ownership.latestState()

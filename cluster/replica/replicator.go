@@ -62,7 +62,8 @@ type Env struct {
 
 	WakeLoop func(loop int) // resumes a loop's sessions that wait for the log
 
-	DatabasesChanged func() // Store.Databases has changed
+	DatabasesChanged func()           // Store.Databases has changed
+	Redeliver        func([]Delivery) // pushes elements back onto their lists; may be nil
 
 	// Logged is the last group that the log has on disk; nil if no reply waits for that. Full reports to a loop that the
 	// log has no room, as worker.Log does; nil if there is no log.
@@ -110,8 +111,9 @@ type Replicator struct {
 	attached     atomic.Bool   // changes are being replicated
 	lost         atomic.Int64  // changes received from nodes that no longer owned their slots
 	applying     atomic.Bool   // see beginWhole
-	repliesFirst atomic.Bool   // see BeforePop
-	failedOver   atomic.Int64  // see LastFailover
+	deliveries   deliveries
+	popsSeen     atomic.Bool  // see BeforePop
+	failedOver   atomic.Int64 // see LastFailover
 	deposed      atomic.Int64
 	suspectSlots chan slotSet // for anti-entropy to compare soon
 }
@@ -207,6 +209,7 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 	o.latest = s
 	o.whole.Store(s.OneOwner)
 	r.noteFailovers(old, s)
+	r.followOwner(old, s)
 	published = func() { r.publish(s) }
 	if s.Table == nil {
 		r.emptyStale()

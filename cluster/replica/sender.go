@@ -69,6 +69,8 @@ func (snd *sender) run() {
 			sent = snd.stepSync(c) || sent
 		}
 		snd.sendHintBackups()
+		snd.sendDeliveries()
+		snd.redeliver()
 		snd.markConfirmations()
 		sent = snd.pumpFollowers() || sent
 		snd.answerConfirmations()
@@ -129,8 +131,9 @@ func (snd *sender) drain() (any bool) {
 		case records == nil:
 			return any
 		default:
-			if snd.r.repliesFirst.Load() {
-				snd.awaitReplies()
+			if snd.r.popsSeen.Load() {
+				snd.awaitDeliveries()
+				snd.sendDeliveries()
 			}
 			snd.send(records)
 			any = true
