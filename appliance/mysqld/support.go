@@ -16,6 +16,7 @@ var Support = variables.Support.Join(support.Lists{
 			replicate_ignore_table replicate_rewrite_db replicate_same_server_id replicate_wild_do_table replicate_wild_ignore_table skip_slave_start`},
 	},
 	NoEffect: []support.Group{
+		{Note: "the ARCHIVE engine is always there", Names: `archive`},
 		{Note: "a slave accepts events of up to 1 GB", Names: `slave_max_allowed_packet`},
 		{Note: "options for debugging or tuning mysqld's process", Names: `exit_info gdb one_thread skip_stack_trace skip_thread_priority
 			super_large_pages temp_pool verbose`},
@@ -26,7 +27,7 @@ var Support = variables.Support.Join(support.Lists{
 			max_binlog_dump_events sporadic_binlog_dump_fail`},
 	},
 	Unsupported: []support.Group{
-		{Note: "this storage engine is not there", Names: `archive=OFF blackhole=OFF federated=OFF ndbcluster=OFF`},
+		{Note: "this storage engine is not there", Names: `blackhole=OFF federated=OFF ndbcluster=OFF`},
 		{Note: "InnoDB, its tables in information_schema and partitioning cannot be switched off", Names: `innodb=ON|FORCE partition=ON|FORCE
 			innodb_cmp=ON|FORCE innodb_cmp_reset=ON|FORCE innodb_cmpmem=ON|FORCE innodb_cmpmem_reset=ON|FORCE innodb_lock_waits=ON|FORCE
 			innodb_locks=ON|FORCE innodb_trx=ON|FORCE`},

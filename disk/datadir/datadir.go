@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/archive"
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/csv"
@@ -37,11 +38,12 @@ type Dir struct {
 	syncKeepsName bool                   // see syncKeepsName
 	creating      atomic.Pointer[string] // the path of the table whose .frm file is not valid yet
 
-	ddlMu  sync.Mutex // serializes changes of definitions
-	locks  []*os.File
-	innodb func() (*innodb.Engine, error)
-	myisam *myisam.Engine
-	csv    *csv.Engine
+	ddlMu   sync.Mutex // serializes changes of definitions
+	locks   []*os.File
+	innodb  func() (*innodb.Engine, error)
+	myisam  *myisam.Engine
+	csv     *csv.Engine
+	archive *archive.Engine
 }
 
 // Options configures a Dir.
@@ -135,6 +137,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		return e, err
 	})
 	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write})
+	d.archive = archive.New(folder, o.Write)
 	d.csv = csv.New(folder, o.Write, o.Damaged)
 	if o.Write { // what a crash has left is settled before anybody looks
 		if _, err = d.innodb(); err == nil {

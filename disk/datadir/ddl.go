@@ -137,16 +137,16 @@ func (d *Dir) engineFor(t *disk.Table) (disk.Definer, error) {
 		if definer, ok := any(d.myisam).(disk.Definer); ok {
 			return definer, nil
 		}
+	case "ARCHIVE":
+		return d.archive, nil
 	case "CSV":
 		return d.csv, nil
 	case "MRG_MYISAM":
 		return mergeEngine{d}, nil
 	case "MEMORY", "HEAP", "BLACKHOLE":
 		return nil, nil
-	default:
-		if ends, ok := unsupportedExtensions[engine]; ok {
-			return unsupportedEngine{d, ends}, nil
-		}
+	case "FEDERATED":
+		return unsupportedEngine{}, nil
 	}
 	return nil, engineError(t)
 }

@@ -64,7 +64,7 @@ func (d *descriptorCache) Open(name string, mode dio.Mode) (dio.File, error) {
 	switch path.Ext(name) {
 	case ".ibd":
 		f.group = &d.innodb
-	case ".MYD", ".MYI", ".CSV", ".CSM":
+	case ".MYD", ".MYI", ".CSV", ".CSM", ".ARZ":
 		f.group = &d.others
 	default:
 		file, err := d.FS.Open(name, mode)

@@ -2,7 +2,7 @@
 // engines.
 //
 // The SQL server and the command line tools open a Dir and ask it for tables. The Dir reads a
-// table's .frm file and passes the table to InnoDB, MyISAM or CSV. A Dir can also be a single
+// table's .frm file and passes the table to InnoDB, MyISAM, CSV or ARCHIVE. A Dir can also be a single
 // directory of table files copied from elsewhere. A Name holds both a table's SQL name and the
 // path of its files.
 //
@@ -12,6 +12,7 @@
 //   - composite.go, mergetable.go, mergecursor.go: partitioned and MERGE tables
 //   - descriptors.go: the cache of open file descriptors
 //   - snapshot.go, snapshotfs.go: copy-on-write snapshots of all files, for backups
+//   - check.go: offline verification and repair
 //   - views.go: view and trigger files
 //
 // # Crash-safe DDL

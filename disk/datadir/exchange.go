@@ -47,7 +47,7 @@ func (d *Dir) recoverExchange() error {
 	if err != nil {
 		return err
 	}
-	ready := d.exists(by.Path+".MYD") || d.exists(by.Path+".CSV") // the new one has still its own name
+	ready := d.exists(by.Path+".MYD") || d.exists(by.Path+".CSV") || d.exists(by.Path+".ARZ") // the new one has still its own name
 	if isInnoDB(by) {
 		ready = e.Has(by.Path)
 	} else if len(by.Partitions) > 0 {
@@ -63,7 +63,7 @@ func (d *Dir) recoverExchange() error {
 	if err == nil && ready && whole {
 		err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name})
 	}
-	for _, end := range []string{".MYD", ".MYI", ".CSV", ".CSM", ".frm"} {
+	for _, end := range []string{".MYD", ".MYI", ".CSV", ".CSM", ".ARZ", ".frm"} {
 		if err == nil && !whole && d.exists(by.Path+end) {
 			err = d.renameDurably(by.Path+end, old.Path+end)
 		}

@@ -29,6 +29,12 @@ func (d *Dir) Open(t *disk.Table) (disk.OpenTable, error) {
 	case engine == "MYISAM":
 		rows, err := d.myisam.Open(t)
 		return rows, d.myisamOpenError(t, err)
+	case engine == "ARCHIVE":
+		rows, err := d.archive.Open(t)
+		if err != nil {
+			return &compositeTable{table: t, openErr: err}, nil // it can be listed, and dropped
+		}
+		return rows, nil
 	case engine == "CSV":
 		return d.csv.Open(t)
 	case engine == "PARTITION" || len(t.Partitions) > 0:
@@ -84,6 +90,14 @@ const partitionSeparator = "#P#" // between the table's and the partition's name
 
 // openPartitions opens the partitions listed in the .par file or, without that file, those that have data files.
 func (d *Dir) openPartitions(t *disk.Table) (disk.OpenTable, error) {
+	engines, paths, err := d.listPartitions(t)
+	if err != nil {
+		return nil, err
+	}
+	return d.openParts(t, engines, paths)
+}
+
+func (d *Dir) listPartitions(t *disk.Table) (engines, paths []string, err error) {
 	data, err := d.readFile(t.Path + ".par")
 	var partitions []frm.Partition
 	switch {
@@ -93,13 +107,12 @@ func (d *Dir) openPartitions(t *disk.Table) (disk.OpenTable, error) {
 		partitions, err = d.findPartitions(t)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s.par: %w", t.Path, err)
+		return nil, nil, fmt.Errorf("%s.par: %w", t.Path, err)
 	}
-	var engines, paths []string
 	for _, p := range partitions {
 		engines, paths = append(engines, p.Engine), append(paths, t.Path+partitionSeparator+p.File)
 	}
-	return d.openParts(t, engines, paths)
+	return engines, paths, nil
 }
 
 func (d *Dir) findPartitions(t *disk.Table) (partitions []frm.Partition, err error) {

@@ -58,6 +58,8 @@ func (t *transaction) transactionFor(r disk.OpenTable) (disk.Transaction, error)
 	switch strings.ToUpper(engine) {
 	case "MYISAM":
 		e = t.dir.myisam
+	case "ARCHIVE":
+		e = t.dir.archive
 	case "CSV":
 		e = t.dir.csv
 	default:

@@ -40,7 +40,7 @@ func Layout(t *disk.Table, defaults [][]byte) error {
 	}
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		layoutColumn(c, strings.EqualFold(t.Engine, "MyISAM"))
+		layoutColumn(c, strings.EqualFold(t.Engine, "MyISAM") || strings.EqualFold(t.Engine, "ARCHIVE"))
 		if c.Type.IsBlob() || c.Type == disk.TypeVarChar && t.RowFormat != disk.RowFormatFixed {
 			t.Options |= disk.OptionPackRecord
 		}

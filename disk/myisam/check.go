@@ -49,7 +49,7 @@ func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 		return nil, err
 	}
 	for i := range r.header.Keys {
-		c.Keys = append(c.Keys, r.checkKey(i, c.Rows, damaged))
+		c.Keys = append(c.Keys, r.checkKey(i, c.Rows, damaged, func([]byte, int64) {}))
 	}
 	return c, nil
 }
@@ -92,7 +92,7 @@ func (r *rows) checkRows(c *Check) error {
 	if c.Rows != h.State.Records {
 		r.engine.damaged(fmt.Errorf("%s: %w: it has %d rows, and the index file says %d", r.name, ErrDamaged, c.Rows, h.State.Records))
 	}
-	if h.Options&optionChecksum != 0 && uint64(sum) != h.State.Checksum {
+	if h.Options&optionChecksum != 0 && r.packing == nil && uint64(sum) != h.State.Checksum {
 		r.engine.damaged(fmt.Errorf("%s: %w: the rows' checksum is %d, and the index file says %d", r.name, ErrDamaged, sum, h.State.Checksum))
 	}
 	return nil
@@ -124,17 +124,18 @@ type keyWalk struct {
 	compare []comparer
 	last    []byte
 	damaged func(error)
+	visit   func(key []byte, row int64)
 	pages   int64 // that the file has room for
 }
 
-func (r *rows) checkKey(i int, count int64, damaged func(error)) KeyCheck {
+func (r *rows) checkKey(i int, count int64, damaged func(error), visit func(key []byte, row int64)) KeyCheck {
 	key := &r.header.Keys[i]
 	c := KeyCheck{Name: r.table.Indexes[i].Name}
 	if key.Algorithm > 1 || r.header.State.KeyMap>>i&1 == 0 || key.Flags&disk.IndexFulltext != 0 {
 		c.Skipped = true
 		return c
 	}
-	w := keyWalk{KeyCheck: &c, damaged: damaged, pages: r.indexSize / keyBlockUnit}
+	w := keyWalk{KeyCheck: &c, damaged: damaged, visit: visit, pages: r.indexSize / keyBlockUnit}
 	w.reader = keyReader{header: r.header, key: key, window: window{file: r.index, name: r.table.Path + ".MYI", size: r.indexSize, chunk: windowLookup}}
 	for j := range key.Segments {
 		w.compare = append(w.compare, key.Segments[j].comparer())
@@ -170,6 +171,7 @@ func (w *keyWalk) walk(offset int64, level int) {
 		}
 		w.last = append(w.last[:0], key...)
 		w.Keys++
+		w.visit(key, e.row)
 		if e.child != 0 {
 			w.walk(e.child, level+1)
 		}

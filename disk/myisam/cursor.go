@@ -106,6 +106,7 @@ func (c *cursor) nextPacked() (*disk.Row, error) {
 	c.offset = max(c.offset, c.rows.packing.first)
 	for c.offset < c.window.size {
 		at := c.offset
+		c.at = at
 		row, err := c.packedAt(at)
 		if err == nil {
 			return row, nil

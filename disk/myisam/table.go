@@ -31,16 +31,21 @@ func (r *rows) change(s *store) (disk.OpenTable, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i := range s.header.Keys {
-		for j := range s.header.Keys[i].Segments {
-			segment := &s.header.Keys[i].Segments[j]
+	r.locateBlobSegments(s.header)
+	return t, nil
+}
+
+// locateBlobSegments tells each key segment of h on a BLOB where a record has its value.
+func (r *rows) locateBlobSegments(h *Header) {
+	for i := range h.Keys {
+		for j := range h.Keys[i].Segments {
+			segment := &h.Keys[i].Segments[j]
 			at := slices.IndexFunc(r.table.Columns, func(c disk.Column) bool { return c.Offset == segment.Start && c.Type.IsBlob() })
 			if at >= 0 && segment.Flags&segmentBlob != 0 {
 				segment.blob = r.blobs[at]
 			}
 		}
 	}
-	return t, nil
 }
 
 // Close ends the use of the table.

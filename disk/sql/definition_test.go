@@ -337,9 +337,9 @@ func TestCardinality(t *testing.T) {
 // that dumps can be loaded.
 func TestMissingEngine(t *testing.T) {
 	g := newHouse(t).guest("test")
-	g.run("CREATE TABLE t (a INT NOT NULL) ENGINE=ARCHIVE", "")
-	g.run("SHOW WARNINGS", "Unknown storage engine 'ARCHIVE'")
+	g.run("CREATE TABLE t (a INT NOT NULL) ENGINE=BLACKHOLE", "")
+	g.run("SHOW WARNINGS", "Unknown storage engine 'BLACKHOLE'")
 	g.run("INSERT INTO t VALUES (1)", "1 affected")
 	g.run("SET sql_mode = 'NO_ENGINE_SUBSTITUTION'", "")
-	g.run("CREATE TABLE u (a INT NOT NULL) ENGINE=ARCHIVE", "Unknown storage engine 'ARCHIVE'")
+	g.run("CREATE TABLE u (a INT NOT NULL) ENGINE=BLACKHOLE", "Unknown storage engine 'BLACKHOLE'")
 }

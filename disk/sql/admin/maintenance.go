@@ -97,7 +97,7 @@ func maintainTable(s Session, action string, source *planner.Source) []string {
 			lines[i] = "Error: " + lines[i]
 		}
 		return append(lines, "error: Corrupt")
-	case engine == "MEMORY", engine == "INNODB" && action == "repair", engine == "CSV" && (action == "analyze" || action == "optimize"):
+	case engine == "MEMORY", engine == "INNODB" && action == "repair", engine == "ARCHIVE" && action == "analyze", engine == "CSV" && (action == "analyze" || action == "optimize"):
 		return []string{"note: The storage engine for the table doesn't support " + action}
 	case engine == "INNODB" && action == "optimize":
 		return []string{"note: Table does not support optimize, doing recreate + analyze instead", "status: OK"}

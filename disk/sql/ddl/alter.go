@@ -323,5 +323,6 @@ func HasNotNullUniqueKey(t *disk.Table) bool {
 
 // StoresRowsInFiles reports whether a table's rows are stored in files.
 func StoresRowsInFiles(t *disk.Table) bool {
-	return strings.EqualFold(t.Engine, "InnoDB") || strings.EqualFold(t.Engine, "MyISAM") || isCSV(t) || len(t.Partitions) > 0
+	return strings.EqualFold(t.Engine, "InnoDB") || strings.EqualFold(t.Engine, "MyISAM") || isCSV(t) ||
+		strings.EqualFold(t.Engine, "ARCHIVE") || len(t.Partitions) > 0
 }

@@ -45,7 +45,7 @@ type Builder struct {
 // engineNames maps the engine names that statements accept to their canonical spelling.
 var engineNames = map[string]string{
 	"INNODB": "InnoDB", "INNOBASE": "InnoDB", "MYISAM": "MyISAM", "MEMORY": "MEMORY", "HEAP": "MEMORY",
-	"MERGE": "MRG_MYISAM", "MRG_MYISAM": "MRG_MYISAM", "CSV": "CSV",
+	"MERGE": "MRG_MYISAM", "MRG_MYISAM": "MRG_MYISAM", "CSV": "CSV", "ARCHIVE": "ARCHIVE",
 }
 
 // CanonicalEngineName returns MySQL's spelling of an engine's name, or "" if tables cannot use the engine.

@@ -27,6 +27,9 @@ func (d *Builder) checkCSV() error {
 
 // CheckEngineSupport rejects columns of a finished definition that its engine cannot store.
 func CheckEngineSupport(t *disk.Table) error {
+	if err := checkArchiveIndexes(t); err != nil {
+		return err
+	}
 	memory, csv := strings.EqualFold(t.Engine, "MEMORY"), isCSV(t)
 	for i := range t.Columns {
 		switch c := &t.Columns[i]; {
@@ -37,6 +40,22 @@ func CheckEngineSupport(t *disk.Table) error {
 		case csv && c.Nullable():
 			return errno.New(errno.CheckNotImplemented, "nullable columns")
 		}
+	}
+	return nil
+}
+
+// checkArchiveIndexes rejects all indexes of an ARCHIVE table but one on its AUTO_INCREMENT column.
+func checkArchiveIndexes(t *disk.Table) error {
+	if !strings.EqualFold(t.Engine, "ARCHIVE") || len(t.Indexes) == 0 {
+		return nil
+	}
+	switch parts := t.Indexes[0].Parts; {
+	case len(t.Indexes) > 1:
+		return errno.New(errno.TooManyKeys, 1)
+	case len(parts) > 1:
+		return errno.New(errno.TooManyKeyParts, 1)
+	case t.Columns[parts[0].Column].Check != disk.CheckAutoIncrement || !t.Columns[parts[0].Column].Type.IsInteger():
+		return errno.New(errno.CantCreateTable, t.Schema+"."+t.Name, -1)
 	}
 	return nil
 }

@@ -103,7 +103,7 @@ func checkByLookup(r *sysVar, v *values.Value, unknown errno.Code, lookup func(s
 }
 
 // engines lists the storage engines of MySQL 5.5.9, each with its old name if it has one.
-var engines = [][2]string{{"InnoDB", "INNOBASE"}, {"MyISAM"}, {"MEMORY", "HEAP"}, {"CSV"}, {"MRG_MYISAM", "MERGE"}, {"PERFORMANCE_SCHEMA"}}
+var engines = [][2]string{{"InnoDB", "INNOBASE"}, {"MyISAM"}, {"MEMORY", "HEAP"}, {"CSV"}, {"ARCHIVE"}, {"MRG_MYISAM", "MERGE"}, {"PERFORMANCE_SCHEMA"}}
 
 func (engineKind) check(r *sysVar, v *values.Value) (setting, bool, error) {
 	return checkByLookup(r, v, errno.UnknownStorageEngine, func(name string) (string, bool) {

@@ -51,6 +51,7 @@ func testCorpus(t *testing.T, count int, seed uint64, shutdown string) {
 		t.Fatalf("the server took only %d of %d tables", len(tables), count)
 	}
 	s.Stop()
+	wantIntact(t, dir)
 	d, err := datadir.Open(dir, datadir.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -270,6 +271,7 @@ func TestChangeBuffer(t *testing.T) {
 	// What each key has comes from the rows: reading it through the server would merge it.
 	status := string(s.Query("show engine innodb status")[0][2])
 	s.Stop()
+	wantIntact(t, dir)
 	d, err := datadir.Open(dir, datadir.Options{})
 	if err != nil {
 		t.Fatal(err)

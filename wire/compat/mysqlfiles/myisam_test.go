@@ -56,6 +56,7 @@ func TestMyISAM(t *testing.T) {
 	if len(written) < len(tables)/2 {
 		t.Errorf("only %d of %d tables were written", len(written), len(tables))
 	}
+	wantIntact(t, dir)
 	checkMyISAM(t, dir, tables, written)
 }
 

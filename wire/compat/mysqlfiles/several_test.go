@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/internal/testenv"
@@ -73,42 +72,6 @@ func TestSeveral(t *testing.T) {
 	}
 	os.Remove(filepath.Join(dir, "corpus", "p1.par")) // the files say enough
 	compareTable(t, d, &tables[1])
-	unread(t, d, dir)
-}
-
-// unread has a table whose rows only the server reads: it can be renamed, and dropped.
-func unread(t *testing.T, d *datadir.Dir, dir string) {
-	c, err := d.Definition(datadir.Name{Schema: "corpus", Table: "c", Path: "corpus/c"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	archived := *c // mysqld 5.5.9 comes without that engine
-	archived.Engine = "ARCHIVE"
-	definition, err := frm.Append(nil, &archived)
-	at := filepath.Join(dir, "corpus", "c")
-	if err = errors.Join(err, os.WriteFile(at+".frm", definition, 0o640), os.Rename(at+".CSV", at+".ARZ"), os.Remove(at+".CSM")); err != nil {
-		t.Fatal(err)
-	}
-	if c, err = d.Definition(datadir.Name{Schema: "corpus", Table: "c", Path: "corpus/c"}); err != nil {
-		t.Fatal(err)
-	}
-	rows, err := d.Open(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err = rows.Scan(&disk.Scan{Index: -1}); !errors.Is(err, datadir.ErrUnsupportedEngine) {
-		t.Errorf("the rows of an ARCHIVE table: %v", err)
-	}
-	to := *c
-	to.Schema, to.Name = "other", "archive"
-	if err = errors.Join(rows.Close(), d.Rename(c, &to), d.Drop(&to)); err != nil {
-		t.Error(err)
-	}
-	for _, pattern := range []string{"corpus/c.*", "other/archive.*"} {
-		if left, _ := filepath.Glob(filepath.Join(dir, pattern)); len(left) > 0 {
-			t.Errorf("left over: %s", left)
-		}
-	}
 }
 
 // TestPacked reads tables that myisampack has made small.
@@ -150,6 +113,7 @@ func TestPacked(t *testing.T) {
 	if packed < len(tables)/2 {
 		t.Fatalf("only %d of %d tables could be packed", packed, len(tables))
 	}
+	wantIntact(t, dir)
 	d, err := datadir.Open(dir, datadir.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,20 @@
+// Package archive implements MySQL's ARCHIVE storage engine: compressed rows that can be read and appended to, but not
+// changed.
+//
+// disk/datadir opens tables through Engine, which also creates and drops them. The engine has no transactions.
+//
+// # File format
+//
+// A .ARZ file begins with a header of 78 bytes (header.go), which an embedded .frm file and a comment may follow. The rest
+// is a sequence of raw deflate streams, each followed by the CRC-32 and the length of its content. A server writes one
+// stream between opening and closing the table. The content is rows: a length of 4 bytes, the NULL bitmap of the server's
+// row buffer, and the values that are not NULL, strings with a length prefix. Integers are little-endian.
+//
+// # Invariants
+//
+//  1. The header says "dirty" on disk before a stream begins, and "clean" only after it has ended and is on disk.
+//  2. The rows of a statement are written to the file before the statement ends, so they survive the process.
+//  3. A dirty file is replaced by one with all its complete rows when it is next opened for writing. MySQL would
+//     demand REPAIR TABLE.
+//  4. A scan reads the rows that there were when it began.
+package archive

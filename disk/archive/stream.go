@@ -1,0 +1,110 @@
+package archive
+
+import (
+	"bufio"
+	"bytes"
+	"compress/flate"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"slices"
+)
+
+const bufferBytes = 64 << 10
+
+// A reader returns the content of consecutive deflate streams, and verifies each one's trailer.
+type reader struct {
+	file    *io.SectionReader
+	input   *bufio.Reader
+	inflate io.Reader // nil: between two streams
+	sum     uint32
+}
+
+func newReader(f io.ReaderAt, from, to int64) *reader {
+	r := &reader{file: io.NewSectionReader(f, from, to-from)}
+	r.input = bufio.NewReaderSize(r.file, bufferBytes)
+	return r
+}
+
+func (r *reader) Read(b []byte) (n int, err error) {
+	for n == 0 && err == nil {
+		if r.inflate == nil {
+			if _, err := r.input.Peek(1); err != nil {
+				return 0, err
+			}
+			r.inflate, r.sum = flate.NewReader(r.input), 0
+		}
+		n, err = r.inflate.Read(b)
+		if r.sum = crc32.Update(r.sum, crc32.IEEETable, b[:n]); err != io.EOF {
+			break
+		}
+		var trailer [8]byte
+		if _, err = io.ReadFull(r.input, trailer[:]); err == nil && binary.LittleEndian.Uint32(trailer[:]) != r.sum {
+			return 0, fmt.Errorf("%w: a checksum is wrong", ErrDamaged)
+		}
+		r.inflate = nil
+	}
+	return n, err
+}
+
+// readRow reads the next row into b, without its length. It returns io.EOF at the end of the last stream.
+func (r *reader) readRow(b []byte) ([]byte, error) {
+	var head [lengthBytes]byte
+	_, err := io.ReadFull(r, head[:])
+	if err == io.EOF {
+		return b, err
+	}
+	b = b[:0]
+	for left := int(binary.LittleEndian.Uint32(head[:])); left > 0 && err == nil; { // a damaged length must not allocate gigabytes
+		n := min(left, max(bufferBytes, len(b)))
+		b = slices.Grow(b, n)[:len(b)+n]
+		_, err = io.ReadFull(r, b[len(b)-n:])
+		left -= n
+	}
+	if _, corrupt := errors.AsType[flate.CorruptInputError](err); corrupt || err == io.EOF || err == io.ErrUnexpectedEOF {
+		err = fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return b, err
+}
+
+// A writer appends one deflate stream to a file.
+type writer struct {
+	file      io.WriterAt
+	end       int64 // of what is in the file
+	pending   bytes.Buffer
+	deflate   *flate.Writer
+	sum, size uint32
+}
+
+func newWriter(f io.WriterAt, end int64) *writer {
+	w := &writer{file: f, end: end}
+	w.deflate, _ = flate.NewWriter(&w.pending, flate.DefaultCompression) // fails only for a wrong level
+	return w
+}
+
+func (w *writer) write(row []byte) error {
+	w.sum, w.size = crc32.Update(w.sum, crc32.IEEETable, row), w.size+uint32(len(row))
+	if _, err := w.deflate.Write(row); err != nil || w.pending.Len() < bufferBytes {
+		return err
+	}
+	return w.writePending()
+}
+
+func (w *writer) writePending() error {
+	n, err := w.file.WriteAt(w.pending.Bytes(), w.end)
+	w.end += int64(n)
+	w.pending.Next(n)
+	return err
+}
+
+// flush makes all rows readable from the file. The stream, and its dictionary, continue.
+func (w *writer) flush() error { return errors.Join(w.deflate.Flush(), w.writePending()) }
+
+// finish ends the stream.
+func (w *writer) finish() error {
+	err := w.deflate.Close()
+	w.pending.Write(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, w.sum), w.size))
+	return errors.Join(err, w.writePending())
+}

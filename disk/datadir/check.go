@@ -1,0 +1,169 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/innodb"
+	"github.com/pandabeardb/panda/disk/myisam"
+)
+
+// A Checker verifies the tables of a directory that was opened read-only, with Options.Force.
+type Checker struct {
+	dir      *Dir
+	innodb   *innodb.Checker
+	progress func(bytes int64)
+}
+
+// NewChecker returns a Checker that calls progress with the bytes of files that it has verified.
+func (d *Dir) NewChecker(progress func(bytes int64)) (*Checker, error) {
+	e, err := d.innodb()
+	if err != nil {
+		return nil, err
+	}
+	return &Checker{d, e.NewChecker(progress), progress}, nil
+}
+
+// storedParts returns the tables that hold a table's rows: itself, or its partitions.
+func (d *Dir) storedParts(t *disk.Table) (parts []*disk.Table, err error) {
+	if !strings.EqualFold(t.Engine, "partition") && len(t.Partitions) == 0 {
+		return []*disk.Table{t}, nil
+	}
+	engines, paths, err := d.listPartitions(t)
+	for i := range paths {
+		part := *t
+		part.Path, part.Engine, part.Partitions = paths[i], engines[i], nil
+		parts = append(parts, &part)
+	}
+	return parts, err
+}
+
+// FileBytes returns the size of the data and index files in the directory and its databases.
+func (d *Dir) FileBytes(in func(tablePath string) bool) (total int64) {
+	schemas, _ := d.SchemaNames()
+	if !d.singleSchema {
+		schemas = append(schemas, Name{})
+	}
+	for _, s := range schemas {
+		files, _ := d.disk.List(path.Clean(s.Path))
+		for _, f := range files {
+			table, _, _ := strings.Cut(strings.TrimSuffix(f.Name(), path.Ext(f.Name())), partitionSeparator)
+			switch path.Ext(f.Name()) {
+			case ".ibd", ".MYD", ".CSV", ".ARZ":
+				if in(s.Path + table) {
+					total += f.Size()
+				}
+			case "":
+				if strings.HasPrefix(f.Name(), "ibdata") {
+					total += f.Size()
+				}
+			}
+		}
+	}
+	return total
+}
+
+// CheckTable calls damaged with everything that is wrong with a table's files, and returns its number of rows.
+func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
+	parts, err := c.dir.storedParts(t)
+	if err != nil {
+		damaged(err)
+	}
+	for _, part := range parts {
+		n := int64(0)
+		switch strings.ToUpper(part.Engine) {
+		case "INNODB":
+			n, err = c.innodb.CheckTable(part, damaged)
+		case "MYISAM":
+			n, err = c.dir.myisam.Verify(part, damaged)
+			if info, failed := os.Stat(filepath.Join(c.dir.path, part.Path+".MYD")); failed == nil {
+				c.progress(info.Size())
+			}
+		default:
+			n, err = c.readRows(part)
+		}
+		if rows += n; err != nil {
+			damaged(err)
+		}
+	}
+	return rows
+}
+
+// readRows checks a table of an engine that has only rows.
+func (c *Checker) readRows(t *disk.Table) (rows int64, err error) {
+	opened, err := c.dir.Open(t)
+	if err != nil {
+		return 0, err
+	}
+	defer opened.Close()
+	cursor, err := opened.Scan(&disk.Scan{Index: -1})
+	if err != nil {
+		return 0, err
+	}
+	defer cursor.Close()
+	if strings.EqualFold(t.Engine, "MRG_MYISAM") { // its children are checked by themselves
+		return 0, nil
+	}
+	defer c.progress(opened.Bytes())
+	for ; ; rows++ {
+		if row, err := cursor.Next(); row == nil || err != nil {
+			return rows, err
+		}
+	}
+}
+
+// CheckSystem checks InnoDB's system tablespace. Call it after the tables.
+func (c *Checker) CheckSystem(damaged func(error)) { c.innodb.CheckSystem(damaged) }
+
+// ErrNoRepair means that a table's engine has no repair.
+var ErrNoRepair = errors.New("only MyISAM tables can be repaired")
+
+// Repair rebuilds the files of a MyISAM table from its readable rows, and returns the names under which it has kept the
+// old data files. The new files get the old ones' owner.
+func (c *Checker) Repair(t *disk.Table) (backups []string, err error) {
+	parts, err := c.dir.storedParts(t)
+	if err != nil {
+		return nil, err
+	}
+	folder, err := dio.Folder(c.dir.path)
+	if err != nil {
+		return nil, err
+	}
+	engine := myisam.Open(folder, myisam.Options{Write: true})
+	defer func() { err = errors.Join(err, engine.Close()) }()
+	for _, part := range parts {
+		if !strings.EqualFold(part.Engine, "MyISAM") {
+			return backups, ErrNoRepair
+		}
+		base := filepath.Join(c.dir.path, part.Path)
+		old, err := os.Stat(base + ".MYD")
+		if err != nil {
+			return backups, err
+		}
+		backup := fmt.Sprintf("%s-%s.BAK", base, time.Now().Format("060102150405"))
+		if err := os.Link(base+".MYD", backup); err != nil {
+			return backups, err
+		}
+		if err := engine.Repair(part); err != nil {
+			return append(backups, backup), err
+		}
+		if backups = append(backups, backup); errors.Join(keepOwner(base+".MYD", old), keepOwner(base+".MYI", old)) != nil {
+			return backups, fmt.Errorf("%s: the new files could not be given to the owner of the old ones", base)
+		}
+	}
+	return backups, nil
+}
+
+func keepOwner(name string, old fs.FileInfo) error {
+	owner := old.Sys().(*syscall.Stat_t)
+	return errors.Join(os.Chmod(name, old.Mode().Perm()), os.Chown(name, int(owner.Uid), int(owner.Gid)))
+}

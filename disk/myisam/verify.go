@@ -1,0 +1,138 @@
+package myisam
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/maphash"
+
+	"github.com/pandabeardb/panda/disk"
+)
+
+// Verify is Check, and also follows the lists of deleted rows and free key pages, and compares every key with its row.
+func (e *Engine) Verify(t *disk.Table, damaged func(error)) (count int64, err error) {
+	intact := true
+	c, err := e.Check(t, func(err error) {
+		intact = intact && errors.Is(err, ErrOpen)
+		damaged(err)
+	})
+	if err != nil {
+		return 0, err
+	}
+	if !intact {
+		return c.Rows, nil
+	}
+	opened, err := (&Engine{disk: e.disk, damaged: func(error) {}}).Open(t)
+	if err != nil {
+		return 0, err
+	}
+	r := opened.(*rows)
+	defer r.Close()
+	for _, err := range []error{r.checkDeletedList(c.Free), r.checkFreePages(), r.compareKeys(c)} {
+		if err != nil {
+			damaged(err)
+		}
+	}
+	return c.Rows, nil
+}
+
+// checkDeletedList checks that the list of deleted rows has exactly the count free places of the data file.
+func (r *rows) checkDeletedList(count int64) error {
+	h, w := r.header, window{file: r.data, name: r.name, size: r.size, chunk: windowLookup}
+	if r.packing != nil {
+		return nil
+	}
+	n := int64(0)
+	for at := h.State.DeletedFirst; at >= 0 && n <= count; n++ {
+		size := blockHeadMax
+		if h.Options&optionPacked == 0 {
+			size = 1 + h.Base.PointerBytes
+		}
+		b, err := w.at(at, size)
+		if err != nil || b[0] != 0 {
+			return fmt.Errorf("the list of deleted rows: %w", &PlaceError{r.name, at, ErrDamaged})
+		}
+		if h.Options&optionPacked != 0 {
+			at = int64(binary.BigEndian.Uint64(b[4:]))
+		} else if next := (&reader{data: b[1:]}).u(size - 1); next == 1<<(8*(size-1))-1 {
+			at = -1
+		} else {
+			at = int64(next) * int64(h.Base.PackedBytes)
+		}
+	}
+	if n != count || h.State.Deleted != count {
+		return fmt.Errorf("%s: %w: it has %d deleted places, their list %d, and the index file says %d", r.name, ErrDamaged, count, n, h.State.Deleted)
+	}
+	return nil
+}
+
+// checkFreePages checks that each list of free key pages stays within the index file, and ends.
+func (r *rows) checkFreePages() error {
+	w := window{file: r.index, name: r.table.Path + ".MYI", size: r.indexSize, chunk: windowLookup}
+	for _, at := range r.header.State.FreePages {
+		for left := r.indexSize / keyBlockUnit; at != -1; left-- {
+			if at < r.header.Base.KeyStart || at%keyBlockUnit != 0 || at >= r.indexSize || left == 0 {
+				return fmt.Errorf("the list of free key pages: %w", &PlaceError{w.name, at, ErrDamaged})
+			}
+			b, err := w.at(at, 8)
+			if err != nil {
+				return err
+			}
+			at = int64(binary.BigEndian.Uint64(b))
+		}
+	}
+	return nil
+}
+
+// compareKeys compares a checksum of each index's keys and row positions with one computed from the rows.
+func (r *rows) compareKeys(c *Check) error {
+	seed, want := maphash.MakeSeed(), make([]uint64, len(c.Keys))
+	hash := func(key []byte, row int64) uint64 { return maphash.Bytes(seed, key) * uint64(2*row+1) }
+	var key []byte
+	r.locateBlobSegments(r.header)
+	for cursor := r.newCursor(&disk.Scan{}, windowScan); ; {
+		row, err := cursor.Next()
+		if err != nil {
+			return err
+		}
+		if row == nil {
+			break
+		}
+		rec := &record{row: cursor.server, blobs: cursor.blobs}
+		if r.header.Options&(optionPacked|optionCompress) == 0 {
+			if rec.row, err = cursor.window.at(cursor.at, r.header.Base.RowBytes); err != nil {
+				return err
+			}
+		}
+		for i := range c.Keys {
+			if !c.Keys[i].Skipped {
+				key = r.header.Keys[i].appendKey(key[:0], rec)
+				want[i] += hash(key, cursor.at)
+			}
+		}
+	}
+	for i := range c.Keys {
+		have := uint64(0)
+		r.checkKey(i, c.Rows, func(error) {}, func(key []byte, row int64) { have += hash(key, row) })
+		if have != want[i] {
+			return fmt.Errorf("%s.MYI: key %s: %w: its keys do not match the rows", r.table.Path, c.Keys[i].Name, ErrDamaged)
+		}
+	}
+	return nil
+}
+
+// ErrPacked means that a table that myisampack has compressed cannot be repaired.
+var ErrPacked = errors.New("a table that myisampack has compressed cannot be repaired")
+
+// Repair makes a table's files anew from the rows that can be read. Of rows with the same unique key it keeps the first.
+func (e *Engine) Repair(t *disk.Table) error {
+	h, err := ReadHeader(e.disk, t.Path+".MYI")
+	switch {
+	case err != nil:
+		_, err = e.Rebuild(t)
+		return err
+	case h.Options&optionCompress != 0:
+		return ErrPacked
+	}
+	return e.repair(t)
+}
