@@ -28,6 +28,7 @@ const (
 	callShared
 	callFetchShared
 	callWriteGrants
+	callTerm
 )
 
 // noShard is the shard of a call that concerns a whole node.
@@ -183,6 +184,8 @@ func (f *Front) answerOnReplica(ctx context.Context, l local, q *call, a *answer
 			why = q.Error
 		}
 		l.engine.Aborted(q.Client.Host, q.Client.IP, why)
+	case callTerm:
+		a.Term = l.term
 	case callLogin:
 		a.Login = findAccount(l.engine, &q.Client)
 	case callDatabases:

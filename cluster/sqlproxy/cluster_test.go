@@ -30,10 +30,11 @@ type testCluster struct {
 	fronts [4]*Front // by node
 	ports  [4]string
 
-	mu       sync.Mutex
-	shards   map[int]*testShard
-	pipes    map[route.NodeID][]net.Conn // by the node that accepted them
-	afterRun func(text string)           // called on the leader, before the front has the reply
+	mu         sync.Mutex
+	shards     map[int]*testShard
+	pipes      map[route.NodeID][]net.Conn // by the node that accepted them
+	hidesTerms bool
+	afterRun   func(text string) // called on the leader, before the front has the reply
 }
 
 type testShard struct {
@@ -185,6 +186,9 @@ func (d *testDirectory) Shards() (all []int) {
 func (d *testDirectory) Leader(shard int) (route.NodeID, uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.hidesTerms {
+		return d.shards[shard].leader, 0
+	}
 	return d.shards[shard].leader, d.shards[shard].term
 }
 

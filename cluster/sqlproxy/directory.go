@@ -18,7 +18,7 @@ type Directory interface {
 	Shards() []int
 	// Nodes returns the live nodes, including this one.
 	Nodes() []route.NodeID
-	// Leader returns the last known leader of a shard, or 0.
+	// Leader returns the last known leader of a shard, or 0. The term is 0 if only gossip tells of it.
 	Leader(shard int) (node route.NodeID, term uint64)
 	// Replicas returns the live nodes that have a shard, the nearest first.
 	Replicas(shard int) []route.NodeID

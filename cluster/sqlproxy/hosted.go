@@ -3,6 +3,7 @@ package sqlproxy
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/wire/mysql"
@@ -20,6 +22,8 @@ const (
 	interruptEvery = 50 * time.Millisecond
 	// abortAfter is how long such a session may wait for its client to read, while a new leader waits for its locks.
 	abortAfter = 3 * time.Second
+	// occupiedAfter is the age from which a transaction is not expected to end within a planned transfer.
+	occupiedAfter = time.Second
 	// scratchMax is the largest buffer that a connection keeps between two commands.
 	scratchMax = 32 << 10
 )
@@ -49,6 +53,9 @@ type hosted struct {
 
 	dropped atomic.Bool             // the replica wants it gone
 	running atomic.Pointer[backend] // for interrupt
+
+	pinned atomic.Bool
+	began  atomic.Int64 // when its transaction was first seen, in Unix milliseconds; 0: it has none
 
 	mu         sync.Mutex // held during a command
 	session    backend    // nil once it is closed
@@ -227,6 +234,35 @@ func (h *hosted) measure(p *progress) {
 	if cap(p.changes) <= scratchMax {
 		h.changes = p.changes
 	}
+	if p.state.Pinned != h.pinned.Load() {
+		h.pinned.Store(p.state.Pinned)
+	}
+	switch inTransaction, began := p.state.Transaction > sql.Begun, h.began.Load(); {
+	case inTransaction && began == 0:
+		h.began.Store(time.Now().UnixMilli())
+	case !inTransaction && began != 0:
+		h.began.Store(0)
+	}
+}
+
+// Occupied reports whether a transfer of a shard that this node leads would probably make a client fail: one holds locks
+// or temporary tables, or has a transaction or a statement that has lasted for a while.
+func (f *Front) Occupied(shard int) bool {
+	long := time.Now().Add(-occupiedAfter)
+	leading := map[uint64]bool{}
+	for _, h := range f.allHosted() {
+		if h.key.shard != shard || h.replica.term == 0 {
+			continue
+		}
+		if began := h.began.Load(); h.pinned.Load() || began != 0 && began < long.UnixMilli() {
+			return true
+		}
+		leading[h.key.id] = true
+	}
+	l, err := f.confirm(f.ctx, shard, onAnyReplica)
+	return err == nil && slices.ContainsFunc(l.engine.SQL().Processes(), func(p infoschema.Process) bool {
+		return leading[p.ID] && p.Info != "" && p.Since.Before(long)
+	})
 }
 
 // prepareClient applies what the front reports with every request.

@@ -91,13 +91,29 @@ func testPinned(t *testing.T, c *testCluster, conn *client) {
 	fmt.Sscan(conn.query("SELECT CONNECTION_ID()"), &id)
 	for _, pin := range []string{"DO GET_LOCK('l', 60)", "LOCK TABLES t READ", "CREATE TEMPORARY TABLE u (a INT)", "HANDLER t OPEN", "XA START 'x'"} {
 		pinned := c.connect(t, route.NodeID(id/idsPerNode), "root", "shop")
-		pinned.expect(pin)
+		if pinned.expect(pin); !c.fronts[1].Occupied(sql.HomeShard) {
+			t.Errorf("the shard may be transferred after %s", pin)
+		}
 		c.elect(sql.HomeShard, 1)
 		pinned.expect("SELECT 1 -> closed")
 	}
 	conn.expect("LOCK TABLES t READ; UNLOCK TABLES")
 	c.elect(sql.HomeShard, 2)
 	conn.expect("SELECT 1 -> 1")
+}
+
+// A node without a replica knows the leader only from gossip, and not its term.
+func TestIdlePinnedClientIsDisconnected(t *testing.T) {
+	c := startCluster(t, time.Minute)
+	c.mu.Lock()
+	c.hidesTerms = true
+	c.mu.Unlock()
+	pinned, observer := c.connect(t, 3, "root", ""), c.connect(t, 3, "root", "")
+	id := pinned.query("SELECT CONNECTION_ID()")
+	pinned.expect("SELECT GET_LOCK('l', 0) -> 1")
+	c.elect(sql.HomeShard, 2)
+	observer.await("SELECT COUNT(*) FROM information_schema.processlist WHERE id = "+id, "0")
+	pinned.expect("SELECT 1 -> closed")
 }
 
 func testKill(t *testing.T, c *testCluster, conn *client) {

@@ -27,7 +27,7 @@ type probeResult struct {
 func (f *Front) watch() {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
-	terms, probing, failures := map[int]uint64{}, map[route.NodeID]bool{}, map[route.NodeID]int{}
+	leaders, probing, failures := map[int]leadership{}, map[route.NodeID]bool{}, map[route.NodeID]int{}
 	probed := make(chan probeResult)
 	for ticks := 0; ; {
 		select {
@@ -38,10 +38,10 @@ func (f *Front) watch() {
 			close(f.wake)
 			f.wake = make(chan struct{})
 			f.mu.Unlock()
-			f.followLeaders(terms, false)
+			f.followLeaders(leaders, false)
 		case <-ticker.C:
 			ticks++
-			f.followLeaders(terms, ticks%int(fetchEvery/watchEvery) == 0)
+			f.followLeaders(leaders, ticks%int(fetchEvery/watchEvery) == 0)
 			for node := range f.nodesWithSessions() {
 				if !probing[node] {
 					probing[node] = true
@@ -60,27 +60,60 @@ func (f *Front) watch() {
 	}
 }
 
-// followLeaders acts on the terms that are new since the last call.
-func (f *Front) followLeaders(terms map[int]uint64, fetch bool) {
+// A leadership is what the Directory says about a shard.
+type leadership struct {
+	node route.NodeID
+	term uint64
+}
+
+// followLeaders acts on the leaders that are new since the last call.
+func (f *Front) followLeaders(known map[int]leadership, fetch bool) {
 	for _, shard := range f.config.Directory.Shards() {
-		leader, term := f.config.Directory.Leader(shard)
-		elected := leader != 0 && term != terms[shard]
+		var l leadership
+		l.node, l.term = f.config.Directory.Leader(shard)
+		elected := l.node != 0 && l != known[shard]
 		if elected || fetch {
-			f.fetchInBackground(shard, leader)
+			f.fetchInBackground(shard, l.node)
 		}
 		if !elected {
 			continue
 		}
-		terms[shard] = term
-		deposed := func(node route.NodeID, w watched) bool {
-			return w.leads && w.shard == shard && w.term < term && node != leader
+		if known[shard] = l; l.term != 0 {
+			f.leaveDeposed(shard, l)
+		} else {
+			f.background(func() { f.verifyLeader(shard, l.node) })
 		}
-		f.peers.closeUsed(func(node route.NodeID, w watched) bool { return !w.session && deposed(node, w) })
-		time.AfterFunc(deposedGrace, func() {
-			f.peers.closeUsed(deposed)
-			f.disconnectPinned(shard, term)
-		})
 	}
+}
+
+// verifyLeader asks a node for its term. Gossip alone, which may be outdated, must not end any session.
+func (f *Front) verifyLeader(shard int, node route.NodeID) {
+	for deadline := time.Now().Add(leaderWait); time.Now().Before(deadline) && f.ctx.Err() == nil; f.pause(nil, retryMax) {
+		if leader, _ := f.config.Directory.Leader(shard); leader != node {
+			return
+		}
+		if len(f.allSessions()) == 0 {
+			return
+		}
+		ctx, cancel := context.WithTimeout(f.ctx, callTimeout)
+		a, err := f.call(ctx, node, &call{Op: callTerm, Shard: shard})
+		if cancel(); err == nil {
+			f.leaveDeposed(shard, leadership{node, a.Term})
+			return
+		}
+	}
+}
+
+// leaveDeposed gives up the calls and sessions on the earlier leaders of a shard.
+func (f *Front) leaveDeposed(shard int, l leadership) {
+	deposed := func(node route.NodeID, w watched) bool {
+		return w.leads && w.shard == shard && w.term < l.term && node != l.node
+	}
+	f.peers.closeUsed(func(node route.NodeID, w watched) bool { return !w.session && deposed(node, w) })
+	time.AfterFunc(deposedGrace, func() {
+		f.peers.closeUsed(func(node route.NodeID, w watched) bool { return w.session && deposed(node, w) })
+		f.disconnectPinned(shard, l.term)
+	})
 }
 
 // disconnectPinned tells idle clients that the locks which they took before a term are gone.

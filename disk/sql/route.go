@@ -364,8 +364,6 @@ func (r *Route) pinnedBy() string {
 		return "an open HANDLER"
 	case s.txn.InXA():
 		return "an XA transaction"
-	case s.registeredSlave:
-		return "registered as a slave"
 	case s.server.userLocks.Holds(s.client.ID):
 		return "a lock of GET_LOCK"
 	}

@@ -3,7 +3,6 @@ package mysqlcluster
 import (
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -119,10 +118,7 @@ func TestOneConnectionOverAllDatabases(t *testing.T) {
 
 // testDump restores a dump of all databases on one server, which must then give the same dump.
 func testDump(t *testing.T, n *Node) {
-	home := filepath.Join(testenv.Root(t), ".cache", "peers", "mariadb-test", "usr")
-	if _, err := os.Stat(filepath.Join(home, "bin", "mariadb-dump")); err != nil {
-		t.Skip("not installed (wire/compat/mysql-suite.sh installs it): mariadb-dump")
-	}
+	home := mysqld.Home(t, "mysql-5.7")
 	run := func(program, socket, input string, args ...string) string {
 		cmd := exec.Command(filepath.Join(home, "bin", program), append([]string{"--no-defaults", "--user=root", "--socket=" + socket}, args...)...)
 		var warnings strings.Builder
@@ -134,7 +130,7 @@ func testDump(t *testing.T, n *Node) {
 		return string(out)
 	}
 	dump := func(socket string, args ...string) string {
-		return run("mariadb-dump", socket, "", append(args, "--all-databases", "--routines", "--events", "--skip-comments",
+		return run("mysqldump", socket, "", append(args, "--all-databases", "--routines", "--events", "--skip-comments",
 			"--ignore-table=mysql.proc", "--ignore-table=mysql.event")...)
 	}
 	locked := dump(n.Socket())
@@ -145,8 +141,8 @@ func testDump(t *testing.T, n *Node) {
 		t.Error("--master-data gives no position")
 	}
 	single := mysqld.StartPanda(t, t.TempDir())
-	run("mariadb", single.Socket(), locked)
-	run("mariadb", n.Socket(), locked)
+	run("mysql", single.Socket(), locked)
+	run("mysql", n.Socket(), locked)
 	for _, socket := range []string{single.Socket(), n.Socket()} {
 		want, got := strings.Split(locked, "\n"), strings.Split(dump(socket)+"(end)", "\n")
 		for i := range len(want) - 1 {
