@@ -425,7 +425,10 @@ func TestForcedRecoveryFencesTheFormerMajority(t *testing.T) {
 		r.commit([]byte("kept"))
 		r.awaitSettled()
 		r.stop(3)
-		r.commit([]byte("lost"))
+		for range 20 { // puts the former majority ahead in term and index
+			r.commit([]byte("lost"))
+			r.leader().Resign()
+		}
 		r.stop(1, 2)
 		r.target = []route.NodeID{3, 4}
 		r.start(3, 4)
@@ -440,7 +443,10 @@ func TestForcedRecoveryFencesTheFormerMajority(t *testing.T) {
 		}
 		r.commit([]byte("new"))
 		r.awaitSettled()
+		r.stop(3, 4)
 		r.start(1, 2)
+		r.leader()
+		r.start(3, 4)
 		r.await("the removal of the former members", func() bool { return r.nodes[1].Status().Removed && r.nodes[2].Status().Removed })
 		if got := fmt.Sprintf("%s", r.nodes[4].machine.snapshot().Proposals); got != "[from before the birth kept new]" {
 			r.Errorf("the data is %s", got)

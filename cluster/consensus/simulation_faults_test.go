@@ -21,7 +21,7 @@ func (s *simulation) injectFault() {
 	}
 	length := s.upTo(pick(s, 300*time.Millisecond, 3*time.Second, 8*time.Second))
 	kind := pick(s, "crash", "crash", "crash all", "pause", "isolate", "cut", "cut", "delay", "transfer", "resign",
-		"move", "lose", "disk error", "apply error", "bridge")
+		"move", "lose", "disk error", "apply error", "bridge", "hold")
 	s.logf("%s: node %d, %v", kind, n.id, length)
 	switch kind {
 	case "crash":
@@ -46,7 +46,12 @@ func (s *simulation) injectFault() {
 		s.restartBridge(leader, n)
 	case "transfer":
 		if leader != nil {
-			leader.after(0, func() { s.counts["transfers"] += int(boolNumber(leader.core.requestTransfer(0) == nil)) })
+			leader.after(0, func() { s.transfer(leader, length) })
+		}
+	case "hold": // the last responses arrive when the others have long been without the node
+		for _, other := range s.nodes {
+			s.sever(s.slow, other, n, 2800*time.Millisecond, false)
+			s.after(500*time.Millisecond, func() { s.sever(s.cut, n, other, 3*time.Second, true) })
 		}
 	case "resign":
 		if n.core != nil {
@@ -77,13 +82,27 @@ func (s *simulation) sever(links [][]time.Duration, from, to *simNode, length ti
 	}
 }
 
+// transfer hands leadership over, and often keeps the leader from hearing of its successor for a while.
+func (s *simulation) transfer(leader *simNode, length time.Duration) {
+	if leader.core.requestTransfer(0) != nil {
+		return
+	}
+	if s.counts["transfers"]++; s.IntN(2) == 0 {
+		s.sever(s.cut, s.nodes[leader.core.leading.successor.Node()-1], leader, length, false)
+	}
+}
+
 // restartBridge cuts one follower off from the leader, and briefly restarts the nodes that both still reach.
 func (s *simulation) restartBridge(leader, follower *simNode) {
 	if leader == nil || leader == follower {
 		return
 	}
 	s.sever(s.cut, leader, follower, 6*time.Second, true)
+	s.quietUntil = s.now + 5*time.Second // so that the follower's log stays good enough for a vote
 	s.after(3*time.Second+s.upTo(time.Second), func() {
+		if s.IntN(2) == 0 && follower.core != nil {
+			follower.core.campaignAt = follower.core.awake + 100*time.Millisecond // as good a time as any other
+		}
 		for _, n := range s.nodes {
 			if n != leader && n != follower && s.faulty {
 				s.sever(s.cut, leader, n, 2*time.Second, true)

@@ -297,7 +297,7 @@ func (n *simNode) finishRead(atLeast uint64) {
 func (n *simNode) write() {
 	s, m := n.s, n.machine
 	n.after(s.upTo(2*s.writeGap), n.write)
-	if m.term == 0 || m.open != nil {
+	if m.term == 0 || m.open != nil || s.now < s.quietUntil {
 		return
 	}
 	tx := &simTransaction{id: s.Uint64(), term: m.term}

@@ -68,6 +68,7 @@ type simulation struct {
 
 	// The weather of this run.
 	writeGap, faultGap time.Duration
+	quietUntil         time.Duration // no client writes
 	lossRate, lateRate float64
 	cut                [][]time.Duration // until when messages from one node to another are lost
 	slow               [][]time.Duration // until when they are late
