@@ -32,7 +32,7 @@ var mutations = []struct{ name, file, source, mutant, test string }{
 	{"acknowledgement before the write", "storage.go", "w.responses = append(w.responses, m.GetResponses()...)",
 		"for _, r := range m.GetResponses() { if ID(r.GetTo()) == c.id { w.responses = append(w.responses, r) } else { c.sendRaft(r) } }", "TestSimulation"},
 	{"log not synced", "../raftlog/append.go", "return end, s.file.Sync()", "if number > 1 { return end, nil }; return end, s.file.Sync()", "TestSimulation"},
-	{"former majority not fenced", "state.go", "s.lineage = (max(s.lineage/lineageStep, 1)+1)*lineageStep + random%lineageStep", "", "TestForcedRecoveryFencesTheFormerMajority"},
+	{"former majority not fenced", "core.go", "c.state.lineage:\n\t\tc.remove()", "c.state.lineage:", "TestForcedRecoveryFencesTheFormerMajority"},
 }
 
 // TestMutations removes one safeguard at a time, through the compiler's overlay, and expects its test to fail.
@@ -56,7 +56,7 @@ func TestMutations(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			command := exec.Command("go", "test", "-vet=off", "-overlay", overlay, "-run", "^"+m.test+"$", ".")
+			command := exec.Command("go", "test", "-vet=off", "-timeout=2m", "-overlay", overlay, "-run", "^"+m.test+"$", ".")
 			command.Env = append(os.Environ(), "PANDA_TEST=", "PANDA_TEST_SEED=1", "PANDA_TEST_SCALE=5")
 			output, _ := command.CombinedOutput()
 			if !strings.Contains(string(output), "--- FAIL: "+m.test) {
