@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -33,7 +34,7 @@ func startGaleraNode(t *testing.T, network *Network, host int, dir string, more 
 		"--no-defaults", "--user=root", "--datadir=" + dir, "--socket=socket", "--log-error=log.err", "--skip-grant-tables", "--skip-name-resolve",
 		"--lc-messages-dir=" + filepath.Join(home, "share", "mysql"), "--binlog-format=ROW", "--innodb-autoinc-lock-mode=2", "--wsrep-on",
 		"--wsrep-provider=" + filepath.Join(mysqld.Home(t, "galera"), "usr", "lib", "libgalera_smm.so"), "--wsrep-node-address=" + network.IP(host),
-		fmt.Sprintf("--wsrep-cluster-address=gcomm://%s,%s,%s", network.IP(1), network.IP(2), network.IP(3)), "--wsrep-sst-method=skip",
+		fmt.Sprintf("--wsrep-cluster-address=gcomm://%s,%s,%s", network.IP(1), network.IP(2), network.IP(3)), "--wsrep-sst-method=copied",
 	}, galeraSettings, more)...)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -54,7 +55,25 @@ func startGaleraNode(t *testing.T, network *Network, host int, dir string, more 
 	return galeraNode{cmd, conn}
 }
 
-// startGalera starts three nodes from copies of one data directory, so that they need no state transfer.
+// copiedTransfer is Galera's script for a state transfer, when the files have been copied before. Galera sends the rest.
+const copiedTransfer = `#!/bin/sh
+case "$*" in
+*joiner*) echo "ready 127.0.0.1:4444"; echo "%[1]s" ;;
+*) echo continue; echo "done %[1]s" ;;
+esac
+`
+
+// galeraPosition returns the last transaction of a stopped node.
+func galeraPosition(t *testing.T, dir string) string {
+	state, err := os.ReadFile(filepath.Join(dir, "grastate.dat"))
+	found := regexp.MustCompile(`uuid:\s+(\S+)\s+seqno:\s+(\d+)`).FindSubmatch(state)
+	if found == nil {
+		t.Fatalf("grastate.dat: %q: %v", state, err)
+	}
+	return fmt.Sprintf("%s:%s", found[1], found[2])
+}
+
+// startGalera starts three nodes from copies of one data directory.
 func startGalera(t *testing.T) (network *Network, nodes []galeraNode) {
 	network, dirs := NewNetwork(t), []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	for host := range dirs {
@@ -66,6 +85,11 @@ func startGalera(t *testing.T) (network *Network, nodes []galeraNode) {
 	first := startGaleraNode(t, network, 1, dirs[0], "--wsrep-new-cluster")
 	first.cmd.Process.Signal(syscall.SIGTERM)
 	if err := first.cmd.Wait(); err != nil {
+		t.Fatal(err)
+	}
+	scripts := t.TempDir()
+	t.Setenv("PATH", scripts+":"+os.Getenv("PATH"))
+	if err := os.WriteFile(filepath.Join(scripts, "wsrep_sst_copied"), fmt.Appendf(nil, copiedTransfer, galeraPosition(t, dirs[0])), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for _, dir := range dirs[1:] {
