@@ -405,6 +405,24 @@ func TestReplicaThatCannotApplyVotesAndHandsOver(t *testing.T) {
 	})
 }
 
+func TestNewLeaderWithABacklogHandsOver(t *testing.T) {
+	withGroup(t, defaultHints(), func(r *rig) {
+		slow := r.nodes[2].machine
+		slow.with(func() { slow.cost = time.Second })
+		for range 60 {
+			r.commit([]byte("x"))
+		}
+		pass(time.Second)
+		r.stop(3)
+		r.commit([]byte("only node 2 can win now"))
+		r.stop(1)
+		r.start(3)
+		if leader := r.leader(); leader.id != 3 {
+			r.Errorf("the group waited for node %d", leader.id)
+		}
+	})
+}
+
 func TestGroupMovesAwayFromItsLeader(t *testing.T) {
 	withGroup(t, defaultHints(), func(r *rig) {
 		r.target = []route.NodeID{2, 3, 4}

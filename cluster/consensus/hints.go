@@ -136,8 +136,8 @@ func (c *core) lag(p *peer) time.Duration {
 	return 0
 }
 
-// isCaughtUp reports whether a follower could serve after a moment. It has applied an entry of this term, or the
-// last one before it.
+// isCaughtUp reports whether a follower could serve after a moment. It has at least applied what this leader knew to be
+// committed when it was elected.
 func (c *core) isCaughtUp(p *peer) bool {
 	samples := c.leading.samples
 	return c.isActive(p) && p.usable && len(samples) > 0 && p.applied >= samples[0].index && c.lag(p) <= caughtUpLag

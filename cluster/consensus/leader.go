@@ -22,6 +22,9 @@ const (
 	stallTimeout        = 10 * time.Second
 	stallBytesPerSecond = 10 << 20
 
+	// backlogTimeout is how long a new leader may apply the log before it hands over to a follower that is done.
+	backlogTimeout = time.Second
+
 	// transferTimeout is how long a leader waits for its successor's election.
 	transferTimeout = electionTimeout
 )
@@ -224,7 +227,7 @@ func (c *core) tickLeader(elapsed time.Duration, beat bool) {
 	c.refillPacers(elapsed)
 	c.sampleLag()
 	l.reconciled = false
-	if !c.fit() {
+	if behind := c.machine.ledTerm != l.term && c.awake-l.samples[0].at > backlogTimeout; behind || !c.fit() {
 		_ = c.transfer(0) // without a successor it keeps replicating the log, which lets one catch up
 	}
 }

@@ -302,7 +302,7 @@ func (n *simNode) write() {
 	}
 	tx := &simTransaction{id: s.Uint64(), term: m.term}
 	tx.data = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, tx.id), m.hash)
-	tx.data = append(tx.data, make([]byte, pick(s, 0, 0, 48, 200))...)
+	tx.data = append(tx.data, make([]byte, pick(s, 0, 0, 0, 48, 200, 400))...)
 	m.open = tx
 	n.after(s.latency(time.Millisecond), func() {
 		// StepDown may have rolled it back meanwhile, which its session does not know.

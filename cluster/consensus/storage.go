@@ -69,16 +69,34 @@ func (s storage) Snapshot() (*pb.Snapshot, error) {
 	return &pb.Snapshot{Metadata: meta, Data: appendNumbers(nil, state.lastProposal, state.configIndex)}, nil
 }
 
-// A write is the work for the disk: all changes since the previous write, as one batch.
+// A write is the work for the disk: all changes since the previous write.
 type write struct {
-	log       *raftlog.Log
-	batch     raftlog.Batch
-	bytes     int
-	state     state
-	responses []*pb.Message // delivered once the batch is durable
+	log        *raftlog.Log
+	batch      raftlog.Batch
+	bytes      int // of the entries
+	batchBytes int
+	state      state
+	responses  []*pb.Message // delivered once the batch is durable
 }
 
-func (w *write) run() error { return w.log.Append(w.batch) }
+// piecesPerBatch splits a large write, so that a segment stays small enough to be indexed quickly.
+const piecesPerBatch = 4
+
+func (w *write) run() error {
+	b, size := w.batch, 0
+	for count := 1; count < len(b.Entries); count++ {
+		if size += len(b.Entries[count-1].Data); size < w.batchBytes {
+			continue
+		}
+		s := w.state
+		s.commit = min(s.commit, b.Entries[count-1].Index)
+		if err := w.log.Append(raftlog.Batch{Reset: b.Reset, Entries: b.Entries[:count], State: appendState(nil, &s)}); err != nil {
+			return err
+		}
+		b.Reset, b.Entries, size, count = nil, b.Entries[count:], 0, 0
+	}
+	return w.log.Append(b)
+}
 
 // queueWrite merges a MsgStorageAppend into the next write.
 func (c *core) queueWrite(m *pb.Message) {
@@ -128,6 +146,7 @@ func (c *core) takeWrite() *write {
 	w := new(c.queued)
 	c.stateBuffer = appendState(c.stateBuffer[:0], &c.state)
 	w.log, w.state, w.batch.State = c.log, c.state, c.stateBuffer
+	w.batchBytes = piecesPerBatch * c.pieceSize
 	c.queued, c.dirty, c.writing, c.writingSince = write{}, false, w, c.awake
 	return w
 }
