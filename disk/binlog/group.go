@@ -21,6 +21,8 @@ type Group struct {
 	// Note and Mark are for the other replicas of a shared log, and are not written to its files.
 	Note []byte
 	Mark uint64
+	// Source is a slave's position, which Log.Write stores with the group.
+	Source *disk.SourcePosition
 
 	// Set by the log.
 	End       disk.LogPosition

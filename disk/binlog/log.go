@@ -141,7 +141,9 @@ func clearInUse(f dio.File) error {
 }
 
 // Write logs a group that accompanies no commit of rows.
-func (l *Log) Write(g *Group) error { return l.options.Commits.Commit(disk.CommitOptions{Record: g}) }
+func (l *Log) Write(g *Group) error {
+	return l.options.Commits.Commit(disk.CommitOptions{Record: g, Source: g.Source})
+}
 
 const lostEventsMessage = "error writing to the binary log"
 

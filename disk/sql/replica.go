@@ -82,7 +82,8 @@ type tenure struct {
 	cancel   context.CancelFunc
 	over     atomic.Bool
 	draining atomic.Bool
-	sessions atomic.Int64 // those that are not closed yet
+	sessions atomic.Int64   // those that are not closed yet
+	stopping sync.WaitGroup // the event scheduler and the slave
 }
 
 // OpenReplica takes the place of OpenBinaryLog for a directory that was opened with datadir.Options.Replica.
@@ -229,8 +230,12 @@ func (r *Replica) Drain() {
 		return
 	}
 	t.draining.Store(true)
+	slave := r.server.slave
+	if slave != nil {
+		t.stopping.Go(slave.Suspend)
+	}
 	for deadline := time.Now().Add(drainGrace); time.Now().Before(deadline) && !t.over.Load(); time.Sleep(sessionPollInterval) {
-		busy := false
+		busy := slave != nil && slave.Running().SQL
 		for _, s := range r.sessionsOf(t) {
 			busy = busy || s.replica.busy.Load() && s.processListEntry().Command != dumpCommand
 		}
@@ -246,13 +251,12 @@ func (r *Replica) StepDown() {
 	if t := r.tenure.Load(); t != nil {
 		t.over.Store(true)
 		t.cancel()
-		var stopping sync.WaitGroup
-		stopping.Go(r.server.events.Close)
+		t.stopping.Go(r.server.events.Close)
 		if slave := r.server.slave; slave != nil {
-			stopping.Go(slave.Suspend)
+			t.stopping.Go(slave.Suspend)
 		}
 		r.endSessions(t, &t.sessions)
-		stopping.Wait()
+		t.stopping.Wait()
 		r.tenure.Store(nil)
 	}
 	r.server.tables.EmptyMemoryTables()

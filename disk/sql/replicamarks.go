@@ -68,6 +68,7 @@ func (l *sessionLog) Annotate(g *binlog.Group, kind recorder.GroupKind) {
 	note, mark := &replicaNote{Remedy: remedyRows}, &rs.rowsMark
 	if kind != recorder.GroupNonTransactional {
 		note, mark = rs.describeDefinition(l.ddl), &rs.ddlMark
+		rs.carrySource(g, kind)
 	} else if *mark == 0 { // MEMORY tables
 		return
 	}
@@ -81,6 +82,17 @@ func (l *sessionLog) Annotate(g *binlog.Group, kind recorder.GroupKind) {
 		g.Mark = *mark
 	}
 	rs.proposed, *mark = append(rs.proposed, *mark), 0
+}
+
+// carrySource puts a slave's position into the entry of its DDL, so that the next leader neither repeats nor skips it.
+func (rs *replicaSession) carrySource(g *binlog.Group, kind recorder.GroupKind) {
+	switch r := rs.session.client.replicator; {
+	case r == nil || r.running == nil || r.running.End == nil:
+	case kind == recorder.GroupCreatesTable:
+		rs.session.txn.CarrySource(*r.running.End, false)
+	default:
+		g.Source = r.running.End
+	}
 }
 
 // describeDefinition completes the note of DDL that has done its work.

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -182,7 +183,7 @@ func (rs *replicaSession) end(err error) error {
 	switch {
 	case !rs.tenure.over.Load() || err == nil && !rs.leftChanges:
 		return err
-	case rs.leftChanges || s.binlog.Proposed:
+	case rs.leftChanges || s.binlog.Proposed || errors.Is(err, disk.ErrCommitUnknown):
 		return ErrOutcomeUnknown
 	case rs.wasTransaction:
 		return ErrRolledBack

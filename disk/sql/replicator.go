@@ -35,8 +35,9 @@ type replicator struct {
 	noTables    map[string]*planner.Source // the temporary tables of a connection that has none
 	origin      uint32                     // the server ID of the current event
 	loadFile    io.Reader
-	userLocks   eval.UserLocks // GET_LOCK neither waits for clients nor blocks them
-	note        *replicaNote   // of the DDL that a follower is repeating
+	running     *applier.Statement // nil between statements
+	userLocks   eval.UserLocks     // GET_LOCK neither waits for clients nor blocks them
+	note        *replicaNote       // of the DDL that a follower is repeating
 
 	// What the last statement's context became, so that an equal one is not set again.
 	zoneName              string
@@ -87,7 +88,9 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	key := connectionKey{q.Header.ServerID, q.ThreadID}
 	r.switchTemporaryTables(key)
 	before := len(r.tempTables)
+	r.running = q
 	defer func() {
+		r.running = nil
 		r.keepTemporaryTables(key, before)
 		r.userLocks.Release(r.evalSession.ConnectionID)
 		r.loadFile, r.variables.InsertID = nil, 0

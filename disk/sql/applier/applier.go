@@ -21,9 +21,11 @@ type Options struct {
 	Start disk.SourcePosition
 	// StoresPosition makes each commit store the position, so that the applier can resume after a crash.
 	StoresPosition bool
-	Logged         bool   // log_slave_updates
-	Skip           uint64 // sql_slave_skip_counter
-	LoadDir        string // for the files of LOAD DATA
+	// AtomicDDL says that the host stores Statement.End atomically with DDL, which then needs no mark.
+	AtomicDDL bool
+	Logged    bool   // log_slave_updates
+	Skip      uint64 // sql_slave_skip_counter
+	LoadDir   string // for the files of LOAD DATA
 	// Committed is called when all complete groups have been committed. It may be nil.
 	Committed func()
 	// OrderDependent is called for a statement whose result may differ from the master's with another plan. It may be nil.

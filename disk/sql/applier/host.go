@@ -53,7 +53,8 @@ type Statement struct {
 	Seeds           [2]uint64
 	HasSeeds        bool
 	UserVars        []binlog.UserVar
-	LoadFile        io.Reader // the input of LOAD DATA
+	LoadFile        io.Reader            // the input of LOAD DATA
+	End             *disk.SourcePosition // after the statement, if Admit has found that the host must store it
 
 	// Admit is called with the parsed statement, which runs only if it returns true.
 	Admit func(ast.Statement) (bool, error)
@@ -62,4 +63,5 @@ type Statement struct {
 // clearContext forgets what applied to the last statement only.
 func (s *Statement) clearContext() {
 	s.InsertID, s.HasLastInsertID, s.HasSeeds, s.UserVars, s.LoadFile, s.Text = 0, false, false, nil, nil, nil
+	s.End = nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -188,8 +189,11 @@ func (a *Applier) beforeDDL(statement ast.Statement) error {
 		}
 		a.outcome.tolerated = alreadyDone
 	}
-	a.ranDDL = true
-	if err := a.commit(max(a.next.Offset, a.doubt)); err != nil {
+	mark := max(a.next.Offset, a.doubt)
+	if a.ranDDL = true; a.options.AtomicDDL && !a.inTransaction && !a.inDoubt() {
+		mark, a.query.End = 0, &disk.SourcePosition{LogPosition: a.next}
+	}
+	if err := a.commit(mark); err != nil {
 		return err
 	}
 	a.ranDDL, a.marked = true, true

@@ -70,6 +70,9 @@ func (s *Slave) defaultHeartbeat() time.Duration {
 func (s *Slave) ChangeMaster(o Settings) (warnings []*errno.Error, err error) {
 	s.control.Lock()
 	defer s.control.Unlock()
+	if s.isSuspended() {
+		return nil, errno.New(errno.ServerShutdown)
+	}
 	if s.Running() != (Threads{}) {
 		return nil, errno.New(errno.SlaveMustStop)
 	}

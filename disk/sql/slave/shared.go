@@ -70,6 +70,9 @@ func (s *Slave) Suspend() {
 	s.options.DropTemporaryTables()
 }
 
+// isSuspended reports whether the server is a replica that does not lead. The caller holds control.
+func (s *Slave) isSuspended() bool { return s.options.Replicated && s.closed }
+
 // share tells the other replicas the settings, and which threads they are to start. The caller holds control.
 func (s *Slave) share(running Threads) error {
 	if s.save == nil {

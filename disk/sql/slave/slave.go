@@ -249,6 +249,9 @@ func (s *Slave) Running() Threads {
 func (s *Slave) Stop(which Threads) (notes []*errno.Error, err error) {
 	s.control.Lock()
 	defer s.control.Unlock()
+	if s.isSuspended() {
+		return nil, errno.New(errno.ServerShutdown)
+	}
 	if running := s.Running(); !(which.IO && running.IO) && !(which.SQL && running.SQL) {
 		notes = append(notes, errno.New(errno.SlaveWasNotRunning))
 	}
@@ -302,6 +305,9 @@ func (s *Slave) Close() error {
 func (s *Slave) Reset(all bool) error {
 	s.control.Lock()
 	defer s.control.Unlock()
+	if s.isSuspended() {
+		return errno.New(errno.ServerShutdown)
+	}
 	if s.Running() != (Threads{}) {
 		return errno.New(errno.SlaveMustStop)
 	}

@@ -59,7 +59,7 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 	s.mu.Lock()
 	t.applier = applier.New(session, applier.Options{
 		RowOptions: applier.RowOptions{Variables: o.Variables, Filter: o.Filter, SkipErrors: o.SkipErrors, FoldNames: o.FoldNames},
-		Start:      s.applied.master, StoresPosition: true, Skip: s.skip, LoadDir: o.Variables.Text("slave_load_tmpdir"), Committed: t.publish,
+		Start:      s.applied.master, StoresPosition: true, AtomicDDL: o.Replicated, Skip: s.skip, LoadDir: o.Variables.Text("slave_load_tmpdir"), Committed: t.publish,
 		Logged: o.Variables.Number("log_slave_updates") != 0, OrderDependent: t.warnOrderDependent,
 	})
 	s.mu.Unlock()

@@ -159,9 +159,7 @@ func (c contender) measure(t *testing.T, events int) (total time.Duration) {
 // Neither cluster encrypts the traffic between its nodes.
 func TestBesideGalera(t *testing.T) {
 	testenv.BenchOnly(t)
-	if _, err := exec.LookPath("sysbench"); err != nil {
-		t.Skip("sysbench is not on PATH")
-	}
+	needSysbench(t)
 	network, nodes := startGalera(t)
 	theirs := contender{name: "Galera", ip: network.IP(1)}
 	for _, n := range nodes {
