@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/internal/alloctest"
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/netio/uring"
 	"github.com/pandabeardb/panda/wire"
 )
 
@@ -59,8 +60,10 @@ func (r *batchRig) NowMS() int64 { return r.nowMS }
 func newBatchRig(t *testing.T, clients int) *batchRig {
 	r := &batchRig{t: t, nowMS: 1}
 	var err error
-	if r.server, err = New(Config{Loops: 1, Mode: ModeIOUring, Clock: r}); err != nil {
+	if r.server, err = New(Config{Loops: 1, Mode: ModeIOUring, Clock: r}); uring.IsRefusal(err) {
 		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
 	}
 	r.loop = r.server.loops[0]
 	t.Cleanup(func() { r.loop.abort(nil); r.server.close() })

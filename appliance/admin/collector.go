@@ -45,7 +45,7 @@ func (s *Server) metrics() http.Handler {
 			return
 		}
 		var text []byte
-		_ = s.ask(func() { text = s.source.Metrics(make([]byte, 0, s.metricsBytes.Load()), new(*s.scraped.Load())) }) // memcached_up tells of a node that stops
+		_ = s.ask(func() { text = s.source.Metrics(make([]byte, 0, s.metricsBytes.Load()), new(*s.scraped.Load())) }) // a stopping node is reported by memcached_up
 		s.metricsBytes.Store(int64(len(text) + len(text)/16))
 		w.Write(text)
 	}), scrapeTimeout, "the scrape took too long\n")

@@ -1,6 +1,6 @@
 package datadir
 
-// statisticsFile holds the optimizer's samples. It lies beside ibdata1, where MySQL ignores it: in a database's
+// statisticsFile holds the optimizer's samples. It is stored beside ibdata1, where MySQL ignores it: in a database's
 // directory it would make DROP DATABASE fail. A Snapshot leaves it out.
 const statisticsFile = "panda-statistics"
 

@@ -230,7 +230,7 @@ func (l *sessionLog) describeDropSchema(d *loggedDDL, name string) {
 	}
 }
 
-// describeCatalog describes a change of accounts, routines or events. first is a lock to take before the catalog's.
+// describeCatalog describes a change of accounts, routines or events. first names a metadata lock to acquire before the catalog's.
 func (l *sessionLog) describeCatalog(d *loggedDDL, catalog, first string, object binlog.ObjectState) {
 	locks := &l.session.locks
 	d.InvokerUser, d.InvokerHost = programs.SplitDefiner(l.session.evalSession.Account)

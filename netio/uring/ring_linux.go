@@ -81,7 +81,7 @@ func Open() (*Ring, error) {
 	p := params{flags: setupSubmitAll}
 	fd, _, e := syscall.Syscall(unix.SYS_IO_URING_SETUP, Entries, uintptr(unsafe.Pointer(&p)), 0)
 	if e == unix.EINVAL {
-		return nil, errors.New("io_uring_setup: Linux 5.18 or later is needed")
+		return nil, errOldKernel
 	} else if e != 0 {
 		return nil, os.NewSyscallError("io_uring_setup", e)
 	}
@@ -95,6 +95,13 @@ func Open() (*Ring, error) {
 		return nil, err
 	}
 	return r, nil
+}
+
+var errOldKernel = errors.New("io_uring_setup: Linux 5.18 or later is needed")
+
+// IsRefusal reports whether an error of Open means that the kernel lacks io_uring, or that a policy forbids it.
+func IsRefusal(err error) bool {
+	return errors.Is(err, errOldKernel) || errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) || errors.Is(err, unix.EACCES)
 }
 
 func (r *Ring) mapRings(p *params) (err error) {

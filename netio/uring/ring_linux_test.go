@@ -9,8 +9,10 @@ import (
 
 func TestResultsInOrder(t *testing.T) {
 	r, err := Open()
-	if err != nil {
+	if IsRefusal(err) {
 		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
 	}
 	defer r.Close()
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
