@@ -94,6 +94,7 @@ func (p *redisPart) open() error {
 		OutputMemory: p.newOutputMemory(),
 		NeedsLogin:   p.chooseSharing,
 		Snapshot:     p.newSnapshot(),
+		SyncLog:      p.newLogSync(),
 		SetClients: func(most int, idle time.Duration) {
 			p.clients.SetMaxConns(most)
 			p.clients.SetIdleTimeout(idle)
@@ -112,6 +113,14 @@ func (p *redisPart) open() error {
 		p.warnOfForeignDump()
 	}
 	return p.restoreFunctions()
+}
+
+// newLogSync returns the function that WAITAOF calls, or nil without a log.
+func (p *redisPart) newLogSync() func() error {
+	if p.node.keyspace == nil || !p.node.keyspace.Logs() {
+		return nil
+	}
+	return p.node.keyspace.Sync
 }
 
 // newSnapshot returns the function that runs BGREWRITEAOF, or nil without a data directory.
@@ -297,6 +306,9 @@ func (p *redisPart) bind(network, address string, mode os.FileMode, l config.Red
 // tick does a loop's periodic work of Redis.
 func (p *redisPart) tick(loop int, nowMS int64) {
 	if p.server != nil {
+		if n := p.node; loop == 0 && n.member != nil {
+			n.store.SetOldPeers(n.member.HasOldPeers())
+		}
 		p.server.Tick(loop, nowMS)
 	}
 }

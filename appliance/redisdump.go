@@ -205,7 +205,7 @@ func (l *loader) run(r *rdb.Reader) error {
 		case err == nil:
 			l.loaded++
 		case errors.Is(err, object.ErrTooLong):
-			return fmt.Errorf("key %.100q (%d bytes) or its value is too long: keys have at most %d bytes here; remove it in Redis and save again", r.Name, len(r.Name), slab.MaxKeyLen)
+			return fmt.Errorf("key %.100q (%d bytes) or its value is too long: keys and strings have at most %d bytes here; remove it in Redis and save again", r.Name, len(r.Name), slab.MaxKeyLen)
 		case errors.Is(err, rdb.ErrModule):
 			return fmt.Errorf("key %.100q: %w; remove it in Redis and save again, or copy the other keys with panda import", r.Name, err)
 		case errors.Is(err, object.ErrMemory):

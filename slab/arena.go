@@ -74,9 +74,11 @@ type arena struct {
 	// have evicted the difference, or clients removed it, memory may be exchanged but
 	// not added.
 	ceiling int
-	queues  [queueCount]runQueue
-	victims uint32   // how many runs eviction has asked for
-	_       [64]byte // every write reads the next two
+	// shrunkFrom is the ceiling as of the last SetLimit, until the limit holds: see borrowRun.
+	shrunkFrom int
+	queues     [queueCount]runQueue
+	victims    uint32   // how many runs eviction has asked for
+	_          [64]byte // every write reads the next two
 	// fixedFull: what may not be evicted has its part of the memory, see noteFixed.
 	fixedFull atomic.Bool
 	fixedNear atomic.Bool // it soon will, or takes all where no cache is
@@ -195,11 +197,25 @@ func (h *Handle) allocRun(owner ref, q queue) (ref, error) {
 		if id := h.s.takeRun(classPiece, 0, q, owner, false); id != 0 {
 			return runRef(id), nil
 		}
-		if !h.reclaim(false) {
+		if !h.reclaim(false) && !h.s.borrowRun(q) {
 			break
 		}
 	}
 	return 0, h.s.refuse(q)
+}
+
+// borrowRun raises the ceiling by one run for something that may be evicted, and reports whether it could. After the
+// limit has shrunk, what is over may be memory that only ticks can free, such as the index of keys that were flushed.
+func (s *Store) borrowRun(q queue) bool {
+	a := &s.arena
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	need := a.inUse + a.kept() + 1
+	if !s.evicts || q == queueFixed || a.shrunkFrom <= a.limit || need > a.shrunkFrom+a.limit/fixedRest || need <= a.ceiling {
+		return false
+	}
+	a.ceiling = need
+	return true
 }
 
 // freeRun gives back a run that allocRun returned.

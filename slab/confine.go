@@ -2,12 +2,13 @@ package slab
 
 import "time"
 
-// A script may hold its shards for long. If it can meet keys that it did not name, it takes Store.widening and runs
-// alone. If it cannot, it is confined to its shards and runs beside other confined scripts. The two kinds exclude each
-// other as the writer and the readers of a lock do, but each reader has a flag of its own, so readers share no cache
-// line. Whoever widens can therefore wait for any shard: no script has it.
+// A script can hold its shard locks for a long time. A script that may access undeclared keys takes Store.widening and
+// runs exclusively. A confined script accesses only its declared keys, and runs in parallel with other confined scripts.
+// The two kinds exclude each other like the writer and the readers of a read-write lock, except that each reader has its
+// own flag, so readers share no cache line. A widening script can therefore wait for any shard without deadlock, because
+// no other script is running.
 
-// LockConfined is LockAll for a command that may run for long, and that locks nothing more.
+// LockConfined is LockAll for a long-running command that takes no further locks.
 func (h *Handle) LockConfined(keys []Key, x *Held) bool {
 	x.wantAll(h, keys, false)
 	if x.count <= heldFew {
@@ -33,8 +34,8 @@ func (h *Handle) LockConfined(keys []Key, x *Held) bool {
 	return true
 }
 
-// excludeConfined waits until no confined command runs, and keeps new ones out until releaseToken. The caller has
-// Store.widening. It returns false when Handle.Patience is over.
+// excludeConfined waits until no confined command runs, and blocks new ones until releaseToken. The caller holds
+// Store.widening. It returns false if Handle.Patience gives up.
 func (h *Handle) excludeConfined() bool {
 	h.s.widens.Store(true)
 	for i := range h.s.handles {

@@ -152,6 +152,7 @@ func (x *Held) FlushDatabases(nowMS int64, dbs ...uint16) error {
 		}
 	}
 	s.noteFlush()
+	s.Purge()
 	if !plain {
 		return nil
 	}

@@ -71,14 +71,14 @@
 //	    key            followed by the value, or by aligned references to its pieces
 //
 // A key of 255 bytes or more is preceded by its length in 4 bytes, and has 255 in the lengths
-// field. A container that is too large for its item is stored in nodes (node.go).
+// field. One of more than 16,000 bytes is stored outside the item (longkey.go). A container that is too large for its item is stored in nodes (node.go).
 //
 // With Config.File the arena is that file: run n is at byte n * 65536, and run 0 is unused. Save
 // writes the remaining state to FILE.meta, whose format is in restart_metadata.go.
 //
 // # Limits
 //
-// Keys have up to 16,000 bytes and values up to 1 GiB. The arena addresses 8 TiB (40 bits, in units
+// Keys have up to 512 MiB and values up to 1 GiB. The arena addresses 8 TiB (40 bits, in units
 // of 8 bytes). The access clock spans 3 days, so idle times stop at 2 days.
 //
 // # Tests

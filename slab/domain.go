@@ -130,7 +130,7 @@ func (h *Handle) allocSlow(class uint8, d *domain, q queue) (ref, error) {
 				return r, nil
 			}
 		}
-		if !h.reclaim(false) {
+		if !h.reclaim(false) && !h.s.borrowRun(q) {
 			break
 		}
 	}

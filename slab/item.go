@@ -6,9 +6,6 @@ import (
 	"unsafe"
 )
 
-// MaxKeyLen is the longest key, in bytes: it fits a chunk together with the largest small value.
-const MaxKeyLen = 16_000
-
 // The bytes of an item, see doc.go. Only the fields that an item uses are there.
 const (
 	headerSize  = 8 + 4 + 4 // stamp, lengths, bits and access
@@ -137,7 +134,7 @@ func (it Item) keyLen() int {
 	if n := int(it.lengths() >> keyShift); n != longKey {
 		return n
 	}
-	return int(binary.LittleEndian.Uint32(it.bytes(it.keyOffset(), longKeySize)))
+	return int(it.longKeyField() &^ externalKey)
 }
 
 // group is the item's group, from 0.
@@ -152,12 +149,12 @@ func (it Item) setGroup(group int) {
 func (it Item) Heat() Heat     { return Heat(it.lengths() >> heatShift & heatMask) }
 func (it Item) setHeat(h Heat) { w := it.u32(8); *w = *w&^(heatMask<<heatShift) | uint32(h)<<heatShift }
 
-// Key is the item's key, in place.
+// Key is the item's key: in place, or a copy of one longer than InlineKeyMax.
 func (it Item) Key() []byte {
 	if n := int(it.lengths() >> keyShift); n != longKey {
 		return it.bytes(it.keyOffset(), n)
 	}
-	return it.bytes(it.keyOffset()+longKeySize, it.keyLen())
+	return it.longKeyBytes()
 }
 
 // DB is the database that the key is in.
@@ -205,6 +202,9 @@ func (it Item) KeyValue() (both []byte, keyLen int) {
 		panic("BUG: KeyValue of an item that has its value elsewhere")
 	}
 	if keyLen = int(lengths >> keyShift); keyLen == longKey {
+		if it.hasExternalKey() {
+			return append(it.Key(), it.Value()...), it.externalKeyLen()
+		}
 		keyLen = it.keyLen()
 		return it.bytes(it.keyOffset()+longKeySize, keyLen+int(lengths&valueMask)), keyLen
 	}
@@ -220,7 +220,9 @@ func (it Item) Plain() bool { return !it.has(bitObject | bitTier | bitPadded) }
 func (it Item) Bare() bool  { return !it.has(marked) && it.ExpiresAtMS() == 0 }
 
 // Size is the memory that the item asks for, in bytes: header, key, value.
-func (it Item) Size() int { return it.headSize() + it.pieceBytes() + it.nodeBytes() }
+func (it Item) Size() int {
+	return it.headSize() + it.pieceBytes() + it.nodeBytes() + it.externalKeyLen()
+}
 
 // alike reports whether two items are of the same size, group, weight and heat. If
 // not it may be so all the same.
@@ -436,5 +438,8 @@ func (it Item) writeOptional(db uint16, spec *Spec, bits uint32) {
 
 // matches reports whether the item is k's.
 func (it Item) matches(k *Key) bool {
-	return string(it.Key()) == string(k.Bytes) && it.DB() == k.DB
+	if n := int(it.lengths() >> keyShift); n != longKey {
+		return string(it.bytes(it.keyOffset(), n)) == string(k.Bytes) && it.DB() == k.DB
+	}
+	return it.hasLongKey(k.Bytes) && it.DB() == k.DB
 }

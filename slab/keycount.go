@@ -11,6 +11,7 @@ import (
 // KeyCount counts the keys of a database.
 type KeyCount struct {
 	Keys, Expiring int64
+	Timed          int64 // hashes with fields that expire
 
 	// The sum of the expiry times, in two parts so that it cannot overflow.
 	endsHigh, endsLow int64
@@ -37,9 +38,16 @@ func (c *KeyCount) addKey(endMS, by int64) {
 	}
 }
 
+func (c *KeyCount) addItem(it Item, endMS, by int64) {
+	if c.addKey(endMS, by); it.IsObject() && it.isTimed() {
+		c.Timed += by
+	}
+}
+
 func (c *KeyCount) addAll(other KeyCount, by int64) {
 	c.Keys += by * other.Keys
 	c.Expiring += by * other.Expiring
+	c.Timed += by * other.Timed
 	c.endsHigh += by * other.endsHigh
 	c.endsLow += by * other.endsLow
 }
@@ -69,16 +77,17 @@ func (k *keyCounts) of(db uint16) KeyCount {
 	return KeyCount{}
 }
 
-func (k *keyCounts) addKey(db uint16, endMS, by int64) {
+func (k *keyCounts) addItem(it Item, endMS, by int64) {
+	db := it.DB()
 	if db == 0 {
-		k.first.addKey(endMS, by)
+		k.first.addItem(it, endMS, by)
 		return
 	}
 	i := slices.IndexFunc(k.others, func(c dbCount) bool { return c.db == db })
 	if i < 0 {
 		i, k.others = len(k.others), append(k.others, dbCount{db: db})
 	}
-	if k.others[i].addKey(endMS, by); k.others[i].Keys == 0 {
+	if k.others[i].addItem(it, endMS, by); k.others[i].Keys == 0 {
 		last := len(k.others) - 1
 		k.others[i], k.others = k.others[last], k.others[:last]
 	}
@@ -95,7 +104,7 @@ func (sh *shard) countKey(it Item, by int64) {
 		return
 	}
 	endMS := it.ExpiresAtMS()
-	sh.keys.addKey(it.DB(), endMS, by)
+	sh.keys.addItem(it, endMS, by)
 	if by > 0 && endMS != 0 && endMS < sh.firstEndMS {
 		sh.firstEndMS = endMS
 	}
@@ -129,7 +138,7 @@ func (sh *shard) recount(live *keyCounts, nowMS int64) (nextEndMS int64) {
 				it := sh.store.item(refOf(slot(b, bits.TrailingZeros64(m)>>3)))
 				sh.countKey(it, 1)
 				if endMS := it.ExpiresAtMS(); live != nil && sh.isCounted(it) && (endMS == 0 || endMS > nowMS) {
-					if live.addKey(it.DB(), endMS, 1); endMS != 0 {
+					if live.addItem(it, endMS, 1); endMS != 0 {
 						nextEndMS = min(nextEndMS, endMS)
 					}
 				}

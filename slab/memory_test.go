@@ -77,7 +77,7 @@ func await(t *testing.T, s *Store, what string, ok func(a *arena) bool) {
 		case time.Now().After(deadline):
 			t.Fatalf("not within 20 s: %s", what)
 		}
-		s.tickMemory()
+		s.tickMemory(s.NowMS())
 	}
 }
 

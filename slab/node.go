@@ -150,8 +150,12 @@ func (s *Store) freeNode(r ref) {
 // freeAtOnce is how many nodes are freed under a shard's lock at a time: 30 us.
 const freeAtOnce = 256
 
-// deadBatches is how many such steps a tick makes, or a search for memory: a quarter of a millisecond.
-const deadBatches = 8
+// deadBatches is how many such steps a search for memory makes: a quarter of a millisecond. A tick makes
+// deadBatchesTick, which frees about 80 MB a second.
+const (
+	deadBatches     = 8
+	deadBatchesTick = 32
+)
 
 // FreeTree gives back a node and all that it names: a few at once, ticks and searches for memory do
 // the rest. The shard is locked.

@@ -20,11 +20,12 @@ const (
 // measured at up to 31 ms. It also takes the memory away that a smaller limit
 // leaves over (release.go). No lock is held while the kernel works.
 type populator struct {
-	wake  chan struct{} // capacity 1: there may be something to do
-	ended chan struct{}
-	stop  atomic.Bool
-	told  bool // of a refusal
-	plain bool // huge pages are not asked for
+	wake    chan struct{} // capacity 1: there may be something to do
+	ended   chan struct{}
+	stop    atomic.Bool
+	told    bool // of a refusal
+	plain   bool // huge pages are not asked for
+	trimmed bool // unused runs were released, and none was needed since
 }
 
 // backing is what the arena knows of the memory behind its runs.
@@ -38,6 +39,7 @@ type backing struct {
 	freeRuns  int    // in the list of free runs, with memory behind them
 	bare      uint32 // head of the list of free runs without
 	bareRuns  int
+	unused    unusedRuns
 }
 
 // startPopulator starts the helper; Close ends it.
@@ -53,6 +55,10 @@ func (s *Store) populate() {
 	for range s.populator.wake {
 		s.openAhead()
 		for s.populateNext() {
+			if p := &s.populator; p.trimmed {
+				p.trimmed = false
+				s.adviseHuge()
+			}
 		}
 		s.releaseOver()
 		s.tellRefusal()
@@ -154,6 +160,7 @@ func (a *arena) takeFree(id uint32) {
 		a.runs[r.next].prev = r.prev
 	}
 	a.freeRuns--
+	a.unused.least = min(a.unused.least, a.freeRuns)
 }
 
 func (a *arena) pushBare(id uint32) {
@@ -186,9 +193,12 @@ func (s *Store) runBytes(id uint32) []byte {
 
 // tickMemory wakes the populator for what time has made possible: to try again
 // what the kernel refused, and to take away what eviction freed.
-func (s *Store) tickMemory() {
+func (s *Store) tickMemory(nowMS int64) {
 	a := &s.arena
 	a.mu.Lock()
+	if s.file == nil && a.locked == 0 {
+		a.findUnused(nowMS)
+	}
 	need := a.reach != reachAll || a.over() > 0
 	a.mu.Unlock()
 	if need {

@@ -2,30 +2,65 @@ package slab
 
 import "github.com/pandabeardb/panda/slab/pages"
 
-// When the limit shrinks, ticks evict what is too much, which leaves free runs
-// all over the arena with memory behind them. The populator gives that memory
-// back: first huge pages that are wholly free, then single runs, for which the
-// kernel has to split huge pages. From then on it must not make any of what is
-// left, or what was given back would return.
+// The populator returns the memory of free runs to the system in two cases: when the limit has shrunk, and when many
+// runs have stayed free for some seconds. It releases huge pages that are wholly free first, then single runs, for which
+// the kernel has to split huge pages. The kernel must not join those again, or the memory would return.
 
-// over is how many free runs have memory that is beyond the limit.
-func (a *arena) over() int { return min(a.backed()-a.hugeLimit(), a.ready()) }
+const (
+	// unusedMS is how long runs must stay free before they are released.
+	unusedMS = 2000
+	// The store keeps 1/unusedShare of the memory in use as free runs, so that a changing load does not fault pages in
+	// all the time.
+	unusedShare = 16
+)
+
+// unusedRuns finds the free runs that no allocation needs.
+type unusedRuns struct {
+	sinceMS int64 // the start of the period
+	least   int   // the fewest free runs in this period
+	surplus int   // how many are still to be released
+}
+
+// findUnused ends a period when it is time, and marks the runs that stayed free throughout for release.
+func (a *arena) findUnused(nowMS int64) {
+	u := &a.unused
+	if passed := nowMS - u.sinceMS; passed < unusedMS && passed > -unusedMS {
+		return
+	}
+	u.surplus = max(0, u.least-a.ahead()-a.inUse/unusedShare)
+	u.sinceMS, u.least = nowMS, a.freeRuns
+}
+
+// over is how many free runs have memory that is beyond the limit, or unused.
+func (a *arena) over() int {
+	return max(a.overLimit(), min(a.unused.surplus, a.freeRuns-a.ahead()))
+}
+
+func (a *arena) overLimit() int { return min(a.backed()-a.hugeLimit(), a.ready()) }
 
 // hugeLimit is the limit in whole huge pages.
 func (a *arena) hugeLimit() int { return (a.limit + hugeRuns - 1) &^ (hugeRuns - 1) }
 
 // releaseOver gives the memory of free runs back until the limit holds.
 func (s *Store) releaseOver() {
-	if huge := s.adoptPopulated(); huge == s.populator.plain {
-		s.populator.plain = !huge
-		pages.AdviseHuge(s.memory.Bytes, huge)
-	}
+	s.arena.mu.Lock()
+	s.populator.trimmed = s.populator.trimmed || s.arena.unused.surplus > 0
+	s.arena.mu.Unlock()
+	s.adviseHuge()
 	for _, least := range [...]int{hugeRuns, 1} {
 		for block := len(s.arena.runs) / hugeRuns; block >= 0; block-- {
 			if block = s.highestBlock(block); block < 0 || !s.releaseBlock(block, least) {
 				break
 			}
 		}
+	}
+}
+
+// adviseHuge asks for huge pages while they do not bring released memory back.
+func (s *Store) adviseHuge() {
+	if huge := s.adoptPopulated() && !s.populator.trimmed; huge == s.populator.plain {
+		s.populator.plain = !huge
+		pages.AdviseHuge(s.memory.Bytes, huge)
 	}
 }
 
@@ -36,7 +71,7 @@ func (s *Store) adoptPopulated() (huge bool) {
 	a := &s.arena
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for a.over() > 0 && int(a.fresh) < a.to {
+	for a.overLimit() > 0 && int(a.fresh) < a.to {
 		a.pushFree(a.fresh)
 		a.fresh++
 	}
@@ -74,6 +109,7 @@ func (s *Store) releaseBlock(block, least int) bool {
 	if least < hugeRuns {
 		n = min(n, over)
 	}
+	a.unused.surplus = max(0, a.unused.surplus-n)
 	for _, id := range ids[:n] {
 		a.takeFree(id)
 		a.runs[id].class = classReserve // nobody's, until it is bare

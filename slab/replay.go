@@ -191,7 +191,7 @@ func (h *Handle) reservePast(c *Change) (err error) {
 	}
 	c.Spec.ValueLen, c.Spec.Evictable = len(c.Value), c.Marks&MarkEvictable != 0
 	c.item, c.bits, err = h.reserve(&c.Key, &c.Spec) // a copy of Spec would wait for the stores before it
-	if err == nil {
+	if err == nil && c.bits&bitWritten == 0 {
 		n := headerSize + len(c.Key.Bytes)
 		if c.bits&bitLarge == 0 { // a large one's value is not in its chunk
 			n += len(c.Value)
@@ -206,7 +206,7 @@ func (c *Change) fill() {
 	if c.item.IsNil() {
 		return
 	}
-	if c.bits&bitLarge == 0 {
+	if c.bits&(bitLarge|bitWritten) == 0 {
 		c.item.write(&c.Key, &c.Spec, c.bits)
 	}
 	c.item.WriteAt(c.Value, 0)
@@ -218,8 +218,8 @@ func (h *Handle) discardPast(changes []Change) {
 	for i := range changes {
 		switch c := &changes[i]; {
 		case c.item.IsNil():
-		case c.bits&bitLarge != 0:
-			h.s.dropLarge(c.item)
+		case c.bits&(bitLarge|bitWritten) != 0:
+			h.Discard(c.item)
 		default: // it may not have been written
 			h.free(c.item.ref())
 		}
@@ -256,6 +256,7 @@ func (l *Locked) restore(c *Change, nowMS int64) error {
 	switch {
 	case c.Kind == KindSet:
 		if finds {
+			l.h.s.releaseKey(c.item)
 			l.discard(c.item)
 		} else if err := l.restoreSet(c, nowMS); err != nil {
 			return err

@@ -48,7 +48,7 @@ func (h *Handle) SetKey(k *Key, db uint16, b []byte) {
 // at a key before Reserve, and has unlocked it, looks again.
 func (h *Handle) Reserve(k *Key, spec Spec) (Item, error) {
 	it, bits, err := h.reserve(k, &spec)
-	if err == nil && bits&bitLarge == 0 {
+	if err == nil && bits&(bitLarge|bitWritten) == 0 {
 		it.write(k, &spec, bits)
 	}
 	return it, err
@@ -62,8 +62,8 @@ func (h *Handle) reserve(k *Key, spec *Spec) (it Item, bits uint32, err error) {
 		h.s.outOfMemory.Add(1)
 		return Item{}, 0, h.refused(k, spec, ErrNoMemory)
 	}
-	if len(k.Bytes) > MaxKeyLen {
-		return Item{}, 0, ErrTooLarge
+	if len(k.Bytes) > InlineKeyMax {
+		return h.reserveWithExternalKey(k, spec)
 	}
 	if spec.ValueLen >= largeMin {
 		it, err = h.reserveLarge(k, spec)
@@ -93,14 +93,7 @@ func (h *Handle) reserveLarge(k *Key, spec *Spec) (Item, error) {
 		return Item{}, ErrTooLarge
 	}
 	bits := spec.presenceOf(k.DB) | bitLarge | bitCAS | bitExpiry | bitFlags
-	class, fixed := h.s.classes.For(chunkSize(k, spec, bits)), &h.s.domains[domainFixed]
-	var r ref
-	var err error
-	if d := h.domainFor(spec); d == fixed {
-		r, err = h.alloc(class, d)
-	} else {
-		r, err = h.allocFor(class, fixed, d.queue)
-	}
+	r, err := h.allocFixedFor(h.s.classes.For(chunkSize(k, spec, bits)), h.domainFor(spec))
 	if err != nil {
 		return Item{}, h.refused(k, spec, err)
 	}
@@ -113,6 +106,14 @@ func (h *Handle) reserveLarge(k *Key, spec *Spec) (Item, error) {
 	return it, nil
 }
 
+// allocFixedFor allocates a chunk that never moves, for an item whose other memory comes from d.
+func (h *Handle) allocFixedFor(class uint8, d *domain) (ref, error) {
+	if fixed := &h.s.domains[domainFixed]; d != fixed {
+		return h.allocFor(class, fixed, d.queue)
+	}
+	return h.alloc(class, d)
+}
+
 // refused counts a reservation that failed, and returns why.
 func (h *Handle) refused(k *Key, spec *Spec, err error) error {
 	h.tally.count(h.s.groups.find(h.s.groups.weight(len(k.Bytes), spec.ValueLen, spec.Flags)), countOutOfMemory)
@@ -120,7 +121,10 @@ func (h *Handle) refused(k *Key, spec *Spec, err error) error {
 }
 
 // Discard gives a reserved item back.
-func (h *Handle) Discard(it Item) { h.drop(it) }
+func (h *Handle) Discard(it Item) {
+	h.s.releaseKey(it)
+	h.drop(it)
+}
 
 // Release gives back what Locked.Pin returned, by its token. It may be called from any goroutine.
 func (h *Handle) Release(token uint64) { h.s.dropLarge(h.s.item(ref(token))) }

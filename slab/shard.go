@@ -192,7 +192,7 @@ func (l *Locked) Put(it Item, nowMS int64) (cas uint64) {
 			l.h.tally.take(old)
 			l.h.tally.add(it)
 		}
-		if counts = sh.flushed || old.ExpiresAtMS() != it.ExpiresAtMS(); counts {
+		if counts = sh.flushed || old.ExpiresAtMS() != it.ExpiresAtMS() || old.IsObject() || it.IsObject(); counts {
 			sh.countKey(old, -1)
 		}
 		l.h.s.releaseTier(old)
@@ -203,6 +203,7 @@ func (l *Locked) Put(it Item, nowMS int64) (cas uint64) {
 	} else {
 		if !sh.index.insert(l.k.Hash, uint64(r)|sh.store.ghosts.frequency(l.k.Hash)) {
 			sh.full.Store(true)
+			l.h.s.releaseKey(it)
 			l.discard(it)
 			return 0
 		}
@@ -346,7 +347,7 @@ func (l *Locked) expireAt(it Item, expiresAtMS int64) (_ Item, ok bool) {
 // inside that of a shard, never the other way round.
 func (l *Locked) rebuild(it Item, spec Spec) (Item, bool) {
 	spec.ValueLen, spec.Evictable = len(it.stored()), it.Evictable()
-	key := Key{DB: it.DB(), Bytes: it.Key()}
+	key := Key{DB: it.DB(), Bytes: it.storedKey()}
 	bits := spec.presenceOf(key.DB)
 	class := l.h.s.classes.For(chunkSize(&key, &spec, bits))
 	d := l.h.domainFor(&spec)
@@ -362,6 +363,9 @@ func (l *Locked) rebuild(it Item, spec Spec) (Item, bool) {
 	}
 	moved := l.h.s.item(r)
 	moved.write(&key, &spec, bits)
+	if it.hasExternalKey() {
+		moved.markExternalKey()
+	}
 	moved.set(it.bits() & (1<<accessShift - 1) &^ presence)
 	moved.setAccessed(it.accessed())
 	moved.setHeat(it.Heat())

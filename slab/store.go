@@ -96,6 +96,7 @@ type Store struct {
 
 	hasObjects atomic.Bool // what is saved, or was
 	keepsEnded atomic.Bool // see KeepEnded
+	oldPeers   atomic.Bool // see SetOldPeers
 	cache      cacheState
 	zeroSeg    uint32 // an index segment that stays empty
 	domains    []domain
@@ -125,6 +126,7 @@ type Store struct {
 	evictedIdle    evictedIdles
 	tiering        tiering
 	crawler        crawler
+	purges         purges
 	census         census
 	segments       segments
 	populator      populator
@@ -393,6 +395,7 @@ func (s *Store) SetLimit(limitBytes int64) error {
 	}
 	a.limit = limit
 	a.ceiling = max(a.limit, a.inUse+a.kept())
+	a.shrunkFrom = a.ceiling
 	a.noteFixed()
 	s.wakePopulator()
 	return nil

@@ -618,7 +618,7 @@ func TestTableThatGrowsLate(t *testing.T) {
 func TestLongKeys(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 32 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
-	for _, n := range []int{0, 1, 250, 254, 255, 256, 1000, MaxKeyLen} {
+	for _, n := range []int{0, 1, 250, 254, 255, 256, 1000, InlineKeyMax, InlineKeyMax + 1, 3 * keyPieceBytes, 1 << 20} {
 		for _, size := range []int{0, 10, largeMin - 1, largeMin, 5 << 20} {
 			name, v := value(uint64(n), n), value(3, size)
 			k := h.Key(uint16(n%3), name)
@@ -641,11 +641,15 @@ func TestLongKeys(t *testing.T) {
 					t.Errorf("key of %d bytes, value of %d: KeyValue differs", n, size)
 				}
 			}
+			if size == 5<<20 {
+				l.Remove(it)
+			}
 			l.Unlock()
 		}
 	}
-	k := h.Key(0, make([]byte, MaxKeyLen+1))
+	checkEmpty(t, s)
+	k := h.Key(0, make([]byte, 33<<20))
 	if _, err := h.Reserve(&k, Spec{}); err != ErrTooLarge {
-		t.Errorf("a longer one: %v", err)
+		t.Errorf("one longer than the store: %v", err)
 	}
 }

@@ -74,7 +74,11 @@ type sweep struct {
 	left   int    // shards to go in the one that is on its way
 	groups uint64 // that this one is for
 
+	purges    uint32 // of Store.purges, those begun
+	purgeLeft int    // shards to go in the fast round
+
 	// Of the tick.
+	due           []DueKey
 	nowMS         int64
 	reclaims      bool
 	lost          bool // items whose values the tier has dropped go
@@ -100,8 +104,8 @@ func (h *Handle) Tick(nowMS int64) {
 	} else {
 		s.overLimit() // clients make it less
 	}
-	s.freeDead(deadBatches)
-	s.tickMemory()
+	s.freeDead(deadBatchesTick)
+	s.tickMemory(nowMS)
 	h.sweepOn(nowMS)
 	h.tally.publish()
 }
@@ -109,11 +113,14 @@ func (h *Handle) Tick(nowMS int64) {
 // sweepOn goes on with the sweep until this tick has done its share.
 func (h *Handle) sweepOn(nowMS int64) {
 	w := &h.sweep
+	clear(w.due)
+	w.due = w.due[:0]
 	if h.id >= len(h.s.shards) || !h.beginCrawl() {
 		return
 	}
 	w.nowMS, w.reclaims, w.checked, w.dead = nowMS, !h.s.crawler.off.Load(), 0, 0
 	w.lost = h.s.sweepsLost()
+	h.beginPurge()
 	for work := 0; work < w.limit(); {
 		sh := &h.s.shards[w.shard]
 		before, from := w.dead, time.Now()
@@ -127,7 +134,10 @@ func (h *Handle) sweepOn(nowMS int64) {
 }
 
 func (w *sweep) limit() int {
-	if w.left > 0 || w.dead > w.checked/sweepRich {
+	if w.purgeLeft > 0 && w.dead > w.checked/sweepRich {
+		return sweepWorkFlushed
+	}
+	if w.left > 0 || w.purgeLeft > 0 || w.dead > w.checked/sweepRich {
 		return sweepWorkMost
 	}
 	return sweepWork
@@ -153,6 +163,7 @@ func (h *Handle) beginCrawl() bool {
 // last of the round.
 func (h *Handle) nextShard() bool {
 	w := &h.sweep
+	w.purgeLeft = max(0, w.purgeLeft-1)
 	if w.left > 0 {
 		if w.left--; w.left == 0 {
 			h.tally.publish()
@@ -216,6 +227,9 @@ func (s *Store) overLimit() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.ceiling = max(a.limit, min(a.ceiling, a.inUse+a.kept()))
+	if a.inUse+a.kept() < a.limit {
+		a.shrunkFrom = 0
+	}
 	return a.inUse > a.limit
 }
 
@@ -252,11 +266,16 @@ func (h *Handle) sweepShard(sh *shard, budget int) (done bool, buckets int) {
 		h.growLocked(sh)
 	}
 	sh.mu.Unlock()
-	for _, it := range w.items {
+	h.dropSwept()
+	return done, max(buckets, 1)
+}
+
+// dropSwept frees the items that sweepBucket has removed.
+func (h *Handle) dropSwept() {
+	for _, it := range h.sweep.items {
 		h.s.drop(it)
 	}
-	clear(w.items)
-	return done, max(buckets, 1)
+	clear(h.sweep.items)
 }
 
 // sweepBucket removes what is dead in a bucket, and notes the age of the rest.
@@ -277,6 +296,9 @@ func (h *Handle) sweepBucket(sh *shard, b bucket) {
 			h.sweepOut(sh, p, it, KindEvict)
 		case kind == 0 || kind == KindExpire && h.s.keepsEnded.Load():
 			h.age(it, *p&freqMask, group)
+			if it.IsObject() {
+				w.noteIfDue(it)
+			}
 		case crawled:
 			h.tally.reclaim(it, countCrawlerReclaimed)
 			h.sweepOut(sh, p, it, kind)

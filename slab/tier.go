@@ -122,6 +122,7 @@ func (it Item) stored() []byte { return it.bytes(it.valueOffset(), int(it.length
 // container's nodes.
 func (s *Store) releaseTier(it Item) {
 	s.releaseNodes(it)
+	s.releaseKey(it)
 	if it.has(bitTier) {
 		s.tiering.tier.Delete(it.TierRef(), tierHeadLen, it.keyLen(), it.tierLen())
 	}
@@ -133,7 +134,8 @@ func (s *Store) isLost(it Item) bool { return it.has(bitTier) && !s.tiering.tier
 // mayMove reports whether an item's value belongs in the tier rather than nowhere.
 func (s *Store) mayMove(it Item) bool {
 	t := &s.tiering
-	return t.tier != nil && !it.has(bitTier) && !it.has(bitObject) && it.Evictable() && it.ValueLen() >= max(tierLeast, t.rules.Load().LeastBytes)
+	return t.tier != nil && !it.has(bitTier) && !it.has(bitObject) && it.Evictable() && !it.hasExternalKey() &&
+		it.ValueLen() >= max(tierLeast, t.rules.Load().LeastBytes)
 }
 
 // isAged reports whether an item goes to the tier because of its age.

@@ -96,7 +96,7 @@ func RedisServer(args []string, stdin io.Reader) (Config, *Exit) {
 	if len(args) > 0 {
 		switch args[0] {
 		case "-v", "--version":
-			return Config{}, &Exit{Stdout: "Redis server v=7.0.15 sha=00000000:0 malloc=panda bits=64 build=panda\n"}
+			return Config{}, &Exit{Stdout: "Redis server v=" + conf.Version72 + " sha=00000000:0 malloc=panda bits=64 build=panda\n"}
 		case "-h", "--help":
 			return Config{}, &Exit{Stdout: redisHelp}
 		}
@@ -215,7 +215,8 @@ func RedisTLS(set *conf.Set) *TLS {
 
 // RedisLogLevel is what loglevel says.
 func RedisLogLevel(set *conf.Set) slog.Level {
-	return map[string]slog.Level{"debug": slog.LevelDebug, "verbose": slog.LevelDebug, "notice": slog.LevelInfo, "warning": slog.LevelWarn}[set.Text("loglevel")]
+	return map[string]slog.Level{"debug": slog.LevelDebug, "verbose": slog.LevelDebug, "notice": slog.LevelInfo, "warning": slog.LevelWarn,
+		"nothing": slog.LevelError + 1}[set.Text("loglevel")]
 }
 
 // finishRedis makes of redis.conf's parameters what the node wants to know.

@@ -466,7 +466,7 @@ func (n *Node) gossipState() gossip.State {
 	return gossip.State{
 		Format: format, Shards: shards,
 		Leads:      l != nil && l.IsLeader(),
-		Generation: n.Generation(), Status: "up", Epoch: n.State().Epoch, Release: c.Release, Address: c.Address,
+		Generation: n.Generation(), Status: "up", Epoch: n.State().Epoch, Release: c.Release, Keyspace: keyspaceFormat, Address: c.Address,
 		Items: n.last.Items, Bytes: n.last.Bytes, LoadPerS: n.perS, Host: c.Host, Rack: c.Rack, DataCenter: c.DataCenter,
 	}
 }

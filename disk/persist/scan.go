@@ -7,14 +7,14 @@ import (
 	"github.com/pandabeardb/panda/slab/effects"
 )
 
-// A RecordWriter receives count whole records whose bytes lie in pieces, which it borrows.
+// A RecordWriter receives count complete records, whose bytes may span several pieces. It must not retain the pieces.
 type RecordWriter interface {
 	AppendPieces(pieces [][]byte, count int) error
 }
 
-// Scan writes the records of a snapshot of a store, which need not be persisted, while clients change it. They are
-// complete only with the effects since before the call played on top. fetchTier is as in Config. proceed is called
-// between steps, and ends the scan with ErrClosed by returning false.
+// Scan writes a snapshot of a store as records, while clients continue to change it. The store does not have to be
+// persistent. The snapshot is consistent only after replaying all effects from before the start of the scan onwards.
+// fetchTier is Config.FetchTier. Scan calls proceed between steps, and returns ErrClosed if it returns false.
 func Scan(store *slab.Store, stream *effects.Stream, fetchTier func([]TierFetch), out RecordWriter, proceed func() bool) error {
 	k := &Keyspace{config: Config{Mode: ModeLog, FetchTier: fetchTier}, store: store, stream: stream}
 	w := walk{k: k, out: out, batch: stream.NewBatch(), cursor: slab.Cursor{Whole: true}}
@@ -22,5 +22,5 @@ func Scan(store *slab.Store, stream *effects.Stream, fetchTier func([]TierFetch)
 	if err := w.run(func(time.Duration) bool { return proceed() }); err != nil {
 		return err
 	}
-	return w.write() // what came back from the tier in the last step
+	return w.write() // the values that the last step fetched from the tier
 }

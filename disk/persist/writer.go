@@ -277,3 +277,13 @@ func (k *Keyspace) onWriter(f func() error) error {
 		return errors.Join(ErrClosed, k.Err())
 	}
 }
+
+// Sync returns when all changes until now are on the disk, whatever Config.Fsync says. The keyspace must have a log.
+func (k *Keyspace) Sync() error {
+	return k.onWriter(func() error {
+		if err := k.writeAll(); err != nil {
+			return err
+		}
+		return k.sync()
+	})
+}

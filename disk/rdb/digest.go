@@ -58,7 +58,7 @@ func (s *Sum) value(v *object.View) {
 		}
 	case object.TypeHash:
 		for e := v.Hash().All(); e.Next(); {
-			s.pair(e.Key(), e.Value())
+			s.field(e.Key(), e.Value(), v.Hash().ExpiresAtMS(e.Key()) != 0)
 		}
 	case object.TypeStream:
 		s.stream(v.Stream())
@@ -68,10 +68,15 @@ func (s *Sum) value(v *object.View) {
 	}
 }
 
-func (s *Sum) pair(a, b []byte) {
+func (s *Sum) pair(a, b []byte) { s.field(a, b, false) }
+
+func (s *Sum) field(a, b []byte, expires bool) {
 	var one Sum
 	one.mix(a)
 	one.mix(b)
+	if expires {
+		one.add([]byte("!!hexpire!!"))
+	}
 	s.add(one[:])
 }
 

@@ -13,10 +13,11 @@
 // # File format
 //
 // The package writes version 10, as Redis 7.0 does, with the plain encoding of every type except
-// streams. Redis converts the values according to its own settings when it loads them.
+// streams. Redis converts the values according to its own settings when it loads them. A hash whose fields
+// expire is written as Redis 7.4 or as Valkey 9 does (fieldexpiry.go), and older versions refuse it.
 //
-// It reads every encoding up to Redis 7.2: ziplists, intsets, zipmaps, listpacks, quicklists and
-// three stream formats. In versions 11 and 12 it rejects only the features that it does not know.
+// It reads every encoding up to Redis 7.4 and Valkey 9: ziplists, intsets, zipmaps, listpacks, quicklists and
+// the stream formats. In later versions it rejects only the features that it does not know.
 // Module data is skipped and reported.
 //
 //	"REDIS" version 4                            start of the file

@@ -9,10 +9,11 @@ import (
 
 // A payload of DUMP is a value's kind and the value, then the version and the checksum of all before.
 const (
-	version    = 10
-	versionMax = 14 // that is read: what is new since 11 and has no place here is refused where it stands
-	valkey     = 80 // Valkey 9's
-	footer     = 2 + 8
+	version      = 10
+	versionTimed = 12 // of a hash whose fields expire
+	versionMax   = 14 // that is read: what is new since 11 and has no place here is refused where it stands
+	valkey       = 80 // Valkey 9's
+	footer       = 2 + 8
 )
 
 func known(version int) bool { return version > 0 && version <= versionMax || version == valkey }
@@ -20,12 +21,16 @@ func known(version int) bool { return version > 0 && version <= versionMax || ve
 // AppendDump appends what DUMP answers.
 func (e *Encoder) AppendDump(dst []byte, v *object.View) []byte {
 	start := len(dst)
-	return appendFooter(e.appendValue(append(dst, byte(kinds[v.Type])), v), start)
+	return appendFooter(e.appendValue(append(dst, byte(e.kindOf(v))), v), start)
 }
 
 // appendFooter ends the payload that begins at start.
 func appendFooter(dst []byte, start int) []byte {
-	dst = binary.LittleEndian.AppendUint16(dst, version)
+	v := uint16(version)
+	if len(dst) > start { // a payload of no functions is empty
+		v = kind(dst[start]).version()
+	}
+	dst = binary.LittleEndian.AppendUint16(dst, v)
 	return binary.LittleEndian.AppendUint64(dst, sum(0, dst[start:]))
 }
 
@@ -39,7 +44,7 @@ func (x *Dump) Open(payload []byte) error {
 		return ErrSum
 	}
 	end := len(payload) - footer
-	if !known(int(binary.LittleEndian.Uint16(payload[end:]))) || binary.LittleEndian.Uint64(payload[end+2:]) != sum(0, payload[:end+2]) {
+	if v := int(binary.LittleEndian.Uint16(payload[end:])); !known(v) || !kind(payload[0]).isKnownIn(v) || binary.LittleEndian.Uint64(payload[end+2:]) != sum(0, payload[:end+2]) {
 		return ErrSum
 	}
 	x.d.target = target{}

@@ -9,7 +9,8 @@ import (
 
 // An Encoder writes values. One goroutine uses it.
 type Encoder struct {
-	Plain bool // strings are not packed: rdbcompression no
+	Plain  bool // strings are not packed: rdbcompression no
+	Valkey bool // hash fields that expire are written as Valkey does, which Redis cannot read
 
 	lzf   lzf
 	raw   []byte // a string
@@ -103,6 +104,9 @@ func (e *Encoder) appendValue(dst []byte, v *object.View) []byte {
 		}
 	case object.TypeHash:
 		h := v.Hash()
+		if h.EarliestExpiryMS() != 0 {
+			return e.appendTimedHash(dst, h)
+		}
 		dst = appendLength(dst, uint64(h.Len()))
 		for i := h.All(); i.Next(); {
 			dst = e.appendString(dst, i.Key())

@@ -179,6 +179,10 @@ func (in *input) bytes(dst []byte, n uint64) []byte {
 		}
 		part := in.buf[in.at:]
 		part = part[:min(uint64(len(part)), n)]
+		if cap(dst)-len(dst) < len(part) && n > inputBytes {
+			dst = slices.Grow(dst, memlimit.NextCapacity(len(dst)+len(part), len(dst)+int(n))-len(dst))
+			memlimit.NoteLarge(cap(dst))
+		}
 		dst = append(dst, part...)
 		in.at += len(part)
 		n -= uint64(len(part))
@@ -198,6 +202,9 @@ func (in *input) packed(dst []byte) []byte {
 	if in.file == nil && long > inputBytes && !memlimit.Fits(int64(long)) { // a client's payload of a few MB can claim 512 MB
 		in.fail(ErrTooLong)
 		return dst
+	}
+	if int(long) > cap(dst) {
+		memlimit.NoteLarge(int(long))
 	}
 	dst, ok := unpack(slices.Grow(dst, int(long)), in.blob, int(long))
 	if !ok {

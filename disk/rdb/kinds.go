@@ -5,29 +5,32 @@ package rdb
 type kind uint8
 
 const (
-	kindString        kind = 0
-	kindList          kind = 1 // elements
-	kindSet           kind = 2
-	kindSortedSetText kind = 3 // scores as text
-	kindHash          kind = 4
-	kindSortedSet     kind = 5
-	kindModuleOld     kind = 6
-	kindModule        kind = 7
-	kindHashZipmap    kind = 9
-	kindListZiplist   kind = 10
-	kindSetIntset     kind = 11
-	kindSortedZiplist kind = 12
-	kindHashZiplist   kind = 13
-	kindListZiplists  kind = 14
-	kindStream        kind = 15
-	kindHashPacked    kind = 16
-	kindSortedPacked  kind = 17
-	kindListPacked    kind = 18
-	kindStream2       kind = 19 // with the ID that was deleted last, and counts
-	kindSetPacked     kind = 20 // Redis 7.2
-	kindStream3       kind = 21 // with the time when a consumer last got something; Redis 7.2
-	kindStream4       kind = 26 // with who has added entries by names of their own; Redis 8.6
-	kindStream5       kind = 27 // with pending entries that no consumer has; Redis 8.8
+	kindString          kind = 0
+	kindList            kind = 1 // elements
+	kindSet             kind = 2
+	kindSortedSetText   kind = 3 // scores as text
+	kindHash            kind = 4
+	kindSortedSet       kind = 5
+	kindModuleOld       kind = 6
+	kindModule          kind = 7
+	kindHashZipmap      kind = 9
+	kindListZiplist     kind = 10
+	kindSetIntset       kind = 11
+	kindSortedZiplist   kind = 12
+	kindHashZiplist     kind = 13
+	kindListZiplists    kind = 14
+	kindStream          kind = 15
+	kindHashPacked      kind = 16
+	kindSortedPacked    kind = 17
+	kindListPacked      kind = 18
+	kindStream2         kind = 19 // with the ID that was deleted last, and counts
+	kindSetPacked       kind = 20 // Redis 7.2
+	kindStream3         kind = 21 // with the time when a consumer last got something; Redis 7.2
+	kindHashValkey      kind = 22 // with expiry times of fields, see fieldexpiry.go; Valkey 9
+	kindHashTimed       kind = 24 // likewise; Redis 7.4
+	kindHashTimedPacked kind = 25
+	kindStream4         kind = 26 // with who has added entries by names of their own; Redis 8.6
+	kindStream5         kind = 27 // with pending entries that no consumer has; Redis 8.8
 )
 
 // What stands between keys.

@@ -119,6 +119,9 @@ func (r *Reader) Next() bool {
 		default:
 			r.kind, r.began = kind(code), true
 			r.Name = d.string(r.Name[:0])
+			if !r.kind.isKnownIn(r.version) {
+				d.fail(ErrVersion)
+			}
 			return d.ok()
 		}
 	}
@@ -169,7 +172,7 @@ func (r *Reader) put(t target) error {
 	case err == errEmpty:
 		return nil
 	case errors.Is(err, ErrVersion):
-		return fmt.Errorf("%w: key %.100q has something that Redis 7.0 has not, as a hash whose fields expire", err, r.Name)
+		return fmt.Errorf("%w: key %.100q has a type or a feature that this server lacks, such as a vector set or an array", err, r.Name)
 	}
 	return err
 }

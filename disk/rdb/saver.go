@@ -21,6 +21,7 @@ type Keyspace struct {
 	Walk      func() *object.Walker
 	Changes   func() int64    // that there ever were
 	Plain     func() bool     // strings are not packed
+	Valkey    func() bool     // see Writer.UseValkeyFormat; nil: never
 	Functions func() [][]byte // libraries' code; nil: there are none
 	UsedBytes func() int64
 }
@@ -198,6 +199,9 @@ type Pass struct {
 func (k *Keyspace) Begin(out io.Writer) *Pass {
 	p := &Pass{w: NewWriter(out), walker: k.Walk(), nowMS: time.Now().UnixMilli()}
 	p.w.Plain = k.Plain()
+	if k.Valkey != nil && k.Valkey() {
+		p.w.UseValkeyFormat()
+	}
 	p.w.StandardFields(p.nowMS/1000, k.UsedBytes())
 	if k.Functions != nil {
 		for _, code := range k.Functions() {

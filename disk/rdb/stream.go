@@ -176,8 +176,8 @@ func (d *decoder) group(k kind, first object.ID) {
 
 func (d *decoder) consumer(k kind, g *object.Group, pending []object.Pending) (n int) {
 	d.key = d.string(d.key[:0])
-	c := object.Consumer{Name: d.key, SeenMS: int64(d.uint64()), ActiveMS: -1}
-	if k >= kindStream3 {
+	c := object.Consumer{Name: d.key, SeenMS: int64(d.uint64())}
+	if c.ActiveMS = c.SeenMS; k >= kindStream3 {
 		c.ActiveMS = int64(d.uint64())
 	}
 	if d.ok() && g != nil {

@@ -37,7 +37,7 @@ func (t *target) open(k kind) {
 		t.set, err = t.space.EditSet(t.name)
 	case kindSortedSet, kindSortedSetText, kindSortedZiplist, kindSortedPacked:
 		t.scores, err = t.space.EditSortedSet(t.name)
-	case kindHash, kindHashZipmap, kindHashZiplist, kindHashPacked:
+	case kindHash, kindHashZipmap, kindHashZiplist, kindHashPacked, kindHashValkey, kindHashTimed, kindHashTimedPacked:
 		t.hash, err = t.space.EditHash(t.name)
 	case kindStream, kindStream2, kindStream3, kindStream4, kindStream5:
 		t.stream, err = t.space.EditStream(t.name)
@@ -116,6 +116,8 @@ func (d *decoder) put(k kind) error {
 	case kindStream, kindStream2, kindStream3, kindStream4, kindStream5:
 		d.readStream(k)
 		d.n++ // an empty one may be
+	case kindHashValkey, kindHashTimed, kindHashTimedPacked:
+		d.timedHash(k)
 	case kindModule:
 		d.module()
 		return ErrModule

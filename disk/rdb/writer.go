@@ -32,6 +32,12 @@ func NewWriter(out io.Writer) *Writer {
 	return w
 }
 
+// UseValkeyFormat makes the file one that only Valkey 9 and this package read. Call it first.
+func (w *Writer) UseValkeyFormat() {
+	w.Valkey = true
+	w.buf = fmt.Appendf(w.buf[:0], "%s%03d", magicValkey, valkey)
+}
+
 // Field says something of the file itself. Redis knows redis-ver, redis-bits, ctime, used-mem and aof-base,
 // and reads over others.
 func (w *Writer) Field(name, value string) {
@@ -66,7 +72,7 @@ func (w *Writer) Add(v *object.View) {
 	if v.ExpiresAtMS != 0 {
 		w.buf = binary.LittleEndian.AppendUint64(append(w.buf, codeExpiryMS), uint64(v.ExpiresAtMS))
 	}
-	w.buf = w.appendString(append(w.buf, byte(kinds[v.Type])), v.Name)
+	w.buf = w.appendString(append(w.buf, byte(w.kindOf(v))), v.Name)
 	w.buf = w.appendValue(w.buf, v)
 	w.Keys++
 }

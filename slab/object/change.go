@@ -16,6 +16,7 @@ import (
 //	stepDropTo   ID              a stream's entries up to there
 //	stepHead     a stream's head
 //	stepWrite    offset, bytes   a string
+//	stepExpire   field, time     a hash field's expiry time; 0: none. stepPut keeps it, and stepDrop removes it
 //
 // Numbers are varints; strings stand after their length, whole. All but stepSplice and stepWrite may be
 // made twice: so a snapshot can have a container in parts while it changes.
@@ -31,6 +32,7 @@ const (
 	stepDropTo
 	stepHead
 	stepWrite
+	stepExpire
 )
 
 const changeHead = 2

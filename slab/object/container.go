@@ -34,14 +34,16 @@ func (t Type) String() string {
 //	 0  type, flags, 2 unused, id, roots, bytes    as slab has them
 //	32  counts   2 × 8   of entries in the trees
 //	48  a stream's head, then a leaf              a stream: see entry.go
+//	48  the earliest expiry 8, then a leaf        a hash with expiry times: see fieldexpiry.go
 const (
 	countsAt     = slab.ObjectHead
 	streamHeadAt = countsAt + 16
 	smallAt      = 2
 
-	flagTable = 1      // OBJECT ENCODING says what the large form is called, since a threshold was passed; it stays
-	flagShort = 1 << 5 // scores are short: see score.go
-	flagTree  = 1 << 6 // entries are in a tree, even when there are none
+	flagTable = 1                // OBJECT ENCODING says what the large form is called, since a threshold was passed; it stays
+	flagTimed = slab.ObjectTimed // a hash has fields that expire
+	flagShort = 1 << 5           // scores are short: see score.go
+	flagTree  = 1 << 6           // entries are in a tree, even when there are none
 	flagWide  = slab.ObjectWide
 )
 
@@ -71,22 +73,25 @@ type container struct {
 	tells bool   // somebody wants to know what changed
 	steps []byte // see change.go
 
-	main   sequence
-	side   sequence // where main is a tree: a sorted set's members by hash. A stream's groups.
-	stream streamHead
-	finger place // of a set that is only read: see Set.Has
+	main      sequence
+	side      sequence // where main is a tree: a sorted set's members by hash. A stream's groups.
+	stream    streamHead
+	liveRanks []int // of a hash with expired fields: see Hash.At
+	finger    place // of a set that is only read: see Set.Has
 }
 
 var mainShapes = [...]shape{TypeList: listShape, TypeSet: setShape, TypeSortedSet: scoreShape, TypeHash: hashShape, TypeStream: streamShape}
+
+var sideShapes = [...]shape{TypeSortedSet: memberShape, TypeHash: groupShape, TypeStream: groupShape}
 
 // open makes c the container of a key, whose item it has, or none.
 func (c *container) open(kind Type, it slab.Item) {
 	c.it, c.v, c.kind, c.flags, c.id, c.changed, c.expiresAtMS = it, nil, kind, 0, 0, false, 0
 	c.linked, c.tells, c.finger = !it.IsNil(), false, place{}
 	c.main.open(c, &mainShapes[kind])
-	c.side.open(c, &memberShape)
+	c.side.open(c, &sideShapes[kind])
 	if kind == TypeStream {
-		c.flags, c.side.shape, c.stream = flagWide, groupShape, streamHead{}
+		c.flags, c.stream = flagWide, streamHead{}
 	}
 	c.side.inTree = true
 	if !c.linked {
@@ -106,7 +111,7 @@ func (c *container) open(kind Type, it slab.Item) {
 	c.id = le.Uint32(v[slab.ObjectID:])
 	c.main.root, c.main.count = slab.Node(le.Uint64(v[slab.ObjectRoots:])), int(le.Uint64(v[countsAt:]))
 	c.side.root, c.side.count = slab.Node(le.Uint64(v[slab.ObjectRoots+8:])), int(le.Uint64(v[countsAt+8:]))
-	c.main.inTree = c.flags&flagTree != 0
+	c.main.inTree, c.liveRanks = c.flags&flagTree != 0, nil
 	c.main.bytes = int(le.Uint64(v[slab.ObjectBytes:])) // the sum is what counts
 	if kind == TypeStream {
 		c.stream.read(c.v[streamHeadAt:])
@@ -119,6 +124,9 @@ func (q *sequence) open(c *container, s *shape) {
 
 // sync writes into the item's value what is kept beside it.
 func (c *container) sync() {
+	if c.flags&flagWide != 0 && c.kind == TypeHash {
+		c.syncExpiry()
+	}
 	c.v[0], c.v[1] = byte(c.kind), c.flags
 	if c.flags&flagWide == 0 {
 		return
@@ -139,6 +147,9 @@ var noEntries = make(leaf, leafHead)
 // leafAt is where a small container's leaf begins.
 func (c *container) leafAt() int {
 	if c.flags&flagWide != 0 {
+		if c.kind == TypeHash {
+			return timedLeafAt
+		}
 		if c.v == nil {
 			return listsAt
 		}
@@ -187,7 +198,7 @@ func (c *container) resize(n int) error {
 
 // create reserves the item of a new container.
 func (c *container) create(n int) error {
-	it, err := c.s.h.Reserve(&c.k, slab.Spec{ValueLen: n, ExpiresAtMS: c.expiresAtMS, Evictable: c.evictable, Object: true})
+	it, err := c.s.reserve(&c.k, slab.Spec{ValueLen: n, ExpiresAtMS: c.expiresAtMS, Evictable: c.evictable, Object: true})
 	if err != nil {
 		return c.s.refused(err)
 	}
@@ -228,7 +239,8 @@ func (c *container) editInTree(p place, replaces bool, r *record) error {
 // spread puts a small container's entries into a tree.
 func (c *container) spread() error {
 	least := countsAt + 16
-	if c.kind == TypeStream {
+	wasWide := c.flags&flagWide != 0
+	if wasWide {
 		least = c.leafAt() + leafHead
 	}
 	if len(c.v) < least {
@@ -256,7 +268,7 @@ func (c *container) spread() error {
 		}
 		at += size
 	}
-	if c.kind == TypeStream {
+	if wasWide {
 		b.set(0, 0)
 	} else {
 		clear(c.v[slab.ObjectBytes:][:8]) // an entry stood there: save counts from 0
@@ -313,24 +325,6 @@ func (c *container) label(keyLen, valueLen int) {
 	if passed {
 		c.flags |= flagTable
 	}
-}
-
-// encoding is what OBJECT ENCODING says.
-func encoding(kind Type, flags uint8) string {
-	large := flags&flagTable != 0
-	switch {
-	case kind == TypeList:
-		return "quicklist"
-	case kind == TypeStream:
-		return "stream"
-	case kind == TypeSet && !large:
-		return "intset"
-	case kind == TypeSortedSet && large:
-		return "skiplist"
-	case large:
-		return "hashtable"
-	}
-	return "listpack"
 }
 
 // removeKey removes the entry with a key, and reports whether it was there.

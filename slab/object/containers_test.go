@@ -107,12 +107,12 @@ func TestSmallIntegersInOrder(t *testing.T) {
 		got = append(got, string(e.Key()))
 	}
 	want(t, "order", strings.Join(got, " "), "-50 -5 9 10 100")
-	i, _ := s.Info(name)
-	want(t, "encoding", i.Encoding, "intset")
+	encoding, _ := s.Encoding(name)
+	want(t, "encoding", encoding, "intset")
 	set, _ = s.EditSet(name)
 	set.Add([]byte("x"))
-	i, _ = s.Info(name)
-	want(t, "encoding", i.Encoding, "hashtable")
+	encoding, _ = s.Encoding(name)
+	want(t, "encoding", encoding, "listpack")
 }
 
 type scored struct {

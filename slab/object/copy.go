@@ -60,7 +60,7 @@ func (s *Space) move(source []byte, db uint16, target []byte) (ok bool, err erro
 func (s *Space) replaceBy(to *slab.Locked, k *slab.Key, it slab.Item) (slab.Item, error) {
 	spec := s.spec(it, 0)
 	spec.ValueLen, spec.Evictable, spec.Object = it.ValueLen(), it.Evictable(), it.IsObject()
-	moved, err := s.h.Reserve(k, spec)
+	moved, err := s.reserve(k, spec)
 	if err != nil {
 		return it, s.refused(err)
 	}

@@ -40,6 +40,11 @@
 //
 // As in Redis, a deleted entry stays pending.
 //
+// # Hash fields that expire
+//
+// A hash's second tree holds the expiry times of its fields (fieldexpiry.go). Reading never changes a hash: an expired
+// field is hidden until RemoveExpired removes it, which only the key's owner may call.
+//
 // # Ownership
 //
 // A Space is for one goroutine. Key names must not change until Unlock. Bytes that a container or a
@@ -57,5 +62,5 @@
 //
 // # Limits
 //
-// Strings have up to 512 MB, as in Redis, and keys up to 16,000 bytes.
+// Strings and keys have up to 512 MB, as in Redis.
 package object

@@ -102,7 +102,11 @@ func (q *sequence) alone(r *record) slab.Node {
 	size := q.recordSize(r)
 	s.packed = slices.Grow(s.packed[:0], size)[:size]
 	q.write(s.packed, r, 0)
-	n := q.makeLeaf(s.packed, 1, q.leafMax())
+	room := q.leafMax()
+	if q.c.kind == TypeHash && q.root == 0 && q == &q.c.side { // most hashes have few expiry times
+		room = 3 * size
+	}
+	n := q.makeLeaf(s.packed, 1, min(room, q.leafMax()))
 	if n == 0 {
 		q.dropFresh()
 	}

@@ -9,6 +9,8 @@ var (
 	ErrMemory = errors.New("object: out of memory")
 	// ErrTooLong: a key, or a string, is longer than the store takes.
 	ErrTooLong = errors.New("object: too long")
+	// ErrOldPeers: a node of the cluster could not apply the change. See slab.Store.SetOldPeers.
+	ErrOldPeers = errors.New("object: a node of the cluster runs an older release")
 	// ErrElsewhere: a string is on flash, and its command has not had it recalled.
 	ErrElsewhere = errors.New("object: the value is on flash; name its key in the command")
 	// ErrDamaged: packed entries that are not what AppendPacked writes.

@@ -4,13 +4,21 @@ package object
 // fields came.
 type Hash container
 
+// isTimed reports whether some fields have an expiry time. Only then can there be expired ones to hide.
+func (h *Hash) isTimed() bool { return h.flags&flagTimed != 0 }
+
 // Len is how many fields there are.
-func (h *Hash) Len() int { return h.main.len() }
+func (h *Hash) Len() int {
+	if h.isTimed() {
+		return h.main.len() - (*container)(h).countExpired()
+	}
+	return h.main.len()
+}
 
 // Get returns a field's value, borrowed until the next change.
 func (h *Hash) Get(field []byte) (value []byte, ok bool) {
 	p, ok := h.main.find(field)
-	if !ok {
+	if !ok || h.isTimed() && (*container)(h).isExpired(field) {
 		return nil, false
 	}
 	return h.main.value(p), true
@@ -19,12 +27,27 @@ func (h *Hash) Get(field []byte) (value []byte, ok bool) {
 // Has reports whether there is such a field.
 func (h *Hash) Has(field []byte) bool {
 	_, ok := h.main.find(field)
-	return ok
+	return ok && !(h.isTimed() && (*container)(h).isExpired(field))
 }
 
-// Put gives a field a value, and reports whether the field is new.
+// Put gives a field a value and no expiry time, and reports whether the field is new.
 func (h *Hash) Put(field, value []byte) (added bool, err error) {
-	c := (*container)(h)
+	if h.isTimed() {
+		return (*container)(h).putTimed(field, value, false)
+	}
+	return (*container)(h).putField(field, value)
+}
+
+// Update is Put that keeps the field's expiry time.
+func (h *Hash) Update(field, value []byte) (added bool, err error) {
+	if h.isTimed() {
+		return (*container)(h).putTimed(field, value, true)
+	}
+	return (*container)(h).putField(field, value)
+}
+
+// putField stores a value without regard to expiry times.
+func (c *container) putField(field, value []byte) (added bool, err error) {
 	if !c.fits(field) || !c.fits(value) {
 		return false, ErrTooLong
 	}
@@ -44,19 +67,38 @@ func (h *Hash) Put(field, value []byte) (added bool, err error) {
 }
 
 // Delete removes a field, and reports whether it was there.
-func (h *Hash) Delete(field []byte) bool { return (*container)(h).removeKey(field) }
+func (h *Hash) Delete(field []byte) bool {
+	c := (*container)(h)
+	if !h.isTimed() {
+		return c.removeKey(field)
+	}
+	expired := c.s.Over(c.clearExpiry(field))
+	return c.removeKey(field) && !expired
+}
 
 // At returns the field of a rank, 0 to Len()-1, and its value: to choose some at random.
 func (h *Hash) At(rank int) (field, value []byte) {
+	if h.HasExpired() {
+		rank = (*container)(h).storedRank(rank)
+	}
 	p := h.main.place(rank)
 	return h.main.key(p), h.main.value(p)
 }
 
 // All goes over all fields.
-func (h *Hash) All() Iter { return h.main.iterate(0, h.main.len(), false) }
+func (h *Hash) All() Iter {
+	i := h.main.iterate(0, h.main.len(), false)
+	i.hidesExpired = h.HasExpired()
+	return i
+}
 
 // Scan calls f with fields from a cursor on, some count of them, and returns the next cursor, 0
 // at the end. What is there from the first call to the last is shown, perhaps twice.
 func (h *Hash) Scan(cursor uint64, count int, f func(field, value []byte)) (next uint64) {
-	return h.main.scan(cursor, count, func(p place) { f(h.main.key(p), h.main.value(p)) })
+	hides := h.HasExpired()
+	return h.main.scan(cursor, count, func(p place) {
+		if field := h.main.key(p); !hides || !(*container)(h).isExpired(field) {
+			f(field, h.main.value(p))
+		}
+	})
 }

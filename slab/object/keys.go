@@ -8,11 +8,10 @@ const MaxKeyLen = slab.MaxKeyLen
 // Info is what is known of a key.
 type Info struct {
 	Type        Type
-	Encoding    string // as OBJECT ENCODING says
-	ExpiresAtMS int64  // milliseconds since the epoch; 0: never
-	IdleMS      int64  // since it was last used, before this look
-	Reads       int    // lately, 0 to 3
-	Bytes       int    // of memory
+	ExpiresAtMS int64 // milliseconds since the epoch; 0: never
+	IdleMS      int64 // since it was last used, before this look
+	Reads       int   // lately, 0 to 3
+	Bytes       int   // of memory
 	Evictable   bool
 }
 
@@ -28,7 +27,6 @@ func (s *Space) Info(name []byte) (i Info, ok bool) {
 		Type: typeOf(it), ExpiresAtMS: it.ExpiresAtMS(), IdleMS: it.IdleMS(s.nowMS), Reads: l.Reads(),
 		Bytes: it.Size(), Evictable: it.Evictable(),
 	}
-	i.Encoding = s.encodingOf(it, i.Type)
 	return i, true
 }
 

@@ -25,7 +25,9 @@ func (s *Space) openAs(name []byte, kind Type, writes bool) (*container, error) 
 		if typeOf(it) != kind {
 			return nil, ErrWrongType
 		}
-		c.l.Accessed(it, s.nowMS)
+		if !s.noTouch {
+			c.l.Accessed(it, s.nowMS)
+		}
 	} else if !writes {
 		c.l.Settle()
 		return nil, nil

@@ -19,6 +19,7 @@ func NewKeeper(store *slab.Store, shared *Shared, loops int) *Keeper {
 	k := &Keeper{spaces: make([]*Space, loops)}
 	for i := range k.spaces {
 		k.spaces[i] = NewSpace(store, store.Handle(i), shared)
+		k.spaces[i].restores = true
 	}
 	return k
 }
@@ -54,7 +55,14 @@ func (k *Keeper) Append(dst []byte, h *slab.Handle, it slab.Item, from []byte, m
 		cursor = binary.LittleEndian.Uint64(from)
 	}
 	for start := len(dst); ; {
-		cursor = q.scan(cursor, 1, func(p place) { dst = q.appendEntry(append(dst, stepPut), p) })
+		cursor = q.scan(cursor, 1, func(p place) {
+			dst = q.appendEntry(append(dst, stepPut), p)
+			if c.flags&flagTimed != 0 {
+				if at := c.expiryOf(q.key(p)); at != 0 {
+					dst = appendExpiry(dst, q.key(p), at)
+				}
+			}
+		})
 		if cursor == 0 {
 			return dst, nil
 		}
@@ -254,6 +262,10 @@ func (c *container) step(r *reader) error {
 		if key := r.string(); !r.damaged {
 			c.dropSide(key)
 		}
+	case step == stepExpire && c.kind == TypeHash:
+		if field, at := r.string(), r.number(); !r.damaged {
+			return c.restoreExpiry(field, int64(at))
+		}
 	case step == stepPut && c.kind != TypeList:
 		return c.restoreEntry(r)
 	case step == stepDrop && c.kind != TypeList:
@@ -313,7 +325,7 @@ func (c *container) restoreEntry(r *reader) (err error) {
 	}
 	switch c.kind {
 	case TypeHash:
-		_, err = (*Hash)(c).Put(key, value)
+		_, err = c.putField(key, value)
 	case TypeSet:
 		_, err = (*Set)(c).Add(key)
 	case TypeSortedSet:
@@ -350,5 +362,7 @@ func (c *container) dropEntry(r *reader) {
 		(*SortedSet)(c).Delete(key)
 		return
 	}
-	c.removeKey(key)
+	if c.removeKey(key) && c.flags&flagTimed != 0 {
+		c.clearExpiry(key)
+	}
 }

@@ -69,7 +69,7 @@ func dump(t testing.TB, s *Space, name []byte) string {
 	checkContainer(t, c)
 	i, _ := s.Info(name)
 	var b bytes.Buffer
-	if fmt.Fprintln(&b, typ, i.Encoding, i.ExpiresAtMS); typ == TypeStream {
+	if fmt.Fprintln(&b, typ, c.encoding(), i.ExpiresAtMS); typ == TypeStream {
 		fmt.Fprintln(&b, c.stream)
 	}
 	for _, q := range []*sequence{&c.main, &c.side} {

@@ -429,6 +429,8 @@ type Iter struct {
 	back    bool
 	started bool
 
+	hidesExpired bool // fields of a hash; more stays 0 then
+
 	raw  []byte // the entry, and what stands behind it in its leaf
 	more int    // entries behind it in its leaf
 }
@@ -463,7 +465,24 @@ func (i *Iter) Next() bool {
 		i.rank++
 		return true
 	}
+	if i.hidesExpired {
+		return i.skipExpired()
+	}
 	return i.goOn()
+}
+
+// skipExpired is goOn to the next field that has not expired.
+func (i *Iter) skipExpired() bool {
+	for i.goOn() {
+		if i.more = 0; !i.q.c.isExpired(i.Key()) {
+			return true
+		}
+		if i.left == 0 {
+			break
+		}
+		i.left--
+	}
+	return false
 }
 
 // goOn is Next for the first entry, and where another leaf may begin.

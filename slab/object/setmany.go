@@ -9,13 +9,18 @@ type pendingString struct {
 	created bool      // the key did not exist
 }
 
-// SetStrings gives keys strings without expiry; pairs holds names and values in turn. After an error
+// SetStrings gives keys strings and an expiry as SetString does; pairs holds names and values in turn. After an error
 // all keys are as they were.
-func (s *Space) SetStrings(pairs [][]byte) error {
+func (s *Space) SetStrings(pairs [][]byte, expiresAtMS int64) error {
 	defer s.dropPending()
 	for i := 0; i+1 < len(pairs); i += 2 {
 		k := s.closed(pairs[i])
-		it, err := s.h.Reserve(k, slab.Spec{ValueLen: len(pairs[i+1])})
+		spec := slab.Spec{ValueLen: len(pairs[i+1]), ExpiresAtMS: expiresAtMS}
+		if expiresAtMS == KeepTTL {
+			old, _ := s.Info(pairs[i])
+			spec.ExpiresAtMS = old.ExpiresAtMS
+		}
+		it, err := s.reserve(k, spec)
 		if err != nil {
 			return s.refused(err)
 		}

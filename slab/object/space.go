@@ -14,16 +14,21 @@ type Rules struct {
 	HashEntries, HashValueBytes           int // hash-max-listpack-…
 	SortedSetEntries, SortedSetValueBytes int // zset-max-listpack-…
 	SetInts                               int // set-max-intset-entries
+	SetEntries, SetValueBytes             int // set-max-listpack-…
+	ListSize                              int // list-max-listpack-size; 0: lists are never a listpack
 }
 
 // DefaultRules are Redis's defaults.
-var DefaultRules = Rules{HashEntries: 512, HashValueBytes: 64, SortedSetEntries: 128, SortedSetValueBytes: 64, SetInts: 512}
+var DefaultRules = Rules{HashEntries: 512, HashValueBytes: 64, SortedSetEntries: 128, SortedSetValueBytes: 64, SetInts: 512,
+	SetEntries: 128, SetValueBytes: 64, ListSize: -2}
 
 // Shared is what the Spaces of a server share.
 type Shared struct {
 	rules     atomic.Pointer[Rules]
 	databases atomic.Pointer[[]uint16] // where SWAPDB has put them; nil: nowhere else
 	ids       atomic.Uint32            // of containers with nodes
+
+	ExpiredFields atomic.Int64 // how many hash fields were removed because they had expired
 }
 
 // NewShared returns what Spaces share, with DefaultRules.
@@ -59,11 +64,13 @@ type Space struct {
 	follows  bool      // db came from Select
 	mapping  *[]uint16 // Shared.databases at that time
 
-	db    uint16 // the store's
-	nowMS int64
-	late  bool      // see SetLate
-	key   *slab.Key // of the name that was used last
-	met   slab.Key  // one that was not foreseen
+	db       uint16 // the store's
+	nowMS    int64
+	late     bool      // see SetLate
+	noTouch  bool      // see SetNoTouch
+	restores bool      // it belongs to a Keeper
+	key      *slab.Key // of the name that was used last
+	met      slab.Key  // one that was not foreseen
 
 	ahead    []slab.Key // of the names that Expect was given
 	distinct int        // how many of them differ from the one before
@@ -339,4 +346,23 @@ func typeOf(it slab.Item) Type {
 		return TypeString
 	}
 	return Type(it.Segment(0)[0])
+}
+
+// bufferKept is the largest buffer that ReleaseBuffers keeps.
+const bufferKept = 1 << 20
+
+// ReleaseBuffers drops the memory that large values have left in the Space, and returns its size. Nothing is locked.
+func (s *Space) ReleaseBuffers() (bytes int) {
+	release := func(b *[]byte) {
+		if cap(*b) > bufferKept {
+			bytes, *b = bytes+cap(*b), nil
+		}
+	}
+	for _, b := range [...]*[]byte{&s.scratch, &s.taken, &s.groupKey, &s.packed, &s.entry, &s.long[longKey], &s.long[longValue], &s.long[longOther]} {
+		release(b)
+	}
+	for _, c := range s.open {
+		release(&c.steps)
+	}
+	return bytes
 }

@@ -16,7 +16,9 @@ func (s *Space) String(name []byte) (v String, ok bool, err error) {
 	k := s.closed(name)
 	l := s.h.Under(k)
 	if it, found := l.Find(s.nowMS); found == slab.Hit && it.Plain() {
-		l.Accessed(it, s.nowMS)
+		if !s.noTouch {
+			l.Accessed(it, s.nowMS)
+		}
 		return String{s, it}, true, nil
 	}
 	return s.stringAside(k)
@@ -124,7 +126,7 @@ func (s *Space) SetString(name, value []byte, expiresAtMS int64) error {
 // Strings stay valid, also that of the same key.
 func (s *Space) BuildString(name []byte, n int, fill func(piece []byte, offset int)) error {
 	k := s.closed(name)
-	it, err := s.h.Reserve(k, slab.Spec{ValueLen: n})
+	it, err := s.reserve(k, slab.Spec{ValueLen: n})
 	if err != nil {
 		return s.refused(err)
 	}
@@ -196,7 +198,7 @@ func (s *Space) SetRange(name []byte, offset int, value []byte) (n int, err erro
 		what |= Made
 	}
 	spec.ValueLen = n
-	to, err := s.h.Reserve(k, spec)
+	to, err := s.reserve(k, spec)
 	if err != nil {
 		return old, s.refused(err)
 	}
@@ -229,7 +231,7 @@ func (s *Space) spec(it slab.Item, expiresAtMS int64) slab.Spec {
 
 // put gives a key a value that nobody has pinned. l is the key's.
 func (s *Space) put(l *slab.Locked, k *slab.Key, spec slab.Spec, value []byte) error {
-	to, err := s.h.Reserve(k, spec)
+	to, err := s.reserve(k, spec)
 	if err != nil {
 		return s.refused(err)
 	}
@@ -240,25 +242,20 @@ func (s *Space) put(l *slab.Locked, k *slab.Key, spec slab.Spec, value []byte) e
 	return nil
 }
 
-func (s *Space) refused(err error) error {
-	if err == slab.ErrTooLarge {
-		return ErrTooLong
+// reserve is slab.Handle.Reserve for a client's key.
+func (s *Space) reserve(k *slab.Key, spec slab.Spec) (slab.Item, error) {
+	if len(k.Bytes) > slab.InlineKeyMax && s.store.HasOldPeers() && !s.restores {
+		return slab.Item{}, ErrOldPeers
 	}
-	return ErrMemory
+	return s.h.Reserve(k, spec)
 }
 
-// embeddedMax is the longest string that Redis keeps beside its key.
-const embeddedMax = 44
-
-func (s *Space) encodingOf(it slab.Item, t Type) string {
-	if t != TypeString {
-		return encoding(t, it.Segment(0)[1])
+func (s *Space) refused(err error) error {
+	switch err {
+	case slab.ErrTooLarge:
+		return ErrTooLong
+	case ErrOldPeers:
+		return err
 	}
-	if it.ValueLen() > embeddedMax || it.Edited() {
-		return "raw"
-	}
-	if _, ok := ParseInt(it.Value()); ok {
-		return "int"
-	}
-	return "embstr"
+	return ErrMemory
 }

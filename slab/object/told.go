@@ -30,6 +30,7 @@ const (
 	DropEntriesTo Doing = stepDropTo   // a stream's, up to ID
 	SetHead       Doing = stepHead     // ID, MaxDeleted, Added: as Stream.SetHead
 	WriteString   Doing = stepWrite    // Value, from Index on
+	ExpireField   Doing = stepExpire   // Name, ExpiresAtMS; it follows every PutEntry of a field that expires
 )
 
 // Step is a part of a change. It is borrowed from that, but for Elements: they are until the next one.
@@ -39,6 +40,7 @@ type Step struct {
 	Score          float64
 	ID, MaxDeleted ID
 	Added          uint64
+	ExpiresAtMS    int64
 	Index, Removed int
 	Elements       [][]byte
 	Side           Side
@@ -111,6 +113,8 @@ func (t *Told) Next(s *Step) bool {
 			h.read(b)
 			s.ID, s.MaxDeleted, s.Added = h.last, h.maxDeleted, h.added
 		}
+	case s.Do == ExpireField:
+		s.Name, s.ExpiresAtMS = r.string(), int64(r.number())
 	case s.Do == WriteString:
 		s.Index, s.Value = r.number(), r.string()
 	default:

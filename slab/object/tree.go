@@ -152,7 +152,7 @@ func (q *sequence) remove(p place, count int) {
 		q.cutLeaf(q.c.small(), p, count)
 		return
 	}
-	if count == q.count {
+	if count == q.count && count > 1 { // clear loses count of the bytes that the two trees share
 		q.clear()
 		return
 	}

@@ -24,6 +24,9 @@ func (v *View) Len() int {
 	if v.Type == TypeString {
 		return v.it.ValueLen()
 	}
+	if v.Type == TypeHash {
+		return v.Hash().Len()
+	}
 	return v.c.main.len()
 }
 
@@ -34,11 +37,13 @@ func (v *View) SortedSet() *SortedSet { return (*SortedSet)(v.c) }
 func (v *View) Hash() *Hash           { return (*Hash)(v.c) }
 func (v *View) Stream() *Stream       { return (*Stream)(v.c) }
 
-func (v *View) look(it slab.Item) {
+// look makes v show an item, and reports whether that has anything: all fields of a hash may have expired.
+func (v *View) look(it slab.Item) bool {
 	v.it, v.Name, v.Type, v.ExpiresAtMS = it, it.Key(), typeOf(it), it.ExpiresAtMS()
 	if v.Type != TypeString {
 		v.c.open(v.Type, it)
 	}
+	return v.Type != TypeHash || v.Hash().Len() > 0
 }
 
 // View shows a key as a whole; nil: there is none.
@@ -48,9 +53,13 @@ func (s *Space) View(name []byte) *View {
 	if it.IsNil() {
 		return nil
 	}
-	l.Accessed(it, s.nowMS)
+	if !s.noTouch {
+		l.Accessed(it, s.nowMS)
+	}
 	v := &View{DB: s.shared.clientDB(s.db), c: &container{s: s}}
-	v.look(it)
+	if !v.look(it) {
+		return nil
+	}
 	return v
 }
 
@@ -73,6 +82,7 @@ func NewWalker(store *slab.Store, shared *Shared) *Walker {
 // whether these were the last. When f returns false the next call begins with the same key. What is there
 // throughout the walk is shown once. locked: the caller has locked all keys, and ended what it did.
 func (w *Walker) Next(nowMS int64, buckets int, locked bool, f func(*View) bool) (done bool) {
+	w.view.c.s.nowMS = nowMS
 	walk := w.h.Walk
 	if locked {
 		walk = w.h.WalkLocked
@@ -82,8 +92,7 @@ func (w *Walker) Next(nowMS int64, buckets int, locked bool, f func(*View) bool)
 			return true
 		}
 		w.view.DB = w.shared.clientDB(it.DB())
-		w.view.look(it)
-		return f(&w.view)
+		return !w.view.look(it) || f(&w.view)
 	})
 }
 
@@ -95,6 +104,7 @@ func (w *Walker) Seek(cursor uint64) { w.cursor = slab.CursorOf(cursor) }
 
 // Find shows f the keys of one name in so many databases, each under its lock.
 func (w *Walker) Find(name []byte, databases int, nowMS int64, f func(*View) bool) {
+	w.view.c.s.nowMS = nowMS
 	for db := range databases {
 		stored := uint16(db)
 		if list := w.shared.Databases(); db < len(list) {
@@ -103,8 +113,9 @@ func (w *Walker) Find(name []byte, databases int, nowMS int64, f func(*View) boo
 		k := w.h.Key(stored, name)
 		w.h.Look(&k, nowMS, func(it slab.Item) {
 			w.view.DB = uint16(db)
-			w.view.look(it)
-			f(&w.view)
+			if w.view.look(it) {
+				f(&w.view)
+			}
 		})
 	}
 }

@@ -32,3 +32,6 @@ func (s *Space) SetLate(on bool) { s.late = on }
 
 // Over reports whether a key with this end, in milliseconds since the epoch, is not found any more; 0: none.
 func (s *Space) Over(atMS int64) bool { return atMS != 0 && atMS <= s.nowMS }
+
+// SetNoTouch says whether reading a key leaves its idle time and its frequency as they are.
+func (s *Space) SetNoTouch(on bool) { s.noTouch = on }

@@ -231,6 +231,7 @@ install_gomemcache
 if long; then
 	install_java_clients
 	install_node_client
+	sh "$(dirname "$0")/redis-later-peers.sh"
 fi
 sh "$(dirname "$0")/redis-install.sh" "$cache/redis-7.0.15" || missing "Redis's own tests" "see above"
 sh "$(dirname "$0")/mysql-peers.sh"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs Redis 7.0.15's own tests against panda, unit by unit, each with a fresh server:
+# Runs Redis 7.0.15's own tests against panda, unit by unit, each with a fresh server that answers as 7.0:
 #
 #	redis-suite.sh                     # all units of redis-units.txt
 #	redis-suite.sh unit/type/list …    # these
@@ -27,10 +27,10 @@ trap 'exit 1' INT TERM
 panda=${PANDA:-$work/panda}
 [ -n "${PANDA:-}" ] || (cd "$root" && go build -o "$panda" ./appliance/cmd/panda) || exit 1
 if [ -n "${ORIGINAL:-}" ]; then
-	server=$(command -v redis-server)
+	server=$(command -v redis-server) version=
 else
 	ln -s "$panda" "$work/redis-server"
-	server=$work/redis-server
+	server=$work/redis-server version="--panda-redis-version 7.0"
 fi
 
 # run runs one unit, within the sealed network: what it prints is in $work/log. How it is run, and
@@ -43,6 +43,7 @@ run() {
 		ln -sf "$(command -v $tool)" "$work/suite/src/$tool"
 	done
 	ln -sf "$server" "$work/suite/src/redis-server"
+	[ -n "${ORIGINAL:-}" ] || echo "panda-redis-version 7.0" >>"$work/suite/tests/assets/default.conf"
 	listed ! "$1" >"$work/skips"
 	options="--single $1 --durable --timeout ${STALL:-120} --skipfile $work/skips --tags ${TAGS:--slow}"
 	cat >"$work/inside.sh" <<-END
@@ -53,7 +54,7 @@ run() {
 		fi
 		core=\$(taskset -pc \$\$ | sed 's/.*: //; s/[,-].*//')
 		taskset -c "\$core" "$server" --port 27070 --bind 127.0.0.1 --save "" --dir "$work/data" --enable-protected-configs yes \
-			--enable-debug-command yes --enable-module-command yes >"$work/server.log" 2>&1 &
+			--enable-debug-command yes --enable-module-command yes $version >"$work/server.log" 2>&1 &
 		server=\$!
 		until redis-cli -p 27070 ping >/dev/null 2>&1; do
 			kill -0 \$server || exit 1

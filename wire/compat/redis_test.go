@@ -31,6 +31,18 @@ func TestRedisSuite(t *testing.T) {
 	runRedisScript(t, "redis-suite.sh", units...)
 }
 
+// TestValkeySuite runs Valkey 9.1's own tests.
+func TestValkeySuite(t *testing.T) {
+	testenv.LongOnly(t)
+	t.Parallel()
+	for _, peer := range []string{"valkey-9.1", "valkey-tests"} {
+		if _, err := os.Stat(filepath.Join("..", "..", ".cache", "peers", peer, "complete")); err != nil {
+			t.Skipf("%s is not installed: see redis-later-peers.sh", peer)
+		}
+	}
+	runRedisScript(t, "valkey-suite.sh")
+}
+
 // quickClients are the programs of the gate. The long tier runs all.
 const quickClients = "python"
 

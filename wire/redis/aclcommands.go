@@ -84,12 +84,14 @@ func (s *session) takeUser() {
 
 func (s *session) logRefusal(why acl.Reason, object, context string) {
 	srv := s.worker.server
+	srv.counts.denied[why].Add(1)
 	srv.refusals.Add(acl.Entry{Reason: why, Context: context, Object: object, User: s.user.Name, Client: s.line(s.worker.SeenMS, true)},
 		s.worker.SeenMS, int(min(srv.conf.Int("acllog-max-len"), slowMost)))
 }
 
 func (s *session) logRefusalAs(name string) {
 	srv := s.worker.server
+	srv.counts.denied[acl.ByAuth].Add(1)
 	srv.refusals.Add(acl.Entry{Reason: acl.ByAuth, Context: "toplevel", Object: "AUTH", User: name, Client: s.line(s.worker.SeenMS, true)},
 		s.worker.SeenMS, int(min(srv.conf.Int("acllog-max-len"), slowMost)))
 }

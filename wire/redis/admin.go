@@ -57,7 +57,7 @@ func shutdown(c *command.Call) {
 }
 
 func lolwut(c *command.Call) {
-	c.Verbatim("txt", "Redis ver. "+redisVersion+"\n")
+	c.Verbatim("txt", "Redis ver. "+of(c).worker.server.conf.RedisVersion()+"\n")
 }
 
 // noCluster answers on a single node. In a cluster, cluster/forward handles these commands first.
@@ -112,7 +112,10 @@ func memoryMallocStats(c *command.Call) {
 	c.Verbatim("txt", "limit "+strconv.FormatInt(t.LimitBytes, 10)+"\nused "+strconv.FormatInt(t.UsedBytes, 10)+"\nindex "+strconv.FormatInt(t.IndexBytes, 10)+"\n")
 }
 
-func memoryPurge(c *command.Call) { c.OK() }
+func memoryPurge(c *command.Call) {
+	of(c).worker.server.env.Store.Purge()
+	c.OK()
+}
 
 func memoryStats(c *command.Call) {
 	w := of(c).worker

@@ -28,11 +28,17 @@ type shown struct {
 	resp3      atomic.Bool
 	subscribed atomic.Bool
 	monitors   atomic.Bool
-	subs       [3]atomic.Int32
+	noTouch    atomic.Bool
+
+	libraryName, libraryVersion atomic.Pointer[string] // CLIENT SETINFO
+
+	subs [3]atomic.Int32
 }
 
-func (x *shown) nameText() string {
-	if p := x.name.Load(); p != nil {
+func (x *shown) nameText() string { return textOf(&x.name) }
+
+func textOf(text *atomic.Pointer[string]) string {
+	if p := text.Load(); p != nil {
 		return *p
 	}
 	return ""
@@ -138,6 +144,9 @@ func (s *session) flags() string {
 	if s.noEvict.Load() {
 		out += "e"
 	}
+	if x.noTouch.Load() {
+		out += "T"
+	}
 	if out == "" {
 		return "N"
 	}
@@ -163,10 +172,14 @@ func (s *session) line(nowMS int64, asks bool) string {
 	if p := x.user.Load(); p != nil {
 		user = *p
 	}
+	library := ""
+	if !s.worker.server.knobs.redis70.Load() {
+		library = " lib-name=" + textOf(&x.libraryName) + " lib-ver=" + textOf(&x.libraryVersion)
+	}
 	return fmt.Sprintf("id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d ssub=%d multi=%d "+
-		"qbuf=%d qbuf-free=0 argv-mem=0 multi-mem=0 rbs=1024 rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s user=%s redir=%d resp=%d",
+		"qbuf=%d qbuf-free=0 argv-mem=0 multi-mem=0 rbs=1024 rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s user=%s redir=%d resp=%d%s",
 		s.id, s.address(), s.localAddress(), s.peer.FD, x.nameText(), (nowMS-s.sinceMS)/1000, (nowMS-s.seenMS.Load())/1000, s.flags(), x.db.Load(),
-		x.subs[0].Load(), x.subs[1].Load(), x.subs[2].Load(), x.queued.Load(), query, output, 1024+output, cmd, user, redirect, dialect)
+		x.subs[0].Load(), x.subs[1].Load(), x.subs[2].Load(), x.queued.Load(), query, output, 1024+output, cmd, user, redirect, dialect, library)
 }
 
 // kind is the client's type: normal, pubsub.
@@ -193,34 +206,14 @@ func clientType(name string) (kind string, ok bool) {
 func clientList(c *command.Call) {
 	s := of(c)
 	s.show(c.Row)
-	list := s.worker.server.clients.all()
-	switch {
-	case len(c.Args) == 4 && c.Is(2, "type"):
-		kind, ok := clientType(string(c.Args[3]))
-		if !ok {
-			c.Error("ERR Unknown client type '" + c.Word(3) + "'")
-			return
-		}
-		list = slices.DeleteFunc(list, func(o *session) bool { return o.kind() != kind })
-	case len(c.Args) > 3 && c.Is(2, "id"):
-		var ids []int64
-		for _, a := range c.Args[3:] {
-			id, ok := resp.ParseInt(a)
-			if !ok || id < 1 {
-				c.Error("ERR Invalid client ID")
-				return
-			}
-			ids = append(ids, id)
-		}
-		list = slices.DeleteFunc(list, func(o *session) bool { return !slices.Contains(ids, o.id) })
-	case len(c.Args) > 2:
-		c.Syntax()
+	var f clientFilter
+	if !f.parse(c) {
 		return
 	}
 	var text strings.Builder
-	for _, other := range list {
-		if other.killed.Load() && other != s {
-			continue // its loop has not come to it yet
+	for _, other := range s.worker.server.clients.all() {
+		if other.killed.Load() && other != s || !f.matches(other, s) { // a killed one stays until its loop comes to it
+			continue
 		}
 		text.WriteString(other.line(c.NowMS, other == s) + "\n")
 	}
@@ -257,6 +250,43 @@ func clientSetName(c *command.Call) {
 	name := string(c.Args[2])
 	of(c).shown.name.Store(&name)
 	c.OK()
+}
+
+// libraryTextMax bounds what a connection keeps of CLIENT SETINFO.
+const libraryTextMax = 64 << 10
+
+func clientSetInfo(c *command.Call) {
+	x := &of(c).shown
+	field := &x.libraryName
+	if c.Is(2, "lib-ver") {
+		field = &x.libraryVersion
+	}
+	switch text := string(c.Args[3]); {
+	case !c.Is(2, "lib-name") && !c.Is(2, "lib-ver"):
+		c.Error("ERR Unrecognized option '" + c.Word(2) + "'")
+	case !nameOK(c.Args[3]):
+		c.Error("ERR " + c.Word(2) + " cannot contain spaces, newlines or special characters.")
+	case len(text) > libraryTextMax:
+		c.Error("ERR " + c.Word(2) + " is too long")
+	default:
+		field.Store(&text)
+		c.OK()
+	}
+}
+
+func clientNoTouch(c *command.Call) {
+	if !c.Is(2, "on") && !c.Is(2, "off") {
+		c.Syntax()
+		return
+	}
+	of(c).setNoTouch(c.Is(2, "on"))
+	c.OK()
+}
+
+func (s *session) setNoTouch(on bool) {
+	s.noTouch = on
+	s.shown.noTouch.Store(on)
+	s.worker.space.SetNoTouch(on)
 }
 
 func clientReply(c *command.Call) {
@@ -311,26 +341,6 @@ func clientUnblock(c *command.Call) {
 	}
 }
 
-// killFilter is what CLIENT KILL wants.
-type killFilter struct {
-	address, local, user, kind string
-	id                         int64
-	spareSelf                  bool
-}
-
-func (f *killFilter) matches(s, self *session) bool {
-	switch {
-	case f.address != "" && s.address() != f.address,
-		f.local != "" && s.localAddress() != f.local,
-		f.user != "" && s.shown.userText() != f.user,
-		f.kind != "" && s.kind() != f.kind,
-		f.id != 0 && s.id != f.id,
-		f.spareSelf && s == self:
-		return false
-	}
-	return true
-}
-
 func (x *shown) userText() string {
 	if p := x.user.Load(); p != nil {
 		return *p
@@ -339,10 +349,10 @@ func (x *shown) userText() string {
 }
 
 func clientKill(c *command.Call) {
-	s, f := of(c), killFilter{spareSelf: true}
+	s, f := of(c), clientFilter{sparesOwn: len(c.Args) > 3}
 	if len(c.Args) == 3 {
-		f.address, f.spareSelf = string(c.Args[2]), false
-	} else if !parseKill(c, &f) {
+		f.tests = append(f.tests, func(s *session) bool { return s.address() == string(c.Args[2]) })
+	} else if !f.parse(c) {
 		return
 	}
 	n := 0
@@ -360,50 +370,6 @@ func clientKill(c *command.Call) {
 	default:
 		c.OK()
 	}
-}
-
-func parseKill(c *command.Call, f *killFilter) bool {
-	if len(c.Args)%2 != 0 {
-		c.Syntax()
-		return false
-	}
-	for i := 2; i < len(c.Args); i += 2 {
-		value := string(c.Args[i+1])
-		switch {
-		case c.Is(i, "id"):
-			id, ok := resp.ParseInt(c.Args[i+1])
-			if !ok || id < 1 {
-				c.Error("ERR client-id should be greater than 0")
-				return false
-			}
-			f.id = id
-		case c.Is(i, "addr"):
-			f.address = value
-		case c.Is(i, "laddr"):
-			f.local = value
-		case c.Is(i, "type"):
-			kind, ok := clientType(value)
-			if !ok {
-				c.Error("ERR Unknown client type '" + value + "'")
-				return false
-			}
-			f.kind = kind
-		case c.Is(i, "user"):
-			if of(c).worker.server.users.Find(value) == nil {
-				c.Error("ERR No such user '" + value + "'")
-				return false
-			}
-			f.user = value
-		case c.Is(i, "skipme") && c.Is(i+1, "yes"):
-			f.spareSelf = true
-		case c.Is(i, "skipme") && c.Is(i+1, "no"):
-			f.spareSelf = false
-		default:
-			c.Syntax()
-			return false
-		}
-	}
-	return true
 }
 
 // kill ends a client; itself after its reply.

@@ -55,6 +55,9 @@ func (s *session) MaxString() int64 {
 	return s.worker.server.knobs.maxBulk.Load()
 }
 
+// IsReplaying reports whether the commands come from a master or an append-only file.
+func (s *session) IsReplaying() bool { return s.follows }
+
 // Known reports whether the client may ask for something.
 func (s *session) Known() bool { return s.authenticated && !s.denied }
 
@@ -161,7 +164,7 @@ func hello(c *command.Call) {
 		s.speak(c, dialect == 3)
 	}
 	c.Map(7)
-	for _, pair := range [][2]string{{"server", "redis"}, {"version", redisVersion}} {
+	for _, pair := range [][2]string{{"server", "redis"}, {"version", s.worker.server.conf.RedisVersion()}} {
 		c.BulkString(pair[0])
 		c.BulkString(pair[1])
 	}
@@ -241,6 +244,7 @@ func reset(c *command.Call) {
 	s.worker.space.Select(0)
 	s.shown.name.Store(nil)
 	s.noEvict.Store(false)
+	s.setNoTouch(false)
 	s.user = s.worker.server.users.Default()
 	s.authenticated = s.user.Open()
 	s.shown.user.Store(nil)

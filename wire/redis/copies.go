@@ -65,6 +65,9 @@ func (srv *Server) endCopyWaits() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.list = slices.DeleteFunc(x.list, func(t *waiter) bool {
+		if t.row.Name == "waitaof" {
+			return srv.endIfSynced(t)
+		}
 		want, _ := resp.ParseInt(t.args[1])
 		have := srv.replica.Copies.Have(t.question) + t.confirmed.Load()
 		if have < want && !t.hopeless.Load() || !t.claimed.CompareAndSwap(false, true) {

@@ -114,7 +114,8 @@ func debugObject(c *command.Call) {
 			c.Error(command.ErrNoKey)
 			return
 		}
-		c.Simple(fmt.Sprintf("Value at:0x0 refcount:1 encoding:%s serializedlength:%d lru:0 lru_seconds_idle:%d", i.Encoding, i.Bytes, i.IdleMS/1000))
+		encoding, _ := c.Space.Encoding(c.Args[2])
+		c.Simple(fmt.Sprintf("Value at:0x0 refcount:1 encoding:%s serializedlength:%d lru:0 lru_seconds_idle:%d", encoding, i.Bytes, i.IdleMS/1000))
 	})
 }
 

@@ -121,7 +121,7 @@ const (
 // mayAll reports whether nothing forbids any command, if there is memory: so it is for most clients, always.
 func (s *session) mayAll() bool {
 	srv := s.worker.server
-	return s.authenticated && s.tx == nil && s.user.Free() && !s.subs.any() &&
+	return s.authenticated && !s.follows && s.tx == nil && s.user.Free() && !s.subs.any() &&
 		!srv.knobs.full.Load() && !srv.knobs.alone.Load() && !srv.saving.failed.Load() && !srv.replica.Active()
 }
 
@@ -132,6 +132,8 @@ func (s *session) mayNot(row *command.Spec, args [][]byte) string {
 		flags = (flags | s.tx.flags) &^ (s.tx.lacks & (command.Loading | command.Stale))
 	}
 	switch {
+	case s.halted != "":
+		return s.halted
 	case !s.authenticated && row.Flags&command.NoAuth == 0:
 		return errNoAuth
 	case s.tx != nil && row.Flags&command.NoMulti != 0:
@@ -171,11 +173,25 @@ func (s *session) forbidden(row *command.Spec, args [][]byte, context string) st
 		context = "multi"
 	}
 	s.logRefusal(why, object, context)
-	return refusalText(s.user.Name, why, object)
+	if w.call.Redis70 {
+		return refusalText70(why, object)
+	}
+	return "NOPERM " + refusalText(s.user.Name, why, object)
 }
 
 // refusalText is what a client is told.
 func refusalText(user string, why acl.Reason, object string) string {
+	switch why {
+	case acl.ByKey:
+		return "No permissions to access a key"
+	case acl.ByChannel:
+		return "No permissions to access a channel"
+	}
+	return "User " + user + " has no permissions to run the '" + object + "' command"
+}
+
+// refusalText70 is the same in the words of Redis 7.0.
+func refusalText70(why acl.Reason, object string) string {
 	switch why {
 	case acl.ByKey:
 		return "NOPERM this user has no permissions to access one of the keys used as arguments"

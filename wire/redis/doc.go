@@ -25,6 +25,11 @@
 // keys and prefixes of CLIENT TRACKING. A registry never writes to a client. It returns the clients
 // to its caller.
 //
+// # Versions
+//
+// The server answers as Redis 7.2, or as 7.0 if panda-redis-version says so. Handlers see that in
+// resp.Writer.Redis70. Commands of later versions are available in both cases.
+//
 // # Loading
 //
 // The appliance binds its addresses, loads the data and then starts the event loops. If loading
@@ -42,6 +47,6 @@
 //
 // # Tests
 //
-// testdata/*.txt holds requests with the replies of Redis 7.0.15 (TestTranscripts), and
+// testdata/*.txt holds requests with the replies of Redis 7.0.15 or of the version in the file's name (TestTranscripts), and
 // testdata/patterns holds common usage patterns recorded in the same way (TestPatterns).
 package redis

@@ -14,7 +14,7 @@ import (
 // and on a replica. Each sequence has a new server, whose scratch buffers are still empty, and stays within one data
 // type, so that its commands meet each other's results.
 func TestEffectsReplay(t *testing.T) {
-	g := newGrammar(t)
+	g := newGrammar(t, "7.0.9")
 	verbs, first := g.verbs, testenv.Seed(t)
 	groups := strings.Fields("string list hash set sorted-set stream bitmap geo hyperloglog")
 	for i := range testenv.Scale(45, 5000) {

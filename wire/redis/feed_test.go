@@ -21,7 +21,7 @@ func TestFeed(t *testing.T) {
 	r.nowMS = time.Now().UnixMilli()
 	f := replication.NewFeed(r.server.env.Effects, r.server.env.Objects.Databases, 256<<20, func() {})
 	f.Dumped()
-	c, g := r.dial(), newGrammar(t)
+	c, g := r.dial(), newGrammar(t, "7.0.9")
 	n := *sequences / 8
 	if testing.Short() {
 		n = 40

@@ -13,11 +13,11 @@ import (
 
 // leftOut: what depends on Redis's memory, or connects to somewhere; and ZREMRANGEBYLEX, which removes other
 // members from a skiplist than from a listpack when their scores differ.
-var leftOut = strings.Fields("zremrangebylex randomkey migrate wait dump pfdebug pfselftest")
+var leftOut = strings.Fields("zremrangebylex randomkey migrate wait waitaof dump pfdebug pfselftest")
 
 // argument is a part of a command's grammar.
 type argument struct {
-	name, kind, token              string
+	name, kind, token, since       string
 	optional, multiple, eachTokens bool
 	parts                          []argument
 }
@@ -31,19 +31,20 @@ type verb struct {
 
 type grammar struct {
 	rand     *rand.Rand
+	version  string // later commands and options are left out
 	verbs    []verb
 	entries  int      // of streams that were added
 	payloads []string // of DUMP
 }
 
-func newGrammar(t *testing.T) *grammar {
+func newGrammar(t *testing.T, version string) *grammar {
 	w := resp.Writer{}
 	command.WriteDocs(&w, nil)
 	docs, _, err := resp.ParseValue(w.Buf)
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &grammar{}
+	g := &grammar{version: version}
 	for i := 0; i+1 < len(docs.Values); i += 2 {
 		name := string(docs.Values[i].Text)
 		g.add([]string{name}, docs.Values[i+1])
@@ -59,10 +60,14 @@ func (g *grammar) add(words []string, doc resp.Value) {
 	v := verb{words: words}
 	for i := 0; i+1 < len(doc.Values); i += 2 {
 		switch value := doc.Values[i+1]; string(doc.Values[i].Text) {
+		case "since":
+			if string(value.Text) > g.version {
+				return
+			}
 		case "group":
 			v.group = string(value.Text)
 		case "arguments":
-			v.args = parseArguments(value)
+			v.args = slices.DeleteFunc(parseArguments(value), func(a argument) bool { return a.since > g.version })
 		case "subcommands":
 			for i := 0; i+1 < len(value.Values); i += 2 {
 				_, sub, _ := strings.Cut(string(value.Values[i].Text), "|")
@@ -86,6 +91,8 @@ func parseArguments(list resp.Value) (out []argument) {
 				a.name = string(value.Text)
 			case "type":
 				a.kind = string(value.Text)
+			case "since":
+				a.since = string(value.Text)
 			case "token":
 				a.token = string(value.Text)
 			case "flags":
@@ -142,7 +149,7 @@ acl getuser default
 acl users
 acl x
 config get maxmemory
-config get *max-*-entries*
+config get [hz]*max-*-entries*
 config set x y
 config set maxmemory
 slowlog len x

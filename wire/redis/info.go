@@ -12,12 +12,10 @@ import (
 
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/command"
 	"github.com/pandabeardb/panda/wire/redis/stats"
 )
-
-// redisVersion is whose behavior is kept.
-const redisVersion = "7.0.15"
 
 // infoWriter collects the lines of INFO.
 type infoWriter struct {
@@ -108,12 +106,15 @@ func infoServer(w *worker, i *infoWriter) {
 	srv := w.server
 	up := (w.SeenMS - srv.env.StartedAtMS) / 1000
 	executable, _ := executablePath()
-	i.lines("redis_version", redisVersion, "redis_git_sha1", "00000000", "redis_git_dirty", 0, "redis_build_id", "panda-"+srv.env.Version,
+	i.lines("redis_version", srv.conf.RedisVersion(), "redis_git_sha1", "00000000", "redis_git_dirty", 0, "redis_build_id", "panda-"+srv.env.Version,
 		"redis_mode", "standalone", "os", runtime.GOOS+" "+runtime.GOARCH, "arch_bits", 64, "monotonic_clock", "POSIX clock_gettime",
 		"multiplexing_api", "epoll", "atomicvar_api", "go", "gcc_version", "0.0.0", "process_id", srv.env.PID, "process_supervised", "no",
 		"run_id", srv.runID, "tcp_port", srv.conf.Shown("port"), "server_time_usec", w.SeenMS*1000, "uptime_in_seconds", up, "uptime_in_days", up/86400,
 		"hz", srv.conf.Text("hz"), "configured_hz", srv.conf.Text("hz"), "lru_clock", w.SeenMS/1000&(1<<24-1), "executable", executable,
 		"config_file", srv.conf.File, "io_threads_active", 0, "panda_version", srv.env.Version, "panda_loops", srv.env.Loops)
+	if zone := srv.conf.Text("availability-zone"); zone != "" {
+		i.line("availability_zone", strings.Join(strings.Fields(zone), " "))
+	}
 }
 
 func infoClients(w *worker, i *infoWriter) {
@@ -124,6 +125,18 @@ func infoClients(w *worker, i *infoWriter) {
 	i.lines("connected_clients", n, "cluster_connections", 0, "maxclients", srv.conf.Text("maxclients"), "client_recent_max_input_buffer", 0,
 		"client_recent_max_output_buffer", 0, "blocked_clients", int64(srv.waiters.Count())+srv.postponed.Load(), "tracking_clients", srv.tracking.Clients(),
 		"clients_in_timeout_table", srv.timedWaiters(), "total_blocking_keys", srv.waiters.Keys())
+	subscribers, groupReaders := 0, map[waitKey]bool{}
+	for _, s := range srv.clients.all() {
+		if s.shown.subscribed.Load() {
+			subscribers++
+		}
+		if t := s.shown.waiter.Load(); t != nil && t.row.Name == "xreadgroup" && !t.done.Load() {
+			for _, k := range t.keys {
+				groupReaders[k] = true
+			}
+		}
+	}
+	i.lines("total_blocking_keys_on_nokey", len(groupReaders), "pubsub_clients", subscribers)
 }
 
 // usedAtStart stands for what a server has that is empty.
@@ -178,6 +191,11 @@ func infoStats(w *worker, i *infoWriter) {
 		"tracking_total_prefixes", prefixes, "unexpected_error_replies", 0, "total_error_replies", failures, "dump_payload_sanitizations", 0,
 		"total_reads_processed", 0, "total_writes_processed", 0, "io_threaded_reads_processed", 0, "io_threaded_writes_processed", 0,
 		"reply_buffer_shrinks", 0, "reply_buffer_expands", 0, "panda_longest_lock_usec", store.LongestHold.Microseconds())
+	fields, denied := srv.env.Objects.ExpiredFields.Load(), &srv.counts.denied
+	i.lines("expired_subkeys", fields, "expired_fields", fields, // Redis's name and Valkey's
+		"eventloop_cycles", 0, "eventloop_duration_sum", 0, "eventloop_duration_cmd_sum", 0, "instantaneous_eventloop_cycles_per_sec", 0,
+		"instantaneous_eventloop_duration_usec", 0, "acl_access_denied_auth", denied[acl.ByAuth].Load(), "acl_access_denied_cmd", denied[acl.ByCommand].Load(),
+		"acl_access_denied_key", denied[acl.ByKey].Load(), "acl_access_denied_channel", denied[acl.ByChannel].Load())
 }
 
 func infoReplication(w *worker, i *infoWriter) {
@@ -247,7 +265,11 @@ func infoKeyspace(w *worker, i *infoWriter) {
 	w.space.Count(counts, 0, w.call.NowMS)
 	for db, n := range counts {
 		if n.Keys > 0 {
-			fmt.Fprintf(i, "db%d:keys=%d,expires=%d,avg_ttl=%d\r\n", db, n.Keys, n.Expiring, n.MeanTTLMS(w.call.NowMS))
+			fmt.Fprintf(i, "db%d:keys=%d,expires=%d,avg_ttl=%d", db, n.Keys, n.Expiring, n.MeanTTLMS(w.call.NowMS))
+			if n.Timed > 0 { // Redis's name and Valkey's
+				fmt.Fprintf(i, ",subexpiry=%d,keys_with_volatile_items=%[1]d", n.Timed)
+			}
+			i.WriteString("\r\n")
 		}
 	}
 }

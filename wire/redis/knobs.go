@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,6 +21,7 @@ type knobs struct {
 	full         atomic.Bool   // maxmemory is used up, and nothing may be evicted
 	strict       atomic.Bool   // maxmemory is so small that each command looks at it
 	alone        atomic.Bool   // min-replicas-to-write wants more replicas than there are
+	redis70      atomic.Bool   // panda-redis-version
 	readOnly     atomic.Bool   // replica-read-only
 	stale        atomic.Bool   // replica-serve-stale-data
 	tracked      atomic.Int64  // tracking-table-max-keys
@@ -50,6 +52,7 @@ func (srv *Server) applySettings() error {
 	k.sparseBytes.Store(s.Int("hll-sparse-max-bytes"))
 	k.maxBulk.Store(s.Int("proto-max-bulk-len"))
 	k.maxQuery.Store(s.Int("client-query-buffer-limit"))
+	k.redis70.Store(s.IsRedis70())
 	k.readOnly.Store(s.On("replica-read-only"))
 	k.stale.Store(s.On("replica-serve-stale-data"))
 	srv.countCopies(srv.env.StartedAtMS)
@@ -61,6 +64,10 @@ func (srv *Server) applySettings() error {
 		HashEntries: bounded(s.Int("hash-max-listpack-entries")), HashValueBytes: bounded(s.Int("hash-max-listpack-value")),
 		SortedSetEntries: bounded(s.Int("zset-max-listpack-entries")), SortedSetValueBytes: bounded(s.Int("zset-max-listpack-value")),
 		SetInts: bounded(s.Int("set-max-intset-entries")),
+	}
+	if !s.IsRedis70() {
+		rules.SetEntries, rules.SetValueBytes = bounded(s.Int("set-max-listpack-entries")), bounded(s.Int("set-max-listpack-value"))
+		rules.ListSize = cmp.Or(int(s.Int("list-max-listpack-size")), 1)
 	}
 	srv.env.Objects.SetRules(rules)
 	if f := srv.env.SetClients; f != nil {
@@ -177,6 +184,7 @@ func configSet(c *command.Call) {
 		return
 	}
 	s.worker.loadSlowThreshold()
+	c.Redis70 = srv.knobs.redis70.Load()
 	c.OK()
 }
 

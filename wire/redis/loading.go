@@ -17,6 +17,7 @@ import (
 type LoadingServer struct {
 	Authenticate func(name, password string) bool // nil: everybody may come in
 	Percent      func() float64                   // how much is loaded
+	Version      string                           // of Redis
 
 	began   time.Time
 	mu      sync.Mutex
@@ -148,6 +149,6 @@ func (h *LoadingServer) info() string {
 	if share > 0 {
 		left = max(1, took*(100-share)/share)
 	}
-	return strings.ReplaceAll(fmt.Sprintf("# Server\nredis_version:7.0.15\nredis_mode:standalone\n\n# Persistence\nloading:1\nasync_loading:0\nloading_start_time:%d\n"+
-		"loading_loaded_perc:%.2f\nloading_eta_seconds:%.0f\n\n# Replication\nrole:master\n", h.began.Unix(), share, left), "\n", "\r\n")
+	return strings.ReplaceAll(fmt.Sprintf("# Server\nredis_version:%s\nredis_mode:standalone\n\n# Persistence\nloading:1\nasync_loading:0\nloading_start_time:%d\n"+
+		"loading_loaded_perc:%.2f\nloading_eta_seconds:%.0f\n\n# Replication\nrole:master\n", h.Version, h.began.Unix(), share, left), "\n", "\r\n")
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/internal/memlimit"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
@@ -38,12 +39,22 @@ func (w *worker) holdLimit() {
 	srv := w.server
 	limit := srv.conf.Int("maxmemory")
 	over := w.usedMemory() > limit
+	if over && !w.locked && srv.oldestScript() == nil && w.Handle.RemoveFlushed(w.SeenMS) {
+		over = w.usedMemory() > limit
+	}
 	if policy := srv.conf.Text("maxmemory-policy"); over && policy != "noeviction" {
 		for over && w.evictOne(policy) {
 			over = w.usedMemory() > limit
 		}
 	}
 	srv.knobs.full.Store(over)
+}
+
+// releaseBuffers drops the memory that large values have left in the loop.
+func (w *worker) releaseBuffers() {
+	if w.current == nil {
+		memlimit.NoteLarge(w.space.ReleaseBuffers())
+	}
 }
 
 // victim is a key that may be evicted.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
@@ -21,7 +22,17 @@ var (
 // TestRandom sends random requests to Redis and to panda, and wants the same replies. What a command
 // takes is read from its documentation; some requests are wrong on purpose. Some are in transactions,
 // some are a script's.
-func TestRandom(t *testing.T) {
+func TestRandom(t *testing.T) { compareRandomly(t, newPair) }
+
+// TestRandomAsRedis72 is TestRandom for the default version.
+func TestRandomAsRedis72(t *testing.T) {
+	testenv.LongOnly(t)
+	compareRandomly(t, func(t *testing.T) *pair {
+		return pairOf(redistest.StartLater(t, redistest.Redis72, "--hz", "500"), newRig(t).as72(), newGrammar(t, "7.2.9"))
+	})
+}
+
+func compareRandomly(t *testing.T, newPair func(*testing.T) *pair) {
 	if testing.Short() {
 		*sequences = min(*sequences, 40)
 	}
@@ -43,7 +54,11 @@ func TestRandom(t *testing.T) {
 }
 
 func newPair(t *testing.T) *pair {
-	p := &pair{original: redistest.Start(t, "--hz", "500").Dial(), rig: newRig(t), grammar: newGrammar(t)} // hz: it looks often whose time is over
+	return pairOf(redistest.Start(t, "--hz", "500"), newRig(t), newGrammar(t, "7.0.9")) // hz: it looks often whose time is over
+}
+
+func pairOf(original *redistest.Original, r *rig, g *grammar) *pair {
+	p := &pair{original: original.Dial(), rig: r, grammar: g}
 	p.rig.nowMS = time.Now().UnixMilli()
 	for range 3 { // Redis begins with this number
 		p.panda = p.rig.dial()
@@ -175,7 +190,7 @@ func showValue(v resp.Value) string {
 var unordered = strings.Fields("keys smembers sinter sunion sdiff hgetall hkeys hvals scan sscan hscan zscan spop srandmember hrandfield zrandmember config acl")
 
 // timed are those that tell how long something has been, or will be.
-var timed = strings.Fields("ttl pttl expiretime pexpiretime xpending xinfo object")
+var timed = strings.Fields("ttl pttl httl hpttl hexpiretime hpexpiretime expiretime pexpiretime xpending xinfo object")
 
 // looser are the encodings that Redis leaves a value in which would fit into another one.
 var looser = map[string]string{"int": "embstr raw", "embstr": "raw", "listpack": "skiplist hashtable", "intset": "hashtable"}

@@ -49,3 +49,12 @@ func (s *Server) Replay(next func() ([][]byte, error)) (commands int64, err erro
 		commands++
 	}
 }
+
+// haltIfLost refuses all further commands of a master if this reply shows that one was not applied. The follower sends
+// commands without waiting for replies, and the data must stay a state that the master had.
+func (s *session) haltIfLost(reply []byte) {
+	if s.halted == "" && len(reply) > 0 && (reply[0] == '-' || reply[0] == '*') {
+		v, _, _ := resp.ParseValue(reply)
+		s.halted = command.LostWrite(v)
+	}
+}

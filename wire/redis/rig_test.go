@@ -37,7 +37,7 @@ func newRigWith(t testing.TB, bytes int64, tells bool) *rig {
 	t.Cleanup(func() { store.Close() })
 	r := &rig{t: t, nowMS: rigStartMS}
 	settings := conf.New()
-	if err := settings.Read("", []byte("enable-debug-command yes")); err != nil {
+	if err := settings.Read("", []byte("enable-debug-command yes\npanda-redis-version 7.0")); err != nil {
 		t.Fatal(err)
 	}
 	shared, err := base.New(base.Env{Store: store, Loops: 2, StartedAtMS: rigStartMS})
@@ -52,6 +52,15 @@ func newRigWith(t testing.TB, bytes int64, tells bool) *rig {
 	r.server, err = New(env)
 	if err != nil {
 		t.Fatal(err)
+	}
+	return r
+}
+
+// as72 gives the rig the default version. It begins as Redis 7.0, which most tests have as their judge.
+func (r *rig) as72() *rig {
+	r.server.conf.Put("panda-redis-version", "7.2")
+	if err := r.server.applySettings(); err != nil {
+		r.t.Fatal(err)
 	}
 	return r
 }

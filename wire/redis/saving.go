@@ -37,6 +37,7 @@ func (srv *Server) dumped() rdb.Keyspace {
 	return rdb.Keyspace{
 		Walk:    func() *object.Walker { return object.NewWalker(srv.env.Store, srv.env.Objects) },
 		Plain:   func() bool { return !srv.conf.On("rdbcompression") },
+		Valkey:  srv.dumpsAsValkey,
 		Changes: srv.changes, Functions: srv.Functions,
 		UsedBytes: func() int64 { // keys may be locked
 			if t := srv.counts.store.Load(); t != nil {
@@ -46,6 +47,8 @@ func (srv *Server) dumped() rdb.Keyspace {
 		},
 	}
 }
+
+func (srv *Server) dumpsAsValkey() bool { return srv.conf.Text("panda-dump-format") == "valkey" }
 
 // Saver is for package dump.
 func (s *session) Saver() *rdb.Saver { return s.worker.server.env.Saver }
@@ -63,6 +66,9 @@ func (s *session) Follow(address, port string) (c *replication.Replica, offset i
 	c = &replication.Replica{ID: newRunID(), Address: s.replicaAddress(address), Port: port}
 	c.SetWake(s.nudge)
 	c.Feed = replication.NewFeed(srv.env.Effects, srv.env.Objects.Databases, srv.replicaOutputLimit(), c.Wake)
+	if srv.dumpsAsValkey() {
+		c.Feed.UseValkeyFormat()
+	}
 	s.shown.copy.Store(c)
 	return c, srv.replica.Copies.Add(c)
 }

@@ -102,7 +102,7 @@ func (r *scriptRun) mayNot(row *command.Spec, args [][]byte) string {
 		return "ERR Unknown Redis command called from script"
 	case !row.ArityOK(len(args)):
 		return "ERR Wrong number of args calling Redis command from script"
-	case row.Flags&command.NoScript != 0 && (row.Run == nil || !srv.debug.scripts.Load()):
+	case (row.Flags&command.NoScript != 0 || r.w.call.Redis70 && row.IsScriptableSince72()) && (row.Run == nil || !srv.debug.scripts.Load()):
 		return "ERR This Redis command is not allowed from script"
 	}
 	if text := r.forbidden(row, args); text != "" {
@@ -135,6 +135,9 @@ func (r *scriptRun) forbidden(row *command.Spec, args [][]byte) string {
 		return ""
 	}
 	s.logRefusal(why, object, "lua")
+	if !r.w.call.Redis70 {
+		return "ERR ACL failure in script: " + refusalText(s.user.Name, why, object)
+	}
 	text := "can't run this command or subcommand"
 	switch why {
 	case acl.ByKey:

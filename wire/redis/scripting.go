@@ -142,8 +142,8 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 	r := w.script
 	r.name, r.args, r.readOnly, r.allowOOM = name, c.Args, readOnly || flags.NoWrites, flags.AllowOOM
 	r.state.Or(kind)
-	if w.machine == nil {
-		w.machine = script.NewMachine()
+	if w.machine == nil || w.machine.IsRedis70() != c.Redis70 {
+		w.machine = script.NewMachineOf(c.Redis70)
 	}
 	row, args, start, wait, db := c.Row, c.Args, c.Start, c.MayWait, s.db
 	failures, clock, locked, pushed := c.Errors, w.clock, w.locked, len(s.pushed)

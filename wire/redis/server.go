@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk/rdb"
+	"github.com/pandabeardb/panda/internal/memlimit"
 	"github.com/pandabeardb/panda/slab/effects"
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire"
@@ -36,6 +37,7 @@ type Env struct {
 	OutputMemory func() int64                       // how many bytes of unread replies the node has room for; nil: 1 GiB
 	NeedsLogin   func(needed bool)                  // is told at the start and after changes of users; nil: nobody asks
 	Snapshot     func() (<-chan error, error)       // starts one of the data folder; nil: there is none
+	SyncLog      func() error                       // returns when all changes until now are on the disk; nil: there is no log
 	Shutdown     func(save bool)                    // ends the process
 	Saver        *rdb.Saver                         // of dump files, with its File; nil: there is no folder for them
 	Effects      *effects.Stream                    // the store's; nil: nobody is told of keys that end by themselves
@@ -176,7 +178,10 @@ func (s *Server) Open(loop int, peer wire.Peer) wire.Session {
 func (s *Server) Tick(loop int, nowMS int64) {
 	s.workers[loop].SeenMS = nowMS
 	s.workers[loop].tidyScripts()
+	s.workers[loop].removeExpiredFields()
+	s.workers[loop].releaseBuffers()
 	if loop == 0 {
+		memlimit.ReleaseIfIdle(nowMS)
 		s.updateOutputBudget()
 	}
 	if loop == 0 && !s.debug.paused.Load() {

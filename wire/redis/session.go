@@ -39,6 +39,9 @@ type session struct {
 	recalls       int // how often the postponed request was tried, see ready.go
 	replies       replies
 	pushed        []byte // that goes out although the client wants no replies, or before a script's
+	deferred      []byte // messages to itself, which follow the reply
+	halted        string // the error of a master's command that was lost: no later one runs
+	noTouch       bool   // CLIENT NO-TOUCH
 	subs          subscriptions
 	track         trackState
 	monitors      bool
@@ -140,6 +143,10 @@ func (s *session) answer(args [][]byte) {
 	before := len(w.call.Buf)
 	s.pushed = nil
 	s.do(args)
+	if s.follows {
+		s.haltIfLost(w.call.Buf[before:])
+	}
+	defer s.sendDeferred()
 	if w.call.Overflow {
 		s.dropHugeReply(before)
 		return
@@ -259,9 +266,13 @@ func (s *session) Close(wire.Reason) {
 }
 
 // send gives the client bytes that it did not ask for. from is the worker that runs, if the
-// caller is one's goroutine: a client that sends to itself has it before its reply.
+// caller is one's goroutine: a client that sends to itself has it after its reply, or before it in Redis 7.0.
 func (s *session) send(from *worker, b []byte) {
 	if from == s.worker && from.current == s {
+		if !from.call.Redis70 {
+			s.deferred = append(s.deferred, b...)
+			return
+		}
 		if from.call.Scripted { // which reads what is in Buf: see runScript
 			s.pushed = append(s.pushed, b...)
 			return
@@ -283,6 +294,14 @@ func (s *session) send(from *worker, b []byte) {
 	}
 	if ask || over {
 		s.nudge()
+	}
+}
+
+// sendDeferred writes the messages that the client's command has sent to the client itself.
+func (s *session) sendDeferred() {
+	if s.deferred != nil {
+		s.worker.call.Buf = append(s.worker.call.Buf, s.deferred...)
+		s.deferred = nil
 	}
 }
 

@@ -20,7 +20,7 @@ const shortReplyBytes = 64 << 10
 func (s *session) isUnobserved() bool {
 	w := s.worker
 	srv := w.server
-	return s.mayAll() && s.replies == repliesOn && !s.track.on && !s.follows && !w.Observes && !srv.generalPathOnly &&
+	return s.mayAll() && s.replies == repliesOn && !s.track.on && !s.noTouch && !w.Observes && !srv.generalPathOnly &&
 		srv.env.Tier == nil && srv.running.Load() == nil && srv.busy.Load() == nil && srv.pause.untilMS.Load() == 0 &&
 		!srv.knobs.strict.Load() && !srv.tracking.Any() && !srv.monitors.any() && !srv.debug.passive.Load()
 }

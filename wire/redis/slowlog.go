@@ -8,11 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/stats"
 )
 
-const (
-	slowWords   = 32      // of a request that are kept
-	slowWordMax = 128     // bytes of each
-	slowMost    = 1 << 20 // entries, whatever slowlog-max-len says
-)
+// slowMost bounds the entries, whatever slowlog-max-len says.
+const slowMost = 1 << 20
 
 // noteSlow keeps a command that took long in the slow log, and in that of latencies.
 func (w *worker) noteSlow(row *command.Spec, args [][]byte, took time.Duration) {
@@ -28,6 +25,7 @@ func (w *worker) noteSlow(row *command.Spec, args [][]byte, took time.Duration) 
 		return
 	}
 	e := stats.SlowLogEntry{AtSeconds: w.SeenMS / 1000, Microseconds: took.Microseconds(), Client: w.current.address(), Name: w.current.shown.nameText()}
+	slowWords, slowWordMax := int(srv.conf.Int("slowlog-entry-max-argc")), int(srv.conf.Int("slowlog-entry-max-string-len"))
 	for i, a := range row.HideSecrets(args) {
 		if i == slowWords-1 && len(args) > slowWords {
 			e.Args = append(e.Args, fmt.Sprintf("... (%d more arguments)", len(args)-slowWords+1))

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/slab"
+	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/stats"
 )
 
@@ -38,7 +39,8 @@ func (srv *Server) resetStats() {
 		w.stats.Reset()
 	}
 	srv.errors.Reset()
-	srv.counts.reset(srv)
+	srv.counts.reset()
+	srv.env.Objects.ExpiredFields.Store(0)
 	srv.env.Store.ForgetHolds()
 }
 
@@ -49,8 +51,9 @@ type serverCounts struct {
 	opsAtMS   atomic.Int64
 	opsRate   atomic.Int64
 	peak      atomic.Int64
-	evicted   atomic.Int64               // by holdLimit
-	store     atomic.Pointer[slab.Stats] // when somebody asked last, a second ago at most
+	denied    [acl.ByAuth + 1]atomic.Int64 // by acl.Reason
+	evicted   atomic.Int64                 // by holdLimit
+	store     atomic.Pointer[slab.Stats]   // when somebody asked last, a second ago at most
 }
 
 // sample computes instantaneous_ops_per_sec, once a second, and reports whether it did.
@@ -65,4 +68,9 @@ func (x *serverCounts) sample(nowMS, done int64) bool {
 	return true
 }
 
-func (x *serverCounts) reset(*Server) { x.opsBase.Store(0) }
+func (x *serverCounts) reset() {
+	x.opsBase.Store(0)
+	for i := range x.denied {
+		x.denied[i].Store(0)
+	}
+}

@@ -47,8 +47,10 @@ var connectionRows = []command.Spec{
 	{Name: "client|kill", Run: clientKill},
 	{Name: "client|list", Run: clientList},
 	{Name: "client|no-evict", Run: clientNoEvict},
+	{Name: "client|no-touch", Run: clientNoTouch},
 	{Name: "client|pause", Run: clientPause},
 	{Name: "client|reply", Run: clientReply},
+	{Name: "client|setinfo", Run: clientSetInfo},
 	{Name: "client|setname", Run: clientSetName},
 	{Name: "client|tracking", Run: clientTracking},
 	{Name: "client|trackinginfo", Run: clientTrackingInfo},
@@ -58,6 +60,7 @@ var connectionRows = []command.Spec{
 
 var serverRows = []command.Spec{
 	{Name: "bgrewriteaof", Run: bgRewriteAOF},
+	{Name: "waitaof", Run: waitForSync},
 	{Name: "shutdown", Run: shutdown},
 	{Name: "time", Run: timeNow},
 	{Name: "lolwut", Run: lolwut},
@@ -167,6 +170,7 @@ var clusterRows = []command.Spec{
 	{Name: "cluster|slots", Run: noCluster},
 	{Name: "cluster|shards", Run: noCluster},
 	{Name: "cluster|myid", Run: noCluster},
+	{Name: "cluster|myshardid", Run: noCluster},
 	{Name: "cluster|keyslot", Run: noCluster},
 	{Name: "cluster|countkeysinslot", Run: countKeysInSlot},
 	{Name: "cluster|getkeysinslot", Run: getKeysInSlot},

@@ -102,7 +102,7 @@ memory usage l1
 // TestLoopsTogether has two loops do at random what clients may ask, in race builds with the detector's eyes.
 func TestLoopsTogether(t *testing.T) {
 	r := newRig(t)
-	g := newGrammar(t)
+	g := newGrammar(t, "7.0.9")
 	rounds := 4000
 	var loops sync.WaitGroup
 	for loop := range 2 {

@@ -28,7 +28,7 @@ var rewrite = flag.Bool("rewrite", false, "record testdata/*.txt from the redis-
 //	~    only the kind of reply counts, since the rest is never the same
 //	sort the values of the reply have no order
 //
-// Each file begins with an empty server.
+// Each file begins with an empty server. Those that are named for a later version have its replies.
 func TestTranscripts(t *testing.T) {
 	names, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(names) == 0 {
@@ -97,8 +97,21 @@ func (l *transcriptLine) show(reply []byte) string {
 	return resp.Quote(text)
 }
 
+// laterPeer returns the version that a transcript is named for, or "".
+func laterPeer(name string) string {
+	if peer := strings.TrimSuffix(filepath.Base(name), ".txt"); peer == redistest.Redis72 || peer == redistest.Redis8 || peer == redistest.Valkey {
+		return peer
+	}
+	return ""
+}
+
 func recordTranscript(t *testing.T, name, text string) {
-	server := redistest.Start(t, "--enable-debug-command", "yes")
+	var server *redistest.Original
+	if peer := laterPeer(name); peer != "" {
+		server = redistest.StartLater(t, peer, "--enable-debug-command", "yes")
+	} else {
+		server = redistest.Start(t, "--enable-debug-command", "yes")
+	}
 	clients := map[int]*redistest.Client{}
 	var out strings.Builder
 	for line := range strings.Lines(text) {
@@ -127,6 +140,9 @@ func recordTranscript(t *testing.T, name, text string) {
 
 func checkTranscript(t *testing.T, name, text string) {
 	r := newRig(t)
+	if laterPeer(name) != "" {
+		r.as72()
+	}
 	clients := map[int]*rigClient{}
 	have, request := "", ""
 	for i, line := range strings.Split(text, "\n") {

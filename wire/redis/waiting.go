@@ -38,6 +38,7 @@ type waiter struct {
 	gone    atomic.Bool   // the client has gone: it is nobody's any more
 	over    atomic.Bool   // CLIENT UNBLOCK: as if its time were
 	done    atomic.Bool   // its reply is in the client's mail
+	synced  atomic.Bool   // of WAITAOF: the log has been synced
 	failed  atomic.Bool   // and is an error
 }
 
@@ -70,6 +71,9 @@ func (s *session) wait(row *command.Spec, args [][]byte) {
 		w.server.watchEnds()
 	case "wait":
 		w.server.waitForCopies(t)
+	case "waitaof":
+		w.server.waitForCopies(t)
+		w.server.startSync(t)
 	}
 }
 
@@ -133,6 +137,7 @@ func (w *worker) serve(t *waiter, ready []byte) bool {
 	if cap(c.Buf) > lateKept {
 		c.Buf = nil
 	}
+	c.Redis70 = w.server.knobs.redis70.Load()
 	c.Buf, c.Start, c.Ready = c.Buf[:0], 0, ready
 	w.space.Select(t.db)
 	began := sinceStart()
@@ -223,6 +228,10 @@ func (s *session) GiveUp() bool {
 
 // timeOut is the reply of a command for which nothing came.
 func (s *session) timeOut(t *waiter) {
+	if t.row.Name == "waitaof" {
+		s.worker.server.writeSynced(&s.worker.call.Writer, t.synced.Load(), t.question)
+		return
+	}
 	if t.row.Name == "wait" {
 		s.worker.call.Int(s.worker.server.replica.Copies.Have(t.question) + t.confirmed.Load())
 	} else {

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/acl"
@@ -40,6 +41,7 @@ type worker struct {
 	running      atomic.Pointer[scriptRun] // script, while it runs
 	confined     confinedCode              // what it runs, if it is confined to its declared keys
 	scripts      script.Cache
+	due          []slab.DueKey   // hashes whose expired fields are being removed
 	peeked       object.Peeked   // of the GET that runs
 	rewriteSkips int             // see runInPlace
 	heapBytes    atomic.Int64    // of machine, at the last tick
@@ -75,7 +77,9 @@ func (w *worker) beginTurn(s *session, out *wire.Out) {
 	c := &w.call
 	c.Session, c.NowMS, c.Buf, c.RESP3, c.MayWait = s, w.NowMS, out.Buf, s.resp3, true
 	w.space.SetLate(s.follows) // a key was there when the master changed it, whatever the time is here
+	w.space.SetNoTouch(s.noTouch)
 	w.space.Select(s.db)
+	c.Redis70 = w.server.knobs.redis70.Load()
 	w.clock = sinceStart()
 	c.Max, c.Overflow = len(c.Buf)+int(max(w.server.output.Limit.Load(), replyMemoryMin)), false
 	w.loadSlowThreshold()
@@ -91,6 +95,7 @@ func (w *worker) loadSlowThreshold() {
 }
 
 func (w *worker) endTurn(out *wire.Out) {
+	w.current.sendDeferred()
 	out.Buf = w.call.Buf
 	w.current.show(w.call.Row)
 	if w.current.postponed == nil {

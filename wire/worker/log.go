@@ -54,6 +54,14 @@ func (l *Loop) Full() bool {
 	return full
 }
 
+// LogIsFull is Full outside a turn.
+func (l *Loop) LogIsFull() (full bool) {
+	if l.log != nil {
+		_, full = l.log.Full()
+	}
+	return full
+}
+
 func (l *Loop) endLog() {
 	if barrier := l.log.EndTurn(); barrier > 0 {
 		l.Out.Barrier = max(l.Out.Barrier, barrier)

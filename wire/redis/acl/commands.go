@@ -154,15 +154,19 @@ func (x *Users) Try(c *command.Call) {
 	}
 	keys, _ := row.AppendKeys(nil, args)
 	why, object := u.Check(row, args, keys)
+	who := "User " + u.Name
+	if c.Redis70 {
+		who = "This user"
+	}
 	switch why {
 	case Allowed:
 		c.OK()
 	case ByCommand:
-		c.BulkString("This user has no permissions to run the '" + object + "' command")
+		c.BulkString(who + " has no permissions to run the '" + object + "' command")
 	case ByKey:
-		c.BulkString("This user has no permissions to access the '" + object + "' key")
+		c.BulkString(who + " has no permissions to access the '" + object + "' key")
 	default:
-		c.BulkString("This user has no permissions to access the '" + object + "' channel")
+		c.BulkString(who + " has no permissions to access the '" + object + "' channel")
 	}
 }
 

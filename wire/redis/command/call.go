@@ -3,7 +3,6 @@ package command
 import (
 	"errors"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/slab/object"
@@ -159,8 +158,8 @@ func (c *Call) Fail(err error) {
 		c.Error(ErrWrongType)
 	case errors.Is(err, object.ErrMemory):
 		c.Error(ErrMemory)
-	case errors.Is(err, object.ErrTooLong) && c.hasLongKey():
-		c.Error(ErrKeyTooLong)
+	case errors.Is(err, object.ErrOldPeers):
+		c.Error(ErrOldPeers)
 	case errors.Is(err, object.ErrTooLong):
 		c.Error(ErrTooLong)
 	default:
@@ -168,9 +167,10 @@ func (c *Call) Fail(err error) {
 	}
 }
 
-func (c *Call) hasLongKey() bool {
-	keys, _ := c.Row.AppendKeys(nil, c.Args)
-	return slices.ContainsFunc(keys, func(k KeyRef) bool { return len(c.Args[k.Arg]) > object.MaxKeyLen })
+// IsReplayed reports whether the command comes from a master or an append-only file.
+func (c *Call) IsReplayed() bool {
+	s, ok := c.Session.(interface{ IsReplaying() bool })
+	return ok && s.IsReplaying()
 }
 
 // DB is the client's database.

@@ -18,6 +18,7 @@ var docsText []byte
 // docs builds the reply on first use, because few clients ask for it.
 var docs = sync.OnceValue(func() resp.Value {
 	v, _, _ := resp.ParseValue(docsText)
+	addLaterDocs(&v)
 	addProse(v)
 	return v
 })

@@ -29,7 +29,7 @@
 //	}
 //
 // A new family's table must be added to newTable in wire/redis/table.go. Arity, flags, ACL
-// categories and key positions are recorded from Redis in facts_gen.go, and are checked before the
+// categories and key positions are recorded from Redis 7.0 in facts_gen.go, or written in later.go, and are checked before the
 // handler runs. A subcommand is named like "xgroup|create". The sentences that COMMAND DOCS and
 // HELP show are in prose.txt.
 //

@@ -1,6 +1,6 @@
 package command
 
-// Facts are what Redis 7.0.15 says of a command, see facts_gen.go. Clients ask for them
+// Facts are what Redis says of a command, see facts_gen.go and later.go. Clients ask for them
 // by COMMAND, and the dispatcher acts by them.
 type Facts struct {
 	Name              string // "get", and "config|get" of a subcommand

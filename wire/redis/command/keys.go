@@ -11,6 +11,7 @@ type KeyRef struct {
 // keysOf has the commands whose specifications do not say all, or say too much.
 var keysOf = map[string]func(*Spec, []KeyRef, [][]byte) ([]KeyRef, bool){
 	"set":      keysOfSet,
+	"delex":    keysOfDeleteIf,
 	"bitfield": keysOfBitfield,
 	"sort":     keysOfSort,
 	"sort_ro":  keysOfSortRO,
@@ -128,13 +129,22 @@ func equalFold(word []byte, keyword string) bool {
 	return true
 }
 
-// keysOfSet: with GET the old value is read, too.
+// keysOfSet: with GET or a comparison the old value is read, too.
 func keysOfSet(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	access := Overwrites | Updates
 	for i := 3; i < len(args); i++ {
-		if Equal(args[i], "get") {
+		if a := args[i]; Equal(a, "get") || Equal(a, "ifeq") || Equal(a, "ifne") || Equal(a, "ifdeq") || Equal(a, "ifdne") {
 			access = ReadWrite | GetsData | Updates
 		}
+	}
+	return append(dst, KeyRef{1, access}), len(args) > 1
+}
+
+// keysOfDeleteIf: a comparison reveals the value.
+func keysOfDeleteIf(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
+	access := Removes | Deletes
+	if len(args) > 2 {
+		access = ReadWrite | GetsData | Deletes
 	}
 	return append(dst, KeyRef{1, access}), len(args) > 1
 }

@@ -8,8 +8,9 @@ import (
 
 // lostWrites begin the errors that mean: this server cannot do what the original server did.
 var lostWrites = []string{
-	"OOM ", "EXECABORT ", ErrTooLong, ErrKeyTooLong, ErrSyntax, "ERR unknown command", "ERR unknown subcommand", "ERR wrong number of arguments",
+	"OOM ", "EXECABORT ", ErrTooLong, ErrOldPeers, ErrSyntax, "ERR unknown command", "ERR unknown subcommand", "ERR wrong number of arguments",
 	"ERR DB index is out of range", "ERR SELECT is not allowed", "ERR Bad data format", "ERR DUMP payload",
+	"ERR Invalid stream ID", "ERR unknown argument", // options that this server lacks
 }
 
 // LostWrite inspects the reply to a command from an append-only file or a master, EXEC included.

@@ -8,10 +8,10 @@ import (
 
 // TestEveryCommandHasProse checks that prose.txt has exactly the sentences that the recorded structure needs.
 func TestEveryCommandHasProse(t *testing.T) {
-	if have := len(proseByName()); have != len(facts) {
-		t.Errorf("prose.txt describes %d commands, want %d", have, len(facts))
+	if have := len(proseByName()); have != len(allFacts) {
+		t.Errorf("prose.txt describes %d commands, want %d", have, len(allFacts))
 	}
-	for _, f := range facts {
+	for _, f := range allFacts {
 		p := proseByName()[f.Name]
 		doc, _ := docOf(f.Name)
 		for name, want := range map[string]string{"summary": p.summary, "complexity": p.complexity, "replaced_by": p.replacedBy} {

@@ -8,11 +8,12 @@ import (
 
 // ScanOptions are those of SCAN, HSCAN, SSCAN and ZSCAN.
 type ScanOptions struct {
-	Cursor  uint64
-	Count   int
-	Type    string // of SCAN only, if Typed
-	Typed   bool
-	pattern string // "": all
+	Cursor    uint64
+	Count     int
+	Type      string // of SCAN only, if Typed
+	Typed     bool
+	NamesOnly bool   // NOVALUES or NOSCORES
+	pattern   string // "": all
 }
 
 // Shows reports whether a name is wanted.
@@ -49,6 +50,15 @@ func (c *Call) ScanArgs(arg int) (o ScanOptions, ok bool) {
 			}
 		case i+1 < len(c.Args) && c.Row.Name == "scan" && c.Is(i, "type"):
 			o.Type, o.Typed = string(c.Args[i+1]), true
+		case c.Is(i, "novalues") && c.Row.Name != "hscan":
+			c.Error("ERR NOVALUES option can only be used in HSCAN")
+			return o, false
+		case c.Is(i, "noscores") && c.Row.Name != "zscan":
+			c.Error("ERR NOSCORES option can only be used in ZSCAN")
+			return o, false
+		case c.Is(i, "novalues"), c.Is(i, "noscores"):
+			o.NamesOnly = true
+			i--
 		default:
 			c.Syntax()
 			return o, false

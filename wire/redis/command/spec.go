@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A Spec defines one command: its name in Redis 7.0.15 and its handler. The rest of its description is in Facts.
+// A Spec defines one command: its name in Redis and its handler. The rest of its description is in Facts.
 type Spec struct {
 	Name string // in small letters; "config|get" is a subcommand
 	Run  func(*Call)
@@ -55,8 +55,8 @@ const (
 func NewTable(families ...[]Spec) *Table {
 	t := &Table{}
 	said := map[string]*Facts{}
-	for i := range facts {
-		said[facts[i].Name] = &facts[i]
+	for i := range allFacts {
+		said[allFacts[i].Name] = &allFacts[i]
 	}
 	have := map[string]*Spec{}
 	for _, family := range families {
@@ -69,8 +69,8 @@ func NewTable(families ...[]Spec) *Table {
 			t.add(r, have)
 		}
 	}
-	for i := range facts {
-		if f := &facts[i]; have[f.Name] == nil { // COMMAND and ACLs know them, too
+	for i := range allFacts {
+		if f := &allFacts[i]; have[f.Name] == nil { // COMMAND and ACLs know them, too
 			t.add(&Spec{Name: f.Name, Facts: f}, have)
 		}
 	}

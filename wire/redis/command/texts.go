@@ -14,7 +14,7 @@ const (
 	ErrOutOfRange   = "ERR index out of range"
 	ErrMemory       = "OOM command not allowed when used memory > 'maxmemory'."
 	ErrTooLong      = "ERR string exceeds maximum allowed size (proto-max-bulk-len)"
-	ErrKeyTooLong   = "ERR key exceeds maximum allowed size (16000 bytes)"
+	ErrOldPeers     = "ERR hash fields that expire and keys of more than 16000 bytes are available once all nodes of the cluster are upgraded"
 	ErrNaN          = "ERR resulting score is not a number (NaN)"
 	ErrTimeout      = "ERR timeout is not a float or out of range"
 	ErrTimeoutSign  = "ERR timeout is negative"

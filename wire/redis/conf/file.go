@@ -34,7 +34,7 @@ type LineError struct {
 
 // Error is what Redis prints.
 func (e *LineError) Error() string {
-	return fmt.Sprintf("\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\nReading the configuration file, at line %d\n>>> '%s'\n%v\n", e.Line, e.Text, e.Why)
+	return fmt.Sprintf("\n*** FATAL CONFIG FILE ERROR (Redis "+Version72+") ***\nReading the configuration file, at line %d\n>>> '%s'\n%v\n", e.Line, e.Text, e.Why)
 }
 
 // Read sets what a file says. name is where it came from, for what it includes.

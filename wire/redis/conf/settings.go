@@ -47,7 +47,7 @@ var hidden = []row{
 	{name: "use-exit-on-panic", kind: truth, initial: "no"},
 }
 
-var all = slices.Concat(rows, hidden)
+var all = slices.Concat(rows, laterRows, hidden, laterHidden)
 
 var byName = func() map[string]int {
 	m := map[string]int{}
@@ -138,7 +138,7 @@ func (s *Set) Match(patterns []string, match func(pattern, name string) bool, f 
 	for i := range all {
 		name := all[i].name
 		if slices.ContainsFunc(patterns, func(p string) bool {
-			return p == name || i < len(rows) && match(p, name)
+			return p == name || i < len(rows)+len(laterRows) && match(p, name)
 		}) {
 			f(name, s.inForce(all[byName[name]].name, s.values[byName[name]]))
 		}

@@ -17,13 +17,15 @@ var Support = support.Lists{
 		{Note: "TLS", Names: `tls-auth-clients tls-ca-cert-file tls-cert-file tls-ciphers tls-client-cert-file tls-client-key-file tls-key-file tls-port
 			tls-protocols tls-replication tls-session-caching`},
 		{Note: "keys and memory", Names: `busy-reply-threshold databases hash-max-listpack-entries hash-max-listpack-value hll-sparse-max-bytes maxmemory
-			maxmemory-policy notify-keyspace-events set-max-intset-entries stream-node-max-entries zset-max-listpack-entries zset-max-listpack-value`},
+			list-max-listpack-size maxmemory-policy notify-keyspace-events set-max-intset-entries set-max-listpack-entries set-max-listpack-value
+			stream-node-max-entries zset-max-listpack-entries zset-max-listpack-value`},
 		{Note: "persistence", Names: `aof-load-truncated appenddirname appendfilename appendfsync appendonly dbfilename dir rdbcompression save stop-writes-on-bgsave-error`},
 		{Note: "replication", Names: `bind-source-addr masterauth masteruser min-replicas-max-lag min-replicas-to-write repl-backlog-size repl-ping-replica-period
 			repl-timeout replica-announce-ip replica-announce-port replica-ignore-maxmemory replica-priority replica-read-only replica-serve-stale-data
 			replicaof`},
 		{Note: "the process and its logs", Names: `daemonize latency-monitor-threshold latency-tracking latency-tracking-info-percentiles logfile loglevel pidfile
-			shutdown-on-sigint shutdown-on-sigterm slowlog-log-slower-than slowlog-max-len`},
+			shutdown-on-sigint shutdown-on-sigterm slowlog-entry-max-argc slowlog-entry-max-string-len slowlog-log-slower-than slowlog-max-len availability-zone`},
+		{Note: "panda's own: the version that it reports and answers as, and whose format its dumps have", Names: `panda-dump-format panda-redis-version`},
 	},
 	NoEffect: []support.Group{
 		{Note: "panda has its own allocator, and frees memory in the background", Names: `active-defrag-cycle-max active-defrag-cycle-min
@@ -31,7 +33,7 @@ var Support = support.Lists{
 			activerehashing disable-thp jemalloc-bg-thread lazyfree-lazy-eviction lazyfree-lazy-expire lazyfree-lazy-server-del lazyfree-lazy-user-del
 			lazyfree-lazy-user-flush replica-lazy-flush`},
 		{Note: "tuning of expiry and eviction", Names: `active-expire-effort dynamic-hz hz lfu-decay-time lfu-log-factor maxmemory-eviction-tenacity maxmemory-samples`},
-		{Note: "lists and streams have another layout in memory", Names: `list-compress-depth list-max-listpack-size stream-node-max-bytes`},
+		{Note: "lists and streams have another layout in memory", Names: `list-compress-depth stream-node-max-bytes`},
 		{Note: "every processor runs an event loop", Names: `io-threads io-threads-do-reads`},
 		{Note: "tuning of Redis's files; panda's log has its own format and compacts itself", Names: `aof-disable-auto-gc aof-rewrite-incremental-fsync
 			aof-use-rdb-preamble auto-aof-rewrite-min-size auto-aof-rewrite-percentage no-appendfsync-on-rewrite rdb-save-incremental-fsync`},
@@ -44,10 +46,28 @@ var Support = support.Lists{
 			cluster-allow-replica-migration cluster-announce-bus-port cluster-announce-hostname cluster-announce-ip cluster-announce-port
 			cluster-announce-tls-port cluster-config-file cluster-link-sendbuf-limit cluster-migration-barrier cluster-node-timeout cluster-port
 			cluster-preferred-endpoint-type cluster-replica-no-failover cluster-replica-validity-factor cluster-require-full-coverage tls-cluster`},
+		{Note: "tuning of Redis 8 and Valkey", Names: `active-defrag-cycle-us dual-channel-replication-enabled events-per-io-thread lookahead
+			max-new-connections-per-cycle max-new-tls-connections-per-cycle prefetch-batch-max-size replica-full-sync-buffer-limit`},
+		{Note: "these need `cluster-enabled` in Redis 8 and Valkey", Names: `cluster-announce-client-ipv4 cluster-announce-client-ipv6 cluster-announce-client-port
+			cluster-announce-client-tls-port cluster-announce-human-nodename cluster-blacklist-ttl cluster-compatibility-sample-ratio
+			cluster-config-save-behavior cluster-databases cluster-manual-failover-timeout cluster-slot-migration-handoff-max-lag-bytes
+			cluster-slot-migration-log-max-len cluster-slot-migration-write-pause-timeout cluster-slot-stats-enabled slot-migration-max-failover-repl-bytes`},
+		{Note: "they configure commands that panda lacks: arrays, vector sets, XADD IDMP and COMMANDLOG", Names: `array-slice-size array-sparse-kmax array-sparse-kmin
+			commandlog-large-reply-max-len commandlog-large-request-max-len commandlog-reply-larger-than commandlog-request-larger-than
+			stream-idmp-duration stream-idmp-maxsize vset-force-single-threaded-execution`},
+		{Note: "panda always calls itself Redis, and reads any dump whose content it knows", Names: `extended-redis-compatibility rdb-version-check`},
+		{Note: "there are no crash reports with keys or values in them", Names: `hide-user-data-from-log`},
 		{Note: "switches for Redis's own tests", Names: `key-load-delay loading-process-events-interval-bytes rdb-key-save-delay use-exit-on-panic`},
 	},
 	Unsupported: []support.Group{
 		{Note: "this server stands alone; `panda serve` forms clusters", Names: `cluster-enabled`},
+		{Note: "SORT ALPHA and scripts compare bytes", Names: `locale-collate`},
+		{Note: "a damaged append-only file is refused; redis-check-aof repairs it", Names: `aof-load-broken aof-load-broken-max-size aof-load-corrupt-tail-max-size`},
+		{Note: "clients log in with AUTH, and certificates are read at the start and by CONFIG SET", Names: `tls-auth-clients-user tls-auto-reload-interval`},
+		{Note: "connections use plain TCP or a unix socket", Names: `mptcp rdma-bind rdma-completion-vector rdma-port rdma-rx-size repl-mptcp`},
+		{Note: "the socket gets the group of the process, or of a directory with the setgid bit", Names: `unixsocketgroup`},
+		{Note: "the log has Redis's format", Names: `log-format log-timestamp-format`},
+		{Note: "switches of Redis 8 and Valkey for features that panda lacks", Names: `hash-seed import-mode key-memory-histograms lua-enable-insecure-api`},
 		{Note: "the log has no timestamps", Names: `aof-timestamp-enabled`},
 		{Note: "taskset or systemd's CPUAffinity= pins the process", Names: `aof_rewrite_cpulist bgsave_cpulist bio_cpulist server_cpulist`},
 		{Note: "systemd's OOMScoreAdjust= does this", Names: `oom-score-adj oom-score-adj-values`},

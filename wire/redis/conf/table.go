@@ -92,7 +92,7 @@ var rows = []row{
 	{name: "list-max-listpack-size", kind: integer, initial: "-2", min: -2147483648, max: math.MaxInt32},
 	{name: "list-max-ziplist-size", same: "list-max-listpack-size"},
 	{name: "logfile", fixed: true},
-	{name: "loglevel", kind: word, initial: "notice", words: []string{"debug", "verbose", "notice", "warning"}},
+	{name: "loglevel", kind: word, initial: "notice", words: []string{"debug", "verbose", "notice", "warning", "nothing"}},
 	{name: "lua-time-limit", same: "busy-reply-threshold"},
 	{name: "masterauth"},
 	{name: "masteruser"},

@@ -35,6 +35,7 @@ func dump(c *command.Call) {
 		return
 	}
 	e := encoders.Get().(*encoder)
+	e.Valkey = c.Setting("panda-dump-format") == "valkey"
 	e.out = e.AppendDump(e.out[:0], v)
 	c.Bulk(e.out)
 	if cap(e.out) <= encoderKept {

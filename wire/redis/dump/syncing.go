@@ -98,6 +98,10 @@ func (x *Syncing) acknowledge(c *command.Call, arg int) {
 		return
 	}
 	x.copy.Acknowledge(offset, c.NowMS)
+	if arg+2 < len(c.Args) && c.Is(arg+1, "fack") {
+		synced, _ := resp.ParseInt(c.Args[arg+2])
+		x.copy.AcknowledgeSync(synced)
+	}
 	c.Session.(server).Acknowledged()
 	if x.reads {
 		x.reads, x.more = false, true

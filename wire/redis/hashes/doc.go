@@ -7,6 +7,7 @@
 //
 //   - edit.go: commands that change fields.
 //   - number.go: HINCRBY and HINCRBYFLOAT.
+//   - expiry.go: HEXPIRE and the other commands for fields that expire; fieldargs.go parses their arguments.
 //   - read.go: commands that read fields.
 //   - random.go: HRANDFIELD.
 //

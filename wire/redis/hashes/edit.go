@@ -7,9 +7,8 @@ func set(c *command.Call, repliesOK bool) {
 		c.WrongNumber()
 		return
 	}
-	h, err := c.Space.EditHash(c.Args[1])
-	if err != nil {
-		c.Fail(err)
+	h, ok := edit(c)
+	if !ok {
 		return
 	}
 	added := int64(0)
@@ -32,9 +31,8 @@ func set(c *command.Call, repliesOK bool) {
 }
 
 func setNew(c *command.Call) {
-	h, err := c.Space.EditHash(c.Args[1])
-	if err != nil {
-		c.Fail(err)
+	h, ok := edit(c)
+	if !ok {
 		return
 	}
 	if h.Has(c.Args[2]) {
@@ -51,9 +49,8 @@ func setNew(c *command.Call) {
 
 func remove(c *command.Call) {
 	key := c.Args[1]
-	h, err := c.Space.EditHash(key)
-	if err != nil {
-		c.Fail(err)
+	h, ok := edit(c)
+	if !ok {
 		return
 	}
 	removed := int64(0)
@@ -64,9 +61,7 @@ func remove(c *command.Call) {
 	}
 	if removed > 0 {
 		c.Notify(command.ClassHash, "hdel", key)
-		if h.Len() == 0 {
-			c.Notify(command.ClassGeneric, "del", key)
-		}
+		removeIfEmpty(c, key, h)
 	}
 	c.Int(removed)
 }

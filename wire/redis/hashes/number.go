@@ -14,9 +14,8 @@ func increase(c *command.Call) {
 	if !ok {
 		return
 	}
-	h, err := c.Space.EditHash(c.Args[1])
-	if err != nil {
-		c.Fail(err)
+	h, ok := edit(c)
+	if !ok {
 		return
 	}
 	old := int64(0)
@@ -31,7 +30,7 @@ func increase(c *command.Call) {
 		return
 	}
 	text := strconv.AppendInt(c.Scratch(20)[:0], old+by, 10)
-	if _, err := h.Put(c.Args[2], text); err != nil {
+	if _, err := h.Update(c.Args[2], text); err != nil {
 		c.Fail(err)
 		return
 	}
@@ -57,9 +56,8 @@ func increaseFloat(c *command.Call) {
 		c.Error("ERR value is NaN or Infinity")
 		return
 	}
-	h, err := c.Space.EditHash(c.Args[1])
-	if err != nil {
-		c.Fail(err)
+	h, ok := edit(c)
+	if !ok {
 		return
 	}
 	if value, ok := h.Get(c.Args[2]); ok {
@@ -77,7 +75,7 @@ func increaseFloat(c *command.Call) {
 }
 
 func putFloat(c *command.Call, h *object.Hash, text []byte) {
-	if _, err := h.Put(c.Args[2], text); err != nil {
+	if _, err := h.Update(c.Args[2], text); err != nil {
 		c.Fail(err)
 		return
 	}

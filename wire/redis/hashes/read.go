@@ -117,8 +117,10 @@ func scan(c *command.Call) {
 		next = h.Scan(o.Cursor, o.Count, func(field, value []byte) {
 			if o.Shows(field) {
 				c.Bulk(field)
-				c.Bulk(value)
-				values += 2
+				if values++; !o.NamesOnly {
+					c.Bulk(value)
+					values++
+				}
 			}
 		})
 		return next, values

@@ -23,11 +23,39 @@ var Specs = []command.Spec{
 	{Name: "hexists", Run: exists},
 	{Name: "hrandfield", Run: random},
 	{Name: "hscan", Run: scan},
+	{Name: "hexpire", Run: func(c *command.Call) { expireFields(c, seconds) }},
+	{Name: "hpexpire", Run: func(c *command.Call) { expireFields(c, milliseconds) }},
+	{Name: "hexpireat", Run: func(c *command.Call) { expireFields(c, unixSeconds) }},
+	{Name: "hpexpireat", Run: func(c *command.Call) { expireFields(c, unixMilliseconds) }},
+	{Name: "httl", Run: func(c *command.Call) { showExpiry(c, seconds) }},
+	{Name: "hpttl", Run: func(c *command.Call) { showExpiry(c, milliseconds) }},
+	{Name: "hexpiretime", Run: func(c *command.Call) { showExpiry(c, unixSeconds) }},
+	{Name: "hpexpiretime", Run: func(c *command.Call) { showExpiry(c, unixMilliseconds) }},
+	{Name: "hpersist", Run: persistFields},
+	{Name: "hgetdel", Run: getAndDelete},
+	{Name: "hgetex", Run: getAndExpire},
+	{Name: "hsetex", Run: setAndExpire},
 }
 
 // read opens the command's hash. false: the error has been written.
 func read(c *command.Call) (h *object.Hash, ok bool) {
 	h, err := c.Space.ReadHash(c.Args[1])
+	if err != nil {
+		c.Fail(err)
+	}
+	return h, err == nil
+}
+
+// edit opens the command's hash to be changed. false: the error has been written.
+func edit(c *command.Call) (h *object.Hash, ok bool) {
+	h, err := c.Space.EditHash(c.Args[1])
+	if err == nil && h.HasExpired() {
+		RemoveExpired(c, c.Args[1], expiredPerWrite+len(c.Args))
+		if h.Len() == 0 && !h.HasExpired() {
+			c.Space.Remove(c.Args[1]) // new fields start a new key, without the old one's expiry
+		}
+		h, err = c.Space.EditHash(c.Args[1])
+	}
 	if err != nil {
 		c.Fail(err)
 	}

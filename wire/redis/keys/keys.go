@@ -172,18 +172,18 @@ func move(c *command.Call) {
 }
 
 func encoding(c *command.Call) {
-	if i, ok := c.Space.Info(c.Args[2]); ok {
-		c.BulkString(i.Encoding)
+	if name, ok := c.Space.Encoding(c.Args[2]); ok {
+		c.BulkString(name)
 	} else {
 		c.Null()
 	}
 }
 
 func references(c *command.Call) {
-	switch i, ok := c.Space.Info(c.Args[2]); {
+	switch name, ok := c.Space.Encoding(c.Args[2]); {
 	case !ok:
 		c.Null()
-	case i.Encoding == "int" && sharesNumbers(c) && isSmall(c.Space, c.Args[2]):
+	case name == "int" && sharesNumbers(c) && isSmall(c.Space, c.Args[2]):
 		c.Int(math.MaxInt32)
 	default:
 		c.Int(1)

@@ -33,6 +33,39 @@ func Start(t testing.TB, args ...string) *Original {
 	if err != nil || !strings.Contains(string(out), "v=7.0.") {
 		t.Skipf("redis-server is not 7.0 but %s", out)
 	}
+	return start(t, program, args)
+}
+
+// The later versions that wire/compat/redis-later-peers.sh installs.
+const (
+	Redis72 = "redis-7.2"
+	Redis8  = "redis-8.8"
+	Valkey  = "valkey-9.1"
+)
+
+// PeerFile returns the path of a file of a later version. The test is skipped where that is not installed.
+func PeerFile(t testing.TB, peer, name string) string {
+	t.Helper()
+	dir, err := os.Getwd()
+	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		home := filepath.Join(dir, ".cache", "peers", peer)
+		if _, err := os.Stat(filepath.Join(home, "complete")); err == nil {
+			return filepath.Join(home, name)
+		}
+	}
+	t.Skipf("%s is not installed: see wire/compat/redis-later-peers.sh", peer)
+	return ""
+}
+
+// StartLater is Start for a later version.
+func StartLater(t testing.TB, peer string, args ...string) *Original {
+	t.Helper()
+	product, _, _ := strings.Cut(peer, "-")
+	return start(t, PeerFile(t, peer, "bin/"+product+"-server"), args)
+}
+
+func start(t testing.TB, program string, args []string) *Original {
+	t.Helper()
 	dir, err := os.MkdirTemp("", "redis") // a socket's path must be short
 	if err != nil {
 		t.Fatal(err)

@@ -70,6 +70,9 @@ func NewFeed(stream *effects.Stream, databases func() []uint16, queueMost int, w
 	return f
 }
 
+// UseValkeyFormat has keys that are sent whole written as Valkey does. Call it first.
+func (f *Feed) UseValkeyFormat() { f.encoder.Valkey = true }
+
 // Close ends it.
 func (f *Feed) Close() { f.stream.Detach(f.queue) }
 

@@ -23,6 +23,7 @@ type Replica struct {
 	question uint64        // the last one that it was told
 	until    int64         // and where that begins in our history
 	answered atomic.Uint64 // the last one that it has
+	synced   atomic.Uint64 // the last one that its own log has on disk
 	backlog  []byte        // the last that it was told
 	leftMS   int64         // when its connection broke
 	over     bool          // it has to begin anew; under Copies.mu
@@ -61,6 +62,13 @@ func (c *Replica) Acknowledge(offset, nowMS int64) {
 	c.ackedMS.Store(nowMS)
 	if offset >= c.until {
 		c.answered.Store(c.question)
+	}
+}
+
+// AcknowledgeSync notes up to where it says that its append-only file is synced.
+func (c *Replica) AcknowledgeSync(offset int64) {
+	if offset >= c.until {
+		c.synced.Store(c.question)
 	}
 }
 
@@ -234,6 +242,16 @@ func (x *Replicas) Ask(group record.Group) uint64 {
 func (x *Replicas) Have(question uint64) (n int64) {
 	for _, c := range x.All() {
 		if c.answered.Load() >= question {
+			n++
+		}
+	}
+	return n
+}
+
+// HaveSynced is Have for changes that are on the replicas' disks.
+func (x *Replicas) HaveSynced(question uint64) (n int64) {
+	for _, c := range x.All() {
+		if c.synced.Load() >= max(question, 1) {
 			n++
 		}
 	}

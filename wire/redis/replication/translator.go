@@ -259,6 +259,10 @@ func (t *translator) step(db int, kind object.Type, name []byte, h *held, s *obj
 		t.command(db, "SETRANGE", name, number(int64(s.Index)), s.Value)
 	case s.Do == object.SpliceList:
 		return h != nil && t.splice(db, name, h, s)
+	case s.Do == object.ExpireField && s.ExpiresAtMS == 0:
+		t.command(db, "HPERSIST", name, []byte("FIELDS"), number(1), s.Name)
+	case s.Do == object.ExpireField:
+		t.command(db, "HPEXPIREAT", name, number(s.ExpiresAtMS), []byte("FIELDS"), number(1), s.Name)
 	case kind == object.TypeHash && put:
 		t.collect(db, "HSET", name, s.Name, s.Value)
 	case kind == object.TypeHash:

@@ -12,6 +12,7 @@ const (
 	lineMax    = 64 << 10 // Redis's PROTO_INLINE_MAX_SIZE
 	collectMin = 16 << 10 // bytes of an incomplete request from which it is kept here: below, reading it again is cheaper
 	growAhead  = 1 << 20  // bytes of an announced bulk string for which there is memory before they come
+	growStep   = 64 << 10 // bytes that are free after the buffer has grown, at least
 	keptMax    = 64 << 10 // bytes of memory that stay with a client between long requests
 	argBytes   = 32       // of memory for each argument, beside its text
 	argsKept   = 64       // arguments, likewise
@@ -35,6 +36,7 @@ type Request struct {
 	ends []int  // where each ends in held
 	left int    // arguments to come, with the one that is on its way; 0: there is no such request
 	need int    // bytes to come of the present one; -1: its length, too
+	size int    // bytes of the present one
 	skip int    // bytes to come of the line end after it
 	own  bool   // Args have memory of their own, which is much
 }
@@ -165,10 +167,14 @@ func (r *Request) collect(in []byte) (n int, whole bool, err error) {
 			if r.MaxQuery > 0 && len(r.held)+size+argBytes*len(r.ends) > r.MaxQuery || !r.fits(size) {
 				return n, false, errQuery
 			}
-			n, r.need, r.skip = after, size, 2
+			n, r.size, r.need, r.skip = after, size, size, 2
 			r.grow()
 		}
 		part := min(r.need, len(in)-n)
+		if part > cap(r.held)-len(r.held) {
+			r.held = slices.Clip(r.held)
+			r.grow()
+		}
 		r.held = append(r.held, in[n:n+part]...)
 		n, r.need = n+part, r.need-part
 		if r.need > 0 {
@@ -194,7 +200,7 @@ func (r *Request) collect(in []byte) (n int, whole bool, err error) {
 func (r *Request) fits(size int) bool {
 	more := 0
 	if whole := len(r.held) + size; whole > cap(r.held) {
-		more = 2 * whole // the buffer doubles as the bytes come
+		more = max(whole+whole/8, 2*len(r.held)) // see grow
 	}
 	if len(r.ends) == cap(r.ends) {
 		more += 8 * argBytes * len(r.ends) // commands keep lists of their keys, too
@@ -202,15 +208,19 @@ func (r *Request) fits(size int) bool {
 	return more <= growAhead || memlimit.Fits(int64(more))
 }
 
-// grow makes room for the present bulk string, as far as it may be trusted to come. Memory at least
-// doubles: a request may have a hundred thousand short ones.
+// grow makes room for the present bulk string, as far as it may be trusted to come. For a short one memory at least
+// doubles: a request may have a hundred thousand of them.
 func (r *Request) grow() {
-	room := min(r.need, max(growAhead, len(r.held)))
-	if cap(r.held)-len(r.held) < room {
-		held := make([]byte, len(r.held), len(r.held)+max(room, len(r.held)))
-		copy(held, r.held)
-		r.held = held
+	have := len(r.held)
+	if cap(r.held)-have >= min(r.need, growStep) {
+		return
 	}
+	size := 2*have + r.need
+	if have+r.need > growAhead && r.size > have/2 {
+		size = memlimit.NextCapacity(have+growStep, have+r.need+growStep) // with room for the options that follow
+	}
+	memlimit.NoteLarge(size)
+	r.held = append(make([]byte, 0, size), r.held...)
 }
 
 // finish makes Args of what was held, which belongs to them from then on.

@@ -14,9 +14,10 @@ import (
 // Redis gives its clients of that dialect: a map is an array of twice the length, a
 // double a bulk string, true is 1.
 type Writer struct {
-	Buf    []byte
-	RESP3  bool
-	Errors int // that were written; statistics count them
+	Buf     []byte
+	RESP3   bool
+	Redis70 bool // where Redis 7.0 and 7.2 answer differently, the reply is that of 7.0
+	Errors  int  // that were written; statistics count them
 
 	// Once Buf is longer than Max, or than free memory allows, further strings are left empty and Overflow is set:
 	// the reply must not be sent. 0: no limit.
@@ -126,6 +127,7 @@ func (w *Writer) grow(n int) bool {
 	if w.Overflow || !memlimit.Fits(int64(size+need)) { // the connection may copy it
 		return false
 	}
+	memlimit.NoteLarge(size)
 	w.Buf = append(make([]byte, 0, size), w.Buf...)
 	return true
 }
@@ -228,10 +230,10 @@ func (w *Writer) Bool(v bool) {
 	}
 }
 
-// Double writes a floating-point number with 17 digits.
+// Double writes a floating-point number.
 func (w *Writer) Double(v float64) {
 	var b [32]byte
-	text := AppendDouble(b[:0], v)
+	text := w.appendDouble(b[:0], v)
 	if !w.RESP3 {
 		w.Bulk(text)
 		return
@@ -244,7 +246,7 @@ func (w *Writer) Double(v float64) {
 // BulkDouble writes a floating-point number as a string in both dialects.
 func (w *Writer) BulkDouble(v float64) {
 	var b [32]byte
-	w.Bulk(AppendDouble(b[:0], v))
+	w.Bulk(w.appendDouble(b[:0], v))
 }
 
 // AppendDouble appends a number as C's %.17g writes it, infinities as inf and -inf.

@@ -19,7 +19,7 @@ var constants = []struct {
 	value int
 }{
 	{"LOG_DEBUG", LogDebug}, {"LOG_VERBOSE", LogVerbose}, {"LOG_NOTICE", LogNotice}, {"LOG_WARNING", LogWarning},
-	{"REPL_NONE", 0}, {"REPL_AOF", 1}, {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2}, {"REPL_ALL", 3}, {"REDIS_VERSION_NUM", 0x07000F},
+	{"REPL_NONE", 0}, {"REPL_AOF", 1}, {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2}, {"REPL_ALL", 3},
 }
 
 // newAPI returns the table "redis" with the given functions.
@@ -28,7 +28,12 @@ func (m *Machine) newAPI(exports []lua.Export) *lua.Table {
 	for _, c := range constants {
 		m.s.SetField(t, c.name, lua.Int(c.value))
 	}
-	m.s.SetField(t, "REDIS_VERSION", m.s.NewString("7.0.15"))
+	version, number := "7.2.11", 0x07020B
+	if m.redis70 {
+		version, number = "7.0.15", 0x07000F
+	}
+	m.s.SetField(t, "REDIS_VERSION", m.s.NewString(version))
+	m.s.SetField(t, "REDIS_VERSION_NUM", lua.Int(number))
 	return t
 }
 
@@ -113,7 +118,7 @@ func (m *Machine) commandArgs(s *lua.State) (args [][]byte, refusal string) {
 			}
 			args[i] = m.words.copy(text)
 		case v.IsNumber():
-			args[i] = m.words.number(v.Float())
+			args[i] = m.words.number(v.Float(), m.redis70)
 		default:
 			return nil, "ERR Lua redis lib command arguments must be strings or integers"
 		}

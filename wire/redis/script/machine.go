@@ -36,6 +36,7 @@ type Machine struct {
 	flushes   int64    // Scripts.flushes, as Tidy last saw it
 	loading   *loading // the library whose text is running
 	json      jsonCodec
+	redis70   bool
 
 	// Of the script that is running.
 	host   Host
@@ -70,14 +71,20 @@ var nameTexts = [nameCount]string{
 }
 
 // NewMachine returns an interpreter without scripts.
-func NewMachine() *Machine {
-	m := new(Machine)
+func NewMachine() *Machine { return NewMachineOf(false) }
+
+// NewMachineOf is NewMachine for a server that may report Redis 7.0.
+func NewMachineOf(redis70 bool) *Machine {
+	m := &Machine{redis70: redis70}
 	m.open()
 	return m
 }
 
+// IsRedis70 returns what NewMachineOf was given.
+func (m *Machine) IsRedis70() bool { return m.redis70 }
+
 func (m *Machine) open() {
-	*m = Machine{scripts: map[*Script]lua.Value{}, libraries: map[*Library]map[string]lua.Value{}}
+	*m = Machine{redis70: m.redis70, scripts: map[*Script]lua.Value{}, libraries: map[*Library]map[string]lua.Value{}}
 	m.s = lua.NewState(lua.Config{
 		Poll:        func() error { return m.host.Poll() },
 		MemoryLimit: func() int { return m.host.MemoryLimit() },

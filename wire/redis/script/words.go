@@ -1,6 +1,9 @@
 package script
 
-import "github.com/pandabeardb/panda/wire/redis/lua"
+import (
+	"github.com/pandabeardb/panda/wire/redis/lua"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
 
 // words is the memory for the arguments of commands. They cannot be Lua's own strings, because the server reads the
 // names of changed keys when the script has ended, and the collector may have reused those strings by then.
@@ -54,8 +57,12 @@ func (w *words) copy(b []byte) []byte {
 }
 
 // number formats a number with enough digits to read it back exactly.
-func (w *words) number(f float64) []byte {
+func (w *words) number(f float64, redis70 bool) []byte {
 	start := w.reserve(maxNumberBytes)
-	w.text = lua.AppendNumber(w.text, f, 17)
+	if redis70 {
+		w.text = lua.AppendNumber(w.text, f, 17)
+	} else {
+		w.text = resp.AppendShortest(w.text, f+0) // -0 becomes 0
+	}
 	return w.text[start:len(w.text):len(w.text)]
 }

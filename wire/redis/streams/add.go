@@ -174,6 +174,7 @@ func trim(c *command.Call) {
 
 // trimming is what MAXLEN, MINID and LIMIT say.
 type trimming struct {
+	references
 	by      trimBy
 	about   bool // ~: as much as is cheap for Redis, and not more
 	length  int64
@@ -193,6 +194,10 @@ const (
 // parse reads an option, and says how many words it has; 0: it is none of trimming's. false: the
 // error has been written.
 func (t *trimming) parse(c *command.Call, i, more int) (words int, ok bool) {
+	if r := referencesArg(c, i); r != unspecified && t.references == unspecified {
+		t.references = r
+		return 1, true
+	}
 	if more == 0 {
 		return 0, true
 	}
@@ -259,6 +264,9 @@ func (t *trimming) trim(c *command.Call, s *object.Stream) (n int) {
 	}
 	if t.about && n > 0 {
 		n = t.wholeNodes(c, s, n)
+	}
+	if t.references > keepReferences && n > 0 {
+		return t.trimWithReferences(s, s.Groups(), n)
 	}
 	s.Trim(n)
 	return n

@@ -70,6 +70,9 @@ func setID(c *command.Call) {
 	case s == nil:
 		c.Error(command.ErrNoKey)
 		return
+	case !c.Redis70 && !c.IsReplayed() && last.Less(s.MaxDeletedID()):
+		c.Error("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id")
+		return
 	case s.Len() > 0 && last.Less(lastEntry(s)):
 		c.Error("ERR The ID specified in XSETID is smaller than the target stream top item")
 		return

@@ -144,7 +144,7 @@ func createConsumer(c *command.Call) {
 		c.Int(0)
 		return
 	}
-	if _, err := consumerNamed(c, c.Args[2], g, c.Args[4]); err != nil {
+	if _, err := consumerNamed(c, c.Args[2], g, c.Args[4], false); err != nil {
 		c.Fail(err)
 		return
 	}

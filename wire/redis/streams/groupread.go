@@ -13,9 +13,9 @@ func (r *reading) readGroup(c *command.Call, key []byte, after object.ID) (has, 
 		return false, false
 	}
 	if after == newOnly && !g.LastID.Less(lastEntry(s)) {
-		return false, true
+		return false, c.Ready != nil || noteAttempt(c, key, g, r.consumer)
 	}
-	consumer, err := consumerNamed(c, key, g, r.consumer)
+	consumer, err := consumerNamed(c, key, g, r.consumer, after == newOnly && !r.noAck)
 	if err == nil {
 		begin(c, key)
 		if after == newOnly {
@@ -31,14 +31,29 @@ func (r *reading) readGroup(c *command.Call, key []byte, after object.ID) (has, 
 	return err == nil, err == nil
 }
 
-// consumerNamed finds a consumer, or makes it, and notes that it asked.
-func consumerNamed(c *command.Call, key []byte, g *object.Group, name []byte) (object.Consumer, error) {
+// noteAttempt records a consumer that may get nothing, as Redis does since 7.2. false: the error has been written.
+func noteAttempt(c *command.Call, key []byte, g *object.Group, name []byte) bool {
+	if c.Redis70 {
+		return true
+	}
+	_, err := consumerNamed(c, key, g, name, false)
+	if err != nil {
+		c.Buf = c.Buf[:c.Start]
+		c.Fail(err)
+	}
+	return err == nil
+}
+
+// consumerNamed finds a consumer, or makes it, and notes that it asked. active: it gets pending entries, too.
+func consumerNamed(c *command.Call, key []byte, g *object.Group, name []byte, active bool) (object.Consumer, error) {
 	consumer, ok := g.Consumer(name)
 	if !ok {
 		consumer = object.Consumer{Name: name, ActiveMS: -1}
 		c.Notify(command.ClassStream, "xgroup-createconsumer", key)
 	}
-	consumer.SeenMS = c.NowMS
+	if consumer.SeenMS = c.NowMS; active {
+		consumer.ActiveMS = c.NowMS
+	}
 	return consumer, g.SaveConsumer(&consumer)
 }
 

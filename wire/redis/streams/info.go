@@ -133,11 +133,15 @@ func showAll(c *command.Call, s *object.Stream, count int) {
 		c.Array(len(consumers))
 		for _, consumer := range consumers {
 			list := g.PendingOf(consumer, object.ID{}, -1)
-			c.Map(4)
+			c.Map(4 + fieldsSince72(c))
 			c.BulkString("name")
 			c.Bulk(consumer.Name)
 			c.BulkString("seen-time")
 			c.Int(consumer.SeenMS)
+			if !c.Redis70 {
+				c.BulkString("active-time")
+				c.Int(consumer.ActiveMS)
+			}
 			c.BulkString("pel-count")
 			c.Int(int64(len(list)))
 			c.BulkString("pending")
@@ -190,12 +194,28 @@ func showConsumers(c *command.Call) {
 	consumers := g.Consumers()
 	c.Array(len(consumers))
 	for _, consumer := range consumers {
-		c.Map(3)
+		c.Map(3 + fieldsSince72(c))
 		c.BulkString("name")
 		c.Bulk(consumer.Name)
 		c.BulkString("pending")
 		c.Int(int64(g.PendingCountOf(consumer)))
 		c.BulkString("idle")
 		c.Int(max(0, c.NowMS-consumer.SeenMS))
+		if c.Redis70 {
+			continue
+		}
+		if c.BulkString("inactive"); consumer.ActiveMS < 0 {
+			c.Int(-1)
+		} else {
+			c.Int(max(0, c.NowMS-consumer.ActiveMS))
+		}
 	}
+}
+
+// fieldsSince72 is how many fields Redis 7.2 has added to the description of a consumer.
+func fieldsSince72(c *command.Call) int {
+	if c.Redis70 {
+		return 0
+	}
+	return 1
 }

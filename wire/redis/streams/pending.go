@@ -212,7 +212,7 @@ func claim(c *command.Call) {
 		}
 		ids = append(ids, id)
 	}
-	if !k.options(c, i) {
+	if !k.options(c, i) || !noteAttempt(c, k.key, g, k.name) {
 		return
 	}
 	if g.LastID.Less(k.last) {
@@ -291,7 +291,7 @@ func (k *claiming) options(c *command.Call, i int) (ok bool) {
 func (k *claiming) take(c *command.Call, s *object.Stream, g *object.Group, p object.Pending) bool {
 	err := error(nil)
 	if !k.found {
-		k.consumer, err = consumerNamed(c, k.key, g, k.name)
+		k.consumer, err = consumerNamed(c, k.key, g, k.name, true)
 		k.found = true
 	}
 	p.DeliveredMS = c.NowMS
@@ -334,6 +334,9 @@ func claimIdle(c *command.Call) {
 	}
 	if g == nil {
 		noGroup(c)
+		return
+	}
+	if !noteAttempt(c, k.key, g, k.name) {
 		return
 	}
 	tries := count * idleTries

@@ -149,7 +149,7 @@ func parseReading(c *command.Call) (r reading, ok bool) {
 		more := len(c.Args) - i - 1
 		switch {
 		case more > 0 && c.Is(i, "block"):
-			if c.Scripted {
+			if c.Scripted && c.Redis70 {
 				c.Error("ERR " + c.Row.Name + " command is not allowed with BLOCK option from scripts")
 				return r, false
 			}
@@ -167,7 +167,7 @@ func parseReading(c *command.Call) (r reading, ok bool) {
 			i++
 		case more > 0 && c.Is(i, "streams"):
 			if more%2 != 0 {
-				c.Error("ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.")
+				c.Error(unbalanced(c))
 				return r, false
 			}
 			r.first, r.streams = i+1, more/2
@@ -200,6 +200,16 @@ func parseReading(c *command.Call) (r reading, ok bool) {
 	return r, true
 }
 
+func unbalanced(c *command.Call) string {
+	name, id := "'"+c.Row.Name+"'", "$"
+	if c.Redis70 {
+		name = "XREAD"
+	} else if c.Row.Name == "xreadgroup" {
+		id = ">"
+	}
+	return "ERR Unbalanced " + name + " list of streams: for each stream key an ID or '" + id + "' must be specified."
+}
+
 func blockArg(c *command.Call, arg int) (ms int64, ok bool) {
 	ms, ok = c.IntArg(arg)
 	switch {
@@ -230,7 +240,7 @@ func (r *reading) positions(c *command.Call) (after []object.ID, ok bool) {
 		}
 		s, ok := open(c, key)
 		if !ok {
-			if r.group != nil && c.Ready != nil {
+			if r.group != nil && c.Ready != nil && c.Redis70 {
 				c.Buf = c.Buf[:c.Start]
 				c.Error(errKeyGone)
 			}
@@ -244,9 +254,12 @@ func (r *reading) positions(c *command.Call) (after []object.ID, ok bool) {
 		case c.Is(word, "$") && r.group != nil:
 			c.Error("ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.")
 			return nil, false
-		case c.Is(word, "$"):
+		case c.Is(word, "$"), c.Is(word, "+") && r.group == nil && !c.Redis70:
 			if s != nil {
 				after[i] = s.LastID()
+				if c.Is(word, "+") && s.Len() > 0 { // the last entry, too
+					after[i], _ = lastEntry(s).Previous()
+				}
 			}
 			c.Args[word] = appendID(nil, after[i])
 		case c.Is(word, ">") && r.group == nil:
@@ -268,9 +281,9 @@ const errKeyGone = "UNBLOCKED the stream key no longer exists"
 // noGroup says that there is no group, or that it went while a client waited.
 func (r *reading) noGroup(c *command.Call, key []byte, noKey bool) {
 	switch {
-	case c.Ready != nil && noKey:
+	case c.Ready != nil && c.Redis70 && noKey:
 		c.Error(errKeyGone)
-	case c.Ready != nil:
+	case c.Ready != nil && c.Redis70:
 		c.Error("NOGROUP the consumer group this client was blocked on no longer exists")
 	default:
 		c.Error("NOGROUP No such key '" + command.Shown(key) + "' or consumer group '" + command.Shown(r.group) + "' in XREADGROUP with GROUP option")

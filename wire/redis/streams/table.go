@@ -10,6 +10,8 @@ var Specs = []command.Spec{
 	{Name: "xadd", Run: add},
 	{Name: "xtrim", Run: trim},
 	{Name: "xdel", Run: remove},
+	{Name: "xdelex", Run: removeWithReferences},
+	{Name: "xackdel", Run: acknowledgeAndRemove},
 	{Name: "xsetid", Run: setID},
 	{Name: "xlen", Run: length},
 	{Name: "xrange", Run: func(c *command.Call) { replyRange(c, false) }},

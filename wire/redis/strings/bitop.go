@@ -1,6 +1,9 @@
 package strings
 
 import (
+	"bytes"
+	"slices"
+
 	"github.com/pandabeardb/panda/internal/simd"
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis/command"
@@ -8,6 +11,7 @@ import (
 
 func combineBits(c *command.Call) {
 	var op simd.Op
+	var combine func(result []byte, offset int, sources []object.String) // nil: op says it all
 	switch {
 	case c.Is(1, "and"):
 		op = simd.And
@@ -20,6 +24,14 @@ func combineBits(c *command.Call) {
 			c.Error("ERR BITOP NOT must be called with a single source key.")
 			return
 		}
+	case c.Is(1, "one"):
+		combine = combineOne
+	case c.Is(1, "diff"), c.Is(1, "diff1"), c.Is(1, "andor"):
+		if len(c.Args) < 5 {
+			c.Error("ERR BITOP " + string(bytes.ToUpper([]byte(c.Word(1)))) + " must be called with at least two source keys.")
+			return
+		}
+		combine = firstAndOthers{c.Is(1, "diff1"), c.Is(1, "diff")}.combine
 	default:
 		c.Syntax()
 		return
@@ -39,7 +51,14 @@ func combineBits(c *command.Call) {
 			c.Notify(command.ClassGeneric, "del", target)
 		}
 	} else {
-		if err := c.Space.BuildString(target, longest, func(piece []byte, at int) { combineSources(op, piece, at, sources) }); err != nil {
+		err := c.Space.BuildString(target, longest, func(piece []byte, at int) {
+			if combine == nil {
+				combineSources(op, piece, at, sources)
+			} else {
+				combine(piece, at, slices.Clone(sources)) // so that sources stays on the stack
+			}
+		})
+		if err != nil {
 			c.Fail(err)
 			return
 		}
@@ -75,5 +94,46 @@ func combineSources(op simd.Op, result []byte, offset int, sources []object.Stri
 			left = part
 		}
 		result, offset = result[n:], offset+n
+	}
+}
+
+// stepBytes is how much of the result the operations with intermediate values compute at a time.
+const stepBytes = 4 << 10
+
+// firstAndOthers is DIFF, DIFF1 or ANDOR: the AND of the first source with the OR of the others, one of them negated.
+type firstAndOthers struct{ negatesFirst, negatesOthers bool }
+
+func (x firstAndOthers) combine(result []byte, offset int, sources []object.String) {
+	var buffer [stepBytes]byte
+	for part := range slices.Chunk(result, stepBytes) {
+		first := buffer[:len(part)]
+		combineSources(simd.Or, first, offset, sources[:1])
+		combineSources(simd.Or, part, offset, sources[1:])
+		if x.negatesFirst {
+			simd.Combine(simd.Not, first, first, first)
+		}
+		if x.negatesOthers {
+			simd.Combine(simd.Not, part, part, part)
+		}
+		simd.Combine(simd.And, part, part, first)
+		offset += len(part)
+	}
+}
+
+// combineOne is ONE: the bits that are set in exactly one source.
+func combineOne(result []byte, offset int, sources []object.String) {
+	var buffers [3][stepBytes]byte
+	for seen := range slices.Chunk(result, stepBytes) {
+		next, both, twice := buffers[0][:len(seen)], buffers[1][:len(seen)], buffers[2][:len(seen)]
+		clear(seen)
+		clear(twice)
+		for i := range sources {
+			combineSources(simd.Or, next, offset, sources[i:i+1])
+			simd.Combine(simd.And, both, seen, next)
+			simd.Combine(simd.Or, twice, twice, both)
+			simd.Combine(simd.Or, seen, seen, next)
+		}
+		simd.Combine(simd.Xor, seen, seen, twice)
+		offset += len(seen)
 	}
 }

@@ -21,20 +21,34 @@ const (
 	optionPX
 	optionEXAT
 	optionPXAT
+	optionIfEqual
+	optionIfOther
+	optionIfDigest
+	optionIfOtherDigest
 
-	optionTimes = optionEX | optionPX | optionEXAT | optionPXAT
-	optionsSet  = optionNX | optionXX | optionGet | optionKeepTTL | optionTimes
+	optionTimes       = optionEX | optionPX | optionEXAT | optionPXAT
+	optionComparisons = optionIfEqual | optionIfOther | optionIfDigest | optionIfOtherDigest
+	optionConditions  = optionNX | optionXX | optionComparisons
+	optionsSet        = optionConditions | optionGet | optionKeepTTL | optionTimes
 )
 
-var optionWords = [...]string{"nx", "xx", "get", "keepttl", "persist", "ex", "px", "exat", "pxat"}
+var optionWords = [...]string{"nx", "xx", "get", "keepttl", "persist", "ex", "px", "exat", "pxat", "ifeq", "ifne", "ifdeq", "ifdne"}
+
+// optionOf returns the option that a word names, or 0.
+func optionOf(word []byte) option {
+	for bit, name := range optionWords {
+		if command.Equal(word, name) {
+			return 1 << bit
+		}
+	}
+	return 0
+}
 
 // without says what may not stand beside an option.
 func (o option) without() option {
 	switch {
-	case o == optionNX:
-		return optionXX
-	case o == optionXX:
-		return optionNX
+	case o&optionConditions != 0:
+		return optionConditions
 	case o&(optionTimes|optionKeepTTL|optionPersist) != 0:
 		return optionTimes | optionKeepTTL | optionPersist
 	}
@@ -43,29 +57,29 @@ func (o option) without() option {
 
 // options are those of a request.
 type options struct {
-	has  option
-	time []byte // of optionTimes
+	has      option
+	time     []byte // of optionTimes
+	compared []byte // of optionComparisons
 }
 
 // parseOptions reads the words from one on. false: the error has been written.
 func parseOptions(c *command.Call, from int, allowed option) (o options, ok bool) {
 	for i := from; i < len(c.Args); i++ {
-		this := option(0)
-		for bit, word := range optionWords {
-			if command.Equal(c.Args[i], word) {
-				this = 1 << bit
-			}
-		}
+		this := optionOf(c.Args[i])
 		if this&allowed == 0 || o.has&this.without()&^this != 0 {
 			c.Syntax()
 			return o, false
 		}
-		if this&optionTimes != 0 {
+		if this&(optionTimes|optionComparisons) != 0 {
 			if i++; i == len(c.Args) {
 				c.Syntax()
 				return o, false
 			}
-			o.time = c.Args[i]
+			if this&optionTimes != 0 {
+				o.time = c.Args[i]
+			} else {
+				o.compared = c.Args[i]
+			}
 		}
 		o.has |= this
 	}
@@ -126,10 +140,16 @@ func set(c *command.Call) {
 		at = object.KeepTTL
 	}
 	key := c.Args[1]
+	holds := o.has&(optionNX|optionXX) == 0 || c.Space.Exists(key) == (o.has&optionXX != 0)
+	if o.has&optionComparisons != 0 {
+		if holds, ok = compare(c, key, o.has, o.compared); !ok {
+			return
+		}
+	}
 	if o.has&optionGet != 0 && !reply(c, key) {
 		return
 	}
-	if o.has&(optionNX|optionXX) != 0 && c.Space.Exists(key) != (o.has&optionXX != 0) {
+	if !holds {
 		if o.has&optionGet == 0 {
 			c.Null()
 		}
@@ -208,14 +228,55 @@ func storeMany(c *command.Call) bool {
 		c.WrongNumber()
 		return false
 	}
-	if err := c.Space.SetStrings(c.Args[1:]); err != nil {
+	return storePairs(c, c.Args[1:], 0)
+}
+
+// storePairs stores keys and values in turn, all or none. false: the error has been written.
+func storePairs(c *command.Call, pairs [][]byte, atMS int64) bool {
+	if err := c.Space.SetStrings(pairs, atMS); err != nil {
 		c.Fail(err)
 		return false
 	}
-	for i := 1; i < len(c.Args); i += 2 {
-		c.Notify(command.ClassString, "set", c.Args[i])
+	for i := 0; i < len(pairs); i += 2 {
+		if c.Notify(command.ClassString, "set", pairs[i]); atMS > 0 {
+			c.Notify(command.ClassGeneric, "expire", pairs[i])
+		}
 	}
 	return true
+}
+
+// setManyAndExpire is MSETEX.
+func setManyAndExpire(c *command.Call) {
+	n, ok := resp.ParseInt(c.Args[1])
+	switch {
+	case !ok || n < 1 || n > math.MaxInt32:
+		c.Error("ERR invalid numkeys value")
+		return
+	case n > int64(len(c.Args)-2)/2:
+		c.Error("ERR wrong number of key-value pairs")
+		return
+	}
+	pairs := c.Args[2:][:2*n]
+	o, ok := parseOptions(c, 2+len(pairs), optionNX|optionXX|optionKeepTTL|optionTimes)
+	if !ok {
+		return
+	}
+	at, ok := o.expiresAtMS(c)
+	if !ok {
+		return
+	}
+	if o.has&optionKeepTTL != 0 {
+		at = object.KeepTTL
+	}
+	for i := 0; i < len(pairs) && o.has&optionConditions != 0; i += 2 {
+		if c.Space.Exists(pairs[i]) != (o.has&optionXX != 0) {
+			c.Int(0)
+			return
+		}
+	}
+	if storePairs(c, pairs, at) {
+		c.Int(1)
+	}
 }
 
 func appendValue(c *command.Call) {

@@ -20,6 +20,10 @@ var Specs = []command.Spec{
 	{Name: "getset", Run: getAndSet},
 	{Name: "mset", Run: setMany},
 	{Name: "msetnx", Run: setManyNew},
+	{Name: "msetex", Run: setManyAndExpire},
+	{Name: "delex", Run: deleteIf},
+	{Name: "delifeq", Run: deleteIfEqual},
+	{Name: "digest", Run: digest},
 	{Name: "append", Run: appendValue},
 	{Name: "setrange", Run: setRange},
 

@@ -47,6 +47,16 @@ func scores(c *command.Call) {
 }
 
 func rank(c *command.Call, back bool) {
+	withScore := len(c.Args) == 4 && c.Is(3, "withscore")
+	switch {
+	case len(c.Args) == 3 || withScore:
+	case len(c.Args) > 4 || c.Redis70:
+		c.WrongNumber()
+		return
+	default:
+		c.Syntax()
+		return
+	}
 	z, ok := read(c, c.Args[1])
 	if !ok {
 		return
@@ -56,11 +66,21 @@ func rank(c *command.Call, back bool) {
 			if back {
 				at = z.Len() - 1 - at
 			}
+			if !withScore {
+				c.Int(int64(at))
+				return
+			}
+			c.Array(2)
 			c.Int(int64(at))
+			replyScore(c, z, c.Args[2])
 			return
 		}
 	}
-	c.Null()
+	if withScore {
+		c.NullArray()
+	} else {
+		c.Null()
+	}
 }
 
 func scan(c *command.Call) {
@@ -80,8 +100,10 @@ func scan(c *command.Call) {
 		next = z.Scan(o.Cursor, o.Count, func(member []byte, score float64) {
 			if o.Shows(member) {
 				c.Bulk(member)
-				c.BulkDouble(score)
-				values += 2
+				if values++; !o.NamesOnly {
+					c.BulkDouble(score)
+					values++
+				}
 			}
 		})
 		return next, values

@@ -1,0 +1,24 @@
+package member
+
+// keyspaceFormat is the level of the keyspace's records that this release can apply, which each node gossips.
+// 1: hash fields that expire, and keys of more than 16,000 bytes.
+const keyspaceFormat = 1
+
+// HasOldPeers reports whether a member may be unable to apply some of this release's records. A member that is down,
+// and has not been heard since this process started, does not count: it cannot catch up until it is upgraded.
+func (n *Node) HasOldPeers() bool {
+	g, s := n.gossip.Load(), n.State()
+	if n.Self() == 0 {
+		return false
+	}
+	if g == nil {
+		return len(s.Members) > 1
+	}
+	peers := g.Peers()
+	for _, m := range s.Members {
+		if p, seen := peers[int(m.ID)]; m.ID != n.Self() && p.State.Keyspace < keyspaceFormat && (seen || !m.Down) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,68 @@
+package memlimit
+
+import (
+	"runtime/debug"
+	"sync/atomic"
+)
+
+// The runtime collects only when more is allocated, and returns free memory slowly. An idle server would therefore keep
+// the buffers of one large request for minutes.
+const (
+	// largeMin is the smallest buffer that counts, and releaseMin how much makes a release worth a collection.
+	largeMin   = 1 << 20
+	releaseMin = 16 << 20
+	// A release follows releaseAfterMS after the last large buffer, and another after releaseAgainMS, for buffers that
+	// slow clients were still using.
+	releaseAfterMS = 1000
+	releaseAgainMS = 10_000
+)
+
+var large struct {
+	bytes     atomic.Int64 // noted since the last release
+	seen      atomic.Int64 // bytes, as of changedMS
+	changedMS atomic.Int64
+	againMS   atomic.Int64 // when the second release is due; 0: none is
+}
+
+// NoteLarge records a buffer of n bytes that will soon be garbage.
+func NoteLarge(n int) {
+	if n >= largeMin {
+		large.bytes.Add(int64(n))
+	}
+}
+
+// ReleaseIfIdle returns the heap's garbage to the system, in the background, once large buffers have stopped coming.
+// Call it some times a second.
+func ReleaseIfIdle(nowMS int64) {
+	if isReleaseDue(nowMS) {
+		go debug.FreeOSMemory()
+	}
+}
+
+func isReleaseDue(nowMS int64) bool {
+	switch bytes, again := large.bytes.Load(), large.againMS.Load(); {
+	case large.seen.Swap(bytes) != bytes:
+		large.changedMS.Store(nowMS)
+	case nowMS-large.changedMS.Load() < releaseAfterMS:
+	case bytes >= releaseMin:
+		large.bytes.Add(-bytes)
+		large.againMS.Store(nowMS + releaseAgainMS)
+		return true
+	case again != 0 && nowMS >= again:
+		large.againMS.Store(0)
+		return true
+	}
+	return false
+}
+
+// trustFactor is how many times its present length a buffer may grow for bytes that are only announced.
+const trustFactor = 16
+
+// NextCapacity returns the capacity for a buffer that has have bytes and is announced to reach want. The steps end
+// exactly at want, and leave a fifteenth of it as garbage. A sender that stops has cost 16 times what it sent at most.
+func NextCapacity(have, want int) int {
+	for want > largeMin && want/trustFactor > have {
+		want /= trustFactor
+	}
+	return want
+}

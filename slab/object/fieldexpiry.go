@@ -1,0 +1,234 @@
+package object
+
+import (
+	"encoding/binary"
+
+	"github.com/pandabeardb/panda/slab"
+)
+
+// The expiry times of a hash's fields are entries of its second sequence, two for each field:
+//
+//	key                     value
+//	0, time 8, field                   in the order of expiry
+//	1, field                time 8
+//
+// Times are milliseconds since the epoch, with the highest byte first. The item has a copy of the earliest one, so a
+// hash without expired fields is read as fast as any other. Its fields stay in the item while they are few.
+const (
+	keyByTime  = 0
+	keyByField = 1
+	timeSize   = 8
+
+	timedLeafAt = slab.ObjectDue + timeSize
+)
+
+// ExpiresAtMS returns the expiry time of a field that exists; 0: it has none.
+func (h *Hash) ExpiresAtMS(field []byte) int64 {
+	if !h.isTimed() {
+		return 0
+	}
+	return (*container)(h).expiryOf(field)
+}
+
+// EarliestExpiryMS returns the earliest expiry time of all fields, expired ones included; 0: none has one.
+func (h *Hash) EarliestExpiryMS() int64 {
+	if !h.isTimed() {
+		return 0
+	}
+	return int64(binary.LittleEndian.Uint64(h.v[slab.ObjectDue:]))
+}
+
+// HasExpired reports whether there are fields for RemoveExpired.
+func (h *Hash) HasExpired() bool { return h.isTimed() && h.s.Over(h.EarliestExpiryMS()) }
+
+// MayExpireFields returns the error with which Expire would refuse any time.
+func (s *Space) MayExpireFields() error {
+	if s.store.HasOldPeers() {
+		return ErrOldPeers
+	}
+	return nil
+}
+
+// Expire gives a field that exists an expiry time; 0: none. After an error the field is as it was.
+func (h *Hash) Expire(field []byte, atMS int64) error {
+	c := (*container)(h)
+	if atMS != 0 {
+		if err := c.s.MayExpireFields(); err != nil {
+			return err
+		}
+	}
+	atMS = min(atMS, EndMaxMS)
+	if err := c.setExpiry(field, atMS); err != nil {
+		return err
+	}
+	c.noteExpiry(field, atMS)
+	return nil
+}
+
+// RemoveExpired removes up to most expired fields, and returns how many.
+func (h *Hash) RemoveExpired(most int) (removed int) {
+	c := (*container)(h)
+	for ; removed < most && h.HasExpired(); removed++ {
+		c.s.taken = append(c.s.taken[:0], c.side.key(c.side.place(0))[1+timeSize:]...)
+		c.clearExpiry(c.s.taken)
+		c.removeKey(c.s.taken)
+	}
+	c.s.shared.ExpiredFields.Add(int64(removed))
+	return removed
+}
+
+func (c *container) keyOfField(field []byte) []byte {
+	c.s.groupKey = append(append(c.s.groupKey[:0], keyByField), field...)
+	return c.s.groupKey
+}
+
+func (c *container) keyOfTime(atMS int64, field []byte) []byte {
+	c.s.groupKey = append(binary.BigEndian.AppendUint64(append(c.s.groupKey[:0], keyByTime), uint64(atMS)), field...)
+	return c.s.groupKey
+}
+
+func (c *container) expiryOf(field []byte) int64 {
+	if p, ok := c.side.seek(nil, c.keyOfField(field)); ok {
+		return int64(binary.BigEndian.Uint64(c.side.value(p)))
+	}
+	return 0
+}
+
+func (c *container) isExpired(field []byte) bool {
+	return (*Hash)(c).HasExpired() && c.s.Over(c.expiryOf(field))
+}
+
+func (c *container) countExpired() int {
+	if !(*Hash)(c).HasExpired() {
+		return 0
+	}
+	p, _ := c.side.seek(nil, c.keyOfTime(c.s.nowMS+1, nil))
+	return c.side.rank(p)
+}
+
+// storedRank converts a rank among the fields that have not expired to one among all.
+func (c *container) storedRank(rank int) int {
+	if c.liveRanks == nil || c.writes {
+		c.liveRanks = c.liveRanks[:0]
+		for e := (*Hash)(c).All(); e.Next(); {
+			c.liveRanks = append(c.liveRanks, e.rank)
+		}
+	}
+	return c.liveRanks[rank]
+}
+
+// putTimed is Put or Update in a hash with expiry times.
+func (c *container) putTimed(field, value []byte, keepsExpiry bool) (added bool, err error) {
+	atMS := c.expiryOf(field)
+	if added, err = c.putField(field, value); err != nil || atMS == 0 {
+		return added, err
+	}
+	if added = c.s.Over(atMS); added || !keepsExpiry {
+		c.clearExpiry(field)
+		atMS = 0
+	}
+	c.noteExpiry(field, atMS)
+	return added, nil
+}
+
+// setExpiry stores a field's expiry time, or removes it.
+func (c *container) setExpiry(field []byte, atMS int64) error {
+	if atMS == 0 {
+		c.clearExpiry(field)
+		return nil
+	}
+	if err := c.widenHash(); err != nil {
+		return err
+	}
+	old := c.expiryOf(field)
+	if old == atMS {
+		return nil
+	}
+	if err := c.insertSide(c.keyOfTime(atMS, field), nil); err != nil {
+		return err
+	}
+	value := binary.BigEndian.AppendUint64(c.s.score[:0], uint64(atMS))
+	if old != 0 {
+		p, _ := c.side.seek(nil, c.keyOfField(field))
+		copy(c.side.value(p), value)
+		c.removeSide(c.keyOfTime(old, field))
+	} else if err := c.insertSide(c.keyOfField(field), value); err != nil {
+		c.removeSide(c.keyOfTime(atMS, field))
+		return err
+	}
+	c.updateEarliest()
+	return nil
+}
+
+// clearExpiry removes a field's expiry time, and returns it.
+func (c *container) clearExpiry(field []byte) (atMS int64) {
+	if atMS = c.expiryOf(field); atMS != 0 {
+		c.removeSide(c.keyOfField(field))
+		c.removeSide(c.keyOfTime(atMS, field))
+		c.updateEarliest()
+	}
+	return atMS
+}
+
+func (c *container) insertSide(key, value []byte) error {
+	p, _ := c.side.seek(nil, key)
+	return c.side.insert(p, &record{key: key, value: value})
+}
+
+func (c *container) removeSide(key []byte) {
+	p, _ := c.side.seek(nil, key)
+	c.side.remove(p, 1)
+}
+
+func (c *container) updateEarliest() {
+	if c.flags &^= flagTimed; c.side.len() > 0 {
+		c.flags |= flagTimed
+		binary.LittleEndian.PutUint64(c.v[slab.ObjectDue:], binary.BigEndian.Uint64(c.side.key(c.side.place(0))[1:]))
+	}
+}
+
+// widenHash gives a hash's item the fields for a second tree and the earliest expiry time.
+func (c *container) widenHash() error {
+	size := 0
+	if !c.main.inTree {
+		size = leafHead + c.small().used()
+	}
+	if len(c.v) < timedLeafAt+size {
+		if err := c.resize(timedLeafAt + size); err != nil {
+			return err
+		}
+	}
+	if c.flags&flagWide == 0 {
+		copy(c.v[timedLeafAt:], c.v[smallAt:smallAt+size])
+		clear(c.v[smallAt:timedLeafAt])
+		c.flags |= flagWide
+		c.newID()
+	}
+	return nil
+}
+
+// syncExpiry keeps the store's count of hashes with expiry times right.
+func (c *container) syncExpiry() {
+	if c.linked && (c.v[1]^c.flags)&flagTimed != 0 {
+		c.l.SetTimed(c.it, c.flags&flagTimed != 0)
+	}
+}
+
+func (c *container) noteExpiry(field []byte, atMS int64) {
+	c.changed = true
+	if c.tells {
+		c.steps = appendExpiry(c.steps, field, atMS)
+	}
+}
+
+func appendExpiry(dst, field []byte, atMS int64) []byte {
+	return binary.AppendUvarint(appendString(append(dst, stepExpire), field), uint64(atMS))
+}
+
+// restoreExpiry applies a stepExpire. A snapshot may already lack the field, which a later step drops.
+func (c *container) restoreExpiry(field []byte, atMS int64) error {
+	if _, ok := c.main.find(field); !ok {
+		return nil
+	}
+	return c.setExpiry(field, atMS)
+}

@@ -1,0 +1,50 @@
+package slab
+
+import "sync/atomic"
+
+// A flush of Redis's databases only makes their keys absent. Operators expect the memory back soon, so for one round
+// after it the sweep works harder, and the populator then releases the free runs (release.go).
+
+// sweepWorkFlushed is the work of a tick in that round: about 10 ms, for some 300,000 keys a second and loop.
+const sweepWorkFlushed = 32 << 10
+
+// purges counts the requests for such a round.
+type purges struct {
+	asked atomic.Uint32
+	done  atomic.Uint32 // the value of asked when RemoveFlushed last ended
+}
+
+// Purge has the memory of dead items found soon, and free memory returned to the system.
+func (s *Store) Purge() { s.purges.asked.Add(1) }
+
+// beginPurge starts a fast round of the sweep if one was asked for. The current shard is visited twice, since the
+// round begins in its middle.
+func (h *Handle) beginPurge() {
+	if w, asked := &h.sweep, h.s.purges.asked.Load(); asked != w.purges {
+		w.purges, w.purgeLeft = asked, len(h.s.shards)/len(h.s.handles)+2
+	}
+}
+
+// RemoveFlushed removes all dead items at once if there was a flush since its last call, and reports whether there
+// was. Until then they count in Stats. The caller holds no lock.
+func (h *Handle) RemoveFlushed(nowMS int64) bool {
+	p, w := &h.s.purges, &h.sweep
+	asked := p.asked.Load()
+	if asked == p.done.Load() {
+		return false
+	}
+	w.nowMS, w.reclaims = nowMS, true
+	for i := range h.s.shards {
+		sh := h.lockShard(&Key{Slot: uint16(i)})
+		w.items = w.items[:0]
+		for _, t := range [...]*table{&sh.index.cur, &sh.index.old} {
+			for at := range t.n {
+				h.sweepBucket(sh, sh.index.bucket(t, at))
+			}
+		}
+		sh.mu.Unlock()
+		h.dropSwept()
+	}
+	p.done.Store(asked)
+	return true
+}

@@ -1,0 +1,113 @@
+package redis
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// clientFilter selects the clients of CLIENT KILL or CLIENT LIST, by the filters of Redis and of Valkey.
+type clientFilter struct {
+	tests     []func(*session) bool
+	sparesOwn bool // SKIPME
+}
+
+func (f *clientFilter) matches(s, own *session) bool {
+	return !(f.sparesOwn && s == own) && !slices.ContainsFunc(f.tests, func(test func(*session) bool) bool { return !test(s) })
+}
+
+// clientTexts are the filters that compare a text.
+var clientTexts = map[string]func(*session) string{
+	"addr":     (*session).address,
+	"laddr":    (*session).localAddress,
+	"type":     (*session).kind,
+	"user":     func(s *session) string { return s.shown.userText() },
+	"name":     func(s *session) string { return s.shown.nameText() },
+	"lib-name": func(s *session) string { return textOf(&s.shown.libraryName) },
+	"lib-ver":  func(s *session) string { return textOf(&s.shown.libraryVersion) },
+	"ip": func(s *session) string {
+		at, _ := netip.ParseAddrPort(s.peer.Remote) // a unix socket has none
+		return at.Addr().String()
+	},
+}
+
+// clientFlagLetters are the flags that Redis and Valkey show in CLIENT LIST.
+const clientFlagLetters = "OSMPxbtRBdcuAUreTIiEN"
+
+// parse reads the filters after the subcommand. false: the error has been written.
+func (f *clientFilter) parse(c *command.Call) bool {
+	for i := 2; i < len(c.Args); {
+		if i+1 == len(c.Args) {
+			c.Syntax()
+			return false
+		}
+		if c.Is(i, "skipme") && (c.Is(i+1, "yes") || c.Is(i+1, "no")) {
+			f.sparesOwn, i = c.Is(i+1, "yes"), i+2
+			continue
+		}
+		name, negated := strings.CutPrefix(strings.ToLower(c.Word(i)), "not-")
+		test, values := parseClientTest(c, name, i+1)
+		if test == nil {
+			return false
+		}
+		f.tests = append(f.tests, func(s *session) bool { return test(s) != negated })
+		i += 1 + values
+	}
+	return true
+}
+
+// parseClientTest reads a filter whose value is at i, and returns how many words that has. nil: the error has been written.
+func parseClientTest(c *command.Call, name string, i int) (test func(*session) bool, values int) {
+	srv, value, nowMS := of(c).worker.server, string(c.Args[i]), c.NowMS
+	n, isNumber := resp.ParseInt(c.Args[i])
+	switch kind, isKind := clientType(value); {
+	case name == "id":
+		return parseClientIDs(c, i)
+	case name == "type" && !isKind:
+		c.Error("ERR Unknown client type '" + value + "'")
+	case name == "type":
+		return func(s *session) bool { return s.kind() == kind }, 1
+	case name == "user" && srv.users.Find(value) == nil:
+		c.Error("ERR No such user '" + value + "'")
+	case clientTexts[name] != nil:
+		return func(s *session) bool { return clientTexts[name](s) == value }, 1
+	case name == "flags" && strings.Trim(value, clientFlagLetters) != "":
+		c.Error("ERR Unknown flags found in the provided filter: " + value)
+	case name == "flags":
+		return func(s *session) bool { return strings.Trim(value, s.flags()) == "" }, 1
+	case name != "db" && name != "maxage" && name != "idle":
+		c.Syntax()
+	case !isNumber:
+		c.Error("ERR " + strings.Replace(name, "db", "DB", 1) + " is not an integer or out of range")
+	case name == "db" && (n < 0 || n >= int64(srv.databases)):
+		c.Error("ERR DB number should be between 0 and " + resp.FormatCursor(uint64(srv.databases-1)))
+	case name == "db":
+		return func(s *session) bool { return int64(s.shown.db.Load()) == n }, 1
+	case n < 1:
+		c.Error("ERR " + name + " should be greater than 0")
+	case name == "maxage":
+		return func(s *session) bool { return (nowMS-s.sinceMS)/1000 >= n }, 1
+	default:
+		return func(s *session) bool { return (nowMS-s.seenMS.Load())/1000 >= n }, 1
+	}
+	return nil, 0
+}
+
+func parseClientIDs(c *command.Call, i int) (test func(*session) bool, values int) {
+	var ids []int64
+	for _, word := range c.Args[i:] {
+		id, ok := resp.ParseInt(word)
+		if !ok && ids != nil {
+			break
+		}
+		if !ok || id < 1 {
+			c.Error(map[string]string{"client|list": "ERR Invalid client ID", "client|kill": "ERR client-id should be greater than 0"}[c.Row.Name])
+			return nil, 0
+		}
+		ids = append(ids, id)
+	}
+	return func(s *session) bool { return slices.Contains(ids, s.id) }, len(ids)
+}

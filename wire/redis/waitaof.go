@@ -1,0 +1,80 @@
+package redis
+
+import (
+	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// waitForSync is WAITAOF. It has the log synced in the background, and counts the replicas that report a sync of theirs.
+func waitForSync(c *command.Call) {
+	s := of(c)
+	srv := s.worker.server
+	local, ok := c.IntArg(1)
+	if !ok {
+		return
+	}
+	replicas, replicasOK := resp.ParseInt(c.Args[2])
+	ms, msOK := resp.ParseInt(c.Args[3])
+	switch {
+	case local != 0 && local != 1:
+		c.Error("ERR value is out of range, value must between 0 and 1")
+	case !replicasOK || replicas < 0:
+		c.Error(command.ErrNotPositive)
+	case !msOK:
+		c.Error("ERR timeout is not an integer or out of range")
+	case ms < 0:
+		c.Error(command.ErrTimeoutSign)
+	case ms > never-c.NowMS:
+		c.Error(command.ErrTimeoutSize)
+	case srv.replica.Active():
+		c.Error("ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.")
+	case local == 1 && srv.env.SyncLog == nil:
+		c.Error("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
+	case local+replicas > 0 && c.HasPartialKeyspace():
+		c.Error("ERR WAITAOF would cover only one node of this cluster: use persist.fsync = always")
+	default:
+		if s.AskCopies(); local == 0 && replicas == 0 || !c.Wait(ms) {
+			srv.writeSynced(&c.Writer, false, s.question)
+		}
+	}
+}
+
+// startSync has the log synced for a client that waits in WAITAOF.
+func (srv *Server) startSync(t *waiter) {
+	if srv.env.SyncLog == nil {
+		return
+	}
+	go func() { // ends with the sync, or with the log
+		if err := srv.env.SyncLog(); err == nil {
+			t.synced.Store(true)
+			srv.endCopyWaits()
+		} else if t.claimed.CompareAndSwap(false, true) {
+			var reply resp.Writer
+			reply.Error("ERR the log cannot be synced: " + err.Error())
+			t.end(reply.Buf)
+		}
+	}()
+}
+
+// endIfSynced ends a WAITAOF that has what it waits for, and reports whether the wait is over.
+func (srv *Server) endIfSynced(t *waiter) bool {
+	local, _ := resp.ParseInt(t.args[1])
+	replicas, _ := resp.ParseInt(t.args[2])
+	if local == 1 && !t.synced.Load() || srv.replica.Copies.HaveSynced(t.question) < replicas || !t.claimed.CompareAndSwap(false, true) {
+		return t.claimed.Load()
+	}
+	var reply resp.Writer
+	srv.writeSynced(&reply, t.synced.Load(), t.question)
+	t.end(reply.Buf)
+	return true
+}
+
+func (srv *Server) writeSynced(w *resp.Writer, local bool, question uint64) {
+	w.Array(2)
+	if local {
+		w.Int(1)
+	} else {
+		w.Int(0)
+	}
+	w.Int(srv.replica.Copies.HaveSynced(question))
+}
