@@ -154,7 +154,6 @@ config set x y
 config set maxmemory
 slowlog len x
 latency reset
-command count
 command x
 lastsave x
 failover abort

@@ -65,8 +65,12 @@ func (x *Users) Show(c *command.Call) {
 	}
 	c.Map(6)
 	c.BulkString("flags")
-	c.Set(len(u.Flags()))
-	for _, f := range u.Flags() {
+	flags := u.Flags()
+	if !c.Redis70 && !u.skipCheck {
+		flags = append(flags, "sanitize-payload")
+	}
+	c.Set(len(flags))
+	for _, f := range flags {
 		c.BulkString(f)
 	}
 	c.BulkString("passwords")

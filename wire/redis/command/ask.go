@@ -101,6 +101,9 @@ func (t *Table) showKeys(c *Call, flags bool) {
 	args := c.Args[2:]
 	r := t.Find(args)
 	switch {
+	case len(args) == 1 && c.Redis70:
+		c.WrongNumber()
+		return
 	case !Names(r, args):
 		c.Error("ERR Invalid command specified")
 		return

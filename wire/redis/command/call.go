@@ -105,6 +105,8 @@ func (c *Call) Timeout(arg int) (ms int64, ok bool) {
 	switch {
 	case !ok:
 		c.Error(ErrTimeout)
+	case seconds*1000 >= math.MaxInt64 && !c.Redis70:
+		c.Error(ErrTimeoutSize)
 	case seconds < 0 || seconds*1000 >= math.MaxInt64: // which C makes the lowest number
 		c.Error(ErrTimeoutSign)
 	case c.NowMS > math.MaxInt64-int64(math.Ceil(seconds*1000)):

@@ -37,11 +37,13 @@ var Specs = []command.Spec{
 	{Name: "hsetex", Run: setAndExpire},
 }
 
-// read opens the command's hash. false: the error has been written.
+// read opens the command's hash; nil: there is none, or all its fields have expired. false: the error has been written.
 func read(c *command.Call) (h *object.Hash, ok bool) {
 	h, err := c.Space.ReadHash(c.Args[1])
 	if err != nil {
 		c.Fail(err)
+	} else if h != nil && h.HasExpired() && h.Len() == 0 {
+		h = nil
 	}
 	return h, err == nil
 }

@@ -149,7 +149,7 @@ func parseReading(c *command.Call) (r reading, ok bool) {
 		more := len(c.Args) - i - 1
 		switch {
 		case more > 0 && c.Is(i, "block"):
-			if c.Scripted && c.Redis70 {
+			if c.Scripted {
 				c.Error("ERR " + c.Row.Name + " command is not allowed with BLOCK option from scripts")
 				return r, false
 			}
