@@ -244,13 +244,12 @@ func folderContents() map[string]string {
 func TestDataThatCannotBeHeldStopsTheStart(t *testing.T) {
 	const head, tail = "REDIS0010\xfe\x00\x00\x01a\x01b", "\xff\x00\x00\x00\x00\x00\x00\x00\x00"
 	const commands = "appendonlydir/appendonly.aof.1.incr.aof"
-	long := strings.Repeat("k", 20_000)
 	for name, c := range map[string]struct{ file, text, want string }{
-		"long key":         {"dump.rdb", head + "\x00\x80\x00\x00\x4e\x20" + long + "\x01v" + tail, "20000 bytes"},
+		"array":         {"dump.rdb", head + "\x1c\x01k\x00" + tail, "this server lacks"},
 		"module value":     {"dump.rdb", head + "\x07\x01m\x81\x00\x00\x00\x00\x00\x00\x00\x00\x05\x03abc\x00" + tail, "module"},
 		"database 20":      {"dump.rdb", head + "\xfe\x14\x00\x01c\x01d" + tail, "raise databases"},
 		"unknown command":  {commands, appendOnly("SET a b", "JSON.SET doc . 1"), "JSON.SET"},
-		"long key in EXEC": {commands, appendOnly("MULTI", "SET a b", "HSET "+long+" f v", "EXEC"), "key exceeds"},
+		"option in EXEC": {commands, appendOnly("MULTI", "SET a b", "XADD x IDMPAUTO p 1-1 f v w", "EXEC"), "Invalid stream ID"},
 		"SELECT 20":        {commands, appendOnly("SELECT 20", "SET a b"), "out of range"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -279,25 +278,27 @@ func TestDataThatCannotBeHeldStopsTheStart(t *testing.T) {
 }
 
 func TestReplicaRefusesAMasterThatItCannotHold(t *testing.T) {
-	port, long := ports.Free(t), strings.Repeat("k", 20_000)
-	master := redistest.Start(t, "--port", port, "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0").Dial()
+	port := ports.Free(t)
+	master := redistest.Start(t, "--port", port, "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0", "--databases", "32").Dial()
 	n, log := startLogged(t, "")
 	r := redisClient(t, n)
 	link := func() string { return string(r.Call("info", "replication")) }
 
 	r.Call("set", "own", "data")
-	master.Call("set", long, "v")
+	master.Call("select", "20")
+	master.Call("set", "k", "v")
 	r.Call("replicaof", "127.0.0.1", port)
-	until(t, "the refusal of the dump", func() bool { return log.has("has 20000 bytes") })
+	until(t, "the refusal of the dump", func() bool { return log.has("uses database 20") })
 	wantReply(t, r, "data", "get", "own")
 
 	r.Call("replicaof", "no", "one")
-	master.Call("del", long)
+	master.Call("flushall")
+	master.Call("select", "21")
 	r.Call("replicaof", "127.0.0.1", port)
 	until(t, "a link", func() bool { return strings.Contains(link(), "master_link_status:up") })
 	until(t, "the refusal of the command", func() bool {
-		master.Call("set", long, "v")
-		return log.has("key exceeds") && strings.Contains(link(), "master_link_status:down")
+		master.Call("set", "k", "v")
+		return log.has("uses database 21") && strings.Contains(link(), "master_link_status:down")
 	})
 	r.Call("replicaof", "no", "one")
 }

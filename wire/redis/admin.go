@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"os"
 	"strconv"
 	"strings"
@@ -13,6 +14,11 @@ import (
 
 func timeNow(c *command.Call) {
 	us := sinceEpochMicros()
+	if c.Scripted && !c.Redis70 { // time stands still in a script
+		r := of(c).worker.script
+		r.timeUS = cmp.Or(r.timeUS, us)
+		us = r.timeUS
+	}
 	c.Array(2)
 	c.BulkInt(us / 1e6)
 	c.BulkInt(us % 1e6)

@@ -23,6 +23,7 @@ var scriptRows = []command.Spec{
 	{Name: "script|kill", Run: func(c *command.Call) { killScript(c, false) }},
 	{Name: "script|load", Run: scriptLoad},
 
+	{Name: "script|show", Run: scriptShow},
 	{Name: "function|delete", Run: functionDelete},
 	{Name: "function|dump", Run: functionDump},
 	{Name: "function|flush", Run: functionFlush},
@@ -141,6 +142,7 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 	}
 	r := w.script
 	r.name, r.args, r.readOnly, r.allowOOM = name, c.Args, readOnly || flags.NoWrites, flags.AllowOOM
+	r.timeUS = 0
 	r.state.Or(kind)
 	if w.machine == nil || w.machine.IsRedis70() != c.Redis70 {
 		w.machine = script.NewMachineOf(c.Redis70)
@@ -214,6 +216,14 @@ func scriptFlush(c *command.Call) {
 	if flushes(c) {
 		of(c).worker.server.scripts.Flush()
 		c.OK()
+	}
+}
+
+func scriptShow(c *command.Call) {
+	if s := of(c).worker.server.scripts.Find(c.Args[2]); s != nil {
+		c.BulkString(s.Text)
+	} else {
+		c.Error("NOSCRIPT No matching script.")
 	}
 }
 

@@ -75,6 +75,7 @@ var laterCommands = []laterCommand{
 	keyCommand("delex", "8.4.0", "string", -2, Write, shrinkKey|VariableFlags, comparisons),
 	keyCommand("digest", "8.4.0", "string", 2, ReadOnly, readsKey),
 	keyCommand("delifeq", "9.0.0", "string", 3, Write, Removes|GetsData|Deletes, value("value", "string")),
+	{Facts{Name: "script|show", Arity: 3, Flags: NoScript, Categories: CatSlow | CatScripting}, "8.0.0", "scripting", []argument{value("sha1", "string")}},
 	{Facts{Name: "msetex", Arity: -4, Flags: Write | DenyOOM | MovableKeys, Categories: CatWrite | CatString | CatSlow,
 		Keys: []KeySpec{{At: 1, Find: ByNumber, First: 1, Step: 2, Access: Overwrites | Updates}}}, "8.4.0", "string",
 		[]argument{value("numkeys", "integer"), block("data", value("key", "key"), value("value", "string")).many(),

@@ -112,6 +112,10 @@ func searchArgs(c *command.Call) (s search, ok bool) {
 				c.Error("ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list")
 				return s, false
 			}
+			if s.rank == math.MinInt64 && !c.Redis70 {
+				c.Error(command.ErrNotSymmetric)
+				return s, false
+			}
 			s.rank = max(s.rank, -math.MaxInt64)
 		case c.Is(i, "count"):
 			if s.count, ok = c.CountArg(i+1, 0, "ERR COUNT can't be negative"); !ok {

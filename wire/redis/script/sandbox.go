@@ -1,6 +1,10 @@
 package script
 
-import "github.com/pandabeardb/panda/wire/redis/lua"
+import (
+	"time"
+
+	"github.com/pandabeardb/panda/wire/redis/lua"
+)
 
 // openSandbox adds Redis's libraries to the globals, and makes everything read-only.
 func (m *Machine) openSandbox() {
@@ -14,6 +18,9 @@ func (m *Machine) openSandbox() {
 	s.SetField(g, "cmsgpack", newPackLibrary(s).Value())
 	s.SetField(g, "struct", s.NewLibrary(structExports).Value())
 	s.SetField(g, "bit", s.NewLibrary(bitExports).Value())
+	if !m.redis70 {
+		s.SetField(g, "os", s.NewLibrary([]lua.Export{{Name: "clock", Function: clock}}).Value())
+	}
 	for _, v := range g.All {
 		if library := s.Table(v); library != nil {
 			library.SetReadOnly(true)
@@ -26,6 +33,11 @@ func (m *Machine) openSandbox() {
 	m.globals = g
 	m.setArguments(lua.False, lua.False)
 }
+
+var clockStart = time.Now()
+
+// clock is os.clock, for scripts that measure themselves. It counts elapsed seconds: other loops use the processor too.
+func clock(s *lua.State) int { return s.Return(lua.Number(time.Since(clockStart).Seconds())) }
 
 // setAPI installs the server's library under Redis's name and under Valkey's.
 func (m *Machine) setAPI(globals, api *lua.Table) {
