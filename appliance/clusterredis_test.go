@@ -35,16 +35,16 @@ func TestRedisGuardsHoldAcrossNodes(t *testing.T) {
 		for _, tag := range tags {
 			own, secret := "app:"+tag, "secret"+tag
 			boss.Call("mset", secret, "SECRET", "public:"+tag, "open")
-			wantReply(t, app, "can't access", "eval", get, "1", own, secret)
-			wantReply(t, app, "can't access", "fcall", "peek", "1", own, secret)
+			wantReply(t, app, "No permissions to access a key", "eval", get, "1", own, secret)
+			wantReply(t, app, "No permissions to access a key", "fcall", "peek", "1", own, secret)
 			wantReply(t, app, "open", "eval", get, "1", own, "public:"+tag)
-			wantReply(t, app, "can't run", "eval", "return redis.call('flushall')", "1", own)
-			wantReply(t, app, "can't publish", "eval", "return redis.call('publish', 'news', 1)", "1", own)
+			wantReply(t, app, "no permissions to run", "eval", "return redis.call('flushall')", "1", own)
+			wantReply(t, app, "No permissions to access a channel", "eval", "return redis.call('publish', 'news', 1)", "1", own)
 			wantReply(t, app, ":1", "rpush", own, tag)
 			wantReply(t, app, "denied", "sort", own, "by", "nosort", "get", "secret*")
 			for _, first := range []string{"exists", "watch"} {
 				app.Pipeline([]string{first, own}, []string{"multi"}, []string{"eval", get, "1", own, secret})
-				wantReply(t, app, "can't access", "exec")
+				wantReply(t, app, "No permissions to access a key", "exec")
 			}
 			wantReply(t, boss, "SECRET", "eval", get, "1", own, secret)
 			wantReply(t, boss, ":6", "length", secret)
