@@ -245,12 +245,12 @@ func TestDataThatCannotBeHeldStopsTheStart(t *testing.T) {
 	const head, tail = "REDIS0010\xfe\x00\x00\x01a\x01b", "\xff\x00\x00\x00\x00\x00\x00\x00\x00"
 	const commands = "appendonlydir/appendonly.aof.1.incr.aof"
 	for name, c := range map[string]struct{ file, text, want string }{
-		"array":         {"dump.rdb", head + "\x1c\x01k\x00" + tail, "this server lacks"},
-		"module value":     {"dump.rdb", head + "\x07\x01m\x81\x00\x00\x00\x00\x00\x00\x00\x00\x05\x03abc\x00" + tail, "module"},
-		"database 20":      {"dump.rdb", head + "\xfe\x14\x00\x01c\x01d" + tail, "raise databases"},
-		"unknown command":  {commands, appendOnly("SET a b", "JSON.SET doc . 1"), "JSON.SET"},
-		"option in EXEC": {commands, appendOnly("MULTI", "SET a b", "XADD x IDMPAUTO p 1-1 f v w", "EXEC"), "Invalid stream ID"},
-		"SELECT 20":        {commands, appendOnly("SELECT 20", "SET a b"), "out of range"},
+		"array":           {"dump.rdb", head + "\x1c\x01k\x00" + tail, "this server lacks"},
+		"module value":    {"dump.rdb", head + "\x07\x01m\x81\x00\x00\x00\x00\x00\x00\x00\x00\x05\x03abc\x00" + tail, "module"},
+		"database 20":     {"dump.rdb", head + "\xfe\x14\x00\x01c\x01d" + tail, "raise databases"},
+		"unknown command": {commands, appendOnly("SET a b", "JSON.SET doc . 1"), "JSON.SET"},
+		"option in EXEC":  {commands, appendOnly("MULTI", "SET a b", "XADD x IDMPAUTO p 1-1 f v w", "EXEC"), "Invalid stream ID"},
+		"SELECT 20":       {commands, appendOnly("SELECT 20", "SET a b"), "out of range"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := inShortFolder(t)

@@ -17,7 +17,8 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 1' INT TERM
 
 server="${PANDA:-$here/../../bin/panda} redis-server"
-[ -z "${ORIGINAL:-}" ] || server=$peers/valkey-9.1/bin/valkey-server
+tags=-ipv6 # their CONFIG SET bind is refused, which would end the unit; valkey-skips.txt lists them
+[ -z "${ORIGINAL:-}" ] || server=$peers/valkey-9.1/bin/valkey-server tags=
 unshare -n true 2>/dev/null && seal="unshare -n" || seal="unshare -rn"
 
 # listed prints a unit's tests in valkey-skips.txt that have one of these marks.
@@ -42,7 +43,7 @@ run() {
 			sleep 0.1
 		done
 		timeout 900 ./runtest --single unit/$1 --durable --timeout ${STALL:-120} --skipfile "$work/skips" \
-			--tags "-slow -needs:repl -large-memory -repl -fuzzing" --host 127.0.0.1 --port 27070
+			--tags "-slow -needs:repl -large-memory -repl -fuzzing $tags" --host 127.0.0.1 --port 27070
 		kill -9 \$server
 	END
 	$seal sh "$work/inside.sh" 2>&1 | sed 's/\x1b\[[0-9;]*m//g' >"$work/log"

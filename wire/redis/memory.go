@@ -37,6 +37,9 @@ func (srv *Server) applyMemory() error {
 // holdLimit evicts keys until maxmemory holds, or says that it cannot.
 func (w *worker) holdLimit() {
 	srv := w.server
+	if srv.pause.active(w.SeenMS) { // the data must not change
+		return
+	}
 	limit := srv.conf.Int("maxmemory")
 	over := w.usedMemory() > limit
 	if over && !w.locked && srv.oldestScript() == nil && w.Handle.RemoveFlushed(w.SeenMS) {

@@ -212,7 +212,7 @@ func clientTrackingInfo(c *command.Call) {
 func (w *worker) noteRead(row *command.Spec, args [][]byte) {
 	t := &w.current.track
 	if row.Flags&command.ReadOnly != 0 && !row.Scripts && !t.broadcast && (!t.optIn || t.caching > 0) && (!t.optOut || t.caching == 0) {
-		if r := w.running.Load(); w.call.Scripted && r != nil {
+		if r := w.running.Load(); w.call.Scripted && w.call.Redis70 && r != nil { // the script's declared keys
 			row, args = w.server.table.Find(r.args), r.args
 		}
 		w.keys, _ = row.AppendKeys(w.keys[:0], args)

@@ -105,15 +105,16 @@ func (w *worker) serveWaiters() {
 	w.space.End()
 	for i := 0; i < len(w.space.Changes()); i++ {
 		change := w.space.Changes()[i]
-		w.serveKey(w.server.clientDB(change.DB), change.Name)
+		w.serveKey(w.server.clientDB(change.DB), change.Name, change.Type == object.TypeStream)
 	}
 	w.space.Select(w.current.db)
 }
 
-// serveKey serves those who wait for a key, in order, as long as they may find something.
-func (w *worker) serveKey(db uint16, name []byte) {
+// serveKey serves those who wait for a key, in order, as long as they may find something. If it was a stream, all
+// are asked: readers of its groups end when it is gone.
+func (w *worker) serveKey(db uint16, name []byte, wasStream bool) {
 	for _, t := range w.server.waiters.Of(db, name) {
-		if w.serve(t, name) || t.row.Name == "xreadgroup" {
+		if w.serve(t, name) || wasStream || t.row.Name == "xreadgroup" {
 			continue
 		}
 		if w.space.Select(db); !w.space.Exists(name) {
@@ -293,7 +294,7 @@ func (srv *Server) clientDB(stored uint16) uint16 {
 func (w *worker) serveDatabases(databases ...uint16) {
 	for _, k := range w.server.waiters.All() {
 		if slices.Contains(databases, k.DB) {
-			w.serveKey(k.DB, []byte(k.Name))
+			w.serveKey(k.DB, []byte(k.Name), true)
 		}
 	}
 	w.space.Select(w.current.db)

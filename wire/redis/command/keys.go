@@ -10,12 +10,14 @@ type KeyRef struct {
 
 // keysOf has the commands whose specifications do not say all, or say too much.
 var keysOf = map[string]func(*Spec, []KeyRef, [][]byte) ([]KeyRef, bool){
-	"set":      keysOfSet,
-	"delex":    keysOfDeleteIf,
-	"bitfield": keysOfBitfield,
-	"sort":     keysOfSort,
-	"sort_ro":  keysOfSortRO,
-	"migrate":  keysOfMigrate,
+	"set":               keysOfSet,
+	"delex":             keysOfDeleteIf,
+	"bitfield":          keysOfBitfield,
+	"sort":              keysOfSort,
+	"sort_ro":           keysOfSortRO,
+	"georadius":         keysOfRadius,
+	"georadiusbymember": keysOfRadius,
+	"migrate":           keysOfMigrate,
 }
 
 // AppendKeys appends the keys of a request. ok is false when its words cannot be right:
@@ -182,6 +184,27 @@ func keysOfSort(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	}
 	if store > 0 {
 		dst = append(dst, KeyRef{store, Overwrites | Updates})
+	}
+	return dst, len(args) > 1
+}
+
+// keysOfRadius: of several STOREs, or STOREDISTs, the last one counts.
+func keysOfRadius(r *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
+	dst = append(dst, KeyRef{1, r.Keys[0].Access})
+	var stores [2]int
+	for i := r.Keys[1].At; i+1 < len(args); i++ {
+		for which, word := range [...]string{"store", "storedist"} {
+			if Equal(args[i], word) {
+				i++
+				stores[which] = i
+				break
+			}
+		}
+	}
+	for _, at := range stores {
+		if at > 0 {
+			dst = append(dst, KeyRef{at, r.Keys[1].Access})
+		}
 	}
 	return dst, len(args) > 1
 }

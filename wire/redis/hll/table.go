@@ -55,7 +55,10 @@ func (r *registers) store(c *command.Call, key []byte, sparseToo bool) error {
 
 func sparseLimit(c *command.Call) int {
 	if s, ok := c.Session.(interface{ MaxSparseBytes() int }); ok {
-		return s.MaxSparseBytes()
+		if c.Redis70 {
+			return s.MaxSparseBytes()
+		}
+		return s.MaxSparseBytes() - headSize // since 7.2 the limit includes the header
 	}
 	return 3000
 }
