@@ -140,3 +140,13 @@ func TestLaterConfigurations(t *testing.T) {
 		})
 	}
 }
+
+// The last STORE is the one that is written, so ACLs must check it.
+func TestRepeatedStoreIsChecked(t *testing.T) {
+	c := newRig(t).as72().dial()
+	c.call("geoadd", "app:places", "1", "1", "here")
+	c.call("acl", "setuser", "app", "on", ">p", "~app:*", "+@all")
+	c.call("auth", "app", "p")
+	c.expect("-NOPERM No permissions to access a key", "georadius", "app:places", "1", "1", "5", "km", "store", "app:near", "store", "secret")
+	c.expect(":1", "georadiusbymember", "app:places", "here", "5", "km", "store", "secret", "store", "app:near")
+}
