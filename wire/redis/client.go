@@ -351,7 +351,7 @@ func (x *shown) userText() string {
 func clientKill(c *command.Call) {
 	s, f := of(c), clientFilter{sparesOwn: len(c.Args) > 3}
 	if len(c.Args) == 3 {
-		f.tests = append(f.tests, func(s *session) bool { return s.address() == string(c.Args[2]) })
+		f.tests = map[string]func(*session) bool{"addr": func(s *session) bool { return s.address() == string(c.Args[2]) }}
 	} else if !f.parse(c) {
 		return
 	}

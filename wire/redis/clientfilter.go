@@ -11,12 +11,18 @@ import (
 
 // clientFilter selects the clients of CLIENT KILL or CLIENT LIST, by the filters of Redis and of Valkey.
 type clientFilter struct {
-	tests     []func(*session) bool
-	sparesOwn bool // SKIPME
+	tests         map[string]func(*session) bool // by the filter's name: the last one counts, but IDs add up
+	ids, otherIDs []int64
+	sparesOwn     bool // SKIPME
 }
 
 func (f *clientFilter) matches(s, own *session) bool {
-	return !(f.sparesOwn && s == own) && !slices.ContainsFunc(f.tests, func(test func(*session) bool) bool { return !test(s) })
+	for name, test := range f.tests {
+		if test(s) == strings.HasPrefix(name, "not-") {
+			return false
+		}
+	}
+	return !f.sparesOwn || s != own
 }
 
 // clientTexts are the filters that compare a text.
@@ -39,6 +45,7 @@ const clientFlagLetters = "OSMPxbtRBdcuAUreTIiEN"
 
 // parse reads the filters after the subcommand. false: the error has been written.
 func (f *clientFilter) parse(c *command.Call) bool {
+	f.tests = map[string]func(*session) bool{}
 	for i := 2; i < len(c.Args); {
 		if i+1 == len(c.Args) {
 			c.Syntax()
@@ -48,24 +55,27 @@ func (f *clientFilter) parse(c *command.Call) bool {
 			f.sparesOwn, i = c.Is(i+1, "yes"), i+2
 			continue
 		}
-		name, negated := strings.CutPrefix(strings.ToLower(c.Word(i)), "not-")
-		test, values := parseClientTest(c, name, i+1)
+		name := strings.ToLower(c.Word(i))
+		test, values := f.parseTest(c, name, i+1)
 		if test == nil {
 			return false
 		}
-		f.tests = append(f.tests, func(s *session) bool { return test(s) != negated })
+		f.tests[name] = test
 		i += 1 + values
 	}
 	return true
 }
 
-// parseClientTest reads a filter whose value is at i, and returns how many words that has. nil: the error has been written.
-func parseClientTest(c *command.Call, name string, i int) (test func(*session) bool, values int) {
+// parseTest reads a filter whose value is at i, and returns how many words that has. nil: the error has been written.
+func (f *clientFilter) parseTest(c *command.Call, filter string, i int) (test func(*session) bool, values int) {
+	name := strings.TrimPrefix(filter, "not-")
 	srv, value, nowMS := of(c).worker.server, string(c.Args[i]), c.NowMS
 	n, isNumber := resp.ParseInt(c.Args[i])
 	switch kind, isKind := clientType(value); {
-	case name == "id":
-		return parseClientIDs(c, i)
+	case filter == "id":
+		return parseClientIDs(c, i, &f.ids)
+	case filter == "not-id":
+		return parseClientIDs(c, i, &f.otherIDs)
 	case name == "type" && !isKind:
 		c.Error("ERR Unknown client type '" + value + "'")
 	case name == "type":
@@ -96,18 +106,17 @@ func parseClientTest(c *command.Call, name string, i int) (test func(*session) b
 	return nil, 0
 }
 
-func parseClientIDs(c *command.Call, i int) (test func(*session) bool, values int) {
-	var ids []int64
+func parseClientIDs(c *command.Call, i int, ids *[]int64) (test func(*session) bool, values int) {
 	for _, word := range c.Args[i:] {
 		id, ok := resp.ParseInt(word)
-		if !ok && ids != nil {
+		if !ok && values > 0 {
 			break
 		}
 		if !ok || id < 1 {
 			c.Error(map[string]string{"client|list": "ERR Invalid client ID", "client|kill": "ERR client-id should be greater than 0"}[c.Row.Name])
 			return nil, 0
 		}
-		ids = append(ids, id)
+		*ids, values = append(*ids, id), values+1
 	}
-	return func(s *session) bool { return slices.Contains(ids, s.id) }, len(ids)
+	return func(s *session) bool { return slices.Contains(*ids, s.id) }, values
 }

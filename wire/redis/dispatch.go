@@ -32,6 +32,9 @@ func (s *session) do(args [][]byte) {
 	}
 	if srv := w.server; srv.knobs.strict.Load() {
 		w.holdLimit()
+		mark := len(w.call.Buf)
+		s.sendDeferred() // of evicted keys, before the reply
+		s.keepPushed(mark)
 	}
 	if !s.mayAll() || row.Flags&command.DenyOOM != 0 && !w.Handle.RoomFor(args) {
 		if text := s.mayNot(row, args); text != "" {

@@ -61,7 +61,12 @@ func (m *Machine) errorTable(text string) lua.Value {
 }
 
 // raise raises an error reply. It does not return.
-func (m *Machine) raise(text string) { m.s.Raise(m.errorTable(text)) }
+func (m *Machine) raise(text string) {
+	if m.viaServer {
+		text = strings.Replace(text, " redis.", " server.", 1)
+	}
+	m.s.Raise(m.errorTable(text))
+}
 
 // commandSteps is what a command counts for between two polls.
 const commandSteps = 16

@@ -39,12 +39,13 @@ type Machine struct {
 	redis70   bool
 
 	// Of the script that is running.
-	host   Host
-	call   *command.Call
-	words  words
-	resp3  bool   // see redis.setresp
-	source string // where an uncaught error was raised
-	line   int
+	host      Host
+	call      *command.Call
+	words     words
+	viaServer bool   // a function of the table "server" is running
+	resp3     bool   // see redis.setresp
+	source    string // where an uncaught error was raised
+	line      int
 }
 
 // name is the index of a string that the Machine keeps ready.

@@ -13,7 +13,7 @@ func (m *Machine) openSandbox() {
 	s.SetField(g, "getfenv", lua.Nil) // with these a script could change the globals of another
 	s.SetField(g, "setfenv", lua.Nil)
 	s.SetField(g, "pcall", s.NewFunction(m.pcall))
-	m.setAPI(g, m.newAPI(m.scriptExports()))
+	m.setAPI(g, m.scriptExports())
 	s.SetField(g, "cjson", m.json.newLibrary(s).Value())
 	s.SetField(g, "cmsgpack", newPackLibrary(s).Value())
 	s.SetField(g, "struct", s.NewLibrary(structExports).Value())
@@ -40,9 +40,26 @@ var clockStart = time.Now()
 func clock(s *lua.State) int { return s.Return(lua.Number(time.Since(clockStart).Seconds())) }
 
 // setAPI installs the server's library under Redis's name and under Valkey's.
-func (m *Machine) setAPI(globals, api *lua.Table) {
-	m.s.SetField(globals, "redis", api.Value())
-	m.s.SetField(globals, "server", api.Value())
+func (m *Machine) setAPI(globals *lua.Table, exports []lua.Export) (redis, server *lua.Table) {
+	redis = m.newAPI(exports)
+	for i, e := range exports {
+		if e.Name != "call" && e.Name != "pcall" {
+			exports[i].Function = m.namedServer(e.Function)
+		}
+	}
+	server = m.newAPI(exports)
+	m.s.SetField(globals, "redis", redis.Value())
+	m.s.SetField(globals, "server", server.Value())
+	return redis, server
+}
+
+// namedServer makes a function's errors name it as the script has called it: server.log, not redis.log.
+func (m *Machine) namedServer(f func(*lua.State) int) func(*lua.State) int {
+	return func(s *lua.State) int {
+		m.viaServer = true
+		defer func() { m.viaServer = false }()
+		return f(s)
+	}
 }
 
 func (m *Machine) refuseUnknownGlobal(s *lua.State) int {
@@ -53,10 +70,9 @@ func (m *Machine) refuseUnknownGlobal(s *lua.State) int {
 // newLoadingGlobals returns the globals of a library whose text is about to run: nothing but the functions to
 // register and to log.
 func (m *Machine) newLoadingGlobals() *lua.Table {
-	api := m.newAPI([]lua.Export{{Name: "register_function", Function: m.registerFunction}, {Name: "log", Function: m.log}})
 	g := m.s.NewTable(0, 2)
-	m.setAPI(g, api)
-	for _, t := range []*lua.Table{g, api} {
+	redis, server := m.setAPI(g, []lua.Export{{Name: "register_function", Function: m.registerFunction}, {Name: "log", Function: m.log}})
+	for _, t := range []*lua.Table{g, redis, server} {
 		t.SetMetatable(m.globals.Metatable())
 		t.SetReadOnly(true)
 	}
