@@ -85,6 +85,7 @@ type Column struct {
 	Values     [][]byte // the members of an ENUM or SET, in the column's character set
 	IntervalNo int      // position of Values among the .frm file's value lists, from 1
 	Comment    []byte
+	Hidden     bool // only a query that names the column sees it; no .frm file stores this
 
 	Offset  int // in the server's row
 	Pack    int // bytes in the server's row
@@ -148,6 +149,43 @@ func (c *Column) ValueBytes() int {
 		return c.Length
 	}
 	return 0
+}
+
+// FractionMax is the most digits that the seconds of a time have after the decimal point.
+const FractionMax = 6
+
+// Fraction returns the number of fractional digits of DATETIME(n), TIMESTAMP(n) and TIME(n), and 0 for other types.
+func (c *Column) Fraction() int {
+	switch c.Type {
+	case TypeTimestamp2, TypeDateTime2:
+		return min(max(c.Length-len("0000-00-00 00:00:00."), 0), FractionMax)
+	case TypeTime2:
+		return min(max(c.Length-len("-000:00:00."), 0), FractionMax)
+	}
+	return 0
+}
+
+// SetFraction gives a DATETIME, TIMESTAMP or TIME column so many fractional digits, which must be at least one.
+func (c *Column) SetFraction(digits int) {
+	c.Length = len("0000-00-00 00:00:00.") + digits
+	switch c.Type.WholeSeconds() {
+	case TypeTimestamp:
+		c.Type = TypeTimestamp2
+	case TypeDateTime:
+		c.Type = TypeDateTime2
+	case TypeTime:
+		c.Type, c.Length = TypeTime2, len("-000:00:00.")+digits
+	}
+}
+
+// DefaultsToNow reports whether the column has DEFAULT CURRENT_TIMESTAMP.
+func (c *Column) DefaultsToNow() bool {
+	return c.Check == CheckTimestampInsert || c.Check == CheckTimestampAlways
+}
+
+// UpdatesToNow reports whether the column has ON UPDATE CURRENT_TIMESTAMP.
+func (c *Column) UpdatesToNow() bool {
+	return c.Check == CheckTimestampUpdate || c.Check == CheckTimestampAlways
 }
 
 // fractionBytes derives the size of the fractional seconds from the display width.

@@ -85,7 +85,7 @@ func (c *Column) appendFractional(dst, value []byte) []byte {
 	}
 	digits := 2 * fraction
 	dst = appendDigits(append(dst, '.'), int(n&(1<<(8*fraction)-1)), digits)
-	if c.Length%2 == 0 != (c.Type == TypeTime2) { // an odd number of digits is displayed
+	if c.Fraction()%2 == 1 { // each byte holds two digits
 		dst = dst[:len(dst)-1]
 	}
 	return dst

@@ -24,6 +24,7 @@ const (
 	TypeTimestamp2 Type = 17 // with fractional seconds, since 5.6, like the next two
 	TypeDateTime2  Type = 18
 	TypeTime2      Type = 19
+	TypeJSON       Type = 245 // since 5.7; stored like LONGBLOB, in the format of disk/jsondoc
 	TypeDecimal    Type = 246
 	TypeEnum       Type = 247
 	TypeSet        Type = 248
@@ -45,10 +46,10 @@ func (t Type) IsInteger() bool {
 	return false
 }
 
-// IsBlob reports whether values may be stored outside their row: TEXT, BLOB and GEOMETRY.
+// IsBlob reports whether values may be stored outside their row: TEXT, BLOB, GEOMETRY and JSON.
 func (t Type) IsBlob() bool {
 	switch t {
-	case TypeTinyBlob, TypeMediumBlob, TypeLongBlob, TypeBlob, TypeGeometry:
+	case TypeTinyBlob, TypeMediumBlob, TypeLongBlob, TypeBlob, TypeGeometry, TypeJSON:
 		return true
 	}
 	return false
@@ -58,6 +59,25 @@ func (t Type) IsBlob() bool {
 func (t Type) IsString() bool {
 	return t == TypeVarChar || t == TypeVarString || t == TypeString || t.IsBlob()
 }
+
+// IsFractional reports whether the type is one of MySQL 5.6's, which can hold fractional seconds.
+func (t Type) IsFractional() bool { return t >= TypeTimestamp2 && t <= TypeTime2 }
+
+// WholeSeconds returns MySQL 5.5's counterpart of a fractional type, and any other type unchanged.
+func (t Type) WholeSeconds() Type {
+	switch t {
+	case TypeTimestamp2:
+		return TypeTimestamp
+	case TypeDateTime2:
+		return TypeDateTime
+	case TypeTime2:
+		return TypeTime
+	}
+	return t
+}
+
+// IsTimestamp reports whether the type is TIMESTAMP, with or without fractional seconds.
+func (t Type) IsTimestamp() bool { return t == TypeTimestamp || t == TypeTimestamp2 }
 
 // Flags are a column's attributes in the .frm file.
 type Flags uint16
@@ -71,6 +91,7 @@ const (
 	FlagBlob      Flags = 0x400
 	FlagGeometry  Flags = 0x800
 	FlagBitAsChar Flags = 0x1000 // a BIT column's leftover bits are stored in the value, not with the NULL bits
+	FlagJSON      Flags = 0x1000
 	FlagNoDefault Flags = 0x4000
 	FlagNullable  Flags = 0x8000
 

@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/sqlshell"
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 )
 
 // A tableFormat writes one table. It appends to dst, and keeps no state between rows but
@@ -53,6 +54,8 @@ func kindOf(c *disk.Column) valueKind {
 	switch {
 	case c.Type.IsInteger() || c.Type == disk.TypeFloat || c.Type == disk.TypeDouble || c.Type == disk.TypeDecimal || c.Type == disk.TypeOldDecimal:
 		return kindNumber
+	case c.Type == disk.TypeJSON:
+		return kindText
 	case c.Type == disk.TypeBit || c.Type.IsString() && !c.IsText():
 		return kindBytes
 	case c.IsText():
@@ -66,6 +69,11 @@ func (w *columnWriter) value(value []byte, form disk.Form) []byte {
 	if w.column.Type == disk.TypeFloat && w.column.Decimals() > 30 { // all digits, not the server's six
 		w.raw = strconv.AppendFloat(w.raw[:0], float64(math.Float32frombits(uint32(disk.FormRow.Uint(value)))), 'g', -1, 32)
 		return w.raw
+	}
+	if w.column.Type == disk.TypeJSON {
+		doc, err := jsondoc.Open(value)
+		w.text, w.exact = doc.AppendText(w.text[:0]), err == nil
+		return w.text
 	}
 	w.raw = w.column.AppendText(w.raw[:0], value, form)
 	if w.kind != kindText {

@@ -56,7 +56,7 @@ func (e *Engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
 		return mysql.Greeting{}, errno.New(errno.ConCountError)
 	}
 	return mysql.Greeting{
-		ID: e.NextID(), Version: sql.Version, Collation: uint16(v.Number("character_set_server")),
+		ID: e.NextID(), Version: v.Version(), Collation: uint16(v.Number("character_set_server")),
 		Timeout: seconds(v.Number("connect_timeout")), Secure: v.Number("secure_auth") != 0,
 	}, nil
 }

@@ -83,9 +83,9 @@ var setters = map[string]func(c *Config, value string) error{
 		}
 		return c.variable("tmpdir", first)
 	},
-	"transaction_isolation": func(c *Config, v string) error { return c.variable("tx_isolation", v) },
-	"user":                  func(c *Config, v string) error { c.User = v; return nil },
-	"version":               func(c *Config, _ string) error { c.Version = true; return nil },
+
+	"user":    func(c *Config, v string) error { c.User = v; return nil },
+	"version": func(c *Config, _ string) error { c.Version = true; return nil },
 }
 
 func (c *Config) bind(address string) error {

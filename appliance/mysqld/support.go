@@ -9,7 +9,7 @@ import (
 var Support = variables.Support.Join(support.Lists{
 	Working: []support.Group{
 		{Note: "startup options without a variable", Names: `ansi bind_address character_set_client_handshake console core_file default_time_zone help
-			log_slow_admin_statements safe_user_create skip_grant_tables skip_host_cache ssl sysdate_is_now table_cache transaction_isolation user`},
+			log_slow_admin_statements safe_user_create skip_grant_tables skip_host_cache ssl sysdate_is_now table_cache user`},
 		{Note: "the binary log and its slaves", Names: `binlog_do_db binlog_ignore_db binlog_row_event_max_size log_bin_index show_slave_auth_info`},
 		{Note: "accepts the two plugins of semi-synchronous replication, which are built in, and refuses others", Names: `plugin_load`},
 		{Note: "replication as a slave", Names: `master_info_file master_retry_count replicate_do_db replicate_do_table replicate_ignore_db
@@ -31,7 +31,6 @@ var Support = variables.Support.Join(support.Lists{
 		{Note: "InnoDB, its tables in information_schema and partitioning cannot be switched off", Names: `innodb=ON|FORCE partition=ON|FORCE
 			innodb_cmp=ON|FORCE innodb_cmp_reset=ON|FORCE innodb_cmpmem=ON|FORCE innodb_cmpmem_reset=ON|FORCE innodb_lock_waits=ON|FORCE
 			innodb_locks=ON|FORCE innodb_trx=ON|FORCE`},
-		{Note: "a key column holds at most 767 bytes", Names: `innodb_large_prefix=OFF`},
 		{Note: "this log, or this form of it, is not written", Names: `innodb_print_all_deadlocks=OFF innodb_status_file=OFF log_isam log_short_format=OFF
 			log_slow_slave_statements=OFF`},
 		{Note: "loadable functions cannot be loaded", Names: `allow_suspicious_udfs=OFF`},

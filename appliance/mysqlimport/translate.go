@@ -10,12 +10,10 @@ var (
 	// storageOptions say how a newer InnoDB stores a table, and change no result.
 	storageOptions = regexp.MustCompile(` STATS_(PERSISTENT|AUTO_RECALC|SAMPLE_PAGES)=\w+| /\*!50100 TABLESPACE \S+ \*/| COMPRESSION='\.*'| PAGE_CHECKSUM=\d`)
 	// A TIMESTAMP without a default would get the current time in MySQL 5.5.
-	bareTimestamp = regexp.MustCompile("(?m)^  `\\.*` timestamp NOT NULL(,?$| COMMENT| ON UPDATE)")
+	bareTimestamp = regexp.MustCompile("(?m)^  `\\.*` timestamp(\\(\\d\\))? NOT NULL(,?$| COMMENT| ON UPDATE)")
 	// MySQL 5.5 would parse and ignore these two.
 	checkConstraint = regexp.MustCompile(` CHECK \(`)
 	newerComment    = regexp.MustCompile(`/\*M?!(\d{6}|5[6-9]\d{3}|[6-9]\d{4}) [^*]*\*/`)
-
-	fractionalSeconds = regexp.MustCompile(`^(datetime|timestamp|time)\([1-9]\)`)
 )
 
 func oldCharsetName(name string) string { return strings.Replace(name, "utf8mb3", "utf8", 1) }
@@ -27,8 +25,6 @@ func (t *table) translate() (reasons []string) {
 		switch {
 		case c.sqlType == "json" || c.sqlType == "uuid" || strings.HasPrefix(c.sqlType, "inet"):
 			reasons = append(reasons, "column "+c.name+" has the type "+strings.ToUpper(c.sqlType))
-		case fractionalSeconds.MatchString(c.sqlType):
-			reasons = append(reasons, "column "+c.name+" has fractional seconds: "+strings.ToUpper(c.sqlType))
 		case strings.Contains(c.extra, "generated"):
 			reasons = append(reasons, "column "+c.name+" is generated")
 		case strings.Contains(c.extra, "invisible"):
@@ -43,7 +39,7 @@ func (t *table) translate() (reasons []string) {
 	if at := newerComment.FindStringIndex(masked); at != nil {
 		reasons = append(reasons, "it uses a feature of a later version: "+t.create[at[0]:at[1]])
 	}
-	const notNull = " timestamp NOT NULL"
+	const notNull = " NOT NULL"
 	t.create = editUnquoted(t.create, bareTimestamp, func(match string) string {
 		at := strings.LastIndex(match, notNull) + len(notNull)
 		return match[:at] + " DEFAULT '0000-00-00 00:00:00'" + match[at:]

@@ -19,7 +19,7 @@ func TestTranslate(t *testing.T) {
 		{create: ",\n  `b` blob /*M!100301 COMPRESSED*/\n)", reasons: []string{"it uses a feature of a later version: /*M!100301 COMPRESSED*/"}},
 		{
 			columns: []column{{name: "j", sqlType: "json"}, {name: "d", sqlType: "datetime(6)"}, {name: "g", sqlType: "int(11)", extra: "virtual generated"}},
-			reasons: []string{"column j has the type JSON", "column d has fractional seconds: DATETIME(6)", "column g is generated"},
+			reasons: []string{"column j has the type JSON", "column g is generated"},
 		},
 	} {
 		table := &table{create: head + c.create, columns: c.columns}

@@ -1,6 +1,9 @@
 package binlog
 
-import "encoding/binary"
+import (
+	"bytes"
+	"encoding/binary"
+)
 
 // Bits of Query.Flags2.
 const (
@@ -24,7 +27,12 @@ const (
 	statusUpdatedTables
 	statusMasterSize
 	statusInvoker
+	statusUpdatedSchemas // since 5.6, like the next one
+	statusMicroseconds
 )
+
+// schemasUnlisted is the count of statusUpdatedSchemas that has no names after it.
+const schemasUnlisted = 254
 
 // A Query is a statement with the session state that it depends on.
 type Query struct {
@@ -43,6 +51,7 @@ type Query struct {
 	SchemaCollation                                     uint16 // 0: that of Schema
 	UpdatedTables                                       uint64 // the tables that a multi-table UPDATE changes, by position
 	InvokerUser, InvokerHost                            string // CURRENT_USER(), if the statement refers to it
+	Microseconds                                        uint32 // of its start time, if it can use fractional seconds
 }
 
 // IsBegin reports whether the statement begins a group of events.
@@ -116,6 +125,9 @@ func (q *Query) appendStatus(dst []byte) []byte {
 	if q.InvokerUser != "" || q.InvokerHost != "" {
 		dst = appendShortString(appendShortString(append(dst, statusInvoker), q.InvokerUser), q.InvokerHost)
 	}
+	if q.Microseconds != 0 {
+		dst = appendUint(append(dst, statusMicroseconds), uint64(q.Microseconds), 3)
+	}
 	return dst
 }
 
@@ -176,6 +188,12 @@ func (q *Query) parseStatus(d *decoder) {
 			d.uint32()
 		case statusInvoker:
 			q.InvokerUser, q.InvokerHost = string(d.prefixed(1)), string(d.prefixed(1))
+		case statusUpdatedSchemas:
+			for n := d.uint8(); n > 0 && n != schemasUnlisted; n-- {
+				d.bytes(bytes.IndexByte(d.rest, 0) + 1)
+			}
+		case statusMicroseconds:
+			q.Microseconds = uint32(d.uint(3) % 1e6)
 		default:
 			return
 		}

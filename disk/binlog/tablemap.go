@@ -11,8 +11,6 @@ const (
 	tableMapBitsExact = 1    // TM_BIT_LEN_EXACT_F
 	columnsMax        = 4096 // of a table
 
-	// TypeJSON is the JSON type of MySQL 5.7, which no table of 5.5 has.
-	TypeJSON disk.Type = 245
 )
 
 // A TableMap gives a table the number by which the row events of one statement refer to it.
@@ -47,12 +45,10 @@ func TypeOf(c *disk.Column) ColumnType {
 		t.Length, t.Scale = c.Precision()
 	case disk.TypeTinyBlob, disk.TypeBlob, disk.TypeMediumBlob, disk.TypeLongBlob:
 		t.Type, t.Length = disk.TypeBlob, c.Pack-blobPointerSize
-	case disk.TypeGeometry:
+	case disk.TypeGeometry, disk.TypeJSON:
 		t.Length = c.Pack - blobPointerSize
-	case disk.TypeTimestamp2, disk.TypeDateTime2:
-		t.Scale = max(c.Length-len("0000-00-00 00:00:00."), 0)
-	case disk.TypeTime2:
-		t.Scale = max(c.Length-len("-000:00:00."), 0)
+	case disk.TypeTimestamp2, disk.TypeDateTime2, disk.TypeTime2:
+		t.Scale = c.Fraction()
 	}
 	return t
 }
@@ -81,7 +77,7 @@ func (t ColumnType) prefixSize() int {
 			return 2
 		}
 		return 1
-	case disk.TypeBlob, disk.TypeGeometry, TypeJSON:
+	case disk.TypeBlob, disk.TypeGeometry, disk.TypeJSON:
 		return t.Length
 	}
 	return 0
@@ -117,7 +113,7 @@ func (t ColumnType) appendMetadata(dst []byte) []byte {
 		return append(dst, byte(t.Length%8), byte(t.Length/8))
 	case disk.TypeDecimal:
 		return append(dst, byte(t.Length), byte(t.Scale))
-	case disk.TypeFloat, disk.TypeDouble, disk.TypeBlob, disk.TypeGeometry:
+	case disk.TypeFloat, disk.TypeDouble, disk.TypeBlob, disk.TypeGeometry, disk.TypeJSON:
 		return append(dst, byte(t.Length))
 	case disk.TypeTimestamp2, disk.TypeDateTime2, disk.TypeTime2:
 		return append(dst, byte(t.Scale))
@@ -143,7 +139,7 @@ func parseColumnType(code byte, d *decoder) ColumnType {
 		valid = t.Length >= max(t.Scale, 1) && t.Length <= 65 && t.Scale <= 30
 	case disk.TypeFloat, disk.TypeDouble:
 		t.Length = int(d.uint8())
-	case disk.TypeBlob, disk.TypeGeometry, TypeJSON:
+	case disk.TypeBlob, disk.TypeGeometry, disk.TypeJSON:
 		t.Length = int(d.uint8())
 		valid = t.Length >= 1 && t.Length <= 4
 	case disk.TypeTimestamp2, disk.TypeDateTime2, disk.TypeTime2:
@@ -233,5 +229,5 @@ var columnTypeNames = map[disk.Type]string{
 	disk.TypeTimestamp: "timestamp", disk.TypeDate: "date", disk.TypeTime: "time", disk.TypeDateTime: "datetime", disk.TypeYear: "year",
 	disk.TypeTimestamp2: "timestamp", disk.TypeDateTime2: "datetime", disk.TypeTime2: "time", disk.TypeBit: "bit",
 	disk.TypeString: "char", disk.TypeVarChar: "varchar", disk.TypeEnum: "enum", disk.TypeSet: "set", disk.TypeBlob: "blob",
-	disk.TypeGeometry: "geometry", TypeJSON: "json",
+	disk.TypeGeometry: "geometry", disk.TypeJSON: "json",
 }

@@ -13,7 +13,20 @@ type Info struct {
 // Binary is the collation of what is no text.
 const Binary = 63
 
-// Lookup returns a collation of MySQL 5.5 by its number; unknown ones count as
+// UTF8MB4Binary is utf8mb4_bin, the collation of JSON's text.
+const UTF8MB4Binary = 46
+
+// Unicode520 is utf8mb4_unicode_520_ci of MySQL 5.6, the only collation here that MySQL 5.5 lacks.
+const Unicode520 = 246
+
+// substitutes maps collations of MySQL 8 and MariaDB, which their dumps name, to the nearest that MySQL 5.7 has.
+var substitutes = map[string]uint16{
+	"utf8mb4_0900_ai_ci": Unicode520, "utf8mb4_uca1400_ai_ci": Unicode520,
+	"utf8mb4_0900_as_cs": UTF8MB4Binary, "utf8mb4_uca1400_as_cs": UTF8MB4Binary, "utf8mb4_0900_bin": UTF8MB4Binary,
+	"utf8_uca1400_ai_ci": utf8Unicode,
+}
+
+// Lookup returns a collation by its number; unknown ones count as
 // binary, and ok is false.
 func Lookup(id uint16) (info *Info, ok bool) {
 	if int(id) < len(table) && table[id].Name != "" {
@@ -30,7 +43,7 @@ func ByName(name string) uint16 {
 			return uint16(i)
 		}
 	}
-	return 0
+	return substitutes[strings.ToLower(name)]
 }
 
 // resolveAlias replaces utf8mb3 by utf8 in the name of a character set or collation.

@@ -197,4 +197,5 @@ var table = [...]Info{
 	241: {ID: 241, Name: "utf8mb4_esperanto_ci", Charset: "utf8mb4", CharMin: 1, CharMax: 4},
 	242: {ID: 242, Name: "utf8mb4_hungarian_ci", Charset: "utf8mb4", CharMin: 1, CharMax: 4},
 	243: {ID: 243, Name: "utf8mb4_sinhala_ci", Charset: "utf8mb4", CharMin: 1, CharMax: 4},
+	246: {ID: 246, Name: "utf8mb4_unicode_520_ci", Charset: "utf8mb4", CharMin: 1, CharMax: 4},
 }

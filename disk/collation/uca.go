@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"unicode/utf8"
 
 	"vitess.io/vitess/go/mysql/collations/colldata"
@@ -17,7 +18,8 @@ type uca struct {
 	space   uint16
 	starts  [0x10001]uint32 // where a character's weights begin
 	weights []uint16
-	beyond  []uint16 // of characters above U+FFFF
+	beyond  []uint16                     // of characters above U+FFFF
+	planes  []atomic.Pointer[weightPage] // instead of beyond, if those characters differ
 	graves  map[rune]uint16
 	buffers sync.Pool
 }
@@ -53,6 +55,9 @@ func newUCA(id uint16, known colldata.Collation, decode decoder) Compare {
 	u.space = u.weights[u.starts[' ']]
 	if text, ok := encode(0x10000); ok {
 		u.beyond = appendWeights(nil, known.WeightString(nil, text, 0))
+	}
+	if id == Unicode520 {
+		u.planes = make([]atomic.Pointer[weightPage], utf8.MaxRune/len(weightPage{})+1)
 	}
 	if parts := contracted(known, encode); len(parts) > 0 {
 		u.graves = gravesOf(parts)
@@ -117,7 +122,7 @@ func (w *weighing) next(u *uca) uint16 {
 		if r < 0x10000 {
 			w.weights = u.weights[u.starts[r]:u.starts[r+1]]
 		} else {
-			w.weights = u.beyond
+			w.weights = u.weightsBeyond(r)
 		}
 	}
 	first := w.weights[0]
@@ -201,4 +206,24 @@ func (u *uca) weigh(dst []uint16, text []byte, p *weightPair) []uint16 {
 		at += n
 		start = at
 	}
+}
+
+// A weightPage holds the weights of consecutive characters.
+type weightPage [256][]uint16
+
+// weightsBeyond returns the weights of a character above U+FFFF. They are computed on first use, a page at a time.
+func (u *uca) weightsBeyond(r rune) []uint16 {
+	at := int(r) / len(weightPage{})
+	if at >= len(u.planes) {
+		return u.beyond
+	}
+	page := u.planes[at].Load()
+	if page == nil {
+		page = new(weightPage)
+		for i := range page {
+			page[i] = appendWeights(nil, u.known.WeightString(nil, utf8.AppendRune(nil, rune(at*len(page)+i)), 0))
+		}
+		u.planes[at].Store(page)
+	}
+	return page[int(r)%len(page)]
 }

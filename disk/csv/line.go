@@ -39,7 +39,7 @@ func appendLine(dst []byte, t *disk.Table, row [][]byte) []byte {
 }
 
 func appendText(dst []byte, c *disk.Column, value []byte) []byte {
-	if c.Type == disk.TypeTimestamp {
+	if c.Type.IsTimestamp() || c.Type == disk.TypeJSON {
 		v := values.FromColumn(c, disk.FormRow, value, time.Local)
 		return v.Text(dst)
 	}

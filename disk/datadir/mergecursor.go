@@ -75,7 +75,7 @@ func keyPartComparer(c *disk.Column, p *disk.KeyPart, form disk.Form) func(a, b 
 		}
 		charset := collation.CharsetOf(id)
 		return func(a, b []byte) int { return compare(charset.Prefix(a, p.Length), charset.Prefix(b, p.Length)) }
-	case form == disk.FormIndex || c.Type == disk.TypeDecimal || c.Type == disk.TypeBit:
+	case form == disk.FormIndex || c.Type == disk.TypeDecimal || c.Type == disk.TypeBit || c.Type.IsFractional():
 		return bytes.Compare
 	case c.Type == disk.TypeTime || c.Type.IsInteger() && !c.Unsigned():
 		return func(a, b []byte) int { return cmp.Compare(form.Int(a), form.Int(b)) }

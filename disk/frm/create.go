@@ -2,7 +2,6 @@ package frm
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/hex"
 	"regexp"
 	"slices"
@@ -21,10 +20,13 @@ func AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
 	dst = append(Identifier(append(dst, "CREATE TABLE "...), t.Name), " (\n"...)
 	timestamp := timestampColumn(t)
 	for i := range t.Columns {
+		if t.Columns[i].Hidden {
+			continue
+		}
 		if i > 0 {
 			dst = append(dst, ",\n"...)
 		}
-		dst = appendColumn(append(dst, "  "...), t, i, i == timestamp)
+		dst = appendColumn(append(dst, "  "...), t, i, i == timestamp || t.Columns[i].DefaultsToNow() || t.Columns[i].UpdatesToNow())
 	}
 	for i := range t.Indexes {
 		block := int(t.Indexes[i].KeyBlockSize)
@@ -102,12 +104,12 @@ func appendColumn(dst []byte, t *disk.Table, i int, timestamp bool) []byte {
 	switch {
 	case !c.Nullable():
 		dst = append(dst, " NOT NULL"...)
-	case c.Type == disk.TypeTimestamp:
+	case c.Type.IsTimestamp():
 		dst = append(dst, " NULL"...)
 	}
 	dst = appendDefault(dst, t, c, timestamp)
 	if timestamp && c.Check != disk.CheckTimestampInsert {
-		dst = append(dst, " ON UPDATE CURRENT_TIMESTAMP"...)
+		dst = AppendNow(append(dst, " ON UPDATE "...), c)
 	}
 	if c.Check == disk.CheckAutoIncrement {
 		dst = append(dst, " AUTO_INCREMENT"...)
@@ -118,30 +120,47 @@ func appendColumn(dst []byte, t *disk.Table, i int, timestamp bool) []byte {
 	return dst
 }
 
+// AppendNow appends CURRENT_TIMESTAMP with the precision of a column.
+func AppendNow(dst []byte, c *disk.Column) []byte {
+	return appendFraction(append(dst, "CURRENT_TIMESTAMP"...), c)
+}
+
+func appendFraction(dst []byte, c *disk.Column) []byte {
+	if c.Fraction() == 0 {
+		return dst
+	}
+	return appendSizes(dst, c.Fraction())
+}
+
 // InZone is a table whose TIMESTAMP columns have their defaults as a time zone's clocks show them.
 func InZone(t *disk.Table, zone *time.Location) *disk.Table {
 	shown := *t
 	shown.Defaults = slices.Clone(t.Defaults)
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		if value, _ := c.Default(t, make([]byte, 0, 8)); c.Type == disk.TypeTimestamp && value != nil && disk.FormRow.Uint(value) != 0 {
-			at := int64(disk.FormRow.Uint(value))
-			_, offset := time.Unix(at, 0).In(zone).Zone()
-			c.ToRow(shown.Defaults, binary.LittleEndian.AppendUint32(nil, uint32(at+int64(offset))))
+		if value, _ := c.Default(t, make([]byte, 0, 8)); c.Type.IsTimestamp() && value != nil {
+			form := disk.FormRow
+			if c.Type.IsFractional() {
+				form = disk.FormIndex
+			}
+			if at := int64(form.Uint(value[:4])); at != 0 {
+				_, offset := time.Unix(at, 0).In(zone).Zone()
+				c.ToRow(shown.Defaults, append(form.AppendInt(nil, at+int64(offset), 4, false), value[4:]...))
+			}
 		}
 	}
 	return &shown
 }
 
 func appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp bool) []byte {
-	if c.Type.IsBlob() && c.Type != disk.TypeGeometry || c.Check == disk.CheckAutoIncrement {
+	if c.Type.IsBlob() && c.Type != disk.TypeGeometry && c.Type != disk.TypeJSON || c.Check == disk.CheckAutoIncrement {
 		return dst
 	}
 	if c.Flags&disk.FlagNoDefault != 0 {
 		return dst
 	}
 	if timestamp && c.Check != disk.CheckTimestampUpdate {
-		return append(dst, " DEFAULT CURRENT_TIMESTAMP"...)
+		return AppendNow(append(dst, " DEFAULT "...), c)
 	}
 	value, _ := c.Default(t, make([]byte, 0, 8))
 	switch {
@@ -175,6 +194,8 @@ func AppendType(dst []byte, c *disk.Column) []byte {
 	switch {
 	case c.Type == disk.TypeGeometry:
 		return append(dst, geometryNames[int(c.Geometry)%len(geometryNames)]...)
+	case c.Type == disk.TypeJSON:
+		return append(dst, "json"...)
 	case c.Type.IsBlob():
 		return append(dst, longName(c)...)
 	case c.Type.IsString():
@@ -196,7 +217,7 @@ func AppendType(dst []byte, c *disk.Column) []byte {
 			dst = appendSizes(dst, c.Length, c.Decimals())
 		}
 	default:
-		return dst
+		return appendFraction(dst, c)
 	}
 	if c.Unsigned() {
 		dst = append(dst, " unsigned"...)

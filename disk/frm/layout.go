@@ -114,6 +114,13 @@ func layoutColumn(c *disk.Column, oddBits bool) {
 	case disk.TypeGeometry:
 		c.Length, c.Check, c.Collation = longLength, disk.CheckBlobField, collation.Binary
 		flags = disk.FlagSigned | disk.FlagGeometry | ofSize(packLength(c)-pointerBytes)
+	case disk.TypeJSON:
+		c.Length, c.Check, c.Collation = longLength, disk.CheckBlobField, collation.Binary
+		flags = disk.FlagSigned | disk.FlagJSON | ofSize(packLength(c)-pointerBytes)
+	case disk.TypeDateTime2, disk.TypeTime2:
+		flags = disk.Flags(c.Type) << flagTypeShift
+	case disk.TypeTimestamp2:
+		flags = disk.FlagSigned | disk.FlagNumber | disk.Flags(c.Type)<<flagTypeShift | disk.Decimals(c.Fraction())
 	case disk.TypeVarChar, disk.TypeString:
 	case disk.TypeEnum:
 		c.Check, c.Length = checkInterval, valuesLength(c, info)
@@ -159,7 +166,7 @@ func putDefault(t *disk.Table, c *disk.Column, value []byte) {
 	c.ToRow(t.Defaults, value)
 	at := t.Defaults[c.Offset : c.Offset+c.Pack]
 	switch {
-	case c.Type == disk.TypeDecimal && value == nil:
+	case value == nil && (c.Type == disk.TypeDecimal || c.Type == disk.TypeDateTime2 || c.Type == disk.TypeTime2):
 		at[0] = 0x80 // a zero's first bit is set
 	case c.Type == disk.TypeString && c.Collation != collation.Binary:
 		fill(at[min(len(value), len(at)):], int(c.CharMin))

@@ -376,7 +376,7 @@ func packLength(c *disk.Column) int {
 		return 2 + pointerBytes
 	case disk.TypeMediumBlob:
 		return 3 + pointerBytes
-	case disk.TypeLongBlob, disk.TypeGeometry:
+	case disk.TypeLongBlob, disk.TypeGeometry, disk.TypeJSON:
 		return 4 + pointerBytes
 	case disk.TypeBit:
 		if c.Flags&disk.FlagBitAsChar == 0 {

@@ -42,11 +42,11 @@ func ColumnType(c *disk.Column) (kind, precise uint64) {
 		}
 		return other
 	}
-	precise = uint64(c.Type)
+	precise = uint64(c.Type.WholeSeconds())
 	switch {
 	case c.Type.IsBlob():
 		kind = kindBlob
-		if c.Type != disk.TypeGeometry {
+		if c.Type != disk.TypeGeometry && c.Type != disk.TypeJSON {
 			precise = uint64(disk.TypeBlob)
 		}
 	case c.Type == disk.TypeVarChar || c.Type == disk.TypeVarString:
@@ -56,7 +56,7 @@ func ColumnType(c *disk.Column) (kind, precise uint64) {
 		}
 	case c.Type == disk.TypeString:
 		kind = text(kindChar, kindText, kindFixBinary)
-	case c.Type == disk.TypeBit || c.Type == disk.TypeDecimal:
+	case c.Type == disk.TypeBit || c.Type == disk.TypeDecimal || c.Type.IsFractional():
 		kind = kindFixBinary
 	case c.Type == disk.TypeFloat:
 		kind = kindFloat
@@ -82,9 +82,11 @@ func ColumnType(c *disk.Column) (kind, precise uint64) {
 		precise |= typeBinary
 	}
 	switch {
+	case c.Type == disk.TypeJSON:
+		precise |= collation.UTF8MB4Binary << typeCollateShift
 	case c.Type.IsString():
 		precise |= uint64(c.Collation) << typeCollateShift
-	case c.Type == disk.TypeDecimal:
+	case c.Type == disk.TypeDecimal || c.Type.IsFractional():
 		precise |= LatinSwedish << typeCollateShift
 	case kind == kindFixBinary:
 		precise |= collation.Binary << typeCollateShift

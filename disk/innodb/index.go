@@ -62,7 +62,7 @@ func fieldStorage(c *disk.Column, prefix int) page.Field {
 	case c.Type == disk.TypeString:
 		f.Wide = c.Length > 255
 		info, _ := collation.Lookup(c.Collation)
-		if info.CharMin == info.CharMax && (c.Length <= fixedMax || prefix > 0) { // a prefix never exceeds fixedMax
+		if info.CharMin == info.CharMax && (c.Length <= fixedMax || prefix > 0 && prefix <= fixedMax) {
 			f.Fixed = c.Length
 		}
 		f.Null = c.Length

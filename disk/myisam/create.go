@@ -97,7 +97,7 @@ func (p *plan) planColumns() {
 // leavesZeros says whether a dynamic row has nothing of a value that is zero.
 func leavesZeros(t disk.Type) bool {
 	switch t {
-	case disk.TypeOldDecimal, disk.TypeDecimal, disk.TypeTimestamp, disk.TypeString, disk.TypeVarString, disk.TypeVarChar, disk.TypeEnum:
+	case disk.TypeOldDecimal, disk.TypeDecimal, disk.TypeTimestamp, disk.TypeTimestamp2, disk.TypeString, disk.TypeVarString, disk.TypeVarChar, disk.TypeEnum:
 		return false
 	}
 	return true

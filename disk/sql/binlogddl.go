@@ -146,6 +146,9 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 		if isUnknownToSlaves(q.Table) {
 			return nil, nil
 		}
+		d.UsesMicroseconds = slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
+			return strings.Contains(c.Column.Type.Name, "time") && c.Column.Type.Length > 0
+		})
 		if d.tables, d.UsesZone = true, true; slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind == ast.ChangePartitions && c.Name == "truncate" }) {
 			d.intent.Remedy = remedyRepeat
 		}

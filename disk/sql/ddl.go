@@ -228,6 +228,7 @@ func (s *Session) tableDefaults(schema string) (*ddl.Defaults, error) {
 	return &ddl.Defaults{
 		Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
 		NoEngineSubstitution: s.evalSession.Mode&eval.ModeNoEngineSubstitution != 0,
+		LargePrefix:          s.server.variables.Number("innodb_large_prefix") != 0,
 		Warn:                 s.warn,
 	}, err
 }
@@ -308,6 +309,9 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 		return s.sendOK(s.createInDirectory(d), out)
 	}
 	source, err := s.createFromDefinition(d, q.Temporary)
+	if warning := ddl.LaterFeatureWarning(&d.Table); warning != nil && err == nil && !q.Temporary {
+		s.warn("Warning", warning)
+	}
 	if err != nil || query == nil {
 		return s.sendOK(err, out)
 	}

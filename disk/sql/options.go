@@ -42,7 +42,7 @@ func (s infoSchemaHost) FoldName(name string) string { return s.server.foldName(
 // programSession is the context in which a stored program is compiled.
 func (s *Server) programSession(mode eval.Mode, client, connection uint16) *eval.Session {
 	known := eval.NewSession(mode, client, connection)
-	known.Version, known.FoldNames, known.Fulltext = Version, s.options.FoldNames, s.options.Fulltext
+	known.Version, known.FoldNames, known.Fulltext = s.variables.Version(), s.options.FoldNames, s.options.Fulltext
 	known.SysdateIsNow = s.options.SysdateIsNow
 	return known
 }

@@ -18,12 +18,32 @@ func (s *Session) checkWritable() error {
 	return errno.New(errno.OptionPreventsStatement, "--read-only")
 }
 
+// checkMayChange is checkWritable, and also fails in a READ ONLY transaction.
+func (s *Session) checkMayChange() error {
+	if s.txn.IsReadOnly() && s.client.replicator == nil {
+		return errno.New(errno.CantExecuteInReadOnlyTransaction)
+	}
+	return s.checkWritable()
+}
+
+// setAccessMode executes the READ ONLY or READ WRITE of SET TRANSACTION.
+func (s *Session) setAccessMode(a *ast.Assignment) error {
+	switch {
+	case a.Access == ast.AccessUnchanged:
+		return nil
+	case a.Scope == ast.ScopeDefault:
+		return s.txn.SetNextAccess(a.Access)
+	}
+	v := values.OfBool(a.Access == ast.ReadOnly)
+	return s.setVariable("tx_read_only", a.Scope, &v)
+}
+
 // checkReadOnly refuses a statement that read_only forbids.
 func (s *Session) checkReadOnly(statement ast.Statement) error {
 	if _, reads := statement.(*ast.SelectStatement); reads {
 		return nil
 	}
-	if err := s.checkWritable(); err != nil && (s.writesPermanentData(statement) || s.onlyReads() && changesReplication(statement)) {
+	if err := s.checkMayChange(); err != nil && (s.writesPermanentData(statement) || s.onlyReads() && changesReplication(statement)) {
 		return err
 	}
 	return nil
@@ -32,7 +52,7 @@ func (s *Session) checkReadOnly(statement ast.Statement) error {
 // checkLockingReads refuses SELECT … FOR UPDATE of a permanent table if read_only forbids changing it.
 func (s *Session) checkLockingReads(p *planner.Planner) error {
 	for _, t := range p.TablesForUpdate() {
-		if err := s.checkWritable(); err == nil || !s.isTemporary(t.Schema, t.Name) && !sameName(t.Schema, "information_schema") {
+		if err := s.checkMayChange(); err == nil || !s.isTemporary(t.Schema, t.Name) && !sameName(t.Schema, "information_schema") {
 			return err
 		}
 	}

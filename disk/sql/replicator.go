@@ -152,7 +152,7 @@ func (r *replicator) setContext(q *applier.Statement) error {
 }
 
 func (r *replicator) setEventHeader(h binlog.Header) {
-	r.origin, r.variables.Timestamp = h.ServerID, uint64(h.Timestamp)
+	r.origin, r.variables.Timestamp, r.variables.Microseconds = h.ServerID, uint64(h.Timestamp), 0
 	r.setLogOrigin(h.ServerID)
 }
 
@@ -201,6 +201,7 @@ func (r *replicator) setCollations(q *binlog.Query) (err error) {
 }
 
 func (r *replicator) setTimeSettings(q *binlog.Query) error {
+	r.variables.Microseconds = q.Microseconds
 	if q.TimeZone != "" && (q.TimeZone != r.zoneName || r.variables.Zone != r.zone) {
 		name := stringValue(q.TimeZone)
 		if _, err := r.variables.Set("time_zone", ast.ScopeSession, &name); err != nil {

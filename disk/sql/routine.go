@@ -190,3 +190,8 @@ func (s *Session) execRoutineDDL(statement ast.Statement) error {
 	}
 	return s.alterRoutine(statement.(*ast.AlterRoutine))
 }
+
+// HasFunction reports whether a stored function exists.
+func (s *Session) HasFunction(schema, name string) bool {
+	return s.server.routines.Get(schema, name, true) != nil
+}

@@ -147,7 +147,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	session.evalSession = eval.Session{
 		ConnectionID: c.ID,
 		Random:       cipher.NewConnectionRandom(),
-		User:         c.User + "@" + c.Host, Account: c.AccountUser + "@" + c.AccountHost, Version: Version,
+		User:         c.User + "@" + c.Host, Account: c.AccountUser + "@" + c.AccountHost, Version: s.variables.Version(),
 		Variables: map[string]values.Value{}, VariableTypes: map[string]values.Type{}, Warn: session.warn,
 		UserLocks: &s.userLocks, LoadFile: session.loadFile, TempDir: s.variables.Text("tmpdir"),
 		OnWait: session.setWaitState, MasterWait: session.waitForMaster,

@@ -39,7 +39,7 @@ func (s *Session) syncEvalSession() {
 	k.Now = time.Now()
 	s.stmt.startTime = k.Now
 	if v.Timestamp != 0 {
-		k.Now = time.Unix(int64(v.Timestamp), 0)
+		k.Now = time.Unix(int64(v.Timestamp), int64(v.Microseconds)*1000)
 	}
 	k.Now = k.Now.In(k.Zone)
 	k.Schema = s.schema
@@ -159,6 +159,9 @@ func (s *Session) assign(a *ast.Assignment, to typedValue) error {
 	case ast.AssignPassword:
 		return s.setPassword(a)
 	case ast.AssignIsolation:
+		if err := s.setAccessMode(a); err != nil || a.Isolation == "" {
+			return err
+		}
 		if a.Scope == ast.ScopeDefault { // for the next transaction alone
 			return s.txn.SetNextIsolation(isolationLevels[strings.ToUpper(a.Isolation)])
 		}

@@ -65,6 +65,9 @@ func (s *Session) execBegin(q *ast.Begin) error {
 		return err
 	}
 	s.releaseTransactionMDL()
+	if err := s.txn.SetNextAccess(q.Access); err != nil {
+		return err
+	}
 	return s.txn.Begin(q.Snapshot)
 }
 

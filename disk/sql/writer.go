@@ -21,7 +21,7 @@ func (s *Session) openWriter(f *eval.Context, source *planner.Source, alias stri
 		if err := s.acquireMDL(source.Schema, source.Name, alias, mode); err != nil {
 			return nil, err
 		}
-		if err := s.checkWritable(); err != nil {
+		if err := s.checkMayChange(); err != nil {
 			return nil, err
 		}
 		if err := s.lockMergeChildren(source, mode); err != nil {

@@ -22,6 +22,10 @@ mysql80() {
 	micromamba create -q -y -p "$home" -c conda-forge 'mysql-server=8.0'
 }
 
+mysql80_client() {
+	micromamba create -q -y -p "$home" -c conda-forge 'mysql-client=8.0'
+}
+
 tools() {
 	mkdir -p "$home" "$work/debs" && cd "$work/debs" &&
 		apt-get -q download percona-toolkit libdbi-perl libdbd-mysql-perl libterm-readkey-perl libmariadb3 mariadb-client mariadb-client-core \
@@ -41,6 +45,7 @@ java_library() {
 }
 
 install mysql-8.0 "MySQL 8.0" mysql80
+install mysql-8.0-client "MySQL 8.0's clients" mysql80_client
 install mysql-tools "Percona Toolkit, mydumper, MariaDB's clients" tools
 install mysql-replication-python "python-mysql-replication" python_library
 install mysql-replication-java "mysql-binlog-connector-java" java_library

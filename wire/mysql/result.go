@@ -69,7 +69,7 @@ func (r *result) describe(flags results.StatusFlags) error {
 
 // target is the collation that texts of a type are sent in; 0: in their own.
 func (c *conn) target(t *values.Type) uint16 {
-	if !textual(t) || c.settings.Results == 0 || t.Collation == collation.Binary || c.settings.Results == collation.Binary {
+	if !textual(t) || t.Column == disk.TypeJSON && t.Name != "" || c.settings.Results == 0 || t.Collation == collation.Binary || c.settings.Results == collation.Binary {
 		return 0
 	}
 	from, _ := collation.Lookup(t.Collation)

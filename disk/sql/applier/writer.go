@@ -206,7 +206,7 @@ func (w *rowWriter) insertAfter(e *rowEvent) error {
 			}
 		case w.has(e.After, i):
 		case c.Check == disk.CheckTimestampInsert || c.Check == disk.CheckTimestampAlways:
-			w.after[i] = w.form.AppendInt(nil, int64(e.header.Timestamp), c.ValueBytes(), false)
+			w.after[i] = values.AppendNow(nil, c, w.form, time.Unix(int64(e.header.Timestamp), 0))
 		case c.FromRow(w.table.Defaults, scratch[:0]) != nil:
 			w.after[i] = w.appendDefault([]byte{}, c)
 		}

@@ -82,17 +82,18 @@ func (*Tablespace) statement()   {}
 
 // A ColumnDefinition is a column of CREATE TABLE.
 type ColumnDefinition struct {
-	Name          string
-	QualifiedName *Column // the name as written, possibly with its table; or nil
-	Type          DataType
-	NotNull, Null bool // both false: not said
-	Default       Expr // nil: none; a Call of now for CURRENT_TIMESTAMP
-	OnUpdateNow   bool
-	AutoIncrement bool
-	Primary       bool
-	Unique        bool
-	Comment       []byte
-	References    *ForeignKey // which 5.5 reads and ignores
+	Name                              string
+	QualifiedName                     *Column // the name as written, possibly with its table; or nil
+	Type                              DataType
+	NotNull, Null                     bool // both false: not said
+	Default                           Expr // nil: none; a Call of now for CURRENT_TIMESTAMP
+	OnUpdateNow                       bool
+	DefaultFraction, OnUpdateFraction int // the n of CURRENT_TIMESTAMP(n)
+	AutoIncrement                     bool
+	Primary                           bool
+	Unique                            bool
+	Comment                           []byte
+	References                        *ForeignKey // which 5.5 reads and ignores
 }
 
 // Key is an index definition in CREATE TABLE.

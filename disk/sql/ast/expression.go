@@ -127,14 +127,15 @@ type (
 	// A Call is a function. Functions with a syntax of their own have their arguments in the
 	// order of the one with commas: POSITION(a IN b) is locate(a, b).
 	Call struct {
-		Schema   string // of a stored function, if it was given
-		Name     string // in lower case
-		Args     []Expr
-		Unit     Unit     // of extract, timestampadd, timestampdiff
-		Using    string   // the character set of char(… USING …) and convert(… USING …)
-		Text     string   // the name as it was written
-		Stored   bool     // set by name resolution if it calls a stored function
-		ArgTexts []string // source of the compared arguments, for warnings
+		Schema        string // of a stored function, if it was given
+		Name          string // in lower case
+		Args          []Expr
+		Unit          Unit     // of extract, timestampadd, timestampdiff
+		Using         string   // the character set of char(… USING …) and convert(… USING …)
+		Text          string   // the name as it was written
+		Stored        bool     // set by name resolution if it calls a stored function
+		KeepsFraction bool     // in a view: its result has fractional seconds, so it is not the same as a CAST
+		ArgTexts      []string // source of the compared arguments, for warnings
 	}
 	// A Trim is TRIM([LEADING|TRAILING|BOTH] remove FROM x).
 	Trim struct {

@@ -24,12 +24,16 @@ type (
 		Value              Expr // nil: DEFAULT
 		Charset, Collation string
 		Account            *Account
-		Isolation          string // READ UNCOMMITTED …
+		Isolation          string // READ UNCOMMITTED …; "": unchanged
+		Access             AccessMode
 	}
 
 	Use struct{ Schema string }
 
-	Begin struct{ Snapshot bool }
+	Begin struct {
+		Snapshot bool
+		Access   AccessMode
+	}
 	// EndTransaction is COMMIT or ROLLBACK.
 	EndTransaction struct {
 		Rollback           bool
@@ -219,3 +223,12 @@ func (*Replication) statement()    {}
 func (*Plugin) statement()         {}
 func (*Server) statement()         {}
 func (*Binlog) statement()         {}
+
+// An AccessMode says whether a transaction may change data.
+type AccessMode uint8
+
+const (
+	AccessUnchanged AccessMode = iota
+	ReadWrite
+	ReadOnly
+)

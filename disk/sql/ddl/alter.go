@@ -12,6 +12,7 @@ import (
 
 // Alter applies the ALTER TABLE specifications that change the definition. The caller handles the others.
 func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) error {
+	d.warnsOfLaterFeatures = !d.hadLaterFeatures
 	if err := d.ApplyOptions(options); err != nil {
 		return err
 	}

@@ -20,6 +20,7 @@ type Defaults struct {
 	Strict    bool
 	// NoEngineSubstitution makes an unknown engine an error, instead of using the default engine.
 	NoEngineSubstitution bool
+	LargePrefix          bool // innodb_large_prefix
 	// EvalDefault evaluates a column's default in disk.FormRow. nil means NULL.
 	EvalDefault func(e ast.Expr, c *disk.Column) ([]byte, error)
 	// ConvertString converts a string of the statement to a collation's character set. It is nil if no conversion is
@@ -39,6 +40,9 @@ type Builder struct {
 	replacedColumn           int    // position plus 1 of the column being replaced, or 0
 	newForeignKeys           int    // number of new foreign keys, which come first
 	droppedUnknownForeignKey bool   // DROP FOREIGN KEY named a key that does not exist
+	longKeyParts             bool   // see chooseKeyLimit
+	hadLaterFeatures         bool   // MySQL 5.5 cannot open the table that the definition started from
+	warnsOfLaterFeatures     bool   // ALTER TABLE is applied to one that it can
 	context                  *Defaults
 }
 
@@ -62,7 +66,7 @@ func NewBuilder(schema, name string, given *Defaults) *Builder {
 
 // BuilderFrom starts from the definition of an existing table.
 func BuilderFrom(t *disk.Table, details *disk.Details, given *Defaults) *Builder {
-	d := &Builder{Table: *t, context: given}
+	d := &Builder{Table: *t, context: given, hadLaterFeatures: len(frm.LaterFeatures(t)) > 0}
 	if details != nil {
 		d.Details = *details
 	}
@@ -360,19 +364,23 @@ func (d *Builder) Finish() error {
 	if err := d.checkReservedNames(); err != nil {
 		return err
 	}
-	if err := d.checkAutoTimestamps(); err != nil {
-		return err
-	}
 	if err := d.checkCSV(); err != nil {
 		return err
 	}
+	d.chooseKeyLimit()
 	if err := d.finishKeys(); err != nil {
 		return err
 	}
 	if err := d.checkAutoIncrement(); err != nil {
 		return err
 	}
-	return frm.Layout(t, d.defaults)
+	if err := frm.Layout(t, d.defaults); err != nil || !d.warnsOfLaterFeatures {
+		return err
+	}
+	if warning := LaterFeatureWarning(t); warning != nil {
+		d.context.Warn("Warning", warning)
+	}
+	return nil
 }
 
 // checkReservedNames rejects the names of InnoDB's internal columns and index.
@@ -390,21 +398,6 @@ func (d *Builder) checkReservedNames() error {
 		if name := d.Table.Indexes[i].Name; strings.EqualFold(name, "GEN_CLUST_INDEX") {
 			return errno.New(errno.WrongNameForIndex, "GEN_CLUST_INDEX")
 		}
-	}
-	return nil
-}
-
-// checkAutoTimestamps allows at most one automatically initialized or updated TIMESTAMP column.
-func (d *Builder) checkAutoTimestamps() error {
-	found := 0
-	for i := range d.Table.Columns {
-		switch d.Table.Columns[i].Check {
-		case disk.CheckTimestampInsert, disk.CheckTimestampUpdate, disk.CheckTimestampAlways:
-			found++
-		}
-	}
-	if found > 1 {
-		return errno.New(errno.TooMuchAutoTimestampCols)
 	}
 	return nil
 }

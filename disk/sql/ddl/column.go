@@ -37,6 +37,7 @@ var typesByName = map[string]typeInfo{
 	"time":      {disk.TypeTime, 8, 8},
 	"datetime":  {disk.TypeDateTime, 19, 19},
 	"timestamp": {disk.TypeTimestamp, 19, 19},
+	"json":      {disk.TypeJSON, blobFieldLength, blobFieldLength},
 	"char":      {disk.TypeString, 1, 1},
 	"varchar":   {disk.TypeVarChar, 0, 0},
 	"binary":    {disk.TypeString, 1, 1},
@@ -164,7 +165,7 @@ func (d *Builder) buildColumn(def *ast.ColumnDefinition) (*disk.Column, []byte, 
 	if c.Comment, err = d.checkComment(def.Comment, errno.TooLongFieldComment, def.Name, commentMax); err != nil {
 		return nil, nil, err
 	}
-	if !def.NotNull && (c.Type != disk.TypeTimestamp && !def.AutoIncrement || def.Null) {
+	if !def.NotNull && (!c.Type.IsTimestamp() && !def.AutoIncrement || def.Null) {
 		c.Flags |= disk.FlagNullable
 	}
 	if def.AutoIncrement {
@@ -202,8 +203,13 @@ func checkColumnName(name string) error {
 
 // setDefault sets a column's default flags and returns its default value.
 func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte, error) {
-	if call, ok := def.Default.(*ast.Call); ok && call.Name == "now" {
-		if c.Type != disk.TypeTimestamp {
+	hasClock := c.Type.IsTimestamp() || c.Type.WholeSeconds() == disk.TypeDateTime
+	call, isCall := def.Default.(*ast.Call)
+	if def.OnUpdateNow && (hasClock && def.OnUpdateFraction != c.Fraction() || !hasClock && !isCall) {
+		return nil, errno.New(errno.InvalidOnUpdate, c.Name)
+	}
+	if isCall && call.Name == "now" {
+		if !hasClock || def.DefaultFraction != c.Fraction() {
 			return nil, errno.New(errno.InvalidDefault, c.Name)
 		}
 		c.Check = disk.CheckTimestampInsert
@@ -213,13 +219,10 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 		return nil, nil
 	}
 	if def.OnUpdateNow {
-		if c.Type != disk.TypeTimestamp {
-			return nil, errno.New(errno.InvalidOnUpdate, c.Name)
-		}
 		c.Check = disk.CheckTimestampUpdate
 	}
 	switch {
-	case def.Default == nil && c.Type == disk.TypeTimestamp && !c.Nullable():
+	case def.Default == nil && c.Type.IsTimestamp() && !c.Nullable():
 		if !def.OnUpdateNow && !d.hasTimestamp() { // the first one sets itself
 			c.Check = disk.CheckTimestampAlways
 		}
@@ -256,7 +259,7 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 // hasTimestamp reports whether another TIMESTAMP column exists, which is or could have been the automatic one.
 func (d *Builder) hasTimestamp() bool {
 	for i := range d.Table.Columns {
-		if d.Table.Columns[i].Type == disk.TypeTimestamp && i != d.replacedColumn-1 {
+		if d.Table.Columns[i].Type.IsTimestamp() && i != d.replacedColumn-1 {
 			return true
 		}
 	}
@@ -282,6 +285,8 @@ func (d *Builder) setType(c *disk.Column, t *ast.DataType) error {
 		}
 	}
 	switch {
+	case c.Type == disk.TypeJSON:
+		return nil
 	case c.Type.IsString() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet:
 		return d.setStringType(c, t)
 	case c.Type == disk.TypeBit:
@@ -298,7 +303,12 @@ func (d *Builder) setType(c *disk.Column, t *ast.DataType) error {
 		}
 		return nil
 	case strings.HasPrefix(t.Name, "date") || strings.HasPrefix(t.Name, "time"):
-		c.Length = k.width
+		if t.Length > disk.FractionMax {
+			return errno.New(errno.TooBigPrecision, t.Length, c.Name, disk.FractionMax)
+		}
+		if c.Length = k.width; t.Length > 0 {
+			c.SetFraction(t.Length)
+		}
 		return nil
 	}
 	return setNumericType(c, t)

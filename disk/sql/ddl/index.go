@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
@@ -22,11 +23,41 @@ const (
 )
 
 // keyLengthLimits returns an engine's maximum lengths of a key and of a key part.
-func keyLengthLimits(engine string) (key, part int) {
-	if strings.EqualFold(engine, "InnoDB") {
-		return 3072, 767
+func (d *Builder) keyLengthLimits() (key, part int) {
+	switch {
+	case d.longKeyParts:
+		return 3072, 3072
+	case strings.EqualFold(d.Table.Engine, "InnoDB"):
+		return 3072, frm.ShortKeyPartBytesMax
 	}
 	return 1000, 1000
+}
+
+// chooseKeyLimit decides whether an InnoDB table may have key parts of more than 767 bytes, which need
+// ROW_FORMAT=DYNAMIC or COMPRESSED. A table without a declared format becomes DYNAMIC if MySQL 5.5 would refuse it.
+// Otherwise its other long keys are cut to a prefix, as there.
+func (d *Builder) chooseKeyLimit() {
+	t := &d.Table
+	if !d.context.LargePrefix || !strings.EqualFold(t.Engine, "InnoDB") {
+		return
+	}
+	if t.RowFormat == disk.RowFormatDefault && t.KeyBlockSize == 0 && slices.ContainsFunc(t.Indexes, d.needsLongPart) {
+		t.RowFormat = disk.RowFormatDynamic
+	}
+	d.longKeyParts = t.RowFormat == disk.RowFormatDynamic || t.RowFormat == disk.RowFormatCompressed
+}
+
+// needsLongPart reports whether an index has a long part that no prefix can replace, because the index is unique or
+// serves a foreign key.
+func (d *Builder) needsLongPart(x disk.Index) bool {
+	return x.Ordered() && slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool {
+		c := &d.Table.Columns[p.Column]
+		info, _ := collation.Lookup(c.Collation)
+		return c.Type.IsString() && cmp.Or(p.Length*info.CharMax, c.Length) > frm.ShortKeyPartBytesMax &&
+			(x.Unique || slices.ContainsFunc(d.Details.ForeignKeys, func(f disk.ForeignKey) bool {
+				return slices.ContainsFunc(f.Columns, func(name string) bool { return strings.EqualFold(name, c.Name) })
+			}))
+	})
 }
 
 // AddKey adds an index.
@@ -140,7 +171,7 @@ func (d *Builder) finishKeys() error {
 				x.Flags |= disk.IndexNullable
 			}
 		}
-		most, _ := keyLengthLimits(t.Engine)
+		most, _ := d.keyLengthLimits()
 		if x.Length = keyLength(x); x.Length > most && x.Ordered() {
 			return errno.New(errno.TooLongKey, most)
 		}
@@ -196,6 +227,8 @@ func (d *Builder) finishPart(x *disk.Index, at int) error {
 		whole = c.ValueBytes()
 	}
 	switch {
+	case c.Type == disk.TypeJSON:
+		return errno.New(errno.JSONUsedAsKey, c.Name)
 	case x.Flags&disk.IndexFulltext != 0:
 		if !c.IsText() || c.Collation != d.Table.Columns[x.Parts[0].Column].Collation {
 			return errno.New(errno.BadFtColumn, c.Name)
@@ -224,7 +257,7 @@ func (d *Builder) finishPart(x *disk.Index, at int) error {
 		}
 		p.Prefix = false
 	}
-	if _, most := keyLengthLimits(d.Table.Engine); p.Length > most {
+	if _, most := d.keyLengthLimits(); p.Length > most {
 		if x.Unique {
 			return errno.New(errno.TooLongKey, most)
 		}

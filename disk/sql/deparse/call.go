@@ -70,10 +70,13 @@ func (w *deparser) writeFunction(c *ast.Call) {
 	args := c.Args
 	switch c.Name {
 	case "date", "time":
+		if c.Name == "time" && c.KeepsFraction {
+			break
+		}
 		w.writeCastAs(args[0], c.Name)
 		return
 	case "timestamp":
-		if len(args) == 1 {
+		if len(args) == 1 && !c.KeepsFraction {
 			w.writeCastAs(args[0], "datetime")
 			return
 		}
@@ -185,6 +188,8 @@ func (w *deparser) castType(t *ast.DataType) string {
 			charset = w.f.Charset
 		}
 		return "char" + length + " charset " + charset
+	case "datetime", "time":
+		return t.Name + length
 	case "decimal":
 		digits := t.Length
 		if digits < 0 {

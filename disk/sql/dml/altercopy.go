@@ -19,7 +19,7 @@ func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) 
 	w.keepZeroID = w.AssignsAutoIncrement && from.Table.Columns[origin[w.autoColumn]].Check == disk.CheckAutoIncrement
 	named := make([]bool, len(w.table.Columns))
 	for i := range named {
-		named[i] = true // nothing is warned of
+		named[i] = origin[i] >= 0 || !isLaterAutomatic(w.table, i) // a named column does not get the current time
 	}
 	w.AllowBulkLoad()
 	defer w.bulk.close()
@@ -134,4 +134,15 @@ func (c foundCursor) Next() (*disk.Row, error) {
 		return nil, err
 	}
 	return rows[0], nil
+}
+
+// isLaterAutomatic reports whether a column has a CURRENT_TIMESTAMP default that MySQL 5.5 does not allow. Adding one
+// gives existing rows the current time, as in 5.7, whereas 5.5's one automatic TIMESTAMP gives them zero.
+func isLaterAutomatic(t *disk.Table, at int) bool {
+	for i := range t.Columns {
+		if c := &t.Columns[i]; i != at && (c.DefaultsToNow() || c.UpdatesToNow()) {
+			return t.Columns[at].DefaultsToNow()
+		}
+	}
+	return t.Columns[at].DefaultsToNow() && t.Columns[at].Type != disk.TypeTimestamp
 }

@@ -233,7 +233,7 @@ func (l *LoadData) missingField(column int) []byte {
 	switch c := &l.table.Columns[column]; {
 	case l.columnDefaults()[column] == nil && c.Nullable() && !l.format.Fixed():
 		return nil
-	case c.Type == disk.TypeTimestamp && !c.Nullable():
+	case c.Type.IsTimestamp() && !c.Nullable():
 		return l.currentTimestamp(c)
 	default:
 		return l.implicitDefault(c)
@@ -245,7 +245,7 @@ func (l *LoadData) nullField(column int) []byte {
 	switch c := &l.table.Columns[column]; {
 	case c.Nullable() || column == l.autoColumn:
 		return nil
-	case c.Type == disk.TypeTimestamp:
+	case c.Type.IsTimestamp():
 		return l.currentTimestamp(c)
 	default:
 		l.Warn("Warning", errno.New(errno.WarnNullToNotnull, c.Name, l.Statement.Row))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -93,7 +94,7 @@ func (w *Writer) fireBefore(event string, old, row [][]byte) error {
 	for i := range row {
 		switch c := &w.table.Columns[i]; {
 		case row[i] != nil || c.Nullable() || i == w.autoColumn && old == nil:
-		case c.Type == disk.TypeTimestamp:
+		case c.Type.IsTimestamp():
 			row[i] = w.currentTimestamp(c)
 		default:
 			return errno.New(errno.BadNullError, c.Name)
@@ -105,7 +106,7 @@ func (w *Writer) fireBefore(event string, old, row [][]byte) error {
 // columnDefault returns a column's default in the table's storage format. nil means NULL.
 func (w *Writer) columnDefault(c *disk.Column) []byte {
 	value := c.FromRow(w.table.Defaults, make([]byte, 0, 8))
-	if value == nil || w.form == disk.FormRow {
+	if value == nil || w.form == disk.FormRow || c.Type.IsFractional() {
 		return value
 	}
 	v := values.FromColumn(c, disk.FormRow, value, w.EvalSession.Zone)
@@ -150,7 +151,7 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 	if err != nil {
 		return nil, err
 	}
-	if value == nil && (c.Type == disk.TypeTimestamp || !c.Nullable()) && problem.Code != 0 && !w.isStrict() { // the conversion gave NULL
+	if value == nil && (c.Type.IsTimestamp() || !c.Nullable()) && problem.Code != 0 && !w.isStrict() { // the conversion gave NULL
 		w.warnTruncated("Warning", problem.Error(c.Name, w.rowNumber(), false))
 		return w.convertNull(column)
 	}
@@ -208,7 +209,7 @@ func (w *Writer) convertNull(column int) ([]byte, error) {
 	switch {
 	case c.Nullable() || c.Check == disk.CheckAutoIncrement && w.Inserting:
 		return nil, nil
-	case c.Type == disk.TypeTimestamp:
+	case c.Type.IsTimestamp():
 		return w.currentTimestamp(c), nil
 	case w.MultiRow && !w.isStrict():
 		w.warnTruncated("Warning", errno.New(errno.BadNullError, c.Name))
@@ -222,6 +223,9 @@ func (w *Writer) convertNull(column int) ([]byte, error) {
 
 // implicitDefault returns the zero value of a column's type.
 func (w *Writer) implicitDefault(c *disk.Column) []byte {
+	if c.Type == disk.TypeJSON {
+		return jsondoc.Value{}.AppendBinary(nil)
+	}
 	v, t := values.OfInt(0), values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
 	if c.Type.IsString() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet {
 		v, t = values.OfString([]byte{}), values.Type{Column: disk.TypeVarString, Collation: max(c.Collation, 1)}
@@ -230,9 +234,9 @@ func (w *Writer) implicitDefault(c *disk.Column) []byte {
 	return value
 }
 
-// currentTimestamp returns the statement's start time in the format of a TIMESTAMP column.
+// currentTimestamp returns the statement's start time in the format of a TIMESTAMP or DATETIME column.
 func (w *Writer) currentTimestamp(c *disk.Column) []byte {
-	return w.form.AppendInt(nil, w.EvalSession.Now.Unix(), c.ValueBytes(), false)
+	return values.AppendNow(nil, c, w.form, w.EvalSession.Now)
 }
 
 // rowNumber returns the row number for warnings. If the statement reads rows, it counts those.

@@ -1,6 +1,7 @@
 package errno
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -29,17 +30,17 @@ func State(c Code) string {
 	if s := states[c]; s != "" {
 		return s
 	}
-	return "HY000"
+	return cmp.Or(laterMessages[c].state, "HY000")
 }
 
 // Text formats the message template of a code. The verbs are those of C's printf; %-.192s takes at most 192 bytes of
 // a value.
 func Text(c Code, values ...any) string {
-	if c < firstCode || int(c-firstCode) >= len(texts) {
+	rest := template(c)
+	if rest == "" {
 		return fmt.Sprintf("Unknown error %d", c)
 	}
 	var b strings.Builder
-	rest := texts[c-firstCode]
 	for {
 		at := strings.IndexByte(rest, '%')
 		if at < 0 || at+1 == len(rest) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -36,6 +37,7 @@ const (
 	AsDoubles
 	AsDates
 	AsTimes
+	AsJSON
 	AsRows
 )
 
@@ -64,6 +66,9 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	if left > 1 {
 		return newRowComparator(s, name, x, y)
 	}
+	if name != "IN" && ((*x).Type().Column == disk.TypeJSON || (*y).Type().Column == disk.TypeJSON) { // a list compares texts, as in 5.7
+		return Comparator{Mode: AsJSON}, nil
+	}
 	if err := CheckDateCharset(s, name, *x, *y); err != nil {
 		return c, err
 	}
@@ -88,6 +93,10 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		c.subqueryConstant = cmp.Or(newSubqueryComparison(*x, *y, 1), newSubqueryComparison(*y, *x, -1))
 	}
 	switch {
+	case a.Fraction+b.Fraction > 0 && a.IsTemporal() && b.IsTemporal() && a.HasDate() != b.HasDate():
+		c.Mode = AsDates
+	case a.Fraction > 0 && (l == values.ClassInt || l == values.ClassDecimal), b.Fraction > 0 && (k == values.ClassInt || k == values.ClassDecimal):
+		c.Mode = AsDecimals // a double has too few digits
 	case comparesDateAsString(a, b), comparesDateAsString(b, a):
 		return c.asStrings(s, name, x, y)
 	case ComparesAsDate(a) && (ComparesAsDate(b) || l == values.ClassString && canCompareAsDate(s, *y, *x)),
@@ -177,7 +186,7 @@ func (d *constantDateTime) Print(b *strings.Builder) { Print(b, d.Expression) }
 
 func wrapConstantDate(s *Session, e *Expression, text Expression) {
 	t, u := (*e).Type(), text.Type()
-	if _, literal := (*e).(*Literal); literal || s.CachesConstants || !t.HasDate() || !IsConstant(*e) || u.Class() != values.ClassString || u.IsTemporal() || IsConstant(text) {
+	if _, literal := (*e).(*Literal); literal || t.Fraction > 0 || s.CachesConstants || !t.HasDate() || !IsConstant(*e) || u.Class() != values.ClassString || u.IsTemporal() || IsConstant(text) {
 		return
 	}
 	d := &constantDateTime{*e, *t}
@@ -369,6 +378,9 @@ func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (b
 	CacheConstant(s, high)
 	a, b, c := (*x).Type(), (*low).Type(), (*high).Type()
 	class := CompareClass(CompareClass(a.Class(), b.Class()), c.Class())
+	if class == values.ClassDouble && a.Fraction > 0 && b.Class() != values.ClassDouble && c.Class() != values.ClassDouble {
+		class = values.ClassDecimal
+	}
 	if class != values.ClassString {
 		dateAsNumber(s, *x, low)
 		dateAsNumber(s, *x, high)
@@ -382,6 +394,9 @@ func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (b
 		how.Mode = AsDates
 		WarnIfNotDate(s, *low, *x)
 		WarnIfNotDate(s, *high, *x)
+		if c.Fraction > 0 {
+			b = c
+		}
 		cacheAsDate(x, b, nil)
 		cacheAsDate(low, a, nil)
 		cacheAsDate(high, a, nil)
@@ -522,7 +537,7 @@ func canCompareAsDate(s *Session, e, date Expression) bool {
 // timeAsString turns a constant TIME that is compared with a date into a string. Only non-constant times are
 // compared by their digits.
 func timeAsString(s *Session, e, date *Expression) {
-	if (*e).Type().Column != disk.TypeTime || !ComparesAsDate((*date).Type()) {
+	if (*e).Type().Column != disk.TypeTime || !ComparesAsDate((*date).Type()) || (*e).Type().Fraction+(*date).Type().Fraction > 0 {
 		return
 	}
 	if v, known := ConstantNonNull(s, *e); known && v.Kind == values.Time {
@@ -579,6 +594,9 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	if !ok || l == nil || l.Value.IsNull() || !c.Definition.Type.IsInteger() && c.Definition.Type != disk.TypeBit && !c.typ.IsTemporal() {
 		return
 	}
+	if l.typ.Fraction > 0 {
+		return
+	}
 	class := l.typ.Class()
 	rounds = rounds && (c.Definition.Type == disk.TypeYear || c.Definition.Type == disk.TypeLongLong)
 	if ComparesAsDate(&c.typ) && class == values.ClassString || class == values.ClassInt && c.Definition.Type.IsInteger() && (c.Definition.Type != disk.TypeYear && (l == *constant || c.Definition.Type != disk.TypeLongLong) || !rounds) {
@@ -632,6 +650,9 @@ func (c *Comparator) Compare(f *Context, x, y Expression) (order int, null bool)
 	}
 	if c.Mode == AsDoubles {
 		return c.compareDoubles(f, x, y)
+	}
+	if c.Mode == AsJSON {
+		return compareJSON(f, x, y)
 	}
 	a := c.evalOperand(f, x)
 	if a.IsNull() {
@@ -728,7 +749,13 @@ func (c *Comparator) CompareValues(f *Context, a, b *values.Value, t, u *values.
 	case AsDates:
 		x, y := f.dateForComparison(a, t, u), f.dateForComparison(b, u, t)
 		return values.Compare(&x, &y, nil)
+	case AsJSON:
+		return jsondoc.Compare(a.ToJSON(t), b.ToJSON(u))
 	case AsTimes:
+		if t.Fraction+u.Fraction > 0 {
+			x, y := f.ToFractional(a, values.Time, disk.FractionMax), f.ToFractional(b, values.Time, disk.FractionMax)
+			return values.Compare(&x, &y, nil)
+		}
 		if a.Kind == values.String || b.Kind == values.String { // as some functions give them
 			return bytes.Compare(f.ToString(a, t), f.ToString(b, u))
 		}
@@ -769,6 +796,9 @@ func (c *Comparator) compareRows(f *Context, x, y Expression) (order int, null b
 // dateForComparison converts a value of type own to a DATETIME, for comparison with type other. An invalid string
 // counts as zero and raises a warning.
 func (f *Context) dateForComparison(v *values.Value, own, other *values.Type) values.Value {
+	if v.Fraction()|own.Fraction|other.Fraction != 0 {
+		return f.fractionalForComparison(v, other)
+	}
 	if v.Kind == values.DateTime || v.Kind == values.Date {
 		if plain, ok := v.PlainDateTime(); ok {
 			return plain

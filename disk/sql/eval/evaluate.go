@@ -33,11 +33,19 @@ func (f *Context) AddWarning(level string, e *errno.Error) {
 
 // WarnTruncated warns about a string that is not entirely numeric.
 func (f *Context) WarnTruncated(what string, v *values.Value) {
+	if v.IsJSON() {
+		f.Warn(errno.InvalidJSONValueForCast, what, "?", f.rowNumber())
+		return
+	}
 	f.Warn(errno.TruncatedWrongValue, what, v.WarningText())
 }
 
 // WarnTruncatedInteger is WarnTruncated for integers, whose message ends at the first NUL.
 func (f *Context) WarnTruncatedInteger(v *values.Value) {
+	if v.IsJSON() {
+		f.WarnTruncated("INTEGER", v)
+		return
+	}
 	text, _, _ := bytes.Cut(v.Text(nil), []byte{0})
 	f.Warn(errno.TruncatedWrongValue, "INTEGER", values.Printable(text))
 }
@@ -197,6 +205,9 @@ func (f *Context) DecimalResult(v *values.Value, e Expression) (d values.Decimal
 
 // stringToDecimal converts a string with MySQL's warnings, which differ between columns and function results.
 func (f *Context) stringToDecimal(v *values.Value, e Expression) values.Decimal {
+	if v.IsJSON() {
+		return f.ToDecimal(v)
+	}
 	loud := v.WithWarning()
 	d, lost := loud.ToDecimal()
 	_, column := e.(*Column)
@@ -289,7 +300,7 @@ func (f *Context) ToString(v *values.Value, t *values.Type) []byte {
 	case values.Null:
 		return nil
 	}
-	if v.IsTemporal() {
+	if v.IsTemporal() && v.Fraction() == 0 {
 		m := v.AsTemporal()
 		return m.AppendText(f.Buffer(numberBytes), v.Kind)
 	}
@@ -362,6 +373,8 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 		return v.AsTemporal(), values.Date, true
 	case v.IsNull():
 		return m, values.Null, false
+	case v.Fraction() > 0 && v.Kind == values.Time:
+		return f.onCurrentDate(v.AsTemporal()), values.DateTime, true
 	case numeric:
 		v = values.OfString(f.ToString(&v, e.Type()))
 	case v.IsTemporal() && !column:
@@ -441,6 +454,7 @@ func (f *Context) toTime(e Expression, v values.Value) (m values.Temporal, kind 
 	}
 	_, column := e.(*Column)
 	switch {
+	case v.Fraction() > 0:
 	case column && v.Kind == values.Date: // only its day counts, for those who add it
 		m = v.AsTemporal()
 		return m, values.Date, m.HasDate()
@@ -481,6 +495,13 @@ func (s *Session) SetVariable(name string, v values.Value, t *values.Type) {
 	}
 	if s.ChangedVariables != nil {
 		s.ChangedVariables[name] = struct{}{}
+	}
+	if v.IsJSON() || t.Column == disk.TypeJSON {
+		text := *t
+		if text.Column = disk.TypeLongBlob; !v.IsNull() {
+			v = values.OfString(v.Bytes())
+		}
+		t = &text
 	}
 	s.Variables[name] = v.Clone()
 	if _, known := s.VariableTypes[name]; !known || t.Column != disk.TypeNull { // the literal NULL keeps the type

@@ -13,6 +13,7 @@ import (
 type Hasher struct {
 	mode    CompareMode
 	strings collation.Hasher
+	date    *values.Type // the operand type with the most fractional digits
 }
 
 // Hasher returns the Hasher for the comparator's operands. ok is false if equality has no hash: it allows a
@@ -29,6 +30,9 @@ func (c *Comparator) Hasher(x, y Expression) (h Hasher, ok bool) {
 		}
 		return h, h.strings != nil
 	case AsDates:
+		if h.date = x.Type(); y.Type().Fraction > 0 {
+			h.date = y.Type()
+		}
 		return h, x.Type().HasDate() && y.Type().HasDate()
 	case AsInts, AsDecimals, AsDoubles:
 		return h, true
@@ -55,7 +59,7 @@ func (h *Hasher) Hash(f *Context, e Expression) (hash uint64, null bool) {
 		d, _ := v.ToDecimal()
 		return d.Hash(), false
 	case AsDates:
-		v = f.dateForComparison(&v, e.Type(), e.Type())
+		v = f.dateForComparison(&v, e.Type(), h.date)
 		return v.Uint64(), false
 	}
 	x := f.ToDouble(&v)

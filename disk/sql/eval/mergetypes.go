@@ -106,6 +106,8 @@ var blobRank = map[disk.Type]int{disk.TypeTinyBlob: 1, disk.TypeBlob: 2, disk.Ty
 
 func mergeBlobs(a, b disk.Type) disk.Type {
 	switch {
+	case a == disk.TypeJSON || b == disk.TypeJSON:
+		return disk.TypeLongBlob
 	case a == disk.TypeGeometry || b == disk.TypeGeometry:
 		if blobRank[a]+blobRank[b] == 0 {
 			return disk.TypeVarChar

@@ -39,6 +39,9 @@ func newSubqueryComparison(column, value Expression, sign int) *subqueryComparis
 	if !ok || !c.typ.IsTemporal() && c.Definition.Type != disk.TypeYear && c.Definition.Type != disk.TypeLongLong || !isSubqueryConstant(value) && !(c.Definition.Type == disk.TypeYear && runtimeNumber(value)) {
 		return nil
 	}
+	if value.Type().Fraction > 0 {
+		return nil
+	}
 	l := &subqueryComparison{column: c, value: value, sign: sign, comparator: ComparatorFor(&c.typ)}
 	if k, ok := value.(*Cached); ok {
 		l.value = k.X

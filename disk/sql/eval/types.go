@@ -14,7 +14,7 @@ func NumberType(column disk.Type, length int, decimals uint8, nullable bool) val
 
 // boolType returns the result type of conditions.
 func boolType(nullable bool) values.Type {
-	return values.Type{Column: disk.TypeLongLong, Length: 1, Digits: 1, Nullable: nullable, Collation: collation.Binary, Coercibility: values.CoercibilityNumeric}
+	return values.Type{Column: disk.TypeLongLong, Length: 1, Digits: 1, Boolean: true, Nullable: nullable, Collation: collation.Binary, Coercibility: values.CoercibilityNumeric}
 }
 
 var (

@@ -3,7 +3,9 @@ package executor
 import (
 	"cmp"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
@@ -37,6 +39,8 @@ func (k *rowComparator) compare(a, b []values.Value) int {
 		var c int
 		if a[i].Kind == values.Int && b[i].Kind == values.Int {
 			c = cmp.Compare(int64(a[i].Uint64()), int64(b[i].Uint64()))
+		} else if a[i].IsJSON() && b[i].IsJSON() && k.isJSON(i) {
+			c = jsondoc.Compare(a[i].JSON(), b[i].JSON())
 		} else if a[i].Kind == values.String && b[i].Kind == values.String && !a[i].IsEnum() {
 			c = k.collations[i](a[i].Bytes(), b[i].Bytes())
 		} else if i < len(k.sortsAsString) && k.sortsAsString[i] && a[i].Kind == values.String && a[i].IsEnum() && b[i].IsEnum() {
@@ -58,6 +62,11 @@ func (k *rowComparator) compare(a, b []values.Value) int {
 		return c
 	}
 	return 0
+}
+
+// isJSON reports whether a key is sorted by JSON's rules. One that is a document only in some rows is a string.
+func (k *rowComparator) isJSON(i int) bool {
+	return i < len(k.types) && k.types[i].Column == disk.TypeJSON
 }
 
 // compareTemporal compares dates and times, as strings if the key has a string type. Times that are sorted as dates

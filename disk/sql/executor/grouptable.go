@@ -49,11 +49,13 @@ func keyHashers(keys []planner.SortKey) []collation.Hasher {
 			return nil
 		}
 		switch t := c.Definition.Type; {
+		case t == disk.TypeJSON:
+			return nil
 		case t.IsString() && c.Type().Column.IsString():
 			if hashers[i] = collation.HasherOf(c.Type().Collation); hashers[i] == nil {
 				return nil
 			}
-		case !t.IsInteger() && t != disk.TypeDecimal && t != disk.TypeDate && t != disk.TypeDateTime && t != disk.TypeTimestamp && t != disk.TypeEnum:
+		case !t.IsInteger() && t != disk.TypeDecimal && t != disk.TypeDate && t != disk.TypeDateTime && t != disk.TypeTimestamp && t != disk.TypeEnum && !t.IsFractional():
 			return nil
 		}
 	}

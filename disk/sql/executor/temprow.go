@@ -29,6 +29,8 @@ func EncodeTempRow(f *eval.Context, t *disk.Table, row []values.Value, from []pl
 			plain.Zerofill = false
 			from = slices.Clone(from)
 			from[i].Type = &plain
+		case v.Kind == values.Time && to == disk.TypeDateTime2:
+			v = f.ToFractional(&v, values.DateTime, disk.FractionMax)
 		case v.Kind == values.Time && (to == disk.TypeDate || to == disk.TypeDateTime): // its text is read as a date
 			v = values.OfString(v.Text(nil))
 		case (v.Kind == values.Date || v.Kind == values.Time) && from[i].Type.HasDate() && from[i].Type.Merged && to.IsString(): // it keeps its own form
@@ -69,7 +71,7 @@ func roundToScale(f *eval.Context, v values.Value, e eval.Expression) values.Val
 
 // truncateToSeconds removes the microseconds from a date or time.
 func truncateToSeconds(v values.Value) values.Value {
-	if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 {
+	if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && v.Fraction() == 0 {
 		m.Micros = 0
 		return values.OfTemporal(v.Kind, &m)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -111,6 +112,9 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 	if tree.Name == "group_concat" {
 		return newGroupConcat(s, tree, args)
 	}
+	if (tree.Name == "sum" || tree.Name == "avg") && args[0].Type().Fraction > 0 {
+		args = []eval.Expression{functions.AsNumber(args[0])}
+	}
 	a := &aggregate{args: args, extraScale: s.Limits.DivPrecisionIncrement, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, false)}
 	a.typ.Coercibility = values.CoercibilityCoercible // as a text it is bytes
 	switch tree.Name {
@@ -129,6 +133,9 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 	case "std", "stddev_samp", "variance", "var_samp":
 		a.isMean = true
 		a.prepareVariance(tree.Name)
+	case "json_arrayagg", "json_objectagg":
+		a.typ = values.JSONType(true)
+		a.newAccumulator = func(a *aggregate) Accumulator { return &jsonAccumulator{args: a.args} }
 	case "bit_and", "bit_or", "bit_xor":
 		a.typ.Unsigned = true
 		name := tree.Name
@@ -262,6 +269,12 @@ func (s *doubleSum) Result(*eval.Context) values.Value {
 func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	t := a.args[0].Type()
 	a.typ, a.sign = *t, sign
+	if a.typ.Boolean = false; t.Fraction > 0 || t.Column == disk.TypeJSON { // none of 5.5's conversions apply
+		a.typ.Nullable, a.typ.Name = true, ""
+		how := eval.ComparatorFor(t)
+		a.newAccumulator = func(a *aggregate) Accumulator { return &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign} }
+		return
+	}
 	a.typ.HoursMayOverflow = false
 	a.typ.Nullable, a.typ.Zerofill, a.typ.Float32, a.typ.VariableScale, a.typ.Name, a.typ.Digits = true, false, false, false, "", 0
 	switch t.Class() {
@@ -345,7 +358,7 @@ func (b *minMaxAccumulator) Add(f *eval.Context) {
 	}
 	if t := b.arg.Type(); b.best.IsNull() || b.comparator.CompareValues(f, &v, &b.best, t, t)*b.sign > 0 {
 		b.best = v.Clone()
-		if m := v.AsTemporal(); v.Kind == values.DateTime && m.Micros != 0 && b.arg.Type().IsTemporal() { // which no column holds
+		if m := v.AsTemporal(); v.Kind == values.DateTime && m.Micros != 0 && v.Fraction() == 0 && b.arg.Type().IsTemporal() { // which no column holds
 			m.Micros = 0
 			b.best = values.OfDateTime(&m)
 		}

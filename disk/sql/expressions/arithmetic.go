@@ -9,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -34,6 +35,7 @@ func newArithmetic(s *eval.Session, op ast.Op, x, y eval.Expression) (eval.Expre
 	if eval.ColumnCount(x) != 1 || eval.ColumnCount(y) != 1 {
 		return nil, errno.New(errno.OperandColumns, 1)
 	}
+	x, y = functions.AsNumber(x), functions.AsNumber(y)
 	a := &Arithmetic{Op: op, X: x, Y: y, extraScale: s.Limits.DivPrecisionIncrement}
 	t, u := x.Type(), y.Type()
 	a.typ = eval.NumberType(disk.TypeLongLong, 0, 0, t.Nullable || u.Nullable)

@@ -326,7 +326,7 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 	if e.Name == "mod" && e.Schema == "" && len(args) == 2 {
 		return newArithmetic(c.session, ast.OpModulo, args[0], args[1])
 	}
-	if e.Schema != "" || !functions.Exists(e.Name) {
+	if e.Schema != "" || !functions.Exists(e.Name) && !c.isLaterBuiltin(e) {
 		return c.scope.Function(e, args)
 	}
 	if e.Name == "str_to_date" && len(args) == 2 { // the format decides the result type
@@ -344,7 +344,17 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 		}
 	}
 	c.cacheConstantList(args)
-	return functions.New(c.session, e, args)
+	x, err := functions.New(c.session, e, args)
+	if s, ok := c.scope.(interface{ NoteFraction(*ast.Call) }); ok && err == nil && x.Type().Fraction > 0 {
+		s.NoteFraction(e)
+	}
+	return x, err
+}
+
+// isLaterBuiltin reports whether a call is to a function that MySQL 5.5 lacks, and no stored function has its name.
+func (c *compiler) isLaterBuiltin(e *ast.Call) bool {
+	s, ok := c.scope.(interface{ HasFunction(name string) bool })
+	return functions.IsLater(e.Name) && !(ok && s.HasFunction(e.Name))
 }
 
 func (c *compiler) compileQuantified(op ast.Op, all, not bool, x ast.Expr, q *ast.Query) (eval.Expression, error) {
@@ -381,7 +391,7 @@ func (c *compiler) compileUnary(e *ast.Unary) (eval.Expression, error) {
 	case ast.OpNot:
 		return &Not{x, eval.ConditionType(x)}, nil
 	case ast.OpNegate:
-		n := newNegation(c.session, x)
+		n := newNegation(c.session, functions.AsNumber(x))
 		if l, ok := x.(*eval.Literal); ok && l.Value.Kind != values.String {
 			if folded := eval.FoldConstant(c.session, n); folded != nil {
 				return folded, nil

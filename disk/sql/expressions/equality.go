@@ -1,6 +1,7 @@
 package expressions
 
 import (
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -17,6 +18,7 @@ func IsSimpleEquality(e eval.Expression) bool {
 	x, column := c.X.(*eval.Column)
 	y, also := c.Y.(*eval.Column)
 	switch {
+	case c.X.Type().Column == disk.TypeJSON || c.Y.Type().Column == disk.TypeJSON:
 	case column && also:
 		a, b := x.Definition, y.Definition
 		return a.Type == b.Type && a.Length == b.Length && a.Collation == b.Collation && a.Unsigned() == b.Unsigned() && a.Decimals() == b.Decimals()

@@ -140,12 +140,13 @@ func (in *In) addComparator(s *eval.Session, i int, bits bool) error {
 		return err
 	}
 	c.IgnoreSign = bits
-	if c.Mode == eval.AsTimes && left != in.X { // the text stays one for the others
+	if c.Mode == eval.AsTimes && left != in.X && item.Type().Fraction == 0 { // the text stays one for the others
 		c.Mode, c.CompareStrings = eval.AsStrings, collation.Comparer(s.Collation)
 	}
 	switch {
 	case c.Mode == eval.AsInts && in.X.Type().Class() == values.ClassString: // it stays a text, too
 		c.Mode = eval.AsDoubles
+	case c.Mode == eval.AsDates && in.X.Type().Fraction > 0:
 	case c.Mode == eval.AsDates && in.X.Type().Class() != values.ClassString: // a number among dates
 		c.Mode = eval.AsDoubles
 	case c.Mode == eval.AsDates:
@@ -189,7 +190,7 @@ func commonDateType(all []eval.Expression) (date *values.Type) {
 		if eval.ColumnCount(e) != 1 || t.Class() != values.ClassString {
 			return nil
 		}
-		if t.HasDate() && !(t.Merged && t.Column == disk.TypeDate) && (date == nil || t.Column == disk.TypeDateTime) {
+		if t.HasDate() && !(t.Merged && t.Column == disk.TypeDate) && (date == nil || t.Column == disk.TypeDateTime && date.Fraction == 0 || t.Fraction > 0) {
 			date = t
 		}
 	}

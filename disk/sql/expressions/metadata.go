@@ -73,7 +73,14 @@ func DescribeType(t *values.Type, results uint16) ColumnMetadata {
 			d.Flags |= FlagBinary
 		}
 	}
+	if t.Fraction > 0 {
+		d.Decimals = t.Fraction
+	}
 	switch t.Column {
+	case disk.TypeJSON:
+		if d.Length, d.Decimals = t.Length, 0; t.Name != "" { // a column is sent in utf8mb4, whatever the client asks for
+			d.Collation = collation.Binary
+		}
 	case disk.TypeDate:
 		if !t.Merged {
 			d.Type = disk.TypeOldDate

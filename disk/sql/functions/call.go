@@ -26,6 +26,7 @@ const (
 	variadic           = 1 << 16 // as max: any number of arguments
 	flagVolatile       = 1       // the result differs between calls, or there is a side effect
 	flagPassesArgument = 2       // the result is an argument, and warns like one if it is not numeric
+	flagLater          = 4       // MySQL 5.5 lacks it, so a stored function of the same name takes precedence
 )
 
 // A Call is a function with its arguments.
@@ -62,7 +63,7 @@ func (c *Call) argLength(i int) int                              { return c.Args
 func (c *Call) evalString(f *eval.Context, i int) ([]byte, bool) { return f.EvalString(c.Args[i]) }
 
 var builtins = indexByName(controlFunctions, mathFunctions, stringFunctions, searchFunctions, dateFunctions, clockFunctions,
-	cryptoFunctions, sessionFunctions, lockFunctions, xmlFunctions, spatialFunctions)
+	cryptoFunctions, sessionFunctions, lockFunctions, xmlFunctions, spatialFunctions, jsonFunctions)
 
 func indexByName(families ...[]builtin) map[string]*builtin {
 	table := map[string]*builtin{}
@@ -87,10 +88,13 @@ func (c *Call) Volatility() eval.Volatility {
 
 func (c *Call) Eval(f *eval.Context) values.Value {
 	v := c.run(c, f)
+	if c.typ.Fraction > 0 && v.Fraction() != c.typ.Fraction {
+		return f.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
+	}
 	if v.Kind == values.String && len(v.Bytes()) > largeResult && !c.checkResultSize(f, len(v.Bytes())) {
 		return values.Value{}
 	}
-	if c.flags&flagPassesArgument == 0 && v.Kind == values.String {
+	if c.flags&flagPassesArgument == 0 && v.Kind == values.String && !v.IsJSON() {
 		return v.WithoutWarning()
 	}
 	return v
@@ -106,8 +110,11 @@ func (c *Call) SetName(name string) {
 	}
 }
 
-// Exists reports whether a built-in function has the given lower-case name.
-func Exists(name string) bool { return builtins[name] != nil }
+// Exists reports whether a built-in function of MySQL 5.5 has the given lower-case name.
+func Exists(name string) bool { return builtins[name] != nil && !IsLater(name) }
+
+// IsLater reports whether a built-in function that MySQL 5.5 lacks has the given lower-case name.
+func IsLater(name string) bool { return builtins[name] != nil && builtins[name].flags&flagLater != 0 }
 
 // NewByName compiles a call of the built-in function with the given name.
 func NewByName(s *eval.Session, name string, args ...eval.Expression) (eval.Expression, error) {
@@ -123,6 +130,9 @@ func (c *Call) NullDependencies() (from, others []eval.Expression) {
 	case "make_set":
 		return c.Args, nil
 	case "case", "coalesce", "concat_ws", "ifnull", "isnull", "nullif":
+		return nil, nil
+	}
+	if c.flags&flagLater != 0 { // most take NULL as a value
 		return nil, nil
 	}
 	return nil, c.Args
@@ -148,7 +158,11 @@ func New(s *eval.Session, written *ast.Call, args []eval.Expression) (eval.Expre
 		}
 		c.typ.Nullable = c.typ.Nullable || arg.Type().Nullable
 	}
-	return c, row.prepare(c, s)
+	if err := row.prepare(c, s); err != nil {
+		return c, err
+	}
+	c.inheritFraction(s)
+	return c, nil
 }
 
 // The following are what prepare functions are made of.
@@ -262,6 +276,7 @@ func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 		merged.Unsigned = unsigned
 	}
 	merged.Zerofill, merged.Float32, merged.HoursMayOverflow, merged.VariableScale, merged.Values, merged.Digits, merged.Name = false, false, false, false, nil, 0, ""
+	merged.Fraction, merged.Boolean = 0, false
 	merged.SetClass(class)
 	c.typ = merged
 	return nil
@@ -291,6 +306,9 @@ func castName(c *Call) string {
 		return "signed"
 	case values.ClassDecimal:
 		return fmt.Sprintf("decimal(%d,%d)", c.typ.Precision(), c.typ.Decimals)
+	}
+	if c.typ.Column == disk.TypeJSON {
+		return "json"
 	}
 	if c.typ.IsTemporal() {
 		return map[bool]string{true: "datetime", false: "time"}[c.typ.HasDate()]

@@ -19,7 +19,13 @@ import (
 func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression, error) {
 	c := &Call{builtin: &builtin{name: "cast"}, Args: []eval.Expression{x}}
 	c.typ = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, x.Type().Nullable)
+	if (to.Name == "datetime" || to.Name == "time") && (to.Length >= 0 || x.Type().Fraction > 0) {
+		return newFractionalCast(c, to)
+	}
 	switch to.Name {
+	case "json":
+		c.run = runJSON
+		return c, prepareJSON(castJSON)(c, s)
 	case "signed", "bigint":
 		c.run = castSigned
 		c.typ.Digits = uint8(min(x.Type().Precision(), x.Type().CharLength()))
@@ -70,7 +76,7 @@ func (c *Call) evalForIntegerCast(f *eval.Context) values.Value {
 	if _, variable := c.Args[0].(interface{ Dynamic() }); variable && v.Kind == values.Double {
 		return f.EvalFor(c.Args[0], values.ClassInt)
 	}
-	if _, query := c.Args[0].(interface{ IsSubquery() }); v.IsTemporal() && (query || c.argType(0).VariableScale || c.argType(0).Merged && v.Kind == values.Time) {
+	if _, query := c.Args[0].(interface{ IsSubquery() }); v.IsTemporal() && v.Fraction() == 0 && (query || c.argType(0).VariableScale || c.argType(0).Merged && v.Kind == values.Time) {
 		v = values.OfString(f.ToString(&v, c.argType(0)))
 	}
 	return v.WithWarning()
@@ -92,7 +98,7 @@ func castSigned(c *Call, f *eval.Context) values.Value {
 	switch {
 	case bool(lost):
 		f.WarnTruncatedInteger(&v)
-	case unsigned:
+	case unsigned && !v.IsJSON():
 		warnSignChange(f, "Cast to signed converted positive out-of-range integer to it's negative complement")
 	}
 	return values.OfInt(int64(n))
@@ -125,7 +131,7 @@ func castUnsigned(c *Call, f *eval.Context) values.Value {
 	if v.Kind == values.String {
 		if lost {
 			f.WarnTruncatedInteger(&v)
-		} else if text := v.Bytes(); int64(n) < 0 && strings.Contains(string(text), "-") {
+		} else if text := v.Bytes(); !v.IsJSON() && int64(n) < 0 && strings.Contains(string(text), "-") {
 			warnSignChange(f, "Cast to unsigned converted negative integer to it's positive complement")
 		}
 	}

@@ -46,46 +46,50 @@ func prepareNow(column disk.Type) func(*Call, *eval.Session) error {
 		default:
 			c.typ.Length = 19
 		}
+		if digits := c.requestedFraction(); digits > 0 {
+			c.typ.SetFraction(column, digits)
+		}
 		return nil
 	}
 }
 
 func prepareSysdate(c *Call, s *eval.Session) error {
 	err := prepareNow(disk.TypeDateTime)(c, s)
-	c.typ.Decimals = 0
+	c.typ.Decimals = c.typ.Fraction
 	return err
 }
 
 func now(kind values.Kind, utc bool) func(*Call, *eval.Context) values.Value {
-	return func(_ *Call, f *eval.Context) values.Value {
+	return func(c *Call, f *eval.Context) values.Value {
 		zone := f.Session.Zone
 		if utc {
 			zone = time.UTC
 		}
-		return temporalValue(f.Session.Now.In(zone), kind)
+		return temporalValue(f.Session.Now.In(zone), kind, c.typ.Fraction)
 	}
 }
 
-func temporalValue(t time.Time, kind values.Kind) values.Value {
+func temporalValue(t time.Time, kind values.Kind, digits uint8) values.Value {
+	if kind != values.Date {
+		return values.OfClock(t, kind, digits)
+	}
 	m := values.TemporalOf(t)
-	switch kind {
-	case values.Date:
-		m = m.DateOnly()
-	case values.Time:
-		m.Year, m.Month, m.Day = 0, 0, 0
-	}
-	return values.OfTemporal(kind, &m)
+	m = m.DateOnly()
+	return values.OfDate(&m)
 }
 
-func sysdate(_ *Call, f *eval.Context) values.Value {
+func sysdate(c *Call, f *eval.Context) values.Value {
 	if f.Session.SysdateIsNow {
-		return temporalValue(f.Session.Now, values.DateTime)
+		return temporalValue(f.Session.Now, values.DateTime, c.typ.Fraction)
 	}
-	return temporalValue(time.Now().In(f.Session.Zone), values.DateTime)
+	return temporalValue(time.Now().In(f.Session.Zone), values.DateTime, c.typ.Fraction)
 }
 
 func prepareUnix(c *Call, _ *eval.Session) error {
-	c.typ.Length = 10
+	if c.typ.Length = 10; len(c.Args) > 0 && c.argType(0).Fraction > 0 {
+		c.typ.Column = disk.TypeDecimal
+		c.typ.SetPrecision(10+int(c.argType(0).Fraction), c.argType(0).Fraction)
+	}
 	return nil
 }
 
@@ -98,13 +102,13 @@ func unixTimestamp(c *Call, f *eval.Context) values.Value {
 		return values.Value{}
 	}
 	if !ok || m.Month == 0 {
-		return values.OfInt(0)
+		return c.secondsResult(f, 0, 0)
 	}
 	seconds, _ := m.Unix(f.Session.Zone)
 	if seconds < 0 || seconds > math.MaxInt32 {
-		seconds = 0
+		seconds, m.Micros = 0, 0
 	}
-	return values.OfInt(seconds)
+	return c.secondsResult(f, seconds, m.Micros)
 }
 
 func prepareFromUnix(c *Call, s *eval.Session) error {
@@ -112,15 +116,21 @@ func prepareFromUnix(c *Call, s *eval.Session) error {
 		return prepareFormat(c, s)
 	}
 	c.typ.Column, c.typ.Decimals, c.typ.Length, c.typ.Nullable = disk.TypeDateTime, microsDigits, 19, true
+	if digits := min(c.argType(0).Decimals, microsDigits); digits > 0 && eval.HasFraction(c.Args[0]) { // 5.5 rounds all others
+		c.typ.SetFraction(disk.TypeDateTime, digits)
+	}
 	return nil
 }
 
 func fromUnixtime(c *Call, f *eval.Context) values.Value {
+	if c.typ.Fraction > 0 {
+		return fromFractionalUnixtime(c, f)
+	}
 	seconds, ok := f.EvalInt(c.Args[0])
 	if !ok || seconds < 0 || seconds > math.MaxInt32 {
 		return values.Value{}
 	}
-	v := temporalValue(time.Unix(seconds, 0).In(f.Session.Zone), values.DateTime)
+	v := temporalValue(time.Unix(seconds, 0).In(f.Session.Zone), values.DateTime, 0)
 	if len(c.Args) == 1 {
 		return v
 	}
@@ -180,7 +190,7 @@ func convertZone(c *Call, f *eval.Context) values.Value {
 	}
 	seconds, _ := m.Unix(source)
 	if seconds > 0 && seconds <= math.MaxInt32 {
-		m = values.TemporalOf(time.Unix(seconds, 0).In(target))
+		return values.OfClock(time.Unix(seconds, int64(m.Micros)*1000).In(target), values.DateTime, c.typ.Fraction)
 	}
 	return values.OfDateTime(&m)
 }

@@ -161,7 +161,9 @@ func prepareNullIf(c *Call, s *eval.Session) error {
 	if x.Class() != values.ClassInt {
 		c.typ.Digits = 0
 	}
-	c.typ.Column = eval.ClassType(x.Class(), x.ByteLength())
+	if c.typ.Fraction = 0; x.Column != disk.TypeJSON {
+		c.typ.Column = eval.ClassType(x.Class(), x.ByteLength())
+	}
 	return err
 }
 
@@ -209,7 +211,7 @@ func prepareCoalesce(c *Call, s *eval.Session) error {
 func coalesce(c *Call, f *eval.Context) values.Value {
 	for _, arg := range c.Args {
 		if v := c.evalResult(f, arg); !v.IsNull() {
-			if v.IsTemporal() { // it counts as its text
+			if v.IsTemporal() && c.typ.Fraction == 0 { // it counts as its text
 				return values.OfString(f.ToString(&v, arg.Type()))
 			}
 			return f.ConvertValue(v, arg.Type(), &c.typ)
@@ -253,7 +255,7 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 		}
 		decimals, bytes = max(decimals, t.Decimals), max(bytes, length)
 		whole = max(whole, t.Precision()-int(t.Decimals))
-		if eval.ComparesAsDate(t) && (date == nil || t.Column == disk.TypeDateTime) {
+		if eval.ComparesAsDate(t) && (date == nil || t.Column == disk.TypeDateTime && date.Fraction == 0 || t.Fraction > 0) {
 			date = t
 		}
 		class = eval.CompareClass(class, t.Class())
@@ -326,6 +328,9 @@ func (c *Call) IsGreatestOrLeast() bool {
 // EvalNumber evaluates functions that behave differently in numeric context. GREATEST and LEAST then compare all
 // arguments in that class; for dates, ClassString yields the date.
 func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok bool) {
+	if c.typ.Fraction > 0 {
+		return v, false
+	}
 	if c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime" || c.name == "timestamp" && len(c.Args) > 1) {
 		return c.addTimeAsNumber(f), true
 	}
@@ -633,6 +638,9 @@ func NewCase(s *eval.Session, args []eval.Expression, chosen func(f *eval.Contex
 		c.typ.Nullable = c.typ.Nullable || arg.Type().Nullable
 	}
 	err := c.mergeArgs(s, false, results...)
+	if c.mergeFractions(types) {
+		return c, err
+	}
 	c.typ.VariableScale = true
 	if c.typ.Class() == values.ClassString {
 		c.setMergedLength(types...)

@@ -427,6 +427,9 @@ func (c *Call) evalTimeOperand(f *eval.Context, i int) (m values.Temporal, kind 
 }
 
 func timeDiff(c *Call, f *eval.Context) values.Value {
+	if c.typ.Fraction > 0 {
+		return fractionalTimeDiff(c, f)
+	}
 	a, kind, ok := c.evalTimeOperand(f, 0)
 	if !ok {
 		return values.Value{}
@@ -458,6 +461,9 @@ func addTime(c *Call, f *eval.Context, sign int64) values.Value {
 	var a values.Temporal
 	var ok bool
 	kind := values.DateTime
+	if c.typ.Fraction > 0 {
+		return addFractionalTime(c, f, sign)
+	}
 	if d, is := c.Args[0].(*Call); is && d.IsDateCast() && c.name != "timestamp" { // neither a time, nor a date with one
 		return values.Value{}
 	}

@@ -188,17 +188,21 @@ func Interval(s *eval.Session, x, amount eval.Expression, unit ast.Unit, subtrac
 	default:
 		c.typ.Column = disk.TypeString
 	}
+	c.inheritIntervalFraction()
 	return c, nil
 }
 
 const dateTimeLength = 29 // of a date with its time and microseconds, as the server counts it
 
 func addInterval(c *Call, f *eval.Context) values.Value {
+	if c.typ.Column == disk.TypeTime {
+		return addIntervalToTime(c, f)
+	}
 	m, kind, ok := f.EvalDateKind(c.Args[0], values.NoZeroDate)
 	if !ok {
 		return values.Value{}
 	}
-	s, ok := evalInterval(f, c.Args[1], c.Unit)
+	s, ok := c.evalAmount(f)
 	if !ok {
 		return values.Value{}
 	}

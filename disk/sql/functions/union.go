@@ -37,7 +37,7 @@ func UnionType(s *eval.Session, types []*values.Type, dates []bool) (*values.Typ
 		places[i] = i
 	}
 	err := c.mergeArgs(s, false, places...)
-	if err == nil && c.mergeUnionDates(types, dates) {
+	if err == nil && (c.mergeFractions(types) || c.mergeUnionDates(types, dates)) {
 		return &c.typ, nil
 	}
 	c.typ.ResetClass()

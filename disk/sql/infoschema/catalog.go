@@ -199,6 +199,9 @@ func fillColumns(w *filler) error {
 			return nil
 		}
 		for i := range s.Table.Columns {
+			if s.Table.Columns[i].Hidden {
+				continue
+			}
 			if err := w.addColumn(s, i); err != nil {
 				return err
 			}
@@ -214,7 +217,7 @@ func (w *filler) addColumn(s *planner.Source, i int) error {
 		nullable = "YES"
 	}
 	shown := t
-	if c.Type == disk.TypeTimestamp {
+	if c.Type.IsTimestamp() {
 		shown = frm.InZone(t, w.server.Zone())
 	}
 	extra := ""
@@ -222,7 +225,7 @@ func (w *filler) addColumn(s *planner.Source, i int) error {
 	case disk.CheckAutoIncrement:
 		extra = "auto_increment"
 	case disk.CheckTimestampUpdate, disk.CheckTimestampAlways:
-		extra = "on update CURRENT_TIMESTAMP"
+		extra = "on update " + string(frm.AppendNow(nil, c))
 	}
 	rights := "select"
 	if s.Schema != Schema {
@@ -231,7 +234,11 @@ func (w *filler) addColumn(s *planner.Source, i int) error {
 		}
 	}
 	cells := append([]any{catalogName, s.Schema, s.Name, c.Name, i + 1, formatDefault(shown, c), nullable}, typeCells(c)...)
-	return w.addRow(append(cells, columnKey(t, i), extra, rights, c.Comment)...)
+	var fraction any
+	if typ := values.TypeOf(c); typ.IsTemporal() && typ.Column != disk.TypeDate {
+		fraction = c.Fraction()
+	}
+	return w.addRow(append(cells, columnKey(t, i), uncut(extra), rights, c.Comment, fraction, "")...)
 }
 
 // typeCells returns the cells that describe a type, from DATA_TYPE to COLUMN_TYPE.
@@ -243,7 +250,7 @@ func typeCells(c *disk.Column) []any {
 	info, _ := collation.Lookup(c.Collation)
 	typ := values.TypeOf(c)
 	switch {
-	case c.Type == disk.TypeGeometry:
+	case c.Type == disk.TypeGeometry || c.Type == disk.TypeJSON:
 	case c.Type.IsString() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet:
 		characters, bytes = int64(typ.Length), int64(typ.Length)
 		if c.Type.IsBlob() {
@@ -278,8 +285,8 @@ var integerPrecision = map[disk.Type]int{disk.TypeTiny: 3, disk.TypeShort: 5, di
 
 // formatDefault returns a column's default as SHOW COLUMNS prints it.
 func formatDefault(t *disk.Table, c *disk.Column) any {
-	if c.Type == disk.TypeTimestamp && (c.Check == disk.CheckTimestampInsert || c.Check == disk.CheckTimestampAlways) {
-		return "CURRENT_TIMESTAMP"
+	if c.DefaultsToNow() {
+		return frm.AppendNow(nil, c)
 	}
 	value, ok := c.Default(t, make([]byte, 0, 8))
 	if !ok || value == nil || c.Type.IsBlob() || c.Check == disk.CheckAutoIncrement {

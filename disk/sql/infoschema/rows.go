@@ -142,6 +142,9 @@ type filler struct {
 // null is a NULL cell, as is a plain nil.
 var null any
 
+// An uncut is a cell that may be longer than MySQL 5.5 declares its column.
+type uncut string
+
 // addRow adds a row. Omitted columns get their defaults.
 func (w *filler) addRow(cells ...any) error {
 	row := make([][]byte, len(w.table.Columns))
@@ -156,6 +159,9 @@ func (w *filler) addRow(cells ...any) error {
 		var v values.Value
 		switch x := cell.(type) {
 		case nil:
+			continue
+		case uncut:
+			row[i] = []byte(x)
 			continue
 		case string:
 			v = values.OfString([]byte(x))

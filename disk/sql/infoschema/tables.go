@@ -35,6 +35,7 @@ func New(server Server) (*Tables, error) {
 	if err != nil {
 		return nil, err
 	}
+	text = append(text, columnStatistics...)
 	utf8 := collation.ByName("utf8_general_ci")
 	t := &Tables{server: server, tables: map[string]*disk.Table{}}
 	given := &ddl.Defaults{Engine: "MEMORY", Collation: utf8, EvalDefault: defaultValue, Warn: func(string, *errno.Error) {}}
@@ -48,6 +49,9 @@ func New(server Server) (*Tables, error) {
 		if err := d.Create(create); err != nil {
 			return nil, err
 		}
+		if err := addLaterColumns(d); err != nil {
+			return nil, err
+		}
 		addLookupIndex(&d.Table)
 		for i := range d.Table.Columns { // the server fills them all
 			d.Table.Columns[i].Flags &^= disk.FlagNoDefault
@@ -56,10 +60,34 @@ func New(server Server) (*Tables, error) {
 			return nil, err
 		}
 		t.tables[create.Table.Name] = &d.Table
-		t.names = append(t.names, create.Table.Name)
+		if create.Table.Name != "COLUMN_STATISTICS" {
+			t.names = append(t.names, create.Table.Name)
+		}
 		text = rest
 	}
 	return t, nil
+}
+
+// columnStatistics is a table of MySQL 8 that its mysqldump reads. It is always empty, and not listed.
+const columnStatistics = "CREATE TABLE COLUMN_STATISTICS (SCHEMA_NAME varchar(64) NOT NULL, TABLE_NAME varchar(64) NOT NULL," +
+	" COLUMN_NAME varchar(64) NOT NULL, HISTOGRAM json NOT NULL) ENGINE=MyISAM"
+
+// addLaterColumns adds the columns of MySQL 5.7 that dump tools and frameworks ask for.
+func addLaterColumns(d *ddl.Builder) error {
+	if d.Table.Name != "COLUMNS" {
+		return nil
+	}
+	for _, c := range []ast.ColumnDefinition{
+		{Name: "DATETIME_PRECISION", Type: ast.DataType{Name: "bigint", Length: 21, Decimals: -1, Unsigned: true}},
+		{Name: "GENERATION_EXPRESSION", Type: ast.DataType{Name: "longtext", Length: -1, Decimals: -1}, NotNull: true},
+	} {
+		at := len(d.Table.Columns)
+		if err := d.AddColumn(&c, at); err != nil {
+			return err
+		}
+		d.Table.Columns[at].Hidden = true
+	}
+	return nil
 }
 
 // defaultValue converts a literal default to a column's type.

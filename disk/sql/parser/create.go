@@ -156,10 +156,14 @@ func (p *parser) parseColumnAttribute(c *ast.ColumnDefinition) bool {
 	case "null", "not null":
 		c.Null, c.NotNull = attribute == "null", attribute != "null"
 	case "default":
-		c.Default = p.parseDefaultValue()
+		if c.DefaultFraction = 0; p.Is(lexer.Now) {
+			c.Default = &ast.Call{Name: "now", Text: p.TakeString()}
+			c.DefaultFraction = p.parseNowFraction()
+		} else {
+			c.Default = p.parseConstant()
+		}
 	case "on update current_timestamp":
-		p.parseEmptyParens()
-		c.OnUpdateNow = true
+		c.OnUpdateNow, c.OnUpdateFraction = true, p.parseNowFraction()
 	case "auto_increment":
 		c.AutoIncrement, c.NotNull, c.Null = true, true, false
 	case "serial default value":
@@ -177,21 +181,11 @@ func (p *parser) parseColumnAttribute(c *ast.ColumnDefinition) bool {
 	return true
 }
 
-// parseEmptyParens parses the optional () after CURRENT_TIMESTAMP.
+// parseEmptyParens parses an optional ().
 func (p *parser) parseEmptyParens() {
 	if p.Accept('(') {
 		p.Expect(')')
 	}
-}
-
-// parseDefaultValue reads CURRENT_TIMESTAMP or a constant.
-func (p *parser) parseDefaultValue() ast.Expr {
-	if !p.Is(lexer.Now) {
-		return p.parseConstant()
-	}
-	now := &ast.Call{Name: "now", Text: p.TakeString()}
-	p.parseEmptyParens()
-	return now
 }
 
 // parseConstant reads a literal, perhaps with a sign.

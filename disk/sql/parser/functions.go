@@ -54,7 +54,7 @@ func (p *parser) parseKeywordOperand(k lexer.Kind) ast.Expr {
 		return call
 	}
 	if lexer.IsIdentifier(k) && p.Peek() != '(' {
-		return p.parseColumn()
+		return p.parseColumnOperand()
 	}
 	if k == lexer.Row {
 		return p.parseRow()

@@ -108,7 +108,8 @@ func (r *normalizer) step() bool {
 		r.copyBytes(end + 2)
 		return true
 	case '=', '<', '>':
-		r.afterComparison = true
+		before := r.text[:r.at] // the path after -> or ->> must stay a literal
+		r.afterComparison = c != '>' || !bytes.HasSuffix(bytes.TrimSuffix(before, []byte{'>'}), []byte{'-'})
 	case ',':
 		r.afterComparison = r.inList
 	case '(':

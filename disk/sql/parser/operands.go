@@ -149,11 +149,14 @@ var scopes = map[lexer.Kind]ast.Scope{lexer.Global: ast.ScopeGlobal, lexer.Sessi
 // parseNameOperand parses a column reference or a function call that begins with an identifier.
 func (p *parser) parseNameOperand() ast.Expr {
 	if p.Peek() != '(' {
-		return p.parseColumn()
+		return p.parseColumnOperand()
 	}
 	text := p.TokenString()
 	p.Next()
 	call := &ast.Call{Name: lexer.Lower(text), Text: text}
+	if n := jsonAggregates[call.Name]; n > 0 {
+		return &ast.Aggregate{Name: call.Name, Args: p.parseArguments(lexer.KeywordFunction{MinArgs: n, MaxArgs: n})}
+	}
 	aliased, compares := false, call.Name == "greatest" || call.Name == "least" || call.Name == "nullif"
 	p.ParseParenListOrEmpty(func() {
 		start, size := p.Tok.From, p.TokenCount()

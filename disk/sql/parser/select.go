@@ -313,7 +313,7 @@ func (p *parser) parseStarOrColumn() *ast.Star {
 		}
 		c = &ast.Column{Schema: star.Schema, Table: star.Table, Name: p.ParseIdentifier()}
 	}
-	p.pendingOperand = c
+	p.pendingOperand = p.parseArrow(c)
 	return nil
 }
 

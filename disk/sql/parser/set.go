@@ -39,7 +39,7 @@ func (p *parser) parseSetItem() ast.Assignment {
 	case lexer.Global, lexer.Session, lexer.Local:
 		scope := scopes[p.Tok.Kind]
 		p.Next()
-		if p.Is(lexer.Transaction) && p.Peek() == lexer.Isolation {
+		if p.Is(lexer.Transaction) && (p.Peek() == lexer.Isolation || p.Peek() == lexer.Read) {
 			return p.parseSetIsolation(scope)
 		}
 		return p.parseSetVariable(scope)
@@ -158,7 +158,18 @@ func (p *parser) parseSetPassword() ast.Assignment {
 }
 
 func (p *parser) parseSetIsolation(scope ast.Scope) ast.Assignment {
-	p.Expect(lexer.Transaction, lexer.Isolation, lexer.Level)
-	level := p.ExpectPhrase("read uncommitted|read committed|repeatable read|serializable")
-	return ast.Assignment{Kind: ast.AssignIsolation, Scope: scope, Isolation: lexer.Upper(level)}
+	p.Expect(lexer.Transaction)
+	a := ast.Assignment{Kind: ast.AssignIsolation, Scope: scope}
+	if p.Is(lexer.Read) {
+		if a.Access = p.parseAccessMode(); !p.Accept(',') {
+			return a
+		}
+	}
+	p.Expect(lexer.Isolation, lexer.Level)
+	a.Isolation = lexer.Upper(p.ExpectPhrase("read uncommitted|read committed|repeatable read|serializable"))
+	if a.Access == ast.AccessUnchanged && p.Is(',') && p.Peek() == lexer.Read {
+		p.Next()
+		a.Access = p.parseAccessMode()
+	}
+	return a
 }

@@ -16,7 +16,17 @@ func (p *parser) parseStart() ast.Statement {
 	if p.Peek() == lexer.Slave {
 		return p.parseReplication()
 	}
-	return &ast.Begin{Snapshot: p.ExpectPhrase("start transaction|start transaction with consistent snapshot") != "start transaction"}
+	p.Expect(lexer.Start, lexer.Transaction)
+	b := &ast.Begin{}
+	for more := p.IsOneOf(lexer.With, lexer.Read); more; more = p.Accept(',') {
+		if p.Is(lexer.Read) && b.Access == ast.AccessUnchanged {
+			b.Access = p.parseAccessMode()
+		} else {
+			p.ExpectPhrase("with consistent snapshot")
+			b.Snapshot = true
+		}
+	}
+	return b
 }
 
 // parseCommitOrRollback reads COMMIT and ROLLBACK.

@@ -18,8 +18,8 @@ var simpleTypes = map[lexer.Kind]struct {
 	lexer.Float: {"float", shapeDecimal}, lexer.Decimal: {"decimal", shapeDecimal}, lexer.Numeric: {"decimal", shapeDecimal},
 	lexer.Fixed: {"decimal", shapeDecimal}, lexer.Real: {"double", shapeReal}, lexer.Double: {"double", shapeReal},
 	lexer.Bit: {"bit", shapeLength}, lexer.Binary: {"binary", shapeLength}, lexer.Blob: {"blob", shapeLength},
-	lexer.Date: {"date", shapePlain}, lexer.Time: {"time", shapePlain}, lexer.Timestamp: {"timestamp", shapePlain},
-	lexer.Datetime: {"datetime", shapePlain}, lexer.Tinyblob: {"tinyblob", shapePlain}, lexer.Mediumblob: {"mediumblob", shapePlain},
+	lexer.Date: {"date", shapePlain}, lexer.Time: {"time", shapeFraction}, lexer.Timestamp: {"timestamp", shapeFraction},
+	lexer.Datetime: {"datetime", shapeFraction}, lexer.Tinyblob: {"tinyblob", shapePlain}, lexer.Mediumblob: {"mediumblob", shapePlain},
 	lexer.Longblob: {"longblob", shapePlain}, lexer.Tinytext: {"tinytext", shapeText}, lexer.Mediumtext: {"mediumtext", shapeText},
 	lexer.Longtext: {"longtext", shapeText}, lexer.Text: {"text", shapeLengthText},
 	lexer.Geometry: {"geometry", shapePlain}, lexer.Geometrycollection: {"geometrycollection", shapePlain},
@@ -37,6 +37,7 @@ const (
 	shapeReal                  // (n,d), UNSIGNED ZEROFILL
 	shapeText                  // a character set
 	shapeLengthText            // (n), a character set
+	shapeFraction              // (digits of a second)
 )
 
 // parseDataType reads a type. SERIAL is also a column's attributes, which the caller adds.
@@ -78,7 +79,7 @@ func (p *parser) parseDataType() ast.DataType {
 		})
 		p.parseTypeCharset(&t)
 	default:
-		p.Fail()
+		t.Name = p.expectJSON()
 	}
 	return t
 }
@@ -93,6 +94,8 @@ func (p *parser) parseSimpleType(t *ast.DataType, name string, shape typeSyntax)
 	switch shape {
 	case shapeLength, shapeInteger, shapeLengthText:
 		p.parseLength(t, false)
+	case shapeFraction:
+		t.Length = p.parseFraction()
 	case shapeReal:
 		if k == lexer.Real && p.realAsFloat {
 			t.Name = "float"
@@ -217,7 +220,9 @@ func (p *parser) parseCastType() ast.DataType {
 		p.Next()
 		p.Accept(lexer.Int)
 	case lexer.Date, lexer.Time, lexer.Datetime:
-		t.Name = lexer.Lower(p.TakeString())
+		if t.Name = lexer.Lower(p.TakeString()); t.Name != "date" {
+			t.Length = p.parseFraction()
+		}
 	case lexer.Decimal:
 		p.Next()
 		t.Name = "decimal"
@@ -225,7 +230,7 @@ func (p *parser) parseCastType() ast.DataType {
 			p.parsePrecision(&t, false)
 		}
 	default:
-		p.Fail()
+		t.Name = p.expectJSON()
 	}
 	return t
 }

@@ -267,7 +267,7 @@ func checkPartitionColumns(by *ast.Partitioning, t *disk.Table) error {
 		c := &t.Columns[at]
 		if by.Kind != "KEY" {
 			switch c.Type {
-			case disk.TypeDecimal, disk.TypeFloat, disk.TypeDouble, disk.TypeTimestamp, disk.TypeYear, disk.TypeBit, disk.TypeEnum, disk.TypeSet, disk.TypeGeometry:
+			case disk.TypeDecimal, disk.TypeFloat, disk.TypeDouble, disk.TypeTimestamp, disk.TypeTimestamp2, disk.TypeJSON, disk.TypeYear, disk.TypeBit, disk.TypeEnum, disk.TypeSet, disk.TypeGeometry:
 				return errno.New(errno.FieldTypeNotAllowedAsPartitionField, c.Name)
 			}
 		}
@@ -298,7 +298,7 @@ func dependsOnTimeZone(e ast.Expr, t *disk.Table) (found bool) {
 		if call, ok := e.(*ast.Call); ok && strings.EqualFold(call.Name, "unix_timestamp") && len(call.Args) == 1 {
 			if c, ok := call.Args[0].(*ast.Column); ok {
 				at := t.Column(c.Name)
-				found = found || at >= 0 && t.Columns[at].Type != disk.TypeTimestamp
+				found = found || at >= 0 && !t.Columns[at].Type.IsTimestamp()
 			}
 		}
 		return true

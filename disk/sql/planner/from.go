@@ -496,7 +496,7 @@ func (s *scope) rewriteDateIsNull(e eval.Expression) (_ eval.Expression, err err
 		return e, nil
 	}
 	c, ok := is.X.(*eval.Column)
-	if !ok || c.Definition.Nullable() || s.planner.byNumber[c.Row].MaybeNull || c.Definition.Type != disk.TypeDate && c.Definition.Type != disk.TypeDateTime {
+	if !ok || c.Definition.Nullable() || s.planner.byNumber[c.Row].MaybeNull || c.Definition.Type != disk.TypeDate && c.Definition.Type.WholeSeconds() != disk.TypeDateTime {
 		return e, nil
 	}
 	zero, err := expressions.Compile(&ast.Literal{Kind: ast.LiteralInteger, Text: []byte("0")}, s)

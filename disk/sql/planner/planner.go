@@ -397,7 +397,9 @@ func (s *scope) expandStar(star *ast.Star) error {
 	defer func() { s.privilege = use }()
 	if star.Table == "" && s.visible != nil {
 		for _, v := range s.visible {
-			s.sel.Items = append(s.sel.Items, Item{s.columnRef(v.table, v.column), v.name})
+			if s.inStar(v.table, v.column) {
+				s.sel.Items = append(s.sel.Items, Item{s.columnRef(v.table, v.column), v.name})
+			}
 		}
 		return nil
 	}
@@ -408,13 +410,20 @@ func (s *scope) expandStar(star *ast.Star) error {
 		}
 		found = true
 		for i := range t.Table.Columns {
-			s.sel.Items = append(s.sel.Items, Item{s.columnRef(t, i), t.Table.Columns[i].Name})
+			if s.inStar(t, i) {
+				s.sel.Items = append(s.sel.Items, Item{s.columnRef(t, i), t.Table.Columns[i].Name})
+			}
 		}
 	}
 	if !found {
 		return errno.New(errno.BadTableError, star.Table)
 	}
 	return nil
+}
+
+// inStar reports whether * selects a column. It omits those of information_schema that the reported version lacks.
+func (s *scope) inStar(t *Table, column int) bool {
+	return !t.Table.Columns[column].Hidden || s.Session().ReportsLaterVersion()
 }
 
 // expandStarsInAST returns the items with each * replaced by its columns.
@@ -426,6 +435,9 @@ func (s *scope) expandStarsInAST(items []ast.SelectItem) (all []ast.SelectItem) 
 			continue
 		}
 		add := func(t *Table, column int) {
+			if !s.inStar(t, column) {
+				return
+			}
 			s.planner.deny(t.CheckColumnPrivilege(column, Any|Star))
 			c := &ast.Column{}
 			t.qualifyColumn(c, column)

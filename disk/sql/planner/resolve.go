@@ -420,6 +420,21 @@ func (s *scope) aggregateScope(args []eval.Expression) *scope {
 	return s
 }
 
+// NoteFraction marks a call whose result has fractional seconds, for the text of a view.
+func (s *scope) NoteFraction(c *ast.Call) {
+	if s.planner.QualifyNames {
+		c.KeepsFraction = true
+	}
+}
+
+// HasFunction reports whether the current database has a stored function.
+func (s *scope) HasFunction(name string) bool {
+	c, ok := s.planner.Catalog.(interface {
+		HasFunction(schema, name string) bool
+	})
+	return ok && c.HasFunction(s.planner.Schema, name)
+}
+
 // Function finds a stored function.
 func (s *scope) Function(c *ast.Call, args []eval.Expression) (eval.Expression, error) {
 

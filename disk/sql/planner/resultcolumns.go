@@ -76,6 +76,10 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 	}
 	info, _ := collation.Lookup(t.Collation)
 	switch {
+	case t.Fraction > 0:
+		c.SetFraction(int(t.Fraction))
+	case t.Column == disk.TypeJSON:
+		c.Collation = collation.Binary
 	case t.Column == disk.TypeEnum:
 		c.Flags |= disk.FlagEnum
 	case t.Column == disk.TypeSet:
@@ -128,7 +132,7 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 	if kept, ok := q.Selects[0].minMaxStorageType(i, false); ok && len(q.Selects) == 1 {
 		return ColumnForType(c.Name, kept)
 	}
-	if q.Selects[0].Rollup && t.IsTemporal() && eval.IsConstant(q.Selects[0].Items[i].Expr) && q.IsRollupKey(i) { // it is kept as a text
+	if q.Selects[0].Rollup && t.IsTemporal() && t.Fraction == 0 && eval.IsConstant(q.Selects[0].Items[i].Expr) && q.IsRollupKey(i) { // it is kept as a text
 		t.Column, t.Collation, t.LengthInBytes = disk.TypeVarChar, latin1, false
 	}
 	if sub, query := q.Selects[0].Items[i].Expr.(*expressions.SubqueryExpr); query && t.Values != nil { // it has a member's text
@@ -168,7 +172,7 @@ func (s *Select) minMaxStorageType(item int, united bool) (*values.Type, bool) {
 	}
 	t := *of.Type()
 	t.Nullable = true
-	if _, column := of.(*eval.Column); column {
+	if _, column := of.(*eval.Column); column || t.Fraction > 0 {
 		return &t, true
 	}
 	if !t.IsTemporal() || t.Merged && t.Column == disk.TypeDate && !united {
@@ -231,7 +235,7 @@ func (q *Query) CreateTableColumn(i int) disk.Column {
 			}
 		}
 	}
-	if q.Union == nil && c.Type.IsBlob() && q.MinMaxColumn(i) == nil {
+	if q.Union == nil && c.Type.IsBlob() && c.Type != disk.TypeJSON && q.MinMaxColumn(i) == nil {
 		t := q.Columns[i].Type
 		switch _, query := q.Selects[0].Items[i].Expr.(*expressions.SubqueryExpr); {
 		case query:

@@ -260,6 +260,14 @@ func comparesInIndexOrder(c *disk.Column, t *values.Type, equality bool) bool {
 	switch {
 	case t.Column == disk.TypeNull:
 		return true
+	case t.Column == disk.TypeJSON:
+		return false
+	case c.Type == disk.TypeTime2:
+		return t.Column == disk.TypeTime && (t.Fraction > 0 || !t.Textual && !t.Merged)
+	case c.Type.IsFractional():
+		return text || t.HasDate()
+	case t.Fraction > 0:
+		return t.HasDate() && (c.Type == disk.TypeDate || c.Type == disk.TypeDateTime || c.Type == disk.TypeTimestamp)
 	case c.Type == disk.TypeEnum || c.Type == disk.TypeSet:
 		return equality && text
 	case c.Type.IsString():
@@ -272,7 +280,7 @@ func comparesInIndexOrder(c *disk.Column, t *values.Type, equality bool) bool {
 		return equality || t.Class() == values.ClassInt
 	case c.Type == disk.TypeDate || c.Type == disk.TypeDateTime || c.Type == disk.TypeTimestamp:
 		return equality || text || t.HasDate()
-	case c.Type == disk.TypeOldDecimal || c.Type == disk.TypeOldDate || c.Type >= disk.TypeTimestamp2 && c.Type <= disk.TypeTime2:
+	case c.Type == disk.TypeOldDecimal || c.Type == disk.TypeOldDate:
 		return false
 	}
 	return true

@@ -13,6 +13,7 @@ type Definition struct {
 	Schema                   string // the database that the statement is about, instead of the default one
 	InvokerUser, InvokerHost string
 	UsesZone                 bool
+	UsesMicroseconds         bool
 	UsesTemporary            bool
 	Began                    time.Time
 	Failure                  error // the statement has failed after a part of its work
@@ -38,6 +39,9 @@ func (r *Recorder) Event(d *Definition) []byte {
 	}
 	if d.UsesZone {
 		q.TimeZone = r.variables.Text("time_zone")
+	}
+	if d.UsesMicroseconds {
+		q.Microseconds = uint32(r.session.Now.Nanosecond() / 1000)
 	}
 	if d.UsesTemporary {
 		h.Flags |= binlog.FlagThreadSpecific

@@ -233,8 +233,11 @@ func (f *footprint) addTable(source *planner.Source, kind TableKind, use *tableU
 	f.access |= a
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		if c.Type == disk.TypeTimestamp {
+		if c.Type.IsTimestamp() || c.DefaultsToNow() || c.UpdatesToNow() {
 			f.traits |= usesZone
+		}
+		if c.Type.IsFractional() {
+			f.traits |= usesMicroseconds
 		}
 		if c.Check == disk.CheckAutoIncrement && use.changes != 0 && inProgram { // only the first generated value is logged
 			f.traits |= unsafeAutoIncrement

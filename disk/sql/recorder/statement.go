@@ -169,6 +169,9 @@ func (r *Recorder) noteContext() {
 	if f.traits&usesZone != 0 {
 		u.query.TimeZone = r.variables.Text("time_zone")
 	}
+	if f.traits&usesMicroseconds != 0 {
+		u.query.Microseconds = uint32(r.session.Now.Nanosecond() / 1000)
+	}
 	if f.traits&usesRand != 0 {
 		u.context = binlog.AppendRand(u.context, u.header, uint64(r.session.Random.A), uint64(r.session.Random.B))
 	}

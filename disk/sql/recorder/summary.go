@@ -27,6 +27,7 @@ const (
 	usesLastInsertID
 	usesThread // CONNECTION_ID() or a temporary table
 	usesZone
+	usesMicroseconds // of its start time
 	definesTemporary
 	writes
 
@@ -45,6 +46,9 @@ var functionTraits = func() map[string]traits {
 	for _, name := range strings.Fields(`curdate current_date current_time current_timestamp curtime from_unixtime localtime localtimestamp now
 		sysdate unix_timestamp`) {
 		all[name] |= usesZone
+	}
+	for _, name := range strings.Fields(`current_time current_timestamp curtime localtime localtimestamp now sysdate utc_time utc_timestamp`) {
+		all[name] |= usesMicroseconds
 	}
 	return all
 }()
@@ -206,8 +210,11 @@ func (s *summary) addCreateTable(q *ast.CreateTable) {
 	ordered := q.Ignore || q.Replace
 	for i := range q.Columns {
 		c := &q.Columns[i]
-		if ordered = ordered || c.AutoIncrement; c.Type.Name == "timestamp" {
+		if ordered = ordered || c.AutoIncrement; c.Type.Name == "timestamp" || c.Type.Name == "datetime" && isCall(c.Default) {
 			s.traits |= usesZone
+		}
+		if c.DefaultFraction > 0 || c.Type.Name == "timestamp" && c.Type.Length > 0 {
+			s.traits |= usesMicroseconds
 		}
 	}
 	if ordered && q.Query != nil && mayReturnSeveralRows(q.Query) {
@@ -414,6 +421,13 @@ func (s *summary) addCall(c *ast.Call) {
 	more := functionTraits[c.Name]
 	if len(c.Args) > 0 {
 		more &^= usesRand | usesLastInsertID
+	} else {
+		more &^= usesMicroseconds
 	}
 	s.traits |= more
+}
+
+func isCall(e ast.Expr) bool {
+	_, ok := e.(*ast.Call)
+	return ok
 }

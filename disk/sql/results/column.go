@@ -247,8 +247,10 @@ func columnFlags(t *disk.Table, column int) (f ColumnFlags) {
 		f |= ColumnEnum
 	case disk.TypeSet:
 		f |= ColumnSet
-	case disk.TypeTimestamp:
-		f |= ColumnUnsigned | ColumnZerofill
+	case disk.TypeTimestamp, disk.TypeTimestamp2:
+		if c.Type == disk.TypeTimestamp {
+			f |= ColumnUnsigned | ColumnZerofill
+		}
 		if c.Check >= disk.CheckTimestampOld && c.Check <= disk.CheckTimestampAlways {
 			f |= ColumnTimestamp
 		}

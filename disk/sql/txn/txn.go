@@ -1,11 +1,13 @@
 package txn
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
@@ -31,6 +33,7 @@ type Txn struct {
 	consistentSnapshot bool           // the next transaction on disk starts WITH CONSISTENT SNAPSHOT
 	nextIsolation      disk.Isolation // level of the next transaction, plus 1; 0: the session's level
 	lastIsolation      disk.Isolation // level of the most recent transaction, plus 1
+	access             ast.AccessMode // of the current or the next transaction; AccessUnchanged: the session's
 	xa                 xaBranch
 }
 
@@ -80,6 +83,20 @@ func (t *Txn) SetNextIsolation(level disk.Isolation) error {
 	return nil
 }
 
+// SetNextAccess sets the access mode of the next transaction only.
+func (t *Txn) SetNextAccess(mode ast.AccessMode) error {
+	if t.active {
+		return errno.New(errno.CantChangeTxCharacteristics)
+	}
+	t.access = cmp.Or(mode, t.access)
+	return nil
+}
+
+// IsReadOnly reports whether the current or the next transaction is READ ONLY.
+func (t *Txn) IsReadOnly() bool {
+	return t.access == ast.ReadOnly || t.access == ast.AccessUnchanged && t.variables.ReadOnly
+}
+
 // ClearNextIsolation cancels SetNextIsolation.
 func (t *Txn) ClearNextIsolation() { t.nextIsolation = 0 }
 
@@ -104,7 +121,11 @@ func (t *Txn) applyForeignKeyChecks(onDisk disk.Transaction) {
 
 // Begin implements START TRANSACTION. The caller has committed the previous transaction.
 func (t *Txn) Begin(consistentSnapshot bool) (err error) {
-	t.active = true
+	if t.active = true; t.IsReadOnly() { // a later SET SESSION does not change it
+		t.access = ast.ReadOnly
+	} else {
+		t.access = ast.ReadWrite
+	}
 	if consistentSnapshot && t.Isolation() >= disk.RepeatableRead {
 		t.consistentSnapshot = true
 		_, err = t.transactionFor(nil)
@@ -141,6 +162,7 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 		t.Abort()
 		return err
 	case t.onDisk != nil:
+		t.access = ast.AccessUnchanged
 		t.counters.Add(variables.HandlerCommit, 1)
 	}
 	return t.commit()
@@ -152,7 +174,7 @@ func (t *Txn) ForPointRead() (onDisk disk.Transaction, ok bool) {
 	if t.active {
 		return t.onDisk, t.onDisk != nil
 	}
-	return nil, t.variables.Autocommit && t.onDisk == nil && t.nextIsolation == 0 && t.Isolation() != disk.ReadUncommitted
+	return nil, t.variables.Autocommit && t.onDisk == nil && t.access == ast.AccessUnchanged && t.nextIsolation == 0 && t.Isolation() != disk.ReadUncommitted
 }
 
 // AbortAutocommit ends the transaction that a failed statement began under autocommit before it reached
@@ -167,7 +189,7 @@ func (t *Txn) AbortAutocommit() {
 func (t *Txn) Commit() error {
 	err := t.commit()
 	if t.active {
-		t.nextIsolation = 0 // even if the transaction has read nothing
+		t.nextIsolation, t.access = 0, ast.AccessUnchanged // even if the transaction has read nothing
 	}
 	t.active, t.savepoints = false, nil
 	return err
@@ -181,13 +203,14 @@ func (t *Txn) Abort() error {
 
 // Rollback aborts and ends the transaction.
 func (t *Txn) Rollback() error {
-	t.active = false
+	t.active, t.access = false, ast.AccessUnchanged
 	return t.Abort()
 }
 
 // End implements the COMMIT and ROLLBACK statements. With chain, a new transaction begins at the same level.
 func (t *Txn) End(rollback, chain bool) (err error) {
-	level := max(t.nextIsolation, t.lastIsolation)
+	level, access := max(t.nextIsolation, t.lastIsolation), t.access
+	t.access = ast.AccessUnchanged
 	if rollback {
 		t.nextIsolation = 0
 		err = t.warnIfIncomplete(t.Rollback())
@@ -195,7 +218,7 @@ func (t *Txn) End(rollback, chain bool) (err error) {
 		err = t.Commit()
 	}
 	if err == nil && chain {
-		t.active, t.nextIsolation = true, level
+		t.active, t.nextIsolation, t.access = true, level, access
 	}
 	return err
 }

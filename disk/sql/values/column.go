@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 )
 
 const (
@@ -59,7 +60,12 @@ func decodeColumn(c *disk.Column, form disk.Form, value []byte, zone *time.Locat
 		return OfString(value).WithoutWarning()
 	case disk.TypeDate, disk.TypeOldDate, disk.TypeTime, disk.TypeDateTime, disk.TypeTimestamp:
 		return decodeTemporalColumn(c, form, value, zone)
-	case disk.TypeTimestamp2, disk.TypeDateTime2, disk.TypeTime2, disk.TypeOldDecimal:
+	case disk.TypeTimestamp2, disk.TypeDateTime2, disk.TypeTime2:
+		return decodeFractional(c, value, zone)
+	case disk.TypeJSON:
+		doc, _ := jsondoc.Open(value) // a damaged document reads as null; JSON functions report it
+		return OfJSON(nil, doc)
+	case disk.TypeOldDecimal:
 		return OfString(c.AppendText(nil, value, form))
 	}
 	return OfString(value)

@@ -45,12 +45,17 @@ func (v *Value) ToInteger() (n uint64, unsigned bool, lost Truncated) {
 		if v.isEnum {
 			return v.bits, false, false
 		}
+		if v.isJSON {
+			x := v.jsonScalar()
+			return x.ToInteger()
+		}
 		n, unsigned, lost := ParseInt(v.text)
 		return n, unsigned, Truncated(lost && !v.noWarning && !v.suffixIgnored(integerEnd(v.text)))
 	case Null:
 		return 0, false, false
 	}
-	return uint64(v.temporalNumber()), false, false
+	whole := v.RoundToSeconds()
+	return uint64(whole.temporalNumber()), false, false
 }
 
 func (v *Value) temporalNumber() int64 {
@@ -122,6 +127,10 @@ func (v *Value) ToDouble() (x float64, lost Truncated) {
 		if v.isEnum {
 			return float64(v.bits), false
 		}
+		if v.isJSON {
+			x := v.jsonScalar()
+			return x.ToDouble()
+		}
 		x, lost := ParseDouble(v.text)
 		return x, Truncated(lost && !v.noWarning && !v.suffixIgnored(scanNumber(v.text).end))
 	case Null:
@@ -132,7 +141,9 @@ func (v *Value) ToDouble() (x float64, lost Truncated) {
 		x += 1 << 24
 	}
 	if m := v.AsTemporal(); m.Micros != 0 {
-		x += math.Copysign(float64(m.Micros)/1e6, x)
+		if x = math.Abs(x) + float64(m.Micros)/1e6; m.Negative {
+			x = -x
+		}
 	}
 	return x, false
 }
@@ -159,6 +170,10 @@ func (v *Value) ToDecimal() (d Decimal, lost Truncated) {
 		if v.isEnum {
 			return DecimalOfUint(v.bits), false
 		}
+		if v.isJSON {
+			x := v.jsonScalar()
+			return x.ToDecimal()
+		}
 		d, n, _ := ParseDecimal(v.text)
 		return d, Truncated(n == 0 && !v.noWarning)
 	case Null:
@@ -166,9 +181,12 @@ func (v *Value) ToDecimal() (d Decimal, lost Truncated) {
 	}
 	d = DecimalOfInt(v.temporalNumber())
 	if m := v.AsTemporal(); m.Micros != 0 {
-		micros := Decimal{Negative: d.Negative, Scale: 6}
+		micros := Decimal{Negative: m.Negative, Scale: 6}
 		micros.words[0] = uint32(m.Micros) * 1000
 		d, _ = d.Add(&micros)
+	}
+	if v.fraction > 0 {
+		d = d.Round(int(v.fraction))
 	}
 	return d, false
 }
@@ -214,6 +232,9 @@ func AppendText(dst []byte, v *Value, t *Type) []byte {
 	case String:
 		return append(dst, v.text...)
 	default:
+		if v.fraction > 0 {
+			return v.appendFractional(dst)
+		}
 		m, kind := v.AsTemporal(), v.Kind
 		if t != nil && t.Column == disk.TypeDateTime {
 			if kind = DateTime; v.Kind == Time {

@@ -29,9 +29,21 @@ const (
 	encodedDecimal   = 0x80
 )
 
+// Kinds that only an encoding has.
+const (
+	encodedJSON     = Time + 1 + iota // the text is followed by the document
+	encodedFraction                   // a prefix: the digits and the value follow
+)
+
 // AppendEncoded appends a lossless encoding of the value, which Decode reads.
 func (v *Value) AppendEncoded(dst []byte) []byte {
+	if v.fraction > 0 {
+		dst = append(dst, byte(encodedFraction), v.fraction)
+	}
 	head := byte(v.Kind)
+	if v.isJSON {
+		head = byte(encodedJSON)
+	}
 	if v.isEnum {
 		head |= encodedEnum
 	}
@@ -48,7 +60,7 @@ func (v *Value) AppendEncoded(dst []byte) []byte {
 	dst = binary.AppendUvarint(dst, v.bits)
 	if v.text != nil {
 		dst = binary.AppendUvarint(dst, uint64(len(v.text)))
-		dst = append(dst, v.text...)
+		dst = append(dst, v.ownedBytes()...)
 	}
 	if d := v.decimal; d != nil {
 		dst = append(dst, byteOf(d.Negative), d.IntDigits, d.Scale)
@@ -73,13 +85,20 @@ func Decode(src []byte) (v Value, rest []byte) {
 		src = src[size:]
 		return n
 	}
+	if Kind(src[0]) == encodedFraction {
+		v.fraction, src = src[1], src[2:]
+	}
 	head := src[0]
 	src = src[1:]
 	v.Kind, v.isEnum, v.noWarning = Kind(head&encodedKindMask), head&encodedEnum != 0, head&encodedNoWarning != 0
 	v.bits = number()
 	if head&encodedString != 0 {
 		n := number()
-		v.text, src = src[:n:n], src[n:]
+		end := n
+		if v.Kind == encodedJSON {
+			v.Kind, v.isJSON, end = String, true, n+v.bits
+		}
+		v.text, src = src[:n:end], src[end:]
 	}
 	if head&encodedDecimal != 0 {
 		v.decimal = &Decimal{Negative: src[0] != 0, IntDigits: src[1], Scale: src[2]}

@@ -32,12 +32,12 @@ func (v *Value) ReadMessage(r *varbin.Reader) {
 func (t *Type) AppendMessage(dst []byte) []byte {
 	dst = varbin.AppendBytes(dst, t.Name)
 	dst = varbin.AppendUints(dst, uint64(t.Column), uint64(t.Length), uint64(t.Decimals), uint64(t.Digits), uint64(t.Collation),
-		uint64(t.Coercibility), uint64(t.class), uint64(len(t.Values)))
+		uint64(t.Coercibility), uint64(t.class), uint64(t.Fraction), uint64(len(t.Values)))
 	for _, member := range t.Values {
 		dst = varbin.AppendBytes(dst, member)
 	}
 	return varbin.AppendFlags(dst, t.LengthInBytes, t.Merged, t.Textual, t.HoursMayOverflow, t.VariableScale, t.Unsigned, t.Nullable,
-		t.Zerofill, t.Float32, t.ASCII)
+		t.Zerofill, t.Float32, t.ASCII, t.Boolean)
 }
 
 // ReadMessage reads a type, which keeps no reference to the message.
@@ -45,9 +45,10 @@ func (t *Type) ReadMessage(r *varbin.Reader) {
 	r.Text(&t.Name)
 	t.Column, t.Length, t.Decimals, t.Digits = disk.Type(r.Uint()), uint32(r.Uint()), uint8(r.Uint()), uint8(r.Uint())
 	t.Collation, t.Coercibility, t.class, t.Values = uint16(r.Uint()), Coercibility(r.Uint()), uint8(r.Uint()), nil
+	t.Fraction = uint8(r.Uint())
 	for range r.Count() {
 		t.Values = append(t.Values, bytes.Clone(r.Bytes()))
 	}
 	r.Flags(&t.LengthInBytes, &t.Merged, &t.Textual, &t.HoursMayOverflow, &t.VariableScale, &t.Unsigned, &t.Nullable,
-		&t.Zerofill, &t.Float32, &t.ASCII)
+		&t.Zerofill, &t.Float32, &t.ASCII, &t.Boolean)
 }

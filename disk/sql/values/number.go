@@ -157,7 +157,7 @@ const maxIntDigits = 19 // that always fit
 // CastInteger is ToInteger for CAST, which also treats trailing spaces as truncation.
 func (v *Value) CastInteger() (n uint64, unsigned bool, lost Truncated) {
 	text := v.text
-	if v.Kind != String || v.isEnum {
+	if v.Kind != String || v.isEnum || v.isJSON {
 		return v.ToInteger()
 	}
 	n, unsigned, cut := ParseInt(text)

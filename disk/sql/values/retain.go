@@ -14,11 +14,12 @@ func (v Value) Retain(room []byte) (Value, []byte) {
 	if v.text == nil {
 		return v, room
 	}
-	if cap(room)-len(room) < len(v.text) {
-		room = make([]byte, 0, max(retainChunkBytes, len(v.text)))
+	all := v.ownedBytes()
+	if cap(room)-len(room) < len(all) {
+		room = make([]byte, 0, max(retainChunkBytes, len(all)))
 	}
 	at := len(room)
-	room = append(room, v.text...)
-	v.text = slices.Clip(room[at:])
+	room = append(room, all...)
+	v.text = slices.Clip(room[at:])[:len(v.text)]
 	return v, room
 }

@@ -38,7 +38,18 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		loud.noWarning = false
 		v = &loud
 	}
-	if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && !t.Merged { // which only texts keep
+	switch {
+	case c.Type.IsFractional():
+		value, problem = storeFractional(dst, v, t, c, o)
+		return value, problem, nil
+	case c.Type == disk.TypeJSON:
+		value, err = storeJSON(dst, v, t, c)
+		return value, problem, err
+	case v.fraction > 0 || v.isJSON:
+		converted := v.forOlderColumn(c)
+		v = &converted
+	}
+	if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && !t.Merged && v.fraction == 0 { // which only texts keep
 		m.Micros = 0
 		whole := OfTemporal(v.Kind, &m)
 		v = &whole
@@ -76,7 +87,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	case disk.TypeDate, disk.TypeTime, disk.TypeDateTime, disk.TypeTimestamp:
 		value, problem = storeTemporal(dst, v, t, c, form, o)
 		return value, problem, nil
-	case disk.TypeOldDecimal, disk.TypeOldDate, disk.TypeTimestamp2, disk.TypeDateTime2, disk.TypeTime2:
+	case disk.TypeOldDecimal, disk.TypeOldDate:
 		return nil, problem, errno.New(errno.NotSupportedYet, fmt.Sprintf("writing column %s, whose type is not 5.5's", c.Name))
 	}
 	value, problem = storeString(dst, v, t, c)

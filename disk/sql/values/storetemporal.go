@@ -158,6 +158,11 @@ func (v *Value) ToDateTime(rules DateMode) (m Temporal, kind Kind, flaw TimeWarn
 	case Null:
 		return m, Null, TimeOK
 	case String:
+		if v.isJSON {
+			if x := v.jsonScalar(); x.IsTemporal() {
+				return x.ToDateTime(rules)
+			}
+		}
 		return ParseDateTime(v.text, rules)
 	case Date, DateTime:
 		m = v.AsTemporal()
@@ -182,6 +187,11 @@ func (v *Value) ToTime() (m Temporal, kind Kind, flaw TimeWarning) {
 	case Null:
 		return m, Null, TimeOK
 	case String:
+		if v.isJSON {
+			if x := v.jsonScalar(); x.IsTemporal() {
+				return x.ToTime()
+			}
+		}
 		return ParseTime(v.text)
 	case Date: // the server reads its text
 		var text [16]byte

@@ -12,6 +12,8 @@ type Type struct {
 	Length           uint32    // maximum display length; see CharLength and ByteLength
 	Decimals         uint8     // NotFixedDecimals: as many as needed
 	Digits           uint8     // of a literal's number, whose Length has no room for a sign; 0: as Length says
+	Fraction         uint8     // the fractional digits of DATETIME(n), TIMESTAMP(n) and TIME(n); see SetFraction
+	Boolean          bool      // a condition, which JSON holds as true or false
 	LengthInBytes    bool      // Length counts bytes, as for a BLOB that a function returns
 	Merged           bool      // merged from several types; a DATE is then reported as NEWDATE
 	Textual          bool      // a TIME that is compared with dates as a string, not by its digits
@@ -79,6 +81,8 @@ func (t *Type) Zero() Value {
 		return Value{}
 	case t.Column == disk.TypeDate:
 		return OfDate(&Temporal{})
+	case t.Fraction > 0:
+		return OfTemporal(t.TemporalKind(), &Temporal{}).WithFraction(t.Fraction)
 	case t.Column == disk.TypeTime:
 		return OfTime(&Temporal{})
 	case t.IsTemporal():
@@ -203,6 +207,14 @@ func TypeOf(c *disk.Column) Type {
 		if t.Column == disk.TypeDateTime {
 			t.Decimals = microsDigits
 		}
+	case disk.TypeTimestamp2, disk.TypeDateTime2, disk.TypeTime2:
+		t.Column, t.Length = c.Type.WholeSeconds(), temporalLength(c.Type.WholeSeconds())
+		if n := c.Fraction(); n > 0 {
+			t.SetFraction(t.Column, uint8(n))
+		}
+	case disk.TypeJSON:
+		t = JSONType(t.Nullable)
+		t.Name = c.Name
 	default:
 		t.setStringType(c)
 	}

@@ -31,6 +31,8 @@ type Value struct {
 	isEnum        bool   // an ENUM or SET value, whose number is in bits
 	noWarning     bool   // a function result, which converts to a number without a warning
 	ignoredSuffix uint8  // trailing bytes after a number that MySQL 5.5 ignores; 0: none
+	fraction      uint8  // the digits of a time whose fractional seconds count; see WithFraction
+	isJSON        bool   // the text of a JSON document; see OfJSON
 	charset       uint16 // the collation of a column's text that is not in UTF-8; 0: unknown
 	bits          uint64
 	text          []byte
@@ -111,7 +113,7 @@ func (v *Value) suffixIgnored(end int) bool {
 // Padded returns the string with the trailing spaces that a CHAR column stores.
 func (v *Value) Padded() []byte {
 	text := v.Text(nil)
-	for v.Kind == String && !v.isEnum && uint64(len(text)) < v.bits {
+	for v.Kind == String && !v.isEnum && !v.isJSON && uint64(len(text)) < v.bits {
 		text = append(text, ' ')
 	}
 	return text
@@ -165,7 +167,7 @@ func (v *Value) IsNull() bool { return v.Kind == Null }
 func (v *Value) IsTemporal() bool { return v.Kind >= Date }
 
 // Bytes returns the bytes of a String without copying them, and nil for other kinds.
-func (v *Value) Bytes() []byte { return v.text }
+func (v *Value) Bytes() []byte { return slices.Clip(v.text) }
 
 // AsTemporal unpacks a temporal value.
 func (v *Value) AsTemporal() (m Temporal) {
@@ -191,7 +193,8 @@ func (v *Value) PlainDateTime() (plain Value, ok bool) {
 func (v *Value) Clone() Value {
 	c := *v
 	if v.text != nil {
-		c.text = append(make([]byte, 0, len(v.text)), v.text...)
+		all := v.ownedBytes()
+		c.text = append(make([]byte, 0, len(all)), all...)[:len(v.text)]
 	}
 	if v.decimal != nil {
 		d := *v.decimal

@@ -15,6 +15,7 @@ var (
 	getters = make([]func(s *Session) uint64, len(sysVars)) // for values that exist only as fields
 
 	flushLogAtCommitIndex index // read by DefersLogFlush
+	versionIndex          index
 )
 
 // installHooks fills hooks and getters. indexes must be filled first.
@@ -28,6 +29,8 @@ func installHooks() {
 		hooks[i] = func(s *Session, v setting) { *field(s) = v.number }
 	}
 	flushLogAtCommitIndex, serverIDIndex = indexes["innodb_flush_log_at_trx_commit"], indexes["server_id"]
+	versionIndex = indexes["version"]
+	hooks[indexes["timestamp"]] = func(s *Session, v setting) { s.Timestamp, s.Microseconds = v.number, 0 }
 	getters[indexes["timestamp"]] = func(s *Session) uint64 {
 		if s.Timestamp != 0 {
 			return s.Timestamp
@@ -95,6 +98,7 @@ var fieldHooks = map[string]hook{
 	"collation_server":           collationHook(func(s *Session) *uint16 { return &s.Server }),
 	"time_zone":                  func(s *Session, v setting) { s.Zone, _, _ = ParseTimeZone(v.text) },
 	"tx_isolation":               func(s *Session, v setting) { s.Isolation = uint8(v.number) },
+	"tx_read_only":               boolHook(func(s *Session) *bool { return &s.ReadOnly }),
 	"completion_type":            func(s *Session, v setting) { s.Completion = uint8(v.number) },
 	"default_storage_engine":     func(s *Session, v setting) { s.Engine = v.text },
 	"lc_time_names":              func(s *Session, v setting) { s.TimeNames = v.text },

@@ -1,6 +1,7 @@
 package variables
 
 import (
+	"math"
 	"strings"
 	"time"
 
@@ -32,6 +33,7 @@ type Session struct {
 	Notes, QuoteShowCreate, Profiling                                bool
 	SQLWarnings, UpdatableViewsWithLimit                             bool // sql_warnings; updatable_views_with_limit
 	StrictInnoDB, OldPasswords, BinaryLog                            bool
+	ReadOnly                                                         bool // tx_read_only
 	BinlogDirect                                                     bool // binlog_direct_non_transactional_updates
 	StaleReads                                                       bool // panda_stale_reads
 	BinlogFormat                                                     uint8
@@ -51,6 +53,7 @@ type Session struct {
 	LastInsertID, InsertID   uint64
 	OneShot                  bool   // SET ONE_SHOT has run, and no other statement than SET since
 	Timestamp                uint64 // 0: the real time
+	Microseconds             uint32 // of Timestamp
 	ThreadID                 uint64
 	Seeds                    [2]uint64
 	ErrorCount, WarningCount uint64 // of the last statement
@@ -136,6 +139,11 @@ func (s *Session) Set(name string, scope ast.Scope, v *values.Value) (warnings [
 		return nil, err
 	}
 	r := &sysVars[i]
+	if r.name == "timestamp" && v != nil && v.Kind == values.DecimalKind && scope != ast.ScopeGlobal { // as mysqlbinlog writes it
+		micros := uint64(math.Round(min(max(v.Double(), 0), math.MaxUint32) * 1e6))
+		s.Timestamp, s.Microseconds = micros/1e6, uint32(micros%1e6)
+		return nil, nil
+	}
 	isGlobal, err := r.resolveScope(scope, false)
 	if err == nil {
 		err = r.checkSettable(isGlobal, scope)

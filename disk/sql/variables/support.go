@@ -24,7 +24,9 @@ var Support = support.Lists{
 			profiling profiling_history_size rand_seed1 rand_seed2 server_id sql_auto_is_null sql_big_selects sql_max_join_size sql_mode sql_notes
 			sql_quote_show_create sql_safe_updates sql_select_limit sql_warnings storage_engine updatable_views_with_limit`},
 		{Note: "transactions", Names: `autocommit completion_type innodb_flush_log_at_trx_commit innodb_lock_wait_timeout innodb_rollback_on_timeout
-			innodb_table_locks lock_wait_timeout tx_isolation`},
+			innodb_table_locks lock_wait_timeout transaction_isolation transaction_read_only tx_isolation tx_read_only`},
+		{Note: "OFF limits a column of an InnoDB key to 767 bytes", Names: `innodb_large_prefix`},
+		{Note: "panda's own: the version that clients are told, such as 5.7.44", Names: `panda_reported_version`},
 		{Note: "replication as a slave", Names: `init_slave max_relay_log_size relay_log relay_log_index relay_log_info_file relay_log_purge relay_log_recovery
 			relay_log_space_limit report_host report_password report_port report_user slave_compressed_protocol slave_exec_mode slave_load_tmpdir
 			slave_net_timeout slave_skip_errors slave_transaction_retries slave_type_conversions sql_slave_skip_counter`},
@@ -82,6 +84,7 @@ var Support = support.Lists{
 	},
 	Unsupported: []support.Group{
 		{Note: "MyISAM tables are not synced after each statement or on a timer", Names: `flush=OFF flush_time=0`},
+		{Note: "TIMESTAMP columns get the implicit defaults of MySQL 5.5", Names: `explicit_defaults_for_timestamp=OFF`},
 		{Note: "InnoDB is always there", Names: `ignore_builtin_innodb=OFF`},
 		{Note: "AUTO_INCREMENT has one way of handing out numbers", Names: `innodb_autoinc_lock_mode=1`},
 		{Note: "gaps are locked as the isolation level says; use READ COMMITTED", Names: `innodb_locks_unsafe_for_binlog=OFF`},
@@ -94,7 +97,7 @@ var Support = support.Lists{
 }
 
 // descriptive are the variables that only report something.
-const descriptive = `character_set_system error_count external_user have_compress have_crypt have_csv have_dynamic_loading have_geometry have_innodb
+const descriptive = `character_set_system error_count external_user gtid_mode have_compress have_crypt have_csv have_dynamic_loading have_geometry have_innodb
 	have_ndbcluster have_openssl have_partitioning have_profiling have_query_cache have_rtree_keys have_ssl have_symlink hostname innodb_version
 	large_files_support large_page_size license locked_in_memory lower_case_file_system protocol_version proxy_user system_time_zone version
 	version_comment version_compile_machine version_compile_os warning_count`

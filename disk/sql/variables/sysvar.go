@@ -25,6 +25,7 @@ const (
 	readOnly                 // cannot be set at run time
 	sessionReadOnly          // has a session value, which SET SESSION may not change
 	unlisted                 // MySQL 5.5 lacks it, or has it in a plugin: SHOW VARIABLES omits it
+	later                    // MySQL 5.7 has it: SHOW VARIABLES lists it if the server reports a version after 5.5
 	bothScopes      = hasGlobal | hasSession
 )
 
@@ -61,6 +62,9 @@ var aliases = map[string]string{
 	"sql_max_join_size":          "max_join_size",
 	"max_insert_delayed_threads": "max_delayed_threads",
 	"identity":                   "last_insert_id",
+	"transaction_isolation":      "tx_isolation",
+	"transaction_read_only":      "tx_read_only",
+	"panda_reported_version":     "version",
 }
 
 // An index is a variable's position in sysVars. An alias's setting is stored at the index of its target.

@@ -45,6 +45,7 @@ var sysVars = []sysVar{
 	{"error_count", hasSession | readOnly, integerKind{0, unlimited, 1}, "0"},
 	{"event_scheduler", hasGlobal, enumKind{"OFF", "ON", "DISABLED"}, "OFF"},
 	{"expire_logs_days", hasGlobal, integerKind{0, 99, 1}, "0"},
+	{"explicit_defaults_for_timestamp", bothScopes | later, boolKind{}, "OFF"},
 	{"external_user", hasSession | readOnly, stringKind{}, null},
 	{"flush", hasGlobal, boolKind{}, "OFF"},
 	{"flush_time", hasGlobal, integerKind{0, 31536000, 1}, "0"},
@@ -57,6 +58,7 @@ var sysVars = []sysVar{
 	{"general_log", hasGlobal, boolKind{}, "OFF"},
 	{"general_log_file", hasGlobal, stringKind{}, ""},
 	{"group_concat_max_len", bothScopes, integerKind{4, unlimited, 1}, "1024"},
+	{"gtid_mode", hasGlobal | readOnly | later, stringKind{}, "OFF"},
 	{"have_compress", hasGlobal | readOnly, stringKind{}, "YES"},
 	{"have_crypt", hasGlobal | readOnly, stringKind{}, "YES"},
 	{"have_csv", hasGlobal | readOnly, stringKind{}, "YES"},
@@ -100,6 +102,7 @@ var sysVars = []sysVar{
 	{"innodb_flush_method", hasGlobal | readOnly, stringKind{}, null},
 	{"innodb_force_recovery", hasGlobal | readOnly, integerKind{0, unlimited, 1}, "0"},
 	{"innodb_io_capacity", hasGlobal, integerKind{100, unlimited, 1}, "200"},
+	{"innodb_large_prefix", hasGlobal, boolKind{}, "ON"},
 	{"innodb_lock_wait_timeout", bothScopes, integerKind{1, 1073741824, 1}, "50"},
 	{"innodb_locks_unsafe_for_binlog", hasGlobal | readOnly, boolKind{}, "OFF"},
 	{"innodb_log_buffer_size", hasGlobal | readOnly, integerKind{0, unlimited, 1}, "8388608"},
@@ -206,6 +209,7 @@ var sysVars = []sysVar{
 	{"optimizer_search_depth", bothScopes, integerKind{0, 63, 1}, "62"},
 	{"optimizer_switch", bothScopes, flagSetKind{"index_merge", "index_merge_union", "index_merge_sort_union", "index_merge_intersection", "engine_condition_pushdown"}, "index_merge=on,index_merge_union=on,index_merge_sort_union=on,index_merge_intersection=on,engine_condition_pushdown=on"},
 	{"panda_optimizer", bothScopes, boolKind{}, "ON"},
+	{"panda_reported_version", hasGlobal | readOnly | unlisted, versionKind{}, Version},
 	{"panda_stale_reads", bothScopes | unlisted, boolKind{}, "OFF"},
 	{"performance_schema", hasGlobal | readOnly, boolKind{}, "OFF"},
 	{"performance_schema_events_waits_history_long_size", hasGlobal | readOnly, integerKind{0, unlimited, 1}, "10000"},
@@ -321,8 +325,11 @@ var sysVars = []sysVar{
 	{"tmp_table_size", bothScopes, integerKind{1024, unlimited, 1}, "16777216"},
 	{"tmpdir", hasGlobal | readOnly, stringKind{}, "/tmp"},
 	{"transaction_alloc_block_size", bothScopes, integerKind{1024, unlimited, 1024}, "8192"},
+	{"transaction_isolation", bothScopes | later, isolationKind, "REPEATABLE-READ"},
 	{"transaction_prealloc_size", bothScopes, integerKind{1024, unlimited, 1024}, "4096"},
-	{"tx_isolation", bothScopes, enumKind{"READ-UNCOMMITTED", "READ-COMMITTED", "REPEATABLE-READ", "SERIALIZABLE"}, "REPEATABLE-READ"},
+	{"transaction_read_only", bothScopes | later, boolKind{}, "OFF"},
+	{"tx_isolation", bothScopes, isolationKind, "REPEATABLE-READ"},
+	{"tx_read_only", bothScopes | later, boolKind{}, "OFF"},
 	{"unique_checks", bothScopes, boolKind{}, "ON"},
 	{"updatable_views_with_limit", bothScopes, enumKind{"NO", "YES"}, "YES"},
 	{"version", hasGlobal | readOnly, stringKind{}, Version},
@@ -333,5 +340,7 @@ var sysVars = []sysVar{
 	{"warning_count", hasSession | readOnly, integerKind{0, unlimited, 1}, "0"},
 }
 
-// Version is the version that the server reports.
+var isolationKind = enumKind{"READ-UNCOMMITTED", "READ-COMMITTED", "REPEATABLE-READ", "SERIALIZABLE"}
+
+// Version is the version that the server reports, unless panda_reported_version is set.
 const Version = "5.5.62-panda"

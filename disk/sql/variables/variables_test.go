@@ -168,7 +168,7 @@ func TestSessionsBeginWithGlobals(t *testing.T) {
 	}
 	rows := 0
 	after.Each(ast.ScopeGlobal, func(string, string) { rows++ })
-	if rows != 308 {
+	if rows != 309 {
 		t.Fatal(rows)
 	}
 	if err := g.Configure("no_such", "1"); err == nil {

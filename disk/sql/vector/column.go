@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -204,6 +205,39 @@ func (c *timestampColumn) eval(f *frame, rows selection) *numbers {
 			m := values.TemporalOf(time.Unix(seconds, 0).In(c.zone))
 			out.values[i] = dateNumber(&m)
 		}
+	}
+	return out
+}
+
+// fractionalNumber replaces dateNumber where fractional seconds count.
+func fractionalNumber(packedSeconds, micros int64) int64 { return packedSeconds<<20 + micros }
+
+// A fractionalColumn decodes a DATETIME(n) or a TIMESTAMP(n).
+type fractionalColumn struct {
+	integerColumn
+	bits   int            // of the fraction
+	micros int64          // in one unit of it
+	zone   *time.Location // nil: a DATETIME
+}
+
+func newFractionalColumn(e *eval.Column, zone *time.Location) *fractionalColumn {
+	size := (e.Definition.Fraction() + 1) / 2
+	c := &fractionalColumn{bits: 8 * size, micros: values.PowerOfTen(disk.FractionMax - 2*size)}
+	if c.storedColumn, c.form = fixedColumn(e), disk.FormIndex; e.Definition.Type.IsTimestamp() {
+		c.unsigned, c.zone = true, zone
+	}
+	return c
+}
+
+func (c *fractionalColumn) eval(f *frame, rows selection) *numbers {
+	out := c.integerColumn.eval(f, rows)
+	for _, i := range rows {
+		seconds := out.values[i] >> c.bits
+		if c.zone != nil && seconds != 0 {
+			m := values.TemporalOf(time.Unix(seconds, 0).In(c.zone))
+			seconds = m.PackedSeconds()
+		}
+		out.values[i] = fractionalNumber(seconds, out.values[i]&(1<<c.bits-1)*c.micros)
 	}
 	return out
 }

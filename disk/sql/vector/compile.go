@@ -270,6 +270,10 @@ func (c *compiler) date(e eval.Expression, beside *values.Type) numberKernel {
 		return &stored
 	case disk.TypeTimestamp:
 		return &timestampColumn{c.integerColumn(column, true), c.f.Session.Zone}
+	case disk.TypeDateTime2, disk.TypeTimestamp2:
+		if column.Type().Fraction > 0 {
+			return newFractionalColumn(column, c.f.Session.Zone)
+		}
 	}
 	return nil
 }
@@ -284,7 +288,11 @@ func (c *compiler) dateConstant(e eval.Expression, beside *values.Type) (n int64
 	}
 	v = c.f.AsDate(v, e.Type(), beside)
 	m := v.AsTemporal()
-	return dateNumber(&m), v.Kind == values.DateTime && c.isSilent() && !m.Negative && m.Month <= 12 && m.Hour < 24
+	ok = v.Kind == values.DateTime && c.isSilent() && !m.Negative && m.Month <= 12 && m.Hour < 24
+	if beside.Fraction > 0 {
+		return fractionalNumber(m.PackedSeconds(), int64(m.Micros)), ok
+	}
+	return dateNumber(&m), ok && m.Micros == 0
 }
 
 func (c *compiler) double(e eval.Expression) doubleKernel {
@@ -331,7 +339,7 @@ func (c *compiler) text(e eval.Expression) *text {
 		return nil
 	}
 	switch t := column.Definition.Type; {
-	case t == disk.TypeVarChar, t == disk.TypeEnum, t.IsBlob() && t != disk.TypeGeometry,
+	case t == disk.TypeVarChar, t == disk.TypeEnum, t.IsBlob() && t != disk.TypeGeometry && t != disk.TypeJSON,
 		t == disk.TypeString && c.f.Session.Mode&eval.ModePadCharToFullLength == 0:
 		return &text{column: column.Definition, number: column.Column, form: column.Form()}
 	}

@@ -74,7 +74,7 @@ func (c *compiler) grouper(of *Grouping) *grouper {
 	for _, e := range of.Keys {
 		if column := c.column(e); column != nil {
 			t := column.Definition.Type
-			ambiguous = ambiguous || t.IsString() || t == disk.TypeTimestamp || t == disk.TypeOldDecimal || t == disk.TypeYear || e.Type().Class() == values.ClassDouble
+			ambiguous = ambiguous || t.IsString() || t.IsTimestamp() || t == disk.TypeOldDecimal || t == disk.TypeYear || e.Type().Class() == values.ClassDouble
 			g.keys = append(g.keys, groupKey{column: column.Column})
 		} else if x := c.exact(e); x != nil && e.Type().Class() == values.ClassInt {
 			g.keys = append(g.keys, groupKey{computed: x.numberKernel})

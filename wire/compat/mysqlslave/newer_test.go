@@ -48,11 +48,10 @@ func followNewer(t *testing.T, master, slave *node) {
 		slave.Must("STOP SLAVE; START SLAVE") // within a file
 		slave.awaitStatus("Slave_IO_Running", "Yes")
 	}
-	master.Must("CREATE TABLE w.exact (at DATETIME(6))")
-	if status := slave.awaitStatus("Slave_SQL_Running", "No"); !strings.Contains(status["Last_SQL_Error"], "DATETIME(6)") {
-		t.Fatal(status)
-	}
-	slave.Must("CREATE TABLE w.exact (at DATETIME); SET GLOBAL sql_slave_skip_counter = 1; START SLAVE")
+	master.Must("CREATE TABLE w.exact (at DATETIME(6)); INSERT INTO w.exact VALUES (NOW(6))")
+	slave.catchUp(master)
+	slave.compare(master, "w")
+	slave.Must("ALTER TABLE w.exact MODIFY at DATETIME")
 	master.Must("INSERT INTO w.exact VALUES (NOW(6))")
 	if status := slave.awaitStatus("Slave_SQL_Running", "No"); !strings.Contains(status["Last_SQL_Error"], "from type 'datetime(6)' to type 'datetime'") {
 		t.Fatal(status)

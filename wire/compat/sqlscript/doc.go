@@ -33,5 +33,5 @@
 // # Recording
 //
 // Write the statements without answers and run go test -run TestScripts/TOPIC -rewrite in the package. That
-// needs MySQL 5.5.9, which make peers installs.
+// needs MySQL 5.5.9, which make peers installs. Scripts named later-*.txt are recorded from MySQL 5.7.
 package sqlscript

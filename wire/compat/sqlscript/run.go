@@ -23,7 +23,13 @@ func Run(t *testing.T) {
 	}
 	socket := startServer(t)
 	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) { runFile(t, socket, file) })
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			if *Rewrite && strings.HasPrefix(filepath.Base(file), "later-") {
+				runFile(t, mysqld.StartMySQL57(t, t.TempDir(), "--sql-mode=", "--character-set-server=latin1").Socket(), file)
+				return
+			}
+			runFile(t, socket, file)
+		})
 	}
 }
 

@@ -24,7 +24,7 @@ var KeywordFunctions = map[Kind]KeywordFunction{
 // NiladicFunctions lists the functions that may be called without parentheses.
 var NiladicFunctions = map[Kind]KeywordFunction{
 	Now: {"now", 0, 1}, Curdate: {"curdate", 0, 0}, Curtime: {"curtime", 0, 1}, Sysdate: {"sysdate", 0, 1},
-	UtcDate: {"utc_date", 0, 0}, UtcTime: {"utc_time", 0, 0}, UtcTimestamp: {"utc_timestamp", 0, 0},
+	UtcDate: {"utc_date", 0, 0}, UtcTime: {"utc_time", 0, 1}, UtcTimestamp: {"utc_timestamp", 0, 1},
 	CurrentUser: {"current_user", 0, 0},
 }
 

@@ -95,7 +95,7 @@ func NewPart(t *disk.Table, k disk.KeyPart, form disk.Form) Part {
 		p.compare = compareFloats
 	case c.Type == disk.TypeDouble:
 		p.compare = compareDoubles
-	case form == disk.FormIndex, c.Type.IsString(), c.Type == disk.TypeDecimal, c.Type == disk.TypeBit:
+	case form == disk.FormIndex, c.Type.IsString(), c.Type == disk.TypeDecimal, c.Type == disk.TypeBit, c.Type.IsFractional():
 	case c.Type == disk.TypeTime, c.Type.IsInteger() && c.Type != disk.TypeYear && !c.Unsigned():
 		p.compare = compareSigned
 	default:
@@ -137,13 +137,11 @@ func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Lo
 		return nil, unequal
 	}
 	stored, problem, err := values.Store(dst, v, t, c, p.form, values.StoreOptions{Zone: zone, DateMode: values.AllowInvalid})
-	switch dated := c.Type == disk.TypeDate || c.Type == disk.TypeDateTime || c.Type == disk.TypeTimestamp; {
+	switch dated := hasDate(c.Type); {
 	case err != nil || stored == nil:
 		return nil, unknown
-	case dated && problem.Code != 0 && v.Kind == values.String && !v.IsDate():
-		return nil, unequal
-	case (dated || c.Type == disk.TypeTime || c.Type == disk.TypeYear) && problem.Code != 0 && !problem.Note:
-		return stored, unordered
+	case (dated || c.Type.WholeSeconds() == disk.TypeTime || c.Type == disk.TypeYear) && problem.Code != 0 && !problem.Note:
+		return stored, unordered // a string that is no date can equal the zero date
 	case problem.Code == errno.WarnDataOutOfRange && c.Type.IsInteger():
 		return stored, outOfRange
 	case p.Prefix > 0:
@@ -169,13 +167,17 @@ func (p *Part) represents(stored []byte, v *values.Value, zone *time.Location) b
 		return v.Kind == values.Int || v.Kind == values.Uint
 	case c.Type == disk.TypeDecimal && (v.Kind == values.Int || v.Kind == values.Uint || v.Kind == values.DecimalKind):
 		return v.Kind != values.DecimalKind || int(v.Decimal().Scale) <= c.Decimals()
-	case c.Type == disk.TypeDate, c.Type == disk.TypeDateTime, c.Type == disk.TypeTimestamp:
+	case hasDate(c.Type):
 		if v.Kind != values.String && v.Kind != values.Date && v.Kind != values.DateTime {
 			return false
 		}
-		given, _, _ := v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
+		given, _, _ := v.ToFractionalDateTime(values.AllowZeroParts | values.AllowInvalid)
 		kept := values.FromColumn(c, p.form, stored, zone)
 		return kept.AsTemporal() == given
 	}
 	return false
+}
+
+func hasDate(t disk.Type) bool {
+	return t == disk.TypeDate || t.WholeSeconds() == disk.TypeDateTime || t.IsTimestamp()
 }

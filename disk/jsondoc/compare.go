@@ -1,0 +1,103 @@
+package jsondoc
+
+import (
+	"bytes"
+	"cmp"
+	"math/big"
+	"slices"
+)
+
+// rank orders the kinds, with all numbers alike.
+func (v Value) rank() Kind {
+	if k := v.Kind(); k < Int || k > Decimal {
+		return k
+	}
+	return Int
+}
+
+// Compare orders two values as MySQL's comparison operators do.
+func Compare(a, b Value) int {
+	if c := cmp.Compare(a.rank(), b.rank()); c != 0 {
+		return c
+	}
+	switch a.rank() {
+	case Null:
+		return 0
+	case Int:
+		return compareNumbers(a, b)
+	case String:
+		return bytes.Compare(a.Bytes(), b.Bytes())
+	case Bool:
+		return cmp.Compare(b.data[0], a.data[0])
+	case Date, Time, DateTime:
+		return cmp.Compare(a.Packed(), b.Packed())
+	case Opaque:
+		return cmp.Or(cmp.Compare(a.data[0], b.data[0]), bytes.Compare(a.Bytes(), b.Bytes()))
+	}
+	sizes, named := cmp.Compare(a.Len(), b.Len()), a.Kind() == Object
+	if named && sizes != 0 {
+		return sizes
+	}
+	for i := range min(a.Len(), b.Len()) {
+		if named && !bytes.Equal(a.Key(i), b.Key(i)) {
+			return bytes.Compare(a.Key(i), b.Key(i))
+		}
+		if c := Compare(a.At(i), b.At(i)); c != 0 {
+			return c
+		}
+	}
+	return sizes
+}
+
+func compareNumbers(a, b Value) int {
+	switch k, l := a.Kind(), b.Kind(); {
+	case k == Double && l == Double:
+		return cmp.Compare(a.Double(), b.Double())
+	case k == Int && l == Int:
+		return cmp.Compare(a.Int(), b.Int())
+	case k <= Uint && l <= Uint && (k == l || a.Int() >= 0 && b.Int() >= 0):
+		return cmp.Compare(uint64(a.Int()), uint64(b.Int()))
+	case k == Double && l == Int && b.Int() == int64(int32(b.Int())):
+		return cmp.Compare(a.Double(), float64(b.Int()))
+	}
+	var x, y big.Rat // a DOUBLE counts as its shortest decimal form
+	x.SetString(string(a.AppendText(nil)))
+	y.SetString(string(b.AppendText(nil)))
+	return x.Cmp(&y)
+}
+
+// Contains implements JSON_CONTAINS.
+func (v Value) Contains(part Value) bool {
+	switch {
+	case v.Kind() == Array:
+		return v.containsAll(part.Elements())
+	case v.Kind() == Object && part.Kind() == Object:
+		for i := range part.Len() {
+			if at, found := v.Find(part.Key(i)); !found || !v.At(at).Contains(part.At(i)) {
+				return false
+			}
+		}
+		return true
+	}
+	return Compare(v, part) == 0
+}
+
+// containsAll reports whether each of some values is an element of an array, or is contained in one.
+func (v Value) containsAll(wanted []Member) bool {
+	var scalars, containers []Value
+	for i := range v.Len() {
+		if element := v.At(i); element.IsContainer() {
+			containers = append(containers, element)
+		} else {
+			scalars = append(scalars, element)
+		}
+	}
+	slices.SortFunc(scalars, Compare)
+	for _, w := range wanted {
+		_, found := slices.BinarySearchFunc(scalars, w.Value, Compare)
+		if !found && !slices.ContainsFunc(containers, func(c Value) bool { return c.Contains(w.Value) }) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,236 @@
+package jsondoc
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"strconv"
+	"unicode"
+)
+
+type legKind uint8
+
+const (
+	legMember      legKind = iota // .name
+	legCell                       // [n]
+	legAnyMember                  // .*
+	legAnyCell                    // [*]
+	legDescendants                // **
+)
+
+type leg struct {
+	kind       legKind
+	key        []byte
+	index      int
+	arraysOnly bool // [0] does not select a value that is no array
+}
+
+// A Path selects values in a document. The empty Path is $.
+type Path []leg
+
+// ParsePath parses a path expression. The result does not point into text. If the text is invalid, the error is a
+// *SyntaxError with the position.
+func ParsePath(text []byte) (path Path, err error) {
+	p := parser{text: bytes.Clone(text)}
+	if p.peek() != '$' {
+		return nil, &SyntaxError{Offset: min(p.at+1, len(text))}
+	}
+	for p.at++; p.peek() != 0 || p.at < len(text); {
+		l, ok := p.parseLeg()
+		if !ok {
+			return nil, &SyntaxError{Offset: p.at}
+		}
+		path = append(path, l)
+	}
+	if len(path) > 0 && path[len(path)-1].kind == legDescendants {
+		return nil, &SyntaxError{Offset: p.at}
+	}
+	return path, nil
+}
+
+func (p *parser) parseLeg() (l leg, ok bool) {
+	switch {
+	case p.accept('['):
+		if p.peek(); p.accept('*') {
+			l.kind = legAnyCell
+		} else {
+			start := p.at
+			p.acceptDigits()
+			n, err := strconv.ParseUint(string(p.text[start:p.at]), 10, 32)
+			if err != nil {
+				return l, false
+			}
+			l.kind, l.index = legCell, int(min(n, math.MaxInt32))
+		}
+		ok = p.peek() == ']'
+		p.at = min(p.at+1, len(p.text))
+		return l, ok
+	case p.accept('.'):
+		if p.peek(); p.accept('*') {
+			return leg{kind: legAnyMember}, true
+		}
+		l.key, ok = p.parseKey()
+		return l, ok
+	case p.accept('*'):
+		return leg{kind: legDescendants}, p.accept('*') && p.at < len(p.text) && p.text[p.at] != '*'
+	}
+	return l, false
+}
+
+func (p *parser) parseKey() (key []byte, ok bool) {
+	if p.peek() == '"' {
+		key = p.parseString()
+		return key, p.err == nil && len(key) <= KeyBytesMax
+	}
+	n := bytes.IndexAny(p.text[p.at:], "*.[ \t\n\r")
+	if n < 0 {
+		n = len(p.text) - p.at
+	}
+	quoted := parser{text: slices.Concat([]byte{'"'}, p.text[p.at:p.at+n], []byte{'"'})} // it may have escapes
+	key, p.at = quoted.parseString(), p.at+n
+	return key, quoted.at == len(quoted.text) && isIdentifier(key) && len(key) <= KeyBytesMax
+}
+
+// isIdentifier reports whether a key needs no quotes in a path.
+func isIdentifier(key []byte) bool {
+	for i, r := range string(key) {
+		if !unicode.IsLetter(r) && r != '$' && r != '_' && (i == 0 || !unicode.In(r, unicode.Nd, unicode.Mn, unicode.Mc, unicode.Pc)) {
+			return false
+		}
+	}
+	return len(key) > 0
+}
+
+// HasWildcard reports whether the path can select several values.
+func (p Path) HasWildcard() bool {
+	return slices.ContainsFunc(p, func(l leg) bool { return l.kind > legCell })
+}
+
+// WithoutWrapping returns the path with [0] selecting only within arrays, as JSON_KEYS and JSON_SEARCH read it.
+func (p Path) WithoutWrapping() Path {
+	p = slices.Clone(p)
+	for i := range p {
+		p[i].arraysOnly = true
+	}
+	return p
+}
+
+// EndsInCell reports whether the last step is an array index.
+func (p Path) EndsInCell() bool { return len(p) > 0 && p[len(p)-1].kind == legCell }
+
+// step follows a leg without a wildcard. Index 0 of a value that is no array selects that value, and has no position.
+func (v Value) step(l leg) (child Value, position int, found bool) {
+	switch kind := v.Kind(); {
+	case l.kind == legMember && kind == Object:
+		position, found = v.Find(l.key)
+	case l.kind == legCell && kind == Array:
+		position, found = l.index, l.index < v.Len()
+	default:
+		return v, -1, l.kind == legCell && l.index == 0 && !l.arraysOnly
+	}
+	if found {
+		child = v.At(position)
+	}
+	return child, position, found
+}
+
+// Lookup returns the value at a path without wildcards.
+func (v Value) Lookup(path Path) (_ Value, found bool) {
+	for _, l := range path {
+		if v, _, found = v.step(l); !found {
+			return v, false
+		}
+	}
+	return v, true
+}
+
+// A node identifies a value within a document by the address of its bytes.
+type node = *byte
+
+// Select returns the values at a path, each once.
+func (v Value) Select(path Path) []Value {
+	current := []Value{v.orNull()}
+	for _, l := range path {
+		var next []Value
+		var seen map[node]bool
+		if len(current) > 1 {
+			seen = map[node]bool{}
+		}
+		add := func(v Value) (isNew bool) {
+			if isNew = !seen[&v.data[0]]; isNew {
+				if next = append(next, v); seen != nil {
+					seen[&v.data[0]] = true
+				}
+			}
+			return isNew
+		}
+		for _, v := range current {
+			v.follow(l, add)
+		}
+		current = next
+	}
+	return current
+}
+
+func (v Value) follow(l leg, add func(Value) bool) {
+	switch kind := v.Kind(); {
+	case l.kind <= legCell:
+		if child, _, found := v.step(l); found {
+			add(child)
+		}
+	case l.kind == legDescendants:
+		for i, isNew := 0, add(v); isNew && v.IsContainer() && i < v.Len(); i++ {
+			v.At(i).follow(l, add)
+		}
+	case l.kind == legAnyMember && kind == Object, l.kind == legAnyCell && kind == Array:
+		for i := range v.Len() {
+			add(v.At(i))
+		}
+	}
+}
+
+// Search calls found with the path of each string that matches, until it returns false. It looks at and below the
+// values at the given paths, in their order.
+func (v Value) Search(within []Path, matches func(text []byte) bool, found func(path []byte) bool) {
+	v = v.orNull()
+	paths := map[node][]byte{}
+	v.eachString([]byte{'$'}, func(s Value, path []byte) {
+		if matches(s.Bytes()) {
+			paths[&s.data[0]] = bytes.Clone(path)
+		}
+	})
+	for _, p := range within {
+		for _, root := range v.Select(p) {
+			if len(paths) == 0 {
+				return
+			}
+			root.eachString(nil, func(s Value, _ []byte) {
+				if path := paths[&s.data[0]]; path != nil {
+					if delete(paths, &s.data[0]); !found(path) {
+						clear(paths)
+					}
+				}
+			})
+		}
+	}
+}
+
+// eachString visits the strings in a value whose path is given. Without a path it passes none on.
+func (v Value) eachString(path []byte, visit func(s Value, path []byte)) {
+	if v.Kind() == String {
+		visit(v, path)
+	}
+	for i := 0; v.IsContainer() && i < v.Len(); i++ {
+		var inner []byte
+		switch {
+		case path == nil:
+		case v.Kind() == Array:
+			inner = append(strconv.AppendInt(append(path, '['), int64(i), 10), ']')
+		case isIdentifier(v.Key(i)):
+			inner = append(append(path, '.'), v.Key(i)...)
+		default:
+			inner = AppendQuoted(append(path, '.'), v.Key(i))
+		}
+		v.At(i).eachString(inner, visit)
+	}
+}

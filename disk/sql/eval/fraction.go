@@ -1,0 +1,79 @@
+package eval
+
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// onCurrentDate converts a TIME(n) to a date as MySQL 5.7 does: it is the time since the beginning of today.
+func (f *Context) onCurrentDate(span values.Temporal) values.Temporal {
+	const microsPerDay = values.SecondsPerDay * 1_000_000
+	m, micros := values.TemporalOf(f.Session.Now), span.TimeMicros()
+	if span.Negative {
+		micros = -micros
+	}
+	micros += int64(m.DayNumber()) * microsPerDay
+	m.SetDays(int(micros / microsPerDay))
+	m.SetTimeMicros(micros % microsPerDay)
+	return m
+}
+
+// ToFractional converts a value to a DateTime or Time with so many fractional digits, by MySQL 5.7's rules. A value
+// that is none gives NULL and a warning.
+func (f *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) values.Value {
+	switch {
+	case v.IsNull():
+		return *v
+	case v.Kind == kind:
+		return values.OfFractional(kind, v.AsTemporal(), digits)
+	case v.Kind == values.Time:
+		return values.OfFractional(kind, f.onCurrentDate(v.AsTemporal()), digits)
+	case kind == values.Time:
+		m, flaw, ok := v.ToFractionalTime()
+		if !ok || flaw != values.TimeOK {
+			f.Warn(errno.TruncatedWrongValue, "time", temporalWarningText(v.Text(nil)))
+		}
+		if !ok {
+			return values.Value{}
+		}
+		return values.OfFractional(kind, m, digits)
+	}
+	m, found, flaw := v.ToFractionalDateTime(values.AllowZeroParts | f.Session.dateMode())
+	ok := found == values.Date || found == values.DateTime
+	if !ok || flaw != values.TimeOK {
+		f.warnInvalidDate(v, found)
+	}
+	if !ok || !m.Round(kind, int(digits)) {
+		return values.Value{}
+	}
+	return values.OfFractional(kind, m, digits)
+}
+
+// fractionalForComparison is dateForComparison where fractional seconds count.
+func (f *Context) fractionalForComparison(v *values.Value, other *values.Type) values.Value {
+	if v.Kind == values.DateTime {
+		return v.WithFraction(disk.FractionMax)
+	}
+	if v.IsTemporal() {
+		m := v.AsTemporal()
+		if v.Kind == values.Time {
+			m = f.onCurrentDate(m)
+		}
+		return values.OfDateTime(&m).WithFraction(disk.FractionMax)
+	}
+	m, _, flaw := v.ToFractionalDateTime(values.AllowZeroParts | values.AllowInvalid)
+	if flaw != values.TimeOK {
+		f.AddWarning("Warning", invalidDateWarning(other, temporalWarningText(v.Text(nil)), f.rowNumber()))
+	}
+	return values.OfDateTime(&m).WithFraction(disk.FractionMax)
+}
+
+// HasFraction reports whether a fractional time occurs anywhere in an expression.
+func HasFraction(e Expression) (found bool) {
+	Walk(e, func(e Expression) bool {
+		found = found || e.Type().Fraction > 0
+		return !found
+	})
+	return found
+}

@@ -1,0 +1,47 @@
+package eval
+
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// A documentEvaluator is an expression that can compute a JSON document without its text.
+type documentEvaluator interface {
+	// EvalDocument returns the document; ok is false for NULL. is reports whether the expression can do this.
+	EvalDocument(f *Context) (doc jsondoc.Value, ok, is bool)
+}
+
+// EvalJSON evaluates an operand as a JSON value, as values.Value.ToJSON converts it. ok is false for NULL.
+func (f *Context) EvalJSON(e Expression) (doc jsondoc.Value, ok bool) {
+	switch e := e.(type) {
+	case *Column:
+		if e.Definition.Type == disk.TypeJSON {
+			stored := e.RawValue(f)
+			doc, err := jsondoc.Open(stored)
+			if err != nil {
+				f.Fail(values.JSONError(err))
+			}
+			return doc, stored != nil && err == nil
+		}
+	case documentEvaluator:
+		if doc, ok, is := e.EvalDocument(f); is {
+			return doc, ok
+		}
+	}
+	v := e.Eval(f)
+	return v.ToJSON(e.Type()), !v.IsNull()
+}
+
+// compareJSON is Compare in the mode AsJSON.
+func compareJSON(f *Context, x, y Expression) (order int, null bool) {
+	a, ok := f.EvalJSON(x)
+	if !ok {
+		return 0, true
+	}
+	b, ok := f.EvalJSON(y)
+	if !ok {
+		return 0, true
+	}
+	return jsondoc.Compare(a, b), false
+}

@@ -1,0 +1,47 @@
+package expressions
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/functions"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// jsonAccumulator implements JSON_ARRAYAGG, which has one argument, and JSON_OBJECTAGG, which has two.
+type jsonAccumulator struct {
+	args    []eval.Expression
+	members []jsondoc.Member
+}
+
+func (a *jsonAccumulator) Add(f *eval.Context) {
+	var key []byte
+	if len(a.args) == 2 {
+		var ok bool
+		if key, ok = functions.EvalJSONKey(f, a.args[0]); !ok {
+			return
+		}
+	}
+	v, _ := f.EvalJSON(a.args[len(a.args)-1])
+	if f.Reserve(bufferedValueBytes+len(key)+v.Size(), "the values of an aggregate") {
+		a.members = append(a.members, jsondoc.Member{Key: bytes.Clone(key), Value: jsondoc.Trusted(v.AppendBinary(nil))})
+	}
+}
+
+func (a *jsonAccumulator) Result(f *eval.Context) values.Value {
+	if len(a.members) == 0 {
+		return values.Value{}
+	}
+	build := jsondoc.OfArray
+	if len(a.args) == 2 {
+		build = jsondoc.OfObject
+	}
+	doc := build(slices.Clone(a.members))
+	if doc.Depth() > jsondoc.DepthMax {
+		f.Fail(errno.New(errno.JSONDocumentTooDeep))
+	}
+	return values.OfJSON(nil, doc)
+}

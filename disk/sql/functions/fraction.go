@@ -1,0 +1,254 @@
+package functions
+
+import (
+	"bytes"
+	"math"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// A function with an argument of type DATETIME(n), TIMESTAMP(n) or TIME(n) follows MySQL 5.7, which derives the
+// result's fractional digits from those of the arguments. Call.Eval converts the result to that type.
+
+// requestedFraction returns the argument of NOW(n). MySQL 5.5 accepts and ignores any expression there, so anything
+// but a literal from 1 to 6 gives 0.
+func (c *Call) requestedFraction() uint8 {
+	if len(c.Args) == 1 {
+		if l, ok := c.Args[0].(*eval.Literal); ok && l.Value.Kind == values.Int && l.Value.Uint64() <= disk.FractionMax {
+			return uint8(l.Value.Int())
+		}
+	}
+	return 0
+}
+
+// inheritFraction adjusts the result type after prepare, if an argument has fractional digits.
+func (c *Call) inheritFraction(s *eval.Session) {
+	digits := uint8(0)
+	for _, arg := range c.Args {
+		digits = max(digits, arg.Type().Fraction)
+	}
+	if digits == 0 {
+		return
+	}
+	types := make([]*values.Type, len(c.Args))
+	for i := range types {
+		types[i] = c.argType(i)
+	}
+	switch first := types[0]; c.name {
+	case "if":
+		c.mergeFractions(types[1:])
+	case "nullif":
+		c.mergeFractions(types[:1])
+	case "ifnull", "coalesce":
+		c.mergeFractions(types)
+	case "greatest", "least":
+		if how := c.state.(*greatestState); c.mergeFractions(types) && c.typ.Column == disk.TypeTime {
+			how.Mode = eval.AsTimes
+		}
+	case "time":
+		c.typ.SetFraction(disk.TypeTime, digits)
+	case "convert_tz":
+		if first.Fraction > 0 {
+			c.typ.SetFraction(disk.TypeDateTime, first.Fraction)
+		}
+	case "timestamp":
+		c.typ.SetFraction(disk.TypeDateTime, max(fractionOf(s, c.Args[0]), fractionOf(s, c.Args[len(c.Args)-1])))
+	case "timediff":
+		c.typ.SetFraction(disk.TypeTime, max(fractionOf(s, c.Args[0]), fractionOf(s, c.Args[1])))
+	case "addtime", "subtime":
+		if first.IsTemporal() {
+			c.typ.SetFraction(resultColumn(first.HasDate()), max(first.Fraction, fractionOf(s, c.Args[1])))
+		}
+	}
+}
+
+func resultColumn(hasDate bool) disk.Type {
+	if hasDate {
+		return disk.TypeDateTime
+	}
+	return disk.TypeTime
+}
+
+// fractionOf returns the fractional digits that an argument has when it is read as a time.
+func fractionOf(s *eval.Session, e eval.Expression) uint8 {
+	t := e.Type()
+	if t.IsTemporal() {
+		return t.Fraction
+	}
+	if t.Class() == values.ClassString {
+		if v, known := eval.ConstantNonNull(s, e); known {
+			_, digits, _ := bytes.Cut(v.Bytes(), []byte{'.'})
+			return uint8(min(len(digits)-len(bytes.TrimLeft(digits, "0123456789")), disk.FractionMax))
+		}
+	}
+	return min(t.Decimals, disk.FractionMax)
+}
+
+// mergeFractions makes the result a fractional time if it is one of several times of which any is.
+func (c *Call) mergeFractions(types []*values.Type) bool {
+	digits, hasDate := uint8(0), false
+	for _, t := range types {
+		if !t.IsTemporal() && !isNullLiteral(t) {
+			return false
+		}
+		digits, hasDate = max(digits, t.Fraction), hasDate || t.HasDate()
+	}
+	if digits > 0 {
+		c.typ.Name = ""
+		c.typ.SetFraction(resultColumn(hasDate), digits)
+	}
+	return digits > 0
+}
+
+// newFractionalCast compiles a CAST to DATETIME or TIME that rounds.
+func newFractionalCast(c *Call, to *ast.DataType) (eval.Expression, error) {
+	if to.Length > disk.FractionMax {
+		return nil, errno.New(errno.TooBigPrecision, to.Length, "CAST", disk.FractionMax)
+	}
+	c.typ = values.TypeOf(&disk.Column{Type: resultColumn(to.Name == "datetime"), Flags: disk.FlagNullable})
+	if c.typ.Decimals = 0; to.Length > 0 {
+		c.typ.SetFraction(c.typ.Column, uint8(to.Length))
+	}
+	c.run = castFractional
+	return c, nil
+}
+
+func castFractional(c *Call, f *eval.Context) values.Value {
+	v := c.Args[0].Eval(f)
+	return f.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
+}
+
+// AsNumber returns a fractional time as the DECIMAL that it is in arithmetic, and any other expression unchanged.
+func AsNumber(e eval.Expression) eval.Expression {
+	t := e.Type()
+	if t.Fraction == 0 {
+		return e
+	}
+	digits := len("YYYYMMDDhhmmss")
+	if !t.HasDate() {
+		digits = len("hhhmmss")
+	}
+	c := &Call{builtin: &builtin{name: "cast", run: castDecimal}, Args: []eval.Expression{e}, state: digits + int(t.Fraction)}
+	c.typ = eval.NumberType(disk.TypeDecimal, 0, 0, t.Nullable)
+	c.typ.SetPrecision(digits+int(t.Fraction), t.Fraction)
+	return c
+}
+
+var million = values.DecimalOfInt(microsPerSecond)
+
+// secondsResult returns a number of seconds in the call's type, which is an integer or has fractional digits.
+func (c *Call) secondsResult(f *eval.Context, seconds int64, micros int) values.Value {
+	if c.typ.Column != disk.TypeDecimal {
+		return values.OfInt(seconds)
+	}
+	d := values.DecimalOfInt(seconds*microsPerSecond + int64(micros))
+	d, _ = d.Divide(&million, disk.FractionMax)
+	return f.NewDecimal(d.Round(int(c.typ.Decimals)))
+}
+
+// evalMicros evaluates a number of seconds as microseconds.
+func evalMicros(f *eval.Context, e eval.Expression) (micros int64, ok bool) {
+	d, ok := f.EvalDecimal(e)
+	d, _ = d.Multiply(&million)
+	n, unsigned, lost := d.ToInteger()
+	return int64(n), ok && !unsigned && !lost
+}
+
+func fromFractionalUnixtime(c *Call, f *eval.Context) values.Value {
+	micros, ok := evalMicros(f, c.Args[0])
+	if !ok || micros < 0 || micros/microsPerSecond > math.MaxInt32 {
+		return values.Value{}
+	}
+	return values.OfClock(time.UnixMicro(micros).In(f.Session.Zone), values.DateTime, c.typ.Fraction)
+}
+
+// inheritIntervalFraction sets the type of x + INTERVAL if x has fractional digits.
+func (c *Call) inheritIntervalFraction() {
+	x := c.argType(0)
+	if x.Fraction == 0 {
+		return
+	}
+	digits := x.Fraction
+	switch parts := unitParts[c.Unit]; {
+	case c.Unit == ast.UnitSecond:
+		digits = max(digits, min(c.argType(1).Decimals, disk.FractionMax))
+	case c.Unit == ast.UnitMicrosecond, len(parts) > 0 && parts[len(parts)-1] == 1 && c.Unit != ast.UnitYearMonth:
+		digits = disk.FractionMax
+	}
+	c.typ.SetFraction(resultColumn(x.HasDate()), digits)
+}
+
+// evalAmount evaluates the amount of an INTERVAL. Seconds keep their fraction only beside a fractional time.
+func (c *Call) evalAmount(f *eval.Context) (s intervalValue, ok bool) {
+	if c.typ.Fraction == 0 || c.Unit != ast.UnitSecond {
+		return evalInterval(f, c.Args[1], c.Unit)
+	}
+	micros, ok := evalMicros(f, c.Args[1])
+	return intervalValue{days: micros / microsPerDay, micros: micros % microsPerDay, hasTime: true}, ok
+}
+
+// timeMicrosMax is 838:59:59.
+const timeMicrosMax = (838*3600 + 3599) * microsPerSecond
+
+func addIntervalToTime(c *Call, f *eval.Context) values.Value {
+	m, ok := f.EvalTime(c.Args[0])
+	s, also := c.evalAmount(f)
+	if !ok || !also || s.months != 0 || s.inMonths || s.inYears {
+		return values.Value{}
+	}
+	const daysMax = 100 // beyond any TIME, and far from overflow
+	amount := max(min(s.days, daysMax), -daysMax)*microsPerDay + s.micros
+	if c.state.(bool) {
+		amount = -amount
+	}
+	n := toMicros(&m, values.Time) + amount
+	if max(n, -n) > timeMicrosMax {
+		f.Warn(errno.DatetimeFunctionOverflow, "time")
+		return values.Value{}
+	}
+	return timeFromMicros(f, n)
+}
+
+// evalAsMicros evaluates an argument as a date or as a span, whichever it is.
+func (c *Call) evalAsMicros(f *eval.Context, i int) (micros int64, hasDate, ok bool) {
+	v, kind := c.Args[i].Eval(f), values.Time
+	if _, found, _ := v.ToTime(); v.Kind == values.Date || found == values.DateTime {
+		kind = values.DateTime
+	}
+	v = f.ToFractional(&v, kind, disk.FractionMax)
+	m := v.AsTemporal()
+	return toMicros(&m, kind), kind != values.Time, !v.IsNull()
+}
+
+func fractionalTimeDiff(c *Call, f *eval.Context) values.Value {
+	a, hasDate, ok := c.evalAsMicros(f, 0)
+	b, too, also := c.evalAsMicros(f, 1)
+	if !ok || !also || hasDate != too {
+		return values.Value{}
+	}
+	return timeFromMicros(f, a-b)
+}
+
+func addFractionalTime(c *Call, f *eval.Context, sign int64) values.Value {
+	x, kind := c.Args[0].Eval(f), c.typ.TemporalKind()
+	x = f.ToFractional(&x, kind, disk.FractionMax)
+	span, hasDate, ok := c.evalAsMicros(f, 1)
+	if x.IsNull() || !ok || hasDate {
+		return values.Value{}
+	}
+	m := x.AsTemporal()
+	n := toMicros(&m, kind) + sign*span
+	if kind == values.Time {
+		return timeFromMicros(f, n)
+	}
+	if m.SetDays(int(n / microsPerDay)); m.Day == 0 || n/microsPerDay > values.DayNumberMax {
+		return values.Value{}
+	}
+	m.SetTimeMicros(n % microsPerDay)
+	return values.OfDateTime(&m)
+}

@@ -1,0 +1,76 @@
+package parser
+
+import (
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
+)
+
+// This file parses syntax of MySQL 5.6 and 5.7. All of it is an error in 5.5, and its words are no keywords.
+
+// acceptWord consumes an identifier that spells a lower-case word.
+func (p *parser) acceptWord(word string) bool {
+	if !p.Is(lexer.Identifier) || lexer.Lower(p.TokenString()) != word {
+		return false
+	}
+	p.Next()
+	return true
+}
+
+func (p *parser) expectJSON() string {
+	if !p.acceptWord("json") {
+		p.Fail()
+	}
+	return "json"
+}
+
+// parseFraction parses the optional (n) of a time's type. It returns -1 if there is none.
+func (p *parser) parseFraction() int {
+	if !p.Is('(') || p.Peek() != lexer.IntegerLiteral {
+		return -1
+	}
+	p.Next()
+	n := p.ParseSmallInteger()
+	p.Expect(')')
+	return n
+}
+
+// parseNowFraction parses the optional () or (n) after CURRENT_TIMESTAMP in a column's definition.
+func (p *parser) parseNowFraction() int {
+	if n := p.parseFraction(); n >= 0 {
+		return n
+	}
+	p.parseEmptyParens()
+	return 0
+}
+
+func (p *parser) parseColumnOperand() ast.Expr { return p.parseArrow(p.parseColumn()) }
+
+// parseArrow parses the optional -> or ->> and JSON path after a column.
+func (p *parser) parseArrow(x ast.Expr) ast.Expr {
+	if _, column := x.(*ast.Column); !column || !p.Is('-') || p.Peek() != '>' && p.Peek() != lexer.ShiftRight {
+		return x
+	}
+	p.Next()
+	unquotes := p.Is(lexer.ShiftRight)
+	if p.Next(); !p.Is(lexer.StringLiteral) {
+		p.Fail()
+	}
+	x = &ast.Call{Name: "json_extract", Text: "json_extract", Args: []ast.Expr{x, p.parseStringLiteral()}}
+	if unquotes {
+		x = &ast.Call{Name: "json_unquote", Text: "json_unquote", Args: []ast.Expr{x}}
+	}
+	return x
+}
+
+// jsonAggregates holds the number of arguments of each JSON aggregate.
+var jsonAggregates = map[string]int{"json_arrayagg": 1, "json_objectagg": 2}
+
+// parseAccessMode parses READ ONLY or READ WRITE.
+func (p *parser) parseAccessMode() ast.AccessMode {
+	p.Expect(lexer.Read)
+	if p.acceptWord("only") {
+		return ast.ReadOnly
+	}
+	p.Expect(lexer.Write)
+	return ast.ReadWrite
+}

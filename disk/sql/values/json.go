@@ -1,0 +1,163 @@
+package values
+
+import (
+	"errors"
+	"math"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+// JSONType returns the type of JSON values.
+func JSONType(nullable bool) Type {
+	return Type{Column: disk.TypeJSON, Length: math.MaxUint32, LengthInBytes: true, Nullable: nullable, Collation: collation.UTF8MB4Binary, Coercibility: CoercibilityImplicit}
+}
+
+// OfJSON returns a document as a String that holds its text, which is what all code that knows no JSON needs. The
+// text does not tell a date from a string or a DECIMAL from a DOUBLE, so the binary form follows it in the same
+// buffer, beyond its length; bits is the size of that. buffer may be nil.
+func OfJSON(buffer []byte, doc jsondoc.Value) Value {
+	if buffer == nil {
+		buffer = make([]byte, 0, 3*doc.Size())
+	}
+	text := doc.AppendText(buffer)
+	return Value{Kind: String, isJSON: true, bits: uint64(doc.Size()), text: doc.AppendBinary(text)[:len(text)]}
+}
+
+// IsJSON reports whether the value was made by OfJSON.
+func (v *Value) IsJSON() bool { return v.isJSON }
+
+// JSON returns the document of a value that IsJSON.
+func (v *Value) JSON() jsondoc.Value { return jsondoc.Trusted(v.ownedBytes()[len(v.text):]) }
+
+// ownedBytes returns all bytes that a copy of the value needs.
+func (v *Value) ownedBytes() []byte {
+	if v.isJSON {
+		return v.text[:len(v.text)+int(v.bits)]
+	}
+	return v.text
+}
+
+// jsonScalar returns what a document stands for in numeric and temporal context. Anything but a scalar stays a text
+// that is no number.
+func (v *Value) jsonScalar() Value {
+	switch doc := v.JSON(); doc.Kind() {
+	case jsondoc.Int:
+		return OfInt(doc.Int())
+	case jsondoc.Uint:
+		return OfUint(uint64(doc.Int()))
+	case jsondoc.Double:
+		return OfDouble(doc.Double())
+	case jsondoc.Bool:
+		return OfBool(doc.Bool())
+	case jsondoc.Decimal:
+		d, _, _ := ParseDecimal(v.text)
+		return OfDecimal(&d)
+	case jsondoc.String:
+		return OfString(doc.Bytes())
+	case jsondoc.Date, jsondoc.DateTime, jsondoc.Time:
+		kind := map[jsondoc.Kind]Kind{jsondoc.Date: Date, jsondoc.DateTime: DateTime, jsondoc.Time: Time}[doc.Kind()]
+		n := max(doc.Packed(), -doc.Packed())
+		m := Temporal{Micros: int(n&(1<<jsondoc.MicrosBits-1)) % microsPerSecond, Negative: doc.Packed() < 0}
+		if m.setPackedSeconds(n>>jsondoc.MicrosBits, kind); kind == Date {
+			return OfDate(&m)
+		}
+		return OfTemporal(kind, &m).WithFraction(disk.FractionMax)
+	}
+	return OfString(v.text)
+}
+
+// UTF8 returns a value's text in utf8mb4.
+func (v *Value) UTF8(t *Type) []byte {
+	if v.Kind != String {
+		return AppendText(nil, v, t)
+	}
+	if info, _ := collation.Lookup(t.Collation); info.Charset == "utf8mb4" || info.Charset == "utf8" || info.CharMin == 1 && isASCII(v.text) {
+		return v.Bytes()
+	}
+	text, _ := ConvertCharset(nil, v.text, t.Collation, collation.UTF8MB4Binary)
+	return text
+}
+
+// ToJSON converts a value of type t to a JSON value. A string becomes a JSON string and is not parsed, and NULL
+// becomes null.
+func (v *Value) ToJSON(t *Type) jsondoc.Value {
+	switch v.Kind {
+	case Null:
+		return jsondoc.Value{}
+	case Int, Uint:
+		if t.Boolean {
+			return jsondoc.OfBool(v.bits != 0)
+		}
+		return jsondoc.OfInteger(v.bits, v.Kind == Uint)
+	case Double:
+		return jsondoc.OfDouble(v.Double())
+	case DecimalKind:
+		scale := int(v.decimal.Scale)
+		precision := max(int(v.decimal.IntDigits)+scale, 1)
+		return jsondoc.OfOpaque(disk.TypeDecimal, v.decimal.AppendColumn([]byte{byte(precision), byte(scale)}, precision, scale))
+	case String:
+		return v.stringToJSON(t)
+	}
+	m, column := v.AsTemporal(), map[Kind]disk.Type{Date: disk.TypeOldDate, DateTime: disk.TypeDateTime, Time: disk.TypeTime}[v.Kind]
+	if t.Column == disk.TypeTimestamp {
+		column = t.Column
+	}
+	n := m.PackedSeconds()<<jsondoc.MicrosBits + int64(m.Micros)
+	if m.Negative {
+		n = -n
+	}
+	return jsondoc.OfOpaque(column, disk.FormRow.AppendInt(nil, n, 8, true))
+}
+
+func (v *Value) stringToJSON(t *Type) jsondoc.Value {
+	switch {
+	case t.Column == disk.TypeJSON && v.isJSON:
+		return v.JSON()
+	case t.Column == disk.TypeJSON:
+		if doc, err := jsondoc.Parse(v.text); err == nil {
+			return doc
+		}
+	case t.Collation != collation.Binary || t.Coercibility == CoercibilityNumeric:
+	case t.Column == disk.TypeVarString:
+		return jsondoc.OfOpaque(disk.TypeVarChar, v.text)
+	default:
+		return jsondoc.OfOpaque(t.Column, v.text)
+	}
+	return jsondoc.OfString(v.UTF8(t))
+}
+
+// JSONError converts an error of jsondoc, other than a SyntaxError.
+func JSONError(err error) *errno.Error {
+	switch {
+	case errors.Is(err, jsondoc.ErrTooDeep):
+		return errno.New(errno.JSONDocumentTooDeep)
+	case errors.Is(err, jsondoc.ErrKeyTooLong):
+		return errno.New(errno.JSONKeyTooBig)
+	case errors.Is(err, jsondoc.ErrNoMemory):
+		return errno.NoMemory("a JSON document")
+	}
+	return errno.New(errno.InvalidJSONBinaryData)
+}
+
+// storeJSON appends the document that a string spells. An invalid one is an error in every sql_mode.
+func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column) ([]byte, error) {
+	switch {
+	case v.isJSON:
+		return v.JSON().AppendBinary(dst), nil
+	case v.Kind != String:
+		return nil, errno.New(errno.InvalidJSONText, "not a JSON text, may need CAST", 0, c.Name)
+	case t.Collation == collation.Binary:
+		return nil, errno.New(errno.InvalidJSONCharset, "binary")
+	}
+	doc, err := jsondoc.Parse(v.UTF8(t))
+	if syntax, ok := errors.AsType[*jsondoc.SyntaxError](err); ok {
+		return nil, errno.New(errno.InvalidJSONText, syntax.Problem, syntax.Offset, c.Name)
+	}
+	if err != nil {
+		return nil, JSONError(err)
+	}
+	return doc.AppendBinary(dst), nil
+}
