@@ -208,6 +208,11 @@ func appendValues(dst []byte, row []values.Value) []byte {
 
 // decodeValues reuses the memory of row.
 func decodeValues(r *varbin.Reader, row []values.Value) []values.Value {
+	defer func() {
+		if recover() != nil { // values.Decode does not check its input
+			r.Fail()
+		}
+	}()
 	row = row[:0]
 	for i := range r.Count() {
 		row = append(row, values.Value{})

@@ -1,10 +1,13 @@
 package sqlproxy
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/results"
 )
 
 func TestSeveralShards(t *testing.T) {
@@ -19,7 +22,8 @@ func TestSeveralShards(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		run  func(*testing.T, *testCluster)
-	}{{"moves", testMoves}, {"refusals", testRefusals}, {"catalog", testCatalog}, {"snapshot", testSnapshot}, {"shared", testSharedState}} {
+	}{{"moves", testMoves}, {"refusals", testRefusals}, {"without a front", testSessionWithoutFront},
+		{"catalog", testCatalog}, {"snapshot", testSnapshot}, {"shared", testSharedState}} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, c) })
 	}
 }
@@ -74,6 +78,22 @@ func testRefusals(t *testing.T, c *testCluster) {
 		USE tenant_2a; SELECT f() FROM shop.t -> error 1235`)
 }
 
+// An event or the slave thread has no front that could move it.
+func testSessionWithoutFront(t *testing.T, c *testCluster) {
+	server := c.shards[1].server
+	server.LimitDatabases(func(name string) bool { return strings.HasPrefix(name, "tenant_1") })
+	s, err := server.Connect(&sql.Client{ID: 1, AllPrivileges: true}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	for _, text := range []string{"CREATE DATABASE tenant_2b", "CREATE USER u", "SET PASSWORD FOR root@localhost = ''"} {
+		if e, ok := s.Run([]byte(text), results.Discard{}).(*errno.Error); !ok || e.Code != errno.NotSupportedYet {
+			t.Errorf("%s: %v", text, e)
+		}
+	}
+}
+
 func testCatalog(t *testing.T, c *testCluster) {
 	for _, database := range []string{"", "tenant_1b"} {
 		conn := c.connect(t, 3, "root", database)
@@ -84,7 +104,8 @@ func testCatalog(t *testing.T, c *testCluster) {
 			SELECT table_name FROM information_schema.tables WHERE table_schema = 'tenant_2a' -> t
 			SELECT COUNT(*) FROM information_schema.tables WHERE table_schema IN ('shop', 'tenant_2a') -> error 1235
 			SELECT name FROM mysql.proc WHERE db = 'tenant_2a' -> f
-			SHOW TABLES FROM shop -> t`)
+			SHOW TABLES FROM shop -> t
+			USE tenant_2a; LOCK TABLES mysql.proc READ; USE tenant_2a; SHOW TABLES; UNLOCK TABLES -> t`)
 		conn.expectPrepared(conn.prepare("SELECT routine_name FROM information_schema.routines WHERE routine_schema = ?"), "f", "tenant_2a")
 	}
 }

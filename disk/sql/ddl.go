@@ -90,6 +90,9 @@ func (s *Session) createSchema(q *ast.CreateSchema, out Output) error {
 	if !parser.IsValidName(q.Name) {
 		return errno.New(errno.WrongDbName, q.Name)
 	}
+	if err := s.checkOwnDatabase(q.Name); err != nil {
+		return err
+	}
 	if err := s.locks.lockSchema(q.Name, mdl.SharedNoWrite); err != nil {
 		return err
 	}

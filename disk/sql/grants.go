@@ -103,6 +103,9 @@ func (t grantTableReader) Rows(table string, each func(names []string, row []val
 
 // execAccountStatement executes GRANT, REVOKE, CREATE USER, DROP USER and RENAME USER.
 func (s *Session) execAccountStatement(statement ast.Statement) error {
+	if err := s.checkOwnAccounts(); err != nil {
+		return err
+	}
 	return s.changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
 		if q, ok := statement.(*ast.Grant); !ok || q.Revoke && q.All && q.Name == "" && q.Proxy == nil {
 			if err := by.Context.RequireGlobal(accounts.CreateUser); err != nil {
@@ -126,7 +129,7 @@ func (s *Session) execAccountStatement(statement ast.Statement) error {
 // setPassword executes SET PASSWORD.
 func (s *Session) setPassword(q *ast.Assignment) error {
 	v, _, err := s.evalExpr(q.Value, nil)
-	if err != nil {
+	if err = firstError(err, s.checkOwnAccounts()); err != nil {
 		return err
 	}
 	hash := string(v.Text(nil))

@@ -435,6 +435,18 @@ func (r *Route) owns(database string) bool {
 	return r.shard == HomeShard || r.router.Locate(database, false).Shard == r.shard
 }
 
+// LimitDatabases tells the server of a shard which databases belong to it. It must be called before the server is used.
+func (s *Server) LimitDatabases(owns func(name string) bool) { s.ownsDatabase = owns }
+
+// checkOwnDatabase keeps events and the slave thread, which cannot move, from creating a database where no client
+// would find it.
+func (s *Session) checkOwnDatabase(name string) error {
+	if owns := s.server.ownsDatabase; owns != nil && !s.client.internal && !s.client.follower && !owns(name) {
+		return errno.New(errno.NotSupportedYet, "creating a database of another shard from an event or as a slave")
+	}
+	return nil
+}
+
 // OtherDatabases returns the visible databases of the other shards.
 func (s infoSchemaHost) OtherDatabases() ([]infoschema.Database, error) {
 	if s.route == nil {

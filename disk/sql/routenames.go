@@ -278,13 +278,24 @@ func (c *nameCollector) finish(statement ast.Statement) {
 		only = nil
 	}
 	switch {
-	case only != nil && only.Schema == mysqlSchema && (only.Name == "proc" || only.Name == "event") && len(c.conditions) > 0:
+	case locksOnlyPrograms(statement): // mysqldump does so while it reads the routines of the current database
+		c.databases, c.affinity = nil, needsDefault
+	case only != nil && holdsPrograms(only) && len(c.conditions) > 0:
 		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return name == mysqlSchema }) // routines lie with their database
 	case only != nil && c.readsCatalog && (strings.EqualFold(only.Name, "schemata") || strings.EqualFold(only.Name, "processlist")):
 		c.conditions, c.affinity = nil, anyShard // these tables cover all shards
 	case !c.readsCatalog, c.readsFiles:
 		c.conditions = nil
 	}
+}
+
+func holdsPrograms(t *ast.TableName) bool {
+	return t.Schema == mysqlSchema && (t.Name == "proc" || t.Name == "event")
+}
+
+func locksOnlyPrograms(statement ast.Statement) bool {
+	q, ok := statement.(*ast.LockTables)
+	return ok && !slices.ContainsFunc(q.Tables, func(t ast.LockedTable) bool { return t.Write || !holdsPrograms(t.Table) })
 }
 
 // onlyTable returns the table of a query that reads only one, or nil.

@@ -46,7 +46,8 @@ type Server struct {
 	accountState
 	tempStorage      tempStorage
 	shared           sharedPart
-	clustered        atomic.Bool // a session has had a Route
+	ownsDatabase     func(name string) bool // nil outside a cluster
+	clustered        atomic.Bool            // a session has had a Route
 	events           eventScheduler
 	master           masterState
 	serverIDChanged  atomic.Bool

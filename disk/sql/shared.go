@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 	"github.com/pandabeardb/panda/internal/varbin"
@@ -144,6 +145,14 @@ func (s *Server) copiesGrants() bool {
 	s.shared.mu.Lock()
 	defer s.shared.mu.Unlock()
 	return s.shared.copiesGrants
+}
+
+// checkOwnAccounts refuses a statement on accounts that has reached another shard than home, as an event's can.
+func (s *Session) checkOwnAccounts() error {
+	if s.server.copiesGrants() {
+		return errno.New(errno.NotSupportedYet, "changing accounts from a spread database")
+	}
+	return nil
 }
 
 // forwardGrants has the home shard make the changes that CREATE or DROP of a routine causes in another shard. They
