@@ -75,11 +75,11 @@ func (n *Node) Start() {
 	n.t.Helper()
 	args := []string{
 		"serve", "--listen", "127.0.0.1:11211", "--redis-listen", "", "--admin", adminAddress,
-		"--mysql-datadir", filepath.Join(n.Dir, "own"), "--mysql-socket", n.Socket(), "--mysql-listen", n.Address(Port),
+		"--mysql-datadir", filepath.Join(n.Dir, "own"), "--mysql-listen", n.Address(Port),
 		"--cluster-listen", n.Address(clusterPort), "--cluster-dir", filepath.Join(n.Dir, "cluster"), "--set", fmt.Sprint("cluster.host=host", n.Number),
 	}
-	if n.Binary == testenv.Binary(n.t) { // earlier releases have no read port
-		args = append(args, "--mysql-read-listen", n.Address(ReadPort))
+	if n.Binary == testenv.Binary(n.t) { // earlier releases have no socket and no read port
+		args = append(args, "--mysql-socket", n.Socket(), "--mysql-read-listen", n.Address(ReadPort))
 	}
 	if more := n.cluster.options.Args; more != nil {
 		args = append(args, more(n.Number)...)

@@ -56,13 +56,19 @@ func buildRelease(t *testing.T, commit string) string {
 const createOwn = "CREATE DATABASE own; CREATE TABLE own.t (v INT PRIMARY KEY) ENGINE=%s; INSERT own.t VALUES (%d)"
 
 func TestUpgradeFromOwnTables(t *testing.T) {
-	c := New(t, Options{})
+	c := New(t, Options{Args: func(int) []string { return []string{"--mysql-listen", "127.0.0.1"} }})
 	old := buildRelease(t, "a3e61cbd") // 0.3.0
-	for i := range 3 {
+	startOld := func(engine string) *Node {
 		n := c.Add()
 		n.Binary = old
 		n.Start()
-		if n.Must(createOwn, "MyISAM", n.Number); i == 0 {
+		Await(t, "a table of the node's own", func() bool {
+			return c.Command(n.Number, testenv.Binary(t), "sql", "127.0.0.1", "-e", fmt.Sprintf(createOwn, engine, n.Number)).Run() == nil
+		})
+		return n
+	}
+	for i := range 3 {
+		if n := startOld("MyISAM"); i == 0 {
 			n.Order("init")
 		} else {
 			c.Join(n)
@@ -94,10 +100,7 @@ func TestUpgradeFromOwnTables(t *testing.T) {
 	}
 	c.AwaitSettled()
 
-	late := c.Add()
-	late.Binary = old
-	late.Start()
-	late.Must(createOwn, "InnoDB", 4)
+	late := startOld("InnoDB")
 	refuses(t, late, "upgrade it first", "join", first.Address(clusterPort), first.Order("token"))
 	late.Stop()
 	late.Binary = testenv.Binary(t)
