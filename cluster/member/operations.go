@@ -524,6 +524,9 @@ func (a *joinRequest) addMember(s *topology.State, now time.Time) (route.NodeID,
 		return 0, errNotMember
 	}
 	t, err := takeToken(s, a.Secret, now)
+	if err == nil {
+		err = s.CheckDeparture(a.For, true)
+	}
 	if err != nil {
 		return 0, err
 	}

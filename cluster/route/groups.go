@@ -16,12 +16,13 @@ type Candidate struct {
 }
 
 // PlaceGroups computes the replicas of a few consensus groups, changing old as little as possible. Each row starts with
-// the group's leader. Placing the result again changes nothing.
+// the group's leader. Placing the result again changes nothing. exists reports whether a replica of old has been
+// copied yet; one that has not is cheaper to move.
 //
 // Place would not do: it meets shares of 16,384 slots approximately, while here each replica is a whole data directory
 // and each group must survive the loss of a rack.
-func PlaceGroups(old [][]NodeID, candidates []Candidate, replicas int) [][]NodeID {
-	p := &groupPlan{nodes: slices.Clone(candidates), loads: make([]int, len(candidates)), rows: make([][]int, len(old))}
+func PlaceGroups(old [][]NodeID, candidates []Candidate, replicas int, exists func(group int, id NodeID) bool) [][]NodeID {
+	p := &groupPlan{exists: exists, nodes: slices.Clone(candidates), loads: make([]int, len(candidates)), rows: make([][]int, len(old))}
 	slices.SortFunc(p.nodes, func(a, b Candidate) int { return cmp.Compare(a.ID, b.ID) })
 	for g, row := range old {
 		for _, id := range row {
@@ -48,9 +49,10 @@ func PlaceGroups(old [][]NodeID, candidates []Candidate, replicas int) [][]NodeI
 
 // A groupPlan is a placement under construction. Nodes are numbered by their position in the list.
 type groupPlan struct {
-	nodes []Candidate
-	loads []int // replicas per node
-	rows  [][]int
+	nodes  []Candidate
+	loads  []int // replicas per node
+	rows   [][]int
+	exists func(group int, id NodeID) bool
 }
 
 // fits reports whether group g has no replica on node n's host, ignoring the one in column but.
@@ -130,13 +132,14 @@ func (p *groupPlan) resize(g, replicas int) {
 // there was one.
 func (p *groupPlan) moveReplica() bool {
 	group, column, target := -1, 0, 0
-	bestSafety, bestBalance := 0, 1 // a move between loads that differ by one gains nothing
+	bestSafety, bestBalance, bestIsFree := 0, 1, true // a move between loads that differ by one gains nothing
 	for g, row := range p.rows {
 		for c := len(row) - 1; c >= 0; c-- { // among equal moves, the leader's comes last
 			from, to := row[c], p.best(g, c)
 			safety, balance := p.penalty(g, c, from)-p.penalty(g, c, to), p.loads[from]-p.loads[to]
-			if cmp.Or(safety-bestSafety, balance-bestBalance) > 0 {
-				group, column, target, bestSafety, bestBalance = g, c, to, safety, balance
+			gain, isFree := cmp.Or(safety-bestSafety, balance-bestBalance), !p.exists(g, p.nodes[from].ID)
+			if gain > 0 || gain == 0 && isFree && !bestIsFree {
+				group, column, target, bestSafety, bestBalance, bestIsFree = g, c, to, safety, balance, isFree
 			}
 		}
 	}

@@ -19,7 +19,7 @@ func inRacks(racks string) (list []Candidate) {
 // placeOneByOne adds groups as shards are born.
 func placeOneByOne(groups int, nodes []Candidate) (rows [][]NodeID) {
 	for range groups {
-		rows = PlaceGroups(append(rows, nil), nodes, 3)
+		rows = placeFrom(append(rows, nil), nodes, 3)
 	}
 	return rows
 }
@@ -62,12 +62,12 @@ func TestGroupsMoveOnlyWhatTheyMust(t *testing.T) {
 		nodes := inRacks(racks)
 		last := len(nodes) - 1
 		before := placeOneByOne(33, nodes[:last])
-		joined := PlaceGroups(before, nodes, 3)
+		joined := placeFrom(before, nodes, 3)
 		replicas, _ := countGroups(joined, len(nodes))
 		if moved := countMoved(before, joined); moved != replicas[last] {
 			t.Errorf("racks %s: a join moves %d replicas for a share of %d", racks, moved, replicas[last])
 		}
-		if moved := countMoved(joined, PlaceGroups(joined, nodes[1:], 3)); moved > replicas[0]+1 {
+		if moved := countMoved(joined, placeFrom(joined, nodes[1:], 3)); moved > replicas[0]+1 {
 			t.Errorf("racks %s: a leave moves %d replicas for a share of %d", racks, moved, replicas[0])
 		}
 	}
@@ -77,10 +77,10 @@ func TestReserveOnlyFillsUp(t *testing.T) {
 	nodes := inRacks("aaaa")
 	rows := placeOneByOne(8, nodes[:3])
 	nodes[0].Reserve, nodes[0].LeaderRank = true, 1
-	if replicas, leaders := countGroups(PlaceGroups(rows, nodes[:3], 3), 3); replicas[0] != 8 || leaders[0] != 0 {
+	if replicas, leaders := countGroups(placeFrom(rows, nodes[:3], 3), 3); replicas[0] != 8 || leaders[0] != 0 {
 		t.Errorf("without a spare node, the reserve has %d replicas and leads %d", replicas[0], leaders[0])
 	}
-	if replicas, _ := countGroups(PlaceGroups(rows, nodes, 3), 4); replicas[0] != 0 {
+	if replicas, _ := countGroups(placeFrom(rows, nodes, 3), 4); replicas[0] != 0 {
 		t.Errorf("with a spare node, the reserve keeps %d replicas", replicas[0])
 	}
 }
@@ -96,8 +96,8 @@ func TestGroupsAfterRandomChanges(t *testing.T) {
 	for step := range 300 {
 		nodes := slices.DeleteFunc(slices.Clone(all), func(Candidate) bool { return rng.IntN(3) == 0 })
 		replicas := 1 + 2*rng.IntN(3)
-		rows = PlaceGroups(rows, nodes, replicas)
-		if again := PlaceGroups(rows, nodes, replicas); !reflect.DeepEqual(again, rows) {
+		rows = placeFrom(rows, nodes, replicas)
+		if again := placeFrom(rows, nodes, replicas); !reflect.DeepEqual(again, rows) {
 			t.Fatalf("step %d: %v changes to %v", step, rows, again)
 		}
 		for name, label := range map[string]func(Candidate) string{
@@ -114,6 +114,24 @@ func TestGroupsAfterRandomChanges(t *testing.T) {
 					t.Fatalf("step %d: %v is in %d of %d %s", step, row, len(used), len(there), name)
 				}
 			}
+		}
+	}
+}
+
+// placeFrom places groups whose replicas all exist.
+func placeFrom(old [][]NodeID, nodes []Candidate, replicas int) [][]NodeID {
+	return PlaceGroups(old, nodes, replicas, func(g int, id NodeID) bool { return slices.Contains(old[g], id) })
+}
+
+// A dead node is removed a moment before its replacement arrives.
+func TestReplacementTakesTheDeadNodesGroups(t *testing.T) {
+	for _, racks := range []string{"aaaaaa", "abcbca", "aaaaaaaaa"} {
+		nodes := inRacks(racks)
+		last := len(nodes) - 1
+		before := placeOneByOne(33, nodes[:last])
+		after := PlaceGroups(placeFrom(before, nodes[1:last], 3), nodes[1:], 3, func(g int, id NodeID) bool { return slices.Contains(before[g], id) })
+		if replicas, _ := countGroups(before, last); countMoved(before, after) > replicas[0]+1 {
+			t.Errorf("racks %s: %d replicas move for %d that were lost", racks, countMoved(before, after), replicas[0])
 		}
 	}
 }

@@ -21,7 +21,8 @@ func (s *State) PlanShards() {
 			rows[i] = []route.NodeID{shard.Birth.Node}
 		}
 	}
-	for i, row := range route.PlaceGroups(rows, s.shardCandidates(), m.Replicas) {
+	votes := func(i int, id route.NodeID) bool { return slices.Contains(m.Shards[i].Voters, id) }
+	for i, row := range route.PlaceGroups(rows, s.shardCandidates(), m.Replicas, votes) {
 		if len(row) > 0 {
 			m.Shards[i].Target = row
 		}
