@@ -265,6 +265,92 @@ func TestStoppingLeaderHandsOver(t *testing.T) {
 	testenv.Within(t, "the longest pause", report.LongestPause, time.Second)
 }
 
+func TestBinaryUpgradeKeepsThePorts(t *testing.T) {
+	c := Start(t, Options{})
+	leader := c.Leader(0)
+	bank := NewBank(t, leader, "bank")
+	bank.AddTeller(c.Others(leader)[0], 10*time.Millisecond)
+	bank.AddTeller(leader, 10*time.Millisecond)
+	Await(t, "transfers", func() bool { return bank.Transfers() > 20 })
+	leader.running.Store(false) // its process ends
+	out := runPanda(t, leader, "upgrade", "--pid", fmt.Sprint(leader.Pid()))
+	var successor int
+	_, rest, _ := strings.Cut(leader.Log(), " as process ")
+	if _, err := fmt.Sscanf(rest, "%d", &successor); err != nil {
+		t.Fatalf("no successor: %s", out)
+	}
+	defer syscall.Kill(successor, syscall.SIGKILL)
+	for _, port := range []int{Port, ReadPort} {
+		conn, err := leader.Dial(port)
+		if err != nil {
+			t.Fatalf("port %d: %v", port, err)
+		}
+		conn.Close()
+	}
+	expect(t, leader, "SELECT COUNT(*) FROM bank.accounts", "100")
+	c.AwaitSettled()
+	t.Logf("%+v", bank.Check(c.Nodes...))
+}
+
+// fetch returns the header and body of a page of a node's admin port.
+func fetch(t *testing.T, n *Node, path string) string {
+	t.Helper()
+	const script = `exec 3<>/dev/tcp/127.0.0.1/8088 && printf 'GET %s HTTP/1.0\r\n\r\n' "$1" >&3 && cat <&3`
+	out, err := n.cluster.Command(n.Number, "bash", "-c", script, "bash", path).Output()
+	if err != nil {
+		t.Fatalf("%s: %v", path, err)
+	}
+	return string(out)
+}
+
+func TestDrainReplaceAndWhatOperatorsSee(t *testing.T) {
+	c := withTenants(t, Options{Nodes: 4})
+	first, drained, dead := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+	sees := func(what, want string, read func() string) {
+		t.Helper()
+		Await(t, fmt.Sprintf("%q in %s", want, what), func() bool { return strings.Contains(read(), want) })
+	}
+	drained.Order("drain", "--wait")
+	if _, replicas, _ := awaitBalance(t, c); replicas[drained.Number] > 0 {
+		t.Errorf("a drained node has %d replicas", replicas[drained.Number])
+	}
+	expectTenants(t, drained)
+	sees("the metrics of a node without replicas", "\npanda_mysql_shards 3\n", func() string { return fetch(t, drained, "/metrics") })
+	sees("its health", "200 OK", func() string { return fetch(t, drained, "/cluster/mysql/health") })
+	sees("the metrics", `panda_mysql_shard_healthy{shard="2"} 1`, func() string { return fetch(t, first, "/metrics") })
+	sees("the metrics", "\nmysql_global_status_uptime ", func() string { return fetch(t, first, "/metrics") })
+
+	dead.Kill()
+	persist(t, first, "UPDATE own.t SET v = 5; UPDATE own.t SET v = 1")
+	sees("the hints", "MySQL shard", func() string { return first.Order("hints") })
+	sees("the status", "node 3 is away", func() string { return first.Order("status") })
+	t.Logf("\n%s\n%s", first.Order("status"), first.Order("hints"))
+	heir := c.Add()
+	heir.Start()
+	heir.Order("replace", "--wait", "3", first.Address(clusterPort), first.Order("token"))
+	if _, replicas, _ := awaitBalance(t, c); replicas[5] != 3 {
+		t.Errorf("after the replacement, the nodes have %v", replicas)
+	}
+	expectTenants(t, heir)
+
+	c.Isolate(heir)
+	sees("the health of an isolated node", "503", func() string { return fetch(t, heir, "/cluster/mysql/health")[:20] })
+	sees("its status", `"leaderless":[0,1,2]`, func() string { return strings.Join(strings.Fields(fetch(t, heir, "/status")), "") })
+}
+
+func TestShardIsBornWhileANodeIsDown(t *testing.T) {
+	c := Start(t, Options{})
+	first, dead := c.Nodes[0], c.Nodes[1] // it is next in turn to lead
+	first.Order("spread", `tenant\_%`, "--shards", "2")
+	dead.Kill()
+	eachTenant(t, []*Node{first}, 8, 1, createTenant)
+	dead.Start()
+	c.AwaitSettled()
+	first.Kill()
+	persist(t, dead, "REPLACE tenant_0.t VALUES (2)")
+	expect(t, dead, "SELECT SUM(id) FROM tenant_0.t", "3")
+}
+
 // TestMakeCluster follows the text that make cluster prints.
 func TestMakeCluster(t *testing.T) {
 	c := New(t, Options{})
