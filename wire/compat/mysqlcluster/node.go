@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
@@ -162,10 +163,15 @@ func (n *Node) Log() string {
 
 // TryOrder runs panda cluster with arguments on the node's host, and returns its standard output.
 func (n *Node) TryOrder(args ...string) (string, error) {
-	var stderr bytes.Buffer
+	var stdout, stderr bytes.Buffer
 	cmd := n.cluster.Command(n.Number, n.Binary, append([]string{"cluster", "--at", adminAddress}, args...)...)
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	err := cmd.Start()
+	if err == nil {
+		defer time.AfterFunc(Patience, func() { cmd.Process.Kill() }).Stop()
+		err = cmd.Wait()
+	}
+	out := stdout.Bytes()
 	if err != nil {
 		err = fmt.Errorf("node %d: panda cluster %s: %w: %s%s", n.Number, strings.Join(args, " "), err, out, &stderr)
 	}
