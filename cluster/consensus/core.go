@@ -127,7 +127,9 @@ func (c *core) halt(cause error) {
 		c.logger.Error("the replica halts", "err", cause)
 	}
 	c.endLeadership()
-	c.leader, c.halted, c.haltedAt = 0, cause, c.awake
+	if c.halted == nil || cause == ErrClosed {
+		c.leader, c.halted, c.haltedAt = 0, cause, c.awake
+	}
 }
 
 // needsRestart reports whether the driver should call reopen and then restart.
