@@ -9,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/redo"
 )
 
 // A commitRequest is a transaction that waits in the group commit queue.
@@ -180,7 +181,7 @@ func (w *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 			return err
 		}
 	}
-	return w.commit(func() {
+	err := w.commit(func() {
 		seq := uint64(0)
 		for _, c := range batch {
 			seq = w.store.MarkCommitted(&c.t.Trx, w.trxID)
@@ -188,6 +189,10 @@ func (w *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 		}
 		w.store.addToHistory(&w.batchUndo, seq)
 	})
+	if errors.Is(err, redo.ErrGroupTooLarge) {
+		return errBatchTooLarge
+	}
+	return err
 }
 
 // applyBatch writes the rows of several transactions, and a slave's position, to copies of the pages.
@@ -219,7 +224,7 @@ func (w *mtr) applyBatch(batch []*commitRequest) error {
 			}
 		}
 	}
-	if !w.fitsInGroup() { // this must be known before the commit log gets the batch
+	if w.store.commitLog != nil && !w.fitsInGroup() { // this must be known before the log gets the batch
 		return errBatchTooLarge
 	}
 	return nil

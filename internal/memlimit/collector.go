@@ -15,6 +15,8 @@ const (
 
 	// garbageMin is the garbage that a large heap may always accumulate between collections.
 	garbageMin = 256 << 20
+	// cacheGarbageMin takes the place of garbageMin beside a small cache, whose size says how much memory to use.
+	cacheGarbageMin = 32 << 20
 )
 
 // A collector adjusts the runtime's settings after each collection.
@@ -65,6 +67,10 @@ func differs(wanted, current int64) bool { return max(wanted-current, current-wa
 // gcPercent allows as much garbage as requests keep alive. A cache counts for an eighth of its size,
 // because the collector does not scan its pages.
 func gcPercent(live, cache int64) int {
-	garbage := max(garbageMin, live-cache, live/8)
+	least := int64(garbageMin)
+	if cache > 0 {
+		least = min(max(cacheGarbageMin, cache*3/2), garbageMin)
+	}
+	garbage := max(least, live-cache, live/8)
 	return int(min(garbage*100/max(live, 1), gcPercentMax))
 }

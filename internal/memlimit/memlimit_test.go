@@ -44,7 +44,7 @@ func TestGCPercent(t *testing.T) {
 	for _, c := range []struct {
 		liveMB, cacheMB int64
 		want            int
-	}{{0, 0, 400}, {10, 0, 400}, {128, 120, 200}, {2000, 0, 100}, {8000, 7990, 12}} {
+	}{{0, 0, 400}, {10, 0, 400}, {36, 24, 100}, {256, 250, 100}, {2000, 0, 100}, {8000, 7990, 12}} {
 		if got := gcPercent(c.liveMB<<20, c.cacheMB<<20); got != c.want {
 			t.Errorf("%d MB live, %d of them cache: %d", c.liveMB, c.cacheMB, got)
 		}

@@ -22,7 +22,7 @@ type workload struct {
 	goal   float64 // of MySQL's processor time
 }
 
-var workloads = []workload{{"point_select", 20_000, 0.6}, {"read_only", 1000, 0.6}, {"read_write", 600, 0.8}}
+var workloads = []workload{{"point_select", 20_000, 0.6}, {"read_only", 1000, 0.6}, {"read_write", 600, 0.8}, {"write_only", 2000, 0.85}}
 
 const sysbenchRows = 100_000
 
@@ -64,7 +64,7 @@ func TestSysbench(t *testing.T) {
 				a, b := measure(ours), measure(theirs)
 				mine, other, ratios = append(mine, a), append(other, b), append(ratios, a.Seconds()/b.Seconds())
 			}
-			t.Logf("%-16s %10v, MySQL %10v: %.2f (%.2f-%.2f), wanted %.1f", name, median(mine), median(other), median(ratios), slices.Min(ratios), slices.Max(ratios), w.goal)
+			t.Logf("%-16s %10v, MySQL %10v: %.2f (%.2f-%.2f), wanted %.2f", name, median(mine), median(other), median(ratios), slices.Min(ratios), slices.Max(ratios), w.goal)
 		}
 	}
 }
