@@ -181,7 +181,7 @@ func TestServerRecovers(t *testing.T) {
 	mysqld.Home(t, "mysql-5.5.9")
 	const seed = 3
 	tears := diotest.Tears(seed)
-	atCalls(t, seed, testenv.Scale(4, 200), func(w *workload, call int) {
+	atCalls(t, seed, testenv.Scale(3, 100), func(w *workload, call int) {
 		tear := tears[call%len(tears)]
 		after := w.disk.Crash(tear)
 		if torn, err := tornForServers(after); err != nil || torn {

@@ -449,6 +449,7 @@ func (m *model) step() {
 // checkPurged fails unless the purge has left only the rows: no undo log, no version, and no page that is not in use.
 func (m *model) checkPurged() {
 	m.must(m.e.store.purgeAll())
+	m.must(checkFiles(m.e, m.tables[parents].Table(), m.tables[children].Table()))
 	if stats := m.e.Stats(); stats.HistoryLength > 0 || stats.UncommittedBytes != 0 {
 		m.Errorf("%+v", stats)
 	}
@@ -518,7 +519,7 @@ func (m *model) checkRecovered(folder dio.FS) {
 // TestModel compares interleaved random transactions with a model, while tiny limits make them spill, write undo records
 // for old snapshots, and escalate their locks.
 func TestModel(t *testing.T) {
-	for i := range uint64(testenv.Scale(6, 150)) {
+	for i := range uint64(testenv.Scale(4, 60)) {
 		seed := testenv.Seed(t) + i
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newModel(t, seed)

@@ -29,6 +29,8 @@ type storedVersion struct {
 	key    [][]byte
 	image  rowImage
 	record undo.Record
+
+	lastLeaf uint32
 }
 
 // bind prepares the version for rows of a table.
@@ -79,6 +81,9 @@ func (v *storedVersion) load(p []byte, origin int) (err error) {
 func (v *storedVersion) find(key [][]byte) (found bool, err error) {
 	t := btree{v.table.clustered, v.table.space}
 	for no, level := t.root, -1; ; {
+		if level == 0 {
+			v.readAhead(no)
+		}
 		data, p, err := v.pages.Read(t.space, no)
 		if err != nil {
 			return false, err
@@ -99,6 +104,16 @@ func (v *storedVersion) find(key [][]byte) (found bool, err error) {
 		}
 		no = next
 	}
+}
+
+// readAhead has the following pages read, if lookups go through the leaves in the order of the file.
+func (v *storedVersion) readAhead(leaf uint32) {
+	if leaf == v.lastLeaf+1 {
+		if p, err := v.table.space.Scan(leaf); err == nil { // the lookup reports an error
+			p.Release()
+		}
+	}
+	v.lastLeaf = leaf
 }
 
 // toPrevious turns the version into the one before it. exists is false if the row was inserted.

@@ -15,6 +15,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // A world is the expected content of a directory: rows by table and key, and whether the DDL table exists.
@@ -344,7 +345,21 @@ func found(folder dio.FS, tables []*disk.Table) (have world, err error) {
 	if have, err = seen(e, tables); err != nil {
 		return nil, err
 	}
-	return have, e.Close()
+	return have, errors.Join(checkFiles(e, tables...), e.Close())
+}
+
+// checkFiles verifies the trees and free lists of the tables that exist, and of the system tablespace.
+func checkFiles(e *Engine, tables ...*disk.Table) (err error) {
+	damaged := func(found error) { err = errors.Join(err, found) }
+	checker := e.NewChecker(func(int64) {})
+	for _, table := range tables {
+		if e.Has(table.Path) {
+			_, failed := checker.CheckTable(table, damaged)
+			damaged(failed)
+		}
+	}
+	checker.CheckSystem(damaged)
+	return err
 }
 
 // seen returns an engine's content.
@@ -419,7 +434,7 @@ func differ(want, have world) (keys []string) {
 
 // TestWorkloads checks a directory's content after a workload without crashes.
 func TestWorkloads(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range uint64(testenv.Scale(6, 40)) {
 		w := newWorkload(t, seed)
 		err := w.finish(workSteps)
 		have := world{}

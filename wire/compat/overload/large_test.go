@@ -39,9 +39,9 @@ func writeRows(t *testing.T, rows int) (name string) {
 	return name
 }
 
-// repeat runs statements on a connection of its own, with a pause between them, until stop is called. stop returns how
+// runRepeatedly runs statements on a connection of its own, with a pause between them, until stop is called. stop returns how
 // many ran and how long the slowest took.
-func repeat(t *testing.T, s *mysqld.Server, pause time.Duration, statements func() string) (stop func() (count int, slowest time.Duration)) {
+func runRepeatedly(t *testing.T, s *mysqld.Server, pause time.Duration, statements func() string) (stop func() (count int, slowest time.Duration)) {
 	c, err := s.As("root")
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func dumpBesideWriters(t *testing.T, s *mysqld.Server, rows int) {
 	var writers []func() (int, time.Duration)
 	for n := range uint64(16) {
 		r := rand.New(rand.NewPCG(1, n))
-		writers = append(writers, repeat(t, s, time.Millisecond, func() string {
+		writers = append(writers, runRepeatedly(t, s, time.Millisecond, func() string {
 			from := r.IntN(rows - 20)
 			return fmt.Sprintf("BEGIN; UPDATE d.t SET amount = amount - 1 WHERE id BETWEEN %d AND %d; UPDATE d.t SET amount = amount + 10, k = k + 1 WHERE id = %d; COMMIT", from, from+9, from+15)
 		}))
@@ -117,7 +117,7 @@ func TestLargeTransactions(t *testing.T) {
 		{"dump", func() { dumpBesideWriters(t, s, rows) }},
 	} {
 		s.Within(time.Hour)
-		began, stop := time.Now(), repeat(t, s, 20*time.Millisecond, func() string { return "INSERT INTO d.other VALUES ()" })
+		began, stop := time.Now(), runRepeatedly(t, s, 20*time.Millisecond, func() string { return "INSERT INTO d.other VALUES ()" })
 		spent := mysqld.Spent(t, s.Pid(), step.do)
 		_, slowest := stop()
 		peak := peakMB(t, s.Pid())

@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestMemoryRunsOut: what grows with the data gets an error before the process exceeds its cap, and the server goes on.
+// TestMemoryRunsOut: what grows with the data goes to disk or gets an error before the process exceeds its cap, and the
+// server goes on.
 func TestMemoryRunsOut(t *testing.T) {
 	capMB := testenv.Scale(128, 256)
 	capMemory(t, capMB)
@@ -19,24 +20,21 @@ func TestMemoryRunsOut(t *testing.T) {
 		CREATE TABLE n (i INT PRIMARY KEY); INSERT INTO n VALUES %s;
 		CREATE TABLE t (id INT PRIMARY KEY, k INT, s VARCHAR(1000), KEY (k));
 		CREATE TABLE empty LIKE t`, numbered(1000, "(#)", ","))
-	thousands := capMB / 2 // of rows, each of 1 KB
+	thousands := capMB / 3 // of rows, each of 1 KB
 	for i := range thousands {
 		s.Must("INSERT INTO t (id, k, s) SELECT %d + i, i, REPEAT('x', 1000) FROM n", 1000*i)
 	}
-	const many = "SELECT a.i * 1000000 + b.i * 1000 + c.i id, c.i k, REPEAT('x', 100) s FROM n a, n b, n c"
 	for _, c := range []struct {
 		name, statements string
 		code             int
 	}{
-		{"insert", "INSERT INTO empty " + many, 1206},
-		{"update", "UPDATE t SET k = k + 1", 1206},
-		{"update of the key", "UPDATE t SET id = -id", 1206},
-		{"delete", "DELETE FROM t", 1206},
-		{"temporary table", "CREATE TEMPORARY TABLE x " + many, 1114},
-		{"count distinct", "SELECT COUNT(DISTINCT CONCAT(s, id)) FROM t", 1041},
+		{"insert", "BEGIN; INSERT INTO empty SELECT * FROM t; ROLLBACK", 0},
+		{"update", "BEGIN; UPDATE t SET k = k + 1; ROLLBACK", 0},
+		{"count distinct", "SELECT COUNT(DISTINCT CONCAT(s, id)) FROM t", 0},
 		{"prepared statements", numbered(10000, "PREPARE s# FROM @text", ";"), 1041},
 		{"sort", "SET sort_buffer_size = 4000000000; DO (SELECT COUNT(*) FROM (SELECT * FROM t ORDER BY s, -id) x)", 0},
 		{"a part", fmt.Sprint("UPDATE t SET s = REPEAT('y', 1000) WHERE id < ", capMB*25), 0},
+		{"temporary table", "CREATE TEMPORARY TABLE x SELECT * FROM t", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			measure(t, s.Pid(), capMB, func() {
@@ -47,7 +45,7 @@ func TestMemoryRunsOut(t *testing.T) {
 		})
 	}
 	if got := fmt.Sprintf("%s", s.Query("SELECT COUNT(*), SUM(k = id % 1000), (SELECT COUNT(*) FROM empty) FROM t")); got != fmt.Sprintf("[[%d %[1]d 0]]", 1000*thousands) {
-		t.Errorf("refused statements have changed rows: %s", got)
+		t.Errorf("statements that were rolled back have changed rows: %s", got)
 	}
 }
 
