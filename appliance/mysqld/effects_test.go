@@ -205,8 +205,8 @@ func TestMaxConnectErrors(t *testing.T) {
 	e := s.server.engine
 	blockedAfter := func(handshakes int) bool {
 		for range handshakes {
-			e.aborted(ip, ip, io.EOF)
-			e.aborted("localhost", "127.0.0.1", io.EOF)
+			e.Aborted(ip, ip, io.EOF)
+			e.Aborted("localhost", "127.0.0.1", io.EOF)
 		}
 		if _, err := e.Greet("localhost", "127.0.0.1", 1); err != nil {
 			t.Errorf("loopback: %v", err)

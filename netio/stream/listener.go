@@ -2,18 +2,45 @@ package stream
 
 import (
 	"context"
+	"errors"
 	"net"
+	"os"
 	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/cloudwego/netpoll"
+	"golang.org/x/sys/unix"
 )
 
 // A listener is netpoll's, with sockets that child processes do not inherit.
 type listener struct {
 	netpoll.Listener
+	original net.Listener
 	draining *atomic.Bool
+	polled   func() // called when netpoll begins to poll the socket
+}
+
+// Fd implements netpoll.Listener.
+func (l listener) Fd() int {
+	l.polled()
+	return l.Listener.Fd()
+}
+
+// Close replaces netpoll's, which closes one descriptor twice and so may close a file that has just been opened. That
+// descriptor is pointed at the null device instead, until its os.File is collected.
+func (l listener) Close() error {
+	null, err := os.Open(os.DevNull)
+	if err != nil {
+		return l.Listener.Close()
+	}
+	defer null.Close()
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	fd := l.Listener.Fd()
+	err = unix.Dup2(int(null.Fd()), fd)
+	syscall.CloseOnExec(fd)
+	return errors.Join(err, l.original.Close())
 }
 
 // Accept does not block. While the server drains it reports a closed listener, which makes netpoll stop polling the

@@ -55,7 +55,9 @@ func (s *Server) Listen(l net.Listener) error {
 	s.mu.Lock()
 	s.loops, s.descriptors = append(s.loops, loop), append(s.descriptors, polled.Fd())
 	s.mu.Unlock()
-	s.work.Go(func() { loop.Serve(listener{polled, &s.draining}) })
+	started := make(chan struct{})
+	s.work.Go(func() { loop.Serve(listener{polled, l, &s.draining, sync.OnceFunc(func() { close(started) })}) })
+	<-started // a loop ignores a Shutdown that comes before
 	return nil
 }
 
