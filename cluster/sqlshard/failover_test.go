@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
@@ -93,6 +95,21 @@ func TestLostMajorityLeavesCommitsUnknown(t *testing.T) {
 	})
 }
 
+// isolateAtMark cuts nodes off when a leader next marks its directory.
+func (c *cluster) isolateAtMark(leader *node, nodes ...*node) {
+	var once sync.Once
+	leader.data.Before(func(e diotest.Event) error {
+		if e.Call == "rename" && strings.HasPrefix(e.Name, datadir.ReplicaFile) {
+			once.Do(func() {
+				for _, n := range nodes {
+					c.isolate(n, true)
+				}
+			})
+		}
+		return nil
+	})
+}
+
 func TestUncommittedDDL(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts)
@@ -105,8 +122,7 @@ func TestUncommittedDDL(t *testing.T) {
 		} {
 			old, copies := c.leader(), c.copies()
 			k, reader := c.connect(old, false), c.connect(old, true)
-			k.run("SELECT * FROM d.t") // gets the lease
-			c.isolate(old, true)
+			c.isolateAtMark(old, old)
 			k.fails(test.statement, sql.ErrOutcomeUnknown)
 			if !strings.Contains(test.statement, "SELECT") { // which has dropped its table
 				reader.fails("SET panda_stale_reads = 1; SHOW TABLES FROM d", sql.ErrNoMajority)
@@ -119,12 +135,19 @@ func TestUncommittedDDL(t *testing.T) {
 			}
 		}
 
+		// A leader that is cut off does not begin, although it has the lease.
+		cut := c.leader()
+		early := c.connect(cut, false)
+		early.run("SELECT * FROM d.t")
+		c.isolate(cut, true)
+		early.fails("DROP TABLE d.t", sql.ErrNotLeader)
+		c.isolate(cut, false)
+		c.wantEqual()
+
 		// If the entry is committed after all, its leader does not repeat the work.
 		old, followers, copies := c.leader(), c.followers(), c.copies()
 		k := c.connect(old, false)
-		k.run("SELECT * FROM d.t")
-		c.isolate(followers[0], true)
-		c.isolate(followers[1], true)
+		c.isolateAtMark(old, followers...)
 		k.fails("ALTER TABLE d.t ADD w INT", sql.ErrOutcomeUnknown)
 		c.isolate(followers[0], false)
 		if c.wantEverywhere("SELECT COUNT(w) FROM d.t", "0"); c.leader() != old || old.Group().Status().Copies+followers[0].Group().Status().Copies > copies {
@@ -177,8 +200,8 @@ func TestEventsRunOnceOnTheLeader(t *testing.T) {
 func TestLimitOfOneTransaction(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		k := c.connect(c.leader(), false)
-		k.run("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, b LONGBLOB); SET @b = REPEAT('x', 900000); INSERT INTO d.t VALUES (1, @b), (2, @b), (3, @b)")
-		c.wantEverywhere("SELECT SUM(LENGTH(b)) FROM d.t", "2700000")
+		k.run("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, b LONGBLOB); SET @b = REPEAT('x', 900000); INSERT INTO d.t VALUES (1, @b), (2, @b), (3, @b), (4, @b), (5, @b), (6, @b)")
+		c.wantEverywhere("SELECT SUM(LENGTH(b)) FROM d.t", "5400000") // followers spill so much
 		k.run("SET GLOBAL max_binlog_cache_size = 1000000, GLOBAL max_binlog_size = 4096")
 		k = c.connect(c.leader(), false)
 		k.refuses("DELETE FROM d.t", errno.TransCacheFull)

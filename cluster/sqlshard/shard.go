@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync/atomic"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/consensus"
 	"github.com/pandabeardb/panda/cluster/raftlog"
@@ -26,7 +27,11 @@ const (
 	LogFolder  = "raft"
 )
 
-const defaultBinlogName = "mysql-bin"
+const (
+	defaultBinlogName = "mysql-bin"
+	// interruptInterval is how long Close lets an entry be applied. The next start repeats it.
+	interruptInterval = 500 * time.Millisecond
+)
 
 // Options describe one replica of a shard.
 type Options struct {
@@ -190,7 +195,20 @@ func (s *Shard) Share(term uint64, state []byte) error {
 }
 
 // Close stops the replica and closes its directory.
-func (s *Shard) Close() error { return errors.Join(s.group.Close(), s.closeDirectory()) }
+func (s *Shard) Close() error {
+	closed := make(chan error, 1)
+	go func() { closed <- s.group.Close() }()
+	for {
+		select {
+		case err := <-closed:
+			return errors.Join(err, s.closeDirectory())
+		case <-time.After(interruptInterval):
+			if in := s.current.Load(); in != nil {
+				in.replica.InterruptApply()
+			}
+		}
+	}
+}
 
 // sqlConsensus is the group as a sql.Replica uses it.
 type sqlConsensus struct{ *Shard }

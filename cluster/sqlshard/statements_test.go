@@ -1,6 +1,9 @@
 package sqlshard
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -75,6 +78,11 @@ ALTER TABLE b ENGINE=MEMORY; DELETE FROM b; ALTER TABLE b ENGINE=InnoDB
 CREATE TABLE parts (a INT, b INT, KEY (b)) PARTITION BY RANGE (a) (PARTITION p0 VALUES LESS THAN (10), PARTITION p1 VALUES LESS THAN (20), PARTITION p2 VALUES LESS THAN (30))
 INSERT INTO parts VALUES (1,1), (1,1), (11,1), (21,1); UPDATE parts SET a = a + 10 WHERE a < 20 LIMIT 1; ALTER TABLE parts TRUNCATE PARTITION p2; ALTER TABLE parts DROP PARTITION p0; DELETE FROM parts LIMIT 1
 CREATE DATABASE gone; CREATE TABLE gone.t (a INT); CREATE PROCEDURE gone.p() DO 1; ALTER DATABASE gone CHARACTER SET utf8; DROP DATABASE gone
+# loads and online index builds
+CREATE TABLE loaded (id INT AUTO_INCREMENT PRIMARY KEY, a INT, at TIMESTAMP, u CHAR(36), KEY (a)); LOAD DATA INFILE 'FILE' INTO TABLE loaded (a) SET u = UUID()
+!LOAD DATA INFILE 'FILE' INTO TABLE loaded (id)
+LOAD DATA INFILE 'FILE' REPLACE INTO TABLE loaded (id) SET a = RAND() * 9; CREATE TABLE loaded2 LIKE loaded; INSERT INTO loaded2 SELECT * FROM loaded
+ALTER TABLE loaded2 ADD UNIQUE (id, a), DROP KEY a; CREATE TABLE archived ENGINE=ARCHIVE SELECT a FROM loaded
 # system tables
 CREATE USER u IDENTIFIED BY 'p', w; GRANT SELECT (id), INSERT ON d.t TO u; GRANT ALL ON d.* TO x@h IDENTIFIED BY 'q'; REVOKE INSERT ON d.t FROM u
 !CREATE USER y, u
@@ -91,7 +99,13 @@ FLUSH LOGS; INSERT INTO bag (a) VALUES (6); FLUSH LOGS; PURGE BINARY LOGS TO 'my
 func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		k, seeded := c.connect(c.leader(), false), c.copies()
-		for line := range strings.Lines(strings.TrimSpace(everyKindOfChange)) {
+		var numbers []byte
+		for n := range 2000 {
+			numbers = fmt.Appendln(numbers, n+1)
+		}
+		file := filepath.Join(c.t.TempDir(), "numbers")
+		c.check(os.WriteFile(file, numbers, 0o644))
+		for line := range strings.Lines(strings.ReplaceAll(strings.TrimSpace(everyKindOfChange), "'FILE'", "'"+file+"'")) {
 			if text, fails := strings.CutPrefix(line, "!"); fails {
 				if _, err := k.try(text); err == nil {
 					c.t.Errorf("%s succeeds", text)

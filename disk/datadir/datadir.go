@@ -111,8 +111,9 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if o.Write && !o.Replica && d.exists(ReplicaFile) {
 		return nil, ErrReplica
 	}
+	var shared *innodb.Budget
 	if o.Budget != nil {
-		d.pool = o.Budget.pool
+		d.pool, shared = o.Budget.pool, &o.Budget.engines
 	} else if d.pool = buffer.New(o.PoolBytes); o.Write {
 		memlimit.PlanCache(int64(d.pool.Pages()) * buffer.PageSize)
 	}
@@ -129,7 +130,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		return nil, err
 	}
 	d.innodb = sync.OnceValues(func() (*innodb.Engine, error) {
-		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica,
+		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, Budget: shared,
 			NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
 			err = errors.Join(d.recoverDDL(e), d.settleAll(e))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
@@ -16,9 +17,10 @@ const ReplicaFile = "panda-replica"
 var ErrReplica = errors.New("the directory is a replica in a cluster, and changing it here would bypass the cluster's log; " +
 	"connect to the cluster, or work on a copy without the file " + ReplicaFile)
 
-// A Budget is the memory that the directories of one node share.
+// A Budget is the memory that the directories of one node share: the buffer pool, and the limit on uncommitted changes.
 type Budget struct {
-	pool *buffer.Pool
+	pool    *buffer.Pool
+	engines innodb.Budget
 }
 
 // NewBudget returns a Budget with one buffer pool. A size of 0 means the default.
@@ -55,4 +57,11 @@ func (d *Dir) Failed() error {
 		return err
 	}
 	return e.Failed()
+}
+
+// AllowSpilling is innodb.Engine.AllowSpilling.
+func (d *Dir) AllowSpilling(allowed bool) {
+	if e, err := d.innodb(); err == nil {
+		e.AllowSpilling(allowed)
+	}
 }

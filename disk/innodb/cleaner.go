@@ -19,6 +19,7 @@ const cleanRoundPages = 4 * page.DoublewritePages
 type cleaner struct {
 	background
 	eager atomic.Bool // a large transaction is writing, so cleaning starts earlier
+	idle  atomic.Bool // another engine of the budget needs the room, so all pages are written
 
 	mu     sync.Mutex
 	pages  map[tablespace.PageID]*buffer.Page // pinned
@@ -67,7 +68,13 @@ func (c *cleaner) take(most int) {
 }
 
 // dirtyMax is the most dirty pages. The rest of the buffer pool is left to readers.
-func (s *store) dirtyMax() int { return s.engine.pool.Pages() / 3 }
+func (s *store) dirtyMax() int {
+	most := s.engine.pool.Pages() / 3
+	if s.budget != nil {
+		return s.budget.share(s, most)
+	}
+	return most
+}
 
 // isDirtierThan reports whether more than so many eighths of the redo log or of the dirty pages are used.
 func (s *store) isDirtierThan(eighths int64) bool {
@@ -86,7 +93,11 @@ func (s *store) needsCleaning() bool {
 
 // clean is the page cleaner's job. An error reaches the commit that finally has to clean for itself.
 func (s *store) clean() {
-	for s.needsCleaning() && !s.cleaner.isStopped() {
+	if s.budget != nil && 2*s.cleaner.pinned.Load() > int64(s.dirtyMax()) {
+		s.budget.reclaim()
+	}
+	defer s.cleaner.idle.Store(false)
+	for (s.needsCleaning() || s.cleaner.idle.Load()) && !s.cleaner.isStopped() {
 		if progress, err := s.flushOldest(); err != nil || !progress {
 			break
 		}

@@ -65,6 +65,8 @@ type Options struct {
 	// Replicated says that the engine will get a disk.ReplicatedLog. A transaction's changes then stay in memory until
 	// its commit.
 	Replicated bool
+	// Budget is shared by all engines of the buffer pool; nil if there is only this one.
+	Budget *Budget
 	// SyncKeepsName says that syncing a new file makes its name durable too, so that its folder need not be synced.
 	SyncKeepsName bool
 	// NoPageCleaner leaves the writing of dirty pages to the transactions, which makes a simulated disk deterministic.
@@ -107,8 +109,10 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
 	if err == nil && o.Write {
 		var s *store
 		if s, err = openStore(e, folder); err == nil {
-			e.store, s.MaxBytes, s.keepsChangesInMemory = s, o.ChangesBytes, o.Replicated
-			s.cleaner.stopped = o.NoPageCleaner
+			e.store, s.MaxBytes, s.cleaner.stopped = s, o.ChangesBytes, o.NoPageCleaner
+			if s.keepsChangesInMemory.Store(o.Replicated); o.Budget != nil {
+				o.Budget.join(s)
+			}
 		}
 	}
 	if err == nil && crashed {

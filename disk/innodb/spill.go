@@ -11,7 +11,7 @@ import (
 // spillIfLarge moves the transaction's changes to the pages if they take too much memory. l is the table that it has
 // just changed. A replicated engine keeps them until the commit, except for the copy that ALTER TABLE fills.
 func (t *Transaction) spillIfLarge(l *tableState) error {
-	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory && !strings.HasPrefix(l.table.Name, tempTablePrefix) {
+	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory.Load() && !strings.HasPrefix(l.table.Name, tempTablePrefix) {
 		return nil
 	}
 	return t.spill()

@@ -37,7 +37,8 @@ type store struct {
 	rollbackSegment      uint32 // its page
 	history              undoHistory
 	recovered            []undo.Logs // transactions that Open has yet to roll back
-	keepsChangesInMemory bool        // see spillIfLarge
+	keepsChangesInMemory atomic.Bool // see spillIfLarge
+	budget               *Budget     // nil: the engine has the buffer pool for itself
 
 	undoLogs     atomic.Int64  // len(history.logs), for Stats
 	publishedLSN atomic.Uint64 // the pages of all groups before it are in the buffer pool
@@ -263,6 +264,10 @@ func (s *store) stopBackground() {
 // LSN.
 func (s *store) close() error {
 	s.stopBackground()
+	if s.budget != nil {
+		defer s.budget.leave(s)
+		defer s.cleaner.releaseAll() // after a failure, since the pool outlives the engine
+	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	if s.fatal != nil { // no checkpoint, or recovery would miss the last commit

@@ -27,11 +27,16 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
+	return newRigWith(t, buffer.New(0), Options{Write: true})
+}
+
+func newRigWith(t *testing.T, pool *buffer.Pool, o Options) *rig {
+	t.Helper()
 	m := diotest.New()
 	if err := errors.Join(Bootstrap(m, LogSize{}), m.MakeFolder("d")); err != nil {
 		t.Fatal(err)
 	}
-	e, err := Open(m, buffer.New(0), Options{Write: true})
+	e, err := Open(m, pool, o)
 	if err != nil {
 		t.Fatal(err)
 	}

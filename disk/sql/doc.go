@@ -48,6 +48,8 @@
 //   - SHOW: show.go and infoschema.go. SET: set.go.
 //   - In a cluster: the shard of a statement, route.go and routenames.go; the state that follows a session to another
 //     server, image.go; accounts and SET GLOBAL for all shards, shared.go.
+//   - As a replica: leadership, replica.go; the lease in statements, replicasession.go; DDL and system tables on the
+//     leader, replicamarks.go, replicaddl.go and replicanote.go; a follower, replicaapply.go; comparison, replicasum.go.
 //   - Mapping of storage engine errors to MySQL's: errors.go. Panics: recover.go.
 //
 // # Invariants

@@ -31,6 +31,9 @@ const (
 	sharedSlaveFile = "slave"
 )
 
+// replicaDefaults keep a binary log that nobody has asked for from refusing functions, and from filling the disk.
+var replicaDefaults = map[string]string{"log_bin_trust_function_creators": "ON", "expire_logs_days": "10"}
+
 // Consensus is the group of replicas, as one of them sees it.
 type Consensus interface {
 	replicated.Proposer
@@ -103,8 +106,10 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	if state.FoldNames != s.options.FoldNames {
 		return nil, errors.New("lower_case_table_names must have the value that it has on the cluster's other nodes")
 	}
-	if !g.IsSet("log_bin_trust_function_creators") { // only rows are logged
-		err = g.Configure("log_bin_trust_function_creators", "ON")
+	for name, value := range replicaDefaults {
+		if !g.IsSet(name) {
+			err = errors.Join(err, g.Configure(name, value))
+		}
 	}
 	for name, value := range map[string]string{"server_id": strconv.Itoa(int(state.ServerID)), "log_bin": "ON", "sql_log_bin": "ON", "binlog_format": "ROW", "log_slave_updates": "ON"} {
 		err = errors.Join(err, g.Configure(name, value))
@@ -271,6 +276,18 @@ func (r *Replica) endSessions(t *tenure, count *atomic.Int64) {
 				told[s] = true
 				s.disconnect()
 			}
+		}
+	}
+}
+
+// InterruptApply makes a running Apply fail, which may be in the middle of a long ALTER TABLE.
+func (r *Replica) InterruptApply() {
+	s := r.server
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, session := range s.sessions {
+		if session.client.follower {
+			session.Interrupt()
 		}
 	}
 }

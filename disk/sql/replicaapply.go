@@ -57,6 +57,7 @@ func (r *Replica) openFollower() (*follower, error) {
 	}
 	v := session.variables
 	v.RowLockWait, v.MaxHeapTableSize, v.StrictInnoDB, v.Isolation = v.TableLockWait, math.MaxInt64, false, uint8(disk.ReadCommitted)
+	r.dir.AllowSpilling(true)
 	r.follower = &follower{replicator: session, replica: r}
 	r.follower.rows = applier.NewRowApplier(r.follower, applier.RowOptions{Variables: defaultSettings()})
 	return r.follower, nil
@@ -66,6 +67,7 @@ func (r *Replica) closeFollower() {
 	if r.follower != nil {
 		r.follower.Close()
 		r.follower = nil
+		r.dir.AllowSpilling(false)
 	}
 }
 

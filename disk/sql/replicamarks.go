@@ -33,13 +33,13 @@ type leaderMarks struct {
 
 func newMarkID() uint64 { return rand.Uint64() | 1 }
 
-// setMark marks the directory. A fresh round of heartbeats first makes it unlikely that the entry will be lost.
+// setMark marks the directory. It commits an empty entry first: a lease may be a second old, and an entry that is lost
+// after the work costs a copy of the directory.
 func (rs *replicaSession) setMark(id *uint64, in *binlog.Intent) error {
 	if *id == 0 {
-		if rs.consensus.ReadIndex(rs.tenure.ctx) != nil {
-			rs.abdicate()
-		}
-		if err := rs.confirm(); err != nil {
+		if err := rs.log.Binlog().Write(&binlog.Group{}); errors.Is(err, disk.ErrCommitUnknown) {
+			return ErrNotLeader
+		} else if err != nil {
 			return err
 		}
 		*id = newMarkID()

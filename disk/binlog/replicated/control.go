@@ -139,6 +139,7 @@ func (l *Log) Rotate(ifFull bool) error {
 	if unneeded() {
 		return nil
 	}
+	l.syncAhead()
 	err := l.proposeControl(func() (*control, error) {
 		if unneeded() {
 			return nil, nil

@@ -51,11 +51,12 @@ type Log struct {
 	binlog  *binlog.Log
 	stored  uint64 // InnoDB's index when the directory was opened
 
-	term    atomic.Uint64 // 0: the replica does not lead
-	index   atomic.Uint64 // of the last entry that was appended
-	applied atomic.Uint64 // of the last entry that is visible
-	marks   atomic.Pointer[[]Mark]
-	broken  atomic.Bool // failed is set
+	term         atomic.Uint64 // 0: the replica does not lead
+	index        atomic.Uint64 // of the last entry that was appended
+	applied      atomic.Uint64 // of the last entry that is visible
+	marks        atomic.Pointer[[]Mark]
+	syncedOffset atomic.Uint64 // of the last syncAhead
+	broken       atomic.Bool   // failed is set
 
 	// Guarded by the pipeline.
 	state     State // as it is stored

@@ -140,6 +140,7 @@ func replaceFile(folder dio.FS, name string, content []byte) error {
 
 // Checkpoint makes the directory durable, and returns the index at which it would resume after a crash.
 func (l *Log) Checkpoint() (index uint64, err error) {
+	l.syncAhead()
 	err = l.pause(func() error {
 		if index = l.Index(); index == l.state.Index {
 			return nil
@@ -147,6 +148,19 @@ func (l *Log) Checkpoint() (index uint64, err error) {
 		return l.checkpoint()
 	})
 	return index, err
+}
+
+// syncAhead writes most of the active file back while commits go on. The sync that counts reports a failure.
+func (l *Log) syncAhead() {
+	const bytesMin = 1 << 20
+	end := l.files.End()
+	if synced := l.syncedOffset.Swap(end.Offset); end.Offset-synced < bytesMin {
+		return
+	}
+	if f, err := l.files.OpenFile(end.File, 0); err == nil {
+		f.Sync()
+		f.Close()
+	}
 }
 
 // pause calls do between two batches, when all commits are durable.
@@ -200,6 +214,7 @@ func (l *Log) forgetMark(id uint64) {
 // SetMark durably adds a mark, or replaces the one with the same ID.
 func (l *Log) SetMark(m Mark) error {
 	m.Intent.Objects = slices.Clone(m.Intent.Objects)
+	l.syncAhead()
 	return l.pause(func() error {
 		l.forgetMark(m.ID)
 		marks := append(slices.Clone(l.Marks()), m)

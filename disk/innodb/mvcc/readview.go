@@ -3,6 +3,7 @@ package mvcc
 import (
 	"math"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk"
 )
@@ -12,6 +13,8 @@ type Store struct {
 	Latch sync.RWMutex
 	// MaxBytes limits, approximately, the memory for the changes and locks of all active transactions. 0 means no limit.
 	MaxBytes int64
+	// SharedBytes counts that memory for all stores that share MaxBytes. It may be nil.
+	SharedBytes *atomic.Int64
 	// SpillBytes is the memory of changes above which a transaction should move them to the pages.
 	SpillBytes int64
 	// HistoryBytes is the memory of old versions above which commits should write undo records instead.
@@ -25,6 +28,7 @@ type Store struct {
 	purgeSeq uint64   // one more than the argument of PurgeAfter; 0: no request
 
 	activeBytes  int64          // memory of active transactions
+	sharedBytes  int64          // this store's part of SharedBytes
 	seq          uint64         // sequence number of the last commit
 	viewsMu      sync.Mutex     // guards views while the latch is shared
 	views        ReadView       // sentinel of the ring of open read views, oldest to newest

@@ -154,7 +154,7 @@ func (t *Trx) ViewSeq() uint64 {
 func (t *Trx) spillLimit() int64 {
 	s := t.store
 	limit := s.capped(s.SpillBytes)
-	if t.ID != 0 || s.MaxBytes > 0 && s.activeBytes > s.MaxBytes/2 { // small pieces stay in the processor's cache
+	if t.ID != 0 || s.MaxBytes > 0 && s.usedBytes() > s.MaxBytes/2 { // small pieces stay in the processor's cache
 		limit = min(limit/8, smallBytes)
 	}
 	return limit

@@ -132,11 +132,23 @@ const smallBytes = 256 << 10
 // checkMemory ends the transaction if its changes and locks, which have just grown, do not fit.
 func (t *Trx) checkMemory(grown int64) error {
 	most := t.store.MaxBytes
-	over := most > 0 && t.store.activeBytes > most && t.bytes+t.lockBytes > min(smallBytes, most/16)
+	over := most > 0 && t.store.usedBytes() > most && t.bytes+t.lockBytes > min(smallBytes, most/16)
 	if over || !t.meter.Add(int(grown)) {
 		t.End(disk.ErrTransactionTooLarge)
 	}
 	return t.Ended
+}
+
+// usedBytes returns the memory that counts against MaxBytes. It updates SharedBytes in steps, since other cores read it.
+func (s *Store) usedBytes() int64 {
+	if s.SharedBytes == nil {
+		return s.activeBytes
+	}
+	if steps := s.activeBytes / smallBytes * smallBytes; steps != s.sharedBytes {
+		s.SharedBytes.Add(steps - s.sharedBytes)
+		s.sharedBytes = steps
+	}
+	return s.SharedBytes.Load() - s.sharedBytes + s.activeBytes
 }
 
 // Bytes returns the memory of the transaction's changes and locks.
@@ -205,4 +217,5 @@ func (t *Trx) End(why error) {
 	t.releaseFrom(0)
 	t.DropView()
 	t.store.purge()
+	t.store.usedBytes()
 }
