@@ -34,6 +34,10 @@ func TestTransactionEndsWithItsTerm(t *testing.T) {
 		k.run("BEGIN; UPDATE d.t SET v = v + 1 WHERE id = 1; DO GET_LOCK('l', 0)")
 		c.transfer(other)
 		c.run("UPDATE d.t SET v = 10 WHERE id = 1")
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		other.Group().Transfer(ctx, old.id) // it must not lead again while it has the transaction
+		elapse(time.Second)
 		k.fails("COMMIT", sql.ErrRolledBack)
 		idle.fails("SELECT * FROM d.t", sql.ErrNotLeader)
 		if _, err := c.tryConnect(old.Server(), false); err != sql.ErrNotLeader {

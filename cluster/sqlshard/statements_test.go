@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
@@ -17,6 +18,8 @@ CREATE TABLE kinds (id INT AUTO_INCREMENT PRIMARY KEY, a BIT(11), b DECIMAL(30,9
 INSERT INTO kinds VALUES (NULL, 1029, -RAND(), RAND(), -0.0, 2020, '0000-00-00', '-800:00:01', SYSDATE(), NULL, UUID(), 'a  ', REPEAT('x', 70000), 'z', 'p,q', POINT(1,2), 'a', -5), (NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 0, '', '', '', NULL, '', NULL, '', NULL)
 UPDATE kinds SET id = id + 10, l = CONCAT(l, 'y') ORDER BY id DESC
 SET sql_mode = NO_AUTO_VALUE_ON_ZERO; INSERT INTO kinds (id) VALUES (0); SET sql_mode = ''
+CREATE TABLE later (a DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6), b TIME(3), c TIMESTAMP(2) NULL, d JSON); INSERT INTO later (b, c, d) VALUES ('-00:00:01.5', NOW(2), '{"b": [1, 2.5], "a": null}'), (NULL, NULL, NULL)
+UPDATE later SET d = JSON_SET(d, '$.a', RAND()); ALTER TABLE later ADD e DATETIME(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6); DELETE FROM later WHERE d IS NULL
 # no key
 CREATE TABLE bag (a INT, b VARCHAR(10), c BLOB, d FLOAT)
 INSERT INTO bag VALUES (1,'a',NULL,0.1), (1,'A',NULL,0.1), (1,'a ',NULL,0.1), (1,'a',NULL,0.1), (NULL,NULL,'',NULL), (2,'b','x',1e30)
@@ -113,6 +116,7 @@ func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 			} else if line[0] != '#' {
 				k.run(text)
 			}
+			elapse(1234 * time.Microsecond) // so that a follower's own clock would show
 			for _, n := range c.followers() {
 				if c.read(n, "DO 1"); c.copies() != seeded {
 					c.t.Fatalf("a follower could not apply %s", line)

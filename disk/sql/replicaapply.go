@@ -25,8 +25,9 @@ import (
 )
 
 const (
-	// mergedBytesMax bounds the events of the entries that a follower commits together.
-	mergedBytesMax = 1 << 20
+	// mergedBytesMax bounds the events of the entries that a follower commits together. More scattered changes than these
+	// often exceed one redo group, and their commit is then repeated with undo records.
+	mergedBytesMax = 48 << 10
 	// Sessions that have kept the log from being applied for blockedChecksMax checks are ended.
 	blockedCheckInterval = time.Second
 	blockedChecksMax     = 5
