@@ -43,7 +43,7 @@ run() {
 		ln -sf "$(command -v $tool)" "$work/suite/src/$tool"
 	done
 	ln -sf "$server" "$work/suite/src/redis-server"
-	[ -n "${ORIGINAL:-}" ] || echo "panda-redis-version 7.0" >>"$work/suite/tests/assets/default.conf"
+	[ -n "${ORIGINAL:-}" ] || printf '\npanda-redis-version 7.0\n' >>"$work/suite/tests/assets/default.conf"
 	listed ! "$1" >"$work/skips"
 	options="--single $1 --durable --timeout ${STALL:-120} --skipfile $work/skips --tags ${TAGS:--slow}"
 	cat >"$work/inside.sh" <<-END
