@@ -199,7 +199,7 @@ func (r *checkRun) checkTable(n datadir.Name) {
 		r.damaged, status = r.damaged-1, "repaired"
 	}
 	later := ""
-	if features := []string(nil); len(features) > 0 {
+	if features := frm.LaterFeatures(t); len(features) > 0 {
 		later = "; MySQL 5.5 cannot open it: " + strings.Join(features, ", ")
 	}
 	r.print("%s: %s, %d rows%s", n, status, rows, later)
