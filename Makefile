@@ -19,7 +19,7 @@ ARCHITECTURES ?= amd64 arm64# of packages
 
 PACKAGES ?= ./...# of make test-long
 
-.PHONY: run cluster build release install package image image-test check test test-long peers gofmt vet lint race cross sql
+.PHONY: run cluster build release install package image image-test check test test-long peers gofmt vet lint race race-build cross sql
 .PHONY: fuzz golden gen counts bench bench-peers bench-diff compare profile durable tier soak soak-durable crash recovery density events hits
 
 # Builds, and serves memcache, Redis, MySQL and the console on loopback, with keys and tables in DATA.
@@ -70,7 +70,7 @@ image-test: image
 
 # The test tiers; internal/testenv explains them. All compile the code once, in the way `make build` does.
 check test test-long bench vet lint: export CGO_ENABLED = 0
-check test test-long bench vet lint race: export GOFLAGS := $(GOFLAGS) -trimpath
+check test test-long bench vet lint race race-build: export GOFLAGS := $(GOFLAGS) -trimpath
 
 # Before every commit: the tests that start no server process.
 check: gofmt vet
@@ -108,10 +108,14 @@ ALONE = ^Test(CacheBesideFixed|LargeValueAmongHotItems|ShiftingSizes|FewThatMayG
 	DiskFails|MoreChangesThanPool|ReadWhileLargeCommitIsWritten|ForgottenReader|LogIsShort|$\
 	RandomLua|RandomLuaSyntax|AnyWords|FlushedDatabaseFreesMemoryAtOnce|FreedMemoryServesOtherSizes|ScriptAllocations)$$
 
-race: export CGO_ENABLED = 1
+race race-build: export CGO_ENABLED = 1
 race:
 	@if ! command -v cc >/dev/null; then echo "SKIPPED: tests under the race detector: they need a C compiler"; \
 	else $(GOTEST) -race -short -count 1 -timeout 1h -skip '$(ALONE)' $(SHARED); fi
+
+# Fills the build cache for `make race`.
+race-build:
+	@if command -v cc >/dev/null; then $(GO) list -race -export -deps -test $(SHARED) >/dev/null; fi
 
 # A larger heap makes the compiler and the analyzers faster.
 lint: export GOGC = 300
