@@ -188,7 +188,7 @@ func TestBesideGalera(t *testing.T) {
 		side.measure(t, events/4) // warms the caches
 	}
 	var direct, indirect []float64
-	for range 3 {
+	for range 5 {
 		a, b, r := ours.measure(t, events), theirs.measure(t, events), relayed.measure(t, events)
 		direct, indirect = append(direct, a.Seconds()/b.Seconds()), append(indirect, r.Seconds()/b.Seconds())
 	}
