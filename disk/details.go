@@ -2,6 +2,9 @@ package disk
 
 // Details holds what the storage engine knows about a table beyond its definition.
 type Details struct {
+	// MayCompress lets InnoDB create a table as ROW_FORMAT=COMPRESSED or KEY_BLOCK_SIZE ask, as with innodb_file_format=Barracuda.
+	MayCompress bool
+
 	AutoIncrement uint64 // the next value; 0: unknown
 	ForeignKeys   []ForeignKey
 	KeyBlocks     []int    // the block size of each index, if it is configurable

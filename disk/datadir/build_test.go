@@ -170,7 +170,7 @@ func runBuildScript(t *testing.T, shape disk.Table, rows int, check func(s *buil
 	var err error
 	s.dir, err = OpenFolder(m, Options{Write: true, PoolBytes: 1})
 	s.must(err)
-	s.must(errors.Join(s.dir.CreateSchema("s", 8), s.dir.Create(s.define("k", "b"), nil)))
+	s.must(errors.Join(s.dir.CreateSchema("s", 8), s.dir.Create(s.define("k", "b"), &disk.Details{MayCompress: true})))
 	s.reopen(s.define("k", "b"))
 	s.next = s.done
 	call := 0
@@ -236,15 +236,17 @@ func readContent(m *diotest.FS) (have tableContent, err error) {
 }
 
 var buildShapes = []disk.Table{
-	{Indexes: make([]disk.Index, 1)},
+	{RowFormat: disk.RowFormatCompressed, KeyBlockSize: 2, Indexes: make([]disk.Index, 1)},
 	{RowFormat: disk.RowFormatRedundant},
+	{Indexes: make([]disk.Index, 1)},
 	{RowFormat: disk.RowFormatDynamic, Indexes: make([]disk.Index, 1)},
+	{RowFormat: disk.RowFormatCompressed, KeyBlockSize: 16},
 }
 
 // TestBuildsSurviveCrashes simulates a power failure at the writes of loads and index builds: at every one in the long tier.
 func TestBuildsSurviveCrashes(t *testing.T) {
-	tears, every := diotest.Tears(1), testenv.Scale(37, 1)
-	for i, shape := range buildShapes {
+	tears, every := diotest.Tears(1), testenv.Scale(61, 1)
+	for i, shape := range buildShapes[:testenv.Scale(2, len(buildShapes))] {
 		runBuildScript(t, shape, 900, func(s *buildScript, m *diotest.FS, call int) {
 			if call > 0 && (call+11*i)%every != 0 {
 				return

@@ -52,7 +52,7 @@ func (d *Dir) createPartitions(t *disk.Table, details *disk.Details, definition 
 			part := partitionTable(t, t.Path, &list[i])
 			engine, err := d.engineFor(part)
 			if err == nil {
-				err = engine.Create(part, &disk.Details{AutoIncrement: details.AutoIncrement})
+				err = engine.Create(part, &disk.Details{AutoIncrement: details.AutoIncrement, MayCompress: details.MayCompress})
 			}
 			if err != nil {
 				return err

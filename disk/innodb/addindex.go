@@ -191,6 +191,7 @@ func (b *IndexBuild) createTree(x *index) error {
 			return err
 		}
 		x.id = c.IndexID
+		c.w.noteTree(&btree{x, s})
 		return c.addUnfinished(unfinishedIndex, s.ID, x)
 	})
 }

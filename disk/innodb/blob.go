@@ -23,6 +23,9 @@ func (w *mtr) storeBlob(t *btree, value []byte) ([]byte, error) {
 	}
 	leaves, _ := page.Segments(root.Data)
 	a := tablespace.Allocator{W: w.Writer, Space: t.space}
+	if t.space.Compressed > 0 {
+		return w.storeDeflated(t, &a, leaves, value)
+	}
 	rest := value[keep:]
 	reference := page.Reference{Space: t.space.ID, Offset: page.DataOffset, Length: int64(len(rest))}
 	var last *tablespace.PageCopy
@@ -73,6 +76,10 @@ func (w *mtr) freeBlob(t *btree, value []byte) error {
 	leaves, _ := page.Segments(root)
 	releaseIfPinned(p)
 	a, r := tablespace.Allocator{W: w.Writer, Space: t.space}, page.ParseReference(reference)
+	if t.space.Compressed > 0 && r.Length > 0 {
+		page.ClearReference(reference)
+		return w.freeDeflated(&a, leaves, r.Page)
+	}
 	for no, left := r.Page, r.Length; left > 0; {
 		n, next, err := w.blobPart(t.space, no)
 		if err != nil {

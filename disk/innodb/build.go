@@ -104,6 +104,7 @@ type builtLevel struct {
 	ends     []int  // positions in records at which full pages end
 	fill     int    // bytes that the records after the last end take in a page
 	previous uint32 // the level's last page, or page.None
+	fitting  int    // for countFitting: how many records will probably fit; 0: unknown
 }
 
 func newTreeBuilder(r *openTable, x *index) *treeBuilder {
@@ -145,10 +146,18 @@ func (b *treeBuilder) add(fields [][]byte) error {
 	record, extra := x.fieldLayout.AppendRecord(b.record[:0], fields, apart, x.compact)
 	b.record = record
 	leaves := b.levels[0]
-	if leaves.add(page.Record{Bytes: record, Extra: extra}); len(leaves.ends) < builtPagesPerStep {
+	if leaves.add(page.Record{Bytes: record, Extra: extra}); len(leaves.ends) < b.pagesPerStep() {
 		return nil
 	}
 	return b.store.changePages(func(w *mtr) error { return b.writeLevels(w, false) })
+}
+
+// pagesPerStep returns how many pages' worth of records are written at once. Compressed pages are more, and take longer.
+func (b *treeBuilder) pagesPerStep() int {
+	if size := b.tree.space.Compressed; size > 0 {
+		return 1 + builtPagesPerStep/2*size/page.Size
+	}
+	return builtPagesPerStep
 }
 
 // storeBlobs writes a record's off-page values, and returns its fields with references to them.
@@ -180,18 +189,28 @@ func (b *treeBuilder) writeLevels(w *mtr, last bool) error {
 		if last && (len(l.ends) > 0 || l.previous != page.None) {
 			l.endPage()
 		}
-		from := 0
-		for _, end := range l.ends {
-			if err := b.writePage(w, level, l.records[from:end]); err != nil {
+		if len(l.ends) > 0 {
+			if err := b.writeFullPages(w, level); err != nil {
 				return err
 			}
-			from = end
-		}
-		if from > 0 {
 			l.dropFullPages()
 		}
 	}
 	return nil
+}
+
+func (b *treeBuilder) writeFullPages(w *mtr, level int) (err error) {
+	l := b.levels[level]
+	last := l.ends[len(l.ends)-1]
+	for i, from, n := 0, 0, 0; from < last && err == nil; i, from = i+1, from+n {
+		if b.tree.space.Compressed == 0 {
+			n = l.ends[i] - from
+		} else if n, err = b.countFitting(level, l.records[from:last]); err != nil {
+			return err
+		}
+		err = b.writePage(w, level, l.records[from:from+n])
+	}
+	return err
 }
 
 // writePage appends a page to a level, and its node pointer to the level above.
@@ -230,6 +249,7 @@ func (b *treeBuilder) writePage(w *mtr, level int, records []page.Record) error 
 // writeRoot makes the records reachable. It follows finish, and may be repeated if its mini-transaction fails.
 func (b *treeBuilder) writeRoot(w *mtr) error {
 	t, top := &b.tree, len(b.levels)-1
+	w.noteTree(t)
 	root, err := w.Modify(t.space, t.root)
 	if err != nil {
 		return err

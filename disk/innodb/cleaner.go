@@ -22,9 +22,9 @@ type cleaner struct {
 	idle  atomic.Bool // another engine of the budget needs the room, so all pages are written
 
 	mu     sync.Mutex
-	pages  map[tablespace.PageID]*buffer.Page // pinned
-	queue  []queuedPage                       // the flush list: the same pages in the order of their first change
-	pinned atomic.Int64                       // the pages in both pages and taken
+	pages  map[tablespace.PageID]dirtyPage // pinned
+	queue  []queuedPage                    // the flush list: the same pages in the order of their first change
+	pinned atomic.Int64                    // the pages in both pages and taken
 
 	flushing   sync.Mutex  // held while pages or a checkpoint are written; guards the rest
 	taken      []takenPage // being written; after an error they are the first to be written again
@@ -38,14 +38,19 @@ type queuedPage struct {
 
 type takenPage struct {
 	at   tablespace.PageID
-	page *buffer.Page
+	page dirtyPage
+}
+
+type dirtyPage struct {
+	*buffer.Page
+	image []byte // what is written for a compressed table
 }
 
 // add takes over a pinned page that has been changed by the group that begins at an LSN.
-func (c *cleaner) add(at tablespace.PageID, p *buffer.Page, lsn uint64) {
+func (c *cleaner) add(at tablespace.PageID, p dirtyPage, lsn uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if old := c.pages[at]; old != nil {
+	if old := c.pages[at]; old.Page != nil {
 		old.Release()
 	} else {
 		c.queue = append(c.queue, queuedPage{at, lsn})
@@ -145,12 +150,17 @@ func (s *store) flushRound() (progress bool, err error) {
 	var pages []tablespace.Page
 	for progress = len(c.taken) > 0; len(c.taken) > 0; pages = pages[:0] {
 		for _, p := range c.taken[:min(len(c.taken), page.DoublewritePages)] {
-			pages = append(pages, tablespace.Page{Files: p.at.Space.Files, No: p.at.No, Data: p.page.Data})
+			if pages = append(pages, tablespace.Page{Files: p.at.Space.Files, No: p.at.No, Data: p.page.Data}); p.page.image != nil {
+				pages[len(pages)-1].Data = p.page.image
+			}
 		}
 		if err = tablespace.Doublewrite(s.engine.system.Files, s.doublewrite, pages); err != nil {
 			return false, err
 		}
 		for _, p := range c.taken[:len(pages)] {
+			if p.page.image != nil {
+				p.at.Space.Flushed(p.at.No, p.page.image)
+			}
 			p.page.Release()
 		}
 		c.taken = slices.Delete(c.taken, 0, len(pages))

@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,7 +11,6 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
@@ -34,8 +34,8 @@ const (
 	firstRootPage   = 3      // pages of a tablespace before its first root
 )
 
-// tableFlags returns the dictionary flags for a table's row format. A request for compression gives COMPACT, as in
-// MySQL 5.5 with the default innodb_file_format.
+// tableFlags returns the dictionary flags for a table's row format. A request for compression gives COMPACT; see
+// disk.Details.MayCompress.
 func tableFlags(t *disk.Table) uint32 {
 	switch t.RowFormat {
 	case disk.RowFormatRedundant:
@@ -57,6 +57,9 @@ func spaceFlags(flags uint32) uint32 {
 // Create creates an empty table in its own .ibd file.
 func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	flags := tableFlags(t)
+	if d != nil && d.MayCompress {
+		flags = cmp.Or(compressedFlags(t), flags)
+	}
 	for i := range t.Indexes {
 		if !t.Indexes[i].Ordered() {
 			return fmt.Errorf("%s: key %s: %w", t, t.Indexes[i].Name, errUnsupportedKey)
@@ -145,30 +148,19 @@ func (e *Engine) dictionaryEntry(path string) *tableEntry {
 
 // createFile creates a tablespace file with only its first page initialized.
 func (e *Engine) createFile(name string, id, flags, pages uint32) (*tablespace.Space, error) {
-	f, err := e.disk.Open(name, dio.Create) // an existing file is an orphan
-	if err == nil {
-		err = f.Truncate(0)
-	}
+	s, err := tablespace.Create(e.pool, e.disk, name, page.SpaceHeader{Space: id, Pages: pages, Flags: flags}, e.store.log.LSN())
 	if err != nil {
 		return nil, err
 	}
-	first := dio.Aligned(page.Size)
-	page.NewSpace(first, id, pages, flags)
-	page.Stamp(first, e.store.log.LSN())
-	if err = f.Allocate(0, int64(pages)*page.Size); err == nil {
-		_, err = f.WriteAt(first, 0)
+	if !e.syncKeepsName {
+		if err = e.disk.SyncFolder(path.Dir(name)); err != nil {
+			return nil, errors.Join(err, s.Close(), e.disk.Remove(name))
+		}
 	}
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil && !e.syncKeepsName {
-		err = e.disk.SyncFolder(path.Dir(name))
-	}
-	if err != nil {
-		return nil, errors.Join(err, e.disk.Remove(name))
-	}
-	s, err := e.acquire(name)
-	if err == nil {
-		err = e.release(name) // the file stays open
-	}
-	return s, err
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.spaces[name] = &sharedSpace{Space: s}
+	return s, nil
 }
 
 // closeFile closes a table's file, to which nothing more may be written.
@@ -261,6 +253,17 @@ func (c *catalog) addIndexes(t *disk.Table, entry *tableEntry, s *tablespace.Spa
 		}
 		if err := c.addKey(t, i, 0, entry, s); err != nil {
 			return err
+		}
+	}
+	if s.Compressed > 0 { // even an empty page describes its fields
+		rows := clusteredIndex(t)
+		for _, made := range entry.indexes {
+			x := rows
+			if made.kind&indexClustered == 0 {
+				x = secondaryIndex(t, t.Index(made.name), rows)
+			}
+			x.id, x.root, x.compact = made.id, made.root, true
+			c.w.noteTree(&btree{x, s})
 		}
 	}
 	return nil

@@ -224,6 +224,9 @@ func (w *mtr) applyBatch(batch []*commitRequest) error {
 			}
 		}
 	}
+	if err := w.packPages(); err != nil {
+		return err
+	}
 	if w.store.commitLog != nil && !w.fitsInGroup() { // this must be known before the log gets the batch
 		return errBatchTooLarge
 	}

@@ -46,7 +46,11 @@ func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (
 	if r.space.Flags&tableDynamic == tableDynamic {
 		keep = 0
 	}
-	for total > recordGoal {
+	if err = x.checkPackedKey(r, values); err != nil {
+		return nil, err
+	}
+	goal, most := x.recordLimits(r.space)
+	for total > goal {
 		longest := -1
 		for i := x.keyFieldCount; i < len(values); i++ {
 			if f := &x.fields[i]; f.Fixed == 0 && f.Wide && len(values[i]) > max(keep+page.ReferenceLen, offPageMin) && (apart == nil || !apart[i]) &&
@@ -54,7 +58,7 @@ func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (
 				longest = i
 			}
 		}
-		if longest < 0 && total <= recordMax {
+		if longest < 0 && total <= most {
 			break
 		}
 		if longest < 0 {
@@ -154,6 +158,7 @@ func (t *btree) searchExact(p []byte, key, scratch [][]byte) (previous, origin i
 // descend returns the pages from the root to the leaf with the records that follow key or, if exact, to the leaf to
 // which key itself belongs. The next call reuses the slice.
 func (w *mtr) descend(t *btree, key [][]byte, exact bool) (path []uint32, err error) {
+	w.noteTree(t)
 	scratch := w.keyBuffer(t)
 	path = w.pathBuf[:0]
 	no := t.root
@@ -222,20 +227,21 @@ func (w *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error 
 		return nil
 	}
 	page.SetMaxTransaction(d.Data, w.trxID)
-	at := tablespace.PageID{Space: t.space, No: page.Bitmap(no)}
+	entry := page.BitmapEntryOf(no, t.space.Files.PageSize())
+	at := tablespace.PageID{Space: t.space, No: entry.Page}
 	if w.Copies[at] == nil { // usually the bitmap is already right and needs no change
 		bitmap, err := t.space.Get(at.No)
 		if err != nil {
 			return err
 		}
-		has := page.HasRoom(bitmap.Data, no)
+		has := entry.HasRoom(bitmap.Data)
 		if bitmap.Release(); !has {
 			return nil
 		}
 	}
 	bitmap, err := w.Modify(t.space, at.No)
 	if err == nil {
-		page.SetNoRoom(bitmap.Data, no)
+		entry.SetNoRoom(bitmap.Data)
 	}
 	return err
 }

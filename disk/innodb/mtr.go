@@ -45,10 +45,11 @@ type mtr struct {
 	oldTrxIDLimit, oldRowIDLimit uint64
 	committed                    bool
 
-	delayedSync bool                // the redo may reach the disk a moment later
-	unsynced    bool                // the caller syncs the redo, if that is necessary
-	freedIn     []*tablespace.Space // tablespaces in which it frees leaves
-	isDDL       bool                // dictionary trees, whose readers hold no latch, keep all their leaves
+	delayedSync     bool                // the redo may reach the disk a moment later
+	unsynced        bool                // the caller syncs the redo, if that is necessary
+	compressedTrees []btree             // see noteTree
+	freedIn         []*tablespace.Space // tablespaces in which it frees leaves
+	isDDL           bool                // dictionary trees, whose readers hold no latch, keep all their leaves
 }
 
 // commit makes the changes durable; see store.commitPages.
@@ -72,6 +73,7 @@ func (w *mtr) Drop() {
 		w.store.trxIDLimit, w.store.rowIDLimit = w.oldTrxIDLimit, w.oldRowIDLimit
 	}
 	w.Writer.Drop()
+	w.compressedTrees = nil
 	clear(w.values)
 	clear(w.old)
 	w.batchUndo, w.purged, w.undoRecord.Key = batchUndo{}, nil, nil

@@ -8,6 +8,11 @@ import (
 // splitPage moves some of a page's records to a new right sibling and inserts a node pointer into the parent.
 // records is the page's full contents, with the new record at position at.
 func (w *mtr) splitPage(t *btree, path []uint32, records []page.Record, at int) error {
+	return w.splitPageAt(t, path, records, at, splitPoint(records, at))
+}
+
+// splitPageAt is splitPage for a caller that chooses the first record to move.
+func (w *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, first int) error {
 	if len(path) == 1 {
 		child, err := w.raiseRoot(t)
 		if err != nil {
@@ -34,7 +39,7 @@ func (w *mtr) splitPage(t *btree, path []uint32, records []page.Record, at int) 
 		}
 		page.SetNeighbours(d.Data, rightNo, page.Next(d.Data))
 	}
-	places := [...]int{splitPoint(records, at), at, at + 1} // very long records may only allow a split next to the new one
+	places := [...]int{first, at, at + 1} // very long records may only allow a split next to the new one
 	done := at > 0 && at == len(records)-1 && at == page.ParseIndex(left.Data).Records && page.Rebuild(right.Data, records[at:])
 	for i := 0; !done && i < len(places); i++ { // an append leaves the left page unchanged
 		split := places[i]
@@ -77,6 +82,7 @@ func splitPoint(records []page.Record, at int) int {
 
 // newPage allocates an empty page for an index.
 func (w *mtr) newPage(t *btree, like []byte, level int) (d *tablespace.PageCopy, no uint32, err error) {
+	w.noteTree(t)
 	root, err := w.Modify(t.space, t.root)
 	if err != nil {
 		return nil, 0, err

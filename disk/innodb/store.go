@@ -65,7 +65,7 @@ func alignUp(n, unit uint64) uint64 { return (n + unit - 1) / unit * unit }
 
 func openStore(e *Engine, folder dio.FS) (*store, error) {
 	s := &store{engine: e, Store: mvcc.NewStore(), diffPagesMax: min(e.pool.Pages()/8, batchPagesMax)}
-	s.cleaner.pages, s.cleaner.job = map[tablespace.PageID]*buffer.Page{}, s.clean
+	s.cleaner.pages, s.cleaner.job = map[tablespace.PageID]dirtyPage{}, s.clean
 	s.history.purger.job, s.WakePurge = s.purgeInBackground, s.history.purger.wake
 	p, err := e.system.Get(tablespace.TrxSystemPage)
 	if err != nil {
@@ -115,6 +115,9 @@ func (s *store) commitPages(w *mtr, shown func()) (err error) {
 			s.fatal = err
 		}
 	}()
+	if err = w.packPages(); err != nil {
+		return err
+	}
 	places, fits := w.encode(true)
 	if !fits {
 		if places, fits = w.encode(false); !fits {
@@ -164,12 +167,7 @@ func (w *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
 	changed := places[:0]
 	for _, at := range places {
 		before := g.Len()
-		if d := w.Copies[at]; d.Fresh {
-			g.InitPage(at.Space.ID, at.No, d.Data)
-		} else {
-			g.Diff(at.Space.ID, at.No, d.Before.Data, d.Data)
-		}
-		if g.Len() >= w.store.groupMax {
+		if logPage(g, at, w.Copies[at]); g.Len() >= w.store.groupMax {
 			return nil, false
 		}
 		if g.Len() > before {
@@ -189,7 +187,7 @@ func (s *store) logAhead(w *mtr) error {
 			continue
 		}
 		g.Reset()
-		g.InitPage(at.Space.ID, at.No, w.Copies[at].Data)
+		logPage(&g, at, w.Copies[at])
 		end, err := s.appendRedo(&g)
 		if err == nil {
 			err = s.publishPages([]tablespace.PageID{at}, w.Copies, end)
@@ -235,7 +233,7 @@ func (s *store) publishPages(places []tablespace.PageID, drafts map[tablespace.P
 		if err != nil { // the commit is in the log, and recovery will apply it
 			return errors.Join(errNeedsRecovery, err)
 		}
-		s.cleaner.add(at, p, start)
+		s.cleaner.add(at, dirtyPage{p, at.Space.PublishImage(at.No, d)}, start)
 	}
 	s.publishedLSN.Store(end)
 	return nil

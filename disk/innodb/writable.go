@@ -16,10 +16,7 @@ func (r *openTable) checkWritable() error {
 	}
 	compact := page.Compact(p.Data)
 	p.Release()
-	switch {
-	case r.space.Compressed > 0:
-		return fmt.Errorf("%s: its row format: %w", r.table, disk.ErrReadOnly)
-	case r.engine.hasIbuf:
+	if r.engine.hasIbuf {
 		return fmt.Errorf("%s: the change buffer is not empty; a server stopped with innodb_fast_shutdown=0 leaves none: %w", r.table, disk.ErrReadOnly)
 	}
 	r.clustered.compact = compact

@@ -440,7 +440,8 @@ func (s *Session) createInDirectory(d *ddl.Builder) error {
 	if err := ddl.CheckEngineSupport(&t); err != nil {
 		return err
 	}
-	for _, n := range ddl.RowFormatWarnings(&t) {
+	d.Details.MayCompress = s.server.variables.Text("innodb_file_format") == "Barracuda"
+	for _, n := range ddl.RowFormatWarnings(&t, d.Details.MayCompress) {
 		s.warn("Warning", n)
 	}
 	return s.server.tables.Dir.Create(&t, &d.Details)

@@ -52,9 +52,11 @@ const (
 	InodeFragSlots = inodeFragSlots
 )
 
-// Descriptor returns the address of the extent descriptor that covers a page.
-func Descriptor(no uint32) Address {
-	return Address{no / ExtentsPages * ExtentsPages, extentsOffset + int(no%ExtentsPages/extentPages)*extentSize}
+// Descriptor returns the address of the extent descriptor that covers a page. A descriptor page covers as many pages as a
+// page has bytes on disk, which is size.
+func Descriptor(no uint32, size int) Address {
+	covered := uint32(size)
+	return Address{no / covered * covered, extentsOffset + int(no%covered/extentPages)*extentSize}
 }
 
 // FirstPage returns the first page of the extent whose descriptor is at a.

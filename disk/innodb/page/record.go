@@ -12,13 +12,14 @@ type Field struct {
 // A Layout describes the fields of an index's records, in order.
 type Layout struct {
 	Fields    []Field
+	Nulls     int // nullable fields of the whole index
 	NullBytes int // size of the whole index's NULL bitmap, which node pointers have, too
 	Last      int // fields after this one have no target
 }
 
 // NewLayout returns a Layout for fields. nulls is the number of nullable fields in the whole index.
 func NewLayout(fields []Field, nulls int) *Layout {
-	l := &Layout{Fields: fields, NullBytes: (nulls + 7) / 8}
+	l := &Layout{Fields: fields, Nulls: nulls, NullBytes: (nulls + 7) / 8}
 	for i, f := range fields {
 		if f.Target >= 0 {
 			l.Last = i + 1

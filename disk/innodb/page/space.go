@@ -100,9 +100,9 @@ func NewSpace(p []byte, space, pages, flags uint32) {
 }
 
 // AllocInode assigns a page's first free inode to a segment. used is how many were in use before; offset is 0 if the
-// page is full.
+// page is full. p has its size on disk.
 func AllocInode(p []byte, segment uint64) (offset, used int) {
-	for i := range inodesPerPage {
+	for i := range InodesPerPage(len(p)) {
 		at := inodesOffset + i*inodeSize
 		if u64(p, at) != 0 {
 			used++
@@ -126,14 +126,17 @@ func AllocInode(p []byte, segment uint64) (offset, used int) {
 	return offset, used
 }
 
-// InodesPerPage is the capacity of an inode page.
-const InodesPerPage = inodesPerPage
+// InodesPerPage returns the capacity of an inode page with a size on disk.
+func InodesPerPage(size int) int {
+	const unusedEnd = 10
+	return (size - inodesOffset - unusedEnd) / inodeSize
+}
 
 // FreeInode frees an inode and returns how many of the page remain in use.
 func FreeInode(p []byte, offset int) (used int) {
 	binary.BigEndian.PutUint64(p[offset:], 0)
 	PutUint32(p[offset+inodeMagicAt:], inodeGone)
-	for i := range inodesPerPage {
+	for i := range InodesPerPage(len(p)) {
 		if u64(p, inodesOffset+i*inodeSize) != 0 {
 			used++
 		}

@@ -479,25 +479,24 @@ func SetMaxTransaction(p []byte, id uint64) {
 	}
 }
 
-// Bitmap returns the change buffer bitmap page that tracks a page's free space.
-func Bitmap(no uint32) uint32 { return no/Size*Size + 1 }
-
-// roomBits returns the position of a page's free space bits in its bitmap.
-func roomBits(no uint32) (at int, bits byte) {
-	return DataOffset + 56 + int(no%Size)/2, 3 << (no % 2 * 4)
+// A BitmapEntry is the place of a page's free space bits in the change buffer bitmap.
+type BitmapEntry struct {
+	Page uint32
+	at   int
+	bits byte
 }
 
-// HasRoom reports whether the bitmap shows free space in a page, so that changes to it may be buffered.
-func HasRoom(bitmap []byte, no uint32) bool {
-	at, bits := roomBits(no)
-	return bitmap[at]&bits != 0
+// BitmapEntryOf returns the entry of a page that has a size on disk.
+func BitmapEntryOf(no uint32, size int) BitmapEntry {
+	covered := uint32(size)
+	return BitmapEntry{no/covered*covered + 1, DataOffset + 56 + int(no%covered)/2, 3 << (no % 2 * 4)}
 }
 
-// SetNoRoom marks a page as full in its bitmap, so that no changes to it are buffered.
-func SetNoRoom(bitmap []byte, no uint32) {
-	at, bits := roomBits(no)
-	bitmap[at] &^= bits
-}
+// HasRoom reports whether the bitmap shows free space in the page, so that changes to it may be buffered.
+func (e BitmapEntry) HasRoom(bitmap []byte) bool { return bitmap[e.at]&e.bits != 0 }
+
+// SetNoRoom marks the page as full, so that no changes to it are buffered.
+func (e BitmapEntry) SetNoRoom(bitmap []byte) { bitmap[e.at] &^= e.bits }
 
 // NextTransaction returns an upper bound of all transaction IDs. p is the transaction system page.
 func NextTransaction(p []byte) uint64       { return u64(p, DataOffset) }

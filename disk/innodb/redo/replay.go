@@ -10,6 +10,7 @@ import (
 type Record struct {
 	Space, Page uint32
 	New         bool // the record initializes the page
+	Packed      bool // Data is the body of a kindPacked record
 	Offset      int
 	Data        []byte
 	End         uint64 // its group's end LSN, which becomes the page's LSN
@@ -143,7 +144,7 @@ func parse(b []byte, r *Record) (kind byte, n int, err error) {
 	switch kind {
 	case kindEnd:
 		return kind, 1, nil
-	case kindWrite, kindNew:
+	case kindWrite, kindNew, kindPacked:
 	default:
 		return 0, 0, fmt.Errorf("%w (record %d)", ErrForeign, kind)
 	}
@@ -157,6 +158,12 @@ func parse(b []byte, r *Record) (kind byte, n int, err error) {
 		return kind, 0, nil
 	case r.New:
 		return kind, n, nil
+	case kind == kindPacked:
+		size := packedLength(b[n:])
+		if r.Packed, r.Data = true, b[n:n+size]; size == 0 {
+			return kind, 0, nil
+		}
+		return kind, n + size, nil
 	case n+4 > len(b):
 		return kind, 0, nil
 	}

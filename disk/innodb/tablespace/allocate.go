@@ -38,6 +38,10 @@ func (a *Allocator) fail(err error) {
 
 func (a *Allocator) header(offset int) []byte { return a.at(page.Address{Offset: offset}) }
 
+func (a *Allocator) descriptor(no uint32) page.Address {
+	return page.Descriptor(no, a.Space.Files.PageSize())
+}
+
 // move moves an extent from one list to another.
 func (a *Allocator) move(extent page.Address, from, to []byte) {
 	a.relink(extent.Node(), from, to)
@@ -116,7 +120,7 @@ func (a *Allocator) allocFragment() uint32 {
 // allocExtent allocates a free extent.
 func (a *Allocator) allocExtent() page.Address {
 	free := a.header(page.SpaceFree)
-	if page.FirstNode(free).Page == page.None {
+	for tries := 0; tries < 2 && page.FirstNode(free).Page == page.None; tries++ { // the first may add only an extent with descriptors
 		a.fillFreeList()
 	}
 	node := page.FirstNode(free)
@@ -151,7 +155,7 @@ func (a *Allocator) fillFreeList() {
 		a.grow(pages)
 	}
 	for n := 0; n < 4 && limit+page.ExtentPages <= pages && a.err == nil; n++ {
-		extent := page.Descriptor(limit)
+		extent := a.descriptor(limit)
 		if extent.Page == limit { // its first pages are an extent descriptor page and a change buffer bitmap
 			a.W.InitPage(a.Space, limit, page.TypeExtents)
 			a.W.InitPage(a.Space, limit+1, page.TypeBitmap)
@@ -183,7 +187,7 @@ func (a *Allocator) grow(pages uint32) {
 			a.fail(err)
 			return
 		}
-		a.Space.Grow(there)
+		a.Space.Grow(uint32(a.Space.Files.bytesFor(there) / int64(a.Space.Files.PageSize())))
 	}
 	page.PutUint32(a.header(page.SpacePages), pages)
 }

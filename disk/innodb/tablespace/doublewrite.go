@@ -28,10 +28,14 @@ func Doublewrite(system *Files, copies uint32, pages []Page) error {
 	}
 	m := doublewriteBuffers.Get().(*[]byte)
 	defer doublewriteBuffers.Put(m)
-	memory, stamped := (*m)[:len(pages)*page.Size], make([][]byte, len(pages))
+	memory, stamped := (*m)[:len(pages)*page.Size], make([][]byte, 0, len(pages))
 	for i, p := range pages {
-		stamped[i] = memory[i*page.Size : (i+1)*page.Size]
-		copy(stamped[i], p.Data)
+		slot := memory[i*page.Size : (i+1)*page.Size]
+		if clear(slot[copy(slot, p.Data):]); p.Files.compressed > 0 {
+			page.StampCompressed(slot[:p.Files.compressed])
+		} else {
+			stamped = append(stamped, slot)
+		}
 	}
 	page.StampAll(stamped)
 	if err := system.Write(copies, memory); err != nil {
@@ -46,7 +50,11 @@ func Doublewrite(system *Files, copies uint32, pages []Page) error {
 		for end = first + 1; end < len(pages) && pages[end].Files == files && pages[end].No == no+uint32(end-first); {
 			end++ // adjacent pages are written together
 		}
-		if err := files.Write(no, memory[first*page.Size:end*page.Size]); err != nil {
+		run, size := memory[first*page.Size:end*page.Size], files.PageSize()
+		for i := 1; i < end-first && size < page.Size; i++ {
+			copy(run[i*size:(i+1)*size], run[i*page.Size:])
+		}
+		if err := files.Write(no, run[:(end-first)*size]); err != nil {
 			return err
 		}
 		changed[files] = true
@@ -79,8 +87,8 @@ func (s *Space) Shrink() (err error) {
 	if pages >= s.Pages() {
 		return nil
 	}
-	s.Grow(pages)
-	s.Files.sizes[0] = int64(pages) * page.Size
+	s.Files.sizes[0] = s.Files.bytesFor(pages)
+	s.Grow(uint32(s.Files.sizes[0] / int64(s.Files.PageSize())))
 	if err = s.Files.files[0].Truncate(s.Files.sizes[0]); err == nil {
 		err = s.Files.Sync()
 	}

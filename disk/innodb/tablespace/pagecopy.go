@@ -1,6 +1,7 @@
 package tablespace
 
 import (
+	"bytes"
 	"cmp"
 	"sync"
 
@@ -34,7 +35,12 @@ type PageCopy struct {
 	Fresh  bool // the whole page counts as changed
 	// Unlinked says that the page was free before the mini-transaction, so that it may be logged ahead of the others.
 	Unlinked bool
+	// Packed is the compressed form of an index page, once the mini-transaction has made it.
+	Packed []byte
 }
+
+// IsUnchanged reports whether the page is as it was.
+func (d *PageCopy) IsUnchanged() bool { return !d.Fresh && bytes.Equal(d.Before.Data, d.Data) }
 
 // pageCopies holds the copies of earlier commits, to spare the garbage collector.
 var pageCopies = sync.Pool{New: func() any { return &PageCopy{Data: make([]byte, page.Size)} }}
@@ -45,6 +51,7 @@ func newPageCopy() *PageCopy { return pageCopies.Get().(*PageCopy) }
 func (w *Writer) Modify(s *Space, no uint32) (*PageCopy, error) {
 	at := PageID{s, no}
 	if d := w.Copies[at]; d != nil {
+		d.Packed = nil
 		return d, nil
 	}
 	p, err := s.Get(no)
@@ -53,7 +60,7 @@ func (w *Writer) Modify(s *Space, no uint32) (*PageCopy, error) {
 	}
 	d := newPageCopy()
 	copy(d.Data, p.Data)
-	if d.Before = p; len(w.Copies) >= w.DiffPagesMax {
+	if d.Before = p; len(w.Copies) >= w.DiffPagesMax && s.Compressed == 0 {
 		p.Release()
 		d.Before, d.Fresh = nil, true
 	}
@@ -98,7 +105,7 @@ func (w *Writer) Drop() {
 		if d.Before != nil {
 			d.Before.Release()
 		}
-		d.Before, d.Fresh, d.Unlinked = nil, false, false
+		d.Before, d.Fresh, d.Unlinked, d.Packed = nil, false, false, nil
 		pageCopies.Put(d)
 	}
 	w.Freed = false

@@ -122,13 +122,15 @@ func (r *recovery) apply(record *redo.Record) error {
 	if record.End <= p.diskLSN {
 		return nil
 	}
-	if record.New {
-		clear(p.data)
-		page.InitHeader(p.data, record.Space, record.Page, page.TypeAllocated)
+	return record.Apply(p.data)
+}
+
+// isIntact reports whether a buffer begins with a valid page of the files.
+func (j *Files) isIntact(no uint32, p []byte) bool {
+	if j.compressed > 0 {
+		return page.ValidCompressed(p[:j.compressed]) && checkNumber(no, p[:j.compressed]) == nil
 	}
-	copy(p.data[record.Offset:], record.Data)
-	page.SetLSN(p.data, record.End)
-	return nil
+	return CheckPage(no, p, page.NewChecksum(p)) == nil
 }
 
 // repairTornPages restores torn pages that have no redo records from the doublewrite buffer, before recovery reuses
@@ -147,7 +149,7 @@ func (r *recovery) repairTornPages() error {
 		if files == nil || !files.has(no) { // the table was dropped or truncated
 			continue
 		}
-		if at := (filePlace{files, no}); r.pages[at] == nil && !page.IsZero(p) && page.Valid(p, page.NewChecksum(p)) {
+		if at := (filePlace{files, no}); r.pages[at] == nil && !page.IsZero(p) && files.isIntact(no, p) {
 			if _, err = r.readOrRepair(files, space, no, false); err != nil {
 				return err
 			}
@@ -159,12 +161,12 @@ func (r *recovery) repairTornPages() error {
 // readOrRepair reads a page. A torn page is first restored on disk from the doublewrite buffer, whose copy may be
 // gone by the next crash. The old contents of a fresh page do not matter.
 func (r *recovery) readOrRepair(files *Files, space, no uint32, fresh bool) (data []byte, err error) {
-	p := dio.Aligned(page.Size)
-	n, err := files.ReadVec([][]byte{p}, int64(no)*page.Size)
+	p := dio.Aligned(files.PageSize())
+	n, err := files.ReadVec([][]byte{p}, int64(no)*int64(len(p)))
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	if n == page.Size && CheckPage(no, p, page.NewChecksum(p)) == nil {
+	if n == len(p) && files.isIntact(no, p) {
 		return p, nil
 	}
 	found := dio.Aligned(page.Size)
@@ -172,7 +174,8 @@ func (r *recovery) readOrRepair(files *Files, space, no uint32, fresh bool) (dat
 		if _, err := r.system.ReadVec([][]byte{found}, int64(r.doublewrite+i)*page.Size); err != nil {
 			return nil, err
 		}
-		if page.Space(found) == space && page.Number(found) == no && page.Valid(found, page.NewChecksum(found)) && !page.IsZero(found) {
+		if page.Space(found) == space && page.Number(found) == no && files.isIntact(no, found) && !page.IsZero(found) {
+			found = found[:len(p)]
 			if err = files.Write(no, found); err == nil {
 				err = files.Sync()
 			}
@@ -224,10 +227,13 @@ func (r *recovery) space(id uint32) (*Files, error) {
 					continue
 				}
 			}
+			id, name := page.Space(p), folder.Name()+"/"+f.Name()
+			if err == nil {
+				err = j.useFlags(r.folder, name, 0, page.ParseSpace(p).Flags)
+			}
 			if err != nil {
 				return nil, errors.Join(err, j.Close())
 			}
-			id, name := page.Space(p), folder.Name()+"/"+f.Name()
 			if other := r.names[id]; other != "" {
 				return nil, errors.Join(fmt.Errorf("%s and %s: %w", other, name, ErrDuplicateSpaceID), j.Close())
 			}

@@ -8,7 +8,7 @@ func (w *Writer) NewSpace(s *Space, pages, flags uint32) error {
 	page.NewSpace(first.Data, s.ID, pages, flags)
 	w.InitPage(s, 1, page.TypeBitmap)
 	a := Allocator{W: w, Space: s}
-	extent := page.Descriptor(0)
+	extent := a.descriptor(0)
 	page.NewExtent(a.at(extent))
 	page.SetExtent(a.at(extent), page.ExtentFreeFrag, 0)
 	page.AllocPage(a.at(extent))
@@ -38,7 +38,7 @@ func (a *Allocator) CreateSegment() page.Segment {
 	}
 	next := a.header(page.SpaceSegment)
 	id := segmentID(next)
-	offset, used := page.AllocInode(d.Data, id)
+	offset, used := page.AllocInode(d.Data[:a.Space.Files.PageSize()], id)
 	if offset == 0 {
 		a.fail(nil)
 		return page.Segment{}
@@ -46,7 +46,7 @@ func (a *Allocator) CreateSegment() page.Segment {
 	id++
 	page.PutUint32(next, uint32(id>>32))
 	page.PutUint32(next[4:], uint32(id))
-	if used == page.InodesPerPage-1 {
+	if used == page.InodesPerPage(a.Space.Files.PageSize())-1 {
 		a.relink(node, free, a.header(page.SpaceInodesFull))
 	}
 	return page.Segment{Space: a.Space.ID, Page: node.Page, Offset: offset}
@@ -105,7 +105,7 @@ func (a *Allocator) dropSegment(s page.Segment) {
 		a.fail(err)
 		return
 	}
-	if used := page.FreeInode(d.Data, s.Offset); used == page.InodesPerPage-1 {
+	if used := page.FreeInode(d.Data[:a.Space.Files.PageSize()], s.Offset); used == page.InodesPerPage(a.Space.Files.PageSize())-1 {
 		a.relink(page.InodesNode(s.Page), a.header(page.SpaceInodesFull), a.header(page.SpaceInodesFree))
 	}
 }
@@ -119,7 +119,7 @@ func (a *Allocator) freeExtent(extent page.Address, from []byte) {
 
 // freeFragment frees a fragment page.
 func (a *Allocator) freeFragment(no uint32) {
-	extent := page.Descriptor(no)
+	extent := a.descriptor(no)
 	singles := a.header(page.SpaceFreeFrag)
 	taken := page.FreePage(a.at(extent), no)
 	if taken == page.ExtentPages-1 { // the extent was full
@@ -144,7 +144,7 @@ func (a *Allocator) FreePage(s page.Segment, no uint32) {
 			return
 		}
 	}
-	extent := page.Descriptor(no)
+	extent := a.descriptor(no)
 	some := inode[page.InodeNotFull:]
 	taken := page.FreePage(a.at(extent), no)
 	if taken == page.ExtentPages-1 { // the extent was full

@@ -21,12 +21,14 @@ type Space struct {
 	Compressed  int // the on-disk page size; 0: uncompressed
 	Flags       uint32
 	FreedLeaves atomic.Uint64 // leaves freed since opening; when it changes, a cursor cannot trust its sibling link
+	packed      packedPages
 }
 
 // Files are the concatenated files of a tablespace.
 type Files struct {
-	files []dio.File
-	sizes []int64
+	files      []dio.File
+	sizes      []int64
+	compressed int // as in Space
 }
 
 func (j *Files) Size() (total int64, err error) {
@@ -88,12 +90,12 @@ func splitBuffers(buffers [][]byte, at int64) (here, rest [][]byte) {
 // has reports whether a page is within the files, which TRUNCATE can shorten.
 func (j *Files) has(no uint32) bool {
 	size, err := j.Size()
-	return err == nil && (int64(no)+1)*page.Size <= size
+	return err == nil && (int64(no)+1)*int64(j.PageSize()) <= size
 }
 
 // Write writes consecutive pages. They are durable once the files are synced.
 func (j *Files) Write(no uint32, pages []byte) error {
-	offset := int64(no) * page.Size
+	offset := int64(no) * int64(j.PageSize())
 	for i := range j.files {
 		size := j.end(i)
 		if offset >= size {
@@ -119,7 +121,7 @@ func (j *Files) Grow(pages uint32) error {
 		return err
 	}
 	last := len(j.files) - 1
-	size := j.sizes[last] + int64(pages)*page.Size - total
+	size := j.sizes[last] + j.bytesFor(pages) - total
 	if size <= j.sizes[last] {
 		return nil
 	}
@@ -151,6 +153,14 @@ func Open(pool *buffer.Pool, disk dio.FS, names []string, mode dio.Mode, force b
 		return nil, fmt.Errorf("%s: the first page cannot be read: %w", names[0], err)
 	}
 	header := page.ParseSpace(head)
+	if err = j.useFlags(disk, names[0], mode, header.Flags); err != nil {
+		return nil, errors.Join(err, j.Close())
+	}
+	return newSpace(pool, j, names[0], header, force)
+}
+
+// newSpace registers open files with the buffer pool, or closes them.
+func newSpace(pool *buffer.Pool, j *Files, name string, header page.SpaceHeader, force bool) (*Space, error) {
 	s := &Space{Files: j, ID: header.Space, Flags: header.Flags, Compressed: page.CompressedSize(header.Flags)}
 	size, check := page.Size, buffer.Check(checkPages)
 	if s.Compressed > 0 {
@@ -159,11 +169,7 @@ func Open(pool *buffer.Pool, disk dio.FS, names []string, mode dio.Mode, force b
 	if force {
 		check = ignoreDamage(check)
 	}
-	var source buffer.Source = j
-	if size < dio.BlockSize { // direct I/O cannot read it
-		source = &unaligned{source: j}
-	}
-	file, err := pool.Open(names[0], source, size, s.Compressed > 0, check)
+	file, err := pool.Open(name, j, size, s.Compressed > 0, check)
 	if err != nil {
 		j.Close()
 		return nil, err
@@ -209,31 +215,4 @@ func ignoreDamage(check buffer.Check) buffer.Check {
 		check(first, raw, pages, wrong)
 		clear(wrong)
 	}
-}
-
-// unaligned performs unaligned reads by reading whole blocks.
-type unaligned struct {
-	source *Files
-}
-
-func (u *unaligned) Size() (int64, error) { return u.source.Size() }
-func (u *unaligned) Close() error         { return u.source.Close() }
-
-func (u *unaligned) ReadVec(buffers [][]byte, offset int64) (n int, err error) {
-	total := 0
-	for _, b := range buffers {
-		total += len(b)
-	}
-	skip := int(offset % dio.BlockSize)
-	block := dio.Aligned((skip + total + dio.BlockSize - 1) / dio.BlockSize * dio.BlockSize)
-	got, err := u.source.ReadVec([][]byte{block}, offset-int64(skip))
-	block = block[min(skip, got):max(got, skip)]
-	for _, b := range buffers {
-		m := copy(b, block)
-		block, n = block[m:], n+m
-	}
-	if n == total {
-		err = nil
-	}
-	return n, err
 }

@@ -1,6 +1,8 @@
 package tablespace
 
 import (
+	"bytes"
+	"cmp"
 	"compress/zlib"
 	"errors"
 	"fmt"
@@ -8,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
@@ -103,4 +106,54 @@ func (s *Space) appendDeflated(dst []byte, r page.Reference) ([]byte, error) {
 		}
 	}
 	return dst, nil
+}
+
+// packedPages holds the newest images of a compressed tablespace's pages that are not in its file yet.
+type packedPages struct {
+	mu     sync.Mutex
+	images map[uint32][]byte
+}
+
+// PublishImage returns the image of a committed page of a compressed table, or nil for another table. The page's LSN is
+// set. The caller passes the image to Flushed once it has written it.
+func (s *Space) PublishImage(no uint32, d *PageCopy) []byte {
+	if s.Compressed == 0 {
+		return nil
+	}
+	image := d.Packed
+	if image == nil { // only index pages are compressed
+		image = bytes.Clone(d.Data[:s.Compressed])
+	}
+	page.SetLSN(image, page.LSN(d.Data))
+	s.packed.mu.Lock()
+	defer s.packed.mu.Unlock()
+	if s.packed.images == nil {
+		s.packed.images = map[uint32][]byte{}
+	}
+	s.packed.images[no] = image
+	return image
+}
+
+// Flushed reports that an image is in the file.
+func (s *Space) Flushed(no uint32, image []byte) {
+	s.packed.mu.Lock()
+	defer s.packed.mu.Unlock()
+	if newest := s.packed.images[no]; newest != nil && &newest[0] == &image[0] {
+		delete(s.packed.images, no)
+	}
+}
+
+// ReadPacked returns a copy of the newest committed image of a page.
+func (s *Space) ReadPacked(no uint32) ([]byte, error) {
+	s.packed.mu.Lock()
+	image := bytes.Clone(s.packed.images[no])
+	s.packed.mu.Unlock()
+	if image != nil {
+		return image, nil
+	}
+	image = dio.Aligned(s.Compressed)
+	if n, err := s.ReadRaw(no, image); n < len(image) || !page.ValidCompressed(image) {
+		return nil, &buffer.PageError{File: s.Name(), Page: no, Err: cmp.Or(err, buffer.ErrDamaged)}
+	}
+	return image, nil
 }

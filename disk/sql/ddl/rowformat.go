@@ -9,21 +9,28 @@ import (
 )
 
 // RowFormatWarnings returns the warnings for a row format that InnoDB does not use. The definition keeps the format.
-func RowFormatWarnings(t *disk.Table) (notes []*errno.Error) {
+func RowFormatWarnings(t *disk.Table, mayCompress bool) (notes []*errno.Error) {
 	if !strings.EqualFold(t.Engine, "InnoDB") {
 		return nil
 	}
 	note := func(text string) {
 		notes = append(notes, &errno.Error{Code: errno.IllegalHaCreateOption, State: "HY000", Text: "InnoDB: " + text})
 	}
-	if t.KeyBlockSize > 0 {
+	if t.KeyBlockSize > 0 && !mayCompress {
 		note("KEY_BLOCK_SIZE requires innodb_file_format > Antelope.")
-		note(fmt.Sprintf("ignoring KEY_BLOCK_SIZE=%d.", t.KeyBlockSize))
+	}
+	switch size := t.KeyBlockSize; {
+	case size > 0 && (!mayCompress || size > 16 || size&(size-1) != 0):
+		note(fmt.Sprintf("ignoring KEY_BLOCK_SIZE=%d.", size))
+	case size > 0 && t.RowFormat != disk.RowFormatDefault && t.RowFormat != disk.RowFormatCompressed:
+		note(fmt.Sprintf("ignoring KEY_BLOCK_SIZE=%d unless ROW_FORMAT=COMPRESSED.", size))
 	}
 	switch t.RowFormat {
 	case disk.RowFormatCompressed:
-		note("ROW_FORMAT=COMPRESSED requires innodb_file_format > Antelope.")
-		note("assuming ROW_FORMAT=COMPACT.")
+		if !mayCompress {
+			note("ROW_FORMAT=COMPRESSED requires innodb_file_format > Antelope.")
+			note("assuming ROW_FORMAT=COMPACT.")
+		}
 	case disk.RowFormatFixed:
 		note("assuming ROW_FORMAT=COMPACT.")
 	}

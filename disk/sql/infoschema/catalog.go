@@ -79,6 +79,11 @@ var rowFormats = map[disk.RowFormat]string{
 	disk.RowFormatRedundant: "Redundant", disk.RowFormatCompact: "Compact",
 }
 
+func isCompressed(r disk.OpenTable) bool {
+	table, ok := r.(interface{ IsCompressed() bool })
+	return ok && table.IsCompressed()
+}
+
 func fillTables(w *filler) error {
 	dir := ""
 	w.server.Variables(true, func(name, value string) {
@@ -106,6 +111,8 @@ func fillTables(w *filler) error {
 		format := rowFormats[t.RowFormat]
 		switch {
 		case format != "":
+		case strings.EqualFold(engine, "InnoDB") && isCompressed(s.Rows):
+			format = "Compressed"
 		case strings.EqualFold(engine, "InnoDB"):
 			format = "Compact"
 		case t.Options&disk.OptionPackRecord != 0 && !strings.EqualFold(t.Engine, "MEMORY"):

@@ -36,6 +36,7 @@ var Support = support.Lists{
 		{Note: "semi-synchronous replication", Names: `rpl_semi_sync_master_enabled rpl_semi_sync_master_timeout rpl_semi_sync_master_wait_no_slave
 			rpl_semi_sync_slave_enabled`},
 		{Note: "panda's own: OFF runs queries as written, with table scans and nested loops", Names: `panda_optimizer`},
+		{Note: "Barracuda lets new InnoDB tables be compressed; ROW_FORMAT=DYNAMIC needs no setting", Names: `innodb_file_format`},
 		{Note: "full-text search", Names: `ft_boolean_syntax ft_max_word_len ft_min_word_len ft_query_expansion_limit ft_stopword_file`},
 		{Note: "files and memory", Names: `datadir innodb_buffer_pool_size innodb_data_file_path innodb_data_home_dir innodb_log_file_size
 			innodb_log_files_in_group innodb_log_group_home_dir innodb_open_files open_files_limit pid_file sort_buffer_size table_open_cache tmpdir`},
@@ -63,7 +64,7 @@ var Support = support.Lists{
 			innodb_old_blocks_pct innodb_old_blocks_time innodb_purge_batch_size innodb_purge_threads innodb_read_ahead_threshold innodb_read_io_threads
 			innodb_spin_wait_delay innodb_sync_spin_loops innodb_thread_concurrency innodb_thread_sleep_delay innodb_use_native_aio
 			innodb_use_sys_malloc innodb_write_io_threads`},
-		{Note: "every new InnoDB table gets its own file, in the format that its ROW_FORMAT needs", Names: `innodb_file_format innodb_file_format_check
+		{Note: "every new InnoDB table gets its own file, in the format that its ROW_FORMAT needs", Names: `innodb_file_format_check
 			innodb_file_format_max innodb_file_per_table`},
 		{Note: "tuning of MyISAM's internals", Names: `delay_key_write myisam_data_pointer_size myisam_max_sort_file_size myisam_mmap_size myisam_repair_threads
 			myisam_sort_buffer_size myisam_use_mmap skip_external_locking`},
