@@ -13,6 +13,7 @@
 //   - descriptors.go: the cache of open file descriptors
 //   - snapshot.go, snapshotfs.go: copy-on-write snapshots of all files, for backups
 //   - check.go: offline verification and repair
+//   - scratch.go, scratchfs.go: a second directory without syncs, for temporary tables
 //   - views.go: view and trigger files
 //
 // # Crash-safe DDL

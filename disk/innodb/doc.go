@@ -56,6 +56,12 @@
 // pool is dirty, and at shutdown. A commit whose redo would exceed redo.GroupMax goes through a
 // separate file instead (largecommit.go).
 //
+// # Builds and compression
+//
+// New indexes (addindex.go) and loads into empty tables (load.go) are sorted and written bottom up
+// (build.go). Until their roots or dictionary rows commit, a record in the dictionary lets recovery free
+// their pages (unfinished.go). The pages of a COMPRESSED table are compressed at each commit (compress.go).
+//
 // # Dictionary
 //
 // SYS_TABLES and SYS_INDEXES give each table's tablespace and root pages (dictionary.go). DDL changes
@@ -80,7 +86,7 @@
 //
 // # Limits
 //
-// A transaction's changes must fit in memory (Options.ChangesBytes). COMPRESSED tables are read-only,
-// as are all tables while the change buffer is not empty. The first leaf below a parent page is not
+// A transaction's changes must fit in memory (Options.ChangesBytes). All tables are read-only
+// while the change buffer is not empty. The first leaf below a parent page is not
 // freed when its last row is deleted.
 package innodb
