@@ -12,6 +12,9 @@ type (
 	DuplicateRowError = innodb.DuplicateRowError
 )
 
+// ErrIndexTooNew is innodb.ErrIndexTooNew.
+var ErrIndexTooNew = innodb.ErrIndexTooNew
+
 // A Loader is a transaction that can fill an empty table bottom up.
 type Loader interface {
 	BeginLoad(r disk.OpenTable, skipDuplicates bool) (*Load, error)

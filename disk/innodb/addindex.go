@@ -355,7 +355,7 @@ func (b *IndexBuild) finish() error {
 }
 
 // AttachIndexes completes a build and enters its indexes into the dictionary. The caller holds LockForDDL, and the table
-// is closed. It then installs the new definition, or calls MatchDefinition with the old one.
+// is closed. It then calls MatchDefinition, with the old definition if it cannot install the new one.
 func (e *Engine) AttachIndexes(t *disk.Table, b *IndexBuild) error {
 	entry, err := e.unusedEntry(t)
 	if err == nil {
@@ -379,17 +379,8 @@ func (e *Engine) AttachIndexes(t *disk.Table, b *IndexBuild) error {
 				return nil, err
 			}
 		}
-		return func() { e.replaceEntry(t.Path, &changed) }, nil
+		return func() { e.tables[t.Path] = &changed }, nil
 	})
-}
-
-// replaceEntry publishes a table's new dictionary entry, and keeps its AUTO_INCREMENT counter. mu is held.
-func (e *Engine) replaceEntry(path string, entry *tableEntry) {
-	if l := e.states[path]; l != nil {
-		entry.autoIncrement = max(entry.autoIncrement, l.counter.next)
-	}
-	e.evictTable(path)
-	e.tables[path] = entry
 }
 
 // Close ends the build, and frees the trees that AttachIndexes has not taken.

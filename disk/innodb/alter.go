@@ -64,8 +64,35 @@ func (e *Engine) MatchDefinition(t *disk.Table) error {
 				changed.indexes = append(changed.indexes, x)
 			}
 		}
-		return func() { e.replaceEntry(t.Path, &changed) }, err
+		r := &openTable{engine: e, table: t, file: t.Path + ".ibd", space: s}
+		if err == nil && (r.open(&changed) != nil || r.canWrite() != nil) { // its users get the error
+			r = nil
+		}
+		return func() { e.replaceState(t.Path, &changed, r) }, err
 	})
+}
+
+// ErrIndexTooNew means that a snapshot needs old row versions that an index lacks, because it was built afterwards.
+var ErrIndexTooNew = errors.New("the index is newer than the transaction's snapshot")
+
+// replaceState publishes a table's new dictionary entry. Its AUTO_INCREMENT counter and its old versions pass to a new
+// state for r, unless that is nil. The latch and mu are held.
+func (e *Engine) replaceState(path string, entry *tableEntry, r *openTable) {
+	old := e.states[path]
+	e.evictTable(path)
+	if e.tables[path] = entry; old == nil || r == nil {
+		return
+	}
+	l := e.stateOfLocked(r)
+	l.counter = old.counter
+	l.loadedSeq.Store(old.loadedSeq.Load())
+	loggedSeq := l.Adopt(&old.TableVersions)
+	for _, o := range l.indexStates {
+		o.completeFrom = loggedSeq
+		if at := slices.IndexFunc(old.indexStates, func(was *indexState) bool { return was.id == o.id }); at >= 0 {
+			o.completeFrom = old.indexStates[at].completeFrom
+		}
+	}
 }
 
 // renameColumns gives the rows of SYS_COLUMNS the names that a definition has in their positions.

@@ -78,6 +78,9 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 			}
 		}
 	}
+	if lock == disk.LockNone && t.SnapshotPredates(c.index.completeFrom) {
+		return nil, ErrIndexTooNew
+	}
 	c.low, c.high = c.index.truncateBound(l.table, c.low), c.index.truncateBound(l.table, c.high)
 	pages := *s
 	if lock != disk.LockNone {

@@ -31,9 +31,10 @@ type indexState struct {
 	*index
 	*mvcc.Index
 	state           *tableState
-	position        int   // in tableState.indexStates
-	number          int   // position in the table's Indexes; -1: the hidden clustered index
-	clusteredFields []int // positions of the clustered key in its records
+	position        int    // in tableState.indexStates
+	number          int    // position in the table's Indexes; -1: the hidden clustered index
+	clusteredFields []int  // positions of the clustered key in its records
+	completeFrom    uint64 // snapshots from before this commit would miss entries
 }
 
 func newTableState(r *openTable) *tableState {

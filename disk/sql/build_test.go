@@ -166,3 +166,27 @@ func TestCopyIsNotStarved(t *testing.T) {
 		}
 	})
 }
+
+// TestSnapshotOutlastsAddIndex reads old versions from memory, and then from undo records, which a new index lacks.
+func TestSnapshotOutlastsAddIndex(t *testing.T) {
+	h, g := newHouseWithDigits(t)
+	dump := h.guest("test")
+	g.run("CREATE TABLE t (id INT PRIMARY KEY, k INT, j INT, s VARCHAR(2000), KEY (j)) SELECT n id, 1 k, 1 j, '' s FROM "+thousands, "")
+	for _, c := range []struct{ change, byNewIndex string }{
+		{"UPDATE t SET k = 2, j = 2 WHERE id < 100", "\n3000\n"},
+		{"UPDATE t SET k = 2, j = 2, s = REPEAT('x', 2000)", "Table definition has changed"},
+	} {
+		dump.run("START TRANSACTION WITH CONSISTENT SNAPSHOT", "")
+		g.run(c.change, "")
+		g.run("ALTER TABLE t ADD KEY (k)", "")
+		g.run("DELETE FROM t WHERE id = 7", "1 affected")
+		dump.run("SELECT SUM(k) FROM t USE INDEX ()", "\n3000\n")
+		dump.run("SELECT COUNT(*) FROM t FORCE INDEX (j) WHERE j = 1", "\n3000\n")
+		dump.run("SELECT COUNT(*) FROM t FORCE INDEX (k) WHERE k = 1", c.byNewIndex)
+		g.run("SELECT COUNT(*) = (SELECT SUM(k = 2) FROM t USE INDEX ()) same FROM t FORCE INDEX (k) WHERE k = 2", "same\n1\n")
+		dump.run("COMMIT", "")
+		g.run("ALTER TABLE t DROP KEY k", "")
+		g.run("REPLACE t VALUES (7, 1, 1, '')", "")
+		g.run("UPDATE t SET k = 1, j = 1 WHERE id < 100", "")
+	}
+}

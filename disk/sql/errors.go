@@ -50,6 +50,8 @@ func toMySQLError(err error) *errno.Error {
 		return errno.New(errno.TooBigRowsize, frm.RowBytesMax)
 	case errors.Is(err, frm.ErrTooMany):
 		return errno.New(errno.TooManyFields)
+	case errors.Is(err, datadir.ErrIndexTooNew):
+		return errno.New(errno.TableDefChanged)
 	case errors.Is(err, datadir.ErrBadMergeTable):
 		return errno.New(errno.WrongMrgTable)
 	}
