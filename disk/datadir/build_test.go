@@ -198,7 +198,11 @@ func readContent(m *diotest.FS) (have tableContent, err error) {
 	if err != nil {
 		return have, err
 	}
-	defer func() { err = errors.Join(err, d.Close()) }()
+	defer func() {
+		if err = errors.Join(err, d.Close()); err == nil {
+			err = checkStructure(m)
+		}
+	}()
 	t, err := d.Definition(Name{"s", "t", "s/t"})
 	if err != nil {
 		return have, err
@@ -233,6 +237,24 @@ func readContent(m *diotest.FS) (have tableContent, err error) {
 		err = errors.Join(err, fmt.Errorf("the database has %d files", len(files)))
 	}
 	return have, err
+}
+
+// checkStructure verifies the trees and the free lists of a directory that has been closed.
+func checkStructure(m *diotest.FS) (err error) {
+	damaged := func(damage error) { err = errors.Join(err, damage) }
+	d, err := OpenFolder(m, Options{Force: true, Damaged: damaged, PoolBytes: 1})
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	checker, failed := d.NewChecker(func(int64) {})
+	t, missing := d.Definition(Name{"s", "t", "s/t"})
+	if failed != nil || missing != nil {
+		return errors.Join(failed, missing)
+	}
+	checker.CheckTable(t, damaged)
+	checker.CheckSystem(damaged)
+	return err
 }
 
 var buildShapes = []disk.Table{
