@@ -43,7 +43,9 @@ func (s *Session) execDefinition(statement ast.Statement, parameters []values.Va
 		return s.execAndLogDDL(statement, parameters, out)
 	}
 	if s.replica != nil && s.binlog != nil {
-		if err := s.replica.prepareDefinition(statement); err != nil {
+		var held []string
+		defer s.locks.manager.Release(&s.locks.owner, &held)
+		if err := s.replica.prepareDefinition(statement, &held); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -100,17 +101,84 @@ func (rs *replicaSession) lockMissing(tables []*ast.TableName) error {
 	return nil
 }
 
-// prepareDefinition is called before a leader runs DDL.
-func (rs *replicaSession) prepareDefinition(statement ast.Statement) error {
+// prepareDefinition takes the further locks that a leader needs for DDL, which go into held.
+func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]string) error {
 	switch q := statement.(type) {
 	case *ast.DropTable:
-		if !q.Temporary {
-			return rs.lockMissing(q.Tables)
+		if q.Temporary {
+			return nil
 		}
+		if err := rs.lockParents(q.Tables, nil, held); err != nil {
+			return err
+		}
+		return rs.lockMissing(q.Tables)
 	case *ast.DropView:
 		return rs.lockMissing(q.Views)
+	case *ast.Truncate:
+		return rs.lockParents([]*ast.TableName{q.Table}, nil, held)
+	case *ast.DropSchema:
+		var tables []*ast.TableName
+		names, _ := rs.server.tables.Names(q.Name) // the statement reports an error
+		for _, name := range names {
+			tables = append(tables, &ast.TableName{Schema: q.Name, Name: name})
+		}
+		return rs.lockParents(tables, nil, held)
+	case *ast.AlterTable:
+		var added []*ast.TableName
+		for _, c := range q.Specs {
+			if c.Kind == ast.AddForeignKey {
+				added = append(added, &ast.TableName{Schema: cmp.Or(c.Foreign.Table.Schema, q.Table.Schema), Name: c.Foreign.Table.Name})
+			}
+		}
+		if added != nil || q.Ignore || slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind == ast.DropForeignKey }) {
+			return rs.lockParents([]*ast.TableName{q.Table}, added, held)
+		}
 	}
 	return nil
+}
+
+// lockParents keeps other sessions from updating and deleting in the tables whose changes foreign keys carry to the
+// children of DDL, directly or not. Such a change takes no metadata lock on the child. It could be logged before DDL
+// that it has seen, and followers would then refuse it, or cascade it differently. more are future parents.
+func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]string) error {
+	s, seen := rs.session, map[string]bool{}
+	for i, tables := 0, slices.Concat(children, more); i < len(tables); i++ {
+		schema, name := s.resolveSchema(tables[i].Schema), tables[i].Name
+		key, isChild := schema+"."+name, i < len(children)
+		if seen[key] || isChild && s.isTemporary(schema, name) {
+			continue
+		}
+		seen[key] = true
+		var brief []string
+		err := s.locks.beginWrite()
+		if err == nil && isChild {
+			err = s.locks.manager.Acquire(&s.locks.owner, key, mdl.SharedRead, &brief)
+		} else if err == nil {
+			err = s.locks.manager.Acquire(&s.locks.owner, key, mdl.ReadLocal, held)
+		}
+		if err != nil {
+			return err
+		}
+		tables = append(tables, s.server.parentsOf(schema, name)...)
+		s.locks.manager.Release(&s.locks.owner, &brief)
+	}
+	return nil
+}
+
+// parentsOf returns the tables that a table's foreign keys refer to. A table that cannot be opened has none.
+func (s *Server) parentsOf(schema, name string) (parents []*ast.TableName) {
+	source, err := s.tables.Open(schema, name)
+	if err != nil || source.Table == nil || !isInnoDB(source.Table) {
+		return nil
+	}
+	if d, ok := source.Rows.(disk.Describer); ok {
+		if details, err := d.Details(); err == nil {
+			for _, key := range details.ForeignKeys {
+				parents = append(parents, &ast.TableName{Schema: cmp.Or(key.Schema, schema), Name: key.Table})
+			}
+		}
+	}
+	return parents
 }
 
 // pinAlter gives ALTER TABLE the leader's time and AUTO_INCREMENT counter. details may be nil.

@@ -243,3 +243,29 @@ func needSysbench(t *testing.T) {
 		t.Skip("sysbench is not on PATH")
 	}
 }
+
+// A real server opens a stopped replica. Whatever it changes there has bypassed the log, so the replica is copied anew.
+func TestReplicaThatRealServerHasUsedIsCopiedAnew(t *testing.T) {
+	c := Start(t, Options{})
+	n := c.Follower()
+	c.Leader(0).Must("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY); INSERT d.t VALUES (1)")
+	const everything = "SELECT * FROM d.t; SELECT * FROM mysql.time_zone_name"
+	checkReplicasEqual(t, c, everything)
+	n.Stop()
+	dirs, _ := filepath.Glob(filepath.Join(n.ShardsDir(), "shard-0*", "data"))
+	if len(dirs) != 1 {
+		t.Fatalf("the replicas are %q", dirs)
+	}
+	if out, err := exec.Command(n.Binary, "sql", dirs[0], "-e", "INSERT d.t VALUES (2)").CombinedOutput(); err == nil || !strings.Contains(string(out), "replica in a cluster") {
+		t.Errorf("panda sql changes a replica: %v: %s", err, out)
+	}
+	original := mysqld.Start(t, dirs[0])
+	if got := serverText(t, original, "INSERT mysql.time_zone_name VALUES ('bypassed', 1); SELECT * FROM d.t"); got != "1" {
+		t.Errorf("MySQL finds %q", got)
+	}
+	original.Stop()
+	n.Start()
+	Await(t, "a copy", func() bool { return strings.Contains(n.Log(), "another server has used the directory") })
+	c.AwaitSettled()
+	checkReplicasEqual(t, c, everything)
+}

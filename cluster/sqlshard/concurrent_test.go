@@ -1,0 +1,85 @@
+package sqlshard
+
+import (
+	"math/rand/v2"
+	"regexp"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+const (
+	family = `CREATE DATABASE d; USE d; CREATE TABLE top (id INT PRIMARY KEY, u INT UNIQUE);
+		CREATE TABLE middle (id INT PRIMARY KEY, up INT, FOREIGN KEY (up) REFERENCES top (id) ON DELETE CASCADE ON UPDATE CASCADE);`
+	createLeaf = "CREATE TABLE leaf (v INT, up INT, KEY (up), CONSTRAINT k FOREIGN KEY (up) REFERENCES middle (id))"
+)
+
+// A change that a foreign key forbade a moment ago must not be logged before the DDL that permits it.
+func TestParentsWaitForDDLOnTheirChildren(t *testing.T) {
+	simulate(t, 1, func(c *cluster) {
+		c.run(family + createLeaf + "; INSERT top VALUES (1, 1), (2, 2)")
+		reader, definer, writer := c.connect(c.leader(), false), c.connect(c.leader(), false), c.connect(c.leader(), false)
+		for _, statement := range []string{"ALTER TABLE d.leaf DROP FOREIGN KEY k", "ALTER TABLE d.leaf ADD FOREIGN KEY (up) REFERENCES middle (id)", "TRUNCATE d.leaf", "DROP TABLE d.leaf"} {
+			reader.run("BEGIN; SELECT * FROM d.leaf")
+			var running sync.WaitGroup
+			running.Go(func() { definer.want(statement, "") })
+			synctest.Wait()
+			writer.refuses("SET lock_wait_timeout = 1; DELETE FROM d.top WHERE id = 2", errno.LockWaitTimeout)
+			reader.run("COMMIT")
+			running.Wait()
+		}
+	})
+}
+
+// Each ? becomes a small number.
+var (
+	randomChanges = []string{
+		"INSERT IGNORE top VALUES (?, ?)", "INSERT IGNORE middle VALUES (?, ?), (?, ?)", "INSERT leaf VALUES (?, ?)", "INSERT bag (v) VALUES (?), (?)",
+		"INSERT top VALUES (?, ?) ON DUPLICATE KEY UPDATE u = ?", "REPLACE top VALUES (?, ?)", "UPDATE top SET id = ? WHERE id = ?", "UPDATE IGNORE top SET u = u + 1",
+		"UPDATE middle SET up = ? WHERE id = ?", "UPDATE leaf SET v = ? WHERE up = ? LIMIT 1", "UPDATE bag SET v = ? WHERE v = ? LIMIT 1", "INSERT bag (v) SELECT u FROM top LIMIT 2",
+		"DELETE FROM top WHERE id = ?", "DELETE IGNORE FROM middle WHERE id > ? LIMIT 2", "DELETE FROM leaf WHERE up = ?", "DELETE FROM bag WHERE v <= ? LIMIT 3",
+		"BEGIN", "BEGIN", "COMMIT", "COMMIT", "COMMIT", "ROLLBACK", "SAVEPOINT s", "ROLLBACK TO s",
+		"SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED", "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
+	}
+	randomDefinitions = []string{
+		createLeaf, createLeaf, "DROP TABLE IF EXISTS leaf, copy", "TRUNCATE leaf", "ALTER TABLE leaf DROP FOREIGN KEY k", "ALTER TABLE leaf ENGINE=InnoDB",
+		"ALTER TABLE leaf ADD CONSTRAINT k FOREIGN KEY (up) REFERENCES middle (id) ON DELETE SET NULL", "ALTER TABLE middle COMMENT '?', MODIFY up INT", "ALTER TABLE middle ENGINE=InnoDB",
+		"ALTER TABLE leaf ADD UNIQUE w (v)", "ALTER IGNORE TABLE leaf ADD UNIQUE w (v)", "ALTER TABLE leaf DROP KEY w", "CREATE TABLE copy SELECT * FROM middle", "RENAME TABLE leaf TO other, other TO leaf",
+		"ALTER TABLE bag ADD id INT AUTO_INCREMENT UNIQUE", "ALTER TABLE bag DROP id", "OPTIMIZE TABLE middle",
+	}
+)
+
+// Whatever concurrent sessions get past the leader, a follower repeats in the order of the log with the same result.
+func TestConcurrentChangesAndDDL(t *testing.T) {
+	seed, placeholder := testenv.Seed(t), regexp.MustCompile(`\?`)
+	simulate(t, 2, func(c *cluster) {
+		c.run(family + "CREATE TABLE bag (v INT)")
+		for round := range testenv.Scale(2, 100) {
+			var running sync.WaitGroup
+			leader, copies := c.leader(), c.copies()
+			for i, statements := range [][]string{randomChanges, randomChanges, randomChanges, randomChanges, randomDefinitions} {
+				k, random := c.connect(leader, false), rand.New(rand.NewPCG(seed, uint64(round<<8+i)))
+				k.run("USE d; SET innodb_lock_wait_timeout = 1, lock_wait_timeout = 2")
+				running.Go(func() {
+					defer k.close()
+					for range 8 * len(statements) / (1 + i/4*5) {
+						elapse(time.Duration(random.IntN(2+i/4*6)) * time.Millisecond)
+						k.try(placeholder.ReplaceAllStringFunc(statements[random.IntN(len(statements))], func(string) string { return strconv.Itoa(random.IntN(6)) })) // many fail
+					}
+				})
+			}
+			running.Wait()
+			if c.wantEqual(); c.copies() != copies {
+				c.t.Fatalf("round %d: the follower could not apply an entry", round)
+			}
+		}
+		if c.run("SELECT (SELECT COUNT(*) FROM d.top) + (SELECT COUNT(*) FROM d.bag)") == "0" {
+			c.t.Error("nothing was changed")
+		}
+	})
+}
