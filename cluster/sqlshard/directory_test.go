@@ -16,6 +16,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // runAlone runs statements on a directory outside the cluster.
@@ -139,7 +140,14 @@ func TestFullDiskHaltsOnlyItsReplica(t *testing.T) {
 			full.data.Before(nil)
 			c.wantEqual()
 		}
-		if c.copies() != copies {
+
+		full = c.leader()
+		full.data.SetSpace(1)
+		c.connect(full, false).refuses("UPDATE d.t SET v = v + 1", errno.ErrorOnWrite)
+		c.await("another replica leads", func() bool { return c.leader() != full })
+		c.run("UPDATE d.t SET v = v + 1")
+		full.data.SetSpace(0)
+		if c.wantEqual(); c.copies() != copies {
 			c.t.Error("a full disk costs a copy")
 		}
 	})

@@ -31,6 +31,8 @@ const (
 	defaultBinlogName = "mysql-bin"
 	// interruptInterval is how long Close lets an entry be applied. The next start repeats it.
 	interruptInterval = 500 * time.Millisecond
+	// handOverInterval keeps the leadership from circling while all disks are full.
+	handOverInterval = 30 * time.Second
 )
 
 // Options describe one replica of a shard.
@@ -64,6 +66,8 @@ type Shard struct {
 	machine
 	group  *consensus.Group
 	opened chan struct{} // closed once group is set
+
+	lastHandOver atomic.Pointer[time.Time]
 
 	// A follower that nobody reads from collects entries for a while, which makes them cheaper to apply.
 	readers atomic.Int32
@@ -231,6 +235,18 @@ func (c sqlConsensus) Resign()                             { c.group.Resign() }
 
 func (c sqlConsensus) Confirm(ctx context.Context, term uint64) error {
 	return c.group.Confirm(ctx, term)
+}
+
+func (c sqlConsensus) HandOver() {
+	now, last := time.Now(), c.lastHandOver.Load()
+	if last != nil && now.Sub(*last) < handOverInterval || !c.lastHandOver.CompareAndSwap(last, &now) {
+		return
+	}
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), handOverInterval)
+		defer cancel()
+		c.options.Log.Warn("[mysql] the leader's disk is full, so it hands over", "error", c.group.Transfer(ctx, 0))
+	}()
 }
 
 func (c sqlConsensus) IsLastUsable() bool {

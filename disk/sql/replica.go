@@ -44,6 +44,8 @@ type Consensus interface {
 	ReadIndex(ctx context.Context) error
 	// Resign ends the leadership. It must not block.
 	Resign()
+	// HandOver asks for a planned change of leader, if another replica is fit for it. It must not block.
+	HandOver()
 	// IsLastUsable reports whether no other voter could lead.
 	IsLastUsable() bool
 }
@@ -62,6 +64,7 @@ type ReplicaOptions struct {
 type Replica struct {
 	server    *Server
 	dir       *datadir.Dir
+	folder    dio.FS
 	log       *replicated.Log
 	consensus Consensus
 	warn      func(text string)
@@ -96,7 +99,7 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	if dir == nil || !ok {
 		return nil, errors.New("a replica needs InnoDB's system tablespace")
 	}
-	r, g := &Replica{server: s, dir: dir, consensus: o.Consensus, warn: o.Warn}, s.variables
+	r, g := &Replica{server: s, dir: dir, folder: o.Folder, consensus: o.Consensus, warn: o.Warn}, s.variables
 	options := replicated.Options{Folder: o.Folder, Commits: commits, Proposer: o.Consensus, Deposed: r.resign,
 		Version: Version + "-log", Settings: s.binaryLogSettings, Warn: o.Warn}
 	state, err := r.readState(options, o.Adopt)

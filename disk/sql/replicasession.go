@@ -16,8 +16,12 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// catchUpWaitMax is how long a read-only session waits for a leader, and for its replica to catch up.
-const catchUpWaitMax = 10 * time.Second
+const (
+	// catchUpWaitMax is how long a read-only session waits for a leader, and for its replica to catch up.
+	catchUpWaitMax = 10 * time.Second
+	// fullDiskBytes is the free space below which a failed write is put down to the disk: more than a file grows by.
+	fullDiskBytes = 64 << 20
+)
 
 // The errors of statements on a replica. They are compared by identity.
 var (
@@ -180,6 +184,9 @@ func (rs *replicaSession) end(err error) error {
 	s := rs.session
 	rs.settleMarks()
 	rs.busy.Store(s.client.replicator == nil && (s.txn.Active() || s.locks.lockedTables != nil))
+	if err != nil && rs.isDiskFull(err) { // the commit never reached the group, which would go on without this node
+		rs.consensus.HandOver()
+	}
 	switch {
 	case !rs.tenure.over.Load() || err == nil && !rs.leftChanges:
 		return err
@@ -189,6 +196,15 @@ func (rs *replicaSession) end(err error) error {
 		return ErrRolledBack
 	}
 	return ErrNotLeader
+}
+
+// isDiskFull reports whether a statement has failed because the data directory has no room.
+func (r *Replica) isDiskFull(err error) bool {
+	if code := toMySQLError(err).Code; code != errno.RecordFileFull && code != errno.ErrorOnWrite && code != errno.GetErrno {
+		return false
+	}
+	free, _, err := r.folder.Space()
+	return err == nil && free < fullDiskBytes
 }
 
 // recheckSchema is called when USE has not found a database, which the replica may not have applied yet.
