@@ -491,12 +491,15 @@ func (o *clusterCommand) hints(ctx context.Context, w io.Writer) error {
 		}
 		return nil
 	})
-	if o.json || err != nil && rows == 0 {
+	if o.json {
+		return err
+	}
+	s, unread := o.read(ctx)
+	shards := shardHints(shardsOf(&s))
+	if err != nil && rows == 0 && shards == nil {
 		return err
 	}
 	p := &console.Page{}
-	s, unread := o.read(ctx)
-	shards := shardHints(shardsOf(&s))
 	if rows > 0 {
 		p.Table(t)
 	}

@@ -61,6 +61,9 @@ func TestUpgradeFromOwnTables(t *testing.T) {
 	startOld := func(engine string) *Node {
 		n := c.Add()
 		n.Binary = old
+		if err := os.Mkdir(filepath.Join(n.Dir, "own"), 0o700); err != nil {
+			t.Fatal(err)
+		}
 		n.Start()
 		Await(t, "a table of the node's own", func() bool {
 			return c.Command(n.Number, testenv.Binary(t), "sql", "127.0.0.1", "-e", fmt.Sprintf(createOwn, engine, n.Number)).Run() == nil
@@ -320,11 +323,15 @@ func TestDrainReplaceAndWhatOperatorsSee(t *testing.T) {
 	sees("the metrics", `panda_mysql_shard_healthy{shard="2"} 1`, func() string { return fetch(t, first, "/metrics") })
 	sees("the metrics", "\nmysql_global_status_uptime ", func() string { return fetch(t, first, "/metrics") })
 
+	hints := func() string {
+		text, _ := first.TryOrder("hints") // it fails until gossip has noticed the death
+		return text
+	}
 	dead.Kill()
 	persist(t, first, "UPDATE own.t SET v = 5; UPDATE own.t SET v = 1")
-	sees("the hints", "MySQL shard", func() string { return first.Order("hints") })
+	sees("the hints", "MySQL shard", hints)
 	sees("the status", "node 3 is away", func() string { return first.Order("status") })
-	t.Logf("\n%s\n%s", first.Order("status"), first.Order("hints"))
+	t.Logf("\n%s\n%s", first.Order("status"), hints())
 	heir := c.Add()
 	heir.Start()
 	heir.Order("replace", "--wait", "3", first.Address(clusterPort), first.Order("token"))
