@@ -36,6 +36,7 @@ const (
 	asNumber                  // unquoted
 	asFloat                   // widened to DOUBLE, since a FLOAT prints only six digits
 	asOrdinal                 // the number of an ENUM or SET, since '' is both a possible member and the error value
+	asJSON                    // its text, since a binary string is no document
 )
 
 func (c column) encoding() encoding {
@@ -46,6 +47,8 @@ func (c column) encoding() encoding {
 		return asFloat
 	case "enum", "set":
 		return asOrdinal
+	case "json":
+		return asJSON
 	}
 	return asBytes
 }
@@ -165,6 +168,8 @@ func appendRow(dst []byte, values [][]byte, encodings []encoding) []byte {
 			dst = append(dst, "NULL"...)
 		case encodings[i] == asBytes:
 			dst = appendString(append(dst, "_binary"...), v)
+		case encodings[i] == asJSON:
+			dst = appendString(append(dst, "_utf8mb4"...), v)
 		case encodings[i] == asFloat || !isNumber(v):
 			dst = appendString(dst, v)
 		default:

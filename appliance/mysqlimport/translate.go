@@ -23,7 +23,7 @@ func oldCharsetName(name string) string { return strings.Replace(name, "utf8mb3"
 func (t *table) translate() (reasons []string) {
 	for _, c := range t.columns {
 		switch {
-		case c.sqlType == "json" || c.sqlType == "uuid" || strings.HasPrefix(c.sqlType, "inet"):
+		case c.sqlType == "uuid" || strings.HasPrefix(c.sqlType, "inet"):
 			reasons = append(reasons, "column "+c.name+" has the type "+strings.ToUpper(c.sqlType))
 		case strings.Contains(c.extra, "generated"):
 			reasons = append(reasons, "column "+c.name+" is generated")

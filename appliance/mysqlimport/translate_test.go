@@ -18,8 +18,8 @@ func TestTranslate(t *testing.T) {
 		{create: ",\n  CONSTRAINT `c` CHECK (`a` > 0)\n)", reasons: []string{"it has a constraint that would not be enforced: CHECK (`a` > 0)"}},
 		{create: ",\n  `b` blob /*M!100301 COMPRESSED*/\n)", reasons: []string{"it uses a feature of a later version: /*M!100301 COMPRESSED*/"}},
 		{
-			columns: []column{{name: "j", sqlType: "json"}, {name: "d", sqlType: "datetime(6)"}, {name: "g", sqlType: "int(11)", extra: "virtual generated"}},
-			reasons: []string{"column j has the type JSON", "column g is generated"},
+			columns: []column{{name: "j", sqlType: "json"}, {name: "u", sqlType: "uuid"}, {name: "d", sqlType: "datetime(6)"}, {name: "g", sqlType: "int(11)", extra: "virtual generated"}},
+			reasons: []string{"column u has the type UUID", "column g is generated"},
 		},
 	} {
 		table := &table{create: head + c.create, columns: c.columns}

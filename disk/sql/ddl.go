@@ -308,13 +308,13 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 			return err
 		}
 	}
+	if warning := ddl.LaterFeatureWarning(&d.Table); warning != nil && !q.Temporary {
+		s.warn("Warning", warning)
+	}
 	if query == nil && !q.Temporary && isInnoDB(&d.Table) { // it is opened when it is used
 		return s.sendOK(s.createInDirectory(d), out)
 	}
 	source, err := s.createFromDefinition(d, q.Temporary)
-	if warning := ddl.LaterFeatureWarning(&d.Table); warning != nil && err == nil && !q.Temporary {
-		s.warn("Warning", warning)
-	}
 	if err != nil || query == nil {
 		return s.sendOK(err, out)
 	}

@@ -36,6 +36,9 @@ func (s *Server) foldName(name string) string {
 	return name
 }
 
+// ReportsLaterVersion selects the definition of information_schema.COLUMNS.
+func (s infoSchemaHost) ReportsLaterVersion() bool { return s.server.variables.ReportsLaterVersion() }
+
 // FoldName implements infoschema.Server.
 func (s infoSchemaHost) FoldName(name string) string { return s.server.foldName(name) }
 

@@ -178,6 +178,7 @@ const (
 	ImportTablespace
 	ForceRebuild
 	ChangePartitions // Partition, and Name says how: add, drop, coalesce, reorganize, truncate, rebuild, analyze, check, optimize, repair, remove, or "" for PARTITION BY
+	RenameKey        // Name becomes Key.Name
 )
 
 // AlterSpec is one clause of ALTER TABLE.
@@ -203,3 +204,6 @@ func (o *TableOptions) HasAny() bool {
 	return o.Engine != "" || o.Union != nil || o.InsertMethod != "" || o.Charset != "" || o.Collation != "" || o.AutoIncrement > 0 || o.Comment != nil || o.RowFormat != "" ||
 		len(o.Text)+len(o.Number)+len(o.Given) > 0
 }
+
+// StatisticsOptions are table options of MySQL 5.6 that its dumps contain. TableOptions only lists them as Given.
+var StatisticsOptions = []string{"stats_persistent", "stats_auto_recalc", "stats_sample_pages"}

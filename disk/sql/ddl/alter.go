@@ -32,7 +32,7 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 	old := disk.Table{Name: d.Table.Name, Columns: slices.Clone(d.Table.Columns)}
 	renameColumn := func(c *ast.AlterSpec) error { return d.renameColumn(&old, c) }
 	alterColumn := func(c *ast.AlterSpec) error { return d.alterColumn(&old, c) }
-	if err := applyPasses(changes, d.dropKeys); err != nil {
+	if err := applyPasses(changes, d.dropKeys, d.renameKey); err != nil {
 		return err
 	}
 	oldKeys := slices.Clone(d.Table.Indexes)
@@ -134,6 +134,25 @@ func (d *Builder) dropKeys(c *ast.AlterSpec) error {
 		d.droppedUnknownForeignKey = d.droppedUnknownForeignKey || len(d.Details.ForeignKeys) == before
 	}
 	return nil
+}
+
+// renameKey implements RENAME INDEX of MySQL 5.7.
+func (d *Builder) renameKey(c *ast.AlterSpec) error {
+	if c.Kind != ast.RenameKey {
+		return nil
+	}
+	switch at, other := d.Table.Index(c.Name), d.Table.Index(c.Key.Name); {
+	case strings.EqualFold(c.Name, primaryKeyName) || strings.EqualFold(c.Key.Name, primaryKeyName):
+		return errno.New(errno.WrongNameForIndex, primaryKeyName)
+	case at < 0:
+		return errno.New(errno.KeyDoesNotExists, c.Name, d.Table.Name)
+	case other >= 0 && other != at:
+		return errno.New(errno.DupKeyname, c.Key.Name)
+	default:
+		d.Table.Indexes[at].Name = c.Key.Name
+		d.Table.Indexes[at].Flags &^= disk.IndexGenerated
+		return nil
+	}
 }
 
 // findOldColumn returns the current position of the column that has a name in the old table.

@@ -210,6 +210,11 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 			d.context.Warn("Warning", errno.New(errno.WarnOptionIgnored, strings.ToUpper(name)))
 		}
 	}
+	for _, name := range ast.StatisticsOptions {
+		if o.Given[name] {
+			d.context.Warn("Warning", errno.New(errno.WarnOptionIgnored, strings.ToUpper(name)))
+		}
+	}
 	if connection := o.Text["connection"]; connection != "" {
 		if len(connection) > connectionBytesMax {
 			return errno.New(errno.WrongStringLength, connection, "CONNECTION", connectionBytesMax)

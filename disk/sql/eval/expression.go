@@ -125,9 +125,6 @@ func NewSession(mode Mode, client, connection uint16) *Session {
 	}
 }
 
-// ReportsLaterVersion reports whether the server presents itself as a MySQL after 5.5.
-func (s *Session) ReportsLaterVersion() bool { return s.Version >= "5.6" }
-
 // Limits holds the system variables that affect functions.
 type Limits struct {
 	GroupConcatMaxLen     int // group_concat_max_len

@@ -25,6 +25,8 @@ type Tables struct {
 	server Server
 	tables map[string]*disk.Table // by upper-case name
 	names  []string
+
+	laterColumns *disk.Table // COLUMNS, for a server that reports a version after 5.5
 }
 
 const versionID = 50509 // the MySQL version that versioned comments are compared with
@@ -59,7 +61,11 @@ func New(server Server) (*Tables, error) {
 		if err := d.Finish(); err != nil {
 			return nil, err
 		}
-		t.tables[create.Table.Name] = &d.Table
+		if t.tables[create.Table.Name] = &d.Table; create.Table.Name == "COLUMNS" {
+			if t.laterColumns, err = laterDefinition(&d.Table, given); err != nil {
+				return nil, err
+			}
+		}
 		if create.Table.Name != "COLUMN_STATISTICS" {
 			t.names = append(t.names, create.Table.Name)
 		}
@@ -89,6 +95,18 @@ func addLaterColumns(d *ddl.Builder) error {
 	}
 	return nil
 }
+
+// laterDefinition returns COLUMNS without hidden columns, and with room in EXTRA for CURRENT_TIMESTAMP(n).
+func laterDefinition(t *disk.Table, given *ddl.Defaults) (*disk.Table, error) {
+	d := ddl.BuilderFrom(t, nil, given)
+	for i := range d.Table.Columns {
+		d.Table.Columns[i].Hidden = false
+	}
+	d.Table.Columns[t.Column("EXTRA")].Length += len("(6)") * utf8BytesMax
+	return &d.Table, d.Finish()
+}
+
+const utf8BytesMax = 3
 
 // defaultValue converts a literal default to a column's type.
 func defaultValue(e ast.Expr, c *disk.Column) ([]byte, error) {
@@ -127,6 +145,9 @@ func (t *Tables) Find(name string) *planner.Source {
 	if found == nil {
 		return nil
 	}
+	if s, ok := t.server.(interface{ ReportsLaterVersion() bool }); ok && found.Name == "COLUMNS" && s.ReportsLaterVersion() {
+		found = t.laterColumns
+	}
 	return &planner.Source{Schema: Schema, Name: found.Name, Table: found, Rows: &generatedTable{table: found, server: t.server}}
 }
 
@@ -135,5 +156,5 @@ func (t *Tables) Names() []string { return t.names }
 
 // WithServer returns the same tables, filled from another session's view of the server.
 func (t *Tables) WithServer(server Server) *Tables {
-	return &Tables{server: server, tables: t.tables, names: t.names}
+	return &Tables{server: server, tables: t.tables, names: t.names, laterColumns: t.laterColumns}
 }

@@ -2,6 +2,7 @@ package parser
 
 import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
@@ -100,7 +101,13 @@ func (p *parser) parseAlterSpec(a *ast.AlterTable) {
 		}
 		a.Specs = append(a.Specs, c)
 	case lexer.Rename:
-		p.Next()
+		if p.Next(); p.AcceptOne(lexer.Index, lexer.Key) != 0 {
+			c := ast.AlterSpec{Kind: ast.RenameKey, Name: p.ParseIdentifier()}
+			p.Expect(lexer.To)
+			c.Key.Name = p.checkName(p.ParseIdentifier(), errno.WrongNameForIndex)
+			a.Specs = append(a.Specs, c)
+			return
+		}
 		p.AcceptOne(lexer.To, '=', lexer.As)
 		a.Specs = append(a.Specs, ast.AlterSpec{Kind: ast.RenameTo, Table: p.parseTableName()})
 	case lexer.Convert:

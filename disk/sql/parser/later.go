@@ -3,6 +3,7 @@ package parser
 import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
+	"slices"
 )
 
 // This file parses syntax of MySQL 5.6 and 5.7. All of it is an error in 5.5, and its words are no keywords.
@@ -73,4 +74,15 @@ func (p *parser) parseAccessMode() ast.AccessMode {
 	}
 	p.Expect(lexer.Write)
 	return ast.ReadWrite
+}
+
+// isStatisticsOption reports whether a table option for InnoDB's persistent statistics begins here.
+func (p *parser) isStatisticsOption() bool {
+	return p.Is(lexer.Identifier) && slices.Contains(ast.StatisticsOptions, lexer.Lower(p.TokenString()))
+}
+
+func (p *parser) parseStatisticsValue() {
+	if p.AcceptEqual(); !p.Accept(lexer.Default) {
+		p.ParseNumber()
+	}
 }

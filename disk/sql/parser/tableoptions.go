@@ -17,7 +17,7 @@ var numberOptions = map[lexer.Kind]string{
 
 // isTableOption reports whether a table option begins at the current token.
 func (p *parser) isTableOption() bool {
-	return numberOptions[p.Tok.Kind] != "" || p.IsOneOf(lexer.Engine, lexer.Password, lexer.Comment, lexer.RowFormat, lexer.Union, lexer.Default, lexer.Char,
+	return p.isStatisticsOption() || numberOptions[p.Tok.Kind] != "" || p.IsOneOf(lexer.Engine, lexer.Password, lexer.Comment, lexer.RowFormat, lexer.Union, lexer.Default, lexer.Char,
 		lexer.Charset, lexer.Collate, lexer.InsertMethod, lexer.Data, lexer.Index, lexer.Tablespace, lexer.Storage, lexer.Connection)
 }
 
@@ -62,6 +62,8 @@ func (p *parser) parseTableOption(o *ast.TableOptions) {
 			o.Text = map[string]string{}
 		}
 		o.Text[option] = p.ParseString()
+	case lexer.Identifier:
+		p.parseStatisticsValue()
 	case lexer.Tablespace:
 		if o.Text == nil {
 			o.Text = map[string]string{}

@@ -397,7 +397,7 @@ func (s *scope) expandStar(star *ast.Star) error {
 	defer func() { s.privilege = use }()
 	if star.Table == "" && s.visible != nil {
 		for _, v := range s.visible {
-			if s.inStar(v.table, v.column) {
+			if !v.table.Table.Columns[v.column].Hidden {
 				s.sel.Items = append(s.sel.Items, Item{s.columnRef(v.table, v.column), v.name})
 			}
 		}
@@ -410,7 +410,7 @@ func (s *scope) expandStar(star *ast.Star) error {
 		}
 		found = true
 		for i := range t.Table.Columns {
-			if s.inStar(t, i) {
+			if !t.Table.Columns[i].Hidden {
 				s.sel.Items = append(s.sel.Items, Item{s.columnRef(t, i), t.Table.Columns[i].Name})
 			}
 		}
@@ -419,11 +419,6 @@ func (s *scope) expandStar(star *ast.Star) error {
 		return errno.New(errno.BadTableError, star.Table)
 	}
 	return nil
-}
-
-// inStar reports whether * selects a column. It omits those of information_schema that the reported version lacks.
-func (s *scope) inStar(t *Table, column int) bool {
-	return !t.Table.Columns[column].Hidden || s.Session().ReportsLaterVersion()
 }
 
 // expandStarsInAST returns the items with each * replaced by its columns.
@@ -435,7 +430,7 @@ func (s *scope) expandStarsInAST(items []ast.SelectItem) (all []ast.SelectItem) 
 			continue
 		}
 		add := func(t *Table, column int) {
-			if !s.inStar(t, column) {
+			if t.Table.Columns[column].Hidden {
 				return
 			}
 			s.planner.deny(t.CheckColumnPrivilege(column, Any|Star))

@@ -61,7 +61,7 @@ func (g *Global) IsActive(plugin string) bool {
 // isListed reports whether SHOW VARIABLES has a variable.
 func (g *Global) isListed(r *sysVar) bool {
 	if r.flags&later != 0 {
-		return g.Version() >= "5.6"
+		return g.ReportsLaterVersion()
 	}
 	return r.flags&unlisted == 0 || pluginOf(r.name) != "" && g.IsActive(pluginOf(r.name))
 }

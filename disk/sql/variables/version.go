@@ -20,3 +20,6 @@ func (versionKind) check(r *sysVar, v *values.Value) (s setting, cut bool, err e
 
 // Version returns the version that the server reports to clients.
 func (g *Global) Version() string { return g.get(versionIndex).text }
+
+// ReportsLaterVersion reports whether the server presents itself as a MySQL after 5.5.
+func (g *Global) ReportsLaterVersion() bool { return g.Version() >= "5.6" }

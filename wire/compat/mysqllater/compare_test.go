@@ -85,3 +85,46 @@ func TestRandomStatementsAgreeWithMySQL57(t *testing.T) {
 		})
 	}
 }
+
+func TestUnicode520SortsAsInMySQL57(t *testing.T) {
+	testenv.LongOnly(t)
+	judge, panda := mysqld.StartMySQL57(t, t.TempDir(), like55...), mysqld.StartPanda(t, t.TempDir())
+	for _, s := range []*mysqld.Server{judge, panda} {
+		s.Must("CREATE DATABASE d; USE d; CREATE TABLE n (n INT); INSERT INTO n VALUES (0)")
+		for bit := range 17 {
+			s.Must("INSERT INTO n SELECT n + %d FROM n", 1<<bit)
+		}
+		s.Must(`INSERT INTO n SELECT n * 7 + 131072 FROM n WHERE n MOD 50 = 0; CREATE TABLE c (n INT, c VARCHAR(3)) COLLATE utf8mb4_unicode_520_ci;
+INSERT INTO c SELECT n, CONCAT(CONVERT(UNHEX(LPAD(HEX(n), 8, 0)) USING utf32), 'b') FROM n WHERE n NOT BETWEEN 0xD800 AND 0xDFFF`)
+	}
+	const statement = "SELECT MIN(n), COUNT(*) FROM c GROUP BY c ORDER BY c"
+	expectSame(t, statement, answer(t, panda, statement), answer(t, judge, statement))
+}
+
+// TestWhereMySQL57IsNoJudge checks what keeps its meaning from 5.5, and what 5.7.20 lacks.
+func TestWhereMySQL57IsNoJudge(t *testing.T) {
+	panda := mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0")
+	panda.Must("CREATE DATABASE d; USE d; SET NAMES utf8mb4")
+	for _, c := range []struct{ setup, query, want string }{
+		{"CREATE TABLE a (j JSON, d DATETIME(1))", "SHOW WARNINGS",
+			"Warning|1105|MySQL 5.5 cannot open table 'a', which needs MySQL 5.7: column `j` is JSON; column `d` is DATETIME(1)|"},
+		{"ALTER TABLE a ADD t TIME(2)", "SHOW WARNINGS", ""},
+		{"CREATE TABLE b (s VARCHAR(255), d DATETIME(0), KEY (s)) CHARSET utf8mb4", "SHOW WARNINGS", "Warning|1071|Specified key was too long; max key length is 767 bytes|"},
+		{"ALTER TABLE b ADD UNIQUE u (s)", "SHOW WARNINGS", "Warning|1105|MySQL 5.5 cannot open table 'b', which needs MySQL 5.7: key `u` has a part of 1020 bytes|"},
+		{"INSERT INTO b VALUES ('😀', '2020-01-01 00:00:00.7')", "SELECT d, row_format FROM b, information_schema.tables WHERE table_name = 'b'", "2020-01-01 00:00:00|Dynamic|"},
+		{"ALTER TABLE b RENAME INDEX u TO v", "SELECT COUNT(*) FROM b FORCE INDEX (v) WHERE s > ''", "1|"},
+		{"DO 0", "CREATE TABLE c (s VARCHAR(255) PRIMARY KEY) CHARSET utf8mb4 ROW_FORMAT=COMPACT", "error 1071"},
+		{"SET GLOBAL innodb_large_prefix = 0", "CREATE TABLE c (s VARCHAR(255) PRIMARY KEY) CHARSET utf8mb4", "error 1071"},
+		{"CREATE TABLE c (s CHAR(1) PRIMARY KEY) COLLATE utf8mb4_0900_ai_ci STATS_PERSISTENT=0; INSERT INTO c VALUES ('🍣'), ('🍺'), ('é')", "SELECT COUNT(*), SUM(s = 'E') FROM c", "3|1|"},
+		{"DO 0", `SELECT JSON_ARRAYAGG(s), JSON_OBJECTAGG(s, 1), JSON_PRETTY('[1,{}]') FROM c WHERE s = 'e'`, "[\"é\"]|{\"é\": 1}|[\n  1,\n  {}\n]|"},
+		{"DO 0", `SELECT JSON_MERGE_PATCH('{"a":1,"b":{"c":2}}', '{"a":null,"b":{"d":{"e":null}}}'), JSON_STORAGE_SIZE('[1]')`, `{"b": {"c": 2, "d": {}}}|8|`},
+		{"CREATE FUNCTION json_type(x TEXT) RETURNS TEXT RETURN 'mine'", "SELECT JSON_TYPE('1')", "mine|"},
+		{"CREATE TABLE z (d DATE, KEY (d)); INSERT INTO z VALUES (0), (20200101), (20200102), (20200103); CREATE TABLE s (v VARCHAR(9), e ENUM('x')); INSERT INTO s VALUES ('no', 'x')",
+			"SELECT (SELECT COUNT(*) FROM s STRAIGHT_JOIN z FORCE INDEX (d) ON d = v), (SELECT COUNT(*) FROM s STRAIGHT_JOIN z FORCE INDEX (d) ON d = e)", "1|1|"},
+	} {
+		panda.Must("%s", c.setup)
+		if have := strings.TrimSuffix(answer(t, panda, c.query), "\n"); have != c.want {
+			t.Errorf("%s; %s\nhave %s\nwant %s", c.setup, c.query, have, c.want)
+		}
+	}
+}

@@ -61,7 +61,7 @@ func TestMySQL57OpensOurTables(t *testing.T) {
 	fill(t, panda)
 	ours := read(t, panda, contents)
 	panda.Stop()
-	judge := mysqld.StartMySQL57(t, dir, append(like55, "--innodb-data-file-path=ibdata1:10M:autoextend")...)
+	judge := mysqld.StartMySQL57(t, dir, append(like55, "--avoid-temporal-upgrade", "--innodb-data-file-path=ibdata1:10M:autoextend")...)
 	expectContents(t, ours, read(t, judge, contents))
 	for _, row := range judge.Query("CHECK TABLE inno, isam, users, keyless EXTENDED") {
 		if string(row[3]) != "OK" {
