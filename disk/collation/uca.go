@@ -25,8 +25,9 @@ type uca struct {
 }
 
 const (
-	utf8Unicode  = 192
-	noncharacter = 0xffff // which vitess takes for the end, as it does U+FFFD of some character sets
+	utf8Unicode          = 192
+	replacementWeight520 = 0x110f // of U+FFFD in Unicode 5.2
+	noncharacter         = 0xffff // which vitess takes for the end, as it does U+FFFD of some character sets
 )
 
 var noncharacterWeights = []uint16{0xfbc1, 0xffff} // as MySQL derives them from the number
@@ -41,6 +42,8 @@ func newUCA(id uint16, known colldata.Collation, decode decoder) Compare {
 		switch text, ok := encode(r); {
 		case r == noncharacter:
 			u.weights = append(u.weights, noncharacterWeights...)
+		case r == replacement && id == Unicode520:
+			u.weights = append(u.weights, replacementWeight520)
 		case r == replacement:
 			b = colldata.Lookup(utf8Unicode).WeightString(b[:0], utf8.AppendRune(nil, r), 0)
 			u.weights = appendWeights(u.weights, b)

@@ -33,7 +33,7 @@ func (v Value) Set(path Path, to Value, insert, replace bool) Value {
 		return v
 	}
 	last := path[len(path)-1]
-	return v.edit(path[:len(path)-1], func(parent Value) Value {
+	return v.edit(path[:len(path)-1].WithoutWrapping(), func(parent Value) Value {
 		switch {
 		case last.kind == legCell:
 			return OfArray(append(parent.Elements(), Member{Value: to}))

@@ -594,7 +594,7 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	if !ok || l == nil || l.Value.IsNull() || !c.Definition.Type.IsInteger() && c.Definition.Type != disk.TypeBit && !c.typ.IsTemporal() {
 		return
 	}
-	if l.typ.Fraction > 0 {
+	if l.typ.Fraction > 0 && c.Definition.Type != disk.TypeTime2 {
 		return
 	}
 	class := l.typ.Class()

@@ -211,7 +211,8 @@ func (b *Between) Eval(f *eval.Context) values.Value {
 		above = b.high.CompareValues(f, &x, &high, b.X.Type(), b.High.Type()) > 0
 	}
 	if low.IsNull() || high.IsNull() {
-		if (b.low.Mode == eval.AsDates) == (below || above) { // of dates 5.5 turns it round
+		inverts := b.low.Mode == eval.AsDates && b.X.Type().Fraction|b.Low.Type().Fraction|b.High.Type().Fraction == 0
+		if inverts == (below || above) { // of dates 5.5 turns it round
 			return values.Value{}
 		}
 		return values.OfBool(b.Not)

@@ -113,8 +113,10 @@ func (c *Call) EvalDocument(f *eval.Context) (doc jsondoc.Value, ok, is bool) {
 	if !is || state.compute == nil {
 		return doc, false, false
 	}
-	doc, ok = state.compute(c, f)
-	return doc, ok && f.Err == nil, true
+	if doc, ok = state.compute(c, f); !ok || f.Err != nil {
+		return jsondoc.Value{}, false, true
+	}
+	return doc, true, true
 }
 
 func runJSON(c *Call, f *eval.Context) values.Value {

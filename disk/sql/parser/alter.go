@@ -101,7 +101,8 @@ func (p *parser) parseAlterSpec(a *ast.AlterTable) {
 		}
 		a.Specs = append(a.Specs, c)
 	case lexer.Rename:
-		if p.Next(); p.AcceptOne(lexer.Index, lexer.Key) != 0 {
+		if p.Next(); p.IsOneOf(lexer.Index, lexer.Key) && lexer.IsIdentifier(p.Peek()) {
+			p.Next()
 			c := ast.AlterSpec{Kind: ast.RenameKey, Name: p.ParseIdentifier()}
 			p.Expect(lexer.To)
 			c.Key.Name = p.checkName(p.ParseIdentifier(), errno.WrongNameForIndex)

@@ -94,7 +94,7 @@ func TestUnicode520SortsAsInMySQL57(t *testing.T) {
 		for bit := range 17 {
 			s.Must("INSERT INTO n SELECT n + %d FROM n", 1<<bit)
 		}
-		s.Must(`INSERT INTO n SELECT n * 7 + 131072 FROM n WHERE n MOD 50 = 0; CREATE TABLE c (n INT, c VARCHAR(3)) COLLATE utf8mb4_unicode_520_ci;
+		s.Must(`INSERT INTO n SELECT n * 7 + 131072 FROM n WHERE n MOD 50 = 0; CREATE TABLE c (n INT, c VARCHAR(20)) COLLATE utf8mb4_unicode_520_ci;
 INSERT INTO c SELECT n, CONCAT(CONVERT(UNHEX(LPAD(HEX(n), 8, 0)) USING utf32), 'b') FROM n WHERE n NOT BETWEEN 0xD800 AND 0xDFFF`)
 	}
 	const statement = "SELECT MIN(n), COUNT(*) FROM c GROUP BY c ORDER BY c"
@@ -118,6 +118,7 @@ func TestWhereMySQL57IsNoJudge(t *testing.T) {
 		{"CREATE TABLE c (s CHAR(1) PRIMARY KEY) COLLATE utf8mb4_0900_ai_ci STATS_PERSISTENT=0; INSERT INTO c VALUES ('🍣'), ('🍺'), ('é')", "SELECT COUNT(*), SUM(s = 'E') FROM c", "3|1|"},
 		{"DO 0", `SELECT JSON_ARRAYAGG(s), JSON_OBJECTAGG(s, 1), JSON_PRETTY('[1,{}]') FROM c WHERE s = 'e'`, "[\"é\"]|{\"é\": 1}|[\n  1,\n  {}\n]|"},
 		{"DO 0", `SELECT JSON_MERGE_PATCH('{"a":1,"b":{"c":2}}', '{"a":null,"b":{"d":{"e":null}}}'), JSON_STORAGE_SIZE('[1]')`, `{"b": {"c": 2, "d": {}}}|8|`},
+		{"DO 0", "SELECT JSON_ARRAY(JSON_SEARCH('[]', 'all', 'x'), JSON_KEYS('1'))", "[null, null]|"},
 		{"CREATE FUNCTION json_type(x TEXT) RETURNS TEXT RETURN 'mine'", "SELECT JSON_TYPE('1')", "mine|"},
 		{"CREATE TABLE z (d DATE, KEY (d)); INSERT INTO z VALUES (0), (20200101), (20200102), (20200103); CREATE TABLE s (v VARCHAR(9), e ENUM('x')); INSERT INTO s VALUES ('no', 'x')",
 			"SELECT (SELECT COUNT(*) FROM s STRAIGHT_JOIN z FORCE INDEX (d) ON d = v), (SELECT COUNT(*) FROM s STRAIGHT_JOIN z FORCE INDEX (d) ON d = e)", "1|1|"},

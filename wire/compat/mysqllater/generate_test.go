@@ -17,7 +17,7 @@ func (g generator) pick(choices ...string) string { return choices[g.IntN(len(ch
 
 // grammar maps each placeholder to its templates. The first group is used where the depth is exhausted. It
 // avoids faults of MySQL 5.7.20, which prints -00:00:00, rounds a computed time to second 60, keeps a TIME in JSON
-// modulo 32 hours, and rounds a constant that it looks up in an index of DATETIME.
+// modulo 32 hours, removes a whole value at [0] if it is no array, and rounds a constant that it looks up in an index of DATETIME.
 var grammar = map[string][2][]string{
 	"datetime": {{"d1", "d3", "d6", "s2", "s6", "CAST(<stamp> AS DATETIME(<digits>))", "NOW(<digits>)"}, {
 		"CAST(<datetime> AS DATETIME(<digits>))", "(<datetime> + INTERVAL <amount>)", "DATE_SUB(<datetime>, INTERVAL <amount>)",
@@ -53,7 +53,7 @@ var grammar = map[string][2][]string{
 	"json": {{"j", "j", "CAST('<text>' AS JSON)"}, {
 		"JSON_EXTRACT(<document>, <wildcard>)", "JSON_EXTRACT(<document>, <path>, <path>)", "j-><path>", "JSON_ARRAY(<value>, <value>)",
 		"JSON_OBJECT('a', <value>, 'b c', <value>, 'a', 1)", "JSON_SET(<document>, <path>, <value>)", "JSON_INSERT(<document>, <path>, <value>, <path>, <value>)",
-		"JSON_REPLACE(<document>, <path>, <value>)", "JSON_REMOVE(<document>, <path>)", "JSON_ARRAY_APPEND(<document>, <path>, <value>)",
+		"JSON_REPLACE(<document>, <path>, <value>)", "JSON_REMOVE(<document>, <removed>)", "JSON_ARRAY_APPEND(<document>, <path>, <value>)",
 		"JSON_ARRAY_INSERT(<document>, <path>, <value>)", "JSON_MERGE(<document>, <document>)", "JSON_KEYS(<document>)", "JSON_KEYS(<document>, <path>)",
 		"JSON_SEARCH(<document>, <quantifier>, <pattern>)", "JSON_SEARCH(<document>, 'all', <pattern>, NULL, <wildcard>)", "COALESCE(<json>, <json>)", "IF(id % 2, <json>, NULL)"}},
 	"document": {{"<json>", "<json>", "'<text>'"}},
@@ -67,6 +67,7 @@ var grammar = map[string][2][]string{
 		"[<text>, <text>, <text>]", `{"a": <text>, "b": <text>}`, `{"b c": <text>, "a": <text>, "é": <text>}`, `{"b": <text>}`}},
 	"scalar":     {{"1", "0", "-40000", "4294967296", "2.5", "1e30", "true", "false", "null", `"x"`, `"xyz"`, `"1"`, `""`, `"é\\n\\"\\u20ac"`}},
 	"path":       {{"'$'", "'$<leg>'", "'$<leg>'", "'$<leg><leg>'"}},
+	"removed":    {{"'$.a'", "'$[1]'", "'$<leg>.b'", "'$<leg>[1]'"}},
 	"leg":        {{".a", ".a", ".b", `."b c"`, "[0]", "[1]", "[5]"}},
 	"wildcard":   {{"<path>", "<path>", "'$[*]'", "'$.*'", "'$**.a'", "'$<leg>[*]'", "'$**[1]'", "'$.*<leg>'"}},
 	"quantifier": {{"'one'", "'all'"}},
