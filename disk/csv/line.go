@@ -114,6 +114,8 @@ func parseLine(into [][]byte, line []byte, t *disk.Table, wanted []bool) (ok boo
 		from := values.Type{Column: disk.TypeVarString, Collation: collation.Binary}
 		if c.IsText() {
 			from.Collation = c.Collation
+		} else if c.Type == disk.TypeJSON {
+			from.Collation = collation.UTF8MB4Binary
 		}
 		v := values.OfString(text)
 		if c.Type == disk.TypeBit && len(text) == 0 {

@@ -272,6 +272,9 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	if a.typ.Boolean = false; t.Fraction > 0 || t.Column == disk.TypeJSON { // none of 5.5's conversions apply
 		a.typ.Nullable, a.typ.Name = true, ""
 		how := eval.ComparatorFor(t)
+		if t.Column == disk.TypeJSON {
+			how = eval.Comparator{Mode: eval.AsJSON}
+		}
 		a.newAccumulator = func(a *aggregate) Accumulator { return &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign} }
 		return
 	}

@@ -344,6 +344,8 @@ func (p *Router) keyHash(r *scheme, row [][]byte) uint32 {
 			hash.Null()
 		case c.Type.IsString():
 			hash.Text(c.Collation, stored)
+		case c.Type.IsFractional():
+			hash.Text(collation.Binary, stored)
 		default:
 			hash.Text(nonStringCollation, stored)
 		}

@@ -95,7 +95,8 @@ func TestUnicode520SortsAsInMySQL57(t *testing.T) {
 			s.Must("INSERT INTO n SELECT n + %d FROM n", 1<<bit)
 		}
 		s.Must(`INSERT INTO n SELECT n * 7 + 131072 FROM n WHERE n MOD 50 = 0; CREATE TABLE c (n INT, c VARCHAR(20)) COLLATE utf8mb4_unicode_520_ci;
-INSERT INTO c SELECT n, CONCAT(CONVERT(UNHEX(LPAD(HEX(n), 8, 0)) USING utf32), 'b') FROM n WHERE n NOT BETWEEN 0xD800 AND 0xDFFF`)
+INSERT INTO c SELECT n, CONCAT(CONVERT(UNHEX(LPAD(HEX(n), 8, 0)) USING utf32), 'b') FROM n WHERE n NOT BETWEEN 0xD800 AND 0xDFFF AND n <> 0xFFFD;
+INSERT INTO c VALUES (0xFFFD, _utf8mb4 x'EFBFBD62')`)
 	}
 	const statement = "SELECT MIN(n), COUNT(*) FROM c GROUP BY c ORDER BY c"
 	expectSame(t, statement, answer(t, panda, statement), answer(t, judge, statement))
@@ -119,6 +120,7 @@ func TestWhereMySQL57IsNoJudge(t *testing.T) {
 		{"DO 0", `SELECT JSON_ARRAYAGG(s), JSON_OBJECTAGG(s, 1), JSON_PRETTY('[1,{}]') FROM c WHERE s = 'e'`, "[\"é\"]|{\"é\": 1}|[\n  1,\n  {}\n]|"},
 		{"DO 0", `SELECT JSON_MERGE_PATCH('{"a":1,"b":{"c":2}}', '{"a":null,"b":{"d":{"e":null}}}'), JSON_STORAGE_SIZE('[1]')`, `{"b": {"c": 2, "d": {}}}|8|`},
 		{"DO 0", "SELECT JSON_ARRAY(JSON_SEARCH('[]', 'all', 'x'), JSON_KEYS('1'))", "[null, null]|"},
+		{`CREATE TABLE v (j JSON NOT NULL, t TIME(2) NOT NULL) ENGINE=CSV; INSERT INTO v VALUES ('"a"', '-1:2:3.5'), ('7', 0)`, "SELECT MAX(j), MIN(t) FROM v", `"a"|-01:02:03.50|`},
 		{"CREATE FUNCTION json_type(x TEXT) RETURNS TEXT RETURN 'mine'", "SELECT JSON_TYPE('1')", "mine|"},
 		{"CREATE TABLE z (d DATE, KEY (d)); INSERT INTO z VALUES (0), (20200101), (20200102), (20200103); CREATE TABLE s (v VARCHAR(9), e ENUM('x')); INSERT INTO s VALUES ('no', 'x')",
 			"SELECT (SELECT COUNT(*) FROM s STRAIGHT_JOIN z FORCE INDEX (d) ON d = v), (SELECT COUNT(*) FROM s STRAIGHT_JOIN z FORCE INDEX (d) ON d = e)", "1|1|"},
