@@ -41,7 +41,8 @@ func TestClientTest(t *testing.T) {
 	})
 	var fit []string
 	for _, name := range all {
-		if _, failed := unfit[name]; !failed {
+		writesFiles := follower != nil && name == "test_frm_bug" // into the directory of one replica
+		if _, failed := unfit[name]; !failed && !writesFiles {
 			fit = append(fit, name)
 		}
 	}
