@@ -84,6 +84,9 @@ func testLostTransaction(t *testing.T, c *testCluster, conn *client) {
 	conn.expect("BEGIN") // it has nothing to lose yet
 	c.elect(sql.HomeShard, 2)
 	conn.expect("INSERT INTO t (v) VALUES ('x'); ROLLBACK; SELECT COUNT(*) FROM t -> 0")
+	conn.expect("SET timestamp = 1000000000.25; START TRANSACTION READ ONLY")
+	c.elect(sql.HomeShard, 1)
+	conn.expect("DELETE FROM t -> error 1792\nSELECT MICROSECOND(NOW(6)) -> 250000")
 }
 
 func testPinned(t *testing.T, c *testCluster, conn *client) {

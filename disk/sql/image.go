@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/parser"
@@ -160,7 +161,8 @@ func (r *Route) appendStatementRecord(dst []byte) []byte {
 	level, hasLevel := s.txn.NextIsolation()
 	dst = varbin.AppendFlags(varbin.AppendBytes(dst, s.schema), rights != nil, hasLevel, s.generatedInsertID)
 	dst = varbin.AppendInt(varbin.AppendInt(dst, s.evalSession.FoundRows), s.evalSession.RowCount)
-	dst = varbin.AppendUints(s.variables.AppendStatementFields(dst), uint64(global), uint64(level), uint64(len(s.stmt.warnings.Conditions)))
+	dst = varbin.AppendUints(s.variables.AppendStatementFields(dst), uint64(global), uint64(level), uint64(s.txn.Access()),
+		uint64(s.variables.Microseconds), uint64(len(s.stmt.warnings.Conditions)))
 	for _, c := range s.stmt.warnings.Conditions {
 		dst = varbin.AppendBytes(varbin.AppendBytes(varbin.AppendBytes(varbin.AppendUints(dst, uint64(c.Code)), c.State), c.Text), c.Level)
 	}
@@ -231,14 +233,17 @@ func (r *Route) importStatementRecord(in *varbin.Reader) {
 	in.Flags(&hasRights, &hasLevel, &s.generatedInsertID)
 	s.evalSession.FoundRows, s.evalSession.RowCount = in.Int(), in.Int()
 	s.variables.ImportStatementFields(in)
-	global, level := accounts.Privileges(in.Uint()), disk.Isolation(in.Uint())
+	global, level, access := accounts.Privileges(in.Uint()), disk.Isolation(in.Uint()), ast.AccessMode(in.Uint())
+	s.variables.Microseconds = uint32(in.Uint())
 	if rights := s.securityContext(); rights != nil {
 		if rights.SetSchema(s.schema); hasRights { // as on one server, they are those of the login
 			rights.Global = global
 		}
 	}
-	if hasLevel && !s.txn.Active() {
-		s.txn.SetNextIsolation(level)
+	if !s.txn.Active() { // else the session has waited in a Roaming transaction
+		if s.txn.SetNextAccess(access); hasLevel {
+			s.txn.SetNextIsolation(level)
+		}
 	}
 	s.stmt.warnings = programs.DiagnosticsArea{}
 	count := in.Count()

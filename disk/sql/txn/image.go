@@ -1,6 +1,9 @@
 package txn
 
-import "github.com/pandabeardb/panda/disk"
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+)
 
 // Pristine reports whether the transaction, if there is one, has not yet read, written or set a savepoint. It could
 // then begin again on another server without any difference.
@@ -15,3 +18,6 @@ func (t *Txn) InXA() bool { return t.xa.state != xaNone }
 func (t *Txn) NextIsolation() (level disk.Isolation, set bool) {
 	return max(t.nextIsolation, 1) - 1, t.nextIsolation > 0
 }
+
+// Access returns the access mode of the current transaction, or the one that SetNextAccess has set.
+func (t *Txn) Access() ast.AccessMode { return t.access }
