@@ -46,6 +46,8 @@ type Machine struct {
 	resp3     bool   // see redis.setresp
 	source    string // where an uncaught error was raised
 	line      int
+
+	tidiedBytes int // the size of the heap after the last Tidy
 }
 
 // name is the index of a string that the Machine keeps ready.
@@ -119,8 +121,14 @@ func (m *Machine) Tidy(scripts *Scripts, libraries *Libraries) {
 	}
 	if len(m.scripts)+len(m.libraries) < before {
 		m.s.Shrink()
+	} else if bytes := m.s.MemoryBytes(); bytes != m.tidiedBytes && bytes < smallHeapBytes {
+		m.s.Collect()
 	}
+	m.tidiedBytes = m.s.MemoryBytes()
 }
+
+// smallHeapBytes is the size up to which Tidy collects a heap that was used, so that INFO does not report mostly garbage.
+const smallHeapBytes = 256 << 10
 
 // maxLoadedScripts is how many scripts a Machine keeps loaded. A client that puts values into the text makes new
 // scripts for ever.
