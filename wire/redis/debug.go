@@ -116,7 +116,7 @@ func debugObject(c *command.Call) {
 		}
 		encoding, _ := c.Space.Encoding(c.Args[2])
 		c.Simple(fmt.Sprintf("Value at:0x0 refcount:1 encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d", encoding, i.Bytes,
-			(c.NowMS/1000-i.IdleMS/1000)&(1<<24-1), i.IdleMS/1000))
+			(c.NowMS-i.IdleMS)/1000&(1<<24-1), i.IdleMS/1000))
 	})
 }
 
