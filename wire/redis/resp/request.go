@@ -232,10 +232,26 @@ func (r *Request) finish() {
 		from = end
 	}
 	if cap(r.held) > keptMax {
+		r.detachShortArgs()
+		memlimit.NoteLarge(cap(r.held)) // again: it may have taken long to arrive
 		r.held, r.own = nil, true
 	}
 	if cap(r.ends) > argsKept {
 		r.ends = nil
+	}
+}
+
+// detachShortArgs copies the short arguments out of a large buffer. A loop remembers the last keys that it used, and
+// would keep the whole buffer alive with them.
+func (r *Request) detachShortArgs() {
+	const short, few = 1024, 1024
+	if len(r.Args) > few {
+		return
+	}
+	for i, arg := range r.Args {
+		if len(arg) <= short {
+			r.Args[i] = append(make([]byte, 0, len(arg)), arg...)
+		}
 	}
 }
 
