@@ -52,39 +52,11 @@ func (e *Engine) createSortFile() (extsort.File, error) {
 
 // newSorter returns a sorter for tuples that begin with the key of an index.
 func (e *Engine) newSorter(t *disk.Table, x *index, memory int) *extsort.Sorter {
-	o := extsort.Options{Memory: max(memory, sortBytesMin), CreateFile: e.createSortFile}
-	bytewise := 0 // leading fields that have a fixed length and sort by their bytes
-	for i, f := range x.fields[:x.keyFieldCount] {
+	o := extsort.Options{Memory: max(memory, sortBytesMin), CreateFile: e.createSortFile, Abbreviate: abbreviatorFor(t, x)}
+	for _, f := range x.fields[:x.keyFieldCount] {
 		o.Order = append(o.Order, f.compare)
-		if i == bytewise && f.Fixed > 0 && (f.column < 0 || sortsByBytes(&t.Columns[f.column])) {
-			bytewise++
-		}
-	}
-	if bytewise > 0 {
-		o.Abbreviate = func(tuple [][]byte) uint64 { return leadingBytes(tuple[:bytewise]) }
 	}
 	return extsort.New(o)
-}
-
-func sortsByBytes(c *disk.Column) bool {
-	return c.Type != disk.TypeFloat && c.Type != disk.TypeDouble && c.Type != disk.TypeOldDecimal && !(c.Type.IsString() && c.IsText())
-}
-
-// leadingBytes returns the first eight bytes of some fields, up to the first NULL.
-func leadingBytes(fields [][]byte) (n uint64) {
-	shift := 56
-	for _, f := range fields {
-		if f == nil {
-			break
-		}
-		for _, b := range f {
-			if n |= uint64(b) << shift; shift == 0 {
-				return n
-			}
-			shift -= 8
-		}
-	}
-	return n
 }
 
 // A treeBuilder fills an empty B-tree bottom up from records in key order. It writes everything but the root, so the tree

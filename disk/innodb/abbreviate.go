@@ -1,0 +1,108 @@
+package innodb
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+)
+
+// abbreviatorFor returns an extsort.Options.Abbreviate for the keys of an index, or nil.
+func abbreviatorFor(t *disk.Table, x *index) func(key [][]byte) uint64 {
+	bytewise := 0 // leading fields that have a fixed length and sort by their bytes
+	for _, f := range x.fields[:x.keyFieldCount] {
+		if f.Fixed == 0 || f.column >= 0 && !sortsByBytes(&t.Columns[f.column]) {
+			break
+		}
+		bytewise++
+	}
+	if bytewise > 0 {
+		return func(key [][]byte) uint64 { return leadingBytes(key[:bytewise]) }
+	}
+	if c := &t.Columns[x.fields[0].column]; c.Type.IsString() && c.IsText() {
+		if r := newCharacterRanks(c.Collation); r != nil {
+			return func(key [][]byte) uint64 { return r.abbreviate(key[0]) }
+		}
+	}
+	return nil
+}
+
+func sortsByBytes(c *disk.Column) bool {
+	return c.Type != disk.TypeFloat && c.Type != disk.TypeDouble && c.Type != disk.TypeOldDecimal && !(c.Type.IsString() && c.IsText())
+}
+
+// leadingBytes returns the first eight bytes of some fields, up to the first NULL.
+func leadingBytes(fields [][]byte) (n uint64) {
+	shift := 56
+	for _, f := range fields {
+		if f == nil {
+			break
+		}
+		for _, b := range f {
+			if n |= uint64(b) << shift; shift == 0 {
+				return n
+			}
+			shift -= 8
+		}
+	}
+	return n
+}
+
+// characterRanks orders the characters of a collation that compares one character at a time. Printable ASCII has odd ranks.
+// Another character that equals none of those has the even rank between its neighbours, which it shares with others.
+type characterRanks struct {
+	compare   collation.Compare
+	multibyte bool     // UTF-8
+	classes   [][]byte // one printable character for each odd rank
+	ofByte    [256]byte
+}
+
+// newCharacterRanks returns nil unless a collation is among the common ones without expansions and contractions.
+func newCharacterRanks(id uint16) *characterRanks {
+	info, _ := collation.Lookup(id)
+	charset, order, _ := strings.Cut(info.Name, "_")
+	multibyte := charset == "utf8" || charset == "utf8mb4"
+	if !multibyte && charset != "latin1" && charset != "ascii" || order != "general_ci" && order != "bin" && info.Name != "latin1_swedish_ci" {
+		return nil
+	}
+	r := &characterRanks{compare: collation.Comparer(id), multibyte: multibyte}
+	for b := byte(' '); b <= '~'; b++ {
+		r.classes = append(r.classes, []byte{b})
+	}
+	slices.SortFunc(r.classes, r.compare)
+	r.classes = slices.CompactFunc(r.classes, func(a, b []byte) bool { return r.compare(a, b) == 0 })
+	for b := range r.ofByte {
+		r.ofByte[b] = r.search([]byte{byte(b)})
+	}
+	return r
+}
+
+func (r *characterRanks) search(character []byte) byte {
+	at, found := slices.BinarySearchFunc(r.classes, character, r.compare)
+	if found {
+		return byte(2*at + 1)
+	}
+	return byte(2 * at)
+}
+
+// abbreviate returns the ranks of the first eight characters of a text, padded with blanks, up to the first even one.
+func (r *characterRanks) abbreviate(text []byte) (n uint64) {
+	if text == nil {
+		return 0
+	}
+	for shift, rank := 56, byte(1); shift >= 0 && rank%2 == 1; shift -= 8 {
+		switch {
+		case len(text) == 0:
+			rank = r.ofByte[' ']
+		case text[0] < utf8.RuneSelf || !r.multibyte:
+			rank, text = r.ofByte[text[0]], text[1:]
+		default:
+			_, size := utf8.DecodeRune(text)
+			rank, text = r.search(text[:size]), text[size:]
+		}
+		n |= uint64(rank) << shift
+	}
+	return n
+}
