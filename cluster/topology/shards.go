@@ -131,7 +131,10 @@ func (m *MySQL) ShardOf(database string) int {
 	if !slices.ContainsFunc(m.Patterns, func(p string) bool { return m.Spreads(p, database) }) {
 		return HomeShard
 	}
-	return 1 + int(route.Slot([]byte(database)))*m.SpreadShards/route.Slots
+	// Names that differ in their last digit share most bits of their CRC, so the slot is scattered first.
+	const goldenRatio = 0x9e3779b1
+	scattered := uint32(route.Slot([]byte(database))) * goldenRatio
+	return 1 + int(uint64(scattered)*uint64(m.SpreadShards)>>32)
 }
 
 // Spreads reports whether a pattern takes a database out of the home shard.

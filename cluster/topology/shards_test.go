@@ -156,7 +156,7 @@ func TestPatterns(t *testing.T) {
 	}
 	// These numbers are where stored databases are.
 	folding := &MySQL{SpreadShards: 32, Patterns: []string{"F%", "1%"}, FoldNames: true}
-	if a, b, c := folding.ShardOf("foo"), folding.ShardOf("FOO"), folding.ShardOf("123456789"); a != 24 || b != 24 || c != 25 {
+	if a, b, c := folding.ShardOf("foo"), folding.ShardOf("FOO"), folding.ShardOf("123456789"); a != 29 || b != 29 || c != 5 {
 		t.Errorf("shards %d, %d and %d", a, b, c)
 	}
 }

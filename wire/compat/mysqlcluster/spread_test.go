@@ -177,24 +177,33 @@ func residentMB(t *testing.T, pid int) int {
 	return kb >> 10
 }
 
+// The cost of the shards is what they add to an idle member of a cluster.
 func TestIdleShardsAreCheap(t *testing.T) {
-	c := Start(t, Options{})
-	c.Nodes[0].Order("spread", `tenant\_%`)
-	born := map[string]bool{}
-	for i := 0; len(born) < 32; i++ {
-		if shard := c.Nodes[0].Order("locate", fmt.Sprint("tenant_", i)); !born[shard] {
-			born[shard] = true
-			persist(t, c.Nodes[i%3], fmt.Sprintf(createTenant, i))
-		}
+	c := New(t, Options{})
+	for range 3 {
+		c.Add().Start()
 	}
+	first, n := c.Nodes[0], c.Nodes[1]
+	first.Must("GRANT ALL ON *.* TO root@'%%'")
+	first.Order("init")
+	for _, other := range c.Nodes[1:] {
+		other.Order("join", "--wait", first.Address(clusterPort), first.Order("token"))
+	}
+	const period = 8 * time.Second
+	idle := func() time.Duration {
+		Rest(period / 2)
+		return mysqld.Spent(t, n.Pid(), func() { Rest(period) })
+	}
+	without := idle()
+	for _, each := range c.Nodes {
+		each.Order("enable-mysql", "--trust", "2,3")
+	}
+	first.Order("spread", `tenant\_%`)
+	eachTenant(t, c.Nodes, 200, 4, "CREATE DATABASE IF NOT EXISTS tenant_%d")
 	if s, _, _ := awaitBalance(t, c); len(s.MySQL.Shards) != 33 {
 		t.Fatalf("%d shards", len(s.MySQL.Shards))
 	}
-	const period = 10 * time.Second
-	Rest(period)
-	n := c.Nodes[1]
-	spent := mysqld.Spent(t, n.Pid(), func() { Rest(period) })
-	testenv.Within(t, fmt.Sprintf("the processor time of 33 idle shards in %v", period), spent, period/50)
+	testenv.Within(t, fmt.Sprintf("in %v, beyond the node's own %v, 33 idle shards", period, without), idle()-without, period/50)
 	if mb := residentMB(t, n.Pid()); mb >= 300 {
 		t.Errorf("the node has %d MB", mb)
 	} else {
