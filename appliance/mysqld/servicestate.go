@@ -45,7 +45,7 @@ func (s *Service) State() (sum *State) {
 func (s *State) add(other *State) {
 	s.Transactions += other.Transactions
 	e, o := &s.Engine, &other.Engine
-	e.DirtyPages, e.HistoryLength = e.DirtyPages+o.DirtyPages, e.HistoryLength+o.HistoryLength
+	e.DirtyPages, e.HistoryLength, e.UncommittedBytes = e.DirtyPages+o.DirtyPages, e.HistoryLength+o.HistoryLength, e.UncommittedBytes+o.UncommittedBytes
 	e.Locks.Waiting, e.Locks.Waits, e.Locks.Deadlocks = e.Locks.Waiting+o.Locks.Waiting, e.Locks.Waits+o.Locks.Waits, e.Locks.Deadlocks+o.Locks.Deadlocks
 	for i := range min(len(s.Status), len(other.Status)) {
 		f := &s.Status[i]
