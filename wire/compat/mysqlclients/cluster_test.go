@@ -19,7 +19,8 @@ type clusterNode struct {
 	port string
 }
 
-// TestThroughFollower repeats the tests of this package in a cluster, through a node that does not lead.
+// TestThroughFollower repeats the tests of this package in a cluster, through a node that does not lead. It leaves out
+// TestDump, whose tables have FULLTEXT keys.
 func TestThroughFollower(t *testing.T) {
 	options := filepath.Join(t.TempDir(), "my.cnf")
 	if err := os.WriteFile(options, []byte("[mysqld]\nmax_allowed_packet = 64M\n"), 0o644); err != nil {
@@ -34,7 +35,7 @@ func TestThroughFollower(t *testing.T) {
 		run  func(*testing.T)
 	}{
 		{"Go", TestGo}, {"Clients", TestClients}, {"Node", TestNode}, {"PackagedClients", TestPackagedClients}, {"WordPress", TestWordPress},
-		{"ConnectorJ", TestConnectorJ}, {"Dump", TestDump}, {"ClientTest", TestClientTest},
+		{"ConnectorJ", TestConnectorJ}, {"ClientTest", TestClientTest},
 	} {
 		t.Run(test.name, test.run)
 	}
