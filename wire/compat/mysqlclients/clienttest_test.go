@@ -22,7 +22,7 @@ var clientTestFailures = map[string]string{
 }
 
 // clientTestFailuresInCluster are those that fail only in a cluster.
-var clientTestFailuresInCluster = map[string]string{}
+var clientTestFailuresInCluster = map[string]string{"test_bug1500": "it creates a FULLTEXT key"}
 
 // TestClientTest runs MariaDB's mysql_client_test, each test by name, on MySQL 5.5.9 and on panda.
 func TestClientTest(t *testing.T) {
