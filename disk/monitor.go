@@ -9,7 +9,7 @@ type EngineStats struct {
 	LSN                              uint64 // the end of the redo log
 
 	UncommittedBytes int64 // memory of open transactions
-	HistoryLength    int   // old row versions that await purge
+	HistoryLength    int   // old row versions and undo logs that await purge
 	Locks            LockStats
 }
 

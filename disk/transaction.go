@@ -89,8 +89,8 @@ var (
 	ErrLockWaitTimeout = errors.New("a row is locked for too long by another transaction")
 	// ErrDeadlock means that the transaction was rolled back as the victim of a deadlock.
 	ErrDeadlock = errors.New("two transactions wait for each other")
-	// ErrTransactionTooLarge means that memory cannot hold the transaction's changes, or the old row versions that its
-	// read view needs. The transaction was rolled back, or must be.
+	// ErrTransactionTooLarge means that memory cannot hold the transaction's changes or locks. The
+	// transaction was rolled back, or must be.
 	ErrTransactionTooLarge = errors.New("memory has no room for what the transaction changes, or sees")
 	// ErrKilled means that the statement was killed.
 	ErrKilled = errors.New("the statement was ended")

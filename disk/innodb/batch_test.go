@@ -99,6 +99,12 @@ func TestBatchesKeepTheSnapshot(t *testing.T) {
 	keys := NewKeyReader(g.r, []bool{false, true, false}, 1)
 	batched, splits, keyReads := 0, 0, 0
 	for round := range testenv.Scale(40, 1000) {
+		logs := round/8%2 == 1 // commits leave old versions in undo records, not in memory
+		g.e.store.Latch.Lock()
+		if g.e.store.HistoryBytes = 1 << 20; logs {
+			g.e.store.HistoryBytes = 0
+		}
+		g.e.store.Latch.Unlock()
 		reader, snapshot, commits := g.begin(disk.RepeatableRead), maps.Clone(latest), round%4
 		index, low := round/4%2, random.IntN(ids/2)
 		high := low + random.IntN(ids)

@@ -5,9 +5,8 @@
 //
 // # Design
 //
-// The files are MySQL's, but transactions work differently. Pages hold only committed rows. Uncommitted
-// changes, old row versions and locks are in memory, so there is no undo log: a rollback drops versions,
-// and recovery only replays redo.
+// The files are MySQL's, but a small transaction works differently. Its changes, the old row versions and all
+// locks are in memory, so it writes no undo log: a rollback drops versions, and recovery only replays redo.
 //
 //	Transaction.Insert, Update, Delete             Transaction.Scan
 //	(transaction.go, foreign.go)                   (scan.go: mvccScan merges both sources)
@@ -27,8 +26,8 @@
 //	        |                                                           |
 //	        v                                                           |
 //	store.commitPages (store.go) --- 2. publish ---> buffer pool (disk/buffer)
-//	        | 1. append and sync                         | dirty pages, later:
-//	        v                                            v store.checkpoint
+//	        | 1. append                                  | dirty pages, later:
+//	        v                                            v the page cleaner (cleaner.go)
 //	redo log (package redo)                      doublewrite buffer in ibdata1
 //	ib_logfile0, ib_logfile1                     (tablespace.Doublewrite)
 //	        |                                            | sync, then write in place
@@ -45,16 +44,32 @@
 //
 // # Commit and checkpoints
 //
-// Committing transactions queue up. The first to get store.writing applies the whole queue in one
-// mini-transaction and writes the page differences to the redo log, the write-ahead log (WAL), with one
-// sync. It then publishes the pages and marks the versions as committed under the exclusive latch.
+// Committing transactions queue up. The first applies the whole queue in one mini-transaction under
+// store.writing, and appends the page differences to the redo log, the write-ahead log (WAL). It publishes
+// the pages and marks the versions as committed under the exclusive latch, and syncs the log without a lock.
 //
-// With a disk.CommitLog, the batch's records go to that log before the redo is written. The same
-// mini-transaction stores the log's end, and a slave's position, in the transaction system page.
+// With a disk.CommitLog, the batch's records go to that log before the redo is written, and the redo is
+// synced before the pages are published. The same mini-transaction stores the log's end, and a slave's
+// position, in the transaction system page.
 //
-// A checkpoint flushes all dirty pages. It runs when the redo log is full, when a third of the buffer
-// pool is dirty, and at shutdown. A commit whose redo would exceed redo.GroupMax goes through a
-// separate file instead (largecommit.go).
+// The page cleaner writes the oldest dirty pages in the background and moves the checkpoint behind them.
+// Long work runs in short mini-transactions, and waits for the cleaner between them (slice.go), so that
+// a commit waits for one slice at most.
+//
+// # Undo logs
+//
+// A change is logged, as in MySQL, if it writes an undo record (package undo) and only delete-marks what it
+// replaces (logged.go). Its versions then leave memory. That happens in three cases:
+//
+//   - A transaction outgrows a few megabytes, or its commit changes too many pages. It spills: it writes its
+//     changes uncommitted, under a transaction ID of its own (spill.go). Rollback and recovery apply the
+//     undo records (rollback.go).
+//   - An old read view has filled the memory for old versions. Commits then append to a shared undo log.
+//   - A commit replaces a record whose undo record some read view still needs.
+//
+// While a table has logged changes that a read view must not see, a scan checks each record's transaction
+// ID and rebuilds older versions (scanundo.go, storedversion.go). A spilled record locks its row implicitly.
+// The purge removes undo logs and delete-marked records once all read views see their commits (purge.go).
 //
 // # Builds and compression
 //
@@ -76,17 +91,19 @@
 // # Invariants
 //
 //  1. A cursor pins one page, and a second one while it looks up rows through a secondary index.
-//  2. Delete-marked records are skipped. After a clean shutdown every other record is committed.
+//  2. Delete-marked records are skipped. Once Open has returned, every other record is committed or
+//     belongs to an active transaction of this process.
 //  3. A page pointer leads to a page of the same index and the expected level, or to an error that names
 //     the file and the page. No list is followed beyond its maximum length.
-//  4. Pages in the buffer pool are immutable and hold only committed rows. A commit replaces a page, and
-//     current readers keep the old one.
+//  4. Pages in the buffer pool are immutable. A mini-transaction replaces a page, and current readers keep
+//     the old one. Either versions in memory show them the change, or a new epoch makes them read again.
 //  5. The lock order is store.writing (page changes), store.Latch (versions and locks), Engine.mu (the
-//     set of tables).
+//     set of tables). The page cleaner takes none of them.
 //
 // # Limits
 //
-// A transaction's changes must fit in memory (Options.ChangesBytes). All tables are read-only
+// With Options.Replicated, a transaction's changes must fit in memory (Options.ChangesBytes). Open returns
+// only after it has rolled back what a crash interrupted. All tables are read-only
 // while the change buffer is not empty. The first leaf below a parent page is not
 // freed when its last row is deleted.
 package innodb

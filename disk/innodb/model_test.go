@@ -257,6 +257,9 @@ func (m *model) scan(x *modelTrx, q modelRange, lock disk.LockMode) (rows []disk
 	defer c.Close()
 	row, waited := m.next(c, unread)
 	for ; row != nil; row, waited = m.next(c, unread) {
+		if row.SemiConsistent { // the committed version of a row that another transaction has locked
+			continue
+		}
 		rows = append(rows, disk.Row{Form: row.Form, Values: mvcc.Clone(row.Values), ID: bytes.Clone(row.ID)})
 		if lock != disk.LockNone {
 			m.noteLock(x, modelKey{q.table, parseModelRow(row.Values).id}, lock != disk.LockShared)
@@ -330,7 +333,7 @@ func childrenOf(rows map[modelKey]modelRow, id int) (keys []modelKey) {
 
 // change updates or deletes the rows of a range.
 func (m *model) change(x *modelTrx, q modelRange, deletes bool) {
-	rows := m.scan(x, q, disk.LockExclusive)
+	rows := m.scan(x, q, []disk.LockMode{disk.LockExclusive, disk.LockUpdate}[m.r.IntN(2)])
 	for i := range rows[:min(len(rows), 40)] {
 		old := parseModelRow(rows[i].Values)
 		if !deletes {

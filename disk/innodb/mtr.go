@@ -63,8 +63,17 @@ func (w *mtr) commit(shown func()) error {
 		}
 		shown()
 	})
-	w.committed = err == nil
+	if w.committed = err == nil; w.committed {
+		w.store.freePostponed(w.Postponed)
+	}
 	return err
+}
+
+// freePostponed frees the rest of large segments. A failure only leaves their pages allocated.
+func (s *store) freePostponed(all []tablespace.Postponed) {
+	for _, p := range all {
+		s.trySlice(func(w *mtr) (func(), error) { return nil, p.Run(w.Writer) }, 1)
+	}
 }
 
 // Drop releases all pages. Without a commit it also restores the ID limits, which never reached the disk.
@@ -100,7 +109,7 @@ func (s *store) startMtr() (*mtr, error) {
 		w = &mtr{store: s, Writer: tablespace.NewWriter(), rollPointer: encodeUint(noHistory, rollPointerBytes)}
 		w.undo = undo.Writer{Pages: w.Writer, System: s.engine.system, Rollback: s.rollbackSegment}
 	}
-	w.DiffPagesMax, w.oldTrxIDLimit, w.oldRowIDLimit = s.diffPagesMax, s.trxIDLimit, s.rowIDLimit
+	w.DiffPagesMax, w.ExtentsMax, w.oldTrxIDLimit, w.oldRowIDLimit = s.diffPagesMax, s.extentsMax, s.trxIDLimit, s.rowIDLimit
 	w.committed, w.delayedSync, w.unsynced, w.isDDL, w.freedIn, w.rollsBack = false, false, false, false, nil, 0
 	var err error
 	if w.trxID, err = w.newTrxID(); err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
-// A store writes redo at commit and flushes dirty pages later through the doublewrite buffer, from which recovery
-// repairs torn pages.
+// A store is the writing part of an Engine. It logs the pages of each mini-transaction and publishes them, and its cleaner
+// writes them later.
 type store struct {
 	engine       *Engine
 	log          *redo.Log
@@ -30,6 +30,7 @@ type store struct {
 	doublewrite  uint32 // first page of the doublewrite buffer
 	groupMax     int    // the most redo of a mini-transaction, in bytes
 	diffPagesMax int    // pages per commit that are logged as differences
+	extentsMax   int    // extents that a mini-transaction frees
 	group        redo.Group
 	spareMtr     *mtr  // the last mini-transaction, whose memory the next one uses
 	fatal        error // a durable commit could not be applied: no more writes
@@ -97,6 +98,8 @@ func openStore(e *Engine, folder dio.FS) (*store, error) {
 		return nil, errors.Join(err, s.log.Close())
 	}
 	s.groupMax, s.cleaner.checkpoint = int(min(redo.GroupMax, s.log.Usable()/2)), s.log.LSN()
+	const extentRedo = 64 // at most, for freeing one
+	s.extentsMax = s.groupMax / 4 / extentRedo
 	s.publishedLSN.Store(s.log.LSN())
 	return s, nil
 }

@@ -10,13 +10,15 @@
 //     and holds that index's locks (versions.go).
 //   - A VersionChain holds one row's versions, from the newest back to the stored one (row.go).
 //   - A ReadView is a reader's snapshot. Purge drops the versions that no view can see (readview.go).
+//   - A Snapshot is the same by transaction IDs, for changes that were written to the pages with undo
+//     records. Those leave memory, and a version that is InPages sends readers to the pages (spill.go).
 //
 // # Locks
 //
 // A record lock covers one row. A RangeLock covers consecutive rows and the gaps between them, and serves
 // as next-key and gap lock (lock.go). An uncommitted version locks its row implicitly. Table locks and
 // intention locks are in tablelock.go. The lock queue, the lock wait timeout, duplicate key checks and
-// deadlock detection are in lockwait.go.
+// deadlock detection are in lockwait.go, and lock escalation is in escalate.go.
 //
 // # Invariants
 //
@@ -28,6 +30,6 @@
 //
 // # Limits
 //
-// Store.MaxBytes bounds the memory. A transaction that exceeds it is rolled back, and the oldest read
-// views expire when the history exceeds it.
+// SpillBytes, HistoryBytes and LockBytes bound the memory of a transaction's changes, of old versions and of
+// a transaction's locks. A transaction that exceeds Store.MaxBytes nevertheless is rolled back.
 package mvcc

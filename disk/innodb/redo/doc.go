@@ -4,7 +4,7 @@
 // disk/innodb appends one Group for each mini-transaction: the byte ranges that changed in each page
 // (group.go). A Log is the circular set of files ib_logfile0, ib_logfile1 and so on, accessed through
 // disk/dio. Appending, syncing and checkpoints are in log.go, and reading for crash recovery is in
-// replay.go. fence.go invalidates the checkpoints during a commit that bypasses the log.
+// replay.go. fence.go restores the checkpoints that earlier versions invalidated during a large commit.
 //
 // # Layout
 //
@@ -14,8 +14,8 @@
 //
 // # Invariants
 //
-//  1. Once Append returns, the group is durable and is recovered as a whole. A group with a delayed sync
-//     survives a process crash at once, and is never recovered without the groups before it.
+//  1. A group is recovered as a whole, and never without the groups before it. It survives a process crash
+//     once Append returns, and a power failure once it is synced.
 //  2. The log never overwrites records after its last checkpoint; Append returns ErrLogFull first.
 //  3. A group is at most GroupMax bytes, because MySQL's recovery cannot parse longer ones.
 //

@@ -17,11 +17,12 @@
 // system tablespace, syncs it, and writes the pages in place (doublewrite.go). After a crash, RecoverLog
 // replays the redo log and repairs torn pages from the doublewrite buffer (recover.go).
 //
-// A commit that is too large for one redo group goes through a file of its own, which RecoverLarge
+// Earlier versions wrote a large commit through a file of its own, which RecoverLarge
 // completes or discards (largecommit.go). Space.CheckClean detects an unclean shutdown (clean.go).
 //
 // # Invariants
 //
 //  1. A file is extended to the size in its header before the redo log refers to the new pages.
-//  2. After RecoverLarge and RecoverLog the directory is in the state of a clean shutdown.
+//  2. After RecoverLarge and RecoverLog the directory is in the state of a clean shutdown, except for
+//     the undo logs of unfinished transactions.
 package tablespace

@@ -16,6 +16,9 @@ func (a *Allocator) FreeBelowRoot(root uint32) error {
 
 // freeSegmentPages frees a segment's extents, and its fragment pages other than keep.
 func (a *Allocator) freeSegmentPages(s page.Segment, keep uint32) {
+	if a.postpones(s, func(a *Allocator) { a.freeSegmentPages(s, keep) }) {
+		return
+	}
 	inode := a.at(page.Address{Page: s.Page, Offset: s.Offset})
 	for i := range page.InodeFragSlots {
 		slot := inode[page.InodeFragArray+4*i:]

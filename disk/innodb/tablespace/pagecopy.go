@@ -23,6 +23,11 @@ type Writer struct {
 	DiffPagesMax int
 	// Freed says that a page has been freed, so that a new page may be one whose old contents still count.
 	Freed bool
+	// ExtentsMax is how many full extents may be freed before the rest is Postponed. 0 means no limit.
+	ExtentsMax int
+	Postponed  []Postponed
+
+	extentsFreed int
 }
 
 // NewWriter returns an empty Writer.
@@ -108,7 +113,7 @@ func (w *Writer) Drop() {
 		d.Before, d.Fresh, d.Unlinked, d.Packed = nil, false, false, nil
 		pageCopies.Put(d)
 	}
-	w.Freed = false
+	w.Freed, w.Postponed, w.extentsFreed = false, nil, 0
 	if len(w.Copies) > keptCopiesMax {
 		w.Copies = map[PageID]*PageCopy{}
 	}

@@ -88,7 +88,9 @@ func (a *Allocator) DropTree(root uint32) error {
 
 // dropSegment frees a segment and its pages.
 func (a *Allocator) dropSegment(s page.Segment) {
-	a.W.Freed = true
+	if a.W.Freed = true; a.postpones(s, func(a *Allocator) { a.dropSegment(s) }) {
+		return
+	}
 	inode := a.at(page.Address{Page: s.Page, Offset: s.Offset})
 	for i := range page.InodeFragSlots {
 		if no := page.Uint32(inode[page.InodeFragArray+4*i:]); no != page.None && a.err == nil {

@@ -37,7 +37,23 @@ var crashSteps = []string{
 
 // After a power failure at any call to the disk, the tables have every acknowledged statement, at most one more, and
 // exactly what the binary log says.
-func TestPowerFailure(t *testing.T) {
+func TestPowerFailure(t *testing.T) { failPower(t, crashSteps, 12, 1) }
+
+// The same holds for transactions that are too large for memory, and so write undo logs before they reach the binary log.
+func TestPowerFailureInLargeTransactions(t *testing.T) {
+	testenv.LongOnly(t)
+	const long = "BEGIN; INSERT INTO a VALUES (1, 1, ''), (2, 2, ''), (3, 3, ''), (4, 4, ''); UPDATE a SET v = REPEAT(id, 600000)"
+	failPower(t, []string{
+		"CREATE TABLE a (id INT PRIMARY KEY, k INT, v LONGTEXT, KEY (k)) ENGINE=InnoDB",
+		long + "; UPDATE a SET v = REPEAT('x', 600000), k = k + 1; UPDATE a SET v = id; COMMIT",
+		"BEGIN; UPDATE a SET k = 7, v = REPEAT(id, 600000); SAVEPOINT s; UPDATE a SET v = REPEAT('y', 600000); DELETE FROM a; ROLLBACK TO s; UPDATE a SET v = k; COMMIT",
+		"BEGIN; UPDATE a SET v = REPEAT(id, 600000); UPDATE a SET v = REPEAT('z', 600000), id = id + 10; ROLLBACK",
+		"DELETE FROM a WHERE id = 1",
+	}, 0, 37)
+}
+
+// failPower runs steps with a power failure at so many calls in the gate, or at every longStride-th in the long tier.
+func failPower(t *testing.T, steps []string, failures, longStride int) {
 	base := diotest.New()
 	if err := start(t, base).close(); err != nil {
 		t.Fatal(err)
@@ -54,21 +70,21 @@ func TestPowerFailure(t *testing.T) {
 				return folder, 0
 			}
 			c, err := tryConnect(s.Server, "test")
-			for each(s); err == nil && done < len(crashSteps) && run(c, crashSteps[done]) == nil; each(s) {
+			for each(s); err == nil && done < len(steps) && run(c, steps[done]) == nil; each(s) {
 				done++
 			}
-			if done == len(crashSteps) {
+			if done == len(steps) {
 				c.Close()
 				s.close()
 			}
 			return folder, done
 		}
 		var states []string
-		if _, done := runUntil(0, func(s *server) { states = append(states, content(t, s.Server)) }); done < len(crashSteps) {
-			t.Fatalf("%s fails", crashSteps[done])
+		if _, done := runUntil(0, func(s *server) { states = append(states, content(t, s.Server)) }); done < len(steps) {
+			t.Fatalf("%s fails", steps[done])
 		}
 		whole, _ := runUntil(0, func(*server) {})
-		stride := testenv.Scale(whole.Calls()/12, 1)
+		stride := testenv.Scale(whole.Calls()/max(failures, 1), longStride)
 		t.Logf("%s: %d calls", format, whole.Calls())
 		for call, n := 1+f*stride/2, 0; call <= whole.Calls(); call, n = call+stride, n+1 {
 			folder, done := runUntil(call, func(*server) {})

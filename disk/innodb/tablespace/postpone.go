@@ -1,0 +1,31 @@
+package tablespace
+
+import "github.com/pandabeardb/panda/disk/innodb/page"
+
+// A Postponed is the rest of freeing a segment that is too large for one mini-transaction. Nothing refers to its pages
+// any more, so a crash before it runs only leaves them allocated.
+type Postponed struct {
+	space  *Space
+	finish func(a *Allocator)
+}
+
+// Run continues in another mini-transaction, which may postpone a part again.
+func (p Postponed) Run(w *Writer) error {
+	a := Allocator{W: w, Space: p.space}
+	p.finish(&a)
+	return a.err
+}
+
+// postpones frees the full extents of a segment, as far as Writer.ExtentsMax allows. If some remain, it postpones finish
+// and returns true.
+func (a *Allocator) postpones(s page.Segment, finish func(a *Allocator)) bool {
+	full := a.at(page.Address{Page: s.Page, Offset: s.Offset})[page.InodeFull:]
+	for w := a.W; a.err == nil && page.FirstNode(full).Page != page.None; w.extentsFreed++ {
+		if w.ExtentsMax > 0 && w.extentsFreed >= w.ExtentsMax {
+			w.Postponed = append(w.Postponed, Postponed{a.Space, finish})
+			return true
+		}
+		a.freeExtent(page.FirstNode(full).OfNode(), full)
+	}
+	return false
+}
