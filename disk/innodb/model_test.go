@@ -83,6 +83,7 @@ type model struct {
 	e         *Engine
 	tables    [2]disk.OpenTable
 	ids       int
+	hasRowIDs bool // a table has no primary key
 	committed map[modelKey]modelRow
 	active    []*modelTrx
 	serial    int
@@ -108,6 +109,8 @@ func newModel(t *testing.T, seed uint64) *model {
 			details.ForeignKeys = []disk.ForeignKey{{Columns: []string{"k"}, Schema: "d", Table: "parents", References: []string{"id"}, OnDelete: "CASCADE"}}
 		}
 		m.must(errors.Join(frm.Layout(table, nil), writeDefinition(folder, table), m.e.Create(table, details)))
+		t.Logf("%s: row format %v, clustered key %d", name, table.RowFormat, ClusteredKey(table))
+		m.hasRowIDs = m.hasRowIDs || ClusteredKey(table) < 0
 		m.tables[i], err = m.e.Open(table)
 		m.must(err)
 	}
@@ -401,6 +404,9 @@ func (m *model) step() {
 	}
 	if x.BeginStatement(); x.Options.Isolation < disk.RepeatableRead {
 		x.snapshot = nil
+	}
+	if m.hasRowIDs && n >= 33 && n < 76 && x.snapshot != nil && !maps.Equal(x.snapshot, m.committed) {
+		n = 84 // its snapshot could show two rows with one id, as MySQL's would, which the model cannot express
 	}
 	switch {
 	case n < 14:
