@@ -3,7 +3,7 @@ package cli
 import "runtime/debug"
 
 // release is what the next release will be called.
-const release = "0.9.0"
+const release = "1.0.0-rc1"
 
 // version is the release, and the commit it was built from.
 func version() string {

@@ -108,7 +108,7 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 	owns := func(slot uint16) bool { return n.router.Load().Owner(slot) == id && !n.closed.Load() }
 	openMemcache := func(loop int, peer wire.Peer) wire.Session { return mc.OpenAs(memcache.ProtocolAuto, loop, peer) }
 	n.cluster, err = New(Env{
-		Loops: 1, Router: &n.router, Self: func() route.NodeID { return id }, Dial: r.dialNode, Ready: owns, Resume: server.ResumeOne,
+		Loops: 1, Router: &n.router, Self: func() route.NodeID { return id }, Dial: r.dialNode, Ready: owns, Resume: server.ResumeOne, Nudge: server.Nudge,
 		Others: func() []route.NodeID {
 			return slices.DeleteFunc([]route.NodeID{1, 2, 3}, func(other route.NodeID) bool { return other == id })
 		},
@@ -138,7 +138,7 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 	listenRedis := func(proxy bool) string {
 		env := &RedisEnv{
 			Open:  func(loop int, peer wire.Peer) LocalRedisSession { return rs.Open(loop, peer).(LocalRedisSession) },
-			Proxy: func() bool { return proxy },
+			Proxy: func() bool { return proxy }, OneOwner: func() bool { return false },
 			Nodes: func() (string, []RedisNode) {
 				return "test", []RedisNode{{1, "one:6379", true}, {2, "two:6379", true}, {3, "", true}}
 			},

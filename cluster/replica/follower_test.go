@@ -47,7 +47,7 @@ func TestMissedIsToldAgain(t *testing.T) {
 
 // TestLongValueWaits: it alone, and changes after it, are not too much; a node that is away for long is.
 func TestLongValueWaits(t *testing.T) {
-	f := &follower{sender: &sender{}}
+	f := &follower{sender: &sender{ownership: &ownership{}}}
 	f.add(make([]byte, waitingMax+1))
 	f.add(make([]byte, frameBytes))
 	if f.failed {

@@ -117,7 +117,7 @@ func (p *pair) compare(requests [][]string) (name, text string) {
 		if want != have && strings.EqualFold(args[0], "exec") && strings.HasSuffix(want, "nil") && slices.ContainsFunc(requests[:i], trims) {
 			return "", "" // to Redis a list has changed of which LTRIM has left all
 		}
-		if want != have && slices.ContainsFunc(requests[:i+1], hasNULInName) {
+		if want != have && (slices.ContainsFunc(requests[:i+1], hasNULInName) || describesLongRank(args) && strings.Contains(want, "number of arguments")) {
 			return "", ""
 		}
 		if want != have {
@@ -163,6 +163,13 @@ func explain(args []string, queued [][]string, a, b []byte) (want, have string) 
 // hasNULInName reports a command name with a zero byte. Whether Redis finds such a command depends on the random seed
 // of its hash tables.
 func hasNULInName(args []string) bool { return strings.Contains(inner(args)[0], "\x00") }
+
+// describesLongRank reports COMMAND GETKEYS or ACL DRYRUN of a ZRANK with more arguments than Redis 7.0 takes. Panda has
+// the arity of 7.2 whatever version it reports.
+func describesLongRank(args []string) bool {
+	at := slices.IndexFunc(args, func(a string) bool { return a == "zrank" || a == "zrevrank" })
+	return (args[0] == "command" || args[0] == "acl") && at > 0 && len(args)-at > 3
+}
 
 // inner is the request that a script makes, or the request itself.
 func inner(args []string) []string {
