@@ -2,6 +2,8 @@ package applier
 
 import (
 	"bytes"
+	"hash/maphash"
+	"math"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -12,9 +14,12 @@ import (
 // scan is the cheaper way.
 const wastedReadsMin = 1000
 
+var keySeed = maphash.MakeSeed()
+
 // A search holds what one statement has learned about the rows of a table that no unique key identifies.
 type search struct {
 	wastedReads int64
+	lookups     map[uint64]int64    // by the hash of a non-unique key
 	present     binlog.Bitmap       // the columns by which the keys of wanted were made
 	wanted      map[string]*matches // by encoded before image; nil until the table is scanned
 }
@@ -35,9 +40,9 @@ func (w *rowWriter) findRow(events []rowEvent, images []byte) (*disk.Row, error)
 		row, _, err := w.lookUp(index, w.before, nil)
 		return row, err
 	}
-	if index >= 0 && w.wanted == nil && (w.wastedReads < wastedReadsMin || w.wastedReads < w.estimateRows()) {
+	if index >= 0 && (w.wastedReads < wastedReadsMin || w.wastedReads < w.estimateRows()) {
 		row, read, err := w.lookUp(index, w.before, present)
-		w.wastedReads += max(read-1, 0)
+		w.wastedReads += max(read-1, 0) + w.countLookup()
 		return row, err
 	}
 	if w.wanted == nil || !bytes.Equal(w.present, present) {
@@ -59,6 +64,23 @@ func (w *rowWriter) findRow(events []rowEvent, images []byte) (*disk.Row, error)
 	return row, nil
 }
 
+// countLookup returns how often the statement has looked up the current key before. The engine passes over the rows that
+// those lookups have deleted or moved, which costs as much as reading them.
+func (w *rowWriter) countLookup() int64 {
+	var h maphash.Hash
+	h.SetSeed(keySeed)
+	for _, part := range w.key {
+		h.Write(part)
+		h.WriteByte(0)
+	}
+	if w.lookups == nil {
+		w.lookups = map[uint64]int64{}
+	}
+	key := h.Sum64()
+	w.lookups[key]++
+	return w.lookups[key] - 1
+}
+
 func (w *rowWriter) estimateRows() int64 {
 	if e, ok := w.source.Rows.(disk.RowEstimator); ok {
 		return e.Estimate()
@@ -69,7 +91,8 @@ func (w *rowWriter) estimateRows() int64 {
 // chooseIndex returns the best index whose columns the before image has, or -1. unique means that at most one row has
 // the image's key.
 func (w *rowWriter) chooseIndex(present binlog.Bitmap) (index int, unique bool) {
-	index = -1
+	var buffer [8]int
+	candidates := buffer[:0]
 	for i := range w.table.Indexes {
 		x := &w.table.Indexes[i]
 		if !x.Ordered() || slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return !w.has(present, p.Column) }) {
@@ -81,20 +104,44 @@ func (w *rowWriter) chooseIndex(present binlog.Bitmap) (index int, unique bool) 
 			}
 			return i, true
 		}
-		if index < 0 && !slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Prefix }) {
-			index = i
+		if !slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Prefix }) {
+			candidates = append(candidates, i)
 		}
 	}
-	return index, false
+	if len(candidates) == 0 || w.wanted != nil {
+		return -1, false
+	}
+	return w.chooseSelective(candidates), false
+}
+
+// chooseSelective returns the index in which the fewest rows have the key of the before image. The master may have found
+// the row through any of them, and the first may be on a flag.
+func (w *rowWriter) chooseSelective(indexes []int) int {
+	engine, ok := w.source.Rows.(disk.RangeEstimator)
+	if !ok || len(indexes) == 1 {
+		return indexes[0]
+	}
+	best, fewest := indexes[0], int64(math.MaxInt64)
+	for _, index := range indexes {
+		w.setKey(index, w.before)
+		if rows := engine.RecordsInRange(&disk.Scan{Index: index, Low: w.key, High: w.key}); rows < fewest {
+			best, fewest = index, rows
+		}
+	}
+	return best
+}
+
+func (w *rowWriter) setKey(index int, image [][]byte) {
+	w.key = w.key[:0]
+	for _, p := range w.table.Indexes[index].Parts {
+		w.key = append(w.key, image[p.Column])
+	}
 }
 
 // lookUp returns the first row that has the key of image in an index, and that equals it in the columns of compared. It
 // also returns the number of rows that it read.
 func (w *rowWriter) lookUp(index int, image [][]byte, compared binlog.Bitmap) (_ *disk.Row, read int64, err error) {
-	w.key = w.key[:0]
-	for _, p := range w.table.Indexes[index].Parts {
-		w.key = append(w.key, image[p.Column])
-	}
+	w.setKey(index, image)
 	c, err := w.txn.Scan(w.source.Rows, &disk.Scan{Index: index, Low: w.key, High: w.key}, disk.LockExclusive)
 	if err != nil {
 		return nil, 0, err
