@@ -72,6 +72,7 @@ ALTER TABLE t ADD at TIMESTAMP DEFAULT CURRENT_TIMESTAMP, ADD d DATETIME DEFAULT
 SET time_zone = '+05:00'; ALTER TABLE t MODIFY d TIMESTAMP NULL; SET time_zone = SYSTEM
 !ALTER TABLE bag ADD UNIQUE (b)
 BEGIN; INSERT INTO selected (v) VALUES (1), (2); ROLLBACK; ALTER TABLE selected DROP id, ADD n INT AUTO_INCREMENT PRIMARY KEY
+CREATE TABLE numbered SELECT CONCAT('same prefix ', id) s FROM t; SET insert_id = 500, max_sort_length = 4; ALTER TABLE numbered ADD n INT AUTO_INCREMENT UNIQUE; SET max_sort_length = DEFAULT
 CREATE TABLE a (x INT); CREATE TABLE b LIKE a; INSERT INTO a VALUES (1); RENAME TABLE a TO c, b TO a, c TO b
 !RENAME TABLE a TO c, missing TO e
 TRUNCATE audit; ALTER TABLE a RENAME TO c, ADD y INT; DROP TABLE IF EXISTS missing, c; DROP TABLE IF EXISTS missing
@@ -86,6 +87,7 @@ CREATE TABLE loaded (id INT AUTO_INCREMENT PRIMARY KEY, a INT, at TIMESTAMP, u C
 !LOAD DATA INFILE 'FILE' INTO TABLE loaded (id)
 LOAD DATA INFILE 'FILE' REPLACE INTO TABLE loaded (id) SET a = RAND() * 9; CREATE TABLE loaded2 LIKE loaded; INSERT INTO loaded2 SELECT * FROM loaded
 ALTER TABLE loaded2 ADD UNIQUE (id, a), DROP KEY a; CREATE TABLE archived ENGINE=ARCHIVE SELECT a FROM loaded
+CREATE TABLE flagged (flag INT, a INT, KEY (flag), KEY (a)) SELECT 0 flag, id % 2 a FROM loaded LIMIT 300; UPDATE flagged SET flag = 1 LIMIT 200; DELETE FROM flagged LIMIT 290
 # system tables
 CREATE USER u IDENTIFIED BY 'p', w; GRANT SELECT (id), INSERT ON d.t TO u; GRANT ALL ON d.* TO x@h IDENTIFIED BY 'q'; REVOKE INSERT ON d.t FROM u
 !CREATE USER y, u
@@ -94,6 +96,8 @@ CREATE DEFINER = u PROCEDURE others() DO 1; DROP FUNCTION f
 UPDATE mysql.user SET Select_priv = 'Y' WHERE User = 'u'; FLUSH PRIVILEGES; DELETE FROM mysql.db WHERE 0
 !INSERT INTO mysql.time_zone_name VALUES ('a', 1), ('b', 2), ('a', 3)
 CREATE TABLE mysql.own (a INT) ENGINE=MyISAM SELECT 1 a; ALTER TABLE mysql.own ADD b INT; TRUNCATE mysql.own; CREATE TABLE users LIKE mysql.user
+CREATE TABLE mysql.archived (a INT) ENGINE=ARCHIVE; INSERT INTO mysql.archived VALUES (1); CREATE TABLE mysql.csv (a INT NOT NULL) ENGINE=CSV; RENAME TABLE mysql.csv TO moved_csv
+!INSERT INTO moved_csv VALUES (1)
 CREATE EVENT e ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL FLOOR(1 + RAND() * 1000) HOUR DO DO 1; ALTER EVENT e RENAME TO e2
 INSTALL PLUGIN rpl_semi_sync_slave SONAME 'semisync_slave.so'
 FLUSH LOGS; INSERT INTO bag (a) VALUES (6); FLUSH LOGS; PURGE BINARY LOGS TO 'mysql-bin.000002'
@@ -127,8 +131,8 @@ func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 		for _, query := range []string{"SHOW DATABASES", "SHOW TABLES FROM d", "SHOW GRANTS FOR u", "SELECT * FROM mysql.event", "SHOW EVENTS FROM d", "SHOW PROCEDURE STATUS", "SHOW FUNCTION STATUS"} {
 			c.wantEverywhere(query, k.run(query))
 		}
-		c.wantEverywhere("SELECT table_name, engine FROM information_schema.tables WHERE table_name IN ('heap3', 'own', 'users', 'was_myisam') ORDER BY 1",
-			"heap3 MEMORY\nown MyISAM\nusers InnoDB\nwas_myisam InnoDB")
+		c.wantEverywhere("SELECT table_name, engine FROM information_schema.tables WHERE table_name IN ('archived', 'heap3', 'own', 'users', 'was_myisam') ORDER BY 1",
+			"archived InnoDB\narchived InnoDB\nheap3 MEMORY\nown MyISAM\nusers InnoDB\nwas_myisam InnoDB")
 		c.wantEverywhere("SELECT id FROM d.t WHERE id >= 20", "20\n23\n24")
 
 		k.run("RESET MASTER; INSERT INTO bag (a) VALUES (7)")

@@ -32,10 +32,19 @@ func isReplicatedTable(source *planner.Source) bool {
 	return (sameName(engine, "InnoDB") || sameName(engine, "MyISAM")) && !recorder.IsLogTable(source.Schema, source.Name)
 }
 
+// checkReplicatedRows refuses to store rows that only the leader would have. The mysql database may have CSV tables for
+// the query logs, and RENAME can take those anywhere.
+func checkReplicatedRows(source *planner.Source) error {
+	if engine := partitions.Engine(source.Table); sameName(engine, "CSV") && !recorder.IsLogTable(source.Schema, source.Name) {
+		return errno.New(errno.NotSupportedYet, "changing the rows of a CSV table in a cluster")
+	}
+	return nil
+}
+
 // replicaEngine returns the engine that a permanent table gets in a cluster if a statement asks for one.
 func (s *Session) replicaEngine(engine, schema, table string) (string, error) {
 	switch known := ddl.CanonicalEngineName(engine); {
-	case known == "" || known == "InnoDB" || known == "MEMORY" || schema == mysqlSchema && known != "MRG_MYISAM":
+	case known == "" || known == "InnoDB" || known == "MEMORY" || schema == mysqlSchema && (known == "MyISAM" || known == "CSV"):
 		return engine, nil
 	case known == "MRG_MYISAM":
 		return "", errno.New(errno.NotSupportedYet, "MERGE tables in a cluster")
@@ -181,12 +190,16 @@ func (s *Server) parentsOf(schema, name string) (parents []*ast.TableName) {
 	return parents
 }
 
-// pinAlter gives ALTER TABLE the leader's time and AUTO_INCREMENT counter. details may be nil.
+// pinAlter gives ALTER TABLE the leader's time, and all that decides how it numbers rows. details may be nil.
 func (s *Session) pinAlter(details *disk.Details) {
 	switch f := s.client.replicator; {
-	case s.replica != nil && details != nil:
-		s.replica.note.Counter = details.AutoIncrement
+	case s.replica != nil:
+		note := &s.replica.note
+		if note.InsertID, note.SortLength = s.variables.InsertID, s.variables.SortLength; details != nil {
+			note.Counter = details.AutoIncrement
+		}
 	case f != nil && f.note != nil:
+		s.variables.InsertID, s.variables.SortLength = f.note.InsertID, cmp.Or(f.note.SortLength, s.variables.SortLength)
 		if s.evalSession.Now = time.Unix(0, f.note.Now).In(s.evalSession.Zone); details != nil {
 			details.AutoIncrement = f.note.Counter
 		}

@@ -50,8 +50,11 @@ func (rs *replicaSession) setMark(id *uint64, in *binlog.Intent) error {
 // beforeWrite is called when a statement opens a table to change its rows.
 func (rs *replicaSession) beforeWrite(source *planner.Source) error {
 	s := rs.session
-	if source.Table.Transactional() || !isReplicatedTable(source) || s.isTemporary(source.Schema, source.Name) || strings.HasPrefix(source.Name, alterCopyPrefix) {
+	if source.Table.Transactional() || s.isTemporary(source.Schema, source.Name) || strings.HasPrefix(source.Name, alterCopyPrefix) {
 		return nil
+	}
+	if !isReplicatedTable(source) {
+		return checkReplicatedRows(source)
 	}
 	if rs.tenure == nil {
 		return s.checkWritable()

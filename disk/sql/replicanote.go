@@ -18,6 +18,9 @@ type replicaNote struct {
 	Now     int64                `json:",omitempty"` // in nanoseconds
 	Zone    []zoneSpan           `json:",omitempty"` // the leader's system time zone
 	Counter uint64               `json:",omitempty"` // AUTO_INCREMENT of the table before ALTER TABLE
+	// Session variables that decide how ALTER TABLE numbers rows.
+	InsertID   uint64 `json:",omitempty"`
+	SortLength int    `json:",omitempty"`
 
 	// Of a change of accounts, routines, events or plugins. Followers run these statements, and not the logged one.
 	Catalog bool     `json:",omitempty"`
