@@ -22,7 +22,7 @@ import (
 
 const backupLong = `Copy a running node into the directory TARGET, which must be new or empty: its keys, and
 MySQL's tables, accounts and binlog position, all of one moment. Clients go on writing.
-In a cluster the backup has the keys of all nodes, and the tables of this one.
+In a cluster the backup has the keys of all nodes, and all MySQL shards or this node's own tables.
 
 Run it on the node's host, as root or as the node's user. It works for panda serve, and for
 panda as memcached, redis-server or mysqld. Configuration files are not copied.

@@ -237,6 +237,9 @@ func printComparisons(w io.Writer, report member.NodeReport) (failed error) {
 		if len(c.Silent) > 0 {
 			fmt.Fprintf(w, "; no answer from nodes %s", joinNodes(c.Silent))
 		}
+		if c.Skipped > 0 {
+			failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: its leader was outvoted, and %d tables were not compared; repeat the command", c.Shard, c.Skipped))
+		}
 		fmt.Fprintln(w)
 	}
 	return failed

@@ -10,7 +10,8 @@ import (
 type Comparison struct {
 	Shard     int            `json:"shard"`
 	Tables    int            `json:"tables"`
-	Different []route.NodeID `json:"different"` // one entry for each table that differs on a node
+	Skipped   int            `json:"skipped,omitempty"` // tables, after the leader was outvoted
+	Different []route.NodeID `json:"different"`         // one entry for each table that differs on a node
 	Silent    []route.NodeID `json:"silent"`
 	Error     string         `json:"error,omitempty"`
 }
@@ -26,7 +27,7 @@ func (n *Node) Compare(ctx context.Context) (list []Comparison) {
 			continue
 		}
 		result, err := r.Compare(ctx)
-		c := Comparison{Shard: r.number, Tables: result.Tables, Silent: result.Silent}
+		c := Comparison{Shard: r.number, Tables: result.Tables, Skipped: result.Skipped, Silent: result.Silent}
 		for _, d := range result.Differing {
 			c.Different = append(c.Different, d.Node)
 			n.config.Log.Warn("[mysql] a table differs between replicas", "shard", r.number, "node", d.Node, "table", d.Table)

@@ -102,6 +102,9 @@ func testCatalog(t *testing.T, c *testCluster) {
 			SHOW DATABASES LIKE 'tenant\_2%' -> tenant_2a
 			SELECT default_character_set_name FROM information_schema.schemata WHERE schema_name = 'tenant_2a' -> utf8
 			SELECT table_name FROM information_schema.tables WHERE table_schema = 'tenant_2a' -> t
+			SELECT @@warning_count -> 0
+			SELECT COUNT(*) > 0 FROM information_schema.tables -> 1
+			SELECT @@warning_count -> 1
 			SELECT COUNT(*) FROM information_schema.tables WHERE table_schema IN ('shop', 'tenant_2a') -> error 1235
 			SELECT name FROM mysql.proc WHERE db = 'tenant_2a' -> f
 			SHOW TABLES FROM shop -> t

@@ -30,6 +30,7 @@ const (
 // A Comparison is the result of Shard.Compare.
 type Comparison struct {
 	Tables    int
+	Skipped   int // tables that were not compared, because the leader itself was outvoted
 	Differing []Difference
 	Silent    []route.NodeID // replicas that were not compared, or not to the end
 }
@@ -88,6 +89,7 @@ func (s *Shard) Compare(ctx context.Context) (c Comparison, err error) {
 		for _, d := range findDifferences(t.String(), sums, own, replicas) {
 			if c.Differing = append(c.Differing, d); d.Outvoted && d.Node == self {
 				s.outvote(in, d.Table)
+				c.Skipped = len(tables) - c.Tables
 				return c, nil
 			}
 			if d.Outvoted {

@@ -92,6 +92,9 @@ func TestWrongReplicaIsCopiedAnew(t *testing.T) {
 			if want := []Difference{{wrong.id, "d.t", true}}; err != nil || !reflect.DeepEqual(got.Differing, want) {
 				c.t.Errorf("got %+v, %v; want %v", got, err, want)
 			}
+			if (got.Skipped > 0) != (wrong != n) {
+				c.t.Errorf("%d tables were skipped", got.Skipped)
+			}
 			c.wantCopies(wrong, 1)
 		}
 		c.wantEverywhere("SELECT v FROM d.t", "5\n5")

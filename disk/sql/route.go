@@ -2,6 +2,7 @@ package sql
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
@@ -203,6 +204,9 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 	}
 	if r.transactionUnit.database == "" && len(names.databases) > 0 && runs {
 		r.transactionUnit = u
+	}
+	if names.partial && runs {
+		s.warn("Warning", errno.New(errno.NotSupportedYet, "listing the objects of all shards; this result has those of shard "+strconv.Itoa(r.shard)))
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ type statementNames struct {
 	needsHome  bool       // it changes what all shards share, or concerns the slave threads
 	writes     bool       // it may change or lock rows
 	affinity   affinity   // counts if it names nothing
+	partial    bool       // it asks a catalog about all databases, and gets those of one shard
 }
 
 // An affinity says whether a statement must run in the shard of the current database.
@@ -286,7 +287,15 @@ func (c *nameCollector) finish(statement ast.Statement) {
 		c.conditions, c.affinity = nil, anyShard // these tables cover all shards
 	case !c.readsCatalog, c.readsFiles:
 		c.conditions = nil
+	case len(c.conditions) == 0:
+		c.partial = only != nil && listsDatabases(only)
 	}
+}
+
+// listsDatabases reports whether a table of information_schema describes the objects of databases.
+func listsDatabases(t *ast.TableName) bool {
+	return slices.Contains([]string{"tables", "columns", "statistics", "views", "triggers", "routines", "parameters", "events", "partitions",
+		"key_column_usage", "table_constraints", "referential_constraints"}, strings.ToLower(t.Name))
 }
 
 func holdsPrograms(t *ast.TableName) bool {
