@@ -91,7 +91,7 @@ func (n *Node) listenBackups() {
 		s.Tables = n.mysql
 	}
 	if m := n.member; m != nil {
-		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, Dial: m.DialBackup,
+		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, Dial: m.DialBackup, OneOwner: n.replica.OneOwner,
 			HasTables: func() bool { return m.State().MySQL != nil }, ServesTables: n.shards.Serves, Holders: n.shards.Holders}
 	}
 	n.backups.listen(s)

@@ -230,14 +230,14 @@ func checkDamageIsRefused(t *testing.T, dir string) {
 }
 
 // startCluster returns when the slots are distributed.
-func startCluster(t *testing.T, size int) (nodes []*node) {
+func startCluster(t *testing.T, size int, initFlags ...string) (nodes []*node) {
 	first := ""
 	for i := range size {
 		address := ports.Address(t)
 		n := startNode(t, "--memory", "256MB", "--cluster-listen", address, "--cluster-dir", t.TempDir(), "--set", fmt.Sprint("cluster.host=h", i))
 		if nodes = append(nodes, n); i == 0 {
 			first = address
-			panda(t, 0, "cluster", "init", "--at", n.admin)
+			panda(t, 0, append([]string{"cluster", "init", "--at", n.admin}, initFlags...)...)
 			continue
 		}
 		token := strings.Fields(panda(t, 0, "cluster", "token", "--at", nodes[0].admin))[0]
@@ -266,4 +266,16 @@ func TestClusterIsRestoredAtAnotherSize(t *testing.T) {
 
 	panda(t, 0, "restore", dir, "--data", dir+"-one")
 	checkKeys(t, startNode(t, "--data", dir+"-one", "--memory", "256MB"))
+}
+
+func TestOneOwnerRestoresAllDatabases(t *testing.T) {
+	dir, n := filepath.Join(t.TempDir(), "backup"), startCluster(t, 1, "--one-owner")[0]
+	r := n.dialRedis()
+	r.Pipeline([]string{"SELECT", "3"}, []string{"RPUSH", "queue", "job"})
+	panda(t, 0, "backup", dir, "--pid", n.id)
+	r.Call("FLUSHALL")
+	panda(t, 0, "restore", dir, "--live", "--pid", n.id)
+	if got := string(r.Call("LPOP", "queue")); got != "$3\r\njob\r\n" {
+		t.Errorf("got %q", got)
+	}
 }

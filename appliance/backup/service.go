@@ -77,6 +77,8 @@ type Cluster struct {
 	Ready func(slot uint16) bool
 	Dial  func(context.Context, route.NodeID) (net.Conn, error)
 
+	OneOwner func() bool // one node owns all slots, and serves all of Redis's databases
+
 	HasTables    func() bool                                                           // MySQL is enabled in the cluster
 	ServesTables func() bool                                                           // this node serves the cluster's tables
 	Holders      func(context.Context) (*topology.Layout, map[int]route.NodeID, error) // as sqlcluster.Node.Holders
@@ -276,15 +278,15 @@ func (s *Service) describe(ctx context.Context, local bool) *description {
 	if k == nil {
 		return d
 	}
-	d.Logins = k.Logins()
+	d.Logins, d.Databases = k.Logins(), k.Databases
 	d.Owners = make([]route.NodeID, slab.Slots)
 	if t := s.table(); t != nil {
 		for slot := range d.Owners {
 			d.Owners[slot] = t.Owner(uint16(slot))
 		}
-		d.Databases = min(k.Databases, 1)
-	} else {
-		d.Databases = k.Databases
+		if !s.Cluster.OneOwner() {
+			d.Databases = min(k.Databases, 1)
+		}
 	}
 	stats := k.Store.Stats()
 	d.Items, d.Bytes, d.LimitBytes, d.Empty = stats.Items, max(stats.Bytes, stats.UsedBytes-stats.IndexBytes), stats.LimitBytes, k.isEmpty()
