@@ -28,6 +28,11 @@ func (it Item) isTimed() bool {
 	return v != nil && v[1]&ObjectTimed != 0
 }
 
+// IsDue reports whether the item is a timed object with an expired field.
+func (it Item) IsDue(nowMS int64) bool {
+	return it.isTimed() && int64(binary.LittleEndian.Uint64(it.Value()[ObjectDue:])) <= nowMS
+}
+
 // SetTimed changes ObjectTimed in a wide object that is in the index.
 func (l *Locked) SetTimed(it Item, timed bool) {
 	l.sh.countKey(it, -1)
@@ -40,7 +45,7 @@ func (l *Locked) SetTimed(it Item, timed bool) {
 
 // noteIfDue adds a live object to the list of DueKeys if a field of it has expired.
 func (w *sweep) noteIfDue(it Item) {
-	if len(w.due) < dueMax && it.isTimed() && int64(binary.LittleEndian.Uint64(it.Value()[ObjectDue:])) <= w.nowMS {
+	if len(w.due) < dueMax && it.IsDue(w.nowMS) {
 		w.due = append(w.due, DueKey{it.DB(), uint16(it.stamp() & (Slots - 1)), append([]byte(nil), it.Key()...)})
 		w.dead++
 	}

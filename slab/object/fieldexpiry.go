@@ -77,6 +77,20 @@ func (h *Hash) RemoveExpired(most int) (removed int) {
 	return removed
 }
 
+// isExpiredHash reports whether an item is a hash whose fields have all expired. Commands treat it as a missing key.
+func (s *Space) isExpiredHash(it slab.Item) bool { return it.IsObject() && s.hasOnlyExpiredFields(it) }
+
+func (s *Space) hasOnlyExpiredFields(it slab.Item) bool {
+	if s.restores || !it.IsDue(s.nowMS) {
+		return false
+	}
+	if s.probe == nil {
+		s.probe = &container{s: s}
+	}
+	s.probe.open(TypeHash, it)
+	return (*Hash)(s.probe).Len() == 0
+}
+
 func (c *container) keyOfField(field []byte) []byte {
 	c.s.groupKey = append(append(c.s.groupKey[:0], keyByField), field...)
 	return c.s.groupKey

@@ -85,15 +85,17 @@ func (s *Space) Remove(name []byte) bool {
 	if c := s.opened(k); c != nil {
 		c.forget()
 	}
-	l, it := s.look(k)
+	l := s.h.Under(k)
 	defer l.Settle()
-	if it.IsNil() {
+	it, found := l.Find(s.nowMS)
+	if found != slab.Hit {
 		l.Gone()
 		return false
 	}
+	existed := !s.isExpiredHash(it)
 	s.note(k, typeOf(it), Removed)
 	l.Remove(it)
-	return true
+	return existed
 }
 
 // EndMaxMS is the latest end that a key can have, in 8,900 years.

@@ -23,7 +23,7 @@ func (s *Space) openAs(name []byte, kind Type, writes bool) (*container, error) 
 	it, found := c.l.Find(s.nowMS)
 	if found == slab.Hit {
 		if typeOf(it) != kind {
-			return nil, ErrWrongType
+			return s.openOverOtherType(name, it, kind, writes)
 		}
 		if !s.noTouch {
 			c.l.Accessed(it, s.nowMS)
@@ -42,6 +42,18 @@ func (s *Space) openAs(name []byte, kind Type, writes bool) (*container, error) 
 		c.tells, c.steps = true, append(c.steps[:0], make([]byte, changeHead)...)
 	}
 	return c, nil
+}
+
+// openOverOtherType is openAs for a key whose item has another type.
+func (s *Space) openOverOtherType(name []byte, it slab.Item, kind Type, writes bool) (*container, error) {
+	switch {
+	case !s.isExpiredHash(it):
+		return nil, ErrWrongType
+	case !writes:
+		return nil, nil
+	}
+	s.Remove(name)
+	return s.openAs(name, kind, writes)
 }
 
 // opened is the container that is open for writing by a key.

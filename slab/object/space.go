@@ -84,6 +84,7 @@ type Space struct {
 
 	open    []*container // those in use first
 	used    int
+	probe   *container // of isExpiredHash
 	changes []Change
 	pending []pendingString // of SetStrings
 
@@ -316,7 +317,7 @@ func (s *Space) look(k *slab.Key) (l slab.Locked, it slab.Item) {
 	l = s.h.Under(k)
 	it, found := l.Find(s.nowMS)
 	switch {
-	case found != slab.Hit:
+	case found != slab.Hit || s.isExpiredHash(it):
 		return l, slab.Item{}
 	case it.Padded() && !it.OnTier():
 		it = s.trim(&l, k, it)

@@ -14,7 +14,7 @@ func (s *Space) Walk(cursor uint64, buckets int, f func(name []byte, t Type)) (n
 		s.End()
 	}
 	return s.h.Scan(cursor, s.nowMS, buckets, locked, func(it slab.Item) {
-		if it.DB() == s.db {
+		if it.DB() == s.db && !s.isExpiredHash(it) {
 			f(it.Key(), typeOf(it))
 		}
 	})

@@ -264,3 +264,42 @@ func TestOldPeersGetNothingNew(t *testing.T) {
 		t.Error(have)
 	}
 }
+
+// TestHashOfExpiredFieldsIsMissing compares each command on such a hash, before the sweep, with the same on no key.
+func TestHashOfExpiredFieldsIsMissing(t *testing.T) {
+	source, follower, empty := newRigWith(t, 16<<20, true).as72(), newRigWith(t, 16<<20, true).as72(), newRig(t).as72()
+	stream, queue := source.server.env.Effects, effects.NewQueue(64<<20, nil)
+	stream.Follow(queue)
+	c, judge := source.dial(), empty.dial()
+	for _, fields := range []int{1, 300} {
+		create := []string{"hsetex", "h", "px", "5", "fields", strconv.Itoa(fields)}
+		for i := range fields {
+			create = append(create, "field"+strconv.Itoa(i), "a value")
+		}
+		for _, request := range []string{"exists h", "type h", "pttl h", "keys h", "get h", "del h", "touch h", "object encoding h", "expire h 10",
+			"persist h", "rename h g", "copy h g", "move h 1", "set h 1 nx", "set h 1 keepttl", "msetnx h 1", "incr h", "append h x", "setrange h 2 x",
+			"rpush h x", "llen h", "sadd h x", "zadd h 1 x", "xadd h 1 a b", "hset h a b", "hincrbyfloat h a 1.5", "renamenx list h", "copy list h",
+			"lmove list h left left", "sunionstore h none"} {
+			for _, client := range []*rigClient{c, judge} {
+				client.call("del", "h", "list")
+				client.call("rpush", "list", "x")
+			}
+			c.call(create...)
+			c.call("expire", "h", "1000")
+			source.nowMS += 10
+			for _, args := range [][]string{strings.Fields(request), {"type", "h"}, {"pttl", "h"}, {"dump", "h"}} {
+				if have, want := c.call(args...), judge.call(args...); have != want {
+					t.Errorf("%d fields, %s: %q answers %q, want %q", fields, request, args, have, want)
+				}
+			}
+			stream.Flush()
+			for _, records, _ := queue.Next(); records != nil; _, records, _ = queue.Next() {
+				play(t, follower, records)
+			}
+			follower.nowMS = source.nowMS
+			if have, want := follower.dial().call("dump", "h"), judge.call("dump", "h"); have != want {
+				t.Errorf("%d fields, %s: a replica has %q, want %q", fields, request, have, want)
+			}
+		}
+	}
+}

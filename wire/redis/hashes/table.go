@@ -53,7 +53,10 @@ func edit(c *command.Call) (h *object.Hash, ok bool) {
 	h, err := c.Space.EditHash(c.Args[1])
 	if err == nil && h.HasExpired() {
 		RemoveExpired(c, c.Args[1], expiredPerWrite+len(c.Args))
-		if h.Len() == 0 && !h.HasExpired() {
+		if h.Len() == 0 {
+			if h.HasExpired() {
+				c.Notify(command.ClassGeneric, "del", c.Args[1])
+			}
 			c.Space.Remove(c.Args[1]) // new fields start a new key, without the old one's expiry
 		}
 		h, err = c.Space.EditHash(c.Args[1])
