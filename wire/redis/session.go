@@ -146,23 +146,24 @@ func (s *session) answer(args [][]byte) {
 	if s.follows {
 		s.haltIfLost(w.call.Buf[before:])
 	}
-	defer s.sendDeferred()
 	if w.call.Overflow {
 		s.dropHugeReply(before)
-		return
+	} else if s.replies != repliesOn && s.postponed == nil {
+		s.skipReply(before)
 	}
-	if s.postponed != nil {
-		return
-	}
+	s.sendDeferred()
+}
+
+// skipReply drops the reply that begins at before, as CLIENT REPLY has asked.
+func (s *session) skipReply(before int) {
 	switch s.replies {
-	case repliesOn:
-		return
 	case repliesSkip:
 		s.replies = repliesSkipping
 	case repliesSkipping:
 		s.replies = repliesOn
 	}
-	w.call.Buf = append(w.call.Buf[:before], s.pushed...)
+	c := &s.worker.call
+	c.Buf = append(c.Buf[:before], s.pushed...)
 }
 
 // waits reports whether the next request has to.
