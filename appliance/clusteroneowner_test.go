@@ -54,6 +54,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 	wantReply(t, b, ":2", "eval", "redis.call('select', 3) redis.call('mset', 'x', 1, 'y', 2) return #redis.call('keys', '*')", "0")
 	wantReply(t, c, ":1", "move", "z", "4")
 	wantReply(t, c, "not allowed", "swapdb", "0", "1")
+	wantReply(t, c, "not allowed", "replicaof", "127.0.0.1", fmt.Sprint(redisAddr(nodes[1]).(*net.TCPAddr).Port))
 	wantReply(t, c, "cluster_enabled:0", "info")
 	wantReply(t, c, ":2", "wait", "2", "0")
 	wantReply(t, c, ":2", "wait", "3", "300")
@@ -104,6 +105,11 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 			wantReply(t, c, fmt.Sprintf("*1\r\n$%d\r\n%s\r\n", len(want), want), "keys", "*")
 		}
 	}
+	c = redisClient(t, nodes[1])
+	c.Call("auth", "chief")
+	wantReply(t, c, "+OK", "config", "set", "requirepass", "boss") // what the new owner's file says
+	wantReply(t, c, "WRONGPASS", "auth", "chief")
+	wantReply(t, c, "+OK", "auth", "boss")
 }
 
 func TestRedisToolsInCluster(t *testing.T) {

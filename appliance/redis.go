@@ -152,6 +152,9 @@ func (p *redisPart) newFollower() *migration.Follower {
 			LocalIP:    net.ParseIP(text("bind-source-addr")), AnnouncedIP: text("replica-announce-ip"), AnnouncedPort: int(c.Settings.Int("replica-announce-port"))}
 	}
 	f.Target = func() (e migration.Endpoint, err error) {
+		if p.node.member != nil && p.node.member.State().OneOwner {
+			return e, errOneOwner
+		}
 		e.User, e.Password = p.server.FollowerToken(), p.server.FollowerToken()
 		if c.Unix != nil {
 			e.Network, e.Address = "unix", c.Unix.Path
@@ -170,6 +173,9 @@ func (p *redisPart) newFollower() *migration.Follower {
 	}
 	return f
 }
+
+// errOneOwner keeps a replicaof line, as Sentinel leaves them in its servers' files, from emptying a cluster.
+var errOneOwner = errors.New("this node is in a cluster with one owner; run REPLICAOF NO ONE, and remove replicaof from its redis.conf")
 
 // errNoWayIn means that the follower has no listener to connect to.
 var errNoWayIn = errors.New("a replica wants a port without TLS, or a unix socket, of its own")

@@ -330,7 +330,11 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	if s.Leader != 0 {
 		leader = fmt.Sprint("node ", s.Leader)
 	}
-	p.Line("cluster %s, nodes: %d, copies of each key: %d, epoch %d, seen by node %d; leader: %s", s.Cluster, len(s.Nodes), s.Copies, s.Epoch, s.Self, leader)
+	copies := s.Copies
+	if s.Owner != 0 { // there it is an upper bound by default
+		copies = min(copies, len(s.Nodes))
+	}
+	p.Line("cluster %s, nodes: %d, copies of each key: %d, epoch %d, seen by node %d; leader: %s", s.Cluster, len(s.Nodes), copies, s.Epoch, s.Self, leader)
 	if s.Owner != 0 {
 		p.Line("node %d owns all keys", s.Owner)
 	}

@@ -181,7 +181,7 @@ func (w *worker) flush(databases []uint16) error {
 		defer w.unlock(nil)
 	}
 	flush := w.space.Flush
-	if w.server.isMember() && w.server.env.Cluster.Whole() {
+	if w.server.hasOneOwner() {
 		flush = w.space.FlushInPlace
 	}
 	err := flush(databases...)

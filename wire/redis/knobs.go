@@ -121,12 +121,19 @@ func (srv *Server) applyPassword() error {
 		return nil
 	}
 	srv.password = password
+	return srv.setPassword(password)
+}
+
+// hasOneOwner reports whether the server is in a cluster whose clients all have their sessions on one node.
+func (srv *Server) hasOneOwner() bool { return srv.isMember() && srv.env.Cluster.Whole() }
+
+func (srv *Server) setPassword(password string) error {
 	rules := []string{"resetpass", ">" + password}
 	if password == "" {
 		rules[1] = "nopass"
 	}
 	set := func() error { return srv.users.Set("default", rules) }
-	if len(srv.clients.all()) == 0 || !srv.isMember() || !srv.env.Cluster.Whole() {
+	if len(srv.clients.all()) == 0 || !srv.hasOneOwner() {
 		return set()
 	}
 	defer func() { go srv.env.Cluster.ShareDefinitions(false) }() // a client reaches no other node's CONFIG SET
@@ -179,7 +186,13 @@ func configSet(c *command.Call) {
 		pairs = append(pairs, string(a))
 	}
 	srv := s.worker.server
-	if err := srv.conf.Change(pairs, s.local(), srv.applyChange(pairs)); err != nil {
+	err := srv.conf.Change(pairs, s.local(), srv.applyChange(pairs))
+	for i := 2; i < len(c.Args) && err == nil; i += 2 {
+		if c.Is(i, "requirepass") && srv.hasOneOwner() { // a former owner may have set another one than this node's
+			err = srv.setPassword(string(c.Args[i+1]))
+		}
+	}
+	if err != nil {
 		c.Error("ERR " + err.Error())
 		return
 	}

@@ -125,6 +125,7 @@ func New(env Env) (*Server, error) {
 			s.endCopies("")
 		}
 	})
+	s.replica.InOneOwnerCluster = s.hasOneOwner
 	s.get, s.set, s.incr = s.table.Named([]byte("get")), s.table.Named([]byte("set")), s.table.Named([]byte("incr"))
 	s.clients.byID = map[int64]*session{}
 	s.counts.resetAtMS.Store(env.StartedAtMS)

@@ -28,6 +28,9 @@ type FollowerStatus struct {
 
 // State records whether this server is a replica, and of which master.
 type State struct {
+	// InOneOwnerCluster reports whether REPLICAOF must be refused. It may be nil.
+	InOneOwnerCluster func() bool
+
 	Copies   Replicas // replicas of this server
 	follower Follower // nil: it never is
 	token    string
