@@ -21,6 +21,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/tablecache"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -162,7 +163,7 @@ func (s *Session) dropSchema(q *ast.DropSchema, out Output) error {
 		return err
 	}
 	for _, name := range names {
-		source, err := s.lockForDrop(q.Name, name)
+		source, err := s.lockForRemoval(q.Name, name)
 		if err != nil {
 			return err
 		}
@@ -172,7 +173,7 @@ func (s *Session) dropSchema(q *ast.DropSchema, out Output) error {
 	}
 	for _, name := range names {
 		drop := s.dropTable
-		switch source, err := s.lockForDrop(q.Name, name); {
+		switch source, err := s.lockForRemoval(q.Name, name); {
 		case err != nil:
 			return err
 		case source.View != nil:
@@ -489,7 +490,7 @@ func (s *Session) dropTables(q *ast.DropTable) error {
 		if q.Temporary {
 			break
 		}
-		if _, err := s.lockForDrop(s.resolveSchema(t.Schema), t.Name); err != nil && !errno.IsNoSuchTable(err) {
+		if _, err := s.lockForRemoval(s.resolveSchema(t.Schema), t.Name); err != nil && !errno.IsNoSuchTable(err) {
 			return err
 		}
 	}
@@ -505,7 +506,7 @@ func (s *Session) dropTables(q *ast.DropTable) error {
 			missing = append(missing, t.Name)
 			continue
 		}
-		source, err := s.lockForDrop(schema, t.Name)
+		source, err := s.lockForRemoval(schema, t.Name)
 		if err == nil && source.View == nil {
 			var by *disk.ForeignKeyError
 			if by, err = s.referencingKey(source, ""); err == nil && by != nil {
@@ -579,8 +580,17 @@ func (s *Session) lockForDrop(schema, name string) (*planner.Source, error) {
 	return source, err
 }
 
+// lockForRemoval is like lockForDrop, but accepts any damage, also of the table's definition.
+func (s *Session) lockForRemoval(schema, name string) (*planner.Source, error) {
+	source, err := s.lockExclusive(schema, name)
+	if tablecache.IsDamage(err) {
+		return s.server.tables.OpenForDrop(schema, name)
+	}
+	return source, err
+}
+
 func (s *Session) dropTable(schema, name string) error {
-	source, err := s.server.tables.OpenDefinition(schema, name)
+	source, err := s.server.tables.OpenForDrop(schema, name)
 	if err == nil {
 		err = s.saveIntent()
 	}

@@ -20,7 +20,13 @@ type house struct {
 
 func newHouse(t *testing.T) *house {
 	t.Helper()
-	dir, err := datadir.Open(t.TempDir(), datadir.Options{Write: true})
+	return openHouse(t, t.TempDir())
+}
+
+// openHouse serves the data directory at a path, which may have tables.
+func openHouse(t *testing.T, path string) *house {
+	t.Helper()
+	dir, err := datadir.Open(path, datadir.Options{Write: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +43,7 @@ func newHouse(t *testing.T) *house {
 		}
 	})
 	h := &house{t: t, server: server}
-	h.guest("").run("CREATE DATABASE test", "")
+	h.guest("").run("CREATE DATABASE IF NOT EXISTS test", "")
 	return h
 }
 
