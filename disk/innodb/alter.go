@@ -1,9 +1,11 @@
 package innodb
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 )
@@ -80,9 +82,31 @@ var ErrIndexTooNew = errors.New("the index is newer than the transaction's snaps
 func (e *Engine) replaceState(path string, entry *tableEntry, r *openTable) {
 	old := e.states[path]
 	e.evictTable(path)
-	if e.tables[path] = entry; old == nil || r == nil {
-		return
+	if e.tables[path] = entry; old != nil && r != nil {
+		e.inheritState(old, r)
 	}
+}
+
+// openRenamed opens a table under the name of to, for inheritState. It returns nil if nothing is to be inherited: the
+// table has no state, or it is the copy that ALTER TABLE has filled.
+func (e *Engine) openRenamed(t, to *disk.Table, entry *tableEntry) *openTable {
+	e.mu.Lock()
+	old := e.states[t.Path]
+	e.mu.Unlock()
+	if old == nil || strings.HasPrefix(old.table.Name, tempTablePrefix) || strings.HasPrefix(to.Name, tempTablePrefix) {
+		return nil
+	}
+	renamed := *old.table
+	renamed.Schema, renamed.Name, renamed.Path = cmp.Or(to.Schema, renamed.Schema), to.Name, to.Path // a partition has no schema
+	r := &openTable{engine: e, table: &renamed, file: to.Path + ".ibd", space: old.space}
+	if r.open(entry) != nil || r.canWrite() != nil {
+		return nil
+	}
+	return r
+}
+
+// inheritState creates the state of r from an evicted one, so that open snapshots stay valid. The latch and mu are held.
+func (e *Engine) inheritState(old *tableState, r *openTable) {
 	l := e.stateOfLocked(r)
 	l.counter = old.counter
 	l.loadedSeq.Store(old.loadedSeq.Load())

@@ -510,14 +510,22 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 		if err != nil {
 			return nil, err
 		}
+		var renamed *openTable
+		if gone == nil {
+			renamed = e.openRenamed(t, to, entry)
+		}
 		return func() {
-			if l := e.states[t.Path]; l != nil {
-				entry.autoIncrement = max(entry.autoIncrement, l.counter.next)
+			old := e.states[t.Path]
+			if old != nil {
+				entry.autoIncrement = max(entry.autoIncrement, old.counter.next)
 			}
 			e.evictTable(t.Path)
 			e.evictDroppedTable(to.Path)
 			e.tables[to.Path] = entry
 			entry.pendingForeignKeys = nil
+			if old != nil && renamed != nil {
+				e.inheritState(old, renamed)
+			}
 		}, nil
 	}, func() error {
 		if entry.space != 0 { // the rename overwrites the replaced table's file

@@ -24,6 +24,7 @@ type Load struct {
 	padding        []byte
 	nextID, lastID uint64 // reserved values of DB_ROW_ID
 	id             []byte
+	trxID          uint64         // DB_TRX_ID of the rows, until the load ends
 	trees          []*treeBuilder // not nil from the first page that is written
 	built          bool           // the trees lack only their roots
 }
@@ -232,7 +233,10 @@ func (d *Load) buildTrees() (skipped uint64, err error) {
 // beginBuild records the trees as unfinished, and returns DB_TRX_ID for the rows.
 func (d *Load) beginBuild() (trx []byte, err error) {
 	err = d.t.store.changeCatalog(func(c *catalog) error {
-		trx = slices.Clone(c.w.trx)
+		trx, d.trxID = slices.Clone(c.w.trx), c.w.trxID
+		d.t.store.Latch.Lock()
+		d.t.store.MarkActive(d.trxID)
+		d.t.store.Latch.Unlock()
 		err := d.freePages(c) // of an earlier load whose commit failed
 		for _, o := range d.state.indexStates {
 			if err == nil {
@@ -291,6 +295,8 @@ func (d *Load) rowIDBound() uint64 {
 // publish follows the commit. d may be nil. The latch is held.
 func (d *Load) publish() {
 	if d != nil {
+		d.t.store.MarkLoaded(&d.state.TableVersions, d.trxID)
+		d.trxID = 0
 		d.state.loadedSeq.Store(d.t.store.Seq())
 		d.state.loading.Store(false)
 	}
@@ -299,6 +305,12 @@ func (d *Load) publish() {
 // discardLoad frees the pages of the transaction's Load, while it still has the table locked. If that fails, the next load
 // or the next start frees them.
 func (t *Transaction) discardLoad() {
+	if d := t.load; d != nil && d.trxID != 0 {
+		t.store.Latch.Lock()
+		t.store.MarkInactive(d.trxID)
+		t.store.Latch.Unlock()
+		d.trxID = 0
+	}
 	if d := t.load; d != nil && t.Ended == nil {
 		t.load = nil
 		t.store.changeCatalog(d.freePages)
@@ -315,7 +327,7 @@ func (t *Transaction) awaitLoad(l *tableState, lock disk.LockMode) (err error) {
 }
 
 // predatesLoad reports whether the transaction's consistent reads must find a table empty, because a Load filled it after
-// their snapshot. The rows have no versions to tell that. A transaction that goes on to change the table sees them all.
+// their snapshot. That saves checking each row's transaction ID, until the transaction changes the table itself.
 func (t *Transaction) predatesLoad(l *tableState) bool {
 	return t.SnapshotPredates(l.loadedSeq.Load()) && !slices.Contains(t.adoptedLoads, l)
 }

@@ -114,7 +114,11 @@ func TestLoadIntoEmptyTable(t *testing.T) {
 		old.run(query, "\n0\n")
 	}
 	old.run("SELECT COUNT(*) FROM t FOR UPDATE", "\n2900\n")
-	old.run("COMMIT", "")
+	old.run("UPDATE t SET k = -1 WHERE id = 2000", "1 affected") // the snapshot gains this row, and no other
+	old.run("SELECT COUNT(*), SUM(k) FROM t USE INDEX ()", "\n1|-1\n")
+	old.run("SELECT COUNT(*) FROM t FORCE INDEX (k) WHERE k > -5", "\n1\n")
+	old.run("SELECT COUNT(*) FROM t WHERE id = 2001", "\n0\n")
+	old.run("ROLLBACK", "")
 
 	g.run("ALTER TABLE t MODIFY k BIGINT, ADD c INT DEFAULT 3, ADD UNIQUE (c)", "Duplicate entry '3' for key 'c'")
 	g.run("UPDATE t SET k = 2000 WHERE k = 2001", "1 affected")
@@ -188,5 +192,47 @@ func TestSnapshotOutlastsAddIndex(t *testing.T) {
 		g.run("ALTER TABLE t DROP KEY k", "")
 		g.run("REPLACE t VALUES (7, 1, 1, '')", "")
 		g.run("UPDATE t SET k = 1, j = 1 WHERE id < 100", "")
+	}
+}
+
+// TestSnapshotOutlastsRename reads old versions from memory, and then from undo records.
+func TestSnapshotOutlastsRename(t *testing.T) {
+	h, g := newHouseWithDigits(t)
+	dump := h.guest("test")
+	for _, options := range []string{"", "PARTITION BY HASH (id) PARTITIONS 2"} {
+		g.run("CREATE TABLE t (id INT PRIMARY KEY, k INT, s VARCHAR(2000), KEY (k)) "+options+" SELECT n id, 1 k, '' s FROM "+thousands, "")
+		for _, change := range []string{"UPDATE t SET k = 2 WHERE id < 100", "UPDATE t SET k = 2, s = REPEAT('x', 2000)"} {
+			dump.run("START TRANSACTION WITH CONSISTENT SNAPSHOT", "")
+			g.run(change, "")
+			g.run("RENAME TABLE t TO u", "")
+			g.run("DELETE FROM u WHERE id = 7", "1 affected")
+			dump.run("SELECT SUM(k) FROM u USE INDEX ()", "\n3000\n")
+			dump.run("SELECT COUNT(*) FROM u FORCE INDEX (k) WHERE k = 1", "\n3000\n")
+			dump.run("COMMIT", "")
+			g.run("RENAME TABLE u TO t", "")
+			g.run("REPLACE t VALUES (7, 1, '')", "")
+			g.run("UPDATE t SET k = 1 WHERE id < 100", "")
+		}
+		g.run("CHECK TABLE t", "OK")
+		g.run("DROP TABLE t", "")
+	}
+}
+
+// TestSnapshotOutlastsLargeRollback reads a secondary index after a spill over a newer version was rolled back.
+func TestSnapshotOutlastsLargeRollback(t *testing.T) {
+	h, g := newHouseWithDigits(t)
+	old := h.guest("test")
+	g.run("CREATE TABLE t (id INT PRIMARY KEY, k INT, s VARCHAR(2000), KEY (k)) SELECT n id, 0 k, '' s FROM "+thousands, "")
+	for _, writer := range []*guest{g, old} {
+		old.run("START TRANSACTION WITH CONSISTENT SNAPSHOT", "")
+		g.run("UPDATE t SET k = 5 WHERE id = 1", "1 affected")
+		g.run("BEGIN", "")
+		writer.run("SAVEPOINT s", "")
+		writer.run("UPDATE t SET s = REPEAT('x', 2000)", "3000 affected")
+		writer.run("ROLLBACK TO s", "")
+		g.run("ROLLBACK", "")
+		old.run("SELECT COUNT(*), SUM(k) FROM t FORCE INDEX (k)", "\n3000|0\n")
+		old.run("COMMIT", "")
+		g.run("UPDATE t SET k = 0 WHERE id = 1", "1 affected")
 	}
 }

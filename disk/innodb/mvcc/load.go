@@ -1,5 +1,23 @@
 package mvcc
 
+import "slices"
+
+// MarkActive makes the snapshots that are taken from now on treat a transaction ID as uncommitted. The latch is held.
+func (s *Store) MarkActive(id uint64) { s.ids.active = append(slices.Clip(s.ids.active), id) }
+
+// MarkInactive ends MarkActive. The latch is held.
+func (s *Store) MarkInactive(id uint64) {
+	s.ids.active = slices.DeleteFunc(slices.Clone(s.ids.active), func(other uint64) bool { return other == id })
+}
+
+// MarkLoaded notes that the last commit has added records with an active ID and no versions to a table. Earlier snapshots
+// skip them by that ID, like the inserts of a transaction that has spilled. The latch is held.
+func (s *Store) MarkLoaded(r *TableVersions, id uint64) {
+	r.noteLogged(id)
+	r.noteLoggedCommit(s.seq)
+	s.MarkInactive(id)
+}
+
 // Seq returns the sequence number of the last commit. The latch is held.
 func (s *Store) Seq() uint64 { return s.seq }
 

@@ -55,7 +55,7 @@ type storedState struct {
 	StoredWriter func(order int, key [][]byte) uint64
 
 	writers       []*Trx        // the active transactions with changes in the pages
-	loggedSeq     uint64        // the last commit that wrote undo records
+	loggedSeq     uint64        // the last commit that wrote undo records, or that preceded their rollback
 	undoSeq       atomic.Uint64 // loggedSeq, or the highest number while there are writers
 	firstLoggedID uint64        // records with lower IDs have no undo record that a reader needs; 0: none has
 	epoch         uint64
@@ -174,7 +174,8 @@ func (t *Trx) Unspilled() []Change { return t.changes }
 func (t *Trx) MarkSpilled(n int, id uint64) {
 	s := t.store
 	if t.ID == 0 {
-		t.ID, s.ids.active = id, append(slices.Clip(s.ids.active), id)
+		t.ID = id
+		s.MarkActive(id)
 	}
 	for _, c := range t.changes[:n] {
 		r := c.Row.table
@@ -205,6 +206,9 @@ func (t *Trx) MarkUndone(n int) {
 	t.leaveChains(n)
 	for _, r := range t.spilledTo {
 		r.epoch++
+		// The spill may have replaced a version that older views must not see, along with its index entries. As after a
+		// commit, those views can no longer tell from the entries in memory which stored records to skip.
+		r.noteLoggedCommit(t.store.seq)
 	}
 	t.store.wakeWaiters()
 }
@@ -234,7 +238,6 @@ func (t *Trx) leavePages(seq uint64) {
 		r.noteLoggedCommit(seq)
 	}
 	t.leaveChains(0)
-	ids := &t.store.ids
-	ids.active = slices.DeleteFunc(slices.Clone(ids.active), func(id uint64) bool { return id == t.ID })
+	t.store.MarkInactive(t.ID)
 	t.ID, t.spilled, t.spilledTo = 0, 0, nil
 }
