@@ -278,7 +278,9 @@ func (s *Session) scanForCopy(from *planner.Source, ordered []ast.OrderItem) (di
 	if err != nil {
 		return nil, err
 	}
-	found, err := executor.CollectRows(s.newEvalContext(p, nil), plan.Select, plan.Select.Tables)
+	f := s.newEvalContext(p, nil)
+	found := executor.CollectRows(f, plan.Select, plan.Select.Tables)
+	err = f.Err
 	if err != nil {
 		found.Close()
 		return nil, err

@@ -128,8 +128,9 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 	}
 	deleted := uint64(0)
 	err = s.inTransaction(func() error {
-		rows, err := executor.CollectRows(f, plan.Select, tables)
+		rows := executor.CollectRows(f, plan.Select, tables)
 		defer rows.Close()
+		err := f.Err
 		var seen *spill.Set // a join may find a row several times
 		if len(plan.Select.Tables) > 1 {
 			seen = spill.NewSet(expressions.SpillSpace(f))

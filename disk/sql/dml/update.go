@@ -67,11 +67,11 @@ func (u *Update) Run() (err error) {
 	} else if !u.plan.WritesBeforeNextValues {
 		return u.runDuringScan(t, w)
 	}
-	rows, err := executor.CollectRows(u.f, u.plan.Select, u.tables)
+	rows := executor.CollectRows(u.f, u.plan.Select, u.tables)
 	defer rows.Close()
 	u.StrictWriter = w
-	if err != nil {
-		return err
+	if u.f.Err != nil {
+		return u.f.Err
 	}
 	u.Searched = rows.Count > 0 || rows.Searched && !u.plan.Select.Impossible()
 	u.f.RowNumber = max(u.f.RowNumber, 1)

@@ -60,13 +60,13 @@ func (r *FoundRows) Next() (rows []*disk.Row, err error) {
 // Close releases the file.
 func (r *FoundRows) Close() { r.rest.Close() }
 
-// CollectRows returns the rows of tables that an UPDATE or DELETE matches, in the statement's order. The caller closes
-// them, also after an error.
-func CollectRows(f *eval.Context, s *planner.Select, tables []*planner.Table) (*FoundRows, error) {
+// CollectRows returns the rows of tables that an UPDATE or DELETE matches, in the statement's order. An error is left in
+// f.Err, with the rows found before it. The caller closes them.
+func CollectRows(f *eval.Context, s *planner.Select, tables []*planner.Table) *FoundRows {
 	defer ReleaseDerivedTables(f)
 	l, rows := newLimiter(f, s.Limit, false), &FoundRows{}
 	if rows.Searched = shouldSearch(f, s, &l); !rows.Searched {
-		return rows, f.Err
+		return rows
 	}
 	keep := func() bool {
 		rows.add(f, tables)
@@ -77,7 +77,7 @@ func CollectRows(f *eval.Context, s *planner.Select, tables []*planner.Table) (*
 		how = numberNone
 	}
 	search(f, s, l, how, keep)
-	return rows, f.Err
+	return rows
 }
 
 // search calls each for the rows that an UPDATE or DELETE matches, up to its LIMIT.
