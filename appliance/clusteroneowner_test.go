@@ -86,6 +86,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 	wantReply(t, c, "+OK", "acl", "setuser", "app", "on", ">pw", "~app:*", "+get")
 	wantReply(t, c, "l", "function", "load", "#!lua name=l\nredis.register_function('f', function() return 7 end)")
 	c.Pipeline([]string{"select", "3"}, []string{"flushdb"}, []string{"set", "late", "3"})
+	wantReply(t, c, ":0", "del", "b") // database 0 keeps its key of that name, also on the replicas
 	wantReply(t, c, "+OK", "config", "set", "requirepass", "chief")
 	for _, n := range nodes[1:] {
 		until(t, "the function and the password", func() bool {

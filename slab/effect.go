@@ -22,6 +22,7 @@ type Effect struct {
 	Kind   Kind
 	Slot   uint16
 	Source uint16 // the loop whose Handle did it, or Config.Loops: a search for memory did
+	DB     uint16 // of KindGone, which has no Item
 	Seq    uint64
 	Item   Item // the state after KindSet, KindTouch, KindMark and KindChange, the last one before the others
 	// Change is, of KindChange, what was put and removed; of KindSet, if it is an object, all of it. It is
@@ -62,7 +63,7 @@ func (sh *shard) commit(t *tally, kind Kind, slot uint16, it Item) (stamp uint64
 		it.setStamp(stamp)
 	}
 	if s := sh.store; s.told.Load()>>kind&1 != 0 {
-		s.tell(Effect{kind, slot, t.source, *seq, it, sh.change})
+		s.tell(Effect{Kind: kind, Slot: slot, Source: t.source, Seq: *seq, Item: it, Change: sh.change})
 	}
 	return stamp
 }

@@ -242,9 +242,9 @@ func (l *Locked) Remove(it Item) { l.remove(it, KindDelete) }
 // Gone is Remove of a key that is not here. Another replica of its slot may have it yet: each evicts by itself.
 func (l *Locked) Gone() {
 	if l.h.s.told.Load()>>KindGone&1 != 0 {
-		l.sh.change = l.k.Bytes
-		l.sh.commit(&l.h.tally, KindGone, l.k.Slot, Item{})
-		l.sh.change = nil
+		seq := &l.sh.seqs[l.k.Slot>>l.sh.bits]
+		*seq++
+		l.h.s.tell(Effect{Kind: KindGone, Slot: l.k.Slot, Source: l.h.tally.source, DB: l.k.DB, Seq: *seq, Change: l.k.Bytes})
 	}
 }
 

@@ -98,7 +98,7 @@ func (b *Batch) setLarge(r *record.Record, it slab.Item) (size int) {
 func (b *Batch) effect(e *slab.Effect) (size int) {
 	r, it := &b.record, e.Item
 	if e.Kind == slab.KindGone {
-		*r = record.Record{Kind: record.KindDelete, Stamp: e.Stamp(), Key: e.Change}
+		*r = record.Record{Kind: record.KindDelete, Stamp: e.Stamp(), DB: uint32(e.DB), Key: e.Change}
 		return b.Put(r)
 	}
 	Describe(r, e.Kind, e.Stamp(), it)

@@ -30,7 +30,12 @@ func (s *Space) FlushInPlace(dbs ...uint16) (err error) {
 		s.Count(count[:], db, s.nowMS)
 		for cursor, more := uint64(0), count[0].Keys > 0; more; more = cursor != 0 {
 			names = names[:0]
-			cursor = s.Walk(cursor, 64, func(name []byte, _ Type) { names = append(names, bytes.Clone(name)) })
+			s.End()
+			cursor = s.h.Scan(cursor, s.nowMS, 64, true, func(it slab.Item) { // Walk would skip hashes of expired fields
+				if it.DB() == s.db {
+					names = append(names, bytes.Clone(it.Key()))
+				}
+			})
 			for _, name := range names {
 				s.Remove(name)
 			}
