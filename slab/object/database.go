@@ -18,7 +18,7 @@ func (s *Space) Flush(dbs ...uint16) error {
 }
 
 // FlushInPlace is Flush for a store with replicas, which follow removals but not a change of where a database is
-// stored. It removes the keys one by one, except in the store's database 0. LockEvery holds.
+// stored. It removes the keys one by one. LockEvery holds.
 func (s *Space) FlushInPlace(dbs ...uint16) (err error) {
 	var names [][]byte
 	for _, db := range dbs {
