@@ -67,6 +67,26 @@ func (r record) number(name string) uint32 {
 	return uint32(n)
 }
 
+// lockedHash matches no password.
+var lockedHash = "*" + strings.Repeat("F", nativeHashLength-1)
+
+// passwordHash returns the hash in a row of mysql.user. A dump of MySQL 5.7 or 8 replaces that table with one that
+// has the hash in authentication_string, and that can lock an account.
+func (r record) passwordHash() string {
+	if strings.EqualFold(r["account_locked"], "Y") {
+		return lockedHash
+	}
+	for name, hash := range r {
+		if strings.EqualFold(name, "Password") {
+			return hash
+		}
+	}
+	if hash := r["authentication_string"]; isHash(hash) {
+		return hash
+	}
+	return lockedHash
+}
+
 func (r record) access() (p Privileges) {
 	for i := range privilegeNames {
 		if strings.EqualFold(r[privilegeNames[i].column], "Y") {
@@ -142,7 +162,7 @@ func Load(s Source, before *Accounts) (*Accounts, error) {
 
 func (a *Accounts) readUser(r record) {
 	a.users = append(a.users, userRow{Login{
-		User: r["User"], Host: r["Host"], Password: r["Password"], Plugin: r["plugin"], AuthString: r["authentication_string"],
+		User: r["User"], Host: r["Host"], Password: r.passwordHash(), Plugin: r["plugin"], AuthString: r["authentication_string"],
 		TLS:          TLSRequirement{r["ssl_type"], r["ssl_cipher"], r["x509_issuer"], r["x509_subject"]},
 		QuestionsMax: r.number("max_questions"), UpdatesMax: r.number("max_updates"),
 		ConnectionsMax: r.number("max_connections"), UserConnectionsMax: r.number("max_user_connections"),

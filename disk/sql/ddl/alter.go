@@ -248,6 +248,12 @@ func (d *Builder) removeColumn(at int) {
 func (d *Builder) alterDefault(at int, c *ast.AlterSpec) error {
 	column := &d.Table.Columns[at]
 	column.Flags &^= disk.FlagNoDefault
+	if column.DefaultsToNow() && column.Type != disk.TypeTimestamp { // in 5.5, a TIMESTAMP keeps CURRENT_TIMESTAMP
+		updates := column.UpdatesToNow()
+		if column.Check = disk.CheckNone; updates {
+			column.Check = disk.CheckTimestampUpdate
+		}
+	}
 	if c.Column.Default == nil {
 		column.Flags |= disk.FlagNoDefault
 		d.defaults[at] = nil

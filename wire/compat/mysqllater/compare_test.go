@@ -121,6 +121,9 @@ func TestWhereMySQL57IsNoJudge(t *testing.T) {
 		{"DO 0", `SELECT JSON_MERGE_PATCH('{"a":1,"b":{"c":2}}', '{"a":null,"b":{"d":{"e":null}}}'), JSON_STORAGE_SIZE('[1]')`, `{"b": {"c": 2, "d": {}}}|8|`},
 		{"DO 0", "SELECT JSON_ARRAY(JSON_SEARCH('[]', 'all', 'x'), JSON_KEYS('1'))", "[null, null]|"},
 		{`CREATE TABLE v (j JSON NOT NULL, t TIME(2) NOT NULL) ENGINE=CSV; INSERT INTO v VALUES ('"a"', '-1:2:3.5'), ('7', 0)`, "SELECT MAX(j), MIN(t) FROM v", `"a"|-01:02:03.50|`},
+		{`CREATE TABLE n (c DATETIME DEFAULT NOW(), u DATETIME(3) DEFAULT NOW(3) ON UPDATE NOW(3));
+ALTER TABLE n ALTER c SET DEFAULT '2020-01-01', ALTER u SET DEFAULT '2020-01-02'; INSERT INTO n VALUES ()`, "SELECT * FROM n", "2020-01-01 00:00:00|2020-01-02 00:00:00.000|"},
+		{"UPDATE n SET c = NULL", "SELECT u > '2021-01-01' FROM n", "1|"},
 		{"CREATE FUNCTION json_type(x TEXT) RETURNS TEXT RETURN 'mine'", "SELECT JSON_TYPE('1')", "mine|"},
 		{"CREATE TABLE z (d DATE, KEY (d)); INSERT INTO z VALUES (0), (20200101), (20200102), (20200103); CREATE TABLE s (v VARCHAR(9), e ENUM('x')); INSERT INTO s VALUES ('no', 'x')",
 			"SELECT (SELECT COUNT(*) FROM s STRAIGHT_JOIN z FORCE INDEX (d) ON d = v), (SELECT COUNT(*) FROM s STRAIGHT_JOIN z FORCE INDEX (d) ON d = e)", "1|1|"},
