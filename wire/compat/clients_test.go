@@ -55,7 +55,6 @@ func TestGomemcache(t *testing.T) {
 	tests := filepath.Join(bin, "gomemcache.test")
 	build := exec.Command("go", "test", "-c", "-o", tests, "github.com/bradfitz/gomemcache/memcache")
 	build.Dir = module
-	build.Env = append(os.Environ(), "GOFLAGS=")
 	if out, err := run(t, build, clientLimit); err != nil {
 		t.Fatalf("building gomemcache's tests: %v\n%s", err, out)
 	}

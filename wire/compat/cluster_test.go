@@ -69,6 +69,7 @@ var clusterSlow = []string{"binary", "chunked-items", "expirations", "flush-all"
 
 // TestClusterSuite runs memcached's own tests.
 func TestClusterSuite(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	perl := tool(t, "perl")
 	work := suiteWork(t, peer(t, "memcached-1.6.18", "t"))
@@ -109,6 +110,7 @@ func TestClusterSuite(t *testing.T) {
 
 // TestClusterClients runs pymemcache's integration tests, memccapable, and the client programs.
 func TestClusterClients(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	nodes, _ := startNodes(t)
 	t.Run("pymemcache", func(t *testing.T) { testPymemcache(t, nodes[0]) })

@@ -48,11 +48,11 @@ node_modules() {
 go_program() {
 	mkdir -p "$cache/go" && cp "$programs/go/main.go" "$cache/go/" && cd "$cache/go" && {
 		[ -e go.mod ] || printf 'module redisclient\n\ngo 1.24\n' >go.mod
-		GOFLAGS=-mod=mod GOWORK=off go get "github.com/redis/go-redis/v9@$go_redis" && GOFLAGS=-mod=mod GOWORK=off go build -o program .
+		GOFLAGS="${GOFLAGS:-} -mod=mod" GOWORK=off go get "github.com/redis/go-redis/v9@$go_redis" && GOFLAGS="${GOFLAGS:-} -mod=mod" GOWORK=off go build -o program .
 	}
 }
 
-go_cluster() { go_program && mkdir -p cluster && cp "$programs/go/cluster/main.go" cluster/ && GOFLAGS=-mod=mod GOWORK=off go build -o cluster/program ./cluster; }
+go_cluster() { go_program && mkdir -p cluster && cp "$programs/go/cluster/main.go" cluster/ && GOFLAGS="${GOFLAGS:-} -mod=mod" GOWORK=off go build -o cluster/program ./cluster; }
 
 # debian unpacks Debian's packages, and those that they need and the system has not. Libraries in PHP
 # and Ruby find each other by their folders, so all of them come, whatever the system has.
