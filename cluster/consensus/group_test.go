@@ -345,8 +345,9 @@ func TestHintsSurviveRestartsAndArePaced(t *testing.T) {
 			r.Errorf("hints: %+v", m)
 		}
 		r.stop(1, 2) // so that the leader starts without saved tokens
-		r.start(1, 2, 3)
-		r.leader()
+		r.start(1, 2)
+		r.commit([]byte("the majority does not need node 3, which is therefore paced"))
+		r.start(3)
 		start := time.Now()
 		r.awaitSettled()
 		if took, copies := time.Since(start), r.nodes[3].Status().Copies; copies > 0 || took < size/pace*time.Second*8/10 {
