@@ -146,7 +146,10 @@ func TestFullDiskHaltsOnlyItsReplica(t *testing.T) {
 
 		full = c.leader()
 		full.data.SetSpace(1)
-		c.connect(full, false).refuses("UPDATE d.t SET v = v + 1", errno.ErrorOnWrite)
+		_, err := c.connect(full, false).try("UPDATE d.t SET v = v + 1")
+		if e, ok := errors.AsType[*errno.Error](err); !ok || e.Code != errno.ErrorOnWrite && e != sql.ErrNotLeader { // it may have resigned already
+			c.t.Errorf("a write on a full disk: %v", err)
+		}
 		c.await("another replica leads", func() bool { return c.leader() != full })
 		c.run("UPDATE d.t SET v = v + 1")
 		full.data.SetSpace(0)
