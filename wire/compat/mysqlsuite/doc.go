@@ -1,5 +1,5 @@
-// Package mysqlsuite contains only tests. They run MySQL 5.5's own test suite against panda with
-// MariaDB's mysqltest. The suite comes with MySQL's source and is not part of this repository.
+// Package mysqlsuite contains only tests. They run MySQL 5.5's own test suite against panda, with
+// MariaDB's mysqltest or statement by statement. The suite comes with MySQL's source and is not part of this repository.
 // wire/compat/mysql-suite.sh sets up the environment and seals the run off from all networks.
 //
 // # What is tested
@@ -11,10 +11,31 @@
 //   - TestReplication runs the rpl and binlog tests in testdata/replication.txt, which two real
 //     5.5.9 servers pass, with panda as master, as slave and as both. ../mysql-replication-skips.txt
 //     names those that fail, with the reason.
+//   - TestStatements runs the files that testdata/statements.txt selects, and continues after a difference.
+//
+// # Statement by statement
+//
+// TestStatements first records each file that has no recording yet. An interpreter of mysqltest's language
+// (language_test.go) sends the file's statements to MySQL 5.5.9, and reads the tables that each write may have changed
+// (record_test.go). MySQL 5.7, with the defaults of 5.5, then gets the same steps. A statement that an original does
+// not answer is left out. The recordings contain MySQL's statements, so they stay outside the repository. Delete them
+// after a change to the interpreter or to the servers' options.
+//
+// Each recording is replayed on a new panda. Where the originals agree, panda must agree with them in whether a
+// statement fails, in its rows and column names, affected rows and insert id, and in the tables' contents
+// (judge_test.go). The order of rows counts only as far as ORDER BY or GROUP BY fixes it. Error codes, warnings, plans
+// and counters are not compared. A difference has one of four classes:
+//
+//   - new: it fails the test.
+//   - listed: testdata/exceptions.txt names its place under a reason. An entry that does not differ fails the test.
+//   - consequence: the statement uses a table, routine or variable that an earlier difference has changed.
+//   - undecided: the originals disagree, and panda agrees with neither.
 //
 // # Flags
 //
 //   - -rewrite runs all rpl and binlog tests on real servers and records which of them pass.
 //   - -formats=one runs each replication test in one binlog format, not in all that it supports.
-//   - -results names a directory that receives the output and the server logs of failed tests.
+//   - -results names a directory that receives the output and the server logs of failed tests, or a
+//     report of each file's differences with the statements and the answers.
+//   - -recordings names the directory of the recordings; -record-only and -replay-only run one half of TestStatements.
 package mysqlsuite

@@ -44,13 +44,13 @@ func runSingle(t *testing.T, suite *suite, name string) string {
 	return r.compare(name, socket, test, result)
 }
 
-// files are where a test and its result are: suite.name is in a folder of the suite's.
+// files are where a test and its result are: suite.name is in a folder of the suite's, and ~ stands for a slash.
 func (s *suite) files(name string) (test, result string) {
 	group, short, ok := strings.Cut(name, ".")
 	if !ok {
 		return filepath.Join(s.dir, "t", name+".test"), filepath.Join(s.dir, "r", name+".result")
 	}
-	folder := filepath.Join(s.dir, "suite", group)
+	folder := filepath.Join(s.dir, "suite", strings.ReplaceAll(group, "~", "/"))
 	return filepath.Join(folder, "t", short+".test"), filepath.Join(folder, "r", short+".result")
 }
 

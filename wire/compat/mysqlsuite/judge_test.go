@@ -1,0 +1,248 @@
+package mysqlsuite
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+var (
+	// describesServer matches the statements whose rows are about the server's plans, counters, files and messages.
+	describesServer = regexp.MustCompile(`(?is)^[\s(]*(explain|help|desc(ribe)?\s+(extended|select)|show\s+(\w+\s+)?` +
+		`(status|variables|processlist|engines?|plugins|privileges|warnings|errors|profiles?|logs|open|binlog|count))\b|` +
+		`information_schema\W+(\w+_(status|variables)|processlist|engines|plugins|profiling|innodb_\w+)|@@(\w+\.)?(warning|error)_count`)
+	countsRows = regexp.MustCompile(`(?is)^\s*(insert|replace|update|delete|load|call|execute|create\s.*\bselect)\b`)
+)
+
+// differ names the first respect in which two answers to a step differ, or returns "".
+func differ(st step, a, b *answer) string {
+	switch {
+	case a.Code == noAnswer || b.Code == noAnswer:
+		return "no answer"
+	case a.Code != 0 && b.Code == 0:
+		return "fails"
+	case a.Code == 0 && b.Code != 0:
+		return "succeeds"
+	case a.Code != 0:
+		return ""
+	}
+	if !slices.EqualFunc(a.Rows, b.Rows, slices.Equal) && !describesServer.MatchString(st.Text) {
+		if st.Action == "table" {
+			return "table"
+		}
+		if !slices.EqualFunc(sortedRows(a.Rows), sortedRows(b.Rows), slices.Equal) {
+			return "rows"
+		}
+		if !sameOrder(st.Text, a, b) {
+			return "order"
+		}
+	}
+	switch {
+	case a.Affected != b.Affected && countsRows.MatchString(st.Text):
+		return "affected"
+	case a.InsertID != b.InsertID && countsRows.MatchString(st.Text):
+		return "insert id"
+	case !slices.Equal(a.Columns, b.Columns) && !describesServer.MatchString(st.Text):
+		return "names"
+	}
+	return ""
+}
+
+var (
+	literal     = regexp.MustCompile(`(?s)'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"`)
+	parentheses = regexp.MustCompile(`\([^()]*\)`)
+	orderClause = regexp.MustCompile(`(?s)^.*\b(?:order|group)\s+by\b(.*?)(?:\b(?:limit|having|with|for|lock|into|procedure)\b.*)?$`)
+	sortKey     = regexp.MustCompile(`(?s)^\s*(?:\w+\.)*(.*?)(?:\s+(?:asc|desc))?\s*$`)
+)
+
+// sameOrder reports whether two permutations of the same rows agree as far as the statement fixes their order. If a
+// sort key is not among the columns, ties cannot be seen, and the whole order counts.
+func sameOrder(statement string, a, b *answer) bool {
+	text := literal.ReplaceAllString(strings.ToLower(strings.ReplaceAll(statement, "`", "")), "''")
+	for parentheses.MatchString(text) {
+		text = parentheses.ReplaceAllString(text, "[]")
+	}
+	m := orderClause.FindStringSubmatch(text)
+	if m == nil || strings.Contains(m[1], "union") || strings.TrimSpace(m[1]) == "null" || strings.Contains(text, "union") && !strings.Contains(text, "order") {
+		return true
+	}
+	for key := range strings.SplitSeq(m[1], ",") {
+		name := sortKey.FindStringSubmatch(key)[1]
+		column := slices.IndexFunc(a.Columns, func(c string) bool { return strings.EqualFold(c, name) })
+		if position, err := strconv.Atoi(name); err == nil {
+			column = position - 1
+		}
+		if column < 0 || !slices.EqualFunc(a.Rows, b.Rows, func(x, y []string) bool {
+			return column < len(x) && column < len(y) && strings.EqualFold(strings.TrimRight(x[column], " "), strings.TrimRight(y[column], " "))
+		}) {
+			return false
+		}
+	}
+	return true
+}
+
+// A lineage knows which tables, views, routines, prepared statements and user variables are no longer the same in panda
+// as in the originals. A difference in a statement that uses one of them is a consequence of an earlier one.
+type lineage struct {
+	diverged map[string]bool
+	uses     map[string][]string // the words in the definition of a view, routine or prepared statement, or in a table's triggers
+}
+
+const objectName = "(?:[`\"]?\\w+[`\"]?\\.)?[`\"]?([\\w$]+)"
+
+var (
+	definition = regexp.MustCompile(`(?s)^\s*(?:(?:create|alter)\b.*?\b(?:view|procedure|function)|create\b.*?\btrigger\b.*?\bon|prepare)\s+` + objectName)
+	target     = regexp.MustCompile(`(?s)^\s*(?:(?:create|alter|drop|rename|load)\b.*?\b(?:tables?|view|procedure|function|event|database|schema|on)|insert|replace|update|delete|truncate|prepare|handler)` +
+		`(?:\s+(?:if|not|exists|into|ignore|low_priority|delayed|from|table)\b)*\s*` + objectName)
+	newName  = regexp.MustCompile(`\b(?:rename(?:\s+to|\s+as)?|to)\s+` + objectName)
+	assigned = regexp.MustCompile(`^\s*(set|call|execute)\b|:=|\binto\s+@`)
+	removal  = regexp.MustCompile(`^\s*(drop\s+(temporary\s+)?(tables?|view|procedure|function|database|schema|event)|deallocate|prepare)\b`)
+)
+
+func (l *lineage) affects(words []string, seen map[string]bool) bool {
+	return slices.ContainsFunc(words, func(word string) bool {
+		if l.diverged[word] {
+			return true
+		}
+		if l.uses[word] == nil || seen[word] {
+			return false
+		}
+		seen[word] = true
+		return l.affects(l.uses[word], seen)
+	})
+}
+
+// follow notes a step, given how panda's answer differs from both originals', and reports whether it uses something
+// that had diverged before.
+func (l *lineage) follow(st step, difference string, failed bool) (consequence bool) {
+	if st.Action == "table" {
+		table := tableWord(st.Name)
+		consequence = l.diverged[table]
+		if difference != "" {
+			l.diverged[table] = true
+		}
+		return consequence
+	}
+	text := strings.ToLower(st.Text)
+	words := wordsOf(text)
+	consequence = len(l.diverged) > 0 && l.affects(words, map[string]bool{})
+	if removal.MatchString(text) && (!failed || text[0] == 'd') {
+		if text[0] == 'p' {
+			words = words[:min(2, len(words))]
+		}
+		for _, word := range words {
+			delete(l.diverged, word)
+			delete(l.uses, word)
+		}
+	}
+	if m := definition.FindStringSubmatch(text); m != nil && !failed {
+		l.uses[m[1]] = append(l.uses[m[1]], wordsOf(text)...)
+		if difference == "" {
+			return consequence
+		}
+	}
+	changed := difference == "fails" || difference == "succeeds" || consequence && !removal.MatchString(text)
+	if m := target.FindStringSubmatch(text); m != nil && changed {
+		l.diverged[m[1]] = true
+		for _, m := range newName.FindAllStringSubmatch(text, -1) {
+			l.diverged[m[1]] = true
+		}
+	}
+	if assigned.MatchString(text) {
+		for _, word := range words {
+			if word[0] == '@' && (changed || difference != "") {
+				l.diverged[word] = true
+			}
+		}
+	}
+	if m := constantAssignment.FindStringSubmatch(text); m != nil && difference == "" {
+		delete(l.diverged, m[1])
+	}
+	return consequence
+}
+
+var constantAssignment = regexp.MustCompile(`^\s*set\s+(@\w+)\s*:?=[^@(]*$`)
+
+// A finding is a step at which panda answered as neither original did.
+type finding struct {
+	step       step
+	statement  string // for a table, the write before it
+	respect    string
+	class      string // new, consequence, or undecided if the originals disagree
+	have       *answer
+	old, newer *answer
+}
+
+func (f *finding) String() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "== %s %s: %s %s\n%.3000s\n", f.class, f.step.Place, f.respect, f.step.Name, f.statement)
+	fmt.Fprintf(&b, "  panda: %s\n  5.5.9: %s\n", describe(f.have, f.old, f.respect), describe(f.old, f.have, f.respect))
+	if f.class == "undecided" {
+		fmt.Fprintf(&b, "  5.7:   %s\n", describe(f.newer, f.have, f.respect))
+	}
+	return b.String()
+}
+
+// describe prints an answer. Of a long result it shows the rows that the other answer lacks.
+func describe(a, other *answer, respect string) string {
+	switch {
+	case a.Code != 0:
+		return fmt.Sprintf("error %d %.200s", a.Code, a.Message)
+	case a.Columns == nil:
+		return fmt.Sprintf("ok, %d affected, insert id %d", a.Affected, a.InsertID)
+	case respect == "names":
+		return fmt.Sprintf("%q", a.Columns)
+	}
+	others, text := map[string]int{}, fmt.Sprintf("%d rows", a.Count)
+	if len(a.Rows) > 6 && respect != "order" {
+		text += ", not in the other"
+		for _, row := range other.Rows {
+			others[strings.Join(row, "|")]++
+		}
+	}
+	for _, row := range a.Rows {
+		line := strings.Join(row, "|")
+		if others[line]--; others[line] < 0 && len(text) < 500 {
+			text += fmt.Sprintf(" %.700q", strings.ReplaceAll(line, null, "NULL"))
+		}
+	}
+	return text
+}
+
+// replay plays a recording on panda. compared counts the statements on which the originals agree.
+func (r *recording) replay(server *player) (findings []*finding, compared int) {
+	l := &lineage{diverged: map[string]bool{}, uses: map[string][]string{}}
+	statement, inherited := "", false
+	for i, st := range r.Steps {
+		old, newer := r.answers(i)
+		f := &finding{step: st, have: server.play(st), old: old, newer: newer, class: "new"}
+		if f.respect = differ(st, f.have, old); f.respect != "" && old != newer && differ(st, f.have, newer) == "" {
+			f.respect = ""
+		}
+		agreed := old == newer || differ(st, old, newer) == ""
+		consequence := l.follow(st, f.respect, f.have.Code != 0)
+		if st.Action != "table" {
+			statement, inherited = st.Text, consequence || f.respect != ""
+		} else if inherited {
+			consequence = true
+		}
+		if agreed && st.Action == "query" {
+			compared++
+		}
+		switch f.statement = statement; {
+		case f.respect == "":
+			continue
+		case f.have.Code == noAnswer:
+			f.have.Message += "\n" + server.log()
+			return append(findings, f), compared
+		case consequence:
+			f.class = "consequence"
+		case !agreed:
+			f.class = "undecided"
+		}
+		findings = append(findings, f)
+	}
+	return findings, compared
+}

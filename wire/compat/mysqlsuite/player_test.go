@@ -1,0 +1,299 @@
+package mysqlsuite
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+	"github.com/pandabeardb/panda/wire/mysql/client"
+)
+
+const (
+	null = "\x00NULL"
+	// keptBytesMax is the size of a result above which only its digest is kept.
+	keptBytesMax = 256 << 10
+	// vardir is MYSQLTEST_VARDIR, relative to the data directory so that a recording suits any server.
+	vardir = "../.."
+	// fixedTime is what NOW() returns in every session.
+	fixedTime = "SET timestamp = 1700000000"
+	// noAnswer is the code of a statement that ended its connection or ran out of time.
+	noAnswer = 2013
+	// observer names the connection that reads the tables after a write.
+	observer = " observer"
+)
+
+// A step is one action of a test file.
+type step struct {
+	Action   string // query, table, connect, disconnect, write_file, append_file or remove_file
+	Place    string // the line; in an included file NAME:LINE
+	Conn     string
+	Name     string // a user, a file or a table
+	Password string
+	Text     string // a statement, a database, or a file's contents
+}
+
+// An answer is a server's response to a step. The rows of several results follow each other.
+type answer struct {
+	Code               int
+	Message            string
+	Affected, InsertID uint64
+	Columns            []string
+	Rows               [][]string
+	Count              int // of the rows, also if Rows is only their digest
+}
+
+type collector struct {
+	answer
+	size int
+}
+
+func (c *collector) Columns(columns []client.Column) error {
+	for _, column := range columns {
+		c.answer.Columns = append(c.answer.Columns, column.Name)
+	}
+	return nil
+}
+
+func (c *collector) Row(values [][]byte) error {
+	row := make([]string, len(values))
+	for i, value := range values {
+		if row[i] = string(value); value == nil {
+			row[i] = null
+		}
+		c.size += len(value) + 1
+	}
+	c.Rows = append(c.Rows, row)
+	c.Count++
+	return nil
+}
+
+func (c *collector) End(status client.Status) error {
+	c.Affected, c.InsertID = status.Affected, status.InsertID
+	return nil
+}
+
+func sortedRows(rows [][]string) [][]string {
+	return slices.SortedFunc(slices.Values(rows), slices.Compare)
+}
+
+func digest(rows [][]string) [][]string {
+	hash := sha256.New()
+	for _, row := range sortedRows(rows) {
+		io.WriteString(hash, strings.Join(row, "\x00")+"\n")
+	}
+	return [][]string{{fmt.Sprintf("%d rows with the digest %.8x", len(rows), hash.Sum(nil))}}
+}
+
+// A product is one of the three servers.
+type product struct {
+	name     string
+	command  []string
+	template string // a data directory with what the tests expect
+}
+
+var statementOptions = []string{"--skip-networking", "--innodb-flush-log-at-trx-commit=0", "--innodb-lock-wait-timeout=1", "--lock-wait-timeout=1",
+	"--innodb-buffer-pool-size=32M", "--innodb-log-file-size=5M", "--max-allowed-packet=1M"}
+
+func panda(t *testing.T, binary string) *product {
+	return newProduct(t, "panda", t.TempDir(), binary, "mysqld", "--no-defaults")
+}
+
+func mysql55(t *testing.T) *product {
+	home := mysqld.Home(t, "mysql-5.5.9")
+	share := filepath.Join(home, "share", "share")
+	return newProduct(t, "5.5.9", mysqld.NewDir(t), filepath.Join(home, "mysqld"), "--no-defaults", "--basedir="+share, "--lc-messages-dir="+share,
+		"--character-sets-dir="+filepath.Join(share, "charsets"), "--skip-sync-frm", "--skip-stack-trace", "--innodb-use-native-aio=0")
+}
+
+// mysql57 has the defaults of MySQL 5.5.
+func mysql57(t *testing.T) *product {
+	home, dir := mysqld.Home(t, "mysql-5.7"), t.TempDir()
+	command := []string{filepath.Join(home, "bin", "mysqld"), "--no-defaults", "--lc-messages-dir=" + filepath.Join(home, "share", "mysql"),
+		"--character-sets-dir=" + filepath.Join(home, "share", "mysql", "charsets"), "--sql-mode=", "--show-compatibility-56", "--secure-file-priv=",
+		"--performance-schema=0", "--innodb-strict-mode=0", "--innodb-large-prefix=0", "--innodb-default-row-format=compact", "--innodb-file-per-table=0",
+		"--innodb-stats-persistent=0", "--innodb-doublewrite=0", "--innodb-use-native-aio=0", "--innodb-buffer-pool-load-at-startup=0", "--skip-ssl",
+		"--internal-tmp-disk-storage-engine=MyISAM", "--optimizer-switch=derived_merge=off", "--skip-sync-frm", "--skip-stack-trace"}
+	initialize := exec.Command(command[0], slices.Concat(command[1:], statementOptions, []string{"--user=root", "--datadir=" + dir, "--initialize-insecure"})...)
+	if out, err := initialize.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return newProduct(t, "5.7", dir, command...)
+}
+
+func newProduct(t *testing.T, name, dir string, command ...string) *product {
+	p := &product{name: name, command: slices.Concat(command, suiteOptions, statementOptions), template: dir}
+	s := p.start(t, "", nil)
+	defer s.stop()
+	grant := "('%%', '%s', '', 'Y','Y','Y','Y','Y','Y','N','Y','Y','Y','Y','Y','Y','Y','Y','N','N','Y','Y')"
+	zones := readText(t, filepath.Join(mysqld.Home(t, "mariadb"), "usr/share/mysql/mysql_test_data_timezone.sql"))
+	if a := s.ask(observer, "USE mysql;"+zones+"CREATE DATABASE IF NOT EXISTS test; DROP DATABASE IF EXISTS sys; DELETE FROM mysql.user WHERE user <> 'root' OR host <> 'localhost';"+
+		"DELETE FROM mysql.db; DELETE FROM mysql.tables_priv; INSERT INTO mysql.db VALUES "+fmt.Sprintf(grant+","+grant, "test", `test\\_%`)); a.Code != 0 {
+		t.Fatalf("%s: %s", name, a.Message)
+	}
+	must(t, s.process.Process.Signal(syscall.SIGTERM))
+	<-s.exited
+	p.template = t.TempDir()
+	must(t, os.Remove(p.template))
+	must(t, os.Rename(s.data, p.template))
+	os.Remove(filepath.Join(p.template, "ibtmp1"))
+	return p
+}
+
+// A player is a running server with the connections of a test file.
+type player struct {
+	home, data string
+	options    []string
+	process    *exec.Cmd
+	exited     chan struct{}
+	conns      map[string]*connection
+	patience   time.Duration // for one statement
+}
+
+type connection struct {
+	*client.Conn
+	socket net.Conn
+}
+
+// start runs the product on a copy of its template. tests is the folder whose std_data the statements may load.
+func (p *product) start(t *testing.T, tests string, options []string) *player {
+	home, err := os.MkdirTemp("", "statements")
+	must(t, err)
+	s := &player{home: home, data: filepath.Join(home, "mysqld.1", "data"), options: options, exited: make(chan struct{}),
+		conns: map[string]*connection{}, patience: 30 * time.Second}
+	must(t, os.CopyFS(s.data, os.DirFS(p.template)))
+	must(t, os.Mkdir(filepath.Join(home, "tmp"), 0o755))
+	must(t, os.Symlink(filepath.Join(tests, "std_data"), filepath.Join(home, "std_data")))
+	log, err := os.Create(filepath.Join(home, "log"))
+	must(t, err)
+	defer log.Close()
+	s.process = exec.Command(p.command[0], slices.Concat(p.command[1:], options,
+		[]string{"--user=root", "--datadir=" + s.data, "--socket=" + home + "/socket", "--tmpdir=" + home + "/tmp"})...)
+	s.process.Env, s.process.Dir, s.process.Stdout, s.process.Stderr = append(os.Environ(), "TZ=GMT-3"), s.data, log, log
+	must(t, s.process.Start())
+	go func() { s.process.Wait(); close(s.exited) }()
+	for s.connect(step{Conn: observer, Text: "*NO-ONE*"}).Code != 0 {
+		select {
+		case <-s.exited:
+			defer s.stop()
+			t.Fatalf("%s does not start: %s", p.name, s.log())
+		case <-time.After(pollEvery):
+		}
+	}
+	return s
+}
+
+func (s *player) log() string {
+	text, _ := os.ReadFile(filepath.Join(s.home, "log"))
+	return lastLines(string(text), 40)
+}
+
+func (s *player) stop() {
+	s.process.Process.Kill()
+	<-s.exited
+	for _, c := range s.conns {
+		c.socket.Close()
+	}
+	os.RemoveAll(s.home)
+}
+
+// play executes a step.
+func (s *player) play(st step) *answer {
+	switch st.Action {
+	case "query":
+		return s.ask(st.Conn, st.Text)
+	case "table":
+		a := s.ask(observer, "SELECT * FROM "+st.Name)
+		if a.Rows = sortedRows(a.Rows); len(a.Rows) > 100 {
+			a.Rows = digest(a.Rows)
+		}
+		return a
+	case "connect":
+		return s.connect(st)
+	case "disconnect":
+		s.disconnect(st.Conn)
+	default:
+		s.changeFile(st)
+	}
+	return new(answer)
+}
+
+// changeFile writes or removes a file in the run's tmp folder, and nowhere else.
+func (s *player) changeFile(st step) {
+	file := filepath.Join(s.data, st.Name)
+	if filepath.Dir(file) != filepath.Join(s.home, "tmp") {
+		return
+	}
+	var before []byte
+	if st.Action == "append_file" {
+		before, _ = os.ReadFile(file)
+	}
+	if os.Remove(file); st.Action != "remove_file" {
+		os.WriteFile(file, append(before, st.Text...), 0o644)
+	}
+}
+
+func (s *player) connect(st step) *answer {
+	s.disconnect(st.Conn)
+	socket, err := net.Dial("unix", s.home+"/socket")
+	if err != nil {
+		return failure(err)
+	}
+	const latin1 = 8
+	database := strings.TrimPrefix(cmp.Or(st.Text, "test"), "*NO-ONE*")
+	c, err := client.Login(socket, cmp.Or(st.Name, "root"), st.Password, database, latin1, s.patience)
+	if err != nil {
+		return failure(err)
+	}
+	s.conns[st.Conn] = &connection{c, socket}
+	if st.Conn == observer {
+		return s.ask(observer, "SET character_set_results = binary, character_set_client = utf8, sql_mode = '', time_zone = '+00:00', tx_isolation = 'READ-UNCOMMITTED'")
+	}
+	return s.ask(st.Conn, fixedTime)
+}
+
+// disconnect returns when the server has closed the connection.
+func (s *player) disconnect(name string) {
+	if c := s.conns[name]; c != nil {
+		const comQuit = 1
+		c.socket.SetDeadline(time.Now().Add(s.patience))
+		c.Send([]byte{comQuit})
+		c.Receive()
+		c.socket.Close()
+		delete(s.conns, name)
+	}
+}
+
+func (s *player) ask(conn, statement string) *answer {
+	c := s.conns[conn]
+	if c == nil {
+		return &answer{Code: 2006, Message: "not connected"}
+	}
+	c.socket.SetDeadline(time.Now().Add(s.patience))
+	var out collector
+	if err := c.Run([]byte(statement), &out); err != nil {
+		return failure(err)
+	}
+	if out.size > keptBytesMax {
+		out.Rows = digest(out.Rows)
+	}
+	return &out.answer
+}
+
+func failure(err error) *answer {
+	if refusal, ok := errors.AsType[*client.Error](err); ok {
+		return &answer{Code: refusal.Code, Message: refusal.Text}
+	}
+	return &answer{Code: noAnswer, Message: err.Error()}
+}

@@ -1,0 +1,180 @@
+package mysqlsuite
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+var (
+	recordings = flag.String("recordings", "../../../.cache/mysql-statements", "directory for the statements of MySQL's tests and the originals' answers")
+	recordOnly = flag.Bool("record-only", false, "make the missing recordings, and do not run panda")
+	replayOnly = flag.Bool("replay-only", false, "skip the files that have no recording")
+)
+
+// onInnoDB is the suffix of a test's variant in which InnoDB is the default engine.
+const onInnoDB = "+innodb"
+
+// TestStatements sends every statement of MySQL's test files to panda. Wherever MySQL 5.5.9 and 5.7 agree, panda must
+// agree with them, unless testdata/exceptions.txt lists the statement.
+func TestStatements(t *testing.T) {
+	s := &suite{dir: os.Getenv("MYSQL_TESTS"), panda: os.Getenv("PANDA"), only: regexp.MustCompile(os.Getenv("MYSQL_ONLY"))}
+	if s.dir == "" || s.panda == "" {
+		t.Skip("MYSQL_TESTS names no folder with MySQL's own tests: see wire/compat/mysql-suite.sh")
+	}
+	must(t, os.MkdirAll(*recordings, 0o755))
+	names := s.statementFiles(t)
+	if !*replayOnly {
+		recordMissing(t, s, names)
+	}
+	if *recordOnly {
+		return
+	}
+	exceptions, product := readExceptions(t), panda(t, s.panda)
+	totals := map[string]int{}
+	for _, name := range names {
+		r := loadRecording(t, filepath.Join(*recordings, name))
+		if r == nil {
+			continue
+		}
+		server := product.start(t, s.dir, r.Options)
+		findings, compared := r.replay(server)
+		server.stop()
+		totals["files"]++
+		totals["statements compared"] += compared
+		judgeFindings(t, name, findings, exceptions[name], totals)
+	}
+	t.Log(totals)
+}
+
+func recordMissing(t *testing.T, s *suite, names []string) {
+	originals := sync.OnceValues(func() (old, newer *original) {
+		old, newer = &original{product: mysql55(t)}, &original{product: mysql57(t)}
+		t.Cleanup(old.discard)
+		t.Cleanup(newer.discard)
+		return old, newer
+	})
+	for _, name := range names {
+		file := filepath.Join(*recordings, name)
+		if _, err := os.Stat(file); err != nil {
+			old, newer := originals()
+			t.Run("record/"+name, func(t *testing.T) { record(t, s, name, old, newer).save(t, file) })
+		}
+	}
+}
+
+// judgeFindings fails the test for each new difference that is not listed, and for each listed one that is gone.
+func judgeFindings(t *testing.T, name string, findings []*finding, listed map[string]bool, totals map[string]int) {
+	var report strings.Builder
+	var unlisted []string
+	seen := map[string]bool{}
+	for _, f := range findings {
+		place := f.step.Place
+		if seen[f.class+place] {
+			continue
+		}
+		seen[f.class+place] = true
+		if f.class == "new" && listed[place] {
+			f.class = "listed"
+		} else if f.class == "new" {
+			unlisted = append(unlisted, place)
+		}
+		totals[f.class]++
+		report.WriteString(f.String())
+	}
+	if len(unlisted) > 0 {
+		t.Errorf("%s differs at %s", name, strings.Join(unlisted, " "))
+	}
+	for place := range listed {
+		if !seen["new"+place] {
+			t.Errorf("%s %s is listed, and does not differ", name, place)
+		}
+	}
+	if file := filepath.Join(*results, name+".txt"); *results != "" {
+		if os.Remove(file); report.Len() > 0 {
+			must(t, os.WriteFile(file, []byte(report.String()), 0o644))
+		}
+	}
+}
+
+// readExceptions returns the listed places of each test. A reason starts at the margin, and the indented lines below
+// it each name a test and places in it.
+func readExceptions(t *testing.T) map[string]map[string]bool {
+	exceptions, reason := map[string]map[string]bool{}, ""
+	for line := range strings.Lines(readText(t, "testdata/exceptions.txt")) {
+		switch fields := strings.Fields(line); {
+		case len(fields) == 0 || line[0] == '#':
+			reason = ""
+		case line[0] != '\t':
+			reason = line
+		case reason == "" || len(fields) < 2:
+			t.Fatalf("an exception needs a reason and a place: %s", line)
+		default:
+			if exceptions[fields[0]] == nil {
+				exceptions[fields[0]] = map[string]bool{}
+			}
+			for _, place := range fields[1:] {
+				exceptions[fields[0]][place] = true
+			}
+		}
+	}
+	return exceptions
+}
+
+// statementFiles lists the tests that testdata/statements.txt selects.
+func (s *suite) statementFiles(t *testing.T) (names []string) {
+	patterns := map[string][]string{}
+	for line := range strings.Lines(readText(t, "testdata/statements.txt")) {
+		if fields := strings.Fields(line); len(fields) > 1 && line[0] != '#' {
+			patterns[fields[0]] = append(patterns[fields[0]], fields[1:]...)
+		}
+	}
+	matches := func(rule, name string) bool {
+		return slices.ContainsFunc(patterns[rule], func(pattern string) bool { ok, _ := filepath.Match(pattern, name); return ok })
+	}
+	for _, group := range append([]string{""}, patterns["suite"]...) {
+		prefix := strings.TrimPrefix(strings.ReplaceAll(group, "/", "~")+".", ".")
+		pattern, _ := s.files(prefix + "*")
+		files, _ := filepath.Glob(pattern)
+		for _, file := range files {
+			name := prefix + strings.TrimSuffix(filepath.Base(file), ".test")
+			if !matches("omit", name) {
+				names = append(names, name)
+				if matches("innodb", name) {
+					names = append(names, name+onInnoDB)
+				}
+			}
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool {
+		if !s.only.MatchString(name) {
+			return true
+		}
+		test, _ := s.files(strings.TrimSuffix(name, onInnoDB))
+		return slices.ContainsFunc(sourceLine.FindAllStringSubmatch(readText(t, test), -1), func(m []string) bool { return matches("needs", filepath.Base(m[1])) })
+	})
+}
+
+var sharedOption = regexp.MustCompile(`(?i)^--(default.storage.engine|character.set.server|collation.server|lower.case.table.names=[01]|sql.mode|` +
+	`innodb.file.per.table|innodb.autoinc.lock.mode|sysdate.is.now|tmp.table.size|max.heap.table.size)`)
+
+// serverOptions returns those of a test's options that change answers, and that all three servers have.
+func (s *suite) serverOptions(name string) (options []string) {
+	name, variant := strings.CutSuffix(name, onInnoDB)
+	test, _ := s.files(name)
+	text, _ := os.ReadFile(strings.TrimSuffix(test, ".test") + "-master.opt")
+	for _, option := range splitWords(string(text)) {
+		if sharedOption.MatchString(option) && !strings.EqualFold(option, "--default-storage-engine=MyISAM") {
+			options = append(options, option)
+		}
+	}
+	if variant {
+		options = append(options, "--default-storage-engine=InnoDB")
+	}
+	return options
+}
