@@ -60,11 +60,12 @@ func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
 			}
 		}
 	}
-	if change != nil && partitions.IsMaintenance(change.Name) {
-		if len(source.Table.Partitions) == 0 {
+	if change != nil {
+		if action, ok := partitions.Maintenance(change.Operation); ok && len(source.Table.Partitions) == 0 {
 			return errno.New(errno.PartitionMgmtOnNonpartitioned)
+		} else if ok {
+			return s.execAdmin(&ast.Admin{Action: action, Tables: []*ast.TableName{q.Table}, Options: change.Options}, out)
 		}
-		return s.execAdmin(&ast.Admin{Action: change.Name, Tables: []*ast.TableName{q.Table}, Options: change.Options}, out)
 	}
 	copies := len(changes) > 0 || len(ordered) > 0 || change != nil || q.Options.HasAny() || moves && temporary
 	if copies {
@@ -84,7 +85,7 @@ func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
 
 	st := s.okStatus()
 	st.Affected = copied
-	if copies && (change == nil || change.Name != "truncate") {
+	if copies && (change == nil || change.Operation != ast.PartitionTruncate) {
 		st.Info = fmt.Sprintf("Records: %d  Duplicates: %d  Warnings: %d", copied, s.dmlState.Dropped, s.dmlState.WarningCount)
 	}
 	s.evalSession.RowCount = int64(copied)
@@ -167,7 +168,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		defer func(mode eval.Mode) { s.evalSession.Mode = mode }(s.evalSession.Mode)
 		s.evalSession.Mode = s.evalSession.Mode&^eval.ModesOfValues | eval.ModeInvalidDates
 	}
-	copied, err = s.copyRows(source, made, d, ordered, lost, q.Ignore || change != nil && change.Name == "reorganize") // rows that fit no partition are dropped
+	copied, err = s.copyRows(source, made, d, ordered, lost, q.Ignore || change != nil && change.Operation == ast.PartitionReorganize) // rows that fit no partition are dropped
 	if err == nil && !temporary {
 		err = s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive) // until now other sessions could read it
 	}

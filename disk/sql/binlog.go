@@ -187,14 +187,9 @@ func (l *sessionLog) dispatch(statement ast.Statement, parameters []values.Value
 	if s.calls.inSubStatement() {
 		return s.dispatch(statement, parameters, out)
 	}
-	switch q := statement.(type) {
-	case *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData:
-		if l.Enabled() {
-			described := l.statement(q, parameters)
-			err = l.Begin(&described)
-		}
-	case *ast.Admin:
-		return l.execAdmin(q, out)
+	if ast.PropertiesOf(statement).Has(ast.WritesRows) && l.Enabled() {
+		described := l.statement(statement, parameters)
+		err = l.Begin(&described)
 	}
 	if err == nil {
 		err = s.dispatch(statement, parameters, out)

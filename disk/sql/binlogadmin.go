@@ -18,14 +18,14 @@ import (
 )
 
 // affectsBinaryLog reports whether an option of FLUSH rotates or resets the binary log.
-func affectsBinaryLog(what string) bool {
-	return what == "logs" || what == "binary logs" || what == "master"
+func affectsBinaryLog(what ast.FlushOption) bool {
+	return what == ast.FlushLogs || what == ast.FlushBinaryLogs || what == ast.FlushMaster
 }
 
 // execFlushLogs executes a FLUSH that affects the binary log. FLUSH MASTER is an old spelling of RESET MASTER.
 func (s *Session) execFlushLogs(q *ast.Flush, out Output) error {
 	rest := *q
-	rest.What = slices.DeleteFunc(slices.Clone(q.What), func(what string) bool { return what == "master" })
+	rest.What = slices.DeleteFunc(slices.Clone(q.What), func(what ast.FlushOption) bool { return what == ast.FlushMaster })
 	var err error
 	if len(rest.What) < len(q.What) {
 		err = s.server.resetMaster()
@@ -43,7 +43,7 @@ func (s *Session) execFlushLogs(q *ast.Flush, out Output) error {
 
 // execReset executes RESET on a server that has a binary log.
 func (s *Session) execReset(q *ast.Reset, out Output) error {
-	rest := &ast.Reset{What: slices.DeleteFunc(slices.Clone(q.What), func(what string) bool { return what == "master" })}
+	rest := &ast.Reset{What: slices.DeleteFunc(slices.Clone(q.What), func(what ast.ResetOption) bool { return what == ast.ResetMaster })}
 	if len(rest.What) < len(q.What) {
 		if err := s.server.resetMaster(); err != nil {
 			return err
@@ -96,22 +96,22 @@ func (s *Session) execPurge(q *ast.Purge, parameters []values.Value) error {
 func (s *Session) showMaster(q *ast.Show, parameters []values.Value, out Output) (handled bool, err error) {
 	shared := s.server.master.shared
 	switch {
-	case q.What == "slave hosts":
+	case q.What == ast.ShowSlaveHosts:
 		return true, s.showSlaveHosts(out)
 	case shared == nil:
 		return false, nil
-	case q.What == "master status":
+	case q.What == ast.ShowMasterStatus:
 		end := shared.Log.Files().End()
 		columns := []Column{results.StringColumn("File", 512), unsignedColumn("Position", 20), results.StringColumn("Binlog_Do_DB", 255), results.StringColumn("Binlog_Ignore_DB", 255)}
 		return true, s.sendRows(out, columns, []values.Value{stringValue(end.File), values.OfUint(end.Offset),
 			stringValue(strings.Join(shared.Filter.Do, ",")), stringValue(strings.Join(shared.Filter.Ignore, ","))})
-	case q.What == "master logs":
+	case q.What == ast.ShowMasterLogs:
 		var rows [][]values.Value
 		for _, f := range shared.Log.Files().List() {
 			rows = append(rows, []values.Value{stringValue(f.Name), values.OfUint(uint64(f.Size))})
 		}
 		return true, s.sendRows(out, []Column{results.StringColumn("Log_name", 255), unsignedColumn("File_size", 20)}, rows...)
-	case q.What == "binlog events":
+	case q.What == ast.ShowBinlogEvents:
 		return true, s.showLogEvents(shared.Log.Files(), q, parameters, out)
 	}
 	return false, nil

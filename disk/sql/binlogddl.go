@@ -151,7 +151,9 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 		d.UsesMicroseconds = slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
 			return strings.Contains(c.Column.Type.Name, "time") && c.Column.Type.Length > 0
 		})
-		if d.tables, d.UsesZone = true, true; slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind == ast.ChangePartitions && c.Name == "truncate" }) {
+		if d.tables, d.UsesZone = true, true; slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
+			return c.Kind == ast.ChangePartitions && c.Operation == ast.PartitionTruncate
+		}) {
 			d.intent.Remedy = remedyRepeat
 		}
 	case *ast.Truncate:
@@ -180,7 +182,12 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 	case *ast.Grant, *ast.CreateUser, *ast.DropUser, *ast.RenameUser:
 		l.describeCatalog(d, accountsLock, "", binlog.ObjectState{Kind: objectAccounts})
 	case *ast.Flush:
-		if q.Local || q.ReadLock || slices.Contains(q.What, "slave") {
+		if q.Local || q.ReadLock || slices.Contains(q.What, ast.FlushSlave) {
+			return nil, nil
+		}
+		d.advice = true
+	case *ast.Admin: // those that change a table's files are logged
+		if q.Local || q.Action != ast.AdminAnalyze && q.Action != ast.AdminOptimize && q.Action != ast.AdminRepair {
 			return nil, nil
 		}
 		d.advice = true
@@ -613,20 +620,6 @@ func (l *sessionLog) logDroppedTemporaryTables() {
 			}
 		}
 	}
-}
-
-// execAdmin runs a maintenance statement. Those that change a table's files are logged.
-func (l *sessionLog) execAdmin(q *ast.Admin, out Output) error {
-	run := func(out Output) error { return l.session.dispatch(q, nil, out) }
-	if q.Local || !slices.Contains([]string{"analyze", "optimize", "repair"}, q.Action) {
-		return run(out)
-	}
-	d, err := l.newDDL(q, nil)
-	if err != nil {
-		return err
-	}
-	d.advice = true
-	return l.runLogged(d, out, run)
 }
 
 // setPassword runs SET PASSWORD, and logs it with the account and the hash.

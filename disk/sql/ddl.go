@@ -25,11 +25,13 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// execDDL executes DDL and the other statements that cause an implicit commit.
+// execDDL executes DDL and the administrative statements.
 func (s *Session) execDDL(statement ast.Statement, parameters []values.Value, out Output) error {
 	switch q := statement.(type) {
 	case *ast.LockTables:
 		return s.sendOK(s.execLockTables(q), out)
+	case *ast.Admin:
+		return s.execAdmin(q, out)
 	case *ast.Flush:
 		return s.sendOK(s.execFlush(q), out)
 	case *ast.Reset:
@@ -43,10 +45,16 @@ func (s *Session) execDDL(statement ast.Statement, parameters []values.Value, ou
 		return s.sendOK(s.execPlugin(q), out)
 	case *ast.AlterSchema:
 		return s.alterSchema(q, out)
-	case *ast.CreateRoutine, *ast.DropRoutine, *ast.AlterRoutine:
-		return s.sendOK(s.execProgramDDL(q, s.execRoutineDDL), out)
-	case *ast.CreateEvent, *ast.DropEvent:
-		return s.sendOK(s.execProgramDDL(q, s.execEventDDL), out)
+	case *ast.CreateRoutine:
+		return s.sendOK(changePrograms(s, q, s.createRoutine), out)
+	case *ast.AlterRoutine:
+		return s.sendOK(changePrograms(s, q, s.alterRoutine), out)
+	case *ast.DropRoutine:
+		return s.sendOK(changePrograms(s, q, s.dropRoutine), out)
+	case *ast.CreateEvent:
+		return s.sendOK(changePrograms(s, q, s.defineEvent), out)
+	case *ast.DropEvent:
+		return s.sendOK(changePrograms(s, q, s.dropEvent), out)
 	case *ast.CreateTrigger:
 		return s.sendOK(s.createTrigger(q), out)
 	case *ast.DropTrigger:
@@ -72,15 +80,12 @@ func (s *Session) execDDL(statement ast.Statement, parameters []values.Value, ou
 	case *ast.AlterTable:
 		return s.execAlterTable(q, out)
 	}
-	return errno.New(errno.NotSupportedYet, statementName(statement))
+	return errno.New(errno.NotSupportedYet, ast.PropertiesOf(statement).Name)
 }
 
-// execProgramDDL runs a statement that defines a routine or an event. Such statements are serialized.
-func (s *Session) execProgramDDL(q ast.Statement, define func(ast.Statement) error) error {
-	if s.locks.lockedTables != nil || s.locks.holdsGlobalReadLock() {
-		return errno.New(errno.LockOrActiveTransaction)
-	}
-	return s.locks.changeCatalog(programsLock, func() error { return define(q) })
+// changePrograms runs the DDL of a routine or an event under the lock of their catalog.
+func changePrograms[T ast.Statement](s *Session, q T, change func(T) error) error {
+	return s.locks.changeCatalog(programsLock, func() error { return change(q) })
 }
 
 func (s *Session) createSchema(q *ast.CreateSchema, out Output) error {

@@ -5,15 +5,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/programs"
+	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
-
-// isProfiled reports whether a statement is recorded for SHOW PROFILES. Statements that show profiles are not.
-func isProfiled(statement ast.Statement) bool {
-	show, ok := statement.(*ast.Show)
-	return !ok || show.What != "profiles" && show.What != "profile"
-}
 
 // authorizeAndRun counts a statement, checks privileges and server options, and runs it.
 func (s *Session) authorizeAndRun(statement ast.Statement, parameters []values.Value, out Output) error {
@@ -42,8 +37,8 @@ func (s *Session) authorizeAndRun(statement ast.Statement, parameters []values.V
 
 // lockAndRun locks the tables that a statement changes, and then dispatches it.
 func (s *Session) lockAndRun(statement ast.Statement, parameters []values.Value, out Output) error {
-	switch statement.(type) {
-	case *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData:
+	properties := ast.PropertiesOf(statement)
+	if properties.Has(ast.WritesRows) {
 		if err := s.lockWriteTargets(statement); err != nil {
 			return err
 		}
@@ -62,12 +57,21 @@ func (s *Session) lockAndRun(statement ast.Statement, parameters []values.Value,
 	if err != nil && !s.calls.inSubStatement() {
 		s.txn.AbortAutocommit()
 	}
-	s.stmt.usedTable = before || clearsWarnings(statement, s.stmt.usedTable)
+	s.stmt.usedTable = before || properties.Has(ast.ClearsWarnings) || s.stmt.usedTable && !properties.Has(ast.KeepsWarnings)
 	return err
 }
 
-// dispatch calls the function that executes a statement's type. Before DDL it commits implicitly.
+// dispatch calls the function that executes a statement's type. It commits first, if the statement's kind does.
 func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, out Output) error {
+	properties := ast.PropertiesOf(statement)
+	if properties.Has(ast.CommitsImplicitly) {
+		if err := s.commitImplicitly(statement); err != nil {
+			return err
+		}
+	}
+	if properties.Has(ast.RefusedUnderLockTables) && s.locks.lockedTables != nil {
+		return errno.New(errno.LockOrActiveTransaction)
+	}
 	switch q := statement.(type) {
 	case *ast.SelectStatement:
 		return s.execSelect(q.Query, parameters, out)
@@ -105,8 +109,8 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 		return s.sendOK(programs.ExecSignal(s.newProgramHost(out), q), out)
 	case *ast.Explain:
 		return s.execExplain(q, parameters, out)
-	case *ast.Admin, *ast.Help:
-		return s.execAdmin(q, out)
+	case *ast.Help:
+		return s.execHelp(q, out)
 	case *ast.Comment:
 		return s.sendOK(nil, out)
 	case *ast.UnlockTables:
@@ -117,57 +121,34 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 		return s.sendOK(s.execBinlog(q), out)
 	case *ast.Kill:
 		return s.sendOK(s.execKill(q, parameters), out)
-	case *ast.Prepare, *ast.Execute, *ast.Deallocate:
-		return s.execDynamicSQL(q, out)
+	case *ast.Prepare:
+		return s.sendOK(s.prepareNamed(q), results.WithInfo{Output: out, Info: "Statement prepared"})
+	case *ast.Execute:
+		return s.executeNamed(q, out)
+	case *ast.Deallocate:
+		return s.sendOK(s.deallocateNamed(q), out)
 	}
-	if isTempTableDDL(statement) {
-		return s.execDefinition(statement, parameters, out)
-	}
-	if s.calls.inSubStatement() { // a function or a trigger is part of a statement
-		return errno.New(errno.CommitNotAllowedInSfOrTrg)
-	}
-	if err := s.checkAllowedUnderLocks(statement); err != nil {
-		return err
-	}
-	if err := s.txn.CheckNoXA(); err != nil {
-		return err
-	}
-	if err := s.txn.Commit(); err != nil { // DDL cannot be rolled back
-		return err
-	}
-	s.releaseTransactionMDL()
 	err := s.execDefinition(statement, parameters, out)
-	if err != nil { // it may have copied rows, even into a table that no longer exists
+	if err != nil && properties.Has(ast.CommitsImplicitly) { // it may have copied rows, even into a table that no longer exists
 		s.txn.Rollback()
 	}
 	return err
 }
 
-// checkAllowedUnderLocks refuses statements that cannot run under LOCK TABLES or the session's own global read lock.
-func (s *Session) checkAllowedUnderLocks(statement ast.Statement) error {
-	switch statement.(type) {
-	case *ast.Flush, *ast.LockTables:
-		return nil
-	case *ast.CreateView, *ast.DropView, *ast.RenameTable, *ast.CreateSchema, *ast.AlterSchema, *ast.DropSchema:
-		if s.locks.lockedTables != nil {
-			return errno.New(errno.LockOrActiveTransaction)
-		}
+// commitImplicitly ends the transaction before a statement that cannot be rolled back. It then refuses DDL under the
+// session's own global read lock, for which an internal session would wait.
+func (s *Session) commitImplicitly(statement ast.Statement) error {
+	if err := s.checkMayCommit(); err != nil {
+		return err
 	}
-	if s.locks.holdsGlobalReadLock() { // an internal session would wait for this one
+	if err := s.txn.Commit(); err != nil {
+		return err
+	}
+	s.releaseTransactionMDL()
+	if s.locks.holdsGlobalReadLock() && !ast.PropertiesOf(statement).Has(ast.ReturnsRows) && s.writesPermanentData(statement) {
 		return errno.New(errno.CantUpdateWithReadlock)
 	}
 	return nil
-}
-
-// isTempTableDDL reports whether a statement creates or drops a temporary table, which causes no implicit commit.
-func isTempTableDDL(statement ast.Statement) bool {
-	switch q := statement.(type) {
-	case *ast.CreateTable:
-		return q.Temporary
-	case *ast.DropTable:
-		return q.Temporary
-	}
-	return false
 }
 
 // sendOK ends a statement that has no result set, or returns err if that is not nil.

@@ -12,7 +12,7 @@
 //	  runStatement         session.go      resets and records warnings, counters and profiles
 //	  authorizeAndRun      dispatch.go     checks privileges and server options
 //	  lockAndRun           dispatch.go     takes metadata locks on the tables to be changed
-//	  dispatch             dispatch.go     selects by statement type; commits implicitly before DDL
+//	  dispatch             dispatch.go     commits implicitly, as ast.PropertiesOf says; selects by type
 //	  execSelect           select.go       or execInsert, execUpdate, execDelete, execDDL, execShow, …
 //	    planSelect         plancache.go    returns a cached plan, or calls the planner
 //	    inTransaction      transaction.go  rolls back a failed statement; commits under autocommit

@@ -14,12 +14,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// execEventDDL executes CREATE, ALTER and DROP EVENT.
-func (s *Session) execEventDDL(statement ast.Statement) error {
-	if q, ok := statement.(*ast.DropEvent); ok {
-		return s.dropEvent(q)
-	}
-	q := statement.(*ast.CreateEvent)
+// defineEvent executes CREATE EVENT and ALTER EVENT.
+func (s *Session) defineEvent(q *ast.CreateEvent) error {
 	schema := s.resolveSchema(q.Schema)
 	if schema == "" {
 		return errno.New(errno.NoDbError)

@@ -14,30 +14,32 @@ import (
 func (s *Session) execFlush(q *ast.Flush) error {
 	for _, what := range q.What {
 		switch what {
-		case "tables":
+		case ast.FlushTables:
 			if err := s.flushTables(q); err != nil {
 				return err
 			}
-		case "status":
+		case ast.FlushStatus:
 			s.counters.Reset()
 			s.server.master.SemiSync.ResetCounters()
-		case "privileges":
+		case ast.FlushPrivileges:
 			if s.server.accounts.Load() == nil { // the grant tables are not in use
 				continue
 			}
 			if err := s.locks.withCatalogLock(accountsLock, func() error { return s.server.loadAccounts(nil) }); err != nil {
 				return err
 			}
-		case "hosts":
+		case ast.FlushHosts:
 			if flush := s.server.options.FlushHosts; flush != nil {
 				flush()
 			}
-		case "logs", "query cache", "error logs", "engine logs", "general logs", "slow logs", "binary logs", "relay logs",
-			"des_key_file":
-		case "user_resources":
+		case ast.FlushLogs, ast.FlushQueryCache, ast.FlushErrorLogs, ast.FlushEngineLogs, ast.FlushGeneralLogs, ast.FlushSlowLogs, ast.FlushBinaryLogs, ast.FlushRelayLogs,
+			ast.FlushDesKeyFile:
+		case ast.FlushUserResources:
 			s.server.usage.Reset()
+		case ast.FlushMaster: // with a binary log, execFlushLogs has done it
+			return errno.New(errno.FlushMasterBinlogClosed, "RESET MASTER")
 		default:
-			return errno.New(errno.NotSupportedYet, fmt.Sprint("FLUSH ", strings.ToUpper(what)))
+			return errno.New(errno.NotSupportedYet, fmt.Sprint("FLUSH ", strings.ToUpper(what.String())))
 		}
 	}
 	return s.flushRelayLog(q)

@@ -95,11 +95,27 @@ func (s *Session) execHandler(q *ast.Handler, parameters []values.Value, out Out
 	})
 }
 
-// execAdmin executes CHECK, ANALYZE, OPTIMIZE, REPAIR and CHECKSUM TABLE, and HELP.
-func (s *Session) execAdmin(statement ast.Statement, out Output) error {
-	_, s.stmt.inShow = statement.(*ast.Help) // LOCK TABLES need not name the help tables
+// execAdmin executes a table maintenance statement.
+func (s *Session) execAdmin(q *ast.Admin, out Output) error {
+	run := admin.MaintainTables
+	if q.Action == ast.AdminChecksum {
+		run = admin.ChecksumTables
+	}
+	columns, rows, err := run(adminHost{s}, q, s.schema)
+	if err == nil && ast.PropertiesOf(q).Has(ast.CommitsImplicitly) { // reading the tables may have begun a transaction
+		err = s.txn.Commit()
+	}
+	if err != nil {
+		return err
+	}
+	return s.sendRows(out, columns, rows...)
+}
+
+// execHelp executes HELP.
+func (s *Session) execHelp(q *ast.Help, out Output) error {
+	s.stmt.inShow = true // LOCK TABLES need not name the help tables
 	defer func() { s.stmt.inShow = false }()
-	columns, rows, err := admin.Run(adminHost{s}, statement, s.schema)
+	columns, rows, err := admin.Help(adminHost{s}, q)
 	if err != nil {
 		return err
 	}

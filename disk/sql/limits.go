@@ -6,7 +6,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/privilege"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
@@ -37,7 +36,7 @@ func (s *Session) checkResourceLimits(statement ast.Statement) error {
 		return nil
 	}
 	if l := s.privileges.limits; l != nil && l.QuestionsMax+l.UpdatesMax > 0 {
-		return s.usage.CountStatement(l, privilege.CountsAsUpdate(statement), time.Now())
+		return s.usage.CountStatement(l, ast.PropertiesOf(statement).Has(ast.ChangesData), time.Now())
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func (s *Session) checkServerOptions(statement ast.Statement) error {
 			return errno.New(errno.NotAllowedCommand)
 		}
 	case *ast.Show:
-		if r := s.securityContext(); r != nil && q.What == "databases" && s.server.variables.Number("skip_show_database") != 0 {
+		if r := s.securityContext(); r != nil && q.What == ast.ShowDatabases && s.server.variables.Number("skip_show_database") != 0 {
 			return r.RequireGlobal(accounts.ShowDatabases)
 		}
 	}

@@ -63,18 +63,10 @@ var uncacheableAST ast.Statement = &ast.SelectStatement{}
 
 func parseNormalized(text []byte, options *parser.Options) ast.Statement {
 	statement, rest, err := parser.Parse(text, options)
-	if err != nil || len(rest) > 0 {
+	if err != nil || len(rest) > 0 || !ast.PropertiesOf(statement).Has(ast.Cacheable) {
 		return uncacheableAST
 	}
-	switch q := statement.(type) {
-	case *ast.Insert, *ast.Update, *ast.Delete, *ast.Begin, *ast.EndTransaction:
-		return q
-	case *ast.SelectStatement:
-		if q.Query.Selects[len(q.Query.Selects)-1].Into == nil {
-			return q
-		}
-	}
-	return uncacheableAST
+	return statement
 }
 
 // runCached executes a statement from the parse cache.

@@ -23,7 +23,7 @@ func (s *Session) execPlugin(q *ast.Plugin) error {
 	library, known := PluginLibraries[name]
 	switch {
 	case !known:
-		return errno.New(errno.NotSupportedYet, statementName(q))
+		return errno.New(errno.NotSupportedYet, ast.PropertiesOf(q).Name)
 	case q.Remove && !g.IsInstalled(name):
 		return errno.New(errno.SpDoesNotExist, "PLUGIN", q.Name)
 	case !q.Remove && g.IsInstalled(name):

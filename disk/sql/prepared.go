@@ -61,7 +61,7 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 	if !parser.IsBlank(rest) {
 		return nil, errno.New(errno.ParseError, syntaxErrorMessage, rest, 1)
 	}
-	if !parser.Preparable(statement) {
+	if !ast.PropertiesOf(statement).Has(ast.Preparable) {
 		return nil, errno.New(errno.UnsupportedPs)
 	}
 	if s.route != nil {
@@ -203,17 +203,6 @@ func (p *Prepared) uncount() {
 		p.session.preparedCount--
 		p.session.server.preparedCount.Add(-1)
 	}
-}
-
-// execDynamicSQL executes PREPARE, EXECUTE and DEALLOCATE PREPARE.
-func (s *Session) execDynamicSQL(statement ast.Statement, out Output) error {
-	switch q := statement.(type) {
-	case *ast.Prepare:
-		return s.sendOK(s.prepareNamed(q), results.WithInfo{Output: out, Info: "Statement prepared"})
-	case *ast.Execute:
-		return s.executeNamed(q, out)
-	}
-	return s.sendOK(s.deallocateNamed(statement.(*ast.Deallocate)), out)
 }
 
 // prepareNamed executes PREPARE name FROM text.

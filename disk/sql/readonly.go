@@ -43,7 +43,7 @@ func (s *Session) checkReadOnly(statement ast.Statement) error {
 	if _, reads := statement.(*ast.SelectStatement); reads {
 		return nil
 	}
-	if err := s.checkMayChange(); err != nil && (s.writesPermanentData(statement) || s.onlyReads() && changesReplication(statement)) {
+	if err := s.checkMayChange(); err != nil && (s.writesPermanentData(statement) || s.onlyReads() && ast.PropertiesOf(statement).Has(ast.ChangesReplication)) {
 		return err
 	}
 	return nil
@@ -76,11 +76,11 @@ func (s *Session) writesPermanentData(statement ast.Statement) bool {
 	case *ast.LockTables:
 		return slices.ContainsFunc(q.Tables, func(t ast.LockedTable) bool { return t.Write && permanent(t.Table) })
 	case *ast.Admin:
-		return (q.Action == "optimize" || q.Action == "repair") && slices.ContainsFunc(q.Tables, permanent)
+		return (q.Action == ast.AdminOptimize || q.Action == ast.AdminRepair) && slices.ContainsFunc(q.Tables, permanent)
 	case *ast.SetStatement:
 		return slices.ContainsFunc(q.Items, func(a ast.Assignment) bool { return a.Kind == ast.AssignPassword })
 	}
-	return privilege.CountsAsUpdate(statement)
+	return ast.PropertiesOf(statement).Has(ast.ChangesData)
 }
 
 // awaitWriters is called before read_only gets the value v. To turn it on, it waits until other sessions have

@@ -159,21 +159,17 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 
 // readsNothing reports whether a statement can reach no table.
 func readsNothing(statement ast.Statement) bool {
-	switch q := statement.(type) {
-	case *ast.EndTransaction, *ast.UnlockTables, *ast.Kill, *ast.Savepoint, *ast.Comment:
-		return true
-	case *ast.Begin:
-		return !q.Snapshot
-	case *ast.SetStatement:
-		return !slices.ContainsFunc(q.Items, func(a ast.Assignment) bool {
-			switch a.Value.(type) {
-			case nil, *ast.Literal, *ast.Column, *ast.SystemVariable:
-				return false
-			}
-			return true
-		})
+	q, ok := statement.(*ast.SetStatement)
+	if !ok {
+		return ast.PropertiesOf(statement).Has(ast.ReadsNoTables)
 	}
-	return false
+	return !slices.ContainsFunc(q.Items, func(a ast.Assignment) bool {
+		switch a.Value.(type) {
+		case nil, *ast.Literal, *ast.Column, *ast.SystemVariable:
+			return false
+		}
+		return true
+	})
 }
 
 // end is called when a statement has ended. If the tenure has too, it replaces the error by what the client must know.
@@ -217,19 +213,6 @@ func (rs *replicaSession) recheckSchema(name string) (bool, error) {
 
 // onlyReads reports whether the session may change nothing but its temporary tables.
 func (s *Session) onlyReads() bool { return s.replica != nil && s.replica.tenure == nil }
-
-// changesReplication reports whether a statement changes what replicas share, although read_only permits it.
-func changesReplication(statement ast.Statement) bool {
-	switch q := statement.(type) {
-	case *ast.Replication, *ast.Purge, *ast.Plugin, *ast.Binlog:
-		return true
-	case *ast.Reset:
-		return slices.ContainsFunc(q.What, func(what string) bool { return what != "query cache" })
-	case *ast.Flush:
-		return slices.Contains(q.What, "master") || slices.Contains(q.What, "slave")
-	}
-	return false
-}
 
 // checkReadable refuses a read-only session the tables whose rows only the leader has.
 func (s *Session) checkReadable(source *planner.Source) error {

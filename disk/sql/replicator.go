@@ -115,8 +115,7 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	if run, err := q.Admit(statement); !run || err != nil {
 		return err
 	}
-	switch statement.(type) {
-	case *ast.CreateSchema, *ast.AlterSchema, *ast.DropSchema:
+	if ast.PropertiesOf(statement).Has(ast.Defines) {
 		clear(r.schemaCollations)
 	}
 	return r.runStatement(statement, q.Text, nil, results.Discard{})

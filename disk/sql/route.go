@@ -127,11 +127,11 @@ func (r *Route) admit(statement ast.Statement, parameters []values.Value) error 
 		if unrepeatable && s.client.ReadOnly { // it would change one replica only
 			return errno.New(errno.OptionPreventsStatement, "--read-only")
 		}
-	case *ast.Admin, *ast.Replication, *ast.Binlog, *ast.Kill:
+	case *ast.Admin, *ast.Replication, *ast.Binlog, *ast.Kill, *ast.Purge:
 		unrepeatable = true
 	case *ast.LockTables:
 	default:
-		unrepeatable = commitsImplicitly(statement)
+		unrepeatable = ast.PropertiesOf(statement).Has(ast.CommitsImplicitly)
 	}
 	if !unrepeatable {
 		return nil
@@ -144,18 +144,6 @@ func (r *Route) admit(statement ast.Statement, parameters []values.Value) error 
 
 func isServerAssignment(a ast.Assignment) bool {
 	return a.Scope == ast.ScopeGlobal || a.Kind == ast.AssignPassword
-}
-
-// commitsImplicitly reports whether dispatch commits the transaction before it runs a statement.
-func commitsImplicitly(statement ast.Statement) bool {
-	switch statement.(type) {
-	case *ast.SelectStatement, *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData, *ast.Handler, *ast.SetStatement, *ast.Show,
-		*ast.Describe, *ast.Use, *ast.Do, *ast.Begin, *ast.EndTransaction, *ast.Savepoint, *ast.XA, *ast.CallProcedure, *ast.Signal,
-		*ast.Explain, *ast.Admin, *ast.Help, *ast.Comment, *ast.UnlockTables, *ast.Replication, *ast.Binlog, *ast.Kill,
-		*ast.Prepare, *ast.Execute, *ast.Deallocate:
-		return false
-	}
-	return !isTempTableDDL(statement)
 }
 
 // place returns nil if a statement belongs in this shard. Otherwise it records a move, or refuses the statement.
@@ -183,7 +171,7 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 	if err != nil {
 		return err
 	}
-	commits := runs && commitsImplicitly(statement)
+	commits := runs && ast.PropertiesOf(statement).Has(ast.CommitsImplicitly)
 	if len(names.databases) > 0 && runs {
 		if err := r.bind(u, names.writes, commits); err != nil {
 			return err

@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 
@@ -37,7 +36,7 @@ func (r *Route) namesOf(statement ast.Statement) *statementNames {
 		return names
 	}
 	c := &nameCollector{current: r.session.schema}
-	c.visit(reflect.ValueOf(statement))
+	c.visit(statement)
 	c.finish(statement)
 	if _, reads := statement.(*ast.SelectStatement); (r.session.stmt.astReusable || r.inProgram()) && (reads || c.writes) {
 		if r.names == nil || len(r.names) >= namesCacheMax {
@@ -48,7 +47,7 @@ func (r *Route) namesOf(statement ast.Statement) *statementNames {
 	return &c.statementNames
 }
 
-// A nameCollector walks an AST by reflection, so that it misses no place in which a table can stand.
+// A nameCollector collects the names of a statement with ast.Inspect.
 type nameCollector struct {
 	statementNames
 	current       string // the session's database
@@ -59,35 +58,11 @@ type nameCollector struct {
 	readsFiles    bool // information_schema.FILES, which is empty in every shard; mysqldump asks it about all its databases
 }
 
-func (c *nameCollector) visit(v reflect.Value) {
-	switch v.Kind() {
-	case reflect.Interface:
-		c.visit(v.Elem())
-	case reflect.Pointer:
-		if !v.IsNil() && (!v.CanInterface() || c.node(v.Interface())) {
-			c.visit(v.Elem())
-		}
-	case reflect.Struct:
-		if v.CanAddr() && v.Type() == reflect.TypeFor[ast.ForeignKey]() {
-			c.visitQualified(v.Addr().Interface().(*ast.ForeignKey).Table)
-			return
-		}
-		for i := range v.NumField() {
-			c.visit(v.Field(i))
-		}
-	case reflect.Slice, reflect.Array:
-		if kind := v.Type().Elem().Kind(); kind == reflect.Uint8 || kind == reflect.String {
-			return
-		}
-		for i := range v.Len() {
-			c.visit(v.Index(i))
-		}
-	}
-}
+func (c *nameCollector) visit(root any) { ast.Inspect(root, c.node) }
 
 func (c *nameCollector) visitQualified(node any) {
 	c.qualifiedOnly++
-	c.visit(reflect.ValueOf(node))
+	c.visit(node)
 	c.qualifiedOnly--
 }
 
@@ -112,6 +87,9 @@ func (c *nameCollector) node(node any) bool {
 	case *ast.TableName:
 		c.table(n)
 		return false
+	case *ast.ForeignKey:
+		c.visitQualified(n.Table)
+		return false
 	case *ast.Call:
 		c.call(n)
 	case *ast.Binary:
@@ -132,9 +110,7 @@ func (c *nameCollector) node(node any) bool {
 	case *ast.Delete:
 		c.writes = true
 		if n.From != nil && n.MultiTable { // its targets may be aliases
-			for _, part := range []any{n.From, n.Where} {
-				c.visit(reflect.ValueOf(part))
-			}
+			c.visit([]any{n.From, n.Where})
 			return false
 		}
 	case *ast.Insert, *ast.Update, *ast.LoadData:
@@ -178,7 +154,7 @@ func (c *nameCollector) definition(node any) bool {
 		return false
 	case *ast.CreateEvent:
 		c.add(n.Schema)
-		c.visit(reflect.ValueOf([]any{n.RenameTo, n.At, n.Every, n.Starts, n.Ends}))
+		c.visit([]any{n.RenameTo, n.At, n.Every, n.Starts, n.Ends})
 		c.visitBody(n.Body)
 		return false
 	case *ast.Show:
@@ -188,10 +164,10 @@ func (c *nameCollector) definition(node any) bool {
 	case *ast.Grant, *ast.CreateUser, *ast.DropUser, *ast.RenameUser, *ast.Replication, *ast.Plugin, *ast.Server, *ast.Help:
 		c.needsHome = true
 	case *ast.Flush:
-		c.needsHome = c.needsHome || slices.Contains(n.What, "privileges") || slices.Contains(n.What, "hosts") || slices.Contains(n.What, "relay logs")
+		c.needsHome = c.needsHome || slices.Contains(n.What, ast.FlushPrivileges) || slices.Contains(n.What, ast.FlushHosts) || slices.Contains(n.What, ast.FlushRelayLogs)
 		c.affinity = needsDefault
 	case *ast.Reset:
-		c.needsHome = c.needsHome || slices.Contains(n.What, "slave") || slices.Contains(n.What, "slave all")
+		c.needsHome = c.needsHome || slices.Contains(n.What, ast.ResetSlave) || slices.Contains(n.What, ast.ResetSlaveAll)
 		c.affinity = needsDefault
 	case *ast.Purge, *ast.Binlog:
 		c.affinity = needsDefault
@@ -254,20 +230,20 @@ func (c *nameCollector) comparison(column, value ast.Expr) {
 
 func (c *nameCollector) show(q *ast.Show) {
 	switch q.What {
-	case "tables", "triggers", "events", "table status", "columns", "keys", "create table", "create view", "create procedure",
-		"create function", "create trigger", "create event", "create database", "procedure code", "function code":
+	case ast.ShowTables, ast.ShowTriggers, ast.ShowEvents, ast.ShowTableStatus, ast.ShowColumns, ast.ShowKeys, ast.ShowCreateTable, ast.ShowCreateView, ast.ShowCreateProcedure,
+		ast.ShowCreateFunction, ast.ShowCreateTrigger, ast.ShowCreateEvent, ast.ShowCreateDatabase, ast.ShowProcedureCode, ast.ShowFunctionCode:
 		c.add(q.Schema)
-	case "open tables":
+	case ast.ShowOpenTables:
 		if c.affinity = max(c.affinity, prefersDefault); q.Schema != "" {
 			c.add(q.Schema)
 		}
-	case "procedure status", "function status":
+	case ast.ShowProcedureStatus, ast.ShowFunctionStatus:
 		c.readsCatalog, c.affinity = true, max(c.affinity, prefersDefault)
-	case "slave status", "relaylog events":
+	case ast.ShowSlaveStatus, ast.ShowRelaylogEvents:
 		c.needsHome = true
-	case "master status", "master logs", "binlog events", "slave hosts":
+	case ast.ShowMasterStatus, ast.ShowMasterLogs, ast.ShowBinlogEvents, ast.ShowSlaveHosts:
 		c.affinity = needsDefault
-	case "status", "engine status", "engine mutex", "engine logs":
+	case ast.ShowStatus, ast.ShowEngineStatus, ast.ShowEngineMutex, ast.ShowEngineLogs:
 		c.affinity = max(c.affinity, prefersDefault)
 	}
 }

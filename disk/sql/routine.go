@@ -180,17 +180,6 @@ func (s infoSchemaHost) Routines() (all []infoschema.Routine) {
 	return all
 }
 
-// execRoutineDDL creates, alters or drops a procedure or function.
-func (s *Session) execRoutineDDL(statement ast.Statement) error {
-	switch q := statement.(type) {
-	case *ast.CreateRoutine:
-		return s.createRoutine(q)
-	case *ast.DropRoutine:
-		return s.dropRoutine(q)
-	}
-	return s.alterRoutine(statement.(*ast.AlterRoutine))
-}
-
 // HasFunction reports whether a stored function exists.
 func (s *Session) HasFunction(schema, name string) bool {
 	return s.server.routines.Get(schema, name, true) != nil

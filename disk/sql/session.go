@@ -200,7 +200,8 @@ func (s *Session) resetStatement(text []byte) {
 // runStatement executes one parsed statement atomically, and then updates counters, warnings and locks.
 func (s *Session) runStatement(statement ast.Statement, text []byte, parameters []values.Value, out Output) (err error) {
 	defer s.recoverPanic(&err)
-	if showsWarnings(statement) {
+	properties := ast.PropertiesOf(statement)
+	if properties.Has(ast.ShowsWarnings) {
 		s.dmlState.WarningCount = 0 // SHOW WARNINGS raises none itself
 		s.syncEvalSession()
 	} else {
@@ -209,7 +210,7 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	s.counters.Add(variables.Questions, 1)
 	defer s.stmt.publishCounters(s.counters)
 	defer s.setProcessInfo(nil)
-	if s.variables.Profiling && isProfiled(statement) {
+	if s.variables.Profiling && !properties.Has(ast.NotProfiled) {
 		s.profiles.Begin(text)
 		defer func() {
 			s.profiles.EndStage("cleaning up")
@@ -245,8 +246,8 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 		err = s.replica.end(err)
 	}
 	switch {
-	case showsWarnings(statement):
-	case err != nil && discardsError(statement):
+	case properties.Has(ast.ShowsWarnings):
+	case err != nil && properties.Has(ast.DiscardsError):
 		defer func() { s.stmt.warnings = programs.DiagnosticsArea{} }()
 	case err == nil && s.dmlState.WarningCount == 0 && !s.stmt.usedTable:
 		s.stmt.warnings = s.stmt.previousWarnings

@@ -24,41 +24,40 @@ func (s *Session) execShow(q *ast.Show, parameters []values.Value, out Output) e
 		return err
 	}
 	switch q.What {
-	case "warnings", "errors":
+	case ast.ShowWarnings, ast.ShowErrors:
 		return s.showWarnings(q, parameters, out)
-	case "create table", "create view":
+	case ast.ShowCreateTable, ast.ShowCreateView:
 		return s.showCreateTable(q, out)
-	case "create database":
+	case ast.ShowCreateDatabase:
 		return s.showCreateSchema(q, out)
-	case "create procedure", "create function":
-		return s.showCreateRoutine(q, q.What == "create function", out)
-	case "create event":
+	case ast.ShowCreateProcedure, ast.ShowCreateFunction:
+		return s.showCreateRoutine(q, q.What == ast.ShowCreateFunction, out)
+	case ast.ShowCreateEvent:
 		return s.showCreateEvent(q, out)
-	case "create trigger":
+	case ast.ShowCreateTrigger:
 		return s.showCreateTrigger(q, out)
-	case "master logs":
+	case ast.ShowMasterLogs:
 		return errno.New(errno.NoBinaryLogging)
-	case "relaylog events":
+	case ast.ShowRelaylogEvents:
 		return s.showRelayLogEvents(q, parameters, out)
-	case "slave status":
+	case ast.ShowSlaveStatus:
 		return s.showSlaveStatus(out)
-	case "grants":
+	case ast.ShowGrants:
 		return s.showGrants(q, out)
-	case "profiles":
+	case ast.ShowProfiles:
 		return s.showProfiles(out)
-	case "engine status", "engine mutex", "engine logs":
+	case ast.ShowEngineStatus, ast.ShowEngineMutex, ast.ShowEngineLogs:
 		return s.showEngine(q, out)
-	case "privileges":
+	case ast.ShowPrivileges:
 		return s.showPrivileges(out)
-	case "open tables":
+	case ast.ShowOpenTables:
 		return s.showOpenTables(q, out)
-	}
-	if strings.HasSuffix(q.What, " code") {
+	case ast.ShowProcedureCode, ast.ShowFunctionCode:
 		return errno.New(errno.FeatureDisabled, "SHOW PROCEDURE|FUNCTION CODE", "--with-debug")
 	}
 	found, ok := infoschema.LookupShow(q)
 	if !ok {
-		return errno.New(errno.NotSupportedYet, "SHOW "+strings.ToUpper(q.What))
+		return errno.New(errno.NotSupportedYet, "SHOW "+strings.ToUpper(q.What.String()))
 	}
 	return s.showFromInfoSchema(q, found, parameters, out)
 }
@@ -91,7 +90,7 @@ func (s *Session) asQuery(q *ast.Show, found infoschema.ShowQuery, use func(*ast
 		if schema == "" {
 			return errno.New(errno.NoDbError)
 		}
-		if exists, err := s.server.hasSchema(schema); err != nil || !exists && q.What != "events" {
+		if exists, err := s.server.hasSchema(schema); err != nil || !exists && q.What != ast.ShowEvents {
 			return firstError(err, errno.New(errno.BadDbError, schema))
 		}
 	}
@@ -143,13 +142,13 @@ func stringValue(t string) values.Value { return values.OfString([]byte(t)) }
 func (s *Session) showWarnings(q *ast.Show, parameters []values.Value, out Output) error {
 	var rows [][]values.Value
 	for _, w := range s.stmt.warnings.Conditions {
-		if q.What == "errors" && w.Level != "Error" {
+		if q.What == ast.ShowErrors && w.Level != "Error" {
 			continue
 		}
 		rows = append(rows, []values.Value{stringValue(w.Level), values.OfInt(int64(w.Code)), stringValue(w.Text)})
 	}
 	if q.Count {
-		name := "@@session." + strings.TrimSuffix(q.What, "s") + "_count"
+		name := "@@session." + strings.TrimSuffix(q.What.String(), "s") + "_count"
 		return s.sendRows(out, []Column{results.IntegerColumn(name, 21)}, []values.Value{values.OfInt(int64(len(rows)))})
 	}
 	rows, err := s.limitRows(rows, q.Limit, parameters)
@@ -185,7 +184,7 @@ func (s *Session) showCreateTable(q *ast.Show, out Output) error {
 	if source.View != nil {
 		return s.showCreateView(source, out)
 	}
-	if q.What == "create view" {
+	if q.What == ast.ShowCreateView {
 		return errno.New(errno.WrongObject, source.Schema, source.Name, "VIEW")
 	}
 	var details *disk.Details
@@ -253,7 +252,7 @@ func (s *Session) showCreateSchema(q *ast.Show, out Output) error {
 
 // describeAsShow is the SHOW COLUMNS that DESC stands for.
 func describeAsShow(q *ast.Describe) *ast.Show {
-	return &ast.Show{What: "columns", Schema: q.Table.Schema, Name: q.Table.Name, Like: q.Like}
+	return &ast.Show{What: ast.ShowColumns, Schema: q.Table.Schema, Name: q.Table.Name, Like: q.Like}
 }
 
 // showEngine executes SHOW ENGINE. Only InnoDB reports anything.
@@ -262,7 +261,7 @@ func (s *Session) showEngine(q *ast.Show, out Output) error {
 	switch known := ddl.CanonicalEngineName(q.Name); {
 	case known == "" && !strings.EqualFold(q.Name, "all"):
 		return errno.New(errno.UnknownStorageEngine, q.Name)
-	case q.What != "engine status" || known != "" && known != "InnoDB":
+	case q.What != ast.ShowEngineStatus || known != "" && known != "InnoDB":
 		return s.sendRows(out, columns)
 	}
 	return s.sendRows(out, columns, []values.Value{stringValue("InnoDB"), stringValue(""), stringValue(infoschema.InnoDBStatus(infoSchemaHost{s}.ownProcesses(), s.server.started))})

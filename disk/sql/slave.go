@@ -60,10 +60,10 @@ func (s *Session) execReplication(q *ast.Replication) error {
 	var notes []*errno.Error
 	level := "Note"
 	switch {
-	case q.Action == "change master":
+	case q.Action == ast.ChangeMaster:
 		level = "Warning"
 		notes, err = s.server.slave.ChangeMaster(settings)
-	case q.Action == "start slave":
+	case q.Action == ast.StartSlave:
 		notes, err = s.server.slave.Start(threads, slave.UntilOf(settings))
 	case s.locks.lockedTables != nil || s.txn.Active() || s.locks.holdsGlobalReadLock(): // the SQL thread may be waiting for them
 		err = errno.New(errno.LockOrActiveTransaction)
@@ -78,8 +78,8 @@ func (s *Session) execReplication(q *ast.Replication) error {
 
 // resetSlave executes the parts of RESET that concern the slave.
 func (s *Session) resetSlave(q *ast.Reset) error {
-	all := slices.Contains(q.What, "slave all")
-	if s.server.slave == nil || !all && !slices.Contains(q.What, "slave") {
+	all := slices.Contains(q.What, ast.ResetSlaveAll)
+	if s.server.slave == nil || !all && !slices.Contains(q.What, ast.ResetSlave) {
 		return nil
 	}
 	if s.client.replicator != nil {
@@ -90,7 +90,7 @@ func (s *Session) resetSlave(q *ast.Reset) error {
 
 // flushRelayLog executes the parts of FLUSH that concern the slave.
 func (s *Session) flushRelayLog(q *ast.Flush) error {
-	if s.server.slave == nil || !slices.Contains(q.What, "logs") && !slices.Contains(q.What, "relay logs") {
+	if s.server.slave == nil || !slices.Contains(q.What, ast.FlushLogs) && !slices.Contains(q.What, ast.FlushRelayLogs) {
 		return nil
 	}
 	return s.server.slave.RotateRelayLog()

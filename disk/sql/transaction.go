@@ -102,7 +102,7 @@ func (s *Session) execSavepoint(q *ast.Savepoint) error {
 
 // execXA executes the XA statements.
 func (s *Session) execXA(q *ast.XA, out Output) error {
-	if q.Action == "recover" {
+	if q.Action == ast.XARecover {
 		return s.execXARecover(out)
 	}
 	if s.calls.inSubStatement() {

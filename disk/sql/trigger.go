@@ -253,7 +253,7 @@ func (s infoSchemaHost) Triggers(source *planner.Source) (all []infoschema.Trigg
 	found, err := s.loadTriggers(source)
 	for _, t := range found {
 		all = append(all, infoschema.Trigger{
-			Name: t.name, Event: t.event, Timing: t.timing, Body: t.tree.Action, Mode: variables.FormatMode(eval.Mode(t.SQLMode)),
+			Name: t.name, Event: t.event, Timing: t.timing, Body: t.tree.BodyText, Mode: variables.FormatMode(eval.Mode(t.SQLMode)),
 			Definer: t.Definer, Client: t.ClientCharset, Connection: t.ConnectionCollation, Database: t.SchemaCollation, Created: time.Time{},
 		})
 	}

@@ -65,8 +65,8 @@ func (a *Accounts) resolveGrantLevel(s *ast.Grant, by *Grantor) (func(name, host
 		return func(name, host string) ([]Change, error) {
 			return a.grantSchema(s, wanted, schema, name, host)
 		}, a.checkGrantor(by, s, schemaPrivileges, schema)
-	case s.Kind == "function" || s.Kind == "procedure":
-		wanted, function := requestedPrivileges(s, routinePrivileges), s.Kind == "function"
+	case s.Kind.IsRoutine():
+		wanted, function := requestedPrivileges(s, routinePrivileges), s.Kind == ast.GrantOnFunction
 		if wanted&^routinePrivileges != 0 {
 			return nil, errno.New(errno.IllegalGrantForTable)
 		}
@@ -218,8 +218,8 @@ func (a *Accounts) grantUser(s *ast.Grant, by *Grantor, u *ast.User, name, host 
 			set[limit.column] = fmt.Sprint(n)
 		}
 	}
-	if kind := s.TLS.Kind; kind != "" {
-		set["ssl_type"] = map[string]string{"ssl": "ANY", "x509": "X509", "specified": "SPECIFIED"}[kind]
+	if kind := s.TLS.Kind; kind != ast.TLSUnchanged {
+		set["ssl_type"] = map[ast.TLSKind]string{ast.TLSSSL: "ANY", ast.TLSX509: "X509", ast.TLSSpecified: "SPECIFIED"}[kind]
 		set["ssl_cipher"], set["x509_issuer"], set["x509_subject"] = s.TLS.Cipher, s.TLS.Issuer, s.TLS.Subject
 	}
 	if old != nil {
@@ -287,7 +287,7 @@ func findGrant(of []objectGrant, db, name, host string, function bool, called fu
 }
 
 func (a *Accounts) grantRoutine(s *ast.Grant, by *Grantor, wanted Privileges, db, name, host string) ([]Change, error) {
-	function := s.Kind == "function"
+	function := s.Kind == ast.GrantOnFunction
 	row := findGrant(a.routines, db, name, host, function, func(routine string) bool { return strings.EqualFold(routine, s.Name) })
 	if row == nil {
 		if s.Revoke {

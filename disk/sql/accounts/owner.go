@@ -13,7 +13,7 @@ func (a *Accounts) GrantToCreator(by *Grantor, schema, name string, function boo
 	if by.Context.OnRoutine(schema, name, function)&creatorPrivileges == creatorPrivileges {
 		return nil, nil
 	}
-	return a.grantRoutine(&ast.Grant{Kind: strings.ToLower(routineType(function)), Name: name}, by, creatorPrivileges, schema, by.Context.name, by.Context.host)
+	return a.grantRoutine(&ast.Grant{Kind: ast.Named[ast.GrantObject](strings.ToLower(routineType(function))), Name: name}, by, creatorPrivileges, schema, by.Context.name, by.Context.host)
 }
 
 // RevokeOnRoutine revokes all privileges on a dropped routine.

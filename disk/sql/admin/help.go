@@ -12,20 +12,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Run executes HELP or a table maintenance statement and returns its result set.
-func Run(s Session, statement ast.Statement, schema string) (columns []results.Column, rows [][]values.Value, err error) {
-	switch q := statement.(type) {
-	case *ast.Help:
-		return Help(s, q)
-	case *ast.Admin:
-		if q.Action == "checksum" {
-			return ChecksumTables(s, q, schema)
-		}
-		return MaintainTables(s, q, schema)
-	}
-	return nil, nil, nil
-}
-
 // helpTablePrefix begins the names of the tables in the mysql database that HELP reads.
 const helpTablePrefix = "help_"
 

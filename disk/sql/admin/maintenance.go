@@ -26,7 +26,7 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 			rows = append(rows, []values.Value{stringValue(in + "." + t.Name), stringValue(operationName(q.Action)), stringValue(kind), stringValue(what)})
 		}
 		rebuilt := int64(0)
-		if q.Action == "repair" && slices.Contains(q.Options, "use_frm") {
+		if q.Action == ast.AdminRepair && slices.Contains(q.Options, "use_frm") {
 			if rebuilt, err = s.Rebuild(in, t.Name); err != nil && !errno.IsNoSuchTable(err) {
 				return nil, nil, err
 			}
@@ -53,7 +53,7 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 			said(kind, what)
 		}
 	}
-	if q.Action == "analyze" || q.Action == "optimize" {
+	if q.Action == ast.AdminAnalyze || q.Action == ast.AdminOptimize {
 		if err := s.SaveStatistics(); err != nil {
 			s.Warn("Warning", &errno.Error{Code: errno.ErrorOnWrite, State: errno.State(errno.ErrorOnWrite), Text: "The statistics were not saved: " + err.Error()})
 		}
@@ -66,27 +66,27 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 }
 
 // operationName returns the value of the Op column for an action.
-func operationName(action string) string {
+func operationName(action ast.AdminAction) string {
 	switch action {
-	case "load index":
+	case ast.AdminLoadIndex:
 		return "preload_keys"
-	case "cache index":
+	case ast.AdminCacheIndex:
 		return "assign_to_keycache"
 	}
-	return action
+	return action.String()
 }
 
 // maintainTable performs an action on one table and returns its messages, each as "type: text".
-func maintainTable(s Session, action string, source *planner.Source) []string {
+func maintainTable(s Session, action ast.AdminAction, source *planner.Source) []string {
 	engine := ""
 	if source.View == nil {
 		engine = strings.ToUpper(source.Table.Engine)
 	}
-	if action == "analyze" || action == "optimize" {
+	if action == ast.AdminAnalyze || action == ast.AdminOptimize {
 		source.Analyze()
 	}
 	switch {
-	case source.View != nil && action != "check":
+	case source.View != nil && action != ast.AdminCheck:
 		return []string{"Error: '" + source.Schema + "." + source.Name + "' is not BASE TABLE", "status: Operation failed"}
 	case source.View != nil:
 		lines := s.CheckView(source)
@@ -97,12 +97,12 @@ func maintainTable(s Session, action string, source *planner.Source) []string {
 			lines[i] = "Error: " + lines[i]
 		}
 		return append(lines, "error: Corrupt")
-	case engine == "MEMORY", engine == "INNODB" && action == "repair", engine == "ARCHIVE" && action == "analyze", engine == "CSV" && (action == "analyze" || action == "optimize"):
-		return []string{"note: The storage engine for the table doesn't support " + action}
-	case engine == "INNODB" && action == "optimize":
+	case engine == "MEMORY", engine == "INNODB" && action == ast.AdminRepair, engine == "ARCHIVE" && action == ast.AdminAnalyze, engine == "CSV" && (action == ast.AdminAnalyze || action == ast.AdminOptimize):
+		return []string{"note: The storage engine for the table doesn't support " + action.String()}
+	case engine == "INNODB" && action == ast.AdminOptimize:
 		return []string{"note: Table does not support optimize, doing recreate + analyze instead", "status: OK"}
 	}
-	if c, ok := source.Rows.(disk.KeyStatistics); ok && (action == "analyze" || action == "optimize") {
+	if c, ok := source.Rows.(disk.KeyStatistics); ok && (action == ast.AdminAnalyze || action == ast.AdminOptimize) {
 		switch changed, err := c.AnalyzeKeys(s.NullsEqual()); {
 		case err != nil:
 			return []string{"Error: " + err.Error(), "status: Operation failed"}
@@ -110,7 +110,7 @@ func maintainTable(s Session, action string, source *planner.Source) []string {
 			return []string{"status: Table is already up to date"}
 		}
 	}
-	if action == "check" {
+	if action == ast.AdminCheck {
 		zero, err := scanAllIndexes(s, source)
 		if err != nil {
 			return []string{"Error: " + err.Error(), "error: Corrupt"}

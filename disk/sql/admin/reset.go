@@ -1,22 +1,16 @@
 package admin
 
 import (
-	"strings"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// Reset implements RESET. There is no query cache, so it is always empty.
+// Reset implements RESET without a binary log. There is no query cache, and the session resets the slave.
 func Reset(q *ast.Reset) error {
-	for _, what := range q.What {
-		switch what {
-		case "query cache", "slave", "slave all": // the session resets the slave
-		case "master":
-			return errno.New(errno.FlushMasterBinlogClosed, "RESET MASTER")
-		default:
-			return errno.New(errno.NotSupportedYet, "RESET "+strings.ToUpper(what))
-		}
+	if slices.Contains(q.What, ast.ResetMaster) {
+		return errno.New(errno.FlushMasterBinlogClosed, "RESET MASTER")
 	}
 	return nil
 }

@@ -115,7 +115,7 @@ func changedObjects(statement ast.Statement, updated uint64) (schema string, tab
 		return accountTables("user")
 	case *ast.Grant:
 		switch {
-		case q.Kind == "function" || q.Kind == "procedure":
+		case q.Kind.IsRoutine():
 			return accountTables("user", "procs_priv")
 		case q.Name != "" && q.Name != "*":
 			return accountTables("user", "tables_priv", "columns_priv")

@@ -63,22 +63,11 @@ type (
 	// A Tablespace is CREATE, ALTER or DROP of TABLESPACE or LOGFILE GROUP, which no engine
 	// here has.
 	Tablespace struct {
-		Action, Name, File string
-		Logs               bool
+		Action     Verb
+		Name, File string
+		Logs       bool
 	}
 )
-
-func (*CreateSchema) statement() {}
-func (*AlterSchema) statement()  {}
-func (*DropSchema) statement()   {}
-func (*CreateTable) statement()  {}
-func (*DropTable) statement()    {}
-func (*RenameTable) statement()  {}
-func (*Truncate) statement()     {}
-func (*AlterTable) statement()   {}
-func (*CreateView) statement()   {}
-func (*DropView) statement()     {}
-func (*Tablespace) statement()   {}
 
 // A ColumnDefinition is a column of CREATE TABLE.
 type ColumnDefinition struct {
@@ -141,7 +130,7 @@ type TableOptions struct {
 
 // A Partitioning is PARTITION BY …
 type Partitioning struct {
-	Kind       string // RANGE, LIST, HASH, KEY
+	Kind       PartitionMethod
 	Linear     bool
 	Columns    []string // of KEY, RANGE COLUMNS and LIST COLUMNS
 	Expr       Expr
@@ -177,13 +166,14 @@ const (
 	DiscardTablespace
 	ImportTablespace
 	ForceRebuild
-	ChangePartitions // Partition, and Name says how: add, drop, coalesce, reorganize, truncate, rebuild, analyze, check, optimize, repair, remove, or "" for PARTITION BY
+	ChangePartitions // Operation says how
 	RenameKey        // Name becomes Key.Name
 )
 
 // AlterSpec is one clause of ALTER TABLE.
 type AlterSpec struct {
 	Kind      AlterKind
+	Operation PartitionOperation
 	Name      string
 	Column    ColumnDefinition
 	First     bool

@@ -5,8 +5,8 @@
 // builds trees, planner and expressions resolve and compile them, and deparse turns them back into
 // SQL.
 //
-// There is one Statement type for each kind of statement. Statements are built from Query, TableRef
-// and Expr nodes.
+// Statements are built from Query, TableRef and Expr nodes. PropertiesOf says what the server must know
+// about a statement before it runs it: whether it commits, may be prepared, may be part of a trigger, and so on.
 //
 // # Files
 //
@@ -15,12 +15,14 @@
 //   - ddl.go: CREATE, ALTER and DROP for schemas, tables and views.
 //   - program.go: stored routines, triggers, events and compound statements.
 //   - session.go: SET, SHOW, transactions, accounts and administration.
-//   - walk.go, derived.go: traversal of expressions, queries and derived tables.
+//   - keywords.go: the constants for SHOW, FLUSH, XA, partitioning and the like.
+//   - properties.go: the table of statement kinds. kinds.go: the row of each node.
+//   - inspect.go: traversal of any tree. walk.go, derived.go: of expressions, queries and derived tables.
 //   - negation.go: PushDownNot, which rewrites NOT a < b to a >= b as the parser of MySQL 5.5 does.
 //
 // # Reflection
 //
-// Packages parser and programs traverse trees by reflection, so a tree must not contain cycles. With
+// Inspect traverses trees by reflection, so nodes have only exported fields and form no cycles. With
 // lower_case_table_names=1 the parser converts every string field named Schema or Table to lower case.
 // Use those two field names for database and table names, and for nothing else.
 package ast

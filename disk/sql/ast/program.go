@@ -49,7 +49,7 @@ type (
 		Body            Statement
 		Text            string // of the whole statement, as it was written
 		TextFromTrigger string // the statement from the keyword TRIGGER on
-		Action          string // the text of the body
+		BodyText        string // of the body, as it was written
 	}
 	DropTrigger struct {
 		IfExists     bool
@@ -145,27 +145,3 @@ type (
 		Items     map[string]Expr // message_text, mysql_errno …
 	}
 )
-
-func (*CreateRoutine) statement()    {}
-func (*AlterRoutine) statement()     {}
-func (*DropRoutine) statement()      {}
-func (*LoadableFunction) statement() {}
-func (*CreateTrigger) statement()    {}
-func (*DropTrigger) statement()      {}
-func (*CreateEvent) statement()      {}
-func (*DropEvent) statement()        {}
-func (*Block) statement()            {}
-func (*Declare) statement()          {}
-func (*DeclareCondition) statement() {}
-func (*DeclareCursor) statement()    {}
-func (*DeclareHandler) statement()   {}
-func (*If) statement()               {}
-func (*CaseStatement) statement()    {}
-func (*Loop) statement()             {}
-func (*Leave) statement()            {}
-func (*Iterate) statement()          {}
-func (*Return) statement()           {}
-func (*OpenCursor) statement()       {}
-func (*CloseCursor) statement()      {}
-func (*Fetch) statement()            {}
-func (*Signal) statement()           {}

@@ -1,7 +1,7 @@
 package ast
 
-// A Statement is one statement as it was written.
-type Statement interface{ statement() }
+// A Statement is one statement as it was written. A type becomes one by having a row in the table of properties.
+type Statement interface{ properties() *Properties }
 
 // A Query is a SELECT, or several that UNION joins.
 type Query struct {
@@ -174,13 +174,3 @@ type Set struct {
 	Column *Column
 	Value  Expr
 }
-
-func (*SelectStatement) statement() {}
-func (*Insert) statement()          {}
-func (*Update) statement()          {}
-func (*Delete) statement()          {}
-func (*LoadData) statement()        {}
-func (*Do) statement()              {}
-func (*Handler) statement()         {}
-func (*CallProcedure) statement()   {}
-func (*Explain) statement()         {}

@@ -46,7 +46,7 @@ type (
 		Release bool
 	}
 	XA struct {
-		Action                          string // start, end, prepare, commit, rollback, recover
+		Action                          XAAction
 		Global, Branch                  []byte
 		Format                          uint64
 		Join, Resume, Suspend, OnePhase bool // On: ONE PHASE
@@ -61,10 +61,9 @@ type (
 	}
 	UnlockTables struct{}
 
-	// Show is any SHOW statement. What is its kind in lower case and without options, such as "tables", "columns",
-	// "create table", "engine status" or "binlog events".
+	// Show is any SHOW statement.
 	Show struct {
-		What         string
+		What         ShowKind
 		Full         bool
 		Scope        Scope
 		Schema, Name string // of a table, a view, a routine, an engine; Schema also of FROM
@@ -88,7 +87,7 @@ type (
 
 	// Admin is a table maintenance statement (ANALYZE, CHECK, CHECKSUM, OPTIMIZE, REPAIR, CACHE INDEX or LOAD INDEX).
 	Admin struct {
-		Action     string
+		Action     AdminAction
 		Tables     []*TableName
 		Partitions []string // of CACHE INDEX and LOAD INDEX
 		Options    []string // quick, fast, medium, extended, changed, for upgrade, use_frm …
@@ -97,11 +96,11 @@ type (
 	}
 	Flush struct {
 		Local    bool
-		What     []string // tables, privileges, logs, hosts, status …
+		What     []FlushOption
 		Tables   []*TableName
 		ReadLock bool
 	}
-	Reset struct{ What []string }
+	Reset struct{ What []ResetOption }
 	Purge struct {
 		To     string
 		Before Expr
@@ -133,7 +132,7 @@ type (
 		Revoke     bool
 		Privileges []Privilege
 		All        bool
-		Kind       string // table, function, procedure; "": as the name says
+		Kind       GrantObject
 		Schema     string // "*": all
 		Name       string // "*": all of the schema
 		Users      []User
@@ -154,7 +153,7 @@ type (
 		Auth     []byte
 	}
 	TLSRequirement struct {
-		Kind                    string // "", none, ssl, x509, specified
+		Kind                    TLSKind
 		Cipher, Issuer, Subject string
 	}
 	CreateUser struct{ Users []User }
@@ -163,7 +162,7 @@ type (
 
 	// Replication is CHANGE MASTER, START SLAVE or STOP SLAVE.
 	Replication struct {
-		Action  string
+		Action  ReplicationAction
 		Options map[string]Expr
 		Threads []string
 	}
@@ -174,9 +173,10 @@ type (
 	}
 	// A Server is CREATE, ALTER or DROP SERVER.
 	Server struct {
-		Action, Name, Wrapper string
-		IfExists              bool
-		Options               map[string]string
+		Action        Verb
+		Name, Wrapper string
+		IfExists      bool
+		Options       map[string]string
 	}
 	// Binlog is BINLOG '…'.
 	Binlog struct{ Event []byte }
@@ -194,35 +194,6 @@ const (
 	AssignIsolation                       // SET TRANSACTION ISOLATION LEVEL
 	AssignNew                             // SET NEW.column in a trigger: Name
 )
-
-func (*SetStatement) statement()   {}
-func (*Use) statement()            {}
-func (*Begin) statement()          {}
-func (*EndTransaction) statement() {}
-func (*Savepoint) statement()      {}
-func (*XA) statement()             {}
-func (*LockTables) statement()     {}
-func (*UnlockTables) statement()   {}
-func (*Show) statement()           {}
-func (*Describe) statement()       {}
-func (*Admin) statement()          {}
-func (*Flush) statement()          {}
-func (*Reset) statement()          {}
-func (*Purge) statement()          {}
-func (*Kill) statement()           {}
-func (*Help) statement()           {}
-func (*Prepare) statement()        {}
-func (*Execute) statement()        {}
-func (*Deallocate) statement()     {}
-func (*Comment) statement()        {}
-func (*Grant) statement()          {}
-func (*CreateUser) statement()     {}
-func (*DropUser) statement()       {}
-func (*RenameUser) statement()     {}
-func (*Replication) statement()    {}
-func (*Plugin) statement()         {}
-func (*Server) statement()         {}
-func (*Binlog) statement()         {}
 
 // An AccessMode says whether a transaction may change data.
 type AccessMode uint8

@@ -115,8 +115,8 @@ func showProfileQuery(q *ast.Show) ShowQuery {
 
 // LookupShow returns the query that answers a SHOW; ok is false if there is none.
 func LookupShow(q *ast.Show) (found ShowQuery, ok bool) {
-	what := q.What
-	if what == "profile" {
+	what := q.What.String()
+	if q.What == ast.ShowProfile {
 		return showProfileQuery(q), true
 	}
 	if q.Full {
@@ -126,7 +126,7 @@ func LookupShow(q *ast.Show) (found ShowQuery, ok bool) {
 		what = "global " + what
 	}
 	if found, ok = showQueries[what]; !ok {
-		found, ok = showQueries[q.What]
+		found, ok = showQueries[q.What.String()]
 	}
 	return found, ok
 }
@@ -140,7 +140,7 @@ func (s ShowQuery) NeedsTable() bool { return strings.Contains(s.query, "?name")
 // Build returns the AST of the query, with the statement's LIKE and WHERE applied.
 func (s ShowQuery) Build(q *ast.Show, schema string, foldNames bool) (*ast.Query, error) {
 	title := "Tables_in_" + schema
-	if q.What == "databases" {
+	if q.What == ast.ShowDatabases {
 		title = "Database"
 	}
 	if q.Like != nil {

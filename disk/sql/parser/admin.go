@@ -16,7 +16,7 @@ var adminOptions = map[lexer.Kind]string{
 // parseAdmin reads ANALYZE, CHECK, CHECKSUM, OPTIMIZE and REPAIR TABLE.
 func (p *parser) parseAdmin() ast.Statement {
 	k := p.Tok.Kind
-	a := &ast.Admin{Action: lexer.Lower(p.TakeString())}
+	a := &ast.Admin{Action: ast.Named[ast.AdminAction](lexer.Lower(p.TakeString()))}
 	if k != lexer.Check && k != lexer.Checksum {
 		a.Local = p.AcceptNoBinlog()
 	}
@@ -43,7 +43,7 @@ func (p *parser) parseAdminOptions(k lexer.Kind) (options []string) {
 // parseCacheIndex reads CACHE INDEX … IN cache.
 func (p *parser) parseCacheIndex() ast.Statement {
 	p.Expect(lexer.Cache, lexer.Index)
-	a := &ast.Admin{Action: "cache index", Cache: "default"}
+	a := &ast.Admin{Action: ast.AdminCacheIndex, Cache: "default"}
 	p.parseCachedTables(a, false)
 	p.Expect(lexer.In)
 	if !p.Accept(lexer.Default) {
@@ -55,7 +55,7 @@ func (p *parser) parseCacheIndex() ast.Statement {
 // parseLoadIndex reads LOAD INDEX INTO CACHE.
 func (p *parser) parseLoadIndex() ast.Statement {
 	p.Expect(lexer.Index, lexer.Into, lexer.Cache)
-	a := &ast.Admin{Action: "load index"}
+	a := &ast.Admin{Action: ast.AdminLoadIndex}
 	p.parseCachedTables(a, true)
 	return a
 }
@@ -89,7 +89,7 @@ func (p *parser) parseFlush() ast.Statement {
 	p.Next()
 	f := &ast.Flush{Local: p.AcceptNoBinlog()}
 	if p.AcceptOne(lexer.Table, lexer.Tables) != 0 {
-		f.What = []string{"tables"}
+		f.What = []ast.FlushOption{ast.FlushTables}
 		if lexer.IsIdentifier(p.Tok.Kind) || p.Is('.') {
 			f.Tables = p.parseTableNames()
 		}
@@ -100,8 +100,8 @@ func (p *parser) parseFlush() ast.Statement {
 		return f
 	}
 	p.ParseList(func() {
-		f.What = append(f.What, p.ExpectPhrase("error logs|engine logs|general logs|slow logs|binary logs|relay logs|query cache|"+
-			"hosts|privileges|logs|status|slave|master|des_key_file|user_resources"))
+		f.What = append(f.What, ast.Named[ast.FlushOption](p.ExpectPhrase("error logs|engine logs|general logs|slow logs|binary logs|relay logs|query cache|"+
+			"hosts|privileges|logs|status|slave|master|des_key_file|user_resources")))
 	})
 	return f
 }
@@ -109,7 +109,9 @@ func (p *parser) parseFlush() ast.Statement {
 func (p *parser) parseReset() ast.Statement {
 	p.Next()
 	r := &ast.Reset{}
-	p.ParseList(func() { r.What = append(r.What, p.ExpectPhrase("slave|slave all|master|query cache")) })
+	p.ParseList(func() {
+		r.What = append(r.What, ast.Named[ast.ResetOption](p.ExpectPhrase("slave|slave all|master|query cache")))
+	})
 	return r
 }
 
@@ -136,16 +138,16 @@ func (p *parser) parseHelp() ast.Statement {
 
 // parseReplication reads START SLAVE and STOP SLAVE, also with SLAVE first.
 func (p *parser) parseReplication() ast.Statement {
-	r := &ast.Replication{Action: p.ExpectPhrase("start slave|stop slave|slave start|slave stop")}
-	if verb, ok := strings.CutPrefix(r.Action, "slave "); ok {
-		r.Action = verb + " slave"
+	r := &ast.Replication{Action: ast.StopSlave}
+	if strings.Contains(p.ExpectPhrase("start slave|stop slave|slave start|slave stop"), "start") {
+		r.Action = ast.StartSlave
 	}
 	for more := true; more; more = p.Accept(',') {
 		if thread := p.AcceptPhrase("sql_thread|io_thread"); thread != "" {
 			r.Threads = append(r.Threads, strings.TrimSuffix(thread, "_thread"))
 		}
 	}
-	if r.Action == "start slave" && p.Accept(lexer.Until) {
+	if r.Action == ast.StartSlave && p.Accept(lexer.Until) {
 		r.Options = map[string]ast.Expr{}
 		p.ParseList(func() { p.parseMasterOption(r, masterPositionOptions) })
 	}
@@ -160,7 +162,7 @@ const (
 
 func (p *parser) parseChangeMaster() ast.Statement {
 	p.Expect(lexer.Change, lexer.Master, lexer.To)
-	r := &ast.Replication{Action: "change master", Options: map[string]ast.Expr{}}
+	r := &ast.Replication{Action: ast.ChangeMaster, Options: map[string]ast.Expr{}}
 	p.ParseList(func() { p.parseMasterOption(r, masterPositionOptions+masterStringOptions+masterOtherOptions) })
 	return r
 }
@@ -205,16 +207,16 @@ func (p *parser) parsePlugin() ast.Statement {
 }
 
 // parseServer parses the rest of CREATE, ALTER or DROP SERVER.
-func (p *parser) parseServer(action string) ast.Statement {
+func (p *parser) parseServer(action ast.Verb) ast.Statement {
 	s := &ast.Server{Action: action}
-	if action == "drop" {
+	if action == ast.VerbDrop {
 		s.IfExists = p.AcceptIfExists()
 	}
 	s.Name = p.ParseIdentifierOrString()
-	if action == "drop" {
+	if action == ast.VerbDrop {
 		return s
 	}
-	if action == "create" {
+	if action == ast.VerbCreate {
 		p.Expect(lexer.Foreign, lexer.Data, lexer.Wrapper)
 		s.Wrapper = p.ParseIdentifierOrString()
 	}

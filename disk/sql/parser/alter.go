@@ -26,9 +26,9 @@ func (p *parser) parseAlter() ast.Statement {
 		return r
 	case lexer.Server:
 		p.Next()
-		return p.parseServer("alter")
+		return p.parseServer(ast.VerbAlter)
 	case lexer.Tablespace, lexer.Logfile:
-		return p.parseTablespace("alter")
+		return p.parseTablespace(ast.VerbAlter)
 	}
 	return p.parseAlterWithDefiner()
 }
@@ -72,7 +72,7 @@ func (p *parser) parseAlterSpecs(a *ast.AlterTable) {
 		a.Specs = append(a.Specs, c)
 	case p.Accept(lexer.Remove):
 		p.Expect(lexer.Partitioning)
-		a.Specs = append(a.Specs, ast.AlterSpec{Kind: ast.ChangePartitions, Name: "remove"})
+		a.Specs = append(a.Specs, ast.AlterSpec{Kind: ast.ChangePartitions, Operation: ast.PartitionRemove})
 	}
 }
 
@@ -253,7 +253,7 @@ func (p *parser) parseDrop() ast.Statement {
 		p.Fail()
 	}
 	if p.IsOneOf(lexer.Tablespace, lexer.Logfile) {
-		return p.parseTablespace("drop")
+		return p.parseTablespace(ast.VerbDrop)
 	}
 	k := p.AcceptOne(lexer.Table, lexer.Tables, lexer.View, lexer.Database, lexer.Index, lexer.User, lexer.Prepare, lexer.Server,
 		lexer.Procedure, lexer.Function, lexer.Trigger, lexer.Event)
@@ -283,7 +283,7 @@ func (p *parser) parseDrop() ast.Statement {
 	case lexer.Prepare:
 		return &ast.Deallocate{Name: p.ParseIdentifier()}
 	case lexer.Server:
-		return p.parseServer("drop")
+		return p.parseServer(ast.VerbDrop)
 	}
 	return p.parseDropProgram(k)
 }

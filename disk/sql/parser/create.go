@@ -22,9 +22,9 @@ func (p *parser) parseCreate() ast.Statement {
 		return &ast.CreateUser{Users: p.parseUsers()}
 	case lexer.Server:
 		p.Next()
-		return p.parseServer("create")
+		return p.parseServer(ast.VerbCreate)
 	case lexer.Tablespace, lexer.Logfile:
-		return p.parseTablespace("create")
+		return p.parseTablespace(ast.VerbCreate)
 	}
 	return p.parseCreateWithDefiner(start)
 }

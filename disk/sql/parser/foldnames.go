@@ -11,31 +11,19 @@ import (
 
 // foldNames turns the names of databases and tables, and table aliases, to lower case throughout an AST
 // (lower_case_table_names=1). A string field called Schema or Table holds such a name in every kind of node.
-func foldNames(v reflect.Value) {
-	switch v.Kind() {
-	case reflect.Pointer, reflect.Interface:
-		if !v.IsNil() {
-			foldNames(v.Elem())
-		}
-	case reflect.Slice, reflect.Array:
-		if k := v.Type().Elem().Kind(); k != reflect.Uint8 && k != reflect.String {
-			for i := range v.Len() {
-				foldNames(v.Index(i))
-			}
-		}
-	case reflect.Struct:
-		if v.CanSet() {
-			foldOwnNames(v.Addr().Interface())
-		}
+func foldNames(s ast.Statement) {
+	ast.Inspect(s, func(node any) bool {
+		foldOwnNames(node)
+		v := reflect.ValueOf(node).Elem()
 		for i := range v.NumField() {
-			field := v.Field(i)
-			if field.Kind() != reflect.String {
-				foldNames(field)
-			} else if name := v.Type().Field(i).Name; field.CanSet() && (name == "Schema" || name == "Table") {
-				field.SetString(strings.ToLower(field.String()))
+			if field := v.Field(i); field.Kind() == reflect.String && field.Len() > 0 {
+				if name := v.Type().Field(i).Name; name == "Schema" || name == "Table" {
+					field.SetString(strings.ToLower(field.String()))
+				}
 			}
 		}
-	}
+		return true
+	})
 }
 
 // foldOwnNames folds the names that a node keeps in fields of other names.
@@ -52,14 +40,14 @@ func foldOwnNames(node any) {
 	case *ast.DropSchema:
 		n.Name = strings.ToLower(n.Name)
 	case *ast.Grant:
-		if n.Kind == "" || n.Kind == "table" {
+		if !n.Kind.IsRoutine() {
 			n.Name = strings.ToLower(n.Name)
 		}
 	case *ast.Show:
 		switch n.What {
-		case "columns", "keys", "create table", "create view", "create database":
+		case ast.ShowColumns, ast.ShowKeys, ast.ShowCreateTable, ast.ShowCreateView, ast.ShowCreateDatabase:
 			n.Name = strings.ToLower(n.Name)
-		case "open tables":
+		case ast.ShowOpenTables:
 			if n.Like != nil && utf8.Valid(n.Like) { // a pattern is still in the client's character set
 				n.Like = bytes.ToLower(n.Like)
 			}

@@ -51,7 +51,7 @@ func (p *parser) parseGrant() ast.Statement {
 	if !g.Revoke {
 		p.parseGrantOptions(g)
 	}
-	if hasColumns(g) && (g.Kind == "function" || g.Kind == "procedure") {
+	if hasColumns(g) && g.Kind.IsRoutine() {
 		p.Fail()
 	}
 	return g
@@ -73,7 +73,7 @@ func (p *parser) parsePrivilege(g *ast.Grant) {
 
 // parseGrantObject parses the object to which the privileges apply.
 func (p *parser) parseGrantObject(g *ast.Grant) {
-	g.Kind = p.AcceptPhrase("table|function|procedure")
+	g.Kind = ast.Named[ast.GrantObject](p.AcceptPhrase("table|function|procedure"))
 	if p.Accept('*') {
 		g.Name = "*"
 		if p.Accept('.') {
@@ -144,10 +144,11 @@ func (p *parser) parseGrantOptions(g *ast.Grant) {
 func (p *parser) parseRequire(r *ast.TLSRequirement) {
 	const parts = "subject|issuer|cipher"
 	part := p.ExpectPhrase("ssl|x509|none|" + parts)
-	if r.Kind = part; part == "ssl" || part == "x509" || part == "none" {
+	if part == "ssl" || part == "x509" || part == "none" {
+		r.Kind = ast.Named[ast.TLSKind](part)
 		return
 	}
-	r.Kind = "specified"
+	r.Kind = ast.TLSSpecified
 	for part != "" {
 		text := map[string]*string{"subject": &r.Subject, "issuer": &r.Issuer, "cipher": &r.Cipher}[part]
 		if *text != "" {

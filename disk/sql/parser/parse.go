@@ -2,7 +2,6 @@ package parser
 
 import (
 	"bytes"
-	"reflect"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -63,7 +62,7 @@ func Parse(text []byte, o *Options) (s ast.Statement, rest []byte, err error) {
 		}
 	}
 	if o.FoldNames {
-		foldNames(reflect.ValueOf(s))
+		foldNames(s)
 	}
 	return s, rest, nil
 }
@@ -78,28 +77,13 @@ func ParseExpr(text []byte, o *Options) (e ast.Expr, err error) {
 }
 
 // CountParameters returns the number of ? placeholders in a statement.
-func CountParameters(s ast.Statement) int { return countParameters(reflect.ValueOf(s)) }
-
-func countParameters(v reflect.Value) (n int) {
-	switch v.Kind() {
-	case reflect.Pointer, reflect.Interface:
-		if v.Type() == reflect.TypeFor[*ast.Parameter]() {
-			return 1
+func CountParameters(s ast.Statement) (n int) {
+	ast.Inspect(s, func(node any) bool {
+		if p, ok := node.(*ast.Parameter); ok {
+			n = max(n, p.Index+1)
 		}
-		if !v.IsNil() {
-			return countParameters(v.Elem())
-		}
-	case reflect.Struct:
-		for i := range v.NumField() {
-			n += countParameters(v.Field(i))
-		}
-	case reflect.Slice, reflect.Array:
-		if k := v.Type().Elem().Kind(); k != reflect.Uint8 && k != reflect.String {
-			for i := range v.Len() {
-				n += countParameters(v.Index(i))
-			}
-		}
-	}
+		return true
+	})
 	return n
 }
 

@@ -34,7 +34,7 @@ func (p *parser) parsePartitioning() (*ast.Partitioning, string) {
 		p.Expect(lexer.By)
 		by.Sub = &ast.Partitioning{}
 		p.parsePartitionKind(by.Sub)
-		if by.Sub.Kind != "HASH" && by.Sub.Kind != "KEY" {
+		if by.Sub.Kind != ast.ByHash && by.Sub.Kind != ast.ByKey {
 			p.Fail()
 		}
 		if p.Accept(lexer.Subpartitions) {
@@ -43,8 +43,8 @@ func (p *parser) parsePartitioning() (*ast.Partitioning, string) {
 	}
 	if p.Is('(') {
 		by.Partitions = p.parsePartitions(by)
-	} else if by.Kind == "RANGE" || by.Kind == "LIST" {
-		p.FailWithCode(errno.PartitionsMustBeDefinedError, by.Kind)
+	} else if by.Kind == ast.ByRange || by.Kind == ast.ByList {
+		p.FailWithCode(errno.PartitionsMustBeDefinedError, by.Kind.String())
 	}
 	return by, p.SourceSince(start)
 }
@@ -64,7 +64,7 @@ func (p *parser) parsePartitionKind(by *ast.Partitioning) {
 	if !p.IsOneOf(lexer.Hash, lexer.Key) && (by.Linear || !p.IsOneOf(lexer.Range, lexer.List)) {
 		p.Fail()
 	}
-	by.Kind = lexer.Upper(p.TakeString())
+	by.Kind = ast.Named[ast.PartitionMethod](lexer.Upper(p.TakeString()))
 	columns := k == lexer.Key
 	switch {
 	case columns && p.Accept(lexer.Algorithm):
@@ -127,14 +127,14 @@ func (p *parser) checkSubpartitionCount(by *ast.Partitioning, before []ast.Parti
 
 func (p *parser) parsePartitionValues(by *ast.Partitioning, part *ast.Partition) {
 	if !p.Accept(lexer.Values) {
-		if by != nil && (by.Kind == "RANGE" || by.Kind == "LIST") {
-			p.FailWithCode(errno.PartitionRequiresValuesError, by.Kind, lexer.Either(by.Kind == "LIST", "IN", "LESS THAN"))
+		if by != nil && (by.Kind == ast.ByRange || by.Kind == ast.ByList) {
+			p.FailWithCode(errno.PartitionRequiresValuesError, by.Kind.String(), lexer.Either(by.Kind == ast.ByList, "IN", "LESS THAN"))
 		}
 		return
 	}
 	if p.Accept(lexer.Less) {
 		p.Expect(lexer.Than)
-		if by != nil && by.Kind != "RANGE" {
+		if by != nil && by.Kind != ast.ByRange {
 			p.FailWithCode(errno.PartitionWrongValuesError, "RANGE", "LESS THAN")
 		}
 		if p.Accept(lexer.Maxvalue) {
@@ -145,7 +145,7 @@ func (p *parser) parsePartitionValues(by *ast.Partitioning, part *ast.Partition)
 		return
 	}
 	p.Expect(lexer.In)
-	if by != nil && by.Kind != "LIST" {
+	if by != nil && by.Kind != ast.ByList {
 		p.FailWithCode(errno.PartitionWrongValuesError, "LIST", "IN")
 	}
 	if p.Is('(') && p.Peek() == '(' {
@@ -218,14 +218,14 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 	}
 	if p.Accept(lexer.Remove) {
 		p.Expect(lexer.Partitioning)
-		a.Specs = append(a.Specs, ast.AlterSpec{Kind: ast.ChangePartitions, Name: "remove"})
+		a.Specs = append(a.Specs, ast.AlterSpec{Kind: ast.ChangePartitions, Operation: ast.PartitionRemove})
 		return true
 	}
 	if !p.IsOneOf(lexer.Rebuild, lexer.Optimize, lexer.Analyze, lexer.Check, lexer.Repair, lexer.Coalesce, lexer.Truncate, lexer.Reorganize) &&
 		(!p.IsOneOf(lexer.Add, lexer.Drop) || p.Peek() != lexer.Partition) {
 		return false
 	}
-	c := ast.AlterSpec{Kind: ast.ChangePartitions, Name: lexer.Lower(p.TakeString())}
+	c := ast.AlterSpec{Kind: ast.ChangePartitions, Operation: ast.Named[ast.PartitionOperation](lexer.Lower(p.TakeString()))}
 	p.Expect(lexer.Partition)
 	if k != lexer.Drop && k != lexer.Check && k != lexer.Truncate {
 		p.AcceptNoBinlog()

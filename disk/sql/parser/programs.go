@@ -122,7 +122,7 @@ func (p *parser) parseCreateTrigger(definer *ast.Account, start int) ast.Stateme
 	t.Table = p.parseTableName()
 	p.Expect(lexer.For, lexer.Each, lexer.Row)
 	p.inTrigger = true
-	t.Body, t.Action = p.parseProgramBody()
+	t.Body, t.BodyText = p.parseProgramBody()
 	p.inTrigger = false
 	t.Text, t.TextFromTrigger = p.SourceSince(start), p.SourceSince(rest)
 	return t

@@ -1,6 +1,7 @@
 package parser
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -63,18 +64,14 @@ func (p *parser) parseShow() ast.Statement {
 		phrases = "status|variables"
 	}
 	phrase := p.ExpectPhrase(phrases)
-	s.What = phrase
-	if same := showSynonyms[phrase]; same != "" {
-		s.What = same
-	}
-	p.parseShowSpecial(s)
+	s.What = ast.Named[ast.ShowKind](p.parseShowSpecial(s, cmp.Or(showSynonyms[phrase], phrase)))
 	p.parseShowParts(s, showSyntax[phrase])
 	return s
 }
 
-// parseShowSpecial parses the clauses that are specific to one SHOW statement.
-func (p *parser) parseShowSpecial(s *ast.Show) {
-	switch s.What {
+// parseShowSpecial parses the clauses that are specific to one SHOW statement, and returns its complete keywords.
+func (p *parser) parseShowSpecial(s *ast.Show, keywords string) string {
+	switch keywords {
 	case "create database":
 		s.IfNotExists = p.AcceptIfNotExists()
 		s.Schema = p.ParseIdentifier()
@@ -82,11 +79,11 @@ func (p *parser) parseShowSpecial(s *ast.Show) {
 		if s.Name = "all"; !p.Accept(lexer.All) {
 			s.Name = p.ParseIdentifierOrString()
 		}
-		s.What += " " + p.ExpectPhrase("status|mutex|logs")
+		return "engine " + p.ExpectPhrase("status|mutex|logs")
 	case "count":
 		p.Expect('(', '*', ')')
 		s.Count = true
-		s.What = p.ExpectPhrase("warnings|errors")
+		return p.ExpectPhrase("warnings|errors")
 	case "grants":
 		if p.Accept(lexer.For) {
 			a := p.parseAccount()
@@ -106,6 +103,7 @@ func (p *parser) parseShowSpecial(s *ast.Show) {
 		}
 		s.Limit = p.parseLimit()
 	}
+	return keywords
 }
 
 func (p *parser) parseShowParts(s *ast.Show, parts showPart) {

@@ -7,13 +7,13 @@ import (
 
 // parseTablespace parses CREATE, ALTER and DROP for TABLESPACE and LOGFILE GROUP. No supported engine has them, but
 // MySQL parses the statement before it reports that.
-func (p *parser) parseTablespace(action string) ast.Statement {
+func (p *parser) parseTablespace(action ast.Verb) ast.Statement {
 	t := &ast.Tablespace{Action: action, Logs: p.ExpectPhrase("tablespace|logfile group") != "tablespace"}
 	t.Name = p.ParseIdentifier()
-	if action == "alter" && !t.Logs && p.AcceptPhrase("read_only|read_write|not accessible") != "" {
+	if action == ast.VerbAlter && !t.Logs && p.AcceptPhrase("read_only|read_write|not accessible") != "" {
 		return t
 	}
-	if action != "drop" {
+	if action != ast.VerbDrop {
 		p.ExpectPhrase(lexer.Either(t.Logs, "add undofile|add redofile", "add datafile|drop datafile|change datafile"))
 		t.File = p.ParseString()
 		if p.AcceptPhrase("use logfile group") != "" {

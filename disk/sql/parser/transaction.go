@@ -56,11 +56,9 @@ func (p *parser) parseSavepoint() ast.Statement {
 
 func (p *parser) parseXA() ast.Statement {
 	p.Next()
-	x := &ast.XA{Action: p.ExpectPhrase("start|begin|end|prepare|commit|rollback|recover"), Format: 1}
-	if x.Action == "begin" {
-		x.Action = "start"
-	}
-	if x.Action == "recover" {
+	verb := p.ExpectPhrase("start|begin|end|prepare|commit|rollback|recover")
+	x := &ast.XA{Action: ast.Named[ast.XAAction](lexer.Either(verb == "begin", "start", verb)), Format: 1}
+	if x.Action == ast.XARecover {
 		return x
 	}
 	x.Global = p.ParseStringOrBinary()
@@ -70,7 +68,7 @@ func (p *parser) parseXA() ast.Statement {
 			x.Format = p.ParseNumber()
 		}
 	}
-	options := map[string]string{"start": "join|resume", "end": "suspend|suspend for migrate", "commit": "one phase"}[x.Action]
+	options := map[ast.XAAction]string{ast.XAStart: "join|resume", ast.XAEnd: "suspend|suspend for migrate", ast.XACommit: "one phase"}[x.Action]
 	if options == "" {
 		return x
 	}

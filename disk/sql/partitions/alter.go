@@ -13,7 +13,7 @@ import (
 // whose rows are deleted.
 func Alter(d *Definition, c *ast.AlterSpec) (made *Definition, lost []int, err error) {
 	switch {
-	case c.Name == "":
+	case c.Operation == ast.PartitionBy:
 		return New(c.Partition, c.Text, ""), nil, nil
 	case d == nil:
 		return nil, nil, errno.New(errno.PartitionMgmtOnNonpartitioned)
@@ -22,23 +22,23 @@ func Alter(d *Definition, c *ast.AlterSpec) (made *Definition, lost []int, err e
 	by.Partitions = slices.Clone(by.Partitions)
 	changed := *d
 	changed.Partitioning = &by
-	listed := by.Kind == "RANGE" || by.Kind == "LIST"
-	switch c.Name {
-	case "remove":
+	listed := by.Kind == ast.ByRange || by.Kind == ast.ByList
+	switch c.Operation {
+	case ast.PartitionRemove:
 		return nil, nil, nil
-	case "add":
+	case ast.PartitionAdd:
 		return &changed, nil, changed.add(c, listed)
-	case "coalesce":
+	case ast.PartitionCoalesce:
 		return &changed, nil, changed.coalesce(c, listed)
-	case "truncate":
+	case ast.PartitionTruncate:
 		if lost, err = d.findPartitions(c.Names, "TRUNCATE"); err != nil {
 			err = errno.New(errno.WrongPartitionName)
 		}
 		return &changed, lost, err
-	case "rebuild":
+	case ast.PartitionRebuild:
 		_, err = d.findPartitions(c.Names, "REBUILD")
 		return &changed, nil, err
-	case "drop":
+	case ast.PartitionDrop:
 		if !listed {
 			return nil, nil, errno.New(errno.OnlyOnRangeListPartition, "DROP")
 		}
@@ -72,7 +72,7 @@ func (d *Definition) findPartitions(names []string, what string) (found []int, e
 func (d *Definition) add(c *ast.AlterSpec, listed bool) error {
 	switch {
 	case listed && c.Partition == nil:
-		return errno.New(errno.PartitionsMustBeDefinedError, d.Kind)
+		return errno.New(errno.PartitionsMustBeDefinedError, d.Kind.String())
 	case c.Partition != nil:
 		if err := d.checkNewPartitions(c.Partition.Partitions, errno.AddPartitionSubpartError); err != nil {
 			return err
@@ -96,13 +96,13 @@ func (d *Definition) add(c *ast.AlterSpec, listed bool) error {
 func (d *Definition) checkNewPartitions(added []ast.Partition, otherwise errno.Code) error {
 	for i := range added {
 		switch has := &added[i]; {
-		case has.In != nil && d.Kind != "LIST":
+		case has.In != nil && d.Kind != ast.ByList:
 			return errno.New(errno.PartitionWrongValuesError, "LIST", "IN")
-		case has.LessThan != nil && d.Kind != "RANGE":
+		case has.LessThan != nil && d.Kind != ast.ByRange:
 			return errno.New(errno.PartitionWrongValuesError, "RANGE", "LESS THAN")
-		case d.Kind == "LIST" && has.In == nil:
+		case d.Kind == ast.ByList && has.In == nil:
 			return errno.New(errno.PartitionRequiresValuesError, "LIST", "IN")
-		case d.Kind == "RANGE" && has.LessThan == nil:
+		case d.Kind == ast.ByRange && has.LessThan == nil:
 			return errno.New(errno.PartitionRequiresValuesError, "RANGE", "LESS THAN")
 		}
 		switch n := len(added[i].Sub); {
@@ -163,7 +163,7 @@ func (d *Definition) reorganize(c *ast.AlterSpec) error {
 	if err := d.checkNewPartitions(c.Partition.Partitions, errno.PartitionWrongNoSubpartError); err != nil {
 		return err
 	}
-	if d.Kind != "RANGE" && d.Kind != "LIST" && len(c.Names) != len(c.Partition.Partitions) {
+	if d.Kind != ast.ByRange && d.Kind != ast.ByList && len(c.Names) != len(c.Partition.Partitions) {
 		return errno.New(errno.ReorgHashOnlyOnSameNo)
 	}
 	d.nameDefaultPartitions(d.count())
@@ -177,7 +177,7 @@ func (d *Definition) reorganize(c *ast.AlterSpec) error {
 	if old[len(old)-1]-old[0]+1 != len(old) {
 		return errno.New(errno.ConsecutiveReorgPartitions)
 	}
-	if end := old[len(old)-1]; d.Kind == "RANGE" {
+	if end := old[len(old)-1]; d.Kind == ast.ByRange {
 		d.reorganized = &reorganizedRange{d.Partitions[end].LessThan, old[0] + len(c.Partition.Partitions) - 1, end == len(d.Partitions)-1}
 	}
 	d.Partitions = slices.Replace(d.Partitions, old[0], old[len(old)-1]+1, c.Partition.Partitions...)

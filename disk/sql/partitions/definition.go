@@ -156,11 +156,11 @@ func (d *Definition) Apply(t *disk.Table, details *disk.Details, p *Router) erro
 }
 
 func (d *Definition) formatMethod(p *ast.Partitioning, function string) string {
-	text := either(p.Linear, "LINEAR ", "") + p.Kind + " "
+	text := either(p.Linear, "LINEAR ", "") + p.Kind.String() + " "
 	switch {
 	case p.Expr != nil:
 		return text + "(" + function + ")"
-	case p.Kind != "KEY":
+	case p.Kind != ast.ByKey:
 		text += " COLUMNS"
 	}
 	names := make([]string, len(p.Columns))
@@ -265,7 +265,7 @@ func checkPartitionColumns(by *ast.Partitioning, t *disk.Table) error {
 			continue // who looks for it will say so
 		}
 		c := &t.Columns[at]
-		if by.Kind != "KEY" {
+		if by.Kind != ast.ByKey {
 			switch c.Type {
 			case disk.TypeDecimal, disk.TypeFloat, disk.TypeDouble, disk.TypeTimestamp, disk.TypeTimestamp2, disk.TypeJSON, disk.TypeYear, disk.TypeBit, disk.TypeEnum, disk.TypeSet, disk.TypeGeometry:
 				return errno.New(errno.FieldTypeNotAllowedAsPartitionField, c.Name)
@@ -335,7 +335,7 @@ func isAllowedExpression(e ast.Expr) (ok bool) {
 
 // validate rejects the definitions that MySQL 5.5 rejects.
 func (d *Definition) validate(t *disk.Table, details *disk.Details, p *Router) error {
-	if d.Sub != nil && d.Kind != "RANGE" && d.Kind != "LIST" {
+	if d.Sub != nil && d.Kind != ast.ByRange && d.Kind != ast.ByList {
 		return errno.New(errno.SubpartitionError)
 	}
 	if d.count()*max(d.subpartitionCount(), 1) > partitionsMax {

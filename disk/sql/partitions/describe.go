@@ -41,8 +41,8 @@ func (d *Definition) Describe(t *disk.Table) (all []Info) {
 }
 
 func methodName(by *ast.Partitioning) string {
-	text := either(by.Linear, "LINEAR ", "") + by.Kind
-	if by.Kind != "KEY" && by.Expr == nil {
+	text := either(by.Linear, "LINEAR ", "") + by.Kind.String()
+	if by.Kind != ast.ByKey && by.Expr == nil {
 		text += " COLUMNS"
 	}
 	return text

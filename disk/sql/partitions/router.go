@@ -75,7 +75,7 @@ func NewRouter(d *Definition, t *disk.Table, form disk.Form, session *eval.Sessi
 func (p *Router) compileScheme(by *ast.Partitioning, parts int) (*scheme, error) {
 	r := &scheme{Partitioning: by, parts: parts}
 	names := by.Columns
-	if by.Kind == "KEY" && len(names) == 0 { // the primary key, or a unique one
+	if by.Kind == ast.ByKey && len(names) == 0 { // the primary key, or a unique one
 		at := slices.IndexFunc(p.table.Indexes, func(x disk.Index) bool { return x.Unique })
 		if at < 0 {
 			return nil, errno.New(errno.FieldNotFoundPartError)
@@ -134,7 +134,7 @@ func (p *Router) checkColumnTypes(r *scheme) error {
 		switch {
 		case c.Type.IsBlob():
 			return errno.New(errno.BlobFieldInPartFuncError)
-		case r.Kind == "KEY" && c.IsText() && !hash.Text(c.Collation, nil):
+		case r.Kind == ast.ByKey && c.IsText() && !hash.Text(c.Collation, nil):
 			return errno.New(errno.NotSupportedYet, "PARTITION BY KEY of texts of this collation")
 		}
 	}
@@ -171,7 +171,7 @@ func (p *Router) evalBound(part int, name string, row []ast.Expr) (bound, error)
 			return b, err
 		}
 		l, ok := e.(*ast.Literal)
-		if p.main.Kind == "RANGE" && v.IsNull() && !(ok && l.Kind == ast.LiteralDefault) {
+		if p.main.Kind == ast.ByRange && v.IsNull() && !(ok && l.Kind == ast.LiteralDefault) {
 			return b, errno.New(errno.NullInValuesLessThan)
 		}
 		b.values, b.isMaxValue = append(b.values, v), append(b.isMaxValue, ok && l.Kind == ast.LiteralDefault)
@@ -251,7 +251,7 @@ func (p *Router) Locate(row [][]byte) (int, error) {
 }
 
 func (p *Router) locateIn(f *eval.Context, r *scheme, row [][]byte) (int, error) {
-	if r.Kind == "KEY" {
+	if r.Kind == ast.ByKey {
 		return r.partitionOfHash(int64(p.keyHash(r, row))), nil
 	}
 	var have []values.Value
@@ -265,14 +265,14 @@ func (p *Router) locateIn(f *eval.Context, r *scheme, row [][]byte) (int, error)
 	switch {
 	case f.Err != nil:
 		return 0, f.Err
-	case r.Kind == "HASH" && have[0].IsNull():
+	case r.Kind == ast.ByHash && have[0].IsNull():
 		return r.partitionOfHash(math.MinInt64), nil
-	case r.Kind == "HASH":
+	case r.Kind == ast.ByHash:
 		return r.partitionOfHash(have[0].Int()), nil
 	}
 	for i := range r.bounds {
 		n := p.compare(r, have, &r.bounds[i])
-		if r.Kind == "RANGE" && n < 0 || r.Kind == "LIST" && n == 0 {
+		if r.Kind == ast.ByRange && n < 0 || r.Kind == ast.ByList && n == 0 {
 			return r.bounds[i].part, nil
 		}
 	}
@@ -357,17 +357,17 @@ func (p *Router) keyHash(r *scheme, row [][]byte) uint32 {
 func (p *Router) checkBounds() error {
 	r := p.main
 	bounds := r.bounds
-	if r.Kind == "LIST" {
+	if r.Kind == ast.ByList {
 		bounds = slices.Clone(bounds)
 		slices.SortFunc(bounds, func(a, b bound) int { return p.compareBounds(&a, &b) })
 	}
 	for i := 1; i < len(bounds); i++ {
 		switch n := p.compareBounds(&bounds[i-1], &bounds[i]); {
-		case r.Kind == "RANGE" && r.function != nil && bounds[i-1].isMaxValue[0]:
+		case r.Kind == ast.ByRange && r.function != nil && bounds[i-1].isMaxValue[0]:
 			return errno.New(errno.PartitionMaxvalueError)
-		case r.Kind == "RANGE" && n >= 0:
+		case r.Kind == ast.ByRange && n >= 0:
 			return errno.New(errno.RangeNotIncreasingError)
-		case r.Kind == "LIST" && n == 0:
+		case r.Kind == ast.ByList && n == 0:
 			return errno.New(errno.MultipleDefConstInListPartError)
 		}
 	}
@@ -409,7 +409,7 @@ func (p *Router) formatValues(part int) string {
 			cells[j] = either(most, "MAXVALUE", p.formatLiteral(j, &b.values[j]))
 		}
 		row := strings.Join(cells, ",")
-		if len(cells) > 1 && p.main.Kind == "LIST" {
+		if len(cells) > 1 && p.main.Kind == ast.ByList {
 			row = "(" + row + ")"
 		}
 		if row == "NULL" && p.main.function != nil { // it comes first
@@ -421,7 +421,7 @@ func (p *Router) formatValues(part int) string {
 	switch {
 	case len(rows) == 0:
 		return ""
-	case p.main.Kind == "LIST":
+	case p.main.Kind == ast.ByList:
 		return " VALUES IN (" + strings.Join(rows, ",") + ")"
 	case most && p.main.function != nil:
 		return " VALUES LESS THAN MAXVALUE"

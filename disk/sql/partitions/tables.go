@@ -95,15 +95,19 @@ func Attach(d *ddl.Builder, parts *Definition) error {
 	return parts.Apply(&d.Table, &d.Details, p)
 }
 
-// IsMaintenance reports whether a partition operation is ANALYZE, CHECK, OPTIMIZE or REPAIR, which change nothing.
-func IsMaintenance(change string) bool {
-	return slices.Contains([]string{"analyze", "check", "optimize", "repair"}, change)
+// Maintenance returns the table maintenance that an operation on partitions stands for, if any.
+func Maintenance(operation ast.PartitionOperation) (action ast.AdminAction, ok bool) {
+	switch operation {
+	case ast.PartitionAnalyze, ast.PartitionCheck, ast.PartitionOptimize, ast.PartitionRepair:
+		return ast.Named[ast.AdminAction](operation.String()), true
+	}
+	return 0, false
 }
 
 // IsInPlaceAlter reports whether an operation leaves the rows of all other partitions in place. MySQL 5.5 then
 // reports no affected rows.
 func IsInPlaceAlter(c *ast.AlterSpec) bool {
-	return c.Name == "drop" || c.Name == "truncate" || c.Name == "add" && c.Partition != nil && slices.ContainsFunc(c.Partition.Partitions, func(p ast.Partition) bool { return p.LessThan != nil || p.In != nil })
+	return c.Operation == ast.PartitionDrop || c.Operation == ast.PartitionTruncate || c.Operation == ast.PartitionAdd && c.Partition != nil && slices.ContainsFunc(c.Partition.Partitions, func(p ast.Partition) bool { return p.LessThan != nil || p.In != nil })
 }
 
 // SkipPartitions returns a cursor that omits the rows of the partitions in lost.

@@ -10,36 +10,36 @@ import (
 // checkShow checks a SHOW statement. Rows for which the user has no privileges are filtered out elsewhere.
 func (g *Checker) checkShow(q *ast.Show) error {
 	switch q.What {
-	case "tables", "table status", "triggers":
+	case ast.ShowTables, ast.ShowTableStatus, ast.ShowTriggers:
 		if schema := g.resolveSchema(q.Schema); schema != "" && g.SecurityContext.OnSchema(schema) == 0 {
 			return g.CheckSchemaAccess(schema)
 		}
-	case "processlist":
+	case ast.ShowProcesslist:
 		if strings.HasPrefix(g.Account(), "@") { // nobody in particular
 			return g.RequireGlobal(accounts.Process)
 		}
-	case "events", "create event":
+	case ast.ShowEvents, ast.ShowCreateEvent:
 		if schema := g.resolveSchema(q.Schema); schema != "" {
 			return g.RequireSchema(accounts.Event, schema)
 		}
-	case "create database":
+	case ast.ShowCreateDatabase:
 		if g.CheckSchemaAccess(q.Schema) != nil {
 			return g.DeniedShowCreateSchema(q.Schema)
 		}
-	case "columns", "keys":
+	case ast.ShowColumns, ast.ShowKeys:
 		return g.checkDescribe(&ast.TableName{Schema: q.Schema, Name: q.Name})
-	case "create table", "create view":
+	case ast.ShowCreateTable, ast.ShowCreateView:
 		return g.checkShowCreate(q)
-	case "master status", "slave status":
+	case ast.ShowMasterStatus, ast.ShowSlaveStatus:
 		return g.RequireAnyGlobal(accounts.Super | accounts.ReplicationClient)
-	case "master logs":
+	case ast.ShowMasterLogs:
 		if g.Global&accounts.ReplicationClient != 0 { // since MySQL 5.5.25
 			return nil
 		}
 		return g.RequireGlobal(accounts.Super)
-	case "slave hosts", "binlog events", "relaylog events":
+	case ast.ShowSlaveHosts, ast.ShowBinlogEvents, ast.ShowRelaylogEvents:
 		return g.RequireGlobal(accounts.ReplicationSlave)
-	case "engine status", "engine mutex", "engine logs":
+	case ast.ShowEngineStatus, ast.ShowEngineMutex, ast.ShowEngineLogs:
 		return g.RequireGlobal(accounts.Process)
 	}
 	return nil
@@ -61,7 +61,7 @@ func (g *Checker) checkShowCreate(q *ast.Show) error {
 	if g.needsNoPrivileges(schema, q.Name) {
 		return nil
 	}
-	if q.What == "create view" {
+	if q.What == ast.ShowCreateView {
 		if err := g.RequireTable(accounts.Select, schema, q.Name); err != nil {
 			return err
 		}

@@ -141,7 +141,7 @@ func (g *Checker) checkAdministrative(statement ast.Statement) error {
 	case *ast.Reset:
 		return g.RequireGlobal(accounts.Reload)
 	case *ast.Replication:
-		if q.Action != "change master" && g.Global&accounts.Super == 0 {
+		if q.Action != ast.ChangeMaster && g.Global&accounts.Super == 0 {
 			return g.Denied()
 		}
 		return g.RequireGlobal(accounts.Super)
@@ -277,7 +277,7 @@ func (g *Checker) checkAlterTable(q *ast.AlterTable) error {
 		switch c := &q.Specs[i]; {
 		case c.Kind == ast.RenameTo:
 			return g.checkRename(q.Table, c.Table)
-		case c.Kind == ast.ChangePartitions && (c.Name == "drop" || c.Name == "truncate"):
+		case c.Kind == ast.ChangePartitions && (c.Operation == ast.PartitionDrop || c.Operation == ast.PartitionTruncate):
 			return g.requireOnTables(accounts.Drop, q.Table)
 		}
 	}
@@ -323,16 +323,16 @@ func (g *Checker) checkExplain(q *ast.Explain) error {
 
 func (g *Checker) checkMaintenance(q *ast.Admin) error {
 	switch q.Action {
-	case "check":
+	case ast.AdminCheck:
 		for _, t := range q.Tables {
 			if err := g.checkDescribe(t); err != nil {
 				return err
 			}
 		}
 		return nil
-	case "checksum":
+	case ast.AdminChecksum:
 		return g.requireOnAnyColumn(accounts.Select, q.Tables...)
-	case "cache index", "load index":
+	case ast.AdminCacheIndex, ast.AdminLoadIndex:
 		return g.requireOnTables(accounts.Index, q.Tables...)
 	}
 	return g.requireOnAnyColumn(accounts.Select|accounts.Insert, q.Tables...)

@@ -1,7 +1,6 @@
 package programs
 
 import (
-	"reflect"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -19,7 +18,7 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 		return nil
 	}
 	v := &expression{tree: e, scope: c.scope}
-	if needsHost(reflect.ValueOf(e)) {
+	if ast.Find(e, needsHost) {
 		return v
 	}
 	if compiled, err := expressions.Compile(e, &localResolver{c.scope, c.settings.Session}); err == nil {
@@ -28,30 +27,11 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 	return v
 }
 
-// needsHost reports whether an AST depends on the session or on tables.
-func needsHost(v reflect.Value) bool {
-	switch v.Kind() {
-	case reflect.Pointer, reflect.Interface:
-		if v.IsNil() {
-			return false
-		}
-		switch v.Interface().(type) {
-		case *ast.UserVariable, *ast.Assign, *ast.SystemVariable, *ast.Query, *ast.Parameter:
-			return true
-		}
-		return needsHost(v.Elem())
-	case reflect.Struct:
-		for i := range v.NumField() {
-			if needsHost(v.Field(i)) {
-				return true
-			}
-		}
-	case reflect.Slice:
-		for i := range v.Len() {
-			if needsHost(v.Index(i)) {
-				return true
-			}
-		}
+// needsHost reports whether a node depends on the session or on tables.
+func needsHost(node any) bool {
+	switch node.(type) {
+	case *ast.UserVariable, *ast.Assign, *ast.SystemVariable, *ast.Query, *ast.Parameter:
+		return true
 	}
 	return false
 }

@@ -1,7 +1,6 @@
 package programs
 
 import (
-	"reflect"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -157,7 +156,7 @@ func (c *compiler) declareRowColumns(body ast.Statement) error {
 			failed = err
 		}
 	}
-	walkAST(reflect.ValueOf(body), func(node any) {
+	ast.Inspect(body, func(node any) bool {
 		switch n := node.(type) {
 		case *ast.Column:
 			if row := strings.ToUpper(n.Table); row == "NEW" || row == "OLD" {
@@ -172,6 +171,7 @@ func (c *compiler) declareRowColumns(body ast.Statement) error {
 				check("NEW", n.Name)
 			}
 		}
+		return true
 	})
 	return failed
 }
@@ -219,29 +219,6 @@ func (c *compiler) checkAssignable(v *variable) error {
 	}
 	v.isAssigned = true
 	return nil
-}
-
-// walkAST visits every struct of an AST by reflection.
-func walkAST(v reflect.Value, visit func(node any)) {
-	switch v.Kind() {
-	case reflect.Pointer, reflect.Interface:
-		if !v.IsNil() {
-			walkAST(v.Elem(), visit)
-		}
-	case reflect.Struct:
-		visit(v.Addr().Interface())
-		for i := range v.NumField() {
-			walkAST(v.Field(i), visit)
-		}
-	case reflect.Slice:
-		for i := range v.Len() {
-			walkAST(v.Index(i), visit)
-		}
-	case reflect.Map: // of SIGNAL
-		for _, key := range v.MapKeys() {
-			walkAST(v.MapIndex(key), visit)
-		}
-	}
 }
 
 // A functionCall is a call of a stored function in an expression.

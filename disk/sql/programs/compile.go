@@ -1,7 +1,6 @@
 package programs
 
 import (
-	"reflect"
 	"strconv"
 	"strings"
 
@@ -154,34 +153,14 @@ func (c *compiler) checkAllowed(s ast.Statement) error {
 // checkSubStatement refuses the statements that cannot run inside another statement, as those of functions and
 // triggers do.
 func (c *compiler) checkSubStatement(s ast.Statement) error {
-	switch s := s.(type) {
-	case *ast.SelectStatement:
-		if s.Query.Selects[len(s.Query.Selects)-1].Into == nil {
-			return errno.New(errno.SpNoRetset, c.kindName())
-		}
-	case *ast.Show, *ast.Explain, *ast.Describe, *ast.Admin:
+	switch properties := ast.PropertiesOf(s); {
+	case properties.Has(ast.ReturnsRows):
 		return errno.New(errno.SpNoRetset, c.kindName())
-	case *ast.Prepare, *ast.Execute, *ast.Deallocate:
+	case properties.Has(ast.DynamicSQL):
 		return errno.New(errno.StmtNotAllowedInSfOrTrg, "Dynamic SQL")
-	case *ast.Flush:
-		return errno.New(errno.StmtNotAllowedInSfOrTrg, "FLUSH")
-	case *ast.Reset:
-		return errno.New(errno.StmtNotAllowedInSfOrTrg, "RESET")
-	case *ast.EndTransaction:
-		if s.To == "" {
-			return errno.New(errno.CommitNotAllowedInSfOrTrg)
-		}
-	case *ast.CreateTable:
-		if !s.Temporary {
-			return errno.New(errno.CommitNotAllowedInSfOrTrg)
-		}
-	case *ast.DropTable:
-		if !s.Temporary {
-			return errno.New(errno.CommitNotAllowedInSfOrTrg)
-		}
-	case *ast.Begin, *ast.AlterTable, *ast.RenameTable, *ast.Truncate, *ast.CreateView, *ast.DropView,
-		*ast.CreateSchema, *ast.AlterSchema, *ast.DropSchema, *ast.Grant, *ast.CreateUser, *ast.DropUser, *ast.RenameUser,
-		*ast.DropTrigger, *ast.CreateEvent, *ast.DropEvent:
+	case properties.Has(ast.Reloads):
+		return errno.New(errno.StmtNotAllowedInSfOrTrg, properties.Name)
+	case properties.Has(ast.CommitsImplicitly | ast.EndsTransaction):
 		return errno.New(errno.CommitNotAllowedInSfOrTrg)
 	}
 	return nil
@@ -194,23 +173,14 @@ func routineKind(function bool) string {
 	return "PROCEDURE"
 }
 
-// usesLocal reports whether an AST refers to a local variable in scope.
-func (c *compiler) usesLocal(tree any) (found bool) {
-	walkAST(reflect.ValueOf(tree), func(node any) {
-		if n, ok := node.(*ast.Column); ok {
-			found = found || n.Table == "" && c.scope.findVariable(n.Name) != nil
-		}
-	})
-	return found
+// usesLocal reports whether a query refers to a local variable in scope.
+func (c *compiler) usesLocal(q *ast.Query) bool {
+	return ast.Find(q, func(n *ast.Column) bool { return n.Table == "" && c.scope.findVariable(n.Name) != nil })
 }
 
 // checkLimitVariables checks the variables in the LIMIT clauses of a statement.
 func (c *compiler) checkLimitVariables(s ast.Statement) (err error) {
-	walkAST(reflect.ValueOf(s), func(node any) {
-		l, ok := node.(*ast.Limit)
-		if !ok {
-			return
-		}
+	ast.Find(s, func(l *ast.Limit) bool {
 		for _, e := range []ast.Expr{l.Offset, l.Count} {
 			n, ok := e.(*ast.Column)
 			if !ok || err != nil {
@@ -227,6 +197,7 @@ func (c *compiler) checkLimitVariables(s ast.Statement) (err error) {
 				err = errno.New(errno.WrongSpvarTypeInLimit)
 			}
 		}
+		return err != nil
 	})
 	return err
 }

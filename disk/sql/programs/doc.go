@@ -21,5 +21,4 @@
 //     once. The Host evaluates the others.
 //  2. A program owns its AST and may modify it. In a trigger, NEW.x and OLD.x become local variables.
 //  3. The compiler rejects whatever CREATE rejects in MySQL, with the same errors.
-//  4. The AST is traversed by reflection (walkAST, needsHost), so its nodes must have only exported fields.
 package programs

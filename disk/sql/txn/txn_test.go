@@ -144,7 +144,9 @@ func TestIncompleteRollback(t *testing.T) {
 func TestXA(t *testing.T) {
 	var registry XARegistry
 	f := newFixture(&registry)
-	xa := func(action string) error { return f.ExecXA(&ast.XA{Action: action, Global: []byte("x")}, false) }
+	xa := func(action string) error {
+		return f.ExecXA(&ast.XA{Action: ast.Named[ast.XAAction](action), Global: []byte("x")}, false)
+	}
 	xa("start")
 	f.insert(nil)
 	expectCode(t, f.CheckNoXA(), errno.XaerRmfail)
@@ -170,7 +172,7 @@ func TestOnlyOneSessionGetsAnXID(t *testing.T) {
 	for format := range uint64(16) {
 		f := newFixture(&registry)
 		sessions.Go(func() {
-			if f.ExecXA(&ast.XA{Action: "start", Format: format, Global: []byte("x")}, false) == nil {
+			if f.ExecXA(&ast.XA{Action: ast.XAStart, Format: format, Global: []byte("x")}, false) == nil {
 				started.Add(1)
 			}
 		})

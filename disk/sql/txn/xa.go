@@ -95,11 +95,11 @@ func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	t.xa.id = id
 	t.xa.moveTo(next)
 	switch q.Action {
-	case "start":
+	case ast.XAStart:
 		t.active = true
-	case "commit":
+	case ast.XACommit:
 		return t.Commit()
-	case "rollback":
+	case ast.XARollback:
 		return t.warnIfIncomplete(t.Rollback())
 	}
 	return nil
@@ -118,7 +118,7 @@ func (b *xaBranch) moveTo(state xaState) {
 // local transaction or table locks.
 func (b *xaBranch) nextState(q *ast.XA, id XID, busy bool) (xaState, error) {
 	wrong := errno.New(errno.XaerRmfail, b.state.String())
-	if q.Action == "start" {
+	if q.Action == ast.XAStart {
 		switch {
 		case b.state == xaIdle && q.Resume:
 			return xaActive, b.checkXID(id)
@@ -134,18 +134,18 @@ func (b *xaBranch) nextState(q *ast.XA, id XID, busy bool) (xaState, error) {
 	if q.Suspend || q.Migrate {
 		return 0, errno.New(errno.XaerInval)
 	}
-	from := map[string][]xaState{"end": {xaActive}, "prepare": {xaIdle}, "commit": {xaPrepared}, "rollback": {xaIdle, xaPrepared}}[q.Action]
+	from := map[ast.XAAction][]xaState{ast.XAEnd: {xaActive}, ast.XAPrepare: {xaIdle}, ast.XACommit: {xaPrepared}, ast.XARollback: {xaIdle, xaPrepared}}[q.Action]
 	if q.OnePhase {
 		from = []xaState{xaIdle}
 	}
-	ends := q.Action == "commit" || q.Action == "rollback"
+	ends := q.Action == ast.XACommit || q.Action == ast.XARollback
 	if ends && b.checkXID(id) != nil {
 		return 0, b.checkXID(id)
 	}
 	if !slices.Contains(from, b.state) {
 		return 0, wrong
 	}
-	return map[string]xaState{"end": xaIdle, "prepare": xaPrepared}[q.Action], b.checkXID(id)
+	return map[ast.XAAction]xaState{ast.XAEnd: xaIdle, ast.XAPrepare: xaPrepared}[q.Action], b.checkXID(id)
 }
 
 // checkXID returns an error unless the session's branch has this XID.

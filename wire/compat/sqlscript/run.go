@@ -21,7 +21,7 @@ func Run(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scripts: %v", err)
 	}
-	socket := startServer(t)
+	socket := StartServer(t)
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			if *Rewrite && strings.HasPrefix(filepath.Base(file), "later-") {
@@ -33,8 +33,8 @@ func Run(t *testing.T) {
 	}
 }
 
-// startServer starts panda in this process, or MySQL for -rewrite, and returns its socket.
-func startServer(t *testing.T) string {
+// StartServer starts panda in this process, or MySQL for -rewrite, and returns its socket.
+func StartServer(t *testing.T) string {
 	const noSync = "--innodb-flush-log-at-trx-commit=0"
 	if *Rewrite {
 		return mysqld.Start(t, mysqld.NewDir(t), "--skip-grant-tables=0", noSync).Socket()
