@@ -193,21 +193,22 @@ func (v Value) follow(l leg, add func(Value) bool) {
 // values at the given paths, in their order.
 func (v Value) Search(within []Path, matches func(text []byte) bool, found func(path []byte) bool) {
 	v = v.orNull()
-	paths := map[node][]byte{}
-	v.eachString([]byte{'$'}, func(s Value, path []byte) {
+	places := map[node]*place{}
+	v.eachString(&place{}, func(s Value, at *place) {
 		if matches(s.Bytes()) {
-			paths[&s.data[0]] = bytes.Clone(path)
+			places[&s.data[0]] = at
 		}
 	})
 	for _, p := range within {
 		for _, root := range v.Select(p) {
-			if len(paths) == 0 {
+			if len(places) == 0 {
 				return
 			}
-			root.eachString(nil, func(s Value, _ []byte) {
-				if path := paths[&s.data[0]]; path != nil {
-					if delete(paths, &s.data[0]); !found(path) {
-						clear(paths)
+			root.eachString(nil, func(s Value, _ *place) {
+				if at := places[&s.data[0]]; at != nil {
+					delete(places, &s.data[0])
+					if !found(at.appendPath(nil)) {
+						clear(places)
 					}
 				}
 			})
@@ -215,21 +216,36 @@ func (v Value) Search(within []Path, matches func(text []byte) bool, found func(
 	}
 }
 
-// eachString visits the strings in a value whose path is given. Without a path it passes none on.
-func (v Value) eachString(path []byte, visit func(s Value, path []byte)) {
+// A place is the position of a value in a document. Unlike a path, it shares its prefix with its neighbours.
+type place struct {
+	parent    *place // nil for the root
+	container Value
+	index     int
+}
+
+func (p *place) appendPath(path []byte) []byte {
+	if p.parent == nil {
+		return append(path, '$')
+	}
+	path = p.parent.appendPath(path)
+	switch {
+	case p.container.Kind() == Array:
+		return append(strconv.AppendInt(append(path, '['), int64(p.index), 10), ']')
+	case isIdentifier(p.container.Key(p.index)):
+		return append(append(path, '.'), p.container.Key(p.index)...)
+	}
+	return AppendQuoted(append(path, '.'), p.container.Key(p.index))
+}
+
+// eachString visits the strings in a value with their places. If the value's own place is nil, so are theirs.
+func (v Value) eachString(at *place, visit func(s Value, at *place)) {
 	if v.Kind() == String {
-		visit(v, path)
+		visit(v, at)
 	}
 	for i := 0; v.IsContainer() && i < v.Len(); i++ {
-		var inner []byte
-		switch {
-		case path == nil:
-		case v.Kind() == Array:
-			inner = append(strconv.AppendInt(append(path, '['), int64(i), 10), ']')
-		case isIdentifier(v.Key(i)):
-			inner = append(append(path, '.'), v.Key(i)...)
-		default:
-			inner = AppendQuoted(append(path, '.'), v.Key(i))
+		var inner *place
+		if at != nil {
+			inner = &place{at, v, i}
 		}
 		v.At(i).eachString(inner, visit)
 	}

@@ -62,10 +62,11 @@ func compileCondition(e ast.Expr, s eval.Scope, alone, keeps bool) (eval.Express
 }
 
 type compiler struct {
-	scope       eval.Scope
-	session     *eval.Session
-	inCondition bool // a condition is compiled
-	binds       bool // parameters are replaced by their values
+	scope           eval.Scope
+	session         *eval.Session
+	inCondition     bool // a condition is compiled
+	castsToFraction bool // the operand of a CAST to a fractional time is compiled
+	binds           bool // parameters are replaced by their values
 }
 
 // setCaching turns the caching of constant parts on or off, until the returned function is called.
@@ -242,6 +243,10 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		}
 		return functions.Trim(c.session, args, e.Leading, e.Trailing)
 	case *ast.Cast:
+		if !c.castsToFraction && e.Type.Length > 0 && (e.Type.Name == "datetime" || e.Type.Name == "time") {
+			c.castsToFraction = true
+			defer func() { c.castsToFraction = false }()
+		}
 		x, err := c.compileScalar(e.X)
 		if err != nil {
 			return nil, err
@@ -262,7 +267,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
-		return functions.Interval(c.session, args[0], args[1], e.Unit, e.Subtract)
+		return c.keepFraction(functions.Interval(c.session, args[0], args[1], e.Unit, e.Subtract))
 	case *ast.Match:
 		return c.compileMatch(e)
 	case *ast.DefaultOf:
@@ -329,6 +334,15 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 	if e.Schema != "" || !functions.Exists(e.Name) && !c.isLaterBuiltin(e) {
 		return c.scope.Function(e, args)
 	}
+	if e.Name == "timestampadd" && e.Unit == ast.UnitSecond && c.keepsFractions() {
+		return c.keepFraction(functions.Interval(c.session, args[1], args[0], e.Unit, false))
+	}
+	if e.Name == "from_unixtime" && len(args) == 2 && c.keepsFractions() { // the format may have %f
+		if args[0], err = c.keepFraction(functions.NewByName(c.session, e.Name, args[0])); err != nil {
+			return nil, err
+		}
+		return functions.NewByName(c.session, "date_format", args...)
+	}
 	if e.Name == "str_to_date" && len(args) == 2 { // the format decides the result type
 		if args[1], err = c.bindVariable(args[1]); err != nil {
 			return nil, err
@@ -344,11 +358,27 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 		}
 	}
 	c.cacheConstantList(args)
-	x, err := functions.New(c.session, e, args)
+	x, err := c.keepFraction(functions.New(c.session, e, args))
 	if s, ok := c.scope.(interface{ NoteFraction(*ast.Call) }); ok && err == nil && x.Type().Fraction > 0 {
 		s.NoteFraction(e)
 	}
 	return x, err
+}
+
+// A fractionScope is a Scope that knows whether its statement works with fractional seconds.
+type fractionScope interface{ KeepsFractions() bool }
+
+func (c *compiler) keepsFractions() bool {
+	s, ok := c.scope.(fractionScope)
+	return c.castsToFraction || ok && s.KeepsFractions()
+}
+
+// keepFraction makes a time function keep fractional seconds if the statement works with them.
+func (c *compiler) keepFraction(call eval.Expression, err error) (eval.Expression, error) {
+	if err == nil && c.keepsFractions() {
+		functions.KeepFraction(c.session, call)
+	}
+	return call, err
 }
 
 // isLaterBuiltin reports whether a call is to a function that MySQL 5.5 lacks, and no stored function has its name.

@@ -86,9 +86,9 @@ func sysdate(c *Call, f *eval.Context) values.Value {
 }
 
 func prepareUnix(c *Call, _ *eval.Session) error {
-	if c.typ.Length = 10; len(c.Args) > 0 && c.argType(0).Fraction > 0 {
-		c.typ.Column = disk.TypeDecimal
-		c.typ.SetPrecision(10+int(c.argType(0).Fraction), c.argType(0).Fraction)
+	c.typ.Length = 10
+	if len(c.Args) > 0 {
+		c.setSecondsType(c.argType(0).Fraction)
 	}
 	return nil
 }

@@ -335,6 +335,9 @@ func makeDate(c *Call, f *eval.Context) values.Value {
 }
 
 func makeTime(c *Call, f *eval.Context) values.Value {
+	if c.typ.Fraction > 0 {
+		return fractionalTime(c, f)
+	}
 	hour, ok := f.EvalInt(c.Args[0])
 	minute, has := f.EvalInt(c.Args[1])
 	second, also := f.EvalInt(c.Args[2])
@@ -355,6 +358,9 @@ func clampTime(f *eval.Context, m *values.Temporal, text func() []byte) {
 }
 
 func secToTime(c *Call, f *eval.Context) values.Value {
+	if c.typ.Fraction > 0 {
+		return fractionalTime(c, f)
+	}
 	seconds, unsigned, ok := f.EvalInteger(c.Args[0])
 	if !ok {
 		return values.Value{}

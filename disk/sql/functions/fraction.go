@@ -67,6 +67,61 @@ func (c *Call) inheritFraction(s *eval.Session) {
 	}
 }
 
+// KeepFraction makes a call keep the fractional seconds of numbers and strings, as MySQL 5.7 does, where MySQL 5.5
+// rounds or drops them. It leaves other expressions unchanged.
+func KeepFraction(s *eval.Session, e eval.Expression) {
+	c, ok := e.(*Call)
+	if !ok || c.typ.Fraction > 0 || len(c.Args) == 0 {
+		return
+	}
+	column, digits, last := disk.TypeDateTime, uint8(0), c.Args[len(c.Args)-1]
+	switch c.name {
+	case "from_unixtime": // without a format
+		digits = fractionOf(s, last)
+	case "convert_tz":
+		digits = fractionOf(s, c.Args[0])
+	case "sec_to_time", "maketime":
+		column, digits = disk.TypeTime, fractionOf(s, last)
+	case "date_add_interval":
+		if digits = fractionOf(s, last); c.Unit != ast.UnitSecond || digits == 0 {
+			return
+		}
+		if digits = max(digits, fractionOf(s, c.Args[0])); c.argType(0).Column == disk.TypeTime {
+			column = disk.TypeTime
+		}
+	case "unix_timestamp":
+		c.setSecondsType(fractionOf(s, last))
+	}
+	if digits > 0 {
+		c.typ.SetFraction(column, digits)
+	}
+}
+
+// setSecondsType makes the result of UNIX_TIMESTAMP a DECIMAL if it has fractional digits.
+func (c *Call) setSecondsType(digits uint8) {
+	if digits > 0 {
+		c.typ.Column = disk.TypeDecimal
+		c.typ.SetPrecision(10+int(digits), digits)
+	}
+}
+
+// fractionalTime implements SEC_TO_TIME and MAKETIME for a result with fractional digits.
+func fractionalTime(c *Call, f *eval.Context) values.Value {
+	micros, ok := evalMicros(f, c.Args[len(c.Args)-1])
+	if len(c.Args) == 3 {
+		hour, has := f.EvalInt(c.Args[0])
+		minute, also := f.EvalInt(c.Args[1])
+		ok = ok && has && also && minute >= 0 && minute < 60 && micros >= 0 && micros < 60*microsPerSecond
+		if micros += (min(max(hour, -hour), 1<<20)*3600 + minute*60) * microsPerSecond; hour < 0 {
+			micros = -micros
+		}
+	}
+	if !ok {
+		return values.Value{}
+	}
+	return timeFromMicros(f, micros)
+}
+
 func resultColumn(hasDate bool) disk.Type {
 	if hasDate {
 		return disk.TypeDateTime

@@ -208,6 +208,10 @@ func (c *Call) lookup(f *eval.Context, doc jsondoc.Value, i int) (_ jsondoc.Valu
 
 // hasRoom reports whether a result of this size is allowed.
 func (c *Call) hasRoom(f *eval.Context, bytes int) bool {
+	if bytes > largeResult && f.IsKilled() {
+		f.Fail(disk.ErrKilled)
+		return false
+	}
 	return bytes <= largeResult || c.reserveResult(f, bytes)
 }
 

@@ -300,7 +300,18 @@ func substringIndex(c *Call, f *eval.Context) values.Value {
 	if len(text) == 0 || len(delimiter) == 0 || count == 0 {
 		return values.OfString([]byte{})
 	}
-	m := eval.NewMatcher(eval.CollationInfo(c.typ.Collation))
+	info := eval.CollationInfo(c.typ.Collation)
+	if count < 0 && info.CharMax == 1 { // counted from the right, which matters if delimiters overlap
+		at := len(text)
+		for ; count < 0 && at >= 0; count++ {
+			at = bytes.LastIndex(text[:at], delimiter)
+		}
+		if at < 0 {
+			return values.OfString(text)
+		}
+		return values.OfString(text[at+len(delimiter):])
+	}
+	m := eval.NewMatcher(info)
 	// nth returns the place of the n-th delimiter, or -1 and the number of all.
 	nth := func(n int64) (at int, seen int64) {
 		for from := 0; ; from = at + len(delimiter) {
