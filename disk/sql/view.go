@@ -60,11 +60,8 @@ func (s *Session) createView(q *ast.CreateView) error {
 	if len(q.Columns) > 0 && len(q.Columns) != len(plan.Columns) {
 		return errno.New(errno.ViewWrongList)
 	}
-	items := q.Query.Selects[0].Items
-	for i, name := range q.Columns {
-		items[i].Alias, items[i].HasAlias = name, true
-	}
-	if err := ddl.CheckUniqueNames(deparse.ColumnNames(items)); err != nil {
+	p.NameViewColumns(q.Query, q.Columns)
+	if err := ddl.CheckUniqueNames(deparse.ColumnNames(q.Query.Selects[0].Items)); err != nil {
 		return err
 	}
 	v := s.buildViewDefinition(q)

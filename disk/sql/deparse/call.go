@@ -23,6 +23,10 @@ var canonicalNames = map[string]string{
 
 // writeCall writes an expression that has the form of a function call.
 func (w *deparser) writeCall(e ast.Expr) {
+	if !w.inJSON && takesJSON(e) {
+		w.inJSON = true
+		defer func() { w.inJSON = false }()
+	}
 	switch e := e.(type) {
 	case *ast.Call:
 		w.writeFunction(e)
@@ -55,6 +59,19 @@ func (w *deparser) writeCall(e ast.Expr) {
 		w.writeExpr(e.Column)
 		w.write(")")
 	}
+}
+
+// takesJSON reports whether a call converts its arguments to JSON values.
+func takesJSON(e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.Call:
+		return strings.HasPrefix(e.Name, "json_")
+	case *ast.Aggregate:
+		return strings.HasPrefix(e.Name, "json_")
+	case *ast.Cast:
+		return e.Type.Name == "json"
+	}
+	return false
 }
 
 func (w *deparser) writeFunction(c *ast.Call) {

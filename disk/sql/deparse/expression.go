@@ -25,6 +25,7 @@ type deparser struct {
 	text        []byte
 	f           *Options
 	inCondition bool // in a condition, where NOT NOT x is x
+	inJSON      bool // in the arguments of a JSON function, where TRUE is not 1
 	depth       int  // of queries within each other
 }
 
@@ -149,9 +150,9 @@ func (w *deparser) writeLiteral(l *ast.Literal) {
 	case ast.LiteralNull:
 		w.write("NULL")
 	case ast.LiteralTrue:
-		w.write("1")
+		w.write(either(w.inJSON, "true", "1"))
 	case ast.LiteralFalse:
-		w.write("0")
+		w.write(either(w.inJSON, "false", "0"))
 	case ast.LiteralDefault:
 		w.write("default")
 	case ast.LiteralHex, ast.LiteralBit:
@@ -259,6 +260,11 @@ func (w *deparser) writeIs(e *ast.Is) {
 }
 
 func (w *deparser) writeIn(e *ast.In) {
+	if len(e.List) == 1 {
+		if q, ok := e.List[0].(*ast.Subquery); ok { // IN ((SELECT …))
+			e = &ast.In{X: e.X, Query: q.Query, Not: e.Not}
+		}
+	}
 	switch {
 	case e.Query != nil:
 		if e.Not {

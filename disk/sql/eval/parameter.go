@@ -54,7 +54,7 @@ func bindParameter(s *Session, beside, constant *Expression) {
 			return
 		}
 	}
-	inlineParameter(s, constant)
+	InlineParameter(s, constant)
 }
 
 // bindBetweenParameters is bindParameter for BETWEEN, where the types of both bounds matter too.
@@ -62,12 +62,14 @@ func bindBetweenParameters(s *Session, x, low, high *Expression) {
 	bindParameter(s, x, low)
 	bindParameter(s, x, high)
 	if (*low).Type().Class() != (*high).Type().Class() {
-		inlineParameter(s, low)
-		inlineParameter(s, high)
+		InlineParameter(s, low)
+		InlineParameter(s, high)
 	}
 }
 
-func inlineParameter(s *Session, constant *Expression) {
+// InlineParameter replaces a parameter with its value, and leaves other expressions unchanged. The plan is then valid
+// for this value only.
+func InlineParameter(s *Session, constant *Expression) {
 	if p, ok := (*constant).(*Parameter); ok && p.value != nil && !p.value.IsNull() {
 		s.PlanTimeValues++
 		v := p.read(p.value)

@@ -75,8 +75,12 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 		s.Warn = nil
 	}
 	for i := range in.List {
+		if !once { // a parameter is compared as the literal that it stands for
+			eval.InlineParameter(s, &in.List[i])
+		}
 		_, literal := in.List[i].(*eval.Literal)
-		if keep := literal || s.CachesConstants; keep != once && eval.ColumnCount(in.List[i]) == 1 && eval.IsConstant(in.List[i]) {
+		_, parameter := in.List[i].(*eval.Parameter)
+		if keep := literal || parameter || s.CachesConstants; keep != once && eval.ColumnCount(in.List[i]) == 1 && eval.IsConstant(in.List[i]) {
 			in.List[i] = &eval.Cached{X: in.List[i]}
 		}
 		if err := in.addComparator(s, i, !once); err != nil {

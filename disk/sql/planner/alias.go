@@ -12,7 +12,8 @@ import (
 
 // resolveOuterAlias resolves a name in a subquery of the select list to an earlier item of that list. It returns nil
 // if no item has the name.
-func (s *scope) resolveOuterAlias(name string) (eval.Expression, error) {
+func (s *scope) resolveOuterAlias(c *ast.Column) (eval.Expression, error) {
+	name := c.Name
 	at := slices.IndexFunc(s.sel.Items, func(i Item) bool { return strings.EqualFold(i.Name, name) })
 	if at < 0 {
 		if slices.ContainsFunc(s.list, func(i ast.SelectItem) bool { return i.HasAlias && strings.EqualFold(i.Alias, name) }) {
@@ -20,6 +21,7 @@ func (s *scope) resolveOuterAlias(name string) (eval.Expression, error) {
 		}
 		return nil, nil
 	}
+	s.noteItemReference(c, at)
 	item := &s.sel.Items[at]
 	if hasAggregate(item.Expr) {
 		return nil, errno.New(errno.IllegalReference, name, "reference to group function")
@@ -34,6 +36,33 @@ func (s *scope) resolveOuterAlias(name string) (eval.Expression, error) {
 		item.Expr = saved
 	}
 	return &savedValue{saved}, nil
+}
+
+// An itemReference is a name in a view's definition that refers to an item of a select list.
+type itemReference struct {
+	name *ast.Column
+	item *ast.SelectItem
+}
+
+// noteItemReference records that a name refers to a select item, if a view is being defined.
+func (s *scope) noteItemReference(c *ast.Column, item int) {
+	if p := s.planner; p.QualifyNames && p.viewDepth == 0 && item < len(s.list) {
+		p.itemReferences = append(p.itemReferences, itemReference{c, &s.list[item]})
+	}
+}
+
+// NameViewColumns gives the items of a planned view definition the names of the view's column list, and makes the
+// references to these items use the new names.
+func (p *Planner) NameViewColumns(q *ast.Query, names []string) {
+	items := q.Selects[0].Items
+	for i, name := range names {
+		items[i].Alias, items[i].HasAlias = name, true
+	}
+	for _, r := range p.itemReferences {
+		if r.item.HasAlias {
+			r.name.Name = r.item.Alias
+		}
+	}
 }
 
 // A savedItem is a volatile item of a select list that subqueries refer to by its alias. It leaves its value in

@@ -27,7 +27,7 @@ type derivedColumn struct {
 }
 
 // allowMerges records the derived tables of a query that may be merged by their position: they are not on the inner
-// side of an outer join, and not read with locks.
+// side of an outer join, not read with locks, and not grouped by ROLLUP, which sets only columns to NULL.
 func (p *Planner) allowMerges(q *ast.Query) {
 	if p.Lock != disk.LockNone || p.QualifyNames || p.Session.Limits.Unoptimized || p.assigned.changesVariables() {
 		return
@@ -48,7 +48,7 @@ func (p *Planner) allowMerges(q *ast.Query) {
 		}
 	}
 	for _, s := range q.Selects {
-		if !s.ForUpdate && !s.ShareMode && !mixesColumnsAndAggregates(s) && !aggregatesInSubquery(s) {
+		if !s.ForUpdate && !s.ShareMode && !s.Rollup && !mixesColumnsAndAggregates(s) && !aggregatesInSubquery(s) {
 			visit(s.From)
 		}
 	}
@@ -148,6 +148,9 @@ func (t *Table) mergedColumn(stored *eval.Column) eval.Expression {
 func (t *Table) isColumn(e eval.Expression, column int) bool {
 	if t.mergedColumns != nil {
 		return e == t.mergedColumns[column]
+	}
+	if t.mergedView != nil {
+		return e == t.mergedView.columns[column]
 	}
 	c, ok := e.(*eval.Column)
 	return ok && c.Row == t.Number && c.Column == column

@@ -138,7 +138,7 @@ func (s *scope) resolveTableName(r *ast.TableName, in *joinNest) (fromNames, err
 	switch {
 	case source.View == nil:
 		t, err = p.newTable(&Table{Alias: alias, Source: source, Table: source.Table, hints: hints, view: p.view})
-	case source.View.Mergeable():
+	case source.View.Mergeable() && (!s.rollup || source.View.selectsOnlyColumns()): // ROLLUP sets only columns to NULL
 		shown, err := s.mergeView(source, alias, in)
 		if err == nil {
 			s.tables[len(s.tables)-1].HasAlias = r.Alias != ""
@@ -251,6 +251,7 @@ func (s *scope) resolveJoin(j *ast.Join, in *joinNest) (fromNames, error) {
 	at := len(in.elements)
 	if j.Outer {
 		in.elements = append(in.elements, newOuterJoinElement(right))
+		markOuterJoined(other.tables)
 	}
 	s.pendingOn = append(s.pendingOn, func() error {
 		if on != nil {
@@ -288,7 +289,7 @@ func newOuterJoinElement(right *joinNest) joinElement {
 	for _, x := range right.elements {
 		e.tables = e.tables.Union(x.tables)
 		if x.table != nil {
-			x.table.MaybeNull, x.table.OuterJoined = true, true
+			x.table.MaybeNull = true
 		}
 	}
 	return e

@@ -55,15 +55,6 @@ func (q *Query) IsRollupKey(i int) bool {
 	return slices.ContainsFunc(q.Selects[0].Group, func(o SortKey) bool { return o.Item == i })
 }
 
-// nullInRollup reports whether the summary rows of ROLLUP can have NULL for an item, whatever its type says.
-func (s *Select) nullInRollup(item int) bool {
-	if !s.Rollup {
-		return false
-	}
-	reads, _ := tablesRead(s.Items[item].Expr)
-	return !reads.Empty() || slices.ContainsFunc(s.Group, func(o SortKey) bool { return o.Item == item })
-}
-
 // linkGroupKeysToItems finds the select item for each GROUP BY key, so that ROLLUP can set it to NULL.
 func (s *Select) linkGroupKeysToItems() {
 	for i := range s.Group {

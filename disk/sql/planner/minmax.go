@@ -4,9 +4,11 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // An extreme is the path that finds the MIN or MAX of a column in its first row.
@@ -130,4 +132,52 @@ func minMaxArgument(a Aggregate) (of eval.Expression, highest bool) {
 		return e.MinMaxArgument()
 	}
 	return nil, false
+}
+
+// roundFloatBounds follows MySQL where it finds the MIN or MAX of a FLOAT column by a search in an index: the bound is
+// rounded to a FLOAT, so that MAX(f) … WHERE f <= 0.6158 finds the row that was stored as 0.6158.
+func (s *scope) roundFloatBounds() {
+	sel := s.sel
+	if len(sel.Tables) != 1 || len(sel.Group) > 0 || len(sel.Aggregates) != 1 {
+		return
+	}
+	of, highest := minMaxArgument(sel.Aggregates[0])
+	column, ok := of.(*eval.Column)
+	if !ok || column.Definition.Type != disk.TypeFloat || !slices.ContainsFunc(sel.Tables[0].Table.Indexes, func(x disk.Index) bool { return sel.boundsEndOfIndex(&x, column) }) {
+		return
+	}
+	for i, c := range sel.nest.conditions {
+		e := c.expr.(*expressions.Comparison)
+		if upper := e.Op == ast.OpLess || e.Op == ast.OpLessOrEqual; !sameColumn(e.X, column) || e.Op != ast.OpEqual && upper != highest {
+			continue
+		}
+		if v := e.Y.Eval(s.planner.contextFor(e.Y)); !v.IsNull() {
+			x, _ := v.ToDouble()
+			rounded := eval.NewLiteral(values.OfDouble(float64(float32(x))), *column.Type())
+			if made, err := expressions.NewComparison(s.Session(), e.Op, column, rounded); err == nil {
+				sel.nest.conditions[i].expr = made
+			}
+		}
+	}
+}
+
+// boundsEndOfIndex reports whether the conditions do nothing but fix the parts of an index before a column, and bound
+// that column.
+func (s *Select) boundsEndOfIndex(x *disk.Index, column *eval.Column) bool {
+	at := slices.IndexFunc(x.Parts, func(p disk.KeyPart) bool { return p.Column == column.Column })
+	fixed := map[int]bool{}
+	for _, c := range s.nest.conditions {
+		e, ok := c.expr.(*expressions.Comparison)
+		if !ok || e.Op == ast.OpNotEqual || e.Op == ast.OpNullSafeEqual || !s.Tables[0].planner.isKnown(e.Y) {
+			return false
+		}
+		of, ok := e.X.(*eval.Column)
+		if !ok || of.Row != column.Row || of.Column != column.Column && e.Op != ast.OpEqual {
+			return false
+		}
+		if of.Column != column.Column {
+			fixed[of.Column] = true
+		}
+	}
+	return at == len(fixed) && !slices.ContainsFunc(x.Parts[:at], func(p disk.KeyPart) bool { return !fixed[p.Column] })
 }

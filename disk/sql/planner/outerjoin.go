@@ -8,8 +8,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// 5.5 makes an inner join of an outer one where it supposes that a condition is not true without the optional row. It
-// is wrong for some functions, as FIELD() and QUOTE(), and rows are missing then; clients get the same here.
+// An outer join becomes an inner join if a condition is assumed not to hold for its NULL-complemented rows. MySQL 5.5
+// and 5.7 assume that of most functions, wrongly so for IS NOT TRUE, FIELD() and stored functions. Applications get the
+// same rows here, so the conversion is part of a query's meaning, and takes place with panda_optimizer=OFF too.
 
 // nullRejectedTables returns the tables whose NULL-complemented row is assumed to make a condition false or unknown.
 func nullRejectedTables(e eval.Expression) (tables TableSet) {
@@ -19,6 +20,10 @@ func nullRejectedTables(e eval.Expression) (tables TableSet) {
 	case *expressions.Between:
 		if !e.Not {
 			return nullPropagatingTables(e.X).Union(nullPropagatingTables(e.Low)).Union(nullPropagatingTables(e.High))
+		}
+	case *expressions.SubqueryExpr:
+		if e.JoinKind() == "semi-join" {
+			return nullPropagatingTables(e.Operands()[0])
 		}
 	case *expressions.In:
 		if e.Not {
@@ -49,9 +54,12 @@ func nullPropagatingTables(e eval.Expression) (tables TableSet) {
 	case *eval.Column:
 		tables.Add(e.Row)
 	case *expressions.Comparison:
-		if e.Op == ast.OpNullSafeEqual {
+		if e.Op == ast.OpNullSafeEqual || e.Op != ast.OpEqual && eval.ColumnCount(e.X) > 1 {
 			return tables
 		}
+	case *nullExtended:
+		tables.Add(e.table)
+		return tables
 	case *expressions.Is:
 		if e.What == ast.LiteralNull {
 			return tables
@@ -60,7 +68,7 @@ func nullPropagatingTables(e eval.Expression) (tables TableSet) {
 		return intersectTables(all, nullPropagatingTables)
 	case *expressions.Between:
 		return nullPropagatingTables(e.X).Union(intersectTables(all[1:], nullPropagatingTables))
-	case *expressions.Match, *storedValue:
+	case *expressions.Match, *storedValue, *expressions.SubqueryExpr: // NOT IN and ALL are true if the subquery is empty
 		return tables
 	case interface {
 		// NullDependencies are the operands of which one is the value, or is compared with it; the others make it NULL.

@@ -28,7 +28,10 @@ type Planner struct {
 	Explain      bool             // compute AccessPath.PossibleKeys for EXPLAIN
 	Analyze      bool             // the plan runs under EXPLAIN ANALYZE, which shows all estimates
 	QualifyNames bool             // rewrite names in the AST to their full form, for a view definition
-	MaxJoinSize  float64          // max_join_size; 0 means no limit
+	// KeepsFractions makes time functions keep fractional seconds, as in MySQL 5.7. The planner sets it when it meets a
+	// table with such a column, which MySQL 5.5 cannot have.
+	KeepsFractions bool
+	MaxJoinSize    float64 // max_join_size; 0 means no limit
 	// NewSubquery wraps a plan so that expressions can execute it. The executor provides it.
 	NewSubquery func(q *Query) eval.Subquery
 	// Materialize executes a derived table. If it is nil, the table is executed when its rows are first needed.
@@ -56,6 +59,7 @@ type Planner struct {
 	viewDefiner                string                            // CURRENT_USER() inside that view; "" for the session's
 	targetView                 *Source                           // the view that the statement names as its target
 	checks                     []ViewCheck
+	itemReferences             []itemReference
 	denied                     error
 	assigned                   assignments
 	inSubquery                 *ast.Query  // the subquery of the IN predicate being planned
@@ -212,6 +216,9 @@ func (p *Planner) newTable(t *Table) (*Table, error) {
 	p.tables++
 	t.Used = make([]bool, len(t.Table.Columns))
 	t.initPrivileges(p)
+	for i := range t.Table.Columns {
+		p.KeepsFractions = p.KeepsFractions || t.Table.Columns[i].Type.IsFractional()
+	}
 	return t, nil
 }
 
@@ -229,7 +236,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	if p.ignoresStar == q {
 		sel.rowGoal = 1
 	}
-	s := &scope{planner: p, outer: outer, sel: sel, privilege: Read}
+	s := &scope{planner: p, outer: outer, sel: sel, privilege: Read, rollup: q.Rollup}
 	if err := checkListLengths(q, len(q.Items)); err != nil {
 		return nil, nil, err
 	}
@@ -270,6 +277,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 		return nil, nil, err
 	}
 	sel.Tables = s.baseTables
+	s.roundFloatBounds()
 	if sel.Rollup {
 		sel.linkGroupKeysToItems()
 	}
@@ -306,14 +314,8 @@ func (s *scope) resolveTrailingClauses(q *ast.Select) (err error) {
 		return err
 	}
 	if q.Having != nil {
-		s.clause = clauseHaving
-		parts := splitConjuncts(nil, q.Having)
-		for _, c := range parts {
-			e, err := expressions.CompileCondition(c, s, len(parts) == 1)
-			if err != nil {
-				return err
-			}
-			s.sel.Having = append(s.sel.Having, e)
+		if err := s.compileHaving(q.Having); err != nil {
+			return err
 		}
 	}
 	if !s.sel.Rollup { // constants order nothing
@@ -481,7 +483,9 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 				o.Item = int(v.Int()) - 1
 			}
 		case *ast.Column:
-			o.Item = s.findSortItem(x, c)
+			if o.Item, err = s.findSortItem(x, c); err != nil {
+				return nil, err
+			}
 		}
 		if o.Item >= 0 {
 			if o.Expr = s.items[o.Item].Expr; c == clauseGroup && hasAggregate(o.Expr) {
@@ -500,22 +504,26 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 }
 
 // findSortItem returns the select item that a name in ORDER BY or GROUP BY refers to, or -1. GROUP BY prefers a
-// table column.
-func (s *scope) findSortItem(c *ast.Column, in clause) int {
+// table column, unless several tables have the name.
+func (s *scope) findSortItem(c *ast.Column, in clause) (int, error) {
 	if c.Table != "" {
-		return -1
+		return -1, nil
 	}
-	if in == clauseGroup {
-		if t, at, err := s.findColumn(c); t != nil || err != nil {
-			if i := s.findAlias(c.Name); i >= 0 && t != nil {
-				if !t.isColumn(s.items[i].Expr, at) {
-					s.Session().Warn("Warning", errno.New(errno.NonUniqError, c.Name, string(in)))
-				}
-			}
-			return -1
+	item := s.findAlias(c.Name)
+	switch {
+	case item < 0:
+		return -1, nil
+	case s.isAmbiguousItem(item):
+		return -1, errno.New(errno.NonUniqError, c.Name, string(in))
+	}
+	if t, at, _ := s.findColumn(c); t != nil && in == clauseGroup {
+		if !t.isColumn(s.items[item].Expr, at) {
+			s.Session().Warn("Warning", errno.New(errno.NonUniqError, c.Name, string(in)))
 		}
+		return -1, nil
 	}
-	return s.findAlias(c.Name)
+	s.noteItemReference(c, item)
+	return item, nil
 }
 
 func (s *scope) compileLimit(l *ast.Limit) (*Limit, error) {

@@ -46,6 +46,7 @@ type scope struct {
 	list                 []ast.SelectItem // the select list as written
 	readsVolatileItem    bool             // it refers to a volatile item of an outer query
 	hiddenFromSubqueries bool             // subqueries do not see its tables
+	rollup               bool             // the SELECT has WITH ROLLUP, or is a view that is merged into such a one
 	mergedIntoSubquery   bool             // it belongs to a view that is merged into a subquery
 	hasOuterAggregates   bool             // it contains an aggregate of an outer query
 }
@@ -77,24 +78,21 @@ func (s *scope) Column(c *ast.Column) (eval.Expression, error) {
 			return e, nil
 		}
 	}
+	inAggregate := false
 	for at := s; at != nil; at = at.outer {
+		inAggregate = inAggregate || at.inAggregate
 		if at.hiddenFromSubqueries && at != s {
 			continue
 		}
 		if err := at.countLookup(); err != nil {
 			return nil, err
 		}
-		e, err := at.resolveLocal(c, at == s)
+		e, err := at.resolveLocal(c, s, inAggregate)
 		if err != nil {
 			return nil, err
 		}
 		if e != nil {
-			if reads, _ := tablesRead(e); at != s {
-				_, saved := e.(*savedValue)
-				for between := s; between != at; between = between.outer {
-					between.reads, between.readsVolatileItem = between.reads.Union(reads), between.readsVolatileItem || saved
-				}
-			}
+			s.noteOuterReference(at, e)
 			return e, nil
 		}
 		if at.clause == clauseOn && at == s { // it sees nothing around its query
@@ -105,6 +103,20 @@ func (s *scope) Column(c *ast.Column) (eval.Expression, error) {
 		return nil, errno.New(errno.UnknownTable, c.Table, string(s.clause))
 	}
 	return nil, errno.New(errno.BadFieldError, qualifiedName(c), string(s.clause))
+}
+
+// noteOuterReference makes the subqueries from s up to owner correlated, since they read one of owner's values.
+func (s *scope) noteOuterReference(owner *scope, e eval.Expression) {
+	if s == owner {
+		return
+	}
+	reads, _ := tablesRead(e)
+	_, saved := e.(*savedValue)
+	for at := s; at != owner; at = at.outer {
+		at.reads = at.reads.Union(reads)
+		at.readsVolatileItem = at.readsVolatileItem || saved
+		at.hasOuterAggregates = at.hasOuterAggregates || hasAggregate(e)
+	}
 }
 
 func qualifiedName(c *ast.Column) string {
@@ -118,57 +130,40 @@ func qualifiedName(c *ast.Column) string {
 	return name
 }
 
-// resolveLocal resolves a name in this SELECT only. Aliases are visible where MySQL allows them.
-func (s *scope) resolveLocal(c *ast.Column, own bool) (eval.Expression, error) {
-	aliases := c.Table == "" && (s.clause == clauseHaving || s.clause == clauseOrder || s.clause == clauseGroup)
-	if aliases && s.clause == clauseHaving {
-		if i := s.findAlias(c.Name); i >= 0 && !s.isGroupColumn(c.Name) {
-			if s.isAmbiguousItem(i) {
-				return nil, errno.New(errno.NonUniqError, c.Name, string(clauseHaving))
-			}
-			if !s.inAggregate && s.Session().Mode&eval.ModeOnlyFullGroupBy != 0 {
-				return nil, errno.New(errno.NonGroupingFieldUsed, c.Name, "HAVING")
-			}
-			return s.havingItemRef(i), nil
-		}
+// resolveLocal resolves a name in this SELECT only. from is the scope in which it is written: this one, or that of a
+// subquery. A table's column takes precedence over an alias, except directly in HAVING.
+func (s *scope) resolveLocal(c *ast.Column, from *scope, inAggregate bool) (eval.Expression, error) {
+	groupRow := s.clause == clauseHaving && !inAggregate
+	if groupRow && from == s {
+		return s.resolveInHaving(c)
 	}
 	t, column, err := s.findColumn(c)
-	if err != nil {
-		return nil, err
-	}
-	if t != nil {
-		if own && s.clause == clauseHaving && !s.inAggregate {
-			if !s.visibleInHaving(t, column) {
-				return nil, nil
-			}
-			if c.Table != "" && s.Session().Mode&eval.ModeOnlyFullGroupBy != 0 && !s.isGroupColumn(c.Name) {
-				return nil, errno.New(errno.NonGroupingFieldUsed, c.Name, "HAVING")
-			}
-		}
-		if s.planner.QualifyNames && s.planner.viewDepth == 0 {
-			t.qualifyColumn(c, column)
-		}
-		if t.mergedView != nil {
-			err = s.planner.countExpansion(t.mergedView.columns[column])
-		}
-		return s.columnRef(t, column), err
-	}
-	if aliases {
-		if i := s.findAlias(c.Name); i >= 0 {
-			return s.items[i].Expr, nil
-		}
-	}
-	if c.Table == "" && !own && s.clause == clauseFields && s.list != nil {
-		return s.resolveOuterAlias(c.Name)
+	switch {
+	case t != nil && groupRow && t.mergedView == nil && !s.isGroupKey(t, column) && !s.isSelected(t, column):
+		return nil, errno.New(errno.BadFieldError, qualifiedName(&ast.Column{Schema: t.schema(), Table: t.Alias, Name: c.Name}), string(from.clause))
+	case t != nil || err != nil:
+		return s.resolvedColumn(c, t, column, err)
+	case c.Table != "":
+	case s.clause == clauseHaving || s.clause == clauseOrder || s.clause == clauseGroup:
+		return s.resolveItemName(c, from, inAggregate)
+	case from != s && s.clause == clauseFields && s.list != nil:
+		return s.resolveOuterAlias(c)
 	}
 	return nil, nil
 }
 
-// visibleInHaving reports whether a column is a select item or a GROUP BY key. HAVING sees no others.
-func (s *scope) visibleInHaving(t *Table, column int) bool {
-	is := func(e eval.Expression) bool { return t.isColumn(e, column) }
-	return t.mergedView != nil || slices.ContainsFunc(s.items, func(i Item) bool { return is(i.Expr) }) ||
-		slices.ContainsFunc(s.sel.Group, func(o SortKey) bool { return is(o.Expr) })
+// resolvedColumn returns the expression for the column that a search for c has found, or nil if t is nil.
+func (s *scope) resolvedColumn(c *ast.Column, t *Table, column int, err error) (eval.Expression, error) {
+	if t == nil || err != nil {
+		return nil, err
+	}
+	if s.planner.QualifyNames && s.planner.viewDepth == 0 {
+		t.qualifyColumn(c, column)
+	}
+	if t.mergedView != nil {
+		err = s.planner.countExpansion(t.mergedView.columns[column])
+	}
+	return s.columnRef(t, column), err
 }
 
 // Counting records whether an aggregate's arguments, which may name any column, are being compiled. It returns the
@@ -176,57 +171,6 @@ func (s *scope) visibleInHaving(t *Table, column int) bool {
 func (s *scope) Counting(on bool) (before bool) {
 	before, s.inAggregate = s.inAggregate, on
 	return before
-}
-
-// isGroupColumn reports whether GROUP BY has a column of this name, which HAVING prefers to an alias.
-func (s *scope) isGroupColumn(name string) bool {
-	for _, o := range s.sel.Group {
-		if c, ok := o.Expr.(*eval.Column); ok && strings.EqualFold(c.Definition.Name, name) {
-			return true
-		}
-	}
-	return false
-}
-
-// havingItemRef returns a reference to an item's stored value, so that HAVING does not evaluate the item again.
-func (s *scope) havingItemRef(item int) eval.Expression {
-	e := s.items[item].Expr
-	if _, ok := e.(*eval.Column); ok {
-		return e
-	}
-	for _, k := range s.sel.HavingItems {
-		if k.Item == item {
-			return eval.NewAggregateRef(k.Number, e.Type(), eval.PrintedName(s.items[item].Name))
-		}
-	}
-	s.sel.HavingItems = append(s.sel.HavingItems, HavingItem{item, s.planner.groups})
-	s.planner.groups++
-	return eval.NewAggregateRef(s.planner.groups-1, e.Type(), eval.PrintedName(s.items[item].Name))
-}
-
-// findAlias returns the item with a name, or -1. Computed items take precedence over columns.
-func (s *scope) findAlias(name string) int {
-	found := -1
-	for i := range s.items {
-		if !strings.EqualFold(s.items[i].Name, name) {
-			continue
-		}
-		if _, column := s.items[i].Expr.(*eval.Column); !column {
-			return i
-		}
-		if found < 0 {
-			found = i
-		}
-	}
-	return found
-}
-
-// isAmbiguousItem reports whether a different item has the same name as a column item.
-func (s *scope) isAmbiguousItem(item int) bool {
-	c, column := s.items[item].Expr.(*eval.Column)
-	return column && slices.ContainsFunc(s.items, func(i Item) bool {
-		return strings.EqualFold(i.Name, s.items[item].Name) && !sameColumn(i.Expr, c)
-	})
 }
 
 // columnRef returns the expression for a column, checks its privilege and marks it as used.
@@ -266,17 +210,22 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 
 // findColumn finds a column among the scope's tables.
 func (s *scope) findColumn(c *ast.Column) (found *Table, at int, err error) {
-	if c.Table == "" && s.visible != nil {
-		for _, v := range s.visible {
-			if strings.EqualFold(v.name, c.Name) {
-				if found != nil {
-					return nil, 0, errno.New(errno.NonUniqError, qualifiedName(c), string(s.clause))
-				}
-				found, at = v.table, v.column
-			}
-		}
-		return found, at, nil
+	if c.Table != "" || s.visible == nil {
+		return s.findColumnAmong(c, nil)
 	}
+	for _, v := range s.visible {
+		if strings.EqualFold(v.name, c.Name) {
+			if found != nil {
+				return nil, 0, errno.New(errno.NonUniqError, qualifiedName(c), string(s.clause))
+			}
+			found, at = v.table, v.column
+		}
+	}
+	return found, at, nil
+}
+
+// findColumnAmong finds a column of the scope's tables that accept allows. A nil accept allows all.
+func (s *scope) findColumnAmong(c *ast.Column, accept func(t *Table, column int) bool) (found *Table, at int, err error) {
 	for _, t := range s.tables {
 		if c.Table != "" && !t.matchesName(c.Schema, c.Table) {
 			continue
@@ -285,7 +234,7 @@ func (s *scope) findColumn(c *ast.Column) (found *Table, at int, err error) {
 		if i < 0 && strings.EqualFold(c.Name, "_rowid") {
 			i = rowIDColumn(t.Table)
 		}
-		if i < 0 {
+		if i < 0 || accept != nil && !accept(t, i) {
 			continue
 		}
 		if found != nil {
@@ -426,6 +375,9 @@ func (s *scope) NoteFraction(c *ast.Call) {
 		c.KeepsFraction = true
 	}
 }
+
+// KeepsFractions reports whether time functions keep fractional seconds, as in MySQL 5.7.
+func (s *scope) KeepsFractions() bool { return s.planner.KeepsFractions }
 
 // HasFunction reports whether the current database has a stored function.
 func (s *scope) HasFunction(name string) bool {

@@ -52,7 +52,7 @@ func (q *Query) tempTableDefinition(name string) *disk.Table {
 	t := &disk.Table{Name: name, Engine: "MEMORY"}
 	for i := range q.Columns {
 		t.Columns = append(t.Columns, q.TempColumnDefinition(i))
-		if slices.ContainsFunc(q.Selects, func(s *Select) bool { return s.nullInRollup(i) }) {
+		if slices.ContainsFunc(q.Selects, func(s *Select) bool { return s.groupingMakesNull(i) }) {
 			t.Columns[i].Flags |= disk.FlagNullable
 		}
 	}
@@ -311,7 +311,7 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 		return err
 	}
 	plan.Number = t.Number
-	s := &scope{planner: p, outer: outer, tables: []*Table{t}, baseTables: []*Table{t}}
+	s := &scope{planner: p, outer: outer, tables: []*Table{t}, baseTables: []*Table{t}, list: q.Selects[0].Items}
 	for i := range plan.Columns {
 		s.items = append(s.items, Item{s.columnRef(t, i), plan.Columns[i].Name})
 	}

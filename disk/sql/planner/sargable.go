@@ -305,6 +305,8 @@ func tablesRead(e eval.Expression) (reads TableSet, ok bool) {
 		switch e := e.(type) {
 		case *eval.Column:
 			reads.Add(e.Row)
+		case *nullExtended:
+			reads.Add(e.table)
 		case *expressions.SubqueryExpr:
 			q := planOf(e.Subquery)
 			if ok = ok && q != nil && !q.HasOuterAggregates && !q.Volatile; q != nil {

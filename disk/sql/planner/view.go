@@ -22,6 +22,7 @@ type mergedView struct {
 	reads   []TableSet
 	denied  []error  // per column, the privilege error of the view's definer
 	tables  TableSet // its base tables
+	first   int      // the number of the leftmost one, which has a row in each row of the view
 }
 
 // insideView runs do with the default database, the character sets and the privileges of a view.
@@ -109,6 +110,14 @@ func (v *View) Mergeable() bool {
 	return true
 }
 
+// selectsOnlyColumns reports whether a mergeable view computes none of its columns.
+func (v *View) selectsOnlyColumns() bool {
+	return !slices.ContainsFunc(v.Query.Selects[0].Items, func(i ast.SelectItem) bool {
+		_, column := i.Expr.(*ast.Column)
+		return !column
+	})
+}
+
 // preventsViewMerge reports whether an expression contains an aggregate, a subquery or a user variable.
 func preventsViewMerge(e ast.Expr) bool {
 	found := false
@@ -128,7 +137,7 @@ func preventsViewMerge(e ast.Expr) bool {
 func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames, error) {
 	t := &Table{Alias: alias, Source: source, mergedView: &mergedView{}, planner: s.planner}
 	t.initPrivileges(s.planner)
-	inner := &scope{planner: s.planner, sel: &Select{}, privilege: Read, writes: s.writes, mergedIntoSubquery: s.outer != nil || s.mergedIntoSubquery}
+	inner := &scope{planner: s.planner, sel: &Select{}, privilege: Read, writes: s.writes, rollup: s.rollup, mergedIntoSubquery: s.outer != nil || s.mergedIntoSubquery}
 	if s.planner.viewDepth == 0 {
 		s.planner.targetView = source
 	}
@@ -162,6 +171,7 @@ func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames
 	if err != nil {
 		return fromNames{}, err
 	}
+	t.mergedView.first = inner.baseTables[0].Number
 	for _, real := range inner.baseTables {
 		t.mergedView.tables.Add(real.Number)
 		real.inMergedView = true

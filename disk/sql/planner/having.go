@@ -1,0 +1,132 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
+)
+
+// compileHaving compiles the conjuncts of HAVING.
+func (s *scope) compileHaving(having ast.Expr) error {
+	s.clause = clauseHaving
+	parts := splitConjuncts(nil, having)
+	for _, c := range parts {
+		e, err := expressions.CompileCondition(c, s, len(parts) == 1)
+		if err != nil {
+			return err
+		}
+		if test, ok := e.(*expressions.TruthTest); ok && s.isRelevanceRef(test.X) { // it is true above 0, without rounding
+			e = test.X
+		}
+		s.sel.Having = append(s.sel.Having, e)
+	}
+	return nil
+}
+
+// isRelevanceRef reports whether an expression refers to a select item that is a MATCH.
+func (s *scope) isRelevanceRef(e eval.Expression) bool {
+	ref, ok := e.(*eval.AggregateRef)
+	return ok && slices.ContainsFunc(s.sel.HavingItems, func(k HavingItem) bool {
+		_, match := s.items[k.Item].Expr.(*expressions.Match)
+		return match && k.Number == ref.Number
+	})
+}
+
+// resolveInHaving resolves a name in HAVING, outside aggregates and subqueries. It is a GROUP BY column, or else the
+// name of a select item, or else a selected column that has an alias. The result is nil if it is none of them.
+func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
+	fullGroupBy := s.Session().Mode&eval.ModeOnlyFullGroupBy != 0
+	t, column, err := s.findColumnAmong(c, s.isGroupKey)
+	if t != nil || err != nil {
+		return s.resolvedColumn(c, t, column, err)
+	}
+	if i := s.findAlias(c.Name); i >= 0 && c.Table == "" {
+		switch {
+		case s.isAmbiguousItem(i):
+			return nil, errno.New(errno.NonUniqError, c.Name, string(clauseHaving))
+		case fullGroupBy:
+			return nil, errno.New(errno.NonGroupingFieldUsed, c.Name, "HAVING")
+		}
+		s.noteItemReference(c, i)
+		return s.havingItemRef(i), nil
+	}
+	if t, column, err = s.findColumnAmong(c, s.isSelected); t != nil && c.Table != "" && fullGroupBy {
+		return nil, errno.New(errno.NonGroupingFieldUsed, c.Name, "HAVING")
+	}
+	if t == nil && err == nil { // a view's stored text has expressions in the place of its aliases
+		t, column, err = s.findColumnAmong(c, func(t *Table, _ int) bool { return t.mergedView != nil })
+	}
+	return s.resolvedColumn(c, t, column, err)
+}
+
+// isGroupKey reports whether GROUP BY has a column.
+func (s *scope) isGroupKey(t *Table, column int) bool {
+	return slices.ContainsFunc(s.sel.Group, func(o SortKey) bool { return t.isColumn(o.Expr, column) })
+}
+
+// isSelected reports whether the select list has a column.
+func (s *scope) isSelected(t *Table, column int) bool {
+	return slices.ContainsFunc(s.items, func(i Item) bool { return t.isColumn(i.Expr, column) })
+}
+
+// havingItemRef returns a reference to an item's stored value, so that HAVING does not evaluate the item again.
+func (s *scope) havingItemRef(item int) eval.Expression {
+	e := s.items[item].Expr
+	if _, ok := e.(*eval.Column); ok {
+		return e
+	}
+	for _, k := range s.sel.HavingItems {
+		if k.Item == item {
+			return eval.NewAggregateRef(k.Number, e.Type(), eval.PrintedName(s.items[item].Name))
+		}
+	}
+	s.sel.HavingItems = append(s.sel.HavingItems, HavingItem{item, s.planner.groups})
+	s.planner.groups++
+	return eval.NewAggregateRef(s.planner.groups-1, e.Type(), eval.PrintedName(s.items[item].Name))
+}
+
+// resolveItemName resolves a name that no table has to a select item, inside an aggregate, a subquery or an expression of
+// GROUP BY or ORDER BY. from is the scope in which the name is written. The result is nil if no item has the name.
+func (s *scope) resolveItemName(c *ast.Column, from *scope, inAggregate bool) (eval.Expression, error) {
+	i := s.findAlias(c.Name)
+	if i < 0 {
+		return nil, nil
+	}
+	e := s.items[i].Expr
+	if from != s && from.clause != clauseHaving && hasAggregate(e) {
+		return nil, errno.New(errno.IllegalReference, s.items[i].Name, "reference to group function")
+	}
+	if s.noteItemReference(c, i); s.clause == clauseHaving && !inAggregate && (s.sel.Rollup || volatileOrAssigns(e)) {
+		return s.havingItemRef(i), nil
+	}
+	return e, nil
+}
+
+// findAlias returns the item with a name, or -1. Computed items take precedence over columns.
+func (s *scope) findAlias(name string) int {
+	found := -1
+	for i := range s.items {
+		if !strings.EqualFold(s.items[i].Name, name) {
+			continue
+		}
+		if _, column := s.items[i].Expr.(*eval.Column); !column {
+			return i
+		}
+		if found < 0 {
+			found = i
+		}
+	}
+	return found
+}
+
+// isAmbiguousItem reports whether a different item has the same name as a column item.
+func (s *scope) isAmbiguousItem(item int) bool {
+	c, column := s.items[item].Expr.(*eval.Column)
+	return column && slices.ContainsFunc(s.items, func(i Item) bool {
+		return strings.EqualFold(i.Name, s.items[item].Name) && !sameColumn(i.Expr, c)
+	})
+}

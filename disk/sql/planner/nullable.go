@@ -1,0 +1,74 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// This file decides where a value can be NULL although its definition says otherwise. COUNT and IS NULL are folded by
+// an expression's type, so a column that wrongly counts as NOT NULL gives wrong results. There are two such places:
+// the inner side of an outer join, and the rows that grouping creates.
+
+// markOuterJoined records that tables are on the inner side of an outer join, where all their columns can be NULL.
+// Expressions that were compiled before are evaluated inside that side, and keep their types.
+func markOuterJoined(tables []*Table) {
+	for _, t := range tables {
+		if v := t.mergedView; v != nil && !t.OuterJoined {
+			for i, e := range v.columns {
+				v.columns[i] = nullExtend(e, v.first)
+				if _, computed := v.columns[i].(*nullExtended); computed {
+					v.reads[i].Add(v.first)
+				}
+			}
+			for _, base := range t.planner.byNumber {
+				base.OuterJoined = base.OuterJoined || v.tables.Has(base.Number)
+			}
+		}
+		t.OuterJoined = true
+	}
+}
+
+// nullExtend returns a column of a merged view as an outer join shows it. table has a row whenever the view has one.
+func nullExtend(e eval.Expression, table int) eval.Expression {
+	if c, ok := e.(*eval.Column); ok {
+		nullable := *c
+		nullable.Type().Nullable = true
+		return &nullable
+	}
+	n := &nullExtended{of: e, table: table, typ: *e.Type()}
+	n.typ.Nullable = true
+	return n
+}
+
+// A nullExtended is a computed column of a merged view on the inner side of an outer join. It is NULL where the view has
+// no matching row, even if it is a constant or an IFNULL.
+type nullExtended struct {
+	of    eval.Expression
+	table int
+	typ   values.Type
+}
+
+func (n *nullExtended) Operands() []eval.Expression { return []eval.Expression{n.of} }
+func (n *nullExtended) Type() *values.Type          { return &n.typ }
+func (n *nullExtended) Volatility() eval.Volatility { return eval.PerRow }
+func (n *nullExtended) Print(b *strings.Builder)    { eval.Print(b, n.of) }
+
+func (n *nullExtended) Eval(f *eval.Context) values.Value {
+	if f.Rows[n.table] == nil {
+		return values.Value{}
+	}
+	return n.of.Eval(f)
+}
+
+// groupingMakesNull reports whether an item can be NULL, whatever its type says, in a row that grouping creates: a
+// summary row of ROLLUP, or the only row of aggregates over no rows.
+func (s *Select) groupingMakesNull(item int) bool {
+	if !s.Rollup && (!s.Grouped || len(s.Group) > 0) {
+		return false
+	}
+	reads, _ := tablesRead(s.Items[item].Expr)
+	return !reads.Empty() || slices.ContainsFunc(s.Group, func(o SortKey) bool { return o.Item == item })
+}
