@@ -133,7 +133,7 @@ func cacheConvertedString(e *Expression, to *Derivation) {
 		return
 	}
 	switch (*e).(type) {
-	case *Literal, *Parameter, *Cached, *numericString, multiColumn:
+	case *Literal, *Parameter, *Cached, *numericString, MultiColumn:
 	default:
 		if IsFoldable(*e) {
 			*e = &Cached{*e}
@@ -231,3 +231,8 @@ func CollationInfo(id uint16) *collation.Info {
 	info, _ := collation.Lookup(id)
 	return info
 }
+
+var (
+	_ Wrapper    = (*charsetConversion)(nil)
+	_ Rewritable = (*charsetConversion)(nil)
+)

@@ -13,7 +13,9 @@
 //     EvalString, EvalDate and so on (evaluate.go) convert an operand and raise MySQL's warnings.
 //   - Session: the connection state that expressions can use, such as sql_mode and user variables.
 //   - Scope: name resolution for columns, subqueries, aggregates and stored functions.
-//   - Comparator (comparator.go): chooses how two operands are compared, and converts constants.
+//   - Comparator (comparator.go): chooses how two operands are compared. constantcache.go converts
+//     constants once, and dateconversion.go converts operands to dates.
+//   - The traits (traits.go): the optional interfaces of an Expression, and what wrappers do with each.
 //   - Volatility: when a value can change, and so whether it may be folded or cached.
 //
 // collate.go aggregates collations by coercibility, mergetypes.go infers the result type of CASE and

@@ -57,18 +57,13 @@ func (f *Context) EvalInt(e Expression) (n int64, ok bool) {
 	return int64(bits), ok
 }
 
-// numericEvaluator is an expression that is computed differently in numeric context.
-type numericEvaluator interface {
-	EvalNumber(f *Context, in values.Class) (v values.Value, ok bool)
-}
-
 // evalNumber evaluates an operand in numeric context.
 func (f *Context) evalNumber(e Expression, in values.Class) values.Value {
 	switch e.(type) {
 	case *Column, *Literal, *Parameter:
 		return e.Eval(f)
 	}
-	if n, ok := e.(numericEvaluator); ok {
+	if n, ok := e.(NumericEvaluator); ok {
 		if v, ok := n.EvalNumber(f, in); ok {
 			return v
 		}
@@ -90,7 +85,7 @@ func dynamic(e Expression) bool {
 	if k, ok := e.(*Cached); ok {
 		e = k.X
 	}
-	_, ok := e.(interface{ Dynamic() })
+	_, ok := e.(Dynamic)
 	return ok
 }
 
@@ -100,7 +95,7 @@ func (f *Context) IsNull(e Expression) bool { return e.Type().Nullable && f.Eval
 // EvalIsNull is like IsNull, but always evaluates. For a comparison it evaluates only the operands, and it evaluates
 // IF, CASE and similar functions as integers, as MySQL 5.5 does.
 func (f *Context) EvalIsNull(e Expression) bool {
-	if c, ok := e.(interface{ ComparedOperands() []Expression }); ok {
+	if c, ok := e.(NullFromOperands); ok {
 		for _, operand := range c.ComparedOperands() {
 			if f.IsNull(operand) {
 				return true
@@ -108,7 +103,7 @@ func (f *Context) EvalIsNull(e Expression) bool {
 		}
 		return false
 	}
-	if c, ok := e.(interface{ TestsNullAsInteger() bool }); ok && c.TestsNullAsInteger() && !e.Type().IsTemporal() {
+	if c, ok := e.(Selector); ok && c.TestsNullAsInteger() && !e.Type().IsTemporal() {
 		_, _, ok := f.EvalInteger(e)
 		return !ok
 	}
@@ -141,7 +136,7 @@ func (f *Context) EvalInteger(e Expression) (n uint64, unsigned, ok bool) {
 // literal or a subquery result.
 func parsesAsSigned(e Expression) bool {
 	_, literal := e.(*Literal)
-	_, query := e.(interface{ IsSubquery() })
+	_, query := e.(SubqueryValue)
 	return !literal && !query && !e.Type().Merged
 }
 
@@ -279,9 +274,7 @@ func (f *Context) EvalString(e Expression) (text []byte, ok bool) {
 			return e.Value.Bytes(), true
 		}
 	}
-	if c, may := e.(interface {
-		EvalAsString(f *Context) (text []byte, ok, is bool)
-	}); may {
+	if c, may := e.(StringEvaluator); may {
 		if text, ok, is := c.EvalAsString(f); is {
 			return text, ok
 		}
@@ -367,7 +360,7 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 		return f.ToDate(&v, rules)
 	}
 	v := e.Eval(f)
-	d, made := e.(interface{ SkipsDateCheck() bool })
+	d, made := e.(DateProducer)
 	switch {
 	case made && d.SkipsDateCheck() && v.Kind == values.Date: // it is not looked at again
 		return v.AsTemporal(), values.Date, true
@@ -392,9 +385,7 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 // evalDateNumber evaluates a number that is to be read as a date. GREATEST and LEAST yield the result that they had
 // before the first NULL.
 func (f *Context) evalDateNumber(e Expression) int64 {
-	if x, ok := e.(interface {
-		ResultBeforeNull(f *Context) (n int64, is bool)
-	}); ok {
+	if x, ok := e.(Selector); ok {
 		if n, is := x.ResultBeforeNull(f); is {
 			return n
 		}
@@ -407,7 +398,7 @@ func (f *Context) rowNumber() int { return max(f.RowNumber, 1) }
 
 // EvalTime evaluates an operand as a time of day or a duration. A DATETIME yields its time.
 func (f *Context) EvalTime(e Expression) (m values.Temporal, ok bool) {
-	if d, is := e.(dateOnly); is && d.IsDateCast() { // also of NULL
+	if d, is := e.(DateProducer); is && d.IsDateCast() { // also of NULL
 		return m, true
 	}
 	m, _, ok = f.EvalTimeKind(e)
@@ -436,13 +427,9 @@ func (f *Context) EvalTimeForExtract(e Expression) (m values.Temporal, ok bool) 
 	return m, kind != values.Null
 }
 
-// dateOnly is an expression that yields a date whose time is zero. Other dates are converted to a time through their
-// string form.
-type dateOnly interface{ IsDateCast() bool }
-
 // EvalTimeKind is like EvalTime, but also reports whether there is a date. Numbers are parsed as strings.
 func (f *Context) EvalTimeKind(e Expression) (m values.Temporal, kind values.Kind, ok bool) {
-	if d, is := e.(dateOnly); is && d.IsDateCast() { // it counts as no time at all, even when it is NULL
+	if d, is := e.(DateProducer); is && d.IsDateCast() { // it counts as no time at all, even when it is NULL
 		return m, values.Date, true
 	}
 	return f.toTime(e, e.Eval(f))
@@ -542,7 +529,7 @@ func IsFoldable(e Expression) bool {
 	if is {
 		Walk(e, func(e Expression) bool {
 			_, parameter := e.(*Parameter)
-			_, query := e.(interface{ IsSubquery() })
+			_, query := e.(SubqueryValue)
 			is = is && !parameter && !query
 			return is
 		})

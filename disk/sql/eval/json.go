@@ -6,12 +6,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A documentEvaluator is an expression that can compute a JSON document without its text.
-type documentEvaluator interface {
-	// EvalDocument returns the document; ok is false for NULL. is reports whether the expression can do this.
-	EvalDocument(f *Context) (doc jsondoc.Value, ok, is bool)
-}
-
 // EvalJSON evaluates an operand as a JSON value, as values.Value.ToJSON converts it. ok is false for NULL.
 func (f *Context) EvalJSON(e Expression) (doc jsondoc.Value, ok bool) {
 	switch e := e.(type) {
@@ -24,7 +18,7 @@ func (f *Context) EvalJSON(e Expression) (doc jsondoc.Value, ok bool) {
 			}
 			return doc, stored != nil && err == nil
 		}
-	case documentEvaluator:
+	case DocumentEvaluator:
 		if doc, ok, is := e.EvalDocument(f); is {
 			return doc, ok
 		}

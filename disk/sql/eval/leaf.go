@@ -164,11 +164,11 @@ type AggregateRef struct {
 	Number      int
 	InTempTable bool // functions then treat it as a column
 	typ         *values.Type
-	of          printer
+	of          Printer
 }
 
 // NewAggregateRef returns an expression that reads Context.Aggregates[number]. Errors print it as of.
-func NewAggregateRef(number int, t *values.Type, of printer) Expression {
+func NewAggregateRef(number int, t *values.Type, of Printer) Expression {
 	return &AggregateRef{Number: number, typ: t, of: of}
 }
 
@@ -211,3 +211,9 @@ func StringTypeFor(bytes int) disk.Type {
 	}
 	return disk.TypeVarString
 }
+
+var (
+	_       TableReader = (*Column)(nil)
+	_, _, _ Varying     = (*Variable)(nil), (*AggregateRef)(nil), (*Cell)(nil)
+	_       Nameable    = (*AggregateRef)(nil)
+)

@@ -7,9 +7,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// printer is an expression that prints itself as MySQL would.
-type printer interface{ Print(b *strings.Builder) }
-
 // Format returns an expression as MySQL prints it in errors and in EXPLAIN EXTENDED.
 func Format(e Expression) string {
 	var b strings.Builder
@@ -19,7 +16,7 @@ func Format(e Expression) string {
 
 // Print writes an expression.
 func Print(b *strings.Builder, e Expression) {
-	if p, ok := e.(printer); ok {
+	if p, ok := e.(Printer); ok {
 		p.Print(b)
 		return
 	}

@@ -57,7 +57,7 @@ func isSubqueryConstant(e Expression) bool {
 	if isSubqueryMinMax(e) {
 		return true
 	}
-	_, query := e.(interface{ IsSubquery() })
+	_, query := e.(SubqueryValue)
 	return query && ColumnCount(e) == 1 && IsConstant(e)
 }
 

@@ -71,3 +71,5 @@ func isASCII(text []byte) bool {
 	}
 	return true
 }
+
+var _ Wrapper = (*TempTableKey)(nil)

@@ -42,3 +42,9 @@ func (r *Row) Eval(f *Context) values.Value {
 	f.Fail(errno.New(errno.OperandColumns, 1))
 	return values.Value{}
 }
+
+var (
+	_ Parent      = (*Row)(nil)
+	_ MultiColumn = (*Row)(nil)
+	_ Rewritable  = (*Row)(nil)
+)

@@ -20,10 +20,10 @@ const (
 // OwnVolatility is the level of one node, without its operands.
 func OwnVolatility(e Expression) Volatility {
 	level := Immutable
-	if v, ok := e.(interface{ Volatility() Volatility }); ok {
+	if v, ok := e.(Varying); ok {
 		level = v.Volatility()
 	}
-	if d, ok := e.(tableDependent); ok && level < PerRow && d.Tables() != 0 {
+	if d, ok := e.(TableReader); ok && level < PerRow && d.Tables() != 0 {
 		return PerRow
 	}
 	return level

@@ -6,15 +6,12 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// parent is an expression with operands.
-type parent interface{ Operands() []Expression }
-
 // Walk calls visit for an expression and, if visit returns true, for its operands.
 func Walk(e Expression, visit func(Expression) bool) {
 	if e == nil || !visit(e) {
 		return
 	}
-	if p, ok := e.(parent); ok {
+	if p, ok := e.(Parent); ok {
 		for _, x := range p.Operands() {
 			Walk(x, visit)
 		}
@@ -23,15 +20,11 @@ func Walk(e Expression, visit func(Expression) bool) {
 
 // Operands returns the operands of an expression.
 func Operands(e Expression) []Expression {
-	if p, ok := e.(parent); ok {
+	if p, ok := e.(Parent); ok {
 		return p.Operands()
 	}
 	return nil
 }
-
-// rewritten is an expression that MySQL rewrites during compilation, so that it no longer matches another one with
-// the same source.
-type rewritten interface{ IsRewritten() bool }
 
 // MatchesGroupKey reports whether a select item is a GROUP BY key as MySQL 5.5 determines it. Both must print the
 // same and must not have been rewritten.
@@ -41,8 +34,8 @@ func MatchesGroupKey(item, key Expression) bool {
 	}
 	same := Format(item) == Format(key)
 	Walk(item, func(e Expression) bool {
-		r, ok := e.(rewritten)
-		if p, within := e.(parent); ok && r.IsRewritten() || within && convertsConstants(p.Operands()) {
+		r, ok := e.(Rewritable)
+		if p, within := e.(Parent); ok && r.IsRewritten() || within && convertsConstants(p.Operands()) {
 			same = false
 		}
 		return same
@@ -67,6 +60,3 @@ func convertsConstants(all []Expression) bool {
 	}
 	return slices.ContainsFunc(constants, func(charset string) bool { return len(columns) > 0 && charset != columns[0] && columns[0] != "binary" })
 }
-
-// tableDependent is an expression that reads rows. Tables returns one bit for each slot of Context.Rows.
-type tableDependent interface{ Tables() uint64 }

@@ -267,7 +267,7 @@ func isSystemTable(t *planner.Table) bool {
 		return false
 	}
 	_, guesses := t.Source.Rows.(disk.RowEstimator)
-	_, virtual := t.Source.Rows.(interface{ Virtual() })
+	_, virtual := t.Source.Rows.(disk.VirtualTable)
 	return !guesses && !virtual && t.Source.Rows.Count() <= 1
 }
 

@@ -188,3 +188,5 @@ func walkSubqueries(e eval.Expression, visit func(*expressions.SubqueryExpr, *pl
 		return true
 	})
 }
+
+var _ eval.PlannedSubquery = (*subquery)(nil)

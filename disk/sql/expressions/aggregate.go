@@ -304,12 +304,12 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	_, column := a.args[0].(*eval.Column)
 	a.newAccumulator = func(a *aggregate) Accumulator {
 		b := &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign, dateAsNumber: number && a.streaming}
-		if e, ok := b.arg.(interface{ IsGreatestOrLeast() bool }); ok && e.IsGreatestOrLeast() && t.HasDate() && a.streaming { // the date that it has compared with
+		if e, ok := b.arg.(eval.Selector); ok && e.IsGreatestOrLeast() && t.HasDate() && a.streaming { // the date that it has compared with
 			b.dateAsNumber, b.evalAsNumber = true, true
 		}
 		if t := a.args[0].Type(); !a.untruncated && !column && t.Class() == values.ClassString && (t.Merged || !t.IsTemporal()) && (t.IsTemporal() || !eval.IsConstant(b.arg)) {
 			b.tempColumn = &disk.Column{Name: a.typ.Name, Type: disk.TypeVarString, Length: a.typ.ByteLength(), Collation: max(a.typ.Collation, 1)}
-			e, ok := b.arg.(interface{ IsGreatestOrLeast() bool })
+			e, ok := b.arg.(eval.Selector)
 			if texts := ok && e.IsGreatestOrLeast() && t.Column == disk.TypeDate; t.IsTemporal() && t.Merged && !texts {
 				b.tempColumn.Type, b.tempColumn.Length, b.tempColumn.Collation = t.Column, 0, 0
 			}
@@ -414,7 +414,7 @@ func (b *minMaxAccumulator) numberToDate() values.Value {
 
 // hasOnlyDates reports whether all operands of an expression are of type DATE.
 func hasOnlyDates(e eval.Expression) bool {
-	call, ok := e.(interface{ Operands() []eval.Expression })
+	call, ok := e.(eval.Parent)
 	return ok && !slices.ContainsFunc(call.Operands(), func(e eval.Expression) bool { return e.Type().Column != disk.TypeDate })
 }
 
@@ -498,3 +498,5 @@ func (b *bitAggregate) Add(f *eval.Context) {
 }
 
 func (b *bitAggregate) Result(*eval.Context) values.Value { return values.OfUint(b.bits) }
+
+var _ SimpleAggregate = (*aggregate)(nil)

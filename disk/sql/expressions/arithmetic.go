@@ -382,3 +382,9 @@ func (x *BitOperation) Print(b *strings.Builder) {
 	}
 	eval.PrintOperator(b, bitNames[x.Op], x.X, x.Y)
 }
+
+var (
+	_ eval.Parent = (*Arithmetic)(nil)
+	_ eval.Parent = (*Negation)(nil)
+	_ eval.Parent = (*BitOperation)(nil)
+)

@@ -283,3 +283,11 @@ func (x *Between) Print(b *strings.Builder) {
 	eval.PrintAll(b, " and ", x.Low, x.High)
 	b.WriteByte(')')
 }
+
+var (
+	_ eval.Parent           = (*Comparison)(nil)
+	_ eval.NullFromOperands = (*Comparison)(nil)
+	_ eval.Rewritable       = (*Comparison)(nil)
+	_ eval.Parent           = (*Between)(nil)
+	_ eval.Rewritable       = (*Between)(nil)
+)

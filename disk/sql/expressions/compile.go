@@ -135,7 +135,7 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 	case *ast.SystemVariable:
 		return c.scope.SystemVariable(e)
 	case *ast.UserVariable:
-		s, ok := c.scope.(interface{ MayAssign(name string) bool })
+		s, ok := c.scope.(QueryScope)
 		return newUserVariable(c.session, e.Name, !ok || s.MayAssign(e.Name)), nil
 	case *ast.Assign:
 		x, err := c.compile(e.Value)
@@ -151,9 +151,7 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 		return newScalarSubquery(c.session, q), nil
 	case *ast.Exists:
 		plan := c.scope.Subquery
-		if s, ok := c.scope.(interface {
-			ExistsSubquery(q *ast.Query) (eval.Subquery, error)
-		}); ok {
+		if s, ok := c.scope.(QueryScope); ok {
 			plan = s.ExistsSubquery
 		}
 		q, err := plan(e.Query)
@@ -252,7 +250,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 			return nil, err
 		}
 		x, err = functions.Cast(c.session, x, &e.Type)
-		if named, ok := x.(interface{ SetName(name string) }); ok && e.Name != "" {
+		if named, ok := x.(eval.Nameable); ok && e.Name != "" {
 			named.SetName(e.Name)
 		}
 		return x, err
@@ -296,10 +294,10 @@ func (c *compiler) compileAggregate(e *ast.Aggregate) (eval.Expression, error) {
 	for _, o := range e.Order {
 		trees = append(trees, o.Expr)
 	}
-	if s, ok := c.scope.(interface{ MayCount() bool }); ok && !s.MayCount() {
+	if s, ok := c.scope.(QueryScope); ok && !s.MayCount() {
 		return nil, errno.New(errno.InvalidGroupFuncUse)
 	}
-	if s, ok := c.scope.(interface{ Counting(on bool) (before bool) }); ok {
+	if s, ok := c.scope.(QueryScope); ok {
 		defer s.Counting(s.Counting(true))
 	}
 	args, err := c.compileAll(trees...)
@@ -323,7 +321,7 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 	if e.Name == "isnull" && e.Schema == "" && len(args) == 1 && eval.ColumnCount(args[0]) == 1 {
 		return newIsNull(c.session, args[0]), nil
 	}
-	if view, ok := c.scope.(interface{ ViewDefiner() string }); ok && e.Name == "current_user" && e.Schema == "" && view.ViewDefiner() != "" {
+	if view, ok := c.scope.(QueryScope); ok && e.Name == "current_user" && e.Schema == "" && view.ViewDefiner() != "" {
 		account := stringLiteral([]byte(view.ViewDefiner()), collation.DefaultOf("utf8"))
 		account.Type().Coercibility = values.CoercibilitySystem
 		return account, nil
@@ -359,7 +357,7 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 	}
 	c.cacheConstantList(args)
 	x, err := c.keepFraction(functions.New(c.session, e, args))
-	if s, ok := c.scope.(interface{ NoteFraction(*ast.Call) }); ok && err == nil && x.Type().Fraction > 0 {
+	if s, ok := c.scope.(QueryScope); ok && err == nil && x.Type().Fraction > 0 {
 		s.NoteFraction(e)
 	}
 	return x, err
@@ -383,7 +381,7 @@ func (c *compiler) keepFraction(call eval.Expression, err error) (eval.Expressio
 
 // isLaterBuiltin reports whether a call is to a function that MySQL 5.5 lacks, and no stored function has its name.
 func (c *compiler) isLaterBuiltin(e *ast.Call) bool {
-	s, ok := c.scope.(interface{ HasFunction(name string) bool })
+	s, ok := c.scope.(QueryScope)
 	return functions.IsLater(e.Name) && !(ok && s.HasFunction(e.Name))
 }
 
@@ -393,9 +391,7 @@ func (c *compiler) compileQuantified(op ast.Op, all, not bool, x ast.Expr, q *as
 		return nil, err
 	}
 	plan := c.scope.Subquery
-	if s, ok := c.scope.(interface {
-		Sought(q *ast.Query) (eval.Subquery, error)
-	}); ok && (op == ast.OpEqual && !all || op == ast.OpNotEqual && all) {
+	if s, ok := c.scope.(QueryScope); ok && (op == ast.OpEqual && !all || op == ast.OpNotEqual && all) {
 		plan = s.Sought
 	}
 	query, err := plan(q)
@@ -481,9 +477,7 @@ func (c *compiler) compileDefault(column *ast.Column) (eval.Expression, error) {
 	if err != nil {
 		return nil, err
 	}
-	if d, ok := c.scope.(interface {
-		Default(c *eval.Column) (eval.Expression, error)
-	}); ok {
+	if d, ok := c.scope.(QueryScope); ok {
 		if column, ok := x.(*eval.Column); ok {
 			return d.Default(column)
 		}

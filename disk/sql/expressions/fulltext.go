@@ -237,3 +237,8 @@ func (a *matchState) readColumns(f *eval.Context, columns []*eval.Column) [][]by
 	}
 	return a.texts
 }
+
+var (
+	_ eval.Parent           = (*Match)(nil)
+	_ eval.NumericEvaluator = (*Match)(nil)
+)

@@ -518,3 +518,10 @@ func (in *rowIn) Eval(f *eval.Context) values.Value {
 func (in *rowIn) Print(b *strings.Builder) {
 	(&In{X: in.x, List: in.Operands()[1:], Not: in.not}).Print(b)
 }
+
+var (
+	_ eval.Parent         = (*In)(nil)
+	_ eval.NullPropagator = (*In)(nil)
+	_ eval.Parent         = (*rowIn)(nil)
+	_ eval.NullPropagator = (*rowIn)(nil)
+)

@@ -252,3 +252,5 @@ func LikeMatcher(id uint16, pattern []byte) func(text []byte) bool {
 		return matches
 	}
 }
+
+var _ eval.Parent = (*Like)(nil)

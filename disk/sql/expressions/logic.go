@@ -284,3 +284,14 @@ func (t *TruthTest) Eval(f *eval.Context) values.Value {
 	}
 	return values.OfBool(n != 0)
 }
+
+var (
+	_ eval.Parent     = (*And)(nil)
+	_ eval.Rewritable = (*And)(nil)
+	_ eval.Parent     = (*Or)(nil)
+	_ eval.Rewritable = (*Or)(nil)
+	_ eval.Parent     = (*Xor)(nil)
+	_ eval.Parent     = (*Not)(nil)
+	_ eval.Parent     = (*Is)(nil)
+	_ eval.Parent     = (*TruthTest)(nil)
+)

@@ -388,3 +388,5 @@ func (t *regexpTranslator) parseBracketCharacter() (byte, error) {
 }
 
 func (r *Regexp) Print(b *strings.Builder) { eval.PrintOperator(b, "regexp", r.X, r.Pattern) }
+
+var _ eval.Parent = (*Regexp)(nil)

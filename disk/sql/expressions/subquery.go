@@ -48,7 +48,7 @@ func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
 }
 
 func newExists(q eval.Subquery) eval.Expression {
-	if b, ok := q.(interface{ Blind() }); ok {
+	if b, ok := q.(eval.PlannedSubquery); ok {
 		b.Blind()
 	}
 	return &SubqueryExpr{Subquery: q, kind: subqueryExists, typ: eval.Boolean}
@@ -81,7 +81,7 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 		if in && !not {
 			query.typ.Length = eval.IntDigits
 		}
-		n, ok := q.(interface{ OnlyNull() bool })
+		n, ok := q.(eval.PlannedSubquery)
 		query.constantNull = ok && n.OnlyNull() && !eval.IsConstant(x)
 	} else {
 		query.typ.Nullable = x.Type().Nullable
@@ -102,7 +102,7 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 	if err := checkMinMaxCollation(s, name, query, cells[0]); err != nil { // before the comparer: it reads texts beside dates as such
 		return nil, err
 	}
-	if c, ok := q.(interface{ Column() *eval.Column }); ok && query.isMembershipTest() && c.Column() != nil {
+	if c, ok := q.(eval.PlannedSubquery); ok && query.isMembershipTest() && c.Column() != nil {
 		eval.ConvertListItem(s, c.Column(), &query.x)
 	}
 	if len(cells) == 1 {
@@ -128,7 +128,7 @@ func (q noWarning) Eval(f *eval.Context) values.Value { return q.Expression.Eval
 
 // useConstantItem compares with the selected item as a constant, if it is one.
 func (q *SubqueryExpr) useConstantItem() {
-	if c, ok := q.Subquery.(interface{ Constant() *eval.Literal }); ok && q.isMembershipTest() && c.Constant() != nil {
+	if c, ok := q.Subquery.(eval.PlannedSubquery); ok && q.isMembershipTest() && c.Constant() != nil {
 		q.cells = c.Constant()
 	}
 }
@@ -208,7 +208,7 @@ func nameDateCells(s eval.Subquery, q *SubqueryExpr, cells []eval.Expression) {
 
 // computedColumnName returns the name of a subquery column that is not a table column.
 func computedColumnName(s eval.Subquery, column int) string {
-	if c, ok := s.(interface{ Computed(column int) string }); ok {
+	if c, ok := s.(eval.PlannedSubquery); ok {
 		return c.Computed(column)
 	}
 	return ""
@@ -218,7 +218,7 @@ func computedColumnName(s eval.Subquery, column int) string {
 // computes.
 func checkMinMaxCollation(s *eval.Session, name string, q *SubqueryExpr, cell eval.Expression) error {
 	t := cell.Type()
-	if g, ok := q.Subquery.(interface{ Grouped() bool }); ok && g.Grouped() {
+	if g, ok := q.Subquery.(eval.PlannedSubquery); ok && g.Grouped() {
 		return nil
 	}
 	if q.isMembershipTest() || q.Subquery.Correlated() || q.readsVariables || !t.IsTemporal() || computedColumnName(q.Subquery, 0) == "" || eval.ColumnCount(q.x) > 1 || q.x.Type().IsTemporal() {
@@ -273,7 +273,7 @@ func (q *SubqueryExpr) Unread() bool {
 }
 
 func readsUserVariables(q eval.Subquery) bool {
-	v, ok := q.(interface{ ReadsUserVariables() bool })
+	v, ok := q.(eval.PlannedSubquery)
 	return ok && v.ReadsUserVariables()
 }
 
@@ -282,7 +282,7 @@ func (q *SubqueryExpr) IsSubquery() {}
 
 // EvalAsString formats an unsigned integer result as signed, as MySQL 5.5 does.
 func (q *SubqueryExpr) EvalAsString(f *eval.Context) (text []byte, ok, is bool) {
-	r, reads := q.Subquery.(interface{ Reads() bool })
+	r, reads := q.Subquery.(eval.PlannedSubquery)
 	if q.kind != subqueryScalar || !q.typ.Unsigned || q.typ.Class() != values.ClassInt || !reads || !r.Reads() {
 		return nil, false, false
 	}
@@ -451,7 +451,7 @@ func (q *SubqueryExpr) findMinMax(f *eval.Context) (rows [][]values.Value) {
 	t := q.Subquery.Types()[0]
 	how, best, null := eval.ComparatorFor(t), values.Value{}, false
 	highest := (q.op == ast.OpLess || q.op == ast.OpLessOrEqual) != (q.kind == subqueryAll)
-	if c, ok := q.Subquery.(interface{ Unread() bool }); ok && c.Unread() {
+	if c, ok := q.Subquery.(eval.PlannedSubquery); ok && c.Unread() {
 		defer func(before int) { f.RowNumber = before }(f.RowNumber)
 	}
 	q.Subquery.Run(f, func(row []values.Value) bool {
@@ -487,12 +487,9 @@ func (q *SubqueryExpr) Columns() []eval.Expression {
 	return columns
 }
 
-// outerReferencer is a subquery that reports which outer tables it reads.
-type outerReferencer interface{ Tables() uint64 }
-
 // Tables returns the outer tables that the subquery reads.
 func (q *SubqueryExpr) Tables() uint64 {
-	if o, ok := q.Subquery.(outerReferencer); ok {
+	if o, ok := q.Subquery.(eval.TableReader); ok {
 		return o.Tables()
 	}
 	if q.Subquery.Correlated() {
@@ -505,11 +502,33 @@ func (q *SubqueryExpr) Print(b *strings.Builder) { b.WriteString("(subquery)") }
 
 // subqueryColumn is one column of a row subquery.
 type subqueryColumn struct {
-	*SubqueryExpr
+	of     *SubqueryExpr
 	column int
 }
 
+var (
+	_ eval.Wrapper       = (*subqueryColumn)(nil)
+	_ eval.SubqueryValue = (*subqueryColumn)(nil)
+	_ eval.MultiColumn   = (*subqueryColumn)(nil)
+)
+
 func (c *subqueryColumn) Columns() []eval.Expression        { return []eval.Expression{c} }
-func (c *subqueryColumn) Operands() []eval.Expression       { return []eval.Expression{c.SubqueryExpr} }
-func (c *subqueryColumn) Type() *values.Type                { return c.Subquery.Types()[c.column] }
-func (c *subqueryColumn) Eval(f *eval.Context) values.Value { return c.scalarValue(f, c.column) }
+func (c *subqueryColumn) Operands() []eval.Expression       { return []eval.Expression{c.of} }
+func (c *subqueryColumn) Print(b *strings.Builder)          { c.of.Print(b) }
+func (c *subqueryColumn) IsSubquery()                       {}
+func (c *subqueryColumn) Unread() bool                      { return c.of.Unread() }
+func (c *subqueryColumn) Tables() uint64                    { return c.of.Tables() }
+func (c *subqueryColumn) Type() *values.Type                { return c.of.Subquery.Types()[c.column] }
+func (c *subqueryColumn) Eval(f *eval.Context) values.Value { return c.of.scalarValue(f, c.column) }
+
+var (
+	_ eval.Parent           = (*SubqueryExpr)(nil)
+	_ eval.SubqueryValue    = (*SubqueryExpr)(nil)
+	_ eval.MultiColumn      = (*SubqueryExpr)(nil)
+	_ eval.Varying          = (*SubqueryExpr)(nil)
+	_ eval.Rewritable       = (*SubqueryExpr)(nil)
+	_ eval.NumericEvaluator = (*SubqueryExpr)(nil)
+	_ eval.StringEvaluator  = (*SubqueryExpr)(nil)
+	_ eval.Wrapper          = (*noWarning)(nil)
+	_ eval.Wrapper          = (*cachedOperand)(nil)
+)

@@ -163,3 +163,11 @@ func (a *Assignment) Print(b *strings.Builder) {
 	eval.Print(b, a.X)
 	b.WriteByte(')')
 }
+
+var (
+	_ eval.Dynamic         = (*UserVariable)(nil)
+	_ eval.StringEvaluator = (*UserVariable)(nil)
+	_ eval.Varying         = (*UserVariable)(nil)
+	_ eval.Parent          = (*Assignment)(nil)
+	_ eval.Varying         = (*Assignment)(nil)
+)

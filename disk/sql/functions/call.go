@@ -315,3 +315,16 @@ func castName(c *Call) string {
 	}
 	return "char"
 }
+
+var (
+	_ eval.Parent            = (*Call)(nil)
+	_ eval.Varying           = (*Call)(nil)
+	_ eval.Rewritable        = (*Call)(nil)
+	_ eval.Selector          = (*Call)(nil)
+	_ eval.StringEvaluator   = (*Call)(nil)
+	_ eval.DocumentEvaluator = (*Call)(nil)
+	_ eval.DateProducer      = (*Call)(nil)
+	_ eval.NullPropagator    = (*Call)(nil)
+	_ eval.Nameable          = (*Call)(nil)
+	_ eval.ResultTyper       = (*Call)(nil)
+)

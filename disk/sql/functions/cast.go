@@ -73,10 +73,10 @@ func (c *Call) evalForIntegerCast(f *eval.Context) values.Value {
 		return v
 	}
 	v := c.Args[0].Eval(f)
-	if _, variable := c.Args[0].(interface{ Dynamic() }); variable && v.Kind == values.Double {
+	if _, variable := c.Args[0].(eval.Dynamic); variable && v.Kind == values.Double {
 		return f.EvalFor(c.Args[0], values.ClassInt)
 	}
-	if _, query := c.Args[0].(interface{ IsSubquery() }); v.IsTemporal() && v.Fraction() == 0 && (query || c.argType(0).VariableScale || c.argType(0).Merged && v.Kind == values.Time) {
+	if _, query := c.Args[0].(eval.SubqueryValue); v.IsTemporal() && v.Fraction() == 0 && (query || c.argType(0).VariableScale || c.argType(0).Merged && v.Kind == values.Time) {
 		v = values.OfString(f.ToString(&v, c.argType(0)))
 	}
 	return v.WithWarning()

@@ -80,7 +80,7 @@ var rowFormats = map[disk.RowFormat]string{
 }
 
 func isCompressed(r disk.OpenTable) bool {
-	table, ok := r.(interface{ IsCompressed() bool })
+	table, ok := r.(disk.CompressibleTable)
 	return ok && table.IsCompressed()
 }
 
@@ -127,7 +127,7 @@ func fillTables(w *filler) error {
 				details = *known
 			}
 		}
-		if of, ok := s.Rows.(interface{ IndexBytes() int64 }); ok {
+		if of, ok := s.Rows.(disk.IndexSizer); ok {
 			details.IndexBytes = of.IndexBytes()
 		}
 		rows, bytes := estimateRows(s.Rows), s.Rows.Bytes()

@@ -64,9 +64,7 @@ func (w *filler) addRecorded(name string) error {
 // fillPlugins lists the built-in plugins, and then the installed ones.
 func fillPlugins(w *filler) error {
 	err := w.addRecorded("plugins")
-	if s, ok := w.server.(interface {
-		Plugins(each func(name, library string))
-	}); ok {
+	if s, ok := w.server.(PluginLister); ok {
 		s.Plugins(func(name, library string) {
 			if err == nil {
 				err = w.addRow(name, "1.0", "ACTIVE", "REPLICATION", "1.0", library, "1.2", nil, "Semi-synchronous replication", "GPL", "ON")
@@ -118,3 +116,8 @@ func fillProcessList(w *filler) error {
 
 // Privileges returns the rows of SHOW PRIVILEGES: name, context and comment.
 func Privileges() [][]string { return recordedRows("privileges") }
+
+// A PluginLister is a Server that can have plugins.
+type PluginLister interface {
+	Plugins(each func(name, library string))
+}

@@ -242,3 +242,5 @@ func (w *filler) eachTable(each func(s *planner.Source) error) error {
 		return nil
 	})
 }
+
+var _ disk.VirtualTable = (*generatedTable)(nil)

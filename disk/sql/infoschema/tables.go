@@ -145,7 +145,7 @@ func (t *Tables) Find(name string) *planner.Source {
 	if found == nil {
 		return nil
 	}
-	if s, ok := t.server.(interface{ ReportsLaterVersion() bool }); ok && found.Name == "COLUMNS" && s.ReportsLaterVersion() {
+	if s, ok := t.server.(VersionReporter); ok && found.Name == "COLUMNS" && s.ReportsLaterVersion() {
 		found = t.laterColumns
 	}
 	return &planner.Source{Schema: Schema, Name: found.Name, Table: found, Rows: &generatedTable{table: found, server: t.server}}
@@ -158,3 +158,6 @@ func (t *Tables) Names() []string { return t.names }
 func (t *Tables) WithServer(server Server) *Tables {
 	return &Tables{server: server, tables: t.tables, names: t.names, laterColumns: t.laterColumns}
 }
+
+// A VersionReporter is a Server that may present itself as a MySQL after 5.5.
+type VersionReporter interface{ ReportsLaterVersion() bool }

@@ -90,3 +90,8 @@ func (s *savedValue) Type() *values.Type                { return s.item.Type() }
 func (s *savedValue) Volatility() eval.Volatility       { return eval.Stable }
 func (s *savedValue) Print(b *strings.Builder)          { s.item.Print(b) }
 func (s *savedValue) Eval(f *eval.Context) values.Value { return f.Aggregates[s.item.slot] }
+
+var (
+	_ eval.Wrapper = (*savedItem)(nil)
+	_ eval.Varying = (*savedValue)(nil)
+)

@@ -9,10 +9,7 @@ import (
 // HasCorrelatedSubquery reports whether an expression contains a subquery that reads outer rows.
 func HasCorrelatedSubquery(e eval.Expression) (found bool) {
 	eval.Walk(e, func(e eval.Expression) bool {
-		q, query := e.(interface {
-			IsSubquery()
-			Tables() uint64
-		})
+		q, query := e.(eval.SubqueryValue)
 		found = found || query && q.Tables() != 0
 		return !found
 	})

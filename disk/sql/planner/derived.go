@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"io"
 	"maps"
 	"slices"
 
@@ -92,7 +93,7 @@ func (p *Planner) declaredVariables() (declare func() (restore func())) {
 // Close releases the rows of materialized derived tables.
 func (p *Planner) Close() {
 	for _, t := range p.materialized {
-		if c, ok := t.Materialized.(interface{ Close() error }); ok {
+		if c, ok := t.Materialized.(io.Closer); ok {
 			c.Close()
 		}
 	}

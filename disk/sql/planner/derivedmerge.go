@@ -181,3 +181,5 @@ func (v *storedValue) Eval(f *eval.Context) values.Value {
 	}
 	return values.FromColumn(v.column.Definition, disk.FormIndex, stored, f.Session.Zone)
 }
+
+var _ eval.Wrapper = (*storedValue)(nil)

@@ -13,7 +13,7 @@ func (t *Table) isStored() bool { return t.Derived == nil && t.Source != nil && 
 
 // isVirtual reports whether the rows are generated when they are read. Its indexes have no order.
 func (t *Table) isVirtual() bool {
-	_, virtual := t.Source.Rows.(interface{ Virtual() })
+	_, virtual := t.Source.Rows.(disk.VirtualTable)
 	return virtual
 }
 

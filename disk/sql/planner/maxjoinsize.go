@@ -1,6 +1,9 @@
 package planner
 
-import "github.com/pandabeardb/panda/disk/sql/errno"
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
 
 const (
 	ioBlockBytes   = 4 << 10 // bytes of a table per read
@@ -27,7 +30,7 @@ func (s *Select) checkMaxJoinSize(most float64) error {
 			return nil
 		}
 		once, found := a.Rows, a.Rows
-		if _, virtual := t.Source.Rows.(interface{ Virtual() }); virtual {
+		if _, virtual := t.Source.Rows.(disk.VirtualTable); virtual {
 			once, found = virtualReads, virtualRows
 		} else if !a.Restricted() {
 			once = float64(t.Source.Rows.Bytes()/ioBlockBytes) + scanSetupReads

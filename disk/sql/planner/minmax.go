@@ -44,7 +44,7 @@ func (s *Select) SelectsConstantsOnly() bool {
 func (s *Select) isPlainCount() bool {
 	return s.join != nil && len(s.Group) == 0 && len(s.Aggregates) > 0 && len(s.nest.conditions) == 0 && !s.hasOuterJoin() &&
 		!slices.ContainsFunc(s.Aggregates, func(a Aggregate) bool {
-			c, ok := a.Aggregate.(interface{ CountsAll() bool })
+			c, ok := a.Aggregate.(expressions.SimpleAggregate)
 			return !ok || !c.CountsAll() || expressions.IgnoresDuplicates(a.Aggregate)
 		}) && !slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.exactRows() < 0 })
 }
@@ -126,9 +126,7 @@ func (s *Select) planExtremes(search *joinSearch) bool {
 
 // minMaxArgument returns the argument of a MIN or MAX, or nil for any other aggregate.
 func minMaxArgument(a Aggregate) (of eval.Expression, highest bool) {
-	if e, ok := a.Aggregate.(interface {
-		MinMaxArgument() (of eval.Expression, highest bool)
-	}); ok {
+	if e, ok := a.Aggregate.(expressions.SimpleAggregate); ok {
 		return e.MinMaxArgument()
 	}
 	return nil, false

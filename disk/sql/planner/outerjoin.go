@@ -70,10 +70,7 @@ func nullPropagatingTables(e eval.Expression) (tables TableSet) {
 		return nullPropagatingTables(e.X).Union(intersectTables(all[1:], nullPropagatingTables))
 	case *expressions.Match, *storedValue, *expressions.SubqueryExpr: // NOT IN and ALL are true if the subquery is empty
 		return tables
-	case interface {
-		// NullDependencies are the operands of which one is the value, or is compared with it; the others make it NULL.
-		NullDependencies() (from, others []eval.Expression)
-	}:
+	case eval.NullPropagator:
 		from, others := e.NullDependencies()
 		tables, all = intersectTables(from, nullPropagatingTables), others
 	}

@@ -355,7 +355,7 @@ func (s *scope) compileSelectList(items []ast.SelectItem, compile func(ast.Expr,
 		if !item.HasAlias {
 			name = defaultItemName(&item)
 		}
-		if c, ok := e.(interface{ SetName(name string) }); ok {
+		if c, ok := e.(eval.Nameable); ok {
 			c.SetName(name)
 		}
 		s.sel.Items = append(s.sel.Items, Item{e, name})

@@ -75,3 +75,5 @@ func (q *Query) PlanProbe(left []*values.Type) {
 	copied.Root = &Project{over(rows, rows.EstimatedRows())}
 	probe.Select, q.Probe = &copied, probe
 }
+
+var _ eval.Varying = (*probeValue)(nil)

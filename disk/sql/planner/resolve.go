@@ -381,9 +381,7 @@ func (s *scope) KeepsFractions() bool { return s.planner.KeepsFractions }
 
 // HasFunction reports whether the current database has a stored function.
 func (s *scope) HasFunction(name string) bool {
-	c, ok := s.planner.Catalog.(interface {
-		HasFunction(schema, name string) bool
-	})
+	c, ok := s.planner.Catalog.(FunctionCatalog)
 	return ok && c.HasFunction(s.planner.Schema, name)
 }
 
@@ -460,4 +458,11 @@ func (s *scope) parameterType(v *values.Value) values.Type {
 		text.Collation = collation.Binary
 	}
 	return text
+}
+
+var _ expressions.QueryScope = (*scope)(nil)
+
+// A FunctionCatalog is a Catalog that has stored functions.
+type FunctionCatalog interface {
+	HasFunction(schema, name string) bool
 }

@@ -227,7 +227,7 @@ func (q *Query) CreateTableColumn(i int) disk.Column {
 		return c
 	}
 	if t := *q.Columns[i].Type; q.Union == nil && (t.Column.IsInteger() || t.Column == disk.TypeYear || t.Column == disk.TypeBit) && (t.Class() == values.ClassDecimal || t.Class() == values.ClassInt) {
-		if k, ok := q.Selects[0].Items[i].Expr.(interface{ IntegerColumnType() (disk.Type, bool) }); ok {
+		if k, ok := q.Selects[0].Items[i].Expr.(eval.ResultTyper); ok {
 			if kept, ok := k.IntegerColumnType(); ok {
 				t.ResetClass()
 				t.Column = kept
@@ -277,7 +277,7 @@ func smallestBlobType(bytes int) (disk.Type, int) {
 func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error) {
 	for _, s := range plan.Selects {
 		for _, a := range s.Aggregates {
-			if of, ok := a.Aggregate.(interface{ SetUngroupedInUnion() }); ok && len(s.Group) == 0 && !s.Impossible() && !s.anyExpression(eval.IsVolatile) && !slices.ContainsFunc(s.Tables, (*Table).isClustered) {
+			if of, ok := a.Aggregate.(expressions.SimpleAggregate); ok && len(s.Group) == 0 && !s.Impossible() && !s.anyExpression(eval.IsVolatile) && !slices.ContainsFunc(s.Tables, (*Table).isClustered) {
 				of.SetUngroupedInUnion()
 			}
 		}
@@ -353,6 +353,6 @@ func (s *Select) aggregate(item int) expressions.Aggregate {
 
 // IsMean reports whether result column i is an average, a variance or a standard deviation.
 func (q *Query) IsMean(i int) bool {
-	a, ok := q.aggregate(i).(interface{ IsMean() bool })
+	a, ok := q.aggregate(i).(expressions.SimpleAggregate)
 	return ok && a.IsMean()
 }

@@ -56,7 +56,7 @@ func (s *Select) finalize(united bool) {
 		}
 	}
 	for _, a := range s.Aggregates {
-		if of, ok := a.Aggregate.(interface{ SetStreaming(united, sorted bool) }); ok {
+		if of, ok := a.Aggregate.(expressions.SimpleAggregate); ok {
 			of.SetStreaming(united, s.UsesTempTable)
 		}
 	}
@@ -264,7 +264,7 @@ func (t *Table) isConst() bool {
 		return true
 	}
 	_, guesses := t.Source.Rows.(disk.RowEstimator)
-	_, virtual := t.Source.Rows.(interface{ Virtual() })
+	_, virtual := t.Source.Rows.(disk.VirtualTable)
 	return !guesses && !virtual && t.Source.Rows.Count() <= 1
 }
 

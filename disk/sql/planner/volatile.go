@@ -97,7 +97,7 @@ func readsUserVariables(e eval.Expression) (found bool) {
 		case *expressions.UserVariable:
 			found = true
 		case *expressions.SubqueryExpr:
-			q, ok := e.Subquery.(interface{ ReadsUserVariables() bool })
+			q, ok := e.Subquery.(eval.PlannedSubquery)
 			found = found || ok && q.ReadsUserVariables()
 		}
 		return !found

@@ -275,3 +275,9 @@ func (c *functionCall) Eval(f *eval.Context) values.Value {
 	}
 	return x
 }
+
+var (
+	_ eval.Parent  = (*functionCall)(nil)
+	_ eval.Printer = (*functionCall)(nil)
+	_ eval.Varying = (*functionCall)(nil)
+)

@@ -41,7 +41,7 @@ func columnsOf(plan *planner.Query, rows bool) []Column {
 	for i := range plan.Columns {
 		columns[i] = describeColumn(&plan.Columns[i])
 		if rows && plan.EvaluatedBeforeMetadata(i) {
-			if e, ok := plan.Selects[0].Items[i].Expr.(interface{ BecomesUnsigned() bool }); ok && e.BecomesUnsigned() {
+			if e, ok := plan.Selects[0].Items[i].Expr.(eval.ResultTyper); ok && e.BecomesUnsigned() {
 				columns[i].Flags |= ColumnUnsigned
 			}
 		}
@@ -141,7 +141,7 @@ func describeColumn(c *planner.Column) Column {
 	d.Origin = def.Name
 	d.Flags |= columnFlags(c.Table.Table, c.Column)
 	if c.Table.Source != nil && c.Table.Source.Rows != nil {
-		if _, virtual := c.Table.Source.Rows.(interface{ Virtual() }); virtual { // its indexes are only the planner's
+		if _, virtual := c.Table.Source.Rows.(disk.VirtualTable); virtual { // its indexes are only the planner's
 			d.Flags &^= ColumnInKey | ColumnPrimary | ColumnUnique | ColumnIndexed
 		}
 		if d.Schema == "information_schema" && d.Type.Column.IsBlob() {

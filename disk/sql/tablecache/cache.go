@@ -138,9 +138,7 @@ func (t *Cache) Rebuild(schema, name string) (rows int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if r, ok := t.Dir.(interface {
-		Rebuild(t *disk.Table) (int64, error)
-	}); ok && s.Table != nil {
+	if r, ok := t.Dir.(tableRebuilder); ok && s.Table != nil {
 		err = t.Redefine(s, func() (err error) {
 			rows, err = r.Rebuild(s.Table)
 			return err
@@ -358,3 +356,10 @@ func (t *Cache) Close() (err error) {
 	clear(t.open)
 	return err
 }
+
+// A tableRebuilder is a Directory that can recreate a table's index file.
+type tableRebuilder interface {
+	Rebuild(t *disk.Table) (rows int64, err error)
+}
+
+var _ tableRebuilder = (*datadir.Dir)(nil)

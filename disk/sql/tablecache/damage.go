@@ -29,11 +29,16 @@ func (t *Cache) OpenForDrop(schema, name string) (*planner.Source, error) {
 	}
 	s = &planner.Source{Schema: found.Schema, Name: found.Table}
 	s.Table, err = t.Dir.Definition(found)
-	dir, ok := t.Dir.(interface {
-		InferTable(datadir.Name) *disk.Table
-	})
+	dir, ok := t.Dir.(tableInferrer)
 	if ok && (lost || IsDamage(err) || errors.Is(err, frm.ErrView)) {
 		s.Table, err = dir.InferTable(found), nil
 	}
 	return s, err
 }
+
+// A tableInferrer is a Directory that can guess a table's engine from its files.
+type tableInferrer interface {
+	InferTable(datadir.Name) *disk.Table
+}
+
+var _ tableInferrer = (*datadir.Dir)(nil)

@@ -58,7 +58,7 @@ func (g *Global) set(i index, s setting) {
 
 // mergeSetting combines a new value with the old one, for kinds that allow partial assignment.
 func mergeSetting(i index, old, s setting) setting {
-	if k, ok := sysVars[i].kind.(interface{ merge(old, s setting) setting }); ok {
+	if k, ok := sysVars[i].kind.(mergingKind); ok {
 		return k.merge(old, s)
 	}
 	return s
@@ -81,3 +81,8 @@ func (g *Global) LogsToTable(table string) bool {
 	}
 	return g.Number(name) != 0 && strings.Contains(g.Text("log_output"), "TABLE")
 }
+
+// A mergingKind combines a new value with the old one.
+type mergingKind interface{ merge(old, s setting) setting }
+
+var _ mergingKind = flagSetKind{}

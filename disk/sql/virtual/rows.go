@@ -100,3 +100,5 @@ func (c *cursor) addRow(cells ...values.Value) {
 	}
 	c.batch = append(c.batch, row)
 }
+
+var _ disk.VirtualTable = (*openTable)(nil)

@@ -1,0 +1,216 @@
+package eval
+
+import (
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// cacheConverted arranges for a constant whose class differs from that of the comparison to be evaluated once per
+// statement.
+func cacheConverted(e *Expression, in values.Class) {
+	switch (*e).(type) {
+	case *Literal, *Parameter, *Cached, *numericString, *Row, MultiColumn:
+	default:
+		if (*e).Type().Class() != in && IsConstant(*e) {
+			*e = &Cached{*e}
+		}
+	}
+}
+
+// Cached is a constant expression that is evaluated once per statement.
+type Cached struct{ X Expression }
+
+// CacheConstant wraps a constant part of a condition in Cached. It has no effect in the select list, which is
+// evaluated for each row.
+func CacheConstant(s *Session, e *Expression) {
+	if !s.CachesConstants {
+		return
+	}
+	switch x := (*e).(type) {
+	case *Literal:
+		if x.text != "" { // it was computed
+			l := *x
+			l.text = "<cache>(" + l.text + ")"
+			*e = &l
+		}
+	case *Parameter, *Cached, *numericString, *Row, MultiColumn:
+	default:
+		if IsConstant(x) {
+			*e = &Cached{x}
+		}
+	}
+}
+
+// cacheAsDate arranges for a constant string to be converted to a date once per statement.
+func cacheAsDate(e *Expression, beside *values.Type, or *stringFallback) {
+	t := (*e).Type()
+	if _, row := (*e).(*Row); !row && t.Class() == values.ClassString && !t.IsTemporal() && IsConstant(*e) {
+		*e = &CachedDate{X: *e, OtherType: beside, fallback: or}
+	}
+}
+
+func (k *Cached) Operands() []Expression   { return []Expression{k.X} }
+func (k *Cached) Type() *values.Type       { return k.X.Type() }
+func (k *Cached) Print(b *strings.Builder) { Print(b, k.X) }
+
+func (k *Cached) Eval(f *Context) values.Value {
+	if v, ok := f.State(k).(*values.Value); ok {
+		return *v
+	}
+	v := k.X.Eval(f)
+	v = v.Clone()
+	if _, literal := k.X.(*Literal); !literal && v.Kind == values.String { // what it keeps is a text of its own
+		v = v.WithoutWarning()
+	}
+	f.SetState(k, &v)
+	return v
+}
+
+// numericString is a string constant that is compared as a number. Its truncation warning is raised once per
+// statement, when the first row is compared.
+type numericString struct {
+	*Literal
+	number, text values.Value
+}
+
+// WithoutWarning returns a constant that raises no conversion warning, for building index keys.
+func WithoutWarning(e Expression) Expression {
+	if o, ok := e.(*numericString); ok {
+		return &Literal{Value: o.number, typ: o.typ}
+	}
+	return e
+}
+
+func (o *numericString) Eval(f *Context) values.Value {
+	if f.State(o) == nil {
+		f.SetState(o, true)
+		f.WarnTruncated("DOUBLE", &o.text)
+	}
+	return o.number
+}
+
+// convertStringLiteral converts a string literal that is compared as a number at compile time.
+func convertStringLiteral(e *Expression) {
+	l, ok := (*e).(*Literal)
+	if !ok || l.Value.Kind != values.String {
+		return
+	}
+	x, lost := l.Value.ToDouble()
+	number := values.OfDouble(x)
+	if lost {
+		*e = &numericString{l, number, l.Value}
+	} else {
+		*e = &Literal{Value: number, typ: l.typ}
+	}
+}
+
+// foldForColumn evaluates a constant that is compared with a column, or returns nil. rounds is as for
+// convertConstant.
+func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Literal {
+	l, literal := e.(*Literal)
+	if _, kept := e.(*Cached); column == nil || literal || kept || ColumnCount(e) != 1 {
+		return l
+	}
+	c, temporal := column.Definition.Type, column.typ.IsTemporal()
+	converted := temporal || c == disk.TypeYear || c == disk.TypeLongLong && rounds // it is, when the comparison is compiled
+	switch {
+	case !converted && (!s.CachesConstants || !c.IsInteger() && c != disk.TypeBit),
+		!converted && e.Type().Class() == values.ClassInt && c.IsInteger(),
+		ComparesAsDate(&column.typ) && e.Type().Class() == values.ClassString, // it is compared as a date
+		e.Type().IsTemporal() && column.typ.Column != disk.TypeTime && (c != disk.TypeYear || !e.Type().HasDate()):
+		return nil
+	}
+	if _, known := ConstantNonNull(s, e); !known {
+		return nil
+	}
+	f := Context{Session: s}
+	v := e.Eval(&f)
+	if converted && !e.Type().IsTemporal() { // 5.5 looks first whether it is NULL
+		v = e.Eval(&f)
+	}
+	return &Literal{Value: v.Clone(), typ: *e.Type()}
+}
+
+// convertBetweenBound is convertConstant for BETWEEN, which leaves strings alone that are not entirely numeric.
+func convertBetweenBound(s *Session, column, constant *Expression) {
+	if l, ok := (*constant).(*Literal); ok && l.Value.Kind == values.String && !values.IsNumeric(l.Value.Bytes()) && !(*column).Type().IsTemporal() && (*column).Type().Column != disk.TypeLongLong {
+		return
+	}
+	convertConstant(s, column, constant, true)
+}
+
+// convertConstant converts a constant to the type of the integer or temporal column that it is compared with, if no
+// information is lost. The comparison is then numeric and can use an index. If rounds is set, BIGINT and YEAR may
+// round the constant.
+func convertConstant(s *Session, column, constant *Expression, rounds bool) {
+	c, ok := (*column).(*Column)
+	l := foldForColumn(s, *constant, c, rounds)
+	if !ok || l == nil || l.Value.IsNull() || !c.Definition.Type.IsInteger() && c.Definition.Type != disk.TypeBit && !c.typ.IsTemporal() {
+		return
+	}
+	if l.typ.Fraction > 0 && c.Definition.Type != disk.TypeTime2 {
+		return
+	}
+	class := l.typ.Class()
+	rounds = rounds && (c.Definition.Type == disk.TypeYear || c.Definition.Type == disk.TypeLongLong)
+	if ComparesAsDate(&c.typ) && class == values.ClassString || class == values.ClassInt && c.Definition.Type.IsInteger() && (c.Definition.Type != disk.TypeYear && (l == *constant || c.Definition.Type != disk.TypeLongLong) || !rounds) {
+		return
+	}
+	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Zone: s.Zone})
+	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() || // 12x is 12
+		problem.Code == errno.TruncatedWrongValueForField && c.Definition.Type == disk.TypeLongLong && rounds // x is 0
+	if problem.Code != 0 && !cut || err != nil {
+		if c.typ.IsTemporal() && s.Warn != nil {
+			s.Warn("Warning", problem.Error(c.Definition.Name, max(s.LastRowNumber, 1), true))
+			if c.IsRangeKey && class != values.ClassDecimal {
+				s.DeferredWarnings = append(s.DeferredWarnings, problem.Error(c.Definition.Name, max(s.LastRowNumber, 1), true))
+			}
+		}
+		return
+	}
+	kept := values.FromColumn(c.Definition, disk.FormRow, value, s.Zone)
+	if !c.typ.IsTemporal() {
+		x, y := kept.Decimal(), l.Value.Decimal()
+		if x.Compare(&y) != 0 && !rounds {
+			return
+		}
+	}
+	_, written := (*constant).(*Literal)
+	fits := &Literal{Value: kept, typ: c.typ}
+	*constant = fits
+	if cut && written && c.Definition.Type != disk.TypeLongLong && c.Definition.Type != disk.TypeYear {
+		*constant = &numericString{fits, kept, l.Value}
+	}
+}
+
+// CachedDate is a constant that is converted to a date once per statement.
+type CachedDate struct {
+	X         Expression
+	OtherType *values.Type
+	fallback  *stringFallback
+}
+
+func (d *CachedDate) Operands() []Expression   { return []Expression{d.X} }
+func (d *CachedDate) Type() *values.Type       { return d.X.Type() }
+func (d *CachedDate) Print(b *strings.Builder) { Print(b, d.X) }
+
+func (d *CachedDate) Eval(f *Context) values.Value {
+	if v, ok := f.State(d).(*values.Value); ok {
+		return *v
+	}
+	none := d.fallback != nil && d.fallback.applies(f)
+	if none && d.fallback.err != nil {
+		f.Fail(d.fallback.err)
+	}
+	v := d.X.Eval(f)
+	if !v.IsNull() && !none {
+		v = f.dateForComparison(&v, d.X.Type(), d.OtherType)
+	}
+	f.SetState(d, &v)
+	return v
+}
+
+var _, _ Wrapper = (*Cached)(nil), (*CachedDate)(nil)

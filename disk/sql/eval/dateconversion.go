@@ -1,0 +1,359 @@
+package eval
+
+import (
+	"math"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// ComparesAsDate reports whether a string compared with this type is parsed as a date. It is not for a DATE that a
+// function merged from several types.
+func ComparesAsDate(t *values.Type) bool {
+	return t.HasDate() && !(t.Merged && t.Column == disk.TypeDate)
+}
+
+// comparesDateAsString reports whether a merged date is compared as a string, because it is converted to the
+// character set of the other operand.
+func comparesDateAsString(date, text *values.Type) bool {
+	if !date.Merged || !ComparesAsDate(date) || text.Class() != values.ClassString || text.IsTemporal() || text.Coercibility >= date.Coercibility {
+		return false
+	}
+	c, d := DerivationOf(date), DerivationOf(text)
+	return c.Info.Charset != d.Info.Charset && c.Info.ID != collation.Binary && d.Info.ID != collation.Binary
+}
+
+// yearStart converts a YEAR to a date that sorts before all other dates of that year.
+type yearStart struct{ Expression }
+
+func (y yearStart) Operands() []Expression   { return []Expression{y.Expression} }
+func (y yearStart) Type() *values.Type       { return &dateTime }
+func (y yearStart) Print(b *strings.Builder) { Print(b, y.Expression) }
+func (y yearStart) Eval(f *Context) values.Value {
+	v := y.Expression.Eval(f)
+	if v.IsNull() {
+		return v
+	}
+	year := int(v.Int())
+	if y.Expression.Type().Length == 2 {
+		year = values.FullYear(year)
+	}
+	return values.OfDateTime(&values.Temporal{Year: year})
+}
+
+// constantDateTime is a constant date that is compared with strings. From the second row on, MySQL 5.5 treats it as
+// a DATETIME and omits its name in warnings. Constants cached by a condition are not wrapped.
+type constantDateTime struct {
+	Expression
+	typ values.Type
+}
+
+func (d *constantDateTime) Operands() []Expression   { return []Expression{d.Expression} }
+func (d *constantDateTime) Type() *values.Type       { return &d.typ }
+func (d *constantDateTime) Print(b *strings.Builder) { Print(b, d.Expression) }
+
+func wrapConstantDate(s *Session, e *Expression, text Expression) {
+	t, u := (*e).Type(), text.Type()
+	if _, literal := (*e).(*Literal); literal || t.Fraction > 0 || s.CachesConstants || !t.HasDate() || !IsConstant(*e) || u.Class() != values.ClassString || u.IsTemporal() || IsConstant(text) {
+		return
+	}
+	d := &constantDateTime{*e, *t}
+	d.typ.Column, d.typ.Name = disk.TypeDateTime, ""
+	*e = d
+}
+
+var dateTime = values.TypeOf(&disk.Column{Type: disk.TypeDateTime})
+
+// yearAsDate converts a YEAR column that is compared with a non-constant date.
+func yearAsDate(e, beside *Expression) {
+	if c, ok := (*e).(*Column); ok && c.Definition.Type == disk.TypeYear && ComparesAsDate((*beside).Type()) && !IsConstant(*beside) {
+		*e = yearStart{c}
+	}
+}
+
+// CheckDateCharset rejects a constant string, compared with a date or time on its left, that has characters outside
+// the date's character set.
+func CheckDateCharset(s *Session, name string, date, text Expression) error {
+	t, u := date.Type(), text.Type()
+	if name == "IN" || t.Class() != values.ClassString || t.Merged || t.Coercibility != values.CoercibilityNumeric || u.Class() != values.ClassString || u.IsTemporal() || u.Collation == collation.Binary {
+		return nil
+	}
+	if v, known := ConstantNonNull(s, text); known && !fitsLatin1(&v, u) {
+		return errno.New(errno.CantAggregateNcollations, name)
+	}
+	return nil
+}
+
+// fitsLatin1 reports whether a value converts to latin1, the character set of dates and times.
+func fitsLatin1(v *values.Value, t *values.Type) bool {
+	if v.Kind != values.String || isASCII(v.Bytes()) {
+		return true
+	}
+	_, exact := values.ConvertCharset(nil, v.Bytes(), t.Collation, Latin1)
+	return exact
+}
+
+// CheckTemporalCollation rejects the comparison of a string with a date or time as strings. MySQL 5.5 finds no
+// common collation for them, unless a constant follows the date.
+func CheckTemporalCollation(s *Session, name string, x, y *Expression) error {
+	t, u := (*x).Type(), (*y).Type()
+	numeric := func(t *values.Type) bool {
+		return t.Class() == values.ClassString && t.Coercibility == values.CoercibilityNumeric && !t.Merged
+	}
+	switch {
+	case name == "IN":
+	case exceedsLatin1(t) && numeric(u) && !(u.HasDate() && (!IsConstant(*x) || canCompareAsDate(s.WithoutWarnings(), *x, *y))): // a text that changes is a date to it
+		return IllegalMixError(name, []*Expression{x, y})
+	case numeric(t) && !t.HasDate() && exceedsLatin1(u) && (u.Coercibility <= values.CoercibilityImplicit || !u.ASCII && !IsConstant(*y) && !isSubqueryMinMax(*y)) && !dynamic(*y):
+		if v, known := ConstantValue(s.WithoutWarnings(), *y); known && fitsLatin1(&v, u) {
+			return nil
+		}
+		return errno.New(errno.CantAggregateNcollations, name)
+	}
+	return nil
+}
+
+// exceedsLatin1 reports whether a string type may have characters outside latin1.
+func exceedsLatin1(t *values.Type) bool {
+	c := DerivationOf(t)
+	return t.Class() == values.ClassString && t.Coercibility < values.CoercibilityNumeric && c.Info.ID != collation.Binary && c.Info.Charset != "latin1"
+}
+
+// WarnIfNotDate warns if a constant pattern that is matched against a date is not a date itself.
+func WarnIfNotDate(s *Session, x, pattern Expression) {
+	if t := pattern.Type(); ComparesAsDate(x.Type()) && t.Class() == values.ClassString && !t.IsTemporal() {
+		late := s.DeferredWarnings
+		canCompareAsDate(s, pattern, x)
+		s.DeferredWarnings = late
+	}
+}
+
+// dateAsNumber converts a string constant to a date column's type, where both are compared as numbers.
+func dateAsNumber(s *Session, column Expression, constant *Expression) {
+	c, ok := column.(*Column)
+	if !ok || !ComparesAsDate(&c.typ) || (*constant).Type().Class() != values.ClassString || (*constant).Type().IsTemporal() {
+		return
+	}
+	if v, known := ConstantNonNull(s, *constant); known && v.IsDate() {
+		m, _, _ := v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
+		date := values.OfDateTime(&m)
+		if c.typ.Column == disk.TypeDate {
+			m = m.DateOnly()
+			date = values.OfDate(&m)
+		}
+		*constant = &Literal{Value: date, typ: c.typ}
+	}
+}
+
+// WarnInvalidDateBound warns about a number that is not a valid date when the BETWEEN bound is the first column of
+// an index.
+func WarnInvalidDateBound(s *Session, x, column Expression) {
+	c, ok := column.(*Column)
+	if !ok || !c.IsRangeKey || !ComparesAsDate(&c.typ) || x.Type().Class() == values.ClassString {
+		return
+	}
+	if v, known := ConstantNonNull(s, x); known {
+		if _, problem, _ := values.Store(nil, &v, x.Type(), c.Definition, disk.FormRow, s.StoreOptions()); problem.Code != 0 {
+			s.DeferredWarnings = append(s.DeferredWarnings, problem.Error(c.Definition.Name, max(s.LastRowNumber, 1), true))
+		}
+	}
+}
+
+// canCompareAsDate reports whether a string can be compared with a date as a date. A constant must be a valid date.
+func canCompareAsDate(s *Session, e, date Expression) bool {
+	if k, ok := e.(*Cached); ok {
+		e = k.X
+	}
+	if dynamic(e) { // a user variable beside a date is always read as one
+		return true
+	}
+	v, known := ConstantValue(s, e)
+	if known && v.IsNull() {
+		return false
+	}
+	if !known || v.IsTemporal() && v.Kind != values.Time {
+		return true
+	}
+	if v.Kind == values.Time {
+		v = values.OfString(v.Text(nil))
+	}
+	if v.IsDate() {
+		return true
+	}
+	if s.Warn != nil {
+		s.Warn("Warning", invalidDateWarning(date.Type(), temporalWarningText(v.Text(nil)), max(s.LastRowNumber, 1)))
+		if c, ok := date.(*Column); ok && c.IsRangeKey {
+			s.DeferredWarnings = append(s.DeferredWarnings, invalidDateWarning(date.Type(), temporalWarningText(v.Text(nil)), max(s.LastRowNumber, 1)))
+		}
+	}
+	return false
+}
+
+// timeAsString turns a constant TIME that is compared with a date into a string. Only non-constant times are
+// compared by their digits.
+func timeAsString(s *Session, e, date *Expression) {
+	if (*e).Type().Column != disk.TypeTime || !ComparesAsDate((*date).Type()) || (*e).Type().Fraction+(*date).Type().Fraction > 0 {
+		return
+	}
+	if v, known := ConstantNonNull(s, *e); known && v.Kind == values.Time {
+		if _, literal := (*e).(*Literal); !literal {
+			v = (*e).Eval(&Context{Session: s}) // what is no time is told once
+		}
+		t := *(*e).Type()
+		t.Textual = true
+		*e = &Literal{Value: v, typ: t, text: Format(*e)}
+	}
+}
+
+// dateForComparison converts a value of type own to a DATETIME, for comparison with type other. An invalid string
+// counts as zero and raises a warning.
+func (f *Context) dateForComparison(v *values.Value, own, other *values.Type) values.Value {
+	if v.Fraction()|own.Fraction|other.Fraction != 0 {
+		return f.fractionalForComparison(v, other)
+	}
+	if v.Kind == values.DateTime || v.Kind == values.Date {
+		if plain, ok := v.PlainDateTime(); ok {
+			return plain
+		}
+		m := v.AsTemporal()
+		m.Micros = 0             // which are not compared
+		m.Hour = min(m.Hour, 23) // of a time that was made a date
+		return values.OfDateTime(&m)
+	}
+	if v.Kind == values.Time && own.Column == disk.TypeTime && !own.Textual { // its digits count as those of a date
+		m := v.AsTemporal()
+		if m.Negative {
+			return values.OfDateTime(&values.Temporal{Year: m.Hour, Month: m.Minute, Day: m.Second, Negative: true})
+		}
+		return values.OfDateTime(&values.Temporal{Year: m.Hour, Month: m.Minute, Day: m.Second})
+	}
+	if v.Kind == values.Time {
+		text := values.OfString(f.ToString(v, nil))
+		v = &text
+	}
+	m, kind, flaw := v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
+	if kind != values.Date && kind != values.DateTime {
+		m, flaw = values.Temporal{}, values.TimeTruncated
+	} else if !m.Valid(values.AllowZeroParts | values.AllowInvalid | f.Session.dateMode()) { // a table may have it all the same
+		flaw = values.TimeTruncated
+	}
+	m.Micros = 0
+	if flaw != values.TimeOK {
+		f.AddWarning("Warning", invalidDateWarning(other, temporalWarningText(v.Text(nil)), f.rowNumber()))
+	}
+	return values.OfDateTime(&m)
+}
+
+// AsDate converts a value of type own for comparison with dates of type beside.
+func (f *Context) AsDate(v values.Value, own, beside *values.Type) values.Value {
+	return f.dateForComparison(&v, own, beside)
+}
+
+// invalidDateWarning returns the warning for a string that is compared with a date but is not one.
+func invalidDateWarning(date *values.Type, text string, row int) *errno.Error {
+	e := errno.New(errno.TruncatedWrongValue, dateName(date), text)
+	if date.Name != "" {
+		e.Text = errno.Text(errno.TruncatedWrongValueForField, dateName(date), text, date.Name, row)
+	}
+	return e
+}
+
+func dateName(t *values.Type) string {
+	if t.Column == disk.TypeDate {
+		return "date"
+	}
+	return "datetime"
+}
+
+// ConvertForOutput converts a value to the form sent to clients, for a type that NeedsOutputConversion.
+func (f *Context) ConvertForOutput(v values.Value, t *values.Type) values.Value {
+	if t.HasDate() {
+		return f.dateForOutput(v, t)
+	}
+	n, unsigned, _ := v.ToInteger()
+	switch {
+	case v.IsNull():
+		return v
+	case unsigned && !t.Unsigned && v.Kind == values.DecimalKind && n > math.MaxInt64:
+		f.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
+		n = math.MaxInt64
+	}
+	return values.OfInteger(n, t.Unsigned)
+}
+
+// CheckHour reports whether the hour of a DATETIME is below 24, and warns if not.
+func (f *Context) CheckHour(v *values.Value) bool {
+	if v.HasValidHour() {
+		return true
+	}
+	e := errno.New(errno.TruncatedWrongValue)
+	e.Text = errno.Text(errno.WrongValue, "datetime", string(v.Text(nil)))
+	f.AddWarning("Warning", e)
+	return false
+}
+
+// dateForOutput converts a date for output. An invalid string gives the zero date and a warning.
+func (f *Context) dateForOutput(v values.Value, t *values.Type) values.Value {
+	switch v.Kind {
+	case values.Null, values.Date, values.DateTime:
+		if !f.CheckHour(&v) {
+			return values.OfDateTime(&values.Temporal{})
+		}
+		return v
+	case values.Time:
+		v = values.OfString(v.Text(nil))
+	}
+	m, _, ok := f.ToDate(&v, values.AllowZeroParts)
+	if !ok {
+		m = values.Temporal{}
+	}
+	if t.Column == disk.TypeDate {
+		m = m.DateOnly()
+		return values.OfDate(&m)
+	}
+	return values.OfDateTime(&m)
+}
+
+// ToDate converts a value to a date. If that fails, it warns and ok is false.
+func (f *Context) ToDate(v *values.Value, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
+	m, kind, flaw := v.ToDateTime(rules | f.Session.dateMode())
+	ok = kind == values.Date || kind == values.DateTime
+	if !v.IsTemporal() && (!ok || flaw != values.TimeOK) {
+		f.warnInvalidDate(v, kind)
+	}
+	return m, kind, ok
+}
+
+// warnInvalidDate warns about a string that is not a date or has trailing characters.
+func (f *Context) warnInvalidDate(v *values.Value, kind values.Kind) {
+	text := temporalWarningText(v.Text(nil))
+	switch kind {
+	case values.Date:
+		f.Warn(errno.TruncatedWrongValue, "date", text)
+	case values.DateTime:
+		f.Warn(errno.TruncatedWrongValue, "datetime", text)
+	default:
+		e := errno.New(errno.TruncatedWrongValue)
+		e.Text = errno.Text(errno.WrongValue, "datetime", text)
+		f.AddWarning("Warning", e)
+	}
+}
+
+// dateMode returns the date flags of sql_mode.
+func (s *Session) dateMode() (r values.DateMode) {
+	if s.Mode&ModeNoZeroDate != 0 {
+		r |= values.NoZeroDate
+	}
+	if s.Mode&ModeNoZeroInDate != 0 {
+		r |= values.NoZeroParts
+	}
+	if s.Mode&ModeInvalidDates != 0 {
+		r |= values.AllowInvalid
+	}
+	return r
+}
+
+var _, _ Wrapper = yearStart{}, (*constantDateTime)(nil)

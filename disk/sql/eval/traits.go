@@ -1,0 +1,135 @@
+package eval
+
+import (
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// A trait is an optional interface of an Expression. Each type that has one asserts so beside its methods.
+//
+// A Wrapper stands for one other expression, whose value it caches or converts. It passes on the traits of the tree,
+// because Walk finds them in its operand, and hides the traits of a node. A Wrapper must therefore embed the interface
+// Expression or nothing: embedding a concrete type would give it that type's traits.
+type Wrapper interface {
+	Expression
+	Parent
+	Printer
+}
+
+// Traits of the tree. Wrappers pass them on.
+type (
+	// A Parent has operands. It must list every expression that it evaluates, or it may be taken for a constant.
+	Parent interface{ Operands() []Expression }
+
+	// A Printer writes itself as SQL. GROUP BY and ORDER BY recognize a select item by that text.
+	Printer interface{ Print(b *strings.Builder) }
+
+	// A Varying expression can change although its operands do not.
+	Varying interface{ Volatility() Volatility }
+
+	// A TableReader reads rows. Tables returns one bit for each slot of Context.Rows.
+	TableReader interface{ Tables() uint64 }
+
+	// A Rewritable expression may be rewritten by MySQL during compilation, so that it no longer matches another one with
+	// the same source.
+	Rewritable interface{ IsRewritten() bool }
+)
+
+// Traits that evaluate a node differently in some context. Wrappers hide them: what a wrapper has cached or converted is
+// a plain value of its type, as in MySQL.
+type (
+	// A NumericEvaluator is computed differently in numeric context. ok is false if Eval is to be used after all.
+	NumericEvaluator interface {
+		EvalNumber(f *Context, in values.Class) (v values.Value, ok bool)
+	}
+
+	// A StringEvaluator is computed differently in string context. ok is false for NULL; is, if Eval is to be used after all.
+	StringEvaluator interface {
+		EvalAsString(f *Context) (text []byte, ok, is bool)
+	}
+
+	// A DocumentEvaluator computes a JSON document without its text. ok and is are as for StringEvaluator.
+	DocumentEvaluator interface {
+		EvalDocument(f *Context) (doc jsondoc.Value, ok, is bool)
+	}
+
+	// A Dynamic expression is a user variable, whose value can be of another class than its type.
+	Dynamic interface {
+		NumericEvaluator
+		Dynamic()
+	}
+
+	// A NullFromOperands expression is tested for NULL by testing its operands.
+	NullFromOperands interface{ ComparedOperands() []Expression }
+
+	// A Selector may return one of its arguments, as IF, CASE, GREATEST and LEAST do.
+	Selector interface {
+		NumericEvaluator
+		IsGreatestOrLeast() bool
+		// TestsNullAsInteger reports whether a test for NULL evaluates it as an integer.
+		TestsNullAsInteger() bool
+		// ResultBeforeNull returns what an integer GREATEST or LEAST had reached at its first NULL argument.
+		ResultBeforeNull(f *Context) (n int64, is bool)
+	}
+
+	// A DateProducer may return a date that is not parsed again.
+	DateProducer interface {
+		// IsDateCast reports whether its time is zero. Other dates are converted to a time through their string form.
+		IsDateCast() bool
+		// SkipsDateCheck reports whether its date may have zero parts in any sql_mode.
+		SkipsDateCheck() bool
+	}
+)
+
+// Traits that describe a node to the compiler and the planner. Wrappers hide them, and each says why that is safe.
+type (
+	// A MultiColumn expression is a row. It is never wrapped; its columns are.
+	MultiColumn interface{ Columns() []Expression }
+
+	// A SubqueryValue is the result of a subquery. What must know of any subquery in a tree, such as IsFoldable, uses Walk.
+	SubqueryValue interface {
+		TableReader
+		IsSubquery()
+		// Unread reports whether MySQL 5.5 treats it as a constant that is evaluated once at run time.
+		Unread() bool
+	}
+
+	// A NullPropagator tells the planner when it is NULL: one of from is its value or is compared with it, and each of
+	// others makes it NULL. Without the trait an outer join merely stays one.
+	NullPropagator interface {
+		NullDependencies() (from, others []Expression)
+	}
+
+	// A Nameable expression has the name of its select item in its warnings. It is named before it can be wrapped.
+	Nameable interface{ SetName(name string) }
+
+	// A ResultTyper adjusts the column that a select item becomes. A wrapped item keeps its plain type.
+	ResultTyper interface {
+		// IntegerColumnType returns the type for CREATE TABLE … SELECT, if that differs from Type.
+		IntegerColumnType() (disk.Type, bool)
+		// BecomesUnsigned reports whether the column is flagged as unsigned once a value has been computed.
+		BecomesUnsigned() bool
+	}
+)
+
+// A PlannedSubquery is a Subquery that can describe its plan, on which some conversions of MySQL 5.5 depend.
+type PlannedSubquery interface {
+	Subquery
+	// Blind records that only the existence of rows matters.
+	Blind()
+	// Column returns the table column that it selects, and Constant the literal. They return nil otherwise.
+	Column() *Column
+	Constant() *Literal
+	// Computed returns the name of a computed result column, or "" for a table column.
+	Computed(column int) string
+	// OnlyNull reports whether every row gives the same value, possibly NULL.
+	OnlyNull() bool
+	Grouped() bool
+	// Reads reports whether it has a table, and Unread whether its minimum or maximum is found without reading a row.
+	Reads() bool
+	Unread() bool
+	ReadsUserVariables() bool
+}
