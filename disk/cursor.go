@@ -91,6 +91,9 @@ type Scan struct {
 	LowOpen, HighOpen bool // the bound itself is excluded
 
 	Reverse bool // read the index in descending order; only for a ReverseScanner
+	WithIDs bool // a consistent read of InnoDB sets Row.ID, too
+	// FromID is the ID of a row, which may be gone. A scan in storage order may leave out the rows before it.
+	FromID []byte
 }
 
 // An OpenTable is a storage engine's handle of a table.
@@ -113,6 +116,14 @@ type ConcurrentInserter interface {
 	AppendsAtEnd() bool
 	// CurrentRows returns a table with the existing rows and none that are inserted later. It needs no Close.
 	CurrentRows() OpenTable
+}
+
+// An Appender is a ConcurrentInserter that can hide the rows of a whole statement.
+type Appender interface {
+	ConcurrentInserter
+	// BeginAppend starts a statement whose rows CurrentRows leaves out until EndAppend. It fails unless AppendsAtEnd.
+	BeginAppend() (ok bool)
+	EndAppend()
 }
 
 // A RowEstimator is an OpenTable that keeps no row count but can estimate it.

@@ -96,6 +96,8 @@ var (
 	ErrKilled = errors.New("the statement was ended")
 	// ErrFull means that the table has no space for another row.
 	ErrFull = errors.New("the table is full")
+	// ErrRowTooLong means that a row does not fit half a page, even with its long values stored elsewhere.
+	ErrRowTooLong = errors.New("the row is too long, without its TEXT and BLOB values")
 	// ErrForeignKey means that a change violates a foreign key constraint.
 	ErrForeignKey = errors.New("a foreign key does not allow it")
 	// ErrNoRow means that the row no longer exists, for example after a cascading delete.
@@ -144,6 +146,13 @@ type ForeignChecker interface {
 	CheckForeignKeys(check bool)
 }
 
+// A Rereader is a Transaction whose cascades can change rows that a statement has already read.
+type Rereader interface {
+	// Reread returns the current version of a row that the statement has locked: the row itself if no cascade has reached
+	// its table, and nil if it is gone.
+	Reread(r OpenTable, row *Row) (*Row, error)
+}
+
 // A TableLocker is a Transaction that can lock a whole table against transactions that would reach it through
 // foreign keys.
 type TableLocker interface {
@@ -179,6 +188,18 @@ type AutoIncrementer interface {
 	Reserve(n int, offset, step uint64) (first uint64, err error)
 	// AdvancePast moves the counter past a value that a statement assigned explicitly.
 	AdvancePast(number uint64)
+}
+
+// An AutoIncrementLocker is a Transaction with InnoDB's AUTO-INC lock, under which a statement gets consecutive values
+// without knowing how many it needs.
+type AutoIncrementLocker interface {
+	// LockAutoIncrement takes the lock. acquired is false if the transaction has it already.
+	LockAutoIncrement(r OpenTable) (acquired bool, err error)
+	UnlockAutoIncrement(r OpenTable)
+	// ReserveAutoIncrement and AdvanceAutoIncrement are the methods of AutoIncrementer, but wait while another
+	// transaction has the lock.
+	ReserveAutoIncrement(r OpenTable, n int, offset, step uint64) (first uint64, err error)
+	AdvanceAutoIncrement(r OpenTable, number uint64) error
 }
 
 // A GroupAutoIncrementer numbers rows per key prefix, when the AUTO_INCREMENT column is not the first of its key.

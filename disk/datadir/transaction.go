@@ -184,6 +184,43 @@ func (t *transaction) UnlockAutoIncrement(r disk.OpenTable) {
 	t.parts[0].(*innodb.Transaction).UnlockAutoIncrement(firstPart(r))
 }
 
+// ReserveAutoIncrement reserves values of an InnoDB table under its AUTO-INC lock.
+func (t *transaction) ReserveAutoIncrement(r disk.OpenTable, n int, offset, step uint64) (first uint64, err error) {
+	several, ok := r.(*compositeTable)
+	if !ok {
+		return t.parts[0].(*innodb.Transaction).ReserveAutoIncrement(r, n, offset, step)
+	}
+	acquired, err := t.LockAutoIncrement(r)
+	if err != nil {
+		return 0, err
+	}
+	if acquired {
+		defer t.UnlockAutoIncrement(r)
+	}
+	return several.Reserve(n, offset, step)
+}
+
+// AdvanceAutoIncrement raises the counter of an InnoDB table under its AUTO-INC lock.
+func (t *transaction) AdvanceAutoIncrement(r disk.OpenTable, number uint64) error {
+	several, ok := r.(*compositeTable)
+	if !ok {
+		return t.parts[0].(*innodb.Transaction).AdvanceAutoIncrement(r, number)
+	}
+	acquired, err := t.LockAutoIncrement(r)
+	if err == nil {
+		several.AdvancePast(number)
+	}
+	if acquired {
+		t.UnlockAutoIncrement(r)
+	}
+	return err
+}
+
+// Reread returns the current version of a row. Only InnoDB's tables without partitions have foreign keys.
+func (t *transaction) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error) {
+	return t.parts[0].(*innodb.Transaction).Reread(r, row)
+}
+
 func firstPart(r disk.OpenTable) disk.OpenTable {
 	if several, ok := r.(*compositeTable); ok && len(several.parts) > 0 {
 		return several.parts[0]

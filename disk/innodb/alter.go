@@ -74,7 +74,8 @@ func (e *Engine) MatchDefinition(t *disk.Table) error {
 	})
 }
 
-// ErrIndexTooNew means that a snapshot needs old row versions that an index lacks, because it was built afterwards.
+// ErrIndexTooNew means that a snapshot needs old row versions that an index lacks, because it was built afterwards,
+// alone or with its whole table.
 var ErrIndexTooNew = errors.New("the index is newer than the transaction's snapshot")
 
 // replaceState publishes a table's new dictionary entry. Its AUTO_INCREMENT counter and its old versions pass to a new
@@ -105,6 +106,18 @@ func (e *Engine) openRenamed(t, to *disk.Table, entry *tableEntry) *openTable {
 	return r
 }
 
+// copyCompleteFrom returns the oldest snapshot that may read the copy that ALTER TABLE has made of the table at a path.
+// The copy has only the latest rows. original is nil if that table is gone already. The latch and mu are held.
+func (e *Engine) copyCompleteFrom(path string, original *tableEntry) uint64 {
+	if original == nil {
+		return e.store.Seq()
+	}
+	if l := e.states[path]; l != nil {
+		return max(original.completeFrom, l.ChangedSeq())
+	}
+	return original.completeFrom
+}
+
 // inheritState creates the state of r from an evicted one, so that open snapshots stay valid. The latch and mu are held.
 func (e *Engine) inheritState(old *tableState, r *openTable) {
 	l := e.stateOfLocked(r)
@@ -112,7 +125,7 @@ func (e *Engine) inheritState(old *tableState, r *openTable) {
 	l.loadedSeq.Store(old.loadedSeq.Load())
 	loggedSeq := l.Adopt(&old.TableVersions)
 	for _, o := range l.indexStates {
-		o.completeFrom = loggedSeq
+		o.completeFrom = max(o.completeFrom, loggedSeq)
 		if at := slices.IndexFunc(old.indexStates, func(was *indexState) bool { return was.id == o.id }); at >= 0 {
 			o.completeFrom = old.indexStates[at].completeFrom
 		}

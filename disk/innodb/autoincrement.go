@@ -17,6 +17,11 @@ func (r *openTable) Reserve(n int, offset, step uint64) (first uint64, err error
 	l := r.engine.stateOf(r)
 	s.Latch.Lock()
 	defer s.Latch.Unlock()
+	return l.reserve(n, offset, step)
+}
+
+// reserve is Reserve under the latch.
+func (l *tableState) reserve(n int, offset, step uint64) (first uint64, err error) {
 	if err = l.initAutoIncrement(); err != nil {
 		return 0, err
 	}
@@ -34,6 +39,11 @@ func (r *openTable) AdvancePast(number uint64) {
 	l := r.engine.stateOf(r)
 	s.Latch.Lock()
 	defer s.Latch.Unlock()
+	l.advancePast(number)
+}
+
+// advancePast is AdvancePast under the latch.
+func (l *tableState) advancePast(number uint64) {
 	if l.initAutoIncrement() == nil && number >= l.counter.next {
 		l.counter.next = number + 1
 	}
@@ -65,6 +75,37 @@ func (e *Engine) nextAutoIncrement(path string, stored uint64) uint64 {
 	e.store.Latch.RLock()
 	defer e.store.Latch.RUnlock()
 	return max(l.counter.next, l.counter.least, stored)
+}
+
+// ReserveAutoIncrement is Reserve once no other transaction has the table's AUTO-INC lock.
+func (t *Transaction) ReserveAutoIncrement(opened disk.OpenTable, n int, offset, step uint64) (first uint64, err error) {
+	err = t.withAutoIncrement(opened, func(l *tableState) (err error) {
+		first, err = l.reserve(n, offset, step)
+		return err
+	})
+	return first, err
+}
+
+// AdvanceAutoIncrement is AdvancePast once no other transaction has the table's AUTO-INC lock.
+func (t *Transaction) AdvanceAutoIncrement(opened disk.OpenTable, number uint64) error {
+	return t.withAutoIncrement(opened, func(l *tableState) error {
+		l.advancePast(number)
+		return nil
+	})
+}
+
+func (t *Transaction) withAutoIncrement(opened disk.OpenTable, do func(*tableState) error) error {
+	l, err := t.writableState(opened)
+	if err != nil {
+		return err
+	}
+	t.store.Latch.Lock()
+	defer t.store.Latch.Unlock()
+	defer t.EndWait()
+	if err = t.AwaitAutoIncrement(&l.TableVersions); err != nil {
+		return err
+	}
+	return do(l)
 }
 
 // LockAutoIncrement takes a table's AUTO-INC lock. acquired is false if the transaction has it already.

@@ -52,7 +52,7 @@ func (x *index) recordLimits(s *tablespace.Space) (goal, most int) {
 func (x *index) checkPackedKey(r *openTable, values [][]byte) error {
 	const childBytes = 4
 	if r.space.Compressed > 0 && 2*(x.recordSize(values[:x.keyFieldCount])+childBytes) > page.PackedRecordMax(r.space.Compressed, x.keyFieldCount) {
-		return fmt.Errorf("%s: %w", r.table, errRowTooLong)
+		return fmt.Errorf("%s: %w", r.table, disk.ErrRowTooLong)
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func (w *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 	}
 	records, err := layout.Records(p)
 	if err != nil || len(records) <= least {
-		return errors.Join(errRowTooLong, err)
+		return errors.Join(disk.ErrRowTooLong, err)
 	}
 	key, err := t.firstKey(p)
 	if err != nil {
@@ -179,7 +179,7 @@ func (b *treeBuilder) countFitting(level int, records []page.Record) (n int, err
 		case packed != nil: // the level's first page, for which there was no estimate
 			n, l.fitting = len(records), 1
 		case n == 1:
-			return 0, errRowTooLong
+			return 0, disk.ErrRowTooLong
 		default:
 			n, l.fitting = max(min(estimate, n-1), 1), 1
 		}

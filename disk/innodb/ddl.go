@@ -519,6 +519,9 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 			if old != nil {
 				entry.autoIncrement = max(entry.autoIncrement, old.counter.next)
 			}
+			if strings.HasPrefix(t.Name, tempTablePrefix) {
+				entry.completeFrom = e.copyCompleteFrom(to.Path, gone)
+			}
 			e.evictTable(t.Path)
 			e.evictDroppedTable(to.Path)
 			e.tables[to.Path] = entry

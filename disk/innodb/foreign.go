@@ -291,21 +291,56 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 	if err != nil {
 		return err
 	}
+	if l := t.engine.stateOf(child); len(found) > 0 && !slices.Contains(t.cascadedTo, l) {
+		t.cascadedTo = append(t.cascadedTo, l)
+	}
 	for i := 0; i < len(found) && err == nil; i++ {
-		if action == "CASCADE" && now == nil {
-			err = t.Delete(child, &found[i])
+		var row *disk.Row
+		if row, err = t.Reread(child, &found[i]); row == nil { // the cascade of an earlier row has deleted it
 			continue
 		}
-		changed := slices.Clone(found[i].Values)
+		if action == "CASCADE" && now == nil {
+			err = t.Delete(child, row)
+			continue
+		}
+		changed := slices.Clone(row.Values)
 		for j, at := range columns {
 			changed[at] = nil
 			if action == "CASCADE" {
 				changed[at] = now[parents[j]]
 			}
 		}
-		err = t.Update(child, &found[i], changed)
+		err = t.Update(child, row, changed)
 	}
 	return err
+}
+
+// Reread implements disk.Rereader, for a table of any engine.
+func (t *Transaction) Reread(opened disk.OpenTable, row *disk.Row) (*disk.Row, error) {
+	r, ok := opened.(*openTable)
+	if !ok || len(t.cascadedTo) == 0 || r.engine != t.engine {
+		return row, nil
+	}
+	l := t.engine.stateOf(r)
+	if !slices.Contains(t.cascadedTo, l) {
+		return row, nil
+	}
+	key, err := l.parseRowID(row.ID)
+	if err != nil {
+		return nil, err
+	}
+	t.store.Latch.Lock()
+	defer t.store.Latch.Unlock()
+	var values [][]byte
+	if c := l.Chain(key); c != nil && !c.Newest().InPages() {
+		values = c.Newest().Values
+	} else {
+		values, err = l.storedValues(key)
+	}
+	if values == nil || err != nil {
+		return nil, err
+	}
+	return &disk.Row{Form: disk.FormIndex, Values: values, ID: row.ID}, nil
 }
 
 // lockMatching locks and copies the rows whose columns equal values.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
@@ -62,7 +63,7 @@ func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (
 			break
 		}
 		if longest < 0 {
-			return nil, fmt.Errorf("%s: %w", r.table, errRowTooLong)
+			return nil, fmt.Errorf("%s: %w", r.table, disk.ErrRowTooLong)
 		}
 		if apart == nil {
 			apart = make([]bool, len(values))

@@ -58,7 +58,8 @@ func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) 
 // pagesServe reports whether a transaction sees a row as the pages have it now.
 func (k *KeyReader) pagesServe(t *Transaction, key [][]byte) bool {
 	level := t.Options.Isolation
-	if t.Ended != nil || t.predatesLoad(k.state) || level != disk.ReadCommitted && (level != disk.RepeatableRead || !t.HasView()) {
+	if t.Ended != nil || t.predatesLoad(k.state) || t.SnapshotPredates(k.state.indexStates[0].completeFrom) ||
+		level != disk.ReadCommitted && (level != disk.RepeatableRead || !t.HasView()) {
 		return false
 	}
 	if !k.state.HasVersions() {

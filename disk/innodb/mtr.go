@@ -91,10 +91,7 @@ func (w *mtr) Drop() {
 	w.store.spareMtr = w
 }
 
-var (
-	errRowTooLong = errors.New("the row is too long, without its TEXT and BLOB values")
-	errNoID       = errors.New("BUG: innodb: a row without an ID is to be changed")
-)
+var errNoID = errors.New("BUG: innodb: a row without an ID is to be changed")
 
 // startMtr begins a mini-transaction. The caller holds store.writing until mtr.Drop.
 func (s *store) startMtr() (*mtr, error) {

@@ -19,8 +19,9 @@ type mvccScan struct {
 	highOpen          bool     // the row at high is excluded
 	uniqueLookup      bool     // at most one row matches
 	equality          bool     // both bounds are equal: the following row is not examined
+	withIDs           bool     // even a consistent read sets Row.ID
 	covered           bool     // a covering index: clustered records are not locked
-	locks             int      // the transaction's lock count before it locked the last row
+	locks             [2]int   // the transaction's lock count before and after it locked the last row
 	semiConsistentKey [][]byte // key of the last semi-consistent read
 	reread            bool     // that row must be read again with a lock
 	rangeLock         *mvcc.RangeLock
@@ -69,7 +70,7 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 		return nil, err
 	}
 	c := &mvccScan{t: t, index: l.indexStates[0], lock: lock, low: s.Low, lowOpen: s.LowOpen, high: s.High, highOpen: s.HighOpen}
-	c.id = c.shortID[:0]
+	c.id, c.withIDs = c.shortID[:0], s.WithIDs
 	if s.Index >= 0 {
 		x := r.indexes[s.Index]
 		for _, o := range l.indexStates {
@@ -83,6 +84,13 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	}
 	c.low, c.high = c.index.truncateBound(l.table, c.low), c.index.truncateBound(l.table, c.high)
 	pages := *s
+	if s.FromID != nil && s.Index < 0 {
+		from, err := l.parseRowID(s.FromID)
+		if err != nil {
+			return nil, err
+		}
+		c.low, pages.Low = from, from
+	}
 	if lock != disk.LockNone {
 		pages.High = nil             // the row after the range is locked, too
 		if lock != disk.LockShared { // a writer needs all columns
@@ -157,7 +165,7 @@ func (c *mvccScan) nextCandidate() (*candidate, error) {
 
 // searchCandidate is nextCandidate without releasing the latch. tired means that it has given up at c.skipped.
 func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
-	plain := !c.index.state.HasVersions() && c.lock == disk.LockNone && !c.readsUndo
+	plain := !c.index.state.HasVersions() && c.lock == disk.LockNone && !c.readsUndo && !c.withIDs
 	if c.last == nil && c.onPage && !plain { // versions and locks need the position as a key
 		if err := c.pages.readKey(); err != nil {
 			return nil, false, err
@@ -271,6 +279,13 @@ func (c *mvccScan) Next() (*disk.Row, error) {
 	if err != nil || found == nil || found.key != nil && c.pastEnd(found.key) {
 		return c.finish(nil, err)
 	}
+	if c.withIDs {
+		c.scratch = c.index.rowKey(found.key, c.scratch)
+		c.id = appendRowID(c.id[:0], c.scratch)
+		row := c.emit(found)
+		row.ID = c.id
+		return row, nil
+	}
 	row := c.emit(found)
 	if found.version == nil {
 		c.beginUnchanged()
@@ -340,7 +355,7 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 			}
 			continue
 		}
-		c.locks = t.LockCount()
+		c.locks[0] = t.LockCount()
 		now, err := t.WaitForRow(o.Index, found.key, wanted, exclusive)
 		if err != nil {
 			return nil, err
@@ -357,7 +372,7 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 		if !c.covered {
 			t.LockRecord(o.state.indexStates[0].Index, rowKey, exclusive)
 		}
-		if t.LockCount() > c.locks {
+		if c.locks[1] = t.LockCount(); c.locks[1] > c.locks[0] {
 			if err = t.CheckLockMemory(); err != nil {
 				return nil, err
 			}
@@ -412,7 +427,8 @@ func (c *mvccScan) UnlockRow() {
 		return
 	}
 	c.t.store.Latch.Lock()
-	c.t.ReleaseLocks(min(c.locks, c.t.LockCount()))
+	c.t.ReleaseLocks(c.locks[0], c.locks[1]) // those of the condition's subqueries stay
+	c.locks[1] = c.locks[0]
 	c.t.store.Latch.Unlock()
 }
 

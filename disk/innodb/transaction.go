@@ -17,10 +17,11 @@ import (
 type Transaction struct {
 	mvcc.Trx
 	engine          *Engine
-	store           *store // nil: the directory is read-only
-	skipForeignKeys bool   // foreign_key_checks is off
-	cascadeDepth    int    // nesting of the current cascade
-	replacing       bool   // a duplicate of the new row will be changed
+	store           *store        // nil: the directory is read-only
+	skipForeignKeys bool          // foreign_key_checks is off
+	cascadeDepth    int           // nesting of the current cascade
+	cascadedTo      []*tableState // the tables that the current statement's cascades have changed
+	replacing       bool          // a duplicate of the new row will be changed
 
 	load         *Load         // has built pages that the commit makes reachable; nil: none
 	adoptedLoads []*tableState // see predatesLoad
@@ -42,6 +43,7 @@ func (e *Engine) Begin(o disk.TransactionOptions) (*Transaction, error) {
 
 // BeginStatement starts the next statement. Below REPEATABLE READ it gets a new read view.
 func (t *Transaction) BeginStatement() {
+	t.cascadedTo = nil
 	if t.store != nil && t.Options.Isolation < disk.RepeatableRead {
 		t.store.Latch.Lock()
 		t.DropView()
@@ -83,6 +85,9 @@ func (e *Engine) stateOfLocked(r *openTable) *tableState {
 		l = newTableState(r)
 		if entry := e.tables[r.table.Path]; entry != nil {
 			l.counter.least = entry.autoIncrement
+			for _, o := range l.indexStates {
+				o.completeFrom = entry.completeFrom
+			}
 		}
 		e.states[r.table.Path] = l
 	}

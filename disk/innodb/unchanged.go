@@ -18,7 +18,7 @@ const prefetchAfterRecords = 4
 // beginUnchanged starts a run after the scan's position, if the page cursor is there. The latch is held.
 func (c *mvccScan) beginUnchanged() {
 	pages := c.pages
-	c.run.open = c.lock == disk.LockNone && !c.readsUndo && c.pending == nil && !pages.done && len(pages.low) == 0 && pages.rowLookup == nil && pages.engine == nil && pages.salvage == nil
+	c.run.open = c.lock == disk.LockNone && !c.readsUndo && !c.withIDs && c.pending == nil && !pages.done && len(pages.low) == 0 && pages.rowLookup == nil && pages.engine == nil && pages.salvage == nil
 	if !c.run.open {
 		return
 	}

@@ -26,7 +26,7 @@ func (m *Table) Scan(s *disk.Scan) (disk.Cursor, error) {
 	c := &cursor{row: disk.Row{Form: disk.FormIndex}}
 	c.row.ID = c.id[:]
 	if s.Index < 0 || m.indexes[s.Index] == nil {
-		c.nextBatch = scanRows(m.rows.Clone())
+		c.nextBatch = scanRows(m.rows.Clone(), s.FromID)
 	} else {
 		c.nextBatch = m.keys[s.Index].scanRange(m.indexes[s.Index].Clone(), s, len(m.definition.Columns))
 	}
@@ -34,8 +34,11 @@ func (m *Table) Scan(s *disk.Scan) (disk.Cursor, error) {
 }
 
 // scanRows returns a function that fetches batches in row number order.
-func scanRows(rows *Tree[*record]) func([]*record) []*record {
+func scanRows(rows *Tree[*record], fromID []byte) func([]*record) []*record {
 	next := uint64(0)
+	if len(fromID) == 8 {
+		next = binary.BigEndian.Uint64(fromID)
+	}
 	return func(room []*record) []*record {
 		rows.AscendGreaterOrEqual(&record{number: next}, func(r *record) bool {
 			room = append(room, r)

@@ -28,8 +28,9 @@ type store struct {
 	dirty       bool    // the header is not written
 	marked      bool    // as open, in the file
 	closed      bool
-	failed      error  // of a change that was half made
-	packed      []byte // memory for a row
+	appendsFrom *extent // the rows from before the running concurrent insert; nil: there is none
+	failed      error   // of a change that was half made
+	packed      []byte  // memory for a row
 	keys        [][]byte
 	watchers    []watcher
 	paging      sync.Mutex // for the trees' pages in memory

@@ -73,16 +73,37 @@ func (t *table) AppendsAtEnd() bool {
 	return t.header.State.DeletedFirst < 0
 }
 
+// An extent is the length of the data file and its number of rows.
+type extent struct{ end, count int64 }
+
 // A past is a table as it was: it has no rows that were added since.
 type past struct {
 	*table
-	end, count int64
+	extent
+}
+
+func (t *table) BeginAppend() (ok bool) {
+	t.store.mu.Lock()
+	defer t.store.mu.Unlock()
+	if ok = t.header.State.DeletedFirst < 0; ok {
+		t.store.appendsFrom = &extent{t.header.State.DataBytes, t.header.State.Records}
+	}
+	return ok
+}
+
+func (t *table) EndAppend() {
+	t.store.mu.Lock()
+	defer t.store.mu.Unlock()
+	t.store.appendsFrom = nil
 }
 
 func (t *table) CurrentRows() disk.OpenTable {
 	t.store.mu.RLock()
 	defer t.store.mu.RUnlock()
-	return &past{t, t.header.State.DataBytes, t.header.State.Records}
+	if before := t.store.appendsFrom; before != nil {
+		return &past{t, *before}
+	}
+	return &past{t, extent{t.header.State.DataBytes, t.header.State.Records}}
 }
 
 func (p *past) Count() int64 { return p.count }
@@ -176,6 +197,9 @@ func (t *table) scan(s *disk.Scan) (*changingCursor, error) {
 	c := &changingCursor{cursor: *t.newCursor(s, chunk), store: t.store, changes: t.store.changes, rewrites: t.store.rewrites, end: t.header.State.DataBytes}
 	c.window.size = c.end
 	if s.Index < 0 {
+		if len(s.FromID) == len(c.id) { // a block still begins there
+			c.offset = int64(binary.BigEndian.Uint64(s.FromID))
+		}
 		return c, nil
 	}
 	x := t.store.trees[s.Index]

@@ -73,6 +73,15 @@ func (t *table) ScanPositions(columns []bool, find func() (positions []int64, ok
 	return &positionCursor{changingCursor: c, find: find, last: -1}, nil
 }
 
+// ScanPositions leaves out the rows that were added since.
+func (p *past) ScanPositions(columns []bool, find func() (positions []int64, ok bool)) (disk.Cursor, error) {
+	c, err := p.table.ScanPositions(columns, find)
+	if err == nil {
+		c.(*positionCursor).end = p.end
+	}
+	return c, err
+}
+
 // Next returns the next row.
 func (c *positionCursor) Next() (*disk.Row, error) {
 	if c.find != nil {

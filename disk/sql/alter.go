@@ -274,7 +274,7 @@ func (s *Session) scanForCopy(from *planner.Source, ordered []ast.OrderItem) (di
 	if len(ordered) == 0 {
 		return s.txn.Scan(from.Rows, &disk.Scan{Index: -1}, disk.LockShared)
 	}
-	p := s.newDMLPlanner(nil)
+	p := s.newPlanner(nil)
 	plan, err := p.PlanModify(&ast.TableName{Schema: from.Schema, Name: from.Name}, nil, nil, ordered, nil)
 	if err != nil {
 		return nil, err

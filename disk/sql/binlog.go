@@ -13,13 +13,10 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/master"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
-	"github.com/pandabeardb/panda/disk/sql/infoschema"
-	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/recorder"
-	"github.com/pandabeardb/panda/disk/sql/tablecache"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
@@ -82,12 +79,11 @@ func (s *Server) BinaryLog() *binlog.Log {
 // A sessionLog connects a session to its Recorder.
 type sessionLog struct {
 	*recorder.Recorder
-	session  *Session
-	text     []byte   // of the running statement, unless that belongs to a stored program
-	heldRows []string // locks on non-transactional tables
-	held     heldEnd
-	ddl      *loggedDDL     // the running statement, if it is logged DDL
-	created  map[string]int // the order in which temporary tables were created
+	statementCatalog
+	text    []byte // of the running statement, unless that belongs to a stored program
+	held    heldEnd
+	ddl     *loggedDDL     // the running statement, if it is logged DDL
+	created map[string]int // the order in which temporary tables were created
 
 	loggedTemporary bool // slaves may have one of its temporary tables
 }
@@ -97,7 +93,7 @@ func (s *Session) startLogging() {
 	if s.server.master.shared == nil || s.client.internal || s.client.follower || s.onlyReads() {
 		return
 	}
-	l := &sessionLog{session: s}
+	l := &sessionLog{statementCatalog: statementCatalog{s}}
 	l.Recorder = recorder.New(s.server.master.shared, l, s.variables, &s.evalSession, s.counters)
 	s.binlog, s.dmlState.Log = l, l.Recorder
 	s.txn.SetJournal(l.Recorder)
@@ -221,12 +217,6 @@ func isUnsafeFunction(o *ast.RoutineOptions) bool {
 	return !o.Deterministic && o.Data != "NO SQL" && o.Data != "READS SQL DATA"
 }
 
-// locksReads reports whether the queries of functions and triggers take shared locks, so that they read what they will
-// read on a slave.
-func (s *Session) locksReads() bool {
-	return s.binlog != nil && s.binlog.LogsText() && s.txn.Isolation() > disk.ReadCommitted
-}
-
 // loggedFile returns the file of LOAD DATA as the statement must read it.
 func (s *Session) loggedFile(file io.Reader) io.Reader {
 	if s.binlog == nil {
@@ -292,84 +282,6 @@ func (s *Session) logRow(source *planner.Source, before, after [][]byte) error {
 }
 
 // The remaining methods implement recorder.Host.
-
-func (l *sessionLog) Table(schema, name string, mode mdl.Mode) (*planner.Source, recorder.TableKind, error) {
-	s := l.session
-	switch {
-	case schema == "":
-		return nil, recorder.Permanent, nil
-	case strings.EqualFold(schema, infoschema.Schema):
-		return nil, recorder.Metadata, nil
-	case s.server.isVirtual(schema) || recorder.IsLogTable(schema, name):
-		return nil, recorder.Local, nil
-	}
-	if len(s.tempTables) > 0 && s.isTemporary(schema, name) {
-		return s.tempTables[schema+"."+name], recorder.Temporary, nil
-	}
-	if mode != 0 && s.locks.lockedTables == nil {
-		used := s.stmt.usedTable
-		err := s.acquireMDL(schema, name, "", mode)
-		if s.stmt.usedTable = used; err != nil {
-			return nil, recorder.Permanent, err
-		}
-	}
-	source, err := s.server.tables.Open(schema, name)
-	if err != nil { // the statement reports that if it gets so far
-		return nil, recorder.Permanent, nil
-	}
-	return source, recorder.Permanent, nil
-}
-
-func (l *sessionLog) Triggers(source *planner.Source, each func(event string, body ast.Statement)) {
-	all, _ := l.session.loadTriggers(source)
-	for _, t := range all {
-		each(t.event, t.program.Body)
-	}
-}
-
-// routineLock is the key of the metadata lock that keeps a routine from changing under a logged transaction.
-func routineLock(schema, name string, function bool) string {
-	return programs.KindOf(function) + " " + schema + " " + strings.ToLower(name)
-}
-
-func (l *sessionLog) Routine(schema, name string, function, lock bool) (ast.Statement, error) {
-	s := l.session
-	r := s.server.routines.Get(schema, name, function)
-	if r != nil && lock {
-		if err := s.locks.acquire(routineLock(schema, name, function), mdl.SharedRead); err != nil {
-			return nil, err
-		}
-		r = s.server.routines.Get(schema, name, function)
-	}
-	if r == nil {
-		return nil, nil
-	}
-	p, err := s.compileRoutine(r)
-	if err != nil { // the call reports that
-		return nil, nil
-	}
-	return p.Body, nil
-}
-
-func (l *sessionLog) LockRows(source *planner.Source, exclusive bool) error {
-	locks, mode := &l.session.locks, mdl.SharedRead
-	if exclusive {
-		mode = mdl.Exclusive
-	}
-	if locks.lockedTables != nil {
-		return nil
-	}
-	for _, name := range slices.Sorted(slices.Values(tablecache.NamesWithChildren(source))) {
-		if err := locks.manager.Acquire(&locks.owner, mdl.DataPrefix+name, mode, &l.heldRows); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (l *sessionLog) UnlockRows() {
-	l.session.locks.manager.Release(&l.session.locks.owner, &l.heldRows)
-}
 
 func (l *sessionLog) IsTemporary(source *planner.Source) bool {
 	tables := l.session.tempTables

@@ -83,6 +83,7 @@ func (s *Session) beginProgramStatement() {
 
 func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, t *values.Type, err error) {
 	err = h.withLocals(l, func() error {
+		defer h.leaveScope(h.enterScope(nil, e))
 		v, t, err = h.evalExpr(e, h.parameters)
 		return err
 	})
@@ -91,6 +92,7 @@ func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, 
 
 func (h *programHost) OpenCursor(q *ast.Query, l *programs.Locals) (rows programs.Rows, err error) {
 	err = h.withLocals(l, func() error {
+		defer h.leaveScope(h.enterScope(&ast.SelectStatement{Query: q}, nil))
 		rows, err = h.materializeQuery(q)
 		return err
 	})
@@ -280,6 +282,9 @@ func (s *Session) resolveFunction(c *ast.Call, args []eval.Expression, by *accou
 	r, err := s.findRoutine(ast.CallProcedure{Schema: c.Schema, Name: c.Name}, true)
 	if err == nil {
 		err = privilege.CheckExecute(by, r)
+	}
+	if err == nil {
+		err = s.lockData()
 	}
 	if err != nil {
 		return nil, err

@@ -413,7 +413,7 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters 
 		return nil, nil, nil, err
 	}
 	if q.Query != nil {
-		p = s.newDMLPlanner(parameters)
+		p = s.newPlanner(parameters)
 		if err = s.materializeDerived(p, &ast.SelectStatement{Query: q.Query}, parameters); err == nil {
 			query, err = p.PlanQuery(q.Query)
 		}

@@ -43,7 +43,7 @@ func (s *Session) lockAndRun(statement ast.Statement, parameters []values.Value,
 			return err
 		}
 	}
-	before := s.stmt.usedTable
+	before, outer := s.stmt.usedTable, s.enterScope(statement, nil)
 	s.stmt.usedTable = false
 	var err error
 	if s.binlog != nil {
@@ -57,6 +57,7 @@ func (s *Session) lockAndRun(statement ast.Statement, parameters []values.Value,
 	if err != nil && !s.calls.inSubStatement() {
 		s.txn.AbortAutocommit()
 	}
+	s.leaveScope(outer)
 	s.stmt.usedTable = before || properties.Has(ast.ClearsWarnings) || s.stmt.usedTable && !properties.Has(ast.KeepsWarnings)
 	return err
 }

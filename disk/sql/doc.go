@@ -41,7 +41,8 @@
 // # Where things are
 //
 //   - COMMIT, ROLLBACK, savepoints and XA statements: transaction.go.
-//   - Which statement takes which lock: locks.go. The global read lock: flush.go.
+//   - Metadata locks: locks.go. The row locks of reads: readlocks.go. Table locks of MyISAM and MEMORY: datalocks.go.
+//     The global read lock: flush.go.
 //   - CREATE, DROP and RENAME: ddl.go. ALTER TABLE: alter.go. Views: view.go.
 //   - Routines, triggers and events: routine.go, trigger.go, event.go and scheduler.go.
 //   - Privilege checks: authorize.go. GRANT and the grant tables: grants.go.

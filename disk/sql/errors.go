@@ -13,7 +13,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-const handlerErrDuplicateKey = 121 // HA_ERR_FOUND_DUPP_KEY
+const (
+	handlerErrDuplicateKey = 121  // HA_ERR_FOUND_DUPP_KEY
+	innodbRecordBytesMax   = 8126 // half of an empty page
+)
 
 // toMySQLError maps a storage engine error to a MySQL error code.
 func toMySQLError(err error) *errno.Error {
@@ -48,6 +51,8 @@ func toMySQLError(err error) *errno.Error {
 		return errno.New(errno.GetErrno, disk.IOErrno(err))
 	case errors.Is(err, frm.ErrRowTooLarge):
 		return errno.New(errno.TooBigRowsize, frm.RowBytesMax)
+	case errors.Is(err, disk.ErrRowTooLong):
+		return errno.New(errno.TooBigRowsize, innodbRecordBytesMax)
 	case errors.Is(err, frm.ErrTooMany):
 		return errno.New(errno.TooManyFields)
 	case errors.Is(err, datadir.ErrIndexTooNew):

@@ -44,8 +44,14 @@ func (r adminHost) Frame(p *planner.Planner, parameters []values.Value) *eval.Co
 	return r.newEvalContext(p, parameters)
 }
 
-func (r adminHost) ScanTable(source *planner.Source, index int, each func(*disk.Row) error) error {
-	c, err := r.txn.Scan(source.Rows, &disk.Scan{Index: index}, disk.LockNone)
+func (r adminHost) ScanTable(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error {
+	if !source.Table.Transactional() && r.locks.lockedTables == nil && !r.isTemporary(source.Schema, source.Name) {
+		defer r.locks.releaseData()
+		if err := r.locks.lockOneTable(source, dataRead); err != nil {
+			return err
+		}
+	}
+	c, err := r.txn.Scan(source.Rows, scan, disk.LockNone)
 	if err != nil {
 		return err
 	}

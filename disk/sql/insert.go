@@ -15,7 +15,7 @@ func (s *Session) planInsert(q *ast.Insert, parameters []values.Value) (*dml.Ins
 	if k, _ := s.lookupPlan(q, parameters); k != nil {
 		return k.insertion.Clone(), k.sources[0], k.planner, nil
 	}
-	start, p := s.startPlan(q), s.newDMLPlanner(parameters)
+	start, p := s.startPlan(q), s.newPlanner(parameters)
 	if err := s.materializeDerived(p, q, parameters); err != nil {
 		return nil, nil, nil, err
 	}

@@ -119,7 +119,7 @@ func (s *Session) selectIntoFile(into *ast.Into, plan *planner.Query, f *eval.Co
 
 // execLoadData executes LOAD DATA.
 func (s *Session) execLoadData(q *ast.LoadData, parameters []values.Value, out Output) error {
-	p := s.newDMLPlanner(nil)
+	p := s.newPlanner(nil)
 	l, source, err := s.planLoading(p, q)
 	if err != nil {
 		return err

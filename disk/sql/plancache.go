@@ -62,12 +62,12 @@ type planDependencies struct {
 	limits            eval.Limits
 	zone              *time.Location
 	timeNames         string // lc_time_names, which determines the length of day names
-	locksReads        bool
+	readLocks         readLocks
 }
 
 func (s *Session) planDependencies() planDependencies {
 	return planDependencies{s.server.tables.Version.Load(), s.plans.tempTableVersion, s.evalSession.Mode, [2]uint16{s.evalSession.Charset, s.evalSession.Collation}, s.schema,
-		s.server.accounts.Load(), s.calls.definer, s.evalSession.Limits, s.evalSession.Zone, s.evalSession.TimeNames, s.locksReads()}
+		s.server.accounts.Load(), s.calls.definer, s.evalSession.Limits, s.evalSession.Zone, s.evalSession.TimeNames, s.readLocks()}
 }
 
 // planTTL is how long a plan stays cached. Tables grow and shrink, so another plan may become better.
@@ -181,7 +181,7 @@ func (s *Session) planUpdateOrDelete(tree ast.Statement, parameters []values.Val
 	if k, _ := s.lookupPlan(tree, parameters); k != nil {
 		return k.change, k.planner, nil
 	}
-	start, p := s.startPlan(tree), s.newDMLPlanner(parameters)
+	start, p := s.startPlan(tree), s.newPlanner(parameters)
 	if err := s.materializeDerived(p, tree, parameters); err != nil {
 		return nil, p, err
 	}
@@ -207,6 +207,9 @@ func (s *Session) lockPlanTables(sources []*planner.Source) error {
 		}
 		if !s.calls.inSubStatement() {
 			s.stmt.tablesInUse[source] = true
+		}
+		if err := s.lockDataOf(source); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/admin"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -69,6 +68,7 @@ type statement struct {
 	startTime                  time.Time // regardless of SET TIMESTAMP
 	warnings, previousWarnings programs.DiagnosticsArea
 	reads, previousReads       eval.HandlerStats
+	scope                      lockScope
 	tablesInUse                map[*planner.Source]bool // its functions and triggers may not change these
 	usedTable                  bool                     // it names a table, which clears the previous warnings
 	astReusable                bool                     // its AST may run again, so its plan is worth caching
@@ -82,7 +82,7 @@ type statement struct {
 
 func (st *statement) reset() {
 	st.previousWarnings, st.warnings, st.usedTable = st.warnings, programs.DiagnosticsArea{}, false
-	st.callsFunction = false
+	st.callsFunction, st.scope = false, lockScope{}
 	clear(st.tablesInUse)
 }
 
@@ -296,7 +296,7 @@ func (s *Session) recordError(err error) error {
 // newEvalContext returns the context in which the statement's expressions are evaluated.
 func (s *Session) newEvalContext(p *planner.Planner, parameters []values.Value) *eval.Context {
 	f := &eval.Context{Session: &s.evalSession, Parameters: parameters}
-	f.Reader, f.Reads, f.RowNumber = s.txn, &s.stmt.reads, s.evalSession.LastRowNumber
+	f.Reader, f.Reads, f.RowNumber = statementReader{s}, &s.stmt.reads, s.evalSession.LastRowNumber
 	if s.calls.locals != nil {
 		f.Variables = s.calls.locals.Values
 	}
@@ -315,21 +315,8 @@ func (s *Session) newPlanner(parameters []values.Value) *planner.Planner {
 	if s.calls.locals != nil {
 		p.Variable, p.VariableValues = s.calls.locals.Variable, s.calls.locals.Values
 	}
-	if s.locksReads() {
-		p.Lock = disk.LockShared
-	}
+	s.addReadLocks(p)
 	s.addPrivilegeChecks(p)
-	return p
-}
-
-// newDMLPlanner returns a planner for a statement that changes rows. Above READ COMMITTED its reads take shared
-// locks: they see the latest committed rows, which then stay unchanged until the transaction ends. A client that
-// moves rows thus deletes exactly those that it copied.
-func (s *Session) newDMLPlanner(parameters []values.Value) *planner.Planner {
-	p := s.newPlanner(parameters)
-	if s.txn.Isolation() > disk.ReadCommitted {
-		p.Lock = disk.LockShared
-	}
 	return p
 }
 
@@ -424,6 +411,9 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 	}
 	if err == nil {
 		err = s.checkReadable(found)
+	}
+	if err == nil {
+		err = s.lockDataOf(found)
 	}
 	if err == nil {
 		s.plans.openedTables = append(s.plans.openedTables, found)

@@ -4,7 +4,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
-	"github.com/pandabeardb/panda/disk/sql/tablecache"
 )
 
 // tableLocks holds the metadata locks of a session and its LOCK TABLES state.
@@ -15,6 +14,7 @@ type tableLocks struct {
 	readLocalSnapshots map[mdl.TableRef]*planner.Source   // tables locked READ LOCAL, as they were when locked
 	globalRead         []string                           // the lock of FLUSH TABLES WITH READ LOCK, which outlasts transactions
 	last               struct{ schema, name, key string } // see keyOf
+	data               dataLocks
 }
 
 // keyOf returns the key of a table's lock. It allocates none for the table of the previous call.
@@ -38,7 +38,12 @@ func (l *tableLocks) acquireForStatement(key string, mode mdl.Mode) error {
 func (l *tableLocks) acquireGlobalIntention() error {
 	return l.manager.AcquireGlobalIntention(&l.owner)
 }
-func (l *tableLocks) releaseStatement()         { l.manager.Release(&l.owner, &l.owner.StatementLocks) }
+
+func (l *tableLocks) releaseStatement() {
+	l.releaseData()
+	l.manager.Release(&l.owner, &l.owner.StatementLocks)
+}
+
 func (l *tableLocks) releaseTransaction()       { l.manager.Release(&l.owner, &l.owner.TransactionLocks) }
 func (l *tableLocks) releaseGlobalRead()        { l.manager.Release(&l.owner, &l.globalRead) }
 func (l *tableLocks) holdsGlobalReadLock() bool { return len(l.globalRead) > 0 }
@@ -69,20 +74,6 @@ func (l *tableLocks) awaitDDL(key string) bool {
 	}
 	l.manager.Release(&l.owner, &held)
 	return true
-}
-
-// lockNonTransactional excludes other writers from a non-transactional table until the statement ends. Otherwise a
-// row could be replaced between being found and being changed.
-func (l *tableLocks) lockNonTransactional(source *planner.Source) error {
-	if source.Table.Transactional() || l.lockedTables != nil {
-		return nil
-	}
-	for _, name := range tablecache.NamesWithChildren(source) {
-		if err := l.acquireForStatement(mdl.DataPrefix+name, mdl.Exclusive); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // acquireSchema locks a database, so that dropping it and DDL on its tables exclude each other.
@@ -119,6 +110,7 @@ func (l *tableLocks) withCatalogLock(lock string, change func() error) error {
 // changeCatalog is withCatalogLock for a change that an internal session writes to the mysql schema. It waits for a
 // global read lock first, because the internal session cannot be killed and is invisible to deadlock detection.
 func (l *tableLocks) changeCatalog(lock string, change func() error) error {
+	l.releaseData() // SET may have read the catalog's table
 	if err := l.beginWrite(); err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -9,9 +8,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/dml"
 	"github.com/pandabeardb/panda/disk/sql/errno"
-	"github.com/pandabeardb/panda/disk/sql/executor"
-	"github.com/pandabeardb/panda/disk/sql/executor/spill"
-	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -126,47 +122,18 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 			return err
 		}
 	}
-	deleted := uint64(0)
-	err = s.inTransaction(func() error {
-		rows := executor.CollectRows(f, plan.Select, tables)
-		defer rows.Close()
-		err := f.Err
-		var seen *spill.Set // a join may find a row several times
-		if len(plan.Select.Tables) > 1 {
-			seen = spill.NewSet(expressions.SpillSpace(f))
-			defer seen.Close()
-		}
-		for {
-			found, failed := rows.Next()
-			if found == nil {
-				return firstError(failed, err)
-			}
-			for i, row := range found {
-				first := row != nil
-				if first && seen != nil {
-					if first, failed = seen.Add(i, row.ID); failed != nil {
-						return failed
-					}
-				}
-				if !first {
-					continue
-				}
-				switch err := writers[i].DeleteRow(row); {
-				case err == nil:
-					deleted++
-				case q.Ignore && errors.Is(err, disk.ErrForeignKey):
-					s.warn("Error", toMySQLError(err))
-				case !errors.Is(err, disk.ErrNoRow): // ErrNoRow: a cascade has deleted it
-					return err
-				}
-			}
-		}
-	})
-	if err != nil {
+	d := dml.Delete{Context: f, Plan: plan, Tables: tables, Writers: writers}
+	if q.Ignore {
+		d.Ignored = func(err error) { s.warn("Error", toMySQLError(err)) }
+	}
+	if err := s.inTransaction(d.Run); err != nil {
 		return err
 	}
 	st := s.okStatus()
-	st.Affected = deleted
-	s.evalSession.RowCount = int64(deleted)
+	st.Affected = d.Deleted
+	s.evalSession.RowCount = int64(d.Deleted)
 	return out.End(st)
 }
+
+// CallsFunction reports whether the statement calls a stored function.
+func (s dmlHost) CallsFunction() bool { return s.stmt.callsFunction }

@@ -17,7 +17,8 @@ func (s *Session) openWriter(f *eval.Context, source *planner.Source, alias stri
 	if source.View != nil {
 		return nil, errno.New(errno.NonUpdatableTable, source.Name, "INSERT")
 	}
-	if s.tempTables[source.Schema+"."+source.Name] != source {
+	permanent := s.tempTables[source.Schema+"."+source.Name] != source
+	if permanent {
 		if err := s.acquireMDL(source.Schema, source.Name, alias, mode); err != nil {
 			return nil, err
 		}
@@ -27,9 +28,15 @@ func (s *Session) openWriter(f *eval.Context, source *planner.Source, alias stri
 		if err := s.lockMergeChildren(source, mode); err != nil {
 			return nil, err
 		}
-		if err := s.locks.lockNonTransactional(source); err != nil {
-			return nil, err
+	}
+	triggers, err := s.loadTriggers(source)
+	if err == nil && permanent && (len(triggers) > 0 || !source.Table.Transactional()) {
+		if err = s.lockData(); err == nil {
+			err = s.locks.lockNonTransactional(source)
 		}
+	}
+	if err != nil {
+		return nil, err
 	}
 	if s.calls.inSubStatement() && s.stmt.tablesInUse[source] {
 		return nil, errno.New(errno.CantUpdateUsedTableInSfOrTrg, source.Name)
@@ -38,10 +45,6 @@ func (s *Session) openWriter(f *eval.Context, source *planner.Source, alias stri
 		return nil, err
 	}
 	s.limitHeap(source)
-	triggers, err := s.loadTriggers(source)
-	if err != nil {
-		return nil, err
-	}
 	if s.binlog != nil {
 		if err := s.binlog.Opened(source, s.calls.inSubStatement()); err != nil {
 			return nil, err

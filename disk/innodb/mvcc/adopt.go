@@ -4,7 +4,7 @@ package mvcc
 // table has no uncommitted change. It returns the last commit whose old versions are in undo records, and so have no
 // entries in a new index. The latch is held.
 func (r *TableVersions) Adopt(old *TableVersions) (loggedSeq uint64) {
-	r.loggedSeq, r.firstLoggedID = old.loggedSeq, old.firstLoggedID
+	r.changedSeq, r.loggedSeq, r.firstLoggedID = old.changedSeq, old.loggedSeq, old.firstLoggedID
 	r.undoSeq.Store(old.undoSeq.Load())
 	var versions []*Version
 	old.versionIndexes[0].changed.Ascend(func(s *indexEntry) bool {

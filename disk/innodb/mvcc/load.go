@@ -21,6 +21,9 @@ func (s *Store) MarkLoaded(r *TableVersions, id uint64) {
 // Seq returns the sequence number of the last commit. The latch is held.
 func (s *Store) Seq() uint64 { return s.seq }
 
+// ChangedSeq returns the last commit that may have changed the table. The latch is held.
+func (r *TableVersions) ChangedSeq() uint64 { return max(r.changedSeq, r.loggedSeq) }
+
 // SnapshotPredates reports whether the transaction has a snapshot from before a commit.
 func (t *Trx) SnapshotPredates(seq uint64) bool { return t.view != nil && t.view.seq < seq }
 

@@ -197,12 +197,16 @@ func (s *RangeLock) Merged() bool { return s.merged }
 // LockCount returns a number that grows with each lock that the transaction takes.
 func (t *Trx) LockCount() int { return t.compaction.offset + len(t.locks) }
 
-// ReleaseLocks releases the locks taken since LockCount was to, unless they have been compacted since. The latch is
-// held.
-func (t *Trx) ReleaseLocks(to int) {
-	if to >= t.compaction.floor {
-		t.releaseFrom(to - t.compaction.offset)
+// ReleaseLocks releases the locks that were taken while LockCount grew from from to to, unless they have been compacted
+// since. The latch is held.
+func (t *Trx) ReleaseLocks(from, to int) {
+	if from < t.compaction.floor || from >= to || to > t.LockCount() {
+		return
 	}
+	tail := t.locks[from-t.compaction.offset:]
+	slices.Reverse(tail[to-from:]) // two reversals move the later locks to the front, in their order
+	slices.Reverse(tail)
+	t.releaseFrom(len(t.locks) - (to - from))
 }
 
 // releaseFrom releases t.locks[to:].

@@ -40,7 +40,7 @@ func TestManyPlaces(t *testing.T) {
 			t.Errorf("%d is free", i)
 		}
 	}
-	if a.ReleaseLocks(0); o.LockCount() > 0 || !o.eachGapHolder(&b, key(0), stopAtFirst) {
+	if a.ReleaseLocks(0, a.LockCount()); o.LockCount() > 0 || !o.eachGapHolder(&b, key(0), stopAtFirst) {
 		t.Error("locks stay")
 	}
 }
@@ -52,11 +52,11 @@ func TestLockTwice(t *testing.T) {
 	a, b := s.NewTrx(disk.TransactionOptions{}), s.NewTrx(disk.TransactionOptions{})
 	a.LockRecord(o, key(1), false)
 	a.LockRecord(o, key(1), true)
-	a.ReleaseLocks(1)
+	a.ReleaseLocks(1, a.LockCount())
 	if o.eachConflict(&b, key(1), true, stopAtFirst) || !o.eachConflict(&b, key(1), false, stopAtFirst) {
 		t.Error("the row is not shared")
 	}
-	if a.ReleaseLocks(0); o.LockCount() > 0 {
+	if a.ReleaseLocks(0, a.LockCount()); o.LockCount() > 0 {
 		t.Error("the row stays locked")
 	}
 }

@@ -204,7 +204,7 @@ func (t *Trx) checkDuplicate(o *Index, c *Insertion) (key [][]byte, waited bool,
 		return nil, true, t.waitForLock(&lockRequest{index: o, key: prefix, exclusive: c.Replacing, grant: func() { c.LockDuplicate(o.at, prefix) },
 			eachBlocker: func(each func(*Trx) bool) bool {
 				by, _ := o.findDuplicate(t, prefix, c.Old)
-				return by == nil || each(by)
+				return (by == nil || each(by)) && o.eachConflict(t, prefix, c.Replacing, each) // a commit ends by before its locks
 			}})
 	case found != nil:
 		key = found.key

@@ -163,7 +163,7 @@ func (s *Store) MarkCommitted(o *Trx, id uint64) (seq uint64) {
 	s.seq++
 	rows := o.ChangedRows()
 	for _, r := range rows {
-		if r.Logged {
+		if r.table.changedSeq = s.seq; r.Logged {
 			r.table.noteLogged(id)
 			r.table.noteLoggedCommit(s.seq)
 		}

@@ -16,6 +16,7 @@ type TableVersions struct {
 	pending        atomic.Int64 // changes that are neither committed nor undone
 	pins           int          // the sum of its rows' pins
 	clears         int          // how often all rows were purged at once
+	changedSeq     uint64       // the last commit of versions in memory
 	tableLocks     []tableLock
 	probe          Probe // for searches under the exclusive latch
 
@@ -162,7 +163,9 @@ func (o *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]
 		if v != nil && v.has(o, s) {
 			found = !v.inPages
 		} else {
-			v, found = nil, blocked && view.locking && s.row.newest.has(o, s)
+			if v, found = nil, blocked && view.locking; found {
+				found, _ = s.row.entryUse(o, s)
+			}
 		}
 		if found {
 			key = s.key

@@ -1,8 +1,9 @@
 package admin
 
 import (
+	"errors"
+
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -14,10 +15,10 @@ import (
 
 // A Handler is a table opened by HANDLER, with its current position.
 type Handler struct {
-	source   *planner.Source
-	index    int // the index that orders rows; -1 for table order
-	rows     []*disk.Row
-	position int
+	source *planner.Source
+	index  int       // the index that orders rows; -1 for table order
+	last   *disk.Row // the row that was read last, which may be gone by now; nil: none
+	end    int       // 1 or -1 once a READ has run off that end of the index
 }
 
 const unpositioned = -2 // Handler.index when the handler has no position
@@ -35,7 +36,7 @@ func OpenHandler(s Session, schema, name string) (*Handler, error) {
 }
 
 // ResetPosition discards the handler's position, as FLUSH TABLES does. The next READ NEXT returns the first row.
-func (h *Handler) ResetPosition() { h.rows, h.index = nil, unpositioned }
+func (h *Handler) ResetPosition() { h.index, h.last, h.end = unpositioned, nil, 0 }
 
 // IsOnTable reports whether the handler was opened on the given table.
 func (h *Handler) IsOnTable(schema, name string) bool {
@@ -49,6 +50,7 @@ type handlerRead struct {
 	q       *ast.Handler
 	planner *planner.Planner
 	frame   *eval.Context
+	key     []values.Value // of a READ with a comparison
 }
 
 // Read implements HANDLER … READ. It sends the columns and the rows.
@@ -69,7 +71,7 @@ func (h *Handler) Read(s Session, q *ast.Handler, parameters []values.Value, out
 		return err
 	}
 	r := &handlerRead{Handler: h, session: s, q: q, planner: p, frame: s.Frame(p, parameters)}
-	if err := r.move(); err != nil {
+	if err := r.prepare(); err != nil {
 		return err
 	}
 	if err := out.Columns(results.ColumnsOf(plan)); err != nil {
@@ -92,41 +94,19 @@ func (r *handlerRead) evalLimit(l *planner.Limit) (left, skip int64) {
 	return left, skip
 }
 
-// sendRows sends rows, starting at the handler's position.
-func (r *handlerRead) sendRows(sel *planner.Select, out results.Output) error {
-	h, q, f := r.Handler, r.q, r.frame
-	left, skip := r.evalLimit(sel.Limit)
-	step := 1
-	if q.Move == "prev" || q.Move == "last" || q.Move == "" && (q.Op == ast.OpLess || q.Op == ast.OpLessOrEqual) {
-		step = -1
+// errEnough ends a scan early.
+var errEnough = errors.New("no more rows are needed")
+
+// direction returns 1 if the READ follows the index, and -1 if it goes backwards.
+func (r *handlerRead) direction() int {
+	if q := r.q; q.Move == "prev" || q.Move == "last" || q.Move == "" && (q.Op == ast.OpLess || q.Op == ast.OpLessOrEqual) {
+		return -1
 	}
-	row := make([]values.Value, len(sel.Items))
-	for ; left > 0 && h.position >= 0 && h.position < len(h.rows); h.position += step {
-		f.Rows[sel.Tables[0].Number] = h.rows[h.position]
-		if q.Move == "" && q.Op == ast.OpEqual && r.compareKey(h.rows[h.position]) != 0 {
-			break
-		}
-		if !sel.Matches(f) {
-			continue
-		}
-		if skip > 0 {
-			skip--
-			continue
-		}
-		for i := range row {
-			row[i] = sel.Items[i].Expr.Eval(f)
-		}
-		if err := out.Row(row); err != nil {
-			return err
-		}
-		left--
-	}
-	h.position -= step // where the last row was
-	return f.Err
+	return 1
 }
 
-// move positions the handler on the first row that the READ may return.
-func (r *handlerRead) move() error {
+// prepare chooses the index and evaluates the key. Only NEXT and PREV of the same index keep the position.
+func (r *handlerRead) prepare() error {
 	h, q := r.Handler, r.q
 	index := -1
 	if q.Index != "" {
@@ -135,73 +115,71 @@ func (r *handlerRead) move() error {
 		}
 	}
 	if index != h.index || q.Move != "next" && q.Move != "prev" {
-		h.rows, h.index = nil, index
-		err := r.session.ScanTable(h.source, index, func(row *disk.Row) error {
-			h.rows = append(h.rows, row.Clone(nil))
-			return nil
-		})
+		h.ResetPosition()
+		h.index = index
+	}
+	for i := 0; index >= 0 && i < min(len(q.Key), len(h.source.Table.Indexes[index].Parts)); i++ {
+		compiled, err := expressions.Compile(q.Key[i], r.planner.EmptyScope())
 		if err != nil {
 			return err
 		}
-		if h.position = 0; q.Move == "last" || q.Move == "prev" {
-			h.position = len(h.rows) - 1
-		}
-		if q.Move == "" {
-			r.seek()
-		}
-		return nil
+		v := compiled.Eval(r.frame)
+		r.key = append(r.key, v.Clone())
 	}
-	if h.position++; q.Move == "prev" {
-		h.position -= 2
-	}
-	return nil
+	return r.frame.Err
 }
 
-// seek positions the handler on the first row that satisfies the comparison with the key.
-func (r *handlerRead) seek() {
-	h, op := r.Handler, r.q.Op
-	back := op == ast.OpLess || op == ast.OpLessOrEqual
-	if back {
-		h.position = len(h.rows) - 1
+// sendRows sends the rows after the handler's position, as the table has them now.
+func (r *handlerRead) sendRows(sel *planner.Select, out results.Output) error {
+	h, f, step := r.Handler, r.frame, r.direction()
+	left, skip := r.evalLimit(sel.Limit)
+	if left <= 0 || h.end == step {
+		return f.Err
 	}
-	for h.position >= 0 && h.position < len(h.rows) {
-		c := r.compareKey(h.rows[h.position])
-		switch {
-		case op == ast.OpEqual && c >= 0, op == ast.OpGreaterOrEqual && c >= 0, op == ast.OpGreater && c > 0,
-			op == ast.OpLess && c < 0, op == ast.OpLessOrEqual && c <= 0:
-			return
-		case back:
-			h.position--
-		default:
-			h.position++
+	result := make([]values.Value, len(sel.Items))
+	walk := newIndexWalk(r.session, h.source, h.index, step, f.Session.Zone)
+	err := walk.after(h.last, func(row *disk.Row) error {
+		order := r.compareKey(row) * step
+		if order < 0 || order == 0 && r.q.Move == "" && (r.q.Op == ast.OpLess || r.q.Op == ast.OpGreater) {
+			h.last = row
+			return nil
 		}
+		if order > 0 && r.q.Op == ast.OpEqual { // the position stays before this row
+			return errEnough
+		}
+		h.last, h.end, f.Rows[sel.Tables[0].Number] = row, 0, row
+		if !sel.Matches(f) {
+			return f.Err
+		}
+		if skip--; skip >= 0 {
+			return nil
+		}
+		for i := range result {
+			result[i] = sel.Items[i].Expr.Eval(f)
+		}
+		if err := out.Row(result); err != nil {
+			return err
+		}
+		if left--; left == 0 {
+			return errEnough
+		}
+		return nil
+	})
+	if err == nil {
+		h.last, h.end = nil, step
+	} else if err != errEnough {
+		return err
 	}
+	return f.Err
 }
 
 // compareKey orders a row relative to the key of the READ.
 func (r *handlerRead) compareKey(row *disk.Row) int {
-	h, f := r.Handler, r.frame
-	for i, e := range r.q.Key {
-		if h.index < 0 || i >= len(h.source.Table.Indexes[h.index].Parts) {
-			break
-		}
-		compiled, err := expressions.Compile(e, r.planner.EmptyScope())
-		if err != nil {
-			f.Fail(err)
-			return 0
-		}
-		at := h.source.Table.Indexes[h.index].Parts[i].Column
-		c := &h.source.Table.Columns[at]
-		have, want := values.FromColumn(c, row.Form, row.Values[at], f.Session.Zone), compiled.Eval(f)
-		switch {
-		case have.IsNull() && want.IsNull():
-			continue
-		case have.IsNull():
-			return -1
-		case want.IsNull():
-			return 1
-		}
-		if n := values.Compare(&have, &want, collation.Comparer(max(c.Collation, 1))); n != 0 {
+	t := r.source.Table
+	for i := range r.key {
+		at := t.Indexes[r.index].Parts[i].Column
+		have := values.FromColumn(&t.Columns[at], row.Form, row.Values[at], r.frame.Session.Zone)
+		if n := compareNullsFirst(&t.Columns[at], &have, &r.key[i]); n != 0 {
 			return n
 		}
 	}

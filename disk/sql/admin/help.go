@@ -90,7 +90,7 @@ func (r helpRow) text(column string) string { return string(r.bytes(column)) }
 func (h *helpSearch) find(table string, wanted func(helpRow) bool) (found []helpRow) {
 	source, err := h.session.Find("mysql", helpTablePrefix+table)
 	if err == nil && source.Table != nil {
-		err = h.session.ScanTable(source, -1, func(row *disk.Row) error {
+		err = h.session.ScanTable(source, &disk.Scan{Index: -1}, func(row *disk.Row) error {
 			if r := (helpRow{source.Table, row}); wanted(r) {
 				found = append(found, helpRow{source.Table, row.Clone(nil)})
 			}

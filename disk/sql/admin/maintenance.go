@@ -135,7 +135,7 @@ func scanAllIndexes(s Session, source *planner.Source) (zero bool, err error) {
 				counted = c
 			}
 		}
-		err := s.ScanTable(source, i, func(row *disk.Row) error {
+		err := s.ScanTable(source, &disk.Scan{Index: i}, func(row *disk.Row) error {
 			if counted != nil && !zero {
 				v := values.FromColumn(counted, row.Form, row.Values[source.Table.Indexes[i].Parts[0].Column], nil)
 				zero = !v.IsNull() && v.Double() == 0
@@ -163,7 +163,7 @@ func ChecksumTables(s Session, q *ast.Admin, schema string) (columns []results.C
 			s.Warn("Error", s.ClientError(err))
 		case source.View == nil && !slices.Contains(q.Options, "quick"):
 			sum := uint32(0)
-			err = s.ScanTable(source, -1, func(row *disk.Row) error {
+			err = s.ScanTable(source, &disk.Scan{Index: -1}, func(row *disk.Row) error {
 				sum += values.Checksum(source.Table, row)
 				return nil
 			})

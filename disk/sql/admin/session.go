@@ -11,9 +11,8 @@ import (
 // A Session provides the tables and the connection state that these statements need.
 type Session interface {
 	Find(schema, name string) (*planner.Source, error)
-	// ScanTable calls each for the rows of a table in the order of an index, or in table order for -1. A row is valid
-	// until each returns.
-	ScanTable(source *planner.Source, index int, each func(*disk.Row) error) error
+	// ScanTable calls each for the rows of a scan, until it returns an error. A row is valid until each returns.
+	ScanTable(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error
 	Planner(parameters []values.Value) *planner.Planner
 	Frame(p *planner.Planner, parameters []values.Value) *eval.Context
 	Warn(level string, e *errno.Error)

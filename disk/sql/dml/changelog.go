@@ -21,26 +21,3 @@ func (w *Writer) logChange(err error, before, after [][]byte) error {
 	}
 	return w.Log.RowChanged(w.Source, before, after)
 }
-
-// assignAutoIncrementInOrder is assignAutoIncrement under InnoDB's AUTO-INC lock. Only the first value of a statement
-// is logged, so one that does not know its number of rows keeps the lock to its end. All others wait for it.
-func (i *Insert) assignAutoIncrementInOrder(row [][]byte) error {
-	if i.Log == nil || !i.transactional || i.autoColumn < 0 || i.holdsAutoIncrementLock {
-		return i.assignAutoIncrement(row)
-	}
-	acquired, err := i.Transaction.LockAutoIncrement(i.Source.Rows)
-	if err != nil {
-		return err
-	}
-	if i.holdsAutoIncrementLock = acquired; !i.Log.LogsText() || i.expectedRows > 0 {
-		defer i.unlockAutoIncrement()
-	}
-	return i.assignAutoIncrement(row)
-}
-
-func (i *Insert) unlockAutoIncrement() {
-	if i.holdsAutoIncrementLock {
-		i.holdsAutoIncrementLock = false
-		i.Transaction.UnlockAutoIncrement(i.Source.Rows)
-	}
-}

@@ -9,9 +9,10 @@
 //
 //   - Statement holds the counters and the strict mode state of the running statement.
 //   - Writer (writer.go) converts values to a table's columns and applies defaults and
-//     AUTO_INCREMENT. Its methods insert, update and remove are the only ones that write rows.
+//     AUTO_INCREMENT (autoincrement.go). Its methods insert, update and remove are the only ones that write rows.
 //   - Insert (insert.go) handles duplicate keys: IGNORE, REPLACE and ON DUPLICATE KEY UPDATE.
-//   - Update (update.go, multiupdate.go) and LoadData (loaddata.go) execute their statements.
+//   - Update (update.go, multiupdate.go), Delete (delete.go) and LoadData (loaddata.go) execute their
+//     statements.
 //
 // view.go rewrites inserts into views, and safeupdates.go enforces sql_safe_updates.
 //
@@ -19,5 +20,6 @@
 //
 //  1. A value that does not fit its column is an error if sql_mode is strict, and otherwise a
 //     warning.
-//  2. A statement finds all its rows before it changes any of them.
+//  2. A statement never finds a row again because it has changed it.
+//  3. A row is written as it is now, not as it was found: a cascade may have changed it in between.
 package dml

@@ -207,8 +207,15 @@ func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err 
 		i.rows = append(i.rows, compiled)
 	}
 	target.RequirePrivilege(planner.Read)
-	i.updates, err = compileAssignments(target, q.Update, i.renames)
-	return err
+	if i.updates, err = compileAssignments(target, q.Update, i.renames); err != nil || i.query == nil {
+		return err
+	}
+	for _, a := range i.updates {
+		if a.value != nil && (i.readsTarget || !executor.StreamsRows(i.query)) {
+			i.query.CarryRowsFor(a.value)
+		}
+	}
+	return nil
 }
 
 // compileAssignments compiles a list of "column = value".
@@ -260,7 +267,7 @@ func (i *Insert) insertValues() error {
 // insertSelect inserts the rows of a query. If the query reads the target table, its rows are buffered first so that
 // it does not see the new ones.
 func (i *Insert) insertSelect(query *planner.Query) error {
-	if i.readsTarget {
+	if i.readsTarget || query.Selects[0].Carried != nil {
 		return i.insertBuffered(query)
 	}
 	executor.RunInto(i.f, query, func(item int, v values.Value) { i.storeQueryValue(query, item, v) }, i.writeQueryRow)
@@ -282,13 +289,15 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 		return i.f.Err
 	}
 	i.f.RowNumber = 1
+	carried := make([]disk.Row, len(query.Selects[0].Carried))
 	all, err := rows.NewReader()
 	for err == nil {
 		var row []values.Value
 		if row, err = all.Next(); row == nil {
 			break
 		}
-		for item := 0; item < len(row) && i.f.Err == nil; item++ {
+		executor.RestoreCarriedRows(i.f, query, row, carried)
+		for item := 0; item < len(query.Columns) && i.f.Err == nil; item++ {
 			i.storeQueryValue(query, item, row[item])
 		}
 		if i.f.Err == nil {
@@ -355,7 +364,10 @@ func (i *Insert) writeRow(row [][]byte) error {
 	if err := i.fireBefore("INSERT", nil, row); err != nil {
 		return err
 	}
-	if err := i.assignAutoIncrementInOrder(row); err != nil {
+	if err := i.lockAutoIncrement(); err != nil {
+		return err
+	}
+	if err := i.assignAutoIncrement(row); err != nil {
 		return err
 	}
 	if err := i.checkViewOptions(); err != nil {
@@ -394,7 +406,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 				return i.update(other, row)
 			}
 			if err == nil && other != nil {
-				err = i.DeleteRow(other)
+				_, err = i.deleteRow(other)
 			}
 			if err != nil {
 				return err

@@ -132,6 +132,9 @@ func (u *Update) applyFound(joinFailed bool) error {
 // runDuringScan is Run for a single table that MySQL 5.5 updates during the scan: a row's values are computed before
 // the next row is read.
 func (u *Update) runDuringScan(t *planner.Table, w *Writer) error {
+	if w.runsPrograms() && t.Access.IndexMerge == nil { // which could find a row again through another index
+		return u.runRowByRow(t, w)
+	}
 	u.found = u.firstFound[:0]
 	defer func() { u.moreFound.Close() }()
 	looked, err := executor.ScanForUpdate(u.f, u.plan.Select, func() bool {
@@ -156,6 +159,19 @@ func (u *Update) runDuringScan(t *planner.Table, w *Writer) error {
 	u.StrictError, u.f.Err = nil, nil // they belong to a later row
 	u.Searched = len(u.found) > 0 || looked && !u.plan.Select.Impossible()
 	return cmp.Or(u.applyFound(false), err) // without transactions, the rows before the one that failed stay changed
+}
+
+// runRowByRow is runDuringScan for a statement whose stored programs can see that each row is written before the next
+// one is read.
+func (u *Update) runRowByRow(t *planner.Table, w *Writer) error {
+	looked, err := executor.ScanForUpdate(u.f, u.plan.Select, func() bool {
+		if err := u.updateRow(w, t, u.f.Rows[t.Number].Clone(nil)); err != nil {
+			u.f.Fail(err)
+		}
+		return u.f.Err == nil
+	})
+	u.Searched = u.Row > 0 || looked && !u.plan.Select.Impossible()
+	return err
 }
 
 // failsAtRow reports whether an error comes from the values of a row, so that a slave meets it at the same row.

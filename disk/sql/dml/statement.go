@@ -17,6 +17,8 @@ type Host interface {
 	// IsReferenced reports whether a foreign key, possibly the table's own, refers to a table, so that deletes may
 	// cascade.
 	IsReferenced(source *planner.Source) bool
+	// CallsFunction reports whether the statement calls a stored function.
+	CallsFunction() bool
 }
 
 // A Statement is the state of the running DML statement. A session reuses one for all its statements.

@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -54,7 +55,8 @@ func NewUpdate(f *eval.Context, plan *planner.ModifyPlan, tables []*planner.Tabl
 	return u
 }
 
-// Run finds all rows before it changes any, so that no row is found again because it was changed.
+// Run changes the rows that match. It finds all of them first, unless a stored program could tell the difference from
+// MySQL, which changes each row before it reads the next one if that leaves the order of the scan alone.
 func (u *Update) Run() (err error) {
 	defer u.applyStrictError(&err)
 	if len(u.plan.Select.Tables) > 1 {
@@ -62,11 +64,10 @@ func (u *Update) Run() (err error) {
 	}
 	t, w := u.tables[0], u.writers[0]
 	w.updatesAlone = true
-	if !u.plan.UpdatesDuringScan() {
-		u.StrictWriter = nil // what is found first is found as by a SELECT
-	} else if !u.plan.WritesBeforeNextValues {
+	if u.plan.UpdatesDuringScan() {
 		return u.runDuringScan(t, w)
 	}
+	u.StrictWriter = nil // what is found first is found as by a SELECT
 	rows := executor.CollectRows(u.f, u.plan.Select, u.tables)
 	defer rows.Close()
 	u.StrictWriter = w
@@ -80,18 +81,26 @@ func (u *Update) Run() (err error) {
 		if found == nil {
 			return err
 		}
-		u.Row++
-		row := found[0]
-		u.f.Rows[t.Number] = row
-		changed, err := u.evalNewRow(w, t, row, true)
-		if err == nil {
-			err = u.applyUpdate(w, t, row, changed)
-		}
-		if err != nil {
+		if err = u.updateRow(w, t, found[0]); err != nil {
 			return err
 		}
 		u.f.RowNumber++ // a subquery among the values counts on
 	}
+}
+
+// updateRow computes and writes the new version of a row of a single table.
+func (u *Update) updateRow(w *Writer, t *planner.Table, found *disk.Row) error {
+	row, err := w.reread(found)
+	if row == nil {
+		return err
+	}
+	u.Row++
+	u.f.Rows[t.Number] = row
+	changed, err := u.evalNewRow(w, t, row, true)
+	if err != nil {
+		return err
+	}
+	return u.applyUpdate(w, t, row, changed)
 }
 
 // applyUpdate updates one row of one table.
@@ -101,7 +110,10 @@ func (u *Update) applyUpdate(w *Writer, t *planner.Table, row, changed *disk.Row
 	sets := u.appendAssignments(few[:0], t)
 	u.f.Rows[t.Number] = changed
 	defer func() { u.f.Rows[t.Number] = row }()
-	now := u.mergeEarlierUpdate(t, row, changed, sets)
+	now, err := u.mergeEarlierChanges(w, row, changed, sets)
+	if err != nil {
+		return err
+	}
 	return u.writeRow(w, now, changed.Values, sets)
 }
 
@@ -136,19 +148,25 @@ func (u *Update) evalNewRow(w *Writer, t *planner.Table, row *disk.Row, atOnce b
 	return changed, nil
 }
 
-// mergeEarlierUpdate returns the current version of a row that may have been updated under another alias, and keeps
-// that update in changed.
-func (u *Update) mergeEarlierUpdate(t *planner.Table, row, changed *disk.Row, sets []assignment) *disk.Row {
-	known := u.updatedRows[rowIdentity{t.Source, string(row.ID)}]
-	if known == nil {
-		return row
+// mergeEarlierChanges returns the current version of a row that a cascade, or the update under another alias, may have
+// changed since it was found. Its values replace those of changed that the statement does not assign.
+func (u *Update) mergeEarlierChanges(w *Writer, row, changed *disk.Row, sets []assignment) (*disk.Row, error) {
+	now := row
+	if known := u.updatedRows[rowIdentity{w.Source, string(row.ID)}]; known != nil {
+		now = &disk.Row{Form: row.Form, Values: known, ID: row.ID}
 	}
-	now := slices.Clone(known)
-	for _, set := range sets {
-		now[set.column] = changed.Values[set.column]
+	now, err := w.reread(now)
+	if now == nil { // a cascade has changed its primary key
+		return nil, cmp.Or(err, error(errno.New(errno.KeyNotFound, w.Source.Name)))
 	}
-	changed.Values = now
-	return &disk.Row{Form: row.Form, Values: known, ID: row.ID}
+	if now != row {
+		merged := slices.Clone(now.Values)
+		for _, set := range sets {
+			merged[set.column] = changed.Values[set.column]
+		}
+		changed.Values = merged
+	}
+	return now, nil
 }
 
 // writeRow writes an updated row and fires its triggers.
@@ -218,22 +236,4 @@ func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bo
 		return false, nil
 	}
 	return true, w.fireTriggers("AFTER", "UPDATE", old, changed)
-}
-
-// DeleteRow deletes a row and fires its triggers.
-func (w *Writer) DeleteRow(row *disk.Row) error {
-	var before disk.Savepoint
-	if w.HasTriggers {
-		before = w.Transaction.Savepoint()
-	}
-	if err := w.fireTriggers("BEFORE", "DELETE", row.Values, nil); err != nil {
-		return err
-	}
-	if err := w.remove(row); err != nil {
-		if w.HasTriggers && errors.Is(err, disk.ErrNoRow) { // no trigger runs for a row that went with another
-			err = errors.Join(err, w.Transaction.Undo(before))
-		}
-		return err
-	}
-	return w.fireTriggers("AFTER", "DELETE", row.Values, nil)
 }

@@ -2,9 +2,8 @@ package dml
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
-	"math"
-	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -66,6 +65,9 @@ func (w *Writer) columnDefaults() [][]byte {
 	}
 	return w.defaults
 }
+
+// runsPrograms reports whether triggers or stored functions run between the rows of the statement.
+func (w *Writer) runsPrograms() bool { return w.HasTriggers || w.CallsFunction() }
 
 func (w *Writer) fireTriggers(when, event string, old, changed [][]byte) error {
 	if !w.HasTriggers {
@@ -306,150 +308,6 @@ func (w *Writer) appendDefaultRow(row [][]byte, given []bool) [][]byte {
 	return row
 }
 
-// assignAutoIncrement generates a row's AUTO_INCREMENT value, unless the row has one.
-func (w *Writer) assignAutoIncrement(row [][]byte) error {
-	if w.generated = false; w.autoColumn < 0 {
-		return nil
-	}
-	c := &w.table.Columns[w.autoColumn]
-	counter, ok := w.Source.Rows.(disk.AutoIncrementer)
-	if !ok {
-		return errno.New(errno.AutoincReadFailed)
-	}
-	n := uint64(0)
-	null := row[w.autoColumn] == nil && c.Nullable() && w.AssignsAutoIncrement // which was asked for, and stays so
-	if value := row[w.autoColumn]; value != nil {
-		v := values.FromColumn(c, w.form, value, w.EvalSession.Zone)
-		n = v.Uint()
-		if v.Int() < 0 && !c.Unsigned() {
-			return nil
-		}
-		if n != 0 || w.keepZeroID || w.EvalSession.Mode&eval.ModeNoAutoValueOnZero != 0 {
-			counter.AdvancePast(n)
-			w.skipReserved(n)
-			w.LastExplicitID = n
-			return nil
-		}
-	}
-	asked := w.takeInsertID(counter)
-	if w.reserved.left == 0 {
-		if err := w.reserveAutoIncrement(counter, row); err != nil {
-			return err
-		}
-	}
-	if n = w.reserved.next; w.Log != nil {
-		w.Log.Generated(n)
-	}
-	if w.advanceAutoIncrement(); asked > 0 {
-		w.reserved.next = disk.NextAutoIncrement(asked, w.Variables.AutoIncrementOffset, w.Variables.AutoIncrementStep)
-	}
-	counter.AdvancePast(n)
-	v, t := values.OfUint(n), values.Type{Column: disk.TypeLongLong, Unsigned: true, Collation: collation.Binary}
-	value, problem, err := values.Store(nil, &v, &t, c, w.form, w.EvalSession.StoreOptions())
-	if err != nil {
-		return err
-	}
-	if w.generated = true; problem.Code != 0 { // the series ends below; another row may have its last number
-		highest := values.FromColumn(c, w.form, value, w.EvalSession.Zone)
-		n = highest.Uint()
-		offset, step := w.Variables.AutoIncrementOffset, w.Variables.AutoIncrementStep
-		if !w.transactional || disk.NextAutoIncrement(n-1, offset, step) > n { // else InnoDB gives the highest number without a word
-			if w.isStrict() {
-				return errno.New(errno.WarnDataOutOfRange, c.Name, w.rowNumber())
-			}
-			w.Warn("Warning", errno.New(errno.WarnDataOutOfRange, c.Name, w.rowNumber()))
-		}
-		if n >= offset {
-			n = offset + (n-offset)/step*step
-		}
-		v = values.OfUint(n)
-		if value, _, err = values.Store(nil, &v, &t, c, w.form, w.EvalSession.StoreOptions()); err != nil {
-			return err
-		}
-	}
-	if null {
-		counter.AdvancePast(n)
-	} else {
-		row[w.autoColumn] = value // what does not fit became the highest number, which another row may have
-	}
-	if w.firstGeneratedID == 0 {
-		w.firstGeneratedID = n
-	}
-	return nil
-}
-
-// takeInsertID consumes the value of SET INSERT_ID, or returns 0. The statement's later values continue from it.
-func (w *Writer) takeInsertID(counter disk.AutoIncrementer) (n uint64) {
-	if n, w.Variables.InsertID = w.Variables.InsertID, 0; n > 0 {
-		w.reserved.next, w.reserved.left = n, math.MaxInt
-		if !slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool { return x.Parts[0].Column == w.autoColumn }) {
-			w.reserved.left = 1 // each group of a MyISAM key has its own series
-		}
-		counter.AdvancePast(n)
-	}
-	return n
-}
-
-func (w *Writer) advanceAutoIncrement() {
-	w.reserved.next += w.Variables.AutoIncrementStep
-	w.reserved.left--
-}
-
-// skipReserved gives up the reserved values up to one that a row has supplied itself.
-func (w *Writer) skipReserved(n uint64) {
-	if r, step := &w.reserved, w.Variables.AutoIncrementStep; r.left > 0 && r.next <= n {
-		skipped := min((n-r.next)/step, r.left-1) + 1
-		r.next, r.left = r.next+skipped*step, r.left-skipped
-	}
-}
-
-// restoreAutoIncrement makes the value generated for a rejected row available to the next row.
-func (w *Writer) restoreAutoIncrement() {
-	if w.generated {
-		w.reserved.next -= w.Variables.AutoIncrementStep
-		w.reserved.left++
-		if w.firstGeneratedID == w.reserved.next {
-			w.firstGeneratedID = 0
-		}
-	}
-}
-
-const autoIncrementBatchMax = 1<<16 - 1
-
-// reserveAutoIncrement reserves the next values of the table, or of the row's key group. InnoDB reserves one per
-// expected row and then doubles each batch. Unused values are lost, and clients see the gap.
-func (w *Writer) reserveAutoIncrement(counter disk.AutoIncrementer, row [][]byte) (err error) {
-	offset, step := w.Variables.AutoIncrementOffset, w.Variables.AutoIncrementStep
-	w.reserved.left = 1
-	if g, ok := counter.(disk.GroupAutoIncrementer); ok {
-		if n, ok, err := g.ReserveWithin(row, offset, step); ok || err != nil {
-			w.reserved.next = n
-			return err
-		}
-	}
-	if w.transactional {
-		switch {
-		case w.announcedRows > 0:
-		case w.intervals == 0 && w.expectedRows > 0:
-			w.announcedRows = w.expectedRows
-		default:
-			w.announcedRows = min(1<<min(w.intervals, 16), autoIncrementBatchMax)
-		}
-		w.reserved.left = uint64(w.announcedRows)
-		w.intervals++
-	}
-	w.reserved.next, err = counter.Reserve(int(w.reserved.left), offset, step)
-	if err == nil && w.reserved.next == math.MaxUint64 { // which says that there is none
-		const outOfRange = 167 // HA_ERR_AUTOINC_ERANGE
-		w.reserved.left = 0
-		err = errno.New(errno.AutoincReadFailed)
-		if !w.transactional && (math.MaxUint64-offset)%step != 0 { // the series has gone past the end
-			err = errno.New(errno.WarnDataOutOfRange, w.Source.Name, outOfRange)
-		}
-	}
-	return err
-}
-
 // duplicateKeyError returns ER_DUP_ENTRY with the conflicting key.
 func (w *Writer) duplicateKeyError(d *disk.DuplicateError, row [][]byte) *errno.Error {
 	x := &w.table.Indexes[d.Index]
@@ -473,6 +331,26 @@ func (w *Writer) findDuplicate(index int, row [][]byte) (*disk.Row, error) {
 		return nil, err
 	}
 	return found.Clone(nil), nil
+}
+
+// reread returns the current version of a row that the statement has found earlier, or nil if a cascade has deleted it.
+func (w *Writer) reread(row *disk.Row) (*disk.Row, error) {
+	return w.Transaction.Reread(w.Source.Rows, row)
+}
+
+// rereadAfterTrigger is reread for an update whose BEFORE trigger may have caused a cascade. The columns that the update
+// leaves alone get their current values in changed.
+func (w *Writer) rereadAfterTrigger(row *disk.Row, changed [][]byte) (*disk.Row, error) {
+	now, err := w.reread(row)
+	if now == nil {
+		return nil, cmp.Or(err, error(errno.New(errno.KeyNotFound, w.Source.Name)))
+	}
+	for i := 0; now != row && i < len(changed); i++ {
+		if (changed[i] == nil) == (row.Values[i] == nil) && bytes.Equal(changed[i], row.Values[i]) {
+			changed[i] = now.Values[i]
+		}
+	}
+	return now, nil
 }
 
 // rowsEqual reports whether two rows have the same values, ignoring trailing spaces of CHAR columns.
@@ -504,8 +382,13 @@ func (w *Writer) insert(values [][]byte, over bool) error {
 	return w.countWrite(w.logChange(err, nil, values), variables.HandlerWrite, variables.InnodbRowsInserted)
 }
 
-func (w *Writer) update(row *disk.Row, values [][]byte) error {
-	err := w.logChange(w.Transaction.Update(w.Source.Rows, row, values), row.Values, values)
+func (w *Writer) update(row *disk.Row, values [][]byte) (err error) {
+	if w.HasTriggers {
+		if row, err = w.rereadAfterTrigger(row, values); err != nil {
+			return err
+		}
+	}
+	err = w.logChange(w.Transaction.Update(w.Source.Rows, row, values), row.Values, values)
 	return w.countWrite(err, variables.HandlerUpdate, variables.InnodbRowsUpdated)
 }
 

@@ -24,6 +24,8 @@ type ExecState struct {
 // A Reader reads tables as the statement's transaction sees them.
 type Reader interface {
 	Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor, error)
+	// VisibleRows returns a table without the rows of concurrent inserts, which the statement must not see.
+	VisibleRows(r disk.OpenTable) disk.OpenTable
 }
 
 // FromClientCharset converts a string from the client's character set to that of a collation.

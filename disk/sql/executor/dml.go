@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // FoundRows holds the combinations of table rows that an UPDATE or DELETE has matched. The first are in memory, and the
@@ -128,6 +129,20 @@ func ScanForUpdate(f *eval.Context, s *planner.Select, each func() bool) (looked
 	}
 	search(f, s, l, numberContinued, each)
 	return true, f.Err
+}
+
+// ScanForDelete calls each for every row that a single-table DELETE matches.
+func ScanForDelete(f *eval.Context, s *planner.Select, each func() bool) error {
+	defer ReleaseDerivedTables(f)
+	if l := newLimiter(f, s.Limit, false); shouldSearch(f, s, &l) {
+		search(f, s, l, numberNone, each)
+	}
+	return f.Err
+}
+
+// RestoreCarriedRows makes the table rows current that a result row of a query carries. own is memory for them.
+func RestoreCarriedRows(f *eval.Context, q *planner.Query, row []values.Value, own []disk.Row) {
+	unpackRows(row[len(q.Columns):], f, q.Selects[0].Carried, own)
 }
 
 // ScanJoin calls each for every joined row of a SELECT, as a multi-table UPDATE needs.

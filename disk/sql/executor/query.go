@@ -47,8 +47,8 @@ func RunInto(f *eval.Context, q *planner.Query, store func(item int, v values.Va
 		}
 		return f.Err == nil
 	}
-	if s := q.Selects[0]; q.Union == nil && !s.Grouped && !s.Distinct && !s.UsesTempTable && s.Limit == nil && s.Having == nil && (len(s.Order) == 0 || s.OrderedByIndex || s.SortsDrivingTable) {
-		runSelect(f, s, false, store, whole)
+	if StreamsRows(q) {
+		runSelect(f, q.Selects[0], false, store, whole)
 		return
 	}
 	Run(f, q, func(row []values.Value) bool {
@@ -57,6 +57,12 @@ func RunInto(f *eval.Context, q *planner.Query, store func(item int, v values.Va
 		}
 		return whole(row)
 	})
+}
+
+// StreamsRows reports whether RunInto returns each row of a query while the rows of its tables are still current.
+func StreamsRows(q *planner.Query) bool {
+	s := q.Selects[0]
+	return q.Union == nil && !s.Grouped && !s.Distinct && !s.UsesTempTable && s.Limit == nil && s.Having == nil && (len(s.Order) == 0 || s.OrderedByIndex || s.SortsDrivingTable)
 }
 
 // Send is Run for a client. The columns listed in otherwise are converted to their output form, each before the next
@@ -352,13 +358,14 @@ func (r *selectRun) emitRow() bool {
 			r.row[i] = roundToScale(r.f, r.row[i], r.s.Items[i].Expr)
 		}
 	}
-	if r.distinct != nil && !r.distinct.add(r.f, r.row, r.sortKeys) {
+	if r.distinct != nil && !r.distinct.add(r.f, r.row, r.keysAndCarriedRows) {
 		return r.f.Err == nil
 	}
+	row := packRows(slices.Clip(r.row), r.f, r.s.Carried)
 	if r.counters.distinct.countRow(); r.sort != nil {
-		return r.sort.add(r.f, r.row)
+		return r.sort.add(r.f, row)
 	}
-	return r.send(r.row)
+	return r.send(row)
 }
 
 // rollupKey returns the value of an item that is a key of a ROLLUP summary row. A key such as LEFT(a, 4)
@@ -458,10 +465,23 @@ func (r *selectRun) sortKeys() []values.Value {
 	return r.spilledSort.evalKeys(r.f, r.row)
 }
 
+// keysAndCarriedRows returns what DISTINCT keeps beside a row that it spills.
+func (r *selectRun) keysAndCarriedRows() []values.Value {
+	return packRows(r.sortKeys(), r.f, r.s.Carried)
+}
+
 // emitSpilled passes on a row that DISTINCT spilled and found to be unique only at the end.
 func (r *selectRun) emitSpilled(row, keys []values.Value) bool {
 	r.counters.distinct.countRow()
-	if sort := cmp.Or(r.sort, r.spilledSort); sort != nil {
+	sort := cmp.Or(r.sort, r.spilledSort)
+	if r.s.Carried != nil {
+		n := 0
+		if sort != nil {
+			n = len(sort.orders)
+		}
+		row, keys = slices.Concat(row, keys[n:]), keys[:n]
+	}
+	if sort != nil {
 		return sort.addWithKeys(r.f, keys[:len(keys):len(keys)], row)
 	}
 	return r.send(row)

@@ -237,6 +237,9 @@ func (sc *scanner) readCounters(s *disk.Scan) (first, following *uint32) {
 
 // openTable returns the rows of a table. A derived table is materialized on first use.
 func openTable(f *eval.Context, t *planner.Table) (disk.OpenTable, error) {
+	if t.Derived == nil && f.Reader != nil {
+		return f.Reader.VisibleRows(t.Source.Rows), nil
+	}
 	if t.Derived == nil {
 		return t.Source.Rows, nil
 	}

@@ -45,8 +45,11 @@ var conflicts = [Exclusive + 1]uint16{
 type Owner struct {
 	TransactionLocks []string // released when the transaction ends
 	StatementLocks   []string // released when the statement ends
+	DataLocks        []string // of keys with DataPrefix; released after each statement, even one of a procedure
 	// WaitLimit returns the lock wait timeout and a channel that ends the wait early.
 	WaitLimit func() (atMost time.Duration, killed <-chan struct{})
+	// Yields says that the owner can release its locks of table data and begin again. In a deadlock it is the one to fail.
+	Yields bool
 
 	private privateLocks
 }
@@ -92,6 +95,7 @@ type request struct {
 	table    string
 	mode     Mode
 	sequence int // later requests have higher numbers
+	yields   bool
 }
 
 // New returns a Manager without locks.
@@ -147,8 +151,11 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 				defer func() { l.pendingExclusive[table]-- }()
 			}
 			l.requestCount++
-			l.requests[h] = request{table, mode, l.requestCount}
+			l.requests[h] = request{table, mode, l.requestCount, h.Yields}
 			defer l.endWait(h)
+			if !h.Yields {
+				l.wakeWaiters() // one that yields may now be part of a cycle
+			}
 		}
 		if l.findDeadlock(h, h, map[*Owner]bool{}) {
 			return errno.New(errno.LockDeadlock)
@@ -311,7 +318,7 @@ func (l *Manager) isBlockedByDDL(h *Owner, want request) bool {
 // findDeadlock reports whether the wait-for graph has a path from at back to h.
 func (l *Manager) findDeadlock(h, at *Owner, seen map[*Owner]bool) bool {
 	want, ok := l.requests[at]
-	if !ok || seen[at] {
+	if !ok || seen[at] || want.yields && !h.Yields {
 		return false
 	}
 	seen[at] = true
@@ -329,6 +336,9 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 	}
 	if (mode == SharedInsert || mode == SharedWrite) && l.queuesBehindCopy(h, table) {
 		return false
+	}
+	if mode != Exclusive && strings.HasPrefix(table, DataPrefix) { // a writer goes first, unless it may be waiting for h
+		return l.pendingExclusive[table] == 0 || len(h.DataLocks) > 0
 	}
 	if mode != Exclusive {
 		return l.pendingExclusive[table] == 0 || len(h.TransactionLocks) > 0

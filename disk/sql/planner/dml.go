@@ -56,6 +56,18 @@ func (t *InsertTarget) AddQueryTables(q *Query) {
 	}
 }
 
+// CarryRowsFor makes a query append the rows of its tables to each result row, if an expression that is evaluated
+// afterwards reads them.
+func (q *Query) CarryRowsFor(e eval.Expression) {
+	reads, _ := tablesRead(e)
+	s := q.Selects[0]
+	for _, t := range s.Tables {
+		if reads.Has(t.Number) && !slices.Contains(s.Carried, t) {
+			s.Carried = append(s.Carried, t)
+		}
+	}
+}
+
 // ShowToSubqueries lets subqueries of later expressions see the target's columns.
 func (t *InsertTarget) ShowToSubqueries() { t.scope.hiddenFromSubqueries = false }
 
@@ -77,10 +89,6 @@ type ModifyPlan struct {
 	Assignments []Assignment
 	Checks      []ViewCheck
 	namedTables []*Table
-
-	// WritesBeforeNextValues is set if only the new values can observe the statement's progress, through a stored
-	// function. Each row must then be written before the values of the next one are computed.
-	WritesBeforeNextValues bool
 }
 
 // A ViewCheck is a view's WITH CHECK OPTION condition, which modified rows must satisfy.
@@ -135,7 +143,6 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 		return nil, err
 	}
 	c.Checks = p.checks
-	c.WritesBeforeNextValues = slices.ContainsFunc(sets, func(set ast.Set) bool { return containsNode(set.Value, isStoredCall) }) && !containsNode(where, observesProgress)
 	s.clause = clauseFields
 	for i := range sets {
 		if l, ok := sets[i].Value.(*ast.Literal); !ok || l.Kind != ast.LiteralDefault {
@@ -171,28 +178,6 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 		return c, sel.checkMaxJoinSize(p.MaxJoinSize)
 	}
 	return c, nil
-}
-
-func containsNode(e ast.Expr, matches func(ast.Expr) bool) (found bool) {
-	ast.Walk(e, func(e ast.Expr) bool {
-		found = found || matches(e)
-		return !found
-	})
-	return found
-}
-
-func isStoredCall(e ast.Expr) bool {
-	c, ok := e.(*ast.Call)
-	return ok && (c.Schema != "" || !expressions.IsBuiltin(c.Name))
-}
-
-// observesProgress reports whether a node can share state with the assignments of an UPDATE.
-func observesProgress(e ast.Expr) bool {
-	switch e.(type) {
-	case *ast.UserVariable, *ast.Assign:
-		return true
-	}
-	return isStoredCall(e)
 }
 
 // assignsAny reports whether the statement assigns any of the given columns of a table.

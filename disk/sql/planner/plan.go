@@ -82,6 +82,7 @@ type Select struct {
 	Tables        []*Table
 	Conditions    []eval.Expression // those that read no table
 	Items         []Item
+	Carried       []*Table // their rows follow the items in each result row; see Query.CarryRowsFor
 	Distinct      bool
 	Order         []SortKey
 	Limit         *Limit

@@ -32,6 +32,8 @@ type Planner struct {
 	// table with such a column, which MySQL 5.5 cannot have.
 	KeepsFractions bool
 	MaxJoinSize    float64 // max_join_size; 0 means no limit
+	// LocksExclusively selects tables whose rows are read as by FOR UPDATE. It may be nil.
+	LocksExclusively func(t *Table) bool
 	// NewSubquery wraps a plan so that expressions can execute it. The executor provides it.
 	NewSubquery func(q *Query) eval.Subquery
 	// Materialize executes a derived table. If it is nil, the table is executed when its rows are first needed.
@@ -116,7 +118,7 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 			return nil, errno.New(errno.WrongNumberOfColumnsInSelect)
 		}
 		for _, t := range sel.Tables {
-			t.Lock = p.lockMode(s)
+			t.Lock = p.lockMode(s, t)
 			if s.ForUpdate && t.Source != nil {
 				p.forUpdate = append(p.forUpdate, t.Source)
 			}
@@ -188,9 +190,9 @@ func (s *Select) planOutput(united bool) {
 }
 
 // lockMode returns the row lock of a SELECT: that of its locking clause, or else that of the enclosing statement.
-func (p *Planner) lockMode(s *ast.Select) disk.LockMode {
+func (p *Planner) lockMode(s *ast.Select, t *Table) disk.LockMode {
 	switch {
-	case s.ForUpdate:
+	case s.ForUpdate, p.LocksExclusively != nil && t.Source != nil && p.LocksExclusively(t):
 		return disk.LockExclusive
 	case s.ShareMode:
 		return disk.LockShared

@@ -79,6 +79,14 @@ type Program struct {
 	body            step
 }
 
+// Body returns the body of the program to which the variables belong, or nil if there is none.
+func (l *Locals) Body() ast.Statement {
+	if l.frame == nil {
+		return nil
+	}
+	return l.frame.program.Body
+}
+
 // A Parameter is a parameter of a routine.
 type Parameter struct {
 	Mode string // IN, OUT, INOUT

@@ -3,7 +3,6 @@ package recorder
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -295,17 +294,4 @@ func (a access) mixesEngines(t transactionState) bool {
 		return both(writesTemporaryNonTransactional, readsEitherTransactional)
 	}
 	return both(writesTemporaryNonTransactional, readsNonTransactional) || both(writesNonTransactional, temporaryNonTransactional)
-}
-
-// nonTransactionalTables returns the permanent tables without row locks, in the order in which all sessions lock them.
-func (f *footprint) nonTransactionalTables() (all []table) {
-	for _, t := range f.tables {
-		if t.kind == Permanent && !t.source.Table.Transactional() {
-			all = append(all, t)
-		}
-	}
-	slices.SortFunc(all, func(a, b table) int {
-		return cmp.Or(strings.Compare(a.source.Schema, b.source.Schema), strings.Compare(a.source.Name, b.source.Name))
-	})
-	return all
 }

@@ -31,9 +31,6 @@ type Server struct {
 // A Host is the session of a Recorder.
 type Host interface {
 	Catalog
-	// LockRows locks the rows of a non-transactional table until UnlockRows.
-	LockRows(source *planner.Source, exclusive bool) error
-	UnlockRows()
 	IsTemporary(source *planner.Source) bool
 	HasTemporaryTables() bool
 	// InMultiStatementTransaction reports whether statements do not commit by themselves.

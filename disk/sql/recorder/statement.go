@@ -57,8 +57,7 @@ func (r *Recorder) InStatement() bool { return r.unit.active }
 // HasEvents reports whether the open transaction has logged anything.
 func (r *Recorder) HasEvents() bool { return r.transaction.cache.Len() > 0 }
 
-// LogsText reports whether the running statement will be repeated by slaves. Its reads then need locks, and its
-// AUTO_INCREMENT values must be consecutive.
+// LogsText reports whether the running statement will be repeated by slaves.
 func (r *Recorder) LogsText() bool { return r.unit.text }
 
 // LogsRowsOnly reports whether slaves know nothing of the session's temporary tables.
@@ -147,11 +146,6 @@ func (r *Recorder) begin(root *summary, create *ast.CreateTable) error {
 	}
 	if weak && f.access&writesInnoDB != 0 {
 		return errRowsOnlyEngine()
-	}
-	for _, t := range f.nonTransactionalTables() {
-		if err := r.host.LockRows(t.source, t.changes != 0); err != nil {
-			return err
-		}
 	}
 	r.noteContext()
 	return nil
@@ -280,7 +274,7 @@ func IsLogTable(schema, name string) bool {
 // Run calls do as the part of a statement that the transaction undoes after an error, and logs the statement before it
 // commits. nested is set within a function or trigger.
 func (r *Recorder) Run(nested bool, do func() error) error {
-	mark, begun := r.transaction.mark(), r.unit.active
+	mark := r.transaction.mark()
 	err := do()
 	switch u := &r.unit; {
 	case nested || u.active && !u.opened:
@@ -293,16 +287,12 @@ func (r *Recorder) Run(nested bool, do func() error) error {
 	case err != nil: // the statement has failed after the functions that it called
 		r.transaction.cache.Truncate(max(mark.length, r.pending.keep))
 	}
-	if !begun && r.host.InProcedure() { // an expression of a procedure, which no End follows
-		defer r.host.UnlockRows()
-	}
 	return cmp.Or(err, r.flushStatement())
 }
 
-// End ends a statement, whether or not it has reached Run. It releases the locks on non-transactional tables only
-// now, because under autocommit a statement that has read them and changed InnoDB is logged by its commit.
+// End ends a statement, whether or not it has reached Run. Its non-transactional tables must stay locked until now,
+// because under autocommit a statement that has read them and changed InnoDB is logged by its commit.
 func (r *Recorder) End(err error) error {
-	defer r.host.UnlockRows()
 	if r.unit.active {
 		r.unit.unchanged = r.unit.create != nil
 		err = r.finish(err, r.transaction.mark())

@@ -115,6 +115,14 @@ func (t *composite) Delete(r disk.OpenTable, row *disk.Row) error {
 	return part.Delete(r, row)
 }
 
+// Reread returns the current version of a row that the statement has locked, or nil if a cascade has deleted it.
+func (t *composite) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error) {
+	if rereader, ok := t.onDisk.(disk.Rereader); ok {
+		return rereader.Reread(r, row)
+	}
+	return row, nil
+}
+
 // BeginLoad turns the transaction, which has inserted rows into a table, into a bulk load of it. It returns nil if it cannot.
 func (t *composite) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*datadir.Load, error) {
 	part, err := t.transactionFor(r)

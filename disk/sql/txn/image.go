@@ -14,9 +14,9 @@ func (t *Txn) Pristine() bool {
 // InXA reports whether the session has an XA branch.
 func (t *Txn) InXA() bool { return t.xa.state != xaNone }
 
-// NextIsolation returns the level that SetNextIsolation has set, if it is still pending.
+// NextIsolation returns the level of the open transaction, or the one that SetNextIsolation has set.
 func (t *Txn) NextIsolation() (level disk.Isolation, set bool) {
-	return max(t.nextIsolation, 1) - 1, t.nextIsolation > 0
+	return max(t.isolation, 1) - 1, t.isolation > 0
 }
 
 // Access returns the access mode of the current transaction, or the one that SetNextAccess has set.

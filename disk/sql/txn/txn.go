@@ -31,8 +31,7 @@ type Txn struct {
 	active             bool // after START TRANSACTION, or after any work on disk while autocommit is off
 	savepoints         []savepoint
 	consistentSnapshot bool           // the next transaction on disk starts WITH CONSISTENT SNAPSHOT
-	nextIsolation      disk.Isolation // level of the next transaction, plus 1; 0: the session's level
-	lastIsolation      disk.Isolation // level of the most recent transaction, plus 1
+	isolation          disk.Isolation // of the current or the next transaction, plus 1; 0: the session's
 	access             ast.AccessMode // of the current or the next transaction; AccessUnchanged: the session's
 	xa                 xaBranch
 }
@@ -65,11 +64,8 @@ func (t *Txn) autocommits() bool { return !t.active && t.variables.Autocommit }
 
 // Isolation returns the level of the open transaction, or else of the next one.
 func (t *Txn) Isolation() disk.Isolation {
-	switch {
-	case t.nextIsolation > 0:
-		return t.nextIsolation - 1
-	case t.active && t.onDisk != nil && t.lastIsolation > 0:
-		return t.lastIsolation - 1
+	if t.isolation > 0 {
+		return t.isolation - 1
 	}
 	return disk.Isolation(t.variables.Isolation)
 }
@@ -79,7 +75,7 @@ func (t *Txn) SetNextIsolation(level disk.Isolation) error {
 	if t.active {
 		return errno.New(errno.CantChangeTxCharacteristics)
 	}
-	t.nextIsolation = level + 1
+	t.isolation = level + 1
 	return nil
 }
 
@@ -97,8 +93,15 @@ func (t *Txn) IsReadOnly() bool {
 	return t.access == ast.ReadOnly || t.access == ast.AccessUnchanged && t.variables.ReadOnly
 }
 
-// ClearNextIsolation cancels SetNextIsolation.
-func (t *Txn) ClearNextIsolation() { t.nextIsolation = 0 }
+// ClearNextIsolation cancels SetNextIsolation. An open transaction keeps its level.
+func (t *Txn) ClearNextIsolation() {
+	if !t.active {
+		t.isolation = 0
+	}
+}
+
+// activate opens a multi-statement transaction, whose level no later SET changes.
+func (t *Txn) activate() { t.active, t.isolation = true, t.Isolation()+1 }
 
 // beginOnDisk begins the data directory's transaction with the session's current settings.
 func (t *Txn) beginOnDisk() (disk.Transaction, error) {
@@ -106,7 +109,6 @@ func (t *Txn) beginOnDisk() (disk.Transaction, error) {
 	if isolation == disk.Serializable && t.autocommits() {
 		isolation = disk.RepeatableRead // a single statement needs no read locks
 	}
-	t.nextIsolation, t.lastIsolation = 0, isolation+1
 	onDisk, err := t.host.BeginOnDisk(disk.TransactionOptions{Isolation: isolation, Snapshot: t.consistentSnapshot, DelayedSync: t.variables.DefersLogFlush(), LockWait: t.variables.RowLockWait})
 	t.consistentSnapshot = false
 	t.applyForeignKeyChecks(onDisk)
@@ -121,7 +123,7 @@ func (t *Txn) applyForeignKeyChecks(onDisk disk.Transaction) {
 
 // Begin implements START TRANSACTION. The caller has committed the previous transaction.
 func (t *Txn) Begin(consistentSnapshot bool) (err error) {
-	if t.active = true; t.IsReadOnly() { // a later SET SESSION does not change it
+	if t.activate(); t.IsReadOnly() { // a later SET SESSION does not change it
 		t.access = ast.ReadOnly
 	} else {
 		t.access = ast.ReadWrite
@@ -156,13 +158,15 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 	case nested:
 		return err
 	case !t.autocommits():
-		t.active = t.active || t.onDisk != nil
+		if t.onDisk != nil {
+			t.activate()
+		}
 		return err
 	case err != nil:
 		t.Abort()
 		return err
 	case t.onDisk != nil:
-		t.access = ast.AccessUnchanged
+		t.isolation, t.access = 0, ast.AccessUnchanged
 		t.counters.Add(variables.HandlerCommit, 1)
 	}
 	return t.commit()
@@ -174,7 +178,7 @@ func (t *Txn) ForPointRead() (onDisk disk.Transaction, ok bool) {
 	if t.active {
 		return t.onDisk, t.onDisk != nil
 	}
-	return nil, t.variables.Autocommit && t.onDisk == nil && t.access == ast.AccessUnchanged && t.nextIsolation == 0 && t.Isolation() != disk.ReadUncommitted
+	return nil, t.variables.Autocommit && t.onDisk == nil && t.access == ast.AccessUnchanged && t.isolation == 0 && t.Isolation() != disk.ReadUncommitted
 }
 
 // AbortAutocommit ends the transaction that a failed statement began under autocommit before it reached
@@ -189,7 +193,7 @@ func (t *Txn) AbortAutocommit() {
 func (t *Txn) Commit() error {
 	err := t.commit()
 	if t.active {
-		t.nextIsolation, t.access = 0, ast.AccessUnchanged // even if the transaction has read nothing
+		t.isolation, t.access = 0, ast.AccessUnchanged // even if the transaction has read nothing
 	}
 	t.active, t.savepoints = false, nil
 	return err
@@ -197,28 +201,29 @@ func (t *Txn) Commit() error {
 
 // Abort discards the transaction's changes, row locks and savepoints. An active transaction stays active.
 func (t *Txn) Abort() error {
-	t.savepoints = nil
+	if t.savepoints = nil; !t.active && t.onDisk != nil {
+		t.isolation = 0
+	}
 	return t.rollback()
 }
 
 // Rollback aborts and ends the transaction.
 func (t *Txn) Rollback() error {
-	t.active, t.access = false, ast.AccessUnchanged
+	t.active, t.isolation, t.access = false, 0, ast.AccessUnchanged
 	return t.Abort()
 }
 
 // End implements the COMMIT and ROLLBACK statements. With chain, a new transaction begins at the same level.
 func (t *Txn) End(rollback, chain bool) (err error) {
-	level, access := max(t.nextIsolation, t.lastIsolation), t.access
-	t.access = ast.AccessUnchanged
+	level, access := t.Isolation(), t.access
+	t.isolation, t.access = 0, ast.AccessUnchanged
 	if rollback {
-		t.nextIsolation = 0
 		err = t.warnIfIncomplete(t.Rollback())
 	} else {
 		err = t.Commit()
 	}
 	if err == nil && chain {
-		t.active, t.nextIsolation, t.access = true, level, access
+		t.active, t.isolation, t.access = true, level+1, access
 	}
 	return err
 }

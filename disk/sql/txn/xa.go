@@ -96,7 +96,7 @@ func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	t.xa.moveTo(next)
 	switch q.Action {
 	case ast.XAStart:
-		t.active = true
+		t.activate()
 	case ast.XACommit:
 		return t.Commit()
 	case ast.XARollback:

@@ -1,0 +1,123 @@
+package sql
+
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/recorder"
+	"github.com/pandabeardb/panda/disk/sql/variables"
+)
+
+// This file alone decides which row locks a read takes if it has no locking clause and its table is not in the FROM
+// clause of an UPDATE or DELETE. As in MySQL, that depends on the statement and not on the place of the read in it:
+// subqueries, derived tables and views are all alike. SERIALIZABLE adds its own locks in the storage engine.
+
+// A readKind groups the statements whose reads lock alike.
+type readKind uint8
+
+const (
+	readsSnapshot  readKind = iota // SELECT, cursors, and statements that read no rows
+	readsForCopy                   // INSERT, REPLACE and CREATE TABLE with SELECT, and a single-table UPDATE
+	readsWithLocks                 // other writes, SET, DO, and the expressions of stored programs
+)
+
+func readKindOf(statement ast.Statement) readKind {
+	switch q := statement.(type) {
+	case *ast.Insert:
+		if q.Query != nil {
+			return readsForCopy
+		}
+	case *ast.Update:
+		if _, single := q.From.(*ast.TableName); single {
+			return readsForCopy
+		}
+	case *ast.CreateTable:
+		return readsForCopy
+	case *ast.Delete, *ast.LoadData, *ast.SetStatement, *ast.Do:
+	default:
+		return readsSnapshot
+	}
+	return readsWithLocks
+}
+
+// A lockScope is the statement whose locks the session is taking: one of the client or of a procedure. Its functions
+// and triggers belong to it.
+type lockScope struct {
+	tree       ast.Statement // nil: it is an expression, or it reads no rows
+	expr       ast.Expr      // an expression of a procedure
+	outer      readKind
+	inner      readKind // of the running statement of a function or trigger
+	dataLocked bool     // lockData has run
+}
+
+// enterScope begins a statement or, if that is nil, an expression of a stored program. The caller passes the result to
+// leaveScope.
+func (s *Session) enterScope(statement ast.Statement, e ast.Expr) (previous lockScope) {
+	previous, kind := s.stmt.scope, readsWithLocks
+	if statement != nil {
+		kind = readKindOf(statement)
+	}
+	if s.calls.inSubStatement() {
+		s.stmt.scope.inner = kind
+		return previous
+	}
+	if _, query := statement.(*ast.SelectStatement); kind == readsSnapshot && !query {
+		statement = nil
+	}
+	s.stmt.scope = lockScope{tree: statement, expr: e, outer: kind}
+	return previous
+}
+
+func (s *Session) leaveScope(previous lockScope) {
+	if s.calls.inSubStatement() {
+		s.stmt.scope.inner = previous.inner
+		return
+	}
+	s.locks.releaseData()
+	s.stmt.scope = previous
+}
+
+// readLocks are the row locks of the running statement's reads.
+type readLocks struct {
+	mode disk.LockMode
+	// A function or trigger whose reads lock exclusively in the tables that it changes itself, or nil. Two sessions that
+	// read a counter and then update it would otherwise deadlock, or lose an update.
+	changedBy ast.Statement
+}
+
+// readLocks returns the locks for the statement that is being planned. A locking read sees the latest committed rows,
+// which then stay unchanged until the transaction ends.
+func (s *Session) readLocks() (locks readLocks) {
+	kind, nested := s.stmt.scope.outer, s.calls.inSubStatement()
+	repeated := nested && s.binlog != nil && s.binlog.InStatement() && s.variables.BinlogFormat != variables.FormatRow
+	switch {
+	case s.onlyReads(): // it must not hold up the replicated log
+		return locks
+	case nested && s.stmt.scope.inner == readsSnapshot && !repeated:
+		return locks
+	case repeated && kind == readsSnapshot: // a slave must read the same rows
+		kind = readsWithLocks
+	}
+	if kind == readsWithLocks || kind == readsForCopy && s.txn.Isolation() > disk.ReadCommitted {
+		locks.mode = disk.LockShared
+	}
+	if nested && s.calls.locals != nil {
+		locks.changedBy = s.calls.locals.Body()
+	}
+	return locks
+}
+
+// addReadLocks tells a planner which locks its reads take.
+func (s *Session) addReadLocks(p *planner.Planner) {
+	locks := s.readLocks()
+	if p.Lock = locks.mode; locks.changedBy != nil {
+		p.LocksExclusively = func(t *planner.Table) bool { return s.tableFinder().Changes(locks.changedBy, t.Source.Name, t.Alias) }
+	}
+}
+
+func (s *Session) tableFinder() *recorder.TableFinder {
+	if s.locks.data.finder == nil {
+		s.locks.data.finder = recorder.NewTableFinder(statementCatalog{s})
+	}
+	return s.locks.data.finder
+}

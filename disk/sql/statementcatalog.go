@@ -1,0 +1,74 @@
+package sql
+
+import (
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/programs"
+	"github.com/pandabeardb/panda/disk/sql/recorder"
+)
+
+// A statementCatalog resolves the tables, triggers and routines that a statement can reach, before it runs. It
+// implements recorder.Catalog.
+type statementCatalog struct{ session *Session }
+
+func (c statementCatalog) Table(schema, name string, mode mdl.Mode) (*planner.Source, recorder.TableKind, error) {
+	s := c.session
+	switch {
+	case schema == "":
+		return nil, recorder.Permanent, nil
+	case strings.EqualFold(schema, infoschema.Schema):
+		return nil, recorder.Metadata, nil
+	case s.server.isVirtual(schema) || recorder.IsLogTable(schema, name):
+		return nil, recorder.Local, nil
+	}
+	if len(s.tempTables) > 0 && s.isTemporary(schema, name) {
+		return s.tempTables[schema+"."+name], recorder.Temporary, nil
+	}
+	if mode != 0 && s.locks.lockedTables == nil {
+		used := s.stmt.usedTable
+		err := s.acquireMDL(schema, name, "", mode)
+		if s.stmt.usedTable = used; err != nil {
+			return nil, recorder.Permanent, err
+		}
+	}
+	source, err := s.server.tables.Open(schema, name)
+	if err != nil { // the statement reports that if it gets so far
+		return nil, recorder.Permanent, nil
+	}
+	return source, recorder.Permanent, nil
+}
+
+func (c statementCatalog) Triggers(source *planner.Source, each func(event string, body ast.Statement)) {
+	all, _ := c.session.loadTriggers(source)
+	for _, t := range all {
+		each(t.event, t.program.Body)
+	}
+}
+
+// routineLock is the key of the metadata lock that keeps a routine from changing under a logged transaction.
+func routineLock(schema, name string, function bool) string {
+	return programs.KindOf(function) + " " + schema + " " + strings.ToLower(name)
+}
+
+func (c statementCatalog) Routine(schema, name string, function, lock bool) (ast.Statement, error) {
+	s := c.session
+	r := s.server.routines.Get(schema, name, function)
+	if r != nil && lock && s.binlog != nil {
+		if err := s.locks.acquire(routineLock(schema, name, function), mdl.SharedRead); err != nil {
+			return nil, err
+		}
+		r = s.server.routines.Get(schema, name, function)
+	}
+	if r == nil {
+		return nil, nil
+	}
+	p, err := s.compileRoutine(r)
+	if err != nil { // the call reports that
+		return nil, nil
+	}
+	return p.Body, nil
+}
