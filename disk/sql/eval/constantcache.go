@@ -143,8 +143,8 @@ func convertBetweenBound(s *Session, column, constant *Expression) {
 }
 
 // convertConstant converts a constant to the type of the integer or temporal column that it is compared with, if no
-// information is lost. The comparison is then numeric and can use an index. If rounds is set, BIGINT and YEAR may
-// round the constant.
+// information is lost. The comparison is then numeric and can use an index. If rounds is set, a BIGINT takes any
+// string that equals an integer, and a YEAR may round the constant.
 func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	c, ok := (*column).(*Column)
 	l := foldForColumn(s, *constant, c, rounds)
@@ -174,7 +174,7 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	kept := values.FromColumn(c.Definition, disk.FormRow, value, s.Zone)
 	if !c.typ.IsTemporal() {
 		x, y := kept.Decimal(), l.Value.Decimal()
-		if x.Compare(&y) != 0 && !rounds {
+		if x.Compare(&y) != 0 && !(rounds && c.Definition.Type == disk.TypeYear) {
 			return
 		}
 	}

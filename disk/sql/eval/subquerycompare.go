@@ -135,6 +135,10 @@ func (l *subqueryComparison) convert(f *Context) *convertedValue {
 		return kept
 	}
 	stored := values.FromColumn(definition, disk.FormRow, value, f.Session.Zone)
+	if definition.Type == disk.TypeLongLong { // a fraction must not be rounded away
+		x, y := stored.Decimal(), v.Decimal()
+		kept.fits = x.Compare(&y) == 0
+	}
 	kept.Value = stored.Clone()
 	return kept
 }

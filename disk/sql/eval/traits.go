@@ -125,11 +125,8 @@ type PlannedSubquery interface {
 	Constant() *Literal
 	// Computed returns the name of a computed result column, or "" for a table column.
 	Computed(column int) string
-	// OnlyNull reports whether every row gives the same value, possibly NULL.
-	OnlyNull() bool
 	Grouped() bool
-	// Reads reports whether it has a table, and Unread whether its minimum or maximum is found without reading a row.
-	Reads() bool
+	// Unread reports whether its minimum or maximum is found without reading a row.
 	Unread() bool
 	ReadsUserVariables() bool
 }

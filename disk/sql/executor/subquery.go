@@ -61,9 +61,6 @@ func (s *subquery) Column() *eval.Column {
 // Grouped reports whether it has aggregates or GROUP BY.
 func (s *subquery) Grouped() bool { return s.query.Union != nil || s.query.Selects[0].Grouped }
 
-// Reads reports whether the subquery reads a table.
-func (s *subquery) Reads() bool { return s.query.Union != nil || len(s.query.Selects[0].Tables) > 0 }
-
 // Constant returns the non-NULL literal that the subquery selects for each row of a table, or nil.
 func (s *subquery) Constant() *eval.Literal {
 	q := s.query.Selects[0]
@@ -86,17 +83,6 @@ func (s *subquery) Blind() {
 	if s.query.Union == nil {
 		s.query.Selects[0].ExistsOnly = true
 	}
-}
-
-// OnlyNull reports whether every row of the table gives the same value, possibly NULL: a constant, or a subquery
-// that is evaluated once.
-func (s *subquery) OnlyNull() bool {
-	q := s.query.Selects[0]
-	if s.query.Union != nil || len(q.Tables) == 0 || q.Grouped || q.Limit != nil || len(q.Items) != 1 {
-		return false
-	}
-	once, ok := q.Items[0].Expr.(*expressions.SubqueryExpr)
-	return ok && once.Unread() || eval.IsConstant(q.Items[0].Expr)
 }
 
 // A cachedResult holds the rows of an uncorrelated subquery for the rest of the statement.

@@ -214,12 +214,14 @@ func (a *Arithmetic) evalIntDiv(f *eval.Context) values.Value {
 	if !ok || !also {
 		return values.Value{}
 	}
-	negative := x.Negative != y.Negative && !x.IsZero() && x.Scale == 0 && y.Scale == 0
 	if x, ok = x.Divide(&y, 0); !ok {
 		return f.DivisionByZero()
 	}
-	n, unsigned, lost := x.ToInteger()                                                               // rounded: 2.5 DIV 1 is 3
-	if lost || unsigned && !a.typ.Unsigned || (negative || x.Negative && n != 0) && a.typ.Unsigned { // of operands without a fraction, 5.5 takes -0 for too little
+	if !f.Session.RoundsQuotients {
+		x = x.Truncate(0)
+	}
+	n, unsigned, lost := x.ToInteger()
+	if lost || unsigned && !a.typ.Unsigned || x.Negative && n != 0 && a.typ.Unsigned {
 		return f.IntegerOutOfRange(a)
 	}
 	return values.OfInteger(n, a.typ.Unsigned)

@@ -192,7 +192,7 @@ func (b *Between) IsRewritten() bool {
 
 func (b *Between) Eval(f *eval.Context) values.Value {
 	if b.low.Mode == eval.AsInts {
-		return b.evalSigned(f)
+		return b.evalIntegers(f)
 	}
 	x := b.low.EvalOperand(f, b.X)
 	if x.IsNull() {
@@ -212,7 +212,7 @@ func (b *Between) Eval(f *eval.Context) values.Value {
 	}
 	if low.IsNull() || high.IsNull() {
 		inverts := b.low.Mode == eval.AsDates && b.X.Type().Fraction|b.Low.Type().Fraction|b.High.Type().Fraction == 0
-		if inverts == (below || above) { // of dates 5.5 turns it round
+		if inverts == (below || above) { // for dates, MySQL 5.5 and 5.7 swap false and unknown
 			return values.Value{}
 		}
 		return values.OfBool(b.Not)
@@ -220,8 +220,9 @@ func (b *Between) Eval(f *eval.Context) values.Value {
 	return values.OfBool((below || above) == b.Not)
 }
 
-// evalInt evaluates an integer operand, with a fast path for literals, parameters and columns.
-func evalInt(f *eval.Context, e eval.Expression) (n int64, ok bool) {
+// evalInt evaluates an integer operand, with a fast path for literals, parameters and columns. large reports that it
+// is unsigned and beyond int64.
+func evalInt(f *eval.Context, e eval.Expression) (n int64, large, ok bool) {
 	var v *values.Value
 	switch e := e.(type) {
 	case *eval.Literal:
@@ -232,37 +233,32 @@ func evalInt(f *eval.Context, e eval.Expression) (n int64, ok bool) {
 		}
 	case *eval.Column:
 		if t := e.Definition.Type; t.IsInteger() && t != disk.TypeYear {
-			if value := e.RawValue(f); value != nil {
-				return int64(values.DecodeInteger(e.Form(), value, e.Type().Unsigned)), true
+			value := e.RawValue(f)
+			if value == nil {
+				return 0, false, false
 			}
-			return 0, false
+			n = int64(values.DecodeInteger(e.Form(), value, e.Type().Unsigned))
+			return n, n < 0 && e.Type().Unsigned, true
 		}
 	}
 	if v != nil && (v.Kind == values.Int || v.Kind == values.Uint) {
-		return int64(v.Uint64()), true
+		n = int64(v.Uint64())
+		return n, n < 0 && v.Kind == values.Uint, true
 	}
-	return evalOtherInt(f, e)
+	bits, unsigned, ok := f.EvalInteger(e)
+	return int64(bits), int64(bits) < 0 && unsigned, ok
 }
 
-func evalOtherInt(f *eval.Context, e eval.Expression) (n int64, ok bool) {
-	switch e.(type) {
-	case *eval.Parameter, *eval.Column:
-		if v := e.Eval(f); v.Kind == values.Int || v.Kind == values.Uint {
-			return int64(v.Uint64()), true
-		}
-	}
-	return f.EvalInt(e)
-}
-
-// evalSigned compares the operands as signed integers.
-func (b *Between) evalSigned(f *eval.Context) values.Value {
-	n, known := evalInt(f, b.X)
+// evalIntegers compares the operands as integers of either signedness.
+func (b *Between) evalIntegers(f *eval.Context) values.Value {
+	n, large, known := evalInt(f, b.X)
 	if !known {
 		return values.Value{}
 	}
-	low, lowKnown := evalInt(f, b.Low)
-	high, highKnown := evalInt(f, b.High)
-	below, above := lowKnown && n < low, highKnown && n > high
+	low, lowLarge, lowKnown := evalInt(f, b.Low)
+	high, highLarge, highKnown := evalInt(f, b.High)
+	below := lowKnown && (large == lowLarge && n < low || lowLarge && !large)
+	above := highKnown && (large == highLarge && n > high || large && !highLarge)
 	if (!lowKnown || !highKnown) && !below && !above {
 		return values.Value{}
 	}

@@ -53,7 +53,6 @@ func compileCondition(e ast.Expr, s eval.Scope, alone, keeps bool) (eval.Express
 	if err == nil && eval.ColumnCount(x) != 1 {
 		err = errno.New(errno.OperandColumns, 1)
 	}
-	allowMinMaxRewrite(x)
 	markTopLevel(x)
 	if err == nil && x.Type().Class() != values.ClassInt && alone {
 		x = &TruthTest{X: x}

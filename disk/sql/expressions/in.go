@@ -24,7 +24,6 @@ type In struct {
 	sameMode        bool              // all are compared in one way
 	compareStrings  collation.Compare // for all strings; nil if there is at most one
 	useBinarySearch bool              // the constants are sorted once per statement
-	nullAsZero      bool              // MySQL 5.5 sorts them too, and treats a function's NULL as 0 or ''
 }
 
 func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool) (eval.Expression, error) {
@@ -41,11 +40,6 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 		}
 	}
 	once := allSameClassConstants(list)
-	column, _ := x.(*eval.Column)
-	in.nullAsZero = once && (column == nil || !column.IsRangeKey || not) && !slices.ContainsFunc(list, func(e eval.Expression) bool {
-		_, query := e.(*SubqueryExpr)
-		return query
-	})
 	if in.date = commonDateType(append([]eval.Expression{x}, list...)); in.date != nil {
 		fixed := !slices.ContainsFunc(list, func(e eval.Expression) bool { return !eval.IsConstant(e) })
 		for i := range in.List {
@@ -260,12 +254,8 @@ func (in *In) eval(f *eval.Context, r *leftOperandCache) values.Value {
 		} else {
 			y = in.List[i].Eval(f)
 		}
-		if y.IsNull() && in.nullAsZero && in.List[i].Type().Column != disk.TypeNull {
-			y = in.nullSubstitute(i)
-		} else if y.IsNull() {
-			unknown = true
-		}
 		if y.IsNull() {
+			unknown = true
 			continue
 		}
 		if in.date != nil {
@@ -279,18 +269,6 @@ func (in *In) eval(f *eval.Context, r *leftOperandCache) values.Value {
 		return values.Value{}
 	}
 	return values.OfBool(in.Not)
-}
-
-// nullSubstitute returns the value that replaces a NULL in the i-th element. Among dates it stays NULL.
-func (in *In) nullSubstitute(i int) values.Value {
-	switch how := in.comparators[i].Mode; {
-	case in.date != nil:
-	case how == eval.AsStrings:
-		return values.OfString([]byte{})
-	case how == eval.AsInts, how == eval.AsDecimals, how == eval.AsDoubles:
-		return values.OfInt(0)
-	}
-	return values.Value{}
 }
 
 func (in *In) Print(b *strings.Builder) {
@@ -471,23 +449,20 @@ func (in *rowIn) state(f *eval.Context) *rowInState {
 func (in *rowIn) Eval(f *eval.Context) values.Value {
 	r := in.state(f)
 	left, known := r.left, r.list
-	unknown := false
+	sorted := r.sorted != nil
 	for i, e := range in.x.Items {
 		left[i] = e.Eval(f)
-		unknown = unknown || left[i].IsNull()
+		sorted = sorted && !left[i].IsNull()
 	}
-	if unknown {
-		return values.Value{}
-	}
-	count := len(in.list)
-	if r.sorted != nil {
+	count, unknown := len(in.list), false
+	if sorted {
 		if in.findRow(f, r) {
 			return values.OfBool(!in.not)
 		}
 		count = len(r.withNull)
 	}
 	for i := range count {
-		if r.sorted != nil {
+		if sorted {
 			i = r.withNull[i]
 		}
 		equal, null := true, false
@@ -498,7 +473,7 @@ func (in *rowIn) Eval(f *eval.Context) values.Value {
 			} else {
 				r.item = in.evalItem(f, i, j)
 			}
-			if y.IsNull() {
+			if y.IsNull() || left[j].IsNull() {
 				null = true
 				continue
 			}

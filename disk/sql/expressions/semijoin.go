@@ -34,7 +34,7 @@ const rowsWithNull = 0
 // planSemiJoin sets q.semiJoin if the predicate qualifies.
 func (q *SubqueryExpr) planSemiJoin(s *eval.Session) {
 	rows, ok := q.Subquery.(indexedSubquery)
-	if !ok || s.Limits.Unoptimized || !q.isMembershipTest() || q.constantNull || q.Subquery.Volatile() {
+	if !ok || s.Limits.Unoptimized || !q.isMembershipTest() || q.Subquery.Volatile() {
 		return
 	}
 	j := &semiJoin{rows: rows, left: []eval.Expression{q.x}, right: []eval.Expression{q.cells}}

@@ -6,7 +6,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
-	"strconv"
 	"strings"
 )
 
@@ -17,9 +16,7 @@ type SubqueryExpr struct {
 	kind           subqueryKind
 	op             ast.Op
 	not            bool
-	ignoresNulls   bool            // see allowMinMaxRewrite
 	topLevel       bool            // NULL counts as false and need not be detected
-	constantNull   bool            // the subquery selects NULL, which from the second row on differs from every non-NULL value
 	x              eval.Expression // to the left of IN, ANY, ALL
 	cachedLeft     *cachedOperand  // the part of x that is evaluated once; nil: none
 	cells          eval.Expression // the right side of the comparison
@@ -81,8 +78,6 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 		if in && !not {
 			query.typ.Length = eval.IntDigits
 		}
-		n, ok := q.(eval.PlannedSubquery)
-		query.constantNull = ok && n.OnlyNull() && !eval.IsConstant(x)
 	} else {
 		query.typ.Nullable = x.Type().Nullable
 	}
@@ -235,19 +230,6 @@ var negatedInequalities = map[ast.Op]ast.Op{
 	ast.OpLess: ast.OpGreaterOrEqual, ast.OpLessOrEqual: ast.OpGreater, ast.OpGreater: ast.OpLessOrEqual, ast.OpGreaterOrEqual: ast.OpLess,
 }
 
-// allowMinMaxRewrite lets a top-level x >= ALL (query) or NOT x < ANY (query) compare with the maximum or minimum
-// only, ignoring NULLs, as MySQL 5.5 does.
-func allowMinMaxRewrite(e eval.Expression) {
-	kind := subqueryAll
-	if not, ok := e.(*Not); ok {
-		e, kind = not.X, subqueryAny
-	}
-	q, ok := e.(*SubqueryExpr)
-	if ok && q.kind == kind && q.op != ast.OpEqual && q.op != ast.OpNotEqual && !q.Subquery.Correlated() && !q.readsVariables {
-		q.ignoresNulls = true
-	}
-}
-
 func (q *SubqueryExpr) IsRewritten() bool { return true }
 
 // Volatility returns the level of the subquery's own expressions. Tables accounts for outer references.
@@ -279,30 +261,6 @@ func readsUserVariables(q eval.Subquery) bool {
 
 // IsSubquery marks an expression whose value is known only at run time.
 func (q *SubqueryExpr) IsSubquery() {}
-
-// EvalAsString formats an unsigned integer result as signed, as MySQL 5.5 does.
-func (q *SubqueryExpr) EvalAsString(f *eval.Context) (text []byte, ok, is bool) {
-	r, reads := q.Subquery.(eval.PlannedSubquery)
-	if q.kind != subqueryScalar || !q.typ.Unsigned || q.typ.Class() != values.ClassInt || !reads || !r.Reads() {
-		return nil, false, false
-	}
-	v := q.Eval(f)
-	if v.IsNull() {
-		return nil, false, true
-	}
-	return strconv.AppendInt(f.Buffer(eval.IntDigits), v.Int(), 10), true, true
-}
-
-// EvalNumber reads an unsigned integer as signed where a double is wanted, as 5.5 does.
-func (q *SubqueryExpr) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok bool) {
-	if q.kind != subqueryScalar || in != values.ClassDouble || !q.typ.Unsigned || q.typ.Class() != values.ClassInt {
-		return v, false
-	}
-	if v = q.Eval(f); v.Kind == values.Uint {
-		v = values.OfInt(v.Int())
-	}
-	return v, true
-}
 
 func (q *SubqueryExpr) Eval(f *eval.Context) values.Value {
 	switch q.kind {
@@ -379,18 +337,16 @@ func (q *SubqueryExpr) evalQuantified(f *eval.Context) values.Value {
 			return v
 		}
 	}
-	unknown, decided, known, empty := false, false, false, true
+	unknown, decided := false, false
 	all := q.kind == subqueryAll
 	run, comparer := q.Subquery.Run, q.comparator.WithoutConversion()
 	if !q.isMembershipTest() && q.usesMinMax() {
 		run, comparer = q.runMinMax, q.comparator
 	}
 	run(f, func(row []values.Value) bool {
-		empty = false
 		before := f.SetCells(row)
 		order, null := comparer.Compare(f, q.x, q.cells)
 		f.SetCells(before)
-		known = known || !null
 		if null {
 			if unknown = true; leftIsNull { // so is every other comparison
 				return false
@@ -401,27 +357,10 @@ func (q *SubqueryExpr) evalQuantified(f *eval.Context) values.Value {
 		}
 		return f.Err == nil
 	})
-	if empty && !q.readsVariables && (q.ignoresNulls || q.usesMinMax()) && !q.knownEmpty(f) {
-		return values.Value{}
-	}
-	if x := q.x; !decided && unknown && q.constantNull && !f.IsNull(x) {
-		unknown = f.State(q) == nil
-		f.SetState(q, true)
-	}
-	if !decided && unknown && !(q.ignoresNulls && known) || f.Err != nil {
+	if !decided && unknown || f.Err != nil {
 		return values.Value{}
 	}
 	return values.OfBool(decided != all != q.not)
-}
-
-// knownEmpty reports whether 5.5 has found out that the subquery has no rows. It runs the subquery
-// for the first left operand that is not NULL, and until then the result is NULL.
-func (q *SubqueryExpr) knownEmpty(f *eval.Context) bool {
-	if f.State(q.cells) == nil && f.IsNull(q.x) {
-		return false
-	}
-	f.SetState(q.cells, true)
-	return true
 }
 
 // usesMinMax reports whether the minimum or maximum of the rows decides the result.
@@ -463,13 +402,10 @@ func (q *SubqueryExpr) findMinMax(f *eval.Context) (rows [][]values.Value) {
 		}
 		return f.Err == nil
 	})
-	if null && (best.IsNull() || q.kind == subqueryAll && !q.ignoresNulls) {
+	if null && (best.IsNull() || q.kind == subqueryAll) {
 		rows = append(rows, []values.Value{{}})
 	}
 	if !best.IsNull() {
-		if q.comparator.Mode == eval.AsDoubles && best.Kind == values.Uint { // its highest bit is a sign then
-			best = values.OfInt(best.Int())
-		}
 		rows = append(rows, []values.Value{best})
 	}
 	return rows
@@ -522,13 +458,11 @@ func (c *subqueryColumn) Type() *values.Type                { return c.of.Subque
 func (c *subqueryColumn) Eval(f *eval.Context) values.Value { return c.of.scalarValue(f, c.column) }
 
 var (
-	_ eval.Parent           = (*SubqueryExpr)(nil)
-	_ eval.SubqueryValue    = (*SubqueryExpr)(nil)
-	_ eval.MultiColumn      = (*SubqueryExpr)(nil)
-	_ eval.Varying          = (*SubqueryExpr)(nil)
-	_ eval.Rewritable       = (*SubqueryExpr)(nil)
-	_ eval.NumericEvaluator = (*SubqueryExpr)(nil)
-	_ eval.StringEvaluator  = (*SubqueryExpr)(nil)
-	_ eval.Wrapper          = (*noWarning)(nil)
-	_ eval.Wrapper          = (*cachedOperand)(nil)
+	_ eval.Parent        = (*SubqueryExpr)(nil)
+	_ eval.SubqueryValue = (*SubqueryExpr)(nil)
+	_ eval.MultiColumn   = (*SubqueryExpr)(nil)
+	_ eval.Varying       = (*SubqueryExpr)(nil)
+	_ eval.Rewritable    = (*SubqueryExpr)(nil)
+	_ eval.Wrapper       = (*noWarning)(nil)
+	_ eval.Wrapper       = (*cachedOperand)(nil)
 )

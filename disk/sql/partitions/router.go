@@ -59,7 +59,9 @@ func NewRouter(d *Definition, t *disk.Table, form disk.Form, session *eval.Sessi
 		return nil, err
 	}
 	p.contexts.New = func() any {
-		f := &eval.Context{Session: session}
+		routing := *session
+		routing.RoundsQuotients = true
+		f := &eval.Context{Session: &routing}
 		executor.Prepare(f, p.planner)
 		return f
 	}

@@ -124,7 +124,7 @@ func constantAsColumn(s *eval.Session, c *eval.Column, constant eval.Expression)
 		return v, false
 	}
 	stored, problem, err := values.Store(nil, &v, constant.Type(), c.Definition, disk.FormIndex, s.StoreOptions())
-	if err != nil || stored == nil || problem.Code != 0 && v.Kind == values.String {
+	if err != nil || stored == nil || problem.Code != 0 && !problem.Note { // February 31 would become the zero date
 		return v, false
 	}
 	return values.FromColumn(c.Definition, disk.FormIndex, stored, s.Zone), true

@@ -104,9 +104,7 @@ func decodeTemporalColumn(c *disk.Column, form disk.Form, value []byte, zone *ti
 			m.Negative, n = true, -n
 		}
 		m.setTimeNumber(n)
-		v := OfTime(&m)
-		v.isEnum = true
-		return v
+		return OfTime(&m)
 	case disk.TypeDateTime:
 		n := decodeSigned(form, value)
 		m.setDateNumber(int(n / 1e6))

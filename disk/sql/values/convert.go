@@ -137,9 +137,6 @@ func (v *Value) ToDouble() (x float64, lost Truncated) {
 		return 0, false
 	}
 	x = float64(v.temporalNumber())
-	if v.isEnum && x < 0 { // the server reads the three bytes of a TIME column without their sign here
-		x += 1 << 24
-	}
 	if m := v.AsTemporal(); m.Micros != 0 {
 		if x = math.Abs(x) + float64(m.Micros)/1e6; m.Negative {
 			x = -x
