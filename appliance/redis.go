@@ -18,6 +18,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/migration"
 	"github.com/pandabeardb/panda/disk/persist"
 	"github.com/pandabeardb/panda/disk/rdb"
+	"github.com/pandabeardb/panda/internal/memlimit"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis"
@@ -192,13 +193,18 @@ func chooseMemory(c *config.Config) {
 	if !c.AsRedis {
 		return
 	}
+	c.Memcache.Settings.MaxBytes = max(storeCapacity(), memoryOutside, c.Memcache.Settings.MaxBytes)
+}
+
+// storeCapacity returns the memory that the machine or cgroup has for keys.
+func storeCapacity() int64 {
 	limit := int64(memoryUnknown)
 	for i, b := range memoryBounds() {
 		if have := b.bytes - b.bytes/100*memoryShare - memoryOutside; i == 0 || have < limit {
 			limit = have
 		}
 	}
-	c.Memcache.Settings.MaxBytes = max(limit, memoryOutside, c.Memcache.Settings.MaxBytes)
+	return limit
 }
 
 // Bounds of the memory for replies that Redis's clients have not read.
@@ -226,11 +232,14 @@ func (p *redisPart) newOutputMemory() func() int64 {
 // setLimit applies maxmemory; 0 means no limit. Under panda serve, memory.limit applies instead.
 func (p *redisPart) setLimit(bytes int64) error {
 	reserved := p.config.Memcache.Settings.MaxBytes
+	if bytes == 0 || !p.config.AsRedis {
+		bytes = reserved
+	}
+	if p.config.AsRedis || p.config.MySQL.DataDir == "" {
+		memlimit.SetKeyspaceLimit(bytes)
+	}
 	if !p.config.AsRedis {
 		return nil
-	}
-	if bytes == 0 {
-		bytes = reserved
 	}
 	return p.node.store.SetLimit(min(max(bytes, redis.SmallestLimit), reserved))
 }

@@ -62,6 +62,11 @@ func (p *redisPart) loadFiles() (err error) {
 		return nil
 	}
 	defer p.answerLoadingSoon()()
+	_, limit := p.node.store.MemoryBytes()
+	if err := p.setLimit(0); err != nil { // as in Redis, maxmemory applies only after loading
+		return err
+	}
+	defer func() { err = errors.Join(err, p.setLimit(limit)) }()
 	names := []string{s.path}
 	if info, statErr := os.Stat(s.path); statErr == nil && info.IsDir() {
 		if names, err = p.appendOnlyFiles(s.path); err != nil {
@@ -209,7 +214,7 @@ func (l *loader) run(r *rdb.Reader) error {
 		case errors.Is(err, rdb.ErrModule):
 			return fmt.Errorf("key %.100q: %w; remove it in Redis and save again, or copy the other keys with panda import", r.Name, err)
 		case errors.Is(err, object.ErrMemory):
-			return fmt.Errorf("%w after %d keys: raise maxmemory", err, l.loaded)
+			return fmt.Errorf("%w after %d keys: it is larger than the memory of the machine or cgroup", err, l.loaded)
 		default:
 			return err
 		}

@@ -28,16 +28,17 @@ const saveProgressEvery = time.Second
 func (n *Node) openStore(startedMS int64) error {
 	c, from := &n.config, time.Now()
 	config := slab.Config{
-		LimitBytes: c.Memcache.Settings.MaxBytes,
-		Loops:      c.Loops,
-		Evict:      c.Memcache.Settings.Evictions,
-		NoCache:    c.AsRedis,
-		StartMS:    startedMS,
-		Groups:     memcache.Groups(c.Memcache),
-		Refused:    n.memoryRefused,
-		Mapped:     n.placement.PlaceMemory,
-		MustFit:    c.KeepItems,
-		Handover:   inherited(c),
+		LimitBytes:    c.Memcache.Settings.MaxBytes,
+		CapacityBytes: storeCapacity(),
+		Loops:         c.Loops,
+		Evict:         c.Memcache.Settings.Evictions,
+		NoCache:       c.AsRedis,
+		StartMS:       startedMS,
+		Groups:        memcache.Groups(c.Memcache),
+		Refused:       n.memoryRefused,
+		Mapped:        n.placement.PlaceMemory,
+		MustFit:       c.KeepItems,
+		Handover:      inherited(c),
 
 		FileSettings: memcache.RestartSettings(c.Memcache),
 	}

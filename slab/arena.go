@@ -75,13 +75,17 @@ type arena struct {
 	// not added.
 	ceiling int
 	// shrunkFrom is the ceiling as of the last SetLimit, until the limit holds: see borrowRun.
-	shrunkFrom int
-	queues     [queueCount]runQueue
-	victims    uint32   // how many runs eviction has asked for
-	_          [64]byte // every write reads the next two
-	// fixedFull: what may not be evicted has its part of the memory, see noteFixed.
+	shrunkFrom  int
+	overdraft   int // runs above the ceiling that may be in use, see admit.go
+	capacityMax int // Config.CapacityBytes in runs
+	loops       int
+	queues      [queueCount]runQueue
+	victims     uint32   // how many runs eviction has asked for
+	_           [64]byte // every write reads the next three
+	// fixedFull: what may not be evicted has its part of the memory, see notePressure.
 	fixedFull atomic.Bool
 	fixedNear atomic.Bool // it soon will, or takes all where no cache is
+	tight     atomic.Bool // Admit has work to do
 	noCache   bool        // Config.NoCache
 	_         [64]byte
 	backing   // the memory behind the runs
@@ -90,7 +94,7 @@ type arena struct {
 // available is the number of runs that can be handed out. Some are kept, which
 // only the next growth of the index and eviction itself may take.
 func (a *arena) available(kept bool) bool {
-	n := min(a.ceiling, a.reach) - a.inUse
+	n := min(a.ceiling+a.overdraft, a.reach) - a.inUse
 	if !kept {
 		n -= a.kept()
 	}
@@ -131,7 +135,7 @@ func (s *Store) takeRun(class, domain uint8, q queue, owner ref, kept bool) uint
 		s.turnover.take(a.limit, s.seconds(s.nowMS.Load()))
 	}
 	atomic.StoreUint64(&r.owner, uint64(owner))
-	a.noteFixed()
+	a.notePressure()
 	return id
 }
 
@@ -139,12 +143,12 @@ const (
 	// fixedRest is the part of the memory that only what may be evicted gets, so that eviction
 	// has something to work with: an eighth.
 	fixedRest = 8
-	// fixedNear: from this part before the end on, RoomFor looks.
+	// fixedNear: from this part before the end on, free chunks are not cached and compaction comes first.
 	fixedNear = 32
 )
 
-// noteFixed is called where a number changes on which fixedFull and fixedNear depend.
-func (a *arena) noteFixed() {
+// notePressure is called where a number changes on which fixedFull, fixedNear and tight depend.
+func (a *arena) notePressure() {
 	runs, most := a.queues[queueFixed].runs, a.limit-a.limit/fixedRest-a.index
 	if a.noCache {
 		most = a.limit - a.kept() - a.index
@@ -154,6 +158,9 @@ func (a *arena) noteFixed() {
 	}
 	if near := runs >= most-a.limit/fixedNear; near != a.fixedNear.Load() {
 		a.fixedNear.Store(near)
+	}
+	if tight := a.room() < a.headroom() || a.ceiling > a.limit || a.fixedFull.Load(); tight != a.tight.Load() {
+		a.tight.Store(tight)
 	}
 }
 
@@ -173,21 +180,22 @@ func (a *arena) give(id uint32) {
 	r.was, r.listed = r.class+1, false
 	a.pushFree(id)
 	a.inUse--
-	a.noteFixed()
+	a.overdraft = max(0, min(a.overdraft, a.inUse+a.kept()-a.ceiling))
+	a.notePressure()
 }
 
 // allocRun allocates a whole run for a piece of owner, evicting if it must.
 func (h *Handle) allocRun(owner ref, q queue) (ref, error) {
-	for q == queueFixed && h.s.arena.fixedFull.Load() {
+	for q == queueFixed && h.s.arena.fixedFull.Load() && !h.runsAdmitted() {
 		if h.s.refusesWithoutSearching(q) || !h.reclaim(true) {
+			if h.restoring {
+				break
+			}
 			return 0, h.s.refuse(q)
 		}
 	}
 	if id := h.s.takeRun(classPiece, 0, q, owner, false); id != 0 {
 		return runRef(id), nil
-	}
-	if h.s.refusesWithoutSearching(q) {
-		return 0, h.s.refuse(q)
 	}
 	h.freeSpare()
 	if h.s.idle.Load() > 0 {
@@ -197,7 +205,7 @@ func (h *Handle) allocRun(owner ref, q queue) (ref, error) {
 		if id := h.s.takeRun(classPiece, 0, q, owner, false); id != 0 {
 			return runRef(id), nil
 		}
-		if !h.reclaim(false) && !h.s.borrowRun(q) {
+		if !h.findMemory(q) {
 			break
 		}
 	}

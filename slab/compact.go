@@ -6,8 +6,8 @@ import (
 )
 
 // Deleting most items of a size class leaves runs that are nearly empty, and a run serves no other
-// class until it is wholly free. Eviction empties the runs of a cache. For items that may not be
-// evicted, compaction does: it moves the items of a sparse run into the free chunks of other runs of
+// class until it is wholly free. Eviction empties the runs of a cache. For all other
+// keys, compaction does: it moves the items of a sparse run into the free chunks of other runs of
 // their class. It runs only when an allocation would fail or evict.
 
 const (
@@ -22,7 +22,6 @@ const (
 
 // compactor is guarded by Store.reclaiming, but for its atomic fields.
 type compactor struct {
-	held    *Held    // its shards are the caller's, who has borrowed nothing of them; nil: none
 	stuck   []uint32 // runs with something that cannot move, such as the head of a large item
 	stuckMS int64    // the tick in which that list was last shortened
 
@@ -88,35 +87,6 @@ func (s *Store) skipsCompaction() bool {
 	return c.skip.Load() > 0 && !s.isShortOfFixed() && c.skip.Add(-1) >= 0
 }
 
-// MakeRoomFor compacts runs for a command with these arguments, between two commands under the same
-// locks: a script that has deleted keys holds their shards, where no other search can move anything.
-// Nothing may be borrowed from the store. While there is plenty of memory it costs nothing.
-func (x *Held) MakeRoomFor(args [][]byte) {
-	if x.h == nil || !x.h.s.arena.fixedNear.Load() {
-		return
-	}
-	s, size := x.h.s, 0
-	for _, a := range args {
-		size += len(a)
-	}
-	x.h.flushCache()
-	s.reclaiming.Lock()
-	defer s.reclaiming.Unlock()
-	s.compactor.held = x
-	for runs := 2*size/runSize + 2; runs > 0 && s.compact(&s.victim); runs-- {
-		s.searchAgain()
-	}
-	s.compactor.held = nil
-}
-
-// has reports whether a shard is among the locked ones.
-func (x *Held) has(sh *shard) bool {
-	if x.one != nil {
-		return x.one == sh
-	}
-	return x.shards[sh.first/64]>>(sh.first%64)&1 != 0
-}
-
 // isShortOfFixed reports whether a search that finds nothing to compact may end in a refusal.
 func (s *Store) isShortOfFixed() bool { return !s.evicts || s.arena.fixedNear.Load() }
 
@@ -124,7 +94,7 @@ func (s *Store) isShortOfFixed() bool { return !s.evicts || s.arena.fixedNear.Lo
 // chunks add up to a whole run.
 func (s *Store) chooseSparseRun(v *victim) bool {
 	domains := s.domains
-	if s.evicts {
+	if s.evicts && !s.covers(true) {
 		domains = domains[domainFixed : domainFixed+1]
 	}
 	best, bestBytes := uint32(0), runSize
@@ -208,12 +178,10 @@ func (s *Store) relocate(v *victim, c ref) relocation {
 		}
 	}
 	sh := &s.shards[stamp&uint64(s.shardMask)]
-	if x := s.compactor.held; x == nil || !x.has(sh) {
-		if !sh.tryLockAgain() {
-			return shardLocked
-		}
-		defer sh.mu.Unlock()
+	if !sh.tryLockAgain() && !v.lock(sh) {
+		return shardLocked
 	}
+	defer sh.mu.Unlock()
 	var slot *uint64
 	switch {
 	case chunk.loadStamp() != word:

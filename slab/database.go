@@ -74,8 +74,9 @@ func (s *Store) useDatabases(list []uint16) {
 	}
 }
 
-func (s *Store) isDropped(db uint16) bool {
-	d := s.databases.Load()
+func (s *Store) isDropped(db uint16) bool { return s.databases.Load().isDropped(db) }
+
+func (d *databases) isDropped(db uint16) bool {
 	return d != nil && d.dead[db/64]>>(db%64)&1 != 0
 }
 

@@ -18,8 +18,10 @@
 //     command has locked.
 //   - Item is an item's memory, valid until Unlock.
 //   - Tier receives values that are moved out of memory.
+//   - Snapshot shows the items of one moment while they change.
 //   - Effect describes a change, and EffectLog receives every one (see slab/effects).
 //
+// admit.go makes room before a Redis command, and sample.go evicts by Redis's policies.
 // cachedb.go separates cache items from other keys, compact.go frees sparsely used runs, and census.go
 // counts the keys of each database.
 //
@@ -43,7 +45,7 @@
 //
 //  1. An item's first word is nonzero if and only if the item is in the index. It is written
 //     atomically, under the shard lock.
-//  2. Every change to a shard goes through commit.
+//  2. Every change to a shard goes through commit, and is preceded by preserve (snapshot.go).
 //  3. Reclamation only try-locks shards, so a caller may allocate while it holds shard locks.
 //     Allocating first is better, because other loops wait less.
 //  4. A run keeps its size class while any of its chunks is in use or eviction is examining it.

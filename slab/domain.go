@@ -38,11 +38,14 @@ type freeList struct {
 // alloc allocates a chunk of class in d, evicting if it must. What may not be evicted is
 // refused when it has its part of the memory, and nothing of that is dead.
 func (h *Handle) alloc(class uint8, d *domain) (ref, error) {
-	for d.id == domainFixed && h.s.arena.fixedFull.Load() {
+	for d.id == domainFixed && h.s.arena.fixedFull.Load() && !h.runsAdmitted() {
 		if r := h.s.takeListed(class, d); r != 0 {
 			return r, nil
 		}
 		if h.s.refusesWithoutSearching(d.queue) || !h.reclaim(true) {
+			if h.restoring {
+				break
+			}
 			return h.s.takeLarger(class, d, d.queue)
 		}
 	}
@@ -114,7 +117,7 @@ func (s *Store) take(class uint8, d *domain, kept bool) ref {
 }
 
 func (h *Handle) allocSlow(class uint8, d *domain, q queue) (ref, error) {
-	if h.s.refusesWithoutSearching(q) {
+	if h.s.refusesWithoutSearching(q) && !h.runsAdmitted() && !h.restoring {
 		return h.s.takeLarger(class, d, q)
 	}
 	h.freeSpare() // its run may be free for this class then
@@ -130,7 +133,7 @@ func (h *Handle) allocSlow(class uint8, d *domain, q queue) (ref, error) {
 				return r, nil
 			}
 		}
-		if !h.reclaim(false) && !h.s.borrowRun(q) {
+		if !h.findMemory(q) {
 			break
 		}
 	}

@@ -1,5 +1,7 @@
 package slab
 
+import "github.com/pandabeardb/panda/internal/invariant"
+
 // Kind says what an effect did.
 type Kind uint8
 
@@ -56,6 +58,9 @@ type EffectLog interface {
 // advances the slot's sequence, tells the readers, and returns the new stamp
 // seq<<14 | slot, which is unique over all keys for ever.
 func (sh *shard) commit(t *tally, kind Kind, slot uint16, it Item) (stamp uint64) {
+	if invariant.On {
+		sh.checkPreserved(it)
+	}
 	seq := &sh.seqs[slot>>sh.bits]
 	*seq++
 	stamp = *seq<<slotBits | uint64(slot)

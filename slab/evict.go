@@ -78,8 +78,7 @@ func (s *Store) attempts() int {
 	return runs
 }
 
-// reclaim is Store.reclaim for a loop. Who has all shards finds nothing: LockEvery has made
-// room before.
+// reclaim is Store.reclaim for a loop. A caller that holds all shards finds nothing.
 //
 // Loops evict side by side, each with a victim of its own, and share Store.reclaiming. Compaction, the tier and the
 // last search before a refusal hold it exclusively.
@@ -130,6 +129,9 @@ func (s *Store) reclaim(v *victim, spent *int, fixed bool) bool {
 
 // searchRuns examines victims until one yields memory, or fewer runs are in use than before.
 func (s *Store) searchRuns(v *victim, spent *int, before int, fixed bool) bool {
+	if s.evictSampled(v) {
+		return true
+	}
 	s.evicting.Store(true)
 	most, laps := s.reclaimLimit()
 	if v.fixed, v.only = 0, fixed || s.allStays(); v.only {
@@ -137,7 +139,7 @@ func (s *Store) searchRuns(v *victim, spent *int, before int, fixed bool) bool {
 	}
 	chunks := 0
 	v.all = false
-	for tried := 0; tried < most && laps > 0; laps-- {
+	for tried := 0; tried < most && laps > 0 && v.busy == nil; laps-- {
 		if !s.nextVictim(v) {
 			return false
 		}
@@ -191,6 +193,11 @@ type victim struct {
 	only   bool // fixed runs are all that is looked at
 	nowMS  int64
 	tally  *tally
+
+	waits bool   // the search holds no shard, so it waits for busy ones: see victim.lock
+	busy  *shard // the one for which it has waited in vain
+
+	sample sample
 
 	gone  int // chunks that the walk freed; they are marked in freed
 	freed [runSize / minChunk / 64]uint64
@@ -331,7 +338,7 @@ func (s *Store) scanForesee(v *victim, i uint16, c ref) {
 		return
 	}
 	sh := &s.shards[stamp&uint64(s.shardMask)]
-	if !sh.tryLock() {
+	if !v.lock(sh) {
 		v.stamps[i] = 0
 		return
 	}
@@ -415,7 +422,7 @@ const (
 // that is busy, and heads of large items: these go by their pieces.
 func (s *Store) evict(v *victim, it Item, stamp, hash uint64) fate {
 	sh := &s.shards[stamp&uint64(s.shardMask)]
-	if !sh.tryLock() {
+	if !v.lock(sh) {
 		return kept
 	}
 	defer sh.mu.Unlock()
@@ -456,6 +463,7 @@ func (sh *shard) judge(v *victim, slot *uint64, it Item, hash uint64) fate {
 	switch {
 	case sh.deadKind(it, v.nowMS) != 0:
 		sh.countDead(t, it)
+		v.sample.bytes += it.Size()
 		sh.unlink(t, hash, slot, it, sh.deadKind(it, v.nowMS))
 		return gone
 	case it.Large() && atomic.LoadUint32(it.references()) > 1:
@@ -483,6 +491,7 @@ func (sh *shard) evictOut(v *victim, slot *uint64, it Item, hash uint64) {
 		s.ghosts.add(hash)
 	}
 	sh.counts.evictions++
+	v.sample.bytes += it.Size()
 	if !it.Fetched() {
 		sh.counts.evictedUnfetched++
 	} else if *slot&freqMask != 0 {
@@ -525,7 +534,7 @@ func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) fate {
 		return kept
 	}
 	sh := &s.shards[stamp&uint64(s.shardMask)]
-	if !sh.tryLock() {
+	if !v.lock(sh) {
 		return kept
 	}
 	f := kept

@@ -101,25 +101,3 @@ func TestFixedTakeAll(t *testing.T) {
 		}
 	}
 }
-
-// TestRoomFor: it says no when there is no room, and takes nothing either way.
-func TestRoomFor(t *testing.T) {
-	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true, NoCache: true})
-	h := s.Handle(0)
-	small, large := [][]byte{make([]byte, 900)}, [][]byte{make([]byte, 100_000)}
-	n := 0
-	for ; h.RoomFor(small); n++ {
-		if !tryPut(h, fmt.Sprint(n), 900, false) {
-			t.Fatalf("item %d was refused", n)
-		}
-	}
-	if st := s.Stats(); st.UsedBytes < st.LimitBytes*95/100 || h.RoomFor(large) {
-		t.Errorf("%d bytes are used", st.UsedBytes)
-	}
-	s.FlushAll()
-	h.Tick(testStartMS)
-	if !h.RoomFor(small) || !h.RoomFor(large) {
-		t.Error("no room after a flush")
-	}
-	checkRuns(t, s)
-}

@@ -17,6 +17,7 @@ type Held struct {
 	widens    bool
 	token     bool // it has Store.widening
 	confined  bool // see LockConfined
+	exhausted bool // the reserve is used up, and a search has failed
 	told      bool // somebody reads effects
 }
 
@@ -27,8 +28,6 @@ const (
 	// heldFew: more shards are seldom free at the same moment. Who wants them waits for one
 	// after the other.
 	heldFew = 16
-	// everyRoom is how many runs LockEvery makes room for, since then nothing can be evicted.
-	everyRoom = 16
 )
 
 // LockOne is LockAll of one key: most commands have no more.
@@ -110,17 +109,11 @@ func (h *Handle) await(mu *seqLock) bool {
 	return true
 }
 
-// LockRest locks all shards that are not, for a command that widens. Nothing can be evicted then, so
-// there is room before.
+// LockRest locks all shards that are not, for a command that widens.
 func (x *Held) LockRest() {
 	h := x.h
 	if !x.widens || h.every {
 		return
-	}
-	for range everyRoom {
-		if !h.s.evicts || h.s.hasRoom(everyRoom) || !h.reclaim(false) {
-			break
-		}
 	}
 	for id := range h.s.shards {
 		if x.want(&Key{Slot: uint16(id)}) {
@@ -131,19 +124,12 @@ func (x *Held) LockRest() {
 	h.s.everyHeld.Store(true)
 }
 
-// hasRoom reports whether so many runs can be handed out.
-func (s *Store) hasRoom(runs int) bool {
-	a := &s.arena
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return min(a.ceiling, a.reach)-a.inUse-a.kept() >= min(runs, a.limit/64)
-}
-
 func (x *Held) begin(h *Handle, widens bool) {
 	if x.h != nil {
 		panic(errHeldInUse)
 	}
 	x.h, x.widens, x.low, x.high, x.count = h, widens, len(x.shards), 0, 0
+	x.exhausted = false
 	if words := (len(h.s.shards) + 63) / 64; len(x.shards) != words {
 		x.shards, x.low = make([]uint64, words), words
 	}
@@ -257,6 +243,9 @@ func (sh *shard) tryLockAgain() bool {
 	return false
 }
 
+// InUse reports whether x is between a lock and its Unlock, even of no shard.
+func (x *Held) InUse() bool { return x.h != nil }
+
 // Any reports whether shards are locked, and Every whether all are.
 func (x *Held) Any() bool   { return x.h != nil && x.count > 0 }
 func (x *Held) Every() bool { return x.h != nil && x.count == len(x.h.s.shards) }
@@ -320,4 +309,12 @@ func (x *Held) Unlock() {
 		x.shards[id/64] &^= 1 << (id % 64)
 		h.grow(&s.shards[id])
 	}
+}
+
+// has reports whether a shard is among the locked ones.
+func (x *Held) has(sh *shard) bool {
+	if x.one != nil {
+		return x.one == sh
+	}
+	return x.shards[sh.first/64]>>(sh.first%64)&1 != 0
 }

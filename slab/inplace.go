@@ -11,15 +11,15 @@ type InPlace struct {
 	it    Item
 }
 
-// TryInPlace locks a key's shard for Commit or Cancel. It returns false, with nothing locked, if the shard is busy or
-// the key has no live, small, plain string.
+// TryInPlace locks a key's shard for Commit or Cancel. It returns false, with nothing locked, if the shard is busy, a
+// Snapshot has yet to scan it, or the key has no live, small, plain string.
 func (h *Handle) TryInPlace(k *Key, nowMS int64, e *InPlace) bool {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	if !sh.mu.TryLock() {
 		return false
 	}
 	sh.begin()
-	if entry := sh.index.find(k); entry != nil {
+	if entry := sh.index.find(k); entry != nil && sh.snapshots == nil {
 		it := h.s.item(ref(*entry & refMask))
 		endMS := it.ExpiresAtMS()
 		if !it.has(bitLarge|bitObject|bitTier|bitPadded|bitCAS) && (endMS == 0 || endMS > nowMS) && !(sh.flushed && sh.isFlushed(it)) {

@@ -93,6 +93,10 @@ func (k *keyCounts) addItem(it Item, endMS, by int64) {
 	}
 }
 
+func (k *keyCounts) hasExpiring() bool {
+	return k.first.Expiring > 0 || slices.ContainsFunc(k.others, func(c dbCount) bool { return c.Expiring > 0 })
+}
+
 func (k *keyCounts) reset() { k.first, k.others = KeyCount{}, k.others[:0] }
 
 // isCounted reports whether an item in the index belongs in keyCounts.

@@ -9,7 +9,7 @@ import (
 // nodes follow to main runs.
 func (s *Store) evictNode(v *victim, word uint64, c ref) fate {
 	sh := &s.shards[wordSlot(word)&s.shardMask]
-	if !sh.tryLock() {
+	if !v.lock(sh) {
 		return kept
 	}
 	defer sh.mu.Unlock()

@@ -34,55 +34,6 @@ func (s *Store) covers(expires bool) bool {
 	return scope == EveryOther || scope == OtherExpiring && expires
 }
 
-const (
-	roomSmall  = 1 << 10 // an argument list up to this is stored in one piece
-	roomMost   = 8 << 10 // the largest piece of a container
-	roomPieces = 256     // that are tried at most
-)
-
-// RoomFor reports whether a command with these arguments will find memory for what may not be evicted: it
-// tries, and takes nothing. So a command is refused before it has done a part of its work. As long as
-// there is plenty it costs nothing. No shard is locked.
-func (h *Handle) RoomFor(args [][]byte) bool {
-	return !h.s.arena.fixedNear.Load() || h.findsRoom(args)
-}
-
-func (h *Handle) findsRoom(args [][]byte) bool {
-	s := h.s
-	if !s.evicts || Scope(s.policy.Load()) == EveryOther {
-		return true
-	}
-	size := headerSize + casSize + expirySize
-	for _, a := range args {
-		size += len(a)
-	}
-	var taken [roomPieces]ref
-	n, ok := 0, true
-	try := func(class uint8) {
-		if r, err := h.alloc(class, &s.domains[domainFixed]); err != nil {
-			ok = false
-		} else {
-			taken[n] = r
-			n++
-		}
-	}
-	h.spent = 0
-	if size <= roomSmall {
-		try(s.classes.For(size))
-	} else { // a container has pieces of all sizes while it grows
-		for class := s.classes.For(roomMost); ok && class > 0; class-- {
-			try(class)
-		}
-		for ; ok && size > 0 && n < roomPieces; size -= roomSmall {
-			try(s.classes.For(2 * roomSmall))
-		}
-	}
-	for _, r := range taken[:n] {
-		s.freeChunk(r)
-	}
-	return ok
-}
-
 // mayGo reports whether memory may be made of a living item.
 func (s *Store) mayGo(it Item) bool {
 	return s.evicts && (it.Evictable() || s.covers(it.ExpiresAtMS() != 0) && it.DB() != tableDB)
@@ -92,6 +43,9 @@ func (s *Store) mayGo(it Item) bool {
 // was asked.
 func (s *Store) spares(v *victim, slot *uint64, it Item) bool {
 	if !it.Evictable() {
+		if v.sample.active {
+			return v.sample.bytes >= sampledBytesMax || s.rank(v, *slot, it) > v.sample.rankMax
+		}
 		switch s.firstOf() {
 		case UnusedFirst:
 			idle := idleSeconds(v.now, it.accessed())

@@ -58,7 +58,7 @@ func TestPolicies(t *testing.T) {
 					get(h, fmt.Sprint(i), now)
 				}
 			}
-			refused, now := storeMore(h, 3*keys, size, keys, now, ends["late"])
+			refused, now := storeMore(h, 3*keys, size, keys, now, ends["late"]/2+ends["soon"]/2)
 			if none := c.which == NoOther; none != (refused > 0) {
 				t.Errorf("%d keys were refused", refused)
 			}

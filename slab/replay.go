@@ -116,6 +116,9 @@ var (
 // too, since a touch that follows may have given it another. It evicts when it must. The
 // errors are Reserve's.
 func (h *Handle) Restore(changes []Change, nowMS int64) error {
+	was := h.restoring
+	h.restoring = true
+	defer func() { h.restoring = was }()
 	for i := range changes {
 		k := &changes[i].Key
 		foreseeBucket(h.s.shards[k.Slot&h.s.shardMask].index.foresee(k.Hash))
@@ -295,6 +298,7 @@ func (l *Locked) unlockRestored() {
 // restoreFinds looks the key up and reports whether what it has, or a flush, is not
 // older than stamp.
 func (l *Locked) restoreFinds(k *Key, stamp uint64) (notOlder bool) {
+	l.sh.preserve(k)
 	l.slot, l.seen = l.sh.index.find(k), l.sh.index.changes|1
 	if k.DB == CacheDB {
 		l.h.s.NoteCacheDB()

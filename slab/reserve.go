@@ -161,7 +161,7 @@ func (s *Store) dropLarge(it Item) {
 // MakeRoom evicts something, so that a small allocation is likely to succeed.
 func (h *Handle) MakeRoom() error {
 	h.spent = 0
-	if h.reclaim(false) {
+	if h.findRun() {
 		return nil
 	}
 	return ErrNoMemory

@@ -145,6 +145,7 @@ func (s *Store) restoreRuns(m *metadata) error {
 		}
 	}
 	a.ceiling = max(a.limit, a.inUse+a.kept())
+	a.notePressure()
 	return s.reopenRestored()
 }
 

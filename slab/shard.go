@@ -10,7 +10,8 @@ type shard struct {
 	bits  uint8  // log2 of the number of shards: slot >> bits counts the shard's slots
 	// flushed: FlushAll was called since start, so marks are compared.
 	flushed    bool
-	flushes    uint32 // FlushAlls that marks know of
+	flushes    uint32        // FlushAlls that marks know of
+	snapshots  *snapshotPart // those that have not scanned all of the shard
 	index      index
 	seqs       []uint64 // last sequence of each of the shard's slots
 	marks      []uint64 // sequence up to which FlushAll made the slot's items absent
@@ -180,6 +181,7 @@ func (sh *shard) isFlushed(it Item) bool {
 // has been discarded, and the key is as it was.
 func (l *Locked) Put(it Item, nowMS int64) (cas uint64) {
 	sh := l.sh
+	l.WillChange()
 	it.setAccessed(l.h.s.seconds(nowMS))
 	r, counts := it.ref(), true
 	if l.look() != nil {
@@ -264,6 +266,9 @@ func (l *Locked) discard(it Item) {
 
 // unlink takes an item out of the index, as one effect. Its memory stays.
 func (sh *shard) unlink(t *tally, hash uint64, slot *uint64, it Item, kind Kind) {
+	if sh.snapshots != nil {
+		sh.preserveSlow(&Key{DB: it.DB(), Bytes: it.Key(), Hash: hash})
+	}
 	sh.index.remove(hash, slot)
 	sh.countKey(it, -1)
 	if sh.full.Load() {
@@ -279,6 +284,7 @@ func (sh *shard) unlink(t *tally, hash uint64, slot *uint64, it Item, kind Kind)
 // without room for a chosen token is rebuilt: use the one returned. false:
 // there was no memory for that, and nothing changed.
 func (l *Locked) SetValue(it Item, b []byte, cas uint64) (Item, bool) {
+	l.WillChange()
 	it, ok := l.choose(it, cas)
 	if !ok {
 		return it, false
@@ -291,6 +297,7 @@ func (l *Locked) SetValue(it Item, b []byte, cas uint64) (Item, bool) {
 // MarkStale marks an item stale and takes back its token-sent mark, as one
 // effect. The token changes as SetValue says.
 func (l *Locked) MarkStale(it Item, cas uint64) (Item, bool) {
+	l.WillChange()
 	it, ok := l.choose(it, cas)
 	if !ok {
 		return it, false
@@ -317,6 +324,7 @@ func (l *Locked) choose(it Item, cas uint64) (Item, bool) {
 // the one returned. false: there is no memory for the field; Unlock, call
 // Handle.MakeRoom, and begin again with Lock and Find.
 func (l *Locked) Touch(it Item, expiresAtMS int64) (Item, bool) {
+	l.WillChange()
 	it, ok := l.expireAt(it, expiresAtMS)
 	if ok {
 		l.sh.commit(&l.h.tally, KindTouch, l.k.Slot, it)

@@ -26,6 +26,10 @@ type Config struct {
 	NoCache    bool   // nothing Evictable will be stored, so that nothing is kept for it
 	StartMS    int64  // milliseconds since the epoch: the time at which the access clock begins
 
+	// CapacityBytes is the memory that the store may use at all. What exceeds the limit is the reserve of
+	// Handle.Admit. 0: the limit.
+	CapacityBytes int64
+
 	// Refused is told once, by the populator, if the kernel gives less memory than
 	// the limit: the store is then full with what it has, and goes on. May be nil.
 	Refused func(haveBytes int64, err error)
@@ -119,7 +123,7 @@ type Store struct {
 	reclaiming     sync.RWMutex             // see Handle.reclaim
 	compactor      compactor                // guarded by reclaiming
 	flushedRuns    atomic.Int32             // fixed runs that searches have yet to look at since a flush
-	victim         victim                   // of ticks and of MakeRoomFor
+	victim         victim                   // of ticks
 	looked         atomic.Int64             // chunks that searches ever looked at
 	turnover       turnover                 // guarded by the arena's lock
 	evictTally     tally                    // of that victim
@@ -166,6 +170,9 @@ type Handle struct {
 	evictTally tally  // of that victim
 
 	confined atomic.Bool // see LockConfined
+
+	admitted  *Held // see Held.AllowOverdraft
+	restoring bool  // Restore is running
 
 	every bool // LockEvery: it has all shards
 	spent int  // patience that searches for the reservation at hand have used up
@@ -230,6 +237,7 @@ func (s *Store) open(c *Config) error {
 	// The race detector would report every such read, and a hole in a full file system raises SIGBUS.
 	s.lockFree = hasFence && !invariant.On && s.file == nil
 	s.openDomains(c)
+	s.arena.capacityMax, s.arena.loops = int(min(c.CapacityBytes, MaxLimit)>>runShift), len(s.handles)
 	if err := s.openArena(c.LimitBytes, c.NoCache); err != nil {
 		return err
 	}
@@ -394,9 +402,9 @@ func (s *Store) SetLimit(limitBytes int64) error {
 		}
 	}
 	a.limit = limit
-	a.ceiling = max(a.limit, a.inUse+a.kept())
+	a.ceiling, a.overdraft = max(a.limit, a.inUse+a.kept()), 0
 	a.shrunkFrom = a.ceiling
-	a.noteFixed()
+	a.notePressure()
 	s.wakePopulator()
 	return nil
 }

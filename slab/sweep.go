@@ -230,6 +230,7 @@ func (s *Store) overLimit() bool {
 	if a.inUse+a.kept() < a.limit {
 		a.shrunkFrom = 0
 	}
+	a.notePressure()
 	return a.inUse > a.limit
 }
 

@@ -27,7 +27,7 @@ func (h *Handle) growLocked(sh *shard) {
 	h.spent = 0
 	for len(segs) < cap(segs) {
 		seg := h.s.takeSegment()
-		if seg == 0 && !h.reclaim(false) {
+		if seg == 0 && !h.findRun() {
 			break
 		}
 		if seg != 0 {
@@ -52,6 +52,7 @@ func (l *Locked) Overwrite(it Item, off int, p, change []byte) bool {
 	if it.OnTier() || it.Large() && atomic.LoadUint32(it.references()) > 1 {
 		return false
 	}
+	l.WillChange()
 	it.WriteAt(p, off)
 	if it.has(bitCAS) {
 		*it.u64(casOffset(it.bits())) = 0

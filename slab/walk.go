@@ -10,6 +10,7 @@ type Cursor struct {
 	hash  uint64 // of the shard's items, those below were shown
 
 	Whole bool // the store's own items are shown, too: for who copies all
+	dead  bool // so are expired and flushed ones
 }
 
 // Walk calls f with the living items behind the cursor, each under its shard's
@@ -60,7 +61,7 @@ func (sh *shard) walkHome(c *Cursor, nowMS int64, f func(Item) bool) bool {
 		for _, next := range found[:n] {
 			c.hash = next.hash
 			it := sh.store.item(next.at)
-			if sh.deadKind(it, nowMS) == 0 && (c.Whole || it.DB() != tableDB) && !f(it) {
+			if (c.dead || sh.deadKind(it, nowMS) == 0) && (c.Whole || it.DB() != tableDB) && !f(it) {
 				return false
 			}
 			c.hash++

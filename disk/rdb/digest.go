@@ -106,7 +106,7 @@ func scoreText(v float64) []byte {
 func (k *Keyspace) Sum() (all Sum) {
 	databases := map[uint16]*Sum{}
 	last, now := uint16(0), time.Now().UnixMilli()
-	for w := k.Walk(); !w.Next(now, walkBuckets, true, func(v *object.View) bool {
+	for w := object.NewWalker(k.Store, k.Objects); !w.Next(now, walkBuckets, true, func(v *object.View) bool {
 		var one Sum
 		one.mix(v.Name)
 		one.value(v)

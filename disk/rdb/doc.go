@@ -7,6 +7,7 @@
 //
 //   - Reader iterates over the keys of a file, and Writer writes a file.
 //   - Dump is a payload to restore, and Encoder creates payloads.
+//   - Pass writes a dump of one moment while the keys change, and Saver keeps a dump file with it.
 //
 // Each is for one goroutine. A Reader's Name is valid until the next call of Next.
 //

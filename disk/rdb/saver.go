@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/object"
 )
 
@@ -18,7 +19,8 @@ var ErrBusy = errors.New("a dump is being written")
 
 // Keyspace is what a dump is made of.
 type Keyspace struct {
-	Walk      func() *object.Walker
+	Store     *slab.Store
+	Objects   *object.Shared
 	Changes   func() int64    // that there ever were
 	Plain     func() bool     // strings are not packed
 	Valkey    func() bool     // see Writer.UseValkeyFormat; nil: never
@@ -61,18 +63,18 @@ func (s *Saver) State() State {
 	return s.state
 }
 
-// Save writes a dump. locked: the caller has locked all keys, and the dump is that moment's. Otherwise
-// each key is as it was when the walk came there.
+// Save writes a dump of this moment. locked: the caller holds all keys throughout.
 func (s *Saver) Save(locked bool) error {
 	if !s.writing.TryLock() {
 		return ErrBusy
 	}
 	defer s.writing.Unlock()
-	return s.save(locked, func() {})
+	return s.save(s.Keyspace.Begin(nil, locked), locked, func() {})
 }
 
-// Start has a dump written meanwhile.
-func (s *Saver) Start() error {
+// Start has a dump written in the background. locked: the caller has locked all keys, and the dump is of this moment.
+// Otherwise it is of a moment soon after.
+func (s *Saver) Start(locked bool) error {
 	if !s.writing.TryLock() {
 		return ErrBusy
 	}
@@ -85,11 +87,18 @@ func (s *Saver) Start() error {
 	s.state.Running = true
 	s.ended.Add(1)
 	s.mu.Unlock()
+	var p *Pass
+	if locked {
+		p = s.Keyspace.Begin(nil, true)
+	}
 	go func() {
 		defer s.ended.Done()
 		defer s.writing.Unlock()
+		if p == nil {
+			p = s.Keyspace.Begin(nil, false)
+		}
 		since := time.Now()
-		s.save(false, func() {
+		s.save(p, false, func() {
 			if time.Since(since) >= walkFor {
 				time.Sleep(restFor)
 				since = time.Now()
@@ -118,24 +127,31 @@ const (
 	// A dump in the background walks and rests, so that no loop waits behind it for longer.
 	walkFor = 200 * time.Microsecond
 	restFor = 300 * time.Microsecond
-	// walkBuckets are some 100 keys.
-	walkBuckets = 16
+	// busyFor is how long it waits for a key that is locked.
+	busyFor = 20 * time.Microsecond
 )
 
-func (s *Saver) save(locked bool, rest func()) error {
-	began, changes := time.Now(), s.Keyspace.Changes()
+func (s *Saver) save(p *Pass, locked bool, rest func()) error {
+	defer p.Close()
+	began := time.Now()
 	s.mu.Lock()
-	s.state.BeganMS, s.state.Keys = began.UnixMilli(), 0
+	s.state.BeganMS, s.state.Keys = p.beganMS, 0
 	s.mu.Unlock()
 	disk, name, err := s.File()
 	if err == nil {
 		err = s.writeFile(disk, name, func(out io.Writer) error {
-			return s.Keyspace.Write(out, locked, func(keys int64) bool {
+			p.w.out = out
+			return p.Finish(locked, func(keys int64, progress Progress) bool {
 				s.mu.Lock()
 				s.state.Keys = keys
 				stop := s.stop && s.state.Running
 				s.mu.Unlock()
-				rest()
+				switch progress {
+				case Going:
+					rest()
+				case Busy:
+					time.Sleep(busyFor)
+				}
 				return !stop
 			})
 		})
@@ -146,7 +162,7 @@ func (s *Saver) save(locked bool, rest func()) error {
 	x.Running, x.Took, x.Err, x.TriedMS = false, time.Since(began), err, time.Now().UnixMilli()
 	if err == nil {
 		x.Count++
-		x.SavedMS, x.Changes = x.BeganMS, changes
+		x.SavedMS, x.Changes = x.BeganMS, p.changes
 	}
 	if s.Ended != nil {
 		s.Ended(*x)
@@ -154,28 +170,10 @@ func (s *Saver) save(locked bool, rest func()) error {
 	return err
 }
 
-// errStopped: the server stops.
-var errStopped = errors.New("rdb: stopped")
-
-// Write writes a dump of all keys. between is called now and then, with no key locked but by the caller,
-// and ends it by false.
-func (k *Keyspace) Write(out io.Writer, locked bool, between func(keys int64) bool) error {
-	for p := k.Begin(out); ; {
-		done, err := p.Step(locked)
-		goOn := between(p.w.Keys)
-		switch {
-		case done || err != nil:
-			return err
-		case !goOn:
-			return errStopped
-		}
-	}
-}
-
 // Reload writes a dump to memory and gives every key what that has. The caller has locked all keys of the Space.
 func (k *Keyspace) Reload(s *object.Space) error {
 	var dump bytes.Buffer
-	if err := k.Write(&dump, true, func(int64) bool { return true }); err != nil {
+	if err := k.Begin(&dump, true).Finish(true, func(int64, Progress) bool { return true }); err != nil {
 		return err
 	}
 	r, err := NewReader(&dump, nil)
@@ -186,47 +184,6 @@ func (k *Keyspace) Reload(s *object.Space) error {
 		}
 	}
 	return errors.Join(err, r.Err())
-}
-
-// A Pass writes a dump step by step.
-type Pass struct {
-	w      *Writer
-	walker *object.Walker
-	nowMS  int64
-}
-
-// Begin begins a dump of all keys.
-func (k *Keyspace) Begin(out io.Writer) *Pass {
-	p := &Pass{w: NewWriter(out), walker: k.Walk(), nowMS: time.Now().UnixMilli()}
-	p.w.Plain = k.Plain()
-	if k.Valkey != nil && k.Valkey() {
-		p.w.UseValkeyFormat()
-	}
-	p.w.StandardFields(p.nowMS/1000, k.UsedBytes())
-	if k.Functions != nil {
-		for _, code := range k.Functions() {
-			p.w.Function(code)
-		}
-	}
-	return p
-}
-
-// Step adds some 100 keys, writes when there is enough, and reports whether that was all.
-func (p *Pass) Step(locked bool) (done bool, err error) {
-	w := p.w
-	if p.walker.Next(p.nowMS, walkBuckets, locked, func(v *object.View) bool {
-		if w.Full() {
-			return false
-		}
-		w.Add(v)
-		return true
-	}) {
-		return true, w.Close()
-	}
-	if w.Full() {
-		err = w.Flush()
-	}
-	return false, err
 }
 
 // writeFile writes a file that is there when it is whole and durable, and not before.

@@ -9,13 +9,12 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/dio"
-	"github.com/pandabeardb/panda/slab/object"
 )
 
 func saverOf(k *keyspace, folder string) *Saver {
 	return &Saver{
 		Keyspace: Keyspace{
-			Walk:    func() *object.Walker { return object.NewWalker(k.store, k.shared) },
+			Store: k.store, Objects: k.shared,
 			Changes: func() int64 { return 0 }, Plain: func() bool { return false }, UsedBytes: func() int64 { return 0 },
 		},
 		File: func() (dio.FS, string, error) {
@@ -45,7 +44,7 @@ func TestSaveWhileKeysChange(t *testing.T) {
 	change(0)
 	s, ended := saverOf(k, dir), atomic.Bool{}
 	s.Ended = func(State) { ended.Store(true) }
-	must(t, s.Start())
+	must(t, s.Start(false))
 	if err := s.Save(false); !errors.Is(err, ErrBusy) && !ended.Load() {
 		t.Errorf("two dumps at a time: %v", err)
 	}

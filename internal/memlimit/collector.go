@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 )
 
 const (
@@ -70,7 +71,20 @@ func gcPercent(live, cache int64) int {
 	least := int64(garbageMin)
 	if cache > 0 {
 		least = min(max(cacheGarbageMin, cache*3/2), garbageMin)
+	} else if limit := keyspaceLimit.Load(); limit > 0 {
+		least = min(keyspaceGarbageMin+limit/keyspaceShare, garbageMin)
 	}
 	garbage := max(least, live-cache, live/8)
 	return int(min(garbage*100/max(live, 1), gcPercentMax))
 }
+
+// keyspaceGarbageMin and keyspaceShare give the garbage beside a keyspace with a limit: 8 MB and 1 % of it.
+const (
+	keyspaceGarbageMin = 8 << 20
+	keyspaceShare      = 100
+)
+
+var keyspaceLimit atomic.Int64
+
+// SetKeyspaceLimit keeps the garbage small beside the keyspace, in a process whose size the keyspace's limit is to decide.
+func SetKeyspaceLimit(bytes int64) { keyspaceLimit.Store(bytes) }

@@ -45,6 +45,7 @@ func (s *Space) move(source []byte, db uint16, target []byte) (ok bool, err erro
 	if it.IsNil() {
 		return false, nil
 	}
+	from.WillChange()
 	k := *s.closedIn(db, target)
 	to, _ := s.look(&k)
 	defer to.Settle()

@@ -32,6 +32,9 @@ func (s *Space) openAs(name []byte, kind Type, writes bool) (*container, error) 
 		c.l.Settle()
 		return nil, nil
 	}
+	if writes {
+		c.l.WillChange()
+	}
 	s.used++
 	c.k, c.writes = *k, writes
 	c.open(kind, it)

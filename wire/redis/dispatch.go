@@ -36,7 +36,7 @@ func (s *session) do(args [][]byte) {
 		s.sendDeferred() // of evicted keys, before the reply
 		s.keepPushed(mark)
 	}
-	if !s.mayAll() || row.Flags&command.DenyOOM != 0 && !w.Handle.RoomFor(args) {
+	if w.oom = false; !s.mayAll() || (row.Flags&command.DenyOOM != 0 || row.Scripts) && (!w.Handle.HasRoom() || s.request.IsLong()) {
 		if text := s.mayNot(row, args); text != "" {
 			s.refuse(row, text)
 			return
@@ -146,8 +146,9 @@ func (s *session) mayNot(row *command.Spec, args [][]byte) string {
 			return text
 		}
 	}
+	s.admit(row, flags, args)
 	switch {
-	case flags&command.DenyOOM != 0 && (srv.knobs.full.Load() && !s.follows || !s.worker.Handle.RoomFor(args)):
+	case flags&command.DenyOOM != 0 && s.worker.oom:
 		return command.ErrMemory
 	case s.follows: // the master has decided
 	case flags&command.Write != 0 && srv.knobs.alone.Load() && !srv.replica.Active():
@@ -271,9 +272,6 @@ func (w *worker) runWithin(row *command.Spec, args [][]byte) {
 	if w.Observes {
 		w.keys, _ = row.AppendKeys(w.keys[:0], args)
 		w.observe(row, args)
-	}
-	if row.Flags&command.DenyOOM != 0 {
-		w.space.MakeRoomFor(args)
 	}
 	start, overflow := len(c.Buf), c.Overflow
 	if row.ReadsFirst {

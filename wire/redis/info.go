@@ -183,6 +183,7 @@ func infoStats(w *worker, i *infoWriter) {
 		"instantaneous_input_repl_kbps", "0.00", "instantaneous_output_repl_kbps", "0.00", "rejected_connections", t.RejectedConnections,
 		"sync_full", copies.Full.Load(), "sync_partial_ok", copies.Partial.Load(), "sync_partial_err", copies.Refused.Load(), "expired_keys", store.Reclaimed, "expired_stale_perc", "0.00",
 		"expired_time_cap_reached_count", 0, "expire_cycle_cpu_milliseconds", 0, "evicted_keys", store.Evictions+srv.counts.evicted.Load(), "evicted_clients", 0,
+		"evicted_scripts", srv.scripts.Evicted(),
 		"total_eviction_exceeded_time", 0, "current_eviction_exceeded_time", 0, "keyspace_hits", hits, "keyspace_misses", misses,
 		"pubsub_channels", srv.hub.NameCount(channelSubscription), "pubsub_patterns", srv.hub.NameCount(patternSubscription),
 		"pubsubshard_channels", srv.hub.NameCount(shardSubscription), "latest_fork_usec", 0, "total_forks", 0, "migrate_cached_sockets", 0,

@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// The store keeps maxmemory by itself, in steps of whole runs, and evicts when it needs room. A
+// Memory is checked once, before a command, transaction or script, which then runs to its end. The store keeps
+// maxmemory in steps of whole runs (slab.Handle.Admit). A
 // limit that is small beside such a step is kept here: before each command, by what keys take.
 
 const (
@@ -19,6 +20,32 @@ const (
 
 	victims = 5 // keys of which the best one is evicted, as maxmemory-samples at first
 )
+
+// admit makes room for a request that may store something, and sets worker.oom. flags are the request's, or those of
+// EXEC's commands. A master's commands are never refused.
+func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
+	w := s.worker
+	stores, bytes := flags&command.DenyOOM != 0 || row.Scripts, 0
+	if s.tx != nil && row.Name == "exec" {
+		stores, bytes = stores || s.tx.scripts, s.tx.bytes
+	} else if stores && s.tx == nil {
+		bytes = storedBytes(args)
+	}
+	w.oom = w.server.knobs.full.Load()
+	if !w.oom && stores && !w.server.pause.active(w.SeenMS) { // a pause keeps the data as it is
+		w.oom = !w.Handle.Admit(bytes)
+	}
+	w.oom = w.oom && !s.follows
+}
+
+// storedBytes estimates the memory that a request's arguments take in the store.
+func storedBytes(args [][]byte) (bytes int) {
+	const overhead = 16
+	for _, a := range args[1:] {
+		bytes += len(a) + overhead
+	}
+	return bytes
+}
 
 // applyMemory gives the store the limit that clients were told of.
 func (srv *Server) applyMemory() error {

@@ -78,7 +78,7 @@ func TestFlushedDatabaseFreesMemoryAtOnce(t *testing.T) {
 func TestMSETStoresAllOrNothing(t *testing.T) {
 	c := newRigOf(t, 6<<20).dial()
 	c.call("set", "old", "before")
-	long, huge := strings.Repeat("k", 7<<20), strings.Repeat("v", 3<<20)
+	long, huge := strings.Repeat("k", 7<<20), strings.Repeat("v", 11<<20)
 	for _, request := range [][]string{
 		{"mset", "old", "after", "new", "1", long, "2"},
 		{"msetnx", "new", "1", long, "2"},

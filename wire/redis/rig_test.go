@@ -21,7 +21,10 @@ type rig struct {
 	next    int64
 }
 
-const rigStartMS = 1_800_000_000_000
+const (
+	rigStartMS = 1_800_000_000_000
+	rigReserve = 16 << 20
+)
 
 func newRig(t testing.TB) *rig { return newRigOf(t, 64<<20) }
 
@@ -30,7 +33,7 @@ func newRigOf(t testing.TB, bytes int64) *rig { return newRigWith(t, bytes, fals
 
 // newRigWith is one whose changes are told, if that is wanted.
 func newRigWith(t testing.TB, bytes int64, tells bool) *rig {
-	store, err := slab.New(slab.Config{LimitBytes: bytes, Loops: 2, Evict: true, StartMS: rigStartMS, Seed: 1})
+	store, err := slab.New(slab.Config{LimitBytes: bytes, CapacityBytes: bytes + rigReserve, Loops: 2, Evict: true, StartMS: rigStartMS, Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

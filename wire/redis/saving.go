@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/rdb"
-	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis/dump"
 	"github.com/pandabeardb/panda/wire/redis/replication"
 )
@@ -35,7 +34,7 @@ func (srv *Server) openSaver() {
 // dumped is what a dump of the server is made of.
 func (srv *Server) dumped() rdb.Keyspace {
 	return rdb.Keyspace{
-		Walk:    func() *object.Walker { return object.NewWalker(srv.env.Store, srv.env.Objects) },
+		Store: srv.env.Store, Objects: srv.env.Objects,
 		Plain:   func() bool { return !srv.conf.On("rdbcompression") },
 		Valkey:  srv.dumpsAsValkey,
 		Changes: srv.changes, Functions: srv.Functions,
@@ -107,6 +106,7 @@ func (s *session) tellReplica() bool {
 
 // unfollow is for a replica whose connection has ended: it may come back.
 func (s *session) unfollow() {
+	s.syncing.Close()
 	c := s.shown.copy.Load()
 	switch copies := &s.worker.server.replica.Copies; {
 	case c == nil:
@@ -146,7 +146,7 @@ func (srv *Server) saveIfDue(nowMS int64) {
 	}
 	changes, waited := srv.changes()-d.Changes, nowMS-max(d.SavedMS, srv.env.StartedAtMS)
 	if dump.Due(srv.savePoints(), changes, waited) {
-		_ = srv.env.Saver.Start() // another one is as good
+		_ = srv.env.Saver.Start(false) // another one is as good
 	}
 }
 

@@ -119,7 +119,7 @@ func (r *scriptRun) mayNot(row *command.Spec, args [][]byte) string {
 		return errAlone
 	case row.Flags&command.Write != 0 && r.w.current.replicaRefuses(row.Flags) != "":
 		return r.w.current.replicaRefuses(row.Flags)
-	case row.Flags&command.DenyOOM != 0 && !r.allowOOM && !r.is(runWrote) && srv.knobs.full.Load():
+	case row.Flags&command.DenyOOM != 0 && !r.allowOOM && !r.is(runWrote) && r.w.oom:
 		return command.ErrMemory
 	}
 	return ""

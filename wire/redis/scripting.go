@@ -114,15 +114,15 @@ func callFunction(c *command.Call, readOnly bool) {
 }
 
 // refuses is why a script may not begin, by what it says of itself; "": it may.
-func (srv *Server) refuses(flags script.Flags, readOnly bool) string {
+func (w *worker) refuses(flags script.Flags, readOnly bool) string {
 	switch {
 	case !flags.Given:
 		return ""
 	case readOnly && !flags.NoWrites:
 		return "ERR Can not execute a script with write flag using *_ro command."
-	case !flags.NoWrites && srv.knobs.alone.Load():
+	case !flags.NoWrites && w.server.knobs.alone.Load():
 		return errAlone
-	case !flags.NoWrites && !flags.AllowOOM && srv.knobs.full.Load():
+	case !flags.NoWrites && !flags.AllowOOM && w.oom:
 		return command.ErrMemory
 	}
 	return ""
@@ -133,7 +133,7 @@ func (srv *Server) refuses(flags script.Flags, readOnly bool) string {
 func runScript(c *command.Call, name string, kind int64, readOnly bool, flags script.Flags, run func(m *script.Machine, r *scriptRun, keys, args [][]byte)) {
 	s := of(c)
 	w := s.worker
-	if text := w.server.refuses(flags, readOnly); text != "" {
+	if text := w.refuses(flags, readOnly); text != "" {
 		c.Error(text)
 		return
 	}
@@ -228,7 +228,7 @@ func scriptShow(c *command.Call) {
 }
 
 func scriptLoad(c *command.Call) {
-	s, err := of(c).worker.server.scripts.Get(c.Args[2])
+	s, err := of(c).worker.server.scripts.Load(c.Args[2])
 	if err != nil {
 		c.Error(err.Error())
 		return

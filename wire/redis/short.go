@@ -103,7 +103,7 @@ func (w *worker) countCalls(t *timedCalls) {
 // runShort is run for a short command. It returns false, and has done nothing, if the general path must take it.
 func (w *worker) runShort(row *command.Spec, args [][]byte, key int) bool {
 	c := &w.call
-	if row.Flags&command.Write != 0 && w.Full() || row.Flags&command.DenyOOM != 0 && !w.Handle.RoomFor(args) ||
+	if row.Flags&command.Write != 0 && w.Full() || row.Flags&command.DenyOOM != 0 && !w.Handle.HasRoom() ||
 		!w.space.TryLock(key, c.NowMS) {
 		return false
 	}
@@ -135,7 +135,7 @@ func (w *worker) runInPlace(row *command.Spec, args [][]byte, key int) bool {
 		if !w.peek(key) {
 			return false
 		}
-	case row != srv.incr && (row != srv.set || len(args) != 3), srv.knobs.events.Load() != 0, w.Full(), !w.Handle.RoomFor(args):
+	case row != srv.incr && (row != srv.set || len(args) != 3), srv.knobs.events.Load() != 0, w.Full(), !w.Handle.HasRoom():
 		return false
 	case row == srv.set:
 		if w.rewriteSkips > 0 {

@@ -15,6 +15,8 @@ type transaction struct {
 	failed   bool          // a request was refused: EXEC is, too
 	flags    command.Flags // of all commands
 	lacks    command.Flags // that some command does not have
+	scripts  bool          // one of them is a script
+	bytes    int           // see storedBytes
 	writes   bool          // one of them may change what replicas have
 }
 
@@ -35,6 +37,10 @@ type watchedKey struct {
 // queue keeps a request until EXEC.
 func (t *transaction) queue(row *command.Spec, args [][]byte, user *acl.User) {
 	t.commands = append(t.commands, queued{row, resp.CloneArgs(args), user})
+	if row.Flags&command.DenyOOM != 0 || row.Scripts {
+		t.bytes += storedBytes(args)
+	}
+	t.scripts = t.scripts || row.Scripts
 	t.flags |= row.Flags
 	t.lacks |= ^row.Flags
 }

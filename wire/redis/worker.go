@@ -31,6 +31,7 @@ type worker struct {
 	query        int                       // bytes of input from the command that runs on
 	mayGiveUp    bool                      // its request may be refused yet
 	gaveUp       *scriptRun                // the script that a request's locks were given up for, see patience
+	oom          bool                      // there was no memory when the request began, see admit
 	locked       bool                      // keys are locked by who runs this command: EXEC, or a script
 	stale        []stale                   // copies that clients are to be told of
 	noted        int                       // how many of the changes were looked at for that
@@ -65,6 +66,7 @@ type worker struct {
 func newWorker(s *Server, loop int) *worker {
 	w := &worker{Loop: s.env.Loop(loop), server: s}
 	w.space = object.NewSpace(s.env.Store, w.Handle, s.env.Objects)
+	w.space.AllowOverdraft()
 	w.stats.Open(len(s.table.Rows()))
 	w.call.Space = w.space
 	w.Handle.Patience = w.patience

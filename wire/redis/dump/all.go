@@ -51,11 +51,17 @@ func saveInBackground(c *command.Call) {
 	if s == nil {
 		return
 	}
-	if err := s.Start(); err != nil {
+	now, reply := !c.Space.HoldsLocks(), "Background saving scheduled" // for the end of the transaction
+	if now {
+		c.Space.LockEvery(c.NowMS)
+		defer c.Space.Unlock()
+		reply = "Background saving started"
+	}
+	if err := s.Start(now); err != nil {
 		failed(c, err)
 		return
 	}
-	c.Simple("Background saving started")
+	c.Simple(reply)
 }
 
 func lastSave(c *command.Call) {

@@ -10,6 +10,5 @@
 // # Invariants
 //
 //  1. RESTORE validates the whole payload before it removes the key's old value.
-//  2. SAVE locks all keys, so its dump is a point-in-time snapshot. In a dump from BGSAVE each key
-//     is consistent in itself, as of the moment when the scan reached it.
+//  2. Every dump shows one moment (rdb.Pass). SAVE holds all keys throughout. BGSAVE and SYNC lock them only to begin.
 package dump

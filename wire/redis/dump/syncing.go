@@ -45,6 +45,8 @@ const (
 
 	// retryAfterMS is how long changes wait while a script runs.
 	retryAfterMS = 10
+	// busyTries is how often one turn may find a key locked, before the dump waits.
+	busyTries = 1000
 )
 
 // server is what the session knows of it.
@@ -146,14 +148,16 @@ func sendDump(c *command.Call) {
 		c.Buf = append(c.Buf, whole...)
 		return
 	}
+	c.Space.LockEvery(c.NowMS)
+	defer c.Space.Unlock()
 	if x.marks {
 		x.mark, x.reads = (rand.Text() + rand.Text())[:markSize], true
 		c.Buf = append(c.Buf, "$EOF:"+x.mark+"\r\n"...)
-		x.pass = k.Begin(dumpOutput{c})
+		x.pass = k.Begin(dumpOutput{c}, true)
 		return
 	}
 	var whole wholeDump
-	if err := k.Write(&whole, false, func(int64) bool { return len(whole) < wholeDumpMax }); err != nil {
+	if err := k.Begin(&whole, true).Finish(true, func(int64, rdb.Progress) bool { return len(whole) < wholeDumpMax }); err != nil {
 		x.lost = true
 		c.Error("ERR the dump is too large for who does not say REPLCONF capa eof")
 		return
@@ -212,6 +216,13 @@ func (w *wholeDump) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
+// Close ends a dump that the client has not received in full.
+func (x *Syncing) Close() {
+	if x.pass != nil {
+		x.pass.Close()
+	}
+}
+
 // Sends reports whether the client is to be told more as soon as it has taken what there was.
 func (x *Syncing) Sends() bool { return x.retryMS == 0 && (x.pass != nil || x.more) }
 
@@ -228,12 +239,18 @@ func (x *Syncing) More(c *command.Call, busy bool) bool {
 		x.retryMS = c.NowMS + retryAfterMS
 		return true
 	}
-	for before := len(c.Buf); x.pass != nil && len(c.Buf)-before < dumpAhead; {
-		done, err := x.pass.Step(false)
+	for before, waits := len(c.Buf), 0; x.pass != nil && len(c.Buf)-before < dumpAhead; {
+		progress, err := x.pass.Step(false)
 		if err != nil {
 			return false
 		}
-		if done {
+		if progress == rdb.Busy {
+			if waits++; waits == busyTries {
+				x.retryMS = c.NowMS + 1
+				return true
+			}
+		}
+		if progress == rdb.Done {
 			c.Buf = append(c.Buf, x.mark...)
 			x.pass = nil
 		}

@@ -283,3 +283,6 @@ func (r *Request) Filled(n int) {
 
 // Partial reports whether the beginning of a long request is kept.
 func (r *Request) Partial() bool { return r.left > 0 }
+
+// IsLong reports whether Args are those of a request that was too long for the input buffer.
+func (r *Request) IsLong() bool { return r.own }

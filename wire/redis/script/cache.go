@@ -9,7 +9,8 @@ type Cache struct {
 // FindText returns the script with this text, or nil if it has not been compiled.
 func (c *Cache) FindText(x *Scripts, text []byte) *Script {
 	c.Tidy(x)
-	if s := c.byText[string(text)]; s != nil {
+	if s := c.byText[string(text)]; s != nil && !s.evicted.Load() {
+		s.noteUse()
 		return s
 	}
 	return c.add(x.findText(text))
@@ -18,7 +19,8 @@ func (c *Cache) FindText(x *Scripts, text []byte) *Script {
 // Find is Scripts.Find.
 func (c *Cache) Find(x *Scripts, sha []byte) *Script {
 	c.Tidy(x)
-	if s := c.bySHA[string(sha)]; s != nil {
+	if s := c.bySHA[string(sha)]; s != nil && !s.evicted.Load() {
+		s.noteUse()
 		return s
 	}
 	return c.add(x.Find(sha))
@@ -38,6 +40,7 @@ func (c *Cache) add(s *Script) *Script {
 	if c.bySHA == nil || len(c.bySHA) >= maxLoadedScripts {
 		c.byText, c.bySHA = map[string]*Script{}, map[string]*Script{}
 	}
+	s.noteUse()
 	c.byText[s.Text], c.bySHA[s.SHA] = s, s
 	return s
 }

@@ -3,6 +3,7 @@ package script
 import (
 	"crypto/sha1"
 	"encoding/hex"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -10,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/lua"
 )
 
-// Script is a text that was compiled. It never changes.
+// Script is a text that was compiled. Its code never changes.
 type Script struct {
 	SHA    string
 	Text   string
@@ -18,6 +19,8 @@ type Script struct {
 	KeyUse KeyUse
 
 	chunk *lua.Chunk
+
+	used, evicted atomic.Bool // see Scripts.makeRoom
 }
 
 // Flags are what a script says of itself in its first line.
@@ -117,36 +120,83 @@ func appendSHA(dst, text []byte) []byte {
 	return hex.AppendEncode(dst, sum[:])
 }
 
+// evalScriptsMax is how many scripts are kept that only EVAL has named. A client that puts values into the text makes
+// new ones for ever. A client whose script was evicted gets NOSCRIPT and sends it again.
+const evalScriptsMax = 500
+
 // Scripts are all that a server has compiled. SCRIPT FLUSH forgets them.
 type Scripts struct {
-	mu     sync.RWMutex
-	byText map[string]*Script
-	bySHA  map[string]*Script
-	bytes  int
+	mu        sync.RWMutex
+	byText    map[string]*Script
+	bySHA     map[string]*Script
+	evictable []*Script // those of EVAL, oldest first
+	bytes     int
 
+	evicted atomic.Int64
 	flushes atomic.Int64 // see Machine.Tidy
 }
 
+// Load is Get for SCRIPT LOAD: the script stays until Flush.
+func (x *Scripts) Load(text []byte) (*Script, error) { return x.get(text, true) }
+
 // Get compiles a text, or finds it.
-func (x *Scripts) Get(text []byte) (*Script, error) {
-	if s := x.findText(text); s != nil {
+func (x *Scripts) Get(text []byte) (*Script, error) { return x.get(text, false) }
+
+func (x *Scripts) get(text []byte, keep bool) (s *Script, err error) {
+	if s = x.findText(text); s != nil && !keep {
+		s.noteUse()
 		return s, nil
 	}
-	s, err := Compile(string(text))
-	if err != nil {
-		return nil, err
+	if s == nil {
+		if s, err = Compile(string(text)); err != nil {
+			return nil, err
+		}
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if have := x.byText[s.Text]; have != nil {
+		if keep {
+			x.evictable = slices.DeleteFunc(x.evictable, func(s *Script) bool { return s == have })
+		}
 		return have, nil
 	}
 	if x.byText == nil {
 		x.byText, x.bySHA = map[string]*Script{}, map[string]*Script{}
 	}
+	if !keep {
+		x.makeRoom()
+		x.evictable = append(x.evictable, s)
+	}
+	s.evicted.Store(false)
 	x.byText[s.Text], x.bySHA[s.SHA] = s, s
 	x.bytes += len(text)
 	return s, nil
+}
+
+// makeRoom evicts the oldest script that has not run again since it was last looked at.
+func (x *Scripts) makeRoom() {
+	for spared := 0; len(x.evictable) >= evalScriptsMax; spared++ {
+		s := x.evictable[0]
+		x.evictable[0], x.evictable = nil, x.evictable[1:]
+		if s.used.Swap(false) && spared < evalScriptsMax {
+			x.evictable = append(x.evictable, s)
+			continue
+		}
+		s.evicted.Store(true)
+		delete(x.byText, s.Text)
+		delete(x.bySHA, s.SHA)
+		x.bytes -= len(s.Text)
+		x.evicted.Add(1)
+	}
+}
+
+// Evicted counts the scripts that made room for others.
+func (x *Scripts) Evicted() int64 { return x.evicted.Load() }
+
+func (s *Script) noteUse() {
+	if !s.used.Load() {
+		s.used.Store(true)
+	}
 }
 
 func (x *Scripts) findText(text []byte) *Script {
@@ -169,7 +219,7 @@ func (x *Scripts) Find(sha []byte) *Script {
 func (x *Scripts) Flush() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.byText, x.bySHA, x.bytes = nil, nil, 0
+	x.byText, x.bySHA, x.evictable, x.bytes = nil, nil, nil, 0
 	x.flushes.Add(1)
 }
 

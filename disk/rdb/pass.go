@@ -1,0 +1,167 @@
+package rdb
+
+import (
+	"errors"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/memlimit"
+	"github.com/pandabeardb/panda/slab/object"
+)
+
+// ErrBacklog means that the old values of changed keys have outgrown the memory for them.
+var ErrBacklog = errors.New("rdb: keys change faster than the dump is written, and there is no memory for their old values")
+
+const (
+	// walkBuckets are some 100 keys.
+	walkBuckets = 16
+	// backlogShare of the memory for requests may hold what writers have handed over.
+	backlogShare = 3
+)
+
+// A Pass writes a dump of one moment, step by step, while the keys change. It must be finished or closed.
+type Pass struct {
+	w        *Writer
+	snapshot *object.Snapshot
+	beganMS  int64
+	changes  int64 // of the keyspace, at that moment
+	backlog  backlog
+}
+
+// backlog holds the keys that writers have handed over, encoded, until the next step.
+type backlog struct {
+	mu       sync.Mutex
+	w        Writer
+	full     [][]byte // what w has filled
+	bytes    atomic.Int64
+	bytesMax int64 // 0: no limit is known
+}
+
+// Begin begins a dump of this moment. locked: the caller has locked all keys, and may unlock them before the first step.
+// An event loop must lock them itself, so that it answers its clients while a script holds a key.
+func (k *Keyspace) Begin(out io.Writer, locked bool) (p *Pass) {
+	if !locked {
+		k.Store.WithAllLocked(func() { p = k.Begin(out, true) })
+		return p
+	}
+	p = &Pass{w: NewWriter(out), beganMS: time.Now().UnixMilli(), changes: k.Changes()}
+	p.w.Plain = k.Plain()
+	if k.Valkey != nil && k.Valkey() {
+		p.w.UseValkeyFormat()
+	}
+	p.w.StandardFields(p.beganMS/1000, k.UsedBytes())
+	if k.Functions != nil {
+		for _, code := range k.Functions() {
+			p.w.Function(code)
+		}
+	}
+	b := &p.backlog
+	b.w.Plain, b.w.Valkey, b.w.db, b.bytesMax = p.w.Plain, p.w.Valkey, -1, memlimit.Available()/backlogShare
+	p.snapshot = object.BeginSnapshot(k.Store, k.Objects, p.beganMS, p.handOver)
+	return p
+}
+
+func (p *Pass) handOver(v *object.View) {
+	b := &p.backlog
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.w.err != nil {
+		return
+	}
+	before := len(b.w.buf)
+	b.w.Add(v)
+	if b.bytes.Add(int64(len(b.w.buf) - before)); p.isOverfull() {
+		b.w.err, b.w.buf, b.full = ErrBacklog, nil, nil
+	} else if b.w.Full() {
+		b.endChunk()
+	}
+}
+
+func (p *Pass) isOverfull() bool {
+	b := &p.backlog
+	return b.bytesMax > 0 && b.bytes.Load()+p.snapshot.MemoryBytes() > b.bytesMax
+}
+
+// endChunk ends a series of keys. Each series names its database anew.
+func (b *backlog) endChunk() { b.full, b.w.buf, b.w.db = append(b.full, b.w.buf), nil, -1 }
+
+// takeBacklog moves one series of handed keys into the dump, and reports whether more are waiting.
+func (p *Pass) takeBacklog() (more bool, err error) {
+	b, w := &p.backlog, p.w
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.w.err == nil && p.isOverfull() {
+		b.w.err = ErrBacklog
+	}
+	w.Keys, b.w.Keys = w.Keys+b.w.Keys, 0
+	chunk := b.w.buf
+	if len(b.full) > 0 {
+		chunk, b.full[0], b.full = b.full[0], nil, b.full[1:]
+	} else {
+		b.w.buf, b.w.db = chunk[:0], -1
+	}
+	if len(chunk) > 0 {
+		w.buf, w.db = append(w.buf, chunk...), -1
+	}
+	return b.bytes.Add(-int64(len(chunk))) > 0, b.w.err
+}
+
+// Progress is the result of a step.
+type Progress uint8
+
+const (
+	Going  Progress = iota
+	Behind          // writers have handed over more than the step took
+	Busy            // a key is locked, and nothing could be done
+	Done
+)
+
+// Step adds some 100 keys, and writes when there is enough. locked: the caller holds all keys.
+func (p *Pass) Step(locked bool) (Progress, error) {
+	w, scanned := p.w, p.snapshot.Done()
+	more, err := p.takeBacklog()
+	progress := Going
+	switch {
+	case err != nil:
+		return Done, err
+	case more:
+		progress = Behind
+	case scanned:
+		return Done, w.Close()
+	}
+	for i := 0; i < walkBuckets && !w.Full() && !p.snapshot.Done(); i++ {
+		if p.snapshot.Next(locked, w.Add) {
+			if i == 0 && !more {
+				progress = Busy
+			}
+			break
+		}
+	}
+	if w.Full() || w.err != nil {
+		err = w.Flush()
+	}
+	return progress, err
+}
+
+// Close abandons an unfinished dump.
+func (p *Pass) Close() { p.snapshot.Close() }
+
+// errStopped: the server stops.
+var errStopped = errors.New("rdb: stopped")
+
+// Finish writes the rest of the dump. between is called after each step, and ends the dump by returning false.
+func (p *Pass) Finish(locked bool, between func(keys int64, progress Progress) bool) error {
+	defer p.Close()
+	for {
+		progress, err := p.Step(locked)
+		goOn := between(p.w.Keys, progress)
+		switch {
+		case progress == Done || err != nil:
+			return err
+		case !goOn:
+			return errStopped
+		}
+	}
+}

@@ -1,0 +1,177 @@
+package slab
+
+import (
+	"runtime"
+	"time"
+)
+
+// A Redis command, transaction or script cannot be undone, so it must not run out of memory halfway. Its caller asks
+// Admit before it takes any lock, and Admit evicts. The command then allocates without searching: what the limit lacks
+// is an overdraft on a reserve. The next Admit, or a tick, repays it by evicting.
+//
+//  1. Eviction for a command runs while the command holds no shard, so it reaches every key.
+//  2. Admit refuses while there is an overdraft that it cannot repay.
+//  3. The overdraft never exceeds arena.reserve. A command that needs more searches once, and then fails.
+
+const (
+	// reserveMin is the smallest reserve, in runs. A larger store's equals its limit.
+	reserveMin = 64 << 20 >> runShift
+	// Where Config.CapacityBytes leaves no reserve, Admit keeps 1/marginShare of it free, at most marginMax runs.
+	marginShare = 32
+	marginMax   = 16 << 20 >> runShift
+	// headroomShare bounds the runs that Admit keeps free so that small commands need no overdraft.
+	headroomShare = 64
+	// shardPatience is how long Admit's search waits for a shard before it releases its own locks to wait there.
+	shardPatience = 500 * time.Microsecond
+)
+
+// capacity is the number of runs that may be in use, the overdraft included.
+func (a *arena) capacity() int { return min(max(a.capacityMax, a.ceiling), len(a.runs), a.reach) }
+
+// reserve is the largest overdraft.
+func (a *arena) reserve() int { return min(max(a.limit, reserveMin), a.capacity()-a.ceiling) }
+
+// room is the number of runs that commands may be admitted for. It is negative while there is an overdraft.
+func (a *arena) room() int {
+	most := a.capacity()
+	return min(a.ceiling, most-min(most/marginShare, marginMax)) - a.inUse - a.kept()
+}
+
+func (a *arena) headroom() int { return max(1, min(2+2*a.loops, a.limit/headroomShare)) }
+
+// overdraw makes one more run available, and reports whether the reserve had it.
+func (s *Store) overdraw() bool {
+	a := &s.arena
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	need := a.inUse + a.kept() + 1 - a.ceiling
+	if need > a.reserve() || a.inUse+a.kept() >= a.reach {
+		return false
+	}
+	a.overdraft = max(a.overdraft, need)
+	return true
+}
+
+// AllowOverdraft says that the commands that run under x have been admitted. It is called once.
+func (x *Held) AllowOverdraft(h *Handle) { h.admitted = x }
+
+func (h *Handle) runsAdmitted() bool { return h.admitted != nil && h.admitted.h != nil }
+
+// findMemory takes one step towards a free run for a queue, and reports whether another attempt to allocate is worthwhile.
+func (h *Handle) findMemory(q queue) bool {
+	s := h.s
+	if x := h.admitted; h.runsAdmitted() {
+		if s.overdraw() || (x.one != nil || !x.exhausted) && h.reclaim(false) {
+			return true
+		}
+		x.exhausted = true
+		return false
+	}
+	// What is restored was admitted once, perhaps with an overdraft.
+	return !s.refusesWithoutSearching(q) && (h.reclaim(false) || s.borrowRun(q)) || h.restoring && s.overdraw()
+}
+
+// findRun is findMemory for the index and for a field of an item, which always search.
+func (h *Handle) findRun() bool {
+	if h.runsAdmitted() {
+		return h.findMemory(queueFixed)
+	}
+	return h.reclaim(false) || h.restoring && h.s.overdraw()
+}
+
+// HasRoom reports whether Admit would accept a small command without any work.
+func (h *Handle) HasRoom() bool { return !h.s.arena.tight.Load() }
+
+// Admit evicts to make room for a command that stores about so many bytes, and reports whether the command may run.
+// The caller holds no shard.
+func (h *Handle) Admit(bytes int) bool {
+	s, need := h.s, bytes>>runShift
+	if need == 0 && h.HasRoom() {
+		return true
+	}
+	q := queueFixed
+	if s.covers(false) {
+		q = queueSmall
+	}
+	h.spent = 0
+	h.freeSpare()
+	b, freed := s.balance(need), false
+	for tries := s.attempts(); tries > 0 && b.wantsSearch(freed); tries-- {
+		if s.refusesWithoutSearching(q) {
+			break
+		}
+		if h.searchUnlocked(b.fixedFull) {
+			freed = true
+		} else if !s.borrowRun(q) {
+			s.failedSearches[q].Add(1)
+			tries = 0
+		}
+		b = s.balance(need)
+	}
+	if b.room < 0 || !b.fits || b.fixedFull && q == queueFixed || b.overLimit && !freed {
+		s.outOfMemory.Add(1)
+		return false
+	}
+	return true
+}
+
+// balance is the state of the arena as one command sees it.
+type balance struct {
+	room, wanted int  // runs
+	fits         bool // the command fits into the room and the reserve
+	overLimit    bool // the limit was lowered, and the items still exceed it
+	fixedFull    bool
+	evictable    bool // some run holds items that may be evicted
+}
+
+func (s *Store) balance(need int) balance {
+	if s.idle.Load() > 0 {
+		s.collect()
+	}
+	a := &s.arena
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.notePressure()
+	return balance{
+		room:      a.room(),
+		wanted:    a.headroom() + min(need, a.limit/2),
+		fits:      need+need/4 <= a.ceiling+a.reserve()-a.inUse-a.kept(),
+		overLimit: a.ceiling > a.limit && a.inUse-a.index > a.limit,
+		fixedFull: a.fixedFull.Load() && !s.covers(false),
+		evictable: s.evicts && (s.covers(true) || a.queues[queueSmall].runs+a.queues[queueMain].runs > 0),
+	}
+}
+
+// wantsSearch reports whether Admit should look for memory. Above a lowered limit each command frees one run, and
+// leaves the rest to the ticks.
+func (b *balance) wantsSearch(freed bool) bool {
+	return b.room < 0 || !b.fits || b.fixedFull || b.overLimit && !freed || b.evictable && b.room < b.wanted
+}
+
+// searchUnlocked is reclaim for a caller that holds no shard, and so can wait for any. It reports whether it made progress.
+func (h *Handle) searchUnlocked(fixed bool) bool {
+	v := &h.victim
+	v.waits, v.busy = true, nil
+	defer func() { v.waits, v.busy = false, nil }()
+	found := h.reclaim(fixed)
+	if v.busy != nil {
+		h.lockShard(&Key{Slot: v.busy.first}).mu.Unlock()
+	}
+	return found || v.busy != nil
+}
+
+// lock locks a shard for eviction, and reports whether it did. It never blocks, because the shard's holder may be waiting
+// for Store.reclaiming.
+func (v *victim) lock(sh *shard) bool { return sh.tryLock() || v.waits && v.lockPatiently(sh) }
+
+func (v *victim) lockPatiently(sh *shard) bool {
+	for since := time.Now(); v.busy == nil; runtime.Gosched() {
+		if sh.tryLockAgain() {
+			return true
+		}
+		if time.Since(since) > shardPatience {
+			v.busy = sh
+		}
+	}
+	return false
+}

@@ -1,0 +1,151 @@
+package slab
+
+import (
+	"encoding/binary"
+	"math"
+	"math/rand/v2"
+	"slices"
+)
+
+// The queues suit a cache's items. Keys that go by a policy are chosen as in Redis instead, from a sample of the index,
+// because the age of a run says nothing about expiry times or the last use, and such keys may lie scattered among keys
+// that must stay. The run of the sample's worst key becomes the victim. Its other keys go if they rank with the worst
+// quarter of the sample, and are moved otherwise. A sample that begins with a cache's item leaves the search to the queues,
+// so both kinds give up memory by their share.
+
+const (
+	sampleSize = 16
+	// sampledBytesMax ends the evictions in one run, whose chunks may be the heads of many large containers.
+	sampledBytesMax = 2 * runSize
+	// decaySeconds without a use cancel one read, as Redis's default lfu-decay-time does.
+	decaySeconds = 60
+)
+
+// sample is what a victim knows of the sample that has chosen it.
+type sample struct {
+	rankMax int64 // of the keys that go
+	bytes   int   // that have gone
+	active  bool
+}
+
+// candidate is a key that may be evicted, by the run in which eviction decides about it.
+type candidate struct {
+	run   uint32
+	rank  int64
+	cache bool
+}
+
+// rank orders the keys that the policy covers. The lowest is evicted first.
+func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
+	idle, reads := int64(idleSeconds(v.now, it.accessed())), int64(slot&freqMask>>freqShift)
+	switch s.firstOf() {
+	case EndingFirst:
+		return it.ExpiresAtMS()
+	case SeldomFirst:
+		return reads*decaySeconds - idle
+	case UnusedFirst:
+		return reads - 4*idle
+	}
+	return int64(it.stamp() * 0x9e3779b97f4a7c15 * (v.dice | 1) >> 1)
+}
+
+// evictSampled evicts the worst key of a sample, and its like in the same run. It reports whether anything went.
+func (s *Store) evictSampled(v *victim) bool {
+	if !s.evicts || !s.covers(true) {
+		return false
+	}
+	v.nowMS, v.dice = s.nowMS.Load(), rand.Uint64()
+	v.now = s.seconds(v.nowMS)
+	ranks, worst := make([]int64, 0, sampleSize), candidate{rank: math.MaxInt64}
+	for i := range sampleSize {
+		c, ok := s.pickCandidate(v)
+		if !ok || c.cache && i == 0 {
+			break
+		}
+		if !c.cache {
+			if ranks = append(ranks, c.rank); c.rank <= worst.rank {
+				worst = c
+			}
+		}
+	}
+	if len(ranks) == 0 || !s.claimRun(v, worst.run) {
+		return false
+	}
+	slices.Sort(ranks)
+	v.sample, v.all, v.only = sample{rankMax: ranks[len(ranks)/4], active: true}, false, false
+	before := s.runsInUse()
+	s.reclaimVictim(v)
+	v.sample.active = false
+	if s.releaseVictim(v) >= before && (v.queue == queueFixed || v.sample.bytes > v.gone*int(s.classes.Size[v.class%maxClasses])) {
+		s.compactor.skip.Store(0) // the memory has become free in runs that are still in use
+	}
+	return v.sample.bytes > 0
+}
+
+// claimRun makes a run the victim, unless it has been freed or another loop has it.
+func (s *Store) claimRun(v *victim, id uint32) bool {
+	a := &s.arena
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if r := &a.runs[id]; r.claimed || r.queue == queueNone {
+		return false
+	}
+	a.runs[id].claimed = true
+	s.look(v, id)
+	return true
+}
+
+// pickCandidate finds the first key that may be evicted, from a random place in the index on.
+func (s *Store) pickCandidate(v *victim) (c candidate, ok bool) {
+	first := rand.IntN(len(s.shards))
+	for i := 0; i < len(s.shards) && !ok && v.busy == nil; i++ {
+		sh := &s.shards[(first+i)&int(s.shardMask)]
+		if !v.lock(sh) {
+			continue
+		}
+		if sh.index.items > 0 && (s.covers(false) || sh.uncounted || sh.keys.hasExpiring()) {
+			if c, ok = sh.pickCandidate(v, &sh.index.cur); !ok {
+				c, ok = sh.pickCandidate(v, &sh.index.old)
+			}
+		}
+		sh.mu.Unlock()
+	}
+	return c, ok
+}
+
+func (sh *shard) pickCandidate(v *victim, t *table) (candidate, bool) {
+	s, dice := sh.store, rand.Uint64()
+	at := uint32(dice >> 32 * uint64(t.n) >> 32)
+	for range t.n {
+		b := sh.index.bucket(t, at)
+		word := *meta(b) & tagHighs
+		for n := 0; n < bucketSlots && word != 0; n++ { // from a random slot on: the first ones hold the oldest keys
+			i := (int(uint16(dice)) + n) % bucketSlots
+			if word>>(8*i)&0xff == 0 {
+				continue
+			}
+			if it := s.item(refOf(slot(b, i))); !sh.stays(it, v.nowMS) {
+				c := candidate{decidingRun(it), s.rank(v, *slot(b, i), it), it.Evictable() || it.OnTier()}
+				if sh.deadKind(it, v.nowMS) != 0 {
+					c.rank = math.MinInt64
+				}
+				return c, true
+			}
+		}
+		at = t.next(at)
+	}
+	return candidate{}, false
+}
+
+// decidingRun returns the run of an item's first piece or first node, or else its own.
+func decidingRun(it Item) uint32 {
+	if it.Large() && !it.OnTier() && it.ValueLen() > 0 {
+		return it.pieces().ref(0).run()
+	}
+	if v := it.wide(); v != nil {
+		if root := ref(binary.LittleEndian.Uint64(rootOf(v, 0))); root != 0 {
+			return root.run()
+		}
+	}
+	return it.ref().run()
+}

@@ -1,0 +1,190 @@
+package slab
+
+import (
+	"slices"
+	"sync/atomic"
+)
+
+// A Snapshot shows every item as it was at one moment, while the store goes on changing. It scans the shards in order.
+// A writer that is about to change a key ahead of the scan first hands the key's old item to the snapshot's owner.
+//
+//  1. Every change of a key's value, expiry or presence is preceded by shard.preserve, under the same lock.
+//  2. The first such call for a key ahead of the scan records the key in snapshotPart.changed. The scan skips those
+//     keys, so each key is shown at most once, and none that was created later.
+//  3. Expiry and flushes are judged as of the snapshot's moment. An item that has died since is still shown.
+type Snapshot struct {
+	store     *Store
+	nowMS     int64
+	databases *databases
+	parts     []snapshotPart
+	cursor    Cursor
+	handOver  func(Item)
+	changed   atomic.Int64 // keys in all parts' sets
+}
+
+// snapshotPart is a Snapshot's state in one shard, under that shard's lock.
+type snapshotPart struct {
+	snapshot          *Snapshot
+	next              *snapshotPart // of another snapshot
+	scannedBelow      uint64        // a hash
+	changed           map[keyDigest]struct{}
+	marks, cacheMarks []uint64
+}
+
+// keyDigest identifies a key by two independent hashes.
+type keyDigest [2]uint64
+
+// changedKeyBytes is about what an entry of snapshotPart.changed takes.
+const changedKeyBytes = 40
+
+func (s *Store) digest(keyHash uint64, db uint16, name []byte) keyDigest {
+	return keyDigest{keyHash, hash(^s.seed, db, name)}
+}
+
+// WithAllLocked calls f while it holds all shards. It is LockEvery for a goroutine that has no Handle.
+func (s *Store) WithAllLocked(f func()) {
+	s.widening.Lock()
+	defer s.widening.Unlock()
+	for i := range s.shards {
+		s.shards[i].lock()
+	}
+	s.everyHeld.Store(true)
+	f()
+	s.everyHeld.Store(false)
+	for i := range s.shards {
+		s.shards[i].mu.Unlock()
+	}
+}
+
+// BeginSnapshot begins a Snapshot of this moment. The caller holds all shards. Writers call handOver from any goroutine,
+// under the item's lock; it must not call the store.
+func (s *Store) BeginSnapshot(nowMS int64, handOver func(Item)) *Snapshot {
+	x := &Snapshot{store: s, nowMS: nowMS, databases: s.databases.Load(), handOver: handOver, cursor: Cursor{Whole: true, dead: true}}
+	x.parts = make([]snapshotPart, len(s.shards))
+	for i := range s.shards {
+		sh := &s.shards[i]
+		sh.begin()
+		x.parts[i] = snapshotPart{snapshot: x, next: sh.snapshots, marks: slices.Clone(sh.marks), cacheMarks: slices.Clone(sh.cacheMarks)}
+		sh.snapshots = &x.parts[i]
+	}
+	return x
+}
+
+// Next calls f with the items of one bucket that no writer has handed over. It does not wait for a shard: busy says
+// that nothing was shown. locked: the caller holds all shards.
+func (x *Snapshot) Next(locked bool, f func(Item)) (busy bool) {
+	sh, p := &x.store.shards[x.cursor.shard], &x.parts[x.cursor.shard]
+	if !locked {
+		if !sh.tryLockAgain() {
+			return true
+		}
+		defer sh.mu.Unlock()
+	}
+	sh.walkHome(&x.cursor, x.nowMS, func(it Item) bool {
+		if len(p.changed) > 0 {
+			if _, changed := p.changed[x.store.digest(x.cursor.hash, it.DB(), it.Key())]; changed {
+				return true
+			}
+		}
+		if p.wasLive(sh, it) {
+			f(it)
+		}
+		return true
+	})
+	if p.scannedBelow = x.cursor.hash; x.cursor.shard != int(sh.first) {
+		sh.detach(p)
+	}
+	return false
+}
+
+// Done reports whether all items have been shown. No writer calls handOver any more.
+func (x *Snapshot) Done() bool { return x.cursor.shard == len(x.parts) }
+
+// MemoryBytes is what the Snapshot takes to remember changed keys.
+func (x *Snapshot) MemoryBytes() int64 { return x.changed.Load() * changedKeyBytes }
+
+// Close abandons a Snapshot. It does not wait, so handOver may be called a little longer.
+func (x *Snapshot) Close() {
+	from := x.cursor.shard
+	if x.cursor.shard = len(x.parts); from == len(x.parts) {
+		return
+	}
+	go func() {
+		for i := from; i < len(x.parts); i++ {
+			sh := &x.store.shards[i]
+			sh.mu.Lock()
+			sh.detach(&x.parts[i])
+			sh.mu.Unlock()
+		}
+	}()
+}
+
+func (sh *shard) detach(p *snapshotPart) {
+	link := &sh.snapshots
+	for *link != p {
+		link = &(*link).next
+	}
+	*link = p.next
+	p.snapshot.changed.Add(-int64(len(p.changed)))
+	*p = snapshotPart{}
+}
+
+// wasLive is shard.deadKind as of the snapshot's moment. The store's own items are never shown.
+func (p *snapshotPart) wasLive(sh *shard, it Item) bool {
+	db, stamp, x := it.DB(), it.stamp(), p.snapshot
+	flushedBy := func(marks []uint64) bool { return marks != nil && stamp>>slotBits <= marks[stamp&(Slots-1)>>sh.bits] }
+	switch {
+	case db == tableDB, it.has(bitExpiry) && it.expired(x.nowMS):
+		return false
+	case db == CacheDB:
+		return !flushedBy(p.cacheMarks)
+	case db != 0:
+		return !x.databases.isDropped(db)
+	}
+	return !flushedBy(p.marks) && !(it.Evictable() && flushedBy(p.cacheMarks))
+}
+
+// WillChange must be called before a key's item is changed by other means than the methods of Locked.
+func (l *Locked) WillChange() { l.sh.preserve(&l.k) }
+
+// preserve hands a key's item to the snapshots that still need it.
+func (sh *shard) preserve(k *Key) {
+	if sh.snapshots != nil {
+		sh.preserveSlow(k)
+	}
+}
+
+func (sh *shard) preserveSlow(k *Key) {
+	for p := sh.snapshots; p != nil; p = p.next {
+		if !p.needs(k) {
+			continue
+		}
+		if p.changed == nil {
+			p.changed = map[keyDigest]struct{}{}
+		}
+		p.changed[sh.store.digest(k.Hash, k.DB, k.Bytes)] = struct{}{}
+		p.snapshot.changed.Add(1)
+		if slot := sh.index.find(k); slot != nil {
+			if it := sh.store.item(refOf(slot)); p.wasLive(sh, it) {
+				p.snapshot.handOver(it)
+			}
+		}
+	}
+}
+
+func (p *snapshotPart) needs(k *Key) bool {
+	if k.Hash < p.scannedBelow {
+		return false
+	}
+	_, changed := p.changed[p.snapshot.store.digest(k.Hash, k.DB, k.Bytes)]
+	return !changed
+}
+
+// checkPreserved checks invariant 1 for an item that has been changed.
+func (sh *shard) checkPreserved(it Item) {
+	for p := sh.snapshots; p != nil; p = p.next {
+		if p.needs(&Key{DB: it.DB(), Bytes: it.Key(), Hash: hash(sh.store.seed, it.DB(), it.Key())}) {
+			panic("BUG: slab: a key was changed before a snapshot had it")
+		}
+	}
+}

@@ -1,0 +1,255 @@
+package redis
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+var policies = []string{
+	"noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
+}
+
+// TestRandomWithFullMemory compares a full panda with a Redis without a limit. Redis first deletes the keys that panda has
+// evicted for a request, and then gets the request unless panda has refused it. So anything done in part, and any
+// eviction in the middle of a request, is a difference.
+func TestRandomWithFullMemory(t *testing.T) {
+	steps := 250
+	if testenv.Long() {
+		steps = 10_000
+	}
+	original := redistest.Start(t, "--enable-debug-command", "yes").Dial()
+	for i, policy := range policies {
+		for _, tags := range []int{1, 1000} {
+			t.Run(fmt.Sprint(policy, "/", tags), func(t *testing.T) {
+				original.Call("flushall")
+				p := newFullPair(t, original, policy)
+				g := bulkyRequests{rand.New(rand.NewPCG(uint64(i), uint64(tags))), tags}
+				for range steps {
+					p.compare(g.next())
+				}
+				if p.followEvictions(); p.evicted+p.refused == 0 {
+					t.Error("the memory was never full")
+				}
+				if have, want := p.panda.call("debug", "digest"), string(original.Call("debug", "digest")); have != want {
+					t.Errorf("the digest is %q, and Redis's %q", have, want)
+				}
+			})
+		}
+	}
+}
+
+type fullPair struct {
+	t                *testing.T
+	original         *redistest.Client
+	panda, listener  *rigClient
+	policy           string
+	evicted, refused int
+}
+
+func newFullPair(t *testing.T, original *redistest.Client, policy string) *fullPair {
+	r := newRigWith(t, 6<<20, true)
+	p := &fullPair{t: t, original: original, panda: r.dial(), listener: r.dial(), policy: policy}
+	p.panda.call("config", "set", "maxmemory-policy", policy, "notify-keyspace-events", "Ee")
+	p.listener.call("subscribe", "__keyevent@0__:evicted")
+	r.server.Tick(0, r.nowMS)
+	return p
+}
+
+// compare runs one command, or one transaction.
+func (p *fullPair) compare(requests [][]string) {
+	var reply string
+	refused := false
+	for _, args := range requests {
+		reply = p.panda.call(args...)
+		refused = refused || strings.HasPrefix(reply, "-") && strings.Contains(reply, "OOM")
+	}
+	p.followEvictions()
+	if refused {
+		p.refused++
+		if info := p.panda.call("info", "keyspace"); strings.HasPrefix(p.policy, "allkeys") || p.policy != "noeviction" && !strings.Contains(info, "expires=0,") {
+			p.t.Fatalf("%.20q was refused although keys can be evicted: %s", requests[0], info)
+		}
+	} else if want := p.original.Pipeline(requests...); reply != string(want[len(want)-1]) {
+		p.t.Fatalf("%.40q:\nhave %.300q\nwant %.300q", requests[0][:min(3, len(requests[0]))], reply, want[len(want)-1])
+	}
+	r := p.panda.rig
+	r.nowMS += 100
+	r.server.env.Store.Handle(0).Tick(r.nowMS)
+}
+
+func (p *fullPair) followEvictions() {
+	r, del := p.panda.rig, []string{"del"}
+	r.server.Tick(0, r.nowMS)
+	r.resume()
+	for message := p.listener.reply(); message != nil; message = p.listener.reply() {
+		del = append(del, strings.Split(string(message), "\r\n")[6])
+	}
+	if n := len(del) - 1; n > 0 {
+		if p.evicted += n; string(p.original.Call(del...)) != fmt.Sprintf(":%d\r\n", n) {
+			p.t.Fatalf("not all of these evicted keys existed: %.200q", del)
+		}
+	}
+}
+
+// bulkyRequests makes requests that store much, in keys with so many hash tags.
+type bulkyRequests struct {
+	*rand.Rand
+	tags int
+}
+
+func (g bulkyRequests) key(kind string) string {
+	n := g.IntN(1 + g.IntN(3000))
+	return fmt.Sprintf("{%d}%s%d", n%g.tags, kind, n)
+}
+
+func (g bulkyRequests) value() string {
+	return strconv.Itoa(g.Int()) + strings.Repeat("v", g.IntN(8<<g.IntN(13)))
+}
+
+func (g bulkyRequests) write() []string {
+	many := func(args []string, next func() []string) []string {
+		for range 1 + g.IntN(1<<g.IntN(6)) {
+			args = append(args, next()...)
+		}
+		return args
+	}
+	end := strconv.Itoa(4_000_000_000 + g.IntN(1000))
+	switch g.IntN(13) {
+	case 0:
+		return many([]string{"mset"}, func() []string { return []string{g.key("s"), g.value()} })
+	case 1:
+		return many([]string{"hset", g.key("h")}, func() []string { return []string{g.key(""), g.value()} })
+	case 2:
+		return many([]string{"rpush", g.key("l")}, func() []string { return []string{g.value()} })
+	case 3:
+		return many([]string{"sadd", g.key("t")}, func() []string { return []string{g.value()} })
+	case 4:
+		return many([]string{"zadd", g.key("z")}, func() []string { return []string{end, g.value()} })
+	case 5:
+		return []string{"append", g.key("s"), g.value()}
+	case 6:
+		return []string{"sunionstore", g.key("t"), g.key("t"), g.key("t")}
+	case 7:
+		return []string{"copy", g.key("h"), g.key("h") + "copy", "replace"}
+	case 8, 9:
+		return []string{"expireat", g.key(string("shltz"[g.IntN(5)])), end}
+	case 10:
+		return []string{"del", g.key("s"), g.key("h"), g.key("l")}
+	}
+	return []string{"set", g.key("s"), g.value(), "exat", end}
+}
+
+func (g bulkyRequests) next() [][]string {
+	const script = `local sum = 0
+		for i = 1, ARGV[1] do
+			sum = sum + redis.call('rpush', ARGV[2] .. i % 7, ARGV[3]) + redis.call('append', ARGV[2] .. 's' .. i, ARGV[3])
+		end
+		return sum + redis.call('dbsize')`
+	switch g.IntN(10) {
+	case 0:
+		requests := [][]string{{"multi"}}
+		for range 1 << g.IntN(9) {
+			requests = append(requests, g.write())
+		}
+		return append(requests, []string{"exec"})
+	case 1:
+		return [][]string{{"eval", script, "0", strconv.Itoa(1 + g.IntN(100)), g.key("x"), g.value()}}
+	}
+	return [][]string{g.write()}
+}
+
+// TestLoopsEvictFromOneShard has two loops write keys of one hash tag, so each finds the shard locked by the other.
+func TestLoopsEvictFromOneShard(t *testing.T) {
+	r := newRigOf(t, 6<<20)
+	clients := []*rigClient{r.dial(), r.dial()}
+	clients[0].call("config", "set", "maxmemory-policy", "allkeys-lru")
+	var done sync.WaitGroup
+	for i, c := range clients {
+		done.Go(func() {
+			for n := 0; n < 20_000 && !t.Failed(); n++ {
+				out := wire.Out{NowMS: r.nowMS}
+				c.session.Feed(resp.AppendRequest(nil, "set", fmt.Sprint("{shop}", i, ":", n), strings.Repeat("v", 400)), &out)
+				if string(out.Buf) != "+OK\r\n" {
+					t.Errorf("SET %d: %q", n, out.Buf)
+				}
+			}
+		})
+	}
+	done.Wait()
+	if st := r.server.env.Store.Stats(); st.UsedBytes > st.LimitBytes+1<<20 || st.Bytes < st.LimitBytes/2 {
+		t.Errorf("%d bytes of keys in %d bytes of memory", st.Bytes, st.UsedBytes)
+	}
+}
+
+// TestPoliciesKeepValuableKeys stores 400 valuable keys, and then five times the memory in others.
+func TestPoliciesKeepValuableKeys(t *testing.T) {
+	for _, c := range []struct {
+		policy, seconds string // the valuable keys' time to live
+		readsFirst      int
+		readsEvery      int // other keys, after which they are read again
+	}{{"volatile-ttl", "9000000", 0, 0}, {"allkeys-lfu", "9000", 30, 0}, {"volatile-lfu", "9000", 30, 0}, {"allkeys-lru", "9000", 0, 300}, {"volatile-lru", "9000", 0, 300}} {
+		for _, write := range []string{"set", "hset"} {
+			r := newRigOf(t, 12<<20)
+			client := r.dial()
+			client.call("config", "set", "maxmemory-policy", c.policy)
+			store := func(key, seconds string) {
+				if args := map[string][]string{"set": {"set", key}, "hset": {"hset", key, "f"}}[write]; client.call(append(args, strings.Repeat("v", 3000))...)[0] == '-' {
+					t.Fatalf("%s: %s was refused", c.policy, key)
+				}
+				client.call("expire", key, seconds)
+			}
+			touch := []string{"touch"}
+			for i := range 400 {
+				touch = append(touch, fmt.Sprint("valuable", i))
+				store(touch[i+1], c.seconds)
+			}
+			for range c.readsFirst {
+				client.call(touch...)
+			}
+			for i := range 20_000 {
+				store(fmt.Sprint("other", i), "9000")
+				if i%300 == 0 {
+					r.nowMS += 1000
+					r.server.env.Store.Handle(0).Tick(r.nowMS)
+				}
+				if c.readsEvery > 0 && i%c.readsEvery == 0 {
+					client.call(touch...)
+				}
+			}
+			if kept, _ := strconv.Atoi(strings.Trim(client.call(touch...), ":\r\n")); kept < 380 {
+				t.Errorf("%s, %s: %d of 400 were kept", c.policy, write, kept)
+			}
+		}
+	}
+}
+
+func TestScriptCacheIsBounded(t *testing.T) {
+	c := newRig(t).dial()
+	sha := func(text string) string {
+		return strings.Split(c.call("eval", "return redis.sha1hex(ARGV[1])", "0", text), "\r\n")[1]
+	}
+	c.call("eval", "return 'loaded'", "0")
+	c.call("script", "load", "return 'loaded'")
+	c.call("eval", "return 'used'", "0")
+	c.call("eval", "return 'unused'", "0")
+	used := sha("return 'used'")
+	for i := range 2000 {
+		c.call("eval", fmt.Sprint("return ", i), "0")
+		c.call("evalsha", used, "0")
+	}
+	if got := c.call("script", "exists", sha("return 'loaded'"), used, sha("return 'unused'")); got != "*3\r\n:1\r\n:1\r\n:0\r\n" {
+		t.Errorf("loaded, used and unused: %q", got)
+	}
+	if info := c.call("info"); !strings.Contains(info, "number_of_cached_scripts:501\r") {
+		t.Error(info)
+	}
+}
