@@ -9,6 +9,7 @@ import (
 const (
 	OptionAutoIsNull          = 1 << 14
 	OptionNotAutocommit       = 1 << 19
+	optionExplicitTimestamps  = 1 << 24 // only MariaDB sets it
 	OptionNoForeignKeyChecks  = 1 << 26
 	OptionRelaxedUniqueChecks = 1 << 27
 )
@@ -29,6 +30,9 @@ const (
 	statusInvoker
 	statusUpdatedSchemas // since 5.6, like the next one
 	statusMicroseconds
+
+	statusExplicitTimestamps = 16 // since 5.7
+	statusMariaMicroseconds  = 128
 )
 
 // schemasUnlisted is the count of statusUpdatedSchemas that has no names after it.
@@ -52,6 +56,8 @@ type Query struct {
 	UpdatedTables                                       uint64 // the tables that a multi-table UPDATE changes, by position
 	InvokerUser, InvokerHost                            string // CURRENT_USER(), if the statement refers to it
 	Microseconds                                        uint32 // of its start time, if it can use fractional seconds
+	ExplicitTimestamps                                  bool   // explicit_defaults_for_timestamp
+	Newer                                               bool   // it has a status variable that only MySQL 5.6 and later write; Append ignores this
 }
 
 // IsBegin reports whether the statement begins a group of events.
@@ -128,6 +134,9 @@ func (q *Query) appendStatus(dst []byte) []byte {
 	if q.Microseconds != 0 {
 		dst = appendUint(append(dst, statusMicroseconds), uint64(q.Microseconds), 3)
 	}
+	if q.ExplicitTimestamps {
+		dst = append(dst, statusExplicitTimestamps, 1)
+	}
 	return dst
 }
 
@@ -166,6 +175,8 @@ func (q *Query) parseStatus(d *decoder) {
 		switch d.uint8() {
 		case statusFlags2:
 			q.Flags2 = d.uint32()
+			q.ExplicitTimestamps = q.Flags2&optionExplicitTimestamps != 0
+			q.Flags2 &^= optionExplicitTimestamps
 		case statusSQLMode:
 			q.SQLMode = d.uint(8)
 		case statusCatalogOld:
@@ -189,10 +200,13 @@ func (q *Query) parseStatus(d *decoder) {
 		case statusInvoker:
 			q.InvokerUser, q.InvokerHost = string(d.prefixed(1)), string(d.prefixed(1))
 		case statusUpdatedSchemas:
+			q.Newer = true
 			for n := d.uint8(); n > 0 && n != schemasUnlisted; n-- {
 				d.bytes(bytes.IndexByte(d.rest, 0) + 1)
 			}
-		case statusMicroseconds:
+		case statusExplicitTimestamps:
+			q.ExplicitTimestamps = d.uint8() != 0
+		case statusMicroseconds, statusMariaMicroseconds:
 			q.Microseconds = uint32(d.uint(3) % 1e6)
 		default:
 			return

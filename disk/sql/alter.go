@@ -123,7 +123,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		parts, lost, err = partitions.Alter(parts, change)
 	}
 	if err == nil && parts != nil {
-		err = partitions.Attach(d, parts)
+		err = partitions.Attach(d, parts, &s.evalSession)
 	}
 	if err != nil {
 		return 0, false, err

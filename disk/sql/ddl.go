@@ -238,6 +238,7 @@ func (s *Session) tableDefaults(schema string) (*ddl.Defaults, error) {
 		Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
 		NoEngineSubstitution: s.evalSession.Mode&eval.ModeNoEngineSubstitution != 0,
 		LargePrefix:          s.server.variables.Number("innodb_large_prefix") != 0,
+		ExplicitTimestamps:   s.variables.ExplicitTimestamps,
 		Warn:                 s.warn,
 	}, err
 }
@@ -404,7 +405,7 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters 
 			err = d.Finish()
 		}
 		if err == nil && parts != nil {
-			err = partitions.Attach(d, parts)
+			err = partitions.Attach(d, parts, &s.evalSession)
 		}
 		return d, nil, nil, err
 	}
@@ -435,7 +436,7 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters 
 		if q.Temporary {
 			return nil, nil, nil, errno.New(errno.PartitionNoTemporary)
 		}
-		err = partitions.Attach(d, partitions.New(q.Partition, q.Partitions, d.Table.Engine))
+		err = partitions.Attach(d, partitions.New(q.Partition, q.Partitions, d.Table.Engine), &s.evalSession)
 	}
 	return d, query, p, err
 }

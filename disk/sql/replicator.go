@@ -105,6 +105,9 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	}
 	dialect := r.parserOptions()
 	dialect.NoPlaceholders = true
+	if q.Newer { // the master has disabled the version comments that it skipped itself
+		dialect.Version = newerMasterVersion
+	}
 	statement, rest, err := parser.Parse(q.Text, dialect)
 	if err != nil {
 		return err
@@ -142,9 +145,9 @@ func (r *replicator) setContext(q *applier.Statement) error {
 		r.setUserVariable(q.UserVars[i].Name, &value, &t)
 	}
 	v.ForeignKeyChecks, v.UniqueChecks = q.Flags2&binlog.OptionNoForeignKeyChecks == 0, q.Flags2&binlog.OptionRelaxedUniqueChecks == 0
-	v.AutoIsNull = q.Flags2&binlog.OptionAutoIsNull != 0
+	v.AutoIsNull, v.ExplicitTimestamps = q.Flags2&binlog.OptionAutoIsNull != 0, q.ExplicitTimestamps
 	return cmp.Or(
-		r.setNumber("sql_mode", uint64(v.Mode), q.SQLMode&math.MaxUint32), // newer servers have more bits
+		r.setNumber("sql_mode", uint64(v.Mode), q.SQLMode&math.MaxUint32), // the applier has checked the bits of newer servers
 		r.setNumber("auto_increment_increment", v.AutoIncrementStep, uint64(q.AutoIncrementStep)),
 		r.setNumber("auto_increment_offset", v.AutoIncrementOffset, uint64(q.AutoIncrementOffset)),
 		r.setCollations(&q.Query), r.setTimeSettings(&q.Query))
@@ -164,11 +167,22 @@ func (r *replicator) setNumber(name string, have, want uint64) error {
 	return err
 }
 
-// knownCollation maps the collations that newer servers have added for utf8mb4 to its default.
+// newerMasterVersion selects the version comments of MySQL 5.6 and 5.7. Those of 8.0 hold options that change no rows.
+const newerMasterVersion = 50799
+
+// knownCollation maps a collation of a newer server to one of the same character set. It leaves the others unknown.
 func knownCollation(id uint16) uint16 {
-	const firstNewer = 246
-	if _, ok := collation.Lookup(id); !ok && id >= firstNewer {
+	const mariaNoPad, binary0900 = 1024, 309
+	switch _, known := collation.Lookup(id); {
+	case known:
+	case id == binary0900:
+		return collation.ByName("utf8mb4_bin")
+	case id == 246, id == 247, id >= 255 && id <= 323, id >= 608 && id <= 610, id >= 2304 && id < 2560:
 		return collation.DefaultOf("utf8mb4")
+	case id >= 576 && id <= 578, id >= 2048 && id < 2304:
+		return collation.DefaultOf("utf8")
+	case id > mariaNoPad && id < mariaNoPad+256:
+		return id - mariaNoPad
 	}
 	return id
 }

@@ -122,6 +122,9 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 			"slave with SET GLOBAL SQL_SLAVE_SKIP_COUNTER=1; START SLAVE; . Query: '%s'", code, q.Text)
 		return false, nil
 	}
+	if _, alters := statement.(*ast.AlterTable); q.SQLMode>>32 != 0 && (alters || ast.PropertiesOf(statement).Has(ast.WritesRows)) {
+		return false, errno.New(errno.NotSupportedYet, "the master's sql_mode, which changes the values that this statement stores")
+	}
 	if a.options.OrderDependent != nil && dependsOnRowOrder(statement, q.InsertID != 0) {
 		a.options.OrderDependent(q)
 	}

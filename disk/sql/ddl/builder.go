@@ -20,6 +20,7 @@ type Defaults struct {
 	Strict    bool
 	// NoEngineSubstitution makes an unknown engine an error, instead of using the default engine.
 	NoEngineSubstitution bool
+	ExplicitTimestamps   bool // a TIMESTAMP is nullable and has no default, like other columns
 	LargePrefix          bool // innodb_large_prefix
 	// EvalDefault evaluates a column's default in disk.FormRow. nil means NULL.
 	EvalDefault func(e ast.Expr, c *disk.Column) ([]byte, error)

@@ -165,7 +165,7 @@ func (d *Builder) buildColumn(def *ast.ColumnDefinition) (*disk.Column, []byte, 
 	if c.Comment, err = d.checkComment(def.Comment, errno.TooLongFieldComment, def.Name, commentMax); err != nil {
 		return nil, nil, err
 	}
-	if !def.NotNull && (!c.Type.IsTimestamp() && !def.AutoIncrement || def.Null) {
+	if !def.NotNull && ((!c.Type.IsTimestamp() || d.context.ExplicitTimestamps) && !def.AutoIncrement || def.Null) {
 		c.Flags |= disk.FlagNullable
 	}
 	if def.AutoIncrement {
@@ -222,7 +222,7 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 		c.Check = disk.CheckTimestampUpdate
 	}
 	switch {
-	case def.Default == nil && c.Type.IsTimestamp() && !c.Nullable():
+	case def.Default == nil && c.Type.IsTimestamp() && !c.Nullable() && !d.context.ExplicitTimestamps:
 		if !def.OnUpdateNow && !d.hasTimestamp() { // the first one sets itself
 			c.Check = disk.CheckTimestampAlways
 		}

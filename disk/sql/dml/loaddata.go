@@ -245,7 +245,7 @@ func (l *LoadData) nullField(column int) []byte {
 	switch c := &l.table.Columns[column]; {
 	case c.Nullable() || column == l.autoColumn:
 		return nil
-	case c.Type.IsTimestamp():
+	case l.takesNowForNull(c):
 		return l.currentTimestamp(c)
 	default:
 		l.Warn("Warning", errno.New(errno.WarnNullToNotnull, c.Name, l.Statement.Row))

@@ -96,7 +96,7 @@ func (w *Writer) fireBefore(event string, old, row [][]byte) error {
 	for i := range row {
 		switch c := &w.table.Columns[i]; {
 		case row[i] != nil || c.Nullable() || i == w.autoColumn && old == nil:
-		case c.Type.IsTimestamp():
+		case w.takesNowForNull(c):
 			row[i] = w.currentTimestamp(c)
 		default:
 			return errno.New(errno.BadNullError, c.Name)
@@ -211,7 +211,7 @@ func (w *Writer) convertNull(column int) ([]byte, error) {
 	switch {
 	case c.Nullable() || c.Check == disk.CheckAutoIncrement && w.Inserting:
 		return nil, nil
-	case c.Type.IsTimestamp():
+	case w.takesNowForNull(c):
 		return w.currentTimestamp(c), nil
 	case w.MultiRow && !w.isStrict():
 		w.warnTruncated("Warning", errno.New(errno.BadNullError, c.Name))
@@ -412,4 +412,9 @@ func (w *Writer) countWrite(err error, all, innodb variables.Counter) error {
 		w.Transaction.NoteIrreversible()
 	}
 	return nil
+}
+
+// takesNowForNull reports whether a NOT NULL column stores the current time in place of NULL.
+func (w *Writer) takesNowForNull(c *disk.Column) bool {
+	return c.Type.IsTimestamp() && !w.Variables.ExplicitTimestamps
 }

@@ -19,6 +19,7 @@ type Definition struct {
 	*ast.Partitioning
 	function, subfunction string // the partitioning expressions as written
 	engine                string
+	stored                bool              // the expressions come from an existing table
 	reorganized           *reorganizedRange // set by REORGANIZE PARTITION
 }
 
@@ -49,7 +50,15 @@ func FromTable(t *disk.Table) (*Definition, error) {
 	if err != nil {
 		return nil, err
 	}
-	return New(by, text, frm.EngineName(t.PartitionsEngine)), nil
+	ast.Inspect(by, func(node any) bool { // ALTER TABLE evaluates them together with bounds in the client's character set
+		if l, ok := node.(*ast.Literal); ok && l.Kind == ast.LiteralString && l.Charset == "" {
+			l.Charset = "utf8"
+		}
+		return true
+	})
+	d := New(by, text, frm.EngineName(t.PartitionsEngine))
+	d.stored = true
+	return d, nil
 }
 
 // parenthesized returns the contents of the parentheses that open at position at, and the position after them.
@@ -234,7 +243,7 @@ func (d *Definition) CheckFunctions(t *disk.Table) error {
 		if !isAllowedExpression(e) {
 			return errno.New(errno.PartitionFunctionIsNotAllowed)
 		}
-		if dependsOnTimeZone(e, t) {
+		if !d.stored && ast.Find(e, func(e ast.Expr) bool { return dependsOnSession(e, t) }) {
 			return errno.New(errno.WrongExprInPartitionFuncError)
 		}
 	}
@@ -292,18 +301,58 @@ func checkPartitionColumns(by *ast.Partitioning, t *disk.Table) error {
 	return nil
 }
 
-// dependsOnTimeZone reports whether an expression applies UNIX_TIMESTAMP to a column that is not a TIMESTAMP.
-func dependsOnTimeZone(e ast.Expr, t *disk.Table) (found bool) {
-	ast.Walk(e, func(e ast.Expr) bool {
-		if call, ok := e.(*ast.Call); ok && strings.EqualFold(call.Name, "unix_timestamp") && len(call.Args) == 1 {
-			if c, ok := call.Args[0].(*ast.Column); ok {
-				at := t.Column(c.Name)
-				found = found || at >= 0 && !t.Columns[at].Type.IsTimestamp()
-			}
+// dependsOnSession reports whether a node of a partitioning expression depends on the time, the time zone or the
+// date formats that a session accepts. A temporal function must take a column that has the parts which it reads, and
+// only UNIX_TIMESTAMP may take a TIMESTAMP.
+func dependsOnSession(e ast.Expr, t *disk.Table) bool {
+	takes := func(operand ast.Expr, types ...disk.Type) bool {
+		c, ok := operand.(*ast.Column)
+		return ok && t.Column(c.Name) >= 0 && slices.Contains(types, t.Columns[t.Column(c.Name)].Type.WholeSeconds())
+	}
+	var operands []ast.Expr
+	var wanted []disk.Type
+	switch e := e.(type) {
+	case *ast.Unary:
+		operands = []ast.Expr{e.X}
+	case *ast.Binary:
+		operands = []ast.Expr{e.X, e.Y}
+	case *ast.Call:
+		operands, wanted = e.Args, argumentTypes(e)
+		if e.Name == "yearweek" { // the second argument is a mode
+			operands = operands[:min(len(operands), 1)]
 		}
-		return true
+	}
+	if wanted == nil {
+		return slices.ContainsFunc(operands, func(x ast.Expr) bool { return takes(x, disk.TypeTimestamp) })
+	}
+	return len(operands) == 0 || slices.ContainsFunc(operands, func(x ast.Expr) bool {
+		c, ok := x.(*ast.Column)
+		return !(ok && t.Column(c.Name) < 0) && !takes(x, wanted...) // an unknown column has an error of its own
 	})
-	return found
+}
+
+// argumentTypes returns the column types that a temporal function may take, or nil for another function.
+func argumentTypes(call *ast.Call) []disk.Type {
+	dates, times := []disk.Type{disk.TypeDate, disk.TypeDateTime}, []disk.Type{disk.TypeTime, disk.TypeDateTime}
+	switch call.Name {
+	case "abs", "ceil", "ceiling", "floor", "mod":
+		return nil
+	case "unix_timestamp":
+		return []disk.Type{disk.TypeTimestamp}
+	case "hour", "minute", "second", "microsecond", "time_to_sec":
+		return times
+	case "extract":
+		switch call.Unit {
+		case ast.UnitYear, ast.UnitYearMonth, ast.UnitQuarter, ast.UnitMonth, ast.UnitDay:
+		case ast.UnitDayMicrosecond, ast.UnitDaySecond, ast.UnitDayMinute, ast.UnitDayHour:
+			return []disk.Type{disk.TypeDateTime}
+		case ast.UnitWeek: // it depends on default_week_format
+			return []disk.Type{}
+		default:
+			return times
+		}
+	}
+	return dates
 }
 
 const partitionsMax = 1024

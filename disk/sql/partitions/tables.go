@@ -83,12 +83,14 @@ func Detach(d *ddl.Builder) (*Definition, error) {
 	return parts, err
 }
 
-// Attach partitions a finished definition.
-func Attach(d *ddl.Builder, parts *Definition) error {
+// Attach partitions a finished definition. Its bounds are evaluated in the client's time zone and character set.
+func Attach(d *ddl.Builder, parts *Definition, client *eval.Session) error {
 	if err := parts.CheckFunctions(&d.Table); err != nil {
 		return err
 	}
-	p, err := NewRouter(parts, &d.Table, disk.FormIndex, eval.NewSession(0, utf8, utf8))
+	session := eval.NewSession(0, client.Charset, client.Collation)
+	session.Zone = client.Zone
+	p, err := NewRouter(parts, &d.Table, disk.FormIndex, session)
 	if err != nil {
 		return err
 	}

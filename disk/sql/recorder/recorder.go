@@ -142,7 +142,7 @@ func (r *Recorder) query(text []byte) binlog.Query {
 		ThreadID: uint32(v.ThreadID), Schema: r.session.Schema, Text: text, SQLMode: uint64(v.Mode),
 		AutoIncrementStep: uint16(v.AutoIncrementStep), AutoIncrementOffset: uint16(v.AutoIncrementOffset),
 		ClientCharset: v.Client, ConnectionCollation: v.Connection, ServerCollation: v.Server,
-		TimeNames: v.TimeNamesNumber(), SchemaCollation: v.OverriddenSchemaCollation(),
+		TimeNames: v.TimeNamesNumber(), SchemaCollation: v.OverriddenSchemaCollation(), ExplicitTimestamps: v.ExplicitTimestamps,
 	}
 	if v.AutoIsNull {
 		q.Flags2 |= binlog.OptionAutoIsNull

@@ -34,6 +34,7 @@ type Session struct {
 	SQLWarnings, UpdatableViewsWithLimit                             bool // sql_warnings; updatable_views_with_limit
 	StrictInnoDB, OldPasswords, BinaryLog                            bool
 	ReadOnly                                                         bool // tx_read_only
+	ExplicitTimestamps                                               bool // explicit_defaults_for_timestamp
 	BinlogDirect                                                     bool // binlog_direct_non_transactional_updates
 	StaleReads                                                       bool // panda_stale_reads
 	BinlogFormat                                                     uint8

@@ -20,7 +20,7 @@ var Support = support.Lists{
 			character_set_server collation_connection collation_database collation_server default_week_format lc_time_names
 			lower_case_table_names time_zone timestamp`},
 		{Note: "statements", Names: `auto_increment_increment auto_increment_offset default_storage_engine div_precision_increment event_scheduler
-			foreign_key_checks group_concat_max_len identity insert_id last_insert_id max_error_count max_heap_table_size max_join_size max_sp_recursion_depth
+			explicit_defaults_for_timestamp foreign_key_checks group_concat_max_len identity insert_id last_insert_id max_error_count max_heap_table_size max_join_size max_sp_recursion_depth
 			profiling profiling_history_size rand_seed1 rand_seed2 server_id sql_auto_is_null sql_big_selects sql_max_join_size sql_mode sql_notes
 			sql_quote_show_create sql_safe_updates sql_select_limit sql_warnings storage_engine updatable_views_with_limit`},
 		{Note: "transactions", Names: `autocommit completion_type innodb_flush_log_at_trx_commit innodb_lock_wait_timeout innodb_rollback_on_timeout
@@ -85,7 +85,6 @@ var Support = support.Lists{
 	},
 	Unsupported: []support.Group{
 		{Note: "MyISAM tables are not synced after each statement or on a timer", Names: `flush=OFF flush_time=0`},
-		{Note: "TIMESTAMP columns get the implicit defaults of MySQL 5.5", Names: `explicit_defaults_for_timestamp=OFF`},
 		{Note: "InnoDB is always there", Names: `ignore_builtin_innodb=OFF`},
 		{Note: "AUTO_INCREMENT has one way of handing out numbers", Names: `innodb_autoinc_lock_mode=1`},
 		{Note: "gaps are locked as the isolation level says; use READ COMMITTED", Names: `innodb_locks_unsafe_for_binlog=OFF`},

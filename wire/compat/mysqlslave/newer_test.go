@@ -48,6 +48,12 @@ func followNewer(t *testing.T, master, slave *node) {
 		slave.Must("STOP SLAVE; START SLAVE") // within a file
 		slave.awaitStatus("Slave_IO_Running", "Yes")
 	}
+	master.Must(`SET explicit_defaults_for_timestamp = 1; CREATE TABLE w.stamped (id INT PRIMARY KEY, deleted TIMESTAMP, seen TIMESTAMP);
+		INSERT INTO w.stamped (id) VALUES (1); SET explicit_defaults_for_timestamp = 0;
+		ALTER TABLE w.stamped ADD created DATETIME(6) DEFAULT NOW(6)`)
+	if !strings.Contains(master.text("SELECT VERSION()"), "MariaDB") {
+		master.Must("ALTER TABLE w.stamped ADD a INT /*!50700 , ADD b INT DEFAULT 1 */ /*!80000 , ADD c INT */")
+	}
 	master.Must("CREATE TABLE w.exact (at DATETIME(6)); INSERT INTO w.exact VALUES (NOW(6))")
 	slave.catchUp(master)
 	slave.compare(master, "w")
