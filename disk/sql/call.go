@@ -17,45 +17,47 @@ type session = Session // lets programHost embed a Session and still have a meth
 // A programHost executes the statements of a stored program in a session.
 type programHost struct {
 	*session
-	out        Output
-	parameters []values.Value // of the prepared CALL
-	programs.ConditionReader
+	out         Output
+	parameters  []values.Value // of the prepared CALL
+	interrupted Output         // of a result set that an error has left open
 }
 
 func (s *Session) newProgramHost(out Output) *programHost {
-	return &programHost{session: s, out: out, ConditionReader: programs.NewConditionReader(&s.stmt.warnings, &s.dmlState.WarningCount)}
+	return &programHost{session: s, out: out}
 }
 
 func (h *programHost) Session() *eval.Session { return &h.evalSession }
 
 // withLocals runs do with the variables of a program in scope.
 func (h *programHost) withLocals(l *programs.Locals, do func() error) error {
-	before := h.calls.locals
-	if h.calls.locals = l; !h.calls.inSubStatement() { // each step of a procedure is a statement of its own
+	locals, usedTable := h.calls.locals, h.stmt.usedTable
+	defer func() { h.calls.locals, h.stmt.usedTable = locals, usedTable }()
+	h.calls.locals, h.stmt.usedTable = l, false
+	if !h.calls.inSubStatement() { // each step of a procedure is a statement of its own
 		clear(h.stmt.tablesInUse)
 	}
-	defer func() { h.calls.locals = before }()
-	return toHandlerError(do(), h.calls.inSubStatement())
+	err := do()
+	if h.stmt.usedTable {
+		h.stmt.warnings.ClearEarlier()
+	}
+	return toHandlerError(err, h.calls.inSubStatement())
 }
 
 // RunStatement executes one statement of a program. A result set that it sends is followed by further results.
 func (h *programHost) RunStatement(s ast.Statement, l *programs.Locals) error {
 	return h.withLocals(l, func() error {
-		kept := h.dmlState.Progress
 		if l.InSubStatement() {
-			defer func() {
-				kept.WarningCount = h.dmlState.WarningCount
-				h.dmlState.Progress = kept
-			}()
+			defer func(kept dml.Progress) { h.dmlState.Progress = kept }(h.dmlState.Progress)
 		}
-		h.dmlState.Progress = dml.Progress{WarningCount: kept.WarningCount}
+		h.dmlState.Begin()
 		if h.beginProgramStatement(); l.Source != nil && !h.calls.inSubStatement() {
 			defer h.swapProcessQuery(h.swapProcessQuery(l.Source.Text))
 		}
-		before := h.stmt.usedTable
-		h.stmt.usedTable = false
-		err := h.authorizeAndRun(s, nil, &programOutput{h.out})
-		h.StepUsedTable, h.stmt.usedTable = h.stmt.usedTable, before || h.stmt.usedTable
+		out := &programOutput{out: h.out}
+		err := h.authorizeAndRun(s, nil, out)
+		if out.open {
+			h.interrupted = out
+		}
 		h.dmlState.StrictWriter, h.dmlState.StrictError = nil, nil // the program may evaluate an expression next
 		return err
 	})
@@ -85,6 +87,7 @@ func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, 
 	err = h.withLocals(l, func() error {
 		defer h.leaveScope(h.enterScope(nil, e))
 		v, t, err = h.evalExpr(e, h.parameters)
+		h.stmt.usedTable = false // an expression is not a statement, so its tables clear no warnings
 		return err
 	})
 	return v, t, err
@@ -125,19 +128,56 @@ func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err err
 	return rows, err
 }
 
-// RecordHandled records an error that a handler caught, for SHOW WARNINGS.
-func (h *programHost) RecordHandled(c *programs.Condition) {
-	h.ConditionReader.AddHandled(c.Error, h.variables.MaxErrorCount)
+func (h *programHost) Diagnostics() *programs.DiagnosticsArea { return &h.stmt.warnings }
+
+func (h *programHost) EndStep(failure *errno.Error) []programs.Condition {
+	if failure != nil {
+		h.evalSession.RowCount = -1
+		h.stmt.warnings.AddError(failure, h.variables.MaxErrorCount)
+	}
+	h.stmt.publishWarningCounts(h.variables)
+	return h.stmt.warnings.EndStep()
+}
+
+func (h *programHost) EndResult() error {
+	out := h.interrupted
+	if out == nil {
+		return nil
+	}
+	h.interrupted = nil
+	st := h.okStatus()
+	st.EndsResultSet = true
+	return out.End(st)
+}
+
+// withOwnConditions runs a stored program with a diagnostics area of its own, and outside the strict mode of the calling
+// statement. What remains in the area then becomes the caller's, unless the program is silent and has succeeded.
+func (s *Session) withOwnConditions(silent bool, do func() error) error {
+	caller, progress, warn := s.stmt.warnings, s.dmlState.Progress, s.evalSession.Warn
+	warningCount, errorCount := s.variables.WarningCount, s.variables.ErrorCount
+	s.stmt.warnings, s.evalSession.Warn = caller.Nested(), s.calls.warn
+	s.dmlState.Begin()
+	err := do()
+	if err != nil || !silent && warn != nil {
+		progress.WarningCount += caller.Merge(&s.stmt.warnings, s.variables.MaxErrorCount)
+	}
+	s.stmt.warnings, s.dmlState.Progress, s.evalSession.Warn = caller, progress, warn
+	s.variables.WarningCount, s.variables.ErrorCount = warningCount, errorCount
+	return err
 }
 
 // programOutput is the Output of a statement in a stored program. It passes on only result sets, each marked as
 // followed by another result.
-type programOutput struct{ out Output }
+type programOutput struct {
+	out  Output
+	open bool // a result set has begun and not ended
+}
 
 func (i *programOutput) Columns(columns []Column) error {
 	if i.out == nil {
 		return errno.New(errno.SpNoRetset, "function")
 	}
+	i.open = true
 	return i.out.Columns(columns)
 }
 
@@ -147,6 +187,7 @@ func (i *programOutput) End(s *Status) error {
 	if i.out == nil || !s.EndsResultSet {
 		return nil
 	}
+	i.open = false
 	s.Warnings = 0 // the status of CALL reports them
 	return i.out.End(s)
 }
@@ -174,10 +215,7 @@ func (s *Session) runSubStatement(do func(h *programHost) error) error {
 	if err := s.calls.enterSubStatement(); err != nil {
 		return err
 	}
-	defer func(usedTable bool) { // the tables that it uses are not named by the calling statement
-		s.calls.subStatementDepth--
-		s.stmt.usedTable = usedTable
-	}(s.stmt.usedTable)
+	defer func() { s.calls.subStatementDepth-- }()
 	return do(s.newProgramHost(nil))
 }
 
@@ -187,9 +225,6 @@ func (s *Session) withSavepointLevel(schema string, context creationContext, do 
 	defer func(id, sessionID uint64, set bool, found int64) {
 		s.evalSession.LastInsertID, s.variables.LastInsertID, s.evalSession.LastInsertSet, s.evalSession.FoundRows = id, sessionID, set, found
 	}(s.evalSession.LastInsertID, s.variables.LastInsertID, s.evalSession.LastInsertSet, s.evalSession.FoundRows)
-	writer, refused := s.dmlState.StrictWriter, s.dmlState.StrictError
-	defer func() { s.dmlState.StrictWriter, s.dmlState.StrictError = writer, refused }()
-	s.dmlState.StrictWriter, s.dmlState.StrictError = nil, nil // the caller's strict mode does not apply to the program
 	return s.txn.WithSavepointLevel(func() error {
 		return s.withSchema(schema, func() error { return s.withCreationContext(context, do) })
 	})
@@ -254,7 +289,9 @@ func (s *Session) execCall(q *ast.CallProcedure, parameters []values.Value, out 
 	s.stmt.moreResults = true                                            // the status of CALL follows the procedure's result sets
 	outs, err := p.Call(h, q.Args, caller, func(do func() error) error { // the arguments are the caller's
 		return s.withSchema(r.Schema, func() error {
-			return s.withCreationContext(creationContextOf(r), func() error { return s.runAsDefiner(definer, may, do) })
+			return s.withCreationContext(creationContextOf(r), func() error {
+				return s.runAsDefiner(definer, may, func() error { return s.withOwnConditions(false, do) })
+			})
 		})
 	})
 	if s.binlog != nil && len(s.calls.routines) == 1 {
@@ -295,6 +332,9 @@ func (s *Session) resolveFunction(c *ast.Call, args []eval.Expression, by *accou
 	}
 	h := &functionHost{s.newProgramHost(nil)}
 	definer, may := privilege.Definer(r)
+	if own := s.securityContext(); definer == "" && by != nil && own != nil && by.Account() != own.Account() { // the invoker is a view's definer
+		definer, may = by.Account(), func(*accounts.SecurityContext) error { return nil }
+	}
 	return p.NewCall(args, func(args []values.Value, types []*values.Type) (v values.Value, err error) {
 		if s.stmt.inExplain && s.client.GuardsExplain {
 			return v, &errno.Error{Code: errno.NotSupportedYet, Text: "This plan is not shown: it would run the stored function " + r.Schema + "." + r.Name + " with your privileges"}
@@ -307,7 +347,7 @@ func (s *Session) resolveFunction(c *ast.Call, args []eval.Expression, by *accou
 		call := func() error {
 			return s.runAsDefiner(definer, may, func() error {
 				return s.withSavepointLevel(r.Schema, creationContextOf(r), func() error {
-					return s.stmt.warnings.RunNested(func() (err error) {
+					return s.withOwnConditions(false, func() (err error) {
 						v, err = p.CallFunction(h, mode, args, types)
 						return err
 					})

@@ -13,10 +13,11 @@ const (
 
 // A callStack describes the stored programs that a session is running.
 type callStack struct {
-	routines          []*programs.Routine // procedures and functions, the innermost last
-	subStatementDepth int                 // number of active functions and triggers
-	locals            *programs.Locals    // variables of the innermost program; nil outside programs
-	definer           frm.Account         // whose privileges apply; zero: the client's
+	routines          []*programs.Routine                // procedures and functions, the innermost last
+	subStatementDepth int                                // number of active functions and triggers
+	locals            *programs.Locals                   // variables of the innermost program; nil outside programs
+	warn              func(level string, e *errno.Error) // Session.warn, which a calling statement may have replaced in evalSession
+	definer           frm.Account                        // whose privileges apply; zero: the client's
 }
 
 // inSubStatement reports whether a stored function or a trigger is running.

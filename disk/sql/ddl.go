@@ -639,6 +639,14 @@ func (s *Session) renameTable(from, to *ast.TableName) error {
 	}
 	renamed := *source.Table
 	renamed.Schema, renamed.Name, renamed.Path = s.resolveSchema(to.Schema), to.Name, ""
+	if len(triggers) > 0 && renamed.Schema != source.Schema {
+		return errno.New(errno.TrgInWrongSchema)
+	}
+	for i := range triggers { // their text names the table
+		if t, err := s.compileTrigger(triggers[i], &planner.Source{Schema: renamed.Schema, Name: renamed.Name, Table: source.Table}); err == nil {
+			triggers[i] = t.Trigger
+		}
+	}
 	err = s.withoutCascades(func() error {
 		return s.server.tables.Redefine(source, func() error { return s.server.tables.Dir.Rename(source.Table, &renamed) })
 	}, source)

@@ -3,6 +3,7 @@ package sql
 import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -107,7 +108,7 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 	case *ast.CallProcedure:
 		return s.execCall(q, parameters, out)
 	case *ast.Signal:
-		return s.sendOK(programs.ExecSignal(s.newProgramHost(out), q), out)
+		return s.sendOK(s.withOwnConditions(false, func() error { return programs.ExecSignal(s.newProgramHost(out), q) }), out)
 	case *ast.Explain:
 		return s.execExplain(q, parameters, out)
 	case *ast.Help:
@@ -132,6 +133,9 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 	err := s.execDefinition(statement, parameters, out)
 	if err != nil && properties.Has(ast.CommitsImplicitly) { // it may have copied rows, even into a table that no longer exists
 		s.txn.Rollback()
+	}
+	if properties.Has(ast.Defines) {
+		err = firstError(err, s.forgetRemovedTables())
 	}
 	return err
 }
@@ -181,6 +185,9 @@ func (s *Session) evalExpr(e ast.Expr, parameters []values.Value) (values.Value,
 	compiled, err := expressions.Compile(e, p.EmptyScope())
 	if err = p.DeniedOr(err); err != nil {
 		return values.Value{}, nil, err
+	}
+	if eval.ColumnCount(compiled) != 1 {
+		return values.Value{}, nil, errno.New(errno.OperandColumns, 1)
 	}
 	var v values.Value
 	err = s.inTransaction(func() error { // it may read tables, and functions may change some

@@ -154,6 +154,12 @@ func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *account
 	if a == nil {
 		return errno.New(errno.OptionPreventsStatement, "--skip-grant-tables")
 	}
+	if !s.server.copiesGrants() { // the change must fit the rows as they are, even if statements have edited them directly
+		if err := s.server.loadAccounts(a); err != nil {
+			return err
+		}
+		a = s.server.accounts.Load()
+	}
 	rights := s.securityContext()
 	if rights == nil {
 		rights = a.NewSecurityContext(&accounts.Login{User: s.client.AccountUser, Host: s.client.AccountHost, SkipGrants: true}, s.client.User, s.client.Host, s.client.IP)
@@ -197,6 +203,9 @@ func (s *Session) columnNames(schema, table string) (names []string, exists bool
 	source, err := infoSchemaHost{s}.Table(schema, table)
 	if err != nil {
 		return nil, false
+	}
+	if source.Table == nil { // a view that cannot be planned
+		return nil, true
 	}
 	for i := range source.Table.Columns {
 		names = append(names, source.Table.Columns[i].Name)

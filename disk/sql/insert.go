@@ -53,7 +53,8 @@ func (s *Session) ignoresDelayed() bool {
 func (s *Session) insertTarget(p *planner.Planner, source *planner.Source, q *ast.Insert) (target *planner.InsertTarget, _ *ast.Insert, checks []dml.ViewCondition, err error) {
 	defer func(client planner.PrivilegeChecker) { p.Privileges = client }(p.Privileges)
 	if source.View != nil {
-		if source, q, checks, err = dml.ResolveViewInsert(s.Find, p, source, q); err != nil {
+		find := func(schema, name string) (*planner.Source, error) { return s.OpenTable(schema, name, "") }
+		if source, q, checks, err = dml.ResolveViewInsert(find, p, source, q); err != nil {
 			return nil, nil, nil, err
 		}
 		s.plans.markUncacheable() // a cached plan would not lock the base table

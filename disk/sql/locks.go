@@ -245,3 +245,15 @@ func (s *Session) releaseTransactionMDL() {
 		s.locks.releaseTransaction()
 	}
 }
+
+// forgetRemovedTables takes the tables that DDL has dropped or renamed out of LOCK TABLES, which ends with the last one.
+func (s *Session) forgetRemovedTables() error {
+	emptied := s.locks.lockedTables.Forget(func(schema, table string) bool {
+		_, err := s.server.tables.ResolveName(schema, table)
+		return errno.IsNoSuchTable(err)
+	})
+	if !emptied {
+		return nil
+	}
+	return s.endLockTables()
+}

@@ -37,13 +37,8 @@ func (s *Session) Prepare(text []byte) (p *Prepared, err error) {
 		p, err = s.prepare(text)
 		return err
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case s.stmt.usedTable:
-		s.variables.WarningCount, s.variables.ErrorCount = uint64(s.dmlState.WarningCount), 0
-	default:
-		s.stmt.warnings = s.stmt.previousWarnings
 	}
 	return p, nil
 }

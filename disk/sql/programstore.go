@@ -77,5 +77,5 @@ func (s *Server) readSystemTable(table, query string, each func(row []values.Val
 
 // formatReturnType formats a type as SHOW CREATE FUNCTION prints it after RETURNS.
 func (s *Session) formatReturnType(t *ast.DataType) string {
-	return ddl.FormatType(t, &ddl.Defaults{Engine: "MEMORY", Collation: s.variables.Database, Warn: s.warn})
+	return ddl.FormatType(t, &ddl.Defaults{Engine: "MEMORY", Collation: s.variables.Database, ConvertString: s.evalSession.FromClientCharset, Warn: s.warn})
 }

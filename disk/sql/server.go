@@ -155,6 +155,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 		Fulltext: s.options.Fulltext, FoldNames: s.options.FoldNames, SysdateIsNow: s.options.SysdateIsNow,
 		BooleanSyntax: func() string { return s.variables.Text("ft_boolean_syntax") },
 	}
+	session.calls.warn = session.evalSession.Warn
 	session.syncEvalSession()
 	session.locks.owner.WaitLimit = func() (time.Duration, <-chan struct{}) {
 		return session.variables.TableLockWait, session.evalSession.Killed

@@ -65,25 +65,32 @@ type Session struct {
 
 // A statement is the state of the statement that is running. A session reuses one for all its statements.
 type statement struct {
-	startTime                  time.Time // regardless of SET TIMESTAMP
-	warnings, previousWarnings programs.DiagnosticsArea
-	reads, previousReads       eval.HandlerStats
-	scope                      lockScope
-	tablesInUse                map[*planner.Source]bool // its functions and triggers may not change these
-	usedTable                  bool                     // it names a table, which clears the previous warnings
-	astReusable                bool                     // its AST may run again, so its plan is worth caching
-	inShow                     bool                     // it is a SHOW that is being answered from information_schema
-	callsFunction              bool                     // it calls a stored function
-	inExplain                  bool                     // it is an EXPLAIN
-	outParameters              bool                     // the current result has the OUT parameters of a CALL
-	moreResults                bool                     // another result follows the current one
-	status                     Status                   // of a point select or an UPDATE, which allocate none
+	startTime            time.Time // regardless of SET TIMESTAMP
+	warnings             programs.DiagnosticsArea
+	reads, previousReads eval.HandlerStats
+	scope                lockScope
+	tablesInUse          map[*planner.Source]bool // its functions and triggers may not change these
+	usedTable            bool                     // it names a table, which clears the previous warnings
+	astReusable          bool                     // its AST may run again, so its plan is worth caching
+	inShow               bool                     // it is a SHOW that is being answered from information_schema
+	callsFunction        bool                     // it calls a stored function
+	inExplain            bool                     // it is an EXPLAIN
+	outParameters        bool                     // the current result has the OUT parameters of a CALL
+	moreResults          bool                     // another result follows the current one
+	status               Status                   // of a point select or an UPDATE, which allocate none
 }
 
 func (st *statement) reset() {
-	st.previousWarnings, st.warnings, st.usedTable = st.warnings, programs.DiagnosticsArea{}, false
-	st.callsFunction, st.scope = false, lockScope{}
+	st.warnings.BeginStatement()
+	st.usedTable, st.callsFunction, st.scope = false, false, lockScope{}
 	clear(st.tablesInUse)
+}
+
+// publishWarningCounts sets @@warning_count and @@error_count, if the conditions have changed.
+func (st *statement) publishWarningCounts(v *variables.Session) {
+	if st.warnings.Changed {
+		v.WarningCount, v.ErrorCount = uint64(st.warnings.Total), uint64(st.warnings.Errors)
+	}
 }
 
 // publishCounters adds the statement's reads to the status counters.
@@ -245,16 +252,13 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	if s.replica != nil {
 		err = s.replica.end(err)
 	}
-	switch {
-	case properties.Has(ast.ShowsWarnings):
-	case err != nil && properties.Has(ast.DiscardsError):
-		defer func() { s.stmt.warnings = programs.DiagnosticsArea{} }()
-	case err == nil && s.dmlState.WarningCount == 0 && !s.stmt.usedTable:
-		s.stmt.warnings = s.stmt.previousWarnings
-	default:
-		s.variables.WarningCount, s.variables.ErrorCount = uint64(s.dmlState.WarningCount), 0
+	if err == nil && properties.Has(ast.ShowsWarnings) {
+		return nil
 	}
-	return s.recordError(err)
+	if err = s.recordError(err); err != nil && properties.Has(ast.DiscardsError) {
+		s.stmt.warnings = programs.DiagnosticsArea{}
+	}
+	return err
 }
 
 // runAsStatement runs work that no client sent, such as an event, as if it were one statement.
@@ -280,17 +284,17 @@ func (s *Session) runAsStatement(text []byte, do func() error) (err error) {
 	return s.recordError(err)
 }
 
-// recordError converts err to a MySQL error, adds it to the diagnostics area and returns it.
+// recordError completes the diagnostics area of a statement that has ended. It returns err as a MySQL error.
 func (s *Session) recordError(err error) error {
-	if err == nil {
-		return nil
+	if err != nil {
+		e := toMySQLError(err)
+		s.stmt.warnings.AddError(e, s.variables.MaxErrorCount)
+		err = e
+	} else if s.stmt.usedTable {
+		s.stmt.warnings.ClearEarlier()
 	}
-	e := toMySQLError(err)
-	if !s.stmt.warnings.Has(e) { // strict mode may have recorded it already
-		s.warn("Error", e)
-	}
-	s.variables.WarningCount, s.variables.ErrorCount = uint64(s.dmlState.WarningCount), 1
-	return e
+	s.stmt.publishWarningCounts(s.variables)
+	return err
 }
 
 // newEvalContext returns the context in which the statement's expressions are evaluated.
@@ -381,7 +385,7 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 		}
 		return nil, errno.New(errno.NoSuchTable, schema, name)
 	}
-	if t := s.tempTables[schema+"."+name]; t != nil {
+	if t := s.tempTables[schema+"."+name]; t != nil && alias != "" { // a view reads the permanent table
 		s.plans.openedTables = append(s.plans.openedTables, t)
 		return t, nil
 	}

@@ -284,25 +284,44 @@ func (s *Session) showPrivileges(out Output) error {
 	return s.sendRows(out, []Column{results.StringColumn("Privilege", 10), results.StringColumn("Context", 15), results.StringColumn("Comment", 100)}, rows...)
 }
 
-// showOpenTables lists the open tables and the number of sessions that use each.
 func (s *Session) showOpenTables(q *ast.Show, out Output) error {
+	columns := []Column{results.StringColumn("Database", 64), results.StringColumn("Table", 64), results.IntegerColumn("In_use", 1), results.IntegerColumn("Name_locked", 4)}
+	where := q.Where
+	if q.Like != nil {
+		where = &ast.Like{X: &ast.Column{Name: "Table"}, Pattern: &ast.Literal{Kind: ast.LiteralString, Text: q.Like}}
+	}
 	var rows [][]values.Value
 	r := s.securityContext()
 	for _, t := range s.server.tables.OpenTables() {
 		if q.Schema != "" && t.Schema != q.Schema || r != nil && r.RequireAnyColumn(accounts.Select, t.Schema, t.Name) != nil {
 			continue
 		}
-		if q.Like != nil {
-			name := &ast.Literal{Kind: ast.LiteralString, Text: []byte(t.Name)}
-			like, _, err := s.evalExpr(&ast.Like{X: name, Pattern: &ast.Literal{Kind: ast.LiteralString, Text: q.Like}}, nil)
+		row := []values.Value{stringValue(t.Schema), stringValue(t.Name), values.OfInt(int64(s.server.locks.CountOwners(t.Schema + "." + t.Name))), values.OfInt(0)}
+		if where != nil {
+			found, _, err := s.evalExpr(rowMatches(columns, row, where), nil)
 			if err != nil {
 				return err
 			}
-			if like.Int() == 0 {
+			if found.Int() == 0 {
 				continue
 			}
 		}
-		rows = append(rows, []values.Value{stringValue(t.Schema), stringValue(t.Name), values.OfInt(int64(s.server.locks.CountOwners(t.Schema + "." + t.Name))), values.OfInt(0)})
+		rows = append(rows, row)
 	}
-	return s.sendRows(out, []Column{results.StringColumn("Database", 64), results.StringColumn("Table", 64), results.IntegerColumn("In_use", 1), results.IntegerColumn("Name_locked", 4)}, rows...)
+	return s.sendRows(out, columns, rows...)
+}
+
+// rowMatches returns an expression that applies a condition to one row of strings and integers.
+func rowMatches(columns []Column, row []values.Value, where ast.Expr) ast.Expr {
+	inner := &ast.Select{}
+	for i := range row {
+		l := &ast.Literal{Kind: ast.LiteralInteger, Text: row[i].Text(nil)}
+		if row[i].Kind == values.String {
+			l.Kind, l.Charset = ast.LiteralString, "utf8"
+		}
+		inner.Items = append(inner.Items, ast.SelectItem{Expr: l, Alias: columns[i].Name, HasAlias: true})
+	}
+	from := &ast.DerivedTable{Query: &ast.Query{Selects: []*ast.Select{inner}, All: []bool{false}}, Alias: "shown"}
+	outer := &ast.Select{Items: []ast.SelectItem{{Expr: &ast.Star{}}}, From: from, Where: where}
+	return &ast.Exists{Query: &ast.Query{Selects: []*ast.Select{outer}, All: []bool{false}}}
 }

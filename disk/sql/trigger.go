@@ -71,6 +71,11 @@ func (s *Session) compileTrigger(t frm.Trigger, source *planner.Source) (*trigge
 		return nil, err
 	}
 	made := &trigger{Trigger: t, tree: statement.(*ast.CreateTrigger), context: creationContext{known.Mode, client, connection}}
+	if name := made.tree.Table; name.Name != source.Name && !(known.FoldNames && sameName(name.Name, source.Name)) { // the table was renamed
+		at := made.tree.TableAt
+		t.Create = t.Create[:at[0]] + programs.ToClient(frm.QuoteIdentifier(source.Name), client) + t.Create[at[1]:]
+		made.Trigger = t
+	}
 	made.name, made.timing, made.event = made.tree.Name, made.tree.Time, made.tree.Event
 	made.program, err = programs.CompileTrigger(made.tree, source.Table, &programs.Settings{Schema: source.Schema, Collation: collation.ByName(t.SchemaCollation), Session: known})
 	return made, err
@@ -97,7 +102,6 @@ func (s dmlHost) FireTriggers(w *dml.Writer, when, event string, old, changed []
 	if err != nil {
 		return err
 	}
-	warnings, warned := s.stmt.warnings, s.dmlState.WarningCount
 	for _, t := range triggers {
 		if t.timing != when || t.event != event {
 			continue
@@ -105,7 +109,7 @@ func (s dmlHost) FireTriggers(w *dml.Writer, when, event string, old, changed []
 		may := func(r *accounts.SecurityContext) error { return privilege.CheckTrigger(r, w.Source, t.program) }
 		err := s.runAsDefiner(t.Definer, may, func() error {
 			return s.withSavepointLevel(w.Source.Schema, t.context, func() error {
-				return s.stmt.warnings.RunNested(func() error {
+				return s.withOwnConditions(true, func() error {
 					return s.runSubStatement(func(h *programHost) error { return t.program.Fire(h, w.Source.Rows.Form(), old, changed) })
 				})
 			})
@@ -113,7 +117,6 @@ func (s dmlHost) FireTriggers(w *dml.Writer, when, event string, old, changed []
 		if err != nil {
 			return err
 		}
-		s.stmt.warnings, s.dmlState.WarningCount = warnings, warned // the trigger's warnings are not reported
 	}
 	return nil
 }
@@ -158,7 +161,11 @@ func (s *Session) createTrigger(q *ast.CreateTrigger) error {
 	}
 	stored := frm.Trigger{Create: programs.ToClient(programs.TriggerText(q, definer, s.variables.Mode), s.variables.Client), SQLMode: uint64(s.variables.Mode), Definer: definer, ClientCharset: client.Charset,
 		ConnectionCollation: connection.Name, SchemaCollation: database.Name}
-	if _, err := s.compileTrigger(stored, source); err != nil {
+	made, err := s.compileTrigger(stored, source)
+	if err == nil {
+		err = made.program.MissingColumn
+	}
+	if err != nil {
 		return err
 	}
 	return s.setTriggers(source, append(all, stored))

@@ -73,7 +73,7 @@ func (a *Accounts) resolveGrantLevel(s *ast.Grant, by *Grantor) (func(name, host
 		if err := by.Context.RequireRoutine(wanted|GrantOption, schema, s.Name, function); err != nil {
 			return nil, err
 		}
-		if !by.RoutineExists(schema, s.Name, function) {
+		if !s.Revoke && !by.RoutineExists(schema, s.Name, function) {
 			return nil, errno.New(errno.SpDoesNotExist, "FUNCTION or PROCEDURE", s.Name)
 		}
 		return func(name, host string) ([]Change, error) {
@@ -117,6 +117,9 @@ func (a *Accounts) checkTableGrant(s *ast.Grant, by *Grantor, schema string) err
 	wanted := requestedPrivileges(s, TablePrivileges)
 	if wanted&^TablePrivileges != 0 {
 		return errno.New(errno.IllegalGrantForTable)
+	}
+	if s.Revoke { // privileges outlive their table and its columns
+		return by.checkHoldsOnTable(s, wanted|GrantOption, schema)
 	}
 	names, exists := by.Columns(schema, s.Name)
 	if !exists && wanted&Create == 0 {
@@ -320,6 +323,11 @@ func (a *Accounts) grantTable(s *ast.Grant, by *Grantor, db, name, host string) 
 	before := maps.Clone(columns)
 	for _, one := range s.Privileges {
 		for _, c := range one.Columns {
+			for known := range columns {
+				if strings.EqualFold(known, c) {
+					c = known
+				}
+			}
 			columns[c] = grantOrRevoke(columns[c], privilegeByName(one.Name), s.Revoke)
 		}
 	}

@@ -2,6 +2,7 @@ package mdl
 
 import (
 	"cmp"
+	"maps"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -46,4 +47,11 @@ func (n LockedTables) CheckFlush() error {
 		}
 	}
 	return nil
+}
+
+// Forget removes the tables for which gone returns true, and reports whether that has removed the last one.
+func (n LockedTables) Forget(gone func(schema, table string) bool) (emptied bool) {
+	before := len(n)
+	maps.DeleteFunc(n, func(name TableRef, _ bool) bool { return gone(name.schema, name.table) })
+	return before > 0 && len(n) == 0
 }

@@ -119,7 +119,9 @@ func (p *parser) parseCreateTrigger(definer *ast.Account, start int) ast.Stateme
 	t.Time = lexer.Upper(p.ExpectPhrase("before|after"))
 	t.Event = lexer.Upper(p.ExpectPhrase("insert|update|delete"))
 	p.Expect(lexer.On)
+	t.TableAt[0] = p.Tok.From
 	t.Table = p.parseTableName()
+	t.TableAt[1] = p.PrevEnd
 	p.Expect(lexer.For, lexer.Each, lexer.Row)
 	p.inTrigger = true
 	t.Body, t.BodyText = p.parseProgramBody()

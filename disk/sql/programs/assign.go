@@ -21,7 +21,7 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 	if ast.Find(e, needsHost) {
 		return v
 	}
-	if compiled, err := expressions.Compile(e, &localResolver{c.scope, c.settings.Session}); err == nil {
+	if compiled, err := expressions.Compile(e, &localResolver{c.scope, c.settings.Session}); err == nil && eval.ColumnCount(compiled) == 1 {
 		v.compiled = compiled // an error is found again, and told, when the program runs
 	}
 	return v
@@ -116,6 +116,8 @@ func (a *assignment) exec(r *frame) flow {
 		x, t, err := a.value.eval(r)
 		if err == nil {
 			err = a.assign(r.host, r.values, &x, t)
+		} else if a.local != nil && !a.isRow {
+			r.values[a.local.slot] = values.Value{} // a handler finds it NULL
 		}
 		return err
 	}
@@ -166,6 +168,9 @@ func (c *compiler) compileSet(s *ast.SetStatement) (step, error) {
 		case a.Kind == ast.AssignPassword || a.Kind == ast.AssignSystem && strings.EqualFold(name, "autocommit") && c.scope.findVariable(name) == nil:
 			if c.program.Kind == Function || c.program.Kind == Trigger {
 				return nil, errno.New(errno.SpCantSetAutocommit)
+			}
+			if c.program.SubStatementErr == nil {
+				c.program.SubStatementErr = errno.New(errno.SpCantSetAutocommit)
 			}
 			name = ""
 		case a.Kind == ast.AssignUser:

@@ -68,7 +68,7 @@ func (l *Locals) outTarget(e ast.Expr) *assignTarget {
 	case *ast.UserVariable:
 		return &assignTarget{user: e.Name}
 	case *ast.Column:
-		if v := l.scope.findVariable(e.Name); v != nil && e.Table == "" {
+		if v := l.scope.findVariable(e.Name); v != nil && e.Table == "" && (v.passed || l.frame.program.rowColumns[strings.ToLower(v.Name)] != v) {
 			return &assignTarget{local: v}
 		}
 	}
@@ -102,6 +102,9 @@ func (p *Program) RunEvent(h Host) error { return p.newFrame(h).execBody() }
 // Fire runs a trigger for a row. old or changed is nil if the event has no such row; changed receives the
 // assignments of a BEFORE trigger.
 func (p *Program) Fire(h Host, form disk.Form, old, changed [][]byte) error {
+	if p.MissingColumn != nil {
+		return p.MissingColumn
+	}
 	r := p.newFrame(h)
 	s := h.Session()
 	for name, v := range p.rowColumns {
@@ -185,7 +188,10 @@ func (c *compiler) declareRowColumn(row, name string) error {
 	}
 	at := c.program.table.Column(name)
 	if at < 0 {
-		return errno.New(errno.BadFieldError, name, row)
+		if c.program.MissingColumn == nil {
+			c.program.MissingColumn = errno.New(errno.BadFieldError, name, row)
+		}
+		return nil
 	}
 	v := variableOf(&c.program.table.Columns[at])
 	v.Name = row + "." + name

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"maps"
 	"strconv"
 	"strings"
 
@@ -268,7 +269,10 @@ func (c *compiler) compileDeclaration(b *block, d ast.Statement) error {
 }
 
 func (c *compiler) declareVariables(b *block, d *ast.Declare) error {
-	given := c.compileExpr(d.Default) // sees the variables before it
+	given := c.compileExpr(d.Default)
+	if given != nil && given.compiled == nil { // the Host must see only the variables that precede it
+		given.scope = &scope{outer: c.scope.outer, variables: maps.Clone(c.scope.variables)}
+	}
 	var made []*variable
 	for _, name := range d.Names {
 		if c.scope.variables[strings.ToLower(name)] != nil {
@@ -305,17 +309,16 @@ func (c *compiler) compileBranches(operand ast.Expr, list []ast.Branch, otherwis
 	return made, err
 }
 
-// bindCaseOperand stores the operand of CASE in a hidden variable, so that it is evaluated once. An operand that
-// only the Host can evaluate has no type yet, and is left as it is.
+// bindCaseOperand stores the operand of CASE in a hidden variable, so that it is evaluated once.
 func (c *compiler) bindCaseOperand(made *conditional, operand ast.Expr) ast.Expr {
-	given := c.compileExpr(operand)
-	if given.compiled == nil {
-		return operand
+	made.operandExpr = c.compileExpr(operand)
+	made.operand = &variable{Name: "case " + strconv.Itoa(len(c.program.variables))}
+	declaredIn := &scope{} // an operand that only the Host can evaluate has no type yet, so no WHEN is compiled either
+	if compiled := made.operandExpr.compiled; compiled != nil {
+		made.operand.Type, declaredIn = *compiled.Type(), c.scope
 	}
-	v := &variable{Name: "CASE " + strconv.Itoa(len(c.program.variables)), Type: *given.compiled.Type()}
-	c.addVariable(c.scope, v)
-	made.operand, made.operandExpr = v, given
-	return &ast.Column{Name: v.Name}
+	c.addVariable(declaredIn, made.operand)
+	return &ast.Column{Name: made.operand.Name}
 }
 
 func (c *compiler) compileLoop(l *ast.Loop) (step, error) {

@@ -6,74 +6,88 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// A DiagnosticsArea holds the conditions that SHOW WARNINGS lists, oldest first. A step of a program that raises
-// conditions or names a table clears the earlier ones.
+// A DiagnosticsArea holds the conditions that SHOW WARNINGS lists, oldest first. They stay until a later statement, or
+// a later step of a program, raises a condition or uses a table.
+//
+// Each running program has an area of its own, so it can neither clear its caller's conditions nor lose its own to them.
 type DiagnosticsArea struct {
 	Conditions    []Condition
-	StepUsedTable bool // the last step named a table
-	newest        int  // sequence number of the latest condition
-	base          int  // conditions up to this number belong to the caller of the running function or trigger
+	Total, Errors int  // including the conditions beyond max_error_count
+	Changed       bool // the statement or program has replaced the conditions that it started with
+	current       bool // the conditions belong to the running statement or step
 }
 
-// Add appends a condition, unless there are already most of them.
+// BeginStatement keeps the conditions until the new statement replaces them.
+func (a *DiagnosticsArea) BeginStatement() { a.current, a.Changed = false, false }
+
+// ClearEarlier removes the conditions of earlier statements and steps.
+func (a *DiagnosticsArea) ClearEarlier() {
+	if !a.current {
+		*a = DiagnosticsArea{current: true, Changed: true}
+	}
+}
+
+// Add appends a condition, but only counts it if there are already most of them.
 func (a *DiagnosticsArea) Add(level string, e *errno.Error, most int) {
+	a.add(Condition{Level: level, Error: e, pending: level != "Error"}, most)
+}
+
+func (a *DiagnosticsArea) add(c Condition, most int) {
+	a.ClearEarlier()
+	a.Total++
+	if c.Level == "Error" {
+		a.Errors++
+	}
 	if len(a.Conditions) < most {
-		a.newest++
-		a.Conditions = append(a.Conditions, Condition{Level: level, Error: e, number: a.newest})
+		a.Conditions = append(a.Conditions, c)
 	}
 }
 
-// Has reports whether the area contains an error.
-func (a *DiagnosticsArea) Has(e *errno.Error) bool {
-	return slices.ContainsFunc(a.Conditions, func(c Condition) bool { return c.Error == e })
-}
-
-// RunNested runs a function or trigger, which can clear only its own conditions.
-func (a *DiagnosticsArea) RunNested(do func() error) error {
-	defer func(base int) { a.base = base }(a.base)
-	a.base = a.newest
-	return do()
-}
-
-// A ConditionReader returns the conditions of a program step by step.
-type ConditionReader struct {
-	*DiagnosticsArea
-	WarningCount *int // total number of conditions
-	stepStart    int  // latest condition before the last step
-	seen         int
-}
-
-// NewConditionReader returns a reader that skips the existing conditions.
-func NewConditionReader(a *DiagnosticsArea, warned *int) ConditionReader {
-	a.StepUsedTable = false
-	return ConditionReader{DiagnosticsArea: a, WarningCount: warned, stepStart: a.newest, seen: a.newest}
-}
-
-// TakeConditions returns the conditions raised since the previous call.
-func (r *ConditionReader) TakeConditions() (all []Condition) {
-	for _, c := range r.Conditions {
-		if c.number > r.seen {
-			all = append(all, c)
-		}
+// AddError records the error that ends a statement or step, unless strict mode or a called program has recorded it.
+func (a *DiagnosticsArea) AddError(e *errno.Error, most int) {
+	if !a.current || !slices.ContainsFunc(a.Conditions, func(c Condition) bool { return c.Error == e }) {
+		a.Add("Error", e, most)
 	}
-	r.stepStart, r.seen = r.seen, r.newest
-	if r.StepUsedTable {
-		r.ClearConditions()
+}
+
+// Nested returns the area with which a called program starts.
+func (a *DiagnosticsArea) Nested() DiagnosticsArea {
+	nested := DiagnosticsArea{Conditions: slices.Clone(a.Conditions), Total: a.Total, Errors: a.Errors}
+	nested.settle()
+	return nested
+}
+
+// Merge appends the conditions that a called program has left, and returns their number.
+func (a *DiagnosticsArea) Merge(nested *DiagnosticsArea, most int) int {
+	if !nested.Changed {
+		return 0
 	}
-	r.StepUsedTable = false
-	return all
+	a.ClearEarlier()
+	for _, c := range nested.Conditions {
+		a.add(c, most)
+	}
+	return len(nested.Conditions)
 }
 
-// AddHandled records an error that a handler caught.
-func (r *ConditionReader) AddHandled(e *errno.Error, most int) {
-	r.Add("Error", e, most)
-	*r.WarningCount++
-	r.seen = r.newest
+// EndStep ends a step of a program, and returns the conditions that it has raised.
+func (a *DiagnosticsArea) EndStep() []Condition {
+	if !a.current {
+		a.settle()
+		return nil
+	}
+	a.current = false
+	return a.Conditions
 }
 
-// ClearConditions removes the conditions that precede the last step.
-func (r *ConditionReader) ClearConditions() {
-	n := len(r.Conditions)
-	r.Conditions = slices.DeleteFunc(r.Conditions, func(c Condition) bool { return c.number > r.base && c.number <= r.stepStart })
-	*r.WarningCount = max(0, *r.WarningCount-n+len(r.Conditions))
+// resume lets the next step add to the conditions instead of replacing them.
+func (a *DiagnosticsArea) resume() {
+	a.settle()
+	a.current, a.Changed = true, true
+}
+
+// settle keeps the conditions from activating a handler.
+func (a *DiagnosticsArea) settle() {
+	for i := range a.Conditions {
+		a.Conditions[i].pending = false
+	}
 }

@@ -12,8 +12,11 @@
 // The compiler (compile.go) turns each statement into a step, and run.go interprets the tree of steps.
 // When a step fails or raises warnings, findHandler (handler.go) chooses the handler that names the
 // condition most specifically, in any enclosing block, as MySQL 5.5 does. An EXIT handler then ends its
-// block; a CONTINUE handler resumes at the next step. The DiagnosticsArea (diagnostics.go) holds the
-// conditions for SHOW WARNINGS. Calls and triggers start in call.go.
+// block; a CONTINUE handler resumes at the next step. Calls and triggers start in call.go.
+//
+// Each execution has its own DiagnosticsArea (diagnostics.go), which is merged into the caller's at the end,
+// except after a successful trigger. The caller's handlers see an error that ended the program, and the
+// warnings of its last step that it did not handle itself. Everything else is only listed by SHOW WARNINGS.
 //
 // # Invariants
 //

@@ -5,9 +5,11 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A handler is DECLARE … HANDLER.
@@ -98,42 +100,48 @@ func (r *frame) findHandler(raised *Condition) (found *handler) {
 }
 
 // finishStep continues after a step: with the next step, or with the handler of a condition that it raised.
-func (r *frame) finishStep(err error) flow { return r.handleConditions(err, true) }
+func (r *frame) finishStep(err error) flow {
+	out, _ := r.handleConditions(err)
+	return out
+}
 
-// handleConditions implements finishStep. RESIGNAL calls it directly, because it clears no conditions.
-func (r *frame) handleConditions(err error, forgets bool) flow {
-	var found *handler
-	var raised Condition
-	for _, c := range r.host.TakeConditions() {
-		raised = c
-		found = r.findHandler(&raised)
-	}
-	if forgets && (err != nil || raised.Error != nil) {
-		r.host.ClearConditions()
+// handleConditions implements finishStep. caught reports that a handler has run, or that the error ends the program.
+func (r *frame) handleConditions(err error) (out flow, caught bool) {
+	var active activeHandler
+	if err == nil {
+		active = r.catchWarnings(r.host.EndStep(nil))
+	} else if raised, catchable := conditionOf(err); catchable {
+		r.host.EndStep(raised.Error)
+		if active = (activeHandler{r.findHandler(&raised), raised}); active.handler != nil {
+			err = r.host.EndResult()
+		}
 	}
 	if err != nil {
-		c, ok := conditionOf(err)
-		raised, found = c, nil
-		if ok {
-			found = r.findHandler(&raised)
-		}
-		if found == nil {
-			r.err = err
-			return flowError
-		}
-		r.host.RecordHandled(&raised)
+		r.err = err
+		return flowError, true
 	}
-	if found == nil {
-		return flowNext
+	if active.handler == nil {
+		return flowNext, false
 	}
-	r.activeHandlers = append(r.activeHandlers, activeHandler{found, raised})
-	out := found.body.exec(r)
+	r.host.Diagnostics().settle()
+	r.activeHandlers = append(r.activeHandlers, active)
+	out = active.body.exec(r)
 	r.activeHandlers = r.activeHandlers[:len(r.activeHandlers)-1]
-	if out == flowNext && found.exit {
-		r.target = found.scope
-		return flowLeave
+	if out == flowNext && active.exit {
+		r.target = active.scope
+		return flowLeave, true
 	}
-	return out
+	return out, true
+}
+
+// catchWarnings returns the handler of the last pending condition that has one.
+func (r *frame) catchWarnings(raised []Condition) activeHandler {
+	for i := len(raised) - 1; i >= 0; i-- {
+		if h := r.findHandler(&raised[i]); h != nil && raised[i].pending {
+			return activeHandler{h, raised[i]}
+		}
+	}
+	return activeHandler{}
 }
 
 // A signal is SIGNAL or RESIGNAL.
@@ -169,7 +177,6 @@ func ExecSignal(h Host, s *ast.Signal) error {
 		return err
 	}
 	r := c.program.newFrame(h)
-	h.TakeConditions()
 	made.exec(r)
 	return r.err
 }
@@ -196,12 +203,15 @@ func (s *signal) exec(r *frame) flow {
 	if err := s.setItems(r, raised.Error); err != nil {
 		return r.finishStep(err)
 	}
+	if s.isResignal {
+		r.host.Diagnostics().resume()
+	}
 	if raised.Level != "Error" {
 		r.host.Session().RowCount = 0
 		r.host.Session().Warn(raised.Level, raised.Error)
-		return r.handleConditions(nil, !s.isResignal)
+		return r.finishStep(nil)
 	}
-	return r.handleConditions(raised.Error, !s.isResignal)
+	return r.finishStep(raised.Error)
 }
 
 // setSQLState sets a condition's SQLSTATE, which determines its level and error code.
@@ -226,7 +236,7 @@ func (s *signal) setItems(r *frame, raised *errno.Error) error {
 		if v == nil {
 			continue
 		}
-		x, _, err := v.eval(r)
+		x, t, err := v.eval(r)
 		if err != nil {
 			return err
 		}
@@ -234,6 +244,9 @@ func (s *signal) setItems(r *frame, raised *errno.Error) error {
 			return errno.New(errno.WrongValueForVar, strings.ToUpper(name), "NULL")
 		}
 		text, charsMax := x.Text(nil), 64
+		if x.Kind == values.String && t.Collation != collation.Binary {
+			text, _ = values.ConvertCharset(nil, text, t.Collation, collation.DefaultOf("utf8mb4"))
+		}
 		if name == "message_text" {
 			charsMax = 128
 		}

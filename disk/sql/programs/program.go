@@ -22,12 +22,12 @@ type Host interface {
 	EvalExpr(e ast.Expr, l *Locals) (values.Value, *values.Type, error)
 	// OpenCursor runs a query and buffers its rows.
 	OpenCursor(q *ast.Query, l *Locals) (Rows, error)
-	// TakeConditions returns the warnings since the previous call, including those from Session().Warn.
-	TakeConditions() []Condition
-	// RecordHandled records an error that a handler caught.
-	RecordHandled(c *Condition)
-	// ClearConditions removes the conditions that precede the last step.
-	ClearConditions()
+	// Diagnostics returns the area that receives the warnings of the running program, also those of Session().Warn.
+	Diagnostics() *DiagnosticsArea
+	// EndStep records the error of a step, if it has one, and returns Diagnostics().EndStep().
+	EndStep(failure *errno.Error) []Condition
+	// EndResult ends a result set that an error has interrupted, before a handler runs.
+	EndResult() error
 }
 
 // Rows is the buffered result of a query.
@@ -42,7 +42,7 @@ type Rows interface {
 type Condition struct {
 	Level string // Note, Warning or Error
 	*errno.Error
-	number int // sequence number; see DiagnosticsArea
+	pending bool // a warning or note of the latest step, which no handler has caught
 }
 
 // Settings are the inputs of compilation other than the program's text.
@@ -71,6 +71,7 @@ type Program struct {
 	Returns         *variable     // of a function
 	Deterministic   bool          // a function is declared DETERMINISTIC
 	SubStatementErr error         // why functions and triggers may not call this procedure; nil if they may
+	MissingColumn   error         // a trigger names a column that its table lacks; it fails when it fires, but can be listed and dropped
 	Body            ast.Statement // must not be changed
 	variables       []*variable
 	rowColumns      map[string]*variable // NEW.x and OLD.x, by lower-case name
@@ -102,8 +103,6 @@ func Compile(r *ast.CreateRoutine, s *Settings) (*Program, error) {
 		return nil, errno.New(errno.SpWrongName, r.Name)
 	case utf8.RuneCountInString(r.Name) > nameMax:
 		return nil, errno.New(errno.TooLongIdent, r.Name)
-	case r.Returns.Binary:
-		return nil, errno.New(errno.NotSupportedYet, "return value collation")
 	}
 	p := &Program{Schema: r.Schema, Name: r.Name, Deterministic: r.Options.Deterministic}
 	if p.Schema == "" {

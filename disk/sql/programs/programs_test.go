@@ -27,7 +27,7 @@ const utf8ID = 33
 // A host has programs, but no tables.
 type host struct {
 	session  eval.Session
-	raised   []Condition
+	raised   DiagnosticsArea
 	answers  []string
 	routines map[string]*Program
 }
@@ -35,7 +35,7 @@ type host struct {
 func newHost() *host {
 	h := &host{routines: map[string]*Program{}}
 	h.session = eval.Session{Zone: time.UTC, Charset: utf8ID, Collation: utf8ID, Schema: "d", Warn: func(level string, e *errno.Error) {
-		h.raised = append(h.raised, Condition{Level: level, Error: e})
+		h.raised.Add(level, e, 64)
 	}}
 	h.session.Limits.DivPrecisionIncrement = 4
 	return h
@@ -43,14 +43,9 @@ func newHost() *host {
 
 func (h *host) Session() *eval.Session { return &h.session }
 
-func (h *host) RecordHandled(*Condition) {}
-func (h *host) ClearConditions()         {}
-
-func (h *host) TakeConditions() []Condition {
-	raised := h.raised
-	h.raised = nil
-	return raised
-}
+func (h *host) Diagnostics() *DiagnosticsArea    { return &h.raised }
+func (h *host) EndStep(*errno.Error) []Condition { return h.raised.EndStep() }
+func (h *host) EndResult() error                 { return nil }
 
 func (h *host) OpenTable(schema, name, _ string) (*planner.Source, error) {
 	return nil, errno.New(errno.NoSuchTable, schema, name)

@@ -34,6 +34,7 @@ type frame struct {
 	cursors        []Rows
 	target         *scope
 	result         values.Value
+	returned       bool // RETURN was reached, even if a handler has caught its error
 	err            error
 }
 
@@ -49,8 +50,6 @@ func (p *Program) newFrame(h Host) *frame {
 
 // execBody executes the program's body.
 func (r *frame) execBody() error {
-	h := r.host
-	h.TakeConditions() // what was before does not concern its handlers
 	out := r.program.body.exec(r)
 	for _, c := range r.cursors {
 		if c != nil {
@@ -60,7 +59,7 @@ func (r *frame) execBody() error {
 	switch {
 	case out == flowError:
 		return r.err
-	case out != flowReturn && r.program.Kind == Function:
+	case !r.returned && r.program.Kind == Function:
 		return errno.New(errno.SpNoreturnend, r.program.Name)
 	}
 	return nil
@@ -126,10 +125,10 @@ type initializer struct {
 }
 
 func (d *initializer) exec(r *frame) flow {
+	for _, v := range d.variables {
+		r.values[v.slot] = values.Value{}
+	}
 	if d.value == nil {
-		for _, v := range d.variables {
-			r.values[v.slot] = values.Value{}
-		}
 		return flowNext
 	}
 	return r.finishStep(r.withStrictMode(func() error {
@@ -178,17 +177,26 @@ type branch struct {
 }
 
 func (c *conditional) exec(r *frame) flow {
+	var operandScope *scope
 	if c.operand != nil {
-		x, _, err := c.operandExpr.eval(r)
-		if err != nil {
-			return r.finishStep(err)
-		}
+		x, t, err := c.operandExpr.eval(r)
 		r.values[c.operand.slot] = x.Clone()
+		if out, caught := r.handleConditions(err); caught {
+			return out
+		}
+		if c.operandExpr.compiled == nil { // its type is known only now
+			typed := &variable{Name: c.operand.Name, Type: *t, slot: c.operand.slot}
+			operandScope = &scope{outer: c.operandExpr.scope, variables: map[string]*variable{typed.Name: typed}}
+		}
 	}
 	for _, b := range c.branches {
-		yes, err := b.when.isTrue(r)
-		if err != nil {
-			return r.finishStep(err)
+		when := b.when
+		if operandScope != nil {
+			when = &expression{tree: when.tree, scope: operandScope}
+		}
+		yes, out, caught := when.test(r)
+		if caught {
+			return out
 		}
 		if yes {
 			return b.then.exec(r)
@@ -200,9 +208,13 @@ func (c *conditional) exec(r *frame) flow {
 	return c.otherwise.exec(r)
 }
 
-func (v *expression) isTrue(r *frame) (bool, error) {
+// test evaluates the condition of a branch or loop. If a handler catches an error or even a warning of it, the whole
+// statement is abandoned, and the program continues as out says.
+func (v *expression) test(r *frame) (yes bool, out flow, caught bool) {
 	x, _, err := v.eval(r)
-	return err == nil && !x.IsNull() && x.Double() != 0, err
+	yes = err == nil && !x.IsNull() && x.Double() != 0
+	out, caught = r.handleConditions(err)
+	return yes, out, caught
 }
 
 // A loop is LOOP, WHILE or REPEAT.
@@ -219,12 +231,8 @@ func (l *loop) exec(r *frame) flow {
 			return flowError
 		}
 		if l.while != nil {
-			yes, err := l.while.isTrue(r)
-			if err != nil {
-				return r.finishStep(err)
-			}
-			if !yes {
-				return flowNext
+			if yes, out, caught := l.while.test(r); caught || !yes {
+				return out
 			}
 		}
 		out := l.steps.exec(r)
@@ -237,8 +245,8 @@ func (l *loop) exec(r *frame) flow {
 		if l.until == nil || out == flowIterate {
 			continue
 		}
-		if yes, err := l.until.isTrue(r); err != nil || yes {
-			return r.finishStep(err)
+		if yes, out, caught := l.until.test(r); caught || yes {
+			return out
 		}
 	}
 }
@@ -267,6 +275,7 @@ func (j *jump) exec(r *frame) flow {
 type returnStep struct{ value *expression }
 
 func (s *returnStep) exec(r *frame) flow {
+	r.result, r.returned = values.Value{}, true
 	err := r.withStrictMode(func() error {
 		x, t, err := s.value.eval(r)
 		if err == nil {
@@ -274,8 +283,8 @@ func (s *returnStep) exec(r *frame) flow {
 		}
 		return err
 	})
-	if err != nil {
-		return r.finishStep(err)
+	if out := r.finishStep(err); err != nil || out == flowError {
+		return out
 	}
 	return flowReturn
 }

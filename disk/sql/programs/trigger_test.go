@@ -65,7 +65,10 @@ func TestTriggerErrors(t *testing.T) {
 		"BEFORE INSERT ON t FOR EACH ROW SET @x = NEW.none": errno.BadFieldError,
 		"BEFORE INSERT ON t FOR EACH ROW SELECT 1":          errno.SpNoRetset,
 	} {
-		_, err := compileTrigger(t, newHost(), "CREATE TRIGGER r "+text)
+		p, err := compileTrigger(t, newHost(), "CREATE TRIGGER r "+text)
+		if err == nil {
+			err = p.MissingColumn
+		}
 		if told, ok := err.(*errno.Error); !ok || told.Code != want {
 			t.Errorf("%s: %v", text, err)
 		}

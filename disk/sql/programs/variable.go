@@ -55,7 +55,7 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 	}
 	if problem.Code != 0 {
 		strict := s.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0 && !problem.Note
-		told := problem.Error(v.Name, 1, strict)
+		told := problem.Error(v.column.Name, 1, strict)
 		if strict {
 			return values.Value{}, told
 		}
@@ -63,9 +63,7 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 		if problem.Note {
 			level = "Note"
 		}
-		if !strings.HasPrefix(v.Name, "NEW.") { // what a trigger gives a row is cut without a word
-			s.Warn(level, told)
-		}
+		s.Warn(level, told)
 	}
 	if v.column.Type == disk.TypeString && v.column.Collation == collation.Binary && len(stored) < v.column.Length {
 		stored = append(stored, make([]byte, v.column.Length-len(stored))...) // BINARY has zeros behind its value

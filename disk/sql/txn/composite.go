@@ -68,7 +68,7 @@ func (t *composite) BeginStatement() {
 }
 
 func (t *composite) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor, error) {
-	if _, ok := r.(interface{ Virtual() }); ok { // a table of information_schema
+	if _, ok := r.(disk.VirtualTable); ok { // a table of information_schema
 		return r.Scan(s)
 	}
 	part, err := t.transactionFor(r)

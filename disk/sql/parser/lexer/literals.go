@@ -51,6 +51,9 @@ func (r *Scanner) SourceSince(from int) string {
 		if m[0] >= from && m[1] <= r.PrevEnd {
 			text = append(text, r.text[from:m[0]]...)
 			from = m[1]
+			if from < r.PrevEnd && len(text) > 0 && joinsWords(text[len(text)-1], r.text[from]) {
+				text = append(text, ' ')
+			}
 		}
 	}
 	return string(r.charset.toUTF8(append(text, r.text[from:r.PrevEnd]...)))
@@ -284,4 +287,12 @@ func Lower(s string) string {
 		}
 	}
 	return s
+}
+
+// joinsWords reports whether two bytes would continue one word if nothing separated them.
+func joinsWords(a, b byte) bool {
+	inWord := func(c byte) bool {
+		return c >= 0x80 || c == '_' || c == '$' || isDigit(c) || c|0x20 >= 'a' && c|0x20 <= 'z'
+	}
+	return inWord(a) && inWord(b)
 }
