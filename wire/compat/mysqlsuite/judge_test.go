@@ -8,13 +8,37 @@ import (
 	"strings"
 )
 
+const (
+	lockWaitTimeout = 1205
+	// timeoutsMax ends the replay of a file in which panda keeps a lock, because each timeout takes a second.
+	timeoutsMax = 8
+)
+
 var (
 	// describesServer matches the statements whose rows are about the server's plans, counters, files and messages.
 	describesServer = regexp.MustCompile(`(?is)^[\s(]*(explain|help|desc(ribe)?\s+(extended|select)|show\s+(\w+\s+)?` +
 		`(status|variables|processlist|engines?|plugins|privileges|warnings|errors|profiles?|logs|open|binlog|count))\b|` +
 		`information_schema\W+(\w+_(status|variables)|processlist|engines|plugins|profiling|innodb_\w+)|@@(\w+\.)?(warning|error)_count`)
-	countsRows = regexp.MustCompile(`(?is)^\s*(insert|replace|update|delete|load|call|execute|create\s.*\bselect)\b`)
+	// unrepeatable matches the statements on which two servers can agree only by chance.
+	unrepeatable = regexp.MustCompile(`(?i)\b(sysdate|rand|uuid|uuid_short|connection_id)\s*\(\s*\)`)
+	countsRows   = regexp.MustCompile(`(?is)^\s*(insert|replace|update|delete|load|call|execute|create\s.*\bselect)\b`)
 )
+
+// statistic matches the columns of SHOW and information_schema that hold estimates, file sizes and times of day.
+var statistic = regexp.MustCompile(`(?i)^(cardinality|(table_)?rows|avg_row_length|(max_)?data_length|index_length|data_free|(create|update|check)_time|created|modified|last_altered)$`)
+
+func (a *answer) hideStatistics(st step) *answer {
+	if text := strings.ToLower(st.Text); strings.HasPrefix(text, "show") || strings.Contains(text, "information_schema") {
+		for i, column := range a.Columns {
+			for _, row := range a.Rows {
+				if len(row) == len(a.Columns) && statistic.MatchString(column) {
+					row[i] = "#"
+				}
+			}
+		}
+	}
+	return a
+}
 
 // differ names the first respect in which two answers to a step differ, or returns "".
 func differ(st step, a, b *answer) string {
@@ -118,12 +142,8 @@ func (l *lineage) affects(words []string, seen map[string]bool) bool {
 // that had diverged before.
 func (l *lineage) follow(st step, difference string, failed bool) (consequence bool) {
 	if st.Action == "table" {
-		table := tableWord(st.Name)
-		consequence = l.diverged[table]
-		if difference != "" {
-			l.diverged[table] = true
-		}
-		return consequence
+		l.diverged[tableWord(st.Name)] = difference != ""
+		return false
 	}
 	text := strings.ToLower(st.Text)
 	words := wordsOf(text)
@@ -214,10 +234,13 @@ func describe(a, other *answer, respect string) string {
 // replay plays a recording on panda. compared counts the statements on which the originals agree.
 func (r *recording) replay(server *player) (findings []*finding, compared int) {
 	l := &lineage{diverged: map[string]bool{}, uses: map[string][]string{}}
-	statement, inherited := "", false
+	statement, inherited, timeouts := "", false, 0
 	for i, st := range r.Steps {
 		old, newer := r.answers(i)
-		f := &finding{step: st, have: server.play(st), old: old, newer: newer, class: "new"}
+		if st.Action == "table" && l.diverged[tableWord(st.Name)] {
+			continue
+		}
+		f := &finding{step: st, have: server.play(st).hideStatistics(st), old: old.hideStatistics(st), newer: newer.hideStatistics(st), class: "new"}
 		if f.respect = differ(st, f.have, old); f.respect != "" && old != newer && differ(st, f.have, newer) == "" {
 			f.respect = ""
 		}
@@ -239,10 +262,15 @@ func (r *recording) replay(server *player) (findings []*finding, compared int) {
 			return append(findings, f), compared
 		case consequence:
 			f.class = "consequence"
-		case !agreed:
+		case !agreed || unrepeatable.MatchString(statement):
 			f.class = "undecided"
 		}
 		findings = append(findings, f)
+		if f.have.Code == lockWaitTimeout {
+			if timeouts++; timeouts == timeoutsMax {
+				break
+			}
+		}
 	}
 	return findings, compared
 }

@@ -42,12 +42,14 @@ func TestStatements(t *testing.T) {
 		if r == nil {
 			continue
 		}
-		server := product.start(t, s.dir, r.Options)
-		findings, compared := r.replay(server)
-		server.stop()
-		totals["files"]++
-		totals["statements compared"] += compared
-		judgeFindings(t, name, findings, exceptions[name], totals)
+		t.Run(name, func(t *testing.T) {
+			server := product.start(t, s.dir, r.Options)
+			defer server.stop()
+			findings, compared := r.replay(server)
+			totals["files"]++
+			totals["statements compared"] += compared
+			judgeFindings(t, name, findings, exceptions[name], totals)
+		})
 	}
 	t.Log(totals)
 }
