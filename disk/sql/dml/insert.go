@@ -28,13 +28,13 @@ type Insert struct {
 	readsTarget bool           // the query reads the target table
 	updates     []assignment   // ON DUPLICATE KEY UPDATE
 	checks      []viewCheck
-	view        *planner.Source     // the view that the statement names, or nil
-	renames     []map[string]string // from its column names down to the table's
+	view        *planner.Source // the view that the statement names, or nil
 	target      *planner.InsertTarget
 	row         *disk.Row // the row being built or updated, visible to expressions
 	valuesRow   *disk.Row // read by VALUES(column)
 
 	holdsAutoIncrementLock bool
+	storedID               uint64 // the first generated AUTO_INCREMENT value whose row was written
 }
 
 // An assignment sets one column.
@@ -47,8 +47,7 @@ type assignment struct {
 func NewInsert(p *planner.Planner, target *planner.InsertTarget, q *ast.Insert, checks []ViewCondition) (i *Insert, err error) {
 	i = &Insert{statement: q, target: target}
 	if len(checks) > 0 {
-		i.view, i.renames = checks[0].view, checks[0].names
-		target.SetView(i.view)
+		i.view = checks[0].view
 	}
 	if i.checks, err = compileChecks(target, checks); err != nil {
 		return nil, err
@@ -117,6 +116,11 @@ func (i *Insert) Begin(w *Writer) {
 func (i *Insert) Run() (err error) {
 	defer i.applyStrictError(&err)
 	defer i.unlockAutoIncrement()
+	defer func() {
+		if err != nil && i.storedID > 0 { // rows of MyISAM stay, and a handler may ask for their id
+			i.Variables.LastInsertID, i.EvalSession.LastInsertID = i.storedID, i.storedID
+		}
+	}()
 	if err := i.checkOmittedColumns(i.assigned); err != nil {
 		return err
 	}
@@ -207,7 +211,7 @@ func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err 
 		i.rows = append(i.rows, compiled)
 	}
 	target.RequirePrivilege(planner.Read)
-	if i.updates, err = compileAssignments(target, q.Update, i.renames); err != nil || i.query == nil {
+	if i.updates, err = compileAssignments(target, q.Update); err != nil || i.query == nil {
 		return err
 	}
 	for _, a := range i.updates {
@@ -219,13 +223,13 @@ func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err 
 }
 
 // compileAssignments compiles a list of "column = value".
-func compileAssignments(target *planner.InsertTarget, sets []ast.Set, renames []map[string]string) (made []assignment, err error) {
+func compileAssignments(target *planner.InsertTarget, sets []ast.Set) (made []assignment, err error) {
 	for _, s := range sets {
 		a := assignment{column: target.Table.Table.Column(s.Column.Name)}
 		if a.column < 0 {
 			return nil, errno.New(errno.BadFieldError, s.Column.Name, "field list")
 		}
-		if a.value, err = target.CompileThroughViews(s.Value, renames); err != nil {
+		if a.value, err = target.CompileValue(s.Value); err != nil {
 			return nil, err
 		}
 		made = append(made, a)
@@ -385,7 +389,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 			i.Duplicates++
 			return nil
 		case err == nil:
-			i.Copied++
+			i.Copied, i.storedID = i.Copied+1, i.firstGeneratedID
 			return i.fireTriggers("AFTER", "INSERT", nil, row)
 		case !errors.As(err, &duplicate):
 			return err

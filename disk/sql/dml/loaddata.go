@@ -79,7 +79,7 @@ func NewLoadData(known *eval.Session, target *planner.InsertTarget, q *ast.LoadD
 		}
 	}
 	if len(checks) > 0 {
-		l.view, l.renames = checks[0].view, checks[0].names
+		l.view = checks[0].view
 	}
 	if l.checks, err = compileChecks(target, checks); err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (l *LoadData) compileSets(known *eval.Session, columns []int) error {
 	}
 	l.target.ShowToSubqueries()
 	for i, set := range l.load.Set {
-		value, err := l.target.CompileThroughViews(set.Value, l.renames)
+		value, err := l.target.CompileValue(set.Value)
 		if err != nil {
 			return err
 		}

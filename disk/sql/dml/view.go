@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -14,8 +15,10 @@ import (
 type ViewCondition struct {
 	view  *planner.Source
 	where ast.Expr
-	owner *planner.View       // the view that has the condition
-	names []map[string]string // column name mappings, one for each view down to the base table
+	owner *planner.Source // the view that has the condition
+	from  *planner.Source // the table or view that it reads
+	alias string
+	names []map[string]string // column name mappings, one for each view from there down to the base table
 }
 
 // ResolveViewInsert rewrites an INSERT into a view as one into its base table, which it looks up with find.
@@ -41,6 +44,9 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 			if !single && c.Table != aliasOf(from) {
 				continue
 			}
+			if slices.ContainsFunc(below, func(earlier disk.Column) bool { return strings.EqualFold(earlier.Name, c.Name) }) {
+				return nil, nil, nil, errno.New(errno.NonInsertableTable, source.Name, "INSERT")
+			}
 			name := viewColumnName(v, i)
 			names[strings.ToLower(name)] = c.Name
 			order = append(order, &ast.Column{Name: name})
@@ -48,15 +54,6 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		}
 		for i := range checks {
 			checks[i].names = append(checks[i].names, names)
-		}
-		if planner.CheckOptionApplies(top, source) {
-			where := v.Query.Selects[0].Where
-			if !single { // the other tables have no row of it
-				where = &ast.Literal{Kind: ast.LiteralFalse}
-			}
-			if where != nil {
-				checks = append(checks, ViewCondition{view: top, where: where, owner: v})
-			}
 		}
 		err = planner.CheckInsertPrivileges(p.Privileges, source, shown, q)
 		if err == nil && p.Privileges != nil {
@@ -76,6 +73,13 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		if source, err = find(schema, from.Name); err != nil {
 			return nil, nil, nil, p.WrapViewError(view, err)
 		}
+		where := v.Query.Selects[0].Where
+		if !single { // the other tables have no row of it
+			where = &ast.Literal{Kind: ast.LiteralFalse}
+		}
+		if where != nil && planner.CheckOptionApplies(top, view) {
+			checks = append(checks, ViewCondition{view: top, where: where, owner: view, from: source, alias: aliasOf(from)})
+		}
 		if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
 			return nil, nil, nil, err
 		}
@@ -93,9 +97,10 @@ type viewCheck struct {
 func compileChecks(target *planner.InsertTarget, all []ViewCondition) (made []viewCheck, err error) {
 	for _, c := range all {
 		if c.where == nil { // it says only which view the statement names
+			target.SetView(c.view, c.names)
 			continue
 		}
-		where, err := target.CompileViewCondition(c.owner, c.where, c.names)
+		where, err := target.CompileViewCondition(c.owner, c.where, c.from, c.alias, c.names)
 		if err != nil {
 			return nil, err
 		}

@@ -51,7 +51,7 @@ func (t *InsertTarget) AddQueryTables(q *Query) {
 	if len(q.Selects) == 1 && !q.Selects[0].Grouped {
 		t.scope.tables = append(t.scope.tables, q.Selects[0].Tables...)
 		if joined := q.Selects[0].coalescedColumns; joined != nil {
-			t.scope.visible = append(t.Table.exposedNames().visible, joined...)
+			t.scope.visible = append(t.scope.tables[0].exposedNames().visible, joined...)
 		}
 	}
 }

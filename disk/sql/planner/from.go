@@ -72,7 +72,7 @@ func (s *scope) resolveFrom(ref ast.TableRef, in *joinNest) (fromNames, error) {
 
 // planDerivedTable plans a subquery in FROM.
 func (p *Planner) planDerivedTable(r *ast.DerivedTable) (*Table, error) {
-	q, err := p.planQuery(r.Query, nil)
+	q, err := p.planBuffered(r.Query)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (s *scope) resolveTableName(r *ast.TableName, in *joinNest) (fromNames, err
 		r.Schema = source.Schema
 	}
 	if (s.outer != nil || s.mergedIntoSubquery) && source.View == nil {
-		p.subqueryTables = append(p.subqueryTables, subqueryTable{source, alias, p.view})
+		p.subqueryTables = append(p.subqueryTables, subqueryTable{source: source, alias: alias, view: p.view})
 	}
 	if source.View != nil && p.view == nil {
 		p.view = &viewReference{source, alias}
@@ -527,7 +527,7 @@ func (s *scope) rewriteAutoIsNull(made eval.Expression, e *ast.Is) (eval.Express
 func (p *Planner) planViewAsDerived(source *Source, alias string) (t *Table, err error) {
 	var q *Query
 	err = p.insideView(source, func() error {
-		q, err = p.planQuery(source.View.Query, nil)
+		q, err = p.planBuffered(source.View.Query)
 		return err
 	})
 	if err != nil {

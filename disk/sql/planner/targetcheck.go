@@ -2,15 +2,18 @@ package planner
 
 import (
 	"cmp"
+	"slices"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // A subqueryTable is a table that a subquery reads.
 type subqueryTable struct {
-	source *Source
-	alias  string
-	view   *viewReference // nil if the statement names the table itself
+	source   *Source
+	alias    string
+	view     *viewReference // nil if the statement names the table itself
+	buffered bool           // within a derived table
 }
 
 // A viewReference is one place where a statement names a view.
@@ -19,14 +22,22 @@ type viewReference struct {
 	alias  string
 }
 
-// SetView records that the INSERT names a view of the target table.
-func (t *InsertTarget) SetView(view *Source) { t.Table.view = &viewReference{view, view.Name} }
+// planBuffered plans a derived table or a view that is not merged. The statement may change the tables that its
+// subqueries read, because its rows are complete before the first change.
+func (p *Planner) planBuffered(q *ast.Query) (*Query, error) {
+	first := len(p.subqueryTables)
+	planned, err := p.planQuery(q, nil)
+	for i := first; i < len(p.subqueryTables); i++ {
+		p.subqueryTables[i].buffered = true
+	}
+	return planned, err
+}
 
 // CheckTargetNotInSubquery rejects a target table that a subquery also reads, directly or through a merged view.
 // operation is INSERT, UPDATE or DELETE. For INSERT only a reference with the same alias counts.
 func (p *Planner) CheckTargetNotInSubquery(t *Table, operation string) error {
 	for _, read := range p.subqueryTables {
-		if read.source != t.Source || operation == "INSERT" && read.alias != t.Alias {
+		if read.source != t.Source || read.buffered || operation == "INSERT" && read.alias != t.Alias {
 			continue
 		}
 		target := t.Alias
@@ -46,4 +57,6 @@ func (p *Planner) CheckTargetNotInSubquery(t *Table, operation string) error {
 }
 
 // SubqueryReads reports whether a subquery of the statement reads a table.
-func (p *Planner) SubqueryReads(t *Table) bool { return p.CheckTargetNotInSubquery(t, "") != nil }
+func (p *Planner) SubqueryReads(t *Table) bool {
+	return slices.ContainsFunc(p.subqueryTables, func(read subqueryTable) bool { return read.source == t.Source })
+}

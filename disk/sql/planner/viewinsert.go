@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -34,46 +35,54 @@ func RewriteViewInsert(q *ast.Insert, names map[string]string, order []*ast.Colu
 	return &made, nil
 }
 
-// A viewScope resolves the column names of views to those of the underlying table.
-type viewScope struct {
-	*scope
-	names []map[string]string
+// SetView makes the expressions of an INSERT see the columns of the view that it names. names maps them, one view
+// after the other, to those of the target table.
+func (t *InsertTarget) SetView(view *Source, names []map[string]string) {
+	t.Table.view = &viewReference{view, view.Name}
+	t.scope.tables[0], t.scope.valuesTable = viewOver(t.Table, view, view.Name, names), viewOver(t.Values, view, view.Name, names)
+	t.scope.tables[0].initPrivileges(t.scope.planner)
 }
 
-func (b viewScope) Column(c *ast.Column) (eval.Expression, error) {
-	return b.scope.Column(b.renamed(c))
-}
-
-func (b viewScope) Values(c *ast.Column) (eval.Expression, error) {
-	return b.scope.Values(b.renamed(c))
-}
-
-// renamed is the base table's name of a view's column. Any other name stays as it is.
-func (b viewScope) renamed(c *ast.Column) *ast.Column {
-	if slices.ContainsFunc(b.tables[1:], func(t *Table) bool { return t.Alias == c.Table }) { // of INSERT … SELECT
-		return c
-	}
-	name := c.Name
-	for _, names := range b.names {
-		var shown bool
-		if name, shown = names[strings.ToLower(name)]; !shown {
-			return c
+// viewOver returns a merged view whose columns are those of a table under other names.
+func viewOver(base *Table, view *Source, alias string, names []map[string]string) *Table {
+	v := &Table{Alias: alias, Source: view, Table: &disk.Table{}, mergedView: &mergedView{first: base.Number}, planner: base.planner}
+	v.mergedView.tables.Add(base.Number)
+	for at, c := range base.Table.Columns {
+		shown := true
+		for _, level := range slices.Backward(names) {
+			if c.Name, shown = viewColumnFor(level, c.Name); !shown {
+				break
+			}
+		}
+		if shown {
+			column := eval.NewColumn(base.Number, at, &base.Table.Columns[at], base.form())
+			column.Schema, column.Table = base.schema(), base.Alias
+			v.Table.Columns, v.mergedView.columns = append(v.Table.Columns, c), append(v.mergedView.columns, column)
+			v.mergedView.reads, v.mergedView.denied = append(v.mergedView.reads, v.mergedView.tables), append(v.mergedView.denied, nil)
 		}
 	}
-	return &ast.Column{Name: name}
+	v.Used = make([]bool, len(v.Table.Columns))
+	return v
 }
 
-// CompileThroughViews is CompileValue for an expression whose columns are renamed by views.
-func (t *InsertTarget) CompileThroughViews(e ast.Expr, names []map[string]string) (eval.Expression, error) {
-	if l, ok := e.(*ast.Literal); len(names) == 0 || ok && l.Kind == ast.LiteralDefault {
-		return t.CompileValue(e)
+// viewColumnFor returns the name under which a view shows a column. An insertable view shows none twice.
+func viewColumnFor(names map[string]string, column string) (string, bool) {
+	for name, below := range names {
+		if sameName(below, column) {
+			return name, true
+		}
 	}
-	made, err := expressions.Compile(e, viewScope{t.scope, names})
-	return made, t.scope.planner.DeniedOr(err)
+	return "", false
 }
 
-// CompileViewCondition compiles the WHERE clause of a view, for its CHECK OPTION.
-func (t *InsertTarget) CompileViewCondition(v *View, where ast.Expr, names []map[string]string) (eval.Expression, error) {
-	defer t.scope.planner.enterViewContext(v)()
-	return t.CompileThroughViews(where, names)
+// CompileViewCondition compiles the WHERE clause of a view, for its CHECK OPTION. The view reads from under an alias,
+// and names maps the columns of from to those of the target table.
+func (t *InsertTarget) CompileViewCondition(view *Source, where ast.Expr, from *Source, alias string, names []map[string]string) (made eval.Expression, err error) {
+	p := t.scope.planner
+	s := &scope{planner: p, clause: clauseWhere, tables: []*Table{viewOver(t.Table, from, alias, names)}, baseTables: t.scope.baseTables, privilege: Read}
+	err = p.insideView(view, func() error {
+		made, err = expressions.Compile(where, s)
+		return err
+	})
+	return made, err
 }
