@@ -28,13 +28,14 @@ import (
 
 // clusterPart holds a node's cluster components. It is empty without cluster.listen.
 type clusterPart struct {
-	member   *member.Node     // nil: no cluster.listen
-	forward  *forward.Cluster // routes clients' requests to the keys' owners
-	replica  *replica.Replicator
-	shards   *sqlcluster.Node // MySQL's
-	turns    *turns
-	redisEnv forward.RedisEnv
-	links    link.Server
+	lacksCopies atomic.Bool      // see cluster.min_copies
+	member      *member.Node     // nil: no cluster.listen
+	forward     *forward.Cluster // routes clients' requests to the keys' owners
+	replica     *replica.Replicator
+	shards      *sqlcluster.Node // MySQL's
+	turns       *turns
+	redisEnv    forward.RedisEnv
+	links       link.Server
 
 	confirmed atomic.Uint64                   // the barrier of replies that wait for all replicas
 	counting  atomic.Pointer[memcache.Server] // supplies the request counts; nil: not serving yet
@@ -81,6 +82,7 @@ func (n *Node) openCluster() error {
 		},
 		LedShards: p.shards.LedShards, OnGossip: p.shards.Changed, MySQLStatus: func(ctx context.Context) any { return p.shards.Status(ctx) },
 		Pause: func() time.Duration { return p.replica.LongestPause() }, Copied: func() int64 { return p.replica.Copied() }, Lost: func() int64 { return p.replica.Lost() },
+		Empty: n.store.Stats().Items == 0, Writes: func() (time.Duration, bool) { return p.replica.Stalled(), p.replica.LacksCopies() },
 		SwapDataOwner: n.keptCopies(), Left: func(id route.NodeID) {
 			if f := p.forward; f != nil {
 				f.Forget(id)
@@ -161,7 +163,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 		Store: n.store, Stream: n.effects, Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Generation: m.Generation(), HasLog: n.keptCopies() != nil,
 		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: m.ReportSynced, ReportStale: m.ReportStale, Log: n.log,
 	}
-	env.Redeliver = n.redeliver
+	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
 	env.DatabasesChanged = func() { n.objects.SetDatabases(n.store.Databases()) }
 	if n.config.Cluster.Confirms() {
 		env.Confirmed, env.OnConfirmed, env.Cut, env.Leased = &p.confirmed, n.net.Passed, n.cutWaiting, m.Leased

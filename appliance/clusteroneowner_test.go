@@ -83,6 +83,17 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 		}
 	})
 
+	t.Run("load that closes its side", func(t *testing.T) {
+		conn := dial(t, redisAddr(nodes[1])).(*net.TCPConn)
+		conn.SetDeadline(time.Now().Add(patience))
+		io.WriteString(conn, "auth boss\r\nselect 9\r\n"+strings.Repeat("set row value\r\n", 5000)+"brpop none 0\r\n")
+		conn.CloseWrite()
+		if got, _ := io.ReadAll(conn); string(got) != strings.Repeat("+OK\r\n", 5002) {
+			t.Errorf("got %d bytes", len(got))
+		}
+		wantReply(t, a, "blocked_clients:0", "info", "clients")
+	})
+
 	wantReply(t, c, "+OK", "acl", "setuser", "app", "on", ">pw", "~app:*", "+get")
 	wantReply(t, c, "l", "function", "load", "#!lua name=l\nredis.register_function('f', function() return 7 end)")
 	c.Pipeline([]string{"select", "3"}, []string{"flushdb"}, []string{"set", "late", "3"})

@@ -22,11 +22,11 @@ import (
 )
 
 // launchOneOwner starts three processes, of which the first owns all slots, and returns their Redis addresses.
-func launchOneOwner(t *testing.T, level string) (nodes []*clusterProcess, redis []string) {
+func launchOneOwner(t *testing.T, level string, args ...string) (nodes []*clusterProcess, redis []string) {
 	t.Helper()
 	for _, host := range []string{"a", "b", "c"} {
 		redis = append(redis, ports.Address(t))
-		nodes = append(nodes, launchNode(t, host, "--set", "cluster.level="+level, "--redis-listen", redis[len(redis)-1]))
+		nodes = append(nodes, launchNode(t, host, append([]string{"--set", "cluster.level=" + level, "--redis-listen", redis[len(redis)-1]}, args...)...))
 	}
 	nodes[0].order(t, "init", "--one-owner")
 	for _, n := range nodes[1:] {
@@ -185,4 +185,71 @@ func TestJobQueuesSurviveTheOwner(t *testing.T) {
 			}
 		})
 	}
+}
+
+// isAnswered sends a request on a new connection, and reports whether its reply begins as wanted.
+func isAnswered(address, request, want string) bool {
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	conn.SetDeadline(time.Now().Add(patience))
+	conn.Write([]byte(request + "\r\n"))
+	line, _ := bufio.NewReader(conn).ReadString('\n')
+	return strings.HasPrefix(line, want)
+}
+
+// A job whose reply is held up in a node that then dies goes back, however long that took.
+func TestJobsOutliveTheWorkersNode(t *testing.T) {
+	nodes, redis := launchOneOwner(t, "quorum")
+	owner, worker := redistest.Connect(t, "tcp", redis[0]), redistest.Connect(t, "tcp", redis[1])
+	worker.Pipeline([]string{"rpush", "done", "taken"}, []string{"brpop", "done", "0"})
+	worker.Send("blmpop", "0", "1", "mail", "right", "count", "2")
+	until(t, "a blocked worker", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:1") })
+	nodes[1].Process.Signal(syscall.SIGSTOP)
+	wantReply(t, owner, ":3", "rpush", "mail", "a", "b", "c")
+	nodes[1].Process.Kill()
+	until(t, "the jobs", func() bool { return string(owner.Call("llen", "mail")) == ":3\r\n" })
+	wantReply(t, owner, "a\r\n$1\r\nb\r\n$1\r\nc\r\n", "lrange", "mail", "0", "-1")
+	wantReply(t, owner, ":0", "exists", "done")
+}
+
+func TestWritesNeedMinCopies(t *testing.T) {
+	nodes, redis := launchOneOwner(t, "quorum", "--set", "cluster.min_copies=3")
+	until(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
+	nodes[2].Process.Signal(syscall.SIGSTOP)
+	if isAnswered(redis[0], "set late value", "+OK") {
+		t.Error("a write was acknowledged with two copies")
+	}
+	c := redistest.Connect(t, "tcp", redis[1])
+	wantReply(t, c, "NOREPLICAS", "set", "key", "other")
+	wantReply(t, c, "value", "get", "key")
+	if !isAnswered(nodes[0].clients, "set key 0 0 1\r\nx", "SERVER_ERROR not enough replicas") {
+		t.Error("a memcache write was not refused")
+	}
+	if !strings.Contains(nodes[0].order(t, "status"), "refuses writes") || !isAnswered(nodes[0].admin, "GET /cluster/health HTTP/1.0\r\nHost: localhost\r\n", "HTTP/1.0 503") {
+		t.Error("the status or the health check does not show it")
+	}
+	nodes[2].Process.Signal(syscall.SIGCONT)
+	until(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
+}
+
+func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
+	testenv.LongOnly(t)
+	nodes, redis := launchOneOwner(t, "quorum")
+	owner := redistest.Connect(t, "tcp", redis[0])
+	wantReply(t, owner, "+OK", "set", "order", "1")
+	nodes[2].Process.Signal(syscall.SIGSTOP)
+	wantReply(t, owner, "+OK", "set", "late", "1")
+	for _, n := range nodes[:2] {
+		n.Process.Kill()
+		n.exit(t)
+	}
+	nodes[2].Process.Signal(syscall.SIGCONT)
+	for _, n := range nodes[:2] {
+		launchProgram(t, exec.Command(n.Path, n.Args[1:]...))
+	}
+	until(t, "a write", func() bool { return isAnswered(redis[0], "set alive 1", "+OK") })
+	wantReply(t, redistest.Connect(t, "tcp", redis[0]), ":1", "exists", "order")
 }

@@ -201,6 +201,9 @@ func (n *Node) sharedEnv(startedMS int64) worker.Env {
 		SampleKeys:  c.Admin != "" && !c.Memcache.DumpDisabled,
 		StartedAtMS: startedMS,
 	}
+	if c.Cluster.MinCopies > 1 {
+		env.LacksCopies = &n.lacksCopies
+	}
 	if k := n.keyspace; k != nil && k.Logs() {
 		env.Log = func(loop int) worker.Log { return k.Loop(loop) }
 		env.Observes = c.Persist.Fsync == "always"

@@ -113,7 +113,7 @@ func (m *redisMembership) Confirm(enough int, since time.Time) (replicas int, lo
 	return replicas, failover.After(since.Add(-failoverDoubt))
 }
 
-// redeliver puts back the elements that clients of the previous owner may not have received.
+// redeliver puts back the elements that clients may not have received.
 func (n *Node) redeliver(list []replica.Delivery) {
 	failed := 0
 	for _, d := range list {
@@ -121,15 +121,15 @@ func (n *Node) redeliver(list []replica.Delivery) {
 			failed++
 		}
 	}
-	n.log.Info("elements that were popped just before the owner changed are back on their lists", "elements", len(list)-failed, "failed", failed)
+	n.log.Info("popped elements that may not have reached their clients are back on their lists", "elements", len(list)-failed, "failed", failed)
 }
 
 // openTunnel creates the session for a Redis client of another node.
-func (p *redisPart) openTunnel(loop int, peer wire.Peer) link.TunnelSession {
+func (p *redisPart) openTunnel(loop int, peer wire.Peer, via uint16) link.TunnelSession {
 	if p.server == nil {
 		return nil
 	}
-	return p.node.forward.OpenRedisTunnel(&p.node.redisEnv, loop, peer)
+	return p.node.forward.OpenRedisTunnel(&p.node.redisEnv, loop, peer, via)
 }
 
 // openSession creates the session for a Redis client.
@@ -163,3 +163,6 @@ func (p *redisPart) clusterNodes() (cluster string, nodes []forward.RedisNode) {
 func (p *redisPart) address() string {
 	return p.node.addressAmong(p.node.addrs[len(p.node.addrs)-p.bound:])
 }
+
+// refuseWrites has both protocols refuse writes, or accept them again.
+func (n *Node) refuseWrites(refuse bool) { n.lacksCopies.Store(refuse) }

@@ -341,6 +341,11 @@ func (l *Core) readNothing(c *Conn, n int) {
 		l.kill(c, wire.ByError)
 	default:
 		c.flags |= ended
+		if s, ok := c.session.(wire.HalfClosing); ok && s.InputEnded() {
+			c.flags |= waiting
+			l.park(c)
+			return
+		}
 		l.finish(c, wire.ByPeer)
 	}
 }

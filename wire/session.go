@@ -148,3 +148,12 @@ type Budget struct {
 
 // Allows reports whether so many more bytes fit.
 func (b *Budget) Allows(bytes int64) bool { return b.Used.Load()+bytes <= b.Limit.Load() }
+
+// A HalfClosing session may have replies outstanding when its peer has closed its sending side.
+type HalfClosing interface {
+	Parked
+
+	// InputEnded is called at the end of the input. If it returns true, the session is treated as if it had
+	// answered Wait, and it must answer Close in the end.
+	InputEnded() bool
+}

@@ -338,6 +338,9 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	if s.Owner != 0 {
 		p.Line("node %d owns all keys", s.Owner)
 	}
+	if problem := s.WriteProblem(); problem != "" {
+		p.Line("%s", problem)
+	}
 	if n := hostsOf(&s); n > 0 {
 		p.Line("Each key is on %d only: nodes of one host keep no copies for each other. `panda cluster nodes` lists their hosts, cluster.host sets them.", n)
 	}

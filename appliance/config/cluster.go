@@ -16,6 +16,7 @@ type Cluster struct {
 	DataCenter string
 	TLS        string // auto, on, off
 	Quorum     bool   // replies wait until all replicas have what was changed
+	MinCopies  int    // writes are refused while fewer nodes have their key
 
 	HintWindow time.Duration // for how long changes are kept for a node that is away; 0: they are not
 	HintLimit  int64         // bytes of them, for each node
@@ -54,6 +55,10 @@ var clusterSettings = []setting{
 		help:   "When a write is acknowledged: one waits for the owner, quorum for all live replicas. With persist.fsync = always, it also waits for their disks.",
 		reason: "a cache need not wait, although an owner that dies loses its last milliseconds of writes",
 		set:    func(p *parser, v value) error { p.c.Cluster.Quorum = v.text == "quorum"; return nil }},
+	{name: "cluster.min_copies", kind: integer, initial: "1", min: 1, max: 5,
+		help:   "The least number of copies, the owner's included, with which a node accepts writes. At level quorum, no write is acknowledged with fewer.",
+		reason: "writes go on while the other replicas are down",
+		set:    func(p *parser, v value) error { p.c.Cluster.MinCopies = int(v.n); return nil }},
 	{name: "cluster.hint_window", kind: duration, initial: "3h", min: 1, max: secondsMax, zero: "nothing is kept",
 		help:   "How long changes for an unreachable node are stored in cluster.dir. A node that returns later gets a full copy.",
 		reason: "most network failures end sooner",

@@ -148,6 +148,9 @@ func (p *Report) clusterProblems() {
 				"Start it again, or use panda cluster replace or leave if it is gone for good.", "Node %d (%s) is down", n.ID, n.Address)
 		}
 	}
+	if c.Writes != "" {
+		p.problem("cluster_writes", critical, "Start the nodes that are down, and check the network to their cluster.listen ports.", "Writes fail: %s", c.Writes)
+	}
 	p.shardProblems(c.MySQL)
 	if moving := c.Missing - c.Waiting; moving > 0 {
 		p.problem("cluster_moves", warning, "This ends by itself. Avoid stopping a node meanwhile.", "%s replicas of slots are being copied", console.Count(float64(moving)))

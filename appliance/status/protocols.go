@@ -107,9 +107,10 @@ type Cluster struct {
 	Epoch      uint64        `json:"epoch"`
 	Copies     int           `json:"copies"`
 	Missing    int           `json:"missing_replicas"`
-	Waiting    int           `json:"waiting_replicas"` // those of Missing that belong to nodes that are down
-	HintBytes  int64         `json:"hint_bytes"`       // that this node keeps for others
-	LagSeconds float64       `json:"lag_seconds"`      // of this node's slowest replica
+	Waiting    int           `json:"waiting_replicas"`        // those of Missing that belong to nodes that are down
+	HintBytes  int64         `json:"hint_bytes"`              // that this node keeps for others
+	LagSeconds float64       `json:"lag_seconds"`             // of this node's slowest replica
+	Writes     string        `json:"write_problem,omitempty"` // why this node acknowledges no writes
 	Nodes      []ClusterNode `json:"nodes"`
 	MySQL      *Shards       `json:"mysql,omitempty"` // nil: this node does not serve the cluster's tables
 }

@@ -8,8 +8,6 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/wire"
-	"github.com/pandabeardb/panda/wire/redis/command"
-	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
 // Where one node owns all slots, a plain Redis client has its whole session on that node, as on a single server. Other
@@ -19,13 +17,6 @@ import (
 const ownerWaitMS = 10_000
 
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"
-
-// Deliveries keeps popped elements from being lost with their owner; see cluster/replica.
-type Deliveries interface {
-	BeforePop()
-	Deliver(db uint16, left bool, key, element []byte) (id uint64)
-	Settle(id uint64)
-}
 
 // Push puts an element back onto a list of this node, and reports whether it did.
 func (c *Cluster) Push(db uint16, left bool, key, element []byte) bool {
@@ -53,18 +44,16 @@ func (a answered) Wake(int) { close(a) }
 type wholeState struct {
 	used        bool    // the local session has had requests
 	remote      bool    // the client came through a tunnel
+	via         uint16  // from this node; 0 if that is of an older release
 	tunnel      *tunnel // to the owner; it is open once redisSession.current is this
 	waitUntilMS int64   // nonzero while input waits for an owner
 	dialAtMS    int64
-	popping     bool   // a blocking pop waits in the local session
-	left        bool   // it is a BLPOP
-	delivery    uint64 // of the last request, if that popped an element
 }
 
 // OpenRedisTunnel creates the session for a client of another node.
-func (c *Cluster) OpenRedisTunnel(env *RedisEnv, loop int, peer wire.Peer) link.TunnelSession {
+func (c *Cluster) OpenRedisTunnel(env *RedisEnv, loop int, peer wire.Peer, via uint16) link.TunnelSession {
 	s := c.OpenRedis(env, loop, peer).(*redisSession)
-	s.whole.remote, s.proxy = true, true
+	s.whole.remote, s.whole.via, s.proxy = true, via, true
 	return s
 }
 
@@ -88,22 +77,16 @@ func (s *redisSession) feedWhole(in []byte, out *wire.Out) (n int, next wire.Nex
 		return t.Feed(in, out)
 	}
 	s.whole.used = true
-	if s.env.Deliveries == nil || len(in) == 0 || s.localSession.Partial() {
-		return s.localSession.Feed(in, out)
+	if s.env.Deliveries != nil {
+		s.localSession.TrackDeliveries(s.env.Deliveries, s.whole.via)
 	}
-	s.settleDelivery()
-	mark, n := len(out.Buf), blockingPopLen(in)
-	if n == 0 || s.localSession.Waits() {
-		n = len(in)
-	} else {
-		s.env.Deliveries.BeforePop()
-		s.whole.popping, s.whole.left = true, in[bytes.IndexByte(in, '$')+5]|0x20 == 'l'
-	}
-	used, next := s.localSession.Feed(in[:n], out)
-	if s.noteDelivery(out.Buf[mark:]); next == wire.More && n < len(in) {
-		next = wire.Yield
-	}
-	return used, next
+	return s.localSession.Feed(in, out)
+}
+
+// InputEnded implements wire.HalfClosing.
+func (s *redisSession) InputEnded() bool {
+	t := s.whole.tunnel
+	return t != nil && s.current == link.TunnelSession(t) && t.endInput()
 }
 
 func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
@@ -121,39 +104,13 @@ func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
 	case (w.used || w.remote) && !s.isOwner():
 		return s.leave(out)
 	}
-	return s.resumeLocal(out)
-}
-
-func (s *redisSession) resumeLocal(out *wire.Out) wire.Next {
-	mark := len(out.Buf)
-	next := s.localSession.Resume(out)
-	s.noteDelivery(out.Buf[mark:])
-	return next
-}
-
-// noteDelivery tells the replicas of the element in the reply to a blocking pop.
-func (s *redisSession) noteDelivery(reply []byte) {
-	if !s.whole.popping {
-		return
-	}
-	s.whole.popping = s.localSession.Waits()
-	if v, _, _ := resp.ParseValue(reply); v.Kind == '*' && len(v.Values) == 2 {
-		s.whole.delivery = s.env.Deliveries.Deliver(s.localSession.SelectedDB(), s.whole.left, v.Values[0].Text, v.Values[1].Text)
-	}
-}
-
-// settleDelivery is called when a client goes on, or goes away, by itself.
-func (s *redisSession) settleDelivery() {
-	if s.whole.delivery != 0 && s.isOwner() {
-		s.env.Deliveries.Settle(s.whole.delivery)
-	}
-	s.whole.delivery = 0
+	return s.localSession.Resume(out)
 }
 
 // leave ends a session whose node is no longer the owner. A blocked command that was served gets its reply.
 func (s *redisSession) leave(out *wire.Out) wire.Next {
 	s.localSession.Abandon()
-	s.resumeLocal(out)
+	s.localSession.Resume(out)
 	return wire.Close
 }
 
@@ -199,17 +156,4 @@ func (s *redisSession) adoptTunnel(nowMS int64) bool {
 		s.relay.wakeLater()
 	}
 	return opened
-}
-
-// blockingPopLen returns the length of the BLPOP or BRPOP that in begins with, or 0.
-func blockingPopLen(in []byte) int {
-	_, rest, _ := bytes.Cut(in[:min(len(in), 24)], []byte("\r\n$"))
-	if len(rest) < 8 || rest[0] != '5' || !command.Equal(rest[3:8], "blpop") && !command.Equal(rest[3:8], "brpop") {
-		return 0
-	}
-	request := resp.Request{MaxBulk: len(in), MaxQuery: len(in)}
-	if n, whole, err := request.Parse(in); whole && err == nil {
-		return n
-	}
-	return 0
 }

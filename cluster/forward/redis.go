@@ -33,7 +33,7 @@ type LocalRedisSession interface {
 	Limit(input *resp.Request) // applies the client's current request limits to input
 	May(args [][]byte) bool    // the client is allowed to run the request now
 	GiveUp() bool              // cancels a blocked command without a reply; false: it already has one
-	SelectedDB() uint16
+	TrackDeliveries(to command.Deliveries, via uint16)
 	Abandon()     // cancels a blocked or postponed command, unless it has a reply
 	Modern() bool // the client speaks RESP3
 
@@ -55,8 +55,8 @@ type RedisEnv struct {
 	Count         []byte      // a request, in link protocol CountProtocol, for the number of keys that a node owns
 	CountProtocol uint8
 
-	OneOwner   func() bool // one node owns all slots
-	Deliveries Deliveries  // nil: no reply waits for the replicas
+	OneOwner   func() bool        // one node owns all slots
+	Deliveries command.Deliveries // nil: no reply waits for the replicas
 }
 
 // A redisSession wraps a Redis client's local session and redirects or proxies requests for other nodes' keys.
@@ -393,7 +393,6 @@ func (s *redisSession) Close(why wire.Reason) {
 	}
 	s.relay.closeDedicated()
 	s.endWaiting()
-	s.settleDelivery()
 	s.cluster.Connections.Remove(s.peer.FD)
 	if t := s.whole.tunnel; t != nil && s.current != link.TunnelSession(t) {
 		t.Close(why)

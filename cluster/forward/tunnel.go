@@ -2,6 +2,7 @@ package forward
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"sync"
 	"time"
@@ -16,34 +17,35 @@ const (
 	tunnelRepliesMax = 1 << 20 // unwritten replies, beyond which the owner's connection is not read
 	tunnelInputMax   = 8 << 20 // unsent requests, beyond which the client is not read
 
-	// tunnelGrace is how long a former owner may take to send its last replies, and a closed client's last requests to
-	// leave.
+	// tunnelGrace is how long a former owner may take to send its last replies.
 	tunnelGrace = time.Second
-
-	// firstReplyMS is how long the end of a client's input stays unnoticed while its first reply is due. A health check
-	// may send one request and close its side at once.
-	firstReplyMS = 500
+	// tunnelDrain is how long the owner may take to read the last requests of a client that has gone.
+	tunnelDrain = 30 * time.Second
 )
 
 // A tunnel passes a client's bytes to the owner of all slots, and the owner's bytes back. Two goroutines serve the
 // connection to the owner; the other methods run on the client's loop.
+//
+// The end of the client's input is passed on after its last request, and the owner then closes as it does for its own
+// clients. Every other end, the death of this process included, is a reset. It tells the owner that its last replies may
+// not have arrived.
 type tunnel struct {
 	owner  route.NodeID
 	wake   func()
 	cancel context.CancelFunc
 	budget *wire.Budget
 
-	throttled    bool  // input was left unread
-	replyUntilMS int64 // see firstReplyMS; -1: that is over
-	deposed      bool  // tunnelGrace is running
+	throttled bool // input was left unread
+	deposed   bool // tunnelGrace is running
 
-	mu       sync.Mutex
-	changed  sync.Cond
-	conn     net.Conn // nil until the owner has accepted the tunnel
-	ended    bool     // dialing failed, or the owner's side has ended
-	closed   bool     // the client has gone
-	requests []byte
-	replies  []byte
+	mu         sync.Mutex
+	changed    sync.Cond
+	conn       net.Conn // nil until the owner has accepted the tunnel
+	ended      bool     // dialing failed, or the owner's side has ended
+	inputEnded bool     // the client sends no more
+	closed     bool     // the client has gone
+	requests   []byte
+	replies    []byte
 }
 
 // dialTunnel starts to connect to the owner. It resumes the client's session when that has succeeded or failed.
@@ -57,18 +59,34 @@ func (c *Cluster) dialTunnel(table *route.Table, loop int, client wire.Peer, bud
 		if err != nil {
 			return
 		}
-		if link.OpenTunnel(conn, link.Target{Epoch: uint32(table.Epoch)}, client) != nil {
+		resetOnClose(conn)
+		if link.OpenTunnel(conn, link.Target{Epoch: uint32(table.Epoch)}, client, uint16(c.env.Self())) != nil {
 			conn.Close()
 			return
 		}
 		t.mu.Lock()
-		t.conn = conn
+		if t.conn = conn; t.closed {
+			conn.Close()
+		}
 		t.mu.Unlock()
 		t.wake()
 		go t.writeRequests(conn)
 		t.readReplies(conn)
 	}()
 	return t
+}
+
+func plainConn(conn net.Conn) net.Conn {
+	if secure, ok := conn.(*tls.Conn); ok {
+		return secure.NetConn()
+	}
+	return conn
+}
+
+func resetOnClose(conn net.Conn) {
+	if tcp, ok := plainConn(conn).(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // fails if it is closed
+	}
 }
 
 func (t *tunnel) end() {
@@ -87,19 +105,26 @@ func (t *tunnel) status() (opened, ended bool) {
 	return t.conn != nil, t.ended
 }
 
-// writeRequests sends requests until either side has ended, and then closes the connection.
+// writeRequests sends requests until either side has ended, and closes the connection when the owner's has.
 func (t *tunnel) writeRequests(conn net.Conn) {
-	defer conn.Close()
+	defer plainConn(conn).Close() // without TLS's notice of an orderly end
+	defer t.awaitEnd()
 	var b []byte
 	for {
 		t.mu.Lock()
-		for len(t.requests) == 0 && !t.closed && !t.ended {
+		for len(t.requests) == 0 && !t.inputEnded && !t.ended {
 			t.changed.Wait()
 		}
 		b, t.requests = t.requests, emptied(b)
 		ended := t.ended
 		t.mu.Unlock()
-		if len(b) == 0 || ended {
+		if ended {
+			return
+		}
+		if len(b) == 0 {
+			if half, ok := conn.(interface{ CloseWrite() error }); !ok || half.CloseWrite() != nil {
+				_ = conn.SetReadDeadline(time.Now().Add(tunnelGrace))
+			}
 			return
 		}
 		if len(b) >= tunnelInputMax {
@@ -107,13 +132,26 @@ func (t *tunnel) writeRequests(conn net.Conn) {
 		}
 		if _, err := conn.Write(b); err != nil {
 			_ = conn.SetReadDeadline(time.Now().Add(tunnelGrace)) // the owner's last words may be unread
-			t.mu.Lock()
-			for !t.ended {
-				t.changed.Wait()
-			}
-			t.mu.Unlock()
+			return
 		}
 	}
+}
+
+func (t *tunnel) awaitEnd() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for !t.ended {
+		t.changed.Wait()
+	}
+}
+
+// endInput passes the end of the client's input on, and reports whether replies may still come.
+func (t *tunnel) endInput() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.inputEnded = true
+	t.changed.Broadcast()
+	return !t.ended || len(t.replies) > 0
 }
 
 func (t *tunnel) readReplies(conn net.Conn) {
@@ -159,11 +197,6 @@ func (t *tunnel) followOwner(table *route.Table) {
 
 // Feed implements wire.Session.
 func (t *tunnel) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
-	if t.replyUntilMS == 0 {
-		if t.replyUntilMS = -1; len(in) > 0 && len(in) < textKept && in[len(in)-1] == '\n' {
-			t.replyUntilMS = out.NowMS + firstReplyMS
-		}
-	}
 	t.mu.Lock()
 	if t.throttled = len(t.requests) >= tunnelInputMax; !t.throttled {
 		t.requests, n = append(t.requests, in...), len(in)
@@ -184,26 +217,31 @@ func (t *tunnel) Resume(out *wire.Out) wire.Next {
 		t.changed.Broadcast()
 	}
 	if len(t.replies) > 0 {
-		out.Buf, t.replies, t.replyUntilMS = append(out.Buf, t.replies...), emptied(t.replies), -1
+		out.Buf, t.replies = append(out.Buf, t.replies...), emptied(t.replies)
 	}
 	t.throttled = t.throttled && len(t.requests) >= tunnelInputMax
 	switch {
 	case t.ended:
 		return wire.Close
-	case t.throttled || out.NowMS < t.replyUntilMS:
+	case t.throttled || t.inputEnded:
 		return wire.Wait
 	}
 	return wire.More
 }
 
 // Close implements wire.Session.
-func (t *tunnel) Close(wire.Reason) {
+func (t *tunnel) Close(why wire.Reason) {
 	t.cancel()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.closed, t.replies = true, nil
-	if t.conn != nil {
-		_ = t.conn.SetDeadline(time.Now().Add(tunnelGrace)) // fails if it is closed
+	deadline := time.Now().Add(tunnelDrain)
+	if why == wire.ByStop { // the client is still there, and has missed what the owner sends
+		deadline = time.Now()
+	} else {
+		t.inputEnded = true
+	}
+	if t.closed, t.replies = true, nil; t.conn != nil {
+		_ = t.conn.SetDeadline(deadline) // fails if it is closed
 	}
 	t.changed.Broadcast()
 }

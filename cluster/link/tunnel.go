@@ -27,9 +27,15 @@ type TunnelSession interface {
 	wire.Buffering
 }
 
+// tunneledPeer describes a client, and the node to which it is connected.
+type tunneledPeer struct {
+	wire.Peer
+	Via uint16
+}
+
 // OpenTunnel turns a new connection into a tunnel for a client, if the node executes the requests of a slot.
-func OpenTunnel(conn net.Conn, t Target, client wire.Peer) error {
-	peer, err := json.Marshal(client)
+func OpenTunnel(conn net.Conn, t Target, client wire.Peer, via uint16) error {
+	peer, err := json.Marshal(tunneledPeer{client, via})
 	if err != nil {
 		return err
 	}
@@ -58,12 +64,12 @@ func (s *session) beginTunnel(r request, in []byte, out *wire.Out) (n int, next 
 	if n = requestHead + int(r.length); len(in) < n {
 		return 0, wire.More
 	}
-	var client wire.Peer
+	var client tunneledPeer
 	if json.Unmarshal(in[requestHead:n], &client) != nil {
 		return n, wire.Cut
 	}
 	if client.FD = s.peer.FD; s.accepts(&r) {
-		s.tunnel = s.server.Tunnel(s.loop, client)
+		s.tunnel = s.server.Tunnel(s.loop, client.Peer, client.Via)
 	}
 	if s.beginReply(out); s.tunnel == nil {
 		s.endReply(out, flagMoved)

@@ -42,18 +42,20 @@ type Config struct {
 	Lease         bool  // the lease is needed: Leased will be called
 	Release       string
 	Load          func() Load
-	Backup        func(net.Conn)                                  // serves another member's DialBackup; may be nil
-	Reports       map[string]func(context.Context) (any, error)   // the reports that operators may request from each node
-	Queries       map[string]func(request []byte) ([]byte, error) // what other members may ask, see Node.Query
-	Databases     func() []uint16                                 // for topology.State.Databases
-	Pause         func() time.Duration                            // the longest time that a slot's requests waited during a handover
-	Copied        func() int64                                    // bytes that this node has copied to others
-	Lost          func() int64                                    // changes received from nodes that no longer owned their slots
-	SwapDataOwner func(name string) (before string)               // records which membership the data directory belongs to, and returns the previous one; nil: it stores no replicas
-	Left          func(id route.NodeID)                           // a node has left, died or moved, so its replies will not come
-	LedShards     func() string                                   // the MySQL shards that this node leads, for gossip; may be nil
-	MySQLStatus   func(context.Context) any                       // the state of the shards, for operators; may be nil
-	OnGossip      func()                                          // another node has died, returned or changed its gossip; may be nil, and must not block
+	Backup        func(net.Conn)                                   // serves another member's DialBackup; may be nil
+	Reports       map[string]func(context.Context) (any, error)    // the reports that operators may request from each node
+	Queries       map[string]func(request []byte) ([]byte, error)  // what other members may ask, see Node.Query
+	Databases     func() []uint16                                  // for topology.State.Databases
+	Pause         func() time.Duration                             // the longest time that a slot's requests waited during a handover
+	Copied        func() int64                                     // bytes that this node has copied to others
+	Empty         bool                                             // the process has begun without any key
+	Writes        func() (stalled time.Duration, lacksCopies bool) // why this node acknowledges no writes
+	Lost          func() int64                                     // changes received from nodes that no longer owned their slots
+	SwapDataOwner func(name string) (before string)                // records which membership the data directory belongs to, and returns the previous one; nil: it stores no replicas
+	Left          func(id route.NodeID)                            // a node has left, died or moved, so its replies will not come
+	LedShards     func() string                                    // the MySQL shards that this node leads, for gossip; may be nil
+	MySQLStatus   func(context.Context) any                        // the state of the shards, for operators; may be nil
+	OnGossip      func()                                           // another node has died, returned or changed its gossip; may be nil, and must not block
 
 	// Opened is called before the node knows any state. The function that it returns receives each new state before
 	// anything acts on it, and that function's result is called once the router has the table. Neither may block.

@@ -132,9 +132,15 @@ func handleDescribe(n *Node, ctx context.Context, args json.RawMessage) (any, er
 	return nil, err
 }
 
+// A returnRequest describes a restarted process.
+type returnRequest struct {
+	topology.Member
+	Empty bool `json:"empty,omitempty"` // it has begun without any key
+}
+
 // handleReturned records that a member has restarted and lost its predecessor's memory.
 func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, error) {
-	var now topology.Member
+	var now returnRequest
 	if err := json.Unmarshal(args, &now); err != nil {
 		return nil, err
 	}
@@ -147,6 +153,9 @@ func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, er
 		if m := s.Member(now.ID); m != nil && m.Generation != now.Generation {
 			s.MarkDown(append(stillRegistered(s, dead), m.ID)...)
 			rejoin(s, m.ID, now.Generation, now.Keeps, vanished)
+			if now.Empty && !now.Keeps {
+				s.PreferSurvivor(now.ID, vanished)
+			}
 		}
 		return nil
 	})
@@ -246,7 +255,7 @@ func (n *Node) announceRestart() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), dialMax)
 	defer cancel()
-	if err := n.callVoter(ctx, "returned", topology.Member{ID: m.ID, Generation: n.Generation(), Keeps: n.dataIntact}, nil); err != nil {
+	if err := n.callVoter(ctx, "returned", returnRequest{topology.Member{ID: m.ID, Generation: n.Generation(), Keeps: n.dataIntact}, n.config.Empty}, nil); err != nil {
 		n.config.Log.Debug("the others do not know yet that this node is back", "error", err)
 	}
 }

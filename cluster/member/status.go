@@ -3,6 +3,7 @@ package member
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -27,6 +28,9 @@ type Status struct {
 	Copied  int64        `json:"copied_bytes"`        // sent by this node in full syncs
 	Lost    int64        `json:"lost_changes"`        // rejected because this node already owned their slots
 	Nodes   []NodeStatus `json:"nodes"`
+
+	StalledS    float64 `json:"stalled_seconds,omitempty"` // for which this node's replies have waited for replicas
+	LacksCopies bool    `json:"lacks_copies,omitempty"`    // this node refuses writes: see cluster.min_copies
 
 	MySQL json.RawMessage `json:"mysql,omitempty"` // from Config.MySQLStatus; only in Handler's replies
 }
@@ -76,6 +80,10 @@ func (n *Node) Status() Status {
 	if n.config.Lost != nil {
 		st.Lost = n.config.Lost()
 	}
+	if n.config.Writes != nil {
+		stalled, lacks := n.config.Writes()
+		st.StalledS, st.LacksCopies = stalled.Seconds(), lacks
+	}
 	peers := g.Peers()
 	for _, m := range s.Members {
 		p, seen := peers[int(m.ID)]
@@ -94,6 +102,17 @@ func (n *Node) Status() Status {
 		st.Nodes = append(st.Nodes, r)
 	}
 	return st
+}
+
+// WriteProblem says why this node acknowledges no writes; "": it does.
+func (s *Status) WriteProblem() string {
+	switch {
+	case s.LacksCopies:
+		return fmt.Sprintf("node %d refuses writes: its keys have fewer copies than cluster.min_copies", s.Self)
+	case s.StalledS > 0:
+		return fmt.Sprintf("writes on node %d have waited %.0f s for replicas", s.Self, s.StalledS)
+	}
+	return ""
 }
 
 // countWaitingReplicas counts the replicas assigned to dead members that do not exist yet.
@@ -127,6 +146,7 @@ const (
 	PathSlots  = "/cluster/slots"
 	PathHints  = "/cluster/hints"
 	PathLag    = "/cluster/lag"
+	PathHealth = "/cluster/health"
 	PathCheck  = "/cluster/check"
 	PathEvents = "/cluster/events"
 	PathOrder  = "/cluster/do" // POST an Order
@@ -179,6 +199,13 @@ func (n *Node) Handler() http.Handler {
 	})
 	mux.HandleFunc("GET "+PathCheck, func(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, n.CollectReports(r.Context(), ReportCheck), nil)
+	})
+	mux.HandleFunc("GET "+PathHealth, func(w http.ResponseWriter, _ *http.Request) {
+		if s := n.Status(); s.WriteProblem() != "" {
+			http.Error(w, s.WriteProblem(), http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintln(w, "ok")
 	})
 	mux.HandleFunc("GET "+PathEvents, n.serveEvents)
 	mux.HandleFunc("POST "+PathOrder, func(w http.ResponseWriter, r *http.Request) {

@@ -58,7 +58,8 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.sendDeliveries()
 	snd.handOverHeld(s)
 	snd.handOverFirst()
-	if m := s.Member(snd.env.Self()); m != nil && m.Down && !m.Resigned && len(snd.commitPoints) > 0 {
+	if m := s.Member(snd.env.Self()); m != nil && m.Down && !m.Resigned && len(snd.commitPoints) > 0 ||
+		snd.env.Cut != nil && snd.r.hasTooFewCopies(s) && !snd.r.hasTooFewCopies(old) { // the writes that wait would be acknowledged with too few
 		snd.env.Cut()
 		snd.env.WaitWoken() // until the connections are closed
 	}

@@ -8,16 +8,27 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// A job that BLPOP or BRPOP has removed would be lost if the owner died before its client had taken charge of it. So
-// with one owner at level quorum, the replicas learn of each such delivery before they learn of the pop, and keep it
-// until the owner says that it is settled. The next owner puts unsettled deliveries back.
+// A job that a blocking pop has removed would be lost if a node died before the client had taken charge of it. So with
+// one owner at level quorum, the replicas learn of each such delivery before they learn of the pop, and keep it until the
+// owner says that it is settled. The next owner puts unsettled deliveries back. The owner does so itself if the client's
+// connection breaks, or the node through which the client is connected goes down.
+//
+// A delivery is settled by the client's next request, by its orderly close, or by time. That time starts when the reply
+// is released. If the reply passes through another node, that node must also have answered afterwards.
 
-// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
-// another connection, a few milliseconds after it has received it.
-const settleAfter = 500 * time.Millisecond
+const (
+	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
+	// another connection, a few milliseconds after it has received it.
+	settleAfter = 500 * time.Millisecond
+	// settleUnheard replaces the answer of a node that is no replica. The voters have marked a dead node down by then.
+	settleUnheard = 10 * time.Second
+	// reviewEvery is how often the unsettled deliveries are looked at.
+	reviewEvery = 20 * time.Millisecond
+)
 
 // A Delivery is an element that a client has popped.
 type Delivery struct {
@@ -35,31 +46,40 @@ const (
 )
 
 type deliveries struct {
-	mu        sync.Mutex
-	last      uint64
-	unsettled map[uint64]time.Time // on the owner
-	unsent    []byte               // entries
-	kept      map[uint64]Delivery  // on a replica
+	mu         sync.Mutex
+	last       uint64
+	unsettled  map[uint64]*openDelivery // on the owner
+	unsent     []byte                   // entries
+	reviewedAt time.Time
+	kept       map[uint64]Delivery // on a replica
 }
 
-// BeforePop announces a blocking pop. From then on a group is sent only after the sessions that it served have called
-// Deliver.
-func (r *Replicator) BeforePop() {
-	if !r.popsSeen.Load() {
-		r.popsSeen.Store(true)
-	}
+// An openDelivery is a Delivery that the owner has not settled.
+type openDelivery struct {
+	Delivery
+	via route.NodeID // 0: the client is connected to the owner
+
+	replied    bool
+	barrier    uint64
+	releasedAt time.Time
+
+	probed   *follower // via's, which settles it by acknowledging frame
+	frame    uint64
+	failures uint64 // of probed, at that time
+
+	returned, pushing bool
 }
 
-// Deliver records a popped element and returns the argument for Settle.
-func (r *Replicator) Deliver(db uint16, left bool, key, element []byte) (id uint64) {
+// Deliver implements command.Deliveries.
+func (r *Replicator) Deliver(via, db uint16, left bool, key, element []byte) (id uint64) {
 	x := &r.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.unsettled == nil {
-		x.unsettled = map[uint64]time.Time{}
+		x.unsettled = map[uint64]*openDelivery{}
 	}
 	x.last++
-	x.unsettled[x.last] = time.Now()
+	x.unsettled[x.last] = &openDelivery{Delivery: Delivery{db, left, slices.Clone(key), slices.Clone(element)}, via: route.NodeID(via)}
 	kind := byte(deliveryRight)
 	if left {
 		kind = deliveryLeft
@@ -71,11 +91,33 @@ func (r *Replicator) Deliver(db uint16, left bool, key, element []byte) (id uint
 	return x.last
 }
 
-// Settle records that the client has taken charge of an element.
+// Replied implements command.Deliveries.
+func (r *Replicator) Replied(id, barrier uint64) {
+	r.deliveries.mu.Lock()
+	defer r.deliveries.mu.Unlock()
+	if d := r.deliveries.unsettled[id]; d != nil {
+		d.replied, d.barrier = true, barrier
+	}
+}
+
+// Settle implements command.Deliveries. It ignores a delivery whose reply is still held back. A former owner leaves its
+// deliveries to the next one.
 func (r *Replicator) Settle(id uint64) {
 	r.deliveries.mu.Lock()
 	defer r.deliveries.mu.Unlock()
-	r.deliveries.settle(id)
+	if d := r.deliveries.unsettled[id]; d != nil && r.ownership.executes(0) && (d.pushing || r.env.Confirmed.Load() >= d.barrier) {
+		r.deliveries.settle(id)
+	}
+}
+
+// Return implements command.Deliveries.
+func (r *Replicator) Return(id uint64) {
+	r.deliveries.mu.Lock()
+	defer r.deliveries.mu.Unlock()
+	if d := r.deliveries.unsettled[id]; d != nil {
+		d.returned = true
+		r.nudge()
+	}
 }
 
 func (x *deliveries) settle(id uint64) {
@@ -85,22 +127,77 @@ func (x *deliveries) settle(id uint64) {
 	}
 }
 
-// awaitDeliveries returns when the sessions whose pops have run so far have called Deliver.
-func (snd *sender) awaitDeliveries() {
-	snd.env.WaitTurns() // the turn that served a blocked client has woken its loop
-	snd.env.WaitWoken() // that loop may have been at the end of a batch
-	snd.env.WaitWoken()
+// reviewDeliveries settles the deliveries whose time has come, and puts back those that were lost on their way.
+func (snd *sender) reviewDeliveries(now time.Time) {
+	x := &snd.r.deliveries
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if len(x.unsettled) == 0 || now.Sub(x.reviewedAt) < reviewEvery && snd.r.attached.Load() {
+		return
+	}
+	if x.reviewedAt = now; !snd.ownership.executes(0) {
+		clear(x.unsettled)
+		return
+	}
+	var lost []uint64
+	for id, d := range x.unsettled {
+		m := snd.state.Member(d.via)
+		switch {
+		case d.pushing:
+		case d.returned || m != nil && m.Down && !m.Resigned:
+			lost = append(lost, id)
+		case snd.hasArrived(d, now):
+			x.settle(id)
+		}
+	}
+	if len(lost) == 0 || !snd.mayRedeliver() {
+		return
+	}
+	slices.SortFunc(lost, func(a, b uint64) int { return cmp.Compare(b, a) })
+	var list []Delivery
+	for _, id := range lost {
+		x.unsettled[id].pushing, list = true, append(list, x.unsettled[id].Delivery)
+	}
+	snd.r.running.Go(func() {
+		snd.env.Redeliver(list)
+		for _, id := range lost {
+			snd.r.Settle(id)
+		}
+	})
+}
+
+// hasArrived reports whether a client has had time to take charge of a delivery.
+func (snd *sender) hasArrived(d *openDelivery, now time.Time) bool {
+	if d.releasedAt.IsZero() {
+		if d.replied && snd.env.Confirmed.Load() >= d.barrier {
+			d.releasedAt = now
+		}
+		return false
+	}
+	age, f := now.Sub(d.releasedAt), snd.followers[d.via]
+	switch {
+	case age < settleAfter:
+		return false
+	case d.via == 0:
+		return true
+	case f == nil:
+		return age > settleUnheard
+	case !f.failed && (d.probed != f || d.failures != f.failures):
+		f.seal()
+		f.enqueue(newFrame(frameDeliveries))
+		d.probed, d.frame, d.failures = f, f.sealed, f.failures
+	}
+	return d.probed == f && d.failures == f.failures && f.acked >= d.frame
+}
+
+func (snd *sender) mayRedeliver() bool {
+	return snd.env.Redeliver != nil && snd.r.OneOwner() && snd.r.Owns(0, 0) && !snd.r.LacksCopies()
 }
 
 // sendDeliveries queues what the followers do not know of deliveries yet.
 func (snd *sender) sendDeliveries() {
 	x := &snd.r.deliveries
 	x.mu.Lock()
-	for id, at := range x.unsettled {
-		if time.Since(at) > settleAfter {
-			x.settle(id)
-		}
-	}
 	entries := x.unsent
 	x.unsent = nil
 	x.mu.Unlock()
@@ -158,7 +255,7 @@ func (r *Replicator) followOwner(old, s *topology.State) {
 // redeliver puts the previous owner's unsettled deliveries back, the last one first, once this node serves the slots.
 func (snd *sender) redeliver() {
 	x := &snd.r.deliveries
-	if snd.env.Redeliver == nil || !snd.r.OneOwner() || !snd.r.Owns(0, 0) {
+	if !snd.mayRedeliver() {
 		return
 	}
 	x.mu.Lock()

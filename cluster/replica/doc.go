@@ -80,7 +80,8 @@
 //  7. At level quorum, all in-sync replicas have the owner's data before it executes its first request. A
 //     flush has no sequence: if only some replicas have an unacknowledged one, anti-entropy finds it.
 //  8. A restarted process takes over no slot until the voters know that its predecessor's memory is gone.
-//  9. Data that a node had of a slot before others continued without it is never served again.
+//  9. Data that a node had of a slot before others continued without it is never served again, except where
+//     one node owns all slots and no other copy is left.
 //  10. Where replies wait for the disk at level quorum, every acknowledged change is on the disks of all
 //     in-sync replicas.
 //
@@ -88,7 +89,8 @@
 //
 // At level one, replication is asynchronous. When an owner dies, the changes of its last milliseconds are
 // lost: about flushEvery, or up to idleEvery after a pause, plus the network delay. At level quorum, a reply
-// waits until all in-sync replicas have the changes that it reveals; see Log.
+// waits until all in-sync replicas have the changes that it reveals; see Log. stall.go bounds that wait, and
+// refuses writes while too few replicas are in sync.
 //
 // The limits are the constants at the top of replicator.go and follower.go.
 package replica

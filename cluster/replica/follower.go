@@ -50,6 +50,7 @@ type follower struct {
 	unsentReleases  [][]byte      // frameRelease frames that it has not received
 	reportAt        time.Time     // when to report the failure, or to repeat the report
 	retryAt         time.Time
+	ackedAt         time.Time
 }
 
 type sentFrame struct {
@@ -62,10 +63,20 @@ func (snd *sender) follower(id route.NodeID) *follower {
 	f := snd.followers[id]
 	if f == nil {
 		f = &follower{sender: snd, id: id}
-		f.client = link.NewClient(func(ctx context.Context) (net.Conn, error) { return snd.env.Dial(ctx, id) })
+		f.connect()
 		snd.followers[id] = f
 	}
 	return f
+}
+
+func (f *follower) connect() {
+	f.client = link.NewClient(func(ctx context.Context) (net.Conn, error) { return f.sender.env.Dial(ctx, f.id) })
+}
+
+// reconnect ends the calls in flight.
+func (f *follower) reconnect() {
+	f.client.Close()
+	f.connect()
 }
 
 // add appends a change to the frame being built.
@@ -209,7 +220,7 @@ func (f *follower) pump() (any bool) {
 				f.sender.abortUnconfirmed()
 			}
 			f.inFlightBytes -= len(s.frame)
-			f.acked++
+			f.acked, f.ackedAt = f.acked+1, time.Now()
 			f.inFlight = f.inFlight[1:]
 			any = true
 			continue

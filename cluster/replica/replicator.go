@@ -80,6 +80,10 @@ type Env struct {
 	OnConfirmed func()
 	Cut         func()
 
+	// RefuseWrites is told when a slot of this node has fewer than MinCopies copies, and when none has any more.
+	MinCopies    int
+	RefuseWrites func(bool)
+
 	// Hints stores changes for absent nodes, up to HintsMaxBytes per node and for HintsMaxAge. If nil, a returning node
 	// gets a full copy.
 	Hints         dio.FS
@@ -112,7 +116,7 @@ type Replicator struct {
 	lost         atomic.Int64  // changes received from nodes that no longer owned their slots
 	applying     atomic.Bool   // see beginWhole
 	deliveries   deliveries
-	popsSeen     atomic.Bool  // see BeforePop
+	lacksCopies  atomic.Bool
 	failedOver   atomic.Int64 // see LastFailover
 	deposed      atomic.Int64
 	suspectSlots chan slotSet // for anti-entropy to compare soon
@@ -210,6 +214,7 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 	o.whole.Store(s.OneOwner)
 	r.noteFailovers(old, s)
 	r.followOwner(old, s)
+	r.countCopies(s)
 	published = func() { r.publish(s) }
 	if s.Table == nil {
 		r.emptyStale()

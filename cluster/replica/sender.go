@@ -38,6 +38,9 @@ type sender struct {
 	replan         bool  // syncs must be planned again
 	unplanned      int64 // closedCount when planSyncs last skipped a closed slot
 
+	cutAt time.Time // see endStalls
+
+	stalled    atomic.Int64  // see Replicator.Stalled
 	adopted    atomic.Uint64 // epoch of state
 	hintStatus atomic.Pointer[[]Hint]
 	lagStatus  atomic.Pointer[[]Lag]
@@ -69,11 +72,13 @@ func (snd *sender) run() {
 			sent = snd.stepSync(c) || sent
 		}
 		snd.sendHintBackups()
+		snd.reviewDeliveries(time.Now())
 		snd.sendDeliveries()
 		snd.redeliver()
 		snd.markConfirmations()
 		sent = snd.pumpFollowers() || sent
 		snd.answerConfirmations()
+		snd.endStalls(time.Now())
 		snd.ownership.failOverOverdue()
 		snd.verifyInherited()
 		snd.updateHintStatus()
@@ -83,6 +88,9 @@ func (snd *sender) run() {
 			wait = flushEvery
 		case !attached && snd.ownership.closedCount.Load() == 0:
 			wait = aloneEvery
+			if snd.r.OneOwner() { // deliveries settle with time
+				wait = settleAfter
+			}
 		}
 		timer.Reset(wait)
 	}
@@ -131,10 +139,7 @@ func (snd *sender) drain() (any bool) {
 		case records == nil:
 			return any
 		default:
-			if snd.r.popsSeen.Load() {
-				snd.awaitDeliveries()
-				snd.sendDeliveries()
-			}
+			snd.sendDeliveries()
 			snd.send(records)
 			any = true
 		}

@@ -10,7 +10,8 @@ import (
 )
 
 // A slot becomes stale on this node when other nodes continue without it. A full sync or hinted handoff makes it
-// current again. If the node regains the slot without either, because no other replica is left, the slot starts empty.
+// current again. If the node regains the slot without either, because no other replica is left, the slot starts empty,
+// unless the voters have chosen this node for its older copy (topology.State.PreferSurvivor).
 // Stale slots that the node will not get again are purged to free their memory.
 
 // purgeRetry is the delay before a failed purge of stale slots is retried.
@@ -32,6 +33,8 @@ func (r *Replicator) markStale(old, s *topology.State) {
 	for slot := range uint16(route.Slots) {
 		had, has := first || old.Table.Has(slot, self), s.Table.Has(slot, self)
 		switch {
+		case has && m != nil && m.Survivor && !joined:
+			r.stale.remove(slot)
 		case has && (joined || r.stale.has(slot)):
 			regained = append(regained, slot)
 			r.stale.remove(slot)
@@ -42,6 +45,9 @@ func (r *Replicator) markStale(old, s *topology.State) {
 				r.stale.remove(slot)
 			}
 		}
+	}
+	if m != nil && m.Survivor && old != nil && (old.Member(self) == nil || !old.Member(self).Survivor) {
+		r.env.Log.Warn("all current copies are lost: this node continues with its older one")
 	}
 	r.emptySlots(regained)
 }

@@ -73,7 +73,7 @@ func (s *State) rebalanceWhole() {
 
 // updateWhole is updateRows for the one row that all slots share. Incomplete replicas are dropped, and synced again.
 func (s *State) updateWhole(f func(slot uint16, row []route.NodeID) []route.NodeID) {
-	s.Table = withAllRows(s.Table, s.Epoch+1, s.convergeWhole(f(0, completeReplicas(s.Table))))
+	s.setWholeTable(withAllRows(s.Table, s.Epoch+1, s.convergeWhole(f(0, completeReplicas(s.Table)))))
 }
 
 // convergeWhole is convergeRow for that row. The owner stays for as long as Target includes it: a former owner
@@ -106,8 +106,8 @@ func (s *State) updateReplicas(f func(slot uint16, row []route.NodeID) []route.N
 	if len(changed) == 0 {
 		return
 	}
-	s.Table = before.With(s.Epoch+1, changed, func(slot uint16) []route.NodeID { return f(slot, before.Replicas(slot)) })
+	s.setWholeTable(before.With(s.Epoch+1, changed, func(slot uint16) []route.NodeID { return f(slot, before.Replicas(slot)) }))
 	if row := s.convergeWhole(completeReplicas(s.Table)); slices.Equal(row, s.Target.Replicas(0)) {
-		s.Table = withAllRows(s.Table, s.Epoch+1, row)
+		s.setWholeTable(withAllRows(s.Table, s.Epoch+1, row))
 	}
 }

@@ -158,6 +158,9 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 		}
 		return row
 	})
+	if !has {
+		m.HadAllUntil = 0
+	}
 }
 
 // withoutAbandoned removes a member that is no longer waited for from a row. If the slot was waiting for it, the

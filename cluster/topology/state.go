@@ -43,12 +43,16 @@ type Member struct {
 	// Missed is the last epoch in which the member was reported stale. A sync reported from an earlier epoch is
 	// incomplete.
 	Missed uint64 `json:"missed,omitempty"`
+
+	// See survivor.go.
+	HadAllUntil uint64 `json:"had_all_until,omitempty"` // the epoch in which its copy began to age; 0: it has none
+	Survivor    bool   `json:"survivor,omitempty"`      // it has become the owner with that copy
 }
 
 // WithStatusOf returns m's description with the ID and status of now.
 func (m Member) WithStatusOf(now Member) Member {
 	m.ID, m.Phase, m.Generation, m.Down, m.Resigned, m.Refuses, m.Had = now.ID, now.Phase, now.Generation, now.Down, now.Resigned, now.Refuses, now.Had
-	m.Missed = now.Missed
+	m.Missed, m.HadAllUntil, m.Survivor = now.Missed, now.HadAllUntil, now.Survivor
 	return m
 }
 

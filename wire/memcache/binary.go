@@ -114,7 +114,10 @@ func (w *worker) serve(s *session) wire.Next {
 		w.answer(binary.Invalid)
 		return wire.Close
 	}
-	if row.flags&changes != 0 && w.Full() {
+	if row.flags&changes != 0 && w.CannotWrite() {
+		if w.server.env.RefusesWrites() {
+			return wire.Close
+		}
 		return w.comeAgain(s, binary.HeaderLen+int(w.asked.ExtrasLen)+int(w.asked.KeyLen))
 	}
 	return row.run(w, s, row.command)

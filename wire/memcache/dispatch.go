@@ -41,7 +41,7 @@ func (w *worker) command(s *session, line []byte, n int) wire.Next {
 // run runs a command whose request can be read, unless it has to wait for the log: then nothing of
 // it is used up, and it comes again.
 func (w *worker) run(s *session, r *row) wire.Next {
-	if r.flags&changes != 0 && w.Full() {
+	if r.flags&changes != 0 && w.CannotWrite() {
 		return w.comeAgain(s, w.lineLen)
 	}
 	return r.run(w, s)

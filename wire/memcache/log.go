@@ -17,9 +17,13 @@ type Durability struct {
 }
 
 // comeAgain leaves the whole request of n bytes unread. A datagram, for which nobody
-// waits, is lost.
+// waits, is lost. A write that the cluster refuses ends its connection, because its body is unread.
 func (w *worker) comeAgain(s *session, n int) wire.Next {
 	if s.conn.datagrams != nil {
+		return wire.Close
+	}
+	if w.server.env.RefusesWrites() {
+		w.Out.Buf = append(w.Out.Buf, "SERVER_ERROR not enough replicas\r\n"...)
 		return wire.Close
 	}
 	w.unread = n

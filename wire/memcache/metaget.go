@@ -15,7 +15,7 @@ func metaGet(w *worker, s *session) wire.Next {
 	if text, _ := w.metaStart(2, ascii.ErrTooManyFlags); text != "" {
 		return w.say(text)
 	}
-	if (w.flags.HasTTL || w.flags.Vivify) && w.Full() { // not in the table: most of them only read
+	if (w.flags.HasTTL || w.flags.Vivify) && w.CannotWrite() { // not in the table: most of them only read
 		return w.comeAgain(s, w.lineLen)
 	}
 	g := fetch{end: w.badOpaque(2)}

@@ -322,7 +322,7 @@ func (w *worker) pinValue(l *slab.Locked, it slab.Item, n int) {
 // error behind it.
 func (s *session) moreKeys(in []byte) (n int, p wire.Next) {
 	w := s.worker
-	if s.keys.touch && w.Full() { // a list has no end
+	if s.keys.touch && w.CannotWrite() { // a list has no end
 		return 0, w.comeAgain(s, 0)
 	}
 	w.unread = 0

@@ -45,9 +45,6 @@ func (s *session) InCluster() bool {
 	return s.worker.server.isMember() && !s.worker.server.env.Cluster.Whole()
 }
 
-// SelectedDB returns the client's database.
-func (s *session) SelectedDB() uint16 { return s.db }
-
 // Abandon cancels a blocked or postponed command, unless it has a reply.
 func (s *session) Abandon() {
 	s.forgetPostponed()

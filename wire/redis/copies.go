@@ -97,3 +97,6 @@ func (srv *Server) countCopies(nowMS int64) {
 	least := srv.conf.Int("min-replicas-to-write")
 	srv.knobs.alone.Store(least > 0 && srv.replica.Copies.Good(nowMS, srv.conf.Int("min-replicas-max-lag")) < least)
 }
+
+// lacksReplicas reports whether min-replicas-to-write or the cluster refuses writes.
+func (srv *Server) lacksReplicas() bool { return srv.knobs.alone.Load() || srv.env.RefusesWrites() }

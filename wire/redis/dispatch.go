@@ -125,7 +125,7 @@ const (
 func (s *session) mayAll() bool {
 	srv := s.worker.server
 	return s.authenticated && !s.follows && s.tx == nil && s.user.Free() && !s.subs.any() &&
-		!srv.knobs.full.Load() && !srv.knobs.alone.Load() && !srv.saving.failed.Load() && !srv.replica.Active()
+		!srv.knobs.full.Load() && !srv.lacksReplicas() && !srv.saving.failed.Load() && !srv.replica.Active()
 }
 
 // mayNot is why a client may not have a command run now; "": he may.
@@ -151,7 +151,7 @@ func (s *session) mayNot(row *command.Spec, args [][]byte) string {
 	case flags&command.DenyOOM != 0 && s.worker.oom:
 		return command.ErrMemory
 	case s.follows: // the master has decided
-	case flags&command.Write != 0 && srv.knobs.alone.Load() && !srv.replica.Active():
+	case flags&command.Write != 0 && srv.lacksReplicas() && !srv.replica.Active():
 		return errAlone
 	case flags&command.Write != 0 && srv.saving.failed.Load():
 		return dump.ErrUnsaved

@@ -115,7 +115,7 @@ func (r *scriptRun) mayNot(row *command.Spec, args [][]byte) string {
 	switch {
 	case r.readOnly && srv.writes(row, args):
 		return "ERR Write commands are not allowed from read-only scripts."
-	case row.Flags&command.Write != 0 && srv.knobs.alone.Load():
+	case row.Flags&command.Write != 0 && !r.is(runWrote) && srv.lacksReplicas():
 		return errAlone
 	case row.Flags&command.Write != 0 && r.w.current.replicaRefuses(row.Flags) != "":
 		return r.w.current.replicaRefuses(row.Flags)

@@ -120,7 +120,7 @@ func (w *worker) refuses(flags script.Flags, readOnly bool) string {
 		return ""
 	case readOnly && !flags.NoWrites:
 		return "ERR Can not execute a script with write flag using *_ro command."
-	case !flags.NoWrites && w.server.knobs.alone.Load():
+	case !flags.NoWrites && w.server.lacksReplicas():
 		return errAlone
 	case !flags.NoWrites && !flags.AllowOOM && w.oom:
 		return command.ErrMemory

@@ -36,7 +36,8 @@ type session struct {
 	waiter        *waiter  // a command that waits
 	postponed     [][]byte // one that comes while clients are paused
 	fetches       base.Fetches
-	recalls       int // how often the postponed request was tried, see ready.go
+	deliveries    *deliveries // nil: nobody tracks them
+	recalls       int         // how often the postponed request was tried, see ready.go
 	replies       replies
 	pushed        []byte // that goes out although the client wants no replies, or before a script's
 	deferred      []byte // messages to itself, which follow the reply
@@ -88,6 +89,10 @@ func (s *session) Feed(in []byte, out *wire.Out) (used int, next wire.Next) {
 	if s.denied {
 		w.call.Error(errProtected)
 		return len(in), wire.Close
+	}
+	if x := s.deliveries; x != nil && len(in) > 0 {
+		x.noteInput()
+		defer func() { x.pipelined = used < len(in) }()
 	}
 	s.takeMail()
 	if s.waits() {
@@ -254,8 +259,11 @@ func (s *session) Filled(n int, _ *wire.Out) wire.Next {
 }
 
 // Close implements wire.Session.
-func (s *session) Close(wire.Reason) {
+func (s *session) Close(why wire.Reason) {
 	s.dropWaiter()
+	if s.deliveries != nil {
+		s.deliveries.close(why == wire.ByPeer || s.closing)
+	}
 	s.forgetPostponed()
 	s.worker.Drop(&s.fetches)
 	s.unwatch()

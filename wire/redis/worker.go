@@ -98,6 +98,7 @@ func (w *worker) loadSlowThreshold() {
 
 func (w *worker) endTurn(out *wire.Out) {
 	w.current.sendDeferred()
+	s := w.current
 	out.Buf = w.call.Buf
 	w.current.show(w.call.Row)
 	if w.current.postponed == nil {
@@ -109,6 +110,9 @@ func (w *worker) endTurn(out *wire.Out) {
 	w.ahead.Drop()
 	w.space.Forget()
 	w.End()
+	if s.deliveries != nil {
+		s.deliveries.noteReplies(out, s.waiter)
+	}
 	if made := w.made.Load(); len(w.server.replica.Copies.All()) > 0 && w.told != made && w.server.env.Effects.FlushSoon() {
 		w.told = made // else the next turn or tick does it
 	}

@@ -67,3 +67,11 @@ func (l *Loop) endLog() {
 		l.Out.Barrier = max(l.Out.Barrier, barrier)
 	}
 }
+
+// RefusesWrites reports whether the keys have too few copies in the cluster.
+func (e *Env) RefusesWrites() bool { return e.LacksCopies != nil && e.LacksCopies.Load() }
+
+// CannotWrite is Full, or Env.RefusesWrites.
+func (l *Loop) CannotWrite() bool { return l.guarded && l.cannotWrite() }
+
+func (l *Loop) cannotWrite() bool { return l.shared.RefusesWrites() || l.Full() }

@@ -3,6 +3,7 @@ package worker
 import (
 	"errors"
 	"math"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/tier"
 	"github.com/pandabeardb/panda/slab"
@@ -11,6 +12,9 @@ import (
 
 // Env is what lies around the sessions of all protocols. Store and Loops are needed.
 type Env struct {
+	// LacksCopies is set while the cluster refuses writes. nil: it never does.
+	LacksCopies *atomic.Bool
+
 	Store *slab.Store
 	Loops int
 
@@ -75,7 +79,7 @@ func (s *Shared) Loop(i int) Loop {
 	if s.Log != nil {
 		l.log = s.Log(i)
 	}
-	l.Observes = l.log != nil && s.Observes
+	l.Observes, l.guarded = l.log != nil && s.Observes, l.log != nil || s.LacksCopies != nil
 	if s.hot != nil {
 		l.hot, l.hotWait = s.hot[i], 0
 	}
@@ -97,6 +101,7 @@ type Loop struct {
 	Again    bool   // the request that runs has waited for a value, and looked its key up before
 	Work     int    // units that are left, see turn.go
 	Start    int    // length of the output when it began
+	guarded  bool   // there is a log, or Env.LacksCopies
 	log      Log
 	fetches  *Fetches // the session's
 

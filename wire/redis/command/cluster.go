@@ -44,3 +44,22 @@ func (r *Spec) ChecksACLWhileRunning() bool {
 // Only sessions between nodes accept it. A node of version 0.3.0 refuses it as unknown, so the
 // request never runs without the rules.
 const AsUser = "PANDA.AS"
+
+// Deliveries keeps the elements of blocking pops from being lost between the owner and a client; see cluster/replica.
+type Deliveries interface {
+	// Deliver records an element. via is the node through which the client is connected, or 0.
+	Deliver(via, db uint16, left bool, key, element []byte) (id uint64)
+	// Replied says that the reply with the element leaves when the barrier has been passed.
+	Replied(id, barrier uint64)
+	// Settle says that the client has taken charge of the element.
+	Settle(id uint64)
+	// Return has the element put back onto its list.
+	Return(id uint64)
+}
+
+// Deliver reports an element that a blocking pop removes for the client. Within a transaction or script it does nothing.
+func (c *Call) Deliver(left bool, key, element []byte) {
+	if s, ok := c.Session.(interface{ Deliver(bool, []byte, []byte) }); ok && c.MayWait {
+		s.Deliver(left, key, element)
+	}
+}

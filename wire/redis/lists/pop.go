@@ -69,7 +69,9 @@ func waitAndPop(c *command.Call, end object.End) {
 	case l != nil:
 		c.Array(2)
 		c.Bulk(key)
-		c.Bulk(l.Pop(end))
+		element := l.Pop(end)
+		c.Bulk(element)
+		c.Deliver(end == object.Head, key, element)
 		notifyShorter(c, popped[end], key, l)
 	case !c.Wait(ms):
 		c.NullArray()
@@ -133,6 +135,15 @@ func popFirst(c *command.Call, keys [][]byte, end object.End, count int) bool {
 	}
 	c.Array(2)
 	c.Bulk(key)
+	if c.Row.Flags&command.Blocking != 0 {
+		first, n := 0, min(count, l.Len())
+		if end == object.Tail {
+			first = l.Len() - 1
+		}
+		for e := l.Range(first, n, end == object.Tail); e.Next(); {
+			c.Deliver(end == object.Head, key, e.Key())
+		}
+	}
 	popSome(c, key, l, end, count)
 	return true
 }

@@ -1,0 +1,77 @@
+package replica
+
+import (
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
+)
+
+// At level quorum no reply waits for ever. A replica that is alive but acknowledges nothing is reported as stale, and
+// the writes go on without it. If that does not help either, the waiting connections are closed.
+
+const (
+	// stallAfter is how long replies wait before the status says so.
+	stallAfter = 2 * time.Second
+	// ackTimeout is how long a replica may acknowledge nothing, plus a second for each ackBytesPerSecond in flight.
+	ackTimeout        = 10 * time.Second
+	ackBytesPerSecond = 10 << 20
+	// cutAfter is how much longer the voters get to remove it.
+	cutAfter = 5 * time.Second
+)
+
+// Stalled returns how long replies have waited without any progress of the replicas, or 0 if that is not for long.
+func (r *Replicator) Stalled() time.Duration { return time.Duration(r.sender.stalled.Load()) }
+
+// endStalls gives up the replicas, and then the clients, that the oldest unconfirmed group has waited too long for.
+func (snd *sender) endStalls(now time.Time) {
+	if len(snd.commitPoints) == 0 {
+		snd.stalled.Store(0)
+		return
+	}
+	oldest := &snd.commitPoints[0]
+	waited, patience := now.Sub(oldest.at), ackTimeout
+	for f, frame := range oldest.after {
+		if snd.followers[f.id] != f || f.failed || f.acked >= frame {
+			continue
+		}
+		silent := min(waited, now.Sub(f.ackedAt))
+		allowed := ackTimeout + time.Duration(f.inFlightBytes/ackBytesPerSecond)*time.Second
+		if patience = max(patience, waited-silent+allowed); silent > allowed {
+			snd.env.Log.Warn("a replica acknowledges nothing, and is given up", "node", f.id, "seconds", int(silent.Seconds()))
+			f.fail()
+			f.reconnect()
+			snd.cutAt = now.Add(cutAfter)
+		}
+	}
+	if waited < stallAfter {
+		waited = 0
+	}
+	if snd.stalled.Store(int64(waited)); waited > patience+cutAfter && now.After(snd.cutAt) {
+		snd.env.Log.Warn("changes are not confirmed: the connections that wait for them are closed", "seconds", int(waited.Seconds()))
+		snd.env.Cut()
+		snd.cutAt = now.Add(cutAfter)
+	}
+}
+
+// LacksCopies reports whether a slot of this node has fewer copies than Env.MinCopies, so that writes are refused.
+func (r *Replicator) LacksCopies() bool { return r.lacksCopies.Load() }
+
+// countCopies is called before the table of a state takes effect.
+func (r *Replicator) countCopies(s *topology.State) {
+	if lacks := r.hasTooFewCopies(s); r.lacksCopies.Swap(lacks) != lacks {
+		r.env.RefuseWrites(lacks)
+	}
+}
+
+func (r *Replicator) hasTooFewCopies(s *topology.State) bool {
+	if r.env.MinCopies <= 1 || s.Table == nil {
+		return false
+	}
+	for slot := range uint16(route.Slots) {
+		if s.Table.Owner(slot) == r.env.Self() && len(s.Table.Replicas(slot)) < r.env.MinCopies {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,46 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/pandabeardb/panda/cluster/route"
+)
+
+// Node 3 drops out, then nodes 1 and 2 die and return empty, in either order.
+func TestSurvivorBecomesTheOwner(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		order    []route.NodeID
+		vanished []route.NodeID
+		isBack   bool
+		want     []route.NodeID
+	}{
+		{"it is back", []route.NodeID{1, 2}, []route.NodeID{1, 2}, true, []route.NodeID{3}},
+		{"the owner returns last", []route.NodeID{2, 1}, []route.NodeID{1, 2}, true, []route.NodeID{3}},
+		{"it is still silent", []route.NodeID{1, 2}, []route.NodeID{1, 2}, false, []route.NodeID{3, 1}},
+		{"it has died too", []route.NodeID{1, 2}, []route.NodeID{1, 2, 3}, false, []route.NodeID{1}},
+	} {
+		s := &State{OneOwner: true, Copies: 3}
+		for id := range route.NodeID(3) {
+			s.Members = append(s.Members, Member{ID: id + 1, Host: fmt.Sprint(id), Phase: Serving, Capacity: 1, Generation: 1})
+		}
+		s.Rebalance()
+		s.Epoch++
+		s.MarkDown(3)
+		if s.Epoch++; c.isBack {
+			s.MarkUp(3, 1, true)
+		}
+		vanished := c.vanished
+		for _, id := range c.order {
+			s.Epoch++
+			s.MarkUp(id, 2, false, vanished...)
+			s.PreferSurvivor(id, vanished)
+			vanished = slices.DeleteFunc(slices.Clone(vanished), func(other route.NodeID) bool { return other == id })
+		}
+		if got := s.Table.Replicas(0); !slices.Equal(got, c.want) || s.Member(3).Survivor != (c.want[0] == 3) {
+			t.Errorf("%s: the replicas are %v, want %v", c.name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package redis
+
+import (
+	"sync"
+
+	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/redis/command"
+)
+
+// deliveries follows the elements of a client's blocking pops until the client has taken charge of them.
+type deliveries struct {
+	to  command.Deliveries
+	via uint16 // the node through which the client is connected; 0: this one
+
+	replied   []uint64 // their reply has been written
+	pipelined bool     // the last turn left input, which says nothing about its replies
+
+	mu     sync.Mutex // another loop may serve the blocked command
+	popped []uint64   // their reply has not been written yet
+	closed bool
+}
+
+// TrackDeliveries reports the elements of the client's blocking pops from now on.
+func (s *session) TrackDeliveries(to command.Deliveries, via uint16) {
+	if s.deliveries == nil {
+		s.deliveries = &deliveries{to: to, via: via}
+	}
+}
+
+// Deliver is for command.Call.Deliver. The key is locked, so the delivery is known before the pop's effect.
+func (s *session) Deliver(left bool, key, element []byte) {
+	x := s.deliveries
+	if x == nil {
+		return
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if id := x.to.Deliver(x.via, s.db, left, key, element); x.closed {
+		x.to.Return(id)
+	} else {
+		x.popped = append(x.popped, id)
+	}
+}
+
+// noteInput settles the deliveries that the client had before it sent new input.
+func (x *deliveries) noteInput() {
+	if !x.pipelined {
+		x.settle()
+	}
+}
+
+func (x *deliveries) settle() {
+	for _, id := range x.replied {
+		x.to.Settle(id)
+	}
+	x.replied = x.replied[:0]
+}
+
+// repliedMax bounds what a session remembers of a long pipeline. The older deliveries settle with time.
+const repliedMax = 1024
+
+// noteReplies is called at the end of a turn. The replies of all pops are in out, unless a command still waits.
+func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if t != nil && t.claimed.Load() { // it is being served, and its session will be resumed
+		return
+	}
+	for _, id := range x.popped {
+		x.to.Replied(id, out.Barrier)
+	}
+	x.replied = append(x.replied[max(0, len(x.replied)-repliedMax):], x.popped...)
+	x.popped = x.popped[:0]
+}
+
+// close returns the elements that the client cannot have received, or may not have unless it has closed in order.
+func (x *deliveries) close(orderly bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.closed = true; !orderly {
+		x.popped, x.replied = append(x.replied, x.popped...), nil
+	}
+	x.settle()
+	for _, id := range x.popped {
+		x.to.Return(id)
+	}
+	x.popped = nil
+}
