@@ -68,10 +68,11 @@ func (s *Session) lockWriteTargets(statement ast.Statement) error {
 	}
 	mode := writeLockMode(statement)
 	_, changed := privilege.TargetsInto(new([1]*ast.TableName), statement)
+	named := len(changed) // the tables of views follow
 	for i := 0; i < len(changed); i++ {
 		t := changed[i]
 		schema := s.resolveSchema(t.Schema)
-		if schema == "" || s.server.isVirtual(schema) || s.tempTables[schema+"."+t.Name] != nil {
+		if schema == "" || s.server.isVirtual(schema) || i < named && s.tempTables[schema+"."+t.Name] != nil {
 			continue
 		}
 		at, err := s.server.tables.ResolveName(schema, t.Name)

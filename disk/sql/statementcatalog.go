@@ -15,7 +15,7 @@ import (
 // implements recorder.Catalog.
 type statementCatalog struct{ session *Session }
 
-func (c statementCatalog) Table(schema, name string, mode mdl.Mode) (*planner.Source, recorder.TableKind, error) {
+func (c statementCatalog) Table(schema, name string, mode mdl.Mode, inView bool) (*planner.Source, recorder.TableKind, error) {
 	s := c.session
 	switch {
 	case schema == "":
@@ -25,7 +25,7 @@ func (c statementCatalog) Table(schema, name string, mode mdl.Mode) (*planner.So
 	case s.server.isVirtual(schema) || recorder.IsLogTable(schema, name):
 		return nil, recorder.Local, nil
 	}
-	if len(s.tempTables) > 0 && s.isTemporary(schema, name) {
+	if !inView && len(s.tempTables) > 0 && s.isTemporary(schema, name) {
 		return s.tempTables[schema+"."+name], recorder.Temporary, nil
 	}
 	if mode != 0 && s.locks.lockedTables == nil {

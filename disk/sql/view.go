@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -51,16 +52,23 @@ func (s *Session) createView(q *ast.CreateView) error {
 	case err != nil && (q.Alter || !errno.IsNoSuchTable(err)):
 		return err
 	}
+	s.plans.openedTables = s.plans.openedTables[:0]
 	p := s.newPlanner(nil)
 	p.QualifyNames = true
 	plan, err := p.PlanQuery(q.Query)
 	if err != nil {
 		return err
 	}
+	if err := s.checkViewTables(schema, q.View.Name); err != nil {
+		return err
+	}
 	if len(q.Columns) > 0 && len(q.Columns) != len(plan.Columns) {
 		return errno.New(errno.ViewWrongList)
 	}
 	p.NameViewColumns(q.Query, q.Columns)
+	if slices.ContainsFunc(q.Query.Selects[0].Items, func(i ast.SelectItem) bool { return i.HasAlias && i.Alias == "" }) {
+		return errno.New(errno.WrongColumnName, "")
+	}
 	if err := ddl.CheckUniqueNames(deparse.ColumnNames(q.Query.Selects[0].Items)); err != nil {
 		return err
 	}
@@ -73,6 +81,7 @@ func (s *Session) createView(q *ast.CreateView) error {
 	}
 	if q.Alter && v.Algorithm == 0 {
 		v.Algorithm = old.View.Definition.Algorithm
+		v.Updatable = (&planner.View{Query: q.Query, Definition: v}).Mergeable()
 	}
 	if q.Alter && q.Definer == nil {
 		if v.Definer = old.View.Definition.Definer; s.checkDefiner(v.Definer) != nil {
@@ -80,6 +89,19 @@ func (s *Session) createView(q *ast.CreateView) error {
 		}
 	}
 	return s.server.tables.PutView(schema, q.View.Name, v)
+}
+
+// checkViewTables refuses a definition, just planned, that reads a temporary table or the view itself.
+func (s *Session) checkViewTables(schema, name string) error {
+	for _, t := range s.plans.openedTables {
+		switch {
+		case s.tempTables[t.Schema+"."+t.Name] == t:
+			return errno.New(errno.ViewSelectTmptable, t.Name)
+		case t.Schema == schema && t.Name == name:
+			return errno.New(errno.NoSuchTable, schema, name)
+		}
+	}
+	return nil
 }
 
 // lockViewName locks the name of an existing or new view exclusively.
@@ -109,7 +131,7 @@ func (s *Session) buildViewDefinition(q *ast.CreateView) *frm.View {
 	if q.Definer != nil && !q.Definer.Current {
 		v.Definer = frm.Account{User: q.Definer.User, Host: q.Definer.Host}
 	}
-	v.Updatable = (&planner.View{Query: q.Query}).Mergeable()
+	v.Updatable = (&planner.View{Query: q.Query, Definition: v}).Mergeable()
 	return v
 }
 
@@ -129,6 +151,7 @@ func (s *Session) supportsCheckOption(from ast.TableRef) bool {
 // dropViews executes DROP VIEW.
 func (s *Session) dropViews(q *ast.DropView) error {
 	missing := ""
+	var notView error // reported after the others are dropped
 	for _, n := range q.Views {
 		schema := s.resolveSchema(n.Schema)
 		if err := s.lockViewName(schema, n.Name); err != nil {
@@ -137,7 +160,8 @@ func (s *Session) dropViews(q *ast.DropView) error {
 		isView, err := s.server.tables.IsView(schema, n.Name)
 		switch {
 		case err == nil && !isView:
-			return errno.New(errno.WrongObject, schema, n.Name, "VIEW")
+			notView = firstError(notView, errno.New(errno.WrongObject, schema, n.Name, "VIEW"))
+			continue
 		case err != nil && !errno.IsNoSuchTable(err):
 			return err
 		case err != nil && q.IfExists:
@@ -154,10 +178,10 @@ func (s *Session) dropViews(q *ast.DropView) error {
 			return err
 		}
 	}
-	if missing != "" {
+	if notView == nil && missing != "" {
 		return errno.New(errno.BadTableError, missing)
 	}
-	return nil
+	return notView
 }
 
 // renameView renames a view within its database.

@@ -123,6 +123,9 @@ func (r *handlerRead) prepare() error {
 		if err != nil {
 			return err
 		}
+		if _, _, subqueries := r.planner.Sizes(); subqueries > len(r.frame.SubqueryRows) {
+			return errno.New(errno.WrongArguments, "HANDLER ... READ")
+		}
 		v := compiled.Eval(r.frame)
 		r.key = append(r.key, v.Clone())
 	}

@@ -97,11 +97,13 @@ func ColumnNames(items []ast.SelectItem) []string {
 		names[i] = item.Text
 		if item.HasAlias {
 			names[i] = item.Alias
-			seen[strings.ToLower(item.Alias)] = true
+		}
+		if _, column := item.Expr.(*ast.Column); column || item.HasAlias { // two of one name are an error, which the caller finds
+			seen[strings.ToLower(names[i])] = true
 		}
 	}
 	for i, item := range items {
-		if item.HasAlias {
+		if _, column := item.Expr.(*ast.Column); column || item.HasAlias {
 			continue
 		}
 		name := names[i]
@@ -109,9 +111,6 @@ func ColumnNames(items []ast.SelectItem) []string {
 			name = "Name_exp_" + number(i+1)
 		}
 		for n := 0; seen[strings.ToLower(name)]; n++ {
-			if _, column := item.Expr.(*ast.Column); column {
-				break // two columns of one name are an error, which others find
-			}
 			name = "My_exp_" + either(n > 0, number(n)+"_", "") + names[i]
 		}
 		seen[strings.ToLower(name)] = true

@@ -23,7 +23,6 @@ type Comparator struct {
 	Ordered          bool // an inequality: for rows, the first NULL makes the result NULL
 	subqueryConstant *subqueryComparison
 	dateFallback     *stringFallback
-	charsetErr       error // raised if a subquery's string has characters outside latin1
 }
 
 // CompareMode is the domain in which two values are compared.
@@ -61,9 +60,6 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	}
 	if name != "IN" && ((*x).Type().Column == disk.TypeJSON || (*y).Type().Column == disk.TypeJSON) { // a list compares texts, as in 5.7
 		return Comparator{Mode: AsJSON}, nil
-	}
-	if err := CheckDateCharset(s, name, *x, *y); err != nil {
-		return c, err
 	}
 	if a, b := (*x).Type(), (*y).Type(); a.Column == disk.TypeYear && b.Column == disk.TypeYear && min(a.Length, b.Length) == 2 {
 		*x, *y = yearStart{*x}, yearStart{*y} // YEAR(2) is compared with its century
@@ -105,12 +101,6 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		cacheConverted(x, values.ClassInt)
 		cacheConverted(y, values.ClassInt)
 	case k == values.ClassString && l == values.ClassString:
-		if err := CheckTemporalCollation(s, name, x, y); err != nil {
-			if !isSubqueryMinMax(*y) && !isSubqueryConstant(*y) || exceedsLatin1(a) {
-				return c, err
-			}
-			c.charsetErr = err
-		}
 		return c.asStrings(s, name, x, y)
 	case k == values.ClassInt && l == values.ClassInt:
 		c.Mode = AsInts
@@ -201,15 +191,13 @@ func newRowComparator(s *Session, name string, x, y *Expression) (c Comparator, 
 	*x, *y = a, b
 	for i := range a.Items {
 		t, u := a.Items[i].Type(), b.Items[i].Type()
-		if t.Coercibility == values.CoercibilityImplicit && u.Coercibility == t.Coercibility && t.Collation == Latin1 && !IsConstant(b.Items[i]) && (&Derivation{Info: CollationInfo(u.Collation)}).isUnicode() {
-			return c, errno.New(errno.CantAggregateNcollations, name)
-		}
-		if _, query := b.Items[i].(*Cell); !query && exceedsLatin1(t) && u.Class() == values.ClassString && u.Collation == Latin1 && u.Coercibility < t.Coercibility && !IsConstant(a.Items[i]) {
+		if _, query := b.Items[i].(*Cell); !query && u.Class() == values.ClassString && u.Collation == Latin1 && u.Coercibility < t.Coercibility &&
+			t.Class() == values.ClassString && t.Coercibility < values.CoercibilityNumeric && CollationInfo(t.Collation).CharMax > 1 && !IsConstant(a.Items[i]) {
 			b.Items[i] = NewCharsetConversion(b.Items[i], t.Collation) // in rows the left side decides
 		}
 		inner, err := newElementComparator(s, name, &a.Items[i], &b.Items[i])
 		_, query := b.Items[i].(*Cell) // of which each column is compared alone
-		if e, ok := err.(*errno.Error); ok && e.Code == errno.CantAggregate2collations && !query && u.Coercibility != values.CoercibilityNumeric {
+		if e, ok := err.(*errno.Error); ok && e.Code == errno.CantAggregate2collations && !query && b.Items[i].Type().Coercibility != values.CoercibilityNumeric {
 			err = errno.New(errno.CantAggregateNcollations, name)
 		}
 		if err != nil {
@@ -254,12 +242,6 @@ func (c *Comparator) Compare(f *Context, x, y Expression) (order int, null bool)
 	if c.dateFallback != nil && c.dateFallback.applies(f) {
 		return c.dateFallback.compare(f)
 	}
-	if c.charsetErr != nil {
-		if v := y.Eval(f); !fitsLatin1(&v, y.Type()) {
-			f.Fail(c.charsetErr)
-			return 0, true
-		}
-	}
 	if c.subqueryConstant != nil {
 		if order, null, fits := c.subqueryConstant.compare(f); fits {
 			return order, null
@@ -295,7 +277,7 @@ func (c *Comparator) Compare(f *Context, x, y Expression) (order int, null bool)
 
 // IsPlain reports whether the order of two values follows from Mode, CompareStrings and Tolerance alone.
 func (c *Comparator) IsPlain() bool {
-	return c.dateFallback == nil && c.charsetErr == nil && c.subqueryConstant == nil && !c.IgnoreSign && c.Mode != AsRows
+	return c.dateFallback == nil && c.subqueryConstant == nil && !c.IgnoreSign && c.Mode != AsRows
 }
 
 // Tolerance returns the distance below which two doubles are equal.

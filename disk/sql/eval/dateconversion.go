@@ -74,54 +74,6 @@ func yearAsDate(e, beside *Expression) {
 	}
 }
 
-// CheckDateCharset rejects a constant string, compared with a date or time on its left, that has characters outside
-// the date's character set.
-func CheckDateCharset(s *Session, name string, date, text Expression) error {
-	t, u := date.Type(), text.Type()
-	if name == "IN" || t.Class() != values.ClassString || t.Merged || t.Coercibility != values.CoercibilityNumeric || u.Class() != values.ClassString || u.IsTemporal() || u.Collation == collation.Binary {
-		return nil
-	}
-	if v, known := ConstantNonNull(s, text); known && !fitsLatin1(&v, u) {
-		return errno.New(errno.CantAggregateNcollations, name)
-	}
-	return nil
-}
-
-// fitsLatin1 reports whether a value converts to latin1, the character set of dates and times.
-func fitsLatin1(v *values.Value, t *values.Type) bool {
-	if v.Kind != values.String || isASCII(v.Bytes()) {
-		return true
-	}
-	_, exact := values.ConvertCharset(nil, v.Bytes(), t.Collation, Latin1)
-	return exact
-}
-
-// CheckTemporalCollation rejects the comparison of a string with a date or time as strings. MySQL 5.5 finds no
-// common collation for them, unless a constant follows the date.
-func CheckTemporalCollation(s *Session, name string, x, y *Expression) error {
-	t, u := (*x).Type(), (*y).Type()
-	numeric := func(t *values.Type) bool {
-		return t.Class() == values.ClassString && t.Coercibility == values.CoercibilityNumeric && !t.Merged
-	}
-	switch {
-	case name == "IN":
-	case exceedsLatin1(t) && numeric(u) && !(u.HasDate() && (!IsConstant(*x) || canCompareAsDate(s.WithoutWarnings(), *x, *y))): // a text that changes is a date to it
-		return IllegalMixError(name, []*Expression{x, y})
-	case numeric(t) && !t.HasDate() && exceedsLatin1(u) && (u.Coercibility <= values.CoercibilityImplicit || !u.ASCII && !IsConstant(*y) && !isSubqueryMinMax(*y)) && !dynamic(*y):
-		if v, known := ConstantValue(s.WithoutWarnings(), *y); known && fitsLatin1(&v, u) {
-			return nil
-		}
-		return errno.New(errno.CantAggregateNcollations, name)
-	}
-	return nil
-}
-
-// exceedsLatin1 reports whether a string type may have characters outside latin1.
-func exceedsLatin1(t *values.Type) bool {
-	c := DerivationOf(t)
-	return t.Class() == values.ClassString && t.Coercibility < values.CoercibilityNumeric && c.Info.ID != collation.Binary && c.Info.Charset != "latin1"
-}
-
 // WarnIfNotDate warns if a constant pattern that is matched against a date is not a date itself.
 func WarnIfNotDate(s *Session, x, pattern Expression) {
 	if t := pattern.Type(); ComparesAsDate(x.Type()) && t.Class() == values.ClassString && !t.IsTemporal() {

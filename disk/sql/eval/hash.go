@@ -19,7 +19,7 @@ type Hasher struct {
 // Hasher returns the Hasher for the comparator's operands. ok is false if equality has no hash: it allows a
 // tolerance, depends on the values, or uses a collation without a hash.
 func (c *Comparator) Hasher(x, y Expression) (h Hasher, ok bool) {
-	if c.tolerance > 0 || c.subqueryConstant != nil || c.dateFallback != nil || c.charsetErr != nil {
+	if c.tolerance > 0 || c.subqueryConstant != nil || c.dateFallback != nil {
 		return h, false
 	}
 	h.mode = c.Mode

@@ -36,7 +36,14 @@ func ConvertListItem(s *Session, c *Column, constant *Expression) {
 // newSubqueryComparison returns nil if no conversion is needed.
 func newSubqueryComparison(column, value Expression, sign int) *subqueryComparison {
 	c, ok := column.(*Column)
-	if !ok || !c.typ.IsTemporal() && c.Definition.Type != disk.TypeYear && c.Definition.Type != disk.TypeLongLong || !isSubqueryConstant(value) && !(c.Definition.Type == disk.TypeYear && runtimeNumber(value)) {
+	switch {
+	case !ok:
+		return nil
+	case c.Definition.Type == disk.TypeYear: // a variable of 99 means 1999, but a subquery's 99 does not
+		if !runtimeNumber(value) {
+			return nil
+		}
+	case !c.typ.IsTemporal() && c.Definition.Type != disk.TypeLongLong, !isSubqueryConstant(value):
 		return nil
 	}
 	if value.Type().Fraction > 0 {
@@ -144,8 +151,7 @@ func (l *subqueryComparison) convert(f *Context) *convertedValue {
 }
 
 // stringFallback compares a date with the string result of an uncorrelated subquery. If the string is not a date,
-// both are compared as strings. MySQL 5.5 rejects that if the string is the left operand and may have characters
-// outside latin1.
+// both are compared as strings.
 type stringFallback struct {
 	Expression // the text
 	date       *values.Type
@@ -162,10 +168,6 @@ func newStringFallback(s *Session, name string, x, y *Expression) *stringFallbac
 	}
 	if t := u.Type(); name == "IN" || isSubqueryMinMax(u.Expression) || !isSubqueryConstant(u.Expression) || t.Class() != values.ClassString || t.IsTemporal() {
 		return nil
-	}
-	if date := (*y).Type(); u.Expression == *x && exceedsLatin1((*x).Type()) && date.Coercibility == values.CoercibilityNumeric && !date.Merged {
-		u.err = IllegalMixError(name, []*Expression{x, y})
-		return u
 	}
 	won, err := AggregateCollations(s, name, true, &u.x, &u.y)
 	u.comparator.CompareStrings, u.err = collation.Comparer(won.Info.ID), err

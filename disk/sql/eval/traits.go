@@ -125,7 +125,6 @@ type PlannedSubquery interface {
 	Constant() *Literal
 	// Computed returns the name of a computed result column, or "" for a table column.
 	Computed(column int) string
-	Grouped() bool
 	// Unread reports whether its minimum or maximum is found without reading a row.
 	Unread() bool
 	ReadsUserVariables() bool

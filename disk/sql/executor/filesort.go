@@ -126,9 +126,6 @@ func newSortBuffer(f *eval.Context, orders []planner.SortKey) *spill.Buffer {
 	k := newRowComparator(orders)
 	for i := range orders {
 		t := orders[i].Expr.Type()
-		if _, column := orders[i].Expr.(*eval.Column); !column && t.Class() == values.ClassString && !t.IsTemporal() {
-			k.collations[i] = truncatedCompare(t, k.collations[i])
-		}
 		if t.Column.IsBlob() {
 			k.collations[i] = emptyFirst(k.collations[i])
 		}
@@ -149,29 +146,6 @@ func emptyFirst(texts collation.Compare) collation.Compare {
 		}
 		return texts(a, b)
 	}
-}
-
-// truncatedCompare compares only as many characters as the type of a computed value allows. MySQL 5.5 does not sort
-// by the rest.
-func truncatedCompare(t *values.Type, texts collation.Compare) collation.Compare {
-	info, _ := collation.Lookup(t.Collation)
-	most := t.ByteLength() / info.CharMax
-	cut := func(text []byte) []byte {
-		if len(text) <= most || most == 0 {
-			return text
-		}
-		if info.CharMax == 1 {
-			return text[:most]
-		}
-		n := 0
-		for at := range string(text) {
-			if n++; n > most {
-				return text[:at]
-			}
-		}
-		return text
-	}
-	return func(a, b []byte) int { return texts(cut(a), cut(b)) }
 }
 
 func spillSpace(f *eval.Context) spill.Space { return expressions.SpillSpace(f) }

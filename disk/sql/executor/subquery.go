@@ -58,8 +58,8 @@ func (s *subquery) Column() *eval.Column {
 	return c
 }
 
-// Grouped reports whether it has aggregates or GROUP BY.
-func (s *subquery) Grouped() bool { return s.query.Union != nil || s.query.Selects[0].Grouped }
+// isGrouped reports whether it has aggregates or GROUP BY.
+func (s *subquery) isGrouped() bool { return s.query.Union != nil || s.query.Selects[0].Grouped }
 
 // Constant returns the non-NULL literal that the subquery selects for each row of a table, or nil.
 func (s *subquery) Constant() *eval.Literal {
@@ -113,7 +113,7 @@ func (s *subquery) Run(f *eval.Context, each func([]values.Value) bool) {
 func (s *subquery) runAndCache(f *eval.Context, each func([]values.Value) bool) {
 	k, bytes, most := &cachedResult{}, 0, spillSpace(f).Memory
 	wanted, complete := true, true
-	finishes := s.Grouped() && !s.query.Selects[0].ExistsOnly // most of its work is done before the first row
+	finishes := s.isGrouped() && !s.query.Selects[0].ExistsOnly // most of its work is done before the first row
 	Run(f, s.query, func(row []values.Value) bool {
 		if bytes <= most {
 			copied := make([]values.Value, len(row))

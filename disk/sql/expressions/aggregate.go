@@ -307,12 +307,9 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 		if e, ok := b.arg.(eval.Selector); ok && e.IsGreatestOrLeast() && t.HasDate() && a.streaming { // the date that it has compared with
 			b.dateAsNumber, b.evalAsNumber = true, true
 		}
-		if t := a.args[0].Type(); !a.untruncated && !column && t.Class() == values.ClassString && (t.Merged || !t.IsTemporal()) && (t.IsTemporal() || !eval.IsConstant(b.arg)) {
-			b.tempColumn = &disk.Column{Name: a.typ.Name, Type: disk.TypeVarString, Length: a.typ.ByteLength(), Collation: max(a.typ.Collation, 1)}
-			e, ok := b.arg.(eval.Selector)
-			if texts := ok && e.IsGreatestOrLeast() && t.Column == disk.TypeDate; t.IsTemporal() && t.Merged && !texts {
-				b.tempColumn.Type, b.tempColumn.Length, b.tempColumn.Collation = t.Column, 0, 0
-			}
+		e, selects := b.arg.(eval.Selector)
+		if texts := selects && e.IsGreatestOrLeast() && t.Column == disk.TypeDate; !a.untruncated && !column && t.IsTemporal() && t.Merged && !texts {
+			b.tempColumn = &disk.Column{Name: a.typ.Name, Type: t.Column}
 		}
 		if a.inUnion && eval.IsConstant(b.arg) {
 			b.emptyResult = b.arg
@@ -331,7 +328,7 @@ type minMaxAccumulator struct {
 	evalAsNumber bool // the date is evaluated as a number
 	best         values.Value
 	emptyResult  eval.Expression // the result without rows; nil: NULL
-	tempColumn   *disk.Column    // of the temporary table that stores strings and merged dates; or nil
+	tempColumn   *disk.Column    // of the temporary table that stores merged dates; or nil
 }
 
 func (b *minMaxAccumulator) Add(f *eval.Context) {
@@ -355,7 +352,7 @@ func (b *minMaxAccumulator) Add(f *eval.Context) {
 			v = values.OfTime(&m)
 		}
 	}
-	if b.tempColumn != nil && b.tempColumn.Type != disk.TypeVarString {
+	if b.tempColumn != nil {
 		b.store(f, &v)
 		return
 	}
@@ -384,12 +381,6 @@ func (b *minMaxAccumulator) Result(f *eval.Context) values.Value {
 	}
 	if b.dateAsNumber && b.best.IsTemporal() {
 		return b.numberToDate()
-	}
-	if b.tempColumn != nil && b.tempColumn.Type == disk.TypeVarString { // it may have no more room
-		text := f.ToString(&b.best, b.arg.Type())
-		if kept := values.Prefix(text, b.tempColumn.Length/eval.CollationInfo(b.tempColumn.Collation).CharMax, b.tempColumn.Collation); len(kept) < len(text) {
-			return values.OfString(kept)
-		}
 	}
 	return b.best.WithoutWarning()
 }

@@ -92,10 +92,13 @@ func newGroupConcat(s *eval.Session, tree *ast.Aggregate, args []eval.Expression
 	}
 	for i, o := range tree.Order {
 		g.descending = append(g.descending, o.Descending)
-		if l, ok := args[g.valueCount+i].(*eval.Literal); ok && l.Value.Kind == values.Int { // ORDER BY 1: the first text
-			if n := l.Value.Int(); n >= 1 && n <= int64(g.valueCount) {
-				args[g.valueCount+i] = args[n-1]
+		written, ok := o.Expr.(*ast.Literal)
+		if l, _ := args[g.valueCount+i].(*eval.Literal); ok && written.Kind == ast.LiteralInteger && l != nil { // ORDER BY 1: the first text
+			n := l.Value.Int()
+			if n < 1 || n > int64(g.valueCount) {
+				return nil, errno.New(errno.BadFieldError, eval.Format(l), "order clause")
 			}
+			args[g.valueCount+i] = args[n-1]
 		}
 	}
 	texts := make([]*eval.Expression, g.valueCount)

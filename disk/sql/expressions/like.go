@@ -55,12 +55,6 @@ func newLike(s *eval.Session, args []eval.Expression, not bool) (eval.Expression
 		}
 	}
 	l := &Like{X: args[0], Pattern: args[1], Not: not, typ: eval.ConditionType(args[:2]...)}
-	if err := eval.CheckTemporalCollation(s, "like", &l.X, &l.Pattern); err != nil {
-		return nil, err
-	}
-	if err := eval.CheckDateCharset(s, "like", l.X, l.Pattern); err != nil {
-		return nil, err
-	}
 	eval.WarnIfNotDate(s, l.X, l.Pattern)
 	won, err := eval.AggregateCollations(s, "like", true, &l.X, &l.Pattern)
 	if err != nil {

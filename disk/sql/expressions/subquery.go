@@ -94,9 +94,6 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 		name = "="
 	}
 	nameDateCells(q, query, cells)
-	if err := checkMinMaxCollation(s, name, query, cells[0]); err != nil { // before the comparer: it reads texts beside dates as such
-		return nil, err
-	}
 	if c, ok := q.(eval.PlannedSubquery); ok && query.isMembershipTest() && c.Column() != nil {
 		eval.ConvertListItem(s, c.Column(), &query.x)
 	}
@@ -207,22 +204,6 @@ func computedColumnName(s eval.Subquery, column int) string {
 		return c.Computed(column)
 	}
 	return ""
-}
-
-// checkMinMaxCollation rejects the comparison of a string with the minimum or maximum of dates that a subquery
-// computes.
-func checkMinMaxCollation(s *eval.Session, name string, q *SubqueryExpr, cell eval.Expression) error {
-	t := cell.Type()
-	if g, ok := q.Subquery.(eval.PlannedSubquery); ok && g.Grouped() {
-		return nil
-	}
-	if q.isMembershipTest() || q.Subquery.Correlated() || q.readsVariables || !t.IsTemporal() || computedColumnName(q.Subquery, 0) == "" || eval.ColumnCount(q.x) > 1 || q.x.Type().IsTemporal() {
-		return nil
-	}
-	plain := *t
-	plain.Column = disk.TypeVarString // a date is no text to be read as one here
-	cell = &eval.Cell{Of: &plain}
-	return eval.CheckTemporalCollation(s, name, &q.x, &cell)
 }
 
 // negatedInequalities maps an operator to the one that MySQL 5.5 uses to refute ALL.

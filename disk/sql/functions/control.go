@@ -585,9 +585,6 @@ func field(c *Call, f *eval.Context) values.Value {
 
 func prepareStrcmp(c *Call, s *eval.Session) error {
 	eval.WarnIfNotDate(s, c.Args[0], c.Args[1])
-	if err := eval.CheckTemporalCollation(s, "strcmp", &c.Args[0], &c.Args[1]); err != nil {
-		return err
-	}
 	won, err := eval.AggregateCollations(s, "strcmp", true, &c.Args[0], &c.Args[1])
 	c.typ.Length = 2
 	c.state = collation.Comparer(won.Info.ID)

@@ -1,6 +1,8 @@
 package parser
 
 import (
+	"strings"
+
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
@@ -291,7 +293,7 @@ func (p *parser) parseAlias() string {
 	if p.Is(lexer.HostName) {
 		p.Fail()
 	}
-	return p.ParseIdentifierOrString()
+	return strings.TrimLeft(p.ParseIdentifierOrString(), " ")
 }
 
 // parseStarOrColumn reads t.* and s.t.*; a column becomes the next operand.

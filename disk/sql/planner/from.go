@@ -334,7 +334,7 @@ func (s *scope) joinColumns(j *ast.Join, left, right fromNames, in *joinNest) (f
 		}
 	}
 	if len(names) == 0 {
-		shown.visible = slices.Concat(written.visible, next.visible)
+		shown.visible, shown.coalesced = slices.Concat(written.visible, next.visible), shown.coalesced || j.Natural
 		return shown, nil
 	}
 	shown.coalesced = true

@@ -40,15 +40,19 @@ func (s *scope) isRelevanceRef(e eval.Expression) bool {
 // name of a select item, or else a selected column that has an alias. The result is nil if it is none of them.
 func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 	fullGroupBy := s.Session().Mode&eval.ModeOnlyFullGroupBy != 0
+	i := -1
+	if c.Table == "" {
+		i = s.findAlias(c.Name)
+	}
+	if i >= 0 && s.isAmbiguousItem(i) {
+		return nil, errno.New(errno.NonUniqError, c.Name, string(clauseHaving))
+	}
 	t, column, err := s.findColumnAmong(c, s.isGroupKey)
 	if t != nil || err != nil {
 		return s.resolvedColumn(c, t, column, err)
 	}
-	if i := s.findAlias(c.Name); i >= 0 && c.Table == "" {
-		switch {
-		case s.isAmbiguousItem(i):
-			return nil, errno.New(errno.NonUniqError, c.Name, string(clauseHaving))
-		case fullGroupBy:
+	if i >= 0 {
+		if fullGroupBy {
 			return nil, errno.New(errno.NonGroupingFieldUsed, c.Name, "HAVING")
 		}
 		s.noteItemReference(c, i)
@@ -56,9 +60,6 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 	}
 	if t, column, err = s.findColumnAmong(c, s.isSelected); t != nil && c.Table != "" && fullGroupBy {
 		return nil, errno.New(errno.NonGroupingFieldUsed, c.Name, "HAVING")
-	}
-	if t == nil && err == nil { // a view's stored text has expressions in the place of its aliases
-		t, column, err = s.findColumnAmong(c, func(t *Table, _ int) bool { return t.mergedView != nil })
 	}
 	return s.resolvedColumn(c, t, column, err)
 }
@@ -96,11 +97,15 @@ func (s *scope) resolveItemName(c *ast.Column, from *scope, inAggregate bool) (e
 	if i < 0 {
 		return nil, nil
 	}
+	if s.isAmbiguousItem(i) {
+		return nil, errno.New(errno.NonUniqError, c.Name, string(s.clause))
+	}
 	e := s.items[i].Expr
 	if from != s && from.clause != clauseHaving && hasAggregate(e) {
 		return nil, errno.New(errno.IllegalReference, s.items[i].Name, "reference to group function")
 	}
-	if s.noteItemReference(c, i); s.clause == clauseHaving && !inAggregate && (s.sel.Rollup || volatileOrAssigns(e)) {
+	s.noteItemReference(c, i)
+	if s.clause == clauseHaving && !inAggregate && (s.sel.Rollup || volatileOrAssigns(e)) {
 		return s.havingItemRef(i), nil
 	}
 	return e, nil

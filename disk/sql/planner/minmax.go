@@ -136,14 +136,27 @@ func minMaxArgument(a Aggregate) (of eval.Expression, highest bool) {
 // rounded to a FLOAT, so that MAX(f) … WHERE f <= 0.6158 finds the row that was stored as 0.6158.
 func (s *scope) roundFloatBounds() {
 	sel := s.sel
-	if len(sel.Tables) != 1 || len(sel.Group) > 0 || len(sel.Aggregates) != 1 {
+	if len(sel.Group) > 0 || len(sel.Aggregates) != len(sel.Tables) {
 		return
 	}
-	of, highest := minMaxArgument(sel.Aggregates[0])
-	column, ok := of.(*eval.Column)
-	if !ok || column.Definition.Type != disk.TypeFloat || !slices.ContainsFunc(sel.Tables[0].Table.Indexes, func(x disk.Index) bool { return sel.boundsEndOfIndex(&x, column) }) {
-		return
+	var searched TableSet
+	for _, a := range sel.Aggregates {
+		of, _ := minMaxArgument(a)
+		column, ok := of.(*eval.Column)
+		if !ok || searched.Has(column.Row) || !slices.ContainsFunc(s.planner.byNumber[column.Row].Table.Indexes, func(x disk.Index) bool { return sel.boundsEndOfIndex(&x, column) }) {
+			return
+		}
+		searched.Add(column.Row)
 	}
+	for _, a := range sel.Aggregates {
+		if of, highest := minMaxArgument(a); of.Type().Column == disk.TypeFloat {
+			s.roundBoundsOf(of.(*eval.Column), highest)
+		}
+	}
+}
+
+func (s *scope) roundBoundsOf(column *eval.Column, highest bool) {
+	sel := s.sel
 	for i, c := range sel.nest.conditions {
 		e := c.expr.(*expressions.Comparison)
 		if upper := e.Op == ast.OpLess || e.Op == ast.OpLessOrEqual; !sameColumn(e.X, column) || e.Op != ast.OpEqual && upper != highest {
@@ -159,7 +172,7 @@ func (s *scope) roundFloatBounds() {
 	}
 }
 
-// boundsEndOfIndex reports whether the conditions do nothing but fix the parts of an index before a column, and bound
+// boundsEndOfIndex reports whether the conditions on a table do nothing but fix the parts of an index before a column, and bound
 // that column.
 func (s *Select) boundsEndOfIndex(x *disk.Index, column *eval.Column) bool {
 	at := slices.IndexFunc(x.Parts, func(p disk.KeyPart) bool { return p.Column == column.Column })
@@ -170,10 +183,13 @@ func (s *Select) boundsEndOfIndex(x *disk.Index, column *eval.Column) bool {
 			return false
 		}
 		of, ok := e.X.(*eval.Column)
-		if !ok || of.Row != column.Row || of.Column != column.Column && e.Op != ast.OpEqual {
+		if !ok {
 			return false
 		}
-		if of.Column != column.Column {
+		if of.Row == column.Row && of.Column != column.Column {
+			if e.Op != ast.OpEqual {
+				return false
+			}
 			fixed[of.Column] = true
 		}
 	}

@@ -495,6 +495,8 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 			}
 		} else if o.Expr, err = expressions.Compile(k.Expr, s); err != nil {
 			return nil, err
+		} else if eval.ColumnCount(o.Expr) != 1 {
+			return nil, errno.New(errno.OperandColumns, 1)
 		} else if eval.IsVolatile(o.Expr) { // the key and an item that is written alike are one value
 			if o.Item = slices.IndexFunc(s.items, func(i Item) bool { return eval.MatchesGroupKey(i.Expr, o.Expr) }); o.Item >= 0 {
 				o.Expr = s.items[o.Item].Expr

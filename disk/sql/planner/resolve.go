@@ -48,6 +48,7 @@ type scope struct {
 	hiddenFromSubqueries bool             // subqueries do not see its tables
 	rollup               bool             // the SELECT has WITH ROLLUP, or is a view that is merged into such a one
 	mergedIntoSubquery   bool             // it belongs to a view that is merged into a subquery
+	aggregatesOuterAlias bool             // the aggregate being compiled names an outer select item, and so stays in this SELECT
 	hasOuterAggregates   bool             // it contains an aggregate of an outer query
 }
 
@@ -139,7 +140,7 @@ func (s *scope) resolveLocal(c *ast.Column, from *scope, inAggregate bool) (eval
 	}
 	t, column, err := s.findColumn(c)
 	switch {
-	case t != nil && groupRow && t.mergedView == nil && !s.isGroupKey(t, column) && !s.isSelected(t, column):
+	case t != nil && groupRow && len(s.sel.Group)+len(s.sel.Aggregates) > 0 && !s.isGroupKey(t, column) && !s.isSelected(t, column):
 		return nil, errno.New(errno.BadFieldError, qualifiedName(&ast.Column{Schema: t.schema(), Table: t.Alias, Name: c.Name}), string(from.clause))
 	case t != nil || err != nil:
 		return s.resolvedColumn(c, t, column, err)
@@ -147,6 +148,7 @@ func (s *scope) resolveLocal(c *ast.Column, from *scope, inAggregate bool) (eval
 	case s.clause == clauseHaving || s.clause == clauseOrder || s.clause == clauseGroup:
 		return s.resolveItemName(c, from, inAggregate)
 	case from != s && s.clause == clauseFields && s.list != nil:
+		from.aggregatesOuterAlias = from.inAggregate
 		return s.resolveOuterAlias(c)
 	}
 	return nil, nil
@@ -189,6 +191,9 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	})
 	if t.OuterJoined {
 		c.Type().Nullable = true
+	}
+	if t.Derived != nil && t.Derived.Columns[column].Type.Column == disk.TypeNull { // it merges with any type
+		*c.Type() = *t.Derived.Columns[column].Type
 	}
 	if t.Derived != nil && t.Derived.Union == nil && !c.Type().Column.IsBlob() {
 		c.Type().InheritLength(t.Derived.Columns[column].Type)
@@ -305,7 +310,11 @@ func (s *scope) MayCount() bool {
 // Aggregate registers an aggregate with the SELECT that owns it and returns a reference to its result.
 func (s *scope) Aggregate(a *ast.Aggregate, args []eval.Expression) (eval.Expression, error) {
 	nested := false
-	owner := s.aggregateScope(args)
+	owner := s
+	if !s.aggregatesOuterAlias {
+		owner = s.aggregateScope(args)
+	}
+	s.aggregatesOuterAlias = false
 	if owner.sel == nil || owner.writes || owner.clause != clauseFields && owner.clause != clauseHaving && owner.clause != clauseOrder {
 		return nil, errno.New(errno.InvalidGroupFuncUse)
 	}

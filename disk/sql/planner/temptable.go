@@ -93,11 +93,11 @@ func (s *Select) planItemEvaluation() {
 // planTempColumns finds the temporary table columns that may truncate their values.
 func (q *Query) planTempColumns() {
 	s := q.Selects[0]
-	if s.Rollup {
-		return
-	}
 	for i := range s.Items {
 		e := s.Items[i].Expr
+		if s.Rollup && !(e.Type().Merged && e.Type().HasDate()) { // only dates that are merged with times change there
+			continue
+		}
 		_, result := e.(*eval.AggregateRef)
 		bits := result && e.Type().Column == disk.TypeBit || s.sortsDistinctBits(i)
 		if _, column := e.(*eval.Column); column && !bits || eval.IsConstant(e) || hasAggregate(e) && !bits {

@@ -152,12 +152,10 @@ func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames
 		if err := inner.compileOnClauses(); err != nil {
 			return err
 		}
-		if top := s.planner.targetView; s.writes && q.Where != nil && CheckOptionApplies(top, source) {
-			where, err := expressions.Compile(q.Where, inner)
-			if err != nil {
+		if top := s.planner.targetView; s.writes && CheckOptionApplies(top, source) {
+			if err := inner.compileChecks(top, q); err != nil {
 				return err
 			}
-			s.planner.checks = append(s.planner.checks, ViewCheck{top, where})
 		}
 		if err := inner.compileViewColumns(t, q.Items); err != nil {
 			return err
@@ -182,6 +180,29 @@ func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames
 	}
 	s.tables = append(s.tables, t)
 	return t.exposedNames(), nil
+}
+
+// compileChecks adds a view's WHERE and ON conditions to those that updated rows must satisfy.
+func (s *scope) compileChecks(named *Source, q *ast.Select) error {
+	for _, condition := range appendInnerJoinConditions(splitConjuncts(nil, q.Where), q.From) {
+		e, err := expressions.Compile(condition, s)
+		if err != nil {
+			return err
+		}
+		s.planner.checks = append(s.planner.checks, ViewCheck{named, e})
+	}
+	return nil
+}
+
+func appendInnerJoinConditions(all []ast.Expr, from ast.TableRef) []ast.Expr {
+	j, ok := from.(*ast.Join)
+	if !ok {
+		return all
+	}
+	if all = appendInnerJoinConditions(all, j.Left); j.Outer {
+		return all
+	}
+	return splitConjuncts(appendInnerJoinConditions(all, j.Right), j.On)
 }
 
 func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -21,7 +22,7 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 	if ast.Find(e, needsHost) {
 		return v
 	}
-	if compiled, err := expressions.Compile(e, &localResolver{c.scope, c.settings.Session}); err == nil && eval.ColumnCount(compiled) == 1 {
+	if compiled, err := expressions.Compile(e, &localResolver{c.program, c.scope, c.settings.Session}); err == nil && eval.ColumnCount(compiled) == 1 {
 		v.compiled = compiled // an error is found again, and told, when the program runs
 	}
 	return v
@@ -38,11 +39,14 @@ func needsHost(node any) bool {
 
 // A localResolver resolves the names in a program's expression, which can only be local variables.
 type localResolver struct {
+	program *Program
 	scope   *scope
 	session *eval.Session
 }
 
 func (n *localResolver) Session() *eval.Session { return n.session }
+
+func (n *localResolver) KeepsFractions() bool { return n.program.hasFractions() }
 
 func (n *localResolver) Column(c *ast.Column) (eval.Expression, error) {
 	if v := n.scope.findVariable(c.Name); v != nil && c.Table == "" {
@@ -265,4 +269,12 @@ func assignRow(r *frame, rows Rows, places []assignTarget) (found bool, err erro
 		}
 	}
 	return true, nil
+}
+
+// KeepsFractions reports whether the running program has a variable or a result with fractional seconds.
+func (l *Locals) KeepsFractions() bool { return l.frame != nil && l.frame.program.hasFractions() }
+
+func (p *Program) hasFractions() bool {
+	fractional := func(v *variable) bool { return v != nil && v.Type.Fraction > 0 }
+	return fractional(p.Returns) || slices.ContainsFunc(p.variables, fractional)
 }

@@ -22,8 +22,9 @@ const (
 
 // A Catalog resolves the names in a statement.
 type Catalog interface {
-	// Table locks and returns a table or view, or nil if it cannot be opened. Mode 0 takes no lock.
-	Table(schema, name string, mode mdl.Mode) (*planner.Source, TableKind, error)
+	// Table locks and returns a table or view, or nil if it cannot be opened. Mode 0 takes no lock. A name in a view
+	// never means a temporary table.
+	Table(schema, name string, mode mdl.Mode, inView bool) (*planner.Source, TableKind, error)
 	// Triggers calls each with the event and the body of a table's triggers.
 	Triggers(source *planner.Source, each func(event string, body ast.Statement))
 	// Routine returns the body of a stored function or procedure, or nil. With lock it stays unchanged until the
@@ -168,7 +169,7 @@ func (f *footprint) open(use *tableUse, schema string) (*planner.Source, TableKi
 	default:
 		mode = mdl.SharedRead
 	}
-	return f.catalog.Table(cmp.Or(use.name.Schema, schema), use.name.Name, mode)
+	return f.catalog.Table(cmp.Or(use.name.Schema, schema), use.name.Name, mode, use.inView)
 }
 
 func (f *footprint) resolveTable(use tableUse, in *pendingSummary) error {
@@ -214,6 +215,9 @@ func (f *footprint) addView(v *planner.View, use tableUse, inProgram bool) {
 	s.addQueryWith(v.Query, func(t *ast.TableName) tableUse {
 		return tableUse{name: t, changes: use.changes, fromSelect: use.fromSelect, upserts: use.upserts}
 	})
+	for i := range s.tables {
+		s.tables[i].inView = true
+	}
 	f.pending = append(f.pending, pendingSummary{s, v.Schema, inProgram})
 }
 

@@ -80,6 +80,7 @@ type tableUse struct {
 	position   int      // in the FROM clause of a multi-table UPDATE, from 1 on
 	fromSelect bool     // a query supplies its new rows
 	upserts    bool     // ON DUPLICATE KEY UPDATE
+	inView     bool
 }
 
 // A routineUse is a call of a stored function or procedure.

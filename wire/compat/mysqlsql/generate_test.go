@@ -67,6 +67,8 @@ func expression(r *rand.Rand, depth int) string {
 // kindOfDifference names what differs, the gravest first; "" if nothing does.
 func kindOfDifference(want, have *reply) string {
 	switch {
+	case have.failed == "" && refusesTimeAsText.MatchString(want.failed):
+		return "lenient"
 	case errorCode.FindString(want.failed) != errorCode.FindString(have.failed) || (want.failed == "") != (have.failed == ""):
 		return "errors"
 	case !slices.Equal(want.texts, have.texts):

@@ -162,9 +162,16 @@ func sorted(rows []string) []string {
 // wrongResults are the kinds of difference that make a result wrong. The other kinds are only reported.
 var wrongResults = []string{"errors", "rows", "table", "definition", "variables"}
 
+// refusesTimeAsText matches the errors with which MySQL refuses to compare a date or time with a string of another
+// character set than latin1. Panda compares them.
+var refusesTimeAsText = regexp.MustCompile(`^error (1267: .*NUMERIC|1271: )`)
+
 // apart names what differs, the gravest first. Where rows are sorted, those that the order leaves equal come in any
 // order, and so do their warnings: of more than are shown, the number counts.
 func (o *outcome) apart(p *outcome, ordered bool) (kind, want, have string) {
+	if p.failed != o.failed && refusesTimeAsText.MatchString(o.failed+": "+o.message) {
+		return "lenient", "", ""
+	}
 	rows, others := o.rows, p.rows
 	if ordered && slices.Equal(keysOf(rows), keysOf(others)) {
 		rows, others = sorted(rows), sorted(others)
