@@ -43,6 +43,7 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 		v := values.FromColumn(c, w.form, value, w.EvalSession.Zone)
 		n = v.Uint()
 		if v.Int() < 0 && !c.Unsigned() {
+			w.LastExplicitID = uint64(v.Int())
 			return nil
 		}
 		if n != 0 || w.keepZeroID || w.EvalSession.Mode&eval.ModeNoAutoValueOnZero != 0 {

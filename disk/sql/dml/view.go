@@ -26,6 +26,7 @@ type ViewCondition struct {
 func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), p *planner.Planner, source *planner.Source, q *ast.Insert) (*planner.Source, *ast.Insert, []ViewCondition, error) {
 	top := source // whose option counts
 	checks := []ViewCondition{{view: top}}
+	var above []disk.Column // the columns of source that the view above it shows
 	for source.View != nil {
 		v := source.View
 		from, err := insertBaseTable(source, q)
@@ -38,6 +39,9 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		var shown, below []disk.Column
 		for i, item := range v.Query.Selects[0].Items {
 			c, ok := item.Expr.(*ast.Column)
+			if !ok && source != top && !slices.ContainsFunc(above, func(used disk.Column) bool { return strings.EqualFold(used.Name, viewColumnName(v, i)) }) {
+				continue // the view above does not show it
+			}
 			if !ok {
 				return nil, nil, nil, errno.New(errno.NonInsertableTable, source.Name, "INSERT")
 			}
@@ -83,6 +87,7 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
 			return nil, nil, nil, err
 		}
+		above = below
 		q.Table = &ast.TableName{Schema: source.Schema, Name: source.Name}
 	}
 	return source, q, checks, nil

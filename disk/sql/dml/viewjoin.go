@@ -80,5 +80,8 @@ func viewColumnName(v *planner.View, i int) string {
 	if item.HasAlias {
 		return item.Alias
 	}
-	return item.Expr.(*ast.Column).Name
+	if c, ok := item.Expr.(*ast.Column); ok {
+		return c.Name
+	}
+	return ""
 }

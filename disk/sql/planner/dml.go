@@ -49,7 +49,7 @@ func (t *InsertTarget) CompileValue(e ast.Expr) (eval.Expression, error) {
 func (t *InsertTarget) AddQueryTables(q *Query) {
 	t.scope.hiddenFromSubqueries = false
 	if len(q.Selects) == 1 && !q.Selects[0].Grouped {
-		t.scope.tables = append(t.scope.tables, q.Selects[0].Tables...)
+		t.scope.tables = append(t.scope.tables, q.Selects[0].namedTables...)
 		if joined := q.Selects[0].coalescedColumns; joined != nil {
 			t.scope.visible = append(t.scope.tables[0].exposedNames().visible, joined...)
 		}
@@ -88,7 +88,6 @@ type ModifyPlan struct {
 	Select      *Select
 	Assignments []Assignment
 	Checks      []ViewCheck
-	namedTables []*Table
 }
 
 // A ViewCheck is a view's WITH CHECK OPTION condition, which modified rows must satisfy.
@@ -161,7 +160,7 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 			return nil, err
 		}
 	}
-	sel.Tables, c.namedTables = s.baseTables, s.tables
+	sel.Tables, sel.namedTables = s.baseTables, s.tables
 	for _, t := range s.baseTables {
 		t.Lock, t.scansRows = disk.LockShared, !several // LIMIT must find the rows that it finds in MySQL
 		for i := range t.Used {
@@ -259,7 +258,7 @@ func (c *ModifyPlan) UpdatesDuringScan() bool {
 // FindDeleteTarget resolves a table name in the target list of a multi-table DELETE.
 func (c *ModifyPlan) FindDeleteTarget(n *ast.TableName) (*Table, error) {
 	var found *Table
-	for _, t := range c.namedTables {
+	for _, t := range c.Select.namedTables {
 		own := t.HasAlias || t.Source == nil // a name of the statement's, which no database has
 		schema := n.Schema
 		if schema == "" && !own {
@@ -280,7 +279,9 @@ func (c *ModifyPlan) FindDeleteTarget(n *ast.TableName) (*Table, error) {
 }
 
 // SingleDeleteTarget returns the table from which a single-table DELETE removes rows.
-func (c *ModifyPlan) SingleDeleteTarget() (*Table, error) { return c.namedTables[0].deleteBaseTable() }
+func (c *ModifyPlan) SingleDeleteTarget() (*Table, error) {
+	return c.Select.namedTables[0].deleteBaseTable()
+}
 
 // deleteBaseTable returns the base table that loses rows when they are deleted from t, which may be a view.
 func (t *Table) deleteBaseTable() (base *Table, err error) {

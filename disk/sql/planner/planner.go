@@ -278,7 +278,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	if err := s.resolveTrailingClauses(q); err != nil {
 		return nil, nil, err
 	}
-	sel.Tables = s.baseTables
+	sel.Tables, sel.namedTables = s.baseTables, s.tables
 	s.roundFloatBounds()
 	if sel.Rollup {
 		sel.linkGroupKeysToItems()
