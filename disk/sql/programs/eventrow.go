@@ -10,7 +10,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
-	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
 // SelectEvents is the query whose rows EventFromRow accepts.
@@ -33,7 +32,7 @@ func EventFromRow(row []values.Value) *EventDefinition {
 	if unit := slices.Index(unitNames[:], t(6)); unit > 0 {
 		d.Unit = ast.Unit(unit)
 	}
-	zone, _, ok := variables.ParseTimeZone(d.Zone)
+	zone, _, ok := values.ParseTimeZone(d.Zone)
 	if !ok {
 		zone = time.Local
 	}

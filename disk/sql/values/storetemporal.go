@@ -214,7 +214,7 @@ func (m *Temporal) Unix(zone *time.Location) (seconds int64, gap bool) {
 	t := time.Date(m.Year, time.Month(m.Month), m.Day, m.Hour, m.Minute, m.Second, 0, zone)
 	back := TemporalOf(t)
 	if back.Hour == m.Hour && back.Minute == m.Minute {
-		return t.Unix(), false
+		return firstOccurrence(t).Unix(), false
 	}
 	// The first moment behind the gap.
 	_, start := t.ZoneBounds()

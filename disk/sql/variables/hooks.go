@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A hook copies a variable's value to its field of Session.
@@ -96,7 +97,7 @@ var fieldHooks = map[string]hook{
 	"collation_connection":            collationHook(func(s *Session) *uint16 { return &s.Connection }),
 	"collation_database":              collationHook(func(s *Session) *uint16 { return &s.Database }),
 	"collation_server":                collationHook(func(s *Session) *uint16 { return &s.Server }),
-	"time_zone":                       func(s *Session, v setting) { s.Zone, _, _ = ParseTimeZone(v.text) },
+	"time_zone":                       func(s *Session, v setting) { s.Zone, _, _ = values.ParseTimeZone(v.text) },
 	"tx_isolation":                    func(s *Session, v setting) { s.Isolation = uint8(v.number) },
 	"tx_read_only":                    boolHook(func(s *Session) *bool { return &s.ReadOnly }),
 	"completion_type":                 func(s *Session, v setting) { s.Completion = uint8(v.number) },

@@ -1,9 +1,7 @@
 package variables
 
 import (
-	"strconv"
 	"strings"
-	"time"
 	_ "time/tzdata" // a machine may have none
 
 	"github.com/pandabeardb/panda/disk/collation"
@@ -121,67 +119,13 @@ func (engineKind) value(s setting) values.Value { return textValue(s) }
 
 func (timeZoneKind) check(r *sysVar, v *values.Value) (setting, bool, error) {
 	return checkByLookup(r, v, errno.UnknownTimeZone, func(name string) (string, bool) {
-		_, name, ok := ParseTimeZone(name)
+		_, name, ok := values.ParseTimeZone(name)
 		return name, ok
 	})
 }
 
 func (timeZoneKind) format(s setting) string      { return s.text }
 func (timeZoneKind) value(s setting) values.Value { return textValue(s) }
-
-const (
-	zoneOffsetMin = -12*60 - 59 // minutes
-	zoneOffsetMax = 13 * 60
-)
-
-// ParseTimeZone accepts SYSTEM, an offset such as +01:30, or a zone name. It also returns the canonical spelling.
-func ParseTimeZone(name string) (*time.Location, string, bool) {
-	if strings.EqualFold(name, "SYSTEM") {
-		return time.Local, "SYSTEM", true
-	}
-	if name != "" && (name[0] == '+' || name[0] == '-') {
-		hours, minutes, found := strings.Cut(name[1:], ":")
-		h, err := strconv.ParseUint(hours, 10, 8)
-		m, err2 := strconv.ParseUint(minutes, 10, 8)
-		offset := int(h)*60 + int(m)
-		if name[0] == '-' {
-			offset = -offset
-		}
-		if !found || err != nil || err2 != nil || m >= 60 || offset < zoneOffsetMin || offset > zoneOffsetMax {
-			return nil, "", false
-		}
-		name = name[:1] + twoDigits(h) + ":" + twoDigits(m)
-		return time.FixedZone(name, offset*60), name, true
-	}
-	return loadNamedZone(name)
-}
-
-// loadNamedZone looks a zone up, ignoring case, in the program's time zone database. MySQL's time zone tables hold
-// the same data once they are loaded.
-func loadNamedZone(name string) (*time.Location, string, bool) {
-	if name == "" || strings.EqualFold(name, "Local") {
-		return nil, "", false
-	}
-	usual := []byte(strings.ToLower(name))
-	for i, c := range usual { // America/New_York
-		if 'a' <= c && c <= 'z' && (i == 0 || usual[i-1] == '/' || usual[i-1] == '_') {
-			usual[i] -= 'a' - 'A'
-		}
-	}
-	for _, n := range []string{name, strings.ToUpper(name), string(usual)} {
-		if l, err := time.LoadLocation(n); err == nil {
-			return l, n, true
-		}
-	}
-	return nil, "", false
-}
-
-func twoDigits(n uint64) string {
-	if n < 10 {
-		return "0" + strconv.FormatUint(n, 10)
-	}
-	return strconv.FormatUint(n, 10)
-}
 
 // locales lists the locales in the order of their numbers.
 var locales = strings.Fields(`

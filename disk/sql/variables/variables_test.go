@@ -179,11 +179,11 @@ func TestSessionsBeginWithGlobals(t *testing.T) {
 // TestNamedZone: a time zone has a name in any case, and summer time.
 func TestNamedZone(t *testing.T) {
 	for given, want := range map[string]string{"europe/berlin": "Europe/Berlin", "America/New_York": "America/New_York", "utc": "UTC", "nowhere": "", "Local": "", "": "", "../etc": ""} {
-		if _, name, ok := ParseTimeZone(given); ok != (want != "") || ok && name != want {
+		if _, name, ok := values.ParseTimeZone(given); ok != (want != "") || ok && name != want {
 			t.Errorf("%q is %q, %v", given, name, ok)
 		}
 	}
-	berlin, _, _ := ParseTimeZone("Europe/Berlin")
+	berlin, _, _ := values.ParseTimeZone("Europe/Berlin")
 	if _, offset := time.Unix(1310000000, 0).In(berlin).Zone(); offset != 2*3600 {
 		t.Errorf("in July it is %d s before UTC", offset)
 	}
