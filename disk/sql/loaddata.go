@@ -96,7 +96,7 @@ func (s *Session) selectIntoFile(into *ast.Into, plan *planner.Query, f *eval.Co
 	}
 	file.Chmod(0o666) // whatever the umask says: clients read it, and remove it
 	plain := into.Dumpfile != ""
-	w := rowfile.NewWriter(file, rowfile.NewFormat(&into.Format, charset), plain)
+	w := rowfile.NewWriter(file, rowfile.NewFormat(&into.Format, charset, s.evalSession.Mode&eval.ModeNoBackslashEscapes != 0), plain)
 	types := make([]*values.Type, len(plan.Columns))
 	for i := range types {
 		types[i] = plan.Columns[i].Type
@@ -151,7 +151,7 @@ func (s *Session) planLoading(p *planner.Planner, q *ast.LoadData) (*dml.LoadDat
 	if err != nil {
 		return nil, nil, err
 	}
-	format, err := rowfile.NewFormat(&q.Format, charset).ForReading()
+	format, err := rowfile.NewFormat(&q.Format, charset, s.evalSession.Mode&eval.ModeNoBackslashEscapes != 0).ForReading()
 	if err != nil {
 		return nil, nil, err
 	}

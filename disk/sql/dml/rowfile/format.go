@@ -14,8 +14,13 @@ type Format struct {
 	optionallyEnclosed                          bool // only strings are quoted
 }
 
-// NewFormat applies the defaults to a statement's file options.
-func NewFormat(f *ast.FileFormat, charset uint16) *Format {
+// NewFormat applies the defaults to a statement's file options. With plainBackslash, which is the SQL mode
+// NO_BACKSLASH_ESCAPES, there is no default escape.
+func NewFormat(f *ast.FileFormat, charset uint16, plainBackslash bool) *Format {
+	escape := `\`
+	if plainBackslash {
+		escape = ""
+	}
 	or := func(given []byte, otherwise string) []byte {
 		if given == nil {
 			return []byte(otherwise)
@@ -23,7 +28,7 @@ func NewFormat(f *ast.FileFormat, charset uint16) *Format {
 		return given
 	}
 	return &Format{
-		fieldEnd: or(f.FieldsTerminated, "\t"), quote: f.Enclosed, escape: or(f.Escaped, `\`), lineStart: f.LinesStarting,
+		fieldEnd: or(f.FieldsTerminated, "\t"), quote: f.Enclosed, escape: or(f.Escaped, escape), lineStart: f.LinesStarting,
 		lineEnd: or(f.LinesTerminated, "\n"), optionallyEnclosed: f.OptionallyEnclosed, Charset: charset,
 	}
 }

@@ -21,7 +21,7 @@ func TestWrittenIsRead(t *testing.T) {
 	texts := []string{"", "a", "a\tb", "a\nb", `a\b`, `"`, "'", ",;|", "N", "NULL", "\x00", "a\r\nb"}
 	text := &values.Type{Column: disk.TypeVarString, Collation: collation.Binary}
 	for name, given := range formats {
-		f := NewFormat(&given, collation.Binary)
+		f := NewFormat(&given, collation.Binary, false)
 		var file bytes.Buffer
 		w := NewWriter(&file, f, false)
 		for _, one := range texts {
@@ -44,7 +44,7 @@ func TestWrittenIsRead(t *testing.T) {
 }
 
 func TestNullIsAWord(t *testing.T) {
-	r := NewReader(bytes.NewReader([]byte("NULL,\"NULL\",NULL\n")), NewFormat(&ast.FileFormat{FieldsTerminated: []byte(","), Enclosed: []byte(`"`)}, collation.Binary))
+	r := NewReader(bytes.NewReader([]byte("NULL,\"NULL\",NULL\n")), NewFormat(&ast.FileFormat{FieldsTerminated: []byte(","), Enclosed: []byte(`"`)}, collation.Binary, false))
 	fields, _ := r.ReadLine(3)
 	if len(fields) != 3 || !fields[0].Null || fields[1].Null || !fields[2].Null {
 		t.Errorf("%v", fields)
@@ -62,7 +62,7 @@ func TestByteOrderMark(t *testing.T) {
 		{"\xff\xfe1\x00\n\x00", "utf8", "", ErrUTF16},
 		{"\xfe\xff\x001\x00\n", "latin1", "", ErrUTF16},
 	} {
-		r := NewReader(bytes.NewReader([]byte(c.file)), NewFormat(&ast.FileFormat{Enclosed: []byte(`"`)}, collation.DefaultOf(c.charset)))
+		r := NewReader(bytes.NewReader([]byte(c.file)), NewFormat(&ast.FileFormat{Enclosed: []byte(`"`)}, collation.DefaultOf(c.charset), false))
 		got := ""
 		if fields, more := r.ReadLine(1); more {
 			got = string(fields[0].Text)

@@ -2,6 +2,7 @@ package rowfile
 
 import (
 	"bufio"
+	"bytes"
 	"io"
 
 	"github.com/pandabeardb/panda/disk/collation"
@@ -78,7 +79,11 @@ func (w *Writer) writeField(text []byte, null, isText bool) {
 		w.w.Write(w.quote)
 	}
 	for _, b := range text {
-		if len(w.escape) > 0 && w.needsEscape(b, enclosed) {
+		switch {
+		case len(w.escape) == 0 || !w.needsEscape(b, enclosed):
+		case enclosed && b == w.quote[0] && bytes.IndexByte([]byte("0bnrtZN"), b) >= 0: // after the escape it would be another character
+			w.w.WriteByte(b)
+		default:
 			w.w.Write(w.escape)
 			if b == 0 {
 				b = '0'

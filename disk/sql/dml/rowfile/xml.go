@@ -1,7 +1,6 @@
 package rowfile
 
 import (
-	"bytes"
 	"cmp"
 	"io"
 	"slices"
@@ -99,10 +98,7 @@ func (r *XMLReader) startTag() (empty bool) {
 			r.discard(1)
 			return strings.HasSuffix(attribute, "/")
 		}
-		r.before(`"'`)
-		quote := bytes.Clone(r.peek(1))
-		r.discard(1)
-		value := entities.Replace(r.until(string(quote)))
+		value := entities.Replace(r.attributeValue())
 		if name == "field" && attribute == "name" {
 			r.element = value
 		} else {
@@ -110,6 +106,19 @@ func (r *XMLReader) startTag() (empty bool) {
 		}
 	}
 	return false
+}
+
+// attributeValue reads a value, which need not be quoted.
+func (r *XMLReader) attributeValue() string {
+	for !r.atEnd() && strings.IndexByte(xmlSpace, r.ahead[0]) >= 0 {
+		r.discard(1)
+	}
+	for _, quote := range []string{`"`, "'"} {
+		if r.accept([]byte(quote)) {
+			return r.until(quote)
+		}
+	}
+	return r.before(xmlSpace + "/>")
 }
 
 func (r *XMLReader) addText(text string) {
