@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -77,7 +78,7 @@ func (d *Dir) openMergeTable(t *disk.Table) (disk.OpenTable, error) {
 	for i, at := range paths {
 		engines[i] = "MyISAM"
 		part, err := d.Definition(Name{Path: at})
-		if err != nil || !sameRowLayout(t, part) {
+		if err != nil || !sameRowLayout(t, part) || !hasIndexes(t, part) {
 			broken := errors.Join(fmt.Errorf("%s: %w: %s", t, ErrBadMergeTable, at), err)
 			return &compositeTable{table: t, mergeList: &u, options: u.Options(), openErr: broken}, nil // it can be changed, and dropped
 		}
@@ -101,6 +102,13 @@ func (d *Dir) openMergeTable(t *disk.Table) (disk.OpenTable, error) {
 		return len(s.parts) - 1, nil
 	}
 	return s, nil
+}
+
+// hasIndexes reports whether the first indexes of an underlying table are those of its MERGE table.
+func hasIndexes(t, part *disk.Table) bool {
+	return len(part.Indexes) >= len(t.Indexes) && slices.EqualFunc(t.Indexes, part.Indexes[:len(t.Indexes)], func(a, b disk.Index) bool {
+		return slices.EqualFunc(a.Parts, b.Parts, func(p, q disk.KeyPart) bool { return p.Column == q.Column && p.Length == q.Length })
+	})
 }
 
 // sameRowLayout reports whether an underlying table has the row layout of its MERGE table.

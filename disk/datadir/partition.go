@@ -142,7 +142,7 @@ func (d *Dir) readPartitionList(table string) ([]frm.Partition, error) {
 // partitionExists reports whether a partition's data exists.
 func (d *Dir) partitionExists(part *disk.Table) (bool, error) {
 	if !isInnoDB(part) {
-		return d.exists(part.Path + ".MYI"), nil
+		return d.exists(part.Path+".MYI") || d.exists(part.Path+".ARZ"), nil
 	}
 	e, err := d.innodb()
 	return err == nil && e.Has(part.Path), err

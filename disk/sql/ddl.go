@@ -404,6 +404,9 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters 
 		if err == nil {
 			err = d.Finish()
 		}
+		if err == nil && parts != nil && q.Temporary {
+			err = errno.New(errno.PartitionNoTemporary)
+		}
 		if err == nil && parts != nil {
 			err = partitions.Attach(d, parts, &s.evalSession)
 		}
@@ -451,6 +454,7 @@ func (s *Session) createInDirectory(d *ddl.Builder) error {
 	for _, n := range ddl.RowFormatWarnings(&t, d.Details.MayCompress) {
 		s.warn("Warning", n)
 	}
+	defer s.server.tables.EvictMergeTablesOf(t.Schema, t.Name) // they were opened without it
 	return s.server.tables.Dir.Create(&t, &d.Details)
 }
 
@@ -459,6 +463,9 @@ func (s *Session) createFromDefinition(d *ddl.Builder, temporary bool) (*planner
 	if t := d.Table; temporary {
 		if err := ddl.CheckEngineSupport(&t); err != nil {
 			return nil, err
+		}
+		if len(d.Details.Union) > 0 && t.Engine == "MRG_MYISAM" {
+			return nil, errno.New(errno.NotSupportedYet, "temporary MERGE tables")
 		}
 		return s.createTempTable(&t, d.Details.AutoIncrement)
 	}

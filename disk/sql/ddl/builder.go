@@ -161,15 +161,14 @@ var rowFormats = map[string]disk.RowFormat{
 // ApplyOptions applies the table options.
 func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 	t := &d.Table
-	if o.Engine != "" {
-		if t.Engine = engineNames[strings.ToUpper(o.Engine)]; t.Engine == "" {
-			if d.context.NoEngineSubstitution {
-				return errno.New(errno.UnknownStorageEngine, o.Engine)
-			}
-			t.Engine = d.context.Engine
-			d.context.Warn("Warning", errno.New(errno.UnknownStorageEngine, o.Engine))
-			d.context.Warn("Warning", errno.New(errno.WarnUsingOtherHandler, t.Engine, t.Name))
-		}
+	switch engine := engineNames[strings.ToUpper(o.Engine)]; {
+	case engine != "":
+		t.Engine = engine
+	case o.Engine != "" && d.context.NoEngineSubstitution:
+		return errno.New(errno.UnknownStorageEngine, o.Engine)
+	case o.Engine != "": // a new table gets the default engine, and an existing one keeps its own
+		d.context.Warn("Warning", errno.New(errno.UnknownStorageEngine, o.Engine))
+		d.context.Warn("Warning", errno.New(errno.WarnUsingOtherHandler, t.Engine, t.Name))
 	}
 	if o.Charset != "" || o.Collation != "" {
 		id, err := ResolveCollation(o.Charset, o.Collation, d.context.Collation)

@@ -335,11 +335,13 @@ func setNumericType(c *disk.Column, t *ast.DataType) error {
 					c.Type, c.Length = disk.TypeDouble, typesByName["double"].width
 				}
 			}
+		} else if decimals > decimalsMax {
+			return errno.New(errno.TooBigScale, decimals, c.Name, decimalsMax)
 		} else if decimals > t.Length {
 			return errno.New(errno.MBiggerThanD, c.Name)
 		}
 	case disk.TypeDecimal:
-		if c.Length == 0 {
+		if c.Length == 0 && decimals == 0 {
 			c.Length = typesByName["decimal"].width
 		}
 		switch {

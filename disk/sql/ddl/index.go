@@ -242,6 +242,9 @@ func (d *Builder) finishPart(x *disk.Index, at int) error {
 		return d.finishSpatialPart(x, p, c)
 	case p.Prefix && p.Length > 0 && !c.Type.IsString():
 		return errno.New(errno.WrongSubKey)
+	case c.Type == disk.TypeGeometry && geometries[c.Geometry] == "point" && p.Length == 0:
+		const pointBytes = 25
+		p.Length = pointBytes
 	case c.Type.IsBlob() && p.Length == 0:
 		return errno.New(errno.BlobKeyWithoutLength, c.Name)
 	case whole == 0 && !c.Type.IsBlob():

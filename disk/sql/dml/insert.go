@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -281,8 +282,13 @@ func (i *Insert) insertSelect(query *planner.Query) error {
 // queryReadsTable reports whether a query reads a table while it returns rows.
 func queryReadsTable(query *planner.Query, source *planner.Source) bool {
 	return slices.ContainsFunc(query.Selects, func(s *planner.Select) bool {
-		return slices.ContainsFunc(s.Tables, func(t *planner.Table) bool { return t.Source == source })
+		return slices.ContainsFunc(s.Tables, func(t *planner.Table) bool { return t.Source == source || isMerge(t.Source) || isMerge(source) })
 	})
+}
+
+// isMerge reports whether a table is a MERGE table, whose rows are also those of other tables.
+func isMerge(s *planner.Source) bool {
+	return s != nil && s.Table != nil && strings.EqualFold(s.Table.Engine, "MRG_MYISAM")
 }
 
 // insertBuffered buffers all rows of a query and then inserts them.

@@ -105,6 +105,11 @@ func (d *Definition) checkNewPartitions(added []ast.Partition, otherwise errno.C
 		case d.Kind == ast.ByRange && has.LessThan == nil:
 			return errno.New(errno.PartitionRequiresValuesError, "RANGE", "LESS THAN")
 		}
+		for _, row := range append(slices.Clip(added[i].In), added[i].LessThan) {
+			if row != nil && len(row) != d.boundLength() {
+				return errno.New(errno.PartitionColumnListError)
+			}
+		}
 		switch n := len(added[i].Sub); {
 		case n == 0 || n == d.subpartitionCount():
 		case d.Sub == nil:
@@ -115,6 +120,9 @@ func (d *Definition) checkNewPartitions(added []ast.Partition, otherwise errno.C
 	}
 	return nil
 }
+
+// boundLength returns the number of values in a bound of a RANGE or LIST partition.
+func (d *Definition) boundLength() int { return max(len(d.Columns), 1) }
 
 // nameSubpartitions names the subpartitions of all partitions if any are named.
 func (d *Definition) nameSubpartitions() {

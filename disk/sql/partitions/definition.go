@@ -403,6 +403,9 @@ func (d *Definition) validate(t *disk.Table, details *disk.Details, p *Router) e
 		}
 	}
 	for i, name := range names {
+		if strings.HasSuffix(name, " ") {
+			return errno.New(errno.WrongPartitionName)
+		}
 		if slices.ContainsFunc(names[:i], func(other string) bool { return strings.EqualFold(other, name) }) {
 			return errno.New(errno.SameNamePartition, name)
 		}

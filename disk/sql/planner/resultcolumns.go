@@ -103,6 +103,12 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 		}
 	default:
 		c.Collation = collation.Binary
+		if t.Column == disk.TypeDecimal && t.Decimals > values.ScaleMax { // a literal or a product has more digits than a column
+			whole, fitted := min(max(t.Precision()-int(t.Decimals), 0), values.PrecisionMax), *t
+			scale := min(values.ScaleMax, values.PrecisionMax-whole)
+			fitted.SetPrecision(whole+scale, uint8(scale))
+			t, c.Length = &fitted, int(fitted.Length)
+		}
 		c.Flags |= numberFlags | disk.Flags(t.Decimals&notFixed)<<8
 		if !t.Unsigned {
 			c.Flags |= disk.FlagSigned

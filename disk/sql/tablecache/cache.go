@@ -259,12 +259,27 @@ func (t *Cache) Evict(schema, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.close(found.Path)
+	t.closeMergeTablesOf(found.Schema, found.Table)
+	t.Version.Add(1)
+}
+
+// EvictMergeTablesOf closes the MERGE tables that include a table.
+func (t *Cache) EvictMergeTablesOf(schema, name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closeMergeTablesOf(schema, name) {
+		t.Version.Add(1)
+	}
+}
+
+func (t *Cache) closeMergeTablesOf(schema, name string) (closed bool) {
 	for path, s := range t.open {
-		if slices.ContainsFunc(MergeChildren(s), func(n datadir.Name) bool { return n.Schema == found.Schema && n.Table == found.Table }) {
+		if slices.ContainsFunc(MergeChildren(s), func(n datadir.Name) bool { return n.Schema == schema && n.Table == name }) {
 			t.close(path)
+			closed = true
 		}
 	}
-	t.Version.Add(1)
+	return closed
 }
 
 func (t *Cache) close(path string) {
