@@ -39,7 +39,7 @@ func newCharset(info *Info) *Charset {
 		c.single = new([256]string)
 		for i := range c.single {
 			r, n := c.codec.DecodeRune([]byte{byte(i)})
-			if n < 1 || r == utf8.RuneError {
+			if n < 1 || r == utf8.RuneError || r == 0 && i > 0 {
 				r = '?'
 			}
 			c.single[i] = string(r)
@@ -61,6 +61,9 @@ func codecOf(name string) codec {
 			continue
 		}
 		if known := colldata.Lookup(collations.ID(i)); known != nil {
+			if length := codeLengths[name]; length != nil {
+				return multibyte{known.Charset(), length}
+			}
 			return known.Charset()
 		}
 	}
@@ -105,12 +108,18 @@ func (c *Charset) AppendExact(dst, text []byte) (_ []byte, exact bool) {
 		if c.codec != nil {
 			r, n = c.codec.DecodeRune(text)
 		}
-		if r == utf8.RuneError || n < 1 {
+		if n < 1 || r == utf8.RuneError && (c.unit == 1 || !isReplacement(decoders[c.name], text)) {
 			r, n, exact = '?', max(n, c.unit), false
 		}
 		dst, text = utf8.AppendRune(dst, r), text[min(n, len(text)):]
 	}
 	return dst, exact
+}
+
+// isReplacement reports whether a text starts with U+FFFD, which a codec also returns for invalid bytes.
+func isReplacement(decode decoder, text []byte) bool {
+	r, _ := decode(text)
+	return r == utf8.RuneError
 }
 
 // Prefix is the first characters of text that a key has of it, whose room is so many bytes.
@@ -136,6 +145,9 @@ func (c *Charset) Prefix(text []byte, room int) []byte {
 func (c *Charset) FirstLength(text []byte) int {
 	if c.codec == nil || c.unit > 1 {
 		return 1
+	}
+	if !c.plain {
+		return max(c.codeLength(text), 1)
 	}
 	r, size := c.codec.DecodeRune(text)
 	if r == utf8.RuneError {

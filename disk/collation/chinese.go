@@ -122,27 +122,6 @@ func (c *chinese) EncodeRune(dst []byte, r rune) int {
 	return 2
 }
 
-// Formed says whether a text has only codes of the character set. Users of big5 and gbk have codes of their own, which
-// are no characters elsewhere.
-func (c *Charset) Formed(text []byte) bool {
-	set, ok := c.codec.(*chinese)
-	if !ok {
-		_, exact := c.AppendExact(nil, text)
-		return exact
-	}
-	for len(text) > 0 {
-		switch {
-		case set.code(text) >= 0:
-			text = text[2:]
-		case text[0] < utf8.RuneSelf:
-			text = text[1:]
-		default:
-			return false
-		}
-	}
-	return true
-}
-
 func (c *chinese) weight(b byte) byte {
 	if b < utf8.RuneSelf {
 		return c.letters[b]

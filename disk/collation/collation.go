@@ -35,6 +35,9 @@ func Lookup(id uint16) (info *Info, ok bool) {
 	return &table[Binary], false
 }
 
+// IsWide reports whether a collation's character set takes several bytes even for ASCII, as ucs2 does.
+func IsWide(id uint16) bool { return int(id) < len(table) && table[id].CharMin > 1 }
+
 // ByName returns a collation's number; 0: there is none.
 func ByName(name string) uint16 {
 	name = resolveAlias(name)

@@ -161,7 +161,7 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 	if problem.Code == 0 {
 		return value, nil
 	}
-	strict := w.isStrict() && !problem.Note
+	strict := w.isStrict() && problem.FailsInStrictMode()
 	told := problem.Error(c.Name, w.rowNumber(), strict)
 	if strict {
 		return nil, told

@@ -159,6 +159,9 @@ func losesCharacters(s *Session, e Expression, to *Derivation) bool {
 // ConvertTo wraps a string expression in a character set conversion. ok is false if characters would be lost.
 func ConvertTo(e Expression, to *collation.Info) (_ Expression, ok bool) {
 	c := DerivationOf(e.Type())
+	if l, ok := e.(*Literal); ok && c.Info.ID == collation.Binary && to.CharMin > 1 && l.Value.Kind == values.String {
+		return &Literal{Value: values.OfString(values.Align(l.Value.Bytes(), to.ID)), typ: l.typ}, true
+	}
 	if c.Info.Charset == to.Charset || c.Info.ID == collation.Binary || to.ID == collation.Binary || e.Type().Coercibility == values.CoercibilityIgnorable {
 		return e, true
 	}

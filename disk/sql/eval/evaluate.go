@@ -61,14 +61,22 @@ func (f *Context) EvalInt(e Expression) (n int64, ok bool) {
 func (f *Context) evalNumber(e Expression, in values.Class) values.Value {
 	switch e.(type) {
 	case *Column, *Literal, *Parameter:
-		return e.Eval(f)
+		return f.EvalForParsing(e)
 	}
 	if n, ok := e.(NumericEvaluator); ok {
 		if v, ok := n.EvalNumber(f, in); ok {
 			return v
 		}
 	}
-	return e.Eval(f)
+	return f.EvalForParsing(e)
+}
+
+// EvalForParsing is Eval for a caller that reads a string as a number or a date, for which its digits must be ASCII.
+func (f *Context) EvalForParsing(e Expression) (v values.Value) {
+	if v = e.Eval(f); v.Kind == values.String && collation.IsWide(e.Type().Collation) && !v.IsEnum() {
+		v = values.OfString(values.Narrow(v.Bytes(), e.Type()))
+	}
+	return v
 }
 
 // EvalFor is Eval for a caller that converts the value to a class. A user variable is converted from
@@ -359,7 +367,7 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 		v := values.OfInt(f.evalDateNumber(e))
 		return f.ToDate(&v, rules)
 	}
-	v := e.Eval(f)
+	v := f.EvalForParsing(e)
 	d, made := e.(DateProducer)
 	switch {
 	case made && d.SkipsDateCheck() && v.Kind == values.Date: // it is not looked at again
@@ -432,7 +440,7 @@ func (f *Context) EvalTimeKind(e Expression) (m values.Temporal, kind values.Kin
 	if d, is := e.(DateProducer); is && d.IsDateCast() { // it counts as no time at all, even when it is NULL
 		return m, values.Date, true
 	}
-	return f.toTime(e, e.Eval(f))
+	return f.toTime(e, f.EvalForParsing(e))
 }
 
 func (f *Context) toTime(e Expression, v values.Value) (m values.Temporal, kind values.Kind, ok bool) {

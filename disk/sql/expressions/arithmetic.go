@@ -275,7 +275,7 @@ func newNegation(s *eval.Session, x eval.Expression) eval.Expression {
 	case values.ClassInt:
 		value, known := eval.ConstantNonNull(s, x)
 		_, literal := x.(*eval.Literal)
-		if least := value.Uint() == 1<<63; known && value.Uint() >= 1<<63 && (!least || !literal) {
+		if least := value.Uint() == 1<<63; known && value.Uint() >= 1<<63 && (!least || !literal || value.Kind == values.Int) {
 			n.class, n.typ.Column = values.ClassDecimal, disk.TypeDecimal
 		}
 	case values.ClassDecimal:

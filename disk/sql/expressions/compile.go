@@ -356,6 +356,9 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 	}
 	c.cacheConstantList(args)
 	x, err := c.keepFraction(functions.New(c.session, e, args))
+	if call, ok := x.(*functions.Call); ok && err == nil {
+		err = call.BindXPathVariables(c.compileScalar)
+	}
 	if s, ok := c.scope.(QueryScope); ok && err == nil && x.Type().Fraction > 0 {
 		s.NoteFraction(e)
 	}
@@ -510,12 +513,17 @@ func (c *compiler) compileLiteral(e *ast.Literal) (eval.Expression, error) {
 			return nil, errno.New(errno.UnknownCharacterSet, e.Charset)
 		}
 	}
-	text := e.Text
 	if e.Charset != "" {
-		text = values.Align(text, id)
+		return introducedLiteral(e.Text, id)
 	}
-	if e.Charset == "" {
-		text = c.session.FromClientCharset(text, id)
+	return stringLiteral(c.session.FromClientCharset(e.Text, id), id), nil
+}
+
+// introducedLiteral compiles _charset 'text', whose bytes must be characters of that character set.
+func introducedLiteral(text []byte, id uint16) (eval.Expression, error) {
+	text = values.Align(text, id)
+	if rest := text[values.WellFormedLen(text, id):]; len(rest) > 0 {
+		return nil, errno.New(errno.InvalidCharacterString, eval.CollationInfo(id).Charset, fmt.Sprintf("%.3X", rest))
 	}
 	return stringLiteral(text, id), nil
 }
@@ -571,7 +579,7 @@ func (c *compiler) compileBinaryLiteral(e *ast.Literal) (eval.Expression, error)
 		if id == 0 {
 			return nil, errno.New(errno.UnknownCharacterSet, e.Charset)
 		}
-		return stringLiteral(values.Align(e.Text, id), id), nil
+		return introducedLiteral(e.Text, id)
 	}
 	l.Type().Unsigned, l.Type().Decimals = true, 0
 	tail := e.Text[max(len(e.Text)-8, 0):]

@@ -31,10 +31,13 @@ func newRegexp(s *eval.Session, x, pattern eval.Expression) (eval.Expression, er
 	if err != nil {
 		return nil, err
 	}
-	r.fold, r.info = !won.Info.BinaryOrder(), won.Info
+	r.fold, r.info = !won.Info.BinaryOrder() && !strings.HasSuffix(won.Info.Name, "_cs"), won.Info
+	if collation.IsWide(r.info.ID) { // the operands are narrowed
+		r.info = eval.CollationInfo(collation.UTF8MB4Binary)
+	}
 	if _, known := eval.ConstantNonNull(s, r.Pattern); known {
 		text, _ := (&eval.Context{Session: s}).EvalString(r.Pattern)
-		if r.compiled, err = compileRegexp(text, r.fold, r.info); err != nil {
+		if r.compiled, err = compileRegexp(values.Narrow(text, r.Pattern.Type()), r.fold, r.info); err != nil {
 			return nil, err
 		}
 	}
@@ -63,7 +66,7 @@ func (r *Regexp) Eval(f *eval.Context) values.Value {
 		}
 		kept, _ := f.State(r).(*cachedRegexp)
 		if kept == nil || kept.pattern != string(pattern) {
-			fresh, err := compileRegexp(pattern, r.fold, r.info)
+			fresh, err := compileRegexp(values.Narrow(pattern, r.Pattern.Type()), r.fold, r.info)
 			if err != nil {
 				if eval.IsConstant(r.Pattern) {
 					f.Fail(err)
@@ -75,7 +78,7 @@ func (r *Regexp) Eval(f *eval.Context) values.Value {
 		}
 		compiled = kept.compiled
 	}
-	text, _, _ = bytes.Cut(text, []byte{0}) // it ends as a string of C does
+	text, _, _ = bytes.Cut(values.Narrow(text, r.X.Type()), []byte{0}) // it ends as a string of C does
 	return values.OfBool(compiled.match(f, text))
 }
 
@@ -116,7 +119,7 @@ func compileRegexp(pattern []byte, fold bool, info *collation.Info) (*compiledRe
 	if len(pattern) > regexpSizeMax {
 		return nil, regexpError(errRegexpSpace)
 	}
-	t := regexpTranslator{in: string(pattern), info: info}
+	t := regexpTranslator{in: string(pattern), info: info, words: wordBytesFor(string(pattern), info)}
 	if len(pattern) == 0 {
 		return nil, regexpError(errRegexpEmpty)
 	}
@@ -132,17 +135,18 @@ func compileRegexp(pattern []byte, fold bool, info *collation.Info) (*compiledRe
 	if err != nil {
 		return nil, regexpError(errRegexpCount)
 	}
-	return &compiledRegexp{compiled, t.size}, nil
+	return &compiledRegexp{compiled, t.size, t.words}, nil
 }
 
 // regexpTranslator translates a POSIX extended regular expression into Go's syntax. The two are equivalent because
 // only the existence of a match matters.
 type regexpTranslator struct {
-	in   string
-	size int // of the pattern so far, with its repetitions written out
-	at   int
-	out  strings.Builder
-	info *collation.Info
+	in    string
+	size  int // of the pattern so far, with its repetitions written out
+	at    int
+	out   strings.Builder
+	info  *collation.Info
+	words *wordBytes // nil: the text has no markers
 }
 
 // writeNonASCIILetters adds the non-ASCII letters of the character set to a class. In a multibyte character set,
@@ -194,6 +198,10 @@ func (t *regexpTranslator) parsePiece(depth int) error {
 	c, before := t.in[t.at], t.size
 	t.at++
 	t.size++
+	skips := t.words != nil && c != '^'
+	if skips {
+		t.out.WriteString("(?:" + skipMarker)
+	}
 	switch c {
 	case '(':
 		t.out.WriteString("(?:")
@@ -215,11 +223,18 @@ func (t *regexpTranslator) parsePiece(depth int) error {
 		if c == '^' && t.more() && strings.IndexByte("*+?", t.in[t.at]) >= 0 {
 			return errRegexpRepetition
 		}
+		if skips {
+			t.out.WriteByte(')')
+		}
 		return nil
 	case '*', '+', '?':
 		return errRegexpRepetition
 	case '.':
-		t.out.WriteByte('.')
+		if t.words == nil {
+			t.out.WriteByte('.')
+		} else {
+			t.out.WriteString("[^" + markers + "]")
+		}
 	case '[':
 		if err := t.parseBracket(); err != nil {
 			return err
@@ -237,6 +252,9 @@ func (t *regexpTranslator) parsePiece(depth int) error {
 		t.writeLiteral(c)
 	default:
 		t.writeLiteral(c)
+	}
+	if skips {
+		t.out.WriteByte(')')
 	}
 	return t.parseRepetition(t.size - before)
 }
@@ -300,16 +318,16 @@ var regexpClasses = "alnum alpha blank cntrl digit graph lower print punct space
 // parseBracket reads a set of characters.
 func (t *regexpTranslator) parseBracket() error {
 	rest := t.in[t.at:]
-	for _, edge := range []string{"[:<:]]", "[:>:]]"} {
+	for edge, marker := range wordEdges {
 		if strings.HasPrefix(rest, edge) {
 			t.at += len(edge)
-			t.out.WriteString(map[byte]string{'<': `\b`, '>': `\b`}[edge[2]])
+			t.out.WriteRune(marker)
 			return nil
 		}
 	}
 	t.out.WriteByte('[')
 	if t.more() && t.in[t.at] == '^' {
-		t.out.WriteByte('^')
+		t.out.WriteString("^" + markers + "-" + string(wordEnd)) // a range, so that a hyphen may follow
 		t.at++
 	}
 	for first := true; ; first = false {

@@ -24,14 +24,15 @@ const (
 // A compiledRegexp is a pattern and its size.
 type compiledRegexp struct {
 	*regexp.Regexp
-	size int
+	size  int
+	words *wordBytes // nil unless the pattern needs the markers of words
 }
 
 func (r *compiledRegexp) match(f *eval.Context, text []byte) bool {
-	if r.size*len(text) <= regexpStepsFree {
+	if r.words == nil && r.size*len(text) <= regexpStepsFree {
 		return r.Match(bytesAsRunes(f, text))
 	}
-	return r.MatchReader(&interruptibleReader{f: f, text: text, deadline: time.Now().Add(regexpTimeMax + time.Duration(len(text))*regexpTimePerByte)})
+	return r.MatchReader(&interruptibleReader{f: f, text: text, words: r.words, deadline: time.Now().Add(regexpTimeMax + time.Duration(len(text))*regexpTimePerByte)})
 }
 
 // A interruptibleReader gives the matcher each byte as a character, until the statement is killed or the deadline passes.
@@ -39,6 +40,8 @@ type interruptibleReader struct {
 	f        *eval.Context
 	text     []byte
 	at       int
+	words    *wordBytes
+	marked   bool // the marker before this byte has been read
 	deadline time.Time
 }
 
@@ -51,9 +54,15 @@ func (w *interruptibleReader) ReadRune() (rune, int, error) {
 	case time.Now().After(w.deadline):
 		w.f.Fail(errno.TooComplex("REGEXP takes too long"))
 	}
+	if w.words != nil && !w.marked {
+		if marker := w.words.markerAt(w.text, w.at); marker != 0 {
+			w.marked = true
+			return marker, 1, nil
+		}
+	}
 	if w.at == len(w.text) || w.f.Err != nil {
 		return 0, 0, io.EOF
 	}
-	w.at++
+	w.at, w.marked = w.at+1, false
 	return rune(w.text[w.at-1]), 1, nil
 }

@@ -72,7 +72,7 @@ func (c *Call) evalForIntegerCast(f *eval.Context) values.Value {
 		v, _ := d.EvalNumber(f, values.ClassInt)
 		return v
 	}
-	v := c.Args[0].Eval(f)
+	v := f.EvalForParsing(c.Args[0])
 	if _, variable := c.Args[0].(eval.Dynamic); variable && v.Kind == values.Double {
 		return f.EvalFor(c.Args[0], values.ClassInt)
 	}
@@ -288,7 +288,7 @@ func convertUsing(c *Call, f *eval.Context) values.Value {
 		return v
 	}
 	f.Warn(errno.InvalidCharacterString, eval.CollationInfo(c.typ.Collation).Charset, hexOf(text[valid:min(valid+3, len(text))]))
-	return values.OfString(text[:valid])
+	return wellFormedPart(f, text, valid)
 }
 
 // ConvertUsing is CONVERT(x USING charset), and CHAR(… USING charset).

@@ -3,7 +3,6 @@ package functions
 import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"math"
-	"strconv"
 	"strings"
 	"time"
 
@@ -143,38 +142,10 @@ func prepareConvertZone(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-// LookupTimeZone returns the time zone for SYSTEM, +hh:mm or a name, or nil if it is unknown.
-func LookupTimeZone(name string, system *time.Location) *time.Location {
-	if strings.EqualFold(name, "SYSTEM") {
-		return system
-	}
-	if len(name) > 3 && (name[0] == '+' || name[0] == '-') {
-		hours, minutes, ok := strings.Cut(name[1:], ":")
-		h, err := strconv.Atoi(hours)
-		m, also := strconv.Atoi(minutes)
-		seconds := h*3600 + m*60
-		if !ok || err != nil || also != nil || m > 59 || name[0] == '+' && seconds > 13*3600 || seconds >= 13*3600 && name[0] == '-' {
-			return nil
-		}
-		if name[0] == '-' {
-			seconds = -seconds
-		}
-		return time.FixedZone(name, seconds)
-	}
-	if name == "" || strings.EqualFold(name, "local") {
-		return nil
-	}
-	zone, err := time.LoadLocation(name)
-	if err != nil {
-		return nil
-	}
-	return zone
-}
-
 func convertZone(c *Call, f *eval.Context) values.Value {
 	m, ok := f.EvalDate(c.Args[0], realDate)
-	from, has := c.evalString(f, 1)
-	to, also := c.evalString(f, 2)
+	from, has := c.evalASCII(f, 1)
+	to, also := c.evalASCII(f, 2)
 	if !ok || !has || !also {
 		return values.Value{}
 	}
@@ -184,8 +155,9 @@ func convertZone(c *Call, f *eval.Context) values.Value {
 		}
 		return values.Value{}
 	}
-	source, target := LookupTimeZone(string(from), time.Local), LookupTimeZone(string(to), time.Local)
-	if source == nil || target == nil {
+	source, _, ok := values.ParseTimeZone(string(from))
+	target, _, also := values.ParseTimeZone(string(to))
+	if !ok || !also {
 		return values.Value{}
 	}
 	seconds, _ := m.Unix(source)
@@ -212,8 +184,8 @@ var dateFormats = map[string][3]string{
 
 // getFormat implements GET_FORMAT. The first argument is the kind of value, as a string.
 func getFormat(c *Call, f *eval.Context) values.Value {
-	kind, ok := c.evalString(f, 0)
-	name, also := c.evalString(f, 1)
+	kind, ok := c.evalASCII(f, 0)
+	name, also := c.evalASCII(f, 1)
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -235,8 +207,19 @@ func getFormat(c *Call, f *eval.Context) values.Value {
 func (c *Call) asciiResult(f *eval.Context, text string) values.Value {
 	b := f.Alloc(len(text))
 	copy(b, text)
-	if info, _ := collation.Lookup(c.typ.Collation); info.CharMin > 1 {
-		return values.OfString(f.ConvertCharset(b, eval.Latin1, c.typ.Collation))
+	return values.OfString(c.fromASCII(f, b))
+}
+
+// fromASCII converts ASCII text to the result's character set.
+func (c *Call) fromASCII(f *eval.Context, text []byte) []byte {
+	if collation.IsWide(c.typ.Collation) {
+		return f.ConvertCharset(text, eval.Latin1, c.typ.Collation)
 	}
-	return values.OfString(b)
+	return text
+}
+
+// evalASCII evaluates an argument whose ASCII characters are parsed.
+func (c *Call) evalASCII(f *eval.Context, i int) ([]byte, bool) {
+	text, ok := c.evalString(f, i)
+	return values.Narrow(text, c.argType(i)), ok
 }

@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/functions/locale"
 	"strconv"
@@ -219,7 +220,7 @@ func timeFormat(c *Call, f *eval.Context) values.Value {
 }
 
 func (c *Call) formatTemporal(f *eval.Context, t formatter) values.Value {
-	format, ok := c.evalString(f, 1)
+	format, ok := c.evalASCII(f, 1)
 	if !ok || len(format) == 0 {
 		return values.Value{}
 	}
@@ -228,7 +229,7 @@ func (c *Call) formatTemporal(f *eval.Context, t formatter) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	if t.Names != locale.English() {
+	if t.Names != locale.English() || collation.IsWide(c.typ.Collation) {
 		text = f.ConvertCharset(text, utf8General, c.typ.Collation)
 	}
 	return values.OfString(text)

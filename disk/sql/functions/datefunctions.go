@@ -338,7 +338,7 @@ func makeTime(c *Call, f *eval.Context) values.Value {
 	if c.typ.Fraction > 0 {
 		return fractionalTime(c, f)
 	}
-	hour, ok := f.EvalInt(c.Args[0])
+	hour, ok := c.evalCount(f, 0)
 	minute, has := f.EvalInt(c.Args[1])
 	second, also := f.EvalInt(c.Args[2])
 	if !ok || !has || !also || minute < 0 || minute > 59 || second < 0 || second > 59 {

@@ -38,18 +38,24 @@ func (p *dateParser) parseNumber(width int) (n, digits int, ok bool) {
 	return n, digits, digits > 0
 }
 
-// parseName matches one of the names, or their abbreviations, and returns its 1-based index.
-func (p *dateParser) parseName(names []string, letters int) (n int, ok bool) {
-	for i, name := range names {
-		if letters > 0 {
-			name = name[:letters]
-		}
-		if len(p.text) >= len(name) && strings.EqualFold(string(p.text[:len(name)]), name) {
-			p.text = p.text[len(name):]
-			return i + 1, true
-		}
+// parseWord reads a word that is the beginning of exactly one of the names, and returns that name's 1-based index.
+// If letters is not 0, the names are abbreviated to that length.
+func (p *dateParser) parseWord(names []string, letters int) (n int, ok bool) {
+	length := 0
+	for length < len(p.text) && isClass('@', p.text[length]) {
+		length++
 	}
-	return 0, false
+	for i, name := range names {
+		if length > len(name) || letters > 0 && length > letters || !strings.EqualFold(string(p.text[:length]), name[:length]) {
+			continue
+		}
+		if n > 0 {
+			return 0, false
+		}
+		n = i + 1
+	}
+	p.text = p.text[length:]
+	return n, n > 0
 }
 
 func (p *dateParser) parse(format []byte) (ok bool) {
@@ -89,9 +95,9 @@ func (p *dateParser) parseSpecifier(letter byte) (ok bool) {
 	case 'm', 'c':
 		m.Month, _, ok = p.parseNumber(2)
 	case 'M':
-		m.Month, ok = p.parseName(locale.English().Months, 0)
+		m.Month, ok = p.parseWord(locale.English().Months, 0)
 	case 'b':
-		m.Month, ok = p.parseName(locale.English().Months, 3)
+		m.Month, ok = p.parseWord(locale.English().Months, 3)
 	case 'd', 'e':
 		m.Day, _, ok = p.parseNumber(2)
 	case 'D':
@@ -113,9 +119,11 @@ func (p *dateParser) parseSpecifier(letter byte) (ok bool) {
 		}
 		return ok
 	case 'p':
-		n, ok := p.parseName([]string{"AM", "PM"}, 0)
-		p.afternoon = 12 * (n - 1)
-		return ok && p.twelveHour
+		half := strings.ToUpper(string(p.text[:min(2, len(p.text))]))
+		if p.text, p.afternoon = p.text[len(half):], 0; half == "PM" {
+			p.afternoon = 12
+		}
+		return (half == "AM" || half == "PM") && p.twelveHour
 	case 'r':
 		return p.parse([]byte("%I:%i:%S %p"))
 	case 'T':
@@ -130,14 +138,14 @@ func (p *dateParser) parseSpecifier(letter byte) (ok bool) {
 func (p *dateParser) parseCalendarSpecifier(letter byte) (ok bool) {
 	switch letter {
 	case 'W':
-		p.weekday, ok = p.parseName(locale.English().Days, 0)
+		p.weekday, ok = p.parseWord(locale.English().Days, 0)
 	case 'a':
-		p.weekday, ok = p.parseName(locale.English().Days, 3)
+		p.weekday, ok = p.parseWord(locale.English().Days, 3)
 	case 'w':
-		if p.weekday, _, ok = p.parseNumber(1); p.weekday == 0 {
+		p.weekday, _, ok = p.parseNumber(1)
+		if ok = ok && p.weekday < 7; p.weekday == 0 {
 			p.weekday = 7
 		}
-		ok = ok && p.weekday <= 7
 	case 'j':
 		p.yearDay, _, ok = p.parseNumber(3)
 	case 'V', 'U', 'v', 'u':
@@ -220,7 +228,7 @@ func prepareStrToDate(c *Call, s *eval.Session) error {
 	if eval.IsConstant(c.Args[1]) {
 		f := eval.Context{Session: s}
 		if format, ok := f.EvalString(c.Args[1]); ok {
-			column = formatType(format)
+			column = formatType(values.Narrow(format, c.argType(1)))
 		}
 	}
 	if err := prepareTemporal(column, true)(c, s); err != nil {
@@ -231,8 +239,8 @@ func prepareStrToDate(c *Call, s *eval.Session) error {
 }
 
 func strToDate(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
-	format, also := c.evalString(f, 1)
+	text, ok := c.evalASCII(f, 0)
+	format, also := c.evalASCII(f, 1)
 	if !ok || !also {
 		return values.Value{}
 	}

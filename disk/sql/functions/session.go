@@ -220,7 +220,7 @@ func prepareINetNumber(c *Call, _ *eval.Session) error {
 
 // inetAton implements INET_ATON. Missing parts count as zeros before the last one.
 func inetAton(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+	text, ok := c.evalASCII(f, 0)
 	if !ok || len(text) == 0 || text[len(text)-1] == '.' {
 		return values.Value{}
 	}

@@ -167,7 +167,7 @@ func (c *Call) evalSRID(f *eval.Context) uint32 {
 }
 
 func fromWKT(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+	text, ok := c.evalASCII(f, 0)
 	if !ok || len(text) > largeResult && !f.Reserve(3*geometryExpansion*len(text), "a geometry") {
 		return values.Value{}
 	}
@@ -199,7 +199,7 @@ func asWKT(c *Call, f *eval.Context) values.Value {
 		return values.Value{}
 	}
 	text := g.AppendWKT(nil, func(dst []byte, x float64) []byte { return values.AppendDouble(dst, x, values.NotFixedDecimals) })
-	return values.OfString(text)
+	return values.OfString(c.fromASCII(f, text))
 }
 
 func asWKB(c *Call, f *eval.Context) values.Value {

@@ -195,7 +195,19 @@ func constantInt(s *eval.Session, e eval.Expression) (n int, ok bool) {
 		return 0, false
 	}
 	v, _ := eval.ConstantNonNull(s, e)
+	if v.Kind == values.Uint {
+		return int(min(v.Uint(), 1<<31-1)), true
+	}
 	return int(max(min(v.Int(), 1<<31-1), -1<<31)), true
+}
+
+// evalCount evaluates a position or a count. An unsigned one beyond BIGINT does not become negative.
+func (c *Call) evalCount(f *eval.Context, i int) (int64, bool) {
+	n, unsigned, ok := f.EvalInteger(c.Args[i])
+	if unsigned {
+		n = min(n, 1<<63-1)
+	}
+	return int64(n), ok
 }
 
 func prepareLeft(c *Call, s *eval.Session) error {
@@ -259,7 +271,7 @@ func prepareSubstring(c *Call, s *eval.Session) error {
 
 func substring(c *Call, f *eval.Context) values.Value {
 	text, ok := c.evalString(f, 0)
-	start, also := f.EvalInt(c.Args[1])
+	start, also := c.evalCount(f, 1)
 	length := int64(1 << 31)
 	if len(c.Args) > 2 {
 		n, unsigned, ok := f.EvalInteger(c.Args[2])
@@ -484,7 +496,7 @@ func prepareSpace(c *Call, s *eval.Session) error {
 }
 
 func space(c *Call, f *eval.Context) values.Value {
-	n, ok := f.EvalInt(c.Args[0])
+	n, ok := c.evalCount(f, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -503,7 +515,7 @@ func prepareReplace(c *Call, s *eval.Session) error {
 	}
 	won, err := eval.AggregateCollations(s, "replace", true, &c.Args[0], &c.Args[1], &c.Args[2])
 	if won.Coercibility == values.CoercibilityNumeric {
-		won = connectionDerivation(s)
+		won, err = c.aggregateCollations(s, 0, len(c.Args))
 	}
 	c.setLongStringType(length, won)
 	return err
@@ -590,9 +602,17 @@ func prepareQuote(c *Call, s *eval.Session) error {
 func quote(c *Call, f *eval.Context) values.Value {
 	text, ok := c.evalString(f, 0)
 	if !ok {
-		return values.OfString([]byte("NULL"))
+		return c.asciiResult(f, "NULL")
 	}
-	m := eval.NewMatcher(eval.CollationInfo(c.typ.Collation))
+	if collation.IsWide(c.typ.Collation) {
+		quoted := appendQuoted(f, values.Narrow(text, &c.typ), collation.UTF8MB4Binary)
+		return values.OfString(f.ConvertCharset(quoted, collation.UTF8MB4Binary, c.typ.Collation))
+	}
+	return values.OfString(appendQuoted(f, text, c.typ.Collation))
+}
+
+func appendQuoted(f *eval.Context, text []byte, id uint16) []byte {
+	m := eval.NewMatcher(eval.CollationInfo(id))
 	quoted := append(f.Buffer(2*len(text)+2), '\'')
 	for len(text) > 0 {
 		character := m.Next(text)
@@ -609,7 +629,7 @@ func quote(c *Call, f *eval.Context) values.Value {
 		}
 		quoted = append(quoted, character...)
 	}
-	return values.OfString(append(quoted, '\''))
+	return append(quoted, '\'')
 }
 
 func prepareMakeSet(c *Call, s *eval.Session) error {
@@ -637,7 +657,7 @@ func makeSet(c *Call, f *eval.Context) values.Value {
 			texts, size = append(texts, text), size+len(text)+1
 		}
 	}
-	return c.joinStrings(f, texts, []byte{','}, size)
+	return c.joinStrings(f, texts, c.fromASCII(f, []byte{','}), size)
 }
 
 const setBits = 64
@@ -657,7 +677,7 @@ func exportSet(c *Call, f *eval.Context) values.Value {
 	bits, _, ok := f.EvalInteger(c.Args[0])
 	on, has := c.evalString(f, 1)
 	off, also := c.evalString(f, 2)
-	separator, count := []byte{','}, int64(setBits)
+	separator, count := c.fromASCII(f, []byte{','}), int64(setBits)
 	if len(c.Args) > 3 {
 		var given bool
 		separator, given = c.evalString(f, 3)

@@ -193,7 +193,7 @@ func findInSet(c *Call, f *eval.Context) values.Value {
 	}
 	blanks := countTrailingSpaces(what)
 	for n := int64(1); ; n++ {
-		member, rest, more := bytes.Cut(set, []byte{','})
+		member, rest, more := values.CutAtComma(set, info.ID)
 		if countTrailingSpaces(member) == blanks && compare(member, what) == 0 {
 			return values.OfInt(n)
 		}
@@ -238,7 +238,7 @@ func hex(c *Call, f *eval.Context) values.Value {
 	for _, b := range text {
 		written = append(written, hexDigits[b>>4], hexDigits[b&15])
 	}
-	return values.OfString(written)
+	return values.OfString(c.fromASCII(f, written))
 }
 
 func prepareUnhex(c *Call, s *eval.Session) error {
@@ -248,7 +248,7 @@ func prepareUnhex(c *Call, s *eval.Session) error {
 }
 
 func unhex(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+	text, ok := c.evalASCII(f, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -315,7 +315,7 @@ func (c *Call) convertBase(f *eval.Context, v *values.Value, text []byte, from, 
 	if len(text) == 0 {
 		return values.Value{}
 	}
-	f.ConvertedBase = true
+	f.ConvertedBase, text = true, values.Narrow(text, c.argType(0))
 	n := v.Uint()
 	if c.argType(0).Column != disk.TypeBit {
 		n = readBase(text, from)
@@ -390,10 +390,18 @@ func char(c *Call, f *eval.Context) values.Value {
 		text = values.Align(text, c.typ.Collation)
 		if valid := values.WellFormedLen(text, c.typ.Collation); valid < len(text) {
 			f.Warn(errno.InvalidCharacterString, eval.CollationInfo(c.typ.Collation).Charset, hexOf(text[valid:]))
-			text = text[:valid]
+			return wellFormedPart(f, text, valid)
 		}
 	}
 	return values.OfString(text)
+}
+
+// wellFormedPart is the result for bytes of which only the first are characters. Strict mode makes it NULL.
+func wellFormedPart(f *eval.Context, text []byte, valid int) values.Value {
+	if f.Session.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0 {
+		return values.Value{}
+	}
+	return values.OfString(text[:valid])
 }
 
 func hexOf(text []byte) string {
@@ -422,7 +430,7 @@ func formatNumber(c *Call, f *eval.Context) values.Value {
 	decimals := int(max(min(n, formatDecimalsMax), 0))
 	style, _ := locale.LookupNumberFormat("en_US")
 	if len(c.Args) > 2 {
-		name, _ := c.evalString(f, 2)
+		name, _ := c.evalASCII(f, 2)
 		var known bool
 		if style, known = locale.LookupNumberFormat(string(name)); !known {
 			f.Warn(errno.UnknownLocale, name)
@@ -436,7 +444,7 @@ func formatNumber(c *Call, f *eval.Context) values.Value {
 	} else {
 		digits = values.AppendDouble(nil, roundDouble(f.ToDouble(&v), decimals, false), decimals)
 	}
-	return values.OfString(style.Append(f.Buffer(2*len(digits)), digits))
+	return values.OfString(c.fromASCII(f, style.Append(f.Buffer(2*len(digits)), digits)))
 }
 
 func prepareSystemString(c *Call, _ *eval.Session) error {

@@ -3,8 +3,10 @@ package functions
 import (
 	"bytes"
 	"errors"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/functions/xpath"
@@ -20,6 +22,38 @@ var xmlFunctions = []builtin{
 type xmlQuery struct {
 	*xpath.Query
 	compare func(a, b string) int
+	matcher eval.Matcher
+}
+
+// BindXPathVariables appends the variables of an XPath expression to the arguments. Other calls stay as they are.
+func (c *Call) BindXPathVariables(compile func(ast.Expr) (eval.Expression, error)) error {
+	query, ok := c.state.(*xmlQuery)
+	if !ok {
+		return nil
+	}
+	for _, name := range query.Variables {
+		var variable ast.Expr = &ast.Column{Name: name}
+		if user, ok := strings.CutPrefix(name, "@"); ok {
+			variable = &ast.UserVariable{Name: user}
+		}
+		x, err := compile(variable)
+		if err != nil {
+			return unknownError("Unknown XPATH variable at: '$" + name + "'")
+		}
+		c.Args = append(c.Args, x)
+	}
+	return nil
+}
+
+func (q *xmlQuery) environment(c *Call, f *eval.Context) *xpath.Environment {
+	env := &xpath.Environment{Compare: q.compare, Contains: func(text, part string) bool {
+		return findSubstring(f, &q.matcher, []byte(text), []byte(part), 1) > 0
+	}}
+	for i := c.max; i < len(c.Args); i++ {
+		text, _ := c.evalString(f, i)
+		env.Variables = append(env.Variables, string(text))
+	}
+	return env
 }
 
 func unknownError(text string) error {
@@ -38,30 +72,56 @@ func prepareXML(c *Call, s *eval.Session) error {
 	if won.Info.CharMin > 1 {
 		return unknownError("Character set '" + won.Info.Charset + "' is not supported by XPATH")
 	}
-	if !eval.IsConstant(c.Args[1]) {
+	if !eval.IsConstant(c.Args[1]) && !eval.IsInvariant(c.Args[1]) {
 		return unknownError("Only constant XPATH queries are supported")
 	}
 	c.setStringTypeBytes(eval.BlobLength, won)
 	c.typ.Nullable = true
+	if !eval.IsConstant(c.Args[1]) { // a variable of a stored program
+		return nil
+	}
 	text, ok := eval.ConstantNonNull(s, c.Args[1])
 	if !ok {
 		c.setStringTypeBytes(0, won)
 		return nil
 	}
-	query, err := xpath.Compile(string(text.Text(nil)))
+	c.state, err = compileXPath(text.Text(nil), won.Info)
+	return err
+}
+
+func compileXPath(text []byte, info *collation.Info) (*xmlQuery, error) {
+	query, err := xpath.Compile(string(text))
 	if errors.Is(err, xpath.ErrTooComplex) {
-		return errno.TooComplex("%v", err)
+		return nil, errno.TooComplex("%v", err)
 	}
 	if err != nil {
-		return unknownError(err.Error())
+		return nil, unknownError(err.Error())
 	}
-	order := collation.Comparer(won.Info.ID)
-	c.state = &xmlQuery{query, func(a, b string) int { return order([]byte(a), []byte(b)) }}
-	return nil
+	order := collation.Comparer(info.ID)
+	return &xmlQuery{query, func(a, b string) int { return order([]byte(a), []byte(b)) }, eval.NewMatcher(info)}, nil
+}
+
+// evalXPath returns the call's XPath expression, or nil if it is NULL or invalid.
+func (c *Call) evalXPath(f *eval.Context) *xmlQuery {
+	if query, ok := c.state.(*xmlQuery); ok {
+		return query
+	}
+	text, ok := c.evalString(f, 1)
+	if !ok {
+		return nil
+	}
+	query, err := compileXPath(text, collationOf(&c.typ))
+	if err == nil && len(query.Variables) > 0 {
+		query, err = nil, errno.New(errno.NotSupportedYet, "variables in an XPath expression that is not constant")
+	}
+	if err != nil {
+		f.Fail(err)
+	}
+	return query
 }
 
 func (c *Call) parseDocument(f *eval.Context) (d *xpath.Document, query *xmlQuery) {
-	query, _ = c.state.(*xmlQuery)
+	query = c.evalXPath(f)
 	text, ok := c.evalString(f, 0)
 	if !ok || query == nil {
 		return nil, nil
@@ -82,7 +142,7 @@ func extractValue(c *Call, f *eval.Context) values.Value {
 	if d == nil {
 		return values.Value{}
 	}
-	text, err := query.Extract(d, query.compare)
+	text, err := query.Extract(d, query.environment(c, f))
 	return xmlResult(f, []byte(text), err)
 }
 
@@ -103,6 +163,6 @@ func updateXML(c *Call, f *eval.Context) values.Value {
 	if d == nil {
 		return values.Value{}
 	}
-	text, err := query.Update(d, replacement, query.compare)
+	text, err := query.Update(d, replacement, query.environment(c, f))
 	return xmlResult(f, text, err)
 }

@@ -54,7 +54,7 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 		return values.Value{}, err
 	}
 	if problem.Code != 0 {
-		strict := s.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0 && !problem.Note
+		strict := s.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0 && problem.FailsInStrictMode()
 		told := problem.Error(v.column.Name, 1, strict)
 		if strict {
 			return values.Value{}, told

@@ -1,6 +1,7 @@
 package values
 
 import (
+	"bytes"
 	"encoding/binary"
 	"unicode/utf8"
 
@@ -88,6 +89,39 @@ func Prefix(text []byte, characters int, id uint16) []byte {
 		return text[:max(characters, 0)]
 	}
 	return collation.CharsetOf(id).Prefix(text, max(characters, 0)*info.CharMax)
+}
+
+// Narrow converts a string of a wide character set to UTF-8, so that numbers and dates can be parsed in it.
+func Narrow(text []byte, t *Type) []byte {
+	if t == nil || text == nil || !collation.IsWide(t.Collation) {
+		return text
+	}
+	return collation.CharsetOf(t.Collation).AppendUTF8([]byte{}, text)
+}
+
+// CutAtComma is bytes.Cut at the first comma of a string in some character set.
+func CutAtComma(text []byte, id uint16) (before, after []byte, found bool) {
+	if !collation.IsWide(id) {
+		return bytes.Cut(text, []byte{','})
+	}
+	comma := Align([]byte{','}, id)
+	for at := 0; at < len(text); at += len(comma) {
+		if bytes.HasPrefix(text[at:], comma) {
+			return text[:at], text[at+len(comma):], true
+		}
+	}
+	return text, nil, false
+}
+
+// TrimSpaces removes the trailing spaces of a string in some character set.
+func TrimSpaces(text []byte, id uint16) []byte {
+	if !collation.IsWide(id) {
+		return bytes.TrimRight(text, " ")
+	}
+	for blank := collation.CharsetOf(id).Blank(); bytes.HasSuffix(text, blank); {
+		text = text[:len(text)-len(blank)]
+	}
+	return text
 }
 
 // Align pads bytes on the left with zeros until they are whole characters of a wide character set such as ucs2.

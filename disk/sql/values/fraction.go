@@ -126,7 +126,7 @@ func (v *Value) splitFraction() (rest Value, micros int, negative bool) {
 		}
 		return OfInt(int64(n)), micros, d.Negative
 	case String:
-		text := trimTrailingSpaces(v.text)
+		text := TrimSpaces(v.text, latin1)
 		start := len(text)
 		for start > 0 && isDigit(text[start-1]) {
 			start--

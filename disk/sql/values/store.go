@@ -38,7 +38,13 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		loud.noWarning = false
 		v = &loud
 	}
+	if v.Kind == String && !v.isEnum && collation.IsWide(t.Collation) && readsASCII(c.Type) {
+		narrow, in := OfString(Narrow(v.text, t)), *t
+		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
+	}
 	switch {
+	case c.Type == disk.TypeGeometry && t.Column != disk.TypeGeometry && !isGeometry(v):
+		return nil, problem, errno.New(errno.CantCreateGeometryObject)
 	case c.Type.IsFractional():
 		value, problem = storeFractional(dst, v, t, c, o)
 		return value, problem, nil
@@ -92,6 +98,22 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	}
 	value, problem = storeString(dst, v, t, c)
 	return value, problem, nil
+}
+
+// readsASCII reports whether a column of some type parses a string as a number or a date.
+func readsASCII(t disk.Type) bool {
+	return !t.IsString() && t != disk.TypeEnum && t != disk.TypeSet && t != disk.TypeBit && t != disk.TypeJSON
+}
+
+// isGeometry reports whether a value is empty or starts like a stored geometry: an SRID, a byte order, a type from
+// POINT to GEOMETRYCOLLECTION, and at least a count.
+func isGeometry(v *Value) bool {
+	const typeAt, shortest, collection = 5, 13, 7
+	if v.Kind != String || len(v.text) < shortest {
+		return v.Kind == String && len(v.text) == 0
+	}
+	kind := disk.FormRow.Uint(v.text[typeAt : typeAt+4])
+	return kind >= 1 && kind <= collection
 }
 
 // integerRange returns the minimum and maximum of an integer column.
@@ -307,7 +329,7 @@ func toEnum(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarning) 
 		return n, problem
 	}
 	text, _ := toColumnCharset(v, t, c)
-	text = trimTrailingSpaces(text)
+	text = TrimSpaces(text, c.Collation)
 	if n = findMember(c, text); n > 0 {
 		return n, problem
 	}
@@ -345,7 +367,7 @@ func toSet(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarning) {
 		return n, problem
 	}
 	text, _ := toColumnCharset(v, t, c)
-	n, ok := FindSet(trimTrailingSpaces(text), c)
+	n, ok := FindSet(TrimSpaces(text, c.Collation), c)
 	if n == 0 && len(text) > 0 && len(text) < 22 {
 		number, _, lost := ParseInt(text)
 		if lost || number > most {
@@ -363,28 +385,15 @@ func toSet(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarning) {
 func FindSet(text []byte, c *disk.Column) (bits uint64, ok bool) {
 	ok = true
 	for len(text) > 0 {
-		end := 0
-		for end < len(text) && text[end] != ',' {
-			end++
-		}
-		if n := findMember(c, text[:end]); n > 0 {
+		var member []byte
+		member, text, _ = CutAtComma(text, c.Collation)
+		if n := findMember(c, member); n > 0 {
 			bits |= 1 << (n - 1)
 		} else {
 			ok = false
 		}
-		if end == len(text) {
-			break
-		}
-		text = text[end+1:]
 	}
 	return bits, ok
-}
-
-func trimTrailingSpaces(text []byte) []byte {
-	for len(text) > 0 && text[len(text)-1] == ' ' {
-		text = text[:len(text)-1]
-	}
-	return text
 }
 
 // toColumnCharset returns a value as a string in the column's character set.
@@ -400,6 +409,9 @@ func toColumnCharset(v *Value, t *Type, c *disk.Column) (text []byte, exact bool
 	}
 	if c.Collation == 0 || c.Collation == collation.Binary || from == c.Collation {
 		return text, true
+	}
+	if from == collation.Binary {
+		return Align(text, c.Collation), true
 	}
 	return ConvertCharset(nil, text, from, c.Collation)
 }
@@ -421,7 +433,12 @@ const (
 
 func storeString(dst []byte, v *Value, t *Type, c *disk.Column) (value []byte, problem StoreWarning) {
 	if v.Kind == Double && !(t != nil && t.Name != "" && (t.Decimals < NotFixedDecimals || t.Float32) && c.Type.IsBlob()) { // a column's displayed digits stay
-		return storeDouble(dst, v.Double(), c)
+		if !collation.IsWide(c.Collation) {
+			return storeDouble(dst, v.Double(), c)
+		}
+		value, problem = storeDouble(nil, v.Double(), c)
+		value, _ = ConvertCharset(dst, value, latin1, c.Collation)
+		return value, problem
 	}
 	if v.Kind == DecimalKind { // with all digits that a division has made
 		t = nil

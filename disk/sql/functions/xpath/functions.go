@@ -40,7 +40,7 @@ var functions = map[string]function{
 		return ofString(b.String())
 	}},
 	"contains": {2, 2, func(c *context, args []value) value {
-		return ofBoolean(strings.Contains(args[0].asString(c.Document), args[1].asString(c.Document)))
+		return ofBoolean(c.Contains(args[0].asString(c.Document), args[1].asString(c.Document)))
 	}},
 	"substring": {2, 3, substring},
 }

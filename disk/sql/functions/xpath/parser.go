@@ -15,6 +15,7 @@ type parser struct {
 	token string // "": the end
 
 	tokens, depth int
+	variables     []string
 }
 
 // These bound the height of an expression, and with it the stack of the parser and the evaluator.
@@ -210,6 +211,8 @@ func (p *parser) parsePath() (expression, bool) {
 		x, err := strconv.ParseFloat(p.token, 64)
 		p.next()
 		return func(*context) value { return ofNumber(x) }, err == nil
+	case p.token == "$":
+		return p.parseVariable()
 	case p.token == "(":
 		p.next()
 		e, ok := p.parseOr()
@@ -224,20 +227,34 @@ func (p *parser) parsePath() (expression, bool) {
 	return p.parseSteps(contextNode)
 }
 
+// parseVariable reads $name, a variable of a stored program, or $@name, a user variable.
+func (p *parser) parseVariable() (expression, bool) {
+	p.next()
+	at, _ := p.accept("@")
+	if p.token == "" || !isName(p.token[0]) {
+		return nil, false
+	}
+	number := len(p.variables)
+	p.variables = append(p.variables, at+p.token)
+	p.next()
+	return func(c *context) value { return ofString(c.Variables[number]) }, true
+}
+
 // parseSteps parses the steps of a location path, such as /a//b[1]/@c.
 func (p *parser) parseSteps(start expression) (expression, bool) {
 	var steps []step
 	first := p.token != "/" && p.token != "//"
 	for {
-		deep := false
 		if !first {
 			separator, more := p.accept("/", "//")
 			if !more {
 				return path(start, steps), true
 			}
-			deep = separator == "//"
+			if separator == "//" {
+				steps = append(steps, anyDepth)
+			}
 		}
-		s, ok := p.parseStep(deep)
+		s, ok := p.parseStep()
 		if !ok {
 			return path(start, steps), first && len(steps) == 0 && (p.token == "" || p.token == "]" || p.token == ")")
 		}
@@ -246,17 +263,11 @@ func (p *parser) parseSteps(start expression) (expression, bool) {
 	}
 }
 
-func (p *parser) parseStep(deep bool) (s step, ok bool) {
+func (p *parser) parseStep() (s step, ok bool) {
 	s.axis = axes["child"]
-	if deep {
-		s.axis = axes["descendant"]
-	}
 	switch {
 	case p.token == "@":
 		s.axis = axes["attribute"]
-		if deep {
-			s.axis = allAttributes
-		}
 		p.next()
 	case p.token == "." || p.token == "..":
 		s.axis, s.name = axes["self"], "*"

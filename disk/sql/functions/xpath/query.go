@@ -12,20 +12,30 @@ import (
 type context struct {
 	*Document
 	node, position, size int
-	compare              func(a, b string) int
+	*Environment
+}
+
+// An Environment holds what an evaluation needs from SQL.
+type Environment struct {
+	Compare   func(a, b string) int // by the collation
+	Contains  func(text, part string) bool
+	Variables []string // the values of Query.Variables
 }
 
 type expression func(c *context) value
 
 // A Query is a compiled XPath expression.
-type Query struct{ run expression }
+type Query struct {
+	run       expression
+	Variables []string // the names that follow $, such as i and @i
+}
 
 // ErrTooComplex is the error of a query that is too large, or takes too many steps on a document.
 var ErrTooComplex = errors.New("the XPath expression is too large, too deeply nested, or visits too many nodes")
 
-func (q *Query) evaluate(d *Document, compare func(a, b string) int) (value, error) {
+func (q *Query) evaluate(d *Document, env *Environment) (value, error) {
 	d.steps = stepsMax + 8*len(d.nodes) + len(d.text)
-	v := q.run(&context{Document: d, position: 1, size: 1, compare: compare})
+	v := q.run(&context{Document: d, position: 1, size: 1, Environment: env})
 	if d.steps < 0 {
 		return v, ErrTooComplex
 	}
@@ -33,9 +43,9 @@ func (q *Query) evaluate(d *Document, compare func(a, b string) int) (value, err
 	return v, nil
 }
 
-// Extract is EXTRACTVALUE. compare orders texts by their collation.
-func (q *Query) Extract(d *Document, compare func(a, b string) int) (string, error) {
-	v, err := q.evaluate(d, compare)
+// Extract is EXTRACTVALUE.
+func (q *Query) Extract(d *Document, env *Environment) (string, error) {
+	v, err := q.evaluate(d, env)
 	if err != nil {
 		return "", err
 	}
@@ -44,8 +54,8 @@ func (q *Query) Extract(d *Document, compare func(a, b string) int) (string, err
 
 // Update implements UPDATEXML. It replaces the matching fragment if there is exactly one, and otherwise returns the
 // document unchanged.
-func (q *Query) Update(d *Document, replacement []byte, compare func(a, b string) int) ([]byte, error) {
-	v, err := q.evaluate(d, compare)
+func (q *Query) Update(d *Document, replacement []byte, env *Environment) ([]byte, error) {
+	v, err := q.evaluate(d, env)
 	if err != nil || v.kind != nodeSetValue || len(v.nodes) != 1 {
 		return d.text, err
 	}
@@ -117,9 +127,10 @@ var axes = map[string]axis{
 	},
 }
 
-func allAttributes(d *Document, from int) []int {
-	return d.between(attributeNode, from+1, d.nodes[from].after)
-}
+// anyDepth is the step that // stands for.
+var anyDepth = step{name: "*", axis: func(d *Document, from int) []int {
+	return append([]int{from}, d.between(elementNode, from+1, d.nodes[from].after)...)
+}}
 
 // step selects the nodes on an axis that have a given name and satisfy all predicates.
 type step struct {
@@ -148,7 +159,7 @@ func (s *step) apply(c *context, from int) []int {
 	return found
 }
 
-// filter keeps the nodes for which a predicate holds; a number is a position.
+// filter keeps the nodes for which a predicate holds; a number or a string is a position.
 func filter(c *context, from []int, p expression) (kept []int) {
 	for i, n := range from {
 		if !c.spend(1) {
@@ -157,7 +168,7 @@ func filter(c *context, from []int, p expression) (kept []int) {
 		inner := *c
 		inner.node, inner.position, inner.size = n, i+1, len(from)
 		v := p(&inner)
-		if v.kind == numberValue && int(v.number) == i+1 || v.kind != numberValue && v.asBoolean() {
+		if position := v.kind == numberValue || v.kind == stringValue; position && int(v.asNumber(c.Document)) == i+1 || !position && v.asBoolean() {
 			kept = append(kept, n)
 		}
 	}
@@ -224,7 +235,7 @@ func candidates(c *context, v *value) []value {
 func satisfies(c *context, op string, x, y *value) bool {
 	order := 0
 	if x.kind == stringValue && y.kind == stringValue {
-		order = c.compare(x.text, y.text)
+		order = c.Compare(x.text, y.text)
 	} else if a, b := x.asNumber(c.Document), y.asNumber(c.Document); a < b {
 		order = -1
 	} else if a > b {
@@ -263,5 +274,5 @@ func Compile(query string) (*Query, error) {
 	if !ok || p.token != "" {
 		return nil, &QueryError{strings.TrimSpace(query[min(p.start, len(query)):])}
 	}
-	return &Query{e}, nil
+	return &Query{e, p.variables}, nil
 }
