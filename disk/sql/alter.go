@@ -51,6 +51,9 @@ func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
 	}
 	moves, temporary := renamed.Name != q.Table.Name || s.resolveSchema(renamed.Schema) != schema, s.tempTables[schema+"."+q.Table.Name] != nil
 	if moves { // before anything changes
+		if triggers, _ := s.loadTriggers(source); len(triggers) > 0 && s.resolveSchema(renamed.Schema) != schema {
+			return errno.New(errno.TrgInWrongSchema)
+		}
 		if err := s.reserveRenameTarget(renamed, temporary); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -499,7 +500,12 @@ func (s *Session) insertSelected(q *ast.CreateTable, source *planner.Source, que
 }
 
 func (s *Session) dropTables(q *ast.DropTable) error {
-	for _, t := range q.Tables { // lock all tables before dropping any
+	for i, t := range q.Tables { // lock all tables before dropping any
+		if slices.ContainsFunc(q.Tables[:i], func(o *ast.TableName) bool {
+			return o.Name == t.Name && s.resolveSchema(o.Schema) == s.resolveSchema(t.Schema)
+		}) {
+			return errno.New(errno.NonuniqTable, t.Name)
+		}
 		if q.Temporary {
 			break
 		}

@@ -75,6 +75,9 @@ func (s *Session) flushTables(q *ast.Flush) error {
 	}
 	lock := &ast.LockTables{}
 	for _, t := range q.Tables {
+		if s.viewQuery(s.resolveSchema(t.Schema), t.Name) != nil {
+			return errno.New(errno.WrongObject, s.resolveSchema(t.Schema), t.Name, "BASE TABLE")
+		}
 		lock.Tables = append(lock.Tables, ast.LockedTable{Table: t})
 	}
 	return s.execLockTables(lock)

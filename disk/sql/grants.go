@@ -107,22 +107,25 @@ func (s *Session) execAccountStatement(statement ast.Statement) error {
 		return err
 	}
 	return s.changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
-		if q, ok := statement.(*ast.Grant); !ok || q.Revoke && q.All && q.Name == "" && q.Proxy == nil {
-			if err := by.Context.RequireGlobal(accounts.CreateUser); err != nil {
-				return nil, err
-			}
-		}
+		var onGrantTables accounts.Privileges // in place of CREATE USER
+		var change func() ([]accounts.Change, error)
 		switch q := statement.(type) {
 		case *ast.Grant:
-			return a.Grant(q, by)
+			if !(q.Revoke && q.All && q.Name == "" && q.Proxy == nil) {
+				return a.Grant(q, by)
+			}
+			onGrantTables, change = accounts.Update, func() ([]accounts.Change, error) { return a.Grant(q, by) }
 		case *ast.CreateUser:
-			return a.Create(q, by)
+			onGrantTables, change = accounts.Insert, func() ([]accounts.Change, error) { return a.Create(q, by) }
 		case *ast.DropUser:
-			return a.Drop(q, by)
+			onGrantTables, change = accounts.Delete, func() ([]accounts.Change, error) { return a.Drop(q, by) }
 		case *ast.RenameUser:
-			return a.Rename(q, by)
+			onGrantTables, change = accounts.Update, func() ([]accounts.Change, error) { return a.Rename(q, by) }
 		}
-		panic("BUG: no statement of accounts")
+		if err := by.Context.RequireGlobal(accounts.CreateUser); err != nil && by.Context.OnSchema(mysqlSchema)&onGrantTables == 0 {
+			return nil, err
+		}
+		return change()
 	})
 }
 

@@ -159,7 +159,8 @@ func (s infoSchemaHost) Grants(kind string) (all []infoschema.Grant) {
 // CanShowView reports whether the session may see the definition of a view.
 func (s infoSchemaHost) CanShowView(view *planner.Source) bool {
 	r := s.securityContext()
-	return r == nil || r.RequireTable(accounts.Select|accounts.ShowView, view.Schema, view.Name) == nil
+	return r == nil || r.IsAccount(view.View.Definition.Definer.User, view.View.Definition.Definer.Host) ||
+		r.RequireTable(accounts.Select|accounts.ShowView, view.Schema, view.Name) == nil
 }
 
 // processListEntry returns the session's row of SHOW PROCESSLIST.

@@ -38,6 +38,9 @@ func (s *Session) acquireOrCheckLocked(schema, name, alias string, mode mdl.Mode
 		if err := s.locks.beginWrite(); err != nil {
 			return err
 		}
+		if holdsPrograms(schema, name) && !s.client.internal {
+			s.editedPrograms = true
+		}
 	}
 	return s.locks.acquire(s.locks.keyOf(schema, name), mode)
 }

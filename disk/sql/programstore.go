@@ -47,6 +47,35 @@ func (s *Server) loadPrograms() error {
 	return s.readSystemTable("event", programs.SelectEvents, func(row []values.Value) { s.events.Put(programs.EventFromRow(row), now) })
 }
 
+// reloadPrograms is loadPrograms for a running server. It also forgets the programs whose rows are gone.
+func (s *Server) reloadPrograms() error {
+	routines, events := s.routines.List(), s.events.List()
+	if err := s.loadPrograms(); err != nil {
+		return err
+	}
+	for _, old := range routines { // those that were read are new objects
+		if s.routines.Get(old.Schema, old.Name, old.Function) == old && s.hasSystemTable("proc") {
+			s.routines.Drop(old)
+		}
+	}
+	for _, old := range events {
+		if s.events.Get(old.Schema, old.Name) == old && s.hasSystemTable("event") {
+			s.events.Drop(old)
+		}
+	}
+	return nil
+}
+
+// reloadEditedPrograms applies the session's direct changes of mysql.proc and mysql.event, such as those of a restored
+// dump of all databases. It waits for the end of LOCK TABLES, which would block the reading session.
+func (s *Session) reloadEditedPrograms() error {
+	if !s.editedPrograms || s.locks.lockedTables != nil {
+		return nil
+	}
+	s.editedPrograms = false
+	return s.locks.withCatalogLock(programsLock, s.server.reloadPrograms)
+}
+
 func (s *Server) readSystemTable(table, query string, each func(row []values.Value)) error {
 	if !s.hasSystemTable(table) {
 		return nil

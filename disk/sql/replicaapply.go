@@ -374,19 +374,8 @@ func (r *Replica) reloadCatalogs() (err error) {
 	if a := s.accounts.Load(); a != nil && s.hasSystemTable("user") {
 		err = s.loadAccounts(a)
 	}
-	routines, events := s.routines.List(), s.events.List()
-	if err = errors.Join(err, s.loadPrograms()); err != nil {
+	if err = errors.Join(err, s.reloadPrograms()); err != nil {
 		return err
-	}
-	for _, old := range routines { // those that were read are new objects
-		if s.routines.Get(old.Schema, old.Name, old.Function) == old && s.hasSystemTable("proc") {
-			s.routines.Drop(old)
-		}
-	}
-	for _, old := range events {
-		if s.events.Get(old.Schema, old.Name) == old && s.hasSystemTable("event") {
-			s.events.Drop(old)
-		}
 	}
 	return s.readSystemTable("plugin", "SELECT name FROM mysql.plugin", func(row []values.Value) {
 		if name := strings.ToLower(string(row[0].Bytes())); PluginLibraries[name] != "" {

@@ -257,7 +257,7 @@ func (c *nameCollector) finish(statement ast.Statement) {
 	switch {
 	case locksOnlyPrograms(statement): // mysqldump does so while it reads the routines of the current database
 		c.databases, c.affinity = nil, needsDefault
-	case only != nil && holdsPrograms(only) && len(c.conditions) > 0:
+	case only != nil && holdsPrograms(only.Schema, only.Name) && len(c.conditions) > 0:
 		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return name == mysqlSchema }) // routines lie with their database
 	case only != nil && c.readsCatalog && (strings.EqualFold(only.Name, "schemata") || strings.EqualFold(only.Name, "processlist")):
 		c.conditions, c.affinity = nil, anyShard // these tables cover all shards
@@ -274,13 +274,13 @@ func listsDatabases(t *ast.TableName) bool {
 		"key_column_usage", "table_constraints", "referential_constraints"}, strings.ToLower(t.Name))
 }
 
-func holdsPrograms(t *ast.TableName) bool {
-	return t.Schema == mysqlSchema && (t.Name == "proc" || t.Name == "event")
+func holdsPrograms(schema, table string) bool {
+	return schema == mysqlSchema && (table == "proc" || table == "event")
 }
 
 func locksOnlyPrograms(statement ast.Statement) bool {
 	q, ok := statement.(*ast.LockTables)
-	return ok && !slices.ContainsFunc(q.Tables, func(t ast.LockedTable) bool { return t.Write || !holdsPrograms(t.Table) })
+	return ok && !slices.ContainsFunc(q.Tables, func(t ast.LockedTable) bool { return t.Write || !holdsPrograms(t.Table.Schema, t.Table.Name) })
 }
 
 // onlyTable returns the table of a query that reads only one, or nil.

@@ -205,6 +205,8 @@ func (s *Session) Close() {
 	s.locks.releaseStatement()
 	s.locks.releaseTransaction()
 	s.locks.releaseGlobalRead()
+	s.locks.lockedTables = nil
+	s.reloadEditedPrograms() // no client is left to receive an error
 	s.server.locks.Unregister(&s.locks.owner)
 	s.server.userLocks.Release(s.client.ID)
 	s.server.mu.Lock()

@@ -54,6 +54,7 @@ type Session struct {
 	preparedCount     int  // open prepared statements, including unnamed ones
 	generatedInsertID bool // the previous INSERT generated an ID, which "column IS NULL" may find
 
+	editedPrograms  bool // it has locked mysql.proc or mysql.event for writing; see reloadEditedPrograms
 	registeredSlave bool // it has sent COM_REGISTER_SLAVE
 
 	command     string // the Command column of SHOW PROCESSLIST while a statement runs
@@ -244,14 +245,7 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	if s.evalSession.LastInsertSet {
 		s.variables.LastInsertID = s.evalSession.LastInsertID
 	}
-	s.releaseTransactionMDL()
-	s.locks.releaseStatement()
-	if s.binlog != nil {
-		err = s.binlog.endCommand(err)
-	}
-	if s.replica != nil {
-		err = s.replica.end(err)
-	}
+	err = s.endStatement(err)
 	if err == nil && properties.Has(ast.ShowsWarnings) {
 		return nil
 	}
@@ -273,6 +267,12 @@ func (s *Session) runAsStatement(text []byte, do func() error) (err error) {
 	if err == nil {
 		err = do()
 	}
+	err = s.endStatement(err)
+	return s.recordError(err)
+}
+
+// endStatement releases the locks of a statement that has ended with err, and completes its logging and replication.
+func (s *Session) endStatement(err error) error {
 	s.releaseTransactionMDL()
 	s.locks.releaseStatement()
 	if s.binlog != nil {
@@ -281,7 +281,7 @@ func (s *Session) runAsStatement(text []byte, do func() error) (err error) {
 	if s.replica != nil {
 		err = s.replica.end(err)
 	}
-	return s.recordError(err)
+	return firstError(err, s.reloadEditedPrograms())
 }
 
 // recordError completes the diagnostics area of a statement that has ended. It returns err as a MySQL error.

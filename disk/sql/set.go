@@ -199,6 +199,11 @@ func (s *Session) setVariable(name string, scope ast.Scope, v *values.Value) err
 			return err
 		}
 	}
+	if sameName(name, "autocommit") && scope != ast.ScopeGlobal && !s.variables.Autocommit { // turning it on commits
+		if err := s.txn.CheckNoXA(); err != nil && (v == nil || v.Int() != 0 || sameName(string(v.Text(nil)), "on")) {
+			return err
+		}
+	}
 	before, most := s.variables.Autocommit, s.variables.MaxErrorCount
 	warnings, err := s.variables.Set(name, scope, v)
 	s.variables.MaxErrorCount, most = most, s.variables.MaxErrorCount // the old limit applies to these warnings

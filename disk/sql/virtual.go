@@ -31,6 +31,9 @@ func (s *Session) checkVirtualWrite(statement ast.Statement) error {
 		return nil
 	}
 	schema, tables := privilege.TargetsInto(new([1]*ast.TableName), statement)
+	if _, updates := statement.(*ast.Update); updates && len(tables) > 1 { // only its plan tells which of them it changes
+		return nil
+	}
 	switch q := statement.(type) {
 	case *ast.AlterSchema:
 		schema = s.resolveSchema(schema)

@@ -104,8 +104,11 @@ func requestedPrivileges(s *ast.Grant, all Privileges) (p Privileges) {
 func (a *Accounts) checkGrantor(by *Grantor, s *ast.Grant, all Privileges, schema string) error {
 	want := requestedPrivileges(s, all) | GrantOption
 	r := by.Context
-	if schema != "" {
-		return r.RequireSchema(want, schema)
+	if schema != "" { // it is a pattern, and the grantor needs the privileges on all that it matches
+		if r.lookupMatching(schema, coversPattern)&want != want {
+			return r.DeniedSchema(schema)
+		}
+		return nil
 	}
 	if r.Global&want == want {
 		return nil

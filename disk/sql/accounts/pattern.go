@@ -84,3 +84,34 @@ func specificity(patterns ...string) (sum uint32) {
 	}
 	return sum
 }
+
+// coversPattern reports whether pattern matches every name that the pattern narrower matches. A wildcard of narrower is
+// matched only by a wildcard that is at least as wide.
+func coversPattern(narrower, pattern string) bool {
+	if pattern == "" {
+		return narrower == ""
+	}
+	want, wild, after := nextElement(pattern)
+	if wild && want == '%' && coversPattern(narrower, after) {
+		return true
+	}
+	if narrower == "" {
+		return false
+	}
+	have, haveWild, rest := nextElement(narrower)
+	switch {
+	case !wild:
+		return !haveWild && have == want && coversPattern(rest, after)
+	case want == '_':
+		return !(haveWild && have == '%') && coversPattern(rest, after)
+	}
+	return coversPattern(rest, pattern)
+}
+
+// nextElement returns the first character of a pattern, whether it is a wildcard, and what follows it.
+func nextElement(pattern string) (c byte, wild bool, rest string) {
+	if pattern[0] == '\\' && len(pattern) > 1 {
+		return pattern[1], false, pattern[2:]
+	}
+	return pattern[0], pattern[0] == '%' || pattern[0] == '_', pattern[1:]
+}

@@ -113,20 +113,25 @@ func (r *SecurityContext) OnSchema(schema string) Privileges {
 
 // lookupSchema is like OnSchema, but always consults the current grant tables.
 func (r *SecurityContext) lookupSchema(schema string) Privileges {
+	return r.lookupMatching(schema, matchWildcard)
+}
+
+// lookupMatching returns the privileges of the first database grant whose pattern matches schema.
+func (r *SecurityContext) lookupMatching(schema string, matches func(schema, pattern string) bool) Privileges {
 	if r.unrestricted || r.Global&schemaPrivileges == schemaPrivileges {
 		return r.Global
 	}
 	a := r.accounts
 	for i := range a.schemas {
 		s := &a.schemas[i]
-		if s.user != "" && s.user != r.name || !matchHost(r.clientHost, r.ip, s.host) || !matchWildcard(schema, s.schema) {
+		if s.user != "" && s.user != r.name || !matchHost(r.clientHost, r.ip, s.host) || !matches(schema, s.schema) {
 			continue
 		}
 		if s.host != "" {
 			return r.Global | s.access
 		}
 		for j := range a.hosts { // db leaves the host to another table
-			if h := &a.hosts[j]; matchHost(r.clientHost, r.ip, h.host) && matchWildcard(schema, h.schema) {
+			if h := &a.hosts[j]; matchHost(r.clientHost, r.ip, h.host) && matches(schema, h.schema) {
 				return r.Global | s.access&h.access
 			}
 		}

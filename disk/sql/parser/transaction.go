@@ -54,6 +54,9 @@ func (p *parser) parseSavepoint() ast.Statement {
 	return &ast.Savepoint{Release: p.ExpectPhrase("savepoint|release savepoint") != "savepoint", Name: p.ParseIdentifier()}
 }
 
+// xidPartMax is the length of either part of an XA transaction's name.
+const xidPartMax = 64
+
 func (p *parser) parseXA() ast.Statement {
 	p.Next()
 	verb := p.ExpectPhrase("start|begin|end|prepare|commit|rollback|recover")
@@ -67,6 +70,9 @@ func (p *parser) parseXA() ast.Statement {
 		if p.Accept(',') {
 			x.Format = p.ParseNumber()
 		}
+	}
+	if len(x.Global) > xidPartMax || len(x.Branch) > xidPartMax {
+		p.Fail()
 	}
 	options := map[ast.XAAction]string{ast.XAStart: "join|resume", ast.XAEnd: "suspend|suspend for migrate", ast.XACommit: "one phase"}[x.Action]
 	if options == "" {

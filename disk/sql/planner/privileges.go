@@ -81,6 +81,9 @@ func (t *Table) initPrivileges(p *Planner) {
 
 // checkUpdatePrivilege checks UPDATE on a column and, for a view, on the column of its base table.
 func (t *Table) checkUpdatePrivilege(column int, base *Table, at int) error {
+	if err := t.CheckAnyPrivilege(Update); err != nil {
+		return err
+	}
 	if err := t.CheckColumnPrivilege(column, Update); err != nil || base == t {
 		return err
 	}
