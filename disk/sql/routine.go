@@ -2,7 +2,6 @@ package sql
 
 import (
 	"errors"
-	"time"
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -121,7 +120,7 @@ func (s *Session) alterRoutine(q *ast.AlterRoutine) error {
 	if err != nil {
 		return err
 	}
-	changed := r.Altered(&q.Options, time.Now())
+	changed := r.Altered(&q.Options, s.evalSession.Now.Local())
 	if err := s.server.saveRoutine(changed); err != nil {
 		return err
 	}

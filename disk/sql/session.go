@@ -289,7 +289,7 @@ func (s *Session) recordError(err error) error {
 	if err != nil {
 		e := toMySQLError(err)
 		s.stmt.warnings.AddError(e, s.variables.MaxErrorCount)
-		err = e
+		err, s.evalSession.RowCount = e, -1
 	} else if s.stmt.usedTable {
 		s.stmt.warnings.ClearEarlier()
 	}

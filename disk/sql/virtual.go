@@ -37,6 +37,10 @@ func (s *Session) checkVirtualWrite(statement ast.Statement) error {
 	switch q := statement.(type) {
 	case *ast.AlterSchema:
 		schema = s.resolveSchema(schema)
+	case *ast.Grant: // REVOKE may still remove what an earlier release has granted
+		if !q.Revoke && sameName(q.Schema, "information_schema") {
+			schema = q.Schema
+		}
 	case *ast.CreateRoutine:
 		if schema := s.resolveSchema(q.Schema); s.server.isVirtual(schema) {
 			return errno.New(errno.BadDbError, strings.ToLower(schema))

@@ -124,6 +124,9 @@ func fillProfiling(w *filler) error {
 // addGrants fills one of the four privilege tables, which differ only in the columns that name the object.
 func (w *filler) addGrants(kind string) error {
 	for _, g := range w.server.Grants(kind) {
+		if w.schema != "" && !strings.EqualFold(w.schema, g.On[0]) || w.name != "" && !strings.EqualFold(w.name, g.On[1]) {
+			continue
+		}
 		cells := []any{g.Grantee, catalogName}
 		for _, name := range g.On {
 			cells = append(cells, name)
