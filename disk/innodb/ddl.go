@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
@@ -519,7 +520,7 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 			if old != nil {
 				entry.autoIncrement = max(entry.autoIncrement, old.counter.next)
 			}
-			if strings.HasPrefix(t.Name, tempTablePrefix) {
+			if strings.HasPrefix(collation.TableName(path.Base(t.Path)), tempTablePrefix) {
 				entry.completeFrom = e.copyCompleteFrom(to.Path, gone)
 			}
 			e.evictTable(t.Path)

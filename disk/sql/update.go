@@ -137,3 +137,15 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 
 // CallsFunction reports whether the statement calls a stored function.
 func (s dmlHost) CallsFunction() bool { return s.stmt.callsFunction }
+
+// TriggerAssigns reports whether an UPDATE trigger of a table can assign a column.
+func (s dmlHost) TriggerAssigns(source *planner.Source, column string) (assigns bool) {
+	triggers, _ := s.loadTriggers(source) // openWriter has loaded them
+	for _, t := range triggers {
+		t.program.EachTriggerColumn(func(name string, set bool) error {
+			assigns = assigns || set && t.event == "UPDATE" && sameName(name, column)
+			return nil
+		})
+	}
+	return assigns
+}

@@ -147,10 +147,10 @@ func (r *handlerRead) sendRows(sel *planner.Select, out results.Output) error {
 			h.last = row
 			return nil
 		}
-		if order > 0 && r.q.Op == ast.OpEqual { // the position stays before this row
+		h.last, h.end, f.Rows[sel.Tables[0].Number] = row, 0, row
+		if order > 0 && r.q.Op == ast.OpEqual {
 			return errEnough
 		}
-		h.last, h.end, f.Rows[sel.Tables[0].Number] = row, 0, row
 		if !sel.Matches(f) {
 			return f.Err
 		}
@@ -168,9 +168,9 @@ func (r *handlerRead) sendRows(sel *planner.Select, out results.Output) error {
 		}
 		return nil
 	})
-	if err == nil {
+	if err == nil && h.last != nil { // in an empty table it has no position
 		h.last, h.end = nil, step
-	} else if err != errEnough {
+	} else if err != nil && err != errEnough {
 		return err
 	}
 	return f.Err

@@ -132,7 +132,7 @@ func (u *Update) applyFound(joinFailed bool) error {
 // runDuringScan is Run for a single table that MySQL 5.5 updates during the scan: a row's values are computed before
 // the next row is read.
 func (u *Update) runDuringScan(t *planner.Table, w *Writer) error {
-	if w.runsPrograms() && t.Access.IndexMerge == nil { // which could find a row again through another index
+	if w.runsPrograms() && !w.mayMoveInScan(t) && !u.movesToOtherPartition(t) {
 		return u.runRowByRow(t, w)
 	}
 	u.found = u.firstFound[:0]
@@ -172,6 +172,31 @@ func (u *Update) runRowByRow(t *planner.Table, w *Writer) error {
 	})
 	u.Searched = u.Row > 0 || looked && !u.plan.Select.Impossible()
 	return err
+}
+
+// mayMoveInScan reports whether a scan could find a row again after its update, although the statement itself assigns no
+// column that orders the scan.
+func (w *Writer) mayMoveInScan(t *planner.Table) bool {
+	order := t.PrimaryKeyColumns() // they also choose the partition
+	if t.Access.IndexMerge != nil || len(w.table.Partitions) > 0 && order == nil {
+		return true
+	}
+	if t.Access.Index >= 0 {
+		for _, part := range w.table.Indexes[t.Access.Index].Parts {
+			order = append(order, part.Column)
+		}
+	}
+	return slices.ContainsFunc(order, func(at int) bool {
+		c := &w.table.Columns[at]
+		return c.UpdatesToNow() || w.HasTriggers && w.TriggerAssigns(w.Source, c.Name)
+	})
+}
+
+// movesToOtherPartition reports whether the statement assigns the primary key of a partitioned table.
+func (u *Update) movesToOtherPartition(t *planner.Table) bool {
+	return len(t.Table.Partitions) > 0 && slices.ContainsFunc(u.plan.Assignments, func(a planner.Assignment) bool {
+		return slices.Contains(t.PrimaryKeyColumns(), a.Column)
+	})
 }
 
 // failsAtRow reports whether an error comes from the values of a row, so that a slave meets it at the same row.

@@ -17,6 +17,8 @@ type Host interface {
 	// IsReferenced reports whether a foreign key, possibly the table's own, refers to a table, so that deletes may
 	// cascade.
 	IsReferenced(source *planner.Source) bool
+	// TriggerAssigns reports whether an UPDATE trigger of a table can assign a column.
+	TriggerAssigns(source *planner.Source, column string) bool
 	// CallsFunction reports whether the statement calls a stored function.
 	CallsFunction() bool
 }
