@@ -13,7 +13,6 @@
 //     differ are reduced, so that they can be grouped by cause. Only rows, effects and error codes can fail
 //     the test, and testdata/differences lists the known differences for the default seed.
 //   - MATCH ... AGAINST on random text.
-//   - Isolation between two or three sessions: visibility, lock waits and deadlock victims.
 //   - A data directory used alternately by panda and MySQL, and upgraded by MariaDB.
 //   - Durability: after panda is killed under load, it has every acknowledged commit.
 //

@@ -1,15 +1,10 @@
-package mysqlsql
+package mysqlhistory
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"time"
-
-	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
 // scenes are what two or three sessions, A, B and C, do in turn, at each isolation level. The table
@@ -78,8 +73,8 @@ var scenes = []struct{ name, steps string }{
 	{"rows that go with others of their table", "A create table n (id int primary key, up int, foreign key (up) references n (id) on delete cascade) engine=innodb; A insert into n values (1, null), (2, 1), (3, 2), (4, null); A delete from n where id < 4; A select row_count(); A select * from n"},
 	{"a handler, and a row that names none", related + "A create procedure g() begin declare exit handler for sqlexception begin rollback;select 'caught';end;start transaction;insert into c values (5, 1);insert into c values (6, 99);commit;end; A call g(); A select * from c; A commit; B select * from c"},
 	{"a handler, and a row that others name", "A create table p (id int primary key) engine=innodb; A create table c (p int, foreign key (p) references p (id)) engine=innodb; A insert into p values (1); A insert into c values (1); A create procedure g() begin declare continue handler for 1451 select 'caught';delete from p;select 1;end; A call g(); A commit; B select * from p"},
-	{"a handler, and a wait that ends", "A create procedure g() begin declare continue handler for 1205 select 'caught';update t set v=1 where id=10;end; A set innodb_lock_wait_timeout=1; A begin; A update t set v=9 where id=20; B update t set v=0 where id=10; A call g(); A sleep; A sleep; A commit; B commit; C select * from t"},
-	{"a function's handler, and a wait that ends", "A create function f() returns int begin declare continue handler for sqlexception return 7;update t set v=1 where id=10;return 8;end; A set innodb_lock_wait_timeout=1; B update t set v=0 where id=10; A select f(); A sleep; A sleep; A commit; B commit; C select * from t"},
+	{"a handler, and a wait that ends", "A create procedure g() begin declare continue handler for 1205 select 'caught';update t set v=1 where id=10;end; A set innodb_lock_wait_timeout=1; A begin; A update t set v=9 where id=20; B update t set v=0 where id=10; A call g(); A sleep; A commit; B commit; C select * from t"},
+	{"a function's handler, and a wait that ends", "A create function f() returns int begin declare continue handler for sqlexception return 7;update t set v=1 where id=10;return 8;end; A set innodb_lock_wait_timeout=1; B update t set v=0 where id=10; A select f(); A sleep; A commit; B commit; C select * from t"},
 	{"a handler, and a deadlock", "A create procedure g() begin declare continue handler for 1213 select 'caught';update t set v=1 where id=20;end; A begin; B update t set v=2 where id=20; B insert into t values (50,5,5), (60,6,6), (70,7,7), (80,8,8); A update t set v=1 where id=10; A call g(); B update t set v=2 where id=10; A commit; B commit; C select * from t"},
 }
 
@@ -106,35 +101,16 @@ var alone = []struct{ name, steps string }{
 	{"a flushed table that is locked for reading", "A select * from t; B flush tables t with read lock; A commit; A update t set v=0; C select * from t; B select * from u; B unlock tables"},
 }
 
-// A stage is a server with a database of its own, and the sessions that play there.
-type stage struct {
-	t        *testing.T
-	settle   time.Duration // who has not ended by then waits
-	sessions map[string]*player
-	told     []string
-}
-
-type player struct {
-	*mysqld.Conn
-	name    string
-	waiting chan string // the result, when the statement ends; nil: none runs
-}
-
-// anomalies are the first scenes, which are played at all levels; the others at the usual one, and
-// where READ COMMITTED locks less, at that, too.
+// The first scenes are the textbook anomalies, which are played at all levels. The others are played at REPEATABLE READ,
+// and also at READ COMMITTED if they scan a column without an index.
 const (
 	anomalies = 13
 	gapless   = " where v"
 )
 
-var levels = []string{"read uncommitted", "read committed", "repeatable read", "serializable"}
-
-// TestIsolationScenes plays each scene on both servers: the same reads, waits, deadlocks and errors.
-func TestIsolationScenes(t *testing.T) {
-	const many = "--max-connections=500"
-	servers := [2]*mysqld.Server{mysqld.Start(t, mysqld.NewDir(t), many), mysqld.StartPanda(t, mysqld.NewDir(t), many)}
-	places := make(chan struct{}, 40) // many play at once, since most of them wait
-	var group sync.WaitGroup
+// TestScenes plays each scene on both servers, and expects the same reads, waits, deadlocks and errors.
+func TestScenes(t *testing.T) {
+	stages := startPair(t)
 	for i, scene := range scenes {
 		played := levels
 		if i >= anomalies {
@@ -143,42 +119,27 @@ func TestIsolationScenes(t *testing.T) {
 		if strings.Contains(scene.steps, gapless) {
 			played = levels[1:3]
 		}
-		for j, level := range played {
-			group.Go(func() {
-				places <- struct{}{}
-				defer func() { <-places }()
-				database := fmt.Sprintf("s%d_%d", i, j)
-				var want, have string
-				for _, settle := range []time.Duration{100 * time.Millisecond, 500 * time.Millisecond, 2 * time.Second} { // a busy machine is slow
-					if want, have = playBoth(t, servers, database, level, scene.steps, settle); alike(want, have) {
-						return
-					}
-				}
-				t.Errorf("%s, %s\nwant\n%s\nhave\n%s", scene.name, level, want, have)
-			})
+		for _, level := range played {
+			compareScene(t, stages, scene.name, level, scene.steps)
 		}
 	}
-	group.Wait()
-}
-
-// TestScenesOfAll plays those that concern all of a server, one after the other.
-func TestScenesOfAll(t *testing.T) {
-	servers := [2]*mysqld.Server{mysqld.Start(t, mysqld.NewDir(t)), mysqld.StartPanda(t, mysqld.NewDir(t))}
-	for i, scene := range alone {
-		var want, have string
-		for _, settle := range []time.Duration{100 * time.Millisecond, time.Second} {
-			if want, have = playBoth(t, servers, fmt.Sprint("a", i), "repeatable read", scene.steps, settle); want == have {
-				break
-			}
-		}
-		if want != have {
-			t.Errorf("%s\nwant\n%s\nhave\n%s", scene.name, want, have)
-		}
+	for _, scene := range alone {
+		compareScene(t, stages, scene.name, "repeatable read", scene.steps)
 	}
 }
 
-// alike says whether two plays are the same, or would be if B were C: which of two that were let go
-// at once is first, the original does not say, either.
+func compareScene(t *testing.T, stages pair, name, level, steps string) {
+	var told [2]string
+	for range replays { // two sessions that are released together race
+		stages.both(func(i int, g *stage) { told[i] = playScene(g, level, steps) })
+		if alike(told[0], told[1]) {
+			return
+		}
+	}
+	t.Errorf("%s, %s\nwant\n%s\nhave\n%s", name, level, told[0], told[1])
+}
+
+// alike reports whether two plays are the same, or would be if B were C.
 func alike(want, have string) bool {
 	if want == have {
 		return true
@@ -190,103 +151,28 @@ func alike(want, have string) bool {
 	return slices.Equal(lines, other)
 }
 
-func playBoth(t *testing.T, servers [2]*mysqld.Server, database, level, steps string, settle time.Duration) (want, have string) {
-	var told [2]string
-	var both sync.WaitGroup
-	for i, s := range servers {
-		both.Go(func() { told[i] = play(t, s, database, level, steps, settle) })
-	}
-	both.Wait()
-	return told[0], told[1]
-}
-
-func play(t *testing.T, s *mysqld.Server, database, level, steps string, settle time.Duration) string {
-	g := &stage{t: t, settle: settle, sessions: map[string]*player{}}
-	for _, name := range []string{"A", "B", "C"} {
-		c, err := s.As("root")
-		if err != nil {
-			t.Error(err)
-			return ""
+// playScene returns what happened at each step. The step "sleep" waits for the session's lock wait timeout.
+func playScene(g *stage, level, steps string) string {
+	g.disconnect()
+	g.must("drop database if exists scene; create database scene; use scene;" +
+		"create table t (id int primary key, k int, v int, key (k)) engine=innodb; insert into t values (10, 1, 100), (20, 2, 200), (30, 3, 300);" +
+		"create table u (id int primary key, n int, unique (n)) engine=innodb; insert into u values (1, 1)")
+	g.connect("use scene; set session transaction isolation level " + level + "; begin")
+	var told []string
+	for _, text := range strings.Split(steps+"; A commit; B commit; C commit; A commit; B commit; C commit; A select * from t", "; ") {
+		s := step{int(text[0] - 'A'), text[2:]}
+		var got outcome
+		switch {
+		case s.text == "sleep":
+			got = g.await(s.session)
+		case !g.busy[s.session]:
+			got = g.run(s)
 		}
-		defer c.Close()
-		g.sessions[name] = &player{Conn: c, name: name}
-	}
-	for _, statement := range []string{
-		"drop database if exists " + database, "create database " + database, "use " + database,
-		"create table t (id int primary key, k int, v int, key (k)) engine=innodb", "insert into t values (10, 1, 100), (20, 2, 200), (30, 3, 300)",
-		"create table u (id int primary key, n int, unique (n)) engine=innodb", "insert into u values (1, 1)",
-	} {
-		if err := g.sessions["A"].Each(statement, nil); err != nil {
-			t.Errorf("%s: %v", statement, err)
-			return ""
+		for i, result := range got {
+			if result != "" {
+				told = append(told, fmt.Sprintf("%s: %c %s", text, 'A'+i, result))
+			}
 		}
 	}
-	for _, p := range g.sessions {
-		if err := p.Each("use "+database+"; set session transaction isolation level "+level+"; begin", nil); err != nil {
-			t.Error(err)
-		}
-	}
-	for _, step := range strings.Split(steps, "; ") {
-		g.step(g.sessions[step[:1]], step[2:])
-	}
-	for _, name := range []string{"A", "B", "C", "A", "B", "C"} {
-		if g.sessions[name].waiting == nil {
-			g.step(g.sessions[name], "commit")
-		}
-	}
-	g.step(g.sessions["A"], "select * from t")
-	return strings.Join(g.told, "\n")
-}
-
-// step runs a statement, and notes how it and those that waited ended. A session that waits skips
-// its turn.
-func (g *stage) step(p *player, statement string) {
-	if p.waiting != nil && statement != "sleep" {
-		g.told = append(g.told, p.name+" "+statement+": not said, it waits")
-		return
-	}
-	if statement == "sleep" {
-		<-time.After(1500 * time.Millisecond) // the server's own time-out is a second
-	} else {
-		p.waiting = make(chan string, 1)
-		go func(ended chan string) { ended <- ending(p.Conn, statement) }(p.waiting)
-		if !g.ends(p, statement, g.settle) {
-			g.told = append(g.told, p.name+" "+statement+": waits")
-		}
-	}
-	for _, name := range []string{"A", "B", "C"} { // who waited for it
-		if other := g.sessions[name]; other.waiting != nil && other != p {
-			g.ends(other, "…", g.settle)
-		}
-	}
-	if p.waiting != nil {
-		g.ends(p, "…", g.settle)
-	}
-}
-
-func (g *stage) ends(p *player, statement string, within time.Duration) bool {
-	select {
-	case result := <-p.waiting:
-		g.told = append(g.told, p.name+" "+statement+": "+result)
-		p.waiting = nil
-		return true
-	case <-time.After(within): // nothing else tells that a statement waits
-		return false
-	}
-}
-
-// ending is a statement's result as a text.
-func ending(c *mysqld.Conn, statement string) string {
-	rows, err := c.Rows(statement)
-	if refused := (*mysqld.Error)(nil); errors.As(err, &refused) {
-		return fmt.Sprint("error ", refused.Code)
-	}
-	if err != nil {
-		return err.Error()
-	}
-	text := "ok"
-	for _, row := range rows {
-		text += fmt.Sprintf(" %s", row)
-	}
-	return text
+	return strings.Join(told, "\n")
 }

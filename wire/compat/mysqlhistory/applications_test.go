@@ -1,0 +1,218 @@
+package mysqlhistory
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+const (
+	errSignal       = 1644
+	errTableChanged = 1412
+)
+
+// TestGuards lets clients take seats in groups of limited size. The reads that guard the limit lock, so it holds from
+// REPEATABLE READ on, although each transaction has an older snapshot.
+func TestGuards(t *testing.T) {
+	const full = "(select count(*) from seat where n = %s) >= 2"
+	forms := []string{
+		"insert into seat (id, n) select $id, $other from dual where not " + fmt.Sprintf(full, "$other"),
+		"insert into booking values ($id, $other)",
+		"do has_room($other) and seated($id, $other)",
+	}
+	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
+		settings += "; set session transaction isolation level " + levels[2+strings.Count(settings, "serializable")]
+		s.must(t, fmt.Sprintf(`create table seat (id int, n int, %s) %s;
+			create table booking (id int, n int) %s;
+			create trigger guard before insert on booking for each row if %s then %s; else insert into seat (id, n) values (new.id, new.n); end if;
+			create function has_room(g int) returns int return not %s;
+			create function seated(i int, g int) returns int begin insert into seat (id, n) values (i, g); return 1; end`,
+			st.keys, st.options, strings.Fields(st.options)[0], fmt.Sprintf(full, "new.n"), refusedSignal, fmt.Sprintf(full, "g")))
+		var next atomic.Int64
+		s.runClients(t, settings, func(c *client) {
+			for range testenv.Scale(20, 100) {
+				id := int(next.Add(1))
+				text := fill(pick(c.generator, forms...), id, id/(2*clientCount), 0)
+				if st.transactional {
+					if _, ok := c.try("start transaction with consistent snapshot"); ok {
+						text += "; commit"
+					}
+				}
+				c.try(text, errSignal)
+			}
+		})
+		s.expectNoRows(t, "groups are too large", "select n, count(*) from seat group by n having count(*) > 2")
+		if s.text(t, "select count(*) from seat") == "(0)" {
+			t.Error("nobody has got a seat")
+		}
+		s.checkSlave(t, "select id, n from d.seat order by id")
+	})
+}
+
+// TestQueue lets workers take jobs. Each job goes to one of them, who is told so.
+func TestQueue(t *testing.T) {
+	const free = "select id from job where n = 0 order by id limit 1"
+	forms := []string{
+		"update job set n = $id where n = 0 order by id limit 1",
+		"update job join (" + free + ") x using (id) set n = $id",
+		"update job a join (select min(id) id from job where n = 0) b on a.id = b.id set a.n = $id",
+		"delete job from job join (" + free + ") x using (id)",
+		"delete from job where n = 0 order by id desc limit 1",
+	}
+	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
+		rounds := testenv.Scale(20, 100)
+		s.must(t, fmt.Sprintf("create table job (id int, n int, %s) %s", st.keys, st.options))
+		s.insertRows(t, "job (id, n)", clientCount*rounds, "(%d, 0)")
+		var taken, deleted atomic.Int64
+		s.runClients(t, settings, func(c *client) {
+			for range rounds {
+				text := fill(pick(c.generator, forms...), 1+c.number, 0, 0)
+				c.try("begin")
+				answer, ok := c.try(text)
+				if _, committed := c.try("commit"); ok && committed {
+					map[byte]*atomic.Int64{'u': &taken, 'd': &deleted}[text[0]].Add(int64(answer.Affected))
+				}
+			}
+		})
+		want := fmt.Sprintf("(%d,%d)", taken.Load(), deleted.Load())
+		if have := s.text(t, fmt.Sprintf("select coalesce(sum(n > 0), 0), %d - count(*) from job", clientCount*rounds)); have != want {
+			t.Errorf("the workers have taken and deleted %s jobs, but the table says %s", want, have)
+		}
+		s.checkSlave(t, "select id, n from d.job order by id")
+	})
+}
+
+// insertRows inserts rows whose text has the row's number.
+func (s site) insertRows(t *testing.T, into string, count int, row string) {
+	rows := make([]string, count)
+	for i := range rows {
+		rows[i] = fmt.Sprintf(row, i+1)
+	}
+	s.must(t, "insert into "+into+" values "+strings.Join(rows, ", "))
+}
+
+// TestGeneratedIDs inserts batches of rows. Each batch has consecutive IDs from the one that its client is told, and no
+// reader sees a part of one.
+func TestGeneratedIDs(t *testing.T) {
+	const size = 40
+	forms := []string{
+		"insert into item (n) values " + strings.Repeat("($id), ", size-1) + "($id)",
+		"insert into item (n) select $id from pattern",
+		"replace into item (n) select $id from pattern order by id desc",
+		"insert into item (n) select $id from pattern on duplicate key update n = 0",
+	}
+	withCounter := slices.DeleteFunc(slices.Clone(storages), func(st storage) bool { return !strings.HasPrefix(st.keys, "primary") })
+	eachCase(t, withCounter, func(t *testing.T, s site, st storage, settings string) {
+		s.must(t, fmt.Sprintf("create table item (id int auto_increment, n int, %s) %s; create table pattern (id int primary key)", st.keys, st.options))
+		s.insertRows(t, "pattern", size, "(%d)")
+		dirty := st.transactional && strings.Contains(settings, "uncommitted")
+		s.runClients(t, settings, func(c *client) {
+			for range testenv.Scale(10, 100) {
+				if answer, ok := c.try(pick(c.generator, "select count(*) from item", "select count(n) from item")); ok && !dirty && number(answer.Rows[0][0])%size != 0 {
+					t.Errorf("a reader has seen %s rows", answer.Rows[0][0])
+				}
+				text := fill(pick(c.generator, forms...), 1+c.number, 0, 0)
+				if answer, ok := c.try(text); ok {
+					own, ok := c.try(fmt.Sprintf("select count(*) from item where n = %d and id between %d and %d", 1+c.number, answer.InsertID, answer.InsertID+size-1))
+					if ok && number(own.Rows[0][0]) != size {
+						t.Errorf("%.60s: %s of its rows follow the ID %d", text, own.Rows[0][0], answer.InsertID)
+					}
+				}
+			}
+		})
+		s.checkSlave(t, "select * from d.item order by id")
+	})
+}
+
+// TestLargeTransactions changes a table in transactions that are too large for memory, beside small
+// transfers. Each snapshot has the total 0, and keeps its rows until it ends.
+func TestLargeTransactions(t *testing.T) {
+	const rows, everyRow = 1200, "update account set n = n + if(id % 2, $amount, -$amount), pad = repeat(char(97 + $amount), 2500)"
+	large := []string{
+		"begin; " + everyRow + "; commit",
+		"begin; " + everyRow + "; rollback",
+		"begin; " + transfers[0] + "; savepoint s; " + everyRow + "; delete from account where id > 600; rollback to s; commit",
+		"begin; replace into account (id, n, pad) select id, n, pad from account for update; commit",
+	}
+	eachCase(t, storages[:2], func(t *testing.T, s site, st storage, settings string) {
+		if !testenv.Long() && (st.name != storages[0].name || !strings.Contains(settings, "repeatable")) && st.name != storages[1].name {
+			return
+		}
+		s.must(t, fmt.Sprintf("create table account (id int, n int, pad varchar(2500), %s) %s", st.keys, st.options))
+		s.insertRows(t, "account (id, n, pad)", rows, "(%d, 0, repeat('a', 2500))")
+		var running atomic.Int32
+		running.Store(2)
+		s.runClients(t, settings, func(c *client) {
+			if c.number < 2 {
+				defer running.Add(-1)
+				for i := range testenv.Scale(2, 20) {
+					c.try(fill(large[(2*i+c.number)%len(large)], 1, 2, 1+c.IntN(9)))
+				}
+			}
+			for c.number >= 2 && running.Load() > 0 {
+				if id := 1 + c.IntN(rows-1); c.number == 2 {
+					c.checkSnapshot(rows)
+				} else {
+					c.try(fill(pick(c.generator, transfers[:2]...), id, id+1, 1+c.IntN(9)))
+				}
+			}
+		})
+		s.expectNoRows(t, "the total", fmt.Sprintf("select sum(n) total, count(*) n from account having total <> 0 or n <> %d", rows))
+		s.checkSlave(t, "select id, n, crc32(pad) from d.account order by id")
+	})
+}
+
+// checkSnapshot reads the table account twice in one transaction.
+func (c *client) checkSnapshot(rows int) {
+	const query = "select sum(n), count(*), sum(id * n) from account"
+	first, ok := c.try("set transaction isolation level repeatable read; begin; " + query)
+	if !ok {
+		return
+	}
+	if number(first.Rows[0][0]) != 0 || number(first.Rows[0][1]) != rows {
+		c.t.Errorf("a snapshot has %s", rowsText(first.Rows))
+	}
+	if second, ok := c.try(query + " use index (); commit"); ok && rowsText(second.Rows) != rowsText(first.Rows) {
+		c.t.Errorf("a snapshot had %s, and then %s", rowsText(first.Rows), rowsText(second.Rows))
+	}
+}
+
+// TestSnapshotsAndDefinitions changes a table, and then its definition, after a transaction has taken its snapshot. The
+// transaction gets the old rows or an error. Only after TRUNCATE it finds no rows, as in MySQL.
+func TestSnapshotsAndDefinitions(t *testing.T) {
+	if *onMySQL {
+		t.Skip("MySQL 5.5.9 finds a copied table empty")
+	}
+	definitions := []string{"alter table t add w int", "alter table t add key added (n, id)", "alter table t engine=InnoDB", "optimize table t", "alter table t comment 'new'",
+		"rename table t to u, u to t", "alter table t add w int; alter table t add key added (w)", "alter table t add w int, rename u; rename table u to t",
+		"alter table t partition by key (id) partitions 3", "truncate t; insert into t (id, n) values (1, 5)"}
+	s := site{Server: mysqld.StartPanda(t, mysqld.NewDir(t), quickly...)}
+	reader, err := s.As("root")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reader.Close()
+	for _, st := range []storage{storages[0], storages[2], storages[3]} {
+		for _, definition := range definitions {
+			for _, change := range []string{"do 0", "update t set n = 9 where id = 1", "delete from t"} {
+				s.must(t, fmt.Sprintf("drop database if exists d; create database d; use d; create table t (id int, n int, %s) %s; insert into t values (1, 1), (2, 2)", st.keys, st.options))
+				reader.Each("use d; select n from t where id = 1; select n from t where id = 1; start transaction with consistent snapshot", nil)
+				s.must(t, change+"; "+definition)
+				for query, old := range map[string]string{"select n from t where id = 1": "rows (1)", "select n from t order by n": "rows (1)(2)"} {
+					if strings.HasPrefix(definition, "truncate") {
+						old = "rows "
+					}
+					if have := resultText(reader.Ask(query)); have != old && have != fmt.Sprint("error ", errTableChanged) {
+						t.Errorf("%s: %s; %s: %s gives %s", st.name, change, definition, query, have)
+					}
+				}
+				reader.Each("commit", nil)
+			}
+		}
+	}
+}

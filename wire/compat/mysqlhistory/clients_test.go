@@ -1,0 +1,139 @@
+package mysqlhistory
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+const clientCount = 5
+
+// Errors after which the server has rolled back the transaction or the statement.
+const (
+	errDeadlock = 1213
+	errTimeout  = 1205
+)
+
+// A site is a server under the load of concurrent clients, with its slave if it has a binary log.
+type site struct {
+	*mysqld.Server
+	slave *mysqld.Server
+	seed  uint64
+}
+
+// eachSite runs a test on panda without and with the binary log.
+func eachSite(t *testing.T, test func(t *testing.T, s site)) {
+	seed, start := testenv.Seed(t), mysqld.StartPanda
+	if *onMySQL {
+		start = mysqld.Start
+	}
+	t.Run("plain", func(t *testing.T) { test(t, site{Server: start(t, mysqld.NewDir(t), quickly...), seed: seed}) })
+	t.Run("logged", func(t *testing.T) {
+		port := ports.Free(t)
+		listens := []string{"--skip-networking=0", "--bind-address=127.0.0.1", "--port=" + port, "--skip-name-resolve", "--skip-grant-tables"}
+		s := site{start(t, mysqld.NewDir(t), slices.Concat(quickly, withBinaryLog, listens)...), start(t, mysqld.NewDir(t), append([]string{"--server-id=2", "--relay-log=relay"}, quickly...)...), seed}
+		s.slave.Must("change master to master_host = '127.0.0.1', master_port = %s, master_user = 'root'; start slave", port)
+		test(t, s)
+	})
+}
+
+// must runs statements in the server's own connection.
+func (s site) must(t *testing.T, statements string) {
+	t.Helper()
+	if err := s.Each(statements, nil); err != nil {
+		t.Fatalf("%s: %v", statements, err)
+	}
+}
+
+// text returns the rows of a query.
+func (s site) text(t *testing.T, query string) string {
+	t.Helper()
+	rows, err := s.Rows(query)
+	if err != nil {
+		t.Fatalf("%s: %v", query, err)
+	}
+	return rowsText(rows)
+}
+
+// expectNoRows checks a query that finds violations.
+func (s site) expectNoRows(t *testing.T, what, query string) {
+	t.Helper()
+	if found := s.text(t, query); found != "" {
+		t.Errorf("%s: %.500s\n%s", what, found, query)
+	}
+}
+
+// checkSlave waits for the slave, if there is one, and compares its rows with the master's. The log must have the
+// transactions in an order in which they give the same rows, and the images that the slave's rows have.
+func (s site) checkSlave(t *testing.T, queries ...string) {
+	t.Helper()
+	if s.slave == nil {
+		return
+	}
+	at := s.Query("show master status")[0]
+	if waited := s.slave.Query(fmt.Sprintf("select master_pos_wait('%s', %s)", at[0], at[1])); waited[0][0] == nil {
+		t.Fatalf("the slave has stopped: %s", s.slave.Query("show slave status"))
+	}
+	for _, query := range queries {
+		if want, have := s.text(t, query), rowsText(s.slave.Query(query)); want != have {
+			t.Errorf("%s\nmaster %.1000s\nslave  %.1000s", query, want, have)
+		}
+	}
+}
+
+// A client is one of several that run at once.
+type client struct {
+	*mysqld.Conn
+	*generator
+	t      *testing.T
+	number int
+}
+
+// runClients calls work for each of clientCount clients at once, after settings in its session.
+func (s site) runClients(t *testing.T, settings string, work func(c *client)) {
+	t.Helper()
+	var clients []*client
+	for i := range clientCount {
+		conn, err := s.As("root")
+		if err == nil {
+			defer conn.Close()
+			conn.Within(time.Duration(testenv.Scale(2, 20)) * hangLimit)
+			err = conn.Each("use d; "+settings, nil)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		clients = append(clients, &client{conn, newGenerator(s.seed, uint64(i)), t, i})
+	}
+	var group sync.WaitGroup
+	for _, c := range clients {
+		group.Go(func() { work(c) })
+	}
+	group.Wait()
+}
+
+// try runs statements, and reports whether they have succeeded. After a deadlock or one of the expected errors it rolls
+// back; any other error fails the test.
+func (c *client) try(statements string, expected ...int) (answer *mysqld.Answer, ok bool) {
+	answer, err := c.Ask(statements)
+	if err == nil {
+		return answer, true
+	}
+	if code := errorCode(err); code != errDeadlock && !slices.Contains(expected, code) {
+		c.t.Errorf("%s: %v", statements, err)
+	}
+	c.Each("rollback", nil)
+	return nil, false
+}
+
+func number(value []byte) int {
+	n, _ := strconv.Atoi(string(value))
+	return n
+}

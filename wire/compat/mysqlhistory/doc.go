@@ -1,0 +1,35 @@
+// Package mysqlhistory contains only tests. They check what concurrent sessions of the MySQL server see, wait for and
+// leave behind.
+//
+// # Sessions that take turns, beside MySQL 5.5.9
+//
+// A stage (stage_test.go) runs one statement at a time, and asks the server which sessions are blocked. No result
+// depends on timing.
+//
+//   - TestScenes plays written scenes: the textbook anomalies, gap locks, deadlocks and table locks.
+//   - TestSchedules plays random ones. A generator composes schemas with views, foreign keys, partitions, triggers and
+//     routines (schema_test.go), and every form of query and write on them (statements_test.go). Results, waits and final
+//     tables must be MySQL's. A failure is shrunk and printed as a script.
+//
+// The two servers do not take exactly the same locks, so judge_test.go decides whether a different wait does harm. A
+// wait that only MySQL has is needless if the statement has the same result without it, and commutes with the open
+// transactions. Otherwise a lock is missing.
+//
+// # Clients that run at once
+//
+// These histories check invariants that hold in any order. They run at each isolation level, on each kind of table, and
+// without and with the binary log. With it, a slave must end with the same rows.
+//
+//   - TestRandomHistories runs the generator's statements: unique keys, no orphans, indexes that agree with the rows.
+//   - TestCounters and TestTransfers (ledger_test.go) count each acknowledged commit, through every form of write.
+//   - applications_test.go has guards in triggers and functions, a job queue, AUTO_INCREMENT, transactions that do not
+//     fit in memory, and snapshots that are older than DDL.
+//
+// # Flags
+//
+// Sizes and seeds come from internal/testenv. In addition:
+//
+//   - -schema N repeats only one schema of TestSchedules or TestRandomHistories.
+//   - -strict also shrinks and prints the differences without harm.
+//   - -mysql runs the histories on MySQL, to check the invariants themselves.
+package mysqlhistory

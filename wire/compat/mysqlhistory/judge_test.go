@@ -1,0 +1,271 @@
+package mysqlhistory
+
+import (
+	"slices"
+	"strings"
+)
+
+// A verdict says how panda's play of a schedule compares with MySQL's. Once they differ in a wait, the rest of the
+// schedule is not played.
+type verdict string
+
+const (
+	same verdict = "same"
+
+	// Differences without harm.
+	race         verdict = "two waiters race"
+	otherVictim  verdict = "another deadlock"
+	extraWait    verdict = "panda waits longer"
+	onlyRefused  verdict = "MySQL refuses what panda can do"
+	halfDone     verdict = "a dirty read of a statement that waits"
+	needlessWait verdict = "MySQL waits needlessly"
+
+	otherResult verdict = "A RESULT DIFFERS"
+	otherTables verdict = "THE TABLES DIFFER"
+	missingLock verdict = "A LOCK IS MISSING"
+)
+
+func (v verdict) fails() bool { return v == otherResult || v == otherTables || v == missingLock }
+
+const (
+	deadlock   = "error 1213"
+	tableInUse = "error 1442" // also for a program that locks rows of a table which the calling statement uses
+)
+
+// violations are the errors of a row. Which one is reported for a statement that has several is not defined.
+var violations = []string{"error 1062", "error 1451", "error 1452", "error 1557", "error 1644"}
+
+func (o outcome) equals(other outcome) bool {
+	return slices.EqualFunc(o[:], other[:], sameResult)
+}
+
+func sameResult(a, b string) bool {
+	return a == b || slices.Contains(violations, a) && slices.Contains(violations, b)
+}
+
+// A play is what has happened on both servers.
+type play struct {
+	steps    schedule
+	outcomes [2][]outcome
+	tables   [2][]string
+	killed   bool // sessions waited for each other through locks of different kinds, which no server detects
+}
+
+func (p *play) waitCount() (n int) {
+	for _, o := range p.outcomes[0] {
+		if slices.Contains(o[:], waits) {
+			n++
+		}
+	}
+	return n
+}
+
+// judge plays a schedule on both servers, up to the first difference.
+func (c *comparison) judge(steps schedule) (verdict, *play) {
+	p := &play{}
+	c.stages.both(func(_ int, g *stage) { c.reset(g) })
+	v, racing := same, false
+	for _, s := range slices.Concat(steps, commits, commits) {
+		if c.stages[0].busy[s.session] {
+			continue
+		}
+		racing = racing || c.stages[0].busyCount() > 1
+		if want, have := p.add(c.stages, s); !want.equals(have) {
+			v = c.judgeDifference(p, want, have)
+			break
+		}
+	}
+	c.finish(p)
+	if v == same && !p.killed && !slices.Equal(p.tables[0], p.tables[1]) {
+		v = otherTables
+	}
+	if racing && v != same {
+		v = race
+	}
+	return v, p
+}
+
+var commits = schedule{{0, "commit"}, {1, "commit"}, {2, "commit"}}
+
+func (p *play) add(stages pair, s step) (want, have outcome) {
+	p.steps = append(p.steps, s)
+	stages.both(func(i int, g *stage) {
+		var got outcome
+		if !g.busy[s.session] {
+			got = g.run(s)
+		}
+		p.outcomes[i] = append(p.outcomes[i], got)
+	})
+	return p.outcomes[0][len(p.steps)-1], p.outcomes[1][len(p.steps)-1]
+}
+
+func (c *comparison) reset(g *stage) {
+	g.must(c.schema.load())
+	for _, session := range g.sessions {
+		if err := session.Each("set autocommit = 1, @x = null; set session transaction isolation level repeatable read", nil); err != nil {
+			g.fail("%v", err)
+		}
+	}
+}
+
+// finish ends all transactions, and reads the tables unless that has been done.
+func (c *comparison) finish(p *play) {
+	var killed [2]bool
+	c.stages.both(func(i int, g *stage) {
+		if p.tables[i] == nil {
+			killed[i] = g.commitAll()
+			p.tables[i] = c.readTables(g)
+		}
+	})
+	p.killed = p.killed || killed[0] || killed[1]
+}
+
+// commitAll commits the transaction of each session as soon as it is idle.
+func (g *stage) commitAll() (killed bool) {
+	for {
+		waiting := g.busy
+		for _, s := range commits {
+			if !g.busy[s.session] {
+				g.run(s)
+			}
+		}
+		first := slices.Index(waiting[:], true)
+		if first < 0 {
+			return killed
+		}
+		if waiting == g.busy {
+			killed = true
+			g.must("kill query " + g.ids[first])
+			g.await(first)
+		}
+	}
+}
+
+func (c *comparison) readTables(g *stage) (all []string) {
+	for _, t := range c.schema.tables {
+		all = append(all, rowsText(g.Query("select * from "+t.name+" use index () order by 1, 2, 3, 4, 5")))
+	}
+	return all
+}
+
+// judgeDifference judges the first step whose outcomes differ.
+func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
+	if slices.Contains(want[:], deadlock) || slices.Contains(have[:], deadlock) {
+		return otherVictim
+	}
+	session := 0
+	for sameResult(want[session], have[session]) {
+		session++
+	}
+	switch {
+	case want[session] == tableInUse:
+		return onlyRefused
+	case have[session] == waits:
+		return extraWait
+	case want[session] != waits && slices.Contains(want[:], waits) && slices.Contains(p.steps, step{session, setLevel + levels[0]}):
+		return halfDone
+	case want[session] != waits:
+		return otherResult
+	case c.stages[0].busyCount() > 1:
+		return race
+	}
+	return c.judgeMissingWait(p, session, have[session])
+}
+
+// judgeMissingWait judges a statement that waits only on MySQL. The wait was needless if the statement then has the
+// result that it had on panda, and if it does not matter whether it comes before or after the open transactions.
+func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict {
+	completed := p.completionOrder()
+	want := waits
+	for _, s := range commits {
+		if s.session != session {
+			if got, _ := p.add(c.stages, s); got[session] != "" {
+				want = got[session]
+			}
+		}
+	}
+	if c.finish(p); want == waits || want == deadlock || p.killed {
+		return otherVictim
+	}
+	if !sameResult(want, have) || !slices.Equal(p.tables[0], p.tables[1]) {
+		return missingLock
+	}
+	last := len(completed) - 1
+	for completed[last].session != session {
+		last--
+	}
+	if !c.commutes(completed, session) && c.commutes(slices.Delete(slices.Clone(completed), last, last+1), session) {
+		return missingLock
+	}
+	return needlessWait
+}
+
+// completionOrder returns the steps in the order in which they have ended on panda.
+func (p *play) completionOrder() (steps schedule) {
+	var running [sessionCount]step
+	for i, s := range p.steps {
+		running[s.session] = s
+		for n := range sessionCount {
+			if session := (s.session + n) % sessionCount; p.outcomes[1][i][session] != "" && p.outcomes[1][i][session] != waits {
+				steps = append(steps, running[session])
+			}
+		}
+	}
+	return steps
+}
+
+// commutes reports whether the transactions that other sessions have open at the end of a schedule do the same, and
+// leave the same tables, if they run after a session's commit instead. MySQL plays both orders without a wait.
+func (c *comparison) commutes(steps schedule, session int) bool {
+	var before, open, own schedule
+	var ended [sessionCount]bool
+	for _, s := range slices.Backward(steps) {
+		ended[s.session] = ended[s.session] || s.text == "commit" || s.text == "rollback"
+		switch {
+		case ended[s.session]:
+			before = slices.Insert(before, 0, s)
+		case s.session == session:
+			own = slices.Insert(own, 0, s)
+		default:
+			open = slices.Insert(open, 0, s)
+		}
+	}
+	first, ok := c.effects(session, before, open, own)
+	second, again := c.effects(session, before, own, open)
+	return !ok || !again || slices.Equal(first, second)
+}
+
+// effects plays schedules on MySQL, and commits after each but the first. It returns the tables, and the results of the
+// other sessions' statements that lock what they read. ok is false if a statement has waited.
+func (c *comparison) effects(session int, parts ...schedule) (all []string, ok bool) {
+	c.stages.both(func(_ int, g *stage) {
+		if !g.original {
+			return
+		}
+		c.reset(g)
+		defer g.commitAll()
+		for i, part := range parts {
+			for _, s := range part {
+				result := g.run(s)[s.session]
+				if result == waits {
+					return
+				}
+				if i > 0 && s.session != session && locksItsReads(s.text) {
+					all = append(all, result)
+				}
+			}
+			for _, s := range commits {
+				if i > 0 && slices.ContainsFunc(part, func(in step) bool { return in.session == s.session }) {
+					g.run(s)
+				}
+			}
+		}
+		g.commitAll()
+		all, ok = append(all, c.readTables(g)...), true
+	})
+	return all, ok
+}
+
+func locksItsReads(statement string) bool {
+	return !strings.HasPrefix(statement, "select") || strings.HasSuffix(statement, "for update") || strings.HasSuffix(statement, "share mode")
+}

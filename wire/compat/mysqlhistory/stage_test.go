@@ -1,0 +1,242 @@
+package mysqlhistory
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+const (
+	sessionCount = 3
+	replays      = 3           // a difference counts only if it shows this often in a row
+	hangLimit    = time.Minute // for a server that neither ends a statement nor reports a wait
+)
+
+var levels = []string{"read uncommitted", "read committed", "repeatable read", "serializable"}
+
+const setLevel = "set session transaction isolation level "
+
+// quickly are the options of all servers. Nothing here crashes, so nothing needs a sync.
+var quickly = []string{"--innodb-flush-log-at-trx-commit=0", "--sync-frm=0", "--innodb-lock-wait-timeout=600", "--log-bin-trust-function-creators", "--log-warnings=0"}
+
+// withBinaryLog are the options that turn the log on.
+var withBinaryLog = []string{"--log-bin=bin", "--server-id=1", "--binlog-format=ROW"}
+
+// A step is a statement of one session.
+type step struct {
+	session int
+	text    string
+}
+
+func (s step) String() string { return fmt.Sprintf("%c> %s", 'A'+s.session, s.text) }
+
+// An outcome has, for each session, the result of the statement that ended in a step. It has waits for one that is
+// blocked, and is otherwise empty.
+type outcome [sessionCount]string
+
+const waits = "waits"
+
+// A stage is a server on which sessions take turns. After each step it knows which of them are blocked.
+type stage struct {
+	*mysqld.Server
+	t        *testing.T
+	original bool
+	sessions [sessionCount]*mysqld.Conn
+	ids      [sessionCount]string
+	busy     [sessionCount]bool
+	ended    chan step // with the result as its text
+}
+
+// A pair is MySQL and panda.
+type pair [2]*stage
+
+func startPair(t *testing.T, options ...string) pair {
+	options = append(options, quickly...)
+	stages := pair{{Server: mysqld.Start(t, mysqld.NewDir(t), options...), original: true}, {Server: mysqld.StartPanda(t, mysqld.NewDir(t), options...)}}
+	for _, g := range stages {
+		g.t, g.ended = t, make(chan step, sessionCount)
+		t.Cleanup(g.disconnect)
+	}
+	return stages
+}
+
+func (p pair) both(do func(i int, g *stage)) {
+	var group sync.WaitGroup
+	for i, g := range p {
+		group.Go(func() { do(i, g) })
+	}
+	group.Wait()
+	if p[0].t.Failed() && (p[0].Conn == nil || p[1].Conn == nil) {
+		p[0].t.FailNow()
+	}
+}
+
+// fail gives up a server that cannot go on. It ends the goroutine that both has started.
+func (g *stage) fail(format string, args ...any) {
+	g.t.Errorf("%s\n%s", fmt.Sprintf(format, args...), g.Log())
+	g.Kill()
+	g.Conn = nil
+	runtime.Goexit()
+}
+
+func (g *stage) must(statements string) {
+	if err := g.Each(statements, nil); err != nil {
+		g.fail("%s: %v", statements, err)
+	}
+}
+
+// connect opens the sessions, and runs the same statements in each.
+func (g *stage) connect(statements string) {
+	for i := range g.sessions {
+		c, err := g.As("root")
+		if err == nil {
+			g.sessions[i] = c
+			err = c.Each(statements+"; select connection_id()", func(row [][]byte) error { g.ids[i] = string(row[0]); return nil })
+		}
+		if err != nil {
+			g.fail("%s: %v", statements, err)
+		}
+	}
+}
+
+// disconnect closes the sessions. The server releases their locks soon afterwards.
+func (g *stage) disconnect() {
+	for i, c := range g.sessions {
+		if c != nil {
+			c.Close()
+		}
+		if g.sessions[i] = nil; g.busy[i] {
+			<-g.ended
+			g.busy[i] = false
+		}
+	}
+}
+
+// run starts a statement, and returns when each session is either idle or blocked.
+func (g *stage) run(s step) outcome {
+	g.busy[s.session] = true
+	go func(c *mysqld.Conn) { g.ended <- step{s.session, resultText(c.Ask(s.text))} }(g.sessions[s.session])
+	return g.settle(outcome{})
+}
+
+// await is run without a statement, for a session whose wait is about to time out or has been killed.
+func (g *stage) await(session int) (got outcome) {
+	for g.busy[session] {
+		e := <-g.ended
+		got[e.session], g.busy[e.session] = e.text, false
+	}
+	return g.settle(got)
+}
+
+// settle adds the results of the statements that end, until the server says that all others wait. A waiter that has
+// been woken is still reported until it runs, so the server must also have no runnable thread. No duration decides
+// anything; the pauses only save processor time.
+func (g *stage) settle(got outcome) outcome {
+	deadline, pause, confirmed := time.Now().Add(hangLimit), 200*time.Microsecond, 0
+	for g.busyCount() > 0 && confirmed < 2 {
+		select {
+		case e := <-g.ended:
+			got[e.session], g.busy[e.session], confirmed = e.text, false, 0
+		case <-time.After(pause):
+			switch pause = min(pause+pause/4, 20*time.Millisecond); {
+			case time.Now().After(deadline):
+				g.fail("a statement neither ends nor waits: %q", g.Query("show full processlist"))
+			case !isAsleep(g.Pid()):
+			case g.waiterCount() == g.busyCount():
+				confirmed++
+			default:
+				confirmed = 0
+			}
+		}
+	}
+	for i, busy := range g.busy {
+		if busy {
+			got[i] = waits
+		}
+	}
+	return got
+}
+
+func (g *stage) busyCount() (n int) {
+	for _, busy := range g.busy {
+		if busy {
+			n++
+		}
+	}
+	return n
+}
+
+// waiterCount asks the server how many sessions wait for a lock of any kind.
+func (g *stage) waiterCount() (n int) {
+	const stateColumn = 6
+	for _, row := range g.Query("show processlist") {
+		if state := string(row[stateColumn]); strings.HasPrefix(state, "Waiting for") {
+			n++
+		}
+	}
+	if g.original { // its counter leaves out the AUTO-INC lock and table locks
+		_, transactions, _ := bytes.Cut(g.Query("show engine innodb status")[0][2], []byte("LIST OF TRANSACTIONS"))
+		return n + bytes.Count(transactions, []byte("\nLOCK WAIT "))
+	}
+	rows, _ := strconv.Atoi(string(g.Query("show global status like 'Innodb_row_lock_current_waits'")[0][1]))
+	return n + rows
+}
+
+// isAsleep reports whether no thread of a process runs, is ready to run, or waits for a disk.
+func isAsleep(pid int) bool {
+	dir := fmt.Sprintf("/proc/%d/task/", pid)
+	threads, _ := os.ReadDir(dir)
+	for _, thread := range threads {
+		stat, err := os.ReadFile(dir + thread.Name() + "/stat")
+		if err == nil && !bytes.Contains(stat, []byte(") S ")) {
+			return false
+		}
+	}
+	return true
+}
+
+// resultText is the error code of a statement, or its rows, or its row count.
+func resultText(answer *mysqld.Answer, err error) string {
+	switch code := errorCode(err); {
+	case code != 0:
+		return fmt.Sprint("error ", code)
+	case err != nil:
+		return err.Error()
+	case answer.Columns != nil:
+		return "rows " + rowsText(answer.Rows)
+	}
+	return fmt.Sprintf("ok %d", answer.Affected)
+}
+
+func rowsText(rows [][][]byte) string {
+	var text strings.Builder
+	for _, row := range rows {
+		separator := "("
+		for _, v := range row {
+			if v == nil {
+				v = []byte("NULL")
+			}
+			text.WriteString(separator + string(v))
+			separator = ","
+		}
+		text.WriteString(")")
+	}
+	return text.String()
+}
+
+// errorCode returns MySQL's number of an error, or 0.
+func errorCode(err error) int {
+	if refused := (*mysqld.Error)(nil); errors.As(err, &refused) {
+		return int(refused.Code)
+	}
+	return 0
+}
