@@ -37,10 +37,12 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		names := map[string]string{}
 		var order []*ast.Column
 		var shown, below []disk.Column
-		for i, item := range v.Query.Selects[0].Items {
+		items := v.Query.Selects[0].Items
+		isHidden := func(item int) bool { return source != top && !hasColumn(above, viewColumnName(v, item)) } // by the view above
+		for i, item := range items {
 			c, ok := item.Expr.(*ast.Column)
-			if !ok && source != top && !slices.ContainsFunc(above, func(used disk.Column) bool { return strings.EqualFold(used.Name, viewColumnName(v, i)) }) {
-				continue // the view above does not show it
+			if isHidden(i) && (!ok || countSelections(items, c) > 1) {
+				continue
 			}
 			if !ok {
 				return nil, nil, nil, errno.New(errno.NonInsertableTable, source.Name, "INSERT")
@@ -48,7 +50,7 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 			if !single && c.Table != aliasOf(from) {
 				continue
 			}
-			if slices.ContainsFunc(below, func(earlier disk.Column) bool { return strings.EqualFold(earlier.Name, c.Name) }) {
+			if hasColumn(below, c.Name) {
 				return nil, nil, nil, errno.New(errno.NonInsertableTable, source.Name, "INSERT")
 			}
 			name := viewColumnName(v, i)
@@ -91,6 +93,20 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		q.Table = &ast.TableName{Schema: source.Schema, Name: source.Name}
 	}
 	return source, q, checks, nil
+}
+
+func hasColumn(columns []disk.Column, name string) bool {
+	return slices.ContainsFunc(columns, func(c disk.Column) bool { return strings.EqualFold(c.Name, name) })
+}
+
+// countSelections returns how many items of a view are a column.
+func countSelections(items []ast.SelectItem, c *ast.Column) (n int) {
+	for _, item := range items {
+		if other, ok := item.Expr.(*ast.Column); ok && other.Table == c.Table && strings.EqualFold(other.Name, c.Name) {
+			n++
+		}
+	}
+	return n
 }
 
 // A viewCheck is a compiled ViewCondition.

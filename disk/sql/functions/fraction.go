@@ -107,12 +107,14 @@ func (c *Call) setSecondsType(digits uint8) {
 
 // fractionalTime implements SEC_TO_TIME and MAKETIME for a result with fractional digits.
 func fractionalTime(c *Call, f *eval.Context) values.Value {
+	const hoursMax = 1 << 20 // beyond the range of TIME, but safe from overflow
 	micros, ok := evalMicros(f, c.Args[len(c.Args)-1])
 	if len(c.Args) == 3 {
-		hour, has := f.EvalInt(c.Args[0])
+		hour, has := c.evalCount(f, 0)
+		hour = min(max(hour, -hoursMax), hoursMax)
 		minute, also := f.EvalInt(c.Args[1])
 		ok = ok && has && also && minute >= 0 && minute < 60 && micros >= 0 && micros < 60*microsPerSecond
-		if micros += (min(max(hour, -hour), 1<<20)*3600 + minute*60) * microsPerSecond; hour < 0 {
+		if micros += (max(hour, -hour)*3600 + minute*60) * microsPerSecond; hour < 0 {
 			micros = -micros
 		}
 	}

@@ -19,7 +19,7 @@ type Definition struct {
 	*ast.Partitioning
 	function, subfunction string // the partitioning expressions as written
 	engine                string
-	stored                bool              // the expressions come from an existing table
+	sessionDependent      bool              // an existing table already has such expressions, so ALTER TABLE accepts them
 	reorganized           *reorganizedRange // set by REORGANIZE PARTITION
 }
 
@@ -57,7 +57,7 @@ func FromTable(t *disk.Table) (*Definition, error) {
 		return true
 	})
 	d := New(by, text, frm.EngineName(t.PartitionsEngine))
-	d.stored = true
+	d.sessionDependent = d.dependsOnSession(t)
 	return d, nil
 }
 
@@ -243,9 +243,9 @@ func (d *Definition) CheckFunctions(t *disk.Table) error {
 		if !isAllowedExpression(e) {
 			return errno.New(errno.PartitionFunctionIsNotAllowed)
 		}
-		if !d.stored && ast.Find(e, func(e ast.Expr) bool { return dependsOnSession(e, t) }) {
-			return errno.New(errno.WrongExprInPartitionFuncError)
-		}
+	}
+	if !d.sessionDependent && d.dependsOnSession(t) {
+		return errno.New(errno.WrongExprInPartitionFuncError)
 	}
 	for i := range d.Partitions {
 		for _, e := range slices.Concat(append(d.Partitions[i].In, d.Partitions[i].LessThan)...) {
@@ -301,10 +301,16 @@ func checkPartitionColumns(by *ast.Partitioning, t *disk.Table) error {
 	return nil
 }
 
-// dependsOnSession reports whether a node of a partitioning expression depends on the time, the time zone or the
+// dependsOnSession reports whether the partitioning expressions depend on a session when they read the columns of t.
+func (d *Definition) dependsOnSession(t *disk.Table) bool {
+	depends := func(e ast.Expr) bool { return nodeDependsOnSession(e, t) }
+	return ast.Find(d.Expr, depends) || d.Sub != nil && ast.Find(d.Sub.Expr, depends)
+}
+
+// nodeDependsOnSession reports whether a node of a partitioning expression depends on the time, the time zone or the
 // date formats that a session accepts. A temporal function must take a column that has the parts which it reads, and
 // only UNIX_TIMESTAMP may take a TIMESTAMP.
-func dependsOnSession(e ast.Expr, t *disk.Table) bool {
+func nodeDependsOnSession(e ast.Expr, t *disk.Table) bool {
 	takes := func(operand ast.Expr, types ...disk.Type) bool {
 		c, ok := operand.(*ast.Column)
 		return ok && t.Column(c.Name) >= 0 && slices.Contains(types, t.Columns[t.Column(c.Name)].Type.WholeSeconds())

@@ -61,8 +61,15 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 	if t, column, err = s.findColumnAmong(c, s.isSelected); t != nil && c.Table != "" && fullGroupBy {
 		return nil, errno.New(errno.NonGroupingFieldUsed, c.Name, "HAVING")
 	}
+	if t == nil && err == nil && s.inStoredView() {
+		t, column, err = s.findColumnAmong(c, func(t *Table, _ int) bool { return t.mergedView != nil })
+	}
 	return s.resolvedColumn(c, t, column, err)
 }
+
+// inStoredView reports whether the SELECT belongs to an existing view. Its HAVING may read columns that are neither
+// selected nor grouped, because earlier releases let CREATE VIEW store them.
+func (s *scope) inStoredView() bool { return s.planner.viewDepth > 0 }
 
 // isGroupKey reports whether GROUP BY has a column.
 func (s *scope) isGroupKey(t *Table, column int) bool {

@@ -140,7 +140,7 @@ func (s *scope) resolveLocal(c *ast.Column, from *scope, inAggregate bool) (eval
 	}
 	t, column, err := s.findColumn(c)
 	switch {
-	case t != nil && groupRow && len(s.sel.Group)+len(s.sel.Aggregates) > 0 && !s.isGroupKey(t, column) && !s.isSelected(t, column):
+	case t != nil && groupRow && !s.inStoredView() && len(s.sel.Group)+len(s.sel.Aggregates) > 0 && !s.isGroupKey(t, column) && !s.isSelected(t, column):
 		return nil, errno.New(errno.BadFieldError, qualifiedName(&ast.Column{Schema: t.schema(), Table: t.Alias, Name: c.Name}), string(from.clause))
 	case t != nil || err != nil:
 		return s.resolvedColumn(c, t, column, err)

@@ -1,7 +1,6 @@
 package programs
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -162,11 +161,4 @@ func (l *Locals) Variable(name string) eval.Expression {
 // InSubStatement reports whether the program is a function or trigger, which may not send result sets.
 func (l *Locals) InSubStatement() bool {
 	return l.frame.program.Kind == Function || l.frame.program.Kind == Trigger
-}
-
-// HasFractions reports whether the program has a variable or a result with fractional seconds.
-func (l *Locals) HasFractions() bool {
-	p := l.frame.program
-	fractional := func(v *variable) bool { return v != nil && v.Type.Fraction > 0 }
-	return fractional(p.Returns) || slices.ContainsFunc(p.variables, fractional)
 }

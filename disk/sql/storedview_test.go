@@ -1,0 +1,40 @@
+package sql_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/sqltest"
+)
+
+// TestViewsOfEarlierReleases opens definitions that CREATE VIEW used to accept.
+func TestViewsOfEarlierReleases(t *testing.T) {
+	dir := sqltest.New()
+	run := func(text string) string {
+		server, err := sql.Open(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := server.Connect(&sql.Client{ID: 1, User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost", Schema: "test", Collation: 33, MultiStatements: true}, func() {})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return sqltest.Run(s, text)
+	}
+	run("CREATE VIEW n AS SELECT 7 AS a, 2 AS b; CREATE VIEW m AS SELECT a, b FROM n; CREATE VIEW stored AS SELECT a FROM m")
+	name, err := dir.Find("test", "stored")
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, _ := dir.View(name)
+	for _, query := range []string{
+		"select `m`.`a` AS `a` from `test`.`m` having (`m`.`b` > 1)",
+		"select `m`.`a` AS `a` from `test`.`m` group by `m`.`a` having (select (`m`.`b` > 1))",
+	} {
+		v.Query = query
+		if have := run("SELECT a * 11 FROM stored"); !strings.HasSuffix(strings.TrimSpace(have), "77") {
+			t.Errorf("%s: %s", query, have)
+		}
+	}
+}
