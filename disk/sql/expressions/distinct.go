@@ -114,7 +114,7 @@ func newGroupConcat(s *eval.Session, tree *ast.Aggregate, args []eval.Expression
 	if g.limit/won.Info.CharMax > blobThreshold {
 		g.typ.Column = disk.TypeBlob
 	}
-	g.separator, _ = values.ConvertCharset(nil, g.separator, s.Collation, won.Info.ID)
+	g.separator, _ = values.ConvertCharset(nil, g.separator, cmp.Or(s.Charset, s.Collation), won.Info.ID)
 	return g, nil
 }
 
