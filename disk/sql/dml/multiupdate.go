@@ -17,6 +17,7 @@ import (
 type pendingUpdate struct {
 	writer       int
 	row, changed *disk.Row
+	joined       []*disk.Row // the row of each table of the join, if a CHECK OPTION may read them
 }
 
 // runMultiTable is Run for several tables. As in MySQL 5.5, new values are computed when a row is found, and the
@@ -50,7 +51,7 @@ func (u *Update) runMultiTable() error {
 				u.f.Fail(err)
 				return false
 			}
-			if !again && !u.addFound(pendingUpdate{i, row, changed}) {
+			if !again && !u.addFound(pendingUpdate{i, row, changed, u.rowsForChecks()}) {
 				return false
 			}
 		}
@@ -65,12 +66,31 @@ func (u *Update) runMultiTable() error {
 	return cmp.Or(u.applyFound(err != nil), err)
 }
 
+// rowsForChecks copies the current rows of the join, which a view's CHECK OPTION reads after the join has ended.
+func (u *Update) rowsForChecks() []*disk.Row {
+	if len(u.plan.Checks) == 0 {
+		return nil
+	}
+	rows := make([]*disk.Row, len(u.plan.Select.Tables))
+	for i, t := range u.plan.Select.Tables {
+		if row := u.f.Rows[t.Number]; row != nil {
+			rows[i] = row.Clone(nil)
+		}
+	}
+	return rows
+}
+
 // addFound keeps a pending update until the scan ends, and reports whether the statement goes on. In the file, its new
 // version has only the assigned columns.
 func (u *Update) addFound(one pendingUpdate) bool {
 	const rowBytes, valueBytes = 256, 48
 	if u.foundBytes < executor.FoundRowsInMemory(u.f) {
 		u.found, u.foundBytes = append(u.found, one), u.foundBytes+rowBytes+valueBytes*len(one.row.Values)+one.row.Size()+one.changed.Size()
+		for _, row := range one.joined {
+			if row != nil {
+				u.foundBytes += rowBytes + valueBytes*len(row.Values) + row.Size()
+			}
+		}
 		return u.f.Err == nil
 	}
 	if u.moreFound == nil {
@@ -82,7 +102,7 @@ func (u *Update) addFound(one pendingUpdate) bool {
 			u.assigned.Values = append(u.assigned.Values, one.changed.Values[set.Column])
 		}
 	}
-	if err := u.moreFound.Add(one.writer, one.row, &u.assigned); err != nil {
+	if err := u.moreFound.Add(one.writer, append([]*disk.Row{one.row, &u.assigned}, one.joined...)...); err != nil {
 		u.f.Fail(err)
 	}
 	return u.f.Err == nil
@@ -108,7 +128,7 @@ func (u *Update) nextFound() (one pendingUpdate, err error) {
 			u.assigned.Values[set.Column], assigned = assigned[0], assigned[1:]
 		}
 	}
-	return pendingUpdate{writer, row, &u.assigned}, nil
+	return pendingUpdate{writer, row, &u.assigned, rows[2:]}, nil
 }
 
 // applyFound writes the pending updates. After a failed join, only those are written that MySQL would have written during
@@ -122,6 +142,9 @@ func (u *Update) applyFound(joinFailed bool) error {
 		w, t := u.writers[one.writer], u.tables[one.writer]
 		if joinFailed && (w.transactional || !u.plan.UpdatesDuringJoin(t)) {
 			continue
+		}
+		for i, row := range one.joined {
+			u.f.Rows[u.plan.Select.Tables[i].Number] = row
 		}
 		if err := u.applyUpdate(w, t, one.row, one.changed); err != nil {
 			return err
@@ -148,7 +171,7 @@ func (u *Update) runDuringScan(t *planner.Table, w *Writer) error {
 		if u.StrictError != nil {
 			return false
 		}
-		return u.addFound(pendingUpdate{0, row, changed})
+		return u.addFound(pendingUpdate{row: row, changed: changed})
 	})
 	if err == nil && u.StrictError != nil {
 		err = u.StrictError
