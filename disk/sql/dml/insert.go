@@ -454,6 +454,10 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 		defer func() { i.MultiRow = true }()
 		i.MultiRow = false
 	}
+	if i.autoColumn >= 0 && i.Copied > 0 { // the statement reports the id of its last row, changed or not
+		id := values.FromColumn(&i.table.Columns[i.autoColumn], i.form, other.Values[i.autoColumn], i.EvalSession.Zone)
+		i.LastExplicitID = id.Uint()
+	}
 	changed := slices.Clone(other.Values)
 	i.row.Values = changed
 	for _, a := range i.updates {

@@ -128,7 +128,7 @@ func (w *Writer) isStrict() bool {
 	if w.EvalSession.Mode&eval.ModeStrictAllTables != 0 {
 		return true
 	}
-	return w.EvalSession.Mode&eval.ModeStrictTransTables != 0 && (w.table.Transactional() || w.Row == 1 || w.updatesAlone)
+	return w.EvalSession.Mode&eval.ModeStrictTransTables != 0 && (w.table.Transactional() || w.copying || w.Row == 1 || w.updatesAlone)
 }
 
 // convertValue converts a value to a column's storage format. Any loss raises a warning, or an error in strict mode.
@@ -219,6 +219,9 @@ func (w *Writer) convertNull(column int) ([]byte, error) {
 	case w.ignore:
 		w.warnTruncated("Error", errno.New(errno.BadNullError, c.Name))
 		return w.implicitDefault(c), nil
+	}
+	if w.copying {
+		return nil, errno.New(errno.WarnDataTruncated, c.Name, w.rowNumber())
 	}
 	return nil, errno.New(errno.BadNullError, c.Name)
 }

@@ -141,7 +141,9 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 	if err != nil {
 		return nil, err
 	}
-	c.Checks = p.checks
+	c.Checks = slices.DeleteFunc(p.checks, func(check ViewCheck) bool { // of a view that is only read
+		return !slices.ContainsFunc(c.Assignments, func(a Assignment) bool { return a.Table.view != nil && a.Table.view.source == check.View })
+	})
 	s.clause = clauseFields
 	for i := range sets {
 		if l, ok := sets[i].Value.(*ast.Literal); !ok || l.Kind != ast.LiteralDefault {
