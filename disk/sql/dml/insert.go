@@ -117,11 +117,7 @@ func (i *Insert) Begin(w *Writer) {
 func (i *Insert) Run() (err error) {
 	defer i.applyStrictError(&err)
 	defer i.unlockAutoIncrement()
-	defer func() {
-		if err != nil && i.storedID > 0 { // rows of MyISAM stay, and a handler may ask for their id
-			i.Variables.LastInsertID, i.EvalSession.LastInsertID = i.storedID, i.storedID
-		}
-	}()
+	defer i.keepIDAfterFailure(&err)
 	if err := i.checkOmittedColumns(i.assigned); err != nil {
 		return err
 	}
@@ -135,6 +131,22 @@ func (i *Insert) Run() (err error) {
 		}
 	}
 	return err
+}
+
+// keepIDAfterFailure sets LAST_INSERT_ID() if a statement fails after it has stored a row, which MyISAM keeps.
+func (i *Insert) keepIDAfterFailure(err *error) {
+	if *err != nil && i.storedID > 0 {
+		i.Variables.LastInsertID, i.EvalSession.LastInsertID = i.storedID, i.storedID
+	}
+}
+
+// checkNewRow applies CHECK OPTION before the row uses up an AUTO_INCREMENT value. The conditions see 0 in its place.
+func (i *Insert) checkNewRow(row [][]byte) *errno.Error {
+	if len(i.checks) > 0 && i.autoColumn >= 0 && row[i.autoColumn] == nil {
+		row[i.autoColumn] = i.implicitDefault(&i.table.Columns[i.autoColumn])
+		defer func() { row[i.autoColumn] = nil }()
+	}
+	return i.checkViewOptions()
 }
 
 // isDelayed reports whether this is an INSERT DELAYED, whose client learns how many rows were supplied but not what
@@ -374,14 +386,14 @@ func (i *Insert) writeRow(row [][]byte) error {
 	if err := i.fireBefore("INSERT", nil, row); err != nil {
 		return err
 	}
+	if err := i.checkNewRow(row); err != nil {
+		return i.skipIfIgnoring(err)
+	}
 	if err := i.lockAutoIncrement(); err != nil {
 		return err
 	}
 	if err := i.assignAutoIncrement(row); err != nil {
 		return err
-	}
-	if err := i.checkViewOptions(); err != nil {
-		return i.skipIfIgnoring(err)
 	}
 	if i.StrictError != nil {
 		return i.StrictError
@@ -402,7 +414,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 		case i.isDelayed() && !i.statement.Replace:
 			i.restoreAutoIncrement()
 			return nil
-		case i.generated && !i.ignore && i.table.Indexes[duplicate.Index].Parts[0].Column == i.autoColumn: // numbers are used up
+		case i.generated && !i.ignore && len(i.updates) == 0 && i.table.Indexes[duplicate.Index].Parts[0].Column == i.autoColumn: // numbers are used up
 			return i.duplicateKeyError(duplicate, row)
 		case i.statement.Replace:
 			other, err := i.findDuplicate(duplicate.Index, row)

@@ -129,6 +129,7 @@ func (l *LoadData) Info() string {
 func (l *LoadData) Load(r io.Reader) (err error) {
 	defer l.applyStrictError(&err)
 	defer l.unlockAutoIncrement()
+	defer l.keepIDAfterFailure(&err)
 	if l.load.XML {
 		return l.endBulkLoad(l.readXML(r))
 	}
