@@ -13,6 +13,10 @@ func (s *scope) checkFullGroupBy(sel *Select) error {
 		return nil
 	}
 	for i := range sel.Items {
+		text := eval.Format(sel.Items[i].Expr)
+		if slices.ContainsFunc(sel.Group, func(key SortKey) bool { return eval.Format(key.Expr) == text }) {
+			continue
+		}
 		if err := s.checkGrouped(sel, sel.Items[i].Expr); err != nil {
 			return err
 		}
