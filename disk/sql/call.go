@@ -200,8 +200,11 @@ func (i *programOutput) File(string, func([]byte) error) error {
 func (s *Session) withSchema(schema string, do func() error) error {
 	before := s.schema
 	defer func() {
-		if s.schema != "" || before != schema { // else it was dropped
-			s.schema = before
+		s.schema = before
+		if s.calls.droppedSchema == before && before != "" {
+			if exists, _ := s.server.hasSchema(before); !exists {
+				s.schema = ""
+			}
 		}
 		s.evalSession.Schema = s.schema
 	}()

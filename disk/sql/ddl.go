@@ -202,6 +202,7 @@ func (s *Session) dropSchema(q *ast.DropSchema, out Output) error {
 	if err != nil {
 		return err
 	}
+	s.calls.droppedSchema = q.Name
 	if s.schema == q.Name {
 		s.schema = ""
 		s.variables.SetSchemaCollation(s.serverCollation())

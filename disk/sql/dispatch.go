@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// authorizeAndRun counts a statement, checks privileges and server options, and runs it.
+// authorizeAndRun counts a statement, checks privileges and read_only, and runs it.
 func (s *Session) authorizeAndRun(statement ast.Statement, parameters []values.Value, out Output) error {
 	if s.route != nil {
 		if err := s.route.admit(statement, parameters); err != nil {
@@ -28,9 +28,6 @@ func (s *Session) authorizeAndRun(statement ast.Statement, parameters []values.V
 		return err
 	}
 	if err := s.checkReadOnly(statement); err != nil {
-		return err
-	}
-	if err := s.checkServerOptions(statement); err != nil {
 		return err
 	}
 	return s.lockAndRun(statement, parameters, out)
@@ -129,6 +126,9 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 		return s.executeNamed(q, out)
 	case *ast.Deallocate:
 		return s.sendOK(s.deallocateNamed(q), out)
+	}
+	if s.locks.lockedTables != nil && properties.Has(ast.CommitsImplicitly) && properties.Has(ast.Defines) { // nothing else releases the lock of a new name
+		defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks))
 	}
 	err := s.execDefinition(statement, parameters, out)
 	if err != nil && properties.Has(ast.CommitsImplicitly) { // it may have copied rows, even into a table that no longer exists

@@ -10,7 +10,7 @@
 //	Session.Run            session.go      parses, unless lookupParseCache finds the AST
 //	  runCached            parsecache.go   only for a cached AST; literals become parameters
 //	  runStatement         session.go      resets and records warnings, counters and profiles
-//	  authorizeAndRun      dispatch.go     checks privileges and server options
+//	  authorizeAndRun      dispatch.go     checks privileges and read_only
 //	  lockAndRun           dispatch.go     takes metadata locks on the tables to be changed
 //	  dispatch             dispatch.go     commits implicitly, as ast.PropertiesOf says; selects by type
 //	  execSelect           select.go       or execInsert, execUpdate, execDelete, execDDL, execShow, …

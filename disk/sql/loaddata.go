@@ -119,6 +119,9 @@ func (s *Session) selectIntoFile(into *ast.Into, plan *planner.Query, f *eval.Co
 
 // execLoadData executes LOAD DATA.
 func (s *Session) execLoadData(q *ast.LoadData, parameters []values.Value, out Output) error {
+	if q.Local && s.server.variables.Number("local_infile") == 0 {
+		return errno.New(errno.NotAllowedCommand)
+	}
 	p := s.newPlanner(nil)
 	l, source, err := s.planLoading(p, q)
 	if err != nil {

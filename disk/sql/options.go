@@ -5,8 +5,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk/memory"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
-	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/fulltext"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -48,21 +46,6 @@ func (s *Server) programSession(mode eval.Mode, client, connection uint16) *eval
 	known.Version, known.FoldNames, known.Fulltext = s.variables.Version(), s.options.FoldNames, s.options.Fulltext
 	known.SysdateIsNow = s.options.SysdateIsNow
 	return known
-}
-
-// checkServerOptions refuses the statements that local_infile and skip_show_database forbid.
-func (s *Session) checkServerOptions(statement ast.Statement) error {
-	switch q := statement.(type) {
-	case *ast.LoadData:
-		if q.Local && s.server.variables.Number("local_infile") == 0 {
-			return errno.New(errno.NotAllowedCommand)
-		}
-	case *ast.Show:
-		if r := s.securityContext(); r != nil && q.What == ast.ShowDatabases && s.server.variables.Number("skip_show_database") != 0 {
-			return r.RequireGlobal(accounts.ShowDatabases)
-		}
-	}
-	return nil
 }
 
 // HasSuper says whether the client has the SUPER privilege.

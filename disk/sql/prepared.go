@@ -73,6 +73,7 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 	if p.parameters > parametersMax {
 		return nil, errno.New(errno.PsManyParam)
 	}
+	defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks)) // the transaction has not used the tables
 	if p.columns, err = s.resolvePrepared(statement); err != nil {
 		return nil, err
 	}

@@ -28,6 +28,12 @@ func (s *Session) execShow(q *ast.Show, parameters []values.Value, out Output) e
 		return s.showWarnings(q, parameters, out)
 	case ast.ShowCreateTable, ast.ShowCreateView:
 		return s.showCreateTable(q, out)
+	case ast.ShowDatabases:
+		if r := s.securityContext(); r != nil && s.server.variables.Number("skip_show_database") != 0 {
+			if err := r.RequireGlobal(accounts.ShowDatabases); err != nil {
+				return err
+			}
+		}
 	case ast.ShowCreateDatabase:
 		return s.showCreateSchema(q, out)
 	case ast.ShowCreateProcedure, ast.ShowCreateFunction:
@@ -177,7 +183,11 @@ func (s *Session) limitRows(rows [][]values.Value, limit *ast.Limit, parameters 
 }
 
 func (s *Session) showCreateTable(q *ast.Show, out Output) error {
-	source, err := s.Find(s.resolveSchema(q.Schema), q.Name)
+	alias := q.Name
+	if q.What == ast.ShowCreateView && s.isTemporary(s.resolveSchema(q.Schema), q.Name) { // the table does not hide a view
+		alias = ""
+	}
+	source, err := s.OpenTable(s.resolveSchema(q.Schema), q.Name, alias)
 	if err != nil {
 		return err
 	}

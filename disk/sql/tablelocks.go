@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -47,6 +49,25 @@ func (l *tableLocks) releaseStatement() {
 func (l *tableLocks) releaseTransaction()       { l.manager.Release(&l.owner, &l.owner.TransactionLocks) }
 func (l *tableLocks) releaseGlobalRead()        { l.manager.Release(&l.owner, &l.globalRead) }
 func (l *tableLocks) holdsGlobalReadLock() bool { return len(l.globalRead) > 0 }
+
+// releaseSince releases the locks that were added after the transaction had count of them, except upgrades.
+func (l *tableLocks) releaseSince(count int) {
+	all := l.owner.TransactionLocks
+	if len(all) <= count {
+		return
+	}
+	var added []string
+	kept := slices.Clone(all[:count])
+	for _, key := range all[count:] {
+		if slices.Contains(all[:count], key) {
+			kept = append(kept, key)
+		} else {
+			added = append(added, key)
+		}
+	}
+	l.owner.TransactionLocks = kept
+	l.manager.Release(&l.owner, &added)
+}
 
 // acquireGlobalRead waits until other sessions have unlocked their tables and finished their writes, and blocks
 // further writes. It records the lock in held.

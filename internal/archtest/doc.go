@@ -20,6 +20,7 @@
 //  8. The top directory has only the entries in topLevel.
 //  9. Build tags name only platforms, race and !race.
 //  10. Functions that ARCHITECTURE.md names exist.
+//  11. disk/sql makes no type assertion to an unnamed interface.
 //
 // Each rule is also tested on small in-memory trees, to show that it can fail. imports/ states
 // policy: do not change it merely to make a build pass.

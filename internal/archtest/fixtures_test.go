@@ -116,3 +116,8 @@ func TestNamesRefusesWhatIsNotDeclared(t *testing.T) {
 	text := "`slab.T.Put` `slab.I.Get` `slab.C` `slab.T.Gone` `slab.Gone` `other.Gone` `slab.go`"
 	wantFindings(t, tree.Names(text), "slab.T.Gone", "slab.Gone")
 }
+
+func TestUnnamedInterfacesAreFound(t *testing.T) {
+	text := "package a\nvar _, _ = x.(interface{ M() })\nvar _, _ = x.(named)\n"
+	wantFindings(t, fixture(t, "disk/sql/a/a.go", text, "slab/a.go", text).UnnamedInterfaces(), "disk/sql/a/a.go:2")
+}

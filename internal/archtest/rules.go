@@ -204,3 +204,19 @@ func (t *Tree) BuildTags() (findings []string) {
 	}
 	return findings
 }
+
+// UnnamedInterfaces finds type assertions to interface literals in the SQL layer. No implementation can be checked
+// against such an interface, so a renamed method or a wrapper silently turns the assertion off.
+func (t *Tree) UnnamedInterfaces() (findings []string) {
+	for _, f := range t.files {
+		ast.Inspect(f.ast, func(n ast.Node) bool {
+			if assertion, ok := n.(*ast.TypeAssertExpr); ok && !f.test {
+				if _, unnamed := assertion.Type.(*ast.InterfaceType); unnamed && strings.HasPrefix(t.at(n), "disk/sql/") {
+					findings = append(findings, t.at(n)+": assertion to an unnamed interface; declare it, and assert its implementations")
+				}
+			}
+			return true
+		})
+	}
+	return findings
+}

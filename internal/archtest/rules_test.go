@@ -69,3 +69,5 @@ func TestNames(t *testing.T) {
 	}
 	report(t, loadRepository(t).Names(string(text)))
 }
+
+func TestUnnamedInterfaces(t *testing.T) { report(t, loadRepository(t).UnnamedInterfaces()) }

@@ -202,6 +202,9 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 	if o.AutoIncrement > 0 {
 		d.Details.AutoIncrement = o.AutoIncrement
 	}
+	if o.Given["pack_keys"] { // without a number, it is DEFAULT
+		d.setNumericOption("pack_keys", packDefault)
+	}
 	for name, n := range o.Number {
 		d.setNumericOption(name, n)
 	}
@@ -262,7 +265,7 @@ func (d *Builder) setNumericOption(name string, n uint64) {
 		set(disk.OptionDelayKeyWrite, n != 0)
 	case "pack_keys":
 		set(disk.OptionPackKeys, n == 1)
-		set(disk.OptionNoPackKeys, n == 0 && n != packDefault)
+		set(disk.OptionNoPackKeys, n == 0)
 	}
 }
 
