@@ -149,3 +149,35 @@ func TestRedisReplicaOfPanda(t *testing.T) {
 		}
 	}
 }
+
+// A replica of Valkey 9 gets hash fields that expire, reports the syncs of its log, and counts its loops' cycles.
+func TestReplicaOfValkey(t *testing.T) {
+	testenv.LongOnly(t)
+	port := ports.Free(t)
+	m := redistest.StartLater(t, redistest.Valkey, "--port", port, "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0").Dial()
+	m.Call("hsetex", "before", "ex", "1000", "fields", "1", "f", "v")
+	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	t.Chdir(dir)
+	n, err := redisNode(t, dir, "--save", "", "--appendonly", "yes", "--replicaof", "127.0.0.1 "+port)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Stop(context.Background())
+	until(t, "the replica", func() bool { return string(m.Call("wait", "1", "100")) == ":1\r\n" })
+	m.Call("hsetex", "after", "ex", "1000", "fields", "1", "f", "v")
+	if got := string(m.Call("waitaof", "0", "1", "20000")); got != "*2\r\n:0\r\n:1\r\n" {
+		t.Errorf("WAITAOF: %q", got)
+	}
+	for _, key := range []string{"before", "after"} {
+		if got := askRedis(t, dir, `eval "return redis.call('httl', ARGV[1], 'fields', 1, 'f')[1] > 900" 0 `+key); got != ":1" {
+			t.Errorf("%s: %s", key, got)
+		}
+	}
+	until(t, "the cycles", func() bool {
+		return askRedis(t, dir, `eval "return string.find(redis.call('info', 'stats'), 'eventloop_duration_sum:[1-9]') ~= nil" 0`) == ":1"
+	})
+}

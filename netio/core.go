@@ -251,6 +251,8 @@ func (l *Core) turn(c *Conn, steps int) {
 		if !l.step(c, now) {
 			return
 		}
+		now = l.clock.NowMS() // the step may have been slow
+		l.out.NowMS = now
 	}
 	l.queue(c)
 }

@@ -5,6 +5,7 @@ package netio
 import (
 	"os"
 	"syscall"
+	"time"
 
 	errorx "github.com/panjf2000/gnet/v2/pkg/errors"
 	"github.com/panjf2000/gnet/v2/pkg/netpoll"
@@ -109,6 +110,9 @@ func (p *poller) runTasks() {}
 func (p *poller) run(l *loop) error {
 	p.loop = l
 	err := p.kqueue.Polling(func(fd int, filter netpoll.IOEvent, flags netpoll.IOFlags) error {
+		if l.cycles.next() {
+			defer l.cycles.addTimed(time.Now())
+		}
 		l.beforeBatch()
 		if fd == p.pipe[0] {
 			p.emptyPipe()

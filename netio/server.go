@@ -238,6 +238,8 @@ func (s *Server) Transport(of ...*Clients) wire.Transport {
 		c.addTo(&t)
 	}
 	for _, l := range s.loops {
+		t.Loops.Cycles += l.cycles.shownCount.Load()
+		t.Loops.Busy += time.Duration(l.cycles.shownBusy.Load())
 		t.BarredConnections += l.core.Counts.Barred.Load()
 		if l.tls != nil {
 			t.BarredConnections += l.tls.Core.Counts.Barred.Load()

@@ -49,8 +49,8 @@ func (sh *shard) noteCountChange() {
 }
 
 // CountKeys fills counts for the clients' databases from first on. held has the caller's locks, or is nil. Any
-// goroutine may call it.
-func (s *Store) CountKeys(counts []KeyCount, first uint16, nowMS int64, held *Held) {
+// goroutine may call it. exact: no command has changed a count meanwhile, so they are those of one moment.
+func (s *Store) CountKeys(counts []KeyCount, first uint16, nowMS int64, held *Held) (exact bool) {
 	c := &s.census
 	v := censusVisit{store: s, held: held, nowMS: nowMS, flushes: s.flushes.Load()}
 	if c.markDue(nowMS) {
@@ -71,10 +71,16 @@ func (s *Store) CountKeys(counts []KeyCount, first uint16, nowMS int64, held *He
 		}
 	}
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	for i := range counts {
 		counts[i] = c.totals[s.stored(first+uint16(i))]
 	}
-	c.mu.Unlock()
+	for word := range c.changed {
+		if c.changed[word].Load() != 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // markDue reports whether few keys can expire. If so, it marks the shards in which one may have expired as changed.

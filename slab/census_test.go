@@ -64,7 +64,7 @@ func TestCountKeysEqualsScan(t *testing.T) {
 		s.CountKeys(have[:], 0, nowMS, nil)
 		for db := range want {
 			ttlMS := int64(0)
-			h.Scan(0, nowMS, math.MaxInt, false, func(it Item) {
+			h.Scan(s.stored(uint16(db)), 0, nowMS, math.MaxInt, false, func(it Item) {
 				if endMS := it.ExpiresAtMS(); it.DB() == s.stored(uint16(db)) {
 					want[db].addKey(endMS, 1)
 					ttlMS += max(0, endMS-nowMS)

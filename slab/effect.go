@@ -113,3 +113,12 @@ func (s *Store) FlushAll() {
 	}
 	s.log.AppendFlush(s.FlushMarks()) // a flush is rare, and costs all shards' locks
 }
+
+// ReportEnds has f called with each item that expires or is evicted, under its lock. f must not call the store. nil ends that.
+func (s *Store) ReportEnds(f func(Item, Kind)) {
+	if f == nil {
+		s.reportEnd.Store(nil)
+		return
+	}
+	s.reportEnd.Store(&f)
+}

@@ -115,7 +115,7 @@ func TestScanShowsEachItemOnceWhileTheIndexGrows(t *testing.T) {
 		}
 		seen, added := map[string]int{}, 0
 		for cursor, first := uint64(0), true; cursor != 0 || first; first = false {
-			cursor = h.Scan(cursor, testStartMS, buckets, false, func(it Item) { seen[string(it.Key())]++ })
+			cursor = h.Scan(0, cursor, testStartMS, buckets, false, func(it Item) { seen[string(it.Key())]++ })
 			for range 3 * buckets {
 				set(t, h, fmt.Sprint("new", added), nil, Spec{})
 				added++

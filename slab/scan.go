@@ -9,10 +9,10 @@ import (
 // scanHomes is how many home buckets Scan reads under one lock.
 const scanHomes = 16
 
-// Scan calls f with the live items of about so many buckets from a cursor on, and returns the next cursor; 0 is the
+// Scan calls f with a database's live items of about so many buckets from a cursor on, and returns the next cursor; 0 is the
 // beginning and the end. An item that is there throughout is shown once. Unlike Walk it cannot stop within a bucket,
 // so it neither hashes nor sorts. The caller holds all shards or none, and f must not call the store.
-func (h *Handle) Scan(cursor uint64, nowMS int64, buckets int, locked bool, f func(Item)) (next uint64) {
+func (h *Handle) Scan(db uint16, cursor uint64, nowMS int64, buckets int, locked bool, f func(Item)) (next uint64) {
 	for end := uint64(len(h.s.shards)) << homeBits; cursor < end; {
 		if buckets <= 0 {
 			return cursor
@@ -21,7 +21,7 @@ func (h *Handle) Scan(cursor uint64, nowMS int64, buckets int, locked bool, f fu
 		if !locked {
 			h.lockShard(&Key{Slot: sh.first})
 		}
-		next, homes = sh.scan(cursor&(1<<homeBits-1), nowMS, uint32(min(buckets, scanHomes)), f)
+		next, homes = sh.scan(db, cursor&(1<<homeBits-1), nowMS, uint32(min(buckets, scanHomes)), f)
 		if !locked {
 			sh.mu.Unlock()
 		}
@@ -37,9 +37,9 @@ func (s *Store) SlotCursors(slot uint16) (from, end uint64) {
 }
 
 // scan shows the items whose home bits are from first up to end, which span at most so many home buckets.
-func (sh *shard) scan(first uint64, nowMS int64, homes uint32, f func(Item)) (end uint64, scanned int) {
+func (sh *shard) scan(db uint16, first uint64, nowMS int64, homes uint32, f func(Item)) (end uint64, scanned int) {
 	x := &sh.index
-	if x.items == 0 {
+	if x.items == 0 || !sh.uncounted && sh.keys.of(db).Keys == 0 {
 		return 1 << homeBits, 1
 	}
 	t, at := x.tableOf(first << homeShift)
@@ -64,17 +64,17 @@ func (sh *shard) scan(first uint64, nowMS int64, homes uint32, f func(Item)) (en
 			break
 		}
 		if at = t.next(at); n+bucketSlots > len(found) {
-			sh.showLive(found[:n], nowMS, f)
+			sh.showLive(db, found[:n], nowMS, f)
 			n = 0
 		}
 	}
-	sh.showLive(found[:n], nowMS, f)
+	sh.showLive(db, found[:n], nowMS, f)
 	return end, int(homes)
 }
 
-func (sh *shard) showLive(items []ref, nowMS int64, f func(Item)) {
+func (sh *shard) showLive(db uint16, items []ref, nowMS int64, f func(Item)) {
 	for _, r := range items {
-		if it := sh.store.item(r); sh.deadKind(it, nowMS) == 0 && it.DB() != tableDB {
+		if it := sh.store.item(r); it.DB() == db && sh.deadKind(it, nowMS) == 0 {
 			f(it)
 		}
 	}

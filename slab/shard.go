@@ -275,6 +275,11 @@ func (sh *shard) unlink(t *tally, hash uint64, slot *uint64, it Item, kind Kind)
 		sh.full.Store(false)
 	}
 	sh.commit(t, kind, uint16(it.stamp()&(Slots-1)), it)
+	if kind == KindExpire || kind == KindEvict {
+		if report := sh.store.reportEnd.Load(); report != nil {
+			(*report)(it, kind)
+		}
+	}
 	sh.store.releaseTier(it)
 	sh.forget(t, it)
 }

@@ -98,9 +98,10 @@ type Store struct {
 	own       func(slot uint16) bool    // see FlushOwn; nil: all are
 	flushTo   func(slot uint16, seq uint64) uint64
 
-	hasObjects atomic.Bool // what is saved, or was
-	keepsEnded atomic.Bool // see KeepEnded
-	oldPeers   atomic.Bool // see SetOldPeers
+	reportEnd  atomic.Pointer[func(Item, Kind)] // see ReportEnds
+	hasObjects atomic.Bool                      // what is saved, or was
+	keepsEnded atomic.Bool                      // see KeepEnded
+	oldPeers   atomic.Bool                      // see SetOldPeers
 	cache      cacheState
 	zeroSeg    uint32 // an index segment that stays empty
 	domains    []domain

@@ -1,5 +1,7 @@
 package wire
 
+import "time"
+
 import "sync/atomic"
 
 // Next is what a Session wants to happen after a call.
@@ -109,6 +111,13 @@ type Transport struct {
 	TLSNewSessions      int64 // handshakes that did not resume one
 
 	Datagrams DatagramCounts
+	Loops     LoopWork // for all clients
+}
+
+// LoopWork is the sum of what all event loops have done, as of their last ticks.
+type LoopWork struct {
+	Cycles int64         // wake-ups
+	Busy   time.Duration // estimated from a sample of them
 }
 
 // Peer says who is at the other end of a connection.

@@ -12,11 +12,12 @@ import (
 // Follower has a server follow a master, for REPLICAOF. What the server had is removed when the master's dump
 // comes, as Redis does.
 type Follower struct {
-	Source func(host string, port int) Endpoint // with the login there
-	Target func() (Endpoint, error)             // the server itself, likewise
-	Port   int                                  // where its clients find it, for the master to tell
-	Spool  string
-	Note   func(string)
+	Source  func(host string, port int) Endpoint // with the login there
+	Target  func() (Endpoint, error)             // the server itself, likewise
+	Port    int                                  // where its clients find it, for the master to tell
+	SyncLog func() error                         // see Config
+	Spool   string
+	Note    func(string)
 
 	mu       sync.Mutex
 	stop     context.CancelFunc
@@ -80,7 +81,7 @@ func (f *Follower) run(ctx context.Context, source func() Endpoint) {
 		master := source() // whose password may be another one by now
 		target, err := f.Target()
 		if err == nil {
-			err = Run(ctx, Config{Source: master, Target: target, Replace: true, Port: f.Port, Spool: f.Spool, Note: f.Note}, p)
+			err = Run(ctx, Config{Source: master, Target: target, Replace: true, Port: f.Port, SyncLog: f.SyncLog, Spool: f.Spool, Note: f.Note}, p)
 		}
 		if err != nil && !errors.Is(err, context.Canceled) && err.Error() != said {
 			said = err.Error()

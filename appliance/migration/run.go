@@ -25,6 +25,7 @@ type Config struct {
 	Once           bool          // end when the target has what the source had after its dump
 	Pause          time.Duration // at the end the source takes no writes for so long, and the target gets all that there were; 0: it goes on
 	Spool          string        // folder for what waits; "": the system's
+	SyncLog        func() error  // returns when the target's log has all its changes on disk; nil: there is none
 	Note           func(string)  // told of what a user should know
 }
 
@@ -46,7 +47,7 @@ type Progress struct {
 
 // Run takes the source's data over and follows it until ctx ends, which is no error.
 func Run(ctx context.Context, c Config, p *Progress) error {
-	s := &source{endpoint: c.Source, port: c.Port, linked: &p.Linked, asked: make(chan struct{}, 1)}
+	s := &source{endpoint: c.Source, port: c.Port, linked: &p.Linked, asked: make(chan struct{}, 1), syncLog: c.SyncLog}
 	for _, spool := range []**spool{&s.dump, &s.commands} {
 		var err error
 		if *spool, err = newSpool(c.Spool); err != nil {
@@ -365,6 +366,7 @@ func (m *migration) apply(args [][]byte) error {
 			return err
 		}
 		m.source.acknowledgeSoon()
+		m.source.syncSoon()
 	}
 	if name == "PING" || name == "REPLCONF" {
 		return nil

@@ -9,8 +9,11 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
 // source is the server whose replica we are.
@@ -25,6 +28,14 @@ type source struct {
 	port     int
 	linked   *atomic.Bool
 	asked    chan struct{} // the source wants to know how far we are
+
+	syncLog func() error
+	syncs   struct {
+		sync.Mutex
+		wanted  int64 // an offset that the target has
+		running bool
+		done    atomic.Int64 // the offset that its log has; 0: none
+	}
 }
 
 const (
@@ -74,6 +85,8 @@ func (s *source) sync(l *link, id string, from int64) (reply string, err error) 
 			return "", fmt.Errorf("%w: %w", ErrSource, err)
 		}
 	}
+	// Valkey 9 sends hash fields that expire only to a replica of that version. Other servers answer with an error.
+	_, _ = l.ask("REPLCONF", "version", "9.0.0")
 	if reply, err = l.ask("PSYNC", id, strconv.FormatInt(from, 10)); err != nil {
 		err = fmt.Errorf("%w: %w", ErrSource, err)
 	}
@@ -213,9 +226,38 @@ func (s *source) acknowledgeSoon() {
 	}
 }
 
+// syncSoon has the target's log synced in the background, and the source told of it, for its WAITAOF. The target has
+// applied everything so far.
+func (s *source) syncSoon() {
+	x := &s.syncs
+	x.Lock()
+	defer x.Unlock()
+	if x.wanted = s.start + s.applied.Load(); s.syncLog == nil || x.running {
+		return
+	}
+	x.running = true
+	go func() { // ends when it has caught up, or with the log
+		x.Lock()
+		defer x.Unlock()
+		for err := error(nil); err == nil && x.done.Load() < x.wanted; {
+			offset := x.wanted
+			x.Unlock()
+			if err = s.syncLog(); err == nil {
+				x.done.Store(offset)
+				s.acknowledgeSoon()
+			}
+			x.Lock()
+		}
+		x.running = false
+	}()
+}
+
 func (s *source) acknowledge(l *link) error {
-	text := strconv.FormatInt(s.start+s.applied.Load(), 10)
-	_, err := fmt.Fprintf(l, "*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n$%d\r\n%s\r\n", len(text), text)
+	words := []string{"REPLCONF", "ACK", strconv.FormatInt(s.start+s.applied.Load(), 10)}
+	if synced := s.syncs.done.Load(); synced > 0 {
+		words = append(words, "FACK", strconv.FormatInt(synced, 10))
+	}
+	_, err := l.Write(resp.AppendRequest(nil, words...))
 	return err
 }
 

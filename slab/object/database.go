@@ -31,10 +31,8 @@ func (s *Space) FlushInPlace(dbs ...uint16) (err error) {
 		for cursor, more := uint64(0), count[0].Keys > 0; more; more = cursor != 0 {
 			names = names[:0]
 			s.End()
-			cursor = s.h.Scan(cursor, s.nowMS, 64, true, func(it slab.Item) { // Walk would skip hashes of expired fields
-				if it.DB() == s.db {
-					names = append(names, bytes.Clone(it.Key()))
-				}
+			cursor = s.h.Scan(s.db, cursor, s.nowMS, 64, true, func(it slab.Item) { // Walk would skip hashes of expired fields
+				names = append(names, bytes.Clone(it.Key()))
 			})
 			for _, name := range names {
 				s.Remove(name)
@@ -60,11 +58,11 @@ func (s *Space) moved(err error) error {
 }
 
 // Count fills counts for the databases from first on: see slab.Store.CountKeys.
-func (s *Space) Count(counts []slab.KeyCount, first uint16, nowMS int64) {
+func (s *Space) Count(counts []slab.KeyCount, first uint16, nowMS int64) (exact bool) {
 	if s.held.Any() {
 		s.End()
 	}
-	s.store.CountKeys(counts, first, nowMS, &s.held)
+	return s.store.CountKeys(counts, first, nowMS, &s.held)
 }
 
 // LoadDatabases takes from a store which database is which, after it was restored.

@@ -13,8 +13,8 @@ func (s *Space) Walk(cursor uint64, buckets int, f func(name []byte, t Type)) (n
 	if locked {
 		s.End()
 	}
-	return s.h.Scan(cursor, s.nowMS, buckets, locked, func(it slab.Item) {
-		if it.DB() == s.db && !s.isExpiredHash(it) {
+	return s.h.Scan(s.db, cursor, s.nowMS, buckets, locked, func(it slab.Item) {
+		if !s.isExpiredHash(it) {
 			f(it.Key(), typeOf(it))
 		}
 	})

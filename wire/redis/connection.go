@@ -240,6 +240,7 @@ func reset(c *command.Call) {
 	s.unsubscribeAll()
 	s.stopTracking()
 	s.stopMonitor()
+	s.takeMail()
 	s.replies, s.db = repliesOn, 0
 	s.worker.space.Select(0)
 	s.shown.name.Store(nil)

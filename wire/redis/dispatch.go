@@ -206,7 +206,7 @@ func refusalText70(why acl.Reason, object string) string {
 }
 
 // run runs a command with its keys locked, serves those who waited for what it did, and tells
-// everybody else when the keys are free again.
+// everybody else.
 func (w *worker) run(row *command.Spec, args [][]byte) {
 	c := &w.call
 	c.Begin(row, args)
@@ -381,7 +381,6 @@ func (w *worker) unlock(events []command.Event) {
 		}
 	}
 	w.noted = 0
-	w.space.Unlock()
 	if len(w.fresh) > 0 {
 		events = withNewKeys(slices.Concat(events, w.events), w.fresh)
 		w.fresh, w.events = w.fresh[:0], w.events[:0]
@@ -393,13 +392,16 @@ func (w *worker) unlock(events []command.Event) {
 		w.notify(w.events)
 		w.events = w.events[:0]
 	}
+	w.space.Unlock()
 }
 
 // done counts a command that has run.
 func (w *worker) done(row *command.Spec, args [][]byte, failed bool) {
 	now := sinceStart()
 	took := now - w.clock
-	w.clock = now
+	if w.clock = now; now >= w.nextMS {
+		w.advanceTime(now)
+	}
 	if w.call.Waits {
 		return // endWaiter counts it
 	}

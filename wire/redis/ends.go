@@ -1,25 +1,29 @@
 package redis
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/slab"
-	"github.com/pandabeardb/panda/slab/effects/record"
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Keys end without a command: their time is over, or memory is needed. The stream of effects tells of
-// it, while somebody wants to know: who has subscribed to such events, who tracks keys, and who waits
-// for a stream's group.
+// Keys end without a command: their time is over, or memory is needed. The store reports that under the key's lock,
+// while somebody wants to know: subscribers of such events, clients that track keys, and readers of a stream's group.
+// The events of ended keys are published before any later event, so those of one key keep their order.
 
-// ends is what the stream has told, until the next tick.
+// ends is what the store has reported since the last tick.
 type ends struct {
-	wanted atomic.Bool // the stream is read
-	mu     sync.Mutex  // nothing is taken under it
-	list   []ended
-	lost   bool // there were too many
+	wanted      atomic.Bool // the store reports
+	unpublished atomic.Bool // list has keys whose events have not been published
+	publishing  sync.Mutex  // taken before mu
+
+	mu        sync.Mutex // nothing is taken under it
+	list      []ended
+	published int
+	lost      bool // there were too many
 }
 
 type ended struct {
@@ -31,58 +35,78 @@ type ended struct {
 // endsMost bounds what waits for a tick: some 100 MB of memory could end in that time.
 const endsMost = 1 << 20
 
-// watchEnds reads the stream while somebody wants to know.
+// watchEnds has the store report ended keys while somebody wants to know.
 func (srv *Server) watchEnds() {
-	wanted := command.Class(srv.knobs.events.Load())&(command.ClassExpired|command.ClassEvicted) != 0 || srv.tracking.Any() || srv.waiters.Any()
-	if srv.env.Effects == nil || !srv.ends.wanted.CompareAndSwap(!wanted, wanted) {
-		return
-	}
-	if wanted {
-		srv.env.Effects.Attach(srv, 1<<slab.KindExpire|1<<slab.KindEvict)
-	} else {
-		srv.env.Effects.Detach(srv)
-	}
-}
-
-// Take implements effects.Reader.
-func (srv *Server) Take(_ record.Group, chunks []record.Chunk) {
 	x := &srv.ends
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for i := range chunks {
-		for entry := range chunks[i].All() {
-			if entry.Kind != record.KindExpire && entry.Kind != record.KindEvict {
-				continue
-			}
-			if len(x.list) == endsMost {
-				x.lost = true
-				return
-			}
-			if r, n := record.ParseChecked(entry.Bytes(nil)); n > 0 && r.DB != slab.CacheDB {
-				x.list = append(x.list, ended{srv.clientDB(uint16(r.DB)), append([]byte(nil), r.Key...), entry.Kind == record.KindEvict})
-			}
-		}
+	wanted := command.Class(srv.knobs.events.Load())&(command.ClassExpired|command.ClassEvicted) != 0 || srv.tracking.Any() || srv.waiters.Any()
+	switch {
+	case x.wanted.Swap(wanted) == wanted:
+	case wanted:
+		srv.env.Store.ReportEnds(srv.noteEnd)
+	default:
+		srv.env.Store.ReportEnds(nil)
 	}
 }
 
-// tellEnds tells whoever wants to know of keys that have ended since the last tick.
-func (w *worker) tellEnds() {
-	srv := w.server
-	if srv.watchEnds(); !srv.ends.wanted.Load() || srv.oldestScript() != nil { // what a script does is told after it
+func (srv *Server) noteEnd(it slab.Item, kind slab.Kind) {
+	if it.DB() == slab.CacheDB {
 		return
 	}
-	srv.env.Effects.Flush()
 	x := &srv.ends
 	x.mu.Lock()
-	list, lost := x.list, x.lost
-	x.list, x.lost = nil, false
+	defer x.mu.Unlock()
+	if len(x.list) == endsMost {
+		x.lost = true
+		return
+	}
+	x.list = append(x.list, ended{srv.clientDB(it.DB()), slices.Clone(it.Key()), kind == slab.KindEvict})
+	x.unpublished.Store(true)
+}
+
+// publishEnds publishes the events of the keys that have ended so far.
+func (w *worker) publishEnds() {
+	x := &w.server.ends
+	if !x.unpublished.Load() {
+		return
+	}
+	x.publishing.Lock()
+	defer x.publishing.Unlock()
+	x.mu.Lock()
+	list := slices.Clip(x.list[x.published:])
 	x.mu.Unlock()
 	for _, e := range list {
 		event := command.Event{Class: command.ClassExpired, Name: "expired", Key: e.name}
 		if e.evicted {
 			event.Class, event.Name = command.ClassEvicted, "evicted"
 		}
-		w.notifyIn(e.db, []command.Event{event})
+		w.publishEvent(e.db, event)
+	}
+	x.mu.Lock()
+	x.published += len(list)
+	x.unpublished.Store(x.published < len(x.list))
+	x.mu.Unlock()
+}
+
+// takePublished returns the ended keys whose events have been published.
+func (x *ends) takePublished() (list []ended, lost bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	list, lost = x.list[:x.published], x.lost
+	x.list, x.published, x.lost = slices.Clone(x.list[x.published:]), 0, false
+	return list, lost
+}
+
+// tellEnds tells whoever wants to know of keys that have ended since the last tick.
+func (w *worker) tellEnds() {
+	srv := w.server
+	if srv.watchEnds(); srv.oldestScript() != nil { // what a script does is told after it
+		return
+	}
+	w.publishEnds()
+	list, lost := srv.ends.takePublished()
+	for _, e := range list {
 		if srv.waiters.Any() {
 			w.endWaits(e.db, e.name)
 		}

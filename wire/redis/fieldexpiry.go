@@ -58,8 +58,8 @@ func (w *worker) removeExpiredOf(k *slab.DueKey) (more bool) {
 	if w.made.Add(int64(len(w.space.Changes()))); srv.tracking.Any() {
 		w.noteChanges(w.space.Changes())
 	}
-	w.space.Unlock()
-	if w.notifyIn(db, c.Events); len(w.stale) > 0 {
+	w.notifyIn(db, c.Events)
+	if w.space.Unlock(); len(w.stale) > 0 {
 		w.tellChanges()
 	}
 	return more

@@ -56,7 +56,7 @@ type fullPair struct {
 }
 
 func newFullPair(t *testing.T, original *redistest.Client, policy string) *fullPair {
-	r := newRigWith(t, 6<<20, true)
+	r := newRigOf(t, 6<<20)
 	p := &fullPair{t: t, original: original, panda: r.dial(), listener: r.dial(), policy: policy}
 	p.panda.call("config", "set", "maxmemory-policy", policy, "notify-keyspace-events", "Ee")
 	p.listener.call("subscribe", "__keyevent@0__:evicted")

@@ -193,9 +193,9 @@ func infoStats(w *worker, i *infoWriter) {
 		"total_reads_processed", 0, "total_writes_processed", 0, "io_threaded_reads_processed", 0, "io_threaded_writes_processed", 0,
 		"reply_buffer_shrinks", 0, "reply_buffer_expands", 0, "panda_longest_lock_usec", store.LongestHold.Microseconds())
 	fields, denied := srv.env.Objects.ExpiredFields.Load(), &srv.counts.denied
-	i.lines("expired_subkeys", fields, "expired_fields", fields, // Redis's name and Valkey's
-		"eventloop_cycles", 0, "eventloop_duration_sum", 0, "eventloop_duration_cmd_sum", 0, "instantaneous_eventloop_cycles_per_sec", 0,
-		"instantaneous_eventloop_duration_usec", 0, "acl_access_denied_auth", denied[acl.ByAuth].Load(), "acl_access_denied_cmd", denied[acl.ByCommand].Load(),
+	i.lines("expired_subkeys", fields, "expired_fields", fields) // Redis's name and Valkey's
+	srv.infoEventLoops(i, t.Loops)
+	i.lines("acl_access_denied_auth", denied[acl.ByAuth].Load(), "acl_access_denied_cmd", denied[acl.ByCommand].Load(),
 		"acl_access_denied_key", denied[acl.ByKey].Load(), "acl_access_denied_channel", denied[acl.ByChannel].Load())
 }
 

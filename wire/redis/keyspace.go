@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// These commands look at keys that nobody names. They walk over the index, under one lock after
-// the other; within a transaction all are locked already.
+// These commands look at keys that nobody names. KEYS locks all shards, so it sees one moment. SCAN and RANDOMKEY
+// lock one after the other; within a transaction all are locked already.
 
 // walkBuckets of the index are looked at at a time.
 const walkBuckets = 64
@@ -35,6 +35,7 @@ func (w *worker) walk(f func(name []byte, t object.Type)) {
 
 func keysOf(c *command.Call) {
 	w, pattern := of(c).worker, string(c.Args[1])
+	w.space.WidenToAll()
 	mark, n, prefix := c.Mark(), 0, pattern
 	if i := strings.IndexAny(pattern, `*?[\`); i >= 0 {
 		prefix = pattern[:i]
@@ -55,12 +56,16 @@ func keysOf(c *command.Call) {
 func dbSize(c *command.Call) {
 	if _, hides := of(c).worker.ownSlots(); hides {
 		n := int64(0)
+		c.Space.WidenToAll()
 		of(c).worker.walk(func([]byte, object.Type) { n++ })
 		c.Int(n)
 		return
 	}
 	var count [1]slab.KeyCount
-	c.Space.Count(count[:], of(c).db, c.NowMS)
+	if exact := c.Space.Count(count[:], of(c).db, c.NowMS); !exact {
+		c.Space.WidenToAll()
+		c.Space.Count(count[:], of(c).db, c.NowMS)
+	}
 	c.Int(count[0].Keys)
 }
 
@@ -80,7 +85,9 @@ func randomKey(c *command.Call) {
 			found = append(found, string(name))
 		}
 	}
-	for range randomTries {
+	var count [1]slab.KeyCount
+	c.Space.Count(count[:], of(c).db, c.NowMS)
+	for tries := 0; tries < randomTries && count[0].Keys > 0; tries++ {
 		w.space.Walk(rand.Uint64N(w.lastCursor()), 1, look)
 		if len(found) > 0 {
 			c.BulkString(found[rand.IntN(len(found))])

@@ -108,13 +108,15 @@ func (w *worker) evictOne(policy string) bool {
 	if srv := w.server; gone && srv.tracking.Any() {
 		w.noteChanges(w.space.Changes())
 	}
+	if gone {
+		w.notifyIn(v.db, []command.Event{{Class: command.ClassEvicted, Name: "evicted", Key: v.name}})
+	}
 	w.space.Unlock()
 	if w.current != nil { // else a tick
 		w.space.Select(w.current.db)
 	}
 	if gone {
 		w.server.counts.evicted.Add(1)
-		w.notifyIn(v.db, []command.Event{{Class: command.ClassEvicted, Name: "evicted", Key: v.name}})
 		w.tellChanges()
 	}
 	return true

@@ -15,32 +15,41 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// notify tells of keyspace events whoever has subscribed to them.
+// notify publishes keyspace events. Their keys are still locked, so the events of one key keep their order.
 func (w *worker) notify(events []command.Event) { w.notifyIn(w.current.db, events) }
 
-func (w *worker) notifyIn(number uint16, events []command.Event) {
-	want := command.Class(w.server.knobs.events.Load())
-	if want == 0 || !w.server.hub.Any() {
+func (w *worker) notifyIn(db uint16, events []command.Event) {
+	if !w.server.hub.Any() {
 		return
 	}
+	w.publishEnds()
 	for _, e := range events {
-		if e.Class&want == 0 {
-			continue
-		}
-		db := strconv.Itoa(int(number))
-		if e.In != 0 {
-			db = strconv.Itoa(int(e.In - 1))
-		}
-		if want&command.ClassKeyspace != 0 {
-			w.publish(channelSubscription, "__keyspace@"+db+"__:"+string(e.Key), []byte(e.Name))
-		}
-		if want&command.ClassKeyevent != 0 {
-			w.publish(channelSubscription, "__keyevent@"+db+"__:"+e.Name, e.Key)
-		}
+		w.publishEvent(db, e)
 	}
 }
 
-// keep keeps events until the locks are released: the client may have selected another database then.
+func (w *worker) publishEvent(number uint16, e command.Event) {
+	if e.Class == 0 { // see publishInOrder
+		w.publishTo(subscriptionKind(e.In), e.Name, e.Key, func(s *session) bool { return s != w.current })
+		return
+	}
+	want := command.Class(w.server.knobs.events.Load())
+	if e.Class&want == 0 || !w.server.hub.Any() {
+		return
+	}
+	db := strconv.Itoa(int(number))
+	if e.In != 0 {
+		db = strconv.Itoa(int(e.In - 1))
+	}
+	if want&command.ClassKeyspace != 0 {
+		w.publish(channelSubscription, "__keyspace@"+db+"__:"+string(e.Key), []byte(e.Name))
+	}
+	if want&command.ClassKeyevent != 0 {
+		w.publish(channelSubscription, "__keyevent@"+db+"__:"+e.Name, e.Key)
+	}
+}
+
+// keep keeps events until the end of the transaction or script: the client may have selected another database then.
 func (w *worker) keep(db uint16, events []command.Event) {
 	if w.server.knobs.events.Load() == 0 {
 		return
@@ -71,7 +80,7 @@ func (w *worker) noteNew(changes []object.Change, events []command.Event) {
 // tellsOfRemoval reports whether one of the events says that a key was removed.
 func tellsOfRemoval(events []command.Event, key []byte) bool {
 	return slices.ContainsFunc(events, func(e command.Event) bool {
-		return bytes.Equal(e.Key, key) && (e.Name == "del" || e.Name == "restore" || strings.HasSuffix(e.Name, "_from"))
+		return e.Class != 0 && bytes.Equal(e.Key, key) && (e.Name == "del" || e.Name == "restore" || strings.HasSuffix(e.Name, "_from"))
 	})
 }
 
@@ -89,6 +98,7 @@ func withNewKeys(events, fresh []command.Event) (all []command.Event) {
 	}
 	for i, e := range events {
 		switch {
+		case e.Class == 0:
 		case strings.HasSuffix(e.Name, "_from") && i+1 < len(events):
 			take(events[i+1].Key)
 		case e.Class != command.ClassKeyMiss && e.Name != "del":

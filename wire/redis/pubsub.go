@@ -66,7 +66,9 @@ func unsubscribeFrom(kind subscriptionKind) func(*command.Call) {
 			c.Int(int64(s.subs.count(kind)))
 		}
 		for _, name := range names {
-			s.unsubscribe(kind, name)
+			if s.unsubscribe(kind, name); !s.worker.locked {
+				s.takeMail() // no message of the channel may follow the reply
+			}
 			c.Push(3)
 			c.BulkString(unsubscribeWords[kind])
 			c.BulkString(name)
@@ -99,8 +101,29 @@ func (s *session) unsubscribeAll() {
 
 // publish sends a message to a channel's subscribers, and returns how many that were.
 func (w *worker) publish(kind subscriptionKind, name string, message []byte) int {
+	return w.publishTo(kind, name, message, func(*session) bool { return true })
+}
+
+// publishInOrder is publish for a command. Within a transaction or script, other clients get the message at its end, in
+// order with its keyspace events: as an event without a class, whose In is the kind.
+func (w *worker) publishInOrder(kind subscriptionKind, name string, message []byte) int {
+	if !w.locked {
+		return w.publish(kind, name, message)
+	}
+	n := w.publishTo(kind, name, message, func(s *session) bool { return s == w.current })
+	if n > 0 {
+		w.events = append(w.events, command.Event{Name: name, Key: slices.Clone(message), In: uint16(kind)})
+	}
+	return n
+}
+
+// publishTo counts all subscribers, and sends the message to the chosen ones.
+func (w *worker) publishTo(kind subscriptionKind, name string, message []byte, chosen func(*session) bool) int {
 	var texts [2][3][]byte // by dialect, and by kind; a pattern's are made anew
 	return w.server.hub.Publish(kind, name, func(s *session, pattern string) {
+		if !chosen(s) {
+			return
+		}
 		dialect, this := 0, kind
 		if s.shown.resp3.Load() {
 			dialect = 1
@@ -149,7 +172,7 @@ func publish(c *command.Call) {
 		return
 	}
 	tellCopies(c)
-	c.Int(int64(of(c).worker.publish(channelSubscription, string(c.Args[1]), c.Args[2])))
+	c.Int(int64(of(c).worker.publishInOrder(channelSubscription, string(c.Args[1]), c.Args[2])))
 }
 
 func publishSharded(c *command.Call) {
@@ -157,7 +180,7 @@ func publishSharded(c *command.Call) {
 		return
 	}
 	tellCopies(c)
-	c.Int(int64(of(c).worker.publish(shardSubscription, string(c.Args[1]), c.Args[2])))
+	c.Int(int64(of(c).worker.publishInOrder(shardSubscription, string(c.Args[1]), c.Args[2])))
 }
 
 func channelNames(kind subscriptionKind) func(*command.Call) {

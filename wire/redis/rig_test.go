@@ -56,6 +56,7 @@ func newRigWith(t testing.TB, bytes int64, tells bool) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
+	r.server.clockStands = true
 	return r
 }
 

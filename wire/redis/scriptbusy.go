@@ -97,6 +97,7 @@ func (w *worker) awaitScript() (busy *scriptRun) {
 	srv := w.server
 	for r := srv.running.Load(); r != nil && r.w != w && r.lasts() >= scriptPatience && srv.busy.Load() == nil; r = srv.running.Load() {
 		time.Sleep(time.Millisecond)
+		w.advanceTime(sinceStart())
 	}
 	return srv.busy.Load()
 }
@@ -117,6 +118,7 @@ func (w *worker) patience(times int) bool {
 		runtime.Gosched()
 	default:
 		time.Sleep(min(time.Duration(times-lockSpins)*time.Microsecond, time.Millisecond))
+		w.advanceTime(sinceStart())
 	}
 	return true
 }

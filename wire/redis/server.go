@@ -70,6 +70,7 @@ type Server struct {
 	runID          string
 
 	generalPathOnly bool // tests: no command takes the short path
+	clockStands     bool // tests: time passes only between turns
 
 	clients      clients
 	users        *acl.Users
@@ -100,6 +101,7 @@ type Server struct {
 	rewrites     rewrites
 	replica      *replication.State
 	counts       serverCounts
+	eventLoops   eventLoopStats
 	copyWaits    copyWaits
 	places       conf.Places
 
@@ -198,6 +200,7 @@ func (s *Server) Tick(loop int, nowMS int64) {
 		}
 		if s.counts.sample(nowMS, s.commandsDone()) {
 			s.workers[0].storeStats()
+			s.eventLoops.sample(s.loopWork(), nowMS)
 			s.saveIfDue(nowMS)
 			s.countCopies(nowMS)
 		}

@@ -40,6 +40,7 @@ func (srv *Server) resetStats() {
 	}
 	srv.errors.Reset()
 	srv.counts.reset()
+	srv.eventLoops.reset(srv.loopWork())
 	srv.env.Objects.ExpiredFields.Store(0)
 	srv.env.Store.ForgetHolds()
 }

@@ -71,7 +71,7 @@ func (r *reading) deliver(c *command.Call, s *object.Stream, g *object.Group, to
 		}
 	}
 	for _, id := range ids {
-		if g.EntriesRead >= 0 && !hasGaps(s, id) {
+		if g.EntriesRead >= 0 && (c.Redis70 && !hasGaps(s, id) || !c.Redis70 && !hasSkipped(s, g)) {
 			g.EntriesRead++
 		} else if s.Added() > 0 {
 			g.EntriesRead = entriesUpTo(s, id)
@@ -123,6 +123,11 @@ func hasGaps(s *object.Stream, from object.ID) bool {
 	return s.Len() > 0 && deleted != (object.ID{}) && !deleted.Less(from)
 }
 
+// hasSkipped reports whether an entry after a group's last one may have been trimmed or deleted.
+func hasSkipped(s *object.Stream, g *object.Group) bool {
+	return hasGaps(s, g.LastID) || s.Len() == 0 || g.LastID.Less(firstEntry(s))
+}
+
 // entriesUpTo is how many entries were ever added up to an ID, or unknown.
 func entriesUpTo(s *object.Stream, id object.ID) int64 {
 	added, last := int64(s.Added()), s.LastID()
@@ -155,7 +160,7 @@ func writeLag(c *command.Call, s *object.Stream, g *object.Group) {
 		c.Int(0)
 		return
 	}
-	if read < 0 || hasGaps(s, g.LastID) {
+	if read < 0 || hasGaps(s, g.LastID) || !c.Redis70 && hasSkipped(s, g) {
 		read = entriesUpTo(s, g.LastID)
 	}
 	if read < 0 {

@@ -1,0 +1,120 @@
+package redis
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// These tests look for signs that the server has more than one thread.
+
+// receiveAlone is call for a client whose loop runs beside the others. It returns everything that the client has received.
+func (c *rigClient) receiveAlone(args ...string) string {
+	out := wire.Out{NowMS: c.rig.nowMS}
+	c.session.Feed(resp.AppendRequest(nil, args...), &out)
+	return string(out.Buf)
+}
+
+// repeatBeside has a client repeat a step on its own goroutine until the test ends. The client's loop is not the test's.
+func repeatBeside(t *testing.T, step func(n int)) {
+	var ended atomic.Bool
+	var done sync.WaitGroup
+	done.Go(func() {
+		for n := 0; !ended.Load(); n++ {
+			step(n)
+		}
+	})
+	t.Cleanup(func() { ended.Store(true); done.Wait() })
+}
+
+func TestKeysAndDBSizeAreAtomic(t *testing.T) {
+	r := newRig(t)
+	reader, writer := r.dial(), r.dial()
+	reader.call("debug", "populate", "2000")
+	reader.call("set", "job:0", "1")
+	repeatBeside(t, func(n int) { writer.receiveAlone("rename", fmt.Sprint("job:", n%50), fmt.Sprint("job:", (n+1)%50)) })
+	for range 500 {
+		if got := reader.receiveAlone("keys", "job:*"); !strings.HasPrefix(got, "*1\r\n") {
+			t.Fatalf("KEYS: %q", got)
+		}
+		for range 20 {
+			if got := reader.receiveAlone("dbsize"); got != ":2001\r\n" {
+				t.Fatalf("DBSIZE: %q", got)
+			}
+		}
+	}
+}
+
+func TestNoMessageFollowsUnsubscribe(t *testing.T) {
+	r := newRig(t)
+	subscriber, publisher := r.dial(), r.dial()
+	repeatBeside(t, func(int) { publisher.receiveAlone("publish", "news", "x") })
+	for n := range 20_000 {
+		subscriber.receiveAlone("subscribe", "news")
+		subscriber.receiveAlone([]string{"unsubscribe", "reset"}[n%2])
+		if got := subscriber.receiveAlone("echo", "hello"); got != "$5\r\nhello\r\n" {
+			t.Fatalf("round %d: %q", n, got)
+		}
+	}
+}
+
+func TestMessagesOfAScriptKeepTheirPlace(t *testing.T) {
+	r := newRig(t)
+	subscriber, writer := r.dial(), r.dial()
+	writer.call("config", "set", "notify-keyspace-events", "K$")
+	subscriber.call("psubscribe", "*")
+	writer.call("eval", "redis.call('set', 'a', 1) redis.call('publish', 'changed', 'b') redis.call('set', 'b', 1)", "0")
+	for _, want := range []string{"__:a", "changed", "__:b"} {
+		if got := string(subscriber.reply()); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// The last event of a key says whether it exists, when two loops set and delete it.
+func TestEventsOfAKeyKeepTheirOrder(t *testing.T) {
+	r := newRig(t)
+	setter, remover, subscriber := r.dial(), r.dial(), r.dial()
+	setter.call("config", "set", "notify-keyspace-events", "KA")
+	subscriber.call("subscribe", "__keyspace@0__:key")
+	setter.call("set", "key", "1", "px", "10")
+	r.nowMS += 20
+	setter.call("set", "key", "1", "nx")
+	for _, want := range []string{"set", "expire", "expired", "set"} {
+		if got := string(subscriber.reply()); !strings.HasSuffix(got, "\n"+want+"\r\n") {
+			t.Fatalf("got %q, want %q", got, want)
+		}
+	}
+	repeatBeside(t, func(int) { remover.receiveAlone("del", "key") })
+	for last, n := "set", 0; n < 20_000; n++ {
+		setter.receiveAlone("set", "key", "1", "nx")
+		for line := range strings.SplitSeq(subscriber.receiveAlone("ping"), "\r\n") {
+			if line == last {
+				t.Fatalf("two events %q in a row", line)
+			} else if line == "set" || line == "del" {
+				last = line
+			}
+		}
+	}
+}
+
+func TestTimePassesInAPipeline(t *testing.T) {
+	r := newRig(t)
+	r.server.clockStands = false
+	c := r.dial()
+	c.in = []byte("debug sleep 0.02\r\nset lock 1 px 300\r\nmulti\r\nset a 1 px 300\r\ndebug sleep 0.02\r\npttl a\r\nexec\r\npexpiretime lock\r\n")
+	c.feed()
+	var replies []string
+	for range 8 {
+		replies = append(replies, string(c.reply()))
+	}
+	if end, _ := strconv.ParseInt(strings.Trim(replies[7], ":\r\n"), 10, 64); end < r.nowMS+320 || !strings.HasSuffix(replies[6], ":300\r\n") {
+		t.Errorf("the pipeline began at %d: %q", r.nowMS, replies)
+	}
+}
