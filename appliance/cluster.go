@@ -37,8 +37,9 @@ type clusterPart struct {
 	redisEnv    forward.RedisEnv
 	links       link.Server
 
-	confirmed atomic.Uint64                   // the barrier of replies that wait for all replicas
-	counting  atomic.Pointer[memcache.Server] // supplies the request counts; nil: not serving yet
+	confirmed       atomic.Uint64 // the barrier of replies that wait for all replicas
+	sentinelAddress atomic.Pointer[string]
+	counting        atomic.Pointer[memcache.Server] // supplies the request counts; nil: not serving yet
 }
 
 // bodySlack is the room for a request's overhead around the largest item.
@@ -49,6 +50,9 @@ var errClusterDir = errors.New("cluster.listen needs cluster.dir, the folder in 
 // openCluster starts the cluster components and listens for other nodes, before the client listeners are bound.
 func (n *Node) openCluster() error {
 	c := &n.config.Cluster
+	if c.Listen == "" && c.SentinelListen != "" {
+		return errors.New("cluster.sentinel_listen needs cluster.listen")
+	}
 	if c.Listen == "" {
 		return nil
 	}
@@ -66,7 +70,7 @@ func (n *Node) openCluster() error {
 		return fmt.Errorf("cluster: %w", err)
 	}
 	m, err := member.Open(member.Config{
-		Dir: c.Dir, Address: c.Listen, Clients: n.clientsAddress, Redis: n.redis.address, Host: member.HostLabel(c.Host), Rack: c.Rack, DataCenter: c.DataCenter,
+		Dir: c.Dir, Address: c.Listen, Clients: n.clientsAddress, Redis: n.redis.address, Sentinel: n.sentinelAt, Host: member.HostLabel(c.Host), Rack: c.Rack, DataCenter: c.DataCenter,
 		Capacity: n.config.Memcache.Settings.MaxBytes, Secure: c.Secure(), Lease: c.Confirms(), Release: n.config.Version, Load: n.clusterLoad,
 		Reports: map[string]func(context.Context) (any, error){
 			member.ReportHints:     func(context.Context) (any, error) { return p.replica.Hints(), nil },
@@ -117,6 +121,9 @@ func (n *Node) openCluster() error {
 		replica.Protocol: p.replica.Open,
 		forward.Redis2:   n.redis.openTrusted(false),
 		forward.Redis3:   n.redis.openTrusted(true),
+	}
+	if err := n.listenSentinel(); err != nil {
+		return err
 	}
 	return n.listenNodes()
 }

@@ -79,3 +79,21 @@ func TestSentinel(t *testing.T) {
 		t.Errorf("the new master says %q", got)
 	}
 }
+
+// Every node of a cluster with one owner tells Sentinel's clients where the owner is, and announces the next one.
+func TestNodesAnswerAsSentinels(t *testing.T) {
+	nodes := startOneOwner(t, "", func(*redistest.Client) {}, "cluster.sentinel_listen", "127.0.0.1:0", "cluster.sentinel_master", "jobs")
+	port := func(n *Node) string { return fmt.Sprint(redisAddr(n).(*net.TCPAddr).Port) }
+	var clients []*redistest.Client
+	for _, n := range nodes {
+		c := redistest.Connect(t, "tcp", n.sentinelAt())
+		wantReply(t, c, port(nodes[0]), "sentinel", "get-master-addr-by-name", "jobs")
+		until(t, "the other sentinels", func() bool { return len(c.Value("sentinel", "sentinels", "jobs").Values) == 2 })
+		clients = append(clients, c)
+	}
+	wantReply(t, clients[2], ":1", "subscribe", "+switch-master")
+	end(t, nodes[0])
+	wantPush(t, clients[2], "jobs 127.0.0.1 "+port(nodes[0])+" 127.0.0.1 ")
+	owner := clients[1].Value("sentinel", "get-master-addr-by-name", "jobs").Values
+	wantReply(t, redistest.Connect(t, "tcp", net.JoinHostPort(string(owner[0].Text), string(owner[1].Text))), "master", "role")
+}

@@ -21,6 +21,8 @@ type Cluster struct {
 	HintWindow time.Duration // for how long changes are kept for a node that is away; 0: they are not
 	HintLimit  int64         // bytes of them, for each node
 
+	SentinelListen, SentinelMaster, SentinelPasswordFile string
+
 	MySQLDir     string // of the replicas of shards; "": within Dir
 	MySQLLeaders string // the data center for their leaders; "": any
 }
@@ -67,6 +69,18 @@ var clusterSettings = []setting{
 		help:   "Maximum size of the stored changes for one node. Beyond it, the node gets a full copy.",
 		reason: "replaying more costs about as much as a full copy",
 		set:    func(p *parser, v value) error { p.c.Cluster.HintLimit = v.n; return nil }},
+	{name: "cluster.sentinel_listen", kind: text, initial: "", zero: "none",
+		help:   "The host:port at which the node answers clients of Redis Sentinel, in a cluster with one owner. Sentinel's usual port is 26379.",
+		reason: "other clients can use any node",
+		set:    func(p *parser, v value) error { p.c.Cluster.SentinelListen = v.text; return nil }},
+	{name: "cluster.sentinel_master", kind: text, initial: "mymaster",
+		help:   "The name by which those clients ask for the owner. Use the same value on all nodes.",
+		reason: "the name in Redis's sample sentinel.conf",
+		set:    func(p *parser, v value) error { p.c.Cluster.SentinelMaster = v.text; return nil }},
+	{name: "cluster.sentinel_password_file", kind: text, initial: "", zero: "no password",
+		help:   "A file with the password that those clients must give, as for requirepass in sentinel.conf.",
+		reason: "the listener shows only the nodes' addresses",
+		set:    func(p *parser, v value) error { p.c.Cluster.SentinelPasswordFile = v.text; return nil }},
 	{name: "cluster.mysql_dir", kind: text, initial: "", zero: "the subdirectory mysql of cluster.dir",
 		help:   "Directory for this node's replicas of MySQL's shards, with their logs.",
 		reason: "one disk serves most nodes",

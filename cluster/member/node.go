@@ -34,6 +34,7 @@ type Config struct {
 	Address       string        // host:port for links from other nodes
 	Clients       func() string // host:port for memcache clients
 	Redis         func() string // host:port for Redis clients
+	Sentinel      func() string // host:port for clients of Redis Sentinel; may be nil
 	Host          string        // location labels
 	Rack          string
 	DataCenter    string

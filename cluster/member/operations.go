@@ -105,8 +105,12 @@ func (n *Node) enter(self *identity, first, known *topology.State) error {
 // describe returns this node's Member record.
 func (n *Node) describe() topology.Member {
 	c := &n.config
+	sentinel := ""
+	if c.Sentinel != nil {
+		sentinel = c.Sentinel()
+	}
 	return topology.Member{
-		Address: c.Address, Clients: c.Clients(), Redis: c.Redis(), Host: c.Host, Rack: c.Rack, DataCenter: c.DataCenter, Capacity: c.Capacity, Phase: topology.Serving,
+		Sentinel: sentinel, Address: c.Address, Clients: c.Clients(), Redis: c.Redis(), Host: c.Host, Rack: c.Rack, DataCenter: c.DataCenter, Capacity: c.Capacity, Phase: topology.Serving,
 		Generation: n.Generation(), Keeps: c.SwapDataOwner != nil,
 	}
 }

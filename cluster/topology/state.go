@@ -25,9 +25,10 @@ const (
 // Member describes a node of the cluster.
 type Member struct {
 	ID         route.NodeID `json:"id"`
-	Address    string       `json:"address"` // host:port for links; the control port is the next one
-	Clients    string       `json:"clients"` // address for memcache clients; "": none
-	Redis      string       `json:"redis"`   // address for Redis clients
+	Address    string       `json:"address"`            // host:port for links; the control port is the next one
+	Clients    string       `json:"clients"`            // address for memcache clients; "": none
+	Redis      string       `json:"redis"`              // address for Redis clients
+	Sentinel   string       `json:"sentinel,omitempty"` // address for clients of Redis Sentinel
 	Host       string       `json:"host"`
 	Rack       string       `json:"rack"`
 	DataCenter string       `json:"data_center"`
