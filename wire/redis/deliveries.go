@@ -14,6 +14,7 @@ type deliveries struct {
 
 	replied   []uint64 // their reply has been written
 	pipelined bool     // the last turn left input, which says nothing about its replies
+	feeding   bool
 
 	mu     sync.Mutex // another loop may serve the blocked command
 	popped []uint64   // their reply has not been written yet
@@ -42,11 +43,15 @@ func (s *session) Deliver(left bool, key, element []byte) {
 	}
 }
 
-// noteInput settles the deliveries that the client had before it sent new input.
-func (x *deliveries) noteInput() {
-	if !x.pipelined {
+// feed wraps session.Feed. New input settles the deliveries that the client had before it sent that.
+func (x *deliveries) feed(s *session, in []byte, out *wire.Out) (used int, next wire.Next) {
+	if len(in) > 0 && !x.pipelined {
 		x.settle()
 	}
+	x.feeding = true
+	used, next = s.Feed(in, out)
+	x.feeding, x.pipelined = false, used < len(in)
+	return used, next
 }
 
 func (x *deliveries) settle() {

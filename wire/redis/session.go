@@ -84,15 +84,14 @@ func (s *session) Feed(in []byte, out *wire.Out) (used int, next wire.Next) {
 	if w.current != nil {
 		return s.feedBusy(in, out)
 	}
+	if x := s.deliveries; x != nil && !x.feeding {
+		return x.feed(s, in, out)
+	}
 	w.beginTurn(s, out)
 	defer w.endTurn(out)
 	if s.denied {
 		w.call.Error(errProtected)
 		return len(in), wire.Close
-	}
-	if x := s.deliveries; x != nil && len(in) > 0 {
-		x.noteInput()
-		defer func() { x.pipelined = used < len(in) }()
 	}
 	s.takeMail()
 	if s.waits() {

@@ -28,7 +28,7 @@ func loadDump(t *testing.T, r *rig, dump []byte) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keys, s, encoder := map[string]string{}, r.server.workers[0].space, new(rdb.Encoder)
+	keys, s, encoder := map[string]string{}, r.server.workers[0].space, &rdb.Encoder{Plain: true}
 	for d.Next() {
 		name := fmt.Sprintf("%d:%q", d.DB, d.Name)
 		if _, twice := keys[name]; twice {

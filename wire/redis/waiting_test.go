@@ -3,6 +3,7 @@ package redis
 import (
 	"runtime"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -115,14 +116,19 @@ func TestReadWhileItChanges(t *testing.T) {
 	listens.call("subscribe", "__keyevent@0__:keymiss")
 	reader.call("hello", "3")
 	reader.call("client", "tracking", "on")
-	changed := false
-	r.server.env.Nudge = func(int, int) { // the reader has unlocked the key, and tells that it was not there
-		if !changed {
-			changed = true
-			writer.session.Feed(resp.AppendRequest(nil, "set", "key", "value"), &writer.out)
-		}
+	var once sync.Once
+	var written sync.WaitGroup
+	r.server.env.Nudge = func(int, int) { // the reader is about to unlock the key, and tells that it was not there
+		once.Do(func() {
+			if r.server.tracking.Size() == 0 {
+				t.Error("the read is not tracked yet")
+			}
+			written.Go(func() { writer.callAlone("set", "key", "value") })
+		})
 	}
-	reader.call("get", "key")
+	reader.callAlone("get", "key")
+	written.Wait()
+	reader.send("ping")
 	if got := string(reader.reply()); !strings.Contains(got, "invalidate") {
 		t.Errorf("the reader was told %q", got)
 	}
