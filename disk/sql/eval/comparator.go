@@ -88,8 +88,8 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		c.Mode = AsDecimals // a double has too few digits
 	case comparesDateAsString(a, b), comparesDateAsString(b, a):
 		return c.asStrings(s, name, x, y)
-	case ComparesAsDate(a) && (ComparesAsDate(b) || l == values.ClassString && canCompareAsDate(s, *y, *x)),
-		ComparesAsDate(b) && k == values.ClassString && canCompareAsDate(s, *x, *y):
+	case a.HasDate() && (b.HasDate() || l == values.ClassString && canCompareAsDate(s, *y, *x)),
+		b.HasDate() && k == values.ClassString && canCompareAsDate(s, *x, *y):
 		c.Mode = AsDates
 		c.dateFallback = newStringFallback(s, name, x, y)
 		wrapConstantDate(s, x, *y)
@@ -132,12 +132,12 @@ func (c Comparator) asStrings(s *Session, name string, x, y *Expression) (Compar
 // determine one common mode.
 func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (below, above Comparator, err error) {
 	bindBetweenParameters(s, x, low, high)
-	if ComparesAsDate((*x).Type()) || !ComparesAsDate((*low).Type()) && !ComparesAsDate((*high).Type()) { // else a TIME counts as a date
+	if (*x).Type().HasDate() || !(*low).Type().HasDate() && !(*high).Type().HasDate() { // else a TIME counts as a date
 		numbers := [...]bool{(*low).Type().Class() != values.ClassString, (*high).Type().Class() != values.ClassString}
 		convertBetweenBound(s, x, low)
 		convertBetweenBound(s, x, high)
 		for i, end := range [...]Expression{*low, *high} { // a number that became a date, and an end that is no constant: all are numbers
-			if other := [...]Expression{*high, *low}[i]; ComparesAsDate((*x).Type()) && numbers[i] && end.Type().Class() == values.ClassString && ComparesAsDate(other.Type()) && !IsConstant(other) {
+			if other := [...]Expression{*high, *low}[i]; (*x).Type().HasDate() && numbers[i] && end.Type().Class() == values.ClassString && other.Type().HasDate() && !IsConstant(other) {
 				how := Comparator{Mode: AsDoubles}
 				return how, how, nil
 			}
@@ -159,7 +159,7 @@ func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (b
 	won, err := AggregateCollations(s, name, true, x, low, high)
 	how := Comparator{Mode: AsStrings, CompareStrings: collation.Comparer(won.Info.ID)}
 	switch {
-	case ComparesAsDate(a) || ComparesAsDate(b) || ComparesAsDate(c):
+	case a.HasDate() || b.HasDate() || c.HasDate():
 		how.Mode = AsDates
 		WarnIfNotDate(s, *low, *x)
 		WarnIfNotDate(s, *high, *x)

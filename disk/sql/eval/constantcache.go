@@ -119,7 +119,7 @@ func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Liter
 	switch {
 	case !converted && (!s.CachesConstants || !c.IsInteger() && c != disk.TypeBit),
 		!converted && e.Type().Class() == values.ClassInt && c.IsInteger(),
-		ComparesAsDate(&column.typ) && e.Type().Class() == values.ClassString, // it is compared as a date
+		column.typ.HasDate() && e.Type().Class() == values.ClassString, // it is compared as a date
 		e.Type().IsTemporal() && column.typ.Column != disk.TypeTime && (c != disk.TypeYear || !e.Type().HasDate()):
 		return nil
 	}
@@ -156,7 +156,7 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	}
 	class := l.typ.Class()
 	rounds = rounds && (c.Definition.Type == disk.TypeYear || c.Definition.Type == disk.TypeLongLong)
-	if ComparesAsDate(&c.typ) && class == values.ClassString || class == values.ClassInt && c.Definition.Type.IsInteger() && (c.Definition.Type != disk.TypeYear && (l == *constant || c.Definition.Type != disk.TypeLongLong) || !rounds) {
+	if c.typ.HasDate() && class == values.ClassString || class == values.ClassInt && c.Definition.Type.IsInteger() && (c.Definition.Type != disk.TypeYear && (l == *constant || c.Definition.Type != disk.TypeLongLong) || !rounds) {
 		return
 	}
 	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Zone: s.Zone})

@@ -10,16 +10,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// ComparesAsDate reports whether a string compared with this type is parsed as a date. It is not for a DATE that a
-// function merged from several types.
-func ComparesAsDate(t *values.Type) bool {
-	return t.HasDate() && !(t.Merged && t.Column == disk.TypeDate)
-}
-
 // comparesDateAsString reports whether a merged date is compared as a string, because it is converted to the
 // character set of the other operand.
 func comparesDateAsString(date, text *values.Type) bool {
-	if !date.Merged || !ComparesAsDate(date) || text.Class() != values.ClassString || text.IsTemporal() || text.Coercibility >= date.Coercibility {
+	if !date.Merged || !date.HasDate() || text.Class() != values.ClassString || text.IsTemporal() || text.Coercibility >= date.Coercibility {
 		return false
 	}
 	c, d := DerivationOf(date), DerivationOf(text)
@@ -69,14 +63,14 @@ var dateTime = values.TypeOf(&disk.Column{Type: disk.TypeDateTime})
 
 // yearAsDate converts a YEAR column that is compared with a non-constant date.
 func yearAsDate(e, beside *Expression) {
-	if c, ok := (*e).(*Column); ok && c.Definition.Type == disk.TypeYear && ComparesAsDate((*beside).Type()) && !IsConstant(*beside) {
+	if c, ok := (*e).(*Column); ok && c.Definition.Type == disk.TypeYear && (*beside).Type().HasDate() && !IsConstant(*beside) {
 		*e = yearStart{c}
 	}
 }
 
 // WarnIfNotDate warns if a constant pattern that is matched against a date is not a date itself.
 func WarnIfNotDate(s *Session, x, pattern Expression) {
-	if t := pattern.Type(); ComparesAsDate(x.Type()) && t.Class() == values.ClassString && !t.IsTemporal() {
+	if t := pattern.Type(); x.Type().HasDate() && t.Class() == values.ClassString && !t.IsTemporal() {
 		late := s.DeferredWarnings
 		canCompareAsDate(s, pattern, x)
 		s.DeferredWarnings = late
@@ -86,7 +80,7 @@ func WarnIfNotDate(s *Session, x, pattern Expression) {
 // dateAsNumber converts a string constant to a date column's type, where both are compared as numbers.
 func dateAsNumber(s *Session, column Expression, constant *Expression) {
 	c, ok := column.(*Column)
-	if !ok || !ComparesAsDate(&c.typ) || (*constant).Type().Class() != values.ClassString || (*constant).Type().IsTemporal() {
+	if !ok || !c.typ.HasDate() || (*constant).Type().Class() != values.ClassString || (*constant).Type().IsTemporal() {
 		return
 	}
 	if v, known := ConstantNonNull(s, *constant); known && v.IsDate() {
@@ -104,7 +98,7 @@ func dateAsNumber(s *Session, column Expression, constant *Expression) {
 // an index.
 func WarnInvalidDateBound(s *Session, x, column Expression) {
 	c, ok := column.(*Column)
-	if !ok || !c.IsRangeKey || !ComparesAsDate(&c.typ) || x.Type().Class() == values.ClassString {
+	if !ok || !c.IsRangeKey || !c.typ.HasDate() || x.Type().Class() == values.ClassString {
 		return
 	}
 	if v, known := ConstantNonNull(s, x); known {
@@ -147,7 +141,7 @@ func canCompareAsDate(s *Session, e, date Expression) bool {
 // timeAsString turns a constant TIME that is compared with a date into a string. Only non-constant times are
 // compared by their digits.
 func timeAsString(s *Session, e, date *Expression) {
-	if (*e).Type().Column != disk.TypeTime || !ComparesAsDate((*date).Type()) || (*e).Type().Fraction+(*date).Type().Fraction > 0 {
+	if (*e).Type().Column != disk.TypeTime || !(*date).Type().HasDate() || (*e).Type().Fraction+(*date).Type().Fraction > 0 {
 		return
 	}
 	if v, known := ConstantNonNull(s, *e); known && v.Kind == values.Time {

@@ -8,34 +8,11 @@ import (
 // integerRank orders the integer types by size.
 var integerRank = map[disk.Type]int{disk.TypeYear: 1, disk.TypeTiny: 2, disk.TypeShort: 3, disk.TypeInt24: 4, disk.TypeLong: 5, disk.TypeLongLong: 6}
 
-// MergeWith is MergeTypes for the type of an argument. A previously merged DATE wins over some wider types.
-func MergeWith(a disk.Type, t *values.Type) disk.Type {
-	if t.Merged && t.Column == disk.TypeDate && YieldsToDate(a) {
-		return disk.TypeDate
-	}
-	return MergeTypes(a, t.Column)
-}
-
-// YieldsToDate reports whether a type becomes DATE when it is merged with a following DATE column or merged date.
-func YieldsToDate(a disk.Type) bool {
-	switch a {
-	case disk.TypeLongLong, disk.TypeInt24, disk.TypeDateTime, disk.TypeTimestamp, disk.TypeTime:
-		return true
-	}
-	return false
-}
-
 // MergeTypes returns the type that can hold values of both types, as CASE and UNION choose it.
 func MergeTypes(a, b disk.Type) disk.Type {
 	a, b = enumAsString(a), enumAsString(b)
 	if a == b {
 		return a
-	}
-	if a == disk.TypeLongLong && b == disk.TypeInt24 { // so it is; the other way round it is LONGLONG
-		return disk.TypeLong
-	}
-	if (a == disk.TypeDouble || a == disk.TypeFloat || a == disk.TypeLong) && b == disk.TypeInt24 { // the same
-		return b
 	}
 	if a == disk.TypeLongLong && b == disk.TypeFloat {
 		return disk.TypeDouble

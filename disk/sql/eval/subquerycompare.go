@@ -163,7 +163,7 @@ type stringFallback struct {
 // newStringFallback returns nil unless the string comes from a subquery.
 func newStringFallback(s *Session, name string, x, y *Expression) *stringFallback {
 	u := &stringFallback{Expression: *y, date: (*x).Type(), x: *x, y: *y}
-	if ComparesAsDate((*y).Type()) {
+	if (*y).Type().HasDate() {
 		u.Expression, u.date = *x, (*y).Type()
 	}
 	if t := u.Type(); name == "IN" || isSubqueryMinMax(u.Expression) || !isSubqueryConstant(u.Expression) || t.Class() != values.ClassString || t.IsTemporal() {

@@ -2,6 +2,7 @@ package eval
 
 import (
 	"encoding/binary"
+	"math"
 	"strings"
 	"unicode/utf8"
 
@@ -9,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// TempTableKey is a grouping key stored in a temporary table, whose column may be narrower than the values.
+// TempTableKey is a grouping key stored in a temporary table, whose column converts it.
 type TempTableKey struct {
 	Expression
 	Column *disk.Column
@@ -44,17 +45,39 @@ func (f *Context) StoreInTempColumn(v values.Value, t *values.Type, c *disk.Colu
 		(isASCII(v.Bytes()) || values.WellFormedLen(v.Bytes(), c.Collation) == len(v.Bytes())) {
 		return v
 	}
-	stored, problem, err := values.Store(nil, &v, t, c, disk.FormIndex, f.Session.StoreOptions())
+	stored, err := f.EncodeTempValue(&v, t, c)
 	if err != nil {
 		return v
-	}
-	if problem.AppliesToTempTable() && f.Session.Warn != nil {
-		f.Session.Warn("Warning", problem.Error(c.Name, max(f.RowNumber, 1), true))
 	}
 	if stored == nil {
 		return values.Value{}
 	}
 	return values.FromColumn(c, disk.FormIndex, stored, f.Session.Zone)
+}
+
+// EncodeTempValue converts a value to the storage format of a temporary table's column. The length of such a column
+// is an estimate, so a string or floating-point number that exceeds it is kept whole.
+func (f *Context) EncodeTempValue(v *values.Value, t *values.Type, c *disk.Column) ([]byte, error) {
+	stored, problem, err := values.Store(nil, v, t, c, disk.FormIndex, f.Session.StoreOptions())
+	if problem.Code != 0 && (c.Type == disk.TypeVarChar || c.Type == disk.TypeDouble) {
+		wide := *c
+		wide.Length = math.MaxUint16
+		stored, problem, err = values.Store(nil, v, t, &wide, disk.FormIndex, f.Session.StoreOptions())
+	}
+	if err == nil && problem.AppliesToTempTable() && f.Session.Warn != nil {
+		f.Session.Warn("Warning", problem.Error(c.Name, max(f.RowNumber, 1), true))
+	}
+	return stored, err
+}
+
+// RoundToScale rounds a computed DECIMAL, such as a quotient, to the scale of its type, so that values which are
+// displayed alike form one group.
+func (f *Context) RoundToScale(v values.Value, e Expression) values.Value {
+	if _, column := e.(*Column); column || v.Kind != values.DecimalKind || e.Type().VariableScale {
+		return v
+	}
+	d := v.Decimal()
+	return f.NewDecimal(d.Round(int(e.Type().Decimals)))
 }
 
 // isASCII reports whether a string is pure ASCII, which most character sets can represent.

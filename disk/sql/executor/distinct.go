@@ -3,7 +3,6 @@ package executor
 import (
 	"slices"
 
-	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/memory"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -21,24 +20,7 @@ type distinctSet struct {
 	rowArena         []values.Value // backing memory for rows
 	bytes            int
 	spilled          *spill.Buffer // each row is followed by the caller's extra values
-	nullEqualsZero   bool          // NULL equals zero and the empty string, as when MySQL 5.5 compares ROLLUP rows
-	scratch          []values.Value
-	lastWasDuplicate bool // so the next row is looked up before it is copied
-}
-
-// normalize returns a row in the form in which it is compared.
-func (s *distinctSet) normalize(row []values.Value) []values.Value {
-	if !s.nullEqualsZero {
-		return row
-	}
-	s.scratch = append(s.scratch[:0], row...)
-	for i := range s.scratch {
-		v := &s.scratch[i]
-		if v.Kind != values.String && v.Double() == 0 || s.types[i].Column == disk.TypeString && len(v.Bytes()) == 0 {
-			*v = values.Value{}
-		}
-	}
-	return s.scratch
+	lastWasDuplicate bool          // so the next row is looked up before it is copied
 }
 
 func newDistinctSet(types []*values.Type) *distinctSet {
@@ -64,7 +46,6 @@ func (s *distinctSet) releaseBlock(b *spill.Block) { b.Release(0, (s.rows.Len()+
 // values from more.
 func (s *distinctSet) add(f *eval.Context, row []values.Value, more func() []values.Value) bool {
 	whole := row
-	row = s.normalize(row)
 	space := spillSpace(f)
 	full := s.bytes > space.Memory
 	if s.lastWasDuplicate || full {

@@ -143,7 +143,7 @@ func (g *aggregator) evalKeys() {
 		if *key = e.Eval(g.f); key.IsTemporal() && !e.Type().Merged {
 			*key = truncateToSeconds(*key)
 		} else if key.Kind == values.DecimalKind {
-			*key = roundToScale(g.f, *key, e)
+			*key = g.f.RoundToScale(*key, e)
 		}
 	}
 }

@@ -207,7 +207,6 @@ func (r *selectRun) run() {
 	r.top = r.limit.rowsNeeded()
 	if r.distinctOp != nil {
 		r.distinct = newDistinctSet(itemTypes(s))
-		r.distinct.nullEqualsZero = s.Rollup
 		defer r.distinct.releaseBlock(r.distinct.useBlock())
 	}
 	if r.sortOp != nil {
@@ -355,7 +354,7 @@ func (r *selectRun) emitRow() bool {
 		if m := r.row[i].AsTemporal(); r.row[i].IsTemporal() && m.Micros != 0 && !r.s.Items[i].Expr.Type().Merged && !eval.IsConstant(r.s.Items[i].Expr) {
 			r.row[i] = truncateToSeconds(r.row[i])
 		} else if r.row[i].Kind == values.DecimalKind && r.s.UsesTempTable && !eval.IsConstant(r.s.Items[i].Expr) {
-			r.row[i] = roundToScale(r.f, r.row[i], r.s.Items[i].Expr)
+			r.row[i] = r.f.RoundToScale(r.row[i], r.s.Items[i].Expr)
 		}
 	}
 	if r.distinct != nil && !r.distinct.add(r.f, r.row, r.keysAndCarriedRows) {

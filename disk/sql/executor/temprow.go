@@ -31,19 +31,16 @@ func EncodeTempRow(f *eval.Context, t *disk.Table, row []values.Value, from []pl
 			from[i].Type = &plain
 		case v.Kind == values.Time && to == disk.TypeDateTime2:
 			v = f.ToFractional(&v, values.DateTime, disk.FractionMax)
-		case v.Kind == values.Time && (to == disk.TypeDate || to == disk.TypeDateTime): // its text is read as a date
-			v = values.OfString(v.Text(nil))
+		case v.Kind == values.Time && to == disk.TypeDateTime: // a time of the current day
+			v = f.ToFractional(&v, values.DateTime, 0)
 		case (v.Kind == values.Date || v.Kind == values.Time) && from[i].Type.HasDate() && from[i].Type.Merged && to.IsString(): // it keeps its own form
 			v = values.OfString(v.Text(nil))
 		case from[i].Type.Column == disk.TypeDateTime && t.Columns[i].Type.IsString(): // as a column of its own would have it
 			v = truncateToSeconds(v)
 		}
-		value, problem, err := values.Store(nil, &v, from[i].Type, &t.Columns[i], disk.FormIndex, f.Session.StoreOptions())
+		value, err := f.EncodeTempValue(&v, from[i].Type, &t.Columns[i])
 		if err != nil {
 			return nil, err
-		}
-		if problem.AppliesToTempTable() && f.Session.Warn != nil {
-			f.Session.Warn("Warning", problem.Error(t.Columns[i].Name, max(f.RowNumber, 1), true))
 		}
 		stored[i] = value
 	}
@@ -57,16 +54,6 @@ func mergedBitsAsNumber(v values.Value, t *values.Type) values.Value {
 		return v.AsInteger()
 	}
 	return v
-}
-
-// roundToScale rounds a computed DECIMAL, such as a quotient, to the scale of its type, so that values which are
-// displayed alike form one group.
-func roundToScale(f *eval.Context, v values.Value, e eval.Expression) values.Value {
-	if _, column := e.(*eval.Column); column || v.Kind != values.DecimalKind || e.Type().VariableScale {
-		return v
-	}
-	d := v.Decimal()
-	return f.NewDecimal(d.Round(int(e.Type().Decimals)))
 }
 
 // truncateToSeconds removes the microseconds from a date or time.

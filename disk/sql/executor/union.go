@@ -23,7 +23,6 @@ func runUnion(f *eval.Context, q *planner.Query, each func([]values.Value) bool)
 		types[i] = q.Columns[i].Type
 	}
 	last, seen := lastDistinctSelect(q), newDistinctSet(types)
-	long := slices.ContainsFunc(q.Union.Columns, func(c disk.Column) bool { return c.Type.IsBlob() })
 	out := func(row []values.Value) bool { return limit.emit(row, each) }
 	common := make([]values.Value, len(types))
 	more := true
@@ -42,7 +41,7 @@ func runUnion(f *eval.Context, q *planner.Query, each func([]values.Value) bool)
 		return more
 	}
 	for i := 0; i < len(q.Selects) && more && f.Err == nil; i++ {
-		columns, spans, wholes := unionBranchColumns(q.Selects[i]), timesStoredAsDates(q.Selects[i], q.Union), bitwiseCopiedItems(q.Selects[i], q.Union)
+		columns, wholes := unionBranchColumns(q.Selects[i]), bitwiseCopiedItems(q.Selects[i], q.Union)
 		runSelect(f, q.Selects[i], q.IsSubquery, nil, func(row []values.Value) bool {
 			if q.Selects[i].Distinct || q.Selects[i].UsesTempTable {
 				padDecimals(row, columns)
@@ -50,20 +49,12 @@ func runUnion(f *eval.Context, q *planner.Query, each func([]values.Value) bool)
 			for _, n := range wholes {
 				row[n] = reinterpretSigned(row[n], &q.Union.Columns[n])
 			}
-			for _, n := range spans {
-				if row[n].Kind == values.Time {
-					row[n] = values.OfDateTime(&values.Temporal{})
-				}
-			}
 			if err := convertUnionRow(f, q, row, columns, common); err != nil {
 				f.Fail(err)
 				return false
 			}
 			if i <= last && last > 0 && !seen.add(f, common, keys) {
 				return f.Err == nil
-			}
-			if i > last && last > 0 && long && seen.rows.Has(common) { // 5.5 goes on checking its hash of long texts
-				return true
 			}
 			return pass(common, keys())
 		})
@@ -82,14 +73,13 @@ func runUnion(f *eval.Context, q *planner.Query, each func([]values.Value) bool)
 }
 
 // lastDistinctSelect returns the last SELECT whose rows are deduplicated; UNION without ALL applies to all SELECTs
-// before it. With BLOB columns it is the very last one, because MySQL 5.5 cannot disable their unique constraint.
+// before it.
 func lastDistinctSelect(q *planner.Query) (last int) {
 	for i := range q.Selects {
 		if i > 0 && !q.All[i] {
 			last = i
 		}
 	}
-
 	return last
 }
 
@@ -146,27 +136,6 @@ func reinterpretSigned(v values.Value, to *disk.Column) values.Value {
 	}
 	unused := 64 - 8*to.ValueBytes()
 	return values.OfInt(int64(v.Uint64()<<unused) >> unused)
-}
-
-// timesStoredAsDates returns the computed TIME items whose UNION column is a date; they become the zero date. Other
-// times are parsed from their string form.
-func timesStoredAsDates(s *planner.Select, union *disk.Table) (items []int) {
-	for i := range s.Items {
-		e := s.Items[i].Expr
-		if (s.Distinct || s.UsesTempTable) && !eval.IsConstant(e) { // a column of a temporary table has it
-			continue
-		}
-		to := union.Columns[i].Type
-		if t := e.Type(); t.Column != disk.TypeTime || t.Merged || t.VariableScale || to != disk.TypeDate && to != disk.TypeDateTime {
-			continue
-		}
-		switch e.(type) {
-		case *eval.Column, *eval.Literal, *eval.AggregateRef:
-		default:
-			items = append(items, i)
-		}
-	}
-	return items
 }
 
 // unionBranchColumns returns the types of one SELECT's items, which may differ from those of the UNION.

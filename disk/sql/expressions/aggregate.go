@@ -1,9 +1,7 @@
 package expressions
 
 import (
-	"bytes"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -53,9 +51,6 @@ type aggregate struct {
 	extraScale     int // fraction digits that AVG adds to those of its argument
 	sign           int // of MIN and MAX: -1, 1
 	isMean         bool
-	streaming      bool // see SetStreaming
-	untruncated    bool // no temporary table truncates the value
-	inUnion        bool // see SetUngroupedInUnion
 	countsAll      bool // COUNT(*)
 }
 
@@ -70,15 +65,6 @@ func (a *aggregate) MinMaxArgument() (of eval.Expression, highest bool) {
 	}
 	return a.args[0], a.sign > 0
 }
-
-// SetStreaming records that groups are aggregated one at a time rather than in a temporary table. MySQL 5.5 then
-// keeps the MIN or MAX of a computed date as a number, except in a member of a UNION. sorted means that the single
-// group passes through a temporary table anyway.
-func (a *aggregate) SetStreaming(united, sorted bool) { a.streaming, a.untruncated = !united, !sorted }
-
-// SetUngroupedInUnion records that the aggregate is in a UNION member without GROUP BY. There MySQL 5.5 returns a
-// constant argument of MIN or MAX even if there are no rows.
-func (a *aggregate) SetUngroupedInUnion() { a.inUnion = true }
 
 // CountsAll reports whether the aggregate is COUNT(*) or counts a non-nullable value, which MySQL 5.5 treats alike.
 func (a *aggregate) CountsAll() bool { return a.countsAll }
@@ -299,48 +285,20 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	if _, column := a.args[0].(*eval.Column); !column && !dated {
 		a.typ.Column = eval.ClassType(t.Class(), a.typ.ByteLength())
 	}
-	_, query := a.args[0].(*SubqueryExpr)
-	number := t.HasDate() && !t.Merged && !query
-	_, column := a.args[0].(*eval.Column)
-	a.newAccumulator = func(a *aggregate) Accumulator {
-		b := &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign, dateAsNumber: number && a.streaming}
-		if e, ok := b.arg.(eval.Selector); ok && e.IsGreatestOrLeast() && t.HasDate() && a.streaming { // the date that it has compared with
-			b.dateAsNumber, b.evalAsNumber = true, true
-		}
-		e, selects := b.arg.(eval.Selector)
-		if texts := selects && e.IsGreatestOrLeast() && t.Column == disk.TypeDate; !a.untruncated && !column && t.IsTemporal() && t.Merged && !texts {
-			b.tempColumn = &disk.Column{Name: a.typ.Name, Type: t.Column}
-		}
-		if a.inUnion && eval.IsConstant(b.arg) {
-			b.emptyResult = b.arg
-		}
-		return b
-	}
+	a.newAccumulator = func(a *aggregate) Accumulator { return &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign} }
 }
 
 const intLength = 20 // display length of MIN and MAX of integers
 
 type minMaxAccumulator struct {
-	arg          eval.Expression
-	comparator   eval.Comparator
-	sign         int
-	dateAsNumber bool // a date is kept as a number
-	evalAsNumber bool // the date is evaluated as a number
-	best         values.Value
-	emptyResult  eval.Expression // the result without rows; nil: NULL
-	tempColumn   *disk.Column    // of the temporary table that stores merged dates; or nil
+	arg        eval.Expression
+	comparator eval.Comparator
+	sign       int
+	best       values.Value
 }
 
 func (b *minMaxAccumulator) Add(f *eval.Context) {
-	var v values.Value
-	if b.evalAsNumber {
-		v = b.comparator.EvalOperand(f, b.arg)
-		if m := v.AsTemporal(); m.Negative && b.sign < 0 { // without its sign the number is larger than any date's
-			return
-		}
-	} else {
-		v = b.arg.Eval(f)
-	}
+	v := b.arg.Eval(f)
 	if v.IsNull() {
 		return
 	}
@@ -352,10 +310,6 @@ func (b *minMaxAccumulator) Add(f *eval.Context) {
 			v = values.OfTime(&m)
 		}
 	}
-	if b.tempColumn != nil {
-		b.store(f, &v)
-		return
-	}
 	if t := b.arg.Type(); b.best.IsNull() || b.comparator.CompareValues(f, &v, &b.best, t, t)*b.sign > 0 {
 		b.best = v.Clone()
 		if m := v.AsTemporal(); v.Kind == values.DateTime && m.Micros != 0 && v.Fraction() == 0 && b.arg.Type().IsTemporal() { // which no column holds
@@ -365,49 +319,7 @@ func (b *minMaxAccumulator) Add(f *eval.Context) {
 	}
 }
 
-// store keeps a merged date as a column would store it. MySQL 5.5 compares its string form with the stored value.
-func (b *minMaxAccumulator) store(f *eval.Context, v *values.Value) {
-	t := b.arg.Type()
-	if b.best.IsNull() || bytes.Compare(f.ToString(v, t), f.ToString(&b.best, nil))*b.sign > 0 {
-		text := values.OfString(f.ToString(v, t))
-		kept := f.StoreInTempColumn(text, &values.Type{Column: disk.TypeVarString, Collation: f.Session.Collation}, b.tempColumn)
-		b.best = kept.Clone()
-	}
-}
-
-func (b *minMaxAccumulator) Result(f *eval.Context) values.Value {
-	if b.best.IsNull() && b.emptyResult != nil {
-		return b.emptyResult.Eval(f)
-	}
-	if b.dateAsNumber && b.best.IsTemporal() {
-		return b.numberToDate()
-	}
-	return b.best.WithoutWarning()
-}
-
-// numberToDate converts the result back from a number. A year below 100 is read as two digits, and the zero date
-// gains a time.
-func (b *minMaxAccumulator) numberToDate() values.Value {
-	m := b.best.AsTemporal()
-	_, column := b.arg.(*eval.Column)
-	switch {
-	case !m.HasDate() && b.best.Kind == values.Date && !column && !(b.evalAsNumber && hasOnlyDates(b.arg)):
-		return values.OfDateTime(&m)
-	case !m.HasDate() || m.Year >= 100:
-		return b.best
-	case m.Year < 70:
-		m.Year += 2000
-	default:
-		m.Year += 1900
-	}
-	return values.OfTemporal(b.best.Kind, &m)
-}
-
-// hasOnlyDates reports whether all operands of an expression are of type DATE.
-func hasOnlyDates(e eval.Expression) bool {
-	call, ok := e.(eval.Parent)
-	return ok && !slices.ContainsFunc(call.Operands(), func(e eval.Expression) bool { return e.Type().Column != disk.TypeDate })
-}
+func (b *minMaxAccumulator) Result(*eval.Context) values.Value { return b.best.WithoutWarning() }
 
 func (a *aggregate) prepareVariance(name string) {
 	t := a.args[0].Type()

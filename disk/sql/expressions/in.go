@@ -188,7 +188,7 @@ func commonDateType(all []eval.Expression) (date *values.Type) {
 		if eval.ColumnCount(e) != 1 || t.Class() != values.ClassString {
 			return nil
 		}
-		if t.HasDate() && !(t.Merged && t.Column == disk.TypeDate) && (date == nil || t.Column == disk.TypeDateTime && date.Fraction == 0 || t.Fraction > 0) {
+		if t.HasDate() && (date == nil || t.Column == disk.TypeDateTime && date.Fraction == 0 || t.Fraction > 0) {
 			date = t
 		}
 	}
@@ -347,7 +347,7 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 				return nil, err
 			}
 			c.Mode, c.CompareStrings = eval.AsStrings, collation.Comparer(won.Info.ID)
-			if eval.ComparesAsDate(in.x.Items[i].Type()) && len(texts) > len(in.list) {
+			if in.x.Items[i].Type().HasDate() && len(texts) > len(in.list) {
 				c.Mode = eval.AsDates
 			}
 		}

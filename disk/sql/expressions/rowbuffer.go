@@ -70,6 +70,9 @@ func (k *rowBuffer) evalRow(f *eval.Context, notNull int) []values.Value {
 		if i < notNull && v.IsNull() || !f.Reserve(bufferedValueBytes+len(v.Bytes()), "the values of an aggregate") {
 			return nil
 		}
+		if i < k.distinct {
+			v = f.RoundToScale(v, arg)
+		}
 		row[i] = v.Clone()
 	}
 	return row

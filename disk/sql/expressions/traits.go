@@ -33,6 +33,4 @@ type SimpleAggregate interface {
 	CountsAll() bool
 	IsMean() bool
 	MinMaxArgument() (of eval.Expression, highest bool)
-	SetStreaming(united, sorted bool)
-	SetUngroupedInUnion()
 }

@@ -44,7 +44,7 @@ func (c *Call) IntegerColumnType() (disk.Type, bool) {
 	if c.name != "ifnull" {
 		return 0, false
 	}
-	return eval.MergeWith(c.argType(0).Column, c.argType(1)), true
+	return eval.MergeTypes(c.argType(0).Column, c.argType(1).Column), true
 }
 
 // Name returns the function's name in lower case.
@@ -267,7 +267,7 @@ func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 	}
 	merged.Merged, merged.Textual = len(types) > 1, true
 	for _, t := range types[1:] {
-		merged.Column = eval.MergeWith(merged.Column, t)
+		merged.Column = eval.MergeTypes(merged.Column, t.Column)
 		merged.Decimals = max(merged.Decimals, t.Decimals)
 		unsigned := merged.Unsigned && t.Unsigned
 		if c.name == "coalesce" && class == values.ClassInt { // NULL has no sign to it

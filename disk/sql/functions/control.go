@@ -255,11 +255,11 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 		}
 		decimals, bytes = max(decimals, t.Decimals), max(bytes, length)
 		whole = max(whole, t.Precision()-int(t.Decimals))
-		if eval.ComparesAsDate(t) && (date == nil || t.Column == disk.TypeDateTime && date.Fraction == 0 || t.Fraction > 0) {
+		if t.HasDate() && (date == nil || t.Column == disk.TypeDateTime && date.Fraction == 0 || t.Fraction > 0) {
 			date = t
 		}
 		class = eval.CompareClass(class, t.Class())
-		merged = eval.MergeWith(merged, t)
+		merged = eval.MergeTypes(merged, t.Column)
 	}
 	nullable := c.typ.Nullable
 	how := greatestState{date: date}
@@ -275,7 +275,7 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 			if i == 0 {
 				merged = arg.Type().Column
 			}
-			merged = eval.MergeWith(merged, arg.Type())
+			merged = eval.MergeTypes(merged, arg.Type().Column)
 		}
 		c.setStringTypeBytes(bytes, won)
 		c.typ.Column, c.typ.Decimals = merged, decimals
@@ -347,8 +347,6 @@ func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok 
 			return values.Value{}, true
 		}
 		return values.OfInt(int64(m.Month)), true
-	case in != values.ClassInt && c.typ.Column == disk.TypeTime && (c.name == "time" || c.name == "cast"):
-		return c.dateOfTime(f)
 	case in == values.ClassInt && c.name == "str_to_date":
 		if v = c.Eval(f); v.Kind == values.String {
 			m, kind, _ := v.ToDateTime(values.AllowZeroParts)
@@ -389,20 +387,6 @@ func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok 
 	if at >= 0 && how.date.Column == disk.TypeDate {
 		m := v.AsTemporal()
 		v = values.OfDate(&m)
-	}
-	return v, true
-}
-
-// dateOfTime evaluates TIME() of a DATE column in numeric context, where MySQL 5.5 keeps the date.
-func (c *Call) dateOfTime(f *eval.Context) (v values.Value, ok bool) {
-	if column, is := c.Args[0].(*eval.Column); !is || column.Type().Column != disk.TypeDate {
-		return v, false
-	}
-	if v = c.Args[0].Eval(f); !v.IsNull() {
-		m := v.AsTemporal()
-		if v = values.OfDateTime(&m); !m.HasDate() {
-			v = values.Value{}
-		}
 	}
 	return v, true
 }

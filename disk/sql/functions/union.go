@@ -7,18 +7,18 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// UnionType returns the type of a UNION column, which can hold the values of all members. dates marks the members
-// that are DATE columns, whose type wins over some wider ones. Types are merged pairwise from left to right.
-func UnionType(s *eval.Session, types []*values.Type, dates []bool) (*values.Type, error) {
+// UnionType returns the type of a UNION column, which can hold the values of all members. Types are merged pairwise
+// from left to right.
+func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 	if len(types) > 2 {
-		united, err := UnionType(s, types[:2], dates[:2])
+		united, err := UnionType(s, types[:2])
 		longest := uint32(0) // of the dates and times so far
 		for i := 0; i < len(types) && err == nil; i++ {
 			if i >= 2 {
 				if united.Column == disk.TypeDate { // there is room for more, if texts follow
 					united.Length = max(united.Length, longest)
 				}
-				united, err = UnionType(s, []*values.Type{united, types[i]}, []bool{false, dates[i]})
+				united, err = UnionType(s, []*values.Type{united, types[i]})
 			}
 			if types[i].IsTemporal() {
 				longest = max(longest, types[i].Length)
@@ -37,7 +37,7 @@ func UnionType(s *eval.Session, types []*values.Type, dates []bool) (*values.Typ
 		places[i] = i
 	}
 	err := c.mergeArgs(s, false, places...)
-	if err == nil && (c.mergeFractions(types) || c.mergeUnionDates(types, dates)) {
+	if err == nil && c.mergeFractions(types) {
 		return &c.typ, nil
 	}
 	c.typ.ResetClass()
@@ -79,22 +79,6 @@ func enumWithNull(types []*values.Type) (*values.Type, bool) {
 		}
 	}
 	return nil, false
-}
-
-// mergeUnionDates makes the result a DATE if a DATE column follows certain other types.
-func (c *Call) mergeUnionDates(types []*values.Type, dates []bool) bool {
-	column, date := types[0].Column, false
-	for i, t := range types[1:] {
-		date = dates[i+1] && eval.YieldsToDate(column)
-		if column = eval.MergeTypes(column, t.Column); date {
-			column = disk.TypeDate
-		}
-	}
-	if date {
-		nullable := c.typ.Nullable
-		c.typ = eval.NumberType(disk.TypeDate, 10, values.NotFixedDecimals, nullable)
-	}
-	return date
 }
 
 // mergeUnionStrings widens the result for inputs that are not strings, and chooses how ENUM and SET are stored.

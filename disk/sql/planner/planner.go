@@ -140,7 +140,7 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 		}
 		err = p.planUnion(plan, q, outer)
 		for _, s := range plan.Selects {
-			s.planOutput(true)
+			s.planOutput()
 		}
 		return plan, err
 	}
@@ -160,7 +160,7 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 	if err := p.optimizeSelect(plan.Selects[0], plan); err != nil {
 		return nil, err
 	}
-	plan.Selects[0].planOutput(false)
+	plan.Selects[0].planOutput()
 	return plan, nil
 }
 
@@ -176,12 +176,12 @@ func (p *Planner) optimizeSelect(s *Select, q *Query) error {
 }
 
 // planOutput decides when an optimized SELECT evaluates its select list, and builds its operators.
-func (s *Select) planOutput(united bool) {
+func (s *Select) planOutput() {
 	if s.AlwaysSingleRow() && !s.Rollup {
 		s.Order, s.Distinct = nil, false
 	}
 	s.SortsDrivingTable = s.canSortDrivingTable()
-	s.finalize(united)
+	s.finalize()
 	s.scheduleVolatile()
 	if s.UsesTempTable {
 		(&Query{Selects: []*Select{s}, Columns: resultColumns(s)}).planTempColumns()

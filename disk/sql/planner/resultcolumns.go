@@ -135,7 +135,7 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 		}
 		return made
 	}
-	if kept, ok := q.Selects[0].minMaxStorageType(i, false); ok && len(q.Selects) == 1 {
+	if kept, ok := q.Selects[0].minMaxStorageType(i); ok && len(q.Selects) == 1 {
 		return ColumnForType(c.Name, kept)
 	}
 	if q.Selects[0].Rollup && t.IsTemporal() && t.Fraction == 0 && eval.IsConstant(q.Selects[0].Items[i].Expr) && q.IsRollupKey(i) { // it is kept as a text
@@ -169,9 +169,8 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 	return ColumnForType(c.Name, &t)
 }
 
-// minMaxStorageType returns the type in which a MIN or MAX is stored: that of its column or temporal argument. A
-// DATE merged from several values counts only in a UNION.
-func (s *Select) minMaxStorageType(item int, united bool) (*values.Type, bool) {
+// minMaxStorageType returns the type in which a MIN or MAX is stored: that of its column or temporal argument.
+func (s *Select) minMaxStorageType(item int) (*values.Type, bool) {
 	of := expressions.MinMaxArgument(s.aggregate(item))
 	if of == nil {
 		return nil, false
@@ -181,7 +180,7 @@ func (s *Select) minMaxStorageType(item int, united bool) (*values.Type, bool) {
 	if _, column := of.(*eval.Column); column || t.Fraction > 0 {
 		return &t, true
 	}
-	if !t.IsTemporal() || t.Merged && t.Column == disk.TypeDate && !united {
+	if !t.IsTemporal() {
 		return nil, false
 	}
 	if t.Column == disk.TypeTimestamp {
@@ -190,15 +189,6 @@ func (s *Select) minMaxStorageType(item int, united bool) (*values.Type, bool) {
 	made := values.TypeOf(&disk.Column{Type: t.Column})
 	made.Nullable = true
 	return &made, true
-}
-
-// isMergedDate reports whether an item is a DATE merged from several values, or the MIN or MAX of one.
-func (s *Select) isMergedDate(item int) bool {
-	e := s.Items[item].Expr
-	if of := expressions.MinMaxArgument(s.aggregate(item)); of != nil {
-		e = of
-	}
-	return e.Type().Merged && e.Type().Column == disk.TypeDate
 }
 
 // OriginColumn returns the base table column that result column i comes from, directly or through MIN or MAX. t is
@@ -281,32 +271,22 @@ func smallestBlobType(bytes int) (disk.Type, int) {
 
 // planUnion plans the temporary table that collects the rows of a UNION, with its ORDER BY and LIMIT.
 func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error) {
-	for _, s := range plan.Selects {
-		for _, a := range s.Aggregates {
-			if of, ok := a.Aggregate.(expressions.SimpleAggregate); ok && len(s.Group) == 0 && !s.Impossible() && !s.anyExpression(eval.IsVolatile) && !slices.ContainsFunc(s.Tables, (*Table).isClustered) {
-				of.SetUngroupedInUnion()
-			}
-		}
-	}
 	for i := range plan.Columns {
-		types, dates := make([]*values.Type, len(plan.Selects)), make([]bool, len(plan.Selects))
+		types := make([]*values.Type, len(plan.Selects))
 		for n, s := range plan.Selects {
 			types[n] = s.Items[i].Expr.Type()
-			_, plain := s.Items[i].Expr.(*eval.Column)
-			merged := s.isMergedDate(i)
-			if t, ok := s.minMaxStorageType(i, true); ok && t.IsTemporal() {
-				if types[n], plain = t, t.Name != ""; !plain { // as long as it was computed
+			if t, ok := s.minMaxStorageType(i); ok && t.IsTemporal() {
+				if types[n] = t; t.Name == "" { // as long as it was computed
 					of := s.Items[i].Expr.Type()
 					t.Length, t.LengthInBytes, t.Collation, t.Coercibility = of.Length, of.LengthInBytes, of.Collation, of.Coercibility
 				}
 			}
-			dates[n] = plain && types[n].Column == disk.TypeDate || merged
 			if n > 0 {
 				t := functions.WithDisplayWidth(*types[n])
 				types[n] = &t
 			}
 		}
-		if plan.Columns[i].Type, err = functions.UnionType(p.Session, types, dates); err != nil {
+		if plan.Columns[i].Type, err = functions.UnionType(p.Session, types); err != nil {
 			return err
 		}
 	}

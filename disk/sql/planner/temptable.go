@@ -44,21 +44,12 @@ func (s *Select) needsTempTableCached() bool {
 	return s.NeedsTempTable()
 }
 
-// finalize decides whether the rows pass through a temporary table. It notifies the aggregates if they do not, and
-// of a UNION, which has its own table.
-func (s *Select) finalize(united bool) {
+// finalize decides whether the rows pass through a temporary table.
+func (s *Select) finalize() {
 	s.MinMaxOfConstants, s.ImpossibleWhere, s.finalized = s.isMinMaxOfConstants(), s.detectImpossibleWhere(), true
 	s.OptimizedAway = s.OptimizedAway || s.isPlainCount()
 	if s.UsesTempTable = s.NeedsTempTable(); s.UsesTempTable {
 		s.planItemEvaluation()
-		if len(s.Group) > 0 || !s.Grouped {
-			return
-		}
-	}
-	for _, a := range s.Aggregates {
-		if of, ok := a.Aggregate.(expressions.SimpleAggregate); ok {
-			of.SetStreaming(united, s.UsesTempTable)
-		}
 	}
 }
 
@@ -90,7 +81,7 @@ func (s *Select) planItemEvaluation() {
 	}
 }
 
-// planTempColumns finds the temporary table columns that may truncate their values.
+// planTempColumns finds the temporary table columns that may convert their values.
 func (q *Query) planTempColumns() {
 	s := q.Selects[0]
 	for i := range s.Items {
@@ -104,7 +95,7 @@ func (q *Query) planTempColumns() {
 			continue
 		}
 		c, t := q.TempColumn(i), e.Type()
-		if c == nil || !bits && !t.IsTemporal() && !(t.Class() == values.ClassInt && c.Type == disk.TypeLong) && !(t.Class() == values.ClassString && !c.Type.IsBlob()) {
+		if c == nil || !bits && !t.IsTemporal() && !(t.Class() == values.ClassString && !c.Type.IsBlob()) {
 			continue
 		}
 		if s.TempColumns == nil {
