@@ -1,0 +1,338 @@
+package mysqlapps
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"math"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pandabeardb/panda/wire/mysql/client"
+)
+
+// Commands and types of MySQL's protocol.
+const (
+	comInitDB, comQuery, comPrepare, comExecute = 2, 3, 22, 23
+
+	typeTiny, typeShort, typeLong, typeFloat, typeDouble, typeNull, typeTimestamp, typeLongLong = 1, 2, 3, 4, 5, 6, 7, 8
+	typeInt24, typeDate, typeTime, typeDatetime, typeYear, typeDecimal, typeString              = 9, 10, 11, 12, 13, 246, 254
+
+	unsignedFlag, moreResultsFlag = 32, 8
+	floatingDecimals              = 31
+)
+
+const (
+	// batchBytes of commands are sent before their replies are read. They must fit the socket's buffer.
+	batchBytes = 32 << 10
+	// batchTimeMax is how long a server may take for a batch.
+	batchTimeMax = time.Minute
+	// lost is the code of a reply that never came.
+	lost = -1
+)
+
+// A reply is what a command returned, reduced to what is compared.
+type reply struct {
+	code               int // of the error
+	affected, insertID uint64
+	digest             uint64 // of the column names and the rows
+	text               []string
+}
+
+// A request is a command whose reply is outstanding.
+type request struct {
+	reply           *reply
+	binary, ordered bool
+}
+
+// A connection pipelines commands, because a round trip costs more than most statements.
+type connection struct {
+	*client.Conn
+	socket  net.Conn
+	verbose bool // replies keep their text
+	batch   []byte
+	waiting []request
+	err     error // the connection is broken
+	row     []byte
+}
+
+func dial(socket string) (*connection, error) {
+	conn, err := net.Dial("unix", socket)
+	if err != nil {
+		return nil, err
+	}
+	const utf8General = 33
+	c, err := client.Login(conn, "root", "", "", utf8General, batchTimeMax)
+	return &connection{Conn: c, socket: conn}, err
+}
+
+func (c *connection) append(command byte, body string) {
+	c.batch = append(append(binary.LittleEndian.AppendUint32(c.batch, uint32(1+len(body))), command), body...)
+}
+
+// send queues a command. Its reply, which may be nil, is filled by the next flush at the latest.
+func (c *connection) send(command byte, body string, r *reply, ordered bool) {
+	if r == nil {
+		r = new(reply)
+	}
+	if len(c.batch)+len(body) > batchBytes {
+		c.flush()
+	}
+	c.append(command, body)
+	c.waiting = append(c.waiting, request{r, command == comExecute, ordered})
+}
+
+func (c *connection) flush() {
+	if c.err == nil {
+		c.socket.SetDeadline(time.Now().Add(batchTimeMax))
+		_, c.err = c.socket.Write(c.batch)
+	}
+	for _, r := range c.waiting {
+		for more := true; more; {
+			more = c.readResult(r)
+		}
+	}
+	c.batch, c.waiting = c.batch[:0], c.waiting[:0]
+}
+
+// receive returns the next packet. After an error, which it records in r, it returns nil.
+func (c *connection) receive(r *reply) []byte {
+	if c.err == nil {
+		p, err := c.Receive()
+		if err == nil {
+			return p
+		}
+		if refusal, ok := errors.AsType[*client.Error](err); ok {
+			*r = reply{code: refusal.Code, text: []string{refusal.Error()}} // the rows before an error depend on the plan
+			return nil
+		}
+		c.err = err
+	}
+	*r = reply{code: lost, text: []string{c.err.Error()}}
+	return nil
+}
+
+// prepare returns the id of a new prepared statement, or 0 and the error in r.
+func (c *connection) prepare(text string, r *reply) (id uint32) {
+	c.append(comPrepare, text)
+	c.flush()
+	p := c.receive(r)
+	if p == nil {
+		return 0
+	}
+	id = binary.LittleEndian.Uint32(p[1:])
+	for _, definitions := range []uint16{binary.LittleEndian.Uint16(p[5:]), binary.LittleEndian.Uint16(p[7:])} {
+		for i := 0; definitions > 0 && i <= int(definitions); i++ {
+			c.receive(r)
+		}
+	}
+	return id
+}
+
+// execute queues a prepared statement. Each literal is bound with the type that it has in SQL.
+func (c *connection) execute(id uint32, literals []string, r *reply, ordered bool) {
+	body := append(binary.LittleEndian.AppendUint32(nil, id), 0, 1, 0, 0, 0)
+	nulls := make([]byte, (len(literals)+7)/8)
+	var types, values []byte
+	for i, literal := range literals {
+		kind := byte(typeDecimal)
+		switch n, err := strconv.ParseInt(literal, 10, 64); {
+		case literal == "NULL":
+			kind = typeNull
+			nulls[i/8] |= 1 << (i % 8)
+		case err == nil:
+			kind, values = typeLongLong, binary.LittleEndian.AppendUint64(values, uint64(n))
+		case literal[0] == '\'':
+			kind, literal = typeString, strings.ReplaceAll(literal[1:len(literal)-1], "''", "'")
+			values = append(append(values, byte(len(literal))), literal...)
+		case strings.Contains(literal, "e"):
+			f, _ := strconv.ParseFloat(literal, 64)
+			kind, values = typeDouble, binary.LittleEndian.AppendUint64(values, math.Float64bits(f))
+		default:
+			values = append(append(values, byte(len(literal))), literal...)
+		}
+		types = append(types, kind, 0)
+	}
+	if len(literals) > 0 {
+		body = slices.Concat(body, nulls, []byte{1}, types, values)
+	}
+	c.send(comExecute, string(body), r, ordered)
+}
+
+func lengthEncoded(p []byte) (n uint64, rest []byte) {
+	if p[0] < 0xfc {
+		return uint64(p[0]), p[1:]
+	}
+	size := [...]int{2, 3, 8}[p[0]-0xfc]
+	return littleEndian(p[1 : 1+size]), p[1+size:]
+}
+
+func littleEndian(p []byte) uint64 {
+	var b [8]byte
+	copy(b[:], p)
+	return binary.LittleEndian.Uint64(b[:])
+}
+
+func lengthPrefixed(p []byte) (value, rest []byte) {
+	n, p := lengthEncoded(p)
+	return p[:n], p[n:]
+}
+
+// A field is what is needed of a column's definition to read its values.
+type field struct {
+	kind, decimals byte
+	unsigned       bool
+}
+
+var digestSeed = maphash.MakeSeed()
+
+// readResult adds one result to a reply, and reports whether another follows.
+func (c *connection) readResult(r request) (more bool) {
+	p := c.receive(r.reply)
+	if p == nil {
+		return false
+	}
+	if p[0] == 0 {
+		r.reply.affected, p = lengthEncoded(p[1:])
+		r.reply.insertID, p = lengthEncoded(p)
+		return p[0]&moreResultsFlag != 0
+	}
+	count, _ := lengthEncoded(p)
+	fields := make([]field, count)
+	c.row = c.row[:0]
+	for i := range fields {
+		if p = c.receive(r.reply); p == nil {
+			return false
+		}
+		for part := range 6 {
+			var name []byte
+			if name, p = lengthPrefixed(p); part == 4 {
+				c.row = append(append(c.row, name...), '|')
+			}
+		}
+		fields[i] = field{p[7], p[10], p[8]&unsignedFlag != 0}
+	}
+	c.receive(r.reply)
+	before := r.reply.digest*31 + maphash.Bytes(digestSeed, c.row)
+	if c.verbose {
+		r.reply.text = append(r.reply.text, string(c.row))
+	}
+	var rows uint64
+	for start := len(r.reply.text); ; {
+		if p = c.receive(r.reply); p == nil {
+			return false
+		}
+		if p[0] == 0xfe && len(p) < 9 {
+			if !r.ordered {
+				slices.Sort(r.reply.text[start:])
+			}
+			r.reply.digest = before + rows
+			return p[3]&moreResultsFlag != 0
+		}
+		if c.row = appendRow(c.row[:0], p, fields, r.binary); r.ordered {
+			rows *= 31
+		}
+		if rows += maphash.Bytes(digestSeed, c.row); c.verbose {
+			r.reply.text = append(r.reply.text, string(c.row))
+		}
+	}
+}
+
+// appendRow appends a row of either protocol in one notation.
+func appendRow(row, p []byte, fields []field, isBinary bool) []byte {
+	var nulls []byte
+	if isBinary {
+		size := 1 + (len(fields)+9)/8
+		nulls, p = p[1:size], p[size:]
+	}
+	for i, f := range fields {
+		switch {
+		case isBinary && nulls[(i+2)/8]&(1<<((i+2)%8)) != 0:
+			row = append(row, "NULL"...)
+		case isBinary:
+			row, p = appendBinary(row, p, f)
+		case p[0] == 0xfb:
+			row, p = append(row, "NULL"...), p[1:]
+		default:
+			row, p = appendText(row, p, f)
+		}
+		row = append(row, '|')
+	}
+	return row
+}
+
+func appendText(row, p []byte, f field) (_, rest []byte) {
+	value, rest := lengthPrefixed(p)
+	switch f.kind {
+	case typeFloat, typeDouble:
+		x, _ := strconv.ParseFloat(string(value), 64)
+		return appendFloat(row, x, f), rest
+	case typeLong, typeLongLong: // a UNION of YEAR and its aggregates is filled with zeros
+		value = value[min(len(value)-len(bytes.TrimLeft(value, "0")), len(value)-1):]
+	case typeDecimal:
+		if strings.Trim(string(value), "-0.") == "" && value[0] == '-' {
+			value = value[1:]
+		}
+	}
+	if point := bytes.LastIndexByte(value, '.'); point >= 8 && value[point-3] == ':' { // the binary protocol does not say how many digits a time has
+		value = bytes.TrimSuffix(bytes.TrimRight(value, "0"), []byte("."))
+	}
+	return append(row, value...), rest
+}
+
+// appendFloat appends the digits that both protocols agree on. Zero has no sign.
+func appendFloat(row []byte, x float64, f field) []byte {
+	if f.decimals < floatingDecimals {
+		x, _ = strconv.ParseFloat(strconv.FormatFloat(x, 'f', int(f.decimals), 64), 64)
+	}
+	if x == 0 {
+		x = 0
+	}
+	if f.kind == typeFloat || float64(float32(x)) == x { // a temporary table may turn a FLOAT into a DOUBLE
+		return strconv.AppendFloat(row, x, 'g', 6, 64)
+	}
+	return strconv.AppendFloat(row, x, 'g', 12, 64)
+}
+
+var integerSizes = map[byte]int{typeTiny: 1, typeShort: 2, typeInt24: 4, typeLong: 4, typeLongLong: 8}
+
+func appendBinary(row, p []byte, f field) (_, rest []byte) {
+	switch f.kind {
+	case typeTiny, typeShort, typeInt24, typeLong, typeLongLong:
+		size := integerSizes[f.kind]
+		if n, unused := littleEndian(p[:size]), 64-8*size; !f.unsigned {
+			return strconv.AppendInt(row, int64(n)<<unused>>unused, 10), p[size:]
+		}
+		return strconv.AppendUint(row, littleEndian(p[:size]), 10), p[size:]
+	case typeYear:
+		return fmt.Appendf(row, "%04d", littleEndian(p[:2])), p[2:]
+	case typeFloat:
+		return appendFloat(row, float64(math.Float32frombits(binary.LittleEndian.Uint32(p))), f), p[4:]
+	case typeDouble:
+		return appendFloat(row, math.Float64frombits(binary.LittleEndian.Uint64(p)), f), p[8:]
+	case typeDate, typeDatetime, typeTimestamp, typeTime:
+		value, rest := lengthPrefixed(p)
+		var t [12]byte
+		copy(t[:], value)
+		return appendTemporal(row, t, f), rest
+	}
+	return appendText(row, p, f)
+}
+
+func appendTemporal(row []byte, t [12]byte, f field) []byte {
+	micros := littleEndian(t[7:11])
+	if f.kind == typeTime {
+		row, micros = fmt.Appendf(row, "%s%02d:%02d:%02d", "-"[:t[0]], littleEndian(t[1:5])*24+uint64(t[5]), t[6], t[7]), littleEndian(t[8:])
+	} else if row = fmt.Appendf(row, "%04d-%02d-%02d", littleEndian(t[:2]), t[2], t[3]); f.kind != typeDate {
+		row = fmt.Appendf(row, " %02d:%02d:%02d", t[4], t[5], t[6])
+	}
+	if micros != 0 {
+		row = bytes.TrimRight(fmt.Appendf(row, ".%06d", micros), "0")
+	}
+	return row
+}

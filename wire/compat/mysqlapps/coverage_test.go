@@ -1,0 +1,58 @@
+package mysqlapps
+
+import (
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// coveredPackages lie in disk/sql. The applications must reach coverageMin percent of the statements of each.
+var coveredPackages = []string{"planner", "executor", "dml", "programs"}
+
+const coverageMin = 85
+
+// TestCoverage runs applications on a panda that counts the statements of its code. It leaves the profile in
+// .cache/mysqlapps.cover, where go tool cover shows what the generator does not reach yet.
+func TestCoverage(t *testing.T) {
+	testenv.LongOnly(t)
+	goTool := func(args ...string) string {
+		cmd := exec.Command("go", args...)
+		cmd.Dir = testenv.Root(t)
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("go %s: %v\n%s", args, err, out)
+		}
+		return string(out)
+	}
+	program, counters := filepath.Join(t.TempDir(), "panda"), t.TempDir()
+	const main = "./appliance/cmd/panda" // must be instrumented, since it writes the counters
+	goTool("build", "-cover", "-coverpkg="+main+",./disk/sql/"+strings.Join(coveredPackages, ",./disk/sql/"), "-ldflags=-s -w", "-o", program, main)
+	t.Setenv("PANDA_TEST_BINARY", program)
+	t.Setenv("GOCOVERDIR", counters)
+
+	b := newBench(t, false)
+	for seed := range uint64(testenv.Scale(0, 300)) {
+		script := generate(seed, true).script
+		b.plain.run(script, 0, false)
+		b.others[seed%uint64(len(b.others))].run(script, 0, false)
+	}
+	b.plain.running.Stop()
+
+	goTool("tool", "covdata", "textfmt", "-i", counters, "-o", filepath.Join(".cache", "mysqlapps.cover"))
+	report := goTool("tool", "covdata", "percent", "-i", counters)
+	for _, name := range coveredPackages {
+		found := regexp.MustCompile(`/sql/` + name + `\s+coverage: ([0-9.]+)%`).FindStringSubmatch(report)
+		if found == nil {
+			t.Fatalf("no figure for %s:\n%s", name, report)
+		}
+		t.Logf("%s: %s %%", name, found[1])
+		if percent, _ := strconv.ParseFloat(found[1], 64); percent < coverageMin {
+			t.Errorf("the applications reach less than %d %% of %s", coverageMin, name)
+		}
+	}
+}

@@ -1,0 +1,46 @@
+// Package mysqlapps contains only tests. They generate whole applications, run them on panda in four ways, and
+// compare every answer and every changed table with MySQL 5.5.9 and 5.7.
+//
+// # Applications
+//
+// An application is a script of some hundred statements, made from a seed alone. It creates tables with keys,
+// foreign keys and partitions, views, routines and triggers, and then queries and changes them under varying session
+// settings. Most tables have three to ten rows; in one application of sixteen, one has up to 3,500.
+//
+//	generator_test.go    the profile of an application, and its sequence of steps
+//	schema_test.go       tables and views           migration_test.go   stored objects, events, mistakes
+//	query_test.go        SELECT and UNION           write_test.go       INSERT, UPDATE, DELETE, LOAD DATA
+//	expression_test.go   typed expressions          builtin_test.go     the signatures of functions
+//	program_test.go      routines and triggers      types_test.go       column types and their values
+//
+// # Invariants
+//
+// SQL defines the result of every statement, so any difference is a fault of panda or of an original.
+//
+//  1. LIMIT follows a total order, and so does a write whose effects depend on the order of its rows.
+//  2. A grouped query shows only keys and aggregates. No query chooses among strings that its collation finds equal.
+//  3. An expression whose evaluation depends on the plan neither fails nor has effects.
+//  4. A write's subqueries and functions read no table that it changes, directly or by cascades and triggers, except
+//     where MySQL buffers the rows or scans them in the order of the primary key.
+//
+// The generator also avoids the bugs that both originals share. A comment marks each such place.
+//
+// # Judging
+//
+// A path (path_test.go) sends the script uncached, through the parse cache, as prepared statements, or with
+// panda_optimizer = OFF. These four must always agree. Where they differ from 5.5.9, the statement is replayed on 5.7: if
+// the originals agree it is a finding, and otherwise it is disputed. Applications with JSON or fractional seconds are
+// judged by 5.7 alone, in the statements that use them. known_test.go lists the accepted differences with their reasons.
+// A statement that leaves the servers with different data is removed, and the application continues without it.
+//
+// A finding is shrunk (shrink_test.go) and printed as a script for the mysql client, under the name SEED:STEP.
+//
+// # Running
+//
+// The gate runs some fixed applications beside 5.5.9. After a change of the generator, -rewrite renews their list of
+// disputed statements. PANDA_TEST=long compares a million statements from a new seed, which takes about an hour of one
+// core, and measures which code they reach. To search for five minutes, and then to shrink a finding:
+//
+//	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -for 5m -unshrunk
+//	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -only SEED:STEP
+package mysqlapps

@@ -1,0 +1,432 @@
+package mysqlapps
+
+import (
+	"slices"
+	"strings"
+)
+
+// A reference is a name that an expression can use: a column, an alias or a variable.
+type reference struct {
+	qualifier string
+	*column
+}
+
+// hiddenIn reports whether a subquery cannot use the name.
+func (r reference) hiddenIn(s *scope) bool {
+	return r.aggregated || r.qualifier == "" && s.count(r.name) > 0
+}
+
+// A scope holds what an expression can refer to.
+type scope struct {
+	references []reference
+	outer      *scope
+	grouped    *scope // not nil: aggregates over this scope are allowed
+	qualify    bool   // a bare name could mean something else
+	loops      int    // how often nested loops would evaluate an expression here
+}
+
+func (s *scope) count(name string) (n int) {
+	for _, r := range s.references {
+		if r.name == name {
+			n++
+		}
+	}
+	return n
+}
+
+// name returns a reference as an expression, qualified unless that is certainly needless.
+func (g *generator) name(s *scope, r reference, local bool) *node {
+	text := r.name
+	if r.qualifier != "" && (!local || s.qualify || s.count(r.name) != 1 || g.chance(60)) {
+		text = r.qualifier + "." + text
+	}
+	if r.bits {
+		return &node{text: "(" + text + " + 0)", class: r.class, unsigned: true}
+	}
+	return &node{text: text, class: r.class, column: r.column, unsigned: r.unsigned}
+}
+
+// reference returns a name of a class, or of any class for none. It returns nil if the scope has none.
+func (g *generator) reference(s *scope, c class) *node {
+	for at := s; at != nil; at = at.outer {
+		if at.outer != nil && len(at.outer.references) > 0 && g.chance(12) {
+			continue
+		}
+		r, ok := pickIf(g, at.references, func(r reference) bool {
+			return (at == s || !r.hiddenIn(s)) && (c == none || r.class == c)
+		})
+		if ok {
+			return g.name(at, r, at == s)
+		}
+	}
+	return nil
+}
+
+// someClass returns a class of which the scope is likely to have a column.
+func (g *generator) someClass(s *scope, exact bool) class {
+	if s.grouped != nil {
+		s = s.grouped
+	}
+	if r, ok := pickIf(g, s.references, func(r reference) bool { return !exact || r.class.exact() }); ok && g.chance(85) {
+		return r.class
+	}
+	if g.later && g.chance(50) && !exact {
+		return pick(g, instant, document)
+	}
+	return pick(g, integer, integer, decimal, word, date)
+}
+
+// constant returns a literal that has its class's type wherever it stands.
+func (g *generator) constant(c class) *node {
+	v := g.value(c)
+	if cast := castTypes[c]; cast != "" {
+		v = "CAST(" + pick(g, classes[c].common...) + " AS " + cast + ")"
+	}
+	return &node{text: v, class: c}
+}
+
+var castTypes = map[class]string{date: "DATE", datetime: "DATETIME", clock: "TIME", blob: "BINARY", instant: "DATETIME(3)", document: "JSON"}
+
+// parameter returns a literal that prepared statements bind, and that changes when the statement is repeated.
+func (g *generator) parameter(draw func() string) *node {
+	if g.stored {
+		return &node{text: draw()}
+	}
+	return &node{text: draw(), redraw: draw}
+}
+
+func (g *generator) leaf(s *scope, c class) *node {
+	if s.grouped != nil && g.chance(65) {
+		if n := g.aggregate(s.grouped, c); n != nil {
+			return n
+		}
+	}
+	if n := g.reference(s, c); n != nil && g.chance(85) {
+		return n
+	}
+	if name := sessionVariables[c]; name != "" && !g.inView && g.changing == 0 && g.chance(15) {
+		return &node{text: name, class: c, unsigned: c == integer}
+	}
+	return g.constant(c)
+}
+
+var sessionVariables = map[class]string{integer: "@i", word: "@s"}
+
+// expression returns an expression of a class. It cannot fail, since whether it is evaluated depends on the plan.
+func (g *generator) expression(s *scope, c class, depth int) *node {
+	if c == boolean {
+		return g.predicate(s, depth)
+	}
+	if depth <= 0 || g.chance(30) {
+		return g.leaf(s, c)
+	}
+	var n *node
+	switch p := g.IntN(100); {
+	case p < 55:
+		n = g.builtin(s, c, depth)
+	case p < 78:
+		n = g.conditional(s, c, depth)
+	case p < 90:
+		n = g.scalarSubquery(s, c, depth)
+	default:
+		n = g.functionCall(s, c, depth)
+	}
+	if n == nil {
+		return g.leaf(s, c)
+	}
+	return n
+}
+
+func (g *generator) conditional(s *scope, c class, depth int) *node {
+	e := func() *node { return g.expression(s, c, depth-1) }
+	if c == year { // its functions return plain numbers, which compare differently
+		return nil
+	}
+	switch g.IntN(8) {
+	case 0, 1:
+		return typed(c, "IF(", g.predicate(s, depth-1), ", ", e(), ", ", e(), ")")
+	case 2:
+		if c == datetime && g.chance(30) {
+			return typed(c, "CAST(COALESCE(", e(), ", ", g.expression(s, date, depth-1), ") AS DATETIME)")
+		}
+		return typed(c, "COALESCE(", e(), opt(", ", e()), ")")
+	case 3:
+		return typed(c, "IFNULL(", e(), ", ", e(), ")")
+	case 4:
+		return typed(c, "CASE WHEN ", g.predicate(s, depth-1), " THEN ", e(), g.maybe(40, " WHEN ", g.predicate(s, 0), " THEN ", e()), g.maybe(70, " ELSE ", e()), " END")
+	case 5:
+		k := pick(g, integer, word)
+		return typed(c, "CASE ", g.expression(s, k, depth-1), " WHEN ", g.value(k), " THEN ", e(), opt(" WHEN ", g.value(k), " THEN ", e()), g.maybe(70, " ELSE ", e()), " END")
+	}
+	if c == document || c == phrase {
+		return nil
+	}
+	if c == word || c == blob { // MySQL's GREATEST and LEAST mix up the buffers of computed strings
+		depth = 0
+	}
+	return typed(c, pick(g, "NULLIF(", "GREATEST(", "LEAST("), e(), ", ", e(), ")")
+}
+
+func (g *generator) builtin(s *scope, c class, depth int) *node {
+	for range 4 {
+		f, ok := pickIf(g, builtins[c], func(f *builtin) bool { return (!f.warns || !g.quiet) && (!f.later || g.later) })
+		if !ok {
+			return nil
+		}
+		// Prefer a function for whose first operand there is a column.
+		if len(f.operands) == 0 || g.reference(s, f.operands[0].class) != nil || s.grouped != nil || g.chance(20) {
+			return g.apply(s, f, depth)
+		}
+	}
+	return nil
+}
+
+func (g *generator) apply(s *scope, f *builtin, depth int) *node {
+	var parts []any
+	for i, o := range f.operands {
+		var n *node
+		switch {
+		case o.choices != nil:
+			n = &node{text: pick(g, o.choices...)}
+		case o.signed:
+			if n = g.expression(s, o.class, depth-1); n.unsigned {
+				n = typed(integer, "CAST(", n, " AS SIGNED)").seal()
+				n.unsigned = false
+			}
+		default:
+			n = g.expression(s, o.class, depth-1)
+		}
+		parts = append(parts, f.texts[i], n)
+	}
+	n := typed(f.class, append(parts, f.texts[len(f.operands)])...)
+	n.unsigned = n.unsigned || f.unsigned
+	return n
+}
+
+// rowConstant returns one of two constants, chosen by a column.
+func (g *generator) rowConstant(s *scope, c class) *node {
+	return typed(c, "IF(", g.comparedWithValue(s), ", ", g.constant(c), ", ", g.constant(c), ")").seal()
+}
+
+func (g *generator) comparedWithValue(s *scope) string {
+	r := pick(g, s.references...)
+	if r.class == document {
+		return g.name(s, r, true).text + " IS NULL"
+	}
+	return g.name(s, r, true).text + " > " + classes[r.class].common[1]
+}
+
+// aggregate returns an aggregate of a class over the rows of a scope, or nil.
+func (g *generator) aggregate(rows *scope, c class) *node {
+	s := &scope{references: rows.references, loops: rows.loops, qualify: rows.qualify} // outer columns would move it to the outer query
+	operand := func(c class) *node {
+		if n := g.reference(s, c); n != nil && g.chance(75) {
+			return n
+		}
+		if n := g.expression(s, c, 1); mentionsColumn(n) {
+			return n.seal()
+		}
+		return g.rowConstant(s, c) // MySQL takes the aggregate of a constant for a constant
+	}
+	distinct := pick(g, "", "", "", "DISTINCT ")
+	var n *node
+	switch p := g.IntN(10); {
+	case c == integer && p < 3:
+		n = typed(c, "COUNT(*)")
+	case c == integer && p < 6:
+		if k := g.someClass(s, false); k != document {
+			n = typed(c, "COUNT(", distinct, operand(k), ")")
+		}
+	case c == integer && p < 7:
+		n = typed(c, pick(g, "BIT_OR(", "BIT_XOR("), operand(integer), " & 255)")
+		n.unsigned = true
+	case (c == integer || c == decimal) && p < 9 && p%2 == 0, c == decimal && p < 5:
+		n = typed(c, "SUM(", distinct, operand(c), ")")
+	case c == decimal && p < 7:
+		n = typed(c, "ROUND(AVG(", distinct, operand(pick(g, integer, decimal)), "), 2)")
+	case c == word && p < 4 && rows.loops < 40:
+		e := operand(pick(g, word, integer))
+		if e.column == nil { // by position, since two copies of an expression are two keys
+			n = typed(c, "GROUP_CONCAT(", distinct, e, " ORDER BY 1", pick(g, "", " DESC"), ")")
+		} else {
+			n = typed(c, "GROUP_CONCAT(", distinct, e.text, " ORDER BY ", e.text, pick(g, "", " DESC"), pick(g, "", " SEPARATOR '-'"), ")")
+		}
+	case c.exact():
+		e := operand(c)
+		if c == word && (e.column == nil || e.column.values != nil) { // an index orders an ENUM by its numbers
+			e = typed(c, "CONCAT(", e, ")").seal()
+		}
+		n = typed(c, pick(g, "MIN(", "MAX("), e, ")")
+	}
+	if n == nil {
+		return nil
+	}
+	return n.seal()
+}
+
+// functionCall calls a stored function that has no effects, or returns nil.
+func (g *generator) functionCall(s *scope, c class, depth int) *node {
+	f, ok := pickIf(g, g.routines, func(r *routine) bool {
+		return r.returns == c && r.pure && r.reads&(g.changing|g.uncallable|g.unreadable) == 0 && r.work*s.loops <= g.workMax
+	})
+	if !ok {
+		return nil
+	}
+	g.reads |= f.reads
+	g.work += f.work * s.loops
+	return typed(c, f.name, "(", g.arguments(s, f, depth-1), ")")
+}
+
+func (g *generator) scalarSubquery(s *scope, c class, depth int) *node {
+	if !c.exact() || !g.affords(s) {
+		return nil
+	}
+	q := g.query(s, shape{classes: []class{c}, single: true, depth: depth - 1})
+	n := typed(c, "(", q.node, ")").seal()
+	n.unsigned = q.columns[0].unsigned
+	return n
+}
+
+var comparisons = []string{" = ", " = ", " = ", " <> ", " < ", " <= ", " > ", " >= ", " <=> "}
+
+// predicate returns a condition.
+func (g *generator) predicate(s *scope, depth int) *node {
+	if depth <= 0 {
+		return g.simplePredicate(s, 0)
+	}
+	p := func() *node { return g.predicate(s, depth-1) }
+	switch n := g.IntN(100); {
+	case n < 18:
+		return typed(boolean, "(", p(), " AND ", p(), g.maybe(20, " AND ", g.predicate(s, 0)), ")")
+	case n < 32:
+		return typed(boolean, "(", p(), " OR ", p(), g.maybe(20, " OR ", g.predicate(s, 0)), ")")
+	case n < 37:
+		return typed(boolean, "(NOT (", p(), "))")
+	case n < 38:
+		return typed(boolean, "(", p(), " XOR ", p(), ")")
+	case n < 40:
+		return typed(boolean, "((", p(), ") IS ", pick(g, "", "NOT "), pick(g, "TRUE", "FALSE"), ")")
+	case n < 58 && g.affords(s):
+		return g.subqueryPredicate(s, depth)
+	case n < 62:
+		if n := g.builtin(s, boolean, depth); n != nil {
+			return n
+		}
+	}
+	return g.simplePredicate(s, depth)
+}
+
+// comparable returns a class whose values can be compared.
+func (g *generator) comparable(s *scope) class {
+	if c := g.someClass(s, false); c != document {
+		return c
+	}
+	return integer
+}
+
+// comparand returns a source of literals to compare with an expression.
+func (g *generator) comparand(left *node) func() *node {
+	quoted, quiet := g.chance(15) || left.class == largeID && g.chance(40), g.quiet
+	return func() *node {
+		if left.column == nil || left.column.sql == "" {
+			return g.parameter(func() string { return g.value(left.class) })
+		}
+		return g.parameter(func() string { return g.comparedValue(left.column, quoted, quiet) })
+	}
+}
+
+// search returns a full-text search, or nil.
+func (g *generator) search(s *scope) *node {
+	r, ok := pickIf(g, s.references, func(r reference) bool {
+		return r.searchable && r.qualifier != "" && r.qualifier != "NEW" && r.qualifier != "OLD"
+	})
+	if !ok || s.grouped != nil || g.changing != 0 {
+		return nil
+	}
+	against := pick(g, "'apples'", "'green order'", "'pears tea'", "'+apples -pears' IN BOOLEAN MODE", "'appl*' IN BOOLEAN MODE", "'+green +(order pears)' IN BOOLEAN MODE", `'"green apples"' IN BOOLEAN MODE`)
+	return typed(boolean, "MATCH (", r.qualifier, ".", r.name, ") AGAINST (", against, ")", " > 0")
+}
+
+func (g *generator) simplePredicate(s *scope, depth int) *node {
+	if n := g.search(s); n != nil && g.chance(12) {
+		return n
+	}
+	c := g.comparable(s)
+	left := g.leaf(s, c)
+	if g.chance(35) {
+		left = g.expression(s, c, depth)
+	}
+	value, not := g.comparand(left), pick(g, "", "", "", " NOT")
+	switch n := g.IntN(100); {
+	case n < 12:
+		return typed(boolean, left, " IS", pick(g, "", " NOT"), " NULL")
+	case n < 22:
+		return typed(boolean, left, not, " BETWEEN ", value(), " AND ", value())
+	case n < 36:
+		items := []*node{value()}
+		for range g.IntN(4) {
+			items = append(items, opt(value()))
+		}
+		if g.chance(10) {
+			items = append(items, opt(g.leaf(s, c)))
+		}
+		return typed(boolean, left, not, " IN (", commas(items), ")")
+	case n < 52 && (c == word || c == phrase):
+		return typed(boolean, left, not, " LIKE ", g.parameter(func() string { return pick(g, likePatterns...) }))
+	case n < 40:
+		second := g.leaf(s, g.comparable(s))
+		row := func() *node { return seq("(", value(), ", ", g.comparand(second)(), ")") }
+		if g.chance(50) {
+			return typed(boolean, "(", left, ", ", second, ")", not, " IN (", row(), opt(", ", row()), ")")
+		}
+		return typed(boolean, "(", left, ", ", second, ")", pick(g, comparisons...), row())
+	case n < 62:
+		return typed(boolean, left, pick(g, comparisons...), g.expression(s, g.neighbour(c), depth))
+	case n < 65:
+		return typed(boolean, value(), pick(g, comparisons...), left)
+	}
+	return typed(boolean, left, pick(g, comparisons...), value())
+}
+
+var likePatterns = strings.Fields("'a%' 'ab%' '%b' '%a%' '_b%' 'A%' 'ann' 'ann%' '%' 'o%n' 'jos_' 'x-_' 'new%' ''")
+
+// neighbour usually returns c, and sometimes another class that compares with it.
+func (g *generator) neighbour(c class) class {
+	for _, family := range [][]class{{integer, decimal, double}, {word, phrase}, {date, datetime}} {
+		if slices.Contains(family, c) && g.chance(15) {
+			return pick(g, family...)
+		}
+	}
+	return c
+}
+
+func (g *generator) subqueryPredicate(s *scope, depth int) *node {
+	not := pick(g, "", "", "NOT ")
+	sub := func(classes ...class) *node {
+		return seq("(", g.query(s, shape{classes: classes, unlimited: true, depth: depth - 1}).node, ")").seal()
+	}
+	c := g.someClass(s, true)
+	switch n := g.IntN(100); {
+	case n < 35:
+		return typed(boolean, not, "EXISTS ", sub(integer))
+	case n < 75:
+		return typed(boolean, g.expression(s, c, depth-1), " ", not, "IN ", sub(c))
+	case n < 85:
+		return typed(boolean, "(", g.leaf(s, c), ", ", g.leaf(s, integer), ") ", not, "IN ", sub(c, integer))
+	}
+	return typed(boolean, g.leaf(s, c), pick(g, comparisons[:8]...), pick(g, "ANY ", "ALL "), sub(c))
+}
+
+// equality returns a condition that joins a column of one list to one of another, or nil.
+func (g *generator) equality(left, right []reference) *node {
+	for range 6 {
+		a, ok := pickIf(g, left, func(r reference) bool { return r.class != document && (r.idsMax > 0 || g.chance(40)) })
+		if !ok {
+			continue
+		}
+		if b, ok := pickIf(g, right, func(r reference) bool { return r.class == a.class && (a.idsMax == 0 || r.idsMax > 0 || g.chance(30)) }); ok {
+			return typed(boolean, g.name(nil, a, false), pick(g, " = ", " = ", " = ", " = ", " = ", " = ", " = ", " <=> ", " < "), g.name(nil, b, false))
+		}
+	}
+	return nil
+}
