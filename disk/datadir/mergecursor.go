@@ -157,3 +157,13 @@ func (m *mergeCursor) Close() {
 	}
 	m.heads = nil
 }
+
+// UnlockRow releases the lock on the last row, which is not needed.
+func (m *mergeCursor) UnlockRow() {
+	if p, ok := m.heads[0].cursor.(disk.RowUnlocker); ok {
+		p.UnlockRow()
+	}
+}
+
+// RereadLocked is never needed, because no row is a semi-consistent read.
+func (m *mergeCursor) RereadLocked() {}

@@ -1,10 +1,12 @@
 package datadir
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -280,6 +282,29 @@ func (s *compositeTable) partForValues(values [][]byte) (disk.OpenTable, error) 
 		return nil, err
 	}
 	return s.parts[part], nil
+}
+
+// onlyPartFor returns the partition in which a locking read of one integer key can find its row, or -1. A unique key has
+// all columns that choose the partition. In the other partitions the read would lock gaps for nothing.
+func (s *compositeTable) onlyPartFor(scan *disk.Scan, lock disk.LockMode) int {
+	if lock == disk.LockNone || scan.Index < 0 || scan.LowOpen || scan.HighOpen || len(s.table.Partitions) == 0 || s.route == nil || s.openErr != nil {
+		return -1
+	}
+	x := &s.table.Indexes[scan.Index]
+	if !x.Unique || len(scan.Low) != len(x.Parts) || !slices.EqualFunc(scan.Low, scan.High, bytes.Equal) {
+		return -1
+	}
+	row := make([][]byte, len(s.table.Columns))
+	for i, p := range x.Parts {
+		if row[p.Column] = scan.Low[i]; scan.Low[i] == nil || !s.table.Columns[p.Column].Type.IsInteger() {
+			return -1
+		}
+	}
+	part, err := s.route(row)
+	if err != nil {
+		return -1
+	}
+	return part
 }
 
 func (t *transaction) insertPart(s *compositeTable, values [][]byte) error {

@@ -84,6 +84,13 @@ func (t *transaction) BeginStatement() {
 
 func (t *transaction) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor, error) {
 	if several, ok := r.(*compositeTable); ok {
+		if part := several.onlyPartFor(s, l); part >= 0 {
+			c, err := t.Scan(several.parts[part], s, l)
+			if err != nil {
+				return nil, err
+			}
+			return &partTaggingCursor{Cursor: c, part: part}, nil
+		}
 		if l == disk.LockUpdate && s.Index >= 0 { // all parts are read ahead: none can go back to a row
 			l = disk.LockExclusive
 		}

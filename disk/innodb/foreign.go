@@ -255,6 +255,9 @@ func (t *Transaction) cascadeToChildren(all *foreignKeyMap, l *tableState, old, 
 		if now != nil {
 			action = by.key.OnUpdate
 		}
+		if now == nil && by.table == l.table.Path && !modifiesChildren(action) && slices.EqualFunc(columnsOf(old, ColumnPositions(l.table, by.key.Columns)), values, equalValues) {
+			return &disk.ForeignKeyError{Schema: l.table.Schema, Table: l.table.Name, Key: by.key, Parent: true} // the row is its own child
+		}
 		child, err := t.openRelated(all, by.table, modifiesChildren(action))
 		if child != nil {
 			err = t.applyAction(child, &by.key, action, values, now, columns)

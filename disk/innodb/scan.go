@@ -442,11 +442,21 @@ func (c *mvccScan) lockNextKey(key [][]byte, exclusive bool) error {
 		c.t.LockRecord(c.index.Index, key, exclusive)
 		return nil
 	}
+	if c.startsAtRow(key) {
+		c.t.LockRecord(c.index.Index, key, exclusive)
+		c.lowOpen = true
+		return nil
+	}
 	err := c.beginRangeLock()
 	if err == nil {
 		c.rangeLock.SetEnd(key, false)
 	}
 	return err
+}
+
+// startsAtRow reports whether a row's primary key is the lower bound of the scan, which the gap before it then cannot reach.
+func (c *mvccScan) startsAtRow(key [][]byte) bool {
+	return !c.emitted && !c.lowOpen && c.index.position == 0 && len(c.low) == len(key) && c.index.compareKeys(key, c.low) == 0
 }
 
 // beginRangeLock starts a range lock after the row that precedes the scan's first.

@@ -61,11 +61,12 @@ func (s *Session) execBegin(q *ast.Begin) error {
 	if err := s.checkMayCommit(); err != nil {
 		return err
 	}
+	level := s.txn.Isolation() // in MySQL, BEGIN within a transaction keeps its level
 	if err := errors.Join(s.endLockTables(), s.txn.Commit()); err != nil {
 		return err
 	}
 	s.releaseTransactionMDL()
-	if err := s.txn.SetNextAccess(q.Access); err != nil {
+	if err := errors.Join(s.txn.SetNextIsolation(level), s.txn.SetNextAccess(q.Access)); err != nil {
 		return err
 	}
 	return s.txn.Begin(q.Snapshot)

@@ -13,7 +13,8 @@
 //
 // The two servers do not take exactly the same locks, so judge_test.go decides whether a different wait does harm. A
 // wait that only MySQL has is needless if the statement has the same result without it, and commutes with the open
-// transactions. Otherwise a lock is missing.
+// transactions. Otherwise a lock is missing. After a wait that only panda has, its tables must be those that MySQL
+// leaves in one of the two orders.
 //
 // # Clients that run at once
 //
@@ -30,6 +31,6 @@
 // Sizes and seeds come from internal/testenv. In addition:
 //
 //   - -schema N repeats only one schema of TestSchedules or TestRandomHistories.
-//   - -strict also shrinks and prints the differences without harm.
+//   - -strict TEXT also shrinks and prints the harmless differences whose verdict contains the text.
 //   - -mysql runs the histories on MySQL, to check the invariants themselves.
 package mysqlhistory

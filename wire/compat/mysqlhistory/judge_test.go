@@ -161,7 +161,7 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	case want[session] == tableInUse:
 		return onlyRefused
 	case have[session] == waits:
-		return extraWait
+		return c.judgeExtraWait(p, session)
 	case want[session] != waits && slices.Contains(want[:], waits) && slices.Contains(p.steps, step{session, setLevel + levels[0]}):
 		return halfDone
 	case want[session] != waits:
@@ -170,6 +170,27 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 		return race
 	}
 	return c.judgeMissingWait(p, session, have[session])
+}
+
+// judgeExtraWait judges a statement that waits only on panda. The tables must become those that MySQL has, either
+// without the wait or if the statement comes after the commits that it has waited for.
+func (c *comparison) judgeExtraWait(p *play, session int) verdict {
+	if c.stages[1].busyCount() > 1 {
+		return race
+	}
+	for _, s := range commits {
+		if s.session != session {
+			p.add(c.stages, s)
+		}
+	}
+	c.finish(p)
+	if p.killed || slices.Equal(p.tables[0], p.tables[1]) || slices.ContainsFunc(p.outcomes[1], func(o outcome) bool { return o[session] == deadlock }) {
+		return extraWait
+	}
+	if tables, ok := c.effects(session, p.completionOrder()); ok && !slices.Equal(tables, p.tables[1]) {
+		return otherTables
+	}
+	return extraWait
 }
 
 // judgeMissingWait judges a statement that waits only on MySQL. The wait was needless if the statement then has the

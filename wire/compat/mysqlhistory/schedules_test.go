@@ -11,14 +11,14 @@ import (
 )
 
 var (
-	strict     = flag.Bool("strict", false, "TestSchedules also reports waits that differ without harm")
+	strict     = flag.String("strict", "", "TestSchedules also fails for the harmless verdicts that contain this text")
 	onlySchema = flag.Int("schema", -1, "TestSchedules plays only the schedules of the schema with this number")
 )
 
 const (
 	schedulesPerSchema = 12
 	stepsPerSchedule   = 24
-	failuresMax        = 5 // each takes a while to shrink
+	failuresMax        = 8 // each takes a while to shrink
 )
 
 // A schedule is the steps of all sessions in one order. The step of a session that waits is left out.
@@ -71,7 +71,7 @@ func (c *comparison) playSchema(t *testing.T, g *generator, number int, logged b
 		steps := g.newSchedule()
 		v, played := c.judge(steps)
 		c.steps, c.waits = c.steps+len(played.steps), c.waits+played.waitCount()
-		if c.verdicts[v]++; (v.fails() || *strict && v != same) && c.reproduces(steps, v) {
+		if c.verdicts[v]++; (v.fails() || *strict != "" && strings.Contains(string(v), *strict)) && c.reproduces(steps, v) {
 			c.failures++
 			t.Errorf("schema %d: %s\n%s", number, v, c.script(c.shrink(steps, v)))
 			return // the other schedules would find the same in its programs

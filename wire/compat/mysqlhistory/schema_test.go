@@ -107,7 +107,10 @@ func (g *generator) addTable(number int) {
 	}
 	g.tables = append(g.tables, t)
 	if parent := g.tables[g.IntN(number+1)]; t.takesForeignKeys() && parent.takesForeignKeys() && parent.primaryKey && (parent != t || g.oneIn(4)) {
-		actions := []string{"cascade", "cascade", "set null", "restrict"}
+		actions := []string{"cascade", "cascade", "restrict", "set null"}
+		if parent == t && g.compared { // which rows a DELETE then still finds depends on its plan
+			actions = actions[:3]
+		}
 		text += fmt.Sprintf(", foreign key (p) references %s (id) on delete %s", parent.name, pick(g, actions...))
 		if t.parent = parent; parent != t { // MySQL refuses to cascade an update to its own table
 			text += " on update " + pick(g, actions...)

@@ -211,7 +211,7 @@ func resultText(answer *mysqld.Answer, err error) string {
 		return fmt.Sprint("error ", code)
 	case err != nil:
 		return err.Error()
-	case answer.Columns != nil:
+	case answer.Columns != nil || answer.Rows != nil:
 		return "rows " + rowsText(answer.Rows)
 	}
 	return fmt.Sprintf("ok %d", answer.Affected)
