@@ -67,13 +67,16 @@ func (s *Server) reloadPrograms() error {
 }
 
 // reloadEditedPrograms applies the session's direct changes of mysql.proc and mysql.event, such as those of a restored
-// dump of all databases. It waits for the end of LOCK TABLES, which would block the reading session.
-func (s *Session) reloadEditedPrograms() error {
+// dump of all databases. It waits for the end of LOCK TABLES, which would block the reading session. The statement has
+// been answered by then, so a table that cannot be read only causes a warning, and the previous programs stay.
+func (s *Session) reloadEditedPrograms() {
 	if !s.editedPrograms || s.locks.lockedTables != nil {
-		return nil
+		return
 	}
 	s.editedPrograms = false
-	return s.locks.withCatalogLock(programsLock, s.server.reloadPrograms)
+	if err := s.locks.withCatalogLock(programsLock, s.server.reloadPrograms); err != nil {
+		s.warn("Warning", toMySQLError(err))
+	}
 }
 
 func (s *Server) readSystemTable(table, query string, each func(row []values.Value)) error {

@@ -206,7 +206,7 @@ func (s *Session) Close() {
 	s.locks.releaseTransaction()
 	s.locks.releaseGlobalRead()
 	s.locks.lockedTables = nil
-	s.reloadEditedPrograms() // no client is left to receive an error
+	s.reloadEditedPrograms()
 	s.server.locks.Unregister(&s.locks.owner)
 	s.server.userLocks.Release(s.client.ID)
 	s.server.mu.Lock()

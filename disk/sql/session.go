@@ -281,7 +281,8 @@ func (s *Session) endStatement(err error) error {
 	if s.replica != nil {
 		err = s.replica.end(err)
 	}
-	return firstError(err, s.reloadEditedPrograms())
+	s.reloadEditedPrograms()
+	return err
 }
 
 // recordError completes the diagnostics area of a statement that has ended. It returns err as a MySQL error.

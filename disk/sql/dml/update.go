@@ -174,8 +174,10 @@ func (u *Update) writeRow(w *Writer, row *disk.Row, changed [][]byte, sets []ass
 	if w.StrictError != nil {
 		return w.StrictError
 	}
-	if done, err := w.beforeUpdate(row.Values, changed, sets); done || err != nil {
+	if done, err := w.beforeUpdate(row.Values, changed, sets); err != nil {
 		return err
+	} else if done { // unlike ON DUPLICATE KEY UPDATE, it fires the triggers of an unchanged row
+		return w.fireTriggers("AFTER", "UPDATE", row.Values, changed)
 	}
 	if refused := u.checkViewOptions(); refused != nil {
 		if w.ignore {
@@ -218,7 +220,7 @@ func (u *Update) checkViewOptions() *errno.Error {
 }
 
 // beforeUpdate sets the automatic timestamp and fires the BEFORE UPDATE triggers. done reports that the row is
-// unchanged; its triggers have run nevertheless.
+// unchanged.
 func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bool, err error) {
 	differs := !w.rowsEqual(old, changed)
 	if differs {
@@ -235,5 +237,5 @@ func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bo
 		}
 		return false, nil
 	}
-	return true, w.fireTriggers("AFTER", "UPDATE", old, changed)
+	return true, nil
 }

@@ -84,7 +84,7 @@ func (g *Checker) CheckColumn(source *planner.Source, name string, use planner.P
 // checkAnyAccess checks a column that a view selects, which requires any privilege on it.
 func (g *Checker) checkAnyAccess(source *planner.Source, name string, have accounts.Privileges, use planner.Privilege) error {
 	switch {
-	case have&anyDML != 0:
+	case have&anyDML != 0, g.needsNoPrivileges(source.Schema, source.Name):
 		return nil
 	case use&planner.Star != 0:
 		return g.DeniedTable("ANY", source.Name)
