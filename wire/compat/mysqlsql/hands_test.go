@@ -1,6 +1,7 @@
 package mysqlsql
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -128,4 +129,16 @@ func compareHanded(t *testing.T, judge, other *mysqld.Server, hand int) {
 			}
 		}
 	}
+}
+
+// ending returns a statement's rows or its error code as text.
+func ending(c *mysqld.Conn, statement string) string {
+	rows, err := c.Rows(statement)
+	if refused := (*mysqld.Error)(nil); errors.As(err, &refused) {
+		return fmt.Sprint("error ", refused.Code)
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprintf("ok %s", rows)
 }
