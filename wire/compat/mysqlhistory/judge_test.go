@@ -211,6 +211,9 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 	if !sameResult(want, have) || !slices.Equal(p.tables[0], p.tables[1]) {
 		return missingLock
 	}
+	if slices.ContainsFunc(p.outcomes[0], func(o outcome) bool { return slices.Contains(o[:], deadlock) }) { // its steps cannot be replayed
+		return needlessWait
+	}
 	last := len(completed) - 1
 	for completed[last].session != session {
 		last--
@@ -239,21 +242,39 @@ func (p *play) completionOrder() (steps schedule) {
 // leave the same tables, if they run after a session's commit instead. MySQL plays both orders without a wait.
 func (c *comparison) commutes(steps schedule, session int) bool {
 	var before, open, own schedule
-	var ended [sessionCount]bool
-	for _, s := range slices.Backward(steps) {
-		ended[s.session] = ended[s.session] || s.text == "commit" || s.text == "rollback"
+	begins := transactionStarts(steps)
+	for i, s := range steps {
 		switch {
-		case ended[s.session]:
-			before = slices.Insert(before, 0, s)
-		case s.session == session:
-			own = slices.Insert(own, 0, s)
+		case s.session == session && (i >= begins[session] || i == len(steps)-1):
+			own = append(own, s)
+		case i < begins[s.session]:
+			before = append(before, s)
 		default:
-			open = slices.Insert(open, 0, s)
+			open = append(open, s)
 		}
 	}
 	first, ok := c.effects(session, before, open, own)
 	second, again := c.effects(session, before, own, open)
 	return !ok || !again || slices.Equal(first, second)
+}
+
+// transactionStarts returns, for each session, the position after the last step that has ended a transaction.
+func transactionStarts(steps schedule) (starts [sessionCount]int) {
+	var open, manual [sessionCount]bool
+	for i, s := range steps {
+		switch s.text {
+		case "set autocommit = 0":
+			manual[s.session] = true
+		case "begin", "start transaction with consistent snapshot", "commit and chain":
+			open[s.session], starts[s.session] = true, i+1
+		case "commit", "rollback":
+			open[s.session], starts[s.session] = false, i+1
+		}
+		if !open[s.session] && !manual[s.session] {
+			starts[s.session] = i + 1
+		}
+	}
+	return starts
 }
 
 // effects plays schedules on MySQL, and commits after each but the first. It returns the tables, and the results of the

@@ -8,7 +8,8 @@ import (
 )
 
 // The statements pin their access paths with index hints and STRAIGHT_JOIN, so that both servers read the same rows in
-// the same order. Their values come from a small range, so that sessions meet.
+// the same order. They read a column without an index, or MySQL would scan and lock a whole covering index. Their
+// values come from a small range, so that sessions meet.
 
 // A scope is what a part of a statement may use.
 type scope struct {
@@ -66,7 +67,7 @@ func (g *generator) keyOrValue(in scope) string {
 }
 
 func (g *generator) aggregate(alias string) string {
-	return strings.ReplaceAll(pick(g, "count(*)", "coalesce(sum(@.v), 0) % 50", "coalesce(max(@.v), 0)", "coalesce(sum(@.k), 0) % 50"), "@", alias)
+	return strings.ReplaceAll(pick(g, "count(@.v)", "coalesce(sum(@.v), 0) % 50", "coalesce(max(@.v), 0)", "coalesce(sum(@.k + @.v), 0) % 50"), "@", alias)
 }
 
 // subquery returns a scalar subquery.
@@ -80,7 +81,7 @@ func (g *generator) condition(in scope) string {
 	inner, alias := in.nested()
 	switch g.IntN(3) {
 	case 0:
-		return pick(g, "", "not ") + "exists (select 1 from " + g.rowsOf(pick(g, in.readable...), alias, inner) + ")"
+		return pick(g, "", "not ") + "exists (select " + alias + ".v from " + g.rowsOf(pick(g, in.readable...), alias, inner) + ")"
 	case 1:
 		return g.keyOrValue(in) + pick(g, " in ", " not in ") + fmt.Sprintf("(select %s.id from %s %[1]s)", alias, pick(g, in.readable...).name)
 	}
@@ -228,10 +229,12 @@ func (g *generator) insertSelect(t *table, in scope) string {
 	from, condition := g.source(pick(g, in.readable...), "a", in.without(t))
 	if g.oneIn(4) {
 		from += g.joinTo(pick(g, in.readable...))
+		condition += " order by a.id, a.k, a.u, a.p, a.v" // MySQL's join buffer has another order
+	} else if g.oneIn(3) {
+		condition += " order by a.v + a.id desc, a.id, a.k, a.p, a.u limit 2"
 	}
 	id := g.newID(t, pick(g, "a.id", "a.id % 60 + 5", "a.id % 60 + 1"))
-	order := pick(g, "", "", " order by a.v + a.id desc, a.id, a.k, a.p, a.u limit 2")
-	return g.insert(t, fmt.Sprintf("select %s, a.k, %s, a.p, %s from %s where %s%s", id, pick(g, "null", "a.u"), g.integer(in.without(t).with("a.v")), from, condition, order), "a.v", "a.k")
+	return g.insert(t, fmt.Sprintf("select %s, a.k, %s, a.p, %s from %s where %s", id, pick(g, "null", "a.u"), g.integer(in.without(t).with("a.v")), from, condition), "a.v", "a.k")
 }
 
 // assignment changes a column of the table with an alias.
@@ -301,7 +304,7 @@ func (g *generator) statement(focus []*table) string {
 	case n < 5:
 		return g.query(in)
 	case n < 6:
-		return pick(g, "set @x = ", "do @x := ") + pick(g, g.subquery(in), g.integer(in)) + "; select @x"
+		return pick(g, "do @x := "+g.subquery(scope{readable: in.readable}), "set @x = "+g.subquery(in), "set @x = "+g.integer(in)) + "; select @x" // MySQL 5.5's DO hides a function's error
 	case n < 8:
 		return fmt.Sprintf("call p%d(%s)", g.IntN(routineCount), g.key())
 	}
