@@ -61,7 +61,36 @@ func (s *Session) lockData() error {
 	}
 	slices.SortFunc(d.requests, func(a, b dataRequest) int { return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(b.mode, a.mode)) })
 	d.requests = slices.CompactFunc(d.requests, func(a, b dataRequest) bool { return a.key == b.key })
-	return s.locks.acquireRequested()
+	if len(d.requests) == 0 {
+		return nil
+	}
+	return s.locks.acquireRequested(s.priorityOf(tree))
+}
+
+// priorityOf returns the priority of a statement's locks on table data.
+func (s *Session) priorityOf(statement ast.Statement) mdl.Priority {
+	low := false
+	switch q := statement.(type) {
+	case *ast.SelectStatement:
+		if q.Query.Selects[0].HighPriority {
+			return mdl.HighPriority
+		}
+		return 0
+	case *ast.Insert:
+		if low = q.LowPriority; q.HighPriority {
+			return 0
+		}
+	case *ast.Update:
+		low = q.LowPriority
+	case *ast.Delete:
+		low = q.LowPriority
+	case *ast.LoadData:
+		low = q.LowPriority
+	}
+	if low || s.variables.Text("low_priority_updates") == "ON" {
+		return mdl.LowPriority
+	}
+	return 0
 }
 
 // lockDataOf is lockData for a statement that has opened a table.
@@ -102,8 +131,8 @@ func (s *Session) mayLogText() bool {
 
 // acquireRequested takes the requested locks. It begins again if it deadlocks with a session that locks its tables one by
 // one, as the applier of row events does.
-func (l *tableLocks) acquireRequested() (err error) {
-	l.owner.Yields = true
+func (l *tableLocks) acquireRequested(priority mdl.Priority) (err error) {
+	l.owner.Yields, l.owner.Priority = true, priority
 	for i := 0; i < len(l.data.requests) && err == nil; i++ {
 		err = l.acquireData(&l.data.requests[i])
 		if e, ok := err.(*errno.Error); ok && e.Code == errno.LockDeadlock && i > 0 {
@@ -112,7 +141,7 @@ func (l *tableLocks) acquireRequested() (err error) {
 		}
 	}
 	clear(l.data.requests)
-	l.owner.Yields, l.data.requests = false, l.data.requests[:0]
+	l.owner.Yields, l.owner.Priority, l.data.requests = false, 0, l.data.requests[:0]
 	return err
 }
 

@@ -3,8 +3,9 @@
 // Package sql acquires a lock before it opens a table, and releases its locks when the transaction ends.
 // Row locks are separate and belong to the storage engine.
 //
-// A Manager (manager.go) holds all locks of a server, by string key: a table, a database, a catalog, or
-// GlobalKey for FLUSH TABLES WITH READ LOCK. Each session is an Owner, with its own lock wait timeout.
+// A Manager (manager.go) holds all locks of a server, by string key: a table, a database, a catalog, the data of
+// a table without row locks, or GlobalKey for FLUSH TABLES WITH READ LOCK.
+// Each session is an Owner, with its own lock wait timeout.
 // The table conflicts defines which Modes exclude each other. LockedTables (lockedtables.go) restricts
 // a session under LOCK TABLES to the tables that it named.
 //
@@ -14,5 +15,6 @@
 //
 //  1. A pending Exclusive request blocks new shared requests, but only from owners that hold no
 //     transaction lock yet. A pending SharedNoWrite request likewise blocks new writers.
-//  2. Deadlock detection follows the wait-for graph. The request that closes a cycle fails.
+//  2. Deadlock detection follows the wait-for graph. The request that closes a cycle fails, unless
+//     another one in it Yields.
 package mdl

@@ -50,9 +50,19 @@ type Owner struct {
 	WaitLimit func() (atMost time.Duration, killed <-chan struct{})
 	// Yields says that the owner can release its locks of table data and begin again. In a deadlock it is the one to fail.
 	Yields bool
+	// Priority orders requests for table data. Normally a waiting writer holds up later readers.
+	Priority Priority
 
 	private privateLocks
 }
+
+// A Priority is that of a statement.
+type Priority int8
+
+const (
+	LowPriority  Priority = -1 // a writer that lets all readers go first
+	HighPriority Priority = 1  // a reader that goes before waiting writers
+)
 
 // GlobalKey is the key of the global read lock (FLUSH TABLES WITH READ LOCK). Statements that write or commit
 // changes lock it too.
@@ -146,7 +156,7 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 			timer := time.NewTimer(wait)
 			defer timer.Stop()
 			timeout = timer.C
-			if mode == Exclusive {
+			if mode == Exclusive && h.Priority != LowPriority {
 				l.pendingExclusive[table]++
 				defer func() { l.pendingExclusive[table]-- }()
 			}
@@ -338,7 +348,7 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 		return false
 	}
 	if mode != Exclusive && strings.HasPrefix(table, DataPrefix) { // a writer goes first, unless it may be waiting for h
-		return l.pendingExclusive[table] == 0 || len(h.DataLocks) > 0
+		return l.pendingExclusive[table] == 0 || len(h.DataLocks) > 0 || h.Priority == HighPriority
 	}
 	if mode != Exclusive {
 		return l.pendingExclusive[table] == 0 || len(h.TransactionLocks) > 0

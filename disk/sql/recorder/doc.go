@@ -3,10 +3,12 @@
 // A sql.Session has a Recorder while the server has a binary log. The session tells it where statements begin, package
 // dml reports rows and AUTO_INCREMENT values, and package txn reports commits, rollbacks and savepoints.
 //
+// A TableFinder (finder.go) gives the session the same list of tables that step 1 below derives, for its table locks.
+//
 // # A statement
 //
 //  1. Begin derives the statement's footprint from its AST and from the views, triggers and routines that it can
-//     reach (summary.go, footprint.go), and locks all of them. No plan is consulted.
+//     reach (summary.go, footprint.go), and takes their metadata locks. No plan is consulted.
 //  2. The footprint and binlog_format choose between the statement's text and its rows. MIXED logs rows for what MySQL
 //     calls unsafe, and also for statements whose result depends on the order in which a server reads rows.
 //  3. For text, the session's state is noted before it changes: user variables, LAST_INSERT_ID() and the seeds of RAND().

@@ -25,6 +25,7 @@ var Support = support.Lists{
 			sql_quote_show_create sql_safe_updates sql_select_limit sql_warnings storage_engine updatable_views_with_limit`},
 		{Note: "transactions", Names: `autocommit completion_type innodb_flush_log_at_trx_commit innodb_lock_wait_timeout innodb_rollback_on_timeout
 			innodb_table_locks lock_wait_timeout transaction_isolation transaction_read_only tx_isolation tx_read_only`},
+		{Note: "table locks of MyISAM and MEMORY; `concurrent_insert = ALWAYS` acts as `AUTO`", Names: `concurrent_insert low_priority_updates sql_low_priority_updates`},
 		{Note: "OFF limits a column of an InnoDB key to 767 bytes", Names: `innodb_large_prefix`},
 		{Note: "panda's own: the version that clients are told, such as 5.7.44", Names: `panda_reported_version`},
 		{Note: "replication as a slave", Names: `init_slave max_relay_log_size relay_log relay_log_index relay_log_info_file relay_log_purge relay_log_recovery
@@ -56,8 +57,8 @@ var Support = support.Lists{
 		{Note: "connections are goroutines", Names: `slow_launch_time thread_cache_size thread_concurrency thread_handling thread_stack timed_mutexes`},
 		{Note: "hints for MySQL's optimizer", Names: `engine_condition_pushdown innodb_stats_on_metadata innodb_stats_sample_pages max_seeks_for_key
 			myisam_stats_method old optimizer_prune_level optimizer_search_depth optimizer_switch`},
-		{Note: "the order in which waiting writers run; INSERT DELAYED is a plain INSERT", Names: `concurrent_insert delayed_insert_limit delayed_insert_timeout
-			delayed_queue_size low_priority_updates max_delayed_threads max_insert_delayed_threads max_write_lock_count sql_low_priority_updates`},
+		{Note: "INSERT DELAYED is a plain INSERT", Names: `delayed_insert_limit delayed_insert_timeout delayed_queue_size max_delayed_threads max_insert_delayed_threads`},
+		{Note: "readers of MyISAM and MEMORY wait for any number of writers", Names: `max_write_lock_count`},
 		{Note: "tuning of InnoDB's internals", Names: `innodb_adaptive_flushing innodb_adaptive_hash_index innodb_additional_mem_pool_size
 			innodb_autoextend_increment innodb_buffer_pool_instances innodb_change_buffering innodb_commit_concurrency innodb_concurrency_tickets
 			innodb_flush_method innodb_io_capacity innodb_log_buffer_size innodb_max_dirty_pages_pct innodb_max_purge_lag innodb_mirrored_log_groups

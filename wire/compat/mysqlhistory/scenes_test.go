@@ -77,11 +77,27 @@ var scenes = []struct{ name, steps string }{
 	{"a handler, and a row that others name", "A create table p (id int primary key) engine=innodb; A create table c (p int, foreign key (p) references p (id)) engine=innodb; A insert into p values (1); A insert into c values (1); A create procedure g() begin declare continue handler for 1451 select 'caught';delete from p;select 1;end; A call g(); A commit; B select * from p"},
 	{"a handler, and a wait that ends", "A create procedure g() begin declare continue handler for 1205 select 'caught';update t set v=1 where id=10;end; A set innodb_lock_wait_timeout=1; A begin; A update t set v=9 where id=20; B update t set v=0 where id=10; A call g(); A sleep; A commit; B commit; C select * from t"},
 	{"a function's handler, and a wait that ends", "A create function f() returns int begin declare continue handler for sqlexception return 7;update t set v=1 where id=10;return 8;end; A set innodb_lock_wait_timeout=1; B update t set v=0 where id=10; A select f(); A sleep; A commit; B commit; C select * from t"},
+	{"a reader of MyISAM, and a writer", report + "C update m set v=1; A commit; A select * from m"},
+	{"a reader of MyISAM, and an insert", report + "C insert into m values (20, 0); C select * from m; A commit"},
+	{"a reader of MyISAM, and an insert into a gap", "A create table m (id int, v int) engine=myisam; A insert into m values (5, 0), (10, 0), (30, 0); A delete from m where id=5; A begin; " + blockedReader + "C insert into m values (20, 0); A commit"},
+	{"a reader of MyISAM behind a writer", report + "C update m set v=1; A select high_priority * from m; A commit"},
+	{"a reader of MyISAM before a writer", report + "C update low_priority m set v=1; A select * from m; A commit"},
+	{"a procedure releases MyISAM after each statement", "A create procedure g() begin update m set v=1;update t set v=1 where id=10;end; " + myISAM + "A update t set v=0 where id=10; B call g(); C select * from m; A commit"},
+	{"a trigger's MyISAM table is locked first", "A create trigger g after update on t for each row update m set v=v+1; " + myISAM + "A select * from t where id=10 for update; B update t set v=1 where id=10; C select * from m; A commit"},
+	{"the AUTO-INC lock", "A create table n (id int primary key auto_increment, v int) engine=innodb; A begin; A update t set v=0 where id=30; B insert into n (v) select v from t; C insert into n (v) values (7); A commit; B commit; C commit; A select * from n"},
+	{"a function that reads a counter and then updates it", "A create function f() returns int begin set @v=(select v from t where id=10);if @v<0 then update t set v=0;end if;return @v;end; A begin; A select f(); B select f(); A update t set v=1 where id=10; A commit"},
 	{"a handler, and a deadlock", "A create procedure g() begin declare continue handler for 1213 select 'caught';update t set v=1 where id=20;end; A begin; B update t set v=2 where id=20; B insert into t values (50,5,5), (60,6,6), (70,7,7), (80,8,8); A update t set v=1 where id=10; A call g(); B update t set v=2 where id=10; A commit; B commit; C select * from t"},
 }
 
 // related makes two tables with a foreign key, whose rows a transaction changes without naming their table.
 const related = "A create table p (id int primary key) engine=innodb; A create table c (id int primary key, p int, constraint f foreign key (p) references p (id) on delete cascade) engine=innodb; A insert into p values (1), (2); A insert into c values (1, 1), (2, 2); A begin; "
+
+// In a report, B holds its lock on a MyISAM table while it waits for a row of A's.
+const (
+	myISAM        = "A create table m (id int, v int) engine=myisam; A insert into m values (10, 0), (30, 0); A begin; "
+	blockedReader = "A update t set v=0 where id=10; B select m.*, (select v from t where id=m.id lock in share mode) from m; "
+	report        = myISAM + blockedReader
+)
 
 // alone are scenes that concern all of a server.
 var alone = []struct{ name, steps string }{
