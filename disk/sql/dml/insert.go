@@ -383,6 +383,9 @@ func (i *Insert) defaultValue(at int) ([]byte, error) {
 
 // writeRow inserts a row with its triggers, and handles a duplicate key as the statement specifies.
 func (i *Insert) writeRow(row [][]byte) error {
+	if i.StrictError != nil {
+		return i.StrictError
+	}
 	if err := i.fireBefore("INSERT", nil, row); err != nil {
 		return err
 	}
