@@ -379,7 +379,11 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 		if g.chance(50) {
 			return typed(boolean, "(", left, ", ", second, ")", not, " IN (", row(), opt(", ", row()), ")")
 		}
-		return typed(boolean, "(", left, ", ", second, ")", pick(g, comparisons...), row())
+		operator := pick(g, comparisons...)
+		if len(s.references) == 0 || s.references[0].qualifier != s.references[len(s.references)-1].qualifier {
+			operator = " = " // MySQL takes any comparison of rows for one that rejects the NULLs of an outer join
+		}
+		return typed(boolean, "(", left, ", ", second, ")", operator, row())
 	case n < 62:
 		return typed(boolean, left, pick(g, comparisons...), g.expression(s, g.neighbour(c), depth))
 	case n < 65:

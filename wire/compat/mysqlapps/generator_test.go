@@ -255,7 +255,7 @@ func (g *generator) setSQLMode() {
 		modes = append(modes, pick(g, "STRICT_TRANS_TABLES", "STRICT_TRANS_TABLES", "STRICT_ALL_TABLES", "STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION"))
 	}
 	if g.chance(40) {
-		modes = append(modes, pick(g, "ANSI_QUOTES", "PIPES_AS_CONCAT", "NO_AUTO_VALUE_ON_ZERO", "NO_UNSIGNED_SUBTRACTION", "IGNORE_SPACE", "ONLY_FULL_GROUP_BY", "REAL_AS_FLOAT"))
+		modes = append(modes, pick(g, "ANSI_QUOTES", "PIPES_AS_CONCAT", "NO_AUTO_VALUE_ON_ZERO", "NO_UNSIGNED_SUBTRACTION", "IGNORE_SPACE", map[bool]string{false: "ONLY_FULL_GROUP_BY", true: "ANSI_QUOTES"}[g.later], "REAL_AS_FLOAT"))
 	}
 	g.run(0, "SET sql_mode = '", strings.Join(modes, ","), "'")
 }

@@ -11,6 +11,9 @@ func knownDifference(f *finding) string {
 	if f.difference == "affected rows" && strings.HasPrefix(last, "REPLACE") && f.got.affected > f.want.affected {
 		return "MySQL counts a row that REPLACE leaves as it was once, and panda twice if the table has triggers"
 	}
+	if f.difference == "insert id" && strings.Contains(last, ") SELECT ") && f.want.insertID == 0 {
+		return "after a SELECT that supplies all ids, panda reports the last one, and MySQL at times none"
+	}
 	if constraintErrors[f.got.code] && constraintErrors[f.want.code] && sameState(f.got, f.want) {
 		return "a row violates both a unique key and a foreign key"
 	}

@@ -59,15 +59,19 @@ func (g *generator) manageEvent() {
 		seq("AT '2037-01-01 00:00:00'", g.maybe(50, " + INTERVAL ", pick(g, "1 DAY", "90 MINUTE"))),
 		seq("AT '2001-01-01 00:00:00'"),
 		seq("EVERY ", pick(g, "1 DAY", "2 WEEK", "1 MONTH", "'1:30' HOUR_MINUTE", "'1-2' YEAR_MONTH", "10 SECOND", "0 HOUR"), " STARTS '2036-01-31 10:00:00'",
-			g.maybe(50, " ENDS ", pick(g, "'2037-01-01 00:00:00'", "'2035-01-01 00:00:00'"))))
+			" ENDS ", pick(g, "'2037-01-01 00:00:00'", "'2037-06-01 00:00:00'", "'2035-01-01 00:00:00'")))
 	options := seq(g.maybe(40, " ON COMPLETION ", pick(g, "", "NOT "), "PRESERVE"))
 	status := seq(g.maybe(40, pick(g, " ENABLE", " DISABLE")), g.maybe(30, " COMMENT 'nightly'"))
 	body := fmt.Sprint(" DO DELETE FROM ", pick(g, g.tables...).name, " WHERE id > 1000000")
 	switch g.IntN(5) {
 	case 0, 1, 2:
-		g.run(0, "CREATE EVENT ", g.maybe(50, "IF NOT EXISTS "), name, " ON SCHEDULE ", schedule, options, status, body)
+		exists := g.maybe(50, "IF NOT EXISTS ")
+		if strings.Contains(schedule.String(), "2001") { // MySQL drops such an event before it looks at the name
+			exists = seq("IF NOT EXISTS ")
+		}
+		g.run(0, "CREATE EVENT ", exists, name, " ON SCHEDULE ", schedule, options, status, body)
 		if g.chance(50) {
-			g.run(0, "ALTER EVENT ", name, g.maybe(50, " ON SCHEDULE EVERY 3 HOUR STARTS '2036-02-01 00:00:00'"), g.maybe(30, " RENAME TO ", map[string]string{"e1": "e2", "e2": "e1"}[name]), " DISABLE", g.maybe(30, body))
+			g.run(0, "ALTER EVENT ", name, g.maybe(50, " ON SCHEDULE EVERY 3 HOUR STARTS '2036-02-01 00:00:00' ENDS '2036-03-01 00:00:00'"), g.maybe(30, " RENAME TO ", map[string]string{"e1": "e2", "e2": "e1"}[name]), " DISABLE", g.maybe(30, body))
 		}
 	case 3:
 		g.emit(&statement{node: seq("ALTER EVENT ", name, " ON SCHEDULE ", schedule, options, status), anyError: true})

@@ -330,7 +330,7 @@ func (g *generator) effect(p *program) *node {
 	case k < 70:
 		return g.call(s, p)
 	case k < 77:
-		return seq("IF ", g.predicate(s, 1), " AND ", g.predicate(s, 0), " THEN SIGNAL SQLSTATE ", pick(g, "'45000'", "'45000'", "'23000'", "'02000'", "'01000'"),
+		return seq("IF ", g.predicate(s, 1), " AND ", g.predicate(s, 0), " THEN SIGNAL SQLSTATE ", pick(g, "'45000'", "'45000'", "'23000'", "'01000'", map[bool]string{true: "'02000'", false: "'45000'"}[g.atomicPrograms]),
 			g.maybe(60, " SET MESSAGE_TEXT = 'refused'", g.maybe(30, ", MYSQL_ERRNO = ", pick(g, 1062, 5001)), g.maybe(15, ", ", pick(g, "TABLE_NAME", "COLUMN_NAME", "CLASS_ORIGIN"), " = ", g.leaf(s, word))), "; END IF")
 	case k < 82 && p.inHandler:
 		return seq("RESIGNAL", g.maybe(30, " SQLSTATE '45001'"), g.maybe(30, " SET MYSQL_ERRNO = 5002"))

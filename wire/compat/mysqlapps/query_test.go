@@ -238,6 +238,9 @@ func (g *generator) union(outer *scope, want shape) query {
 		for _, c := range next.columns {
 			q.columns = append(q.columns, &column{name: c.name, columnType: columnType{class: c.class, unsigned: c.unsigned}})
 			part.classes, part.tags = append(part.classes, c.class), append(part.tags, c)
+			if c.class == datetime && g.chance(25) {
+				part.classes[len(part.classes)-1] = date
+			}
 		}
 		if want.classes != nil {
 			part.tags = want.tags
@@ -342,7 +345,9 @@ func (g *generator) selectionWithoutTable(outer *scope, want shape) query {
 	s := &selection{want: want, scope: &scope{outer: outer, loops: outer.loops}}
 	s.rowScope, s.rows = s.scope, 1
 	g.selectList(s, true)
-	s.node = seq("SELECT ", commas(s.items), g.maybe(30, " FROM DUAL WHERE ", g.predicate(s.scope, 1)))
+	if s.node = seq("SELECT ", commas(s.items)); !want.plain { // 5.5 accepts no ORDER BY of a UNION after it
+		s.node = seq(s.node, g.maybe(30, " FROM DUAL WHERE ", g.predicate(s.scope, 1)))
+	}
 	return s.query
 }
 
@@ -499,7 +504,8 @@ func (g *generator) rollupItem(s *selection, c class) *node {
 	if key := g.reference(&scope{references: s.scope.references, qualify: true}, c); key != nil && !g.inView && g.chance(40) { // 5.5.9 cannot read such a view
 		return typed(c, pick(g, "IFNULL(", "COALESCE("), key, ", ", g.constant(c), ")")
 	}
-	if n := g.aggregate(s.rowScope, c); n != nil {
+	overTables := !slices.ContainsFunc(s.from.sources, func(f *source) bool { return f.table == nil || f.relation != &f.table.relation })
+	if n := g.aggregate(s.rowScope, c); n != nil && (overTables || !strings.Contains(n.String(), "DISTINCT")) { // MySQL's totals of a view's distinct values are 0
 		return n
 	}
 	return g.constant(c)

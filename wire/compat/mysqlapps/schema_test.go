@@ -361,7 +361,7 @@ func (g *generator) updatableQuery() (q query) {
 		c.name = g.columnName(c.class, q.has)
 		saved := g.context
 		g.workMax = 0 // a subquery here would forbid writes
-		if e := g.expression(s, c.class, 1); e.column == nil || !slices.Contains(base.columns, e.column) {
+		if e := g.expression(s, c.class, 1); mentionsColumn(e) && !slices.Contains(base.columns, e.column) {
 			q.columns, items = append(q.columns, c), append(items, tagged(c, e, " AS ", c.name))
 		}
 		g.context = saved

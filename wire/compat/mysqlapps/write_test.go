@@ -471,6 +471,7 @@ func (g *generator) loadData() {
 			fields = append(fields, tagged(c.origin, c.name))
 		}
 	}
+	padded := slices.ContainsFunc(columns, func(c *column) bool { return c.sql == "BINARY(4)" }) // MySQL fills a missing one with spaces
 	var lines, elements []*node
 	for range 1 + g.IntN(4) {
 		var values, attributes []*node
@@ -486,7 +487,7 @@ func (g *generator) loadData() {
 			}
 			values = append(values, tagged(c.origin, strings.ReplaceAll(v, ",", `\\,`)))
 		}
-		if assignments == nil && g.chance(8) { // a line that is too short or too long
+		if assignments == nil && !padded && g.chance(8) { // a line that is too short or too long
 			values = pick(g, values[:1], append(values, seq("1")))
 		}
 		lines, elements = append(lines, opt(join(separator, values), end)), append(elements, opt("<row", join("", attributes), "/>"))
