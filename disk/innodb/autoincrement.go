@@ -45,7 +45,7 @@ func (r *openTable) AdvancePast(number uint64) {
 // advancePast is AdvancePast under the latch.
 func (l *tableState) advancePast(number uint64) {
 	if l.initAutoIncrement() == nil && number >= l.counter.next {
-		l.counter.next = number + 1
+		l.counter.next = max(number+1, number) // the largest value means that none is left
 	}
 }
 

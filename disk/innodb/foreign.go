@@ -310,7 +310,9 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 		for j, at := range columns {
 			changed[at] = nil
 			if action == "CASCADE" {
-				changed[at] = now[parents[j]]
+				if changed[at] = now[parents[j]]; !fitsChild(&child.table.Columns[at], changed[at]) {
+					return refused
+				}
 			}
 		}
 		err = t.Update(child, row, changed)

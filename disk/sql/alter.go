@@ -125,6 +125,9 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 	if err == nil && change != nil {
 		parts, lost, err = partitions.Alter(parts, change)
 	}
+	if err == nil && change != nil && change.Partition != nil {
+		_, err = partitions.ChooseEngine(change.Partition, d.Table.Engine)
+	}
 	if err == nil && parts != nil {
 		err = partitions.Attach(d, parts, &s.evalSession)
 	}

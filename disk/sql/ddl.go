@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -414,6 +415,13 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters 
 		}
 		return d, nil, nil, err
 	}
+	if q.Partition != nil {
+		engine, err := partitions.ChooseEngine(q.Partition, q.Options.Engine)
+		if err != nil {
+			return nil, nil, nil, err
+		}
+		given.Engine = cmp.Or(engine, given.Engine)
+	}
 	d = ddl.NewBuilder(schema, q.Table.Name, given)
 	if err := d.CreateColumns(q); err != nil {
 		return nil, nil, nil, err
@@ -465,6 +473,9 @@ func (s *Session) createFromDefinition(d *ddl.Builder, temporary bool) (*planner
 	if t := d.Table; temporary {
 		if err := ddl.CheckEngineSupport(&t); err != nil {
 			return nil, err
+		}
+		if len(d.Details.ForeignKeys) > 0 {
+			return nil, ddl.CannotAddForeignKey(t.Schema, t.Name)
 		}
 		if len(d.Details.Union) > 0 && t.Engine == "MRG_MYISAM" {
 			return nil, errno.New(errno.NotSupportedYet, "temporary MERGE tables")
@@ -739,8 +750,26 @@ func (s *Session) truncateTable(name *ast.TableName) error {
 		_, err = s.createTempTable(&empty, 0)
 		return err
 	}
+	if isMergeTable(source.Table) {
+		return s.truncateMergeChildren(source)
+	}
 	if by, err := s.referencingKey(source, ""); err != nil || by != nil {
 		return firstError(err, errno.New(errno.TruncateIllegalFk, frm.ConstraintText(by, true)))
 	}
 	return s.server.tables.Redefine(source, func() error { return s.server.tables.Dir.Truncate(source.Table) })
+}
+
+// truncateMergeChildren empties the underlying tables of a MERGE table, if they are all what it expects.
+func (s *Session) truncateMergeChildren(source *planner.Source) error {
+	rows, err := source.Rows.Scan(&disk.Scan{Index: -1})
+	if err != nil {
+		return err
+	}
+	rows.Close()
+	for _, child := range tablecache.MergeChildren(source) {
+		if err := s.truncateTable(&ast.TableName{Schema: child.Schema, Name: child.Table}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

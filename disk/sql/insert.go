@@ -35,7 +35,7 @@ func (s *Session) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *dml.Ins
 		return nil, nil, err
 	}
 	source = target.Table.Source
-	if q.Delayed && isInnoDB(source.Table) && !s.ignoresDelayed() {
+	if q.Delayed && q.Query == nil && isInnoDB(source.Table) && !s.ignoresDelayed() {
 		return nil, nil, errno.New(errno.DelayedNotSupported, source.Name)
 	}
 	i, err = dml.NewInsert(p, target, q, checks)

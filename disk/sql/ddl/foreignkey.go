@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -33,6 +34,11 @@ const (
 	cannotDropConstraint = 152 // HA_ERR_DROP_INDEX_FK
 )
 
+// CannotAddForeignKey is the error for a new table whose foreign key InnoDB could not enforce.
+func CannotAddForeignKey(schema, table string) error {
+	return errno.New(errno.CantCreateTable, schema+"."+table, cannotAddConstraint)
+}
+
 // ValidateNew checks that a table can be created with its new foreign keys. name is the name under which it is being
 // created.
 func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
@@ -44,7 +50,7 @@ func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
 			return err
 		case parent == nil && !r.ChecksEnabled: // it may come later
 		case parent == nil || !r.CanReference(&d.Table, parent, key):
-			return errno.New(errno.CantCreateTable, d.Table.Schema+"."+name, cannotAddConstraint)
+			return CannotAddForeignKey(d.Table.Schema, name)
 		}
 	}
 	for _, key := range d.Details.ForeignKeys[:d.newForeignKeys] {
@@ -82,7 +88,7 @@ func (r *ForeignKeyValidator) ValidateExisting(d *Builder, old *disk.Table, copi
 		if err != nil {
 			return err
 		}
-		if !hasIndexOn(&d.Table, key.Columns) || parent != nil && !r.CanReference(&d.Table, parent, key) {
+		if !hasIndexOn(&d.Table, key.Columns) || parent != nil && !r.stillReferences(&d.Table, parent, key) {
 			return brokenForeignKeyError(d, old, key.Columns, copied)
 		}
 	}
@@ -98,11 +104,31 @@ func (r *ForeignKeyValidator) ValidateExisting(d *Builder, old *disk.Table, copi
 		if err != nil {
 			return err
 		}
-		if child != nil && !r.CanReference(child, &d.Table, &by.Key) {
+		if child != nil && !r.stillReferences(child, &d.Table, &by.Key) {
 			return brokenForeignKeyError(d, old, by.Key.References, copied)
 		}
 	}
 	return err
+}
+
+// stillReferences is CanReference for an existing foreign key. Without foreign_key_checks the character sets may
+// differ, so that the two tables can be converted one after the other.
+func (r *ForeignKeyValidator) stillReferences(child, parent *disk.Table, key *disk.ForeignKey) bool {
+	if !r.ChecksEnabled {
+		child, parent = withOneCollation(child), withOneCollation(parent)
+	}
+	return r.CanReference(child, parent, key)
+}
+
+func withOneCollation(t *disk.Table) *disk.Table {
+	same := *t
+	same.Columns = slices.Clone(t.Columns)
+	for i := range same.Columns {
+		if same.Columns[i].IsText() {
+			same.Columns[i].Collation = collation.UTF8MB4Binary
+		}
+	}
+	return &same
 }
 
 // hasIndexOn reports whether an index begins with columns, in any order.

@@ -78,7 +78,8 @@ func newLike(s *eval.Session, args []eval.Expression, not bool) (eval.Expression
 		}
 		f := eval.Context{Session: s}
 		l.escape, _ = f.EvalString(args[2])
-		if len(l.escape) > 0 && values.CharLength(l.escape, won.Info.ID) > 1 {
+		escapeOf := eval.DerivationOf(args[2].Type()).Info.ID
+		if l.escape, _ = values.ConvertCharset(nil, l.escape, escapeOf, won.Info.ID); values.CharLength(l.escape, won.Info.ID) > 1 {
 			return nil, errno.New(errno.WrongArguments, "ESCAPE")
 		}
 	case s.Mode&eval.ModeNoBackslashEscapes == 0:

@@ -130,11 +130,15 @@ func concatWS(c *Call, f *eval.Context) values.Value {
 	return c.joinStrings(f, texts, separator, size)
 }
 
-func lower(c *Call, f *eval.Context) values.Value { return changeCase(c, f, unicode.ToLower) }
-func upper(c *Call, f *eval.Context) values.Value { return changeCase(c, f, unicode.ToUpper) }
+func lower(c *Call, f *eval.Context) values.Value {
+	return changeCase(c, f, unicode.ToLower, unicode.TurkishCase.ToLower)
+}
+func upper(c *Call, f *eval.Context) values.Value {
+	return changeCase(c, f, unicode.ToUpper, unicode.TurkishCase.ToUpper)
+}
 
 // changeCase converts each character whose counterpart in the other case exists in its character set.
-func changeCase(c *Call, f *eval.Context, to func(rune) rune) values.Value {
+func changeCase(c *Call, f *eval.Context, to, toTurkish func(rune) rune) values.Value {
 	text, ok := c.evalString(f, 0)
 	if !ok {
 		return values.Value{}
@@ -144,9 +148,13 @@ func changeCase(c *Call, f *eval.Context, to func(rune) rune) values.Value {
 		return values.OfString(text)
 	}
 	m := eval.NewMatcher(eval.CollationInfo(id))
+	turkish := strings.HasSuffix(m.Info.Name, "_turkish_ci")
+	if turkish {
+		to = toTurkish
+	}
 	changed := f.Buffer(len(text))
 	for len(text) > 0 {
-		if text[0] < utf8.RuneSelf && m.Info.CharMin == 1 {
+		if text[0] < utf8.RuneSelf && m.Info.CharMin == 1 && !turkish {
 			changed, text = append(changed, byte(to(rune(text[0])))), text[1:]
 			continue
 		}
@@ -165,7 +173,7 @@ func changeCharacterCase(m *eval.Matcher, character []byte, to func(rune) rune) 
 		return character
 	}
 	if other := to(r); other != r {
-		if encoded, ok := m.Charset.Encode(other); ok && len(encoded) == len(character) {
+		if encoded, ok := m.Charset.Encode(other); ok && (len(encoded) == len(character) || min(r, other) < utf8.RuneSelf) {
 			return encoded
 		}
 	}

@@ -2,6 +2,7 @@ package partitions
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,9 +44,12 @@ func New(by *ast.Partitioning, text, engine string) *Definition {
 	return d
 }
 
+// emptyBound is how earlier releases stored an empty string, which is not valid SQL.
+var emptyBound = regexp.MustCompile(`_\w+ 0x([,)])`)
+
 // FromTable parses the partitioning stored in a table definition.
 func FromTable(t *disk.Table) (*Definition, error) {
-	text := strings.TrimSpace(string(t.Partitions))
+	text := emptyBound.ReplaceAllString(strings.TrimSpace(string(t.Partitions)), "''$1")
 	by, err := parser.ParsePartitioning([]byte(text), parserOptions)
 	if err != nil {
 		return nil, err

@@ -440,6 +440,9 @@ func (p *Router) formatLiteral(column int, v *values.Value) string {
 	if p.main.function != nil || p.table.Columns[p.main.columns[column]].Type.IsInteger() {
 		return string(text)
 	}
+	if len(text) == 0 {
+		return "''"
+	}
 	charset := "latin1"
 	if c := &p.table.Columns[p.main.columns[column]]; c.IsText() {
 		info, _ := collation.Lookup(c.Collation)

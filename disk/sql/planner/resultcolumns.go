@@ -85,7 +85,10 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 	case t.Column == disk.TypeSet:
 		c.Flags |= disk.FlagSet
 	case t.Column.IsBlob():
-		if t.Column != disk.TypeGeometry {
+		if t.Column == disk.TypeGeometry {
+			c.Flags |= disk.FlagGeometry
+			_, c.Length = smallestBlobType(1 << 24)
+		} else {
 			c.Type, c.Length = smallestBlobType(t.CharLength())
 		}
 		c.Flags |= disk.FlagBlob
@@ -105,6 +108,9 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 		c.Collation = collation.Binary
 		if t.Column == disk.TypeDecimal && t.Decimals > values.ScaleMax { // a literal or a product has more digits than a column
 			whole, fitted := min(max(t.Precision()-int(t.Decimals), 0), values.PrecisionMax), *t
+			if t.Precision() >= values.PrecisionMax { // it was cut, and with it the whole part
+				whole = max(whole, values.PrecisionMax-values.ScaleMax)
+			}
 			scale := min(values.ScaleMax, values.PrecisionMax-whole)
 			fitted.SetPrecision(whole+scale, uint8(scale))
 			t, c.Length = &fitted, int(fitted.Length)
@@ -130,6 +136,12 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 			t = *q.Selects[0].Items[i].Expr.Type()
 		}
 		made := ColumnForType(c.Name, &t)
+		if q.Union != nil && made.Type.IsBlob() && made.IsText() && slices.ContainsFunc(q.Selects, func(s *Select) bool { // its text grows when it is converted
+			of := s.Items[i].Expr.Type()
+			return of.Column.IsBlob() && eval.CollationInfo(of.Collation).CharMax < eval.CollationInfo(t.Collation).CharMax
+		}) {
+			made.Type, made.Length = smallestBlobType(t.ByteLength())
+		}
 		if q.Union == nil && c.Table.Table != nil {
 			made.Flags |= c.Table.Table.Columns[c.Column].Flags & disk.FlagNoDefault
 		}
@@ -231,7 +243,7 @@ func (q *Query) CreateTableColumn(i int) disk.Column {
 			}
 		}
 	}
-	if q.Union == nil && c.Type.IsBlob() && c.Type != disk.TypeJSON && q.MinMaxColumn(i) == nil {
+	if q.Union == nil && c.Type.IsBlob() && c.Type != disk.TypeJSON && c.Type != disk.TypeGeometry && q.MinMaxColumn(i) == nil {
 		t := q.Columns[i].Type
 		switch _, query := q.Selects[0].Items[i].Expr.(*expressions.SubqueryExpr); {
 		case query:

@@ -208,6 +208,8 @@ func (f *finding) String() string {
 // describe prints an answer. Of a long result it shows the rows that the other answer lacks.
 func describe(a, other *answer, respect string) string {
 	switch {
+	case a.Code == noAnswer:
+		return a.Message
 	case a.Code != 0:
 		return fmt.Sprintf("error %d %.200s", a.Code, a.Message)
 	case a.Columns == nil:
