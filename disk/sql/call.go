@@ -116,7 +116,11 @@ func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err err
 	err = s.inTransaction(func() error {
 		f := s.newEvalContext(p, nil)
 		defer executor.ReleaseDerivedTables(f)
-		rows = executor.OpenCursor(f, plan)
+		var assign executor.Assigner
+		if s.calls.locals != nil {
+			assign = s.calls.locals.Assign
+		}
+		rows = executor.OpenCursor(f, plan, assign)
 		if !plan.Selects[0].CalcFoundRows {
 			s.evalSession.FoundRows = int64(rows.Len())
 		}

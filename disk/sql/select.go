@@ -125,7 +125,12 @@ func (s *Session) selectInto(into *ast.Into, plan *planner.Query, p *planner.Pla
 	f := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(f)
 	rows := 0
-	executor.Run(f, plan, func(row []values.Value) bool {
+	early := func(item int, v values.Value, t *values.Type) {
+		if u, ok := into.Variables[item].(*ast.UserVariable); ok {
+			s.setUserVariable(u.Name, &v, t)
+		}
+	}
+	executor.RunAssigning(f, plan, early, func(row []values.Value) bool {
 		if rows++; rows > 1 {
 			f.Fail(errno.New(errno.TooManyRows))
 			return false

@@ -14,9 +14,9 @@ type Cursor struct {
 	types  []*values.Type
 }
 
-// OpenCursor executes a query and stores its rows in a Cursor.
-func OpenCursor(f *eval.Context, q *planner.Query) *Cursor {
-	c := &Cursor{rows: BufferRows(f, q)}
+// OpenCursor executes a query and stores its rows in a Cursor. assign may be nil; see RunAssigning.
+func OpenCursor(f *eval.Context, q *planner.Query, assign Assigner) *Cursor {
+	c := &Cursor{rows: bufferRows(f, q, assign)}
 	for i := range q.Columns {
 		c.types = append(c.types, q.Columns[i].Type)
 	}

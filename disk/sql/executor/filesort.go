@@ -151,15 +151,23 @@ func emptyFirst(texts collation.Compare) collation.Compare {
 func spillSpace(f *eval.Context) spill.Space { return expressions.SpillSpace(f) }
 
 // BufferRows executes a query and buffers all its rows.
-func BufferRows(f *eval.Context, q *planner.Query) *spill.Buffer {
+func BufferRows(f *eval.Context, q *planner.Query) *spill.Buffer { return bufferRows(f, q, nil) }
+
+// bufferRows is BufferRows with an optional Assigner.
+func bufferRows(f *eval.Context, q *planner.Query, assign Assigner) *spill.Buffer {
 	rows := spill.NewBuffer(spillSpace(f), nil)
-	Run(f, q, func(row []values.Value) bool {
+	add := func(row []values.Value) bool {
 		err := rows.Add(row)
 		if err != nil {
 			f.Fail(err)
 		}
 		return err == nil
-	})
+	}
+	if assign != nil {
+		RunAssigning(f, q, assign, add)
+	} else {
+		Run(f, q, add)
+	}
 	return rows
 }
 

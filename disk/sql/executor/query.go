@@ -59,10 +59,35 @@ func RunInto(f *eval.Context, q *planner.Query, store func(item int, v values.Va
 	})
 }
 
+// An Assigner receives the values of SELECT … INTO one by one, so that a later item can read an earlier target.
+type Assigner func(item int, v values.Value, t *values.Type)
+
+// RunAssigning is Run for SELECT … INTO. Unless the rows are grouped or buffered, it passes each value of the first
+// row to assign before it evaluates the next.
+func RunAssigning(f *eval.Context, q *planner.Query, assign Assigner, each func([]values.Value) bool) {
+	s := q.Selects[0]
+	if !streamsItems(q) || s.ItemsFirst {
+		Run(f, q, each)
+		return
+	}
+	first := true
+	runSelect(f, s, false, func(item int, v values.Value) {
+		if first {
+			assign(item, v, q.Columns[item].Type)
+			first = item < len(q.Columns)-1
+		}
+	}, each)
+}
+
 // StreamsRows reports whether RunInto returns each row of a query while the rows of its tables are still current.
 func StreamsRows(q *planner.Query) bool {
+	return streamsItems(q) && q.Selects[0].Limit == nil && q.Selects[0].Having == nil
+}
+
+// streamsItems reports whether the select list is evaluated on the rows of the tables, in the order of the result.
+func streamsItems(q *planner.Query) bool {
 	s := q.Selects[0]
-	return q.Union == nil && !s.Grouped && !s.Distinct && !s.UsesTempTable && s.Limit == nil && s.Having == nil && (len(s.Order) == 0 || s.OrderedByIndex || s.SortsDrivingTable)
+	return q.Union == nil && !s.Grouped && !s.Distinct && !s.UsesTempTable && (len(s.Order) == 0 || s.OrderedByIndex || s.SortsDrivingTable)
 }
 
 // Send is Run for a client. The columns listed in otherwise are converted to their output form, each before the next
@@ -265,13 +290,7 @@ func (r *selectRun) send(row []values.Value) bool {
 // runGrouped returns one row per group.
 func (r *selectRun) runGrouped() {
 	r.groups = newAggregator(r.f, r.s, r.inSubquery)
-	if r.s.ReturnsConstantMinMax() && allTrue(r.f, r.s.Conditions) {
-		for _, c := range r.groups.findGroup(0).accumulators {
-			c.Add(r.f)
-		}
-	} else {
-		r.readRows()
-	}
+	r.readRows()
 	r.groups.emitAll(r.emitRow)
 }
 

@@ -17,23 +17,6 @@ type extreme struct {
 	access *AccessPath
 }
 
-// isMinMaxOfConstants reports whether the SELECT needs only MIN and MAX of constants, from tables with exact row
-// counts. Whether the tables are empty is checked at execution time, because plans are cached.
-func (s *Select) isMinMaxOfConstants() bool {
-	return s.join != nil && len(s.Group) == 0 && len(s.Aggregates) > 0 && !s.selectsColumns() && !s.nest.anyCondition(eval.IsVolatile) &&
-		!slices.ContainsFunc(s.nest.conditions, func(c conjunct) bool { return !c.reads.Empty() && !c.reads.Intersects(s.nest.tables()) }) &&
-		!slices.ContainsFunc(s.Aggregates, func(a Aggregate) bool {
-			of := expressions.MinMaxArgument(a.Aggregate)
-			return of == nil || !eval.IsConstant(of) || !eval.IsFoldable(of) && readsUserVariables(of)
-		}) && !slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.exactRows() < 0 })
-}
-
-// ReturnsConstantMinMax reports whether the result is MIN and MAX of constants regardless of which rows match, as in
-// MySQL 5.5 unless a table is empty.
-func (s *Select) ReturnsConstantMinMax() bool {
-	return s.MinMaxOfConstants && !s.Impossible() && !slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.exactRows() == 0 })
-}
-
 // SelectsConstantsOnly reports whether the SELECT returns only constants, without conditions, from tables with exact
 // row counts.
 func (s *Select) SelectsConstantsOnly() bool {

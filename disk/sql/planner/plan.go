@@ -130,7 +130,6 @@ type choices struct {
 	OrderedByIndex    bool      // rows already arrive in ORDER BY order
 	SortsDrivingTable bool      // the driving table is sorted by ORDER BY before the join
 	OptimizedAway     bool      // row counts or the ends of indexes give the result
-	MinMaxOfConstants bool      // only MIN and MAX of constants are needed
 	ImpossibleWhere   bool      // the conditions reject every possible row, so none is read
 	finalized         bool      // ImpossibleWhere has been computed
 	knownEmpty        bool      // see Query.ForMetadata

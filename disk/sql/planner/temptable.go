@@ -46,7 +46,7 @@ func (s *Select) needsTempTableCached() bool {
 
 // finalize decides whether the rows pass through a temporary table.
 func (s *Select) finalize() {
-	s.MinMaxOfConstants, s.ImpossibleWhere, s.finalized = s.isMinMaxOfConstants(), s.detectImpossibleWhere(), true
+	s.ImpossibleWhere, s.finalized = s.detectImpossibleWhere(), true
 	s.OptimizedAway = s.OptimizedAway || s.isPlainCount()
 	if s.UsesTempTable = s.NeedsTempTable(); s.UsesTempTable {
 		s.planItemEvaluation()
@@ -520,7 +520,7 @@ func (q *Query) CopyCollation(i int) uint16 {
 	if t.Class() != values.ClassString || t.Coercibility != values.CoercibilityNumeric || t.Collation != collation.Binary || hasAggregate(e) {
 		return 0
 	}
-	if q.Union != nil || !s.Grouped && (!s.distinctAsGroupBy() || s.allItemsConst()) || len(s.Tables) == 0 || !s.selectsColumns() && (s.OptimizedAway || s.ReturnsConstantMinMax()) {
+	if q.Union != nil || !s.Grouped && (!s.distinctAsGroupBy() || s.allItemsConst()) || len(s.Tables) == 0 || !s.selectsColumns() && s.OptimizedAway {
 		return 0
 	}
 	if (len(s.Group) > 0 || !s.Grouped) && s.needsTempTableCached() || s.Limit.isZero() || s.Impossible() || s.groupsAreSingleRows() {

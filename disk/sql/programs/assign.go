@@ -203,6 +203,7 @@ type selectInto struct {
 	query   *ast.Query
 	scope   *scope
 	targets []assignTarget
+	chained bool // an item reads the target of an earlier one
 }
 
 func (c *compiler) compileSelectInto(q *ast.Query, variables []ast.Expr) (step, error) {
@@ -214,14 +215,50 @@ func (c *compiler) compileSelectInto(q *ast.Query, variables []ast.Expr) (step, 
 		}
 		made.targets = append(made.targets, p)
 	}
+	made.chained = readsEarlierTarget(q.Selects[0].Items, made.targets)
 	q.Selects[len(q.Selects)-1].Into = nil // the tree is the program's own
 	return made, nil
+}
+
+// readsEarlierTarget reports whether a select item may read a variable that an earlier item is assigned to.
+func readsEarlierTarget(items []ast.SelectItem, targets []assignTarget) (reads bool) {
+	for i := 1; i < min(len(items), len(targets)); i++ {
+		ast.Walk(items[i].Expr, func(e ast.Expr) bool {
+			reads = reads || slices.ContainsFunc(targets[:i], func(t assignTarget) bool {
+				switch e := e.(type) {
+				case *ast.Column:
+					return t.local != nil && strings.EqualFold(e.Name, t.local.Name)
+				case *ast.UserVariable:
+					return strings.EqualFold(e.Name, t.user)
+				}
+				_, query := e.(*ast.Subquery)
+				return query
+			})
+			return !reads
+		})
+	}
+	return reads
+}
+
+// assignEarly returns the Locals.Assign of one execution. After the row it restores the local variables, so that the
+// search for a second row uses the same conditions. A failed assignment is reported when it is repeated.
+func (s *selectInto) assignEarly(r *frame) func(int, values.Value, *values.Type) {
+	before := slices.Clone(r.values)
+	return func(item int, v values.Value, t *values.Type) {
+		if item >= len(s.targets)-1 || s.targets[item].assign(r.host, r.values, &v, t) != nil {
+			copy(r.values, before)
+		}
+	}
 }
 
 func (s *selectInto) exec(r *frame) flow {
 	var rows Rows
 	open := func() (err error) {
-		rows, err = r.host.OpenCursor(s.query, r.locals(s.scope))
+		locals := r.locals(s.scope)
+		if s.chained {
+			locals.Assign = s.assignEarly(r)
+		}
+		rows, err = r.host.OpenCursor(s.query, locals)
 		return err
 	}
 	var err error

@@ -138,6 +138,8 @@ func (s *scope) findLabel(label string) *scope {
 type Locals struct {
 	Values []values.Value // by slot, for the evaluation context
 	Source *parser.Source // of the statement, in a procedure or an event
+	// Assign is set for a SELECT … INTO whose list reads its targets. It takes each value before the next is evaluated.
+	Assign func(item int, v values.Value, t *values.Type)
 	scope  *scope
 	frame  *frame
 }
