@@ -18,6 +18,9 @@ type pipeline struct {
 	rowsRead  int           // paces the checks for KILL
 	holders   []eval.Holder // operators that keep something from one run to the next
 	held      bool          // it is in f.Held
+
+	constTables []*planner.Table // see Scan.Kept
+	constRows   savedRows        // their rows in this run; nil unless all were found
 }
 
 // A rowNumbering selects how warnings number the rows of a table.

@@ -201,9 +201,6 @@ func (g *aggregator) emitAll(result func() bool) {
 	case g.streaming != nil:
 		g.emit(g.streaming, result)
 	case len(g.s.Group) == 0:
-		for i := 0; g.implicit == nil && i < len(g.s.Tables); i++ {
-			g.f.Rows[g.s.Tables[i].Number] = nil
-		}
 		g.emit(g.findGroup(0), result)
 	case g.table != nil:
 		g.emitTable(func(one *group) bool { return g.emit(one, result) })

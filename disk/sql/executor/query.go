@@ -290,7 +290,15 @@ func (r *selectRun) send(row []values.Value) bool {
 // runGrouped returns one row per group.
 func (r *selectRun) runGrouped() {
 	r.groups = newAggregator(r.f, r.s, r.inSubquery)
-	r.readRows()
+	r.constRows = nil
+	if r.readRows(); len(r.s.Group) == 0 && r.groups.implicit == nil { // no row has matched
+		for _, t := range r.s.Tables {
+			r.f.Rows[t.Number] = nil
+		}
+		if r.constRows != nil {
+			r.constRows.restore(r.f, r.constTables)
+		}
+	}
 	r.groups.emitAll(r.emitRow)
 }
 

@@ -29,6 +29,13 @@ func (p *pipeline) newScanner(op *planner.Scan, next func() bool) *scanner {
 }
 
 func (p *pipeline) compileScan(op *planner.Scan, next func() bool) func() bool {
+	if rest := next; op.Kept != nil {
+		p.constTables = op.Kept
+		next = func() bool {
+			p.constRows, _ = saveRows(p.f, op.Kept)
+			return rest()
+		}
+	}
 	switch {
 	case op.Access.IndexMerge != nil:
 		return p.compileIndexMerge(op, next)

@@ -45,6 +45,9 @@ type Scan struct {
 	// NULL.
 	Extreme *eval.Column
 	Loose   *LooseScan
+	// Kept are the const tables, if this scan reads the last of them. Beside an aggregate without GROUP BY their columns
+	// keep their values even if the rest of the join finds no row.
+	Kept []*Table
 }
 
 func (*Scan) Inputs() []Operator { return nil }

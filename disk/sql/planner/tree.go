@@ -138,6 +138,9 @@ func (b *treeBuilder) build(j *joinPlan, n *joinNest, available TableSet) Operat
 			op = &BlockJoin{estimate{rows}, op, slices.Clone(joined), inner, conditions}
 		default:
 			inner := b.buildTable(j, i, now, before, top)
+			if scan, ok := inner.(*Scan); ok && scan.Const && i == j.constSteps()-1 && i < len(j.steps)-1 && s.Grouped && len(s.Group) == 0 && s.readsFirstRow() {
+				scan.Kept = step.appendTables(slices.Clone(joined))
+			}
 			if top && s.SortsDrivingTable && i == j.drivingStep() {
 				if scan, ok := inner.(*Scan); ok {
 					scan.keepTableOrder()
