@@ -265,7 +265,7 @@ func (f *Context) dateForOutput(v values.Value, t *values.Type) values.Value {
 
 // ToDate converts a value to a date. If that fails, it warns and ok is false.
 func (f *Context) ToDate(v *values.Value, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
-	m, kind, flaw := v.ToDateTime(rules | f.Session.dateMode())
+	m, kind, flaw := v.ToDateTime(rules | f.Session.dateMode()&^values.NoZeroParts) // NO_ZERO_IN_DATE applies only to storing
 	ok = kind == values.Date || kind == values.DateTime
 	if !v.IsTemporal() && (!ok || flaw != values.TimeOK) {
 		f.warnInvalidDate(v, kind)

@@ -386,6 +386,9 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 			return m, values.Null, false
 		}
 		return v.AsTemporal(), values.DateTime, true
+	case v.IsTemporal(): // sql_mode restricts what is stored, and not what is read from a column
+		m, kind, _ = v.ToDateTime(rules | values.AllowInvalid)
+		return m, kind, kind == v.Kind
 	}
 	return f.ToDate(&v, rules)
 }

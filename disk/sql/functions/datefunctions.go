@@ -478,7 +478,7 @@ func addTime(c *Call, f *eval.Context, sign int64) values.Value {
 	} else {
 		a, kind, ok = c.evalTimeOperand(f, 0)
 	}
-	if !ok {
+	if !ok || kind == values.Time && c.argType(0).Column == disk.TypeTimestamp { // the zero date reads as a time
 		return values.Value{}
 	}
 	b, other, ok := c.evalTimeOperand(f, 1)

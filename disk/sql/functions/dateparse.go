@@ -28,14 +28,18 @@ func (p *dateParser) skipSpace() {
 	}
 }
 
-// parseNumber reads up to width digits.
+// parseNumber reads a number of up to width characters, of which the first may be a plus sign.
 func (p *dateParser) parseNumber(width int) (n, digits int, ok bool) {
+	if len(p.text) > 0 && p.text[0] == '+' {
+		digits++
+	}
+	sign := digits
 	for digits < min(width, len(p.text)) && p.text[digits] >= '0' && p.text[digits] <= '9' {
 		n = n*10 + int(p.text[digits]-'0')
 		digits++
 	}
 	p.text = p.text[digits:]
-	return n, digits, digits > 0
+	return n, digits, digits > sign
 }
 
 // parseWord reads a word that is the beginning of exactly one of the names, and returns that name's 1-based index.
