@@ -1,6 +1,10 @@
 package myisam
 
-import "github.com/pandabeardb/panda/disk"
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+)
 
 // Details are the next number, and the sizes of keys' pages.
 func (r *rows) Details() (*disk.Details, error) {
@@ -9,10 +13,8 @@ func (r *rows) Details() (*disk.Details, error) {
 	if r.table.Options&disk.OptionPackRecord == 0 { // a pointer has a row's number, not its offset
 		d.BytesMax = (d.BytesMax+1)*int64(r.header.Base.PackedBytes) - 1
 	}
-	for i := range r.table.Columns {
-		if r.table.Columns[i].Check == disk.CheckAutoIncrement {
-			d.AutoIncrement = state.AutoIncrement + 1
-		}
+	if state.AutoIncrement > 0 || slices.ContainsFunc(r.table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement }) {
+		d.AutoIncrement = state.AutoIncrement + 1 // the counter outlives the column's attribute
 	}
 	for i := range r.header.Keys {
 		d.KeyBlocks = append(d.KeyBlocks, r.header.Keys[i].BlockBytes)

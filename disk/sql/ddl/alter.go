@@ -49,7 +49,8 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 	if len(d.Table.Columns) == 0 {
 		return errno.New(errno.CantRemoveAllFields)
 	}
-	keepsCounter := slices.ContainsFunc(d.Origin, func(i int) bool { return i >= 0 && old.Columns[i].Check == disk.CheckAutoIncrement })
+	counted := slices.IndexFunc(old.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
+	keepsCounter := counted >= 0 && slices.Contains(d.Origin, counted) || counted < 0 && d.Table.Engine == "MyISAM"
 	if !keepsCounter && options.AutoIncrement == 0 { // a new AUTO_INCREMENT column counts from 1
 		d.Details.AutoIncrement = 0
 	}

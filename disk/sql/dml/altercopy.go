@@ -6,6 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -24,6 +25,7 @@ func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) 
 	w.AllowBulkLoad()
 	defer w.bulk.close()
 	same := w.unchangedColumns(from, origin)
+	refusal := w.checkAddedDates(origin) // an empty table is accepted
 	made := make([][]byte, len(named))
 	for {
 		row, err := rows.Next()
@@ -34,6 +36,9 @@ func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) 
 			skipped, err := w.finishBulkLoad()
 			w.Dropped += int(skipped)
 			return copied, err
+		}
+		if refusal != nil {
+			return 0, refusal
 		}
 		w.Row++
 		made = w.appendDefaultRow(made[:0], named)
@@ -96,28 +101,72 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 	switch to := w.table.Columns[now].Type; {
 	case v.IsNull():
 	case copiesAsInteger(c, to):
+		if v.IsEnum() {
+			v = values.OfUint(v.Uint())
+		} else if v.Kind == values.String {
+			v = values.OfString(values.Narrow(v.Bytes(), &t))
+		}
 		v, t = v.AsInteger(), values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
 	case copiesAsText(c.Type, to):
 		v, t = values.OfString(values.AppendText(nil, &v, &t)), values.Type{Column: disk.TypeVarString, Collation: collation.DefaultOf("ascii")}
 	}
-	return w.convertValue(now, &v, &t)
+	value, err := w.convertValue(now, &v, &t)
+	told, refused := err.(*errno.Error)
+	switch to := &w.table.Columns[now]; { // ALTER TABLE has other codes than INSERT for these
+	case refused && told.Code == errno.DataTooLong && onlyShortens(c, to):
+		err = errno.New(errno.WarnDataTruncated, to.Name, w.rowNumber())
+	case refused && told.Code == errno.TruncatedWrongValueForField && to.Type == disk.TypeDecimal && hasNumericPrefix(&v, &t):
+		err = errno.New(errno.TruncatedWrongValue, "DECIMAL", values.Printable(values.Narrow(v.Text(nil), &t)))
+	}
+	return value, err
+}
+
+// hasNumericPrefix reports whether a value's text starts with a number.
+func hasNumericPrefix(v *values.Value, t *values.Type) bool {
+	_, end, _ := values.ParseDecimal(values.Narrow(v.Text(nil), t))
+	return end > 0
+}
+
+// onlyShortens reports whether two string columns differ only in their length, and are stored alike.
+func onlyShortens(from, to *disk.Column) bool {
+	const oneLengthByte = 255
+	return from.Type == to.Type && from.Collation == to.Collation &&
+		(from.Type == disk.TypeString || from.Type == disk.TypeVarChar && from.Length > oneLengthByte == (to.Length > oneLengthByte))
+}
+
+// checkAddedDates returns an error if the existing rows would get a zero date that NO_ZERO_DATE forbids.
+func (w *Writer) checkAddedDates(origin []int) error {
+	if w.EvalSession.Mode&eval.ModeNoZeroDate == 0 {
+		return nil
+	}
+	for i, at := range origin {
+		c := &w.table.Columns[i]
+		if at >= 0 || c.Nullable() || c.Flags&disk.FlagNoDefault == 0 || c.Type != disk.TypeDate && c.Type.WholeSeconds() != disk.TypeDateTime {
+			continue
+		}
+		t := values.TypeOf(c)
+		zero := t.Zero()
+		if _, problem, _ := values.Store(nil, &zero, &t, c, w.form, w.EvalSession.StoreOptions()); problem.Code != 0 {
+			return problem.Error(c.Name, 1, true)
+		}
+	}
+	return nil
 }
 
 // copiesAsInteger reports whether ALTER TABLE converts a column to or from BIT by its number, and not by its bytes.
 func copiesAsInteger(from *disk.Column, to disk.Type) bool {
-	if to == disk.TypeBit {
-		return from.IsText() || from.Type == disk.TypeEnum || from.Type == disk.TypeSet
-	}
-	return from.Type == disk.TypeBit && !to.IsBlob()
+	return to == disk.TypeBit || from.Type == disk.TypeBit && !to.IsBlob()
 }
 
 // copiesAsText reports whether ALTER TABLE converts a number as it is displayed. So 1 becomes the member '1' of an
-// ENUM, and not its first member, and the FLOAT 1.1 becomes '1.1'.
+// ENUM, and not its first member, the FLOAT 1.1 becomes '1.1', ZEROFILL keeps its zeros, and 1301011200 is noon on 2013-01-01.
 func copiesAsText(from, to disk.Type) bool {
-	if to == disk.TypeEnum || to == disk.TypeSet {
-		return from.IsInteger() || from == disk.TypeYear || from == disk.TypeDecimal || from == disk.TypeFloat || from == disk.TypeDouble
+	number := from.IsInteger() || from == disk.TypeYear || from == disk.TypeDecimal || from == disk.TypeFloat || from == disk.TypeDouble
+	switch to.WholeSeconds() {
+	case disk.TypeEnum, disk.TypeSet, disk.TypeDate, disk.TypeDateTime, disk.TypeTimestamp, disk.TypeTime:
+		return number
 	}
-	return from == disk.TypeFloat && to.IsString()
+	return number && to.IsString()
 }
 
 // A foundCursor is a disk.Cursor over rows of one table that were collected earlier.

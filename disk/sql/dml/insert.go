@@ -486,7 +486,7 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 		if i.f.Err != nil {
 			return i.f.Err
 		}
-		if changed[a.column], err = i.convertValue(a.column, &v, a.value.Type()); err != nil {
+		if changed[a.column], err = i.convertAssigned(a.column, changed, a.value, &v); err != nil {
 			return err
 		}
 	}

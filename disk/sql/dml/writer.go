@@ -138,18 +138,14 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 		return w.convertNull(column)
 	}
 	if t.Name != "" && w.assignsByNumber(v, t, c.Type) {
-		number := v.AsInteger() // a column's integer is copied as a number, and not as it is displayed
+		number := values.OfUint(v.Uint()) // a column's integer is copied as a number, and not as it is displayed
 		v, t = &number, &values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
 	}
 	if t.VariableScale && t.Class() == values.ClassString && v.Kind == values.String && v.IsEnum() {
 		text := values.OfString(v.Bytes()) // IF and CASE yield only the string of an ENUM or a hexadecimal literal
 		v = &text
 	}
-	options := w.EvalSession.StoreOptions()
-	if (v.Kind == values.Date || v.Kind == values.DateTime) && t.Name != "" && t.Column == c.Type && c.Type != disk.TypeTimestamp && options.DateMode == 0 {
-		options.DateMode = values.AllowInvalid // a stored date such as February 31 is copied as it is
-	}
-	value, problem, err := values.Store(nil, v, t, c, w.form, options)
+	value, problem, err := values.Store(nil, v, t, c, w.form, w.EvalSession.StoreOptions())
 	if err != nil {
 		return nil, err
 	}
@@ -177,6 +173,18 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 		}
 	}
 	return value, nil
+}
+
+// convertAssigned is convertValue for the assignment of an expression to a column of an existing row. A date that is
+// assigned to itself stays, even if sql_mode would refuse it.
+func (w *Writer) convertAssigned(column int, row [][]byte, e eval.Expression, v *values.Value) ([]byte, error) {
+	c := &w.table.Columns[column]
+	if from, ok := e.(*eval.Column); ok && v.IsTemporal() && from.Definition == c && row[column] != nil {
+		if current := values.FromColumn(c, w.form, row[column], w.EvalSession.Zone); current.AsTemporal() == v.AsTemporal() {
+			return row[column], nil
+		}
+	}
+	return w.convertValue(column, v, e.Type())
 }
 
 // assignsByNumber reports whether the value of a column is assigned to another by its number instead of its bytes.
@@ -213,6 +221,8 @@ func (w *Writer) convertNull(column int) ([]byte, error) {
 		return nil, nil
 	case w.takesNowForNull(c):
 		return w.currentTimestamp(c), nil
+	case w.StrictError != nil: // the cause of the NULL, such as a division by zero
+		return nil, w.StrictError
 	case w.MultiRow && !w.isStrict():
 		w.warnTruncated("Warning", errno.New(errno.BadNullError, c.Name))
 		return w.implicitDefault(c), nil

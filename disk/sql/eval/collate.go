@@ -27,7 +27,7 @@ func DerivationOf(t *values.Type) Derivation {
 		id = Latin1 // numbers and dates are ASCII
 	}
 	info, _ := collation.Lookup(id)
-	return Derivation{info, t.Coercibility, t.ASCII || t.Coercibility == values.CoercibilityNumeric}
+	return Derivation{info, t.Coercibility, t.ASCII || t.Coercibility == values.CoercibilityNumeric || info.Charset == "ascii"}
 }
 
 func (c *Derivation) isUnicode() bool {

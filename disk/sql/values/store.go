@@ -42,6 +42,9 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		narrow, in := OfString(Narrow(v.text, t)), *t
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
+	if t.Name != "" && (v.Kind == Date || v.Kind == DateTime) && t.Column == c.Type.WholeSeconds() && !c.Type.IsTimestamp() && o.DateMode == 0 {
+		o.DateMode = AllowInvalid // a stored date such as February 31 is copied as it is
+	}
 	switch {
 	case c.Type == disk.TypeGeometry && t.Column != disk.TypeGeometry && !isGeometry(v):
 		return nil, problem, errno.New(errno.CantCreateGeometryObject)
@@ -440,14 +443,14 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column) (value []byte, p
 		value, _ = ConvertCharset(dst, value, latin1, c.Collation)
 		return value, problem
 	}
-	if v.Kind == DecimalKind { // with all digits that a division has made
+	if v.Kind == DecimalKind && !(t != nil && t.Name != "" && c.Type.IsBlob()) { // with all digits that a division has made
 		t = nil
 	}
 	text, exact := toColumnCharset(v, t, c)
 	if !exact {
 		problem = incorrectValue("string", nil)
 		problem.Text = escapeBytes(v.text[convertibleLen(v.text, t, c):], badBytesMax)
-	} else if fromColumn := t != nil && t.Name != "" && t.Collation == collation.Binary; c.IsText() && !(fromColumn && c.Type.IsBlob()) { // a TEXT takes the bytes of a column as they are
+	} else if c.IsText() {
 		if valid := WellFormedLen(text, c.Collation); valid < len(text) {
 			problem = incorrectValue("string", nil)
 			problem.Text = escapeBytes(text[valid:], badBytesMax)

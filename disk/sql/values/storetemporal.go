@@ -21,7 +21,10 @@ func storeTemporal(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form
 		v = &span
 	}
 	if t.Column == disk.TypeBit {
-		number := v.AsInteger()
+		number := OfUint(v.Uint())
+		v = &number
+	} else if v.Kind == DecimalKind && c.Type != disk.TypeTime { // a half rounds to even, as for a DOUBLE
+		number := OfDouble(v.Double())
 		v = &number
 	}
 	switch c.Type {
