@@ -2,9 +2,11 @@ package replica
 
 import (
 	"context"
+	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
@@ -105,4 +107,29 @@ func TestNoReplyWaitsForWhoHasYetToCount(t *testing.T) {
 		a.gone.fail()
 		change(3, false)
 	})
+}
+
+// A replica that acknowledges nothing is given up. If the voters do not remove it, the waiting clients are cut off.
+func TestStalledRepliesEnd(t *testing.T) {
+	cuts := 0
+	r := newReplicator(Env{Confirmed: new(atomic.Uint64), OnConfirmed: func() {}, Cut: func() { cuts++ }, Log: slog.New(slog.DiscardHandler)})
+	snd := &r.sender
+	f := snd.follower(2)
+	defer func() { f.client.Close() }()
+	f.add([]byte("a change"))
+	snd.advanceCommitPoint(1)
+	began := snd.commitPoints[0].at
+	f.ackedAt = began.Add(ackTimeout / 2) // of an earlier frame
+	for _, step := range []struct {
+		after           time.Duration
+		stalled, failed bool
+		cuts            int
+	}{
+		{stallAfter / 2, false, false, 0}, {ackTimeout + time.Second, true, false, 0}, {2 * ackTimeout, true, true, 0},
+		{2*ackTimeout + cutAfter/2, true, true, 0}, {2*ackTimeout + 2*cutAfter, true, true, 1},
+	} {
+		if snd.endStalls(began.Add(step.after)); r.Stalled() > 0 != step.stalled || f.failed != step.failed || cuts != step.cuts {
+			t.Errorf("after %v: stalled for %v, failed %v, %d cuts", step.after, r.Stalled(), f.failed, cuts)
+		}
+	}
 }

@@ -113,7 +113,7 @@ type Progress uint8
 
 const (
 	Going  Progress = iota
-	Behind          // writers have handed over more than the step took
+	Behind          // writers have handed over more than the step took, or have changed many keys
 	Busy            // a key is locked, and nothing could be done
 	Done
 )
@@ -126,10 +126,10 @@ func (p *Pass) Step(locked bool) (Progress, error) {
 	switch {
 	case err != nil:
 		return Done, err
-	case more:
-		progress = Behind
-	case scanned:
+	case scanned && !more:
 		return Done, w.Close()
+	case more, p.backlog.bytesMax > 0 && p.snapshot.MemoryBytes() > p.backlog.bytesMax/4:
+		progress = Behind
 	}
 	for i := 0; i < walkBuckets && !w.Full() && !p.snapshot.Done(); i++ {
 		if p.snapshot.Next(locked, w.Add) {
