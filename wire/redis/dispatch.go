@@ -399,7 +399,7 @@ func (w *worker) unlock(events []command.Event) {
 func (w *worker) done(row *command.Spec, args [][]byte, failed bool) {
 	now := sinceStart()
 	took := now - w.clock
-	if w.clock = now; now >= w.nextMS {
+	if w.clock = now; now >= w.staleAt {
 		w.advanceTime(now)
 	}
 	if w.call.Waits {

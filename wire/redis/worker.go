@@ -57,9 +57,9 @@ type worker struct {
 
 	forwardedUsers map[string]*acl.User // by their rules, see doAsUser
 
-	clock  time.Duration // since the server's start, when the last command ended
-	nextMS time.Duration // when call.NowMS is a millisecond old
-	stats  stats.CommandStats
+	clock   time.Duration // since the server's start, when the last command ended
+	staleAt time.Duration // when call.NowMS is a millisecond old
+	stats   stats.CommandStats
 
 	_ [64]byte // no line of two workers
 }
@@ -84,7 +84,7 @@ func (w *worker) beginTurn(s *session, out *wire.Out) {
 	w.space.Select(s.db)
 	c.Redis70 = w.server.knobs.redis70.Load()
 	w.clock = sinceStart()
-	w.nextMS = w.clock + time.Millisecond
+	w.staleAt = w.clock + time.Millisecond
 	c.Max, c.Overflow = len(c.Buf)+int(max(w.server.output.Limit.Load(), replyMemoryMin)), false
 	w.loadSlowThreshold()
 	s.seenMS.Store(w.SeenMS)
@@ -95,11 +95,11 @@ func (w *worker) beginTurn(s *session, out *wire.Out) {
 
 // advanceTime lets the commands' time follow the clock within a turn. It stands still in a transaction or script.
 func (w *worker) advanceTime(now time.Duration) {
-	if w.locked || w.current == nil || w.server.clockStands || now < w.nextMS {
+	if w.locked || w.current == nil || w.server.clockStands || now < w.staleAt {
 		return
 	}
-	passed := (now-w.nextMS)/time.Millisecond + 1
-	w.call.NowMS, w.nextMS = w.call.NowMS+int64(passed), w.nextMS+passed*time.Millisecond
+	passed := (now-w.staleAt)/time.Millisecond + 1
+	w.call.NowMS, w.staleAt = w.call.NowMS+int64(passed), w.staleAt+passed*time.Millisecond
 	w.space.SetTime(w.call.NowMS)
 }
 
