@@ -140,7 +140,7 @@ func (s *compositeTable) Details() (*disk.Details, error) {
 		if i == 0 {
 			all.KeyBlocks = d.KeyBlocks
 		}
-		if s.options == "" { // a MERGE table has no number of its own
+		if s.mergeList == nil { // a MERGE table has no number of its own
 			all.AutoIncrement = max(all.AutoIncrement, d.AutoIncrement)
 		}
 	}

@@ -312,14 +312,22 @@ func (t *transaction) insertPart(s *compositeTable, values [][]byte) error {
 	if err != nil {
 		return err
 	}
-	return t.Insert(part, values)
+	return s.ownError(t.Insert(part, values))
+}
+
+// ownError hides the number of a key that only the underlying table of a MERGE table has.
+func (s *compositeTable) ownError(err error) error {
+	if duplicate, ok := errors.AsType[*disk.DuplicateError](err); ok && duplicate.Index >= len(s.table.Indexes) {
+		return fmt.Errorf("%s: %w", s.table, ErrDuplicateInMergeChild)
+	}
+	return err
 }
 
 // updatePart updates a row, which may move to another partition.
 func (t *transaction) updatePart(s *compositeTable, row *disk.Row, values [][]byte) error {
 	from, own := s.partOfRow(row)
 	if s.mergeList != nil { // a row stays in its table
-		return t.Update(from, own, values)
+		return s.ownError(t.Update(from, own, values))
 	}
 	to, err := s.partForValues(values)
 	if err != nil {

@@ -422,7 +422,7 @@ var columnValue = regexp.MustCompile(`_(\w+) 0x([0-9A-F]*)`)
 // appendPartitions appends PARTITION BY, between the marks of the version that knows it.
 func appendPartitions(dst []byte, t *disk.Table) []byte {
 	version := "50100"
-	if bytes.Contains(t.Partitions, []byte(" COLUMNS(")) {
+	if bytes.Contains(t.Partitions, []byte(" COLUMNS(")) || bytes.Contains(bytes.ToUpper(t.Partitions), []byte("TO_SECONDS(")) {
 		version = "50500"
 	}
 	return append(AppendPartitionText(append(append(dst, "\n/*!"...), version...), t), " */"...)

@@ -44,6 +44,9 @@ func (u *Union) Options() string {
 	if u.Insert != "" {
 		text = " INSERT_METHOD=" + u.Insert
 	}
+	if len(u.Tables) == 0 {
+		return text
+	}
 	var names []string
 	for _, table := range u.Tables {
 		name := string(Identifier(nil, collation.TableName(table[strings.LastIndexByte(table, '/')+1:])))

@@ -113,6 +113,9 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		}
 	}
 	s.pinAlter(details)
+	if q.Options.Union != nil && s.locks.lockedTables != nil { // other tables would have to be locked
+		return 0, false, errno.New(errno.LockOrActiveTransaction)
+	}
 	d := ddl.BuilderFrom(source.Table, details, defaults)
 	parts, err := partitions.Detach(d)
 	if err == nil {

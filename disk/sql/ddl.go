@@ -400,6 +400,13 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters 
 		}
 		d = ddl.BuilderFrom(source.Table, nil, given)
 		d.Table.Schema, d.Table.Name = schema, q.Table.Name
+		if of, ok := source.Rows.(disk.Describer); ok && isMergeTable(source.Table) && source.Schema == schema {
+			details, err := of.Details()
+			if err != nil {
+				return nil, nil, nil, err
+			}
+			d.Details.Union, d.Details.InsertInto = details.Union, details.InsertInto
+		}
 		parts, err := partitions.Detach(d)
 		if err == nil {
 			err = s.replicaLike(&d.Table, q.Temporary)

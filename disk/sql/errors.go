@@ -45,6 +45,8 @@ func toMySQLError(err error) *errno.Error {
 		return errno.New(errno.QueryInterrupted)
 	case errors.As(err, &full):
 		return errno.New(errno.RecordFileFull, full.Table)
+	case errors.Is(err, datadir.ErrDuplicateInMergeChild):
+		return &errno.Error{Code: errno.DupEntry, State: errno.State(errno.DupEntry), Text: err.Error()}
 	case errors.Is(err, disk.ErrDuplicateForeignKey): // two sessions created the same key at once
 		return errno.New(errno.GetErrno, handlerErrDuplicateKey)
 	case disk.IOErrno(err) != 0:

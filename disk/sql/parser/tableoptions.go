@@ -80,6 +80,7 @@ func (p *parser) parseTableOption(o *ast.TableOptions) {
 		o.RowFormat = lexer.Upper(p.ExpectPhrase("default|fixed|dynamic|compressed|redundant|compact"))
 	case lexer.Union:
 		p.AcceptEqual()
+		o.Union = []*ast.TableName{} // an empty list is given, too
 		p.ParseParenListOrEmpty(func() { o.Union = append(o.Union, p.parseTableName()) })
 	case lexer.InsertMethod:
 		p.AcceptEqual()

@@ -157,6 +157,8 @@ func toInteger(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarnin
 			problem = truncated()
 		}
 		n, unsigned, over = d.ToInteger()
+	case v.Kind == String && len(v.text) > 8 && t.Column == disk.TypeVarString && t.Collation == collation.Binary: // a long hexadecimal literal
+		return high, outOfRange()
 	case v.Kind == DecimalKind && v.decimal.Negative && c.Unsigned():
 		return 0, outOfRange()
 	default:
@@ -336,6 +338,7 @@ func toEnum(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarning) 
 	if n = findMember(c, text); n > 0 {
 		return n, problem
 	}
+	text = Narrow(text, &Type{Collation: c.Collation})
 	n, _, lost := ParseInt(text)
 	if lost || len(text) >= 6 || n > uint64(len(c.Values)) {
 		return 0, truncated()
