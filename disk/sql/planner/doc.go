@@ -47,7 +47,8 @@
 // A scope resolves the names of one SELECT and passes unknown names to the enclosing scope. Tables
 // are numbered across the whole statement, and a table's number is its index in eval.Context.Rows.
 // That is how a correlated subquery reads the current rows of an outer query. A view is merged into
-// the query that uses it where possible, and is otherwise planned as a derived table.
+// the query that uses it where possible, and is otherwise planned as a derived table. having.go
+// decides between aliases and columns, and nullable.go which values outer joins and grouping make NULL.
 //
 // # Access paths and join order
 //
