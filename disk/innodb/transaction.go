@@ -215,12 +215,22 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 	at, old := t.Savepoint(), row.Values
 	if err = t.update(l, row, now); err == nil {
 		l.noteRowChange(row, now.values)
-		if err = t.checkReferences(l, old, now.values); err == nil {
+		checked := old
+		if l.changesPrimaryKey(old, now.values) { // InnoDB inserts the row anew, and so checks all its parents
+			checked = nil
+		}
+		if err = t.checkReferences(l, checked, now.values); err == nil {
 			err = t.cascade(l, old, now.values)
 		}
 		err = t.finishChange(l, at, err)
 	}
 	return err
+}
+
+func (l *tableState) changesPrimaryKey(old, now [][]byte) bool {
+	return slices.ContainsFunc(l.clustered.fields[:l.clustered.keyFieldCount], func(f field) bool {
+		return f.column >= 0 && !equalValues(old[f.column], now[f.column])
+	})
 }
 
 func (t *Transaction) update(l *tableState, row *disk.Row, now *rowImage) error {

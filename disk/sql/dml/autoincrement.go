@@ -153,6 +153,8 @@ func (w *Writer) reserveAutoIncrement(counter disk.AutoIncrementer, row [][]byte
 		case w.announcedRows > 0:
 		case w.intervals == 0 && w.expectedRows > 0:
 			w.announcedRows = w.expectedRows
+		case len(w.table.Partitions) > 0: // they leave no gap
+			w.announcedRows = 1
 		default:
 			w.announcedRows = min(1<<min(w.intervals, 16), autoIncrementBatchMax)
 		}

@@ -19,11 +19,12 @@ const (
 // TestGuards lets clients take seats in groups of limited size. The reads that guard the limit lock, so it holds from
 // REPEATABLE READ on, although each transaction has an older snapshot.
 func TestGuards(t *testing.T) {
+	t.Parallel()
 	const full = "(select count(*) from seat where n = %s) >= 2"
 	forms := []string{
 		"insert into seat (id, n) select $id, $other from dual where not " + fmt.Sprintf(full, "$other"),
 		"insert into booking values ($id, $other)",
-		"do has_room($other) and seated($id, $other)",
+		"set @seated = has_room($other) and seated($id, $other)",
 	}
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
 		settings += "; set session transaction isolation level " + levels[2+strings.Count(settings, "serializable")]
@@ -56,6 +57,7 @@ func TestGuards(t *testing.T) {
 
 // TestQueue lets workers take jobs. Each job goes to one of them, who is told so.
 func TestQueue(t *testing.T) {
+	t.Parallel()
 	const free = "select id from job where n = 0 order by id limit 1"
 	forms := []string{
 		"update job set n = $id where n = 0 order by id limit 1",
@@ -99,6 +101,7 @@ func (s site) insertRows(t *testing.T, into string, count int, row string) {
 // TestGeneratedIDs inserts batches of rows. Each batch has consecutive IDs from the one that its client is told, and no
 // reader sees a part of one.
 func TestGeneratedIDs(t *testing.T) {
+	t.Parallel()
 	const size = 40
 	forms := []string{
 		"insert into item (n) values " + strings.Repeat("($id), ", size-1) + "($id)",
@@ -132,6 +135,7 @@ func TestGeneratedIDs(t *testing.T) {
 // TestLargeTransactions changes a table in transactions that are too large for memory, beside small
 // transfers. Each snapshot has the total 0, and keeps its rows until it ends.
 func TestLargeTransactions(t *testing.T) {
+	t.Parallel()
 	const rows, everyRow = 1200, "update account set n = n + if(id % 2, $amount, -$amount), pad = repeat(char(97 + $amount), 2500)"
 	large := []string{
 		"begin; " + everyRow + "; commit",
@@ -140,7 +144,7 @@ func TestLargeTransactions(t *testing.T) {
 		"begin; replace into account (id, n, pad) select id, n, pad from account for update; commit",
 	}
 	eachCase(t, storages[:2], func(t *testing.T, s site, st storage, settings string) {
-		if !testenv.Long() && (st.name != storages[0].name || !strings.Contains(settings, "repeatable")) && st.name != storages[1].name {
+		if !testenv.Long() && st == storages[0] && !strings.Contains(settings, "repeatable") {
 			return
 		}
 		s.must(t, fmt.Sprintf("create table account (id int, n int, pad varchar(2500), %s) %s", st.keys, st.options))
@@ -185,6 +189,7 @@ func (c *client) checkSnapshot(rows int) {
 // TestSnapshotsAndDefinitions changes a table, and then its definition, after a transaction has taken its snapshot. The
 // transaction gets the old rows or an error. Only after TRUNCATE it finds no rows, as in MySQL.
 func TestSnapshotsAndDefinitions(t *testing.T) {
+	t.Parallel()
 	if *onMySQL {
 		t.Skip("MySQL 5.5.9 finds a copied table empty")
 	}

@@ -12,7 +12,7 @@
 //     tables must be MySQL's. A failure is shrunk and printed as a script.
 //
 // The two servers do not take exactly the same locks, so judge_test.go decides whether a different wait does harm. A
-// wait that only MySQL has is needless if the statement has the same result without it, and commutes with the open
+// wait that only MySQL has is needless if MySQL gives panda's results when the statement comes before the open
 // transactions. Otherwise a lock is missing. After a wait that only panda has, its tables must be those that MySQL
 // leaves in one of the two orders.
 //

@@ -18,6 +18,7 @@ var refusals = []int{errDeadlock, errTimeout, 1032, 1062, 1093, 1305, 1442, 1451
 // TestRandomHistories runs the statements of the schedules from several clients at once. Whatever their order, keys
 // stay unique, no row loses its parent, indexes agree with rows, and a slave gets the same tables.
 func TestRandomHistories(t *testing.T) {
+	t.Parallel()
 	eachSite(t, func(t *testing.T, s site) {
 		for n := 0; n < testenv.Scale(8, 300) && !t.Failed(); n++ {
 			if *onlySchema >= 0 && *onlySchema != n {

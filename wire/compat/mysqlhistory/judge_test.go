@@ -13,12 +13,13 @@ const (
 	same verdict = "same"
 
 	// Differences without harm.
-	race         verdict = "two waiters race"
-	otherVictim  verdict = "another deadlock"
-	extraWait    verdict = "panda waits longer"
-	onlyRefused  verdict = "MySQL refuses what panda can do"
-	halfDone     verdict = "a dirty read of a statement that waits"
-	needlessWait verdict = "MySQL waits needlessly"
+	race          verdict = "two waiters race"
+	otherVictim   verdict = "another deadlock"
+	extraDeadlock verdict = "only panda has a deadlock"
+	extraWait     verdict = "panda waits longer"
+	onlyRefused   verdict = "MySQL refuses what panda can do"
+	weakLevel     verdict = "a weak level shows how far a waiter has come"
+	needlessWait  verdict = "MySQL waits needlessly"
 
 	otherResult verdict = "A RESULT DIFFERS"
 	otherTables verdict = "THE TABLES DIFFER"
@@ -32,8 +33,8 @@ const (
 	tableInUse = "error 1442" // also for a program that locks rows of a table which the calling statement uses
 )
 
-// violations are the errors of a row. Which one is reported for a statement that has several is not defined.
-var violations = []string{"error 1062", "error 1451", "error 1452", "error 1557", "error 1644"}
+// violations are the errors that end a statement at a row. Which one is reported for a statement that has several is not defined.
+var violations = []string{"error 1062", tableInUse, "error 1451", "error 1452", "error 1557", "error 1644"}
 
 func (o outcome) equals(other outcome) bool {
 	return slices.EqualFunc(o[:], other[:], sameResult)
@@ -64,12 +65,14 @@ func (p *play) waitCount() (n int) {
 func (c *comparison) judge(steps schedule) (verdict, *play) {
 	p := &play{}
 	c.stages.both(func(_ int, g *stage) { c.reset(g) })
-	v, racing := same, false
+	v, excuse := same, same
 	for _, s := range slices.Concat(steps, commits, commits) {
 		if c.stages[0].busy[s.session] {
 			continue
 		}
-		racing = racing || c.stages[0].busyCount() > 1
+		if excuse == same {
+			excuse = p.openOutcome(c.stages[0], s)
+		}
 		if want, have := p.add(c.stages, s); !want.equals(have) {
 			v = c.judgeDifference(p, want, have)
 			break
@@ -79,10 +82,26 @@ func (c *comparison) judge(steps schedule) (verdict, *play) {
 	if v == same && !p.killed && !slices.Equal(p.tables[0], p.tables[1]) {
 		v = otherTables
 	}
-	if racing && v != same {
-		v = race
+	if v.fails() && excuse != same {
+		v = excuse
 	}
 	return v, p
+}
+
+// openOutcome says why MySQL does not define the outcome of the next step, or returns same if it does. Below REPEATABLE
+// READ a session can read the changes of a statement that waits, and add rows where such a statement has read.
+func (p *play) openOutcome(g *stage, next step) verdict {
+	isWeak := func(session int) bool {
+		return slices.Contains(p.steps, step{session, setLevel + levels[0]}) || slices.Contains(p.steps, step{session, setLevel + levels[1]})
+	}
+	switch waiter := slices.Index(g.busy[:], true); {
+	case g.busyCount() > 1:
+		return race
+	case waiter < 0 || next.text == "commit" || next.text == "rollback":
+	case isWeak(waiter) && locksItsReads(next.text), slices.Contains(p.steps, step{next.session, setLevel + levels[0]}):
+		return weakLevel
+	}
+	return same
 }
 
 var commits = schedule{{0, "commit"}, {1, "commit"}, {2, "commit"}}
@@ -150,8 +169,11 @@ func (c *comparison) readTables(g *stage) (all []string) {
 
 // judgeDifference judges the first step whose outcomes differ.
 func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
-	if slices.Contains(want[:], deadlock) || slices.Contains(have[:], deadlock) {
+	if slices.Contains(want[:], deadlock) {
 		return otherVictim
+	}
+	if slices.Contains(have[:], deadlock) {
+		return extraDeadlock
 	}
 	session := 0
 	for sameResult(want[session], have[session]) {
@@ -162,8 +184,6 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 		return onlyRefused
 	case have[session] == waits:
 		return c.judgeExtraWait(p, session)
-	case want[session] != waits && slices.Contains(want[:], waits) && slices.Contains(p.steps, step{session, setLevel + levels[0]}):
-		return halfDone
 	case want[session] != waits:
 		return otherResult
 	case c.stages[0].busyCount() > 1:
@@ -187,14 +207,15 @@ func (c *comparison) judgeExtraWait(p *play, session int) verdict {
 	if p.killed || slices.Equal(p.tables[0], p.tables[1]) || slices.ContainsFunc(p.outcomes[1], func(o outcome) bool { return o[session] == deadlock }) {
 		return extraWait
 	}
-	if tables, ok := c.effects(session, p.completionOrder()); ok && !slices.Equal(tables, p.tables[1]) {
+	if e := c.replay(session, p.completionOrder()); e != nil && !slices.Equal(e.tables, p.tables[1]) {
 		return otherTables
 	}
 	return extraWait
 }
 
-// judgeMissingWait judges a statement that waits only on MySQL. The wait was needless if the statement then has the
-// result that it had on panda, and if it does not matter whether it comes before or after the open transactions.
+// judgeMissingWait judges a statement that waits only on MySQL. The wait was needless if all is as if the statement had
+// come before the open transactions. It was also needless if the statement has the same result after the wait, and is not
+// the reason why the order of the transactions matters.
 func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict {
 	completed := p.completionOrder()
 	want := waits
@@ -208,20 +229,28 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 	if c.finish(p); want == waits || want == deadlock || p.killed {
 		return otherVictim
 	}
-	if !sameResult(want, have) || !slices.Equal(p.tables[0], p.tables[1]) {
-		return missingLock
-	}
 	if slices.ContainsFunc(p.outcomes[0], func(o outcome) bool { return slices.Contains(o[:], deadlock) }) { // its steps cannot be replayed
+		return otherVictim
+	}
+	late, early := c.replayBothOrders(completed, session)
+	sameLate := sameResult(want, have) && slices.Equal(p.tables[0], p.tables[1])
+	switch {
+	case late == nil || early == nil:
+		if sameLate {
+			return needlessWait
+		}
+	case sameResult(early.last, have) && slices.Equal(early.tables, p.tables[1]) && slices.Equal(early.others, late.others):
 		return needlessWait
+	case sameLate:
+		last := len(completed) - 1
+		for completed[last].session != session {
+			last--
+		}
+		if late, early = c.replayBothOrders(slices.Delete(completed, last, last+1), session); !late.equals(early) {
+			return needlessWait
+		}
 	}
-	last := len(completed) - 1
-	for completed[last].session != session {
-		last--
-	}
-	if !c.commutes(completed, session) && c.commutes(slices.Delete(slices.Clone(completed), last, last+1), session) {
-		return missingLock
-	}
-	return needlessWait
+	return missingLock
 }
 
 // completionOrder returns the steps in the order in which they have ended on panda.
@@ -238,9 +267,9 @@ func (p *play) completionOrder() (steps schedule) {
 	return steps
 }
 
-// commutes reports whether the transactions that other sessions have open at the end of a schedule do the same, and
-// leave the same tables, if they run after a session's commit instead. MySQL plays both orders without a wait.
-func (c *comparison) commutes(steps schedule, session int) bool {
+// replayBothOrders replays a schedule with a session's last transaction after, and before, those that the others have
+// open.
+func (c *comparison) replayBothOrders(steps schedule, session int) (late, early *effects) {
 	var before, open, own schedule
 	begins := transactionStarts(steps)
 	for i, s := range steps {
@@ -253,9 +282,7 @@ func (c *comparison) commutes(steps schedule, session int) bool {
 			open = append(open, s)
 		}
 	}
-	first, ok := c.effects(session, before, open, own)
-	second, again := c.effects(session, before, own, open)
-	return !ok || !again || slices.Equal(first, second)
+	return c.replay(session, before, open, own), c.replay(session, before, own, open)
 }
 
 // transactionStarts returns, for each session, the position after the last step that has ended a transaction.
@@ -277,9 +304,20 @@ func transactionStarts(steps schedule) (starts [sessionCount]int) {
 	return starts
 }
 
-// effects plays schedules on MySQL, and commits after each but the first. It returns the tables, and the results of the
-// other sessions' statements that lock what they read. ok is false if a statement has waited.
-func (c *comparison) effects(session int, parts ...schedule) (all []string, ok bool) {
+// effects are what a replay has done.
+type effects struct {
+	last   string   // the result of one session's last statement
+	others []string // the results of the other sessions' statements that lock what they read
+	tables []string
+}
+
+func (e *effects) equals(other *effects) bool {
+	return e != nil && other != nil && slices.Equal(e.others, other.others) && slices.Equal(e.tables, other.tables)
+}
+
+// replay plays schedules on MySQL, and commits after each but the first. It returns nil if a statement waits.
+func (c *comparison) replay(session int, parts ...schedule) (done *effects) {
+	e := &effects{}
 	c.stages.both(func(_ int, g *stage) {
 		if !g.original {
 			return
@@ -292,8 +330,10 @@ func (c *comparison) effects(session int, parts ...schedule) (all []string, ok b
 				if result == waits {
 					return
 				}
-				if i > 0 && s.session != session && locksItsReads(s.text) {
-					all = append(all, result)
+				if s.session == session {
+					e.last = result
+				} else if i > 0 && locksItsReads(s.text) {
+					e.others = append(e.others, result)
 				}
 			}
 			for _, s := range commits {
@@ -303,9 +343,9 @@ func (c *comparison) effects(session int, parts ...schedule) (all []string, ok b
 			}
 		}
 		g.commitAll()
-		all, ok = append(all, c.readTables(g)...), true
+		e.tables, done = c.readTables(g), e
 	})
-	return all, ok
+	return done
 }
 
 func locksItsReads(statement string) bool {

@@ -128,6 +128,7 @@ const (
 
 // TestScenes plays each scene on both servers, and expects the same reads, waits, deadlocks and errors.
 func TestScenes(t *testing.T) {
+	t.Parallel()
 	stages := startPair(t)
 	for i, scene := range scenes {
 		played := levels

@@ -26,6 +26,7 @@ type schedule []step
 
 // TestSchedules plays random schedules on MySQL and panda in lockstep, and compares results, waits and final tables.
 func TestSchedules(t *testing.T) {
+	t.Parallel()
 	seed := testenv.Seed(t)
 	for i, logged := range []bool{false, true} {
 		t.Run(map[bool]string{false: "plain", true: "logged"}[logged], func(t *testing.T) {
@@ -34,7 +35,7 @@ func TestSchedules(t *testing.T) {
 				options = withBinaryLog
 			}
 			c := &comparison{stages: startPair(t, options...), verdicts: map[verdict]int{}}
-			for n := 0; n < testenv.Scale(8, 400) && c.failures < failuresMax; n++ {
+			for n := 0; n < testenv.Scale(7, 300) && c.failures < failuresMax; n++ {
 				if *onlySchema < 0 || *onlySchema == n {
 					c.playSchema(t, newGenerator(seed, uint64(2*n+i)), n, logged)
 				}

@@ -226,10 +226,14 @@ func (g *generator) insertValues(t *table, in scope) string {
 }
 
 func (g *generator) insertSelect(t *table, in scope) string {
-	from, condition := g.source(pick(g, in.readable...), "a", in.without(t))
-	if g.oneIn(4) {
+	first := pick(g, in.readable...)
+	from, condition := g.source(first, "a", in.without(t))
+	joins := g.oneIn(4)
+	if joins {
 		from += g.joinTo(pick(g, in.readable...))
-		condition += " order by a.id, a.k, a.u, a.p, a.v" // MySQL's join buffer has another order
+	}
+	if joins || first.partitioned { // MySQL's join buffer and its partitions have another order
+		condition += " order by a.id, a.k, a.u, a.p, a.v"
 	} else if g.oneIn(3) {
 		condition += " order by a.v + a.id desc, a.id, a.k, a.p, a.u limit 2"
 	}
@@ -258,7 +262,7 @@ func (g *generator) update(t *table, in scope) string {
 	}
 	hint, condition := g.filter(t, "a", in)
 	order := pick(g, "", "", "", " order by id, k, u, p, v limit 1")
-	if t.primaryKey && strings.Contains(hint, "primary") {
+	if strings.Contains(hint, "primary") && !t.partitioned { // there MySQL 5.5.9 ignores this order
 		order = pick(g, "", "", "", " order by id limit 1", " order by id desc limit 1")
 	}
 	return fmt.Sprintf("update %s a %s set %s where %s%s", t.name, hint, g.assignment("a", in.with("a.k")), condition, order)
