@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/memory"
+	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/admin"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
@@ -61,8 +62,14 @@ func (s *Session) execDDL(statement ast.Statement, parameters []values.Value, ou
 		return s.sendOK(s.createTrigger(q), out)
 	case *ast.DropTrigger:
 		return s.sendOK(s.dropTrigger(q), out)
-	case *ast.Grant, *ast.CreateUser, *ast.DropUser, *ast.RenameUser:
-		return s.sendOK(s.execAccountStatement(statement), out)
+	case *ast.Grant:
+		return s.sendOK(s.execGrant(q), out)
+	case *ast.CreateUser:
+		return s.sendOK(changeAccounts(s, q, accounts.Insert, (*accounts.Accounts).Create), out)
+	case *ast.DropUser:
+		return s.sendOK(changeAccounts(s, q, accounts.Delete, (*accounts.Accounts).Drop), out)
+	case *ast.RenameUser:
+		return s.sendOK(changeAccounts(s, q, accounts.Update, (*accounts.Accounts).Rename), out)
 	case *ast.CreateView:
 		return s.sendOK(s.createView(q), out)
 	case *ast.DropView:

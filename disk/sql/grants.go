@@ -101,32 +101,27 @@ func (t grantTableReader) Rows(table string, each func(names []string, row []val
 	return err
 }
 
-// execAccountStatement executes GRANT, REVOKE, CREATE USER, DROP USER and RENAME USER.
-func (s *Session) execAccountStatement(statement ast.Statement) error {
+// changeAccounts executes GRANT, REVOKE, CREATE USER, DROP USER or RENAME USER. Unless needs is 0, the statement
+// requires CREATE USER, or that privilege on the mysql database.
+func changeAccounts[T ast.Statement](s *Session, q T, needs accounts.Privileges, change func(*accounts.Accounts, T, *accounts.Grantor) ([]accounts.Change, error)) error {
 	if err := s.checkOwnAccounts(); err != nil {
 		return err
 	}
 	return s.changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
-		var onGrantTables accounts.Privileges // in place of CREATE USER
-		var change func() ([]accounts.Change, error)
-		switch q := statement.(type) {
-		case *ast.Grant:
-			if !(q.Revoke && q.All && q.Name == "" && q.Proxy == nil) {
-				return a.Grant(q, by)
-			}
-			onGrantTables, change = accounts.Update, func() ([]accounts.Change, error) { return a.Grant(q, by) }
-		case *ast.CreateUser:
-			onGrantTables, change = accounts.Insert, func() ([]accounts.Change, error) { return a.Create(q, by) }
-		case *ast.DropUser:
-			onGrantTables, change = accounts.Delete, func() ([]accounts.Change, error) { return a.Drop(q, by) }
-		case *ast.RenameUser:
-			onGrantTables, change = accounts.Update, func() ([]accounts.Change, error) { return a.Rename(q, by) }
-		}
-		if err := by.Context.RequireGlobal(accounts.CreateUser); err != nil && by.Context.OnSchema(mysqlSchema)&onGrantTables == 0 {
+		if err := by.Context.RequireGlobal(accounts.CreateUser); err != nil && by.Context.OnSchema(mysqlSchema)&needs != needs {
 			return nil, err
 		}
-		return change()
+		return change(a, q, by)
 	})
+}
+
+// execGrant executes GRANT and REVOKE.
+func (s *Session) execGrant(q *ast.Grant) error {
+	var needs accounts.Privileges
+	if q.Revoke && q.All && q.Name == "" && q.Proxy == nil { // REVOKE ALL PRIVILEGES, GRANT OPTION
+		needs = accounts.Update
+	}
+	return changeAccounts(s, q, needs, (*accounts.Accounts).Grant)
 }
 
 // setPassword executes SET PASSWORD.
