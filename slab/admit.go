@@ -83,7 +83,7 @@ func (h *Handle) findRun() bool {
 func (h *Handle) HasRoom() bool { return !h.s.arena.tight.Load() }
 
 // Admit evicts to make room for a command that stores about so many bytes, and reports whether the command may run.
-// The caller holds no shard.
+// It evicts nothing for a command that can never fit. The caller holds no shard.
 func (h *Handle) Admit(bytes int) bool {
 	s, need := h.s, bytes>>runShift
 	if need == 0 && h.HasRoom() {
@@ -96,7 +96,7 @@ func (h *Handle) Admit(bytes int) bool {
 	h.spent = 0
 	h.freeSpare()
 	b, freed := s.balance(need), false
-	for tries := s.attempts(); tries > 0 && b.wantsSearch(freed); tries-- {
+	for tries := s.attempts(); tries > 0 && b.fitsEmpty && b.wantsSearch(freed); tries-- {
 		if s.refusesWithoutSearching(q) {
 			break
 		}
@@ -119,6 +119,7 @@ func (h *Handle) Admit(bytes int) bool {
 type balance struct {
 	room, wanted int  // runs
 	fits         bool // the command fits into the room and the reserve
+	fitsEmpty    bool // it would if all keys were evicted
 	overLimit    bool // the limit was lowered, and the items still exceed it
 	fixedFull    bool
 	evictable    bool // some run holds items that may be evicted
@@ -136,6 +137,7 @@ func (s *Store) balance(need int) balance {
 		room:      a.room(),
 		wanted:    a.headroom() + min(need, a.limit/2),
 		fits:      need+need/4 <= a.ceiling+a.reserve()-a.inUse-a.kept(),
+		fitsEmpty: need == 0 || need+need/4 <= a.ceiling+a.reserve()-a.index-a.kept(),
 		overLimit: a.ceiling > a.limit && a.inUse-a.index > a.limit,
 		fixedFull: a.fixedFull.Load() && !s.covers(false),
 		evictable: s.evicts && (s.covers(true) || a.queues[queueSmall].runs+a.queues[queueMain].runs > 0),

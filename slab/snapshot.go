@@ -19,7 +19,9 @@ type Snapshot struct {
 	parts     []snapshotPart
 	cursor    Cursor
 	handOver  func(Item)
+	goOn      func() bool
 	changed   atomic.Int64 // keys in all parts' sets
+	ended     atomic.Bool  // writers record nothing any more
 }
 
 // snapshotPart is a Snapshot's state in one shard, under that shard's lock.
@@ -57,9 +59,11 @@ func (s *Store) WithAllLocked(f func()) {
 }
 
 // BeginSnapshot begins a Snapshot of this moment. The caller holds all shards. Writers call handOver from any goroutine,
-// under the item's lock; it must not call the store.
-func (s *Store) BeginSnapshot(nowMS int64, handOver func(Item)) *Snapshot {
-	x := &Snapshot{store: s, nowMS: nowMS, databases: s.databases.Load(), handOver: handOver, cursor: Cursor{Whole: true, dead: true}}
+// under the item's lock, and goOn for each key that they record. Neither may call the store. After goOn has returned
+// false, the Snapshot takes no more memory, and what it shows is wrong.
+func (s *Store) BeginSnapshot(nowMS int64, handOver func(Item), goOn func() bool) *Snapshot {
+	x := &Snapshot{store: s, nowMS: nowMS, databases: s.databases.Load(), handOver: handOver, goOn: goOn, cursor: Cursor{Whole: true, dead: true}}
+	s.snapshots.Add(1)
 	x.parts = make([]snapshotPart, len(s.shards))
 	for i := range s.shards {
 		sh := &s.shards[i]
@@ -94,8 +98,20 @@ func (x *Snapshot) Next(locked bool, f func(Item)) (busy bool) {
 	if p.scannedBelow = x.cursor.hash; x.cursor.shard != int(sh.first) {
 		sh.detach(p)
 	}
+	if x.Done() {
+		x.end()
+	}
 	return false
 }
+
+func (x *Snapshot) end() {
+	if !x.ended.Swap(true) {
+		x.store.snapshots.Add(-1)
+	}
+}
+
+// Running returns how many Snapshots of the store are recording changes.
+func (x *Snapshot) Running() int64 { return x.store.snapshots.Load() }
 
 // Done reports whether all items have been shown. No writer calls handOver any more.
 func (x *Snapshot) Done() bool { return x.cursor.shard == len(x.parts) }
@@ -105,6 +121,7 @@ func (x *Snapshot) MemoryBytes() int64 { return x.changed.Load() * changedKeyByt
 
 // Close abandons a Snapshot. It does not wait, so handOver may be called a little longer.
 func (x *Snapshot) Close() {
+	x.end()
 	from := x.cursor.shard
 	if x.cursor.shard = len(x.parts); from == len(x.parts) {
 		return
@@ -125,8 +142,15 @@ func (sh *shard) detach(p *snapshotPart) {
 		link = &(*link).next
 	}
 	*link = p.next
-	p.snapshot.changed.Add(-int64(len(p.changed)))
+	p.forgetChanged()
 	*p = snapshotPart{}
+}
+
+func (p *snapshotPart) forgetChanged() {
+	if p.changed != nil {
+		p.snapshot.changed.Add(-int64(len(p.changed)))
+		p.changed = nil
+	}
 }
 
 // wasLive is shard.deadKind as of the snapshot's moment. The store's own items are never shown.
@@ -156,6 +180,9 @@ func (sh *shard) preserve(k *Key) {
 
 func (sh *shard) preserveSlow(k *Key) {
 	for p := sh.snapshots; p != nil; p = p.next {
+		if p.snapshot.ended.Load() {
+			p.forgetChanged()
+		}
 		if !p.needs(k) {
 			continue
 		}
@@ -169,11 +196,14 @@ func (sh *shard) preserveSlow(k *Key) {
 				p.snapshot.handOver(it)
 			}
 		}
+		if !p.snapshot.goOn() {
+			p.snapshot.end()
+		}
 	}
 }
 
 func (p *snapshotPart) needs(k *Key) bool {
-	if k.Hash < p.scannedBelow {
+	if k.Hash < p.scannedBelow || p.snapshot.ended.Load() {
 		return false
 	}
 	_, changed := p.changed[p.snapshot.store.digest(k.Hash, k.DB, k.Bytes)]

@@ -98,6 +98,7 @@ type Store struct {
 	own       func(slot uint16) bool    // see FlushOwn; nil: all are
 	flushTo   func(slot uint16, seq uint64) uint64
 
+	snapshots  atomic.Int64                     // that are neither done nor abandoned
 	reportEnd  atomic.Pointer[func(Item, Kind)] // see ReportEnds
 	hasObjects atomic.Bool                      // what is saved, or was
 	keepsEnded atomic.Bool                      // see KeepEnded

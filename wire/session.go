@@ -1,8 +1,9 @@
 package wire
 
-import "time"
-
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // Next is what a Session wants to happen after a call.
 type Next uint8

@@ -21,6 +21,9 @@ const (
 	tunnelGrace = time.Second
 	// tunnelDrain is how long the owner may take to read the last requests of a client that has gone.
 	tunnelDrain = 30 * time.Second
+	// tunnelBulkMin is the input at once from which a client is taken to send a pipeline, which the owner may not have
+	// read yet although it has replied.
+	tunnelBulkMin = 4 << 10
 )
 
 // A tunnel passes a client's bytes to the owner of all slots, and the owner's bytes back. Two goroutines serve the
@@ -28,15 +31,18 @@ const (
 //
 // The end of the client's input is passed on after its last request, and the owner then closes as it does for its own
 // clients. Every other end, the death of this process included, is a reset. It tells the owner that its last replies may
-// not have arrived.
+// not have arrived. A reset also discards unread requests, so a client's broken connection is passed on as one only if the
+// owner has answered its last input.
 type tunnel struct {
 	owner  route.NodeID
 	wake   func()
 	cancel context.CancelFunc
 	budget *wire.Budget
 
-	throttled bool // input was left unread
-	deposed   bool // tunnelGrace is running
+	throttled bool      // input was left unread
+	deposed   bool      // tunnelGrace is running
+	answered  bool      // a reply has followed the last input
+	bulkAt    time.Time // see tunnelBulkMin
 
 	mu         sync.Mutex
 	changed    sync.Cond
@@ -197,6 +203,9 @@ func (t *tunnel) followOwner(table *route.Table) {
 
 // Feed implements wire.Session.
 func (t *tunnel) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
+	if len(in) >= tunnelBulkMin {
+		t.bulkAt = time.Now()
+	}
 	t.mu.Lock()
 	if t.throttled = len(t.requests) >= tunnelInputMax; !t.throttled {
 		t.requests, n = append(t.requests, in...), len(in)
@@ -206,6 +215,7 @@ func (t *tunnel) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 	if next = t.Resume(out); next == wire.More && n < len(in) {
 		next = wire.Yield
 	}
+	t.answered = t.answered && len(in) == 0
 	return n, next
 }
 
@@ -217,7 +227,7 @@ func (t *tunnel) Resume(out *wire.Out) wire.Next {
 		t.changed.Broadcast()
 	}
 	if len(t.replies) > 0 {
-		out.Buf, t.replies = append(out.Buf, t.replies...), emptied(t.replies)
+		out.Buf, t.replies, t.answered = append(out.Buf, t.replies...), emptied(t.replies), true
 	}
 	t.throttled = t.throttled && len(t.requests) >= tunnelInputMax
 	switch {
@@ -235,7 +245,8 @@ func (t *tunnel) Close(why wire.Reason) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	deadline := time.Now().Add(tunnelDrain)
-	if why == wire.ByStop { // the client is still there, and has missed what the owner sends
+	broken := why == wire.ByError && !t.inputEnded && t.answered && time.Since(t.bulkAt) > tunnelDrain
+	if why == wire.ByStop || broken { // the client may have missed replies
 		deadline = time.Now()
 	} else {
 		t.inputEnded = true

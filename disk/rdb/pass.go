@@ -17,7 +17,7 @@ var ErrBacklog = errors.New("rdb: keys change faster than the dump is written, a
 const (
 	// walkBuckets are some 100 keys.
 	walkBuckets = 16
-	// backlogShare of the memory for requests may hold what writers have handed over.
+	// backlogShare of the memory for requests may hold what writers have handed over. Concurrent dumps divide it equally.
 	backlogShare = 3
 )
 
@@ -36,7 +36,8 @@ type backlog struct {
 	w        Writer
 	full     [][]byte // what w has filled
 	bytes    atomic.Int64
-	bytesMax int64 // 0: no limit is known
+	largest  atomic.Int64 // key. It does not count towards the limit: the scan would have needed that memory, too
+	bytesMax int64        // 0: no limit is known
 }
 
 // Begin begins a dump of this moment. locked: the caller has locked all keys, and may unlock them before the first step.
@@ -59,7 +60,7 @@ func (k *Keyspace) Begin(out io.Writer, locked bool) (p *Pass) {
 	}
 	b := &p.backlog
 	b.w.Plain, b.w.Valkey, b.w.db, b.bytesMax = p.w.Plain, p.w.Valkey, -1, memlimit.Available()/backlogShare
-	p.snapshot = object.BeginSnapshot(k.Store, k.Objects, p.beganMS, p.handOver)
+	p.snapshot = object.BeginSnapshot(k.Store, k.Objects, p.beganMS, p.handOver, p.checkBacklog)
 	return p
 }
 
@@ -72,40 +73,49 @@ func (p *Pass) handOver(v *object.View) {
 	}
 	before := len(b.w.buf)
 	b.w.Add(v)
-	if b.bytes.Add(int64(len(b.w.buf) - before)); p.isOverfull() {
-		b.w.err, b.w.buf, b.full = ErrBacklog, nil, nil
-	} else if b.w.Full() {
+	size := int64(len(b.w.buf) - before)
+	b.largest.Store(max(size, b.largest.Load()))
+	if b.bytes.Add(size); b.w.Full() {
 		b.endChunk()
 	}
 }
 
-func (p *Pass) isOverfull() bool {
+// checkBacklog fails the dump, and returns false, if it takes too much memory. Writers call it, because the dump's
+// reader may have stopped.
+func (p *Pass) checkBacklog() bool {
 	b := &p.backlog
-	return b.bytesMax > 0 && b.bytes.Load()+p.snapshot.MemoryBytes() > b.bytesMax
+	if used := b.bytes.Load() - b.largest.Load() + p.snapshot.MemoryBytes(); b.bytesMax == 0 || used*p.snapshot.Running() <= b.bytesMax {
+		return true
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.w.err, b.w.buf, b.full = ErrBacklog, nil, nil
+	return false
 }
 
 // endChunk ends a series of keys. Each series names its database anew.
 func (b *backlog) endChunk() { b.full, b.w.buf, b.w.db = append(b.full, b.w.buf), nil, -1 }
 
-// takeBacklog moves one series of handed keys into the dump, and reports whether more are waiting.
+// takeBacklog moves one series of handed keys into the dump, and reports whether more are waiting. A full series is
+// written without a copy, and without the lock that writers wait for.
 func (p *Pass) takeBacklog() (more bool, err error) {
 	b, w := &p.backlog, p.w
+	var full []byte
 	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.w.err == nil && p.isOverfull() {
-		b.w.err = ErrBacklog
-	}
 	w.Keys, b.w.Keys = w.Keys+b.w.Keys, 0
-	chunk := b.w.buf
 	if len(b.full) > 0 {
-		chunk, b.full[0], b.full = b.full[0], nil, b.full[1:]
-	} else {
-		b.w.buf, b.w.db = chunk[:0], -1
+		full, b.full[0], b.full = b.full[0], nil, b.full[1:]
+	} else if len(b.w.buf) > 0 {
+		b.bytes.Add(-int64(len(b.w.buf)))
+		w.buf, w.db, b.w.buf, b.w.db = append(w.buf, b.w.buf...), -1, b.w.buf[:0], -1
 	}
-	if len(chunk) > 0 {
-		w.buf, w.db = append(w.buf, chunk...), -1
+	more, err = b.bytes.Add(-int64(len(full))) > 0, b.w.err
+	b.mu.Unlock()
+	if full != nil && err == nil {
+		err = w.Flush()
+		w.buf, w.db = full, -1
 	}
-	return b.bytes.Add(-int64(len(chunk))) > 0, b.w.err
+	return more, err
 }
 
 // Progress is the result of a step.

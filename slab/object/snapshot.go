@@ -18,8 +18,8 @@ type Snapshot struct {
 }
 
 // BeginSnapshot begins a Snapshot. The caller has locked all keys, and has ended what it did. Writers call handOver with
-// a key that they are about to change, one at a time.
-func BeginSnapshot(store *slab.Store, shared *Shared, nowMS int64, handOver func(*View)) *Snapshot {
+// a key that they are about to change, one at a time. For goOn see slab.Store.BeginSnapshot.
+func BeginSnapshot(store *slab.Store, shared *Shared, nowMS int64, handOver func(*View), goOn func() bool) *Snapshot {
 	x := &Snapshot{databases: shared.Databases()}
 	for _, v := range [...]*View{&x.scanned, &x.handed} {
 		v.c = &container{s: &Space{h: store.Handle(0), store: store, shared: shared, nowMS: nowMS}}
@@ -28,7 +28,7 @@ func BeginSnapshot(store *slab.Store, shared *Shared, nowMS int64, handOver func
 		x.handing.Lock()
 		defer x.handing.Unlock()
 		x.show(&x.handed, it, handOver)
-	})
+	}, goOn)
 	return x
 }
 

@@ -383,14 +383,13 @@ func (w *worker) unlock(events []command.Event) {
 	w.noted = 0
 	if len(w.fresh) > 0 {
 		events = withNewKeys(slices.Concat(events, w.events), w.fresh)
-		w.fresh, w.events = w.fresh[:0], w.events[:0]
+		w.fresh, w.events, w.heldBytes = w.fresh[:0], w.events[:0], 0
 	}
 	if len(events) > 0 && srv.knobs.events.Load() != 0 {
 		w.notify(events)
 	}
 	if len(w.events) > 0 {
-		w.notify(w.events)
-		w.events = w.events[:0]
+		w.publishHeld()
 	}
 	w.space.Unlock()
 }

@@ -253,3 +253,20 @@ func TestScriptCacheIsBounded(t *testing.T) {
 		t.Error(info)
 	}
 }
+
+func TestRequestThatCannotFitEvictsNothing(t *testing.T) {
+	c := newRigOf(t, 6<<20).dial()
+	c.call("config", "set", "maxmemory-policy", "allkeys-lru")
+	c.call("debug", "populate", "3000", "key", "1000")
+	part := strings.Repeat("v", 4<<20)
+	for _, request := range [][]string{{"set", "big", part + part}, {"rpush", "big", part, part, part, part, part}} {
+		whole := resp.AppendRequest(nil, request...)
+		for _, half := range [][]byte{whole[:len(whole)/2], whole[len(whole)/2:]} { // as a long request arrives
+			c.in = append(c.in, half...)
+			c.feed()
+		}
+		if reply, keys := string(c.reply()), c.call("dbsize"); !strings.HasPrefix(reply, "-OOM") || keys != ":3000\r\n" {
+			t.Errorf("%s: %q, and %q keys are left", request[0], reply, keys)
+		}
+	}
+}

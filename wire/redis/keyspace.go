@@ -55,8 +55,7 @@ func keysOf(c *command.Call) {
 
 func dbSize(c *command.Call) {
 	if _, hides := of(c).worker.ownSlots(); hides {
-		n := int64(0)
-		c.Space.WidenToAll()
+		n := int64(0) // a walk under all locks would stop the whole node for each poll
 		of(c).worker.walk(func([]byte, object.Type) { n++ })
 		c.Int(n)
 		return

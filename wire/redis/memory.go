@@ -31,11 +31,24 @@ func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
 	} else if stores && s.tx == nil {
 		bytes = storedBytes(args)
 	}
-	w.oom = w.server.knobs.full.Load()
+	w.oom = w.server.knobs.full.Load() || stores && w.server.exceedsLimit(args)
 	if !w.oom && stores && !w.server.pause.active(w.SeenMS) { // a pause keeps the data as it is
 		w.oom = !w.Handle.Admit(bytes)
 	}
 	w.oom = w.oom && !s.follows
+}
+
+// exceedsLimit reports whether one argument is larger than the store's limit. The store would refuse it, so nothing is
+// evicted for it.
+func (srv *Server) exceedsLimit(args [][]byte) bool {
+	const belowAnyLimit = 1 << 20
+	return slices.ContainsFunc(args, func(a []byte) bool {
+		if len(a) < belowAnyLimit {
+			return false
+		}
+		_, limit := srv.env.Store.MemoryBytes()
+		return int64(len(a)) > limit
+	})
 }
 
 // storedBytes estimates the memory that a request's arguments take in the store.

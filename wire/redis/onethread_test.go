@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
@@ -116,5 +117,52 @@ func TestTimePassesInAPipeline(t *testing.T) {
 	}
 	if end, _ := strconv.ParseInt(strings.Trim(replies[7], ":\r\n"), 10, 64); end < r.nowMS+320 || !strings.HasSuffix(replies[6], ":300\r\n") {
 		t.Errorf("the pipeline began at %d: %q", r.nowMS, replies)
+	}
+}
+
+func TestScriptHoldsBackBoundedMessages(t *testing.T) {
+	r := newRig(t)
+	subscriber, writer := r.dial(), r.dial()
+	subscriber.call("subscribe", "news")
+	const script = `for i = 1, 120 do redis.call('publish', 'news', string.rep('x', 100000) .. i) end`
+	worker, held := writer.session.(*session).worker, 0
+	r.server.env.Nudge = func(int, int) { held = max(held, len(worker.events)) }
+	writer.call("eval", script, "0")
+	if held == 0 || held*100_000 > heldBytesMax+100_000 {
+		t.Errorf("%d messages were held back", held)
+	}
+	for i := 1; i <= 120; i++ {
+		if got := string(subscriber.reply()); !strings.HasSuffix(got, fmt.Sprint("x", i, "\r\n")) {
+			t.Fatalf("message %d is missing", i)
+		}
+	}
+}
+
+// hidingCluster is a cluster whose clients see only this node's slots. It calls onKey for each key that is judged.
+type hidingCluster struct {
+	Cluster
+	onKey func(slot uint16)
+}
+
+func (hidingCluster) Member() bool { return true }
+
+func (c hidingCluster) OwnSlots() (func(uint16) bool, bool) {
+	return func(slot uint16) bool { c.onKey(slot); return true }, true
+}
+
+// There DBSIZE reads every key, so it must leave the other shards to their clients.
+func TestDBSizeOfAClusterNodeStopsNobody(t *testing.T) {
+	r := newRig(t)
+	c := r.dial()
+	c.call("set", "key", "1")
+	r.server.env.Cluster = hidingCluster{onKey: func(slot uint16) {
+		var held slab.Held
+		if !r.server.env.Store.Handle(1).TryLockOne(&slab.Key{Slot: slot ^ 1}, &held) {
+			t.Error("another shard is locked")
+		}
+		held.Unlock()
+	}}
+	if got := c.call("dbsize"); got != ":1\r\n" {
+		t.Errorf("DBSIZE: %q", got)
 	}
 }

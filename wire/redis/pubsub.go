@@ -113,8 +113,25 @@ func (w *worker) publishInOrder(kind subscriptionKind, name string, message []by
 	n := w.publishTo(kind, name, message, func(s *session) bool { return s == w.current })
 	if n > 0 {
 		w.events = append(w.events, command.Event{Name: name, Key: slices.Clone(message), In: uint16(kind)})
+		if w.heldBytes += heldMessageBytes + len(name) + len(message); w.heldBytes > heldBytesMax {
+			w.publishHeld()
+		}
 	}
 	return n
+}
+
+// A transaction or script holds back so many bytes of messages. Beyond that they leave early, and the subscribers'
+// output limits apply.
+const (
+	heldBytesMax     = 8 << 20
+	heldMessageBytes = 64 // beside the channel and the text
+)
+
+// publishHeld publishes the events and messages that a transaction or script has held back.
+func (w *worker) publishHeld() {
+	w.notify(w.events)
+	clear(w.events)
+	w.events, w.heldBytes = w.events[:0], 0
 }
 
 // publishTo counts all subscribers, and sends the message to the chosen ones.

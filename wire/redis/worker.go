@@ -31,6 +31,7 @@ type worker struct {
 	query        int                       // bytes of input from the command that runs on
 	mayGiveUp    bool                      // its request may be refused yet
 	gaveUp       *scriptRun                // the script that a request's locks were given up for, see patience
+	heldBytes    int                       // of the messages among events
 	oom          bool                      // there was no memory when the request began, see admit
 	locked       bool                      // keys are locked by who runs this command: EXEC, or a script
 	stale        []stale                   // copies that clients are to be told of
