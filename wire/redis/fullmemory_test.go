@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/invariant"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
@@ -22,6 +23,7 @@ var policies = []string{
 // evicted for a request, and then gets the request unless panda has refused it. So anything done in part, and any
 // eviction in the middle of a request, is a difference.
 func TestRandomWithFullMemory(t *testing.T) {
+	skipUnderRaceDetector(t)
 	steps := 250
 	if testenv.Long() {
 		steps = 10_000
@@ -44,6 +46,12 @@ func TestRandomWithFullMemory(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func skipUnderRaceDetector(t *testing.T) {
+	if invariant.On {
+		t.Skip("one goroutine does all the work")
 	}
 }
 
@@ -192,6 +200,7 @@ func TestLoopsEvictFromOneShard(t *testing.T) {
 
 // TestPoliciesKeepValuableKeys stores 400 valuable keys, and then five times the memory in others.
 func TestPoliciesKeepValuableKeys(t *testing.T) {
+	skipUnderRaceDetector(t)
 	for _, c := range []struct {
 		policy, seconds string // the valuable keys' time to live
 		readsFirst      int
