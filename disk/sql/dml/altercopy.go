@@ -105,6 +105,13 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 			v = values.OfUint(v.Uint())
 		} else if v.Kind == values.String {
 			v = values.OfString(values.Narrow(v.Bytes(), &t))
+			if _, _, lost := v.ToInteger(); (bool(lost) || len(v.Bytes()) == 0) && !c.Type.IsBlob() {
+				told := errno.New(errno.TruncatedWrongValue, "INTEGER", values.Printable(v.Bytes()))
+				if w.isStrict() {
+					return nil, told
+				}
+				w.Warn("Warning", told)
+			}
 		}
 		v, t = v.AsInteger(), values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
 	case copiesAsText(c.Type, to):

@@ -42,8 +42,8 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		narrow, in := OfString(Narrow(v.text, t)), *t
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
-	if t.Name != "" && (v.Kind == Date || v.Kind == DateTime) && t.Column == c.Type.WholeSeconds() && !c.Type.IsTimestamp() && o.DateMode == 0 {
-		o.DateMode = AllowInvalid // a stored date such as February 31 is copied as it is
+	if t.Name != "" && (v.Kind == Date || v.Kind == DateTime) && t.Column == c.Type.WholeSeconds() && (o.DateMode == 0 || c.Type.IsTimestamp()) {
+		o.DateMode = AllowInvalid // a stored date such as February 31, or a zero TIMESTAMP, is copied as it is
 	}
 	switch {
 	case c.Type == disk.TypeGeometry && t.Column != disk.TypeGeometry && !isGeometry(v):
@@ -466,9 +466,10 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column) (value []byte, p
 		if uint64(len(text)) > uint64(most.Length) {
 			kept = text[:most.Length]
 			if valid := WellFormedLen(kept, c.Collation); valid < len(kept) && c.IsText() { // a character would be cut
-				problem = incorrectValue("string", nil)
-				problem.Text = escapeBytes(text[valid:], badBytesMax)
-				kept = kept[:valid]
+				if kept = kept[:valid]; len(text) == len(v.text) { // after a conversion it is only too long
+					problem = incorrectValue("string", nil)
+					problem.Text = escapeBytes(text[valid:], badBytesMax)
+				}
 			}
 		}
 	} else {
@@ -542,6 +543,9 @@ func storeDouble(dst []byte, x float64, c *disk.Column) ([]byte, StoreWarning) {
 			if plain := trimZeros(strconv.AppendFloat(nil, x, 'f', max(digits-1-n, 0), 64)); len(plain) <= width {
 				short = plain
 			}
+		}
+		if len(short) == width && digits < doubleDigitsMax-2 && bytes.IndexByte(short, 'e') == 1 { // only the magnitude is left
+			return append(dst, short...), tooLong()
 		}
 		if len(short) <= width {
 			return append(dst, short...), StoreWarning{}
