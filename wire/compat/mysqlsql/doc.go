@@ -12,6 +12,7 @@
 //   - Random statements: rows, columns, errors, warnings and the resulting table. Statements that
 //     differ are reduced, so that they can be grouped by cause. Only rows, effects and error codes can fail
 //     the test, and testdata/differences lists the known differences for the default seed.
+//   - Conversions from every column type to every other, by ALTER TABLE and INSERT ... SELECT.
 //   - MATCH ... AGAINST on random text.
 //   - A data directory used alternately by panda and MySQL, and upgraded by MariaDB.
 //   - Durability: after panda is killed under load, it has every acknowledged commit.
