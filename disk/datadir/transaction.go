@@ -124,7 +124,7 @@ func (t *transaction) InsertForReplace(r disk.OpenTable, values [][]byte) error 
 		if err != nil {
 			return err
 		}
-		return t.InsertForReplace(part, values)
+		return s.ownError(t.InsertForReplace(part, values))
 	}
 	p, err := t.transactionFor(r)
 	if replacer, ok := p.(disk.Replacer); ok && err == nil {

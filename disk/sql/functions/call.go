@@ -129,7 +129,7 @@ func (c *Call) NullDependencies() (from, others []eval.Expression) {
 		return c.Args[1:], nil
 	case "make_set":
 		return c.Args, nil
-	case "case", "coalesce", "concat_ws", "ifnull", "isnull", "nullif":
+	case "case", "charset", "coalesce", "coercibility", "collation", "concat_ws", "ifnull", "isnull", "nullif":
 		return nil, nil
 	}
 	if c.flags&flagLater != 0 { // most take NULL as a value

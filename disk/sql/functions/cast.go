@@ -303,11 +303,12 @@ func ConvertUsing(s *eval.Session, e *ast.Call, args []eval.Expression) (eval.Ex
 		if err == nil && id != collation.Binary {
 			c := x.(*Call)
 			c.setStringTypeBytes(int(c.typ.Length), eval.Derivation{Info: info, Coercibility: values.CoercibilityCoercible, ASCII: false})
+			c.typ.Nullable = c.typ.Nullable || refusesMalformed(s)
 		}
 		return x, err
 	}
 	c := &Call{builtin: &builtin{name: "convert", run: convertUsing}, Args: args, state: -1}
-	c.typ.Nullable = args[0].Type().Nullable
+	c.typ.Nullable = args[0].Type().Nullable || refusesMalformed(s) && args[0].Type().Collation == collation.Binary
 	length := args[0].Type().CharLength()
 	if id == collation.Binary {
 		length *= eval.DerivationOf(args[0].Type()).Info.CharMax

@@ -398,10 +398,14 @@ func char(c *Call, f *eval.Context) values.Value {
 
 // wellFormedPart is the result for bytes of which only the first are characters. Strict mode makes it NULL.
 func wellFormedPart(f *eval.Context, text []byte, valid int) values.Value {
-	if f.Session.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0 {
+	if refusesMalformed(f.Session) {
 		return values.Value{}
 	}
 	return values.OfString(text[:valid])
+}
+
+func refusesMalformed(s *eval.Session) bool {
+	return s.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0
 }
 
 func hexOf(text []byte) string {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	_ "time/tzdata" // a machine may have none
 )
 
 // The range of a time zone's offset, in minutes.

@@ -2,7 +2,6 @@ package variables
 
 import (
 	"strings"
-	_ "time/tzdata" // a machine may have none
 
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/errno"

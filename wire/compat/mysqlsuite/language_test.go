@@ -184,7 +184,7 @@ func (in *interpreter) hereDocument(s *source, name string, arguments []string, 
 }
 
 var (
-	ignoredCommand = regexp.MustCompile(`^((en|dis)able_\w+|echo|error|exec\w*|system|(real_)?sleep|replace_(result|column|regex)|` +
+	ignoredCommand = regexp.MustCompile(`^((en|dis)able_\w+|echo|error|execw?|exec_in_background|system|(real_)?sleep|replace_(result|column|regex)|` +
 		`(sorted|lowercase)_result|(vertical|horizontal)_results|die|ping|chmod|(copy|move|cat)_file|file_exists|(list|diff)_files\w*|` +
 		`remove_files_wildcard|(mk|rm)dir|shutdown_server|send_quit|result_format|(start|end)_timer|sync_\w+|save_master_pos)$`)
 	// waitingInclude matches the included files that wait for other sessions or restart the server.
