@@ -124,7 +124,7 @@ func (s *Session) lookupPlan(tree any, parameters []values.Value) (*cachedPlan, 
 		s.stmt.tablesInUse[k.sources[0]] = true
 		return k, nil
 	}
-	if err := s.lockPlanTables(k.sources); err != nil || k.planDependencies != s.planDependencies() { // DDL may have run during the wait
+	if err := s.lockPlanTables(k.sources); err != nil || len(k.sources) > 0 && k.planDependencies != s.planDependencies() { // DDL may have run during the wait
 		return nil, err
 	}
 	return k, nil

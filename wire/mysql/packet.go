@@ -85,7 +85,19 @@ func (c *conn) begin() int {
 
 // end writes the packet's head, and sends the output if there is enough of it.
 func (c *conn) end(start int) error {
-	n := len(c.out) - start - headSize
+	if n := len(c.out) - start - headSize; n < packetMax {
+		c.head(start, n)
+	} else {
+		c.split(start, n)
+	}
+	if len(c.out) >= sendSize {
+		return c.flush()
+	}
+	return nil
+}
+
+// split divides a payload of n bytes into packets, and writes their heads.
+func (c *conn) split(start, n int) {
 	full := n / packetMax
 	c.out = append(c.out, make([]byte, full*headSize)...)
 	for i := full; i > 0; i-- { // make room for the further heads, from the end
@@ -95,10 +107,6 @@ func (c *conn) end(start int) error {
 	for i := range full + 1 {
 		c.head(start+i*(headSize+packetMax), min(n-i*packetMax, packetMax))
 	}
-	if len(c.out) >= sendSize {
-		return c.flush()
-	}
-	return nil
 }
 
 func (c *conn) head(at, n int) {

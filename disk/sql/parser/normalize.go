@@ -177,8 +177,9 @@ func (r *normalizer) scanWord() bool {
 	return true
 }
 
+// isKeyword compares a word with a keyword in lower case.
 func isKeyword(word []byte, keyword string) bool {
-	return len(word) == len(keyword) && bytes.EqualFold(word, []byte(keyword))
+	return len(word) == len(keyword) && word[0]|0x20 == keyword[0] && bytes.EqualFold(word, []byte(keyword))
 }
 
 func endsWhereClause(word []byte) bool {
