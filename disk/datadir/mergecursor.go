@@ -12,6 +12,7 @@ import (
 )
 
 // A mergeCursor reads the same index of several tables and returns their rows in index order.
+// It is no disk.RowUnlocker: a part can release only the transaction's latest locks, and the other parts have read ahead.
 type mergeCursor struct {
 	cursors []disk.Cursor // all that are open
 	heads   []mergeHead   // a heap of the cursors that have a row
@@ -157,13 +158,3 @@ func (m *mergeCursor) Close() {
 	}
 	m.heads = nil
 }
-
-// UnlockRow releases the lock on the last row, which is not needed.
-func (m *mergeCursor) UnlockRow() {
-	if p, ok := m.heads[0].cursor.(disk.RowUnlocker); ok {
-		p.UnlockRow()
-	}
-}
-
-// RereadLocked is never needed, because no row is a semi-consistent read.
-func (m *mergeCursor) RereadLocked() {}

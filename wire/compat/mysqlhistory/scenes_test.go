@@ -39,6 +39,7 @@ var scenes = []struct{ name, steps string }{
 	{"a range without its ends", "A select id from t where id > 10 and id < 30 for update; B update t set v=0 where id=10; B insert into t values (15, 9, 9); C update t set v=0 where id=30; A commit; B commit; C commit"},
 	{"a range that begins at a row", "A select id from t where id between 20 and 25 for update; B insert into t values (15, 1, 1); C insert into t values (21, 1, 1); A commit"},
 	{"a key of one partition", "A create table h (id int primary key, v int) engine=innodb partition by hash (id) partitions 2; A insert into h values (1, 0), (2, 0); A begin; A update h set v=1 where id=2; B insert into h values (3, 0); B update h set v=2 where id=2; A commit"},
+	{"partitions in key order", "A create table h (id int primary key, v int) engine=innodb partition by hash (id) partitions 3; A insert into h values (3, 0), (4, 0), (5, 1), (6, 1); A begin; A select id from h where v=1 and id > 0 order by id for update; B update h set v=2 where id=5; A commit"},
 	{"behind the last row", "A select id from t where id > 30 for update; B update t set v=0 where id=30; B insert into t values (40, 9, 9); A commit; B commit"},
 	{"a secondary key", "A select id from t where k=2 for update; B insert into t values (40, 2, 0); C insert into t values (41, 4, 0); A commit; B commit; C commit"},
 	{"a secondary key's neighbour", "A update t set v=0 where k=2; B update t set v=0 where k=3; B insert into t values (21, 1, 0); A commit; B commit; C select * from t"},
