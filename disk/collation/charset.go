@@ -64,6 +64,9 @@ func codecOf(name string) codec {
 			if length := codeLengths[name]; length != nil {
 				return multibyte{known.Charset(), length}
 			}
+			if strings.HasPrefix(name, "utf8") {
+				return withSurrogates{known.Charset()}
+			}
 			return known.Charset()
 		}
 	}
@@ -85,7 +88,7 @@ func (c *Charset) AppendUTF8(dst, text []byte) []byte {
 // AppendExact is AppendUTF8, and says whether all of text was characters.
 func (c *Charset) AppendExact(dst, text []byte) (_ []byte, exact bool) {
 	if c.plain {
-		return append(dst, text...), c.name == "binary" || utf8.Valid(text)
+		return append(dst, text...), c.Formed(text)
 	}
 	exact = true
 	if c.single != nil {

@@ -69,7 +69,7 @@ func gb2312Length(text []byte) int {
 // Formed reports whether a text has only codes of the character set, even if some are no characters elsewhere.
 func (c *Charset) Formed(text []byte) bool {
 	if c.plain {
-		return c.name == "binary" || utf8.Valid(text)
+		return c.name == "binary" || isUTF8(text)
 	}
 	for len(text) > 0 {
 		n := c.codeLength(text)

@@ -20,7 +20,7 @@ func ConvertCharset(dst, text []byte, from, to uint16) (_ []byte, exact bool) {
 	}
 	buffer, exact := source.AppendExact(nil, text)
 	for len(buffer) > 0 {
-		r, n := utf8.DecodeRune(buffer)
+		r, n := collation.DecodeUTF8(buffer)
 		buffer = buffer[n:]
 		c, ok := target.Encode(r)
 		if !ok {

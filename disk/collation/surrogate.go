@@ -1,0 +1,47 @@
+package collation
+
+import (
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// withSurrogates is UTF-8 in which a surrogate is a character of three bytes, as it is in MySQL. Some clients store an
+// emoji in a utf8 column as a pair of them (CESU-8).
+type withSurrogates struct{ codec }
+
+func (w withSurrogates) DecodeRune(text []byte) (rune, int) {
+	if len(text) > 0 && text[0] == 0xed {
+		return DecodeUTF8(text)
+	}
+	return w.codec.DecodeRune(text)
+}
+
+func (w withSurrogates) EncodeRune(dst []byte, r rune) int {
+	if utf16.IsSurrogate(r) {
+		return copy(dst, []byte{0xed, 0x80 | byte(r>>6)&0x3f, 0x80 | byte(r)&0x3f})
+	}
+	return w.codec.EncodeRune(dst, r)
+}
+
+// DecodeUTF8 is utf8.DecodeRune, but also accepts surrogates.
+func DecodeUTF8(text []byte) (rune, int) {
+	if r, n := decodeUTF8MB4(text); n > 0 {
+		return r, n
+	}
+	return utf8.RuneError, min(len(text), 1)
+}
+
+// isUTF8 is utf8.Valid, but also accepts surrogates.
+func isUTF8(text []byte) bool {
+	if utf8.Valid(text) {
+		return true
+	}
+	for len(text) > 0 {
+		_, n := decodeUTF8MB4(text)
+		if n == 0 {
+			return false
+		}
+		text = text[n:]
+	}
+	return true
+}
