@@ -6,32 +6,36 @@ import (
 )
 
 // matchWildcard reports whether a string matches a pattern with % and _, which a backslash escapes.
-func matchWildcard(text, pattern string) bool {
-	for pattern != "" {
-		switch c := pattern[0]; {
-		case c == '%':
-			for pattern = pattern[1:]; ; text = text[1:] {
-				if matchWildcard(text, pattern) {
-					return true
-				}
-				if text == "" {
-					return false
-				}
+func matchWildcard(text, pattern string) bool { return matchElements(text, pattern, false) }
+
+// coversPattern reports whether pattern matches every name that the pattern narrower matches. A wildcard of narrower is
+// matched only by a wildcard that is at least as wide.
+func coversPattern(narrower, pattern string) bool { return matchElements(narrower, pattern, true) }
+
+// matchElements implements both. After a mismatch it retries only the last %, so the time is at most quadratic.
+func matchElements(text, pattern string, textIsPattern bool) bool {
+	var retryText, retryPattern string
+	mayRetry := false
+	for text != "" {
+		have, haveWild, rest := nextElement(text, textIsPattern)
+		if pattern != "" {
+			want, wild, after := nextElement(pattern, true)
+			if wild && want == '%' {
+				pattern, retryText, retryPattern, mayRetry = after, text, after, true
+				continue
 			}
-		case text == "":
-			return false
-		case c == '_':
-		default:
-			if c == '\\' && len(pattern) > 1 {
-				pattern = pattern[1:]
-			}
-			if pattern[0] != text[0] {
-				return false
+			if wild && !(haveWild && have == '%') || !wild && !haveWild && have == want {
+				text, pattern = rest, after
+				continue
 			}
 		}
-		text, pattern = text[1:], pattern[1:]
+		if !mayRetry {
+			return false
+		}
+		_, _, retryText = nextElement(retryText, textIsPattern)
+		text, pattern = retryText, retryPattern
 	}
-	return text == ""
+	return strings.TrimLeft(pattern, "%") == ""
 }
 
 // matchHost reports whether a client matches an account's host: by name or address, with wildcards, or by network
@@ -85,33 +89,10 @@ func specificity(patterns ...string) (sum uint32) {
 	return sum
 }
 
-// coversPattern reports whether pattern matches every name that the pattern narrower matches. A wildcard of narrower is
-// matched only by a wildcard that is at least as wide.
-func coversPattern(narrower, pattern string) bool {
-	if pattern == "" {
-		return narrower == ""
+// nextElement returns the first character of a name or a pattern, whether it is a wildcard, and what follows it.
+func nextElement(text string, isPattern bool) (c byte, wild bool, rest string) {
+	if isPattern && text[0] == '\\' && len(text) > 1 {
+		return text[1], false, text[2:]
 	}
-	want, wild, after := nextElement(pattern)
-	if wild && want == '%' && coversPattern(narrower, after) {
-		return true
-	}
-	if narrower == "" {
-		return false
-	}
-	have, haveWild, rest := nextElement(narrower)
-	switch {
-	case !wild:
-		return !haveWild && have == want && coversPattern(rest, after)
-	case want == '_':
-		return !(haveWild && have == '%') && coversPattern(rest, after)
-	}
-	return coversPattern(rest, pattern)
-}
-
-// nextElement returns the first character of a pattern, whether it is a wildcard, and what follows it.
-func nextElement(pattern string) (c byte, wild bool, rest string) {
-	if pattern[0] == '\\' && len(pattern) > 1 {
-		return pattern[1], false, pattern[2:]
-	}
-	return pattern[0], pattern[0] == '%' || pattern[0] == '_', pattern[1:]
+	return text[0], isPattern && (text[0] == '%' || text[0] == '_'), text[1:]
 }
