@@ -114,7 +114,7 @@ func (u *Update) applyUpdate(w *Writer, t *planner.Table, row, changed *disk.Row
 	if err != nil {
 		return err
 	}
-	return u.writeRow(w, now, changed.Values, sets)
+	return u.writeRow(w, t, now, changed.Values, sets)
 }
 
 // evalNewRow computes the new version of a row. With atOnce, later assignments see the results of earlier ones.
@@ -170,7 +170,7 @@ func (u *Update) mergeEarlierChanges(w *Writer, row, changed *disk.Row, sets []a
 }
 
 // writeRow writes an updated row and fires its triggers.
-func (u *Update) writeRow(w *Writer, row *disk.Row, changed [][]byte, sets []assignment) error {
+func (u *Update) writeRow(w *Writer, t *planner.Table, row *disk.Row, changed [][]byte, sets []assignment) error {
 	if w.StrictError != nil {
 		return w.StrictError
 	}
@@ -179,7 +179,7 @@ func (u *Update) writeRow(w *Writer, row *disk.Row, changed [][]byte, sets []ass
 	} else if done { // unlike ON DUPLICATE KEY UPDATE, it fires the triggers of an unchanged row
 		return w.fireTriggers("AFTER", "UPDATE", row.Values, changed)
 	}
-	if refused := u.checkViewOptions(); refused != nil {
+	if refused := u.checkViewOptions(t); refused != nil {
 		if w.ignore {
 			w.Warn("Warning", refused)
 			u.Matched--
@@ -209,9 +209,12 @@ func (u *Update) writeRow(w *Writer, row *disk.Row, changed [][]byte, sets []ass
 	return w.fireTriggers("AFTER", "UPDATE", row.Values, changed)
 }
 
-// checkViewOptions returns the error for a row that violates a view's CHECK OPTION.
-func (u *Update) checkViewOptions() *errno.Error {
+// checkViewOptions returns the error for a row that violates the CHECK OPTION of the view through which it is updated.
+func (u *Update) checkViewOptions(t *planner.Table) *errno.Error {
 	for _, c := range u.plan.Checks {
+		if !c.AppliesTo(t) {
+			continue
+		}
 		if v := c.Where.Eval(u.f); !u.f.IsTrue(&v) {
 			return errno.New(errno.ViewCheckFailed, c.View.Schema, c.View.Name)
 		}

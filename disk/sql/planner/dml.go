@@ -92,9 +92,13 @@ type ModifyPlan struct {
 
 // A ViewCheck is a view's WITH CHECK OPTION condition, which modified rows must satisfy.
 type ViewCheck struct {
-	View  *Source
-	Where eval.Expression
+	View      *Source
+	Where     eval.Expression
+	reference *viewReference
 }
+
+// AppliesTo reports whether the statement names a table through the view.
+func (c *ViewCheck) AppliesTo(t *Table) bool { return t.view == c.reference }
 
 // An Assignment sets a column of a table. A nil Value means DEFAULT.
 type Assignment struct {
@@ -142,7 +146,7 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 		return nil, err
 	}
 	c.Checks = slices.DeleteFunc(p.checks, func(check ViewCheck) bool { // of a view that is only read
-		return !slices.ContainsFunc(c.Assignments, func(a Assignment) bool { return a.Table.view != nil && a.Table.view.source == check.View })
+		return !slices.ContainsFunc(c.Assignments, func(a Assignment) bool { return check.AppliesTo(a.Table) })
 	})
 	s.clause = clauseFields
 	for i := range sets {

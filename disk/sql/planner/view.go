@@ -189,7 +189,7 @@ func (s *scope) compileChecks(named *Source, q *ast.Select) error {
 		if err != nil {
 			return err
 		}
-		s.planner.checks = append(s.planner.checks, ViewCheck{named, e})
+		s.planner.checks = append(s.planner.checks, ViewCheck{named, e, s.planner.view})
 	}
 	return nil
 }
