@@ -319,7 +319,14 @@ func (b *minMaxAccumulator) Add(f *eval.Context) {
 	}
 }
 
-func (b *minMaxAccumulator) Result(*eval.Context) values.Value { return b.best.WithoutWarning() }
+func (b *minMaxAccumulator) Result(*eval.Context) values.Value {
+	if t := b.arg.Type(); t.Merged && t.Column == disk.TypeDateTime && !b.best.IsNull() { // COALESCE(date, datetime) may give only a date
+		if m, kind, _ := b.best.ToDateTime(values.AllowZeroParts | values.AllowInvalid); kind == values.Date {
+			return values.OfDateTime(&m)
+		}
+	}
+	return b.best.WithoutWarning()
+}
 
 func (a *aggregate) prepareVariance(name string) {
 	t := a.args[0].Type()
