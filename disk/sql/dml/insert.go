@@ -490,11 +490,8 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 			return err
 		}
 	}
-	if done, err := i.beforeUpdate(other.Values, changed, i.updates); done || err != nil {
-		i.FoundRows++
-		if i.ignore && err == nil {
-			i.Duplicates++
-		}
+	unchanged, err := i.beforeUpdate(other.Values, changed, i.updates)
+	if err != nil {
 		return err
 	}
 	if i.StrictError != nil {
@@ -502,6 +499,12 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 	}
 	if err := i.checkViewOptions(); err != nil {
 		return i.skipIfIgnoring(err)
+	}
+	if unchanged {
+		if i.FoundRows++; i.ignore {
+			i.Duplicates++
+		}
+		return nil
 	}
 	i.Copied += 2
 	err = i.update(other, changed)
