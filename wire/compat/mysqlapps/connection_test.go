@@ -40,6 +40,7 @@ const (
 type reply struct {
 	code               int // of the error
 	affected, insertID uint64
+	rows               int
 	digest             uint64 // of the column names and the rows
 	text               []string
 }
@@ -237,6 +238,7 @@ func (c *connection) readResult(r request) (more bool) {
 		if c.row = appendRow(c.row[:0], p, fields, r.binary); r.ordered {
 			rows *= 31
 		}
+		r.reply.rows++
 		if rows += maphash.Bytes(digestSeed, c.row); c.verbose {
 			r.reply.text = append(r.reply.text, string(c.row))
 		}
@@ -272,7 +274,7 @@ func appendText(row, p []byte, f field) (_, rest []byte) {
 	case typeFloat, typeDouble:
 		x, _ := strconv.ParseFloat(string(value), 64)
 		return appendFloat(row, x, f), rest
-	case typeLong, typeLongLong: // a UNION of YEAR and its aggregates is filled with zeros
+	case typeLong, typeLongLong, typeYear: // a YEAR may be filled with zeros
 		value = value[min(len(value)-len(bytes.TrimLeft(value, "0")), len(value)-1):]
 	case typeDecimal:
 		if strings.Trim(string(value), "-0.") == "" && value[0] == '-' {
@@ -299,18 +301,16 @@ func appendFloat(row []byte, x float64, f field) []byte {
 	return strconv.AppendFloat(row, x, 'g', 12, 64)
 }
 
-var integerSizes = map[byte]int{typeTiny: 1, typeShort: 2, typeInt24: 4, typeLong: 4, typeLongLong: 8}
+var integerSizes = map[byte]int{typeTiny: 1, typeShort: 2, typeYear: 2, typeInt24: 4, typeLong: 4, typeLongLong: 8}
 
 func appendBinary(row, p []byte, f field) (_, rest []byte) {
 	switch f.kind {
-	case typeTiny, typeShort, typeInt24, typeLong, typeLongLong:
+	case typeTiny, typeShort, typeYear, typeInt24, typeLong, typeLongLong:
 		size := integerSizes[f.kind]
 		if n, unused := littleEndian(p[:size]), 64-8*size; !f.unsigned {
 			return strconv.AppendInt(row, int64(n)<<unused>>unused, 10), p[size:]
 		}
 		return strconv.AppendUint(row, littleEndian(p[:size]), 10), p[size:]
-	case typeYear:
-		return fmt.Appendf(row, "%04d", littleEndian(p[:2])), p[2:]
 	case typeFloat:
 		return appendFloat(row, float64(math.Float32frombits(binary.LittleEndian.Uint32(p))), f), p[4:]
 	case typeDouble:

@@ -205,7 +205,8 @@ func (g *generator) apply(s *scope, f *builtin, depth int) *node {
 
 // rowConstant returns one of two constants, chosen by a column.
 func (g *generator) rowConstant(s *scope, c class) *node {
-	return typed(c, "IF(", g.comparedWithValue(s), ", ", g.constant(c), ", ", g.constant(c), ")").seal()
+	condition := g.comparedWithValue(s)
+	return typed(c, "CASE ", condition, " WHEN 1 THEN ", g.constant(c), " WHEN 0 THEN ", g.constant(c), " END").seal()
 }
 
 func (g *generator) comparedWithValue(s *scope) string {
@@ -326,7 +327,7 @@ func (g *generator) comparable(s *scope) class {
 
 // comparand returns a source of literals to compare with an expression.
 func (g *generator) comparand(left *node) func() *node {
-	quoted, quiet := g.chance(15) || left.class == largeID && g.chance(40), g.quiet
+	quoted, quiet := g.often("quoted number", 10) || left.class == largeID && g.chance(40), g.quiet
 	return func() *node {
 		if left.column == nil || left.column.sql == "" {
 			return g.parameter(func() string { return g.value(left.class) })
@@ -362,12 +363,12 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 		return typed(boolean, left, " IS", pick(g, "", " NOT"), " NULL")
 	case n < 22:
 		return typed(boolean, left, not, " BETWEEN ", value(), " AND ", value())
-	case n < 36:
+	case n < 36 || g.often("list", 0):
 		items := []*node{value()}
 		for range g.IntN(4) {
 			items = append(items, opt(value()))
 		}
-		if g.chance(10) {
+		if g.chance(10) && c != largeID {
 			items = append(items, opt(g.leaf(s, c)))
 		}
 		return typed(boolean, left, not, " IN (", commas(items), ")")
@@ -404,6 +405,13 @@ func (g *generator) neighbour(c class) class {
 	return c
 }
 
+func (g *generator) exactNeighbour(c class) class {
+	if other := g.neighbour(c); other.exact() {
+		return other
+	}
+	return c
+}
+
 func (g *generator) subqueryPredicate(s *scope, depth int) *node {
 	not := pick(g, "", "", "NOT ")
 	sub := func(classes ...class) *node {
@@ -414,7 +422,7 @@ func (g *generator) subqueryPredicate(s *scope, depth int) *node {
 	case n < 35:
 		return typed(boolean, not, "EXISTS ", sub(integer))
 	case n < 75:
-		return typed(boolean, g.expression(s, c, depth-1), " ", not, "IN ", sub(c))
+		return typed(boolean, g.expression(s, c, depth-1), " ", not, "IN ", sub(g.exactNeighbour(c)))
 	case n < 85:
 		return typed(boolean, "(", g.leaf(s, c), ", ", g.leaf(s, integer), ") ", not, "IN ", sub(c, integer))
 	}

@@ -41,6 +41,8 @@ type profile struct {
 	later          bool // it uses features of MySQL 5.7
 	collation      string
 	otherEngine    string
+	favourites     map[string]bool // see often
+	types          []columnType    // of most columns
 }
 
 // A context restricts what is generated at some place in a statement.
@@ -58,6 +60,17 @@ type context struct {
 }
 
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
+
+// often is chance for a feature that some applications use much more than others. Faults in the interplay of rare
+// features would otherwise take very long to meet.
+func (g *generator) often(feature string, percent int) bool {
+	favoured, decided := g.favourites[feature]
+	if !decided {
+		favoured = g.chance(25)
+		g.favourites[feature] = favoured
+	}
+	return g.chance(percent) || favoured && g.chance(45)
+}
 
 func pick[T any](g *generator, choices ...T) T { return choices[g.IntN(len(choices))] }
 
@@ -99,9 +112,9 @@ func (g *generator) run(compared tableSet, parts ...any) {
 
 // An application is a script that starts in an empty database.
 type application struct {
-	seed   uint64
-	later  bool
-	script []*statement
+	later   bool
+	rowsMax int // it ends when a table outgrows this, since its joins would take too long
+	script  []*statement
 }
 
 // generate returns the application of a seed. Only if mayBeLater is set can it use features of MySQL 5.7.
@@ -110,6 +123,10 @@ func generate(seed uint64, mayBeLater bool) application {
 	g.profile = profile{strict: g.chance(45), zeroDates: g.chance(25), atomicPrograms: g.chance(60), large: g.chance(6), later: g.chance(8) && mayBeLater,
 		collation: pick(g, "utf8_general_ci", "utf8_general_ci", "utf8_unicode_ci", "utf8_bin"), otherEngine: pick(g, "InnoDB", "MyISAM", "MyISAM", "MEMORY")}
 	g.zeroDates = g.zeroDates && !g.strict && !g.later
+	g.favourites = map[string]bool{}
+	for range pick(g, 3, 6, 20) {
+		g.types = append(g.types, pick(g, columnTypes...))
+	}
 	g.createSchema()
 	steps := 400
 	if g.large {
@@ -125,7 +142,7 @@ func generate(seed uint64, mayBeLater bool) application {
 	if g.hidden != 0 {
 		g.toggleTemporaryTable()
 	}
-	return application{seed, g.later, g.script}
+	return application{g.later, 8 * slices.MaxFunc(g.tables, func(a, b *table) int { return a.rows - b.rows }).rows, g.script}
 }
 
 func (g *generator) createSchema() {
@@ -144,7 +161,7 @@ func (g *generator) createSchema() {
 	}
 	for i, t := range g.tables {
 		g.load(t)
-		if t.rows < 100 && g.chance(25) {
+		if t.rows < 100 && g.often("trigger", 18) {
 			t.triggers = t.bit
 			if other, ok := pickIf(g, g.tables[i+1:], func(t *table) bool { return t.rows < 100 }); ok {
 				t.triggers |= other.bit
@@ -156,12 +173,13 @@ func (g *generator) createSchema() {
 	}
 	g.setSQLMode()
 	for range 4 + g.IntN(8) {
-		if g.chance(40) {
+		if g.often("view", 35) {
 			g.createView()
 		} else {
 			g.createRoutine()
 		}
 	}
+	g.catalog("PARTITIONS", "PARTITION_NAME IS NOT NULL AND TABLE_SCHEMA", "TABLE_NAME, PARTITION_NAME, PARTITION_METHOD, PARTITION_DESCRIPTION")
 	for _, t := range g.tables {
 		if t.triggers != 0 {
 			g.createTriggers(t)
@@ -374,7 +392,12 @@ func (g *generator) useHandler() {
 func (g *generator) copyQuery() {
 	g.quiet, g.stored = g.strict, true
 	temporary := pick(g, "", "TEMPORARY ")
-	g.run(0, "CREATE ", temporary, "TABLE copied ", pick(g, "", "ENGINE=MyISAM "), "AS ", g.query(g.outermost(), shape{depth: 1, plain: true}).node)
+	if t := pick(g, g.tables...); g.chance(30) && t.partitions == nil {
+		g.run(0, "CREATE ", temporary, "TABLE copied LIKE ", t.name)
+		g.emit(&statement{node: seq("INSERT INTO copied SELECT * FROM ", t.name, " WHERE id % 3 > 0"), anyError: true})
+	} else {
+		g.run(0, "CREATE ", temporary, "TABLE copied ", pick(g, "", "ENGINE=MyISAM "), "AS ", g.query(g.outermost(), shape{depth: 1, plain: true}).node)
+	}
 	g.emit(&statement{node: seq("SELECT * FROM copied"), readOnly: true})
 	g.run(0, "DROP ", temporary, "TABLE IF EXISTS copied")
 }

@@ -146,7 +146,10 @@ func (t *trial) compareWithOriginal() {
 				t.disputed = append(t.disputed, f)
 			}
 			if f == nil || !diverged(s, &got, &want[i]) {
-				t.plainOutcomes = append(t.plainOutcomes, got)
+				if t.plainOutcomes = append(t.plainOutcomes, got); slices.ContainsFunc(got.state, func(r reply) bool { return r.rows > t.rowsMax }) {
+					t.script = t.script[:len(t.plainOutcomes)]
+					return
+				}
 				continue
 			}
 			first := cmp.Or(s.repeats, s)

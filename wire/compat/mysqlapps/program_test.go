@@ -137,7 +137,11 @@ func (g *generator) block(outer *program, depth int, outermost bool) *node {
 	}
 	parts = append(parts, g.programStatements(&p, depth))
 	if returns {
-		parts = append(parts, seq("RETURN ", g.expression(g.programScope(&p), p.returns, 2), "; "))
+		result := g.scalarSubquery(g.programScope(&p), p.returns, 1)
+		if result == nil || g.chance(50) {
+			result = g.expression(g.programScope(&p), p.returns, 2)
+		}
+		parts = append(parts, seq("RETURN ", result, "; "))
 	}
 	return seq(label, ": BEGIN ", join("", parts), "END")
 }
@@ -187,6 +191,8 @@ func (g *generator) programStatement(p *program, depth int) *node {
 	for {
 		var n *node
 		switch k := g.IntN(100); {
+		case !p.pure && g.often("call", 0) && g.chance(40):
+			n = g.call(g.programScope(p), p)
 		case k < 16:
 			n = g.assignment(p)
 		case k < 28:
@@ -271,7 +277,7 @@ func (g *generator) compound(p *program, depth int) *node {
 			return seq("CASE ", g.expression(s, c, 1), " WHEN ", g.value(c), " THEN ", g.programStatements(p, depth), opt("WHEN ", g.value(c), " THEN ", g.programStatements(p, 0)), otherwise, "END CASE")
 		}
 		return seq("CASE WHEN ", g.predicate(s, 1), " THEN ", g.programStatements(p, depth), otherwise, "END CASE")
-	case k < 50:
+	case k < 50 && !g.often("cursor", 0):
 		return g.block(p, depth, false)
 	case p.repeats > 4:
 		return nil

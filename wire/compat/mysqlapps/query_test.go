@@ -82,6 +82,9 @@ func (g *generator) readable(rowsMax int) *relation {
 	if r, ok := pickIf(g, g.relations, func(r *relation) bool { return fits(r) && r.rows > 100 }); ok && g.chance(50) {
 		return r
 	}
+	if r, ok := pickIf(g, g.relations, func(r *relation) bool { return fits(r) && r.name[0] == 'v' }); ok && g.often("read view", 0) {
+		return r
+	}
 	r, _ := pickIf(g, g.relations, fits)
 	return r
 }
@@ -102,7 +105,7 @@ func (g *generator) tableFactor(loops, depth int) from {
 		if g.inView {
 			s.relation, n = g.digits, seq("digits AS ", s.alias)
 		}
-	case depth > 0 && !g.inView && g.chance(18):
+	case depth > 0 && !g.inView && g.often("derived table", 12):
 		saved := g.context
 		g.workMax /= loops
 		g.variables = g.localVariables()
@@ -208,7 +211,7 @@ func (g *generator) fromWhere(outer *scope, depth int) (from, *scope) {
 
 // query returns a SELECT or a UNION.
 func (g *generator) query(outer *scope, want shape) query {
-	if !want.single && !want.plain && want.into == nil && g.chance(9) {
+	if !want.single && !want.plain && want.into == nil && (g.chance(8) || want.top && g.often("union", 0)) {
 		return g.union(outer, want)
 	}
 	return g.selection(outer, want)
@@ -312,7 +315,7 @@ func (g *generator) selection(outer *scope, want shape) query {
 	case inexact:
 	case want.single && p < 60 || p < 10:
 		s.scope, s.rows = &scope{outer: outer, grouped: s.rowScope, loops: outer.loops}, 1
-	case p < 35:
+	case g.often("group", 22):
 		groupBy = g.groupBy(s)
 	}
 	s.distinct = !inexact && !s.rollup && g.chance(10)
@@ -355,7 +358,7 @@ func (g *generator) selectionWithoutTable(outer *scope, want shape) query {
 func (g *generator) groupBy(s *selection) *node {
 	rows := &scope{references: s.rowScope.references, loops: s.rowScope.loops, qualify: true}
 	s.scope = &scope{outer: s.rowScope.outer, grouped: s.rowScope, loops: s.rowScope.loops, qualify: true}
-	s.rollup = !s.want.single && !s.want.ordered && !s.want.unlimited && !s.want.plain && !s.want.noRollup && g.chance(18)
+	s.rollup = !s.want.single && !s.want.ordered && !s.want.unlimited && !s.want.plain && !s.want.noRollup && g.often("rollup", 12)
 	var keys []*node
 	for range pick(g, 1, 1, 1, 2, 2, 3) {
 		r := pick(g, rows.references...)
@@ -363,7 +366,7 @@ func (g *generator) groupBy(s *selection) *node {
 			continue
 		}
 		s.rollup = s.rollup && !r.constant // MySQL forgets to set such a key to NULL
-		if s.want.classes == nil && (r.bits || g.chance(25)) {
+		if s.want.classes == nil && (r.bits || g.often("computed key", 20)) {
 			saved := g.context
 			g.stored = true // its copies must have the same text
 			key := g.builtin(rows, g.someClass(rows, true), 1)
@@ -464,6 +467,9 @@ func (g *generator) selectList(s *selection, exact bool) {
 	}
 	for i, c := range wanted {
 		depth := pick(g, 0, 0, 1, s.want.depth)
+		if g.often("computed item", 0) {
+			depth = max(depth, 1)
+		}
 		if s.rollup {
 			g.addItem(s, g.rollupItem(s, c), true)
 		} else if s.scope.grouped != nil && !s.explicit && i == 0 { // without it the query would not be grouped
@@ -477,7 +483,8 @@ func (g *generator) selectList(s *selection, exact bool) {
 // item returns an expression for the select list. Under IN it depends on the subquery's own rows, since MySQL
 // otherwise compares with it even if there are none.
 func (g *generator) item(s *selection, c class, depth int) *node {
-	if !s.want.unlimited || s.from.node == nil {
+	mergeable := g.inView && s.scope == s.rowScope // on the inner side of a join, MySQL does not set its constants to NULL
+	if !s.want.unlimited && !mergeable || s.from.node == nil {
 		return g.expression(s.scope, c, depth)
 	}
 	own := *s.scope
@@ -501,7 +508,7 @@ func (g *generator) someAggregate(s *selection, c class) (e *node) {
 // rollupItem returns an aggregate, or a key with a label for its totals. MySQL computes other expressions of keys
 // before or after it adds the totals, depending on its plan.
 func (g *generator) rollupItem(s *selection, c class) *node {
-	if key := g.reference(&scope{references: s.scope.references, qualify: true}, c); key != nil && !g.inView && g.chance(40) { // 5.5.9 cannot read such a view
+	if key := g.reference(&scope{references: s.scope.references, qualify: true}, c); key != nil && !g.inView && g.chance(50) { // 5.5.9 cannot read such a view
 		return typed(c, pick(g, "IFNULL(", "COALESCE("), key, ", ", g.constant(c), ")")
 	}
 	overTables := !slices.ContainsFunc(s.from.sources, func(f *source) bool { return f.table == nil || f.relation != &f.table.relation })
@@ -512,7 +519,7 @@ func (g *generator) rollupItem(s *selection, c class) *node {
 }
 
 func (g *generator) having(s *selection) *node {
-	if s.scope == s.rowScope && (g.inView || !g.chance(4)) || !g.chance(35) && s.scope != s.rowScope || s.rollup {
+	if s.scope == s.rowScope && (g.inView || !g.chance(4)) || !g.often("having", 30) && s.scope != s.rowScope || s.rollup {
 		return nil
 	}
 	h := &scope{references: slices.Clone(s.scope.references), outer: s.scope.outer, grouped: s.scope.grouped, loops: s.scope.loops, qualify: true}

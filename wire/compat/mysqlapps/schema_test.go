@@ -50,7 +50,7 @@ func (g *generator) reach(t *table) tableSet {
 func (g *generator) allTables() tableSet { return 1<<len(g.tables) - 1 }
 
 func (g *generator) newColumn(t *table) *column {
-	c := &column{columnType: pick(g, columnTypes...), notNull: g.chance(35)}
+	c := &column{columnType: pick(g, pick(g, g.types, g.types, columnTypes)...), notNull: g.chance(35)}
 	if g.later && g.chance(35) {
 		c.columnType = pick(g, laterTypes...)
 		c.notNull = false
@@ -69,7 +69,7 @@ func (g *generator) columnDefinition(c *column) *node {
 		collation = g.maybe(12, pick(g, " CHARACTER SET latin1", " COLLATE utf8_bin", " COLLATE "+g.collation))
 	}
 	null := " NULL"
-	if c.notNull {
+	if c.notNull && c.sql != "BINARY(4)" { // for a NULL, MySQL would store spaces in it
 		null = " NOT NULL"
 	}
 	switch {
@@ -115,9 +115,9 @@ func (g *generator) createTable(rows int) {
 		t.key, id.auto = []*column{id}, keyKind == "auto"
 	}
 	var constraints []*node
-	partitioned := t.engine != "MEMORY" && !id.auto && g.chance(22)
+	partitioned := t.engine != "MEMORY" && !id.auto && g.often("partition", 15)
 	if keyKind == "pair" {
-		second := &column{columnType: pick(g, columnTypes[0], columnType{class: word, sql: "VARCHAR(20)"}, columnType{class: date, sql: "DATE"}), notNull: true, keyed: true}
+		second := &column{columnType: pick(g, columnTypes[0], columnType{class: word, sql: "VARCHAR(20)"}, columnType{class: date, sql: "DATE"}, columnType{class: datetime, sql: "TIMESTAMP"}), notNull: true, keyed: true}
 		second.name, second.origin = g.columnName(second.class, t.has), second
 		t.columns, t.key = append(t.columns, second), append(t.key, second)
 		g.Shuffle(2, func(i, j int) { t.key[i], t.key[j] = t.key[j], t.key[i] })
@@ -305,7 +305,7 @@ func (g *generator) createView() {
 	var q query
 	var check *node
 	algorithm := pick(g, "", "", "", "ALGORITHM=MERGE ")
-	if g.chance(50) {
+	if g.chance(45) {
 		q = g.updatableQuery()
 		check = g.maybe(map[bool]int{false: 45}[q.hasSubquery], " WITH ", pick(g, "", "LOCAL ", "CASCADED "), "CHECK OPTION")
 	} else {
@@ -368,7 +368,7 @@ func (g *generator) updatableQuery() (q query) {
 	}
 	where := g.maybe(75, " WHERE ", g.predicate(s, 1))
 	q.hasSubquery = where != nil && hasSealed(where)
-	if len(items) == len(base.columns) && len(q.columns) == len(items) && !slices.ContainsFunc(q.columns, func(c *column) bool { return !base.has(c.name) }) && g.chance(60) {
+	if len(items) == len(base.columns) && !q.computes() && g.chance(60) {
 		items = []*node{seq(alias, ".*")}
 	}
 	q.node, q.checked = seq("SELECT ", commas(items), " FROM ", tables, where), q.checked || where != nil

@@ -140,6 +140,18 @@ func (g *generator) valueOf(c *column) string {
 	return g.value(c.class)
 }
 
+// sloppyValues are what forms and imported files put into a column of another type.
+var sloppyValues = map[class][]string{
+	integer:  {"' 7'", "'7 '", "'2.5'", "3.5", "'1e2'", "'12abc'", "''", "'1,234'", "'+4'", "2.5e0"},
+	decimal:  {"'1,234.50'", "'.5'", "'1e2'", "'1.2.3'", "''", "'9.99 EUR'", "0.125e0", "7"},
+	double:   {"'1.5'", "'.25'", "'2x'", "''", "3"},
+	word:     {"7", "1.50", "-3"},
+	date:     {"'2020-1-2'", "20200131", "'2020/01/31'", "'2020-01-31 10:00:00'", "'20-01-31'", "'2020-02-30'", "'31.12.2020'", "''"},
+	datetime: {"'2020-01-31'", "'2020-01-31T10:00:00'", "20200131100000", "'2020-1-2 3:4:5'", "'2020-01-31 10:00'", "'2020-01-31 25:00:00'", "''"},
+	clock:    {"'8:15'", "81545", "'1 02:00:00'", "'-01:00:00'", "'25:61:00'"},
+	year:     {"20", "'99'", "1800", "0"},
+}
+
 // harmless returns a literal that fits the column.
 func (c *column) harmless() string {
 	if c.values != nil {
@@ -153,6 +165,9 @@ func (g *generator) storedValue(c *column) string {
 	if !c.notNull && g.chance(15) || g.chance(1) {
 		return "NULL"
 	}
+	if sloppy := sloppyValues[c.class]; sloppy != nil && c.idsMax == 0 && c.values == nil && !g.later && g.chance(2) {
+		return pick(g, sloppy...)
+	}
 	v := g.valueOf(c)
 	if c.class <= decimal && !c.bits && g.chance(8) {
 		return "'" + v + "'"
@@ -165,7 +180,7 @@ func (g *generator) storedValue(c *column) string {
 func (g *generator) comparedValue(c *column, quoted, quiet bool) string {
 	v := g.valueOf(c)
 	switch {
-	case g.chance(2):
+	case g.chance(2) && c.class != largeID: // beside a NULL, MySQL compares quoted ids as doubles
 		return "NULL"
 	case c.class <= decimal && quoted:
 		return "'" + v + "'"

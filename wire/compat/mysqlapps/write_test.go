@@ -29,7 +29,7 @@ func (g *generator) write() *statement {
 		s.node = seq("UPDATE ", target.name, " SET ", set, " WHERE ", g.oneRow(target, ""))
 	case g.singleRow:
 		s.node = seq("DELETE FROM ", target.name, " WHERE ", g.oneRow(target, ""))
-	case p < 44:
+	case p < 44 || g.often("insert select", 0) && g.chance(30):
 		g.insertSelect(s, target)
 	case p < 72 && !target.joinView:
 		g.update(s, target)
@@ -77,6 +77,8 @@ func (g *generator) newValue(s *scope, c *column, computed int) *node {
 		return seq(pick(g, "NULL", "NULL", "0"))
 	case c.class == instant && g.chance(25):
 		return pick(g, seq("FROM_UNIXTIME(", 1577836800000+g.Int64N(1e6), " / 1000)"), seq("CONVERT_TZ(", g.value(instant), ", '+00:00', '+09:00')"))
+	case c.class == decimal && !g.stored && g.chance(2):
+		return seq(g.value(decimal), " / ", pick(g, 0, 3, 7))
 	case c.idsMax > 0 && g.chance(70), !g.chance(computed):
 		return g.parameter(func() string { return g.storedValue(c) })
 	case c.idsMax > 0: // a large id would exhaust AUTO_INCREMENT
@@ -90,10 +92,10 @@ func (g *generator) newValue(s *scope, c *column, computed int) *node {
 // insertVerb returns the start of an INSERT or REPLACE, and whether ON DUPLICATE KEY UPDATE follows.
 func (g *generator) insertVerb(target *relation) (verb string, upsert bool) {
 	verb = pick(g, "INSERT INTO ", "INSERT INTO ", "INSERT INTO ", "INSERT IGNORE INTO ", "REPLACE INTO ")
-	if g.singleRow && verb[0] == 'R' || verb == "INSERT IGNORE INTO " && (!g.mayIgnore(target.table) || target.table.children != nil) {
+	if (g.singleRow || target.joinView) && verb[0] == 'R' || verb == "INSERT IGNORE INTO " && (!g.mayIgnore(target.table) || target.table.children != nil) {
 		verb = "INSERT INTO "
 	}
-	return verb + target.name, verb[0] == 'I' && g.chance(40)
+	return verb + target.name, verb[0] == 'I' && g.often("upsert", 35)
 }
 
 // onDuplicate returns ON DUPLICATE KEY UPDATE, whose expressions may also read the columns of selected.
@@ -108,6 +110,9 @@ func (g *generator) onDuplicate(target *relation, inserted []*column, selected [
 	defer func() { g.context = saved }()
 	g.workMax = 0 // VALUES() means nothing in a subquery
 	assignments, _ := g.assignments(s, target, target.name+".", func(c *column) bool { return !c.keyed || !c.auto && g.chance(20) })
+	if id := target.columns[0]; id.auto && selected == nil && g.chance(20) {
+		assignments = seq(assignments, opt(", ", target.name, ".", id.name, " = LAST_INSERT_ID(", target.name, ".", id.name, ")"))
+	}
 	return opt(" ON DUPLICATE KEY UPDATE ", assignments)
 }
 
@@ -266,7 +271,7 @@ func (g *generator) deletesInAnyOrder(t *table) bool {
 // primary key. It calls a function that may read the rows which the statement has already changed. It may return nil.
 func (g *generator) scanCondition(s *scope, target *relation) *node {
 	t := target.table
-	if target != &t.relation || t.engine != "InnoDB" || t.key == nil || t.partitions != nil || !g.chance(25) {
+	if target != &t.relation || t.engine != "InnoDB" || t.key == nil || t.partitions != nil || !g.often("scan", 30) {
 		return nil
 	}
 	f, ok := pickIf(g, g.routines, func(r *routine) bool {
@@ -375,7 +380,7 @@ func (g *generator) independentAssignments(target *source, visible []reference, 
 }
 
 func (g *generator) multiUpdate(s *statement, relation *relation) {
-	anyOrder := g.updatesInAnyOrder(relation) && g.chance(80)
+	anyOrder := g.updatesInAnyOrder(relation) && g.chance(80) && (relation.table.children == nil || g.chance(40))
 	if !anyOrder && relation.key == nil {
 		g.update(s, relation)
 		return
@@ -383,7 +388,7 @@ func (g *generator) multiUpdate(s *statement, relation *relation) {
 	target := &source{g.alias(), relation}
 	s.anyError = true
 	allowed := func(c *column) bool { return !c.keyed || !anyOrder }
-	if relation == &relation.table.relation && g.chance(35) && g.updateTwoTables(s, target, anyOrder) {
+	if relation == &relation.table.relation && (g.often("two targets", 30) || relation.table.children != nil && g.chance(50)) && g.updateTwoTables(s, target, anyOrder) {
 		return
 	}
 	f, rows, determined := g.joinedTarget(target)
@@ -411,14 +416,19 @@ func (g *generator) relatedTable(s *statement, first *source, suits func(*table)
 }
 
 func (g *generator) updateTwoTables(s *statement, first *source, anyOrder bool) bool {
-	second, tables, rows := g.relatedTable(s, first, func(t *table) bool { return slices.Contains(first.table.children, t) || g.chance(40) })
+	second, tables, rows := g.relatedTable(s, first, func(t *table) bool { return slices.Contains(first.table.children, t) || first.table.children == nil })
 	if second == nil {
 		return false
 	}
 	set := func(target *source, keys bool) *node {
-		return g.independentAssignments(target, target.references(target.alias), rows.loops, func(c *column) bool { return !c.keyed || keys })
+		onlyKeys := keys && g.chance(60)
+		return g.independentAssignments(target, target.references(target.alias), rows.loops, func(c *column) bool { return c.keyed == onlyKeys })
 	}
-	s.node = seq("UPDATE ", tables, " SET ", set(first, !anyOrder), opt(", ", set(second, false)), g.multiCondition(rows, first, anyOrder))
+	where := g.multiCondition(rows, first, anyOrder)
+	if !anyOrder && len(first.key) == 1 { // MySQL would change a row that it has looked up by its key before it joins the children
+		where = seq(" WHERE ", first.alias, ".id + 0 = ", g.valueOf(first.key[0]))
+	}
+	s.node = seq("UPDATE ", tables, " SET ", set(first, !anyOrder), opt(", ", set(second, false)), where)
 	return true
 }
 
