@@ -67,7 +67,7 @@ func (g *generator) someClass(s *scope, exact bool) class {
 	if s.grouped != nil {
 		s = s.grouped
 	}
-	if r, ok := pickIf(g, s.references, func(r reference) bool { return !exact || r.class.exact() }); ok && g.chance(85) {
+	if r, ok := pickIf(g, s.references, func(r reference) bool { return !exact || r.class.exact() }); ok && g.chance(95) {
 		return r.class
 	}
 	if g.later && g.chance(50) && !exact {
@@ -101,7 +101,7 @@ func (g *generator) leaf(s *scope, c class) *node {
 			return n
 		}
 	}
-	if n := g.reference(s, c); n != nil && g.chance(85) {
+	if n := g.reference(s, c); n != nil && g.chance(90) {
 		return n
 	}
 	if name := sessionVariables[c]; name != "" && !g.inView && g.changing == 0 && g.chance(15) {
@@ -357,10 +357,13 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 	if g.chance(35) {
 		left = g.expression(s, c, depth)
 	}
-	value, not := g.comparand(left), pick(g, "", "", "", " NOT")
+	value, not, comparisons := g.comparand(left), pick(g, "", "", "", " NOT"), comparisons
+	if g.permissive && g.chance(75) {
+		not, comparisons = " NOT", []string{" <> ", " <> ", " <= ", " >= "}
+	}
 	switch n := g.IntN(100); {
 	case n < 12:
-		return typed(boolean, left, " IS", pick(g, "", " NOT"), " NULL")
+		return typed(boolean, left, " IS", not, " NULL")
 	case n < 22:
 		return typed(boolean, left, not, " BETWEEN ", value(), " AND ", value())
 	case n < 36 || g.often("list", 0):

@@ -41,6 +41,7 @@ type profile struct {
 	later          bool // it uses features of MySQL 5.7
 	collation      string
 	otherEngine    string
+	variety        int             // the common values of a class that it uses; with few, more conditions hold
 	favourites     map[string]bool // see often
 	types          []columnType    // of most columns
 }
@@ -51,6 +52,7 @@ type context struct {
 	stored     bool        // no parameters
 	inView     bool        // no variables and no derived tables
 	singleRow  bool        // a write changes at most one row
+	permissive bool        // conditions hold for most rows
 	quiet      bool        // nothing that may warn
 	workMax    int
 	changing   tableSet // the statement changes these, so its subqueries must not read them
@@ -98,6 +100,7 @@ func (g *generator) maybe(percent int, parts ...any) *node {
 // begin starts a statement.
 func (g *generator) begin() {
 	g.context, g.aliases, g.work, g.reads, g.writes = context{workMax: 2000}, 0, 0, 0, 0
+	g.permissive = g.chance(65)
 	if g.large {
 		g.workMax = 40_000
 	}
@@ -120,10 +123,10 @@ type application struct {
 // generate returns the application of a seed. Only if mayBeLater is set can it use features of MySQL 5.7.
 func generate(seed uint64, mayBeLater bool) application {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), charset: "utf8"}
-	g.profile = profile{strict: g.chance(45), zeroDates: g.chance(25), atomicPrograms: g.chance(60), large: g.chance(6), later: g.chance(8) && mayBeLater,
+	g.profile = profile{strict: g.chance(45), zeroDates: g.chance(25), atomicPrograms: g.chance(60), large: g.chance(8), later: g.chance(10) && mayBeLater,
 		collation: pick(g, "utf8_general_ci", "utf8_general_ci", "utf8_unicode_ci", "utf8_bin"), otherEngine: pick(g, "InnoDB", "MyISAM", "MyISAM", "MEMORY")}
 	g.zeroDates = g.zeroDates && !g.strict && !g.later
-	g.favourites = map[string]bool{}
+	g.favourites, g.variety = map[string]bool{}, pick(g, 3, 5, 8, 20)
 	for range pick(g, 3, 6, 20) {
 		g.types = append(g.types, pick(g, columnTypes...))
 	}
@@ -168,11 +171,11 @@ func (g *generator) createSchema() {
 			}
 		}
 	}
-	if t, ok := pickIf(g, g.tables, func(t *table) bool { return t.rows < 100 && t.triggers == 0 }); ok && g.chance(30) {
+	if t, ok := pickIf(g, g.tables, func(t *table) bool { return t.rows < 100 && t.triggers == 0 }); ok && g.chance(40) {
 		g.hideable = t.bit
 	}
 	g.setSQLMode()
-	for range 4 + g.IntN(8) {
+	for range 6 + g.IntN(8) {
 		if g.often("view", 35) {
 			g.createView()
 		} else {
@@ -197,7 +200,7 @@ func (g *generator) step() {
 		g.emitRepeatable(g.selectStatement())
 	case p < 620:
 		g.emitRepeatable(g.write())
-	case p < 830:
+	case p < 810:
 		g.repeat()
 	case p < 878:
 		if n := g.call(g.outermost(), nil); n != nil {

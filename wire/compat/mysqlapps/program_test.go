@@ -56,7 +56,7 @@ func (g *generator) beginProgram(r *routine) *program {
 
 func (g *generator) createRoutine() {
 	r := &routine{name: fmt.Sprint("p", len(g.routines)), standalone: g.chance(50)}
-	if g.chance(50) {
+	if g.chance(45) {
 		r = &routine{name: fmt.Sprint("f", len(g.routines)), returns: g.variableClass(), pure: g.chance(70)}
 	}
 	p := g.beginProgram(r)
@@ -191,7 +191,7 @@ func (g *generator) programStatement(p *program, depth int) *node {
 	for {
 		var n *node
 		switch k := g.IntN(100); {
-		case !p.pure && g.often("call", 0) && g.chance(40):
+		case !p.pure && g.often("call", 20) && g.chance(50):
 			n = g.call(g.programScope(p), p)
 		case k < 16:
 			n = g.assignment(p)

@@ -148,7 +148,7 @@ func (g *generator) joined(outer *scope, loops, tables, depth int) from {
 func (g *generator) joinPair(outer *scope, loops int, left, right from, depth int) from {
 	both := from{nil, slices.Concat(left.sources, right.sources), slices.Concat(left.references, right.references), left.rows * right.rows}
 	s := &scope{references: both.references, outer: outer, loops: loops * both.rows, qualify: true}
-	kind := pick(g, " JOIN ", " JOIN ", " INNER JOIN ", " LEFT JOIN ", " LEFT JOIN ", " LEFT JOIN ", " LEFT OUTER JOIN ", " RIGHT JOIN ", " CROSS JOIN ")
+	kind := pick(g, " JOIN ", " JOIN ", " INNER JOIN ", " LEFT JOIN ", " LEFT JOIN ", " LEFT JOIN ", " LEFT JOIN ", " LEFT OUTER JOIN ", " RIGHT JOIN ", " CROSS JOIN ")
 	if len(both.sources) == 2 && !g.stored && g.chance(8) {
 		kind = " STRAIGHT_JOIN "
 	}
@@ -196,7 +196,7 @@ func (g *generator) fromWhere(outer *scope, depth int) (from, *scope) {
 			conditions = append(conditions, opt(on))
 		}
 	}
-	if g.chance(70 - 35*len(conditions)) {
+	if g.chance(62 - 35*len(conditions)) {
 		conditions = append(conditions, opt(g.predicate(s, depth)))
 		if g.chance(15) {
 			conditions = append(conditions, opt(g.predicate(s, 0)))
@@ -532,7 +532,13 @@ func (g *generator) having(s *selection) *node {
 		alias.aggregated = s.scope != s.rowScope && (s.rowScope.count(c.name) > 0 || hasSealed(s.items[i]))
 		h.references = append(h.references, reference{"", &alias})
 	}
-	return opt(" HAVING ", g.predicate(h, min(s.want.depth, 2)))
+	if i := g.IntN(len(s.items)); s.scope != s.rowScope && hasSealed(s.items[i]) && s.columns[i].class <= word && g.chance(40) {
+		item := s.items[i].children[0] // again, and not by its name
+		if text := item.String(); hasPrefix(text, "SUM(", "COUNT(", "MIN(", "MAX(") {
+			return opt(" HAVING ", text, pick(g, " >= ", " <> ", " > ", " <= "), g.value(item.class))
+		}
+	}
+	return opt(" HAVING ", g.predicate(h, pick(g, 0, 1, 1, min(s.want.depth, 2))))
 }
 
 // orderBy adds a total order, and perhaps a LIMIT. It adds nothing if the columns allow no total order.

@@ -126,7 +126,8 @@ func (g *generator) value(c class) string {
 	case classes[c].rare != nil && g.chance(12):
 		return pick(g, classes[c].rare...)
 	}
-	return pick(g, classes[c].common...)
+	common := classes[c].common
+	return common[g.IntN(min(g.variety, len(common)))+min(1, max(0, len(common)-g.variety))]
 }
 
 // valueOf returns a literal that a column is likely to hold.
