@@ -21,7 +21,7 @@ var (
 )
 
 const (
-	fixedApplications = 6
+	fixedApplications = 16
 	// disputedFile lists the statements of the fixed applications on which the originals disagree.
 	disputedFile = "testdata/disputed.txt"
 	// shownMax bounds the findings of one kind that are printed for an application. They usually have one cause.

@@ -5,7 +5,7 @@
 //
 // An application is a script of some hundred statements, made from a seed alone. It creates tables with keys,
 // foreign keys and partitions, views, routines and triggers, and then queries and changes them under varying session
-// settings. Most tables have three to ten rows; in one application of sixteen, one has up to 3,500.
+// settings. Most tables have three to ten rows; in one application of twelve, one has up to 3,500.
 //
 //	generator_test.go    the profile of an application, and its sequence of steps
 //	schema_test.go       tables and views           migration_test.go   stored objects, events, mistakes

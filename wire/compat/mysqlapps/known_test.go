@@ -31,6 +31,7 @@ var constraintErrors = map[int]bool{1062: true, 1451: true, 1452: true}
 // limitations are errors with which MySQL refuses a meaningful statement that panda may run.
 var limitations = map[int]string{
 	1032: "a sorted DELETE reaches a row that its own cascade has removed",
+	1038: "the keys of a few rows do not fit a small sort_buffer_size",
 	1054: "a name in HAVING or in a subquery is also an alias, or a column of another table",
 	1055: "under ONLY_FULL_GROUP_BY, MySQL does not recognize every expression that is also a key",
 	1137: "a statement opens a temporary table twice",
