@@ -141,7 +141,7 @@ func (u *Update) evalNewRow(w *Writer, t *planner.Table, row *disk.Row, atOnce b
 		if u.StrictError != nil {
 			return nil, u.StrictError
 		}
-		if changed.Values[set.Column], err = w.convertValue(set.Column, &v, set.Value.Type()); err != nil {
+		if changed.Values[set.Column], err = w.convertAssigned(set.Column, changed.Values, set.Value, &v); err != nil {
 			return nil, err
 		}
 	}
