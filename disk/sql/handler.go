@@ -108,8 +108,8 @@ func (s *Session) execAdmin(q *ast.Admin, out Output) error {
 		run = admin.ChecksumTables
 	}
 	columns, rows, err := run(adminHost{s}, q, s.schema)
-	if err == nil && ast.PropertiesOf(q).Has(ast.CommitsImplicitly) { // reading the tables may have begun a transaction
-		err = s.txn.Commit()
+	if ast.PropertiesOf(q).Has(ast.CommitsImplicitly) || s.txn.CommitsAfterStatement() { // reading the tables may have begun a transaction
+		err = firstError(err, s.txn.Commit())
 	}
 	if err != nil {
 		return err
