@@ -87,7 +87,7 @@ func (t *Trx) eachBlocker(o *Index, key, row [][]byte, exclusive bool, each func
 		if by := o.implicitEntryHolder(t, key); by != nil && !each(by) {
 			return false
 		}
-		return o.holdsLock(t, key, exclusive) || o.eachConflict(t, key, exclusive, each)
+		return o.eachExplicitBlocker(t, key, exclusive, each)
 	}
 	if row == nil {
 		row = key
@@ -95,13 +95,26 @@ func (t *Trx) eachBlocker(o *Index, key, row [][]byte, exclusive bool, each func
 	if by := o.versions.implicitLockHolder(t, row); by != nil && !each(by) {
 		return false
 	}
-	if o != rows && !o.holdsLock(t, key, exclusive) && !o.eachConflict(t, key, exclusive, each) {
-		return false
-	}
-	if rows.holdsLock(t, row, exclusive) || t.ID != 0 && !rows.eachConflict(t, row, exclusive, stopAtFirst) && t.wrote(o.versions, row) {
+	return (o == rows || o.eachExplicitBlocker(t, key, exclusive, each)) && rows.eachExplicitBlocker(t, row, exclusive, each)
+}
+
+// eachExplicitBlocker is eachConflict, unless the transaction has the lock already. It then does not queue behind those
+// that wait for it, which would be a deadlock.
+func (o *Index) eachExplicitBlocker(of *Trx, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
+	if o.holdsLock(of, key, exclusive) || o.eachConflict(of, key, exclusive, stopAtFirst) || o.lockedImplicitly(of, key) {
 		return true
 	}
-	return rows.eachConflict(t, row, exclusive, each)
+	return o.eachConflict(of, key, exclusive, each)
+}
+
+// lockedImplicitly reports whether a transaction's own uncommitted change locks a row or a secondary index entry.
+func (o *Index) lockedImplicitly(by *Trx, key [][]byte) bool {
+	if s, ok := o.changed.Get(o.versions.probe.at(key, 0)); ok && s.row.newest.trx == by {
+		if _, all := s.row.entryUse(o, s); o.at == 0 || !all {
+			return true
+		}
+	}
+	return by.ID != 0 && slices.Contains(o.versions.writers, by) && o.versions.StoredWriter(o.at, key) == by.ID
 }
 
 // An Insertion is a row version to be added to a table's indexes.
@@ -279,11 +292,11 @@ func (t *Trx) waitForLock(r *lockRequest) error {
 // enqueue appends a request to the lock queue, or replaces the transaction's previous request in place.
 func (t *Trx) enqueue(r *lockRequest) {
 	if at := slices.Index(t.store.waiting, t.request); at >= 0 {
-		t.store.waiting[at] = r
-	} else {
-		t.store.waiting = append(t.store.waiting, r)
+		t.store.waiting[at], t.request = r, r
+		t.store.wakeWaiters() // those that were queued behind the previous request
+		return
 	}
-	t.request = r
+	t.store.waiting, t.request = append(t.store.waiting, r), r
 }
 
 // EndWait finishes an operation that may have waited for a lock. The latch is held.

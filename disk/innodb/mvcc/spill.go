@@ -134,11 +134,6 @@ func (o *Index) StoredHolder(of *Trx, key [][]byte) *Trx {
 	return nil
 }
 
-// wrote reports whether the stored record of a row is the transaction's.
-func (t *Trx) wrote(r *TableVersions, key [][]byte) bool {
-	return slices.Contains(r.writers, t) && r.StoredWriter(0, key) == t.ID
-}
-
 // Latest is a sequence number above those of all commits.
 const Latest = math.MaxUint64 - 1
 

@@ -11,10 +11,14 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// lockAutoIncrement takes InnoDB's AUTO-INC lock until the statement ends, if it does not know its number of rows.
-// Its values are then consecutive, as innodb_autoinc_lock_mode = 1 promises and the binary log needs.
+// lockAutoIncrement takes InnoDB's AUTO-INC lock until the statement ends, if the current row needs a value and the
+// number of rows is unknown. The values are then consecutive, as innodb_autoinc_lock_mode = 1 promises and the binary log
+// needs.
 func (i *Insert) lockAutoIncrement() (err error) {
-	if i.expectedRows == 0 && i.autoColumn >= 0 && !i.holdsAutoIncrementLock {
+	if i.expectedRows > 0 || i.autoColumn < 0 || i.holdsAutoIncrementLock {
+		return nil
+	}
+	if v := values.FromColumn(&i.table.Columns[i.autoColumn], i.form, i.row.Values[i.autoColumn], i.EvalSession.Zone); v.IsNull() || v.Uint() == 0 {
 		i.holdsAutoIncrementLock, err = i.Transaction.LockAutoIncrement(i.Source.Rows)
 	}
 	return err

@@ -2,6 +2,7 @@ package mysqlhistory
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"strconv"
 	"sync"
@@ -129,7 +130,9 @@ func (c *client) try(statements string, expected ...int) (answer *mysqld.Answer,
 	if code := errorCode(err); code != errDeadlock && !slices.Contains(expected, code) {
 		c.t.Errorf("%s: %v", statements, err)
 	}
-	c.Each("rollback", nil)
+	if c.Each("rollback", nil) != nil { // the connection is lost
+		runtime.Goexit()
+	}
 	return nil, false
 }
 

@@ -295,6 +295,9 @@ func (g *generator) joinedDelete(t *table, in scope) string {
 	if g.mayChangeInJoin(first, in) {
 		targets = pick(g, "a", "b", "a, b")
 	}
+	if g.compared && t.parent == first && targets == "a, b" { // MySQL's cascade changes the rows that its join finds
+		targets = "a"
+	}
 	return fmt.Sprintf("delete %s from %s a %s%s where %s", targets, first.name, hint, g.joinTo(t), condition)
 }
 
