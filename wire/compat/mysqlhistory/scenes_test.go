@@ -55,6 +55,7 @@ var scenes = []struct{ name, steps string }{
 	{"insert on duplicate key", "A insert into u values (1, 5) on duplicate key update n=n+10; B insert into u values (1, 6) on duplicate key update n=n+100; A commit; B commit; C select * from u"},
 	{"a new row that another waits for", "A insert into u values (5, 5); B insert into u values (5, 6) on duplicate key update n=n+1; A update u set n=7 where id=5; A commit; B commit; C select * from u"},
 	{"a new row that a reader waits for", "A insert into t values (40, 4, 4); B select * from t where id=40 for update; A update t set v=7 where id=40; A delete from t where id=40; A commit; B commit"},
+	{"a waiter behind one that goes on to another row", "A update t set v=0 where id=10; A savepoint s; A insert into t values (5, 0, 0); B select * from t for update; C select * from t where id=5 for update; A rollback to s; A commit"},
 	{"a savepoint keeps locks", "A savepoint s; A update t set v=0 where id=10; A rollback to s; B update t set v=1 where id=10; A commit; B commit; C select * from t"},
 	{"a row taken back to a savepoint", "A savepoint s; A insert into u values (5, 5); A rollback to s; B insert into u values (5, 6); A commit; B commit; C select * from u"},
 	{"a wait that ends", "B set innodb_lock_wait_timeout=1; B insert into t values (40, 4, 4); A update t set v=0 where id=10; B update t set v=1 where id=10; B sleep; B select * from t where id >= 30; B commit; A commit"},
