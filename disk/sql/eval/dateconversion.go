@@ -38,6 +38,34 @@ func (y yearStart) Eval(f *Context) values.Value {
 	return values.OfDateTime(&values.Temporal{Year: year})
 }
 
+// timeOfString reads a string as a TIME. One that is not a time becomes a value that no column can hold.
+type timeOfString struct {
+	Expression
+	typ values.Type
+}
+
+// NewTimeOfString converts a string that is compared with times of type t.
+func NewTimeOfString(e Expression, t *values.Type) Expression {
+	made := &timeOfString{e, *t}
+	made.typ.Nullable, made.typ.Name = e.Type().Nullable, ""
+	return made
+}
+
+func (t *timeOfString) Operands() []Expression   { return []Expression{t.Expression} }
+func (t *timeOfString) Type() *values.Type       { return &t.typ }
+func (t *timeOfString) Print(b *strings.Builder) { Print(b, t.Expression) }
+func (t *timeOfString) Eval(f *Context) values.Value {
+	v := t.Expression.Eval(f)
+	if v.IsNull() {
+		return v
+	}
+	m, kind, flaw := v.ToTime()
+	if kind != values.Time || flaw != values.TimeOK {
+		m = values.Temporal{Hour: 999}
+	}
+	return values.OfTime(&m)
+}
+
 // constantDateTime is a constant date that is compared with strings. From the second row on, MySQL 5.5 treats it as
 // a DATETIME and omits its name in warnings. Constants cached by a condition are not wrapped.
 type constantDateTime struct {

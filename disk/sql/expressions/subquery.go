@@ -6,6 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"slices"
 	"strings"
 )
 
@@ -94,20 +95,38 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 		name = "="
 	}
 	nameDateCells(q, query, cells)
+	query.readTimes()
 	if c, ok := q.(eval.PlannedSubquery); ok && query.isMembershipTest() && c.Column() != nil {
 		eval.ConvertListItem(s, c.Column(), &query.x)
 	}
 	if len(cells) == 1 {
 		query.suppressWarnings()
 	}
-	if t, u := cells[0].Type(), query.x.Type(); query.isMembershipTest() && t.Column == disk.TypeTime && computedColumnName(q, 0) == "" && u.Class() == values.ClassString && u.Coercibility == values.CoercibilityCoercible {
-		name = "IN" // a column's times are texts beside texts
-	}
 	var err error
 	if query.comparator, err = eval.NewComparator(s, name, &query.x, &query.cells); err == nil {
 		query.planSemiJoin(s)
 	}
 	return query, err
+}
+
+// readTimes converts the constant strings on the left to times where the subquery selects a TIME column, as a
+// comparison with that column does. '09:00' then finds 09:00:00.
+func (q *SubqueryExpr) readTimes() {
+	left := []eval.Expression{q.x}
+	row, several := q.x.(*eval.Row)
+	if several {
+		left = slices.Clone(row.Items)
+	}
+	for i, t := range q.Subquery.Types()[:len(left)] {
+		u := left[i].Type()
+		if t.Column == disk.TypeTime && computedColumnName(q.Subquery, i) == "" && eval.ColumnCount(left[i]) == 1 && u.Class() == values.ClassString && !u.IsTemporal() && eval.IsInvariant(left[i]) {
+			left[i] = eval.NewTimeOfString(left[i], t)
+		}
+	}
+	if q.x = left[0]; several {
+		whole := *row
+		whole.Items, q.x = left, &whole
+	}
 }
 
 // noWarning wraps an expression whose strings convert to numbers without a warning, because MySQL 5.5 caches them as
