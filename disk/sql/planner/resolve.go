@@ -198,7 +198,7 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	if t.Derived != nil && t.Derived.Union == nil && !c.Type().Column.IsBlob() {
 		c.Type().InheritLength(t.Derived.Columns[column].Type)
 	}
-	if t.Derived != nil && !c.Type().IsTemporal() && !t.Derived.Selects[0].ItemHasAggregate(column) { // texts that a query has computed give way to others, as they did there
+	if t.Derived != nil && !c.Type().IsTemporal() { // texts that a query has computed give way to others, as they did there
 		if of := t.Derived.Columns[column].Type; of.Class() == values.ClassString && of.Coercibility > values.CoercibilityImplicit && of.Coercibility < values.CoercibilityNumeric {
 			c.Type().Coercibility = of.Coercibility
 		}
