@@ -53,15 +53,18 @@ type lockScope struct {
 // enterScope begins a statement or, if that is nil, an expression of a stored program. The caller passes the result to
 // leaveScope.
 func (s *Session) enterScope(statement ast.Statement, e ast.Expr) (previous lockScope) {
+	_, query := statement.(*ast.SelectStatement)
 	previous, kind := s.stmt.scope, readsWithLocks
-	if statement != nil {
+	if query {
+		kind = readsSnapshot
+	} else if statement != nil {
 		kind = readKindOf(statement)
 	}
 	if s.calls.inSubStatement() {
 		s.stmt.scope.inner = kind
 		return previous
 	}
-	if _, query := statement.(*ast.SelectStatement); kind == readsSnapshot && !query {
+	if kind == readsSnapshot && !query {
 		statement = nil
 	}
 	s.stmt.scope = lockScope{tree: statement, expr: e, outer: kind}
@@ -87,7 +90,14 @@ type readLocks struct {
 
 // readLocks returns the locks for the statement that is being planned. A locking read sees the latest committed rows,
 // which then stay unchanged until the transaction ends.
-func (s *Session) readLocks() (locks readLocks) {
+func (s *Session) readLocks() readLocks {
+	if s.stmt.scope.outer == readsSnapshot && !s.calls.inSubStatement() {
+		return readLocks{}
+	}
+	return s.chooseReadLocks()
+}
+
+func (s *Session) chooseReadLocks() (locks readLocks) {
 	kind, nested := s.stmt.scope.outer, s.calls.inSubStatement()
 	repeated := nested && s.binlog != nil && s.binlog.InStatement() && s.variables.BinlogFormat != variables.FormatRow
 	switch {
