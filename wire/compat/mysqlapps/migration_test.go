@@ -69,7 +69,7 @@ func (g *generator) manageEvent() {
 		if strings.Contains(schedule.String(), "2001") { // MySQL drops such an event before it looks at the name
 			exists = seq("IF NOT EXISTS ")
 		}
-		g.run(0, "CREATE EVENT ", exists, name, " ON SCHEDULE ", schedule, options, status, body)
+		g.emit(&statement{node: seq("CREATE EVENT ", exists, name, " ON SCHEDULE ", schedule, options, status, body), anyError: true})
 		if g.chance(50) {
 			g.run(0, "ALTER EVENT ", name, g.maybe(50, " ON SCHEDULE EVERY 3 HOUR STARTS '2036-02-01 00:00:00' ENDS '2036-03-01 00:00:00'"), g.maybe(30, " RENAME TO ", map[string]string{"e1": "e2", "e2": "e1"}[name]), " DISABLE", g.maybe(30, body))
 		}

@@ -365,7 +365,8 @@ func (g *generator) groupBy(s *selection) *node {
 		if r.class == document || slices.Contains(s.scope.references, r) {
 			continue
 		}
-		s.rollup = s.rollup && !r.constant // MySQL forgets to set such a key to NULL
+		computedInView := r.sql == "" && slices.ContainsFunc(s.from.sources, func(f *source) bool { return f.alias == r.qualifier && f.name != "" })
+		s.rollup = s.rollup && !r.constant && !computedInView // MySQL forgets to set such a key to NULL
 		if s.want.classes == nil && (r.bits || g.often("computed key", 20)) {
 			saved := g.context
 			g.stored = true // its copies must have the same text
