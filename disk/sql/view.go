@@ -53,6 +53,7 @@ func (s *Session) createView(q *ast.CreateView) error {
 		return err
 	}
 	s.plans.openedTables = s.plans.openedTables[:0]
+	q = ast.Clone(q) // planning expands * and qualifies names, and a routine or a prepared statement runs again
 	p := s.newPlanner(nil)
 	p.QualifyNames = true
 	plan, err := p.PlanQuery(q.Query)
