@@ -114,7 +114,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		convertStringLiteral(x)
 		convertStringLiteral(y)
 		c.Mode = AsDoubles
-		if a.Decimals < values.NotFixedDecimals && b.Decimals < values.NotFixedDecimals {
+		if name != "IN" && a.Decimals < values.NotFixedDecimals && b.Decimals < values.NotFixedDecimals {
 			c.tolerance = 5 / math.Pow10(int(max(a.Decimals, b.Decimals))+1)
 		}
 	}

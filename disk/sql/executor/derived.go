@@ -1,6 +1,8 @@
 package executor
 
 import (
+	"math"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
@@ -32,6 +34,9 @@ func materializeRows(f *eval.Context, q *planner.Query, t *disk.Table) *derivedT
 		stored, err := EncodeTempRow(f, t, row, q.Columns)
 		for i, v := range stored {
 			kept[i] = values.Value{}
+			if row[i].Kind == values.Double && t.Columns[i].Type == disk.TypeDouble { // it is not rounded to its displayed digits
+				v = disk.FormRow.AppendInt(v[:0], int64(math.Float64bits(row[i].Double())), 8, false)
+			}
 			if v != nil {
 				kept[i] = values.OfString(v)
 			}

@@ -170,7 +170,13 @@ func (v *storedValue) Print(b *strings.Builder)    { v.column.Print(b) }
 func (v *storedValue) Eval(f *eval.Context) values.Value {
 	const numberBytes = 32
 	value := v.of.Eval(f)
-	stored, _, err := values.Store(f.Buffer(numberBytes+len(value.Bytes())), &value, v.of.Type(), v.column.Definition, disk.FormIndex, f.Session.StoreOptions())
+	if value.Kind == values.Double && v.column.Definition.Type == disk.TypeDouble {
+		return values.OfDouble(value.Double())
+	}
+	stored, problem, err := values.Store(f.Buffer(numberBytes+len(value.Bytes())), &value, v.of.Type(), v.column.Definition, disk.FormIndex, f.Session.StoreOptions())
+	if problem.Code != 0 {
+		stored, err = f.EncodeTempValue(&value, v.of.Type(), v.column.Definition)
+	}
 	if err != nil {
 		f.Fail(err)
 	}
