@@ -59,9 +59,11 @@ func (f *Context) StoreInTempColumn(v values.Value, t *values.Type, c *disk.Colu
 // is an estimate, so a string or floating-point number that exceeds it is kept whole.
 func (f *Context) EncodeTempValue(v *values.Value, t *values.Type, c *disk.Column) ([]byte, error) {
 	stored, problem, err := values.Store(nil, v, t, c, disk.FormIndex, f.Session.StoreOptions())
-	if problem.Code != 0 && (c.Type == disk.TypeVarChar || c.Type == disk.TypeDouble) {
+	if problem.Code != 0 && (c.Type == disk.TypeVarChar || c.Type == disk.TypeString || c.Type == disk.TypeDouble) {
 		wide := *c
-		wide.Length = math.MaxUint16
+		if wide.Length = math.MaxUint16; c.Type == disk.TypeString {
+			wide.Type = disk.TypeVarChar
+		}
 		stored, problem, err = values.Store(nil, v, t, &wide, disk.FormIndex, f.Session.StoreOptions())
 	}
 	if err == nil && problem.AppliesToTempTable() && f.Session.Warn != nil {
