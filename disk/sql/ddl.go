@@ -780,7 +780,13 @@ func (s *Session) truncateMergeChildren(source *planner.Source) error {
 		return err
 	}
 	rows.Close()
-	for _, child := range tablecache.MergeChildren(source) {
+	children := tablecache.MergeChildren(source)
+	for _, child := range children {
+		if s.isTemporary(child.Schema, child.Table) { // truncateTable would empty that one
+			return errno.New(errno.NotSupportedYet, "TRUNCATE of a MERGE table while a temporary table hides one of its tables")
+		}
+	}
+	for _, child := range children {
 		if err := s.truncateTable(&ast.TableName{Schema: child.Schema, Name: child.Table}); err != nil {
 			return err
 		}

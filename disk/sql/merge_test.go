@@ -77,3 +77,13 @@ func TestEitherIndexWaits(t *testing.T) {
 		a.run("SELECT n FROM t WHERE id = 5", "\n2\n")
 	})
 }
+
+// TestTruncateMergeKeepsTemporaryTable: a temporary table with the name of an underlying table is not that table.
+func TestTruncateMergeKeepsTemporaryTable(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE part (a INT) ENGINE=MyISAM", "")
+	g.run("CREATE TABLE whole (a INT) ENGINE=MERGE UNION=(part)", "")
+	g.run("CREATE TEMPORARY TABLE part SELECT 42 a", "")
+	g.run("TRUNCATE whole", "a temporary table hides")
+	g.run("SELECT a FROM part", "42")
+}

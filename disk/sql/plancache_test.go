@@ -99,11 +99,11 @@ func TestQueryAgain(t *testing.T) {
 	g.run("CREATE TABLE t (a INT) ENGINE=MyISAM", "")
 	for range 2 {
 		for range 3 {
-			g.run("SELECT MAX(7) FROM t WHERE a = 1", "\nNULL\n")
+			g.run("SELECT MAX(7) FROM t WHERE a = 2", "\nNULL\n")
 		}
 		g.run("INSERT INTO t VALUES (2)", "")
 		for range 3 {
-			g.run("SELECT MAX(7) FROM t WHERE a = 1", "\n7\n")
+			g.run("SELECT MAX(7) FROM t WHERE a = 2", "\n7\n")
 		}
 		g.run("DELETE FROM t", "")
 	}
