@@ -31,6 +31,14 @@ func (a *arena) capacity() int { return min(max(a.capacityMax, a.ceiling), len(a
 // reserve is the largest overdraft.
 func (a *arena) reserve() int { return min(max(a.limit, reserveMin), a.capacity()-a.ceiling) }
 
+// hasReserve reports whether the reserve is at least as large as the margin that Admit keeps without one.
+func (s *Store) hasReserve() bool {
+	a := &s.arena
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.reserve() >= marginMax
+}
+
 // room is the number of runs that commands may be admitted for. It is negative while there is an overdraft.
 func (a *arena) room() int {
 	most := a.capacity()

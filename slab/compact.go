@@ -22,6 +22,7 @@ const (
 
 // compactor is guarded by Store.reclaiming, but for its atomic fields.
 type compactor struct {
+	held    *Held    // its shards are locked by the caller, who has borrowed nothing from them; nil: none
 	stuck   []uint32 // runs with something that cannot move, such as the head of a large item
 	stuckMS int64    // the tick in which that list was last shortened
 
@@ -85,6 +86,27 @@ func (s *Store) compact(v *victim) bool {
 func (s *Store) skipsCompaction() bool {
 	c := &s.compactor
 	return c.skip.Load() > 0 && !s.isShortOfFixed() && c.skip.Add(-1) >= 0
+}
+
+// MakeRoomFor compacts runs for a command with these arguments, between two commands under the same locks. A script
+// that has deleted keys holds their shards, so no other search can move anything there. Only a store without a
+// reserve needs that. Nothing may be borrowed from the store.
+func (x *Held) MakeRoomFor(args [][]byte) {
+	if x.h == nil || !x.h.s.arena.fixedNear.Load() || x.h.s.hasReserve() {
+		return
+	}
+	s, size := x.h.s, 0
+	for _, a := range args {
+		size += len(a)
+	}
+	x.h.flushCache()
+	s.reclaiming.Lock()
+	defer s.reclaiming.Unlock()
+	s.compactor.held = x
+	for runs := 2*size/runSize + 2; runs > 0 && s.compact(&s.victim); runs-- {
+		s.searchAgain()
+	}
+	s.compactor.held = nil
 }
 
 // isShortOfFixed reports whether a search that finds nothing to compact may end in a refusal.
@@ -178,10 +200,12 @@ func (s *Store) relocate(v *victim, c ref) relocation {
 		}
 	}
 	sh := &s.shards[stamp&uint64(s.shardMask)]
-	if !sh.tryLockAgain() && !v.lock(sh) {
-		return shardLocked
+	if x := s.compactor.held; x == nil || !x.has(sh) {
+		if !sh.tryLockAgain() && !v.lock(sh) {
+			return shardLocked
+		}
+		defer sh.mu.Unlock()
 	}
-	defer sh.mu.Unlock()
 	var slot *uint64
 	switch {
 	case chunk.loadStamp() != word:

@@ -25,5 +25,8 @@ func (s *Space) Widen(name []byte) bool {
 // WidenToAll locks all keys that are not, likewise.
 func (s *Space) WidenToAll() { s.held.LockRest() }
 
+// MakeRoomFor frees fragmented memory for the next command under the same locks. The last one has ended.
+func (s *Space) MakeRoomFor(args [][]byte) { s.held.MakeRoomFor(args) }
+
 // AllowOverdraft says that this Space's commands pass slab.Handle.Admit before they run.
 func (s *Space) AllowOverdraft() { s.held.AllowOverdraft(s.h) }

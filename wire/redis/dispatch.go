@@ -273,6 +273,9 @@ func (w *worker) runWithin(row *command.Spec, args [][]byte) {
 		w.keys, _ = row.AppendKeys(w.keys[:0], args)
 		w.observe(row, args)
 	}
+	if row.Flags&command.DenyOOM != 0 {
+		w.space.MakeRoomFor(args)
+	}
 	start, overflow := len(c.Buf), c.Overflow
 	if row.ReadsFirst {
 		w.keys, _ = row.AppendKeys(w.keys[:0], args)
