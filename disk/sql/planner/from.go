@@ -138,7 +138,7 @@ func (s *scope) resolveTableName(r *ast.TableName, in *joinNest) (fromNames, err
 	switch {
 	case source.View == nil:
 		t, err = p.newTable(&Table{Alias: alias, Source: source, Table: source.Table, hints: hints, view: p.view})
-	case source.View.Mergeable() && (!s.rollup || source.View.selectsOnlyColumns()): // ROLLUP sets only columns to NULL
+	case source.View.Mergeable() && !s.rollsUpComputedColumn(source.View): // ROLLUP sets only columns to NULL
 		shown, err := s.mergeView(source, alias, in)
 		if err == nil {
 			s.tables[len(s.tables)-1].HasAlias = r.Alias != ""

@@ -238,7 +238,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	if p.ignoresStar == q {
 		sel.rowGoal = 1
 	}
-	s := &scope{planner: p, outer: outer, sel: sel, privilege: Read, rollup: q.Rollup}
+	s := &scope{planner: p, outer: outer, sel: sel, privilege: Read, rollup: q.Rollup, rollupColumns: rollupColumnsOf(q)}
 	if err := checkListLengths(q, len(q.Items)); err != nil {
 		return nil, nil, err
 	}
