@@ -4,6 +4,9 @@ import "strings"
 
 // knownDifference returns why a difference from an original is accepted, or "".
 func knownDifference(f *finding) string {
+	if f.got.code == lost {
+		return ""
+	}
 	last := f.script[len(f.script)-1].String()
 	if f.difference == "affected rows" && strings.Contains(last, "ON DUPLICATE KEY UPDATE") && f.got.affected < f.want.affected && f.want.affected-f.got.affected <= 3 {
 		return "MySQL counts an upsert that replaces NULL by a computed NULL as one affected row"

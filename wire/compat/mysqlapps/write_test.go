@@ -186,7 +186,10 @@ func (g *generator) insertSelect(s *statement, target *relation) {
 	g.orderBy(q)
 	s.node = seq(verb, list, " ", q.node)
 	if upsert {
-		s.node = seq(s.node, g.onDuplicate(target, columns, selected))
+		// Through a view, 5.5.9 crashes or gives error 1393 at random.
+		if clause := g.onDuplicate(target, columns, selected); target.name == target.table.name {
+			s.node = seq(s.node, clause)
+		}
 	}
 }
 
