@@ -38,7 +38,7 @@ func (y yearStart) Eval(f *Context) values.Value {
 	return values.OfDateTime(&values.Temporal{Year: year})
 }
 
-// timeOfString reads a string as a TIME. One that is not a time becomes a value that no column can hold.
+// timeOfString reads a string as a TIME. It gives the value that a TIME column would store.
 type timeOfString struct {
 	Expression
 	typ values.Type
@@ -59,9 +59,9 @@ func (t *timeOfString) Eval(f *Context) values.Value {
 	if v.IsNull() {
 		return v
 	}
-	m, kind, flaw := v.ToTime()
-	if kind != values.Time || flaw != values.TimeOK {
-		m = values.Temporal{Hour: 999}
+	m, _, ok := v.ToFractionalTime()
+	if m.Micros = 0; !ok {
+		m = values.Temporal{}
 	}
 	return values.OfTime(&m)
 }
