@@ -222,7 +222,9 @@ func (s *Session) describeView(source *planner.Source) (*disk.Table, error) {
 	for i := range plan.Columns {
 		c := &plan.Columns[i]
 		if c.Table != nil && c.Table.Source != nil && c.Table.Source.View == nil {
-			d.CopyColumn(c.Table.Table, c.Column, c.Name)
+			if d.CopyColumn(c.Table.Table, c.Column, c.Name); c.Table.OuterJoined {
+				d.Table.Columns[i].Flags |= disk.FlagNullable
+			}
 			continue
 		}
 		from, column, plain := plan.OriginColumn(i)

@@ -47,7 +47,7 @@ type scope struct {
 	readsVolatileItem    bool             // it refers to a volatile item of an outer query
 	hiddenFromSubqueries bool             // subqueries do not see its tables
 	rollup               bool             // the SELECT has WITH ROLLUP, or is a view that is merged into such a one
-	rollupColumns        []string         // see rollupColumnsOf; nil in a merged view
+	rollupColumns        []string         // see rollupColumnsOf
 	mergedIntoSubquery   bool             // it belongs to a view that is merged into a subquery
 	aggregatesOuterAlias bool             // the aggregate being compiled names an outer select item, and so stays in this SELECT
 	hasOuterAggregates   bool             // it contains an aggregate of an outer query

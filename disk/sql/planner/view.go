@@ -110,38 +110,6 @@ func (v *View) Mergeable() bool {
 	return true
 }
 
-// rollsUpComputedColumn reports whether a key of WITH ROLLUP may be a column that a view computes.
-func (s *scope) rollsUpComputedColumn(v *View) bool {
-	if !s.rollup {
-		return false
-	}
-	for i, item := range v.Query.Selects[0].Items {
-		if _, column := item.Expr.(*ast.Column); column {
-			continue
-		}
-		name := item.Alias
-		if i < len(v.Columns) {
-			name = v.Columns[i]
-		}
-		if name == "" || s.rollupColumns == nil || slices.ContainsFunc(s.rollupColumns, func(key string) bool { return sameName(key, name) }) {
-			return true
-		}
-	}
-	return false
-}
-
-// rollupColumnsOf returns the names of the keys of WITH ROLLUP, or nil unless all are names of columns.
-func rollupColumnsOf(q *ast.Select) (names []string) {
-	for i := 0; q.Rollup && i < len(q.Group); i++ {
-		c, ok := q.Group[i].Expr.(*ast.Column)
-		if !ok || slices.ContainsFunc(q.Items, func(item ast.SelectItem) bool { return item.HasAlias && sameName(item.Alias, c.Name) }) {
-			return nil
-		}
-		names = append(names, c.Name)
-	}
-	return names
-}
-
 // preventsViewMerge reports whether an expression contains an aggregate, a subquery or a user variable.
 func preventsViewMerge(e ast.Expr) bool {
 	found := false
@@ -161,7 +129,7 @@ func preventsViewMerge(e ast.Expr) bool {
 func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames, error) {
 	t := &Table{Alias: alias, Source: source, mergedView: &mergedView{}, planner: s.planner}
 	t.initPrivileges(s.planner)
-	inner := &scope{planner: s.planner, sel: &Select{}, privilege: Read, writes: s.writes, rollup: s.rollup, mergedIntoSubquery: s.outer != nil || s.mergedIntoSubquery}
+	inner := &scope{planner: s.planner, sel: &Select{}, privilege: Read, writes: s.writes, rollup: s.rollup, rollupColumns: s.rollupColumnsBelow(source.View), mergedIntoSubquery: s.outer != nil || s.mergedIntoSubquery}
 	if s.planner.viewDepth == 0 {
 		s.planner.targetView = source
 	}
