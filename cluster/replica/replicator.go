@@ -80,7 +80,7 @@ type Env struct {
 	OnConfirmed func()
 	Cut         func()
 
-	// RefuseWrites is told when a slot of this node has fewer than MinCopies copies, and when none has any more.
+	// RefuseWrites is called when a slot of this node has fewer than MinCopies copies, and when none has any more.
 	MinCopies    int
 	RefuseWrites func(bool)
 

@@ -216,7 +216,7 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 	if err = t.update(l, row, now); err == nil {
 		l.noteRowChange(row, now.values)
 		checked := old
-		if l.changesPrimaryKey(old, now.values) { // InnoDB inserts the row anew, and so checks all its parents
+		if l.changesPrimaryKey(old, now.values) { // InnoDB inserts the row again, and so checks all its parents
 			checked = nil
 		}
 		if err = t.checkReferences(l, checked, now.values); err == nil {

@@ -93,7 +93,7 @@ func (p *Pass) checkBacklog() bool {
 	return false
 }
 
-// endChunk ends a series of keys. Each series names its database anew.
+// endChunk ends a series of keys. Each series selects its database again.
 func (b *backlog) endChunk() { b.full, b.w.buf, b.w.db = append(b.full, b.w.buf), nil, -1 }
 
 // takeBacklog moves one series of handed keys into the dump, and reports whether more are waiting. A full series is

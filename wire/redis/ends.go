@@ -98,10 +98,10 @@ func (x *ends) takePublished() (list []ended, lost bool) {
 	return list, lost
 }
 
-// tellEnds tells whoever wants to know of keys that have ended since the last tick.
+// tellEnds publishes the events of keys that have ended since the last tick.
 func (w *worker) tellEnds() {
 	srv := w.server
-	if srv.watchEnds(); srv.oldestScript() != nil { // what a script does is told after it
+	if srv.watchEnds(); srv.oldestScript() != nil { // a script's events are published after it
 		return
 	}
 	w.publishEnds()

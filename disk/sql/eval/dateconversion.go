@@ -174,7 +174,7 @@ func timeAsString(s *Session, e, date *Expression) {
 	}
 	if v, known := ConstantNonNull(s, *e); known && v.Kind == values.Time {
 		if _, literal := (*e).(*Literal); !literal {
-			v = (*e).Eval(&Context{Session: s}) // what is no time is told once
+			v = (*e).Eval(&Context{Session: s}) // an invalid time warns only once
 		}
 		t := *(*e).Type()
 		t.Textual = true

@@ -96,7 +96,7 @@ func compareValues(a, b *values.Value, texts collation.Compare) int {
 	case b.IsNull():
 		return 1
 	}
-	if a.IsEnum() && b.IsEnum() { // values of ENUM and SET stand in the order of their numbers
+	if a.IsEnum() && b.IsEnum() { // ENUM and SET values are ordered by their numbers
 		return cmp.Compare(a.Uint64(), b.Uint64())
 	}
 	if a.IsTemporal() && b.Kind == values.String || b.IsTemporal() && a.Kind == values.String { // a text that may be a date

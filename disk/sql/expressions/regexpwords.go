@@ -37,7 +37,7 @@ func wordBytesFor(pattern string, info *collation.Info) *wordBytes {
 	return &w
 }
 
-// markerAt returns the marker that stands before a position of a text, or 0.
+// markerAt returns the marker that precedes a position in a text, or 0.
 func (w *wordBytes) markerAt(text []byte, at int) rune {
 	switch before, after := at > 0 && w[text[at-1]], at < len(text) && w[text[at]]; {
 	case after && !before:

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// coveredPackages lie in disk/sql. The applications must reach coverageMin percent of the statements of each.
+// coveredPackages are in disk/sql. The applications must reach coverageMin percent of the statements of each.
 var coveredPackages = []string{"planner", "executor", "dml", "programs"}
 
 const coverageMin = 85

@@ -55,7 +55,7 @@ func TestGuards(t *testing.T) {
 	})
 }
 
-// TestQueue lets workers take jobs. Each job goes to one of them, who is told so.
+// TestQueue lets workers take jobs. Each job goes to exactly one of them.
 func TestQueue(t *testing.T) {
 	t.Parallel()
 	const free = "select id from job where n = 0 order by id limit 1"
@@ -98,7 +98,7 @@ func (s site) insertRows(t *testing.T, into string, count int, row string) {
 	s.must(t, "insert into "+into+" values "+strings.Join(rows, ", "))
 }
 
-// TestGeneratedIDs inserts batches of rows. Each batch has consecutive IDs from the one that its client is told, and no
+// TestGeneratedIDs inserts batches of rows. Each batch has consecutive IDs from the one that its client receives, and no
 // reader sees a part of one.
 func TestGeneratedIDs(t *testing.T) {
 	t.Parallel()
