@@ -64,7 +64,7 @@ type Server struct {
 
 // Open returns a Server for a data directory that was opened for writing.
 func Open(dir tablecache.Directory) (*Server, error) {
-	views := &parser.Options{Charset: utf8ID, Version: versionID}
+	views := &parser.Options{Charset: utf8ID, Version: versionID, StoredView: true}
 	s := &Server{tables: tablecache.New(dir, views), viewDialect: views, started: time.Now(), sessions: map[uint64]*Session{}, status: variables.NewStatus(), locks: mdl.New()}
 	s.tables.OnOpen = partitions.AttachRouter
 	s.status.SetFunc(variables.QcacheFreeBlocks, func() uint64 { return min(s.queryCacheSize(), 1) })

@@ -27,6 +27,8 @@ type Options struct {
 	SingleStatement bool
 	// FoldNames: names of databases and tables become lower case.
 	FoldNames bool
+	// StoredView keeps the leading spaces of aliases. 1.0.0-rc1 stored them, and other views use those names.
+	StoredView bool
 	// Sources, unless it is nil, receives the text of the statements in stored programs.
 	Sources *Sources
 }
@@ -91,6 +93,7 @@ func CountParameters(s ast.Statement) (n int) {
 type parser struct {
 	lexer.Scanner
 	realAsFloat     bool
+	storedView      bool
 	likeMaxDB       bool
 	parameters      int
 	selects         int
@@ -111,7 +114,7 @@ const defaultVersion = 50509
 
 func newParser(text []byte, o *Options) *parser {
 	p := parserPool.Get().(*parser)
-	p.realAsFloat, p.likeMaxDB, p.arena = o.RealAsFloat, o.MaxDB, &nodeArena{}
+	p.realAsFloat, p.likeMaxDB, p.storedView, p.arena = o.RealAsFloat, o.MaxDB, o.StoredView, &nodeArena{}
 	d := lexer.Dialect{AnsiQuotes: o.AnsiQuotes, PipesAsConcat: o.PipesAsConcat, NoBackslashEscapes: o.NoBackslashEscapes,
 		IgnoreSpace: o.IgnoreSpace, HighNotPrecedence: o.HighNotPrecedence, Charset: o.Charset, Version: o.Version, NoPlaceholders: o.NoPlaceholders}
 	if d.Version == 0 {

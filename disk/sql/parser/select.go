@@ -293,6 +293,9 @@ func (p *parser) parseAlias() string {
 	if p.Is(lexer.HostName) {
 		p.Fail()
 	}
+	if p.storedView {
+		return p.ParseIdentifierOrString()
+	}
 	return strings.TrimLeft(p.ParseIdentifierOrString(), " ")
 }
 
