@@ -211,9 +211,6 @@ func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 			}
 		}
 	}
-	if surplus {
-		l.Warn("Warning", errno.New(errno.WarnTooManyRecords, l.Statement.Row))
-	}
 	for _, a := range l.sets {
 		if a.value == nil {
 			made[a.column], err = l.defaultValue(a.column)
@@ -225,7 +222,12 @@ func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 			return err
 		}
 	}
-	return l.writeRow(made)
+	if err = l.writeRow(made); err != nil || !surplus {
+		return err
+	}
+	l.Warn("Warning", errno.New(errno.WarnTooManyRecords, l.Statement.Row)) // strict mode stops after the row
+	l.applyStrictError(&err)
+	return err
 }
 
 // missingField is the value of a column for which a line has no field: NULL if that is its default, else zero.
