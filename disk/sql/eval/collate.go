@@ -239,3 +239,13 @@ var (
 	_ Wrapper    = (*charsetConversion)(nil)
 	_ Rewritable = (*charsetConversion)(nil)
 )
+
+// Narrowed returns an expression whose strings can be read as numbers. Those of a wide character set such as ucs2
+// are converted to UTF-8.
+func Narrowed(e Expression) Expression {
+	t := e.Type()
+	if t.Class() != values.ClassString || !collation.IsWide(t.Collation) || t.IsTemporal() || t.Column == disk.TypeEnum || t.Column == disk.TypeSet || ColumnCount(e) != 1 {
+		return e
+	}
+	return NewCharsetConversion(e, collation.DefaultOf("utf8mb4"))
+}

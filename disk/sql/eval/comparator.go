@@ -64,6 +64,11 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	if a, b := (*x).Type(), (*y).Type(); a.Column == disk.TypeYear && b.Column == disk.TypeYear && min(a.Length, b.Length) == 2 {
 		*x, *y = yearStart{*x}, yearStart{*y} // YEAR(2) is compared with its century
 	}
+	if (*y).Type().HasDate() {
+		*x = Narrowed(*x)
+	} else if (*x).Type().HasDate() {
+		*y = Narrowed(*y)
+	}
 	yearAsDate(x, y)
 	yearAsDate(y, x)
 	bindParameter(s, x, y)

@@ -27,7 +27,7 @@ func (c Comparator) WithoutConversion() Comparator {
 
 // ConvertListItem converts a constant of an IN list to the type of a temporal column.
 func ConvertListItem(s *Session, c *Column, constant *Expression) {
-	if c.typ.IsTemporal() && (*constant).Type().Class() != values.ClassString {
+	if c.typ.IsTemporal() && (*constant).Type().Class() != values.ClassString || c.Definition.Type == disk.TypeYear {
 		var column Expression = c
 		convertConstant(s, &column, constant, true)
 	}

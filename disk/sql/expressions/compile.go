@@ -54,8 +54,10 @@ func compileCondition(e ast.Expr, s eval.Scope, alone, keeps bool) (eval.Express
 		err = errno.New(errno.OperandColumns, 1)
 	}
 	markTopLevel(x)
-	if err == nil && x.Type().Class() != values.ClassInt && alone {
-		x = &TruthTest{X: x}
+	if err == nil && x.Type().Class() != values.ClassInt {
+		if x = eval.Narrowed(x); alone {
+			x = &TruthTest{X: x}
+		}
 	}
 	return x, err
 }
@@ -208,6 +210,9 @@ func (c *compiler) compileOperator(e ast.Expr) (eval.Expression, error) {
 		x, err := c.compileScalar(e.X)
 		if err == nil && e.What == ast.LiteralNull && !e.Not {
 			return newIsNull(c.session, x), nil
+		}
+		if err == nil && (e.What == ast.LiteralTrue || e.What == ast.LiteralFalse) {
+			x = eval.Narrowed(x)
 		}
 		return &Is{X: x, What: e.What, Not: e.Not}, err
 	case *ast.Row:
@@ -417,7 +422,7 @@ func (c *compiler) compileUnary(e *ast.Unary) (eval.Expression, error) {
 	}
 	switch e.Op {
 	case ast.OpNot:
-		return &Not{x, eval.ConditionType(x)}, nil
+		return &Not{eval.Narrowed(x), eval.ConditionType(x)}, nil
 	case ast.OpNegate:
 		n := newNegation(c.session, functions.AsNumber(x))
 		if l, ok := x.(*eval.Literal); ok && l.Value.Kind != values.String {
@@ -457,7 +462,7 @@ func (c *compiler) compileBinary(e *ast.Binary) (eval.Expression, error) {
 	c.cacheConstants(&x, &y)
 	switch e.Op {
 	case ast.OpXor:
-		return &Xor{x, y, eval.ConditionType(x, y)}, nil
+		return &Xor{eval.Narrowed(x), eval.Narrowed(y), eval.ConditionType(x, y)}, nil
 	case ast.OpBitOr, ast.OpBitAnd, ast.OpBitXor, ast.OpShiftLeft, ast.OpShiftRight:
 		return newBitOperation(e.Op, x, y), nil
 	case ast.OpRegexp:
@@ -653,7 +658,7 @@ func (c *compiler) compileCase(e *ast.Case) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
-		args = append(args, x, then)
+		args = append(args, eval.Narrowed(x), then)
 	}
 	if e.Else != nil {
 		otherwise, err := c.compileScalar(e.Else)

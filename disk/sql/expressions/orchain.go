@@ -30,6 +30,7 @@ func (c *compiler) compileChain(e *ast.Binary) (eval.Expression, error) {
 		if eval.ColumnCount(x) != 1 {
 			return nil, errno.New(errno.OperandColumns, 1)
 		}
+		x = eval.Narrowed(x)
 		switch constant := eval.IsConstant(x); {
 		case !c.session.CachesConstants || constant == allConstant:
 		case constant:

@@ -76,6 +76,7 @@ func (c *Call) isNullAtCompileTime(i int) bool {
 }
 
 func prepareIf(c *Call, s *eval.Session) error {
+	c.Args[0] = eval.Narrowed(c.Args[0])
 	yes, no := c.argType(1), c.argType(2)
 	switch {
 	case isNullLiteral(yes) && isNullLiteral(no):
@@ -124,9 +125,13 @@ func prepareNullIf(c *Call, s *eval.Session) error {
 	x, y := *c.argType(0), c.argType(1)
 	won := connectionDerivation(s)
 	if x.Class() == values.ClassString {
-		mixed, err := eval.AggregateCollations(s, "nullif", true, &c.Args[0], &c.Args[1])
+		other := c.Args[1]
+		mixed, err := eval.AggregateCollations(s, "nullif", true, &c.Args[0], &other)
 		if err != nil {
 			return err
+		}
+		if y.Class() == values.ClassString { // a number stays one
+			c.Args[1] = other
 		}
 		if mixed.Coercibility < values.CoercibilityNumeric {
 			won = mixed
@@ -347,7 +352,7 @@ func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok 
 			return values.Value{}, true
 		}
 		return values.OfInt(int64(m.Month)), true
-	case in == values.ClassInt && c.name == "str_to_date":
+	case in != values.ClassString && c.name == "str_to_date":
 		if v = c.Eval(f); v.Kind == values.String {
 			m, kind, _ := v.ToDateTime(values.AllowZeroParts)
 			if c.typ.Column == disk.TypeTime {
@@ -469,6 +474,9 @@ func greatestOrLeast(c *Call, f *eval.Context) values.Value {
 }
 
 func prepareInterval(c *Call, s *eval.Session) error {
+	for i, arg := range c.Args {
+		c.Args[i] = eval.Narrowed(arg)
+	}
 	eval.ProbeLeadingConstants(s, c.Args)
 	c.typ.Length, c.typ.Digits, c.typ.Nullable = 2, 2, false
 	return nil

@@ -100,6 +100,7 @@ func sign(c *Call, f *eval.Context) values.Value {
 
 // prepareCeilOrFloor sets the result type of CEILING and FLOOR.
 func prepareCeilOrFloor(c *Call, _ *eval.Session) error {
+	c.Args[0] = eval.Narrowed(c.Args[0])
 	t := c.argType(0)
 	length := int(t.Length) + 2
 	if t.Decimals > 0 {
@@ -149,6 +150,7 @@ func ceilOrFloor(c *Call, f *eval.Context, up bool) values.Value {
 
 // prepareRound is ROUND's and TRUNCATE's.
 func prepareRound(c *Call, s *eval.Session) error {
+	c.Args[0] = eval.Narrowed(c.Args[0])
 	t := c.argType(0)
 	k := t.Class()
 	decimals, known := 0, true

@@ -418,6 +418,7 @@ func hexOf(text []byte) string {
 }
 
 func prepareFormatNumber(c *Call, s *eval.Session) error {
+	c.Args[0] = eval.Narrowed(c.Args[0])
 	length := c.argLength(0)
 	c.setStringType(length+length/3+2+values.NotFixedDecimals, nonASCIIDerivation(s))
 	return nil

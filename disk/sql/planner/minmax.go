@@ -141,14 +141,14 @@ func (s *scope) roundFloatBounds() {
 func (s *scope) roundBoundsOf(column *eval.Column, highest bool) {
 	sel := s.sel
 	for i, c := range sel.nest.conditions {
-		e := c.expr.(*expressions.Comparison)
-		if upper := e.Op == ast.OpLess || e.Op == ast.OpLessOrEqual; !sameColumn(e.X, column) || e.Op != ast.OpEqual && upper != highest {
+		of, op, bound := columnFirst(c.expr.(*expressions.Comparison))
+		if upper := op == ast.OpLess || op == ast.OpLessOrEqual; !sameColumn(of, column) || op != ast.OpEqual && upper != highest {
 			continue
 		}
-		if v := e.Y.Eval(s.planner.contextFor(e.Y)); !v.IsNull() {
+		if v := bound.Eval(s.planner.contextFor(bound)); !v.IsNull() {
 			x, _ := v.ToDouble()
 			rounded := eval.NewLiteral(values.OfDouble(float64(float32(x))), *column.Type())
-			if made, err := expressions.NewComparison(s.Session(), e.Op, column, rounded); err == nil {
+			if made, err := expressions.NewComparison(s.Session(), op, column, rounded); err == nil {
 				sel.nest.conditions[i].expr = made
 			}
 		}
@@ -162,11 +162,12 @@ func (s *Select) boundsEndOfIndex(x *disk.Index, column *eval.Column) bool {
 	fixed := map[int]bool{}
 	for _, c := range s.nest.conditions {
 		e, ok := c.expr.(*expressions.Comparison)
-		if !ok || e.Op == ast.OpNotEqual || e.Op == ast.OpNullSafeEqual || !s.Tables[0].planner.isKnown(e.Y) {
+		if !ok || e.Op == ast.OpNotEqual || e.Op == ast.OpNullSafeEqual {
 			return false
 		}
-		of, ok := e.X.(*eval.Column)
-		if !ok {
+		x, _, bound := columnFirst(e)
+		of, ok := x.(*eval.Column)
+		if !ok || !s.Tables[0].planner.isKnown(bound) {
 			return false
 		}
 		if of.Row == column.Row && of.Column != column.Column {
@@ -177,4 +178,16 @@ func (s *Select) boundsEndOfIndex(x *disk.Index, column *eval.Column) bool {
 		}
 	}
 	return at == len(fixed) && !slices.ContainsFunc(x.Parts[:at], func(p disk.KeyPart) bool { return !fixed[p.Column] })
+}
+
+var mirroredOps = map[ast.Op]ast.Op{
+	ast.OpEqual: ast.OpEqual, ast.OpLess: ast.OpGreater, ast.OpLessOrEqual: ast.OpGreaterOrEqual, ast.OpGreater: ast.OpLess, ast.OpGreaterOrEqual: ast.OpLessOrEqual,
+}
+
+// columnFirst returns the parts of an equality or inequality, mirrored if only its right operand is a column.
+func columnFirst(e *expressions.Comparison) (x eval.Expression, op ast.Op, y eval.Expression) {
+	if _, ok := e.X.(*eval.Column); ok {
+		return e.X, e.Op, e.Y
+	}
+	return e.Y, mirroredOps[e.Op], e.X
 }

@@ -199,7 +199,7 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	if t.Derived != nil && t.Derived.Union == nil && !c.Type().Column.IsBlob() {
 		c.Type().InheritLength(t.Derived.Columns[column].Type)
 	}
-	if t.Derived != nil && !c.Type().IsTemporal() { // texts that a query has computed give way to others, as they did there
+	if t.Derived != nil && !c.Type().IsTemporal() && t.Derived.aggregate(column) == nil { // computed strings keep their coercibility, but aggregates do not
 		if of := t.Derived.Columns[column].Type; of.Class() == values.ClassString && of.Coercibility > values.CoercibilityImplicit && of.Coercibility < values.CoercibilityNumeric {
 			c.Type().Coercibility = of.Coercibility
 		}
@@ -239,6 +239,9 @@ func (s *scope) findColumnAmong(c *ast.Column, accept func(t *Table, column int)
 		i := t.Table.Column(c.Name)
 		if i < 0 && strings.EqualFold(c.Name, "_rowid") {
 			i = rowIDColumn(t.Table)
+		}
+		if i < 0 && t.Source != nil && t.Source.View != nil { // a dump of 1.0.0-rc1 may name an alias with its leading spaces
+			i = t.Table.Column(strings.TrimLeft(c.Name, " "))
 		}
 		if i < 0 || accept != nil && !accept(t, i) {
 			continue
