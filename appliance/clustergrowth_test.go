@@ -266,9 +266,7 @@ func TestReturnUnderLoad(t *testing.T) {
 		return w
 	}
 	t.Log("before: ", load().end())
-	if err := nodes[2].Process.Signal(syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
+	nodes[2].pause(t)
 	until(t, "others have what a dead node had", func() bool { return nodes[0].standing(t).Nodes[2].Owned == 0 })
 	storeItems(t, nodes[0], items)
 	w := load()

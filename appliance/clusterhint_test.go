@@ -142,9 +142,7 @@ func TestHintsBringANodeUpToDate(t *testing.T) {
 		}
 	}
 	exchange(t, c, flushed.String()+set.String(), strings.Repeat("STORED\r\n", 2*keys))
-	if err := nodes[2].Process.Signal(syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
+	nodes[2].pause(t)
 	nodes[1].answersSoon(t)
 	// A change that is on its way to the dead node may be answered by an error, a read is repeated: once the new
 	// owners have answered those, changes go to them, too.

@@ -43,6 +43,19 @@ func (p *clusterProcess) order(t *testing.T, args ...string) string {
 	return strings.TrimSpace(printed)
 }
 
+// pause sends SIGSTOP, and waits until all threads have stopped: they go on working until one of them takes the signal.
+func (p *clusterProcess) pause(t *testing.T) {
+	t.Helper()
+	var status syscall.WaitStatus
+	err := p.Process.Signal(syscall.SIGSTOP)
+	for err == nil && !status.Stopped() || err == syscall.EINTR {
+		_, err = syscall.Wait4(p.Process.Pid, &status, syscall.WUNTRACED, nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // launchCluster starts three nodes, and waits until each key is on two of them.
 func launchCluster(t *testing.T, args ...string) []*clusterProcess {
 	t.Helper()

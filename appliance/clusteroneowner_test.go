@@ -91,7 +91,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 		if got, _ := io.ReadAll(conn); string(got) != strings.Repeat("+OK\r\n", 5002) {
 			t.Errorf("got %d bytes", len(got))
 		}
-		wantReply(t, a, "blocked_clients:0", "info", "clients")
+		until(t, "no blocked client", func() bool { return strings.Contains(string(a.Call("info", "clients")), "blocked_clients:0") })
 	})
 
 	wantReply(t, c, "+OK", "acl", "setuser", "app", "on", ">pw", "~app:*", "+get")

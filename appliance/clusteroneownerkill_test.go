@@ -207,7 +207,7 @@ func TestJobsOutliveTheWorkersNode(t *testing.T) {
 	worker.Pipeline([]string{"rpush", "done", "taken"}, []string{"brpop", "done", "0"})
 	worker.Send("blmpop", "0", "1", "mail", "right", "count", "2")
 	until(t, "a blocked worker", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:1") })
-	nodes[1].Process.Signal(syscall.SIGSTOP)
+	nodes[1].pause(t)
 	wantReply(t, owner, ":3", "rpush", "mail", "a", "b", "c")
 	nodes[1].Process.Kill()
 	until(t, "the jobs", func() bool { return string(owner.Call("llen", "mail")) == ":3\r\n" })
@@ -233,10 +233,11 @@ func TestJobsOutliveTheWorkersNode(t *testing.T) {
 func TestWritesNeedMinCopies(t *testing.T) {
 	nodes, redis := launchOneOwner(t, "quorum", "--set", "cluster.min_copies=3")
 	until(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
-	nodes[2].Process.Signal(syscall.SIGSTOP)
+	nodes[2].pause(t)
 	if isAnswered(redis[0], "set late value", "+OK") {
 		t.Error("a write was acknowledged with two copies")
 	}
+	until(t, "a refusal", func() bool { return isAnswered(redis[1], "set late value", "-NOREPLICAS") }) // no longer a closed connection
 	c := redistest.Connect(t, "tcp", redis[1])
 	wantReply(t, c, "NOREPLICAS", "set", "key", "other")
 	wantReply(t, c, "value", "get", "key")
@@ -255,7 +256,7 @@ func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
 	nodes, redis := launchOneOwner(t, "quorum")
 	owner := redistest.Connect(t, "tcp", redis[0])
 	wantReply(t, owner, "+OK", "set", "order", "1")
-	nodes[2].Process.Signal(syscall.SIGSTOP)
+	nodes[2].pause(t)
 	wantReply(t, owner, "+OK", "set", "late", "1")
 	for _, n := range nodes[:2] {
 		n.Process.Kill()

@@ -94,6 +94,9 @@ func TestNodesAnswerAsSentinels(t *testing.T) {
 	wantReply(t, clients[2], ":1", "subscribe", "+switch-master")
 	end(t, nodes[0])
 	wantPush(t, clients[2], "jobs 127.0.0.1 "+port(nodes[0])+" 127.0.0.1 ")
+	until(t, "the same news on the other node", func() bool {
+		return string(clients[1].Value("sentinel", "get-master-addr-by-name", "jobs").Values[1].Text) != port(nodes[0])
+	})
 	owner := clients[1].Value("sentinel", "get-master-addr-by-name", "jobs").Values
 	wantReply(t, redistest.Connect(t, "tcp", net.JoinHostPort(string(owner[0].Text), string(owner[1].Text))), "master", "role")
 }

@@ -59,7 +59,7 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.handOverHeld(s)
 	snd.handOverFirst()
 	if m := s.Member(snd.env.Self()); m != nil && m.Down && !m.Resigned && len(snd.commitPoints) > 0 ||
-		snd.env.Cut != nil && snd.r.hasTooFewCopies(s) && !snd.r.hasTooFewCopies(old) { // the writes that wait would be acknowledged with too few
+		snd.env.Cut != nil && snd.r.losesCopies(s, append([]*topology.State{old}, between...)) {
 		snd.env.Cut()
 		snd.env.WaitWoken() // until the connections are closed
 	}

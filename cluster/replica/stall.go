@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
@@ -62,6 +63,12 @@ func (r *Replicator) countCopies(s *topology.State) {
 	if lacks := r.hasTooFewCopies(s); r.lacksCopies.Swap(lacks) != lacks {
 		r.env.RefuseWrites(lacks)
 	}
+}
+
+// losesCopies reports whether writes that were admitted under one of the earlier states would be acknowledged with too
+// few copies under s.
+func (r *Replicator) losesCopies(s *topology.State, earlier []*topology.State) bool {
+	return r.hasTooFewCopies(s) && slices.ContainsFunc(earlier, func(e *topology.State) bool { return !r.hasTooFewCopies(e) })
 }
 
 func (r *Replicator) hasTooFewCopies(s *topology.State) bool {
