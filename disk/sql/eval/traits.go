@@ -120,6 +120,8 @@ type PlannedSubquery interface {
 	Subquery
 	// Blind records that only the existence of rows matters.
 	Blind()
+	// Evaluated records that it is a scalar subquery or that of EXISTS.
+	Evaluated()
 	// Column returns the table column that it selects, and Constant the literal. They return nil otherwise.
 	Column() *Column
 	Constant() *Literal

@@ -13,6 +13,7 @@ import (
 type subquery struct {
 	query *planner.Query
 	types []*values.Type
+	once  bool // it runs once although it is volatile
 }
 
 // NewSubquery wraps a plan so that expressions can execute it.
@@ -34,7 +35,7 @@ func (s *subquery) ReadsUserVariables() bool { return s.query.ReadsUserVariables
 
 func (s *subquery) Types() []*values.Type { return s.types }
 func (s *subquery) Correlated() bool {
-	return !s.query.OuterTables.Empty() || s.query.Volatile || s.query.HasOuterAggregates
+	return !s.query.OuterTables.Empty() || s.query.Volatile && !s.once || s.query.HasOuterAggregates
 }
 
 // Volatile reports whether two runs for the same outer rows can differ, or have effects.
@@ -84,6 +85,9 @@ func (s *subquery) Blind() {
 		s.query.Selects[0].ExistsOnly = true
 	}
 }
+
+// Evaluated records that it is a scalar subquery or that of EXISTS.
+func (s *subquery) Evaluated() { s.once = s.query.Volatile && s.query.RunsOnce() }
 
 // A cachedResult holds the rows of an uncorrelated subquery for the rest of the statement.
 type cachedResult struct {

@@ -36,6 +36,9 @@ const (
 )
 
 func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
+	if p, ok := q.(eval.PlannedSubquery); ok {
+		p.Evaluated()
+	}
 	types := q.Types()
 	query := &SubqueryExpr{Subquery: q, typ: *types[0]}
 	query.typ.Nullable, query.typ.Float32, query.typ.Zerofill = true, false, false
@@ -48,6 +51,7 @@ func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
 func newExists(q eval.Subquery) eval.Expression {
 	if b, ok := q.(eval.PlannedSubquery); ok {
 		b.Blind()
+		b.Evaluated()
 	}
 	return &SubqueryExpr{Subquery: q, kind: subqueryExists, typ: eval.Boolean}
 }

@@ -86,6 +86,11 @@ func (c *Call) Volatility() eval.Volatility {
 	return eval.Volatile
 }
 
+// SharedInSubquery implements eval.SharedInSubquery.
+func (c *Call) SharedInSubquery() bool {
+	return c.name == "uuid" || c.name == "uuid_short" || c.name == "sysdate" || c.name == "last_insert_id"
+}
+
 func (c *Call) Eval(f *eval.Context) values.Value {
 	v := c.run(c, f)
 	if c.typ.Fraction > 0 && v.Fraction() != c.typ.Fraction {

@@ -58,7 +58,8 @@ type Query struct {
 	OuterTables        TableSet
 	SubqueryIndex      int    // index in eval.Context.SubqueryRows
 	IsSubquery         bool   // part of an expression
-	Volatile           bool   // must be executed on every evaluation
+	Volatile           bool   // must be executed on every evaluation, unless RunsOnce
+	readsVolatileItem  bool   // of an outer query
 	HasOuterAggregates bool   // contains aggregates of enclosing queries
 	onlyForKeys        bool   // see subqueryKeys
 	Probe              *Probe // for the subquery of an IN predicate; may be nil
@@ -132,6 +133,7 @@ type choices struct {
 	OptimizedAway     bool      // row counts or the ends of indexes give the result
 	ImpossibleWhere   bool      // the conditions reject every possible row, so none is read
 	finalized         bool      // ImpossibleWhere has been computed
+	hasWhere          bool      // the statement has the clause
 	knownEmpty        bool      // see Query.ForMetadata
 }
 

@@ -125,6 +125,7 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 		}
 		plan.Selects = append(plan.Selects, sel)
 		plan.OuterTables = plan.OuterTables.Union(sc.reads.Without(sc.ownTables()))
+		plan.readsVolatileItem = plan.readsVolatileItem || sc.readsVolatileItem
 		plan.Volatile, plan.HasOuterAggregates = plan.Volatile || sc.readsVolatileItem, plan.HasOuterAggregates || sc.hasOuterAggregates
 		last = sc
 	}
@@ -269,6 +270,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	if err := checkListLengths(q, len(sel.Items)); err != nil { // with what its stars stand for
 		return nil, nil, err
 	}
+	sel.hasWhere = q.Where != nil
 	if err := s.compileCondition(q.Where, clauseWhere, all); err != nil {
 		return nil, nil, err
 	}

@@ -58,6 +58,38 @@ func (q *Query) isVolatile() bool {
 		slices.ContainsFunc(q.Order, func(o SortKey) bool { return volatileOrAssigns(o.Expr) })
 }
 
+// RunsOnce reports whether a volatile scalar subquery without outer references has one result for the whole statement.
+// (SELECT f()) without further clauses is only a way to write f().
+func (q *Query) RunsOnce() bool {
+	s := q.Selects[0]
+	bare := q.Union == nil && len(s.Tables) == 0 && !s.Grouped && !s.ExistsOnly && len(s.Having) == 0 && !s.hasWhere
+	return !bare && !q.isUncacheable()
+}
+
+// isUncacheable reports whether a query has a volatile expression that needs a new run for each evaluation.
+func (q *Query) isUncacheable() bool {
+	return q.readsVolatileItem || slices.ContainsFunc(q.Selects, func(s *Select) bool { return s.anyExpression(forcesRerun) }) ||
+		slices.ContainsFunc(q.Order, func(o SortKey) bool { return forcesRerun(o.Expr) })
+}
+
+func forcesRerun(e eval.Expression) (found bool) {
+	eval.Walk(e, func(e eval.Expression) bool {
+		switch e := e.(type) {
+		case *expressions.Assignment, *expressions.UserVariable:
+			found = true
+		case *expressions.SubqueryExpr:
+			q := planOf(e.Subquery)
+			found = found || q == nil || q.isUncacheable()
+		case eval.SharedInSubquery:
+			found = found || !e.SharedInSubquery() && eval.OwnVolatility(e.(eval.Expression)) == eval.Volatile
+		default:
+			found = found || eval.OwnVolatility(e) == eval.Volatile
+		}
+		return !found
+	})
+	return found
+}
+
 // volatileOrAssigns reports whether it matters how often, and in which order, an expression is evaluated.
 func volatileOrAssigns(e eval.Expression) (found bool) {
 	eval.Walk(e, func(e eval.Expression) bool {

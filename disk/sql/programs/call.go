@@ -257,6 +257,8 @@ func (c *functionCall) Volatility() eval.Volatility {
 	return eval.Volatile
 }
 
+func (c *functionCall) SharedInSubquery() bool { return true }
+
 // Print writes the call, by which GROUP BY and ORDER BY recognize a selected item.
 func (c *functionCall) Print(b *strings.Builder) {
 	b.WriteString("`" + c.program.Schema + "`.`" + c.program.Name + "`(")
