@@ -200,7 +200,7 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 		c.Type().InheritLength(t.Derived.Columns[column].Type)
 	}
 	if t.Derived != nil && !c.Type().IsTemporal() && t.Derived.aggregate(column) == nil { // computed strings keep their coercibility, but aggregates do not
-		if of := t.Derived.Columns[column].Type; of.Class() == values.ClassString && of.Coercibility > values.CoercibilityImplicit && of.Coercibility < values.CoercibilityNumeric {
+		if of := t.Derived.Columns[column].Type; of.Class() == values.ClassString && of.Coercibility != values.CoercibilityImplicit && of.Coercibility < values.CoercibilityNumeric {
 			c.Type().Coercibility = of.Coercibility
 		}
 	}
