@@ -297,6 +297,9 @@ func (t *Transaction) remove(l *tableState, row *disk.Row) error {
 // lockForWrite locks a row exclusively and returns its version chain.
 func (t *Transaction) lockForWrite(l *tableState, row *disk.Row) (*mvcc.VersionChain, error) {
 	defer t.EndWait()
+	if err := l.initAutoIncrement(); err != nil { // before the highest value can change, or a deleted row's would be given out again
+		return nil, err
+	}
 	key, err := l.parseRowID(row.ID)
 	if err != nil {
 		return nil, err
