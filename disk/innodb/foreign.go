@@ -76,8 +76,9 @@ func (e *Engine) ReferencedBy(t *disk.Table) (refused []*disk.ForeignKeyError, e
 	if err != nil {
 		return nil, err
 	}
-	for _, by := range all.byParent[t.Path] {
-		if by.table != t.Path {
+	path := cmp.Or(t.Path, pathOf(t.Schema, t.Name)) // the table need not exist yet
+	for _, by := range all.byParent[path] {
+		if by.table != path {
 			schema, name, _ := strings.Cut(by.table, "/")
 			refused = append(refused, &disk.ForeignKeyError{Schema: collation.TableName(schema), Table: collation.TableName(name), Key: by.key, Parent: true})
 		}

@@ -46,9 +46,17 @@ func areComparable(a, b *disk.Column) bool {
 	if a.IsText() && b.IsText() {
 		return a.Collation == b.Collation
 	}
+	if isBinaryString(a) && isBinaryString(b) {
+		return true
+	}
 	kind, precise := ColumnType(a)
 	other, exact := ColumnType(b)
 	return kind == other && (kind != KindInt || a.Pack == b.Pack && (precise^exact)&TypeUnsigned == 0)
+}
+
+// isBinaryString reports whether a column is BINARY or VARBINARY.
+func isBinaryString(c *disk.Column) bool {
+	return !c.IsText() && (c.Type == disk.TypeString || c.Type == disk.TypeVarChar)
 }
 
 // ClusteredKey returns the key that InnoDB uses as a table's clustered index, or -1 if it uses DB_ROW_ID.

@@ -20,6 +20,7 @@ import (
 // execAlterTable executes ALTER TABLE in place, or by copying the rows into a new table that replaces the old one.
 func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
 	schema := s.resolveSchema(q.Table.Schema)
+	s.closeHandlers(schema, q.Table.Name)
 	source, err := s.lockAndFind(schema, q.Table.Name, firstAlterLock(q))
 	if err != nil {
 		return err

@@ -281,6 +281,7 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 	if err := s.checkTableName(schema, q.Table.Name); err != nil {
 		return err
 	}
+	s.closeHandlers(schema, q.Table.Name)
 	if q.Like != nil { // errors about the source table come first
 		source, err := s.Find(s.resolveSchema(q.Like.Schema), q.Like.Name)
 		if err != nil {
@@ -319,7 +320,7 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 	}
 	if !q.Temporary {
 		if r := s.foreignKeyCatalog(&d.Table); r != nil {
-			err = r.ValidateNew(d, d.Table.Name)
+			err = firstError(r.ValidateNew(d, d.Table.Name), r.ValidateAsParent(&d.Table, ddl.CannotAddForeignKey(schema, d.Table.Name)))
 		}
 		if err != nil {
 			return err
@@ -680,6 +681,12 @@ func (s *Session) renameTable(from, to *ast.TableName) error {
 	renamed.Schema, renamed.Name, renamed.Path = s.resolveSchema(to.Schema), to.Name, ""
 	if len(triggers) > 0 && renamed.Schema != source.Schema {
 		return errno.New(errno.TrgInWrongSchema)
+	}
+	if r := s.foreignKeyCatalog(source.Table); r != nil {
+		refusal := errno.New(errno.ErrorOnRename, "./"+source.Table.Path, "./"+datadir.PathOf(renamed.Schema, renamed.Name), ddl.CannotAddConstraint)
+		if err := r.ValidateAsParent(&renamed, refusal); err != nil {
+			return err
+		}
 	}
 	for i := range triggers { // their text names the table
 		if t, err := s.compileTrigger(triggers[i], &planner.Source{Schema: renamed.Schema, Name: renamed.Name, Table: source.Table}); err == nil {

@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"maps"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/admin"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -101,11 +103,20 @@ func (s *Session) execHandler(q *ast.Handler, parameters []values.Value, out Out
 	})
 }
 
+// closeHandlers closes the session's HANDLERs of a table, as DDL and table maintenance do.
+func (s *Session) closeHandlers(schema, name string) {
+	maps.DeleteFunc(s.handlers, func(_ string, h *admin.Handler) bool { return h.IsOnTable(schema, name) })
+}
+
 // execAdmin executes a table maintenance statement.
 func (s *Session) execAdmin(q *ast.Admin, out Output) error {
 	run := admin.MaintainTables
 	if q.Action == ast.AdminChecksum {
 		run = admin.ChecksumTables
+	} else {
+		for _, t := range q.Tables {
+			s.closeHandlers(s.resolveSchema(t.Schema), t.Name)
+		}
 	}
 	columns, rows, err := run(adminHost{s}, q, s.schema)
 	if ast.PropertiesOf(q).Has(ast.CommitsImplicitly) || s.txn.CommitsAfterStatement() { // reading the tables may have begun a transaction

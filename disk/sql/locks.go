@@ -3,11 +3,9 @@ package sql
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/sql/admin"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
@@ -93,7 +91,7 @@ func (s *Session) lockWriteTargets(statement ast.Statement) error {
 // lockExclusive locks a table exclusively in order to alter or drop it, and opens it. It closes the session's own
 // HANDLERs of the table.
 func (s *Session) lockExclusive(schema, name string) (*planner.Source, error) {
-	maps.DeleteFunc(s.handlers, func(_ string, h *admin.Handler) bool { return h.IsOnTable(schema, name) })
+	s.closeHandlers(schema, name)
 	return s.lockAndFind(schema, name, mdl.Exclusive)
 }
 
@@ -151,7 +149,8 @@ func (s *Session) execLockTables(q *ast.LockTables) error {
 		mode, find := mdl.ReadOnly, s.Find
 		switch {
 		case t.Write:
-			mode, find = mdl.Exclusive, s.lockExclusive
+			mode = mdl.Exclusive
+			find = func(schema, name string) (*planner.Source, error) { return s.lockAndFind(schema, name, mdl.Exclusive) }
 		case t.ReadLocal:
 			mode = mdl.ReadLocal
 		}

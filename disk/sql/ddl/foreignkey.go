@@ -30,13 +30,13 @@ type ForeignKeyValidator struct {
 // Numbers in errors.
 const (
 	errDuplicateKey      = 121 // HA_ERR_FOUND_DUPP_KEY
-	cannotAddConstraint  = 150 // HA_ERR_CANNOT_ADD_FOREIGN
+	CannotAddConstraint  = 150 // HA_ERR_CANNOT_ADD_FOREIGN
 	cannotDropConstraint = 152 // HA_ERR_DROP_INDEX_FK
 )
 
 // CannotAddForeignKey is the error for a new table whose foreign key InnoDB could not enforce.
 func CannotAddForeignKey(schema, table string) error {
-	return errno.New(errno.CantCreateTable, schema+"."+table, cannotAddConstraint)
+	return errno.New(errno.CantCreateTable, schema+"."+table, CannotAddConstraint)
 }
 
 // ValidateNew checks that a table can be created with its new foreign keys. name is the name under which it is being
@@ -63,6 +63,22 @@ func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
 		}
 	}
 	return nil
+}
+
+// ValidateAsParent checks a table that is about to get its name against the foreign keys that already refer to that name,
+// as they may after foreign_key_checks = 0. It returns refusal if one of them could not be enforced.
+func (r *ForeignKeyValidator) ValidateAsParent(t *disk.Table, refusal error) error {
+	all, err := r.ReferencedBy(t)
+	for _, by := range all {
+		child, err := r.Find(by.Schema, by.Table)
+		if err != nil {
+			return err
+		}
+		if child != nil && !r.CanReference(child, t, &by.Key) {
+			return refusal
+		}
+	}
+	return err
 }
 
 func (r *ForeignKeyValidator) parent(t *disk.Table, key *disk.ForeignKey) (*disk.Table, error) {
@@ -157,5 +173,5 @@ func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied
 			return errno.New(errno.DropIndexFk, x.Name)
 		}
 	}
-	return errno.New(errno.ErrorOnRename, fmt.Sprintf("./%s/%s", d.Table.Schema, copied), "./"+old.Path, cannotAddConstraint)
+	return errno.New(errno.ErrorOnRename, fmt.Sprintf("./%s/%s", d.Table.Schema, copied), "./"+old.Path, CannotAddConstraint)
 }
