@@ -107,6 +107,7 @@ func (s *Session) sendInsertResult(i *dml.Insert, out Output) error {
 	}
 	st.Affected, st.Info = i.Copied, i.Info(s.variables.SQLWarnings)
 	switch st.InsertID = n; {
+	case made && i.HidesAutoIncrement:
 	case made:
 		s.variables.LastInsertID, s.evalSession.LastInsertID, s.generatedInsertID = n, n, true
 	case s.evalSession.LastInsertSet:

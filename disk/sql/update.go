@@ -19,7 +19,7 @@ func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Outpu
 		return p.PlanModify(q.From, q.Where, q.Set, q.Order, q.Limit)
 	})
 	if err == nil {
-		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan.Select.Tables, q.From, "UPDATE", q.Limit, q.Limit != nil)
+		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan, q.From, "UPDATE", q.Limit, q.Limit != nil)
 	}
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 		return p.PlanModify(from, q.Where, nil, q.Order, q.Limit)
 	})
 	if err == nil {
-		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan.Select.Tables, from, "DELETE", q.Limit, q.Limit != nil && q.Where != nil)
+		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan, from, "DELETE", q.Limit, q.Limit != nil && q.Where != nil)
 	}
 	if err != nil {
 		return err

@@ -20,6 +20,7 @@ type Insert struct {
 	*Writer
 	Records, Copied, Duplicates uint64 // rows supplied, rows written, and rows with a duplicate key
 	FoundRows                   uint64 // added by ON DUPLICATE KEY UPDATE for CLIENT_FOUND_ROWS; 2 for an unchanged row
+	HidesAutoIncrement          bool   // the target is a view without the AUTO_INCREMENT column, so LAST_INSERT_ID() stays
 
 	statement   *ast.Insert
 	columns     []int  // the target column of each value
@@ -49,6 +50,9 @@ func NewInsert(p *planner.Planner, target *planner.InsertTarget, q *ast.Insert, 
 	i = &Insert{statement: q, target: target}
 	if len(checks) > 0 {
 		i.view = checks[0].view
+		i.HidesAutoIncrement = !slices.ContainsFunc(target.Table.Table.Columns, func(c disk.Column) bool {
+			return c.Check == disk.CheckAutoIncrement && checks[0].shows(c.Name)
+		})
 	}
 	if i.checks, err = compileChecks(target, checks); err != nil {
 		return nil, err
@@ -135,7 +139,7 @@ func (i *Insert) Run() (err error) {
 
 // keepIDAfterFailure sets LAST_INSERT_ID() if a statement fails after it has stored a row, which MyISAM keeps.
 func (i *Insert) keepIDAfterFailure(err *error) {
-	if *err != nil && i.storedID > 0 {
+	if *err != nil && i.storedID > 0 && !i.HidesAutoIncrement {
 		i.Variables.LastInsertID, i.EvalSession.LastInsertID = i.storedID, i.storedID
 	}
 }
@@ -241,6 +245,9 @@ func compileAssignments(target *planner.InsertTarget, sets []ast.Set) (made []as
 		a := assignment{column: target.Table.Table.Column(s.Column.Name)}
 		if a.column < 0 {
 			return nil, errno.New(errno.BadFieldError, s.Column.Name, "field list")
+		}
+		if err = target.CheckQualifier(s.Column); err != nil {
+			return nil, err
 		}
 		if a.value, err = target.CompileValue(s.Value); err != nil {
 			return nil, err

@@ -13,9 +13,10 @@ import (
 
 // CheckSafeUpdates enforces sql_safe_updates: rows must be found by a key, except in a single table when few is set.
 // With a LIMIT on a view, it also checks that the view identifies its rows.
-func (s *Statement) CheckSafeUpdates(find func(schema, name string) (*planner.Source, error), schema string, read []*planner.Table, from ast.TableRef, what string, limit *ast.Limit, few bool) error {
+func (s *Statement) CheckSafeUpdates(find func(schema, name string) (*planner.Source, error), schema string, plan *planner.ModifyPlan, from ast.TableRef, what string, limit *ast.Limit, few bool) error {
+	read := plan.Select.Tables
 	if limit != nil {
-		if err := s.checkViewLimit(find, schema, from, what); err != nil {
+		if err := s.checkViewLimit(find, schema, plan, from, what); err != nil {
 			return err
 		}
 	}
@@ -32,7 +33,7 @@ func (s *Statement) CheckSafeUpdates(find func(schema, name string) (*planner.So
 
 // checkViewLimit enforces updatable_views_with_limit. It warns about or rejects a LIMIT on a view that lacks a key
 // of its table, because the rows changed may not be those that the user saw.
-func (s *Statement) checkViewLimit(find func(schema, name string) (*planner.Source, error), schema string, from ast.TableRef, what string) error {
+func (s *Statement) checkViewLimit(find func(schema, name string) (*planner.Source, error), schema string, plan *planner.ModifyPlan, from ast.TableRef, what string) error {
 	name, ok := from.(*ast.TableName)
 	if !ok {
 		return nil
@@ -41,18 +42,20 @@ func (s *Statement) checkViewLimit(find func(schema, name string) (*planner.Sour
 	if err != nil || view.View == nil || len(view.View.Query.Selects) != 1 {
 		return err
 	}
-	below, ok := view.View.Query.Selects[0].From.(*ast.TableName)
-	if !ok {
-		return nil
+	var source *planner.Source
+	below, single := view.View.Query.Selects[0].From.(*ast.TableName)
+	if single {
+		source, err = find(cmp.Or(below.Schema, view.Schema), below.Name)
+	} else if len(plan.Assignments) > 0 { // only one table of a join can change
+		source = plan.Assignments[0].Table.Source
 	}
-	source, err := find(cmp.Or(below.Schema, view.Schema), below.Name)
-	if err != nil || source.Table == nil {
+	if err != nil || source == nil || source.Table == nil {
 		return err
 	}
 	seen := func(column int) bool {
 		return slices.ContainsFunc(view.View.Query.Selects[0].Items, func(i ast.SelectItem) bool {
 			c, ok := i.Expr.(*ast.Column)
-			return ok && strings.EqualFold(c.Name, source.Table.Columns[column].Name)
+			return ok && (single || c.Table == plan.Assignments[0].Table.Alias) && strings.EqualFold(c.Name, source.Table.Columns[column].Name)
 		})
 	}
 	for _, x := range source.Table.Indexes {

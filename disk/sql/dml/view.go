@@ -21,6 +21,19 @@ type ViewCondition struct {
 	names []map[string]string // column name mappings, one for each view from there down to the base table
 }
 
+// shows reports whether the view has a column of its base table.
+func (c *ViewCondition) shows(column string) bool {
+	for _, name := range c.names[0] {
+		for _, below := range c.names[1:] {
+			name = below[strings.ToLower(name)]
+		}
+		if strings.EqualFold(name, column) {
+			return true
+		}
+	}
+	return false
+}
+
 // ResolveViewInsert rewrites an INSERT into a view as one into its base table, which it looks up with find.
 // Afterwards the planner checks the privileges of the view's definer.
 func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), p *planner.Planner, source *planner.Source, q *ast.Insert) (*planner.Source, *ast.Insert, []ViewCondition, error) {

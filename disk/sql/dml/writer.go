@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -221,6 +222,8 @@ func (w *Writer) convertNull(column int) ([]byte, error) {
 		return nil, nil
 	case w.takesNowForNull(c):
 		return w.currentTimestamp(c), nil
+	case w.hasSpatialIndex(c) && (w.MultiRow && !w.isStrict() || w.ignore):
+		return nil, errno.New(errno.CantCreateGeometryObject)
 	case w.StrictError != nil: // the cause of the NULL, such as a division by zero
 		return nil, w.StrictError
 	case w.MultiRow && !w.isStrict():
@@ -298,8 +301,18 @@ func (w *Writer) checkHasDefault(c *disk.Column, strict bool) error {
 	if strict {
 		return told
 	}
+	if w.hasSpatialIndex(c) {
+		return errno.New(errno.CantCreateGeometryObject)
+	}
 	w.Warn("Warning", told)
 	return nil
+}
+
+// hasSpatialIndex reports whether a column has an R-tree, which cannot hold the empty implicit default.
+func (w *Writer) hasSpatialIndex(c *disk.Column) bool {
+	return c.Type == disk.TypeGeometry && slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool {
+		return !x.Ordered() && &w.table.Columns[x.Parts[0].Column] == c
+	})
 }
 
 // newDefaultRow returns a row of defaults. given marks the columns that the statement assigns.

@@ -233,6 +233,9 @@ func (d *Definition) CheckFunctions(t *disk.Table) error {
 	if t.Engine == "CSV" || t.Engine == "MRG_MYISAM" {
 		return errno.New(errno.PartitionMergeError)
 	}
+	if t.Engine == "MEMORY" {
+		return errno.New(errno.NotSupportedYet, "partitioned MEMORY tables")
+	}
 	by := []ast.Expr{d.Expr}
 	if err := checkPartitionColumns(d.Partitioning, t); err != nil {
 		return err

@@ -44,6 +44,17 @@ func (t *InsertTarget) CompileValue(e ast.Expr) (eval.Expression, error) {
 	return made, t.scope.planner.DeniedOr(err)
 }
 
+// CheckQualifier refuses a column that ON DUPLICATE KEY UPDATE names as one of the query's tables.
+func (t *InsertTarget) CheckQualifier(c *ast.Column) error { return t.scope.checkTargetQualifier(c) }
+
+func (s *scope) checkTargetQualifier(c *ast.Column) error {
+	names := func(t *Table) bool { return t.matchesName(c.Schema, c.Table) }
+	if !names(s.tables[0]) && slices.ContainsFunc(s.tables[1:], names) {
+		return errno.New(errno.BadFieldError, qualifiedName(c), string(s.clause))
+	}
+	return nil
+}
+
 // AddQueryTables makes the tables of an INSERT … SELECT visible to expressions, and the target's columns visible
 // to subqueries, as in MySQL.
 func (t *InsertTarget) AddQueryTables(q *Query) {
@@ -80,7 +91,7 @@ func (s *scope) Values(c *ast.Column) (eval.Expression, error) {
 	if at < 0 {
 		return nil, errno.New(errno.BadFieldError, qualifiedName(c), string(s.clause))
 	}
-	return s.columnRef(s.valuesTable, at), nil
+	return s.columnRef(s.valuesTable, at), s.checkTargetQualifier(c)
 }
 
 // A ModifyPlan is the plan of an UPDATE or DELETE: how its rows are found, and the new values of their columns.

@@ -183,6 +183,9 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 		if limit, ok := s.global.maxima[aliasTargets[i]]; ok && value.number > limit {
 			value.number, cut = limit, true
 		}
+		if cut && s.Mode&eval.ModeStrictAllTables != 0 {
+			return value, nil, errno.New(errno.WrongValueForVar, r.name, formatValue(v))
+		}
 		if cut {
 			warnings = append(warnings, errno.New(errno.TruncatedWrongValue, r.name, formatValue(v)))
 		}
