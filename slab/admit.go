@@ -7,11 +7,12 @@ import (
 
 // A Redis command, transaction or script cannot be undone, so it must not run out of memory halfway. Its caller asks
 // Admit before it takes any lock, and Admit evicts. The command then allocates without searching: what the limit lacks
-// is an overdraft on a reserve. The next Admit, or a tick, repays it by evicting.
+// is an overdraft. The next Admit, or a tick, repays it by evicting.
 //
 //  1. Eviction for a command runs while the command holds no shard, so it reaches every key.
 //  2. Admit refuses while there is an overdraft that it cannot repay.
-//  3. The overdraft never exceeds arena.reserve. A command that needs more searches once, and then fails.
+//  3. Admit refuses a command whose arguments exceed arena.reserve. What a script will store is unknown, so the
+//     overdraft itself is bounded only by arena.capacity. A command that needs more searches once, and then fails.
 
 const (
 	// reserveMin is the smallest reserve, in runs. A larger store's equals its limit.
@@ -28,7 +29,7 @@ const (
 // capacity is the number of runs that may be in use, the overdraft included.
 func (a *arena) capacity() int { return min(max(a.capacityMax, a.ceiling), len(a.runs), a.reach) }
 
-// reserve is the largest overdraft.
+// reserve is the largest overdraft that Admit plans for.
 func (a *arena) reserve() int { return min(max(a.limit, reserveMin), a.capacity()-a.ceiling) }
 
 // hasReserve reports whether the reserve is at least as large as the margin that Admit keeps without one.
@@ -47,13 +48,13 @@ func (a *arena) room() int {
 
 func (a *arena) headroom() int { return max(1, min(2+2*a.loops, a.limit/headroomShare)) }
 
-// overdraw makes one more run available, and reports whether the reserve had it.
+// overdraw makes one more run available, and reports whether the capacity allows that.
 func (s *Store) overdraw() bool {
 	a := &s.arena
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	need := a.inUse + a.kept() + 1 - a.ceiling
-	if need > a.reserve() || a.inUse+a.kept() >= a.reach {
+	if a.inUse+a.kept() >= a.capacity() {
 		return false
 	}
 	a.overdraft = max(a.overdraft, need)
@@ -64,6 +65,17 @@ func (s *Store) overdraw() bool {
 func (x *Held) AllowOverdraft(h *Handle) { h.admitted = x }
 
 func (h *Handle) runsAdmitted() bool { return h.admitted != nil && h.admitted.h != nil }
+
+// largestValueRuns bounds one value. A command that has begun must not fail for a value that outgrows the limit.
+func (h *Handle) largestValueRuns() int {
+	a := &h.s.arena
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if h.runsAdmitted() || h.restoring {
+		return a.capacity()
+	}
+	return a.limit
+}
 
 // findMemory takes one step towards a free run for a queue, and reports whether another attempt to allocate is worthwhile.
 func (h *Handle) findMemory(q queue) bool {

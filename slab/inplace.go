@@ -12,18 +12,22 @@ type InPlace struct {
 }
 
 // TryInPlace locks a key's shard for Commit or Cancel. It returns false, with nothing locked, if the shard is busy, a
-// Snapshot has yet to scan it, or the key has no live, small, plain string.
+// Snapshot has yet to scan it, or the key has no live, small, plain string, or is long.
 func (h *Handle) TryInPlace(k *Key, nowMS int64, e *InPlace) bool {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	if !sh.mu.TryLock() {
 		return false
 	}
 	sh.begin()
-	if entry := sh.index.find(k); entry != nil && sh.snapshots == nil {
+	if entry := sh.index.find(k); entry != nil && sh.snapshots == nil && len(k.Bytes) < longKey {
 		it := h.s.item(ref(*entry & refMask))
-		endMS := it.ExpiresAtMS()
-		if !it.has(bitLarge|bitObject|bitTier|bitPadded|bitCAS) && (endMS == 0 || endMS > nowMS) && !(sh.flushed && sh.isFlushed(it)) {
-			e.Value, e.Bare = it.bytes(it.valueOffset(), int(it.lengths()&valueMask)), endMS == 0 && !it.has(marked)
+		flags, endMS := it.bits(), int64(0)
+		if flags&(bitLarge|bitCAS|bitExpiry) == bitExpiry {
+			endMS = expiryOf(it.bytes(headerSize, expirySize))
+		}
+		if flags&(bitLarge|bitObject|bitTier|bitPadded|bitCAS) == 0 && (endMS == 0 || endMS > nowMS) && !(sh.flushed && sh.isFlushed(it)) {
+			e.Value = it.bytes(int(keyOffsets[flags&presence])+len(k.Bytes), int(it.lengths()&valueMask))
+			e.Bare = endMS == 0 && flags&marked == 0
 			e.sh, e.entry, e.it = sh, entry, it
 			return true
 		}
@@ -37,8 +41,11 @@ func (e *InPlace) Cancel() { e.sh.mu.Unlock() }
 
 // Commit makes the changed value one effect, and unlocks the shard. fetched says whether the old value was read.
 func (h *Handle) Commit(e *InPlace, nowMS int64, fetched bool) {
-	sh, it := e.sh, e.it
-	*it.u32(12) = it.bits()&(1<<accessShift-1)&^(bitFetched|bitEdited) | bitIf(bitFetched, fetched) | h.s.seconds(nowMS)<<accessShift
+	sh, it, accessed := e.sh, e.it, h.s.seconds(nowMS)
+	if h.s.countsUses() {
+		accessed = creditedAccess(it, *e.entry, accessed)
+	}
+	*it.u32(12) = it.bits()&(1<<accessShift-1)&^(bitFetched|bitEdited) | bitIf(bitFetched, fetched) | accessed<<accessShift
 	sh.warm(e.entry)
 	sh.commit(&h.tally, KindSet, uint16(it.stamp()&(Slots-1)), it)
 	sh.mu.Unlock()

@@ -93,8 +93,13 @@ func (k *keyCounts) addItem(it Item, endMS, by int64) {
 	}
 }
 
-func (k *keyCounts) hasExpiring() bool {
-	return k.first.Expiring > 0 || slices.ContainsFunc(k.others, func(c dbCount) bool { return c.Expiring > 0 })
+// expiring counts the keys with an expiry in all databases.
+func (k *keyCounts) expiring() int64 {
+	n := k.first.Expiring
+	for i := range k.others {
+		n += k.others[i].Expiring
+	}
+	return n
 }
 
 func (k *keyCounts) reset() { k.first, k.others = KeyCount{}, k.others[:0] }
@@ -111,6 +116,9 @@ func (sh *shard) countKey(it Item, by int64) {
 	sh.keys.addItem(it, endMS, by)
 	if by > 0 && endMS != 0 && endMS < sh.firstEndMS {
 		sh.firstEndMS = endMS
+	}
+	if len(sh.sparse) > 0 && by > 0 {
+		sh.markSparse(it)
 	}
 	sh.noteCountChange()
 }

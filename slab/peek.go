@@ -129,12 +129,18 @@ func (sh *shard) mayBeFlushed(db uint16, stamp uint64, flags uint32, p *Peeked) 
 
 // markPeeked records the access under the lock. A hot key needs that once a second.
 func (sh *shard) markPeeked(it Item, entry *uint64, nowMS int64, p *Peeked) bool {
+	accessed := sh.store.seconds(nowMS)
+	if sh.store.countsUses() {
+		if accessed = creditedAccess(it, *entry, accessed); accessed == it.accessed() && it.Fetched() && *entry&freqMask == freqMask {
+			return true
+		}
+	}
 	if !sh.mu.TryLock() {
 		return false
 	}
 	unchanged := sh.mu.version == p.version+1
 	if unchanged {
-		it.markAccessed(sh.store.seconds(nowMS))
+		it.markAccessed(accessed)
 		sh.warm(entry)
 		p.version += 2
 	}

@@ -89,7 +89,7 @@ func (h *Handle) reserve(k *Key, spec *Spec) (it Item, bits uint32, err error) {
 // reserveLarge allocates an item with every optional field but the database, so
 // that it never has to move, and its pieces.
 func (h *Handle) reserveLarge(k *Key, spec *Spec) (Item, error) {
-	if spec.ValueLen > maxValueLen || spec.ValueLen > h.s.limitRuns()<<runShift {
+	if spec.ValueLen > maxValueLen || spec.ValueLen > h.largestValueRuns()<<runShift {
 		return Item{}, ErrTooLarge
 	}
 	bits := spec.presenceOf(k.DB) | bitLarge | bitCAS | bitExpiry | bitFlags

@@ -17,8 +17,8 @@ const (
 	sampleSize = 16
 	// sampledBytesMax ends the evictions in one run, whose chunks may be the heads of many large containers.
 	sampledBytesMax = 2 * runSize
-	// decaySeconds without a use cancel one read, as Redis's default lfu-decay-time does.
-	decaySeconds = 60
+	// probeBuckets are searched for a candidate, before a sparseMap shows the way to the keys with an expiry.
+	probeBuckets = 8
 )
 
 // sample is what a victim knows of the sample that has chosen it.
@@ -37,16 +37,20 @@ type candidate struct {
 
 // rank orders the keys that the policy covers. The lowest is evicted first.
 func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
-	idle, reads := int64(idleSeconds(v.now, it.accessed())), int64(slot&freqMask>>freqShift)
 	switch s.firstOf() {
 	case EndingFirst:
 		return it.ExpiresAtMS()
 	case SeldomFirst:
-		return reads*decaySeconds - idle
+		return frequencySeconds(it, slot, v.now)
 	case UnusedFirst:
-		return reads - 4*idle
+		return int64(slot&freqMask>>freqShift) - 4*int64(idleSeconds(v.now, it.accessed()))
 	}
 	return int64(it.stamp() * 0x9e3779b97f4a7c15 * (v.dice | 1) >> 1)
+}
+
+// Rank orders the item that Find returned among those that the policy covers. The lowest should be evicted first.
+func (l *Locked) Rank(it Item, nowMS int64) int64 {
+	return l.h.s.rank(&victim{now: l.h.s.seconds(nowMS), dice: rand.Uint64()}, *l.look(), it)
 }
 
 // evictSampled evicts the worst key of a sample, and its like in the same run. It reports whether anything went.
@@ -103,38 +107,70 @@ func (s *Store) pickCandidate(v *victim) (c candidate, ok bool) {
 		if !v.lock(sh) {
 			continue
 		}
-		if sh.index.items > 0 && (s.covers(false) || sh.uncounted || sh.keys.hasExpiring()) {
-			if c, ok = sh.pickCandidate(v, &sh.index.cur); !ok {
-				c, ok = sh.pickCandidate(v, &sh.index.old)
-			}
+		if sh.index.items > 0 && (s.covers(false) || sh.uncounted || sh.keys.expiring() > 0) {
+			c, ok = sh.pickCandidate(v)
 		}
 		sh.mu.Unlock()
 	}
 	return c, ok
 }
 
-func (sh *shard) pickCandidate(v *victim, t *table) (candidate, bool) {
-	s, dice := sh.store, rand.Uint64()
+func (sh *shard) pickCandidate(v *victim) (c candidate, ok bool) {
+	x := &sh.index
+	if c, ok = sh.probe(v, &x.cur, probeBuckets); ok {
+		return c, true
+	}
+	if !sh.store.covers(false) {
+		if m := sh.sparseMapOf(expiringKeys); m != nil {
+			return sh.pickExpiring(v, m)
+		}
+	}
+	if c, ok = sh.probe(v, &x.old, x.old.n); ok {
+		return c, true
+	}
+	return sh.probe(v, &x.cur, x.cur.n)
+}
+
+// probe searches so many buckets of a table for a candidate, from a random one on.
+func (sh *shard) probe(v *victim, t *table, buckets uint32) (candidate, bool) {
+	dice := rand.Uint64()
 	at := uint32(dice >> 32 * uint64(t.n) >> 32)
-	for range t.n {
+	for range min(buckets, t.n) {
 		b := sh.index.bucket(t, at)
 		word := *meta(b) & tagHighs
 		for n := 0; n < bucketSlots && word != 0; n++ { // from a random slot on: the first ones hold the oldest keys
 			i := (int(uint16(dice)) + n) % bucketSlots
-			if word>>(8*i)&0xff == 0 {
-				continue
-			}
-			if it := s.item(refOf(slot(b, i))); !sh.stays(it, v.nowMS) {
-				c := candidate{decidingRun(it), s.rank(v, *slot(b, i), it), it.Evictable() || it.OnTier()}
-				if sh.deadKind(it, v.nowMS) != 0 {
-					c.rank = math.MinInt64
-				}
-				return c, true
+			if word>>(8*i)&0xff != 0 && !sh.stays(sh.store.item(refOf(slot(b, i))), v.nowMS) {
+				return sh.newCandidate(v, slot(b, i)), true
 			}
 		}
 		at = t.next(at)
 	}
 	return candidate{}, false
+}
+
+// pickExpiring finds the first key with an expiry, from a random place on. It may have expired.
+func (sh *shard) pickExpiring(v *victim, m *sparseMap) (candidate, bool) {
+	const beforeAnyExpiry = 0
+	var found Item
+	for _, at := range [...]uint64{rand.Uint64N(1 << homeBits), 0} {
+		for at < 1<<homeBits && found.IsNil() {
+			at = sh.scanSparse(m, at, beforeAnyExpiry, func(it Item) { found = it })
+		}
+	}
+	if found.IsNil() {
+		return candidate{}, false
+	}
+	return sh.newCandidate(v, sh.index.locate(hash(sh.store.seed, found.DB(), found.Key()), found.ref())), true
+}
+
+func (sh *shard) newCandidate(v *victim, slot *uint64) candidate {
+	it := sh.store.item(refOf(slot))
+	c := candidate{decidingRun(it), sh.store.rank(v, *slot, it), it.Evictable() || it.OnTier()}
+	if sh.deadKind(it, v.nowMS) != 0 {
+		c.rank = math.MinInt64
+	}
+	return c
 }
 
 // decidingRun returns the run of an item's first piece or first node, or else its own.

@@ -36,15 +36,30 @@ func (s *Store) SlotCursors(slot uint16) (from, end uint64) {
 	return shard << homeBits, (shard + 1) << homeBits
 }
 
-// scan shows the items whose home bits are from first up to end, which span at most so many home buckets.
+// scan shows a database's items whose home bits are from first up to end, and counts the buckets that it has read.
 func (sh *shard) scan(db uint16, first uint64, nowMS int64, homes uint32, f func(Item)) (end uint64, scanned int) {
-	x := &sh.index
-	if x.items == 0 || !sh.uncounted && sh.keys.of(db).Keys == 0 {
+	if sh.index.items == 0 || !sh.uncounted && sh.keys.of(db).Keys == 0 {
 		return 1 << homeBits, 1
 	}
+	if m := sh.sparseMapOf(keyClass(db)); m != nil {
+		return sh.scanSparse(m, first, nowMS, f), 1
+	}
+	return sh.scanRange(&scanQuery{class: keyClass(db), nowMS: nowMS}, first, 1<<homeBits, homes, f)
+}
+
+// scanQuery selects the items that a scan shows.
+type scanQuery struct {
+	class keyClass
+	nowMS int64
+	found bool // the scan has met a counted key of the class, live or not
+}
+
+// scanRange shows the items whose home bits are from first up to end, which is at most limit and so many buckets ahead.
+func (sh *shard) scanRange(q *scanQuery, first, limit uint64, homes uint32, f func(Item)) (end uint64, scanned int) {
+	x := &sh.index
 	t, at := x.tableOf(first << homeShift)
-	homes = min(homes, t.n-at)
-	end = firstHomeBits(at+homes, t.n)
+	homes = min(homes, home((limit-1)<<homeShift, t.n)+1-at)
+	end = min(limit, firstHomeBits(at+homes, t.n))
 	if t == &x.cur && x.old.n != 0 { // the rest is still in the old table
 		end = min(end, firstHomeBits(x.moved, x.old.n))
 	}
@@ -64,18 +79,20 @@ func (sh *shard) scan(db uint16, first uint64, nowMS int64, homes uint32, f func
 			break
 		}
 		if at = t.next(at); n+bucketSlots > len(found) {
-			sh.showLive(db, found[:n], nowMS, f)
+			sh.showLive(q, found[:n], f)
 			n = 0
 		}
 	}
-	sh.showLive(db, found[:n], nowMS, f)
+	sh.showLive(q, found[:n], f)
 	return end, int(homes)
 }
 
-func (sh *shard) showLive(db uint16, items []ref, nowMS int64, f func(Item)) {
+func (sh *shard) showLive(q *scanQuery, items []ref, f func(Item)) {
 	for _, r := range items {
-		if it := sh.store.item(r); it.DB() == db && sh.deadKind(it, nowMS) == 0 {
-			f(it)
+		if it := sh.store.item(r); q.class.has(it) && sh.isCounted(it) {
+			if q.found = true; sh.deadKind(it, q.nowMS) == 0 {
+				f(it)
+			}
 		}
 	}
 }

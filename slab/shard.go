@@ -22,10 +22,11 @@ type shard struct {
 	counts     shardCounts
 	// See keycount.go.
 	keys       keyCounts
-	firstEndMS int64    // no counted key expires sooner
-	uncounted  bool     // keys is out of date
-	inCensus   bool     // the census has the current counts
-	_          [64]byte // no line of two shards
+	sparse     []sparseMap // see sparse.go
+	firstEndMS int64       // no counted key expires sooner
+	uncounted  bool        // keys is out of date
+	inCensus   bool        // the census has the current counts
+	_          [64]byte    // no line of two shards
 }
 
 // shardCounts are a shard's part of Stats, under its lock.
@@ -196,6 +197,9 @@ func (l *Locked) Put(it Item, nowMS int64) (cas uint64) {
 		}
 		if counts = sh.flushed || old.ExpiresAtMS() != it.ExpiresAtMS() || old.IsObject() || it.IsObject(); counts {
 			sh.countKey(old, -1)
+		}
+		if l.h.s.countsUses() {
+			it.setAccessed(creditedAccess(old, *l.slot, it.accessed()))
 		}
 		l.h.s.releaseTier(old)
 		old.setStamp(0)
@@ -397,8 +401,12 @@ func (l *Locked) rebuild(it Item, spec Spec) (Item, bool) {
 
 // Accessed notes a read: fetched, the time, and eviction's frequency.
 func (l *Locked) Accessed(it Item, nowMS int64) {
-	it.markAccessed(l.h.s.seconds(nowMS))
-	l.sh.warm(l.look())
+	entry, accessed := l.look(), l.h.s.seconds(nowMS)
+	if l.h.s.countsUses() {
+		accessed = creditedAccess(it, *entry, accessed)
+	}
+	it.markAccessed(accessed)
+	l.sh.warm(entry)
 }
 
 // warm notes for eviction that an item was used.

@@ -10,7 +10,8 @@ type Info struct {
 	Type        Type
 	ExpiresAtMS int64 // milliseconds since the epoch; 0: never
 	IdleMS      int64 // since it was last used, before this look
-	Reads       int   // lately, 0 to 3
+	Frequency   int   // as Redis's LFU counter
+	Rank        int64 // for eviction: the lowest goes first
 	Bytes       int   // of memory
 	Evictable   bool
 }
@@ -24,8 +25,8 @@ func (s *Space) Info(name []byte) (i Info, ok bool) {
 		return i, false
 	}
 	i = Info{
-		Type: typeOf(it), ExpiresAtMS: it.ExpiresAtMS(), IdleMS: it.IdleMS(s.nowMS), Reads: l.Reads(),
-		Bytes: it.Size(), Evictable: it.Evictable(),
+		Type: typeOf(it), ExpiresAtMS: it.ExpiresAtMS(), IdleMS: it.IdleMS(s.nowMS), Frequency: l.Frequency(it, s.nowMS),
+		Rank: l.Rank(it, s.nowMS), Bytes: it.Size(), Evictable: it.Evictable(),
 	}
 	return i, true
 }

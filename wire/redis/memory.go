@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -18,7 +19,7 @@ const (
 	// SmallestLimit is what the store is given at least; a smaller maxmemory is kept here.
 	SmallestLimit = 32 << 20
 
-	victims = 5 // keys of which the best one is evicted, as maxmemory-samples at first
+	victims = 10 // keys of which the worst one is evicted; as good as Redis's 5 with its pool
 )
 
 // admit makes room for a request that may store something, and sets worker.oom. flags are the request's, or those of
@@ -104,7 +105,7 @@ func (w *worker) releaseBuffers() {
 type victim struct {
 	db   uint16 // the client's
 	name []byte
-	cost int64 // the lowest goes first
+	rank int64 // the lowest goes first
 }
 
 // evictOne evicts one key by a policy. false: there is none that may go.
@@ -113,7 +114,15 @@ func (w *worker) evictOne(policy string) bool {
 	if len(list) == 0 {
 		return false
 	}
-	v := slices.MinFunc(list, func(a, b victim) int { return int(max(-1, min(1, a.cost-b.cost))) })
+	for i := range list {
+		v := &list[i]
+		w.space.Select(v.db)
+		w.space.Lock(v.name, w.SeenMS)
+		info, _ := w.space.Info(v.name)
+		v.rank = info.Rank
+		w.space.Unlock()
+	}
+	v := slices.MinFunc(list, func(a, b victim) int { return cmp.Compare(a.rank, b.rank) })
 	w.space.Select(v.db)
 	w.space.Lock(v.name, w.SeenMS)
 	gone := w.space.Remove(v.name)
@@ -139,20 +148,9 @@ func (w *worker) evictOne(policy string) bool {
 func (w *worker) victims(policy string) (list []victim) {
 	volatile, now := strings.HasPrefix(policy, "volatile"), w.SeenMS
 	look := func(it slab.Item) bool {
-		at := it.ExpiresAtMS()
-		if volatile && at == 0 || it.DB() == slab.CacheDB {
-			return true
+		if (!volatile || it.ExpiresAtMS() != 0) && it.DB() != slab.CacheDB {
+			list = append(list, victim{db: w.server.clientDB(it.DB()), name: slices.Clone(it.Key())})
 		}
-		v := victim{db: w.server.clientDB(it.DB()), name: slices.Clone(it.Key())}
-		switch {
-		case policy == "volatile-ttl":
-			v.cost = at
-		case strings.HasSuffix(policy, "random"):
-			v.cost = rand.Int64()
-		default:
-			v.cost = -it.IdleMS(now)
-		}
-		list = append(list, v)
 		return len(list) < victims
 	}
 	cursor := slab.CursorOf(rand.Uint64N(w.lastCursor()))

@@ -212,7 +212,7 @@ func frequency(c *command.Call) {
 	case !countsUse(c):
 		c.Error("ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.")
 	default:
-		c.Int(int64(i.Reads))
+		c.Int(int64(i.Frequency))
 	}
 }
 

@@ -1,0 +1,50 @@
+package slab
+
+import "math/rand/v2"
+
+// The index counts three uses of a key, which is too few for Redis's LFU policies. Their counter grows logarithmically
+// and loses one step a minute. Under such a policy, further uses move a key's access time into the future instead: a
+// minute of this credit is one step of Redis's counter, and it decays as time passes.
+
+const (
+	// decaySeconds without a use cancel one step, as Redis's default lfu-decay-time does.
+	decaySeconds = 60
+	// creditStep is added with a chance of one in 1 + the minutes of credit. That matches the default lfu-log-factor.
+	creditStep = decaySeconds / 10
+	// creditMax is reached after about 17,000 uses. It stays within what idleSeconds takes for the future.
+	creditMax = 3480
+	// newFrequency is the counter of a new key in Redis (LFU_INIT_VAL).
+	newFrequency = 5
+)
+
+func (s *Store) countsUses() bool { return s.firstOf() == SeldomFirst }
+
+func creditSeconds(now, accessed uint32) uint32 {
+	if idleSeconds(now, accessed) > 0 {
+		return 0
+	}
+	return (accessed - now) & accessMask
+}
+
+// creditedAccess returns an item's access time after one more use under an LFU policy. entry is its word in the index.
+func creditedAccess(it Item, entry uint64, now uint32) uint32 {
+	if entry&freqMask != freqMask || it.Evictable() {
+		return now
+	}
+	credit := creditSeconds(now, it.accessed())
+	if credit < creditMax && rand.Uint32N(1+credit/decaySeconds) == 0 {
+		credit += creditStep
+	}
+	return (now + credit) & accessMask
+}
+
+// frequencySeconds is how far an item's counter is above that of a new key, at decaySeconds a step.
+func frequencySeconds(it Item, entry uint64, now uint32) int64 {
+	reads, accessed := int64(entry&freqMask>>freqShift), it.accessed()
+	return reads*decaySeconds + int64(creditSeconds(now, accessed)) - int64(idleSeconds(now, accessed))
+}
+
+// Frequency estimates Redis's LFU counter for the item that Find returned.
+func (l *Locked) Frequency(it Item, nowMS int64) int {
+	return max(0, newFrequency+int(frequencySeconds(it, *l.look(), l.h.s.seconds(nowMS))/decaySeconds))
+}
