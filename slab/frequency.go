@@ -28,7 +28,7 @@ func creditSeconds(now, accessed uint32) uint32 {
 
 // creditedAccess returns an item's access time after one more use under an LFU policy. entry is its word in the index.
 func creditedAccess(it Item, entry uint64, now uint32) uint32 {
-	if entry&freqMask != freqMask || it.Evictable() {
+	if entry&freqMask < freqMask-freqOne || it.Evictable() { // the last use that the index counts gives credit too, or Peek would see no need to
 		return now
 	}
 	credit := creditSeconds(now, it.accessed())

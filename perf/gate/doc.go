@@ -24,7 +24,7 @@
 //
 // Instructions may exceed the table by 3 %, and the other figures not at all. With another Go
 // release than the table's, only own instructions are compared, and all figures have 10 % to spare.
-// The test skips where ptrace is refused, and exists only for Linux on amd64.
+// The test fails for a stripped binary, skips where ptrace is refused, and exists only for Linux on amd64.
 //
 // Counts do not show cache misses, work that is rare such as eviction, or the kernel's time. The
 // timed comparisons of `make bench` cover those.

@@ -24,8 +24,11 @@ func readProgram(path string) (*program, error) {
 	}
 	defer f.Close()
 	symbols, err := f.Symbols()
-	if err != nil || f.Type != elf.ET_EXEC {
-		return nil, fmt.Errorf("%w: %s is stripped or position-independent", ErrUnavailable, path)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s is stripped; link it with -ldflags=-w instead of -s", ErrNoSymbol, path)
+	}
+	if f.Type != elf.ET_EXEC {
+		return nil, fmt.Errorf("%w: %s is position-independent", ErrUnavailable, path)
 	}
 	p := &program{symbols: make(map[string]elf.Symbol, len(symbols))}
 	for _, s := range symbols {

@@ -28,6 +28,20 @@ func (srv *Server) endAbsences(changes []object.Change) {
 	}
 }
 
+// noteSwap fails the transactions that watch a key which SWAPDB has moved, even if it is moved back. All keys are locked.
+func (w *worker) noteSwap(a, b uint16) {
+	srv := w.server
+	srv.swaps[a]++
+	srv.swaps[b]++
+	for _, k := range srv.absences.All() {
+		if w.space.Select(k.DB); (k.DB == a || k.DB == b) && w.space.Exists([]byte(k.Name)) {
+			for _, x := range srv.absences.Of(k.DB, []byte(k.Name)) {
+				x.ended.Store(true)
+			}
+		}
+	}
+}
+
 // unwatch forgets the keys of WATCH.
 func (s *session) unwatch() {
 	s.worker.server.forget(s.watched)

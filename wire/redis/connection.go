@@ -237,7 +237,13 @@ func reset(c *command.Call) {
 	s := of(c)
 	s.tx = nil
 	s.unwatch()
-	s.unsubscribeAll()
+	if s.subs.any() { // as for UNSUBSCRIBE
+		c.Space.LockWidening(nil, c.NowMS)
+		taken := s.worker.lockMessages()
+		s.unsubscribeAll()
+		s.worker.unlockMessages(taken)
+		c.Space.Unlock()
+	}
 	s.stopTracking()
 	s.stopMonitor()
 	s.takeMail()

@@ -31,10 +31,10 @@ func (s *session) do(args [][]byte) {
 		}
 	}
 	if srv := w.server; srv.knobs.strict.Load() {
-		w.holdLimit()
 		mark := len(w.call.Buf)
-		s.sendDeferred() // of evicted keys, before the reply
-		s.keepPushed(mark)
+		w.holdLimit()
+		s.preceding = append(append(s.preceding, w.call.Buf[mark:]...), s.deferred...) // the events of evicted keys
+		w.call.Buf, s.pushed, s.deferred = w.call.Buf[:mark], nil, nil
 	}
 	if w.oom = false; !s.mayAll() || (row.Flags&command.DenyOOM != 0 || row.Scripts) && (!w.Handle.HasRoom() || s.request.IsLong()) {
 		if text := s.mayNot(row, args); text != "" {
@@ -325,7 +325,7 @@ func (w *worker) lock(row *command.Spec, args [][]byte) bool {
 	case row.Scripts:
 		return w.lockScript(row, args)
 	case len(w.keys) == 0 || w.keys[0].Access&command.NotKey != 0:
-		return row.Walks && w.space.LockWidening(nil, w.call.NowMS)
+		return (row.Walks || row.Subscribes) && w.space.LockWidening(nil, w.call.NowMS)
 	}
 	w.names = w.names[:0]
 	for _, k := range w.keys {
@@ -388,11 +388,8 @@ func (w *worker) unlock(events []command.Event) {
 		events = withNewKeys(slices.Concat(events, w.events), w.fresh)
 		w.fresh, w.events, w.heldBytes = w.fresh[:0], w.events[:0], 0
 	}
-	if len(events) > 0 && srv.knobs.events.Load() != 0 {
-		w.notify(events)
-	}
-	if len(w.events) > 0 {
-		w.publishHeld()
+	if srv.hub.Any() || len(w.events) > 0 {
+		w.publishAll(events)
 	}
 	w.space.Unlock()
 }

@@ -18,7 +18,6 @@ import (
 type ends struct {
 	wanted      atomic.Bool // the store reports
 	unpublished atomic.Bool // list has keys whose events have not been published
-	publishing  sync.Mutex  // taken before mu
 
 	mu        sync.Mutex // nothing is taken under it
 	list      []ended
@@ -71,8 +70,7 @@ func (w *worker) publishEnds() {
 	if !x.unpublished.Load() {
 		return
 	}
-	x.publishing.Lock()
-	defer x.publishing.Unlock()
+	defer w.unlockMessages(w.lockMessages())
 	x.mu.Lock()
 	list := slices.Clip(x.list[x.published:])
 	x.mu.Unlock()

@@ -241,6 +241,57 @@ func TestPoliciesKeepValuableKeys(t *testing.T) {
 	}
 }
 
+// Valuable keys are read 300 times, and the others 3 times. Below SmallestLimit the server evicts key by key.
+func TestLFUTellsManyUsesFromFew(t *testing.T) {
+	skipUnderRaceDetector(t)
+	for _, limit := range []string{"0", "4mb"} {
+		r := newRigOf(t, 8<<20)
+		c := r.dial()
+		c.call("config", "set", "maxmemory-policy", "allkeys-lfu", "maxmemory", limit)
+		use := func(key string, reads int) {
+			for range 2 {
+				c.call("set", key, strings.Repeat("v", 2000))
+			}
+			for range reads {
+				c.call("get", key)
+			}
+		}
+		exists := []string{"exists"}
+		for i := range 100 {
+			exists = append(exists, fmt.Sprint("valuable", i))
+			use(exists[i+1], 300)
+		}
+		for i := range 10_000 {
+			if use(fmt.Sprint("other", i), 3); i%100 == 0 {
+				r.nowMS += 1000
+				r.server.env.Store.Handle(0).Tick(r.nowMS)
+			}
+		}
+		if kept, left := c.call(exists...), c.call("exists", "other0", "other1", "other2"); kept != ":100\r\n" || left == ":3\r\n" {
+			t.Errorf("maxmemory %s: %q of 100 valuable keys were kept, and %q of the oldest 3 others", limit, kept, left)
+		}
+	}
+}
+
+// The script stores 100 MB, which is more than the limit and its reserve, and one of its values exceeds the limit.
+func TestScriptOutgrowsTheReserve(t *testing.T) {
+	skipUnderRaceDetector(t)
+	const script = `for i = 1, 9000 do redis.call('set', i, ARGV[1]) end
+		return redis.call('setrange', 'large', 1e7, 'x') + redis.call('dbsize')`
+	for policy, next := range map[string]string{"noeviction": "-OOM", "allkeys-lru": "+OK"} {
+		r := newRigWithin(t, 8<<20, 128<<20, false)
+		c := r.dial()
+		c.call("config", "set", "maxmemory-policy", policy)
+		if got := c.call("eval", script, "0", strings.Repeat("v", 10_000)); got != ":10009002\r\n" {
+			t.Errorf("%s: %q", policy, got)
+		}
+		got := c.call("set", "next", "1")
+		if st := r.server.env.Store.Stats(); !strings.HasPrefix(got, next) || next == "+OK" && st.UsedBytes > st.LimitBytes {
+			t.Errorf("%s: the next write gets %q, with %d bytes in use", policy, got, st.UsedBytes)
+		}
+	}
+}
+
 func TestScriptCacheIsBounded(t *testing.T) {
 	c := newRig(t).dial()
 	sha := func(text string) string {

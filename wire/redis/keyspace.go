@@ -223,6 +223,9 @@ func swapDB(c *command.Call) {
 		defer w.unlock(nil)
 	}
 	err := w.space.Swap(uint16(a), uint16(b))
+	if err == nil && a != b {
+		w.noteSwap(uint16(a), uint16(b))
+	}
 	w.space.Select(w.current.db)
 	w.serveDatabases(uint16(a), uint16(b))
 	okOrFail(c, err)

@@ -15,13 +15,12 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// notify publishes keyspace events. Their keys are still locked, so the events of one key keep their order.
-func (w *worker) notify(events []command.Event) { w.notifyIn(w.current.db, events) }
-
+// notifyIn publishes keyspace events. Their keys are still locked, so the events of one key keep their order.
 func (w *worker) notifyIn(db uint16, events []command.Event) {
-	if !w.server.hub.Any() {
+	if len(events) == 0 || !w.server.hub.Any() {
 		return
 	}
+	defer w.unlockMessages(w.lockMessages())
 	w.publishEnds()
 	for _, e := range events {
 		w.publishEvent(db, e)
@@ -30,7 +29,7 @@ func (w *worker) notifyIn(db uint16, events []command.Event) {
 
 func (w *worker) publishEvent(number uint16, e command.Event) {
 	if e.Class == 0 { // see publishInOrder
-		w.publishTo(subscriptionKind(e.In), e.Name, e.Key, func(s *session) bool { return s != w.current })
+		w.publishTo(subscriptionKind(e.In), e.Name, e.Key, func(s *session) bool { return !w.sendsAtOnce(s) })
 		return
 	}
 	want := command.Class(w.server.knobs.events.Load())

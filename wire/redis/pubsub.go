@@ -30,6 +30,8 @@ var (
 func subscribeTo(kind subscriptionKind) func(*command.Call) {
 	return func(c *command.Call) {
 		s := of(c)
+		defer s.worker.unlockMessages(s.worker.lockMessages())
+		s.worker.publishHeld() // to the subscriptions that they were counted for
 		defer s.keepPushed(len(c.Buf))
 		for _, a := range c.Args[1:] {
 			name := string(a)
@@ -51,6 +53,8 @@ func subscribeTo(kind subscriptionKind) func(*command.Call) {
 func unsubscribeFrom(kind subscriptionKind) func(*command.Call) {
 	return func(c *command.Call) {
 		s := of(c)
+		defer s.worker.unlockMessages(s.worker.lockMessages())
+		s.worker.publishHeld() // to the subscriptions that they were counted for
 		defer s.keepPushed(len(c.Buf))
 		names := slices.Sorted(maps.Keys(s.subs[kind]))
 		if len(c.Args) > 1 {
@@ -66,9 +70,7 @@ func unsubscribeFrom(kind subscriptionKind) func(*command.Call) {
 			c.Int(int64(s.subs.count(kind)))
 		}
 		for _, name := range names {
-			if s.unsubscribe(kind, name); !s.worker.locked {
-				s.takeMail() // no message of the channel may follow the reply
-			}
+			s.unsubscribe(kind, name)
 			c.Push(3)
 			c.BulkString(unsubscribeWords[kind])
 			c.BulkString(name)
@@ -104,13 +106,14 @@ func (w *worker) publish(kind subscriptionKind, name string, message []byte) int
 	return w.publishTo(kind, name, message, func(*session) bool { return true })
 }
 
-// publishInOrder is publish for a command. Within a transaction or script, other clients get the message at its end, in
+// publishInOrder is publish for a command. Within a transaction or script, clients get the message at its end, in
 // order with its keyspace events: as an event without a class, whose In is the kind.
 func (w *worker) publishInOrder(kind subscriptionKind, name string, message []byte) int {
 	if !w.locked {
+		defer w.unlockMessages(w.lockMessages())
 		return w.publish(kind, name, message)
 	}
-	n := w.publishTo(kind, name, message, func(s *session) bool { return s == w.current })
+	n := w.publishTo(kind, name, message, w.sendsAtOnce)
 	if n > 0 {
 		w.events = append(w.events, command.Event{Name: name, Key: slices.Clone(message), In: uint16(kind)})
 		if w.heldBytes += heldMessageBytes + len(name) + len(message); w.heldBytes > heldBytesMax {
@@ -119,6 +122,9 @@ func (w *worker) publishInOrder(kind subscriptionKind, name string, message []by
 	}
 	return n
 }
+
+// sendsAtOnce reports whether a message is not held back for a subscriber: Redis 7.0 sends a client its own before the reply.
+func (w *worker) sendsAtOnce(s *session) bool { return s == w.current && w.call.Redis70 }
 
 // A transaction or script holds back so many bytes of messages. Beyond that they leave early, and the subscribers'
 // output limits apply.
@@ -129,7 +135,7 @@ const (
 
 // publishHeld publishes the events and messages that a transaction or script has held back.
 func (w *worker) publishHeld() {
-	w.notify(w.events)
+	w.notifyIn(w.current.db, w.events)
 	clear(w.events)
 	w.events, w.heldBytes = w.events[:0], 0
 }
@@ -202,7 +208,9 @@ func publishSharded(c *command.Call) {
 
 func channelNames(kind subscriptionKind) func(*command.Call) {
 	return func(c *command.Call) {
-		names := of(c).worker.server.hub.Names(kind)
+		w := of(c).worker
+		defer w.unlockMessages(w.lockMessages())
+		names := w.server.hub.Names(kind)
 		if len(c.Args) > 2 {
 			names = slices.DeleteFunc(names, func(name string) bool { return !command.Match(string(c.Args[2]), name, false) })
 		}
@@ -215,14 +223,18 @@ func channelNames(kind subscriptionKind) func(*command.Call) {
 
 func channelCounts(kind subscriptionKind) func(*command.Call) {
 	return func(c *command.Call) {
+		w := of(c).worker
+		defer w.unlockMessages(w.lockMessages())
 		c.Array(2 * (len(c.Args) - 2))
 		for _, a := range c.Args[2:] {
 			c.Bulk(a)
-			c.Int(int64(of(c).worker.server.hub.Count(kind, string(a))))
+			c.Int(int64(w.server.hub.Count(kind, string(a))))
 		}
 	}
 }
 
 func patternCount(c *command.Call) {
-	c.Int(int64(len(of(c).worker.server.hub.Names(patternSubscription))))
+	w := of(c).worker
+	defer w.unlockMessages(w.lockMessages())
+	c.Int(int64(w.server.hub.NameCount(patternSubscription)))
 }

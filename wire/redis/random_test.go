@@ -75,12 +75,18 @@ func (p *pair) sequence(seed uint64) (name, text string) {
 		if n >= len(requests) {
 			requests = append(requests, g.step(p.queued))
 		}
+		if g.version >= "7.2" && slices.Equal(requests[n], wrongLogin) {
+			requests[n] = []string{"ping"}
+		}
 		p.ask(requests[n])
 	}
 	name, text = p.compare(requests)
 	g.payloads = append(g.payloads[max(0, len(g.payloads)-30):], p.dumps(g.key(""))...)
 	return name, text
 }
+
+// Redis 7.2 does not answer a failed AUTH while earlier replies are unsent, as in a pipeline or a transaction. Panda does.
+var wrongLogin = []string{"auth", "x", "y"}
 
 // pair is a client of either server.
 type pair struct {

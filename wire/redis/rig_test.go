@@ -33,7 +33,12 @@ func newRigOf(t testing.TB, bytes int64) *rig { return newRigWith(t, bytes, fals
 
 // newRigWith is one whose changes are told, if that is wanted.
 func newRigWith(t testing.TB, bytes int64, tells bool) *rig {
-	store, err := slab.New(slab.Config{LimitBytes: bytes, CapacityBytes: bytes + rigReserve, Loops: 2, Evict: true, StartMS: rigStartMS, Seed: 1})
+	return newRigWithin(t, bytes, bytes+rigReserve, tells)
+}
+
+// newRigWithin is one on a machine that has so much capacity for keys.
+func newRigWithin(t testing.TB, bytes, capacity int64, tells bool) *rig {
+	store, err := slab.New(slab.Config{LimitBytes: bytes, CapacityBytes: capacity, Loops: 2, Evict: true, StartMS: rigStartMS, Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

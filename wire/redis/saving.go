@@ -2,6 +2,7 @@ package redis
 
 import (
 	"net"
+	"slices"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/rdb"
@@ -52,9 +53,27 @@ func (srv *Server) dumpsAsValkey() bool { return srv.conf.Text("panda-dump-forma
 // Saver is for package dump.
 func (s *session) Saver() *rdb.Saver { return s.worker.server.env.Saver }
 
-// Dumped and Syncing are, too, and what follows.
-func (s *session) Dumped() rdb.Keyspace   { return s.worker.server.dumped() }
+// Syncing is, too, and what follows.
 func (s *session) Syncing() *dump.Syncing { return &s.syncing }
+
+// Dumped returns the keyspace for a dump that this client is about to read.
+func (s *session) Dumped() rdb.Keyspace {
+	if w := s.worker; !slices.Contains(w.dumpReaders, s) {
+		w.dumpReaders = append(w.dumpReaders, s)
+	}
+	return s.worker.server.dumped()
+}
+
+// closeStalledDumpReaders closes the clients that have not read their dump for repl-timeout. Writers keep old values for them.
+func (w *worker) closeStalledDumpReaders() {
+	w.dumpReaders = slices.DeleteFunc(w.dumpReaders, func(s *session) bool { return !s.syncing.Dumps() })
+	for _, s := range slices.Clone(w.dumpReaders) {
+		if s.syncing.IsStalled(w.SeenMS, 1000*s.Number("repl-timeout")) && !s.killed.Load() {
+			w.server.env.Logger.Warn("Client closed: it has not read its dump for repl-timeout", "id", s.id, "addr", s.address())
+			s.kill(nil)
+		}
+	}
+}
 
 // Follow makes the client a replica: it is told of what changes from now on. nil: nobody can.
 func (s *session) Follow(address, port string) (c *replication.Replica, offset int64) {
@@ -107,6 +126,7 @@ func (s *session) tellReplica() bool {
 // unfollow is for a replica whose connection has ended: it may come back.
 func (s *session) unfollow() {
 	s.syncing.Close()
+	s.worker.dumpReaders = slices.DeleteFunc(s.worker.dumpReaders, func(other *session) bool { return other == s })
 	c := s.shown.copy.Load()
 	switch copies := &s.worker.server.replica.Copies; {
 	case c == nil:

@@ -41,21 +41,32 @@ func (w *worker) lockScript(row *command.Spec, args [][]byte) bool {
 	for _, k := range w.keys {
 		w.names = append(w.names, args[k.Arg])
 	}
-	if code := w.findConfined(row, args); code != (confinedCode{}) && !w.server.waiters.Move() {
-		if !w.space.LockConfined(w.names, w.call.NowMS) {
-			return false
-		}
-		if !w.server.waiters.Move() { // else serving a blocked client may change other keys
+	if code := w.findConfined(row, args); code != (confinedCode{}) {
+		if w.lockConfined() {
 			w.confined = code
 			w.announceScript()
 			return true
 		}
-		w.space.Unlock()
+		if w.gaveUp != nil {
+			return false
+		}
 	}
 	if !w.space.LockWidening(w.names, w.call.NowMS) {
 		return false
 	}
 	w.announceScript()
+	return true
+}
+
+// lockConfined locks w.names as a confined script's. It fails if serving a blocked client may change other keys.
+func (w *worker) lockConfined() bool {
+	if w.server.waiters.Move() || !w.space.LockConfined(w.names, w.call.NowMS) {
+		return false
+	}
+	if w.server.waiters.Move() {
+		w.space.Unlock()
+		return false
+	}
 	return true
 }
 

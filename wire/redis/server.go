@@ -80,6 +80,8 @@ type Server struct {
 	waiters      *keyWaiters[*waiter]
 	absences     *keyWaiters[*absence]
 	hub          *pubSubHub[*session]
+	messageOrder sync.Mutex            // see messageorder.go
+	swaps        map[uint16]int        // how often SWAPDB has moved a database; written under all keys' locks
 	tracking     *trackingTable[int64] // by their numbers
 	slow         stats.SlowLog
 	latency      stats.LatencyMonitor
@@ -129,7 +131,7 @@ func New(env Env) (*Server, error) {
 	})
 	s.replica.InOneOwnerCluster = s.hasOneOwner
 	s.get, s.set, s.incr = s.table.Named([]byte("get")), s.table.Named([]byte("set")), s.table.Named([]byte("incr"))
-	s.clients.byID = map[int64]*session{}
+	s.clients.byID, s.swaps = map[int64]*session{}, map[uint16]int{}
 	s.counts.resetAtMS.Store(env.StartedAtMS)
 	if err := s.renameCommands(); err != nil {
 		return nil, err
@@ -183,6 +185,7 @@ func (s *Server) Tick(loop int, nowMS int64) {
 	s.workers[loop].tidyScripts()
 	s.workers[loop].removeExpiredFields()
 	s.workers[loop].releaseBuffers()
+	s.workers[loop].closeStalledDumpReaders()
 	if loop == 0 {
 		memlimit.ReleaseIfIdle(nowMS)
 		s.updateOutputBudget()

@@ -40,6 +40,7 @@ type session struct {
 	recalls       int         // how often the postponed request was tried, see ready.go
 	replies       replies
 	pushed        []byte // that goes out although the client wants no replies, or before a script's
+	preceding     []byte // messages that go before the reply, see messageorder.go
 	deferred      []byte // messages to itself, which follow the reply
 	halted        string // the error of a master's command that was lost: no later one runs
 	noTouch       bool   // CLIENT NO-TOUCH
@@ -54,8 +55,8 @@ type session struct {
 	shown shown // for other clients
 
 	mailing sync.Mutex
-	mail    []byte // replies that others wrote for this client; under mailing
-	asked   bool   // the loop was asked to fetch them; likewise
+	mail    []byte      // replies that others wrote for this client; under mailing
+	hasMail atomic.Bool // and the loop was asked to fetch it; written under mailing
 
 	fullSinceMS int64 // see conf.BufferLimit; likewise
 
@@ -93,7 +94,12 @@ func (s *session) Feed(in []byte, out *wire.Out) (used int, next wire.Next) {
 		w.call.Error(errProtected)
 		return len(in), wire.Close
 	}
-	s.takeMail()
+	if s.hasMail.Load() {
+		s.takeMail()
+	}
+	if s.subs.any() && !s.waits() {
+		s.takeMessages()
+	}
 	if s.waits() {
 		s.left = s.left || len(in) > 0
 		return 0, s.rest(out)
@@ -154,6 +160,9 @@ func (s *session) answer(args [][]byte) {
 		s.dropHugeReply(before)
 	} else if s.replies != repliesOn && s.postponed == nil {
 		s.skipReply(before)
+	}
+	if len(s.preceding) > 0 {
+		s.sendPreceding(before)
 	}
 	s.sendDeferred()
 }
@@ -294,8 +303,7 @@ func (s *session) send(from *worker, b []byte) {
 	s.mail = append(s.mail, b...)
 	n, limit := int64(len(s.mail)), s.worker.server.knobs.pubsub.Load()
 	over := n > limit.Least && limit.Over(n, time.Now().UnixMilli(), &s.fullSinceMS)
-	ask := !s.asked
-	s.asked = true
+	ask := !s.hasMail.Swap(true)
 	s.mailing.Unlock()
 	if over && !s.killed.Swap(true) {
 		s.logOutputLimit(n)
@@ -320,19 +328,21 @@ func (s *session) nudge() {
 }
 
 // takeMail writes what others have sent.
-func (s *session) takeMail() {
+func (s *session) takeMail() { s.worker.call.Buf = s.appendMail(s.worker.call.Buf) }
+
+// appendMail moves what others have sent to dst.
+func (s *session) appendMail(dst []byte) []byte {
 	s.mailing.Lock()
 	defer s.mailing.Unlock()
-	if len(s.mail) > 0 {
-		if s.waiter != nil {
-			s.worker.ObserveAll() // it may be the reply, of what another loop did
-		}
-		s.worker.call.Buf = append(s.worker.call.Buf, s.mail...)
+	if len(s.mail) > 0 && s.waiter != nil {
+		s.worker.ObserveAll() // it may be the reply, of what another loop did
 	}
-	s.mail, s.asked, s.fullSinceMS = s.mail[:0], false, 0
-	if cap(s.mail) > mailKept {
+	dst = append(dst, s.mail...)
+	s.hasMail.Store(false)
+	if s.mail, s.fullSinceMS = s.mail[:0], 0; cap(s.mail) > mailKept {
 		s.mail = nil
 	}
+	return dst
 }
 
 // mailKept is how much memory a client keeps for what others send.

@@ -11,13 +11,14 @@ import (
 
 // transaction is what a client has queued since MULTI.
 type transaction struct {
-	commands []queued
-	failed   bool          // a request was refused: EXEC is, too
-	flags    command.Flags // of all commands
-	lacks    command.Flags // that some command does not have
-	scripts  bool          // one of them is a script
-	bytes    int           // see storedBytes
-	writes   bool          // one of them may change what replicas have
+	commands   []queued
+	failed     bool          // a request was refused: EXEC is, too
+	flags      command.Flags // of all commands
+	lacks      command.Flags // that some command does not have
+	scripts    bool          // one of them is a script
+	subscribes bool          // one of them changes subscriptions
+	bytes      int           // see storedBytes
+	writes     bool          // one of them may change what replicas have
 }
 
 type queued struct {
@@ -31,6 +32,7 @@ type watchedKey struct {
 	db      uint16
 	name    []byte
 	version uint64
+	swaps   int      // of its database
 	absence *absence // nil: the key was there
 }
 
@@ -41,6 +43,7 @@ func (t *transaction) queue(row *command.Spec, args [][]byte, user *acl.User) {
 		t.bytes += storedBytes(args)
 	}
 	t.scripts = t.scripts || row.Scripts
+	t.subscribes = t.subscribes || row.Subscribes
 	t.flags |= row.Flags
 	t.lacks |= ^row.Flags
 }
@@ -80,7 +83,7 @@ func watch(c *command.Call) {
 	}
 	for _, name := range c.Args[1:] {
 		if !slices.ContainsFunc(s.watched, func(k watchedKey) bool { return k.db == s.db && string(k.name) == string(name) }) {
-			k := watchedKey{db: s.db, name: slices.Clone(name), version: c.Space.Version(name)}
+			k := watchedKey{db: s.db, name: slices.Clone(name), version: c.Space.Version(name), swaps: s.worker.server.swaps[s.db]}
 			if k.version == 0 {
 				k.absence = s.worker.server.watchAbsence(s.db, name)
 			}
@@ -104,7 +107,9 @@ func exec(c *command.Call) {
 		c.Error("EXECABORT Transaction discarded because of previous errors.")
 		return
 	}
-	w.lockTransaction(t, watched)
+	if w.lockTransaction(t, watched); t.subscribes {
+		defer w.unlockMessages(w.lockMessages())
+	}
 	if !w.unchanged(watched) {
 		c.NullArray()
 		w.unlock(nil)
@@ -146,23 +151,25 @@ func (w *worker) lockTransaction(t *transaction, watched []watchedKey) {
 	for _, k := range watched {
 		w.names = append(w.names, k.name)
 	}
-	widens := false
+	widens, countsSubscribers := false, false
 	for _, q := range t.commands {
-		if q.row.Everything {
+		if q.row.Everything || q.row.Subscribes {
 			w.space.LockEvery(w.call.NowMS)
 			return
 		}
 		widens = widens || q.row.Scripts || q.row.Walks
+		countsSubscribers = countsSubscribers || q.row.CountsSubscribers
 		w.keys, _ = q.row.AppendKeys(w.keys[:0], q.args)
 		for _, k := range w.keys {
 			w.names = append(w.names, q.args[k.Arg])
 		}
 	}
-	if widens {
+	switch {
+	case !widens && !countsSubscribers:
+		w.lockNames()
+	case widens || !w.lockConfined():
 		w.space.LockWidening(w.names, w.call.NowMS)
-		return
 	}
-	w.lockNames()
 }
 
 // unchanged reports whether all watched keys are as they were.
@@ -170,7 +177,8 @@ func (w *worker) unchanged(watched []watchedKey) bool {
 	defer w.space.Select(w.current.db)
 	for _, k := range watched {
 		w.space.Select(k.db)
-		if w.space.Version(k.name) != k.version || k.absence != nil && k.absence.ended.Load() {
+		swapped := k.absence == nil && w.server.swaps[k.db] != k.swaps
+		if swapped || w.space.Version(k.name) != k.version || k.absence != nil && k.absence.ended.Load() {
 			return false
 		}
 	}

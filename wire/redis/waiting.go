@@ -189,6 +189,7 @@ func (t *waiter) end(reply []byte) {
 	if !t.silent {
 		s.mail = append(s.mail, reply...)
 	}
+	s.hasMail.Store(true)
 	t.done.Store(true)
 	s.mailing.Unlock()
 	s.nudge()

@@ -19,12 +19,14 @@ type Spec struct {
 	ID int // in the table, from 0: for statistics
 
 	// What the dispatcher asks of each command that runs.
-	Everything   bool // it concerns keys that it does not name: EXEC and scripts lock all for it
-	Walks        bool // it looks at all keys, one after the other: no script may have some meanwhile
-	Scripts      bool // EVAL, FCALL or one of their kin, whose keys are not known before
-	ReadsFirst   bool // it writes, but looks its sources up as a read does: they count as hits or misses
-	Short        bool // its only key is Args[1], it never waits, and it needs nothing of the dispatcher but that key's lock
-	ConstantTime bool // it takes about as long for any value
+	Everything        bool // it concerns keys that it does not name: EXEC and scripts lock all for it
+	Walks             bool // it looks at all keys, one after the other: no script may have some meanwhile
+	Subscribes        bool // it changes subscriptions: no script may run meanwhile
+	CountsSubscribers bool // its reply depends on the subscriptions of other clients
+	Scripts           bool // EVAL, FCALL or one of their kin, whose keys are not known before
+	ReadsFirst        bool // it writes, but looks its sources up as a read does: they count as hits or misses
+	Short             bool // its only key is Args[1], it never waits, and it needs nothing of the dispatcher but that key's lock
+	ConstantTime      bool // it takes about as long for any value
 
 	subcommands map[string]*Spec // of a command that has some
 	keys        func(*Spec, []KeyRef, [][]byte) ([]KeyRef, bool)
@@ -101,6 +103,8 @@ func (t *Table) add(r *Spec, have map[string]*Spec) {
 	r.ID = len(t.rows)
 	r.Everything, r.Walks = slices.Contains(everything, r.Name), slices.Contains(walks, r.Name)
 	r.Scripts = r.Categories&CatScripting != 0 && r.Flags&MovableKeys != 0
+	r.Subscribes = strings.HasSuffix(r.Name, "subscribe")
+	r.CountsSubscribers = strings.HasSuffix(r.Name, "publish") || strings.HasPrefix(r.Name, "pubsub|")
 	r.ReadsFirst = slices.Contains(readsFirst, r.Name)
 	r.keys = keysOf[r.Name]
 	r.single = r.keys == nil && r.Flags&MovableKeys == 0 && len(r.Keys) == 1 && r.First == 1 && r.Last == 1

@@ -24,6 +24,8 @@ type Syncing struct {
 	address   string    // and its host, if it says so
 	pass      *rdb.Pass // nil: no dump is on its way
 	mark      string    // at the end; "": the length was told
+	askedMS   int64     // when the client had last taken all of the dump that was ready
+	offered   int       // bytes that it was given then
 
 	copy    *replication.Replica // nil: it is told of no changes
 	named   bool                 // it knows its history's name, and so can ask for the rest
@@ -153,7 +155,7 @@ func sendDump(c *command.Call) {
 	if x.marks {
 		x.mark, x.reads = (rand.Text() + rand.Text())[:markSize], true
 		c.Buf = append(c.Buf, "$EOF:"+x.mark+"\r\n"...)
-		x.pass = k.Begin(dumpOutput{c}, true)
+		x.pass, x.askedMS, x.offered = k.Begin(dumpOutput{c}, true), c.NowMS, 0
 		return
 	}
 	var whole wholeDump
@@ -223,6 +225,14 @@ func (x *Syncing) Close() {
 	}
 }
 
+// Dumps reports whether a dump is being made for the client.
+func (x *Syncing) Dumps() bool { return x.pass != nil }
+
+// IsStalled reports whether the client reads its dump more slowly than dumpAhead bytes in timeoutMS.
+func (x *Syncing) IsStalled(nowMS, timeoutMS int64) bool {
+	return nowMS-x.askedMS > timeoutMS*int64(max(1, x.offered/dumpAhead))
+}
+
 // Sends reports whether the client is to be told more as soon as it has taken what there was.
 func (x *Syncing) Sends() bool { return x.retryMS == 0 && (x.pass != nil || x.more) }
 
@@ -235,13 +245,14 @@ func (x *Syncing) Whole() bool { return x.named && x.pass == nil && !x.reads && 
 // More goes on when the client has taken what there was. busy: no key can be locked. false: the client has to begin
 // anew.
 func (x *Syncing) More(c *command.Call, busy bool) bool {
+	x.askedMS = c.NowMS
 	if x.retryMS = 0; busy && x.pass != nil {
 		x.retryMS = c.NowMS + retryAfterMS
 		return true
 	}
 	for before, waits := len(c.Buf), 0; x.pass != nil && len(c.Buf)-before < dumpAhead; {
 		progress, err := x.pass.Step(false)
-		if err != nil {
+		if x.offered = len(c.Buf) - before; err != nil {
 			return false
 		}
 		if progress == rdb.Busy {

@@ -3,6 +3,7 @@ package redistest
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -148,10 +149,14 @@ func (c *Client) Pipeline(requests ...[]string) (replies [][]byte) {
 	if _, err := c.conn.Write(out); err != nil {
 		c.t.Fatal(err)
 	}
-	for _, args := range requests {
+	for i, args := range requests {
 		reply := c.Reply(10 * time.Second)
 		if reply == nil {
-			c.t.Fatalf("%q: no reply", args)
+			var before strings.Builder // an earlier request may be the one without a reply
+			for j := max(0, i-60); j < i; j++ {
+				fmt.Fprintf(&before, "\n%.40q: %.100q", requests[j], replies[j])
+			}
+			c.t.Fatalf("%q: no whole reply in %.100q, after%s", args, c.in, &before)
 		}
 		replies = append(replies, reply)
 	}

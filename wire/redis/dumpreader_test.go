@@ -1,0 +1,63 @@
+package redis
+
+import (
+	"bytes"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/rdb"
+	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+func TestStalledDumpReaderIsClosed(t *testing.T) {
+	r := newRig(t)
+	r.dial().call("config", "set", "repl-timeout", "5", "rdbcompression", "no")
+	r.dial().call("debug", "populate", "20000", "key", "1000")
+	slow, stalled := r.dial().session.(*session), r.dial().session.(*session)
+	for _, s := range []*session{slow, stalled} {
+		s.Feed(resp.AppendRequest(resp.AppendRequest(nil, "replconf", "capa", "eof", "rdb-only", "1"), "sync"), &wire.Out{NowMS: r.nowMS})
+		s.Resume(&wire.Out{NowMS: r.nowMS})
+		defer s.Close(wire.ByPeer)
+	}
+	for seconds := 4; seconds < 30; seconds += 4 {
+		r.nowMS += 4000
+		r.server.Tick(0, r.nowMS)
+		r.server.Tick(1, r.nowMS)
+		if slow.Killed() || stalled.Killed() != (seconds > 5) {
+			t.Fatalf("after %d s: the slow reader is closed: %v; the stalled one: %v", seconds, slow.Killed(), stalled.Killed())
+		}
+		slow.Resume(&wire.Out{NowMS: r.nowMS})
+	}
+}
+
+// After the flush, the keys are written anew, and their old memory is swept and used again.
+func TestFlushDuringDump(t *testing.T) {
+	for _, flush := range []string{"flushall", "flushall async", "flushdb", "swapdb 0 1"} {
+		r, scratch := newRigOf(t, 8<<20), newRig(t)
+		c := r.dial()
+		fill := func(size string) {
+			for _, db := range []string{"1", "0"} {
+				c.call("select", db)
+				c.call("debug", "populate", "1500", "key", size)
+				c.call("eval", "for i = 1, 3000 do redis.call('rpush', 'list' .. i % 3, ARGV[1]) end", "0", size)
+			}
+		}
+		fill("1000")
+		want, keyspace := loadDump(t, scratch, walkedDump(r)), r.server.dumped()
+		var dump bytes.Buffer
+		steps := 0
+		err := keyspace.Begin(&dump, false).Finish(false, func(int64, rdb.Progress) bool {
+			if steps++; steps%10 == 3 && steps < 40 {
+				c.call(strings.Fields(flush)...)
+				r.server.env.Store.Handle(steps / 10 % 2).Tick(r.nowMS)
+				fill("1200")
+			}
+			return true
+		})
+		if have := loadDump(t, scratch, dump.Bytes()); err != nil || steps < 20 || !maps.Equal(have, want) {
+			t.Errorf("%s: %v after %d steps; the dump has %d of %d keys, or other values", flush, err, steps, len(have), len(want))
+		}
+	}
+}
