@@ -16,7 +16,11 @@ import (
 func nullRejectedTables(e eval.Expression) (tables TableSet) {
 	switch e := e.(type) {
 	case *expressions.TruthTest:
-		return nullRejectedTables(e.X)
+		return nullPropagatingTables(e.X)
+	case *expressions.Comparison:
+		if e.Op == ast.OpEqual { // also of rows
+			return nullPropagatingTables(e.X).Union(nullPropagatingTables(e.Y))
+		}
 	case *expressions.Between:
 		if !e.Not {
 			return nullPropagatingTables(e.X).Union(nullPropagatingTables(e.Low)).Union(nullPropagatingTables(e.High))
@@ -54,7 +58,7 @@ func nullPropagatingTables(e eval.Expression) (tables TableSet) {
 	case *eval.Column:
 		tables.Add(e.Row)
 	case *expressions.Comparison:
-		if e.Op == ast.OpNullSafeEqual || e.Op != ast.OpEqual && eval.ColumnCount(e.X) > 1 {
+		if e.Op == ast.OpNullSafeEqual || eval.ColumnCount(e.X) > 1 { // one unequal pair decides for rows
 			return tables
 		}
 	case *nullExtended:
