@@ -21,19 +21,37 @@ type Delete struct {
 	Ignored func(err error) // receives the errors that IGNORE turns into warnings
 
 	Deleted uint64 // the row count
+
+	vanished, refused bool // a row that was found was gone already; IGNORE has kept one
 }
 
-// Run deletes the rows that match. It finds all of them first, unless a stored program could tell the difference from
-// MySQL, which deletes each row of a single table before it reads the next one.
+// Run deletes the rows that match. A row that a cascade has removed since it was found does not count towards LIMIT, so
+// the search is then repeated.
 func (d *Delete) Run() error {
+	err := d.findAndDelete()
+	for before := uint64(0); err == nil && d.Plan.Select.Limit != nil && d.vanished && !d.refused && d.Deleted > before; {
+		d.vanished, before = false, d.Deleted
+		err = d.deleteDuringScan()
+	}
+	return err
+}
+
+func (d *Delete) deleteDuringScan() error {
+	f := d.Context
+	return executor.ScanForDelete(f, d.Plan.Select, d.Deleted, func() bool {
+		if err := d.deleteRow(d.Writers[0], f.Rows[d.Tables[0].Number].Clone(nil)); err != nil {
+			f.Fail(err)
+		}
+		return f.Err == nil
+	})
+}
+
+// findAndDelete finds all rows first, unless a stored program could tell the difference from MySQL, which deletes each
+// row of a single table before it reads the next one.
+func (d *Delete) findAndDelete() error {
 	f, sel := d.Context, d.Plan.Select
 	if len(sel.Tables) == 1 && d.Writers[0].runsPrograms() {
-		return executor.ScanForDelete(f, sel, func() bool {
-			if err := d.deleteRow(d.Writers[0], f.Rows[d.Tables[0].Number].Clone(nil)); err != nil {
-				f.Fail(err)
-			}
-			return f.Err == nil
-		})
+		return d.deleteDuringScan()
 	}
 	rows := executor.CollectRows(f, sel, d.Tables)
 	defer rows.Close()
@@ -74,8 +92,11 @@ func (d *Delete) deleteRow(w *Writer, row *disk.Row) error {
 	deleted, err := w.deleteRow(row)
 	if deleted {
 		d.Deleted++
+	} else if err == nil {
+		d.vanished = true
 	}
 	if w.ignore && errors.Is(err, disk.ErrForeignKey) {
+		d.refused = true
 		d.Ignored(err)
 		return nil
 	}

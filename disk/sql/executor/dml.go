@@ -131,10 +131,11 @@ func ScanForUpdate(f *eval.Context, s *planner.Select, each func() bool) (looked
 	return true, f.Err
 }
 
-// ScanForDelete calls each for every row that a single-table DELETE matches.
-func ScanForDelete(f *eval.Context, s *planner.Select, each func() bool) error {
+// ScanForDelete calls each for every row that a single-table DELETE matches. It has already used up some of its LIMIT.
+func ScanForDelete(f *eval.Context, s *planner.Select, used uint64, each func() bool) error {
 	defer ReleaseDerivedTables(f)
-	if l := newLimiter(f, s.Limit, false); shouldSearch(f, s, &l) {
+	l := newLimiter(f, s.Limit, false)
+	if l.count -= int64(used); shouldSearch(f, s, &l) {
 		search(f, s, l, numberNone, each)
 	}
 	return f.Err
