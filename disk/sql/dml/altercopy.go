@@ -50,7 +50,7 @@ func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) 
 			}
 		}
 		if err == nil {
-			err = w.assignAutoIncrement(made)
+			err = w.passExplicitID(w.assignAutoIncrement(made), false)
 		}
 		if err == nil {
 			err = w.insert(made, false)

@@ -1,6 +1,8 @@
 package dml
 
 import (
+	"cmp"
+	"errors"
 	"math"
 	"slices"
 
@@ -31,9 +33,9 @@ func (i *Insert) unlockAutoIncrement() {
 	}
 }
 
-// assignAutoIncrement generates a row's AUTO_INCREMENT value, unless the row has one.
+// assignAutoIncrement generates a row's AUTO_INCREMENT value. If the row has one, it is left for passExplicitID.
 func (w *Writer) assignAutoIncrement(row [][]byte) error {
-	if w.generated = false; w.autoColumn < 0 {
+	if w.generated, w.explicitID = false, 0; w.autoColumn < 0 {
 		return nil
 	}
 	c := &w.table.Columns[w.autoColumn]
@@ -51,9 +53,8 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 			return nil
 		}
 		if n != 0 || w.keepZeroID || w.EvalSession.Mode&eval.ModeNoAutoValueOnZero != 0 {
-			w.skipReserved(n)
-			w.LastExplicitID = n
-			return w.Transaction.AdvanceAutoIncrement(w.Source.Rows, n)
+			w.LastExplicitID, w.explicitID = n, n
+			return nil
 		}
 	}
 	asked := w.takeInsertID(counter)
@@ -101,6 +102,20 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 		w.firstGeneratedID = n
 	}
 	return nil
+}
+
+// passExplicitID moves the counter past the value that a row has supplied, after the attempt to write the row has
+// resulted in err. A rejected row moves it only in a partitioned table, or if it is a duplicate and duplicates count.
+func (w *Writer) passExplicitID(err error, duplicatesCount bool) error {
+	if w.explicitID == 0 {
+		return err
+	}
+	if err == nil {
+		w.skipReserved(w.explicitID)
+	} else if _, duplicate := errors.AsType[*disk.DuplicateError](err); !duplicate || !duplicatesCount && len(w.table.Partitions) == 0 {
+		return err
+	}
+	return cmp.Or(w.Transaction.AdvanceAutoIncrement(w.Source.Rows, w.explicitID), err)
 }
 
 // takeInsertID consumes the value of SET INSERT_ID, or returns 0. The statement's later values continue from it.

@@ -411,6 +411,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 	i.announcedRows = max(i.announcedRows-1, 0)
 	for {
 		err := i.insert(row, i.statement.Replace || len(i.updates) > 0)
+		err = i.passExplicitID(err, i.transactional && (i.statement.Replace || i.rows == nil)) // as InnoDB does for a query or a file
 		var duplicate *disk.DuplicateError
 		switch {
 		case i.ignore && isNoPartitionError(err):

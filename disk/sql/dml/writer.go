@@ -37,6 +37,7 @@ type Writer struct {
 	expectedRows     int             // 0 if unknown
 	announcedRows    int             // rows still expected by the current InnoDB reservation
 	generated        bool            // the current row's AUTO_INCREMENT value was generated
+	explicitID       uint64          // the one that the current row has supplied, or 0
 	updatesAlone     bool            // a single-table UPDATE, in which STRICT_TRANS_TABLES applies to every row of any engine
 	copying          bool            // ALTER TABLE copies the rows
 	keepZeroID       bool            // 0 is an ordinary AUTO_INCREMENT value, because rows are being copied
