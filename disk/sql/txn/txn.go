@@ -128,8 +128,8 @@ func (t *Txn) Begin(consistentSnapshot bool) (err error) {
 	} else {
 		t.access = ast.ReadWrite
 	}
-	if consistentSnapshot && t.Isolation() >= disk.RepeatableRead {
-		t.consistentSnapshot = true
+	if consistentSnapshot { // at each level InnoDB joins now, so ROLLBACK TO an early savepoint keeps its locks
+		t.consistentSnapshot = t.Isolation() >= disk.RepeatableRead
 		_, err = t.transactionFor(nil)
 	}
 	return err
