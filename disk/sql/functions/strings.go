@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk/collation"
@@ -130,15 +129,11 @@ func concatWS(c *Call, f *eval.Context) values.Value {
 	return c.joinStrings(f, texts, separator, size)
 }
 
-func lower(c *Call, f *eval.Context) values.Value {
-	return changeCase(c, f, unicode.ToLower, unicode.TurkishCase.ToLower)
-}
-func upper(c *Call, f *eval.Context) values.Value {
-	return changeCase(c, f, unicode.ToUpper, unicode.TurkishCase.ToUpper)
-}
+func lower(c *Call, f *eval.Context) values.Value { return changeCase(c, f, false) }
+func upper(c *Call, f *eval.Context) values.Value { return changeCase(c, f, true) }
 
-// changeCase converts each character whose counterpart in the other case exists in its character set.
-func changeCase(c *Call, f *eval.Context, to, toTurkish func(rune) rune) values.Value {
+// changeCase converts each character whose counterpart in the other case exists in its collation.
+func changeCase(c *Call, f *eval.Context, upper bool) values.Value {
 	text, ok := c.evalString(f, 0)
 	if !ok {
 		return values.Value{}
@@ -147,33 +142,34 @@ func changeCase(c *Call, f *eval.Context, to, toTurkish func(rune) rune) values.
 	if id == collation.Binary {
 		return values.OfString(text)
 	}
-	m := eval.NewMatcher(eval.CollationInfo(id))
-	turkish := strings.HasSuffix(m.Info.Name, "_turkish_ci")
-	if turkish {
-		to = toTurkish
+	to, changed := collation.CaseOf(id, upper), f.Buffer(len(text))
+	if to.Bytes != nil {
+		for _, b := range text {
+			changed = append(changed, to.Bytes[b])
+		}
+		return values.OfString(changed)
 	}
-	changed := f.Buffer(len(text))
+	m := eval.NewMatcher(eval.CollationInfo(id))
 	for len(text) > 0 {
-		if text[0] < utf8.RuneSelf && m.Info.CharMin == 1 && !turkish {
-			changed, text = append(changed, byte(to(rune(text[0])))), text[1:]
-			continue
+		if text[0] < utf8.RuneSelf && m.Info.CharMin == 1 {
+			if other := to.Rune(rune(text[0])); other < utf8.RuneSelf {
+				changed, text = append(changed, byte(other)), text[1:]
+				continue
+			}
 		}
 		character := m.Next(text)
 		text = text[len(character):]
-		changed = append(changed, changeCharacterCase(&m, character, to)...)
+		changed = append(changed, changeCharacterCase(&m, character, to.Rune)...)
 	}
 	return values.OfString(changed)
 }
 
-// changeCharacterCase is one character in the other case.
+// changeCharacterCase returns one character in the other case.
 func changeCharacterCase(m *eval.Matcher, character []byte, to func(rune) rune) []byte {
 	var buffer [8]byte
 	r, _ := utf8.DecodeRune(m.Charset.AppendUTF8(buffer[:0], character))
-	if r == utf8.RuneError || r == 0xff && m.Info.CharMax == 1 { // ÿ stays, even where there is a Ÿ
-		return character
-	}
 	if other := to(r); other != r {
-		if encoded, ok := m.Charset.Encode(other); ok && (len(encoded) == len(character) || min(r, other) < utf8.RuneSelf) {
+		if encoded, ok := m.Charset.Encode(other); ok {
 			return encoded
 		}
 	}
