@@ -125,10 +125,14 @@ func stored(c results.Column) results.Column {
 		t.Column = disk.TypeLong
 	case t.Column == disk.TypeNull:
 		t.Column = disk.TypeString
+	case t.Column == disk.TypeDecimal:
+		t.VariableScale = t.VariableScale && t.Decimals == values.ScaleMax // of a user variable
+	case t.Column == disk.TypeBit: // its value is a number
+		t.Column = disk.TypeLongLong
 	}
 	c.Origin = c.Name
 	c.Flags &^= ofKeys
-	if textual(&c.Type) {
+	if c.Type.IsTemporal() && c.Type.Fraction == 0 || textual(&c.Type) && c.Type.Class() == values.ClassString { // a number needs its decimals
 		c.Type.Decimals = 0
 	} else if c.Type.Column.IsInteger() || c.Type.Column == disk.TypeDecimal || c.Type.Column == disk.TypeDouble || c.Type.Column == disk.TypeFloat {
 		c.Flags &^= results.ColumnBinary
