@@ -170,7 +170,7 @@ type usingVariables struct {
 func (s *Session) returnParameters(outs []programs.OutParameter, out Output) error {
 	if using, ok := out.(*usingVariables); ok {
 		for i := range outs {
-			programs.AssignUserVariable(&s.evalSession, using.names[outs[i].Placeholder], &outs[i].Value, &outs[i].Type)
+			s.evalSession.SetVariable(using.names[outs[i].Placeholder], outs[i].Value, &outs[i].Type)
 		}
 		return nil
 	}

@@ -73,7 +73,7 @@ func (s *Session) createView(q *ast.CreateView) error {
 	if err := ddl.CheckUniqueNames(deparse.ColumnNames(q.Query.Selects[0].Items)); err != nil {
 		return err
 	}
-	v := s.buildViewDefinition(q)
+	v := s.buildViewDefinition(q, p.ReadsJSON())
 	if v.Check > 0 && !(v.Updatable && s.supportsCheckOption(q.Query.Selects[0].From)) {
 		return errno.New(errno.ViewNonupdCheck, schema, q.View.Name)
 	}
@@ -117,10 +117,10 @@ func (s *Session) lockViewName(schema, name string) error {
 }
 
 // buildViewDefinition returns the contents of a view's .frm file.
-func (s *Session) buildViewDefinition(q *ast.CreateView) *frm.View {
+func (s *Session) buildViewDefinition(q *ast.CreateView, readsJSON bool) *frm.View {
 	client, _ := collation.Lookup(s.variables.Client)
 	connection, _ := collation.Lookup(s.variables.Connection)
-	text := string(deparse.AppendQuery(nil, q.Query, &deparse.Options{Charset: connection.Charset}))
+	text := string(deparse.AppendQuery(nil, q.Query, &deparse.Options{Charset: connection.Charset, ReadsJSON: readsJSON}))
 	v := &frm.View{
 		Query: text, Body: text, Source: q.Text, Algorithm: viewAlgorithms[q.Algorithm], Check: viewCheckOptions[q.Check], Security: securityDefiner,
 		Definer: frm.Account{User: s.client.AccountUser, Host: s.client.AccountHost}, Made: time.Now().Format(viewTimestampFormat), Version: 1,

@@ -23,10 +23,7 @@ var canonicalNames = map[string]string{
 
 // writeCall writes an expression that has the form of a function call.
 func (w *deparser) writeCall(e ast.Expr) {
-	if !w.inJSON && takesJSON(e) {
-		w.inJSON = true
-		defer func() { w.inJSON = false }()
-	}
+	w.usesJSON = w.usesJSON || takesJSON(e)
 	switch e := e.(type) {
 	case *ast.Call:
 		w.writeFunction(e)

@@ -9,7 +9,8 @@ import (
 
 // Options holds the settings that affect the output besides the AST.
 type Options struct {
-	Charset string // of the connection; written in CAST(x AS CHAR)
+	Charset   string // of the connection; written in CAST(x AS CHAR)
+	ReadsJSON bool   // the query reads a JSON column
 }
 
 // operators are as the server writes them between their operands.
@@ -25,7 +26,7 @@ type deparser struct {
 	text        []byte
 	f           *Options
 	inCondition bool // in a condition, where NOT NOT x is x
-	inJSON      bool // in the arguments of a JSON function, where TRUE is not 1
+	usesJSON    bool // the query has JSON values, for which TRUE is not 1
 	depth       int  // of queries within each other
 }
 
@@ -150,9 +151,9 @@ func (w *deparser) writeLiteral(l *ast.Literal) {
 	case ast.LiteralNull:
 		w.write("NULL")
 	case ast.LiteralTrue:
-		w.write(either(w.inJSON, "true", "1"))
+		w.write(either(w.usesJSON, "true", "1"))
 	case ast.LiteralFalse:
-		w.write(either(w.inJSON, "false", "0"))
+		w.write(either(w.usesJSON, "false", "0"))
 	case ast.LiteralDefault:
 		w.write("default")
 	case ast.LiteralHex, ast.LiteralBit:

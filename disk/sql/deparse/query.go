@@ -10,8 +10,11 @@ import (
 // AppendQuery appends a query whose columns are resolved: each has its table, and no star
 // is left.
 func AppendQuery(dst []byte, q *ast.Query, f *Options) []byte {
-	w := deparser{text: dst, f: f}
-	w.writeQuery(q)
+	w := deparser{text: dst, f: f, usesJSON: f.ReadsJSON}
+	if w.writeQuery(q); w.usesJSON && !f.ReadsJSON { // a TRUE before the first JSON function was written as 1
+		w.text = dst
+		w.writeQuery(q)
+	}
 	return w.text
 }
 

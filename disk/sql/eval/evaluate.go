@@ -486,7 +486,15 @@ func (s *Session) SetVariable(name string, v values.Value, t *values.Type) {
 		s.VariableTypes = map[string]values.Type{}
 	}
 	name = strings.ToLower(name)
-	if v.IsTemporal() { // a variable holds only numbers and strings
+	switch { // a variable holds only numbers and strings
+	case t.Column == disk.TypeBit:
+		number := NumberType(disk.TypeLongLong, IntDigits, 0, true)
+		if number.Unsigned, t = true, &number; !v.IsNull() {
+			v = values.OfUint(v.Uint())
+		}
+	case v.IsEnum():
+		v = values.OfString(v.Bytes())
+	case v.IsTemporal():
 		v = values.OfString(values.AppendText(nil, &v, t))
 		t = &values.Type{Column: disk.TypeVarString, Collation: collation.DefaultOf("latin1"), Coercibility: values.CoercibilityImplicit,
 			Length: uint32(len(v.Bytes())), Decimals: values.NotFixedDecimals, Nullable: true}

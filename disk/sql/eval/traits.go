@@ -131,3 +131,12 @@ type PlannedSubquery interface {
 	Unread() bool
 	ReadsUserVariables() bool
 }
+
+// A Declared expression has a type that was written in SQL, as the result of a stored function has.
+type Declared interface{ DeclaredType() *values.Type }
+
+// KeepsDeclaredType reports whether a temporary table stores an expression in its declared type.
+func KeepsDeclaredType(e Expression) bool {
+	_, ok := e.(Declared)
+	return ok
+}

@@ -51,6 +51,7 @@ type aggregate struct {
 	extraScale     int // fraction digits that AVG adds to those of its argument
 	sign           int // of MIN and MAX: -1, 1
 	isMean         bool
+	ungrouped      bool // see MarkUngrouped
 	countsAll      bool // COUNT(*)
 }
 
@@ -285,16 +286,27 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	if _, column := a.args[0].(*eval.Column); !column && !dated {
 		a.typ.Column = eval.ClassType(t.Class(), a.typ.ByteLength())
 	}
-	a.newAccumulator = func(a *aggregate) Accumulator { return &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign} }
+	a.newAccumulator = func(a *aggregate) Accumulator {
+		return &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign, plainString: a.ungrouped}
+	}
+}
+
+// MarkUngrouped tells an aggregate that its SELECT has no GROUP BY. The MIN or MAX of an ENUM or SET is then a plain
+// string; in groups it keeps its number, as it does in MySQL's temporary table.
+func MarkUngrouped(of Aggregate) {
+	if a, ok := of.(*aggregate); ok {
+		a.ungrouped = true
+	}
 }
 
 const intLength = 20 // display length of MIN and MAX of integers
 
 type minMaxAccumulator struct {
-	arg        eval.Expression
-	comparator eval.Comparator
-	sign       int
-	best       values.Value
+	arg         eval.Expression
+	comparator  eval.Comparator
+	sign        int
+	plainString bool
+	best        values.Value
 }
 
 func (b *minMaxAccumulator) Add(f *eval.Context) {
@@ -324,6 +336,9 @@ func (b *minMaxAccumulator) Result(*eval.Context) values.Value {
 		if m, kind, _ := b.best.ToDateTime(values.AllowZeroParts | values.AllowInvalid); kind == values.Date {
 			return values.OfDateTime(&m)
 		}
+	}
+	if b.plainString && b.best.IsEnum() {
+		return values.OfString(b.best.Bytes()).WithoutWarning()
 	}
 	return b.best.WithoutWarning()
 }

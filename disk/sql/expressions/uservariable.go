@@ -116,8 +116,8 @@ type Assignment struct {
 func newAssignment(s *eval.Session, name string, x eval.Expression) eval.Expression {
 	a := &Assignment{Name: strings.ToLower(name), X: x, typ: *x.Type()}
 	a.typ.Column = eval.ClassType(a.typ.Class(), a.typ.ByteLength())
-	a.typ.Zerofill, a.typ.Values, a.typ.VariableScale = false, nil, true // a decimal keeps its own scale
-	if _, known := s.VariableTypes[a.Name]; !known {                     // until it is assigned, a new variable is a string
+	a.typ.Zerofill, a.typ.Float32, a.typ.Values, a.typ.VariableScale = false, false, nil, true // a decimal keeps its own scale
+	if _, known := s.VariableTypes[a.Name]; !known {                                           // until it is assigned, a new variable is a string
 		t := values.Type{Column: disk.TypeVarString, Collation: s.Collation}
 		if x.Type().Coercibility != values.CoercibilityNumeric {
 			t.Collation = x.Type().Collation
@@ -126,6 +126,8 @@ func newAssignment(s *eval.Session, name string, x eval.Expression) eval.Express
 	}
 	if a.typ.Class() == values.ClassString {
 		a.typ.Coercibility = values.CoercibilityImplicit
+	} else if x.Type().Column == disk.TypeBit {
+		a.typ.Coercibility, a.typ.Length = values.CoercibilityNumeric, intLength
 	}
 	return a
 }
@@ -141,6 +143,8 @@ func (a *Assignment) Eval(f *eval.Context) values.Value {
 	v := a.X.Eval(f)
 	if v.Kind == values.DecimalKind {
 		v = f.NewDecimal(v.Decimal())
+	} else if v.IsEnum() && a.typ.Class() == values.ClassInt { // BIT
+		v = v.AsInteger()
 	} else if v.IsTemporal() || v.IsEnum() {
 		v = values.OfString(f.ToString(&v, a.X.Type()))
 	}

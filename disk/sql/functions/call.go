@@ -280,6 +280,9 @@ func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 		}
 		merged.Unsigned = unsigned
 	}
+	if merged.Column == disk.TypeEnum || merged.Column == disk.TypeSet { // it has no members
+		merged.Column = disk.TypeVarChar
+	}
 	merged.Zerofill, merged.Float32, merged.HoursMayOverflow, merged.VariableScale, merged.Values, merged.Digits, merged.Name = false, false, false, false, nil, 0, ""
 	merged.Fraction, merged.Boolean = 0, false
 	merged.SetClass(class)

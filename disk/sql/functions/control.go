@@ -89,7 +89,10 @@ func prepareIf(c *Call, s *eval.Session) error {
 			yes = no
 		}
 		c.typ = *yes
-		c.typ.Decimals = decimals
+		if yes.Column == disk.TypeLongLong && yes.Unsigned && yes.Name != "" { // a signed result could not hold the column's values
+			unsigned = true
+		}
+		c.typ.Decimals, c.typ.Float32 = decimals, false
 		c.typ.Nullable, c.typ.Digits, c.typ.VariableScale, c.typ.Unsigned, c.typ.Zerofill = true, 0, true, unsigned, false
 		if yes.Class() == values.ClassString && !(yes.IsTemporal() && yes.Merged) {
 			c.typ.Length, c.typ.LengthInBytes = uint32(yes.ByteLength()), !yes.IsTemporal()

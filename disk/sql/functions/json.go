@@ -350,7 +350,8 @@ func jsonSearch(c *Call, f *eval.Context) (jsondoc.Value, bool) {
 	}
 	var found []jsondoc.Member
 	size := 0
-	doc.Search(within, func(text []byte) bool { return matchesLike(f, text, pattern, escape) }, func(path []byte) bool {
+	same := sameCharacter(c.argType(2))
+	doc.Search(within, func(text []byte) bool { return matchesLike(f, text, pattern, escape, same) }, func(path []byte) bool {
 		found, size = append(found, jsondoc.Member{Value: jsondoc.OfString(path)}), size+len(path)
 		ok = c.hasRoom(f, size)
 		return all && ok
@@ -361,8 +362,21 @@ func jsonSearch(c *Call, f *eval.Context) (jsondoc.Value, bool) {
 	return jsondoc.OfArray(found), ok && len(found) > 0
 }
 
-// matchesLike is LIKE for utf8mb4_bin. After a mismatch it lets the last % take one more character.
-func matchesLike(f *eval.Context, text, pattern []byte, escape rune) bool {
+// sameCharacter returns the equality for a pattern of type t. A column or COLLATE imposes its collation.
+func sameCharacter(t *values.Type) func(a, b rune) bool {
+	if t.Class() != values.ClassString || t.Coercibility > values.CoercibilityImplicit {
+		return func(a, b rune) bool { return a == b }
+	}
+	m := eval.NewMatcher(eval.CollationInfo(t.Collation))
+	return func(a, b rune) bool {
+		x, ok := m.Charset.Encode(a)
+		y, also := m.Charset.Encode(b)
+		return a == b || ok && also && m.Equal(x, y)
+	}
+}
+
+// matchesLike is LIKE for UTF-8. After a mismatch it lets the last % take one more character.
+func matchesLike(f *eval.Context, text, pattern []byte, escape rune, same func(a, b rune) bool) bool {
 	var retryText, retryPattern []byte
 	for canRetry := false; len(text) > 0; {
 		want, n := utf8.DecodeRune(pattern)
@@ -376,7 +390,7 @@ func matchesLike(f *eval.Context, text, pattern []byte, escape rune) bool {
 		case want == '%' && !literal:
 			pattern = pattern[n:]
 			retryText, retryPattern, canRetry = text, pattern, true
-		case n > 0 && (want == have || want == '_' && !literal):
+		case n > 0 && (want == '_' && !literal || same(want, have)):
 			text, pattern = text[size:], pattern[n:]
 		case canRetry && !f.IsKilled():
 			_, size = utf8.DecodeRune(retryText)

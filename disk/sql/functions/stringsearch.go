@@ -3,8 +3,10 @@ package functions
 import (
 	"bytes"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -159,14 +161,14 @@ func hasPrefix(m *eval.Matcher, text, what []byte) (yes bool, compared int) {
 	if len(text) < len(what) {
 		return false, 0
 	}
-	window := text[len(what):]
+	whole, sought, window := text[:len(what)], what, text[len(what):]
 	for ; len(what) > 0; compared++ {
 		if len(text) == 0 {
 			return false, compared
 		}
 		a, b := m.Next(text), m.Next(what)
-		if !m.Equal(a, b) {
-			return false, compared
+		if !m.Equal(a, b) { // but one character may equal two, as ß does ss
+			return len(a) != len(b) && m.Info.CharMin == 1 && (len(window) == 0 || utf8.RuneStart(window[0])) && m.Equal(whole, sought), compared
 		}
 		text, what = text[len(a):], what[len(b):]
 	}
@@ -195,6 +197,9 @@ func findInSet(c *Call, f *eval.Context) values.Value {
 	for n := int64(1); ; n++ {
 		member, rest, more := values.CutAtComma(set, info.ID)
 		if countTrailingSpaces(member) == blanks && compare(member, what) == 0 {
+			if column, ok := c.Args[1].(*eval.Column); ok && column.Type().Column == disk.TypeSet && eval.IsInvariant(c.Args[0]) { // the position in its definition
+				n = int64(slices.IndexFunc(column.Type().Values, func(m []byte) bool { return bytes.Equal(m, member) })) + 1
+			}
 			return values.OfInt(n)
 		}
 		if set = rest; !more {

@@ -115,11 +115,22 @@ func minMaxArgument(a Aggregate) (of eval.Expression, highest bool) {
 	return nil, false
 }
 
+// prepareUngroupedAggregates applies the rules for MIN and MAX in a SELECT without GROUP BY.
+func (s *scope) prepareUngroupedAggregates() {
+	if len(s.sel.Group) > 0 {
+		return
+	}
+	for _, a := range s.sel.Aggregates {
+		expressions.MarkUngrouped(a.Aggregate)
+	}
+	s.roundFloatBounds()
+}
+
 // roundFloatBounds follows MySQL where it finds the MIN or MAX of a FLOAT column by a search in an index: the bound is
 // rounded to a FLOAT, so that MAX(f) … WHERE f <= 0.6158 finds the row that was stored as 0.6158.
 func (s *scope) roundFloatBounds() {
 	sel := s.sel
-	if len(sel.Group) > 0 || len(sel.Aggregates) != len(sel.Tables) {
+	if len(sel.Aggregates) != len(sel.Tables) {
 		return
 	}
 	var searched TableSet

@@ -281,7 +281,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 		return nil, nil, err
 	}
 	sel.Tables, sel.namedTables = s.baseTables, s.tables
-	s.roundFloatBounds()
+	s.prepareUngroupedAggregates()
 	if sel.Rollup {
 		sel.linkGroupKeysToItems()
 	}

@@ -176,7 +176,9 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 	case class == values.ClassDouble && t.Column != disk.TypeFloat && t.Column != disk.TypeDouble:
 		t.Column, t.Decimals, t.Length = disk.TypeDouble, notFixed, doubleDigits
 	case class == values.ClassDouble:
-		t.Unsigned = false
+		if t.Unsigned = false; !eval.KeepsDeclaredType(q.Selects[0].Items[i].Expr) {
+			t.Column = disk.TypeDouble
+		}
 	}
 	return ColumnForType(c.Name, &t)
 }
@@ -230,6 +232,11 @@ func (c *Column) FromMergedView() bool { return c.Table != nil && c.Table.inMerg
 // function's result, which stays INT for one digit more than in a temporary table.
 func (q *Query) CreateTableColumn(i int) disk.Column {
 	c := q.TempColumnDefinition(i)
+	if k, ok := q.Selects[0].Items[i].Expr.(eval.ResultTyper); ok && q.Union == nil && q.Columns[i].Type.Column == disk.TypeFloat {
+		if _, keeps := k.IntegerColumnType(); keeps {
+			c.Type = disk.TypeFloat
+		}
+	}
 	if from := q.Columns[i].Table; from != nil && q.Union == nil && from.Table != nil {
 		c.Flags |= from.Table.Columns[q.Columns[i].Column].Flags & disk.FlagNoDefault
 		return c

@@ -258,3 +258,10 @@ func (t *Table) qualifyColumn(c *ast.Column, column int) {
 		c.Schema = t.Source.Schema
 	}
 }
+
+// ReadsJSON reports whether a table of the planned statement has a JSON column.
+func (p *Planner) ReadsJSON() bool {
+	return slices.ContainsFunc(p.byNumber, func(t *Table) bool {
+		return t != nil && t.Table != nil && slices.ContainsFunc(t.Table.Columns, func(c disk.Column) bool { return c.Type == disk.TypeJSON })
+	})
+}

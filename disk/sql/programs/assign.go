@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -81,20 +79,11 @@ type assignTarget struct {
 // assign stores a value in the target. locals are the variables of the program that owns it.
 func (p *assignTarget) assign(h Host, locals []values.Value, x *values.Value, t *values.Type) (err error) {
 	if p.local == nil {
-		AssignUserVariable(h.Session(), p.user, x, t)
+		h.Session().SetVariable(p.user, *x, t)
 		return nil
 	}
 	locals[p.local.slot], err = p.local.convert(h.Session(), x, t)
 	return err
-}
-
-// AssignUserVariable stores a routine's variable or a selected column in a user variable. A BIT becomes its number.
-func AssignUserVariable(s *eval.Session, name string, x *values.Value, t *values.Type) {
-	if t.Column == disk.TypeBit && !x.IsNull() {
-		n := values.OfUint(x.Uint())
-		x, t = &n, &values.Type{Column: disk.TypeLongLong, Unsigned: true, Length: 20, Collation: collation.Binary, Coercibility: values.CoercibilityNumeric}
-	}
-	s.SetVariable(name, *x, t)
 }
 
 func (c *compiler) resolveTarget(e ast.Expr) (assignTarget, error) {

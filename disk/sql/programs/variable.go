@@ -38,7 +38,9 @@ func (v *variable) Column() *disk.Column { return &v.column }
 // variableOf returns a variable with the type of a column.
 func variableOf(c *disk.Column) *variable {
 	v := &variable{Name: c.Name, column: *c, Type: values.TypeOf(c)}
-	v.Type.Nullable = true
+	if v.Type.Nullable = true; v.Type.Column == disk.TypeDateTime && v.Type.Fraction == 0 {
+		v.Type.Decimals = 0 // else drivers append six zeros
+	}
 	return v
 }
 
@@ -47,6 +49,11 @@ func variableOf(c *disk.Column) *variable {
 func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) (values.Value, error) {
 	if from.IsNull() {
 		return values.Value{}, nil
+	}
+	if (t.Column == disk.TypeBit || t.Zerofill && t.Class() == values.ClassInt) && v.column.Type != disk.TypeBit { // it is assigned as a number
+		n, plain := from.AsInteger(), eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, true)
+		plain.Unsigned = true
+		from, t = &n, &plain
 	}
 	stored, problem, err := values.Store(nil, from, t, &v.column, disk.FormRow, s.StoreOptions())
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 // JSONType returns the type of JSON values.
 func JSONType(nullable bool) Type {
-	return Type{Column: disk.TypeJSON, Length: math.MaxUint32, LengthInBytes: true, Nullable: nullable, Collation: collation.UTF8MB4Binary, Coercibility: CoercibilityImplicit}
+	return Type{Column: disk.TypeJSON, Length: math.MaxUint32, LengthInBytes: true, Decimals: NotFixedDecimals, Nullable: nullable, Collation: collation.UTF8MB4Binary, Coercibility: CoercibilityImplicit}
 }
 
 // OfJSON returns a document as a String that holds its text, which is what all code that knows no JSON needs. The

@@ -49,6 +49,10 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	case c.Type == disk.TypeGeometry && t.Column != disk.TypeGeometry && !isGeometry(v):
 		return nil, problem, errno.New(errno.CantCreateGeometryObject)
 	case c.Type.IsFractional():
+		if v.isJSON {
+			unquoted := v.forOlderColumn(c)
+			v = &unquoted
+		}
 		value, problem = storeFractional(dst, v, t, c, o)
 		return value, problem, nil
 	case c.Type == disk.TypeJSON:
