@@ -149,3 +149,14 @@ func (s dmlHost) TriggerAssigns(source *planner.Source, column string) (assigns 
 	}
 	return assigns
 }
+
+// HasDeleteTrigger reports whether a table has a trigger for DELETE.
+func (s dmlHost) HasDeleteTrigger(source *planner.Source) bool {
+	triggers, _ := s.loadTriggers(source) // openWriter has loaded them
+	for _, t := range triggers {
+		if t.event == "DELETE" {
+			return true
+		}
+	}
+	return false
+}

@@ -431,12 +431,15 @@ func (i *Insert) writeRow(row [][]byte) error {
 			other, err := i.findDuplicate(duplicate.Index, row)
 			if err == nil && other != nil && i.transactional && i.canReplaceInPlace(duplicate.Index) && i.rowsEqual(other.Values, row) && !i.IsReferenced(i.Source) {
 				i.Copied++
-				return nil
+				return i.fireTriggers("AFTER", "INSERT", nil, row)
 			}
 			if err == nil && other != nil && i.table.Engine == "MyISAM" && i.canReplaceInPlace(duplicate.Index) { // whose rows are read in the order of their places
 				i.Copied += 2
 				i.Duplicates++
-				return i.update(other, row)
+				if err = i.update(other, row); err != nil {
+					return err
+				}
+				return i.fireTriggers("AFTER", "INSERT", nil, row)
 			}
 			if err == nil && other != nil {
 				_, err = i.deleteRow(other)
@@ -462,7 +465,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 // canReplaceInPlace reports whether REPLACE can overwrite the row that conflicts in an index, instead of deleting
 // it.
 func (i *Insert) canReplaceInPlace(index int) bool {
-	return !i.HasTriggers && !slices.ContainsFunc(i.table.Indexes[index+1:], func(x disk.Index) bool { return x.Unique })
+	return !(i.HasTriggers && i.HasDeleteTrigger(i.Source)) && !slices.ContainsFunc(i.table.Indexes[index+1:], func(x disk.Index) bool { return x.Unique })
 }
 
 // updateDuplicate implements ON DUPLICATE KEY UPDATE. A changed row counts as two affected rows.

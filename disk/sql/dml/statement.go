@@ -19,6 +19,8 @@ type Host interface {
 	IsReferenced(source *planner.Source) bool
 	// TriggerAssigns reports whether an UPDATE trigger of a table can assign a column.
 	TriggerAssigns(source *planner.Source, column string) bool
+	// HasDeleteTrigger reports whether a table has a trigger for DELETE.
+	HasDeleteTrigger(source *planner.Source) bool
 	// CallsFunction reports whether the statement calls a stored function.
 	CallsFunction() bool
 }
