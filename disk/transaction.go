@@ -68,6 +68,8 @@ type TransactionOptions struct {
 	Killed func() <-chan struct{}
 	// Connection identifies the session in a LockWait.
 	Connection uint64
+	// ReportsCascades makes a CascadeReporter keep the changes of its cascades.
+	ReportsCascades bool
 }
 
 // A DuplicateError reports a duplicate value in a unique key.
@@ -151,6 +153,19 @@ type Rereader interface {
 	// Reread returns the current version of a row that the statement has locked: the row itself if no cascade has reached
 	// its table, and nil if it is gone.
 	Reread(r OpenTable, row *Row) (*Row, error)
+}
+
+// A CascadedChange is a row that a foreign key has updated or deleted. Its values are in FormIndex.
+type CascadedChange struct {
+	Table         *Table
+	Before, After [][]byte // After is nil for a delete
+}
+
+// A CascadeReporter is a Transaction whose foreign keys can change rows.
+type CascadeReporter interface {
+	// TakeCascades returns the changes since the previous call, each before those that it caused. It omits those of an
+	// Update or Delete that failed.
+	TakeCascades() []CascadedChange
 }
 
 // A TableLocker is a Transaction that can lock a whole table against transactions that would reach it through

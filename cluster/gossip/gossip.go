@@ -43,6 +43,7 @@ type State struct {
 	Epoch      uint64 `json:"e"` // of the topology that it knows
 	Release    string `json:"v"`
 	Keyspace   int    `json:"k,omitempty"` // the level of the keyspace's records that it can apply
+	Entries    int    `json:"m,omitempty"` // the level of the entries of MySQL shards that it can apply
 	Items      int64  `json:"i"`
 	Bytes      int64  `json:"b"`
 	LoadPerS   int64  `json:"l"`           // requests a second

@@ -22,3 +22,18 @@ func (n *Node) HasOldPeers() bool {
 	}
 	return false
 }
+
+// entryFormat is the level of the entries of MySQL shards that this release can apply, which each node gossips.
+// 1: entries with results.
+const entryFormat = 1
+
+// AllReadResults reports whether every member is known to apply the entries of MySQL shards that have results.
+func (n *Node) AllReadResults() bool {
+	peers := n.Peers()
+	for _, m := range n.State().Members {
+		if m.ID != n.Self() && peers[int(m.ID)].State.Entries < entryFormat {
+			return false
+		}
+	}
+	return true
+}

@@ -467,7 +467,7 @@ func (n *Node) gossipState() gossip.State {
 		shards = c.LedShards()
 	}
 	return gossip.State{
-		Format: format, Shards: shards,
+		Format: format, Shards: shards, Entries: entryFormat,
 		Leads:      l != nil && l.IsLeader(),
 		Generation: n.Generation(), Status: "up", Epoch: n.State().Epoch, Release: c.Release, Keyspace: keyspaceFormat, Address: c.Address,
 		Items: n.last.Items, Bytes: n.last.Bytes, LoadPerS: n.perS, Host: c.Host, Rack: c.Rack, DataCenter: c.DataCenter,

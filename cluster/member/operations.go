@@ -289,6 +289,8 @@ type joinRequest struct {
 	Member topology.Member `json:"member"`
 	For    route.NodeID    `json:"for,omitempty"` // a dead member that it replaces
 	Format int             `json:"format,omitempty"`
+	// Entries is the node's entryFormat.
+	Entries int `json:"entries,omitempty"`
 }
 
 type joinResponse struct {
@@ -317,7 +319,7 @@ func (n *Node) Replace(ctx context.Context, dead route.NodeID, address, token st
 	if err != nil {
 		return err
 	}
-	body, err := json.Marshal(joinRequest{tokenSecret, public, n.config.Secure, n.describe(), dead, format})
+	body, err := json.Marshal(joinRequest{tokenSecret, public, n.config.Secure, n.describe(), dead, format, entryFormat})
 	if err != nil {
 		return err
 	}
@@ -501,6 +503,9 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 	}
 	if a.For != 0 && n.State().Member(a.For) != nil && !n.isDead(ctx, a.For) {
 		return nil, errStillAlive
+	}
+	if a.Entries < entryFormat && n.State().MySQL != nil && n.AllReadResults() {
+		return nil, errors.New("the new node's version of panda cannot apply the changes of this cluster's MySQL; upgrade it first")
 	}
 	var id route.NodeID
 	s, err := n.update(ctx, func(s *topology.State) (err error) {

@@ -36,6 +36,7 @@ func (t *tenure) openReplica(number int, group uint64, host *consensus.Host, sel
 	r.Shard, err = sqlshard.Open(sqlshard.Options{
 		Folder: t.disk.folder(number, group), Host: host, Group: consensus.GroupID(group), First: t.disk.firstReplica(group), Self: self,
 		Dial: t.member.DialService, Hints: t.hintLimits, Directory: options.Directory, BinlogName: options.BinlogName, Changed: changed, Log: t.node.config.Log.With("shard", number),
+		AllReadResults: t.member.AllReadResults,
 		Assemble: func(dir *datadir.Dir) (*sql.Server, func(), error) {
 			e, release, err := t.node.server.Assemble(number, dir)
 			if err != nil {

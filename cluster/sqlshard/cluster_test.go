@@ -8,9 +8,11 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"path"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,6 +33,8 @@ type cluster struct {
 	nodes []*node
 	first consensus.ID
 
+	hasOlderNode atomic.Bool // one that cannot apply entries with results
+
 	mu    sync.Mutex
 	conns map[net.Conn][2]*node
 }
@@ -50,8 +54,27 @@ func simulate(t *testing.T, n int, test func(c *cluster)) {
 	synctest.Test(t, func(t *testing.T) { test(newCluster(t, n, diotest.New())) })
 }
 
+// simulateOlder is simulate for a cluster whose entries have the format of release 1.0.0-rc1.
+func simulateOlder(t *testing.T, n int, test func(c *cluster)) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{}
+		c.hasOlderNode.Store(true)
+		test(c.found(t, n, diotest.New()))
+	})
+}
+
+// simulateBoth runs a test with each format of entries.
+func simulateBoth(t *testing.T, n int, test func(c *cluster)) {
+	t.Run("results", func(t *testing.T) { simulate(t, n, test) })
+	t.Run("statements", func(t *testing.T) { simulateOlder(t, n, test) })
+}
+
 func newCluster(t *testing.T, size int, adopted *diotest.FS) *cluster {
-	c := &cluster{t: t, conns: map[net.Conn][2]*node{}}
+	return (&cluster{}).found(t, size, adopted)
+}
+
+func (c *cluster) found(t *testing.T, size int, adopted *diotest.FS) *cluster {
+	c.t, c.conns = t, map[net.Conn][2]*node{}
 	for i := range size {
 		c.nodes = append(c.nodes, &node{id: route.NodeID(i + 1), data: diotest.New(), log: diotest.New()})
 	}
@@ -104,7 +127,8 @@ func (c *cluster) start(n *node) {
 		return c.dial(n, c.nodes[to-1], service)
 	}
 	host := consensus.NewHost(consensus.HostConfig{Self: n.id, Dial: dial, Log: log})
-	s, err := Open(Options{DataFS: n.data, LogFS: n.log, Host: host, Group: 1, Self: n.id, First: c.first, Dial: dial, Directory: smallDirectory, Assemble: assemble, Log: log})
+	s, err := Open(Options{DataFS: n.data, LogFS: n.log, Host: host, Group: 1, Self: n.id, First: c.first, Dial: dial, Directory: smallDirectory, Assemble: assemble, Log: log,
+		AllReadResults: func() bool { return !c.hasOlderNode.Load() }})
 	c.check(err)
 	c.mu.Lock()
 	n.Shard, n.host = s, host
@@ -362,6 +386,64 @@ func (c *cluster) wantEqual() {
 		for _, n := range c.followers() {
 			if !bytes.Equal(c.readFile(n.data, name), c.readFile(leader.data, name)) {
 				c.t.Errorf("node %d has another %s than the leader", n.id, name)
+			}
+		}
+	}
+}
+
+// wantEqualFiles checks that all replicas have the same files of definitions, and InnoDB files of the same format.
+func (c *cluster) wantEqualFiles() {
+	c.t.Helper()
+	list := func(n *node) map[string]string {
+		c.read(n, "DO 1")
+		found := map[string]string{}
+		folders, err := n.data.List(".")
+		c.check(err)
+		for _, folder := range folders {
+			files, _ := n.data.List(folder.Name()) // it fails for a file
+			for _, f := range files {
+				const spaceFlagsAt = 54
+				switch name := folder.Name() + "/" + f.Name(); path.Ext(name) {
+				case ".frm", ".par", ".TRG", ".TRN", ".opt":
+					found[name] = string(c.readFile(n.data, name))
+				case ".ibd":
+					found[name] = string(c.readFile(n.data, name)[spaceFlagsAt:][:4])
+				}
+			}
+		}
+		return found
+	}
+	want := list(c.leader())
+	for _, n := range c.followers() {
+		got := list(n)
+		for name := range want {
+			if got[name] != want[name] {
+				c.t.Errorf("node %d has another %s than the leader", n.id, name)
+			}
+		}
+		if len(got) != len(want) {
+			c.t.Errorf("node %d has %d files, and the leader %d", n.id, len(got), len(want))
+		}
+	}
+}
+
+// runScript runs each line, and checks that the followers apply it. A line that begins with ! must fail, which it may do
+// after a part of its work.
+func (c *cluster) runScript(k *client, script string) {
+	c.t.Helper()
+	seeded := c.copies()
+	for line := range strings.Lines(strings.TrimSpace(script)) {
+		if text, fails := strings.CutPrefix(line, "!"); fails {
+			if _, err := k.try(text); err == nil {
+				c.t.Errorf("%s succeeds", text)
+			}
+		} else if line[0] != '#' {
+			k.run(line)
+		}
+		elapse(1234 * time.Microsecond) // so that a follower's own clock would show
+		for _, n := range c.followers() {
+			if c.read(n, "DO 1"); c.copies() != seeded {
+				c.t.Fatalf("a follower could not apply %s", line)
 			}
 		}
 	}

@@ -24,7 +24,7 @@ func TestParentsWaitForDDLOnTheirChildren(t *testing.T) {
 	simulate(t, 1, func(c *cluster) {
 		c.run(family + createLeaf + "; INSERT top VALUES (1, 1), (2, 2)")
 		reader, definer, writer := c.connect(c.leader(), false), c.connect(c.leader(), false), c.connect(c.leader(), false)
-		for _, statement := range []string{"ALTER TABLE d.leaf DROP FOREIGN KEY k", "ALTER TABLE d.leaf ADD FOREIGN KEY (up) REFERENCES middle (id)", "TRUNCATE d.leaf", "DROP TABLE d.leaf"} {
+		for _, statement := range []string{"ALTER TABLE d.leaf DROP FOREIGN KEY k", "ALTER TABLE d.leaf ADD FOREIGN KEY (up) REFERENCES middle (id)", "TRUNCATE d.leaf", "RENAME TABLE d.leaf TO d.other, d.other TO d.leaf", "DROP TABLE d.leaf"} {
 			reader.run("BEGIN; SELECT * FROM d.leaf")
 			var running sync.WaitGroup
 			running.Go(func() { definer.want(statement, "") })
@@ -39,7 +39,7 @@ func TestParentsWaitForDDLOnTheirChildren(t *testing.T) {
 // Each ? becomes a small number.
 var (
 	randomChanges = []string{
-		"INSERT IGNORE top VALUES (?, ?)", "INSERT IGNORE middle VALUES (?, ?), (?, ?)", "INSERT leaf VALUES (?, ?)", "INSERT bag (v) VALUES (?), (?)",
+		"INSERT IGNORE top VALUES (?, ?)", "INSERT IGNORE middle (id, up) VALUES (?, ?), (?, ?)", "INSERT leaf VALUES (?, ?)", "INSERT bag (v) VALUES (?), (?)",
 		"INSERT top VALUES (?, ?) ON DUPLICATE KEY UPDATE u = ?", "REPLACE top VALUES (?, ?)", "UPDATE top SET id = ? WHERE id = ?", "UPDATE IGNORE top SET u = u + 1",
 		"UPDATE middle SET up = ? WHERE id = ?", "UPDATE leaf SET v = ? WHERE up = ? LIMIT 1", "UPDATE bag SET v = ? WHERE v = ? LIMIT 1", "INSERT bag (v) SELECT u FROM top LIMIT 2",
 		"DELETE FROM top WHERE id = ?", "DELETE IGNORE FROM middle WHERE id > ? LIMIT 2", "DELETE FROM leaf WHERE up = ?", "DELETE FROM bag WHERE v <= ? LIMIT 3",
@@ -51,13 +51,14 @@ var (
 		"ALTER TABLE leaf ADD CONSTRAINT k FOREIGN KEY (up) REFERENCES middle (id) ON DELETE SET NULL", "ALTER TABLE middle COMMENT '?', MODIFY up INT", "ALTER TABLE middle ENGINE=InnoDB",
 		"ALTER TABLE leaf ADD UNIQUE w (v)", "ALTER IGNORE TABLE leaf ADD UNIQUE w (v)", "ALTER TABLE leaf DROP KEY w", "CREATE TABLE copy SELECT * FROM middle", "RENAME TABLE leaf TO other, other TO leaf",
 		"ALTER TABLE bag ADD id INT AUTO_INCREMENT UNIQUE", "ALTER TABLE bag DROP id", "OPTIMIZE TABLE middle",
+		"ALTER TABLE middle ADD more INT DEFAULT ? FIRST", "ALTER TABLE middle DROP more", "ALTER TABLE middle ADD UNIQUE w (up)", "ALTER TABLE middle DROP KEY w",
 	}
 )
 
 // Whatever concurrent sessions get past the leader, a follower repeats in the order of the log with the same result.
 func TestConcurrentChangesAndDDL(t *testing.T) {
 	seed, placeholder := testenv.Seed(t), regexp.MustCompile(`\?`)
-	simulate(t, 2, func(c *cluster) {
+	simulateBoth(t, 2, func(c *cluster) {
 		c.run(family + "CREATE TABLE bag (v INT)")
 		for round := range testenv.Scale(2, 100) {
 			var running sync.WaitGroup

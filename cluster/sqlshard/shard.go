@@ -47,6 +47,8 @@ type Options struct {
 	// First is the replica that founds the shard. It adopts whatever its data folder has, even a former replica.
 	First consensus.ID
 	Hints func() consensus.HintLimits
+	// AllReadResults reports whether the releases of all nodes can apply entries that have results; nil: they can.
+	AllReadResults func() bool
 	// Dial opens a stream to another node's ServeComparison, under the name ServiceCompare.
 	Dial func(ctx context.Context, to route.NodeID, service string) (net.Conn, error)
 
@@ -235,6 +237,10 @@ func (c sqlConsensus) Resign()                             { c.group.Resign() }
 
 func (c sqlConsensus) Confirm(ctx context.Context, term uint64) error {
 	return c.group.Confirm(ctx, term)
+}
+
+func (c sqlConsensus) AllReadResults() bool {
+	return c.options.AllReadResults == nil || c.options.AllReadResults()
 }
 
 func (c sqlConsensus) HandOver() {

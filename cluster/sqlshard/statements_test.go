@@ -6,12 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// Each line is a statement. One that begins with ! must fail, which it may do after a part of its work.
 const everyKindOfChange = `
 CREATE DATABASE d CHARACTER SET utf8; USE d
 CREATE TABLE kinds (id INT AUTO_INCREMENT PRIMARY KEY, a BIT(11), b DECIMAL(30,9), c FLOAT, d DOUBLE, e YEAR, f DATE, g TIME, h DATETIME, i TIMESTAMP, j CHAR(200), k VARBINARY(300), l MEDIUMTEXT, m ENUM('x','y'), n SET('p','q'), o POINT, p BINARY(3), q MEDIUMINT, UNIQUE (j(5)))
@@ -104,7 +102,7 @@ FLUSH LOGS; INSERT INTO bag (a) VALUES (6); FLUSH LOGS; PURGE BINARY LOGS TO 'my
 `
 
 func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
-	simulate(t, 3, func(c *cluster) {
+	simulateBoth(t, 3, func(c *cluster) {
 		k, seeded := c.connect(c.leader(), false), c.copies()
 		var numbers []byte
 		for n := range 2000 {
@@ -112,20 +110,9 @@ func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 		}
 		file := filepath.Join(c.t.TempDir(), "numbers")
 		c.check(os.WriteFile(file, numbers, 0o644))
-		for line := range strings.Lines(strings.ReplaceAll(strings.TrimSpace(everyKindOfChange), "'FILE'", "'"+file+"'")) {
-			if text, fails := strings.CutPrefix(line, "!"); fails {
-				if _, err := k.try(text); err == nil {
-					c.t.Errorf("%s succeeds", text)
-				}
-			} else if line[0] != '#' {
-				k.run(text)
-			}
-			elapse(1234 * time.Microsecond) // so that a follower's own clock would show
-			for _, n := range c.followers() {
-				if c.read(n, "DO 1"); c.copies() != seeded {
-					c.t.Fatalf("a follower could not apply %s", line)
-				}
-			}
+		c.runScript(k, strings.ReplaceAll(everyKindOfChange, "'FILE'", "'"+file+"'"))
+		if !c.hasOlderNode.Load() {
+			c.wantEqualFiles()
 		}
 		c.wantEqual()
 		for _, query := range []string{"SHOW DATABASES", "SHOW TABLES FROM d", "SHOW GRANTS FOR u", "SELECT * FROM mysql.event", "SHOW EVENTS FROM d", "SHOW PROCEDURE STATUS", "SHOW FUNCTION STATUS"} {

@@ -18,9 +18,10 @@ type Group struct {
 	WithEngine bool
 	// Durable syncs the log whatever sync_binlog says.
 	Durable bool
-	// Note and Mark are for the other replicas of a shared log, and are not written to its files.
-	Note []byte
-	Mark uint64
+	// Note, Mark and Cascades are for the other replicas of a shared log, and are not written to its files.
+	Note     []byte
+	Mark     uint64
+	Cascades *Cache // records whose offsets are in Body; may be nil
 	// Source is a slave's position, which Log.Write stores with the group.
 	Source *disk.SourcePosition
 
@@ -37,6 +38,14 @@ func (g *Group) Len() int64 {
 		n += g.Body.Len()
 	}
 	return n
+}
+
+// CascadesLen returns the size of the records of cascades.
+func (g *Group) CascadesLen() int64 {
+	if g.Cascades == nil {
+		return 0
+	}
+	return g.Cascades.Len()
 }
 
 func (g *Group) Atomic() bool                { return g.WithEngine }

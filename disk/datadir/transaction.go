@@ -228,6 +228,11 @@ func (t *transaction) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error)
 	return t.parts[0].(*innodb.Transaction).Reread(r, row)
 }
 
+// TakeCascades implements disk.CascadeReporter.
+func (t *transaction) TakeCascades() []disk.CascadedChange {
+	return t.parts[0].(*innodb.Transaction).TakeCascades()
+}
+
 func firstPart(r disk.OpenTable) disk.OpenTable {
 	if several, ok := r.(*compositeTable); ok && len(several.parts) > 0 {
 		return several.parts[0]

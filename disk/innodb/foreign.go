@@ -304,7 +304,7 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 			continue
 		}
 		if action == "CASCADE" && now == nil {
-			err = t.Delete(child, row)
+			err = t.changeChild(child, row, nil)
 			continue
 		}
 		changed := slices.Clone(row.Values)
@@ -316,9 +316,47 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 				}
 			}
 		}
-		err = t.Update(child, row, changed)
+		err = t.changeChild(child, row, changed)
 	}
 	return err
+}
+
+// changeChild updates a row for a cascade, or deletes it if now is nil.
+func (t *Transaction) changeChild(child *openTable, row *disk.Row, now [][]byte) (err error) {
+	at := t.Savepoint()
+	if r := &t.cascades; t.Options.ReportsCascades {
+		if !r.meter.Add(2 * row.Size()) {
+			return disk.ErrTransactionTooLarge
+		}
+		r.changes, r.positions = append(r.changes, disk.CascadedChange{Table: child.table, Before: row.Values, After: now}), append(r.positions, at)
+	}
+	if now == nil {
+		err = t.Delete(child, row)
+	} else {
+		err = t.Update(child, row, now)
+	}
+	if err != nil {
+		t.cascades.dropFrom(at)
+	}
+	return err
+}
+
+// A cascadeReport holds the changes for TakeCascades, and the transaction's position before each.
+type cascadeReport struct {
+	changes   []disk.CascadedChange
+	positions []disk.Savepoint
+	meter     memlimit.Meter
+}
+
+func (r *cascadeReport) dropFrom(position disk.Savepoint) {
+	n, _ := slices.BinarySearch(r.positions, position)
+	r.changes, r.positions = r.changes[:n], r.positions[:n]
+}
+
+// TakeCascades implements disk.CascadeReporter.
+func (t *Transaction) TakeCascades() (changes []disk.CascadedChange) {
+	changes, t.cascades = t.cascades.changes, cascadeReport{}
+	return changes
 }
 
 // Reread implements disk.Rereader, for a table of any engine.

@@ -21,7 +21,8 @@ type Transaction struct {
 	skipForeignKeys bool          // foreign_key_checks is off
 	cascadeDepth    int           // nesting of the current cascade
 	cascadedTo      []*tableState // the tables that the current statement's cascades have changed
-	replacing       bool          // a duplicate of the new row will be changed
+	cascades        cascadeReport
+	replacing       bool // a duplicate of the new row will be changed
 
 	load         *Load         // has built pages that the commit makes reachable; nil: none
 	adoptedLoads []*tableState // see predatesLoad
@@ -137,6 +138,7 @@ func (t *Transaction) finishChange(l *tableState, began disk.Savepoint, err erro
 		err = t.spillIfLarge(l)
 	}
 	if err != nil {
+		t.cascades.dropFrom(began)
 		return cmp.Or(t.Undo(began), err)
 	}
 	return nil

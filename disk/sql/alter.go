@@ -178,7 +178,9 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		defer func(mode eval.Mode) { s.evalSession.Mode = mode }(s.evalSession.Mode)
 		s.evalSession.Mode = s.evalSession.Mode&^eval.ModesOfValues | eval.ModeInvalidDates
 	}
-	copied, err = s.copyRows(source, made, d, ordered, lost, q.Ignore || change != nil && change.Operation == ast.PartitionReorganize) // rows that fit no partition are dropped
+	ignore := q.Ignore || change != nil && change.Operation == ast.PartitionReorganize // rows that fit no partition are dropped
+	noted := s.noteCopy(source, made, d.Origin, ordered, lost, ignore)
+	copied, err = s.copyRows(source, made, d, ordered, lost, ignore)
 	if err == nil && !temporary {
 		err = s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive) // until now other sessions could read it
 	}
@@ -186,7 +188,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		s.txn.Abort() // before the table that holds the rows is dropped
 		return copied, stay, errors.Join(err, s.dropUnfinishedTable(made, temporary))
 	}
-	return copied, stay, s.replaceTable(source, made, name, temporary)
+	return copied, stay, noted(s.replaceTable(source, made, name, temporary))
 }
 
 // dropUnfinishedTable drops a table that was created by a statement which then failed.
@@ -212,6 +214,9 @@ func (s *Session) replaceTable(old, made *planner.Source, name string, temporary
 	}
 	if ok && name == old.Name && ddl.StoresRowsInFiles(old.Table) && ddl.StoresRowsInFiles(made.Table) {
 		err := s.withoutCascades(func() error {
+			if err := s.holdCascades(old.Table); err != nil {
+				return err
+			}
 			return s.server.tables.Redefine(old, func() error {
 				return s.server.tables.Redefine(made, func() error { return r.Replace(old.Table, made.Table) })
 			})

@@ -66,7 +66,10 @@ func (s *Session) alterInPlace(dir inPlaceAlterer, source *planner.Source, now *
 	}
 	if err == nil {
 		err = s.withoutCascades(func() error {
-			return s.server.tables.Redefine(source, func() error { return dir.AlterInPlace(source.Table, now, build) })
+			if err := s.holdCascades(source.Table); err != nil {
+				return err
+			}
+			return s.noteDefinition(stepRedefine, now, nil, s.server.tables.Redefine(source, func() error { return dir.AlterInPlace(source.Table, now, build) }))
 		}, source)
 	}
 	var duplicate *datadir.DuplicateRowError

@@ -35,6 +35,7 @@ type loggedDDL struct {
 	late    bool // the intent is saved before the first table is dropped, and not with each lock
 	advice  bool // it changes no data
 	create  *ast.CreateTable
+	steps   []definitionStep // what it has done so far, on a replica
 }
 
 // execDefinition is execDDL with the binary log, if there is one.

@@ -120,7 +120,7 @@ func (s *Session) createSchema(q *ast.CreateSchema, out Output) error {
 	case exists:
 		return errno.New(errno.DbCreateExists, q.Name)
 	}
-	if err := s.server.tables.Dir.CreateSchema(q.Name, id); err != nil {
+	if err := s.putSchema(q.Name, id); err != nil {
 		return err
 	}
 	return s.sendAffected(1, out)
@@ -147,7 +147,7 @@ func (s *Session) alterSchema(q *ast.AlterSchema, out Output) error {
 	}
 	id, err := ddl.ResolveCollation(q.Charset, q.Collation, s.serverCollation())
 	if err == nil {
-		err = s.server.tables.Dir.CreateSchema(name, id)
+		err = s.putSchema(name, id)
 	}
 	if err == nil && name == s.schema {
 		s.variables.SetSchemaCollation(id)
@@ -191,17 +191,17 @@ func (s *Session) dropSchema(q *ast.DropSchema, out Output) error {
 		case err != nil:
 			return err
 		case source.View != nil:
-			drop = s.server.tables.DropView
+			drop = s.dropView
 		}
 		if err := drop(q.Name, name); err != nil {
 			return err
 		}
 	}
 	err = s.locks.changeCatalog(programsLock, func() error {
-		if err := s.dropPrograms(q.Name); err != nil {
+		if err := s.noteStep(definitionStep{Action: stepDropPrograms, Schema: q.Name}, s.dropPrograms(q.Name)); err != nil {
 			return err
 		}
-		err := s.server.tables.Dir.DropSchema(q.Name)
+		err := s.noteStep(definitionStep{Action: stepDropSchema, Schema: q.Name}, s.server.tables.Dir.DropSchema(q.Name))
 		if errors.Is(err, syscall.ENOTEMPTY) || errors.Is(err, syscall.EEXIST) { // it has files that are no tables
 			return errno.New(errno.DbDropRmdir, "./"+collation.FileName(q.Name)+"/", int(syscall.EEXIST))
 		}
@@ -377,11 +377,22 @@ func (s *Session) tableExists(schema string, q *ast.CreateTable) (exists bool, e
 
 // findPermanentTable finds a permanent table, even if a temporary table hides it.
 func (s *Session) findPermanentTable(schema, name string) (*planner.Source, error) {
-	if key := schema + "." + name; s.tempTables[key] != nil {
-		defer func(hides *planner.Source) { s.tempTables[key] = hides }(s.tempTables[key])
-		delete(s.tempTables, key)
+	if s.isTemporary(schema, name) {
+		defer s.ignoreTemporary(schema, name)()
 	}
 	return s.Find(schema, name)
+}
+
+// ignoreTemporary makes a name mean the permanent table until reveal is called.
+func (s *Session) ignoreTemporary(schema, name string) (reveal func()) {
+	key := schema + "." + name
+	hidden := s.tempTables[key]
+	delete(s.tempTables, key)
+	return func() {
+		if hidden != nil {
+			s.tempTables[key] = hidden
+		}
+	}
 }
 
 // reserveTableName locks an unused name so that no other session can create that table.
@@ -480,7 +491,7 @@ func (s *Session) createInDirectory(d *ddl.Builder) error {
 		s.warn("Warning", n)
 	}
 	defer s.server.tables.EvictMergeTablesOf(t.Schema, t.Name) // they were opened without it
-	return s.server.tables.Dir.Create(&t, &d.Details)
+	return s.noteDefinition(stepCreate, &t, &d.Details, s.server.tables.Dir.Create(&t, &d.Details))
 }
 
 // createFromDefinition creates and opens a permanent or a temporary table.
@@ -647,7 +658,7 @@ func (s *Session) dropTable(schema, name string) error {
 		return err
 	}
 	s.server.tables.DropMemoryTable(source.Table.Path)
-	return s.server.tables.Dir.SetTriggers(fileNameOf(source), nil)
+	return s.noteStep(definitionStep{Action: stepDrop, Schema: source.Schema, Name: source.Name}, s.server.tables.Dir.SetTriggers(fileNameOf(source), nil))
 }
 
 func fileNameOf(source *planner.Source) datadir.Name {
@@ -656,10 +667,7 @@ func fileNameOf(source *planner.Source) datadir.Name {
 
 // renameTable renames a permanent table or a view. It ignores temporary tables.
 func (s *Session) renameTable(from, to *ast.TableName) error {
-	if key := s.resolveSchema(from.Schema) + "." + from.Name; s.tempTables[key] != nil {
-		defer func(t *planner.Source) { s.tempTables[key] = t }(s.tempTables[key])
-		delete(s.tempTables, key)
-	}
+	defer s.ignoreTemporary(s.resolveSchema(from.Schema), from.Name)()
 	source, err := s.lockExclusive(s.resolveSchema(from.Schema), from.Name)
 	if err != nil {
 		return err
@@ -688,6 +696,17 @@ func (s *Session) renameTable(from, to *ast.TableName) error {
 			return err
 		}
 	}
+	return s.renameFiles(source, renamed.Schema, renamed.Name)
+}
+
+// renameFiles renames a base table and its triggers. Both names are locked.
+func (s *Session) renameFiles(source *planner.Source, schema, name string) error {
+	triggers, err := s.server.tables.Dir.Triggers(fileNameOf(source))
+	if err != nil {
+		return err
+	}
+	renamed := *source.Table
+	renamed.Schema, renamed.Name, renamed.Path = schema, name, ""
 	for i := range triggers { // their text names the table
 		if t, err := s.compileTrigger(triggers[i], &planner.Source{Schema: renamed.Schema, Name: renamed.Name, Table: source.Table}); err == nil {
 			triggers[i] = t.Trigger
@@ -706,7 +725,8 @@ func (s *Session) renameTable(from, to *ast.TableName) error {
 	if err := s.server.tables.Dir.SetTriggers(fileNameOf(source), nil); err != nil { // removes the .TRN file of each trigger
 		return err
 	}
-	return s.server.tables.Dir.SetTriggers(datadir.Name{Schema: renamed.Schema, Table: renamed.Name, Path: renamed.Path}, triggers)
+	err = s.server.tables.Dir.SetTriggers(datadir.Name{Schema: schema, Table: name, Path: renamed.Path}, triggers)
+	return s.noteStep(definitionStep{Action: stepRename, Schema: source.Schema, Name: source.Name, ToSchema: schema, ToName: name}, err)
 }
 
 // reserveRenameTarget locks the new name of a table, and fails if the name is taken.
@@ -777,7 +797,13 @@ func (s *Session) truncateTable(name *ast.TableName) error {
 	if by, err := s.referencingKey(source, ""); err != nil || by != nil {
 		return firstError(err, errno.New(errno.TruncateIllegalFk, frm.ConstraintText(by, true)))
 	}
-	return s.server.tables.Redefine(source, func() error { return s.server.tables.Dir.Truncate(source.Table) })
+	return s.truncateFiles(source)
+}
+
+// truncateFiles empties a locked permanent table.
+func (s *Session) truncateFiles(source *planner.Source) error {
+	err := s.server.tables.Redefine(source, func() error { return s.server.tables.Dir.Truncate(source.Table) })
+	return s.noteStep(definitionStep{Action: stepTruncate, Schema: source.Schema, Name: source.Name}, err)
 }
 
 // truncateMergeChildren empties the underlying tables of a MERGE table, if they are all what it expects.

@@ -48,6 +48,8 @@ type Consensus interface {
 	HandOver()
 	// IsLastUsable reports whether no other voter could lead.
 	IsLastUsable() bool
+	// AllReadResults reports whether the releases of all nodes can apply entries that have results.
+	AllReadResults() bool
 }
 
 // ReplicaOptions configure a Replica.
@@ -100,7 +102,7 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 		return nil, errors.New("a replica needs InnoDB's system tablespace")
 	}
 	r, g := &Replica{server: s, dir: dir, folder: o.Folder, consensus: o.Consensus, warn: o.Warn}, s.variables
-	options := replicated.Options{Folder: o.Folder, Commits: commits, Proposer: o.Consensus, Deposed: r.resign,
+	options := replicated.Options{Folder: o.Folder, Commits: commits, Proposer: o.Consensus, Deposed: r.resign, AllReadResults: o.Consensus.AllReadResults,
 		Version: Version + "-log", Settings: s.binaryLogSettings, Warn: o.Warn}
 	state, err := r.readState(options, o.Adopt)
 	if err != nil {

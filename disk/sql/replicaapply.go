@@ -39,6 +39,8 @@ type follower struct {
 	replica *Replica
 	rows    *applier.RowApplier
 	applied replicated.Applied
+
+	hasResults bool // of the entry that is being applied
 }
 
 // idempotentSettings make row events tolerate that a crash has left a part of them applied.
@@ -175,6 +177,9 @@ func (f *follower) OpenForRows(schema, name string) (*planner.Source, error) {
 
 // RunRows implements applier.RowHost. commitRows has begun the statement.
 func (f *follower) RunRows(h binlog.Header, flags uint16, do func() error) error {
+	if f.hasResults {
+		flags |= binlog.RowsNoForeignKeyChecks
+	}
 	return f.rowHost.RunRows(h, flags, do)
 }
 
@@ -184,7 +189,8 @@ func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowAppli
 	err := f.runAsStatement(rowEventText, func() error {
 		f.txn.Begin(false) // fails only with a snapshot
 		for i := 0; i < len(entries) && rows != nil && failure == nil; i++ {
-			failure = applyRowEvents(rows, entries[i].Events)
+			f.hasResults = entries[i].HasResults
+			failure = rows.ApplyAll(entries[i].Events, entries[i].Cascades)
 		}
 		if failure == nil && len(entries[0].Note) > 0 {
 			failure = f.replica.dir.SyncMyISAM()
@@ -204,22 +210,6 @@ func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowAppli
 		return failure
 	})
 	return firstError(failure, err)
-}
-
-func applyRowEvents(rows *applier.RowApplier, events []byte) error {
-	for len(events) > 0 {
-		event, rest, err := binlog.CutEvent(events)
-		if err != nil {
-			return err
-		}
-		if kind := binlog.TypeOfEvent(event); kind == binlog.TableMapEvent || kind.IsRows() {
-			if _, err := rows.Add(event); err != nil {
-				return err
-			}
-		}
-		events = rest
-	}
-	return rows.Flush()
 }
 
 // applyNoted applies one entry that has work which cannot be rolled back.
@@ -302,6 +292,9 @@ func (f *follower) finishInterrupted(e *replicated.Entry, note *replicaNote, in 
 
 // runStatements repeats what the leader has done for an entry, except for its rows.
 func (f *follower) runStatements(e *replicated.Entry, note *replicaNote) error {
+	if note.Steps != nil {
+		return f.applySteps(note.Steps)
+	}
 	if !note.Catalog && !note.Advice && len(note.Objects) == 0 {
 		return nil
 	}

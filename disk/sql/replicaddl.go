@@ -125,6 +125,12 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 		return rs.lockMissing(q.Views)
 	case *ast.Truncate:
 		return rs.lockParents([]*ast.TableName{q.Table}, nil, held)
+	case *ast.RenameTable:
+		var tables []*ast.TableName
+		for _, pair := range q.Pairs {
+			tables = append(tables, pair[0])
+		}
+		return rs.lockParents(tables, nil, held)
 	case *ast.DropSchema:
 		var tables []*ast.TableName
 		names, _ := rs.server.tables.Names(q.Name) // the statement reports an error
@@ -139,7 +145,7 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 				added = append(added, &ast.TableName{Schema: cmp.Or(c.Foreign.Table.Schema, q.Table.Schema), Name: c.Foreign.Table.Name})
 			}
 		}
-		if added != nil || q.Ignore || slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind == ast.DropForeignKey }) {
+		if added != nil || q.Ignore || slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind == ast.DropForeignKey || c.Kind == ast.RenameTo }) {
 			return rs.lockParents([]*ast.TableName{q.Table}, added, held)
 		}
 	}
@@ -148,7 +154,7 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 
 // lockParents keeps other sessions from updating and deleting in the tables whose changes foreign keys carry to the
 // children of DDL, directly or not. Such a change takes no metadata lock on the child. It could be logged before DDL
-// that it has seen, and followers would then refuse it, or cascade it differently. more are future parents.
+// that it has seen, and would then not fit the followers' tables. more are future parents.
 func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]string) error {
 	s, seen := rs.session, map[string]bool{}
 	for i, tables := 0, slices.Concat(children, more); i < len(tables); i++ {
@@ -172,6 +178,38 @@ func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]s
 		s.locks.manager.Release(&s.locks.owner, &brief)
 	}
 	return nil
+}
+
+// cascadesLock names a lock that ALTER TABLE holds from the replacement of a table until its entry is committed. Unlike
+// lockParents, it lets the parents be changed during the long part of the work.
+func cascadesLock(t *disk.Table) string { return "cascades to " + t.Path }
+
+// holdCascades is called before ALTER TABLE replaces a definition, when no transaction has cascaded to the table.
+func (s *Session) holdCascades(t *disk.Table) error {
+	if s.notedSteps() == nil {
+		return nil
+	}
+	return s.locks.manager.Acquire(&s.locks.owner, cascadesLock(t), mdl.Exclusive, &s.binlog.ddl.held)
+}
+
+// TakeCascades implements recorder.Host. It waits until the log has the definitions with which the rows were changed. The
+// copy of a running ALTER TABLE is left out, because followers make theirs later.
+func (l *sessionLog) TakeCascades() ([]disk.CascadedChange, error) {
+	s := l.session
+	changes := slices.DeleteFunc(s.txn.TakeCascades(), func(c disk.CascadedChange) bool { return strings.HasPrefix(c.Table.Name, alterCopyPrefix) })
+	var seen []*disk.Table
+	for _, c := range changes {
+		if slices.Contains(seen, c.Table) {
+			continue
+		}
+		var held []string
+		if err := s.locks.manager.Acquire(&s.locks.owner, cascadesLock(c.Table), mdl.SharedRead, &held); err != nil {
+			return nil, err
+		}
+		s.locks.manager.Release(&s.locks.owner, &held)
+		seen = append(seen, c.Table)
+	}
+	return changes, nil
 }
 
 // parentsOf returns the tables that a table's foreign keys refer to. A table that cannot be opened has none.

@@ -111,6 +111,9 @@ func (rs *replicaSession) describeDefinition(d *loggedDDL) *replicaNote {
 	if note.Remedy, note.Advice = d.intent.Remedy, d.advice; rs.ddlMark != 0 {
 		note.Objects = rs.outcomeOf(d.intent.Objects)
 	}
+	if !note.Catalog && !note.Advice && rs.log.SendsResults() {
+		note.Steps, note.Zone = append([]definitionStep{}, d.steps...), nil
+	}
 	return &note
 }
 
@@ -148,7 +151,7 @@ func (rs *replicaSession) failsEverywhere(d *loggedDDL, err error) bool {
 	if code := toMySQLError(err).Code; disk.IOErrno(err) != 0 || code == errno.GetErrno || code == errno.UnknownError {
 		return false
 	}
-	return rs.note.Catalog || d.compose != nil || !isTemporaryFailure(err) // the first two log only what was done
+	return rs.note.Catalog || d.compose != nil || rs.log.SendsResults() || !isTemporaryFailure(err) // the first three log only what was done
 }
 
 // endDefinition is called when DDL has ended with err, and still has its locks.

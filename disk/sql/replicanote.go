@@ -10,7 +10,8 @@ import (
 
 // A replicaNote is what an entry tells the other replicas besides its events. It is stored in the log as JSON.
 type replicaNote struct {
-	// Of DDL. Followers run the statement if it has objects.
+	// Of DDL. Followers apply the steps. An entry without results has none, and they run its statement if it has objects.
+	Steps   []definitionStep     `json:",omitzero"`
 	Objects []binlog.ObjectState `json:",omitempty"` // with the digests that outcomeOf gave after the statement
 	Remedy  string               `json:",omitempty"`
 	Advice  bool                 `json:",omitempty"` // it changes no data, as ANALYZE or FLUSH: followers run it and ignore errors

@@ -16,6 +16,7 @@ type txnHost struct{ *Session }
 
 func (s txnHost) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error) {
 	o.Connection, o.Isolation = s.client.ID, s.limitIsolation(o.Isolation)
+	o.ReportsCascades = s.replica != nil && s.binlog != nil
 	o.Killed = func() <-chan struct{} { return s.evalSession.Killed }
 	return s.server.tables.Dir.Begin(o)
 }

@@ -174,7 +174,11 @@ func (s *Session) createTrigger(q *ast.CreateTrigger) error {
 func (s *Session) setTriggers(source *planner.Source, all []frm.Trigger) error {
 	err := s.server.tables.Dir.SetTriggers(datadir.Name{Schema: source.Schema, Table: source.Name, Path: source.Table.Path}, all)
 	s.server.tables.Evict(source.Schema, source.Name)
-	return err
+	step := definitionStep{Action: stepPutTriggers, Schema: source.Schema, Name: source.Name}
+	if len(all) > 0 {
+		step.File = frm.AppendTriggers(nil, all)
+	}
+	return s.noteStep(step, err)
 }
 
 // findTrigger searches all tables of a database for a trigger.
@@ -205,7 +209,9 @@ func (s *Session) dropTrigger(q *ast.DropTrigger) error {
 	found, source, err := s.findTrigger(s.resolveSchema(q.Schema), q.Name)
 	for locked := ""; found != nil && source.Name != locked; { // it may move to another table while this waits
 		locked = source.Name
-		if _, err = s.lockExclusive(source.Schema, locked); err != nil {
+		reveal := s.ignoreTemporary(source.Schema, locked)
+		_, err = s.lockExclusive(source.Schema, locked)
+		if reveal(); err != nil {
 			return err
 		}
 		found, source, err = s.findTrigger(source.Schema, q.Name)

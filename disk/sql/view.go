@@ -89,7 +89,7 @@ func (s *Session) createView(q *ast.CreateView) error {
 			return s.checkDefiner(v.Definer)
 		}
 	}
-	return s.server.tables.PutView(schema, q.View.Name, v)
+	return s.putView(schema, q.View.Name, v)
 }
 
 // checkViewTables refuses a definition, just planned, that reads a temporary table or the view itself.
@@ -175,7 +175,7 @@ func (s *Session) dropViews(q *ast.DropView) error {
 			missing += n.Name
 			continue
 		}
-		if err := s.server.tables.DropView(schema, n.Name); err != nil {
+		if err := s.dropView(schema, n.Name); err != nil {
 			return err
 		}
 	}
@@ -196,10 +196,10 @@ func (s *Session) renameView(source *planner.Source, schema, name string) error 
 	if _, err := s.Find(schema, name); err == nil {
 		return errno.New(errno.TableExistsError, name)
 	}
-	if err := s.server.tables.Dir.CreateView(schema, name, source.View.Definition); err != nil {
+	if err := s.putView(schema, name, source.View.Definition); err != nil {
 		return err
 	}
-	return s.server.tables.DropView(schema, source.Name)
+	return s.dropView(schema, source.Name)
 }
 
 // planView plans SELECT * from a view. It checks no privileges: a user who may see the view may see its columns.

@@ -9,10 +9,15 @@
 //
 //	kind 1 | control, as JSON
 //	kind 2 | offset | source file | source offset | source mark | mark | note | events
+//	kind 3 | offset | source file | source offset | source mark | mark | note | cascades | events
 //
 // Numbers are uvarints, and strings have their length before them. offset is where the events belong in the active
 // file. The source is the position of a slave, if its file is not "=". A note is what disk/sql tells the other replicas
 // about a group that is more than rows of InnoDB; such a group has an entry of its own.
+//
+// An entry of kind 3 has results: the rows that foreign keys have changed (binlog.Cascade), and in its note the files
+// that DDL has stored. For kind 2, followers repeat cascades and DDL themselves. A leader sends that only while a node
+// may run release 1.0.0-rc1.
 //
 // # Durability
 //

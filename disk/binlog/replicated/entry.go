@@ -11,7 +11,8 @@ import (
 
 const (
 	kindControl = 1
-	kindEvents  = 2
+	kindEvents  = 2 // followers repeat the cascades
+	kindResults = 3
 
 	noSource = "=" // an empty name clears a slave's position
 )
@@ -26,6 +27,9 @@ type Entry struct {
 	Source *disk.SourcePosition
 	Note   []byte
 	Mark   uint64 // the ID of the mark that it removes
+	// HasResults says that the entry has all changed rows: those of foreign keys are in Cascades.
+	HasResults bool
+	Cascades   []byte // records of binlog.CutCascade
 
 	offset  uint64
 	control *control
@@ -58,13 +62,17 @@ func (e *Entry) SharedFile() (name string, content []byte) {
 	return e.control.File, e.control.Content
 }
 
-// appendHeader appends all of an entry of events that precedes the events.
+// appendHeader appends all of an entry of events that precedes its cascades and events.
 func (e *Entry) appendHeader(dst []byte) []byte {
 	source := disk.SourcePosition{LogPosition: disk.LogPosition{File: noSource}}
 	if e.Source != nil {
 		source = *e.Source
 	}
-	dst = binary.AppendUvarint(append(dst, kindEvents), e.offset)
+	kind := byte(kindEvents)
+	if e.HasResults {
+		kind = kindResults
+	}
+	dst = binary.AppendUvarint(append(dst, kind), e.offset)
 	dst = append(binary.AppendUvarint(dst, uint64(len(source.File))), source.File...)
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, source.Offset), source.Mark)
 	dst = binary.AppendUvarint(dst, e.Mark)
@@ -82,7 +90,7 @@ func ParseEntry(index uint64, data []byte) (Entry, error) {
 		e.Note = e.control.Note
 		return e, nil
 	}
-	if len(data) == 0 || data[0] != kindEvents {
+	if len(data) == 0 || data[0] != kindEvents && data[0] != kindResults {
 		return e, ErrUnknownEntry
 	}
 	r := entryReader{rest: data[1:]}
@@ -92,6 +100,9 @@ func ParseEntry(index uint64, data []byte) (Entry, error) {
 		e.Source = &disk.SourcePosition{LogPosition: disk.LogPosition{File: string(file), Offset: offset}, Mark: mark}
 	}
 	e.Mark, e.Note = r.number(), r.bytes()
+	if e.HasResults = data[0] == kindResults; e.HasResults {
+		e.Cascades = r.bytes()
+	}
 	if e.Events = r.rest; r.failed {
 		return e, ErrUnknownEntry
 	}

@@ -34,7 +34,7 @@ func (l *Log) TakeImage(during func() error) (*Image, error) {
 			return ErrMarked
 		}
 		im.State = l.state
-		im.State.Index, im.State.End, im.State.Marks = l.Index(), l.files.End(), nil
+		im.State.Index, im.State.End, im.State.Marks, im.State.Results = l.Index(), l.files.End(), nil, l.results.Load()
 		if err := errors.Join(l.addBinaryLog(im), l.addSharedFiles(im)); err != nil {
 			return err
 		}

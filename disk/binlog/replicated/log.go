@@ -2,6 +2,7 @@ package replicated
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -38,6 +39,8 @@ type Options struct {
 	Proposer Proposer
 	// Deposed is called, in the pipeline, when the replica cannot go on leading. It must not block.
 	Deposed func()
+	// AllReadResults reports whether all present and future replicas can apply entries that have results.
+	AllReadResults func() bool
 
 	Version  string
 	Settings func() binlog.LogSettings
@@ -57,6 +60,7 @@ type Log struct {
 	marks        atomic.Pointer[[]Mark]
 	syncedOffset atomic.Uint64 // of the last syncAhead
 	broken       atomic.Bool   // failed is set
+	results      atomic.Bool   // State.Results
 
 	// Guarded by the pipeline.
 	state     State // as it is stored
@@ -112,6 +116,7 @@ func Open(o Options, s State) (*Log, error) {
 	l.index.Store(s.Index)
 	l.applied.Store(s.Index)
 	l.marks.Store(&s.Marks)
+	l.results.Store(s.Results)
 	if s.Head != nil {
 		err = l.restartFiles(s.End.File, s.Head)
 	} else {
@@ -141,6 +146,15 @@ func (l *Log) HasRows(index uint64) bool { return index <= l.stored }
 
 // Broken reports whether the directory must be opened again before it can go on.
 func (l *Log) Broken() bool { return l.broken.Load() }
+
+// SendsResults reports whether new entries have results. Once true it stays so, also for the next leader, which may not
+// know the releases of absent nodes.
+func (l *Log) SendsResults() bool {
+	if !l.results.Load() && l.options.AllReadResults() {
+		l.results.Store(true)
+	}
+	return l.results.Load()
+}
 
 // SetTerm lets the Log propose in a term, or with 0 no longer.
 func (l *Log) SetTerm(term uint64) {
@@ -236,7 +250,7 @@ var errSplitsSource = errors.New("a slave's position must be in the entry that h
 func countForEntry(groups []*binlog.Group) int {
 	var size int64
 	for i, g := range groups {
-		if size += g.Len(); i > 0 && (g.Note != nil || groups[0].Note != nil || size > entryBytesTarget) {
+		if size += g.Len() + g.CascadesLen(); i > 0 && (g.Note != nil || groups[0].Note != nil || size > entryBytesTarget) {
 			return i
 		}
 	}
@@ -244,15 +258,21 @@ func countForEntry(groups []*binlog.Group) int {
 }
 
 func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) (err error) {
-	e := Entry{offset: uint64(l.files.Written()), Source: source}
+	e := Entry{offset: uint64(l.files.Written()), Source: source, HasResults: l.SendsResults()}
 	size := 0
 	for _, g := range groups {
 		e.Note, e.Mark, size = g.Note, g.Mark, size+int(g.Len())
 	}
 	l.buffer.Reset()
 	l.buffer.Write(e.appendHeader(l.buffer.AvailableBuffer()))
+	file := l.files.End().File
+	if e.HasResults {
+		if err := l.bufferCascades(groups); err != nil {
+			return &binlog.WriteError{File: file, Err: err}
+		}
+	}
 	l.buffer.Grow(size + bytes.MinRead)
-	start, file := l.buffer.Len(), l.files.End().File
+	start := l.buffer.Len()
 	for _, g := range groups {
 		if _, err := g.WriteTo(&l.buffer); err != nil {
 			return &binlog.WriteError{File: file, Err: err}
@@ -274,7 +294,31 @@ func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) 
 	return err
 }
 
+// bufferCascades appends the cascades of an entry's groups, with their size and with offsets in the entry's events.
+func (l *Log) bufferCascades(groups []*binlog.Group) error {
+	var size, offset int64
+	for _, g := range groups {
+		size += g.CascadesLen()
+	}
+	l.buffer.Write(binary.AppendUvarint(l.buffer.AvailableBuffer(), uint64(size)))
+	for _, g := range groups {
+		if start := l.buffer.Len(); g.CascadesLen() > 0 {
+			if _, err := g.Cascades.WriteTo(&l.buffer); err != nil {
+				return err
+			}
+			if err := binlog.ShiftCascades(l.buffer.Bytes()[start:], int(offset)+len(g.Head)); err != nil {
+				return err
+			}
+		}
+		offset += g.Len()
+	}
+	return nil
+}
+
 func (l *Log) noteAppended(e *Entry) {
+	if e.HasResults {
+		l.results.Store(true)
+	}
 	if l.index.Store(e.Index); e.Mark != 0 {
 		l.doneMarks = append(l.doneMarks, e.Mark)
 	}

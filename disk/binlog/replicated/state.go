@@ -39,6 +39,9 @@ type State struct {
 	ServerID  uint32 `json:"server_id"`
 	FoldNames bool   `json:"lower_case_table_names"`
 
+	// Results says that the log has entries with results, which release 1.0.0-rc1 cannot apply.
+	Results bool `json:"results,omitempty"`
+
 	Index uint64           `json:"index"`
 	End   disk.LogPosition `json:"end"`
 	Head  []byte           `json:"head,omitempty"` // during RESET MASTER: the only event of the only file
@@ -180,6 +183,7 @@ func (l *Log) checkpoint() error {
 	}
 	s := l.state
 	s.Index, s.End, s.Head, s.Marks = l.Index(), l.files.End(), nil, l.Marks()
+	s.Results = l.results.Load()
 	err := s.Write(l.options.Folder)
 	if err == nil {
 		l.state = s

@@ -65,15 +65,27 @@ func (r *RowApplier) Add(event []byte) (ended bool, err error) {
 	if h.Type == binlog.TableMapEvent {
 		return false, r.addTableMap(event)
 	}
-	e := rowEvent{header: h}
-	if err := e.Parse(event); err != nil {
+	e, err := r.parseRows(event)
+	if err != nil {
 		return false, err
 	}
+	return r.addRows(e)
+}
+
+func (r *RowApplier) parseRows(event []byte) (e rowEvent, err error) {
+	if e.header, err = binlog.ParseHeader(event); err == nil {
+		err = e.Parse(event)
+	}
+	e.table = r.findMap(e.TableID)
+	return e, err
+}
+
+func (r *RowApplier) addRows(e rowEvent) (ended bool, err error) {
 	ended = e.Flags&binlog.RowsStatementEnd != 0
-	switch e.table = r.findMap(e.TableID); {
+	switch {
 	case len(e.Images) == 0: // it only ends the statement
 	case e.table == nil || e.Columns != len(e.table.Columns):
-		return false, fmt.Errorf("%w: a %s event has no matching table map", binlog.ErrCorrupt, h.Type)
+		return false, fmt.Errorf("%w: a %s event has no matching table map", binlog.ErrCorrupt, e.header.Type)
 	case !e.table.filtered:
 		if len(r.pending) > 0 && (r.pending[0].Flags^e.Flags)&^binlog.RowsStatementEnd != 0 {
 			if err := r.Flush(); err != nil {

@@ -44,6 +44,8 @@ type Host interface {
 	DefinitionOf(source *planner.Source) []byte
 	// Annotate gives a group of a replicated log what the other replicas need to know about it.
 	Annotate(g *binlog.Group, kind GroupKind)
+	// TakeCascades returns the rows that foreign keys have changed for the last row, for a replicated log.
+	TakeCascades() ([]disk.CascadedChange, error)
 }
 
 // A GroupKind says what a group has besides rows of InnoDB.
@@ -55,7 +57,7 @@ const (
 	GroupNonTransactional                  // the rows of one statement
 )
 
-// ReplicatedBytesMax limits the events of a transaction in a replicated log. It is the same on all nodes, since each
+// ReplicatedBytesMax limits the events and cascades of a transaction in a replicated log. It is the same on all nodes, since each
 // must hold whatever one of them commits.
 const ReplicatedBytesMax = 256 << 20
 
@@ -118,6 +120,7 @@ func (r *Recorder) configureCaches() {
 	}
 	configure(&r.transaction.cache, "binlog_cache_size", "max_binlog_cache_size")
 	configure(&r.statement.cache, "binlog_stmt_cache_size", "max_binlog_stmt_cache_size")
+	r.transaction.cascades.MemoryMax, r.transaction.cascades.TempDir = r.transaction.cache.MemoryMax, r.session.TempDir
 }
 
 // Close releases the caches. The transaction has been rolled back.
@@ -172,7 +175,7 @@ func (r *Recorder) appendControl(dst, text []byte) []byte {
 // frame returns a stream as a group that ends with a statement, or with an XID if end is nil.
 func (r *Recorder) frame(s *stream, end []byte) *binlog.Group {
 	g := &r.group
-	*g = binlog.Group{Head: r.appendControl(g.Head[:0], beginText), Body: &s.cache, Tail: g.Tail[:0], WithEngine: end == nil}
+	*g = binlog.Group{Head: r.appendControl(g.Head[:0], beginText), Body: &s.cache, Cascades: &s.cascades, Tail: g.Tail[:0], WithEngine: end == nil}
 	if end == nil {
 		g.Tail = binlog.AppendXID(g.Tail, r.header(), r.server.Log.NextXID())
 	} else {

@@ -3,13 +3,15 @@ package recorder
 import (
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
 // A stream is a cache of events with the state of the rows that a statement is adding to it.
 type stream struct {
-	cache binlog.Cache
+	cache    binlog.Cache
+	cascades binlog.Cache // only in a replicated log
 	streamState
 	mapped []*planner.Source // the tables of the statement's table maps
 	patch  []byte
@@ -26,20 +28,24 @@ type streamState struct {
 
 // A streamMark is a point to which a stream can be rolled back.
 type streamMark struct {
-	length int64
-	state  streamState
-	mapped int
+	length, cascades int64
+	state            streamState
+	mapped           int
 }
 
-func (s *stream) mark() streamMark { return streamMark{s.cache.Len(), s.streamState, len(s.mapped)} }
+func (s *stream) mark() streamMark {
+	return streamMark{s.cache.Len(), s.cascades.Len(), s.streamState, len(s.mapped)}
+}
 
 func (s *stream) undo(to streamMark) {
 	s.cache.Truncate(to.length)
+	s.cascades.Truncate(to.cascades)
 	s.streamState, s.mapped = to.state, s.mapped[:min(to.mapped, len(s.mapped))]
 }
 
 func (s *stream) reset() {
 	s.cache.Reset()
+	s.cascades.Reset()
 	clear(s.mapped)
 	s.streamState, s.mapped = streamState{}, s.mapped[:0]
 }
@@ -63,8 +69,8 @@ func (s *stream) endRows() error {
 	return s.closeRows(binlog.RowsStatementEnd)
 }
 
-// addRow appends the images of a changed row. If that fails, the stream is as before.
-func (r *Recorder) addRow(s *stream, source *planner.Source, before, after [][]byte) (err error) {
+// addRow appends the images of a changed row, and the changes that it has caused. If that fails, the stream is as before.
+func (r *Recorder) addRow(s *stream, source *planner.Source, before, after [][]byte, caused []disk.CascadedChange) (err error) {
 	mark := s.mark()
 	defer func() {
 		if err != nil {
@@ -103,7 +109,29 @@ func (r *Recorder) addRow(s *stream, source *planner.Source, before, after [][]b
 			return err
 		}
 	}
-	return s.cache.Append(images)
+	if err := s.cache.Append(images); err != nil {
+		return err
+	}
+	return r.addCascades(s, caused)
+}
+
+// cascadeBytes is about the size of one record of cascades.
+const cascadeBytes = 64 << 10
+
+// addCascades appends the changes that the stream's last row has caused.
+func (r *Recorder) addCascades(s *stream, changes []disk.CascadedChange) error {
+	for {
+		if r.server.Replicated && s.cache.Len()+s.cascades.Len() > ReplicatedBytesMax {
+			return binlog.ErrCacheFull
+		}
+		if len(changes) == 0 {
+			return nil
+		}
+		r.scratch, changes = binlog.AppendCascade(r.scratch[:0], s.cache.Len(), changes, cascadeBytes)
+		if err := s.cascades.Append(r.scratch); err != nil {
+			return err
+		}
+	}
 }
 
 // tableMapBytesMax is more than the headers of a rows event take.

@@ -243,7 +243,13 @@ func (r *Recorder) Generated(id uint64) {
 }
 
 // RowChanged records an inserted, updated or deleted row. The image that it lacks is nil.
-func (r *Recorder) RowChanged(source *planner.Source, before, after [][]byte) error {
+func (r *Recorder) RowChanged(source *planner.Source, before, after [][]byte) (err error) {
+	var caused []disk.CascadedChange
+	if r.server.Replicated && before != nil {
+		if caused, err = r.host.TakeCascades(); err != nil {
+			return err
+		}
+	}
 	u := &r.unit
 	transactional, temporary := source.Table.Transactional(), r.host.IsTemporary(source)
 	r.pending.changedInnoDB = r.pending.changedInnoDB || transactional && !temporary
@@ -259,7 +265,7 @@ func (r *Recorder) RowChanged(source *planner.Source, before, after [][]byte) er
 		return nil
 	}
 	s := r.rowStream(source)
-	err := r.cacheError(s, r.addRow(s, source, before, after))
+	err = r.cacheError(s, r.addRow(s, source, before, after, caused))
 	if err != nil && s == &r.statement {
 		r.lost = err
 	}
@@ -286,6 +292,7 @@ func (r *Recorder) Run(nested bool, do func() error) error {
 		err = r.finish(err, mark)
 	case err != nil: // the statement has failed after the functions that it called
 		r.transaction.cache.Truncate(max(mark.length, r.pending.keep))
+		r.transaction.cascades.Truncate(mark.cascades)
 	}
 	return cmp.Or(err, r.flushStatement())
 }

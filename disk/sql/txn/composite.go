@@ -123,6 +123,14 @@ func (t *composite) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error) {
 	return row, nil
 }
 
+// TakeCascades returns the rows that foreign keys have changed since the previous call.
+func (t *composite) TakeCascades() []disk.CascadedChange {
+	if reporter, ok := t.onDisk.(disk.CascadeReporter); ok {
+		return reporter.TakeCascades()
+	}
+	return nil
+}
+
 // BeginLoad turns the transaction, which has inserted rows into a table, into a bulk load of it. It returns nil if it cannot.
 func (t *composite) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*datadir.Load, error) {
 	part, err := t.transactionFor(r)

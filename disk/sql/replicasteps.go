@@ -1,0 +1,328 @@
+package sql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/replicated"
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/ddl"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// Followers do not run the text of DDL. The leader notes each change that the statement makes to its directory, with the
+// files that it stores, and followers make the same changes without any check.
+
+// The actions of steps. They are stored in the log.
+const (
+	stepPutSchema    = "put schema"
+	stepDropPrograms = "drop programs" // the routines and events of a database
+	stepDropSchema   = "drop schema"
+	stepCreate       = "create"
+	stepDrop         = "drop"
+	stepRename       = "rename"
+	stepTruncate     = "truncate"
+	stepRedefine     = "redefine" // in place
+	stepCopy         = "copy"     // the rows go into ToName, which then replaces the table
+	stepPutTriggers  = "put triggers"
+	stepPutView      = "put view"
+	stepDropView     = "drop view"
+)
+
+// A definitionStep is one change of the directory. It is stored in the log as JSON.
+type definitionStep struct {
+	Action           string
+	Schema           string
+	Name             string `json:",omitempty"`
+	ToSchema, ToName string `json:",omitempty"`
+	File             []byte `json:",omitempty"` // a .frm or .TRG file
+	Collation        uint16 `json:",omitempty"` // of a database
+
+	// What a .frm file lacks.
+	AutoIncrement uint64            `json:",omitempty"`
+	MayCompress   bool              `json:",omitempty"`
+	ForeignKeys   []disk.ForeignKey `json:",omitempty"`
+	Partitions    []string          `json:",omitempty"`
+
+	Copy *copySettings `json:",omitempty"`
+}
+
+// copySettings are all that decides which rows ALTER TABLE makes of the old ones. The rows themselves could exceed any
+// limit on an entry.
+type copySettings struct {
+	Origin         []int        // for each new column, the old one or -1
+	Order          []copyColumn `json:",omitempty"`
+	LostPartitions []int        `json:",omitempty"`
+	Ignore         bool         `json:",omitempty"`
+
+	Mode                   uint64
+	Now                    int64      // in nanoseconds
+	Zone                   []zoneSpan // the session's
+	ExplicitTimestamps     bool       `json:",omitempty"`
+	InsertID, Step, Offset uint64     // for AUTO_INCREMENT
+	SortLength             int
+}
+
+type copyColumn struct {
+	Name       string
+	Descending bool `json:",omitempty"`
+}
+
+// notedSteps returns the steps of the running statement, or nil unless the session defines something as a leader.
+func (s *Session) notedSteps() *[]definitionStep {
+	if s.replica == nil || s.binlog == nil || s.binlog.ddl == nil {
+		return nil
+	}
+	return &s.binlog.ddl.steps
+}
+
+// noteStep notes a change unless it has failed with err, which it returns.
+func (s *Session) noteStep(step definitionStep, err error) error {
+	if steps := s.notedSteps(); steps != nil && err == nil {
+		*steps = append(*steps, step)
+	}
+	return err
+}
+
+// noteDefinition is noteStep for a table's new definition. details may be nil.
+func (s *Session) noteDefinition(action string, t *disk.Table, details *disk.Details, err error) error {
+	if s.notedSteps() == nil || err != nil {
+		return err
+	}
+	step := definitionStep{Action: action, Schema: t.Schema, Name: t.Name}
+	if d := details; d != nil {
+		step.AutoIncrement, step.MayCompress, step.ForeignKeys, step.Partitions = d.AutoIncrement, d.MayCompress, d.ForeignKeys, d.Partitions
+	}
+	step.File, err = frm.Append(nil, t)
+	return s.noteStep(step, err)
+}
+
+// noteCopy is called before ALTER TABLE copies rows. The function that it returns takes the outcome of the copy and of
+// the replacement, and notes them as one step.
+func (s *Session) noteCopy(old, made *planner.Source, origin []int, ordered []ast.OrderItem, lost []int, ignore bool) func(error) error {
+	steps := s.notedSteps()
+	if steps == nil || s.isTemporary(old.Schema, old.Name) {
+		return func(err error) error { return err }
+	}
+	e, v, before := &s.evalSession, s.variables, len(*steps)
+	c := &copySettings{Origin: origin, LostPartitions: lost, Ignore: ignore, Mode: uint64(e.Mode), Now: e.Now.UnixNano(), Zone: describeZone(e.Zone),
+		ExplicitTimestamps: v.ExplicitTimestamps, InsertID: v.InsertID, Step: v.AutoIncrementStep, Offset: v.AutoIncrementOffset, SortLength: v.SortLength}
+	for _, o := range ordered {
+		if column, ok := o.Expr.(*ast.Column); ok { // the others are those of replicaCopyOrder
+			c.Order = append(c.Order, copyColumn{column.Name, o.Descending})
+		}
+	}
+	step := definitionStep{Action: stepCopy, Schema: old.Schema, Name: old.Name, ToName: made.Name, Copy: c}
+	return func(err error) error {
+		if err == nil {
+			*steps = append((*steps)[:before], step)
+		}
+		return err
+	}
+}
+
+// putView creates or replaces a view whose name is locked.
+func (s *Session) putView(schema, name string, v *frm.View) error {
+	return s.noteStep(definitionStep{Action: stepPutView, Schema: schema, Name: name, File: frm.AppendView(nil, v)}, s.server.tables.PutView(schema, name, v))
+}
+
+// dropView removes a view whose name is locked.
+func (s *Session) dropView(schema, name string) error {
+	return s.noteStep(definitionStep{Action: stepDropView, Schema: schema, Name: name}, s.server.tables.DropView(schema, name))
+}
+
+// putSchema creates a locked database, or changes its collation.
+func (s *Session) putSchema(name string, id uint16) error {
+	return s.noteStep(definitionStep{Action: stepPutSchema, Schema: name, Collation: id}, s.server.tables.Dir.CreateSchema(name, id))
+}
+
+// applySteps makes the changes of one statement. Dropping what is gone succeeds, because a crash may have interrupted them.
+func (f *follower) applySteps(steps []definitionStep) error {
+	f.variables.ForeignKeyChecks = false
+	var failure error // with its causes, which the statement reduces to a code
+	err := f.runAsStatement(definitionText, func() error {
+		failure = f.lockNames(steps)
+		for i := 0; i < len(steps) && failure == nil; i++ {
+			if err := f.applyStep(&steps[i]); err != nil {
+				failure = fmt.Errorf("%s %s.%s: %w", steps[i].Action, steps[i].Schema, steps[i].Name, err)
+			}
+		}
+		return failure
+	})
+	return firstError(failure, err)
+}
+
+var definitionText = []byte("applying DDL")
+
+// lockNames takes all locks before the first change, so that a wait which fails leaves nothing half done. ALTER TABLE
+// admits readers until its work is done, and so takes its own.
+func (f *follower) lockNames(steps []definitionStep) (err error) {
+	if slices.ContainsFunc(steps, func(s definitionStep) bool { return s.Action == stepCopy || s.Action == stepRedefine }) {
+		return nil
+	}
+	for _, step := range steps {
+		if step.Name != "" && err == nil {
+			err = f.locks.acquire(step.Schema+"."+step.Name, mdl.Exclusive)
+		}
+		if step.ToName != "" && err == nil {
+			err = f.locks.acquire(step.ToSchema+"."+step.ToName, mdl.Exclusive)
+		}
+	}
+	return err
+}
+
+func (f *follower) applyStep(step *definitionStep) error {
+	schema, name := step.Schema, step.Name
+	switch step.Action {
+	case stepPutSchema:
+		return f.putSchema(schema, step.Collation)
+	case stepDropPrograms:
+		return f.locks.changeCatalog(programsLock, func() error { return f.dropPrograms(schema) })
+	case stepDropSchema:
+		if exists, err := f.server.hasSchema(schema); err != nil || !exists {
+			return err
+		}
+		return f.server.tables.Dir.DropSchema(schema)
+	case stepCreate:
+		return f.createStored(step)
+	case stepDrop:
+		return ignoreMissing(f.dropTable(schema, name))
+	case stepPutView:
+		v, err := frm.ParseView(step.File)
+		if err != nil {
+			return err
+		}
+		return f.putView(schema, name, v)
+	case stepDropView:
+		if _, err := f.server.tables.ResolveName(schema, name); err != nil {
+			return ignoreMissing(err)
+		}
+		return f.dropView(schema, name)
+	case stepRedefine:
+		return f.redefineStored(step)
+	case stepCopy:
+		return f.copyStored(step)
+	case stepRename, stepTruncate, stepPutTriggers:
+		return f.changeStored(step)
+	}
+	return replicated.ErrUnknownEntry
+}
+
+func ignoreMissing(err error) error {
+	if errno.IsNoSuchTable(err) {
+		return nil
+	}
+	return err
+}
+
+// table returns the definition in a step's file.
+func (step *definitionStep) table() (*disk.Table, error) {
+	t, err := frm.Parse(step.File)
+	if err == nil {
+		t.Schema, t.Name = step.Schema, step.Name
+	}
+	return t, err
+}
+
+func (f *follower) createStored(step *definitionStep) error {
+	t, err := step.table()
+	if err == nil && strings.HasPrefix(step.Name, alterCopyPrefix) { // an earlier attempt may have left it
+		err = ignoreMissing(f.dropTable(step.Schema, step.Name))
+	}
+	if err != nil {
+		return err
+	}
+	return f.server.tables.Dir.Create(t, &disk.Details{AutoIncrement: step.AutoIncrement, MayCompress: step.MayCompress, ForeignKeys: step.ForeignKeys, Partitions: step.Partitions})
+}
+
+func (f *follower) changeStored(step *definitionStep) error {
+	source, err := f.lockForDrop(step.Schema, step.Name)
+	switch {
+	case err != nil:
+		return err
+	case source.View != nil:
+		return errno.New(errno.WrongObject, step.Schema, step.Name, "BASE TABLE")
+	case step.Action == stepRename:
+		return f.renameFiles(source, step.ToSchema, step.ToName)
+	case step.Action == stepTruncate:
+		return f.truncateFiles(source)
+	case len(step.File) == 0:
+		return f.setTriggers(source, nil)
+	}
+	triggers, err := frm.ParseTriggers(step.File)
+	if err != nil {
+		return err
+	}
+	return f.setTriggers(source, triggers)
+}
+
+func (f *follower) redefineStored(step *definitionStep) error {
+	now, err := step.table()
+	if err != nil {
+		return err
+	}
+	source, err := f.lockAndFind(step.Schema, step.Name, mdl.Upgradable)
+	if err != nil {
+		return err
+	}
+	if source.View != nil || !f.replica.dir.CanAlterInPlace(source.Rows, now) {
+		return errors.New("the table has another definition than on the leader")
+	}
+	return f.alterInPlace(f.replica.dir, source, now)
+}
+
+func (f *follower) copyStored(step *definitionStep) error {
+	old, err := f.lockAndFind(step.Schema, step.Name, mdl.SharedNoWrite)
+	if err != nil {
+		return err
+	}
+	made, err := f.findPermanentTable(step.Schema, step.ToName)
+	if err != nil {
+		return err
+	}
+	switch c := step.Copy; {
+	case old.View != nil || c == nil || len(c.Origin) != len(made.Table.Columns) || slices.Max(c.Origin) >= len(old.Table.Columns):
+		err = errors.New("the table has another definition than on the leader")
+	case isReplicatedTable(old) && isReplicatedTable(made):
+		err = f.copyAsLeader(old, made, c)
+	}
+	if err == nil {
+		err = f.acquireMDL(old.Schema, old.Name, old.Name, mdl.Exclusive)
+	}
+	if err != nil {
+		f.txn.Abort()
+		return errors.Join(err, f.dropUnfinishedTable(made, false))
+	}
+	return f.replaceTable(old, made, old.Name, false)
+}
+
+// copyAsLeader copies the rows of a table with the settings of the leader's session.
+func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) error {
+	zone, err := zoneOf(c.Zone)
+	if err != nil {
+		return err
+	}
+	v := f.variables
+	v.Mode, v.Zone, v.ExplicitTimestamps, v.SortLength = eval.Mode(c.Mode), zone, c.ExplicitTimestamps, c.SortLength
+	v.InsertID, v.AutoIncrementStep, v.AutoIncrementOffset = c.InsertID, cmp.Or(c.Step, 1), c.Offset
+	f.syncEvalSession()
+	f.evalSession.Now = time.Unix(0, c.Now).In(zone)
+	var ordered []ast.OrderItem
+	for _, o := range c.Order {
+		ordered = append(ordered, ast.OrderItem{Expr: &ast.Column{Name: o.Name}, Descending: o.Descending})
+	}
+	d := &ddl.Builder{Table: *made.Table, Origin: c.Origin}
+	if ordered, err = f.replicaCopyOrder(old, d, ordered, c.Ignore); err == nil {
+		_, err = f.copyRows(old, made, d, ordered, c.LostPartitions, c.Ignore)
+	}
+	return err
+}
