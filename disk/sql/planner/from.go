@@ -32,6 +32,7 @@ type joinElement struct {
 	outerJoined *joinNest
 	tables      TableSet // the tables that it contains
 	dependsOn   TableSet // tables that must be read first
+	fromDerived bool     // a merged derived table has brought it
 }
 
 // A conjunct is one operand of a top-level AND, with the tables that it reads.

@@ -11,6 +11,7 @@ import (
 // An outer join becomes an inner join if a condition is assumed not to hold for its NULL-complemented rows. MySQL 5.5
 // and 5.7 assume that of most functions, wrongly so for IS NOT TRUE, FIELD() and stored functions. Applications get the
 // same rows here, so the conversion is part of a query's meaning, and takes place with panda_optimizer=OFF too.
+// The outer joins of a derived table are exempt, since it must have the same rows whether it is merged or not.
 
 // nullRejectedTables returns the tables whose NULL-complemented row is assumed to make a condition false or unknown.
 func nullRejectedTables(e eval.Expression) (tables TableSet) {
@@ -84,6 +85,35 @@ func nullPropagatingTables(e eval.Expression) (tables TableSet) {
 	return tables
 }
 
+// certainlyRejectedTables is nullRejectedTables without assumptions. It knows only tests of plain columns.
+func certainlyRejectedTables(e eval.Expression) (tables TableSet) {
+	var tested []eval.Expression
+	switch e := e.(type) {
+	case *expressions.Comparison:
+		if e.Op != ast.OpNullSafeEqual {
+			tested = []eval.Expression{e.X, e.Y}
+		}
+	case *expressions.Between, *expressions.In, *expressions.Like:
+		tested = eval.Operands(e)[:1]
+	case *expressions.Is:
+		if e.What == ast.LiteralNull && e.Not {
+			tested = []eval.Expression{e.X}
+		}
+	case *expressions.And:
+		for _, x := range e.Items {
+			tables = tables.Union(certainlyRejectedTables(x))
+		}
+	case *expressions.Or:
+		return intersectTables(e.Items, certainlyRejectedTables)
+	}
+	for _, x := range tested {
+		if c, ok := x.(*eval.Column); ok {
+			tables.Add(c.Row)
+		}
+	}
+	return tables
+}
+
 // intersectTables returns the tables that of reports for every expression.
 func intersectTables(all []eval.Expression, of func(eval.Expression) TableSet) (tables TableSet) {
 	for i, x := range all {
@@ -100,19 +130,23 @@ func intersectTables(all []eval.Expression, of func(eval.Expression) TableSet) (
 func (n *joinNest) simplifyOuterJoins() {
 	for again := slices.ContainsFunc(n.elements, func(e joinElement) bool { return e.outerJoined != nil }); again; {
 		again = false
-		refused := TableSet{}
+		var assumed, certain TableSet
 		for _, c := range n.conditions {
-			refused = refused.Union(nullRejectedTables(c.expr))
+			assumed, certain = assumed.Union(nullRejectedTables(c.expr)), certain.Union(certainlyRejectedTables(c.expr))
 		}
 		for i := range n.elements {
-			e := &n.elements[i]
+			e, refused := n.elements[i], assumed
+			if e.fromDerived {
+				refused = certain
+			}
 			if e.outerJoined == nil || !e.tables.Intersects(refused) {
 				continue
 			}
 			inner := e.outerJoined
 			n.elements = slices.Replace(n.elements, i, i+1, inner.elements...)
 			n.conditions = append(n.conditions, inner.conditions...)
-			for _, x := range inner.elements {
+			for j, x := range inner.elements {
+				n.elements[i+j].fromDerived = x.fromDerived || e.fromDerived
 				if x.table != nil {
 					x.table.MaybeNull = false
 				}
