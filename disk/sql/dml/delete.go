@@ -3,6 +3,7 @@ package dml
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -62,7 +63,26 @@ func (d *Delete) findAndDelete() error {
 	return cmp.Or(d.deleteFound(rows), searchErr) // without transactions, the rows before the one that failed stay deleted
 }
 
+// deleteFound deletes the rows of one table after those of another, as MySQL does. All children are then gone before
+// their parent.
 func (d *Delete) deleteFound(rows *executor.FoundRows) error {
+	if len(d.Tables) == 1 {
+		return d.deleteFrom(0, rows, nil)
+	}
+	order, err := d.tableOrder()
+	for n := 0; n < len(order) && err == nil; n++ {
+		var again *executor.FoundRows
+		if n < len(order)-1 {
+			again = &executor.FoundRows{}
+			defer again.Close()
+		}
+		err, rows = d.deleteFrom(order[n], rows, again), again
+	}
+	return err
+}
+
+// deleteFrom deletes the found rows of one table, and copies the others to again unless that is nil.
+func (d *Delete) deleteFrom(table int, rows, again *executor.FoundRows) error {
 	var seen *spill.Set // a join may find a row several times
 	if len(d.Plan.Select.Tables) > 1 {
 		seen = spill.NewSet(expressions.SpillSpace(d.Context))
@@ -73,19 +93,52 @@ func (d *Delete) deleteFound(rows *executor.FoundRows) error {
 		if found == nil {
 			return err
 		}
-		for i, row := range found {
-			first := row != nil
-			if first && seen != nil {
-				first, err = seen.Add(i, row.ID)
-			}
-			if first && err == nil {
-				err = d.deleteRow(d.Writers[i], row)
-			}
-			if err != nil {
-				return err
-			}
+		row := found[table]
+		first := row != nil
+		if found[table] = nil; again != nil {
+			err = again.Add(d.Context, found)
+		}
+		if first && seen != nil && err == nil {
+			first, err = seen.Add(table, row.ID)
+		}
+		if first && err == nil {
+			err = d.deleteRow(d.Writers[table], row)
+		}
+		if err != nil {
+			return err
 		}
 	}
+}
+
+// tableOrder returns the positions of the tables in the order of FROM, except that a child whose foreign key would refuse
+// the deletion of its parent comes before it. In MySQL that depends on the plan.
+func (d *Delete) tableOrder() (order []int, err error) {
+	left, keys := make([]int, len(d.Tables)), make([][]disk.ForeignKey, len(d.Tables))
+	for i, t := range d.Tables {
+		left[i] = i
+		if describer, ok := t.Source.Rows.(disk.Describer); ok && t.Table.Transactional() {
+			details, err := describer.Details()
+			if err != nil {
+				return nil, err
+			}
+			keys[i] = details.ForeignKeys
+		}
+	}
+	isFree := func(parent int) bool {
+		p := d.Tables[parent].Source
+		return !slices.ContainsFunc(left, func(child int) bool {
+			return d.Tables[child].Source != p && slices.ContainsFunc(keys[child], func(k disk.ForeignKey) bool {
+				return k.Schema == p.Schema && k.Table == p.Name && k.OnDelete != "CASCADE" && k.OnDelete != "SET NULL"
+			})
+		})
+	}
+	slices.SortFunc(left, func(a, b int) int { return cmp.Compare(d.Tables[a].Number, d.Tables[b].Number) })
+	for len(left) > 0 {
+		next := max(slices.IndexFunc(left, isFree), 0)
+		order = append(order, left[next])
+		left = slices.Delete(left, next, next+1)
+	}
+	return order, nil
 }
 
 func (d *Delete) deleteRow(w *Writer, row *disk.Row) error {

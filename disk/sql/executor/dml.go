@@ -36,16 +36,31 @@ const savedRowBytes = 256
 // add stores the current rows of some tables.
 func (r *FoundRows) add(f *eval.Context, tables []*planner.Table) {
 	rows, bytes := saveRows(f, tables)
+	if err := r.keep(f, rows, bytes); err != nil {
+		f.Fail(err)
+	}
+}
+
+// Add stores copies of rows that Next of another FoundRows has returned.
+func (r *FoundRows) Add(f *eval.Context, found []*disk.Row) error {
+	rows, bytes := make(savedRows, len(found)), 0
+	for i, row := range found {
+		if row != nil {
+			rows[i], bytes = row.Clone(nil), bytes+row.Size()
+		}
+	}
+	return r.keep(f, rows, bytes)
+}
+
+func (r *FoundRows) keep(f *eval.Context, rows savedRows, bytes int) error {
 	if r.Count++; r.bytes < FoundRowsInMemory(f) {
 		r.first, r.bytes = append(r.first, rows), r.bytes+bytes+savedRowBytes
-		return
+		return nil
 	}
 	if r.rest == nil {
 		r.rest = spill.NewRowQueue(spillSpace(f))
 	}
-	if err := r.rest.Add(0, rows...); err != nil {
-		f.Fail(err)
-	}
+	return r.rest.Add(0, rows...)
 }
 
 // Next returns one row of each table, or nil at the end. They are valid until the next call.
