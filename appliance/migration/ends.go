@@ -1,41 +1,70 @@
 package migration
 
 import (
+	"bytes"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
+
+	"github.com/pandabeardb/panda/disk/rdb"
 )
 
-// A key may come to its end while the dump is on its way, and the source may have given it more time since: the command
-// for that is still to be applied. So a key whose end is near gets one that is far, until the target has all that the
-// source had done by the end of the dump. What has ended there by then, the source has removed, or the key ends at once.
+// A key or a hash field may expire on the target while the import is behind, although the source has given it more time
+// in a command that is still to be applied. So until the target has caught up, each expiry time that is near is postponed
+// by decades, in the dump and in the commands. Then the times are put right. What has expired meanwhile, the source has
+// removed, or it expires at once. A replica needs none of this, since its keys wait for their master.
 
 const (
 	nearEnd = 24 * time.Hour
 	farEnd  = 50 * 365 * 24 * time.Hour // later
-	// endsAtOnce are given before is looked what else has come.
+	// endsAtOnce are put right before the import looks for further commands.
 	endsAtOnce = 500
 )
 
-// farKey is a key whose end is so much later than it should be.
+// farKey is a key whose expiry time, or those of whose fields, may have been postponed.
 type farKey struct {
 	db   int
 	name string
 }
 
-// nearer restores a key's own expiry time, unless the source has set another since. It computes with the absolute
-// time, because the clock advances between two calls.
-var nearer = fmt.Sprintf("local t = redis.call('PTTL', KEYS[1]) "+
-	"if t > %d and t < %d then redis.call('PEXPIREAT', KEYS[1], redis.call('PEXPIRETIME', KEYS[1]) - %d) end",
+// ends is the part of a migration that postpones expiry times.
+type ends struct {
+	postpones bool
+	far       map[farKey]bool // true: also fields
+	upTo      int64           // where the source's history was at the end of the dump
+}
+
+// nearer restores a key's own expiry time, and with an argument those of its fields, unless the source has set others
+// since. It computes with the absolute times, because the clock advances between two calls.
+var nearer = fmt.Sprintf(`local key = KEYS[1]
+local function postponed(t) return t > %d and t < %d end
+if ARGV[1] and redis.call('TYPE', key).ok == 'hash' then
+	for _, f in ipairs(redis.call('HKEYS', key)) do
+		if postponed(redis.call('HPTTL', key, 'FIELDS', 1, f)[1]) then
+			redis.call('HPEXPIREAT', key, redis.call('HPEXPIRETIME', key, 'FIELDS', 1, f)[1] - %[3]d, 'FIELDS', 1, f)
+		end
+	end
+end
+if postponed(redis.call('PTTL', key)) then redis.call('PEXPIREAT', key, redis.call('PEXPIRETIME', key) - %[3]d) end`,
 	(farEnd - 7*nearEnd).Milliseconds(), (farEnd + nearEnd).Milliseconds(), farEnd.Milliseconds())
 
-// endOf is when a key of the dump is to end on the target.
-func (m *migration) endOf(name string, atMS int64) int64 {
-	if m.config.Replace || atMS == 0 || atMS > time.Now().Add(nearEnd).UnixMilli() { // a replica's keys wait for their master
+// endOf returns the expiry time that the target gets for a key, or for one of its fields.
+func (m *migration) endOf(name []byte, atMS int64, ofField bool) int64 {
+	if !m.postpones || atMS <= 0 || atMS > time.Now().Add(nearEnd).UnixMilli() {
 		return atMS
 	}
-	m.far = append(m.far, farKey{m.db, name})
+	k := farKey{m.db, string(name)}
+	m.far[k] = m.far[k] || ofField
 	return atMS + farEnd.Milliseconds()
+}
+
+// withFieldEnds is endOf for the fields in a payload of DUMP.
+func (m *migration) withFieldEnds(name, payload []byte) []byte {
+	if !m.postpones {
+		return payload
+	}
+	return rdb.MapFieldExpiry(payload, func(atMS int64) int64 { return m.endOf(name, atMS, true) })
 }
 
 // caughtUp reports whether the target has what the source had at the end of the dump, and nothing else has come.
@@ -44,30 +73,135 @@ func (m *migration) caughtUp() bool {
 	return s.start+s.applied.Load() >= m.upTo && s.commands.empty()
 }
 
-// giveEnds gives some keys their own ends. The connection's database is as before.
+// giveEnds gives some keys their own expiry times. The connection's database is as before.
 func (m *migration) giveEnds() error {
-	db, n := m.db, min(len(m.far), endsAtOnce)
-	for _, k := range m.far[:n] {
-		if err := m.choose(k.db); err != nil {
+	db, n := m.db, 0
+	for k := range m.far {
+		if err := m.giveEnd(k); err != nil {
 			return err
 		}
-		if err := m.send(fmt.Sprintf("the end of %.100q", k.name), "EVAL", nearer, "1", k.name); err != nil {
-			return err
+		if n++; n == endsAtOnce {
+			break
 		}
 	}
-	m.far = m.far[n:]
 	if err := m.choose(db); err != nil {
 		return err
 	}
 	return m.target.settle()
 }
 
-// follows notes what a command of the source's does to the connection, and to keys whose ends are far.
+func (m *migration) giveEnd(k farKey) error {
+	words := []string{"EVAL", nearer, "1", k.name}
+	if m.far[k] {
+		words = append(words, "fields")
+	}
+	delete(m.far, k)
+	if err := m.choose(k.db); err != nil {
+		return err
+	}
+	return m.send(fmt.Sprintf("the end of %.100q", k.name), words...)
+}
+
+// optionAt returns the index of an option in args[from:], or 0.
+func optionAt(args [][]byte, from int, option string) int {
+	for i := from; i < len(args); i++ {
+		if bytes.EqualFold(args[i], []byte(option)) {
+			return i
+		}
+	}
+	return 0
+}
+
+func number(args [][]byte, i int) (n int) {
+	if i < len(args) {
+		n, _ = strconv.Atoi(string(args[i]))
+	}
+	return n
+}
+
+// postpone returns a command of the source with the expiry times that the target gets. Since Redis 7.0, masters send
+// absolute times only.
+func (m *migration) postpone(name string, args [][]byte) ([][]byte, error) {
+	if !m.postpones && len(m.far) == 0 || len(args) < 3 {
+		return args, nil
+	}
+	args = slices.Clone(args)
+	shift := func(i int, ofField bool, keys ...[]byte) {
+		atMS := int64(number(args, i))
+		for _, key := range keys {
+			if later := m.endOf(key, atMS, ofField); later != atMS {
+				args[i] = strconv.AppendInt(nil, later, 10)
+			}
+		}
+	}
+	shiftOption := func(from int, ofField bool, keys ...[]byte) {
+		if i := optionAt(args, from, "PXAT"); i > 0 {
+			shift(i+1, ofField, keys...)
+		}
+	}
+	switch name {
+	case "SET":
+		shiftOption(3, false, args[1])
+	case "PEXPIREAT":
+		args = args[:3] // the source has checked GT and LT against the real time
+		shift(2, false, args[1])
+	case "MSETEX":
+		end := min(2+2*max(number(args, 1), 0), len(args))
+		var keys [][]byte
+		for pair := range slices.Chunk(args[2:end], 2) {
+			keys = append(keys, pair[0])
+		}
+		shiftOption(end, false, keys...)
+	case "RESTORE":
+		if optionAt(args, 4, "ABSTTL") > 0 {
+			shift(2, false, args[1])
+		}
+		if len(args) > 3 {
+			args[3] = m.withFieldEnds(args[1], args[3])
+		}
+	case "HSETEX":
+		fields, from := optionAt(args, 2, "FIELDS"), 2
+		if optionAt(args[:fields], from, "PXAT") == 0 { // it may also follow the fields
+			from = fields + 2 + 2*max(number(args, fields+1), 0)
+		}
+		shiftOption(from, true, args[1])
+	case "HPEXPIREAT":
+		if optionAt(args, 3, "GT")+optionAt(args, 3, "LT") == 0 {
+			shift(2, true, args[1])
+		} else if k := (farKey{m.db, string(args[1])}); m.far[k] { // the condition may hold for some of the fields only
+			return args, m.giveEnd(k)
+		}
+	}
+	return args, nil
+}
+
+// follows notes what a command of the source does to the connection, and where it takes keys with postponed times.
 func (m *migration) follows(name string, args [][]byte) {
-	switch {
-	case name == "SELECT" && len(args) > 1:
-		m.db, _ = strconv.Atoi(string(args[1]))
-	case (name == "RENAME" || name == "RENAMENX" || name == "COPY") && len(args) > 2 && len(m.far) > 0:
-		m.far = append(m.far, farKey{m.db, string(args[2])})
+	if name == "SELECT" {
+		m.db = number(args, 1)
+	}
+	if len(m.far) == 0 || len(args) < 3 {
+		return
+	}
+	carry := func(from, to farKey) {
+		if fields, ok := m.far[from]; ok {
+			m.far[to] = m.far[to] || fields
+		}
+	}
+	switch db := m.db; name {
+	case "RENAME", "RENAMENX", "COPY":
+		if i := optionAt(args, 3, "DB"); i > 0 {
+			db = number(args, i+1)
+		}
+		carry(farKey{m.db, string(args[1])}, farKey{db, string(args[2])})
+	case "MOVE":
+		carry(farKey{db, string(args[1])}, farKey{number(args, 2), string(args[1])})
+	case "SWAPDB":
+		a, b := number(args, 1), number(args, 2)
+		for k := range m.far {
+			if k.db == a || k.db == b {
+				carry(k, farKey{a + b - k.db, k.name})
+			}
+		}
 	}
 }

@@ -71,7 +71,7 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 		defer close(ended)
 		s.run(receiving, l, c.Note)
 	}()
-	m := &migration{config: &c, progress: p, source: s, target: t, checked: map[int]bool{0: true}}
+	m := &migration{config: &c, progress: p, source: s, target: t, checked: map[int]bool{0: true}, ends: ends{postpones: !c.Replace, far: map[farKey]bool{}}}
 	err = m.run(ctx, stop)
 	stop()
 	<-ended
@@ -92,8 +92,7 @@ type migration struct {
 	request  []byte
 	db       int          // of the target's connection
 	checked  map[int]bool // databases that the target is known to have
-	far      []farKey     // that are to get their own ends
-	upTo     int64        // where the source's history was at the end of the dump
+	ends
 }
 
 func (m *migration) run(ctx context.Context, stop func()) error {
@@ -200,8 +199,8 @@ func (m *migration) restore() error {
 		} else if err != nil {
 			return err
 		}
-		words := [9]string{"RESTORE", name, strconv.FormatInt(m.endOf(name, r.ExpiresAtMS), 10), "", "REPLACE", "ABSTTL", "IDLETIME", strconv.FormatInt(r.IdleMS/1000, 10)}
-		if err := m.sendPayload(words[:8], payload); err != nil {
+		words := [9]string{"RESTORE", name, strconv.FormatInt(m.endOf([]byte(name), r.ExpiresAtMS, false), 10), "", "REPLACE", "ABSTTL", "IDLETIME", strconv.FormatInt(r.IdleMS/1000, 10)}
+		if err := m.sendPayload(words[:8], m.withFieldEnds([]byte(name), payload)); err != nil {
 			return err
 		}
 		p.Keys.Add(1)
@@ -209,7 +208,7 @@ func (m *migration) restore() error {
 	if r.Err() != nil {
 		return r.Err()
 	}
-	if len(m.far) > 0 {
+	if m.postpones {
 		if m.upTo, err = m.config.Source.reached(); err != nil {
 			m.config.Note(fmt.Sprintf("the source does not say how far it is (%v)", err))
 		}
@@ -316,6 +315,7 @@ func (m *migration) follow() error {
 		}
 		p.Behind.Store(s.commands.came() - s.applied.Load())
 		p.Offset.Store(s.start + s.applied.Load())
+		m.postpones = m.postpones && !m.caughtUp()
 		for len(m.far) > 0 && m.caughtUp() {
 			if err := m.giveEnds(); err != nil {
 				return err
@@ -373,6 +373,10 @@ func (m *migration) apply(args [][]byte) error {
 	}
 	m.follows(name, args)
 	if err := m.checkDatabase(m.db); err != nil {
+		return err
+	}
+	args, err := m.postpone(name, args)
+	if err != nil {
 		return err
 	}
 	w := resp.Writer{Buf: m.request[:0]}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -136,14 +137,55 @@ func TestKeysThatAreRenewed(t *testing.T) {
 	go func() { ended <- Run(context.Background(), c, &Progress{}) }()
 	for !strings.Contains(string(r.sourceClient.Call("INFO", "persistence")), "rdb_bgsave_in_progress:1") && len(ended) == 0 {
 	}
-	r.sourceClient.Pipeline([]string{"PEXPIRE", "renewed", "100000"}, []string{"RENAME", "moved", "there"})
+	r.sourceClient.Pipeline([]string{"PEXPIRE", "renewed", "100000"}, []string{"RENAME", "moved", "there"},
+		[]string{"SET", "new", "x", "PX", "500"}, []string{"PEXPIRE", "new", "200000000", "GT"},
+		[]string{"SELECT", "2"}, []string{"SET", "visitor", "x", "PX", "60000"}, []string{"MOVE", "visitor", "1"}, []string{"SELECT", "1"})
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
 	r.targetIs.Call("SELECT", "1")
-	for _, key := range []string{"renewed", "there", "other"} {
+	for _, key := range []string{"renewed", "there", "other", "new", "visitor"} {
 		if got, want := string(r.targetIs.Call("PEXPIRETIME", key)), string(r.sourceClient.Call("PEXPIRETIME", key)); got != want || want[1] == '-' {
 			t.Errorf("%s ends at %q, not %q", key, got, want)
+		}
+	}
+}
+
+func TestFieldsThatAreRenewed(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, peer := range []string{redistest.Redis8, redistest.Valkey} {
+		r := &rig{source: redistest.StartLater(t, peer, "--repl-diskless-sync-delay", "0", "--rdb-key-save-delay", "10000"), target: redistest.StartLater(t, peer)}
+		source, target := r.source.Dial(), r.target.Dial()
+		for i := range 250 {
+			source.Call("SET", fmt.Sprint(i), "x")
+		}
+		create := func(key string) {
+			source.Call("HSET", key, "plain", strings.Repeat("x", 20*len(key))) // a long value changes the encoding
+			source.Call("HSETEX", key, "PX", "60000", "FIELDS", "2", "left", "x", "longer", "x")
+			source.Call("HSETEX", key, "PX", "2000", "FIELDS", "2", "renewed", "x", "kept", "x")
+		}
+		create("a")
+		create("large")
+		c := r.config(t)
+		c.Once = true
+		ended := make(chan error, 1)
+		go func() { ended <- Run(context.Background(), c, &Progress{}) }()
+		for !strings.Contains(string(source.Call("INFO", "persistence")), "rdb_bgsave_in_progress:1") && len(ended) == 0 {
+		}
+		create("new")
+		keys := []string{"a", "large", "new"}
+		for _, key := range keys {
+			source.Pipeline([]string{"HPEXPIRE", key, "100000", "FIELDS", "1", "renewed"}, []string{"HPERSIST", key, "FIELDS", "1", "kept"},
+				[]string{"HPEXPIRE", key, "200000000", "GT", "FIELDS", "1", "longer"})
+		}
+		if err := <-ended; err != nil {
+			t.Fatal(err)
+		}
+		for _, key := range keys {
+			ask := []string{"HPEXPIRETIME", key, "FIELDS", "5", "plain", "left", "longer", "renewed", "kept"}
+			if got, want := string(target.Call(ask...)), string(source.Call(ask...)); got != want {
+				t.Errorf("%s: the fields of %s end at %q, not %q", peer, key, got, want)
+			}
 		}
 	}
 }

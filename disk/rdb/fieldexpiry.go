@@ -2,6 +2,7 @@ package rdb
 
 import (
 	"encoding/binary"
+	"math"
 
 	"github.com/pandabeardb/panda/slab/object"
 )
@@ -63,6 +64,9 @@ func (t *target) timedField(name, value []byte, atMS int64) error {
 	if atMS < 0 {
 		return ErrDamaged
 	}
+	if t.visitTimed != nil {
+		t.visitTimed(name, value, atMS)
+	}
 	if err := t.field(name, value); err != nil || t.hash == nil || atMS == 0 {
 		return err
 	}
@@ -72,26 +76,67 @@ func (t *target) timedField(name, value []byte, atMS int64) error {
 // appendTimedHash appends a hash with expiry times.
 func (e *Encoder) appendTimedHash(dst []byte, h *object.Hash) []byte {
 	earliest := h.EarliestExpiryMS()
+	dst = e.appendTimedHead(dst, earliest, h.Len())
+	for i := h.All(); i.Next(); {
+		dst = e.appendTimedField(dst, i.Key(), i.Value(), h.ExpiresAtMS(i.Key()), earliest)
+	}
+	return dst
+}
+
+func (e *Encoder) appendTimedHead(dst []byte, earliest int64, fields int) []byte {
 	if !e.Valkey {
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(earliest))
 	}
-	dst = appendLength(dst, uint64(h.Len()))
-	for i := h.All(); i.Next(); {
-		after, atMS := int64(0), h.ExpiresAtMS(i.Key())
-		if atMS == 0 {
-			atMS = -1
-		} else {
-			after = atMS - earliest + 1
-		}
-		if !e.Valkey {
-			dst = appendLength(dst, uint64(after))
-		}
-		dst = e.appendString(e.appendString(dst, i.Key()), i.Value())
-		if e.Valkey {
-			dst = binary.LittleEndian.AppendUint64(dst, uint64(atMS))
-		}
+	return appendLength(dst, uint64(fields))
+}
+
+func (e *Encoder) appendTimedField(dst, name, value []byte, atMS, earliest int64) []byte {
+	after := atMS - earliest + 1
+	if atMS == 0 {
+		after, atMS = 0, -1
+	}
+	if !e.Valkey {
+		dst = appendLength(dst, uint64(after))
+	}
+	dst = e.appendString(e.appendString(dst, name), value)
+	if e.Valkey {
+		dst = binary.LittleEndian.AppendUint64(dst, uint64(atMS))
 	}
 	return dst
+}
+
+// MapFieldExpiry returns a payload of DUMP in which f has replaced the expiry times of a hash's fields. That is the given
+// payload if none changes, or if it is damaged.
+func MapFieldExpiry(payload []byte, f func(atMS int64) int64) []byte {
+	var x Dump
+	if len(payload) == 0 || kind(payload[0]).version() == version || x.Open(payload) != nil {
+		return payload
+	}
+	each := func(visit func(name, value []byte, atMS int64)) {
+		x.d.target = target{visitTimed: visit}
+		_ = x.read(payload[:len(payload)-footer]) // Open has checked it
+	}
+	var times []int64
+	earliest, changed := int64(math.MaxInt64), false
+	each(func(_, _ []byte, atMS int64) {
+		if before := atMS; atMS != 0 {
+			atMS = f(atMS)
+			earliest, changed = min(earliest, atMS), changed || atMS != before
+		}
+		times = append(times, atMS)
+	})
+	if !changed {
+		return payload
+	}
+	e, dst := Encoder{Valkey: kind(payload[0]) == kindHashValkey}, []byte{byte(kindHashTimed)}
+	if e.Valkey {
+		dst[0] = byte(kindHashValkey)
+	}
+	dst = e.appendTimedHead(dst, earliest, len(times))
+	each(func(name, value []byte, _ int64) {
+		dst, times = e.appendTimedField(dst, name, value, times[0], earliest), times[1:]
+	})
+	return appendFooter(dst, 0)
 }
 
 // kindOf returns the encoding in which a value is written.

@@ -20,6 +20,8 @@ type target struct {
 	scores *object.SortedSet
 	hash   *object.Hash
 	stream *object.Stream
+
+	visitTimed func(name, value []byte, atMS int64) // gets the fields of a hash with expiry times; may be nil
 }
 
 // open makes the container. The key has none yet.
