@@ -170,7 +170,7 @@ func reconcileMember(s *topology.State, m topology.Member, alive bool, generatio
 	case !alive && silence > lostAfter && m.Phase == topology.Serving:
 		s.MarkLost(m.ID)
 	case alive && generation != 0 && generation < m.Generation: // the registered process has not appeared in gossip yet
-	case alive && generation > m.Generation && (m.Keeps || s.FindSurvivor(m.ID, vanished) != 0): // it registers itself, and reports what it has
+	case alive && generation > m.Generation && (m.Keeps || s.HasSurvivor(m.ID, vanished)): // it registers itself, and reports what it has
 	case alive && (m.Down || generation > m.Generation):
 		rejoin(s, m.ID, generation, generation == m.Generation, vanished)
 	case hasDrained(s, &m) && !slices.Contains(s.Voters, m.ID) && (released || m.Down):

@@ -54,6 +54,7 @@ func (s *State) updateRows(f func(slot uint16, row []route.NodeID) []route.NodeI
 			row = convergeRow(row, s.Target.Replicas(slot), lives)
 		}
 		if !slices.Equal(row, before) {
+			s.noteDropped(slot, before, row)
 			rows[slot] = row
 			changed = append(changed, slot)
 		}
@@ -159,7 +160,7 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 		return row
 	})
 	if !has {
-		m.HadAllUntil = 0
+		m.HadAllUntil, m.Survivor = 0, false
 	}
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// With OneOwner, the keys are data and not a cache. If all replicas lose them, a node that dropped out earlier and still
-// has its older copy is better than an owner that returns empty.
+// With OneOwner or at level quorum, the keys are data and not a cache. If all replicas lose them, a node that dropped out
+// earlier and still has its older copy is better than an owner that returns empty.
 
 // setWholeTable replaces the table of a cluster with one owner, and records which members no longer have every slot.
 func (s *State) setWholeTable(t *route.Table) {
@@ -27,33 +27,72 @@ func hasAllSlots(t *route.Table, id route.NodeID) bool {
 	return replicas == route.Slots
 }
 
-// FindSurvivor returns the member with the most recent older copy, for the case that id returns empty; 0: there is none.
-// vanished is as for MarkUp.
-func (s *State) FindSurvivor(id route.NodeID, vanished []route.NodeID) route.NodeID {
-	if !s.OneOwner || s.Table == nil {
-		return 0
+// noteDropped records which members have dropped out of a row of a spread table, although they should have the slot.
+func (s *State) noteDropped(slot uint16, before, row []route.NodeID) {
+	for _, id := range before {
+		if slices.Contains(row, id) || !s.Target.Has(slot, id) {
+			continue
+		}
+		if m := s.Member(id); m != nil {
+			m.HadAllUntil = s.Epoch + 1
+		}
 	}
-	var best Member
-	for _, m := range s.Members {
-		hasCopy := m.Keeps || !slices.Contains(vanished, m.ID)
-		if m.ID != id && hasCopy && m.HadAllUntil > best.HadAllUntil && s.Target.Has(0, m.ID) && !hasAllSlots(s.Table, m.ID) {
+}
+
+// findSurvivor returns the member with the most recent older copy of a slot, for the case that id returns empty; nil:
+// there is none. vanished is as for MarkUp.
+func (s *State) findSurvivor(slot uint16, id route.NodeID, vanished []route.NodeID) (best *Member) {
+	for _, other := range s.Target.Replicas(slot) {
+		m := s.Member(other)
+		if m == nil || m.ID == id || m.HadAllUntil == 0 || !m.Keeps && slices.Contains(vanished, m.ID) {
+			continue
+		}
+		isCurrent := s.Table.Has(slot, m.ID) && (!s.OneOwner || hasAllSlots(s.Table, m.ID))
+		if !isCurrent && (best == nil || m.HadAllUntil > best.HadAllUntil) {
 			best = m
 		}
 	}
-	return best.ID
+	return best
 }
 
-// PreferSurvivor is called after MarkUp of a process that has begun empty. If that would be the owner, a survivor takes
-// its place. The slots wait for a survivor that is down, as they do for any last replica.
+// HasSurvivor reports whether PreferSurvivor may matter if id returns empty.
+func (s *State) HasSurvivor(id route.NodeID, vanished []route.NodeID) bool {
+	if s.Table == nil {
+		return false
+	}
+	if s.OneOwner {
+		return s.findSurvivor(0, id, vanished) != nil
+	}
+	for slot := range uint16(route.Slots) {
+		if s.Table.Has(slot, id) && s.findSurvivor(slot, id, vanished) != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// PreferSurvivor is called after MarkUp of a process that has begun empty. Where that would be the owner, a survivor
+// takes its place. The slots wait for a survivor that is down, as they do for any last replica.
 func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
-	survivor := s.Member(s.FindSurvivor(id, vanished))
-	if survivor == nil || s.Table.Owner(0) != id {
+	if !s.HasSurvivor(id, vanished) || s.OneOwner && s.Table.Owner(0) != id {
 		return
 	}
-	row := []route.NodeID{survivor.ID}
-	if survivor.Down {
-		row = append(row, id)
+	var chosen []*Member
+	s.updateRows(func(slot uint16, row []route.NodeID) []route.NodeID {
+		if len(row) == 0 || row[0] != id {
+			return row
+		}
+		survivor := s.findSurvivor(slot, id, vanished)
+		if survivor == nil {
+			return row
+		}
+		if chosen = append(chosen, survivor); survivor.Down {
+			return []route.NodeID{survivor.ID, id}
+		}
+		return []route.NodeID{survivor.ID}
+	})
+	for _, m := range chosen {
+		m.Survivor = true
 	}
-	s.updateWhole(func(uint16, []route.NodeID) []route.NodeID { return row })
-	survivor.Survivor, s.Member(id).HadAllUntil = true, 0
+	s.Member(id).HadAllUntil = 0
 }

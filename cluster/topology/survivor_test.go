@@ -44,3 +44,30 @@ func TestSurvivorBecomesTheOwner(t *testing.T) {
 		}
 	}
 }
+
+// Node 3 drops out of a spread table, and node 1 returns empty.
+func TestSurvivorOwnsItsShare(t *testing.T) {
+	for _, isBack := range []bool{false, true} {
+		s := &State{Copies: 2}
+		for id := range route.NodeID(3) {
+			s.Members = append(s.Members, Member{ID: id + 1, Host: fmt.Sprint(id), Phase: Serving, Capacity: 1, Generation: 1})
+		}
+		s.Rebalance()
+		s.Epoch++
+		s.MarkDown(3)
+		if s.Epoch++; isBack {
+			s.MarkUp(3, 1, true)
+		}
+		s.MarkUp(1, 2, false, 1)
+		s.PreferSurvivor(1, []route.NodeID{1})
+		for slot := range uint16(route.Slots) {
+			want := route.NodeID(3)
+			if s.Target.Has(slot, 2) {
+				want = 2
+			}
+			if s.Table.Owner(slot) != want || !s.Member(3).Survivor {
+				t.Fatalf("back %v: slot %d is on %v, want the owner %d", isBack, slot, s.Table.Replicas(slot), want)
+			}
+		}
+	}
+}
