@@ -113,6 +113,9 @@ func (n *Node) openCluster() error {
 	if p.redisEnv.OneOwner = p.replica.OneOwner; c.Confirms() {
 		p.redisEnv.Deliveries = p.replica
 	}
+	if c.SentinelListen != "" {
+		p.redisEnv.SentinelMaster = n.redis.address
+	}
 	p.links.Tunnel = n.redis.openTunnel
 	p.links.ServesAll, p.links.Log = p.replica.ServesAll, n.log
 	p.links.Secrets, p.links.Owns, p.links.Open = m.Secrets, p.replica.Owns, []func(int, wire.Peer) wire.Session{

@@ -4,11 +4,8 @@ import (
 	"bufio"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -134,59 +131,6 @@ func TestOneOwnerIsKilled(t *testing.T) {
 	}
 }
 
-// The job queues keep their default settings, and talk to a node that survives.
-func TestJobQueuesSurviveTheOwner(t *testing.T) {
-	testenv.LongOnly(t)
-	const jobs = 400
-	for _, queue := range []string{"sidekiq", "rq", "celery", "bullmq"} {
-		t.Run(queue, func(t *testing.T) {
-			nodes, redis := launchOneOwner(t, "quorum")
-			host, port, _ := net.SplitHostPort(redis[2])
-			dir := t.TempDir()
-			app := exec.Command("sh", "../wire/compat/redis-clients.sh", host, port, "queue-"+queue)
-			app.Env = append(os.Environ(), "JOBS_DIR="+dir, "JOBS="+strconv.Itoa(jobs), "C_FORCE_ROOT=1")
-			app.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-			log, err := os.Create(filepath.Join(dir, "log"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer log.Close()
-			app.Stdout, app.Stderr = log, log
-			if err := app.Start(); err != nil {
-				t.Fatal(err)
-			}
-			read := func(name string) []string {
-				b, _ := os.ReadFile(filepath.Join(dir, name))
-				return strings.Split(string(b), "\n")
-			}
-			var missing []string
-			defer func() {
-				syscall.Kill(-app.Process.Pid, syscall.SIGKILL)
-				app.Wait()
-				if t.Failed() {
-					t.Logf("missing: %v\n%s", missing, strings.Join(read("log"), "\n"))
-				}
-			}()
-			until(t, "the first jobs", func() bool { return len(read("done")) > 20 })
-			nodes[0].Process.Kill()
-			until(t, "the last job is enqueued", func() bool { return slices.Contains(read("sent"), "end") })
-			complete := func() bool {
-				done := read("done")
-				missing = slices.DeleteFunc(read("sent"), func(job string) bool { return job == "end" || slices.Contains(done, job) })
-				return len(missing) == 0
-			}
-			for tick, end := time.Tick(100*time.Millisecond), time.Now().Add(3*time.Minute); !complete(); <-tick { // BullMQ finds a stalled job within a minute
-				if time.Now().After(end) {
-					t.Fatal("jobs are lost")
-				}
-			}
-			if sent := len(read("sent")); sent < jobs-10 {
-				t.Errorf("only %d of %d jobs were enqueued", sent, jobs)
-			}
-		})
-	}
-}
-
 // isAnswered sends a request on a new connection, and reports whether its reply begins as wanted.
 func isAnswered(address, request, want string) bool {
 	conn, err := net.Dial("tcp", address)
@@ -230,6 +174,62 @@ func TestJobsOutliveTheWorkersNode(t *testing.T) {
 	}
 }
 
+// blockWorker returns a connection whose BRPOP waits for the list "mail".
+func blockWorker(t *testing.T, owner *redistest.Client, address string) *net.TCPConn {
+	t.Helper()
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.Close() })
+	conn.Write([]byte("brpop mail 0\r\n"))
+	until(t, "a blocked worker", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:1") })
+	return conn.(*net.TCPConn)
+}
+
+// loseReply has a worker close in order while a paused replica holds back its reply.
+func loseReply(t *testing.T, owner *redistest.Client, address string, replica *clusterProcess, meanwhile ...string) {
+	t.Helper()
+	worker := blockWorker(t, owner, address)
+	replica.pause(t)
+	pusher := redistest.Connect(t, "tcp", address)
+	pusher.Send("rpush", "mail", "job")
+	until(t, "the pop", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:0") })
+	wantReply(t, owner, "+", meanwhile...)
+	worker.Close()
+	replica.Process.Signal(syscall.SIGCONT)
+	wantPush(t, pusher, ":1")
+}
+
+func TestJobsOfClosedWorkersGoBack(t *testing.T) {
+	nodes, redis := launchOneOwner(t, "quorum")
+	owner := redistest.Connect(t, "tcp", redis[0])
+	isBack := func() bool { return string(owner.Call("lpop", "mail")) == "$3\r\njob\r\n" }
+	for _, address := range redis[:2] {
+		loseReply(t, owner, address, nodes[2], "ping")
+		until(t, "the job", isBack)
+
+		worker := blockWorker(t, owner, address) // this one reads its job, and the owner closes once that is settled
+		wantReply(t, owner, ":1", "rpush", "mail", "job")
+		worker.SetDeadline(time.Now().Add(patience))
+		worker.Read(make([]byte, 100))
+		worker.CloseWrite()
+		worker.Read(make([]byte, 100))
+		wantReply(t, owner, "*-1", "brpop", "mail", "0.2")
+	}
+
+	loseReply(t, owner, redis[0], nodes[2], "config", "set", "maxmemory", "1", "maxmemory-policy", "noeviction")
+	nodes[0].said(t, "popped elements cannot go back onto their lists yet")
+	wantReply(t, owner, "+OK", "config", "set", "maxmemory", "64mb")
+	until(t, "the job, once it fits", isBack)
+
+	loseReply(t, owner, redis[0], nodes[2], "config", "set", "maxmemory", "1")
+	untilWhole(t, nodes[0], 3)
+	nodes[0].Process.Kill()
+	nodes[0].exit(t)
+	until(t, "the job, on the next owner", func() bool { return isAnswered(redis[1], "llen mail", ":1") })
+}
+
 func TestWritesNeedMinCopies(t *testing.T) {
 	nodes, redis := launchOneOwner(t, "quorum", "--set", "cluster.min_copies=3")
 	until(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
@@ -268,4 +268,30 @@ func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
 	}
 	until(t, "a write", func() bool { return isAnswered(redis[0], "set alive 1", "+OK") })
 	wantReply(t, redistest.Connect(t, "tcp", redis[0]), ":1", "exists", "order")
+}
+
+// The same holds for the slots of a spread cluster at level quorum, whether the older copy's node returns first or last.
+func TestEmptyNodeSparesTheLastCopies(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, resumesFirst := range []bool{true, false} {
+		nodes := launchCluster(t, "--set", "cluster.level=quorum")
+		var sets, gets, values strings.Builder
+		for i := range 100 {
+			fmt.Fprintf(&sets, "set key%d 0 0 1\r\nx\r\n", i)
+			fmt.Fprintf(&gets, "get key%d\r\n", i)
+			fmt.Fprintf(&values, "VALUE key%d 0 1\r\nx\r\nEND\r\n", i)
+		}
+		exchange(t, nodes[0].dial(t), sets.String(), strings.Repeat("STORED\r\n", 100))
+		nodes[2].pause(t)
+		until(t, "the failover", func() bool { return nodes[0].standing(t).Nodes[2].Owned == 0 })
+		nodes[1].Process.Kill()
+		if nodes[1].exit(t); resumesFirst {
+			nodes[2].Process.Signal(syscall.SIGCONT)
+		}
+		launchProgram(t, exec.Command(nodes[1].Path, nodes[1].Args[1:]...))
+		until(t, "slots for the older copy", func() bool { return nodes[0].standing(t).Nodes[2].Owned > 0 })
+		nodes[2].Process.Signal(syscall.SIGCONT)
+		untilWhole(t, nodes[0], 3)
+		exchange(t, nodes[0].dial(t), gets.String(), values.String())
+	}
 }

@@ -2,6 +2,7 @@ package appliance
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -113,15 +114,14 @@ func (m *redisMembership) Confirm(enough int, since time.Time) (replicas int, lo
 	return replicas, failover.After(since.Add(-failoverDoubt))
 }
 
-// redeliver puts back the elements that clients may not have received.
-func (n *Node) redeliver(list []replica.Delivery) {
-	failed := 0
-	for _, d := range list {
-		if !n.forward.Push(d.DB, d.Left, d.Key, d.Element) {
-			failed++
-		}
+// redeliver puts back an element that its client may not have received.
+func (n *Node) redeliver(d replica.Delivery) error {
+	err := n.forward.Push(d.DB, d.Left, d.Key, d.Element)
+	if errors.Is(err, forward.ErrNoList) {
+		n.log.Warn("a popped element is dropped, since its list has been replaced by another type", "database", d.DB)
+		return nil
 	}
-	n.log.Info("popped elements that may not have reached their clients are back on their lists", "elements", len(list)-failed, "failed", failed)
+	return err
 }
 
 // openTunnel creates the session for a Redis client of another node.

@@ -91,6 +91,10 @@ func TestNodesAnswerAsSentinels(t *testing.T) {
 		until(t, "the other sentinels", func() bool { return len(c.Value("sentinel", "sentinels", "jobs").Values) == 2 })
 		clients = append(clients, c)
 	}
+	replica := redisClient(t, nodes[1])
+	wantReply(t, replica, "slave\r\n$9\r\n127.0.0.1\r\n:"+port(nodes[0])+"\r\n$9\r\nconnected", "role")
+	wantReply(t, replica, "role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:"+port(nodes[0])+"\r\nmaster_link_status:up", "info", "replication")
+	wantReply(t, replica, "replica", "hello")
 	wantReply(t, clients[2], ":1", "subscribe", "+switch-master")
 	end(t, nodes[0])
 	wantPush(t, clients[2], "jobs 127.0.0.1 "+port(nodes[0])+" 127.0.0.1 ")
@@ -98,5 +102,17 @@ func TestNodesAnswerAsSentinels(t *testing.T) {
 		return string(clients[1].Value("sentinel", "get-master-addr-by-name", "jobs").Values[1].Text) != port(nodes[0])
 	})
 	owner := clients[1].Value("sentinel", "get-master-addr-by-name", "jobs").Values
-	wantReply(t, redistest.Connect(t, "tcp", net.JoinHostPort(string(owner[0].Text), string(owner[1].Text))), "master", "role")
+	wantReply(t, redistest.Connect(t, "tcp", net.JoinHostPort(string(owner[0].Text), string(owner[1].Text))), "$6\r\nmaster", "role")
+}
+
+func TestSentinelUser(t *testing.T) {
+	secret := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secret, []byte("word\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := startMember(t, "host", "cluster.sentinel_listen", "127.0.0.1:0", "cluster.sentinel_user", "watcher", "cluster.sentinel_password_file", secret)
+	c := redistest.Connect(t, "tcp", n.sentinelAt())
+	wantReply(t, c, "WRONGPASS", "auth", "word")
+	wantReply(t, c, "NOAUTH", "ping")
+	wantReply(t, c, "+OK", "auth", "watcher", "word")
 }

@@ -20,7 +20,7 @@ func (n *Node) listenSentinel() error {
 	if c.SentinelListen == "" {
 		return nil
 	}
-	server := &sentinel.Server{Name: c.SentinelMaster, View: n.sentinelView}
+	server := &sentinel.Server{Name: c.SentinelMaster, User: c.SentinelUser, View: n.sentinelView}
 	if c.SentinelPasswordFile != "" {
 		text, err := os.ReadFile(c.SentinelPasswordFile)
 		if server.Password = strings.TrimSpace(string(text)); err == nil && server.Password == "" {

@@ -21,7 +21,7 @@ type Cluster struct {
 	HintWindow time.Duration // for how long changes are kept for a node that is away; 0: they are not
 	HintLimit  int64         // bytes of them, for each node
 
-	SentinelListen, SentinelMaster, SentinelPasswordFile string
+	SentinelListen, SentinelMaster, SentinelUser, SentinelPasswordFile string
 
 	MySQLDir     string // of the replicas of shards; "": within Dir
 	MySQLLeaders string // the data center for their leaders; "": any
@@ -81,6 +81,10 @@ var clusterSettings = []setting{
 		help:   "A file with the password that those clients must give, as for requirepass in sentinel.conf.",
 		reason: "the listener shows only the nodes' addresses",
 		set:    func(p *parser, v value) error { p.c.Cluster.SentinelPasswordFile = v.text; return nil }},
+	{name: "cluster.sentinel_user", kind: text, initial: "default",
+		help:   "The user name that goes with that password.",
+		reason: "the user of clients that give only a password",
+		set:    func(p *parser, v value) error { p.c.Cluster.SentinelUser = v.text; return nil }},
 	{name: "cluster.mysql_dir", kind: text, initial: "", zero: "the subdirectory mysql of cluster.dir",
 		help:   "Directory for this node's replicas of MySQL's shards, with their logs.",
 		reason: "one disk serves most nodes",

@@ -3,6 +3,7 @@ package forward
 import (
 	"bytes"
 	"context"
+	"errors"
 	"net"
 	"strconv"
 
@@ -18,8 +19,11 @@ const ownerWaitMS = 10_000
 
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"
 
-// Push puts an element back onto a list of this node, and reports whether it did.
-func (c *Cluster) Push(db uint16, left bool, key, element []byte) bool {
+// ErrNoList means that a key holds another type by now.
+var ErrNoList = errors.New("the key is no list")
+
+// Push puts an element back onto a list of this node.
+func (c *Cluster) Push(db uint16, left bool, key, element []byte) error {
 	client := link.NewClient(func(ctx context.Context) (net.Conn, error) { return c.env.Dial(ctx, c.env.Self()) })
 	defer client.Close()
 	name, done := "RPUSH", make(answered)
@@ -31,7 +35,15 @@ func (c *Cluster) Push(db uint16, left bool, key, element []byte) bool {
 		appendRequest(nil, []byte("SELECT"), strconv.AppendUint(nil, uint64(db), 10)), appendRequest(nil, []byte(name), key, element))
 	client.Flush()
 	<-done
-	return bytes.HasPrefix(call.Reply, []byte(redisOK+":"))
+	switch reply, selected := bytes.CutPrefix(call.Reply, []byte(redisOK)); {
+	case selected && bytes.HasPrefix(reply, []byte(":")):
+		return nil
+	case selected && bytes.HasPrefix(reply, []byte("-WRONGTYPE")):
+		return ErrNoList
+	case len(reply) > 0:
+		return errors.New(string(bytes.Trim(reply, "-\r\n")))
+	}
+	return errors.New("the node serves no requests")
 }
 
 // answered is closed when its batch is done.
@@ -48,12 +60,21 @@ type wholeState struct {
 	tunnel      *tunnel // to the owner; it is open once redisSession.current is this
 	waitUntilMS int64   // nonzero while input waits for an owner
 	dialAtMS    int64
+
+	ended      bool // the input has ended while deliveries were open: see awaitReceipt
+	receiptMS  int64
+	hasReceipt bool
 }
 
 // OpenRedisTunnel creates the session for a client of another node.
 func (c *Cluster) OpenRedisTunnel(env *RedisEnv, loop int, peer wire.Peer, via uint16) link.TunnelSession {
 	s := c.OpenRedis(env, loop, peer).(*redisSession)
 	s.whole.remote, s.whole.via, s.proxy = true, via, true
+	if env.SentinelMaster != nil {
+		host, port, _ := net.SplitHostPort(env.SentinelMaster())
+		number, _ := strconv.Atoi(port)
+		s.localSession.ShowAsReplica(host, number)
+	}
 	return s
 }
 
@@ -78,19 +99,46 @@ func (s *redisSession) feedWhole(in []byte, out *wire.Out) (n int, next wire.Nex
 	}
 	s.whole.used = true
 	if s.env.Deliveries != nil {
-		s.localSession.TrackDeliveries(s.env.Deliveries, s.whole.via)
+		s.localSession.TrackDeliveries(s.env.Deliveries, s.whole.via, s.peer.FD)
 	}
 	return s.localSession.Feed(in, out)
 }
 
 // InputEnded implements wire.HalfClosing.
 func (s *redisSession) InputEnded() bool {
-	t := s.whole.tunnel
-	return t != nil && s.current == link.TunnelSession(t) && t.endInput()
+	if t := s.whole.tunnel; t != nil {
+		return s.current == link.TunnelSession(t) && t.endInput()
+	}
+	if s.whole.ended = s.localSession.HasOpenDeliveries(); s.whole.ended {
+		s.localSession.Abandon()
+		s.relay.wakeLater()
+	}
+	return s.whole.ended
+}
+
+// awaitReceipt keeps a connection open after the end of its input, until it shows whether the client got its popped
+// elements. One that closed while a reply was on its way answers that with a reset, which a tunnel passes on.
+func (s *redisSession) awaitReceipt(out *wire.Out) wire.Next {
+	w := &s.whole
+	if w.receiptMS == 0 {
+		w.receiptMS = out.NowMS + ownerWaitMS
+	}
+	switch unacked, broken := link.SocketState(s.peer.FD); {
+	case broken || out.NowMS > w.receiptMS || !s.isOwner():
+		return wire.Cut
+	case unacked == 0 && !w.remote || !s.localSession.HasOpenDeliveries():
+		w.hasReceipt = true
+		return wire.Close
+	}
+	s.relay.wakeLater()
+	return wire.Wait
 }
 
 func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
 	w := &s.whole
+	if w.ended {
+		return s.awaitReceipt(out)
+	}
 	if w.waitUntilMS != 0 {
 		if next, ok := s.findOwner(out); !ok {
 			return next

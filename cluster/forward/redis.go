@@ -33,7 +33,9 @@ type LocalRedisSession interface {
 	Limit(input *resp.Request) // applies the client's current request limits to input
 	May(args [][]byte) bool    // the client is allowed to run the request now
 	GiveUp() bool              // cancels a blocked command without a reply; false: it already has one
-	TrackDeliveries(to command.Deliveries, via uint16)
+	TrackDeliveries(to command.Deliveries, via uint16, fd int)
+	HasOpenDeliveries() bool
+	ShowAsReplica(masterHost string, masterPort int)
 	Abandon()     // cancels a blocked or postponed command, unless it has a reply
 	Modern() bool // the client speaks RESP3
 
@@ -57,6 +59,9 @@ type RedisEnv struct {
 
 	OneOwner   func() bool        // one node owns all slots
 	Deliveries command.Deliveries // nil: no reply waits for the replicas
+
+	// SentinelMaster returns the address that Sentinel's clients are given while this node is the owner. nil: there are none.
+	SentinelMaster func() string
 }
 
 // A redisSession wraps a Redis client's local session and redirects or proxies requests for other nodes' keys.
@@ -396,6 +401,9 @@ func (s *redisSession) Close(why wire.Reason) {
 	s.cluster.Connections.Remove(s.peer.FD)
 	if t := s.whole.tunnel; t != nil && s.current != link.TunnelSession(t) {
 		t.Close(why)
+	}
+	if s.whole.hasReceipt {
+		why = wire.ByPeer
 	}
 	s.current.Close(why)
 }

@@ -24,25 +24,32 @@ const (
 	// tunnelBulkMin is the input at once from which a client is taken to send a pipeline, which the owner may not have
 	// read yet although it has replied.
 	tunnelBulkMin = 4 << 10
+	// tunnelQuiet is how long the owner's replies to a broken client must have ceased before the tunnel is reset.
+	tunnelQuiet = 100 * time.Millisecond
+	// tunnelWatch is how often the connection of a client that sends no more is checked for a reset.
+	tunnelWatch = 20 * time.Millisecond
 )
 
 // A tunnel passes a client's bytes to the owner of all slots, and the owner's bytes back. Two goroutines serve the
 // connection to the owner; the other methods run on the client's loop.
 //
 // The end of the client's input is passed on after its last request, and the owner then closes as it does for its own
-// clients. Every other end, the death of this process included, is a reset. It tells the owner that its last replies may
-// not have arrived. A reset also discards unread requests, so a client's broken connection is passed on as one only if the
-// owner has answered its last input.
+// clients. A reset tells the owner that its last replies may not have arrived. It follows if the client's connection is
+// broken, and at the death of this process. A reset also discards unread requests, so it waits until the owner has
+// answered the client's last input.
 type tunnel struct {
 	owner  route.NodeID
+	fd     int // the client's
 	wake   func()
 	cancel context.CancelFunc
 	budget *wire.Budget
 
-	throttled bool      // input was left unread
-	deposed   bool      // tunnelGrace is running
-	answered  bool      // a reply has followed the last input
-	bulkAt    time.Time // see tunnelBulkMin
+	throttled bool        // input was left unread
+	deposed   bool        // tunnelGrace is running
+	answered  bool        // a reply has followed the last input
+	bulkAt    time.Time   // see tunnelBulkMin
+	watch     *time.Timer // see tunnelWatch
+	broken    bool        // it has found a reset
 
 	mu         sync.Mutex
 	changed    sync.Cond
@@ -50,6 +57,7 @@ type tunnel struct {
 	ended      bool     // dialing failed, or the owner's side has ended
 	inputEnded bool     // the client sends no more
 	closed     bool     // the client has gone
+	resets     bool     // after tunnelQuiet
 	requests   []byte
 	replies    []byte
 }
@@ -57,7 +65,7 @@ type tunnel struct {
 // dialTunnel starts to connect to the owner. It resumes the client's session when that has succeeded or failed.
 func (c *Cluster) dialTunnel(table *route.Table, loop int, client wire.Peer, budget *wire.Budget) *tunnel {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	t := &tunnel{owner: table.Owner(0), wake: func() { c.env.Nudge(loop, client.FD) }, cancel: cancel, budget: budget}
+	t := &tunnel{owner: table.Owner(0), fd: client.FD, wake: func() { c.env.Nudge(loop, client.FD) }, cancel: cancel, budget: budget}
 	t.changed.L = &t.mu
 	go func() {
 		defer t.end()
@@ -155,7 +163,7 @@ func (t *tunnel) awaitEnd() {
 func (t *tunnel) endInput() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.inputEnded = true
+	t.inputEnded, t.watch = true, time.AfterFunc(tunnelWatch, t.wake)
 	t.changed.Broadcast()
 	return !t.ended || len(t.replies) > 0
 }
@@ -168,6 +176,8 @@ func (t *tunnel) readReplies(conn net.Conn) {
 		first := len(t.replies) == 0
 		if !t.closed {
 			t.replies = append(t.replies, b[:n]...)
+		} else if t.resets {
+			_ = conn.SetReadDeadline(time.Now().Add(tunnelQuiet)) // fails if it is closed
 		}
 		t.mu.Unlock()
 		if err != nil {
@@ -233,7 +243,13 @@ func (t *tunnel) Resume(out *wire.Out) wire.Next {
 	switch {
 	case t.ended:
 		return wire.Close
-	case t.throttled || t.inputEnded:
+	case t.inputEnded:
+		if _, t.broken = link.SocketState(t.fd); t.broken {
+			return wire.Cut
+		}
+		t.watch.Reset(tunnelWatch)
+		return wire.Wait
+	case t.throttled:
 		return wire.Wait
 	}
 	return wire.More
@@ -245,11 +261,12 @@ func (t *tunnel) Close(why wire.Reason) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	deadline := time.Now().Add(tunnelDrain)
-	broken := why == wire.ByError && !t.inputEnded && t.answered && time.Since(t.bulkAt) > tunnelDrain
-	if why == wire.ByStop || broken { // the client may have missed replies
+	t.resets = (why == wire.ByError || t.broken) && time.Since(t.bulkAt) > tunnelDrain
+	switch t.inputEnded = why != wire.ByStop; {
+	case why == wire.ByStop:
 		deadline = time.Now()
-	} else {
-		t.inputEnded = true
+	case t.resets && t.answered:
+		deadline = time.Now().Add(tunnelQuiet)
 	}
 	if t.closed, t.replies = true, nil; t.conn != nil {
 		_ = t.conn.SetDeadline(deadline) // fails if it is closed

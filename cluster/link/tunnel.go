@@ -79,6 +79,12 @@ func (s *session) beginTunnel(r request, in []byte, out *wire.Out) (n int, next 
 	return n, wire.More
 }
 
+// InputEnded implements wire.HalfClosing.
+func (s *session) InputEnded() bool {
+	t, ok := s.tunnel.(wire.HalfClosing)
+	return ok && t.InputEnded()
+}
+
 // Interrupts implements wire.Interrupting.
 func (s *session) Interrupts() bool { return s.tunnel != nil && s.tunnel.Interrupts() }
 

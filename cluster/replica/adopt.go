@@ -52,6 +52,10 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.promoteHintBackups(old, s)
 	snd.inheritHints(old, s)
 	snd.buildRoutes(append([]*topology.State{old, s}, between...)...)
+	for _, f := range snd.followers { // they may have had another owner meanwhile
+		f.hasDeliveries = false
+	}
+	snd.sendDeliveries()
 	snd.sendEarly()
 	snd.env.WaitTurns()
 	snd.flushAll()
@@ -60,7 +64,7 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.handOverFirst()
 	if m := s.Member(snd.env.Self()); m != nil && m.Down && !m.Resigned && len(snd.commitPoints) > 0 ||
 		snd.env.Cut != nil && snd.r.losesCopies(s, append([]*topology.State{old}, between...)) {
-		snd.env.Cut()
+		snd.cut()
 		snd.env.WaitWoken() // until the connections are closed
 	}
 	snd.state, snd.leaving = s, nil

@@ -1,24 +1,23 @@
 package replica
 
 import (
-	"cmp"
-	"encoding/binary"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
-	"github.com/pandabeardb/panda/cluster/topology"
 )
 
 // A job that a blocking pop has removed would be lost if a node died before the client had taken charge of it. So with
 // one owner at level quorum, the replicas learn of each such delivery before they learn of the pop, and keep it until the
-// owner says that it is settled. The next owner puts unsettled deliveries back. The owner does so itself if the client's
-// connection breaks, or the node through which the client is connected goes down.
+// owner says that it is settled (deliverycopies.go). The next owner puts unsettled deliveries back. The owner does so
+// itself if the client's connection breaks, or the node through which the client is connected goes down.
 //
-// A delivery is settled by the client's next request, by its orderly close, or by time. That time starts when the reply
-// is released. If the reply passes through another node, that node must also have answered afterwards.
+// A delivery is settled by the client's next request, by its orderly close, or by time. That time starts when the peer
+// has acknowledged the reply, and passes only while writes are confirmed. If the reply passes through another node, that
+// node must also have answered afterwards. A delivery that goes back is settled once the replicas have it on its list.
 
 const (
 	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
@@ -26,8 +25,14 @@ const (
 	settleAfter = 500 * time.Millisecond
 	// settleUnheard replaces the answer of a node that is no replica. The voters have marked a dead node down by then.
 	settleUnheard = 10 * time.Second
-	// reviewEvery is how often the unsettled deliveries are looked at.
-	reviewEvery = 20 * time.Millisecond
+	// returnUnacked is how long a peer may acknowledge nothing of a reply before its deliveries go back.
+	returnUnacked = 10 * time.Second
+	// reviewEvery is how often the unsettled deliveries are looked at. A longer gap than reviewGapMax is a pause of this
+	// process, and does not count.
+	reviewEvery  = 20 * time.Millisecond
+	reviewGapMax = 100 * time.Millisecond
+	// pushRetry is the delay after a list has refused an element.
+	pushRetry = 200 * time.Millisecond
 )
 
 // A Delivery is an element that a client has popped.
@@ -37,57 +42,59 @@ type Delivery struct {
 	Key, Element []byte
 }
 
-// In a frameDeliveries each entry is an ID (u64) and a kind (u8). Unless that is deliverySettled, the database (u16)
-// follows, and the key and the element, each after its length (u32).
-const (
-	deliverySettled = iota
-	deliveryLeft
-	deliveryRight
-)
-
 type deliveries struct {
-	mu         sync.Mutex
+	mu sync.Mutex
+
+	// On the owner:
+	owning     bool // unsettled includes what earlier owners left
 	last       uint64
-	unsettled  map[uint64]*openDelivery // on the owner
-	unsent     []byte                   // entries
+	unsettled  map[uint64]*openDelivery
+	unsent     []byte // entries
 	reviewedAt time.Time
-	kept       map[uint64]Delivery // on a replica
+	pushing    bool
+	refusedAt  time.Time // zero: the last push succeeded
+
+	// On a replica:
+	kept       map[uint64]Delivery
+	keptEpoch  uint64 // frames of earlier epochs are late
+	superseded bool   // another owner has sent its list since this node was the owner
 }
 
 // An openDelivery is a Delivery that the owner has not settled.
 type openDelivery struct {
 	Delivery
 	via route.NodeID // 0: the client is connected to the owner
+	fd  int          // of the connection to the client, or to via
 
-	replied    bool
-	barrier    uint64
-	releasedAt time.Time
+	replied  bool
+	barrier  uint64
+	released bool
+	unacked  int           // bytes in the socket, when that number last changed
+	received bool          // the peer has acknowledged the reply
+	age      time.Duration // since unacked changed, and then since it was received
 
 	probed   *follower // via's, which settles it by acknowledging frame
 	frame    uint64
 	failures uint64 // of probed, at that time
 
-	returned, pushing bool
+	returned bool
 }
 
 // Deliver implements command.Deliveries.
-func (r *Replicator) Deliver(via, db uint16, left bool, key, element []byte) (id uint64) {
+func (r *Replicator) Deliver(via uint16, fd int, db uint16, left bool, key, element []byte) (id uint64) {
 	x := &r.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	x.inherit()
+	return x.open(&openDelivery{Delivery: Delivery{db, left, slices.Clone(key), slices.Clone(element)}, via: route.NodeID(via), fd: fd})
+}
+
+func (x *deliveries) open(d *openDelivery) (id uint64) {
 	if x.unsettled == nil {
 		x.unsettled = map[uint64]*openDelivery{}
 	}
 	x.last++
-	x.unsettled[x.last] = &openDelivery{Delivery: Delivery{db, left, slices.Clone(key), slices.Clone(element)}, via: route.NodeID(via)}
-	kind := byte(deliveryRight)
-	if left {
-		kind = deliveryLeft
-	}
-	x.unsent = binary.LittleEndian.AppendUint16(append(binary.LittleEndian.AppendUint64(x.unsent, x.last), kind), db)
-	for _, b := range [][]byte{key, element} {
-		x.unsent = append(binary.LittleEndian.AppendUint32(x.unsent, uint32(len(b))), b...)
-	}
+	x.unsettled[x.last], x.unsent = d, appendDelivery(x.unsent, x.last, d.Delivery)
 	return x.last
 }
 
@@ -105,9 +112,17 @@ func (r *Replicator) Replied(id, barrier uint64) {
 func (r *Replicator) Settle(id uint64) {
 	r.deliveries.mu.Lock()
 	defer r.deliveries.mu.Unlock()
-	if d := r.deliveries.unsettled[id]; d != nil && r.ownership.executes(0) && (d.pushing || r.env.Confirmed.Load() >= d.barrier) {
+	if d := r.deliveries.unsettled[id]; d != nil && !d.returned && r.ownership.executes(0) && r.env.Confirmed.Load() >= d.barrier {
 		r.deliveries.settle(id)
 	}
+}
+
+// IsOpen implements command.Deliveries.
+func (r *Replicator) IsOpen(id uint64) bool {
+	r.deliveries.mu.Lock()
+	defer r.deliveries.mu.Unlock()
+	d := r.deliveries.unsettled[id]
+	return d != nil && !d.returned
 }
 
 // Return implements command.Deliveries.
@@ -123,8 +138,20 @@ func (r *Replicator) Return(id uint64) {
 func (x *deliveries) settle(id uint64) {
 	if _, ok := x.unsettled[id]; ok {
 		delete(x.unsettled, id)
-		x.unsent = append(binary.LittleEndian.AppendUint64(x.unsent, id), deliverySettled)
+		x.unsent = appendSettled(x.unsent, id)
 	}
+}
+
+// cut closes the connections whose replies wait. All deliveries go back, since a client may have been recording its job
+// on such a connection.
+func (snd *sender) cut() {
+	x := &snd.r.deliveries
+	x.mu.Lock()
+	for _, d := range x.unsettled {
+		d.returned = true
+	}
+	x.mu.Unlock()
+	snd.env.Cut()
 }
 
 // reviewDeliveries settles the deliveries whose time has come, and puts back those that were lost on their way.
@@ -132,56 +159,58 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 	x := &snd.r.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if len(x.unsettled) == 0 || now.Sub(x.reviewedAt) < reviewEvery && snd.r.attached.Load() {
+	passed := min(now.Sub(x.reviewedAt), reviewGapMax)
+	if len(x.unsettled) == 0 || passed < reviewEvery && snd.r.attached.Load() || !snd.r.Owns(0, 0) {
 		return
 	}
-	if x.reviewedAt = now; !snd.ownership.executes(0) {
-		clear(x.unsettled)
-		return
+	if x.reviewedAt = now; len(snd.commitPoints) > 0 && now.Sub(snd.commitPoints[0].at) > settleAfter/2 {
+		passed = 0
 	}
-	var lost []uint64
+	lost := map[uint64]Delivery{}
 	for id, d := range x.unsettled {
-		m := snd.state.Member(d.via)
-		switch {
-		case d.pushing:
-		case d.returned || m != nil && m.Down && !m.Resigned:
-			lost = append(lost, id)
-		case snd.hasArrived(d, now):
+		if m := snd.state.Member(d.via); m != nil && m.Down && !m.Resigned {
+			d.returned = true
+		}
+		if !d.returned && snd.isReceived(d, passed) && snd.isDue(d) {
 			x.settle(id)
 		}
-	}
-	if len(lost) == 0 || !snd.mayRedeliver() {
-		return
-	}
-	slices.SortFunc(lost, func(a, b uint64) int { return cmp.Compare(b, a) })
-	var list []Delivery
-	for _, id := range lost {
-		x.unsettled[id].pushing, list = true, append(list, x.unsettled[id].Delivery)
-	}
-	snd.r.running.Go(func() {
-		snd.env.Redeliver(list)
-		for _, id := range lost {
-			snd.r.Settle(id)
+		if d.returned {
+			lost[id] = d.Delivery
 		}
-	})
+	}
+	if len(lost) > 0 && !x.pushing && now.Sub(x.refusedAt) > pushRetry && !snd.r.LacksCopies() {
+		x.pushing = true
+		snd.r.running.Go(func() { snd.r.putBack(lost) })
+	}
 }
 
-// hasArrived reports whether a client has had time to take charge of a delivery.
-func (snd *sender) hasArrived(d *openDelivery, now time.Time) bool {
-	if d.releasedAt.IsZero() {
-		if d.replied && snd.env.Confirmed.Load() >= d.barrier {
-			d.releasedAt = now
-		}
+// isReceived reports whether the peer has acknowledged the reply. It gives the delivery up if that does not happen.
+func (snd *sender) isReceived(d *openDelivery, passed time.Duration) bool {
+	if !d.released { // the loop gets until the next review to write the reply
+		d.released = d.replied && snd.env.Confirmed.Load() >= d.barrier
 		return false
 	}
-	age, f := now.Sub(d.releasedAt), snd.followers[d.via]
+	if d.age += passed; d.received {
+		return true
+	}
+	unacked, _ := link.SocketState(d.fd)
+	if unacked != d.unacked {
+		d.unacked, d.age = unacked, 0
+	}
+	d.received, d.returned = unacked == 0, d.age > returnUnacked
+	return false
+}
+
+// isDue reports whether the client has had time to take charge of a delivery that has left this node.
+func (snd *sender) isDue(d *openDelivery) bool {
+	f := snd.followers[d.via]
 	switch {
-	case age < settleAfter:
+	case d.age < settleAfter:
 		return false
 	case d.via == 0:
 		return true
 	case f == nil:
-		return age > settleUnheard
+		return d.age > settleUnheard
 	case !f.failed && (d.probed != f || d.failures != f.failures):
 		f.seal()
 		f.enqueue(newFrame(frameDeliveries))
@@ -190,83 +219,29 @@ func (snd *sender) hasArrived(d *openDelivery, now time.Time) bool {
 	return d.probed == f && d.failures == f.failures && f.acked >= d.frame
 }
 
-func (snd *sender) mayRedeliver() bool {
-	return snd.env.Redeliver != nil && snd.r.OneOwner() && snd.r.Owns(0, 0) && !snd.r.LacksCopies()
-}
-
-// sendDeliveries queues what the followers do not know of deliveries yet.
-func (snd *sender) sendDeliveries() {
-	x := &snd.r.deliveries
-	x.mu.Lock()
-	entries := x.unsent
-	x.unsent = nil
-	x.mu.Unlock()
-	if len(entries) == 0 {
-		return
+// putBack pushes deliveries back onto their lists, the last one first, until one is refused.
+func (r *Replicator) putBack(lost map[uint64]Delivery) {
+	x, ids := &r.deliveries, slices.Sorted(maps.Keys(lost))
+	var err error
+	pushed := 0
+	for _, id := range slices.Backward(ids) {
+		if err = r.env.Redeliver(lost[id]); err != nil {
+			break
+		}
+		pushed++
+		x.mu.Lock()
+		x.settle(id)
+		x.mu.Unlock()
 	}
-	for _, f := range snd.followers {
-		f.seal()
-		f.enqueue(append(newFrame(frameDeliveries), entries...))
+	if pushed > 0 {
+		r.env.Log.Info("popped elements that may not have reached their clients are back on their lists", "elements", pushed)
 	}
-}
-
-// keep applies a frameDeliveries, and reports whether it is well-formed.
-func (x *deliveries) keep(b []byte) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.kept == nil {
-		x.kept = map[uint64]Delivery{}
+	if err != nil && x.refusedAt.IsZero() {
+		r.env.Log.Warn("popped elements cannot go back onto their lists yet", "elements", len(ids)-pushed, "error", err)
 	}
-	for len(b) >= 9 {
-		id, kind := binary.LittleEndian.Uint64(b), b[8]
-		if b = b[9:]; kind == deliverySettled {
-			delete(x.kept, id)
-			continue
-		}
-		if len(b) < 2 {
-			return false
-		}
-		d := Delivery{DB: binary.LittleEndian.Uint16(b), Left: kind == deliveryLeft}
-		b = b[2:]
-		for _, field := range []*[]byte{&d.Key, &d.Element} {
-			if len(b) < 4 || int64(binary.LittleEndian.Uint32(b)) > int64(len(b)-4) {
-				return false
-			}
-			n := 4 + int(binary.LittleEndian.Uint32(b))
-			*field, b = slices.Clone(b[4:n]), b[n:]
-		}
-		x.kept[id] = d
-	}
-	return len(b) == 0
-}
-
-// followOwner forgets the deliveries that are not this node's to put back: it has missed frames, or another node has
-// become the owner.
-func (r *Replicator) followOwner(old, s *topology.State) {
-	if s.Table != nil && old != nil && old.Table != nil && s.Table.Has(0, r.env.Self()) &&
-		(s.Table.Owner(0) == old.Table.Owner(0) && old.Table.Has(0, r.env.Self()) || s.Table.Owner(0) == r.env.Self()) {
-		return
-	}
-	r.deliveries.mu.Lock()
-	defer r.deliveries.mu.Unlock()
-	r.deliveries.kept = nil
-}
-
-// redeliver puts the previous owner's unsettled deliveries back, the last one first, once this node serves the slots.
-func (snd *sender) redeliver() {
-	x := &snd.r.deliveries
-	if !snd.mayRedeliver() {
-		return
-	}
-	x.mu.Lock()
-	kept := x.kept
-	x.kept = nil
-	x.mu.Unlock()
-	var list []Delivery
-	for _, id := range slices.SortedFunc(maps.Keys(kept), func(a, b uint64) int { return cmp.Compare(b, a) }) {
-		list = append(list, kept[id])
-	}
-	if len(list) > 0 {
-		snd.r.running.Go(func() { snd.env.Redeliver(list) })
+	if x.pushing, x.refusedAt = false, (time.Time{}); err != nil {
+		x.refusedAt = time.Now()
 	}
 }

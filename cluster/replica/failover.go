@@ -103,6 +103,9 @@ func (r *Replicator) reconcile(ctx context.Context, s *topology.State, slots *sl
 		return errStaleRound
 	}
 	list, err := r.queryReplicas(ctx, s, slots, ask)
+	if err == nil && s.OneOwner {
+		err = r.collectDeliveries(ctx, s.Table.Epoch, list)
+	}
 	if err != nil {
 		return err
 	}

@@ -51,6 +51,7 @@ type follower struct {
 	reportAt        time.Time     // when to report the failure, or to repeat the report
 	retryAt         time.Time
 	ackedAt         time.Time
+	hasDeliveries   bool // it has been sent the whole list
 }
 
 type sentFrame struct {
@@ -147,7 +148,7 @@ func (f *follower) fail() {
 		f.recordStaleSlots()
 	}
 	f.failed, f.waiting, f.building, f.bytes = true, nil, nil, 0
-	f.acked = f.sealed
+	f.acked, f.hasDeliveries = f.sealed, false
 	if c := f.sender.syncs[f.id]; c != nil && c.hints != nil {
 		f.sender.dropHints(c.hints)
 	}

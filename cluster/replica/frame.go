@@ -25,6 +25,7 @@ const (
 	framePurge      = 'l' // to this node itself: stale slots to remove
 	frameCount      = 'c' // asks how many keys of database 0 the node owns; the reply is a RESP integer
 	frameDeliveries = 'd' // popped elements: see deliveries.go
+	frameKeptQuery  = 'e' // asks for the deliveries that the node keeps
 	frameQuery      = 'a' // an epoch and a round; a node that knows the epoch returns its sequence of each slot
 )
 

@@ -62,8 +62,8 @@ type Env struct {
 
 	WakeLoop func(loop int) // resumes a loop's sessions that wait for the log
 
-	DatabasesChanged func()           // Store.Databases has changed
-	Redeliver        func([]Delivery) // pushes elements back onto their lists; may be nil
+	DatabasesChanged func()               // Store.Databases has changed
+	Redeliver        func(Delivery) error // pushes an element back onto its list; after an error it is called again
 
 	// Logged is the last group that the log has on disk; nil if no reply waits for that. Full reports to a loop that the
 	// log has no room, as worker.Log does; nil if there is no log.
@@ -205,6 +205,7 @@ func (r *Replicator) ServesAll(epoch uint32) bool {
 func (r *Replicator) Follow(s *topology.State) (published func()) {
 	if s.Table == nil { // it may join another cluster, whose epochs are lower
 		r.resetRounds()
+		r.deliveries.forget()
 	}
 	o := &r.ownership
 	o.mu.Lock()
@@ -213,7 +214,6 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 	o.latest = s
 	o.whole.Store(s.OneOwner)
 	r.noteFailovers(old, s)
-	r.followOwner(old, s)
 	r.countCopies(s)
 	published = func() { r.publish(s) }
 	if s.Table == nil {

@@ -74,7 +74,6 @@ func (snd *sender) run() {
 		snd.sendHintBackups()
 		snd.reviewDeliveries(time.Now())
 		snd.sendDeliveries()
-		snd.redeliver()
 		snd.markConfirmations()
 		sent = snd.pumpFollowers() || sent
 		snd.answerConfirmations()
@@ -89,7 +88,7 @@ func (snd *sender) run() {
 		case !attached && snd.ownership.closedCount.Load() == 0:
 			wait = aloneEvery
 			if snd.r.OneOwner() { // deliveries settle with time
-				wait = settleAfter
+				wait = reviewGapMax
 			}
 		}
 		timer.Reset(wait)
@@ -256,7 +255,7 @@ func (snd *sender) flushAll() {
 func (snd *sender) abortUnconfirmed() {
 	snd.env.Log.Warn("other nodes own what was changed here last, so that it is lost")
 	if snd.env.Cut != nil {
-		snd.env.Cut()
+		snd.cut()
 		snd.env.WaitWoken() // until the connections are closed
 	}
 }

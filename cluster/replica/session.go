@@ -235,7 +235,9 @@ func (s *session) apply(in []byte, out *wire.Out) (n int, next wire.Next) {
 		s.r.wakeAll()
 	case kind == framePositions && isPositions(b):
 		s.r.applyPositions(frameEpoch(s.frame), b)
-	case kind == frameDeliveries && (s.r.ownership.executes(0) || s.r.deliveries.keep(b)):
+	case kind == frameDeliveries && (s.r.ownership.executes(0) || s.r.deliveries.keep(frameEpoch(s.frame), b)):
+	case kind == frameKeptQuery:
+		out.Buf, answer = s.r.deliveries.appendKept(out.Buf), ""
 	case kind == frameQuery:
 		out.Buf = s.r.answerQuery(out.Buf, b)
 		s.done()

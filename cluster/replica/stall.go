@@ -50,7 +50,7 @@ func (snd *sender) endStalls(now time.Time) {
 	}
 	if snd.stalled.Store(int64(waited)); waited > patience+cutAfter && now.After(snd.cutAt) {
 		snd.env.Log.Warn("changes are not confirmed: the connections that wait for them are closed", "seconds", int(waited.Seconds()))
-		snd.env.Cut()
+		snd.cut()
 		snd.cutAt = now.Add(cutAfter)
 	}
 }

@@ -4,9 +4,10 @@
 #
 #	redis-clients.sh host port [name …]
 #	redis-clients.sh install
+#	redis-clients.sh app name [argument]
 #
 # Those that are called cluster-… want a node of a cluster of three, and are only run when they are named.
-# Those called queue-… enqueue and run $JOBS jobs, and list their numbers in the files $JOBS_DIR/sent and done.
+# An app runs until it is killed, and package redissentinel describes it. It must have been installed.
 # The clients come from the package registries into .cache/peers/redis-clients: nothing is installed
 # on the system. What could not be had is named, and left out. It fails when a program does, or says
 # something else than with Redis.
@@ -52,7 +53,11 @@ go_program() {
 	}
 }
 
-go_cluster() { go_program && mkdir -p cluster && cp "$programs/go/cluster/main.go" cluster/ && GOFLAGS="${GOFLAGS:-} -mod=mod" GOWORK=off go build -o cluster/program ./cluster; }
+go_other() { mkdir -p "$1" && cp "$programs/go/$1/main.go" "$1/" && GOFLAGS="${GOFLAGS:-} -mod=mod" GOWORK=off go build -o "$1/program" "./$1"; }
+
+go_cluster() { go_program && go_other cluster; }
+
+go_sentinel() { go_program && go_other sentinel; }
 
 # debian unpacks Debian's packages, and those that they need and the system has not. Libraries in PHP
 # and Ruby find each other by their folders, so all of them come, whatever the system has.
@@ -99,18 +104,25 @@ ruby() {
 root=$cache/debian/root
 if [ "$host" = install ]; then # what cannot be had is named when it is wanted
 	clients=python
-	[ "${PANDA_TEST:-}" != long ] || clients='debian python node_modules go_cluster c_program java_classes'
+	[ "${PANDA_TEST:-}" != long ] || clients='debian python node_modules go_cluster go_sentinel c_program java_classes'
 	for get in $clients; do
 		(flock 9 && $get) >/dev/null 2>&1 9>"$cache/lock"
 	done
 	exit 0
 fi
-case $wanted in # they run until they are killed
-queue-rq | queue-celery) python && cd "$programs/python" && exec "$cache/python/bin/python" -B jobs.py "${wanted#queue-}" "$host" "$port" ;;
-queue-bullmq) node_modules && exec node "$cache/node/jobs.mjs" "$host" "$port" ;;
-queue-sidekiq) debian && ruby "$programs/ruby/jobs.rb" "$host" "$port" ;;
-esac
-case $wanted in queue-*) exit 1 ;; esac
+if [ "$host" = app ]; then
+	case $port in
+	rq | celery) cd "$programs/python" && exec "$cache/python/bin/python" -B jobs.py "$port" ;;
+	bullmq) exec node "$cache/node/jobs.mjs" ;;
+	sidekiq) ruby "$programs/ruby/jobs.rb" ;;
+	python) exec "$cache/python/bin/python" "$programs/python/counter.py" "$@" ;;
+	node) exec node "$cache/node/counter.mjs" "$@" ;;
+	ruby) ruby "$programs/ruby/counter.rb" "$@" ;;
+	go) exec "$cache/go/sentinel/program" "$@" ;;
+	java) exec java -XX:TieredStopAtLevel=1 -cp "$cache/java/classes:$cache/java/jars/*" Counter "$@" ;;
+	esac
+	exit 1
+fi
 work=$(mktemp -d)
 original=
 trap '[ -z "$original" ] || kill "$original"; rm -rf "$work"' EXIT

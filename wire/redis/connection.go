@@ -70,6 +70,14 @@ func (s *session) Partial() bool { return s.request.Partial() }
 // Replica is for package replica.
 func (s *session) Replica() *replication.State { return s.worker.server.replica }
 
+// Relay is for package replication.
+func (s *session) Relay() *replication.Relay { return s.relay }
+
+// ShowAsReplica tells the client, which has come through another node, that it talks to a replica of this master.
+func (s *session) ShowAsReplica(host string, port int) {
+	s.relay = &replication.Relay{Host: host, Port: port}
+}
+
 // replicaRefuses is why a replica does not do what its client wants; "": it does.
 func (s *session) replicaRefuses(flags command.Flags) string {
 	if srv := s.worker.server; !s.follows {
@@ -172,7 +180,7 @@ func hello(c *command.Call) {
 	c.Int(map[bool]int64{false: 2, true: 3}[s.resp3])
 	c.BulkString("id")
 	c.Int(s.id)
-	for _, pair := range [][2]string{{"mode", "standalone"}, {"role", s.worker.server.replica.Role()}} {
+	for _, pair := range [][2]string{{"mode", "standalone"}, {"role", s.worker.server.replica.Role(s.relay)}} {
 		c.BulkString(pair[0])
 		c.BulkString(pair[1])
 	}

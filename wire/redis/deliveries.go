@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/pandabeardb/panda/wire"
@@ -11,6 +12,7 @@ import (
 type deliveries struct {
 	to  command.Deliveries
 	via uint16 // the node through which the client is connected; 0: this one
+	fd  int
 
 	replied   []uint64 // their reply has been written
 	pipelined bool     // the last turn left input, which says nothing about its replies
@@ -22,10 +24,16 @@ type deliveries struct {
 }
 
 // TrackDeliveries reports the elements of the client's blocking pops from now on.
-func (s *session) TrackDeliveries(to command.Deliveries, via uint16) {
+func (s *session) TrackDeliveries(to command.Deliveries, via uint16, fd int) {
 	if s.deliveries == nil {
-		s.deliveries = &deliveries{to: to, via: via}
+		s.deliveries = &deliveries{to: to, via: via, fd: fd}
 	}
+}
+
+// HasOpenDeliveries reports whether the client may still turn out to have missed an element.
+func (s *session) HasOpenDeliveries() bool {
+	x := s.deliveries
+	return x != nil && slices.ContainsFunc(x.replied, x.to.IsOpen)
 }
 
 // Deliver is for command.Call.Deliver. The key is locked, so the delivery is known before the pop's effect.
@@ -36,7 +44,7 @@ func (s *session) Deliver(left bool, key, element []byte) {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if id := x.to.Deliver(x.via, s.db, left, key, element); x.closed {
+	if id := x.to.Deliver(x.via, x.fd, s.db, left, key, element); x.closed {
 		x.to.Return(id)
 	} else {
 		x.popped = append(x.popped, id)

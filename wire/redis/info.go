@@ -14,11 +14,13 @@ import (
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/replication"
 	"github.com/pandabeardb/panda/wire/redis/stats"
 )
 
 // infoWriter collects the lines of INFO.
 type infoWriter struct {
+	relay *replication.Relay // the client's
 	strings.Builder
 	store *slab.Stats // nil: no section has needed them yet
 }
@@ -84,7 +86,7 @@ func info(c *command.Call) {
 			return false
 		}
 	}
-	out := &infoWriter{}
+	out := &infoWriter{relay: of(c).relay}
 	out.Grow(8 << 10)
 	for i := range infoSections {
 		s := &infoSections[i]
@@ -201,7 +203,7 @@ func infoStats(w *worker, i *infoWriter) {
 
 func infoReplication(w *worker, i *infoWriter) {
 	conf := w.server.conf
-	i.lines(w.server.replica.Info(conf.Text("replica-priority"), conf.Text("replica-read-only"), w.SeenMS)...)
+	i.lines(w.server.replica.Info(i.relay, conf.Text("replica-priority"), conf.Text("replica-read-only"), w.SeenMS)...)
 	i.lines("master_failover_state", "no-failover", "master_replid", w.server.runID,
 		"master_replid2", strings.Repeat("0", 40), "master_repl_offset", w.server.replica.Offset(), "second_repl_offset", -1, "repl_backlog_active", 0,
 		"repl_backlog_size", w.server.conf.Text("repl-backlog-size"), "repl_backlog_first_byte_offset", 0, "repl_backlog_histlen", 0)

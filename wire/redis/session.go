@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/dump"
+	"github.com/pandabeardb/panda/wire/redis/replication"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 	base "github.com/pandabeardb/panda/wire/worker"
 )
@@ -36,8 +37,9 @@ type session struct {
 	waiter        *waiter  // a command that waits
 	postponed     [][]byte // one that comes while clients are paused
 	fetches       base.Fetches
-	deliveries    *deliveries // nil: nobody tracks them
-	recalls       int         // how often the postponed request was tried, see ready.go
+	deliveries    *deliveries        // nil: nobody tracks them
+	relay         *replication.Relay // nil: the client is told this server's own role
+	recalls       int                // how often the postponed request was tried, see ready.go
 	replies       replies
 	pushed        []byte // that goes out although the client wants no replies, or before a script's
 	preceding     []byte // messages that go before the reply, see messageorder.go

@@ -47,12 +47,14 @@ const AsUser = "PANDA.AS"
 
 // Deliveries keeps the elements of blocking pops from being lost between the owner and a client; see cluster/replica.
 type Deliveries interface {
-	// Deliver records an element. via is the node through which the client is connected, or 0.
-	Deliver(via, db uint16, left bool, key, element []byte) (id uint64)
+	// Deliver records an element. via is the node through which the client is connected, or 0; fd is the connection.
+	Deliver(via uint16, fd int, db uint16, left bool, key, element []byte) (id uint64)
 	// Replied says that the reply with the element leaves when the barrier has been passed.
 	Replied(id, barrier uint64)
 	// Settle says that the client has taken charge of the element.
 	Settle(id uint64)
+	// IsOpen reports whether the element is neither settled nor on its way back.
+	IsOpen(id uint64) bool
 	// Return has the element put back onto its list.
 	Return(id uint64)
 }

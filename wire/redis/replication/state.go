@@ -124,25 +124,43 @@ func (s *State) master() (host string, port int, ok bool) {
 	return s.host, s.port, s.active.Load()
 }
 
+// A Relay is a node of a cluster that passes a client on to this server, whose address it has. Sentinel's clients are
+// told that such a node is a replica, and they check its role.
+type Relay struct {
+	Host string
+	Port int
+}
+
+// shownMaster is the master and the link to it, as a client sees them. relay may be nil.
+func (s *State) shownMaster(relay *Relay) (host string, port int, now FollowerStatus, ok bool) {
+	if relay != nil {
+		return relay.Host, relay.Port, FollowerStatus{Up: true, Offset: s.Copies.Offset()}, true
+	}
+	if host, port, ok = s.master(); ok {
+		now = s.follower.Status()
+	}
+	return host, port, now, ok
+}
+
 // Role is what HELLO says.
-func (s *State) Role() string {
-	if s.active.Load() {
+func (s *State) Role(relay *Relay) string {
+	if relay != nil || s.active.Load() {
 		return "replica"
 	}
 	return "master"
 }
 
 // Info are INFO's first lines about replication: names and values in turn.
-func (s *State) Info(priority, readOnly string, nowMS int64) []any {
-	return append(s.info(priority, readOnly), s.Copies.info(nowMS)...)
+func (s *State) Info(relay *Relay, priority, readOnly string, nowMS int64) []any {
+	return append(s.info(relay, priority, readOnly), s.Copies.info(nowMS)...)
 }
 
-func (s *State) info(priority, readOnly string) []any {
-	host, port, ok := s.master()
+func (s *State) info(relay *Relay, priority, readOnly string) []any {
+	host, port, now, ok := s.shownMaster(relay)
 	if !ok {
 		return []any{"role", "master"}
 	}
-	now, link, syncing, sinceIO := s.follower.Status(), "down", 0, -1
+	link, syncing, sinceIO := "down", 0, -1
 	if now.Syncing {
 		syncing = 1
 	}

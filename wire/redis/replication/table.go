@@ -18,7 +18,7 @@ func state(c *command.Call) *State { return c.Session.(interface{ Replica() *Sta
 
 func role(c *command.Call) {
 	s := state(c)
-	host, port, ok := s.master()
+	host, port, now, ok := s.shownMaster(c.Session.(interface{ Relay() *Relay }).Relay())
 	if !ok {
 		c.Array(3)
 		c.BulkString("master")
@@ -33,7 +33,7 @@ func role(c *command.Call) {
 		}
 		return
 	}
-	now, link := s.follower.Status(), "connect"
+	link := "connect"
 	switch {
 	case now.Up:
 		link = "connected"

@@ -78,7 +78,7 @@ func (s *session) run(request [][]byte) {
 // logIn reports whether a user and password are right. Without a password, any is, as for a user with nopass.
 func (s *session) logIn(user, password string) bool {
 	want := s.server.Password
-	right := user == "default" && (want == "" || subtle.ConstantTimeCompare([]byte(password), []byte(want)) == 1)
+	right := user == s.server.User && (want == "" || subtle.ConstantTimeCompare([]byte(password), []byte(want)) == 1)
 	if s.authenticated = s.authenticated || right; !right {
 		s.reply.Error(errWrongPass)
 	}

@@ -46,6 +46,7 @@ func (v *View) master() (Node, bool) {
 // A Server makes the sessions of Sentinel's clients.
 type Server struct {
 	Name     string // of the master
+	User     string
 	Password string // "": none is needed
 	View     func() View
 }

@@ -9,7 +9,7 @@ import (
 
 func TestConversation(t *testing.T) {
 	view := View{Self: "a", Owner: "a", Nodes: []Node{{ID: "a", Redis: "10.0.0.1:6379", Sentinel: "10.0.0.1:26379"}, {ID: "b", Redis: "[::2]:6380", Sentinel: "[::2]:26379"}}}
-	server := &Server{Name: "jobs", Password: "secret", View: func() View { return view }}
+	server := &Server{Name: "jobs", User: "default", Password: "secret", View: func() View { return view }}
 	s := server.Open(0, wire.Peer{FD: 7}).(wire.Parked)
 	want := func(request, part string) {
 		t.Helper()

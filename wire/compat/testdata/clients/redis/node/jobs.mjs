@@ -1,14 +1,25 @@
-// Enqueues and runs jobs with default settings: jobs.mjs host port.
-import { appendFileSync } from 'node:fs';
+// Enqueues and runs jobs with BullMQ: see package redissentinel.
+import { appendFileSync, statSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { Queue, Worker } from 'bullmq';
 
-const connection = { host: process.argv[2], port: Number(process.argv[3]) };
-const record = (name, number) => appendFileSync(`${process.env.JOBS_DIR}/${name}`, `${number}\n`);
-const queue = new Queue('jobs', { connection }).on('error', (e) => console.log(e.message));
-new Worker('jobs', async (job) => record('done', job.data), { connection }).on('error', (e) => console.log(e.message));
-for (let number = 1; number <= Number(process.env.JOBS); number++) {
-  await queue.add('job', number).then(() => record('sent', number), (e) => console.log('not enqueued:', number, e.message));
-  await setTimeout(10);
+const { SENTINELS, PASSWORD, SENTINEL_PASSWORD, SERVER, JOBS_DIR } = process.env;
+const address = (text) => ({ host: text.split(':')[0], port: Number(text.split(':')[1]) });
+const where = SERVER ? address(SERVER) : { name: 'mymaster', sentinels: SENTINELS.split(',').map(address), sentinelPassword: SENTINEL_PASSWORD };
+const connection = { ...where, password: PASSWORD };
+const record = (name, numbers) => appendFileSync(`${JOBS_DIR}/${name}`, `${numbers.join('\n')}\n`);
+const log = (e) => console.log(e.message);
+
+const queue = new Queue('jobs', { connection, defaultJobOptions: { removeOnComplete: true } }).on('error', log);
+new Worker('jobs', async (job) => record('done', [job.data]), { connection, concurrency: 25 }).on('error', log);
+for (let sent = 0, last = 0; ; await setTimeout(50)) {
+  const numbers = Array.from({ length: Math.min(100, statSync(`${JOBS_DIR}/wanted`).size - sent) }, () => ++last);
+  if (numbers.length === 0) continue;
+  try {
+    await queue.addBulk(numbers.map((data) => ({ name: 'job', data })));
+    record('sent', numbers);
+    sent += numbers.length;
+  } catch (e) {
+    log(e);
+  }
 }
-record('sent', 'end');

@@ -1,0 +1,196 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"maps"
+	"slices"
+)
+
+// The replicas' copies of the owner's unsettled deliveries (deliveries.go).
+//
+// A follower first gets the whole list, and then its changes. It keeps that list until an owner sends another, so the
+// list outlasts any number of failovers. After a failover the new owner takes the last pops from whichever replica has
+// them, so it also collects all replicas' lists.
+
+// In a frameDeliveries each entry is an ID (u64) and a kind (u8). Unless that is deliverySettled, the database (u16)
+// follows, and the key and the element, each after its length (u32).
+const (
+	deliverySettled = iota
+	deliveryLeft
+	deliveryRight
+)
+
+// allDeliveries is the ID whose settlement begins a whole list.
+const allDeliveries = 0
+
+func appendSettled(b []byte, id uint64) []byte {
+	return append(binary.LittleEndian.AppendUint64(b, id), deliverySettled)
+}
+
+func appendDelivery(b []byte, id uint64, d Delivery) []byte {
+	kind := byte(deliveryRight)
+	if d.Left {
+		kind = deliveryLeft
+	}
+	b = binary.LittleEndian.AppendUint16(append(binary.LittleEndian.AppendUint64(b, id), kind), d.DB)
+	for _, field := range [][]byte{d.Key, d.Element} {
+		b = append(binary.LittleEndian.AppendUint32(b, uint32(len(field))), field...)
+	}
+	return b
+}
+
+// parseDeliveries calls f for each entry, with nil for a settlement, and reports whether all are well-formed.
+func parseDeliveries(b []byte, f func(id uint64, d *Delivery)) bool {
+	for len(b) >= 9 {
+		id, kind := binary.LittleEndian.Uint64(b), b[8]
+		if b = b[9:]; kind == deliverySettled {
+			f(id, nil)
+			continue
+		}
+		if len(b) < 2 {
+			return false
+		}
+		d := Delivery{DB: binary.LittleEndian.Uint16(b), Left: kind == deliveryLeft}
+		b = b[2:]
+		for _, field := range []*[]byte{&d.Key, &d.Element} {
+			if len(b) < 4 || int64(binary.LittleEndian.Uint32(b)) > int64(len(b)-4) {
+				return false
+			}
+			n := 4 + int(binary.LittleEndian.Uint32(b))
+			*field, b = slices.Clone(b[4:n]), b[n:]
+		}
+		f(id, &d)
+	}
+	return len(b) == 0
+}
+
+// sendDeliveries queues what the followers do not know of deliveries yet. It is called before the pops are queued.
+func (snd *sender) sendDeliveries() {
+	if snd.env.Confirmed == nil || !snd.r.OneOwner() {
+		return
+	}
+	x := &snd.r.deliveries
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	switch {
+	case snd.ownership.executes(0):
+		x.inherit()
+	case !snd.owned.has(0):
+		x.resign()
+	}
+	entries, epoch := x.unsent, snd.epoch
+	if x.unsent = nil; !x.owning || !snd.owned.has(0) {
+		return
+	}
+	if snd.leaving != nil && snd.leaving[0] != 0 {
+		epoch = snd.leaving[0]
+	}
+	for _, f := range snd.followers {
+		switch {
+		case f.failed:
+		case !f.hasDeliveries:
+			frame := appendSettled(newFrame(frameDeliveries), allDeliveries)
+			for id, d := range x.unsettled {
+				frame = appendDelivery(frame, id, d.Delivery)
+			}
+			f.seal()
+			f.hasDeliveries = true
+			f.enqueueAs(epoch, frame)
+		case len(entries) > 0:
+			f.seal()
+			f.enqueueAs(epoch, append(newFrame(frameDeliveries), entries...))
+		}
+	}
+}
+
+// inherit makes what earlier owners have left this node's to put back. mu is held.
+func (x *deliveries) inherit() {
+	if x.owning, x.superseded = true, false; len(x.kept) == 0 {
+		return
+	}
+	for _, id := range slices.Sorted(maps.Keys(x.kept)) {
+		x.open(&openDelivery{Delivery: x.kept[id], returned: true})
+	}
+	x.kept = nil
+}
+
+// resign turns a former owner's list into a replica's, unless the next owner has sent its own. mu is held.
+func (x *deliveries) resign() {
+	for id, d := range x.unsettled {
+		if !x.superseded {
+			x.add(id, d.Delivery)
+		}
+	}
+	x.owning, x.unsettled = false, nil
+}
+
+// add keeps a delivery from another list, whose IDs may be those of another owner. mu is held.
+func (x *deliveries) add(id uint64, d Delivery) {
+	if x.kept == nil {
+		x.kept = map[uint64]Delivery{}
+	}
+	for ; ; id += 1 << 48 {
+		if k, ok := x.kept[id]; !ok || k.DB == d.DB && bytes.Equal(k.Key, d.Key) && bytes.Equal(k.Element, d.Element) {
+			x.kept[id] = d
+			return
+		}
+	}
+}
+
+// keep applies a frameDeliveries, and reports whether it is well-formed.
+func (x *deliveries) keep(epoch uint64, b []byte) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return epoch < x.keptEpoch || parseDeliveries(b, func(id uint64, d *Delivery) {
+		switch {
+		case d != nil:
+			x.add(id, *d)
+		case id == allDeliveries:
+			x.kept, x.keptEpoch, x.superseded = nil, epoch, true
+		default:
+			delete(x.kept, id)
+		}
+	})
+}
+
+// appendKept answers a frameKeptQuery.
+func (x *deliveries) appendKept(b []byte) []byte {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	b = append(b, replyApplied...)
+	for id, d := range x.kept {
+		b = appendDelivery(b, id, d)
+	}
+	return b
+}
+
+// collectDeliveries adds the lists of replicas, which accept no more pops from the dead owner, to this node's.
+func (r *Replicator) collectDeliveries(ctx context.Context, epoch uint64, replicas []position) error {
+	x := &r.deliveries
+	for _, p := range replicas {
+		reply, err := r.request(ctx, p.id, 0, newFrame(frameKeptQuery))
+		if err != nil {
+			return err
+		}
+		if entries, ok := bytes.CutPrefix(reply, []byte(replyApplied)); ok { // an earlier version has no answer
+			x.mu.Lock()
+			x.keptEpoch = max(x.keptEpoch, epoch)
+			parseDeliveries(entries, func(id uint64, d *Delivery) {
+				if d != nil {
+					x.add(id, *d)
+				}
+			})
+			x.mu.Unlock()
+		}
+	}
+	return nil
+}
+
+// forget drops all deliveries of a node that has left its cluster.
+func (x *deliveries) forget() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.owning, x.unsettled, x.unsent, x.kept, x.keptEpoch = false, nil, nil, nil, 0
+}

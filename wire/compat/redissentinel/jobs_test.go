@@ -1,0 +1,214 @@
+package redissentinel
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqlcluster"
+)
+
+var jobsFlag = flag.String("jobs", "", "numbers of jobs for TestNoJobIsLost, such as rq=5000,celery=20000")
+
+// recoveryMax is how long the libraries get to find the jobs that a lost connection has left in their own lists.
+const recoveryMax = 6 * time.Minute
+
+// A queue is a running job queue.
+type queue struct {
+	name, dir string
+	jobs      int // in all
+	wanted    int // so far
+}
+
+func (c *cluster) startQueues(jobs int) (queues []*queue) {
+	for _, name := range []string{"sidekiq", "celery", "rq", "bullmq"} {
+		q := &queue{name: name, dir: c.startApp(name), jobs: jobs}
+		if _, number, ok := strings.Cut(*jobsFlag, name+"="); ok {
+			fmt.Sscanf(number, "%d", &q.jobs)
+		}
+		queues = append(queues, q)
+	}
+	return queues
+}
+
+// want raises the number of jobs that the application is to enqueue.
+func (q *queue) want(t *testing.T, jobs int) {
+	q.wanted = max(q.wanted, jobs)
+	if err := os.Truncate(filepath.Join(q.dir, "wanted"), int64(q.wanted)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (q *queue) read(name string) []byte {
+	text, _ := os.ReadFile(filepath.Join(q.dir, name)) // missing before the first job
+	return text
+}
+
+func (q *queue) count(name string) int { return bytes.Count(q.read(name), []byte("\n")) }
+
+// missing returns the acknowledged jobs that have not run, and how many runs were repetitions.
+func (q *queue) missing() (jobs []string, repeated int) {
+	sent, done := strings.Fields(string(q.read("sent"))), map[string]bool{}
+	for _, job := range strings.Fields(string(q.read("done"))) {
+		if done[job] {
+			repeated++
+		}
+		done[job] = true
+	}
+	return slices.DeleteFunc(sent, func(job string) bool { return done[job] }), repeated
+}
+
+// awaitWork waits until each queue has enqueued everything so far, and its workers have run a further job.
+func awaitWork(t *testing.T, queues []*queue) {
+	t.Helper()
+	var before []int
+	for _, q := range queues {
+		before = append(before, q.count("done"))
+		q.want(t, q.wanted+5)
+	}
+	for i, q := range queues {
+		mysqlcluster.Await(t, q.name+" to work", func() bool { return q.count("sent") >= q.wanted && q.count("done") > before[i] })
+	}
+}
+
+func awaitAllJobs(t *testing.T, queues []*queue) {
+	t.Helper()
+	awaitWork(t, queues)
+	for _, q := range queues {
+		missing, repeated := q.missing()
+		for end := time.Now().Add(recoveryMax); len(missing) > 0 && time.Now().Before(end); {
+			mysqlcluster.Rest(2 * time.Second)
+			left := len(missing)
+			if missing, repeated = q.missing(); len(missing) < left {
+				end = time.Now().Add(recoveryMax)
+			}
+		}
+		t.Logf("%s: %d jobs acknowledged, %d lost, %d runs repeated", q.name, q.count("sent"), len(missing), repeated)
+		if len(missing) > 0 {
+			t.Errorf("%s has lost %.200s", q.name, fmt.Sprint(missing))
+		}
+	}
+}
+
+// A fault lasts until it returns. Partitions are healed afterwards.
+type fault struct {
+	name string
+	run  func(c *cluster, owner, replica *mysqlcluster.Node)
+}
+
+// outage is longer than the timeouts of most clients, and than the detection of a silent node.
+const outage = 6 * time.Second
+
+var faults = []fault{
+	{"kill the owner", func(c *cluster, owner, _ *mysqlcluster.Node) { owner.Kill(); c.awaitFailover(owner); owner.Start() }},
+	{"pause the owner", func(c *cluster, owner, _ *mysqlcluster.Node) { owner.Pause(); c.awaitFailover(owner); owner.Resume() }},
+	{"cut the owner off from its replicas", func(c *cluster, owner, _ *mysqlcluster.Node) { c.Isolate(owner); c.awaitFailover(owner) }},
+	{"kill a replica", func(_ *cluster, _, replica *mysqlcluster.Node) { replica.Kill(); replica.Start() }},
+	{"cut the owner off from one replica, and kill it", func(c *cluster, owner, replica *mysqlcluster.Node) {
+		c.separate(owner.Number, replica.Number)
+		mysqlcluster.Rest(200 * time.Millisecond)
+		owner.Kill()
+		c.awaitFailover(owner)
+		c.Heal()
+		owner.Start()
+	}},
+	{"pause a replica", func(_ *cluster, _, replica *mysqlcluster.Node) {
+		replica.Pause()
+		mysqlcluster.Rest(outage)
+		replica.Resume()
+	}},
+	{"cut the owner off from everything", func(c *cluster, owner, _ *mysqlcluster.Node) {
+		c.Isolate(owner)
+		c.separate(owner.Number, appHost)
+		c.awaitFailover(owner)
+	}},
+	{"restart the owner at once", func(_ *cluster, owner, _ *mysqlcluster.Node) { owner.Kill(); owner.Start() }},
+	{"cut the owner off from the clients", func(c *cluster, owner, _ *mysqlcluster.Node) {
+		c.separate(owner.Number, appHost)
+		mysqlcluster.Rest(outage)
+	}},
+	{"pause the owner for a moment", func(_ *cluster, owner, _ *mysqlcluster.Node) {
+		owner.Pause()
+		mysqlcluster.Rest(2 * time.Second)
+		owner.Resume()
+	}},
+}
+
+// The four libraries use one cluster through Sentinel's protocol. Each fault begins while all of them are busy.
+func TestNoJobIsLost(t *testing.T) {
+	c := startCluster(t, true)
+	queues, rounds := c.startQueues(testenv.Scale(1, 100_000)), testenv.Scale(1, 50)
+	random, failovers := rand.New(rand.NewPCG(testenv.Seed(t), 0)), 0
+
+	for round := range rounds {
+		awaitWork(t, queues)
+		for _, q := range queues {
+			q.want(t, q.jobs*(round+1)/rounds)
+		}
+		mysqlcluster.Rest(time.Duration(200+random.IntN(500)) * time.Millisecond)
+		f, before := faults[round%len(faults)], c.awaitWhole()
+		t.Logf("%s: %s (node %d)", time.Now().Format(time.TimeOnly), f.name, before.Number)
+		f.run(c, before, c.Others(before)[random.IntN(2)])
+		c.Heal()
+		if c.awaitWhole() != before {
+			failovers++
+		}
+	}
+	awaitAllJobs(t, queues)
+	t.Logf("%d faults, %d failovers", rounds, failovers)
+}
+
+// The libraries are connected to a node that survives, and which passes them on to the owner.
+func TestJobsThroughAnotherNode(t *testing.T) {
+	c := startCluster(t, true)
+	c.env = append(c.env, "SERVER="+c.Nodes[2].Address(redisPort))
+	queues := c.startQueues(1000)
+	awaitWork(t, queues)
+	for _, q := range queues {
+		q.want(t, q.jobs)
+	}
+	mysqlcluster.Rest(200 * time.Millisecond)
+	c.Nodes[0].Kill()
+	awaitAllJobs(t, queues)
+}
+
+// The next owner has seen neither a pop nor its delivery, and takes both from the other replica.
+func TestPopThatOneReplicaMissed(t *testing.T) {
+	for missed := 1; missed <= 2; missed++ {
+		c := startCluster(t, false)
+		owner := c.Nodes[0]
+		worker := c.connect(owner)
+		worker.Call("rpush", "mail", "job")
+		c.separate(owner.Number, c.Nodes[missed].Number)
+		worker.Send("brpop", "mail", "0")
+		mysqlcluster.Rest(200 * time.Millisecond)
+		owner.Kill()
+		client := c.connect(c.awaitFailover(owner))
+		mysqlcluster.Await(t, "the job", func() bool { return string(client.Call("llen", "mail")) == ":1\r\n" })
+	}
+}
+
+// A job goes back although its reply has left, if the worker's host acknowledges nothing.
+func TestJobOfSilentWorker(t *testing.T) {
+	c := startCluster(t, false)
+	owner := c.Nodes[0]
+	worker := c.Command(appHost, "bash", "-c", `exec 3<>/dev/tcp/$0/6379; printf 'brpop mail 0\r\n' >&3; read -r <&3`, c.IP(owner.Number))
+	if err := worker.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer worker.Wait()
+	defer worker.Process.Kill()
+	client := c.connect(owner)
+	mysqlcluster.Await(t, "the worker", func() bool { return bytes.Contains(client.Call("info", "clients"), []byte("blocked_clients:1")) })
+	c.separate(owner.Number, appHost)
+	client.Call("rpush", "mail", "job")
+	mysqlcluster.Await(t, "the job", func() bool { return string(client.Call("llen", "mail")) == ":1\r\n" })
+}
