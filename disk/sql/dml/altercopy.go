@@ -162,7 +162,7 @@ func (w *Writer) checkAddedDates(origin []int) error {
 
 // copiesAsInteger reports whether ALTER TABLE converts a column to or from BIT by its number, and not by its bytes.
 func copiesAsInteger(from *disk.Column, to disk.Type) bool {
-	return to == disk.TypeBit || from.Type == disk.TypeBit && !to.IsBlob()
+	return to == disk.TypeBit || from.Type == disk.TypeBit && !to.IsBlob() || to == disk.TypeYear && (from.Type == disk.TypeFloat || from.Type == disk.TypeDouble)
 }
 
 // copiesAsText reports whether ALTER TABLE converts a number as it is displayed. So 1 becomes the member '1' of an
