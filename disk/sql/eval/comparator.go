@@ -77,6 +77,8 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	timeAsString(s, y, x)
 	convertConstant(s, x, y, rounds)
 	convertConstant(s, y, x, rounds)
+	readAsDecimal(*x, y)
+	readAsDecimal(*y, x)
 	if !IsConstant(*x) || !IsConstant(*y) {
 		CacheConstant(s, x)
 		CacheConstant(s, y)
