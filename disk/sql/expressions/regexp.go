@@ -123,10 +123,8 @@ func compileRegexp(pattern []byte, fold bool, info *collation.Info) (*compiledRe
 	if len(pattern) == 0 {
 		return nil, regexpError(errRegexpEmpty)
 	}
-	if fold {
-		t.out.WriteString("(?is)")
-	} else {
-		t.out.WriteString("(?s)")
+	if t.out.WriteString("(?s)"); fold {
+		t.upper, t.lower = collation.CaseOf(info.ID, true), collation.CaseOf(info.ID, false)
 	}
 	if err := t.parseAlternatives(0); err != nil {
 		return nil, regexpError(err)
@@ -147,26 +145,62 @@ type regexpTranslator struct {
 	out   strings.Builder
 	info  *collation.Info
 	words *wordBytes // nil: the text has no markers
+
+	upper, lower *collation.Case // nil: case matters
 }
 
-// writeNonASCIILetters adds the non-ASCII letters of the character set to a class. In a multibyte character set,
-// each byte counts as a letter.
-func (t *regexpTranslator) writeNonASCIILetters(class string) {
-	is := map[string]func(rune) bool{"alpha": unicode.IsLetter, "alnum": unicode.IsLetter, "upper": unicode.IsUpper, "lower": unicode.IsLower}[class]
+// nonASCIIClasses says which characters above ASCII belong to a class. In a multibyte character set, each such byte
+// counts as a letter.
+var nonASCIIClasses = map[string]func(rune) bool{
+	"alpha": unicode.IsLetter, "alnum": unicode.IsLetter, "upper": unicode.IsUpper, "lower": unicode.IsLower,
+	"space": unicode.IsSpace, "blank": unicode.IsSpace,
+	"print": func(r rune) bool { return !unicode.IsControl(r) },
+	"graph": func(r rune) bool { return !unicode.IsControl(r) && !unicode.IsSpace(r) },
+	"punct": func(r rune) bool { return !unicode.IsControl(r) && !unicode.IsSpace(r) && !unicode.IsLetter(r) },
+}
+
+// writeClass adds a named class to a set.
+func (t *regexpTranslator) writeClass(class string) {
+	if t.upper != nil && (class == "upper" || class == "lower") {
+		class = "alpha"
+	}
+	t.out.WriteString("[:" + class + ":]")
+	is := nonASCIIClasses[class]
 	if is == nil || t.info.ID == collation.Binary {
 		return
 	}
 	charset := collation.CharsetOf(t.info.ID)
 	for c := rune(utf8.RuneSelf); c <= math.MaxUint8; c++ {
-		if r, _ := utf8.DecodeRune(charset.AppendUTF8(nil, []byte{byte(c)})); t.info.CharMax > 1 || is(r) {
+		r, _ := utf8.DecodeRune(charset.AppendUTF8(nil, []byte{byte(c)}))
+		if t.info.CharMax > 1 && (is('a') || is('A')) || t.info.CharMax == 1 && is(r) {
 			t.out.WriteRune(c)
 		}
 	}
 }
 
+// otherCase returns the byte that a case-insensitive pattern also matches, or c itself.
+func (t *regexpTranslator) otherCase(c byte) byte {
+	switch {
+	case t.upper == nil:
+	case t.upper.Bytes != nil && t.upper.Bytes[c] != c:
+		return t.upper.Bytes[c]
+	case t.lower.Bytes != nil:
+		return t.lower.Bytes[c]
+	case c|' ' >= 'a' && c|' ' <= 'z':
+		return c ^ ' '
+	}
+	return c
+}
+
 func (t *regexpTranslator) more() bool { return t.at < len(t.in) }
 
-func (t *regexpTranslator) writeLiteral(c byte) { t.out.WriteString(regexp.QuoteMeta(string(rune(c)))) }
+func (t *regexpTranslator) writeLiteral(c byte) {
+	if other := t.otherCase(c); other != c {
+		fmt.Fprintf(&t.out, `[\x{%x}\x{%x}]`, c, other)
+	} else {
+		t.out.WriteString(regexp.QuoteMeta(string(rune(c))))
+	}
+}
 
 // parseAlternatives reads up to the end, or to the parenthesis that closes it.
 func (t *regexpTranslator) parseAlternatives(depth int) error {
@@ -355,8 +389,7 @@ func (t *regexpTranslator) parseBracketItem() error {
 		if name == "" || !strings.Contains(regexpClasses, name) {
 			return errRegexpClass
 		}
-		t.out.WriteString("[:" + name + ":]")
-		t.writeNonASCIILetters(name)
+		t.writeClass(name)
 		t.at += end + 2
 		return nil
 	}
@@ -375,6 +408,11 @@ func (t *regexpTranslator) parseBracketItem() error {
 		return errRegexpRange
 	}
 	fmt.Fprintf(&t.out, `\x{%x}-\x{%x}`, low, high)
+	for c := int(low); c <= int(high); c++ {
+		if other := t.otherCase(byte(c)); int(other) < int(low) || int(other) > int(high) {
+			fmt.Fprintf(&t.out, `\x{%x}`, other)
+		}
+	}
 	return nil
 }
 

@@ -2,6 +2,8 @@ package fulltext
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -14,12 +16,20 @@ type Tokenizer struct {
 	charset  *collation.Charset
 	compare  collation.Compare
 	settings Settings
+	last     []byte // a character that sorts after all letters; nil if no letter equals several
 }
 
 // NewTokenizer returns a Tokenizer for a collation. settings may be nil.
 func NewTokenizer(id uint16, settings *Settings) *Tokenizer {
 	info, _ := collation.Lookup(id)
-	return &Tokenizer{info, collation.CharsetOf(id), collation.Comparer(id), settings.OrDefault()}
+	s := &Tokenizer{info: info, charset: collation.CharsetOf(id), compare: collation.Comparer(id), settings: settings.OrDefault()}
+	switch {
+	case info.Name == "latin1_german2_ci":
+		s.last = []byte("\xfe") // þ
+	case strings.HasPrefix(info.Charset, "utf8") && !info.BinaryOrder() && !strings.Contains(info.Name, "_general"):
+		s.last = []byte("\uffff")
+	}
+	return s
 }
 
 // firstChar returns the size of a string's first character, and whether it can be part of a word.
@@ -83,5 +93,14 @@ func (s *Tokenizer) matches(word, sought []byte, prefix bool) bool {
 		size, _ = s.firstChar(word[end:])
 		end += size
 	}
-	return s.compare(word[:end], sought) == 0
+	return s.compare(word[:end], sought) == 0 || s.sortsWithin(word, sought)
+}
+
+// sortsWithin reports whether a word sorts among those that begin with a prefix. That finds a letter which equals two,
+// as ß equals ss.
+func (s *Tokenizer) sortsWithin(word, prefix []byte) bool {
+	if s.last == nil || s.compare(word, prefix) < 0 {
+		return false
+	}
+	return s.compare(word, slices.Concat(prefix, s.last)) <= 0
 }
