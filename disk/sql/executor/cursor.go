@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -9,16 +10,23 @@ import (
 
 // A Cursor holds a copy of a query's rows, in memory and then in a temporary file.
 type Cursor struct {
-	rows   *spill.Buffer
-	reader *spill.Reader // nil before the first Next
-	types  []*values.Type
+	rows    *spill.Buffer
+	reader  *spill.Reader // nil before the first Next
+	types   []*values.Type
+	rounded []*disk.Column // by column: what a computed fraction is rounded to; otherwise nil
 }
 
 // OpenCursor executes a query and stores its rows in a Cursor. assign may be nil; see RunAssigning.
 func OpenCursor(f *eval.Context, q *planner.Query, assign Assigner) *Cursor {
 	c := &Cursor{rows: bufferRows(f, q, assign)}
 	for i := range q.Columns {
-		c.types = append(c.types, q.Columns[i].Type)
+		t, to := q.Columns[i].Type, (*disk.Column)(nil)
+		if k := t.Class(); q.Columns[i].Table == nil && (k == values.ClassDecimal || k == values.ClassDouble) && t.Decimals < values.ScaleMax {
+			column, fixed := q.TempColumnDefinition(i), *t
+			fixed.VariableScale = false
+			t, to = &fixed, &column
+		}
+		c.types, c.rounded = append(c.types, t), append(c.rounded, to)
 	}
 	return c
 }
@@ -34,5 +42,13 @@ func (c *Cursor) Next() (row []values.Value, err error) {
 			return nil, err
 		}
 	}
-	return c.reader.Next()
+	row, err = c.reader.Next()
+	for i := range row {
+		if to := c.rounded[i]; to != nil && !row[i].IsNull() {
+			if stored, problem, err := values.Store(nil, &row[i], c.types[i], to, disk.FormRow, values.StoreOptions{}); err == nil && (problem.Code == 0 || problem.Note) {
+				row[i] = values.FromColumn(to, disk.FormRow, stored, nil)
+			}
+		}
+	}
+	return row, err
 }

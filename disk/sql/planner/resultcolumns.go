@@ -131,6 +131,9 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 func (q *Query) TempColumnDefinition(i int) disk.Column {
 	c := &q.Columns[i]
 	t := *c.Type
+	if q.Union == nil && t.Values != nil && q.Selects[0].Rollup && q.IsRollupKey(i) { // an ENUM or SET is kept as its text
+		t.Column, t.Values = disk.TypeVarChar, nil
+	}
 	if c.Table != nil || q.Union != nil {
 		if q.Union == nil && t.Column.IsBlob() {
 			t = *q.Selects[0].Items[i].Expr.Type()
@@ -299,6 +302,9 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 					of := s.Items[i].Expr.Type()
 					t.Length, t.LengthInBytes, t.Collation, t.Coercibility = of.Length, of.LengthInBytes, of.Collation, of.Coercibility
 				}
+			}
+			if t, ok := s.minMaxStorageType(i); ok && t.Column == disk.TypeYear {
+				types[n] = t
 			}
 			if n > 0 {
 				t := functions.WithDisplayWidth(*types[n])

@@ -247,21 +247,10 @@ func (p *Program) NewCall(args []eval.Expression, run Evaluator) (eval.Expressio
 	if typ.Coercibility == values.CoercibilityImplicit { // like a literal, the result takes the collation of a column
 		typ.Coercibility = values.CoercibilityCoercible
 	}
-	typ.Float32, typ.Zerofill = false, false // only its string form has them
 	return &functionCall{p, args, run, typ}, nil
 }
 
 func (c *functionCall) DeclaredType() *values.Type { return &c.program.Returns.Type }
-
-// EvalAsString formats a number as a column of the declared type would.
-func (c *functionCall) EvalAsString(f *eval.Context) (text []byte, ok, is bool) {
-	t := c.DeclaredType()
-	if !t.Float32 && !t.Zerofill {
-		return nil, false, false
-	}
-	v := c.Eval(f)
-	return f.ToString(&v, t), !v.IsNull(), true
-}
 
 func (c *functionCall) Volatility() eval.Volatility {
 	if c.program.Deterministic {
@@ -298,9 +287,8 @@ func (c *functionCall) Eval(f *eval.Context) values.Value {
 }
 
 var (
-	_ eval.Declared        = (*functionCall)(nil)
-	_ eval.StringEvaluator = (*functionCall)(nil)
-	_ eval.Parent          = (*functionCall)(nil)
-	_ eval.Printer         = (*functionCall)(nil)
-	_ eval.Varying         = (*functionCall)(nil)
+	_ eval.Declared = (*functionCall)(nil)
+	_ eval.Parent   = (*functionCall)(nil)
+	_ eval.Printer  = (*functionCall)(nil)
+	_ eval.Varying  = (*functionCall)(nil)
 )
