@@ -8,7 +8,7 @@ import (
 // Trace is a named sequence of keys.
 type Trace struct {
 	Name string
-	// Source starts the sequence over keys 0 … keys-1. A scan goes on beyond them.
+	// Source starts the sequence over keys 0 … keys-1. Scans and new keys go on beyond them.
 	Source func(keys uint32, seed uint64) Source
 }
 
@@ -39,6 +39,26 @@ func ScanTrace(skew float64) Trace {
 // LoopTrace asks for all keys in one order, again and again.
 func LoopTrace() Trace {
 	return Trace{"loop", func(keys uint32, _ uint64) Source { return &loopSource{keys: keys} }}
+}
+
+// LatestTrace is a moving working set: new keys appear all the time, and the newest ones are the most popular.
+func LatestTrace(skew float64) Trace {
+	return Trace{"latest", func(keys uint32, seed uint64) Source {
+		return &latestSource{draws: newZipfSource(keys, skew, seed)}
+	}}
+}
+
+// latestEvery is the number of draws for each new key.
+const latestEvery = 5
+
+type latestSource struct {
+	draws *zipfSource
+	turn  uint32
+}
+
+func (s *latestSource) Next() uint32 {
+	s.turn++
+	return s.draws.keys + s.turn/latestEvery - uint32(s.draws.zipf.Rank(s.draws.rng))
 }
 
 type zipfSource struct {

@@ -75,7 +75,7 @@ func (p *pair) sequence(seed uint64) (name, text string) {
 		if n >= len(requests) {
 			requests = append(requests, g.step(p.queued))
 		}
-		if g.version >= "7.2" && slices.Equal(requests[n], wrongLogin) {
+		if g.version >= "7.2" && differsFromRedis72(requests[n]) {
 			requests[n] = []string{"ping"}
 		}
 		p.ask(requests[n])
@@ -85,8 +85,12 @@ func (p *pair) sequence(seed uint64) (name, text string) {
 	return name, text
 }
 
-// Redis 7.2 does not answer a failed AUTH while earlier replies are unsent, as in a pipeline or a transaction. Panda does.
-var wrongLogin = []string{"auth", "x", "y"}
+// differsFromRedis72 reports the requests that are left out. Redis 7.2 does not answer a failed AUTH while earlier replies
+// are unsent, as in a pipeline or a transaction, and it lacks the ID + of XREAD.
+func differsFromRedis72(args []string) bool {
+	readsLast := strings.EqualFold(inner(args)[0], "xread") && slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "+") })
+	return readsLast || slices.Equal(args, []string{"auth", "x", "y"})
+}
 
 // pair is a client of either server.
 type pair struct {

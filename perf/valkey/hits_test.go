@@ -1,0 +1,175 @@
+package valkey
+
+import (
+	"flag"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/perf/peer"
+	"github.com/pandabeardb/panda/perf/trace"
+)
+
+var (
+	memoryMB = flag.Int("memory", 64, "maxmemory in MB, before the resident sizes are made equal")
+	policies = flag.String("policies", "allkeys-lru allkeys-lfu allkeys-random volatile-lru volatile-lfu volatile-random volatile-ttl", "those to compare")
+)
+
+const (
+	batchKeys = 100
+	// A run has so many rounds of one second at least. Each requests a quarter as many keys as the memory holds.
+	warmRounds, countedRounds = 14, 10
+	roundsPerMemory           = 4
+)
+
+type workload struct {
+	name      string
+	trace     trace.Trace
+	sizes     trace.LogUniform
+	footprint int  // of all values, in multiples of the memory
+	mixedTTLs bool // a tenth of the keys never expire, and a tenth within seconds
+}
+
+var workloads = []workload{
+	{"zipf-0.8", trace.ZipfTrace(0.8), trace.LogUniform{Min: 500, Max: 1500}, 4, false},
+	{"zipf-1.1", trace.ZipfTrace(1.1), trace.LogUniform{Min: 200, Max: 600}, 16, false},
+	{"zipf-scan", trace.ScanTrace(1.0), trace.LogUniform{Min: 400, Max: 900}, 4, false},
+	{"latest", trace.LatestTrace(0.7), trace.LogUniform{Min: 500, Max: 1500}, 2, false},
+	{"mixed", trace.ZipfTrace(0.9), trace.LogUniform{Min: 30, Max: 20_000}, 4, true},
+}
+
+// side is one server in a comparison.
+type side struct {
+	*client
+	server         *peer.Server
+	limit          int64
+	hits, requests int
+}
+
+func (s *side) residentBytes() int64 { return procBytes(s.server.PID, "status", "RssAnon") }
+func (s *side) ratio() float64       { return 100 * float64(s.hits) / float64(s.requests) }
+
+func keyName(key uint32) string { return "object:" + strconv.Itoa(int(key)) }
+
+var filler = strings.Repeat("v", 20_000)
+
+func (w *workload) store(s *side, key uint32) {
+	value, dice := filler[:w.sizes.Of(key)], int(trace.Hash(^key)>>32)
+	switch {
+	case w.mixedTTLs && dice%10 == 0 && key < firstFillKey:
+		s.add("set", keyName(key), value)
+	case w.mixedTTLs && dice%10 == 1:
+		s.add("set", keyName(key), value, "ex", strconv.Itoa(2+dice/10%8))
+	case w.mixedTTLs:
+		s.add("set", keyName(key), value, "ex", strconv.Itoa(600+dice/10%3000))
+	default:
+		s.add("set", keyName(key), value, "ex", "3600")
+	}
+}
+
+// request reads keys from both servers, and stores in each those that it has missed.
+func (w *workload) request(sides *[2]side, next func() uint32) {
+	keys, mget := make([]uint32, batchKeys), []string{"mget"}
+	for i := range keys {
+		keys[i] = next()
+		mget = append(mget, keyName(keys[i]))
+	}
+	var misses [2]int
+	for i := range sides {
+		sides[i].add(mget...)
+		sides[i].flush()
+	}
+	for i := range sides {
+		s := &sides[i]
+		s.next()
+		for _, key := range keys {
+			if s.next() == nil {
+				misses[i]++
+				w.store(s, key)
+			}
+		}
+		s.hits, s.requests = s.hits+len(keys)-misses[i], s.requests+len(keys)
+		s.flush()
+	}
+	for i := range sides {
+		for range misses[i] {
+			sides[i].next()
+		}
+	}
+}
+
+// Keys from firstFillKey on are requested once, to fill the memory before the trace begins.
+const firstFillKey = 1 << 30
+
+func (w *workload) run(sides *[2]side) {
+	held := int(float64(*memoryMB<<20) / w.sizes.Mean())
+	fillKey := uint32(firstFillKey)
+	for range 3 {
+		for range held / 2 / batchKeys {
+			w.request(sides, func() uint32 { fillKey++; return fillKey })
+		}
+		if int(fillKey-firstFillKey) > held/2 {
+			equalize(sides)
+		}
+	}
+	source, tick := w.trace.Source(uint32(held*w.footprint), 1), time.NewTicker(time.Second/10)
+	defer tick.Stop()
+	for round := range warmRounds + countedRounds {
+		if round == warmRounds {
+			sides[0].hits, sides[0].requests, sides[1].hits, sides[1].requests = 0, 0, 0, 0
+		} else if round < warmRounds && round%6 == 5 {
+			equalize(sides)
+		}
+		for range 10 {
+			for range held/roundsPerMemory/10/batchKeys + 1 {
+				w.request(sides, source.Next)
+			}
+			<-tick.C
+		}
+	}
+}
+
+// equalize gives the difference of the resident sizes to the smaller server.
+func equalize(sides *[2]side) {
+	small, lack := &sides[1], sides[0].residentBytes()-sides[1].residentBytes()
+	if lack < 0 {
+		small, lack = &sides[0], -lack
+	}
+	small.limit += lack
+	small.call("config", "set", "maxmemory", strconv.FormatInt(small.limit, 10))
+}
+
+func TestHitRatios(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, w := range workloads {
+		t.Run(w.name, func(t *testing.T) {
+			names := strings.Fields(*policies)
+			cells := make([][2]side, len(names))
+			for i, policy := range names {
+				for j, s := range startPair(t, *memoryMB, "--maxmemory-policy", policy) {
+					cells[i][j] = side{client: dial(t, s), server: s, limit: int64(*memoryMB) << 20}
+				}
+			}
+			var running sync.WaitGroup
+			for i := range cells {
+				running.Go(func() { w.run(&cells[i]) })
+			}
+			running.Wait()
+			for i, policy := range names {
+				report(t, policy, &cells[i][0], &cells[i][1])
+			}
+		})
+	}
+}
+
+func report(t *testing.T, policy string, panda, valkey *side) {
+	t.Logf("%-15s hits %.1f / %.1f %%; resident %.1f / %.1f MB; maxmemory %d / %d MB; keys %s / %s", policy, panda.ratio(), valkey.ratio(),
+		float64(panda.residentBytes())/(1<<20), float64(valkey.residentBytes())/(1<<20), panda.limit>>20, valkey.limit>>20,
+		panda.call("dbsize")[1:], valkey.call("dbsize")[1:])
+	if panda.ratio() < valkey.ratio() {
+		t.Errorf("%s: panda's hit ratio is below Valkey's", policy)
+	}
+}

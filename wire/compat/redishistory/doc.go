@@ -1,0 +1,24 @@
+// Package redishistory contains only tests. They check that concurrent clients of the Redis server cannot tell that it has
+// many threads, and that every dump shows one moment.
+//
+// # A history
+//
+// Several clients send pipelines at once to the real binary (record_test.go): commands on all data types, commands with
+// several keys, scripts, transactions with WATCH, blocking reads, PUBLISH and changes of subscriptions (requests_test.go).
+// They use RESP3, so each client receives one sequence of replies, messages and keyspace events. Another client takes
+// dumps by BGSAVE, as redis-cli --rdb does, and as a replica does. A real Redis loads each dump, and its content counts as
+// that request's reply. A real replica attaches in the middle of the history, and must have the final state.
+//
+// # The check
+//
+// model_test.go is a single-threaded server. search_test.go looks for an order of all requests in which it sends every
+// client exactly what that client received, and in which no request takes effect before it was sent. This is
+// linearizability, extended to messages.
+//
+// TestOriginalsAreLinearizable checks the model: it must explain the histories of Redis 7.2 and Valkey.
+// TestAlteredHistoriesFail checks the search.
+//
+// # Limits
+//
+// No key expires or is evicted during a history, and a subscribed client does not block.
+package redishistory

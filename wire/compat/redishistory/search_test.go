@@ -1,0 +1,174 @@
+package redishistory
+
+import (
+	"cmp"
+	"fmt"
+	"hash/maphash"
+	"math"
+	"slices"
+	"strings"
+)
+
+// history is what clients have sent and received. Times are the values of one counter.
+type history struct {
+	clients  []clientHistory
+	notifies bool // keyspace events are on
+}
+
+type clientHistory struct {
+	requests []request
+	frames   []frame
+}
+
+type request struct {
+	args   []string
+	inner  []request // of EXEC or a script
+	reply  string    // of a request that changes nothing, and whose reply is always the same
+	sentAt int64
+}
+
+// frame is a reply or a message.
+type frame struct {
+	text       string
+	receivedAt int64
+}
+
+// search is a depth-first search for an order of the requests, which visits each state once.
+type search struct {
+	history *history
+	seed    maphash.Seed
+	visited map[uint64]struct{}
+	deepest state
+}
+
+// statesMax bounds a search to a few seconds.
+const statesMax = 1 << 20
+
+type verdict uint8
+
+const (
+	linearizable verdict = iota
+	impossible
+	undecided // too many requests have overlapped
+)
+
+// check says whether one thread could have produced the history, and otherwise where the best order fails.
+func (h *history) check() (v verdict, why string) {
+	x := search{history: h, seed: maphash.MakeSeed(), visited: map[uint64]struct{}{}}
+	switch {
+	case x.explore(&state{hasBallast: true}):
+		return linearizable, ""
+	case len(x.visited) >= statesMax:
+		return undecided, ""
+	}
+	return impossible, x.describe(&x.deepest)
+}
+
+func (x *search) explore(from *state) bool {
+	digest := maphash.Comparable(x.seed, *from)
+	if _, again := x.visited[digest]; again || len(x.visited) >= statesMax {
+		return false
+	}
+	x.visited[digest] = struct{}{}
+	if from.progress() > x.deepest.progress() {
+		x.deepest = *from
+	}
+	clients, done := x.candidates(from)
+	var choices []*step
+	for _, client := range clients {
+		s := x.advance(from, client)
+		if s.wrong == "" && s.onlyRead(from, client) { // to take it now rules out no order
+			return x.explore(&s.state)
+		}
+		if s.wrong == "" {
+			choices = append(choices, s)
+		}
+	}
+	return done || slices.ContainsFunc(choices, func(s *step) bool { return x.explore(&s.state) })
+}
+
+func (s *state) progress() (n int32) {
+	for _, c := range s.clients {
+		n += c.requests + c.frames
+	}
+	return n
+}
+
+func (s *state) isBlocked(client int) bool { return strings.ContainsRune(s.blocked, rune(client)) }
+
+// candidates returns the clients that may act next, the most urgent first. A request cannot take effect before the frames
+// that had been received when it was sent. done: all frames are explained.
+func (x *search) candidates(s *state) (clients []int, done bool) {
+	nextFrameAt := func(client int) int64 {
+		if frames, i := x.history.clients[client].frames, s.clients[client].frames; int(i) < len(frames) {
+			return frames[i].receivedAt
+		}
+		return math.MaxInt64
+	}
+	horizon := int64(math.MaxInt64)
+	for client := range x.history.clients {
+		horizon = min(horizon, nextFrameAt(client))
+	}
+	done = horizon == math.MaxInt64
+	for client, c := range x.history.clients {
+		next := int(s.clients[client].requests)
+		if s.isBlocked(client) || next < len(c.requests) && c.requests[next].sentAt < horizon {
+			clients, done = append(clients, client), false
+		}
+	}
+	slices.SortFunc(clients, func(a, b int) int { return cmp.Compare(nextFrameAt(a), nextFrameAt(b)) })
+	return clients, done
+}
+
+// advance runs a client's next request, or lets its blocked one time out.
+func (x *search) advance(from *state, client int) *step {
+	s := &step{state: *from, history: x.history}
+	if s.isBlocked(client) {
+		s.unblock(client, null)
+	} else {
+		s.run(client)
+	}
+	return s
+}
+
+// onlyRead reports whether the step was a request that changes nothing in any state in which it has this reply.
+func (s *step) onlyRead(from *state, client int) bool {
+	r := &s.history.clients[client].requests[s.clients[client].requests-1]
+	return from.isBlocked(client) || r.reply != "" || r.isRead() || r.args[0] == "select"
+}
+
+var reads = strings.Fields("get mget lrange xrange hgetall smembers zrange keys dbsize exists expiretime pubsub dump")
+
+func (r *request) isRead() bool {
+	if r.args[0] == "eval" {
+		return !slices.ContainsFunc(r.inner, func(inner request) bool { return !inner.isRead() })
+	}
+	return slices.Contains(reads, r.args[0])
+}
+
+func (x *search) describe(s *state) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "the longest order ends with the keys %q of two databases as %q, and blocked clients %v", keyNames, s.values, []byte(s.blocked))
+	candidates, _ := x.candidates(s)
+	for client, c := range x.history.clients {
+		at := s.clients[client]
+		fmt.Fprintf(&b, "\nclient %d %+v", client, at)
+		for _, r := range c.requests[max(0, at.requests-2):min(int(at.requests)+2, len(c.requests))] {
+			fmt.Fprintf(&b, "\n  sent at %d: %s", r.sentAt, r)
+		}
+		for _, f := range c.frames[at.frames:min(int(at.frames)+3, len(c.frames))] {
+			fmt.Fprintf(&b, "\n  unexplained, received at %d: %s", f.receivedAt, f.text)
+		}
+		if slices.Contains(candidates, client) {
+			fmt.Fprintf(&b, "\n  if it went next: %s", x.advance(s, client).wrong)
+		}
+	}
+	return b.String()
+}
+
+func (r request) String() string {
+	if r.inner != nil {
+		return fmt.Sprint(r.args[0], r.inner)
+	}
+	return list(r.args...)
+}
