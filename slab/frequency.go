@@ -38,10 +38,13 @@ func creditedAccess(it Item, entry uint64, now uint32) uint32 {
 	return (now + credit) & accessMask
 }
 
+// useSeconds is what the uses that the index counts are worth. As in Redis, the first one is a whole step.
+var useSeconds = [...]int64{0, decaySeconds, decaySeconds + 3, decaySeconds + 6}
+
 // frequencySeconds is how far an item's counter is above that of a new key, at decaySeconds a step.
 func frequencySeconds(it Item, entry uint64, now uint32) int64 {
-	reads, accessed := int64(entry&freqMask>>freqShift), it.accessed()
-	return reads*decaySeconds + int64(creditSeconds(now, accessed)) - int64(idleSeconds(now, accessed))
+	reads, accessed := entry&freqMask>>freqShift, it.accessed()
+	return useSeconds[reads] + int64(creditSeconds(now, accessed)) - int64(idleSeconds(now, accessed))
 }
 
 // Frequency estimates Redis's LFU counter for the item that Find returned.

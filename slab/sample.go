@@ -1,6 +1,7 @@
 package slab
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 	"math/rand/v2"
@@ -9,12 +10,13 @@ import (
 
 // The queues suit a cache's items. Keys that go by a policy are chosen as in Redis instead, from a sample of the index,
 // because the age of a run says nothing about expiry times or the last use, and such keys may lie scattered among keys
-// that must stay. The run of the sample's worst key becomes the victim. Its other keys go if they rank with the worst
-// quarter of the sample, and are moved otherwise. A sample that begins with a cache's item leaves the search to the queues,
+// that must stay. The run of a key in the sample's worst quarter becomes the victim. Its keys go if they rank with that
+// quarter, and are moved otherwise. A sample that begins with a cache's item leaves the search to the queues,
 // so both kinds give up memory by their share.
 
 const (
-	sampleSize = 16
+	// A sample grows beyond sampleMin while a few large keys make up most of its bytes.
+	sampleMin, sampleMax = 16, 48
 	// sampledBytesMax ends the evictions in one run, whose chunks may be the heads of many large containers.
 	sampledBytesMax = 2 * runSize
 	// probeBuckets are searched for a candidate, before a sparseMap shows the way to the keys with an expiry.
@@ -32,8 +34,12 @@ type sample struct {
 type candidate struct {
 	run   uint32
 	rank  int64
+	bytes int
 	cache bool
 }
+
+// idleWeights make a key's idle time count less under LRU for each of its first three uses, down to a third.
+var idleWeights = [...]int64{12, 8, 6, 4}
 
 // rank orders the keys that the policy covers. The lowest is evicted first.
 func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
@@ -43,7 +49,7 @@ func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
 	case SeldomFirst:
 		return frequencySeconds(it, slot, v.now)
 	case UnusedFirst:
-		return int64(slot&freqMask>>freqShift) - 4*int64(idleSeconds(v.now, it.accessed()))
+		return -idleWeights[slot&freqMask>>freqShift] * int64(2*idleSeconds(v.now, it.accessed())+1)
 	}
 	return int64(it.stamp() * 0x9e3779b97f4a7c15 * (v.dice | 1) >> 1)
 }
@@ -53,30 +59,33 @@ func (l *Locked) Rank(it Item, nowMS int64) int64 {
 	return l.h.s.rank(&victim{now: l.h.s.seconds(nowMS), dice: rand.Uint64()}, *l.look(), it)
 }
 
-// evictSampled evicts the worst key of a sample, and its like in the same run. It reports whether anything went.
+// evictSampled evicts one of the worst keys of a sample, and its like in the same run. It reports whether anything went.
 func (s *Store) evictSampled(v *victim) bool {
 	if !s.evicts || !s.covers(true) {
 		return false
 	}
 	v.nowMS, v.dice = s.nowMS.Load(), rand.Uint64()
 	v.now = s.seconds(v.nowMS)
-	ranks, worst := make([]int64, 0, sampleSize), candidate{rank: math.MaxInt64}
-	for i := range sampleSize {
+	var room [sampleMax]candidate
+	list, bytes, largest := room[:0], 0, 0
+	for i := 0; i < sampleMin || i < sampleMax && bytes < sampleMin/2*largest; i++ {
 		c, ok := s.pickCandidate(v)
 		if !ok || c.cache && i == 0 {
 			break
 		}
 		if !c.cache {
-			if ranks = append(ranks, c.rank); c.rank <= worst.rank {
-				worst = c
-			}
+			list, bytes, largest = append(list, c), bytes+c.bytes, max(largest, c.bytes)
 		}
 	}
-	if len(ranks) == 0 || !s.claimRun(v, worst.run) {
+	if len(list) == 0 {
 		return false
 	}
-	slices.Sort(ranks)
-	v.sample, v.all, v.only = sample{rankMax: ranks[len(ranks)/4], active: true}, false, false
+	slices.SortFunc(list, func(a, b candidate) int { return cmp.Compare(a.rank, b.rank) })
+	worst := list[:len(list)/4+1]
+	if !s.claimRun(v, pickBySize(worst).run) {
+		return false
+	}
+	v.sample, v.all, v.only = sample{rankMax: worst[len(worst)-1].rank, active: true}, false, false
 	before := s.runsInUse()
 	s.reclaimVictim(v)
 	v.sample.active = false
@@ -84,6 +93,19 @@ func (s *Store) evictSampled(v *victim) bool {
 		s.compactor.skip.Store(0) // the memory has become free in runs that are still in use
 	}
 	return v.sample.bytes > 0
+}
+
+// pickBySize picks a candidate with a chance in proportion to the square of its size. One factor makes up for a run of
+// small keys being in more samples than one of large keys. The other prefers to lose few keys for the same memory.
+func pickBySize(list []candidate) (picked candidate) {
+	total := int64(0)
+	for _, c := range list {
+		weight := int64(c.bytes) * int64(c.bytes)
+		if total += weight; rand.Int64N(total) < weight {
+			picked = c
+		}
+	}
+	return picked
 }
 
 // claimRun makes a run the victim, unless it has been freed or another loop has it.
@@ -166,7 +188,7 @@ func (sh *shard) pickExpiring(v *victim, m *sparseMap) (candidate, bool) {
 
 func (sh *shard) newCandidate(v *victim, slot *uint64) candidate {
 	it := sh.store.item(refOf(slot))
-	c := candidate{decidingRun(it), sh.store.rank(v, *slot, it), it.Evictable() || it.OnTier()}
+	c := candidate{decidingRun(it), sh.store.rank(v, *slot, it), min(it.Size(), runSize), it.Evictable() || it.OnTier()}
 	if sh.deadKind(it, v.nowMS) != 0 {
 		c.rank = math.MinInt64
 	}

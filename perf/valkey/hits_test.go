@@ -21,7 +21,7 @@ var (
 const (
 	batchKeys = 100
 	// A run has so many rounds of one second at least. Each requests a quarter as many keys as the memory holds.
-	warmRounds, countedRounds = 14, 10
+	warmRounds, countedRounds = 10, 6
 	roundsPerMemory           = 4
 )
 
@@ -120,7 +120,7 @@ func (w *workload) run(sides *[2]side) {
 	for round := range warmRounds + countedRounds {
 		if round == warmRounds {
 			sides[0].hits, sides[0].requests, sides[1].hits, sides[1].requests = 0, 0, 0, 0
-		} else if round < warmRounds && round%6 == 5 {
+		} else if round < warmRounds && round%3 == 1 {
 			equalize(sides)
 		}
 		for range 10 {

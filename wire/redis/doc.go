@@ -23,7 +23,7 @@
 // Three registries, shared by all event loops, record which clients to notify: the clients blocked
 // on each key, in arrival order; the subscribers of channels, patterns and shard channels; and the
 // keys and prefixes of CLIENT TRACKING. A registry never writes to a client. It returns the clients
-// to its caller.
+// to its caller. One lock gives all messages and keyspace events one order (messageorder.go).
 //
 // # Versions
 //
@@ -49,4 +49,5 @@
 //
 // testdata/*.txt holds requests with the replies of Redis 7.0.15 or of the version in the file's name (TestTranscripts), and
 // testdata/patterns holds common usage patterns recorded in the same way (TestPatterns).
+// wire/compat/redishistory checks that concurrent clients cannot tell that there are many threads.
 package redis

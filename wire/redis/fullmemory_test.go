@@ -3,10 +3,13 @@ package redis
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/internal/invariant"
 	"github.com/pandabeardb/panda/internal/testenv"
@@ -21,7 +24,7 @@ var policies = []string{
 
 // TestRandomWithFullMemory compares a full panda with a Redis without a limit. Redis first deletes the keys that panda has
 // evicted for a request, and then gets the request unless panda has refused it. So anything done in part, and any
-// eviction in the middle of a request, is a difference.
+// eviction in the middle of a request, is a difference. Bulky requests alternate with random ones of all data commands.
 func TestRandomWithFullMemory(t *testing.T) {
 	skipUnderRaceDetector(t)
 	steps := 250
@@ -35,8 +38,13 @@ func TestRandomWithFullMemory(t *testing.T) {
 				original.Call("flushall")
 				p := newFullPair(t, original, policy)
 				g := bulkyRequests{rand.New(rand.NewPCG(uint64(i), uint64(tags))), tags}
+				commands := newGrammar(t, "7.0.9")
+				commands.rand = g.Rand
 				for range steps {
 					p.compare(g.next())
+					if args := commands.request(); !slices.ContainsFunc(args, isAboutTime) {
+						p.compare([][]string{args})
+					}
 				}
 				if p.followEvictions(); p.evicted+p.refused == 0 {
 					t.Error("the memory was never full")
@@ -48,6 +56,12 @@ func TestRandomWithFullMemory(t *testing.T) {
 		}
 	}
 }
+
+// isAboutTime finds the words of requests that depend on the clock, which runs faster for panda here, or that read all keys.
+var isAboutTime = regexp.MustCompile(`(?i)expire|ttl|^p?(ex|px|setex)|^b[lrz]|^x|restore|object|^keys|^scan|^move|^db`).MatchString
+
+// hangLimit is thousands of times what the largest request takes.
+const hangLimit = 20 * time.Second
 
 func skipUnderRaceDetector(t *testing.T) {
 	if invariant.On {
@@ -75,10 +89,13 @@ func newFullPair(t *testing.T, original *redistest.Client, policy string) *fullP
 // compare runs one command, or one transaction.
 func (p *fullPair) compare(requests [][]string) {
 	var reply string
-	refused := false
+	refused, began := false, time.Now()
 	for _, args := range requests {
 		reply = p.panda.call(args...)
 		refused = refused || strings.HasPrefix(reply, "-") && strings.Contains(reply, "OOM")
+	}
+	if took := time.Since(began); took > hangLimit {
+		p.t.Fatalf("%.20q took %v", requests[0], took)
 	}
 	p.followEvictions()
 	if refused {
@@ -86,7 +103,7 @@ func (p *fullPair) compare(requests [][]string) {
 		if info := p.panda.call("info", "keyspace"); strings.HasPrefix(p.policy, "allkeys") || p.policy != "noeviction" && !strings.Contains(info, "expires=0,") {
 			p.t.Fatalf("%.20q was refused although keys can be evicted: %s", requests[0], info)
 		}
-	} else if want := p.original.Pipeline(requests...); reply != string(want[len(want)-1]) {
+	} else if want := p.original.Pipeline(requests...); !isAlike(requests[0], want[len(want)-1], reply) {
 		p.t.Fatalf("%.40q:\nhave %.300q\nwant %.300q", requests[0][:min(3, len(requests[0]))], reply, want[len(want)-1])
 	}
 	r := p.panda.rig
@@ -94,12 +111,23 @@ func (p *fullPair) compare(requests [][]string) {
 	r.server.env.Store.Handle(0).Tick(r.nowMS)
 }
 
+func isAlike(args []string, original []byte, reply string) bool {
+	switch {
+	case reply == string(original), hasNULInName(args):
+		return true
+	case args[0] == "multi":
+		return false
+	}
+	want, have := explain(args, nil, original, []byte(reply))
+	return want == have
+}
+
 func (p *fullPair) followEvictions() {
 	r, del := p.panda.rig, []string{"del"}
 	r.server.Tick(0, r.nowMS)
 	r.resume()
 	for message := p.listener.reply(); message != nil; message = p.listener.reply() {
-		del = append(del, strings.Split(string(message), "\r\n")[6])
+		del = append(del, string(parseReply(string(message)).Values[2].Text))
 	}
 	if n := len(del) - 1; n > 0 {
 		if p.evicted += n; string(p.original.Call(del...)) != fmt.Sprintf(":%d\r\n", n) {

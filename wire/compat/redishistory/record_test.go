@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	writers     = 5 // the first two subscribe
+	writers     = 5   // the first two subscribe
 	pipelines   = 500 // of all writers together, so that they end together
 	hangTimeout = time.Minute
 )
