@@ -23,7 +23,8 @@ type Delete struct {
 
 	Deleted uint64 // the row count
 
-	vanished, refused bool // a row that was found was gone already; IGNORE has kept one
+	seen              *spill.Set // of a join, which may find a row several times and under several aliases
+	vanished, refused bool       // a row that was found was gone already; IGNORE has kept one
 }
 
 // Run deletes the rows that match. A row that a cascade has removed since it was found does not count towards LIMIT, so
@@ -64,30 +65,35 @@ func (d *Delete) findAndDelete() error {
 }
 
 // deleteFound deletes the rows of one table after those of another, as MySQL does. All children are then gone before
-// their parent.
+// their parent. Where no order of the tables achieves that, the rows that a foreign key refuses get further tries.
 func (d *Delete) deleteFound(rows *executor.FoundRows) error {
+	if len(d.Plan.Select.Tables) > 1 {
+		d.seen = spill.NewSet(expressions.SpillSpace(d.Context))
+		defer d.seen.Close()
+	}
 	if len(d.Tables) == 1 {
-		return d.deleteFrom(0, rows, nil)
+		return d.deleteFrom(0, rows, nil, nil)
 	}
 	order, err := d.tableOrder()
+	refused := &executor.FoundRows{}
+	defer refused.Close()
 	for n := 0; n < len(order) && err == nil; n++ {
 		var again *executor.FoundRows
 		if n < len(order)-1 {
 			again = &executor.FoundRows{}
 			defer again.Close()
 		}
-		err, rows = d.deleteFrom(order[n], rows, again), again
+		err, rows = d.deleteFrom(order[n], rows, again, refused), again
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return d.retry(refused, len(d.Tables)-1)
 }
 
 // deleteFrom deletes the found rows of one table, and copies the others to again unless that is nil.
-func (d *Delete) deleteFrom(table int, rows, again *executor.FoundRows) error {
-	var seen *spill.Set // a join may find a row several times
-	if len(d.Plan.Select.Tables) > 1 {
-		seen = spill.NewSet(expressions.SpillSpace(d.Context))
-		defer seen.Close()
-	}
+func (d *Delete) deleteFrom(table int, rows, again, refused *executor.FoundRows) error {
+	firstAlias := slices.IndexFunc(d.Tables, func(t *planner.Table) bool { return t.Source == d.Tables[table].Source })
 	for {
 		found, err := rows.Next()
 		if found == nil {
@@ -98,13 +104,46 @@ func (d *Delete) deleteFrom(table int, rows, again *executor.FoundRows) error {
 		if found[table] = nil; again != nil {
 			err = again.Add(d.Context, found)
 		}
-		if first && seen != nil && err == nil {
-			first, err = seen.Add(table, row.ID)
+		if first && d.seen != nil && err == nil {
+			first, err = d.seen.Add(firstAlias, row.ID)
 		}
 		if first && err == nil {
-			err = d.deleteRow(d.Writers[table], row)
+			err = d.deleteOrPostpone(table, row, refused)
 		}
 		if err != nil {
+			return err
+		}
+	}
+}
+
+// deleteOrPostpone deletes a row. If a foreign key refuses that, it adds the row to refused, unless that is nil.
+func (d *Delete) deleteOrPostpone(table int, row *disk.Row, refused *executor.FoundRows) error {
+	w := d.Writers[table]
+	err := d.deleteRow(w, row)
+	if refused == nil || w.HasTriggers || !errors.Is(err, disk.ErrForeignKey) { // a trigger must not run twice
+		return err
+	}
+	alone := make([]*disk.Row, len(d.Tables))
+	alone[table] = row
+	return refused.Add(d.Context, alone)
+}
+
+// retry tries so many times to delete rows that a foreign key has refused.
+func (d *Delete) retry(rows *executor.FoundRows, tries int) error {
+	var refused *executor.FoundRows
+	if tries > 1 {
+		refused = &executor.FoundRows{}
+		defer refused.Close()
+	}
+	for {
+		found, err := rows.Next()
+		if found == nil && err == nil && refused != nil {
+			return d.retry(refused, tries-1)
+		} else if found == nil {
+			return err
+		}
+		table := slices.IndexFunc(found, func(row *disk.Row) bool { return row != nil })
+		if err = d.deleteOrPostpone(table, found[table], refused); err != nil {
 			return err
 		}
 	}
