@@ -27,8 +27,21 @@ func (s *session) Fields(table, like string, out results.Output) error {
 	return err
 }
 
-func (s *session) Schema() string           { return s.state.Schema }
-func (s *session) Settings() mysql.Settings { return s.settings }
+func (s *session) Schema() string { return s.state.Schema }
+
+func (s *session) Settings() mysql.Settings {
+	settings := s.settings
+	settings.Status |= s.lostTransactionFlag()
+	return settings
+}
+
+// lostTransactionFlag shows a lost transaction as open until the client has its error. Some drivers send no COMMIT otherwise.
+func (s *session) lostTransactionFlag() results.StatusFlags {
+	if s.rolledBack {
+		return results.StatusInTransaction
+	}
+	return 0
+}
 
 func (s *session) Traffic(received, sent uint64) {
 	s.received, s.sent = s.received+received, s.sent+sent

@@ -21,7 +21,7 @@
 //
 //	the session was                          the client sees
 //	idle, or had done and sent nothing       a pause; the command is repeated from the image
-//	in a transaction, or amid a result       error 1213
+//	in a transaction, or amid a result       error 1213, for the application's next statement
 //	possibly committing                      a closed connection, since the outcome is unknown
 //	pinned by locks or temporary tables      a closed connection
 //	without a leader for 10 s                error 1297

@@ -174,6 +174,7 @@ const (
 type search struct {
 	shard    int
 	access   access
+	avoid    route.NodeID // a replica to try last, after the leader and the others
 	anyShard bool         // another shard will do if this one is down
 	deadline time.Time    // zero: leaderWait from now
 	stop     *atomic.Bool // ends the search with error 1317; may be nil
@@ -198,14 +199,14 @@ func (f *Front) reach(want search, try func(ctx context.Context, node route.Node
 	}
 	for {
 		wake := f.wakeUp()
-		for _, node := range f.candidates(want.shard, want.access) {
+		for _, node := range f.candidates(want.shard, want) {
 			if done, err := attempt(node, want.shard); done {
 				return err
 			}
 		}
 		if want.anyShard && time.Since(began) > min(detourAfter, f.config.leaderWait/2) {
 			for _, shard := range f.config.Directory.Shards() {
-				if nodes := f.candidates(shard, want.access); shard != want.shard && len(nodes) > 0 && time.Now().Before(want.deadline) {
+				if nodes := f.candidates(shard, want); shard != want.shard && len(nodes) > 0 && time.Now().Before(want.deadline) {
 					if done, err := attempt(nodes[0], shard); done {
 						return err
 					}
@@ -224,10 +225,13 @@ func (f *Front) reach(want search, try func(ctx context.Context, node route.Node
 }
 
 // candidates returns the nodes to try for a shard, the most promising first.
-func (f *Front) candidates(shard int, a access) []route.NodeID {
+func (f *Front) candidates(shard int, want search) []route.NodeID {
 	nodes := f.config.Directory.Replicas(shard)
-	if leader, _ := f.config.Directory.Leader(shard); leader != 0 && a == onLeader {
+	if leader, _ := f.config.Directory.Leader(shard); leader != 0 && (want.access == onLeader || want.avoid != 0) {
 		nodes = append([]route.NodeID{leader}, slices.DeleteFunc(slices.Clone(nodes), func(n route.NodeID) bool { return n == leader })...)
+	}
+	if i := slices.Index(nodes, want.avoid); i >= 0 {
+		nodes = append(slices.Concat(nodes[:i], nodes[i+1:]), want.avoid)
 	}
 	return nodes
 }

@@ -59,6 +59,7 @@ func (r *relay) row(row []values.Value) error {
 func (r *relay) end(s *results.Status) error {
 	err := r.next()
 	r.heldEnd, r.holdsEnd = *s, err == nil
+	r.heldEnd.Flags |= r.session.lostTransactionFlag()
 	return err
 }
 

@@ -22,6 +22,9 @@ var (
 // birthTimeout is how long CREATE DATABASE waits for a new shard.
 const birthTimeout = time.Minute
 
+// detourTime is how long a session of the read port stays away from a replica that could not serve it.
+const detourTime = 5 * time.Second
+
 // A session is a client's connection at the front. It implements mysql.Session.
 type session struct {
 	front        *Front
@@ -42,6 +45,8 @@ type session struct {
 	state      sql.State
 	settings   mysql.Settings
 	rolledBack bool // the client has yet to learn that its transaction is gone
+
+	returnAt time.Time // when a session of the read port tries the nearest replica again; zero: it is there
 
 	request        request
 	relay          relay
@@ -75,6 +80,7 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 	}()
 	want := search{anyShard: true, stop: &s.killed}
 	origin := s.shard
+	s.endDetour()
 	for attempts := 0; ; attempts++ {
 		if err := s.reportRollback(); err != nil {
 			return nil, err
@@ -99,7 +105,9 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 		case moved:
 			err, want.anyShard = s.move(r), false
 		case lost:
-			err = s.lose()
+			if err = s.lose(); s.client.ReadOnly {
+				want.avoid, s.returnAt = a.node, time.Now().Add(detourTime)
+			}
 		default:
 			s.detach(true)
 			err = errOutcomeUnknown
@@ -110,6 +118,14 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 		if err != nil {
 			return nil, err
 		}
+	}
+}
+
+// endDetour lets a session return to the nearest replica, once it has nothing to lose.
+func (s *session) endDetour() {
+	if !s.returnAt.IsZero() && s.state.Transaction == sql.NoTransaction && !s.state.Pinned && time.Now().After(s.returnAt) {
+		s.returnAt = time.Time{}
+		s.detach(true)
 	}
 }
 
@@ -195,13 +211,19 @@ func (s *session) lose() error {
 	return nil
 }
 
-// reportRollback returns error 1213 to the first command after the loss of a transaction that can take an error.
+// reportRollback returns error 1213 to the application's first statement after the loss of a transaction. A driver may
+// drop the error of anything else, and would then commit the rest of the transaction. So all that runs as usual, unless
+// the client has a part of its result.
 func (s *session) reportRollback() error {
-	if !s.rolledBack || s.request.op == opStatistics {
+	if !s.rolledBack {
 		return nil
 	}
-	s.rolledBack = false
-	if s.request.op == opRun && isRollback(s.request.text) && !s.relay.sent {
+	q := &s.request
+	isOwn := q.op == opExecute || q.op == opRun && !sql.IsHousekeeping(q.text)
+	if !isOwn && !s.relay.sent {
+		return nil
+	}
+	if s.rolledBack = !isOwn; q.op == opRun && isRollback(q.text) && !s.relay.sent {
 		return nil
 	}
 	return &errno.Error{Code: errno.LockDeadlock, State: errno.State(errno.LockDeadlock),

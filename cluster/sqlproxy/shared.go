@@ -108,7 +108,7 @@ func (f *Front) fetchSharedLocked(ctx context.Context, c *sharedCopy, l local) e
 	ctx, cancel := context.WithTimeout(ctx, callTimeout/2)
 	defer cancel()
 	digest := sha256.Sum256(l.engine.SQL().Shared())
-	for _, node := range f.candidates(sql.HomeShard, onLeader) {
+	for _, node := range f.candidates(sql.HomeShard, search{access: onLeader}) {
 		a, err := f.call(ctx, node, &call{Op: callShared, Shard: sql.HomeShard, Digest: digest[:]})
 		switch {
 		case err != nil:

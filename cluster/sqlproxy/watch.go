@@ -125,6 +125,16 @@ func (f *Front) disconnectPinned(shard int, term uint64) {
 	}
 }
 
+// HangUpWaiting closes the connections of the clients that wait for this node as a shard's former leader. It is for a
+// node whose disk hangs, so that their statements cannot end.
+func (f *Front) HangUpWaiting(shard int) {
+	for _, s := range f.allSessions() {
+		if a := s.link.Load(); a != nil && a.node == f.config.Self && a.shard == shard && a.term != 0 && s.busy.Load() {
+			s.hangUp()
+		}
+	}
+}
+
 func (f *Front) nodesWithSessions() map[route.NodeID]bool {
 	nodes := f.peers.withSessions()
 	f.mu.Lock()

@@ -1,0 +1,46 @@
+package sqlproxy
+
+import (
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/results"
+)
+
+// A driver may drop the error of whatever it sends by itself, so none of that may take the error of a lost transaction.
+func TestOnlyTheApplicationLearnsOfALostTransaction(t *testing.T) {
+	c := startCluster(t, time.Minute)
+	conn := c.connect(t, 3, "root", "")
+	conn.expect("CREATE DATABASE shop; CREATE TABLE shop.t (v INT); CREATE FUNCTION shop.f() RETURNS INT BEGIN INSERT INTO t VALUES (2); RETURN 1; END; USE shop")
+	turn := 0
+	lose := func() {
+		conn.expect("BEGIN; INSERT INTO t VALUES (1)")
+		turn++
+		c.elect(sql.HomeShard, nodes[turn%len(nodes)])
+	}
+
+	lose()
+	p := conn.prepare("INSERT INTO t VALUES (?)")
+	if err := conn.PingContext(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	conn.expect(`
+		/* ping */ SELECT 1 FROM DUAL -> 1
+		SELECT @@session.tx_isolation, DATABASE() -> REPEATABLE-READ,shop
+		SET NAMES utf8, net_write_timeout = 600
+		SHOW WARNINGS
+		USE shop`)
+	for _, s := range c.fronts[3].allSessions() {
+		if s.Settings().Status&results.StatusInTransaction == 0 {
+			t.Error("the status shows no transaction, so a driver may skip COMMIT")
+		}
+	}
+	conn.expectPrepared(p, "error 1213", 2)
+
+	for _, text := range []string{"SET autocommit = 1", "SELECT f()", "SET @a = (SELECT f())", "DO 1; COMMIT", "SELECT v FROM t", "BEGIN"} {
+		lose()
+		conn.expect("DO 1\n" + text + " -> error 1213")
+	}
+	conn.expect("SELECT COUNT(*) FROM t -> 0")
+}

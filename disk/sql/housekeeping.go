@@ -1,0 +1,54 @@
+package sql
+
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/parser"
+	"github.com/pandabeardb/panda/disk/sql/programs"
+)
+
+// housekeepingBytesMax is longer than any statement that a driver or a pool sends on its own account.
+const housekeepingBytesMax = 8 << 10
+
+// sessionFunctions are the built-in functions with which drivers ask about their connection.
+var sessionFunctions = []string{"connection_id", "current_user", "database", "now", "schema", "user", "version"}
+
+// IsHousekeeping reports whether a text is one statement that neither changes a table nor ends a transaction, and reads
+// at most the catalog. Drivers and pools send such statements by themselves, and may drop their errors.
+func IsHousekeeping(text []byte) bool {
+	if len(text) > housekeepingBytesMax {
+		return false
+	}
+	statement, rest, err := parser.Parse(text, programs.ParserOptions(0, utf8ID))
+	if err != nil || !parser.IsBlank(rest) {
+		return false
+	}
+	switch q := statement.(type) {
+	case *ast.Use:
+		return true
+	case *ast.Show:
+		return q.Where == nil
+	case *ast.Do:
+		return !slices.ContainsFunc(q.Exprs, mayReachTables)
+	case *ast.SetStatement:
+		return !slices.ContainsFunc(q.Items, func(a ast.Assignment) bool {
+			return isServerAssignment(a) || a.Kind == ast.AssignSystem && sameName(a.Name, "autocommit") || mayReachTables(a.Value)
+		})
+	case *ast.SelectStatement:
+		s := q.Query.Selects[0]
+		return len(q.Query.Selects) == 1 && s.From == nil && s.Where == nil && s.Having == nil && s.Into == nil && len(s.Group)+len(s.Order) == 0 &&
+			!slices.ContainsFunc(s.Items, func(i ast.SelectItem) bool { return mayReachTables(i.Expr) })
+	}
+	return false
+}
+
+func mayReachTables(e ast.Expr) bool {
+	switch e := e.(type) {
+	case nil, *ast.Literal, *ast.Column, *ast.SystemVariable, *ast.UserVariable:
+		return false
+	case *ast.Call:
+		return e.Schema != "" || len(e.Args) > 0 || !slices.Contains(sessionFunctions, e.Name)
+	}
+	return true
+}
