@@ -46,7 +46,8 @@ func TestTransactionEndsWithItsTerm(t *testing.T) {
 		k.close()
 		idle.close()
 		c.transfer(old)
-		c.wantEverywhere("SELECT v, IS_FREE_LOCK('l') FROM d.t WHERE id = 1", "10 1")
+		c.wantEverywhere("SELECT v FROM d.t WHERE id = 1", "10")
+		c.connect(old, false).want("SELECT IS_FREE_LOCK('l')", "1")
 	})
 }
 

@@ -78,6 +78,9 @@ type Replica struct {
 	readers  atomic.Int64           // read-only sessions that are not closed yet
 	follower *follower              // nil until the first entry after a start or a tenure
 
+	flowing atomic.Pointer[context.Context] // done while an entry holds up the log
+	holdUp  context.CancelFunc              // of flowing
+
 	// captured collects the statements that change the system tables for the holder of programsLock.
 	captured atomic.Pointer[[][]byte]
 	sums     tableSums
@@ -127,6 +130,7 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	}
 	r.closing, r.close = context.WithCancel(context.Background())
 	r.doubtful.Store(len(state.Marks) > 0)
+	r.resetFlow()
 	s.master.Serve(r.log.Binlog())
 	s.master.shared = &recorder.Server{Log: r.log.Binlog(), Variables: g, RowEventBytes: replicaRowEventBytes, Warn: o.Warn, Replicated: true}
 	s.master.SemiSync.Warn, s.replica = o.Warn, r

@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/applier"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -77,6 +78,7 @@ func (r *Replica) closeFollower() {
 // Apply applies committed entries in order. After an error, Log().Applied() tells how far it has got.
 func (r *Replica) Apply(entries []replicated.Entry) error {
 	defer r.watchBlockers()()
+	defer r.watchProgress()()
 	for limit := mergedBytesMax; len(entries) > 0; {
 		n := r.countMerged(entries, limit)
 		err := r.applyMerged(entries[:n])
@@ -102,6 +104,9 @@ func (r *Replica) Apply(entries []replicated.Entry) error {
 
 // isTemporaryFailure reports whether an entry may succeed later on the same directory.
 func isTemporaryFailure(err error) bool {
+	if datadir.IsDamage(err) && disk.IOErrno(err) == 0 {
+		return false
+	}
 	switch toMySQLError(err).Code {
 	case errno.GetErrno, errno.RecordFileFull, errno.ErrorOnWrite, errno.LockWaitTimeout, errno.LockDeadlock, errno.QueryInterrupted, errno.OutOfResources:
 		return true

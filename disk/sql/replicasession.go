@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -19,6 +20,8 @@ import (
 const (
 	// catchUpWaitMax is how long a read-only session waits for a leader, and for its replica to catch up.
 	catchUpWaitMax = 10 * time.Second
+	// heldUpAfter is how long a replica may apply one batch of entries before its readers turn to another replica.
+	heldUpAfter = 600 * time.Millisecond
 	// fullDiskBytes is the free space below which a failed write is put down to the disk: more than a file grows by.
 	fullDiskBytes = 64 << 20
 )
@@ -34,6 +37,9 @@ var (
 	// ErrNoMajority means that a read-only session cannot know that its replica is current.
 	ErrNoMajority = clusterError(errno.GetTemporaryErrmsg, "This replica cannot catch up with a majority of the shard; SET panda_stale_reads = 1 reads what it has")
 )
+
+// readPortLocks refuses GET_LOCK and its like, because only the leader's locks exclude all other clients.
+var readPortLocks = eval.UserLocks{Refusal: errno.New(errno.NotSupportedYet, "named locks on the read port")}
 
 func clusterError(code errno.Code, text string) *errno.Error {
 	return &errno.Error{Code: code, State: errno.State(code), Text: text}
@@ -64,6 +70,8 @@ func (s *Session) joinReplica() error {
 		if rs.tenure = r.tenure.Load(); rs.tenure == nil {
 			return ErrNotLeader
 		}
+	} else {
+		s.evalSession.UserLocks = &readPortLocks
 	}
 	if rs.count().Add(1); rs.isOver() { // in this order, so that whoever ends the sessions waits for this one
 		rs.count().Add(-1)
@@ -147,7 +155,13 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 	default:
 		ctx, cancel := context.WithTimeout(rs.closing, catchUpWaitMax)
 		defer cancel()
-		if rs.consensus.ReadIndex(ctx) != nil {
+		wait := rs.consensus.ReadIndex
+		if s.route != nil && s.route.pinnedBy() == "" && s.route.transactionState() <= Begun { // it can go on elsewhere
+			wait = rs.CatchUp
+		}
+		if err := wait(ctx); errors.Is(err, errHeldUp) {
+			return ErrNotLeader
+		} else if err != nil {
 			return ErrNoMajority
 		}
 	}
@@ -155,6 +169,38 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 		return ErrNoMajority
 	}
 	return nil
+}
+
+// errHeldUp means that another replica would answer sooner.
+var errHeldUp = errors.New("the replica is busy with an entry")
+
+// CatchUp waits until the replica has applied all that was committed before the call. It gives up as soon as one step of
+// that has lasted for heldUpAfter, as a long ALTER TABLE or the wait for a reader's lock does.
+func (r *Replica) CatchUp(ctx context.Context) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(*r.flowing.Load(), func() { cancel(errHeldUp) })()
+	err := r.consensus.ReadIndex(ctx)
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// watchProgress ends the context in flowing if stop is not called within heldUpAfter, and stop then replaces it.
+func (r *Replica) watchProgress() (stop func()) {
+	timer := time.AfterFunc(heldUpAfter, r.holdUp)
+	return func() {
+		if !timer.Stop() {
+			r.resetFlow()
+		}
+	}
+}
+
+func (r *Replica) resetFlow() {
+	ctx, cancel := context.WithCancel(context.Background())
+	r.holdUp = cancel
+	r.flowing.Store(&ctx)
 }
 
 // readsNothing reports whether a statement can reach no table.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"sync"
+	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -14,10 +15,14 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/tablecache"
 )
 
 // sumsKept is how many sums a follower keeps until the leader asks for them.
 const sumsKept = 16
+
+// SumUnreadable is the sum of a table whose files are damaged.
+const SumUnreadable = "unreadable"
 
 // A sumRequest has each replica sum a table as of the request's entry.
 type sumRequest struct {
@@ -117,12 +122,17 @@ func (r *Replica) sumTable(ctx context.Context, c *Client, hangUp func(), q *sum
 		var held []string
 		defer s.locks.manager.Release(&s.locks.owner, &held)
 		source, err := s.lockForSum(q, &held)
-		if err != nil {
+		damaged := isUnreadable(err)
+		if err != nil && !damaged {
 			return err
 		}
 		var viewErr error
 		if err = firstError(atIndex(func() { viewErr = s.txn.Begin(true) }), viewErr); err != nil {
 			return err
+		}
+		if damaged {
+			sum = SumUnreadable
+			return nil
 		}
 		sum = s.server.digest(&binlog.ObjectState{Kind: objectTable, Schema: q.Schema, Name: q.Table})
 		if source == nil || source.View != nil || !isReplicatedTable(source) {
@@ -132,11 +142,15 @@ func (r *Replica) sumTable(ctx context.Context, c *Client, hangUp func(), q *sum
 			fixed()
 		}
 		rows, err := s.sumRows(ctx, source)
-		sum += rows
+		if sum += rows; isUnreadable(err) {
+			sum, err = SumUnreadable, nil
+		}
 		return err
 	})
 	return sum, err
 }
+
+func isUnreadable(err error) bool { return tablecache.IsDamage(err) || errors.Is(err, syscall.EIO) }
 
 // lockForSum keeps a table's definition as it is, and also its rows if it has no read views. It returns nil if there is
 // no such table.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"slices"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -103,8 +104,15 @@ func Disown(folder dio.FS, shared ...string) (base string, err error) {
 func (l *Log) Condemn(reason string) error {
 	return l.pause(func() error {
 		l.state.Unusable = reason
-		return l.state.Write(l.options.Folder)
+		return l.checkpoint()
 	})
+}
+
+// FileStart returns what precedes the events in a file of the binary log.
+func FileStart(version string, now time.Time) []byte {
+	start := binlog.AppendFormat([]byte(binlog.Magic), binlog.Header{Timestamp: uint32(now.Unix())}, version, 0)
+	binlog.SetEnd(start[len(binlog.Magic):], uint32(len(start)))
+	return start
 }
 
 func readFile(folder dio.FS, name string) ([]byte, error) {

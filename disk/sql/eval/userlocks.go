@@ -4,6 +4,8 @@ import "sync"
 
 // UserLocks holds the named locks of GET_LOCK. A connection holds at most one.
 type UserLocks struct {
+	Refusal error // if set, the error of GET_LOCK and its like
+
 	mu       sync.Mutex
 	holders  map[string]uint64 // a connection's number
 	names    map[uint64]string

@@ -1,9 +1,10 @@
 package functions
 
 import (
-	"github.com/pandabeardb/panda/disk/sql/eval"
+	"cmp"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -17,20 +18,24 @@ var lockFunctions = []builtin{
 
 var standaloneLocks eval.UserLocks // of sessions that belong to no server
 
-func locksOf(s *eval.Session) *eval.UserLocks {
-	if s.UserLocks != nil {
-		return s.UserLocks
+// evalLockName returns the session's locks and the first argument. ok is false if the result is NULL or an error.
+func evalLockName(c *Call, f *eval.Context) (locks *eval.UserLocks, name []byte, ok bool) {
+	locks = cmp.Or(f.Session.UserLocks, &standaloneLocks)
+	if locks.Refusal != nil {
+		f.Fail(locks.Refusal)
+		return nil, nil, false
 	}
-	return &standaloneLocks
+	name, ok = c.evalString(f, 0)
+	return locks, name, ok && len(name) > 0
 }
 
 func getLock(c *Call, f *eval.Context) values.Value {
-	name, ok := c.evalString(f, 0)
+	locks, name, ok := evalLockName(c, f)
 	seconds, _ := f.EvalInt(c.Args[1])
-	if !ok || len(name) == 0 {
+	if !ok {
 		return values.Value{}
 	}
-	locks, me := locksOf(f.Session), f.Session.ConnectionID
+	me := f.Session.ConnectionID
 	locks.Release(me)
 	const longest = 365 * 24 * 3600
 	if seconds < 0 {
@@ -61,11 +66,10 @@ func getLock(c *Call, f *eval.Context) values.Value {
 }
 
 func releaseLock(c *Call, f *eval.Context) values.Value {
-	name, ok := c.evalString(f, 0)
-	if !ok || len(name) == 0 {
+	locks, name, ok := evalLockName(c, f)
+	if !ok {
 		return values.Value{}
 	}
-	locks := locksOf(f.Session)
 	holder, held := locks.Holder(string(name))
 	if !held {
 		return values.Value{}
@@ -78,20 +82,20 @@ func releaseLock(c *Call, f *eval.Context) values.Value {
 }
 
 func isFreeLock(c *Call, f *eval.Context) values.Value {
-	name, ok := c.evalString(f, 0)
-	if !ok || len(name) == 0 {
+	locks, name, ok := evalLockName(c, f)
+	if !ok {
 		return values.Value{}
 	}
-	_, held := locksOf(f.Session).Holder(string(name))
+	_, held := locks.Holder(string(name))
 	return values.OfBool(!held)
 }
 
 func isUsedLock(c *Call, f *eval.Context) values.Value {
-	name, ok := c.evalString(f, 0)
-	if !ok || len(name) == 0 {
+	locks, name, ok := evalLockName(c, f)
+	if !ok {
 		return values.Value{}
 	}
-	holder, held := locksOf(f.Session).Holder(string(name))
+	holder, held := locks.Holder(string(name))
 	if !held {
 		return values.Value{}
 	}
