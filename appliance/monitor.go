@@ -192,7 +192,7 @@ func (n *Node) clusterStatus() *status.Cluster {
 		return nil
 	}
 	c := &status.Cluster{Self: int(s.Self), Leader: int(s.Leader), Epoch: s.Epoch, Copies: s.Copies, Missing: s.Missing, Waiting: s.Waiting}
-	c.Writes, c.MySQL = s.WriteProblem(), n.shardStatus()
+	c.Writes, c.MySQL, c.MySQLOutside = s.WriteProblem(), n.shardStatus(), n.shards.IsOutside()
 	for _, m := range s.Nodes {
 		c.Nodes = append(c.Nodes, status.ClusterNode{ID: int(m.ID), Address: m.Address, Alive: m.Alive, Phase: m.Phase})
 	}

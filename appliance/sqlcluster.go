@@ -108,7 +108,8 @@ func (n *Node) shardStatus() *status.Shards {
 	if summary == nil {
 		return nil
 	}
-	s := &status.Shards{Count: summary.Shards, Leaderless: append([]int{}, summary.Leaderless...), Replicas: []status.ShardReplica{}}
+	s := &status.Shards{Count: summary.Shards, Leaderless: append([]int{}, summary.Leaderless...), Replicas: []status.ShardReplica{},
+		Incomplete: summary.Incomplete, DiskStalled: summary.Stalled}
 	for _, r := range summary.Replicas {
 		one := status.ShardReplica{
 			Shard: r.Shard, Leader: int(r.Leader), Leads: r.Leads, Usable: r.Usable, Copying: r.Copying, Copies: r.Copies,

@@ -122,6 +122,27 @@ groups:
         annotations:
           summary: "The replica of MySQL shard {{ $labels.shard }} on {{ $labels.instance }} has halted or lacks its copy"
           description: "panda cluster status shows the cause, such as a full disk."
+      - alert: PandaShardDiskStalled
+        expr: panda_mysql_shard_disk_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of the MySQL replicas on {{ $labels.instance }} does not answer"
+          description: "Check the disk of cluster.mysql_dir. Other nodes lead its shards meanwhile."
+      - alert: PandaShardIncomplete
+        expr: panda_mysql_shards_incomplete > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} sees {{ $value }} MySQL shards with too few replicas"
+          description: "panda cluster status shows what the copies wait for."
+      - alert: PandaNodeOutsideMySQL
+        expr: panda_cluster_mysql_outside == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is a member, but does not serve the cluster's MySQL tables"
+          description: "Run panda cluster enable-mysql on it, and keep MySQL's clients away from it until then."
       - alert: PandaShardReplicaLag
         expr: panda_mysql_shard_lag_seconds > 5
         for: 2m

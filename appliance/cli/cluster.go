@@ -443,6 +443,11 @@ func (o *clusterCommand) told(ctx context.Context, w io.Writer, path string, f f
 		return err
 	}
 	if done, err := o.printed(w, list); done {
+		for _, t := range list {
+			if path == member.PathCheck && t.Error == "" {
+				err = errors.Join(err, printComparisons(io.Discard, t))
+			}
+		}
 		return err
 	}
 	var failed error

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -33,8 +34,13 @@ const spreadLong = `Declare that future databases whose names match a LIKE patte
 other, such as those of tenants. Each is hashed to one of the shards. A statement or transaction
 that uses such a database together with another fails with error 1235.`
 
-const recoverLong = `Remove nodes that are gone for good, and continue each shard that loses its majority from its
-most advanced replica. Commits may be lost, so without --force it only says what it would do.`
+const recoverLong = `Remove nodes that are gone for good, and continue each shard that loses its majority, or has
+no usable replica, from its most advanced directory. Commits may be lost, so without --force
+it only says what it would do.`
+
+const repairLong = `Declare that this node's replica of a shard is right, after "panda cluster slots --check" has
+found that the replicas disagree. All others are copied from it, and their directories are
+set aside.`
 
 // mysqlCommands are the subcommands for MySQL in the cluster.
 func (o *clusterCommand) mysqlCommands() []*cobra.Command {
@@ -61,6 +67,8 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 	recovery := command(sqlcluster.OrderRecover, "recover-mysql [NODE...]", "Continue the shards whose majority is gone for good", recoverLong, cobra.ArbitraryArgs,
 		func(args []string) (err error) { order.Remove, err = parseNodes(args); return err })
 	recovery.Flags().BoolVar(&order.Force, "force", false, "accept that commits may be lost")
+	repair := command(sqlcluster.OrderRepair, "repair-mysql SHARD", "Copy this node's replica of a shard to all others", repairLong, cobra.ExactArgs(1),
+		func(args []string) (err error) { order.Shard, err = strconv.Atoi(args[0]); return err })
 	locate := &cobra.Command{
 		Use: "locate DATABASE", Short: "Print the number of the shard that has a database", Args: cobra.ExactArgs(1), ValidArgsFunction: noFiles,
 		Run: func(c *cobra.Command, args []string) {
@@ -74,7 +82,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 			})
 		},
 	}
-	return []*cobra.Command{enable, spread, locate, recovery}
+	return []*cobra.Command{enable, spread, locate, recovery, repair}
 }
 
 func checkReplicas(n int) error {
@@ -149,6 +157,9 @@ func shardsOf(s *member.Status) (m *sqlcluster.Status) {
 
 func joinNodes(ids []route.NodeID) string { return strings.Trim(fmt.Sprint(ids), "[]") }
 
+// stateCellMax is the longest state that the table of shards holds. A table drops a column that does not fit.
+const stateCellMax = 30
+
 // printShards adds MySQL's part of `panda cluster status` to a page.
 func printShards(p *console.Page, m *sqlcluster.Status) {
 	p.Line("")
@@ -174,9 +185,20 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 			}
 			leader, commit, lag, hints = fmt.Sprint(r.Node), fmt.Sprint(r.Commit), fmt.Sprintf("%.1f s", seconds), console.Bytes(float64(bytes))
 		}
-		t.Row(fmt.Sprint(s.Shard), leader, joinNodes(s.Voters), commit, lag, hints, s.State)
+		state := s.State
+		if len(state) > stateCellMax {
+			state = "see below"
+		}
+		t.Row(fmt.Sprint(s.Shard), leader, joinNodes(s.Voters), commit, lag, hints, state)
 	}
 	p.Table(t)
+	for _, s := range m.Shards {
+		if len(s.State) > stateCellMax {
+			for part := range strings.SplitSeq(s.State, "; ") {
+				p.Line("Shard %d: %s", s.Shard, part)
+			}
+		}
+	}
 	for _, n := range m.Nodes {
 		switch {
 		case n.Error != "":
@@ -190,6 +212,10 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 		}
 		for _, u := range n.Unused {
 			p.Line("Node %d has a replica from before a recovery, which you may delete: %s", n.ID, u.Folder)
+		}
+		for _, folder := range n.Replaced {
+			p.Line("Node %d keeps a directory that a repair has replaced, which you may delete:", n.ID)
+			p.Line("  %s", folder)
 		}
 	}
 }
@@ -230,17 +256,36 @@ func printComparisons(w io.Writer, report member.NodeReport) (failed error) {
 			continue
 		}
 		fmt.Fprintf(w, "MySQL shard %d: %d tables compared, %d differences", c.Shard, c.Tables, len(c.Different))
-		if len(c.Different) > 0 {
-			fmt.Fprintf(w, " on nodes %s; the log of node %d names the tables, and outvoted replicas are copied anew",
-				joinNodes(slices.Compact(slices.Sorted(slices.Values(c.Different)))), report.Node)
+		printNodes := func(format string, ids []route.NodeID) {
+			if len(ids) > 0 {
+				fmt.Fprintf(w, format, joinNodes(slices.Compact(slices.Sorted(slices.Values(ids)))))
+			}
 		}
-		if len(c.Silent) > 0 {
-			fmt.Fprintf(w, "; no answer from nodes %s", joinNodes(c.Silent))
-		}
-		if c.Skipped > 0 {
-			failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: its leader was outvoted, and %d tables were not compared; repeat the command", c.Shard, c.Skipped))
-		}
+		printNodes(" from the leader on nodes %s", c.Different)
+		printNodes("; damaged tables on nodes %s", c.Unreadable)
+		printNodes("; no answer from nodes %s", c.Silent)
+		printNodes("; nodes %s are copied anew", c.Repaired)
 		fmt.Fprintln(w)
+		if problem := describeProblem(&c, report.Node); problem != "" {
+			failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: %s", c.Shard, problem))
+		}
 	}
 	return failed
+}
+
+// describeProblem returns "" if all replicas of a shard have been found equal.
+func describeProblem(c *sqlcluster.Comparison, leader route.NodeID) string {
+	tables := fmt.Sprintf("the log of node %d names the tables", leader)
+	switch {
+	case c.Disputed:
+		return fmt.Sprintf("no majority agrees with its leader, so nothing was changed; %s. Compare them on the read ports, "+
+			"and run `panda cluster repair-mysql %d` on the node that is right", tables, c.Shard)
+	case len(c.Repaired) > 0:
+		return "replicas are being repaired; " + tables + ". Repeat the command when the status is ok"
+	case len(c.Different)+len(c.Unreadable) > 0:
+		return "no replica was repaired; " + tables
+	case len(c.Silent)+c.Skipped > 0:
+		return "not all replicas were compared; repeat the command"
+	}
+	return ""
 }

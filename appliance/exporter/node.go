@@ -53,6 +53,7 @@ func (t *Text) Cluster(c *status.Cluster) {
 	t.one("panda_cluster_missing_replicas", gauge, "Replicas of slots that are being copied, or that wait for a node that is down.", float64(c.Missing))
 	t.one("panda_cluster_hint_bytes", gauge, "Changes that this node keeps for absent nodes.", float64(c.HintBytes))
 	t.one("panda_cluster_replica_lag_seconds", gauge, "How far this node's slowest live replica is behind.", c.LagSeconds)
+	t.one("panda_cluster_mysql_outside", gauge, "1 if this node has MySQL, but does not serve the tables of its cluster.", truth(c.MySQLOutside))
 	if c.MySQL != nil {
 		t.shards(c.MySQL)
 	}

@@ -10,6 +10,8 @@ import (
 func (t *Text) shards(s *status.Shards) {
 	t.one("panda_mysql_shards", gauge, "Shards of the cluster.", float64(s.Count))
 	t.one("panda_mysql_shards_without_leader", gauge, "Shards for which this node knows no leader.", float64(len(s.Leaderless)))
+	t.one("panda_mysql_shards_incomplete", gauge, "Shards that have fewer voting replicas than they should.", float64(len(s.Incomplete)))
+	t.one("panda_mysql_shard_disk_stalled", gauge, "1 while the disk of this node's replicas does not answer.", truth(s.DiskStalled))
 	replicas := func(name, kind, help string, value func(*status.ShardReplica) float64) {
 		for i := range s.Replicas {
 			t.one(name, kind, help, value(&s.Replicas[i]), "shard", strconv.Itoa(s.Replicas[i].Shard))

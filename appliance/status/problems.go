@@ -151,6 +151,10 @@ func (p *Report) clusterProblems() {
 	if c.Writes != "" {
 		p.problem("cluster_writes", critical, "Start the nodes that are down, and check the network to their cluster.listen ports.", "Writes fail: %s", c.Writes)
 	}
+	if c.MySQLOutside {
+		p.problem("cluster_mysql_outside", critical, "Run panda cluster enable-mysql on this node, and keep MySQL's clients away from it until then.",
+			"This node is a member, but does not serve the cluster's MySQL tables")
+	}
 	p.shardProblems(c.MySQL)
 	if moving := c.Missing - c.Waiting; moving > 0 {
 		p.problem("cluster_moves", warning, "This ends by itself. Avoid stopping a node meanwhile.", "%s replicas of slots are being copied", console.Count(float64(moving)))

@@ -113,6 +113,8 @@ type Cluster struct {
 	Writes     string        `json:"write_problem,omitempty"` // why this node acknowledges no writes
 	Nodes      []ClusterNode `json:"nodes"`
 	MySQL      *Shards       `json:"mysql,omitempty"` // nil: this node does not serve the cluster's tables
+
+	MySQLOutside bool `json:"mysql_outside,omitempty"` // it does not, although both it and the cluster have MySQL
 }
 
 // ClusterNode is a member of a cluster.

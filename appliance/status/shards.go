@@ -10,6 +10,9 @@ type Shards struct {
 	Count      int            `json:"count"`
 	Leaderless []int          `json:"leaderless"` // the shards for which this node knows no leader
 	Replicas   []ShardReplica `json:"replicas"`   // on this node
+
+	Incomplete  []int `json:"incomplete,omitempty"`   // the shards that have fewer voters than they should
+	DiskStalled bool  `json:"disk_stalled,omitempty"` // the disk of this node's replicas hangs
 }
 
 // ShardReplica is a replica of a shard.
@@ -56,6 +59,13 @@ func (p *Report) shardProblems(s *Shards) {
 	if len(s.Leaderless) > 0 {
 		p.problem("cluster_shard_leader", critical, "If this lasts over 5 s, start the nodes that panda cluster status shows as down.",
 			"MySQL shards without a leader: %s", strings.Trim(fmt.Sprint(s.Leaderless), "[]"))
+	}
+	if s.DiskStalled {
+		p.problem("cluster_shard_disk", critical, "Check the disk of cluster.mysql_dir. Other nodes lead its shards meanwhile.", "The disk of this node's MySQL replicas does not answer")
+	}
+	if len(s.Incomplete) > 0 {
+		p.problem("cluster_shard_voters", warning, "This ends when the copies are complete; panda cluster status shows what they wait for.",
+			"MySQL shards with too few replicas: %s", strings.Trim(fmt.Sprint(s.Incomplete), "[]"))
 	}
 	var slowest ShardFollower
 	for _, r := range s.Replicas {

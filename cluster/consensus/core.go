@@ -81,6 +81,7 @@ type core struct {
 	halted   error // why the replica takes no part in the group; it restarts at haltedAt + retryInterval
 	haltedAt time.Duration
 	removed  bool
+	stalled  error // why the state machine's disk is taken to hang
 }
 
 // newCore opens a replica. It bootstraps the group if first is the id of its unused log.

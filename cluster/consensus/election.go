@@ -72,7 +72,7 @@ func (c *core) tickFollower(beat bool) {
 	}
 	c.campaigns++
 	c.campaignAt = c.awake + c.jitter(min(time.Duration(c.campaigns)*campaignRetry, electionTimeout))
-	if c.state.isVoter(c.id) {
+	if c.state.isVoter(c.id) && c.stalled == nil {
 		_ = c.raft.Campaign() // neither can fail
 	} else {
 		_ = c.raft.ForgetLeader()

@@ -363,6 +363,14 @@ func (g *Group) Resign() {
 	g.core.resign()
 }
 
+// SetStalled says that the state machine's disk hangs, or with nil that it no longer does. Meanwhile the replica gives
+// way to any other that could lead, and does not campaign.
+func (g *Group) SetStalled(cause error) {
+	g.mu.Lock()
+	defer g.unlock()
+	g.core.stalled = cause
+}
+
 // SetTarget names the nodes that should hold the voters. Every replica needs it: the leader works towards it, and a
 // new replica asks these nodes to be added.
 func (g *Group) SetTarget(nodes []route.NodeID) {

@@ -205,6 +205,9 @@ func (c *core) tickLeader(elapsed time.Duration, beat bool) {
 	case c.writing != nil && c.awake-c.writingSince > stallTimeout+time.Duration(c.writing.bytes/stallBytesPerSecond)*time.Second:
 		c.abdicate("the disk does not answer")
 		return
+	case c.stalled != nil && c.hasFitVoter(): // a transfer would wait for the state machine
+		c.abdicate(c.stalled.Error())
+		return
 	case l.leaving && c.awake-l.leavingAt > transferTimeout:
 		c.abdicate("the transfer of leadership timed out")
 		return
@@ -230,6 +233,11 @@ func (c *core) tickLeader(elapsed time.Duration, beat bool) {
 	if behind := c.machine.ledTerm != l.term && c.awake-l.samples[0].at > backlogTimeout; behind || !c.fit() {
 		_ = c.transfer(0) // without a successor it keeps replicating the log, which lets one catch up
 	}
+}
+
+// hasFitVoter reports whether another voter could lead.
+func (c *core) hasFitVoter() bool {
+	return slices.ContainsFunc(c.leading.peers, func(p *peer) bool { return c.state.isVoter(p.id) && c.isActive(p) && p.usable })
 }
 
 // advanceLeader does what has become possible through the last event.

@@ -1,11 +1,13 @@
 package consensus
 
 import (
+	"errors"
 	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/pandabeardb/panda/cluster/raftlog"
+	"github.com/pandabeardb/panda/disk/dio"
 )
 
 // defaultPieceSize limits an entry and a message, so that heartbeats pass between the pieces of a large proposal.
@@ -67,6 +69,24 @@ func readProposals(log *raftlog.Log, from, to uint64, countMax int) (proposals [
 		}
 	}
 	return proposals, end, nil
+}
+
+// ReadLog calls each for the proposals that the log of a closed replica has after an index, committed or not. If the log
+// no longer reaches back so far, the first may be incomplete.
+func ReadLog(fs dio.FS, after uint64, each func(Entry)) error {
+	log, err := raftlog.Open(fs, raftlog.Options{})
+	if err != nil {
+		return err
+	}
+	base, last := log.Bounds()
+	for end := max(after, base); end < last && err == nil; {
+		var proposals []Entry
+		proposals, end, err = readProposals(log, end+1, last, 0)
+		for _, p := range proposals {
+			each(p)
+		}
+	}
+	return errors.Join(err, log.Close())
 }
 
 // A proposal is in flight until done is closed.

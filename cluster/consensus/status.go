@@ -51,7 +51,7 @@ func (c *core) status() Status {
 		LogBytes: c.log.BytesAfter(base), Copies: c.machine.copies,
 	}
 	if s.LastTerm, _ = c.log.Term(last); !c.removed {
-		s.Err = cmp.Or(c.halted, c.machine.failure)
+		s.Err = cmp.Or(c.halted, c.stalled, c.machine.failure)
 	}
 	for _, id := range c.members {
 		m := Member{ID: id, Node: id.Node(), Voter: c.state.isVoter(id)}

@@ -94,7 +94,7 @@ func (c *core) hasData() bool {
 }
 
 // fit reports whether the state machine could lead.
-func (c *core) fit() bool { return c.hasData() && c.machine.failure == nil }
+func (c *core) fit() bool { return c.hasData() && c.machine.failure == nil && c.stalled == nil }
 
 // servingTerm returns the term in which the state machine serves clients, or 0.
 func (c *core) servingTerm() uint64 {

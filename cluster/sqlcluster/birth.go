@@ -78,7 +78,8 @@ func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
 }
 
 // applyFormerLog lets a surviving replica lead alone and without a network, until it has applied its whole log. That
-// includes commits that were acknowledged just before the majority was lost.
+// includes commits that were acknowledged just before the majority was lost. If the replica cannot get so far, its
+// directory stays as it is, and the remaining entries are saved.
 func (k *keeper) applyFormerLog(group uint64) error {
 	var self route.NodeID // in the cluster that the replica comes from
 	folder := k.disk.folder(k.number, group)
@@ -101,7 +102,29 @@ func (k *keeper) applyFormerLog(group uint64) error {
 			err = k.ctx.Err()
 		}
 	}
-	return errors.Join(err, r.Close())
+	failed := r.Close()
+	stored, intact := r.Stored()
+	if err == nil || failed != nil || !intact || k.ctx.Err() != nil || sqlshard.IsDiskFailure(err) {
+		return errors.Join(err, failed)
+	}
+	return k.saveLostEntries(folder, stored, err)
+}
+
+// saveLostEntries writes the entries after an index to a file beside a replica's folder.
+func (k *keeper) saveLostEntries(folder string, stored uint64, cause error) error {
+	f, err := os.OpenFile(folder+lostSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, fileMode)
+	if err != nil {
+		return err
+	}
+	count, err := sqlshard.WriteUnapplied(f, folder, stored)
+	if !sqlshard.IsDiskFailure(err) { // a damaged log must not keep the shard down
+		cause, err = errors.Join(cause, err), nil
+	}
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+		k.node.config.Log.Warn("[mysql] a shard continues without the entries that its replica cannot apply",
+			"shard", k.number, "after", stored, "entries", count, "saved", f.Name(), "cause", cause)
+	}
+	return err
 }
 
 // copyTree copies a closed data directory durably. It follows symbolic links, and skips sockets.

@@ -31,10 +31,11 @@ func (t *tenure) readyReplica(shard int) *replica {
 }
 
 func (d directory) Local(shard int) sqlproxy.Replica {
-	if r := d.readyReplica(shard); r != nil {
-		return r
+	r := d.readyReplica(shard)
+	if r == nil || d.stalled.Load() && !r.Group().Status().Serving {
+		return nil
 	}
-	return nil
+	return r
 }
 
 func (d directory) Leader(shard int) (node route.NodeID, term uint64) {

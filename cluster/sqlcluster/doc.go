@@ -30,5 +30,6 @@
 //
 //	cluster.dir/mysql.json           the consent, and the last known patterns and groups
 //	cluster.mysql_dir/disk.json      the disk's identity, and the groups that it has bootstrapped
-//	cluster.mysql_dir/shard-N-GROUP  a replica
+//	cluster.mysql_dir/probe          written to notice a hung disk (watchdog.go)
+//	cluster.mysql_dir/shard-N-GROUP  a replica; with the suffix .lost, the entries that its recovery has given up
 package sqlcluster

@@ -24,6 +24,7 @@ const (
 
 	stagingSuffix = ".new"     // a replica that is being born
 	trashSuffix   = ".deleted" // one that is being deleted
+	lostSuffix    = ".lost"    // the binary log of the entries that a recovery has given up
 
 	folderMode = 0o700
 	fileMode   = 0o600

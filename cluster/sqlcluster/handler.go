@@ -24,6 +24,7 @@ const (
 	OrderEnable  = "enable"
 	OrderSpread  = "spread"
 	OrderRecover = "recover"
+	OrderRepair  = "repair"
 )
 
 const orderBytesMax = 1 << 20
@@ -38,6 +39,7 @@ type Order struct {
 	Shards   int            `json:"shards"`   // spread; 0: as before
 	Remove   []route.NodeID `json:"remove"`   // recover
 	Force    bool           `json:"force"`    // recover
+	Shard    int            `json:"shard"`    // repair
 }
 
 // A Reply answers an Order that has succeeded.
@@ -74,6 +76,8 @@ func (n *Node) Handler() http.Handler {
 		switch s := n.Summary(); {
 		case s == nil:
 			http.Error(w, "this node does not serve the cluster's tables", http.StatusServiceUnavailable)
+		case s.Stalled:
+			http.Error(w, errDiskStalled.Error(), http.StatusServiceUnavailable)
 		case len(s.Leaderless) == s.Shards:
 			http.Error(w, "this node reaches no shard's leader", http.StatusServiceUnavailable)
 		default:
@@ -106,6 +110,8 @@ func (n *Node) runOrder(ctx context.Context, o *Order) (note string, err error) 
 		return n.spread(ctx, o)
 	case OrderRecover:
 		return n.recoverShards(ctx, o)
+	case OrderRepair:
+		return n.repairShard(ctx, o)
 	}
 	return "", errors.New("no such order")
 }

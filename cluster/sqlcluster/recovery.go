@@ -36,20 +36,34 @@ func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err er
 	}
 	plan := &topology.Recovering{Remove: o.Remove, Shards: planRecovery(s, reports, o.Remove)}
 	if len(plan.Shards) == 0 {
-		return "", errors.New("no shard has lost its majority for good; name the nodes that will not return, or remove them with `panda cluster leave`")
+		return "", errors.New("no shard has lost its majority or its last usable replica for good; name the nodes that will not return, or remove them with `panda cluster leave`")
 	}
 	var text strings.Builder
 	for _, survivor := range plan.Shards {
-		if survivor.Node == 0 {
-			fmt.Fprintf(&text, "shard %d has no usable replica on a live node: it starts empty, and ALL ITS DATA IS LOST\n", survivor.Shard)
-		} else {
-			fmt.Fprintf(&text, "shard %d continues from node %d: commits that had not reached that node are lost\n", survivor.Shard, survivor.Node)
-		}
+		fmt.Fprintln(&text, describeRecovery(survivor, replicasOf(s.MySQL.Shard(survivor.Shard), reports)))
 	}
 	if !o.Force {
 		return "", fmt.Errorf("nothing has been changed; with --force:\n%s", strings.TrimSpace(text.String()))
 	}
 	return strings.TrimSpace(text.String()), m.ChangeMySQL(ctx, &topology.MySQLChange{Recover: plan})
+}
+
+// describeRecovery says from where a shard continues, and what it loses.
+func describeRecovery(survivor topology.Survivor, replicas []ReplicaStatus) string {
+	if survivor.Node == 0 {
+		return fmt.Sprintf("shard %d has no directory on a live node: it starts empty, and ALL ITS DATA IS LOST", survivor.Shard)
+	}
+	i := slices.IndexFunc(replicas, func(r ReplicaStatus) bool { return r.Node == survivor.Node })
+	if i < 0 || replicas[i].canLead() {
+		return fmt.Sprintf("shard %d continues from node %d: commits that had not reached that node are lost", survivor.Shard, survivor.Node)
+	}
+	stored, last := replicas[i].Stored, replicas[i].Stored
+	for _, r := range replicas {
+		last = max(last, r.LastIndex)
+	}
+	return fmt.Sprintf("shard %d has no usable replica, and continues from the directory of node %d, which is at log entry %d: "+
+		"THE COMMITS AFTER THAT ARE LOST, up to entry %d at least.\nNode %[2]d saves those that it has for mysqlbinlog, as %[5]s in its cluster.mysql_dir",
+		survivor.Shard, survivor.Node, stored, last, folderName(survivor.Shard, survivor.Group)+lostSuffix)
 }
 
 // planRecovery finds the shards that can never have a leader again. A voter that is down counts as one that returns,
@@ -70,22 +84,43 @@ func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone 
 			plan = append(plan, survivor)
 			continue
 		}
-		replicas, votes := replicasOf(&shard, reports), 0
+		replicas, votes, mayReturn := replicasOf(&shard, reports), 0, false
 		for _, id := range shard.Voters {
 			i := slices.IndexFunc(replicas, func(r ReplicaStatus) bool { return r.Node == id })
 			if stays(id) && (reports[id] == nil || i >= 0 && (replicas[i].Voter || replicas[i].Error != "")) {
 				votes++
+				mayReturn = mayReturn || i < 0 || replicas[i].Term == 0 && !replicas[i].Voter // it is down, or not open
 			}
 		}
-		if 2*votes > len(shard.Voters) || slices.ContainsFunc(replicas, func(r ReplicaStatus) bool { return r.Leads }) {
-			continue
+		survivor.Node = mostAdvanced(replicas)
+		stranded := survivor.Node != 0 && !mayReturn && !slices.ContainsFunc(replicas, ReplicaStatus.canLead)
+		if (2*votes <= len(shard.Voters) || stranded) && !slices.ContainsFunc(replicas, func(r ReplicaStatus) bool { return r.Leads }) {
+			plan = append(plan, survivor)
 		}
-		if replicas = slices.DeleteFunc(replicas, func(r ReplicaStatus) bool { return !r.Usable }); len(replicas) > 0 {
-			survivor.Node = slices.MaxFunc(replicas, func(a, b ReplicaStatus) int {
-				return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
-			}).Node
-		}
-		plan = append(plan, survivor)
 	}
 	return plan
+}
+
+func (r ReplicaStatus) canLead() bool { return r.Usable && r.Error == "" }
+
+// mostAdvanced returns the node that can reach the latest entry, or 0. A replica that works can apply its whole log, and
+// one that has halted has only its directory.
+func mostAdvanced(replicas []ReplicaStatus) route.NodeID {
+	byLog := func(a, b ReplicaStatus) int {
+		return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
+	}
+	var best ReplicaStatus
+	for _, r := range replicas {
+		if r.canLead() && (best.Node == 0 || byLog(r, best) > 0) {
+			best = r
+		}
+	}
+	reached := best.LastIndex
+	for _, r := range replicas {
+		further := cmp.Compare(r.Stored, reached)
+		if !r.canLead() && (r.Intact || r.Usable) && (best.Node == 0 || further > 0 || further == 0 && !best.canLead() && byLog(r, best) > 0) {
+			best, reached = r, r.Stored
+		}
+	}
+	return best.Node
 }

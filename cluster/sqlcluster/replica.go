@@ -1,6 +1,7 @@
 package sqlcluster
 
 import (
+	"context"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -28,6 +29,9 @@ func (r *replica) Engine() sqlproxy.Engine {
 	}
 	return nil
 }
+
+// ReadBarrier fails while an entry holds up the replica, so that the proxy asks another one.
+func (r *replica) ReadBarrier(ctx context.Context) error { return r.CatchUp(ctx) }
 
 // openReplica opens a replica in a folder that exists. host and self differ from the tenure's only in a recovery.
 func (t *tenure) openReplica(number int, group uint64, host *consensus.Host, self route.NodeID, changed func()) (r *replica, err error) {

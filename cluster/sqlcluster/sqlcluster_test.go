@@ -92,6 +92,9 @@ func TestRecoveryNeedsALostMajority(t *testing.T) {
 	has := func(node route.NodeID, term, index uint64, voter, usable bool) *NodeReport {
 		return &NodeReport{Replicas: []ReplicaStatus{{Group: 9, Node: node, LastTerm: term, LastIndex: index, Voter: voter, Usable: usable}}}
 	}
+	halted := func(node route.NodeID, stored uint64) *NodeReport {
+		return &NodeReport{Replicas: []ReplicaStatus{{Group: 9, Node: node, Term: 2, LastTerm: 2, LastIndex: 9, Voter: true, Intact: true, Stored: stored, Error: "halted"}}}
+	}
 	type reports = map[route.NodeID]*NodeReport
 	for name, c := range map[string]struct {
 		reports reports
@@ -103,6 +106,12 @@ func TestRecoveryNeedsALostMajority(t *testing.T) {
 		"a learner is further":          {reports{3: has(3, 2, 5, true, true), 4: has(4, 2, 6, false, true)}, nodes{1, 2}, nodes{4}},
 		"two have lost their disks":     {reports{1: has(1, 0, 0, false, false), 2: {}, 3: has(3, 1, 5, true, true)}, nil, nodes{3}},
 		"the survivor has no directory": {reports{3: has(3, 1, 5, true, false)}, nodes{1, 2}, nodes{0}},
+
+		"all that are left have halted":    {reports{2: halted(2, 7), 3: halted(3, 6)}, nodes{1}, nodes{2}},
+		"the usable one has lost its disk": {reports{1: has(1, 0, 0, false, false), 2: halted(2, 6), 3: halted(3, 7)}, nil, nodes{3}},
+		"the usable one may return":        {reports{2: halted(2, 7), 3: halted(3, 6)}, nil, nil},
+		"one is still usable":              {reports{2: halted(2, 7), 3: has(3, 2, 9, true, true)}, nodes{1}, nil},
+		"the only survivor has halted":     {reports{3: halted(3, 6)}, nodes{1, 2}, nodes{3}},
 	} {
 		var from nodes
 		for _, s := range planRecovery(fourNodes(), c.reports, c.gone) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlshard"
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
@@ -60,6 +61,9 @@ type ReplicaStatus struct {
 	LastIndex uint64           `json:"last_index"`
 	Commit    uint64           `json:"commit"`
 	Applied   uint64           `json:"applied"`
+	Intact    bool             `json:"intact"` // it has a directory that can be opened, usable or not
+	Stored    uint64           `json:"stored"` // the index of that directory
+	Damaged   bool             `json:"damaged,omitempty"`
 	LogBytes  int64            `json:"log_bytes"`
 	Error     string           `json:"error,omitempty"`
 	Followers []FollowerStatus `json:"followers,omitempty"` // on the leader
@@ -82,6 +86,7 @@ type NodeStatus struct {
 	Replicas int             `json:"replicas"`
 	Leads    int             `json:"leads"`
 	Unused   []UnusedReplica `json:"unused,omitempty"`
+	Replaced []string        `json:"replaced,omitempty"` // the directories that repairs have set aside
 	Error    string          `json:"error,omitempty"`
 }
 
@@ -96,6 +101,7 @@ type NodeReport struct {
 	Serves   string          `json:"serves"`
 	Replicas []ReplicaStatus `json:"replicas"`
 	Unused   []UnusedReplica `json:"unused"`
+	Replaced []string        `json:"replaced,omitempty"`
 	Error    string          `json:"error"`
 }
 
@@ -118,12 +124,16 @@ func (n *Node) Report() *NodeReport {
 		r.Error = (*err).Error()
 	}
 	if t := n.tenure.Load(); t != nil {
-		r.Replicas = t.localStatus()
+		if r.Replicas = t.localStatus(); t.stalled.Load() { // listing the folders would hang too
+			return r
+		}
 		for group, folder := range t.disk.folders() {
+			r.Replaced = append(r.Replaced, sqlshard.Replaced(folder)...)
 			if !slices.ContainsFunc(t.view.Load().state.MySQL.Shards, func(s topology.Shard) bool { return s.Group == group }) {
 				r.Unused = append(r.Unused, UnusedReplica{group, folder})
 			}
 		}
+		slices.Sort(r.Replaced)
 		slices.SortFunc(r.Unused, func(a, b UnusedReplica) int { return cmp.Compare(a.Folder, b.Folder) })
 	}
 	return r
@@ -151,8 +161,11 @@ func (r *replica) status(self route.NodeID) ReplicaStatus {
 		Shard: r.number, Group: r.group, Node: self, Leader: s.Leader, Leads: s.Serving, Usable: s.Usable, Copying: s.Copying, Copies: s.Copies,
 		Term: s.Term, LastTerm: s.LastTerm, LastIndex: s.LastIndex, Commit: s.Commit, Applied: s.Applied, LogBytes: s.LogBytes,
 	}
-	if s.Err != nil {
-		out.Error = s.Err.Error()
+	out.Stored, out.Intact = r.Stored()
+	if out.Damaged = r.Damaged(); s.Err != nil {
+		if out.Error = s.Err.Error(); out.Intact && r.Server() == nil {
+			out.Error = "its directory is unusable, for the reason in that node's log; " + out.Error
+		}
 	}
 	for _, m := range s.Members {
 		if m.ID == s.ID {
@@ -218,7 +231,7 @@ func (n *Node) Status(ctx context.Context) *Status {
 	for _, m := range s.Members {
 		node := NodeStatus{ID: m.ID}
 		if r := reports[m.ID]; r != nil {
-			node.Serves, node.Unused, node.Error = r.Serves, r.Unused, r.Error
+			node.Serves, node.Unused, node.Replaced, node.Error = r.Serves, r.Unused, r.Replaced, r.Error
 		}
 		for _, shard := range out.Shards {
 			if slices.Contains(shard.Voters, m.ID) {
@@ -280,6 +293,9 @@ func (s *ShardStatus) describe(replicas int) string {
 		} else if r.Copying {
 			add("copying to node %d", r.Node)
 		}
+		if r.Damaged {
+			add("a page is damaged on node %d: run `panda cluster slots --check`", r.Node)
+		}
 	}
 	if s.Ready && s.countMoves() > 0 {
 		add("moving to %s", strings.Trim(fmt.Sprint(slices.Sorted(slices.Values(s.Target))), "[]"))
@@ -319,6 +335,8 @@ func (s *ShardStatus) hasLiveMajority(state *topology.State) bool {
 type Summary struct {
 	Shards     int
 	Leaderless []int // the shards for which this node knows no leader
+	Incomplete []int // the shards that have fewer voters than they should
+	Stalled    bool  // the disk of the node's replicas hangs
 	Replicas   []ReplicaStatus
 }
 
@@ -328,15 +346,23 @@ func (n *Node) Summary() *Summary {
 	if t == nil {
 		return nil
 	}
-	s := &Summary{Replicas: t.localStatus()}
+	s := &Summary{Replicas: t.localStatus(), Stalled: t.stalled.Load()}
 	for _, shard := range t.view.Load().state.MySQL.Shards {
 		if !shard.Ready && shard.Birth.Origin == topology.Empty {
 			continue
 		}
-		s.Shards++
+		if s.Shards++; len(shard.Voters) < len(shard.Target) {
+			s.Incomplete = append(s.Incomplete, shard.Number)
+		}
 		if leader, _ := (directory{t}).Leader(shard.Number); leader == 0 {
 			s.Leaderless = append(s.Leaderless, shard.Number)
 		}
 	}
 	return s
+}
+
+// IsOutside reports whether the node has MySQL and is a member of a cluster that has it too, but does not serve the
+// cluster's tables. A join that stops halfway leaves it so.
+func (n *Node) IsOutside() bool {
+	return n.config.HasMySQL && n.isStarted() && n.member.Load().State().MySQL != nil && n.tenure.Load() == nil
 }

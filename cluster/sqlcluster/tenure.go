@@ -35,6 +35,7 @@ type tenure struct {
 	view     atomic.Pointer[view]
 	keepers  [1 + topology.SpreadShardsMax]atomic.Pointer[keeper]
 	stopping atomic.Bool
+	stalled  atomic.Bool // the disk hangs
 	toReport chan struct{}
 	seeding  sync.Mutex // held while a keeper decides to open a replica that needs a copy
 
@@ -60,6 +61,7 @@ func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error
 	}
 	m.HandleServices(t.serve)
 	t.running.Go(t.runReports)
+	t.running.Go(func() { watchDisk(t.ctx.Done(), d.probe, t.noteStall) })
 	n.tenure.Store(t)
 	n.config.Log.Info("[mysql] this node serves the cluster's tables", "replicas", d.path)
 	return t, nil

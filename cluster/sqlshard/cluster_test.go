@@ -45,6 +45,8 @@ type node struct {
 	data, log *diotest.FS
 	host      *consensus.Host
 	isolated  bool
+	replaced  *diotest.FS // the directory that the last repair has set aside
+	room      int64       // for a copy; 0: no limit
 }
 
 var smallDirectory = datadir.Options{Write: true, LogFiles: 2, LogFileBytes: 1 << 20}
@@ -121,13 +123,13 @@ func assemble(dir *datadir.Dir) (*sql.Server, func(), error) {
 	return s, nil, err
 }
 
-func (c *cluster) start(n *node) {
+func (c *cluster) start(n *node) *Shard {
 	log := slog.New(slog.NewTextHandler(c.t.Output(), nil)).With("node", n.id)
 	dial := func(_ context.Context, to route.NodeID, service string) (net.Conn, error) {
 		return c.dial(n, c.nodes[to-1], service)
 	}
 	host := consensus.NewHost(consensus.HostConfig{Self: n.id, Dial: dial, Log: log})
-	s, err := Open(Options{DataFS: n.data, LogFS: n.log, Host: host, Group: 1, Self: n.id, First: c.first, Dial: dial, Directory: smallDirectory, Assemble: assemble, Log: log,
+	s, err := Open(Options{Storage: &simulatedStorage{node: n}, LogFS: n.log, Host: host, Group: 1, Self: n.id, First: c.first, Dial: dial, Directory: smallDirectory, Assemble: assemble, Log: log,
 		AllReadResults: func() bool { return !c.hasOlderNode.Load() }})
 	c.check(err)
 	c.mu.Lock()
@@ -138,6 +140,7 @@ func (c *cluster) start(n *node) {
 		all = append(all, n.id)
 	}
 	s.Group().SetTarget(all)
+	return s
 }
 
 func (c *cluster) dial(from, to *node, service string) (net.Conn, error) {

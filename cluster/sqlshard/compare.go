@@ -1,6 +1,7 @@
 package sqlshard
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/consensus"
@@ -30,25 +32,37 @@ const (
 // A Comparison is the result of Shard.Compare.
 type Comparison struct {
 	Tables    int
-	Skipped   int // tables that were not compared, because the leader itself was outvoted
 	Differing []Difference
 	Silent    []route.NodeID // replicas that were not compared, or not to the end
+	Repaired  []route.NodeID // replicas that are copied anew
 }
 
-// A Difference is a table that a replica has in another state than the majority, or without one than the leader.
+// A Difference is a table that a replica cannot read, or has in another state than the leader.
 type Difference struct {
-	Node     route.NodeID
-	Table    string
-	Outvoted bool // the replica is copied anew
+	Node  route.NodeID
+	Table string // "": a page that a copy has found damaged
+	Kind  DifferenceKind
 }
+
+// A DifferenceKind says whether a Difference shows that its replica is wrong.
+type DifferenceKind uint8
+
+const (
+	Disputed   DifferenceKind = iota // no majority has the leader's state, so only the operator can decide
+	Outvoted                         // a majority has the leader's state
+	Unreadable                       // the replica's files are damaged
+)
 
 type compareRequest struct {
 	Group    consensus.GroupID
 	Sum      uint64 // the ID of the sum that is wanted
-	Outvoted string // or the table in which the replica is wrong
+	Outvoted string // or what the replica has wrong
 }
 
-type compareReply struct{ Sum, Error string }
+type compareReply struct {
+	Sum, Error string
+	Damaged    bool `json:",omitempty"`
+}
 
 // Compare has all replicas sum each table at one index, under load. It runs on the leader.
 func (s *Shard) Compare(ctx context.Context) (c Comparison, err error) {
@@ -64,13 +78,8 @@ func (s *Shard) Compare(ctx context.Context) (c Comparison, err error) {
 	if err != nil {
 		return c, err
 	}
-	self, others := s.options.Self, []route.NodeID{}
-	for _, m := range s.group.Status().Members {
-		if m.Node != self && !slices.Contains(others, m.Node) {
-			others = append(others, m.Node)
-		}
-	}
-	replicas := len(others) + 1
+	self, others := s.options.Self, s.otherNodes()
+	replicas, damaged := len(others)+1, map[route.NodeID]bool{self: s.Damaged()}
 	for _, t := range tables {
 		began := time.Now()
 		id, own, err := in.replica.SumTable(ctx, t.Schema, t.Table)
@@ -79,71 +88,134 @@ func (s *Shard) Compare(ctx context.Context) (c Comparison, err error) {
 		}
 		sums, wait := map[route.NodeID]string{self: own}, sumWaitMin+sumWaitFactor*time.Since(began)
 		for _, node := range others {
-			if sum, err := s.ask(ctx, node, compareRequest{Sum: id}, wait); err == nil {
-				sums[node] = sum
+			if reply, err := s.ask(ctx, node, compareRequest{Sum: id}, wait); err == nil {
+				sums[node], damaged[node] = reply.Sum, reply.Damaged
 			} else {
 				c.Silent = append(c.Silent, node)
 			}
 		}
-		c.Tables++
-		for _, d := range findDifferences(t.String(), sums, own, replicas) {
-			if c.Differing = append(c.Differing, d); d.Outvoted && d.Node == self {
-				s.outvote(in, d.Table)
-				c.Skipped = len(tables) - c.Tables
-				return c, nil
-			}
-			if d.Outvoted {
-				s.ask(ctx, d.Node, compareRequest{Outvoted: d.Table}, sumWaitMin) // if it fails, the next comparison finds it again
-				delete(sums, d.Node)
-			}
-		}
+		c.Tables, c.Differing = c.Tables+1, append(c.Differing, findDifferences(t.String(), sums, self, replicas)...)
 		others = slices.DeleteFunc(others, func(node route.NodeID) bool { _, ok := sums[node]; return !ok })
+	}
+	for _, node := range slices.Sorted(maps.Keys(damaged)) {
+		if damaged[node] {
+			c.Differing = append(c.Differing, Difference{node, "", Unreadable})
+		}
+	}
+	for _, d := range chooseRepairs(c.Differing, append(others, self)) {
+		what := cmp.Or(d.Table, "page")
+		if d.Node == self {
+			s.outvote(in, what)
+		} else if _, err := s.ask(ctx, d.Node, compareRequest{Outvoted: what}, sumWaitMin); err != nil {
+			continue // the next comparison finds it again
+		}
+		c.Repaired = append(c.Repaired, d.Node)
 	}
 	return c, nil
 }
 
-// findDifferences returns the replicas whose sum is not that of a majority, or without one not the leader's.
-func findDifferences(table string, sums map[route.NodeID]string, leaders string, replicas int) (all []Difference) {
-	right, decided, votes := leaders, false, map[string]int{}
-	for _, sum := range sums {
-		if votes[sum]++; votes[sum] > replicas/2 {
-			right, decided = sum, true
+// otherNodes returns the nodes of the other replicas.
+func (s *Shard) otherNodes() (others []route.NodeID) {
+	for _, m := range s.group.Status().Members {
+		if m.Node != s.options.Self && !slices.Contains(others, m.Node) {
+			others = append(others, m.Node)
 		}
 	}
-	for _, node := range slices.Sorted(maps.Keys(sums)) {
-		if sums[node] != right {
-			all = append(all, Difference{node, table, decided})
+	return others
+}
+
+// findDifferences returns the replicas that cannot read a table, or whose sum is not the leader's. If the leader cannot
+// read it, the first replica that can takes its place.
+func findDifferences(table string, sums map[route.NodeID]string, leader route.NodeID, replicas int) (all []Difference) {
+	nodes, right, votes := slices.Sorted(maps.Keys(sums)), sums[leader], map[string]int{}
+	for _, node := range nodes {
+		if votes[sums[node]]++; right == sql.SumUnreadable {
+			right = sums[node]
+		}
+	}
+	for _, node := range nodes {
+		switch sum := sums[node]; {
+		case sum == sql.SumUnreadable:
+			all = append(all, Difference{node, table, Unreadable})
+		case sum != right && votes[right] > replicas/2:
+			all = append(all, Difference{node, table, Outvoted})
+		case sum != right:
+			all = append(all, Difference{node, table, Disputed})
 		}
 	}
 	return all
 }
 
-func (s *Shard) outvote(in *instance, table string) {
-	s.condemn(in, errors.New("most replicas have another "+table))
+// chooseRepairs returns one difference for each replica that is to be copied anew. There are none while a table is
+// disputed, and none unless one of the replicas that were compared to the end has every table right.
+func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Difference) {
+	isWrong := func(node route.NodeID) bool {
+		return slices.ContainsFunc(repairs, func(d Difference) bool { return d.Node == node })
+	}
+	for _, d := range all {
+		if d.Kind == Disputed {
+			return nil
+		}
+		if !isWrong(d.Node) {
+			repairs = append(repairs, d)
+		}
+	}
+	if !slices.ContainsFunc(compared, func(node route.NodeID) bool { return !isWrong(node) }) {
+		return nil
+	}
+	return repairs
+}
+
+// Prevail has all other replicas copied anew, for an operator who has decided that this one is right.
+func (s *Shard) Prevail(ctx context.Context) error {
+	waiting, cancel := context.WithTimeout(ctx, sumWaitMin)
+	defer cancel()
+	if err := s.ReadBarrier(waiting); err != nil {
+		return fmt.Errorf("this replica is not up to date: %w", err)
+	}
+	status := s.group.Status()
+	if s.Damaged() || !slices.ContainsFunc(status.Members, func(m consensus.Member) bool { return m.ID == status.ID && m.Voter }) {
+		return errors.New("this replica is damaged, or does not vote yet")
+	}
+	others := s.otherNodes()
+	failures := make([]error, len(others))
+	var asking sync.WaitGroup // at once, so that none copies from another
+	for i, node := range others {
+		asking.Go(func() {
+			if _, err := s.ask(ctx, node, compareRequest{Outvoted: "state, as the operator has decided"}, sumWaitMin); err != nil {
+				failures[i] = fmt.Errorf("node %d keeps its replica; repeat the command: %w", node, err)
+			}
+		})
+	}
+	asking.Wait()
+	return errors.Join(failures...)
+}
+
+func (s *Shard) outvote(in *instance, what string) {
+	s.condemn(in, errors.New("it has a damaged or wrong "+what))
 	s.group.Resign()
 }
 
-func (s *Shard) ask(ctx context.Context, node route.NodeID, q compareRequest, wait time.Duration) (string, error) {
+func (s *Shard) ask(ctx context.Context, node route.NodeID, q compareRequest, wait time.Duration) (reply compareReply, err error) {
 	if s.options.Dial == nil {
-		return "", errors.ErrUnsupported
+		return reply, errors.ErrUnsupported
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	conn, err := s.options.Dial(ctx, node, ServiceCompare)
 	if err != nil {
-		return "", err
+		return reply, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	q.Group = s.options.Group
-	var reply compareReply
 	if err = json.NewEncoder(conn).Encode(q); err == nil {
 		err = json.NewDecoder(io.LimitReader(conn, compareMessageBytesMax)).Decode(&reply)
 	}
 	if err == nil && reply.Error != "" {
 		err = errors.New(reply.Error)
 	}
-	return reply.Sum, err
+	return reply, err
 }
 
 // ServeComparison answers a stream of ServiceCompare, and closes it. find returns the node's replica of a group, or nil.
@@ -163,6 +235,7 @@ func ServeComparison(conn net.Conn, find func(consensus.GroupID) *Shard) {
 	err := errClosed
 	if s := find(q.Group); s != nil {
 		reply.Sum, err = s.answer(ctx, &q)
+		reply.Damaged = s.Damaged()
 	}
 	if err != nil {
 		reply.Error = err.Error()
@@ -177,6 +250,9 @@ func (s *Shard) answer(ctx context.Context, q *compareRequest) (string, error) {
 		}
 	}
 	in := s.acquire()
+	if in == nil && q.Outvoted != "" && !s.usable.Load() { // it is waiting for a copy already
+		return "", nil
+	}
 	if in == nil {
 		return "", errClosed
 	}

@@ -11,8 +11,8 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
-	"path"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
@@ -67,10 +67,13 @@ func (m *machine) WriteCopy(ctx context.Context, stream io.ReadWriter) error {
 	if _, err = w.Write(append(binary.LittleEndian.AppendUint32(nil, uint32(len(text))), text...)); err != nil {
 		return err
 	}
-	err = snapshot.Copy(func(data []byte) error {
+	err = snapshot.CopyChecked(func(data []byte) error {
 		_, err := w.Write(data)
 		return err
 	})
+	if datadir.IsDamage(err) {
+		in.damaged.Store(true)
+	}
 	buffer := make([]byte, copyBufferBytes)
 	for i := 0; i < len(image.Files) && err == nil; i++ {
 		var n int64
@@ -120,21 +123,38 @@ func (w *copyWriter) Write(data []byte) (int, error) {
 	return w.stream.Write(data)
 }
 
-// InstallCopy implements consensus.StateMachine. The old directory stays until the source has begun to send.
+// InstallCopy implements consensus.StateMachine. The old directory stays as it is until the copy is complete. It is then
+// set aside, unless it was merely behind the log.
 func (m *machine) InstallCopy(_ context.Context, stream io.ReadWriter) error {
+	storage := m.options.Storage
+	if err := receiveCopy(storage, stream); err != nil {
+		return errors.Join(err, storage.DiscardCopy())
+	}
+	files, err := storage.Data().List(".")
+	keep := !m.usable.Swap(false) && (err != nil || len(files) > 0)
+	if err := m.closeDirectory(); err != nil {
+		m.options.Log.Warn("[mysql] the directory that a copy replaces was not closed cleanly", "error", err)
+	}
+	if err := storage.InstallCopy(keep); err != nil {
+		return err
+	}
+	if keep {
+		m.options.Log.Warn("[mysql] a copy has replaced the replica's directory, which was set aside", "in", m.options.Folder)
+	}
+	return m.open("")
+}
+
+// receiveCopy writes the state file last, which marks a copy as complete.
+func receiveCopy(storage Storage, stream io.Reader) error {
 	sum := crc32.New(castagnoli)
 	r := io.TeeReader(bufio.NewReader(stream), sum)
 	header, err := readCopyHeader(r)
 	if err != nil {
 		return err
 	}
-	m.usable.Store(false)
-	if err := m.closeDirectory(); err != nil {
-		m.options.Log.Warn("[mysql] the directory that a copy replaces was not closed cleanly", "error", err)
-	}
-	folder := m.options.DataFS
-	if err = (replicated.State{Unusable: "a copy was interrupted"}).Write(folder); err == nil {
-		err = emptyFolder(folder, ".")
+	folder, err := storage.BeginCopy()
+	if err == nil {
+		err = checkRoom(folder, header.Files)
 	}
 	if err == nil {
 		err = receiveFiles(folder, header.Files, r)
@@ -149,10 +169,19 @@ func (m *machine) InstallCopy(_ context.Context, stream io.ReadWriter) error {
 	if binary.LittleEndian.Uint32(trailer) != want {
 		return errors.New("the copy has a wrong checksum")
 	}
-	if err = header.State.Write(folder); err != nil {
-		return err
+	return header.State.Write(folder)
+}
+
+// checkRoom keeps a copy that cannot fit from filling the disk of the node's other replicas again and again.
+func checkRoom(folder dio.FS, files []datadir.SnapshotFile) error {
+	var needed int64
+	for _, f := range files {
+		needed += f.Size
 	}
-	return m.open("")
+	if free, _, err := folder.Space(); err == nil && free < needed {
+		return fmt.Errorf("a copy needs %d MB beside the present directory: %w", needed>>20, syscall.ENOSPC)
+	}
+	return nil
 }
 
 func readCopyHeader(r io.Reader) (h copyHeader, err error) {
@@ -170,27 +199,6 @@ func readCopyHeader(r io.Reader) (h copyHeader, err error) {
 		}
 	}
 	return h, err
-}
-
-// emptyFolder durably removes all but the replica's state.
-func emptyFolder(folder dio.FS, dir string) error {
-	entries, err := folder.List(dir)
-	for _, info := range entries {
-		name := path.Join(dir, info.Name())
-		if err != nil || name == datadir.ReplicaFile || name == "lost+found" {
-			continue
-		}
-		if info.IsDir() {
-			err = emptyFolder(folder, name)
-		}
-		if err == nil {
-			err = folder.Remove(name)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	return folder.SyncFolder(dir)
 }
 
 func receiveFiles(folder dio.FS, files []datadir.SnapshotFile, r io.Reader) (err error) {

@@ -1,7 +1,6 @@
 package sqlshard
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"reflect"
@@ -72,32 +71,6 @@ func TestWritesCannotBypassTheLog(t *testing.T) {
 		c.check(errors.Join(err, f.Close()))
 		c.start(n)
 		c.wantCopies(n, 1)
-	})
-}
-
-func TestWrongReplicaIsCopiedAnew(t *testing.T) {
-	simulate(t, 3, func(c *cluster) {
-		c.run(accounts)
-		n := c.followers()[0]
-		c.tamper(n, "DELETE FROM d.t WHERE id = 2")
-		c.run("UPDATE d.t SET v = 5")
-		c.wantCopies(n, 1)
-
-		for _, wrong := range []*node{n, c.leader()} {
-			c.tamper(wrong, "UPDATE d.t SET v = 6 WHERE id = 2")
-			if wrong != n {
-				c.transfer(wrong)
-			}
-			got, err := c.leader().Compare(context.Background())
-			if want := []Difference{{wrong.id, "d.t", true}}; err != nil || !reflect.DeepEqual(got.Differing, want) {
-				c.t.Errorf("got %+v, %v; want %v", got, err, want)
-			}
-			if (got.Skipped > 0) != (wrong != n) {
-				c.t.Errorf("%d tables were skipped", got.Skipped)
-			}
-			c.wantCopies(wrong, 1)
-		}
-		c.wantEverywhere("SELECT v FROM d.t", "5\n5")
 	})
 }
 

@@ -16,18 +16,20 @@
 // # Unusable directories
 //
 // A directory is unusable if it is missing, if another server has run on it, if it cannot apply an entry, if it has DDL
-// that the log lacks, or if a comparison has outvoted it. The replica then keeps its log and its vote, serves nothing,
-// and fetches a copy. A full or failing disk only halts it: the directory is opened again, which is a crash recovery.
+// that the log lacks, or if a comparison has found it damaged or outvoted. The replica then keeps its directory, its log
+// and its vote, serves nothing, and fetches a copy. A full or failing disk only halts it: the directory is opened again,
+// which is a crash recovery.
 //
 // # Copies
 //
 // A copy is a datadir.Snapshot, which keeps one moment by copy-on-write, together with the binary log up to that
 // moment. So no commit waits for a last round of copying, as it would if changed ranges were sent again; the target
 // recovers as after a crash, and the log supplies the rest. The stream is a header in JSON with its length before it,
-// the files' contents, and a CRC-32C of both.
+// the files' contents, and a CRC-32C of both. The source verifies the checksums of InnoDB's pages on the way.
 //
 // # Invariants
 //
 //  1. A directory is adopted only by the group's first replica, and only while its log is empty.
-//  2. From the start of a copy until its last file is durable, the directory is marked as unusable.
+//  2. A directory is replaced only by a complete copy, and an unusable one is then set aside (storage.go).
+//  3. A comparison never has the leader's state replaced because followers disagree with it. The operator decides that.
 package sqlshard

@@ -34,6 +34,7 @@ type machine struct {
 	mu      sync.Mutex // held to start using current, and to clear it
 	current atomic.Pointer[instance]
 	usable  atomic.Bool
+	intact  atomic.Bool   // the directory exists and can be opened, whether or not it matches the log
 	resumes atomic.Uint64 // the index at which the closed directory will resume
 	entries []replicated.Entry
 }
@@ -44,6 +45,7 @@ type instance struct {
 	server  *sql.Server
 	replica *sql.Replica
 	release func()
+	damaged atomic.Bool // a copy has found a page with a wrong checksum
 
 	closing context.Context
 	cancel  context.CancelFunc
@@ -71,7 +73,7 @@ func (m *machine) acquire() *instance {
 
 // adopt opens whatever the folder has as the state at index 0.
 func (m *machine) adopt() error {
-	former, err := replicated.Disown(m.options.DataFS, sql.SharedStateFile)
+	former, err := replicated.Disown(m.options.Storage.Data(), sql.SharedStateFile)
 	if err != nil {
 		return err
 	}
@@ -82,7 +84,8 @@ func (m *machine) adopt() error {
 func (m *machine) open(adopt string) (err error) {
 	o := &m.options
 	defer o.Changed()
-	state, err := replicated.ReadState(o.DataFS)
+	state, err := replicated.ReadState(o.Storage.Data())
+	m.intact.Store(state.Base != "" || adopt != "")
 	if errors.Is(err, replicated.ErrNoState) && adopt == "" {
 		m.usable.Store(false)
 		return fmt.Errorf("%w: %w", replicated.ErrDiverged, err)
@@ -103,11 +106,12 @@ func (m *machine) open(adopt string) (err error) {
 func (m *machine) assemble(in *instance, adopt string) (err error) {
 	o := &m.options
 	if m.path == "" {
-		in.dir, err = datadir.OpenFolder(o.DataFS, o.Directory)
+		in.dir, err = datadir.OpenFolder(o.Storage.Data(), o.Directory)
 	} else {
 		in.dir, err = datadir.Open(m.path, o.Directory)
 	}
 	if err != nil && disk.IOErrno(err) == 0 && !errors.Is(err, datadir.ErrRunning) { // its files are damaged
+		m.intact.Store(false)
 		return fmt.Errorf("%w: %w", replicated.ErrDiverged, err)
 	}
 	if err != nil {
@@ -116,7 +120,7 @@ func (m *machine) assemble(in *instance, adopt string) (err error) {
 	if in.server, in.release, err = o.Assemble(in.dir); err != nil {
 		return err
 	}
-	in.replica, err = in.server.OpenReplica(sql.ReplicaOptions{Folder: o.DataFS, Consensus: sqlConsensus{m.shard}, Adopt: adopt,
+	in.replica, err = in.server.OpenReplica(sql.ReplicaOptions{Folder: o.Storage.Data(), Consensus: sqlConsensus{m.shard}, Adopt: adopt,
 		Warn: func(text string) { o.Log.Warn("[mysql] " + text) }})
 	return err
 }
@@ -154,7 +158,7 @@ func (m *machine) closeDirectory() error {
 
 // condemn makes the directory unusable until a copy has replaced it. Any goroutine that has acquired in may call it.
 func (m *machine) condemn(in *instance, why error) {
-	m.options.Log.Error("[mysql] the replica will be copied anew", "reason", why)
+	m.options.Log.Error("[mysql] the replica halts, and keeps its directory until it is copied anew", "reason", why)
 	m.usable.Store(false)
 	if err := in.replica.Log().Condemn(why.Error()); err != nil {
 		m.options.Log.Warn("[mysql] the replica cannot be marked as unusable", "error", err)

@@ -38,8 +38,9 @@ const (
 // Options describe one replica of a shard.
 type Options struct {
 	Folder string
-	// DataFS and LogFS replace the subfolders of Folder, for simulated disks.
-	DataFS, LogFS dio.FS
+	// Storage and LogFS replace the subfolders of Folder, for simulated disks.
+	Storage Storage
+	LogFS   dio.FS
 
 	Host  *consensus.Host
 	Group consensus.GroupID
@@ -100,9 +101,9 @@ func Open(o Options) (s *Shard, err error) {
 		o.Changed = func() {}
 	}
 	s = &Shard{opened: make(chan struct{}), reading: make(chan struct{}, 1)}
-	if o.DataFS == nil {
+	if o.Storage == nil {
 		s.path = filepath.Join(o.Folder, DataFolder)
-		if o.DataFS, err = dio.Folder(s.path); err == nil {
+		if o.Storage, err = openStorage(o.Folder); err == nil {
 			o.LogFS, err = dio.Folder(filepath.Join(o.Folder, LogFolder))
 		}
 		if err != nil {
@@ -164,6 +165,19 @@ func (s *Shard) Dir() *datadir.Dir {
 	return nil
 }
 
+// Stored returns the index that the directory has reached, even if it is unusable. ok is false if there is none, or if its
+// files cannot be opened.
+func (s *Shard) Stored() (index uint64, ok bool) {
+	index, _ = s.Applied()
+	return index, s.intact.Load()
+}
+
+// Damaged reports whether a copy has found a damaged page in the directory.
+func (s *Shard) Damaged() bool {
+	in := s.serving()
+	return in != nil && in.damaged.Load()
+}
+
 // Confirm returns the term in which this replica serves as the leader, once it has the lease. Otherwise it returns
 // sql.ErrNotLeader or the context's error.
 func (s *Shard) Confirm(ctx context.Context) (term uint64, err error) {
@@ -188,6 +202,15 @@ func (s *Shard) ReadBarrier(ctx context.Context) error {
 	default:
 	}
 	return s.Group().ReadIndex(ctx)
+}
+
+// CatchUp is sql.Replica.CatchUp.
+func (s *Shard) CatchUp(ctx context.Context) error {
+	in := s.serving()
+	if in == nil {
+		return errClosed
+	}
+	return in.replica.CatchUp(ctx)
 }
 
 // Share gives all replicas a state for sql.Server.ApplyShared.

@@ -1,0 +1,82 @@
+package sqlcluster
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// A disk that hangs returns no error, and a leader on it would go on sending heartbeats. So each node writes to the disk
+// of its replicas at intervals, and watches the time.
+const (
+	probeFile     = "probe"
+	probeInterval = 2 * time.Second
+	// stallChecks is how many checks in a row, one a second, find a write unfinished before the disk counts as hung.
+	// Unlike a deadline, a count is not reached by a pause of the whole process.
+	stallChecks = 10
+)
+
+var errDiskStalled = errors.New("the disk has not answered for 10 s")
+
+// probe writes and syncs one block. A failure is an answer too, and the replicas meet it by themselves.
+func (d *disk) probe() {
+	if f, err := os.OpenFile(filepath.Join(d.path, probeFile), os.O_WRONLY|os.O_CREATE, fileMode); err == nil {
+		f.WriteAt([]byte{0}, 0)
+		f.Sync()
+		f.Close()
+	}
+}
+
+// watchDisk calls probe until stop is closed. It calls report each second while a call of probe hangs, and once when
+// that has returned.
+func watchDisk(stop <-chan struct{}, probe func(), report func(stalled bool)) {
+	for {
+		done := make(chan struct{})
+		go func() {
+			probe()
+			close(done)
+		}()
+		for checks := 0; done != nil; {
+			select {
+			case <-stop:
+				return
+			case <-done:
+				if done = nil; checks >= stallChecks {
+					report(false)
+				}
+			case <-time.After(time.Second):
+				if checks++; checks >= stallChecks {
+					report(true)
+				}
+			}
+		}
+		select {
+		case <-stop:
+			return
+		case <-time.After(probeInterval):
+		}
+	}
+}
+
+// noteStall makes the node's replicas give up their leaderships while its disk hangs. It logs last, because the log may be
+// on that disk.
+func (t *tenure) noteStall(stalled bool) {
+	changed := t.stalled.Swap(stalled) != stalled
+	var cause error
+	if stalled {
+		cause = errDiskStalled
+	}
+	for _, r := range t.replicas() {
+		r.Group().SetStalled(cause)
+		if leader, _ := r.Group().Leader(); stalled && leader != t.self {
+			t.front.HangUpWaiting(r.number)
+		}
+	}
+	switch log := t.node.config.Log; {
+	case changed && stalled:
+		go log.Error("[mysql] the disk of the replicas hangs, so other nodes take over", "folder", t.disk.path)
+	case changed:
+		log.Info("[mysql] the disk of the replicas answers again")
+	}
+}

@@ -1,0 +1,238 @@
+package sqlshard
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+// simulatedStorage is the Storage of a node.
+type simulatedStorage struct {
+	*node
+	copy *diotest.FS
+}
+
+func (s *simulatedStorage) Data() dio.FS       { return s.data }
+func (s *simulatedStorage) DiscardCopy() error { return nil }
+
+func (s *simulatedStorage) BeginCopy() (dio.FS, error) {
+	s.copy = diotest.New()
+	if s.room != 0 {
+		s.copy.SetSpace(s.room)
+	}
+	return s.copy, nil
+}
+
+func (s *simulatedStorage) InstallCopy(keep bool) error {
+	if keep {
+		s.replaced = s.data
+	}
+	s.data = s.copy
+	return nil
+}
+
+// salvage returns the result of a query on a directory that has left the cluster.
+func (c *cluster) salvage(folder *diotest.FS, query string) string {
+	c.t.Helper()
+	return newCluster(c.t, 1, folder).run(query)
+}
+
+func (c *cluster) wantComparison(differing []Difference, repaired ...route.NodeID) {
+	c.t.Helper()
+	got, err := c.leader().Compare(context.Background())
+	if err != nil || !reflect.DeepEqual(got.Differing, differing) || !reflect.DeepEqual(got.Repaired, repaired) {
+		c.t.Fatalf("got %+v, %v; want %v, and %v repaired", got, err, differing, repaired)
+	}
+}
+
+func TestHaltedReplicaKeepsItsDirectory(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		n := c.followers()[0]
+		c.stop(n)
+		n.room = 1
+		c.start(n)
+		c.tamper(n, "DELETE FROM d.t WHERE id = 2")
+		before := n.data
+		c.run("UPDATE d.t SET v = 5")
+		c.await("a copy fails", func() bool {
+			s := n.Group().Status()
+			return s.Err != nil && strings.Contains(s.Err.Error(), "no space")
+		})
+		elapse(10 * time.Second)
+		c.stop(n)
+		n.room = 0
+		if index, intact := c.start(n).Stored(); !intact || index == 0 {
+			c.t.Errorf("after failed copies the directory is at %d; intact: %t", index, intact)
+		}
+		if c.wantCopies(n, 1); n.replaced != before {
+			c.t.Fatal("the directory was not set aside")
+		}
+		if got := c.salvage(n.replaced, "SELECT * FROM d.t"); got != "1 0" {
+			c.t.Errorf("the replaced directory has %q", got)
+		}
+	})
+}
+
+func TestOutvotedFollowerIsRepaired(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		n := c.followers()[0]
+		c.tamper(n, "UPDATE d.t SET v = 6 WHERE id = 2")
+		c.wantComparison([]Difference{{n.id, "d.t", Outvoted}}, n.id)
+		c.wantCopies(n, 1)
+		c.wantEverywhere("SELECT v FROM d.t", "0\n0")
+	})
+}
+
+func TestOperatorDecidesBetweenLeaderAndFollowers(t *testing.T) {
+	for winner, want := range []string{"0\n6", "0\n0"} {
+		simulate(t, 3, func(c *cluster) {
+			c.run(accounts)
+			c.tamper(c.nodes[0], "UPDATE d.t SET v = 6 WHERE id = 2")
+			c.transfer(c.nodes[0])
+			copies := c.copies()
+			c.wantComparison([]Difference{{2, "d.t", Disputed}, {3, "d.t", Disputed}})
+			if elapse(5 * time.Second); c.copies() != copies {
+				c.t.Error("a replica was copied without the operator")
+			}
+			c.check(c.nodes[winner].Prevail(context.Background()))
+			c.await("the others are copied", func() bool { return c.copies() == copies+2 })
+			c.wantEverywhere("SELECT v FROM d.t", want)
+		})
+	}
+}
+
+// damage flips a bit of a table's row on a node's disk.
+func (c *cluster) damage(n *node, table string) {
+	c.read(n, "DO 1")
+	c.stop(n)
+	name := "d/" + table + ".ibd"
+	at := bytes.Index(c.readFile(n.data, name), []byte("needle"))
+	for _, name := range []string{name, "ibdata1"} { // the doublewrite buffer would repair it
+		data := c.readFile(n.data, name)
+		f, err := n.data.Open(name, 0)
+		c.check(err)
+		_, err = f.WriteAt(bytes.ReplaceAll(data, []byte("needle"), []byte("oeedle")), 0)
+		c.check(errors.Join(err, f.Close()))
+	}
+	if at < 0 {
+		c.t.Fatal("the row is not on disk")
+	}
+	c.start(n)
+	c.read(n, "DO 1")
+}
+
+const needles = "CREATE DATABASE d; CREATE TABLE d.a SELECT CONCAT('nee', 'dle') v; CREATE TABLE d.b SELECT * FROM d.a"
+
+func TestDamagedReplicaIsRepaired(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(needles)
+		for _, leads := range []bool{false, true} {
+			n := c.followers()[0]
+			if c.damage(n, "a"); leads {
+				c.transfer(n)
+			}
+			c.wantComparison([]Difference{{n.id, "d.a", Unreadable}}, n.id)
+			c.wantCopies(n, 1)
+		}
+		c.wantEverywhere("SELECT * FROM d.a", "needle")
+	})
+}
+
+func TestDamageIsNotCopied(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(needles)
+		source := c.followers()[0]
+		c.damage(source, "a")
+		if err := source.WriteCopy(context.Background(), new(bytes.Buffer)); !datadir.IsDamage(err) {
+			c.t.Errorf("a copy of a damaged page: %v", err)
+		}
+		c.wantComparison([]Difference{{source.id, "d.a", Unreadable}, {source.id, "", Unreadable}}, source.id)
+		c.wantCopies(source, 1)
+	})
+}
+
+// Each replica has one of the tables, so that a copy in either direction would lose the other.
+func TestNoRepairWithoutAGoodReplica(t *testing.T) {
+	simulate(t, 2, func(c *cluster) {
+		c.run(needles)
+		c.damage(c.nodes[0], "a")
+		c.damage(c.nodes[1], "b")
+		c.wantComparison([]Difference{{1, "d.a", Unreadable}, {2, "d.b", Unreadable}})
+	})
+}
+
+func TestDifferencesWithoutAMajority(t *testing.T) {
+	type sums = map[route.NodeID]string
+	for _, c := range []struct {
+		sums sums
+		want []Difference
+	}{
+		{sums{1: "a", 2: "b"}, []Difference{{2, "t", Disputed}}},
+		{sums{1: "a", 2: "b", 3: sql.SumUnreadable}, []Difference{{2, "t", Disputed}, {3, "t", Unreadable}}},
+		{sums{1: sql.SumUnreadable, 2: "b", 3: "c"}, []Difference{{1, "t", Unreadable}, {3, "t", Disputed}}},
+	} {
+		got := findDifferences("t", c.sums, 1, 3)
+		if repairs := chooseRepairs(got, []route.NodeID{1, 2, 3}); !reflect.DeepEqual(got, c.want) || repairs != nil {
+			t.Errorf("%v: got %v, and repairs of %v", c.sums, got, repairs)
+		}
+	}
+}
+
+func TestFolderStorage(t *testing.T) {
+	folder := t.TempDir()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := func(name, content string) {
+		t.Helper()
+		if got, _ := os.ReadFile(filepath.Join(folder, name, datadir.ReplicaFile)); string(got) != content {
+			t.Errorf("%s has %q, not %q", name, got, content)
+		}
+	}
+	s, err := openStorage(folder)
+	must(err)
+	receive := func(content string) {
+		_, err := s.BeginCopy()
+		must(errors.Join(err, os.WriteFile(filepath.Join(folder, copyFolder, datadir.ReplicaFile), []byte(content), 0o600)))
+	}
+	for i, content := range []string{"1", "2", "3", "4", "5"} {
+		receive(content)
+		must(s.InstallCopy(i > 0 && i < 4))
+	}
+	want(DataFolder, "5")
+	want("replaced", "1")
+	want("replaced-last", "3")
+	if entries, _ := os.ReadDir(folder); len(entries) != 3 || len(Replaced(folder)) != 2 {
+		t.Errorf("the folder has %v", entries)
+	}
+
+	receive("6") // a crash before the first rename
+	_, err = openStorage(folder)
+	must(err)
+	want(DataFolder, "5")
+	want(copyFolder, "")
+
+	receive("7") // and one before the second
+	must(os.Rename(s.path(DataFolder), s.path(trashFolder)))
+	_, err = openStorage(folder)
+	must(err)
+	want(DataFolder, "7")
+	want(trashFolder, "")
+}

@@ -1,0 +1,36 @@
+package sqlshard
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"path/filepath"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/replicated"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+// WriteUnapplied writes what a closed replica's log has after an index, as a file of the binary log. It returns the
+// number of entries that had events.
+func WriteUnapplied(w io.Writer, folder string, applied uint64) (count int, err error) {
+	log, err := dio.Folder(filepath.Join(folder, LogFolder))
+	if err != nil {
+		return 0, err
+	}
+	buffered := bufio.NewWriter(w)
+	buffered.Write(replicated.FileStart(sql.Version+"-log", time.Now())) // Flush reports a failure
+	err = consensus.ReadLog(log, applied, func(c consensus.Entry) {
+		if e, err := replicated.ParseEntry(c.Index, c.Data); err == nil && len(e.Events) > 0 {
+			buffered.Write(e.Events)
+			count++
+		}
+	})
+	return count, errors.Join(err, buffered.Flush())
+}
+
+// IsDiskFailure reports whether an error comes from a full or failing disk, so that a later attempt may succeed.
+func IsDiskFailure(err error) bool { return disk.IOErrno(err) != 0 }

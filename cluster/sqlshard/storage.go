@@ -1,0 +1,104 @@
+package sqlshard
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/internal/durable"
+)
+
+// The further subfolders of a replica's folder.
+const (
+	copyFolder  = "copy"  // a copy that is being received
+	trashFolder = "trash" // a directory that is being deleted
+)
+
+// replacedFolders hold the directories that repairs have replaced. The first stays until the operator deletes it. The
+// second is the newest of the later ones, so that repeated repairs cannot fill the disk.
+var replacedFolders = [...]string{"replaced", "replaced-last"}
+
+// A Storage holds a replica's data directory, and the copy that is to replace it.
+type Storage interface {
+	// Data returns the data directory.
+	Data() dio.FS
+	// BeginCopy returns an empty folder beside it.
+	BeginCopy() (dio.FS, error)
+	// DiscardCopy deletes that folder.
+	DiscardCopy() error
+	// InstallCopy durably puts the complete copy in the place of the closed directory. With keep it sets that aside, and
+	// otherwise deletes it.
+	InstallCopy(keep bool) error
+}
+
+// folderStorage is a Storage in a replica's folder.
+type folderStorage struct {
+	folder string
+	data   dio.FS
+}
+
+// openStorage completes an installation that a crash has interrupted between its two renames.
+func openStorage(folder string) (_ *folderStorage, err error) {
+	s := &folderStorage{folder: folder}
+	if !exists(s.path(DataFolder)) && exists(filepath.Join(s.path(copyFolder), datadir.ReplicaFile)) {
+		err = durable.Rename(s.path(copyFolder), s.path(DataFolder))
+	}
+	if err == nil {
+		err = errors.Join(s.DiscardCopy(), os.RemoveAll(s.path(trashFolder)))
+	}
+	if err == nil {
+		s.data, err = dio.Folder(s.path(DataFolder))
+	}
+	return s, err
+}
+
+func (s *folderStorage) path(name string) string { return filepath.Join(s.folder, name) }
+func (s *folderStorage) Data() dio.FS            { return s.data }
+func (s *folderStorage) DiscardCopy() error      { return os.RemoveAll(s.path(copyFolder)) }
+
+func (s *folderStorage) BeginCopy() (dio.FS, error) {
+	if err := s.DiscardCopy(); err != nil {
+		return nil, err
+	}
+	return dio.Folder(s.path(copyFolder))
+}
+
+func (s *folderStorage) InstallCopy(keep bool) error {
+	data, trash := s.path(DataFolder), s.path(trashFolder)
+	target := trash
+	if keep {
+		if target = s.path(replacedFolders[0]); exists(target) {
+			target = s.path(replacedFolders[1])
+		}
+	}
+	err := os.RemoveAll(target)
+	if err == nil && exists(data) {
+		err = durable.Rename(data, target)
+	}
+	if err == nil {
+		err = durable.Rename(s.path(copyFolder), data)
+	}
+	if err == nil {
+		os.RemoveAll(trash) // the next start tries again
+	}
+	return err
+}
+
+// exists counts a path that cannot be examined as present, so that using it reports the error.
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// Replaced returns the paths of the directories that repairs have set aside in a replica's folder.
+func Replaced(folder string) (paths []string) {
+	for _, name := range replacedFolders {
+		if path := filepath.Join(folder, name); exists(path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}

@@ -1,0 +1,82 @@
+package datadir
+
+import (
+	"bytes"
+	"fmt"
+	"path"
+
+	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+)
+
+// CopyChecked is Copy, but fails before it passes on an InnoDB page that is in use and has a wrong checksum. IsDamage
+// is true of that error.
+func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
+	data := dio.Aligned(readBytes)
+	for _, f := range s.files {
+		if f.Size == 0 {
+			continue
+		}
+		pass, system := write, f.Name == "ibdata1"
+		if system || path.Ext(f.Name) == ".ibd" {
+			c := &pageChecker{file: f.Name, system: system}
+			pass = func(data []byte) error {
+				if err := c.check(data); err != nil {
+					return err
+				}
+				return write(data)
+			}
+		}
+		if err := s.copyFile(f, data, pass); err != nil {
+			return fmt.Errorf("%s: %w", f.Name, err)
+		}
+	}
+	return nil
+}
+
+// A pageChecker verifies the pages of a tablespace's first file in order. It passes over free pages, which a crash
+// during a bulk load may have torn, and over the doublewrite buffer.
+type pageChecker struct {
+	file   string
+	system bool
+
+	next        uint32
+	header      page.SpaceHeader
+	descriptors []byte // the page that describes the current extents
+	trxSystem   []byte
+}
+
+func (c *pageChecker) check(data []byte) error {
+	if c.next == 0 && len(data) >= page.Size/16 { // the smallest page
+		c.header = page.ParseSpace(data)
+	}
+	compressed, size := page.CompressedSize(c.header.Flags), page.Size
+	if compressed > 0 {
+		size = compressed
+	}
+	for ; len(data) >= size; data, c.next = data[size:], c.next+1 {
+		p, described := data[:size], c.next%uint32(size) // a descriptor page covers as many pages as it has bytes
+		if described == 0 {
+			c.descriptors = append(c.descriptors[:0], p...)
+		}
+		if c.system && c.next == tablespace.TrxSystemPage {
+			c.trxSystem = bytes.Clone(p)
+		}
+		unused := c.next >= c.header.FreeLimit || described > 0 && page.IsFree(c.descriptors, described) || c.trxSystem != nil && page.InDoublewrite(c.trxSystem, c.next)
+		if unused && c.next > 0 {
+			continue
+		}
+		var err error
+		if compressed == 0 {
+			err = tablespace.CheckPage(c.next, p, page.NewChecksum(p))
+		} else if !page.ValidCompressed(p) {
+			err = buffer.ErrDamaged
+		}
+		if err != nil {
+			return &buffer.PageError{File: c.file, Page: c.next, Err: err}
+		}
+	}
+	return nil
+}
