@@ -15,6 +15,11 @@ const Patience = 3 * time.Minute
 type Options struct {
 	Nodes int                       // 0: three
 	Args  func(number int) []string // further arguments of panda serve, for the nodes 1, 2, ...
+	Env   func(number int) []string // further variables of its environment
+
+	Binary string // "": the one under test
+	// Loopback runs the nodes on free ports of this host. That needs no root and suits the gate, but has no network faults.
+	Loopback bool
 }
 
 // A Cluster is a set of nodes that serve MySQL together.
@@ -28,6 +33,9 @@ type Cluster struct {
 // New returns a cluster without nodes.
 func New(t testing.TB, o Options) *Cluster {
 	t.Helper()
+	if o.Loopback {
+		return &Cluster{Network: &Network{t: t, ports: map[[2]int]string{}}, t: t, options: o}
+	}
 	return &Cluster{Network: NewNetwork(t), t: t, options: o}
 }
 

@@ -1,5 +1,15 @@
 package mysqlcluster
 
-import "testing"
+import (
+	"os"
+	"testing"
 
-func TestMain(m *testing.M) { Main(m) }
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+func TestMain(m *testing.M) {
+	if testenv.Long() && os.Getenv(insideNetwork) == "" {
+		fetchReleases()
+	}
+	Main(m)
+}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -41,6 +42,8 @@ type Network struct {
 	t      testing.TB
 	number int32
 	undo   [][]string // the commands that end the current faults
+
+	ports map[[2]int]string // if the hosts are all this one: the address for each host and port
 }
 
 var networks atomic.Int32
@@ -76,6 +79,12 @@ func (n *Network) ip(args ...string) {
 // AddHost connects a host. Numbers start at 1.
 func (n *Network) AddHost(host int) {
 	n.t.Helper()
+	if n.ports != nil {
+		for _, port := range []int{Port, ReadPort, clusterPort, adminPort, memcachePort} {
+			n.ports[[2]int{host, port}] = ports.Address(n.t)
+		}
+		return
+	}
 	space := n.namespace(host)
 	n.ip("netns", "add", space)
 	n.ip("link", "add", space, "master", n.bridge(), "up", "type", "veth", "peer", "name", "eth0", "netns", space)
@@ -86,6 +95,9 @@ func (n *Network) AddHost(host int) {
 
 // Command returns a command that runs on a host, under the process id that exec reports.
 func (n *Network) Command(host int, program string, args ...string) *exec.Cmd {
+	if n.ports != nil {
+		return exec.Command(program, args...)
+	}
 	return exec.Command("ip", append([]string{"netns", "exec", n.namespace(host), program}, args...)...)
 }
 

@@ -2,6 +2,7 @@ package mysqlcluster
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net"
 	"os"
@@ -24,7 +25,8 @@ const (
 	ReadPort = 3316
 
 	clusterPort  = 21211
-	adminAddress = "127.0.0.1:8088"
+	adminPort    = 8088
+	memcachePort = 11211
 )
 
 // logTailSize is how much of each node's log a failed test prints.
@@ -50,7 +52,7 @@ func (c *Cluster) Add() *Node {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	n := &Node{Number: len(c.Nodes) + 1, Dir: dir, Binary: testenv.Binary(c.t), t: c.t, cluster: c}
+	n := &Node{Number: len(c.Nodes) + 1, Dir: dir, Binary: cmp.Or(c.options.Binary, testenv.Binary(c.t)), t: c.t, cluster: c}
 	c.AddHost(n.Number)
 	c.Nodes = append(c.Nodes, n)
 	c.t.Cleanup(func() {
@@ -65,7 +67,12 @@ func (c *Cluster) Add() *Node {
 
 // Address returns the node's address with a port, such as Port or ReadPort.
 func (n *Node) Address(port int) string {
-	return net.JoinHostPort(n.cluster.IP(n.Number), strconv.Itoa(port))
+	return cmp.Or(n.cluster.ports[[2]int{n.Number, port}], net.JoinHostPort(n.cluster.IP(n.Number), strconv.Itoa(port)))
+}
+
+// localAddress is Address for a port that only the node's own host reaches.
+func (n *Node) localAddress(port int) string {
+	return cmp.Or(n.cluster.ports[[2]int{n.Number, port}], fmt.Sprint("127.0.0.1:", port))
 }
 
 // Socket returns the path of a Unix socket that is equivalent to Port.
@@ -75,11 +82,11 @@ func (n *Node) Socket() string { return filepath.Join(n.Dir, "socket") }
 func (n *Node) Start() {
 	n.t.Helper()
 	args := []string{
-		"serve", "--listen", "127.0.0.1:11211", "--redis-listen", "", "--admin", adminAddress,
+		"serve", "--listen", n.localAddress(memcachePort), "--redis-listen", "", "--admin", n.localAddress(adminPort),
 		"--mysql-datadir", filepath.Join(n.Dir, "own"), "--mysql-listen", n.Address(Port),
 		"--cluster-listen", n.Address(clusterPort), "--cluster-dir", filepath.Join(n.Dir, "cluster"), "--set", fmt.Sprint("cluster.host=host", n.Number),
 	}
-	if n.Binary == testenv.Binary(n.t) { // earlier releases have no socket and no read port
+	if !strings.HasSuffix(n.Binary, "0.3.0") { // which has no socket and no read port
 		args = append(args, "--mysql-socket", n.Socket(), "--mysql-read-listen", n.Address(ReadPort))
 	}
 	if more := n.cluster.options.Args; more != nil {
@@ -92,6 +99,9 @@ func (n *Node) Start() {
 	defer log.Close()
 	cmd, exited := n.cluster.Command(n.Number, n.Binary, args...), make(chan struct{})
 	cmd.Stdout, cmd.Stderr = log, log
+	if more := n.cluster.options.Env; more != nil {
+		cmd.Env = append(os.Environ(), more(n.Number)...)
+	}
 	if err := cmd.Start(); err != nil {
 		n.t.Fatal(err)
 	}
@@ -164,7 +174,7 @@ func (n *Node) Log() string {
 // TryOrder runs panda cluster with arguments on the node's host, and returns its standard output.
 func (n *Node) TryOrder(args ...string) (string, error) {
 	var stdout, stderr bytes.Buffer
-	cmd := n.cluster.Command(n.Number, n.Binary, append([]string{"cluster", "--at", adminAddress}, args...)...)
+	cmd := n.cluster.Command(n.Number, n.Binary, append([]string{"cluster", "--at", n.localAddress(adminPort)}, args...)...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	err := cmd.Start()
 	if err == nil {

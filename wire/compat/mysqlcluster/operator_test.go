@@ -3,7 +3,6 @@ package mysqlcluster
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -38,26 +37,11 @@ func expect(t *testing.T, n *Node, query, want string) {
 	}
 }
 
-// buildRelease compiles panda from the repository's history.
-func buildRelease(t *testing.T, commit string) string {
-	if err := exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run(); err != nil {
-		t.Skipf("there is no git, or the clone has no commit %s: %v", commit, err)
-	}
-	folder := t.TempDir()
-	const script = `git -C "$1" archive "$2" | tar -x && CGO_ENABLED=0 go build -trimpath -o old-panda ./appliance/cmd/panda`
-	build := exec.Command("sh", "-c", script, "sh", testenv.Root(t), commit)
-	build.Dir = folder
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return filepath.Join(folder, "old-panda")
-}
-
 const createOwn = "CREATE DATABASE own; CREATE TABLE own.t (v INT PRIMARY KEY) ENGINE=%s; INSERT own.t VALUES (%d)"
 
 func TestUpgradeFromOwnTables(t *testing.T) {
 	c := New(t, Options{Args: func(int) []string { return []string{"--mysql-listen", "127.0.0.1"} }})
-	old := buildRelease(t, "a3e61cbd") // 0.3.0
+	old := buildRelease(t, "0.3.0")
 	startOld := func(engine string) *Node {
 		n := c.Add()
 		n.Binary = old
@@ -135,7 +119,7 @@ func TestOnlyTheOwnerAdmitsNodes(t *testing.T) {
 	}
 	defer os.Remove(shared)
 	asOther := func(args ...string) (string, error) {
-		words := append([]string{"--reuid=65534", "--regid=65534", "--clear-groups", shared, "cluster", "--at", adminAddress}, args...)
+		words := append([]string{"--reuid=65534", "--regid=65534", "--clear-groups", shared, "cluster", "--at", n.localAddress(adminPort)}, args...)
 		out, err := c.Command(n.Number, "setpriv", words...).CombinedOutput()
 		return string(out), err
 	}

@@ -1,8 +1,6 @@
 package mysqlsuite
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,13 +10,13 @@ import (
 func TestMain(m *testing.M) { mysqlcluster.Main(m) }
 
 // TestThroughFollower runs the InnoDB tests that pass on a single panda in a cluster, through a node that does not lead.
+// The nodes have different time zones and options, and their replicas must be equal after each file.
 func TestThroughFollower(t *testing.T) {
 	suite := openSuite(t)
-	options := filepath.Join(t.TempDir(), "my.cnf")
-	must(t, os.WriteFile(options, []byte("[mysqld]\n"+strings.ReplaceAll("\n"+strings.Join(suiteOptions, "\n"), "\n--", "\n")+"\ndefault-storage-engine=InnoDB\n"), 0o644))
+	options := strings.ReplaceAll("\n"+strings.Join(suiteOptions, "\n"), "\n--", "\n") + "\ndefault-storage-engine=InnoDB"
 	t.Setenv("TZ", "GMT-3")
 	t.Setenv("PANDA_TEST_BINARY", suite.panda)
-	c := mysqlcluster.Start(t, mysqlcluster.Options{Args: func(int) []string { return []string{"--set", "mysql.config=" + options} }})
+	c := mysqlcluster.Start(t, mysqlcluster.Dissimilar(t, "GMT-3", options))
 	node := c.Follower()
 	c.Balance("127.0.0.1:3306", node)
 	node.Must("DROP USER root@'%%'")
@@ -31,7 +29,7 @@ func TestThroughFollower(t *testing.T) {
 		}
 		node.Reset()
 		t.Run(name, func(t *testing.T) {
-			r := newRun(t, suite)
+			r, before := newRun(t, suite), c.AwaitSettled()
 			r.env = append(r.env, "MASTER_MYSOCK="+node.Socket(), "MASTER_MYPORT=3306")
 			if out, err := r.mysqltest(node.Socket(), "information_schema", prologue); err != nil {
 				t.Fatalf("prologue: %v %s", err, out)
@@ -40,6 +38,7 @@ func TestThroughFollower(t *testing.T) {
 			if all++; judge(t, name, r.compare(name, node.Socket(), test, result), skips) {
 				passed++
 			}
+			must(t, c.CheckReplicas(before))
 		})
 	}
 	t.Logf("%d of %d tests pass", passed, all)

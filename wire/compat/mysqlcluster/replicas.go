@@ -1,0 +1,59 @@
+package mysqlcluster
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// Dissimilar returns Options for three nodes that differ in their time zones and in the options that affect tables. The
+// first has the zone and the options that are given, and leads at the start.
+func Dissimilar(t testing.TB, zone, options string) Options {
+	zones := []string{zone, "America/St_Johns", "Australia/Lord_Howe"}
+	more := []string{
+		"",
+		"sql_mode=TRADITIONAL,ANSI\ncharacter_set_server=cp1251\ninnodb_large_prefix=OFF\nauto_increment_increment=7\nmax_sort_length=4\n",
+		"default_time_zone=+09:00\ninnodb_file_format=Barracuda\nexplicit_defaults_for_timestamp=ON\nmax_allowed_packet=64K\ninnodb_strict_mode=ON\n",
+	}
+	folder := t.TempDir()
+	file := func(number int) string { return filepath.Join(folder, fmt.Sprint(number, ".cnf")) }
+	for i := range more {
+		if err := os.WriteFile(file(i+1), []byte("[mysqld]\n"+options+"\n"+more[i]), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return Options{
+		Args: func(number int) []string { return []string{"--set", "mysql.config=" + file(number)} },
+		Env:  func(number int) []string { return []string{"TZ=" + zones[number-1]} },
+	}
+}
+
+// Copies returns how many copies the running nodes have received.
+func (s Status) Copies() (n int) {
+	for _, shard := range s.MySQL.Shards {
+		for _, r := range shard.Replicas {
+			n += r.Copies
+		}
+	}
+	return n
+}
+
+// CheckReplicas returns an error unless all replicas have equal definitions and rows, and none has halted or been copied
+// since an earlier status.
+func (c *Cluster) CheckReplicas(earlier Status) error {
+	c.t.Helper()
+	if _, err := c.Running()[0].TryOrder("slots", "--check"); err != nil {
+		return err
+	}
+	now := c.Status()
+	for _, shard := range now.MySQL.Shards {
+		if shard.State != "ok" {
+			return fmt.Errorf("shard %d: %s", shard.Shard, shard.State)
+		}
+	}
+	if n := now.Copies() - earlier.Copies(); n != 0 {
+		return fmt.Errorf("%d replicas were copied anew", n)
+	}
+	return nil
+}
