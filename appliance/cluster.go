@@ -53,6 +53,9 @@ func (n *Node) openCluster() error {
 	if c.Listen == "" && c.SentinelListen != "" {
 		return errors.New("cluster.sentinel_listen needs cluster.listen")
 	}
+	if c.Listen == "" && c.MySQLHealthListen != "" {
+		return errors.New("cluster.mysql_health_listen needs cluster.listen")
+	}
 	if c.Listen == "" {
 		return nil
 	}
@@ -126,6 +129,9 @@ func (n *Node) openCluster() error {
 		forward.Redis3:   n.redis.openTrusted(true),
 	}
 	if err := n.listenSentinel(); err != nil {
+		return err
+	}
+	if err := n.listenMySQLHealth(); err != nil {
 		return err
 	}
 	return n.listenNodes()

@@ -105,7 +105,7 @@ func (p *process) rehearse() error {
 		sockets = append(sockets, &spare)
 	}
 	c, quiet := p.config, slog.New(slog.DiscardHandler)
-	c.Cluster.Listen, c.Cluster.SentinelListen, c.MySQL.DataDir = "", "", ""
+	c.Cluster.Listen, c.Cluster.SentinelListen, c.Cluster.MySQLHealthListen, c.MySQL.DataDir = "", "", "", ""
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	node, err := newNode(ctx, c, quiet, nil, sockets)

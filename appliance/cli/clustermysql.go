@@ -69,6 +69,8 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 	recovery.Flags().BoolVar(&order.Force, "force", false, "accept that commits may be lost")
 	repair := command(sqlcluster.OrderRepair, "repair-mysql SHARD", "Copy this node's replica of a shard to all others", repairLong, cobra.ExactArgs(1),
 		func(args []string) (err error) { order.Shard, err = strconv.Atoi(args[0]); return err })
+	root := command(sqlcluster.OrderRoot, "reset-mysql-root", "Give MySQL's local root account a new password, and print it", "", cobra.NoArgs,
+		func([]string) error { return nil })
 	locate := &cobra.Command{
 		Use: "locate DATABASE", Short: "Print the number of the shard that has a database", Args: cobra.ExactArgs(1), ValidArgsFunction: noFiles,
 		Run: func(c *cobra.Command, args []string) {
@@ -82,7 +84,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 			})
 		},
 	}
-	return []*cobra.Command{enable, spread, locate, recovery, repair}
+	return []*cobra.Command{enable, spread, locate, recovery, repair, root}
 }
 
 func checkReplicas(n int) error {

@@ -17,7 +17,7 @@ const demoLong = `Start a node with sample data and a light load on memcache, Re
 print what to try. It listens on loopback, on the usual ports where they are free.
 Its data is in a temporary directory. Ctrl-C ends it and removes the directory.
 
-With --nodes, several nodes form a cluster for the keys. The first also serves MySQL.
+With --nodes, several nodes form a cluster, for the keys and for MySQL.
 
 Exit code: 0 interrupted, 1 it did not start or all nodes ended, 64 wrong arguments.`
 

@@ -23,6 +23,8 @@ type Cluster struct {
 
 	SentinelListen, SentinelMaster, SentinelUser, SentinelPasswordFile string
 
+	MySQLHealthListen string
+
 	MySQLDir     string // of the replicas of shards; "": within Dir
 	MySQLLeaders string // the data center for their leaders; "": any
 }
@@ -89,6 +91,10 @@ var clusterSettings = []setting{
 		help:   "Directory for this node's replicas of MySQL's shards, with their logs.",
 		reason: "one disk serves most nodes",
 		set:    func(p *parser, v value) error { p.c.Cluster.MySQLDir = v.text; return nil }},
+	{name: "cluster.mysql_health_listen", kind: text, initial: "", zero: "none",
+		help:   "The host:port at which load balancers ask over HTTP whether this node serves the cluster's MySQL. It answers 200 or 503, and nothing else.",
+		reason: "the admin port has the same check for this host",
+		set:    func(p *parser, v value) error { p.c.Cluster.MySQLHealthListen = v.text; return nil }},
 	{name: "cluster.mysql_leaders", kind: text, initial: "", zero: "any",
 		help:   "The data center that should lead MySQL's shards while it can. Use the same value on all nodes.",
 		reason: "leaders are spread evenly",

@@ -70,8 +70,8 @@ func TestEverySettingIsApplied(t *testing.T) {
 		"mysql.binary_log": "true", "mysql.server_id": "2",
 		"cluster.listen": "h:1", "cluster.dir": "d", "cluster.host": "h", "cluster.rack": "r", "cluster.data_center": "d", "cluster.tls": "on", "cluster.level": "quorum",
 		"cluster.mysql_dir": "d", "cluster.mysql_leaders": "d", "mysql.read_listen": "h",
-		"cluster.min_copies":      "2",
-		"cluster.sentinel_listen": "h:2", "cluster.sentinel_master": "m", "cluster.sentinel_password_file": "f", "cluster.sentinel_user": "u",
+		"cluster.min_copies":          "2",
+		"cluster.mysql_health_listen": "h:3", "cluster.sentinel_listen": "h:2", "cluster.sentinel_master": "m", "cluster.sentinel_password_file": "f", "cluster.sentinel_user": "u",
 		"cluster.hint_window": "10m",
 		"cluster.hint_limit":  "2GB",
 	}

@@ -86,10 +86,10 @@ Try these in another terminal:
   status    %[5]s status %[1]s
 `, first.admin, port("redis"), port("memcache"), port("mysql"), panda, first.addresses["mysql"])
 	if len(nodes) > 1 {
-		fmt.Fprintf(out, "  cluster   %s cluster status --at %s\n  failover  kill -9 %d, and watch the console's Cluster page\n\nAny node answers for all keys:\n\n",
+		fmt.Fprintf(out, "  cluster   %s cluster status --at %s\n  failover  kill -9 %d, and watch the console's Cluster page\n\nAny node answers for all keys and tables:\n\n",
 			panda, first.admin, nodes[len(nodes)-1].command.Process.Pid)
 		for i, n := range nodes {
-			fmt.Fprintf(out, "  node %d    Redis %s, memcache %s, console http://%s\n", i+1, n.addresses["redis"], n.addresses["memcache"], n.admin)
+			fmt.Fprintf(out, "  node %d    Redis %s, memcache %s, MySQL %s, console http://%s\n", i+1, n.addresses["redis"], n.addresses["memcache"], n.addresses["mysql"], n.admin)
 		}
 	}
 	fmt.Fprintf(out, "\nData and logs are in %s. Ctrl-C ends the demo and removes them.\n", folder)

@@ -116,6 +116,10 @@ func TestCluster(t *testing.T) {
 			t.Errorf("%s: got %q, want %s", statement, got, want)
 		}
 	}
+	last := d.Find(t, `node 3 .* MySQL (\S+),`)
+	if out, err := demotest.Run(t, "sql", last, "-e", "SELECT name FROM shop.products WHERE id = 1"); err != nil || !strings.Contains(out, "Linen lamp") {
+		t.Errorf("the tables through the last node: %v: %s", err, out)
+	}
 	folder := d.Find(t, `Data and logs are in (\S+)\.`)
 	for _, name := range []string{"KEYSPACE", "mysql/ibdata1", "cluster/node.json"} {
 		if _, err := os.Stat(filepath.Join(folder, "node1", name)); err != nil {

@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	startTimeout = 2 * time.Minute // MySQL's new data directory takes seconds on a slow disk
-	pollEvery    = 50 * time.Millisecond
+	startTimeout  = 2 * time.Minute // MySQL's new data directory takes seconds on a slow disk
+	protocolCount = 3
+	pollEvery     = 50 * time.Millisecond
 
 	sparePorts, spareCount = 22000, 10000 // below those that the system gives to outgoing connections
 )
@@ -61,7 +62,6 @@ type node struct {
 	command     *exec.Cmd
 	log         string
 	ended       chan struct{}
-	protocols   int // that it is to serve
 	admin       string
 	peerAddress string            // its cluster.listen
 	addresses   map[string]string // by protocol, once it serves
@@ -69,13 +69,10 @@ type node struct {
 
 // startNode starts the node with index i. It is killed when ctx ends, since its data is temporary.
 func startNode(ctx context.Context, program, folder string, i int, clustered bool, ports *portFinder) (*node, error) {
-	n := &node{log: folder + ".log", ended: make(chan struct{}), protocols: 2, admin: loopback(ports.find(8088+i, 1))}
+	n := &node{log: folder + ".log", ended: make(chan struct{}), admin: loopback(ports.find(8088+i, 1))}
 	args := []string{"serve", "--config", os.DevNull, "--data", folder, "--admin", n.admin, "--set", "loops=2", "--set", "log.format=text",
-		"--listen", loopback(ports.find(11211+i, 1)), "--redis-listen", loopback(ports.find(6379+i, 1))}
-	if i == 0 {
-		n.protocols++
-		args = append(args, "--mysql", "--mysql-listen", loopback(ports.find(3306, 1)))
-	}
+		"--listen", loopback(ports.find(11211+i, 1)), "--redis-listen", loopback(ports.find(6379+i, 1)),
+		"--mysql", "--mysql-listen", loopback(ports.find(3306+i, 1))}
 	if clustered {
 		n.peerAddress = loopback(ports.find(21211+10*i, 2))
 		args = append(args, "--cluster-listen", n.peerAddress, "--set", fmt.Sprint("cluster.host=host", i+1),
@@ -106,7 +103,7 @@ func (n *node) awaitServing(ctx context.Context) error {
 	}
 	defer source.Close()
 	for {
-		if r, err := source.Read(ctx); err == nil && r.Server.PID == int64(n.command.Process.Pid) && len(r.Protocols) == n.protocols {
+		if r, err := source.Read(ctx); err == nil && r.Server.PID == int64(n.command.Process.Pid) && len(r.Protocols) == protocolCount {
 			n.addresses = map[string]string{}
 			for _, p := range r.Protocols {
 				n.addresses[p.Name] = p.Addresses[0]
@@ -136,7 +133,7 @@ func formCluster(ctx context.Context, program string, nodes []*node) error {
 		}
 		return strings.TrimSpace(string(out)), nil
 	}
-	if _, err := run(nodes[0], "init"); err != nil {
+	if _, err := run(nodes[0], "init", "--mysql"); err != nil {
 		return err
 	}
 	for _, n := range nodes[1:] {

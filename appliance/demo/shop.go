@@ -145,8 +145,8 @@ func startLoad(ctx context.Context, running *sync.WaitGroup, nodes []*node) {
 	for _, n := range nodes {
 		running.Go(func() { visit(ctx, n, "memcache", 150/float64(len(nodes)), visitPage) })
 		running.Go(func() { visit(ctx, n, "redis", 240/float64(len(nodes)), visitRedis) })
+		running.Go(func() { visit(ctx, n, "mysql", 60/float64(len(nodes)), visitMySQL) })
 	}
-	running.Go(func() { visit(ctx, nodes[0], "mysql", 60, visitMySQL) })
 }
 
 // visit repeats a request at a rate that swells and ebbs.

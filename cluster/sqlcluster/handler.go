@@ -25,6 +25,7 @@ const (
 	OrderSpread  = "spread"
 	OrderRecover = "recover"
 	OrderRepair  = "repair"
+	OrderRoot    = "root" // resets root's password
 )
 
 const orderBytesMax = 1 << 20
@@ -73,18 +74,34 @@ func (n *Node) Handler() http.Handler {
 		}
 	})
 	mux.HandleFunc("GET "+PathHealth, func(w http.ResponseWriter, _ *http.Request) {
-		switch s := n.Summary(); {
-		case s == nil:
-			http.Error(w, "this node does not serve the cluster's tables", http.StatusServiceUnavailable)
-		case s.Stalled:
-			http.Error(w, errDiskStalled.Error(), http.StatusServiceUnavailable)
-		case len(s.Leaderless) == s.Shards:
-			http.Error(w, "this node reaches no shard's leader", http.StatusServiceUnavailable)
-		default:
+		if err := n.Health(); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		} else {
 			fmt.Fprintln(w, "ok")
 		}
 	})
 	return mux
+}
+
+var errOutside = errors.New("this node does not serve the cluster's tables")
+
+// Health returns why clients should go to another node, or nil. It does not block.
+func (n *Node) Health() error {
+	t := n.tenure.Load()
+	switch {
+	case t == nil:
+		return errOutside
+	case t.stalled.Load():
+		return errDiskStalled
+	case t.stopping.Load():
+		return errors.New("this node is stopping")
+	}
+	for _, shard := range t.view.Load().ready {
+		if leader, _ := (directory{t}).Leader(shard); leader != 0 {
+			return nil
+		}
+	}
+	return errors.New("this node reaches no shard's leader")
 }
 
 func reply(w http.ResponseWriter, v any) {
@@ -110,6 +127,8 @@ func (n *Node) runOrder(ctx context.Context, o *Order) (note string, err error) 
 		return n.spread(ctx, o)
 	case OrderRecover:
 		return n.recoverShards(ctx, o)
+	case OrderRoot:
+		return n.resetRoot()
 	case OrderRepair:
 		return n.repairShard(ctx, o)
 	}

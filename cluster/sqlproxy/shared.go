@@ -36,12 +36,18 @@ func (f *Front) copyOf(shard int) *sharedCopy {
 	return f.copies[shard]
 }
 
+// WriteGrants runs statements that change accounts on the home shard's leader, with all privileges.
+func (f *Front) WriteGrants(statements []string) error {
+	_, err := f.ask(search{shard: sql.HomeShard}, call{Op: callWriteGrants, Statements: statements})
+	return err
+}
+
 // publish passes on the changes that a statement has made to accounts and global variables, before its client learns
 // that it has ended.
 func (h *hosted) publish() {
 	f, changes := h.front, h.route.TakeSharedChanges()
 	if len(changes.Forwarded) > 0 {
-		if _, err := f.ask(search{shard: sql.HomeShard}, call{Op: callWriteGrants, Statements: changes.Forwarded}); err != nil {
+		if err := f.WriteGrants(changes.Forwarded); err != nil {
 			f.config.Log.Warn("[mysql] the automatic privileges of a stored routine could not be changed", "user", h.client.AccountUser, "error", err)
 		}
 	}

@@ -1,0 +1,27 @@
+package sqlcluster
+
+import (
+	"crypto/rand"
+	"crypto/sha1"
+	"fmt"
+)
+
+// resetRoot gives root all privileges and a new password, for connections from a node's own host. The operator may read
+// the replicas' files anyway. Only the hash reaches the logs.
+func (n *Node) resetRoot() (note string, err error) {
+	t := n.tenure.Load()
+	if t == nil {
+		return "", errOutside
+	}
+	password := rand.Text()
+	once := sha1.Sum([]byte(password))
+	hash := fmt.Sprintf("'*%X'", sha1.Sum(once[:]))
+	var statements []string
+	for _, host := range []string{"localhost", "127.0.0.1", "::1"} {
+		statements = append(statements, "GRANT ALL ON *.* TO root@'"+host+"' IDENTIFIED BY PASSWORD "+hash+" WITH GRANT OPTION")
+	}
+	if err := t.front.WriteGrants(statements); err != nil {
+		return "", err
+	}
+	return "On each node's own host, root's password is now " + password, nil
+}
