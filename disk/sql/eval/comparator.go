@@ -115,6 +115,10 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		c.Mode = AsDecimals
 		cacheConverted(x, values.ClassDecimal)
 		cacheConverted(y, values.ClassDecimal)
+	case needsAllDigits(*x, *y), needsAllDigits(*y, *x):
+		c.Mode, *x, *y = AsDecimals, Narrowed(*x), Narrowed(*y)
+		cacheConverted(x, values.ClassDecimal)
+		cacheConverted(y, values.ClassDecimal)
 	default:
 		cacheConverted(x, values.ClassDouble)
 		cacheConverted(y, values.ClassDouble)
@@ -156,6 +160,11 @@ func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (b
 	class := CompareClass(CompareClass(a.Class(), b.Class()), c.Class())
 	if class == values.ClassDouble && a.Fraction > 0 && b.Class() != values.ClassDouble && c.Class() != values.ClassDouble {
 		class = values.ClassDecimal
+	}
+	if exact := func(e Expression) bool {
+		return needsAllDigits(*x, e) || e.Type().Class() == values.ClassInt || e.Type().Class() == values.ClassDecimal
+	}; class == values.ClassDouble && isLongExact(a) && exact(*low) && exact(*high) {
+		class, *low, *high = values.ClassDecimal, Narrowed(*low), Narrowed(*high)
 	}
 	if class != values.ClassString {
 		dateAsNumber(s, *x, low)

@@ -1,7 +1,6 @@
 package eval
 
 import (
-	"bytes"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -106,27 +105,6 @@ func convertStringLiteral(e *Expression) {
 	} else {
 		*e = &Literal{Value: number, typ: l.typ}
 	}
-}
-
-// exactDoubleDigits is how many decimal digits a DOUBLE always keeps.
-const exactDoubleDigits = 15
-
-// readAsDecimal converts a quoted number beside a DECIMAL that has more digits than a DOUBLE keeps. As a DOUBLE it
-// would equal its neighbours, and an index would be searched for one of them.
-func readAsDecimal(beside Expression, constant *Expression) {
-	l, ok := (*constant).(*Literal)
-	t := beside.Type()
-	if !ok || l.Value.Kind != values.String || l.Value.IsEnum() || t.Class() != values.ClassDecimal || t.Precision() <= exactDoubleDigits || IsConstant(beside) {
-		return
-	}
-	text := bytes.TrimSpace(values.Narrow(l.Value.Bytes(), &l.typ))
-	if !values.IsNumeric(text) || bytes.ContainsAny(text, "eE") || len(text) > values.PrecisionMax {
-		return
-	}
-	d, _, _ := values.ParseDecimal(text)
-	number := NumberType(disk.TypeDecimal, 0, 0, false)
-	number.SetPrecision(int(d.IntDigits)+int(d.Scale), d.Scale)
-	*constant = NewLiteral(values.OfDecimal(&d), number)
 }
 
 // foldForColumn evaluates a constant that is compared with a column, or returns nil. rounds is as for
