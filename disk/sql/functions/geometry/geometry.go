@@ -96,15 +96,17 @@ func (g *Geometry) Length() (length float64) {
 		length += g.Parts[i].Length()
 	}
 	for i := 1; i < len(g.Points); i++ {
-		length += math.Hypot(g.Points[i].X-g.Points[i-1].X, g.Points[i].Y-g.Points[i-1].Y)
+		x, y := g.Points[i].X-g.Points[i-1].X, g.Points[i].Y-g.Points[i-1].Y
+		length += math.Sqrt(float64(x*x) + float64(y*y)) // the conversions prevent a fused multiply-add
 	}
 	return length
 }
 
 // ringAreaAndCentroid returns the area of a ring, signed by its orientation, and its centroid.
-func (g *Geometry) ringAreaAndCentroid() (area float64, centre Point) {
+func (g *Geometry) ringAreaAndCentroid(origin Point) (area float64, centre Point) {
 	for i := 1; i < len(g.Points); i++ {
 		a, b := g.Points[i-1], g.Points[i]
+		a.X, a.Y, b.X, b.Y = a.X-origin.X, a.Y-origin.Y, b.X-origin.X, b.Y-origin.Y
 		cross := a.X*b.Y - b.X*a.Y
 		area += cross / 2
 		centre.X += (a.X + b.X) * cross / 6
@@ -118,24 +120,32 @@ func (g *Geometry) ringAreaAndCentroid() (area float64, centre Point) {
 
 // Area is that of surfaces, without their holes.
 func (g *Geometry) Area() (area float64) {
-	area, _ = g.areaAndCentroid()
+	area, _ = g.areaAndCentroid(Point{})
 	return area
 }
 
 // Centroid is the centre of gravity.
 func (g *Geometry) Centroid() Point {
-	_, centre := g.areaAndCentroid()
-	return centre
+	first := g
+	for len(first.Parts) > 0 {
+		first = &first.Parts[0]
+	}
+	var origin Point // on the shape, since the products of distant coordinates cancel and lose their digits
+	if len(first.Points) > 0 {
+		origin = first.Points[0]
+	}
+	_, centre := g.areaAndCentroid(origin)
+	return Point{X: centre.X + origin.X, Y: centre.Y + origin.Y}
 }
 
-func (g *Geometry) areaAndCentroid() (area float64, centre Point) {
+func (g *Geometry) areaAndCentroid(origin Point) (area float64, centre Point) {
 	for i := range g.Parts {
 		var a float64
 		var c Point
 		if g.Kind == KindMultiPolygon {
-			a, c = g.Parts[i].areaAndCentroid()
+			a, c = g.Parts[i].areaAndCentroid(origin)
 		} else {
-			if a, c = g.Parts[i].ringAreaAndCentroid(); a < 0 {
+			if a, c = g.Parts[i].ringAreaAndCentroid(origin); a < 0 {
 				a = -a
 			}
 			if i > 0 {
