@@ -103,7 +103,7 @@ func (f *Context) IsNull(e Expression) bool { return e.Type().Nullable && f.Eval
 // EvalIsNull is like IsNull, but always evaluates. For a comparison it evaluates only the operands, and it evaluates
 // IF, CASE and similar functions as integers, as MySQL 5.5 does.
 func (f *Context) EvalIsNull(e Expression) bool {
-	if c, ok := e.(NullFromOperands); ok {
+	if c, ok := e.(NullFromOperands); ok && ColumnCount(c.ComparedOperands()[0]) == 1 {
 		for _, operand := range c.ComparedOperands() {
 			if f.IsNull(operand) {
 				return true

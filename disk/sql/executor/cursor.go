@@ -13,7 +13,7 @@ type Cursor struct {
 	rows    *spill.Buffer
 	reader  *spill.Reader // nil before the first Next
 	types   []*values.Type
-	rounded []*disk.Column // by column: what a computed fraction is rounded to; otherwise nil
+	rounded []*disk.Column // by column: what a computed DECIMAL is rounded to; otherwise nil
 }
 
 // OpenCursor executes a query and stores its rows in a Cursor. assign may be nil; see RunAssigning.
@@ -21,7 +21,7 @@ func OpenCursor(f *eval.Context, q *planner.Query, assign Assigner) *Cursor {
 	c := &Cursor{rows: bufferRows(f, q, assign)}
 	for i := range q.Columns {
 		t, to := q.Columns[i].Type, (*disk.Column)(nil)
-		if k := t.Class(); q.Columns[i].Table == nil && (k == values.ClassDecimal || k == values.ClassDouble) && t.Decimals < values.ScaleMax {
+		if q.Columns[i].Table == nil && t.Class() == values.ClassDecimal && t.Decimals < values.ScaleMax {
 			column, fixed := q.TempColumnDefinition(i), *t
 			fixed.VariableScale = false
 			t, to = &fixed, &column

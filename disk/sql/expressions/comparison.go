@@ -117,7 +117,7 @@ func (c *Comparison) Type() *values.Type          { return c.typ }
 // Hasher returns a hash function under which equal operands have the same hash, if there is one.
 func (c *Comparison) Hasher() (eval.Hasher, bool) { return c.comparator.Hasher(c.X, c.Y) }
 
-// ComparedOperands returns the operands, one of which is NULL whenever the result is.
+// ComparedOperands returns the operands, one of which is NULL whenever the result is. They may be rows.
 func (c *Comparison) ComparedOperands() []eval.Expression { return c.Operands() }
 func (c *Comparison) IsRewritten() bool {
 	return isConvertedConstant(c.X, c.Y) || isConvertedConstant(c.Y, c.X)

@@ -99,8 +99,12 @@ func (s *Tokenizer) matches(word, sought []byte, prefix bool) bool {
 // sortsWithin reports whether a word sorts among those that begin with a prefix. That finds a letter which equals two,
 // as ß equals ss.
 func (s *Tokenizer) sortsWithin(word, prefix []byte) bool {
-	if s.last == nil || s.compare(word, prefix) < 0 {
+	if s.last == nil || s.compare(word, prefix) < 0 || isASCII(word) && isASCII(prefix) {
 		return false
 	}
 	return s.compare(word, slices.Concat(prefix, s.last)) <= 0
+}
+
+func isASCII(text []byte) bool {
+	return !slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf })
 }

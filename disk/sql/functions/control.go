@@ -92,6 +92,12 @@ func prepareIf(c *Call, s *eval.Session) error {
 		if yes.Column == disk.TypeLongLong && yes.Unsigned && yes.Name != "" { // a signed result could not hold the column's values
 			unsigned = true
 		}
+		if yes.Column == disk.TypeYear { // only its number is left
+			c.typ.Column = disk.TypeShort
+		}
+		if yes.Values != nil { // a table stores it as a string
+			c.typ.Column, c.typ.Values = disk.TypeVarChar, nil
+		}
 		c.typ.Decimals, c.typ.Float32 = decimals, false
 		c.typ.Nullable, c.typ.Digits, c.typ.VariableScale, c.typ.Unsigned, c.typ.Zerofill = true, 0, true, unsigned, false
 		if yes.Class() == values.ClassString && !(yes.IsTemporal() && yes.Merged) {

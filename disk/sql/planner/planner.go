@@ -50,7 +50,8 @@ type Planner struct {
 	depth                      int // queries that are being planned, one inside the other
 	nestedSearches             int
 	usesViews                  bool
-	lookups, expanded          int // see limits.go
+	viewsHaveJSON              bool // a column of a merged view is JSON
+	lookups, expanded          int  // see limits.go
 	byNumber                   []*Table
 	view                       *viewReference  // the outermost view that is being resolved, or nil
 	subqueryTables             []subqueryTable // tables that subqueries read

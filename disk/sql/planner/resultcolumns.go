@@ -52,6 +52,10 @@ func (q *Query) tempTableDefinition(name string) *disk.Table {
 	t := &disk.Table{Name: name, Engine: "MEMORY"}
 	for i := range q.Columns {
 		t.Columns = append(t.Columns, q.TempColumnDefinition(i))
+		if text := *q.Columns[i].Type; q.Union == nil && text.Values != nil && q.Selects[0].Rollup && q.IsRollupKey(i) { // an ENUM or SET is kept as its text
+			text.Column, text.Values = disk.TypeVarChar, nil
+			t.Columns[i] = ColumnForType(q.Columns[i].Name, &text)
+		}
 		if slices.ContainsFunc(q.Selects, func(s *Select) bool { return s.groupingMakesNull(i) }) {
 			t.Columns[i].Flags |= disk.FlagNullable
 		}
@@ -131,9 +135,6 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 func (q *Query) TempColumnDefinition(i int) disk.Column {
 	c := &q.Columns[i]
 	t := *c.Type
-	if q.Union == nil && t.Values != nil && q.Selects[0].Rollup && q.IsRollupKey(i) { // an ENUM or SET is kept as its text
-		t.Column, t.Values = disk.TypeVarChar, nil
-	}
 	if c.Table != nil || q.Union != nil {
 		if q.Union == nil && t.Column.IsBlob() {
 			t = *q.Selects[0].Items[i].Expr.Type()

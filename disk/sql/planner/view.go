@@ -218,6 +218,7 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 			name = t.Source.View.Columns[i]
 		}
 		s.items = append(s.items, Item{e, name})
+		s.planner.viewsHaveJSON = s.planner.viewsHaveJSON || e.Type().Column == disk.TypeJSON
 		definition.Columns = append(definition.Columns, ColumnForType(name, e.Type()))
 	}
 	t.Table = definition
@@ -259,9 +260,9 @@ func (t *Table) qualifyColumn(c *ast.Column, column int) {
 	}
 }
 
-// ReadsJSON reports whether a table of the planned statement has a JSON column.
+// ReadsJSON reports whether a table or view of the planned statement has a JSON column.
 func (p *Planner) ReadsJSON() bool {
-	return slices.ContainsFunc(p.byNumber, func(t *Table) bool {
+	return p.viewsHaveJSON || slices.ContainsFunc(p.byNumber, func(t *Table) bool {
 		return t != nil && t.Table != nil && slices.ContainsFunc(t.Table.Columns, func(c disk.Column) bool { return c.Type == disk.TypeJSON })
 	})
 }
