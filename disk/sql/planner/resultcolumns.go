@@ -306,6 +306,9 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 			}
 			if t, ok := s.minMaxStorageType(i); ok && t.Column == disk.TypeYear {
 				types[n] = t
+			} else if year := *types[n]; year.Column == disk.TypeYear && year.Length > 4 { // a subquery's MIN or MAX has an integer's length
+				year.Length = 4
+				types[n] = &year
 			}
 			if n > 0 {
 				t := functions.WithDisplayWidth(*types[n])
