@@ -3,6 +3,7 @@ package mysqlapps
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ var (
 	rewrite        = flag.Bool("rewrite", false, "ask MySQL 5.7 about the fixed applications, and rewrite "+disputedFile)
 	statementCount = flag.Int("statements", 0, "the statements that TestNewApplications compares")
 	timeMax        = flag.Duration("for", 0, "start no application after this time")
-	unshrunk       = flag.Bool("unshrunk", false, "print only the last statement of each finding")
+	effort         = flag.Int("effort", 8000, "the statements that the shrinker may run for a finding; with 0 only its last one is printed")
 	only           = flag.String("only", "", "shrink these findings or disputed statements, as in \"12:340 17:25\", and run nothing else")
 )
 
@@ -25,7 +26,7 @@ const (
 	// disputedFile lists the statements of the fixed applications on which the originals disagree.
 	disputedFile = "testdata/disputed.txt"
 	// shownMax bounds the findings of one kind that are printed for an application. They usually have one cause.
-	shownMax = 2
+	shownMax = 1
 )
 
 func findingName(seed uint64, step int) string { return fmt.Sprint(seed, ":", step) }
@@ -36,9 +37,10 @@ func report(t *testing.T, seed uint64, findings []*finding) {
 	for _, f := range findings {
 		t.Fail()
 		if shown[f.difference]++; shown[f.difference] > shownMax {
+			fmt.Printf("-- %s likewise: %.100s\n", findingName(seed, f.step), f.last())
 			continue
 		}
-		if *unshrunk || !f.shrink() {
+		if *effort == 0 || !f.shrink(*effort) {
 			f.script = f.script[len(f.script)-1:]
 		}
 		fmt.Printf("-- %s %s", findingName(seed, f.step), f)
@@ -52,14 +54,14 @@ func TestFixedApplications(t *testing.T) {
 	if err != nil && !*rewrite {
 		t.Fatal(err)
 	}
-	list := "# MySQL 5.7 contradicts 5.5.9 on these statements: SEED:STEP, how panda differs from 5.5.9, and the statement's start.\n"
+	list := "# MySQL 5.7 explains these differences from 5.5.9: SEED:STEP, a digest of the statement and of panda's outcome, the difference, and the statement's start.\n"
 	for seed := range uint64(fixedApplications) {
 		v := b.judge(generate(seed, false))
 		for _, f := range v.disputed {
-			list += fmt.Sprintf("%s %s: %.70s\n", findingName(seed, f.step), f.difference, f.script[len(f.script)-1])
+			list += disputedLine(seed, f)
 		}
 		report(t, seed, slices.DeleteFunc(v.findings, func(f *finding) bool {
-			return !*rewrite && f.reference == b.original && strings.Contains(string(listed), "\n"+findingName(seed, f.step)+" ")
+			return !*rewrite && f.reference == b.original && strings.Contains(string(listed), "\n"+disputedLine(seed, f))
 		}))
 	}
 	if *rewrite {
@@ -67,6 +69,22 @@ func TestFixedApplications(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// disputedLine identifies a statement together with everything that is compared of panda's outcome.
+func disputedLine(seed uint64, f *finding) string {
+	s := f.last()
+	text := fmt.Append(nil, s, f.got.code)
+	if !s.advisory {
+		text = fmt.Append(text, " ", f.got.digest)
+	}
+	if s.counted {
+		text = fmt.Append(text, " ", f.got.affected, f.got.insertID)
+	}
+	for _, r := range f.got.state {
+		text = fmt.Append(text, " ", r.digest)
+	}
+	return fmt.Sprintf("%s %08x %s: %.70s\n", findingName(seed, f.step), digest(text)>>32, f.difference, s)
 }
 
 func TestNewApplications(t *testing.T) {
@@ -82,16 +100,22 @@ func TestNewApplications(t *testing.T) {
 	if count == 0 {
 		count = testenv.Scale(0, 1_000_000)
 	}
-	var judged, failed, known, disputed, findings int
+	var judged, failed, findings int
+	explained := map[string]int{}
 	start, first := time.Now(), testenv.Seed(t)
 	seed := first
 	for ; judged < count && (*timeMax == 0 || time.Since(start) < *timeMax); seed++ {
 		v := b.judge(generate(seed, true))
 		report(t, seed, v.findings)
-		judged, failed, known, disputed, findings = judged+v.judged, failed+v.failed, known+v.known, disputed+len(v.disputed), findings+len(v.findings)
+		judged, failed, findings = judged+v.judged, failed+v.failed, findings+len(v.findings)
+		for reason, n := range v.explained {
+			explained[reason] += n
+		}
 	}
-	fmt.Printf("seeds %d to %d: %d statements compared, of which %d fail; %d known differences, %d disputed, %d findings\n",
-		first, seed-1, judged, failed, known, disputed, findings)
+	for _, reason := range slices.Sorted(maps.Keys(explained)) {
+		fmt.Printf("%6d %s\n", explained[reason], reason)
+	}
+	fmt.Printf("seeds %d to %d: %d statements compared, of which %d fail; %d findings\n", first, seed-1, judged, failed, findings)
 }
 
 func shrinkNamed(t *testing.T, b *bench, name string) {

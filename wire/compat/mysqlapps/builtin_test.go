@@ -10,7 +10,7 @@ import "strings"
 var signatures = map[class]string{
 	boolean: `{s} REGEXP {'^a'|'b$'|'^[a-n]+$'|'ab?c'|'[0-9]'}; FIND_IN_SET({'new'|'a'|'paid'}, {s}) > 0; {s} LIKE CONCAT({s}, '%'); BINARY {n} = {n}; ISNULL({i}); ({i} < {i}) IS {UNKNOWN|NOT UNKNOWN}; ({i} & {1|2|6}) <> 0;
 		{i} BETWEEN {i} AND {i}; {da} BETWEEN {da} AND {da}; {d} NOT BETWEEN {i} AND {d}; {i} IN ({i}, {i}); !{dt} >= NOW() - INTERVAL {1|30|400} DAY; {da} < CURDATE(); RAND() < 2; {i} < LENGTH(UUID()); !{da} LIKE '2020-01%';
-		~JSON_CONTAINS({js}, {'1'|'[1]'|'"ab"'}, {'$'|'$.a'|'$.c'}); ~JSON_CONTAINS_PATH({js}, {'one'|'all'}, '$.a', '$.b'); ~JSON_EXTRACT({js}, '$.a') {=|>|<>} {i}; ~{js} IS NULL`,
+		~JSON_CONTAINS({js}, {'1'|'[1]'|'"ab"'}, {'$'|'$.a'|'$.c'}); ~JSON_CONTAINS_PATH({js}, {'one'|'all'}, '$.a', '$.b'); ~JSON_EXTRACT({js}, '$.a') {=|>|<>} {i}; ~JSON_EXTRACT({js}, '$.b') = {TRUE|FALSE|'ab'}; ~{js} IS NULL`,
 	integer: `({+} + {+}); ({+} + {1|2|10}); ({+} - {+}); ({+} * {2|3|-1}); ({+} % 100 * ({+} % 100)); ({+} DIV {2|3|-2}); ({+} % {2|3|5}); !({+} DIV {+}); !MOD({+}, {+}); (- {+}); ABS({+}); SIGN({d});
 		({p}); ({p}); FLOOR({d}); CEILING({d}); CAST(ROUND({d}) AS SIGNED); ^({i} & {1|7|12}); ^(({i} & 255) << 2); ^(CRC32({s}) % 10); ^({b} % {10|7}); ROUND({+}, -1);
 		CHAR_LENGTH({s}); LENGTH({n}); LENGTH({x}); LOCATE({'a'|'b'|'n'}, {n}); INSTR({s}, {s}); ASCII({s}); STRCMP({n}, {n}); FIELD({s}, 'a', 'new', 'ab'); FIND_IN_SET({s}, 'a,b,open'); INTERVAL({i}, 1, 3, 8);
@@ -19,8 +19,8 @@ var signatures = map[class]string{
 		~MICROSECOND({fs}); ~TIMESTAMPDIFF(SECOND, {fs}, {fs}); ~JSON_LENGTH({js}); ~JSON_DEPTH({js})`,
 	decimal: `({d} + {d}); ({d} - {d}); ({d} - {+}); ({d} * {2|-1|10}); ROUND({d} * {d} % 1000, 2); ({+} * {0.5|1.25|0.10}); ROUND({d} / {2|3|7}, {2|3}); ROUND({+} / NULLIF({+}, 0), 2); !ROUND({d} / {d}, 2);
 		ROUND({d}, {0|1|2}); TRUNCATE({d}, {0|1}); ABS({d}); (- {d}); ({d} % {2|0.3}); CAST({i} AS DECIMAL(30,2)); CAST({d} AS DECIMAL(30,1)); ~UNIX_TIMESTAMP({fs})`,
-	double:  `({r} + {r}); ({r} - {i}); ({r} * {2|0.5e0|-4}); ({r} / {2|4}); ABS({r}); FLOOR({r}); ({i} + 0.5e0); POW({+} % 10, 2)`,
-	largeID: `({b} - {b} % 2); ({b} DIV 1)`,
+	double:  `({r} + {r}); ({r} - {i}); ({r} * {2|0.5e0|-4}); ({r} / {2|4}); ABS({r}); FLOOR({r}); ({i} + 0.5e0); POW({+} % 10, 2); ~(IFNULL(JSON_EXTRACT(JSON_OBJECT('n', {i}), {'$.n'|'$.m'}), 0) + 1)`,
+	largeID: `({b} DIV 2 * 2); ({b} DIV 1)`,
 	word: `CONCAT({s}, {s}); CONCAT({s}, '-', {i}); CONCAT_WS({'-'|','}, {s}, {s}); LEFT({s}, {1|2|3}); RIGHT({s}, {1|2}); SUBSTRING({s}, {1|2|-2}, {1|2|5}); SUBSTRING({s}, {+} % 4); LOWER({s}); REVERSE({s});
 		REPLACE({s}, {'a'|'ab'|'-'}, {''|'b'|'aa'}); TRIM({LEADING|TRAILING|BOTH} {'a'|'ab'} FROM {s}); LPAD({i}, {2|4}, '0'); RPAD({s}, {2|6}, {'x'|'ab'}); REPEAT(LEFT({s}, 3), {0|2|3}); INSERT({s}, 2, 1, 'x');
 		SUBSTRING_INDEX({s}, {'a'|'-'|'ab'|'aba'|'zz'}, {1|2|-1|-2}); ELT({+} % 4, 'a', 'b', {s}); CAST({i} AS CHAR); CAST({da} AS CHAR); LEFT(MD5({s}), 4); LOWER(HEX({x})); CONVERT({s} USING utf8);
@@ -35,7 +35,7 @@ var signatures = map[class]string{
 	blob:  `CONCAT({x}, {x}); LEFT({x}, 2); CAST({n} AS BINARY); UNHEX(HEX({x}))`,
 	instant: `~({fs} + INTERVAL {1|500|-1000} {MICROSECOND|SECOND|DAY}); ~CAST({fs} AS DATETIME({1|3|6})); ~NOW(3); ~CONVERT_TZ({fs}, '+00:00', '+09:00'); ~CAST(FROM_UNIXTIME(1577836800 + {+} % 9999 / 1000) AS DATETIME(3));
 		~CAST(CONVERT_TZ({'2020-01-01 10:00:00.250'|'2019-12-31 23:59:59.999'}, '+00:00', '-03:30') AS DATETIME(3))`,
-	document: `~JSON_OBJECT('a', {i}, 'b', {s}); ~JSON_OBJECT('b', {TRUE|FALSE|NULL}); ~JSON_ARRAY({i}, {js}); ~JSON_ARRAY({n}, {TRUE|1.5|NULL}); ~JSON_EXTRACT({js}, {'$.a'|'$.c[1]'|'$[0]'|'$.*'|'$**.a'});
+	document: `~JSON_OBJECT('a', {i}, 'b', {s}); ~JSON_OBJECT('a', {i}, 'b', {TRUE|FALSE|NULL}); ~JSON_ARRAY({i}, {js}); ~JSON_ARRAY({n}, {TRUE|1.5|NULL}); ~JSON_EXTRACT({js}, {'$.a'|'$.c[1]'|'$[0]'|'$.*'|'$**.a'});
 		~JSON_{SET|INSERT|REPLACE}({js}, {'$.a'|'$.d'|'$[1]'}, {i}); ~JSON_REMOVE({js}, {'$.a'|'$[0]'}); ~JSON_ARRAY_APPEND({js}, '$', {s}); ~JSON_KEYS({js}); ~JSON_MERGE({js}, {js})`,
 }
 
@@ -91,3 +91,6 @@ func parseOperand(hole string) operand {
 	}
 	return operand{choices: strings.Split(hole, "|")}
 }
+
+// unprintable reports whether 5.5.9 stores a call in a view's definition with a syntax error.
+func (f *builtin) unprintable() bool { return strings.HasPrefix(f.texts[0], "INTERVAL(") }

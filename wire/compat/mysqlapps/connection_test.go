@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/maphash"
+	"hash/crc32"
 	"math"
 	"net"
 	"slices"
@@ -18,13 +18,13 @@ import (
 
 // Commands and types of MySQL's protocol.
 const (
-	comInitDB, comQuery, comPrepare, comExecute = 2, 3, 22, 23
+	comInitDB, comQuery, comPrepare, comExecute, comFetch = 2, 3, 22, 23, 28
 
 	typeTiny, typeShort, typeLong, typeFloat, typeDouble, typeNull, typeTimestamp, typeLongLong = 1, 2, 3, 4, 5, 6, 7, 8
 	typeInt24, typeDate, typeTime, typeDatetime, typeYear, typeDecimal, typeString              = 9, 10, 11, 12, 13, 246, 254
 
-	unsignedFlag, moreResultsFlag = 32, 8
-	floatingDecimals              = 31
+	unsignedFlag, moreResultsFlag, cursorFlag = 32, 8, 64
+	floatingDecimals                          = 31
 )
 
 const (
@@ -32,6 +32,8 @@ const (
 	batchBytes = 32 << 10
 	// batchTimeMax is how long a server may take for a batch.
 	batchTimeMax = time.Minute
+	// textRowsMax bounds the rows of a reply that keep their text.
+	textRowsMax = 200
 	// lost is the code of a reply that never came.
 	lost = -1
 )
@@ -49,6 +51,7 @@ type reply struct {
 type request struct {
 	reply           *reply
 	binary, ordered bool
+	fetched         bool // COM_STMT_FETCH follows
 }
 
 // A connection pipelines commands, because a round trip costs more than most statements.
@@ -60,6 +63,7 @@ type connection struct {
 	waiting []request
 	err     error // the connection is broken
 	row     []byte
+	opened  bool // the last result came from a cursor
 }
 
 func dial(socket string) (*connection, error) {
@@ -85,7 +89,7 @@ func (c *connection) send(command byte, body string, r *reply, ordered bool) {
 		c.flush()
 	}
 	c.append(command, body)
-	c.waiting = append(c.waiting, request{r, command == comExecute, ordered})
+	c.waiting = append(c.waiting, request{reply: r, binary: command == comExecute, ordered: ordered})
 }
 
 func (c *connection) flush() {
@@ -94,8 +98,12 @@ func (c *connection) flush() {
 		_, c.err = c.socket.Write(c.batch)
 	}
 	for _, r := range c.waiting {
+		c.opened = false
 		for more := true; more; {
 			more = c.readResult(r)
+		}
+		if r.fetched && !c.opened { // the refusal to fetch
+			c.receive(new(reply))
 		}
 	}
 	c.batch, c.waiting = c.batch[:0], c.waiting[:0]
@@ -135,9 +143,13 @@ func (c *connection) prepare(text string, r *reply) (id uint32) {
 	return id
 }
 
-// execute queues a prepared statement. Each literal is bound with the type that it has in SQL.
-func (c *connection) execute(id uint32, literals []string, r *reply, ordered bool) {
+// execute queues a prepared statement. Each literal is bound with the type that it has in SQL. If cursor is set, the
+// rows are fetched from a read-only cursor.
+func (c *connection) execute(id uint32, literals []string, r *reply, ordered, cursor bool) {
 	body := append(binary.LittleEndian.AppendUint32(nil, id), 0, 1, 0, 0, 0)
+	if cursor {
+		body[4] = 1
+	}
 	nulls := make([]byte, (len(literals)+7)/8)
 	var types, values []byte
 	for i, literal := range literals {
@@ -162,7 +174,10 @@ func (c *connection) execute(id uint32, literals []string, r *reply, ordered boo
 	if len(literals) > 0 {
 		body = slices.Concat(body, nulls, []byte{1}, types, values)
 	}
-	c.send(comExecute, string(body), r, ordered)
+	if c.send(comExecute, string(body), r, ordered); cursor {
+		c.append(comFetch, string(binary.LittleEndian.AppendUint32(body[:4], math.MaxInt32)))
+		c.waiting[len(c.waiting)-1].fetched = true
+	}
 }
 
 func lengthEncoded(p []byte) (n uint64, rest []byte) {
@@ -190,7 +205,13 @@ type field struct {
 	unsigned       bool
 }
 
-var digestSeed = maphash.MakeSeed()
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// digest is the same in every process, and mixed well enough for digests to be added up.
+func digest(p []byte) uint64 {
+	x := (uint64(crc32.Checksum(p, castagnoli)) | uint64(len(p))<<32) * 0x9e3779b97f4a7c15
+	return (x ^ x>>29) * 0xbf58476d1ce4e5b9
+}
 
 // readResult adds one result to a reply, and reports whether another follows.
 func (c *connection) readResult(r request) (more bool) {
@@ -218,8 +239,11 @@ func (c *connection) readResult(r request) (more bool) {
 		}
 		fields[i] = field{p[7], p[10], p[8]&unsignedFlag != 0}
 	}
-	c.receive(r.reply)
-	before := r.reply.digest*31 + maphash.Bytes(digestSeed, c.row)
+	if p = c.receive(r.reply); p == nil {
+		return false
+	}
+	c.opened = p[3]&cursorFlag != 0
+	before := r.reply.digest*31 + digest(c.row)
 	if c.verbose {
 		r.reply.text = append(r.reply.text, string(c.row))
 	}
@@ -239,7 +263,7 @@ func (c *connection) readResult(r request) (more bool) {
 			rows *= 31
 		}
 		r.reply.rows++
-		if rows += maphash.Bytes(digestSeed, c.row); c.verbose {
+		if rows += digest(c.row); c.verbose && r.reply.rows <= textRowsMax {
 			r.reply.text = append(r.reply.text, string(c.row))
 		}
 	}

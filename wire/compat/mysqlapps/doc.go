@@ -12,6 +12,7 @@
 //	query_test.go        SELECT and UNION           write_test.go       INSERT, UPDATE, DELETE, LOAD DATA
 //	expression_test.go   typed expressions          builtin_test.go     the signatures of functions
 //	program_test.go      routines and triggers      types_test.go       column types and their values
+//	sidetable_test.go    conversions, long values and other steps on a table of their own
 //
 // # Invariants
 //
@@ -28,19 +29,26 @@
 // # Judging
 //
 // A path (path_test.go) sends the script uncached, through the parse cache, as prepared statements, or with
-// panda_optimizer = OFF. These four must always agree. Where they differ from 5.5.9, the statement is replayed on 5.7: if
-// the originals agree it is a finding, and otherwise it is disputed. Applications with JSON or fractional seconds are
-// judged by 5.7 alone, in the statements that use them. known_test.go lists the accepted differences with their reasons.
-// A statement that leaves the servers with different data is removed, and the application continues without it.
+// panda_optimizer = OFF. These four must always agree. A difference from 5.5.9 is a finding, unless
+//
+//   - a rule in known_test.go names it,
+//   - 5.7 gives panda's answer, after the same history or on a dump of 5.5.9's data (dump_test.go),
+//   - 5.7 gives it on that dump once it has no indexes and merges nothing, and so contradicts itself, or
+//   - the reply, each table and the variables are each those of one original.
+//
+// Applications with JSON or fractional seconds are judged by 5.7 alone, in the statements that use them. A statement
+// that no original can judge is not counted. One that leaves the servers with different data is removed, and the
+// application continues without it. A run prints how often each reason applied.
 //
 // A finding is shrunk (shrink_test.go) and printed as a script for the mysql client, under the name SEED:STEP.
 //
 // # Running
 //
-// The gate runs some fixed applications beside 5.5.9. After a change of the generator, -rewrite renews their list of
-// disputed statements. PANDA_TEST=long compares a million statements from a new seed, which takes about an hour of one
-// core, and measures which code they reach. To search for five minutes, and then to shrink a finding:
+// The gate runs some fixed applications beside 5.5.9. The differences that 5.7 explains are on file, each with a digest
+// of panda's answer; after a change of the generator, -rewrite renews them. PANDA_TEST=long compares a million statements
+// from a new seed, which takes about an hour of one core, and measures which code they reach. To search for five minutes
+// with little shrinking, and then to shrink a finding fully:
 //
-//	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -for 5m -unshrunk
+//	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -for 5m -effort 1000
 //	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -only SEED:STEP
 package mysqlapps

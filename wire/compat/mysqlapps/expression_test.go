@@ -67,11 +67,11 @@ func (g *generator) someClass(s *scope, exact bool) class {
 	if s.grouped != nil {
 		s = s.grouped
 	}
+	if g.later && !exact && g.chance(25) {
+		return pick(g, instant, document)
+	}
 	if r, ok := pickIf(g, s.references, func(r reference) bool { return !exact || r.class.exact() }); ok && g.chance(95) {
 		return r.class
-	}
-	if g.later && g.chance(50) && !exact {
-		return pick(g, instant, document)
 	}
 	return pick(g, integer, integer, decimal, word, date)
 }
@@ -158,7 +158,7 @@ func (g *generator) conditional(s *scope, c class, depth int) *node {
 		k := pick(g, integer, word)
 		return typed(c, "CASE ", g.expression(s, k, depth-1), " WHEN ", g.value(k), " THEN ", e(), opt(" WHEN ", g.value(k), " THEN ", e()), g.maybe(70, " ELSE ", e()), " END")
 	}
-	if c == document || c == phrase {
+	if c == document || c == phrase || c == instant { // 5.7 rounds the fraction in NULLIF, and makes a string of LEAST
 		return nil
 	}
 	if c == word || c == blob { // MySQL's GREATEST and LEAST mix up the buffers of computed strings
@@ -169,7 +169,9 @@ func (g *generator) conditional(s *scope, c class, depth int) *node {
 
 func (g *generator) builtin(s *scope, c class, depth int) *node {
 	for range 4 {
-		f, ok := pickIf(g, builtins[c], func(f *builtin) bool { return (!f.warns || !g.quiet) && (!f.later || g.later) })
+		f, ok := pickIf(g, builtins[c], func(f *builtin) bool {
+			return (!f.warns || !g.quiet) && (!f.later || g.later) && (!g.inView || !f.unprintable())
+		})
 		if !ok {
 			return nil
 		}
@@ -336,6 +338,21 @@ func (g *generator) comparand(left *node) func() *node {
 	}
 }
 
+// withoutNull returns a source of the other literals of a source.
+func withoutNull(source func() *node) func() *node {
+	return func() *node {
+		n := source()
+		for n.text == "NULL" {
+			n = source()
+		}
+		if draw := n.redraw; draw != nil {
+			first := n.text
+			n.redraw = func() string { return strings.Replace(draw(), "NULL", first, 1) }
+		}
+		return n
+	}
+}
+
 // search returns a full-text search, or nil.
 func (g *generator) search(s *scope) *node {
 	r, ok := pickIf(g, s.references, func(r reference) bool {
@@ -365,9 +382,15 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 	case n < 12:
 		return typed(boolean, left, " IS", not, " NULL")
 	case n < 22:
+		if c >= date && c != blob { // if one bound is NULL, MySQL confuses the two unless it uses an index
+			value = withoutNull(value)
+		}
 		return typed(boolean, left, not, " BETWEEN ", value(), " AND ", value())
 	case n < 36 || g.often("list", 0):
 		items := []*node{value()}
+		if left.class == integer && left.column != nil { // both originals round a lone fraction to look it up in a unique key
+			items = append(items, value())
+		}
 		for range g.IntN(4) {
 			items = append(items, opt(value()))
 		}
@@ -379,7 +402,13 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 		return typed(boolean, left, not, " LIKE ", g.parameter(func() string { return pick(g, likePatterns...) }))
 	case n < 40:
 		second := g.leaf(s, g.comparable(s))
-		row := func() *node { return seq("(", value(), ", ", g.comparand(second)(), ")") }
+		element := func(e *node) *node {
+			if e.class == largeID { // in a row, MySQL compares a quoted id as a double
+				return g.parameter(func() string { return g.value(largeID) })
+			}
+			return g.comparand(e)()
+		}
+		row := func() *node { return seq("(", element(left), ", ", element(second), ")") }
 		if g.chance(50) {
 			return typed(boolean, "(", left, ", ", second, ")", not, " IN (", row(), opt(", ", row()), ")")
 		}
@@ -422,6 +451,11 @@ func (g *generator) subqueryPredicate(s *scope, depth int) *node {
 	}
 	c := g.someClass(s, true)
 	switch n := g.IntN(100); {
+	case n < 10:
+		if n := g.searchedColumn(s, not); n != nil {
+			return n
+		}
+		fallthrough
 	case n < 35:
 		return typed(boolean, not, "EXISTS ", sub(integer))
 	case n < 75:
@@ -430,6 +464,23 @@ func (g *generator) subqueryPredicate(s *scope, depth int) *node {
 		return typed(boolean, "(", g.leaf(s, c), ", ", g.leaf(s, integer), ") ", not, "IN ", sub(c, integer))
 	}
 	return typed(boolean, g.leaf(s, c), pick(g, comparisons[:8]...), pick(g, "ANY ", "ALL "), sub(c))
+}
+
+// searchedColumn looks for a value, as an application would write it, in a column of any table. It may return nil.
+func (g *generator) searchedColumn(s *scope, not string) *node {
+	r := g.readable(g.workMax / s.loops)
+	c, ok := pickIf(g, r.columns, func(c *column) bool { return c.sql != "" && c.class != document && !c.bits && c.idsMax == 0 })
+	if !ok {
+		return nil
+	}
+	g.reads, g.work = g.reads|r.reads, g.work+r.work+r.rows
+	value := g.parameter(func() string { return g.comparedValue(c, false, true) })
+	alias := g.alias()
+	column := seq("(SELECT ", alias, ".", c.name, " FROM ", r.name, " ", alias, ")").seal()
+	if g.chance(30) {
+		return typed(boolean, value, pick(g, comparisons[:8]...), pick(g, "ANY ", "ALL "), column)
+	}
+	return typed(boolean, value, " ", not, "IN ", column)
 }
 
 // equality returns a condition that joins a column of one list to one of another, or nil.

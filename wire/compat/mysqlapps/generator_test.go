@@ -34,6 +34,7 @@ type generator struct {
 type profile struct {
 	strict    bool // sql_mode may be strict
 	zeroDates bool
+	zeroIDs   bool // sql_mode may have NO_AUTO_VALUE_ON_ZERO
 	// MySQL does not undo a statement that fails inside a function or a trigger if a handler there catches the error.
 	// So these programs either catch no errors, or write one row at a time.
 	atomicPrograms bool
@@ -51,6 +52,7 @@ type context struct {
 	variables  []reference // of a stored program
 	stored     bool        // no parameters
 	inView     bool        // no variables and no derived tables
+	nested     bool        // first in a parenthesized join, where 5.5.9 cannot parse a derived UNION
 	singleRow  bool        // a write changes at most one row
 	permissive bool        // conditions hold for most rows
 	quiet      bool        // nothing that may warn
@@ -115,18 +117,22 @@ func (g *generator) run(compared tableSet, parts ...any) {
 
 // An application is a script that starts in an empty database.
 type application struct {
-	later   bool
-	rowsMax int // it ends when a table outgrows this, since its joins would take too long
-	script  []*statement
+	later     bool
+	triggered tableSet // the tables with triggers
+	rowsMax   int      // it ends when a table outgrows this, since its joins would take too long
+	script    []*statement
 }
 
 // generate returns the application of a seed. Only if mayBeLater is set can it use features of MySQL 5.7.
 func generate(seed uint64, mayBeLater bool) application {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), charset: "utf8"}
-	g.profile = profile{strict: g.chance(45), zeroDates: g.chance(25), atomicPrograms: g.chance(60), large: g.chance(8), later: g.chance(10) && mayBeLater,
+	g.profile = profile{strict: g.chance(45), zeroDates: g.chance(25), zeroIDs: g.chance(25), atomicPrograms: g.chance(60), large: g.chance(8), later: g.chance(10) && mayBeLater,
 		collation: pick(g, "utf8_general_ci", "utf8_general_ci", "utf8_unicode_ci", "utf8_bin"), otherEngine: pick(g, "InnoDB", "MyISAM", "MyISAM", "MEMORY")}
 	g.zeroDates = g.zeroDates && !g.strict && !g.later
 	g.favourites, g.variety = map[string]bool{}, pick(g, 3, 5, 8, 20)
+	if g.large && g.chance(60) { // only large ones are merged
+		g.favourites["derived table"] = true
+	}
 	for range pick(g, 3, 6, 20) {
 		g.types = append(g.types, pick(g, columnTypes...))
 	}
@@ -145,11 +151,12 @@ func generate(seed uint64, mayBeLater bool) application {
 	if g.hidden != 0 {
 		g.toggleTemporaryTable()
 	}
-	return application{g.later, 8 * slices.MaxFunc(g.tables, func(a, b *table) int { return a.rows - b.rows }).rows, g.script}
+	return application{g.later, g.triggered(), 8 * slices.MaxFunc(g.tables, func(a, b *table) int { return a.rows - b.rows }).rows, g.script}
 }
 
 func (g *generator) createSchema() {
 	g.run(0, "SET NAMES utf8 COLLATE ", g.collation)
+	g.run(0, "SET @s = 'ab'") // in that collation
 	g.run(0, "SET time_zone = '", pick(g, timeZones...), "'")
 	g.digits = &relation{name: "digits", columns: []*column{{name: "i1", columnType: columnType{class: integer}}}, rows: 10}
 	g.run(0, "CREATE TABLE digits (i1 INT PRIMARY KEY) SELECT 0 AS i1 UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5 UNION SELECT 6 UNION SELECT 7 UNION SELECT 8 UNION SELECT 9")
@@ -222,9 +229,9 @@ func (g *generator) step() {
 		g.useHandler()
 	case p < 977:
 		g.copyQuery()
-	case p < 979:
-		g.exhaustIDs()
-	case p < 988:
+	case p < 982 && !g.later:
+		pick(g, g.exhaustIDs, g.convertColumn, g.convertColumn, g.storeLongValues, g.sumQuotients, g.tryVariables, g.lookUpLongKeys, g.carryColumn, g.carryColumn)()
+	case p < 990:
 		g.migrate()
 	default:
 		g.maintain()
@@ -276,7 +283,10 @@ func (g *generator) setSQLMode() {
 		modes = append(modes, pick(g, "STRICT_TRANS_TABLES", "STRICT_TRANS_TABLES", "STRICT_ALL_TABLES", "STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION"))
 	}
 	if g.chance(40) {
-		modes = append(modes, pick(g, "ANSI_QUOTES", "PIPES_AS_CONCAT", "NO_AUTO_VALUE_ON_ZERO", "NO_UNSIGNED_SUBTRACTION", "IGNORE_SPACE", map[bool]string{false: "ONLY_FULL_GROUP_BY", true: "ANSI_QUOTES"}[g.later], "REAL_AS_FLOAT"))
+		modes = append(modes, pick(g, "ANSI_QUOTES", "PIPES_AS_CONCAT", "NO_UNSIGNED_SUBTRACTION", "IGNORE_SPACE", map[bool]string{false: "ONLY_FULL_GROUP_BY", true: "ANSI_QUOTES"}[g.later], "REAL_AS_FLOAT"))
+	}
+	if g.zeroIDs && g.chance(30) {
+		modes = append(modes, "NO_AUTO_VALUE_ON_ZERO")
 	}
 	g.run(0, "SET sql_mode = '", strings.Join(modes, ","), "'")
 }
@@ -304,7 +314,9 @@ func (g *generator) setVariable() {
 	g.quiet = g.strict
 	c := pick(g, integer, word)
 	switch {
-	case g.chance(50):
+	case g.chance(20):
+		g.run(0, g.query(g.outermost(), shape{classes: []class{c, pick(g, integer, decimal, word)}, single: true, depth: 1, into: seq(" INTO @result, @other")}).node)
+	case g.chance(40):
 		g.run(0, g.query(g.outermost(), shape{classes: []class{c}, single: true, depth: 1, into: seq(" INTO @result")}).node)
 	case c == integer:
 		g.run(0, "SET @i = CAST(COALESCE(", g.expression(g.outermost(), c, 2), ", 1) AS SIGNED)")
@@ -330,40 +342,13 @@ func (g *generator) toggleTemporaryTable() {
 // guardedWrite emits a write under sql_safe_updates. Whether another condition counts as safe depends on the plan.
 func (g *generator) guardedWrite() {
 	t := pick(g, g.tables...)
-	if !t.primary {
+	if !t.primary || g.triggered()&g.reach(t) != 0 {
 		return
 	}
 	g.run(0, "SET sql_safe_updates = 1")
 	tail := pick(g, nil, seq(" WHERE id + 0 = 1"), seq(" WHERE id + 0 = 1", g.rowOrder(&t.relation), " LIMIT 1"))
 	g.emit(&statement{node: seq(pick(g, "DELETE FROM "+t.name, "UPDATE "+t.name+" SET id = id"), tail), writes: g.reach(t), counted: true, anyError: true})
 	g.run(0, "SET sql_safe_updates = 0")
-}
-
-// exhaustIDs inserts into a table until its AUTO_INCREMENT column is full.
-func (g *generator) exhaustIDs() {
-	g.run(0, "CREATE TABLE tickets (id TINYINT AUTO_INCREMENT PRIMARY KEY, n INT) ENGINE=", pick(g, "InnoDB", "MyISAM"), " AUTO_INCREMENT=", 120+g.IntN(6))
-	if g.chance(30) {
-		g.run(0, "SET insert_id = ", 100+g.IntN(10))
-	}
-	for i := range 2 + g.IntN(5) {
-		g.emit(&statement{node: seq("INSERT INTO tickets VALUES (", pick(g, "NULL", "NULL", "NULL", "NULL", "126", "-1"), ", ", i, ")"), counted: true, anyError: true})
-	}
-	g.emit(&statement{node: seq("SELECT * FROM tickets"), readOnly: true})
-	g.run(g.tables[0].bit, "DROP TABLE tickets")
-}
-
-// addAndDropColumn widens a table for a moment.
-func (g *generator) addAndDropColumn(t *table) {
-	c := g.newColumn(t)
-	c.name, c.stamped = "added", false
-	g.run(t.bit, "ALTER TABLE ", t.name, " ADD ", g.columnDefinition(c), pick(g, "", " FIRST", " AFTER id"))
-	if source, ok := pickIf(g, t.columns, func(other *column) bool { return other.class == c.class }); ok && g.updatesInAnyOrder(&t.relation) {
-		g.emit(&statement{node: seq("UPDATE ", t.name, " SET added = ", source.name), writes: t.bit, counted: true, anyError: true})
-		if c.class <= decimal {
-			g.run(t.bit, "ALTER TABLE ", t.name, " MODIFY added ", pick(g, "VARCHAR(30)", "DECIMAL(30,1)", "DOUBLE", "BIGINT", "TEXT"))
-		}
-	}
-	g.run(t.bit, "ALTER TABLE ", t.name, " DROP added")
 }
 
 // useHandler pages through a table by its primary key, while the application may change the table.
@@ -389,20 +374,6 @@ func (g *generator) useHandler() {
 		read(map[bool]string{true: "NEXT", false: "PREV"}[forward])
 	}
 	g.run(0, "HANDLER ", t.name, " CLOSE")
-}
-
-// copyQuery stores the result of a query in a new table, and reads that.
-func (g *generator) copyQuery() {
-	g.quiet, g.stored = g.strict, true
-	temporary := pick(g, "", "TEMPORARY ")
-	if t := pick(g, g.tables...); g.chance(30) && t.partitions == nil {
-		g.run(0, "CREATE ", temporary, "TABLE copied LIKE ", t.name)
-		g.emit(&statement{node: seq("INSERT INTO copied SELECT * FROM ", t.name, " WHERE id % 3 > 0"), anyError: true})
-	} else {
-		g.run(0, "CREATE ", temporary, "TABLE copied ", pick(g, "", "ENGINE=MyISAM "), "AS ", g.query(g.outermost(), shape{depth: 1, plain: true}).node)
-	}
-	g.emit(&statement{node: seq("SELECT * FROM copied"), readOnly: true})
-	g.run(0, "DROP ", temporary, "TABLE IF EXISTS copied")
 }
 
 // maintain emits a statement that commits implicitly, at times between a write and a ROLLBACK.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
@@ -15,22 +16,22 @@ type bench struct {
 	others   []*path // panda's other paths
 	original *path   // MySQL 5.5.9
 	second   *path   // MySQL 5.7; nil if only 5.5.9 judges
+	scratch  map[*server]*path
 }
 
 func newBench(t *testing.T, withSecond bool) *bench {
 	options := []string{"--innodb-flush-log-at-trx-commit=0", "--skip-sync-frm", "--skip-innodb-doublewrite", "--innodb-file-per-table=0"}
 	panda := &server{name: "panda", t: t, start: func() *mysqld.Server { return mysqld.StartPanda(t, t.TempDir(), options...) }}
-	b := &bench{plain: &path{server: panda, method: uncached}}
-	for _, m := range []method{cached, prepared, unoptimized} {
-		b.others = append(b.others, &path{server: panda, method: m})
-	}
+	b := &bench{plain: newPath(panda, uncached), others: []*path{newPath(panda, cached), newPath(panda, prepared), newPath(panda, unoptimized)}}
 	options = append(options, "--innodb-use-native-aio=0")
-	b.original = &path{method: uncached, server: &server{name: "5.5.9", t: t, start: func() *mysqld.Server { return mysqld.Start(t, mysqld.NewDir(t), options...) }}}
+	b.original = newPath(&server{name: "5.5.9", t: t, start: func() *mysqld.Server { return mysqld.Start(t, mysqld.NewDir(t), options...) }}, uncached)
+	b.scratch = map[*server]*path{b.original.server: b.original.scratch()}
 	if withSecond {
 		mysqld.Home(t, "mysql-5.7")
-		b.second = &path{method: uncached, server: &server{name: "5.7", t: t, start: func() *mysqld.Server {
+		b.second = newPath(&server{name: "5.7", t: t, start: func() *mysqld.Server {
 			return mysqld.StartMySQL57(t, t.TempDir(), append(options, "--secure-file-priv=", "--skip-performance-schema", "--skip-innodb-stats-persistent")...)
-		}}}
+		}}, uncached)
+		b.scratch[b.second.server] = b.second.scratch()
 	}
 	return b
 }
@@ -43,19 +44,22 @@ type finding struct {
 	suspect   *path
 	reference *path
 	got, want *outcome
-	witness   *path // if not nil, it must agree with the reference
+	before    map[string]reply // the last result of each query of the state, on the suspect
+	restated  []*statement     // the script from a dump, or nil
+	witness   *path            // MySQL 5.7, if it was asked in vain
+	testimony *outcome         // of the witness
 }
+
+func (f *finding) last() *statement { return f.script[len(f.script)-1] }
 
 // A verdict is the result of one application.
 type verdict struct {
-	findings []*finding
-	judged   int        // statements that ran on all paths and were compared with an original
-	failed   int        // of these, the ones that ended with an error
-	known    int        // the ones with a known difference
-	disputed []*finding // where panda differs from 5.5.9, and so does 5.7
+	findings  []*finding
+	judged    int            // statements that ran on all paths and were compared with an original
+	failed    int            // of these, the ones that ended with an error
+	explained map[string]int // the differences from an original that are no findings, by their reasons
+	disputed  []*finding     // those of them that only 5.7 can explain
 }
-
-var laterFeature = regexp.MustCompile(`JSON|\b(js|fs)[0-9_]|DATETIME\(|NOW\(3`)
 
 // history returns the statements that lead to a step, without those that only read.
 func history(script []*statement, step int) []*statement {
@@ -81,15 +85,17 @@ type trial struct {
 	verdict
 	application
 	plainOutcomes []outcome
+	state         map[string]reply    // the last result of each query of the state
 	reported      map[*statement]bool // by the first execution
 }
 
 func (b *bench) judge(app application) verdict {
-	t := &trial{bench: b, application: app, reported: map[*statement]bool{}}
+	t := &trial{bench: b, application: app, reported: map[*statement]bool{}, state: map[string]reply{}}
+	t.explained = map[string]int{}
 	t.script = slices.Clone(t.script)
 	t.compareWithOriginal()
 	for _, p := range b.others {
-		for i, got := range p.run(t.script, 0, *unshrunk) {
+		for i, got := range p.run(t.script, 0, false) {
 			if f := t.differ(i, &got, &t.plainOutcomes[i], p, b.plain); f != nil {
 				if t.report(f); diverged(t.script[i], f.got, f.want) {
 					break
@@ -97,7 +103,7 @@ func (b *bench) judge(app application) verdict {
 			}
 		}
 	}
-	t.judged = len(t.script)
+	t.judged += len(t.script)
 	for _, o := range t.plainOutcomes {
 		if o.code != 0 {
 			t.failed++
@@ -116,8 +122,7 @@ func (t *trial) differ(step int, got, want *outcome, suspect, reference *path) *
 }
 
 func (t *trial) report(f *finding) {
-	last := f.script[len(f.script)-1]
-	if first := cmp.Or(last.repeats, last); !t.reported[first] {
+	if first := cmp.Or(f.last().repeats, f.last()); !t.reported[first] {
 		t.findings, t.reported[first] = append(t.findings, f), true
 	}
 }
@@ -132,20 +137,17 @@ func (t *trial) compareWithOriginal() {
 	for drops := 0; len(t.plainOutcomes) < len(t.script); {
 		from := len(t.plainOutcomes)
 		chunk := t.script[:min(from+chunkSteps, len(t.script))]
-		want := judge.run(chunk, from, *unshrunk)
-		for i, got := range t.plain.run(chunk, from, *unshrunk) {
+		want := judge.run(chunk, from, true)
+		for i, got := range t.plain.run(chunk, from, true) {
 			s := chunk[from+i]
 			f := t.differ(from+i, &got, &want[i], t.plain, judge)
-			switch {
-			case f == nil:
-			case knownDifference(f) != "":
-				t.known++
-			case t.confirm(f):
-				t.report(f)
-			default:
-				t.disputed = append(t.disputed, f)
+			if f != nil {
+				t.decide(f)
 			}
 			if f == nil || !diverged(s, &got, &want[i]) {
+				for i, query := range stateQueries(s) {
+					t.state[query] = got.state[i]
+				}
 				if t.plainOutcomes = append(t.plainOutcomes, got); slices.ContainsFunc(got.state, func(r reply) bool { return r.rows > t.rowsMax }) {
 					t.script = t.script[:len(t.plainOutcomes)]
 					return
@@ -165,21 +167,103 @@ func (t *trial) compareWithOriginal() {
 
 // essential reports whether the generator relies on the statement's effect.
 func (s *statement) essential() bool {
-	return hasPrefix(s.String(), "CREATE TABLE t", "CREATE TEMPORARY TABLE t", "DROP TEMPORARY TABLE t", "SET NAMES", "SET sql_safe", "ALTER TABLE t")
+	return hasPrefix(s.String(), "CREATE TABLE t", "CREATE TABLE side (", "CREATE TEMPORARY TABLE t", "DROP TEMPORARY TABLE t", "SET NAMES", "SET sql_safe", "ALTER TABLE t")
 }
 
-// confirm reports whether the judge's outcome counts. MySQL 5.7 judges only the features that 5.5.9 lacks, and
-// otherwise has to agree with 5.5.9.
-func (t *trial) confirm(f *finding) bool {
-	last := f.script[len(f.script)-1]
-	switch {
-	case f.want.code == lost:
-		return false
-	case t.later:
-		return laterFeature.MatchString(last.String())
-	case t.second == nil:
-		return true
+// decide reports a difference from the judge, unless a named rule or MySQL 5.7 explains it.
+func (t *trial) decide(f *finding) {
+	f.before = t.state
+	reason := knownDifference(f)
+	if reason == "" && t.second != nil && f.got.code != lost {
+		if reason = t.askSecond(f); reason != "" {
+			t.disputed = append(t.disputed, f)
+		}
 	}
-	f.witness = t.second
-	return compare(last, f.lastOutcome(t.second, f.script, false), f.want) == ""
+	if reason == "" && f.want.code == lost && f.got.code != lost && t.second != nil {
+		reason = judgeCrashes
+		t.disputed = append(t.disputed, f)
+	}
+	if reason == "" {
+		t.report(f)
+		return
+	}
+	if t.explained[reason]++; strings.HasPrefix(reason, "not judged") && !diverged(f.last(), f.got, f.want) {
+		t.judged--
+	}
+}
+
+// The reasons that MySQL 5.7 gives for a difference.
+const (
+	secondAgrees   = "MySQL 5.7 gives panda's answer"
+	optimizerErrs  = "MySQL 5.7 gives panda's answer once its optimizations are off"
+	eachPartAgrees = "each table, the variables and the reply are those of one original"
+	secondRefuses  = "not judged: 5.7 refuses a REPLACE that deletes a row outside its view"
+	judgeCrashes   = "not judged: the original crashes"
+	undecided      = "not judged: 5.5.9 cannot run the application, and the statement is not about what it lacks"
+)
+
+const replacesHiddenRow = 3059 // an error of MySQL 5.7
+
+// askSecond returns how MySQL 5.7 explains a difference from the judge, or "". Earlier writes may have left 5.7 with other
+// data than the judge, so it gets a second try on a dump.
+func (t *trial) askSecond(f *finding) string {
+	last := f.last()
+	agrees := func(p *path, script []*statement) bool {
+		f.testimony = f.lastOutcome(p, script, true)
+		return compare(last, f.got, f.testimony) == ""
+	}
+	if t.later && !t.testsLaterFeature(last) {
+		return undecided
+	}
+	if !t.later && agrees(t.second, f.script) {
+		return secondAgrees
+	}
+	second := t.scratch[t.second.server]
+	if f.restated = restate(t.scratch[f.reference.server], f.script); f.restated == nil {
+		return ""
+	}
+	if !t.later {
+		if f.witness = second; agrees(second, f.restated) {
+			return secondAgrees
+		}
+		if f.testimony.code == replacesHiddenRow {
+			return secondRefuses
+		}
+		if partsAgree(last, f.got, f.want, f.testimony) {
+			return eachPartAgrees
+		}
+		if reason := knownDifference(f.against(f.testimony)); reason != "" {
+			return reason
+		}
+	}
+	unoptimized := f.lastOutcome(second, withoutOptimizations(f.restated), true)
+	if compare(last, f.got, unoptimized) == "" {
+		return optimizerErrs
+	}
+	return ""
+}
+
+// against returns the finding with another outcome in place of the reference's.
+func (f finding) against(want *outcome) *finding {
+	f.want, f.difference = want, compare(f.last(), f.got, want)
+	return &f
+}
+
+// partsAgree reports whether each part of an outcome equals that of a or b, which both end as it does.
+func partsAgree(s *statement, got, a, b *outcome) bool {
+	for i := range got.state {
+		if d := got.state[i].digest; d != a.state[i].digest && d != b.state[i].digest {
+			return false
+		}
+	}
+	replies := func(o *outcome) bool { return compare(s, &outcome{reply: got.reply}, &outcome{reply: o.reply}) == "" }
+	return got.code == a.code && got.code == b.code && (replies(a) || replies(b))
+}
+
+var laterFeature = regexp.MustCompile(`JSON|\b(js|fs)[0-9_]|DATETIME\(|NOW\(3`)
+
+// testsLaterFeature reports whether a statement uses what 5.5.9 lacks, and runs no stored program with effects. Panda runs
+// those as 5.5.9 does.
+func (t *trial) testsLaterFeature(s *statement) bool {
+	return laterFeature.MatchString(s.String()) && s.writes&t.triggered == 0 && !hasPrefix(s.String(), "CALL", "SET @result", "CREATE TRIGGER faulty")
 }

@@ -1,46 +1,154 @@
 package mysqlapps
 
-import "strings"
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A rule explains one kind of difference from an original.
+type rule struct {
+	reason  string
+	applies func(f *finding) bool
+}
 
 // knownDifference returns why a difference from an original is accepted, or "".
 func knownDifference(f *finding) string {
-	if f.got.code == lost {
-		return ""
+	for _, r := range rules {
+		if f.got.code != lost && r.applies(f) {
+			return r.reason
+		}
 	}
-	last := f.script[len(f.script)-1].String()
-	if f.difference == "affected rows" && strings.Contains(last, "ON DUPLICATE KEY UPDATE") && f.got.affected < f.want.affected && f.want.affected-f.got.affected <= 3 {
-		return "MySQL counts an upsert that replaces NULL by a computed NULL as one affected row"
-	}
-	if f.difference == "affected rows" && strings.HasPrefix(last, "REPLACE") && f.got.affected > f.want.affected {
-		return "MySQL counts a row that REPLACE leaves as it was once, and panda twice if the table has triggers"
-	}
-	if f.difference == "insert id" && strings.Contains(last, ") SELECT ") && f.want.insertID == 0 {
-		return "after a SELECT that supplies all ids, panda reports the last one, and MySQL at times none"
-	}
-	if constraintErrors[f.got.code] && constraintErrors[f.want.code] && sameState(f.got, f.want) {
-		return "a row violates both a unique key and a foreign key"
-	}
-	if strings.HasPrefix(last, "EXPLAIN ANALYZE") {
-		return "only panda has EXPLAIN ANALYZE"
-	}
-	if f.got.code == 1423 && f.want.code == 1364 {
-		return "panda names the view, and not the column, that lacks a default for the keyword DEFAULT"
-	}
-	return limitations[f.want.code]
+	return ""
 }
 
-var constraintErrors = map[int]bool{1062: true, 1451: true, 1452: true}
+var rules = []rule{
+	{"only panda has EXPLAIN ANALYZE", func(f *finding) bool { return f.says("EXPLAIN ANALYZE") && f.want.code == 1064 }},
+	{"MySQL takes a row for changed if a computed NULL replaces NULL: it counts the row and renews its TIMESTAMP", rewritesNull},
+	{"a row violates both a unique key and a foreign key", func(f *finding) bool {
+		codes := []int{1062, 1451, 1452}
+		return f.got.code != f.want.code && slices.Contains(codes, f.got.code) && slices.Contains(codes, f.want.code) && sameState(f.got, f.want)
+	}},
+	{"panda names the view, and not the column, that lacks a default for the keyword DEFAULT", func(f *finding) bool {
+		return f.got.code == 1423 && f.want.code == 1364 && sameState(f.got, f.want)
+	}},
+	{"MySQL refuses to compare a TIME with a string of another character set", func(f *finding) bool {
+		return f.refusedWith(1267, `latin1_swedish_ci,NUMERIC`) || f.refusedWith(1270, `latin1_swedish_ci,NUMERIC`)
+	}},
+	{"in a strict write, MySQL converts the strings of an ANY, ALL or IN subquery to numbers", func(f *finding) bool {
+		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`(ANY|ALL|IN) \(SELECT`)
+	}},
+	{"an upsert through a join view reads the other table: panda refuses it with another code", func(f *finding) bool {
+		return f.got.code == 1054 && f.want.code == 1393 && f.says(`^INSERT.* INTO v.* ON DUPLICATE`) && sameState(f.got, f.want)
+	}},
+	{"a query has two mistakes, and panda reports the one against ONLY_FULL_GROUP_BY", func(f *finding) bool {
+		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1463, 1267, 1270, 1271}, f.want.code) && f.last().readOnly
+	}},
+	{"MySQL cannot sort a subquery by an alias of an outer column", func(f *finding) bool {
+		return f.refusedWith(1054, `in 'order clause'`) && f.mentions(`\(SELECT [^()]*a\d+\.\w+ AS `+f.refusedName())
+	}},
+	{"MySQL does not resolve an alias of the outer query in the select list of a subquery in HAVING", func(f *finding) bool {
+		return f.refusedWith(1054, `in 'field list'`) && f.mentions(` AS `+f.refusedName()+`\b.* HAVING .*\(SELECT .*\b`+f.refusedName()+`\b`)
+	}},
+	{"MySQL takes an outer column in the HAVING of a subquery for an item of the outer select list", func(f *finding) bool {
+		return (f.refusedWith(1052, `'a\d+\.\w+' in having clause`) || f.refusedWith(1247, `forward reference`)) && f.mentions(`\(SELECT .* HAVING .*a\d+\.`+f.refusedName())
+	}},
+	{"under ONLY_FULL_GROUP_BY, MySQL does not recognize a key that calls INTERVAL() or is computed from a view's column", func(f *finding) bool {
+		return f.refusedWith(1055, ``) && !f.last().advisory && f.mentions(`GROUP BY .*INTERVAL\(|\bv\d+ .*GROUP BY ([\w. ]+, )*([a-z]+_\d+|\w*\()`)
+	}},
+	{"MySQL gives a number in a user variable the default collation, which then does not yield", func(f *finding) bool {
+		mix := `utf8_general_ci,IMPLICIT|utf8_bin,NONE|collations for`
+		return (f.refusedWith(1267, mix) || f.refusedWith(1270, mix) || f.refusedWith(1271, mix)) && f.mentions(`'-', @i\)|LPAD\(@i,`)
+	}},
+	{"panda refuses an unknown system variable when a stored program runs, and not when it is created", func(f *finding) bool {
+		return f.refusedWith(1193, ``) && f.got.code == 0 && f.says(`^CREATE .*SET (absent|NEW\.id|OLD\.id) =`)
+	}},
+	{"if a SELECT supplies all ids to a table with triggers, MySQL reports the insert id 0, and panda the last id", func(f *finding) bool {
+		return f.difference == "insert id" && f.want.insertID == 0 && f.says(`\(id\b[^()]*\) SELECT |INTO v\d+ [^()]*\([^()]*\) SELECT `) && f.mentions(`TRIGGER|\bf\d+\(`)
+	}},
+	{"MySQL stores 0 or '' if an OUT parameter returns NULL to a NOT NULL column of NEW, even in strict mode", func(f *finding) bool {
+		return f.got.code == 1048 && f.earlier(`^CREATE TRIGGER \w+ BEFORE .*CALL p\d+\(([^;]*, )?NEW\.`+quotedName.FindStringSubmatch(f.got.text[0])[1]+`[,)]`)
+	}},
+	{"MySQL does not find a key of GROUP BY in HAVING if it is a view's column and another key has its name", func(f *finding) bool {
+		return f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.mentions(`GROUP BY [^()]*\.`+f.refusedName()+`\b[^()]*\.`+f.refusedName()+`\b`)
+	}},
+	{"MySQL refuses a UNION of two collations, and panda lets the MIN or MAX of a column yield", func(f *finding) bool {
+		return f.refusedWith(1271, `'UNION'`) && f.mentions(`M(IN|AX)\((a\d+\.)?[sn]\w+\)`)
+	}},
+	{"a temporary table of MySQL cuts a choice between a signed and an unsigned integer to too few digits", func(f *finding) bool {
+		return f.difference == "rows" && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
+			return len(want) > 2 && len(got) > len(want) && strings.Trim(want, "-9") == "" && strings.Trim(got, "-0123456789") == ""
+		})
+	}},
+	{"MySQL cannot open a temporary table twice in a statement", func(f *finding) bool { return f.want.code == 1137 && f.earlier(`^CREATE TEMPORARY TABLE t`) }},
+	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},
+}
 
-// limitations are errors with which MySQL refuses a meaningful statement that panda may run.
-var limitations = map[int]string{
-	1032: "a sorted DELETE reaches a row that its own cascade has removed",
-	1038: "the keys of a few rows do not fit a small sort_buffer_size",
-	1054: "a name in HAVING or in a subquery is also an alias, or a column of another table",
-	1055: "under ONLY_FULL_GROUP_BY, MySQL does not recognize every expression that is also a key",
-	1137: "a statement opens a temporary table twice",
-	1221: "a derived table has WITH ROLLUP in a part of a UNION",
-	1247: "a subquery refers to an aggregate of a derived table or of the select list by its name",
-	1267: "two collations meet: MySQL does not convert the result of every expression",
-	1270: "three collations meet",
-	1271: "several collations meet",
+var quotedName = regexp.MustCompile(`(\w+)'`)
+
+// refusedName returns the first name in the original's error message, without a qualifier.
+func (f *finding) refusedName() string { return quotedName.FindStringSubmatch(f.want.text[0])[1] }
+
+// refusedWith reports whether only the original fails, with a code and a message that matches a regular expression.
+func (f *finding) refusedWith(code int, pattern string) bool {
+	return f.want.code == code && f.got.code != code && regexp.MustCompile(pattern).MatchString(f.want.text[0])
+}
+
+// says reports whether the last statement matches a regular expression.
+func (f *finding) says(pattern string) bool {
+	return regexp.MustCompile(pattern).MatchString(f.last().String())
+}
+
+// mentions reports whether the last statement, or the definition of a view or program, matches a regular expression.
+func (f *finding) mentions(pattern string) bool {
+	return f.says(pattern) || f.earlier(`^CREATE .*`+pattern)
+}
+
+// earlier reports whether a statement before the last matches a regular expression.
+func (f *finding) earlier(pattern string) bool {
+	r := regexp.MustCompile(pattern)
+	return slices.ContainsFunc(f.script[:len(f.script)-1], func(s *statement) bool { return r.MatchString(s.String()) })
+}
+
+// differsOnlyIn reports whether each row that only got has corresponds to one that only want has, field by field.
+func differsOnlyIn(got, want reply, corresponds func(got, want string) bool) bool {
+	own, others := got.without(want), want.without(got)
+	for _, row := range own {
+		i := slices.IndexFunc(others, func(other string) bool {
+			return slices.EqualFunc(strings.Split(row, "|"), strings.Split(other, "|"), func(a, b string) bool { return a == b || corresponds(a, b) })
+		})
+		if i < 0 {
+			return false
+		}
+		others = slices.Delete(others, i, i+1)
+	}
+	return len(own) > 0 && len(others) == 0 && got.rows == want.rows
+}
+
+var timestampField = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(\.\d+)?\|`)
+
+// rewritesNull reports whether only timestamps differ, in rows that have a NULL and that panda has left as they were.
+// Without such a column, MySQL only counts more rows.
+func rewritesNull(f *finding) bool {
+	if f.got.code != f.want.code || f.last().counted && f.got.affected > f.want.affected {
+		return false
+	}
+	if f.difference == "affected rows" {
+		return f.says("ON DUPLICATE KEY UPDATE") && f.want.affected-f.got.affected <= 3
+	}
+	for i, query := range stateQueries(f.last()) {
+		got, want := f.got.state[i].without(f.want.state[i]), f.want.state[i].without(f.got.state[i])
+		if len(got) != len(want) || len(got) == 0 && f.got.state[i].digest != f.want.state[i].digest {
+			return false
+		}
+		for _, row := range got {
+			alike := func(other string) bool {
+				return timestampField.ReplaceAllString(other, "") == timestampField.ReplaceAllString(row, "")
+			}
+			if !strings.Contains(row, "NULL|") || !slices.ContainsFunc(f.before[query].text, alike) || !slices.ContainsFunc(want, alike) {
+				return false
+			}
+		}
+	}
+	return f.difference == differentState && f.earlier("ON UPDATE CURRENT_TIMESTAMP")
 }

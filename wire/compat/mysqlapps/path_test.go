@@ -46,7 +46,7 @@ type method string
 const (
 	uncached    method = "uncached"    // a leading comment keeps them out of panda's parse cache
 	cached      method = "cached"      // the parse cache has seen each shape before
-	prepared    method = "prepared"    // the binary protocol, with parameters
+	prepared    method = "prepared"    // the binary protocol, with parameters; a third of the queries open a cursor
 	unoptimized method = "unoptimized" // panda_optimizer = OFF
 )
 
@@ -54,6 +54,7 @@ const (
 type path struct {
 	*server
 	method
+	database string
 
 	conn       *connection
 	on         *mysqld.Server // which conn leads to
@@ -61,6 +62,11 @@ type path struct {
 	statements map[string]uint32
 	latin1     bool
 }
+
+func newPath(s *server, m method) *path { return &path{server: s, method: m, database: string(m)} }
+
+// scratch returns a path to the same server that leaves the database of p alone.
+func (p *path) scratch() *path { return &path{server: p.server, method: p.method, database: "scratch"} }
 
 func (p *path) String() string { return p.name + " " + string(p.method) }
 
@@ -73,10 +79,10 @@ type outcome struct {
 // sessionStart precedes each script.
 const sessionStart = "SET sql_mode = '', timestamp = 1580515200, @i = 2, @s = 'ab', @trace = 0"
 
-const variablesQuery = "SELECT @i, @s, @trace, @result, @out_i, @out_s, @out_d, @out_da, @out_dt, @out_b, LAST_INSERT_ID()"
+const variablesQuery = "SELECT @i, @s, @trace, @result, @other, @out_i, @out_s, @out_d, @out_da, @out_dt, @out_b, LAST_INSERT_ID()"
 
 func (p *path) reset() {
-	database := string(p.method)
+	database := p.database
 	if p.conn != nil {
 		p.conn.socket.Close()
 	}
@@ -150,14 +156,14 @@ func (p *path) send(s *statement, r *reply) {
 			p.statements[b.String()] = p.conn.prepare(p.encode(b.String()), r)
 		}
 		if id := p.statements[b.String()]; id != 0 {
-			p.conn.execute(id, literals, r, s.ordered)
+			p.conn.execute(id, literals, r, s.ordered, s.readOnly && s.step%3 == 0)
 		}
 		return
 	case p.method == cached && (s.readOnly || s.counted) && hasPrefix(text, "SELECT", "INSERT", "UPDATE", "DELETE"):
 		// The cache notes a statement's shape even if its tables do not exist.
 		p.conn.send(comInitDB, "empty", nil, false)
 		p.conn.send(comQuery, p.encode(text), nil, false)
-		p.conn.send(comInitDB, string(p.method), nil, false)
+		p.conn.send(comInitDB, p.database, nil, false)
 	case p.method == uncached:
 		comment = "/**/"
 	}
@@ -197,6 +203,9 @@ func stateQueries(s *statement) (queries []string) {
 		if s.writes&(1<<i) != 0 {
 			queries = append(queries, fmt.Sprint("SELECT * FROM t", i))
 		}
+	}
+	if s.changesSide {
+		queries = append(queries, "SELECT * FROM side")
 	}
 	if s.writes != 0 || !s.readOnly && (strings.HasPrefix(text, "SET @") || strings.Contains(text, " INTO @")) {
 		queries = append(queries, variablesQuery)

@@ -2,6 +2,7 @@ package mysqlapps
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -40,9 +41,9 @@ func (g *generator) variableClass() class {
 	return pick(g, integer, integer, integer, integer, word, word, decimal, date, largeID, datetime)
 }
 
-func variableType(c class) string {
+func (g *generator) variableType(c class) string {
 	if c == word {
-		return "VARCHAR(2000) CHARSET utf8"
+		return "VARCHAR(2000) CHARSET utf8 COLLATE " + g.collation
 	}
 	return classes[c].variable
 }
@@ -53,6 +54,8 @@ func (g *generator) beginProgram(r *routine) *program {
 	g.hidden, g.singleRow = g.hideable, g.atomicPrograms && !r.standalone
 	return &program{routine: r, repeats: 1}
 }
+
+var changesWithSession = regexp.MustCompile(`@|NOW|CUR|RAND|UUID|\bf\d`)
 
 func (g *generator) createRoutine() {
 	r := &routine{name: fmt.Sprint("p", len(g.routines)), standalone: g.chance(50)}
@@ -70,16 +73,19 @@ func (g *generator) createRoutine() {
 			mode = pick(g, "", "IN ", "OUT ", "INOUT ")
 		}
 		r.parameters, r.modes = append(r.parameters, v), append(r.modes, mode)
-		parameters = append(parameters, seq(mode, v.name, " ", variableType(v.class)))
+		parameters = append(parameters, seq(mode, v.name, " ", g.variableType(v.class)))
 		g.variables = append(g.variables, reference{"", v})
 	}
 	p.assignable = slices.Clone(g.variables)
 	head := seq("CREATE PROCEDURE ", r.name, "(", commas(parameters), ") ")
 	if r.returns != none {
-		head = seq("CREATE FUNCTION ", r.name, "(", commas(parameters), ") RETURNS ", variableType(r.returns), " ")
+		head = seq("CREATE FUNCTION ", r.name, "(", commas(parameters), ") RETURNS ", g.variableType(r.returns), " ")
 	}
 	head = seq(head, g.maybe(20, pick(g, "READS SQL DATA ", "MODIFIES SQL DATA ", "SQL SECURITY INVOKER ", "COMMENT 'generated' ", "NOT DETERMINISTIC ")))
 	body := g.block(p, 3, true)
+	if r.pure && g.reads == 0 && !changesWithSession.MatchString(body.String()) && !strings.Contains(head.String(), "DETERMINISTIC") && g.chance(50) {
+		head = seq(head, opt("DETERMINISTIC "))
+	}
 	r.reads, r.writes, r.work = g.reads, g.writes, g.work+5
 	g.routines = append(g.routines, r)
 	g.define(head.String()[len("CREATE "):strings.Index(head.String(), "(")], seq(head, body))
@@ -123,7 +129,7 @@ func (g *generator) block(outer *program, depth int, outermost bool) *node {
 	var parts []*node
 	for range pick(g, 0, 1, 1, 2) {
 		v := g.variable(g.variableClass())
-		parts = append(parts, opt("DECLARE ", v.name, " ", variableType(v.class), g.maybe(75, " DEFAULT ", g.expression(g.programScope(&p), v.class, 0)), "; "))
+		parts = append(parts, opt("DECLARE ", v.name, " ", g.variableType(v.class), g.maybe(75, " DEFAULT ", g.expression(g.programScope(&p), v.class, 0)), "; "))
 		g.variables, p.assignable = append(slices.Clip(g.variables), reference{"", v}), append(slices.Clip(p.assignable), reference{"", v})
 	}
 	returns := outermost && p.returns != none
@@ -240,7 +246,7 @@ func (g *generator) assignment(p *program) *node {
 
 // intoVariables picks variables for the columns of a query.
 func (g *generator) intoVariables(p *program) (list []*column, want shape) {
-	for range pick(g, 1, 1, 2) {
+	for range pick(g, 1, 1, 2, 3) {
 		if v, ok := pickIf(g, p.assignable, func(r reference) bool { return r.qualifier == "" && !slices.Contains(list, r.column) }); ok {
 			list, want.classes = append(list, v.column), append(want.classes, v.class)
 		}
@@ -320,9 +326,18 @@ func (g *generator) cursorLoop(p *program, depth int) *node {
 	n, label, cursor, done := counter.name, "l"+counter.name, "c"+counter.name, "done"+counter.name
 	s.references = g.localVariables()
 	q := g.query(s, shape{classes: []class{integer, fetched[1].class}, ordered: true, depth: 1})
-	return seq("BEGIN DECLARE ", n, ", ", done, " INT DEFAULT 0; DECLARE ", fetched[0].name, " BIGINT; DECLARE ", fetched[1].name, " ", variableType(fetched[1].class), "; DECLARE ", cursor, " CURSOR FOR ", q.node,
+	return seq("BEGIN DECLARE ", n, ", ", done, " INT DEFAULT 0; DECLARE ", fetched[0].name, " BIGINT; DECLARE ", fetched[1].name, " ", g.variableType(fetched[1].class), "; DECLARE ", cursor, " CURSOR FOR ", q.node,
 		"; DECLARE CONTINUE HANDLER FOR NOT FOUND SET ", done, " = 1; OPEN ", cursor, "; ", label, ": LOOP FETCH ", cursor, " INTO ", names(fetched), "; SET ", n, " = ", n, " + 1; IF ", done, " OR ", n, " > 5 THEN LEAVE ", label,
 		"; END IF; ", g.loopBody(p, depth, label, append(fetched, counter)...), "END LOOP; ", g.maybe(80, "CLOSE ", cursor, "; "), "END")
+}
+
+// failingStatements are accepted in a stored program, and fail when they run.
+var failingStatements = []string{
+	"BEGIN DECLARE c CURSOR FOR SELECT 1; OPEN c; OPEN c; END", "BEGIN DECLARE c CURSOR FOR SELECT 1; CLOSE c; END",
+	"BEGIN DECLARE n INT; DECLARE c CURSOR FOR SELECT 1, 2; OPEN c; FETCH c INTO n; END", "BEGIN DECLARE n INT; DECLARE c CURSOR FOR SELECT 1; FETCH c INTO n; END",
+	"BEGIN DECLARE n INT; SELECT 1, 2 INTO n; END", "BEGIN DECLARE n INT DEFAULT (SELECT 1 UNION SELECT 2); END",
+	"CASE (SELECT 1 UNION SELECT 2) WHEN 1 THEN BEGIN END; END CASE", "IF (SELECT 1 UNION SELECT 2) THEN BEGIN END; END IF",
+	"BEGIN DECLARE refused CONDITION FOR SQLSTATE '45000'; SIGNAL refused; END",
 }
 
 // effect returns a statement that changes something, returns rows or fails. It may return nil.
@@ -342,8 +357,10 @@ func (g *generator) effect(p *program) *node {
 		return seq("RESIGNAL", g.maybe(30, " SQLSTATE '45001'"), g.maybe(30, " SET MYSQL_ERRNO = 5002"))
 	case k < 84:
 		return seq("SET @s = LEFT(", g.expression(s, word, 1), ", 30)", g.maybe(30, ", ", pick(g, "@@default_week_format = 0", "SESSION div_precision_increment = DEFAULT", "@result = @@div_precision_increment")))
+	case k < 85 && (g.atomicPrograms || p.standalone):
+		return seq(pick(g, failingStatements...))
 	case !p.standalone:
-	case k < 86:
+	case k < 87:
 		q := g.query(&scope{loops: p.repeats}, shape{depth: 0})
 		return seq("PREPARE dynamic FROM '", strings.ReplaceAll(q.String(), "'", "''"), "'; EXECUTE dynamic", opt("; DEALLOCATE PREPARE dynamic"))
 	case k < 92:
@@ -381,6 +398,9 @@ func (g *generator) call(s *scope, p *program) *node {
 			}
 		}
 		arguments = append(arguments, a)
+	}
+	if p == nil && g.chance(2) { // perhaps too many, or for an OUT parameter
+		arguments = slices.Repeat([]*node{seq("NULL")}, len(arguments)+g.IntN(2))
 	}
 	return seq("CALL ", r.name, "(", commas(arguments), ")")
 }

@@ -17,6 +17,7 @@ type relation struct {
 	table       *table // the table that a write changes, or nil
 	checked     bool   // a view with a condition, which a write may fail
 	hasSubquery bool   // in the condition of a view; MySQL 5.5.9 cannot check it
+	noInsert    bool   // that subquery is correlated, reads a view or has groups, for which 5.5.9 refuses an INSERT
 	joinView    bool   // a write to it is a multi-table statement
 }
 
@@ -43,6 +44,7 @@ type shape struct {
 	exact     bool // only exact classes
 	plain     bool // neither ORDER BY nor LIMIT nor UNION
 	noRollup  bool
+	noUnion   bool
 	top       bool  // the client receives the rows
 	rowsMax   int   // not 0: a LIMIT of at most this
 	into      *node // the INTO clause
@@ -98,18 +100,20 @@ func (g *generator) alias() string {
 func (g *generator) tableFactor(loops, depth int) from {
 	s := &source{g.alias(), g.readable(g.workMax / loops)}
 	var n *node
+	nested := g.nested
+	g.nested = false
 	switch {
 	case s.relation == nil:
 		s.relation = &relation{columns: []*column{{name: "i1", columnType: columnType{class: integer}}}, rows: 2}
 		n = seq("(SELECT 1 AS i1 UNION SELECT 2) AS ", s.alias)
-		if g.inView {
+		if g.inView || nested {
 			s.relation, n = g.digits, seq("digits AS ", s.alias)
 		}
 	case depth > 0 && !g.inView && g.often("derived table", 12):
 		saved := g.context
 		g.workMax /= loops
 		g.variables = g.localVariables()
-		q := g.query(g.outermost(), shape{depth: depth - 1})
+		q := g.query(g.outermost(), shape{depth: depth - 1, noUnion: nested})
 		g.context = saved
 		s.relation, n = &q.relation, seq("(", q.node, ") AS ", s.alias).seal()
 	default:
@@ -133,7 +137,10 @@ func (g *generator) joined(outer *scope, loops, tables, depth int) from {
 	for tables--; tables > 0 && loops*left.rows*smallRows <= g.workMax; tables-- {
 		var right from
 		if tables > 1 && g.chance(25) {
-			if right = g.joined(outer, loops*left.rows, 2, depth); len(right.sources) > 1 {
+			saved := g.context
+			g.nested = true
+			right = g.joined(outer, loops*left.rows, 2, depth)
+			if g.context = saved; len(right.sources) > 1 {
 				right.node = seq("(", right.node, ")")
 			}
 			tables--
@@ -211,7 +218,7 @@ func (g *generator) fromWhere(outer *scope, depth int) (from, *scope) {
 
 // query returns a SELECT or a UNION.
 func (g *generator) query(outer *scope, want shape) query {
-	if !want.single && !want.plain && want.into == nil && (g.chance(8) || want.top && g.often("union", 0)) {
+	if !want.single && !want.plain && !want.noUnion && want.into == nil && (g.chance(8) || want.top && g.often("union", 0)) {
 		return g.union(outer, want)
 	}
 	return g.selection(outer, want)
@@ -219,7 +226,7 @@ func (g *generator) query(outer *scope, want shape) query {
 
 func (g *generator) union(outer *scope, want shape) query {
 	parenthesized := (want.top || want.classes == nil) && !g.inView && g.chance(30)
-	part := shape{classes: want.classes, tags: want.tags, depth: want.depth - 1, exact: true, plain: !parenthesized, noRollup: true}
+	part := shape{classes: want.classes, tags: want.tags, depth: want.depth - 1, exact: true, unlimited: want.unlimited, plain: !parenthesized, noRollup: true}
 	all := pick(g, " UNION ", " UNION ALL ")
 	var q query
 	var parts []*node
@@ -372,7 +379,7 @@ func (g *generator) groupBy(s *selection) *node {
 			g.stored = true // its copies must have the same text
 			key := g.builtin(rows, g.someClass(rows, true), 1)
 			g.context = saved
-			if key != nil && mentionsColumn(key) {
+			if key != nil && mentionsColumn(key) && !strings.Contains(key.String(), "JSON") { // 5.7 groups its NULL with another value
 				alias := g.addItem(s, key, false)
 				s.tags[len(s.tags)-1], s.items[len(s.items)-1] = nil, seq(s.items[len(s.items)-1].String()) // the shrinker must leave it alone
 				if !s.rollup && g.chance(35) {                                                              // under ROLLUP, MySQL does not always recognize the copy
@@ -484,6 +491,14 @@ func (g *generator) selectList(s *selection, exact bool) {
 // item returns an expression for the select list. Under IN it depends on the subquery's own rows, since MySQL
 // otherwise compares with it even if there are none.
 func (g *generator) item(s *selection, c class, depth int) *node {
+	e := g.ownItem(s, c, depth)
+	if s.want.unlimited && e.column == nil && c == word { // to test it for NULL, MySQL converts the string of a CASE to a number, and warns
+		return typed(c, "CONCAT(", e, ")").seal()
+	}
+	return e
+}
+
+func (g *generator) ownItem(s *selection, c class, depth int) *node {
 	mergeable := g.inView && s.scope == s.rowScope // on the inner side of a join, MySQL does not set its constants to NULL
 	if !s.want.unlimited && !mergeable || s.from.node == nil {
 		return g.expression(s.scope, c, depth)

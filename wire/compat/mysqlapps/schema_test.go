@@ -2,6 +2,7 @@ package mysqlapps
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -47,6 +48,14 @@ func (g *generator) reach(t *table) tableSet {
 	return all
 }
 
+// triggered returns the tables that have triggers.
+func (g *generator) triggered() (all tableSet) {
+	for _, t := range g.tables {
+		all |= t.triggers & t.bit
+	}
+	return all
+}
+
 func (g *generator) allTables() tableSet { return 1<<len(g.tables) - 1 }
 
 func (g *generator) newColumn(t *table) *column {
@@ -66,7 +75,11 @@ func (g *generator) newColumn(t *table) *column {
 func (g *generator) columnDefinition(c *column) *node {
 	var collation, initial *node
 	if c.class == word || c.class == phrase {
-		collation = g.maybe(12, pick(g, " CHARACTER SET latin1", " COLLATE utf8_bin", " COLLATE "+g.collation))
+		other := " CHARACTER SET latin1"
+		if g.collation == "utf8_unicode_ci" { // a view of MySQL converts latin1 to utf8_general_ci, and then refuses to compare it
+			other = " CHARACTER SET utf8mb4"
+		}
+		collation = g.maybe(12, pick(g, other, " COLLATE utf8_bin", " COLLATE "+g.collation))
 	}
 	null := " NULL"
 	if c.notNull && c.sql != "BINARY(4)" { // for a NULL, MySQL would store spaces in it
@@ -200,8 +213,12 @@ func (g *generator) referringColumn(t *table, n int, mayConstrain bool) []*node 
 	if c.notNull {
 		actions = actions[:5]
 	}
-	c.keyed, t.parents, parent.children = true, append(t.parents, parent), append(parent.children, t)
-	return []*node{opt("FOREIGN KEY (", c.name, ") REFERENCES ", parent.name, " (id)", g.maybe(85, " ON DELETE ", pick(g, actions...)), g.maybe(75, " ON UPDATE ", pick(g, actions...)))}
+	onDelete := g.maybe(85, " ON DELETE ", pick(g, actions...))
+	if parent == t { // MySQL refuses to cascade an update within a table
+		actions = actions[3:5]
+	}
+	c.keyed, c.parent, t.parents, parent.children = true, parent, append(t.parents, parent), append(parent.children, t)
+	return []*node{opt("FOREIGN KEY (", c.name, ") REFERENCES ", parent.name, " (id)", onDelete, g.maybe(75, " ON UPDATE ", pick(g, actions...)))}
 }
 
 func (g *generator) partitioning(t *table) *node {
@@ -329,6 +346,8 @@ func (g *generator) createView() {
 	g.define("VIEW "+v.name, seq("CREATE ", opt(algorithm), g.maybe(10, "SQL SECURITY INVOKER "), "VIEW ", v.name, list, " AS ", q.node, check))
 }
 
+var viewOrGroups = regexp.MustCompile(`\bv\d|GROUP BY|HAVING`)
+
 // updatableQuery selects plain columns of a table or an updatable view, perhaps joined to one row of another table.
 func (g *generator) updatableQuery() (q query) {
 	base, _ := pickIf(g, g.relations, func(r *relation) bool { return r.table != nil && !r.hasSubquery })
@@ -351,11 +370,11 @@ func (g *generator) updatableQuery() (q query) {
 	tables := seq(base.name, " ", alias)
 	if base.key != nil && g.chance(25) {
 		if other, on := g.toOneJoin(s); other != nil {
-			tables, q.joinView = seq(tables, " JOIN ", other.name, " ", other.alias, " ON ", on), true
+			tables, q.joinView, q.noInsert = seq(tables, " JOIN ", other.name, " ", other.alias, " ON ", on), true, other.hasSubquery || other.noInsert
 			s.references = append(s.references, other.references(other.alias)...)
 		}
 	}
-	q.joinView = q.joinView || base.joinView
+	q.joinView, q.noInsert = q.joinView || base.joinView, q.noInsert || base.noInsert
 	if len(s.references) > len(base.columns) || g.chance(20) {
 		c := &column{columnType: columnType{class: g.someClass(s, true), unsigned: true}}
 		c.name = g.columnName(c.class, q.has)
@@ -368,6 +387,10 @@ func (g *generator) updatableQuery() (q query) {
 	}
 	where := g.maybe(75, " WHERE ", g.predicate(s, 1))
 	q.hasSubquery = where != nil && hasSealed(where)
+	if q.hasSubquery {
+		_, subquery, _ := strings.Cut(where.String(), "(SELECT ")
+		q.noInsert = q.noInsert || viewOrGroups.MatchString(subquery) || strings.Contains(subquery, alias+".")
+	}
 	if len(items) == len(base.columns) && !q.computes() && g.chance(60) {
 		items = []*node{seq(alias, ".*")}
 	}

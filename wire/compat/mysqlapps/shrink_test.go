@@ -13,9 +13,6 @@ type shrinker struct {
 	budget int // the statements that trials may still run
 }
 
-// shrinkBudget bounds the time that one finding takes to some seconds.
-const shrinkBudget = 8000
-
 func (f *finding) lastOutcome(p *path, script []*statement, verbose bool) *outcome {
 	return &p.run(script, len(script)-1, verbose)[0]
 }
@@ -28,25 +25,42 @@ func (s *shrinker) fails(script []*statement, cost int) bool {
 		st.rendered = ""
 	}
 	last, want := script[len(script)-1], s.lastOutcome(s.reference, script, false)
-	return compare(last, s.lastOutcome(s.suspect, script, false), want) == s.difference &&
-		(s.witness == nil || compare(last, s.lastOutcome(s.witness, script, false), want) == "")
+	got := s.lastOutcome(s.suspect, script, false)
+	if compare(last, got, want) != s.difference || got.code != s.got.code || want.code != s.want.code {
+		return false
+	}
+	if s.witness == nil {
+		return true
+	}
+	testimony := s.lastOutcome(s.witness, script, false)
+	return compare(last, got, testimony) != "" && testimony.code == s.testimony.code
 }
 
 // trialCost is what a new database costs, counted in statements.
 const trialCost = 20
 
-// shrink reports whether the finding could be reproduced.
-func (f *finding) shrink() bool {
-	copies := map[*node]*node{} // other findings share the statements
-	for i, original := range f.script {
+// copyScript returns statements that the shrinker may change. Other findings share the given ones.
+func copyScript(script []*statement) (copied []*statement) {
+	copies := map[*node]*node{}
+	for _, original := range script {
 		s := *original
 		s.node = s.copy(copies, false)
-		f.script[i] = &s
+		copied = append(copied, &s)
 	}
-	s := &shrinker{f, shrinkBudget}
-	if !s.fails(f.script, 0) {
-		return false
+	return copied
+}
+
+// shrink runs so many statements at most. It reports whether the finding could be reproduced.
+func (f *finding) shrink(budget int) bool {
+	s := &shrinker{f, budget}
+	if f.restated != nil && s.fails(f.restated, 0) {
+		f.script = f.restated
+	} else if !s.fails(f.script, 0) {
+		if f.witness = nil; !s.fails(f.script, 0) {
+			return false
+		}
 	}
+	f.script = copyScript(f.script)
 	if f.script[len(f.script)-1].readOnly {
 		s.simplify(len(f.script) - 1)
 	}
@@ -60,6 +74,9 @@ func (f *finding) shrink() bool {
 		st.rendered = ""
 	}
 	f.got, f.want = f.lastOutcome(f.suspect, f.script, true), f.lastOutcome(f.reference, f.script, true)
+	if f.witness != nil {
+		f.testimony = f.lastOutcome(f.witness, f.script, true)
+	}
 	return true
 }
 
@@ -86,6 +103,10 @@ func related(script []*statement) []*statement {
 
 func (s *shrinker) removeStatements() {
 	if shorter := related(s.script); s.fails(shorter, trialCost+len(shorter)) {
+		s.script = shorter
+	}
+	isSetting := func(st *statement) bool { return st != s.last() && !objectName.MatchString(st.String()) }
+	if shorter := slices.DeleteFunc(slices.Clone(s.script), isSetting); s.fails(shorter, trialCost+len(shorter)) {
 		s.script = shorter
 	}
 	for size := len(s.script) / 2; size > 0; size /= 2 {
@@ -169,7 +190,7 @@ func replacements(n *node) (all []*node) {
 }
 
 // rowsShownMax bounds the lines that are printed of one result.
-const rowsShownMax = 12
+const rowsShownMax = 5
 
 // String returns a script for the mysql client, with both outcomes in comments.
 func (f *finding) String() string {
@@ -193,28 +214,48 @@ func (f *finding) String() string {
 		last.write(&text, new([]string))
 		fmt.Fprintf(&b, "-- prepared as: %s\n", &text)
 	}
-	got, want := f.got, f.want
-	show := func(got, want reply) {
-		for i, r := range []reply{got, want} {
-			lines := r.text
-			if len(lines) > rowsShownMax/3 {
-				other := []reply{want, got}[i].text
-				lines = slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return slices.Contains(other, line) })
-				lines = append([]string{fmt.Sprint(len(r.text)-1, " rows, among them")}, lines[:min(len(lines), rowsShownMax/2)]...)
-			} else if lines == nil {
-				lines = []string{fmt.Sprintf("%d affected, insert id %d", r.affected, r.insertID)}
+	paths, outcomes := []*path{f.suspect, f.reference}, []*outcome{f.got, f.want}
+	if f.witness != nil {
+		paths, outcomes = append(paths, f.witness), append(outcomes, f.testimony)
+	}
+	show := func(part func(*outcome) reply) {
+		for i, o := range outcomes {
+			other := outcomes[0]
+			if i == 0 {
+				other = outcomes[1]
 			}
-			fmt.Fprintf(&b, "--   %s: %s\n", []*path{f.suspect, f.reference}[i], strings.ReplaceAll(strings.Join(lines, "  "), "\n", "\n-- "))
+			fmt.Fprintf(&b, "--   %s: %s\n", paths[i], strings.ReplaceAll(part(o).describe(part(other)), "\n", "\n-- "))
 		}
 	}
-	if f.difference != differentState {
-		show(got.reply, want.reply)
-	}
+	show(func(o *outcome) reply { return o.reply })
 	for i, query := range stateQueries(last) {
-		if got.state[i].digest != want.state[i].digest {
+		if f.got.state[i].digest != f.want.state[i].digest {
 			fmt.Fprintf(&b, "%s;\n", query)
-			show(got.state[i], want.state[i])
+			show(func(o *outcome) reply { return o.state[i] })
 		}
 	}
 	return b.String()
+}
+
+// describe returns a reply in one line. Of a long result it shows only rows that another lacks.
+func (r reply) describe(other reply) string {
+	switch {
+	case r.text == nil:
+		return fmt.Sprintf("%d rows, %d affected, insert id %d", r.rows, r.affected, r.insertID)
+	case len(r.text) <= rowsShownMax:
+		return strings.Join(r.text, "  ")
+	}
+	own := r.without(other)
+	return fmt.Sprint(r.rows, " rows, among them  ", strings.Join(own[:min(len(own), rowsShownMax)], "  "))
+}
+
+// without returns the lines of a result that another does not have, or has less often.
+func (r reply) without(other reply) []string {
+	lines := slices.Clone(r.text)
+	for _, line := range other.text {
+		if i := slices.Index(lines, line); i >= 0 {
+			lines = slices.Delete(lines, i, i+1)
+		}
+	}
+	return lines
 }

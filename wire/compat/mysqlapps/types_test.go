@@ -82,6 +82,7 @@ var columnTypes = []columnType{
 	{class: integer, sql: "BIGINT UNSIGNED", unsigned: true}, {class: integer, sql: "BIT(4)", unsigned: true, bits: true, values: strings.Fields("0 1 2 3 7 15")},
 	{class: largeID, sql: "BIGINT"}, {class: largeID, sql: "BIGINT UNSIGNED"},
 	{class: decimal, sql: "DECIMAL(10,2)"}, {class: decimal, sql: "DECIMAL(10,2)"}, {class: decimal, sql: "DECIMAL(5,1)"}, {class: decimal, sql: "DECIMAL(24,4)"},
+	{class: double, sql: "FLOAT(7,2)", values: strings.Fields("0.5 0.1 9.99 19.95 2 2.7 -1.5 10")}, {class: double, sql: "DOUBLE(12,3)", values: strings.Fields("0.5 0.1 9.99 0.125 2 2.7")},
 	{class: double, sql: "DOUBLE"}, {class: double, sql: "FLOAT", values: strings.Fields("0.5 0.1 0.6158 1.5 2 2.7 -1.5 10")},
 	{class: word, sql: "VARCHAR(20)"}, {class: word, sql: "VARCHAR(20)"}, {class: word, sql: "VARCHAR(200)"}, {class: word, sql: "CHAR(8)"}, {class: word, sql: "TEXT", long: true},
 	{class: word, sql: "ENUM('paid','new','open','a')", values: memberValues},
@@ -113,6 +114,7 @@ type column struct {
 	stamped    bool    // ON UPDATE CURRENT_TIMESTAMP
 	counter    bool    // the variable of a loop, which is small and not NULL
 	aggregated bool    // an alias in HAVING that MySQL hides from subqueries
+	parent     *table  // of its foreign key
 	origin     *column // the table's column that a write changes; nil if it is computed
 }
 
@@ -176,6 +178,12 @@ func (g *generator) storedValue(c *column) string {
 	return v
 }
 
+// These are values of their classes as people type them.
+var (
+	shortTimes = strings.Fields("'12:00' '00:30' '8:15:45' '12:30'")
+	shortYears = strings.Fields("20 19 99 '2020' '21'")
+)
+
 // comparedValue returns a literal to compare with a column. It may have a neighbouring type, and unless quiet is set it
 // may be a day that no month has.
 func (g *generator) comparedValue(c *column, quoted, quiet bool) string {
@@ -195,6 +203,10 @@ func (g *generator) comparedValue(c *column, quoted, quiet bool) string {
 		return g.value(phrase)
 	case (c.class == date || c.sql == "DATETIME") && !quiet && g.chance(30):
 		return pick(g, "'2020-02-31'", "'2020-01-00'", "'2020-02-00'", "'2019-11-31'", "20200131", "'2020-1-2'")
+	case c.class == clock && c.sql == "TIME":
+		return pick(g, shortTimes...)
+	case c.class == year && c.sql == "YEAR":
+		return pick(g, shortYears...)
 	case c.class == date:
 		return g.value(datetime)
 	case c.class == datetime:

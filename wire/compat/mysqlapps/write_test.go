@@ -2,6 +2,7 @@ package mysqlapps
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -9,7 +10,7 @@ import (
 // write returns a statement that changes rows, or nil if there is no table that it may change.
 func (g *generator) write() *statement {
 	target, ok := pickIf(g, g.relations, func(r *relation) bool {
-		return r.table != nil && g.reach(r.table)&g.unwritable == 0 && r.reads&g.unreadable == 0 && (!g.singleRow || r.key != nil && r.table.triggers == 0 && !r.joinView) &&
+		return r.table != nil && g.reach(r.table)&g.unwritable == 0 && r.reads&g.unreadable == 0 && (!g.singleRow || r.key != nil && r.table.triggers == 0 && !r.joinView) && !(r.noInsert && (g.singleRow || r.joinView)) &&
 			(r.rows < 100 || !g.stored && g.chance(30)) && (r == &r.table.relation || g.chance(50) && r.reads&g.hidden == 0)
 	})
 	if !ok {
@@ -21,6 +22,8 @@ func (g *generator) write() *statement {
 	g.reads |= target.reads
 	s := &statement{counted: true, writes: g.changing}
 	switch p := g.IntN(100); {
+	case target.noInsert && !g.singleRow && !target.joinView:
+		pick(g, g.update, g.delete)(s, target)
 	case p < 32, g.singleRow && p < 50:
 		g.insertValues(s, target)
 	case g.singleRow && p < 85:
@@ -42,11 +45,15 @@ func (g *generator) write() *statement {
 	}
 	if !g.stored && g.chance(2) {
 		s.node, s.anyError = g.unknownName(s.node), true
+	} else if m := valueList.FindStringIndex(s.node.String()); m != nil && !g.stored && g.chance(1) { // one value too many
+		s.node, s.anyError = seq(s.node.String()[:m[1]], "1, ", s.node.String()[m[1]:]), true
 	}
 	g.writes |= s.writes
 	g.work += target.rows
 	return s
 }
+
+var valueList = regexp.MustCompile(`^\w+ INTO \w+ (\([\w, ]+\) )?(VALUES \(|SELECT )`)
 
 func (g *generator) outermost() *scope {
 	return &scope{references: g.variables, loops: 1, qualify: true}
@@ -69,7 +76,7 @@ func (g *generator) insertedColumns(target *relation) (columns []*column, list *
 // newValue returns a value for a column: mostly a literal, or an expression over a scope.
 func (g *generator) newValue(s *scope, c *column, computed int) *node {
 	switch {
-	case g.chance(3):
+	case g.chance(3) && !(c.auto && g.zeroIDs): // MySQL would store 0
 		return seq("DEFAULT")
 	case c.origin == c && c.idsMax == 0 && !c.notNull && s.count(c.name) == 1 && !s.qualify && g.chance(3):
 		return seq("DEFAULT(", c.name, ")")
@@ -102,6 +109,9 @@ func (g *generator) insertVerb(target *relation) (verb string, upsert bool) {
 func (g *generator) onDuplicate(target *relation, inserted []*column, selected []reference) *node {
 	s := &scope{references: append(target.references(target.name), selected...), outer: g.outermost(), loops: smallRows, qualify: true}
 	for _, c := range inserted {
+		if c.class == document { // in 5.7, an assignment to the column overwrites its VALUES()
+			continue
+		}
 		value := *c
 		value.name = "VALUES(" + c.name + ")"
 		s.references = append(s.references, reference{"", &value})
@@ -242,7 +252,7 @@ func (g *generator) rowOrder(target *relation) *node {
 		columns = target.columns
 	}
 	for _, c := range columns {
-		keys = append(keys, tagged(c.origin, c.name, direction))
+		keys = append(keys, seq(c.name, direction))
 	}
 	return seq(" ORDER BY ", commas(keys))
 }
@@ -412,6 +422,9 @@ func (g *generator) relatedTable(s *statement, first *source, suits func(*table)
 	}
 	second := &source{g.alias(), &t.relation}
 	by, _ := pickIf(g, t.columns, func(c *column) bool { return c.idsMax > 0 && (c.name != "id" || !t.has("ref1")) })
+	if referring, ok := pickIf(g, t.columns, func(c *column) bool { return c.parent == first.table }); ok {
+		by = referring
+	}
 	g.changing |= g.reach(t)
 	s.writes = g.changing
 	rows := &scope{references: slices.Concat(first.references(first.alias), second.references(second.alias)), outer: g.outermost(), loops: t.rows * first.rows, qualify: true}
@@ -436,6 +449,9 @@ func (g *generator) updateTwoTables(s *statement, first *source, anyOrder bool) 
 }
 
 func (g *generator) multiDelete(s *statement, relation *relation) {
+	if relation == &relation.table.relation && g.chance(30) && g.deleteRelatives(s, relation.table) {
+		return
+	}
 	anyOrder := g.deletesInAnyOrder(relation.table)
 	if !anyOrder && relation.key == nil {
 		g.delete(s, relation)
@@ -462,6 +478,26 @@ func (g *generator) multiDelete(s *statement, relation *relation) {
 	}
 }
 
+// deleteRelatives deletes a row together with its parent, or with the rows of its own table that it refers to. MySQL deletes
+// from the tables in the order in which it joins them, so the child comes first. It reports whether the table has such a column.
+func (g *generator) deleteRelatives(s *statement, t *table) bool {
+	by, ok := pickIf(g, t.columns, func(c *column) bool { return c.idsMax > 0 && c.name != "id" })
+	if !ok || t.key == nil || t.bit == g.hideable {
+		return false
+	}
+	other, where := t, seq(" WHERE child.id % 3 = ", g.IntN(3))
+	if by.parent != nil {
+		other, where = by.parent, seq(" WHERE child.id + 0 = ", g.valueOf(t.columns[0])) // MySQL would first read a row that its key names
+	}
+	changed := g.reach(t) | g.reach(other)
+	if changed&(g.triggered()|g.unwritable|g.unreadable|g.hideable) != 0 || by.parent == nil && t.children != nil || by.parent != nil && len(t.key) > 1 {
+		return false
+	}
+	s.writes, s.anyError = changed, true
+	s.node = seq("DELETE child, parent FROM ", t.name, " child STRAIGHT_JOIN ", other.name, " parent ON parent.id = child.", by.name, where)
+	return true
+}
+
 func (r *relation) computes() bool {
 	return slices.ContainsFunc(r.columns, func(c *column) bool { return c.origin == nil })
 }
@@ -469,7 +505,7 @@ func (r *relation) computes() bool {
 // loadData writes a file in the database's directory, and loads it into a table.
 func (g *generator) loadData() {
 	target, _ := pickIf(g, g.relations, func(r *relation) bool {
-		return r.table != nil && !r.joinView && !r.computes() && (r == &r.table.relation || g.chance(20))
+		return r.table != nil && !r.joinView && !r.noInsert && !r.computes() && (r == &r.table.relation || g.chance(20))
 	})
 	g.changing, g.quiet, g.stored, g.workMax = g.reach(target.table), true, true, 0
 	columns, _ := g.insertedColumns(target)
@@ -486,11 +522,14 @@ func (g *generator) loadData() {
 	}
 	padded := slices.ContainsFunc(columns, func(c *column) bool { return c.sql == "BINARY(4)" }) // MySQL fills a missing one with spaces
 	var lines, elements []*node
+	complete := true
 	for range 1 + g.IntN(4) {
 		var values, attributes []*node
 		for _, c := range columns {
 			v := g.storedValue(c)
-			if v != "NULL" && v != "''" && c.class != document { // MySQL reads an empty attribute as NULL
+			if v == "NULL" || v == "''" || c.class == document { // MySQL reads an empty attribute as NULL, and fills a missing one from the row before
+				complete = false
+			} else {
 				attributes = append(attributes, tagged(c.origin, " ", c.name, `="`, strings.TrimSuffix(strings.TrimPrefix(v, "'"), "'"), `"`))
 			}
 			if v == "NULL" {
@@ -510,7 +549,7 @@ func (g *generator) loadData() {
 		duplicates = ""
 	}
 	file := fmt.Sprint("'rows", len(g.script), ".txt'")
-	if assignments == nil && g.chance(25) {
+	if assignments == nil && (complete || len(elements) == 1) && g.chance(35) {
 		g.run(0, "SELECT _binary'<rows>", join("", elements), "</rows>' INTO DUMPFILE ", file)
 		g.emit(&statement{node: seq("LOAD XML INFILE ", file, duplicates, " INTO TABLE ", target.name, " CHARACTER SET ", g.charset, " (", commas(fields), ")"), counted: true, writes: g.changing})
 		return

@@ -1,0 +1,167 @@
+package mysqlapps
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/wire/mysql/client"
+)
+
+var (
+	createdTable = regexp.MustCompile(`^CREATE (TEMPORARY )?TABLE (\w+)`)
+	// lasting matches the statements whose effects a dump of the tables does not hold.
+	lasting = regexp.MustCompile(`^(SET [^@]|(CREATE|ALTER|DROP) (OR REPLACE |ALGORITHM|SQL SECURITY|DEFINER|VIEW|PROCEDURE|FUNCTION|TRIGGER|EVENT))`)
+)
+
+// restate returns a short script that reaches the state before the last statement of a long one without its writes, and
+// then runs that statement. It takes the tables and variables from a run of the long script on p. Open transactions
+// are lost. The result is nil if the server fails.
+func restate(p *path, script []*statement) []*statement {
+	last, earlier := script[len(script)-1], script[:len(script)-1]
+	if p.run(earlier, len(earlier), false); p.running == nil {
+		return nil
+	}
+	p.on = nil // the dump changes the session
+	d := dumper{conn: p.conn}
+	const neutral = "SET NAMES utf8, time_zone = '+00:00', foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO'"
+	d.query(neutral + ", sql_select_limit = DEFAULT")
+	var tables, definitions, temporary []*statement
+	var dumped []string
+	for _, s := range earlier {
+		if m := createdTable.FindStringSubmatch(s.String()); m != nil && !slices.Contains(dumped, m[2]) {
+			dumped = append(dumped, m[2])
+		} else if lasting.MatchString(s.String()) && !strings.HasPrefix(s.String(), "SET insert_id") {
+			definitions = append(definitions, s)
+		}
+	}
+	for _, name := range dumped {
+		created := d.table(name, name)
+		if created != nil && strings.HasPrefix(created[0].String(), "CREATE TEMPORARY") { // views cannot be created over it
+			tables = append(tables, d.table(name, "hiding_"+name)...)
+			temporary = append(temporary, &statement{node: seq("ALTER TABLE hiding_", name, " RENAME ", name)})
+			d.query("DROP TEMPORARY TABLE " + name)
+			created = d.table(name, name)
+		}
+		tables = append(tables, created...)
+	}
+	var rest []*statement
+	if len(earlier) > 0 && strings.HasPrefix(last.String(), "LOAD") { // its file
+		rest = append(rest, earlier[len(earlier)-1])
+	}
+	return slices.Concat([]*statement{{node: seq(neutral)}}, tables, []*statement{d.variables(), {node: seq("SET foreign_key_checks = 1, sql_mode = ''")}}, definitions, temporary, rest, []*statement{last})
+}
+
+// A dumper reads results as SQL literals.
+type dumper struct {
+	conn    *connection
+	columns []client.Column
+	rows    [][]string
+}
+
+func (d *dumper) Columns(columns []client.Column) error {
+	d.columns = slices.Clone(columns)
+	return nil
+}
+
+func (d *dumper) End(client.Status) error { return nil }
+
+var quoter = strings.NewReplacer(`'`, `''`, `\`, `\\`)
+
+func (d *dumper) Row(values [][]byte) error {
+	row := make([]string, len(values))
+	for i, v := range values {
+		switch {
+		case v == nil:
+			row[i] = "NULL"
+		case d.columns[i].Numeric(), d.columns[i].Name == "Create Table":
+			row[i] = string(v)
+		case d.columns[i].Bytes():
+			row[i] = fmt.Sprintf("x'%x'", v)
+		default:
+			row[i] = "'" + quoter.Replace(string(v)) + "'"
+		}
+	}
+	d.rows = append(d.rows, row)
+	return nil
+}
+
+// query returns no rows if the statement fails.
+func (d *dumper) query(text string) [][]string {
+	if d.rows = nil; d.conn.Run([]byte(text), d) != nil {
+		return nil
+	}
+	return d.rows
+}
+
+var needlessInDefinition = regexp.MustCompile("`| DEFAULT NULL|CONSTRAINT `\\w+` ")
+
+// table returns the statements that create and fill a copy of a table, or nil if there is no such table.
+func (d *dumper) table(name, copyName string) []*statement {
+	shown := d.query("SHOW CREATE TABLE " + name)
+	if shown == nil {
+		return nil
+	}
+	head, body, _ := strings.Cut(strings.Replace(shown[0][1], "`"+name+"`", copyName, 1), "(\n")
+	body, options, _ := strings.Cut(body, "\n)")
+	var definitions, rows []*node
+	for i, line := range strings.Split(body, ",\n") {
+		text := needlessInDefinition.ReplaceAllString(strings.TrimSpace(line), "")
+		if strings.HasPrefix(line, "  `") {
+			definitions = append(definitions, tagged(fmt.Sprint(copyName, ".", i), text))
+		} else {
+			definitions = append(definitions, opt(text))
+		}
+	}
+	for _, row := range d.query("SELECT * FROM " + name) {
+		var values []*node
+		for i, v := range row {
+			values = append(values, tagged(fmt.Sprint(copyName, ".", i), v))
+		}
+		rows = append(rows, opt("(", commas(values), ")"))
+	}
+	script := []*statement{{node: seq(head, "(", commas(definitions), ")", strings.ReplaceAll(options, "\n", " "))}}
+	if rows != nil {
+		script = append(script, &statement{node: seq("INSERT INTO ", copyName, " VALUES ", commas(rows))})
+	}
+	return script
+}
+
+// variables returns a statement that sets the compared variables.
+func (d *dumper) variables() *statement {
+	names := strings.Split(strings.TrimPrefix(variablesQuery, "SELECT "), ", ")
+	assignments := []*node{seq("@id = 0")}
+	for _, row := range d.query(variablesQuery) {
+		for i, v := range row {
+			if names[i] == "LAST_INSERT_ID()" {
+				assignments[0] = seq("@id = LAST_INSERT_ID(", v, ")")
+			} else if v != "NULL" || strings.Contains(sessionStart, names[i]) {
+				assignments = append(assignments, opt(names[i], " = ", v))
+			}
+		}
+	}
+	return &statement{node: seq("SET ", commas(assignments))}
+}
+
+var (
+	optimizable = regexp.MustCompile(`ALGORITHM=MERGE |, KEY \w+ \((\w+(\(\d+\))?,?)+\)| (USE|FORCE|IGNORE) INDEX[A-Z ]* \(\w+\)`)
+	// constraint matches the parts of a table's definition that only writes need.
+	constraint = regexp.MustCompile(`, (PRIMARY KEY|UNIQUE KEY \w+) \((\w+(\(\d+\))?,?)+\)|, FOREIGN KEY \(\w+\) REFERENCES \w+ \(\w+\)[A-Z ]*| AUTO_INCREMENT(=\d+)?|/\*!5.*`)
+)
+
+// withoutOptimizations returns an equivalent of a restated script in which MySQL 5.7 merges no view or derived table,
+// rewrites no subquery and has only the indexes that a write needs.
+func withoutOptimizations(script []*statement) []*statement {
+	plain := []*statement{{node: seq("SET optimizer_switch = 'derived_merge=off,semijoin=off,materialization=off,block_nested_loop=off,index_condition_pushdown=off'")}}
+	for _, s := range script {
+		changed := *s
+		text := optimizable.ReplaceAllString(s.String(), "")
+		if script[len(script)-1].readOnly && createdTable.MatchString(text) {
+			text = constraint.ReplaceAllString(text, "")
+		}
+		changed.node, changed.rendered = seq(text), ""
+		plain = append(plain, &changed)
+	}
+	return plain
+}

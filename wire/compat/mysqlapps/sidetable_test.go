@@ -1,0 +1,178 @@
+package mysqlapps
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// The steps in this file work on a table or view that lives for a few statements.
+
+// onSide emits a statement after which the table "side" is compared.
+func (g *generator) onSide(parts ...any) {
+	g.emit(&statement{node: seq(parts...), anyError: true, changesSide: true})
+}
+
+func (g *generator) read(parts ...any) { g.emit(&statement{node: seq(parts...), readOnly: true}) }
+
+// exhaustIDs inserts into a table until its AUTO_INCREMENT column is full.
+func (g *generator) exhaustIDs() {
+	g.run(0, "CREATE TABLE side (id TINYINT AUTO_INCREMENT PRIMARY KEY, n INT) ENGINE=", pick(g, "InnoDB", "MyISAM"), " AUTO_INCREMENT=", 120+g.IntN(6))
+	if g.chance(30) {
+		g.run(0, "SET insert_id = ", 100+g.IntN(10))
+	}
+	for i := range 2 + g.IntN(5) {
+		values := pick(g, seq(), seq(pick(g, "NULL", "NULL", "126", "-1"), ", ", i), seq("NULL, ", i))
+		g.emit(&statement{node: seq("INSERT INTO side VALUES (", values, ")"), counted: true, anyError: true, changesSide: true})
+	}
+	g.run(g.tables[0].bit, "DROP TABLE side")
+}
+
+// convertColumn copies a column, and gives the copy a type of any other class.
+func (g *generator) convertColumn() {
+	t, _ := pickIf(g, g.tables, func(t *table) bool { return t.rows < 100 })
+	from, _ := pickIf(g, t.columns, func(c *column) bool { return !c.class.later() })
+	g.run(0, "CREATE TABLE side (n INT, c ", from.sql, " NULL) ENGINE=", pick(g, "InnoDB", "MyISAM"))
+	g.onSide("INSERT INTO side SELECT id, ", from.name, " FROM ", t.name)
+	if sloppy := sloppyValues[from.class]; sloppy != nil && from.values == nil {
+		g.onSide("INSERT IGNORE INTO side VALUES (0, ", pick(g, sloppy...), ")")
+	}
+	if from.class == integer || from.class == word && from.values == nil {
+		g.onSide("INSERT IGNORE INTO side VALUES (0, ", pick(g, "20200131", "200131", "20200131100000", "81545", "2020"), ")")
+	}
+	for range pick(g, 1, 1, 2) {
+		g.onSide("ALTER TABLE side MODIFY c ", pick(g, columnTypes...).sql, " NULL", g.maybe(10, ", ADD UNIQUE (n)"), g.maybe(10, ", ADD ", g.columnName(date, t.has), " DATE NOT NULL"))
+	}
+	g.run(0, "DROP TABLE side")
+}
+
+// storeLongValues writes rows around the sizes at which InnoDB moves values out of a row, or refuses it.
+func (g *generator) storeLongValues() {
+	var definitions, values, digests []*node
+	long := func() string {
+		return fmt.Sprint("REPEAT('", pick(g, "x", "ab"), "', ", pick(g, 0, 40, 384, 700, 768, 769, 1000, 2000, 9000, 30000), ")")
+	}
+	for i := range pick(g, 1, 3, 8, 12, 20) {
+		definitions = append(definitions, tagged(i, "c", i, " ", pick(g, "TEXT", "TEXT", "BLOB", "MEDIUMTEXT")))
+		values, digests = append(values, tagged(i, long())), append(digests, tagged(i, "CRC32(c", i, ")"))
+	}
+	g.run(0, "CREATE TABLE side (id INT PRIMARY KEY, ", commas(definitions), ") ", pick(g, "ENGINE=InnoDB ROW_FORMAT=COMPACT", "ENGINE=InnoDB ROW_FORMAT=REDUNDANT", "ENGINE=MyISAM"))
+	g.run(0, "INSERT INTO side VALUES (1, ", commas(values), ")")
+	for range 1 + g.IntN(3) {
+		c := fmt.Sprint("c", g.IntN(len(values)))
+		g.run(0, pick(g, seq("UPDATE side SET ", c, " = ", long()), seq("REPLACE INTO side (id, ", c, ") VALUES (", 1+g.IntN(2), ", ", long(), ")"), seq("UPDATE side SET id = id + 2")))
+	}
+	g.read("SELECT id, ", commas(digests), " FROM side")
+	g.run(0, "DROP TABLE side")
+}
+
+// sumQuotients adds up quotients that a view does not round. Only ROLLUP makes MySQL keep their hidden digits in every plan.
+func (g *generator) sumQuotients() {
+	t := pick(g, g.tables...)
+	amount, _ := pickIf(g, t.columns, func(c *column) bool { return (c.class == integer || c.class == decimal) && !c.bits })
+	key, _ := pickIf(g, t.columns, func(c *column) bool { return c.class.exact() && !c.bits })
+	if t.bit == g.hideable {
+		return
+	}
+	g.run(0, "CREATE VIEW shares AS SELECT ", key.name, " AS k, ", amount.name, " / ", pick(g, 3, 7, 12), " AS share FROM ", t.name)
+	g.read("SELECT k, ", pick(g, "SUM(share)", "ROUND(SUM(share * 3), 2)", "AVG(share)", "MAX(share)"), " FROM shares GROUP BY k WITH ROLLUP")
+	g.run(0, "DROP VIEW shares")
+}
+
+// lookUpLongKeys finds rows by numbers that a double cannot tell apart, which drivers send as strings.
+func (g *generator) lookUpLongKeys() {
+	ids := classes[largeID].common[:6]
+	g.run(0, "CREATE TABLE side (id ", pick(g, "DECIMAL(20,0)", "DECIMAL(24,2)", "BIGINT", "BIGINT UNSIGNED"), " PRIMARY KEY, n INT) ENGINE=", pick(g, "InnoDB", "MyISAM"))
+	g.onSide("INSERT INTO side VALUES (", strings.Join(ids, ", 0), ("), ", 0)")
+	for range 3 {
+		where := seq(" WHERE id = ", g.parameter(func() string { return "'" + pick(g, ids...) + "'" }))
+		g.read("SELECT * FROM side", where)
+		g.onSide(pick(g, "UPDATE side SET n = n + 1", "DELETE FROM side"), where)
+	}
+	g.run(0, "DROP TABLE side")
+}
+
+// copyQuery stores the result of a query in a new table, and reads that.
+func (g *generator) copyQuery() {
+	g.quiet, g.stored = g.strict, true
+	temporary := pick(g, "", "TEMPORARY ")
+	if t := pick(g, g.tables...); g.chance(30) && t.partitions == nil {
+		g.run(0, "CREATE ", temporary, "TABLE side LIKE ", t.name)
+		g.onSide("INSERT INTO side SELECT * FROM ", t.name, " WHERE id % 3 > 0")
+	} else {
+		g.onSide("CREATE ", temporary, "TABLE side ", pick(g, "", "ENGINE=MyISAM "), "AS ", g.query(g.outermost(), shape{depth: 1, plain: true}).node)
+	}
+	g.run(0, "DROP ", temporary, "TABLE IF EXISTS side")
+}
+
+// addAndDropColumn widens a table for a moment.
+func (g *generator) addAndDropColumn(t *table) {
+	c := g.newColumn(t)
+	c.name, c.stamped = "added", false
+	g.run(t.bit, "ALTER TABLE ", t.name, " ADD ", g.columnDefinition(c), pick(g, "", " FIRST", " AFTER id"))
+	if source, ok := pickIf(g, t.columns, func(other *column) bool { return other.class == c.class }); ok && g.updatesInAnyOrder(&t.relation) {
+		g.emit(&statement{node: seq("UPDATE ", t.name, " SET added = ", source.name), writes: t.bit, counted: true, anyError: true})
+		if c.class <= decimal {
+			g.run(t.bit, "ALTER TABLE ", t.name, " MODIFY added ", pick(g, "VARCHAR(30)", "DECIMAL(30,1)", "DOUBLE", "BIGINT", "TEXT"))
+		}
+	}
+	g.run(t.bit, "ALTER TABLE ", t.name, " DROP added")
+}
+
+// tryVariables calls a procedure that passes values through variables of a column's type, which may be too narrow.
+func (g *generator) tryVariables() {
+	c := &column{columnType: pick(g, columnTypes...)}
+	value := func() string {
+		return pick(g, slices.Concat(sloppyValues[c.class], classes[c.class].rare, []string{g.valueOf(c), "NULL"})...)
+	}
+	declared := c.sql
+	if c.class == word || c.class == phrase {
+		declared += " CHARSET utf8"
+	}
+	assignment := pick(g, "SET v = p", "SELECT p INTO v", "SET v = "+value(), "SELECT "+value()+", v INTO v, p", "SELECT p, v INTO v, p FROM digits WHERE i1 = 1",
+		"SELECT i1 / 3 INTO v FROM digits WHERE i1 = 7", "BEGIN DECLARE c CURSOR FOR SELECT "+pick(g, "p", "i1 / 3", "AVG(i1) / 7")+" FROM digits WHERE i1 = 7; OPEN c; FETCH c INTO v; END")
+	g.run(0, "CREATE PROCEDURE narrow(p ", declared, ") BEGIN DECLARE v ", declared, g.maybe(50, " DEFAULT ", value()), "; ", assignment, "; SELECT v", strings.Repeat(" + 0", map[bool]int{true: 1}[c.bits]), " AS v; END")
+	for range 2 {
+		g.run(0, "CALL narrow(", value(), ")")
+	}
+	g.run(0, "DROP PROCEDURE narrow")
+}
+
+// rareTypes are used only by carryColumn, because their values do not combine with those of a class.
+var rareTypes = []columnType{
+	{class: integer, sql: "INT(5) ZEROFILL"}, {class: integer, sql: "BIT(1)", values: []string{"0", "1"}}, {class: integer, sql: "BIT(40)", values: []string{"53", "4294967396"}},
+	{class: word, sql: "VARCHAR(8) CHARACTER SET ucs2", values: []string{"'12.5'", "'7'"}}, {class: word, sql: "CHAR(8) CHARACTER SET latin1", values: []string{"'12.5'", "'7é'"}},
+	{class: word, sql: "ENUM('x','7','b')", values: []string{"'7'", "'b'"}},
+}
+
+// carriers are expressions that return their operand, or stand for it.
+var carriers = []string{"%s", "IF(n, %s, NULL)", "IFNULL(%s, %[1]s)", "COALESCE(%s)", "COALESCE(NULL, %s)", "CASE WHEN n THEN %s END", "(SELECT %s)", "carried(%s)"}
+
+// carryColumn passes a value of any type through an expression and a derived table or a variable, and then uses it as a number or a string.
+func (g *generator) carryColumn() {
+	c := &column{columnType: pick(g, pick(g, columnTypes, columnTypes, rareTypes)...)}
+	declared := c.sql
+	if (c.class == word || c.class == phrase) && !strings.Contains(declared, "CHARACTER SET") {
+		declared += " CHARACTER SET utf8"
+	}
+	g.run(0, "CREATE TABLE side (n INT, c ", declared, " NULL)")
+	g.onSide("INSERT INTO side VALUES (1, ", g.valueOf(c), ")")
+	g.run(0, "CREATE FUNCTION carried(p ", declared, ") RETURNS ", declared, " BEGIN DECLARE v ", declared, "; SELECT c INTO v FROM side; RETURN ", pick(g, "p", "v"), "; END")
+	for range 3 + g.IntN(4) {
+		e, use := fmt.Sprintf(pick(g, carriers...), "c"), pick(g, "%s", "CAST(%s + 0 AS DECIMAL(30,4))", "CONCAT(%s)", "FIND_IN_SET('new', %s)")
+		if use == "%s" && strings.HasPrefix(c.sql, "BIT") { // the two protocols would show other bytes
+			use = "%s + 0"
+		}
+		switch g.IntN(4) {
+		case 0:
+			g.read("SELECT ", fmt.Sprintf(use, e), " AS x FROM side")
+		case 1:
+			g.run(0, fmt.Sprintf(pick(g, "SELECT %s INTO @carried FROM side", "SET @carried = (SELECT %s FROM side)", "DO (SELECT @carried := %s FROM side)"), e))
+			g.read("SELECT ", fmt.Sprintf(use, "@carried"), " AS x")
+		default:
+			g.read("SELECT ", fmt.Sprintf(use, "x"), " AS x FROM (SELECT ", e, " AS x FROM side", g.maybe(25, " UNION SELECT c FROM side"), ") d")
+		}
+	}
+	g.run(0, "DROP FUNCTION carried")
+	g.run(0, "DROP TABLE side")
+}
