@@ -96,6 +96,20 @@ func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
 	return out.End(st)
 }
 
+// validateAlteredKeys checks the foreign keys from and to a table that is being altered under the name copy.
+func (s *Session) validateAlteredKeys(d *ddl.Builder, old *disk.Table, copy string) (err error) {
+	was, becomes := s.foreignKeyCatalog(old), s.foreignKeyCatalog(&d.Table)
+	if was != nil {
+		err = was.ValidateExisting(d, old, copy)
+	} else if becomes != nil {
+		err = becomes.ValidateAsParent(&d.Table, errno.New(errno.ErrorOnRename, "./"+d.Table.Schema+"/"+copy, "./"+old.Path, ddl.CannotAddConstraint))
+	}
+	if err == nil && becomes != nil {
+		err = becomes.ValidateNew(d, copy)
+	}
+	return err
+}
+
 // alterCopyPrefix begins the name of the intermediate table of ALTER TABLE.
 const alterCopyPrefix = "#sql-"
 
@@ -140,11 +154,8 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 	}
 	temporary := s.tempTables[source.Schema+"."+source.Name] == source
 	name, copy := d.Table.Name, fmt.Sprintf(alterCopyPrefix+"%x_%x", s.server.started.Unix(), s.client.ID)
-	if r := s.foreignKeyCatalog(source.Table); r != nil && !temporary && details != nil {
-		if err = r.ValidateExisting(d, source.Table, copy); err == nil && isInnoDB(&d.Table) {
-			err = r.ValidateNew(d, copy)
-		}
-		if err != nil {
+	if !temporary && details != nil {
+		if err = s.validateAlteredKeys(d, source.Table, copy); err != nil {
 			return 0, false, err
 		}
 	}
