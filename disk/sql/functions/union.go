@@ -65,6 +65,9 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 				c.typ.Length = t.Length
 			}
 		}
+		if c.typ.Column == disk.TypeYear { // MIN and MAX report the length of a BIGINT
+			c.typ.Length = min(c.typ.Length, 4)
+		}
 	}
 	return &c.typ, err
 }

@@ -498,14 +498,18 @@ func (s *scope) rewriteDateIsNull(e eval.Expression) (_ eval.Expression, err err
 		return e, nil
 	}
 	c, ok := is.X.(*eval.Column)
-	if !ok || c.Definition.Nullable() || s.planner.byNumber[c.Row].MaybeNull || c.Definition.Type != disk.TypeDate && c.Definition.Type.WholeSeconds() != disk.TypeDateTime {
+	if !ok || c.Definition.Nullable() || c.Definition.Type != disk.TypeDate && c.Definition.Type.WholeSeconds() != disk.TypeDateTime {
 		return e, nil
 	}
 	zero, err := expressions.Compile(&ast.Literal{Kind: ast.LiteralInteger, Text: []byte("0")}, s)
 	if err != nil {
 		return nil, err
 	}
-	return expressions.NewComparison(s.Session(), ast.OpEqual, c, zero)
+	isZero, err := expressions.NewComparison(s.Session(), ast.OpEqual, c, zero)
+	if err == nil && s.planner.byNumber[c.Row].MaybeNull {
+		return expressions.NewOr(e, isZero), nil
+	}
+	return isZero, err
 }
 
 // rewriteAutoIsNull implements sql_auto_is_null for ODBC applications: a WHERE clause that is only "column IS NULL"
