@@ -148,6 +148,12 @@ type ForeignChecker interface {
 	CheckForeignKeys(check bool)
 }
 
+// A PartLocator is an OpenTable whose rows lie in several parts.
+type PartLocator interface {
+	// InSamePart reports whether an update from one row to the other leaves the row in its part.
+	InSamePart(old, now [][]byte) bool
+}
+
 // A Rereader is a Transaction whose cascades can change rows that a statement has already read.
 type Rereader interface {
 	// Reread returns the current version of a row that the statement has locked: the row itself if no cascade has reached

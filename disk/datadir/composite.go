@@ -58,6 +58,22 @@ func (s *compositeTable) Reserve(n int, offset, step uint64) (first uint64, err 
 	return first, nil
 }
 
+// ReserveWithin implements disk.GroupAutoIncrementer: a key group continues after its highest value in any part.
+func (s *compositeTable) ReserveWithin(row [][]byte, offset, step uint64) (next uint64, ok bool, err error) {
+	for _, p := range s.parts {
+		g, grouped := p.(disk.GroupAutoIncrementer)
+		if !grouped {
+			return 0, false, nil
+		}
+		n, grouped, err := g.ReserveWithin(row, offset, step)
+		if !grouped || err != nil {
+			return 0, false, err
+		}
+		next, ok = max(next, n), true
+	}
+	return next, ok, nil
+}
+
 // AdvancePast raises the counter to a value that a row supplied.
 func (s *compositeTable) AdvancePast(number uint64) {
 	s.mu.Lock()

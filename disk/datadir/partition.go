@@ -269,6 +269,13 @@ func (s *compositeTable) partOfRow(row *disk.Row) (disk.OpenTable, *disk.Row) {
 	return s.parts[binary.BigEndian.Uint16(row.ID[at:])], &own
 }
 
+// InSamePart implements disk.PartLocator.
+func (s *compositeTable) InSamePart(old, now [][]byte) bool {
+	from, _ := s.partForValues(old)
+	to, _ := s.partForValues(now)
+	return s.mergeList != nil || from == to
+}
+
 // partForValues returns the part that a row belongs in.
 func (s *compositeTable) partForValues(values [][]byte) (disk.OpenTable, error) {
 	if s.openErr != nil {

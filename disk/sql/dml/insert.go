@@ -501,6 +501,9 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 			return err
 		}
 	}
+	if at := i.autoColumn; at >= 0 && changed[at] == nil && !i.table.Columns[at].Nullable() { // an update generates no value
+		changed[at] = i.implicitDefault(&i.table.Columns[at])
+	}
 	unchanged, err := i.beforeUpdate(other.Values, changed, i.updates)
 	if err != nil {
 		return err

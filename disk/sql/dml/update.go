@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"slices"
@@ -153,6 +154,9 @@ func (u *Update) evalNewRow(w *Writer, t *planner.Table, row *disk.Row, atOnce b
 func (u *Update) mergeEarlierChanges(w *Writer, row, changed *disk.Row, sets []assignment) (*disk.Row, error) {
 	now := row
 	if known := u.updatedRows[rowIdentity{w.Source, string(row.ID)}]; known != nil {
+		if w.hasMoved(row.Values, known) { // its ID no longer finds it
+			return nil, errno.New(errno.KeyNotFound, w.Source.Name)
+		}
 		now = &disk.Row{Form: row.Form, Values: known, ID: row.ID}
 	}
 	now, err := w.reread(now)
@@ -167,6 +171,16 @@ func (u *Update) mergeEarlierChanges(w *Writer, row, changed *disk.Row, sets []a
 		changed.Values = merged
 	}
 	return now, nil
+}
+
+// hasMoved reports whether an update has taken a row to another partition, or to another place in InnoDB's clustered index.
+func (w *Writer) hasMoved(old, now [][]byte) bool {
+	if parts, ok := w.Source.Rows.(disk.PartLocator); ok && !parts.InSamePart(old, now) {
+		return true
+	}
+	return w.transactional && slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool {
+		return x.Primary() && slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return !bytes.Equal(old[p.Column], now[p.Column]) })
+	})
 }
 
 // writeRow writes an updated row and fires its triggers.

@@ -53,7 +53,7 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		items := v.Query.Selects[0].Items
 		isHidden := func(item int) bool { return source != top && !hasColumn(above, viewColumnName(v, item)) } // by the view above
 		for i, item := range items {
-			c, ok := item.Expr.(*ast.Column)
+			c, ok := selectedColumn(item)
 			if isHidden(i) && (!ok || countSelections(items, c) > 1) {
 				continue
 			}
@@ -96,16 +96,28 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		if !single { // the other tables have no row of it
 			where = &ast.Literal{Kind: ast.LiteralFalse}
 		}
-		if where != nil && planner.CheckOptionApplies(top, view) {
+		checked := where != nil && planner.CheckOptionApplies(top, view)
+		if checked {
 			checks = append(checks, ViewCondition{view: top, where: where, owner: view, from: source, alias: aliasOf(from)})
 		}
-		if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
-			return nil, nil, nil, err
+		if checked || q.Update != nil { // a plain insert reads nothing
+			if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
+				return nil, nil, nil, err
+			}
 		}
 		above = below
 		q.Table = &ast.TableName{Schema: source.Schema, Name: source.Name}
 	}
 	return source, q, checks, nil
+}
+
+// selectedColumn returns the column that can be written through an item of a view, which may give it another collation.
+func selectedColumn(item ast.SelectItem) (c *ast.Column, ok bool) {
+	if collated, ok := item.Expr.(*ast.Collate); ok {
+		return selectedColumn(ast.SelectItem{Expr: collated.X})
+	}
+	c, ok = item.Expr.(*ast.Column)
+	return c, ok
 }
 
 func hasColumn(columns []disk.Column, name string) bool {
@@ -115,7 +127,7 @@ func hasColumn(columns []disk.Column, name string) bool {
 // countSelections returns how many items of a view are a column.
 func countSelections(items []ast.SelectItem, c *ast.Column) (n int) {
 	for _, item := range items {
-		if other, ok := item.Expr.(*ast.Column); ok && other.Table == c.Table && strings.EqualFold(other.Name, c.Name) {
+		if other, ok := selectedColumn(item); ok && other.Table == c.Table && strings.EqualFold(other.Name, c.Name) {
 			n++
 		}
 	}

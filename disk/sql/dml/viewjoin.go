@@ -36,7 +36,7 @@ func insertBaseTable(source *planner.Source, q *ast.Insert) (*ast.TableName, err
 	}
 	for _, named := range all {
 		for i, item := range v.Query.Selects[0].Items {
-			c, ok := item.Expr.(*ast.Column)
+			c, ok := selectedColumn(item)
 			if !ok || !strings.EqualFold(viewColumnName(v, i), named.Name) {
 				continue
 			}

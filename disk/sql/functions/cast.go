@@ -343,6 +343,14 @@ func Collate(x eval.Expression, name string) (eval.Expression, error) {
 	return c, nil
 }
 
+// WithoutCollate returns x of "x COLLATE name", and any other expression itself.
+func WithoutCollate(e eval.Expression) eval.Expression {
+	if c, ok := e.(*Call); ok && c.name == "collate" {
+		return WithoutCollate(c.Args[0])
+	}
+	return e
+}
+
 // hoursMayOverflow reports whether the result is a DATETIME converted from a TIME column, whose hour may exceed 23.
 func (c *Call) hoursMayOverflow() bool {
 	return c.typ.HoursMayOverflow && (c.name == "cast" || c.name == "timestamp")

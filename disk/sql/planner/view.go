@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 )
 
 const viewDepthMax = 32 // nesting of views
@@ -245,7 +246,7 @@ func (t *Table) BaseColumn(column int) (table *Table, at int, ok bool) {
 	if t.mergedView == nil {
 		return t, column, t.Derived == nil
 	}
-	c, ok := t.mergedView.columns[column].(*eval.Column)
+	c, ok := functions.WithoutCollate(t.mergedView.columns[column]).(*eval.Column)
 	if !ok {
 		return nil, 0, false
 	}
