@@ -60,9 +60,13 @@ func (t *timeOfString) Eval(f *Context) values.Value {
 		return v
 	}
 	m, _, ok := v.ToFractionalTime()
-	if m.Micros = 0; !ok {
+	if !ok {
 		m = values.Temporal{}
 	}
+	if t.typ.Fraction > 0 {
+		return values.OfTime(&m).WithFraction(disk.FractionMax)
+	}
+	m.Micros = 0
 	return values.OfTime(&m)
 }
 
