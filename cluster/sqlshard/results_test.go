@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
@@ -71,6 +72,26 @@ func TestFollowersApplyResults(t *testing.T) {
 		if events := k.run("SHOW BINLOG EVENTS"); strings.Count(events, "(r.bag)") != 2 { // the INSERT and the DELETE that name it
 			c.t.Errorf("the binary log has the rows of cascades:\n%s", events)
 		}
+	})
+}
+
+// INTO OUTFILE leaves files in a database's folder, and only on some replicas.
+func TestDropOfDatabaseWithStrayFiles(t *testing.T) {
+	simulate(t, 2, func(c *cluster) {
+		k, follower := c.connect(c.leader(), false), c.followers()[0]
+		k.run("CREATE DATABASE d; CREATE TABLE d.t (a INT); CREATE PROCEDURE d.p() DO 1")
+		c.wantEqual()
+		for _, n := range c.nodes {
+			f, err := n.data.Open("d/rows.txt", dio.Create)
+			c.check(err)
+			c.check(f.Close())
+		}
+		c.runScript(k, "!DROP DATABASE d\n!DROP DATABASE d")
+		c.wantEqual()
+		c.check(c.leader().data.Remove("d/rows.txt"))
+		c.runScript(k, "DROP DATABASE d")
+		c.wantEverywhere("SHOW DATABASES LIKE 'd'", "")
+		c.readFile(follower.data, "stray-d-rows.txt")
 	})
 }
 

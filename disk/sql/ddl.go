@@ -197,13 +197,17 @@ func (s *Session) dropSchema(q *ast.DropSchema, out Output) error {
 			return err
 		}
 	}
+	notEmpty := errno.New(errno.DbDropRmdir, "./"+collation.FileName(q.Name)+"/", int(syscall.EEXIST))
+	if s.replica != nil && len(s.replica.strayFiles(q.Name)) > 0 { // before changes that no statement in the log could describe
+		return notEmpty
+	}
 	err = s.locks.changeCatalog(programsLock, func() error {
 		if err := s.noteStep(definitionStep{Action: stepDropPrograms, Schema: q.Name}, s.dropPrograms(q.Name)); err != nil {
 			return err
 		}
 		err := s.noteStep(definitionStep{Action: stepDropSchema, Schema: q.Name}, s.server.tables.Dir.DropSchema(q.Name))
 		if errors.Is(err, syscall.ENOTEMPTY) || errors.Is(err, syscall.EEXIST) { // it has files that are no tables
-			return errno.New(errno.DbDropRmdir, "./"+collation.FileName(q.Name)+"/", int(syscall.EEXIST))
+			return notEmpty
 		}
 		return err
 	})

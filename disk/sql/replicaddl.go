@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
@@ -178,6 +179,19 @@ func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]s
 		s.locks.manager.Release(&s.locks.owner, &brief)
 	}
 	return nil
+}
+
+// strayFiles returns the paths of the files that are left in a database without tables, such as those of INTO OUTFILE.
+// Each replica may have its own.
+func (r *Replica) strayFiles(schema string) (paths []string) {
+	folder := collation.FileName(schema)
+	files, _ := r.folder.List(folder) // removing the folder reports a failure
+	for _, f := range files {
+		if f.Name() != "db.opt" {
+			paths = append(paths, folder+"/"+f.Name())
+		}
+	}
+	return paths
 }
 
 // cascadesLock names a lock that ALTER TABLE holds from the replacement of a table until its entry is committed. Unlike

@@ -188,10 +188,7 @@ func (f *follower) applyStep(step *definitionStep) error {
 	case stepDropPrograms:
 		return f.locks.changeCatalog(programsLock, func() error { return f.dropPrograms(schema) })
 	case stepDropSchema:
-		if exists, err := f.server.hasSchema(schema); err != nil || !exists {
-			return err
-		}
-		return f.server.tables.Dir.DropSchema(schema)
+		return f.dropEmptiedSchema(schema)
 	case stepCreate:
 		return f.createStored(step)
 	case stepDrop:
@@ -222,6 +219,24 @@ func ignoreMissing(err error) error {
 		return nil
 	}
 	return err
+}
+
+// dropEmptiedSchema removes a database. Files that only this replica has there move to the top of the directory.
+func (f *follower) dropEmptiedSchema(schema string) error {
+	if exists, err := f.server.hasSchema(schema); err != nil || !exists {
+		return err
+	}
+	if tables, err := f.server.tables.Names(schema); err != nil || len(tables) > 0 {
+		return cmp.Or(err, errors.New("the database has tables that the leader lacks"))
+	}
+	for _, path := range f.replica.strayFiles(schema) {
+		kept := "stray-" + strings.Replace(path, "/", "-", 1)
+		if err := f.replica.folder.Rename(path, kept); err != nil {
+			return err
+		}
+		f.replica.warn(fmt.Sprintf("the dropped database had the file %s, which is kept as %s", path, kept))
+	}
+	return f.server.tables.Dir.DropSchema(schema)
 }
 
 // table returns the definition in a step's file.

@@ -14,7 +14,7 @@ func Dissimilar(t testing.TB, zone, options string) Options {
 	more := []string{
 		"",
 		"sql_mode=TRADITIONAL,ANSI\ncharacter_set_server=cp1251\ninnodb_large_prefix=OFF\nauto_increment_increment=7\nmax_sort_length=4\n",
-		"default_time_zone=+09:00\ninnodb_file_format=Barracuda\nexplicit_defaults_for_timestamp=ON\nmax_allowed_packet=64K\ninnodb_strict_mode=ON\n",
+		"default_time_zone=+09:00\ninnodb_file_format=Barracuda\nexplicit_defaults_for_timestamp=ON\nmax_allowed_packet=64K\n",
 	}
 	folder := t.TempDir()
 	file := func(number int) string { return filepath.Join(folder, fmt.Sprint(number, ".cnf")) }

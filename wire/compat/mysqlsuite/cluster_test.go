@@ -1,6 +1,10 @@
 package mysqlsuite
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -43,3 +47,51 @@ func TestThroughFollower(t *testing.T) {
 	}
 	t.Logf("%d of %d tests pass", passed, all)
 }
+
+// definitionFiles have much DDL. Most of their results are for MyISAM, and so do not hold in a cluster.
+const definitionFiles = `alter_table auto_increment create ctype_many ctype_ucs ctype_utf8 default foreign_key key partition partition_column
+	partition_datatype partition_innodb partition_mgm partition_range partition_truncate rename temp_table timezone2 trigger truncate
+	type_bit type_blob type_enum type_float type_newdecimal type_timestamp view innodb.innodb innodb.innodb-index innodb.innodb_mysql`
+
+// TestReplicasOfDefinitions compares the replicas again and again while those files run, since each drops its tables.
+func TestReplicasOfDefinitions(t *testing.T) {
+	suite := openSuite(t)
+	t.Setenv("PANDA_TEST_BINARY", suite.panda)
+	c := mysqlcluster.Start(t, mysqlcluster.Dissimilar(t, "GMT-3", ""))
+	node := c.Follower()
+	c.Balance("127.0.0.1:3306", node)
+	for _, name := range strings.Fields(definitionFiles) {
+		if !suite.only.MatchString(name) {
+			continue
+		}
+		stray, _ := filepath.Glob(filepath.Join(c.Leader(0).ShardsDir(), "*", "data", "*", "*.txt")) // of INTO OUTFILE
+		for _, file := range stray {
+			must(t, os.Remove(file))
+		}
+		node.Reset()
+		t.Run(name, func(t *testing.T) {
+			r, before := newRun(t, suite), c.AwaitSettled()
+			r.env = append(r.env, "MASTER_MYSOCK="+node.Socket(), "MASTER_MYPORT=3306")
+			if out, err := r.mysqltest(node.Socket(), "information_schema", prologue); err != nil {
+				t.Fatalf("prologue: %v %s", err, out)
+			}
+			test, _ := suite.files(name)
+			script, ended := expectedError.ReplaceAllString(readText(t, test), ""), make(chan string, 1)
+			go func() {
+				out, err := r.mysqltest(node.Socket(), "test", "--disable_abort_on_error\n"+script)
+				ended <- fmt.Sprint(strings.Count(out, "\n"), " lines of output; error: ", err)
+			}()
+			for done := false; !done; {
+				done = len(ended) > 0
+				if err := c.CheckReplicas(before); err != nil {
+					t.Error(err)
+					break
+				}
+			}
+			t.Log(<-ended)
+		})
+	}
+}
+
+// expectedError matches the lines with which mysqltest would stop at another outcome.
+var expectedError = regexp.MustCompile(`(?im)^[ \t]*(--[ \t]*)?error[ \t].*$`)
