@@ -78,7 +78,7 @@ func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
 }
 
 // applyFormerLog lets a surviving replica lead alone and without a network, until it has applied its whole log. That
-// includes commits that were acknowledged just before the majority was lost. If the replica cannot get so far, its
+// includes commits that were acknowledged just before the majority was lost. If the replica is or becomes unusable, its
 // directory stays as it is, and the remaining entries are saved.
 func (k *keeper) applyFormerLog(group uint64) error {
 	var self route.NodeID // in the cluster that the replica comes from
@@ -102,9 +102,10 @@ func (k *keeper) applyFormerLog(group uint64) error {
 			err = k.ctx.Err()
 		}
 	}
+	usable := r.Group().Status().Usable // then the cause, such as a full disk, can be removed
 	failed := r.Close()
 	stored, intact := r.Stored()
-	if err == nil || failed != nil || !intact || k.ctx.Err() != nil || sqlshard.IsDiskFailure(err) {
+	if err == nil || failed != nil || !intact || usable || k.ctx.Err() != nil {
 		return errors.Join(err, failed)
 	}
 	return k.saveLostEntries(folder, stored, err)

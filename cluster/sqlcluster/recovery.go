@@ -54,7 +54,7 @@ func describeRecovery(survivor topology.Survivor, replicas []ReplicaStatus) stri
 		return fmt.Sprintf("shard %d has no directory on a live node: it starts empty, and ALL ITS DATA IS LOST", survivor.Shard)
 	}
 	i := slices.IndexFunc(replicas, func(r ReplicaStatus) bool { return r.Node == survivor.Node })
-	if i < 0 || replicas[i].canLead() {
+	if i < 0 || replicas[i].Usable {
 		return fmt.Sprintf("shard %d continues from node %d: commits that had not reached that node are lost", survivor.Shard, survivor.Node)
 	}
 	stored, last := replicas[i].Stored, replicas[i].Stored
@@ -93,7 +93,7 @@ func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone 
 			}
 		}
 		survivor.Node = mostAdvanced(replicas)
-		stranded := survivor.Node != 0 && !mayReturn && !slices.ContainsFunc(replicas, ReplicaStatus.canLead)
+		stranded := survivor.Node != 0 && !mayReturn && !slices.ContainsFunc(replicas, func(r ReplicaStatus) bool { return r.Usable })
 		if (2*votes <= len(shard.Voters) || stranded) && !slices.ContainsFunc(replicas, func(r ReplicaStatus) bool { return r.Leads }) {
 			plan = append(plan, survivor)
 		}
@@ -101,24 +101,22 @@ func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone 
 	return plan
 }
 
-func (r ReplicaStatus) canLead() bool { return r.Usable && r.Error == "" }
-
-// mostAdvanced returns the node that can reach the latest entry, or 0. A replica that works can apply its whole log, and
-// one that has halted has only its directory.
+// mostAdvanced returns the node that can reach the latest entry, or 0. A usable replica can apply its whole log, and
+// any other has only its directory.
 func mostAdvanced(replicas []ReplicaStatus) route.NodeID {
 	byLog := func(a, b ReplicaStatus) int {
 		return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
 	}
 	var best ReplicaStatus
 	for _, r := range replicas {
-		if r.canLead() && (best.Node == 0 || byLog(r, best) > 0) {
+		if r.Usable && (best.Node == 0 || byLog(r, best) > 0) {
 			best = r
 		}
 	}
 	reached := best.LastIndex
 	for _, r := range replicas {
 		further := cmp.Compare(r.Stored, reached)
-		if !r.canLead() && (r.Intact || r.Usable) && (best.Node == 0 || further > 0 || further == 0 && !best.canLead() && byLog(r, best) > 0) {
+		if !r.Usable && r.Intact && (best.Node == 0 || further > 0 || further == 0 && !best.Usable && byLog(r, best) > 0) {
 			best, reached = r, r.Stored
 		}
 	}
