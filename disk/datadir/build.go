@@ -12,6 +12,9 @@ type (
 	DuplicateRowError = innodb.DuplicateRowError
 )
 
+// CascadeDuplicateError is innodb.CascadeDuplicateError.
+type CascadeDuplicateError = innodb.CascadeDuplicateError
+
 // ErrIndexTooNew is innodb.ErrIndexTooNew.
 var ErrIndexTooNew = innodb.ErrIndexTooNew
 

@@ -338,7 +338,17 @@ func (t *Transaction) changeChild(child *openTable, row *disk.Row, now [][]byte)
 	if err != nil {
 		t.cascades.dropFrom(at)
 	}
+	if duplicate, ok := errors.AsType[*disk.DuplicateError](err); ok { // the caller would look for the index in the parent
+		return &CascadeDuplicateError{Table: child.table.Name, Key: child.table.Indexes[duplicate.Index].Name}
+	}
 	return err
+}
+
+// A CascadeDuplicateError means that a cascade would give two rows of a child table the same unique key.
+type CascadeDuplicateError struct{ Table, Key string }
+
+func (e *CascadeDuplicateError) Error() string {
+	return fmt.Sprintf("A foreign key's cascade would lead to a duplicate entry for key '%s' of table '%s'", e.Key, e.Table)
 }
 
 // A cascadeReport holds the changes for TakeCascades, and the transaction's position before each.

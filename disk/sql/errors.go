@@ -24,9 +24,13 @@ func toMySQLError(err error) *errno.Error {
 	var refused *disk.ForeignKeyError
 	var full *disk.FullError
 	var unlogged *binlog.WriteError
+	var cascaded *datadir.CascadeDuplicateError
 	switch {
 	case errors.As(err, &e):
 		return e
+	case errors.As(err, &cascaded):
+		const foreignDuplicateKey = 1557 // MySQL's text names neither the child nor its key
+		return &errno.Error{Code: foreignDuplicateKey, State: errno.State(foreignDuplicateKey), Text: cascaded.Error()}
 	case errors.As(err, &unlogged):
 		return errno.New(errno.ErrorOnWrite, unlogged.File, cmp.Or(disk.IOErrno(err), int(syscall.EIO)))
 	case errors.Is(err, disk.ErrLockWaitTimeout):
