@@ -251,6 +251,23 @@ func TestWritesNeedMinCopies(t *testing.T) {
 	until(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
 }
 
+func TestOwnerWithoutMajorityIsUnhealthy(t *testing.T) {
+	testenv.LongOnly(t)
+	nodes, _ := launchOneOwner(t, "quorum")
+	const health = "GET /cluster/health HTTP/1.0\r\nHost: localhost\r\n"
+	for _, n := range nodes[1:] {
+		n.pause(t)
+	}
+	until(t, "bad health", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 503") })
+	if status := nodes[0].order(t, "status"); !strings.Contains(status, "reaches no majority") {
+		t.Error(status)
+	}
+	for _, n := range nodes[1:] {
+		n.Process.Signal(syscall.SIGCONT)
+	}
+	until(t, "good health", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 200") })
+}
+
 func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
 	testenv.LongOnly(t)
 	nodes, redis := launchOneOwner(t, "quorum")

@@ -81,7 +81,7 @@ func describeKeys(c *redistest.Client) map[string]string {
 			case "stream":
 				text = append(text, describeStream(c, key)...)
 			}
-			all[db+" "+key] = strings.Join(text, " ")
+			all[db+" "+key] = strings.ReplaceAll(strings.Join(text, " "), "99999999999999", fmt.Sprint(1<<46-1)) // a replica keeps to Redis's latest field expiry
 		}
 	}
 	return all

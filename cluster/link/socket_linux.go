@@ -13,3 +13,18 @@ func SocketState(fd int) (unacked int, broken bool) {
 	_, err = unix.Poll(poll, 0)
 	return unacked, err == nil && poll[0].Revents&unix.POLLERR != 0
 }
+
+// BytesWritten returns a number that grows with each write to a TCP socket; false: the descriptor is none.
+func BytesWritten(fd int) (n uint64, ok bool) {
+	for range 3 { // an acknowledgement between the calls would be counted twice, or not at all
+		before, err := unix.IoctlGetInt(fd, unix.SIOCOUTQ)
+		info, failed := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+		if err != nil || failed != nil {
+			break
+		}
+		if after, _ := unix.IoctlGetInt(fd, unix.SIOCOUTQ); after == before {
+			return info.Bytes_acked + uint64(after), true
+		}
+	}
+	return 0, false
+}

@@ -8,13 +8,19 @@ import (
 // While its lease is valid, a node may assume that its state is current: other nodes take over its slots only after the
 // lease has expired or its process is gone. The lease is maintained only where reads depend on it.
 const (
-	leaseFor   = 1500 * time.Millisecond // counted from before the request; gossip needs 2.5 s to declare a node dead
-	renewEvery = 400 * time.Millisecond
+	leaseFor       = 1500 * time.Millisecond // counted from before the request; gossip needs 2.5 s to declare a node dead
+	renewEvery     = 400 * time.Millisecond
+	leaseLostAfter = 5 * time.Second // without a lease, before the status says so; an election takes less
 )
 
 // Leased reports whether the lease is valid, by the monotonic clock.
 func (n *Node) Leased() bool {
 	return !n.leaseEnded.Load() && time.Since(n.started) < time.Duration(n.lease.Load())
+}
+
+// hasLostLease reports whether a node that needs a lease has long been without one.
+func (n *Node) hasLostLease() bool {
+	return n.config.Lease && time.Since(n.started)-time.Duration(n.lease.Load()) > leaseLostAfter
 }
 
 // EndLease gives up the lease of a stopping node. Other nodes take over as soon as its port closes, while its clients

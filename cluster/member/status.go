@@ -31,6 +31,7 @@ type Status struct {
 
 	StalledS    float64 `json:"stalled_seconds,omitempty"` // for which this node's replies have waited for replicas
 	LacksCopies bool    `json:"lacks_copies,omitempty"`    // this node refuses writes: see cluster.min_copies
+	NoMajority  bool    `json:"no_majority,omitempty"`     // at level quorum, this node serves no keys
 
 	MySQL json.RawMessage `json:"mysql,omitempty"` // from Config.MySQLStatus; only in Handler's replies
 }
@@ -80,6 +81,7 @@ func (n *Node) Status() Status {
 	if n.config.Lost != nil {
 		st.Lost = n.config.Lost()
 	}
+	st.NoMajority = n.hasLostLease()
 	if n.config.Writes != nil {
 		stalled, lacks := n.config.Writes()
 		st.StalledS, st.LacksCopies = stalled.Seconds(), lacks
@@ -111,6 +113,8 @@ func (s *Status) WriteProblem() string {
 		return fmt.Sprintf("node %d refuses writes: its keys have fewer copies than cluster.min_copies", s.Self)
 	case s.StalledS > 0:
 		return fmt.Sprintf("writes on node %d have waited %.0f s for replicas", s.Self, s.StalledS)
+	case s.NoMajority:
+		return fmt.Sprintf("node %d serves no keys: it reaches no majority of the voters", s.Self)
 	}
 	return ""
 }

@@ -23,6 +23,9 @@ const (
 	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
 	// another connection, a few milliseconds after it has received it.
 	settleAfter = 500 * time.Millisecond
+	// A reply that takes longer than lateAfter may meet a client that is just timing out. That gets settleLate to close.
+	lateAfter  = time.Second
+	settleLate = 5 * time.Second
 	// settleUnheard replaces the answer of a node that is no replica. The voters have marked a dead node down by then.
 	settleUnheard = 10 * time.Second
 	// returnUnacked is how long a peer may acknowledge nothing of a reply before its deliveries go back.
@@ -68,10 +71,13 @@ type openDelivery struct {
 
 	replied  bool
 	barrier  uint64
-	released bool
-	unacked  int           // bytes in the socket, when that number last changed
-	received bool          // the peer has acknowledged the reply
-	age      time.Duration // since unacked changed, and then since it was received
+	poppedAt time.Time
+
+	writtenBefore uint64        // to the socket, at that time
+	written       bool          // the loop has written the reply
+	late          bool          // see lateAfter
+	unacked       int           // bytes in the socket
+	age           time.Duration // since that number changed
 
 	probed   *follower // via's, which settles it by acknowledging frame
 	frame    uint64
@@ -82,11 +88,13 @@ type openDelivery struct {
 
 // Deliver implements command.Deliveries.
 func (r *Replicator) Deliver(via uint16, fd int, db uint16, left bool, key, element []byte) (id uint64) {
+	d := &openDelivery{Delivery: Delivery{db, left, slices.Clone(key), slices.Clone(element)}, via: route.NodeID(via), fd: fd, poppedAt: time.Now()}
+	d.writtenBefore, _ = link.BytesWritten(fd)
 	x := &r.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.inherit()
-	return x.open(&openDelivery{Delivery: Delivery{db, left, slices.Clone(key), slices.Clone(element)}, via: route.NodeID(via), fd: fd})
+	return x.open(d)
 }
 
 func (x *deliveries) open(d *openDelivery) (id uint64) {
@@ -171,7 +179,7 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 		if m := snd.state.Member(d.via); m != nil && m.Down && !m.Resigned {
 			d.returned = true
 		}
-		if !d.returned && snd.isReceived(d, passed) && snd.isDue(d) {
+		if !d.returned && snd.isReceived(d, now, passed) && snd.isDue(d) {
 			x.settle(id)
 		}
 		if d.returned {
@@ -185,19 +193,22 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 }
 
 // isReceived reports whether the peer has acknowledged the reply. It gives the delivery up if that does not happen.
-func (snd *sender) isReceived(d *openDelivery, passed time.Duration) bool {
-	if !d.released { // the loop gets until the next review to write the reply
-		d.released = d.replied && snd.env.Confirmed.Load() >= d.barrier
-		return false
-	}
-	if d.age += passed; d.received {
-		return true
+func (snd *sender) isReceived(d *openDelivery, now time.Time, passed time.Duration) bool {
+	if !d.written {
+		if d.replied && snd.env.Confirmed.Load() >= d.barrier {
+			written, known := link.BytesWritten(d.fd)
+			d.written = !known || written != d.writtenBefore
+		}
+		passed = 0
 	}
 	unacked, _ := link.SocketState(d.fd)
-	if unacked != d.unacked {
+	if d.age += passed; unacked != d.unacked {
 		d.unacked, d.age = unacked, 0
 	}
-	d.received, d.returned = unacked == 0, d.age > returnUnacked
+	if d.written && unacked == 0 {
+		return true
+	}
+	d.late, d.returned = now.Sub(d.poppedAt) > lateAfter, d.age > returnUnacked
 	return false
 }
 
@@ -205,7 +216,7 @@ func (snd *sender) isReceived(d *openDelivery, passed time.Duration) bool {
 func (snd *sender) isDue(d *openDelivery) bool {
 	f := snd.followers[d.via]
 	switch {
-	case d.age < settleAfter:
+	case d.age < settleAfter || d.late && d.age < settleLate:
 		return false
 	case d.via == 0:
 		return true

@@ -11,7 +11,6 @@ var lostWrites = []string{
 	"OOM ", "EXECABORT ", ErrTooLong, ErrOldPeers, ErrSyntax, "ERR unknown command", "ERR unknown subcommand", "ERR wrong number of arguments",
 	"ERR DB index is out of range", "ERR SELECT is not allowed", "ERR Bad data format", "ERR DUMP payload",
 	"ERR Invalid stream ID", "ERR unknown argument", // options that this server lacks
-	"ERR invalid expire time", // Valkey's hash fields may expire later than Redis's
 }
 
 // LostWrite inspects the reply to a command from an append-only file or a master, EXEC included.

@@ -3,7 +3,6 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.codec.StringCodec;
 import io.lettuce.core.masterreplica.MasterReplica;
-import java.time.Duration;
 import java.util.Set;
 import org.redisson.Redisson;
 import org.redisson.config.Config;
@@ -35,7 +34,7 @@ public class Counter {
     }
 
     static Runnable lettuce(String key) {
-        var uri = RedisURI.builder().withSentinelMasterId("mymaster").withTimeout(Duration.ofSeconds(5));
+        var uri = RedisURI.builder().withSentinelMasterId("mymaster");
         for (String address : sentinels) {
             uri.withSentinel(RedisURI.create("redis://" + (sentinelPassword == null ? "" : ":" + sentinelPassword + "@") + address));
         }
@@ -52,7 +51,7 @@ public class Counter {
 
     static Runnable redisson(String key) {
         var config = new Config();
-        var servers = config.useSentinelServers().setMasterName("mymaster").setPassword(password).setSentinelPassword(sentinelPassword);
+        var servers = config.useSentinelServers().setMasterName("mymaster").setPassword(password).setSentinelPassword(sentinelPassword).setConnectTimeout(60_000).setTimeout(30_000);
         for (String address : sentinels) {
             servers.addSentinelAddress("redis://" + address);
         }
