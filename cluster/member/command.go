@@ -31,6 +31,8 @@ var (
 func (n *Node) runCommand(ctx context.Context, name string, args, result any) error {
 	ctx, cancel := context.WithTimeout(ctx, CommandTimeout)
 	defer cancel()
+	id, _ := args.(route.NodeID)
+	wasMember := n.State().Member(id) != nil
 	for again := false; ; again = true {
 		most := rpcTimeout
 		if !n.hasQuorum() {
@@ -41,7 +43,7 @@ func (n *Node) runCommand(ctx context.Context, name string, args, result any) er
 		late := attempt.Err() != nil || errors.Is(err, ErrNoVoter) || err != nil && err.Error() == errUnconfirmed.Error()
 		cancel()
 		switch {
-		case again && name == "leave" && err != nil && err.Error() == errNoSuchNode.Error(): // an earlier attempt succeeded, but its reply was lost
+		case (again || wasMember) && name == "leave" && err != nil && err.Error() == errNoSuchNode.Error(): // an earlier attempt succeeded, but its reply was lost
 			return nil
 		case err == nil || !late:
 			return err
