@@ -1,6 +1,10 @@
 package object
 
-import "github.com/pandabeardb/panda/slab"
+import (
+	"math"
+
+	"github.com/pandabeardb/panda/slab"
+)
 
 // MaxKeyLen is the longest key, in bytes.
 const MaxKeyLen = slab.MaxKeyLen
@@ -11,7 +15,6 @@ type Info struct {
 	ExpiresAtMS int64 // milliseconds since the epoch; 0: never
 	IdleMS      int64 // since it was last used, before this look
 	Frequency   int   // as Redis's LFU counter
-	Rank        int64 // for eviction: the lowest goes first
 	Bytes       int   // of memory
 	Evictable   bool
 }
@@ -26,9 +29,19 @@ func (s *Space) Info(name []byte) (i Info, ok bool) {
 	}
 	i = Info{
 		Type: typeOf(it), ExpiresAtMS: it.ExpiresAtMS(), IdleMS: it.IdleMS(s.nowMS), Frequency: l.Frequency(it, s.nowMS),
-		Rank: l.Rank(it, s.nowMS), Bytes: it.Size(), Evictable: it.Evictable(),
+		Bytes: it.Size(), Evictable: it.Evictable(),
 	}
 	return i, true
+}
+
+// EvictionRank orders a key among those that the policy covers. The lowest should be evicted first.
+func (s *Space) EvictionRank(name []byte) int64 {
+	l, it := s.look(s.closed(name))
+	defer l.Settle()
+	if it.IsNil() {
+		return math.MinInt64
+	}
+	return l.Rank(it, s.nowMS)
 }
 
 // Type is the type of a key; false: there is none of that name.

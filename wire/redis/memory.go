@@ -118,8 +118,7 @@ func (w *worker) evictOne(policy string) bool {
 		v := &list[i]
 		w.space.Select(v.db)
 		w.space.Lock(v.name, w.SeenMS)
-		info, _ := w.space.Info(v.name)
-		v.rank = info.Rank
+		v.rank = w.space.EvictionRank(v.name)
 		w.space.Unlock()
 	}
 	v := slices.MinFunc(list, func(a, b victim) int { return cmp.Compare(a.rank, b.rank) })

@@ -86,7 +86,9 @@ func (s *KeySpec) appendKeys(dst []KeyRef, args [][]byte) (keys []KeyRef, ok boo
 
 // atoi reads the number that a word begins with, as C does; 0: it begins with none. Commands are stricter.
 func atoi(b []byte) int {
-	b = bytes.TrimLeft(b, " \t\n\v\f\r")
+	if len(b) > 0 && b[0] <= ' ' {
+		b = bytes.TrimLeft(b, " \t\n\v\f\r")
+	}
 	n, negative := 0, len(b) > 0 && b[0] == '-'
 	if negative || len(b) > 0 && b[0] == '+' {
 		b = b[1:]

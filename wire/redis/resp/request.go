@@ -15,7 +15,7 @@ const (
 	growStep   = 64 << 10 // bytes that are free after the buffer has grown, at least
 	keptMax    = 64 << 10 // bytes of memory that stay with a client between long requests
 	argBytes   = 32       // of memory for each argument, beside its text
-	argsKept   = 160      // arguments, likewise: an MGET of 100 keys allocates nothing
+	argsKept   = 256      // arguments, likewise: an MGET of 100 keys allocates nothing
 
 	plainArgsMax = 10       // of a client that has not said who it is
 	plainBulkMax = 16 << 10 // likewise
