@@ -34,6 +34,7 @@ func NoteLarge(n int) {
 // ReleaseIfIdle returns the heap's garbage to the system, in the background, once large buffers have stopped coming.
 // Call it some times a second.
 func ReleaseIfIdle(nowMS int64) {
+	collectEarly(nowMS)
 	if isReleaseDue(nowMS) {
 		go debug.FreeOSMemory()
 	}

@@ -35,7 +35,7 @@ type workload struct {
 
 var workloads = []workload{
 	{"zipf-0.8", trace.ZipfTrace(0.8), trace.LogUniform{Min: 500, Max: 1500}, 4, false},
-	{"zipf-1.1", trace.ZipfTrace(1.1), trace.LogUniform{Min: 200, Max: 600}, 16, false},
+	{"zipf-1.1", trace.ZipfTrace(1.1), trace.LogUniform{Min: 400, Max: 1200}, 16, false},
 	{"zipf-scan", trace.ScanTrace(1.0), trace.LogUniform{Min: 400, Max: 900}, 4, false},
 	{"latest", trace.LatestTrace(0.7), trace.LogUniform{Min: 500, Max: 1500}, 2, false},
 	{"mixed", trace.ZipfTrace(0.9), trace.LogUniform{Min: 30, Max: 20_000}, 4, true},
