@@ -185,6 +185,8 @@ func (g *generator) createSchema() {
 	for range 6 + g.IntN(8) {
 		if g.often("view", 35) {
 			g.createView()
+		} else if g.often("lookup", 8) {
+			g.createLookup()
 		} else {
 			g.createRoutine()
 		}
@@ -203,12 +205,16 @@ func (g *generator) step() {
 	switch p := g.IntN(1000); {
 	case p < 70:
 		g.emitRepeatable(g.indexedQuery())
+	case p < 90:
+		g.emitRepeatable(g.byColumn())
+		g.repeatOneOf(1)
+		g.repeatOneOf(1)
 	case p < 400:
 		g.emitRepeatable(g.selectStatement())
 	case p < 620:
 		g.emitRepeatable(g.write())
 	case p < 810:
-		g.repeat()
+		g.repeatOneOf(pick(g, 1, 3, 20))
 	case p < 878:
 		if n := g.call(g.outermost(), nil); n != nil {
 			g.emitRepeatable(&statement{node: n, writes: g.allTables()})
@@ -246,9 +252,10 @@ func (g *generator) emitRepeatable(s *statement) {
 	}
 }
 
-func (g *generator) repeat() {
+// repeatOneOf runs one of the latest repeatable statements again.
+func (g *generator) repeatOneOf(latest int) {
 	if len(g.repeated) > 0 {
-		first := pick(g, g.repeated[max(0, len(g.repeated)-pick(g, 1, 3, 20)):]...)
+		first := pick(g, g.repeated[max(0, len(g.repeated)-latest):]...)
 		again := *first
 		again.node, again.repeats, again.rendered = first.copy(map[*node]*node{}, true), first, ""
 		g.emit(&again)

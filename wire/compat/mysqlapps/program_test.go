@@ -57,6 +57,21 @@ func (g *generator) beginProgram(r *routine) *program {
 
 var changesWithSession = regexp.MustCompile(`@|NOW|CUR|RAND|UUID|\bf\d`)
 
+// createLookup adds a function that sums up the rows which have its argument in some column.
+func (g *generator) createLookup() {
+	t, ok := pickIf(g, g.tables, func(t *table) bool { return t.rows < 100 && t.bit != g.hideable })
+	if !ok {
+		return
+	}
+	c, _ := pickIf(g, t.columns, func(c *column) bool {
+		return slices.Contains([]class{integer, decimal, word, date}, c.class) && !c.bits
+	})
+	r := &routine{name: fmt.Sprint("f", len(g.routines)), returns: integer, pure: true, parameters: []*column{g.variable(c.class)}, modes: []string{""}, reads: t.bit, work: t.rows}
+	g.routines = append(g.routines, r)
+	g.define("FUNCTION "+r.name, seq("CREATE FUNCTION ", r.name, "(wanted ", g.variableType(c.class), ") RETURNS BIGINT READS SQL DATA RETURN (SELECT ",
+		pick(g, "COUNT(*)", "COUNT(*)", "MAX(id)"), " FROM ", t.name, " WHERE ", c.name, pick(g, " = ", " = ", " <= "), "wanted)"))
+}
+
 func (g *generator) createRoutine() {
 	r := &routine{name: fmt.Sprint("p", len(g.routines)), standalone: g.chance(50)}
 	if g.chance(45) {
@@ -228,7 +243,7 @@ func assignee(r reference) string {
 }
 
 func (g *generator) assignment(p *program) *node {
-	if p.assignable == nil {
+	if len(p.assignable) == 0 {
 		return nil
 	}
 	v := pick(g, p.assignable...)

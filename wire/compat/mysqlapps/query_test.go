@@ -475,7 +475,7 @@ func (g *generator) selectList(s *selection, exact bool) {
 	}
 	for i, c := range wanted {
 		depth := pick(g, 0, 0, 1, s.want.depth)
-		if g.often("computed item", 0) {
+		if g.often("computed item", 0) || c == document {
 			depth = max(depth, 1)
 		}
 		if s.rollup {

@@ -326,7 +326,11 @@ func (g *generator) createView() {
 		q = g.updatableQuery()
 		check = g.maybe(map[bool]int{false: 45}[q.hasSubquery], " WITH ", pick(g, "", "LOCAL ", "CASCADED "), "CHECK OPTION")
 	} else {
-		q = g.query(&scope{loops: 1}, shape{depth: pick(g, 1, 1, 2)})
+		want := shape{depth: pick(g, 1, 1, 2)}
+		if g.later && g.chance(50) {
+			want.classes, want.noUnion = []class{integer, document, pick(g, document, instant)}, true
+		}
+		q = g.query(&scope{loops: 1}, want)
 		algorithm = pick(g, algorithm, algorithm, "ALGORITHM=TEMPTABLE ")
 	}
 	v := q.relation

@@ -53,6 +53,20 @@ func (g *generator) write() *statement {
 	return s
 }
 
+// byColumn returns the commonest kind of statement, which reads or deletes the rows that have some values in one column.
+func (g *generator) byColumn() *statement {
+	t := pick(g, g.tables...)
+	c, _ := pickIf(g, t.columns, func(c *column) bool { return c.class != document && !c.bits })
+	g.quiet = g.strict
+	column := &node{text: c.name, class: c.class, column: c}
+	value := g.comparand(column)
+	where := pick(g, seq(" WHERE ", column, " = ", value()), seq(" WHERE ", column, " IN (", value(), ", ", value(), ")"))
+	if g.chance(25) && t.rows < 100 && g.deletesInAnyOrder(t) {
+		return &statement{node: seq("DELETE FROM ", t.name, where), counted: true, writes: g.reach(t)}
+	}
+	return &statement{node: seq("SELECT ", pick(g, "*", "id", "COUNT(*)"), " FROM ", t.name, where), readOnly: true}
+}
+
 var valueList = regexp.MustCompile(`^\w+ INTO \w+ (\([\w, ]+\) )?(VALUES \(|SELECT )`)
 
 func (g *generator) outermost() *scope {
@@ -115,6 +129,9 @@ func (g *generator) onDuplicate(target *relation, inserted []*column, selected [
 		value := *c
 		value.name = "VALUES(" + c.name + ")"
 		s.references = append(s.references, reference{"", &value})
+	}
+	if selected != nil && g.chance(40) {
+		s.references = selected
 	}
 	saved := g.context
 	defer func() { g.context = saved }()
