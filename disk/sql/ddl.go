@@ -647,6 +647,9 @@ func (s *Session) lockForRemoval(schema, name string) (*planner.Source, error) {
 	if tablecache.IsDamage(err) {
 		return s.server.tables.OpenForDrop(schema, name)
 	}
+	if e, ok := err.(*errno.Error); ok && e.Code == errno.ParseError { // of a view's stored query
+		return &planner.Source{Schema: schema, Name: name, View: &planner.View{Schema: schema}}, nil
+	}
 	return source, err
 }
 

@@ -247,7 +247,9 @@ func (s *scope) resolveJoin(j *ast.Join, in *joinNest) (fromNames, error) {
 	}
 	on := j.On
 	if s.planner.QualifyNames && s.planner.viewDepth == 0 && (j.Natural || len(j.Using) > 0) {
-		j.Natural, j.Using, on = false, nil, nil
+		if j.Natural, j.Using, on = false, nil, nil; j.On == nil && j.Outer { // no column is common, but the stored text needs a condition
+			j.On = &ast.Literal{Kind: ast.LiteralInteger, Text: []byte("1")}
+		}
 	}
 	at := len(in.elements)
 	if j.Outer {
