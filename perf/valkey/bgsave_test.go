@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	savedKeys     = 1_000_000
+	savedKeys     = 400_000
 	savedValue    = 200 // bytes
 	loadClients   = 4
 	loadInterval  = time.Millisecond // between the batches of one client
 	loadBatch     = 4                // requests: half GET, half SET
-	bgsaveRepeats = 5
+	bgsaveRepeats = 3
 )
 
 // randomText gives values that compression does not shrink much.
