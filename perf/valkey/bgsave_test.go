@@ -71,7 +71,7 @@ func (x *saver) underLoad(f func()) []time.Duration {
 			for due := time.Now(); ended.Load() == nil || due.Before(*ended.Load()); due = due.Add(loadInterval) {
 				began := due
 				if wait := time.Until(due); wait > 0 { // a late timer is not the server's fault
-					<-time.After(wait)
+					<-time.After(wait) // the load has a fixed rate
 					began = time.Now()
 				}
 				for range loadBatch / 2 {
@@ -116,7 +116,7 @@ func (x *saver) memoryBytes() (bytes int64) {
 
 func (x *saver) measure() {
 	p99 := func(sorted []time.Duration) time.Duration { return sorted[len(sorted)*99/100] }
-	x.idleP99 = append(x.idleP99, p99(x.underLoad(func() { <-time.After(time.Second) })))
+	x.idleP99 = append(x.idleP99, p99(x.underLoad(func() { <-time.After(time.Second) }))) // the length of the measurement
 	began := time.Now()
 	latencies := x.underLoad(func() { x.save(func() {}) })
 	x.savingP99, x.longest, x.took = append(x.savingP99, p99(latencies)), append(x.longest, slices.Max(latencies)), append(x.took, time.Since(began))
