@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"math"
@@ -116,6 +117,16 @@ func (w *Writer) passExplicitID(err error, duplicatesCount bool) error {
 		return err
 	}
 	return cmp.Or(w.Transaction.AdvanceAutoIncrement(w.Source.Rows, w.explicitID), err)
+}
+
+// passUpdatedID moves the counter past a value that an update has stored. InnoDB does that only for partitions.
+func (w *Writer) passUpdatedID(old, now [][]byte) {
+	counter, ok := w.Source.Rows.(disk.AutoIncrementer)
+	if at := w.autoColumn; ok && at >= 0 && now[at] != nil && !bytes.Equal(old[at], now[at]) {
+		if v := values.FromColumn(&w.table.Columns[at], w.form, now[at], w.EvalSession.Zone); v.Kind == values.Uint || v.Int() > 0 {
+			counter.AdvancePast(v.Uint())
+		}
+	}
 }
 
 // takeInsertID consumes the value of SET INSERT_ID, or returns 0. The statement's later values continue from it.

@@ -514,6 +514,11 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 	if err := i.checkViewOptions(); err != nil {
 		return i.skipIfIgnoring(err)
 	}
+	if i.autoColumn >= 0 { // a later row must not get the duplicate's value again
+		if v := values.FromColumn(&i.table.Columns[i.autoColumn], i.form, changed[i.autoColumn], i.EvalSession.Zone); v.Kind == values.Uint || v.Int() > 0 {
+			i.skipReserved(v.Uint())
+		}
+	}
 	if unchanged {
 		if i.FoundRows++; i.ignore {
 			i.Duplicates++
@@ -540,7 +545,6 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 	if i.autoColumn >= 0 {
 		v := values.FromColumn(&i.table.Columns[i.autoColumn], i.form, changed[i.autoColumn], i.EvalSession.Zone)
 		if i.LastExplicitID = v.Uint(); v.Kind == values.Uint || v.Int() > 0 {
-			i.skipReserved(v.Uint())
 			if counter, ok := i.Source.Rows.(disk.AutoIncrementer); ok { // a slave continues after the new value, too
 				counter.AdvancePast(v.Uint())
 			}

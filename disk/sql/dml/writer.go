@@ -416,6 +416,9 @@ func (w *Writer) update(row *disk.Row, values [][]byte) (err error) {
 		}
 	}
 	err = w.logChange(w.Transaction.Update(w.Source.Rows, row, values), row.Values, values)
+	if err == nil && len(w.table.Partitions) > 0 {
+		w.passUpdatedID(row.Values, values)
+	}
 	return w.countWrite(err, variables.HandlerUpdate, variables.InnodbRowsUpdated)
 }
 
