@@ -99,7 +99,7 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source) []
 		return append(lines, "error: Corrupt")
 	case engine == "MEMORY", engine == "INNODB" && action == ast.AdminRepair, engine == "ARCHIVE" && action == ast.AdminAnalyze, engine == "CSV" && (action == ast.AdminAnalyze || action == ast.AdminOptimize):
 		return []string{"note: The storage engine for the table doesn't support " + action.String()}
-	case engine == "INNODB" && action == ast.AdminOptimize:
+	case action == ast.AdminOptimize && source.Table.Transactional():
 		return []string{"note: Table does not support optimize, doing recreate + analyze instead", "status: OK"}
 	}
 	if c, ok := source.Rows.(disk.KeyStatistics); ok && (action == ast.AdminAnalyze || action == ast.AdminOptimize) {

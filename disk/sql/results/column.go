@@ -64,7 +64,7 @@ func columnsOf(plan *planner.Query, rows bool) []Column {
 			}
 		}
 		if t := &columns[i].Type; plan.Union == nil && (t.Float32 || t.Zerofill) && eval.KeepsDeclaredType(plan.Selects[0].Items[i].Expr) {
-			t.Float32, t.Zerofill = false, false // a stored function's result is sent as a plain number
+			t.Float32, t.Zerofill = false, t.Zerofill && t.Class() == values.ClassDecimal // a stored function's other numbers are sent plain
 		}
 		if c := plan.TempColumn(i); c != nil {
 			of := plan.MinMaxColumn(i)
