@@ -16,24 +16,45 @@ const (
 	errTableChanged = 1412
 )
 
-// TestGuards lets clients take seats in groups of limited size. The reads that guard the limit lock, so it holds from
-// REPEATABLE READ on, although each transaction has an older snapshot.
+// fullGroups are ways to ask whether the group $other has two seats.
+var fullGroups = []string{
+	"(select count(*) from seat where n = $other) >= 2",
+	"exists (select 1 from seat a join seat b on a.n = b.n and a.id < b.id where a.n = $other)",
+	"(select count(id) from seated where n + 0 = $other) >= 2",
+}
+
+// guards are places where that question protects an insert: definitions, and a statement that uses them. Each has the
+// condition as $full and its own $name.
+var guards = []struct{ definitions, group, statement string }{
+	{"do 0", "$other", "insert into seat (id, n) select $id, $other from dual where not $full"},
+	{"do 0", "$other", "replace into seat (id, n) select $id, $other from dual where not $full"},
+	{guardedTable + "create trigger $name before insert on $name for each row if $full then " + refusedSignal + "; else " + takeSeat + "; end if", "new.n", "insert into $name values ($id, $other)"},
+	{guardedTable + "create trigger $name after insert on $name for each row begin declare f int default $full; if not f then " + takeSeat + "; end if; end", "new.n", "insert into $name select $id, $other"},
+	{"create function $name(g int) returns int return not $full", "g", "set @seated = $name($other) and take_seat($id, $other)"},
+	{"create function $name(i int, g int) returns int begin declare f int; set f = $full; return not f and take_seat(i, g); end", "g", "set @seated = $name($id, $other)"},
+}
+
+const (
+	guardedTable = "create table $name (id int, n int) $engine; "
+	takeSeat     = "insert into seat (id, n) values (new.id, new.n)"
+)
+
+// TestGuards lets clients take seats in groups of limited size, with each condition in each place. The reads that guard the
+// limit lock, so it holds from REPEATABLE READ on, although each transaction has an older snapshot.
 func TestGuards(t *testing.T) {
 	t.Parallel()
-	const full = "(select count(*) from seat where n = %s) >= 2"
-	forms := []string{
-		"insert into seat (id, n) select $id, $other from dual where not " + fmt.Sprintf(full, "$other"),
-		"insert into booking values ($id, $other)",
-		"set @seated = has_room($other) and seated($id, $other)",
-	}
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
 		settings += "; set session transaction isolation level " + levels[2+strings.Count(settings, "serializable")]
-		s.must(t, fmt.Sprintf(`create table seat (id int, n int, %s) %s;
-			create table booking (id int, n int) %s;
-			create trigger guard before insert on booking for each row if %s then %s; else insert into seat (id, n) values (new.id, new.n); end if;
-			create function has_room(g int) returns int return not %s;
-			create function seated(i int, g int) returns int begin insert into seat (id, n) values (i, g); return 1; end`,
-			st.keys, st.options, strings.Fields(st.options)[0], fmt.Sprintf(full, "new.n"), refusedSignal, fmt.Sprintf(full, "g")))
+		s.must(t, fmt.Sprintf(`create table seat (id int, n int, %s) %s; create view seated as select id, n from seat;
+			create function take_seat(i int, g int) returns int begin insert into seat (id, n) values (i, g); return 1; end`, st.keys, st.options))
+		var forms []string
+		for _, full := range fullGroups {
+			for _, guard := range guards {
+				place := strings.NewReplacer("$full", strings.ReplaceAll(full, "$other", guard.group), "$name", fmt.Sprint("guard", len(forms)), "$engine", strings.Fields(st.options)[0])
+				s.must(t, place.Replace(guard.definitions))
+				forms = append(forms, place.Replace(guard.statement))
+			}
+		}
 		var next atomic.Int64
 		s.runClients(t, settings, func(c *client) {
 			for range testenv.Scale(20, 100) {
@@ -55,16 +76,14 @@ func TestGuards(t *testing.T) {
 	})
 }
 
-// TestQueue lets workers take jobs. Each job goes to exactly one of them.
+// TestQueue lets workers take jobs, with each way to find one and each form of write. Each job goes to exactly one of them.
 func TestQueue(t *testing.T) {
 	t.Parallel()
-	const free = "select id from job where n = 0 order by id limit 1"
-	forms := []string{
-		"update job set n = $id where n = 0 order by id limit 1",
-		"update job join (" + free + ") x using (id) set n = $id",
-		"update job a join (select min(id) id from job where n = 0) b on a.id = b.id set a.n = $id",
-		"delete job from job join (" + free + ") x using (id)",
-		"delete from job where n = 0 order by id desc limit 1",
+	forms := []string{"update job set n = $id where n = 0 order by id limit 1", "delete from job where n = 0 order by id desc limit 1"}
+	for _, free := range []string{"select id from job where n = 0 order by id limit 1", "select min(id) id from job where n = 0", "select max(id) id from job where n + 0 = 0"} {
+		for _, write := range []string{"update job join (%s) x using (id) set n = $id", "update (%s) x, job set n = $id where job.id = x.id", "delete job from job join (%s) x using (id)"} {
+			forms = append(forms, fmt.Sprintf(write, free))
+		}
 	}
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
 		rounds := testenv.Scale(20, 100)

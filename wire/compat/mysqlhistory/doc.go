@@ -13,8 +13,12 @@
 //
 // The two servers do not take exactly the same locks, so judge_test.go decides whether a different wait does harm. A
 // wait that only MySQL has is needless if MySQL gives panda's results when the statement comes before the open
-// transactions. Otherwise a lock is missing. After a wait that only panda has, its tables must be those that MySQL
-// leaves in one of the two orders.
+// transactions. Otherwise a lock is missing. After a wait or a deadlock that only one server has, panda's tables must be
+// MySQL's, or those that the statements leave without waits in the order in which they have ended. That order is then
+// compared with MySQL, too. The steps after a difference are played on new tables.
+//
+// A failure is excused in two cases. One is an outcome that MySQL leaves open, such as a race of two waiters, and only until
+// nobody waits. The other is a replay that passes although panda does the same again.
 //
 // # Clients that run at once
 //

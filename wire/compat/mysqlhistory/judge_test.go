@@ -1,12 +1,13 @@
 package mysqlhistory
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
 
-// A verdict says how panda's play of a schedule compares with MySQL's. Once they differ in a wait, the rest of the
-// schedule is not played.
+// A verdict says how panda's play of a schedule compares with MySQL's. A play ends at the first difference in a
+// wait, and the rest of the schedule becomes a new one.
 type verdict string
 
 const (
@@ -20,6 +21,9 @@ const (
 	onlyRefused   verdict = "MySQL refuses what panda can do"
 	weakLevel     verdict = "a weak level shows how far a waiter has come"
 	needlessWait  verdict = "MySQL waits needlessly"
+	partialWork   verdict = "a waiter has left work that no rollback undoes"
+	stuck         verdict = "locks of different kinds block each other"
+	mysqlVaries   verdict = "MySQL varies"
 
 	otherResult verdict = "A RESULT DIFFERS"
 	otherTables verdict = "THE TABLES DIFFER"
@@ -49,59 +53,96 @@ type play struct {
 	steps    schedule
 	outcomes [2][]outcome
 	tables   [2][]string
-	killed   bool // sessions waited for each other through locks of different kinds, which no server detects
+	killed   bool     // sessions waited for each other through locks of different kinds, which no server detects
+	compared int      // the number of steps up to the first difference
+	rest     schedule // the steps that were not played, after those that restore the sessions' settings
 }
 
-func (p *play) waitCount() (n int) {
-	for _, o := range p.outcomes[0] {
-		if slices.Contains(o[:], waits) {
+// count returns the number of steps after which a session of a server had a result.
+func (p *play) count(server int, result string) (n int) {
+	for _, o := range p.outcomes[server] {
+		if slices.Contains(o[:], result) {
 			n++
 		}
 	}
 	return n
 }
 
-// judge plays a schedule on both servers, up to the first difference.
+// judge plays a schedule on both servers, up to the first difference. If MySQL leaves an outcome open, the play ends as
+// soon as no session waits, so that this excuses nothing later.
 func (c *comparison) judge(steps schedule) (verdict, *play) {
 	p := &play{}
 	c.stages.both(func(_ int, g *stage) { c.reset(g) })
-	v, excuse := same, same
+	var want, have outcome
+	excuse, played := same, 0
 	for _, s := range slices.Concat(steps, commits, commits) {
-		if c.stages[0].busy[s.session] {
+		if played++; c.stages[0].busy[s.session] {
 			continue
 		}
 		if excuse == same {
 			excuse = p.openOutcome(c.stages[0], s)
 		}
-		if want, have := p.add(c.stages, s); !want.equals(have) {
-			v = c.judgeDifference(p, want, have)
+		if want, have = p.add(c.stages, s); !want.equals(have) || excuse != same && c.stages[0].busyCount() == 0 {
 			break
 		}
 	}
-	c.finish(p)
-	if v == same && !p.killed && !slices.Equal(p.tables[0], p.tables[1]) {
-		v = otherTables
+	if p.compared = len(p.steps); played < len(steps) {
+		p.rest = append(p.sessionSettings(), steps[played:]...)
 	}
-	if v.fails() && excuse != same {
+	v := same
+	if !want.equals(have) {
+		v = c.judgeDifference(p, want, have)
+	} else if c.finish(p); p.killed {
+		v = stuck
+	} else if !slices.Equal(p.tables[0], p.tables[1]) {
+		v = otherTables
+		if p.count(1, deadlock) > 0 && slices.Equal(c.withoutGeneratedIDs(p.tables[0]), c.withoutGeneratedIDs(p.tables[1])) {
+			v = partialWork
+		}
+	}
+	if c.finish(p); v.fails() && excuse != same {
 		v = excuse
 	}
 	return v, p
 }
 
+// sessionSettings returns steps that give each session its current isolation level, autocommit and open transaction.
+func (p *play) sessionSettings() (steps schedule) {
+	starts := transactionStarts(p.steps)
+	for session := range sessionCount {
+		level, begin := "", ""
+		for i, s := range p.steps {
+			switch {
+			case s.session != session:
+			case strings.HasPrefix(s.text, setLevel):
+				level = s.text
+			case s.text == "set autocommit = 0":
+				begin = s.text
+			case begin == "" && i >= starts[session]:
+				begin = "begin"
+			}
+		}
+		steps = append(steps, step{session, level}, step{session, begin})
+	}
+	return slices.DeleteFunc(steps, func(s step) bool { return s.text == "" })
+}
+
 // openOutcome says why MySQL does not define the outcome of the next step, or returns same if it does. Below REPEATABLE
 // READ a session can read the changes of a statement that waits, and add rows where such a statement has read.
 func (p *play) openOutcome(g *stage, next step) verdict {
-	isWeak := func(session int) bool {
-		return slices.Contains(p.steps, step{session, setLevel + levels[0]}) || slices.Contains(p.steps, step{session, setLevel + levels[1]})
-	}
 	switch waiter := slices.Index(g.busy[:], true); {
 	case g.busyCount() > 1:
 		return race
 	case waiter < 0 || next.text == "commit" || next.text == "rollback":
-	case isWeak(waiter) && locksItsReads(next.text), slices.Contains(p.steps, step{next.session, setLevel + levels[0]}):
+	case p.isWeak(waiter) && locksItsReads(next.text), slices.Contains(p.steps, step{next.session, setLevel + levels[0]}):
 		return weakLevel
 	}
 	return same
+}
+
+// isWeak reports whether a session may be below REPEATABLE READ.
+func (p *play) isWeak(session int) bool {
+	return slices.Contains(p.steps, step{session, setLevel + levels[0]}) || slices.Contains(p.steps, step{session, setLevel + levels[1]})
 }
 
 var commits = schedule{{0, "commit"}, {1, "commit"}, {2, "commit"}}
@@ -127,16 +168,25 @@ func (c *comparison) reset(g *stage) {
 	}
 }
 
-// finish ends all transactions, and reads the tables unless that has been done.
+// finish ends all transactions and reads the tables, unless that has been done.
 func (c *comparison) finish(p *play) {
+	if p.tables[0] != nil {
+		return
+	}
+	for range sessionCount { // each round ends a transaction, and the last one releases nobody
+		for _, s := range commits {
+			p.add(c.stages, s)
+		}
+		if c.stages[0].busyCount()+c.stages[1].busyCount() == 0 {
+			break
+		}
+	}
 	var killed [2]bool
 	c.stages.both(func(i int, g *stage) {
-		if p.tables[i] == nil {
-			killed[i] = g.commitAll()
-			p.tables[i] = c.readTables(g)
-		}
+		killed[i] = g.commitAll()
+		p.tables[i] = c.readTables(g)
 	})
-	p.killed = p.killed || killed[0] || killed[1]
+	p.killed = killed[0] || killed[1]
 }
 
 // commitAll commits the transaction of each session as soon as it is idle.
@@ -170,10 +220,10 @@ func (c *comparison) readTables(g *stage) (all []string) {
 // judgeDifference judges the first step whose outcomes differ.
 func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	if slices.Contains(want[:], deadlock) {
-		return otherVictim
+		return c.judgeOwnOrder(p, otherVictim)
 	}
 	if slices.Contains(have[:], deadlock) {
-		return extraDeadlock
+		return c.judgeOwnOrder(p, extraDeadlock)
 	}
 	session := 0
 	for sameResult(want[session], have[session]) {
@@ -183,7 +233,9 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	case want[session] == tableInUse:
 		return onlyRefused
 	case have[session] == waits:
-		return c.judgeExtraWait(p, session)
+		return c.judgeOwnOrder(p, extraWait)
+	case want[session] != waits && session != p.steps[len(p.steps)-1].session && p.isWeak(session):
+		return c.judgeWeakWaiter(p, session, have[session])
 	case want[session] != waits:
 		return otherResult
 	case c.stages[0].busyCount() > 1:
@@ -192,25 +244,72 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	return c.judgeMissingWait(p, session, have[session])
 }
 
-// judgeExtraWait judges a statement that waits only on panda. The tables must become those that MySQL has, either
-// without the wait or if the statement comes after the commits that it has waited for.
-func (c *comparison) judgeExtraWait(p *play, session int) verdict {
-	if c.stages[1].busyCount() > 1 {
-		return race
+// judgeOwnOrder judges a play in which panda has had its own waits or deadlocks. Its tables must be MySQL's, or those that
+// the statements leave without waits, in the order in which they have ended. playSchedule compares that order with MySQL.
+func (c *comparison) judgeOwnOrder(p *play, harmless verdict) verdict {
+	raced := c.stages[1].busyCount() > 1
+	if c.finish(p); p.killed {
+		return stuck
 	}
-	for _, s := range commits {
-		if s.session != session {
-			p.add(c.stages, s)
+	if slices.Equal(p.tables[0], p.tables[1]) {
+		return harmless
+	}
+	switch e := c.replay(c.stages[1], 0, p.completionOrder()); {
+	case e != nil && slices.Equal(c.withoutGeneratedIDs(e.tables), c.withoutGeneratedIDs(p.tables[1])):
+		return harmless
+	case raced:
+		return race
+	case c.leavesPartialWork(p):
+		return partialWork
+	}
+	return otherTables
+}
+
+// judgeWeakWaiter judges a statement that has another result after a wait below REPEATABLE READ. MySQL may have passed
+// rows that were committed meanwhile, so panda may also answer as if the statement had begun after that commit.
+func (c *comparison) judgeWeakWaiter(p *play, session int, have string) verdict {
+	completed := p.completionOrder()
+	v := c.judgeOwnOrder(p, weakLevel)
+	if e := c.replay(c.stages[0], session, completed); e == nil || !sameResult(e.last, have) {
+		return otherResult
+	}
+	return v
+}
+
+var mayInsert = regexp.MustCompile(`^(insert|replace|call)`)
+
+var rowWithID = regexp.MustCompile(`\((\d+)(,[^)]*)\)`)
+
+// withoutGeneratedIDs hides the values that AUTO_INCREMENT may have made. A waiter or a victim takes them early.
+func (c *comparison) withoutGeneratedIDs(tables []string) (hidden []string) {
+	for i, text := range tables {
+		var rows []string
+		for _, m := range rowWithID.FindAllStringSubmatch(text, -1) {
+			if c.schema.tables[i].autoIncrement && number([]byte(m[1])) > 10*initialRows {
+				m[1] = ""
+			}
+			rows = append(rows, m[1]+m[2])
+		}
+		slices.Sort(rows)
+		hidden = append(hidden, strings.Join(rows, " "))
+	}
+	return hidden
+}
+
+// leavesPartialWork reports whether a statement that has waited on panda, or has met a deadlock, is not atomic: a procedure
+// commits each statement under autocommit, and the victim of a deadlock leaves its rows in a table without transactions.
+func (c *comparison) leavesPartialWork(p *play) bool {
+	mixed := c.schema.hasTableLocks()
+	for i, s := range p.steps {
+		got := p.outcomes[1][i]
+		if mixed && slices.Contains(got[:], deadlock) {
+			return true
+		}
+		if strings.HasPrefix(s.text, "call") && (got[s.session] == waits || got[s.session] == deadlock) && (mixed || transactionStarts(p.steps[:i+1])[s.session] > i) {
+			return true
 		}
 	}
-	c.finish(p)
-	if p.killed || slices.Equal(p.tables[0], p.tables[1]) || slices.ContainsFunc(p.outcomes[1], func(o outcome) bool { return o[session] == deadlock }) {
-		return extraWait
-	}
-	if e := c.replay(session, p.completionOrder()); e != nil && !slices.Equal(e.tables, p.tables[1]) {
-		return otherTables
-	}
-	return extraWait
+	return false
 }
 
 // judgeMissingWait judges a statement that waits only on MySQL. The wait was needless if all is as if the statement had
@@ -226,11 +325,11 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 			}
 		}
 	}
-	if c.finish(p); want == waits || want == deadlock || p.killed {
-		return otherVictim
+	if want == waits || want == deadlock {
+		return c.judgeOwnOrder(p, otherVictim)
 	}
-	if slices.ContainsFunc(p.outcomes[0], func(o outcome) bool { return slices.Contains(o[:], deadlock) }) { // its steps cannot be replayed
-		return otherVictim
+	if c.finish(p); p.killed {
+		return stuck
 	}
 	late, early := c.replayBothOrders(completed, session)
 	sameLate := sameResult(want, have) && slices.Equal(p.tables[0], p.tables[1])
@@ -239,7 +338,9 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 		if sameLate {
 			return needlessWait
 		}
-	case sameResult(early.last, have) && slices.Equal(early.tables, p.tables[1]) && slices.Equal(early.others, late.others):
+	case sameResult(early.last, have) && slices.Equal(early.tables, p.tables[1]) && slices.EqualFunc(early.others, late.others, sameResult):
+		return needlessWait
+	case sameLate && (sameResult(early.last, late.last) && early.equals(late) || c.orderMattersAnyway(completed, p, session)):
 		return needlessWait
 	case sameLate:
 		last := len(completed) - 1
@@ -253,13 +354,33 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 	return missingLock
 }
 
-// completionOrder returns the steps in the order in which they have ended on panda.
+// orderMattersAnyway reports whether no row lock could make open transactions independent of their order. That is so if some
+// tables have no transactions, or if a session below REPEATABLE READ reads without locks. Only the rows of its locking
+// SELECTs are safe, and no gap between them.
+func (c *comparison) orderMattersAnyway(steps schedule, p *play, session int) bool {
+	weak := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !p.isWeak(s.session) })
+	locksRows := slices.ContainsFunc(weak, func(s step) bool { return strings.HasPrefix(s.text, "select") && locksItsReads(s.text) })
+	return c.schema.hasTableLocks() || slices.Contains(steps, step{session, setLevel + levels[0]}) ||
+		len(weak) > 0 && (!locksRows || mayInsert.MatchString(steps[len(steps)-1].text))
+}
+
+// completionOrder returns the steps in the order in which they have ended on panda. The victim of a deadlock ends first,
+// with a rollback in place of its statement.
 func (p *play) completionOrder() (steps schedule) {
 	var running [sessionCount]step
 	for i, s := range p.steps {
+		got := p.outcomes[1][i]
+		if got[s.session] == "" { // the session was waiting
+			continue
+		}
 		running[s.session] = s
+		for session, result := range got {
+			if result == deadlock {
+				steps = append(steps, step{session, "rollback"})
+			}
+		}
 		for n := range sessionCount {
-			if session := (s.session + n) % sessionCount; p.outcomes[1][i][session] != "" && p.outcomes[1][i][session] != waits {
+			if session := (s.session + n) % sessionCount; got[session] != "" && got[session] != waits && got[session] != deadlock {
 				steps = append(steps, running[session])
 			}
 		}
@@ -282,7 +403,7 @@ func (c *comparison) replayBothOrders(steps schedule, session int) (late, early 
 			open = append(open, s)
 		}
 	}
-	return c.replay(session, before, open, own), c.replay(session, before, own, open)
+	return c.replay(c.stages[0], session, before, open, own), c.replay(c.stages[0], session, before, own, open)
 }
 
 // transactionStarts returns, for each session, the position after the last step that has ended a transaction.
@@ -312,14 +433,14 @@ type effects struct {
 }
 
 func (e *effects) equals(other *effects) bool {
-	return e != nil && other != nil && slices.Equal(e.others, other.others) && slices.Equal(e.tables, other.tables)
+	return e != nil && other != nil && slices.EqualFunc(e.others, other.others, sameResult) && slices.Equal(e.tables, other.tables)
 }
 
-// replay plays schedules on MySQL, and commits after each but the first. It returns nil if a statement waits.
-func (c *comparison) replay(session int, parts ...schedule) (done *effects) {
+// replay plays schedules on one server, and commits after each but the first. It returns nil if a statement waits.
+func (c *comparison) replay(on *stage, session int, parts ...schedule) (done *effects) {
 	e := &effects{}
 	c.stages.both(func(_ int, g *stage) {
-		if !g.original {
+		if g != on {
 			return
 		}
 		c.reset(g)
@@ -332,7 +453,7 @@ func (c *comparison) replay(session int, parts ...schedule) (done *effects) {
 				}
 				if s.session == session {
 					e.last = result
-				} else if i > 0 && locksItsReads(s.text) {
+				} else if i > 0 && locksItsReads(s.text) && !strings.HasPrefix(s.text, "call") { // a procedure also has plain reads
 					e.others = append(e.others, result)
 				}
 			}

@@ -153,13 +153,18 @@ func TestScenes(t *testing.T) {
 
 func compareScene(t *testing.T, stages pair, name, level, steps string) {
 	var told [2]string
-	for range replays { // two sessions that are released together race
-		stages.both(func(i int, g *stage) { told[i] = playScene(g, level, steps) })
-		if alike(told[0], told[1]) {
+	var raced [2]bool
+	have := ""
+	for range replays {
+		stages.both(func(i int, g *stage) { told[i], raced[i] = playScene(g, level, steps) })
+		if have == "" || raced[0] { // panda has another try only if two sessions are released together
+			have = told[1]
+		}
+		if alike(told[0], have) {
 			return
 		}
 	}
-	t.Errorf("%s, %s\nwant\n%s\nhave\n%s", name, level, told[0], told[1])
+	t.Errorf("%s, %s\nwant\n%s\nhave\n%s", name, level, told[0], have)
 }
 
 // alike reports whether two plays are the same, or would be if B were C.
@@ -174,8 +179,9 @@ func alike(want, have string) bool {
 	return slices.Equal(lines, other)
 }
 
-// playScene returns what happened at each step. The step "sleep" waits for the session's lock wait timeout.
-func playScene(g *stage, level, steps string) string {
+// playScene returns what happened at each step, and whether two sessions have waited at once. The step "sleep" waits for
+// the session's lock wait timeout.
+func playScene(g *stage, level, steps string) (_ string, raced bool) {
 	g.disconnect()
 	g.must("drop database if exists scene; create database scene; use scene;" +
 		"create table t (id int primary key, k int, v int, key (k)) engine=innodb; insert into t values (10, 1, 100), (20, 2, 200), (30, 3, 300);" +
@@ -191,11 +197,12 @@ func playScene(g *stage, level, steps string) string {
 		case !g.busy[s.session]:
 			got = g.run(s)
 		}
+		raced = raced || g.busyCount() > 1
 		for i, result := range got {
 			if result != "" {
 				told = append(told, fmt.Sprintf("%s: %c %s", text, 'A'+i, result))
 			}
 		}
 	}
-	return strings.Join(told, "\n")
+	return strings.Join(told, "\n"), raced
 }

@@ -30,6 +30,7 @@ func TestSchedules(t *testing.T) {
 	seed := testenv.Seed(t)
 	for i, logged := range []bool{false, true} {
 		t.Run(map[bool]string{false: "plain", true: "logged"}[logged], func(t *testing.T) {
+			t.Parallel()
 			var options []string
 			if logged {
 				options = withBinaryLog
@@ -40,7 +41,7 @@ func TestSchedules(t *testing.T) {
 					c.playSchema(t, newGenerator(seed, uint64(2*n+i)), n, logged)
 				}
 			}
-			t.Logf("%d steps, %d with a wait; schedules: %v", c.steps, c.waits, c.verdicts)
+			t.Logf("%d steps, %d with a wait; plays: %v", c.steps, c.waits, c.verdicts)
 		})
 	}
 }
@@ -69,15 +70,45 @@ func (c *comparison) playSchema(t *testing.T, g *generator, number int, logged b
 		s.connect(c.settings)
 	})
 	for range schedulesPerSchema {
-		steps := g.newSchedule()
-		v, played := c.judge(steps)
-		c.steps, c.waits = c.steps+len(played.steps), c.waits+played.waitCount()
-		if c.verdicts[v]++; (v.fails() || *strict != "" && strings.Contains(string(v), *strict)) && c.reproduces(steps, v) {
+		if failure := c.playSchedule(g.newSchedule(), true); failure != "" {
 			c.failures++
-			t.Errorf("schema %d: %s\n%s", number, v, c.script(c.shrink(steps, v)))
+			t.Errorf("schema %d: %s", number, failure)
 			return // the other schedules would find the same in its programs
 		}
 	}
+}
+
+// playSchedule plays all steps, with new tables after each harmless difference, and describes the first failure. With
+// reorder, the statements of a play in which panda has waited differently are also compared in the order of their ends.
+func (c *comparison) playSchedule(steps schedule, reorder bool) (failure string) {
+	for len(steps) > 0 && failure == "" {
+		v, played := c.judge(steps)
+		if v.fails() && c.onlyMySQLVaries(steps, played) {
+			v = mysqlVaries
+		}
+		c.steps, c.waits = c.steps+played.compared, c.waits+played.count(0, waits)
+		if c.verdicts[v]++; v.fails() || *strict != "" && strings.Contains(string(v), *strict) {
+			return fmt.Sprintf("%s\n%s", v, c.script(c.shrink(steps, played, v)))
+		}
+		if reorder && v != same && played.count(1, waits)+played.count(1, deadlock) > 0 {
+			failure = c.playSchedule(played.completionOrder(), false)
+		}
+		steps = played.rest
+	}
+	return failure
+}
+
+// onlyMySQLVaries reports whether a failed play passes in a replay in which panda does the same. MySQL's locks depend on
+// when it purges deleted rows. A failure that comes and goes with panda's answers counts.
+func (c *comparison) onlyMySQLVaries(steps schedule, failed *play) bool {
+	for range replays - 1 {
+		v, again := c.judge(steps)
+		if n := failed.compared; !v.fails() && again.compared >= n && slices.Equal(again.outcomes[1][:n], failed.outcomes[1][:n]) &&
+			(!slices.Equal(again.outcomes[0][:n], failed.outcomes[0][:n]) || slices.Equal(again.tables[1], failed.tables[1])) {
+			return true
+		}
+	}
+	return false
 }
 
 func (g *generator) newSchedule() (steps schedule) {
@@ -101,35 +132,29 @@ func (g *generator) newSchedule() (steps schedule) {
 	return steps
 }
 
-func (c *comparison) reproduces(steps schedule, want verdict) bool {
-	for range replays - 1 {
-		if v, _ := c.judge(steps); v != want {
-			return false
-		}
-	}
-	return true
-}
-
-// shrink removes all steps without which the verdict stays the same.
-func (c *comparison) shrink(steps schedule, want verdict) schedule {
+// shrink removes all steps without which the verdict stays the same, and returns the last play that had it.
+func (c *comparison) shrink(steps schedule, played *play, want verdict) *play {
 	for size := len(steps) / 2; size > 0; size /= 2 {
 		for end := len(steps); end >= size; end -= size {
 			shorter := slices.Delete(slices.Clone(steps), end-size, end)
-			if v, _ := c.judge(shorter); v == want && c.reproduces(shorter, want) {
-				steps = shorter
+			if v, p := c.judge(shorter); v == want && !(v.fails() && c.onlyMySQLVaries(shorter, p)) {
+				steps, played = shorter, p
 			}
 		}
 	}
-	return steps
+	return played
 }
 
-// script prints a schedule with its outcomes, after the definitions that it can reach.
-func (c *comparison) script(steps schedule) string {
-	_, played := c.judge(steps)
+// script prints a play with its outcomes, after the definitions that it can reach.
+func (c *comparison) script(played *play) string {
 	var body strings.Builder
+	last := len(played.steps)
+	for last > 0 && played.steps[last-1].text == "commit" {
+		last--
+	}
 	for i, s := range played.steps {
 		want, have := played.outcomes[0][i], played.outcomes[1][i]
-		if i >= len(steps) && want == have && strings.Count(want.String(), ";") == 0 { // a final commit without consequences
+		if i >= last && want == have && strings.Count(want.String(), ";") == 0 { // a final commit without consequences
 			continue
 		}
 		if fmt.Fprintf(&body, "%v\n", s); want == have {

@@ -27,12 +27,14 @@ type table struct {
 	autoIncrement bool
 	unique        bool
 	parent        *table
+	triggers      []string // their events
 }
 
 // A schema is a random database with its stored programs.
 type schema struct {
-	tables      []*table
-	definitions []string
+	tables           []*table
+	definitions      []string
+	readingFunctions int // so many of the first functions write nothing
 }
 
 // A generator makes schemas and statements from general parts.
@@ -66,6 +68,9 @@ func (g *generator) newSchema() {
 		if !g.oneIn(3) {
 			in.writable = nil
 		}
+		if in.writable == nil && g.readingFunctions == i {
+			g.readingFunctions++
+		}
 		g.define("create function f%d(a int) returns int begin declare x int default 0; %s return %s; end", i, g.programBody(in, g.IntN(3)), g.integer(in.with("x")))
 	}
 	for i := range routineCount {
@@ -73,10 +78,8 @@ func (g *generator) newSchema() {
 		g.define("create procedure p%d(a int) begin declare x int default 0; %s select x; end", i, g.programBody(in, 1+g.IntN(3)))
 	}
 	for _, t := range g.tables {
-		for _, event := range []string{"insert", "update", "delete"} {
-			if g.oneIn(5) {
-				g.addTrigger(t, event)
-			}
+		for _, event := range t.triggers {
+			g.addTrigger(t, event)
 		}
 	}
 }
@@ -90,7 +93,14 @@ func (g *generator) addTable(number int) {
 	if g.mixesEngines && g.oneIn(2) {
 		t.engine = pick(g, "MyISAM", "MyISAM", "MEMORY")
 	}
+	if t.engine == "MEMORY" && g.compared { // in panda a rejected row uses up its value, as in InnoDB
+		t.autoIncrement = false
+	}
+	t.triggers = slices.DeleteFunc([]string{"insert", "update", "delete"}, func(string) bool { return !g.oneIn(5) })
 	t.partitioned = t.engine != "MEMORY" && g.oneIn(7)
+	if t.partitioned && g.compared { // a trigger would show that MySQL reads one partition after the other
+		t.triggers = slices.DeleteFunc(t.triggers, func(event string) bool { return event != "insert" })
+	}
 	t.unique = !t.partitioned && g.oneIn(2)
 	text := "id int not null"
 	if t.autoIncrement {
@@ -125,6 +135,10 @@ func (g *generator) addTable(number int) {
 }
 
 func (t *table) takesForeignKeys() bool { return t.engine == innoDB && !t.partitioned }
+
+func (t *table) descendsFrom(other *table) bool {
+	return t.parent != nil && t.parent != t && (t.parent == other || t.parent.descendsFrom(other))
+}
 
 func (g *generator) addTrigger(t *table, event string) {
 	row, timing := "new", pick(g, "before", "after")
@@ -162,6 +176,11 @@ func (g *generator) programStatement(in scope) string {
 		return fmt.Sprintf("if %s then set x = x + 1; end if", g.condition(in))
 	}
 	return g.write(in)
+}
+
+// hasTableLocks reports whether some tables have no transactions.
+func (s *schema) hasTableLocks() bool {
+	return slices.ContainsFunc(s.tables, func(t *table) bool { return t.engine != innoDB })
 }
 
 // create returns the statements that make the schema in an empty database.

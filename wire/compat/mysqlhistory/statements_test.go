@@ -115,6 +115,9 @@ func (g *generator) access(t *table, alias string, in scope) (hint, condition st
 // filter is access with, sometimes, a further condition on the row.
 func (g *generator) filter(t *table, alias string, in scope) (hint, condition string) {
 	if hint, condition = g.access(t, alias, in); in.depth == 0 && g.oneIn(4) {
+		if g.compared { // how often a condition is evaluated depends on the plan
+			in.functions = min(in.functions, g.readingFunctions)
+		}
 		condition += " and " + g.condition(in.with(alias+".k", alias+".p"))
 	}
 	return hint, condition
@@ -265,7 +268,11 @@ func (g *generator) update(t *table, in scope) string {
 	if strings.Contains(hint, "primary") && !t.partitioned { // there MySQL 5.5.9 ignores this order
 		order = pick(g, "", "", "", " order by id limit 1", " order by id desc limit 1")
 	}
-	return fmt.Sprintf("update %s a %s set %s where %s%s", t.name, hint, g.assignment("a", in.with("a.k")), condition, order)
+	set := g.assignment("a", in.with("a.k"))
+	if g.compared && t.partitioned && strings.HasPrefix(set, "a.id") { // whether new ids collide depends on the order of the rows
+		condition = "a.id = " + g.key()
+	}
+	return fmt.Sprintf("update %s a %s set %s where %s%s", t.name, hint, set, condition, order)
 }
 
 func (g *generator) joinedUpdate(t *table, in scope) string {
@@ -277,26 +284,44 @@ func (g *generator) joinedUpdate(t *table, in scope) string {
 	in = in.without(t).without(first)
 	hint, condition := g.filter(first, "a", in)
 	sets := g.assignment("b", in)
-	if g.mayChangeInJoin(first, in) && g.oneIn(2) {
-		sets = pick(g, g.assignment("a", in), "a.id = a.id % 60 + 1") + ", " + sets
+	if g.mayChangeInJoin(first, in) && g.oneIn(2) && !(g.compared && g.mixesEngines) { // what an error leaves depends on the order of the tables
+		own := pick(g, g.assignment("a", in), "a.id = a.id % 60 + 1")
+		if !g.compared || hint == "use index ()" || !strings.HasPrefix(own, "a.id") { // MySQL changes a key that it has looked up during the join
+			sets = own + ", " + sets
+		}
 	}
 	return fmt.Sprintf("update %s a %s%s set %s where %s", first.name, hint, g.joinTo(t), sets, condition)
 }
 
+// withoutCascades keeps a compared DELETE from reading the tables that its cascades change. MySQL's subqueries see those
+// changes row by row.
+func (g *generator) withoutCascades(in scope, t *table) scope {
+	rest := slices.DeleteFunc(slices.Clone(in.readable), func(other *table) bool { return g.compared && other.descendsFrom(t) })
+	if len(rest) == 0 {
+		in.depth++ // so the condition has no subquery
+	} else {
+		in.readable = rest
+	}
+	return in
+}
+
 func (g *generator) delete(t *table, in scope) string {
-	_, condition := g.filter(t, t.name, in.without(t)) // DELETE takes no hint
+	_, condition := g.filter(t, t.name, g.withoutCascades(in.without(t), t)) // DELETE takes no hint
 	return "delete from " + t.name + " where " + condition + pick(g, "", "", " order by id, k, u, p, v limit 1")
 }
 
 func (g *generator) joinedDelete(t *table, in scope) string {
+	if g.compared && (t.parent == t || slices.Contains(t.triggers, "delete")) { // they would show the order of the rows, which is open
+		return g.delete(t, in)
+	}
 	first := pick(g, in.without(t).readable...)
-	hint, condition := g.filter(first, "a", in.without(t).without(first))
+	hint, condition := g.filter(first, "a", g.withoutCascades(in.without(t).without(first), first))
 	targets := "b"
 	if g.mayChangeInJoin(first, in) {
 		targets = pick(g, "a", "b", "a, b")
 	}
-	if g.compared && t.parent == first && targets == "a, b" { // MySQL's cascade changes the rows that its join finds
-		targets = "a"
+	if g.compared && (t.descendsFrom(first) || first.parent == first || g.mixesEngines && targets == "a, b") { // MySQL deletes from a during the join
+		targets = "b"
 	}
 	return fmt.Sprintf("delete %s from %s a %s%s where %s", targets, first.name, hint, g.joinTo(t), condition)
 }
