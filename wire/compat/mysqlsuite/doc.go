@@ -24,12 +24,13 @@
 // Each recording is replayed on a new panda. Where the originals agree, panda must agree with them in whether a
 // statement fails, in its rows and column names, affected rows and insert id, and in the tables' contents
 // (judge_test.go). The order of rows counts only as far as ORDER BY or GROUP BY fixes it. Error codes, warnings, plans
-// and counters are not compared. A difference has one of four classes:
+// and counters are not compared. A difference has one of five classes:
 //
 //   - new: it fails the test.
 //   - listed: testdata/exceptions.txt names its place under a reason. An entry that does not differ fails the test.
 //   - consequence: the statement uses a table, routine or variable that an earlier difference has changed.
 //   - undecided: the originals disagree, and panda agrees with neither.
+//   - later: panda refuses a statement as 5.7 does, and 5.5.9 accepts it.
 //
 // # Flags
 //

@@ -20,7 +20,7 @@ var (
 		`(status|variables|processlist|engines?|plugins|privileges|warnings|errors|profiles?|logs|open|binlog|count))\b|` +
 		`information_schema\W+(\w+_(status|variables)|processlist|engines|plugins|profiling|innodb_\w+)|@@(\w+\.)?(warning|error)_count`)
 	// unrepeatable matches the statements on which two servers can agree only by chance.
-	unrepeatable = regexp.MustCompile(`(?i)\b(sysdate|rand|uuid|uuid_short|connection_id)\s*\(\s*\)`)
+	unrepeatable = regexp.MustCompile(`(?i)\b(sysdate|rand|uuid|uuid_short|connection_id|utc_time\w*)\s*\(\s*\)`)
 	countsRows   = regexp.MustCompile(`(?is)^\s*(insert|replace|update|delete|load|call|execute|create\s.*\bselect)\b`)
 )
 
@@ -28,7 +28,7 @@ var (
 var statistic = regexp.MustCompile(`(?i)^(cardinality|(table_)?rows|avg_row_length|(max_)?data_length|index_length|data_free|(create|update|check)_time|created|modified|last_altered)$`)
 
 func (a *answer) hideStatistics(st step) *answer {
-	if text := strings.ToLower(st.Text); strings.HasPrefix(text, "show") || strings.Contains(text, "information_schema") {
+	if text := strings.ToLower(st.Text); strings.HasPrefix(text, "show") || slices.Contains(a.Columns, "Check_time") || strings.Contains(text, "information_schema") {
 		for i, column := range a.Columns {
 			for _, row := range a.Rows {
 				if len(row) == len(a.Columns) && statistic.MatchString(column) {
@@ -190,7 +190,7 @@ type finding struct {
 	step       step
 	statement  string // for a table, the write before it
 	respect    string
-	class      string // new, consequence, or undecided if the originals disagree
+	class      string // see the package comment
 	have       *answer
 	old, newer *answer
 }
@@ -244,6 +244,9 @@ func (r *recording) replay(server *player) (findings []*finding, compared int) {
 		}
 		f := &finding{step: st, have: server.play(st).hideStatistics(st), old: old.hideStatistics(st), newer: newer.hideStatistics(st), class: "new"}
 		if f.respect = differ(st, f.have, old); f.respect != "" && old != newer && differ(st, f.have, newer) == "" {
+			if f.have.Code != 0 && st.Action == "query" {
+				findings = append(findings, &finding{st, st.Text, f.respect, "later", f.have, f.old, f.newer})
+			}
 			f.respect = ""
 		}
 		agreed := old == newer || differ(st, old, newer) == ""

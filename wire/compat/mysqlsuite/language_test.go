@@ -152,7 +152,7 @@ func (in *interpreter) runFile(path string) {
 			if blocks = blocks[:len(blocks)-1]; top.active && top.loop != nil {
 				*s, iterations = *top.loop, top.iterations+1
 			}
-		case blockStart.MatchString(command) && (dashed || strings.HasPrefix(s.text[s.at:], "{")):
+		case blockStart.MatchString(command) && (dashed || strings.HasPrefix(strings.TrimSpace(s.text[s.at:]), "{")):
 			b := block{active: top.active && !in.disabled && iterations < iterationsMax && in.holds(s, argument), iterations: iterations}
 			if name == "while" {
 				b.loop = &before

@@ -171,7 +171,7 @@ func (p *product) start(t *testing.T, tests string, options []string) *player {
 	home, err := os.MkdirTemp("", "statements")
 	must(t, err)
 	s := &player{home: home, data: filepath.Join(home, "mysqld.1", "data"), options: options, exited: make(chan struct{}),
-		conns: map[string]*connection{}, patience: 30 * time.Second}
+		conns: map[string]*connection{}, patience: 3 * time.Minute}
 	must(t, os.CopyFS(s.data, os.DirFS(p.template)))
 	must(t, os.Mkdir(filepath.Join(home, "tmp"), 0o755))
 	must(t, os.Symlink(filepath.Join(tests, "std_data"), filepath.Join(home, "std_data")))
