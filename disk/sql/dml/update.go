@@ -236,23 +236,17 @@ func (u *Update) checkViewOptions(t *planner.Table) *errno.Error {
 	return nil
 }
 
-// beforeUpdate sets the automatic timestamp and fires the BEFORE UPDATE triggers. done reports that the row is
-// unchanged.
+// beforeUpdate fires the BEFORE UPDATE triggers, and then sets the automatic timestamp, whatever they have assigned to it.
+// done reports that the row is unchanged.
 func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bool, err error) {
-	differs := !w.rowsEqual(old, changed)
-	if differs {
-		w.setOnUpdateTimestamp(old, changed, sets)
-	} else if !w.HasTriggers {
+	if w.HasTriggers {
+		if err := w.fireBefore("UPDATE", old, changed); err != nil {
+			return false, err
+		}
+	}
+	if w.rowsEqual(old, changed) {
 		return true, nil
 	}
-	if err := w.fireBefore("UPDATE", old, changed); err != nil {
-		return false, err
-	}
-	if !w.rowsEqual(old, changed) {
-		if !differs { // only the trigger has changed it
-			w.setOnUpdateTimestamp(old, changed, sets)
-		}
-		return false, nil
-	}
-	return true, nil
+	w.setOnUpdateTimestamp(old, changed, sets)
+	return false, nil
 }
