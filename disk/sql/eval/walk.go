@@ -32,7 +32,7 @@ func MatchesGroupKey(item, key Expression) bool {
 	if item == key {
 		return true
 	}
-	same := Format(item) == Format(key)
+	same := Format(item) == Format(key) && slices.Equal(rowsRead(item), rowsRead(key))
 	Walk(item, func(e Expression) bool {
 		r, ok := e.(Rewritable)
 		if p, within := e.(Parent); ok && r.IsRewritten() || within && convertsConstants(p.Operands()) {
@@ -59,4 +59,15 @@ func convertsConstants(all []Expression) bool {
 		}
 	}
 	return slices.ContainsFunc(constants, func(charset string) bool { return len(columns) > 0 && charset != columns[0] && columns[0] != "binary" })
+}
+
+// rowsRead returns the table of each column in an expression. The columns of a view print alike under all its aliases.
+func rowsRead(e Expression) (rows []int) {
+	Walk(e, func(e Expression) bool {
+		if c, ok := e.(*Column); ok {
+			rows = append(rows, c.Row)
+		}
+		return true
+	})
+	return rows
 }
