@@ -101,6 +101,9 @@ func (g *generator) addTable(number int) {
 	if t.partitioned && g.compared { // a trigger would show that MySQL reads one partition after the other
 		t.triggers = slices.DeleteFunc(t.triggers, func(event string) bool { return event != "insert" })
 	}
+	if t.partitioned && g.compared && !g.selectsCall { // while it logs statements, MySQL guards this counter with a mutex whose waiters it does not report
+		t.autoIncrement = false
+	}
 	t.unique = !t.partitioned && g.oneIn(2)
 	text := "id int not null"
 	if t.autoIncrement {

@@ -276,6 +276,9 @@ func (g *generator) update(t *table, in scope) string {
 }
 
 func (g *generator) joinedUpdate(t *table, in scope) string {
+	if g.compared && t.engine != innoDB && slices.Contains(t.triggers, "update") { // it would show the order of the rows, which is open
+		return g.update(t, in)
+	}
 	first := pick(g, in.readable...)
 	if first == t || g.oneIn(3) { // only a derived table may read the table that changes
 		rest := scope{readable: in.readable, depth: 2}
