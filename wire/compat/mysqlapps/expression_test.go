@@ -164,6 +164,9 @@ func (g *generator) conditional(s *scope, c class, depth int) *node {
 	if c == word || c == blob { // MySQL's GREATEST and LEAST mix up the buffers of computed strings
 		depth = 0
 	}
+	if c == clock { // both originals garble NULLIF of a TIME and NULL
+		return typed(c, pick(g, "GREATEST(", "LEAST("), e(), ", ", e(), ")")
+	}
 	return typed(c, pick(g, "NULLIF(", "GREATEST(", "LEAST("), e(), ", ", e(), ")")
 }
 
@@ -330,6 +333,9 @@ func (g *generator) comparable(s *scope) class {
 // comparand returns a source of literals to compare with an expression.
 func (g *generator) comparand(left *node) func() *node {
 	quoted, quiet := g.often("quoted number", 10) || left.class == largeID && g.chance(40), g.quiet
+	if left.class == largeID && hasPrefix(left.text, "NEW.", "OLD.") { // MySQL would compare doubles
+		quoted = false
+	}
 	return func() *node {
 		if left.column == nil || left.column.sql == "" {
 			return g.parameter(func() string { return g.value(left.class) })
@@ -403,8 +409,8 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 	case n < 40:
 		second := g.leaf(s, g.comparable(s))
 		element := func(e *node) *node {
-			if e.class == largeID { // in a row, MySQL compares a quoted id as a double
-				return g.parameter(func() string { return g.value(largeID) })
+			if e.class == largeID || e.class == clock { // in a row, MySQL compares a quoted id as a double, and a time as a string
+				return g.parameter(func() string { return g.value(e.class) })
 			}
 			return g.comparand(e)()
 		}

@@ -42,10 +42,10 @@ var rules = []rule{
 		return f.got.code == 1054 && f.want.code == 1393 && f.says(`^INSERT.* INTO v.* ON DUPLICATE`) && sameState(f.got, f.want)
 	}},
 	{"a query has two mistakes, and panda reports the one against ONLY_FULL_GROUP_BY", func(f *finding) bool {
-		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1463, 1267, 1270, 1271}, f.want.code) && f.last().readOnly
+		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1463, 1267, 1270, 1271}, f.want.code) && f.last().readOnly
 	}},
 	{"MySQL cannot sort a subquery by an alias of an outer column", func(f *finding) bool {
-		return f.refusedWith(1054, `in 'order clause'`) && f.mentions(`\(SELECT [^()]*a\d+\.\w+ AS `+f.refusedName())
+		return f.refusedWith(1054, `in 'order clause'`) && f.mentions(`\(SELECT [^()]*\w+ AS `+f.refusedName())
 	}},
 	{"MySQL does not resolve an alias of the outer query in the select list of a subquery in HAVING", func(f *finding) bool {
 		return f.refusedWith(1054, `in 'field list'`) && f.mentions(` AS `+f.refusedName()+`\b.* HAVING .*\(SELECT .*\b`+f.refusedName()+`\b`)
@@ -72,13 +72,30 @@ var rules = []rule{
 	{"MySQL does not find a key of GROUP BY in HAVING if it is a view's column and another key has its name", func(f *finding) bool {
 		return f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.mentions(`GROUP BY [^()]*\.`+f.refusedName()+`\b[^()]*\.`+f.refusedName()+`\b`)
 	}},
-	{"MySQL refuses a UNION of two collations, and panda lets the MIN or MAX of a column yield", func(f *finding) bool {
-		return f.refusedWith(1271, `'UNION'`) && f.mentions(`M(IN|AX)\((a\d+\.)?[sn]\w+\)`)
+	{"MySQL refuses a UNION of two collations, and panda lets an ENUM, MIN or MAX yield", func(f *finding) bool {
+		return f.refusedWith(1271, `'UNION'`) && f.mentions(`(M(IN|AX)\((a\d+\.)?[sn]\w+\)| ENUM\()`)
 	}},
 	{"a temporary table of MySQL cuts a choice between a signed and an unsigned integer to too few digits", func(f *finding) bool {
 		return f.difference == "rows" && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
 			return len(want) > 2 && len(got) > len(want) && strings.Trim(want, "-9") == "" && strings.Trim(got, "-0123456789") == ""
 		})
+	}},
+	{"CONCAT in HAVING appends to the result of a GROUP_CONCAT that it names by its alias", func(f *finding) bool {
+		return f.got.code == f.want.code && f.says(`GROUP_CONCAT\(.* HAVING .*\bCONCAT(_WS)?\(('.', )?s[_\d]+,`)
+	}},
+	{"in an UPDATE that joins a derived table, MySQL applies a view's CHECK OPTION to another row", func(f *finding) bool {
+		return f.refusedWith(1369, ``) && f.says(`^UPDATE v\d+ .*JOIN \(SELECT .* SET `)
+	}},
+	{"5.7 misses a default only when a SELECT supplies a valid row; panda does so at once, as 5.5.9 does", func(f *finding) bool {
+		return f.reference.name == "5.7" && (f.got.code == 1364 || f.got.code == 1423) && (f.want.code == 1048 || f.want.code == 0 && f.want.affected == 0) && f.says(`\) SELECT `)
+	}},
+	{"under SQL_BUFFER_RESULT, MySQL pads the DECIMAL of a CASE with zeros", func(f *finding) bool {
+		return f.difference == "rows" && f.says(`SQL_BUFFER_RESULT .*CASE `) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
+			return strings.Contains(got, ".") && strings.HasPrefix(want, got) && strings.Trim(want[len(got):], "0") == ""
+		})
+	}},
+	{"MySQL refuses to mix CONVERT(… USING utf8) with a SET, ENUM or MAX in another collation, which yields in panda", func(f *finding) bool {
+		return (f.refusedWith(1267, `utf8_general_ci,IMPLICIT`) || f.refusedWith(1271, ``)) && f.mentions(` USING utf8\)`) && f.mentions(`(MAX|MIN|ENUM|SET)\(`)
 	}},
 	{"MySQL cannot open a temporary table twice in a statement", func(f *finding) bool { return f.want.code == 1137 && f.earlier(`^CREATE TEMPORARY TABLE t`) }},
 	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},
@@ -125,16 +142,16 @@ func differsOnlyIn(got, want reply, corresponds func(got, want string) bool) boo
 	return len(own) > 0 && len(others) == 0 && got.rows == want.rows
 }
 
-var timestampField = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(\.\d+)?\|`)
+var timestamp = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d`)
 
 // rewritesNull reports whether only timestamps differ, in rows that have a NULL and that panda has left as they were.
-// Without such a column, MySQL only counts more rows.
+// In an upsert, MySQL also counts more rows, and fires their AFTER UPDATE trigger.
 func rewritesNull(f *finding) bool {
 	if f.got.code != f.want.code || f.last().counted && f.got.affected > f.want.affected {
 		return false
 	}
-	if f.difference == "affected rows" {
-		return f.says("ON DUPLICATE KEY UPDATE") && f.want.affected-f.got.affected <= 3
+	if more := f.want.affected - f.got.affected; f.says("ON DUPLICATE KEY UPDATE") && more >= 1 && more <= 3 && (f.difference == "affected rows" || f.earlier(`AFTER UPDATE ON`)) {
+		return true
 	}
 	for i, query := range stateQueries(f.last()) {
 		got, want := f.got.state[i].without(f.want.state[i]), f.want.state[i].without(f.got.state[i])
@@ -143,9 +160,10 @@ func rewritesNull(f *finding) bool {
 		}
 		for _, row := range got {
 			alike := func(other string) bool {
-				return timestampField.ReplaceAllString(other, "") == timestampField.ReplaceAllString(row, "")
+				return slices.EqualFunc(strings.Split(row, "|"), strings.Split(other, "|"), func(a, b string) bool { return a == b || timestamp.MatchString(b) })
 			}
-			if !strings.Contains(row, "NULL|") || !slices.ContainsFunc(f.before[query].text, alike) || !slices.ContainsFunc(want, alike) {
+			old := slices.ContainsFunc(f.before[query].text, alike) || f.got.affected < f.want.affected && f.says("ON DUPLICATE") // or the statement's own
+			if !strings.Contains(row, "NULL|") || !old || !slices.ContainsFunc(want, alike) {
 				return false
 			}
 		}

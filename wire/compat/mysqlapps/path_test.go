@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -59,6 +60,7 @@ type path struct {
 	conn       *connection
 	on         *mysqld.Server // which conn leads to
 	applied    []string       // the statements whose effects conn and the database hold
+	replies    []*reply       // to them
 	statements map[string]uint32
 	latin1     bool
 }
@@ -87,7 +89,7 @@ func (p *path) reset() {
 		p.conn.socket.Close()
 	}
 	p.conn, p.applied, p.statements, p.latin1 = p.connect(), nil, map[string]uint32{}, false
-	p.on = p.running
+	p.on, p.replies = p.running, nil
 	files, _ := filepath.Glob(filepath.Join(p.running.Dir, database, "rows*.txt"))
 	for _, file := range files {
 		os.Remove(file)
@@ -99,7 +101,9 @@ func (p *path) reset() {
 	var r reply
 	p.conn.send(comQuery, setup, &r, false)
 	if p.conn.flush(); r.code != 0 {
-		p.t.Logf("%s is restarted: %s\n%s", p, r.text, p.discard())
+		if p.t.Logf("%s is restarted: %s\n%s", p, r.text, p.discard()); p.name == "panda" {
+			p.t.Fail()
+		}
 		p.reset()
 	}
 }
@@ -139,10 +143,13 @@ func hasPrefix(text string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
 }
 
+// choosesDecimal matches the queries whose digits may depend on whether their rows are stored, as a cursor's are.
+var choosesDecimal = regexp.MustCompile(`(CASE|IF|COALESCE|GREATEST|LEAST).* AS d[_\d]`)
+
 func (p *path) send(s *statement, r *reply) {
 	text, comment := s.String(), ""
 	if !s.readOnly {
-		p.applied = append(p.applied, text)
+		p.applied, p.replies = append(p.applied, text), append(p.replies, r)
 	}
 	switch {
 	case p.method == prepared && hasPrefix(text, "SELECT", "(", "INSERT", "REPLACE", "UPDATE", "DELETE", "CALL", "SET @"):
@@ -156,7 +163,7 @@ func (p *path) send(s *statement, r *reply) {
 			p.statements[b.String()] = p.conn.prepare(p.encode(b.String()), r)
 		}
 		if id := p.statements[b.String()]; id != 0 {
-			p.conn.execute(id, literals, r, s.ordered, s.readOnly && s.step%3 == 0)
+			p.conn.execute(id, literals, r, s.ordered, s.readOnly && s.step%3 == 0 && !choosesDecimal.MatchString(text))
 		}
 		return
 	case p.method == cached && (s.readOnly || s.counted) && hasPrefix(text, "SELECT", "INSERT", "UPDATE", "DELETE"):

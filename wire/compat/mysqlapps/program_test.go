@@ -389,6 +389,9 @@ func (g *generator) effect(p *program) *node {
 // call calls a procedure, or a function with effects, from a program or (if p is nil) from the client. It may return nil.
 func (g *generator) call(s *scope, p *program) *node {
 	r, ok := pickIf(g, g.routines, func(r *routine) bool {
+		if p != nil && !p.standalone && g.atomicPrograms && r.returns != none && r.writes != 0 { // the calling statement may fail after some writes
+			return false
+		}
 		return !r.pure && (p == nil || (p.standalone || !r.standalone) && r.writes&g.unwritable == 0 && (r.reads|r.writes)&g.unreadable == 0 && r.work*p.repeats < 5000)
 	})
 	if !ok {

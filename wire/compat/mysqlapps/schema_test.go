@@ -393,7 +393,8 @@ func (g *generator) updatableQuery() (q query) {
 	q.hasSubquery = where != nil && hasSealed(where)
 	if q.hasSubquery {
 		_, subquery, _ := strings.Cut(where.String(), "(SELECT ")
-		q.noInsert = q.noInsert || viewOrGroups.MatchString(subquery) || strings.Contains(subquery, alias+".")
+		q.noInsert = q.noInsert || viewOrGroups.MatchString(subquery) ||
+			slices.ContainsFunc(s.references, func(r reference) bool { return strings.Contains(subquery, r.qualifier+".") })
 	}
 	if len(items) == len(base.columns) && !q.computes() && g.chance(60) {
 		items = []*node{seq(alias, ".*")}

@@ -29,6 +29,11 @@ func (s *shrinker) fails(script []*statement, cost int) bool {
 	if compare(last, got, want) != s.difference || got.code != s.got.code || want.code != s.want.code {
 		return false
 	}
+	for i, text := range s.suspect.applied[:max(len(s.suspect.applied)-1, 0)] { // a smaller definition must mean the same to both
+		if strings.HasPrefix(text, "CREATE") && (s.suspect.replies[i].code == 0) != (s.reference.replies[i].code == 0) {
+			return false
+		}
+	}
 	if s.witness == nil {
 		return true
 	}

@@ -189,13 +189,13 @@ var (
 func (g *generator) comparedValue(c *column, quoted, quiet bool) string {
 	v := g.valueOf(c)
 	switch {
-	case g.chance(2) && c.class != largeID: // beside a NULL, MySQL compares quoted ids as doubles
+	case g.chance(2) && c.class != largeID && c.class != clock: // beside a NULL, MySQL compares quoted ids as doubles, and finds no TIME
 		return "NULL"
 	case c.class <= decimal && quoted:
 		return "'" + v + "'"
 	case !g.chance(12):
 		return v
-	case c.class == integer, c.class == double:
+	case c.class == integer && !g.later, c.class == double: // 5.7 rounds a fraction to look it up in a derived table
 		return g.value(decimal)
 	case c.class == decimal:
 		return g.value(integer)

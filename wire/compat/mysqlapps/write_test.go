@@ -90,7 +90,7 @@ func (g *generator) insertedColumns(target *relation) (columns []*column, list *
 // newValue returns a value for a column: mostly a literal, or an expression over a scope.
 func (g *generator) newValue(s *scope, c *column, computed int) *node {
 	switch {
-	case g.chance(3) && !(c.auto && g.zeroIDs): // MySQL would store 0
+	case g.chance(3) && !(c.auto && g.zeroIDs) && !c.bits: // MySQL would store the id 0, and MyISAM overwrites the column after a BIT
 		return seq("DEFAULT")
 	case c.origin == c && c.idsMax == 0 && !c.notNull && s.count(c.name) == 1 && !s.qualify && g.chance(3):
 		return seq("DEFAULT(", c.name, ")")
