@@ -16,6 +16,7 @@ type subqueryComparison struct {
 	value      Expression
 	sign       int // -1: the column is the right operand
 	comparator Comparator
+	isMinMax   bool // value is that of a row: first NULL if the subquery has one, then the minimum or maximum
 }
 
 // WithoutConversion returns a comparator for comparing a column with many values, none of which is converted to the
@@ -53,6 +54,7 @@ func newSubqueryComparison(column, value Expression, sign int) *subqueryComparis
 	if k, ok := value.(*Cached); ok {
 		l.value = k.X
 	}
+	l.isMinMax = isSubqueryMinMax(l.value)
 	return l
 }
 
@@ -91,6 +93,11 @@ type convertedValue struct {
 }
 
 func (l *subqueryComparison) compare(f *Context) (order int, null, fits bool) {
+	if l.isMinMax {
+		if v := l.value.Eval(f); v.IsNull() {
+			return 0, true, true
+		}
+	}
 	kept, ok := f.State(l.value).(*convertedValue)
 	if !ok {
 		kept = l.convert(f)
@@ -111,9 +118,6 @@ func (l *subqueryComparison) compare(f *Context) (order int, null, fits bool) {
 // convert evaluates the subquery and converts its result to the column's type.
 func (l *subqueryComparison) convert(f *Context) *convertedValue {
 	v := l.value.Eval(f)
-	if v.IsNull() && isSubqueryMinMax(l.value) { // another row has more
-		return &convertedValue{fits: true}
-	}
 	kept := &convertedValue{fits: true}
 	f.SetState(l.value, kept)
 	if v.IsNull() {
