@@ -246,11 +246,16 @@ func reset(c *command.Call) {
 	s.tx = nil
 	s.unwatch()
 	if s.subs.any() { // as for UNSUBSCRIBE
-		c.Space.LockWidening(nil, c.NowMS)
+		awaitsScripts := !s.Interrupts() // a busy script may never end
+		if awaitsScripts {
+			c.Space.LockWidening(nil, c.NowMS)
+		}
 		taken := s.worker.lockMessages()
 		s.unsubscribeAll()
 		s.worker.unlockMessages(taken)
-		c.Space.Unlock()
+		if awaitsScripts {
+			c.Space.Unlock()
+		}
 	}
 	s.stopTracking()
 	s.stopMonitor()

@@ -14,6 +14,7 @@ import (
 //  2. A subscribed client's own command takes the lock too, and puts the messages so far before its reply.
 //  3. Subscriptions change under that lock, and only while no script or transaction runs that may count subscribers
 //     (command.Spec.Subscribes). A transaction that changes them locks all keys, and holds that lock throughout.
+//     A connection that closes waits for neither.
 
 // lockMessages takes Server.messageOrder, and reports false if the worker has it already. No key may be locked afterwards.
 func (w *worker) lockMessages() (taken bool) {
