@@ -20,6 +20,7 @@ type Comparator struct {
 	tolerance        float64 // floats with fixed decimals are equal within this distance; 0: exact
 	elements         []Comparator
 	IgnoreSign       bool // integers are compared by their bits, as in CASE, and in IN unless all are constants
+	longNumbers      bool // AsDecimals stands in for AsDoubles; see needsAllDigits
 	Ordered          bool // an inequality: for rows, the first NULL makes the result NULL
 	subqueryConstant *subqueryComparison
 	dateFallback     *stringFallback
@@ -116,7 +117,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		cacheConverted(x, values.ClassDecimal)
 		cacheConverted(y, values.ClassDecimal)
 	case needsAllDigits(*x, *y), needsAllDigits(*y, *x):
-		c.Mode, *x, *y = AsDecimals, Narrowed(*x), Narrowed(*y)
+		c.Mode, c.longNumbers, *x, *y = AsDecimals, true, Narrowed(*x), Narrowed(*y)
 		cacheConverted(x, values.ClassDecimal)
 		cacheConverted(y, values.ClassDecimal)
 	default:
@@ -164,7 +165,8 @@ func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (b
 	if exact := func(e Expression) bool {
 		return needsAllDigits(*x, e) || e.Type().Class() == values.ClassInt || e.Type().Class() == values.ClassDecimal
 	}; class == values.ClassDouble && isLongExact(a) && exact(*low) && exact(*high) {
-		class, *low, *high = values.ClassDecimal, Narrowed(*low), Narrowed(*high)
+		*low, *high = Narrowed(*low), Narrowed(*high)
+		return LongNumberComparator(), LongNumberComparator(), nil
 	}
 	if class != values.ClassString {
 		dateAsNumber(s, *x, low)
@@ -359,6 +361,10 @@ func (c *Comparator) CompareValues(f *Context, a, b *values.Value, t, u *values.
 		}
 		return values.Compare(a, b, nil)
 	case AsDecimals:
+		if c.longNumbers {
+			x, y := f.toLongNumber(a), f.toLongNumber(b)
+			return x.Compare(&y)
+		}
 		x, y := f.ToDecimal(a), f.ToDecimal(b)
 		return x.Compare(&y)
 	case AsDates:

@@ -55,3 +55,15 @@ func readAsDecimal(beside Expression, constant *Expression) {
 	number.SetPrecision(int(d.IntDigits)+int(d.Scale), d.Scale)
 	*constant = NewLiteral(values.OfDecimal(&d), number)
 }
+
+// toLongNumber converts a value to a DECIMAL, with the warnings of a conversion to a DOUBLE.
+func (f *Context) toLongNumber(v *values.Value) values.Decimal {
+	if v.Kind == values.String {
+		f.ToDouble(v)
+	}
+	d, _ := v.ToDecimal()
+	return d
+}
+
+// LongNumberComparator compares long numbers with strings by all their digits.
+func LongNumberComparator() Comparator { return Comparator{Mode: AsDecimals, longNumbers: true} }

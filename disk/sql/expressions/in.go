@@ -335,7 +335,7 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 			c.Mode = eval.AsInts
 			if t := in.x.Items[i].Type(); t.Column == disk.TypeLongLong && t.Unsigned && // a string would be read as signed
 				slices.ContainsFunc(in.list, func(row *eval.Row) bool { return row.Items[i].Type().Column.IsString() }) {
-				c.Mode = eval.AsDecimals
+				c = eval.LongNumberComparator()
 			}
 		case values.ClassDecimal:
 			c.Mode = eval.AsDecimals

@@ -431,7 +431,7 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 				made, err = s.rewriteAutoIsNull(made, is)
 			}
 		}
-		if err == nil {
+		if err == nil && (c != clauseOn || !in.isOuterJoined) {
 			made, err = s.rewriteDateIsNull(made)
 		}
 		if err != nil {
