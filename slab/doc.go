@@ -21,7 +21,7 @@
 //   - Snapshot shows the items of one moment while they change.
 //   - Effect describes a change, and EffectLog receives every one (see slab/effects).
 //
-// admit.go makes room before a Redis command, and sample.go and frequency.go evict by Redis's policies.
+// admit.go makes room before a Redis command, and sample.go, weights.go and frequency.go evict by Redis's policies.
 // sparse.go finds a few keys among many others.
 // cachedb.go separates cache items from other keys, compact.go frees sparsely used runs, and census.go
 // counts the keys of each database.

@@ -121,23 +121,27 @@ func (s *Store) claimRun(v *victim, id uint32) bool {
 	return true
 }
 
-// pickCandidate finds the first key that may be evicted, from a random place in the index on.
+// pickCandidate finds a random key that may be evicted. If the shard that it draws is busy or has none, any other will do.
 func (s *Store) pickCandidate(v *victim) (c candidate, ok bool) {
+	if sh := s.drawShard(v); v.lock(sh) {
+		sh.checkWeight()
+		c, ok = sh.pickCandidate(v)
+		sh.mu.Unlock()
+	}
 	first := rand.IntN(len(s.shards))
 	for i := 0; i < len(s.shards) && !ok && v.busy == nil; i++ {
-		sh := &s.shards[(first+i)&int(s.shardMask)]
-		if !v.lock(sh) {
-			continue
-		}
-		if sh.index.items > 0 && (s.covers(false) || sh.uncounted || sh.keys.expiring() > 0) {
+		if sh := &s.shards[(first+i)&int(s.shardMask)]; v.lock(sh) {
 			c, ok = sh.pickCandidate(v)
+			sh.mu.Unlock()
 		}
-		sh.mu.Unlock()
 	}
 	return c, ok
 }
 
 func (sh *shard) pickCandidate(v *victim) (c candidate, ok bool) {
+	if sh.weight() <= 0 {
+		return c, false
+	}
 	x := &sh.index
 	if c, ok = sh.probe(v, &x.cur, probeBuckets); ok {
 		return c, true

@@ -130,6 +130,7 @@ type Store struct {
 	turnover       turnover                 // guarded by the arena's lock
 	evictTally     tally                    // of that victim
 	evictedIdle    evictedIdles
+	weights        shardWeights
 	tiering        tiering
 	crawler        crawler
 	purges         purges
@@ -344,6 +345,7 @@ func (s *Store) openShards() error {
 	words := make([]uint64, stride*len(s.shards))
 	s.zeroSeg = zeroSegment
 	s.census.open(len(s.shards))
+	s.weights.sums = make([]atomic.Int64, len(s.shards))
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.store, sh.first, sh.bits = s, uint16(i), uint8(bits.Len16(s.shardMask))

@@ -2,7 +2,6 @@ package redis
 
 import (
 	"cmp"
-	"math/rand/v2"
 	"slices"
 	"strings"
 
@@ -20,6 +19,8 @@ const (
 	SmallestLimit = 32 << 20
 
 	victims = 10 // keys of which the worst one is evicted; as good as Redis's 5 with its pool
+	// victimsPerPlace are neighbors in the index. Neighbors may share a hash tag, and so be alike.
+	victimsPerPlace = 2
 )
 
 // admit makes room for a request that may store something, and sets worker.oom. flags are the request's, or those of
@@ -143,20 +144,29 @@ func (w *worker) evictOne(policy string) bool {
 	return true
 }
 
-// victims looks at some keys from a random place on.
+// victims samples the keys that the policy covers. A key may be listed more than once.
 func (w *worker) victims(policy string) (list []victim) {
-	volatile, now := strings.HasPrefix(policy, "volatile"), w.SeenMS
+	for want := victimsPerPlace; want <= victims; want += victimsPerPlace {
+		if list = w.appendVictims(list, want, strings.HasPrefix(policy, "volatile")); len(list) < want {
+			break
+		}
+	}
+	return list
+}
+
+// appendVictims adds keys from a random place on, until the list has want of them.
+func (w *worker) appendVictims(list []victim, want int, volatile bool) []victim {
 	look := func(it slab.Item) bool {
 		if (!volatile || it.ExpiresAtMS() != 0) && it.DB() != slab.CacheDB {
 			list = append(list, victim{db: w.server.clientDB(it.DB()), name: slices.Clone(it.Key())})
 		}
-		return len(list) < victims
+		return len(list) < want
 	}
-	cursor := slab.CursorOf(rand.Uint64N(w.lastCursor()))
+	cursor := w.Handle.EvictionCursor()
 	for range 2 { // what is before the random place comes after the end
-		for len(list) < victims && !w.Handle.Walk(&cursor, now, walkBuckets, look) {
+		for len(list) < want && !w.Handle.Walk(&cursor, w.SeenMS, walkBuckets, look) {
 		}
-		if len(list) >= victims {
+		if len(list) >= want {
 			break
 		}
 		cursor = slab.Cursor{}

@@ -1,0 +1,41 @@
+package redis
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// TestEvictionIgnoresHashTags fills the memory with keys of few hash tags, and so of few shards. Newer keys in the other
+// shards must displace them. Sampling is random and may cost a new key now and then; the margin is far beyond that.
+func TestEvictionIgnoresHashTags(t *testing.T) {
+	skipUnderRaceDetector(t)
+	const oldKeys, newKeys, keptMin = 5000, 200, 190
+	value := strings.Repeat("v", 2000)
+	for _, policy := range []string{"allkeys-lru", "allkeys-lfu", "volatile-ttl"} {
+		for _, limit := range []string{"0", "7mb"} { // the store's eviction, and the server's below SmallestLimit
+			for _, tags := range []int{1, 5} {
+				r := newRigOf(t, 9<<20)
+				c := r.dial()
+				c.call("config", "set", "maxmemory-policy", policy, "maxmemory", limit)
+				for i := range oldKeys {
+					c.call("set", fmt.Sprintf("{%d}%d", i%tags, i), value, "ex", "9000")
+				}
+				if c.call("dbsize") == fmt.Sprintf(":%d\r\n", oldKeys) {
+					t.Fatal("the memory is not full")
+				}
+				r.nowMS += 600_000
+				r.server.env.Store.Handle(0).Tick(r.nowMS)
+				exists := []string{"exists"}
+				for i := range newKeys {
+					exists = append(exists, fmt.Sprint("new", i))
+					c.call("set", exists[i+1], value, "ex", "99000")
+				}
+				if kept, _ := strconv.Atoi(strings.Trim(c.call(exists...), ":\r\n")); kept < keptMin {
+					t.Errorf("%s, maxmemory %s, %d tags: %d of %d new keys were kept", policy, limit, tags, kept, newKeys)
+				}
+			}
+		}
+	}
+}
