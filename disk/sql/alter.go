@@ -55,6 +55,9 @@ func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
 		if triggers, _ := s.loadTriggers(source); len(triggers) > 0 && s.resolveSchema(renamed.Schema) != schema {
 			return errno.New(errno.TrgInWrongSchema)
 		}
+		if err := s.checkReservedName(renamed.Name); err != nil {
+			return err
+		}
 		if err := s.reserveRenameTarget(renamed, temporary); err != nil {
 			return err
 		}
@@ -112,6 +115,26 @@ func (s *Session) validateAlteredKeys(d *ddl.Builder, old *disk.Table, copy stri
 
 // alterCopyPrefix begins the name of the intermediate table of ALTER TABLE.
 const alterCopyPrefix = "#sql-"
+
+// isAlterCopy reports whether a name has the form that ALTER TABLE generates: the prefix, and two hexadecimal numbers
+// with an underscore between them.
+func isAlterCopy(name string) bool {
+	numbers, ok := strings.CutPrefix(name, alterCopyPrefix)
+	if !ok {
+		return false
+	}
+	isHex := func(s string) bool { return s != "" && strings.Trim(s, "0123456789abcdef") == "" }
+	started, session, _ := strings.Cut(numbers, "_")
+	return isHex(started) && isHex(session)
+}
+
+// checkReservedName keeps users of a cluster from giving a table such a name, since its changes would not be replicated.
+func (s *Session) checkReservedName(name string) error {
+	if s.replica != nil && isAlterCopy(name) {
+		return errno.New(errno.WrongTableName, name)
+	}
+	return nil
+}
 
 // alterByCopy creates the new table under an intermediate name, fills it, and replaces the old table with it. stay
 // reports that MySQL 5.5 would leave the rows in place and not check their values. Where InnoDB can do that too, nothing

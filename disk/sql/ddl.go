@@ -282,7 +282,7 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 	if schema == "" {
 		return errno.New(errno.NoDbError)
 	}
-	if err := s.checkTableName(schema, q.Table.Name); err != nil {
+	if err := firstError(s.checkTableName(schema, q.Table.Name), s.checkReservedName(q.Table.Name)); err != nil {
 		return err
 	}
 	s.closeHandlers(schema, q.Table.Name)
@@ -677,6 +677,9 @@ func (s *Session) renameTable(from, to *ast.TableName) error {
 	defer s.ignoreTemporary(s.resolveSchema(from.Schema), from.Name)()
 	source, err := s.lockExclusive(s.resolveSchema(from.Schema), from.Name)
 	if err != nil {
+		return err
+	}
+	if err := s.checkReservedName(to.Name); err != nil && !isAlterCopy(from.Name) { // a copy gets its table's name, whatever that is
 		return err
 	}
 	if source.View != nil {

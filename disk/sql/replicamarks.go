@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -50,7 +49,7 @@ func (rs *replicaSession) setMark(id *uint64, in *binlog.Intent) error {
 // beforeWrite is called when a statement opens a table to change its rows.
 func (rs *replicaSession) beforeWrite(source *planner.Source) error {
 	s := rs.session
-	if source.Table.Transactional() || s.isTemporary(source.Schema, source.Name) || strings.HasPrefix(source.Name, alterCopyPrefix) {
+	if source.Table.Transactional() || s.isTemporary(source.Schema, source.Name) || isAlterCopy(source.Name) {
 		return nil
 	}
 	if !isReplicatedTable(source) {

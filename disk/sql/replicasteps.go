@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"time"
@@ -230,13 +231,31 @@ func (f *follower) dropEmptiedSchema(schema string) error {
 		return cmp.Or(err, errors.New("the database has tables that the leader lacks"))
 	}
 	for _, path := range f.replica.strayFiles(schema) {
-		kept := "stray-" + strings.Replace(path, "/", "-", 1)
-		if err := f.replica.folder.Rename(path, kept); err != nil {
+		kept, err := f.replica.strayName(path)
+		if err == nil {
+			err = f.replica.folder.Rename(path, kept)
+		}
+		if err != nil {
 			return err
 		}
 		f.replica.warn(fmt.Sprintf("the dropped database had the file %s, which is kept as %s", path, kept))
 	}
 	return f.server.tables.Dir.DropSchema(schema)
+}
+
+// strayNameBytesMax leaves room for a number within the 255 bytes of a file's name.
+const strayNameBytesMax = 240
+
+// strayName returns an unused name at the top of the directory for a file of a dropped database.
+func (r *Replica) strayName(path string) (string, error) {
+	files, err := r.folder.List(".")
+	base := "stray-" + strings.Replace(path, "/", "-", 1)
+	base = strings.ToValidUTF8(base[:min(len(base), strayNameBytesMax)], "")
+	name := base
+	for n := 2; slices.ContainsFunc(files, func(f fs.FileInfo) bool { return f.Name() == name }); n++ {
+		name = fmt.Sprintf("%s.%d", base, n)
+	}
+	return name, err
 }
 
 // table returns the definition in a step's file.
@@ -250,7 +269,7 @@ func (step *definitionStep) table() (*disk.Table, error) {
 
 func (f *follower) createStored(step *definitionStep) error {
 	t, err := step.table()
-	if err == nil && strings.HasPrefix(step.Name, alterCopyPrefix) { // an earlier attempt may have left it
+	if err == nil && isAlterCopy(step.Name) { // an earlier attempt may have left it
 		err = ignoreMissing(f.dropTable(step.Schema, step.Name))
 	}
 	if err != nil {
