@@ -40,7 +40,7 @@ it only says what it would do.`
 
 const repairLong = `Declare that this node's replica of a shard is right, after "panda cluster slots --check" has
 found that the replicas disagree. All others are copied from it, and their directories are
-set aside.`
+set aside. Without --force it only says what it would do.`
 
 // mysqlCommands are the subcommands for MySQL in the cluster.
 func (o *clusterCommand) mysqlCommands() []*cobra.Command {
@@ -69,6 +69,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 	recovery.Flags().BoolVar(&order.Force, "force", false, "accept that commits may be lost")
 	repair := command(sqlcluster.OrderRepair, "repair-mysql SHARD", "Copy this node's replica of a shard to all others", repairLong, cobra.ExactArgs(1),
 		func(args []string) (err error) { order.Shard, err = strconv.Atoi(args[0]); return err })
+	repair.Flags().BoolVar(&order.Force, "force", false, "accept that the other replicas are replaced")
 	root := command(sqlcluster.OrderRoot, "reset-mysql-root", "Give MySQL's local root account a new password, and print it", "", cobra.NoArgs,
 		func([]string) error { return nil })
 	locate := &cobra.Command{

@@ -37,3 +37,13 @@ func (n *Node) AllReadResults() bool {
 	}
 	return true
 }
+
+// WatchResults sets the function that reports whether a shard on this node has entries with results; nil: none has.
+func (n *Node) WatchResults(has func() bool) { n.hasResults.Store(&has) }
+
+// needsResults reports whether a new member must be able to apply entries with results. Gossip alone cannot tell,
+// because a process that has restarted does not know the releases of members that are down.
+func (n *Node) needsResults() bool {
+	has := n.hasResults.Load()
+	return n.State().MySQL != nil && (n.AllReadResults() || has != nil && *has != nil && (*has)())
+}

@@ -92,13 +92,14 @@ type Node struct {
 	suspects    chan route.NodeID
 	serves      atomic.Bool
 	services    atomic.Pointer[ServiceHandler]
-	dataIntact  bool                      // the data directory holds the previous process's data; guarded by membership
-	describedAt time.Time                 // last check of updateDescription; owned by run
-	lease       atomic.Int64              // its expiry, as a time.Duration since started
-	leaseEnded  atomic.Bool               // EndLease was called
-	leaderSince time.Time                 // owned by runLeader
-	noticed     map[incarnation]time.Time // members that gossip has not seen, when the leader first looked for them
-	deaths      chan struct{}             // gossip reports a dead node
+	hasResults  atomic.Pointer[func() bool] // see WatchResults
+	dataIntact  bool                        // the data directory holds the previous process's data; guarded by membership
+	describedAt time.Time                   // last check of updateDescription; owned by run
+	lease       atomic.Int64                // its expiry, as a time.Duration since started
+	leaseEnded  atomic.Bool                 // EndLease was called
+	leaderSince time.Time                   // owned by runLeader
+	noticed     map[incarnation]time.Time   // members that gossip has not seen, when the leader first looked for them
+	deaths      chan struct{}               // gossip reports a dead node
 
 	membership     sync.Mutex      // joining and leaving
 	stateMu        sync.Mutex      // guards state and Router

@@ -504,7 +504,7 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 	if a.For != 0 && n.State().Member(a.For) != nil && !n.isDead(ctx, a.For) {
 		return nil, errStillAlive
 	}
-	if a.Entries < entryFormat && n.State().MySQL != nil && n.AllReadResults() {
+	if a.Entries < entryFormat && n.needsResults() {
 		return nil, errors.New("the new node's version of panda cannot apply the changes of this cluster's MySQL; upgrade it first")
 	}
 	var id route.NodeID

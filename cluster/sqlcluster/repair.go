@@ -2,16 +2,28 @@ package sqlcluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 )
 
-// repairShard has all other replicas of a shard copied from this node's.
+// repairShard has all other replicas of a shard copied from this node's. Without Order.Force it only says so.
 func (n *Node) repairShard(ctx context.Context, o *Order) (note string, err error) {
+	var r *replica
 	t := n.tenure.Load()
-	if t == nil || t.readyReplica(o.Shard) == nil {
+	if t != nil {
+		r = t.readyReplica(o.Shard)
+	}
+	if r == nil {
 		return "", fmt.Errorf("this node has no replica of shard %d; run the command on the node whose replica is right", o.Shard)
 	}
-	if err := t.readyReplica(o.Shard).Prevail(ctx); err != nil {
+	if !t.member.AllReadResults() { // 1.0.0-rc1 empties its directory before it has a copy
+		return "", errors.New("a node runs an older version of panda, or has not been heard from; upgrade, start or remove it first")
+	}
+	if !o.Force {
+		return "", fmt.Errorf("nothing has been changed; with --force:\nall other replicas of shard %d are replaced by copies from node %d, and ROWS THAT ONLY THEY HAVE ARE LOST, "+
+			"except in the directories that are set aside.\nThe shard has no majority until enough copies have arrived", o.Shard, t.self)
+	}
+	if err := r.Prevail(ctx); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("The other replicas of shard %d are copied from this node. Their directories are set aside; see `panda cluster status`.", o.Shard), nil

@@ -60,11 +60,22 @@ func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error
 		return nil, errors.Join(err, t.close())
 	}
 	m.HandleServices(t.serve)
+	m.WatchResults(t.hasResults)
 	t.running.Go(t.runReports)
 	t.running.Go(func() { watchDisk(t.ctx.Done(), d.probe, t.noteStall) })
 	n.tenure.Store(t)
 	n.config.Log.Info("[mysql] this node serves the cluster's tables", "replicas", d.path)
 	return t, nil
+}
+
+// hasResults reports whether one of the node's replicas has entries with results.
+func (t *tenure) hasResults() bool {
+	for shard := range t.keepers {
+		if r := t.replica(shard); r != nil && r.HasResults() {
+			return true
+		}
+	}
+	return false
 }
 
 // serve dispatches a stream of another member.
@@ -227,6 +238,7 @@ func (t *tenure) close() error {
 		return nil
 	}
 	t.member.HandleServices(nil)
+	t.member.WatchResults(nil)
 	t.cancel()
 	t.front.Close()
 	t.running.Wait()

@@ -57,6 +57,8 @@ type compareRequest struct {
 	Group    consensus.GroupID
 	Sum      uint64 // the ID of the sum that is wanted
 	Outvoted string // or what the replica has wrong
+	// KnowsUnreadable says that the leader understands sql.SumUnreadable. Release 1.0.0-rc1 would count it as a vote.
+	KnowsUnreadable bool `json:",omitempty"`
 }
 
 type compareReply struct {
@@ -88,7 +90,7 @@ func (s *Shard) Compare(ctx context.Context) (c Comparison, err error) {
 		}
 		sums, wait := map[route.NodeID]string{self: own}, sumWaitMin+sumWaitFactor*time.Since(began)
 		for _, node := range others {
-			if reply, err := s.ask(ctx, node, compareRequest{Sum: id}, wait); err == nil {
+			if reply, err := s.ask(ctx, node, compareRequest{Sum: id, KnowsUnreadable: true}, wait); err == nil {
 				sums[node], damaged[node] = reply.Sum, reply.Damaged
 			} else {
 				c.Silent = append(c.Silent, node)
@@ -166,7 +168,8 @@ func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Differe
 	return repairs
 }
 
-// Prevail has all other replicas copied anew, for an operator who has decided that this one is right.
+// Prevail has all other replicas copied anew, for an operator who has decided that this one is right. It first reads
+// all files as a copy would, and changes nothing if that fails.
 func (s *Shard) Prevail(ctx context.Context) error {
 	waiting, cancel := context.WithTimeout(ctx, sumWaitMin)
 	defer cancel()
@@ -176,6 +179,12 @@ func (s *Shard) Prevail(ctx context.Context) error {
 	status := s.group.Status()
 	if s.Damaged() || !slices.ContainsFunc(status.Members, func(m consensus.Member) bool { return m.ID == status.ID && m.Voter }) {
 		return errors.New("this replica is damaged, or does not vote yet")
+	}
+	if err := s.WriteCopy(ctx, struct {
+		io.Reader
+		io.Writer
+	}{Writer: io.Discard}); err != nil {
+		return fmt.Errorf("nothing has been changed, because this replica cannot be copied: %w", err)
 	}
 	others := s.otherNodes()
 	failures := make([]error, len(others))
@@ -261,5 +270,9 @@ func (s *Shard) answer(ctx context.Context, q *compareRequest) (string, error) {
 		s.outvote(in, q.Outvoted)
 		return "", nil
 	}
-	return in.replica.AwaitSum(ctx, q.Sum)
+	sum, err := in.replica.AwaitSum(ctx, q.Sum)
+	if sum == sql.SumUnreadable && !q.KnowsUnreadable {
+		return "", errors.New("the replica cannot read the table")
+	}
+	return sum, err
 }

@@ -165,6 +165,46 @@ func TestDamageIsNotCopied(t *testing.T) {
 	})
 }
 
+func TestDamagedReplicaCannotPrevail(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(needles)
+		n := c.followers()[0]
+		c.damage(n, "a")
+		if err := n.Prevail(context.Background()); !datadir.IsDamage(err) || strings.Contains(err.Error(), "no table") {
+			c.t.Fatalf("got %v", err)
+		}
+		c.run("INSERT INTO d.b VALUES ('more')")
+	})
+}
+
+func TestCopyNamesAnOrphanedTablespace(t *testing.T) {
+	simulate(t, 1, func(c *cluster) {
+		c.run(needles)
+		f, err := c.leader().data.Open("d/orphan.ibd", dio.Create)
+		c.check(err)
+		_, err = f.WriteAt(bytes.Repeat([]byte{1}, 1<<14), 0)
+		c.check(errors.Join(err, f.Close()))
+		if err := c.leader().WriteCopy(context.Background(), new(bytes.Buffer)); err == nil || !strings.Contains(err.Error(), "d/orphan.ibd belongs to no table") {
+			c.t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestOlderLeaderGetsNoSumOfAnUnreadableTable(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(needles)
+		n, ctx := c.followers()[0], context.Background()
+		c.damage(n, "a")
+		for table, readable := range map[string]bool{"a": false, "b": true} {
+			id, _, err := c.leader().serving().replica.SumTable(ctx, "d", table)
+			c.check(err)
+			if reply, err := c.leader().ask(ctx, n.id, compareRequest{Sum: id}, sumWaitMin); (err == nil) != readable {
+				c.t.Errorf("%s: %+v, %v", table, reply, err)
+			}
+		}
+	})
+}
+
 // Each replica has one of the tables, so that a copy in either direction would lose the other.
 func TestNoRepairWithoutAGoodReplica(t *testing.T) {
 	simulate(t, 2, func(c *cluster) {

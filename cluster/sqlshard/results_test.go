@@ -92,6 +92,31 @@ func TestDropOfDatabaseWithStrayFiles(t *testing.T) {
 		c.runScript(k, "DROP DATABASE d")
 		c.wantEverywhere("SHOW DATABASES LIKE 'd'", "")
 		c.readFile(follower.data, "stray-d-rows.txt")
+
+		k.run("CREATE DATABASE d")
+		c.wantEqual()
+		for _, name := range []string{"rows.txt", strings.Repeat("x", 255)} {
+			f, err := follower.data.Open("d/"+name, dio.Create)
+			c.check(err)
+			c.check(f.Close())
+		}
+		c.runScript(k, "DROP DATABASE d")
+		for _, name := range []string{"rows.txt", "rows.txt.2", strings.Repeat("x", 232)} {
+			c.readFile(follower.data, "stray-d-"+name)
+		}
+	})
+}
+
+func TestTablesNamedLikeTheCopyOfAlter(t *testing.T) {
+	simulate(t, 2, func(c *cluster) {
+		k := c.connect(c.leader(), false)
+		k.run("CREATE DATABASE d; USE d; CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON UPDATE CASCADE)")
+		c.runScript(k, "INSERT p VALUES (1); INSERT c VALUES (1); RENAME TABLE c TO `#sql-x`; UPDATE p SET id = 2")
+		c.wantEverywhere("SELECT * FROM d.`#sql-x`", "2")
+		for _, q := range []string{"CREATE TABLE `#sql-1a_2` (a INT)", "RENAME TABLE p TO `#sql-1a_2`", "ALTER TABLE p ADD b INT, RENAME `#sql-1a_2`"} {
+			k.refuses(q, errno.WrongTableName)
+		}
+		c.wantEverywhere("SELECT * FROM d.p", "2")
 	})
 }
 
@@ -139,6 +164,9 @@ func TestEntriesChangeTheirFormatOnce(t *testing.T) {
 			if n != first {
 				c.start(n)
 			}
+		}
+		if !c.leader().HasResults() {
+			c.t.Error("the next leader would admit a node that cannot read results")
 		}
 		if c.run("DELETE FROM d.top"); !sendsResults() {
 			c.t.Error("the next leader has returned to the older format")

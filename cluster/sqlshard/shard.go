@@ -178,6 +178,12 @@ func (s *Shard) Damaged() bool {
 	return in != nil && in.damaged.Load()
 }
 
+// HasResults reports whether the shard is known to have entries that release 1.0.0-rc1 cannot apply.
+func (s *Shard) HasResults() bool {
+	in := s.serving()
+	return in != nil && in.replica.Log().HasResults()
+}
+
 // Confirm returns the term in which this replica serves as the leader, once it has the lease. Otherwise it returns
 // sql.ErrNotLeader or the context's error.
 func (s *Shard) Confirm(ctx context.Context) (term uint64, err error) {

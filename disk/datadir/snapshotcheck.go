@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/dio"
@@ -29,11 +31,20 @@ func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 				return write(data)
 			}
 		}
-		if err := s.copyFile(f, data, pass); err != nil {
+		if err := s.copyFile(f, data, pass); IsDamage(err) && s.isOrphan(f.Name) {
+			return fmt.Errorf("%s belongs to no table; stop the node and move it out of the directory: %w", f.Name, err)
+		} else if err != nil {
 			return fmt.Errorf("%s: %w", f.Name, err)
 		}
 	}
 	return nil
+}
+
+// isOrphan reports whether a file is a tablespace whose table has no .frm file.
+func (s *Snapshot) isOrphan(name string) bool {
+	table, ok := strings.CutSuffix(name, ".ibd")
+	table, _, _ = strings.Cut(table, "#P#") // a partition
+	return ok && !slices.ContainsFunc(s.Files(), func(f SnapshotFile) bool { return f.Name == table+".frm" })
 }
 
 // A pageChecker verifies the pages of a tablespace's first file in order. It passes over free pages, which a crash

@@ -156,6 +156,9 @@ func (l *Log) SendsResults() bool {
 	return l.results.Load()
 }
 
+// HasResults reports whether this replica knows that the log has changed to entries with results.
+func (l *Log) HasResults() bool { return l.results.Load() }
+
 // SetTerm lets the Log propose in a term, or with 0 no longer.
 func (l *Log) SetTerm(term uint64) {
 	if term != 0 {
