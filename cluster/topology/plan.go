@@ -276,6 +276,7 @@ func (s *State) AddReplicas(c *Copy) {
 		}
 		return append(slices.Clone(row), c.To)
 	})
+	s.noteRecovered()
 }
 
 // RemoveStaleReplicas removes replicas that missed changes of their owner or of the previous one.

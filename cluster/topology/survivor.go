@@ -39,6 +39,28 @@ func (s *State) noteDropped(slot uint16, before, row []route.NodeID) {
 	}
 }
 
+// noteRecovered forgets the older copies of the members of a spread table whose slots have all their replicas again. It
+// is not enough that a survivor has its slots: only a sync from it shows that it has learned of them and kept their keys.
+func (s *State) noteRecovered() {
+	for i := range s.Members {
+		if m := &s.Members[i]; !s.OneOwner && !m.Down && (m.Survivor || m.HadAllUntil != 0) && s.isFullyReplicated(m.ID) {
+			m.HadAllUntil, m.Survivor = 0, false
+		}
+	}
+}
+
+// isFullyReplicated reports whether each slot that a member should have is on all the nodes that should have it.
+func (s *State) isFullyReplicated(id route.NodeID) bool {
+	for slot := range s.TargetSlots(id) {
+		for _, other := range s.Target.Replicas(slot) {
+			if !s.Table.Has(slot, other) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // findSurvivor returns the member with the most recent older copy of a slot, for the case that id returns empty; nil:
 // there is none. vanished is as for MarkUp.
 func (s *State) findSurvivor(slot uint16, id route.NodeID, vanished []route.NodeID) (best *Member) {

@@ -69,5 +69,27 @@ func TestSurvivorOwnsItsShare(t *testing.T) {
 				t.Fatalf("back %v: slot %d is on %v, want the owner %d", isBack, slot, s.Table.Replicas(slot), want)
 			}
 		}
+		if !isBack {
+			s.MarkUp(3, 1, true)
+		}
+		checkRecovery(t, s)
+	}
+}
+
+// checkRecovery syncs all replicas. Node 3 stays the survivor until it has been the source of a sync.
+func checkRecovery(t *testing.T, s *State) {
+	t.Helper()
+	var slots []uint16
+	for slot := range uint16(route.Slots) {
+		slots = append(slots, slot)
+	}
+	for _, pair := range [][2]route.NodeID{{2, 3}, {2, 1}, {3, 1}} {
+		if !s.Member(3).Survivor {
+			t.Fatalf("node 3 is no survivor before the sync %v", pair)
+		}
+		s.AddReplicas(&Copy{From: pair[0], To: pair[1], Generation: s.Member(pair[1]).Generation, Slots: slots})
+	}
+	if m := s.Member(3); m.Survivor || m.HadAllUntil != 0 {
+		t.Errorf("after the recovery, node 3 is %+v", *m)
 	}
 }
