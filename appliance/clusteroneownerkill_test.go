@@ -187,14 +187,17 @@ func blockWorker(t *testing.T, owner *redistest.Client, address string) *net.TCP
 	return conn.(*net.TCPConn)
 }
 
-// loseReply has a worker close in order while a paused replica holds back its reply.
-func loseReply(t *testing.T, owner *redistest.Client, address string, replica *clusterProcess, meanwhile ...string) {
+// loseReply has a worker close in order while a paused replica holds back its reply. The worker sends farewell first.
+func loseReply(t *testing.T, owner *redistest.Client, address string, nodes []*clusterProcess, farewell string, meanwhile ...string) {
 	t.Helper()
+	untilWhole(t, nodes[0], 3)
+	replica := nodes[2]
 	worker := blockWorker(t, owner, address)
 	replica.pause(t)
 	pusher := redistest.Connect(t, "tcp", address)
 	pusher.Send("rpush", "mail", "job")
 	until(t, "the pop", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:0") })
+	worker.Write([]byte(farewell))
 	wantReply(t, owner, "+", meanwhile...)
 	worker.Close()
 	replica.Process.Signal(syscall.SIGCONT)
@@ -202,12 +205,15 @@ func loseReply(t *testing.T, owner *redistest.Client, address string, replica *c
 }
 
 func TestJobsOfClosedWorkersGoBack(t *testing.T) {
+	testenv.LongOnly(t) // each pause must end before the replica is declared dead
 	nodes, redis := launchOneOwner(t, "quorum")
 	owner := redistest.Connect(t, "tcp", redis[0])
 	isBack := func() bool { return string(owner.Call("lpop", "mail")) == "$3\r\njob\r\n" }
 	for _, address := range redis[:2] {
-		loseReply(t, owner, address, nodes[2], "ping")
-		until(t, "the job", isBack)
+		for _, farewell := range []string{"", "ping\r\n"} {
+			loseReply(t, owner, address, nodes, farewell, "ping")
+			until(t, "the job", isBack)
+		}
 
 		worker := blockWorker(t, owner, address) // this one reads its job, and the owner closes once that is settled
 		wantReply(t, owner, ":1", "rpush", "mail", "job")
@@ -218,12 +224,12 @@ func TestJobsOfClosedWorkersGoBack(t *testing.T) {
 		wantReply(t, owner, "*-1", "brpop", "mail", "0.2")
 	}
 
-	loseReply(t, owner, redis[0], nodes[2], "config", "set", "maxmemory", "1", "maxmemory-policy", "noeviction")
+	loseReply(t, owner, redis[0], nodes, "", "config", "set", "maxmemory", "1", "maxmemory-policy", "noeviction")
 	nodes[0].said(t, "popped elements cannot go back onto their lists yet")
 	wantReply(t, owner, "+OK", "config", "set", "maxmemory", "64mb")
 	until(t, "the job, once it fits", isBack)
 
-	loseReply(t, owner, redis[0], nodes[2], "config", "set", "maxmemory", "1")
+	loseReply(t, owner, redis[0], nodes, "", "config", "set", "maxmemory", "1")
 	untilWhole(t, nodes[0], 3)
 	nodes[0].Process.Kill()
 	nodes[0].exit(t)

@@ -67,13 +67,13 @@ type deliveries struct {
 type openDelivery struct {
 	Delivery
 	via route.NodeID // 0: the client is connected to the owner
-	fd  int          // of the connection to the client, or to via
+	fd  int          // of the connection to the client, or to via; known once replied
 
 	replied  bool
 	barrier  uint64
 	poppedAt time.Time
 
-	writtenBefore uint64        // to the socket, at that time
+	writtenBefore uint64        // to the socket, before the reply
 	written       bool          // the loop has written the reply
 	late          bool          // see lateAfter
 	unacked       int           // bytes in the socket
@@ -87,9 +87,8 @@ type openDelivery struct {
 }
 
 // Deliver implements command.Deliveries.
-func (r *Replicator) Deliver(via uint16, fd int, db uint16, left bool, key, element []byte) (id uint64) {
-	d := &openDelivery{Delivery: Delivery{db, left, slices.Clone(key), slices.Clone(element)}, via: route.NodeID(via), fd: fd, poppedAt: time.Now()}
-	d.writtenBefore, _ = link.BytesWritten(fd)
+func (r *Replicator) Deliver(via, db uint16, left bool, key, element []byte) (id uint64) {
+	d := &openDelivery{Delivery: Delivery{db, left, slices.Clone(key), slices.Clone(element)}, via: route.NodeID(via), poppedAt: time.Now()}
 	x := &r.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -107,22 +106,35 @@ func (x *deliveries) open(d *openDelivery) (id uint64) {
 }
 
 // Replied implements command.Deliveries.
-func (r *Replicator) Replied(id, barrier uint64) {
+func (r *Replicator) Replied(ids []uint64, fd int, barrier uint64) {
+	written, _ := link.BytesWritten(fd)
 	r.deliveries.mu.Lock()
 	defer r.deliveries.mu.Unlock()
-	if d := r.deliveries.unsettled[id]; d != nil {
-		d.replied, d.barrier = true, barrier
+	for _, id := range ids {
+		if d := r.deliveries.unsettled[id]; d != nil {
+			d.replied, d.fd, d.barrier, d.writtenBefore = true, fd, barrier, written
+		}
 	}
 }
 
-// Settle implements command.Deliveries. It ignores a delivery whose reply is still held back. A former owner leaves its
+// Settle implements command.Deliveries. A request that was sent while the reply was held back is read just after the
+// reply has been written, so a request counts only if the peer has acknowledged all replies. A former owner leaves its
 // deliveries to the next one.
-func (r *Replicator) Settle(id uint64) {
+func (r *Replicator) Settle(ids []uint64, fd int) (n int) {
+	if unacked, broken := link.SocketState(fd); unacked > 0 || broken {
+		return 0
+	}
 	r.deliveries.mu.Lock()
 	defer r.deliveries.mu.Unlock()
-	if d := r.deliveries.unsettled[id]; d != nil && !d.returned && r.ownership.executes(0) && r.env.Confirmed.Load() >= d.barrier {
-		r.deliveries.settle(id)
+	for i, id := range ids {
+		if d := r.deliveries.unsettled[id]; d != nil && !d.returned {
+			if !r.ownership.executes(0) || r.env.Confirmed.Load() < d.barrier {
+				return i
+			}
+			r.deliveries.settle(id)
+		}
 	}
+	return len(ids)
 }
 
 // IsOpen implements command.Deliveries.
@@ -162,6 +174,35 @@ func (snd *sender) cut() {
 	snd.env.Cut()
 }
 
+// A review is one pass over the unsettled deliveries. Thousands of them can share a connection, so it reads each socket
+// and probes each follower only once.
+type review struct {
+	now     time.Time
+	passed  time.Duration
+	sockets map[int]socketState
+	probes  map[*follower]uint64 // the frame
+}
+
+type socketState struct {
+	unacked            int
+	written            uint64
+	isAsked, isCounted bool // written was asked for, and is known
+}
+
+// socket returns the state of a delivery's socket. The bytes written are read first, so that unacked covers them.
+func (v *review) socket(d *openDelivery) socketState {
+	s, ok := v.sockets[d.fd]
+	if ok && (d.written || s.isAsked) {
+		return s
+	}
+	if s.isAsked = !d.written; s.isAsked {
+		s.written, s.isCounted = link.BytesWritten(d.fd)
+	}
+	s.unacked, _ = link.SocketState(d.fd)
+	v.sockets[d.fd] = s
+	return s
+}
+
 // reviewDeliveries settles the deliveries whose time has come, and puts back those that were lost on their way.
 func (snd *sender) reviewDeliveries(now time.Time) {
 	x := &snd.r.deliveries
@@ -171,49 +212,51 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 	if len(x.unsettled) == 0 || passed < reviewEvery && snd.r.attached.Load() || !snd.r.Owns(0, 0) {
 		return
 	}
-	if x.reviewedAt = now; len(snd.commitPoints) > 0 && now.Sub(snd.commitPoints[0].at) > settleAfter/2 {
+	if len(snd.commitPoints) > 0 && now.Sub(snd.commitPoints[0].at) > settleAfter/2 {
 		passed = 0
 	}
-	lost := map[uint64]Delivery{}
+	v := review{now, passed, map[int]socketState{}, map[*follower]uint64{}}
+	lost, mayPush := map[uint64]Delivery{}, !x.pushing && now.Sub(x.refusedAt) > pushRetry
 	for id, d := range x.unsettled {
 		if m := snd.state.Member(d.via); m != nil && m.Down && !m.Resigned {
 			d.returned = true
 		}
-		if !d.returned && snd.isReceived(d, now, passed) && snd.isDue(d) {
+		if !d.returned && snd.isReceived(d, &v) && snd.isDue(d, &v) {
 			x.settle(id)
 		}
-		if d.returned {
+		if d.returned && mayPush {
 			lost[id] = d.Delivery
 		}
 	}
-	if len(lost) > 0 && !x.pushing && now.Sub(x.refusedAt) > pushRetry && !snd.r.LacksCopies() {
+	x.reviewedAt = time.Now() // the loops need the mutex between two reviews, however long one takes
+	if len(lost) > 0 && !snd.r.LacksCopies() {
 		x.pushing = true
 		snd.r.running.Go(func() { snd.r.putBack(lost) })
 	}
 }
 
 // isReceived reports whether the peer has acknowledged the reply. It gives the delivery up if that does not happen.
-func (snd *sender) isReceived(d *openDelivery, now time.Time, passed time.Duration) bool {
-	if !d.written {
-		if d.replied && snd.env.Confirmed.Load() >= d.barrier {
-			written, known := link.BytesWritten(d.fd)
-			d.written = !known || written != d.writtenBefore
+func (snd *sender) isReceived(d *openDelivery, v *review) bool {
+	if d.replied && snd.env.Confirmed.Load() >= d.barrier {
+		s := v.socket(d)
+		switch {
+		case !d.written && (!s.isCounted || s.written != d.writtenBefore):
+			d.written, d.age = true, 0
+		case s.unacked != d.unacked:
+			d.age = 0
+		case d.written || s.unacked > 0: // a full socket keeps the reply from being written
+			d.age += v.passed
 		}
-		passed = 0
+		if d.unacked = s.unacked; d.written && d.unacked == 0 {
+			return true
+		}
 	}
-	unacked, _ := link.SocketState(d.fd)
-	if d.age += passed; unacked != d.unacked {
-		d.unacked, d.age = unacked, 0
-	}
-	if d.written && unacked == 0 {
-		return true
-	}
-	d.late, d.returned = now.Sub(d.poppedAt) > lateAfter, d.age > returnUnacked
+	d.late, d.returned = v.now.Sub(d.poppedAt) > lateAfter, d.age > returnUnacked
 	return false
 }
 
 // isDue reports whether the client has had time to take charge of a delivery that has left this node.
-func (snd *sender) isDue(d *openDelivery) bool {
+func (snd *sender) isDue(d *openDelivery, v *review) bool {
 	f := snd.followers[d.via]
 	switch {
 	case d.age < settleAfter || d.late && d.age < settleLate:
@@ -223,9 +266,12 @@ func (snd *sender) isDue(d *openDelivery) bool {
 	case f == nil:
 		return d.age > settleUnheard
 	case !f.failed && (d.probed != f || d.failures != f.failures):
-		f.seal()
-		f.enqueue(newFrame(frameDeliveries))
-		d.probed, d.frame, d.failures = f, f.sealed, f.failures
+		if _, ok := v.probes[f]; !ok {
+			f.seal()
+			f.enqueue(newFrame(frameDeliveries))
+			v.probes[f] = f.sealed
+		}
+		d.probed, d.frame, d.failures = f, v.probes[f], f.failures
 	}
 	return d.probed == f && d.failures == f.failures && f.acked >= d.frame
 }

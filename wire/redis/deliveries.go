@@ -15,6 +15,7 @@ type deliveries struct {
 	fd  int
 
 	replied   []uint64 // their reply has been written
+	pruneAt   int      // the length of replied at which its settled deliveries are removed
 	pipelined bool     // the last turn left input, which says nothing about its replies
 	feeding   bool
 
@@ -44,7 +45,7 @@ func (s *session) Deliver(left bool, key, element []byte) {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if id := x.to.Deliver(x.via, x.fd, s.db, left, key, element); x.closed {
+	if id := x.to.Deliver(x.via, s.db, left, key, element); x.closed {
 		x.to.Return(id)
 	} else {
 		x.popped = append(x.popped, id)
@@ -62,27 +63,29 @@ func (x *deliveries) feed(s *session, in []byte, out *wire.Out) (used int, next 
 	return used, next
 }
 
+// settle keeps the deliveries whose replies have not reached the client, since they go back if the connection breaks.
 func (x *deliveries) settle() {
-	for _, id := range x.replied {
-		x.to.Settle(id)
+	if len(x.replied) > 0 {
+		x.replied = slices.Delete(x.replied, 0, x.to.Settle(x.replied, x.fd))
 	}
-	x.replied = x.replied[:0]
 }
 
-// repliedMax bounds what a session remembers of a long pipeline. The older deliveries settle with time.
-const repliedMax = 1024
+// pruneMin is how many deliveries of a long pipeline a session collects before it drops those that time has settled.
+const pruneMin = 1024
 
 // noteReplies is called at the end of a turn. The replies of all pops are in out, unless a command still waits.
 func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if t != nil && t.claimed.Load() { // it is being served, and its session will be resumed
+	if len(x.popped) == 0 || t != nil && t.claimed.Load() { // a claimed waiter is being served, and its session will be resumed
 		return
 	}
-	for _, id := range x.popped {
-		x.to.Replied(id, out.Barrier)
+	x.to.Replied(x.popped, x.fd, out.Barrier)
+	if len(x.replied) >= max(x.pruneAt, pruneMin) {
+		x.replied = slices.DeleteFunc(x.replied, func(id uint64) bool { return !x.to.IsOpen(id) })
+		x.pruneAt = 2 * len(x.replied)
 	}
-	x.replied = append(x.replied[max(0, len(x.replied)-repliedMax):], x.popped...)
+	x.replied = append(x.replied, x.popped...)
 	x.popped = x.popped[:0]
 }
 
@@ -90,12 +93,12 @@ func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
 func (x *deliveries) close(orderly bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.closed = true; !orderly {
-		x.popped, x.replied = append(x.replied, x.popped...), nil
+	if x.closed = true; orderly {
+		x.settle()
+		x.replied = nil // replies before a QUIT are still written, and settle with time
 	}
-	x.settle()
-	for _, id := range x.popped {
+	for _, id := range append(x.replied, x.popped...) {
 		x.to.Return(id)
 	}
-	x.popped = nil
+	x.replied, x.popped = nil, nil
 }
