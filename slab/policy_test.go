@@ -54,9 +54,16 @@ func TestPolicies(t *testing.T) {
 			v := value(1, size)
 			for i := range keys {
 				set(t, h, fmt.Sprint(i), v, Spec{ExpiresAtMS: ends[names[i/readKinds%4]]})
-				for range i % readKinds * 3 % 5 { // three reads, or one
+				reads := i % readKinds * 3 % 5 // three, or one
+				if c.first == SeldomFirst && i%readKinds == often {
+					reads = 600 // the counter decays as in Redis, and must outlast the test's minutes
+				}
+				for range reads {
 					get(h, fmt.Sprint(i), now)
 				}
+			}
+			if c.first == UnusedFirst {
+				now += 600_000 // three reads make idle time count a third, which this outweighs
 			}
 			refused, now := storeMore(h, 3*keys, size, keys, now, ends["late"]/2+ends["soon"]/2)
 			if none := c.which == NoOther; none != (refused > 0) {

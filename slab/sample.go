@@ -97,10 +97,11 @@ func (s *Store) evictSampled(v *victim) bool {
 
 // pickBySize picks a candidate with a chance in proportion to the square of its size. One factor makes up for a run of
 // small keys being in more samples than one of large keys. The other prefers to lose few keys for the same memory.
+// The list is sorted, and its first keys count more: otherwise a stale key in a run of popular ones would rarely go.
 func pickBySize(list []candidate) (picked candidate) {
 	total := int64(0)
-	for _, c := range list {
-		weight := int64(c.bytes) * int64(c.bytes)
+	for i, c := range list {
+		weight := int64(c.bytes)*int64(c.bytes)>>min(2*i, 6) + 1
 		if total += weight; rand.Int64N(total) < weight {
 			picked = c
 		}
