@@ -96,14 +96,11 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		if !single { // the other tables have no row of it
 			where = &ast.Literal{Kind: ast.LiteralFalse}
 		}
-		checked := where != nil && planner.CheckOptionApplies(top, view)
-		if checked {
+		if where != nil && planner.CheckOptionApplies(top, view) {
 			checks = append(checks, ViewCondition{view: top, where: where, owner: view, from: source, alias: aliasOf(from)})
 		}
-		if checked || q.Update != nil { // a plain insert reads nothing
-			if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
-				return nil, nil, nil, err
-			}
+		if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
+			return nil, nil, nil, err
 		}
 		above = below
 		q.Table = &ast.TableName{Schema: source.Schema, Name: source.Name}
