@@ -175,3 +175,6 @@ func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied
 	}
 	return errno.New(errno.ErrorOnRename, fmt.Sprintf("./%s/%s", d.Table.Schema, copied), "./"+old.Path, CannotAddConstraint)
 }
+
+// AddsForeignKeys reports whether the statement defines a foreign key that the table did not have.
+func (d *Builder) AddsForeignKeys() bool { return d.newForeignKeys > 0 }
