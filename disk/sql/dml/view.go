@@ -96,11 +96,15 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		if !single { // the other tables have no row of it
 			where = &ast.Literal{Kind: ast.LiteralFalse}
 		}
-		if where != nil && planner.CheckOptionApplies(top, view) {
+		checked := where != nil && planner.CheckOptionApplies(top, view)
+		if checked {
 			checks = append(checks, ViewCondition{view: top, where: where, owner: view, from: source, alias: aliasOf(from)})
 		}
-		if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
-			return nil, nil, nil, err
+		// A plain insert reads nothing, but MySQL waives SELECT only for a definer who may insert into the whole table.
+		if checked || q.Update != nil || p.Privileges != nil && planner.InsertPrivileges(q)&^p.Privileges.TablePrivileges(source) != 0 {
+			if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
+				return nil, nil, nil, err
+			}
 		}
 		above = below
 		q.Table = &ast.TableName{Schema: source.Schema, Name: source.Name}
