@@ -215,7 +215,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 	ignore := q.Ignore || change != nil && change.Operation == ast.PartitionReorganize // rows that fit no partition are dropped
 	noted := s.noteCopy(source, made, d.Origin, ordered, lost, ignore)
 	checks := s.variables.ForeignKeyChecks
-	s.variables.ForeignKeyChecks = checks && d.AddsForeignKeys() // existing orphans do not prevent other changes
+	s.variables.ForeignKeyChecks = checks && d.AffectsForeignKeys(source.Table) // existing orphans do not prevent other changes
 	copied, err = s.copyRows(source, made, d, ordered, lost, ignore)
 	s.variables.ForeignKeyChecks = checks
 	if err == nil && !temporary {

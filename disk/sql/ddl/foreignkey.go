@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -176,5 +177,16 @@ func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied
 	return errno.New(errno.ErrorOnRename, fmt.Sprintf("./%s/%s", d.Table.Schema, copied), "./"+old.Path, CannotAddConstraint)
 }
 
-// AddsForeignKeys reports whether the statement defines a foreign key that the table did not have.
-func (d *Builder) AddsForeignKeys() bool { return d.newForeignKeys > 0 }
+// AffectsForeignKeys reports whether ALTER TABLE adds a foreign key to the table old, or may change the values of one.
+func (d *Builder) AffectsForeignKeys(old *disk.Table) bool {
+	changes := func(name string) bool {
+		now, before := d.Table.Column(name), old.Column(name)
+		if now < 0 || before < 0 {
+			return true
+		}
+		a, b := &d.Table.Columns[now], &old.Columns[before]
+		return a.Type != b.Type || a.Length != b.Length || a.Collation != b.Collation || a.Decimals() != b.Decimals() ||
+			a.Nullable() != b.Nullable() || a.Unsigned() != b.Unsigned() || !slices.EqualFunc(a.Values, b.Values, bytes.Equal)
+	}
+	return d.newForeignKeys > 0 || slices.ContainsFunc(d.Details.ForeignKeys, func(key disk.ForeignKey) bool { return slices.ContainsFunc(key.Columns, changes) })
+}

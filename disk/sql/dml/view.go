@@ -100,8 +100,8 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		if checked {
 			checks = append(checks, ViewCondition{view: top, where: where, owner: view, from: source, alias: aliasOf(from)})
 		}
-		// A plain insert reads nothing, but MySQL waives SELECT only for a definer who may insert into the whole table.
-		if checked || q.Update != nil || p.Privileges != nil && planner.InsertPrivileges(q)&^p.Privileges.TablePrivileges(source) != 0 {
+		// An insert that reads no column needs no SELECT of a definer who may insert into the whole table, as in MySQL 5.7.
+		if checked || readsTarget(q) || p.Privileges != nil && planner.InsertPrivileges(q)&^p.Privileges.TablePrivileges(source) != 0 {
 			if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
 				return nil, nil, nil, err
 			}
@@ -110,6 +110,23 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		q.Table = &ast.TableName{Schema: source.Schema, Name: source.Name}
 	}
 	return source, q, checks, nil
+}
+
+// readsTarget reports whether an INSERT may read columns of its target.
+func readsTarget(q *ast.Insert) bool {
+	reads := q.Update != nil
+	for _, row := range q.Rows {
+		for _, value := range row {
+			ast.Walk(value, func(e ast.Expr) bool {
+				switch e.(type) {
+				case *ast.Column, *ast.DefaultOf, *ast.Subquery, *ast.Exists, *ast.Quantified, *ast.In:
+					reads = true
+				}
+				return !reads
+			})
+		}
+	}
+	return reads
 }
 
 // selectedColumn returns the column that can be written through an item of a view, which may give it another collation.

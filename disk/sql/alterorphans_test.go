@@ -1,0 +1,14 @@
+package sql_test
+
+import "testing"
+
+// TestAlterMakesNoOrphans: MySQL 5.5 cuts the child's values and keeps them, and 5.7 refuses with another error.
+func TestAlterMakesNoOrphans(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE p (id VARCHAR(9) PRIMARY KEY) ENGINE=InnoDB", "")
+	g.run("CREATE TABLE c (p VARCHAR(9), FOREIGN KEY (p) REFERENCES p (id)) ENGINE=InnoDB", "")
+	g.run("INSERT INTO p VALUES ('abcdef')", "")
+	g.run("INSERT INTO c VALUES ('abcdef'), (NULL)", "")
+	g.run("ALTER TABLE c MODIFY p VARCHAR(3)", "a foreign key constraint fails")
+	g.run("ALTER TABLE c MODIFY p VARCHAR(9) NOT NULL", "a foreign key constraint fails")
+}
