@@ -167,16 +167,34 @@ func compareScene(t *testing.T, stages pair, name, level, steps string) {
 	t.Errorf("%s, %s\nwant\n%s\nhave\n%s", name, level, told[0], have)
 }
 
-// alike reports whether two plays are the same, or would be if B were C.
+// alike reports whether two plays are the same, or would be if B were C. When a step of A releases both, they race in
+// either server, so it is also enough that they swap their results of that step.
 func alike(want, have string) bool {
 	if want == have {
 		return true
 	}
-	other := strings.Split(strings.NewReplacer("B ", "C ", "C ", "B ").Replace(have), "\n")
-	lines := strings.Split(want, "\n")
-	slices.Sort(other)
+	swap := strings.NewReplacer("B ", "C ", "C ", "B ")
+	lines, swapped, released := strings.Split(want, "\n"), strings.Split(swap.Replace(have), "\n"), strings.Split(have, "\n")
+	for i, line := range released {
+		if strings.HasPrefix(line, "A rollback: ") && strings.Contains(have, "error 1213") {
+			released[i] = swap.Replace(line)
+		}
+	}
 	slices.Sort(lines)
-	return slices.Equal(lines, other)
+	slices.Sort(swapped)
+	slices.Sort(released)
+	return slices.Equal(lines, swapped) || slices.Equal(lines, released)
+}
+
+func TestEitherWaiterMayBeTheVictim(t *testing.T) {
+	const waiting = "B insert: B waits\nC insert: B waits\nC insert: C waits\n"
+	want := waiting + "A rollback: B error 1213\nA rollback: C ok 1"
+	if !alike(want, waiting+"A rollback: B ok 1\nA rollback: C error 1213") {
+		t.Error("the other victim is not accepted")
+	}
+	if alike(want, waiting+"A rollback: B error 1213\nA rollback: C error 1213") {
+		t.Error("two victims are accepted")
+	}
 }
 
 // playScene returns what happened at each step, and whether two sessions have waited at once. The step "sleep" waits for
