@@ -91,9 +91,8 @@ func (srv *Server) endCopies(id string) (ended bool) {
 	return ended
 }
 
-// countCopies sees whether there are as many replicas as min-replicas-to-write wants.
+// countCopies sees whether there are as many replicas as min-replicas-to-write wants. The caller holds knobs.mu.
 func (srv *Server) countCopies(nowMS int64) {
-	srv.replica.Copies.Forget(nowMS)
 	least := srv.conf.Int("min-replicas-to-write")
 	srv.knobs.alone.Store(least > 0 && srv.replica.Copies.Good(nowMS, srv.conf.Int("min-replicas-max-lag")) < least)
 }

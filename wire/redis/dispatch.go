@@ -30,9 +30,9 @@ func (s *session) do(args [][]byte) {
 			return
 		}
 	}
-	if srv := w.server; srv.knobs.strict.Load() {
+	if limit := w.server.knobs.smallLimit.Load(); limit != nil {
 		mark := len(w.call.Buf)
-		w.holdLimit()
+		w.holdLimit(limit)
 		s.preceding = append(append(s.preceding, w.call.Buf[mark:]...), s.deferred...) // the events of evicted keys
 		w.call.Buf, s.pushed, s.deferred = w.call.Buf[:mark], nil, nil
 	}
@@ -125,7 +125,7 @@ const (
 func (s *session) mayAll() bool {
 	srv := s.worker.server
 	return s.authenticated && !s.follows && s.tx == nil && s.user.Free() && !s.subs.any() &&
-		!srv.knobs.full.Load() && !srv.lacksReplicas() && !srv.saving.failed.Load() && !srv.replica.Active()
+		srv.knobs.smallLimit.Load() == nil && !srv.lacksReplicas() && !srv.saving.failed.Load() && !srv.replica.Active()
 }
 
 // mayNot is why a client may not have a command run now; "": he may.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,9 +18,13 @@ import (
 
 // knobs are parameters that every request looks at, in a form that costs nothing.
 type knobs struct {
+	// mu is held from reading a parameter until its knob is stored, so that an older value cannot replace a newer one.
+	// Its holder waits for no key, because EXEC may run CONFIG SET.
+	mu sync.Mutex
+
+	smallLimit atomic.Pointer[smallLimit] // nil: the store enforces maxmemory
+
 	events       atomic.Uint32 // notify-keyspace-events, as command.Class
-	full         atomic.Bool   // maxmemory is used up, and nothing may be evicted
-	strict       atomic.Bool   // maxmemory is so small that each command looks at it
 	alone        atomic.Bool   // min-replicas-to-write wants more replicas than there are
 	redis70      atomic.Bool   // panda-redis-version
 	readOnly     atomic.Bool   // replica-read-only
@@ -41,10 +46,21 @@ const never = 1<<63 - 1
 
 // applySettings makes parameters effective, after a change too.
 func (srv *Server) applySettings() error {
-	s, k := srv.conf, &srv.knobs
-	if err := srv.places.Same(s); err != nil {
+	if err := srv.places.Same(srv.conf); err != nil {
 		return err
 	}
+	if err := srv.storeKnobs(); err != nil {
+		return err
+	}
+	srv.reportLogin()
+	srv.watchEnds()
+	return nil
+}
+
+func (srv *Server) storeKnobs() error {
+	s, k := srv.conf, &srv.knobs
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	k.events.Store(uint32(eventClasses(s.Text("notify-keyspace-events"))))
 	k.slowNS.Store(threshold(s.Int("slowlog-log-slower-than"), time.Microsecond, -1))
 	k.latencyNS.Store(threshold(s.Int("latency-monitor-threshold"), time.Millisecond, 0))
@@ -78,8 +94,6 @@ func (srv *Server) applySettings() error {
 	if err := srv.applyPassword(); err != nil {
 		return err
 	}
-	srv.reportLogin()
-	srv.watchEnds()
 	return srv.applyMemory()
 }
 

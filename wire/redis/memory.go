@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/internal/memlimit"
 	"github.com/pandabeardb/panda/slab"
@@ -23,6 +24,16 @@ const (
 	victimsPerPlace = 2
 )
 
+// smallLimit is a maxmemory below SmallestLimit. A change of settings replaces it, so a loop that is still enforcing
+// the old limit cannot declare the new one full.
+type smallLimit struct {
+	bytes  int64
+	policy string
+	full   atomic.Bool // the limit is exceeded, and nothing may be evicted
+}
+
+func (l *smallLimit) isFull() bool { return l != nil && l.full.Load() }
+
 // admit makes room for a request that may store something, and sets worker.oom. flags are the request's, or those of
 // EXEC's commands. A master's commands are never refused.
 func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
@@ -33,7 +44,7 @@ func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
 	} else if stores && s.tx == nil {
 		bytes = storedBytes(args)
 	}
-	w.oom = w.server.knobs.full.Load() || stores && w.server.exceedsLimit(args)
+	w.oom = w.server.knobs.smallLimit.Load().isFull() || stores && w.server.exceedsLimit(args)
 	if !w.oom && stores && !w.server.pause.active(w.SeenMS) { // a pause keeps the data as it is
 		w.oom = !w.Handle.Admit(bytes)
 	}
@@ -62,37 +73,37 @@ func storedBytes(args [][]byte) (bytes int) {
 	return bytes
 }
 
-// applyMemory gives the store the limit that clients were told of.
+// applyMemory gives the store the limit that clients were told of. The caller holds knobs.mu.
 func (srv *Server) applyMemory() error {
 	limit := srv.conf.Int("maxmemory")
 	if srv.replica.Active() && srv.conf.On("replica-ignore-maxmemory") {
 		limit = 0 // the master holds its own, and tells what it evicts
 	}
-	srv.knobs.strict.Store(limit > 0 && limit < SmallestLimit)
-	srv.knobs.full.Store(false)
+	var small *smallLimit
+	if limit > 0 && limit < SmallestLimit {
+		small = &smallLimit{bytes: limit, policy: srv.conf.Text("maxmemory-policy")}
+	}
+	srv.knobs.smallLimit.Store(small)
 	if srv.env.SetLimit != nil {
 		return srv.env.SetLimit(limit)
 	}
 	return nil
 }
 
-// holdLimit evicts keys until maxmemory holds, or says that it cannot.
-func (w *worker) holdLimit() {
+// holdLimit evicts keys until the limit holds or is replaced, and records whether it is still exceeded.
+func (w *worker) holdLimit(limit *smallLimit) {
 	srv := w.server
 	if srv.pause.active(w.SeenMS) { // the data must not change
 		return
 	}
-	limit := srv.conf.Int("maxmemory")
-	over := w.usedMemory() > limit
+	over := w.usedMemory() > limit.bytes
 	if over && !w.locked && srv.oldestScript() == nil && w.Handle.RemoveFlushed(w.SeenMS) {
-		over = w.usedMemory() > limit
+		over = w.usedMemory() > limit.bytes
 	}
-	if policy := srv.conf.Text("maxmemory-policy"); over && policy != "noeviction" {
-		for over && w.evictOne(policy) {
-			over = w.usedMemory() > limit
-		}
+	for over && limit.policy != "noeviction" && srv.knobs.smallLimit.Load() == limit && w.evictOne(limit.policy) {
+		over = w.usedMemory() > limit.bytes
 	}
-	srv.knobs.full.Store(over)
+	limit.full.Store(over)
 }
 
 // releaseBuffers drops the memory that large values have left in the loop.

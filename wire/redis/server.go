@@ -123,8 +123,10 @@ func New(env Env) (*Server, error) {
 	s.replica = replication.NewState(env.Follower, func(setting string) {
 		s.conf.Put("replicaof", setting)
 		env.Store.KeepEnded(setting != "")
+		s.knobs.mu.Lock()
 		_ = s.applyMemory() // a limit that was there before is possible
-		if setting != "" {  // replicas begin anew: if the master is one of them, both would be emptied
+		s.knobs.mu.Unlock()
+		if setting != "" { // replicas begin anew: if the master is one of them, both would be emptied
 			s.replica.Copies.Disown()
 			s.endCopies("")
 		}
@@ -195,8 +197,8 @@ func (s *Server) Tick(loop int, nowMS int64) {
 		if !s.debug.passive.Load() {
 			s.workers[0].tellEnds()
 		}
-		if s.knobs.strict.Load() {
-			s.workers[0].holdLimit()
+		if limit := s.knobs.smallLimit.Load(); limit != nil {
+			s.workers[0].holdLimit(limit)
 		}
 		if len(s.replica.Copies.All()) > 0 {
 			s.env.Effects.FlushSoon()
@@ -205,7 +207,10 @@ func (s *Server) Tick(loop int, nowMS int64) {
 			s.workers[0].storeStats()
 			s.eventLoops.sample(s.loopWork(), nowMS)
 			s.saveIfDue(nowMS)
+			s.replica.Copies.Forget(nowMS)
+			s.knobs.mu.Lock()
 			s.countCopies(nowMS)
+			s.knobs.mu.Unlock()
 		}
 	}
 }

@@ -22,7 +22,7 @@ func (s *session) isUnobserved() bool {
 	srv := w.server
 	return s.mayAll() && s.replies == repliesOn && !s.track.on && !s.noTouch && !w.Observes && !srv.generalPathOnly &&
 		srv.env.Tier == nil && srv.running.Load() == nil && srv.busy.Load() == nil && srv.pause.untilMS.Load() == 0 &&
-		!srv.knobs.strict.Load() && !srv.tracking.Any() && !srv.monitors.any() && !srv.debug.passive.Load()
+		!srv.tracking.Any() && !srv.monitors.any() && !srv.debug.passive.Load()
 }
 
 // answerShort answers the short commands at the start of the batch, and returns their length in the input.

@@ -210,7 +210,9 @@ func (s *Set) Change(pairs []string, local bool, apply func() error) error {
 	s.version.Add(1)
 	if err = apply(); err != nil {
 		s.mu.Lock()
-		s.values = before
+		for _, i := range done { // another client may have changed the others since
+			s.values[i] = before[i]
+		}
 		s.mu.Unlock()
 		s.version.Add(1)
 		_ = apply()
