@@ -375,7 +375,7 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 	case v.IsNull():
 		return m, values.Null, false
 	case v.Fraction() > 0 && v.Kind == values.Time:
-		return f.onCurrentDate(v.AsTemporal()), values.DateTime, true
+		return v.AsTemporal().OnDateOf(f.Session.Now), values.DateTime, true
 	case numeric:
 		v = values.OfString(f.ToString(&v, e.Type()))
 	case v.IsTemporal() && !column:

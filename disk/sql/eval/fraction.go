@@ -6,19 +6,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// onCurrentDate converts a TIME(n) to a date as MySQL 5.7 does: it is the time since the beginning of today.
-func (f *Context) onCurrentDate(span values.Temporal) values.Temporal {
-	const microsPerDay = values.SecondsPerDay * 1_000_000
-	m, micros := values.TemporalOf(f.Session.Now), span.TimeMicros()
-	if span.Negative {
-		micros = -micros
-	}
-	micros += int64(m.DayNumber()) * microsPerDay
-	m.SetDays(int(micros / microsPerDay))
-	m.SetTimeMicros(micros % microsPerDay)
-	return m
-}
-
 // ToFractional converts a value to a DateTime or Time with so many fractional digits, by MySQL 5.7's rules. A value
 // that is none gives NULL and a warning.
 func (f *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) values.Value {
@@ -28,7 +15,7 @@ func (f *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) 
 	case v.Kind == kind:
 		return values.OfFractional(kind, v.AsTemporal(), digits)
 	case v.Kind == values.Time:
-		return values.OfFractional(kind, f.onCurrentDate(v.AsTemporal()), digits)
+		return values.OfFractional(kind, v.AsTemporal().OnDateOf(f.Session.Now), digits)
 	case kind == values.Time:
 		m, flaw, ok := v.ToFractionalTime()
 		if !ok || flaw != values.TimeOK {
@@ -58,7 +45,7 @@ func (f *Context) fractionalForComparison(v *values.Value, other *values.Type) v
 	if v.IsTemporal() {
 		m := v.AsTemporal()
 		if v.Kind == values.Time {
-			m = f.onCurrentDate(m)
+			m = m.OnDateOf(f.Session.Now)
 		}
 		return values.OfDateTime(&m).WithFraction(disk.FractionMax)
 	}

@@ -13,6 +13,7 @@ type Column struct {
 	Schema        string
 	Table         string // its alias
 	IsRangeKey    bool   // used in a condition and first in an index, so MySQL 5.5 evaluates constants compared with it twice
+	OfView        bool   // it is a column of a merged view
 	Definition    *disk.Column
 	form          disk.Form
 	charset       uint16 // of texts that are not in UTF-8; 0: they are, or are none

@@ -12,23 +12,30 @@ import (
 type Cursor struct {
 	rows    *spill.Buffer
 	reader  *spill.Reader // nil before the first Next
+	query   *planner.Query
 	types   []*values.Type
-	rounded []*disk.Column // by column: what a computed DECIMAL is rounded to; otherwise nil
+	rounded map[int]*disk.Column // by column: what a computed DECIMAL is rounded to
 }
 
 // OpenCursor executes a query and stores its rows in a Cursor. assign may be nil; see RunAssigning.
 func OpenCursor(f *eval.Context, q *planner.Query, assign Assigner) *Cursor {
-	c := &Cursor{rows: bufferRows(f, q, assign)}
+	c := &Cursor{rows: bufferRows(f, q, assign), query: q}
 	for i := range q.Columns {
-		t, to := q.Columns[i].Type, (*disk.Column)(nil)
-		if q.Columns[i].Table == nil && t.Class() == values.ClassDecimal && t.Decimals < values.ScaleMax {
-			column, fixed := q.TempColumnDefinition(i), *t
-			fixed.VariableScale = false
-			t, to = &fixed, &column
-		}
-		c.types, c.rounded = append(c.types, t), append(c.rounded, to)
+		c.types = append(c.types, q.Columns[i].Type)
 	}
 	return c
+}
+
+// RoundDecimals makes Next round computed DECIMALs to their scale, as FETCH does. SELECT … INTO keeps all their digits.
+func (c *Cursor) RoundDecimals() {
+	c.rounded = map[int]*disk.Column{}
+	for i, t := range c.types {
+		if c.query.Columns[i].Table == nil && t.Class() == values.ClassDecimal && t.Decimals < values.ScaleMax {
+			column, fixed := c.query.TempColumnDefinition(i), *t
+			fixed.VariableScale = false
+			c.types[i], c.rounded[i] = &fixed, &column
+		}
+	}
 }
 
 func (c *Cursor) Types() []*values.Type { return c.types }

@@ -51,7 +51,7 @@ func (d *distinctAccumulator) Result(f *eval.Context) values.Value {
 		defer f.Release(mark)
 		cells = append(cells[:0], row[:len(d.args)]...)
 		for j, v := range cells { // they are read as texts, without a word on what is no number
-			if v.IsTemporal() || v.Kind == values.String && !v.IsEnum() {
+			if v.IsTemporal() || v.Kind == values.String && !v.IsEnum() && !v.IsJSON() {
 				cells[j] = values.OfString(f.ToString(&v, nil)).WithoutWarning()
 			}
 		}

@@ -481,7 +481,7 @@ func (s *scope) warnInvalidDates(e eval.Expression, within bool) {
 }
 
 // rewriteDateIsNull makes "column IS NULL" match the date 0000-00-00 if the column is NOT NULL, as ODBC applications
-// expect.
+// expect. MySQL does not do that for the column of a merged view.
 func (s *scope) rewriteDateIsNull(e eval.Expression) (_ eval.Expression, err error) {
 	var items []eval.Expression
 	switch e := e.(type) {
@@ -500,7 +500,7 @@ func (s *scope) rewriteDateIsNull(e eval.Expression) (_ eval.Expression, err err
 		return e, nil
 	}
 	c, ok := is.X.(*eval.Column)
-	if !ok || c.Definition.Nullable() || c.Definition.Type != disk.TypeDate && c.Definition.Type.WholeSeconds() != disk.TypeDateTime {
+	if !ok || c.OfView || c.Definition.Nullable() || c.Definition.Type != disk.TypeDate && c.Definition.Type.WholeSeconds() != disk.TypeDateTime {
 		return e, nil
 	}
 	zero, err := expressions.Compile(&ast.Literal{Kind: ast.LiteralInteger, Text: []byte("0")}, s)

@@ -209,6 +209,9 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 		if err != nil {
 			return err
 		}
+		if c, ok := e.(*eval.Column); ok {
+			c.OfView = true
+		}
 		t.mergedView.denied = append(t.mergedView.denied, s.planner.denied)
 		t.mergedView.columns, t.mergedView.reads = append(t.mergedView.columns, e), append(t.mergedView.reads, s.reads)
 		name := defaultItemName(&items[i])

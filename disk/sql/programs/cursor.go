@@ -65,6 +65,7 @@ func (s *cursorStep) exec(r *frame) flow {
 	case s.open:
 		rows, err := r.host.OpenCursor(s.cursor.query, r.locals(s.scope))
 		if err == nil {
+			rows.RoundDecimals()
 			r.cursors[s.cursor.number] = rows
 		}
 		return r.finishStep(err)

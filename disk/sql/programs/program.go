@@ -35,6 +35,8 @@ type Rows interface {
 	Types() []*values.Type
 	// Next returns the next row, which is valid until the following call, or nil at the end.
 	Next() ([]values.Value, error)
+	// RoundDecimals makes Next round computed DECIMALs to their scale.
+	RoundDecimals()
 	Close()
 }
 

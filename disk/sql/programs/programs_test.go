@@ -93,6 +93,7 @@ type rows struct {
 }
 
 func (r *rows) Types() []*values.Type { return r.types }
+func (r *rows) RoundDecimals()        {}
 func (r *rows) Close()                {}
 func (r *rows) Next() (row []values.Value, err error) {
 	if len(r.rows) > 0 {

@@ -141,6 +141,20 @@ func (v *Value) splitFraction() (rest Value, micros int, negative bool) {
 	return *v, 0, false
 }
 
+// OnDateOf converts a TIME(n) to a date as MySQL 5.7 does: it is the time since the beginning of today.
+func (m Temporal) OnDateOf(now time.Time) Temporal {
+	const microsPerDay = SecondsPerDay * microsPerSecond
+	micros := m.TimeMicros()
+	if m.Negative {
+		micros = -micros
+	}
+	m = TemporalOf(now)
+	micros += int64(m.DayNumber()) * microsPerDay
+	m.SetDays(int(micros / microsPerDay))
+	m.SetTimeMicros(micros % microsPerDay)
+	return m
+}
+
 // ToFractionalDateTime is ToDateTime by MySQL 5.7's rules: numbers keep their fraction, and a seventh digit rounds.
 func (v *Value) ToFractionalDateTime(rules DateMode) (m Temporal, kind Kind, flaw TimeWarning) {
 	rest, micros, negative := v.splitFraction()

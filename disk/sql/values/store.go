@@ -15,7 +15,8 @@ import (
 // StoreOptions holds the session settings that affect how values are stored.
 type StoreOptions struct {
 	Zone     *time.Location
-	DateMode DateMode // NoZeroDate, NoZeroParts, AllowInvalid, as sql_mode has them
+	DateMode DateMode   // NoZeroDate, NoZeroParts, AllowInvalid, as sql_mode has them
+	Now      *time.Time // the start of the statement, whose date a TIME(n) gets; nil outside of one
 }
 
 // Store converts a value to a column's type and appends it in the given storage form; NULL gives nil. t is the
@@ -44,6 +45,10 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	}
 	if t.Name != "" && (v.Kind == Date || v.Kind == DateTime) && t.Column == c.Type.WholeSeconds() && (o.DateMode == 0 || c.Type.IsTimestamp()) {
 		o.DateMode = AllowInvalid // a stored date such as February 31, or a zero TIMESTAMP, is copied as it is
+	}
+	if to := c.Type.WholeSeconds(); v.Kind == Time && o.Now != nil && (v.fraction > 0 || c.Type.IsFractional()) && isTemporalType(to) && to != disk.TypeTime {
+		dated := OfFractional(DateTime, v.AsTemporal().OnDateOf(*o.Now), v.fraction)
+		v = &dated
 	}
 	switch {
 	case c.Type == disk.TypeGeometry && t.Column != disk.TypeGeometry && !isGeometry(v):
