@@ -19,22 +19,32 @@ func newDistinct(a *aggregate) Aggregate { return distinctAggregate{a} }
 
 type distinctAccumulator struct {
 	*rowBuffer
-	of *aggregate
+	of          *aggregate
+	addsStrings bool // SUM or AVG, to which '100' and '100.00' are one value
 }
 
 func (d distinctAggregate) New() Accumulator {
-	return &distinctAccumulator{newRowBuffer(d.args, len(d.args)), d.aggregate}
+	made := &distinctAccumulator{rowBuffer: newRowBuffer(d.args, len(d.args)), of: d.aggregate}
+	if t := d.args[0].Type(); d.typ.Column == disk.TypeDouble && d.sign == 0 && t.Class() == values.ClassString && !t.IsTemporal() && !t.SortsByNumber() {
+		made.addsStrings, made.comparators[0] = true, eval.Comparator{Mode: eval.AsDoubles}
+	}
+	return made
 }
 
 func (d *distinctAccumulator) Add(f *eval.Context) {
-	if row := d.evalRow(f, len(d.args)); row != nil {
-		d.add(f, row)
+	row := d.evalRow(f, len(d.args))
+	if row == nil {
+		return
 	}
+	if d.addsStrings {
+		row[0] = values.OfDouble(row[0].Double())
+	}
+	d.add(f, row)
 }
 
 func (d *distinctAccumulator) Result(f *eval.Context) values.Value {
 	var order rowOrder
-	if d.of.sign == 0 && d.args[0].Type().Column == disk.TypeDouble { // rounding depends on the order: MySQL adds in that of the stored bytes
+	if d.addsStrings || d.of.sign == 0 && d.args[0].Type().Column == disk.TypeDouble { // rounding depends on the order: MySQL adds in that of the stored bytes
 		stored := func(row []values.Value) uint64 { return bits.ReverseBytes64(math.Float64bits(row[0].Double())) }
 		order = func(a, b []values.Value) int { return cmp.Compare(stored(a), stored(b)) }
 	}
@@ -51,7 +61,7 @@ func (d *distinctAccumulator) Result(f *eval.Context) values.Value {
 		defer f.Release(mark)
 		cells = append(cells[:0], row[:len(d.args)]...)
 		for j, v := range cells { // they are read as texts, without a word on what is no number
-			if v.IsTemporal() || v.Kind == values.String && !v.IsEnum() && !v.IsJSON() {
+			if v.IsTemporal() || v.Kind == values.String && !v.IsEnum() {
 				cells[j] = values.OfString(f.ToString(&v, nil)).WithoutWarning()
 			}
 		}

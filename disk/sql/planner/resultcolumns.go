@@ -52,8 +52,8 @@ func (q *Query) tempTableDefinition(name string) *disk.Table {
 	t := &disk.Table{Name: name, Engine: "MEMORY"}
 	for i := range q.Columns {
 		t.Columns = append(t.Columns, q.TempColumnDefinition(i))
-		if text := *q.Columns[i].Type; q.Union == nil && text.Values != nil && q.Selects[0].Rollup && q.IsRollupKey(i) { // an ENUM or SET is kept as its text
-			text.Column, text.Values = disk.TypeVarChar, nil
+		if text := *q.Columns[i].Type; q.Union == nil && text.Values != nil && q.Selects[0].Rollup && q.IsRollupKey(i) {
+			keepMemberText(&text)
 			t.Columns[i] = ColumnForType(q.Columns[i].Name, &text)
 		}
 		if slices.ContainsFunc(q.Selects, func(s *Select) bool { return s.groupingMakesNull(i) }) {
@@ -157,10 +157,17 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 	if q.Selects[0].Rollup && t.IsTemporal() && t.Fraction == 0 && eval.IsConstant(q.Selects[0].Items[i].Expr) && q.IsRollupKey(i) { // it is kept as a text
 		t.Column, t.Collation, t.LengthInBytes = disk.TypeVarChar, latin1, false
 	}
-	if sub, query := q.Selects[0].Items[i].Expr.(*expressions.SubqueryExpr); query && t.Values != nil { // it has a member's text
-		t.Column, t.Values = disk.TypeVarChar, nil
-	} else if query && t.Column.IsString() && sub.Type().Coercibility == values.CoercibilityNumeric { // the text of a date
-		t.Length, t.Collation, t.LengthInBytes = uint32(t.CharLength()), latin1, false
+	switch e := q.Selects[0].Items[i].Expr.(type) {
+	case eval.Declared:
+		return ColumnForType(c.Name, &t)
+	case *eval.Variable:
+		t.Zerofill = false
+		keepMemberText(&t)
+	case *expressions.SubqueryExpr:
+		if t.Column.IsString() && t.Values == nil && e.Type().Coercibility == values.CoercibilityNumeric { // the text of a date
+			t.Length, t.Collation, t.LengthInBytes = uint32(t.CharLength()), latin1, false
+		}
+		keepMemberText(&t)
 	}
 	switch class := t.Class(); {
 	case class == values.ClassInt:
@@ -180,11 +187,16 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 	case class == values.ClassDouble && t.Column != disk.TypeFloat && t.Column != disk.TypeDouble:
 		t.Column, t.Decimals, t.Length = disk.TypeDouble, notFixed, doubleDigits
 	case class == values.ClassDouble:
-		if t.Unsigned = false; !eval.KeepsDeclaredType(q.Selects[0].Items[i].Expr) {
-			t.Column = disk.TypeDouble
-		}
+		t.Column, t.Unsigned = disk.TypeDouble, false
 	}
 	return ColumnForType(c.Name, &t)
+}
+
+// keepMemberText turns an ENUM or SET into a VARCHAR, and leaves other types unchanged.
+func keepMemberText(t *values.Type) {
+	if t.Values != nil {
+		t.Column, t.Values = disk.TypeVarChar, nil
+	}
 }
 
 // minMaxStorageType returns the type in which a MIN or MAX is stored: that of its column or temporal argument.
@@ -236,6 +248,16 @@ func (c *Column) FromMergedView() bool { return c.Table != nil && c.Table.inMerg
 // function's result, which stays INT for one digit more than in a temporary table.
 func (q *Query) CreateTableColumn(i int) disk.Column {
 	c := q.TempColumnDefinition(i)
+	if t := *q.Columns[i].Type; q.Union == nil && q.Columns[i].Table == nil && eval.KeepsDeclaredType(q.Selects[0].Items[i].Expr) {
+		switch {
+		case t.Values != nil || t.Column == disk.TypeString:
+			t.Column, t.Values = disk.TypeVarChar, nil
+			c = ColumnForType(c.Name, &t)
+		case c.Type.IsBlob() && c.Type != disk.TypeJSON && c.Type != disk.TypeGeometry:
+			c.Type, c.Length = smallestBlobType(1 << 24)
+		}
+		return c
+	}
 	if k, ok := q.Selects[0].Items[i].Expr.(eval.ResultTyper); ok && q.Union == nil && q.Columns[i].Type.Column == disk.TypeFloat {
 		if _, keeps := k.IntegerColumnType(); keeps {
 			c.Type = disk.TypeFloat
@@ -271,7 +293,7 @@ func (q *Query) CreateTableColumn(i int) disk.Column {
 	}
 	if q.Union == nil && c.Type == disk.TypeLongLong && c.Length <= intDigits {
 		switch q.Selects[0].Items[i].Expr.(type) {
-		case *eval.Literal, *expressions.SubqueryExpr, *eval.AggregateRef:
+		case *eval.Literal, *eval.Variable, *expressions.SubqueryExpr, *eval.AggregateRef:
 		default:
 			c.Type = disk.TypeLong
 		}

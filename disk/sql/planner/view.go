@@ -211,6 +211,8 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 		}
 		if c, ok := e.(*eval.Column); ok {
 			c.OfView = true
+		} else if eval.KeepsDeclaredType(e) { // MySQL sorts the view's column as text
+			keepMemberText(e.Type())
 		}
 		t.mergedView.denied = append(t.mergedView.denied, s.planner.denied)
 		t.mergedView.columns, t.mergedView.reads = append(t.mergedView.columns, e), append(t.mergedView.reads, s.reads)
