@@ -374,6 +374,9 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 		return v.AsTemporal(), values.Date, true
 	case v.IsNull():
 		return m, values.Null, false
+	case made && d.ParsesDate() && e.Type().HasDate():
+		m, kind, _ = v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
+		return m, kind, rules&values.NoZeroDate == 0 || m.Year != 0 && m.Month != 0 && m.Day != 0
 	case v.Fraction() > 0 && v.Kind == values.Time:
 		return v.AsTemporal().OnDateOf(f.Session.Now), values.DateTime, true
 	case numeric:

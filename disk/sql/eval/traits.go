@@ -81,6 +81,8 @@ type (
 		IsDateCast() bool
 		// SkipsDateCheck reports whether its date may have zero parts in any sql_mode.
 		SkipsDateCheck() bool
+		// ParsesDate reports whether it is STR_TO_DATE, whose result may be February 31 or lack its day.
+		ParsesDate() bool
 	}
 )
 

@@ -102,6 +102,13 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 	if (tree.Name == "sum" || tree.Name == "avg") && args[0].Type().Fraction > 0 {
 		args = []eval.Expression{functions.AsNumber(args[0])}
 	}
+	if (tree.Name == "min" || tree.Name == "max") && isEnumOfView(args[0]) { // the result is a plain string
+		text, err := functions.NewByName(s, "concat", args[0])
+		if err != nil {
+			return nil, err
+		}
+		args = []eval.Expression{text}
+	}
 	a := &aggregate{args: args, extraScale: s.Limits.DivPrecisionIncrement, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, false)}
 	a.typ.Coercibility = values.CoercibilityCoercible // as a text it is bytes
 	switch tree.Name {
@@ -134,6 +141,12 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 		return newDistinct(a), nil
 	}
 	return a, nil
+}
+
+// isEnumOfView reports whether an expression is an ENUM or SET column of a merged view.
+func isEnumOfView(e eval.Expression) bool {
+	c, ok := e.(*eval.Column)
+	return ok && c.OfView && c.Type().Values != nil
 }
 
 type countAccumulator struct {

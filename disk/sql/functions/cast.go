@@ -65,6 +65,8 @@ func (c *Call) IsDateCast() bool {
 // SkipsDateCheck reports whether the call returns a date without validation, even one with zero parts.
 func (c *Call) SkipsDateCheck() bool { return c.IsDateCast() || c.name == "from_days" }
 
+func (c *Call) ParsesDate() bool { return c.name == "str_to_date" }
+
 // evalForIntegerCast evaluates the argument of a cast to an integer. A date from a subquery, IF or a similar
 // function is read as its string.
 func (c *Call) evalForIntegerCast(f *eval.Context) values.Value {
