@@ -33,7 +33,8 @@
 //
 //   - a rule in known_test.go names it,
 //   - 5.7 gives panda's answer, after the same history or on a dump of 5.5.9's data (dump_test.go),
-//   - 5.7 gives it on that dump once it has no indexes and merges nothing, and so contradicts itself, or
+//   - 5.7 gives it on that dump once it has no indexes and merges nothing, and so contradicts itself,
+//   - 8.0 succeeds with panda's answer on that dump, so MySQL has corrected its own, or
 //   - the reply, each table and the variables are each those of one original.
 //
 // Applications with JSON or fractional seconds are judged by 5.7 alone, in the statements that use them. A statement

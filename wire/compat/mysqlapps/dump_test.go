@@ -165,3 +165,20 @@ func withoutOptimizations(script []*statement) []*statement {
 	}
 	return plain
 }
+
+// groupDirection matches a clause GROUP BY up to a key's DESC, if no key before it has parentheses three deep.
+var groupDirection = regexp.MustCompile(`(GROUP BY (?:(?:[\w.]+|\w*\((?:[^()]|\([^()]*\))*\)), )*(?:[\w.]+|\w*\((?:[^()]|\([^()]*\))*\))) DESC`)
+
+// inNewestSyntax returns a script without the directions of GROUP BY, which MySQL 8.0 refuses. No generated statement
+// depends on them.
+func inNewestSyntax(script []*statement) (rewritten []*statement) {
+	for _, s := range script {
+		changed, text := *s, s.String()
+		for groupDirection.MatchString(text) {
+			text = groupDirection.ReplaceAllString(text, "$1")
+		}
+		changed.node, changed.rendered = seq(text), ""
+		rewritten = append(rewritten, &changed)
+	}
+	return rewritten
+}

@@ -16,6 +16,7 @@ type bench struct {
 	others   []*path // panda's other paths
 	original *path   // MySQL 5.5.9
 	second   *path   // MySQL 5.7; nil if only 5.5.9 judges
+	newest   *path   // MySQL 8.0, which only says whether MySQL has corrected an answer; nil like second
 	scratch  map[*server]*path
 }
 
@@ -32,6 +33,11 @@ func newBench(t *testing.T, withSecond bool) *bench {
 			return mysqld.StartMySQL57(t, t.TempDir(), append(options, "--secure-file-priv=", "--skip-performance-schema", "--skip-innodb-stats-persistent")...)
 		}}, uncached)
 		b.scratch[b.second.server] = b.second.scratch()
+		mysqld.Home(t, "mysql-8.0")
+		b.newest = newPath(&server{name: "8.0", t: t, start: func() *mysqld.Server {
+			return mysqld.StartMySQL80(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0", "--secure-file-priv=", "--skip-performance-schema", "--skip-log-bin",
+				"--explicit-defaults-for-timestamp=0")
+		}}, uncached)
 	}
 	return b
 }
@@ -196,6 +202,7 @@ func (t *trial) decide(f *finding) {
 const (
 	secondAgrees   = "MySQL 5.7 gives panda's answer"
 	optimizerErrs  = "MySQL 5.7 gives panda's answer once its optimizations are off"
+	laterCorrected = "MySQL 8.0 gives panda's answer"
 	eachPartAgrees = "each table, the variables and the reply are those of one original"
 	secondRefuses  = "not judged: 5.7 refuses a REPLACE that deletes a row outside its view"
 	judgeCrashes   = "not judged: the original crashes"
@@ -239,6 +246,9 @@ func (t *trial) askSecond(f *finding) string {
 	unoptimized := f.lastOutcome(second, withoutOptimizations(f.restated), true)
 	if compare(last, f.got, unoptimized) == "" {
 		return optimizerErrs
+	}
+	if corrected := f.lastOutcome(t.newest, inNewestSyntax(f.restated), true); corrected.code == 0 && compare(last, f.got, corrected) == "" {
+		return laterCorrected
 	}
 	return ""
 }

@@ -33,7 +33,8 @@ var rules = []rule{
 		return f.got.code == 1423 && f.want.code == 1364 && sameState(f.got, f.want)
 	}},
 	{"MySQL refuses to compare a TIME with a string of another character set", func(f *finding) bool {
-		return f.refusedWith(1267, `latin1_swedish_ci,NUMERIC`) || f.refusedWith(1270, `latin1_swedish_ci,NUMERIC`)
+		return f.refusedWith(1267, `latin1_swedish_ci,NUMERIC`) || f.refusedWith(1270, `latin1_swedish_ci,NUMERIC`) ||
+			f.refusedWith(1271, `operation '[<=>]+'`) && f.mentions(`:\d\d' AS tm`)
 	}},
 	{"in a strict write, MySQL converts the strings of an ANY, ALL or IN subquery to numbers", func(f *finding) bool {
 		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`(ANY|ALL|IN) \(SELECT`)
@@ -42,7 +43,7 @@ var rules = []rule{
 		return f.got.code == 1054 && f.want.code == 1393 && f.says(`^INSERT.* INTO v.* ON DUPLICATE`) && sameState(f.got, f.want)
 	}},
 	{"a query has two mistakes, and panda reports the one against ONLY_FULL_GROUP_BY", func(f *finding) bool {
-		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1463, 1267, 1270, 1271}, f.want.code) && f.last().readOnly
+		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1463, 1267, 1270, 1271}, f.want.code) && f.last().readOnly
 	}},
 	{"MySQL cannot sort a subquery by an alias of an outer column", func(f *finding) bool {
 		return f.refusedWith(1054, `in 'order clause'`) && f.mentions(`\(SELECT [^()]*\w+ AS `+f.refusedName())
@@ -51,7 +52,7 @@ var rules = []rule{
 		return f.refusedWith(1054, `in 'field list'`) && f.mentions(` AS `+f.refusedName()+`\b.* HAVING .*\(SELECT .*\b`+f.refusedName()+`\b`)
 	}},
 	{"MySQL takes an outer column in the HAVING of a subquery for an item of the outer select list", func(f *finding) bool {
-		return (f.refusedWith(1052, `'a\d+\.\w+' in having clause`) || f.refusedWith(1247, `forward reference`)) && f.mentions(`\(SELECT .* HAVING .*a\d+\.`+f.refusedName())
+		return (f.refusedWith(1052, `'a\d+\.\w+' in (having clause|IN/ALL/ANY)`) || f.refusedWith(1247, `forward reference`)) && f.mentions(`\(SELECT .* HAVING .*a\d+\.`+f.refusedName())
 	}},
 	{"under ONLY_FULL_GROUP_BY, MySQL does not recognize a key that calls INTERVAL() or is computed from a view's column", func(f *finding) bool {
 		return f.refusedWith(1055, ``) && !f.last().advisory && f.mentions(`GROUP BY .*INTERVAL\(|\bv\d+ .*GROUP BY ([\w. ]+, )*([a-z]+_\d+|\w*\()`)
@@ -96,6 +97,19 @@ var rules = []rule{
 	}},
 	{"MySQL refuses to mix CONVERT(… USING utf8) with a SET, ENUM or MAX in another collation, which yields in panda", func(f *finding) bool {
 		return (f.refusedWith(1267, `utf8_general_ci,IMPLICIT`) || f.refusedWith(1271, ``)) && f.mentions(` USING utf8\)`) && f.mentions(`(MAX|MIN|ENUM|SET)\(`)
+	}},
+	{"in strict mode, MySQL overlooks surplus fields in the last line of a file", func(f *finding) bool {
+		return f.got.code == 1262 && f.want.code == 0 && f.says(`^LOAD DATA`)
+	}},
+	{"under SQL_BUFFER_RESULT, MySQL computes a summary row's expression from the last group's key", func(f *finding) bool {
+		return f.difference == "rows" && f.got.rows == f.want.rows && f.says(`^SELECT SQL_BUFFER_RESULT .*(COALESCE|IFNULL)\(.* WITH ROLLUP`)
+	}},
+	{"5.7 checks the views below one without CHECK OPTION; panda does not, like 5.5.9", func(f *finding) bool {
+		return f.reference.name == "5.7" && f.got.code == 0 && (f.want.code == 1369 || f.says(`^\w+ IGNORE `) && f.want.affected < f.got.affected) &&
+			f.says(`^(INSERT|REPLACE|UPDATE)( IGNORE)?( INTO)? v\d`) && f.earlier(`^CREATE .*VIEW .* FROM v\d+ \w+$`) && f.earlier(`CHECK OPTION$`)
+	}},
+	{"MySQL refuses to compare a column with a view's MIN or MAX of a literal, whose collation yields in panda", func(f *finding) bool {
+		return f.refusedWith(1267, `IMPLICIT.*COERCIBLE|COERCIBLE.*IMPLICIT`) && f.got.code == 0 && f.earlier(`^CREATE .*VIEW .*M(IN|AX)\(`)
 	}},
 	{"MySQL cannot open a temporary table twice in a statement", func(f *finding) bool { return f.want.code == 1137 && f.earlier(`^CREATE TEMPORARY TABLE t`) }},
 	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},
