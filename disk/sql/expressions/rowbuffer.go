@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -35,7 +36,7 @@ func newRowBuffer(args []eval.Expression, distinct int) *rowBuffer {
 	k := &rowBuffer{args: args, distinct: distinct}
 	for _, arg := range args {
 		how := eval.ComparatorFor(arg.Type())
-		if arg.Type().SortsByNumber() {
+		if arg.Type().Column == disk.TypeBit {
 			how = eval.Comparator{Mode: eval.AsInts}
 		}
 		k.comparators = append(k.comparators, how)
@@ -168,6 +169,8 @@ func (k *rowBuffer) compareValue(f *eval.Context, a, b []values.Value, i int) in
 		return -1
 	case y.IsNull():
 		return 1
+	case x.IsEnum() && y.IsEnum() && k.args[i].Type().SortsByNumber(): // a subquery gives only the text of an ENUM or SET
+		return cmp.Compare(x.Uint(), y.Uint())
 	}
 	mark, t := f.Mark(), k.args[i].Type()
 	defer f.Release(mark)
