@@ -432,7 +432,7 @@ func (o *clusterCommand) slotsView() *cobra.Command {
 		}
 		return o.slots(ctx, w)
 	})
-	c.Flags().BoolVar(&check, "check", false, "compare all replicas with their owners, and have those copied anew that differ")
+	c.Flags().BoolVar(&check, "check", false, "compare all replicas with their owners, and copy those again that differ")
 	return c
 }
 
@@ -470,7 +470,7 @@ func (o *clusterCommand) check(ctx context.Context, w io.Writer) error {
 		}
 		fmt.Fprintf(w, "node %d: %d replicas of its slots are equal, %d are different", t.Node, c.Equal, c.Different)
 		if c.Different > 0 {
-			fmt.Fprint(w, " and are copied anew")
+			fmt.Fprint(w, " and are copied again")
 		}
 		if c.Changing > 0 {
 			fmt.Fprintf(w, ", %d changed meanwhile", c.Changing)
@@ -518,7 +518,7 @@ func (o *clusterCommand) hints(ctx context.Context, w io.Writer) error {
 	if shards != nil {
 		p.Table(shards)
 	} else if rows == 0 {
-		p.Line("Nothing is kept: no node is away, or it will be copied anew.")
+		p.Line("Nothing is kept: no node is away, or it will get a full copy.")
 	}
 	return errors.Join(err, unread, o.print(w, p))
 }

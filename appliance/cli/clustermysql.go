@@ -267,7 +267,7 @@ func printComparisons(w io.Writer, report member.NodeReport) (failed error) {
 		printNodes(" from the leader on nodes %s", c.Different)
 		printNodes("; damaged tables on nodes %s", c.Unreadable)
 		printNodes("; no answer from nodes %s", c.Silent)
-		printNodes("; nodes %s are copied anew", c.Repaired)
+		printNodes("; nodes %s get new copies", c.Repaired)
 		fmt.Fprintln(w)
 		if problem := describeProblem(&c, report.Node); problem != "" {
 			failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: %s", c.Shard, problem))

@@ -121,7 +121,7 @@ func (r *Replicator) check(ctx context.Context, only *slotSet) (Comparison, erro
 	first.Equal, first.Changing, first.Different = first.Equal+second.Equal, first.Changing+second.Changing, second.Different
 	for id, slots := range second.differ {
 		report := &topology.Copy{From: r.env.Self(), To: id, Slots: slices.Collect(slots.all)}
-		r.env.Log.Warn("a node has not what it is to have, and is copied anew", "node", id, "slots", len(report.Slots))
+		r.env.Log.Warn("a replica differs from its owner, and gets a full copy", "node", id, "slots", len(report.Slots))
 		err = errors.Join(err, r.env.ReportStale(ctx, report))
 	}
 	return first.Comparison, err

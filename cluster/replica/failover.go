@@ -152,7 +152,7 @@ func (r *Replicator) queryReplicas(ctx context.Context, s *topology.State, slots
 // reported as stale.
 func (r *Replicator) catchUpReplica(ctx context.Context, s *topology.State, number uint64, p position) error {
 	var from [route.Slots]uint64
-	lacks, anew := false, &topology.Copy{From: r.env.Self(), To: p.id}
+	lacks, stale := false, &topology.Copy{From: r.env.Self(), To: p.id}
 	r.applyMu.Lock()
 	for slot := range uint16(route.Slots) {
 		has, last := binary.LittleEndian.Uint64(p.reply[8*int(slot):]), r.last[slot].Load()
@@ -160,7 +160,7 @@ func (r *Replicator) catchUpReplica(ctx context.Context, s *topology.State, numb
 		switch {
 		case !p.slots.has(slot) || has == last:
 		case has > last || r.backlog.gone[slot] > has || r.backlog.upTo[slot] != last:
-			anew.Slots = append(anew.Slots, slot)
+			stale.Slots = append(stale.Slots, slot)
 		default:
 			lacks = true
 		}
@@ -170,9 +170,9 @@ func (r *Replicator) catchUpReplica(ctx context.Context, s *topology.State, numb
 		missed = r.backlog.appendSince(nil, p.slots, &from)
 	}
 	r.applyMu.Unlock()
-	if len(anew.Slots) > 0 {
-		r.env.Log.Warn("a replica has not what others have of a dead node's last changes, and is copied anew", "node", p.id, "slots", len(anew.Slots))
-		return errors.Join(errStaleRound, r.env.ReportStale(ctx, anew))
+	if len(stale.Slots) > 0 {
+		r.env.Log.Warn("a replica lacks some of a dead node's last changes, and gets a full copy", "node", p.id, "slots", len(stale.Slots))
+		return errors.Join(errStaleRound, r.env.ReportStale(ctx, stale))
 	}
 	return r.sendMissed(ctx, p.id, s.Table.Epoch, number, missed)
 }

@@ -62,7 +62,7 @@ func (r *Replicator) openHints(m *topology.Member) *hintSet {
 	r.ownership.mu.Unlock()
 	l, err := hint.Open(r.env.Hints, fmt.Sprintf("%d-%d", m.ID, made), r.env.HintsMaxBytes, r.nudge)
 	if err != nil {
-		r.env.Log.Warn("what a node misses cannot be kept for it: it will be copied anew", "node", m.ID, "error", err)
+		r.env.Log.Warn("hints for a node cannot be stored, so it will get a full copy", "node", m.ID, "error", err)
 		return nil
 	}
 	return &hintSet{
@@ -225,10 +225,10 @@ func (snd *sender) pruneHints(s *topology.State) {
 		case m == nil || m.Generation != h.generation || h.slots == (slotSet{}):
 			snd.dropHints(h)
 		case err != nil:
-			snd.env.Log.Warn("a node misses more than can be kept for it: it will be copied anew", "node", h.id, "error", err)
+			snd.env.Log.Warn("the hints for a node exceed their limit, so it will get a full copy", "node", h.id, "error", err)
 			snd.dropHints(h)
 		case m.Down && time.Since(h.since) > snd.env.HintsMaxAge:
-			snd.env.Log.Warn("a node is away for so long that it will be copied anew", "node", h.id)
+			snd.env.Log.Warn("a node has been down for longer than hints are kept, so it will get a full copy", "node", h.id)
 			snd.dropHints(h)
 		}
 	}
@@ -293,7 +293,7 @@ func (snd *sender) queryPositions(c *syncJob) bool {
 		return false
 	}
 	if len(call.Reply) < 8*route.Slots {
-		snd.env.Log.Warn("a node does not say what it has: it is copied anew", "node", h.id, "error", errAnswer)
+		snd.env.Log.Warn("a node has not reported its state, so it gets a full copy", "node", h.id, "error", errAnswer)
 		snd.dropHints(h)
 		delete(snd.syncs, h.id)
 		return true
@@ -310,7 +310,7 @@ func (snd *sender) queryPositions(c *syncJob) bool {
 			h.slots.remove(slot)
 		}
 	}
-	snd.env.Log.Info("a node is back, and gets what it has missed", "node", h.id, "slots", hinted, "bytes", h.log.Bytes(), "copied_anew", others)
+	snd.env.Log.Info("a node is back, and gets what it has missed", "node", h.id, "slots", hinted, "bytes", h.log.Bytes(), "copied_in_full", others)
 	if hinted == 0 {
 		snd.dropHints(h)
 		delete(snd.syncs, h.id)

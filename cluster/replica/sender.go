@@ -131,7 +131,7 @@ func (snd *sender) drain() (any bool) {
 		_, records, lost := snd.r.queue.Next()
 		switch {
 		case lost:
-			snd.env.Log.Warn("more changed than could be sent to other nodes: they are copied anew")
+			snd.env.Log.Warn("changes came faster than they could be sent, so the other nodes get full copies")
 			for _, f := range snd.followers {
 				f.fail()
 			}

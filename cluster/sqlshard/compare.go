@@ -34,7 +34,7 @@ type Comparison struct {
 	Tables    int
 	Differing []Difference
 	Silent    []route.NodeID // replicas that were not compared, or not to the end
-	Repaired  []route.NodeID // replicas that are copied anew
+	Repaired  []route.NodeID // replicas that a copy will replace
 }
 
 // A Difference is a table that a replica cannot read, or has in another state than the leader.
@@ -148,7 +148,7 @@ func findDifferences(table string, sums map[route.NodeID]string, leader route.No
 	return all
 }
 
-// chooseRepairs returns one difference for each replica that is to be copied anew. There are none while a table is
+// chooseRepairs returns one difference for each replica that a copy is to replace. There are none while a table is
 // disputed, and none unless one of the replicas that were compared to the end has every table right.
 func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Difference) {
 	isWrong := func(node route.NodeID) bool {
@@ -168,7 +168,7 @@ func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Differe
 	return repairs
 }
 
-// Prevail has all other replicas copied anew, for an operator who has decided that this one is right. It first reads
+// Prevail has all other replicas replaced by copies, for an operator who has decided that this one is right. It first reads
 // all files as a copy would, and changes nothing if that fails.
 func (s *Shard) Prevail(ctx context.Context) error {
 	waiting, cancel := context.WithTimeout(ctx, sumWaitMin)
@@ -180,10 +180,7 @@ func (s *Shard) Prevail(ctx context.Context) error {
 	if s.Damaged() || !slices.ContainsFunc(status.Members, func(m consensus.Member) bool { return m.ID == status.ID && m.Voter }) {
 		return errors.New("this replica is damaged, or does not vote yet")
 	}
-	if err := s.WriteCopy(ctx, struct {
-		io.Reader
-		io.Writer
-	}{Writer: io.Discard}); err != nil {
+	if err := s.checkCopyable(ctx); err != nil {
 		return fmt.Errorf("nothing has been changed, because this replica cannot be copied: %w", err)
 	}
 	others := s.otherNodes()

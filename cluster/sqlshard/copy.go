@@ -46,6 +46,24 @@ func (m *machine) WriteCopy(ctx context.Context, stream io.ReadWriter) error {
 		return errClosed
 	}
 	defer in.users.Done()
+	err := m.writeCopy(ctx, in, stream)
+	if datadir.IsDamage(err) {
+		in.damaged.Store(true)
+	}
+	return err
+}
+
+// checkCopyable reads all files as a copy would. It has no effect, even if it finds damage.
+func (m *machine) checkCopyable(ctx context.Context) error {
+	in := m.acquire()
+	if in == nil {
+		return errClosed
+	}
+	defer in.users.Done()
+	return m.writeCopy(ctx, in, io.Discard)
+}
+
+func (m *machine) writeCopy(ctx context.Context, in *instance, stream io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(in.closing, cancel)()
@@ -71,9 +89,6 @@ func (m *machine) WriteCopy(ctx context.Context, stream io.ReadWriter) error {
 		_, err := w.Write(data)
 		return err
 	})
-	if datadir.IsDamage(err) {
-		in.damaged.Store(true)
-	}
 	buffer := make([]byte, copyBufferBytes)
 	for i := 0; i < len(image.Files) && err == nil; i++ {
 		var n int64

@@ -158,7 +158,7 @@ func (m *machine) closeDirectory() error {
 
 // condemn makes the directory unusable until a copy has replaced it. Any goroutine that has acquired in may call it.
 func (m *machine) condemn(in *instance, why error) {
-	m.options.Log.Error("[mysql] the replica halts, and keeps its directory until it is copied anew", "reason", why)
+	m.options.Log.Error("[mysql] the replica halts, and keeps its directory until a copy replaces it", "reason", why)
 	m.usable.Store(false)
 	if err := in.replica.Log().Condemn(why.Error()); err != nil {
 		m.options.Log.Warn("[mysql] the replica cannot be marked as unusable", "error", err)

@@ -170,23 +170,27 @@ func TestDamagedReplicaCannotPrevail(t *testing.T) {
 		c.run(needles)
 		n := c.followers()[0]
 		c.damage(n, "a")
-		if err := n.Prevail(context.Background()); !datadir.IsDamage(err) || strings.Contains(err.Error(), "no table") {
+		if err := n.Prevail(context.Background()); !datadir.IsDamage(err) {
 			c.t.Fatalf("got %v", err)
+		}
+		if n.Damaged() {
+			c.t.Error("the refused command has marked the replica")
 		}
 		c.run("INSERT INTO d.b VALUES ('more')")
 	})
 }
 
-func TestCopyNamesAnOrphanedTablespace(t *testing.T) {
-	simulate(t, 1, func(c *cluster) {
+func TestOrphanedTablespaceBlocksNoCopy(t *testing.T) {
+	simulate(t, 2, func(c *cluster) {
 		c.run(needles)
 		f, err := c.leader().data.Open("d/orphan.ibd", dio.Create)
 		c.check(err)
 		_, err = f.WriteAt(bytes.Repeat([]byte{1}, 1<<14), 0)
 		c.check(errors.Join(err, f.Close()))
-		if err := c.leader().WriteCopy(context.Background(), new(bytes.Buffer)); err == nil || !strings.Contains(err.Error(), "d/orphan.ibd belongs to no table") {
-			c.t.Errorf("got %v", err)
-		}
+		n := c.followers()[0]
+		c.check(c.leader().Prevail(context.Background()))
+		c.wantCopies(n, 2)
+		c.wantEverywhere("SELECT * FROM d.a", "needle")
 	})
 }
 
@@ -275,4 +279,23 @@ func TestFolderStorage(t *testing.T) {
 	must(err)
 	want(DataFolder, "7")
 	want(trashFolder, "")
+}
+
+// Only the exact form of ALTER TABLE's intermediate names is special.
+func TestNamesLikeThoseOfAlterCopies(t *testing.T) {
+	simulate(t, 2, func(c *cluster) {
+		c.run("CREATE DATABASE d; CREATE TABLE d.p (id INT PRIMARY KEY); INSERT INTO d.p VALUES (1), (2)")
+		names := []string{"d.`#sql`", "d.`#sql-12345678_1x`"}
+		for _, name := range names {
+			c.run("CREATE TABLE " + name + " (p INT, FOREIGN KEY (p) REFERENCES d.p (id) ON DELETE CASCADE); INSERT INTO " + name + " VALUES (1), (2)")
+		}
+		c.run("DELETE FROM d.p WHERE id = 1")
+		n := c.followers()[0]
+		c.read(n, "DO 1")
+		c.stop(n)
+		c.start(n)
+		for _, name := range names {
+			c.wantEverywhere("SELECT p FROM "+name, "2")
+		}
+	})
 }

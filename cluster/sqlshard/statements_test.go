@@ -159,7 +159,7 @@ func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 			c.t.Errorf("slaves are not told that a MEMORY table is empty:\n%s", events)
 		}
 		if c.wantEqual(); c.copies() != seeded {
-			c.t.Error("a replica was copied anew")
+			c.t.Error("a replica was replaced by a copy")
 		}
 	})
 }

@@ -206,8 +206,8 @@ func TestSuccessorMovesNothingElse(t *testing.T) {
 	}
 }
 
-// TestAllReturnAnew after a power failure: who has owned a slot has most of it on its disk.
-func TestAllReturnAnew(t *testing.T) {
+// After a power failure, the former owner of a slot has most of it on its disk.
+func TestAllRestart(t *testing.T) {
 	s := &topology.State{Copies: 2}
 	for id := range route.NodeID(2) {
 		s.Members = append(s.Members, topology.Member{ID: id + 1, Host: fmt.Sprint(id), Capacity: 1, Phase: topology.Serving})

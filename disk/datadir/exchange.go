@@ -97,7 +97,7 @@ func tableFromPath(at, kind string) *disk.Table {
 
 // alterCopyPattern matches the files of a table that ALTER TABLE is filling. The name contains the server's start
 // time in seconds and the session.
-var alterCopyPattern = regexp.MustCompile(`^@0023sql@002d[0-9a-f]{8}_[0-9a-f]+`)
+var alterCopyPattern = regexp.MustCompile(`^(@0023sql@002d[0-9a-f]{8}_[0-9a-f]+)[.#]`)
 
 // tempFilePattern matches a file that was to replace another.
 var tempFilePattern = regexp.MustCompile(`^(panda-.*|db\.opt|.*\.(frm|par|MRG|TRG|TRN|MYI))\` + tempSuffix + `$`)
@@ -124,8 +124,8 @@ func (d *Dir) removeLeftovers() error {
 		}
 		for _, f := range files {
 			at := folder.Name() + "/" + f.Name()
-			if copied := alterCopyPattern.FindString(f.Name()); copied != "" && err == nil && d.exists(at) {
-				err = d.dropAlterCopy(folder.Name()+"/"+copied, at)
+			if copied := alterCopyPattern.FindStringSubmatch(f.Name()); copied != nil && err == nil && d.exists(at) {
+				err = d.dropAlterCopy(folder.Name()+"/"+copied[1], at)
 			} else if tempFilePattern.MatchString(f.Name()) {
 				err = errors.Join(err, d.removeIfExists(at))
 			}

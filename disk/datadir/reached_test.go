@@ -41,7 +41,7 @@ func TestReachedWhileReplaced(t *testing.T) {
 		return table
 	}
 	number := func(n int) []byte { return disk.FormIndex.AppendInt(nil, int64(n), 4, true) }
-	parent, child, copied := define("parent", 1), define("child", 2, key), define("#sql-1", 3, key)
+	parent, child, copied := define("parent", 1), define("child", 2, key), define("#sql-1_1", 3, key)
 	change := func(table *disk.Table, do func(x disk.Transaction, rows disk.OpenTable) error) error {
 		rows, err := d.Open(table)
 		if err != nil {

@@ -3,8 +3,6 @@ package datadir
 import (
 	"bytes"
 	"fmt"
-	"path"
-	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/buffer"
@@ -14,15 +12,20 @@ import (
 )
 
 // CopyChecked is Copy, but fails before it passes on an InnoDB page that is in use and has a wrong checksum. IsDamage
-// is true of that error.
+// is true of that error. A tablespace that belongs to no table is passed on unchecked, since nothing reads it.
 func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
-	data := dio.Aligned(readBytes)
+	data, definitions := dio.Aligned(readBytes), map[string]bool{}
+	for _, f := range s.files {
+		if table, ok := strings.CutSuffix(f.Name, ".frm"); ok {
+			definitions[table] = true
+		}
+	}
 	for _, f := range s.files {
 		if f.Size == 0 {
 			continue
 		}
 		pass, system := write, f.Name == "ibdata1"
-		if system || path.Ext(f.Name) == ".ibd" {
+		if system || definitions[tableOfTablespace(f.Name)] {
 			c := &pageChecker{file: f.Name, system: system}
 			pass = func(data []byte) error {
 				if err := c.check(data); err != nil {
@@ -31,20 +34,21 @@ func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 				return write(data)
 			}
 		}
-		if err := s.copyFile(f, data, pass); IsDamage(err) && s.isOrphan(f.Name) {
-			return fmt.Errorf("%s belongs to no table; stop the node and move it out of the directory: %w", f.Name, err)
-		} else if err != nil {
+		if err := s.copyFile(f, data, pass); err != nil {
 			return fmt.Errorf("%s: %w", f.Name, err)
 		}
 	}
 	return nil
 }
 
-// isOrphan reports whether a file is a tablespace whose table has no .frm file.
-func (s *Snapshot) isOrphan(name string) bool {
+// tableOfTablespace returns the path of the table whose rows an .ibd file has, and "" for any other file.
+func tableOfTablespace(name string) string {
 	table, ok := strings.CutSuffix(name, ".ibd")
+	if !ok {
+		return ""
+	}
 	table, _, _ = strings.Cut(table, "#P#") // a partition
-	return ok && !slices.ContainsFunc(s.Files(), func(f SnapshotFile) bool { return f.Name == table+".frm" })
+	return table
 }
 
 // A pageChecker verifies the pages of a tablespace's first file in order. It passes over free pages, which a crash

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 )
@@ -94,7 +93,7 @@ func (e *Engine) openRenamed(t, to *disk.Table, entry *tableEntry) *openTable {
 	e.mu.Lock()
 	old := e.states[t.Path]
 	e.mu.Unlock()
-	if old == nil || strings.HasPrefix(old.table.Name, tempTablePrefix) || strings.HasPrefix(to.Name, tempTablePrefix) {
+	if old == nil || disk.IsAlterCopy(old.table.Name) || disk.IsAlterCopy(to.Name) {
 		return nil
 	}
 	renamed := *old.table

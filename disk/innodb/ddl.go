@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -31,8 +30,7 @@ const (
 	tableDynamic       = 0x21 // also the tablespace's flags
 	columnsCompactFlag = 1 << 31
 
-	tempTablePrefix = "#sql" // begins the names of the tables that ALTER TABLE fills
-	firstRootPage   = 3      // pages of a tablespace before its first root
+	firstRootPage = 3 // pages of a tablespace before its first root
 )
 
 // tableFlags returns the dictionary flags for a table's row format. A request for compression gives COMPACT; see
@@ -82,7 +80,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		if d != nil {
 			entry.autoIncrement, entry.pendingForeignKeys = d.AutoIncrement, slices.Clone(d.ForeignKeys)
 		}
-		if err = c.createTable(t, entry, s); err == nil && !strings.HasPrefix(t.Name, tempTablePrefix) {
+		if err = c.createTable(t, entry, s); err == nil && !disk.IsAlterCopy(t.Name) {
 			err = c.addForeignKeys(t.Path, entry.pendingForeignKeys)
 			entry.pendingForeignKeys = nil
 		}
@@ -520,7 +518,7 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 			if old != nil {
 				entry.autoIncrement = max(entry.autoIncrement, old.counter.next)
 			}
-			if strings.HasPrefix(collation.TableName(path.Base(t.Path)), tempTablePrefix) {
+			if disk.IsAlterCopy(collation.TableName(path.Base(t.Path))) {
 				entry.completeFrom = e.copyCompleteFrom(to.Path, gone)
 			}
 			e.evictTable(t.Path)
@@ -558,7 +556,7 @@ func (c *catalog) rename(from string, to *disk.Table, entry *tableEntry) error {
 	if err == nil {
 		err = c.renameForeignKeys(from, to.Path)
 	}
-	if err == nil && !strings.HasPrefix(to.Name, tempTablePrefix) {
+	if err == nil && !disk.IsAlterCopy(to.Name) {
 		err = c.addForeignKeys(to.Path, entry.pendingForeignKeys)
 	}
 	return err

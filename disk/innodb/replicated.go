@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/page"
@@ -66,7 +65,7 @@ func (c *commitRequest) checkUnlogged() error {
 		tables = append(tables, row.EngineTable().(*tableState))
 	}
 	for _, l := range tables {
-		if !strings.HasPrefix(l.table.Name, tempTablePrefix) {
+		if !disk.IsAlterCopy(l.table.Name) {
 			return fmt.Errorf("%s: %w", l.table, errBypassesLog)
 		}
 	}

@@ -2,7 +2,6 @@ package innodb
 
 import (
 	"errors"
-	"strings"
 	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
@@ -11,7 +10,7 @@ import (
 // spillIfLarge moves the transaction's changes to the pages if they take too much memory. l is the table that it has
 // just changed. A replicated engine keeps them until the commit, except for the copy that ALTER TABLE fills.
 func (t *Transaction) spillIfLarge(l *tableState) error {
-	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory.Load() && !strings.HasPrefix(l.table.Name, tempTablePrefix) {
+	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory.Load() && !disk.IsAlterCopy(l.table.Name) {
 		return nil
 	}
 	return t.spill()

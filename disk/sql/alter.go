@@ -113,24 +113,9 @@ func (s *Session) validateAlteredKeys(d *ddl.Builder, old *disk.Table, copy stri
 	return err
 }
 
-// alterCopyPrefix begins the name of the intermediate table of ALTER TABLE.
-const alterCopyPrefix = "#sql-"
-
-// isAlterCopy reports whether a name has the form that ALTER TABLE generates: the prefix, and two hexadecimal numbers
-// with an underscore between them.
-func isAlterCopy(name string) bool {
-	numbers, ok := strings.CutPrefix(name, alterCopyPrefix)
-	if !ok {
-		return false
-	}
-	isHex := func(s string) bool { return s != "" && strings.Trim(s, "0123456789abcdef") == "" }
-	started, session, _ := strings.Cut(numbers, "_")
-	return isHex(started) && isHex(session)
-}
-
 // checkReservedName keeps users of a cluster from giving a table such a name, since its changes would not be replicated.
 func (s *Session) checkReservedName(name string) error {
-	if s.replica != nil && isAlterCopy(name) {
+	if s.replica != nil && disk.IsAlterCopy(name) {
 		return errno.New(errno.WrongTableName, name)
 	}
 	return nil
@@ -176,7 +161,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		return 0, false, err
 	}
 	temporary := s.tempTables[source.Schema+"."+source.Name] == source
-	name, copy := d.Table.Name, fmt.Sprintf(alterCopyPrefix+"%x_%x", s.server.started.Unix(), s.client.ID)
+	name, copy := d.Table.Name, fmt.Sprintf(disk.AlterCopyPrefix+"%x_%x", s.server.started.Unix(), s.client.ID)
 	if !temporary && details != nil {
 		if err = s.validateAlteredKeys(d, source.Table, copy); err != nil {
 			return 0, false, err

@@ -452,7 +452,7 @@ func (l *sessionLog) withIntent(d *loggedDDL, do func() error) error {
 
 // noteExclusiveLock is called when the session has locked a table's name exclusively, before it changes the table.
 func (s *Session) noteExclusiveLock(schema, name string) error {
-	if s.binlog == nil || s.binlog.ddl == nil || !s.binlog.ddl.tables || isAlterCopy(name) {
+	if s.binlog == nil || s.binlog.ddl == nil || !s.binlog.ddl.tables || disk.IsAlterCopy(name) {
 		return nil
 	}
 	return s.binlog.announce(binlog.ObjectState{Kind: objectTable, Schema: schema, Name: name})

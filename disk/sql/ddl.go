@@ -679,7 +679,7 @@ func (s *Session) renameTable(from, to *ast.TableName) error {
 	if err != nil {
 		return err
 	}
-	if err := s.checkReservedName(to.Name); err != nil && !isAlterCopy(from.Name) { // a copy gets its table's name, whatever that is
+	if err := s.checkReservedName(to.Name); err != nil && !disk.IsAlterCopy(from.Name) { // a copy gets its table's name, whatever that is
 		return err
 	}
 	if source.View != nil {

@@ -26,7 +26,7 @@ func (s *Session) acquireMDL(schema, name, alias string, mode mdl.Mode) error {
 
 func (s *Session) acquireOrCheckLocked(schema, name, alias string, mode mdl.Mode) error {
 	s.stmt.usedTable = true
-	if s.locks.lockedTables != nil && !isAlterCopy(name) { // ALTER TABLE's copy is exempt
+	if s.locks.lockedTables != nil && !disk.IsAlterCopy(name) { // ALTER TABLE's copy is exempt
 		// Functions, triggers and SHOW may use other tables, which are then locked as usual.
 		if known, err := s.locks.lockedTables.CheckAccess(schema, name, alias, mode, s.calls.inSubStatement() || s.stmt.inShow); known || err != nil {
 			return err

@@ -104,7 +104,7 @@ func (r *Replica) Apply(entries []replicated.Entry) error {
 
 // isTemporaryFailure reports whether an entry may succeed later on the same directory.
 func isTemporaryFailure(err error) bool {
-	if datadir.IsDamage(err) && disk.IOErrno(err) == 0 {
+	if datadir.IsDamage(err) && disk.IOErrno(err) == 0 || errors.Is(err, disk.ErrDuplicateForeignKey) {
 		return false
 	}
 	switch toMySQLError(err).Code {

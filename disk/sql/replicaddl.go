@@ -210,7 +210,7 @@ func (s *Session) holdCascades(t *disk.Table) error {
 // copy of a running ALTER TABLE is left out, because followers make theirs later.
 func (l *sessionLog) TakeCascades() ([]disk.CascadedChange, error) {
 	s := l.session
-	changes := slices.DeleteFunc(s.txn.TakeCascades(), func(c disk.CascadedChange) bool { return isAlterCopy(c.Table.Name) })
+	changes := slices.DeleteFunc(s.txn.TakeCascades(), func(c disk.CascadedChange) bool { return disk.IsAlterCopy(c.Table.Name) })
 	var seen []*disk.Table
 	for _, c := range changes {
 		if slices.Contains(seen, c.Table) {

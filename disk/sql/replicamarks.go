@@ -49,7 +49,7 @@ func (rs *replicaSession) setMark(id *uint64, in *binlog.Intent) error {
 // beforeWrite is called when a statement opens a table to change its rows.
 func (rs *replicaSession) beforeWrite(source *planner.Source) error {
 	s := rs.session
-	if source.Table.Transactional() || s.isTemporary(source.Schema, source.Name) || isAlterCopy(source.Name) {
+	if source.Table.Transactional() || s.isTemporary(source.Schema, source.Name) || disk.IsAlterCopy(source.Name) {
 		return nil
 	}
 	if !isReplicatedTable(source) {

@@ -269,7 +269,7 @@ func (step *definitionStep) table() (*disk.Table, error) {
 
 func (f *follower) createStored(step *definitionStep) error {
 	t, err := step.table()
-	if err == nil && isAlterCopy(step.Name) { // an earlier attempt may have left it
+	if err == nil && disk.IsAlterCopy(step.Name) { // an earlier attempt may have left it
 		err = ignoreMissing(f.dropTable(step.Schema, step.Name))
 	}
 	if err != nil {

@@ -91,7 +91,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	checkReplicasEqual(t, c, "SELECT * FROM bank.parent JOIN bank.child USING (id)")
 	expect(t, c.Nodes[0], "SELECT COUNT(*) FROM bank.parent JOIN bank.child USING (id)", "2")
 	for _, n := range c.Nodes {
-		if strings.Contains(n.Log(), "copied anew") {
+		if log := n.Log(); strings.Contains(log, "until a copy replaces it") || strings.Contains(log, "copied anew") { // the second is 1.0.0-rc1's
 			t.Errorf("node %d could not apply an entry", n.Number)
 		}
 	}

@@ -53,7 +53,7 @@ func (c *Cluster) CheckReplicas(earlier Status) error {
 		}
 	}
 	if n := now.Copies() - earlier.Copies(); n != 0 {
-		return fmt.Errorf("%d replicas were copied anew", n)
+		return fmt.Errorf("%d replicas were replaced by copies", n)
 	}
 	return nil
 }

@@ -244,7 +244,7 @@ func needSysbench(t *testing.T) {
 	}
 }
 
-// A real server opens a stopped replica. Whatever it changes there has bypassed the log, so the replica is copied anew.
+// A real server opens a stopped replica. Whatever it changes there has bypassed the log, so the replica is replaced by a copy.
 func TestReplicaThatRealServerHasUsedIsCopiedAnew(t *testing.T) {
 	c := Start(t, Options{})
 	n := c.Follower()
