@@ -40,6 +40,9 @@ func (h *programHost) withLocals(l *programs.Locals, do func() error) error {
 	if h.stmt.usedTable {
 		h.stmt.warnings.ClearEarlier()
 	}
+	if !h.calls.inSubStatement() {
+		h.releaseStatementLocks()
+	}
 	return toHandlerError(err, h.calls.inSubStatement())
 }
 

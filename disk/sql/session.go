@@ -271,10 +271,15 @@ func (s *Session) runAsStatement(text []byte, do func() error) (err error) {
 	return s.recordError(err)
 }
 
-// endStatement releases the locks of a statement that has ended with err, and completes its logging and replication.
-func (s *Session) endStatement(err error) error {
+// releaseStatementLocks releases what ends with a statement of a client or a step of a procedure.
+func (s *Session) releaseStatementLocks() {
 	s.releaseTransactionMDL()
 	s.locks.releaseStatement()
+}
+
+// endStatement releases the locks of a statement that has ended with err, and completes its logging and replication.
+func (s *Session) endStatement(err error) error {
+	s.releaseStatementLocks()
 	if s.binlog != nil {
 		err = s.binlog.endCommand(err)
 	}
