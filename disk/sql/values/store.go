@@ -399,10 +399,10 @@ func toSet(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarning) {
 // FindSet returns the bits of the SET members that a string lists. ok is false if one of them is unknown.
 func FindSet(text []byte, c *disk.Column) (bits uint64, ok bool) {
 	ok = true
-	for len(text) > 0 {
+	for more := len(text) > 0; more; {
 		var member []byte
-		member, text, _ = CutAtComma(text, c.Collation)
-		if n := findMember(c, member); n > 0 {
+		member, text, more = CutAtComma(text, c.Collation)
+		if n := findMember(c, member); n > 0 && len(TrimSpaces(member, c.Collation)) == len(member) {
 			bits |= 1 << (n - 1)
 		} else {
 			ok = false
