@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -101,7 +102,7 @@ func (c *compiler) resolveTarget(e ast.Expr) (assignTarget, error) {
 // An assignment is one item of SET.
 type assignment struct {
 	assignTarget
-	value *expression // nil: DEFAULT, which is NULL
+	value *expression // nil: the DEFAULT of a variable that declares none, which is NULL
 	isRow bool        // the target is a column of NEW
 }
 
@@ -187,7 +188,7 @@ func (c *compiler) compileSet(s *ast.SetStatement) (step, error) {
 		if err := c.checkAssignable(v); err != nil {
 			return nil, err
 		}
-		made = append(made, &assignment{assignTarget{local: v}, c.compileExpr(a.Value), a.Kind == ast.AssignNew})
+		made = append(made, &assignment{assignTarget{local: v}, cmp.Or(c.compileExpr(a.Value), v.initial), a.Kind == ast.AssignNew})
 	}
 	return made, nil
 }

@@ -282,7 +282,7 @@ func (c *compiler) declareVariables(b *block, d *ast.Declare) error {
 		if err != nil {
 			return err
 		}
-		made = append(made, v)
+		v.initial, made = given, append(made, v)
 	}
 	b.variables = append(b.variables, initializer{made, given})
 	return nil

@@ -18,10 +18,11 @@ type variable struct {
 	Name       string
 	Type       values.Type
 	column     disk.Column
-	slot       int  // index among the variables of the evaluation context
-	isAssigned bool // a trigger sets this column of the new row
-	passed     bool // a BEFORE trigger passes it to a procedure, which may set it
-	isRead     bool // a trigger reads this column of a row
+	initial    *expression // its declared DEFAULT, or nil
+	slot       int         // index among the variables of the evaluation context
+	isAssigned bool        // a trigger sets this column of the new row
+	passed     bool        // a BEFORE trigger passes it to a procedure, which may set it
+	isRead     bool        // a trigger reads this column of a row
 }
 
 func newVariable(name string, t *ast.DataType, s *Settings) (*variable, error) {
