@@ -13,19 +13,16 @@ import (
 
 // A ViewCondition is a CHECK OPTION condition that rows inserted through a view must satisfy.
 type ViewCondition struct {
-	view  *planner.Source
-	where ast.Expr
-	owner *planner.Source // the view that has the condition
-	from  *planner.Source // the table or view that it reads
-	alias string
-	names []map[string]string // column name mappings, one for each view from there down to the base table
+	view   *planner.Source
+	where  ast.Expr
+	levels []planner.ViewLevel // from the view that has the condition down to the one on the base table
 }
 
 // shows reports whether the view has a column of its base table.
 func (c *ViewCondition) shows(column string) bool {
-	for _, name := range c.names[0] {
-		for _, below := range c.names[1:] {
-			name = below[strings.ToLower(name)]
+	for _, name := range c.levels[0].Names {
+		for _, below := range c.levels[1:] {
+			name = below.Names[strings.ToLower(name)]
 		}
 		if strings.EqualFold(name, column) {
 			return true
@@ -57,7 +54,7 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 			if isHidden(i) && (!ok || countSelections(items, c) > 1) {
 				continue
 			}
-			if _, collated := item.Expr.(*ast.Collate); !ok || collated && len(checks) > 1 { // a check above would ignore the collation
+			if _, collated := item.Expr.(*ast.Collate); !ok || collated && !single && len(checks) > 1 { // a check above would ignore the collation
 				return nil, nil, nil, errno.New(errno.NonInsertableTable, source.Name, "INSERT")
 			}
 			if !single && c.Table != aliasOf(from) {
@@ -71,8 +68,9 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 			order = append(order, &ast.Column{Name: name})
 			shown, below = append(shown, disk.Column{Name: name}), append(below, disk.Column{Name: c.Name})
 		}
+		level := planner.ViewLevel{View: source, Names: names, FromAlias: aliasOf(from), Joins: !single}
 		for i := range checks {
-			checks[i].names = append(checks[i].names, names)
+			checks[i].levels = append(checks[i].levels, level)
 		}
 		err = planner.CheckInsertPrivileges(p.Privileges, source, shown, q)
 		if err == nil && p.Privileges != nil {
@@ -98,7 +96,7 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		}
 		checked := where != nil && planner.CheckOptionApplies(top, view)
 		if checked {
-			checks = append(checks, ViewCondition{view: top, where: where, owner: view, from: source, alias: aliasOf(from)})
+			checks = append(checks, ViewCondition{top, where, []planner.ViewLevel{level}})
 		}
 		// An insert that reads no column needs no SELECT of a definer who may insert into the whole table, as in MySQL 5.7.
 		if checked || readsTarget(q) || p.Privileges != nil && planner.InsertPrivileges(q)&^p.Privileges.TablePrivileges(source) != 0 {
@@ -161,10 +159,10 @@ type viewCheck struct {
 func compileChecks(target *planner.InsertTarget, all []ViewCondition) (made []viewCheck, err error) {
 	for _, c := range all {
 		if c.where == nil { // it says only which view the statement names
-			target.SetView(c.view, c.names)
+			target.SetView(c.levels)
 			continue
 		}
-		where, err := target.CompileViewCondition(c.owner, c.where, c.from, c.alias, c.names)
+		where, err := target.CompileViewCondition(c.where, c.levels)
 		if err != nil {
 			return nil, err
 		}

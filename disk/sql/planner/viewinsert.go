@@ -35,22 +35,30 @@ func RewriteViewInsert(q *ast.Insert, names map[string]string, order []*ast.Colu
 	return &made, nil
 }
 
-// SetView makes the expressions of an INSERT see the columns of the view that it names. names maps them, one view
-// after the other, to those of the target table.
-func (t *InsertTarget) SetView(view *Source, names []map[string]string) {
+// A ViewLevel is one of the nested views through which a statement inserts.
+type ViewLevel struct {
+	View      *Source
+	Names     map[string]string // maps its columns, in lower case, to those of the table or view that it reads
+	FromAlias string            // its name for that table or view
+	Joins     bool              // it also reads other tables
+}
+
+// SetView makes the expressions of an INSERT see the columns of the view that it names, which is the first of levels.
+func (t *InsertTarget) SetView(levels []ViewLevel) {
+	view := levels[0].View
 	t.Table.view = &viewReference{view, view.Name}
-	t.scope.tables[0], t.scope.valuesTable = viewOver(t.Table, view, view.Name, names), viewOver(t.Values, view, view.Name, names)
+	t.scope.tables[0], t.scope.valuesTable = viewOver(t.Table, view, view.Name, levels), viewOver(t.Values, view, view.Name, levels)
 	t.scope.tables[0].initPrivileges(t.scope.planner)
 }
 
 // viewOver returns a merged view whose columns are those of a table under other names.
-func viewOver(base *Table, view *Source, alias string, names []map[string]string) *Table {
+func viewOver(base *Table, view *Source, alias string, levels []ViewLevel) *Table {
 	v := &Table{Alias: alias, Source: view, Table: &disk.Table{}, mergedView: &mergedView{first: base.Number}, planner: base.planner}
 	v.mergedView.tables.Add(base.Number)
 	for at, c := range base.Table.Columns {
 		shown := true
-		for _, level := range slices.Backward(names) {
-			if c.Name, shown = viewColumnFor(level, c.Name); !shown {
+		for _, level := range slices.Backward(levels) {
+			if c.Name, shown = viewColumnFor(level.Names, c.Name); !shown {
 				break
 			}
 		}
@@ -75,14 +83,31 @@ func viewColumnFor(names map[string]string, column string) (string, bool) {
 	return "", false
 }
 
-// CompileViewCondition compiles the WHERE clause of a view, for its CHECK OPTION. The view reads from under an alias,
-// and names maps the columns of from to those of the target table.
-func (t *InsertTarget) CompileViewCondition(view *Source, where ast.Expr, from *Source, alias string, names []map[string]string) (made eval.Expression, err error) {
-	p := t.scope.planner
-	s := &scope{planner: p, clause: clauseWhere, tables: []*Table{viewOver(t.Table, from, alias, names)}, baseTables: t.scope.baseTables, privilege: Read}
-	err = p.insideView(view, func() error {
+// CompileViewCondition compiles the WHERE clause of the first of levels, for its CHECK OPTION.
+func (t *InsertTarget) CompileViewCondition(where ast.Expr, levels []ViewLevel) (made eval.Expression, err error) {
+	err = t.insideLevel(levels, func(s *scope) error {
 		made, err = expressions.Compile(where, s)
 		return err
 	})
 	return made, err
+}
+
+// insideLevel runs do in the scope of the first of levels, where the new row is the only one of what that view reads.
+func (t *InsertTarget) insideLevel(levels []ViewLevel, do func(*scope) error) error {
+	p, below := t.scope.planner, levels[1:]
+	return p.insideView(levels[0].View, func() error {
+		source := t.Table.Source
+		if len(below) > 0 {
+			source = below[0].View
+		}
+		from := viewOver(t.Table, source, levels[0].FromAlias, below)
+		if len(below) > 0 && !slices.ContainsFunc(below, func(l ViewLevel) bool { return l.Joins }) { // its computed columns have values, too
+			from.mergedView = &mergedView{first: from.mergedView.first, tables: from.mergedView.tables}
+			err := t.insideLevel(below, func(s *scope) error { return s.compileViewColumns(from, source.View.Query.Selects[0].Items) })
+			if err != nil {
+				return err
+			}
+		}
+		return do(&scope{planner: p, clause: clauseWhere, tables: []*Table{from}, baseTables: t.scope.baseTables, privilege: Read})
+	})
 }
