@@ -138,16 +138,12 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 // CallsFunction reports whether the statement calls a stored function.
 func (s dmlHost) CallsFunction() bool { return s.stmt.callsFunction }
 
-// TriggerAssigns reports whether an UPDATE trigger of a table can assign a column.
-func (s dmlHost) TriggerAssigns(source *planner.Source, column string) (assigns bool) {
+// TriggerMayAssign reports whether a table's BEFORE UPDATE trigger names a column of NEW.
+func (s dmlHost) TriggerMayAssign(source *planner.Source, column string) bool {
 	triggers, _ := s.loadTriggers(source) // openWriter has loaded them
-	for _, t := range triggers {
-		t.program.EachTriggerColumn(func(name string, set bool) error {
-			assigns = assigns || set && t.event == "UPDATE" && sameName(name, column)
-			return nil
-		})
-	}
-	return assigns
+	return slices.ContainsFunc(triggers, func(t *trigger) bool {
+		return t.timing == "BEFORE" && t.event == "UPDATE" && t.program.NamesNewColumn(column)
+	})
 }
 
 // HasDeleteTrigger reports whether a table has a trigger for DELETE.

@@ -36,7 +36,7 @@ func (i *Insert) unlockAutoIncrement() {
 
 // assignAutoIncrement generates a row's AUTO_INCREMENT value. If the row has one, it is left for passExplicitID.
 func (w *Writer) assignAutoIncrement(row [][]byte) error {
-	if w.generated, w.explicitID = false, 0; w.autoColumn < 0 {
+	if w.generatedID, w.explicitID = 0, 0; w.autoColumn < 0 {
 		return nil
 	}
 	c := &w.table.Columns[w.autoColumn]
@@ -76,7 +76,7 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 	if err != nil {
 		return err
 	}
-	if w.generated = true; problem.Code != 0 { // the series ends below; another row may have its last number
+	if problem.Code != 0 { // the series ends below; another row may have its last number
 		highest := values.FromColumn(c, w.form, value, w.EvalSession.Zone)
 		n = highest.Uint()
 		offset, step := w.Variables.AutoIncrementOffset, w.Variables.AutoIncrementStep
@@ -99,7 +99,7 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 	} else {
 		row[w.autoColumn] = value // what does not fit became the highest number, which another row may have
 	}
-	if w.firstGeneratedID == 0 {
+	if w.generatedID = n; w.firstGeneratedID == 0 {
 		w.firstGeneratedID = n
 	}
 	return nil
@@ -133,12 +133,18 @@ func (w *Writer) passUpdatedID(old, now [][]byte) {
 func (w *Writer) takeInsertID(counter disk.AutoIncrementer) (n uint64) {
 	if n, w.Variables.InsertID = w.Variables.InsertID, 0; n > 0 {
 		w.reserved.next, w.reserved.left = n, math.MaxInt
-		if !slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool { return x.Parts[0].Column == w.autoColumn }) {
-			w.reserved.left = 1 // each group of a MyISAM key has its own series
+		if w.countsPerGroup() {
+			w.reserved.left = 1
 		}
 		counter.AdvancePast(n)
 	}
 	return n
+}
+
+// countsPerGroup reports whether the AUTO_INCREMENT column is only a later part of a MyISAM key, so that each value of the
+// earlier parts has its own series.
+func (w *Writer) countsPerGroup() bool {
+	return !slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool { return x.Parts[0].Column == w.autoColumn })
 }
 
 func (w *Writer) advanceAutoIncrement() {
@@ -154,14 +160,11 @@ func (w *Writer) skipReserved(n uint64) {
 	}
 }
 
-// restoreAutoIncrement makes the value generated for a rejected row available to the next row.
+// restoreAutoIncrement makes the value generated for a rejected row available to the next row, if that shares its series.
 func (w *Writer) restoreAutoIncrement() {
-	if w.generated {
+	if w.firstGeneratedID = w.storedID; w.generatedID > 0 && !w.countsPerGroup() {
 		w.reserved.next -= w.Variables.AutoIncrementStep
 		w.reserved.left++
-		if w.firstGeneratedID == w.reserved.next {
-			w.firstGeneratedID = 0
-		}
 	}
 }
 

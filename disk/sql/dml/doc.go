@@ -11,8 +11,8 @@
 //   - Writer (writer.go) converts values to a table's columns and applies defaults and
 //     AUTO_INCREMENT (autoincrement.go). Its methods insert, update and remove are the only ones that write rows.
 //   - Insert (insert.go) handles duplicate keys: IGNORE, REPLACE and ON DUPLICATE KEY UPDATE.
-//   - Update (update.go, multiupdate.go), Delete (delete.go) and LoadData (loaddata.go) execute their
-//     statements.
+//   - Update (update.go, scanupdate.go, multiupdate.go), Delete (delete.go) and LoadData (loaddata.go)
+//     execute their statements.
 //
 // view.go rewrites inserts into views, and safeupdates.go enforces sql_safe_updates.
 //

@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -36,7 +37,6 @@ type Insert struct {
 	valuesRow   *disk.Row // read by VALUES(column)
 
 	holdsAutoIncrementLock bool
-	storedID               uint64 // the first generated AUTO_INCREMENT value whose row was written
 }
 
 // An assignment sets one column.
@@ -425,7 +425,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 		case i.isDelayed() && !i.statement.Replace:
 			i.restoreAutoIncrement()
 			return nil
-		case i.generated && !i.ignore && len(i.updates) == 0 && i.table.Indexes[duplicate.Index].Parts[0].Column == i.autoColumn: // numbers are used up
+		case i.generatedID > 0 && !i.ignore && len(i.updates) == 0 && i.table.Indexes[duplicate.Index].Parts[0].Column == i.autoColumn: // numbers are used up
 			return i.duplicateKeyError(duplicate, row)
 		case i.statement.Replace:
 			other, err := i.findDuplicate(duplicate.Index, row)
@@ -454,6 +454,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 			return i.updateDuplicate(duplicate.Index, row)
 		case i.ignore:
 			i.restoreAutoIncrement()
+			i.LastExplicitID = cmp.Or(i.generatedID, i.LastExplicitID) // the statement reports the id of its last row, stored or not
 			i.Duplicates++
 			return nil
 		default:
@@ -486,20 +487,8 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 	}
 	changed := slices.Clone(other.Values)
 	i.row.Values = changed
-	for _, a := range i.updates {
-		if a.value == nil {
-			if changed[a.column], err = i.defaultValue(a.column); err != nil {
-				return err
-			}
-			continue
-		}
-		v := a.value.Eval(i.f)
-		if i.f.Err != nil {
-			return i.f.Err
-		}
-		if changed[a.column], err = i.convertAssigned(a.column, changed, a.value, &v); err != nil {
-			return err
-		}
+	if err := i.assign(changed, i.updates); err != nil {
+		return err
 	}
 	if at := i.autoColumn; at >= 0 && changed[at] == nil && !i.table.Columns[at].Nullable() { // an update generates no value
 		changed[at] = i.implicitDefault(&i.table.Columns[at])

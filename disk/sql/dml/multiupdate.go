@@ -1,69 +1,159 @@
 package dml
 
 import (
+	"bytes"
 	"cmp"
-	"errors"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/executor"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
-	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// A pendingUpdate is a row that an UPDATE has found, with its new values.
-type pendingUpdate struct {
-	writer       int
-	row, changed *disk.Row
-	joined       []*disk.Row // the row of each table of the join, if a CHECK OPTION may read them
+// A joinedUpdate is the state of an UPDATE of a join. It follows MySQL 5.5:
+//
+//  1. Each joined row is assigned table by table, in the order of FROM. The first values for a row win.
+//  2. The table that planner.ModifyPlan.UpdatedDuringJoin names is written first, and the others after it in the order of FROM.
+//
+// No row is written before the join has ended, so the statement's changes do not affect which rows match.
+type joinedUpdate struct {
+	*Update
+	seen *spill.Set // the rows that have their values
+
+	first   *updateTarget // the table that is written first, or nil
+	visible bool          // later assignments see its new values
+	atOnce  bool          // each of its rows is written before the next assignment
+	last    *disk.Row     // the new version of its last row, under the old ID, if visible and atOnce
 }
 
-// runMultiTable is Run for several tables. As in MySQL 5.5, new values are computed when a row is found, and the
-// first ones for a row win. The rows are written after the join ends.
+// runMultiTable is Run for several tables.
 func (u *Update) runMultiTable() error {
 	u.Searched = true
-	seen := spill.NewSet(expressions.SpillSpace(u.f))
-	defer seen.Close()
-	defer func() { u.moreFound.Close() }()
-	err := executor.ScanJoin(u.f, u.plan.Select, func() bool {
-		u.Row++
-		for i, t := range u.tables {
-			row := u.f.Rows[t.Number]
-			if row == nil {
-				continue
-			}
-			added, err := seen.Add(i, row.ID)
-			if err != nil {
-				u.f.Fail(err)
-				return false
-			}
-			again := !added
-			if again && u.plan.UpdatesDuringJoin(t) {
-				continue
-			}
-			if !again {
-				row = row.Clone(nil)
-			}
-			changed, err := u.evalNewRow(u.writers[i], t, row, u.plan.UpdatesDuringJoin(t))
-			if err != nil {
-				u.f.Fail(err)
-				return false
-			}
-			if !again && !u.addFound(pendingUpdate{i, row, changed, u.rowsForChecks()}) {
-				return false
-			}
+	slices.SortFunc(u.targets, func(a, b updateTarget) int { return cmp.Compare(a.table.Number, b.table.Number) })
+	j := &joinedUpdate{Update: u, seen: spill.NewSet(expressions.SpillSpace(u.f))}
+	defer j.seen.Close()
+	first, visible := u.plan.UpdatedDuringJoin()
+	for i := range u.targets {
+		t := &u.targets[i]
+		defer t.pending.close()
+		if t.table == first {
+			j.first, j.visible, j.atOnce = t, visible, visible && len(u.targets) > 1 || t.writer.runsPrograms()
 		}
-		return true
-	})
-	if err != nil && !failsAtRow(err) {
+	}
+	var err error
+	if j.atOnce {
+		err = j.assignAfterJoin()
+	} else {
+		err = j.assignDuringJoin()
+	}
+	for i := 0; i < len(u.targets) && err == nil; i++ {
+		err = u.applyPending(&u.targets[i])
+	}
+	return err
+}
+
+// assignDuringJoin computes the new values as the rows are found, and then writes the first table.
+func (j *joinedUpdate) assignDuringJoin() error {
+	err := j.scan(j.assignRow)
+	if !j.writesFirstAfter(err) {
 		return err
 	}
-	if err != nil {
-		u.StrictError, u.f.Err = nil, nil // they belong to a later row
+	return cmp.Or(j.applyPending(j.first), err)
+}
+
+// assignAfterJoin stores the joined rows, and then writes the first table while it computes the new values.
+func (j *joinedUpdate) assignAfterJoin() error {
+	found, rows := &executor.FoundRows{}, make([]*disk.Row, len(j.plan.Select.Tables))
+	defer found.Close()
+	searchErr := j.scan(func() error {
+		if len(j.targets) == 1 { // only the first joined row of each counts
+			if added, err := j.seen.Add(len(j.targets), j.f.Rows[j.first.table.Number].ID); !added {
+				return err
+			}
+		}
+		for i, t := range j.plan.Select.Tables {
+			rows[i] = j.f.Rows[t.Number]
+		}
+		return found.Add(j.f, rows)
+	})
+	if !j.writesFirstAfter(searchErr) {
+		return searchErr
 	}
-	return cmp.Or(u.applyFound(err != nil), err)
+	for j.f.RowNumber = 0; ; {
+		rows, err := found.Next()
+		if rows == nil {
+			return cmp.Or(err, searchErr)
+		}
+		j.restoreJoinedRows(rows)
+		if j.last != nil && bytes.Equal(j.f.Rows[j.first.table.Number].ID, j.last.ID) {
+			j.f.Rows[j.first.table.Number] = j.last
+		}
+		if err := j.assignRow(); err != nil {
+			return err
+		}
+	}
+}
+
+// scan calls each for every joined row.
+func (j *joinedUpdate) scan(each func() error) error {
+	return executor.ScanJoin(j.f, j.plan.Select, func() bool {
+		if err := each(); err != nil {
+			j.f.Fail(err)
+		}
+		return j.f.Err == nil
+	})
+}
+
+// writesFirstAfter reports whether the first table is written after a join that has ended with err. Without transactions,
+// the rows before the one that failed stay changed.
+func (j *joinedUpdate) writesFirstAfter(err error) bool {
+	if j.first == nil || err != nil && (j.first.writer.transactional || !failsAtRow(err)) {
+		return false
+	}
+	if err != nil {
+		j.StrictError, j.f.Err = nil, nil // they belong to a later row
+	}
+	return true
+}
+
+// assignRow computes the new values for the current joined row.
+func (j *joinedUpdate) assignRow() error {
+	j.Row++
+	for i := range j.targets {
+		t := &j.targets[i]
+		row := j.f.Rows[t.table.Number]
+		if row == nil {
+			continue
+		}
+		added, err := j.seen.Add(i, row.ID)
+		switch {
+		case err != nil:
+		case added:
+			err = j.assignNew(t, row.Clone(nil))
+		case t != j.first: // the values are discarded, but may warn or fail
+			_, err = j.evalNewRow(t, row, false)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// assignNew computes the values for a row that is found for the first time, and writes or queues them.
+func (j *joinedUpdate) assignNew(t *updateTarget, row *disk.Row) error {
+	changed, err := j.evalNewRow(t, row, t == j.first && j.visible)
+	if err != nil {
+		return err
+	}
+	if t != j.first || !j.atOnce {
+		return t.pending.add(j.f, pendingUpdate{row, changed, j.rowsForChecks()}, t.sets)
+	}
+	if err = j.applyUpdate(t, row, changed); j.visible {
+		j.last, j.f.Rows[t.table.Number] = changed, changed
+	}
+	return err
 }
 
 // rowsForChecks copies the current rows of the join, which a view's CHECK OPTION reads after the join has ended.
@@ -80,160 +170,8 @@ func (u *Update) rowsForChecks() []*disk.Row {
 	return rows
 }
 
-// addFound keeps a pending update until the scan ends, and reports whether the statement goes on. In the file, its new
-// version has only the assigned columns.
-func (u *Update) addFound(one pendingUpdate) bool {
-	const rowBytes, valueBytes = 256, 48
-	if u.foundBytes < executor.FoundRowsInMemory(u.f) {
-		u.found, u.foundBytes = append(u.found, one), u.foundBytes+rowBytes+valueBytes*len(one.row.Values)+one.row.Size()+one.changed.Size()
-		for _, row := range one.joined {
-			if row != nil {
-				u.foundBytes += rowBytes + valueBytes*len(row.Values) + row.Size()
-			}
-		}
-		return u.f.Err == nil
+func (u *Update) restoreJoinedRows(rows []*disk.Row) {
+	for i, row := range rows {
+		u.f.Rows[u.plan.Select.Tables[i].Number] = row
 	}
-	if u.moreFound == nil {
-		u.moreFound = spill.NewRowQueue(expressions.SpillSpace(u.f))
-	}
-	u.assigned.Values = u.assigned.Values[:0]
-	for _, set := range u.plan.Assignments {
-		if set.Table == u.tables[one.writer] {
-			u.assigned.Values = append(u.assigned.Values, one.changed.Values[set.Column])
-		}
-	}
-	if err := u.moreFound.Add(one.writer, append([]*disk.Row{one.row, &u.assigned}, one.joined...)...); err != nil {
-		u.f.Fail(err)
-	}
-	return u.f.Err == nil
-}
-
-// nextFound returns the next pending update, or one without a row.
-func (u *Update) nextFound() (one pendingUpdate, err error) {
-	if len(u.found) > 0 {
-		one, u.found = u.found[0], u.found[1:]
-		return one, nil
-	}
-	if u.moreFound == nil {
-		return one, nil
-	}
-	writer, rows, err := u.moreFound.Next()
-	if rows == nil {
-		return one, err
-	}
-	row, assigned := rows[0], rows[1].Values
-	u.assigned = disk.Row{Form: row.Form, ID: row.ID, Values: append(u.assigned.Values[:0], row.Values...)}
-	for _, set := range u.plan.Assignments {
-		if set.Table == u.tables[writer] {
-			u.assigned.Values[set.Column], assigned = assigned[0], assigned[1:]
-		}
-	}
-	return pendingUpdate{writer, row, &u.assigned, rows[2:]}, nil
-}
-
-// applyFound writes the pending updates. After a failed join, only those are written that MySQL would have written during
-// it and could not roll back.
-func (u *Update) applyFound(joinFailed bool) error {
-	for {
-		one, err := u.nextFound()
-		if one.row == nil {
-			return err
-		}
-		w, t := u.writers[one.writer], u.tables[one.writer]
-		if joinFailed && (w.transactional || !u.plan.UpdatesDuringJoin(t)) {
-			continue
-		}
-		for i, row := range one.joined {
-			u.f.Rows[u.plan.Select.Tables[i].Number] = row
-		}
-		if err := u.applyUpdate(w, t, one.row, one.changed); err != nil {
-			return err
-		}
-	}
-}
-
-// runDuringScan is Run for a single table that MySQL 5.5 updates during the scan: a row's values are computed before
-// the next row is read.
-func (u *Update) runDuringScan(t *planner.Table, w *Writer) error {
-	if w.runsPrograms() && !w.mayMoveInScan(t) && !u.movesToOtherPartition(t) {
-		return u.runRowByRow(t, w)
-	}
-	u.found = u.firstFound[:0]
-	defer func() { u.moreFound.Close() }()
-	looked, err := executor.ScanForUpdate(u.f, u.plan.Select, func() bool {
-		u.Row++
-		row := u.f.Rows[t.Number].Clone(nil)
-		changed, err := u.evalNewRow(w, t, row, true)
-		if err != nil {
-			u.f.Fail(err)
-			return false
-		}
-		if u.StrictError != nil {
-			return false
-		}
-		return u.addFound(pendingUpdate{row: row, changed: changed})
-	})
-	if err == nil && u.StrictError != nil {
-		err = u.StrictError
-	}
-	if err != nil && (w.table.Transactional() || !failsAtRow(err)) {
-		return err
-	}
-	u.StrictError, u.f.Err = nil, nil // they belong to a later row
-	u.Searched = len(u.found) > 0 || looked && !u.plan.Select.Impossible()
-	return cmp.Or(u.applyFound(false), err) // without transactions, the rows before the one that failed stay changed
-}
-
-// runRowByRow is runDuringScan for a statement whose stored programs can see that each row is written before the next
-// one is read.
-func (u *Update) runRowByRow(t *planner.Table, w *Writer) error {
-	looked, err := executor.ScanForUpdate(u.f, u.plan.Select, func() bool {
-		if err := u.updateRow(w, t, u.f.Rows[t.Number].Clone(nil)); err != nil {
-			u.f.Fail(err)
-		}
-		return u.f.Err == nil
-	})
-	u.Searched = u.Row > 0 || looked && !u.plan.Select.Impossible()
-	return err
-}
-
-// mayMoveInScan reports whether a scan could find a row again after its update, although the statement itself assigns no
-// column that orders the scan.
-func (w *Writer) mayMoveInScan(t *planner.Table) bool {
-	order := t.PrimaryKeyColumns() // they also choose the partition
-	if t.Access.IndexMerge != nil || len(w.table.Partitions) > 0 && order == nil {
-		return true
-	}
-	if t.Access.Index >= 0 {
-		for _, part := range w.table.Indexes[t.Access.Index].Parts {
-			order = append(order, part.Column)
-		}
-	}
-	return slices.ContainsFunc(order, func(at int) bool {
-		c := &w.table.Columns[at]
-		return c.UpdatesToNow() || w.HasTriggers && w.TriggerAssigns(w.Source, c.Name)
-	})
-}
-
-// movesToOtherPartition reports whether the statement assigns the primary key of a partitioned table.
-func (u *Update) movesToOtherPartition(t *planner.Table) bool {
-	return len(t.Table.Partitions) > 0 && slices.ContainsFunc(u.plan.Assignments, func(a planner.Assignment) bool {
-		return slices.Contains(t.PrimaryKeyColumns(), a.Column)
-	})
-}
-
-// failsAtRow reports whether an error comes from the values of a row, so that a slave meets it at the same row.
-func failsAtRow(err error) bool {
-	var e *errno.Error
-	return errors.As(err, &e) && e.Code != errno.QueryInterrupted
-}
-
-// appendAssignments appends the assignments to one table.
-func (u *Update) appendAssignments(sets []assignment, t *planner.Table) []assignment {
-	for _, set := range u.plan.Assignments {
-		if set.Table == t {
-			sets = append(sets, assignment{column: set.Column})
-		}
-	}
-	return slices.Clip(sets)
 }

@@ -17,8 +17,9 @@ type Host interface {
 	// IsReferenced reports whether a foreign key, possibly the table's own, refers to a table, so that deletes may
 	// cascade.
 	IsReferenced(source *planner.Source) bool
-	// TriggerAssigns reports whether an UPDATE trigger of a table can assign a column.
-	TriggerAssigns(source *planner.Source, column string) bool
+	// TriggerMayAssign reports whether a table's BEFORE UPDATE trigger names a column of NEW. MySQL then takes the column
+	// for assigned, even if the trigger only reads it.
+	TriggerMayAssign(source *planner.Source, column string) bool
 	// HasDeleteTrigger reports whether a table has a trigger for DELETE.
 	HasDeleteTrigger(source *planner.Source) bool
 	// CallsFunction reports whether the statement calls a stored function.

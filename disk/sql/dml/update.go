@@ -10,7 +10,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor"
-	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
@@ -22,18 +21,20 @@ type Update struct {
 
 	f           *eval.Context
 	plan        *planner.ModifyPlan
-	tables      []*planner.Table
-	writers     []*Writer
+	targets     []updateTarget
 	updatedRows map[rowIdentity][][]byte // current values of updated rows; nil unless a table has several aliases
-	found       []pendingUpdate          // the first rows that a scan has found
-	foundBytes  int
-	moreFound   *spill.RowQueue // the other ones; nil: there are none
-	assigned    disk.Row        // scratch for moreFound
 
-	// The first elements of tables, writers and found, which are all that a single-row UPDATE needs.
-	firstTable  [1]*planner.Table
-	firstWriter [1]*Writer
-	firstFound  [1]pendingUpdate
+	// The first elements of targets and of their assignments, which are all that most statements need.
+	firstTarget [1]updateTarget
+	firstSets   [4]assignment
+}
+
+// An updateTarget is a table that an UPDATE changes.
+type updateTarget struct {
+	table   *planner.Table
+	writer  *Writer
+	sets    []assignment
+	pending updateQueue
 }
 
 // A rowIdentity identifies an updated row of a table that the statement updates under several aliases.
@@ -45,10 +46,17 @@ type rowIdentity struct {
 // NewUpdate prepares the execution of a plan, with one Writer per updated table.
 func NewUpdate(f *eval.Context, plan *planner.ModifyPlan, tables []*planner.Table, writers []*Writer) *Update {
 	u := &Update{Statement: writers[0].Statement, f: f, plan: plan}
-	u.tables, u.writers = append(u.firstTable[:0], tables...), append(u.firstWriter[:0], writers...)
+	u.targets = u.firstTarget[:0]
+	sets := u.firstSets[:0]
 	u.StrictWriter = writers[0]
 	f.ZeroOnOverflow = writers[0].ignore && len(plan.Select.Tables) > 1
 	for i, t := range tables {
+		for _, set := range plan.Assignments {
+			if set.Table == t {
+				sets = append(sets, assignment{set.Column, set.Value})
+			}
+		}
+		u.targets, sets = append(u.targets, updateTarget{table: t, writer: writers[i], sets: sets}), sets[len(sets):]
 		if slices.ContainsFunc(tables[:i], func(other *planner.Table) bool { return other.Source == t.Source }) {
 			u.updatedRows = map[rowIdentity][][]byte{}
 		}
@@ -63,13 +71,17 @@ func (u *Update) Run() (err error) {
 	if len(u.plan.Select.Tables) > 1 {
 		return u.runMultiTable()
 	}
-	t, w := u.tables[0], u.writers[0]
+	t, w := &u.targets[0], u.targets[0].writer
 	w.updatesAlone = true
-	if u.plan.UpdatesDuringScan() {
-		return u.runDuringScan(t, w)
+	switch {
+	case !u.plan.UpdatesDuringScan():
+	case !w.runsPrograms():
+		return u.runDuringScan(t)
+	case !w.mayMoveInScan(t.table) && !u.movesToOtherPartition(t.table):
+		return u.runRowByRow(t)
 	}
 	u.StrictWriter = nil // what is found first is found as by a SELECT
-	rows := executor.CollectRows(u.f, u.plan.Select, u.tables)
+	rows := executor.CollectRows(u.f, u.plan.Select, u.plan.Select.Tables)
 	defer rows.Close()
 	u.StrictWriter = w
 	if u.f.Err != nil {
@@ -82,7 +94,7 @@ func (u *Update) Run() (err error) {
 		if found == nil {
 			return err
 		}
-		if err = u.updateRow(w, t, found[0]); err != nil {
+		if err = u.updateRow(t, found[0]); err != nil {
 			return err
 		}
 		u.f.RowNumber++ // a subquery among the values counts on
@@ -90,63 +102,78 @@ func (u *Update) Run() (err error) {
 }
 
 // updateRow computes and writes the new version of a row of a single table.
-func (u *Update) updateRow(w *Writer, t *planner.Table, found *disk.Row) error {
-	row, err := w.reread(found)
+func (u *Update) updateRow(t *updateTarget, found *disk.Row) error {
+	row, err := t.writer.reread(found)
 	if row == nil {
 		return err
 	}
 	u.Row++
-	u.f.Rows[t.Number] = row
-	changed, err := u.evalNewRow(w, t, row, true)
+	u.f.Rows[t.table.Number] = row
+	changed, err := u.evalNewRow(t, row, true)
 	if err != nil {
 		return err
 	}
-	return u.applyUpdate(w, t, row, changed)
+	return u.applyUpdate(t, row, changed)
+}
+
+// applyPending writes the queued updates of a table.
+func (u *Update) applyPending(t *updateTarget) error {
+	for {
+		one, err := t.pending.next(t.sets)
+		if one.row == nil {
+			return err
+		}
+		u.restoreJoinedRows(one.joined)
+		if err := u.applyUpdate(t, one.row, one.changed); err != nil {
+			return err
+		}
+	}
 }
 
 // applyUpdate updates one row of one table.
-func (u *Update) applyUpdate(w *Writer, t *planner.Table, row, changed *disk.Row) error {
+func (u *Update) applyUpdate(t *updateTarget, row, changed *disk.Row) error {
 	u.Matched++
-	var few [8]assignment
-	sets := u.appendAssignments(few[:0], t)
-	u.f.Rows[t.Number] = changed
-	defer func() { u.f.Rows[t.Number] = row }()
-	now, err := u.mergeEarlierChanges(w, row, changed, sets)
+	u.f.Rows[t.table.Number] = changed
+	defer func() { u.f.Rows[t.table.Number] = row }()
+	now, err := u.mergeEarlierChanges(t.writer, row, changed, t.sets)
 	if err != nil {
 		return err
 	}
-	return u.writeRow(w, t, now, changed.Values, sets)
+	return u.writeRow(t.writer, t.table, now, changed.Values, t.sets)
 }
 
-// evalNewRow computes the new version of a row. With atOnce, later assignments see the results of earlier ones.
-func (u *Update) evalNewRow(w *Writer, t *planner.Table, row *disk.Row, atOnce bool) (changed *disk.Row, err error) {
-	changed = &disk.Row{Form: row.Form, Values: slices.Clone(row.Values), ID: row.ID}
-	if atOnce {
-		u.f.Rows[t.Number] = changed
-		defer func() { u.f.Rows[t.Number] = row }()
+// evalNewRow computes the new version of a row. With inOrder, later assignments see the results of earlier ones.
+func (u *Update) evalNewRow(t *updateTarget, row *disk.Row, inOrder bool) (*disk.Row, error) {
+	changed := &disk.Row{Form: row.Form, Values: slices.Clone(row.Values), ID: row.ID}
+	if inOrder {
+		u.f.Rows[t.table.Number] = changed
+		defer func() { u.f.Rows[t.table.Number] = row }()
 	}
-	for _, set := range u.plan.Assignments {
-		if set.Table != t {
-			continue
+	return changed, t.writer.assign(changed.Values, t.sets)
+}
+
+// assign evaluates assignments and stores their values in an existing row. As in MySQL, a value that its column refuses does
+// not prevent the effects of later expressions, such as LAST_INSERT_ID(id), unless they may run a stored function.
+func (w *Writer) assign(row [][]byte, sets []assignment) (refused error) {
+	for _, set := range sets {
+		var value []byte
+		var err error
+		if set.value == nil {
+			value, err = w.explicitDefault(set.column)
+		} else if v := set.value.Eval(w.f); w.f.Err != nil {
+			return cmp.Or(refused, w.f.Err)
+		} else if w.StrictError != nil {
+			err = w.StrictError
+		} else {
+			value, err = w.convertAssigned(set.column, row, set.value, &v)
 		}
-		if set.Value == nil {
-			if changed.Values[set.Column], err = w.explicitDefault(set.Column); err != nil {
-				return nil, err
-			}
-			continue
-		}
-		v := set.Value.Eval(u.f)
-		if u.f.Err != nil {
-			return nil, u.f.Err
-		}
-		if u.StrictError != nil {
-			return nil, u.StrictError
-		}
-		if changed.Values[set.Column], err = w.convertAssigned(set.Column, changed.Values, set.Value, &v); err != nil {
-			return nil, err
+		if err == nil {
+			row[set.column] = value
+		} else if refused = cmp.Or(refused, err); w.CallsFunction() {
+			break
 		}
 	}
-	return changed, nil
+	return refused
 }
 
 // mergeEarlierChanges returns the current version of a row that a cascade, or the update under another alias, may have

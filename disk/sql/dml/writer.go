@@ -32,11 +32,12 @@ type Writer struct {
 	defaults         [][]byte // see columnDefaults
 	autoColumn       int      // the AUTO_INCREMENT column, or -1
 	firstGeneratedID uint64   // the first AUTO_INCREMENT value that the statement generated
+	storedID         uint64   // the first generated one whose row was written
 	reserved         struct{ next, left uint64 }
 	intervals        int             // number of reservations of AUTO_INCREMENT values
 	expectedRows     int             // 0 if unknown
 	announcedRows    int             // rows still expected by the current InnoDB reservation
-	generated        bool            // the current row's AUTO_INCREMENT value was generated
+	generatedID      uint64          // the AUTO_INCREMENT value that was generated for the current row, or 0
 	explicitID       uint64          // the one that the current row has supplied, or 0
 	updatesAlone     bool            // a single-table UPDATE, in which STRICT_TRANS_TABLES applies to every row of any engine
 	copying          bool            // ALTER TABLE copies the rows

@@ -99,6 +99,7 @@ type ModifyPlan struct {
 	Select      *Select
 	Assignments []Assignment
 	Checks      []ViewCheck
+	starts      []joinStart // of a multi-table UPDATE, the most likely first
 }
 
 // A ViewCheck is a view's WITH CHECK OPTION condition, which modified rows must satisfy.
@@ -184,7 +185,9 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 			t.Used[i] = true
 		}
 	}
-	all.keepConditionOrder = !several
+	if all.keepConditionOrder = !several; several && len(sets) > 0 {
+		c.planJoinStarts()
+	}
 	p.optimize(sel, false)
 	rows := sel.rowSource()
 	if len(sel.Order) > 0 && !sel.OrderedByIndex {
@@ -199,22 +202,6 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 // assignsAny reports whether the statement assigns any of the given columns of a table.
 func (c *ModifyPlan) assignsAny(t *Table, columns []int) bool {
 	return slices.ContainsFunc(c.Assignments, func(s Assignment) bool { return s.Table == t && slices.Contains(columns, s.Column) })
-}
-
-// UpdatesDuringJoin reports whether MySQL 5.5 updates a table while a multi-table join is still running. It does so
-// for the first table, unless that changes the index being scanned or the clustered key. Updates of other tables are
-// deferred.
-func (c *ModifyPlan) UpdatesDuringJoin(t *Table) bool {
-	if c.Select.join.steps[0].table != t || t.Source == nil || t.Source.Table == nil {
-		return false
-	}
-	if t.isConst() {
-		return true
-	}
-	if a := &t.Access; a.Index >= 0 && c.assignsAny(t, indexColumns(&t.Table.Indexes[a.Index])) {
-		return false
-	}
-	return !sameName(t.Source.Table.Engine, "InnoDB") || !c.assignsAny(t, t.PrimaryKeyColumns())
 }
 
 // resolveAssignments resolves the columns on the left side of SET.

@@ -28,7 +28,7 @@ func (p *Planner) optimize(s *Select, correlated bool) {
 		runs = subqueryRuns
 	}
 	search := n.newSearch(n.tables().Complement(), runs, s.straight || off)
-	search.mayBlock, search.detailed = true, p.Explain || p.Analyze || s.nested
+	search.mayBlock, search.detailed = !s.keepsOuterOrder, p.Explain || p.Analyze || s.nested
 	if s.join = search.run(nil); !off {
 		s.planOrder(search)
 	}

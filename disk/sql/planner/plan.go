@@ -97,6 +97,7 @@ type Select struct {
 	straight         bool            // STRAIGHT_JOIN
 	nested           bool            // a subquery or a derived table
 	modifies         bool            // the search of an UPDATE or DELETE
+	keepsOuterOrder  bool            // the join must not reorder the rows of its first table
 	rowGoal          float64         // rows that the consumer needs without a LIMIT; 0: all
 	namedTables      []*Table        // those of FROM, with merged views in place of their tables
 	coalescedColumns []visibleColumn // the visible columns if USING or NATURAL merges columns

@@ -151,6 +151,11 @@ func (p *Program) EachTriggerColumn(each func(name string, set bool) error) erro
 	return nil
 }
 
+// NamesNewColumn reports whether a trigger reads or sets a column of NEW.
+func (p *Program) NamesNewColumn(name string) bool {
+	return p.rowColumns["new."+strings.ToLower(name)] != nil
+}
+
 // declareRowColumns turns the references to NEW.x and OLD.x in a trigger into variables.
 func (c *compiler) declareRowColumns(body ast.Statement) error {
 	var failed error

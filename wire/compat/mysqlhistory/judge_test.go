@@ -328,6 +328,9 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 	if want == waits || want == deadlock {
 		return c.judgeOwnOrder(p, otherVictim)
 	}
+	if want == tableInUse && !sameResult(want, have) { // MySQL runs the statement in no order
+		return onlyRefused
+	}
 	if c.finish(p); p.killed {
 		return stuck
 	}

@@ -286,14 +286,17 @@ func (g *generator) joinedUpdate(t *table, in scope) string {
 	}
 	in = in.without(t).without(first)
 	hint, condition := g.filter(first, "a", in)
-	sets := g.assignment("b", in)
+	sets, own := g.assignment("b", in), ""
 	if g.mayChangeInJoin(first, in) && g.oneIn(2) && !(g.compared && g.mixesEngines) { // what an error leaves depends on the order of the tables
-		own := pick(g, g.assignment("a", in), "a.id = a.id % 60 + 1")
-		if !g.compared || hint == "use index ()" || !strings.HasPrefix(own, "a.id") { // MySQL changes a key that it has looked up during the join
-			sets = own + ", " + sets
-		}
+		own = pick(g, g.assignment("a", in), "a.id = a.id % 60 + 1")
 	}
-	return fmt.Sprintf("update %s a %s%s set %s where %s", first.name, hint, g.joinTo(t), sets, condition)
+	join := g.joinTo(t)
+	column, _, _ := strings.Cut(own, " ")
+	deferred := column == "a.id" && hint == "use index ()"
+	if own != "" && (!g.compared || deferred || column != "a.id" && !strings.HasSuffix(join, " = "+column)) { // MySQL 5.5 would go on joining by the new value
+		sets = own + ", " + sets
+	}
+	return fmt.Sprintf("update %s a %s%s set %s where %s", first.name, hint, join, sets, condition)
 }
 
 // withoutCascades keeps a compared DELETE from reading the tables that its cascades change. MySQL's subqueries see those

@@ -1,0 +1,83 @@
+package dml
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/executor"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// runDuringScan is Run for a single table that MySQL 5.5 updates during the scan: a row's values are computed before
+// the next row is read.
+func (u *Update) runDuringScan(target *updateTarget) error {
+	t, w := target.table, target.writer
+	defer target.pending.close()
+	looked, err := executor.ScanForUpdate(u.f, u.plan.Select, func() bool {
+		u.Row++
+		row := u.f.Rows[t.Number].Clone(nil)
+		changed, err := u.evalNewRow(target, row, true)
+		if err == nil && u.StrictError == nil {
+			err = target.pending.add(u.f, pendingUpdate{row: row, changed: changed}, target.sets)
+		}
+		if err != nil {
+			u.f.Fail(err)
+		}
+		return u.f.Err == nil && u.StrictError == nil
+	})
+	if err == nil && u.StrictError != nil {
+		err = u.StrictError
+	}
+	if err != nil && (w.table.Transactional() || !failsAtRow(err)) {
+		return err
+	}
+	u.StrictError, u.f.Err = nil, nil // they belong to a later row
+	u.Searched = len(target.pending.first) > 0 || looked && !u.plan.Select.Impossible()
+	return cmp.Or(u.applyPending(target), err) // without transactions, the rows before the one that failed stay changed
+}
+
+// runRowByRow is runDuringScan for a statement whose stored programs can see that each row is written before the next
+// one is read.
+func (u *Update) runRowByRow(t *updateTarget) error {
+	looked, err := executor.ScanForUpdate(u.f, u.plan.Select, func() bool {
+		if err := u.updateRow(t, u.f.Rows[t.table.Number].Clone(nil)); err != nil {
+			u.f.Fail(err)
+		}
+		return u.f.Err == nil
+	})
+	u.Searched = u.Row > 0 || looked && !u.plan.Select.Impossible()
+	return err
+}
+
+// mayMoveInScan reports whether a scan could find a row again after its update, although the statement itself assigns no
+// column that orders the scan.
+func (w *Writer) mayMoveInScan(t *planner.Table) bool {
+	order := t.PrimaryKeyColumns() // they also choose the partition
+	if t.Access.IndexMerge != nil || len(w.table.Partitions) > 0 && order == nil {
+		return true
+	}
+	if t.Access.Index >= 0 {
+		for _, part := range w.table.Indexes[t.Access.Index].Parts {
+			order = append(order, part.Column)
+		}
+	}
+	return slices.ContainsFunc(order, func(at int) bool {
+		c := &w.table.Columns[at]
+		return c.UpdatesToNow() || w.HasTriggers && w.TriggerMayAssign(w.Source, c.Name)
+	})
+}
+
+// movesToOtherPartition reports whether the statement assigns the primary key of a partitioned table.
+func (u *Update) movesToOtherPartition(t *planner.Table) bool {
+	return len(t.Table.Partitions) > 0 && slices.ContainsFunc(u.plan.Assignments, func(a planner.Assignment) bool {
+		return slices.Contains(t.PrimaryKeyColumns(), a.Column)
+	})
+}
+
+// failsAtRow reports whether an error comes from the values of a row, so that a slave meets it at the same row.
+func failsAtRow(err error) bool {
+	var e *errno.Error
+	return errors.As(err, &e) && e.Code != errno.QueryInterrupted
+}
