@@ -198,6 +198,7 @@ type victim struct {
 	busy  *shard // the one for which it has waited in vain
 
 	sample sample
+	random random
 
 	gone  int // chunks that the walk freed; they are marked in freed
 	freed [runSize / minChunk / 64]uint64

@@ -1,7 +1,5 @@
 package slab
 
-import "math/rand/v2"
-
 // The index counts three uses of a key, which is too few for Redis's LFU policies. Their counter grows logarithmically
 // and loses one step a minute. Under such a policy, further uses move a key's access time into the future instead: a
 // minute of this credit is one step of Redis's counter, and it decays as time passes.
@@ -27,12 +25,12 @@ func creditSeconds(now, accessed uint32) uint32 {
 }
 
 // creditedAccess returns an item's access time after one more use under an LFU policy. entry is its word in the index.
-func creditedAccess(it Item, entry uint64, now uint32) uint32 {
+func (h *Handle) creditedAccess(it Item, entry uint64, now uint32) uint32 {
 	if entry&freqMask < freqMask-freqOne || it.Evictable() { // the last use that the index counts gives credit too, or Peek would see no need to
 		return now
 	}
 	credit := creditSeconds(now, it.accessed())
-	if credit < creditMax && rand.Uint32N(1+credit/decaySeconds) == 0 {
+	if credit < creditMax && h.victim.random.below(uint64(1+credit/decaySeconds)) == 0 {
 		credit += creditStep
 	}
 	return (now + credit) & accessMask

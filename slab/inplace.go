@@ -43,7 +43,7 @@ func (e *InPlace) Cancel() { e.sh.mu.Unlock() }
 func (h *Handle) Commit(e *InPlace, nowMS int64, fetched bool) {
 	sh, it, accessed := e.sh, e.it, h.s.seconds(nowMS)
 	if h.s.countsUses() {
-		accessed = creditedAccess(it, *e.entry, accessed)
+		accessed = h.creditedAccess(it, *e.entry, accessed)
 	}
 	*it.u32(12) = it.bits()&(1<<accessShift-1)&^(bitFetched|bitEdited) | bitIf(bitFetched, fetched) | accessed<<accessShift
 	sh.warm(e.entry)

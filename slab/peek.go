@@ -46,7 +46,7 @@ func (h *Handle) Peek(k *Key, nowMS int64, p *Peeked) (found Lookup, ok bool) {
 		for m := matchTag(word, tag); m != 0; m &= m - 1 {
 			entry := slot(b, bits.TrailingZeros64(m)>>3)
 			if v := *entry; v != 0 && v>>homeShift == k.Hash>>homeShift {
-				return Hit, p.IsValid() && sh.peekItem(k, entry, v, nowMS, p)
+				return Hit, p.IsValid() && sh.peekItem(h, k, entry, v, nowMS, p)
 			}
 		}
 		if word < overOne {
@@ -64,7 +64,7 @@ func (s *Store) bucketAt(t *table, i uint32) bucket {
 }
 
 // peekItem fills p from the item of an index entry, whose value was v, and reports whether that is k's live string.
-func (sh *shard) peekItem(k *Key, entry *uint64, v uint64, nowMS int64, p *Peeked) bool {
+func (sh *shard) peekItem(h *Handle, k *Key, entry *uint64, v uint64, nowMS int64, p *Peeked) bool {
 	s := sh.store
 	it := s.item(ref(v & refMask))
 	stamp, lengths, flags := it.stamp(), it.lengths(), it.bits()
@@ -87,7 +87,7 @@ func (sh *shard) peekItem(k *Key, entry *uint64, v uint64, nowMS int64, p *Peeke
 	if flags&bitFetched != 0 && flags>>accessShift == s.seconds(nowMS) && v&freqMask == freqMask {
 		return true
 	}
-	return sh.markPeeked(it, entry, nowMS, p)
+	return sh.markPeeked(h, it, entry, nowMS, p)
 }
 
 // readOptional reads the optional fields that flags names, and reports whether the item is in db and has not expired.
@@ -128,10 +128,10 @@ func (sh *shard) mayBeFlushed(db uint16, stamp uint64, flags uint32, p *Peeked) 
 }
 
 // markPeeked records the access under the lock. A hot key needs that once a second.
-func (sh *shard) markPeeked(it Item, entry *uint64, nowMS int64, p *Peeked) bool {
+func (sh *shard) markPeeked(h *Handle, it Item, entry *uint64, nowMS int64, p *Peeked) bool {
 	accessed := sh.store.seconds(nowMS)
 	if sh.store.countsUses() {
-		if accessed = creditedAccess(it, *entry, accessed); accessed == it.accessed() && it.Fetched() && *entry&freqMask == freqMask {
+		if accessed = h.creditedAccess(it, *entry, accessed); accessed == it.accessed() && it.Fetched() && *entry&freqMask == freqMask {
 			return true
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"math"
-	"math/rand/v2"
 	"slices"
 )
 
@@ -56,7 +55,7 @@ func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
 
 // Rank orders the item that Find returned among those that the policy covers. The lowest should be evicted first.
 func (l *Locked) Rank(it Item, nowMS int64) int64 {
-	return l.h.s.rank(&victim{now: l.h.s.seconds(nowMS), dice: rand.Uint64()}, *l.look(), it)
+	return l.h.s.rank(&victim{now: l.h.s.seconds(nowMS), dice: l.h.victim.random.Uint64()}, *l.look(), it)
 }
 
 // evictSampled evicts one of the worst keys of a sample, and its like in the same run. It reports whether anything went.
@@ -64,7 +63,7 @@ func (s *Store) evictSampled(v *victim) bool {
 	if !s.evicts || !s.covers(true) {
 		return false
 	}
-	v.nowMS, v.dice = s.nowMS.Load(), rand.Uint64()
+	v.nowMS, v.dice = s.nowMS.Load(), v.random.Uint64()
 	v.now = s.seconds(v.nowMS)
 	var room [sampleMax]candidate
 	list, bytes, largest := room[:0], 0, 0
@@ -82,7 +81,7 @@ func (s *Store) evictSampled(v *victim) bool {
 	}
 	slices.SortFunc(list, func(a, b candidate) int { return cmp.Compare(a.rank, b.rank) })
 	worst := list[:len(list)/4+1]
-	if !s.claimRun(v, pickBySize(worst).run) {
+	if !s.claimRun(v, pickBySize(worst, &v.random).run) {
 		return false
 	}
 	v.sample, v.all, v.only = sample{rankMax: worst[len(worst)-1].rank, active: true}, false, false
@@ -98,11 +97,11 @@ func (s *Store) evictSampled(v *victim) bool {
 // pickBySize picks a candidate with a chance in proportion to the square of its size. One factor makes up for a run of
 // small keys being in more samples than one of large keys. The other prefers to lose few keys for the same memory.
 // The list is sorted, and its first keys count more: otherwise a stale key in a run of popular ones would rarely go.
-func pickBySize(list []candidate) (picked candidate) {
+func pickBySize(list []candidate, r *random) (picked candidate) {
 	total := int64(0)
 	for i, c := range list {
 		weight := int64(c.bytes)*int64(c.bytes)>>min(2*i, 6) + 1
-		if total += weight; rand.Int64N(total) < weight {
+		if total += weight; int64(r.below(uint64(total))) < weight {
 			picked = c
 		}
 	}
@@ -129,7 +128,7 @@ func (s *Store) pickCandidate(v *victim) (c candidate, ok bool) {
 		c, ok = sh.pickCandidate(v)
 		sh.mu.Unlock()
 	}
-	first := rand.IntN(len(s.shards))
+	first := int(v.random.below(uint64(len(s.shards))))
 	for i := 0; i < len(s.shards) && !ok && v.busy == nil; i++ {
 		if sh := &s.shards[(first+i)&int(s.shardMask)]; v.lock(sh) {
 			c, ok = sh.pickCandidate(v)
@@ -160,7 +159,7 @@ func (sh *shard) pickCandidate(v *victim) (c candidate, ok bool) {
 
 // probe searches so many buckets of a table for a candidate, from a random one on.
 func (sh *shard) probe(v *victim, t *table, buckets uint32) (candidate, bool) {
-	dice := rand.Uint64()
+	dice := v.random.Uint64()
 	at := uint32(dice >> 32 * uint64(t.n) >> 32)
 	for range min(buckets, t.n) {
 		b := sh.index.bucket(t, at)
@@ -180,7 +179,7 @@ func (sh *shard) probe(v *victim, t *table, buckets uint32) (candidate, bool) {
 func (sh *shard) pickExpiring(v *victim, m *sparseMap) (candidate, bool) {
 	const beforeAnyExpiry = 0
 	var found Item
-	for _, at := range [...]uint64{rand.Uint64N(1 << homeBits), 0} {
+	for _, at := range [...]uint64{v.random.below(1 << homeBits), 0} {
 		for at < 1<<homeBits && found.IsNil() {
 			at = sh.scanSparse(m, at, beforeAnyExpiry, func(it Item) { found = it })
 		}

@@ -199,7 +199,7 @@ func (l *Locked) Put(it Item, nowMS int64) (cas uint64) {
 			sh.countKey(old, -1)
 		}
 		if l.h.s.countsUses() {
-			it.setAccessed(creditedAccess(old, *l.slot, it.accessed()))
+			it.setAccessed(l.h.creditedAccess(old, *l.slot, it.accessed()))
 		}
 		l.h.s.releaseTier(old)
 		old.setStamp(0)
@@ -403,7 +403,7 @@ func (l *Locked) rebuild(it Item, spec Spec) (Item, bool) {
 func (l *Locked) Accessed(it Item, nowMS int64) {
 	entry, accessed := l.look(), l.h.s.seconds(nowMS)
 	if l.h.s.countsUses() {
-		accessed = creditedAccess(it, *entry, accessed)
+		accessed = l.h.creditedAccess(it, *entry, accessed)
 	}
 	it.markAccessed(accessed)
 	l.sh.warm(entry)

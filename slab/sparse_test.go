@@ -104,11 +104,11 @@ func TestFewExpiringKeysAreFoundDirectly(t *testing.T) {
 	const expiring = 40
 	r := newSparseRig(t, 60_000)
 	r.s.SetPolicy(OtherExpiring, EndingFirst)
-	ends := map[int64]bool{}
+	ends, v := map[int64]bool{}, &victim{nowMS: sparseNowMS}
 	for i := range int64(expiring) {
 		r.put(0, fmt.Sprint("expiring", i), 2*sparseNowMS+i)
 		for range 200 {
-			c, ok := r.s.pickCandidate(&victim{nowMS: sparseNowMS})
+			c, ok := r.s.pickCandidate(v)
 			if ends[c.rank] = true; !ok || c.rank < 2*sparseNowMS || c.rank > 2*sparseNowMS+i {
 				t.Fatalf("with %d keys: %+v, %v", i+1, c, ok)
 			}

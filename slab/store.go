@@ -20,7 +20,7 @@ type Config struct {
 	LimitBytes int64  // what items, index and overhead may use together; at least MinLimit
 	Shards     int    // a power of two up to 16,384; 0: chosen from cores and limit
 	Loops      int    // how many Handles there will be
-	Seed       uint64 // of the index's hash; 0: random
+	Seed       uint64 // of the index's hash and of eviction's choices; 0: random
 	Groups     Groups // of sizes, for statistics; zero: one group
 	Evict      bool   // false: a full store refuses (memcached's -M)
 	NoCache    bool   // nothing Evictable will be stored, so that nothing is kept for it
@@ -328,11 +328,12 @@ func (s *Store) openDomains(c *Config) {
 	s.domains[domainMain].queue, s.domains[domainFixed].queue = queueMain, queueFixed
 	s.handles = make([]Handle, loops)
 	s.evictTally.source, s.restoredTally.source = uint16(loops), uint16(loops)
-	s.victim.tally = &s.evictTally
+	s.victim.tally, s.victim.random = &s.evictTally, s.newRandom(loops)
 	for i := range s.handles {
 		s.handles[i] = Handle{s: s, tally: tally{source: uint16(i)}, domain: &s.domains[domainLoops+i%n], id: i, sweep: sweep{shard: i, items: make([]Item, 0, sweepDeads)}}
 		h := &s.handles[i]
 		h.victim.tally, h.evictTally.source = &h.evictTally, s.evictTally.source
+		h.victim.random = s.newRandom(i)
 		if c.LimitBytes >= int64(loops)*cacheLimitMin {
 			h.cache = newChunkCache(s.classes)
 		}

@@ -1,7 +1,6 @@
 package slab
 
 import (
-	"math/rand/v2"
 	"sort"
 	"sync"
 	"sync/atomic"
@@ -29,13 +28,13 @@ func (w *shardWeights) of(id int) int64 {
 }
 
 // draw returns the number of a shard. Without any weight, all are equally likely.
-func (w *shardWeights) draw() int {
+func (w *shardWeights) draw(r *random) int {
 	last := len(w.sums) - 1
 	total := w.sums[last].Load()
 	if total <= 0 {
-		return rand.IntN(len(w.sums))
+		return int(r.below(uint64(len(w.sums))))
 	}
-	at := rand.Int64N(total)
+	at := int64(r.below(uint64(total)))
 	return sort.Search(last, func(id int) bool { return w.sums[id].Load() > at })
 }
 
@@ -73,7 +72,7 @@ func (s *Store) updateWeights(v *victim) {
 // drawShard returns a shard with a chance in proportion to its weight.
 func (s *Store) drawShard(v *victim) *shard {
 	s.updateWeights(v)
-	return &s.shards[s.weights.draw()]
+	return &s.shards[s.weights.draw(&v.random)]
 }
 
 // checkWeight makes an update due if the shard, which is locked, has lost half of its weight.
@@ -90,5 +89,5 @@ func (h *Handle) EvictionCursor() Cursor {
 		sh.checkWeight()
 		sh.mu.Unlock()
 	}
-	return Cursor{shard: int(sh.first), hash: rand.Uint64()}
+	return Cursor{shard: int(sh.first), hash: h.victim.random.Uint64()}
 }

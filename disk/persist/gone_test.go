@@ -17,7 +17,7 @@ func TestGoneStaysAway(t *testing.T) {
 		nowMS := int64(testNowMS)
 		c.NowMS = func() int64 { return nowMS }
 		store := func() *slab.Store {
-			s, err := slab.New(slab.Config{LimitBytes: 8 << 20, Shards: 16, Loops: 2, Evict: true, StartMS: nowMS})
+			s, err := slab.New(slab.Config{LimitBytes: 8 << 20, Shards: 16, Loops: 2, Evict: true, Seed: 1, StartMS: nowMS})
 			if err != nil {
 				t.Fatal(err)
 			}

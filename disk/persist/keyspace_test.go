@@ -447,7 +447,7 @@ func TestLargeGroup(t *testing.T) {
 
 // bigRig is open with a store of 64 MB.
 func bigRig(t *testing.T, c Config) *rig {
-	s, err := slab.New(slab.Config{LimitBytes: 64 << 20, Shards: 16, Loops: 2, StartMS: testNowMS})
+	s, err := slab.New(slab.Config{LimitBytes: 64 << 20, Shards: 16, Loops: 2, Seed: 1, StartMS: testNowMS})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ func TestRecoveredIndexFits(t *testing.T) {
 		c := testConfig(diotest.New(), ModeLog, FsyncNo)
 		c.SegmentBytes = 1 << 20
 		reopen := func() *rig {
-			s, err := slab.New(slab.Config{LimitBytes: 64 << 20, Shards: 16, Loops: 2, StartMS: testNowMS})
+			s, err := slab.New(slab.Config{LimitBytes: 64 << 20, Shards: 16, Loops: 2, Seed: 1, StartMS: testNowMS})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -85,7 +85,7 @@ func TestRecoverSmallBeforeLarge(t *testing.T) {
 	for _, evict := range []bool{true, false} {
 		c := testConfig(diotest.New(), ModeSnapshot, FsyncNo)
 		reopen := func() *rig {
-			s, err := slab.New(slab.Config{LimitBytes: limit, Shards: 64, Loops: 2, Evict: evict, StartMS: testNowMS})
+			s, err := slab.New(slab.Config{LimitBytes: limit, Shards: 64, Loops: 2, Evict: evict, Seed: 1, StartMS: testNowMS})
 			if err != nil {
 				t.Fatal(err)
 			}

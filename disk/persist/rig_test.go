@@ -29,7 +29,7 @@ func testConfig(disk dio.FS, mode Mode, fsync Fsync) Config {
 
 func newStore(t testing.TB) *slab.Store {
 	t.Helper()
-	s, err := slab.New(slab.Config{LimitBytes: 8 << 20, Shards: 16, Loops: 2, StartMS: testNowMS})
+	s, err := slab.New(slab.Config{LimitBytes: 8 << 20, Shards: 16, Loops: 2, Seed: 1, StartMS: testNowMS})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -77,7 +77,7 @@ func (m *memoryTier) move(source slab.TierRef) {
 // openRoomy recovers into memory that has room for all.
 func openRoomy(t *testing.T, disk *diotest.FS) *rig {
 	t.Helper()
-	store, err := slab.New(slab.Config{LimitBytes: 64 << 20, Shards: 4, Loops: 2, Evict: true, StartMS: testNowMS})
+	store, err := slab.New(slab.Config{LimitBytes: 64 << 20, Shards: 4, Loops: 2, Evict: true, Seed: 1, StartMS: testNowMS})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func openRoomy(t *testing.T, disk *diotest.FS) *rig {
 // snapshot that cannot have all of it is none.
 func TestSnapshotOfATier(t *testing.T) {
 	disk := diotest.New()
-	store, err := slab.New(slab.Config{LimitBytes: 2 << 20, Shards: 4, Loops: 2, Evict: true, StartMS: testNowMS})
+	store, err := slab.New(slab.Config{LimitBytes: 2 << 20, Shards: 4, Loops: 2, Evict: true, Seed: 1, StartMS: testNowMS})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestSnapshotOfATier(t *testing.T) {
 // the snapshot: of the mark alone the log could make nothing.
 func TestSnapshotOfMarks(t *testing.T) {
 	disk := diotest.New()
-	store, err := slab.New(slab.Config{LimitBytes: 2 << 20, Shards: 4, Loops: 2, Evict: true, StartMS: testNowMS})
+	store, err := slab.New(slab.Config{LimitBytes: 2 << 20, Shards: 4, Loops: 2, Evict: true, Seed: 1, StartMS: testNowMS})
 	if err != nil {
 		t.Fatal(err)
 	}

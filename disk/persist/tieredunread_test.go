@@ -26,7 +26,7 @@ func openTierRig(t *testing.T, disk *diotest.FS, mode Mode) *tierRig {
 
 func openTierRigOf(t *testing.T, c Config) *tierRig {
 	t.Helper()
-	store, err := slab.New(slab.Config{LimitBytes: 2 << 20, Shards: 4, Loops: 2, Evict: true, StartMS: testNowMS})
+	store, err := slab.New(slab.Config{LimitBytes: 2 << 20, Shards: 4, Loops: 2, Evict: true, Seed: 1, StartMS: testNowMS})
 	if err != nil {
 		t.Fatal(err)
 	}

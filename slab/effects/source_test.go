@@ -15,7 +15,7 @@ const testNowMS = 1_700_000_000_000
 
 func newStore(t testing.TB, loops int) *slab.Store {
 	t.Helper()
-	s, err := slab.New(slab.Config{LimitBytes: 32 << 20, Shards: 16, Loops: loops, StartMS: testNowMS, Evict: true})
+	s, err := slab.New(slab.Config{LimitBytes: 32 << 20, Shards: 16, Loops: loops, Seed: 1, StartMS: testNowMS, Evict: true})
 	if err != nil {
 		t.Fatal(err)
 	}

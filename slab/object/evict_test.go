@@ -14,7 +14,7 @@ import (
 // TestUnderEviction: two loops work on strings and containers of all sizes in a store that holds a part of
 // them. What is there is whole.
 func TestUnderEviction(t *testing.T) {
-	store, err := slab.New(slab.Config{LimitBytes: 12 << 20, Loops: 2, Evict: true, StartMS: 1})
+	store, err := slab.New(slab.Config{LimitBytes: 12 << 20, Loops: 2, Evict: true, Seed: 1, StartMS: 1})
 	must(t, err)
 	defer store.Close()
 	shared := NewShared()

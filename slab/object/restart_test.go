@@ -12,7 +12,7 @@ import (
 // TestMemoryFile: containers are in a memory file as they were; of a damaged one nothing is.
 func TestMemoryFile(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
-		c := slab.Config{LimitBytes: 64 << 20, StartMS: 1, Shards: 4, File: filepath.Join(t.TempDir(), "memory")}
+		c := slab.Config{LimitBytes: 64 << 20, Seed: 1, StartMS: 1, Shards: 4, File: filepath.Join(t.TempDir(), "memory")}
 		store, err := slab.New(c)
 		must(t, err)
 		s, r := NewSpace(store, store.Handle(0), NewShared()), rand.New(rand.NewPCG(1, 9))

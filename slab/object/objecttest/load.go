@@ -25,7 +25,7 @@ type Node struct {
 // Open makes one, which ends with the test.
 func Open(t testing.TB, loops int, limit int64) *Node {
 	t.Helper()
-	store, err := slab.New(slab.Config{LimitBytes: limit, Shards: 16, Loops: loops, StartMS: NowMS, Evict: true})
+	store, err := slab.New(slab.Config{LimitBytes: limit, Shards: 16, Loops: loops, Seed: 1, StartMS: NowMS, Evict: true})
 	if err != nil {
 		t.Fatal(err)
 	}
