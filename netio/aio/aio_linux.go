@@ -71,7 +71,7 @@ func New(depth int) (*Queue, error) {
 	return q, nil
 }
 
-// FD is written to for every read that has come, by the kernel: who watches it for edges
+// FD is written to for every read that has come or was refused: who watches it for edges
 // need not read it.
 func (q *Queue) FD() int { return q.notify }
 
@@ -116,10 +116,17 @@ func (q *Queue) Flush() {
 		default: // of the first of them; those in front of it were taken
 			q.refused = append(q.refused, Event{Tag: q.blocks[from].data, Error: code})
 			from++
+			q.signal()
 		}
 	}
 	q.added = 0
 	runtime.KeepAlive(q)
+}
+
+// signal writes to the eventfd for a refused read, which the kernel does not announce.
+func (q *Queue) signal() {
+	one := uint64(1)
+	_, _ = unix.Write(q.notify, unsafe.Slice((*byte)(unsafe.Pointer(&one)), 8)) // it fails only if the counter is full, and so readable
 }
 
 // Take puts what has come into events, and does not wait: fewer than there is room for: that

@@ -59,6 +59,9 @@ func direct(t testing.TB, n int) *os.File {
 	if err := f.Sync(); err != nil {
 		t.Fatal(err)
 	}
+	if _, err := unix.Preadv2(int(f.Fd()), [][]byte{pages(t, 1)}, 0, unix.RWF_NOWAIT); errors.Is(err, syscall.EOPNOTSUPP) {
+		t.Skip("the file system of temporary files has no RWF_NOWAIT")
+	}
 	return f
 }
 
@@ -151,4 +154,20 @@ func TestQueueAllocs(t *testing.T) {
 			t.Error("no event")
 		}
 	})
+}
+
+// A loop calls Take only after the descriptor was written to, so a read that the kernel refuses must do that too.
+func TestRefusalIsAnnounced(t *testing.T) {
+	q := newQueue(t, 1)
+	defer q.Close()
+	const noFile = 1 << 30
+	q.Add(noFile, pages(t, 1), 0, 7)
+	q.Flush()
+	if _, err := unix.Read(q.FD(), make([]byte, 8)); err != nil {
+		t.Errorf("the descriptor: %v", err)
+	}
+	var events [2]Event
+	if n := q.Take(events[:]); n != 1 || events[0].Tag != 7 || !errors.Is(events[0].Error, syscall.EBADF) {
+		t.Errorf("got %v", events[:n])
+	}
 }
