@@ -19,8 +19,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// runLines sends a master the lines of testdata/later-masters.txt, and returns how many it has accepted.
-func runLines(master *redistest.Client, prefix string, lines ...string) (accepted int) {
+// runLines sends a master the lines of testdata/later-masters.txt, and returns those that it has refused.
+func runLines(master *redistest.Client, prefix string, lines ...string) (refused []string) {
 	for _, line := range lines {
 		var args []string
 		for word := range strings.FieldsSeq(line) {
@@ -34,11 +34,11 @@ func runLines(master *redistest.Client, prefix string, lines ...string) (accepte
 				args = append(args, fmt.Sprint(stem, i))
 			}
 		}
-		if master.Call(args...)[0] != '-' {
-			accepted++
+		if master.Call(args...)[0] == '-' {
+			refused = append(refused, line)
 		}
 	}
-	return accepted
+	return refused
 }
 
 func flatten(v resp.Value) (words []string) {
@@ -181,14 +181,21 @@ func TestLaterMasters(t *testing.T) {
 		}
 	}
 	small := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return strings.Contains(line, "000\n") })
+	refusedBy := map[string]string{}
 	for _, peer := range []string{redistest.Redis8, redistest.Valkey} {
+		noteRefused := func(t *testing.T, refused []string) {
+			for _, line := range refused {
+				if other := refusedBy[line]; other != "" && other != peer {
+					t.Errorf("no master accepts %s", line)
+				}
+				refusedBy[line] = peer
+			}
+		}
 		for way, imports := range map[string]bool{"replica": false, "import": true} {
 			t.Run(peer+"/"+way, func(t *testing.T) {
 				c := startLaterCopy(t, peer, imports, func(m *redistest.Client) { runLines(m, "dump_", lines...) })
 				c.catchUp(t)
-				if n := runLines(c.master, "live_", lines...); n < len(lines)*4/5 {
-					t.Errorf("the master has accepted %d of %d lines", n, len(lines))
-				}
+				noteRefused(t, runLines(c.master, "live_", lines...))
 				for _, key := range flatten(c.master.Value("keys", "dump_*")) {
 					c.master.Call("restore", "restored_"+key, "0", string(c.master.Value("dump", key).Text))
 				}
@@ -203,8 +210,9 @@ func TestLaterMasters(t *testing.T) {
 				for _, phase := range []string{"dump", "live"} {
 					t.Run(fmt.Sprint(peer, "/", way, "/", phase, "/", strings.Fields(line)[0]), func(t *testing.T) {
 						run := func(m *redistest.Client, now string) {
-							if now == phase && runLines(m, "", line) == 0 {
-								t.Skip("the master does not know it")
+							if now == phase && runLines(m, "", line) != nil {
+								noteRefused(t, []string{line})
+								t.Skip("only the other master knows it")
 							}
 						}
 						c := startLaterCopy(t, peer, imports, func(m *redistest.Client) { runLines(m, "", small...); run(m, "dump") })
