@@ -3,6 +3,7 @@ package tier
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -161,7 +162,7 @@ func TestKeepRefuses(t *testing.T) {
 		change func(*keptRig)
 		files  int // that are not kept
 	}{
-		"another mark":  {func(r *keptRig) { r.config.Kept = "00" + r.config.Kept[2:] }, 2},
+		"another mark":  {func(r *keptRig) { r.config.Kept = strings.Repeat("0", 32) + r.config.Kept[32:] }, 2},
 		"no mark":       {func(r *keptRig) { r.config.Kept = "" }, 2},
 		"a strange one": {func(r *keptRig) { r.config.Kept = "x" }, 2},
 		"a new file":    {func(r *keptRig) { r.disk.Remove("two") }, 1},

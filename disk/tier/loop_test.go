@@ -29,6 +29,13 @@ func TestLoopReads(t *testing.T) {
 	}
 	tier.settled()
 	const reads = 2*readsMax + 10
+	// Workers begin the reads of a loop that has none in flight, and would do all of them while this goroutine is descheduled.
+	addInFlight := func(n int) {
+		tier.lock.Lock()
+		defer tier.lock.Unlock()
+		tier.reader.sources[1].inFlight += n
+	}
+	addInFlight(1)
 	var came atomic.Int64
 	list := make([]Read, reads)
 	for i := range list {
@@ -46,6 +53,7 @@ func TestLoopReads(t *testing.T) {
 			t.Fatalf("%d of %d reads came", came.Load(), reads)
 		}
 	}
+	addInFlight(-1)
 	others := 0
 	for i := range list {
 		r := &list[i]
@@ -57,7 +65,7 @@ func TestLoopReads(t *testing.T) {
 		}
 		r.Release()
 	}
-	if q.FD() >= 0 && others > readsMax/8 {
+	if q.FD() >= 0 && others > 0 {
 		t.Errorf("%d of %d reads were given to workers", others, reads)
 	}
 
