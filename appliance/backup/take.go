@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
@@ -70,6 +71,9 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 	if err == nil {
 		err = t.receiveShards(ctx, dial, shards, local.Layout, m)
 	}
+	if err == nil && parts.Tables {
+		err = checkPlacement(ctx, dial, local.Layout)
+	}
 	if err == nil {
 		err = m.write(dir)
 	}
@@ -77,6 +81,18 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 		return nil, errors.Join(cmp.Or(ctx.Err(), err), undo())
 	}
 	return m, nil
+}
+
+// checkPlacement fails if a database may have left the home shard since the backup began, so that it could lack it.
+func checkPlacement(ctx context.Context, dial Dialer, before *topology.Layout) error {
+	if before == nil {
+		return nil
+	}
+	now, err := dial.describe(ctx, 0)
+	if err == nil && (now.Layout == nil || !slices.Equal(now.Layout.AtHome, before.AtHome) || !slices.Equal(now.Layout.Patterns, before.Patterns)) {
+		return errors.New("databases were spread during the backup; try again when panda cluster spread has ended")
+	}
+	return err
 }
 
 // plan decides what each node sends. The local one is first, if it sends anything.

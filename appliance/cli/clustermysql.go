@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -30,9 +31,11 @@ node's user, and first on the node whose tables the cluster is to serve: a copy 
 directory becomes the home shard. No node's own directory is changed.
 A node that joins later does this by itself, unless it has tables of its own.`
 
-const spreadLong = `Declare that future databases whose names match a LIKE pattern are independent of each
+const spreadLong = `Declare that the databases whose names match a LIKE pattern are independent of each
 other, such as those of tenants. Each is hashed to one of the shards. A statement or transaction
-that uses such a database together with another fails with error 1235.`
+that uses such a database together with another fails with error 1235.
+Those that exist are moved under load, one by one, and the command waits for that. The moves
+go on if it is interrupted.`
 
 const recoverLong = `Remove nodes that are gone for good, and continue each shard that loses its majority, or has
 no usable replica, from its most advanced directory. Commits may be lost, so without --force
@@ -61,7 +64,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 	enable.Flags().StringSliceVar(&trusted, "trust", nil, "the other nodes that have ever joined, to confirm that they may read all tables")
 	enable.Flags().IntVar(&order.Replicas, "replicas", 0, "how many nodes have each shard: 1, 3 or 5 (at first 3)")
 	enable.Flags().BoolVar(&o.wait, "wait", false, "return when everything is where it belongs")
-	spread := command(sqlcluster.OrderSpread, "spread PATTERN", "Spread future databases whose names match PATTERN over the shards", spreadLong, cobra.ExactArgs(1),
+	spread := command(sqlcluster.OrderSpread, "spread PATTERN", "Spread the databases whose names match PATTERN over the shards", spreadLong, cobra.ExactArgs(1),
 		func(args []string) error { order.Pattern = args[0]; return topology.CheckPattern(args[0]) })
 	spread.Flags().IntVar(&order.Shards, "shards", 0, "over how many shards (at first 32); it cannot change once a database is spread")
 	recovery := command(sqlcluster.OrderRecover, "recover-mysql [NODE...]", "Continue the shards whose majority is gone for good", recoverLong, cobra.ArbitraryArgs,
@@ -171,6 +174,9 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 		spread = fmt.Sprintf("databases like %s are spread over %d shards", strings.Join(m.Patterns, " or "), m.SpreadShards)
 	}
 	p.Line("MySQL: replicas of each shard: %d; %s", m.Replicas, spread)
+	if len(m.AtHome) > 0 {
+		p.Line("%d of them, such as %s, are still in the home shard; %s", len(m.AtHome), m.AtHome[0], cmp.Or(m.Spreading, "`panda cluster spread` moves them"))
+	}
 	t := console.NewTable(
 		console.Column{Name: "shard"}, console.Column{Name: "leader"}, console.Column{Name: "voters", Left: true}, console.Column{Name: "commit"},
 		console.Column{Name: "lag"}, console.Column{Name: "hints"}, console.Column{Name: "state", Left: true},

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/sqlproxy"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/disk/sql"
 )
 
 // directory implements sqlproxy.Directory.
@@ -16,6 +17,8 @@ type directory struct{ *tenure }
 func (d directory) Spreads() bool         { return len(d.view.Load().state.MySQL.Patterns) > 0 }
 func (d directory) Shards() []int         { return slices.Clone(d.view.Load().ready) }
 func (d directory) Nodes() []route.NodeID { return slices.Clone(d.view.Load().live) }
+
+func (d directory) Placement() sql.Placement { return d.view.Load().state.MySQL }
 
 func (d directory) ShardOf(database string) (shard int, spread bool) {
 	shard = d.view.Load().state.MySQL.ShardOf(database)

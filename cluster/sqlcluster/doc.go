@@ -11,6 +11,9 @@
 // the group has removed it (keeper.go). Leaders report their voters back to the topology, so that a leaving node stays
 // a member until no shard counts on it.
 //
+// The node that leads the home shard also moves existing databases to their shards (mover.go). The record of those
+// moves is in that shard's log, and the topology follows it; disk/sql/move.go has the protocol.
+//
 // # Consent
 //
 // A node takes part only after root or its own user has said so on that node (enable.go), and never because a topology

@@ -2,7 +2,6 @@ package sqlcluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 )
 
@@ -17,7 +16,7 @@ func (n *Node) repairShard(ctx context.Context, o *Order) (note string, err erro
 		return "", fmt.Errorf("this node has no replica of shard %d; run the command on the node whose replica is right", o.Shard)
 	}
 	if !t.member.AllReadResults() { // 1.0.0-rc1 empties its directory before it has a copy
-		return "", errors.New("a node runs an older version of panda, or has not been heard from; upgrade, start or remove it first")
+		return "", errOlderNode
 	}
 	if !o.Force {
 		return "", fmt.Errorf("nothing has been changed; with --force:\nall other replicas of shard %d are replaced by copies from node %d, and ROWS THAT ONLY THEY HAVE ARE LOST, "+

@@ -46,7 +46,7 @@ func (t *tenure) openReplica(number int, group uint64, host *consensus.Host, sel
 			if err != nil {
 				return nil, nil, err
 			}
-			e.SQL().LimitDatabases(func(name string) bool { return t.view.Load().state.MySQL.ShardOf(name) == number })
+			e.SQL().JoinCluster(t.front.Cluster(), number)
 			r.engine.Store(&e)
 			return e.SQL(), release, nil
 		},

@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/disk/sql"
 )
 
 // QueryDatabases is the key of Node.AnswerDatabases in member.Config.Queries.
@@ -20,14 +22,19 @@ const (
 	namesShownMax  = 5
 	homeRetryEvery = 200 * time.Millisecond
 	homeWaitMax    = 10 * time.Second
+	// checkWaitMax allows for reading the definitions of all tables.
+	checkWaitMax = 10 * time.Minute
+	// movesMax bounds the databases that one command moves. The topology and the home shard store their names.
+	movesMax = 20_000
 )
 
 var (
 	errNotServing = errors.New("this node does not serve the cluster's tables; run the command on one that does")
-	errNoHome     = errors.New("the home shard has no leader; see `panda cluster status`")
+	errNoLeader   = errors.New("a shard has no leader; see `panda cluster status`")
+	errOlderNode  = errors.New("a node runs an older version of panda, or has not been heard from; upgrade, start or remove it first")
 )
 
-// spread adds a pattern, unless it matches a database of the home shard, which would become unreachable.
+// spread adds a pattern, and moves the databases of the home shard that match it. It returns when they have moved.
 func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
 	t := n.tenure.Load()
 	if err := topology.CheckPattern(o.Pattern); err != nil {
@@ -37,24 +44,120 @@ func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
 	} else if t == nil {
 		return "", errNotServing
 	}
-	matches, err := t.matchAtHome(ctx, o.Pattern)
-	if err != nil {
+	if err := t.addPattern(ctx, o); err != nil {
 		return "", err
 	}
-	if len(matches) > 0 && !slices.Contains(t.member.State().MySQL.Patterns, o.Pattern) {
-		return "", fmt.Errorf("the pattern matches databases that exist in the home shard: %s; choose another, or dump and drop them first", listNames(matches))
+	if err := t.keepLatecomers(ctx, o.Pattern); err != nil {
+		return "", fmt.Errorf("the pattern is added, but repeat the command, which could not finish: %w", err)
+	}
+	m := t.member.State().MySQL
+	names := slices.DeleteFunc(slices.Clone(m.AtHome), func(name string) bool { return !m.Spreads(o.Pattern, name) })
+	switch {
+	case len(names) == 0:
+		return "", nil
+	case !t.member.AllReadResults():
+		return "", fmt.Errorf("%s cannot be moved out of the home shard: %w", listNames(names), errOlderNode)
+	}
+	return t.moveAll(ctx, names)
+}
+
+// addPattern adds a pattern so that the databases which exist stay where they are, if all of them can be moved.
+func (t *tenure) addPattern(ctx context.Context, o *Order) error {
+	if err := t.member.Refresh(ctx); err != nil {
+		return err
+	}
+	m := t.member.State().MySQL
+	names, err := t.listDatabases(ctx, topology.HomeShard)
+	if err != nil {
+		return err
+	}
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return !m.Spreads(o.Pattern, name) || m.Destination(name) != topology.HomeShard
+	})
+	if len(names) > 0 {
+		if err := t.checkMovable(ctx, names); err != nil {
+			return fmt.Errorf("nothing has been changed: %w", err)
+		}
+		if err := t.member.ChangeMySQL(ctx, &topology.MySQLChange{KeepHome: names}); err != nil {
+			return err
+		}
 	}
 	if err := t.member.ChangeMySQL(ctx, &topology.MySQLChange{Spread: &topology.Spreading{Pattern: o.Pattern, Shards: o.Shards}}); err != nil {
-		return "", err
+		return err
 	}
 	t.member.AwaitPropagation(ctx)
-	if matches, err = t.matchAtHome(ctx, o.Pattern); err != nil {
-		return "", fmt.Errorf("the pattern is added, but repeat the command, which could not finish: %w", err)
-	} else if len(matches) == 0 {
-		return "", nil
+	return nil
+}
+
+func (t *tenure) checkMovable(ctx context.Context, names []string) error {
+	switch {
+	case len(names) > movesMax:
+		return fmt.Errorf("the pattern matches %d databases, and one command moves at most %d", len(names), movesMax)
+	case !t.member.AllReadResults():
+		return fmt.Errorf("the pattern matches %s, which cannot be moved: %w", listNames(names), errOlderNode)
 	}
-	note = "These databases were created meanwhile, and stay in the home shard: " + listNames(matches)
-	return note, t.member.ChangeMySQL(ctx, &topology.MySQLChange{KeepHome: matches})
+	var reply movesReply
+	if err := t.askLeader(ctx, checkWaitMax, databasesRequest{Check: names}, &reply); err != nil || len(reply.Obstacles) == 0 {
+		return err
+	}
+	return fmt.Errorf("a spread database is independent of all others, so these cannot be moved:%s", listReasons(reply.Obstacles))
+}
+
+// keepLatecomers makes the databases reachable that were created in the home shard while their pattern was added. If
+// their shard has such a database too, that one counts: the home shard's is the original of a move.
+func (t *tenure) keepLatecomers(ctx context.Context, pattern string) error {
+	names, err := t.listDatabases(ctx, topology.HomeShard)
+	if err == nil {
+		err = t.member.Refresh(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	m := t.member.State().MySQL
+	var late []string
+	for _, name := range names {
+		if !m.Spreads(pattern, name) || m.IsAtHome(name) {
+			continue
+		}
+		var there []string
+		if shard := m.Shard(m.ShardOf(name)); shard != nil && shard.Ready && t.member.AllReadResults() {
+			if there, err = t.listDatabases(ctx, shard.Number); err != nil {
+				return err
+			}
+		}
+		if !slices.Contains(there, name) {
+			late = append(late, name)
+		}
+	}
+	if len(late) == 0 {
+		return nil
+	}
+	return t.member.ChangeMySQL(ctx, &topology.MySQLChange{KeepHome: late})
+}
+
+// moveAll asks the home shard to move databases, and waits until each has moved or failed.
+func (t *tenure) moveAll(ctx context.Context, names []string) (note string, err error) {
+	var reply movesReply
+	for q := (databasesRequest{Start: names}); ; q = (databasesRequest{Watch: names}) {
+		reply = movesReply{}
+		err := t.askLeader(ctx, homeWaitMax, q, &reply)
+		switch {
+		case ctx.Err() != nil:
+			return "", ctx.Err()
+		case err != nil && q.Start != nil:
+			return "", fmt.Errorf("the pattern is added, but repeat the command, which could not start the moves: %w", err)
+		case err != nil || reply.Unfinished > 0:
+		case len(reply.Obstacles) > 0:
+			return "", fmt.Errorf("%d databases were moved, and these stay in the home shard until you repeat the command:%s",
+				len(names)-len(reply.Obstacles), listReasons(reply.Obstacles))
+		default:
+			return "These databases were moved to their shards: " + listNames(names), nil
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(homeRetryEvery):
+		}
+	}
 }
 
 func listNames(names []string) string {
@@ -65,50 +168,138 @@ func listNames(names []string) string {
 	return text
 }
 
-// matchAtHome asks the home shard's leader for its databases, and returns those that a pattern would spread.
-func (t *tenure) matchAtHome(ctx context.Context, pattern string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, homeWaitMax)
-	defer cancel()
-	for {
-		for _, id := range (directory{t}).Replicas(topology.HomeShard) {
-			var names []string
-			if reply, err := t.member.Query(ctx, id, QueryDatabases, nil); err == nil && json.Unmarshal(reply, &names) == nil {
-				m := t.view.Load().state.MySQL
-				return slices.DeleteFunc(names, func(name string) bool { return !m.Spreads(pattern, name) }), nil
+func listReasons(reasons map[string]string) (text string) {
+	const linesMax = 20
+	for i, name := range slices.Sorted(maps.Keys(reasons)) {
+		if i == linesMax {
+			return fmt.Sprintf("%s\n  and %d more", text, len(reasons)-i)
+		}
+		text += fmt.Sprintf("\n  %s: %s", name, reasons[name])
+	}
+	return text
+}
+
+// listDatabases returns the databases in a shard's directory. Release 1.0.0-rc1 lists the home shard's for any shard.
+func (t *tenure) listDatabases(ctx context.Context, shard int) (names []string, err error) {
+	err = t.askLeader(ctx, homeWaitMax, databasesRequest{Shard: shard}, &names)
+	return names, err
+}
+
+// askLeader sends a request to the nodes of its shard, until one answers it. A shard gets homeWaitMax to elect a leader.
+func (t *tenure) askLeader(ctx context.Context, atMost time.Duration, request databasesRequest, reply any) error {
+	body, err := json.Marshal(request)
+	if err != nil {
+		return err
+	}
+	for deadline := time.Now().Add(homeWaitMax); time.Now().Before(deadline); {
+		for _, id := range (directory{t}).Replicas(request.Shard) {
+			asking, cancel := context.WithTimeout(ctx, atMost)
+			text, err := t.member.Query(asking, id, QueryDatabases, body)
+			if cancel(); err == nil {
+				return json.Unmarshal(text, reply)
 			}
 		}
 		select {
 		case <-ctx.Done():
-			return nil, errNoHome
+			return ctx.Err()
 		case <-time.After(homeRetryEvery):
 		}
 	}
+	return errNoLeader
 }
 
-// AnswerDatabases lists the databases of the home shard for another member, if this node leads it.
-func (n *Node) AnswerDatabases([]byte) ([]byte, error) {
+// asLeader calls do if this node leads a shard.
+func (n *Node) asLeader(shard int, do func(*tenure, *sql.Server, *sql.Mover) error) error {
 	t := n.tenure.Load()
 	if t == nil {
-		return nil, errNotServing
+		return errNotServing
 	}
-	r := t.readyReplica(topology.HomeShard)
+	r := t.readyReplica(shard)
 	if r == nil {
-		return nil, errNoHome
+		return errNoLeader
 	}
 	ctx, cancel := context.WithTimeout(t.ctx, confirmMax)
 	defer cancel()
-	_, err := r.Confirm(ctx)
-	dir := r.Dir()
-	if err != nil || dir == nil {
-		return nil, errNoHome
+	return r.WithMover(ctx, func(_ context.Context, server *sql.Server, m *sql.Mover) error { return do(t, server, m) })
+}
+
+// A databasesRequest asks a shard's leader for the names of its databases. If it names some, it asks the home shard's
+// for a movesReply instead.
+type databasesRequest struct {
+	Shard int
+	Check []string // which cannot be moved?
+	Start []string // move them, and then as Watch
+	Watch []string // how many are under way, and which have failed?
+}
+
+type movesReply struct {
+	Unfinished int
+	Obstacles  map[string]string // by database
+}
+
+// AnswerDatabases answers a databasesRequest of another member, if this node leads the shard.
+func (n *Node) AnswerDatabases(request []byte) ([]byte, error) {
+	var q databasesRequest
+	if len(request) > 0 { // release 1.0.0-rc1 sends none
+		if err := json.Unmarshal(request, &q); err != nil {
+			return nil, err
+		}
 	}
-	schemas, err := dir.SchemaNames()
+	var reply any
+	err := n.asLeader(q.Shard, func(t *tenure, server *sql.Server, m *sql.Mover) (err error) {
+		if q.Check == nil && q.Start == nil && q.Watch == nil {
+			reply, err = databasesOf(server)
+		} else {
+			reply, err = t.answerMoves(&q, server, m)
+		}
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	names := make([]string, len(schemas))
-	for i, s := range schemas {
-		names[i] = s.Schema
+	return json.Marshal(reply)
+}
+
+func databasesOf(server *sql.Server) (names []string, err error) {
+	all, err := server.Databases()
+	for _, d := range all {
+		if !server.Moves().States[d.Name].HasLeft() {
+			names = append(names, d.Name)
+		}
 	}
-	return json.Marshal(names)
+	return names, err
+}
+
+func (t *tenure) answerMoves(q *databasesRequest, home *sql.Server, m *sql.Mover) (reply movesReply, err error) {
+	if q.Check != nil {
+		reply.Obstacles, err = home.Obstacles(q.Check)
+		return reply, err
+	}
+	if q.Start != nil {
+		err = m.Update(func(all *sql.Moves) {
+			for _, name := range q.Start {
+				if !all.States[name].HasLeft() {
+					all.States[name] = sql.MoveWaiting
+				}
+			}
+		})
+		signal(t.mover.wake)
+	}
+	reply.Obstacles = map[string]string{}
+	reply.count(home.Moves(), slices.Concat(q.Start, q.Watch))
+	return reply, err
+}
+
+func (r *movesReply) count(stored *sql.Moves, names []string) {
+	for _, name := range names {
+		switch stored.States[name] {
+		case sql.MoveDone:
+		case sql.MoveWaiting, sql.MoveSwitched:
+			r.Unfinished++
+		case sql.MoveFailed:
+			r.Obstacles[name] = stored.Reasons[name]
+		default:
+			r.Obstacles[name] = "a recovery has cancelled its move"
+		}
+	}
 }

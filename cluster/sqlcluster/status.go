@@ -27,8 +27,10 @@ type Status struct {
 	Replicas     int           `json:"replicas"`
 	SpreadShards int           `json:"spread_shards"`
 	Patterns     []string      `json:"patterns"`
-	Moving       int           `json:"moving"`  // replicas that are being added or removed
-	Waiting      int           `json:"waiting"` // those that cannot be until a node or a majority is back
+	AtHome       []string      `json:"at_home,omitempty"`   // databases that match one, and are still in the home shard
+	Spreading    string        `json:"spreading,omitempty"` // what the home shard's leader does about those, for people
+	Moving       int           `json:"moving"`              // replicas that are being added or removed
+	Waiting      int           `json:"waiting"`             // those that cannot be until a node or a majority is back
 	Shards       []ShardStatus `json:"shards"`
 	Nodes        []NodeStatus  `json:"nodes"`
 }
@@ -98,11 +100,12 @@ type UnusedReplica struct {
 
 // A NodeReport is what one node knows by itself.
 type NodeReport struct {
-	Serves   string          `json:"serves"`
-	Replicas []ReplicaStatus `json:"replicas"`
-	Unused   []UnusedReplica `json:"unused"`
-	Replaced []string        `json:"replaced,omitempty"`
-	Error    string          `json:"error"`
+	Serves    string          `json:"serves"`
+	Replicas  []ReplicaStatus `json:"replicas"`
+	Unused    []UnusedReplica `json:"unused"`
+	Replaced  []string        `json:"replaced,omitempty"`
+	Error     string          `json:"error"`
+	Spreading string          `json:"spreading,omitempty"`
 }
 
 func (n *Node) serves() string {
@@ -124,6 +127,9 @@ func (n *Node) Report() *NodeReport {
 		r.Error = (*err).Error()
 	}
 	if t := n.tenure.Load(); t != nil {
+		if activity := t.mover.activity.Load(); activity != nil {
+			r.Spreading = *activity
+		}
 		if r.Replicas = t.localStatus(); t.stalled.Load() { // listing the folders would hang too
 			return r
 		}
@@ -215,6 +221,7 @@ func (n *Node) Status(ctx context.Context) *Status {
 		return nil
 	}
 	out := &Status{Replicas: s.MySQL.Replicas, SpreadShards: s.MySQL.SpreadShards, Patterns: append([]string{}, s.MySQL.Patterns...)}
+	out.AtHome = slices.DeleteFunc(slices.Clone(s.MySQL.AtHome), func(name string) bool { return s.MySQL.Destination(name) == topology.HomeShard })
 	for _, shard := range s.MySQL.Shards {
 		one := describeShard(&shard, reports)
 		one.State = one.describe(s.MySQL.Replicas)
@@ -232,6 +239,7 @@ func (n *Node) Status(ctx context.Context) *Status {
 		node := NodeStatus{ID: m.ID}
 		if r := reports[m.ID]; r != nil {
 			node.Serves, node.Unused, node.Replaced, node.Error = r.Serves, r.Unused, r.Replaced, r.Error
+			out.Spreading = cmp.Or(out.Spreading, r.Spreading)
 		}
 		for _, shard := range out.Shards {
 			if slices.Contains(shard.Voters, m.ID) {

@@ -37,6 +37,7 @@ type tenure struct {
 	stopping atomic.Bool
 	stalled  atomic.Bool // the disk hangs
 	toReport chan struct{}
+	mover    mover
 	seeding  sync.Mutex // held while a keeper decides to open a replica that needs a copy
 
 	ctx     context.Context
@@ -52,6 +53,7 @@ func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error
 	}
 	m := n.member.Load()
 	t := &tenure{node: n, member: m, cluster: s.Cluster, self: self, disk: d, toReport: make(chan struct{}, 1)}
+	t.mover.wake = make(chan struct{}, 1)
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.view.Store(newView(s, self, m.Peers()))
 	t.host = consensus.NewHost(consensus.HostConfig{Self: self, Dial: m.DialService, Log: n.config.Log})
@@ -62,6 +64,7 @@ func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error
 	m.HandleServices(t.serve)
 	m.WatchResults(t.hasResults)
 	t.running.Go(t.runReports)
+	t.running.Go(t.runMoves)
 	t.running.Go(func() { watchDisk(t.ctx.Done(), d.probe, t.noteStall) })
 	n.tenure.Store(t)
 	n.config.Log.Info("[mysql] this node serves the cluster's tables", "replicas", d.path)

@@ -29,6 +29,7 @@ const (
 	callFetchShared
 	callWriteGrants
 	callTerm
+	callLink // the stream then carries deliveries
 )
 
 // noShard is the shard of a call that concerns a whole node.
@@ -48,6 +49,7 @@ type call struct {
 	Object       sql.Object
 	Digest       []byte
 	Statements   []string
+	Purpose      sql.Purpose
 }
 
 // An answer is the result of a call.
@@ -63,6 +65,7 @@ type answer struct {
 	Columns   []string
 	Exists    bool
 	Shared    []byte
+	Receipt   sql.Receipt
 }
 
 func (a *answer) setError(err error) {
@@ -148,7 +151,7 @@ func (f *Front) open(ctx context.Context, node route.NodeID, q *call, abort func
 	return attached, nil
 }
 
-// answer executes any call but callOpen.
+// answer executes any call but callOpen and callLink.
 func (f *Front) answer(ctx context.Context, q *call, a *answer) error {
 	switch q.Op {
 	case callPing:

@@ -81,6 +81,7 @@ func startCluster(t *testing.T, leaderWait time.Duration) *testCluster {
 			t.Fatal("cannot listen")
 		}
 	}
+	c.join(sql.HomeShard)
 	t.Cleanup(func() {
 		for _, server := range servers {
 			server.Close()
@@ -109,6 +110,12 @@ func (c *testCluster) birth(folder string, shard int) error {
 	defer c.mu.Unlock()
 	c.shards[shard] = &testShard{cluster: c, dir: dir, server: server, leader: nodes[shard%len(nodes)], term: 1, hangUps: map[*testSession]func(){}}
 	return err
+}
+
+func (c *testCluster) join(shard int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.shards[shard].server.JoinCluster(c.fronts[1].Cluster(), shard)
 }
 
 // elect ends the sessions of a shard, as a replica does when it steps down, and names the next leader, which may be 0.
@@ -163,7 +170,11 @@ func (d *testDirectory) Birth(_ context.Context, shard int) error {
 	if slices.Contains(d.Shards(), shard) {
 		return nil
 	}
-	return d.birth(d.folder, shard)
+	if err := d.birth(d.folder, shard); err != nil {
+		return err
+	}
+	d.join(shard)
+	return nil
 }
 
 func (d *testDirectory) ShardOf(database string) (shard int, spread bool) {
@@ -171,6 +182,17 @@ func (d *testDirectory) ShardOf(database string) (shard int, spread bool) {
 		return int(rest[0] - '0'), true
 	}
 	return sql.HomeShard, false
+}
+
+func (d *testDirectory) Placement() sql.Placement { return testPlacement{} }
+
+type testPlacement struct{}
+
+func (p testPlacement) Destination(database string) int { return p.ShardOf(database) }
+
+func (testPlacement) ShardOf(database string) int {
+	shard, _ := (*testDirectory)(nil).ShardOf(database)
+	return shard
 }
 
 func (d *testDirectory) Shards() (all []int) {

@@ -14,6 +14,8 @@ type Directory interface {
 	Spreads() bool
 	// ShardOf returns the shard of a database, which need not exist. It is the home shard unless a pattern matches.
 	ShardOf(database string) (shard int, spread bool)
+	// Placement returns the present version of what ShardOf says.
+	Placement() sql.Placement
 	// Shards returns the shards that exist, the home shard first.
 	Shards() []int
 	// Nodes returns the live nodes, including this one.

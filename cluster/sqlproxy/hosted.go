@@ -218,7 +218,7 @@ func (h *hosted) do(q *request, to receiver) *reply {
 	case r.err != nil && isLost(r.err), h.dropped.Load() && !h.announced: // an interrupted SLEEP() or GET_LOCK() has no error
 		r.outcome = lost
 	case hasMoved:
-		r.outcome, r.settings, r.state = moved, h.session.Settings(), h.route.State()
+		r.outcome, r.settings, r.state = moved, h.session.Settings(), h.route.EndStatement()
 	case q.op == opCloseStatement || q.op == opImport:
 		r.outcome = done
 	default:
@@ -230,7 +230,7 @@ func (h *hosted) do(q *request, to receiver) *reply {
 
 // measure fills in the state of the session.
 func (h *hosted) measure(p *progress) {
-	p.settings, p.state, p.changes = h.session.Settings(), h.route.State(), h.route.AppendChanges(h.changes[:0])
+	p.settings, p.state, p.changes = h.session.Settings(), h.route.EndStatement(), h.route.AppendChanges(h.changes[:0])
 	if cap(p.changes) <= scratchMax {
 		h.changes = p.changes
 	}

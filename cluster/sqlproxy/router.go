@@ -60,9 +60,7 @@ func (h *hosted) OtherDatabases() ([]infoschema.Database, error) {
 		}
 		var a *answer
 		if a, failures[i] = f.ask(want, call{Op: callDatabases}); failures[i] == nil {
-			lists[i] = slices.DeleteFunc(a.Databases, func(d infoschema.Database) bool {
-				return shard != sql.HomeShard && h.Locate(d.Name, false).Shard != shard
-			})
+			lists[i] = slices.DeleteFunc(a.Databases, func(d infoschema.Database) bool { return h.Locate(d.Name, false).Shard != shard })
 		}
 	})
 	for _, err := range failures {

@@ -38,6 +38,9 @@ func (f *Front) serveCall(s *stream) error {
 	}
 	ctx, cancel := context.WithTimeout(f.ctx, callTimeout)
 	defer cancel()
+	if q.Op == callLink {
+		return f.serveLink(ctx, s, &q)
+	}
 	var a answer
 	if q.Op != callOpen {
 		a.setError(f.answer(ctx, &q, &a))

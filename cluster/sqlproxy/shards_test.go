@@ -1,7 +1,6 @@
 package sqlproxy
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -81,7 +80,6 @@ func testRefusals(t *testing.T, c *testCluster) {
 // An event or the slave thread has no front that could move it.
 func testSessionWithoutFront(t *testing.T, c *testCluster) {
 	server := c.shards[1].server
-	server.LimitDatabases(func(name string) bool { return strings.HasPrefix(name, "tenant_1") })
 	s, err := server.Connect(&sql.Client{ID: 1, AllPrivileges: true}, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -229,6 +229,23 @@ func (s *Shard) Share(term uint64, state []byte) error {
 	return in.replica.Share(term, state)
 }
 
+// WithMover calls do if this replica leads. The directory stays open meanwhile, and do's context ends when it must close.
+func (s *Shard) WithMover(ctx context.Context, do func(context.Context, *sql.Server, *sql.Mover) error) error {
+	in := s.acquire()
+	if in == nil {
+		return sql.ErrNotLeader
+	}
+	defer in.users.Done()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(in.closing, cancel)()
+	m, err := in.replica.Mover(ctx)
+	if err != nil {
+		return err
+	}
+	return do(ctx, in.server, m)
+}
+
 // Close stops the replica and closes its directory.
 func (s *Shard) Close() error {
 	closed := make(chan error, 1)

@@ -19,6 +19,7 @@ type MySQLChange struct {
 	Enlist   *Enlisting    `json:"enlist,omitempty"`
 	Spread   *Spreading    `json:"spread,omitempty"`
 	KeepHome []string      `json:"keep_home,omitempty"` // added to MySQL.AtHome
+	Moved    []string      `json:"moved,omitempty"`     // removed from it
 	Create   int           `json:"create,omitempty"`    // the number of a shard to be born
 	Replicas int           `json:"replicas,omitempty"`
 	Voters   []ShardVoters `json:"voters,omitempty"`
@@ -99,6 +100,8 @@ func (s *State) ChangeMySQL(c *MySQLChange) (err error) {
 		err = m.addPattern(c.Spread)
 	case c.KeepHome != nil:
 		m.AtHome = slices.Compact(slices.Sorted(slices.Values(append(m.AtHome, c.KeepHome...))))
+	case c.Moved != nil:
+		m.AtHome = slices.DeleteFunc(m.AtHome, func(name string) bool { return slices.Contains(c.Moved, name) })
 	case c.Create != 0:
 		err = m.createShard(c.Create)
 	case c.Replicas != 0:

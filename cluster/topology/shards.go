@@ -29,7 +29,7 @@ type MySQL struct {
 	FoldNames    bool `json:"fold_names"`    // lower_case_table_names
 
 	Patterns []string `json:"patterns"` // LIKE patterns of the databases that are spread
-	AtHome   []string `json:"at_home"`  // databases that were created in the home shard while their pattern was added
+	AtHome   []string `json:"at_home"`  // sorted: databases that match one, but have not been moved out of the home shard
 
 	Nodes  []MySQLNode `json:"nodes"`
 	Shards []Shard     `json:"shards"` // those that are born, by number
@@ -122,12 +122,28 @@ func (s *Shard) holders() []route.NodeID {
 
 // ShardOf returns the number of the shard that has a database, or would have it.
 func (m *MySQL) ShardOf(database string) int {
-	if len(m.Patterns) == 0 {
+	if len(m.Patterns) == 0 || m.IsAtHome(database) {
 		return HomeShard
 	}
+	return m.Destination(database)
+}
+
+// IsAtHome reports whether a database stays in the home shard, whatever the patterns say.
+func (m *MySQL) IsAtHome(database string) bool {
+	_, found := slices.BinarySearch(m.AtHome, m.fold(database))
+	return found
+}
+
+func (m *MySQL) fold(name string) string {
 	if m.FoldNames {
-		database = strings.ToLower(database)
+		return strings.ToLower(name)
 	}
+	return name
+}
+
+// Destination returns the shard to which the patterns assign a database.
+func (m *MySQL) Destination(database string) int {
+	database = m.fold(database)
 	if !slices.ContainsFunc(m.Patterns, func(p string) bool { return m.Spreads(p, database) }) {
 		return HomeShard
 	}
@@ -137,16 +153,14 @@ func (m *MySQL) ShardOf(database string) int {
 	return 1 + int(uint64(scattered)*uint64(m.SpreadShards)>>32)
 }
 
-// Spreads reports whether a pattern takes a database out of the home shard.
+// Spreads reports whether a pattern assigns a database to another shard than home.
 func (m *MySQL) Spreads(pattern, database string) bool {
-	if m.FoldNames {
-		pattern, database = strings.ToLower(pattern), strings.ToLower(database)
-	}
+	pattern, database = m.fold(pattern), m.fold(database)
 	switch database {
 	case "", "mysql", "performance_schema", "panda":
 		return false
 	}
-	return !strings.EqualFold(database, "information_schema") && matchLike(pattern, database) && !slices.Contains(m.AtHome, database)
+	return !strings.EqualFold(database, "information_schema") && matchLike(pattern, database)
 }
 
 // matchLike matches a name against a pattern of SQL's LIKE, in time proportional to the product of their lengths.

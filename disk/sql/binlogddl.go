@@ -253,7 +253,7 @@ func (l *sessionLog) describeCatalog(d *loggedDDL, catalog, first string, object
 			err = locks.manager.Acquire(&locks.owner, first, mdl.Exclusive, &d.held)
 		}
 		if rs := l.session.replica; err == nil && rs != nil {
-			err = rs.lockCatalogs(&d.held)
+			err = firstError(rs.lockCatalogs(&d.held), l.session.checkNotMoved(object.Schema))
 		} else if err == nil {
 			err = locks.manager.Acquire(&locks.owner, catalog, mdl.Exclusive, &d.held)
 		}

@@ -93,6 +93,11 @@ func (s *Session) Fields(table, like string, out Output) error {
 }
 
 func (s *Session) listFields(table, like string, out Output) error {
+	if s.route != nil && s.schema != "" {
+		if err := s.route.use(s.schema); err != nil {
+			return err
+		}
+	}
 	table = s.server.foldName(table)
 	parsed, _, err := parser.Parse([]byte("SELECT * FROM "+frm.QuoteIdentifier(table)), &parser.Options{Charset: utf8ID, Version: versionID})
 	if err != nil {

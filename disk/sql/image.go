@@ -78,6 +78,18 @@ func (r *Route) State() State {
 	return State{Schema: r.session.schema, Transaction: r.transactionState(), Pinned: r.pinnedBy() != ""}
 }
 
+// EndStatement is State for a statement that has ended. It lets a database move that the session no longer depends on.
+func (r *Route) EndStatement() State {
+	s, state := r.session, r.State()
+	if rs := s.replica; rs != nil && rs.pinned.Load() != state.Pinned {
+		rs.pinned.Store(state.Pinned)
+	}
+	if !state.Pinned && (state.Transaction == NoTransaction || state.Transaction == Begun) {
+		s.locks.releaseGates()
+	}
+	return state
+}
+
 func (r *Route) transactionState() TransactionState {
 	switch t := r.session.txn; {
 	case !t.Active():
@@ -198,6 +210,7 @@ func (r *Route) Import(image []byte, transaction TransactionState) error {
 		return err
 	}
 	if transaction == Roaming {
+		r.placement = s.server.placement()
 		return s.runAsStatement(nil, func() error { return s.txn.Begin(true) })
 	}
 	return s.txn.Begin(false)

@@ -40,7 +40,10 @@ func (s *Session) acquireOrCheckLocked(schema, name, alias string, mode mdl.Mode
 			s.editedPrograms = true
 		}
 	}
-	return s.locks.acquire(s.locks.keyOf(schema, name), mode)
+	if err := s.locks.acquire(s.locks.keyOf(schema, name), mode); err != nil || s.replica == nil {
+		return err
+	}
+	return s.checkNotMoved(schema)
 }
 
 // lockMergeChildren locks the underlying tables of a MERGE table.

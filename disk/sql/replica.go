@@ -82,8 +82,9 @@ type Replica struct {
 	holdUp  context.CancelFunc              // of flowing
 
 	// captured collects the statements that change the system tables for the holder of programsLock.
-	captured atomic.Pointer[[][]byte]
-	sums     tableSums
+	captured  atomic.Pointer[[][]byte]
+	sums      tableSums
+	receivers receivers
 }
 
 // A tenure is one term of leadership. Sessions that may write belong to one, and end with it.
@@ -138,6 +139,13 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	shared, err := r.log.ReadShared(SharedStateFile)
 	if err == nil && shared != nil {
 		err = r.applyShared(shared)
+	}
+	if err != nil {
+		return r, err
+	}
+	moves, err := r.log.ReadShared(sharedMovesFile)
+	if err == nil && moves != nil {
+		err = s.moves.load(moves)
 	}
 	return r, err
 }

@@ -158,6 +158,10 @@ func (r *Replica) applyControl(e *replicated.Entry, note *replicaNote) error {
 		if err := r.applyShared(content); err != nil {
 			return err
 		}
+	case name == sharedMovesFile && !r.log.HasRows(e.Index):
+		if err := r.server.moves.load(content); err != nil {
+			return err
+		}
 	case note == nil:
 	case note.BeginsTerm:
 		if err := r.settleMarks(); err != nil {

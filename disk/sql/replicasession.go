@@ -51,6 +51,7 @@ type replicaSession struct {
 	session *Session
 	tenure  *tenure     // nil: the session only reads
 	busy    atomic.Bool // it runs a statement, or has a transaction or locked tables
+	pinned  atomic.Bool // as State.Pinned, after its last command
 
 	depth          int  // of nested calls of begin
 	wasTransaction bool // when the statement began
@@ -77,7 +78,7 @@ func (s *Session) joinReplica() error {
 		rs.count().Add(-1)
 		return ErrNotLeader
 	}
-	s.replica = rs
+	s.replica, s.locks.checkSchema = rs, s.checkNotMoved
 	return nil
 }
 
@@ -159,7 +160,7 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 		if s.route != nil && s.route.pinnedBy() == "" && s.route.transactionState() <= Begun { // it can go on elsewhere
 			wait = rs.CatchUp
 		}
-		if err := wait(ctx); errors.Is(err, errHeldUp) {
+		if err := rs.waitInOnePlacement(ctx, wait); errors.Is(err, errHeldUp) {
 			return ErrNotLeader
 		} else if err != nil {
 			return ErrNoMajority
@@ -169,6 +170,17 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 		return ErrNoMajority
 	}
 	return nil
+}
+
+// waitInOnePlacement repeats a wait during which the topology has changed. A database may have arrived meanwhile, and its
+// last rows were acknowledged by the home shard before this shard committed them.
+func (rs *replicaSession) waitInOnePlacement(ctx context.Context, wait func(context.Context) error) error {
+	for {
+		before := rs.server.placement()
+		if err := wait(ctx); err != nil || rs.server.placement() == before {
+			return err
+		}
+	}
 }
 
 // errHeldUp means that another replica would answer sooner.
@@ -224,6 +236,10 @@ func (rs *replicaSession) end(err error) error {
 		return err
 	}
 	s := rs.session
+	if errors.Is(err, errDatabaseMoved) {
+		s.txn.Rollback()
+		s.releaseTransactionMDL()
+	}
 	rs.settleMarks()
 	rs.busy.Store(s.client.replicator == nil && (s.txn.Active() || s.locks.lockedTables != nil))
 	if err != nil && rs.isDiskFull(err) { // the commit never reached the group, which would go on without this node

@@ -267,6 +267,10 @@ func (step *definitionStep) table() (*disk.Table, error) {
 	return t, err
 }
 
+func (step *definitionStep) details() *disk.Details {
+	return &disk.Details{AutoIncrement: step.AutoIncrement, MayCompress: step.MayCompress, ForeignKeys: step.ForeignKeys, Partitions: step.Partitions}
+}
+
 func (f *follower) createStored(step *definitionStep) error {
 	t, err := step.table()
 	if err == nil && disk.IsAlterCopy(step.Name) { // an earlier attempt may have left it
@@ -275,7 +279,7 @@ func (f *follower) createStored(step *definitionStep) error {
 	if err != nil {
 		return err
 	}
-	return f.server.tables.Dir.Create(t, &disk.Details{AutoIncrement: step.AutoIncrement, MayCompress: step.MayCompress, ForeignKeys: step.ForeignKeys, Partitions: step.Partitions})
+	return f.server.tables.Dir.Create(t, step.details())
 }
 
 func (f *follower) changeStored(step *definitionStep) error {

@@ -39,6 +39,8 @@ type replicator struct {
 	userLocks   eval.UserLocks     // GET_LOCK neither waits for clients nor blocks them
 	note        *replicaNote       // of the DDL that a follower is repeating
 
+	movesDatabases bool // it works for a Mover, in the home shard or in the target
+
 	// What the last statement's context became, so that an equal one is not set again.
 	zoneName              string
 	zone                  *time.Location

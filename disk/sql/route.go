@@ -62,6 +62,7 @@ type Route struct {
 	statementUnit   unit
 	transactionUnit unit
 	snapshot        TransactionState // Snapshot or Roaming in such a transaction, or else NoTransaction
+	placement       Placement        // when that snapshot was taken
 	move            Move
 	moved           bool
 
@@ -112,7 +113,7 @@ func (r *Route) admit(statement ast.Statement, parameters []values.Value) error 
 		unrepeatable = s.variables.Autocommit && !s.txn.Active()
 	case *ast.Begin:
 		if r.snapshot, r.transactionUnit = NoTransaction, (unit{}); q.Snapshot && r.router.Spreads() {
-			r.snapshot = Snapshot
+			r.snapshot, r.placement = Snapshot, s.server.placement()
 		}
 	case *ast.EndTransaction:
 		if q.To == "" {
@@ -167,11 +168,17 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 		r.transactionUnit = unit{}
 	}
 	names := r.namesOf(statement)
+	if err := s.passGate(names); err != nil {
+		return err
+	}
 	u, err := r.unitOf(names, parameters)
+	commits := runs && ast.PropertiesOf(statement).Has(ast.CommitsImplicitly)
+	if err == nil && runs && !commits {
+		err = r.checkStayed(u)
+	}
 	if err != nil {
 		return err
 	}
-	commits := runs && ast.PropertiesOf(statement).Has(ast.CommitsImplicitly)
 	if len(names.databases) > 0 && runs {
 		if err := r.bind(u, names.writes, commits); err != nil {
 			return err
@@ -195,6 +202,20 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 	}
 	if names.partial && runs {
 		s.warn("Warning", errno.New(errno.NotSupportedYet, "listing the objects of all shards; this result has those of shard "+strconv.Itoa(r.shard)))
+	}
+	return nil
+}
+
+// checkStayed refuses a database that has moved since the transaction first used it, or took its snapshot. The target's
+// snapshot may have only a part of the copy.
+func (r *Route) checkStayed(u unit) error {
+	switch {
+	case u.database == "":
+	case r.snapshot != NoTransaction && r.placement != nil && r.placement.ShardOf(u.database) != u.Shard:
+		return clusterError(errno.TableDefChanged, "The database "+u.database+" has moved to another shard since the snapshot was taken, please retry transaction")
+	case r.transactionUnit.database == u.database && r.transactionUnit.Shard != u.Shard && !r.inProgram():
+		r.session.txn.Rollback()
+		return errDatabaseMoved
 	}
 	return nil
 }
@@ -233,6 +254,12 @@ func (r *Route) locate(database string) unit {
 	l := r.router.Locate(database, false)
 	if !l.Born {
 		l = r.router.Locate(database, true)
+	}
+	switch server := r.session.server; server.moves.state(database) {
+	case MoveWaiting: // so that nothing comes to depend on it
+		l.Spread = true
+	case MoveSwitched, MoveDone: // the topology may be behind
+		l = Location{Shard: server.placement().Destination(database), Spread: true, Born: true}
 	}
 	return unit{database, l}
 }
@@ -422,21 +449,9 @@ func (s *Server) Databases() (all []infoschema.Database, err error) {
 }
 
 // owns reports whether a database of the directory is visible. Every shard has a mysql database, but only that of the
-// home shard counts.
+// home shard counts, and two shards have a database while it moves.
 func (r *Route) owns(database string) bool {
-	return r.shard == HomeShard || r.router.Locate(database, false).Shard == r.shard
-}
-
-// LimitDatabases tells the server of a shard which databases belong to it. It must be called before the server is used.
-func (s *Server) LimitDatabases(owns func(name string) bool) { s.ownsDatabase = owns }
-
-// checkOwnDatabase keeps events and the slave thread, which cannot move, from creating a database where no client
-// would find it.
-func (s *Session) checkOwnDatabase(name string) error {
-	if owns := s.server.ownsDatabase; owns != nil && !s.client.internal && !s.client.follower && !owns(name) {
-		return errno.New(errno.NotSupportedYet, "creating a database of another shard from an event or as a slave")
-	}
-	return nil
+	return r.router.Locate(database, false).Shard == r.shard
 }
 
 // OtherDatabases returns the visible databases of the other shards.

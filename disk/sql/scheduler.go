@@ -125,8 +125,10 @@ func (s *eventScheduler) runDueEvent(d *programs.EventDefinition, last bool) {
 		say(err)
 	}
 	s.running.Add(1)
+	end := s.Begin(d.Schema)
 	go func() {
 		defer s.running.Done()
+		defer end()
 		if err := s.host.RunEvent(d, say); err != nil {
 			say(err)
 			say("event execution failed.")

@@ -46,8 +46,10 @@ type Server struct {
 	accountState
 	tempStorage      tempStorage
 	shared           sharedPart
-	ownsDatabase     func(name string) bool // nil outside a cluster
-	clustered        atomic.Bool            // a session has had a Route
+	cluster          Cluster // nil outside one
+	shard            int
+	moves            serverMoves
+	clustered        atomic.Bool // a session has had a Route
 	events           eventScheduler
 	master           masterState
 	serverIDChanged  atomic.Bool
@@ -66,7 +68,7 @@ type Server struct {
 func Open(dir tablecache.Directory) (*Server, error) {
 	views := &parser.Options{Charset: utf8ID, Version: versionID, StoredView: true}
 	s := &Server{tables: tablecache.New(dir, views), viewDialect: views, started: time.Now(), sessions: map[uint64]*Session{}, status: variables.NewStatus(), locks: mdl.New()}
-	s.tables.OnOpen = partitions.AttachRouter
+	s.tables.OnOpen, s.events.Holds = partitions.AttachRouter, s.holdsEvents
 	s.status.SetFunc(variables.QcacheFreeBlocks, func() uint64 { return min(s.queryCacheSize(), 1) })
 	s.status.SetFunc(variables.QcacheTotalBlocks, func() uint64 { return min(s.queryCacheSize(), 1) })
 	s.status.SetFunc(variables.QcacheFreeMemory, func() uint64 { return s.queryCacheSize() - min(s.queryCacheSize(), queryCacheOverhead) })
@@ -205,6 +207,7 @@ func (s *Session) Close() {
 	s.locks.releaseStatement()
 	s.locks.releaseTransaction()
 	s.locks.releaseGlobalRead()
+	s.locks.releaseGates()
 	s.locks.lockedTables = nil
 	s.reloadEditedPrograms()
 	s.server.locks.Unregister(&s.locks.owner)

@@ -17,6 +17,9 @@ type tableLocks struct {
 	globalRead         []string                           // the lock of FLUSH TABLES WITH READ LOCK, which outlasts transactions
 	last               struct{ schema, name, key string } // see keyOf
 	data               dataLocks
+
+	gates       []string                  // of the moving databases that the session uses
+	checkSchema func(schema string) error // called after a database was locked; may be nil
 }
 
 // keyOf returns the key of a table's lock. It allocates none for the table of the previous call.
@@ -48,6 +51,7 @@ func (l *tableLocks) releaseStatement() {
 
 func (l *tableLocks) releaseTransaction()       { l.manager.Release(&l.owner, &l.owner.TransactionLocks) }
 func (l *tableLocks) releaseGlobalRead()        { l.manager.Release(&l.owner, &l.globalRead) }
+func (l *tableLocks) releaseGates()             { l.manager.Release(&l.owner, &l.gates) }
 func (l *tableLocks) holdsGlobalReadLock() bool { return len(l.globalRead) > 0 }
 
 // releaseSince releases the locks that were added after the transaction had count of them, except upgrades.
@@ -99,7 +103,10 @@ func (l *tableLocks) awaitDDL(key string) bool {
 
 // acquireSchema locks a database, so that dropping it and DDL on its tables exclude each other.
 func (l *tableLocks) acquireSchema(schema string, mode mdl.Mode) error {
-	return l.acquire(schema+".", mode)
+	if err := l.acquire(schema+".", mode); err != nil || l.checkSchema == nil {
+		return err
+	}
+	return l.checkSchema(schema)
 }
 
 // lockSchema is acquireSchema for statements that create, alter or drop a database. It waits for a global read

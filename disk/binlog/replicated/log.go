@@ -61,6 +61,7 @@ type Log struct {
 	syncedOffset atomic.Uint64 // of the last syncAhead
 	broken       atomic.Bool   // failed is set
 	results      atomic.Bool   // State.Results
+	observer     atomic.Pointer[func(*Entry)]
 
 	// Guarded by the pipeline.
 	state     State // as it is stored
@@ -291,10 +292,22 @@ func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) 
 			return &binlog.WriteError{File: file, Err: err}
 		}
 	}
-	if e.Index, err = l.propose(l.buffer.Bytes()); err == nil {
-		l.noteAppended(&e)
+	if e.Index, err = l.propose(l.buffer.Bytes()); err != nil {
+		return err
 	}
-	return err
+	l.noteAppended(&e)
+	if observe := l.observer.Load(); observe != nil {
+		whole, _ := ParseEntry(e.Index, l.buffer.Bytes()) // it was encoded just now
+		(*observe)(&whole)
+	}
+	return nil
+}
+
+// Observe has a function called with each entry of events that this leader commits, until stop is called. The function
+// runs in the pipeline, before the entry is visible, and borrows it. There is one observer at a time.
+func (l *Log) Observe(observe func(*Entry)) (stop func()) {
+	l.observer.Store(&observe)
+	return func() { l.observer.Store(nil) }
 }
 
 // bufferCascades appends the cascades of an entry's groups, with their size and with offsets in the entry's events.

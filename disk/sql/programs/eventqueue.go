@@ -9,9 +9,13 @@ import (
 
 // An EventQueue holds the events of all databases and their next execution times. It is safe for concurrent use.
 type EventQueue struct {
+	// Holds reports whether the events of a database must wait although they are due. It may be nil.
+	Holds func(schema string) bool
+
 	mu      sync.Mutex
 	all     map[string]*queuedEvent
-	changed chan struct{} // wakes the scheduler; nil until it runs
+	changed chan struct{}  // wakes the scheduler; nil until it runs
+	running map[string]int // executions, by database
 }
 
 // A queuedEvent is an event with its next execution time, which is zero if there is none.
@@ -93,17 +97,50 @@ func (d *EventDefinition) nextDue(now time.Time) time.Time {
 	return next
 }
 
-// earliest returns the event that is due first, or nil.
-func (e *EventQueue) earliest() (first *queuedEvent) {
+// earliest returns the event that is due first, or nil. held reports that it has passed over some.
+func (e *EventQueue) earliest() (first *queuedEvent, held bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, one := range e.all {
-		if !one.at.IsZero() && (first == nil || one.at.Before(first.at)) {
+		switch {
+		case one.at.IsZero() || first != nil && !one.at.Before(first.at):
+		case e.holds(one.Schema):
+			held = true
+		default:
 			first = one
 		}
 	}
-	return first
+	return first, held
 }
+
+func (e *EventQueue) holds(schema string) bool { return e.Holds != nil && e.Holds(schema) }
+
+// Begin counts an execution of one of a database's events, until end is called.
+func (e *EventQueue) Begin(schema string) (end func()) {
+	add := func(n int) {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if e.running == nil {
+			e.running = map[string]int{}
+		}
+		if e.running[schema] += n; e.running[schema] == 0 {
+			delete(e.running, schema)
+		}
+	}
+	add(1)
+	return func() { add(-1) }
+}
+
+// IsRunning reports whether an event of a database is being started, or runs. While Holds is true of the database, a
+// result of false is final.
+func (e *EventQueue) IsRunning(schema string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.running[schema] > 0
+}
+
+// heldSleep is how often the scheduler asks whether events are still held.
+const heldSleep = 100 * time.Millisecond
 
 // idleSleep is how long the scheduler sleeps when no event is scheduled.
 const idleSleep = 24 * time.Hour
@@ -115,9 +152,13 @@ func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, l
 	e.changed = make(chan struct{}, 1)
 	e.mu.Unlock()
 	for {
-		next, wait := e.earliest(), idleSleep
+		next, held := e.earliest()
+		wait := idleSleep
+		if held {
+			wait = heldSleep
+		}
 		if next != nil {
-			wait = min(time.Until(next.at), idleSleep)
+			wait = min(time.Until(next.at), wait)
 		}
 		timer := time.NewTimer(wait)
 		select {
@@ -128,11 +169,19 @@ func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, l
 			timer.Stop()
 		case <-timer.C:
 			if next != nil && !time.Now().Before(next.at) {
-				if ran, last := e.markExecuted(next, time.Now()); ran != nil {
-					turn(ran, last)
-				}
+				e.start(next, turn)
 			}
 		}
+	}
+}
+
+func (e *EventQueue) start(next *queuedEvent, turn func(d *EventDefinition, last bool)) {
+	defer e.Begin(next.Schema)() // before Holds is asked, for IsRunning
+	if e.holds(next.Schema) {
+		return
+	}
+	if ran, last := e.markExecuted(next, time.Now()); ran != nil {
+		turn(ran, last)
 	}
 }
 

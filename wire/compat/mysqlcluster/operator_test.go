@@ -149,7 +149,6 @@ func withTenants(t *testing.T, o Options) *Cluster {
 	c := Start(t, o)
 	first := c.Nodes[0]
 	first.Must(createOwn, "InnoDB", 1)
-	refuses(t, first, `"own"`, "spread", "o%")
 	first.Order("spread", `tenant\_%`, "--shards", "2")
 	eachTenant(t, c.Nodes, 8, 1, createTenant)
 	refuses(t, first, "cannot change", "spread", "x%", "--shards", "3")

@@ -1,0 +1,170 @@
+package sqlcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+// attemptsMax is how often a move is begun before it has failed. The loss of a leader does not count.
+const attemptsMax = 3
+
+// A mover works off the home shard's sql.Moves while this node leads that shard. So moves go on without the command
+// that has asked for them, and after any crash.
+type mover struct {
+	wake     chan struct{}
+	activity atomic.Pointer[string] // for the status; nil: it has nothing to do
+	failures map[string]int         // by database
+}
+
+func (t *tenure) runMoves() {
+	t.mover.failures = map[string]int{}
+	ticker := time.NewTicker(reconcileEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-t.ctx.Done():
+			return
+		case <-t.mover.wake:
+		case <-ticker.C:
+		}
+		r := t.readyReplica(topology.HomeShard)
+		if r == nil || !t.hasMovesToMake(r) {
+			t.mover.activity.Store(nil)
+		} else if err := r.WithMover(t.ctx, t.makeMoves); err != nil {
+			t.noteMove("moves wait: %v", err)
+		}
+	}
+}
+
+func (t *tenure) noteMove(format string, args ...any) {
+	t.mover.activity.Store(new(fmt.Sprintf(format, args...)))
+}
+
+func (t *tenure) hasMovesToMake(home *replica) bool {
+	server := home.Server()
+	if leader, _ := home.Group().Leader(); server == nil || leader != t.self {
+		return false
+	}
+	m := t.view.Load().state.MySQL
+	for name, state := range server.Moves().States {
+		if state == sql.MoveWaiting || state == sql.MoveSwitched || state == sql.MoveDone && m.IsAtHome(name) || m.Destination(name) == topology.HomeShard {
+			return true
+		}
+	}
+	return false
+}
+
+// makeMoves makes one attempt for each database that waits.
+func (t *tenure) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
+	waiting := home.Moves().In(sql.MoveWaiting)
+	if err := t.forgetVoidMoves(ctx, home, m); err != nil {
+		return err
+	}
+	if err := t.finishMoves(ctx, home, m); err != nil {
+		return err
+	}
+	waiting = slices.DeleteFunc(waiting, func(name string) bool { return home.Moves().States[name] != sql.MoveWaiting })
+	if len(waiting) == 0 {
+		return nil
+	}
+	if !t.member.AllReadResults() {
+		return errOlderNode
+	}
+	obstacles, err := home.Obstacles(waiting) // clients can add no new ones for a database that waits
+	for i := 0; i < len(waiting) && err == nil; i++ {
+		name := waiting[i]
+		if reason := obstacles[name]; reason != "" {
+			err = t.giveUp(ctx, m, name, reason)
+			continue
+		}
+		t.noteMove("moving %s, and %d more after it", name, len(waiting)-i-1)
+		if err = t.attemptMove(ctx, m, name); err == nil {
+			err = t.finishMoves(ctx, home, m)
+		}
+	}
+	return err
+}
+
+// forgetVoidMoves removes the records that contradict the topology. A recovery may have set either of them back, and
+// the directory may come from another cluster.
+func (t *tenure) forgetVoidMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
+	stored := home.Moves() // first, since a move is stored only after the topology has its database
+	if err := (directory{t}).Refresh(ctx); err != nil {
+		return err
+	}
+	placement, void := t.view.Load().state.MySQL, map[string]bool{}
+	for name, state := range stored.States {
+		if placement.Destination(name) == topology.HomeShard || state == sql.MoveWaiting && !placement.IsAtHome(name) {
+			void[name] = true
+		}
+	}
+	if len(void) == 0 {
+		return nil
+	}
+	return m.Update(func(all *sql.Moves) {
+		maps.DeleteFunc(all.States, func(name string, _ sql.MoveState) bool { return void[name] })
+	})
+}
+
+// attemptMove returns an error only if no other database can be moved now either.
+func (t *tenure) attemptMove(ctx context.Context, m *sql.Mover, name string) error {
+	err := m.Move(ctx, name)
+	switch {
+	case err == nil:
+		delete(t.mover.failures, name)
+		return nil
+	case errors.Is(err, sql.ErrNotLeader) || ctx.Err() != nil:
+		return err
+	}
+	t.node.config.Log.Warn("[mysql] an attempt to move a database has ended", "database", name, "error", err)
+	t.noteMove("%s will be moved again: %v", name, err)
+	if !errors.Is(err, sql.ErrLinkLost) {
+		t.mover.failures[name]++
+	}
+	if t.mover.failures[name] < attemptsMax {
+		return nil
+	}
+	return t.giveUp(ctx, m, name, err.Error())
+}
+
+func (t *tenure) giveUp(ctx context.Context, m *sql.Mover, name, reason string) error {
+	if t.view.Load().readyShard(t.view.Load().state.MySQL.Destination(name)) != nil {
+		if err := m.DiscardCopy(ctx, name); err != nil { // no client sees it, and the next move drops it
+			t.node.config.Log.Warn("[mysql] a shard may keep the partial copy of a database", "database", name, "error", err)
+		}
+	}
+	t.node.config.Log.Warn("[mysql] a database stays in the home shard", "database", name, "reason", reason)
+	delete(t.mover.failures, name)
+	return m.Update(func(all *sql.Moves) {
+		if all.States[name] == sql.MoveWaiting {
+			all.States[name], all.Reasons[name] = sql.MoveFailed, reason
+		}
+	})
+}
+
+// finishMoves tells the topology of the databases that have left the home shard, and then drops their originals.
+func (t *tenure) finishMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
+	stored := home.Moves()
+	untold := slices.DeleteFunc(slices.Clone(t.view.Load().state.MySQL.AtHome), func(name string) bool { return !stored.States[name].HasLeft() })
+	if len(untold) > 0 {
+		if err := t.member.ChangeMySQL(ctx, &topology.MySQLChange{Moved: untold}); err != nil {
+			return err
+		}
+		t.member.AwaitPropagation(ctx) // until then, other nodes list the original
+	}
+	for _, name := range stored.In(sql.MoveSwitched) {
+		if err := m.DropOriginal(ctx, name); err != nil {
+			return fmt.Errorf("dropping the original of %s: %w", name, err)
+		}
+		t.node.config.Log.Info("[mysql] a database has moved", "database", name, "shard", t.view.Load().state.MySQL.Destination(name))
+	}
+	return nil
+}

@@ -1,0 +1,131 @@
+package sqlproxy
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+// Cluster returns what the servers of this node's replicas need in order to reach other shards.
+func (f *Front) Cluster() sql.Cluster { return shards{f} }
+
+// shards implements sql.Cluster.
+type shards struct{ *Front }
+
+func (f shards) Placement() sql.Placement { return f.config.Directory.Placement() }
+
+func (f shards) OpenLink(ctx context.Context, shard int, purpose sql.Purpose) (link sql.Link, err error) {
+	birth, cancel := context.WithTimeout(ctx, birthTimeout)
+	defer cancel()
+	if err := f.config.Directory.Birth(birth, shard); err != nil {
+		return nil, errors.Join(sql.ErrLinkLost, err)
+	}
+	var stop atomic.Bool
+	defer context.AfterFunc(ctx, func() { stop.Store(true) })()
+	q := &call{Op: callLink, Shard: shard, Purpose: purpose}
+	var sever func()
+	err = f.reach(search{shard: shard, stop: &stop}, func(ctx context.Context, node route.NodeID, _ int, _ access) (err error) {
+		link, sever, err = f.openLink(ctx, node, q)
+		return err
+	})
+	if e, ok := err.(*errno.Error); ok && e.Code == errno.GetTemporaryErrmsg {
+		return nil, errors.Join(sql.ErrLinkLost, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return boundLink{link, context.AfterFunc(ctx, sever)}, nil
+}
+
+// openLink returns a link to a node, which may be this one. Any goroutine may end it with sever.
+func (f *Front) openLink(ctx context.Context, node route.NodeID, q *call) (_ sql.Link, sever func(), err error) {
+	if node == f.config.Self {
+		r, _, err := f.openReceiver(ctx, q)
+		if err != nil {
+			return nil, nil, err
+		}
+		return r, r.Close, nil
+	}
+	s, a, err := f.exchange(ctx, node, q)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := a.err(); err != nil {
+		f.peers.release(s)
+		return nil, nil, err
+	}
+	f.peers.watch(s, watched{shard: q.Shard, term: a.Term, leads: true, session: true})
+	return remoteLink{f, s}, s.close, nil
+}
+
+func (f *Front) openReceiver(ctx context.Context, q *call) (r *sql.Receiver, term uint64, err error) {
+	l, err := f.enter(ctx, q.Shard, onLeader)
+	if err == nil {
+		r, err = l.engine.SQL().OpenReceiver(q.Purpose)
+	}
+	if isLost(err) {
+		err = errUnavailable
+	}
+	return r, l.term, err
+}
+
+// serveLink answers callLink, and then passes deliveries to the receiver until the stream ends.
+func (f *Front) serveLink(ctx context.Context, s *stream, q *call) error {
+	var a answer
+	r, term, err := f.openReceiver(ctx, q)
+	if a.setError(err); err != nil {
+		return s.sendObject(frameAnswer, &a)
+	}
+	defer r.Close()
+	defer context.AfterFunc(f.ctx, r.Close)()
+	for a.Term = term; ; {
+		var d sql.Delivery
+		if err = s.sendObject(frameAnswer, &a); err == nil {
+			err = s.receiveObject(frameCall, &d)
+		}
+		if err != nil {
+			return err
+		}
+		a = answer{}
+		if receipt, err := r.Send(&d); err == nil {
+			a.Receipt = *receipt
+		} else if a.setError(err); err == error(sql.ErrLinkLost) {
+			a.Unavailable = true
+		}
+	}
+}
+
+// A boundLink ends with a context.
+type boundLink struct {
+	sql.Link
+	unbind func() bool
+}
+
+func (l boundLink) Close() {
+	l.unbind()
+	l.Link.Close()
+}
+
+// A remoteLink is a sql.Link on a stream.
+type remoteLink struct {
+	front  *Front
+	stream *stream
+}
+
+func (l remoteLink) Send(d *sql.Delivery) (*sql.Receipt, error) {
+	var a answer
+	if l.stream.sendObject(frameCall, d) != nil || l.stream.receiveObject(frameAnswer, &a) != nil || a.Unavailable {
+		l.stream.close()
+		return nil, sql.ErrLinkLost
+	}
+	return &a.Receipt, a.err()
+}
+
+func (l remoteLink) Close() {
+	l.stream.close()
+	l.front.peers.release(l.stream)
+}

@@ -1,0 +1,64 @@
+package sql
+
+import (
+	"context"
+
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+// A Placement says in which shard each database lies, as of one version of the topology. It is immutable and comparable.
+type Placement interface {
+	ShardOf(database string) int
+	// Destination is ShardOf once the database has been moved out of the home shard.
+	Destination(database string) int
+}
+
+// A Cluster connects the server of a shard to the other shards. Unlike a Router, it also serves events and the slave
+// thread. It is safe for concurrent use.
+type Cluster interface {
+	// Placement returns the newest one that this node knows.
+	Placement() Placement
+	// OpenLink opens a Receiver on the leader of a shard, which it creates if necessary. The link ends with ctx.
+	OpenLink(ctx context.Context, shard int, purpose Purpose) (Link, error)
+}
+
+// A Link carries deliveries from the home shard to a Receiver. One goroutine at a time may use it.
+type Link interface {
+	// Send returns ErrLinkLost if the outcome is unknown. The link is then useless.
+	Send(d *Delivery) (*Receipt, error)
+	Close()
+}
+
+// ErrLinkLost means that another shard has no leader that can be reached, or has changed it.
+var ErrLinkLost = clusterError(errno.GetTemporaryErrmsg, "The connection to the leader of another shard was lost")
+
+// JoinCluster tells a server which shard it is. It must be called before the server is used.
+func (s *Server) JoinCluster(c Cluster, shard int) { s.cluster, s.shard = c, shard }
+
+// placement returns nil outside a cluster.
+func (s *Server) placement() Placement {
+	if s.cluster == nil {
+		return nil
+	}
+	return s.cluster.Placement()
+}
+
+// ownsDatabase reports whether a database belongs in this server's directory.
+func (s *Server) ownsDatabase(name string) bool {
+	return s.cluster == nil || s.cluster.Placement().ShardOf(name) == s.shard && !s.moves.state(name).HasLeft()
+}
+
+// checkOwnDatabase keeps events and the slave thread, which cannot move, from creating a database where no client
+// would find it.
+func (s *Session) checkOwnDatabase(name string) error {
+	if !s.seesAllDatabases() && !s.server.ownsDatabase(name) {
+		return errno.New(errno.NotSupportedYet, "creating a database of another shard from an event or as a slave")
+	}
+	return nil
+}
+
+// seesAllDatabases reports whether the session may use the databases of the directory that belong to another shard.
+func (s *Session) seesAllDatabases() bool {
+	c := s.client
+	return c.internal || c.follower || c.replicator != nil && c.replicator.movesDatabases
+}

@@ -1,0 +1,250 @@
+package sql
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/results"
+)
+
+// The leader of the home shard moves a database to another shard. The home shard's log decides who has it:
+//
+//	state      the database is served by     after a crash of anybody
+//	waiting    the home shard                the next attempt drops what the target has, and copies again
+//	switched   the target                    the topology is told, and the home shard drops its copy
+//	moved      the target                    nothing remains to be done
+//
+// Only the entry that stores "switched" commits a move. It is proposed while the mover holds exclusive locks on the
+// whole database, after the target has committed every change, and in the term in which both happened. The target
+// shows the database only once the topology says so, which follows that entry. The record stays for good, so that a
+// replica with an outdated topology never takes the database for its own.
+
+// sharedMovesFile is the shared file that has the Moves, as JSON.
+const sharedMovesFile = "moves"
+
+// A MoveState says how far the move of a database is. The values are stored.
+type MoveState string
+
+// The states of a move. A database without a move has the empty one.
+const (
+	MoveWaiting  MoveState = "waiting"
+	MoveSwitched MoveState = "switched"
+	MoveDone     MoveState = "moved"
+	MoveFailed   MoveState = "failed" // the database stays in the home shard
+)
+
+// HasLeft reports whether the home shard must no longer serve the database.
+func (s MoveState) HasLeft() bool { return s == MoveSwitched || s == MoveDone }
+
+// Moves is the home shard's record of the databases that it gives to other shards.
+type Moves struct {
+	States  map[string]MoveState `json:"states"`
+	Reasons map[string]string    `json:"reasons,omitempty"` // why a move has failed
+}
+
+// In returns the sorted databases whose moves are in a state.
+func (m *Moves) In(state MoveState) (databases []string) {
+	for name, s := range m.States {
+		if s == state {
+			databases = append(databases, name)
+		}
+	}
+	slices.Sort(databases)
+	return databases
+}
+
+// serverMoves is a server's part in moves. It is empty outside the home shard.
+type serverMoves struct {
+	changing sync.Mutex
+	stored   atomic.Pointer[Moves]
+	current  atomic.Pointer[departure] // the move that this leader is making
+}
+
+func (m *serverMoves) state(database string) MoveState {
+	if stored := m.stored.Load(); stored != nil {
+		return stored.States[database]
+	}
+	return ""
+}
+
+func (m *serverMoves) load(content []byte) error {
+	stored := &Moves{}
+	if err := json.Unmarshal(content, stored); err != nil {
+		return err
+	}
+	m.stored.Store(stored)
+	return nil
+}
+
+// Moves returns the record as far as this replica has applied it. The caller must not change it.
+func (s *Server) Moves() *Moves {
+	if stored := s.moves.stored.Load(); stored != nil {
+		return stored
+	}
+	return &Moves{}
+}
+
+// errDatabaseMoved ends a transaction whose database has left the shard.
+var errDatabaseMoved = clusterError(errno.LockDeadlock, "The database has moved to another shard; try restarting transaction")
+
+// checkNotMoved is called when the session has got a lock within a database. The gate keeps clients from getting that
+// far; this check covers events, the slave thread, and statements that are older than the move.
+func (s *Session) checkNotMoved(database string) error {
+	if !s.server.moves.state(database).HasLeft() || s.seesAllDatabases() {
+		return nil
+	}
+	return errDatabaseMoved
+}
+
+// gateKey names the lock that sessions hold from their first use of a moving database until they are free to leave the
+// shard. The mover takes it first, so that it waits for whole transactions and cannot deadlock with them.
+func gateKey(database string) string { return "move of " + database }
+
+// passGate waits while the mover switches a database that a statement names, or that is the session's current one.
+func (s *Session) passGate(names *statementNames) error {
+	d := s.server.moves.current.Load()
+	if d == nil || s.schema != d.database && !slices.Contains(names.databases, d.database) || slices.Contains(s.locks.gates, d.gate) {
+		return nil
+	}
+	return s.locks.manager.Acquire(&s.locks.owner, d.gate, mdl.SharedRead, &s.locks.gates)
+}
+
+// holdsEvents reports whether the events of a database must not start on this server now.
+func (s *Server) holdsEvents(database string) bool {
+	d := s.moves.current.Load()
+	return d != nil && d.database == database && d.switching.Load() || !s.ownsDatabase(database)
+}
+
+// A Mover moves databases out of the home shard, for one term of its leader.
+type Mover struct {
+	replica *Replica
+	tenure  *tenure
+}
+
+// Mover returns ErrNotLeader unless the replica leads and has the lease.
+func (r *Replica) Mover(ctx context.Context) (*Mover, error) {
+	m := &Mover{r, r.tenure.Load()}
+	if m.tenure == nil {
+		return nil, ErrNotLeader
+	}
+	return m, m.confirm(ctx)
+}
+
+func (m *Mover) confirm(ctx context.Context) error {
+	if m.tenure.over.Load() || m.replica.consensus.Confirm(ctx, m.tenure.term) != nil {
+		return ErrNotLeader
+	}
+	return nil
+}
+
+// Update replicates a change of the record.
+func (m *Mover) Update(change func(*Moves)) error {
+	all := &m.replica.server.moves
+	all.changing.Lock()
+	defer all.changing.Unlock()
+	next, before := &Moves{States: map[string]MoveState{}, Reasons: map[string]string{}}, m.replica.server.Moves()
+	maps.Copy(next.States, before.States)
+	maps.Copy(next.Reasons, before.Reasons)
+	change(next)
+	maps.DeleteFunc(next.Reasons, func(name, _ string) bool { return next.States[name] != MoveFailed })
+	content, _ := json.Marshal(next) // it has no value that could fail
+	if err := m.replica.log.WriteShared(m.tenure.term, sharedMovesFile, content); err != nil {
+		return errors.Join(ErrNotLeader, err)
+	}
+	all.stored.Store(next)
+	return nil
+}
+
+// connectMover opens a session that may use any database of the directory. It ends with the tenure, by hangUp.
+func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
+	s, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}, movesDatabases: true}, false, hangUp)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.Run([]byte("SET NAMES utf8, sql_mode = '', time_zone = '+00:00', foreign_key_checks = 0, tx_isolation = 'REPEATABLE-READ'"), results.Discard{}); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// withSession calls do with a session of the Mover's tenure, and with a context that ends with that.
+func (m *Mover) withSession(ctx context.Context, do func(context.Context, *replicator) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	s, err := m.replica.connectMover(func() { cancel(ErrNotLeader) })
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if s.replica.tenure != m.tenure {
+		return ErrNotLeader
+	}
+	defer context.AfterFunc(ctx, s.Interrupt)()
+	if err = do(ctx, s); err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// clearTarget opens a link to the shard of a waiting database, and drops what earlier attempts have left there.
+//
+// Opening ends the receiver of any earlier mover. The lease is confirmed only afterwards, so a deposed mover either
+// learns that it is deposed, or has its receiver ended before its successor sends anything.
+func (m *Mover) clearTarget(ctx context.Context, database string) (Link, error) {
+	s := m.replica.server
+	link, err := s.cluster.OpenLink(ctx, s.cluster.Placement().Destination(database), ForMoves)
+	if err != nil {
+		return nil, err
+	}
+	if err = m.confirm(ctx); err == nil && s.moves.state(database) != MoveWaiting {
+		err = errors.New("the database is not waiting to be moved")
+	}
+	if err == nil {
+		_, err = link.Send(&Delivery{Action: deliverStart, Database: database})
+	}
+	if err != nil {
+		link.Close()
+		return nil, err
+	}
+	return link, nil
+}
+
+// DiscardCopy removes what the failed attempts to move a waiting database have left in the target.
+func (m *Mover) DiscardCopy(ctx context.Context, database string) error {
+	link, err := m.clearTarget(ctx, database)
+	if err == nil {
+		link.Close()
+	}
+	return err
+}
+
+// DropOriginal completes the move of a switched database.
+func (m *Mover) DropOriginal(ctx context.Context, database string) error {
+	if m.replica.server.moves.state(database) != MoveSwitched {
+		return errors.New("the database has not been switched")
+	}
+	err := m.withSession(ctx, func(_ context.Context, s *replicator) error {
+		err := s.dropDatabase(database)
+		if err != nil && toMySQLError(err).Code == errno.DbDropRmdir { // only files of INTO OUTFILE and the like are left
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return m.Update(func(all *Moves) { all.States[database] = MoveDone })
+}
+
+func (r *replicator) dropDatabase(name string) error {
+	return r.Run([]byte("DROP DATABASE IF EXISTS "+frm.QuoteIdentifier(name)), results.Discard{})
+}

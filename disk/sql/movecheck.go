@@ -1,0 +1,158 @@
+package sql
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/ddl"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/parser"
+	"github.com/pandabeardb/panda/disk/sql/partitions"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/programs"
+)
+
+// An obstacleSearch looks through a server for what ties databases to others.
+type obstacleSearch struct {
+	server *Server
+	moving map[string]bool
+	found  map[string]string
+}
+
+// Obstacles returns, for each of some databases that cannot leave the server, one reason.
+func (s *Server) Obstacles(databases []string) (map[string]string, error) {
+	o := &obstacleSearch{server: s, moving: map[string]bool{}, found: map[string]string{}}
+	for _, name := range databases {
+		if o.moving[name] = true; s.isSlave() {
+			o.note(name, "the cluster is a slave, and its slave thread writes only to the home shard")
+		}
+	}
+	schemas, err := s.tables.Dir.Schemas()
+	if err != nil {
+		return nil, err
+	}
+	for _, schema := range schemas {
+		names, _ := s.tables.Dir.Tables(schema.Name) // it fails if there are none
+		for i := 0; i < len(names) && !s.moves.state(schema.Name).HasLeft(); i++ {
+			if err := o.checkTable(names[i]); err != nil && !errno.IsNoSuchTable(err) {
+				o.note(schema.Name, fmt.Sprintf("%s cannot be read: %v", names[i], err))
+			}
+		}
+	}
+	for _, r := range s.routines.List() {
+		o.checkProgram(r.Kind(), r.Schema, r.Name, r.LoggedCreate(false), r.Mode, r.Client)
+	}
+	for _, d := range s.events.List() {
+		o.checkProgram("EVENT", d.Schema, d.Name, []byte(programs.ToClient(d.ShowCreate(), d.Client)), d.Mode, d.Client)
+	}
+	return o.found, nil
+}
+
+func (s *Server) isSlave() bool {
+	if s.slave == nil {
+		return false
+	}
+	_, configured := s.slave.Status()
+	return configured
+}
+
+func (o *obstacleSearch) note(database, reason string) {
+	if o.moving[database] && o.found[database] == "" {
+		o.found[database] = reason
+	}
+}
+
+// noteUse notes that an object of one database uses another database.
+func (o *obstacleSearch) noteUse(kind, schema, name, used string) {
+	if used != "" && used != schema && !o.server.isVirtual(used) {
+		reason := fmt.Sprintf("%s %s.%s uses the database %s", kind, schema, name, used)
+		o.note(schema, reason)
+		o.note(used, reason)
+	}
+}
+
+func (o *obstacleSearch) checkStatement(kind, schema, name string, statement ast.Statement) {
+	c := &nameCollector{current: schema}
+	if c.visit(statement); c.needsHome {
+		c.add(mysqlSchema)
+	}
+	for _, used := range c.databases {
+		o.noteUse(kind, schema, name, used)
+	}
+}
+
+// checkProgram passes over a program that cannot be parsed, since it cannot run either.
+func (o *obstacleSearch) checkProgram(kind, schema, name string, create []byte, mode eval.Mode, client uint16) {
+	dialect := programs.ParserOptions(mode, client)
+	dialect.FoldNames = o.server.options.FoldNames
+	statement, _, err := parser.Parse(create, dialect)
+	if err != nil {
+		return
+	}
+	if trigger, ok := statement.(*ast.CreateTrigger); ok {
+		name = trigger.Name
+	}
+	o.checkStatement(kind, schema, name, statement)
+}
+
+func (o *obstacleSearch) checkTable(n datadir.Name) error {
+	tables := o.server.tables
+	isView, err := tables.IsView(n.Schema, n.Table)
+	if err != nil {
+		return err
+	}
+	if !isView {
+		triggers, err := tables.Dir.Triggers(n)
+		for _, t := range triggers {
+			o.checkProgram("TRIGGER", n.Schema, "", []byte(t.Create), eval.Mode(t.SQLMode), collation.DefaultOf(t.ClientCharset))
+		}
+		if err != nil || !o.moving[n.Schema] {
+			return err
+		}
+	}
+	source, err := tables.Open(n.Schema, n.Table)
+	switch {
+	case err != nil:
+		return err
+	case source.View != nil:
+		o.checkStatement("VIEW", n.Schema, n.Table, &ast.SelectStatement{Query: source.View.Query})
+	case isMemoryTable(source.Table):
+	case !sameName(partitions.Engine(source.Table), "InnoDB"):
+		o.note(n.Schema, fmt.Sprintf("%s has the engine %s", n, partitions.Engine(source.Table)))
+	default:
+		return o.checkForeignKeys(source)
+	}
+	return nil
+}
+
+func (o *obstacleSearch) checkForeignKeys(source *planner.Source) error {
+	const kind = "a foreign key of"
+	details, err := detailsOf(source)
+	if err != nil {
+		return err
+	}
+	for _, key := range details.ForeignKeys {
+		o.noteUse(kind, source.Schema, source.Name, cmp.Or(key.Schema, source.Schema))
+	}
+	catalog, ok := o.server.tables.Dir.(ddl.ForeignKeyCatalog)
+	if !ok {
+		return nil
+	}
+	children, err := catalog.ReferencedBy(source.Table)
+	for _, child := range children {
+		o.noteUse(kind, child.Schema, child.Table, source.Schema)
+	}
+	return err
+}
+
+func detailsOf(source *planner.Source) (*disk.Details, error) {
+	if d, ok := source.Rows.(disk.Describer); ok {
+		return d.Details()
+	}
+	return &disk.Details{}, nil
+}

@@ -1,0 +1,232 @@
+package sql
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+)
+
+const (
+	// A switch holds up the users of a database. It gives up unless it has its locks after switchLockMax, and the
+	// target's confirmation after switchPauseMax. The rest of two seconds is for telling the topology.
+	switchLockMax  = 700 * time.Millisecond
+	switchPauseMax = 1300 * time.Millisecond
+	// caughtUpAfter is the time within which the target must take all waiting changes before a switch is tried.
+	caughtUpAfter = 200 * time.Millisecond
+	// A switch that has given up is tried again after switchRetryPause, for switchPatience in all.
+	switchRetryPause = 2 * time.Second
+	switchPatience   = 30 * time.Second
+)
+
+// A busyError says why a switch has given up. The copy stays valid.
+type busyError struct{ reason string }
+
+func (e *busyError) Error() string { return e.reason }
+
+var (
+	errInUse      = &busyError{"a transaction, a statement or a lock on it lasts too long"}
+	errTargetSlow = &busyError{"its shard takes too long for the last changes"}
+)
+
+// switchWhenFree repeats the switch until no session is in its way.
+func (d *departure) switchWhenFree() error {
+	if err := d.catchUp(); err != nil {
+		return err
+	}
+	if _, err := d.send(&Delivery{Action: deliverLoad}); err != nil {
+		return err
+	}
+	for deadline := time.Now().Add(switchPatience); ; {
+		err := d.statement("waiting for transactions", d.awaitUsers)
+		if err == nil {
+			err = d.catchUp()
+		}
+		if err == nil {
+			err = d.trySwitch()
+		}
+		if _, busy := errors.AsType[*busyError](err); !busy || time.Now().After(deadline) {
+			return err
+		}
+		select {
+		case <-d.ctx.Done():
+			return d.ctx.Err()
+		case <-time.After(switchRetryPause):
+		}
+	}
+}
+
+// catchUp sends changes until few are left. The limit of the spool ends it if that never happens.
+func (d *departure) catchUp() error {
+	for {
+		began := time.Now()
+		if err := d.sendChanges(d.changes.position()); err != nil || time.Since(began) < caughtUpAfter {
+			return err
+		}
+	}
+}
+
+// lockKeys returns the locks that exclude all use of the database, in the order in which sessions take them.
+func (d *departure) lockKeys() ([]string, error) {
+	keys := []string{d.gate, d.database + "."}
+	exists, err := d.session.server.hasSchema(d.database)
+	if err != nil || !exists {
+		return keys, err
+	}
+	names, err := d.session.server.tables.Names(d.database)
+	for _, name := range names {
+		keys = append(keys, d.database+"."+name)
+	}
+	return keys, err
+}
+
+// waitUntil limits the next wait for a lock, and turns its failure into errInUse.
+func (d *departure) waitUntil(deadline time.Time, wait func() error) error {
+	v := d.session.variables
+	defer func(before time.Duration) { v.TableLockWait = before }(v.TableLockWait)
+	v.TableLockWait = time.Until(deadline)
+	err := wait()
+	if e, ok := err.(*errno.Error); ok && (e.Code == errno.LockWaitTimeout || e.Code == errno.LockDeadlock) {
+		return errInUse
+	}
+	return err
+}
+
+// awaitUsers waits for the present users of the database without holding up new ones. A long transaction thus causes no
+// pause that would be in vain.
+func (d *departure) awaitUsers() error {
+	l := &d.session.locks
+	keys, err := d.lockKeys()
+	for i := 0; i < len(keys) && err == nil; i++ {
+		var held []string
+		err = d.waitUntil(time.Now().Add(switchLockMax), func() error {
+			if err := l.manager.Acquire(&l.owner, keys[i], mdl.Upgradable, &held); err != nil {
+				return err
+			}
+			return l.manager.WaitForHolders(&l.owner, keys[i], mdl.Exclusive)
+		})
+		l.manager.Release(&l.owner, &held)
+	}
+	return firstError(d.findOlderUser(), err)
+}
+
+// findOlderUser looks for sessions that depend on the database without a lock: those that have been pinned, or been
+// running a statement, since before there was a gate.
+func (d *departure) findOlderUser() error {
+	for _, s := range d.replica.sessionsOf(d.tenure) {
+		switch p := s.processListEntry(); {
+		case p.Schema != d.database:
+		case p.Info != "" && p.Since.Before(d.began):
+			return &busyError{fmt.Sprintf("connection %d has a long statement", p.ID)}
+		case s.replica.pinned.Load() && p.Since.Before(time.Now().Add(-switchLockMax)):
+			return &busyError{fmt.Sprintf("connection %d has temporary tables or locks", p.ID)}
+		}
+	}
+	return nil
+}
+
+// trySwitch locks the database, has the target complete its copy, and commits the move.
+func (d *departure) trySwitch() error {
+	began, l := time.Now(), &d.session.locks
+	var sent chan error
+	err := d.statement("switching", func() error {
+		d.switching.Store(true)
+		defer d.switching.Store(false)
+		var held []string
+		defer l.manager.Release(&l.owner, &held)
+		if err := d.lockAll(began.Add(switchLockMax), &held); err != nil {
+			return err
+		}
+		last, err := d.describeRest(began)
+		if err != nil {
+			return err
+		}
+		sent = make(chan error, 1)
+		go func() { sent <- d.sendRest(last) }()
+		select {
+		case <-time.After(time.Until(began.Add(switchPauseMax))):
+			return errTargetSlow
+		case err = <-sent:
+		}
+		if sent = nil; err != nil {
+			return err
+		}
+		return d.Update(func(all *Moves) { all.States[d.database] = MoveSwitched })
+	})
+	if sent != nil { // the clients go on meanwhile
+		return firstError(<-sent, err)
+	}
+	return err
+}
+
+// lockAll returns when nothing can change the database, its routines or its events, and the copy has its definitions.
+func (d *departure) lockAll(deadline time.Time, held *[]string) error {
+	s := d.session
+	s.locks.owner.Yields = true
+	defer func() { s.locks.owner.Yields = false }()
+	lock := func(key string) error {
+		return d.waitUntil(deadline, func() error { return s.locks.manager.Acquire(&s.locks.owner, key, mdl.Exclusive, held) })
+	}
+	keys, err := d.lockKeys() // DDL that makes them outdated sets redefined
+	if err == nil {
+		err = lock(keys[0])
+	}
+	for ; err == nil && s.server.events.IsRunning(d.database); time.Sleep(sessionPollInterval) {
+		if time.Now().After(deadline) {
+			err = &busyError{"one of its events runs too long"}
+		}
+	}
+	for keys = append(keys[1:], programsLock); len(keys) > 0 && err == nil; keys = keys[1:] {
+		err = lock(keys[0])
+	}
+	switch {
+	case err != nil:
+		return err
+	case d.redefined.Load():
+		return errRedefined
+	}
+	for _, other := range d.replica.sessionsOf(d.tenure) {
+		if p := other.processListEntry(); p.Schema == d.database && other.replica.pinned.Load() {
+			return &busyError{fmt.Sprintf("connection %d has temporary tables or locks", p.ID)}
+		}
+	}
+	return nil
+}
+
+// describeRest collects what the log does not have: the rows of MEMORY tables, counters, and when events last ran.
+func (d *departure) describeRest(began time.Time) (*Delivery, error) {
+	s := d.session.server
+	last := &Delivery{Action: deliverRest, Counters: map[string]uint64{}, Emptied: d.memoryTables, Events: s.eventRows(d.database), EventsHeld: began}
+	for _, names := range [][]string{d.tables, d.memoryTables} {
+		for _, name := range names {
+			source, err := s.tables.Open(d.database, name)
+			if err != nil {
+				return nil, err
+			}
+			details, err := detailsOf(source)
+			if err == nil && isMemoryTable(source.Table) {
+				err = d.encodeRows(source, func(c Change) error {
+					last.Changes = append(last.Changes, c)
+					return nil
+				})
+			}
+			if err != nil {
+				return nil, err
+			}
+			if details.AutoIncrement > 1 {
+				last.Counters[name] = details.AutoIncrement
+			}
+		}
+	}
+	return last, nil
+}
+
+func (d *departure) sendRest(last *Delivery) error {
+	if err := d.sendChanges(d.changes.position()); err != nil {
+		return err
+	}
+	_, err := d.send(last)
+	return err
+}

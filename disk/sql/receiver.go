@@ -1,0 +1,258 @@
+package sql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/applier"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/programs"
+	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// A Purpose says what a Receiver is for. A shard has at most one for each. The numbers travel between nodes.
+type Purpose uint8
+
+// The purposes of receivers.
+const (
+	ForMoves Purpose = iota
+	purposes
+)
+
+// A deliveryAction is what a Delivery asks for. The numbers travel between nodes.
+type deliveryAction uint8
+
+const (
+	deliverStart      deliveryAction = iota // drop what there is of the database
+	deliverDefinition                       // Definition
+	deliverChanges                          // Changes, for the tables of InnoDB
+	deliverSum                              // of Table
+	deliverLoad                             // read the routines and events from their tables
+	deliverRest                             // Emptied, Changes for those, Counters and Events; it may be repeated
+)
+
+// A Delivery is a request of the home shard to a Receiver. It is encoded with gob.
+type Delivery struct {
+	Action   deliveryAction
+	Database string
+
+	Definition *movedDefinition
+	Changes    []Change
+	Table      string
+	Emptied    []string          // the MEMORY tables
+	Counters   map[string]uint64 // the next AUTO_INCREMENT values, by table
+	Events     []string          // statements that store all events
+	EventsHeld time.Time         // since when the home shard has not started them
+}
+
+// A Receipt is the result of a Delivery.
+type Receipt struct{ Sum string }
+
+// A Receiver is a session on a shard's leader that works for the home shard. It is safe for concurrent use.
+type Receiver struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+
+	mu      sync.Mutex
+	session *replicator // nil once it is closed
+}
+
+// receivers holds the newest Receiver of each Purpose.
+type receivers struct {
+	mu     sync.Mutex
+	newest [purposes]*Receiver
+}
+
+// OpenReceiver returns a Receiver, once the previous one for the same purpose has ended.
+func (s *Server) OpenReceiver(p Purpose) (*Receiver, error) {
+	r := s.replica
+	if r == nil || p >= purposes {
+		return nil, errno.New(errno.UnknownComError)
+	}
+	r.receivers.mu.Lock()
+	defer r.receivers.mu.Unlock()
+	if previous := r.receivers.newest[p]; previous != nil {
+		previous.Close()
+	}
+	next := &Receiver{}
+	next.ctx, next.cancel = context.WithCancel(context.Background())
+	next.mu.Lock()
+	defer next.mu.Unlock()
+	session, err := r.connectMover(func() { go next.Close() })
+	if err != nil {
+		return nil, err
+	}
+	session.variables.MaxHeapTableSize = math.MaxInt64 // the home shard's tables may have had any limit
+	next.session, r.receivers.newest[p] = session, next
+	return next, nil
+}
+
+// Close interrupts the running delivery, and returns when the Receiver can change nothing any more.
+func (r *Receiver) Close() {
+	r.cancel()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.session != nil {
+		r.session.Close()
+		r.session = nil
+	}
+}
+
+// Send implements Link.
+func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.session
+	if s == nil || r.ctx.Err() != nil {
+		return nil, ErrLinkLost
+	}
+	defer context.AfterFunc(r.ctx, s.Interrupt)()
+	receipt = &Receipt{}
+	switch err = r.receiveMove(d, receipt); {
+	case err == nil:
+		return receipt, nil
+	case r.ctx.Err() != nil || s.replica.isOver():
+		return nil, ErrLinkLost
+	}
+	return nil, toMySQLError(err)
+}
+
+func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) error {
+	s := r.session
+	if s.server.ownsDatabase(d.Database) {
+		return fmt.Errorf("shard %d already serves the database %s", s.server.shard, d.Database)
+	}
+	switch d.Action {
+	case deliverStart:
+		s.schema = ""
+		return firstError(s.loadProgramsOf(d.Database, time.Now()), s.dropDatabase(d.Database)) // it drops only the programs that are loaded
+	case deliverDefinition:
+		return s.define(d.Database, d.Definition)
+	case deliverChanges:
+		return s.applyMoved(d, false)
+	case deliverSum:
+		return s.runAsStatement([]byte("comparing "+d.Database+"."+d.Table), func() error {
+			defer s.txn.Rollback()
+			source, err := s.Find(d.Database, d.Table)
+			if err = firstError(err, s.txn.Begin(true)); err == nil {
+				receipt.Sum, err = s.sumRows(r.ctx, source)
+			}
+			return err
+		})
+	case deliverLoad:
+		return s.loadProgramsOf(d.Database, time.Now())
+	case deliverRest:
+		return s.receiveRest(d)
+	}
+	return errno.New(errno.UnknownComError)
+}
+
+// loadProgramsOf reads the routines and events of one database. The events are scheduled from a time on.
+func (r *replicator) loadProgramsOf(database string, since time.Time) error {
+	s := r.server
+	return r.locks.withCatalogLock(programsLock, func() error {
+		return errors.Join(s.loadEventsOf(database, since),
+			s.readSystemTable("proc", programs.SelectRoutines+whereDatabase(database), func(row []values.Value) { s.routines.Put(programs.RoutineFromRow(row)) }))
+	})
+}
+
+func (s *Server) loadEventsOf(database string, since time.Time) error {
+	return s.readSystemTable("event", programs.SelectEvents+whereDatabase(database), func(row []values.Value) { s.events.Put(programs.EventFromRow(row), since) })
+}
+
+func whereDatabase(name string) string { return fmt.Sprintf(" WHERE db = _utf8 x'%x'", name) }
+
+func (r *replicator) receiveRest(d *Delivery) error {
+	for _, name := range d.Emptied {
+		if err := r.Run([]byte("DELETE FROM "+frm.QuoteIdentifier(d.Database)+"."+frm.QuoteIdentifier(name)), results.Discard{}); err != nil {
+			return err
+		}
+	}
+	if err := r.applyMoved(d, true); err != nil {
+		return err
+	}
+	return r.runAsStatement(definitionText, func() error {
+		for name, next := range d.Counters {
+			if err := r.acquireMDL(d.Database, name, name, mdl.SharedRead); err != nil {
+				return err
+			}
+			source, err := r.server.tables.Open(d.Database, name)
+			if err != nil {
+				return err
+			}
+			if counter, ok := source.Rows.(disk.AutoIncrementer); ok {
+				counter.AdvancePast(next - 1)
+			}
+		}
+		return r.replaceEvents(d)
+	})
+}
+
+// replaceEvents stores when the events last ran, and drops those that have expired during the copy.
+func (r *replicator) replaceEvents(d *Delivery) error {
+	s := r.server
+	if len(d.Events) == 0 && len(s.eventRows(d.Database)) == 0 {
+		return nil
+	}
+	return r.locks.changeCatalog(programsLock, func() error {
+		return s.replicateSystemWrites(func() (err error) {
+			for _, e := range s.events.List() {
+				if e.Schema == d.Database {
+					err = errors.Join(err, s.events.DropEvent(s, e))
+				}
+			}
+			for _, row := range d.Events {
+				err = errors.Join(err, s.StoreEvent(row))
+			}
+			return errors.Join(err, s.loadEventsOf(d.Database, d.EventsHeld.Add(-time.Second))) // the scheduler may have been late
+		})
+	})
+}
+
+// applyMoved commits the changes of a delivery that concern its database: those of MEMORY tables, or the others.
+func (r *replicator) applyMoved(d *Delivery, memory bool) error {
+	rows := applier.NewRowApplier(movedRowHost{r.rowHost, d.Database, memory}, applier.RowOptions{Variables: defaultSettings()})
+	return r.runAsStatement(rowEventText, func() (err error) {
+		r.txn.Begin(false) // fails only with a snapshot
+		for i := 0; i < len(d.Changes) && err == nil; i++ {
+			err = rows.ApplyAll(d.Changes[i].Events, d.Changes[i].Cascades)
+		}
+		if err != nil {
+			r.txn.Rollback()
+			return err
+		}
+		return r.txn.Commit()
+	})
+}
+
+// movedRowHost applies rows as a follower does: it follows no foreign key, since the changes include the cascades.
+type movedRowHost struct {
+	rowHost
+	database string
+	memory   bool
+}
+
+func (h movedRowHost) RunRows(header binlog.Header, flags uint16, do func() error) error {
+	return h.rowHost.RunRows(header, flags|binlog.RowsNoForeignKeyChecks, do)
+}
+
+func (h movedRowHost) OpenForRows(schema, name string) (*planner.Source, error) {
+	if schema != h.database {
+		return nil, applier.ErrSkipTable
+	}
+	source, err := h.rowHost.OpenForRows(schema, name)
+	if err == nil && isMemoryTable(source.Table) != h.memory {
+		return nil, applier.ErrSkipTable
+	}
+	return source, err
+}

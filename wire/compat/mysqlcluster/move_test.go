@@ -1,0 +1,291 @@
+package mysqlcluster
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+const createShop = `CREATE DATABASE shop COLLATE utf8_swedish_ci; USE shop; SET NAMES utf8;
+	CREATE TABLE parent (id INT AUTO_INCREMENT PRIMARY KEY, kind ENUM('да', 'нет'), at TIMESTAMP, amount DECIMAL(9, 2), data LONGBLOB);
+	CREATE TABLE child (parent INT, note TEXT, CONSTRAINT owner FOREIGN KEY (parent) REFERENCES parent (id) ON UPDATE CASCADE ON DELETE SET NULL);
+	CREATE TABLE parts (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 3;
+	CREATE TABLE cache (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(9)) ENGINE=MEMORY;
+	CREATE TABLE audit (what CHAR(9));
+	CREATE FUNCTION twice(n INT) RETURNS INT COMMENT 'é' RETURN 2 * n;
+	CREATE VIEW z AS SELECT twice(id) AS n FROM parts; CREATE VIEW a AS SELECT SUM(n) FROM z;
+	CREATE TRIGGER added AFTER INSERT ON parent FOR EACH ROW INSERT audit VALUES ('added');
+	SET sql_mode = ANSI_QUOTES; CREATE TRIGGER removed AFTER DELETE ON parent FOR EACH ROW INSERT "audit" VALUES ('removed');
+	CREATE PROCEDURE total() SELECT COUNT(*) FROM "audit"; SET sql_mode = '';
+	CREATE EVENT yearly ON SCHEDULE EVERY 1 YEAR STARTS '2037-01-01' DO DELETE FROM audit;
+	INSERT parent VALUES (1, 'нет', '2001-02-03', -1.5, REPEAT('x', 700000)), (2, NULL, 0, NULL, ''), (9, 1, 0, 0, NULL); DELETE FROM parent WHERE id = 9;
+	INSERT child VALUES (1, 'a'), (1, 'a'), (NULL, NULL); INSERT parts VALUES (1), (2), (3); INSERT cache (v) VALUES ('one'), ('two');
+	GRANT SELECT ON shop.* TO reader@'%'`
+
+const describeShop = `USE shop; SET NAMES utf8; SHOW CREATE DATABASE shop; SHOW CREATE TABLE parent; SHOW CREATE TABLE child; SHOW CREATE TABLE parts;
+	SHOW CREATE TABLE cache; SHOW CREATE VIEW a; SHOW TRIGGERS; SHOW CREATE FUNCTION twice; SHOW CREATE PROCEDURE total; SHOW CREATE EVENT yearly;
+	SELECT id, kind, at, amount, MD5(data) FROM parent; SELECT * FROM child; SELECT * FROM cache; SELECT * FROM audit; SELECT * FROM a; SHOW GRANTS FOR reader`
+
+func mustRun(t *testing.T, conn *mysqld.Conn, statements string) string {
+	t.Helper()
+	text, err := Text(conn, statements)
+	if err != nil {
+		t.Fatalf("%s: %v", statements, err)
+	}
+	return text
+}
+
+// inBackground runs a command, and returns the function that waits for its success.
+func inBackground(t *testing.T, n *Node, args ...string) (wait func()) {
+	done := make(chan error, 1)
+	go func() {
+		_, err := n.TryOrder(args...)
+		done <- err
+	}()
+	return func() {
+		t.Helper()
+		if err := <-done; err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// startWithTarget starts a cluster whose only spread shard exists, so that no leader changes for the sake of balance.
+func startWithTarget(t *testing.T, o Options) *Cluster {
+	c := Start(t, o)
+	c.Nodes[0].Order("spread", "first", "--shards", "1")
+	c.Nodes[0].Must("CREATE DATABASE first")
+	awaitBalance(t, c)
+	return c
+}
+
+func TestMoveKeepsEveryObject(t *testing.T) {
+	o := Options{Nodes: 1, Loopback: true}
+	if testenv.Long() {
+		o = Options{}
+	}
+	c := startWithTarget(t, o)
+	n := c.Nodes[len(c.Nodes)-1]
+	n.Must("%s", createShop)
+	n.Must("CREATE DATABASE other; CREATE TABLE other.t (id INT PRIMARY KEY)")
+	for create, drop := range map[string]string{
+		"CREATE VIEW other.v AS SELECT * FROM shop.parts":                                 "DROP VIEW other.v",
+		"CREATE TABLE other.c (p INT, FOREIGN KEY (p) REFERENCES shop.parent (id))":       "DROP TABLE other.c",
+		"CREATE TABLE shop.c (p INT, FOREIGN KEY (p) REFERENCES other.t (id))":            "DROP TABLE shop.c",
+		"CREATE TRIGGER other.g AFTER INSERT ON other.t FOR EACH ROW CALL shop.total2()":  "DROP TRIGGER other.g",
+		"CREATE PROCEDURE shop.p() DELETE FROM other.t":                                   "DROP PROCEDURE shop.p",
+		"CREATE EVENT other.e ON SCHEDULE EVERY 1 YEAR DISABLE DO DELETE FROM shop.audit": "DROP EVENT other.e",
+	} {
+		n.Must("%s", create)
+		refuses(t, n, strings.Fields(drop)[2]+" uses the database", "spread", "shop%")
+		n.Must("%s", drop)
+	}
+	n.Must("CREATE DATABASE shop2; BEGIN; DELETE FROM other.t; SELECT * FROM shop.audit; COMMIT") // the refusals have changed nothing
+
+	before, idle := n.Query("%s", describeShop), n.Connect()
+	mustRun(t, idle, "USE shop; PREPARE counting FROM 'SELECT COUNT(*) FROM parent'")
+	n.Order("spread", "shop%")
+	if after := n.Query("%s", describeShop); after != before {
+		t.Errorf("before the move:\n%s\nafter it:\n%s", before, after)
+	}
+	if shard := n.Order("locate", "shop"); shard != "1" {
+		t.Errorf("it is in shard %s", shard)
+	}
+	Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, "shop") })
+	expect(t, n, "SHOW DATABASES LIKE 'shop%'", "shop\nshop2")
+	const use = "INSERT parent (kind) VALUES (1); SELECT LAST_INSERT_ID(); UPDATE parent SET id = 5 WHERE id = 1; SELECT SUM(parent) FROM child; EXECUTE counting; CALL total()"
+	if got := mustRun(t, idle, use); got != "10\n10\n3\n5" {
+		t.Errorf("got %q", got)
+	}
+	n.Order("slots", "--check")
+}
+
+// A database is not switched under a session that depends on the home shard, and follows DDL that interrupts its copy.
+func TestMoveWaitsForItsUsers(t *testing.T) {
+	c := startWithTarget(t, Options{})
+	n := c.Nodes[1]
+	for i, session := range [][2]string{
+		{"BEGIN; INSERT t VALUES (1)", "INSERT t VALUES (2); COMMIT"},
+		{"DO GET_LOCK('job', 0)", "INSERT t VALUES (1), (2); DO RELEASE_LOCK('job')"},
+		{"CREATE TEMPORARY TABLE s SELECT 1 id", "ALTER TABLE t ADD v INT; INSERT t (id) SELECT id FROM s UNION SELECT 2; DROP TABLE s"},
+	} {
+		name, conn := fmt.Sprint("shop", i), n.Connect()
+		mustRun(t, conn, fmt.Sprintf("CREATE DATABASE %s; USE %[1]s; CREATE TABLE t (id INT PRIMARY KEY); %s", name, session[0]))
+		wait := inBackground(t, n, "spread", name)
+		Await(t, "the copy", func() bool { return hasFile(n, 1, name+"/t.frm") })
+		if Rest(3 * time.Second); n.Order("locate", name) != "0" || !strings.Contains(n.Order("status"), "moving "+name) {
+			t.Fatalf("after %s:\n%s", session[0], n.Order("status"))
+		}
+		dump := n.Connect()
+		mustRun(t, dump, "USE first; START TRANSACTION WITH CONSISTENT SNAPSHOT") // in the target, which lacks some rows
+		mustRun(t, conn, session[1])
+		wait()
+		expect(t, n, "SELECT SUM(id) FROM "+name+".t", "3")
+		if _, err := Text(dump, "SELECT * FROM "+name+".t"); ErrorCode(err) != 1412 {
+			t.Errorf("a snapshot from before the move: %v", err)
+		}
+		dump.Close()
+	}
+}
+
+// A tenant is a bank with more rows, cascades, a table without a key, and an event.
+type tenant struct {
+	*Bank
+	mu                   sync.Mutex
+	renumbered, doubtful int
+}
+
+func newTenant(t *testing.T, c *Cluster, name string, doublings int) *tenant {
+	b := &tenant{Bank: NewBank(t, c.Nodes[0], name)}
+	c.Nodes[0].Must(`USE %s; CREATE TABLE parent (id INT PRIMARY KEY); INSERT parent VALUES (0);
+		CREATE TABLE child (id INT, FOREIGN KEY (id) REFERENCES parent (id) ON UPDATE CASCADE); INSERT child VALUES (0), (0);
+		CREATE TABLE ticks (at INT); CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT ticks VALUES (UNIX_TIMESTAMP());
+		CREATE TABLE bulk (id INT AUTO_INCREMENT PRIMARY KEY, pad CHAR(200)); INSERT bulk (pad) VALUES (REPEAT('x', 200))%s`,
+		name, strings.Repeat("; INSERT bulk (pad) SELECT pad FROM bulk", doublings))
+	for _, n := range c.Nodes {
+		b.AddTeller(n, 40*time.Millisecond)
+	}
+	b.AddAuditor(c.Nodes[1], ReadPort, 50*time.Millisecond)
+	b.Go(c.Nodes[2], Port, 40*time.Millisecond, b.renumber)
+	return b
+}
+
+// renumber also checks that a read on the same connection sees the write.
+func (b *tenant) renumber(conn *mysqld.Conn) error {
+	err := conn.Each("UPDATE "+b.database+".parent SET id = id + 1", nil)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if err != nil {
+		b.doubtful += 1 - min(ErrorCode(err), 1)
+		return err
+	}
+	b.renumbered++
+	got, err := Text(conn, "SELECT MIN(id) FROM "+b.database+".child")
+	if id, _ := strconv.Atoi(got); err == nil && (id < b.renumbered || id > b.renumbered+b.doubtful) {
+		b.t.Errorf("%s: the children have the id %s after %d updates, and %d in doubt", b.database, got, b.renumbered, b.doubtful)
+	}
+	return err
+}
+
+// checkMoved waits for more transfers, and then checks the books and that only the target has the database.
+func (b *tenant) checkMoved(t *testing.T, c *Cluster, doublings int) BankReport {
+	before := b.Transfers()
+	Await(t, "transfers after the move", func() bool { return b.Transfers() > before+10 })
+	report := b.Check(c.Nodes...)
+	expect(t, c.Nodes[0], "USE "+b.database+"; SELECT COUNT(*) FROM parent JOIN child USING (id); SELECT COUNT(*) FROM bulk", fmt.Sprint("2\n", 1<<doublings))
+	for _, n := range c.Nodes {
+		Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, b.database) })
+	}
+	return report
+}
+
+func TestMovesUnderLoad(t *testing.T) {
+	c := Start(t, Options{})
+	c.Nodes[0].Must("SET GLOBAL event_scheduler = ON")
+	const doublings = 14
+	var tenants []*tenant
+	for i := range 3 {
+		tenants = append(tenants, newTenant(t, c, fmt.Sprint("bank", i), doublings))
+	}
+	staying := NewBank(t, c.Nodes[0], "staying")
+	staying.AddTeller(c.Nodes[1], 40*time.Millisecond)
+	for _, b := range tenants { // the creation of the others does not count
+		b.Bank.mu.Lock()
+		b.report.LongestPause = 0
+		b.Bank.mu.Unlock()
+	}
+	c.Nodes[1].Order("spread", "bank%", "--shards", "2")
+	for _, b := range tenants {
+		ticks := c.Nodes[0].Query("SELECT COUNT(*) FROM %s.ticks", b.database)
+		Await(t, "the event to run in its new shard", func() bool { return c.Nodes[0].Query("SELECT COUNT(*) FROM %s.ticks", b.database) != ticks })
+		report := b.checkMoved(t, c, doublings)
+		t.Logf("%s: %+v", b.database, report)
+		testenv.Within(t, "the longest pause of "+b.database, report.LongestPause, 2*time.Second)
+		if len(report.Errors) > 0 && testenv.Bench() { // on a busy machine, elections happen by chance
+			t.Errorf("%s saw errors: %v", b.database, report.Errors)
+		}
+	}
+	staying.Check(c.Nodes...)
+	c.Nodes[0].Order("slots", "--check")
+}
+
+// Each round strikes at another moment of a move: when the target has its first file, or a random time after that, or
+// as soon as the home shard has stored the switch.
+func TestMovesSurviveFaults(t *testing.T) {
+	c := Start(t, Options{})
+	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
+	const doublings = 11
+	for round := range testenv.Scale(12, 12) {
+		name := fmt.Sprint("bank", round, "x")
+		b := newTenant(t, c, name, doublings)
+		home, through := c.Leader(0), c.Nodes[random.IntN(3)]
+		var ordered sync.WaitGroup
+		ordered.Go(func() { through.TryOrder("spread", name, "--shards", "1") }) // it may die with its node
+		Await(t, "the copy to begin", func() bool { return hasFile(home, 1, name) })
+		victims := [][]*Node{{home}, {c.Leader(1)}, c.Nodes}[round%3]
+		if round/3%2 == 0 {
+			Rest(time.Duration(random.IntN(600)) * time.Millisecond)
+		} else {
+			awaitSwitch(home, name)
+		}
+		if pauses := round/6%2 == 1 && len(victims) == 1; pauses {
+			victims[0].Pause()
+			Rest(8 * time.Second)
+			victims[0].Resume()
+		} else {
+			Kill(victims...)
+			for _, n := range victims {
+				n.Start()
+			}
+		}
+		Await(t, "the move to end by itself", func() bool { return c.Nodes[0].Order("locate", name) == "1" })
+		ordered.Wait()
+		t.Logf("round %d: %+v", round, b.checkMoved(t, c, doublings))
+		c.AwaitSettled()
+	}
+	c.Nodes[0].Order("slots", "--check")
+}
+
+// awaitSwitch polls far more often than Await, since the next steps of a move follow within milliseconds.
+func awaitSwitch(n *Node, database string) {
+	files, _ := filepath.Glob(filepath.Join(n.ShardsDir(), "shard-0-*", "data", "panda-replica.moves"))
+	for start := time.Now(); time.Since(start) < Patience; Rest(time.Millisecond) {
+		if moves, _ := os.ReadFile(files[0]); !strings.Contains(string(moves), `"`+database+`":"waiting"`) {
+			return
+		}
+	}
+}
+
+func TestOlderNodeRefusesMoves(t *testing.T) {
+	testenv.LongOnly(t)
+	c := Start(t, Options{Binary: buildRelease(t, "1.0.0-rc1")})
+	c.Nodes[0].Must(createTenant, 1)
+	for i, n := range c.Nodes {
+		if i > 0 {
+			refuses(t, c.Nodes[0], "older version", "spread", "tenant%")
+			refuses(t, n, "exist in the home shard", "spread", "tenant%")
+			c.Nodes[0].Order("spread", fmt.Sprint("future", i, "%"))
+		}
+		n.Stop()
+		n.Binary = testenv.Binary(t)
+		n.Start()
+		c.AwaitSettled()
+	}
+	Await(t, "all nodes to be seen", func() bool {
+		_, err := c.Nodes[0].TryOrder("spread", "tenant%")
+		return err == nil
+	})
+	expect(t, c.Nodes[1], "SELECT id FROM tenant_1.t", "1")
+	if c.Nodes[0].Order("locate", "tenant_1") == "0" {
+		t.Error("it has not moved")
+	}
+}
