@@ -24,6 +24,9 @@ type ForeignKey struct {
 	Schema, Table      string
 	References         []string
 	OnDelete, OnUpdate string // CASCADE, SET NULL, NO ACTION; "": RESTRICT
+	// Unchanged marks a key of ALTER TABLE's copy whose values are those of the old table. The copied rows are not checked
+	// against it. It is not stored.
+	Unchanged bool `json:"-"`
 }
 
 // A Describer is an OpenTable that has Details.

@@ -206,6 +206,9 @@ func (t *Transaction) checkReferences(l *tableState, old, now [][]byte) error {
 
 func (t *Transaction) checkParents(all *foreignKeyMap, l *tableState, old, now [][]byte) error {
 	for _, key := range all.byChild[l.table.Path] {
+		if key.Unchanged {
+			continue
+		}
 		columns := ColumnPositions(l.table, key.Columns)
 		values := columnsOf(now, columns)
 		if hasNull(values) || old != nil && slices.EqualFunc(columnsOf(old, columns), values, equalValues) {

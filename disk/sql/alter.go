@@ -184,6 +184,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		return 0, false, err
 	}
 	d.Table.Name, d.Table.Path = copy, ""
+	d.MarkUnchangedForeignKeys(source.Table)
 	made, err := s.createFromDefinition(d, temporary)
 	if err != nil {
 		return 0, false, err
@@ -199,10 +200,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 	}
 	ignore := q.Ignore || change != nil && change.Operation == ast.PartitionReorganize // rows that fit no partition are dropped
 	noted := s.noteCopy(source, made, d.Origin, ordered, lost, ignore)
-	checks := s.variables.ForeignKeyChecks
-	s.variables.ForeignKeyChecks = checks && d.AffectsForeignKeys(source.Table) // existing orphans do not prevent other changes
 	copied, err = s.copyRows(source, made, d, ordered, lost, ignore)
-	s.variables.ForeignKeyChecks = checks
 	if err == nil && !temporary {
 		err = s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive) // until now other sessions could read it
 	}

@@ -177,8 +177,9 @@ func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied
 	return errno.New(errno.ErrorOnRename, fmt.Sprintf("./%s/%s", d.Table.Schema, copied), "./"+old.Path, CannotAddConstraint)
 }
 
-// AffectsForeignKeys reports whether ALTER TABLE adds a foreign key to the table old, or may change the values of one.
-func (d *Builder) AffectsForeignKeys(old *disk.Table) bool {
+// MarkUnchangedForeignKeys marks the foreign keys of the table old whose values ALTER TABLE cannot change, so that their
+// existing orphans do not prevent it.
+func (d *Builder) MarkUnchangedForeignKeys(old *disk.Table) {
 	changes := func(name string) bool {
 		now, before := d.Table.Column(name), old.Column(name)
 		if now < 0 || before < 0 {
@@ -188,5 +189,9 @@ func (d *Builder) AffectsForeignKeys(old *disk.Table) bool {
 		return a.Type != b.Type || a.Length != b.Length || a.Collation != b.Collation || a.Decimals() != b.Decimals() ||
 			a.Nullable() != b.Nullable() || a.Unsigned() != b.Unsigned() || !slices.EqualFunc(a.Values, b.Values, bytes.Equal)
 	}
-	return d.newForeignKeys > 0 || slices.ContainsFunc(d.Details.ForeignKeys, func(key disk.ForeignKey) bool { return slices.ContainsFunc(key.Columns, changes) })
+	keys := slices.Clone(d.Details.ForeignKeys)
+	for i := d.newForeignKeys; i < len(keys); i++ {
+		keys[i].Unchanged = !slices.ContainsFunc(keys[i].Columns, changes)
+	}
+	d.Details.ForeignKeys = keys
 }
