@@ -23,6 +23,7 @@ type Transaction struct {
 	cascadedTo      []*tableState // the tables that the current statement's cascades have changed
 	cascades        cascadeReport
 	replacing       bool // a duplicate of the new row will be changed
+	rewrites        int  // how many of its first changes have left their rows as they were
 
 	load         *Load         // has built pages that the commit makes reachable; nil: none
 	adoptedLoads []*tableState // see predatesLoad
@@ -229,6 +230,17 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 	return err
 }
 
+// Rewriting runs an update that leaves its row's values as they are. A transaction that has made no other change has nothing
+// to commit.
+func (t *Transaction) Rewriting(update func() error) error {
+	first := t.Changes() == t.rewrites
+	err := update()
+	if first {
+		t.rewrites = t.Changes()
+	}
+	return err
+}
+
 func (l *tableState) changesPrimaryKey(old, now [][]byte) bool {
 	return slices.ContainsFunc(l.clustered.fields[:l.clustered.keyFieldCount], func(f field) bool {
 		return f.column >= 0 && !equalValues(old[f.column], now[f.column])
@@ -338,6 +350,7 @@ func (t *Transaction) Undo(to disk.Savepoint) error {
 	if t.store == nil || t.Ended != nil || t.Changes() <= int(to) {
 		return nil
 	}
+	t.rewrites = min(t.rewrites, int(to))
 	t.store.Latch.Lock()
 	t.Trx.Undo(int(to))
 	t.store.Latch.Unlock()
@@ -371,7 +384,7 @@ func (t *Transaction) Commit() error {
 		return nil
 	case t.Ended != nil:
 		return errors.Join(t.Ended, t.Rollback())
-	case t.Changes() == 0:
+	case t.Changes() == t.rewrites:
 		return t.Rollback()
 	}
 	return t.commit(nil, nil)

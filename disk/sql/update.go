@@ -138,12 +138,16 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 // CallsFunction reports whether the statement calls a stored function.
 func (s dmlHost) CallsFunction() bool { return s.stmt.callsFunction }
 
-// TriggerMayAssign reports whether a table's BEFORE UPDATE trigger names a column of NEW.
-func (s dmlHost) TriggerMayAssign(source *planner.Source, column string) bool {
+// TriggerUses reports whether a table's UPDATE triggers name a column, and whether a BEFORE trigger names it in NEW.
+func (s dmlHost) TriggerUses(source *planner.Source, column string) (named, assignable bool) {
 	triggers, _ := s.loadTriggers(source) // openWriter has loaded them
-	return slices.ContainsFunc(triggers, func(t *trigger) bool {
-		return t.timing == "BEFORE" && t.event == "UPDATE" && t.program.NamesNewColumn(column)
-	})
+	for _, t := range triggers {
+		if t.event == "UPDATE" {
+			inNew := t.program.NamesColumn("new", column)
+			named, assignable = named || inNew || t.program.NamesColumn("old", column), assignable || inNew && t.timing == "BEFORE"
+		}
+	}
+	return named, assignable
 }
 
 // HasDeleteTrigger reports whether a table has a trigger for DELETE.

@@ -431,6 +431,9 @@ func (i *Insert) writeRow(row [][]byte) error {
 			other, err := i.findDuplicate(duplicate.Index, row)
 			if err == nil && other != nil && i.transactional && i.canReplaceInPlace(duplicate.Index) && i.rowsEqual(other.Values, row) && !i.IsReferenced(i.Source) {
 				i.Copied++
+				if err = i.rewrite(other); err != nil {
+					return err
+				}
 				return i.fireTriggers("AFTER", "INSERT", nil, row)
 			}
 			if err == nil && other != nil && i.table.Engine == "MyISAM" && i.canReplaceInPlace(duplicate.Index) { // whose rows are read in the order of their places

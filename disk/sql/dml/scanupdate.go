@@ -65,7 +65,11 @@ func (w *Writer) mayMoveInScan(t *planner.Table) bool {
 	}
 	return slices.ContainsFunc(order, func(at int) bool {
 		c := &w.table.Columns[at]
-		return c.UpdatesToNow() || w.HasTriggers && w.TriggerMayAssign(w.Source, c.Name)
+		assignable := c.UpdatesToNow()
+		if !assignable && w.HasTriggers {
+			_, assignable = w.TriggerUses(w.Source, c.Name)
+		}
+		return assignable
 	})
 }
 

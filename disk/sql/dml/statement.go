@@ -17,9 +17,9 @@ type Host interface {
 	// IsReferenced reports whether a foreign key, possibly the table's own, refers to a table, so that deletes may
 	// cascade.
 	IsReferenced(source *planner.Source) bool
-	// TriggerMayAssign reports whether a table's BEFORE UPDATE trigger names a column of NEW. MySQL then takes the column
-	// for assigned, even if the trigger only reads it.
-	TriggerMayAssign(source *planner.Source, column string) bool
+	// TriggerUses reports whether a table's UPDATE triggers name a column, and whether they may assign it. MySQL assumes
+	// that of each column of NEW that a BEFORE trigger names.
+	TriggerUses(source *planner.Source, column string) (named, assignable bool)
 	// HasDeleteTrigger reports whether a table has a trigger for DELETE.
 	HasDeleteTrigger(source *planner.Source) bool
 	// CallsFunction reports whether the statement calls a stored function.

@@ -22,6 +22,7 @@ type Update struct {
 	f           *eval.Context
 	plan        *planner.ModifyPlan
 	targets     []updateTarget
+	buffersRows bool                     // all rows of a single table are found before any is assigned
 	updatedRows map[rowIdentity][][]byte // current values of updated rows; nil unless a table has several aliases
 
 	// The first elements of targets and of their assignments, which are all that most statements need.
@@ -80,6 +81,7 @@ func (u *Update) Run() (err error) {
 	case !w.mayMoveInScan(t.table) && !u.movesToOtherPartition(t.table):
 		return u.runRowByRow(t)
 	}
+	u.buffersRows = true
 	u.StrictWriter = nil // what is found first is found as by a SELECT
 	rows := executor.CollectRows(u.f, u.plan.Select, u.plan.Select.Tables)
 	defer rows.Close()
@@ -139,7 +141,7 @@ func (u *Update) applyUpdate(t *updateTarget, row, changed *disk.Row) error {
 	if err != nil {
 		return err
 	}
-	return u.writeRow(t.writer, t.table, now, changed.Values, t.sets)
+	return u.writeRow(t, now, changed.Values)
 }
 
 // evalNewRow computes the new version of a row. With inOrder, later assignments see the results of earlier ones.
@@ -211,16 +213,22 @@ func (w *Writer) hasMoved(old, now [][]byte) bool {
 }
 
 // writeRow writes an updated row and fires its triggers.
-func (u *Update) writeRow(w *Writer, t *planner.Table, row *disk.Row, changed [][]byte, sets []assignment) error {
+func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) error {
+	w := t.writer
 	if w.StrictError != nil {
 		return w.StrictError
 	}
-	if done, err := w.beforeUpdate(row.Values, changed, sets); err != nil {
+	if done, err := w.beforeUpdate(row.Values, changed, t.sets); err != nil {
 		return err
 	} else if done { // unlike ON DUPLICATE KEY UPDATE, it fires the triggers of an unchanged row
+		if w.Transaction.HasSnapshot() && !u.comparesRows(t) {
+			if err := w.rewrite(row); err != nil {
+				return err
+			}
+		}
 		return w.fireTriggers("AFTER", "UPDATE", row.Values, changed)
 	}
-	if refused := u.checkViewOptions(t); refused != nil {
+	if refused := u.checkViewOptions(t.table); refused != nil {
 		if w.ignore {
 			w.Warn("Warning", refused)
 			u.Matched--

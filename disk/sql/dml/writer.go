@@ -395,7 +395,7 @@ func (w *Writer) rowsEqual(a, b [][]byte) bool {
 	return true
 }
 
-// insert, update and remove are the only functions that write rows; they also update the status counters. over means
+// insert, update and remove are the only functions that change rows; they also update the status counters. over means
 // that a conflicting row, if any, will be modified.
 func (w *Writer) insert(values [][]byte, over bool) error {
 	var err error

@@ -175,15 +175,24 @@ func (c *ModifyPlan) isSystemTable(t *Table) bool {
 }
 
 // readsAssignedColumn reports whether the value of an assignment names a column of a table that the statement assigns.
-func (c *ModifyPlan) readsAssignedColumn(t *Table) (reads bool) {
-	for _, a := range c.Assignments {
-		if a.Value != nil {
-			eval.Walk(a.Value, func(e eval.Expression) bool {
-				column, ok := e.(*eval.Column)
-				reads = reads || ok && column.Row == t.Number && c.assignsAny(t, []int{column.Column})
-				return !reads
-			})
-		}
-	}
-	return reads
+func (c *ModifyPlan) readsAssignedColumn(t *Table) bool {
+	return slices.ContainsFunc(c.Assignments, func(a Assignment) bool { return a.Table == t && c.valuesRead(t, a.Column) })
+}
+
+func (c *ModifyPlan) valuesRead(t *Table, column int) bool {
+	return slices.ContainsFunc(c.Assignments, func(a Assignment) bool { return a.Value != nil && namesColumn(a.Value, t, column) })
+}
+
+// ReadsColumn reports whether a condition or a value of the statement names a column outside subqueries.
+func (c *ModifyPlan) ReadsColumn(t *Table, column int) bool {
+	return c.valuesRead(t, column) || c.Select.nest.anyCondition(func(e eval.Expression) bool { return namesColumn(e, t, column) })
+}
+
+func namesColumn(e eval.Expression, t *Table, column int) (found bool) {
+	eval.Walk(e, func(e eval.Expression) bool {
+		c, ok := e.(*eval.Column)
+		found = found || ok && c.Row == t.Number && c.Column == column
+		return !found
+	})
+	return found
 }

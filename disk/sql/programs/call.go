@@ -151,9 +151,9 @@ func (p *Program) EachTriggerColumn(each func(name string, set bool) error) erro
 	return nil
 }
 
-// NamesNewColumn reports whether a trigger reads or sets a column of NEW.
-func (p *Program) NamesNewColumn(name string) bool {
-	return p.rowColumns["new."+strings.ToLower(name)] != nil
+// NamesColumn reports whether a trigger reads or sets a column of the row "new" or "old".
+func (p *Program) NamesColumn(row, name string) bool {
+	return p.rowColumns[row+"."+strings.ToLower(name)] != nil
 }
 
 // declareRowColumns turns the references to NEW.x and OLD.x in a trigger into variables.

@@ -123,6 +123,20 @@ func (t *composite) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error) {
 	return row, nil
 }
 
+// A rewriter is a transaction whose snapshot can hide a row that it has locked.
+type rewriter interface {
+	Rewrite(r disk.OpenTable, row *disk.Row) error
+}
+
+// Rewrite makes a locked row of a transactional table visible to the transaction's snapshot, without changing it.
+func (t *composite) Rewrite(r disk.OpenTable, row *disk.Row) error {
+	part, err := t.transactionFor(r)
+	if rewriter, ok := part.(rewriter); ok && err == nil && part == t.onDisk {
+		return rewriter.Rewrite(r, row)
+	}
+	return err
+}
+
 // TakeCascades returns the rows that foreign keys have changed since the previous call.
 func (t *composite) TakeCascades() []disk.CascadedChange {
 	if reporter, ok := t.onDisk.(disk.CascadeReporter); ok {

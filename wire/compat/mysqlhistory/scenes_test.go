@@ -17,6 +17,8 @@ var scenes = []struct{ name, steps string }{
 	{"fuzzy read", "A select v from t where id=10; B update t set v=5 where id=10; B commit; A select v from t where id=10; A select v from t where id=10 for update; A select v from t where id=10"},
 	{"phantom", "A select count(*) from t where k > 1; B insert into t values (25, 2, 0); B commit; A select count(*) from t where k > 1; A update t set v=1 where k > 1; A select * from t"},
 	{"phantom that goes", "A select id from t; B delete from t where id=20; B commit; A select id from t; A delete from t where id=20; A select id from t where id=20"},
+	{"the same update twice", "A select * from t; B update t set v=5; B insert into t values (40, 4, 5); B commit; A update t set v=5 where id in (10, 40); A update t set v=v where id=20; A update t set v=5 where id=30 and v > 0; A select * from t; A update t straight_join u set t.v=5 where t.id=20; A select * from t; A rollback; A select * from t"},
+	{"the same row twice", "A select * from t; B insert into u values (2, 2), (3, 3); B commit; A replace into u values (2, 2); A insert into u values (3, 3) on duplicate key update n=3; A select * from u; C update u set n=4 where id=2; A commit; C commit; B select * from u"},
 	{"lost update", "A select v from t where id=10; B select v from t where id=10; A update t set v=101 where id=10; B update t set v=102 where id=10; A commit; B commit; A select v from t where id=10"},
 	{"no lost update", "A select v from t where id=10 for update; B select v from t where id=10 for update; A update t set v=v+1 where id=10; A commit; B update t set v=v+1 where id=10; B commit; A select v from t where id=10"},
 	{"shared locks, then updates", "A select v from t where id=10 lock in share mode; B select v from t where id=10 lock in share mode; A update t set v=1 where id=10; B update t set v=2 where id=10; A commit; B select v from t where id=10"},
@@ -126,7 +128,7 @@ var alone = []struct{ name, steps string }{
 // The first scenes are the textbook anomalies, which are played at all levels. The others are played at REPEATABLE READ,
 // and also at READ COMMITTED if they scan a column without an index.
 const (
-	anomalies = 13
+	anomalies = 15
 	gapless   = " where v"
 )
 

@@ -3,6 +3,7 @@ package mysqlhistory
 import (
 	"flag"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -111,6 +112,9 @@ func (c *comparison) onlyMySQLVaries(steps schedule, failed *play) bool {
 	return false
 }
 
+// overwrites matches the statements that may store the values which a row has already, and their table.
+var overwrites = regexp.MustCompile(`^(?:update|replace into|insert into) v?(t\d)`)
+
 func (g *generator) newSchedule() (steps schedule) {
 	sessions := 2 + g.IntN(2)
 	for i := range sessions {
@@ -128,6 +132,10 @@ func (g *generator) newSchedule() (steps schedule) {
 			s.text = g.control()
 		}
 		steps = append(steps, s)
+		if target := overwrites.FindStringSubmatch(s.text); target != nil && g.oneIn(3) { // another client makes the same change, and reads it
+			other := (s.session + 1) % sessions
+			steps = append(steps, step{s.session, "commit"}, step{other, s.text}, step{other, "select * from " + target[1] + " use index () order by 1, 2, 3, 4, 5"})
+		}
 	}
 	return steps
 }

@@ -1,0 +1,44 @@
+package dml
+
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+)
+
+// A transaction sees the rows that it has written, even if they are newer than its snapshot. InnoDB also writes a row whose
+// values stay the same, unless the server has compared them first. Applications notice that when two sessions make the same
+// change, and the second one reads the row again.
+
+// rewrite gives an unchanged row a version of this transaction, if a snapshot could hide the row. Nothing is logged or counted.
+func (w *Writer) rewrite(row *disk.Row) error {
+	if !w.transactional || !w.Transaction.HasSnapshot() {
+		return nil
+	}
+	row, err := w.reread(row)
+	if row == nil {
+		return err
+	}
+	return w.Transaction.Rewrite(w.Source.Rows, row)
+}
+
+// comparesRows reports whether MySQL 5.5 skips the unchanged rows of a table. It does if it has read every assigned column, or
+// reads whole rows anyway: to buffer them, or for an automatic timestamp.
+func (u *Update) comparesRows(t *updateTarget) bool {
+	w := t.writer
+	if u.buffersRows {
+		return true
+	}
+	for at := range w.table.Columns {
+		if w.table.Columns[at].UpdatesToNow() && !slices.ContainsFunc(t.sets, func(a assignment) bool { return a.column == at }) {
+			return true
+		}
+	}
+	return !slices.ContainsFunc(t.sets, func(a assignment) bool {
+		read := u.plan.ReadsColumn(t.table, a.column)
+		if !read && w.HasTriggers {
+			read, _ = w.TriggerUses(w.Source, w.table.Columns[a.column].Name)
+		}
+		return !read
+	})
+}
