@@ -157,7 +157,7 @@ func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, er
 		if m := s.Member(now.ID); m != nil && m.Generation != now.Generation {
 			s.MarkDown(append(stillRegistered(s, dead), m.ID)...)
 			rejoin(s, m.ID, now.Generation, now.Keeps, vanished)
-			if now.Empty && !now.Keeps && (s.OneOwner || n.config.Lease) {
+			if now.Empty && !now.Keeps {
 				s.PreferSurvivor(now.ID, vanished)
 			}
 		}

@@ -60,6 +60,9 @@ const (
 func (snd *sender) planSyncs(s *topology.State) {
 	snd.replan, snd.unplanned = false, 0
 	snd.recheckHints()
+	if m := s.Member(snd.env.Self()); m != nil && m.Generation != snd.env.Generation {
+		return // a restarted process may be empty, and the voters have yet to decide whether another node's copy is better
+	}
 	closed := snd.ownership.closedCount.Load() // read first: slots may open during the scan
 	missing := map[route.NodeID]*slotSet{}
 	s.EachMissing(snd.env.Self(), func(slot uint16, to route.NodeID) {

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// With OneOwner or at level quorum, the keys are data and not a cache. If all replicas lose them, a node that dropped out
-// earlier and still has its older copy is better than an owner that returns empty.
+// If all replicas of a slot lose their keys, a node that dropped out earlier and still has its older copy is better than
+// an owner that returns empty.
 
 // setWholeTable replaces the table of a cluster with one owner, and records which members no longer have every slot.
 func (s *State) setWholeTable(t *route.Table) {
