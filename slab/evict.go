@@ -441,7 +441,9 @@ func (s *Store) evict(v *victim, it Item, stamp, hash uint64) fate {
 	case gone:
 		return gone
 	case moved:
-		return s.move(v, slot, it, domainMain)
+		if !v.leavesInPlace(it) {
+			return s.move(v, slot, it, domainMain)
+		}
 	case spilled:
 		return s.spill(v, sh, slot, it, hash)
 	}
@@ -576,7 +578,7 @@ func (sh *shard) judgePiece(v *victim, it Item, c ref) fate {
 // movePiece moves the piece in chunk c of a large item that nobody has pinned to
 // a main run. The shard is locked.
 func (s *Store) movePiece(v *victim, it Item, c ref) fate {
-	if atomic.LoadUint32(it.references()) > 1 {
+	if atomic.LoadUint32(it.references()) > 1 || v.leavesInPlace(it) {
 		return kept
 	}
 	r := s.take(v.class, &s.domains[domainMain], true)

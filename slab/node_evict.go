@@ -31,7 +31,7 @@ func (s *Store) evictNode(v *victim, word uint64, c ref) fate {
 			return kept
 		}
 	}
-	if v.aging {
+	if v.aging || v.leavesInPlace(it) {
 		return kept
 	}
 	return s.moveNode(v, it, n)

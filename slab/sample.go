@@ -10,8 +10,9 @@ import (
 // The queues suit a cache's items. Keys that go by a policy are chosen as in Redis instead, from a sample of the index,
 // because the age of a run says nothing about expiry times or the last use, and such keys may lie scattered among keys
 // that must stay. The run of a key in the sample's worst quarter becomes the victim. Its keys go if they rank with that
-// quarter, and are moved otherwise. A sample that begins with a cache's item leaves the search to the queues,
-// so both kinds give up memory by their share.
+// quarter. The others stay where they are, and new keys fill the gaps; a run is emptied only when the gaps of its size
+// class add up to one. A sample that begins with a cache's item leaves the search to the queues, so both kinds give up
+// memory by their share.
 
 const (
 	// A sample grows beyond sampleMin while a few large keys make up most of its bytes.
@@ -29,6 +30,9 @@ type sample struct {
 	active  bool
 }
 
+// leavesInPlace reports whether a spared item needs no move to a main run.
+func (v *victim) leavesInPlace(it Item) bool { return v.sample.active && !it.Evictable() }
+
 // candidate is a key that may be evicted, by the run in which eviction decides about it.
 type candidate struct {
 	run   uint32
@@ -40,22 +44,31 @@ type candidate struct {
 // idleWeights make a key's idle time count less under LRU for each of its first three uses, down to a third.
 var idleWeights = [...]int64{12, 8, 6, 4}
 
+func weightedIdle(v *victim, slot uint64, it Item) int64 {
+	return idleWeights[slot&freqMask>>freqShift] * int64(2*idleSeconds(v.now, it.accessed())+1)
+}
+
+// Under EndingFirst, LRU decides between keys whose times to live differ by less than 1/ttlPrecision: each unit of
+// weightedIdle counts as ttlIdleMS less to live. Where all keys have one time to live, their ends say only which is older.
+const ttlPrecision, ttlIdleMS = 16, 1000
+
 // rank orders the keys that the policy covers. The lowest is evicted first.
 func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
 	switch s.firstOf() {
 	case EndingFirst:
-		return it.ExpiresAtMS()
+		endMS := it.ExpiresAtMS()
+		return endMS - min(max(0, endMS-v.nowMS)/ttlPrecision, weightedIdle(v, slot, it)*ttlIdleMS)
 	case SeldomFirst:
 		return frequencySeconds(it, slot, v.now)
 	case UnusedFirst:
-		return -idleWeights[slot&freqMask>>freqShift] * int64(2*idleSeconds(v.now, it.accessed())+1)
+		return -weightedIdle(v, slot, it)
 	}
 	return int64(it.stamp() * 0x9e3779b97f4a7c15 * (v.dice | 1) >> 1)
 }
 
 // Rank orders the item that Find returned among those that the policy covers. The lowest should be evicted first.
 func (l *Locked) Rank(it Item, nowMS int64) int64 {
-	return l.h.s.rank(&victim{now: l.h.s.seconds(nowMS), dice: l.h.victim.random.Uint64()}, *l.look(), it)
+	return l.h.s.rank(&victim{nowMS: nowMS, now: l.h.s.seconds(nowMS), dice: l.h.victim.random.Uint64()}, *l.look(), it)
 }
 
 // evictSampled evicts one of the worst keys of a sample, and its like in the same run. It reports whether anything went.
@@ -88,10 +101,27 @@ func (s *Store) evictSampled(v *victim) bool {
 	before := s.runsInUse()
 	s.reclaimVictim(v)
 	v.sample.active = false
-	if s.releaseVictim(v) >= before && (v.queue == queueFixed || v.sample.bytes > v.gone*int(s.classes.Size[v.class%maxClasses])) {
-		s.compactor.skip.Store(0) // the memory has become free in runs that are still in use
+	if s.releaseVictim(v) >= before {
+		if v.queue == queueFixed || v.sample.bytes > v.gone*int(s.classes.Size[v.class%maxClasses]) {
+			s.compactor.skip.Store(0) // memory has become free in runs of other classes
+		}
+		s.joinGaps(v)
 	}
 	return v.sample.bytes > 0
+}
+
+// joinGaps frees a run of the victim's class, if the others have room for its items.
+func (s *Store) joinGaps(v *victim) {
+	if v.class >= maxClasses {
+		return
+	}
+	class, domain := v.class, v.domain
+	if id, _ := s.sparsestRun(&s.domains[domain].classes[class], class); id != 0 && s.claimRun(v, id) {
+		if v.class == class && v.domain == domain {
+			s.emptyRun(v)
+		}
+		s.releaseVictim(v)
+	}
 }
 
 // pickBySize picks a candidate with a chance in proportion to the square of its size. One factor makes up for a run of

@@ -109,6 +109,7 @@ func TestFewExpiringKeysAreFoundDirectly(t *testing.T) {
 		r.put(0, fmt.Sprint("expiring", i), 2*sparseNowMS+i)
 		for range 200 {
 			c, ok := r.s.pickCandidate(v)
+			c.rank += idleWeights[0] * ttlIdleMS // what an unread new key loses
 			if ends[c.rank] = true; !ok || c.rank < 2*sparseNowMS || c.rank > 2*sparseNowMS+i {
 				t.Fatalf("with %d keys: %+v, %v", i+1, c, ok)
 			}

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/pandabeardb/panda/slab/pages"
 )
 
 // A tick sweeps sweepWork units: a bucket is one, a dead item is another, a unit
@@ -256,6 +258,9 @@ func (h *Handle) sweepShard(sh *shard, budget int) (done bool, buckets int) {
 		end := min(sh.sweepAt+uint32(budget), x.cur.n)
 		buckets = int(end - sh.sweepAt)
 		for ; sh.sweepAt < end; sh.sweepAt++ {
+			if sh.sweepAt+1 < end {
+				h.s.prefetchItems(x.bucket(&x.cur, sh.sweepAt+1))
+			}
 			h.sweepBucket(sh, x.bucket(&x.cur, sh.sweepAt))
 		}
 		if done = end == x.cur.n; done {
@@ -269,6 +274,12 @@ func (h *Handle) sweepShard(sh *shard, budget int) (done bool, buckets int) {
 	sh.mu.Unlock()
 	h.dropSwept()
 	return done, max(buckets, 1)
+}
+
+func (s *Store) prefetchItems(b bucket) {
+	for m := *meta(b) & tagHighs; m != 0; m &= m - 1 {
+		pages.Prefetch(s.at(refOf(slot(b, bits.TrailingZeros64(m)>>3))))
+	}
 }
 
 // dropSwept frees the items that sweepBucket has removed.

@@ -47,10 +47,19 @@ type side struct {
 	server         *peer.Server
 	limit          int64
 	hits, requests int
+	meanResidentMB float64 // of the counted rounds
 }
 
 func (s *side) residentBytes() int64 { return procBytes(s.server.PID, "status", "RssAnon") }
 func (s *side) ratio() float64       { return 100 * float64(s.hits) / float64(s.requests) }
+
+func (s *side) cpuSeconds(t *testing.T) float64 {
+	used, err := s.server.CPU()
+	if err != nil {
+		t.Error(err)
+	}
+	return used.Seconds()
+}
 
 func keyName(key uint32) string { return "object:" + strconv.Itoa(int(key)) }
 
@@ -120,7 +129,7 @@ func (w *workload) run(sides *[2]side) {
 	for round := range warmRounds + countedRounds {
 		if round == warmRounds {
 			sides[0].hits, sides[0].requests, sides[1].hits, sides[1].requests = 0, 0, 0, 0
-		} else if round < warmRounds && round%3 == 1 {
+		} else if round < warmRounds-2 {
 			equalize(sides)
 		}
 		for range 10 {
@@ -129,22 +138,23 @@ func (w *workload) run(sides *[2]side) {
 			}
 			<-tick.C
 		}
+		for i := 0; i < len(sides) && round >= warmRounds; i++ {
+			sides[i].meanResidentMB += float64(sides[i].residentBytes()) / (1 << 20) / countedRounds
+		}
 	}
 }
 
-// equalize gives the difference of the resident sizes to the smaller server.
+// equalize gives Valkey, which is the smaller one at the same maxmemory, half of what its resident size lacks. Panda's
+// grows in steps of a huge page, and neither shrinks promptly.
 func equalize(sides *[2]side) {
-	small, lack := &sides[1], sides[0].residentBytes()-sides[1].residentBytes()
-	if lack < 0 {
-		small, lack = &sides[0], -lack
+	if valkey, lack := &sides[1], sides[0].residentBytes()-sides[1].residentBytes(); lack > 0 {
+		valkey.limit += lack / 2
+		valkey.call("config", "set", "maxmemory", strconv.FormatInt(valkey.limit, 10))
 	}
-	small.limit += lack
-	small.call("config", "set", "maxmemory", strconv.FormatInt(small.limit, 10))
 }
 
 func TestHitRatios(t *testing.T) {
 	testenv.LongOnly(t)
-	leads := map[string][]float64{} // of panda, in percentage points
 	for _, w := range workloads {
 		t.Run(w.name, func(t *testing.T) {
 			names := strings.Fields(*policies)
@@ -160,35 +170,27 @@ func TestHitRatios(t *testing.T) {
 			}
 			running.Wait()
 			for i, policy := range names {
-				leads[policy] = append(leads[policy], report(t, policy, &cells[i][0], &cells[i][1]))
+				report(t, policy, &cells[i][0], &cells[i][1])
 			}
 		})
-	}
-	for policy, list := range leads {
-		mean := 0.0
-		for _, lead := range list {
-			mean += lead / float64(len(list))
-		}
-		if len(list) == len(workloads) && mean < 0 && policy != knownBehind {
-			t.Errorf("%s: panda's mean hit ratio is %.2f points below Valkey's", policy, -mean)
-		}
 	}
 }
 
 const (
-	// noisePoints is the precision of one comparison: the resident sizes end up to 3 % apart.
-	noisePoints = 1.0
-	// Panda is behind with this policy, by up to knownPoints. It ignores use, and at this size panda holds no more keys
-	// than Valkey; with mixed sizes it holds fewer, because each size class has partly filled runs.
-	knownBehind, knownPoints = "volatile-ttl", 4.0
+	// noisePoints is how much the difference of two hit ratios varies between runs of the same programs.
+	noisePoints = 0.2
+	// residentSlack is how much larger than Valkey's panda's resident size may be. Its garbage makes it vary by that much.
+	residentSlack = 1.02
 )
 
-func report(t *testing.T, policy string, panda, valkey *side) (lead float64) {
-	t.Logf("%-15s hits %.1f / %.1f %%; resident %.1f / %.1f MB; maxmemory %d / %d MB; keys %s / %s", policy, panda.ratio(), valkey.ratio(),
-		float64(panda.residentBytes())/(1<<20), float64(valkey.residentBytes())/(1<<20), panda.limit>>20, valkey.limit>>20,
-		panda.call("dbsize")[1:], valkey.call("dbsize")[1:])
-	if lead = panda.ratio() - valkey.ratio(); lead < -knownPoints || lead < -noisePoints && policy != knownBehind {
+func report(t *testing.T, policy string, panda, valkey *side) {
+	t.Logf("%-15s hits %.2f / %.2f %%; resident %.1f / %.1f MB; maxmemory %d / %d MB; keys %s / %s; CPU %.2f / %.2f s", policy, panda.ratio(), valkey.ratio(),
+		panda.meanResidentMB, valkey.meanResidentMB, panda.limit>>20, valkey.limit>>20,
+		panda.call("dbsize")[1:], valkey.call("dbsize")[1:], panda.cpuSeconds(t), valkey.cpuSeconds(t))
+	if panda.ratio() < valkey.ratio()-noisePoints {
 		t.Errorf("%s: panda's hit ratio is below Valkey's", policy)
 	}
-	return lead
+	if panda.meanResidentMB > valkey.meanResidentMB*residentSlack {
+		t.Errorf("%s: panda has had more memory than Valkey", policy)
+	}
 }
