@@ -66,12 +66,13 @@ func (x *Held) AllowOverdraft(h *Handle) { h.admitted = x }
 
 func (h *Handle) runsAdmitted() bool { return h.admitted != nil && h.admitted.h != nil }
 
-// largestValueRuns bounds one value. A command that has begun must not fail for a value that outgrows the limit.
+// largestValueRuns bounds one value. A transaction or script must not fail halfway for a value that outgrows the limit.
+// A command with one key, such as SETRANGE, fails as a whole, instead of having all keys evicted for a value that cannot stay.
 func (h *Handle) largestValueRuns() int {
 	a := &h.s.arena
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if h.runsAdmitted() || h.restoring {
+	if h.runsAdmitted() && h.admitted.one == nil || h.restoring {
 		return a.capacity()
 	}
 	return a.limit

@@ -90,6 +90,9 @@ func (h *Handle) reserve(k *Key, spec *Spec) (it Item, bits uint32, err error) {
 // that it never has to move, and its pieces.
 func (h *Handle) reserveLarge(k *Key, spec *Spec) (Item, error) {
 	if spec.ValueLen > maxValueLen || spec.ValueLen > h.largestValueRuns()<<runShift {
+		if spec.ValueLen <= maxValueLen && h.runsAdmitted() {
+			return Item{}, ErrNoMemory
+		}
 		return Item{}, ErrTooLarge
 	}
 	bits := spec.presenceOf(k.DB) | bitLarge | bitCAS | bitExpiry | bitFlags

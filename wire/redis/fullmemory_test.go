@@ -357,4 +357,10 @@ func TestRequestThatCannotFitEvictsNothing(t *testing.T) {
 			t.Errorf("%s: %q, and %q keys are left", request[0], reply, keys)
 		}
 	}
+	for _, request := range []string{"setrange big 8000000 x", "setbit big 64000000 1", "bitfield big set u8 64000000 1"} {
+		reply := c.call(strings.Fields(request)...)
+		if c.call("set", "key:0", "x"); !strings.Contains(reply, "-OOM") || c.call("dbsize") != ":3000\r\n" {
+			t.Errorf("%s: %q, and %q keys are left", request, reply, c.call("dbsize"))
+		}
+	}
 }
