@@ -3,6 +3,7 @@ package slab
 import (
 	"math"
 	"math/bits"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 )
@@ -81,6 +82,21 @@ func (s *Store) CountKeys(counts []KeyCount, first uint16, nowMS int64, held *He
 		}
 	}
 	return true
+}
+
+// DrawCursors returns the range of Scan's cursors of one shard. Its chance is in proportion to its keys of a client's
+// database, as of the last CountKeys.
+func (s *Store) DrawCursors(db uint16) (from, end uint64) {
+	c, stored := &s.census, s.stored(db)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	id := 0
+	for at := rand.Int64N(max(1, c.totals[stored].Keys)); id < len(c.shards)-1; id++ {
+		if at -= c.shards[id].counts.of(stored).Keys; at < 0 {
+			break
+		}
+	}
+	return s.SlotCursors(uint16(id))
 }
 
 // markDue reports whether few keys can expire. If so, it marks the shards in which one may have expired as changed.

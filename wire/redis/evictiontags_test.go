@@ -39,3 +39,17 @@ func TestEvictionIgnoresHashTags(t *testing.T) {
 		}
 	}
 }
+
+// A hundredth of the keys lie in many shards, and the others in one. The limit is 15 standard deviations away.
+func TestRandomKeyIgnoresHashTags(t *testing.T) {
+	c := newRig(t).dial()
+	c.call("debug", "populate", "9900", "{tag}")
+	c.call("debug", "populate", "100", "plain")
+	plain := 0
+	for range 2000 {
+		plain += strings.Count(c.call("randomkey"), "plain")
+	}
+	if plain > 90 {
+		t.Errorf("%d of 2000 random keys have no tag, want about 20", plain)
+	}
+}

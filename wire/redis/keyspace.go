@@ -71,7 +71,10 @@ func dbSize(c *command.Call) {
 // randomTries is how many places are looked at before the keys are counted.
 const randomTries = 100
 
-// randomKey begins at a random place, and takes one of the next keys.
+// randomTriesPerShard gives a shard with few keys its share, although most of its buckets are empty.
+const randomTriesPerShard = 10
+
+// randomKey draws a shard by its number of keys, begins at a random place there, and takes one of the next keys.
 func randomKey(c *command.Call) {
 	w := of(c).worker
 	if !w.locked {
@@ -86,8 +89,12 @@ func randomKey(c *command.Call) {
 	}
 	var count [1]slab.KeyCount
 	c.Space.Count(count[:], of(c).db, c.NowMS)
+	var from, end uint64
 	for tries := 0; tries < randomTries && count[0].Keys > 0; tries++ {
-		w.space.Walk(rand.Uint64N(w.lastCursor()), 1, look)
+		if tries%randomTriesPerShard == 0 {
+			from, end = w.server.env.Store.DrawCursors(of(c).db)
+		}
+		w.space.Walk(from+rand.Uint64N(end-from), 1, look)
 		if len(found) > 0 {
 			c.BulkString(found[rand.IntN(len(found))])
 			return
@@ -100,9 +107,6 @@ func randomKey(c *command.Call) {
 	}
 	c.BulkString(found[rand.IntN(len(found))])
 }
-
-// lastCursor is beyond all cursors of Walk.
-func (w *worker) lastCursor() uint64 { return uint64(w.server.env.Store.Shards()) << 22 }
 
 // scanBuckets bounds the work of one SCAN, whatever it counts to.
 const scanBuckets = 4096
