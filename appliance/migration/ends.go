@@ -121,9 +121,9 @@ func number(args [][]byte, i int) (n int) {
 
 // postpone returns a command of the source with the expiry times that the target gets. Since Redis 7.0, masters send
 // absolute times only.
-func (m *migration) postpone(name string, args [][]byte) ([][]byte, error) {
+func (m *migration) postpone(name string, args [][]byte) [][]byte {
 	if !m.postpones && len(m.far) == 0 || len(args) < 3 {
-		return args, nil
+		return args
 	}
 	args = slices.Clone(args)
 	shift := func(i int, ofField bool, keys ...[]byte) {
@@ -166,13 +166,38 @@ func (m *migration) postpone(name string, args [][]byte) ([][]byte, error) {
 		}
 		shiftOption(from, true, args[1])
 	case "HPEXPIREAT":
-		if optionAt(args, 3, "GT")+optionAt(args, 3, "LT") == 0 {
-			shift(2, true, args[1])
-		} else if k := (farKey{m.db, string(args[1])}); m.far[k] { // the condition may hold for some of the fields only
-			return args, m.giveEnd(k)
+		return m.postponeFields(args)
+	}
+	return args
+}
+
+// compareFields is HPEXPIREAT with GT or LT on the real times of fields whose times may have been postponed. Its arguments
+// are the condition, the real time, the time that the target gets, and the fields.
+var compareFields = fmt.Sprintf(`local key = KEYS[1]
+for i = 4, #ARGV do
+	local left, at = redis.call('HPTTL', key, 'FIELDS', 1, ARGV[i])[1], redis.call('HPEXPIRETIME', key, 'FIELDS', 1, ARGV[i])[1]
+	if left > %d and left < %d then at = at - %d elseif at == -1 then at = math.huge end
+	if ARGV[1] == 'GT' and tonumber(ARGV[2]) > at or ARGV[1] == 'LT' and tonumber(ARGV[2]) < at then
+		redis.call('HPEXPIREAT', key, ARGV[3], 'FIELDS', 1, ARGV[i])
+	end
+end`, (farEnd - 7*nearEnd).Milliseconds(), (farEnd + nearEnd).Milliseconds(), farEnd.Milliseconds())
+
+// postponeFields is postpone for HPEXPIREAT. A master passes its condition on, which may hold for some of the fields only.
+func (m *migration) postponeFields(args [][]byte) [][]byte {
+	key, realAt, first := args[1], args[2], optionAt(args, 3, "FIELDS")+2
+	if first == 2 || first > len(args) {
+		return args
+	}
+	end := min(first+max(number(args, first-1), 0), len(args))
+	options := slices.Concat(args[:first], args[end:])
+	args[2] = strconv.AppendInt(nil, m.endOf(key, int64(number(args, 2)), true), 10)
+	for _, condition := range []string{"GT", "LT"} {
+		if m.far[farKey{m.db, string(key)}] && optionAt(options, 3, condition) > 0 {
+			script := [][]byte{[]byte("EVAL"), []byte(compareFields), []byte("1"), key, []byte(condition), realAt, args[2]}
+			return append(script, args[first:end]...)
 		}
 	}
-	return args, nil
+	return args
 }
 
 // follows notes what a command of the source does to the connection, and where it takes keys with postponed times.

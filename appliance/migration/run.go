@@ -375,10 +375,7 @@ func (m *migration) apply(args [][]byte) error {
 	if err := m.checkDatabase(m.db); err != nil {
 		return err
 	}
-	args, err := m.postpone(name, args)
-	if err != nil {
-		return err
-	}
+	args = m.postpone(name, args)
 	w := resp.Writer{Buf: m.request[:0]}
 	w.Array(len(args))
 	for _, a := range args {

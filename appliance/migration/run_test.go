@@ -162,7 +162,7 @@ func TestFieldsThatAreRenewed(t *testing.T) {
 		create := func(key string) {
 			source.Call("HSET", key, "plain", strings.Repeat("x", 20*len(key))) // a long value changes the encoding
 			source.Call("HSETEX", key, "PX", "60000", "FIELDS", "2", "left", "x", "longer", "x")
-			source.Call("HSETEX", key, "PX", "2000", "FIELDS", "2", "renewed", "x", "kept", "x")
+			source.Call("HSETEX", key, "PX", "2000", "FIELDS", "4", "renewed", "x", "kept", "x", "greater", "x", "GT", "x")
 		}
 		create("a")
 		create("large")
@@ -176,13 +176,14 @@ func TestFieldsThatAreRenewed(t *testing.T) {
 		keys := []string{"a", "large", "new"}
 		for _, key := range keys {
 			source.Pipeline([]string{"HPEXPIRE", key, "100000", "FIELDS", "1", "renewed"}, []string{"HPERSIST", key, "FIELDS", "1", "kept"},
-				[]string{"HPEXPIRE", key, "200000000", "GT", "FIELDS", "1", "longer"})
+				[]string{"HPEXPIRE", key, "200000000", "GT", "FIELDS", "1", "longer"}, []string{"HPEXPIRE", key, "50000", "GT", "FIELDS", "3", "greater", "left", "plain"},
+				[]string{"HPEXPIRE", key, "70000", "LT", "FIELDS", "2", "renewed", "left"}, []string{"HPEXPIRE", key, "90000", "FIELDS", "1", "GT"})
 		}
 		if err := <-ended; err != nil {
 			t.Fatal(err)
 		}
 		for _, key := range keys {
-			ask := []string{"HPEXPIRETIME", key, "FIELDS", "5", "plain", "left", "longer", "renewed", "kept"}
+			ask := []string{"HPEXPIRETIME", key, "FIELDS", "7", "plain", "left", "longer", "renewed", "kept", "greater", "GT"}
 			if got, want := string(target.Call(ask...)), string(source.Call(ask...)); got != want {
 				t.Errorf("%s: the fields of %s end at %q, not %q", peer, key, got, want)
 			}
