@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"sync"
 	"time"
 
@@ -97,13 +98,7 @@ func (s *Saver) Start(locked bool) error {
 		if p == nil {
 			p = s.Keyspace.Begin(nil, false)
 		}
-		since := time.Now()
-		s.save(p, false, func() {
-			if time.Since(since) >= walkFor {
-				time.Sleep(restFor)
-				since = time.Now()
-			}
-		})
+		s.save(p, false, newPacer())
 	}()
 	return nil
 }
@@ -127,9 +122,30 @@ const (
 	// A dump in the background walks and rests, so that no loop waits behind it for longer.
 	walkFor = 200 * time.Microsecond
 	restFor = 300 * time.Microsecond
+	// oversleptMax bounds what it makes up for at once.
+	oversleptMax = 3 * time.Millisecond
 	// busyFor is how long it waits for a key that is locked.
 	busyFor = 20 * time.Microsecond
 )
+
+// newPacer returns the function that a dump in the background calls after each step. A sleep takes a millisecond or more,
+// on a busy machine much more, so the dump only yields until it has made up for that.
+func newPacer() (rest func()) {
+	since, overslept := time.Now(), time.Duration(0)
+	return func() {
+		if time.Since(since) < walkFor {
+			return
+		}
+		if overslept -= restFor; overslept > 0 {
+			runtime.Gosched()
+		} else {
+			began := time.Now()
+			time.Sleep(restFor)
+			overslept = min(time.Since(began), oversleptMax)
+		}
+		since = time.Now()
+	}
+}
 
 func (s *Saver) save(p *Pass, locked bool, rest func()) error {
 	defer p.Close()
