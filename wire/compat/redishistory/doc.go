@@ -20,5 +20,8 @@
 //
 // # Limits
 //
-// No key expires or is evicted during a history, and a subscribed client does not block.
+// In a third of the histories keys expire. The model lets such a key vanish between any two requests, but not within a
+// script or transaction, and not for only some clients. It does not check the time. Those histories have no keyspace
+// events, WATCH, KEYS or DBSIZE, which depend on when an expired key is removed. No key is evicted, and a subscribed
+// client does not block.
 package redishistory

@@ -95,6 +95,8 @@ func TestAlteredHistoriesFail(t *testing.T) {
 	check("0 > incr n0; 1 > incr n0; 0 < 1; 1 < ?", "2", "1")
 	check("0 > mset s0 1 s1 1; 1 > mget s0 s1; 1 < ?; 0 < OK", "[nil nil]", "[1 nil]")
 	check("0 > set s0 1; 0 < OK; 1 > dump; 0 > rename s0 s1; 0 < OK; 1 = ?", "s1 1", "s0 1 s1 1")
+	check("0 > set s0 1; 0 < OK; 0 > pexpire s0 1; 0 < 1; 0 > get s0; 0 < nil; 1 > get s0; 1 < ?", "nil", "1")
+	check("0 > set s0 1; 0 < OK; 0 > ? s0 1; 0 < 1; 1 > get s0; 1 < nil", "pexpire", "expireat")
 	check("0 > watch s0; 0 < OK; 1 > set s0 1; 1 < OK; 0 > exec; 0 < ?", "nil", "[]")
 	check("0 > blpop l0 0; 1 > rpush l0 A; 1 < 1; 0 < [l0 A]; 1 > lpop l0; 1 < ?", "nil", "A")
 	check(subscribed+"1 > publish c0 A; 0 > unsubscribe c0; 1 < 1; ?",

@@ -33,11 +33,20 @@ const patternChannel = len(channels) - 1
 // state is everything that decides the server's future replies, and how far each client's history has been explained.
 type state struct {
 	values     [keyCount]string // "": there is no such key
-	expires    [keyCount]bool
+	expires    [keyCount]expiry
 	hasBallast bool
 	clients    [clientMax]clientState
 	blocked    string // the numbers of the blocked clients, in their order
 }
+
+// An expiry says when a key expires.
+type expiry uint8
+
+const (
+	never expiry = iota
+	far          // at farExpiry
+	soon         // at any moment between two requests, and before a dump or the final state is read
+)
 
 type clientState struct {
 	requests, frames int32
@@ -120,7 +129,7 @@ func (s *step) write(key int, value, event, reply string) string {
 	s.values[key] = value
 	s.touch(key)
 	if s.notify(key, event); value == "" {
-		if s.expires[key] = false; event != "del" && !strings.HasSuffix(event, "_from") {
+		if s.expires[key] = never; event != "del" && !strings.HasSuffix(event, "_from") {
 			s.notify(key, "del")
 		}
 	}
@@ -244,7 +253,7 @@ func (s *step) serverCommand(args []string) string {
 	case "flushdb", "flushall":
 		for key, value := range s.values {
 			if value != "" && (args[0] == "flushall" || key/len(keyNames) == s.db) {
-				s.values[key], s.expires[key] = "", false
+				s.values[key], s.expires[key] = "", never
 				s.touch(key)
 			}
 		}
@@ -281,12 +290,12 @@ func (s *step) genericCommand(args []string) string {
 		return strconv.Itoa(len(names))
 	case "expiretime":
 		return s.expiry(s.key(args[1]))
-	case "expireat", "persist":
-		key, on := s.key(args[1]), args[0] == "expireat"
-		if s.values[key] == "" || !on && !s.expires[key] {
+	case "expireat", "pexpire", "persist":
+		key, when := s.key(args[1]), map[string]expiry{"expireat": far, "pexpire": soon}[args[0]]
+		if s.values[key] == "" || when == never && s.expires[key] == never {
 			return "0"
 		}
-		s.expires[key] = on
+		s.expires[key] = when
 		return s.write(key, s.values[key], strings.TrimSuffix(args[0], "at"), "1")
 	case "rename", "copy", "move":
 		return s.transfer(args)
@@ -300,9 +309,9 @@ func (s *step) existing(names []string) []string {
 
 func (s *step) expiry(key int) string {
 	switch {
-	case s.values[key] == "":
+	case s.values[key] == "", s.expires[key] == soon:
 		return "-2"
-	case s.expires[key]:
+	case s.expires[key] == far:
 		return farExpiry
 	}
 	return "-1"
@@ -339,7 +348,7 @@ func (s *step) stringCommand(key int, args []string) string {
 		return list(orNull(value), orNull(s.values[s.key(args[2])]))
 	case "set", "mset":
 		for i := 1; i < len(args); i += 2 {
-			s.expires[s.key(args[i])] = false
+			s.expires[s.key(args[i])] = never
 			s.write(s.key(args[i]), args[i+1], "set", "")
 		}
 		return "OK"
@@ -437,7 +446,7 @@ func (s *step) storeUnion(target, source int) string {
 	if union == noMembers {
 		return "0"
 	}
-	s.expires[target] = false
+	s.expires[target] = never
 	return s.write(target, union, "sunionstore", strconv.Itoa(strings.Count(union, "1")))
 }
 
@@ -517,6 +526,9 @@ func streamEntry(value string, i int) string {
 func (s *step) content() string {
 	var parts []string
 	for key, value := range s.values {
+		if s.expires[key] == soon {
+			value = ""
+		}
 		parts = append(parts, showValue(keyNames[key%len(keyNames)], value), s.expiry(key))
 	}
 	if s.hasBallast {

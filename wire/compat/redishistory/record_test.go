@@ -281,6 +281,7 @@ func (x *stage) exchange(c *connection, h *clientHistory, requests []request) {
 
 // noteContent records a server's content as the state at one moment between two times.
 func (x *stage) noteContent(h *clientHistory, sentAt, receivedAt int64, of *connection) {
+	<-time.After((soonMS + 2) * time.Millisecond) // until the keys that expire soon are gone
 	h.requests = append(h.requests, request{args: []string{"dump"}, sentAt: sentAt})
 	h.frames = append(h.frames, frame{of.readContent(), receivedAt})
 }

@@ -61,12 +61,16 @@ const (
 	largeBytes   = 5000
 )
 
+// soonMS is the longest time to live of a key that expires during a history.
+const soonMS = 2
+
 // mix is what one history concentrates on.
 type mix struct {
 	types     string // first letters of keys. With few, more requests conflict
 	notifies  bool
 	publishes bool
 	blocks    bool
+	expires   bool
 	flush     []string // the template of a command for whole databases. With SWAPDB nobody blocks: Redis would serve them in any order
 }
 
@@ -77,8 +81,14 @@ func newMix(g *rand.Rand, flushes []string) mix {
 	}
 	m.flush = strings.Fields(flushes[g.IntN(len(flushes))])
 	m.blocks = m.flush[0] != "swapdb" && g.IntN(3) > 0
+	if m.expires = g.IntN(3) == 0; m.expires {
+		m.notifies, m.types = false, m.types[len(m.types)-2:]
+	}
 	return m
 }
+
+// These commands may or may not notice a key that has expired and is still stored, so no history has them and such keys.
+var seeExpired = []string{"keys", "dbsize", "expiretime"}
 
 // generator makes the requests of one client.
 type generator struct {
@@ -92,7 +102,7 @@ type generator struct {
 func (g *generator) expand(templates []string) request {
 	for {
 		words, kind := strings.Fields(templates[g.IntN(len(templates))]), g.types[g.IntN(len(g.types)):][:1]
-		if words[0] != "*" && !strings.Contains(words[0], kind) {
+		if words[0] != "*" && !strings.Contains(words[0], kind) || g.expires && slices.Contains(seeExpired, words[1]) {
 			continue
 		}
 		first := g.IntN(2)
@@ -123,6 +133,8 @@ func (g *generator) command() request {
 		return request{args: g.flush}
 	case n < 40 && g.publishes:
 		return g.expand([]string{"* publish C E", "* publish C D", "* publish C M", "* pubsub numsub c0 c1"})
+	case n >= 180 && g.expires:
+		return g.expand([]string{"* pexpire K 1", "* pexpire K " + strconv.Itoa(soonMS)})
 	}
 	return g.expand(dataTemplates)
 }
@@ -170,7 +182,7 @@ func (g *generator) queueable() request {
 }
 
 func (g *generator) transaction() (requests []request) {
-	if g.IntN(2) == 0 {
+	if g.IntN(2) == 0 && !g.expires {
 		requests = append(requests, g.expand([]string{"* watch K"}))
 	}
 	requests = append(requests, request{args: []string{"multi"}, reply: "OK"})

@@ -84,7 +84,19 @@ func (x *search) explore(from *state) bool {
 			choices = append(choices, s)
 		}
 	}
-	return done || slices.ContainsFunc(choices, func(s *step) bool { return x.explore(&s.state) })
+	if done || slices.ContainsFunc(choices, func(s *step) bool { return x.explore(&s.state) }) {
+		return true
+	}
+	for key, when := range from.expires {
+		if when != soon {
+			continue
+		}
+		expired := *from
+		if expired.values[key], expired.expires[key] = "", never; x.explore(&expired) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *state) progress() (n int32) {
