@@ -148,7 +148,7 @@ func isAnswered(address, request, want string) bool {
 func TestJobsOutliveTheWorkersNode(t *testing.T) {
 	nodes, redis := launchOneOwner(t, "quorum")
 	owner, worker := redistest.Connect(t, "tcp", redis[0]), redistest.Connect(t, "tcp", redis[1])
-	worker.Pipeline([]string{"rpush", "done", "taken"}, []string{"brpop", "done", "0"})
+	owner.Pipeline([]string{"rpush", "done", "taken"}, []string{"brpop", "done", "0"})
 	worker.Send("blmpop", "0", "1", "mail", "right", "count", "2")
 	until(t, "a blocked worker", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:1") })
 	nodes[1].pause(t)
@@ -293,11 +293,11 @@ func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
 	wantReply(t, redistest.Connect(t, "tcp", redis[0]), ":1", "exists", "order")
 }
 
-// The same holds for the slots of a spread cluster at level quorum, whether the older copy's node returns first or last.
+// The same holds for the slots of a spread cluster at either level, whether the older copy's node returns first or last.
 func TestEmptyNodeSparesTheLastCopies(t *testing.T) {
 	testenv.LongOnly(t)
-	for _, resumesFirst := range []bool{true, false} {
-		nodes := launchCluster(t, "--set", "cluster.level=quorum")
+	for i, level := range []string{"quorum", "quorum", "one", "one"} {
+		nodes, resumesFirst := launchCluster(t, "--set", "cluster.level="+level), i%2 == 0
 		var sets, gets, values strings.Builder
 		for i := range 100 {
 			fmt.Fprintf(&sets, "set key%d 0 0 1\r\nx\r\n", i)
@@ -305,6 +305,7 @@ func TestEmptyNodeSparesTheLastCopies(t *testing.T) {
 			fmt.Fprintf(&values, "VALUE key%d 0 1\r\nx\r\nEND\r\n", i)
 		}
 		exchange(t, nodes[0].dial(t), sets.String(), strings.Repeat("STORED\r\n", 100))
+		untilEqual(t, nodes[0])
 		nodes[2].pause(t)
 		until(t, "the failover", func() bool { return nodes[0].standing(t).Nodes[2].Owned == 0 })
 		nodes[1].Process.Kill()

@@ -59,6 +59,20 @@ func (m *redisMembership) Partial() bool {
 // Whole implements redis.Cluster.
 func (m *redisMembership) Whole() bool { return m.node.replica.OneOwner() && m.node.redisEnv.Proxy() }
 
+// Replicas implements redis.Cluster.
+func (m *redisMembership) Replicas() (addresses []string) {
+	s := m.node.member.State()
+	if !s.OneOwner || s.Table == nil || s.Table.Owner(0) != m.node.member.Self() {
+		return nil
+	}
+	for _, id := range s.Table.Replicas(0)[1:] {
+		if other := s.Member(id); other != nil && !other.Down && other.Redis != "" {
+			addresses = append(addresses, other.Redis)
+		}
+	}
+	return addresses
+}
+
 // OwnSlots implements redis.Cluster.
 func (m *redisMembership) OwnSlots() (owns func(slot uint16) bool, redirects bool) {
 	table, self := m.node.member.Router.Load(), m.node.member.Self()
@@ -114,22 +128,26 @@ func (m *redisMembership) Confirm(enough int, since time.Time) (replicas int, lo
 	return replicas, failover.After(since.Add(-failoverDoubt))
 }
 
-// redeliver puts back an element that its client may not have received.
-func (n *Node) redeliver(d replica.Delivery) error {
-	err := n.forward.Push(d.DB, d.Left, d.Key, d.Element)
-	if errors.Is(err, forward.ErrNoList) {
-		n.log.Warn("a popped element is dropped, since its list has been replaced by another type", "database", d.DB)
+// redeliver puts back elements that their clients may not have received.
+func (n *Node) redeliver(batch []replica.Delivery) error {
+	first, elements := batch[0], make([][]byte, len(batch))
+	for i, d := range batch {
+		elements[i] = d.Element
+	}
+	err := n.forward.PutBack(first.DB, first.Source, first.Key, elements)
+	if errors.Is(err, forward.ErrWrongType) {
+		n.log.Warn("popped elements are dropped, since their key has been replaced by another type", "database", first.DB, "elements", len(batch))
 		return nil
 	}
 	return err
 }
 
 // openTunnel creates the session for a Redis client of another node.
-func (p *redisPart) openTunnel(loop int, peer wire.Peer, via uint16) link.TunnelSession {
+func (p *redisPart) openTunnel(loop int, peer wire.Peer, tunnel uint64) link.TunnelSession {
 	if p.server == nil {
 		return nil
 	}
-	return p.node.forward.OpenRedisTunnel(&p.node.redisEnv, loop, peer, via)
+	return p.node.forward.OpenRedisTunnel(&p.node.redisEnv, loop, peer, tunnel)
 }
 
 // openSession creates the session for a Redis client.

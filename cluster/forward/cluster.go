@@ -47,6 +47,8 @@ type Cluster struct {
 	Connections link.Registry
 
 	waiting link.Registry // Redis clients with a command blocked on this node
+
+	receipts receipts
 }
 
 // Changed announces that slots have new owners or have opened, and resumes the blocked Redis sessions.

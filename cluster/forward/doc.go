@@ -14,7 +14,7 @@
 // Clients that speak Redis Cluster receive MOVED redirections (redis.go). Other Redis clients see one
 // keyspace through a proxy (relay.go, merge.go). Blocking commands and WATCH use a dedicated connection and
 // session on the owner (blocking.go). Where one node owns all slots, such a client has its whole session there
-// (oneowner.go, tunnel.go).
+// (oneowner.go, tunnel.go, receipts.go).
 //
 // # Types
 //

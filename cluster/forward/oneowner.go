@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
 // Where one node owns all slots, a plain Redis client has its whole session on that node, as on a single server. Other
@@ -19,27 +20,24 @@ const ownerWaitMS = 10_000
 
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"
 
-// ErrNoList means that a key holds another type by now.
-var ErrNoList = errors.New("the key is no list")
+// ErrWrongType means that a key holds another type by now.
+var ErrWrongType = errors.New("the key has another type")
 
-// Push puts an element back onto a list of this node.
-func (c *Cluster) Push(db uint16, left bool, key, element []byte) error {
+// PutBack returns popped elements to a key of this node.
+func (c *Cluster) PutBack(db uint16, source uint8, key []byte, elements [][]byte) error {
 	client := link.NewClient(func(ctx context.Context) (net.Conn, error) { return c.env.Dial(ctx, c.env.Self()) })
 	defer client.Close()
-	name, done := "RPUSH", make(answered)
-	if left {
-		name = "LPUSH"
-	}
+	done := make(answered)
 	call := &link.Call{Batch: &link.Batch{Waker: done}}
 	client.Send(call, link.Target{Protocol: uint8(Redis2), Last: true},
-		appendRequest(nil, []byte("SELECT"), strconv.AppendUint(nil, uint64(db), 10)), appendRequest(nil, []byte(name), key, element))
+		appendRequest(nil, []byte("SELECT"), strconv.AppendUint(nil, uint64(db), 10)), appendRequest(nil, command.Source(source).PutBack(key, elements)...))
 	client.Flush()
 	<-done
 	switch reply, selected := bytes.CutPrefix(call.Reply, []byte(redisOK)); {
 	case selected && bytes.HasPrefix(reply, []byte(":")):
 		return nil
 	case selected && bytes.HasPrefix(reply, []byte("-WRONGTYPE")):
-		return ErrNoList
+		return ErrWrongType
 	case len(reply) > 0:
 		return errors.New(string(bytes.Trim(reply, "-\r\n")))
 	}
@@ -56,20 +54,19 @@ func (a answered) Wake(int) { close(a) }
 type wholeState struct {
 	used        bool    // the local session has had requests
 	remote      bool    // the client came through a tunnel
-	via         uint16  // from this node; 0 if that is of an older release
+	remoteID    uint64  // of that tunnel; 0 if its node is of an older release
 	tunnel      *tunnel // to the owner; it is open once redisSession.current is this
 	waitUntilMS int64   // nonzero while input waits for an owner
 	dialAtMS    int64
 
-	ended      bool // the input has ended while deliveries were open: see awaitReceipt
-	receiptMS  int64
-	hasReceipt bool
+	ended     bool // the session or its input has ended while deliveries were open: see awaitReceipt
+	receiptMS int64
 }
 
 // OpenRedisTunnel creates the session for a client of another node.
-func (c *Cluster) OpenRedisTunnel(env *RedisEnv, loop int, peer wire.Peer, via uint16) link.TunnelSession {
+func (c *Cluster) OpenRedisTunnel(env *RedisEnv, loop int, peer wire.Peer, tunnel uint64) link.TunnelSession {
 	s := c.OpenRedis(env, loop, peer).(*redisSession)
-	s.whole.remote, s.whole.via, s.proxy = true, via, true
+	s.whole.remote, s.whole.remoteID, s.proxy = true, tunnel, true
 	if env.SentinelMaster != nil {
 		host, port, _ := net.SplitHostPort(env.SentinelMaster())
 		number, _ := strconv.Atoi(port)
@@ -99,9 +96,12 @@ func (s *redisSession) feedWhole(in []byte, out *wire.Out) (n int, next wire.Nex
 	}
 	s.whole.used = true
 	if s.env.Deliveries != nil {
-		s.localSession.TrackDeliveries(s.env.Deliveries, s.whole.via, s.peer.FD)
+		s.localSession.TrackDeliveries(s.env.Deliveries, s.whole.remoteID, s.peer.FD)
 	}
-	return s.localSession.Feed(in, out)
+	if n, next = s.localSession.Feed(in, out); next == wire.Close && s.beginReceipt() {
+		next = wire.Wait
+	}
+	return n, next
 }
 
 // InputEnded implements wire.HalfClosing.
@@ -109,6 +109,11 @@ func (s *redisSession) InputEnded() bool {
 	if t := s.whole.tunnel; t != nil {
 		return s.current == link.TunnelSession(t) && t.endInput()
 	}
+	return s.beginReceipt()
+}
+
+// beginReceipt reports whether a connection that is ending must first wait in awaitReceipt.
+func (s *redisSession) beginReceipt() bool {
 	if s.whole.ended = s.localSession.HasOpenDeliveries(); s.whole.ended {
 		s.localSession.Abandon()
 		s.relay.wakeLater()
@@ -116,18 +121,17 @@ func (s *redisSession) InputEnded() bool {
 	return s.whole.ended
 }
 
-// awaitReceipt keeps a connection open after the end of its input, until it shows whether the client got its popped
-// elements. One that closed while a reply was on its way answers that with a reset, which a tunnel passes on.
+// awaitReceipt keeps a connection open after QUIT or the end of its input, until it shows whether the client got its
+// popped elements. One that closed while a reply was on its way answers that with a reset.
 func (s *redisSession) awaitReceipt(out *wire.Out) wire.Next {
 	w := &s.whole
 	if w.receiptMS == 0 {
 		w.receiptMS = out.NowMS + ownerWaitMS
 	}
-	switch unacked, broken := link.SocketState(s.peer.FD); {
-	case broken || out.NowMS > w.receiptMS || !s.isOwner():
+	if _, broken := link.SocketState(s.peer.FD); broken || out.NowMS > w.receiptMS || !s.isOwner() {
 		return wire.Cut
-	case unacked == 0 && !w.remote || !s.localSession.HasOpenDeliveries():
-		w.hasReceipt = true
+	}
+	if s.localSession.SettleDeliveries(); !s.localSession.HasOpenDeliveries() {
 		return wire.Close
 	}
 	s.relay.wakeLater()
@@ -200,6 +204,7 @@ func (s *redisSession) adoptTunnel(nowMS int64) bool {
 		s.localSession.Close(wire.BySession)
 		s.current = w.tunnel
 	case ended:
+		w.tunnel.Close(wire.BySession)
 		w.tunnel, w.dialAtMS = nil, nowMS+retryEvery
 		s.relay.wakeLater()
 	}

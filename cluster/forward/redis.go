@@ -33,7 +33,8 @@ type LocalRedisSession interface {
 	Limit(input *resp.Request) // applies the client's current request limits to input
 	May(args [][]byte) bool    // the client is allowed to run the request now
 	GiveUp() bool              // cancels a blocked command without a reply; false: it already has one
-	TrackDeliveries(to command.Deliveries, via uint16, fd int)
+	TrackDeliveries(to command.Deliveries, tunnel uint64, fd int)
+	SettleDeliveries()
 	HasOpenDeliveries() bool
 	ShowAsReplica(masterHost string, masterPort int)
 	Abandon()     // cancels a blocked or postponed command, unless it has a reply
@@ -401,9 +402,6 @@ func (s *redisSession) Close(why wire.Reason) {
 	s.cluster.Connections.Remove(s.peer.FD)
 	if t := s.whole.tunnel; t != nil && s.current != link.TunnelSession(t) {
 		t.Close(why)
-	}
-	if s.whole.hasReceipt {
-		why = wire.ByPeer
 	}
 	s.current.Close(why)
 }

@@ -44,6 +44,10 @@ type tunnel struct {
 	cancel context.CancelFunc
 	budget *wire.Budget
 
+	receipts    *receipts
+	id          uint64
+	ackedBefore uint64 // link.BytesAcked of the client before the first reply
+
 	throttled bool        // input was left unread
 	deposed   bool        // tunnelGrace is running
 	answered  bool        // a reply has followed the last input
@@ -60,13 +64,16 @@ type tunnel struct {
 	resets     bool     // after tunnelQuiet
 	requests   []byte
 	replies    []byte
+
+	passedBytes uint64 // of replies, to the loop
 }
 
 // dialTunnel starts to connect to the owner. It resumes the client's session when that has succeeded or failed.
 func (c *Cluster) dialTunnel(table *route.Table, loop int, client wire.Peer, budget *wire.Budget) *tunnel {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	t := &tunnel{owner: table.Owner(0), fd: client.FD, wake: func() { c.env.Nudge(loop, client.FD) }, cancel: cancel, budget: budget}
-	t.changed.L = &t.mu
+	t.changed.L, t.receipts = &t.mu, &c.receipts
+	c.receipts.add(t, c.env.Self())
 	go func() {
 		defer t.end()
 		conn, err := c.env.Dial(ctx, t.owner)
@@ -74,7 +81,7 @@ func (c *Cluster) dialTunnel(table *route.Table, loop int, client wire.Peer, bud
 			return
 		}
 		resetOnClose(conn)
-		if link.OpenTunnel(conn, link.Target{Epoch: uint32(table.Epoch)}, client, uint16(c.env.Self())) != nil {
+		if link.OpenTunnel(conn, link.Target{Epoch: uint32(table.Epoch)}, client, t.id) != nil {
 			conn.Close()
 			return
 		}
@@ -237,6 +244,7 @@ func (t *tunnel) Resume(out *wire.Out) wire.Next {
 		t.changed.Broadcast()
 	}
 	if len(t.replies) > 0 {
+		t.passedBytes += uint64(len(t.replies))
 		out.Buf, t.replies, t.answered = append(out.Buf, t.replies...), emptied(t.replies), true
 	}
 	t.throttled = t.throttled && len(t.requests) >= tunnelInputMax
@@ -257,6 +265,7 @@ func (t *tunnel) Resume(out *wire.Out) wire.Next {
 
 // Close implements wire.Session.
 func (t *tunnel) Close(why wire.Reason) {
+	t.receipts.close(t, why)
 	t.cancel()
 	t.mu.Lock()
 	defer t.mu.Unlock()

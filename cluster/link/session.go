@@ -19,8 +19,8 @@ type Server struct {
 	// Open creates a session of each protocol. The client was authenticated by the node that it is connected to.
 	Open []func(loop int, peer wire.Peer) wire.Session
 
-	// Tunnel creates the session for a client of the node via, who has yet to log in. It may return nil to refuse.
-	Tunnel func(loop int, peer wire.Peer, via uint16) TunnelSession
+	// Tunnel creates the session for a client of another node, who has yet to log in. It may return nil to refuse.
+	Tunnel func(loop int, peer wire.Peer, tunnel uint64) TunnelSession
 
 	// Owns reports whether this node executes a slot's requests for a node with the given epoch. nil means that it
 	// does.

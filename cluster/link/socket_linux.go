@@ -28,3 +28,12 @@ func BytesWritten(fd int) (n uint64, ok bool) {
 	}
 	return 0, false
 }
+
+// BytesAcked returns a number that grows with each byte that a TCP socket's peer acknowledges; false: the descriptor is none.
+func BytesAcked(fd int) (n uint64, ok bool) {
+	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil {
+		return 0, false
+	}
+	return info.Bytes_acked, true
+}

@@ -27,15 +27,15 @@ type TunnelSession interface {
 	wire.Buffering
 }
 
-// tunneledPeer describes a client, and the node to which it is connected.
+// tunneledPeer describes a client, and its tunnel.
 type tunneledPeer struct {
 	wire.Peer
-	Via uint16
+	Tunnel uint64 // see TunnelID; 0 from a node that gives no receipts
 }
 
 // OpenTunnel turns a new connection into a tunnel for a client, if the node executes the requests of a slot.
-func OpenTunnel(conn net.Conn, t Target, client wire.Peer, via uint16) error {
-	peer, err := json.Marshal(tunneledPeer{client, via})
+func OpenTunnel(conn net.Conn, t Target, client wire.Peer, id uint64) error {
+	peer, err := json.Marshal(tunneledPeer{client, id})
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (s *session) beginTunnel(r request, in []byte, out *wire.Out) (n int, next 
 		return n, wire.Cut
 	}
 	if client.FD = s.peer.FD; s.accepts(&r) {
-		s.tunnel = s.server.Tunnel(s.loop, client.Peer, client.Via)
+		s.tunnel = s.server.Tunnel(s.loop, client.Peer, client.Tunnel)
 	}
 	if s.beginReply(out); s.tunnel == nil {
 		s.endReply(out, flagMoved)

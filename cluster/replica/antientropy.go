@@ -6,12 +6,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/bits"
-	"net"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/slab"
@@ -243,25 +240,9 @@ func (r *Replicator) requestLiving(ctx context.Context, id route.NodeID, frame [
 
 // request sends a frame to a node, and waits for its answer.
 func (r *Replicator) request(ctx context.Context, id route.NodeID, epoch uint64, frame []byte) ([]byte, error) {
-	finishFrame(frame, epoch)
-	client := link.NewDedicatedClient(func(ctx context.Context) (net.Conn, error) { return r.env.Dial(ctx, id) })
+	client := r.newClient(id)
 	defer client.Close()
-	done := make(doneSignal)
-	call := &link.Call{Batch: &link.Batch{Waker: done}}
-	client.Send(call, link.Target{Protocol: Protocol, Anywhere: true}, frame)
-	client.Flush()
-	select {
-	case <-done:
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	switch call.State {
-	case link.Answered:
-		return call.Reply, nil
-	case link.Closed:
-		return nil, refusedError(strings.TrimSpace(string(call.Reply)))
-	}
-	return nil, errUnanswered
+	return exchange(ctx, client, epoch, frame)
 }
 
 // refusedError is the reply of a node that does not support this protocol version.

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 	"sync"
@@ -10,14 +11,14 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// A job that a blocking pop has removed would be lost if a node died before the client had taken charge of it. So with
-// one owner at level quorum, the replicas learn of each such delivery before they learn of the pop, and keep it until the
-// owner says that it is settled (deliverycopies.go). The next owner puts unsettled deliveries back. The owner does so
-// itself if the client's connection breaks, or the node through which the client is connected goes down.
+// A job that a pop has removed would be lost if a node died before the client had taken charge of it. So with one owner
+// at level quorum, the replicas learn of each such delivery before they learn of the pop, and keep it until the owner
+// says that it is settled (deliverycopies.go). The next owner puts unsettled deliveries back. The owner does so itself if
+// the client's connection breaks, or the node through which the client is connected goes down.
 //
-// A delivery is settled by the client's next request, by its orderly close, or by time. That time starts when the peer
-// has acknowledged the reply, and passes only while writes are confirmed. If the reply passes through another node, that
-// node must also have answered afterwards. A delivery that goes back is settled once the replicas have it on its list.
+// No delivery is settled before the client's host has acknowledged the reply; receipts.go finds that out for the clients
+// of other nodes. Then it is settled by the client's next request, by its orderly close, or by time, which passes only
+// while writes are confirmed. A delivery that goes back is settled once the replicas have it in its key.
 
 const (
 	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
@@ -26,22 +27,22 @@ const (
 	// A reply that takes longer than lateAfter may meet a client that is just timing out. That gets settleLate to close.
 	lateAfter  = time.Second
 	settleLate = 5 * time.Second
-	// settleUnheard replaces the answer of a node that is no replica. The voters have marked a dead node down by then.
-	settleUnheard = 10 * time.Second
 	// returnUnacked is how long a peer may acknowledge nothing of a reply before its deliveries go back.
 	returnUnacked = 10 * time.Second
 	// reviewEvery is how often the unsettled deliveries are looked at. A longer gap than reviewGapMax is a pause of this
 	// process, and does not count.
 	reviewEvery  = 20 * time.Millisecond
 	reviewGapMax = 100 * time.Millisecond
-	// pushRetry is the delay after a list has refused an element.
+	// pushRetry is the delay after a key has refused an element.
 	pushRetry = 200 * time.Millisecond
+	// One request puts back at most pushElementsMax elements, and ends with the one that exceeds pushBytesMax.
+	pushElementsMax, pushBytesMax = 1024, 1 << 20
 )
 
 // A Delivery is an element that a client has popped.
 type Delivery struct {
 	DB           uint16
-	Left         bool
+	Source       uint8 // a command.Source
 	Key, Element []byte
 }
 
@@ -56,6 +57,10 @@ type deliveries struct {
 	reviewedAt time.Time
 	pushing    bool
 	refusedAt  time.Time // zero: the last push succeeded
+	pollers    map[route.NodeID]*receiptPoller
+
+	keepsMembers   bool // Env.AllKeepMembers, as of keepsMembersAt
+	keepsMembersAt time.Time
 
 	// On a replica:
 	kept       map[uint64]Delivery
@@ -66,32 +71,50 @@ type deliveries struct {
 // An openDelivery is a Delivery that the owner has not settled.
 type openDelivery struct {
 	Delivery
-	via route.NodeID // 0: the client is connected to the owner
-	fd  int          // of the connection to the client, or to via; known once replied
+	tunnel   uint64 // 0: the client is connected to the owner
+	blocking bool
+	poppedAt time.Time
 
 	replied  bool
 	barrier  uint64
-	poppedAt time.Time
-
-	writtenBefore uint64        // to the socket, before the reply
-	written       bool          // the loop has written the reply
-	late          bool          // see lateAfter
-	unacked       int           // bytes in the socket
-	age           time.Duration // since that number changed
-
-	probed   *follower // via's, which settles it by acknowledging frame
-	frame    uint64
-	failures uint64 // of probed, at that time
-
+	late     bool          // see lateAfter
+	age      time.Duration // since the client's host last acknowledged something of the reply
 	returned bool
+
+	// Without a tunnel:
+	fd            int
+	writtenBefore uint64 // to the socket, before the reply
+	written       bool   // the loop has written the reply
+	unacked       int    // bytes in the socket
+
+	// With one:
+	endBytes, ackedBytes uint64 // of its output
+	taken                bool   // the client has sent its next request
+	dueAt                time.Time
 }
 
+// isDue reports whether the client has had time to take charge of a delivery that its host has acknowledged.
+func (d *openDelivery) isDue() bool { return d.age >= settleAfter && (!d.late || d.age >= settleLate) }
+
+// survivesReset reports whether a delivery counts as received if the client resets its connection after the reply was
+// written. Some clients, such as Jedis, close every connection in that way, and an LPOP must not be undone for them.
+func (d *openDelivery) survivesReset() bool { return !d.blocking && !d.late }
+
 // Deliver implements command.Deliveries.
-func (r *Replicator) Deliver(via, db uint16, left bool, key, element []byte) (id uint64) {
-	d := &openDelivery{Delivery: Delivery{db, left, slices.Clone(key), slices.Clone(element)}, via: route.NodeID(via), poppedAt: time.Now()}
+func (r *Replicator) Deliver(tunnel uint64, db uint16, source uint8, blocking bool, key, element []byte) (id uint64) {
+	both, now := slices.Concat(key, element), time.Now()
+	d := &openDelivery{Delivery: Delivery{db, source, both[:len(key)], both[len(key):]}, tunnel: tunnel, blocking: blocking, poppedAt: now}
 	x := &r.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	if source > lastListSource {
+		if now.Sub(x.keepsMembersAt) > reviewGapMax {
+			x.keepsMembers, x.keepsMembersAt = r.env.AllKeepMembers(), now
+		}
+		if !x.keepsMembers {
+			return 0
+		}
+	}
 	x.inherit()
 	return x.open(d)
 }
@@ -106,13 +129,13 @@ func (x *deliveries) open(d *openDelivery) (id uint64) {
 }
 
 // Replied implements command.Deliveries.
-func (r *Replicator) Replied(ids []uint64, fd int, barrier uint64) {
+func (r *Replicator) Replied(ids []uint64, fd int, barrier, endBytes uint64) {
 	written, _ := link.BytesWritten(fd)
 	r.deliveries.mu.Lock()
 	defer r.deliveries.mu.Unlock()
 	for _, id := range ids {
 		if d := r.deliveries.unsettled[id]; d != nil {
-			d.replied, d.fd, d.barrier, d.writtenBefore = true, fd, barrier, written
+			d.replied, d.fd, d.barrier, d.writtenBefore, d.endBytes = true, fd, barrier, written, endBytes
 		}
 	}
 }
@@ -121,16 +144,19 @@ func (r *Replicator) Replied(ids []uint64, fd int, barrier uint64) {
 // reply has been written, so a request counts only if the peer has acknowledged all replies. A former owner leaves its
 // deliveries to the next one.
 func (r *Replicator) Settle(ids []uint64, fd int) (n int) {
-	if unacked, broken := link.SocketState(fd); unacked > 0 || broken {
-		return 0
-	}
+	unacked, broken := link.SocketState(fd)
 	r.deliveries.mu.Lock()
 	defer r.deliveries.mu.Unlock()
 	for i, id := range ids {
-		if d := r.deliveries.unsettled[id]; d != nil && !d.returned {
-			if !r.ownership.executes(0) || r.env.Confirmed.Load() < d.barrier {
-				return i
-			}
+		switch d := r.deliveries.unsettled[id]; {
+		case d == nil || d.returned:
+		case !r.ownership.executes(0) || r.env.Confirmed.Load() < d.barrier:
+			return i
+		case d.tunnel != 0:
+			d.taken = true
+		case unacked > 0 || broken:
+			return i
+		default:
 			r.deliveries.settle(id)
 		}
 	}
@@ -145,13 +171,26 @@ func (r *Replicator) IsOpen(id uint64) bool {
 	return d != nil && !d.returned
 }
 
-// Return implements command.Deliveries.
-func (r *Replicator) Return(id uint64) {
-	r.deliveries.mu.Lock()
-	defer r.deliveries.mu.Unlock()
-	if d := r.deliveries.unsettled[id]; d != nil {
-		d.returned = true
-		r.nudge()
+// Closed implements command.Deliveries.
+func (r *Replicator) Closed(ids []uint64, reset bool) {
+	x := &r.deliveries
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	v := review{sockets: map[int]socketState{}}
+	for _, id := range ids {
+		d := x.unsettled[id]
+		if d == nil || d.returned {
+			continue
+		}
+		mayHaveArrived := d.replied && d.survivesReset() && r.env.Confirmed.Load() >= d.barrier
+		switch {
+		case mayHaveArrived && d.tunnel != 0: // the last receipt decides
+		case mayHaveArrived && reset && r.ownership.executes(0) && (d.written || v.socket(d).written > d.writtenBefore):
+			x.settle(id)
+		default:
+			d.returned = true
+			r.nudge()
+		}
 	}
 }
 
@@ -175,12 +214,12 @@ func (snd *sender) cut() {
 }
 
 // A review is one pass over the unsettled deliveries. Thousands of them can share a connection, so it reads each socket
-// and probes each follower only once.
+// only once.
 type review struct {
 	now     time.Time
 	passed  time.Duration
 	sockets map[int]socketState
-	probes  map[*follower]uint64 // the frame
+	tunnels map[uint64]bool // whose receipts are needed
 }
 
 type socketState struct {
@@ -215,24 +254,40 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 	if len(snd.commitPoints) > 0 && now.Sub(snd.commitPoints[0].at) > settleAfter/2 {
 		passed = 0
 	}
-	v := review{now, passed, map[int]socketState{}, map[*follower]uint64{}}
+	v := review{now, passed, map[int]socketState{}, map[uint64]bool{}}
 	lost, mayPush := map[uint64]Delivery{}, !x.pushing && now.Sub(x.refusedAt) > pushRetry
 	for id, d := range x.unsettled {
-		if m := snd.state.Member(d.via); m != nil && m.Down && !m.Resigned {
-			d.returned = true
-		}
-		if !d.returned && snd.isReceived(d, &v) && snd.isDue(d, &v) {
+		if !d.returned && snd.reviewDelivery(d, &v) {
 			x.settle(id)
 		}
 		if d.returned && mayPush {
 			lost[id] = d.Delivery
 		}
 	}
+	snd.r.askReceipts(v.tunnels)
 	x.reviewedAt = time.Now() // the loops need the mutex between two reviews, however long one takes
 	if len(lost) > 0 && !snd.r.LacksCopies() {
 		x.pushing = true
 		snd.r.running.Go(func() { snd.r.putBack(lost) })
 	}
+}
+
+// reviewDelivery reports whether a delivery is settled. It sets d.returned if that has become impossible.
+func (snd *sender) reviewDelivery(d *openDelivery, v *review) bool {
+	if d.tunnel == 0 {
+		return snd.isReceived(d, v) && d.isDue()
+	}
+	if m := snd.state.Member(route.NodeID(link.TunnelNode(d.tunnel))); m == nil || m.Down && !m.Resigned {
+		d.returned = true
+		return false
+	}
+	if !d.replied || snd.env.Confirmed.Load() < d.barrier {
+		d.late = v.now.Sub(d.poppedAt) > lateAfter
+		return false
+	}
+	v.tunnels[d.tunnel] = true
+	receipt, askedAt := snd.r.deliveries.receipt(d.tunnel)
+	return d.reviewTunneled(receipt, askedAt, v)
 }
 
 // isReceived reports whether the peer has acknowledged the reply. It gives the delivery up if that does not happen.
@@ -255,40 +310,36 @@ func (snd *sender) isReceived(d *openDelivery, v *review) bool {
 	return false
 }
 
-// isDue reports whether the client has had time to take charge of a delivery that has left this node.
-func (snd *sender) isDue(d *openDelivery, v *review) bool {
-	f := snd.followers[d.via]
-	switch {
-	case d.age < settleAfter || d.late && d.age < settleLate:
-		return false
-	case d.via == 0:
-		return true
-	case f == nil:
-		return d.age > settleUnheard
-	case !f.failed && (d.probed != f || d.failures != f.failures):
-		if _, ok := v.probes[f]; !ok {
-			f.seal()
-			f.enqueue(newFrame(frameDeliveries))
-			v.probes[f] = f.sealed
-		}
-		d.probed, d.frame, d.failures = f, v.probes[f], f.failures
-	}
-	return d.probed == f && d.failures == f.failures && f.acked >= d.frame
-}
-
-// putBack pushes deliveries back onto their lists, the last one first, until one is refused.
-func (r *Replicator) putBack(lost map[uint64]Delivery) {
-	x, ids := &r.deliveries, slices.Sorted(maps.Keys(lost))
-	var err error
-	pushed := 0
-	for _, id := range slices.Backward(ids) {
-		if err = r.env.Redeliver(lost[id]); err != nil {
+// nextPush returns the first deliveries of a list that one request can put back.
+func nextPush(ids []uint64, lost map[uint64]Delivery) (batch []Delivery) {
+	first, size := lost[ids[0]], 0
+	for _, id := range ids {
+		d := lost[id]
+		if d.DB != first.DB || d.Source != first.Source || !bytes.Equal(d.Key, first.Key) || len(batch) == pushElementsMax || size > pushBytesMax {
 			break
 		}
-		pushed++
+		batch, size = append(batch, d), size+len(d.Element)
+	}
+	return batch
+}
+
+// putBack returns deliveries to their keys, the last one first, until one is refused.
+func (r *Replicator) putBack(lost map[uint64]Delivery) {
+	x, ids := &r.deliveries, slices.Sorted(maps.Keys(lost))
+	slices.Reverse(ids)
+	var err error
+	pushed := 0
+	for pushed < len(ids) {
+		batch := nextPush(ids[pushed:], lost)
+		if err = r.env.Redeliver(batch); err != nil {
+			break
+		}
 		x.mu.Lock()
-		x.settle(id)
+		for _, id := range ids[pushed:][:len(batch)] {
+			x.settle(id)
+		}
 		x.mu.Unlock()
+		pushed += len(batch)
 	}
 	if pushed > 0 {
 		r.env.Log.Info("popped elements that may not have reached their clients are back on their lists", "elements", pushed)

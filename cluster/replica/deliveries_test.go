@@ -3,8 +3,9 @@ package replica
 import (
 	"sync/atomic"
 	"testing"
+	"time"
 
-	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/link"
 )
 
 // A review has one state for each socket, so the test can supply it.
@@ -33,18 +34,43 @@ func TestDeliveriesBehindAFullSocketGoBack(t *testing.T) {
 	}
 }
 
-func TestDeliveriesShareAProbe(t *testing.T) {
-	r := newReplicator(Env{Confirmed: new(atomic.Uint64)})
-	f := &follower{sender: &r.sender, id: 2}
-	r.sender.followers = map[route.NodeID]*follower{2: f}
-	v := review{probes: map[*follower]uint64{}}
-	list := []*openDelivery{{via: 2, age: settleAfter}, {via: 2, age: settleAfter}}
-	for _, want := range []bool{false, true} {
-		for i, d := range list {
-			if r.sender.isDue(d, &v) != want || f.sealed != 1 {
-				t.Errorf("delivery %d: want due %v after one frame, have %d frames", i, want, f.sealed)
+func TestReceiptsDecideTunneledDeliveries(t *testing.T) {
+	const end, open, settled, returned = 100, "open", "settled", "returned"
+	for _, c := range []struct {
+		name     string
+		delivery openDelivery
+		receipt  link.Receipt
+		passed   time.Duration // at each of three reviews
+		isFresh  bool          // the node still answers
+		want     string
+	}{
+		{"the reply is on its way", openDelivery{taken: true}, link.Receipt{Bytes: end - 1, State: link.ClientOpen}, time.Second, true, open},
+		{"the client is cut off", openDelivery{taken: true}, link.Receipt{Bytes: end - 1, State: link.ClientOpen}, returnUnacked, true, returned},
+		{"it closed too early", openDelivery{}, link.Receipt{Bytes: end - 1, State: link.ClientReset}, 0, true, returned},
+		{"its node has restarted", openDelivery{taken: true}, link.Receipt{}, 0, true, returned},
+		{"it has the reply", openDelivery{}, link.Receipt{Bytes: end, State: link.ClientOpen}, 0, true, open},
+		{"and has had time", openDelivery{}, link.Receipt{Bytes: end, State: link.ClientOpen}, settleAfter, true, settled},
+		{"but its node is silent", openDelivery{}, link.Receipt{Bytes: end, State: link.ClientOpen}, settleAfter, false, open},
+		{"but the reply was late", openDelivery{late: true}, link.Receipt{Bytes: end, State: link.ClientOpen}, settleAfter, true, open},
+		{"and has sent a request", openDelivery{taken: true}, link.Receipt{Bytes: end, State: link.ClientClosed}, 0, true, settled},
+		{"and has closed in order", openDelivery{blocking: true}, link.Receipt{Bytes: end, State: link.ClientFinished}, 0, true, settled},
+		{"a reset after LPOP", openDelivery{}, link.Receipt{Bytes: end, State: link.ClientReset}, 0, true, settled},
+		{"a reset after BLPOP", openDelivery{blocking: true}, link.Receipt{Bytes: end, State: link.ClientReset}, 0, true, returned},
+	} {
+		d, v, got := &c.delivery, review{now: time.Unix(1, 0), passed: c.passed}, open
+		d.endBytes = end
+		for i, askedAt := 0, v.now; i < 3 && got == open; i++ {
+			if v.now = v.now.Add(c.passed); c.isFresh {
+				askedAt = v.now
+			}
+			if d.reviewTunneled(c.receipt, askedAt, &v) {
+				got = settled
+			} else if d.returned {
+				got = returned
 			}
 		}
-		f.acked = f.sealed
+		if got != c.want {
+			t.Errorf("%s: the delivery is %s, want %s", c.name, got, c.want)
+		}
 	}
 }

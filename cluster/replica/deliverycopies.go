@@ -14,12 +14,11 @@ import (
 // list outlasts any number of failovers. After a failover the new owner takes the last pops from whichever replica has
 // them, so it also collects all replicas' lists.
 
-// In a frameDeliveries each entry is an ID (u64) and a kind (u8). Unless that is deliverySettled, the database (u16)
-// follows, and the key and the element, each after its length (u32).
+// In a frameDeliveries each entry is an ID (u64) and a kind (u8). Unless that is deliverySettled, it is the
+// Delivery.Source. The database (u16) follows, and the key and the element, each after its length (u32).
 const (
-	deliverySettled = iota
-	deliveryLeft
-	deliveryRight
+	deliverySettled = 0
+	lastListSource  = 2 // release 1.0.0-rc1 takes any other source for a list's
 )
 
 // allDeliveries is the ID whose settlement begins a whole list.
@@ -30,11 +29,7 @@ func appendSettled(b []byte, id uint64) []byte {
 }
 
 func appendDelivery(b []byte, id uint64, d Delivery) []byte {
-	kind := byte(deliveryRight)
-	if d.Left {
-		kind = deliveryLeft
-	}
-	b = binary.LittleEndian.AppendUint16(append(binary.LittleEndian.AppendUint64(b, id), kind), d.DB)
+	b = binary.LittleEndian.AppendUint16(append(binary.LittleEndian.AppendUint64(b, id), d.Source), d.DB)
 	for _, field := range [][]byte{d.Key, d.Element} {
 		b = append(binary.LittleEndian.AppendUint32(b, uint32(len(field))), field...)
 	}
@@ -52,7 +47,7 @@ func parseDeliveries(b []byte, f func(id uint64, d *Delivery)) bool {
 		if len(b) < 2 {
 			return false
 		}
-		d := Delivery{DB: binary.LittleEndian.Uint16(b), Left: kind == deliveryLeft}
+		d := Delivery{DB: binary.LittleEndian.Uint16(b), Source: kind}
 		b = b[2:]
 		for _, field := range []*[]byte{&d.Key, &d.Element} {
 			if len(b) < 4 || int64(binary.LittleEndian.Uint32(b)) > int64(len(b)-4) {

@@ -60,7 +60,7 @@
 // lacks, and sends the others those that they lack (failover.go).
 //
 // Where one node owns all slots, a failover keeps each command whole (oneowner.go), and puts back the
-// jobs that clients have just popped (deliveries.go, deliverycopies.go).
+// jobs that clients have just popped (deliveries.go, deliverycopies.go, receipts.go).
 //
 // # Anti-entropy
 //
@@ -81,7 +81,7 @@
 //     flush has no sequence: if only some replicas have an unacknowledged one, anti-entropy finds it.
 //  8. A restarted process takes over no slot until the voters know that its predecessor's memory is gone.
 //  9. Data that a node had of a slot before others continued without it is never served again, except where
-//     no other copy is left, with one owner or at level quorum.
+//     no other copy is left.
 //  10. Where replies wait for the disk at level quorum, every acknowledged change is on the disks of all
 //     in-sync replicas.
 //

@@ -26,6 +26,7 @@ const (
 	frameCount      = 'c' // asks how many keys of database 0 the node owns; the reply is a RESP integer
 	frameDeliveries = 'd' // popped elements: see deliveries.go
 	frameKeptQuery  = 'e' // asks for the deliveries that the node keeps
+	frameReceipts   = 'R' // asks what has reached the clients of tunnels: see receipts.go
 	frameQuery      = 'a' // an epoch and a round; a node that knows the epoch returns its sequence of each slot
 )
 

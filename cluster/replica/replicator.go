@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/dio"
@@ -62,8 +63,13 @@ type Env struct {
 
 	WakeLoop func(loop int) // resumes a loop's sessions that wait for the log
 
-	DatabasesChanged func()               // Store.Databases has changed
-	Redeliver        func(Delivery) error // pushes an element back onto its list; after an error it is called again
+	DatabasesChanged func() // Store.Databases has changed
+
+	// Redeliver puts back elements that have the same database, key and source; after an error it is called again.
+	Redeliver func([]Delivery) error
+	// Receipt answers for one of this node's tunnels. AllKeepMembers reports whether all nodes can put back members of sets.
+	Receipt        func(tunnel uint64) link.Receipt
+	AllKeepMembers func() bool
 
 	// Logged is the last group that the log has on disk; nil if no reply waits for that. Full reports to a loop that the
 	// log has no room, as worker.Log does; nil if there is no log.

@@ -154,6 +154,10 @@ func (s *session) dispatch(in []byte, out *wire.Out) (n int, next wire.Next) {
 		}
 	case s.frame[4] == framePurge && len(b) == setBytes:
 		s.work = s.r.startPurge(b, s.loop)
+	case s.frame[4] == frameReceipts && len(b)%8 == 0:
+		out.Buf = s.r.appendReceipts(out.Buf, b)
+		s.done()
+		return len(in), wire.More
 	case s.frame[4] == frameCount:
 		s.work = s.r.newCount(s.loop)
 	case s.frame[4] == frameHintsBegin || s.frame[4] == frameHints: // stored on disk, so applyMu is not needed

@@ -243,6 +243,12 @@ const (
 // Changes are what happened since the locks were taken, until Unlock.
 func (s *Space) Changes() []Change { return s.changes }
 
+// HasChanged reports whether Changes has a key of the selected database.
+func (s *Space) HasChanged(name []byte) bool {
+	db := s.find(name).DB
+	return slices.ContainsFunc(s.changes, func(c Change) bool { return c.DB == db && equal(c.Name, name) })
+}
+
 func (s *Space) note(k *slab.Key, t Type, what What) {
 	s.changes = append(s.changes, Change{k.DB, k.Bytes, t, what})
 }

@@ -20,6 +20,8 @@ type Cluster interface {
 	Partial() bool
 	// Whole reports whether this node executes all requests of its clients, which then see a single server.
 	Whole() bool
+	// Replicas returns the Redis addresses of the nodes that replicate all keys of this one.
+	Replicas() []string
 	// OwnSlots returns the slots that the table gives to this node, and whether clients speak Redis Cluster.
 	OwnSlots() (owns func(slot uint16) bool, redirects bool)
 	// Confirm returns how many replicas have the changes made so far. It waits a moment for enough of them. lost means

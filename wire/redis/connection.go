@@ -245,17 +245,10 @@ func reset(c *command.Call) {
 	s := of(c)
 	s.tx = nil
 	s.unwatch()
-	if s.subs.any() { // as for UNSUBSCRIBE
-		awaitsScripts := !s.Interrupts() // a busy script may never end
-		if awaitsScripts {
-			c.Space.LockWidening(nil, c.NowMS)
-		}
-		taken := s.worker.lockMessages()
+	if w := s.worker; s.subs.any() && w.changeSubscriptions(s.unsubscribeAll) != nil { // RESET is answered while a script is busy
+		taken := w.lockMessages()
 		s.unsubscribeAll()
-		s.worker.unlockMessages(taken)
-		if awaitsScripts {
-			c.Space.Unlock()
-		}
+		w.unlockMessages(taken)
 	}
 	s.stopTracking()
 	s.stopMonitor()

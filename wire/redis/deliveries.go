@@ -8,46 +8,47 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// deliveries follows the elements of a client's blocking pops until the client has taken charge of them.
+// deliveries follows the elements that a client has popped until the client has taken charge of them.
 type deliveries struct {
-	to  command.Deliveries
-	via uint16 // the node through which the client is connected; 0: this one
-	fd  int
+	to     command.Deliveries
+	tunnel uint64 // through which the client is connected; 0: it is this node's
+	fd     int
 
-	replied   []uint64 // their reply has been written
-	pruneAt   int      // the length of replied at which its settled deliveries are removed
-	pipelined bool     // the last turn left input, which says nothing about its replies
-	feeding   bool
+	outputBytes uint64   // of the session, so far
+	replied     []uint64 // their reply has been written
+	lastTaken   uint64   // the last one that has left replied. If it came through a tunnel, it may still await its receipt
+	pruneAt     int      // the length of replied at which its settled deliveries are removed
+	pipelined   bool     // the last turn left input, which says nothing about its replies
+	inTurn      bool
 
 	mu     sync.Mutex // another loop may serve the blocked command
 	popped []uint64   // their reply has not been written yet
 	closed bool
 }
 
-// TrackDeliveries reports the elements of the client's blocking pops from now on.
-func (s *session) TrackDeliveries(to command.Deliveries, via uint16, fd int) {
+// TrackDeliveries reports the elements that the client pops from now on.
+func (s *session) TrackDeliveries(to command.Deliveries, tunnel uint64, fd int) {
 	if s.deliveries == nil {
-		s.deliveries = &deliveries{to: to, via: via, fd: fd}
+		s.deliveries = &deliveries{to: to, tunnel: tunnel, fd: fd}
 	}
 }
 
 // HasOpenDeliveries reports whether the client may still turn out to have missed an element.
 func (s *session) HasOpenDeliveries() bool {
 	x := s.deliveries
-	return x != nil && slices.ContainsFunc(x.replied, x.to.IsOpen)
+	return x != nil && (x.lastTaken != 0 && x.to.IsOpen(x.lastTaken) || slices.ContainsFunc(x.replied, x.to.IsOpen))
 }
 
 // Deliver is for command.Call.Deliver. The key is locked, so the delivery is known before the pop's effect.
-func (s *session) Deliver(left bool, key, element []byte) {
+func (s *session) Deliver(from command.Source, blocking bool, key, element []byte) {
 	x := s.deliveries
-	if x == nil {
-		return
-	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if id := x.to.Deliver(x.via, s.db, left, key, element); x.closed {
-		x.to.Return(id)
-	} else {
+	switch id := x.to.Deliver(x.tunnel, s.db, uint8(from), blocking, key, element); {
+	case id == 0:
+	case x.closed:
+		x.to.Closed([]uint64{id}, false)
+	default:
 		x.popped = append(x.popped, id)
 	}
 }
@@ -57,16 +58,44 @@ func (x *deliveries) feed(s *session, in []byte, out *wire.Out) (used int, next 
 	if len(in) > 0 && !x.pipelined {
 		x.settle()
 	}
-	x.feeding = true
+	defer x.endTurn(s, out, x.beginTurn(out))
 	used, next = s.Feed(in, out)
-	x.feeding, x.pipelined = false, used < len(in)
+	x.pipelined = used < len(in)
 	return used, next
+}
+
+// resume wraps session.Resume.
+func (x *deliveries) resume(s *session, out *wire.Out) wire.Next {
+	defer x.endTurn(s, out, x.beginTurn(out))
+	return s.Resume(out)
+}
+
+func (x *deliveries) beginTurn(out *wire.Out) (pendingBytes int) {
+	x.inTurn = true
+	return out.Len()
+}
+
+func (x *deliveries) endTurn(s *session, out *wire.Out, pendingBytes int) {
+	x.inTurn = false
+	x.outputBytes += uint64(out.Len() - pendingBytes)
+	x.noteReplies(out, s.waiter)
+}
+
+// SettleDeliveries is called when the client sends nothing more. The receipts of a tunnel show that by themselves.
+func (s *session) SettleDeliveries() {
+	if x := s.deliveries; x != nil && x.tunnel == 0 {
+		x.settle()
+	}
 }
 
 // settle keeps the deliveries whose replies have not reached the client, since they go back if the connection breaks.
 func (x *deliveries) settle() {
-	if len(x.replied) > 0 {
-		x.replied = slices.Delete(x.replied, 0, x.to.Settle(x.replied, x.fd))
+	if len(x.replied) == 0 {
+		return
+	}
+	if n := x.to.Settle(x.replied, x.fd); n > 0 {
+		x.lastTaken = x.replied[n-1]
+		x.replied = slices.Delete(x.replied, 0, n)
 	}
 }
 
@@ -80,7 +109,7 @@ func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
 	if len(x.popped) == 0 || t != nil && t.claimed.Load() { // a claimed waiter is being served, and its session will be resumed
 		return
 	}
-	x.to.Replied(x.popped, x.fd, out.Barrier)
+	x.to.Replied(x.popped, x.fd, out.Barrier, x.outputBytes)
 	if len(x.replied) >= max(x.pruneAt, pruneMin) {
 		x.replied = slices.DeleteFunc(x.replied, func(id uint64) bool { return !x.to.IsOpen(id) })
 		x.pruneAt = 2 * len(x.replied)
@@ -89,16 +118,10 @@ func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
 	x.popped = x.popped[:0]
 }
 
-// close returns the elements that the client cannot have received, or may not have unless it has closed in order.
-func (x *deliveries) close(orderly bool) {
+// close gives up the open deliveries. After an orderly end there are none, since cluster/forward waits for them.
+func (x *deliveries) close(why wire.Reason) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.closed = true; orderly {
-		x.settle()
-		x.replied = nil // replies before a QUIT are still written, and settle with time
-	}
-	for _, id := range append(x.replied, x.popped...) {
-		x.to.Return(id)
-	}
-	x.replied, x.popped = nil, nil
+	x.to.Closed(append(x.replied, x.popped...), why == wire.ByError)
+	x.closed, x.replied, x.popped = true, nil, nil
 }

@@ -250,6 +250,9 @@ func (w *worker) run(row *command.Spec, args [][]byte) {
 		}
 		w.unlock(c.Events)
 	}
+	if w.countsSubscribers {
+		w.endCounting()
+	}
 	w.done(row, args, c.Errors != failed)
 	if keyed && !row.Walks {
 		w.Handle.NoteHold(w.clock - from)
@@ -325,7 +328,7 @@ func (w *worker) lock(row *command.Spec, args [][]byte) bool {
 	case row.Scripts:
 		return w.lockScript(row, args)
 	case len(w.keys) == 0 || w.keys[0].Access&command.NotKey != 0:
-		return (row.Walks || row.Subscribes) && w.space.LockWidening(nil, w.call.NowMS)
+		return row.Walks && w.space.LockWidening(nil, w.call.NowMS)
 	}
 	w.names = w.names[:0]
 	for _, k := range w.keys {

@@ -1,7 +1,10 @@
 package redis
 
 import (
+	"runtime"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
@@ -12,9 +15,59 @@ import (
 //  1. A command sends all its messages under that lock, while its keys are still locked. So every subscriber gets the
 //     same order, and the messages of a transaction or script stay together.
 //  2. A subscribed client's own command takes the lock too, and puts the messages so far before its reply.
-//  3. Subscriptions change under that lock, and only while no script or transaction runs that may count subscribers
-//     (command.Spec.Subscribes). A transaction that changes them locks all keys, and holds that lock throughout.
-//     A connection that closes waits for neither.
+//  3. Subscriptions change under that lock, and not between the moment at which a script or transaction first counts
+//     subscribers and its end (subscriptionGate). A transaction that changes them locks all keys, and holds that lock
+//     throughout. A connection that closes waits for neither.
+//
+// A command that has nothing to send, or nobody to send it to, does not take the lock.
+
+// A subscriptionGate is a read-write lock that prefers writers. Its readers are the scripts and transactions that have
+// counted subscribers, and its writers the commands that change subscriptions. Server.messageOrder excludes those from
+// each other.
+type subscriptionGate struct {
+	counting, changing atomic.Int32
+}
+
+// beginCounting keeps subscriptions as they are until the script or transaction that runs has sent its messages.
+func (w *worker) beginCounting() {
+	if !w.locked || w.countsSubscribers || w.ordersMessages {
+		return
+	}
+	gate := &w.server.subscriptions
+	for times := 0; ; times++ {
+		if gate.counting.Add(1); gate.changing.Load() == 0 {
+			w.countsSubscribers = true
+			return
+		}
+		gate.counting.Add(-1)
+		if runtime.Gosched(); times > lockYields {
+			time.Sleep(50 * time.Microsecond)
+		}
+	}
+}
+
+func (w *worker) endCounting() {
+	w.countsSubscribers = false
+	w.server.subscriptions.counting.Add(-1)
+}
+
+// changeSubscriptions calls change under the rules above. It returns a busy script instead, which may never end.
+func (w *worker) changeSubscriptions(change func()) (busy *scriptRun) {
+	if gate := &w.server.subscriptions; !w.locked {
+		gate.changing.Add(1)
+		defer gate.changing.Add(-1)
+		for times := 0; gate.counting.Load() > 0; times++ {
+			if busy = w.server.busy.Load(); busy != nil {
+				return busy
+			}
+			w.patience(times)
+		}
+	}
+	defer w.unlockMessages(w.lockMessages())
+	w.publishHeld() // to the subscriptions that they were counted for
+	change()
+	return nil
+}
 
 // lockMessages takes Server.messageOrder, and reports false if the worker has it already. No key may be locked afterwards.
 func (w *worker) lockMessages() (taken bool) {
@@ -41,7 +94,8 @@ func (w *worker) unlockMessages(taken bool) {
 
 // publishAll publishes the events of a command, and what it has held back. Its keys are locked.
 func (w *worker) publishAll(events []command.Event) {
-	if w.server.knobs.events.Load() == 0 {
+	want := command.Class(w.server.knobs.events.Load())
+	if !slices.ContainsFunc(events, func(e command.Event) bool { return e.Class&want != 0 }) {
 		events = nil
 	}
 	if w.server.hub.Any() && (len(events)+len(w.events) > 0 || w.current.subs.any()) {

@@ -27,55 +27,63 @@ var (
 	messageWords     = [...]string{"message", "pmessage", "smessage"}
 )
 
-func subscribeTo(kind subscriptionKind) func(*command.Call) {
+// subscriptionCommand returns the handler of a command that changes subscriptions.
+func subscriptionCommand(change func(*session, *command.Call, subscriptionKind), kind subscriptionKind) func(*command.Call) {
 	return func(c *command.Call) {
 		s := of(c)
-		defer s.worker.unlockMessages(s.worker.lockMessages())
-		s.worker.publishHeld() // to the subscriptions that they were counted for
-		defer s.keepPushed(len(c.Buf))
-		for _, a := range c.Args[1:] {
-			name := string(a)
-			if _, there := s.subs[kind][name]; !there {
-				if s.subs[kind] == nil {
-					s.subs[kind] = map[string]struct{}{}
-				}
-				s.subs[kind][name] = struct{}{}
-				s.worker.server.hub.Subscribe(kind, name, s)
-			}
-			c.Push(3)
-			c.BulkString(subscribeWords[kind])
-			c.Bulk(a)
-			c.Int(int64(s.subs.count(kind)))
+		if busy := s.worker.changeSubscriptions(func() { change(s, c, kind) }); busy != nil {
+			c.Error(busy.busyText())
 		}
 	}
 }
 
+func subscribeTo(kind subscriptionKind) func(*command.Call) {
+	return subscriptionCommand(addSubscriptions, kind)
+}
+
 func unsubscribeFrom(kind subscriptionKind) func(*command.Call) {
-	return func(c *command.Call) {
-		s := of(c)
-		defer s.worker.unlockMessages(s.worker.lockMessages())
-		s.worker.publishHeld() // to the subscriptions that they were counted for
-		defer s.keepPushed(len(c.Buf))
-		names := slices.Sorted(maps.Keys(s.subs[kind]))
-		if len(c.Args) > 1 {
-			names = names[:0]
-			for _, a := range c.Args[1:] {
-				names = append(names, string(a))
+	return subscriptionCommand(removeSubscriptions, kind)
+}
+
+func addSubscriptions(s *session, c *command.Call, kind subscriptionKind) {
+	defer s.keepPushed(len(c.Buf))
+	for _, a := range c.Args[1:] {
+		name := string(a)
+		if _, there := s.subs[kind][name]; !there {
+			if s.subs[kind] == nil {
+				s.subs[kind] = map[string]struct{}{}
 			}
+			s.subs[kind][name] = struct{}{}
+			s.worker.server.hub.Subscribe(kind, name, s)
 		}
-		if len(names) == 0 {
-			c.Push(3)
-			c.BulkString(unsubscribeWords[kind])
-			c.Null()
-			c.Int(int64(s.subs.count(kind)))
+		c.Push(3)
+		c.BulkString(subscribeWords[kind])
+		c.Bulk(a)
+		c.Int(int64(s.subs.count(kind)))
+	}
+}
+
+func removeSubscriptions(s *session, c *command.Call, kind subscriptionKind) {
+	defer s.keepPushed(len(c.Buf))
+	names := slices.Sorted(maps.Keys(s.subs[kind]))
+	if len(c.Args) > 1 {
+		names = names[:0]
+		for _, a := range c.Args[1:] {
+			names = append(names, string(a))
 		}
-		for _, name := range names {
-			s.unsubscribe(kind, name)
-			c.Push(3)
-			c.BulkString(unsubscribeWords[kind])
-			c.BulkString(name)
-			c.Int(int64(s.subs.count(kind)))
-		}
+	}
+	if len(names) == 0 {
+		c.Push(3)
+		c.BulkString(unsubscribeWords[kind])
+		c.Null()
+		c.Int(int64(s.subs.count(kind)))
+	}
+	for _, name := range names {
+		s.unsubscribe(kind, name)
+		c.Push(3)
+		c.BulkString(unsubscribeWords[kind])
+		c.BulkString(name)
+		c.Int(int64(s.subs.count(kind)))
 	}
 }
 
@@ -110,9 +118,13 @@ func (w *worker) publish(kind subscriptionKind, name string, message []byte) int
 // order with its keyspace events: as an event without a class, whose In is the kind.
 func (w *worker) publishInOrder(kind subscriptionKind, name string, message []byte) int {
 	if !w.locked {
+		if !w.server.hub.Any() {
+			return 0
+		}
 		defer w.unlockMessages(w.lockMessages())
 		return w.publish(kind, name, message)
 	}
+	w.beginCounting()
 	n := w.publishTo(kind, name, message, w.sendsAtOnce)
 	if n > 0 {
 		w.events = append(w.events, command.Event{Name: name, Key: slices.Clone(message), In: uint16(kind)})
@@ -209,6 +221,7 @@ func publishSharded(c *command.Call) {
 func channelNames(kind subscriptionKind) func(*command.Call) {
 	return func(c *command.Call) {
 		w := of(c).worker
+		w.beginCounting()
 		defer w.unlockMessages(w.lockMessages())
 		names := w.server.hub.Names(kind)
 		if len(c.Args) > 2 {
@@ -224,6 +237,7 @@ func channelNames(kind subscriptionKind) func(*command.Call) {
 func channelCounts(kind subscriptionKind) func(*command.Call) {
 	return func(c *command.Call) {
 		w := of(c).worker
+		w.beginCounting()
 		defer w.unlockMessages(w.lockMessages())
 		c.Array(2 * (len(c.Args) - 2))
 		for _, a := range c.Args[2:] {
@@ -235,6 +249,7 @@ func channelCounts(kind subscriptionKind) func(*command.Call) {
 
 func patternCount(c *command.Call) {
 	w := of(c).worker
+	w.beginCounting()
 	defer w.unlockMessages(w.lockMessages())
 	c.Int(int64(w.server.hub.NameCount(patternSubscription)))
 }

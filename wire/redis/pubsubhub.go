@@ -26,6 +26,7 @@ type pubSubHub[T comparable] struct {
 	mu     sync.RWMutex
 	lists  [subscriptionKinds]map[string][]T
 	orders []string // of patterns, as they came
+	held   bool     // see Hold
 }
 
 // newPubSubHub returns a pubSubHub without subscribers.
@@ -64,7 +65,19 @@ func (h *pubSubHub[T]) Unsubscribe(kind subscriptionKind, name string, t T) {
 	if kind == patternSubscription {
 		h.orders = slices.DeleteFunc(h.orders, func(p string) bool { return p == name })
 	}
-	h.any.Store(len(h.lists[channelSubscription])+len(h.lists[patternSubscription])+len(h.lists[shardSubscription]) > 0)
+	h.updateAny()
+}
+
+func (h *pubSubHub[T]) updateAny() {
+	h.any.Store(h.held || len(h.lists[channelSubscription])+len(h.lists[patternSubscription])+len(h.lists[shardSubscription]) > 0)
+}
+
+// Hold keeps Any true while a transaction changes subscriptions, so that nobody acts on a state in the middle of it.
+func (h *pubSubHub[T]) Hold(held bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.held = held
+	h.updateAny()
 }
 
 // Publish calls tell with who has subscribed to a channel, then to patterns that match it, and

@@ -95,6 +95,9 @@ func TestConfinedScriptsRunInParallel(t *testing.T) {
 	for run := r.server.oldestScript(); run == nil || !run.is(runsScript); run = r.server.oldestScript() {
 		runtime.Gosched()
 	}
+	if got := b.callAlone("SUBSCRIBE", "news") + b.callAlone("RESET"); !strings.HasSuffix(got, ":1\r\n+RESET\r\n") {
+		t.Errorf("a subscription beside a running script: %q", got)
+	}
 	if got := b.callAlone("EVAL", count, "1", "b") + b.callAlone("FCALL", "count", "1", "b") + b.callAlone("SCRIPT", "KILL"); got != ":1\r\n:2\r\n+OK\r\n" {
 		t.Errorf("beside a running script: %q", got)
 	}

@@ -72,40 +72,41 @@ type Server struct {
 	generalPathOnly bool // tests: no command takes the short path
 	clockStands     bool // tests: time passes only between turns
 
-	clients      clients
-	users        *acl.Users
-	refusals     acl.Log
-	reporting    sync.Mutex // see reportLogin
-	password     string     // requirepass, as it was applied
-	waiters      *keyWaiters[*waiter]
-	absences     *keyWaiters[*absence]
-	hub          *pubSubHub[*session]
-	messageOrder sync.Mutex            // see messageorder.go
-	swaps        map[uint16]int        // how often SWAPDB has moved a database; written under all keys' locks
-	tracking     *trackingTable[int64] // by their numbers
-	slow         stats.SlowLog
-	latency      stats.LatencyMonitor
-	monitors     monitors
-	postponed    atomic.Int64 // clients whose request waits for the end of a pause
-	pause        pause
-	ends         ends
-	knobs        knobs
-	errors       stats.ErrorStats
-	scripts      script.Scripts
-	libraries    script.Libraries
-	versions     libraryVersions
-	userVersions userVersions
-	ending       atomic.Bool               // no script may run on for long
-	running      atomic.Pointer[scriptRun] // the script that runs, unless it is confined
-	busy         atomic.Pointer[scriptRun] // a script that has run for too long
-	debug        debugState
-	saving       saving
-	rewrites     rewrites
-	replica      *replication.State
-	counts       serverCounts
-	eventLoops   eventLoopStats
-	copyWaits    copyWaits
-	places       conf.Places
+	clients       clients
+	users         *acl.Users
+	refusals      acl.Log
+	reporting     sync.Mutex // see reportLogin
+	password      string     // requirepass, as it was applied
+	waiters       *keyWaiters[*waiter]
+	absences      *keyWaiters[*absence]
+	hub           *pubSubHub[*session]
+	subscriptions subscriptionGate
+	messageOrder  sync.Mutex            // see messageorder.go
+	swaps         map[uint16]int        // how often SWAPDB has moved a database; written under all keys' locks
+	tracking      *trackingTable[int64] // by their numbers
+	slow          stats.SlowLog
+	latency       stats.LatencyMonitor
+	monitors      monitors
+	postponed     atomic.Int64 // clients whose request waits for the end of a pause
+	pause         pause
+	ends          ends
+	knobs         knobs
+	errors        stats.ErrorStats
+	scripts       script.Scripts
+	libraries     script.Libraries
+	versions      libraryVersions
+	userVersions  userVersions
+	ending        atomic.Bool               // no script may run on for long
+	running       atomic.Pointer[scriptRun] // the script that runs, unless it is confined
+	busy          atomic.Pointer[scriptRun] // a script that has run for too long
+	debug         debugState
+	saving        saving
+	rewrites      rewrites
+	replica       *replication.State
+	counts        serverCounts
+	eventLoops    eventLoopStats
+	copyWaits     copyWaits
+	places        conf.Places
 
 	output       wire.Budget  // of replies that clients have not read
 	httpLoggedMS atomic.Int64 // see refuseHTTP
@@ -132,6 +133,9 @@ func New(env Env) (*Server, error) {
 		}
 	})
 	s.replica.InOneOwnerCluster = s.hasOneOwner
+	if env.Cluster != nil {
+		s.replica.ClusterReplicas = env.Cluster.Replicas
+	}
 	s.get, s.set, s.incr = s.table.Named([]byte("get")), s.table.Named([]byte("set")), s.table.Named([]byte("incr"))
 	s.clients.byID, s.swaps = map[int64]*session{}, map[uint16]int{}
 	s.counts.resetAtMS.Store(env.StartedAtMS)

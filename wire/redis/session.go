@@ -83,12 +83,12 @@ func (s *session) Feed(in []byte, out *wire.Out) (used int, next wire.Next) {
 	if s.killed.Load() {
 		return len(in), wire.Cut
 	}
+	if x := s.deliveries; x != nil && !x.inTurn {
+		return x.feed(s, in, out)
+	}
 	w := s.worker
 	if w.current != nil {
 		return s.feedBusy(in, out)
-	}
-	if x := s.deliveries; x != nil && !x.feeding {
-		return x.feed(s, in, out)
 	}
 	w.beginTurn(s, out)
 	defer w.endTurn(out)
@@ -225,6 +225,9 @@ func (s *session) Resume(out *wire.Out) wire.Next {
 	if s.killed.Load() {
 		return wire.Cut
 	}
+	if x := s.deliveries; x != nil && !x.inTurn {
+		return x.resume(s, out)
+	}
 	w := s.worker
 	if w.current != nil { // whose script runs for too long
 		return s.rest(out)
@@ -272,7 +275,7 @@ func (s *session) Filled(n int, _ *wire.Out) wire.Next {
 func (s *session) Close(why wire.Reason) {
 	s.dropWaiter()
 	if s.deliveries != nil {
-		s.deliveries.close(why == wire.ByPeer || s.closing)
+		s.deliveries.close(why)
 	}
 	s.forgetPostponed()
 	s.worker.Drop(&s.fetches)

@@ -109,6 +109,8 @@ func exec(c *command.Call) {
 	}
 	if w.lockTransaction(t, watched); t.subscribes {
 		defer w.unlockMessages(w.lockMessages())
+		w.server.hub.Hold(true)
+		defer w.server.hub.Hold(false)
 	}
 	if !w.unchanged(watched) {
 		c.NullArray()

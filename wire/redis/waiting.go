@@ -135,6 +135,7 @@ func (w *worker) serve(t *waiter, ready []byte) bool {
 	c := &w.late
 	c.Begin(t.row, t.args)
 	c.Space, c.NowMS, c.RESP3, c.MayWait, c.Session = w.space, w.call.NowMS, t.resp3, true, t.session
+	c.Tracked = t.session.deliveries != nil
 	if cap(c.Buf) > lateKept {
 		c.Buf = nil
 	}

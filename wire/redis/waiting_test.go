@@ -23,6 +23,22 @@ func TestServedByTheKeyThatChanged(t *testing.T) {
 	}
 }
 
+// A transaction fills a blocked command's second key first. Redis 7.0 serves it from that key, and 7.2 from its first one.
+func TestServedFromWhichKey(t *testing.T) {
+	for _, c := range [][2]string{{"blmpop 0 2 a b left", "rpush K x"}, {"blpop a b 0", "rpush K x"}, {"bzpopmin a b 0", "zadd K 1 x"}} {
+		for want, r := range map[string]*rig{"b": newRig(t), "a": newRig(t).as72()} {
+			reader, writer := r.dial(), r.dial()
+			reader.call(strings.Fields(c[0])...)
+			for _, request := range []string{"multi", strings.Replace(c[1], "K", "b", 1), strings.Replace(c[1], "K", "a", 1), "exec"} {
+				writer.call(strings.Fields(request)...)
+			}
+			if got := string(reader.reply()); !strings.Contains(got, "\n"+want+"\r") {
+				t.Errorf("%s: %q, want the key %s", c[0], got, want)
+			}
+		}
+	}
+}
+
 // TestServedInAnotherDatabase: MOVE fills a list from which somebody there waits to move on. Race builds see
 // whether the last list is locked.
 func TestServedInAnotherDatabase(t *testing.T) {

@@ -22,36 +22,37 @@ type worker struct {
 	server *Server
 	space  *object.Space
 
-	current        *session                  // whose turn it is
-	call           command.Call              // that runs
-	late           command.Call              // of a client that waited, and is served by the one that runs
-	keys           []command.KeyRef          // of the command that runs
-	names          [][]byte                  // likewise
-	ahead          resp.Batch                // the requests that come next
-	query          int                       // bytes of input from the command that runs on
-	mayGiveUp      bool                      // its request may be refused yet
-	gaveUp         *scriptRun                // the script that a request's locks were given up for, see patience
-	heldBytes      int                       // of the messages among events
-	ordersMessages bool                      // it has Server.messageOrder
-	oom            bool                      // there was no memory when the request began, see admit
-	locked         bool                      // keys are locked by who runs this command: EXEC, or a script
-	stale          []stale                   // copies that clients are to be told of
-	noted          int                       // how many of the changes were looked at for that
-	emptied        bool                      // it removed all keys of a database
-	events         []command.Event           // of commands that ran within another, or for a client that waited
-	machine        *script.Machine           // nil: no script has run yet
-	script         *scriptRun                // likewise
-	running        atomic.Pointer[scriptRun] // script, while it runs
-	confined       confinedCode              // what it runs, if it is confined to its declared keys
-	scripts        script.Cache
-	due            []slab.DueKey   // hashes whose expired fields are being removed
-	peeked         object.Peeked   // of the GET that runs
-	rewriteSkips   int             // see runInPlace
-	heapBytes      atomic.Int64    // of machine, at the last tick
-	fresh          []command.Event // of keys that were not there before
-	made           atomic.Int64    // changes of keys, ever
-	told           int64           // of them, to replicas
-	slowNS         int64           // from which duration a command is kept in the slow log
+	current           *session                  // whose turn it is
+	call              command.Call              // that runs
+	late              command.Call              // of a client that waited, and is served by the one that runs
+	keys              []command.KeyRef          // of the command that runs
+	names             [][]byte                  // likewise
+	ahead             resp.Batch                // the requests that come next
+	query             int                       // bytes of input from the command that runs on
+	mayGiveUp         bool                      // its request may be refused yet
+	gaveUp            *scriptRun                // the script that a request's locks were given up for, see patience
+	heldBytes         int                       // of the messages among events
+	ordersMessages    bool                      // it has Server.messageOrder
+	countsSubscribers bool                      // it is counted in Server.subscriptions
+	oom               bool                      // there was no memory when the request began, see admit
+	locked            bool                      // keys are locked by who runs this command: EXEC, or a script
+	stale             []stale                   // copies that clients are to be told of
+	noted             int                       // how many of the changes were looked at for that
+	emptied           bool                      // it removed all keys of a database
+	events            []command.Event           // of commands that ran within another, or for a client that waited
+	machine           *script.Machine           // nil: no script has run yet
+	script            *scriptRun                // likewise
+	running           atomic.Pointer[scriptRun] // script, while it runs
+	confined          confinedCode              // what it runs, if it is confined to its declared keys
+	scripts           script.Cache
+	due               []slab.DueKey   // hashes whose expired fields are being removed
+	peeked            object.Peeked   // of the GET that runs
+	rewriteSkips      int             // see runInPlace
+	heapBytes         atomic.Int64    // of machine, at the last tick
+	fresh             []command.Event // of keys that were not there before
+	made              atomic.Int64    // changes of keys, ever
+	told              int64           // of them, to replicas
+	slowNS            int64           // from which duration a command is kept in the slow log
 
 	foreseen [resp.BatchMax]int           // the numbers of the first keys of ahead, see object.Space.Expect
 	rows     [resp.BatchMax]*command.Spec // its commands
@@ -83,6 +84,7 @@ func (w *worker) beginTurn(s *session, out *wire.Out) {
 	w.current = s
 	c := &w.call
 	c.Session, c.NowMS, c.Buf, c.RESP3, c.MayWait = s, w.NowMS, out.Buf, s.resp3, true
+	c.Tracked = s.deliveries != nil
 	w.space.SetLate(s.follows) // a key was there when the master changed it, whatever the time is here
 	w.space.SetNoTouch(s.noTouch)
 	w.space.Select(s.db)
@@ -114,7 +116,6 @@ func (w *worker) loadSlowThreshold() {
 
 func (w *worker) endTurn(out *wire.Out) {
 	w.current.sendDeferred()
-	s := w.current
 	out.Buf = w.call.Buf
 	w.current.show(w.call.Row)
 	if w.current.postponed == nil {
@@ -126,9 +127,6 @@ func (w *worker) endTurn(out *wire.Out) {
 	w.ahead.Drop()
 	w.space.Forget()
 	w.End()
-	if s.deliveries != nil {
-		s.deliveries.noteReplies(out, s.waiter)
-	}
 	if made := w.made.Load(); len(w.server.replica.Copies.All()) > 0 && w.told != made && w.server.env.Effects.FlushSoon() {
 		w.told = made // else the next turn or tick does it
 	}

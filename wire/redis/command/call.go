@@ -18,8 +18,7 @@ type Call struct {
 	Space *object.Space // the command's keys, locked, in its database
 	NowMS int64         // the time of the command: milliseconds since the epoch
 
-	// Ready is nil, or the one key that changed of those for which the command waits: only
-	// with it may it go on. See Skips.
+	// Ready is nil, or the one key that changed of those for which the command waits. See Skips.
 	Ready []byte
 
 	// Events are what keyspace notifications tell, in order, when the command is done.
@@ -32,6 +31,8 @@ type Call struct {
 
 	Scripted bool // a script runs it
 	Counted  bool // the error that it replies was counted where it happened, in a script
+
+	Tracked bool // the client has Deliveries
 
 	MayWait bool  // see Wait
 	Waits   bool  // the command waits for one of its keys, and has not replied
@@ -95,9 +96,11 @@ func (c *Call) Wait(timeoutMS int64) bool {
 	return true
 }
 
-// Skips reports whether a command that may wait is to leave a key out this time, since
-// another one has woken it.
-func (c *Call) Skips(key []byte) bool { return c.Ready != nil && string(c.Ready) != string(key) }
+// Skips reports whether a command that may wait is to leave a key out this time, since another one has woken it.
+// Redis 7.2 runs the whole command again, and so finds the other keys that the same transaction or script has changed.
+func (c *Call) Skips(key []byte) bool {
+	return c.Ready != nil && string(c.Ready) != string(key) && (c.Redis70 || !c.Space.HasChanged(key))
+}
 
 // Timeout reads the seconds that a command may wait. false: the error has been written.
 func (c *Call) Timeout(arg int) (ms int64, ok bool) {

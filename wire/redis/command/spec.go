@@ -21,7 +21,7 @@ type Spec struct {
 	// What the dispatcher asks of each command that runs.
 	Everything        bool // it concerns keys that it does not name: EXEC and scripts lock all for it
 	Walks             bool // it looks at all keys, one after the other: no script may have some meanwhile
-	Subscribes        bool // it changes subscriptions: no script may run meanwhile
+	Subscribes        bool // it changes subscriptions
 	CountsSubscribers bool // its reply depends on the subscriptions of other clients
 	Scripts           bool // EVAL, FCALL or one of their kin, whose keys are not known before
 	ReadsFirst        bool // it writes, but looks its sources up as a read does: they count as hits or misses

@@ -5,6 +5,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
+var sources = [...]command.Source{object.Head: command.FromHead, object.Tail: command.FromTail}
+
 func pop(c *command.Call, end object.End) {
 	if len(c.Args) > 3 {
 		c.WrongNumber()
@@ -29,7 +31,9 @@ func pop(c *command.Call, end object.End) {
 	case several:
 		popSome(c, key, l, end, count)
 	default:
-		c.Bulk(l.Pop(end))
+		element := l.Pop(end)
+		c.Bulk(element)
+		c.Deliver(sources[end], key, element)
 		notifyShorter(c, popped[end], key, l)
 	}
 }
@@ -41,15 +45,14 @@ func popSome(c *command.Call, key []byte, l *object.List, end object.End, count 
 	if count == 0 {
 		return
 	}
-	first := 0
+	first, at := 0, 0
 	if end == object.Tail {
-		first = l.Len() - count
-		for e := l.Range(l.Len()-1, count, true); e.Next(); {
-			c.Bulk(e.Key())
-		}
-	} else {
-		for e := l.Range(0, count, false); e.Next(); {
-			c.Bulk(e.Key())
+		first, at = l.Len()-count, l.Len()-1
+	}
+	for e := l.Range(at, count, end == object.Tail); e.Next(); {
+		c.Bulk(e.Key())
+		if c.Delivers() {
+			c.Deliver(sources[end], key, e.Key())
 		}
 	}
 	l.Delete(first, count)
@@ -71,7 +74,7 @@ func waitAndPop(c *command.Call, end object.End) {
 		c.Bulk(key)
 		element := l.Pop(end)
 		c.Bulk(element)
-		c.Deliver(end == object.Head, key, element)
+		c.Deliver(sources[end], key, element)
 		notifyShorter(c, popped[end], key, l)
 	case !c.Wait(ms):
 		c.NullArray()
@@ -135,15 +138,6 @@ func popFirst(c *command.Call, keys [][]byte, end object.End, count int) bool {
 	}
 	c.Array(2)
 	c.Bulk(key)
-	if c.Row.Flags&command.Blocking != 0 {
-		first, n := 0, min(count, l.Len())
-		if end == object.Tail {
-			first = l.Len() - 1
-		}
-		for e := l.Range(first, n, end == object.Tail); e.Next(); {
-			c.Deliver(end == object.Head, key, e.Key())
-		}
-	}
 	popSome(c, key, l, end, count)
 	return true
 }

@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -269,19 +268,18 @@ func (x *Replicas) Good(nowMS, lagS int64) (n int64) {
 }
 
 // info are INFO's lines about copies: names and values in turn.
-func (x *Replicas) info(nowMS int64) []any {
-	list, most := x.All(), x.Offset()
-	lines := []any{"connected_slaves", len(list)}
-	for i, c := range list {
+func (x *Replicas) shown(nowMS int64) (list []shownReplica) {
+	most := x.Offset()
+	for _, c := range x.All() {
 		state, lag, at := "online", int64(0), c.ackedMS.Load()
 		if at == 0 {
 			state = "send_bulk"
 		} else {
 			lag = max(0, nowMS-at) / 1000
 		}
-		lines = append(lines, fmt.Sprint("slave", i), fmt.Sprintf("ip=%s,port=%s,state=%s,offset=%d,lag=%d", c.Address, c.Port, state, c.shown(most), lag))
+		list = append(list, shownReplica{c.Address, c.Port, state, c.shown(most), lag})
 	}
-	return lines
+	return list
 }
 
 // shown is how far a copy is in the common history: each is told of changes in words of its own.

@@ -3,6 +3,8 @@ package replication
 import (
 	"crypto/rand"
 	"crypto/subtle"
+	"fmt"
+	"net"
 	"strconv"
 	"strings"
 	"sync"
@@ -30,6 +32,8 @@ type FollowerStatus struct {
 type State struct {
 	// InOneOwnerCluster reports whether REPLICAOF must be refused. It may be nil.
 	InOneOwnerCluster func() bool
+	// ClusterReplicas returns the addresses of a cluster's nodes that are shown as replicas. It may be nil.
+	ClusterReplicas func() []string
 
 	Copies   Replicas // replicas of this server
 	follower Follower // nil: it never is
@@ -152,7 +156,30 @@ func (s *State) Role(relay *Relay) string {
 
 // Info are INFO's first lines about replication: names and values in turn.
 func (s *State) Info(relay *Relay, priority, readOnly string, nowMS int64) []any {
-	return append(s.info(relay, priority, readOnly), s.Copies.info(nowMS)...)
+	list := s.shownReplicas(relay, nowMS)
+	lines := append(s.info(relay, priority, readOnly), "connected_slaves", len(list))
+	for i, r := range list {
+		lines = append(lines, fmt.Sprint("slave", i), fmt.Sprintf("ip=%s,port=%s,state=%s,offset=%d,lag=%d", r.host, r.port, r.state, r.offset, r.lagSeconds))
+	}
+	return lines
+}
+
+// A shownReplica is a replica as ROLE and INFO list it.
+type shownReplica struct {
+	host, port, state  string
+	offset, lagSeconds int64
+}
+
+// shownReplicas lists the clients that are replicas, and the cluster's unless the client takes this server for one of those.
+func (s *State) shownReplicas(relay *Relay, nowMS int64) []shownReplica {
+	list := s.Copies.shown(nowMS)
+	if relay == nil && s.ClusterReplicas != nil {
+		for _, address := range s.ClusterReplicas() {
+			host, port, _ := net.SplitHostPort(address)
+			list = append(list, shownReplica{host, port, "online", s.Copies.Offset(), 0})
+		}
+	}
+	return list
 }
 
 func (s *State) info(relay *Relay, priority, readOnly string) []any {

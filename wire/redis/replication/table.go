@@ -22,14 +22,14 @@ func role(c *command.Call) {
 	if !ok {
 		c.Array(3)
 		c.BulkString("master")
-		most, list := s.Copies.Offset(), s.Copies.All()
-		c.Int(most)
+		list := s.shownReplicas(nil, c.NowMS)
+		c.Int(s.Copies.Offset())
 		c.Array(len(list))
 		for _, r := range list {
 			c.Array(3)
-			c.BulkString(r.Address)
-			c.BulkString(r.Port)
-			c.BulkInt(r.shown(most))
+			c.BulkString(r.host)
+			c.BulkString(r.port)
+			c.BulkInt(r.offset)
 		}
 		return
 	}

@@ -33,8 +33,15 @@ func pop(c *command.Call) {
 		c.Set(0)
 		return
 	case !several:
-		c.Bulk(s.Take(rand.IntN(s.Len())))
+		member := s.Take(rand.IntN(s.Len()))
+		c.Bulk(member)
+		c.Deliver(command.FromSet, key, member)
 	case count >= s.Len():
+		if c.Delivers() {
+			for e := s.All(); e.Next(); {
+				c.Deliver(command.FromSet, key, e.Key())
+			}
+		}
 		members(c)
 		c.Space.Remove(key)
 		c.Notify(command.ClassSet, "spop", key)
@@ -45,7 +52,9 @@ func pop(c *command.Call) {
 		slices.Sort(ranks)
 		c.Set(count)
 		for _, rank := range slices.Backward(ranks) { // those before keep their ranks
-			c.Bulk(s.Take(rank))
+			member := s.Take(rank)
+			c.Bulk(member)
+			c.Deliver(command.FromSet, key, member)
 		}
 	}
 	notifySmaller(c, "spop", key, s)

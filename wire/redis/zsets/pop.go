@@ -57,6 +57,9 @@ func take(c *command.Call, key []byte, z *object.SortedSet, from end, count int,
 		}
 		c.Bulk(e.Key())
 		c.Double(e.Score())
+		if c.Delivers() {
+			c.DeliverScored(key, e.Key(), e.Score())
+		}
 	}
 	z.DeleteRange(first, first+count)
 	notifySmaller(c, popped[from], key, z)
