@@ -1,6 +1,7 @@
 package sqlproxy
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/pandabeardb/panda/cluster/route"
@@ -30,6 +31,7 @@ const (
 	callWriteGrants
 	callTerm
 	callLink // the stream then carries deliveries
+	callQuestion
 )
 
 // noShard is the shard of a call that concerns a whole node.
@@ -50,6 +52,7 @@ type call struct {
 	Digest       []byte
 	Statements   []string
 	Purpose      sql.Purpose
+	Question     *sql.Question
 }
 
 // An answer is the result of a call.
@@ -66,6 +69,7 @@ type answer struct {
 	Exists    bool
 	Shared    []byte
 	Receipt   sql.Receipt
+	Answer    sql.Answer
 }
 
 func (a *answer) setError(err error) {
@@ -195,6 +199,8 @@ func (f *Front) answerOnReplica(ctx context.Context, l local, q *call, a *answer
 		a.Databases, err = l.engine.SQL().Databases()
 	case callDescribe:
 		a.Columns, a.Exists = l.engine.SQL().Describe(q.Object)
+	case callQuestion:
+		a.Answer, err = l.engine.SQL().Answer(cmp.Or(q.Question, &sql.Question{}))
 	case callShared:
 		a.Shared = sharedUnless(l.engine.SQL(), q.Digest)
 	case callFetchShared:

@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
+
+// questionTimeout allows for listing the columns of all tables in a shard.
+const questionTimeout = 5 * time.Minute
 
 // Cluster returns what the servers of this node's replicas need in order to reach other shards.
 func (f *Front) Cluster() sql.Cluster { return shards{f} }
@@ -17,6 +21,53 @@ func (f *Front) Cluster() sql.Cluster { return shards{f} }
 type shards struct{ *Front }
 
 func (f shards) Placement() sql.Placement { return f.config.Directory.Placement() }
+
+func (f shards) Shards(database string) []int {
+	d := f.config.Directory
+	if database == "" {
+		if d.Spreads() {
+			f.refresh()
+		}
+		return d.Shards()
+	}
+	shard, _ := d.ShardOf(database)
+	if !f.isBorn(shard) {
+		if f.refresh(); !f.isBorn(shard) {
+			return nil
+		}
+	}
+	return []int{shard}
+}
+
+// Ask first finds a replica that responds, since the answer itself may take far longer than callTimeout.
+func (f shards) Ask(shard int, q *sql.Question, killed <-chan struct{}) (*sql.Answer, error) {
+	ctx, cancel := context.WithTimeout(f.ctx, questionTimeout)
+	defer cancel()
+	var stop atomic.Bool
+	go func() {
+		select {
+		case <-killed:
+			stop.Store(true)
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	want := search{shard: shard, stop: &stop}
+	if q.AnyReplica {
+		want.access = onCurrentReplica
+	}
+	var a *answer
+	err := f.reach(want, func(brief context.Context, node route.NodeID, _ int, access access) (err error) {
+		if _, err = f.call(brief, node, &call{Op: callTerm, Shard: shard, Access: access}); err == nil {
+			a, err = f.call(ctx, node, &call{Op: callQuestion, Shard: shard, Access: access, Question: q})
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &a.Answer, nil
+}
 
 func (f shards) OpenLink(ctx context.Context, shard int, purpose sql.Purpose) (link sql.Link, err error) {
 	birth, cancel := context.WithTimeout(ctx, birthTimeout)

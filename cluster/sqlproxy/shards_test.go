@@ -22,7 +22,7 @@ func TestSeveralShards(t *testing.T) {
 		name string
 		run  func(*testing.T, *testCluster)
 	}{{"moves", testMoves}, {"refusals", testRefusals}, {"without a front", testSessionWithoutFront},
-		{"catalog", testCatalog}, {"snapshot", testSnapshot}, {"shared", testSharedState}} {
+		{"catalog", testCatalog}, {"like", testCreateLike}, {"snapshot", testSnapshot}, {"shared", testSharedState}} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, c) })
 	}
 }
@@ -54,7 +54,6 @@ func testRefusals(t *testing.T, c *testCluster) {
 		SELECT (SELECT a FROM tenant_2a.t) FROM t -> error 1235
 		SELECT tenant_2a.f() FROM t -> error 1235
 		INSERT INTO t SELECT * FROM shop.t -> error 1235
-		CREATE TABLE u LIKE shop.t -> error 1235
 		CREATE VIEW v AS SELECT * FROM tenant_1b.t -> error 1235
 		CREATE TRIGGER g AFTER INSERT ON t FOR EACH ROW INSERT INTO shop.t VALUES (1) -> error 1235
 		CREATE PROCEDURE p() BEGIN IF 1 THEN DELETE FROM shop.t; END IF; END -> error 1235
@@ -101,14 +100,31 @@ func testCatalog(t *testing.T, c *testCluster) {
 			SELECT default_character_set_name FROM information_schema.schemata WHERE schema_name = 'tenant_2a' -> utf8
 			SELECT table_name FROM information_schema.tables WHERE table_schema = 'tenant_2a' -> t
 			SELECT @@warning_count -> 0
-			SELECT COUNT(*) > 0 FROM information_schema.tables -> 1
-			SELECT @@warning_count -> 1
-			SELECT COUNT(*) FROM information_schema.tables WHERE table_schema IN ('shop', 'tenant_2a') -> error 1235
+			SELECT table_schema FROM information_schema.tables WHERE table_name = 't' -> shop tenant_1a tenant_1b tenant_2a
+			SELECT COUNT(*), @@warning_count FROM information_schema.tables WHERE table_name IN ('user', 'ENGINES') -> 2,0
+			SELECT COUNT(*) FROM information_schema.tables WHERE table_schema IN ('shop', 'tenant_2a', 'tenant_7') -> 2
+			SELECT table_schema, column_key, column_default FROM information_schema.columns WHERE table_schema <> 'shop' AND column_name = 'a' -> tenant_1a,PRI,NULL tenant_1b,,NULL tenant_2a,,NULL
+			SELECT t.table_schema FROM information_schema.tables t JOIN information_schema.statistics s USING (table_schema, table_name) WHERE t.table_name = 't' -> tenant_1a
+			SELECT routine_schema FROM information_schema.routines -> tenant_1a tenant_2a
+			BEGIN; SELECT a FROM tenant_1a.t; SELECT table_name FROM information_schema.tables WHERE table_schema = 'shop'; COMMIT -> 1 | t
 			SELECT name FROM mysql.proc WHERE db = 'tenant_2a' -> f
 			SHOW TABLES FROM shop -> t
 			USE tenant_2a; LOCK TABLES mysql.proc READ; USE tenant_2a; SHOW TABLES; UNLOCK TABLES -> t`)
 		conn.expectPrepared(conn.prepare("SELECT routine_name FROM information_schema.routines WHERE routine_schema = ?"), "f", "tenant_2a")
 	}
+}
+
+func testCreateLike(t *testing.T, c *testCluster) {
+	c.connect(t, 2, "root", "tenant_2a").expect(`
+		CREATE TABLE shop.model (id INT PRIMARY KEY, kind ENUM('a', 'b') DEFAULT 'b') PARTITION BY HASH (id) PARTITIONS 2; CREATE VIEW shop.v AS SELECT 1
+		CREATE TABLE u LIKE shop.model; INSERT INTO u (id) VALUES (1); SELECT * FROM u -> 1,b
+		INSERT INTO u (id) VALUES (1) -> error 1062
+		CREATE TABLE tenant_1a.u LIKE u; CREATE TABLE tenant_1b.u (LIKE tenant_1a.u); SELECT COUNT(*) FROM information_schema.partitions WHERE table_name = 'u' -> 6
+		CREATE PROCEDURE scratch() CREATE TEMPORARY TABLE s LIKE shop.t; CALL scratch(); SELECT COUNT(*) FROM s; DROP TABLE s; DROP PROCEDURE scratch -> 0
+		CREATE TABLE w LIKE shop.v -> error 1347
+		CREATE TABLE w LIKE shop.missing -> error 1146
+		CREATE TABLE w LIKE tenant_7.t -> error 1146
+		DROP TABLE u; DROP TABLE tenant_1a.u; DROP TABLE tenant_1b.u; DROP TABLE shop.model; DROP VIEW shop.v`)
 }
 
 // This is what mysqldump --single-transaction does.
@@ -130,13 +146,16 @@ func testSharedState(t *testing.T, c *testCluster) {
 	root.expect(`
 		GRANT SELECT (a) ON tenant_1a.t TO bob@'%' IDENTIFIED BY 'pw'
 		GRANT SELECT (nothing) ON tenant_1a.t TO bob@'%' -> error 1054
-		GRANT CREATE ROUTINE ON tenant_2a.* TO bob@'%'
+		GRANT CREATE ROUTINE, CREATE TEMPORARY TABLES ON tenant_2a.* TO bob@'%'
 		SET GLOBAL group_concat_max_len = 77`)
 	bob := c.connect(t, 1, "bob:pw", "tenant_1a")
 	bob.expect(`
 		SELECT a, @@group_concat_max_len FROM t -> 1,77
 		SHOW DATABASES -> information_schema tenant_1a tenant_2a
 		SELECT * FROM tenant_1b.t -> error 1142
+		USE tenant_2a; SELECT table_schema, privileges FROM information_schema.columns WHERE table_schema <> 'information_schema' -> tenant_1a,select
+		CREATE TEMPORARY TABLE s LIKE shop.t -> error 1142
+		USE tenant_1a
 		CREATE DATABASE tenant_5 -> error 1044
 		CREATE PROCEDURE tenant_2a.own() SELECT 5; CALL tenant_2a.own() -> 5`)
 	if shards := c.fronts[1].config.Directory.Shards(); len(shards) != 3 {
@@ -148,6 +167,13 @@ func testSharedState(t *testing.T, c *testCluster) {
 
 	c.elect(sql.HomeShard, 0)
 	c.connect(t, 1, "bob:pw", "tenant_2a").expect("CALL own() -> 5")
+	tenant := c.connect(t, 1, "root", "tenant_2a")
+	tenant.expect(`
+		SHOW TABLES; SHOW TRIGGERS; SHOW EVENTS; SHOW INDEX FROM t; SHOW COLUMNS FROM t -> t |  |  |  | a,int(11),YES,,NULL,
+		SHOW FUNCTION STATUS WHERE db = 'tenant_1a'
+		SELECT table_name FROM information_schema.tables WHERE table_schema = DATABASE() -> t
+		SELECT COUNT(*) FROM information_schema.tables t JOIN information_schema.columns c USING (table_schema, table_name) WHERE t.table_schema = 'tenant_2a' -> 1`)
+	tenant.expectPrepared(tenant.prepare("SELECT column_name FROM information_schema.columns WHERE table_schema = ?"), "a", "tenant_1a")
 	if _, err := c.dial(t, 1, "bob:wrong", "tenant_2a"); format(nil, err) != "error 1045" {
 		t.Errorf("a wrong password while the home shard is down: %v", err)
 	}

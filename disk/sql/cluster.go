@@ -18,6 +18,10 @@ type Placement interface {
 type Cluster interface {
 	// Placement returns the newest one that this node knows.
 	Placement() Placement
+	// Shards returns the shard of a database, unless that shard does not exist. For "" it returns all shards.
+	Shards(database string) []int
+	// Ask passes a question to a shard. Closing killed ends the wait.
+	Ask(shard int, q *Question, killed <-chan struct{}) (*Answer, error)
 	// OpenLink opens a Receiver on the leader of a shard, which it creates if necessary. The link ends with ctx.
 	OpenLink(ctx context.Context, shard int, purpose Purpose) (Link, error)
 }

@@ -286,14 +286,9 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 		return err
 	}
 	s.closeHandlers(schema, q.Table.Name)
-	if q.Like != nil { // errors about the source table come first
-		source, err := s.Find(s.resolveSchema(q.Like.Schema), q.Like.Name)
-		if err != nil {
-			return err
-		}
-		if source.View != nil {
-			return errno.New(errno.WrongObject, source.Schema, source.Name, "BASE TABLE")
-		}
+	model, err := s.findLike(q) // its errors come first
+	if err != nil {
+		return err
 	}
 	exists, err := s.tableExists(schema, q)
 	if err != nil {
@@ -315,7 +310,7 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 	if q.Query != nil && q.Options.Union != nil {
 		return errno.New(errno.WrongObject, schema, q.Table.Name, "BASE TABLE")
 	}
-	d, query, p, err := s.buildDefinition(schema, q, parameters)
+	d, query, p, err := s.buildDefinition(schema, q, model, parameters)
 	if err != nil {
 		return err
 	}
@@ -353,11 +348,28 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 	return s.sendInsertResult(i, out)
 }
 
+// findLike returns the table whose definition CREATE TABLE … LIKE copies, and nil for other forms.
+func (s *Session) findLike(q *ast.CreateTable) (*planner.Source, error) {
+	if q.Like == nil {
+		return nil, nil
+	}
+	model, err := s.findModel(s.resolveSchema(q.Like.Schema), q.Like.Name)
+	switch {
+	case err != nil:
+		return nil, err
+	case model.View != nil:
+		return nil, errno.New(errno.WrongObject, model.Schema, model.Name, "BASE TABLE")
+	case model.Rows == nil && s.binlog != nil && s.binlog.ddl != nil: // the slaves of this shard lack it
+		s.binlog.ddl.Text, s.binlog.ddl.UsesZone = s.binlog.createText(q, model.Table, nil), true
+	}
+	return model, nil
+}
+
 // reportTableExists returns the result of CREATE TABLE for an existing table. The definition must still be valid,
 // apart from its defaults.
 func (s *Session) reportTableExists(schema string, q *ast.CreateTable) error {
 	if q.Like == nil && q.Query == nil {
-		_, _, _, err := s.buildDefinition(schema, q, nil)
+		_, _, _, err := s.buildDefinition(schema, q, nil, nil)
 		if e, ok := err.(*errno.Error); err != nil && !(ok && e.Code == errno.InvalidDefault) {
 			return err
 		}
@@ -411,19 +423,15 @@ func (s *Session) reserveTableName(schema, name string) error {
 }
 
 // buildDefinition builds the definition for CREATE TABLE from its column list, from LIKE, or from a query's result.
-func (s *Session) buildDefinition(schema string, q *ast.CreateTable, parameters []values.Value) (d *ddl.Builder, query *planner.Query, p *planner.Planner, err error) {
+func (s *Session) buildDefinition(schema string, q *ast.CreateTable, model *planner.Source, parameters []values.Value) (d *ddl.Builder, query *planner.Query, p *planner.Planner, err error) {
 	given, err := s.tableDefaults(schema)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	if q.Like != nil {
-		source, err := s.Find(s.resolveSchema(q.Like.Schema), q.Like.Name)
-		if err != nil {
-			return nil, nil, nil, err
-		}
-		d = ddl.BuilderFrom(source.Table, nil, given)
+	if model != nil {
+		d = ddl.BuilderFrom(model.Table, nil, given)
 		d.Table.Schema, d.Table.Name = schema, q.Table.Name
-		if of, ok := source.Rows.(disk.Describer); ok && isMergeTable(source.Table) && source.Schema == schema {
+		if of, ok := model.Rows.(disk.Describer); ok && isMergeTable(model.Table) && model.Schema == schema {
 			details, err := of.Details()
 			if err != nil {
 				return nil, nil, nil, err

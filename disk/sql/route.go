@@ -2,7 +2,6 @@ package sql
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
@@ -186,7 +185,7 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 	}
 	switch {
 	case u.database == "":
-		u.Shard = r.shardWithoutNames(names)
+		u.Shard = r.shardWithoutNames(names, parameters)
 	case creates && !u.Born:
 		if err := s.authorize(statement); err != nil {
 			return err
@@ -199,9 +198,6 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 	}
 	if r.transactionUnit.database == "" && len(names.databases) > 0 && runs {
 		r.transactionUnit = u
-	}
-	if names.partial && runs {
-		s.warn("Warning", errno.New(errno.NotSupportedYet, "listing the objects of all shards; this result has those of shard "+strconv.Itoa(r.shard)))
 	}
 	return nil
 }
@@ -312,8 +308,13 @@ func (r *Route) bind(u unit, writes, commits bool) error {
 }
 
 // shardWithoutNames returns the shard for a statement that names no database.
-func (r *Route) shardWithoutNames(names *statementNames) int {
+func (r *Route) shardWithoutNames(names *statementNames, parameters []values.Value) int {
 	s := r.session
+	if len(names.hints) > 0 && !r.inProgram() && r.pinnedBy() == "" && r.transactionState() != InTransaction {
+		if u, err := r.unitOf(&statementNames{conditions: names.hints}, parameters); err == nil && u.Born { // it has the rows
+			return u.Shard
+		}
+	}
 	switch {
 	case names.affinity == anyShard, r.inProgram():
 		return r.shard

@@ -16,7 +16,7 @@ type statementNames struct {
 	needsHome  bool       // it changes what all shards share, or concerns the slave threads
 	writes     bool       // it may change or lock rows
 	affinity   affinity   // counts if it names nothing
-	partial    bool       // it asks a catalog about all databases, and gets those of one shard
+	hints      []ast.Expr // like conditions, for a catalog that any shard can answer for
 }
 
 // An affinity says whether a statement must run in the shard of the current database.
@@ -55,7 +55,6 @@ type nameCollector struct {
 	programDepth  int    // above 0, it walks the body of a stored program
 	tables        int
 	readsCatalog  bool
-	readsFiles    bool // information_schema.FILES, which is empty in every shard; mysqldump asks it about all its databases
 }
 
 func (c *nameCollector) visit(root any) { ast.Inspect(root, c.node) }
@@ -90,6 +89,11 @@ func (c *nameCollector) node(node any) bool {
 	case *ast.ForeignKey:
 		c.visitQualified(n.Table)
 		return false
+	case *ast.CreateTable:
+		if n.Like != nil { // which may lie anywhere
+			c.table(n.Table)
+			return false
+		}
 	case *ast.Call:
 		c.call(n)
 	case *ast.Binary:
@@ -189,7 +193,7 @@ func (c *nameCollector) table(t *ast.TableName) {
 		if !strings.HasSuffix(strings.ToUpper(t.Name), "_PRIVILEGES") { // all shards have the same accounts
 			c.readsCatalog, c.affinity = true, max(c.affinity, prefersDefault)
 		}
-		if c.readsFiles = c.readsFiles || strings.EqualFold(t.Name, "files"); t.Schema != "" {
+		if t.Schema != "" {
 			return
 		}
 	}
@@ -261,17 +265,11 @@ func (c *nameCollector) finish(statement ast.Statement) {
 		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return name == mysqlSchema }) // routines lie with their database
 	case only != nil && c.readsCatalog && (strings.EqualFold(only.Name, "schemata") || strings.EqualFold(only.Name, "processlist")):
 		c.conditions, c.affinity = nil, anyShard // these tables cover all shards
-	case !c.readsCatalog, c.readsFiles:
+	case c.readsCatalog:
+		c.conditions, c.hints = nil, c.conditions
+	default:
 		c.conditions = nil
-	case len(c.conditions) == 0:
-		c.partial = only != nil && listsDatabases(only)
 	}
-}
-
-// listsDatabases reports whether a table of information_schema describes the objects of databases.
-func listsDatabases(t *ast.TableName) bool {
-	return slices.Contains([]string{"tables", "columns", "statistics", "views", "triggers", "routines", "parameters", "events", "partitions",
-		"key_column_usage", "table_constraints", "referential_constraints"}, strings.ToLower(t.Name))
 }
 
 func holdsPrograms(schema, table string) bool {

@@ -26,12 +26,6 @@ type Database struct {
 	Collation uint16
 }
 
-// A shardServer is a Server that may be one shard of a cluster.
-type shardServer interface {
-	// OtherDatabases returns the visible databases of the other shards.
-	OtherDatabases() ([]Database, error)
-}
-
 func fillSchemata(w *filler) error {
 	var all []Database
 	err := w.eachSchema(func(schema string) error {

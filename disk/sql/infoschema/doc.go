@@ -7,6 +7,8 @@
 // Tables that describe databases or tables have a hidden index on their name columns. The optimizer
 // passes equality conditions through it, so a query about one database or one table opens no others.
 //
+// In a cluster, those tables also get the rows of the other shards (shards.go).
+//
 // LookupShow (show.go) maps a SHOW statement to its ShowQuery. A Profiler (profiler.go) records the
 // stages of a session's recent statements while profiling is ON, for SHOW PROFILES and PROFILING.
 //

@@ -112,29 +112,43 @@ func (r *generatedTable) Virtual() {}
 
 // Scan generates the rows. Equal lower and upper bounds select one database and one table.
 func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
-	w := &filler{server: r.server, rows: memory.New(&disk.Table{Columns: r.table.Columns}, false), table: r.table}
+	q := Lookup{Table: r.table.Name}
 	if s.Index >= 0 {
 		for i := 0; i < len(s.Low) && i < len(s.High) && string(s.Low[i]) == string(s.High[i]); i++ {
 			if i == 0 {
-				w.schema = r.server.FoldName(string(s.Low[i]))
+				q.Schema = r.server.FoldName(string(s.Low[i]))
 			} else {
-				w.name = r.server.FoldName(string(s.Low[i]))
+				q.Name = r.server.FoldName(string(s.Low[i]))
 			}
 		}
 	}
-	if fill := fillFuncs[r.table.Name]; fill != nil {
-		if err := fill(w); err != nil {
-			return nil, err
-		}
+	rows, err := r.fillFromAllShards(q)
+	if err != nil {
+		return nil, err
 	}
-	return w.rows.Scan(&disk.Scan{Index: -1})
+	all := memory.New(&disk.Table{Columns: r.table.Columns}, false)
+	for _, row := range rows {
+		all.Add(row)
+	}
+	return all.Scan(&disk.Scan{Index: -1})
+}
+
+// fill generates the rows that this server knows of.
+func (r *generatedTable) fill(q Lookup) (Rows, error) {
+	fill := fillFuncs[r.table.Name]
+	if fill == nil {
+		return nil, nil
+	}
+	w := &filler{server: r.server, table: r.table, schema: q.Schema, name: q.Name}
+	err := fill(w)
+	return w.rows, err
 }
 
 // A filler generates the rows of one table. schema and name restrict it to one database and table; empty means all.
 type filler struct {
 	server       Server
 	table        *disk.Table
-	rows         *memory.Table
+	rows         Rows
 	schema, name string
 	addBroken    func(schema, name string, why error) error // adds the row of a table that cannot be opened; nil: such tables are skipped
 }
@@ -188,7 +202,7 @@ func (w *filler) addRow(cells ...any) error {
 		}
 		row[i] = value
 	}
-	w.rows.Add(row)
+	w.rows = append(w.rows, row)
 	return nil
 }
 

@@ -274,6 +274,8 @@ func TestOlderNodeRefusesMoves(t *testing.T) {
 			refuses(t, c.Nodes[0], "older version", "spread", "tenant%")
 			refuses(t, n, "exist in the home shard", "spread", "tenant%")
 			c.Nodes[0].Order("spread", fmt.Sprint("future", i, "%"))
+			n.Must("CREATE DATABASE future%d; CREATE TABLE future%[1]d.t (a INT); SELECT * FROM information_schema.tables", i)
+			expect(t, n, fmt.Sprintf("SELECT table_name FROM information_schema.tables WHERE table_schema = 'future%d'", i), "t")
 		}
 		n.Stop()
 		n.Binary = testenv.Binary(t)

@@ -1,0 +1,115 @@
+package infoschema
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/internal/varbin"
+)
+
+// A shardServer is a Server that may be one shard of a cluster.
+type shardServer interface {
+	// OtherDatabases returns the visible databases of the other shards.
+	OtherDatabases() ([]Database, error)
+	// Placement returns a value that changes when a database moves to another shard.
+	Placement() any
+	// Gather passes the rows of each shard that a lookup concerns to add, with a test for the databases that the shard
+	// serves. own generates those of this shard. It reports false, and does nothing, if there are no other shards.
+	Gather(q Lookup, own func() (Rows, error), add func(rows Rows, serves func(schema string) bool)) (bool, error)
+}
+
+// A Lookup asks for the rows of a table about one database and one object in it. Empty names mean all.
+type Lookup struct{ Table, Schema, Name string }
+
+// tablesOfObjects describe what databases contain. The first column of their index names the database.
+var tablesOfObjects = []string{"TABLES", "COLUMNS", "STATISTICS", "VIEWS", "TRIGGERS", "ROUTINES", "PARAMETERS", "EVENTS", "PARTITIONS",
+	"KEY_COLUMN_USAGE", "TABLE_CONSTRAINTS", "REFERENTIAL_CONSTRAINTS"}
+
+var errOtherColumns = errors.New("another shard has other columns in information_schema")
+
+// Fill answers the Lookup of another shard.
+func (t *Tables) Fill(q Lookup) (Rows, error) {
+	if !slices.Contains(tablesOfObjects, q.Table) {
+		return nil, errOtherColumns
+	}
+	return t.Find(q.Table).Rows.(*generatedTable).fill(q)
+}
+
+// fillFromAllShards is fill for a whole cluster. It starts again if a database has moved meanwhile, since neither of its
+// shards may have listed it.
+func (r *generatedTable) fillFromAllShards(q Lookup) (rows Rows, err error) {
+	s, ok := r.server.(shardServer)
+	if !ok || q.Table != "SCHEMATA" && !slices.Contains(tablesOfObjects, q.Table) {
+		return r.fill(q)
+	}
+	const attemptsMax = 4 // a moved database stays in both shards for a moment
+	for attempt := 1; ; attempt++ {
+		before := s.Placement()
+		if q.Table == "SCHEMATA" {
+			rows, err = r.fill(q)
+		} else {
+			rows, err = r.gather(s, q)
+		}
+		if err != nil || s.Placement() == before || attempt == attemptsMax {
+			return rows, err
+		}
+	}
+}
+
+// gather returns the rows of all shards in the order of one server.
+func (r *generatedTable) gather(s shardServer, q Lookup) (all Rows, err error) {
+	column, fits := r.table.Indexes[0].Parts[0].Column, true
+	sharded, err := s.Gather(q, func() (Rows, error) { return r.fill(q) }, func(rows Rows, serves func(string) bool) {
+		for _, row := range rows {
+			if fits = fits && len(row) == len(r.table.Columns); fits && serves(string(row[column])) {
+				all = append(all, row)
+			}
+		}
+	})
+	switch {
+	case !sharded:
+		return r.fill(q)
+	case !fits:
+		return nil, errOtherColumns
+	}
+	rank := func(row [][]byte) string {
+		if string(row[column]) == Schema {
+			return ""
+		}
+		return string(row[column])
+	}
+	slices.SortStableFunc(all, func(a, b [][]byte) int { return strings.Compare(rank(a), rank(b)) })
+	return all, err
+}
+
+// Rows are generated rows. They encode themselves, because gob would turn an empty value into NULL.
+type Rows [][][]byte
+
+// MarshalBinary implements encoding.BinaryMarshaler.
+func (rows Rows) MarshalBinary() (data []byte, err error) {
+	for _, row := range rows {
+		data = varbin.AppendUints(data, uint64(len(row)))
+		for _, cell := range row {
+			data = varbin.AppendBytes(varbin.AppendFlags(data, cell != nil), cell)
+		}
+	}
+	return data, nil
+}
+
+// UnmarshalBinary implements encoding.BinaryUnmarshaler.
+func (rows *Rows) UnmarshalBinary(data []byte) error {
+	in := varbin.NewReader(slices.Clone(data))
+	for in.More() {
+		row := make([][]byte, in.Count())
+		for i := range row {
+			var present bool
+			in.Flags(&present)
+			if cell := in.Bytes(); present {
+				row[i] = cell
+			}
+		}
+		*rows = append(*rows, row)
+	}
+	return in.Err()
+}
