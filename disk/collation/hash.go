@@ -2,6 +2,7 @@ package collation
 
 import (
 	"bytes"
+	"encoding/binary"
 	"strings"
 
 	"vitess.io/vitess/go/mysql/collations"
@@ -47,6 +48,8 @@ func (h *Hash) Text(id uint16, text []byte) (ok bool) {
 		}
 	case strings.HasPrefix(info.Charset, "utf8") && strings.HasSuffix(info.Name, "_general_ci"):
 		h.general(decode, text)
+	case strings.HasPrefix(info.Charset, "utf8") && strings.HasSuffix(info.Name, "_unicode_ci"):
+		h.unicode(decode, text)
 	default:
 		return false
 	}
@@ -67,6 +70,32 @@ func (h *Hash) general(decode decoder, text []byte) {
 		}
 		h.byte(byte(w))
 		h.byte(byte(w >> 8))
+		text = text[n:]
+	}
+}
+
+// unicode hashes the UCA weights of each character, the higher byte first.
+func (h *Hash) unicode(decode decoder, text []byte) {
+	known := colldata.Lookup(utf8Unicode)
+	var weights []byte
+	for len(text) > 0 {
+		x, n := decode(text)
+		switch {
+		case n == 0:
+			return
+		case x == noncharacter:
+			weights = weights[:0]
+			for _, w := range noncharacterWeights {
+				weights = binary.BigEndian.AppendUint16(weights, w)
+			}
+		case x > noncharacter:
+			weights = binary.BigEndian.AppendUint16(weights[:0], replacement)
+		default:
+			weights = known.WeightString(weights[:0], text[:n], 0)
+		}
+		for _, b := range weights {
+			h.byte(b)
+		}
 		text = text[n:]
 	}
 }

@@ -25,7 +25,7 @@ const (
 // keyLengthLimits returns an engine's maximum lengths of a key and of a key part.
 func (d *Builder) keyLengthLimits() (key, part int) {
 	switch {
-	case d.longKeyParts:
+	case d.longKeyParts, strings.EqualFold(d.Table.Engine, "MEMORY"):
 		return 3072, 3072
 	case strings.EqualFold(d.Table.Engine, "InnoDB"):
 		return 3072, frm.ShortKeyPartBytesMax
