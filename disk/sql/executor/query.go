@@ -452,7 +452,7 @@ func (r *selectRun) havingValue(item int) values.Value {
 	if r.s.ItemsFirst {
 		return r.row[item]
 	}
-	return r.s.Items[item].Expr.Eval(r.f)
+	return r.asStored(item, r.s.Items[item].Expr.Eval(r.f))
 }
 
 // evalRollupItems evaluates the select list for a super-aggregate row. Only items with aggregates raise warnings;
@@ -505,10 +505,15 @@ func (r *selectRun) evalItem(i int) values.Value {
 	if r.s.Grouped || r.s.UsesTempTable {
 		v = mergedBitsAsNumber(v, e.Type())
 	}
+	return r.asStored(i, v)
+}
+
+// asStored converts the value of a select item as its temporary table column would do.
+func (r *selectRun) asStored(i int, v values.Value) values.Value {
 	if r.s.TempColumns == nil || r.s.TempColumns[i] == nil {
 		return v
 	}
-	return r.f.StoreInTempColumn(v, e.Type(), r.s.TempColumns[i])
+	return r.f.StoreInTempColumn(v, r.s.Items[i].Expr.Type(), r.s.TempColumns[i])
 }
 
 // sortKeys returns the ORDER BY values of the current row.

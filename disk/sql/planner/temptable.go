@@ -95,7 +95,8 @@ func (q *Query) planTempColumns() {
 			continue
 		}
 		c, t := q.TempColumn(i), e.Type()
-		if c == nil || !bits && !t.IsTemporal() && !(t.Class() == values.ClassString && !c.Type.IsBlob()) {
+		quotient := t.Class() == values.ClassDecimal && !t.VariableScale && t.Decimals < values.ScaleMax && len(s.Group) > 0 && q.IsGroupKey(i) // HAVING sees it rounded
+		if c == nil || !bits && !quotient && !t.IsTemporal() && !(t.Class() == values.ClassString && !c.Type.IsBlob()) {
 			continue
 		}
 		if s.TempColumns == nil {
