@@ -43,7 +43,7 @@ var rules = []rule{
 		return f.got.code == 1054 && f.want.code == 1393 && f.says(`^INSERT.* INTO v.* ON DUPLICATE`) && sameState(f.got, f.want)
 	}},
 	{"a query has two mistakes, and panda reports the one against ONLY_FULL_GROUP_BY", func(f *finding) bool {
-		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1463, 1267, 1270, 1271}, f.want.code) && f.last().readOnly
+		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1463, 1267, 1270, 1271}, f.want.code) && f.last().readOnly
 	}},
 	{"MySQL cannot sort a subquery by an alias of an outer column", func(f *finding) bool {
 		return f.refusedWith(1054, `in 'order clause'`) && f.mentions(`\(SELECT [^()]*\w+ AS `+f.refusedName())
@@ -111,6 +111,27 @@ var rules = []rule{
 	{"MySQL refuses to compare a column with a view's MIN or MAX of a literal, whose collation yields in panda", func(f *finding) bool {
 		return f.refusedWith(1267, `IMPLICIT.*COERCIBLE|COERCIBLE.*IMPLICIT`) && f.got.code == 0 && f.earlier(`^CREATE .*VIEW .*M(IN|AX)\(`)
 	}},
+	{"MySQL lets NOT IN see the NULL of a group that HAVING removes", func(f *finding) bool {
+		return f.got.code == f.want.code && f.says(`(NOT IN|<> ALL) \(SELECT [^()]*(\(SELECT [^()]*\)[^()]*)? GROUP BY [^()]* HAVING `) &&
+			(f.got.rows > f.want.rows || f.got.affected > f.want.affected)
+	}},
+	{"5.7's INSERT() adds nothing just after the end of a string; panda appends, as 5.5.9 does", func(f *finding) bool {
+		return f.difference == "rows" && f.mentions(`INSERT\(`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool { return got == want+"x" })
+	}},
+	{"5.7 allows several triggers for one event, and so refuses a repeated one by its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
+	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow }},
+	{"panda refuses every INSERT into a join view with CHECK OPTION; MySQL checks rows that an earlier read has left", func(f *finding) bool {
+		return (f.got.code == 1369 && f.want.code != 1369 || f.difference == differentState && f.earlier(`HANDLER FOR SQLEXCEPTION`)) &&
+			f.earlier(`^CREATE .*VIEW .* JOIN .* CHECK OPTION$`) && f.mentions(`(INSERT|REPLACE)( IGNORE)? INTO v\d`)
+	}},
+	{"after a program has written a table without transactions, MySQL's STRICT_TRANS_TABLES accepts invalid values for InnoDB", func(f *finding) bool {
+		return slices.Contains([]int{1048, 1264, 1265, 1364, 1366, 1406}, f.got.code) && f.want.code == 0 && f.earlier(`STRICT_TRANS_TABLES`) &&
+			f.earlier(`ENGINE=(MEMORY|MyISAM)`) && f.earlier(`^CREATE TRIGGER .*(INSERT|REPLACE|UPDATE|DELETE) `) && f.says(`\), \(`)
+	}},
+	{"panda chooses a handler as 5.5.9 does, but hides a handled warning from the caller as 5.7 does", func(f *finding) bool {
+		nested := `^CREATE (PROCEDURE|FUNCTION|TRIGGER) .*HANDLER FOR (SQLWARNING|NOT FOUND).*(CALL p|\bf)\d+\(`
+		return f.testimony != nil && !sameState(f.want, f.testimony) && f.got.code == f.want.code && f.earlier(nested) && onlyVariablesDiffer(f)
+	}},
 	{"MySQL cannot open a temporary table twice in a statement", func(f *finding) bool { return f.want.code == 1137 && f.earlier(`^CREATE TEMPORARY TABLE t`) }},
 	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},
 }
@@ -154,6 +175,12 @@ func differsOnlyIn(got, want reply, corresponds func(got, want string) bool) boo
 		others = slices.Delete(others, i, i+1)
 	}
 	return len(own) > 0 && len(others) == 0 && got.rows == want.rows
+}
+
+// onlyVariablesDiffer reports whether both sides have the same tables. The variables are the last part of a state.
+func onlyVariablesDiffer(f *finding) bool {
+	tables := len(f.got.state) - 1
+	return tables >= 0 && sameState(&outcome{state: f.got.state[:tables]}, &outcome{state: f.want.state[:tables]})
 }
 
 var timestamp = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d`)

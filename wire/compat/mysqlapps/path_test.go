@@ -23,7 +23,7 @@ type server struct {
 func (s *server) connect() *connection {
 	if s.running == nil {
 		s.running = s.start()
-		s.running.Must("CREATE DATABASE empty")
+		s.running.Must("CREATE DATABASE `empty`")
 	}
 	c, err := dial(s.running.Socket())
 	if err != nil {
