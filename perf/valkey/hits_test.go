@@ -21,8 +21,10 @@ var (
 const (
 	batchKeys = 100
 	// A run has so many rounds of one second at least. Each requests a quarter as many keys as the memory holds.
-	warmRounds, countedRounds = 10, 6
+	warmRounds, countedRounds = 15, 6
 	roundsPerMemory           = 4
+	// Valkey's limit changes in the first chasedRounds, and panda's settledRounds before the counted ones.
+	chasedRounds, settledRounds = 4, 4
 )
 
 type workload struct {
@@ -129,8 +131,10 @@ func (w *workload) run(sides *[2]side) {
 	for round := range warmRounds + countedRounds {
 		if round == warmRounds {
 			sides[0].hits, sides[0].requests, sides[1].hits, sides[1].requests = 0, 0, 0, 0
-		} else if round < warmRounds-2 {
+		} else if round < chasedRounds {
 			equalize(sides)
+		} else if round == warmRounds-settledRounds {
+			catchUp(sides)
 		}
 		for range 10 {
 			for range held/roundsPerMemory/10/batchKeys + 1 {
@@ -150,6 +154,15 @@ func equalize(sides *[2]side) {
 	if valkey, lack := &sides[1], sides[0].residentBytes()-sides[1].residentBytes(); lack > 0 {
 		valkey.limit += lack / 2
 		valkey.call("config", "set", "maxmemory", strconv.FormatInt(valkey.limit, 10))
+	}
+}
+
+// catchUp gives panda the whole huge pages that it lacks once it has returned the garbage of its start.
+func catchUp(sides *[2]side) {
+	const hugePage = 2 << 20
+	if panda, lack := &sides[0], sides[1].residentBytes()-sides[0].residentBytes(); lack > hugePage/2 {
+		panda.limit += (lack + hugePage/2) / hugePage * hugePage
+		panda.call("config", "set", "maxmemory", strconv.FormatInt(panda.limit, 10))
 	}
 }
 
