@@ -18,12 +18,13 @@ type popKind struct{ push, pop, check, want string }
 
 var popKinds = []popKind{
 	{"rpush q job", "lpop q", "lrange q 0 -1", "job"},
-	{"rpush q first job", "rpop q 2", "lindex q -1", "job"},
+	{"rpush q a b job", "rpop q 2", "lrange q 0 -1", "a\r\n$1\r\nb\r\n$3\r\njob"},
 	{"rpush q job", "lmpop 1 q left", "lrange q 0 -1", "job"},
 	{"zadd q 0.1 job", "zpopmin q", "zrangebyscore q 0.1 0.1", "job"},
 	{"zadd q -inf job", "bzpopmax q 0", "zscore q job", "-inf"},
 	{"zadd q 7 job", "zmpop 1 q min count 5", "zscore q job", "7"},
 	{"sadd q job", "spop q", "smembers q", "job"},
+	{"sadd q job other", "spop q 1", "scard q", ":2"},
 	{"sadd q job", "spop q 3", "smembers q", "job"},
 }
 

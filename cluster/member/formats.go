@@ -2,14 +2,14 @@ package member
 
 // keyspaceFormat is the level of the keyspace's records that this release can apply, which each node gossips.
 // 1: hash fields that expire, and keys of more than 16,000 bytes.
-// 2: popped members of sets and sorted sets, which a failover puts back.
+// 2: popped members of sets and sorted sets, and packs of popped elements, which a failover puts back.
 const keyspaceFormat = 2
 
 // HasOldPeers reports whether a member may be unable to apply some of this release's records. A member that is down,
 // and has not been heard since this process started, does not count: it cannot catch up until it is upgraded.
 func (n *Node) HasOldPeers() bool { return n.hasPeersBelow(1) }
 
-// AllKeepMembers reports whether all members that count for HasOldPeers can put back popped members of sets.
+// AllKeepMembers reports whether all members that count for HasOldPeers can put back popped members of sets, and packs.
 func (n *Node) AllKeepMembers() bool { return !n.hasPeersBelow(2) }
 
 func (n *Node) hasPeersBelow(format int) bool {

@@ -67,7 +67,7 @@ type Env struct {
 
 	// Redeliver puts back elements that have the same database, key and source; after an error it is called again.
 	Redeliver func([]Delivery) error
-	// Receipt answers for one of this node's tunnels. AllKeepMembers reports whether all nodes can put back members of sets.
+	// Receipt answers for one of this node's tunnels. AllKeepMembers reports whether all nodes know sources beyond lastListSource.
 	Receipt        func(tunnel uint64) link.Receipt
 	AllKeepMembers func() bool
 

@@ -40,17 +40,19 @@ func (s *session) HasOpenDeliveries() bool {
 }
 
 // Deliver is for command.Call.Deliver. The key is locked, so the delivery is known before the pop's effect.
-func (s *session) Deliver(from command.Source, blocking bool, key, element []byte) {
+func (s *session) Deliver(from command.Source, blocking bool, key, element []byte) (tracked bool) {
 	x := s.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	switch id := x.to.Deliver(x.tunnel, s.db, uint8(from), blocking, key, element); {
 	case id == 0:
+		return false
 	case x.closed:
 		x.to.Closed([]uint64{id}, false)
 	default:
 		x.popped = append(x.popped, id)
 	}
+	return true
 }
 
 // feed wraps session.Feed. New input settles the deliveries that the client had before it sent that.

@@ -38,7 +38,8 @@ type Call struct {
 	Waits   bool  // the command waits for one of its keys, and has not replied
 	UntilMS int64 // how long; 0: for ever
 
-	scratch []byte
+	scratch   []byte
+	collected []byte // see Collect
 }
 
 // Event is a keyspace notification.

@@ -3,6 +3,7 @@ package command
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
 )
 
@@ -31,7 +32,13 @@ const (
 	FromTail                        // of a list
 	FromSet                         //
 	FromSortedSet                   // the element is the score's 8 bytes, and the member
+
+	// packed is added to a Source whose element stands for several, each after its length as a uvarint.
+	packed Source = 0x80
 )
+
+// packBytes of collected elements make one delivery.
+const packBytes = 64 << 10
 
 // Delivers reports whether pops must be passed to Deliver. Those of a transaction or script are not: to put one back
 // would undo a part of it.
@@ -44,22 +51,65 @@ func (c *Call) Deliver(from Source, key, element []byte) {
 	}
 }
 
-func (c *Call) deliver(from Source, key, element []byte) {
+// deliver reports whether the element is tracked.
+func (c *Call) deliver(from Source, key, element []byte) bool {
 	type deliverer interface {
-		Deliver(from Source, blocking bool, key, element []byte)
+		Deliver(from Source, blocking bool, key, element []byte) bool
 	}
-	c.Session.(deliverer).Deliver(from, c.Row.Flags&Blocking != 0, key, element)
+	return c.Session.(deliverer).Deliver(from, c.Row.Flags&Blocking != 0, key, element)
 }
 
-// DeliverScored is Deliver for a member of a sorted set.
-func (c *Call) DeliverScored(key, member []byte, score float64) {
-	if c.Delivers() {
-		c.deliver(FromSortedSet, key, append(binary.LittleEndian.AppendUint64(nil, math.Float64bits(score)), member...))
+// Collect is Deliver for one of many elements of a key, if Delivers has said so. DeliverCollected must follow.
+func (c *Call) Collect(from Source, key, element []byte) {
+	if c.collected = append(binary.AppendUvarint(c.collected, uint64(len(element))), element...); len(c.collected) >= packBytes {
+		c.DeliverCollected(from, key)
 	}
 }
 
-// PutBack returns the request that puts elements back, in the given order. A member that has been added again keeps its new score.
+// CollectScored is Collect for a member of a sorted set.
+func (c *Call) CollectScored(key, member []byte, score float64) {
+	c.Collect(FromSortedSet, key, append(binary.LittleEndian.AppendUint64(make([]byte, 0, 64), math.Float64bits(score)), member...))
+}
+
+// DeliverCollected delivers what Collect has left.
+func (c *Call) DeliverCollected(from Source, key []byte) {
+	if c.collected != nil {
+		c.deliverPack(from, key)
+	}
+}
+
+// deliverPack falls back to single elements while the cluster has nodes that know no packs.
+func (c *Call) deliverPack(from Source, key []byte) {
+	if !c.deliver(from|packed, key, c.collected) {
+		for _, element := range unpack(c.collected) {
+			c.deliver(from, key, element)
+		}
+	}
+	c.collected = nil
+}
+
+func unpack(pack []byte) (elements [][]byte) {
+	for {
+		size, n := binary.Uvarint(pack)
+		if n <= 0 || size > uint64(len(pack)-n) {
+			return elements
+		}
+		elements, pack = append(elements, pack[n:][:size]), pack[n+int(size):]
+	}
+}
+
+// PutBack returns the request that puts back deliveries, which are given the last one first. A member that has been added
+// again keeps its new score.
 func (s Source) PutBack(key []byte, elements [][]byte) (args [][]byte) {
+	if s&packed != 0 {
+		var all [][]byte
+		for _, pack := range elements {
+			list := unpack(pack)
+			slices.Reverse(list)
+			all = append(all, list...)
+		}
+		s, elements = s&^packed, all
+	}
 	switch s {
 	case FromHead:
 		return append([][]byte{[]byte("LPUSH"), key}, elements...)

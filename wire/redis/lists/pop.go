@@ -52,9 +52,10 @@ func popSome(c *command.Call, key []byte, l *object.List, end object.End, count 
 	for e := l.Range(at, count, end == object.Tail); e.Next(); {
 		c.Bulk(e.Key())
 		if c.Delivers() {
-			c.Deliver(sources[end], key, e.Key())
+			c.Collect(sources[end], key, e.Key())
 		}
 	}
+	c.DeliverCollected(sources[end], key)
 	l.Delete(first, count)
 	notifyShorter(c, popped[end], key, l)
 }

@@ -39,8 +39,9 @@ func pop(c *command.Call) {
 	case count >= s.Len():
 		if c.Delivers() {
 			for e := s.All(); e.Next(); {
-				c.Deliver(command.FromSet, key, e.Key())
+				c.Collect(command.FromSet, key, e.Key())
 			}
+			c.DeliverCollected(command.FromSet, key)
 		}
 		members(c)
 		c.Space.Remove(key)
@@ -53,9 +54,11 @@ func pop(c *command.Call) {
 		c.Set(count)
 		for _, rank := range slices.Backward(ranks) { // those before keep their ranks
 			member := s.Take(rank)
-			c.Bulk(member)
-			c.Deliver(command.FromSet, key, member)
+			if c.Bulk(member); c.Delivers() {
+				c.Collect(command.FromSet, key, member)
+			}
 		}
+		c.DeliverCollected(command.FromSet, key)
 	}
 	notifySmaller(c, "spop", key, s)
 }

@@ -58,9 +58,10 @@ func take(c *command.Call, key []byte, z *object.SortedSet, from end, count int,
 		c.Bulk(e.Key())
 		c.Double(e.Score())
 		if c.Delivers() {
-			c.DeliverScored(key, e.Key(), e.Score())
+			c.CollectScored(key, e.Key(), e.Score())
 		}
 	}
+	c.DeliverCollected(command.FromSortedSet, key)
 	z.DeleteRange(first, first+count)
 	notifySmaller(c, popped[from], key, z)
 }
