@@ -239,7 +239,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 	case *ast.Case:
 		return c.compileCase(e)
 	case *ast.Trim:
-		args, err := c.compileAll(e.X, e.Remove)
+		args, err := c.compileScalars(e.X, e.Remove)
 		if err != nil {
 			return nil, err
 		}
@@ -265,7 +265,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		}
 		return functions.Collate(x, e.Name)
 	case *ast.Interval:
-		args, err := c.compileAll(e.X, e.Amount)
+		args, err := c.compileScalars(e.X, e.Amount)
 		if err != nil {
 			return nil, err
 		}
@@ -281,6 +281,15 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		return eval.Null(), nil
 	}
 	return nil, errno.New(errno.NotSupportedYet, fmt.Sprintf("%T", e)[len("*ast."):])
+}
+
+// compileScalars is compileAll for operands that may not be rows.
+func (c *compiler) compileScalars(operands ...ast.Expr) ([]eval.Expression, error) {
+	args, err := c.compileAll(operands...)
+	if err == nil && slices.ContainsFunc(args, func(x eval.Expression) bool { return eval.ColumnCount(x) != 1 }) {
+		err = errno.New(errno.OperandColumns, 1)
+	}
+	return args, err
 }
 
 // compileScalar compiles an operand that may not be a row.

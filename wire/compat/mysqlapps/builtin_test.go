@@ -22,7 +22,7 @@ var signatures = map[class]string{
 	double:  `({r} + {r}); ({r} - {i}); ({r} * {2|0.5e0|-4}); ({r} / {2|4}); ABS({r}); FLOOR({r}); ({i} + 0.5e0); POW({+} % 10, 2); ~(IFNULL(JSON_EXTRACT(JSON_OBJECT('n', {i}), {'$.n'|'$.m'}), 0) + 1)`,
 	largeID: `({b} DIV 2 * 2); ({b} DIV 1)`,
 	word: `CONCAT({s}, {s}); CONCAT({s}, '-', {i}); CONCAT_WS({'-'|','}, {s}, {s}); LEFT({s}, {1|2|3}); RIGHT({s}, {1|2}); SUBSTRING({s}, {1|2|-2}, {1|2|5}); SUBSTRING({s}, {+} % 4); LOWER({s}); REVERSE({s});
-		REPLACE({s}, {'a'|'ab'|'-'}, {''|'b'|'aa'}); TRIM({LEADING|TRAILING|BOTH} {'a'|'ab'} FROM {s}); LPAD({i}, {2|4}, '0'); RPAD({s}, {2|6}, {'x'|'ab'}); REPEAT(LEFT({s}, 3), {0|2|3}); INSERT({s}, 2, 1, 'x');
+		REPLACE({s}, {'a'|'ab'|'-'}, {''|'b'|'aa'}); TRIM({LEADING|TRAILING|BOTH} {'a'|'ab'} FROM {s}); LPAD({i}, {2|4}, '0'); RPAD({s}, {2|6}, {'x'|'ab'}); REPEAT(LEFT({s}, 3), {0|2|3}); INSERT(CONCAT({s}, 'ab'), 2, 1, 'x');
 		SUBSTRING_INDEX({s}, {'a'|'-'|'ab'|'aba'|'zz'}, {1|2|-1|-2}); ELT({+} % 4, 'a', 'b', {s}); CAST({i} AS CHAR); CAST({da} AS CHAR); LEFT(MD5({s}), 4); LOWER(HEX({x})); CONVERT({s} USING utf8);
 		!DATE_FORMAT({dt}, {'%Y-%m'|'%Y%m%d'|'%H:%i'|'%x-%v'}); TIME_FORMAT({tm}, '%H%i'); FORMAT({d}, 1); ~DATE_FORMAT({fs}, '%s.%f')`,
 	phrase: `{s}; UPPER({n}); UPPER({s}); LOWER({n}); TRIM({n}); RTRIM({n}); CONCAT({n}, ' ', {s}); CONCAT({n}, {n}); LEFT({n}, {1|3|4}); REPLACE({n}, {'n'|' '|'A'}, {''|'N'}); SUBSTRING_INDEX({n}, {' '|'n'|'@'}, {1|-1});

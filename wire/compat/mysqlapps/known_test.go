@@ -39,6 +39,9 @@ var rules = []rule{
 	{"in a strict write, MySQL converts the strings of an ANY, ALL or IN subquery to numbers", func(f *finding) bool {
 		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`(ANY|ALL|IN) \(SELECT`)
 	}},
+	{"in a strict write, MySQL converts the string of a CASE in COUNT to a number", func(f *finding) bool {
+		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`COUNT\(CASE `)
+	}},
 	{"an upsert through a join view reads the other table: panda refuses it with another code", func(f *finding) bool {
 		return f.got.code == 1054 && f.want.code == 1393 && f.says(`^INSERT.* INTO v.* ON DUPLICATE`) && sameState(f.got, f.want)
 	}},
@@ -114,9 +117,6 @@ var rules = []rule{
 	{"MySQL lets NOT IN see the NULL of a group that HAVING removes", func(f *finding) bool {
 		return f.got.code == f.want.code && f.says(`(NOT IN|<> ALL) \(SELECT [^()]*(\(SELECT [^()]*\)[^()]*)? GROUP BY [^()]* HAVING `) &&
 			(f.got.rows > f.want.rows || f.got.affected > f.want.affected)
-	}},
-	{"5.7's INSERT() adds nothing just after the end of a string; panda appends, as 5.5.9 does", func(f *finding) bool {
-		return f.difference == "rows" && f.mentions(`INSERT\(`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool { return got == want+"x" })
 	}},
 	{"5.7 allows several triggers for one event, and so refuses a repeated one by its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
 	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow }},
