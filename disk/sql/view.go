@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/deparse"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
@@ -228,7 +229,12 @@ func (s *Session) describeView(source *planner.Source) (*disk.Table, error) {
 			continue
 		}
 		from, column, plain := plan.OriginColumn(i)
-		if err := d.AddQueryColumn(plan.TempColumnDefinition(i), i, from, column, plain); err != nil {
+		made := plan.TempColumnDefinition(i)
+		if call, ok := plan.Selects[0].Items[i].Expr.(eval.Declared); ok && plan.Union == nil { // a query takes its ENUM for a string
+			made = planner.ColumnForType(c.Name, call.DeclaredType())
+			made.Flags |= disk.FlagNullable
+		}
+		if err := d.AddQueryColumn(made, i, from, column, plain); err != nil {
 			return nil, err
 		}
 	}

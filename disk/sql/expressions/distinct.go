@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -37,6 +38,9 @@ func (d *distinctAccumulator) Add(f *eval.Context) {
 		return
 	}
 	if d.addsStrings {
+		if t := d.args[0].Type(); collation.IsWide(t.Collation) {
+			row[0] = values.OfString(values.Narrow(row[0].Bytes(), t))
+		}
 		row[0] = values.OfDouble(row[0].Double())
 	}
 	d.add(f, row)

@@ -210,7 +210,7 @@ func addInterval(c *Call, f *eval.Context) values.Value {
 	if c.state.(bool) {
 		sign = -1
 	}
-	if c.Unit == ast.UnitDay && m.Month > 0 && m.Day > values.DaysInMonth(m.Year, m.Month) { // even 0 days turn February 31 into a day of March
+	if (c.Unit == ast.UnitDay || c.Unit == ast.UnitWeek) && m.Month > 0 && m.Day > values.DaysInMonth(m.Year, m.Month) { // even 0 days turn February 31 into a day of March
 		m.SetDays(m.DayNumber())
 	}
 	if !s.addTo(&m, sign) {
