@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -126,8 +127,26 @@ func (a *assignment) exec(r *frame) flow {
 	err := do()
 	if a.local == nil {
 		r.host.Session().RowCount = 0 // it is a statement, and has changed no row
+	} else if err == nil {
+		err = r.refuseNull(a.local)
 	}
 	return r.finishStep(err)
+}
+
+// refuseNull returns the error for NULL in a NOT NULL column of NEW if the trigger has a handler for it, and leaves the column's
+// zero value, as MySQL 5.5 does. Without a handler, the trigger may still replace the NULL, as in 5.7.
+func (r *frame) refuseNull(v *variable) error {
+	c := &v.column
+	if !r.values[v.slot].IsNull() || c.Nullable() || c.Check == disk.CheckAutoIncrement || c.Type.IsTimestamp() {
+		return nil
+	}
+	refused := errno.New(errno.BadNullError, c.Name)
+	if r.findHandler(&Condition{Level: "Error", Error: refused}) == nil {
+		return nil
+	}
+	t := values.TypeOf(c)
+	r.values[v.slot] = t.Zero()
+	return refused
 }
 
 // withStrictMode runs an assignment, turning its warnings into an error in strict mode.
