@@ -436,7 +436,8 @@ func (i *Insert) writeRow(row [][]byte) error {
 				}
 				return i.fireTriggers("AFTER", "INSERT", nil, row)
 			}
-			if err == nil && other != nil && i.table.Engine == "MyISAM" && i.canReplaceInPlace(duplicate.Index) { // whose rows are read in the order of their places
+			if err == nil && other != nil && i.showsRowPlaces() && i.canReplaceInPlace(duplicate.Index) {
+				i.skipReserved(i.explicitID)
 				i.Copied += 2
 				i.Duplicates++
 				if err = i.update(other, row); err != nil {
@@ -464,6 +465,12 @@ func (i *Insert) writeRow(row [][]byte) error {
 			return i.duplicateKeyError(duplicate, row)
 		}
 	}
+}
+
+// showsRowPlaces reports whether clients can tell an overwritten row from a new one: by the order of a scan, or by the old row
+// that a snapshot still has. A primary key gives an InnoDB row the same place either way.
+func (i *Insert) showsRowPlaces() bool {
+	return i.table.Engine == "MyISAM" || i.transactional && i.table.KeyIndex() < 0 && !i.IsReferenced(i.Source)
 }
 
 // canReplaceInPlace reports whether REPLACE can overwrite the row that conflicts in an index, instead of deleting

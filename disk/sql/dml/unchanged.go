@@ -22,11 +22,25 @@ func (w *Writer) rewrite(row *disk.Row) error {
 	return w.Transaction.Rewrite(w.Source.Rows, row)
 }
 
+// keepUnchanged handles a row that the update leaves as it is.
+func (u *Update) keepUnchanged(t *updateTarget, row *disk.Row) error {
+	if !t.writer.Transaction.HasSnapshot() {
+		return nil
+	}
+	if !t.rewriteKnown {
+		t.rewriteKnown, t.rewrites = true, !u.comparesRows(t)
+	}
+	if !t.rewrites {
+		return nil
+	}
+	return t.writer.rewrite(row)
+}
+
 // comparesRows reports whether MySQL 5.5 skips the unchanged rows of a table. It does if it has read every assigned column, or
 // reads whole rows anyway: to buffer them, or for an automatic timestamp.
 func (u *Update) comparesRows(t *updateTarget) bool {
 	w := t.writer
-	if u.buffersRows {
+	if u.buffersRows && !u.plan.IndexCoversSearch(t.table) {
 		return true
 	}
 	for at := range w.table.Columns {

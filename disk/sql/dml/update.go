@@ -36,6 +36,8 @@ type updateTarget struct {
 	writer  *Writer
 	sets    []assignment
 	pending updateQueue
+
+	rewrites, rewriteKnown bool // see keepUnchanged
 }
 
 // A rowIdentity identifies an updated row of a table that the statement updates under several aliases.
@@ -221,10 +223,8 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 	if done, err := w.beforeUpdate(row.Values, changed, t.sets); err != nil {
 		return err
 	} else if done { // unlike ON DUPLICATE KEY UPDATE, it fires the triggers of an unchanged row
-		if w.Transaction.HasSnapshot() && !u.comparesRows(t) {
-			if err := w.rewrite(row); err != nil {
-				return err
-			}
+		if err := u.keepUnchanged(t, row); err != nil {
+			return err
 		}
 		return w.fireTriggers("AFTER", "UPDATE", row.Values, changed)
 	}

@@ -79,11 +79,7 @@ func (n *joinNest) fixedColumns() (equal, null []*eval.Column) {
 		before = len(equal)
 		for _, c := range n.conditions[:min(len(n.conditions), conditionsMax)] {
 			x, y := equatedOperands(c.expr)
-			for _, sides := range [...][2]eval.Expression{{x, y}, {y, x}} {
-				if column, ok := sides[0].(*eval.Column); ok && !containsColumn(equal, column) && isKeyValue(column, sides[1], equal) {
-					equal = append(equal, column)
-				}
-			}
+			equal = appendFixed(appendFixed(equal, x, y), y, x)
 		}
 	}
 	for _, c := range n.conditions {
@@ -94,6 +90,23 @@ func (n *joinNest) fixedColumns() (equal, null []*eval.Column) {
 		}
 	}
 	return equal, null
+}
+
+// appendFixed appends the columns of x that become constant if x equals y.
+func appendFixed(fixed []*eval.Column, x, y eval.Expression) []*eval.Column {
+	switch x := x.(type) {
+	case *eval.Column:
+		if !containsColumn(fixed, x) && isKeyValue(x, y, fixed) {
+			return append(fixed, x)
+		}
+	case *eval.Row:
+		if y, ok := y.(*eval.Row); ok {
+			for i := range x.Items {
+				fixed = appendFixed(fixed, x.Items[i], y.Items[i])
+			}
+		}
+	}
+	return fixed
 }
 
 // equatedOperands returns the two sides of =, of <=> or of IN with one value, or else nil.
@@ -186,6 +199,17 @@ func (c *ModifyPlan) valuesRead(t *Table, column int) bool {
 // ReadsColumn reports whether a condition or a value of the statement names a column outside subqueries.
 func (c *ModifyPlan) ReadsColumn(t *Table, column int) bool {
 	return c.valuesRead(t, column) || c.Select.nest.anyCondition(func(e eval.Expression) bool { return namesColumn(e, t, column) })
+}
+
+// IndexCoversSearch reports whether some index of an InnoDB table has all its columns that the conditions and ORDER BY name.
+func (c *ModifyPlan) IndexCoversSearch(t *Table) bool {
+	searched := *t
+	searched.Used = make([]bool, len(t.Used))
+	for at := range searched.Used {
+		names := func(e eval.Expression) bool { return namesColumn(e, t, at) }
+		searched.Used[at] = c.Select.nest.anyCondition(names) || slices.ContainsFunc(c.Select.Order, func(o SortKey) bool { return names(o.Expr) })
+	}
+	return slices.ContainsFunc(t.Table.Indexes, func(x disk.Index) bool { return t.canSearch(&x) && searched.IsCoveringIndex(&x) })
 }
 
 func namesColumn(e eval.Expression, t *Table, column int) (found bool) {
