@@ -273,7 +273,7 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 			return err
 		}
 	}
-	if err := im.target.exec("STOP SLAVE; RESET SLAVE ALL"); err != nil {
+	if err := im.target.exec("STOP SLAVE; RESET SLAVE ALL; USE mysql"); err != nil { // for the position of a cluster's home shard
 		return err
 	}
 	im.result.Position, im.result.Switched = at, true
@@ -286,8 +286,8 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 
 // enableEvents creates the disabled events again. ALTER EVENT would replace their definers and modes.
 func (im *importer) enableEvents(source *server) error {
-	events, err := im.target.records("SELECT e.db, e.name, s.DEFAULT_COLLATION_NAME AS c FROM mysql.event e " +
-		"JOIN information_schema.SCHEMATA s ON BINARY s.SCHEMA_NAME = BINARY e.db WHERE e.status = 'SLAVESIDE_DISABLED'")
+	events, err := im.target.records("SELECT e.EVENT_SCHEMA AS db, e.EVENT_NAME AS name, s.DEFAULT_COLLATION_NAME AS c FROM information_schema.EVENTS e " +
+		"JOIN information_schema.SCHEMATA s ON BINARY s.SCHEMA_NAME = BINARY e.EVENT_SCHEMA WHERE e.STATUS = 'SLAVESIDE_DISABLED'")
 	if err != nil {
 		return err
 	}

@@ -70,6 +70,7 @@ type importer struct {
 	progress       *Progress
 	selected       *selection
 	source, target *server
+	lockHolder     *server // on the target; in a cluster, a session with a named lock cannot reach all databases
 	result         Result
 }
 
@@ -99,7 +100,7 @@ func (im *importer) connect(ctx context.Context) (err error) {
 }
 
 func (im *importer) close() {
-	for _, s := range []*server{im.source, im.target} {
+	for _, s := range []*server{im.source, im.target, im.lockHolder} {
 		if s != nil {
 			s.close()
 		}
@@ -112,6 +113,9 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 		return nil, err
 	}
 	if err := im.checkServers(); err != nil {
+		return nil, err
+	}
+	if err := im.lockTarget(ctx); err != nil {
 		return nil, err
 	}
 	earlier, err := readState(im.target.conn)
@@ -163,7 +167,15 @@ func (im *importer) checkServers() error {
 		return fmt.Errorf("%s is %s on the source and %s on the target; restart the target with the source's setting",
 			folding, im.source.variables[folding], im.target.variables[folding])
 	}
-	if granted, err := im.target.value("GET_LOCK('panda import', 10)"); err != nil || granted != "1" {
+	return nil
+}
+
+// lockTarget keeps other imports away until close.
+func (im *importer) lockTarget(ctx context.Context) (err error) {
+	if im.lockHolder, err = connect(context.WithoutCancel(ctx), "target", &im.config.Target); err != nil {
+		return err
+	}
+	if granted, err := im.lockHolder.value("GET_LOCK('panda import', 10)"); err != nil || granted != "1" {
 		return cmp.Or(err, errors.New("another panda import is running on the target"))
 	}
 	return nil

@@ -39,20 +39,37 @@ func (f shards) Shards(database string) []int {
 	return []int{shard}
 }
 
-// Ask first finds a replica that responds, since the answer itself may take far longer than callTimeout.
-func (f shards) Ask(shard int, q *sql.Question, killed <-chan struct{}) (*sql.Answer, error) {
+func (f shards) ShareAccounts() { f.pushShared() }
+
+// untilKilled returns a search that ends when a channel is closed, and a context that ends with it.
+func (f shards) untilKilled(shard int, killed <-chan struct{}) (search, context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(f.ctx, questionTimeout)
-	defer cancel()
-	var stop atomic.Bool
+	want := search{shard: shard, stop: new(atomic.Bool)}
 	go func() {
 		select {
 		case <-killed:
-			stop.Store(true)
+			want.stop.Store(true)
 			cancel()
 		case <-ctx.Done():
 		}
 	}()
-	want := search{shard: shard, stop: &stop}
+	return want, ctx, cancel
+}
+
+func (f shards) Describe(shard int, o sql.Object, killed <-chan struct{}) (columns []string, exists bool) {
+	want, _, cancel := f.untilKilled(shard, killed)
+	defer cancel()
+	a, err := f.ask(want, call{Op: callDescribe, Object: o})
+	if err != nil {
+		return nil, false
+	}
+	return a.Columns, a.Exists
+}
+
+// Ask first finds a replica that responds, since the answer itself may take far longer than callTimeout.
+func (f shards) Ask(shard int, q *sql.Question, killed <-chan struct{}) (*sql.Answer, error) {
+	want, ctx, cancel := f.untilKilled(shard, killed)
+	defer cancel()
 	if q.AnyReplica {
 		want.access = onCurrentReplica
 	}

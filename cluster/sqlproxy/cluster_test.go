@@ -188,6 +188,7 @@ func (d *testDirectory) Placement() sql.Placement { return testPlacement{} }
 
 type testPlacement struct{}
 
+func (testPlacement) HasPatterns() bool                 { return true }
 func (p testPlacement) Destination(database string) int { return p.ShardOf(database) }
 
 func (testPlacement) ShardOf(database string) int {

@@ -104,14 +104,6 @@ func (f *Front) processes() (all []infoschema.Process) {
 	return all
 }
 
-func (h *hosted) Describe(shard int, o sql.Object) (columns []string, exists bool) {
-	a, err := h.front.ask(search{shard: shard, stop: &h.dropped}, call{Op: callDescribe, Object: o})
-	if err != nil {
-		return nil, false
-	}
-	return a.Columns, a.Exists
-}
-
 // Kill asks the node of the connection. If that is gone, it ends what is left of the connection on this node.
 func (h *hosted) Kill(k sql.Kill) error {
 	f := h.front

@@ -120,6 +120,9 @@ func (s *Shard) holders() []route.NodeID {
 	return s.Voters
 }
 
+// HasPatterns reports whether any database can lie outside the home shard.
+func (m *MySQL) HasPatterns() bool { return len(m.Patterns) > 0 }
+
 // ShardOf returns the number of the shard that has a database, or would have it.
 func (m *MySQL) ShardOf(database string) int {
 	if len(m.Patterns) == 0 || m.IsAtHome(database) {

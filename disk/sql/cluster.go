@@ -8,6 +8,8 @@ import (
 
 // A Placement says in which shard each database lies, as of one version of the topology. It is immutable and comparable.
 type Placement interface {
+	// HasPatterns reports whether any database can lie outside the home shard.
+	HasPatterns() bool
 	ShardOf(database string) int
 	// Destination is ShardOf once the database has been moved out of the home shard.
 	Destination(database string) int
@@ -22,6 +24,10 @@ type Cluster interface {
 	Shards(database string) []int
 	// Ask passes a question to a shard. Closing killed ends the wait.
 	Ask(shard int, q *Question, killed <-chan struct{}) (*Answer, error)
+	// Describe looks an object up in its shard.
+	Describe(shard int, o Object, killed <-chan struct{}) (columns []string, exists bool)
+	// ShareAccounts returns when the other shards have the accounts of the home shard.
+	ShareAccounts()
 	// OpenLink opens a Receiver on the leader of a shard, which it creates if necessary. The link ends with ctx.
 	OpenLink(ctx context.Context, shard int, purpose Purpose) (Link, error)
 }
@@ -49,14 +55,21 @@ func (s *Server) placement() Placement {
 
 // ownsDatabase reports whether a database belongs in this server's directory.
 func (s *Server) ownsDatabase(name string) bool {
-	return s.cluster == nil || s.cluster.Placement().ShardOf(name) == s.shard && !s.moves.state(name).HasLeft()
+	return s.cluster == nil || s.shardOf(name) == s.shard
 }
 
-// checkOwnDatabase keeps events and the slave thread, which cannot move, from creating a database where no client
-// would find it.
+// shardOf is Placement.ShardOf, but knows of a move before the topology does.
+func (s *Server) shardOf(database string) int {
+	if s.moves.state(database).HasLeft() {
+		return s.placement().Destination(database)
+	}
+	return s.placement().ShardOf(database)
+}
+
+// checkOwnDatabase keeps events, which cannot move, from creating a database where no client would find it.
 func (s *Session) checkOwnDatabase(name string) error {
 	if !s.seesAllDatabases() && !s.server.ownsDatabase(name) {
-		return errno.New(errno.NotSupportedYet, "creating a database of another shard from an event or as a slave")
+		return errno.New(errno.NotSupportedYet, "creating a database of another shard from an event")
 	}
 	return nil
 }
@@ -64,5 +77,5 @@ func (s *Session) checkOwnDatabase(name string) error {
 // seesAllDatabases reports whether the session may use the databases of the directory that belong to another shard.
 func (s *Session) seesAllDatabases() bool {
 	c := s.client
-	return c.internal || c.follower || c.replicator != nil && c.replicator.movesDatabases
+	return c.internal || c.follower || c.replicator != nil && c.replicator.servesHome
 }

@@ -166,7 +166,7 @@ func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *account
 		Context: rights, Schema: s.schema, NoAutoCreate: s.evalSession.Mode&eval.ModeNoAutoCreateUser != 0, OldPasswords: s.variables.OldPasswords,
 		SafeCreate: s.server.options.SafeUserCreate, Columns: s.columnNames,
 		RoutineExists: func(schema, name string, function bool) bool {
-			_, exists, _ := s.route.describeElsewhere(Object{Database: schema, Name: name, Routine: true, Function: function})
+			_, exists, _ := s.describeElsewhere(Object{Database: schema, Name: name, Routine: true, Function: function})
 			return exists || s.server.routines.Get(schema, name, function) != nil
 		},
 	})
@@ -195,7 +195,7 @@ func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *account
 
 // columnNames returns the column names of a table or view, and whether it exists.
 func (s *Session) columnNames(schema, table string) (names []string, exists bool) {
-	if names, exists, elsewhere := s.route.describeElsewhere(Object{Database: schema, Name: table}); elsewhere {
+	if names, exists, elsewhere := s.describeElsewhere(Object{Database: schema, Name: table}); elsewhere {
 		return names, exists
 	}
 	source, err := infoSchemaHost{s}.Table(schema, table)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -96,7 +97,7 @@ func (s *Server) Moves() *Moves {
 var errDatabaseMoved = clusterError(errno.LockDeadlock, "The database has moved to another shard; try restarting transaction")
 
 // checkNotMoved is called when the session has got a lock within a database. The gate keeps clients from getting that
-// far; this check covers events, the slave thread, and statements that are older than the move.
+// far; this check covers events, and statements that are older than the move.
 func (s *Session) checkNotMoved(database string) error {
 	if !s.server.moves.state(database).HasLeft() || s.seesAllDatabases() {
 		return nil
@@ -111,7 +112,15 @@ func gateKey(database string) string { return "move of " + database }
 // passGate waits while the mover switches a database that a statement names, or that is the session's current one.
 func (s *Session) passGate(names *statementNames) error {
 	d := s.server.moves.current.Load()
-	if d == nil || s.schema != d.database && !slices.Contains(names.databases, d.database) || slices.Contains(s.locks.gates, d.gate) {
+	if d == nil || s.schema != d.database && !slices.Contains(names.databases, d.database) {
+		return nil
+	}
+	return s.passGateOf(d.database)
+}
+
+func (s *Session) passGateOf(database string) error {
+	d := s.server.moves.current.Load()
+	if d == nil || d.database != database || slices.Contains(s.locks.gates, d.gate) {
 		return nil
 	}
 	return s.locks.manager.Acquire(&s.locks.owner, d.gate, mdl.SharedRead, &s.locks.gates)
@@ -165,7 +174,7 @@ func (m *Mover) Update(change func(*Moves)) error {
 
 // connectMover opens a session that may use any database of the directory. It ends with the tenure, by hangUp.
 func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
-	s, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}, movesDatabases: true}, false, hangUp)
+	s, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}, servesHome: true}, false, hangUp)
 	if err != nil {
 		return nil, err
 	}
@@ -173,6 +182,7 @@ func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
 		s.Close()
 		return nil, err
 	}
+	s.variables.MaxHeapTableSize = math.MaxInt64 // the home shard's tables may have had any limit
 	return s, nil
 }
 
@@ -188,7 +198,7 @@ func (m *Mover) withSession(ctx context.Context, do func(context.Context, *repli
 	if s.replica.tenure != m.tenure {
 		return ErrNotLeader
 	}
-	defer context.AfterFunc(ctx, s.Interrupt)()
+	defer interruptWhenDone(ctx, s.Session)()
 	if err = do(ctx, s); err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

@@ -28,9 +28,7 @@ type obstacleSearch struct {
 func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 	o := &obstacleSearch{server: s, moving: map[string]bool{}, found: map[string]string{}}
 	for _, name := range databases {
-		if o.moving[name] = true; s.isSlave() {
-			o.note(name, "the cluster is a slave, and its slave thread writes only to the home shard")
-		}
+		o.moving[name] = true
 	}
 	schemas, err := s.tables.Dir.Schemas()
 	if err != nil {
@@ -51,14 +49,6 @@ func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 		o.checkProgram("EVENT", d.Schema, d.Name, []byte(programs.ToClient(d.ShowCreate(), d.Client)), d.Mode, d.Client)
 	}
 	return o.found, nil
-}
-
-func (s *Server) isSlave() bool {
-	if s.slave == nil {
-		return false
-	}
-	_, configured := s.slave.Status()
-	return configured
 }
 
 func (o *obstacleSearch) note(database, reason string) {

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
 const (
@@ -186,6 +188,8 @@ func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 		return err
 	case d.redefined.Load():
 		return errRedefined
+	case s.server.status.Count(variables.SlaveOpenTempTables) > 0:
+		return &busyError{"the slave has temporary tables"}
 	}
 	for _, other := range d.replica.sessionsOf(d.tenure) {
 		if p := other.processListEntry(); p.Schema == d.database && other.replica.pinned.Load() {
@@ -227,6 +231,25 @@ func (d *departure) sendRest(last *Delivery) error {
 	if err := d.sendChanges(d.changes.position()); err != nil {
 		return err
 	}
-	_, err := d.send(last)
-	return err
+	r, err := d.send(last)
+	if err != nil {
+		return err
+	}
+	return d.awaitSlave(r.Position)
+}
+
+// awaitSlave waits until the slave's position has reached what the target has stored. Until then the target would pass
+// over the events that the slave repeats, which may include some for this database.
+func (d *departure) awaitSlave(target disk.LogPosition) error {
+	s := d.session.server
+	for deadline := time.Now().Add(caughtUpAfter); s.slave != nil; time.Sleep(time.Millisecond) {
+		stored, err := s.forwardedPosition()
+		if own := inSeries(s.slave.Series(), stored); err != nil || own.File != target.File || own.Offset >= target.Offset {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return &busyError{"the slave has yet to repeat an interrupted transaction"}
+		}
+	}
+	return nil
 }

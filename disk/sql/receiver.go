@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"sync"
 	"time"
 
@@ -26,6 +25,7 @@ type Purpose uint8
 // The purposes of receivers.
 const (
 	ForMoves Purpose = iota
+	ForSlave
 	purposes
 )
 
@@ -39,6 +39,13 @@ const (
 	deliverSum                              // of Table
 	deliverLoad                             // read the routines and events from their tables
 	deliverRest                             // Emptied, Changes for those, Counters and Events; it may be repeated
+
+	deliverResume   // which position is stored? Position has the series
+	deliverRows     // Rows
+	deliverQuery    // Query, File and Position
+	deliverCommit   // with Position
+	deliverRollback // the transaction
+	deliverRestart  // drop the temporary tables
 )
 
 // A Delivery is a request of the home shard to a Receiver. It is encoded with gob.
@@ -53,15 +60,27 @@ type Delivery struct {
 	Counters   map[string]uint64 // the next AUTO_INCREMENT values, by table
 	Events     []string          // statements that store all events
 	EventsHeld time.Time         // since when the home shard has not started them
+
+	Rows     []*applier.ForwardedRows
+	Query    *applier.Statement
+	File     []byte           // of LOAD DATA
+	Position disk.LogPosition // after the event, in its series
+	Merged   bool             // earlier groups wait for their commit
 }
 
 // A Receipt is the result of a Delivery.
-type Receipt struct{ Sum string }
+type Receipt struct {
+	Sum          string
+	Position     disk.LogPosition // of the last forwarded event that is committed
+	Irreversible bool             // a rollback does not undo the delivery
+	Grants       []string         // statements that the home shard must run on the grant tables
+}
 
 // A Receiver is a session on a shard's leader that works for the home shard. It is safe for concurrent use.
 type Receiver struct {
-	ctx    context.Context
-	cancel context.CancelFunc
+	purpose Purpose
+	ctx     context.Context
+	cancel  context.CancelFunc
 
 	mu      sync.Mutex
 	session *replicator // nil once it is closed
@@ -71,6 +90,9 @@ type Receiver struct {
 type receivers struct {
 	mu     sync.Mutex
 	newest [purposes]*Receiver
+
+	connections   *replicatedConnections
+	connectionsOf *tenure
 }
 
 // OpenReceiver returns a Receiver, once the previous one for the same purpose has ended.
@@ -84,15 +106,18 @@ func (s *Server) OpenReceiver(p Purpose) (*Receiver, error) {
 	if previous := r.receivers.newest[p]; previous != nil {
 		previous.Close()
 	}
-	next := &Receiver{}
+	next := &Receiver{purpose: p}
 	next.ctx, next.cancel = context.WithCancel(context.Background())
 	next.mu.Lock()
 	defer next.mu.Unlock()
-	session, err := r.connectMover(func() { go next.Close() })
+	connect := r.connectForSlave
+	if p == ForMoves {
+		connect = r.connectMover
+	}
+	session, err := connect(func() { go next.Close() })
 	if err != nil {
 		return nil, err
 	}
-	session.variables.MaxHeapTableSize = math.MaxInt64 // the home shard's tables may have had any limit
 	next.session, r.receivers.newest[p] = session, next
 	return next, nil
 }
@@ -116,9 +141,14 @@ func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
 	if s == nil || r.ctx.Err() != nil {
 		return nil, ErrLinkLost
 	}
-	defer context.AfterFunc(r.ctx, s.Interrupt)()
+	defer interruptWhenDone(r.ctx, s.Session)()
 	receipt = &Receipt{}
-	switch err = r.receiveMove(d, receipt); {
+	if r.purpose == ForMoves {
+		err = r.receiveMove(d, receipt)
+	} else {
+		err = s.receiveForwarded(d, receipt)
+	}
+	switch {
 	case err == nil:
 		return receipt, nil
 	case r.ctx.Err() != nil || s.replica.isOver():
@@ -127,7 +157,27 @@ func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
 	return nil, toMySQLError(err)
 }
 
-func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) error {
+// interruptWhenDone interrupts a session's statements from the end of a context until stop is called. One interruption
+// could fall between two of them.
+func interruptWhenDone(ctx context.Context, s *Session) (stop func()) {
+	stopped := make(chan struct{})
+	unbind := context.AfterFunc(ctx, func() {
+		for {
+			s.Interrupt()
+			select {
+			case <-stopped:
+				return
+			case <-time.After(sessionPollInterval):
+			}
+		}
+	})
+	return func() {
+		unbind()
+		close(stopped)
+	}
+}
+
+func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 	s := r.session
 	if s.server.ownsDatabase(d.Database) {
 		return fmt.Errorf("shard %d already serves the database %s", s.server.shard, d.Database)
@@ -152,7 +202,8 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) error {
 	case deliverLoad:
 		return s.loadProgramsOf(d.Database, time.Now())
 	case deliverRest:
-		return s.receiveRest(d)
+		receipt.Position, err = s.server.forwardedPosition()
+		return firstError(err, s.receiveRest(d))
 	}
 	return errno.New(errno.UnknownComError)
 }

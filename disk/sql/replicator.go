@@ -39,7 +39,11 @@ type replicator struct {
 	userLocks   eval.UserLocks     // GET_LOCK neither waits for clients nor blocks them
 	note        *replicaNote       // of the DDL that a follower is repeating
 
-	movesDatabases bool // it works for a Mover, in the home shard or in the target
+	forwarder atomic.Pointer[forwarder] // of a cluster's slave thread
+	// A session that moves databases, or is a Receiver's, leaves it to the home shard where a database lies.
+	servesHome         bool
+	beforeIrreversible func() error // takes the place of Applier.BeforeWrite in a Receiver
+	forwardedGrants    []string
 
 	// What the last statement's context became, so that an equal one is not set again.
 	zoneName              string
@@ -91,6 +95,9 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	r.switchTemporaryTables(key)
 	before := len(r.tempTables)
 	r.running = q
+	if r.forwarder.Load() != nil {
+		defer r.shareAccountsUnless(r.server.accounts.Load())
+	}
 	defer func() {
 		r.running = nil
 		r.keepTemporaryTables(key, before)
@@ -99,7 +106,7 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	}()
 	r.syncEvalSession() // the parse cache reads it
 	if statement, parameters := r.lookupParseCache(q.Text); statement != nil {
-		if run, err := q.Admit(statement); !run || err != nil {
+		if run, err := r.admit(q, statement); !run || err != nil {
 			r.parseCache.releaseLiterals()
 			return err
 		}
@@ -117,13 +124,29 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	if !parser.IsBlank(rest) {
 		return errno.New(errno.ParseError, syntaxErrorMessage, rest, 1)
 	}
-	if run, err := q.Admit(statement); !run || err != nil {
+	if run, err := r.admit(q, statement); !run || err != nil {
 		return err
 	}
 	if ast.PropertiesOf(statement).Has(ast.Defines) {
 		clear(r.schemaCollations)
 	}
 	return r.runStatement(statement, q.Text, nil, results.Discard{})
+}
+
+// admit reports whether this server runs a statement. One that belongs in another shard runs there.
+func (r *replicator) admit(q *applier.Statement, statement ast.Statement) (bool, error) {
+	run, err := q.Admit(statement)
+	if f := r.forwarder.Load(); f != nil && run && err == nil {
+		return f.forwardQuery(q, statement)
+	}
+	return run, err
+}
+
+// shareAccountsUnless passes on changed accounts at once, because the next statement may need them as a definer.
+func (r *replicator) shareAccountsUnless(before *accounts.Accounts) {
+	if r.server.accounts.Load() != before {
+		r.server.cluster.ShareAccounts()
+	}
 }
 
 // setContext gives the session the state that the master's connection had.
@@ -266,6 +289,15 @@ func (r *replicator) RunRows(h binlog.Header, flags uint16, do func() error) err
 }
 
 func (r *replicator) Commit(p *disk.SourcePosition, delayedSync bool) error {
+	if f := r.forwarder.Load(); f != nil {
+		f.committing.Lock()
+		defer f.committing.Unlock()
+		defer r.locks.releaseGates()
+		if err := f.commit(); err != nil {
+			r.Rollback()
+			return err
+		}
+	}
 	return r.runAsStatement(commitText, func() error {
 		if p != nil {
 			r.txn.CarrySource(*p, delayedSync)
@@ -277,6 +309,10 @@ func (r *replicator) Commit(p *disk.SourcePosition, delayedSync bool) error {
 func (r *replicator) Rollback() {
 	r.txn.Rollback() // non-transactional changes stay
 	r.releaseTransactionMDL()
+	if f := r.forwarder.Load(); f != nil {
+		f.rollBack()
+		r.locks.releaseGates()
+	}
 }
 
 func (r *replicator) StorePosition(p disk.SourcePosition, delayedSync bool) error {
@@ -291,7 +327,12 @@ func (s *Session) beforeReplicatedWrite(source *planner.Source) error {
 		}
 	}
 	r := s.client.replicator
-	if r == nil || r.applier == nil || source.Table.Transactional() {
+	switch {
+	case r == nil || source.Table.Transactional():
+		return nil
+	case r.beforeIrreversible != nil:
+		return r.beforeIrreversible()
+	case r.applier == nil:
 		return nil
 	}
 	_, volatile := source.Rows.(*memory.Table)
@@ -355,6 +396,9 @@ func (r *replicator) keepTemporaryTables(key connectionKey, before int) {
 }
 
 func (r *replicator) DropTemporaryTables() {
+	if f := r.forwarder.Load(); f != nil {
+		f.dropTemporaryTables()
+	}
 	if r.binlog != nil && r.binlog.Enabled() { // our own slaves have them too
 		for key, tables := range r.connections.tables {
 			r.setLogOrigin(key.serverID)

@@ -32,8 +32,6 @@ type Router interface {
 	OtherProcesses() []infoschema.Process
 	// Kill passes a KILL to the node that the client is connected to.
 	Kill(k Kill) error
-	// Describe looks an object up in its shard.
-	Describe(shard int, o Object) (columns []string, exists bool)
 }
 
 // A Location says in which shard a database lies.

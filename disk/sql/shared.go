@@ -156,10 +156,14 @@ func (s *Session) checkOwnAccounts() error {
 }
 
 // forwardGrants has the home shard make the changes that CREATE or DROP of a routine causes in another shard. They
-// are made after the statement, and only for a client: a replica that repeats the statement has nothing to do.
+// are made after the statement. A replica that repeats the statement has nothing to do.
 func (s *Session) forwardGrants(changes []accounts.Change) {
-	for i := 0; i < len(changes) && s.route != nil; i++ {
-		s.route.shared.Forwarded = append(s.route.shared.Forwarded, changes[i].SQL())
+	for i := range changes {
+		if r := s.client.replicator; r != nil && r.servesHome {
+			r.forwardedGrants = append(r.forwardedGrants, changes[i].SQL())
+		} else if s.route != nil {
+			s.route.shared.Forwarded = append(s.route.shared.Forwarded, changes[i].SQL())
+		}
 	}
 }
 
@@ -197,14 +201,13 @@ func (s *Server) Describe(o Object) (columns []string, exists bool) {
 }
 
 // describeElsewhere looks up an object if it belongs to another shard.
-func (r *Route) describeElsewhere(o Object) (columns []string, exists, elsewhere bool) {
-	if r == nil || !r.router.Spreads() {
+func (s *Session) describeElsewhere(o Object) (columns []string, exists, elsewhere bool) {
+	server := s.server
+	if s.seesAllDatabases() || server.ownsDatabase(o.Database) || server.isVirtual(o.Database) {
 		return nil, false, false
 	}
-	u := r.locate(o.Database)
-	if !u.Born || u.Shard == r.shard {
-		return nil, false, false
+	if shards := server.cluster.Shards(o.Database); len(shards) > 0 {
+		columns, exists = server.cluster.Describe(shards[0], o, s.evalSession.Killed)
 	}
-	columns, exists = r.router.Describe(u.Shard, o)
 	return columns, exists, true
 }

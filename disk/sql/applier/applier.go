@@ -28,6 +28,8 @@ type Options struct {
 	LoadDir   string // for the files of LOAD DATA
 	// Committed is called when all complete groups have been committed. It may be nil.
 	Committed func()
+	// Forwarder is the host, if some of its databases lie in other shards. Otherwise it is nil.
+	Forwarder Forwarder
 	// OrderDependent is called for a statement whose result may differ from the master's with another plan. It may be nil.
 	OrderDependent func(*Statement)
 }
@@ -56,6 +58,7 @@ type Applier struct {
 	inTransaction bool // between BEGIN and its end
 	inStatement   bool // after events that belong to a statement which has not ended
 	started       bool // the current group has work in the session's transaction
+	forwarded     bool // and in those of other shards
 	groupStart    disk.Savepoint
 	state         atomic.Int32
 	marked        bool // the mark of the current group is stored
@@ -68,7 +71,7 @@ type Applier struct {
 func New(host Host, o Options) *Applier {
 	at := o.Start.LogPosition
 	a := &Applier{host: host, options: o, committed: at, applied: at, next: at, doubt: o.Start.Mark, loads: loadFiles{dir: o.LoadDir}}
-	a.rows = RowApplier{host: host, options: o.RowOptions, applier: a}
+	a.rows = RowApplier{host: host, options: o.RowOptions, applier: a, forwarder: o.Forwarder}
 	a.query.Admit = a.admit
 	return a
 }
@@ -210,6 +213,9 @@ func (a *Applier) applyFormat(event []byte) error {
 	if err != nil || f.Created == 0 {
 		return err
 	}
+	if err := a.mayUndoAlone(); err != nil {
+		return err
+	}
 	a.undoGroup()
 	a.forgetGroup()
 	a.host.DropTemporaryTables()
@@ -271,7 +277,7 @@ func (a *Applier) undoGroup() {
 }
 
 func (a *Applier) forgetGroup() {
-	a.inTransaction, a.inStatement, a.started = false, false, false
+	a.inTransaction, a.inStatement, a.started, a.forwarded = false, false, false, false
 	a.query.clearContext()
 	a.rows.reset()
 	a.loads.close()
@@ -359,7 +365,7 @@ func (a *Applier) commit(mark uint64) error {
 // applier then expects the event at Position, which is the committed one.
 func (a *Applier) Abort(cause error) (err error) {
 	var e *errno.Error
-	if errors.As(cause, &e) && mayEndTransaction(e.Code) || errors.Is(cause, ErrInterrupted) || a.interrupted() {
+	if errors.As(cause, &e) && mayEndTransaction(e.Code) || errors.Is(cause, ErrInterrupted) || a.interrupted() || a.forwarded {
 		a.applied, a.merged = a.committed, 0
 	}
 	a.undoGroup()

@@ -40,44 +40,44 @@ func mayEndTransaction(c errno.Code) bool { return isLockConflict(c) || c == err
 
 // An ErrorSet is the value of slave_skip_errors. The zero value is empty.
 type ErrorSet struct {
-	all   bool
-	codes map[errno.Code]bool
+	All   bool
+	Codes map[errno.Code]bool
 }
 
 // ParseErrorSet reads OFF, ALL, or a list of error numbers and ddl_exist_errors.
 func ParseErrorSet(list string) (ErrorSet, error) {
-	s := ErrorSet{codes: map[errno.Code]bool{}}
+	s := ErrorSet{Codes: map[errno.Code]bool{}}
 	for _, item := range strings.FieldsFunc(strings.ToLower(list), func(r rune) bool { return strings.ContainsRune(", \t\"'", r) }) {
 		switch n, err := strconv.ParseUint(item, 10, 16); {
 		case item == "off":
 		case item == "all":
-			s.all = true
+			s.All = true
 		case item == "ddl_exist_errors":
 			for _, c := range []errno.Code{1007, 1008, 1050, 1051, 1054, 1060, 1061, 1068, 1091, 1146} {
-				s.codes[c] = true
+				s.Codes[c] = true
 			}
 		case err != nil:
 			return s, fmt.Errorf("%q is no error number", item)
 		default:
-			s.codes[errno.Code(n)] = true
+			s.Codes[errno.Code(n)] = true
 		}
 	}
 	return s, nil
 }
 
 // Has reports whether an error is to be skipped.
-func (s ErrorSet) Has(c errno.Code) bool { return c != 0 && (s.all || s.codes[c]) }
+func (s ErrorSet) Has(c errno.Code) bool { return c != 0 && (s.All || s.Codes[c]) }
 
 // String returns the set as SHOW VARIABLES prints it.
 func (s ErrorSet) String() string {
-	if s.all {
+	if s.All {
 		return "ALL"
 	}
-	if len(s.codes) == 0 {
+	if len(s.Codes) == 0 {
 		return "OFF"
 	}
 	var list []string
-	for _, c := range slices.Sorted(maps.Keys(s.codes)) {
+	for _, c := range slices.Sorted(maps.Keys(s.Codes)) {
 		list = append(list, strconv.Itoa(int(c)))
 	}
 	return strings.Join(list, ",")

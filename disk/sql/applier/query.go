@@ -55,6 +55,9 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 
 // rollBackAsLogged ends a group that the master rolled back after it had changed non-transactional tables.
 func (a *Applier) rollBackAsLogged() error {
+	if err := a.mayUndoAlone(); err != nil {
+		return err
+	}
 	if a.merged > 0 || !a.started {
 		a.undoGroup()
 		return nil

@@ -37,12 +37,19 @@ type RowApplier struct {
 	pending []rowEvent
 	images  []byte // the memory of pending
 	writer  rowWriter
+
+	forwarder Forwarder // nil unless the applier's host is a shard
+	outgoing  []outgoingRows
 }
 
 // A mappedTable is a table map after the filters.
 type mappedTable struct {
 	binlog.TableMap
 	filtered bool
+
+	elsewhere bool // the table lies in another shard
+	shard     int
+	event     []byte
 }
 
 type rowEvent struct {
@@ -68,6 +75,12 @@ func (r *RowApplier) Add(event []byte) (ended bool, err error) {
 	e, err := r.parseRows(event)
 	if err != nil {
 		return false, err
+	}
+	if e.table != nil && e.table.elsewhere && len(e.Images) > 0 {
+		if err := r.collect(e.table, event); err != nil {
+			return false, err
+		}
+		e.Images = nil
 	}
 	return r.addRows(e)
 }
@@ -129,7 +142,7 @@ func (r *RowApplier) addTableMap(event []byte) error {
 	m.Schema = f.rewrite(m.Schema)
 	m.filtered = !f.passesSchema(m.Schema) || f.hasTableRules() && !f.passesTables(m.Schema, &ast.TableName{Name: m.Name})
 	r.maps = r.maps[:n+1]
-	return nil
+	return r.locate(m, event)
 }
 
 func (r *RowApplier) findMap(id uint64) *mappedTable {
@@ -142,7 +155,7 @@ func (r *RowApplier) findMap(id uint64) *mappedTable {
 }
 
 func (r *RowApplier) reset() {
-	r.maps = r.maps[:0]
+	r.maps, r.outgoing = r.maps[:0], nil
 	r.dropPending()
 }
 
@@ -155,8 +168,8 @@ func (r *RowApplier) dropPending() {
 
 // Flush applies the collected events as one statement.
 func (r *RowApplier) Flush() error {
-	if len(r.pending) == 0 {
-		return nil
+	if err := r.forward(); err != nil || len(r.pending) == 0 {
+		return err
 	}
 	defer r.dropPending()
 	var described error // the session reduces it to its cause
@@ -194,10 +207,11 @@ func (r *RowApplier) applyPending() (described, cause error) {
 }
 
 func (r *RowApplier) skips(err error) bool {
+	code := r.host.MySQLError(err).Code
 	if r.applier == nil {
-		return false
+		return r.options.SkipErrors.Has(code) && !mayEndTransaction(code) && code != errno.QueryInterrupted
 	}
-	return r.applier.skips(r.host.MySQLError(err).Code)
+	return r.applier.skips(code)
 }
 
 // handlerErrors holds the names that MySQL's engines have for the failures of a row.

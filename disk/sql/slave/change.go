@@ -3,6 +3,7 @@ package slave
 import (
 	"cmp"
 	"math"
+	"math/rand/v2"
 	"path"
 	"slices"
 	"strconv"
@@ -96,6 +97,9 @@ func (s *Slave) ChangeMaster(o Settings) (warnings []*errno.Error, err error) {
 		return nil, err
 	}
 	s.update(func() {
+		if at.master.LogPosition != s.applied.master.LogPosition {
+			s.series = rand.Uint64()
+		}
 		s.master, s.applied, s.until = masterInfo{master, at.master.LogPosition}, at, Until{}
 		s.heartbeats, s.sql.err = 0, nil
 		if at.master.File == "" {

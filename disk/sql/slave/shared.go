@@ -14,6 +14,7 @@ import (
 type sharedState struct {
 	MasterInfo []byte // the file; nil: the cluster is no slave
 	Running    Threads
+	Series     uint64 `json:",omitempty"`
 }
 
 // Resume makes the slave work on a new leader. stored is what save was last called with, on any replica. If it is nil,
@@ -27,6 +28,7 @@ func (s *Slave) Resume(stored []byte, save func(state []byte) error) error {
 	}
 	s.control.Lock()
 	s.closed, s.save = false, save
+	s.update(func() { s.series = state.Series })
 	var err error
 	if stored != nil {
 		err = errors.Join(s.removeInfo(s.options.MasterInfo), s.removeInfo(s.options.RelayInfo))
@@ -86,6 +88,7 @@ func (s *Slave) share(running Threads) error {
 	if s.mu.Lock(); lines != nil {
 		state.MasterInfo = []byte(s.master.format())
 	}
+	state.Series = s.series
 	state.Running.SQL = running.SQL && s.until == Until{} // another leader would not stop there
 	s.mu.Unlock()
 	text, err := json.Marshal(state)
@@ -101,4 +104,12 @@ func (s *Slave) clearPosition() error {
 		return s.storePosition()
 	}
 	return s.options.Commits.Commit(disk.CommitOptions{Source: &disk.SourcePosition{}})
+}
+
+// Series returns a number that changes whenever the operator sets the applied position. Only positions of one series
+// can be compared.
+func (s *Slave) Series() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.series
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -49,6 +50,8 @@ type Session interface {
 	// Attach makes it the session of an applier, which takes over the temporary tables of the previous one, and runs
 	// init_slave.
 	Attach(a *applier.Applier) error
+	// Forwarder returns nil outside a cluster.
+	Forwarder() applier.Forwarder
 	// Interrupt kills the running statement.
 	Interrupt()
 	Close()
@@ -69,6 +72,7 @@ type Slave struct {
 	applied   progress
 	until     Until
 	skip      uint64
+	series    uint64        // see Series
 	changed   chan struct{} // closed at the next change of applied, or of what the SQL thread does; nil: nobody waits
 	io, sql   thread
 	connected bool
@@ -324,7 +328,7 @@ func (s *Slave) Reset(all bool) error {
 		} else if s.master.Host != "" {
 			s.master.Heartbeat = s.defaultHeartbeat()
 		}
-		s.master.received = disk.LogPosition{Offset: firstOffset}
+		s.master.received, s.series = disk.LogPosition{Offset: firstOffset}, rand.Uint64()
 		s.applied, s.until, s.skip, s.io.err, s.sql.err, s.masterID = progress{}, Until{}, 0, nil, nil, 0
 		if s.relay != nil {
 			s.applied.relay = disk.LogPosition{File: s.relay.files.End().File, Offset: firstOffset}

@@ -60,7 +60,7 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 	t.applier = applier.New(session, applier.Options{
 		RowOptions: applier.RowOptions{Variables: o.Variables, Filter: o.Filter, SkipErrors: o.SkipErrors, FoldNames: o.FoldNames},
 		Start:      s.applied.master, StoresPosition: true, AtomicDDL: o.Replicated, Skip: s.skip, LoadDir: o.Variables.Text("slave_load_tmpdir"), Committed: t.publish,
-		Logged: o.Variables.Number("log_slave_updates") != 0, OrderDependent: t.warnOrderDependent,
+		Logged: o.Variables.Number("log_slave_updates") != 0, OrderDependent: t.warnOrderDependent, Forwarder: session.Forwarder(),
 	})
 	s.mu.Unlock()
 	ended := make(chan struct{})

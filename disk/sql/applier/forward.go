@@ -1,0 +1,99 @@
+package applier
+
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+// forwardedBytesMax is the size from which the collected row events are forwarded before their statement has ended.
+const forwardedBytesMax = 4 << 20
+
+// A Forwarder is a Host whose server is one shard of a cluster. Its RunQuery, Commit and Rollback cover the other shards
+// too, and it calls Applier.BeforeForward before it gives them work.
+type Forwarder interface {
+	// ShardOf returns the shard of a database, and whether that is another server's.
+	ShardOf(schema string) (shard int, elsewhere bool, err error)
+	ForwardRows(shard int, rows *ForwardedRows) error
+}
+
+// ForwardedRows are row events with their table maps, for another shard. They have passed the filters.
+type ForwardedRows struct {
+	Events     []byte
+	Rewrites   [][2]string
+	SkipErrors ErrorSet
+}
+
+// Apply applies the events in the shard that has their tables.
+func (f *ForwardedRows) Apply(host RowHost, o RowOptions) error {
+	o.Filter, o.SkipErrors = Filter{Rewrites: f.Rewrites}, f.SkipErrors
+	return NewRowApplier(host, o).ApplyAll(f.Events, nil)
+}
+
+// EventEnd returns the position after the event that is being applied.
+func (a *Applier) EventEnd() disk.LogPosition { return a.next }
+
+// BeforeForward notes that the current group has work in another shard, which can be undone only with all waiting groups.
+func (a *Applier) BeforeForward() { a.forwarded = true }
+
+// errRepeatSingly makes the caller repeat the waiting groups, with a commit for each.
+var errRepeatSingly = errno.New(errno.LockDeadlock)
+
+// mayUndoAlone fails unless the current group can be rolled back without the complete ones.
+func (a *Applier) mayUndoAlone() error {
+	if a.forwarded && a.merged > 0 {
+		return errRepeatSingly
+	}
+	return nil
+}
+
+// outgoingRows are the collected events for one shard.
+type outgoingRows struct {
+	shard  int
+	events []byte
+	mapped []*mappedTable // whose maps are among them
+}
+
+// locate finds the shard of a table that has passed the filters, and keeps its event if that is another one.
+func (r *RowApplier) locate(m *mappedTable, event []byte) (err error) {
+	if m.elsewhere = false; r.forwarder == nil || m.filtered {
+		return nil
+	}
+	if m.shard, m.elsewhere, err = r.forwarder.ShardOf(m.Schema); m.elsewhere {
+		m.event = append(m.event[:0], event...)
+	}
+	return err
+}
+
+// collect adds a row event to those for its table's shard.
+func (r *RowApplier) collect(m *mappedTable, event []byte) error {
+	i := slices.IndexFunc(r.outgoing, func(o outgoingRows) bool { return o.shard == m.shard })
+	if i < 0 {
+		i, r.outgoing = len(r.outgoing), append(r.outgoing, outgoingRows{shard: m.shard})
+	}
+	o := &r.outgoing[i]
+	if !slices.Contains(o.mapped, m) {
+		o.events, o.mapped = append(o.events, m.event...), append(o.mapped, m)
+	}
+	if o.events = append(o.events, event...); len(o.events) < forwardedBytesMax {
+		return nil
+	}
+	return r.forward()
+}
+
+// forward sends the collected events to their shards.
+func (r *RowApplier) forward() error {
+	outgoing := r.outgoing
+	r.outgoing = nil
+	for _, o := range outgoing {
+		err := r.forwarder.ForwardRows(o.shard, &ForwardedRows{o.events, r.options.Filter.Rewrites, r.options.SkipErrors})
+		if err == nil {
+			continue
+		}
+		cause, at := r.host.MySQLError(err), r.applier.next
+		return failure(cause, "Could not execute row events on table %s.%s in shard %d; %s, Error_code: %d; the event's master log %s, end_log_pos %d",
+			o.mapped[0].Schema, o.mapped[0].Name, o.shard, cause.Text, cause.Code, at.File, at.Offset)
+	}
+	return nil
+}

@@ -1,0 +1,359 @@
+package sql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/applier"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+// The slave thread of the home shard passes the changes of spread databases to a Receiver in each shard, which keeps
+// them in a transaction. A commit goes to those shards first, and then to the home shard with the slave's position.
+//
+// Each shard stores, with its commit, the position of the last event that it was given. After any failure the thread
+// resumes at the home shard's position, and passes over the events that a shard has already.
+
+const (
+	// linkAttemptsMax is how often a shard that has no uncommitted work is tried for one event. Each attempt waits for a leader.
+	linkAttemptsMax = 6
+	// deferredBytesMax bounds the rows that wait to be sent together. Only merged groups defer theirs, since an error
+	// makes the slave's thread repeat those singly.
+	deferredBytesMax = 256 << 10
+	// forwardedFileBytesMax bounds the file of LOAD DATA, which travels in one message.
+	forwardedFileBytesMax = 256 << 20
+)
+
+// A forwarder connects the slave's session to the other shards. It implements applier.Forwarder.
+type forwarder struct {
+	session *replicator
+	ctx     context.Context
+	cancel  context.CancelFunc
+	series  uint64
+	shards  map[int]*forwardedShard
+	lost    error // a link was lost with uncommitted work, so nothing succeeds before the rollback
+
+	committing sync.Mutex // STOP SLAVE does not interrupt a commit, so that all shards stop at one position
+}
+
+type forwardedShard struct {
+	link    Link
+	stored  disk.LogPosition // what it had committed when the link was opened
+	pending disk.LogPosition // of the last event of its transaction; zero: it has none
+
+	deferred      []*applier.ForwardedRows // of that transaction, and not sent yet
+	deferredBytes int
+}
+
+// inSeries returns a position of the master's log as other shards store it.
+func inSeries(series uint64, p disk.LogPosition) disk.LogPosition {
+	return disk.LogPosition{File: fmt.Sprintf("%x/%s", series, p.File), Offset: p.Offset}
+}
+
+// Forwarder implements slave.Session.
+func (r *replicator) Forwarder() applier.Forwarder {
+	if r.server.cluster == nil || r.replica == nil {
+		return nil
+	}
+	f := &forwarder{session: r, shards: map[int]*forwardedShard{}}
+	f.ctx, f.cancel = context.WithCancel(r.replica.tenure.ctx)
+	r.forwarder.Store(f)
+	return f
+}
+
+// Interrupt also ends the work in other shards. The slave's thread is then about to end.
+func (r *replicator) Interrupt() {
+	if f := r.forwarder.Load(); f != nil {
+		if !f.committing.TryLock() { // the caller repeats it
+			return
+		}
+		defer f.committing.Unlock()
+		f.cancel()
+	}
+	r.Session.Interrupt()
+}
+
+// Close ends the session, and its links to other shards.
+func (r *replicator) Close() {
+	if f := r.forwarder.Load(); f != nil {
+		for number := range f.shards {
+			f.closeLink(number)
+		}
+		f.cancel()
+	}
+	r.Session.Close()
+}
+
+func (f *forwarder) ShardOf(schema string) (shard int, elsewhere bool, err error) {
+	s := f.session
+	if s.server.moves.current.Load() != nil {
+		err = s.passGateOf(schema)
+	}
+	shard = s.server.shardOf(schema)
+	return shard, shard != HomeShard, err
+}
+
+func (f *forwarder) ForwardRows(shard int, rows *applier.ForwardedRows) error {
+	_, err := f.forward(shard, &Delivery{Action: deliverRows, Rows: []*applier.ForwardedRows{rows}})
+	return err
+}
+
+// shardOfStatement returns the shard in which a statement of the master runs.
+func (f *forwarder) shardOfStatement(statement ast.Statement) (int, error) {
+	s := f.session
+	c := &nameCollector{current: s.schema}
+	if c.visit(statement); c.needsHome {
+		c.add(mysqlSchema)
+	}
+	var first unit
+	for _, name := range c.databases {
+		if name = s.resolveSchema(name); name == "" || s.server.isVirtual(name) {
+			continue
+		}
+		shard, elsewhere, err := f.ShardOf(name)
+		if err != nil {
+			return 0, err
+		}
+		u := unit{name, Location{Shard: shard, Spread: elsewhere || s.server.moves.state(name) == MoveWaiting}}
+		if first.conflicts(u) {
+			return 0, crossesShards("a statement", first, u)
+		}
+		first = u
+	}
+	return first.Shard, nil
+}
+
+// forwardQuery runs a statement in its shard. It reports whether the home shard has to run it.
+func (f *forwarder) forwardQuery(q *applier.Statement, statement ast.Statement) (runsHere bool, err error) {
+	if !f.session.server.placement().HasPatterns() {
+		return true, nil
+	}
+	switch statement.(type) {
+	case *ast.Savepoint, *ast.EndTransaction:
+		return true, f.forwardToAll(q)
+	}
+	shard, err := f.shardOfStatement(statement)
+	if shard == HomeShard || err != nil {
+		return err == nil, err
+	}
+	d := &Delivery{Action: deliverQuery, Query: forwardedStatement(q)}
+	if q.LoadFile != nil {
+		if d.File, err = io.ReadAll(io.LimitReader(q.LoadFile, forwardedFileBytesMax+1)); err != nil {
+			return false, err
+		}
+		if len(d.File) > forwardedFileBytesMax {
+			return false, errno.New(errno.NotSupportedYet, "replicating LOAD DATA of more than 256 MB into a spread database")
+		}
+	}
+	skipped, err := f.forward(shard, d)
+	if skipped && q.ErrorCode != 0 {
+		return false, &errno.Error{Code: errno.Code(q.ErrorCode)}
+	}
+	return false, err
+}
+
+func forwardedStatement(q *applier.Statement) *applier.Statement {
+	c := *q
+	c.Admit, c.LoadFile, c.End = nil, nil, nil
+	return &c
+}
+
+// forwardToAll passes SAVEPOINT or ROLLBACK to the shards that have a transaction.
+func (f *forwarder) forwardToAll(q *applier.Statement) error {
+	if q.IsRollback() {
+		f.rollBack()
+		return nil
+	}
+	for number, shard := range f.shards {
+		if shard.pending == (disk.LogPosition{}) {
+			continue
+		}
+		_, err := f.forward(number, &Delivery{Action: deliverQuery, Query: forwardedStatement(q)})
+		if err != nil && toMySQLError(err).Code == errno.SpDoesNotExist { // all its work came after the savepoint
+			f.rollBackShard(number)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// forward gives a shard the current event, unless it has committed that already.
+func (f *forwarder) forward(number int, d *Delivery) (skipped bool, err error) {
+	a := f.session.applier
+	a.BeforeForward()
+	for attempt := 1; f.lost == nil; attempt++ {
+		shard, err := f.open(number)
+		var r *Receipt
+		if err == nil {
+			d.Position, d.Merged = inSeries(f.series, a.EventEnd()), a.Merged() > 0
+			if shard.stored.File == d.Position.File && shard.stored.Offset >= d.Position.Offset {
+				return true, nil
+			}
+			r, err = shard.send(d)
+		}
+		if !errors.Is(err, ErrLinkLost) {
+			if shard != nil {
+				shard.pending = d.Position
+			}
+			if err == nil {
+				err = f.accept(r)
+			}
+			return false, err
+		}
+		if shard != nil && shard.pending != (disk.LogPosition{}) || attempt == linkAttemptsMax || f.ctx.Err() != nil {
+			f.lose(number)
+		}
+		f.closeLink(number)
+	}
+	return false, f.lost
+}
+
+// send sends a delivery after the deferred rows, or adds its own to those.
+func (s *forwardedShard) send(d *Delivery) (*Receipt, error) {
+	if d.Action == deliverRows && d.Merged {
+		s.pending, s.deferred = d.Position, append(s.deferred, d.Rows...)
+		if s.deferredBytes += len(d.Rows[0].Events); s.deferredBytes < deferredBytesMax {
+			return &Receipt{}, nil
+		}
+		return &Receipt{}, s.flush()
+	}
+	if err := s.flush(); err != nil {
+		return nil, err
+	}
+	return s.link.Send(d)
+}
+
+// flush returns a failure of deferred rows as one of a lock, so that it is not taken for the current event's.
+func (s *forwardedShard) flush() error {
+	if len(s.deferred) == 0 {
+		return nil
+	}
+	_, err := s.link.Send(&Delivery{Action: deliverRows, Rows: s.deferred, Merged: true})
+	if s.deferred, s.deferredBytes = nil, 0; err != nil && !errors.Is(err, ErrLinkLost) {
+		return disk.ErrDeadlock
+	}
+	return err
+}
+
+// accept does the home shard's part of a statement that another shard has run.
+func (f *forwarder) accept(r *Receipt) error {
+	s := f.session
+	if len(r.Grants) > 0 {
+		return s.server.WriteGrantTables(r.Grants)
+	}
+	if r.Irreversible {
+		return s.applier.BeforeWrite(false)
+	}
+	return nil
+}
+
+// lose notes that a shard has lost its work. The error is one after which the slave's thread tries again.
+func (f *forwarder) lose(number int) {
+	f.lost = clusterError(errno.LockDeadlock, fmt.Sprintf("The leader of shard %d has changed or cannot be reached", number))
+}
+
+func (f *forwarder) open(number int) (*forwardedShard, error) {
+	if shard := f.shards[number]; shard != nil {
+		return shard, nil
+	}
+	s := f.session
+	link, err := s.server.cluster.OpenLink(f.ctx, number, ForSlave)
+	if isUnknownQuestion(err) {
+		return nil, errno.New(errno.NotSupportedYet, "replicating into a spread database until all nodes are upgraded")
+	} else if err != nil {
+		return nil, err
+	}
+	f.series = s.server.slave.Series()
+	var r *Receipt
+	if err = s.replica.confirm(); err == nil { // a deposed leader may just have ended its successor's link, but sends nothing
+		r, err = link.Send(&Delivery{Action: deliverResume, Position: inSeries(f.series, disk.LogPosition{})})
+	}
+	if err != nil {
+		link.Close()
+		return nil, err
+	}
+	f.shards[number] = &forwardedShard{link: link, stored: r.Position}
+	return f.shards[number], nil
+}
+
+func (f *forwarder) closeLink(number int) {
+	if shard := f.shards[number]; shard != nil {
+		shard.link.Close()
+		delete(f.shards, number)
+	}
+}
+
+// commit commits in all other shards at once. After a failure some may have committed.
+func (f *forwarder) commit() error {
+	if f.lost != nil {
+		return f.lost
+	}
+	if err := f.inAllTransactions((*forwardedShard).flush); err != nil {
+		return err
+	}
+	return f.inAllTransactions(func(s *forwardedShard) error {
+		_, err := s.link.Send(&Delivery{Action: deliverCommit, Position: s.pending})
+		if err == nil {
+			s.stored, s.pending = s.pending, disk.LogPosition{}
+		}
+		return err
+	})
+}
+
+// inAllTransactions calls do at once for the shards that have a transaction.
+func (f *forwarder) inAllTransactions(do func(*forwardedShard) error) error {
+	var numbers []int
+	for number, shard := range f.shards {
+		if shard.pending != (disk.LogPosition{}) {
+			numbers = append(numbers, number)
+		}
+	}
+	if len(numbers) > 0 && f.ctx.Err() != nil { // some links may still be open
+		return disk.ErrKilled
+	}
+	failures := make([]error, len(numbers))
+	var sending sync.WaitGroup
+	for i, number := range numbers {
+		sending.Go(func() { failures[i] = do(f.shards[number]) })
+	}
+	sending.Wait()
+	i := slices.IndexFunc(failures, func(err error) bool { return err != nil })
+	switch {
+	case i < 0:
+		return nil
+	case errors.Is(failures[i], ErrLinkLost):
+		f.lose(numbers[i])
+		return f.lost
+	}
+	return failures[i]
+}
+
+// rollBack ends the transactions of all other shards. It closes their links, so that the next ones learn what they have
+// stored: DDL, or a commit whose outcome was unknown.
+func (f *forwarder) rollBack() {
+	for number := range f.shards {
+		f.rollBackShard(number)
+	}
+	f.lost = nil
+}
+
+func (f *forwarder) rollBackShard(number int) {
+	if shard := f.shards[number]; shard.pending != (disk.LogPosition{}) {
+		shard.link.Send(&Delivery{Action: deliverRollback}) // closing rolls back too, but later
+		f.closeLink(number)
+	}
+}
+
+// dropTemporaryTables tells the shards that the master has restarted.
+func (f *forwarder) dropTemporaryTables() {
+	for _, shard := range f.shards {
+		shard.link.Send(&Delivery{Action: deliverRestart}) // the next delivery notices a failure
+	}
+}

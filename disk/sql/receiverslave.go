@@ -1,0 +1,87 @@
+package sql
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/applier"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+// connectForSlave opens the session that applies what the home shard's slave thread forwards. The temporary tables of
+// the master's connections outlast it, until the tenure ends. The caller holds receivers.mu.
+func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
+	all := &r.receivers
+	if t := r.tenure.Load(); all.connectionsOf != t || all.connections == nil {
+		all.connections, all.connectionsOf = &replicatedConnections{}, t
+	}
+	state := func() string { return "Waiting for the slave SQL thread of the home shard" }
+	s, err := r.server.connectReplicator(&replicator{connections: all.connections, state: state, servesHome: true}, false, hangUp)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.Attach(nil); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// receiveForwarded executes a delivery of the forwarder.
+func (r *replicator) receiveForwarded(d *Delivery, receipt *Receipt) (err error) {
+	r.beforeIrreversible = func() error {
+		if d.Merged { // the slave's thread repeats the groups singly
+			return disk.ErrDeadlock
+		}
+		receipt.Irreversible = true
+		return nil
+	}
+	switch d.Action {
+	case deliverResume:
+		if receipt.Position, err = r.server.forwardedPosition(); err == nil && !strings.HasPrefix(receipt.Position.File, d.Position.File) {
+			r.DropTemporaryTables() // they are of another series
+		}
+	case deliverRows:
+		r.beginUnlessActive()
+		for i := 0; i < len(d.Rows) && err == nil; i++ {
+			err = d.Rows[i].Apply(r, applier.RowOptions{Variables: r.server.variables, FoldNames: r.server.options.FoldNames})
+		}
+	case deliverQuery:
+		err = r.runForwarded(d)
+		receipt.Grants, r.forwardedGrants = r.forwardedGrants, nil
+	case deliverCommit:
+		r.beginUnlessActive()
+		clear(r.schemaCollations) // a database may arrive
+		err = r.Commit(&disk.SourcePosition{LogPosition: d.Position}, false)
+	case deliverRollback:
+		r.Rollback()
+	case deliverRestart:
+		r.DropTemporaryTables()
+	default:
+		err = errno.New(errno.UnknownComError)
+	}
+	return err
+}
+
+// forwardedPosition returns the position of the last forwarded event that the shard has committed. In the home shard it
+// is the slave's position.
+func (s *Server) forwardedPosition() (disk.LogPosition, error) {
+	_, stored, err := s.tables.Dir.Commits().StoredPositions()
+	return stored.LogPosition, err
+}
+
+func (r *replicator) beginUnlessActive() {
+	if !r.txn.Active() {
+		r.txn.Begin(false) // fails only with a snapshot
+	}
+}
+
+func (r *replicator) runForwarded(d *Delivery) error {
+	q := *d.Query
+	q.LoadFile, q.End = bytes.NewReader(d.File), &disk.SourcePosition{LogPosition: d.Position} // DDL stores it
+	q.Admit = func(ast.Statement) (bool, error) { return true, nil }
+	r.beginUnlessActive()
+	return r.RunQuery(&q)
+}
