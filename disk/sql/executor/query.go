@@ -59,59 +59,6 @@ func RunInto(f *eval.Context, q *planner.Query, store func(item int, v values.Va
 	})
 }
 
-// An Assigner receives the values of SELECT … INTO one by one, so that a later item can read an earlier target.
-type Assigner func(item int, v values.Value, t *values.Type)
-
-// RunAssigning is Run for SELECT … INTO. It passes each value of the first row to assign before it evaluates the next. If the
-// rows are grouped or buffered, most items have their values by then; see readsVariableLate.
-func RunAssigning(f *eval.Context, q *planner.Query, assign Assigner, each func([]values.Value) bool) {
-	s := q.Selects[0]
-	if !streamsItems(q) || s.ItemsFirst {
-		first := q.Union == nil
-		Run(f, q, func(row []values.Value) bool {
-			for i := 0; first && i < len(q.Columns) && f.Err == nil; i++ {
-				if i > 0 && readsVariableLate(s, s.Items[i].Expr) {
-					row[i] = s.Items[i].Expr.Eval(f)
-				}
-				assign(i, row[i], q.Columns[i].Type)
-			}
-			first = false
-			return f.Err == nil && each(row)
-		})
-		return
-	}
-	first := true
-	runSelect(f, s, false, func(item int, v values.Value) {
-		if first {
-			assign(item, v, q.Columns[item].Type)
-			first = item < len(q.Columns)-1
-		}
-	}, each)
-}
-
-// readsVariableLate reports whether an item of a grouped or buffered query reads a variable when its row is returned. In
-// MySQL, a plain local variable does, and so does an expression on the aggregates of the current group.
-func readsVariableLate(s *planner.Select, item eval.Expression) bool {
-	if _, plain := item.(*eval.Variable); plain {
-		return true
-	}
-	var reads, aggregates, effects bool
-	eval.Walk(item, func(e eval.Expression) bool {
-		switch e.(type) {
-		case *eval.Variable, *expressions.UserVariable:
-			reads = true
-		case *eval.AggregateRef:
-			aggregates = true
-		case *expressions.Assignment, *expressions.SubqueryExpr:
-			effects = true
-		default:
-			effects = effects || eval.OwnVolatility(e) == eval.Volatile
-		}
-		return true
-	})
-	return reads && aggregates && !effects && !s.Distinct && !s.Rollup && (len(s.Order) == 0 || len(s.Group) == 0 || s.OrderedByIndex)
-}
-
 // StreamsRows reports whether RunInto returns each row of a query while the rows of its tables are still current.
 func StreamsRows(q *planner.Query) bool {
 	return streamsItems(q) && q.Selects[0].Limit == nil && q.Selects[0].Having == nil
@@ -164,6 +111,7 @@ type selectRun struct {
 type execution struct {
 	each        func([]values.Value) bool
 	store       func(item int, v values.Value) // see RunInto; nil if rows are returned whole
+	late        []int                          // items that each evaluates; see RunAssigning
 	onRow       func() bool                    // receives the joined rows of an UPDATE or DELETE
 	limit       limiter
 	distinct    *distinctSet
@@ -233,6 +181,11 @@ func (r *selectRun) passRow() bool {
 func runSelect(f *eval.Context, s *planner.Select, inner bool, store func(int, values.Value), each func([]values.Value) bool) {
 	r := beginRun(f, s)
 	defer r.finish()
+	r.execute(inner, store, each)
+}
+
+func (r *selectRun) execute(inner bool, store func(int, values.Value), each func([]values.Value) bool) {
+	f, s := r.f, r.s
 	r.each, r.store, r.inSubquery, r.limit = reassigning(f, s, each), store, inner, newLimiter(f, s.Limit, s.CalcFoundRows)
 	if r.counters.project != nil {
 		defer r.recordTime(time.Now())
@@ -480,6 +433,9 @@ func (r *selectRun) evalItems() {
 		return
 	}
 	for i := range r.s.Items {
+		if slices.Contains(r.late, i) {
+			continue
+		}
 		if r.row[i] = r.evalItem(i); r.store != nil && r.f.Err == nil {
 			r.store(i, r.row[i])
 		}
