@@ -201,6 +201,9 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 	ignore := q.Ignore || change != nil && change.Operation == ast.PartitionReorganize // rows that fit no partition are dropped
 	noted := s.noteCopy(source, made, d.Origin, ordered, lost, ignore)
 	copied, err = s.copyRows(source, made, d, ordered, lost, ignore)
+	if err == nil && s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && (dmlHost{s}).IsReferenced(source) { // the duplicates that IGNORE drops may have children
+		err = errno.New(errno.RowIsReferenced)
+	}
 	if err == nil && !temporary {
 		err = s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive) // until now other sessions could read it
 	}

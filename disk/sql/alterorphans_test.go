@@ -11,4 +11,10 @@ func TestAlterMakesNoOrphans(t *testing.T) {
 	g.run("INSERT INTO c VALUES ('abcdef'), (NULL)", "")
 	g.run("ALTER TABLE c MODIFY p VARCHAR(3)", "a foreign key constraint fails")
 	g.run("ALTER TABLE c MODIFY p VARCHAR(9) NOT NULL", "a foreign key constraint fails")
+	g.run("ALTER TABLE c DROP p, ADD p VARCHAR(9) DEFAULT 'x'", "a foreign key constraint fails")
+	g.run("CREATE TABLE tree (id INT PRIMARY KEY, up INT NOT NULL, x INT, FOREIGN KEY (up) REFERENCES tree (id)) ENGINE=InnoDB", "")
+	g.run("INSERT INTO tree VALUES (0, 0, 1), (2, 0, 1), (3, 2, 2)", "")
+	g.run("ALTER TABLE tree MODIFY up INT NOT NULL AUTO_INCREMENT", "a foreign key constraint fails")
+	g.run("ALTER IGNORE TABLE tree ADD UNIQUE (x)", "a foreign key constraint fails")
+	g.run("SELECT COUNT(*) n FROM tree", "n\n3")
 }

@@ -628,8 +628,12 @@ func (s *Session) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator {
 	if !ok || !isInnoDB(t) {
 		return nil
 	}
+	find := s.Find
+	if s.locks.lockedTables != nil { // LOCK TABLES need not name the related tables, whose rows are not read
+		find = s.server.tables.Open
+	}
 	return &ddl.ForeignKeyValidator{ForeignKeyCatalog: r, ChecksEnabled: s.variables.ForeignKeyChecks, Find: func(schema, name string) (*disk.Table, error) {
-		source, err := s.Find(schema, name)
+		source, err := find(schema, name)
 		if err != nil && errno.IsNoSuchTable(err) || err == nil && (source.View != nil || !isInnoDB(source.Table)) {
 			return nil, nil
 		}

@@ -182,12 +182,12 @@ func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied
 func (d *Builder) MarkUnchangedForeignKeys(old *disk.Table) {
 	changes := func(name string) bool {
 		now, before := d.Table.Column(name), old.Column(name)
-		if now < 0 || before < 0 {
+		if now < 0 || before < 0 || d.Origin[now] != before {
 			return true
 		}
 		a, b := &d.Table.Columns[now], &old.Columns[before]
 		return a.Type != b.Type || a.Length != b.Length || a.Collation != b.Collation || a.Decimals() != b.Decimals() ||
-			a.Nullable() != b.Nullable() || a.Unsigned() != b.Unsigned() || !slices.EqualFunc(a.Values, b.Values, bytes.Equal)
+			a.Check == disk.CheckAutoIncrement && b.Check != a.Check || a.Nullable() != b.Nullable() || a.Unsigned() != b.Unsigned() || !slices.EqualFunc(a.Values, b.Values, bytes.Equal)
 	}
 	keys := slices.Clone(d.Details.ForeignKeys)
 	for i := d.newForeignKeys; i < len(keys); i++ {
