@@ -2,7 +2,6 @@ package fulltext
 
 import (
 	"strings"
-	"unicode"
 )
 
 // Settings are the server's options for full-text search.
@@ -23,7 +22,7 @@ func (s *Settings) OrDefault() Settings {
 // ParseStopwords reads the text of an ft_stopword_file, in which anything but letters, digits and _ separates words.
 func ParseStopwords(text string) map[string]bool {
 	words := map[string]bool{}
-	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !isWordRune(r) }) {
 		words[strings.ToLower(word)] = true
 	}
 	return words

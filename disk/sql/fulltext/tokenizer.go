@@ -43,7 +43,16 @@ func (s *Tokenizer) firstChar(text []byte) (size int, letter bool) {
 	size = max(len(s.charset.Prefix(text, s.info.CharMax)), 1)
 	var room [utf8.UTFMax]byte
 	r, _ := utf8.DecodeRune(s.charset.AppendUTF8(room[:0], text[:size]))
-	return size, r == '_' || r != utf8.RuneError && (unicode.IsLetter(r) || unicode.IsDigit(r))
+	if s.info.CharMax == 1 && (r == 'ª' || r == 'º' || r == 'µ' || unicode.Is(unicode.No, r)) {
+		return size, false
+	}
+	return size, isWordRune(r)
+}
+
+// isWordRune reports whether a character can be part of a word. Marks are the vowels of Indic scripts, and accents that
+// are stored apart. MySQL knows no letters beyond U+FFFF.
+func isWordRune(r rune) bool {
+	return r == '_' || r < utf8.RuneError && (unicode.IsLetter(r) || unicode.IsMark(r) || unicode.IsNumber(r))
 }
 
 // leadingWord returns the word at the start of a string, and its length in characters.
