@@ -29,6 +29,15 @@ func (m *Matcher) Equal(a, b []byte) bool {
 	return bytes.Equal(a, b) || m.Info.ID != collation.Binary && m.compare(a, b) == 0
 }
 
+// MatchesInPattern is Equal for LIKE. The UCA 4.0 collations give all characters beyond U+FFFF one weight, but LIKE tells
+// them apart.
+func (m *Matcher) MatchesInPattern(a, b []byte) bool {
+	if len(a) == utf8.UTFMax && m.Info.Charset == "utf8mb4" && m.Info.ID != collation.Unicode520 && m.Info.Name != "utf8mb4_general_ci" {
+		return bytes.Equal(a, b)
+	}
+	return m.Equal(a, b)
+}
+
 // ByteClasses groups the single-byte characters that a collation treats as equal.
 type ByteClasses struct {
 	First [256]byte // the first byte of each byte's class

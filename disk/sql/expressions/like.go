@@ -171,7 +171,7 @@ func matchCharacters(m *eval.Matcher, text, pattern, escape []byte) (matches, de
 					c = m.Next(rest)
 					rest = rest[len(c):]
 				}
-				if d := m.Next(text); any || m.Equal(c, d) {
+				if d := m.Next(text); any || m.MatchesInPattern(c, d) {
 					text, pattern = text[len(d):], rest
 					continue
 				}

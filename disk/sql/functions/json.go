@@ -371,7 +371,7 @@ func sameCharacter(t *values.Type) func(a, b rune) bool {
 	return func(a, b rune) bool {
 		x, ok := m.Charset.Encode(a)
 		y, also := m.Charset.Encode(b)
-		return a == b || ok && also && m.Equal(x, y)
+		return a == b || ok && also && m.MatchesInPattern(x, y)
 	}
 }
 
