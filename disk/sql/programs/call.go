@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -247,6 +248,9 @@ type Evaluator func(args []values.Value, types []*values.Type) (values.Value, er
 func (p *Program) NewCall(args []eval.Expression, run Evaluator) (eval.Expression, error) {
 	if len(args) != len(p.Parameters) {
 		return nil, errno.New(errno.SpWrongNoOfArgs, "FUNCTION", p.Schema+"."+p.Name, len(p.Parameters), len(args))
+	}
+	if slices.ContainsFunc(args, func(arg eval.Expression) bool { return eval.ColumnCount(arg) != 1 }) {
+		return nil, errno.New(errno.OperandColumns, 1)
 	}
 	typ := p.Returns.Type
 	if typ.Coercibility == values.CoercibilityImplicit { // like a literal, the result takes the collation of a column
