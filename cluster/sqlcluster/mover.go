@@ -78,6 +78,10 @@ func (t *tenure) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mover) 
 	if !t.member.AllReadResults() {
 		return errOlderNode
 	}
+	t.noteMove("the moves wait for DDL that is running")
+	if err := m.AwaitDefinitions(ctx); err != nil {
+		return err
+	}
 	obstacles, err := home.Obstacles(waiting) // clients can add no new ones for a database that waits
 	for i := 0; i < len(waiting) && err == nil; i++ {
 		name := waiting[i]

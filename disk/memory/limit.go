@@ -18,6 +18,20 @@ func (m *Table) LimitOnce(bytes uint64) {
 	}
 }
 
+// Limit returns the bound of LimitOnce, or 0.
+func (m *Table) Limit() uint64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.limit
+}
+
+// SetLimit replaces that bound.
+func (m *Table) SetLimit(bytes uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.limit = bytes
+}
+
 // checkSizeLimit rejects another row when the table is full. It counts only values, which is less than MySQL counts,
 // so that every table that fits there fits here.
 func (m *Table) checkSizeLimit() error {

@@ -80,13 +80,8 @@ func (r *Route) State() State {
 
 // EndStatement is State for a statement that has ended. It lets a database move that the session no longer depends on.
 func (r *Route) EndStatement() State {
-	s, state := r.session, r.State()
-	if rs := s.replica; rs != nil && rs.pinned.Load() != state.Pinned {
-		rs.pinned.Store(state.Pinned)
-	}
-	if !state.Pinned && (state.Transaction == NoTransaction || state.Transaction == Begun) {
-		s.locks.releaseGates()
-	}
+	state := r.State()
+	r.session.endUse(!state.Pinned && (state.Transaction == NoTransaction || state.Transaction == Begun))
 	return state
 }
 

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -99,7 +98,7 @@ var errDatabaseMoved = clusterError(errno.LockDeadlock, "The database has moved 
 // checkNotMoved is called when the session has got a lock within a database. The gate keeps clients from getting that
 // far; this check covers events, and statements that are older than the move.
 func (s *Session) checkNotMoved(database string) error {
-	if !s.server.moves.state(database).HasLeft() || s.seesAllDatabases() {
+	if s.noteUse(database); !s.server.moves.state(database).HasLeft() || s.seesAllDatabases() {
 		return nil
 	}
 	return errDatabaseMoved
@@ -182,7 +181,6 @@ func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
 		s.Close()
 		return nil, err
 	}
-	s.variables.MaxHeapTableSize = math.MaxInt64 // the home shard's tables may have had any limit
 	return s, nil
 }
 
@@ -211,9 +209,14 @@ func (m *Mover) withSession(ctx context.Context, do func(context.Context, *repli
 // learns that it is deposed, or has its receiver ended before its successor sends anything.
 func (m *Mover) clearTarget(ctx context.Context, database string) (Link, error) {
 	s := m.replica.server
-	link, err := s.cluster.OpenLink(ctx, s.cluster.Placement().Destination(database), ForMoves)
+	shard := s.placement().Destination(database)
+	link, err := s.cluster.OpenLink(ctx, shard, ForMoves)
 	if err != nil {
 		return nil, err
+	}
+	if s.placement().Destination(database) != shard { // the number of shards can change until the first one exists
+		link.Close()
+		return nil, ErrLinkLost
 	}
 	if err = m.confirm(ctx); err == nil && s.moves.state(database) != MoveWaiting {
 		err = errors.New("the database is not waiting to be moved")

@@ -17,11 +17,29 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/programs"
 )
 
+// The rows of MEMORY tables are not in the log, so they are sent while the database is locked.
+const (
+	movedMemoryRowsMax  = 50_000
+	movedMemoryBytesMax = 16 << 20
+	tooMuchInMemory     = "its MEMORY tables have more than 50,000 rows or 16 MB; empty them first"
+)
+
+// memoryUse is the size of a database's MEMORY tables.
+type memoryUse struct{ rows, bytes int64 }
+
+// add counts a table, and reports whether all of them can still be moved.
+func (u *memoryUse) add(source *planner.Source) bool {
+	u.rows, u.bytes = u.rows+source.Rows.Count(), u.bytes+source.Rows.Bytes()
+	return u.rows <= movedMemoryRowsMax && u.bytes <= movedMemoryBytesMax
+}
+
 // An obstacleSearch looks through a server for what ties databases to others.
 type obstacleSearch struct {
 	server *Server
 	moving map[string]bool
 	found  map[string]string
+
+	inMemory memoryUse // of the database that is being searched
 }
 
 // Obstacles returns, for each of some databases that cannot leave the server, one reason.
@@ -35,6 +53,7 @@ func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 		return nil, err
 	}
 	for _, schema := range schemas {
+		o.inMemory = memoryUse{}
 		names, _ := s.tables.Dir.Tables(schema.Name) // it fails if there are none
 		for i := 0; i < len(names) && !s.moves.state(schema.Name).HasLeft(); i++ {
 			if err := o.checkTable(names[i]); err != nil && !errno.IsNoSuchTable(err) {
@@ -112,6 +131,9 @@ func (o *obstacleSearch) checkTable(n datadir.Name) error {
 	case source.View != nil:
 		o.checkStatement("VIEW", n.Schema, n.Table, &ast.SelectStatement{Query: source.View.Query})
 	case isMemoryTable(source.Table):
+		if !o.inMemory.add(source) {
+			o.note(n.Schema, tooMuchInMemory)
+		}
 	case !sameName(partitions.Engine(source.Table), "InnoDB"):
 		o.note(n.Schema, fmt.Sprintf("%s has the engine %s", n, partitions.Engine(source.Table)))
 	default:

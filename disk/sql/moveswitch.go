@@ -2,12 +2,14 @@ package sql
 
 import (
 	"errors"
-	"fmt"
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/memory"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
@@ -114,21 +116,6 @@ func (d *departure) awaitUsers() error {
 	return firstError(d.findOlderUser(), err)
 }
 
-// findOlderUser looks for sessions that depend on the database without a lock: those that have been pinned, or been
-// running a statement, since before there was a gate.
-func (d *departure) findOlderUser() error {
-	for _, s := range d.replica.sessionsOf(d.tenure) {
-		switch p := s.processListEntry(); {
-		case p.Schema != d.database:
-		case p.Info != "" && p.Since.Before(d.began):
-			return &busyError{fmt.Sprintf("connection %d has a long statement", p.ID)}
-		case s.replica.pinned.Load() && p.Since.Before(time.Now().Add(-switchLockMax)):
-			return &busyError{fmt.Sprintf("connection %d has temporary tables or locks", p.ID)}
-		}
-	}
-	return nil
-}
-
 // trySwitch locks the database, has the target complete its copy, and commits the move.
 func (d *departure) trySwitch() error {
 	began, l := time.Now(), &d.session.locks
@@ -191,40 +178,45 @@ func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 	case s.server.status.Count(variables.SlaveOpenTempTables) > 0:
 		return &busyError{"the slave has temporary tables"}
 	}
-	for _, other := range d.replica.sessionsOf(d.tenure) {
-		if p := other.processListEntry(); p.Schema == d.database && other.replica.pinned.Load() {
-			return &busyError{fmt.Sprintf("connection %d has temporary tables or locks", p.ID)}
-		}
-	}
-	return nil
+	return d.findOlderUser()
 }
 
 // describeRest collects what the log does not have: the rows of MEMORY tables, counters, and when events last ran.
 func (d *departure) describeRest(began time.Time) (*Delivery, error) {
 	s := d.session.server
-	last := &Delivery{Action: deliverRest, Counters: map[string]uint64{}, Emptied: d.memoryTables, Events: s.eventRows(d.database), EventsHeld: began}
-	for _, names := range [][]string{d.tables, d.memoryTables} {
-		for _, name := range names {
-			source, err := s.tables.Open(d.database, name)
-			if err != nil {
-				return nil, err
-			}
-			details, err := detailsOf(source)
-			if err == nil && isMemoryTable(source.Table) {
-				err = d.encodeRows(source, func(c Change) error {
-					last.Changes = append(last.Changes, c)
-					return nil
-				})
-			}
-			if err != nil {
-				return nil, err
-			}
-			if details.AutoIncrement > 1 {
-				last.Counters[name] = details.AutoIncrement
-			}
+	last := &Delivery{Action: deliverRest, Counters: map[string]uint64{}, MemoryLimits: map[string]uint64{}, Events: s.eventRows(d.database), EventsHeld: began}
+	var inMemory memoryUse
+	for _, name := range slices.Concat(d.tables, d.memoryTables) {
+		source, err := s.tables.Open(d.database, name)
+		if err != nil {
+			return nil, err
+		}
+		details, err := detailsOf(source)
+		if err == nil && isMemoryTable(source.Table) {
+			err = d.describeMemoryTable(last, source, &inMemory)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if details.AutoIncrement > 1 {
+			last.Counters[name] = details.AutoIncrement
 		}
 	}
 	return last, nil
+}
+
+func (d *departure) describeMemoryTable(last *Delivery, source *planner.Source, total *memoryUse) error {
+	if !total.add(source) {
+		return &busyError{tooMuchInMemory}
+	}
+	last.MemoryLimits[source.Name] = 0
+	if m, ok := source.Rows.(*memory.Table); ok {
+		last.MemoryLimits[source.Name] = m.Limit()
+	}
+	return d.encodeRows(source, func(c Change) error {
+		last.Changes = append(last.Changes, c)
+		return nil
+	})
 }
 
 func (d *departure) sendRest(last *Delivery) error {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/memory"
 	"github.com/pandabeardb/panda/disk/sql/applier"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
@@ -38,7 +40,7 @@ const (
 	deliverChanges                          // Changes, for the tables of InnoDB
 	deliverSum                              // of Table
 	deliverLoad                             // read the routines and events from their tables
-	deliverRest                             // Emptied, Changes for those, Counters and Events; it may be repeated
+	deliverRest                             // MemoryLimits, Changes for those tables, Counters and Events; it may be repeated
 
 	deliverResume   // which position is stored? Position has the series
 	deliverRows     // Rows
@@ -53,13 +55,13 @@ type Delivery struct {
 	Action   deliveryAction
 	Database string
 
-	Definition *movedDefinition
-	Changes    []Change
-	Table      string
-	Emptied    []string          // the MEMORY tables
-	Counters   map[string]uint64 // the next AUTO_INCREMENT values, by table
-	Events     []string          // statements that store all events
-	EventsHeld time.Time         // since when the home shard has not started them
+	Definition   *movedDefinition
+	Changes      []Change
+	Table        string
+	MemoryLimits map[string]uint64 // of all MEMORY tables
+	Counters     map[string]uint64 // the next AUTO_INCREMENT values, by table
+	Events       []string          // statements that store all events
+	EventsHeld   time.Time         // since when the home shard has not started them
 
 	Rows     []*applier.ForwardedRows
 	Query    *applier.Statement
@@ -224,11 +226,17 @@ func (s *Server) loadEventsOf(database string, since time.Time) error {
 func whereDatabase(name string) string { return fmt.Sprintf(" WHERE db = _utf8 x'%x'", name) }
 
 func (r *replicator) receiveRest(d *Delivery) error {
-	for _, name := range d.Emptied {
-		if err := r.Run([]byte("DELETE FROM "+frm.QuoteIdentifier(d.Database)+"."+frm.QuoteIdentifier(name)), results.Discard{}); err != nil {
+	for name := range d.MemoryLimits {
+		source, err := r.server.tables.Open(d.Database, name)
+		if err == nil && source.Rows.Count() > 0 { // DELETE would fire triggers
+			err = r.Run([]byte("TRUNCATE TABLE "+frm.QuoteIdentifier(d.Database)+"."+frm.QuoteIdentifier(name)), results.Discard{})
+		}
+		if err != nil {
 			return err
 		}
 	}
+	r.setMemoryLimits(d, false)
+	defer r.setMemoryLimits(d, true)
 	if err := r.applyMoved(d, true); err != nil {
 		return err
 	}
@@ -247,6 +255,20 @@ func (r *replicator) receiveRest(d *Delivery) error {
 		}
 		return r.replaceEvents(d)
 	})
+}
+
+// setMemoryLimits gives the MEMORY tables their limits of the home shard, or lifts those.
+func (r *replicator) setMemoryLimits(d *Delivery, limited bool) {
+	for name, limit := range d.MemoryLimits {
+		if !limited {
+			limit = math.MaxInt64
+		}
+		if source, err := r.server.tables.Open(d.Database, name); err == nil {
+			if m, ok := source.Rows.(*memory.Table); ok {
+				m.SetLimit(limit)
+			}
+		}
+	}
 }
 
 // replaceEvents stores when the events last ran, and drops those that have expired during the copy.
@@ -271,8 +293,8 @@ func (r *replicator) replaceEvents(d *Delivery) error {
 }
 
 // applyMoved commits the changes of a delivery that concern its database: those of MEMORY tables, or the others.
-func (r *replicator) applyMoved(d *Delivery, memory bool) error {
-	rows := applier.NewRowApplier(movedRowHost{r.rowHost, d.Database, memory}, applier.RowOptions{Variables: defaultSettings()})
+func (r *replicator) applyMoved(d *Delivery, inMemory bool) error {
+	rows := applier.NewRowApplier(movedRowHost{r.rowHost, d.Database, inMemory}, applier.RowOptions{Variables: defaultSettings()})
 	return r.runAsStatement(rowEventText, func() (err error) {
 		r.txn.Begin(false) // fails only with a snapshot
 		for i := 0; i < len(d.Changes) && err == nil; i++ {
@@ -290,7 +312,7 @@ func (r *replicator) applyMoved(d *Delivery, memory bool) error {
 type movedRowHost struct {
 	rowHost
 	database string
-	memory   bool
+	inMemory bool
 }
 
 func (h movedRowHost) RunRows(header binlog.Header, flags uint16, do func() error) error {
@@ -302,7 +324,7 @@ func (h movedRowHost) OpenForRows(schema, name string) (*planner.Source, error) 
 		return nil, applier.ErrSkipTable
 	}
 	source, err := h.rowHost.OpenForRows(schema, name)
-	if err == nil && isMemoryTable(source.Table) != h.memory {
+	if err == nil && isMemoryTable(source.Table) != h.inMemory {
 		return nil, applier.ErrSkipTable
 	}
 	return source, err

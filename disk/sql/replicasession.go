@@ -51,7 +51,7 @@ type replicaSession struct {
 	session *Session
 	tenure  *tenure     // nil: the session only reads
 	busy    atomic.Bool // it runs a statement, or has a transaction or locked tables
-	pinned  atomic.Bool // as State.Pinned, after its last command
+	usage   usage
 
 	depth          int  // of nested calls of begin
 	wasTransaction bool // when the statement began

@@ -98,6 +98,9 @@ func (r *Route) TakeMove() (m Move, moved bool) {
 
 // admit is called before each statement, also those of stored programs.
 func (r *Route) admit(statement ast.Statement, parameters []values.Value) error {
+	if ast.PropertiesOf(statement).Has(ast.Defines) {
+		r.session.noteDefining()
+	}
 	if err := r.place(statement, parameters, true); err != nil {
 		return err
 	}
@@ -358,7 +361,7 @@ func (r *Route) use(database string) error {
 
 // checkRoutine refuses a routine that the statement reaches without naming its database.
 func (r *Route) checkRoutine(database string) error {
-	if !r.router.Spreads() {
+	if r.session.noteUse(database); !r.router.Spreads() {
 		return nil
 	}
 	u := r.locate(database)

@@ -84,7 +84,11 @@ func TestTurns(t *testing.T) {
 	e := &EventQueue{}
 	e.Put(once, now)
 	e.Put(hourly, now)
-	first := e.earliest()
+	earliest := func() *queuedEvent {
+		first, _ := e.earliest()
+		return first
+	}
+	first := earliest()
 	if first.EventDefinition != once {
 		t.Fatalf("%s comes first", first.Name)
 	}
@@ -94,11 +98,11 @@ func TestTurns(t *testing.T) {
 	if ran, _ := e.markExecuted(first, now); ran != nil {
 		t.Error("it runs twice")
 	}
-	second := e.earliest()
+	second := earliest()
 	if want := time.Date(2030, 2, 1, 1, 0, 0, 0, time.UTC); second.Name != "hourly" || !second.at.Equal(want) {
 		t.Fatalf("%s comes at %v", second.Name, second.at)
 	}
-	if ran, last := e.markExecuted(second, second.at); last || ran.Status != "ENABLED" || !e.earliest().at.Equal(second.at.Add(time.Hour)) {
-		t.Errorf("%+v, last: %v, then %v", ran, last, e.earliest().at)
+	if ran, last := e.markExecuted(second, second.at); last || ran.Status != "ENABLED" || !earliest().at.Equal(second.at.Add(time.Hour)) {
+		t.Errorf("%+v, last: %v, then %v", ran, last, earliest().at)
 	}
 }

@@ -117,9 +117,12 @@ func TestMoveWaitsForItsUsers(t *testing.T) {
 		{"BEGIN; INSERT t VALUES (1)", "INSERT t VALUES (2); COMMIT"},
 		{"DO GET_LOCK('job', 0)", "INSERT t VALUES (1), (2); DO RELEASE_LOCK('job')"},
 		{"CREATE TEMPORARY TABLE s SELECT 1 id", "ALTER TABLE t ADD v INT; INSERT t (id) SELECT id FROM s UNION SELECT 2; DROP TABLE s"},
+		{"BEGIN; SAVEPOINT a", "INSERT t VALUES (1), (2); COMMIT"},
+		{"USE mysql; CREATE TEMPORARY TABLE DB.s (a INT)", "INSERT DB.t VALUES (1), (2); DROP TABLE DB.s"},
+		{"USE mysql; DO GET_LOCK('job', 0); INSERT DB.t VALUES (1)", "INSERT DB.t VALUES (2); DO RELEASE_LOCK('job')"},
 	} {
 		name, conn := fmt.Sprint("shop", i), n.Connect()
-		mustRun(t, conn, fmt.Sprintf("CREATE DATABASE %s; USE %[1]s; CREATE TABLE t (id INT PRIMARY KEY); %s", name, session[0]))
+		mustRun(t, conn, fmt.Sprintf("CREATE DATABASE %s; USE %[1]s; CREATE TABLE t (id INT PRIMARY KEY); %s", name, strings.ReplaceAll(session[0], "DB", name)))
 		wait := inBackground(t, n, "spread", name)
 		Await(t, "the copy", func() bool { return hasFile(n, 1, name+"/t.frm") })
 		if Rest(3 * time.Second); n.Order("locate", name) != "0" || !strings.Contains(n.Order("status"), "moving "+name) {
@@ -127,13 +130,83 @@ func TestMoveWaitsForItsUsers(t *testing.T) {
 		}
 		dump := n.Connect()
 		mustRun(t, dump, "USE first; START TRANSACTION WITH CONSISTENT SNAPSHOT") // in the target, which lacks some rows
-		mustRun(t, conn, session[1])
+		mustRun(t, conn, strings.ReplaceAll(session[1], "DB", name))
 		wait()
 		expect(t, n, "SELECT SUM(id) FROM "+name+".t", "3")
 		if _, err := Text(dump, "SELECT * FROM "+name+".t"); ErrorCode(err) != 1412 {
 			t.Errorf("a snapshot from before the move: %v", err)
 		}
 		dump.Close()
+	}
+}
+
+// runBlocked starts a statement, and waits until it waits for a lock.
+func runBlocked(t *testing.T, n *Node, statement string) (result <-chan error) {
+	conn, done := n.Connect(), make(chan error, 1)
+	go func() { done <- conn.Each(statement, nil) }()
+	Await(t, statement+" to wait", func() bool {
+		return n.Query("SELECT COUNT(*) FROM information_schema.processlist WHERE state LIKE '%%lock'") == "1"
+	})
+	return done
+}
+
+func TestMoveWaitsForOlderStatements(t *testing.T) {
+	c := startWithTarget(t, Options{})
+	n := c.Nodes[0]
+	holder := n.Connect()
+	mustRun(t, holder, `CREATE DATABASE calls; CREATE TABLE calls.t (id INT); DO GET_LOCK('gate', 0);
+		CREATE PROCEDURE calls.p() BEGIN INSERT t VALUES (1); DO GET_LOCK('gate', 600); DO RELEASE_LOCK('gate'); INSERT t VALUES (2); END`)
+	called := runBlocked(t, n, "CALL calls.p()")
+	other := n.Connect()
+	mustRun(t, other, "CREATE DATABASE other; CREATE TABLE other.c (p INT); CREATE DATABASE parents; CREATE TABLE parents.p (id INT PRIMARY KEY)")
+	wait := inBackground(t, n, "spread", "calls")
+	Await(t, "the copy", func() bool { return hasFile(n, 1, "calls/t.frm") })
+	Rest(3 * time.Second)
+	mustRun(t, holder, "DO RELEASE_LOCK('gate')")
+	if err := <-called; err != nil {
+		t.Errorf("the procedure: %v", err)
+	}
+	wait()
+	expect(t, n, "SELECT SUM(id) FROM calls.t", "3")
+
+	mustRun(t, other, "BEGIN; INSERT other.c VALUES (NULL)")
+	altered := runBlocked(t, n, "ALTER TABLE other.c ADD FOREIGN KEY (p) REFERENCES parents.p (id)")
+	refused := make(chan error, 1)
+	go func() {
+		_, err := n.TryOrder("spread", "parents")
+		refused <- err
+	}()
+	Await(t, "the move to wait", func() bool { return len(refused) > 0 || strings.Contains(n.Order("status", "--json"), "wait for DDL") })
+	mustRun(t, other, "COMMIT")
+	if failed, refusal := <-altered, <-refused; failed != nil || refusal == nil || !strings.Contains(refusal.Error(), "other.c uses the database parents") {
+		t.Errorf("ALTER TABLE: %v; the move: %v", failed, refusal)
+	}
+	n.Must("INSERT parents.p VALUES (1); INSERT other.c VALUES (1)")
+}
+
+// A target that is slow gets the rows of MEMORY tables twice.
+func TestMoveOfMemoryTables(t *testing.T) {
+	c := startWithTarget(t, Options{})
+	n := c.Nodes[0]
+	n.Must(`CREATE DATABASE shop; USE shop; SET max_heap_table_size = 16384; CREATE TABLE m (id INT) ENGINE=MEMORY; INSERT m VALUES (1);
+		CREATE TABLE orders (id INT); INSERT orders VALUES (1), (1); CREATE TRIGGER g AFTER DELETE ON m FOR EACH ROW DELETE FROM orders WHERE id = OLD.id`)
+	const many = "SELECT a.ID FROM information_schema.COLLATIONS a, information_schema.COLLATIONS b"
+	n.Must("CREATE TABLE shop.big ENGINE=MEMORY %s, (SELECT 1 UNION SELECT 2) c", many)
+	refuses(t, n, "MEMORY tables have more", "spread", "shop")
+	n.Must("DROP TABLE shop.big")
+	user, target := n.Connect(), n.Connect()
+	mustRun(t, user, "USE shop; DO GET_LOCK('job', 0)")
+	wait := inBackground(t, n, "spread", "shop")
+	Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/m.TRG") })
+	Rest(time.Second)
+	mustRun(t, target, "USE first; FLUSH TABLES WITH READ LOCK")
+	mustRun(t, user, "DO RELEASE_LOCK('job')")
+	Rest(6 * time.Second)
+	mustRun(t, target, "UNLOCK TABLES")
+	wait()
+	expect(t, n, "SELECT COUNT(*) FROM shop.orders; SELECT id FROM shop.m", "2\n1")
+	if _, err := Text(user, "INSERT m "+many); ErrorCode(err) != 1114 {
+		t.Errorf("the table has lost its limit: %v", err)
 	}
 }
 

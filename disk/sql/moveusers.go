@@ -1,0 +1,105 @@
+package sql
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+)
+
+// A usage records what a client's session has depended on since it was last free to leave the shard. A move learns from
+// it of the sessions that are older than its gate.
+type usage struct {
+	mu        sync.Mutex
+	databases []string
+	since     time.Time // the start of the statement that used the first one
+	defining  time.Time // the start of its running DDL; zero: it runs none
+}
+
+// noteUse records that the session uses a database, until it is free.
+func (s *Session) noteUse(database string) {
+	if s.replica == nil || s.route == nil {
+		return
+	}
+	u := &s.replica.usage
+	if slices.Contains(u.databases, database) { // only this goroutine changes them
+		return
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(u.databases) == 0 {
+		u.since = s.stmt.startTime
+	}
+	u.databases = append(u.databases, database)
+}
+
+// noteDefining is called before the session routes DDL.
+func (s *Session) noteDefining() {
+	if s.replica == nil || !s.replica.usage.defining.IsZero() {
+		return
+	}
+	u := &s.replica.usage
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.defining = time.Now()
+}
+
+// endUse is called after each of a client's statements. free says that the session could go on in another shard.
+func (s *Session) endUse(free bool) {
+	if !free && s.schema != "" { // its named locks and savepoints belong to that database's shard
+		s.noteUse(s.schema)
+	}
+	if rs := s.replica; rs != nil && (free && len(rs.usage.databases) > 0 || !rs.usage.defining.IsZero()) {
+		u := &rs.usage
+		u.mu.Lock()
+		if u.defining = (time.Time{}); free {
+			u.databases = u.databases[:0]
+		}
+		u.mu.Unlock()
+	}
+	if free {
+		s.locks.releaseGates()
+	}
+}
+
+// findSession returns the ID of a session on this server whose usage matches, or 0.
+func (m *Mover) findSession(matches func(*Session, *usage) bool) uint64 {
+	for _, s := range slices.Concat(m.replica.sessionsOf(m.tenure), m.replica.sessionsOf(nil)) {
+		u := &s.replica.usage
+		u.mu.Lock()
+		found := matches(s, u)
+		if u.mu.Unlock(); found {
+			return s.client.ID
+		}
+	}
+	return 0
+}
+
+// AwaitDefinitions waits for the DDL that is running. It may have been admitted before a database began to wait, and
+// may make something depend on that database.
+func (m *Mover) AwaitDefinitions(ctx context.Context) error {
+	now := time.Now()
+	for m.findSession(func(_ *Session, u *usage) bool { return !u.defining.IsZero() && u.defining.Before(now) }) != 0 {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-m.tenure.ctx.Done():
+			return ErrNotLeader
+		case <-time.After(10 * sessionPollInterval):
+		}
+	}
+	return nil
+}
+
+// findOlderUser fails if a session has depended on the database since before there was a gate.
+func (d *departure) findOlderUser() error {
+	id := d.findSession(func(s *Session, u *usage) bool {
+		p := s.processListEntry()
+		return slices.Contains(u.databases, d.database) && u.since.Before(d.began) || p.Schema == d.database && p.Info != "" && p.Since.Before(d.began)
+	})
+	if id != 0 {
+		return &busyError{fmt.Sprintf("connection %d has a long statement or transaction, temporary tables or locks", id)}
+	}
+	return nil
+}
