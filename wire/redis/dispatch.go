@@ -376,8 +376,8 @@ func (w *worker) unlock(events []command.Event) {
 	w.space.End()
 	if changes := w.space.Changes(); len(changes) > 0 {
 		w.made.Add(int64(len(changes)))
-		if srv.absences.Any() {
-			srv.endAbsences(changes)
+		if srv.absences.Any() || srv.presences.Any() {
+			srv.markWatched(changes)
 		}
 		if srv.knobs.events.Load()&uint32(command.ClassNew) != 0 {
 			w.noteNew(changes, events)
@@ -393,6 +393,9 @@ func (w *worker) unlock(events []command.Event) {
 	}
 	if srv.hub.Any() || len(w.events) > 0 {
 		w.publishAll(events)
+	}
+	if len(w.served) > 0 {
+		w.replyToServed()
 	}
 	w.space.Unlock()
 }

@@ -78,7 +78,8 @@ type Server struct {
 	reporting     sync.Mutex // see reportLogin
 	password      string     // requirepass, as it was applied
 	waiters       *keyWaiters[*waiter]
-	absences      *keyWaiters[*absence]
+	absences      *keyWaiters[*watchMark] // of watched keys that were missing
+	presences     *keyWaiters[*watchMark] // of the others
 	hub           *pubSubHub[*session]
 	subscriptions subscriptionGate
 	messageOrder  sync.Mutex            // see messageorder.go
@@ -119,7 +120,8 @@ func New(env Env) (*Server, error) {
 	}
 	s := &Server{
 		env: env, conf: env.Settings, table: newTable(), databases: int(min(env.Settings.Int("databases"), object.DatabasesMax)), runID: newRunID(),
-		waiters: newKeyWaiters[*waiter](), absences: newKeyWaiters[*absence](), hub: newPubSubHub[*session](), tracking: newTrackingTable[int64](),
+		waiters: newKeyWaiters[*waiter](), absences: newKeyWaiters[*watchMark](), presences: newKeyWaiters[*watchMark](),
+		hub: newPubSubHub[*session](), tracking: newTrackingTable[int64](),
 	}
 	s.replica = replication.NewState(env.Follower, func(setting string) {
 		s.conf.Put("replicaof", setting)

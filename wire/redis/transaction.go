@@ -32,8 +32,8 @@ type watchedKey struct {
 	db      uint16
 	name    []byte
 	version uint64
-	swaps   int      // of its database
-	absence *absence // nil: the key was there
+	swaps   int // of its database
+	mark    *watchMark
 }
 
 // queue keeps a request until EXEC.
@@ -84,9 +84,7 @@ func watch(c *command.Call) {
 	for _, name := range c.Args[1:] {
 		if !slices.ContainsFunc(s.watched, func(k watchedKey) bool { return k.db == s.db && string(k.name) == string(name) }) {
 			k := watchedKey{db: s.db, name: slices.Clone(name), version: c.Space.Version(name), swaps: s.worker.server.swaps[s.db]}
-			if k.version == 0 {
-				k.absence = s.worker.server.watchAbsence(s.db, name)
-			}
+			k.mark = s.worker.server.newWatchMark(s.db, name, k.version != 0)
 			s.watched = append(s.watched, k)
 		}
 	}
@@ -102,7 +100,7 @@ func exec(c *command.Call) {
 		return
 	}
 	s.tx, s.watched = nil, nil
-	defer w.server.forget(watched)
+	defer forgetWatched(watched)
 	if t.failed {
 		c.Error("EXECABORT Transaction discarded because of previous errors.")
 		return
@@ -179,8 +177,8 @@ func (w *worker) unchanged(watched []watchedKey) bool {
 	defer w.space.Select(w.current.db)
 	for _, k := range watched {
 		w.space.Select(k.db)
-		swapped := k.absence == nil && w.server.swaps[k.db] != k.swaps
-		if swapped || w.space.Version(k.name) != k.version || k.absence != nil && k.absence.ended.Load() {
+		swapped := k.version != 0 && w.server.swaps[k.db] != k.swaps
+		if swapped || w.space.Version(k.name) != k.version || k.mark.changed.Load() {
 			return false
 		}
 	}

@@ -136,23 +136,45 @@ func (w *worker) serve(t *waiter, ready []byte) bool {
 	c.Begin(t.row, t.args)
 	c.Space, c.NowMS, c.RESP3, c.MayWait, c.Session = w.space, w.call.NowMS, t.resp3, true, t.session
 	c.Tracked = t.session.deliveries != nil
-	if cap(c.Buf) > lateKept {
-		c.Buf = nil
-	}
 	c.Redis70 = w.server.knobs.redis70.Load()
-	c.Buf, c.Start, c.Ready = c.Buf[:0], 0, ready
+	start := c.Start
+	c.Ready = ready
 	w.space.Select(t.db)
 	began := sinceStart()
 	t.row.Run(c)
 	w.space.End()
 	if c.Waits {
+		c.Buf = c.Buf[:start]
 		t.release()
 		return false
 	}
 	w.keep(t.db, c.Events)
 	t.took = sinceStart() - began
-	t.end(c.Buf)
+	w.server.waiters.Remove(t, t.keys, t.targets)
+	w.served = append(w.served, servedWaiter{t, start, len(c.Buf)})
+	if len(c.Buf) > heldBytesMax {
+		w.replyToServed()
+	}
 	return true
+}
+
+// A servedWaiter has its reply at these offsets of worker.late.
+type servedWaiter struct {
+	*waiter
+	start, end int
+}
+
+// replyToServed follows the messages of the command that has served the clients. Otherwise such a client could publish
+// something that overtakes those messages, or the reply of that command.
+func (w *worker) replyToServed() {
+	c := &w.late
+	for _, x := range w.served {
+		x.reply(c.Buf[x.start:x.end])
+	}
+	clear(w.served)
+	if w.served, c.Buf = w.served[:0], c.Buf[:0]; cap(c.Buf) > lateKept {
+		w.served, c.Buf = nil, nil
+	}
 }
 
 // lateKept is how much memory for a late reply stays for the next one.
@@ -180,8 +202,12 @@ func (w *worker) wants(t *waiter, ready []byte) bool {
 
 // end gives a waiting client its reply. t is claimed.
 func (t *waiter) end(reply []byte) {
+	t.session.worker.server.waiters.Remove(t, t.keys, t.targets)
+	t.reply(reply)
+}
+
+func (t *waiter) reply(reply []byte) {
 	s := t.session
-	s.worker.server.waiters.Remove(t, t.keys, t.targets)
 	if len(reply) > 0 && reply[0] == '-' {
 		s.worker.server.errors.NoteReply(reply)
 		t.failed.Store(true)

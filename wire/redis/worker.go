@@ -25,6 +25,7 @@ type worker struct {
 	current           *session                  // whose turn it is
 	call              command.Call              // that runs
 	late              command.Call              // of a client that waited, and is served by the one that runs
+	served            []servedWaiter            // whose replies are in late.Buf
 	keys              []command.KeyRef          // of the command that runs
 	names             [][]byte                  // likewise
 	ahead             resp.Batch                // the requests that come next

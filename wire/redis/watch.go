@@ -1,0 +1,66 @@
+package redis
+
+import (
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/slab/object"
+)
+
+// A watchMark records the changes of a watched key that its version does not show: a missing key is created and removed
+// again, or an existing key gets the expiry that it had before. The writer sets the mark while the key is locked.
+type watchMark struct {
+	key     waitKey
+	list    *keyWaiters[*watchMark] // Server.absences or Server.presences
+	changed atomic.Bool
+}
+
+func (srv *Server) newWatchMark(db uint16, name []byte, exists bool) *watchMark {
+	m := &watchMark{key: waitKey{DB: db, Name: string(name)}, list: srv.absences}
+	if exists {
+		m.list = srv.presences
+	}
+	m.list.Add(m, []waitKey{m.key}, nil)
+	return m
+}
+
+// markWatched sets the marks for a command's changes. Their keys are locked.
+func (srv *Server) markWatched(changes []object.Change) {
+	mark := func(list *keyWaiters[*watchMark], c *object.Change) {
+		if list.Any() {
+			for _, m := range list.Of(srv.clientDB(c.DB), c.Name) {
+				m.changed.Store(true)
+			}
+		}
+	}
+	for i := range changes {
+		if mark(srv.absences, &changes[i]); changes[i].What&object.Retimed != 0 {
+			mark(srv.presences, &changes[i])
+		}
+	}
+}
+
+// noteSwap fails the transactions that watch a key which SWAPDB has moved, even if it is moved back. All keys are locked.
+func (w *worker) noteSwap(a, b uint16) {
+	srv := w.server
+	srv.swaps[a]++
+	srv.swaps[b]++
+	for _, k := range srv.absences.All() {
+		if w.space.Select(k.DB); (k.DB == a || k.DB == b) && w.space.Exists([]byte(k.Name)) {
+			for _, x := range srv.absences.Of(k.DB, []byte(k.Name)) {
+				x.changed.Store(true)
+			}
+		}
+	}
+}
+
+// unwatch forgets the keys of WATCH.
+func (s *session) unwatch() {
+	forgetWatched(s.watched)
+	s.watched = nil
+}
+
+func forgetWatched(watched []watchedKey) {
+	for _, k := range watched {
+		k.mark.list.Remove(k.mark, []waitKey{k.mark.key}, nil)
+	}
+}

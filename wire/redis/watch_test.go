@@ -1,0 +1,52 @@
+package redis
+
+import (
+	"strings"
+	"testing"
+)
+
+// A command that sets a watched key's expiry fails the transaction, even if the key ends up with the expiry that it had.
+func TestWatchSeesRestoredExpiry(t *testing.T) {
+	const far = "4102444800"
+	for _, c := range []struct {
+		before, between string
+		aborts          bool
+	}{
+		{"set k v exat " + far, "expireat k " + far, true},
+		{"set k v exat " + far, "getex k exat " + far, true},
+		{"set k v exat " + far, "persist k; expireat k " + far, true},
+		{"sadd k v", "expireat k " + far + "; persist k", true},
+		{"set k v exat " + far, "expireat k " + far + " nx", false},
+		{"set k v", "persist k; getex k persist", false},
+		{"mset k v other v", "expireat other " + far, false},
+	} {
+		r := newRig(t)
+		watcher, writer := r.dial(), r.dial()
+		writer.call(strings.Fields(c.before)...)
+		watcher.call("watch", "k")
+		for request := range strings.SplitSeq(c.between, "; ") {
+			writer.call(strings.Fields(request)...)
+		}
+		watcher.call("multi")
+		if got := watcher.call("exec"); got == "*-1\r\n" != c.aborts || r.server.presences.Any() {
+			t.Errorf("%s, watch, %s: %q", c.before, c.between, got)
+		}
+	}
+}
+
+// A served client learns of the push only after the pusher's messages have left. Otherwise its own could overtake them.
+func TestServedClientFollowsTheMessages(t *testing.T) {
+	r := newRig(t)
+	worker, pusher, subscriber := r.dial(), r.dial(), r.dial()
+	subscriber.call("subscribe", "news")
+	worker.call("blpop", "jobs", "0")
+	r.server.env.Nudge = func(_, fd int) {
+		if fd == worker.session.(*session).peer.FD && !subscriber.session.(*session).hasMail.Load() {
+			t.Error("the worker is woken before the message is sent")
+		}
+	}
+	pusher.call("eval", "redis.call('publish', 'news', 'first') redis.call('rpush', 'jobs', 'job')", "0")
+	if got := string(worker.reply()); !strings.HasSuffix(got, "job\r\n") {
+		t.Errorf("the worker has %q", got)
+	}
+}
