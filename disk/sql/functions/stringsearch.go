@@ -3,6 +3,7 @@ package functions
 import (
 	"bytes"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
@@ -378,21 +379,18 @@ func prepareChar(c *Call, _ *eval.Session) error {
 }
 
 func char(c *Call, f *eval.Context) values.Value {
-	text := f.Buffer(4 * len(c.Args))
+	text, unit := f.Buffer(4*len(c.Args)), eval.CollationInfo(c.typ.Collation).CharMin // each argument fills whole units
 	for _, arg := range c.Args {
 		n, ok := f.EvalInt(arg)
 		if !ok {
 			continue
 		}
-		for shift := 24; shift > 0; shift -= 8 {
-			if uint32(n)>>shift != 0 {
-				text = append(text, byte(uint32(n)>>shift))
-			}
+		size := max((bits.Len32(uint32(n))+7)/8, 1)
+		for size = (size + unit - 1) / unit * unit; size > 0; size-- {
+			text = append(text, byte(uint32(n)>>(8*size-8)))
 		}
-		text = append(text, byte(n))
 	}
 	if c.typ.Collation != collation.Binary {
-		text = values.Align(text, c.typ.Collation)
 		if valid := values.WellFormedLen(text, c.typ.Collation); valid < len(text) {
 			f.Warn(errno.InvalidCharacterString, eval.CollationInfo(c.typ.Collation).Charset, hexOf(text[valid:]))
 			return wellFormedPart(f, text, valid)
