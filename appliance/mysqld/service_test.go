@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,9 @@ func TestServiceKeepsItsSocketsWhenItChanges(t *testing.T) {
 		}
 		if i == 0 {
 			addrs = append(s.Addrs(), s.readPorts.addrs...)
+		}
+		if i%10 == 0 {
+			runtime.GC() // a finalizer must not be what closes a listener's descriptor
 		}
 		for j := 0; i%10 == 0 && j < 3; j++ {
 			conn, err := net.Dial(addrs[j].Network(), addrs[j].String())

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"net"
 	"os"
+	"reflect"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/cloudwego/netpoll"
-	"golang.org/x/sys/unix"
 )
 
 // A listener is netpoll's, with sockets that child processes do not inherit.
@@ -19,34 +20,34 @@ type listener struct {
 	original net.Listener
 	draining *atomic.Bool
 	polled   func() // called when netpoll begins to poll the socket
+
+	closing sync.RWMutex // keeps Accept from using the descriptor's number after Close
+	closed  bool
 }
 
 // Fd implements netpoll.Listener.
-func (l listener) Fd() int {
+func (l *listener) Fd() int {
 	l.polled()
 	return l.Listener.Fd()
 }
 
-// Close replaces netpoll's, which closes one descriptor twice and so may close a file that has just been opened. That
-// descriptor is pointed at the null device instead, until its os.File is collected.
-func (l listener) Close() error {
-	null, err := os.Open(os.DevNull)
-	if err != nil {
-		return l.Listener.Close()
-	}
-	defer null.Close()
-	syscall.ForkLock.RLock()
-	defer syscall.ForkLock.RUnlock()
-	fd := l.Listener.Fd()
-	err = unix.Dup2(int(null.Fd()), fd)
-	syscall.CloseOnExec(fd)
-	return errors.Join(err, l.original.Close())
+// Close replaces netpoll's, which closes one descriptor twice and so may close a file that has just been opened. Only
+// netpoll's own os.File can take that descriptor out of the runtime's epoll set. An entry that stays there while the socket
+// lives on makes the next listener with the same socket and number fail.
+func (l *listener) Close() error {
+	l.closing.Lock()
+	defer l.closing.Unlock()
+	l.closed = true
+	file := (*os.File)(reflect.ValueOf(l.Listener).Elem().FieldByName("file").UnsafePointer())
+	return errors.Join(file.Close(), l.original.Close())
 }
 
 // Accept does not block. While the server drains it reports a closed listener, which makes netpoll stop polling the
 // socket and leaves new connections in the kernel's queue.
-func (l listener) Accept() (net.Conn, error) {
-	if l.draining.Load() {
+func (l *listener) Accept() (net.Conn, error) {
+	l.closing.RLock()
+	defer l.closing.RUnlock()
+	if l.closed || l.draining.Load() {
 		return nil, net.ErrClosed
 	}
 	syscall.ForkLock.RLock()

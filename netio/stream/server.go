@@ -56,7 +56,8 @@ func (s *Server) Listen(l net.Listener) error {
 	s.loops, s.descriptors = append(s.loops, loop), append(s.descriptors, polled.Fd())
 	s.mu.Unlock()
 	started := make(chan struct{})
-	s.work.Go(func() { loop.Serve(listener{polled, l, &s.draining, sync.OnceFunc(func() { close(started) })}) })
+	served := &listener{Listener: polled, original: l, draining: &s.draining, polled: sync.OnceFunc(func() { close(started) })}
+	s.work.Go(func() { loop.Serve(served) })
 	<-started // a loop ignores a Shutdown that comes before
 	return nil
 }
