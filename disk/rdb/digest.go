@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"math"
 	"strconv"
-	"time"
 
 	"github.com/pandabeardb/panda/slab/object"
 )
@@ -103,10 +102,10 @@ func scoreText(v float64) []byte {
 }
 
 // Sum is what DEBUG DIGEST says. The caller has locked all keys.
-func (k *Keyspace) Sum() (all Sum) {
+func (k *Keyspace) Sum(nowMS int64) (all Sum) {
 	databases := map[uint16]*Sum{}
-	last, now := uint16(0), time.Now().UnixMilli()
-	for w := object.NewWalker(k.Store, k.Objects); !w.Next(now, walkBuckets, true, func(v *object.View) bool {
+	last := uint16(0)
+	for w := object.NewWalker(k.Store, k.Objects); !w.Next(nowMS, walkBuckets, true, func(v *object.View) bool {
 		var one Sum
 		one.mix(v.Name)
 		one.value(v)

@@ -138,7 +138,7 @@ func debugDigest(c *command.Call) {
 	of(c).worker.withKeys(func() {
 		c.Space.End()
 		k := of(c).worker.server.dumped()
-		sum := k.Sum()
+		sum := k.Sum(c.NowMS)
 		c.Simple(hex.EncodeToString(sum[:]))
 	})
 }
