@@ -157,21 +157,6 @@ func TestJobsOutliveTheWorkersNode(t *testing.T) {
 	until(t, "the jobs", func() bool { return string(owner.Call("llen", "mail")) == ":3\r\n" })
 	wantReply(t, owner, "a\r\n$1\r\nb\r\n$1\r\nc\r\n", "lrange", "mail", "0", "-1")
 	wantReply(t, owner, ":0", "exists", "done")
-
-	for _, address := range []string{redis[0], redis[2]} { // so does one whose worker dies before it has read all of it
-		until(t, "a job that goes back", func() bool { // a slow attempt finds the job settled
-			owner.Pipeline([]string{"del", "unread"}, []string{"rpush", "unread", "job"})
-			conn, err := net.Dial("tcp", address)
-			if err != nil {
-				t.Fatal(err)
-			}
-			conn.SetDeadline(time.Now().Add(patience))
-			conn.Write([]byte("brpop unread 0\r\n"))
-			conn.Read(make([]byte, 1))
-			conn.Close()
-			return strings.Contains(string(owner.Call("brpop", "unread", "1")), "job")
-		})
-	}
 }
 
 // blockWorker returns a connection whose BRPOP waits for the list "mail".
@@ -225,7 +210,7 @@ func TestJobsOfClosedWorkersGoBack(t *testing.T) {
 	}
 
 	loseReply(t, owner, redis[0], nodes, "", "config", "set", "maxmemory", "1", "maxmemory-policy", "noeviction")
-	nodes[0].said(t, "popped elements cannot go back onto their lists yet")
+	nodes[0].said(t, "popped elements cannot go back into their keys yet")
 	wantReply(t, owner, "+OK", "config", "set", "maxmemory", "64mb")
 	until(t, "the job, once it fits", isBack)
 

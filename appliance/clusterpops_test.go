@@ -2,9 +2,14 @@ package appliance
 
 import (
 	"bufio"
+	"bytes"
+	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -82,7 +87,7 @@ func TestEveryKindOfPopGoesBack(t *testing.T) {
 	until(t, "the job, on the next owner", func() bool { return isAnswered(redis[1], "zcount q 0.1 0.1", ":1") })
 }
 
-// Without a fault nothing comes back, however a client closes. Jedis resets its connections.
+// Without a fault nothing comes back, however a connection ends. Jedis resets its connections.
 func TestReceivedPopsStayPopped(t *testing.T) {
 	testenv.LongOnly(t)
 	_, redis := launchOneOwner(t, "quorum")
@@ -90,51 +95,87 @@ func TestReceivedPopsStayPopped(t *testing.T) {
 	if role := string(owner.Call("role")); !strings.Contains(role, "*2\r\n*3") || !strings.Contains(string(owner.Call("info")), "connected_slaves:2") {
 		t.Errorf("the owner's replicas: %q", role)
 	}
+	reset := func(c *net.TCPConn) { c.SetLinger(0); c.Close() }
+	ends := map[string]func(*net.TCPConn){
+		"close": func(c *net.TCPConn) { c.Close() },
+		"reset": reset,
+		"both":  func(c *net.TCPConn) { c.CloseWrite(); reset(c) },
+		"quit":  func(c *net.TCPConn) { c.Write([]byte("quit\r\n")); reset(c) },
+		"kill":  func(c *net.TCPConn) { owner.Call("client", "kill", "addr", c.LocalAddr().String()) },
+	}
 	for _, address := range redis[:2] {
-		for _, c := range []struct {
-			requests, next string
-			resets         bool
-		}{{"lpop q", "", false}, {"lpop q", "", true}, {"blpop q 0", "", false}, {"blpop q 0", "ping", true}, {"lpop q", "quit", true}, {"blpop q 0\r\nquit", "", false}} {
-			wantReply(t, owner, ":1", "rpush", "q", "job")
-			worker := sendRequests(t, address, c.requests)
-			replies := bufio.NewReader(worker)
-			if _, err := replies.ReadString('b'); err != nil {
-				t.Fatal(err)
-			}
-			if c.next != "" {
-				worker.Write([]byte(c.next + "\r\n"))
-				replies.ReadString('+')
-			}
-			if strings.HasSuffix(c.requests, "quit") {
-				io.Copy(io.Discard, replies)
-			}
-			if c.resets {
-				worker.SetLinger(0)
-			}
-			worker.Close()
-			if got := string(owner.Call("blpop", "q", "0.7")); got != "*-1\r\n" {
-				t.Errorf("%+v through %s: the job has come back", c, address)
+		for name, end := range ends {
+			for i, pop := range []string{"lpop K", "blpop K 0", "lpop K\r\nquit", "client reply skip\r\nlpop K\r\necho job"} {
+				key := fmt.Sprint(name, i, ":", address)
+				wantReply(t, owner, ":1", "rpush", key, "job")
+				worker := sendRequests(t, address, "ping\r\n"+strings.Replace(pop, "K", key, 1))
+				replies := bufio.NewReader(worker)
+				if _, err := replies.ReadString('j'); err != nil {
+					t.Fatal(err)
+				}
+				end(worker)
 			}
 		}
 	}
+	owner.Call("blpop", "nothing", "1.5")
+	wantReply(t, owner, "*0", "keys", "*")
 }
 
-// A client of another node accepts only a part of its reply, as one does that is cut off. Its next request proves nothing.
-func TestUnacknowledgedPopGoesBack(t *testing.T) {
+// A client that does not read for a long time is not taken for one that is cut off.
+func TestSlowReaderKeepsItsPops(t *testing.T) {
 	testenv.LongOnly(t)
+	const jobs, size = 300, 10_000
 	_, redis := launchOneOwner(t, "quorum")
 	owner := redistest.Connect(t, "tcp", redis[0])
-	wantReply(t, owner, ":1", "rpush", "q", strings.Repeat("j", 600_000))
-	popped := changedSince(owner)
-	worker := sendRequests(t, redis[1], "")
-	worker.SetReadBuffer(4096)
-	worker.Write([]byte("brpop q 0\r\n"))
-	until(t, "the pop", popped)
-	worker.Read(make([]byte, 1))
-	worker.Write([]byte("ping\r\n"))
-	for tries := 0; string(owner.Call("blmove", "q", "back", "left", "left", "5")) == "*-1\r\n"; tries++ {
-		if tries == 5 {
-			t.Fatal("the job is lost")
+	var workers []*net.TCPConn
+	for _, address := range redis[:2] {
+		owner.Call(append([]string{"rpush", address}, slices.Repeat([]string{strings.Repeat("j", size)}, jobs)...)...)
+		workers = append(workers, sendRequests(t, address, strings.Repeat("lpop "+address+"\r\n", jobs)+"quit"))
+	}
+	for range 5 {
+		owner.Call("blpop", "nothing", "5")
+	}
+	for _, worker := range workers {
+		if replies, err := io.ReadAll(worker); bytes.Count(replies, []byte("j")) != jobs*size {
+			t.Errorf("%d bytes of replies: %v", len(replies), err)
 		}
 	}
+	owner.Call("blpop", "nothing", "1")
+	wantReply(t, owner, "*0", "keys", "*")
+}
+
+// The owner stops in order under load. Every element is then either with a client or in its list.
+func TestStopOfTheOwnerUndoesNoPop(t *testing.T) {
+	testenv.LongOnly(t)
+	const jobs = 20_000
+	nodes, redis := launchOneOwner(t, "quorum")
+	owner := redistest.Connect(t, "tcp", redis[0])
+	owner.Call(append([]string{"rpush", "q"}, slices.Repeat([]string{"job"}, jobs)...)...)
+	var popped atomic.Int64
+	var workers sync.WaitGroup
+	for i := range 8 {
+		conn := sendRequests(t, redis[i%2], "")
+		replies := bufio.NewReader(conn)
+		pop := func() bool {
+			conn.Write([]byte("lpop q\r\n"))
+			_, err := replies.ReadString('b')
+			return err == nil && popped.Add(1) < jobs/2
+		}
+		if i < 4 {
+			workers.Go(func() {
+				for pop() {
+				}
+			})
+		} else {
+			until(t, "some work", func() bool { return popped.Load() > 100 })
+			pop()
+		}
+	}
+	nodes[0].Process.Signal(syscall.SIGTERM)
+	nodes[0].exit(t)
+	workers.Wait()
+	until(t, "the next owner", func() bool { return isAnswered(redis[2], "set alive 1", "+OK") })
+	next := redistest.Connect(t, "tcp", redis[2])
+	next.Call("blpop", "nothing", "1")
+	wantReply(t, next, fmt.Sprintf(":%d\r\n", jobs-popped.Load()), "llen", "q")
 }

@@ -52,15 +52,15 @@ func (a answered) Wake(int) { close(a) }
 
 // wholeState is a redisSession's state in a cluster with one owner.
 type wholeState struct {
-	used        bool    // the local session has had requests
-	remote      bool    // the client came through a tunnel
-	remoteID    uint64  // of that tunnel; 0 if its node is of an older release
-	tunnel      *tunnel // to the owner; it is open once redisSession.current is this
-	waitUntilMS int64   // nonzero while input waits for an owner
+	used        bool         // the local session has had requests
+	remote      bool         // the client came through a tunnel
+	remoteID    uint64       // its link.ClientID there; 0 if its node is of an older release
+	client      *socketWatch // of a client whose pops are tracked, unless it has a remoteID
+	tunnel      *tunnel      // to the owner; it is open once redisSession.current is this
+	waitUntilMS int64        // nonzero while input waits for an owner
 	dialAtMS    int64
 
-	ended     bool // the session or its input has ended while deliveries were open: see awaitReceipt
-	receiptMS int64
+	ended bool // the session or its input has ended while deliveries were open: see awaitReceipt
 }
 
 // OpenRedisTunnel creates the session for a client of another node.
@@ -96,7 +96,7 @@ func (s *redisSession) feedWhole(in []byte, out *wire.Out) (n int, next wire.Nex
 	}
 	s.whole.used = true
 	if s.env.Deliveries != nil {
-		s.localSession.TrackDeliveries(s.env.Deliveries, s.whole.remoteID, s.peer.FD)
+		s.trackDeliveries(out)
 	}
 	if n, next = s.localSession.Feed(in, out); next == wire.Close && s.beginReceipt() {
 		next = wire.Wait
@@ -104,10 +104,25 @@ func (s *redisSession) feedWhole(in []byte, out *wire.Out) (n int, next wire.Nex
 	return n, next
 }
 
+func (s *redisSession) trackDeliveries(out *wire.Out) {
+	switch w := &s.whole; {
+	case w.remoteID != 0:
+		s.localSession.TrackDeliveries(s.env.Deliveries, w.remoteID)
+	case w.client == nil:
+		w.client = s.cluster.receipts.watch(s.cluster.env.Self(), s.peer.FD, out.Len())
+		s.localSession.TrackDeliveries(s.env.Deliveries, w.client.id)
+	case s.localSession.HasOpenDeliveries():
+		w.client.receipt() // a failed write would hide that the client had closed before its replies came
+	}
+}
+
 // InputEnded implements wire.HalfClosing.
 func (s *redisSession) InputEnded() bool {
 	if t := s.whole.tunnel; t != nil {
 		return s.current == link.TunnelSession(t) && t.endInput()
+	}
+	if w := s.whole.client; w != nil {
+		w.endInput()
 	}
 	return s.beginReceipt()
 }
@@ -123,12 +138,8 @@ func (s *redisSession) beginReceipt() bool {
 
 // awaitReceipt keeps a connection open after QUIT or the end of its input, until it shows whether the client got its
 // popped elements. One that closed while a reply was on its way answers that with a reset.
-func (s *redisSession) awaitReceipt(out *wire.Out) wire.Next {
-	w := &s.whole
-	if w.receiptMS == 0 {
-		w.receiptMS = out.NowMS + ownerWaitMS
-	}
-	if _, broken := link.SocketState(s.peer.FD); broken || out.NowMS > w.receiptMS || !s.isOwner() {
+func (s *redisSession) awaitReceipt() wire.Next {
+	if _, broken := link.SocketState(s.peer.FD); broken || !s.isOwner() {
 		return wire.Cut
 	}
 	if s.localSession.SettleDeliveries(); !s.localSession.HasOpenDeliveries() {
@@ -141,7 +152,7 @@ func (s *redisSession) awaitReceipt(out *wire.Out) wire.Next {
 func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
 	w := &s.whole
 	if w.ended {
-		return s.awaitReceipt(out)
+		return s.awaitReceipt()
 	}
 	if w.waitUntilMS != 0 {
 		if next, ok := s.findOwner(out); !ok {

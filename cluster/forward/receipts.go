@@ -1,84 +1,157 @@
 package forward
 
 import (
+	"math"
 	"math/rand/v2"
 	"sync"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/wire"
 )
 
-// The owner asks how much of a tunnel's output has reached the client, before it forgets the elements that the client has
-// popped (cluster/replica/receipts.go).
+// The owner asks how much of a session's output has reached the client, before it forgets the elements that the client has
+// popped (cluster/replica/receipts.go). The node to which the client is connected answers from the client's socket.
 
-// closedReceiptsMin closed tunnels are remembered, or up to twice as many. The owner asks within milliseconds.
-const closedReceiptsMin = 16 << 10
+const (
+	// closedReceiptsMin closed connections are remembered, or up to twice as many. The owner asks within milliseconds.
+	closedReceiptsMin = 16 << 10
+	// silentMax is how long a client's host may ignore what is sent to it, while the owner asks, before it is disconnected.
+	// A client that merely does not read is not silent: its host answers window probes.
+	silentMax = 10 * time.Second
+)
 
-// receipts knows this node's tunnels by their IDs. Its mutex is locked before a tunnel's.
+// receipts knows the watches of this node's clients by their IDs.
 type receipts struct {
 	mu                   sync.Mutex
 	serial               uint64
-	open                 map[uint64]*tunnel
+	open                 map[uint64]*socketWatch
 	closed, closedBefore map[uint64]link.Receipt
 }
 
-func (x *receipts) add(t *tunnel, self route.NodeID) {
+// A socketWatch follows the output to one client.
+type socketWatch struct {
+	receipts *receipts
+	id       uint64
+	fd       int
+	isTCP    bool   // otherwise the client is on this host, and has what the loop has written
+	before   uint64 // link.BytesWritten where the session's output begins
+
+	mu          sync.Mutex // the socket stays open while it is held, unless last is final
+	last        link.Receipt
+	silentSince time.Time
+}
+
+// watch begins to follow a socket. pendingBytes of earlier output have yet to be written to it.
+func (x *receipts) watch(self route.NodeID, fd, pendingBytes int) *socketWatch {
+	w := &socketWatch{receipts: x, fd: fd, last: link.Receipt{State: link.ClientOpen}}
+	w.before, w.isTCP = link.BytesWritten(fd)
+	w.before += uint64(pendingBytes)
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.open == nil { // the IDs differ from those of an earlier process
-		x.open, x.closed, x.serial = map[uint64]*tunnel{}, map[uint64]link.Receipt{}, rand.Uint64()
+		x.open, x.closed, x.serial = map[uint64]*socketWatch{}, map[uint64]link.Receipt{}, rand.Uint64()
 	}
 	x.serial++
-	t.id = link.TunnelID(uint16(self), x.serial)
-	t.ackedBefore, _ = link.BytesAcked(t.fd)
-	x.open[t.id] = t
+	w.id = link.ClientID(uint16(self), x.serial)
+	x.open[w.id] = w
+	return w
 }
 
-// close keeps the last receipt of a tunnel. The client's socket is still open.
-func (x *receipts) close(t *tunnel, why wire.Reason) {
+// Receipt returns the receipt of one of this node's clients.
+func (c *Cluster) Receipt(client uint64) link.Receipt {
+	x := &c.receipts
+	x.mu.Lock()
+	w := x.open[client]
+	last, ok := x.closed[client]
+	if !ok {
+		last = x.closedBefore[client]
+	}
+	x.mu.Unlock()
+	if w == nil {
+		return last
+	}
+	return w.receipt()
+}
+
+func (w *socketWatch) receipt() link.Receipt {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.update()
+	return w.last
+}
+
+// update reads the socket's state. It aborts a silent connection, so that no reply arrives after its element has gone back.
+func (w *socketWatch) update() {
+	if w.last.IsFinal() {
+		return
+	}
+	peer, ok := link.ReadPeerState(w.fd)
+	if peer.HasFinished {
+		w.last.State = link.ClientFinished
+	}
+	switch w.advance(peer.AckedBytes); {
+	case !ok:
+		w.last.Bytes = math.MaxUint64
+	case peer.IsBroken:
+		w.end(wire.ByError, 0)
+	case !peer.IsSilent:
+		w.silentSince = time.Time{}
+	case w.silentSince.IsZero():
+		w.silentSince = time.Now()
+	case time.Since(w.silentSince) > silentMax:
+		link.Abort(w.fd)
+		w.last.State = link.ClientClosed
+	}
+}
+
+func (w *socketWatch) advance(socketBytes uint64) {
+	w.last.Bytes = max(w.last.Bytes, max(socketBytes, w.before)-w.before)
+}
+
+// endInput records that the client has closed its side. It may have done so before a reply came, so from now on only
+// acknowledgements count.
+func (w *socketWatch) endInput() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.last.IsFinal() {
+		w.last.State = link.ClientFinished
+	}
+}
+
+// end makes the last receipt. flushedBytes of output will be written even after an orderly close.
+func (w *socketWatch) end(why wire.Reason, flushedBytes uint64) {
+	written, _ := link.BytesWritten(w.fd)
+	switch state := w.last.State; {
+	case !w.isTCP && why == wire.ByError: // a write has failed, or the client has left output unread
+		w.last = link.Receipt{}
+	case state != link.ClientOpen || !w.silentSince.IsZero():
+		w.last.State = link.ClientClosed
+	case why == wire.ByError:
+		w.advance(written - min(written, link.BytesUnsent(w.fd)))
+		w.last.State = link.ClientReset
+	default:
+		w.advance(max(written, w.before+flushedBytes))
+		w.last.State = link.ClientClosed
+	}
+}
+
+// close is called while the socket is still open.
+func (w *socketWatch) close(why wire.Reason, flushedBytes uint64) {
+	w.mu.Lock()
+	if w.update(); !w.last.IsFinal() {
+		w.end(why, flushedBytes)
+	}
+	last := w.last
+	w.mu.Unlock()
+
+	x := w.receipts
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	last := t.receipt()
-	if why == wire.ByError && last.State == link.ClientOpen {
-		if written, ok := link.BytesWritten(t.fd); ok {
-			last = link.Receipt{Bytes: written - t.ackedBefore, State: link.ClientReset}
-		}
-	}
-	if last.State != link.ClientReset {
-		last.State = link.ClientClosed
-	}
 	if len(x.closed) == closedReceiptsMin {
 		x.closedBefore, x.closed = x.closed, map[uint64]link.Receipt{}
 	}
-	x.closed[t.id] = last
-	delete(x.open, t.id)
-}
-
-// Receipt returns the receipt of one of this node's tunnels.
-func (c *Cluster) Receipt(id uint64) link.Receipt {
-	x := &c.receipts
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if t := x.open[id]; t != nil {
-		return t.receipt()
-	}
-	if last, ok := x.closed[id]; ok {
-		return last
-	}
-	return x.closedBefore[id]
-}
-
-// receipt counts the bytes that the loop has been given if the socket cannot tell more, as on the same host.
-func (t *tunnel) receipt() link.Receipt {
-	t.mu.Lock()
-	r := link.Receipt{Bytes: t.passedBytes, State: link.ClientOpen}
-	if t.inputEnded {
-		r.State = link.ClientFinished
-	}
-	t.mu.Unlock()
-	if acked, ok := link.BytesAcked(t.fd); ok {
-		r.Bytes = acked - t.ackedBefore
-	}
-	return r
+	x.closed[w.id] = last
+	delete(x.open, w.id)
 }

@@ -33,7 +33,7 @@ type LocalRedisSession interface {
 	Limit(input *resp.Request) // applies the client's current request limits to input
 	May(args [][]byte) bool    // the client is allowed to run the request now
 	GiveUp() bool              // cancels a blocked command without a reply; false: it already has one
-	TrackDeliveries(to command.Deliveries, tunnel uint64, fd int)
+	TrackDeliveries(to command.Deliveries, client uint64)
 	SettleDeliveries()
 	HasOpenDeliveries() bool
 	ShowAsReplica(masterHost string, masterPort int)
@@ -402,6 +402,9 @@ func (s *redisSession) Close(why wire.Reason) {
 	s.cluster.Connections.Remove(s.peer.FD)
 	if t := s.whole.tunnel; t != nil && s.current != link.TunnelSession(t) {
 		t.Close(why)
+	}
+	if w := s.whole.client; w != nil {
+		w.close(why, 0)
 	}
 	s.current.Close(why)
 }

@@ -44,16 +44,15 @@ type tunnel struct {
 	cancel context.CancelFunc
 	budget *wire.Budget
 
-	receipts    *receipts
-	id          uint64
-	ackedBefore uint64 // link.BytesAcked of the client before the first reply
+	client *socketWatch
 
-	throttled bool        // input was left unread
-	deposed   bool        // tunnelGrace is running
-	answered  bool        // a reply has followed the last input
-	bulkAt    time.Time   // see tunnelBulkMin
-	watch     *time.Timer // see tunnelWatch
-	broken    bool        // it has found a reset
+	passedBytes uint64      // of replies, to the loop
+	throttled   bool        // input was left unread
+	deposed     bool        // tunnelGrace is running
+	answered    bool        // a reply has followed the last input
+	bulkAt      time.Time   // see tunnelBulkMin
+	watch       *time.Timer // see tunnelWatch
+	broken      bool        // it has found a reset
 
 	mu         sync.Mutex
 	changed    sync.Cond
@@ -64,16 +63,13 @@ type tunnel struct {
 	resets     bool     // after tunnelQuiet
 	requests   []byte
 	replies    []byte
-
-	passedBytes uint64 // of replies, to the loop
 }
 
 // dialTunnel starts to connect to the owner. It resumes the client's session when that has succeeded or failed.
 func (c *Cluster) dialTunnel(table *route.Table, loop int, client wire.Peer, budget *wire.Budget) *tunnel {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	t := &tunnel{owner: table.Owner(0), fd: client.FD, wake: func() { c.env.Nudge(loop, client.FD) }, cancel: cancel, budget: budget}
-	t.changed.L, t.receipts = &t.mu, &c.receipts
-	c.receipts.add(t, c.env.Self())
+	t.changed.L, t.client = &t.mu, c.receipts.watch(c.env.Self(), client.FD, 0)
 	go func() {
 		defer t.end()
 		conn, err := c.env.Dial(ctx, t.owner)
@@ -81,7 +77,7 @@ func (c *Cluster) dialTunnel(table *route.Table, loop int, client wire.Peer, bud
 			return
 		}
 		resetOnClose(conn)
-		if link.OpenTunnel(conn, link.Target{Epoch: uint32(table.Epoch)}, client, t.id) != nil {
+		if link.OpenTunnel(conn, link.Target{Epoch: uint32(table.Epoch)}, client, t.client.id) != nil {
 			conn.Close()
 			return
 		}
@@ -168,6 +164,7 @@ func (t *tunnel) awaitEnd() {
 
 // endInput passes the end of the client's input on, and reports whether replies may still come.
 func (t *tunnel) endInput() bool {
+	t.client.endInput()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.inputEnded, t.watch = true, time.AfterFunc(tunnelWatch, t.wake)
@@ -265,7 +262,7 @@ func (t *tunnel) Resume(out *wire.Out) wire.Next {
 
 // Close implements wire.Session.
 func (t *tunnel) Close(why wire.Reason) {
-	t.receipts.close(t, why)
+	t.client.close(why, t.passedBytes)
 	t.cancel()
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -29,11 +29,31 @@ func BytesWritten(fd int) (n uint64, ok bool) {
 	return 0, false
 }
 
-// BytesAcked returns a number that grows with each byte that a TCP socket's peer acknowledges; false: the descriptor is none.
-func BytesAcked(fd int) (n uint64, ok bool) {
+// ReadPeerState returns what a TCP socket knows of its peer; false: the descriptor is none. It takes the error of a
+// reset from the socket, whose reads then just end.
+func ReadPeerState(fd int) (s PeerState, ok bool) {
+	const latelyMS = 500
 	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
 	if err != nil {
-		return 0, false
+		return s, false
 	}
-	return info.Bytes_acked, true
+	s.AckedBytes, s.HasFinished = info.Bytes_acked, info.State == unix.BPF_TCP_CLOSE_WAIT
+	s.IsSilent = (info.Retransmits > 0 || info.Probes > 0) && info.Last_ack_recv > latelyMS
+	if info.State == unix.BPF_TCP_CLOSE {
+		code, _ := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ERROR)
+		s.IsBroken, s.HasFinished = code != 0, unix.Errno(code) == unix.EPIPE
+	}
+	return s, true
+}
+
+// BytesUnsent returns how many written bytes have never left a TCP socket.
+func BytesUnsent(fd int) uint64 {
+	n, _ := unix.IoctlGetInt(fd, unix.SIOCOUTQNSD)
+	return uint64(max(n, 0))
+}
+
+// Abort ends a connection for its event loop, whose close then discards the unsent bytes.
+func Abort(fd int) {
+	_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // both fail if it has ended already
+	_ = unix.Shutdown(fd, unix.SHUT_RDWR)
 }

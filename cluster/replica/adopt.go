@@ -59,6 +59,7 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.sendEarly()
 	snd.env.WaitTurns()
 	snd.flushAll()
+	snd.settleForHandover(append(slices.Clone(between), s))
 	snd.sendDeliveries()
 	snd.handOverHeld(s)
 	snd.handOverFirst()

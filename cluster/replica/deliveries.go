@@ -9,26 +9,28 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
 )
 
 // A job that a pop has removed would be lost if a node died before the client had taken charge of it. So with one owner
 // at level quorum, the replicas learn of each such delivery before they learn of the pop, and keep it until the owner
 // says that it is settled (deliverycopies.go). The next owner puts unsettled deliveries back. The owner does so itself if
-// the client's connection breaks, or the node through which the client is connected goes down.
+// the connection ends before the reply has arrived, or the node through which the client is connected goes down.
 //
-// No delivery is settled before the client's host has acknowledged the reply; receipts.go finds that out for the clients
-// of other nodes. Then it is settled by the client's next request, by its orderly close, or by time, which passes only
-// while writes are confirmed. A delivery that goes back is settled once the replicas have it in its key.
+// No delivery is settled before its reply has reached the client's host, as the receipts of the client's node tell
+// (receipts.go). Then it is settled by the client's next request, by the end of its connection, or by time, which passes
+// only while writes are confirmed. So an element that a client has read goes back only if a node or the network fails. A
+// delivery that goes back is settled once the replicas have it in its key.
 
 const (
 	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
 	// another connection, a few milliseconds after it has received it.
 	settleAfter = 500 * time.Millisecond
-	// A reply that takes longer than lateAfter may meet a client that is just timing out. That gets settleLate to close.
+	// A reply that is held back for longer than lateAfter may meet a client that is just timing out. That gets settleLate to close.
 	lateAfter  = time.Second
 	settleLate = 5 * time.Second
-	// returnUnacked is how long a peer may acknowledge nothing of a reply before its deliveries go back.
-	returnUnacked = 10 * time.Second
+	// returnUnheard is how long a client's node may give no receipts before the client's deliveries go back.
+	returnUnheard = 10 * time.Second
 	// reviewEvery is how often the unsettled deliveries are looked at. A longer gap than reviewGapMax is a pause of this
 	// process, and does not count.
 	reviewEvery  = 20 * time.Millisecond
@@ -71,39 +73,49 @@ type deliveries struct {
 // An openDelivery is a Delivery that the owner has not settled.
 type openDelivery struct {
 	Delivery
-	tunnel   uint64 // 0: the client is connected to the owner
+	client   uint64 // a link.ClientID
+	endBytes uint64 // of the client's output
 	blocking bool
 	poppedAt time.Time
 
 	replied  bool
 	barrier  uint64
 	late     bool          // see lateAfter
-	age      time.Duration // since the client's host last acknowledged something of the reply
+	taken    bool          // the client has sent its next request
+	age      time.Duration // since the reply arrived
+	unheard  time.Duration // since the last receipt
+	dueAt    time.Time     // when age was enough
 	returned bool
-
-	// Without a tunnel:
-	fd            int
-	writtenBefore uint64 // to the socket, before the reply
-	written       bool   // the loop has written the reply
-	unacked       int    // bytes in the socket
-
-	// With one:
-	endBytes, ackedBytes uint64 // of its output
-	taken                bool   // the client has sent its next request
-	dueAt                time.Time
 }
 
-// isDue reports whether the client has had time to take charge of a delivery that its host has acknowledged.
-func (d *openDelivery) isDue() bool { return d.age >= settleAfter && (!d.late || d.age >= settleLate) }
-
-// survivesReset reports whether a delivery counts as received if the client resets its connection after the reply was
-// written. Some clients, such as Jedis, close every connection in that way, and an LPOP must not be undone for them.
-func (d *openDelivery) survivesReset() bool { return !d.blocking && !d.late }
+// applyReceipt reports whether a delivery whose reply has been released is settled. It sets d.returned if that has become
+// impossible. askedAt is when the receipt was asked for.
+func (d *openDelivery) applyReceipt(receipt link.Receipt, askedAt time.Time, v *review) bool {
+	if d.unheard += v.passed; v.now.Sub(askedAt) < receiptTimeout {
+		d.unheard = 0
+	}
+	switch {
+	case receipt.Bytes < d.endBytes:
+		d.returned = receipt.IsFinal()
+	case receipt.State == link.ClientReset && d.late && !d.taken: // it has given up just as the reply came
+		d.returned = true
+	case d.taken || receipt.State != link.ClientOpen:
+		return true
+	case !d.dueAt.IsZero() && !askedAt.Before(d.dueAt): // the client's node was alive while the client recorded its job
+		return true
+	default:
+		if d.age += v.passed; d.dueAt.IsZero() && d.age >= settleAfter && (!d.late || d.age >= settleLate) {
+			d.dueAt = v.now
+		}
+	}
+	d.returned = d.returned || d.unheard > returnUnheard
+	return false
+}
 
 // Deliver implements command.Deliveries.
-func (r *Replicator) Deliver(tunnel uint64, db uint16, source uint8, blocking bool, key, element []byte) (id uint64) {
+func (r *Replicator) Deliver(client, endBytes uint64, db uint16, source uint8, blocking bool, key, element []byte) (id uint64) {
 	both, now := slices.Concat(key, element), time.Now()
-	d := &openDelivery{Delivery: Delivery{db, source, both[:len(key)], both[len(key):]}, tunnel: tunnel, blocking: blocking, poppedAt: now}
+	d := &openDelivery{Delivery: Delivery{db, source, both[:len(key)], both[len(key):]}, client: client, endBytes: endBytes, blocking: blocking, poppedAt: now}
 	x := &r.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -129,38 +141,43 @@ func (x *deliveries) open(d *openDelivery) (id uint64) {
 }
 
 // Replied implements command.Deliveries.
-func (r *Replicator) Replied(ids []uint64, fd int, barrier, endBytes uint64) {
-	written, _ := link.BytesWritten(fd)
+func (r *Replicator) Replied(ids []uint64, barrier, endBytes uint64) {
 	r.deliveries.mu.Lock()
 	defer r.deliveries.mu.Unlock()
 	for _, id := range ids {
 		if d := r.deliveries.unsettled[id]; d != nil {
-			d.replied, d.fd, d.barrier, d.writtenBefore, d.endBytes = true, fd, barrier, written, endBytes
+			d.replied, d.barrier, d.endBytes = true, barrier, min(d.endBytes, endBytes)
 		}
 	}
 }
 
 // Settle implements command.Deliveries. A request that was sent while the reply was held back is read just after the
-// reply has been written, so a request counts only if the peer has acknowledged all replies. A former owner leaves its
-// deliveries to the next one.
-func (r *Replicator) Settle(ids []uint64, fd int) (n int) {
-	unacked, broken := link.SocketState(fd)
-	r.deliveries.mu.Lock()
-	defer r.deliveries.mu.Unlock()
+// reply has been written, so it takes a receipt, too. A former owner leaves its deliveries to the next one.
+func (r *Replicator) Settle(ids []uint64) (n int) {
+	x := &r.deliveries
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	var receipt link.Receipt
 	for i, id := range ids {
-		switch d := r.deliveries.unsettled[id]; {
-		case d == nil || d.returned:
-		case !r.ownership.executes(0) || r.env.Confirmed.Load() < d.barrier:
+		d := x.unsettled[id]
+		if d == nil || d.returned {
+			continue
+		}
+		if !r.ownership.executes(0) || r.env.Confirmed.Load() < d.barrier {
 			return i
-		case d.tunnel != 0:
-			d.taken = true
-		case unacked > 0 || broken:
-			return i
-		default:
-			r.deliveries.settle(id)
+		}
+		if receipt == (link.Receipt{}) && r.isOwnClient(d.client) {
+			receipt = r.env.Receipt(d.client)
+		}
+		if d.taken = true; receipt.Bytes >= d.endBytes {
+			x.settle(id)
 		}
 	}
 	return len(ids)
+}
+
+func (r *Replicator) isOwnClient(client uint64) bool {
+	return route.NodeID(link.ClientNode(client)) == r.env.Self()
 }
 
 // IsOpen implements command.Deliveries.
@@ -171,23 +188,12 @@ func (r *Replicator) IsOpen(id uint64) bool {
 	return d != nil && !d.returned
 }
 
-// Closed implements command.Deliveries.
-func (r *Replicator) Closed(ids []uint64, reset bool) {
-	x := &r.deliveries
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	v := review{sockets: map[int]socketState{}}
+// Return implements command.Deliveries.
+func (r *Replicator) Return(ids []uint64) {
+	r.deliveries.mu.Lock()
+	defer r.deliveries.mu.Unlock()
 	for _, id := range ids {
-		d := x.unsettled[id]
-		if d == nil || d.returned {
-			continue
-		}
-		mayHaveArrived := d.replied && d.survivesReset() && r.env.Confirmed.Load() >= d.barrier
-		switch {
-		case mayHaveArrived && d.tunnel != 0: // the last receipt decides
-		case mayHaveArrived && reset && r.ownership.executes(0) && (d.written || v.socket(d).written > d.writtenBefore):
-			x.settle(id)
-		default:
+		if d := r.deliveries.unsettled[id]; d != nil {
 			d.returned = true
 			r.nudge()
 		}
@@ -213,33 +219,36 @@ func (snd *sender) cut() {
 	snd.env.Cut()
 }
 
-// A review is one pass over the unsettled deliveries. Thousands of them can share a connection, so it reads each socket
-// only once.
+// settleForHandover is called when the loops have stopped executing requests under the given states. If this node passes
+// its slots on in order, it still writes all replies, so the next owner must not undo the pops. Blocking ones stay
+// unsettled, since their workers lose the connections on which they record their jobs.
+func (snd *sender) settleForHandover(states []*topology.State) {
+	self, x := snd.env.Self(), &snd.r.deliveries
+	hasFailed := func(s *topology.State) bool { m := s.Member(self); return m != nil && m.Down && !m.Resigned }
+	if snd.env.Confirmed == nil || states[len(states)-1].Table.Owner(0) == self || slices.ContainsFunc(states, hasFailed) {
+		return
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for id, d := range x.unsettled {
+		if !d.blocking && !d.returned && d.replied && (snd.env.Confirmed.Load() >= d.barrier || !snd.isStalled(time.Now())) {
+			x.settle(id)
+		}
+	}
+}
+
+// isStalled reports whether replies have been waiting for the replicas unusually long.
+func (snd *sender) isStalled(now time.Time) bool {
+	return len(snd.commitPoints) > 0 && now.Sub(snd.commitPoints[0].at) > settleAfter/2
+}
+
+// A review is one pass over the unsettled deliveries. Thousands of them can share a connection, so it asks for each
+// client's receipt only once.
 type review struct {
-	now     time.Time
-	passed  time.Duration
-	sockets map[int]socketState
-	tunnels map[uint64]bool // whose receipts are needed
-}
-
-type socketState struct {
-	unacked            int
-	written            uint64
-	isAsked, isCounted bool // written was asked for, and is known
-}
-
-// socket returns the state of a delivery's socket. The bytes written are read first, so that unacked covers them.
-func (v *review) socket(d *openDelivery) socketState {
-	s, ok := v.sockets[d.fd]
-	if ok && (d.written || s.isAsked) {
-		return s
-	}
-	if s.isAsked = !d.written; s.isAsked {
-		s.written, s.isCounted = link.BytesWritten(d.fd)
-	}
-	s.unacked, _ = link.SocketState(d.fd)
-	v.sockets[d.fd] = s
-	return s
+	now    time.Time
+	passed time.Duration
+	own    map[uint64]link.Receipt // of this node's clients
+	others map[uint64]bool         // the clients whose nodes must be asked
 }
 
 // reviewDeliveries settles the deliveries whose time has come, and puts back those that were lost on their way.
@@ -251,10 +260,10 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 	if len(x.unsettled) == 0 || passed < reviewEvery && snd.r.attached.Load() || !snd.r.Owns(0, 0) {
 		return
 	}
-	if len(snd.commitPoints) > 0 && now.Sub(snd.commitPoints[0].at) > settleAfter/2 {
+	if snd.isStalled(now) {
 		passed = 0
 	}
-	v := review{now, passed, map[int]socketState{}, map[uint64]bool{}}
+	v := review{now, passed, map[uint64]link.Receipt{}, map[uint64]bool{}}
 	lost, mayPush := map[uint64]Delivery{}, !x.pushing && now.Sub(x.refusedAt) > pushRetry
 	for id, d := range x.unsettled {
 		if !d.returned && snd.reviewDelivery(d, &v) {
@@ -264,7 +273,7 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 			lost[id] = d.Delivery
 		}
 	}
-	snd.r.askReceipts(v.tunnels)
+	snd.r.askReceipts(v.others)
 	x.reviewedAt = time.Now() // the loops need the mutex between two reviews, however long one takes
 	if len(lost) > 0 && !snd.r.LacksCopies() {
 		x.pushing = true
@@ -274,40 +283,30 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 
 // reviewDelivery reports whether a delivery is settled. It sets d.returned if that has become impossible.
 func (snd *sender) reviewDelivery(d *openDelivery, v *review) bool {
-	if d.tunnel == 0 {
-		return snd.isReceived(d, v) && d.isDue()
-	}
-	if m := snd.state.Member(route.NodeID(link.TunnelNode(d.tunnel))); m == nil || m.Down && !m.Resigned {
+	if m := snd.state.Member(route.NodeID(link.ClientNode(d.client))); m == nil || m.Down && !m.Resigned {
 		d.returned = true
 		return false
 	}
+	receipt, askedAt := snd.readReceipt(d.client, v) // also while the reply is held back, to notice a client that gives up
 	if !d.replied || snd.env.Confirmed.Load() < d.barrier {
 		d.late = v.now.Sub(d.poppedAt) > lateAfter
 		return false
 	}
-	v.tunnels[d.tunnel] = true
-	receipt, askedAt := snd.r.deliveries.receipt(d.tunnel)
-	return d.reviewTunneled(receipt, askedAt, v)
+	return d.applyReceipt(receipt, askedAt, v)
 }
 
-// isReceived reports whether the peer has acknowledged the reply. It gives the delivery up if that does not happen.
-func (snd *sender) isReceived(d *openDelivery, v *review) bool {
-	if d.replied && snd.env.Confirmed.Load() >= d.barrier {
-		s := v.socket(d)
-		switch {
-		case !d.written && (!s.isCounted || s.written != d.writtenBefore):
-			d.written, d.age = true, 0
-		case s.unacked != d.unacked:
-			d.age = 0
-		case d.written || s.unacked > 0: // a full socket keeps the reply from being written
-			d.age += v.passed
-		}
-		if d.unacked = s.unacked; d.written && d.unacked == 0 {
-			return true
-		}
+// readReceipt returns the newest receipt of a client that this review can have.
+func (snd *sender) readReceipt(client uint64, v *review) (receipt link.Receipt, askedAt time.Time) {
+	if !snd.r.isOwnClient(client) {
+		v.others[client] = true
+		return snd.r.deliveries.receipt(client)
 	}
-	d.late, d.returned = v.now.Sub(d.poppedAt) > lateAfter, d.age > returnUnacked
-	return false
+	receipt, ok := v.own[client]
+	if !ok {
+		receipt = snd.env.Receipt(client)
+		v.own[client] = receipt
+	}
+	return receipt, v.now
 }
 
 // nextPush returns the first deliveries of a list that one request can put back.
@@ -342,12 +341,12 @@ func (r *Replicator) putBack(lost map[uint64]Delivery) {
 		pushed += len(batch)
 	}
 	if pushed > 0 {
-		r.env.Log.Info("popped elements that may not have reached their clients are back on their lists", "elements", pushed)
+		r.env.Log.Info("popped elements that may not have reached their clients are back in their keys", "elements", pushed)
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if err != nil && x.refusedAt.IsZero() {
-		r.env.Log.Warn("popped elements cannot go back onto their lists yet", "elements", len(ids)-pushed, "error", err)
+		r.env.Log.Warn("popped elements cannot go back into their keys yet", "elements", len(ids)-pushed, "error", err)
 	}
 	if x.pushing, x.refusedAt = false, (time.Time{}); err != nil {
 		x.refusedAt = time.Now()

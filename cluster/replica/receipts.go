@@ -15,7 +15,7 @@ import (
 // The owner cannot see the socket of a client that is connected to another node. While such a client has unsettled
 // deliveries, the owner asks that node at each review how much of its output the client's host has acknowledged.
 //
-// A frameReceipts lists IDs of tunnels (u64). The reply has a number of bytes (u64) and a link.ClientState (u8) for each.
+// A frameReceipts lists IDs of clients (u64). The reply has a number of bytes (u64) and a link.ClientState (u8) for each.
 
 const (
 	receiptBytes = 8 + 1
@@ -31,22 +31,22 @@ type receiptPoller struct {
 	receipts map[uint64]link.Receipt
 }
 
-// receipt returns the last known receipt of a tunnel, and when it was asked for. mu is held.
-func (x *deliveries) receipt(tunnel uint64) (receipt link.Receipt, askedAt time.Time) {
-	if p := x.pollers[route.NodeID(link.TunnelNode(tunnel))]; p != nil {
-		if receipt, ok := p.receipts[tunnel]; ok {
+// receipt returns the last known receipt of a client, and when it was asked for. mu is held.
+func (x *deliveries) receipt(client uint64) (receipt link.Receipt, askedAt time.Time) {
+	if p := x.pollers[route.NodeID(link.ClientNode(client))]; p != nil {
+		if receipt, ok := p.receipts[client]; ok {
 			return receipt, p.askedAt
 		}
 	}
 	return link.Receipt{State: link.ClientOpen}, askedAt
 }
 
-// askReceipts has the tunnels' nodes asked, unless a query is still waiting. deliveries.mu is held.
-func (r *Replicator) askReceipts(tunnels map[uint64]bool) {
+// askReceipts has the clients' nodes asked, unless a query is still waiting. deliveries.mu is held.
+func (r *Replicator) askReceipts(clients map[uint64]bool) {
 	x, byNode := &r.deliveries, map[route.NodeID][]uint64{}
-	for tunnel := range maps.Keys(tunnels) {
-		node := route.NodeID(link.TunnelNode(tunnel))
-		byNode[node] = append(byNode[node], tunnel)
+	for client := range maps.Keys(clients) {
+		node := route.NodeID(link.ClientNode(client))
+		byNode[node] = append(byNode[node], client)
 	}
 	for node, list := range byNode {
 		p := x.pollers[node]
@@ -68,12 +68,12 @@ func (r *Replicator) askReceipts(tunnels map[uint64]bool) {
 func (r *Replicator) pollReceipts(node route.NodeID, p *receiptPoller) {
 	ctx, cancel := r.stopContext()
 	defer cancel()
-	client := r.newClient(node)
-	defer client.Close()
+	conn := r.newClient(node)
+	defer conn.Close()
 	for ok := true; ok; {
 		select {
-		case tunnels := <-p.wanted:
-			ok = r.queryReceipts(ctx, client, p, tunnels)
+		case clients := <-p.wanted:
+			ok = r.queryReceipts(ctx, conn, p, clients)
 		case <-time.After(receiptIdle):
 			ok = false
 		case <-ctx.Done():
@@ -85,22 +85,22 @@ func (r *Replicator) pollReceipts(node route.NodeID, p *receiptPoller) {
 	delete(r.deliveries.pollers, node)
 }
 
-func (r *Replicator) queryReceipts(ctx context.Context, client *link.Client, p *receiptPoller, tunnels []uint64) bool {
+func (r *Replicator) queryReceipts(ctx context.Context, conn *link.Client, p *receiptPoller, clients []uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, receiptTimeout)
 	defer cancel()
 	frame, askedAt := newFrame(frameReceipts), time.Now()
-	for _, tunnel := range tunnels {
-		frame = binary.LittleEndian.AppendUint64(frame, tunnel)
+	for _, client := range clients {
+		frame = binary.LittleEndian.AppendUint64(frame, client)
 	}
-	reply, err := exchange(ctx, client, 0, frame)
+	reply, err := exchange(ctx, conn, 0, frame)
 	reply, ok := bytes.CutPrefix(reply, []byte(replyApplied))
-	if err != nil || !ok || len(reply) != receiptBytes*len(tunnels) {
+	if err != nil || !ok || len(reply) != receiptBytes*len(clients) {
 		return false
 	}
-	receipts := make(map[uint64]link.Receipt, len(tunnels))
-	for i, tunnel := range tunnels {
+	receipts := make(map[uint64]link.Receipt, len(clients))
+	for i, client := range clients {
 		b := reply[receiptBytes*i:]
-		receipts[tunnel] = link.Receipt{Bytes: binary.LittleEndian.Uint64(b), State: link.ClientState(b[8])}
+		receipts[client] = link.Receipt{Bytes: binary.LittleEndian.Uint64(b), State: link.ClientState(b[8])}
 	}
 	r.deliveries.mu.Lock()
 	defer r.deliveries.mu.Unlock()
@@ -116,27 +116,4 @@ func (r *Replicator) appendReceipts(dst, query []byte) []byte {
 		dst = append(binary.LittleEndian.AppendUint64(dst, receipt.Bytes), byte(receipt.State))
 	}
 	return dst
-}
-
-// reviewTunneled applies the last receipt to a delivery whose reply has been released, and reports whether it is settled.
-func (d *openDelivery) reviewTunneled(receipt link.Receipt, askedAt time.Time, v *review) bool {
-	if d.age += v.passed; receipt.Bytes < d.endBytes {
-		if receipt.Bytes > d.ackedBytes {
-			d.ackedBytes, d.age = receipt.Bytes, 0
-		}
-		d.late, d.returned = v.now.Sub(d.poppedAt) > lateAfter, receipt.IsFinal() || d.age > returnUnacked
-		return false
-	}
-	if d.ackedBytes < d.endBytes {
-		d.ackedBytes, d.age = d.endBytes, 0
-	}
-	switch {
-	case d.taken, receipt.State == link.ClientFinished, receipt.State == link.ClientReset && d.survivesReset():
-		return true
-	case receipt.IsFinal():
-		d.returned = true
-	case d.dueAt.IsZero() && d.isDue():
-		d.dueAt = v.now
-	}
-	return !d.returned && !d.dueAt.IsZero() && askedAt.After(d.dueAt) // the node was alive while the client recorded its job
 }

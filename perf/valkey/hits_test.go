@@ -168,6 +168,7 @@ func catchUp(sides *[2]side) {
 
 func TestHitRatios(t *testing.T) {
 	testenv.LongOnly(t)
+	leads := map[string][]float64{} // of panda, in percentage points
 	for _, w := range workloads {
 		t.Run(w.name, func(t *testing.T) {
 			names := strings.Fields(*policies)
@@ -184,8 +185,18 @@ func TestHitRatios(t *testing.T) {
 			running.Wait()
 			for i, policy := range names {
 				report(t, policy, &cells[i][0], &cells[i][1])
+				leads[policy] = append(leads[policy], cells[i][0].ratio()-cells[i][1].ratio())
 			}
 		})
+	}
+	for policy, list := range leads { // noise does not add up
+		sum := 0.0
+		for _, lead := range list {
+			sum += lead
+		}
+		if len(list) == len(workloads) && sum < 0 {
+			t.Errorf("%s: panda's mean hit ratio is below Valkey's", policy)
+		}
 	}
 }
 

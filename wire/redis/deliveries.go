@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"math"
 	"slices"
 	"sync"
 
@@ -11,12 +12,12 @@ import (
 // deliveries follows the elements that a client has popped until the client has taken charge of them.
 type deliveries struct {
 	to     command.Deliveries
-	tunnel uint64 // through which the client is connected; 0: it is this node's
-	fd     int
+	client uint64
 
-	outputBytes uint64   // of the session, so far
+	outputBytes uint64   // of the session, before this turn
+	turnStart   int      // the length of wire.Out.Buf when it began
 	replied     []uint64 // their reply has been written
-	lastTaken   uint64   // the last one that has left replied. If it came through a tunnel, it may still await its receipt
+	lastTaken   uint64   // the last one that has left replied. It may still await its receipt
 	pruneAt     int      // the length of replied at which its settled deliveries are removed
 	pipelined   bool     // the last turn left input, which says nothing about its replies
 	inTurn      bool
@@ -27,9 +28,9 @@ type deliveries struct {
 }
 
 // TrackDeliveries reports the elements that the client pops from now on.
-func (s *session) TrackDeliveries(to command.Deliveries, tunnel uint64, fd int) {
+func (s *session) TrackDeliveries(to command.Deliveries, client uint64) {
 	if s.deliveries == nil {
-		s.deliveries = &deliveries{to: to, tunnel: tunnel, fd: fd}
+		s.deliveries = &deliveries{to: to, client: client}
 	}
 }
 
@@ -40,15 +41,21 @@ func (s *session) HasOpenDeliveries() bool {
 }
 
 // Deliver is for command.Call.Deliver. The key is locked, so the delivery is known before the pop's effect.
-func (s *session) Deliver(from command.Source, blocking bool, key, element []byte) (tracked bool) {
-	x := s.deliveries
+func (s *session) Deliver(c *command.Call, from command.Source, key, element []byte) (tracked bool) {
+	x, endBytes := s.deliveries, uint64(math.MaxUint64) // the reply of a command that has waited ends a later turn
+	if c.Ready == nil {
+		if s.replies != repliesOn {
+			return true // nobody wants the element
+		}
+		endBytes = x.outputBytes + uint64(len(c.Buf)-x.turnStart)
+	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	switch id := x.to.Deliver(x.tunnel, s.db, uint8(from), blocking, key, element); {
+	switch id := x.to.Deliver(x.client, endBytes, s.db, uint8(from), c.Row.Flags&command.Blocking != 0, key, element); {
 	case id == 0:
 		return false
 	case x.closed:
-		x.to.Closed([]uint64{id}, false)
+		x.to.Return([]uint64{id})
 	default:
 		x.popped = append(x.popped, id)
 	}
@@ -73,7 +80,7 @@ func (x *deliveries) resume(s *session, out *wire.Out) wire.Next {
 }
 
 func (x *deliveries) beginTurn(out *wire.Out) (pendingBytes int) {
-	x.inTurn = true
+	x.inTurn, x.turnStart = true, len(out.Buf)
 	return out.Len()
 }
 
@@ -83,19 +90,19 @@ func (x *deliveries) endTurn(s *session, out *wire.Out, pendingBytes int) {
 	x.noteReplies(out, s.waiter)
 }
 
-// SettleDeliveries is called when the client sends nothing more. The receipts of a tunnel show that by themselves.
+// SettleDeliveries is called when the client sends nothing more.
 func (s *session) SettleDeliveries() {
-	if x := s.deliveries; x != nil && x.tunnel == 0 {
+	if x := s.deliveries; x != nil {
 		x.settle()
 	}
 }
 
-// settle keeps the deliveries whose replies have not reached the client, since they go back if the connection breaks.
+// settle keeps the deliveries whose replies are still held back, which the client cannot have seen.
 func (x *deliveries) settle() {
 	if len(x.replied) == 0 {
 		return
 	}
-	if n := x.to.Settle(x.replied, x.fd); n > 0 {
+	if n := x.to.Settle(x.replied); n > 0 {
 		x.lastTaken = x.replied[n-1]
 		x.replied = slices.Delete(x.replied, 0, n)
 	}
@@ -111,7 +118,7 @@ func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
 	if len(x.popped) == 0 || t != nil && t.claimed.Load() { // a claimed waiter is being served, and its session will be resumed
 		return
 	}
-	x.to.Replied(x.popped, x.fd, out.Barrier, x.outputBytes)
+	x.to.Replied(x.popped, out.Barrier, x.outputBytes)
 	if len(x.replied) >= max(x.pruneAt, pruneMin) {
 		x.replied = slices.DeleteFunc(x.replied, func(id uint64) bool { return !x.to.IsOpen(id) })
 		x.pruneAt = 2 * len(x.replied)
@@ -120,10 +127,10 @@ func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
 	x.popped = x.popped[:0]
 }
 
-// close gives up the open deliveries. After an orderly end there are none, since cluster/forward waits for them.
-func (x *deliveries) close(why wire.Reason) {
+// close returns the elements that have no reply. The connection's last receipt decides about the others.
+func (x *deliveries) close() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.to.Closed(append(x.replied, x.popped...), why == wire.ByError)
+	x.to.Return(x.popped)
 	x.closed, x.replied, x.popped = true, nil, nil
 }

@@ -1,69 +1,57 @@
 package redis
 
 import (
+	"slices"
 	"testing"
-
-	"github.com/pandabeardb/panda/wire"
-	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
 // fakeDeliveries is a command.Deliveries whose replies can be held back.
 type fakeDeliveries struct {
-	last              uint64
-	open              map[uint64]bool
-	isHeld            bool
-	replies, returned int
+	ends    []uint64 // by ID, less one
+	settled int
+	isHeld  bool
 }
 
-func (f *fakeDeliveries) Deliver(uint64, uint16, uint8, bool, []byte, []byte) uint64 {
-	f.last++
-	f.open[f.last] = true
-	return f.last
+func (f *fakeDeliveries) Deliver(_, endBytes uint64, _ uint16, _ uint8, _ bool, _, _ []byte) uint64 {
+	f.ends = append(f.ends, endBytes)
+	return uint64(len(f.ends))
 }
 
-func (f *fakeDeliveries) Replied([]uint64, int, uint64, uint64) { f.replies++ }
-func (f *fakeDeliveries) IsOpen(id uint64) bool                 { return f.open[id] }
+func (f *fakeDeliveries) Replied(ids []uint64, _, endBytes uint64) {
+	for _, id := range ids {
+		f.ends[id-1] = min(f.ends[id-1], endBytes)
+	}
+}
 
-func (f *fakeDeliveries) Settle(ids []uint64, _ int) int {
+func (f *fakeDeliveries) IsOpen(id uint64) bool { return id > uint64(f.settled) }
+func (f *fakeDeliveries) Return([]uint64)       {}
+
+func (f *fakeDeliveries) Settle(ids []uint64) int {
 	if f.isHeld {
 		return 0
 	}
-	for _, id := range ids {
-		delete(f.open, id)
-	}
+	f.settled += len(ids)
 	return len(ids)
 }
 
-func (f *fakeDeliveries) Closed(ids []uint64, _ bool) {
-	for _, id := range ids {
-		if f.open[id] {
-			f.open[id] = false
-			f.returned++
-		}
+// Each delivery ends with its own reply, and a request that arrives while the replies are held back settles nothing.
+func TestDeliveriesOfASession(t *testing.T) {
+	r, f := newRig(t), &fakeDeliveries{isHeld: true}
+	worker, producer := r.dial(), r.dial()
+	s := worker.session.(*session)
+	s.TrackDeliveries(f, 1)
+	producer.call("rpush", "q", "a", "b", "unwanted")
+	worker.in = append(worker.in, "lpop q\r\nping\r\nlpop q\r\nping\r\nclient reply skip\r\nlpop q\r\nblpop q 0\r\n"...)
+	worker.feed()
+	producer.call("rpush", "q", "c")
+	r.resume()
+	const element, pong, served = uint64(len("$1\r\na\r\n")), uint64(len("+PONG\r\n")), uint64(len("*2\r\n$1\r\nq\r\n$1\r\nc\r\n"))
+	if want := []uint64{element, 2*element + pong, 2*element + 2*pong + served}; !slices.Equal(f.ends, want) {
+		t.Errorf("the deliveries end at %v, want %v", f.ends, want)
 	}
-}
-
-// A request that arrives while the replies are held back settles nothing, however many they are.
-func TestHeldDeliveriesGoBack(t *testing.T) {
-	const turns = 4
-	for _, isHeld := range []bool{true, false} {
-		f, s := &fakeDeliveries{open: map[uint64]bool{}, isHeld: isHeld}, new(session)
-		s.TrackDeliveries(f, 0, -1)
-		for range turns {
-			for range pruneMin {
-				s.Deliver(command.FromHead, true, nil, nil)
-			}
-			s.deliveries.noteReplies(new(wire.Out), nil)
-		}
-		if s.SettleDeliveries(); s.HasOpenDeliveries() != isHeld {
-			t.Errorf("held %v: open deliveries %v", isHeld, !isHeld)
-		}
-		want := 0
-		if isHeld {
-			want = turns * pruneMin
-		}
-		if s.deliveries.close(wire.ByPeer); f.returned != want || f.replies != turns {
-			t.Errorf("held %v: %d went back, want %d; %d calls of Replied", isHeld, f.returned, want, f.replies)
+	for _, f.isHeld = range []bool{true, false} {
+		if worker.call("ping"); s.HasOpenDeliveries() != f.isHeld {
+			t.Errorf("held %v: open deliveries %v", f.isHeld, !f.isHeld)
 		}
 	}
 }

@@ -275,7 +275,7 @@ func (s *session) Filled(n int, _ *wire.Out) wire.Next {
 func (s *session) Close(why wire.Reason) {
 	s.dropWaiter()
 	if s.deliveries != nil {
-		s.deliveries.close(why)
+		s.deliveries.close()
 	}
 	s.forgetPostponed()
 	s.worker.Drop(&s.fetches)

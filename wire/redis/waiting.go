@@ -135,7 +135,7 @@ func (w *worker) serve(t *waiter, ready []byte) bool {
 	c := &w.late
 	c.Begin(t.row, t.args)
 	c.Space, c.NowMS, c.RESP3, c.MayWait, c.Session = w.space, w.call.NowMS, t.resp3, true, t.session
-	c.Tracked = t.session.deliveries != nil
+	c.Tracked = t.session.deliveries != nil && !t.silent
 	c.Redis70 = w.server.knobs.redis70.Load()
 	start := c.Start
 	c.Ready = ready

@@ -198,9 +198,14 @@ func TestPopThatOneReplicaMissed(t *testing.T) {
 
 // A job goes back although its reply has left, if the worker's host acknowledges nothing.
 func TestJobOfSilentWorker(t *testing.T) {
+	t.Run("on the owner", func(t *testing.T) { silenceWorker(t, 0) })
+	t.Run("on another node", func(t *testing.T) { silenceWorker(t, 1) })
+}
+
+func silenceWorker(t *testing.T, node int) {
 	c := startCluster(t, false)
-	owner := c.Nodes[0]
-	worker := c.Command(appHost, "bash", "-c", `exec 3<>/dev/tcp/$0/6379; printf 'brpop mail 0\r\n' >&3; read -r <&3`, c.IP(owner.Number))
+	owner, through := c.Nodes[0], c.Nodes[node].Number
+	worker := c.Command(appHost, "bash", "-c", `exec 3<>/dev/tcp/$0/6379; printf 'brpop mail 0\r\n' >&3; read -r <&3`, c.IP(through))
 	if err := worker.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +213,7 @@ func TestJobOfSilentWorker(t *testing.T) {
 	defer worker.Process.Kill()
 	client := c.connect(owner)
 	mysqlcluster.Await(t, "the worker", func() bool { return bytes.Contains(client.Call("info", "clients"), []byte("blocked_clients:1")) })
-	c.separate(owner.Number, appHost)
+	c.separate(through, appHost)
 	client.Call("rpush", "mail", "job")
 	mysqlcluster.Await(t, "the job", func() bool { return string(client.Call("llen", "mail")) == ":1\r\n" })
 }

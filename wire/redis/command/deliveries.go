@@ -9,19 +9,19 @@ import (
 
 // Deliveries keeps popped elements from being lost between the owner of a cluster's keys and a client; see cluster/replica.
 type Deliveries interface {
-	// Deliver records an element. tunnel identifies the connection of a client of another node, or is 0. source is a
-	// Source. It returns 0 if the element cannot be tracked.
-	Deliver(tunnel uint64, db uint16, source uint8, blocking bool, key, element []byte) (id uint64)
-	// Replied says that the replies with the elements will be written to the connection fd when the barrier has been
-	// passed. They end within the first endBytes of the session's output.
-	Replied(ids []uint64, fd int, barrier, endBytes uint64)
-	// Settle says that the client has taken charge of the elements, if their replies have reached it on the connection fd.
-	// It returns how many of the first ids need no further call.
-	Settle(ids []uint64, fd int) (n int)
+	// Deliver records an element. client identifies the connection in the cluster, and source is a Source. The element
+	// lies within the first endBytes of the session's output. It returns 0 if the element cannot be tracked.
+	Deliver(client, endBytes uint64, db uint16, source uint8, blocking bool, key, element []byte) (id uint64)
+	// Replied says that the replies with the elements will be written when the barrier has been passed, and that the
+	// session's output has no more than endBytes up to them.
+	Replied(ids []uint64, barrier, endBytes uint64)
+	// Settle says that the client has taken charge of the elements, if their replies have reached it or still do. It
+	// returns how many of the first ids need no further call.
+	Settle(ids []uint64) (n int)
 	// IsOpen reports whether the element is neither settled nor on its way back.
 	IsOpen(id uint64) bool
-	// Closed says that the connection of the elements is being closed. reset: the peer has reset it, and not ended its input before.
-	Closed(ids []uint64, reset bool)
+	// Return has elements put back whose replies will never be written.
+	Return(ids []uint64)
 }
 
 // A Source is the place from which an element was popped. The nodes of a cluster exchange these values.
@@ -44,7 +44,7 @@ const packBytes = 64 << 10
 // would undo a part of it.
 func (c *Call) Delivers() bool { return c.Tracked && c.MayWait }
 
-// Deliver reports an element that the command is removing for the client, if Delivers says so.
+// Deliver reports an element that the command has removed and written to its reply, if Delivers says so.
 func (c *Call) Deliver(from Source, key, element []byte) {
 	if c.Delivers() {
 		c.deliver(from, key, element)
@@ -54,9 +54,9 @@ func (c *Call) Deliver(from Source, key, element []byte) {
 // deliver reports whether the element is tracked.
 func (c *Call) deliver(from Source, key, element []byte) bool {
 	type deliverer interface {
-		Deliver(from Source, blocking bool, key, element []byte) bool
+		Deliver(c *Call, from Source, key, element []byte) bool
 	}
-	return c.Session.(deliverer).Deliver(from, c.Row.Flags&Blocking != 0, key, element)
+	return c.Session.(deliverer).Deliver(c, from, key, element)
 }
 
 // Collect is Deliver for one of many elements of a key, if Delivers has said so. DeliverCollected must follow.

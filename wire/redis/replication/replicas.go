@@ -267,7 +267,6 @@ func (x *Replicas) Good(nowMS, lagS int64) (n int64) {
 	return n
 }
 
-// info are INFO's lines about copies: names and values in turn.
 func (x *Replicas) shown(nowMS int64) (list []shownReplica) {
 	most := x.Offset()
 	for _, c := range x.All() {

@@ -37,13 +37,13 @@ func pop(c *command.Call) {
 		c.Bulk(member)
 		c.Deliver(command.FromSet, key, member)
 	case count >= s.Len():
-		if c.Delivers() {
+		if members(c); c.Delivers() {
+			s, _ = c.Space.EditSet(key)
 			for e := s.All(); e.Next(); {
 				c.Collect(command.FromSet, key, e.Key())
 			}
 			c.DeliverCollected(command.FromSet, key)
 		}
-		members(c)
 		c.Space.Remove(key)
 		c.Notify(command.ClassSet, "spop", key)
 		c.Notify(command.ClassGeneric, "del", key)
