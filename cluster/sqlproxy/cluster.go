@@ -150,6 +150,7 @@ func (f *Front) serveLink(ctx context.Context, s *stream, q *call) error {
 	}
 	defer r.Close()
 	defer context.AfterFunc(f.ctx, r.Close)()
+	defer f.registerLink(s)()
 	for a.Term = term; ; {
 		var d sql.Delivery
 		if err = s.sendObject(frameAnswer, &a); err == nil {
@@ -163,6 +164,28 @@ func (f *Front) serveLink(ctx context.Context, s *stream, q *call) error {
 			a.Receipt = *receipt
 		} else if a.setError(err); err == error(sql.ErrLinkLost) {
 			a.Unavailable = true
+		}
+	}
+}
+
+// registerLink has a stream closed if its node dies, so that its receiver's locks are released.
+func (f *Front) registerLink(s *stream) (done func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.links[s] = struct{}{}
+	return func() {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		delete(f.links, s)
+	}
+}
+
+func (f *Front) closeLinksOf(node route.NodeID) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for s := range f.links {
+		if s.node == node {
+			s.close()
 		}
 	}
 }

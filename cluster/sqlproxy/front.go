@@ -62,7 +62,8 @@ type Front struct {
 	mu       sync.Mutex
 	sessions map[uint64]*session
 	hosted   map[hostedKey]*hosted
-	wake     chan struct{} // closed and replaced when the Directory has changed
+	links    map[*stream]struct{} // on which other nodes use receivers here
+	wake     chan struct{}        // closed and replaced when the Directory has changed
 	copies   map[int]*sharedCopy
 }
 
@@ -72,7 +73,7 @@ func New(c Config) *Front {
 		c.leaderWait = leaderWait
 	}
 	f := &Front{config: c, changed: make(chan struct{}, 1), wake: make(chan struct{}),
-		sessions: map[uint64]*session{}, hosted: map[hostedKey]*hosted{}, copies: map[int]*sharedCopy{}}
+		sessions: map[uint64]*session{}, hosted: map[hostedKey]*hosted{}, copies: map[int]*sharedCopy{}, links: map[*stream]struct{}{}}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	f.peers.init(c.Dial)
 	f.lastID.Store(rand.Uint64N(sql.InternalIDMax)) // a leader may still have sessions of the node's previous process

@@ -321,7 +321,10 @@ func (h *hosted) run(q *request, r *reply) error {
 
 // confirm checks that the session's locks still count.
 func (h *hosted) confirm() error {
-	if h.client.ReadOnly || !h.route.State().Pinned {
+	if h.client.ReadOnly {
+		return h.route.ConfirmLocks()
+	}
+	if !h.route.State().Pinned {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(h.front.ctx, h.front.config.leaderWait)

@@ -142,6 +142,9 @@ func (f *Front) nodesWithSessions() map[route.NodeID]bool {
 	for _, h := range f.hosted {
 		nodes[h.from] = true
 	}
+	for s := range f.links {
+		nodes[s.node] = true
+	}
 	delete(nodes, f.config.Self)
 	return nodes
 }
@@ -159,6 +162,7 @@ func (f *Front) probe(node route.NodeID, results chan<- probeResult) {
 // abandon ends the sessions that this node shares with a dead one, which releases their locks.
 func (f *Front) abandon(dead route.NodeID) {
 	f.peers.closeIdle(dead)
+	f.closeLinksOf(dead)
 	f.peers.closeUsed(func(node route.NodeID, _ watched) bool { return node == dead })
 	for _, h := range f.allHosted() {
 		if h.from == dead {

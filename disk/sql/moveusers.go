@@ -15,11 +15,12 @@ type usage struct {
 	databases []string
 	since     time.Time // the start of the statement that used the first one
 	defining  time.Time // the start of its running DDL; zero: it runs none
+	ofReader  bool      // the session has no Route, but acts for a client of the read port
 }
 
 // noteUse records that the session uses a database, until it is free.
 func (s *Session) noteUse(database string) {
-	if s.replica == nil || s.route == nil {
+	if s.replica == nil || s.route == nil && !s.replica.usage.ofReader {
 		return
 	}
 	u := &s.replica.usage

@@ -21,14 +21,14 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Purpose says what a Receiver is for. A shard has at most one for each. The numbers travel between nodes.
+// A Purpose says what a Receiver is for. The numbers travel between nodes.
 type Purpose uint8
 
 // The purposes of receivers.
 const (
 	ForMoves Purpose = iota
 	ForSlave
-	purposes
+	ForLocks // of one session of the read port; a shard has only one receiver for each of the other purposes
 )
 
 // A deliveryAction is what a Delivery asks for. The numbers travel between nodes.
@@ -48,9 +48,13 @@ const (
 	deliverCommit   // with Position
 	deliverRollback // the transaction
 	deliverRestart  // drop the temporary tables
+
+	deliverLock   // try to acquire Lock for Connection
+	deliverUnlock // release its lock
+	deliverHolder // who holds Lock?
 )
 
-// A Delivery is a request of the home shard to a Receiver. It is encoded with gob.
+// A Delivery is a request to a Receiver. It is encoded with gob.
 type Delivery struct {
 	Action   deliveryAction
 	Database string
@@ -68,6 +72,9 @@ type Delivery struct {
 	File     []byte           // of LOAD DATA
 	Position disk.LogPosition // after the event, in its series
 	Merged   bool             // earlier groups wait for their commit
+
+	Lock       string
+	Connection uint64
 }
 
 // A Receipt is the result of a Delivery.
@@ -76,9 +83,11 @@ type Receipt struct {
 	Position     disk.LogPosition // of the last forwarded event that is committed
 	Irreversible bool             // a rollback does not undo the delivery
 	Grants       []string         // statements that the home shard must run on the grant tables
+	Held         bool             // the named lock was acquired, or has a Holder
+	Holder       uint64
 }
 
-// A Receiver is a session on a shard's leader that works for the home shard. It is safe for concurrent use.
+// A Receiver is a session on a shard's leader that works for another server. It is safe for concurrent use.
 type Receiver struct {
 	purpose Purpose
 	ctx     context.Context
@@ -91,37 +100,44 @@ type Receiver struct {
 // receivers holds the newest Receiver of each Purpose.
 type receivers struct {
 	mu     sync.Mutex
-	newest [purposes]*Receiver
+	newest [ForLocks]*Receiver
 
 	connections   *replicatedConnections
 	connectionsOf *tenure
 }
 
-// OpenReceiver returns a Receiver, once the previous one for the same purpose has ended.
-func (s *Server) OpenReceiver(p Purpose) (*Receiver, error) {
+// OpenReceiver returns a Receiver. One for moves or for the slave first ends its predecessor.
+func (s *Server) OpenReceiver(p Purpose) (next *Receiver, err error) {
 	r := s.replica
-	if r == nil || p >= purposes {
+	switch {
+	case r == nil || p > ForLocks:
 		return nil, errno.New(errno.UnknownComError)
+	case p == ForLocks:
+		return newReceiver(p, r.connectForLocks)
 	}
 	r.receivers.mu.Lock()
 	defer r.receivers.mu.Unlock()
 	if previous := r.receivers.newest[p]; previous != nil {
 		previous.Close()
 	}
-	next := &Receiver{purpose: p}
-	next.ctx, next.cancel = context.WithCancel(context.Background())
-	next.mu.Lock()
-	defer next.mu.Unlock()
-	connect := r.connectForSlave
 	if p == ForMoves {
-		connect = r.connectMover
+		next, err = newReceiver(p, r.connectMover)
+	} else {
+		next, err = newReceiver(p, r.connectForSlave)
 	}
-	session, err := connect(func() { go next.Close() })
-	if err != nil {
+	r.receivers.newest[p] = next
+	return next, err
+}
+
+func newReceiver(p Purpose, connect func(hangUp func()) (*replicator, error)) (_ *Receiver, err error) {
+	r := &Receiver{purpose: p}
+	r.ctx, r.cancel = context.WithCancel(context.Background())
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.session, err = connect(func() { go r.Close() }); err != nil {
 		return nil, err
 	}
-	next.session, r.receivers.newest[p] = session, next
-	return next, nil
+	return r, nil
 }
 
 // Close interrupts the running delivery, and returns when the Receiver can change nothing any more.
@@ -145,10 +161,13 @@ func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
 	}
 	defer interruptWhenDone(r.ctx, s.Session)()
 	receipt = &Receipt{}
-	if r.purpose == ForMoves {
+	switch r.purpose {
+	case ForMoves:
 		err = r.receiveMove(d, receipt)
-	} else {
+	case ForSlave:
 		err = s.receiveForwarded(d, receipt)
+	default:
+		err = s.receiveLockCall(d, receipt)
 	}
 	switch {
 	case err == nil:

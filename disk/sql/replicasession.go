@@ -11,7 +11,6 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
-	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -38,9 +37,6 @@ var (
 	ErrNoMajority = clusterError(errno.GetTemporaryErrmsg, "This replica cannot catch up with a majority of the shard; SET panda_stale_reads = 1 reads what it has")
 )
 
-// readPortLocks refuses GET_LOCK and its like, because only the leader's locks exclude all other clients.
-var readPortLocks = eval.UserLocks{Refusal: errno.New(errno.NotSupportedYet, "named locks on the read port")}
-
 func clusterError(code errno.Code, text string) *errno.Error {
 	return &errno.Error{Code: code, State: errno.State(code), Text: text}
 }
@@ -52,6 +48,7 @@ type replicaSession struct {
 	tenure  *tenure     // nil: the session only reads
 	busy    atomic.Bool // it runs a statement, or has a transaction or locked tables
 	usage   usage
+	locks   leaderLocks // of a session that only reads
 
 	depth          int  // of nested calls of begin
 	wasTransaction bool // when the statement began
@@ -72,7 +69,7 @@ func (s *Session) joinReplica() error {
 			return ErrNotLeader
 		}
 	} else {
-		s.evalSession.UserLocks = &readPortLocks
+		rs.locks.session, s.evalSession.UserLocks = s, &rs.locks
 	}
 	if rs.count().Add(1); rs.isOver() { // in this order, so that whoever ends the sessions waits for this one
 		rs.count().Add(-1)
@@ -86,6 +83,7 @@ func (s *Session) joinReplica() error {
 func (s *Session) leaveReplica() {
 	if rs := s.replica; rs != nil && !rs.left {
 		rs.left = true
+		rs.locks.close()
 		rs.count().Add(-1)
 	}
 }
@@ -113,7 +111,10 @@ func (rs *replicaSession) begin(statement ast.Statement) error {
 	s, t := rs.session, rs.tenure
 	rs.wasTransaction, rs.leftChanges = s.txn.Active(), false
 	if t == nil {
-		return rs.catchUp(statement)
+		if err := rs.catchUp(statement); err != nil {
+			return err
+		}
+		return rs.locks.confirm()
 	}
 	s.variables.BinaryLog, s.variables.BinlogFormat, s.binlog.Proposed = true, variables.FormatRow, false
 	if s.client.replicator == nil && !rs.busy.Swap(true) && t.draining.Load() {
@@ -232,7 +233,11 @@ func readsNothing(statement ast.Statement) bool {
 
 // end is called when a statement has ended. If the tenure has too, it replaces the error by what the client must know.
 func (rs *replicaSession) end(err error) error {
-	if rs.depth--; rs.depth > 0 || rs.tenure == nil {
+	if rs.depth--; rs.depth > 0 {
+		return err
+	}
+	if rs.tenure == nil {
+		rs.locks.endStatement()
 		return err
 	}
 	s := rs.session

@@ -321,7 +321,7 @@ func (r *Route) shardWithoutNames(names *statementNames, parameters []values.Val
 		return r.shard
 	case names.affinity == prefersDefault && (r.pinnedBy() != "" || !s.txn.Pristine()):
 		return r.shard
-	case s.server.userLocks.Holds(s.client.ID): // so that it can be released after DROP DATABASE
+	case s.holdsNamedLock(): // so that it can be released after DROP DATABASE
 		return r.shard
 	case r.defaultShard != HomeShard:
 		return r.defaultShard
@@ -385,7 +385,7 @@ func (r *Route) pinnedBy() string {
 		return "an open HANDLER"
 	case s.txn.InXA():
 		return "an XA transaction"
-	case s.server.userLocks.Holds(s.client.ID):
+	case s.holdsNamedLock():
 		return "a lock of GET_LOCK"
 	}
 	return ""

@@ -107,7 +107,7 @@ type Session struct {
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9; stored rows were assigned to their partitions in that way
 	FoldNames             bool               // lower_case_table_names=1
 	Killed                <-chan struct{}
-	UserLocks             *UserLocks               // of GET_LOCK
+	UserLocks             NamedLocks               // of GET_LOCK
 	LoadFile              func(name string) []byte // LOAD_FILE(); nil: it may not, or there is none
 	// MasterWait is MASTER_POS_WAIT(); ok is false when no replication runs.
 	MasterWait       func(file string, position, seconds int64) (events int64, ok bool)

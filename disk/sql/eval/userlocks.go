@@ -2,10 +2,20 @@ package eval
 
 import "sync"
 
+// NamedLocks are the locks of GET_LOCK, as one session reaches them.
+type NamedLocks interface {
+	// TryAcquire tries to acquire a lock for a connection. If it is held, wait is closed when it may help to try again.
+	TryAcquire(name string, connection uint64) (ok bool, wait <-chan struct{})
+	// Release releases the lock of a connection.
+	Release(connection uint64)
+	// Holder returns the connection that holds a lock.
+	Holder(name string) (connection uint64, held bool)
+	// Failure returns why the results of the statement's calls are void, or nil.
+	Failure() error
+}
+
 // UserLocks holds the named locks of GET_LOCK. A connection holds at most one.
 type UserLocks struct {
-	Refusal error // if set, the error of GET_LOCK and its like
-
 	mu       sync.Mutex
 	holders  map[string]uint64 // a connection's number
 	names    map[uint64]string
@@ -32,8 +42,16 @@ func (l *UserLocks) release(connection uint64) {
 	}
 }
 
-// TryAcquire tries to acquire a lock for a connection. If it is held, wait is closed when any lock is released.
+// Failure implements NamedLocks.
+func (l *UserLocks) Failure() error { return nil }
+
+// TryAcquire implements NamedLocks. wait is closed when any lock is released.
 func (l *UserLocks) TryAcquire(name string, connection uint64) (ok bool, wait <-chan struct{}) {
+	return l.TryAcquireFor(name, connection, connection)
+}
+
+// TryAcquireFor is TryAcquire for a connection that acts for a client elsewhere. Holder names that client.
+func (l *UserLocks) TryAcquireFor(name string, connection, client uint64) (ok bool, wait <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, held := l.holders[name]; held {
@@ -45,7 +63,7 @@ func (l *UserLocks) TryAcquire(name string, connection uint64) (ok bool, wait <-
 	if l.holders == nil {
 		l.holders, l.names = map[string]uint64{}, map[uint64]string{}
 	}
-	l.holders[name], l.names[connection] = connection, name
+	l.holders[name], l.names[connection] = client, name
 	return true, nil
 }
 

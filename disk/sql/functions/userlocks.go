@@ -1,7 +1,6 @@
 package functions
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -19,14 +18,21 @@ var lockFunctions = []builtin{
 var standaloneLocks eval.UserLocks // of sessions that belong to no server
 
 // evalLockName returns the session's locks and the first argument. ok is false if the result is NULL or an error.
-func evalLockName(c *Call, f *eval.Context) (locks *eval.UserLocks, name []byte, ok bool) {
-	locks = cmp.Or(f.Session.UserLocks, &standaloneLocks)
-	if locks.Refusal != nil {
-		f.Fail(locks.Refusal)
-		return nil, nil, false
+func evalLockName(c *Call, f *eval.Context) (locks eval.NamedLocks, name []byte, ok bool) {
+	if locks = f.Session.UserLocks; locks == nil {
+		locks = &standaloneLocks
 	}
 	name, ok = c.evalString(f, 0)
 	return locks, name, ok && len(name) > 0
+}
+
+// checkLocks fails the statement if the locks could not be reached.
+func checkLocks(locks eval.NamedLocks, f *eval.Context) (ok bool) {
+	err := locks.Failure()
+	if err != nil {
+		f.Fail(err)
+	}
+	return err == nil
 }
 
 func getLock(c *Call, f *eval.Context) values.Value {
@@ -44,6 +50,9 @@ func getLock(c *Call, f *eval.Context) values.Value {
 	var timer *time.Timer
 	for {
 		taken, wait := locks.TryAcquire(string(name), me)
+		if !checkLocks(locks, f) {
+			return values.Value{}
+		}
 		if taken {
 			return values.OfInt(1)
 		}
@@ -71,13 +80,15 @@ func releaseLock(c *Call, f *eval.Context) values.Value {
 		return values.Value{}
 	}
 	holder, held := locks.Holder(string(name))
-	if !held {
+	if !checkLocks(locks, f) || !held {
 		return values.Value{}
 	}
 	if holder != f.Session.ConnectionID {
 		return values.OfInt(0)
 	}
-	locks.Release(holder)
+	if locks.Release(holder); !checkLocks(locks, f) {
+		return values.Value{}
+	}
 	return values.OfInt(1)
 }
 
@@ -87,6 +98,9 @@ func isFreeLock(c *Call, f *eval.Context) values.Value {
 		return values.Value{}
 	}
 	_, held := locks.Holder(string(name))
+	if !checkLocks(locks, f) {
+		return values.Value{}
+	}
 	return values.OfBool(!held)
 }
 
@@ -96,7 +110,7 @@ func isUsedLock(c *Call, f *eval.Context) values.Value {
 		return values.Value{}
 	}
 	holder, held := locks.Holder(string(name))
-	if !held {
+	if !checkLocks(locks, f) || !held {
 		return values.Value{}
 	}
 	return values.OfInt(int64(holder))
