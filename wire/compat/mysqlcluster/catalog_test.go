@@ -52,6 +52,7 @@ func TestCatalogCoversAllShards(t *testing.T) {
 	Await(t, "more lists", func() bool { return lists.Load() > moved+20 && copies.Load() > tenants })
 	w.Stop()
 	t.Logf("%d lists, %d copies", lists.Load(), copies.Load())
+	awaitBalance(t, c) // a change of leader would end the check
 	c.Nodes[0].Order("slots", "--check")
 	log, shard := c.Nodes[0].Query("USE copies; SHOW BINLOG EVENTS"), c.Nodes[0].Order("locate", "copies")
 	for _, name := range names {

@@ -288,6 +288,7 @@ func TestMovesUnderLoad(t *testing.T) {
 		}
 	}
 	staying.Check(c.Nodes...)
+	awaitBalance(t, c) // a change of leader would end the check
 	c.Nodes[0].Order("slots", "--check")
 }
 
@@ -325,6 +326,7 @@ func TestMovesSurviveFaults(t *testing.T) {
 		t.Logf("round %d: %+v", round, b.checkMoved(t, c, doublings))
 		c.AwaitSettled()
 	}
+	awaitBalance(t, c) // a change of leader would end the check
 	c.Nodes[0].Order("slots", "--check")
 }
 

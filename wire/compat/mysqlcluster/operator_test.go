@@ -152,7 +152,7 @@ func withTenants(t *testing.T, o Options) *Cluster {
 	first.Order("spread", `tenant\_%`, "--shards", "2")
 	eachTenant(t, c.Nodes, 8, 1, createTenant)
 	refuses(t, first, "cannot change", "spread", "x%", "--shards", "3")
-	if s := c.AwaitSettled(); len(s.MySQL.Shards) != 3 {
+	if s, _, _ := awaitBalance(t, c); len(s.MySQL.Shards) != 3 {
 		t.Fatalf("%d shards", len(s.MySQL.Shards))
 	}
 	return c

@@ -94,6 +94,7 @@ func checkEqualsMaster(t *testing.T, c *Cluster, master *mysqld.Server) {
 			t.Errorf("%s is in the wrong shard", name)
 		}
 	}
+	awaitBalance(t, c) // a change of leader would end the check
 	c.Nodes[0].Order("slots", "--check")
 }
 
