@@ -16,6 +16,7 @@
 //   - remote carries requests and results over a stream, as values and not as finished packets. Cursors, long data,
 //     compression and character set conversion thus stay at the front, and a cursor survives a failover.
 //   - call and answer are the other messages between nodes: logins, KILL, lists, and the shared state.
+//   - shards is the sql.Cluster of the node's replicas: their questions to other shards, and their links to a sql.Receiver.
 //
 // # When a link fails
 //
