@@ -31,6 +31,8 @@ const (
 	settleLate = 5 * time.Second
 	// returnUnheard is how long a client's node may give no receipts before the client's deliveries go back.
 	returnUnheard = 10 * time.Second
+	// returnDown replaces it for a node that counts as down. One that has just restarted still does, and serves clients.
+	returnDown = time.Second
 	// reviewEvery is how often the unsettled deliveries are looked at. A longer gap than reviewGapMax is a pause of this
 	// process, and does not count.
 	reviewEvery  = 20 * time.Millisecond
@@ -283,11 +285,12 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 
 // reviewDelivery reports whether a delivery is settled. It sets d.returned if that has become impossible.
 func (snd *sender) reviewDelivery(d *openDelivery, v *review) bool {
-	if m := snd.state.Member(route.NodeID(link.ClientNode(d.client))); m == nil || m.Down && !m.Resigned {
+	receipt, askedAt := snd.readReceipt(d.client, v) // also while the reply is held back, to notice a client that gives up
+	m := snd.state.Member(route.NodeID(link.ClientNode(d.client)))
+	if (m == nil || m.Down && !m.Resigned) && v.now.Sub(askedAt) > returnDown && v.now.Sub(d.poppedAt) > returnDown {
 		d.returned = true
 		return false
 	}
-	receipt, askedAt := snd.readReceipt(d.client, v) // also while the reply is held back, to notice a client that gives up
 	if !d.replied || snd.env.Confirmed.Load() < d.barrier {
 		d.late = v.now.Sub(d.poppedAt) > lateAfter
 		return false
