@@ -28,13 +28,16 @@ func (s *Sum) mix(b []byte) {
 // number is an integer as Redis has it on the network.
 func number(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }
 
+// A ScoreFormat appends a score as the digest takes it, which depends on the version of Redis.
+type ScoreFormat func(dst []byte, score float64) []byte
+
 // SumOf is what DEBUG DIGEST-VALUE says of a key.
-func SumOf(v *object.View) (s Sum) {
-	s.value(v)
+func SumOf(v *object.View, format ScoreFormat) (s Sum) {
+	s.value(v, format)
 	return s
 }
 
-func (s *Sum) value(v *object.View) {
+func (s *Sum) value(v *object.View, format ScoreFormat) {
 	kind := int(v.Type)
 	if v.Type == object.TypeStream {
 		kind = 6 // 5 are modules
@@ -53,7 +56,7 @@ func (s *Sum) value(v *object.View) {
 		}
 	case object.TypeSortedSet:
 		for e := v.SortedSet().All(); e.Next(); {
-			s.pair(e.Key(), scoreText(e.Score()))
+			s.pair(e.Key(), format(nil, e.Score()))
 		}
 	case object.TypeHash:
 		for e := v.Hash().All(); e.Next(); {
@@ -90,25 +93,25 @@ func (s *Sum) stream(x *object.Stream) {
 	}
 }
 
-// scoreText is a score as C writes it with 17 digits.
-func scoreText(v float64) []byte {
+// AppendScore70 is the ScoreFormat of Redis 7.0: as C writes it with 17 digits.
+func AppendScore70(dst []byte, v float64) []byte {
 	switch {
 	case math.IsInf(v, 1):
-		return []byte("inf")
+		return append(dst, "inf"...)
 	case math.IsInf(v, -1):
-		return []byte("-inf")
+		return append(dst, "-inf"...)
 	}
-	return strconv.AppendFloat(nil, v, 'g', 17, 64)
+	return strconv.AppendFloat(dst, v, 'g', 17, 64)
 }
 
 // Sum is what DEBUG DIGEST says. The caller has locked all keys.
-func (k *Keyspace) Sum(nowMS int64) (all Sum) {
+func (k *Keyspace) Sum(nowMS int64, format ScoreFormat) (all Sum) {
 	databases := map[uint16]*Sum{}
 	last := uint16(0)
 	for w := object.NewWalker(k.Store, k.Objects); !w.Next(nowMS, walkBuckets, true, func(v *object.View) bool {
 		var one Sum
 		one.mix(v.Name)
-		one.value(v)
+		one.value(v, format)
 		if databases[v.DB] == nil {
 			databases[v.DB] = new(Sum)
 		}

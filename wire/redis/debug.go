@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/rdb"
 	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
 // debugState is what DEBUG has changed.
@@ -126,11 +127,18 @@ func debugDigestValue(c *command.Call) {
 		for _, name := range c.Args[2:] {
 			var sum rdb.Sum
 			if v := c.Space.View(name); v != nil {
-				sum = rdb.SumOf(v)
+				sum = rdb.SumOf(v, scoreFormat(c))
 			}
 			c.Simple(hex.EncodeToString(sum[:]))
 		}
 	})
+}
+
+func scoreFormat(c *command.Call) rdb.ScoreFormat {
+	if c.Redis70 {
+		return rdb.AppendScore70
+	}
+	return resp.AppendDigits
 }
 
 // debugDigest says the same as Redis where that has the same keys and values.
@@ -138,7 +146,7 @@ func debugDigest(c *command.Call) {
 	of(c).worker.withKeys(func() {
 		c.Space.End()
 		k := of(c).worker.server.dumped()
-		sum := k.Sum(c.NowMS)
+		sum := k.Sum(c.NowMS, scoreFormat(c))
 		c.Simple(hex.EncodeToString(sum[:]))
 	})
 }

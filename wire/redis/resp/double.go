@@ -8,11 +8,17 @@ import (
 
 // AppendShortest appends a number as Redis 7.2 writes it: with the fewest digits that read back exactly.
 func AppendShortest(dst []byte, v float64) []byte {
+	if v != 0 && v == math.Trunc(v) && math.Abs(v) <= 1<<62 {
+		return strconv.AppendInt(dst, int64(v), 10)
+	}
+	return AppendDigits(dst, v)
+}
+
+// AppendDigits is AppendShortest without its exception for integers: a round one may get an exponent.
+func AppendDigits(dst []byte, v float64) []byte {
 	switch {
 	case v == 0 || math.IsInf(v, 0) || math.IsNaN(v):
 		return AppendDouble(dst, v)
-	case v == math.Trunc(v) && math.Abs(v) <= 1<<62:
-		return strconv.AppendInt(dst, int64(v), 10)
 	case math.Abs(v) >= 1e-3 && v != math.Trunc(v) && math.Abs(v) < 1e4:
 		return strconv.AppendFloat(dst, v, 'f', -1, 64)
 	}
