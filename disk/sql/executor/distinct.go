@@ -3,6 +3,7 @@ package executor
 import (
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/memory"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -28,6 +29,9 @@ func newDistinctSet(types []*values.Type) *distinctSet {
 	for _, t := range types {
 		s.key.collations = append(s.key.collations, collation.Comparer(t.Collation))
 		s.key.descending = append(s.key.descending, false)
+		if t.Column == disk.TypeTimestamp { // which is compared by its instant
+			s.key.types = types
+		}
 	}
 	s.rows = memory.NewTree(func(a, b []values.Value) bool { return s.key.compare(a, b) < 0 })
 	return s

@@ -76,6 +76,11 @@ func (k *rowComparator) compareTemporal(i int, a, b *values.Value) int {
 	if !t.IsTemporal() || t.VariableScale {
 		return k.collations[i](a.Text(nil), b.Text(nil))
 	}
+	if t.Column == disk.TypeTimestamp {
+		if c := values.ComparePasses(a, b); c != 0 {
+			return c
+		}
+	}
 	if m, n := a.AsTemporal(), b.AsTemporal(); t.HasDate() && a.Kind == values.Time && b.Kind == values.Time && m.Negative != n.Negative {
 		if m.Negative {
 			return 1

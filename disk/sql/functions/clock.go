@@ -104,6 +104,13 @@ func unixTimestamp(c *Call, f *eval.Context) values.Value {
 		return c.secondsResult(f, 0, 0)
 	}
 	seconds, _ := m.Unix(f.Session.Zone)
+	if c.argType(0).Column == disk.TypeTimestamp && !eval.IsVolatile(c.Args[0]) {
+		if later := values.SecondOccurrence(seconds, f.Session.Zone); later != seconds {
+			if v := c.Args[0].Eval(f); v.IsSecondOccurrence() {
+				seconds = later
+			}
+		}
+	}
 	if seconds < 0 || seconds > math.MaxInt32 {
 		seconds, m.Micros = 0, 0
 	}

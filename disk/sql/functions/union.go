@@ -1,6 +1,8 @@
 package functions
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -38,6 +40,9 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 	}
 	err := c.mergeArgs(s, false, places...)
 	if err == nil && c.mergeFractions(types) {
+		if !slices.ContainsFunc(types, func(t *values.Type) bool { return t.Column != disk.TypeTimestamp }) {
+			c.typ.SetFraction(disk.TypeTimestamp, c.typ.Fraction)
+		}
 		return &c.typ, nil
 	}
 	c.typ.ResetClass()

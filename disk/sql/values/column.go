@@ -112,7 +112,7 @@ func decodeTemporalColumn(c *disk.Column, form disk.Form, value []byte, zone *ti
 		return OfDateTime(&m)
 	}
 	if seconds := int64(form.Uint(value)); seconds != 0 {
-		m = TemporalOf(time.Unix(seconds, 0).In(zone))
+		return ofInstant(seconds, 0, zone)
 	}
 	return OfDateTime(&m)
 }

@@ -16,6 +16,8 @@ func (v *Value) AppendHashKey(dst []byte) []byte {
 		return append(dst, v.text...)
 	case DecimalKind:
 		return append(v.Text(dst), 0)
+	case DateTime:
+		dst = append(dst, v.detail)
 	}
 	return binary.LittleEndian.AppendUint64(dst, v.bits)
 }
@@ -33,10 +35,14 @@ const (
 const (
 	encodedJSON     = Time + 1 + iota // the text is followed by the document
 	encodedFraction                   // a prefix: the digits and the value follow
+	encodedPass                       // a prefix: the pass through a repeated hour and the value follow
 )
 
 // AppendEncoded appends a lossless encoding of the value, which Decode reads.
 func (v *Value) AppendEncoded(dst []byte) []byte {
+	if v.Kind == DateTime && v.detail != 0 {
+		dst = append(dst, byte(encodedPass), v.detail)
+	}
 	if v.fraction > 0 {
 		dst = append(dst, byte(encodedFraction), v.fraction)
 	}
@@ -84,6 +90,9 @@ func Decode(src []byte) (v Value, rest []byte) {
 		n, size := binary.Uvarint(src)
 		src = src[size:]
 		return n
+	}
+	if Kind(src[0]) == encodedPass {
+		v.detail, src = src[1], src[2:]
 	}
 	if Kind(src[0]) == encodedFraction {
 		v.fraction, src = src[1], src[2:]

@@ -213,7 +213,7 @@ func decodeFractional(c *disk.Column, value []byte, zone *time.Location) Value {
 	switch c.Type {
 	case disk.TypeTimestamp2:
 		if n = int64(disk.FormIndex.Uint(value)); n>>(8*size) != 0 {
-			m = TemporalOf(time.Unix(n>>(8*size), 0).In(zone))
+			return ofInstant(n>>(8*size), storedMicros(n, size), zone).WithFraction(uint8(digits))
 		}
 	case disk.TypeTime2:
 		kind, m.Negative, n = Time, n < 0, max(n, -n)
@@ -221,8 +221,13 @@ func decodeFractional(c *disk.Column, value []byte, zone *time.Location) Value {
 	default:
 		m.setPackedSeconds(n>>(8*size), kind)
 	}
-	m.Micros = int(n&(1<<(8*size)-1)) * microsPerDigit[2*size] % microsPerSecond
+	m.Micros = storedMicros(n, size)
 	return OfTemporal(kind, &m).WithFraction(uint8(digits))
+}
+
+// storedMicros returns the microseconds in the last size bytes of a stored value.
+func storedMicros(n int64, size int) int {
+	return int(n&(1<<(8*size)-1)) * microsPerDigit[2*size] % microsPerSecond
 }
 
 // appendStoredFraction appends the storage format of a column's value. A negative TIME has both parts negative.
@@ -267,7 +272,7 @@ func storeFractional(dst []byte, v *Value, t *Type, c *disk.Column, o StoreOptio
 	if m.Month == 0 {
 		return appendStoredFraction(dst, c, 0, 0), problem
 	}
-	seconds, gap := m.Unix(o.Zone)
+	seconds, gap := o.instantOf(&m)
 	if seconds <= 0 || seconds > math.MaxInt32 {
 		return appendStoredFraction(dst, c, 0, 0), temporalWarning(errno.WarnDataOutOfRange, "datetime", v, t)
 	}

@@ -12,7 +12,9 @@ import (
 
 // AppendMessage appends the value for ReadMessage.
 func (v *Value) AppendMessage(dst []byte) []byte {
-	return varbin.AppendUints(v.AppendEncoded(dst), uint64(v.ignoredSuffix), uint64(v.charset))
+	plain := *v
+	plain.detail = 0 // earlier releases do not know its prefix in the encoding
+	return varbin.AppendUints(plain.AppendEncoded(dst), uint64(v.detail), uint64(v.charset))
 }
 
 // ReadMessage reads a value whose text points into the message.
@@ -25,7 +27,7 @@ func (v *Value) ReadMessage(r *varbin.Reader) {
 		*v, rest = Decode(src)
 		return rest
 	})
-	v.ignoredSuffix, v.charset = uint8(r.Uint()), uint16(r.Uint())
+	v.detail, v.charset = uint8(r.Uint()), uint16(r.Uint())
 }
 
 // AppendMessage appends the type for ReadMessage.

@@ -39,7 +39,7 @@ func TestMessageKeepsEveryField(t *testing.T) {
 	}
 	full := Type{class: 1}
 	fillFields(reflect.ValueOf(&full).Elem(), new(uint64))
-	text := Value{Kind: String, text: []byte("12x"), ignoredSuffix: 1, charset: 8, noWarning: true}
+	text := Value{Kind: String, text: []byte("12x"), detail: 1, charset: 8, noWarning: true}
 	for _, pair := range [][2]message{{&text, &Value{}}, {&full, &Type{}}} {
 		r := varbin.NewReader(pair[0].AppendMessage(nil))
 		if pair[1].ReadMessage(&r); r.Err() != nil || r.More() || !reflect.DeepEqual(pair[0], pair[1]) {

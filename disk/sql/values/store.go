@@ -17,6 +17,8 @@ type StoreOptions struct {
 	Zone     *time.Location
 	DateMode DateMode   // NoZeroDate, NoZeroParts, AllowInvalid, as sql_mode has them
 	Now      *time.Time // the start of the statement, whose date a TIME(n) gets; nil outside of one
+
+	secondPass bool // the value IsSecondOccurrence
 }
 
 // Store converts a value to a column's type and appends it in the given storage form; NULL gives nil. t is the
@@ -34,7 +36,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	if dst == nil {
 		dst = []byte{}
 	}
-	if v.noWarning {
+	if o.secondPass = v.IsSecondOccurrence(); v.noWarning {
 		loud := *v
 		loud.noWarning = false
 		v = &loud

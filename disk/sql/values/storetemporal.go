@@ -46,7 +46,7 @@ func storeTemporal(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form
 	seconds := int64(0)
 	if m.Month > 0 {
 		var gap bool
-		if seconds, gap = m.Unix(o.Zone); seconds <= 0 || seconds > math.MaxInt32 {
+		if seconds, gap = o.instantOf(&m); seconds <= 0 || seconds > math.MaxInt32 {
 			seconds, problem = 0, temporalWarning(errno.WarnDataOutOfRange, "datetime", v, t)
 		} else if gap {
 			problem = temporalWarning(errno.WarnInvalidTimestamp, "datetime", v, t)

@@ -27,16 +27,16 @@ const (
 // Value is the result of an expression. Its bytes may point into a page or into the statement's memory, and are
 // valid only until the next row.
 type Value struct {
-	Kind          Kind
-	isEnum        bool   // an ENUM or SET value, whose number is in bits
-	noWarning     bool   // a function result, which converts to a number without a warning
-	ignoredSuffix uint8  // trailing bytes after a number that MySQL 5.5 ignores; 0: none
-	fraction      uint8  // the digits of a time whose fractional seconds count; see WithFraction
-	isJSON        bool   // the text of a JSON document; see OfJSON
-	charset       uint16 // the collation of a column's text that is not in UTF-8; 0: unknown
-	bits          uint64
-	text          []byte
-	decimal       *Decimal
+	Kind      Kind
+	isEnum    bool   // an ENUM or SET value, whose number is in bits
+	noWarning bool   // a function result, which converts to a number without a warning
+	detail    uint8  // of a String: see WithIgnoredSuffix; of a DateTime: its pass through a repeated hour; 0: none
+	fraction  uint8  // the digits of a time whose fractional seconds count; see WithFraction
+	isJSON    bool   // the text of a JSON document; see OfJSON
+	charset   uint16 // the collation of a column's text that is not in UTF-8; 0: unknown
+	bits      uint64
+	text      []byte
+	decimal   *Decimal
 }
 
 // OfInt and the like make values.
@@ -100,14 +100,16 @@ func (v Value) WithWarning() Value {
 // WithIgnoredSuffix marks a VARCHAR value for which MySQL 5.5 ignores exactly this many bytes after a number,
 // because it counts the length bytes twice.
 func (v Value) WithIgnoredSuffix(bytes uint8) Value {
-	v.ignoredSuffix = bytes
+	if v.Kind == String {
+		v.detail = bytes
+	}
 	return v
 }
 
 // suffixIgnored reports whether the bytes after a number cause no truncation warning. end is negative if there is no
 // number.
 func (v *Value) suffixIgnored(end int) bool {
-	return v.ignoredSuffix > 0 && end >= 0 && end+int(v.ignoredSuffix) == len(v.text)
+	return v.detail > 0 && end >= 0 && end+int(v.detail) == len(v.text)
 }
 
 // Padded returns the string with the trailing spaces that a CHAR column stores.

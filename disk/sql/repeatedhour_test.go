@@ -1,0 +1,53 @@
+package sql_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/sql/sqltest"
+)
+
+// TestTimestampsOfARepeatedHour cannot be recorded, because the originals of the tests have no time zone tables. Berlin's
+// clocks went back at 01:00 UTC, so rows 2 and 4 have the same local time, and row 3 an earlier one.
+func TestTimestampsOfARepeatedHour(t *testing.T) {
+	const instants = "1729986300 1729989900 1729991700 1729993500 1729994700"
+	for _, typ := range []string{"TIMESTAMP", "TIMESTAMP(3)"} {
+		s, err := sqltest.Connect()
+		if err != nil {
+			t.Fatal(err)
+		}
+		run := func(statements string) string {
+			return strings.Join(strings.Fields(sqltest.Run(s, strings.ReplaceAll(statements, "STAMP_TYPE", typ))), " ")
+		}
+		run(`SET time_zone = '+00:00'; CREATE TABLE a (id INT PRIMARY KEY, ts STAMP_TYPE NULL) ENGINE=InnoDB;
+			INSERT INTO a VALUES (1, '2024-10-26 23:45'), (2, '2024-10-27 00:45'), (3, '2024-10-27 01:15'), (4, '2024-10-27 01:45'), (5, '2024-10-27 02:05')`)
+		const keyed = "CREATE TABLE b (ts STAMP_TYPE NOT NULL DEFAULT 0 PRIMARY KEY) ENGINE=InnoDB; "
+		for _, copying := range []string{
+			"CREATE TABLE b SELECT * FROM a; ALTER TABLE b ADD n INT FIRST",
+			"CREATE TABLE b SELECT * FROM a; ALTER TABLE b MODIFY ts TIMESTAMP(6) NULL; ALTER TABLE b MODIFY ts TIMESTAMP NULL",
+			"CREATE TABLE b SELECT id, ts AS old, ts FROM a; UPDATE b SET ts = NULL; UPDATE b SET ts = old",
+			keyed + "INSERT INTO b SELECT ts FROM a ORDER BY -id",
+			keyed + "INSERT INTO b SELECT DISTINCT ts FROM (SELECT ts FROM a UNION SELECT ts FROM a) u",
+			keyed + "INSERT INTO b SELECT ts FROM a GROUP BY ts",
+			keyed + "CREATE TABLE c SELECT * FROM a; CREATE TRIGGER audit AFTER DELETE ON c FOR EACH ROW INSERT INTO b VALUES (OLD.ts); DELETE FROM c",
+		} {
+			run("DROP TABLE IF EXISTS b, c; SET time_zone = 'Europe/Berlin'; " + copying)
+			if have := run("SET time_zone = '+00:00'; SELECT FLOOR(UNIX_TIMESTAMP(ts)) s FROM b ORDER BY s"); !strings.HasSuffix(have, "s "+instants) {
+				t.Errorf("%s: %s leaves %s", typ, copying, have)
+			}
+		}
+		run("SET time_zone = 'Europe/Berlin'")
+		for query, want := range map[string]string{
+			"SELECT FLOOR(UNIX_TIMESTAMP(ts)) s FROM a":                       "s " + instants,
+			"SELECT id FROM a ORDER BY ts DESC":                               "id 5 4 3 2 1",
+			"SELECT GROUP_CONCAT(id ORDER BY ts) g FROM a":                    "g 1,2,3,4,5",
+			"SELECT MIN(id) m FROM a GROUP BY ts":                             "m 1 2 3 4 5",
+			"SELECT id FROM a WHERE ts = '2024-10-27 02:45:00'":               "id 2 4",
+			"SELECT COUNT(*) n FROM a JOIN b USING (ts) WHERE a.id IN (3, 5)": "n 2",
+		} {
+			if have := run(query); have != want {
+				t.Errorf("%s: %s gives %q, want %q", typ, query, have, want)
+			}
+		}
+	}
+}
