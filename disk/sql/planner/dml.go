@@ -82,10 +82,18 @@ func (q *Query) CarryRowsFor(e eval.Expression) {
 // ShowToSubqueries lets subqueries of later expressions see the target's columns.
 func (t *InsertTarget) ShowToSubqueries() { t.scope.hiddenFromSubqueries = false }
 
-// Values compiles VALUES(column), which is NULL outside ON DUPLICATE KEY UPDATE.
+// Values compiles VALUES(column), which is NULL outside ON DUPLICATE KEY UPDATE, and in a subquery whose own table has
+// the column.
 func (s *scope) Values(c *ast.Column) (eval.Expression, error) {
 	if s.valuesTable == nil {
-		return eval.Null(), nil
+		if own, _, _ := s.findColumn(c); own != nil || s.outer == nil {
+			return eval.Null(), nil
+		}
+		e, err := s.outer.Values(c)
+		if err == nil {
+			s.noteOuterReference(s.outer, e)
+		}
+		return e, err
 	}
 	at := s.valuesTable.Table.Column(c.Name)
 	if at < 0 {
