@@ -145,7 +145,7 @@ func canCompareAsDate(s *Session, e, date Expression) bool {
 	if k, ok := e.(*Cached); ok {
 		e = k.X
 	}
-	if dynamic(e) { // a user variable beside a date is always read as one
+	if IsDynamic(e) { // a user variable beside a date is always read as one
 		return true
 	}
 	v, known := ConstantValue(s, e)

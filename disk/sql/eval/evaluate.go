@@ -82,14 +82,14 @@ func (f *Context) EvalForParsing(e Expression) (v values.Value) {
 // EvalFor is Eval for a caller that converts the value to a class. A user variable is converted from
 // its current value, and not from the type that it had when the statement was compiled.
 func (f *Context) EvalFor(e Expression, in values.Class) values.Value {
-	if dynamic(e) {
+	if IsDynamic(e) {
 		return f.evalNumber(e, in)
 	}
 	return e.Eval(f)
 }
 
-// dynamic reports whether an expression is a user variable.
-func dynamic(e Expression) bool {
+// IsDynamic reports whether an expression is a user variable.
+func IsDynamic(e Expression) bool {
 	if k, ok := e.(*Cached); ok {
 		e = k.X
 	}
@@ -154,7 +154,7 @@ func (f *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned b
 	if v.Kind == values.DecimalKind && unsigned && !e.Type().Unsigned {
 		n, unsigned, lost = 1<<63-1, false, true
 	}
-	if v.Kind == values.String && unsigned && n > 1<<63-1 && parsesAsSigned(e) {
+	if v.Kind == values.String && unsigned && n > 1<<63-1 && !v.IsEnum() && parsesAsSigned(e) {
 		n, unsigned = 1<<63-1, false
 	}
 	if !lost {

@@ -228,7 +228,7 @@ func coalesce(c *Call, f *eval.Context) values.Value {
 			if v.IsTemporal() && c.typ.Fraction == 0 { // it counts as its text
 				return values.OfString(f.ToString(&v, arg.Type()))
 			}
-			return f.ConvertValue(v, arg.Type(), &c.typ)
+			return f.ConvertValue(v, c.typeAsResult(arg), &c.typ)
 		}
 	}
 	return values.Value{}
@@ -462,15 +462,15 @@ func greatestOrLeast(c *Call, f *eval.Context) values.Value {
 	whole := how.Mode == eval.AsInts && !c.typ.Unsigned // all have a sign then, whatever they were
 	best, of := values.Value{}, c.argType(0)
 	for i, arg := range c.Args {
-		v := arg.Eval(f)
+		v, t := f.EvalFor(arg, c.typ.Class()), c.typeAsResult(arg)
 		if v.IsNull() {
 			return v
 		}
 		if whole {
 			v = values.OfInt(v.Int())
 		}
-		if i == 0 || how.CompareValues(f, &v, &best, arg.Type(), of)*c.sign() > 0 {
-			best, of = v, arg.Type()
+		if i == 0 || how.CompareValues(f, &v, &best, t, of)*c.sign() > 0 {
+			best, of = v, t
 		}
 	}
 	if of.Column == disk.TypeBit {
@@ -771,8 +771,19 @@ func (c *Call) evalChosen(f *eval.Context, arg eval.Expression) values.Value {
 	case c.typ.Class() == values.ClassDecimal && t.Zerofill:
 		return f.EvalStringValue(arg)
 	}
-	return f.ConvertValue(c.evalResult(f, arg), t, &c.typ)
+	return f.ConvertValue(c.evalResult(f, arg), c.typeAsResult(arg), &c.typ)
 }
+
+// typeAsResult returns the type of an argument that EvalFor has read in the class of the result. A user variable that
+// began as an integer may have got decimals since.
+func (c *Call) typeAsResult(arg eval.Expression) *values.Type {
+	if eval.IsDynamic(arg) && c.typ.Class() == values.ClassDecimal {
+		return &anyDecimal
+	}
+	return arg.Type()
+}
+
+var anyDecimal = values.Type{Column: disk.TypeDecimal, Decimals: values.ScaleMax, VariableScale: true}
 
 // evalResult evaluates an argument that becomes the result. For a string result, a nested numeric IF, CASE or NULLIF
 // formats its own argument, and so keeps ZEROFILL.

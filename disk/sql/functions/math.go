@@ -122,7 +122,7 @@ func prepareCeilOrFloor(c *Call, _ *eval.Session) error {
 }
 
 func ceilOrFloor(c *Call, f *eval.Context, up bool) values.Value {
-	v := c.Args[0].Eval(f)
+	v := f.EvalFor(c.Args[0], c.typ.Class())
 	if v.IsNull() {
 		return v
 	}

@@ -430,7 +430,11 @@ func prepareFormatNumber(c *Call, s *eval.Session) error {
 const formatDecimalsMax = 30
 
 func formatNumber(c *Call, f *eval.Context) values.Value {
-	v := c.Args[0].Eval(f)
+	class := c.argType(0).Class()
+	if class == values.ClassInt {
+		class = values.ClassDecimal
+	}
+	v := f.EvalFor(c.Args[0], class)
 	n, ok := f.EvalInt(c.Args[1])
 	if v.IsNull() || !ok {
 		return values.Value{}
@@ -445,7 +449,7 @@ func formatNumber(c *Call, f *eval.Context) values.Value {
 		}
 	}
 	var digits []byte
-	if k := c.argType(0).Class(); k == values.ClassInt || k == values.ClassDecimal {
+	if class == values.ClassDecimal {
 		d := f.ToDecimal(&v)
 		d = d.Round(decimals)
 		digits = d.AppendText(nil)

@@ -43,7 +43,7 @@ func (v *Value) ToInteger() (n uint64, unsigned bool, lost Truncated) {
 		return n, unsigned, Truncated(lost)
 	case String:
 		if v.isEnum {
-			return v.bits, false, false
+			return v.bits, v.bits > math.MaxInt64, false
 		}
 		if v.isJSON {
 			x := v.jsonScalar()
