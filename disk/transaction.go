@@ -148,7 +148,7 @@ type ForeignChecker interface {
 	CheckForeignKeys(check bool)
 }
 
-// A PartLocator is an OpenTable whose rows lie in several parts.
+// A PartLocator is an OpenTable whose rows are stored in several partitions or tables.
 type PartLocator interface {
 	// InSamePart reports whether an update from one row to the other leaves the row in its part.
 	InSamePart(old, now [][]byte) bool

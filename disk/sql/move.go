@@ -15,11 +15,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/results"
 )
 
-// The leader of the home shard moves a database to another shard. The home shard's log decides who has it:
+// The leader of the home shard moves a database to another shard. The home shard's log decides which shard owns it:
 //
 //	state      the database is served by     after a crash of anybody
 //	waiting    the home shard                the next attempt drops what the target has, and copies again
-//	switched   the target                    the topology is told, and the home shard drops its copy
+//	switched   the target                    the leader updates the topology, and the home shard drops its copy
 //	moved      the target                    nothing remains to be done
 //
 // Only the entry that stores "switched" commits a move. It is proposed while the mover holds exclusive locks on the

@@ -62,7 +62,7 @@ func (s *Server) cacheState() (fields []slab.Field) {
 	return fields
 }
 
-// keepChangedMarks keeps the state again after a cluster has reset marks of slots that it copied anew.
+// keepChangedMarks keeps the state again after a cluster has reset marks of slots that it copied again.
 func (s *Server) keepChangedMarks() {
 	if s.keepsState() && s.keptMarks.Load() != s.env.Store.CacheMarkChanges() {
 		s.flushing.Lock()

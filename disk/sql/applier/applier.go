@@ -28,7 +28,7 @@ type Options struct {
 	LoadDir   string // for the files of LOAD DATA
 	// Committed is called when all complete groups have been committed. It may be nil.
 	Committed func()
-	// Forwarder is the host, if some of its databases lie in other shards. Otherwise it is nil.
+	// Forwarder is the host, if some of its databases are in other shards. Otherwise it is nil.
 	Forwarder Forwarder
 	// OrderDependent is called for a statement whose result may differ from the master's with another plan. It may be nil.
 	OrderDependent func(*Statement)

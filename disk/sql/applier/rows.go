@@ -47,7 +47,7 @@ type mappedTable struct {
 	binlog.TableMap
 	filtered bool
 
-	elsewhere bool // the table lies in another shard
+	elsewhere bool // the table is in another shard
 	shard     int
 	event     []byte
 }
