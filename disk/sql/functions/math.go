@@ -6,6 +6,8 @@ import (
 	"hash/crc32"
 	"math"
 	"math/bits"
+	"strconv"
+	"sync"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/functions/cipher"
@@ -232,7 +234,10 @@ func roundDouble(x float64, decimals int, truncate bool) float64 {
 	if truncate {
 		cut = math.Trunc
 	}
-	scale := math.Pow(10, math.Abs(float64(decimals)))
+	scale := math.Inf(1)
+	if powers := powersOfTen(); -len(powers) < decimals && decimals < len(powers) {
+		scale = powers[max(decimals, -decimals)]
+	}
 	if decimals < 0 {
 		if math.IsInf(scale, 0) {
 			return 0
@@ -244,6 +249,15 @@ func roundDouble(x float64, decimals int, truncate bool) float64 {
 	}
 	return cut(x*scale) / scale
 }
+
+// powersOfTen are correctly rounded. Those of math.Pow and math.Pow10 are products, which drift above 1e31.
+var powersOfTen = sync.OnceValue(func() []float64 {
+	powers := make([]float64, 309)
+	for i := range powers {
+		powers[i], _ = strconv.ParseFloat("1e"+strconv.Itoa(i), 64)
+	}
+	return powers
+})
 
 func preparePi(c *Call, _ *eval.Session) error {
 	c.typ.Column, c.typ.Decimals, c.typ.Length = disk.TypeDouble, 6, 8
