@@ -1,7 +1,6 @@
 package ddl
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -287,8 +286,9 @@ func (d *Builder) convertCharset(id uint16) error {
 		if value := d.defaults[i]; value != nil && c.Type.IsString() {
 			d.defaults[i], _ = values.ConvertCharset([]byte{}, value, old.ID, id) // nil is NULL
 		}
-		if !c.Type.IsString() && !enumDefaultSurvives(c, d.defaults[i], old.ID, id) {
-			return errno.New(errno.InvalidDefault, c.Name)
+		c.Values = slices.Clone(c.Values) // MySQL keeps the members' bytes, and so loses every value that is not ASCII
+		for n, member := range c.Values {
+			c.Values[n], _ = values.ConvertCharset([]byte{}, member, old.ID, id)
 		}
 		c.Collation = id
 		switch {
@@ -303,22 +303,6 @@ func (d *Builder) convertCharset(id uint16) error {
 		}
 	}
 	return nil
-}
-
-// enumDefaultSurvives reports whether the default of an ENUM or SET is still a member in another character set.
-// MySQL 5.5 keeps the members' bytes unchanged.
-func enumDefaultSurvives(c *disk.Column, value []byte, from, to uint16) bool {
-	n := disk.FormRow.Uint(value)
-	for i, text := range c.Values {
-		if c.Type == disk.TypeEnum && n != uint64(i+1) || c.Type == disk.TypeSet && n>>i&1 == 0 {
-			continue
-		}
-		converted, _ := values.ConvertCharset(nil, text, from, to)
-		if !slices.ContainsFunc(c.Values, func(v []byte) bool { return bytes.Equal(v, converted) }) {
-			return false
-		}
-	}
-	return true
 }
 
 // ResolveCollation returns the collation that a character set name and a collation name select.
