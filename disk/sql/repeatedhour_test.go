@@ -38,12 +38,17 @@ func TestTimestampsOfARepeatedHour(t *testing.T) {
 		}
 		run("SET time_zone = 'Europe/Berlin'")
 		for query, want := range map[string]string{
-			"SELECT FLOOR(UNIX_TIMESTAMP(ts)) s FROM a":                       "s " + instants,
-			"SELECT id FROM a ORDER BY ts DESC":                               "id 5 4 3 2 1",
-			"SELECT GROUP_CONCAT(id ORDER BY ts) g FROM a":                    "g 1,2,3,4,5",
-			"SELECT MIN(id) m FROM a GROUP BY ts":                             "m 1 2 3 4 5",
-			"SELECT id FROM a WHERE ts = '2024-10-27 02:45:00'":               "id 2 4",
-			"SELECT COUNT(*) n FROM a JOIN b USING (ts) WHERE a.id IN (3, 5)": "n 2",
+			"SELECT FLOOR(UNIX_TIMESTAMP(ts)) s FROM a":                                           "s " + instants,
+			"SELECT COUNT(*) n FROM a JOIN (SELECT ts, COUNT(*) FROM a GROUP BY ts) x USING (ts)": "n 5",
+			"SELECT COUNT(*) n FROM a WHERE ts IN (SELECT ts FROM a WHERE id = 4)":                "n 1",
+			"SELECT COUNT(*) n FROM a x JOIN a y ON x.ts < y.ts WHERE x.id > y.id":                "n 0",
+			"SELECT COUNT(DISTINCT ts) n FROM a":                                                  "n 5",
+			"SELECT FLOOR(UNIX_TIMESTAMP(MAX(ts))) m FROM a WHERE id IN (2, 3)":                   "m 1729991700",
+			"SELECT id FROM a ORDER BY ts DESC":                                                   "id 5 4 3 2 1",
+			"SELECT GROUP_CONCAT(id ORDER BY ts) g FROM a":                                        "g 1,2,3,4,5",
+			"SELECT MIN(id) m FROM a GROUP BY ts":                                                 "m 1 2 3 4 5",
+			"SELECT id FROM a WHERE ts = '2024-10-27 02:45:00'":                                   "id 2 4",
+			"SELECT COUNT(*) n FROM a JOIN b USING (ts)":                                          "n 5",
 		} {
 			if have := run(query); have != want {
 				t.Errorf("%s: %s gives %q, want %q", typ, query, have, want)

@@ -278,6 +278,7 @@ func (c *Comparator) Compare(f *Context, x, y Expression) (order int, null bool)
 	if a.IsNull() {
 		return 0, true
 	}
+	given := a
 	if c.Mode == AsDates { // the first is one before the second is looked at
 		beside := y.Type()
 		if d, ok := y.(*constantDateTime); ok && f.State(d) == nil {
@@ -289,6 +290,9 @@ func (c *Comparator) Compare(f *Context, x, y Expression) (order int, null bool)
 	b := c.evalOperand(f, y)
 	if b.IsNull() {
 		return 0, true
+	}
+	if order := values.ComparePasses(&given, &b); order != 0 && c.Mode == AsDates {
+		return order, false
 	}
 	return c.CompareValues(f, &a, &b, x.Type(), y.Type()), false
 }
@@ -368,6 +372,9 @@ func (c *Comparator) CompareValues(f *Context, a, b *values.Value, t, u *values.
 		x, y := f.ToDecimal(a), f.ToDecimal(b)
 		return x.Compare(&y)
 	case AsDates:
+		if order := values.ComparePasses(a, b); order != 0 {
+			return order
+		}
 		x, y := f.dateForComparison(a, t, u), f.dateForComparison(b, u, t)
 		return values.Compare(&x, &y, nil)
 	case AsJSON:

@@ -3,6 +3,7 @@ package eval
 import (
 	"bytes"
 	"encoding/binary"
+	"strings"
 	"sync"
 	"unicode/utf8"
 
@@ -32,7 +33,8 @@ func (m *Matcher) Equal(a, b []byte) bool {
 // MatchesInPattern is Equal for LIKE. The UCA 4.0 collations give all characters beyond U+FFFF one weight, but LIKE tells
 // them apart.
 func (m *Matcher) MatchesInPattern(a, b []byte) bool {
-	if len(a) == utf8.UTFMax && m.Info.Charset == "utf8mb4" && m.Info.ID != collation.Unicode520 && m.Info.Name != "utf8mb4_general_ci" {
+	supplementary := len(a) == 4 && (m.Info.Charset == "utf8mb4" || m.Info.Charset == "utf16" || m.Info.Charset == "utf32" && a[1] != 0)
+	if supplementary && m.Info.ID != collation.Unicode520 && !strings.HasSuffix(m.Info.Name, "_general_ci") {
 		return bytes.Equal(a, b)
 	}
 	return m.Equal(a, b)

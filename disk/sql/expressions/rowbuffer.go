@@ -169,8 +169,6 @@ func (k *rowBuffer) compareValue(f *eval.Context, a, b []values.Value, i int) in
 		return -1
 	case y.IsNull():
 		return 1
-	case x.Kind == values.DateTime && k.args[i].Type().Column == disk.TypeTimestamp && values.ComparePasses(x, y) != 0:
-		return values.ComparePasses(x, y)
 	case x.IsEnum() && y.IsEnum() && k.args[i].Type().SortsByNumber(): // a subquery gives only the text of an ENUM or SET
 		return cmp.Compare(x.Uint(), y.Uint())
 	}

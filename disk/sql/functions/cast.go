@@ -100,7 +100,7 @@ func castSigned(c *Call, f *eval.Context) values.Value {
 	switch {
 	case bool(lost):
 		f.WarnTruncatedInteger(&v)
-	case unsigned && !v.IsJSON():
+	case unsigned && !v.IsJSON() && !v.IsEnum():
 		warnSignChange(f, "Cast to signed converted positive out-of-range integer to it's negative complement")
 	}
 	return values.OfInt(int64(n))

@@ -104,8 +104,8 @@ func unixTimestamp(c *Call, f *eval.Context) values.Value {
 		return c.secondsResult(f, 0, 0)
 	}
 	seconds, _ := m.Unix(f.Session.Zone)
-	if c.argType(0).Column == disk.TypeTimestamp && !eval.IsVolatile(c.Args[0]) {
-		if later := values.SecondOccurrence(seconds, f.Session.Zone); later != seconds {
+	if c.argType(0).Column == disk.TypeTimestamp {
+		if later := values.SecondOccurrence(seconds, f.Session.Zone); later != seconds && isRepeatable(c.Args[0]) {
 			if v := c.Args[0].Eval(f); v.IsSecondOccurrence() {
 				seconds = later
 			}
@@ -115,6 +115,16 @@ func unixTimestamp(c *Call, f *eval.Context) values.Value {
 		seconds, m.Micros = 0, 0
 	}
 	return c.secondsResult(f, seconds, m.Micros)
+}
+
+// isRepeatable reports whether an expression gives the same value again, and calls no stored function.
+func isRepeatable(e eval.Expression) bool {
+	repeatable := !eval.IsVolatile(e)
+	eval.Walk(e, func(e eval.Expression) bool {
+		repeatable = repeatable && !eval.KeepsDeclaredType(e)
+		return repeatable
+	})
+	return repeatable
 }
 
 func prepareFromUnix(c *Call, s *eval.Session) error {

@@ -40,7 +40,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 	}
 	err := c.mergeArgs(s, false, places...)
 	if err == nil && c.mergeFractions(types) {
-		if !slices.ContainsFunc(types, func(t *values.Type) bool { return t.Column != disk.TypeTimestamp }) {
+		if !slices.ContainsFunc(types, func(t *values.Type) bool { return t.Column != disk.TypeTimestamp && !isNullLiteral(t) }) {
 			c.typ.SetFraction(disk.TypeTimestamp, c.typ.Fraction)
 		}
 		return &c.typ, nil

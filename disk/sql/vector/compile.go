@@ -2,6 +2,7 @@ package vector
 
 import (
 	"math"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -276,6 +277,16 @@ func (c *compiler) date(e eval.Expression, beside *values.Type) numberKernel {
 		}
 	}
 	return nil
+}
+
+// hasRepeatedHours reports whether an expression is a TIMESTAMP in a time zone whose clocks have changed. Its local
+// times, which the kernels compare, are then not in the order of its instants.
+func (c *compiler) hasRepeatedHours(e eval.Expression) bool {
+	if e.Type().Column != disk.TypeTimestamp {
+		return false
+	}
+	_, end := time.Unix(0, 0).In(c.f.Session.Zone).ZoneBounds()
+	return !end.IsZero()
 }
 
 func (c *compiler) dateConstant(e eval.Expression, beside *values.Type) (n int64, ok bool) {

@@ -87,6 +87,9 @@ func (c *compiler) comparison(how *eval.Comparator, left, right eval.Expression,
 		if left.Type().Fraction > 0 != (right.Type().Fraction > 0) && c.isConstant(left) == c.isConstant(right) { // only a constant adopts the other's encoding
 			return nil
 		}
+		if c.hasRepeatedHours(left) && c.hasRepeatedHours(right) {
+			return nil
+		}
 		if x, y := c.date(left, right.Type()), c.date(right, left.Type()); x != nil && y != nil {
 			return &numberComparison{x: x, y: y, accepted: accepted}
 		}

@@ -127,6 +127,7 @@ func (c *compiler) aggregate(function expressions.Aggregate) *aggregate {
 func (c *compiler) compileMinMax(a *aggregate, column *eval.Column) {
 	a.column = column.Column
 	switch t := column.Type(); {
+	case c.hasRepeatedHours(column):
 	case t.IsTemporal():
 		a.number = c.date(column, nil)
 	case t.Class() == values.ClassDouble:
