@@ -96,6 +96,7 @@ func (w *socketWatch) update() {
 		w.last.Bytes = math.MaxUint64
 	case peer.IsBroken:
 		w.end(wire.ByError, 0)
+	case peer.HasEnded: // a reset that follows silence is from a client that has given up meanwhile
 	case !peer.IsSilent:
 		w.silentSince = time.Time{}
 	case w.silentSince.IsZero():

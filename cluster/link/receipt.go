@@ -26,6 +26,7 @@ type PeerState struct {
 	AckedBytes  uint64 // on the scale of BytesWritten
 	IsSilent    bool   // it has answered neither a retransmission nor a window probe lately
 	HasFinished bool   // it has closed its side, which the event loop may not have read yet
+	HasEnded    bool   // nothing arrives any more
 	IsBroken    bool   // the connection has been reset, and no read or write has reported that yet
 }
 

@@ -39,7 +39,7 @@ func ReadPeerState(fd int) (s PeerState, ok bool) {
 	}
 	s.AckedBytes, s.HasFinished = info.Bytes_acked, info.State == unix.BPF_TCP_CLOSE_WAIT
 	s.IsSilent = (info.Retransmits > 0 || info.Probes > 0) && info.Last_ack_recv > latelyMS
-	if info.State == unix.BPF_TCP_CLOSE {
+	if s.HasEnded = info.State == unix.BPF_TCP_CLOSE; s.HasEnded {
 		code, _ := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ERROR)
 		s.IsBroken, s.HasFinished = code != 0, unix.Errno(code) == unix.EPIPE
 	}

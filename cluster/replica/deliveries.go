@@ -19,8 +19,8 @@ import (
 //
 // No delivery is settled before its reply has reached the client's host, as the receipts of the client's node tell
 // (receipts.go). Then it is settled by the client's next request, by the end of its connection, or by time, which passes
-// only while writes are confirmed. So an element that a client has read goes back only if a node or the network fails. A
-// delivery that goes back is settled once the replicas have it in its key.
+// only while writes are confirmed. So an element that a client has read goes back only if a node or the network fails, or
+// seems to (openDelivery.mayBeAbandoned). A delivery that goes back is settled once the replicas have it in its key.
 
 const (
 	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
@@ -79,6 +79,9 @@ type openDelivery struct {
 	endBytes uint64 // of the client's output
 	blocking bool
 	poppedAt time.Time
+	// A request can outlast a partition in the kernel of a client that has closed its socket. The reply then meets a reset,
+	// just as if the client had read it and reset the connection. Only the pause before the request tells them apart.
+	mayBeAbandoned bool
 
 	replied  bool
 	barrier  uint64
@@ -99,7 +102,7 @@ func (d *openDelivery) applyReceipt(receipt link.Receipt, askedAt time.Time, v *
 	switch {
 	case receipt.Bytes < d.endBytes:
 		d.returned = receipt.IsFinal()
-	case receipt.State == link.ClientReset && d.late && !d.taken: // it has given up just as the reply came
+	case receipt.State == link.ClientReset && (d.late || d.mayBeAbandoned) && !d.taken: // the client may have given up
 		d.returned = true
 	case d.taken || receipt.State != link.ClientOpen:
 		return true
@@ -115,9 +118,10 @@ func (d *openDelivery) applyReceipt(receipt link.Receipt, askedAt time.Time, v *
 }
 
 // Deliver implements command.Deliveries.
-func (r *Replicator) Deliver(client, endBytes uint64, db uint16, source uint8, blocking bool, key, element []byte) (id uint64) {
+func (r *Replicator) Deliver(client, endBytes uint64, db uint16, source uint8, blocking, afterPause bool, key, element []byte) (id uint64) {
 	both, now := slices.Concat(key, element), time.Now()
 	d := &openDelivery{Delivery: Delivery{db, source, both[:len(key)], both[len(key):]}, client: client, endBytes: endBytes, blocking: blocking, poppedAt: now}
+	d.mayBeAbandoned = blocking && afterPause
 	x := &r.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -29,6 +29,7 @@ func TestReceiptsDecideDeliveries(t *testing.T) {
 		{"and has sent a request", openDelivery{taken: true}, link.Receipt{Bytes: end, State: link.ClientClosed}, 0, true, settled},
 		{"and has closed in order", openDelivery{blocking: true}, link.Receipt{Bytes: end, State: link.ClientFinished}, 0, true, settled},
 		{"and has reset the connection", openDelivery{}, link.Receipt{Bytes: end, State: link.ClientReset}, 0, true, settled},
+		{"a reset after a delayed request", openDelivery{mayBeAbandoned: true}, link.Receipt{Bytes: end, State: link.ClientReset}, 0, true, returned},
 		{"a reset after a late reply", openDelivery{late: true}, link.Receipt{Bytes: end, State: link.ClientReset}, 0, true, returned},
 	} {
 		d, v, got := &c.delivery, review{now: time.Unix(1, 0), passed: c.passed}, open

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/command"
@@ -21,6 +22,8 @@ type deliveries struct {
 	pruneAt     int      // the length of replied at which its settled deliveries are removed
 	pipelined   bool     // the last turn left input, which says nothing about its replies
 	inTurn      bool
+	inputAtMS   int64       // of the last input
+	afterPause  atomic.Bool // that input ended a pause of pauseMS or more
 
 	mu     sync.Mutex // another loop may serve the blocked command
 	popped []uint64   // their reply has not been written yet
@@ -51,7 +54,7 @@ func (s *session) Deliver(c *command.Call, from command.Source, key, element []b
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	switch id := x.to.Deliver(x.client, endBytes, s.db, uint8(from), c.Row.Flags&command.Blocking != 0, key, element); {
+	switch id := x.to.Deliver(x.client, endBytes, s.db, uint8(from), c.Row.Flags&command.Blocking != 0, x.afterPause.Load(), key, element); {
 	case id == 0:
 		return false
 	case x.closed:
@@ -62,10 +65,15 @@ func (s *session) Deliver(c *command.Call, from command.Source, key, element []b
 	return true
 }
 
+// pauseMS is less than the time for which clients wait for a reply.
+const pauseMS = 1000
+
 // feed wraps session.Feed. New input settles the deliveries that the client had before it sent that.
 func (x *deliveries) feed(s *session, in []byte, out *wire.Out) (used int, next wire.Next) {
 	if len(in) > 0 && !x.pipelined {
 		x.settle()
+		x.afterPause.Store(x.inputAtMS != 0 && out.NowMS-x.inputAtMS >= pauseMS)
+		x.inputAtMS = out.NowMS
 	}
 	defer x.endTurn(s, out, x.beginTurn(out))
 	used, next = s.Feed(in, out)

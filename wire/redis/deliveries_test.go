@@ -12,7 +12,7 @@ type fakeDeliveries struct {
 	isHeld  bool
 }
 
-func (f *fakeDeliveries) Deliver(_, endBytes uint64, _ uint16, _ uint8, _ bool, _, _ []byte) uint64 {
+func (f *fakeDeliveries) Deliver(_, endBytes uint64, _ uint16, _ uint8, _, _ bool, _, _ []byte) uint64 {
 	f.ends = append(f.ends, endBytes)
 	return uint64(len(f.ends))
 }

@@ -198,11 +198,14 @@ func TestPopThatOneReplicaMissed(t *testing.T) {
 
 // A job goes back although its reply has left, if the worker's host acknowledges nothing.
 func TestJobOfSilentWorker(t *testing.T) {
-	t.Run("on the owner", func(t *testing.T) { silenceWorker(t, 0) })
-	t.Run("on another node", func(t *testing.T) { silenceWorker(t, 1) })
+	for node, name := range []string{"on the owner", "on another node"} {
+		t.Run(name, func(t *testing.T) { silenceWorker(t, node, false) })
+		t.Run(name+", and gives up", func(t *testing.T) { silenceWorker(t, node, true) })
+	}
 }
 
-func silenceWorker(t *testing.T, node int) {
+// silenceWorker cuts a worker off before its reply. One that gives up answers with a reset when the network is back.
+func silenceWorker(t *testing.T, node int, givesUp bool) {
 	c := startCluster(t, false)
 	owner, through := c.Nodes[0], c.Nodes[node].Number
 	worker := c.Command(appHost, "bash", "-c", `exec 3<>/dev/tcp/$0/6379; printf 'brpop mail 0\r\n' >&3; read -r <&3`, c.IP(through))
@@ -215,5 +218,35 @@ func silenceWorker(t *testing.T, node int) {
 	mysqlcluster.Await(t, "the worker", func() bool { return bytes.Contains(client.Call("info", "clients"), []byte("blocked_clients:1")) })
 	c.separate(through, appHost)
 	client.Call("rpush", "mail", "job")
+	if givesUp {
+		worker.Process.Kill()
+		mysqlcluster.Rest(2 * time.Second)
+		c.Heal()
+	}
 	mysqlcluster.Await(t, "the job", func() bool { return string(client.Call("llen", "mail")) == ":1\r\n" })
+}
+
+// A worker sends its request into a partition and gives up. Its kernel delivers the request afterwards.
+func TestRequestThatOutlastsItsWorker(t *testing.T) {
+	c := startCluster(t, false)
+	owner := c.Nodes[0]
+	client := c.connect(owner)
+	client.Call("rpush", "mail", "job")
+	worker := c.Command(appHost, "bash", "-c", `exec 3<>/dev/tcp/$0/6379; printf 'set ready 1\r\n' >&3; read -r <&3; read -r; printf 'brpop mail 0\r\n' >&3; sleep 1`, c.IP(owner.Number))
+	proceed, err := worker.StdinPipe()
+	if err == nil {
+		err = worker.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	mysqlcluster.Await(t, "the worker", func() bool { return string(client.Call("del", "ready")) == ":1\r\n" })
+	c.separate(owner.Number, appHost)
+	proceed.Close()
+	worker.Wait()
+	c.Heal()
+	mysqlcluster.Await(t, "the request", func() bool { return bytes.Contains(client.Call("info", "commandstats"), []byte("cmdstat_brpop")) })
+	if got := client.Call("blpop", "mail", "5"); !bytes.Contains(got, []byte("job")) {
+		t.Errorf("the job is lost: %q", got)
+	}
 }

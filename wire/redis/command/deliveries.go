@@ -10,8 +10,9 @@ import (
 // Deliveries keeps popped elements from being lost between the owner of a cluster's keys and a client; see cluster/replica.
 type Deliveries interface {
 	// Deliver records an element. client identifies the connection in the cluster, and source is a Source. The element
-	// lies within the first endBytes of the session's output. It returns 0 if the element cannot be tracked.
-	Deliver(client, endBytes uint64, db uint16, source uint8, blocking bool, key, element []byte) (id uint64)
+	// lies within the first endBytes of the session's output. afterPause: the connection had been quiet before the
+	// request. It returns 0 if the element cannot be tracked.
+	Deliver(client, endBytes uint64, db uint16, source uint8, blocking, afterPause bool, key, element []byte) (id uint64)
 	// Replied says that the replies with the elements will be written when the barrier has been passed, and that the
 	// session's output has no more than endBytes up to them.
 	Replied(ids []uint64, barrier, endBytes uint64)
