@@ -30,6 +30,8 @@ const (
 	forwardedFileBytesMax = 256 << 20
 )
 
+var errNoReceiver = errno.New(errno.NotSupportedYet, "replicating into a spread database until all nodes are upgraded")
+
 // A forwarder connects the slave's session to the other shards. It implements applier.Forwarder.
 type forwarder struct {
 	session *replicator
@@ -102,6 +104,22 @@ func (f *forwarder) ShardOf(schema string) (shard int, elsewhere bool, err error
 func (f *forwarder) ForwardRows(shard int, rows *applier.ForwardedRows) error {
 	_, err := f.forward(shard, &Delivery{Action: deliverRows, Rows: []*applier.ForwardedRows{rows}})
 	return err
+}
+
+// ForwardRestart tells all shards, since their temporary tables outlast the links.
+func (f *forwarder) ForwardRestart() error {
+	for _, number := range f.session.server.cluster.Shards("") {
+		if number == HomeShard {
+			continue
+		}
+		if f.session.applier.Merged() > 0 { // they could not be repeated without their tables; the slave's thread commits them first
+			return disk.ErrDeadlock
+		}
+		if _, err := f.forward(number, &Delivery{Action: deliverRestart}); err != nil && !errors.Is(err, errNoReceiver) { // that one has none
+			return err
+		}
+	}
+	return nil
 }
 
 // shardOfStatement returns the shard in which a statement of the master runs.
@@ -266,7 +284,7 @@ func (f *forwarder) open(number int) (*forwardedShard, error) {
 	s := f.session
 	link, err := s.server.cluster.OpenLink(f.ctx, number, ForSlave)
 	if isUnknownQuestion(err) {
-		return nil, errno.New(errno.NotSupportedYet, "replicating into a spread database until all nodes are upgraded")
+		return nil, errNoReceiver
 	} else if err != nil {
 		return nil, err
 	}
@@ -348,12 +366,5 @@ func (f *forwarder) rollBackShard(number int) {
 	if shard := f.shards[number]; shard.pending != (disk.LogPosition{}) {
 		shard.link.Send(&Delivery{Action: deliverRollback}) // closing rolls back too, but later
 		f.closeLink(number)
-	}
-}
-
-// dropTemporaryTables tells the shards that the master has restarted.
-func (f *forwarder) dropTemporaryTables() {
-	for _, shard := range f.shards {
-		shard.link.Send(&Delivery{Action: deliverRestart}) // the next delivery notices a failure
 	}
 }

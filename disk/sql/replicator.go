@@ -396,9 +396,6 @@ func (r *replicator) keepTemporaryTables(key connectionKey, before int) {
 }
 
 func (r *replicator) DropTemporaryTables() {
-	if f := r.forwarder.Load(); f != nil {
-		f.dropTemporaryTables()
-	}
 	if r.binlog != nil && r.binlog.Enabled() { // our own slaves have them too
 		for key, tables := range r.connections.tables {
 			r.setLogOrigin(key.serverID)

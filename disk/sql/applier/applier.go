@@ -218,6 +218,12 @@ func (a *Applier) applyFormat(event []byte) error {
 	}
 	a.undoGroup()
 	a.forgetGroup()
+	if a.options.Forwarder != nil {
+		if err := a.options.Forwarder.ForwardRestart(); err != nil {
+			cause := a.host.MySQLError(err)
+			return failure(cause, "Error '%s' on dropping the temporary tables of a restarted master", cause.Text)
+		}
+	}
 	a.host.DropTemporaryTables()
 	return nil
 }

@@ -16,6 +16,8 @@ type Forwarder interface {
 	// ShardOf returns the shard of a database, and whether that is another server's.
 	ShardOf(schema string) (shard int, elsewhere bool, err error)
 	ForwardRows(shard int, rows *ForwardedRows) error
+	// ForwardRestart drops the temporary tables in the other shards, because the master has restarted.
+	ForwardRestart() error
 }
 
 // ForwardedRows are row events with their table maps, for another shard. They have passed the filters.

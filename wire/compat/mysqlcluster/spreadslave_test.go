@@ -19,10 +19,14 @@ const (
 	masterTenants = 4
 )
 
+func startMasterIn(t *testing.T, c *Cluster, dir string) *mysqld.Server {
+	return mysqld.Start(t, dir, "--skip-networking=0", "--bind-address="+c.IP(masterHost), fmt.Sprint("--port=", Port), "--skip-name-resolve",
+		"--server-id=77", "--log-bin=old", "--max-binlog-size=262144", "--innodb-flush-log-at-trx-commit=0", "--log-bin-trust-function-creators", "--skip-grant-tables=0")
+}
+
 // startMaster starts a real server with the databases own and tenant_0, tenant_1, …
 func startMaster(t *testing.T, c *Cluster) *mysqld.Server {
-	master := mysqld.Start(t, mysqld.NewDir(t), "--skip-networking=0", "--bind-address="+c.IP(masterHost), fmt.Sprint("--port=", Port), "--skip-name-resolve",
-		"--server-id=77", "--log-bin=old", "--max-binlog-size=262144", "--innodb-flush-log-at-trx-commit=0", "--log-bin-trust-function-creators", "--skip-grant-tables=0")
+	master := startMasterIn(t, c, mysqld.NewDir(t))
 	serverText(t, master, "GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION")
 	for _, name := range masterDatabases() {
 		serverText(t, master, "CREATE DATABASE "+name+"; USE "+name+`; CREATE TABLE counter (id INT PRIMARY KEY, n INT); INSERT counter VALUES (1, 0);
@@ -174,6 +178,37 @@ func TestSlaveForwardsEveryKindOfEvent(t *testing.T) {
 		n.Must(followMaster, c.IP(masterHost))
 		awaitMaster(t, c, master)
 	}
+	checkEqualsMaster(t, c, master)
+}
+
+// startSpreadSlave returns a cluster that has caught up with its master, and whose leaders stay where they are.
+func startSpreadSlave(t *testing.T) (*Cluster, *mysqld.Server) {
+	c := Start(t, Options{})
+	master := startMaster(t, c)
+	c.Nodes[0].Order("spread", "tenant%", "--shards", "2")
+	c.Nodes[0].Must(followMaster, c.IP(masterHost))
+	awaitMaster(t, c, master)
+	awaitBalance(t, c)
+	return c, master
+}
+
+// The slave has no link to the shards when it learns of the restart.
+func TestMasterRestartDropsTemporaryTablesInShards(t *testing.T) {
+	c, master := startSpreadSlave(t)
+	n := c.Nodes[1]
+	inEachTenant := func(format string) {
+		for i := range masterTenants {
+			serverText(t, master, fmt.Sprintf("SET pseudo_thread_id = 500; "+format, i))
+		}
+		awaitMaster(t, c, master)
+	}
+	serverText(t, master, "SET GLOBAL innodb_flush_log_at_trx_commit = 1; UPDATE own.counter SET n = 1") // the crash loses nothing
+	inEachTenant("CREATE TEMPORARY TABLE tenant_%d.trail (n INT, what CHAR(36))")
+	n.Must("STOP SLAVE")
+	master.Kill()
+	master = startMasterIn(t, c, master.Dir)
+	n.Must("START SLAVE")
+	inEachTenant("INSERT tenant_%d.trail VALUES (1, 'real')")
 	checkEqualsMaster(t, c, master)
 }
 
