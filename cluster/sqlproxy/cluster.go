@@ -160,10 +160,11 @@ func (f *Front) serveLink(ctx context.Context, s *stream, q *call) error {
 			return err
 		}
 		a = answer{}
-		if receipt, err := r.Send(&d); err == nil {
-			a.Receipt = *receipt
-		} else if a.setError(err); err == error(sql.ErrLinkLost) {
+		receipt, err := r.Send(&d)
+		if a.setError(err); err == error(sql.ErrLinkLost) {
 			a.Unavailable = true
+		} else {
+			a.Receipt = *receipt
 		}
 	}
 }

@@ -34,7 +34,8 @@ type Cluster interface {
 
 // A Link carries deliveries from the home shard to a Receiver. One goroutine at a time may use it.
 type Link interface {
-	// Send returns ErrLinkLost if the outcome is unknown. The link is then useless.
+	// Send returns ErrLinkLost if the outcome is unknown. The link is then useless. Any other error comes with a
+	// Receipt, since a failed statement may have changed something.
 	Send(d *Delivery) (*Receipt, error)
 	Close()
 }

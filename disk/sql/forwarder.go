@@ -220,8 +220,8 @@ func (f *forwarder) forward(number int, d *Delivery) (skipped bool, err error) {
 			if shard != nil {
 				shard.pending = d.Position
 			}
-			if err == nil {
-				err = f.accept(r)
+			if r != nil {
+				err = firstError(f.accept(r), err)
 			}
 			return false, err
 		}
@@ -260,7 +260,7 @@ func (s *forwardedShard) flush() error {
 	return err
 }
 
-// accept does the home shard's part of a statement that another shard has run.
+// accept does the home shard's part of a statement that another shard has run, even if it has failed there.
 func (f *forwarder) accept(r *Receipt) error {
 	s := f.session
 	if len(r.Grants) > 0 {

@@ -175,7 +175,7 @@ func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
 	case r.ctx.Err() != nil || s.replica.isOver():
 		return nil, ErrLinkLost
 	}
-	return nil, toMySQLError(err)
+	return receipt, toMySQLError(err)
 }
 
 // interruptWhenDone interrupts a session's statements from the end of a context until stop is called. One interruption

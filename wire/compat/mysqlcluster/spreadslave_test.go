@@ -212,6 +212,27 @@ func TestMasterRestartDropsTemporaryTablesInShards(t *testing.T) {
 	checkEqualsMaster(t, c, master)
 }
 
+// A statement that has failed halfway must be committed before the next group, which may make the slave go back.
+func TestSlaveAppliesFailedStatementOnce(t *testing.T) {
+	c, master := startSpreadSlave(t)
+	n := c.Nodes[1]
+	for i := range masterTenants {
+		serverText(t, master, fmt.Sprintf("USE tenant_%d; CREATE TABLE m (id INT, n INT, u INT UNIQUE) ENGINE=MEMORY; INSERT m VALUES (1, 0, 1), (2, 0, 2)", i))
+		awaitMaster(t, c, master)
+		n.Must("STOP SLAVE SQL_THREAD")
+		if _, err := Text(master.Conn, "UPDATE m SET n = n + 1, u = 1"); err == nil {
+			t.Fatal("the master has found no duplicate")
+		}
+		serverText(t, master, "INSERT m VALUES (3, 0, 3); INSERT trail VALUES (1, LEFT('"+strings.Repeat("x", 40<<10)+"', 1))") // a backlog, so that groups are merged
+		end := strings.Fields(serverText(t, master, "SHOW MASTER STATUS"))
+		Await(t, "the relay log to fill", func() bool { return strings.Contains(n.Query("SHOW SLAVE STATUS"), " "+end[0]+" "+end[1]+" ") })
+		n.Must("START SLAVE")
+		awaitMaster(t, c, master)
+		query := fmt.Sprintf("SELECT * FROM tenant_%d.m ORDER BY id", i)
+		expect(t, n, query, serverText(t, master, query))
+	}
+}
+
 func TestImportFillsSpreadDatabases(t *testing.T) {
 	c := Start(t, Options{})
 	master, n := startMaster(t, c), c.Nodes[1]
