@@ -3,7 +3,6 @@ package slave
 import (
 	"cmp"
 	"math"
-	"math/rand/v2"
 	"path"
 	"slices"
 	"strconv"
@@ -96,10 +95,12 @@ func (s *Slave) ChangeMaster(o Settings) (warnings []*errno.Error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s.update(func() {
-		if at.master.LogPosition != s.applied.master.LogPosition {
-			s.series = rand.Uint64()
+	if at.master.LogPosition != s.applied.master.LogPosition {
+		if err := s.beginSeries(); err != nil {
+			return nil, err
 		}
+	}
+	s.update(func() {
 		s.master, s.applied, s.until = masterInfo{master, at.master.LogPosition}, at, Until{}
 		s.heartbeats, s.sql.err = 0, nil
 		if at.master.File == "" {

@@ -3,6 +3,7 @@ package slave
 import (
 	"encoding/json"
 	"errors"
+	"math/rand/v2"
 
 	"github.com/pandabeardb/panda/disk"
 )
@@ -112,4 +113,11 @@ func (s *Slave) Series() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.series
+}
+
+// beginSeries must precede storing a position that the operator has set. A new leader that found that position with the
+// old series would pass over events. The caller holds control.
+func (s *Slave) beginSeries() error {
+	s.update(func() { s.series = rand.Uint64() })
+	return s.share(Threads{})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -316,6 +315,9 @@ func (s *Slave) Reset(all bool) error {
 		return errno.New(errno.SlaveMustStop)
 	}
 	err := errors.Join(s.removeInfo(s.options.MasterInfo), s.removeInfo(s.options.RelayInfo))
+	if err == nil {
+		err = s.beginSeries() // it also tells the other replicas that there is no master
+	}
 	if err == nil && s.relay != nil {
 		err = errors.Join(s.options.Commits.Commit(disk.CommitOptions{Source: &disk.SourcePosition{}}), s.relay.reset())
 	}
@@ -328,7 +330,7 @@ func (s *Slave) Reset(all bool) error {
 		} else if s.master.Host != "" {
 			s.master.Heartbeat = s.defaultHeartbeat()
 		}
-		s.master.received, s.series = disk.LogPosition{Offset: firstOffset}, rand.Uint64()
+		s.master.received = disk.LogPosition{Offset: firstOffset}
 		s.applied, s.until, s.skip, s.io.err, s.sql.err, s.masterID = progress{}, Until{}, 0, nil, nil, 0
 		if s.relay != nil {
 			s.applied.relay = disk.LogPosition{File: s.relay.files.End().File, Offset: firstOffset}
@@ -336,7 +338,7 @@ func (s *Slave) Reset(all bool) error {
 	})
 	s.damage = nil
 	s.options.DropTemporaryTables()
-	return s.share(Threads{})
+	return nil
 }
 
 // RelayFiles returns the relay log, or nil if there is none.
