@@ -104,6 +104,8 @@ type receivers struct {
 
 	connections   *replicatedConnections
 	connectionsOf *tenure
+
+	committing sync.Mutex // held during deliverCommit, which may outlast its link
 }
 
 // OpenReceiver returns a Receiver. One for moves or for the slave first ends its predecessor.
@@ -223,7 +225,7 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 	case deliverLoad:
 		return s.loadProgramsOf(d.Database, time.Now())
 	case deliverRest:
-		receipt.Position, err = s.server.forwardedPosition()
+		receipt.Position, err = s.settledPosition()
 		return firstError(err, s.receiveRest(d))
 	}
 	return errno.New(errno.UnknownComError)

@@ -52,6 +52,8 @@ func (r *replicator) receiveForwarded(d *Delivery, receipt *Receipt) (err error)
 		err = r.runForwarded(d)
 		receipt.Grants, r.forwardedGrants = r.forwardedGrants, nil
 	case deliverCommit:
+		r.server.replica.receivers.committing.Lock()
+		defer r.server.replica.receivers.committing.Unlock()
 		r.beginUnlessActive()
 		clear(r.schemaCollations) // a database may arrive
 		err = r.Commit(&disk.SourcePosition{LogPosition: d.Position}, false)
@@ -70,6 +72,15 @@ func (r *replicator) receiveForwarded(d *Delivery, receipt *Receipt) (err error)
 func (s *Server) forwardedPosition() (disk.LogPosition, error) {
 	_, stored, err := s.tables.Dir.Commits().StoredPositions()
 	return stored.LogPosition, err
+}
+
+// settledPosition returns forwardedPosition after the running commit. If that has lost its link, the home shard has
+// rolled back and no longer waits for it.
+func (r *replicator) settledPosition() (disk.LogPosition, error) {
+	all := &r.server.replica.receivers
+	all.committing.Lock()
+	defer all.committing.Unlock()
+	return r.server.forwardedPosition()
 }
 
 func (r *replicator) beginUnlessActive() {
