@@ -97,6 +97,7 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	r.running = q
 	if r.forwarder.Load() != nil {
 		defer r.shareAccountsUnless(r.server.accounts.Load())
+		defer r.endUse(false) // Commit and Rollback release the gates
 	}
 	defer func() {
 		r.running = nil
@@ -137,6 +138,9 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 func (r *replicator) admit(q *applier.Statement, statement ast.Statement) (bool, error) {
 	run, err := q.Admit(statement)
 	if f := r.forwarder.Load(); f != nil && run && err == nil {
+		if ast.PropertiesOf(statement).Has(ast.Defines) {
+			r.noteDefining()
+		}
 		return f.forwardQuery(q, statement)
 	}
 	return run, err
