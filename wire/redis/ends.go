@@ -127,6 +127,7 @@ func (w *worker) endWaits(db uint16, name []byte) {
 		w.call.NowMS = w.SeenMS
 		w.space.Lock(name, w.SeenMS)
 		w.serve(t, name)
+		w.replyToServed()
 		w.space.Unlock()
 	}
 }

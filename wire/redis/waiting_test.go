@@ -171,3 +171,19 @@ func TestWaitWhileItChanges(t *testing.T) {
 		p.out.Advance(p.out.Len())
 	})
 }
+
+func TestGroupReaderEndsWhenItsStreamExpires(t *testing.T) {
+	r := newRig(t)
+	reader, writer := r.dial(), r.dial()
+	writer.call("xgroup", "create", "s", "g", "$", "mkstream")
+	reader.call("xreadgroup", "group", "g", "c", "block", "0", "streams", "s", ">")
+	w := writer.session.(*session).worker
+	writer.call("pexpire", "s", "1")
+	r.nowMS += 1000
+	w.SeenMS = r.nowMS
+	w.endWaits(0, []byte("s"))
+	r.resume()
+	if got := string(reader.reply()); !strings.HasPrefix(got, "-") {
+		t.Errorf("the reader got %q", got)
+	}
+}
