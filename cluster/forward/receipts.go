@@ -41,6 +41,7 @@ type socketWatch struct {
 	mu          sync.Mutex // the socket stays open while it is held, unless last is final
 	last        link.Receipt
 	silentSince time.Time
+	hasEnded    bool
 }
 
 // watch begins to follow a socket. pendingBytes of earlier output have yet to be written to it.
@@ -88,7 +89,7 @@ func (w *socketWatch) update() {
 		return
 	}
 	peer, ok := link.ReadPeerState(w.fd)
-	if peer.HasFinished {
+	if w.hasEnded = peer.HasEnded; peer.HasFinished {
 		w.last.State = link.ClientFinished
 	}
 	switch w.advance(peer.AckedBytes); {
@@ -127,7 +128,10 @@ func (w *socketWatch) end(why wire.Reason, flushedBytes uint64) {
 	switch state := w.last.State; {
 	case !w.isTCP && why == wire.ByError: // a write has failed, or the client has left output unread
 		w.last = link.Receipt{}
-	case state != link.ClientOpen || !w.silentSince.IsZero():
+	case !w.silentSince.IsZero():
+		link.Abort(w.fd) // what is not acknowledged by now must never arrive
+		w.last.State = link.ClientClosed
+	case state == link.ClientFinished && (w.hasEnded || why == wire.ByError):
 		w.last.State = link.ClientClosed
 	case why == wire.ByError:
 		w.advance(written - min(written, link.BytesUnsent(w.fd)))

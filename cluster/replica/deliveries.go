@@ -18,7 +18,7 @@ import (
 // the connection ends before the reply has arrived, or the node through which the client is connected goes down.
 //
 // No delivery is settled before its reply has reached the client's host, as the receipts of the client's node tell
-// (receipts.go). Then it is settled by the client's next request, by the end of its connection, or by time, which passes
+// (receipts.go). A non-blocking pop is settled then, and a blocking one by the client's next request, by the end of its connection, or by time, which passes
 // only while writes are confirmed. So an element that a client has read goes back only if a node or the network fails, or
 // seems to (openDelivery.mayBeAbandoned). A delivery that goes back is settled once the replicas have it in its key.
 
@@ -104,7 +104,7 @@ func (d *openDelivery) applyReceipt(receipt link.Receipt, askedAt time.Time, v *
 		d.returned = receipt.IsFinal()
 	case receipt.State == link.ClientReset && (d.late || d.mayBeAbandoned) && !d.taken: // the client may have given up
 		d.returned = true
-	case d.taken || receipt.State != link.ClientOpen:
+	case d.taken || receipt.State != link.ClientOpen || !d.blocking && !d.late:
 		return true
 	case !d.dueAt.IsZero() && !askedAt.Before(d.dueAt): // the client's node was alive while the client recorded its job
 		return true
@@ -227,7 +227,8 @@ func (snd *sender) cut() {
 
 // settleForHandover is called when the loops have stopped executing requests under the given states. If this node passes
 // its slots on in order, it still writes all replies, so the next owner must not undo the pops. Blocking ones stay
-// unsettled, since their workers lose the connections on which they record their jobs.
+// unsettled, since their workers lose the connections on which they record their jobs. So do those of a client whose
+// replies are held up, which may never get them.
 func (snd *sender) settleForHandover(states []*topology.State) {
 	self, x := snd.env.Self(), &snd.r.deliveries
 	hasFailed := func(s *topology.State) bool { m := s.Member(self); return m != nil && m.Down && !m.Resigned }
@@ -236,8 +237,14 @@ func (snd *sender) settleForHandover(states []*topology.State) {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	now, isSlow := time.Now(), map[uint64]bool{}
+	for _, d := range x.unsettled {
+		if !d.blocking && now.Sub(d.poppedAt) > settleAfter/2 {
+			isSlow[d.client] = true
+		}
+	}
 	for id, d := range x.unsettled {
-		if !d.blocking && !d.returned && d.replied && (snd.env.Confirmed.Load() >= d.barrier || !snd.isStalled(time.Now())) {
+		if !d.blocking && !d.returned && d.replied && !isSlow[d.client] {
 			x.settle(id)
 		}
 	}
