@@ -233,6 +233,28 @@ func TestSlaveAppliesFailedStatementOnce(t *testing.T) {
 	}
 }
 
+func TestMoveWaitsForDDLOfSlave(t *testing.T) {
+	c := startWithTarget(t, Options{})
+	master, n := startMaster(t, c), c.Nodes[0]
+	n.Must(followMaster, c.IP(masterHost))
+	awaitMaster(t, c, master)
+	holder := n.Connect()
+	mustRun(t, holder, "BEGIN; INSERT own.trail VALUES (NULL, NULL)")
+	serverText(t, master, "ALTER TABLE own.trail ADD FOREIGN KEY (n) REFERENCES tenant_0.counter (id)")
+	Await(t, "the slave to wait", func() bool { return strings.Contains(n.Query("SHOW PROCESSLIST"), "ALTER TABLE own.trail") })
+	refused := make(chan error, 1)
+	go func() {
+		_, err := n.TryOrder("spread", "tenant_0")
+		refused <- err
+	}()
+	Await(t, "the move to wait", func() bool { return len(refused) > 0 || strings.Contains(n.Order("status", "--json"), "wait for DDL") })
+	mustRun(t, holder, "COMMIT")
+	if err := <-refused; err == nil || !strings.Contains(err.Error(), "own.trail uses the database tenant_0") {
+		t.Errorf("the move: %v", err)
+	}
+	awaitMaster(t, c, master)
+}
+
 func TestImportFillsSpreadDatabases(t *testing.T) {
 	c := Start(t, Options{})
 	master, n := startMaster(t, c), c.Nodes[1]
