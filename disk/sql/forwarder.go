@@ -58,6 +58,9 @@ func inSeries(series uint64, p disk.LogPosition) disk.LogPosition {
 	return disk.LogPosition{File: fmt.Sprintf("%x/%s", series, p.File), Offset: p.Offset}
 }
 
+// hasReached reports whether p is at or after goal, in the same series and file.
+func hasReached(p, goal disk.LogPosition) bool { return p.File == goal.File && p.Offset >= goal.Offset }
+
 // Forwarder implements slave.Session.
 func (r *replicator) Forwarder() applier.Forwarder {
 	if r.server.cluster == nil || r.replica == nil {
@@ -211,7 +214,7 @@ func (f *forwarder) forward(number int, d *Delivery) (skipped bool, err error) {
 		var r *Receipt
 		if err == nil {
 			d.Position, d.Merged = inSeries(f.series, a.EventEnd()), a.Merged() > 0
-			if shard.stored.File == d.Position.File && shard.stored.Offset >= d.Position.Offset {
+			if hasReached(shard.stored, d.Position) {
 				return true, nil
 			}
 			r, err = shard.send(d)
@@ -316,6 +319,7 @@ func (f *forwarder) commit() error {
 	if err := f.inAllTransactions((*forwardedShard).flush); err != nil {
 		return err
 	}
+	defer f.noteUnconfirmed()
 	return f.inAllTransactions(func(s *forwardedShard) error {
 		_, err := s.link.Send(&Delivery{Action: deliverCommit, Position: s.pending})
 		if err == nil {
@@ -323,6 +327,19 @@ func (f *forwarder) commit() error {
 		}
 		return err
 	})
+}
+
+// noteUnconfirmed tells moves of the commits whose link was lost, since a shard may receive them yet.
+func (f *forwarder) noteUnconfirmed() {
+	if f.lost == nil {
+		return
+	}
+	furthest := &f.session.server.moves.unconfirmed
+	for _, shard := range f.shards {
+		if p, known := shard.pending, furthest.Load(); p.File != "" && (known == nil || !hasReached(*known, p)) {
+			furthest.Store(&p)
+		}
+	}
 }
 
 // inAllTransactions calls do at once for the shards that have a transaction.

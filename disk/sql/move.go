@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
@@ -66,6 +67,8 @@ type serverMoves struct {
 	changing sync.Mutex
 	stored   atomic.Pointer[Moves]
 	current  atomic.Pointer[departure] // the move that this leader is making
+
+	unconfirmed atomic.Pointer[disk.LogPosition] // the furthest commit of the slave that may still reach another shard
 }
 
 func (m *serverMoves) state(database string) MoveState {

@@ -227,7 +227,13 @@ func (d *departure) sendRest(last *Delivery) error {
 	if err != nil {
 		return err
 	}
-	return d.awaitSlave(r.Position)
+	if err := d.awaitSlave(r.Position); err != nil {
+		return err
+	}
+	if p := d.session.server.moves.unconfirmed.Load(); p != nil {
+		return d.awaitSlave(*p)
+	}
+	return nil
 }
 
 // awaitSlave waits until the slave's position has reached what the target has stored. Until then the target would pass
