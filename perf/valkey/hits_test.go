@@ -23,7 +23,7 @@ const (
 	// A run has so many rounds of one second at least. Each requests a quarter as many keys as the memory holds.
 	warmRounds, countedRounds = 15, 6
 	roundsPerMemory           = 4
-	// Valkey's limit changes in the first chasedRounds, and panda's settledRounds before the counted ones.
+	// Panda's limit changes settledRounds before the counted ones. Valkey's follows it in the first chasedRounds, and after that change.
 	chasedRounds, settledRounds = 4, 4
 )
 
@@ -131,7 +131,8 @@ func (w *workload) run(sides *[2]side) {
 	for round := range warmRounds + countedRounds {
 		if round == warmRounds {
 			sides[0].hits, sides[0].requests, sides[1].hits, sides[1].requests = 0, 0, 0, 0
-		} else if round < chasedRounds {
+		}
+		if round < chasedRounds || round > warmRounds-settledRounds {
 			equalize(sides)
 		} else if round == warmRounds-settledRounds {
 			catchUp(sides)
