@@ -1,6 +1,7 @@
 package sql_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
@@ -26,6 +27,12 @@ func TestConvertKeepsMembers(t *testing.T) {
 		sqltest.Run(s, "DROP TABLE t; CREATE TABLE t"+columns+charsets[0]+"; INSERT INTO t"+rows+"; ALTER TABLE t CONVERT TO CHARACTER SET "+charsets[1])
 		if have := describe(); have != want {
 			t.Errorf("from %s to %s:\n%s\nwant\n%s", charsets[0], charsets[1], have, want)
+		}
+	}
+	for members, message := range map[string]string{"'да', 'x'": "Data truncated", "'a', 'A'": "duplicated value"} {
+		sqltest.Run(s, "DROP TABLE t; CREATE TABLE t (e ENUM("+members+")) COLLATE utf8_bin")
+		if have := sqltest.Run(s, "ALTER TABLE t CONVERT TO CHARACTER SET latin1"); !strings.Contains(have, message) {
+			t.Errorf("%s: %s, want %s", members, have, message)
 		}
 	}
 }

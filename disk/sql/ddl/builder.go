@@ -286,9 +286,10 @@ func (d *Builder) convertCharset(id uint16) error {
 		if value := d.defaults[i]; value != nil && c.Type.IsString() {
 			d.defaults[i], _ = values.ConvertCharset([]byte{}, value, old.ID, id) // nil is NULL
 		}
-		c.Values = slices.Clone(c.Values) // MySQL keeps the members' bytes, and so loses every value that is not ASCII
-		for n, member := range c.Values {
-			c.Values[n], _ = values.ConvertCharset([]byte{}, member, old.ID, id)
+		if !c.Type.IsString() && !c.Type.IsBlob() {
+			if err := convertMembers(c, id); err != nil {
+				return err
+			}
 		}
 		c.Collation = id
 		switch {
@@ -302,6 +303,31 @@ func (d *Builder) convertCharset(id uint16) error {
 			}
 		}
 	}
+	return nil
+}
+
+// convertMembers converts the members of an ENUM or SET; MySQL keeps their bytes, and so loses every value that is not
+// ASCII. It fails if a member would be lost, or become equal to another.
+func convertMembers(c *disk.Column, id uint16) error {
+	wasRepeated := repeatedLater(c.Values, collation.Comparer(c.Collation))
+	members, longest, total := make([][]byte, len(c.Values)), 0, 0
+	for i, member := range c.Values {
+		var exact bool
+		if members[i], exact = values.ConvertCharset([]byte{}, member, c.Collation, id); !exact {
+			return errno.New(errno.WarnDataTruncated, c.Name, 1)
+		}
+		longest, total = max(longest, len(members[i])), total+len(members[i])+1
+	}
+	name, length := "ENUM", longest
+	if c.Type == disk.TypeSet {
+		name, length = "SET", max(total-1, 0)
+	}
+	for i, repeated := range repeatedLater(members, collation.Comparer(id)) {
+		if repeated && !wasRepeated[i] {
+			return errno.New(errno.DuplicatedValueInType, c.Name, members[i], name)
+		}
+	}
+	c.Values, c.Length = members, length
 	return nil
 }
 
