@@ -20,6 +20,10 @@ const (
 	// silentMax is how long a client's host may ignore what is sent to it, while the owner asks, before it is disconnected.
 	// A client that merely does not read is not silent: its host answers window probes.
 	silentMax = 10 * time.Second
+	// silentAtClose replaces it when the server closes the connection. A healthy host leaves the first probes unanswered.
+	silentAtClose = 3 * time.Second
+	// askedWithin is how recently the owner has asked about a client that has unsettled deliveries.
+	askedWithin = time.Second
 )
 
 // receipts knows the watches of this node's clients by their IDs.
@@ -41,6 +45,7 @@ type socketWatch struct {
 	mu          sync.Mutex // the socket stays open while it is held, unless last is final
 	last        link.Receipt
 	silentSince time.Time
+	askedAt     time.Time
 	hasEnded    bool
 }
 
@@ -80,6 +85,7 @@ func (w *socketWatch) receipt() link.Receipt {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.update()
+	w.askedAt = time.Now()
 	return w.last
 }
 
@@ -125,13 +131,14 @@ func (w *socketWatch) endInput() {
 // end makes the last receipt. flushedBytes of output will be written even after an orderly close.
 func (w *socketWatch) end(why wire.Reason, flushedBytes uint64) {
 	written, _ := link.BytesWritten(w.fd)
-	switch state := w.last.State; {
+	isSilent, isBroken := !w.silentSince.IsZero(), w.hasEnded || why == wire.ByError
+	switch {
 	case !w.isTCP && why == wire.ByError: // a write has failed, or the client has left output unread
 		w.last = link.Receipt{}
-	case !w.silentSince.IsZero():
+	case isSilent && time.Since(w.silentSince) > silentAtClose && time.Since(w.askedAt) < askedWithin:
 		link.Abort(w.fd) // what is not acknowledged by now must never arrive
 		w.last.State = link.ClientClosed
-	case state == link.ClientFinished && (w.hasEnded || why == wire.ByError):
+	case isBroken && (isSilent || w.last.State == link.ClientFinished):
 		w.last.State = link.ClientClosed
 	case why == wire.ByError:
 		w.advance(written - min(written, link.BytesUnsent(w.fd)))

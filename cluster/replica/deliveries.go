@@ -244,7 +244,7 @@ func (snd *sender) settleForHandover(states []*topology.State) {
 		}
 	}
 	for id, d := range x.unsettled {
-		if !d.blocking && !d.returned && d.replied && !isSlow[d.client] {
+		if !d.blocking && !d.returned && d.replied && !isSlow[d.client] && (snd.env.Confirmed.Load() >= d.barrier || !snd.isStalled(now)) {
 			x.settle(id)
 		}
 	}
