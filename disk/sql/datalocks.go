@@ -45,7 +45,8 @@ type dataRequest struct {
 type dataSnapshotRows struct{ table, visible disk.OpenTable }
 
 // lockData locks the non-transactional tables of the running statement, unless that has been done. It is called as soon
-// as the statement opens such a table or meets a stored program, so that other statements need not search for any.
+// as the statement opens such a table, meets a stored program or runs a derived table, so that other statements need not
+// search for any.
 func (s *Session) lockData() error {
 	scope, d := &s.stmt.scope, &s.locks.data
 	if scope.dataLocked || scope.tree == nil && scope.expr == nil || s.locks.lockedTables != nil || s.client.internal {
