@@ -34,5 +34,8 @@ func TestConvertKeepsMembers(t *testing.T) {
 		if have := sqltest.Run(s, "ALTER TABLE t CONVERT TO CHARACTER SET latin1"); !strings.Contains(have, message) {
 			t.Errorf("%s: %s, want %s", members, have, message)
 		}
+		if have := sqltest.Run(s, "ALTER TABLE t MODIFY e ENUM("+members+") COLLATE utf8_bin, CONVERT TO CHARACTER SET latin1"); strings.Contains(have, "ERROR") {
+			t.Errorf("%s, defined again: %s", members, have)
+		}
 	}
 }

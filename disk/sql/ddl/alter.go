@@ -13,6 +13,11 @@ import (
 // Alter applies the ALTER TABLE specifications that change the definition. The caller handles the others.
 func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) error {
 	d.warnsOfLaterFeatures = !d.hadLaterFeatures
+	for i := range changes {
+		if c := &changes[i]; c.Kind == ast.DropColumn || c.Kind == ast.ChangeColumn {
+			d.redefined = append(d.redefined, c.Name)
+		}
+	}
 	if err := d.ApplyOptions(options); err != nil {
 		return err
 	}

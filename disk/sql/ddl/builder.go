@@ -44,6 +44,8 @@ type Builder struct {
 	hadLaterFeatures         bool   // MySQL 5.5 cannot open the table that the definition started from
 	warnsOfLaterFeatures     bool   // ALTER TABLE is applied to one that it can
 	context                  *Defaults
+
+	redefined []string // the columns that ALTER TABLE drops or defines again
 }
 
 // engineNames maps the engine names that statements accept to their canonical spelling.
@@ -286,7 +288,8 @@ func (d *Builder) convertCharset(id uint16) error {
 		if value := d.defaults[i]; value != nil && c.Type.IsString() {
 			d.defaults[i], _ = values.ConvertCharset([]byte{}, value, old.ID, id) // nil is NULL
 		}
-		if !c.Type.IsString() && !c.Type.IsBlob() {
+		redefined := slices.ContainsFunc(d.redefined, func(name string) bool { return strings.EqualFold(name, c.Name) })
+		if !c.Type.IsString() && !c.Type.IsBlob() && !redefined {
 			if err := convertMembers(c, id); err != nil {
 				return err
 			}
