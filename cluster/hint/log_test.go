@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/slab/effects/record"
@@ -109,9 +110,12 @@ func TestTooMuch(t *testing.T) {
 	full := open(t, 1<<30)
 	full.disk.SetSpace(1 << 20)
 	full.add(100, 100_000)
-	full.take(1 << 30)
-	if full.Err() == nil {
-		t.Error("a full disk is no error")
+	select { // reading before the spill would empty the log, so that nothing is written
+	case <-full.woken:
+	case <-time.After(time.Minute):
+	}
+	if b, drained := full.Next(); full.Err() == nil || !drained || b != nil {
+		t.Errorf("on a full disk: %d bytes, %v", len(b), full.Err())
 	}
 	for _, l := range []*rig{r, full} {
 		l.Close()
