@@ -86,6 +86,8 @@ func (t *tenure) serve(from route.NodeID, service string, conn net.Conn) {
 	switch {
 	case service == sqlshard.ServiceCompare:
 		sqlshard.ServeComparison(conn, t.findGroup)
+	case service == sqlshard.ServiceAhead:
+		sqlshard.ServeAhead(conn, t.findGroup)
 	case strings.HasPrefix(service, consensus.ServiceMessages):
 		t.host.Serve(from, service, conn)
 	default:

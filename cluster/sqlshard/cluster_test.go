@@ -45,8 +45,12 @@ type node struct {
 	data, log *diotest.FS
 	host      *consensus.Host
 	isolated  bool
+	deaf      bool        // it does no work ahead of the log
 	replaced  *diotest.FS // the directory that the last repair has set aside
 	room      int64       // for a copy; 0: no limit
+
+	alters atomic.Int32                  // how often it has done the work of ALTER TABLE as a follower
+	held   atomic.Pointer[chan struct{}] // which ends only when this is closed
 }
 
 var smallDirectory = datadir.Options{Write: true, LogFiles: 2, LogFileBytes: 1 << 20}
@@ -130,7 +134,7 @@ func (c *cluster) start(n *node) *Shard {
 	}
 	host := consensus.NewHost(consensus.HostConfig{Self: n.id, Dial: dial, Log: log})
 	s, err := Open(Options{Storage: &simulatedStorage{node: n}, LogFS: n.log, Host: host, Group: 1, Self: n.id, First: c.first, Dial: dial, Directory: smallDirectory, Assemble: assemble, Log: log,
-		AllReadResults: func() bool { return !c.hasOlderNode.Load() }})
+		AllReadResults: func() bool { return !c.hasOlderNode.Load() }, altered: n.noteAltered})
 	c.check(err)
 	c.mu.Lock()
 	n.Shard, n.host = s, host
@@ -153,6 +157,10 @@ func (c *cluster) dial(from, to *node, service string) (net.Conn, error) {
 	c.conns[near] = [2]*node{from, to}
 	if s := to.Shard; service == ServiceCompare {
 		go ServeComparison(far, func(consensus.GroupID) *Shard { return s })
+	} else if service == ServiceAhead && (to.deaf || c.hasOlderNode.Load()) {
+		far.Close()
+	} else if service == ServiceAhead {
+		go ServeAhead(far, func(consensus.GroupID) *Shard { return s })
 	} else {
 		go to.host.Serve(from.id, service, far)
 	}

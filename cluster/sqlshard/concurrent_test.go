@@ -55,10 +55,12 @@ var (
 	}
 )
 
-// Whatever concurrent sessions get past the leader, a follower repeats in the order of the log with the same result.
+// Whatever concurrent sessions get past the leader, a follower repeats with the same result, whether or not it works ahead
+// of the log.
 func TestConcurrentChangesAndDDL(t *testing.T) {
 	seed, placeholder := testenv.Seed(t), regexp.MustCompile(`\?`)
-	simulateBoth(t, 2, func(c *cluster) {
+	simulateBoth(t, 3, func(c *cluster) {
+		c.followers()[0].deaf = true
 		c.run(family + "CREATE TABLE bag (v INT)")
 		for round := range testenv.Scale(2, 100) {
 			var running sync.WaitGroup
@@ -82,5 +84,6 @@ func TestConcurrentChangesAndDDL(t *testing.T) {
 		if c.run("SELECT (SELECT COUNT(*) FROM d.top) + (SELECT COUNT(*) FROM d.bag)") == "0" {
 			c.t.Error("nothing was changed")
 		}
+		c.wantEqualFiles()
 	})
 }

@@ -13,6 +13,12 @@
 // InnoDB's group commit applies a batch to copies of its pages, and proposes its row events. When a majority has them on
 // disk, it writes the redo group, unsynced, with the entry's index. Followers apply many entries in one commit.
 //
+// # DDL
+//
+// Followers apply entries strictly in order. So that none takes long, a leader's statement first has them copy rows, build
+// indexes and wait for readers, on a stream of its own (ahead.go). That is only an optimization: the entry is complete, and
+// nothing prepared is durable or visible before it.
+//
 // # Unusable directories
 //
 // A directory is unusable if it is missing, if another server has run on it, if it cannot apply an entry, if it has DDL

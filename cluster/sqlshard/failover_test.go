@@ -174,9 +174,11 @@ func TestReadersThatBlockTheLogAreEnded(t *testing.T) {
 			k.run(locks)
 			harmless.run("SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE; BEGIN; SELECT COUNT(*) FROM mysql.db")
 			position := k.run("SHOW MASTER STATUS")
-			c.run(change)
+			var running sync.WaitGroup
+			running.Go(func() { c.run(change) })
 			elapse(2 * time.Second)
 			k.want("SHOW MASTER STATUS", position)
+			running.Wait()
 			c.wantEqual()
 			k.fails("DO 1", errHungUp)
 			harmless.run("COMMIT")

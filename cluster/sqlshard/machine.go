@@ -120,7 +120,7 @@ func (m *machine) assemble(in *instance, adopt string) (err error) {
 	if in.server, in.release, err = o.Assemble(in.dir); err != nil {
 		return err
 	}
-	in.replica, err = in.server.OpenReplica(sql.ReplicaOptions{Folder: o.Storage.Data(), Consensus: sqlConsensus{m.shard}, Adopt: adopt,
+	in.replica, err = in.server.OpenReplica(sql.ReplicaOptions{Folder: o.Storage.Data(), Consensus: sqlConsensus{m.shard}, Adopt: adopt, Altered: o.altered,
 		Warn: func(text string) { o.Log.Warn("[mysql] " + text) }})
 	return err
 }

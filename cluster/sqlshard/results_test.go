@@ -63,6 +63,7 @@ func configureDifferently(c *cluster) {
 func TestFollowersApplyResults(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		configureDifferently(c)
+		c.nodes[1].deaf = true
 		k := c.connect(c.nodes[0], false)
 		c.runScript(k, unrepeatableChanges)
 		c.wantEqual()

@@ -50,7 +50,7 @@ type Options struct {
 	Hints func() consensus.HintLimits
 	// AllReadResults reports whether the releases of all nodes can apply entries that have results; nil: they can.
 	AllReadResults func() bool
-	// Dial opens a stream to another node's ServeComparison, under the name ServiceCompare.
+	// Dial opens a stream to another node's ServeComparison or ServeAhead, under the name ServiceCompare or ServiceAhead.
 	Dial func(ctx context.Context, to route.NodeID, service string) (net.Conn, error)
 
 	Directory datadir.Options
@@ -62,6 +62,8 @@ type Options struct {
 
 	Changed func() // the group's status or Server has changed; it must not block
 	Log     *slog.Logger
+
+	altered func(killed <-chan struct{}) // sql.ReplicaOptions.Altered
 }
 
 // A Shard is one node's replica of a shard. It is safe for concurrent use.

@@ -50,6 +50,7 @@ func TestReadersLearnThatTheirReplicaIsHeldUp(t *testing.T) {
 	simulate(t, 2, func(c *cluster) {
 		c.run(accounts)
 		n := c.followers()[0]
+		n.deaf = true
 		report := c.connect(n, true)
 		report.refuses("SELECT GET_LOCK('job', 0)", errno.NotSupportedYet)
 		report.run("BEGIN; SELECT * FROM d.t")

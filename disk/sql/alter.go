@@ -190,7 +190,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		return 0, false, err
 	}
 	if isMergeTable(source.Table) && isMergeTable(&d.Table) { // it has no rows of its own
-		return 0, false, s.replaceTable(source, made, name, temporary)
+		return 0, false, s.replaceTable(source, made, name, temporary, nil)
 	}
 	stay = change != nil && partitions.IsInPlaceAlter(change) || change == nil && ordered == nil &&
 		ddl.IsInPlaceAlter(ddl.EffectiveChanges(changes, source.Table, &d.Table), &q.Options, partitions.Engine(source.Table) == "InnoDB")
@@ -204,6 +204,9 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 	if err == nil && s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && (dmlHost{s}).IsReferenced(source) { // the duplicates that IGNORE drops may have children
 		err = errno.New(errno.RowIsReferenced)
 	}
+	if err == nil {
+		err = noted.finish()
+	}
 	if err == nil && !temporary {
 		err = s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive) // until now other sessions could read it
 	}
@@ -211,7 +214,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		s.txn.Abort() // before the table that holds the rows is dropped
 		return copied, stay, errors.Join(err, s.dropUnfinishedTable(made, temporary))
 	}
-	return copied, stay, noted(s.replaceTable(source, made, name, temporary))
+	return copied, stay, noted.note(s.replaceTable(source, made, name, temporary, noted))
 }
 
 // dropUnfinishedTable drops a table that was created by a statement which then failed.
@@ -223,8 +226,8 @@ func (s *Session) dropUnfinishedTable(made *planner.Source, temporary bool) erro
 	return s.dropTable(made.Schema, made.Name)
 }
 
-// replaceTable replaces an old table with a new one.
-func (s *Session) replaceTable(old, made *planner.Source, name string, temporary bool) error {
+// replaceTable replaces an old table with a new one. noted may be nil.
+func (s *Session) replaceTable(old, made *planner.Source, name string, temporary bool, noted *notedCopy) error {
 	if temporary {
 		return s.moveTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: made.Schema, Name: name}, true)
 	}
@@ -237,7 +240,7 @@ func (s *Session) replaceTable(old, made *planner.Source, name string, temporary
 	}
 	if ok && name == old.Name && ddl.StoresRowsInFiles(old.Table) && ddl.StoresRowsInFiles(made.Table) {
 		err := s.withoutCascades(func() error {
-			if err := s.holdCascades(old.Table); err != nil {
+			if err := firstError(s.holdCascades(old.Table), noted.seal()); err != nil {
 				return err
 			}
 			return s.server.tables.Redefine(old, func() error {
@@ -310,7 +313,11 @@ func (s *Session) copyRows(from, to *planner.Source, d *ddl.Builder, ordered []a
 // scanForCopy returns all rows of a table, in the order of ALTER TABLE … ORDER BY if there is one.
 func (s *Session) scanForCopy(from *planner.Source, ordered []ast.OrderItem) (disk.Cursor, error) {
 	if len(ordered) == 0 {
-		return s.txn.Scan(from.Rows, &disk.Scan{Index: -1}, disk.LockShared)
+		lock := disk.LockShared
+		if r := s.client.replicator; r != nil && r.ahead { // the log must not wait for its rows
+			lock = disk.LockNone
+		}
+		return s.txn.Scan(from.Rows, &disk.Scan{Index: -1}, lock)
 	}
 	p := s.newPlanner(nil)
 	plan, err := p.PlanModify(&ast.TableName{Schema: from.Schema, Name: from.Name}, nil, nil, ordered, nil)

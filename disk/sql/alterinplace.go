@@ -53,24 +53,20 @@ func (s *Session) inPlaceAltererFor(source *planner.Source, d *ddl.Builder, chan
 
 // alterInPlace builds the new indexes while other sessions use the table, and then replaces its definition.
 func (s *Session) alterInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table) (err error) {
-	now.Path = source.Table.Path
-	wait, _ := s.locks.owner.WaitLimit()
-	build := dir.BeginIndexBuild(source.Rows, now, disk.TransactionOptions{LockWait: wait, Connection: s.client.ID,
-		Killed: func() <-chan struct{} { return s.evalSession.Killed }})
+	var step *definitionStep
+	if s.notedSteps() != nil {
+		step = new(definitionStep)
+		if *step, err = definitionOf(stepRedefine, now, nil); err != nil {
+			return err
+		}
+	}
+	build := s.beginIndexBuild(dir, source, now, func() <-chan struct{} { return s.evalSession.Killed })
 	if build != nil {
 		defer build.Close() // if it cannot free the pages, the next start does
-		err = s.buildIndexes(source, build)
+		err = s.buildIndexes(source, build, step)
 	}
 	if err == nil {
-		err = s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive)
-	}
-	if err == nil {
-		err = s.withoutCascades(func() error {
-			if err := s.holdCascades(source.Table); err != nil {
-				return err
-			}
-			return s.noteDefinition(stepRedefine, now, nil, s.server.tables.Redefine(source, func() error { return dir.AlterInPlace(source.Table, now, build) }))
-		}, source)
+		err = s.finishInPlace(dir, source, now, build, step)
 	}
 	var duplicate *datadir.DuplicateRowError
 	if errors.As(err, &duplicate) {
@@ -80,26 +76,64 @@ func (s *Session) alterInPlace(dir inPlaceAlterer, source *planner.Source, now *
 	return err
 }
 
+// beginIndexBuild returns nil if now has no new index.
+func (s *Session) beginIndexBuild(dir inPlaceAlterer, source *planner.Source, now *disk.Table, killed func() <-chan struct{}) *datadir.IndexBuild {
+	now.Path = source.Table.Path
+	wait, _ := s.locks.owner.WaitLimit()
+	return dir.BeginIndexBuild(source.Rows, now, disk.TransactionOptions{LockWait: wait, Connection: s.client.ID, Killed: killed})
+}
+
 // buildIndexes brings a build to the point where little remains to be done under the exclusive lock. Its waits hold up no
 // other session, so that lock is not requested behind a dump or another long transaction.
-func (s *Session) buildIndexes(source *planner.Source, build *datadir.IndexBuild) error {
-	waitFor := func(mode mdl.Mode) error {
-		return s.locks.manager.WaitForHolders(&s.locks.owner, s.locks.keyOf(source.Schema, source.Name), mode)
+func (s *Session) buildIndexes(source *planner.Source, build *datadir.IndexBuild, step *definitionStep) error {
+	awaitFollowers := func() error { return nil }
+	if s.sendsSteps() {
+		awaitFollowers = s.shareWork(source, nil, step)
 	}
-	err := waitFor(mdl.SharedNoWrite) // their earlier changes are not in the build's log
+	err := s.runIndexBuild(source, build)
 	if err == nil {
-		err = s.withoutCascades(func() error { return nil }, source)
-	}
-	if err == nil {
-		err = build.Run()
+		err = s.waitForHolders(source, mdl.Exclusive)
 	}
 	if err == nil {
-		err = waitFor(mdl.Exclusive)
+		err = awaitFollowers()
 	}
 	if err == nil {
 		err = build.CatchUp()
 	}
 	return err
+}
+
+func (s *Session) runIndexBuild(source *planner.Source, build *datadir.IndexBuild) error {
+	err := s.waitForHolders(source, mdl.SharedNoWrite) // their earlier changes are not in the build's log
+	if err == nil {
+		err = s.withoutCascades(func() error { return nil }, source)
+	}
+	if err == nil {
+		err = build.Run()
+		s.reportAltered()
+	}
+	return err
+}
+
+func (s *Session) waitForHolders(source *planner.Source, mode mdl.Mode) error {
+	return s.locks.manager.WaitForHolders(&s.locks.owner, s.locks.keyOf(source.Schema, source.Name), mode)
+}
+
+// finishInPlace replaces a table's definition, and notes the step. build and step may be nil.
+func (s *Session) finishInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table, build *datadir.IndexBuild, step *definitionStep) error {
+	if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive); err != nil {
+		return err
+	}
+	return s.withoutCascades(func() error {
+		err := s.holdCascades(source.Table)
+		if err == nil {
+			err = s.server.tables.Redefine(source, func() error { return dir.AlterInPlace(source.Table, now, build) })
+		}
+		if step == nil {
+			return err
+		}
+		return s.noteStep(*step, err)
+	}, source)
 }
 
 // excludeWriters prepares the copy of a table that was locked for an index build. They may have used AUTO_INCREMENT

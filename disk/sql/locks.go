@@ -18,7 +18,10 @@ import (
 // acquireMDL takes a metadata lock on a table for the current statement. alias is the statement's name for the
 // table; it is empty if the table is used indirectly, as through a view.
 func (s *Session) acquireMDL(schema, name, alias string, mode mdl.Mode) error {
-	if err := s.acquireOrCheckLocked(schema, name, alias, mode); err != nil || mode != mdl.Exclusive {
+	if mode != mdl.Exclusive {
+		return s.acquireOrCheckLocked(schema, name, alias, mode)
+	}
+	if err := s.withFence(schema, name, func() error { return s.acquireOrCheckLocked(schema, name, alias, mode) }); err != nil {
 		return err
 	}
 	return s.noteExclusiveLock(schema, name)

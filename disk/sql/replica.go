@@ -50,6 +50,8 @@ type Consensus interface {
 	IsLastUsable() bool
 	// AllReadResults reports whether the releases of all nodes can apply entries that have results.
 	AllReadResults() bool
+	// Followers returns the other replicas, for one statement.
+	Followers() Followers
 }
 
 // ReplicaOptions configure a Replica.
@@ -59,6 +61,8 @@ type ReplicaOptions struct {
 	// Adopt makes a directory that is no replica yet the first one, with a binary log of this base name.
 	Adopt string
 	Warn  func(text string)
+	// Altered lets tests hold a follower that has copied the rows or built the indexes of ALTER TABLE. It may be nil.
+	Altered func(killed <-chan struct{})
 }
 
 // A Replica makes a Server the state machine of a consensus group. The group calls Apply, Lead, Drain and StepDown one
@@ -70,6 +74,7 @@ type Replica struct {
 	log       *replicated.Log
 	consensus Consensus
 	warn      func(text string)
+	altered   func(killed <-chan struct{})
 	closing   context.Context
 	close     context.CancelFunc
 
@@ -85,6 +90,9 @@ type Replica struct {
 	captured  atomic.Pointer[[][]byte]
 	sums      tableSums
 	receivers receivers
+
+	preparations preparations
+	copyCascades atomic.Uint64 // counts the statements whose foreign keys have changed the copy of an ALTER TABLE
 }
 
 // A tenure is one term of leadership. Sessions that may write belong to one, and end with it.
@@ -105,7 +113,7 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	if dir == nil || !ok {
 		return nil, errors.New("a replica needs InnoDB's system tablespace")
 	}
-	r, g := &Replica{server: s, dir: dir, folder: o.Folder, consensus: o.Consensus, warn: o.Warn}, s.variables
+	r, g := &Replica{server: s, dir: dir, folder: o.Folder, consensus: o.Consensus, warn: o.Warn, altered: o.Altered}, s.variables
 	options := replicated.Options{Folder: o.Folder, Commits: commits, Proposer: o.Consensus, Deposed: r.resign, AllReadResults: o.Consensus.AllReadResults,
 		Version: Version + "-log", Settings: s.binaryLogSettings, Warn: o.Warn}
 	state, err := r.readState(options, o.Adopt)
@@ -183,6 +191,7 @@ func (r *Replica) Term() uint64 {
 // Lead starts a tenure. All entries of earlier terms have been applied. After an error StepDown must follow.
 func (r *Replica) Lead(term uint64) error {
 	r.closeFollower()
+	r.preparations.stop()
 	r.log.SetTerm(term)
 	err := r.settleMarks()
 	if errors.Is(err, replicated.ErrDiverged) && r.consensus.IsLastUsable() {
@@ -282,6 +291,7 @@ func (r *Replica) StepDown() {
 		r.tenure.Store(nil)
 	}
 	r.server.tables.EmptyMemoryTables()
+	r.preparations.refuse(nil)
 	r.doubtful.Store(len(r.log.Marks()) > 0)
 }
 
@@ -313,6 +323,7 @@ func (r *Replica) InterruptApply() {
 func (r *Replica) Close() {
 	r.StepDown()
 	r.close()
+	r.preparations.stop()
 	r.endSessions(nil, &r.readers)
 	r.closeFollower()
 	r.sums.running.Wait()

@@ -34,14 +34,16 @@ const (
 	blockedChecksMax     = 5
 )
 
-// A follower is the session that applies committed entries.
+// A follower is the session that applies committed entries, or one that works ahead of them.
 type follower struct {
 	*replicator
 	replica *Replica
 	rows    *applier.RowApplier
 	applied replicated.Applied
 
-	hasResults bool // of the entry that is being applied
+	// Of the entry that is being applied.
+	hasResults bool
+	prepared   *preparation // nil: none, or its step has used it
 }
 
 // idempotentSettings make row events tolerate that a crash has left a part of them applied.
@@ -55,16 +57,23 @@ func (r *Replica) openFollower() (*follower, error) {
 	if r.follower != nil {
 		return r.follower, nil
 	}
-	session, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}}, true, nil)
+	f, err := r.connectFollower(nil)
+	if err != nil {
+		return nil, err
+	}
+	r.dir.AllowSpilling(true)
+	r.follower, f.rows = f, applier.NewRowApplier(f, applier.RowOptions{Variables: defaultSettings()})
+	return f, nil
+}
+
+func (r *Replica) connectFollower(kill func()) (*follower, error) {
+	session, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}}, true, kill)
 	if err != nil {
 		return nil, err
 	}
 	v := session.variables
 	v.RowLockWait, v.MaxHeapTableSize, v.StrictInnoDB, v.Isolation = v.TableLockWait, math.MaxInt64, false, uint8(disk.ReadCommitted)
-	r.dir.AllowSpilling(true)
-	r.follower = &follower{replicator: session, replica: r}
-	r.follower.rows = applier.NewRowApplier(r.follower, applier.RowOptions{Variables: defaultSettings()})
-	return r.follower, nil
+	return &follower{replicator: session, replica: r}, nil
 }
 
 func (r *Replica) closeFollower() {
@@ -164,6 +173,7 @@ func (r *Replica) applyControl(e *replicated.Entry, note *replicaNote) error {
 		}
 	case note == nil:
 	case note.BeginsTerm:
+		r.preparations.discard(anyWork)
 		if err := r.settleMarks(); err != nil {
 			return err
 		}

@@ -146,7 +146,9 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 				added = append(added, &ast.TableName{Schema: cmp.Or(c.Foreign.Table.Schema, q.Table.Schema), Name: c.Foreign.Table.Name})
 			}
 		}
-		if added != nil || q.Ignore || slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind == ast.DropForeignKey || c.Kind == ast.RenameTo }) {
+		if added != nil || q.Ignore || slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
+			return c.Kind == ast.DropForeignKey || c.Kind == ast.RenameTo || c.Column.AutoIncrement // a deleted row would leave a gap in the numbers
+		}) {
 			return rs.lockParents([]*ast.TableName{q.Table}, added, held)
 		}
 	}
@@ -210,7 +212,11 @@ func (s *Session) holdCascades(t *disk.Table) error {
 // copy of a running ALTER TABLE is left out, because followers make theirs later.
 func (l *sessionLog) TakeCascades() ([]disk.CascadedChange, error) {
 	s := l.session
-	changes := slices.DeleteFunc(s.txn.TakeCascades(), func(c disk.CascadedChange) bool { return disk.IsAlterCopy(c.Table.Name) })
+	all := s.txn.TakeCascades()
+	changes := slices.DeleteFunc(all, func(c disk.CascadedChange) bool { return disk.IsAlterCopy(c.Table.Name) })
+	if r := s.server.replica; len(changes) < len(all) && r != nil {
+		r.copyCascades.Add(1)
+	}
 	var seen []*disk.Table
 	for _, c := range changes {
 		if slices.Contains(seen, c.Table) {

@@ -158,6 +158,7 @@ func (rs *replicaSession) endDefinition(d *loggedDDL, err error) {
 	if rs.note.Catalog {
 		rs.captured.Store(nil)
 	}
+	rs.endAhead()
 	id := rs.ddlMark
 	rs.ddlMark, rs.note = 0, replicaNote{}
 	traceless := rs.server.countChanged(d.intent.Objects) == 0 && (d.intent.Remedy != remedyRepeat || disk.IOErrno(err) == 0) && rs.dir.Failed() == nil
@@ -296,6 +297,7 @@ func (rs *replicaSession) afterPanic() {
 	if rs.note.Catalog {
 		rs.captured.Store(nil)
 	}
+	rs.endAhead()
 	rs.proposed = append(rs.proposed, rs.ddlMark, rs.rowsMark)
 	rs.checkProposed()
 }

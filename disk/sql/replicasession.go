@@ -55,6 +55,7 @@ type replicaSession struct {
 	leftChanges    bool // the statement has changed the directory, and the log may lack that
 	left           bool // it is closed
 	leaderMarks
+	leaderAhead
 }
 
 // joinReplica binds a new session to the current tenure, unless it only reads.
@@ -69,7 +70,7 @@ func (s *Session) joinReplica() error {
 			return ErrNotLeader
 		}
 	} else {
-		rs.locks.session, s.evalSession.UserLocks = s, &rs.locks
+		rs.locks.session, s.evalSession.UserLocks, s.locks.owner.Fenced = s, &rs.locks, true
 	}
 	if rs.count().Add(1); rs.isOver() { // in this order, so that whoever ends the sessions waits for this one
 		rs.count().Add(-1)

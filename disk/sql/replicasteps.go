@@ -54,7 +54,9 @@ type definitionStep struct {
 	ForeignKeys   []disk.ForeignKey `json:",omitempty"`
 	Partitions    []string          `json:",omitempty"`
 
-	Copy *copySettings `json:",omitempty"`
+	Copy     *copySettings `json:",omitempty"`
+	Sum      string        `json:",omitempty"` // of the rows that the leader's copy has
+	Prepared uint64        `json:",omitempty"` // the ID under which followers were asked to do the work ahead
 }
 
 // copySettings are all that decides which rows ALTER TABLE makes of the old ones. The rows themselves could exceed any
@@ -99,22 +101,26 @@ func (s *Session) noteDefinition(action string, t *disk.Table, details *disk.Det
 	if s.notedSteps() == nil || err != nil {
 		return err
 	}
-	step := definitionStep{Action: action, Schema: t.Schema, Name: t.Name}
+	step, err := definitionOf(action, t, details)
+	return s.noteStep(step, err)
+}
+
+func definitionOf(action string, t *disk.Table, details *disk.Details) (step definitionStep, err error) {
+	step = definitionStep{Action: action, Schema: t.Schema, Name: t.Name}
 	if d := details; d != nil {
 		step.AutoIncrement, step.MayCompress, step.ForeignKeys, step.Partitions = d.AutoIncrement, d.MayCompress, d.ForeignKeys, d.Partitions
 	}
 	step.File, err = frm.Append(nil, t)
-	return s.noteStep(step, err)
+	return step, err
 }
 
-// noteCopy is called before ALTER TABLE copies rows. The function that it returns takes the outcome of the copy and of
-// the replacement, and notes them as one step.
-func (s *Session) noteCopy(old, made *planner.Source, origin []int, ordered []ast.OrderItem, lost []int, ignore bool) func(error) error {
+// noteCopy is called when ALTER TABLE has created the table into which it copies the rows.
+func (s *Session) noteCopy(old, made *planner.Source, origin []int, ordered []ast.OrderItem, lost []int, ignore bool) *notedCopy {
 	steps := s.notedSteps()
 	if steps == nil || s.isTemporary(old.Schema, old.Name) {
-		return func(err error) error { return err }
+		return nil
 	}
-	e, v, before := &s.evalSession, s.variables, len(*steps)
+	e, v := &s.evalSession, s.variables
 	c := &copySettings{Origin: origin, LostPartitions: lost, Ignore: ignore, Mode: uint64(e.Mode), Now: e.Now.UnixNano(), Zone: describeZone(e.Zone),
 		ExplicitTimestamps: v.ExplicitTimestamps, InsertID: v.InsertID, Step: v.AutoIncrementStep, Offset: v.AutoIncrementOffset, SortLength: v.SortLength}
 	for _, o := range ordered {
@@ -122,13 +128,9 @@ func (s *Session) noteCopy(old, made *planner.Source, origin []int, ordered []as
 			c.Order = append(c.Order, copyColumn{column.Name, o.Descending})
 		}
 	}
-	step := definitionStep{Action: stepCopy, Schema: old.Schema, Name: old.Name, ToName: made.Name, Copy: c}
-	return func(err error) error {
-		if err == nil {
-			*steps = append((*steps)[:before], step)
-		}
-		return err
-	}
+	noted := &notedCopy{session: s, made: made, at: len(*steps), step: definitionStep{Action: stepCopy, Schema: old.Schema, Name: old.Name, ToName: made.Name, Copy: c}}
+	noted.share(old)
+	return noted
 }
 
 // putView creates or replaces a view whose name is locked.
@@ -149,9 +151,14 @@ func (s *Session) putSchema(name string, id uint16) error {
 // applySteps makes the changes of one statement. Dropping what is gone succeeds, because a crash may have interrupted them.
 func (f *follower) applySteps(steps []definitionStep) error {
 	f.variables.ForeignKeyChecks = false
+	f.replica.preparations.refuse(func(w *alterWork) bool { return slices.ContainsFunc(steps, w.concerns) })
+	defer f.replica.preparations.refuse(nil)
 	var failure error // with its causes, which the statement reduces to a code
 	err := f.runAsStatement(definitionText, func() error {
-		failure = f.lockNames(steps)
+		defer f.dropUnusedBuild()
+		if f.prepared, failure = f.takePrepared(steps); failure == nil {
+			failure = f.lockNames(steps)
+		}
 		for i := 0; i < len(steps) && failure == nil; i++ {
 			if err := f.applyStep(&steps[i]); err != nil {
 				failure = fmt.Errorf("%s %s.%s: %w", steps[i].Action, steps[i].Schema, steps[i].Name, err)
@@ -160,6 +167,14 @@ func (f *follower) applySteps(steps []definitionStep) error {
 		return failure
 	})
 	return firstError(failure, err)
+}
+
+// dropUnusedBuild frees prepared indexes whose step has failed early. The next attempt drops a prepared copy.
+func (f *follower) dropUnusedBuild() {
+	if p := f.prepared; p != nil && p.build != nil {
+		p.build.Close() // if it cannot free the pages, the next start does
+	}
+	f.prepared = nil
 }
 
 var definitionText = []byte("applying DDL")
@@ -191,6 +206,9 @@ func (f *follower) applyStep(step *definitionStep) error {
 	case stepDropSchema:
 		return f.dropEmptiedSchema(schema)
 	case stepCreate:
+		if f.prepared != nil {
+			return nil
+		}
 		return f.createStored(step)
 	case stepDrop:
 		return ignoreMissing(f.dropTable(schema, name))
@@ -312,8 +330,13 @@ func (f *follower) redefineStored(step *definitionStep) error {
 	if err != nil {
 		return err
 	}
+	if p := f.prepared; p != nil {
+		f.prepared = nil
+		defer p.build.Close() // if it cannot free the pages, the next start does
+		return f.finishInPlace(f.replica.dir, source, p.table, p.build, nil)
+	}
 	if source.View != nil || !f.replica.dir.CanAlterInPlace(source.Rows, now) {
-		return errors.New("the table has another definition than on the leader")
+		return errOtherDefinition
 	}
 	return f.alterInPlace(f.replica.dir, source, now)
 }
@@ -327,27 +350,33 @@ func (f *follower) copyStored(step *definitionStep) error {
 	if err != nil {
 		return err
 	}
-	switch c := step.Copy; {
-	case old.View != nil || c == nil || len(c.Origin) != len(made.Table.Columns) || slices.Max(c.Origin) >= len(old.Table.Columns):
-		err = errors.New("the table has another definition than on the leader")
-	case isReplicatedTable(old) && isReplicatedTable(made):
-		err = f.copyAsLeader(old, made, c)
+	if f.prepared == nil {
+		var sum string
+		if sum, err = f.copyAsLeader(old, made, step.Copy); err == nil && step.Sum != "" && sum != step.Sum {
+			err = fmt.Errorf("the converted rows have the count and sum%s, and the leader's%s", sum, step.Sum)
+		}
 	}
 	if err == nil {
 		err = f.acquireMDL(old.Schema, old.Name, old.Name, mdl.Exclusive)
 	}
-	if err != nil {
+	if f.prepared = nil; err != nil {
 		f.txn.Abort()
 		return errors.Join(err, f.dropUnfinishedTable(made, false))
 	}
-	return f.replaceTable(old, made, old.Name, false)
+	return f.replaceTable(old, made, old.Name, false, nil)
 }
 
-// copyAsLeader copies the rows of a table with the settings of the leader's session.
-func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) error {
+// copyAsLeader copies the rows of a table with the settings of the leader's session, and returns their sum.
+func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum string, err error) {
+	if old.View != nil || c == nil || len(c.Origin) != len(made.Table.Columns) || slices.Max(c.Origin) >= len(old.Table.Columns) {
+		return "", errOtherDefinition
+	}
+	if !isReplicatedTable(old) || !isReplicatedTable(made) {
+		return "", nil
+	}
 	zone, err := zoneOf(c.Zone)
 	if err != nil {
-		return err
+		return "", err
 	}
 	v := f.variables
 	v.Mode, v.Zone, v.ExplicitTimestamps, v.SortLength = eval.Mode(c.Mode), zone, c.ExplicitTimestamps, c.SortLength
@@ -362,5 +391,9 @@ func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) erro
 	if ordered, err = f.replicaCopyOrder(old, d, ordered, c.Ignore); err == nil {
 		_, err = f.copyRows(old, made, d, ordered, c.LostPartitions, c.Ignore)
 	}
-	return err
+	if err != nil {
+		return "", err
+	}
+	f.reportAltered()
+	return f.sumCopy(made)
 }

@@ -48,12 +48,15 @@ type tableSum struct {
 func (r *Replica) ComparedTables() (names []datadir.Name, err error) {
 	all, err := r.dir.Tables("")
 	for _, n := range all {
-		if n.Schema != mysqlSchema || n.Table != "event" { // replicas may differ in when an event last ran
+		if isCompared(n.Schema, n.Table) {
 			names = append(names, n)
 		}
 	}
 	return names, err
 }
+
+// isCompared is false for the table in which replicas may differ: in when an event last ran.
+func isCompared(schema, table string) bool { return schema != mysqlSchema || table != "event" }
 
 // SumTable has all replicas sum a table's definition and rows at one index. It returns the leader's sum, and the ID for
 // the followers' AwaitSum.
@@ -134,7 +137,7 @@ func (r *Replica) sumTable(ctx context.Context, c *Client, hangUp func(), q *sum
 			sum = SumUnreadable
 			return nil
 		}
-		sum = s.server.digest(&binlog.ObjectState{Kind: objectTable, Schema: q.Schema, Name: q.Table})
+		sum = s.server.tableDigest(q.Schema, q.Table)
 		if source == nil || source.View != nil || !isReplicatedTable(source) {
 			return nil
 		}
@@ -148,6 +151,10 @@ func (r *Replica) sumTable(ctx context.Context, c *Client, hangUp func(), q *sum
 		return err
 	})
 	return sum, err
+}
+
+func (s *Server) tableDigest(schema, name string) string {
+	return s.digest(&binlog.ObjectState{Kind: objectTable, Schema: schema, Name: name})
 }
 
 func isUnreadable(err error) bool { return tablecache.IsDamage(err) || errors.Is(err, syscall.EIO) }
@@ -186,6 +193,11 @@ func (s *Session) sumRows(ctx context.Context, source *planner.Source) (string, 
 	var image []byte
 	for h := fnv.New128a(); ; count++ {
 		row, err := c.Next()
+		select {
+		case <-s.evalSession.Killed:
+			return "", disk.ErrKilled
+		default:
+		}
 		if err = firstError(err, ctx.Err()); row == nil || err != nil {
 			return fmt.Sprintf(" %d %x", count, total), err
 		}

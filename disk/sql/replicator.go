@@ -38,6 +38,7 @@ type replicator struct {
 	running     *applier.Statement // nil between statements
 	userLocks   eval.UserLocks     // GET_LOCK neither waits for clients nor blocks them
 	note        *replicaNote       // of the DDL that a follower is repeating
+	ahead       bool               // it is the session of a preparation
 
 	forwarder atomic.Pointer[forwarder] // of a cluster's slave thread
 	// A session that moves databases, or is a Receiver's, leaves it to the home shard where a database lies.

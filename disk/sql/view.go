@@ -111,7 +111,7 @@ func (s *Session) lockViewName(schema, name string) error {
 	if err := s.locks.lockSchema(schema, mdl.SharedRead); err != nil {
 		return err
 	}
-	if err := s.locks.acquire(schema+"."+name, mdl.Exclusive); err != nil {
+	if err := s.withFence(schema, name, func() error { return s.locks.acquire(schema+"."+name, mdl.Exclusive) }); err != nil {
 		return err
 	}
 	return s.noteExclusiveLock(schema, name)

@@ -17,4 +17,5 @@
 //     transaction lock yet. A pending SharedNoWrite request likewise blocks new writers.
 //  2. Deadlock detection follows the wait-for graph. The request that closes a cycle fails, unless
 //     another one in it Yields.
+//  3. A Fence keeps a replica's readers from a table, and is invisible to all other owners.
 package mdl

@@ -52,6 +52,8 @@ type Owner struct {
 	Yields bool
 	// Priority orders requests for table data. Normally a waiting writer holds up later readers.
 	Priority Priority
+	// The locks of a Fence owner conflict only with those of Fenced owners. Its waiting request blocks all their new ones.
+	Fence, Fenced bool
 
 	private privateLocks
 }
@@ -98,6 +100,11 @@ type ticket struct {
 	mode  Mode
 	// awaitedBy is the owner whose WaitForHolders lasts until the ticket is released, or nil.
 	awaitedBy *Owner
+}
+
+// blocks reports whether the ticket conflicts with a request of another owner.
+func (u ticket) blocks(h *Owner, mode Mode) bool {
+	return u.owner != h && conflicts[mode]>>u.mode&1 != 0 && (!u.owner.Fence || h.Fenced) && (!h.Fence || u.owner.Fenced)
 }
 
 // A request is a lock that an owner is waiting for.
@@ -156,7 +163,7 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 			timer := time.NewTimer(wait)
 			defer timer.Stop()
 			timeout = timer.C
-			if mode == Exclusive && h.Priority != LowPriority {
+			if mode == Exclusive && h.Priority != LowPriority && !h.Fence {
 				l.pendingExclusive[table]++
 				defer func() { l.pendingExclusive[table]-- }()
 			}
@@ -198,7 +205,7 @@ func (l *Manager) WaitForHolders(h *Owner, table string, mode Mode) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i, u := range l.granted[table] {
-		if l.granted[table][i].awaitedBy = nil; u.owner != h && conflicts[mode]>>u.mode&1 != 0 {
+		if l.granted[table][i].awaitedBy = nil; u.blocks(h, mode) {
 			l.granted[table][i].awaitedBy = h
 		}
 	}
@@ -322,7 +329,7 @@ func (l *Manager) isBlockedByDDL(h *Owner, want request) bool {
 			return true
 		}
 	}
-	return l.pendingExclusive[want.table] > 0 || want.mode.Writes() && l.queuesBehindCopy(h, want.table)
+	return l.pendingExclusive[want.table] > 0 || l.queuesBehindFence(h, want.table) || want.mode.Writes() && l.queuesBehindCopy(h, want.table)
 }
 
 // findDeadlock reports whether the wait-for graph has a path from at back to h.
@@ -333,7 +340,7 @@ func (l *Manager) findDeadlock(h, at *Owner, seen map[*Owner]bool) bool {
 	}
 	seen[at] = true
 	for _, u := range l.granted[want.table] {
-		if u.owner != at && conflicts[want.mode]>>u.mode&1 != 0 && (u.owner == h || l.findDeadlock(h, u.owner, seen)) {
+		if u.blocks(at, want.mode) && (u.owner == h || l.findDeadlock(h, u.owner, seen)) {
 			return true
 		}
 	}
@@ -341,7 +348,7 @@ func (l *Manager) findDeadlock(h, at *Owner, seen map[*Owner]bool) bool {
 }
 
 func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
-	if !l.isCompatible(h, table, mode) {
+	if !l.isCompatible(h, table, mode) || l.queuesBehindFence(h, table) {
 		return false
 	}
 	if (mode == SharedInsert || mode == SharedWrite) && l.queuesBehindCopy(h, table) {
@@ -362,6 +369,19 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 	return true
 }
 
+// queuesBehindFence reports whether a Fenced owner must let a waiting Fence go first.
+func (l *Manager) queuesBehindFence(h *Owner, table string) bool {
+	if !h.Fenced {
+		return false
+	}
+	for other, want := range l.requests {
+		if other.Fence && want.table == table {
+			return l.heldMode(h, table) == 0
+		}
+	}
+	return false
+}
+
 // queuesBehindCopy reports whether a new writer must let an ALTER TABLE go first, which overlapping writers would starve.
 // Nobody can be waiting for a writer that has only read this table, so no deadlock comes of it.
 func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
@@ -376,7 +396,7 @@ func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
 // isCompatible reports whether no granted lock of another owner conflicts with the mode.
 func (l *Manager) isCompatible(h *Owner, table string, mode Mode) bool {
 	for _, u := range l.granted[table] {
-		if u.owner != h && conflicts[mode]>>u.mode&1 != 0 {
+		if u.blocks(h, mode) {
 			return false
 		}
 	}

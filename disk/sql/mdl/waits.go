@@ -10,7 +10,7 @@ func (l *Manager) Blockers(h *Owner) (blockers []*Owner) {
 		return nil
 	}
 	for _, u := range l.granted[want.table] {
-		if u.owner != h && conflicts[want.mode]>>u.mode&1 != 0 {
+		if u.blocks(h, want.mode) {
 			blockers = append(blockers, u.owner)
 		}
 	}

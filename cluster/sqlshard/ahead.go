@@ -1,0 +1,165 @@
+package sqlshard
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"io"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+// ServiceAhead is the name of the streams on which a leader's DDL has followers work ahead of its entry. A stream lasts as
+// long as the statement. It has the group's ID, and then requests with their lengths; the answer to each is one byte.
+const ServiceAhead = "mysql-ahead"
+
+const (
+	// aheadLagMax is the lag at which DDL stops waiting for a follower, and aheadCheckInterval how often it looks.
+	aheadLagMax        = 3 * time.Second
+	aheadCheckInterval = 50 * time.Millisecond
+	// aheadRequestBytesMax is far more than a table's definition takes.
+	aheadRequestBytesMax = 16 << 20
+)
+
+// followers implements sql.Followers.
+type followers struct {
+	shard  *Shard
+	ctx    context.Context
+	cancel context.CancelFunc
+	peers  map[route.NodeID]*aheadPeer
+}
+
+type aheadPeer struct {
+	idle chan struct{} // closed when the last request has been answered or has failed
+	conn net.Conn      // nil: none; it belongs to that request's goroutine until then
+}
+
+func (c sqlConsensus) Followers() sql.Followers {
+	f := &followers{shard: c.Shard, peers: map[route.NodeID]*aheadPeer{}}
+	f.ctx, f.cancel = context.WithCancel(context.Background())
+	return f
+}
+
+func (f *followers) Close() { f.cancel() }
+
+func (p *aheadPeer) isBusy() bool {
+	select {
+	case <-p.idle:
+		return false
+	default:
+		return p.idle != nil
+	}
+}
+
+func (f *followers) Send(request []byte) {
+	if f.shard.options.Dial == nil {
+		return
+	}
+	frame := append(binary.LittleEndian.AppendUint32(nil, uint32(len(request))), request...)
+	for _, node := range f.shard.otherNodes() {
+		if f.peers[node] == nil {
+			f.peers[node] = &aheadPeer{}
+		}
+		p, idle := f.peers[node], make(chan struct{})
+		if p.isBusy() {
+			continue
+		}
+		p.idle = idle
+		go func() {
+			defer close(idle)
+			if p.conn == nil || call(p.conn, frame) != nil { // the follower may have restarted
+				p.conn = f.open(node, frame)
+			}
+		}()
+	}
+}
+
+// open returns a stream on which a first request has been answered, or nil. Release 1.0.0-rc1 does not have the service.
+func (f *followers) open(node route.NodeID, frame []byte) net.Conn {
+	conn, err := f.shard.options.Dial(f.ctx, node, ServiceAhead)
+	if err != nil {
+		return nil
+	}
+	context.AfterFunc(f.ctx, func() { conn.Close() })
+	if call(conn, append(binary.LittleEndian.AppendUint64(nil, uint64(f.shard.options.Group)), frame...)) != nil {
+		return nil
+	}
+	return conn
+}
+
+func call(conn net.Conn, frame []byte) error {
+	_, err := conn.Write(frame)
+	if err == nil {
+		_, err = io.ReadFull(conn, make([]byte, 1))
+	}
+	return err
+}
+
+func (f *followers) Await(atMost time.Duration, stop <-chan struct{}) bool {
+	for deadline := time.Now().Add(atMost); time.Now().Before(deadline); {
+		members := f.shard.group.Status().Members
+		i := slices.IndexFunc(members, func(m consensus.Member) bool {
+			return f.peers[m.Node] != nil && f.peers[m.Node].isBusy() && m.Active && m.Usable && m.Lag < aheadLagMax
+		})
+		if i < 0 {
+			break
+		}
+		select {
+		case <-f.peers[members[i].Node].idle:
+		case <-time.After(aheadCheckInterval):
+		case <-stop:
+			return false
+		}
+	}
+	return true
+}
+
+// ServeAhead answers a stream of ServiceAhead, and closes it. find returns the node's replica of a group, or nil.
+func ServeAhead(conn net.Conn, find func(consensus.GroupID) *Shard) {
+	defer conn.Close()
+	var group uint64
+	if binary.Read(conn, binary.LittleEndian, &group) != nil {
+		return
+	}
+	s := find(consensus.GroupID(group))
+	if s == nil {
+		return
+	}
+	in := s.acquire()
+	if in == nil {
+		return
+	}
+	defer in.users.Done()
+	ctx, cancel := context.WithCancel(in.closing)
+	defer cancel()
+	context.AfterFunc(ctx, func() { conn.Close() })
+	requests := make(chan []byte)
+	go func() {
+		defer cancel()
+		for request, err := readRequest(conn); err == nil; request, err = readRequest(conn) {
+			select {
+			case requests <- request:
+			case <-ctx.Done():
+			}
+		}
+	}()
+	in.replica.ServeLeader(ctx, requests, func() { conn.Write([]byte{0}) }) // the reader notices a failure
+}
+
+func readRequest(r io.Reader) ([]byte, error) {
+	var size uint32
+	if err := binary.Read(r, binary.LittleEndian, &size); err != nil {
+		return nil, err
+	}
+	if size > aheadRequestBytesMax {
+		return nil, errors.New("the request is too long")
+	}
+	request := make([]byte, size)
+	_, err := io.ReadFull(r, request)
+	return request, err
+}

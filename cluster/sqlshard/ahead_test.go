@@ -1,0 +1,245 @@
+package sqlshard
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+const (
+	copyingAlter = "ALTER TABLE d.big ADD w INT DEFAULT 4"
+	indexAlter   = "ALTER TABLE d.big ADD UNIQUE (v)"
+	bigRows      = 64
+)
+
+// forEachAlter runs a test on three nodes, whose table d.big has enough rows for a bulk load.
+func forEachAlter(t *testing.T, test func(c *cluster, alter string)) {
+	for name, alter := range map[string]string{"copy": copyingAlter, "index": indexAlter} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(c *cluster) {
+				c.run(accounts + "; CREATE TABLE d.big (id INT PRIMARY KEY, v INT, pad VARCHAR(7000)); INSERT d.big VALUES (1, 1, REPEAT('x', 7000))")
+				for n := 1; n < bigRows; n *= 2 {
+					c.run(fmt.Sprintf("INSERT d.big SELECT id + %d, v + %[1]d, pad FROM d.big", n))
+				}
+				test(c, alter)
+			})
+		})
+	}
+}
+
+func (n *node) noteAltered(killed <-chan struct{}) {
+	n.alters.Add(1)
+	if held := n.held.Load(); held != nil {
+		select {
+		case <-*held:
+		case <-killed:
+		}
+	}
+}
+
+// holdAlters keeps a follower's ALTER TABLE from ending until release is called.
+func (n *node) holdAlters() (release func()) {
+	held := make(chan struct{})
+	n.held.Store(&held)
+	return func() { close(held) }
+}
+
+// begin runs a statement on the leader until it waits for a replica. It returns the connection, and the outcome.
+func (c *cluster) begin(statement string) (id string, outcome <-chan error) {
+	k, done := c.connect(c.leader(), false), make(chan error, 1)
+	id = k.run("SELECT CONNECTION_ID()")
+	go func() {
+		_, err := k.try(statement)
+		k.close()
+		done <- err
+	}()
+	c.await("the statement waits for a replica", func() bool {
+		synctest.Wait()
+		return c.run("SELECT state LIKE 'Waiting%replicas%' FROM information_schema.processlist WHERE id = "+id) == "1"
+	})
+	return id, done
+}
+
+// wantFlowing checks that a follower applies and shows a change of another table, without being held up.
+func (c *cluster) wantFlowing(n *node) {
+	c.t.Helper()
+	want := c.run("UPDATE d.t SET v = v + 1; CREATE TABLE d.other (a INT); DROP TABLE d.other; SELECT v FROM d.t")
+	c.check(n.CatchUp(context.Background()))
+	k := c.connect(n, true)
+	defer k.close()
+	k.want("SET panda_stale_reads = 1; SELECT v FROM d.t", want)
+}
+
+// wantSettled checks that the replicas are equal without a copy, and keep nothing that they have prepared.
+func (c *cluster) wantSettled() {
+	c.t.Helper()
+	copies := c.copies()
+	c.wantEqual()
+	for _, n := range c.running() {
+		c.await("the preparations end", func() bool {
+			return c.read(n, "SELECT COUNT(*) FROM information_schema.processlist WHERE info LIKE 'preparing%'") == "0"
+		})
+		if got := c.read(n, "CHECK TABLE d.big"); !strings.HasSuffix(got, "OK") {
+			c.t.Errorf("node %d: %s", n.id, got)
+		}
+	}
+	if c.wantEqualFiles(); c.copies() != copies {
+		c.t.Error("a replica was copied")
+	}
+}
+
+func TestFollowerAppliesAndReadsDuringAlter(t *testing.T) {
+	forEachAlter(t, func(c *cluster, alter string) {
+		n := c.followers()[0]
+		release := n.holdAlters()
+		_, outcome := c.begin(alter)
+		for range 3 {
+			elapse(10 * time.Second)
+			c.wantFlowing(n)
+		}
+		if alter == indexAlter {
+			c.run(fmt.Sprintf("UPDATE d.big SET v = -1 WHERE id = %d", bigRows))
+			c.wantEverywhere(fmt.Sprintf("SELECT v FROM d.big WHERE id = %d", bigRows), "-1")
+		}
+		c.wantEverywhere("SELECT v FROM d.big WHERE id = 1", "1")
+		release()
+		c.check(<-outcome)
+		c.wantEverywhere("SHOW CREATE TABLE d.big", c.run("SHOW CREATE TABLE d.big"))
+		c.wantEverywhere("SELECT v FROM d.big ORDER BY v", c.run("SELECT v FROM d.big ORDER BY v"))
+		for _, n := range c.followers() {
+			if n.alters.Load() != 1 {
+				c.t.Errorf("node %d did not use its preparation", n.id)
+			}
+		}
+		c.wantSettled()
+	})
+}
+
+func TestFailoverDoesNotWaitForAlter(t *testing.T) {
+	forEachAlter(t, func(c *cluster, alter string) {
+		old, before := c.leader(), c.run("SHOW CREATE TABLE d.big")
+		for _, n := range c.followers() {
+			n.holdAlters()
+		}
+		_, outcome := c.begin(alter)
+		c.crash(losesAll, old)
+		if c.run("UPDATE d.t SET v = 1; UPDATE d.big SET v = -v"); <-outcome == nil {
+			c.t.Error("the statement succeeded")
+		}
+		c.start(old)
+		c.wantEverywhere("SHOW CREATE TABLE d.big", before)
+		c.wantSettled()
+		for _, n := range c.nodes {
+			n.held.Store(nil)
+		}
+		c.run(alter)
+		c.wantSettled()
+	})
+}
+
+func TestKilledAlterLeavesNothingOnFollowers(t *testing.T) {
+	for _, next := range []string{"DO 1", "RENAME TABLE d.big TO d.other, d.other TO d.big"} {
+		forEachAlter(t, func(c *cluster, alter string) {
+			c.followers()[0].holdAlters()
+			id, outcome := c.begin(alter)
+			c.run("KILL QUERY " + id)
+			if e, ok := (<-outcome).(*errno.Error); !ok || e.Code != errno.QueryInterrupted {
+				c.t.Errorf("got %v", e)
+			}
+			c.run(next)
+			c.wantSettled()
+		})
+	}
+}
+
+// The leader goes on without a follower that has crashed, which does the work again with the entry.
+func TestAlterOutlastsAFollower(t *testing.T) {
+	forEachAlter(t, func(c *cluster, alter string) {
+		n := c.followers()[0]
+		release := n.holdAlters()
+		_, outcome := c.begin(alter)
+		c.crash(losesAll, n)
+		c.check(<-outcome)
+		c.run("UPDATE d.big SET v = -v")
+		release()
+		c.start(n)
+		if c.wantSettled(); n.alters.Load() != 2 || n.Group().Status().Copies > 0 {
+			c.t.Errorf("it did the work %d times; status %+v", n.alters.Load(), n.Group().Status())
+		}
+	})
+}
+
+// The leader's patience has an end. The entry then waits for the follower's preparation.
+func TestAlterOutrunsAFollower(t *testing.T) {
+	forEachAlter(t, func(c *cluster, alter string) {
+		n := c.followers()[0]
+		release := n.holdAlters()
+		c.run(alter + "; UPDATE d.big SET v = -v")
+		elapse(2 * time.Minute)
+		release()
+		if c.wantSettled(); n.alters.Load() != 1 {
+			c.t.Errorf("it did the work %d times", n.alters.Load())
+		}
+	})
+}
+
+func TestDDLWaitsForReadersOfFollowers(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		n := c.followers()[0]
+		for _, statement := range []string{"ALTER TABLE e.a ADD w INT", "ALTER TABLE e.a ADD KEY (a)", "TRUNCATE e.a", "RENAME TABLE e.a TO e.c, e.c TO e.a",
+			"CREATE TRIGGER e.g BEFORE INSERT ON e.a FOR EACH ROW DO 1", "CREATE OR REPLACE VIEW e.v AS SELECT 1", "DROP TABLE e.a", "DROP DATABASE e"} {
+			c.run("DROP DATABASE IF EXISTS e; CREATE DATABASE e; CREATE TABLE e.a SELECT 1 a; CREATE VIEW e.v AS SELECT a FROM e.a")
+			report, late := c.connect(n, true), c.connect(n, true)
+			report.run("BEGIN; SELECT * FROM e.v")
+			_, outcome := c.begin(statement)
+			elapse(time.Second)
+			c.wantFlowing(n)
+			if strings.HasSuffix(statement, "(a)") { // not even the table's own writers wait
+				c.run("UPDATE e.a SET a = 2")
+				c.wantFlowing(n)
+			}
+			late.refuses("SET lock_wait_timeout = 1; SELECT * FROM e.v", errno.LockWaitTimeout)
+			report.want("SELECT * FROM e.v", "1")
+			report.run("COMMIT")
+			c.check(<-outcome)
+			c.wantFlowing(n)
+		}
+	})
+}
+
+// A client may hold a transaction on the leader while it reads from a follower.
+func TestFenceEndsWhileDDLWaitsOnTheLeader(t *testing.T) {
+	simulate(t, 2, func(c *cluster) {
+		c.run(accounts + "; CREATE TABLE d.a SELECT 1 a")
+		n, holder, definer := c.followers()[0], c.connect(c.leader(), false), c.connect(c.leader(), false)
+		holder.run("BEGIN; SELECT * FROM d.a")
+		var running sync.WaitGroup
+		running.Go(func() { definer.want("TRUNCATE d.a", "") })
+		elapse(time.Second)
+		report := c.connect(n, true)
+		report.want("BEGIN; SELECT * FROM d.a", "1")
+		holder.run("COMMIT")
+		elapse(time.Second)
+		c.wantFlowing(n)
+		report.run("COMMIT")
+		running.Wait()
+	})
+}
+
+func TestFollowerWithOtherConvertedRowsHalts(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		n := c.followers()[0]
+		c.tamper(n, "UPDATE d.t SET v = 6 WHERE id = 2")
+		c.run("ALTER TABLE d.t MODIFY v BIGINT")
+		c.wantCopies(n, 1)
+		c.wantEverywhere("SELECT v FROM d.t", "0\n0")
+	})
+}

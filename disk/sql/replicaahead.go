@@ -1,0 +1,173 @@
+package sql
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// Followers apply the log in order, so an entry must not take long. Before a leader proposes DDL, it therefore has them do
+// the two slow parts outside the log:
+//
+//   - They copy the rows or build the indexes of ALTER TABLE while the leader does (replicaprepare.go).
+//   - They fence each table that the statement locks exclusively: its readers finish, and new ones wait (replicafence.go).
+//
+// Neither changes what a replica stores or shows. A follower that has missed them does the same work when it applies the
+// entry. This file is the leader's side.
+
+const (
+	// A leader waits for the followers' work for workWaitMin, and workWaitFactor times as long as its own took.
+	workWaitMin    = time.Minute
+	workWaitFactor = 4
+)
+
+// Followers are the other replicas, as one statement of the leader sees them.
+type Followers interface {
+	// Send passes a request to Replica.ServeLeader of each follower that is not busy with an earlier one. It does not wait.
+	Send(request []byte)
+	// Await waits for those that have not answered, as long as they keep up with the log. It reports false if it was stopped.
+	Await(atMost time.Duration, stop <-chan struct{}) bool
+	Close()
+}
+
+// An aheadRequest is sent as JSON. One of its parts is set.
+type aheadRequest struct {
+	Work  *alterWork `json:",omitempty"`
+	Fence string     `json:",omitempty"` // the key of a table's metadata lock
+}
+
+// alterWork is the slow part of ALTER TABLE.
+type alterWork struct {
+	Digest string          // of the table's present definition
+	Create *definitionStep `json:",omitempty"` // of the copy
+	Step   definitionStep  // stepCopy or stepRedefine
+}
+
+// leaderAhead is what the running statement has asked of the followers.
+type leaderAhead struct {
+	followers Followers // nil: nothing
+	fenced    map[string]bool
+}
+
+func (rs *replicaSession) sendAhead(q *aheadRequest) {
+	if rs.followers == nil {
+		rs.followers, rs.fenced = rs.consensus.Followers(), map[string]bool{}
+	}
+	text, _ := json.Marshal(q) // it has no value that could fail
+	rs.followers.Send(text)
+}
+
+func (rs *replicaSession) askAhead(q *aheadRequest, atMost time.Duration, state string) error {
+	s := rs.session
+	s.setWaitState(state)
+	defer s.setWaitState("")
+	if rs.sendAhead(q); !rs.followers.Await(atMost, s.evalSession.Killed) {
+		return disk.ErrKilled
+	}
+	return nil
+}
+
+// endAhead is called when the statement's entry is committed, or there will be none.
+func (rs *replicaSession) endAhead() {
+	if rs.followers != nil {
+		rs.followers.Close()
+	}
+	rs.leaderAhead = leaderAhead{}
+}
+
+// sendsSteps reports whether the session runs DDL as a leader whose followers will apply its steps.
+func (s *Session) sendsSteps() bool { return s.notedSteps() != nil && s.replica.log.SendsResults() }
+
+// shareWork has the followers begin the work of a step, and puts its ID there. create may be nil. await returns when they
+// have done it.
+func (s *Session) shareWork(source *planner.Source, create, step *definitionStep) (await func() error) {
+	step.Prepared = newMarkID()
+	q, began := &aheadRequest{Work: &alterWork{Digest: s.server.tableDigest(source.Schema, source.Name), Create: create, Step: *step}}, time.Now()
+	s.replica.sendAhead(q)
+	return func() error { // the second request reaches a follower that has restarted, and has the others catch up with their indexes
+		return s.replica.askAhead(q, workWaitMin+workWaitFactor*time.Since(began), "Waiting for replicas to alter the table")
+	}
+}
+
+// withFence calls lock, which locks a table exclusively, when the followers have fenced it. In this order their readers do
+// not hold up the leader's.
+func (s *Session) withFence(schema, name string, lock func() error) error {
+	rs, q := s.replica, &aheadRequest{Fence: schema + "." + name}
+	if !s.sendsSteps() || disk.IsAlterCopy(name) || rs.fenced[q.Fence] {
+		return lock()
+	}
+	if _, err := s.server.tables.ResolveName(schema, name); err != nil { // it has no readers
+		return lock()
+	}
+	fence := func() error { return rs.askAhead(q, fenceWaitMax, "Waiting for table metadata lock on replicas") }
+	if err := fence(); err != nil {
+		return err
+	}
+	rs.fenced[q.Fence] = true
+	began := time.Now()
+	if err := lock(); err != nil || time.Since(began) < fenceLease/3 {
+		return err
+	}
+	return fence()
+}
+
+// A notedCopy is the step of an ALTER TABLE that copies rows. All methods accept nil, which is for a session that notes
+// no steps.
+type notedCopy struct {
+	session *Session
+	made    *planner.Source
+	step    definitionStep
+	at      int          // the number of earlier steps
+	await   func() error // nil: followers do not copy ahead
+
+	summed   bool   // followers copy the rows, and compare their sum
+	cascaded uint64 // Replica.copyCascades before the rows were copied
+}
+
+// share is called before the rows are copied.
+func (c *notedCopy) share(old *planner.Source) {
+	s := c.session
+	c.summed, c.cascaded = s.sendsSteps() && isReplicatedTable(old) && isReplicatedTable(c.made) && isCompared(old.Schema, old.Name), s.replica.copyCascades.Load()
+	if c.summed && old.Table.Transactional() && c.made.Table.Transactional() {
+		create := (*s.notedSteps())[c.at-1]
+		c.await = s.shareWork(old, &create, &c.step)
+	}
+}
+
+// finish is called when the rows are copied, while other sessions can still read the table.
+func (c *notedCopy) finish() (err error) {
+	if c == nil || !c.summed {
+		return nil
+	}
+	if c.step.Sum, err = c.session.sumCopy(c.made); err != nil || c.await == nil {
+		return err
+	}
+	return c.await()
+}
+
+// seal is called when no foreign key can change the rows any more.
+func (c *notedCopy) seal() (err error) {
+	if c != nil && c.summed && c.session.replica.copyCascades.Load() != c.cascaded {
+		c.step.Sum, err = c.session.sumRows(c.session.replica.closing, c.made)
+	}
+	return err
+}
+
+// note takes the outcome of the replacement, and notes it and the copy as one step.
+func (c *notedCopy) note(err error) error {
+	if c != nil && err == nil {
+		steps := c.session.notedSteps()
+		*steps = append(slices.Clip((*steps)[:c.at]), c.step)
+	}
+	return err
+}
+
+// sumCopy returns the sum of the rows that ALTER TABLE has committed to its copy.
+func (s *Session) sumCopy(made *planner.Source) (string, error) {
+	sum, err := s.sumRows(s.server.replica.closing, made)
+	return sum, errors.Join(err, s.txn.Commit())
+}

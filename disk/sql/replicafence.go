@@ -1,0 +1,114 @@
+package sql
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+)
+
+const (
+	// fenceWaitMax is how long a fence may wait for readers, which is longer than watchBlockers lets them stay.
+	fenceWaitMax = 2 * blockedChecksMax * blockedCheckInterval
+	// fenceLease is how long fences last after the last one. The leader may be frozen, or be waiting for a transaction whose
+	// client reads from this replica.
+	fenceLease = 3 * time.Second
+	// entryWaitMax is how long prepared work is kept for an entry that the leader may have committed.
+	entryWaitMax = time.Minute
+)
+
+var fenceText = []byte("preparing DDL")
+
+// A leaderStatement is a follower's state for one statement of its leader.
+type leaderStatement struct {
+	replica  *Replica
+	prepared *preparation // nil: none
+	fencer   *follower    // holds the fences; nil: there are none
+	fences   []string
+}
+
+// ServeLeader executes the requests that one statement passes to Followers.Send, and calls answer after each. ctx ends
+// when the statement does, or the connection to its leader.
+func (r *Replica) ServeLeader(ctx context.Context, requests <-chan []byte, answer func()) {
+	l := &leaderStatement{replica: r}
+	defer l.end()
+	for {
+		var expired <-chan time.Time
+		if l.fencer != nil {
+			expired = time.After(fenceLease)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-expired:
+			l.removeFences()
+		case text := <-requests:
+			var q aheadRequest
+			if json.Unmarshal(text, &q) != nil {
+				return
+			}
+			if q.Work != nil {
+				l.prepare(ctx, q.Work)
+			} else {
+				l.fence(ctx, q.Fence)
+			}
+			answer()
+		}
+	}
+}
+
+// prepare first catches up, so that the table is as the leader has locked it.
+func (l *leaderStatement) prepare(ctx context.Context, w *alterWork) {
+	if l.prepared == nil && l.replica.consensus.ReadIndex(ctx) == nil {
+		l.prepared = l.replica.prepare(w)
+	}
+	if l.prepared != nil {
+		l.prepared.await(ctx)
+	}
+}
+
+// fence waits until a table has no readers, and keeps new ones out. If it fails, the entry waits for them.
+func (l *leaderStatement) fence(ctx context.Context, key string) {
+	if l.fencer == nil {
+		f, err := l.replica.connectFollower(nil)
+		if err != nil {
+			return
+		}
+		l.fencer, f.locks.owner.Fence, f.variables.TableLockWait = f, true, fenceWaitMax
+	}
+	f := l.fencer
+	defer l.replica.watchBlockers()()
+	f.runAsStatement(fenceText, func() error {
+		defer context.AfterFunc(ctx, f.Interrupt)()
+		return f.locks.manager.Acquire(&f.locks.owner, key, mdl.Exclusive, &l.fences)
+	})
+}
+
+func (l *leaderStatement) removeFences() {
+	if f := l.fencer; f != nil {
+		f.locks.manager.Release(&f.locks.owner, &l.fences)
+		f.Close()
+		l.fencer = nil
+	}
+}
+
+// end lets the statement's entry be applied, if there is one, and removes what is left.
+func (l *leaderStatement) end() {
+	r := l.replica
+	catchUp := func(atMost time.Duration) bool {
+		ctx, cancel := context.WithTimeout(r.closing, atMost)
+		defer cancel()
+		return r.consensus.ReadIndex(ctx) == nil
+	}
+	current := l.fencer != nil && catchUp(fenceLease)
+	if l.removeFences(); l.prepared == nil {
+		return
+	}
+	if !current {
+		catchUp(entryWaitMax)
+	}
+	if !l.prepared.wanted.Load() {
+		l.prepared.cancel()
+	}
+}

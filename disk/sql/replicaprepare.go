@@ -1,0 +1,256 @@
+package sql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// A preparation is the slow part of an ALTER TABLE that a follower does in a session of its own, while it goes on applying
+// the log. The result is an intermediate table or unattached indexes. Nothing refers to those, and the recovery after a
+// crash removes them, so they need no mark. The statement's entry takes the result over; otherwise it is discarded.
+type preparation struct {
+	work    *alterWork
+	ctx     context.Context
+	cancel  context.CancelFunc
+	refresh chan chan struct{} // has the indexes catch up, and closes the element
+	take    chan struct{}      // the receiver leaves the result to the sender
+	ended   chan struct{}      // closed when the session is
+	wanted  atomic.Bool        // the entry has come, and takes or discards the result
+
+	// The result.
+	sum   string
+	table *disk.Table
+	build *datadir.IndexBuild
+	user  atomic.Pointer[Session] // whose KILL ends the build
+}
+
+// preparations are a replica's. There is at most one for each table.
+type preparations struct {
+	mu      sync.Mutex
+	all     []*preparation
+	refused func(*alterWork) bool // nil: none is
+}
+
+var (
+	errOtherDefinition = errors.New("the table has another definition than on the leader")
+	preparationText    = []byte("preparing ALTER TABLE")
+)
+
+// reportAltered calls ReplicaOptions.Altered.
+func (s *Session) reportAltered() {
+	if s.client.follower && s.server.replica.altered != nil {
+		s.server.replica.altered(s.evalSession.Killed)
+	}
+}
+
+// concerns reports whether a step changes the work's table or drops its database.
+func (w *alterWork) concerns(s definitionStep) bool {
+	schema, name := w.Step.Schema, w.Step.Name
+	return s.Schema == schema && (s.Name == name || s.Action == stepDropSchema) || s.ToSchema == schema && s.ToName == name
+}
+
+func (ps *preparations) find(match func(*alterWork) bool) *preparation {
+	if i := slices.IndexFunc(ps.all, func(p *preparation) bool { return match(p.work) }); i >= 0 {
+		return ps.all[i]
+	}
+	return nil
+}
+
+// discard ends the preparations that match, and waits until they have left no trace.
+func (ps *preparations) discard(match func(*alterWork) bool) {
+	for {
+		ps.mu.Lock()
+		p := ps.find(match)
+		if ps.mu.Unlock(); p == nil {
+			return
+		}
+		p.cancel()
+		<-p.ended
+	}
+}
+
+// refuse keeps work that matches from beginning until the next call, which may pass nil. A request may arrive late, when
+// its statement has long ended. Only the goroutine that applies the log calls it.
+func (ps *preparations) refuse(match func(*alterWork) bool) {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	ps.refused = match
+}
+
+// stop refuses and discards all work.
+func (ps *preparations) stop() {
+	ps.refuse(anyWork)
+	ps.discard(anyWork)
+}
+
+func anyWork(*alterWork) bool { return true }
+
+// prepare begins some work in the place of any other on its table. It returns nil if that is refused.
+func (r *Replica) prepare(w *alterWork) *preparation {
+	ps := &r.preparations
+	ps.discard(func(o *alterWork) bool { return o.concerns(w.Step) })
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	if ps.refused != nil && ps.refused(w) || ps.find(func(o *alterWork) bool { return o.concerns(w.Step) }) != nil {
+		return nil
+	}
+	p := &preparation{work: w, refresh: make(chan chan struct{}), take: make(chan struct{}), ended: make(chan struct{})}
+	p.ctx, p.cancel = context.WithCancel(r.closing)
+	ps.all = append(ps.all, p)
+	go func() {
+		if err := p.run(r); err != nil && p.ctx.Err() == nil && isTemporaryFailure(err) { // the leader meets the others too
+			r.warn(fmt.Sprintf("ALTER TABLE %s.%s could not be prepared: %v", w.Step.Schema, w.Step.Name, err))
+		}
+		p.cancel()
+		ps.mu.Lock()
+		defer ps.mu.Unlock()
+		ps.all = slices.DeleteFunc(ps.all, func(o *preparation) bool { return o == p })
+		close(p.ended)
+	}()
+	return p
+}
+
+// await returns when little is left for the entry to do, or the preparation has ended.
+func (p *preparation) await(ctx context.Context) {
+	done := make(chan struct{})
+	select {
+	case p.refresh <- done:
+	case <-p.ended:
+	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+	case <-p.ended:
+	case <-ctx.Done():
+	}
+}
+
+func (p *preparation) run(r *Replica) error {
+	f, err := r.connectFollower(p.cancel)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	defer r.watchBlockers()()
+	f.ahead, f.variables.ForeignKeyChecks, f.variables.Isolation = true, false, uint8(disk.RepeatableRead)
+	step := &p.work.Step
+	return f.runAsStatement(preparationText, func() error {
+		defer context.AfterFunc(p.ctx, f.Interrupt)()
+		mode, do := mdl.SharedRead, p.copyRows
+		if p.work.Create == nil {
+			mode, do = mdl.Upgradable, p.buildIndexes
+		}
+		source, err := f.lockAndFind(step.Schema, step.Name, mode)
+		if err != nil || source.View != nil || r.server.tableDigest(step.Schema, step.Name) != p.work.Digest {
+			return nil // the log has gone past the statement
+		}
+		return do(f, source)
+	})
+}
+
+func (p *preparation) copyRows(f *follower, old *planner.Source) error {
+	if err := f.createStored(p.work.Create); err != nil {
+		return err
+	}
+	made, err := f.findPermanentTable(old.Schema, p.work.Create.Name)
+	if err == nil {
+		p.sum, err = f.copyAsLeader(old, made, p.work.Step.Copy)
+	}
+	taken := false
+	if err == nil {
+		taken, err = p.hold(f)
+	}
+	if taken {
+		return nil
+	}
+	f.txn.Commit() // undoing the rows would take as long as copying them; if it fails, Abort does
+	f.txn.Abort()
+	return errors.Join(err, f.dropTable(old.Schema, p.work.Create.Name))
+}
+
+func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err error) {
+	if p.table, err = p.work.Step.table(); err != nil {
+		return err
+	}
+	if !f.replica.dir.CanAlterInPlace(source.Rows, p.table) {
+		return errOtherDefinition
+	}
+	p.user.Store(f.Session)
+	if p.build = f.beginIndexBuild(f.replica.dir, source, p.table, func() <-chan struct{} { return p.user.Load().evalSession.Killed }); p.build == nil {
+		return errOtherDefinition
+	}
+	taken := false
+	if err = f.runIndexBuild(source, p.build); err == nil {
+		taken, err = p.hold(f)
+	}
+	if taken {
+		return nil
+	}
+	return errors.Join(err, p.build.Close())
+}
+
+// hold keeps the result until it is taken or discarded.
+func (p *preparation) hold(f *follower) (taken bool, err error) {
+	for err == nil {
+		select {
+		case <-p.take:
+			return true, nil
+		case <-f.evalSession.Killed:
+			return false, nil
+		case done := <-p.refresh:
+			if p.build != nil {
+				err = p.build.CatchUp()
+			}
+			close(done)
+		}
+	}
+	return false, err
+}
+
+// takePrepared returns the result that was prepared for an entry's steps, or nil. It waits for one that is not complete
+// yet, and discards all others that are in the way.
+func (f *follower) takePrepared(steps []definitionStep) (taken *preparation, err error) {
+	ps := &f.replica.preparations
+	defer ps.discard(func(w *alterWork) bool { return slices.ContainsFunc(steps, w.concerns) })
+	i := slices.IndexFunc(steps, func(s definitionStep) bool { return s.Prepared != 0 })
+	if i < 0 {
+		return nil, nil
+	}
+	step := &steps[i]
+	ps.mu.Lock()
+	p := ps.find(func(w *alterWork) bool { return w.Step.Prepared == step.Prepared })
+	if ps.mu.Unlock(); p == nil {
+		return nil, nil
+	}
+	p.wanted.Store(true)
+	if err := f.locks.acquire(step.Schema+"."+step.Name, mdl.SharedRead); err != nil { // the table must stay open for its build
+		return nil, err
+	}
+	select {
+	case p.refresh <- make(chan struct{}):
+	case <-p.ended:
+		return nil, nil
+	case <-f.evalSession.Killed:
+		return nil, disk.ErrKilled
+	}
+	if p.sum != step.Sum { // foreign keys have changed the rows since
+		return nil, nil
+	}
+	select {
+	case p.take <- struct{}{}:
+		<-p.ended
+		p.user.Store(f.Session)
+		return p, nil
+	case <-p.ended:
+		return nil, nil
+	}
+}
