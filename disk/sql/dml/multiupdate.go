@@ -30,7 +30,7 @@ type joinedUpdate struct {
 // runMultiTable is Run for several tables.
 func (u *Update) runMultiTable() error {
 	u.Searched = true
-	slices.SortFunc(u.targets, func(a, b updateTarget) int { return cmp.Compare(a.table.Number, b.table.Number) })
+	slices.SortFunc(u.targets, func(a, b updateTarget) int { return u.plan.CompareFromOrder(a.table, b.table) })
 	j := &joinedUpdate{Update: u, seen: spill.NewSet(expressions.SpillSpace(u.f))}
 	defer j.seen.Close()
 	first, visible := u.plan.UpdatedDuringJoin()

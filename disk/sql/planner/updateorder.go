@@ -182,6 +182,15 @@ func (c *ModifyPlan) UpdatedDuringJoin() (t *Table, visible bool) {
 	return nil, false
 }
 
+// CompareFromOrder orders two base tables as FROM names them. Their numbers alone would put the right table of a RIGHT JOIN
+// first.
+func (c *ModifyPlan) CompareFromOrder(a, b *Table) int {
+	position := func(t *Table) int {
+		return slices.IndexFunc(c.Select.namedTables, func(named *Table) bool { return named.baseTables().Has(t.Number) })
+	}
+	return cmp.Or(cmp.Compare(position(a), position(b)), cmp.Compare(a.Number, b.Number))
+}
+
 // isSystemTable reports whether a table can begin the join and is known to have one row. MySQL reads it before all others.
 func (c *ModifyPlan) isSystemTable(t *Table) bool {
 	return slices.ContainsFunc(c.starts, func(s joinStart) bool { return s.table == t }) && !(t.isStored() && t.isVirtual()) && t.exactRows() == 1
