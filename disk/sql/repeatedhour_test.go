@@ -29,6 +29,7 @@ func TestTimestampsOfARepeatedHour(t *testing.T) {
 			keyed + "INSERT INTO b SELECT ts FROM a ORDER BY -id",
 			keyed + "INSERT INTO b SELECT DISTINCT ts FROM (SELECT ts FROM a UNION SELECT ts FROM a) u",
 			keyed + "INSERT INTO b SELECT ts FROM a GROUP BY ts",
+			keyed + "INSERT INTO b SELECT IFNULL(ts, ts) FROM a UNION SELECT COALESCE(NULL, ts) FROM a UNION SELECT ts FROM a",
 			keyed + "CREATE TABLE c SELECT * FROM a; CREATE TRIGGER audit AFTER DELETE ON c FOR EACH ROW INSERT INTO b VALUES (OLD.ts); DELETE FROM c",
 		} {
 			run("DROP TABLE IF EXISTS b, c; SET time_zone = 'Europe/Berlin'; " + copying)

@@ -1,7 +1,6 @@
 package eval
 
 import (
-	"bytes"
 	"cmp"
 	"math"
 
@@ -384,15 +383,22 @@ func (c *Comparator) CompareValues(f *Context, a, b *values.Value, t, u *values.
 			x, y := f.ToFractional(a, values.Time, disk.FractionMax), f.ToFractional(b, values.Time, disk.FractionMax)
 			return values.Compare(&x, &y, nil)
 		}
-		if a.Kind == values.String || b.Kind == values.String { // as some functions give them
-			return bytes.Compare(f.ToString(a, t), f.ToString(b, u))
-		}
-		m, n := a.AsTemporal(), b.AsTemporal()
-		m.Micros, n.Micros = 0, 0
-		x, y := values.OfTime(&m), values.OfTime(&n)
+		x, y := timeForComparison(a), timeForComparison(b)
 		return values.Compare(&x, &y, nil)
 	}
 	return c.orderDoubles(f.ToDouble(a), f.ToDouble(b))
+}
+
+// timeForComparison returns a value of type TIME as a Time. Some functions return a string, whose fraction counts.
+func timeForComparison(v *values.Value) values.Value {
+	if v.Kind == values.String {
+		m, _, _ := v.ToTime()
+		m.FoldDays()
+		return values.OfTime(&m)
+	}
+	m := v.AsTemporal()
+	m.Micros = 0
+	return values.OfTime(&m)
 }
 
 func (c *Comparator) orderDoubles(x, y float64) int {

@@ -68,7 +68,27 @@ func (f *Context) evalNumber(e Expression, in values.Class) values.Value {
 			return v
 		}
 	}
-	return f.EvalForParsing(e)
+	return AsTemporal(f.EvalForParsing(e), e.Type())
+}
+
+// AsTemporal converts a string back to a date or time, in whole seconds, if its type says that it is one. Some
+// functions, such as COALESCE and ADDTIME, return those as strings. Other values stay as they are.
+func AsTemporal(v values.Value, t *values.Type) values.Value {
+	if v.Kind != values.String || !t.IsTemporal() {
+		return v
+	}
+	var m values.Temporal
+	var kind values.Kind
+	if t.HasDate() {
+		m, kind, _ = v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
+	} else {
+		m, kind, _ = v.ToTime()
+	}
+	if kind == values.Null {
+		return v
+	}
+	m.Micros = 0
+	return values.OfTemporal(kind, &m)
 }
 
 // EvalForParsing is Eval for a caller that reads a string as a number or a date, for which its digits must be ASCII.
@@ -412,40 +432,22 @@ func (f *Context) rowNumber() int { return max(f.RowNumber, 1) }
 
 // EvalTime evaluates an operand as a time of day or a duration. A DATETIME yields its time.
 func (f *Context) EvalTime(e Expression) (m values.Temporal, ok bool) {
-	if d, is := e.(DateProducer); is && d.IsDateCast() { // also of NULL
-		return m, true
-	}
 	m, _, ok = f.EvalTimeKind(e)
 	return m, ok
 }
 
-// EvalTimeForExtract is EvalTime for EXTRACT and TIME_FORMAT, which parse the string form of a DATE column as a
-// time.
+// EvalTimeForExtract is EvalTime for EXTRACT and TIME_FORMAT, which also accept a zero date.
 func (f *Context) EvalTimeForExtract(e Expression) (m values.Temporal, ok bool) {
-	column, is := e.(*Column)
-	if !is {
-		v := e.Eval(f)
-		m, _, ok = f.toTime(e, v)
-		return m, ok
-	}
-	v := e.Eval(f)
-	if v.Kind == values.DateTime && column.Type().Column == disk.TypeDateTime {
+	v := f.EvalForParsing(e)
+	if _, column := e.(*Column); v.Kind == values.Date || column && v.Kind == values.DateTime {
 		return v.AsTemporal(), true
 	}
-	if v.Kind != values.Date {
-		return f.EvalTime(e)
-	}
-	text := values.OfString(f.ToString(&v, e.Type()))
-	m, kind, _ := text.ToTime()
-	f.Warn(errno.TruncatedWrongValue, "time", string(text.Bytes()))
-	return m, kind != values.Null
+	m, _, ok = f.toTime(e, v)
+	return m, ok
 }
 
 // EvalTimeKind is like EvalTime, but also reports whether there is a date. Numbers are parsed as strings.
 func (f *Context) EvalTimeKind(e Expression) (m values.Temporal, kind values.Kind, ok bool) {
-	if d, is := e.(DateProducer); is && d.IsDateCast() { // it counts as no time at all, even when it is NULL
-		return m, values.Date, true
-	}
 	return f.toTime(e, f.EvalForParsing(e))
 }
 
@@ -453,12 +455,15 @@ func (f *Context) toTime(e Expression, v values.Value) (m values.Temporal, kind 
 	if v.IsNull() {
 		return m, values.Null, false
 	}
+	if t := e.Type(); t.Column == disk.TypeDate {
+		v = AsTemporal(v, t)
+	}
 	_, column := e.(*Column)
 	switch {
 	case v.Fraction() > 0:
-	case column && v.Kind == values.Date: // only its day counts, for those who add it
+	case v.Kind == values.Date: // its midnight
 		m = v.AsTemporal()
-		return m, values.Date, m.HasDate()
+		return m, values.Date, !column || m.HasDate()
 	case column && v.Kind == values.DateTime:
 		if m = v.AsTemporal(); !m.HasDate() {
 			return m, values.Time, e.Type().Column == disk.TypeTimestamp

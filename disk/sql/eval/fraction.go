@@ -13,7 +13,7 @@ func (f *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) 
 	case v.IsNull():
 		return *v
 	case v.Kind == kind:
-		return values.OfFractional(kind, v.AsTemporal(), digits)
+		return v.Rounded(digits)
 	case v.Kind == values.Time:
 		return values.OfFractional(kind, v.AsTemporal().OnDateOf(f.Session.Now), digits)
 	case kind == values.Time:

@@ -30,6 +30,7 @@ func (c Comparator) WithoutConversion() Comparator {
 func ConvertListItem(s *Session, c *Column, constant *Expression) {
 	if c.typ.IsTemporal() && (*constant).Type().Class() != values.ClassString || c.Definition.Type == disk.TypeYear {
 		var column Expression = c
+		InlineParameter(s, constant)
 		convertConstant(s, &column, constant, true)
 	}
 }

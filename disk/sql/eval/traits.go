@@ -77,8 +77,6 @@ type (
 
 	// A DateProducer may return a date that is not parsed again.
 	DateProducer interface {
-		// IsDateCast reports whether its time is zero. Other dates are converted to a time through their string form.
-		IsDateCast() bool
 		// SkipsDateCheck reports whether its date may have zero parts in any sql_mode.
 		SkipsDateCheck() bool
 		// ParsesDate reports whether it is STR_TO_DATE, whose result may be February 31 or lack its day.

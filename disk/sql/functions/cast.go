@@ -57,18 +57,14 @@ func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression
 	return c, nil
 }
 
-// IsDateCast reports whether the call is DATE() or a CAST to DATE.
-func (c *Call) IsDateCast() bool {
-	return c.typ.Column == disk.TypeDate && (c.name == "date" || c.name == "cast") && !isNullLiteral(c.argType(0))
-}
-
 // SkipsDateCheck reports whether the call returns a date without validation, even one with zero parts.
-func (c *Call) SkipsDateCheck() bool { return c.IsDateCast() || c.name == "from_days" }
+func (c *Call) SkipsDateCheck() bool {
+	return c.name == "from_days" || c.typ.Column == disk.TypeDate && (c.name == "date" || c.name == "cast") && !isNullLiteral(c.argType(0))
+}
 
 func (c *Call) ParsesDate() bool { return c.name == "str_to_date" }
 
-// evalForIntegerCast evaluates the argument of a cast to an integer. A date from a subquery, IF or a similar
-// function is read as its string.
+// evalForIntegerCast evaluates the argument of a cast to an integer.
 func (c *Call) evalForIntegerCast(f *eval.Context) values.Value {
 	if d, ok := c.Args[0].(*Call); ok && d.name == "str_to_date" {
 		v, _ := d.EvalNumber(f, values.ClassInt)
@@ -78,10 +74,7 @@ func (c *Call) evalForIntegerCast(f *eval.Context) values.Value {
 	if _, variable := c.Args[0].(eval.Dynamic); variable && v.Kind == values.Double {
 		return f.EvalFor(c.Args[0], values.ClassInt)
 	}
-	if _, query := c.Args[0].(eval.SubqueryValue); v.IsTemporal() && v.Fraction() == 0 && (query || c.argType(0).VariableScale || c.argType(0).Merged && v.Kind == values.Time) {
-		v = values.OfString(f.ToString(&v, c.argType(0)))
-	}
-	return v.WithWarning()
+	return eval.AsTemporal(v, c.argType(0)).WithWarning()
 }
 
 func castSigned(c *Call, f *eval.Context) values.Value {

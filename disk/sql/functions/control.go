@@ -225,7 +225,8 @@ func prepareCoalesce(c *Call, s *eval.Session) error {
 func coalesce(c *Call, f *eval.Context) values.Value {
 	for _, arg := range c.Args {
 		if v := c.evalResult(f, arg); !v.IsNull() {
-			if v.IsTemporal() && c.typ.Fraction == 0 { // it counts as its text
+			instant := arg.Type().Column == disk.TypeTimestamp && c.typ.HasDate() // a string would not say which pass of a repeated hour it is
+			if v.IsTemporal() && c.typ.Fraction == 0 && !instant {
 				return values.OfString(f.ToString(&v, arg.Type()))
 			}
 			return f.ConvertValue(v, c.typeAsResult(arg), &c.typ)
@@ -296,6 +297,8 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 		how.CompareStrings = collation.Comparer(won.Info.ID)
 		if date != nil {
 			how.Mode = eval.AsDates
+		} else if merged == disk.TypeTime {
+			how.Mode = eval.AsTimes
 		}
 	case values.ClassDouble:
 		how.Mode, c.typ.Length = eval.AsDoubles, uint32(eval.DoubleWidth(decimals))
@@ -345,9 +348,6 @@ func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok 
 	if c.typ.Fraction > 0 {
 		return v, false
 	}
-	if c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime" || c.name == "timestamp" && len(c.Args) > 1) {
-		return c.addTimeAsNumber(f), true
-	}
 	if c.hoursMayOverflow() && in != values.ClassInt {
 		if v = c.Eval(f); !f.CheckHour(&v) {
 			return values.Value{}, true
@@ -370,7 +370,7 @@ func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok 
 			v = values.OfTemporal(kind, &m)
 		}
 		return v, true
-	case in == values.ClassInt && (c.name == "addtime" || c.name == "subtime"):
+	case in == values.ClassInt && !c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime"):
 		return c.addTimeAsNumber(f), true
 	}
 	if c.IsConditional() || c.name == "elt" && in != values.ClassDecimal {

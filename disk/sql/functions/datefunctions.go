@@ -451,7 +451,7 @@ func prepareAddTime(c *Call, s *eval.Session) error {
 	c.typ = eval.NumberType(disk.TypeDateTime, dateTimeLength, 0, true)
 	switch x := c.argType(0); {
 	case x.Column == disk.TypeDate && !x.Merged, x.Column == disk.TypeDateTime, x.Column == disk.TypeTimestamp:
-		c.typ.Textual = true // a date has no time to add to: clients are sent the span as a date
+		c.typ.Textual = true
 	case x.Column == disk.TypeTime:
 		if c.name != "timestamp" {
 			c.typ.Column = disk.TypeTime
@@ -469,9 +469,6 @@ func addTime(c *Call, f *eval.Context, sign int64) values.Value {
 	kind := values.DateTime
 	if c.typ.Fraction > 0 {
 		return addFractionalTime(c, f, sign)
-	}
-	if d, is := c.Args[0].(*Call); is && d.IsDateCast() && c.name != "timestamp" { // neither a time, nor a date with one
-		return values.Value{}
 	}
 	if c.name == "timestamp" {
 		a, ok = f.EvalDate(c.Args[0], anyDate)
@@ -528,11 +525,18 @@ func temporalAsString(f *eval.Context, v values.Value, fraction bool) values.Val
 }
 
 func timestampDiff(c *Call, f *eval.Context) values.Value {
-	a, ok := f.EvalDate(c.Args[0], realDate)
+	operand := func(i int) (values.Temporal, bool) { return f.EvalDate(c.Args[i], realDate) }
+	if c.argType(0).Column == disk.TypeTime && c.argType(1).Column == disk.TypeTime { // both are times of today, as in MySQL 5.7
+		operand = func(i int) (values.Temporal, bool) {
+			m, ok := f.EvalTime(c.Args[i])
+			return m.OnDateOf(f.Session.Now), ok
+		}
+	}
+	a, ok := operand(0)
 	if !ok {
 		return values.Value{}
 	}
-	b, ok := f.EvalDate(c.Args[1], realDate)
+	b, ok := operand(1)
 	if !ok {
 		return values.Value{}
 	}

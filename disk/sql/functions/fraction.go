@@ -148,16 +148,21 @@ func fractionOf(s *eval.Session, e eval.Expression) uint8 {
 
 // mergeFractions makes the result a fractional time if it is one of several times of which any is.
 func (c *Call) mergeFractions(types []*values.Type) bool {
-	digits, hasDate := uint8(0), false
+	digits, hasDate, instants := uint8(0), false, true
 	for _, t := range types {
 		if !t.IsTemporal() && !isNullLiteral(t) {
 			return false
 		}
 		digits, hasDate = max(digits, t.Fraction), hasDate || t.HasDate()
+		instants = instants && (t.Column == disk.TypeTimestamp || isNullLiteral(t))
 	}
 	if digits > 0 {
+		column := resultColumn(hasDate)
+		if instants {
+			column = disk.TypeTimestamp
+		}
 		c.typ.Name = ""
-		c.typ.SetFraction(resultColumn(hasDate), digits)
+		c.typ.SetFraction(column, digits)
 	}
 	return digits > 0
 }

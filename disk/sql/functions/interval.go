@@ -185,6 +185,8 @@ func Interval(s *eval.Session, x, amount eval.Expression, unit ast.Unit, subtrac
 		} else if unitParts[unit] == nil && unitMicros[unit] == 0 || unit == ast.UnitYearMonth {
 			c.typ.Column = disk.TypeDate
 		}
+	case disk.TypeTime: // as in MySQL 5.7; 5.5 reads it as a date, and mostly gives NULL
+		c.typ = eval.NumberType(disk.TypeTime, len("-838:59:59"), 0, true)
 	default:
 		c.typ.Column = disk.TypeString
 	}

@@ -124,7 +124,7 @@ func prepareCeilOrFloor(c *Call, _ *eval.Session) error {
 }
 
 func ceilOrFloor(c *Call, f *eval.Context, up bool) values.Value {
-	v := f.EvalFor(c.Args[0], c.typ.Class())
+	v := eval.AsTemporal(f.EvalFor(c.Args[0], c.typ.Class()), c.argType(0))
 	if v.IsNull() {
 		return v
 	}
@@ -203,7 +203,7 @@ func round(c *Call, f *eval.Context, truncate bool) values.Value {
 			decimals = math.MaxInt32
 		}
 	}
-	v := c.Args[0].Eval(f)
+	v := eval.AsTemporal(c.Args[0].Eval(f), c.argType(0))
 	if v.IsNull() {
 		return v
 	}

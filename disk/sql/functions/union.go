@@ -1,8 +1,6 @@
 package functions
 
 import (
-	"slices"
-
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -40,9 +38,6 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 	}
 	err := c.mergeArgs(s, false, places...)
 	if err == nil && c.mergeFractions(types) {
-		if !slices.ContainsFunc(types, func(t *values.Type) bool { return t.Column != disk.TypeTimestamp && !isNullLiteral(t) }) {
-			c.typ.SetFraction(disk.TypeTimestamp, c.typ.Fraction)
-		}
 		return &c.typ, nil
 	}
 	c.typ.ResetClass()

@@ -68,7 +68,16 @@ func (v *Value) RoundToSeconds() Value {
 	if v.fraction == 0 {
 		return *v
 	}
-	return OfFractional(v.Kind, v.AsTemporal(), 0)
+	return v.Rounded(0)
+}
+
+// Rounded returns a DateTime or Time with so many fractional digits. A TIMESTAMP stays in its pass of a repeated hour.
+func (v *Value) Rounded(digits uint8) Value {
+	rounded := OfFractional(v.Kind, v.AsTemporal(), digits)
+	if v.Kind == DateTime {
+		rounded.detail = v.detail
+	}
+	return rounded
 }
 
 // Round rounds half away from zero. Micros may be a whole second. If there is no next second, because the date is

@@ -23,10 +23,15 @@ func (d difference) String() string {
 	return fmt.Sprintf("%s %s\n\twant %.400s\n\thave %.400s", d.name, d.text, d.want, d.have)
 }
 
+// isGateRun reports whether the cases are those of the gate's seed and size.
+func isGateRun() bool {
+	return testenv.Scale(0, 1) == 0 && os.Getenv("PANDA_TEST_SEED")+os.Getenv("PANDA_TEST_SCALE") == ""
+}
+
 // check compares the gate's differences with testdata/differences/NAME.txt, whose lines are a name and
 // a cause. Another seed or size has no such list: then perThousand of the cases may differ.
 func (d differences) check(t *testing.T, name string, cases, perThousand int) {
-	if testenv.Scale(0, 1) == 1 || os.Getenv("PANDA_TEST_SEED")+os.Getenv("PANDA_TEST_SCALE") != "" {
+	if !isGateRun() {
 		for _, one := range d {
 			t.Log(one)
 		}
