@@ -49,8 +49,8 @@ func (e *Encoder) appendString(dst, b []byte) []byte {
 		}
 	}
 	if len(b) >= packedMin && !e.Plain {
-		if packed, ok := e.lzf.pack(e.text[:0], b); ok && len(packed) <= len(b)-packedWin {
-			e.text = packed
+		packed, ok := e.lzf.pack(e.text[:0], b)
+		if e.text = packed; ok && len(packed) <= len(b)-packedWin { // the buffer is kept either way
 			dst = append(dst, lengthSpecial|encodedLZF)
 			dst = appendLength(appendLength(dst, uint64(len(packed))), uint64(len(b)))
 			return append(dst, packed...)

@@ -28,6 +28,18 @@ type Pass struct {
 	beganMS  int64
 	changes  int64 // of the keyspace, at that moment
 	backlog  backlog
+
+	// The strings of one bucket are copied under its lock, and compressed after it. Compression takes most of a dump's
+	// time, and a thread that the system preempts while it holds a shard stalls the event loops.
+	copied      []copiedString
+	copiedBytes []byte
+}
+
+// A copiedString has its name and then its value in Pass.copiedBytes.
+type copiedString struct {
+	db                    uint16
+	expiresAtMS           int64
+	nameBytes, valueBytes int
 }
 
 // backlog holds the keys that writers have handed over, encoded, until the next step.
@@ -142,17 +154,40 @@ func (p *Pass) Step(locked bool) (Progress, error) {
 		progress = Behind
 	}
 	for i := 0; i < walkBuckets && !w.Full() && !p.snapshot.Done(); i++ {
-		if p.snapshot.Next(locked, w.Add) {
+		if p.snapshot.Next(locked, p.scan) {
 			if i == 0 && !more {
 				progress = Busy
 			}
 			break
 		}
+		p.addCopied()
 	}
 	if w.Full() || w.err != nil {
 		err = w.Flush()
 	}
 	return progress, err
+}
+
+// scan adds a key that the scan has reached, or copies it for addCopied.
+func (p *Pass) scan(v *object.View) {
+	if v.Type != object.TypeString || !v.HasString() || v.Len() > rawKept { // a bucket of large values would need much memory
+		p.w.Add(v)
+		return
+	}
+	p.copied = append(p.copied, copiedString{v.DB, v.ExpiresAtMS, len(v.Name), v.Len()})
+	p.copiedBytes = v.AppendString(append(p.copiedBytes, v.Name...))
+}
+
+func (p *Pass) addCopied() {
+	w, b := p.w, p.copiedBytes
+	for _, c := range p.copied {
+		w.beginKey(c.db, c.expiresAtMS, kindString, b[:c.nameBytes])
+		w.buf = w.appendString(w.buf, b[c.nameBytes:][:c.valueBytes])
+		b = b[c.nameBytes+c.valueBytes:]
+	}
+	if p.copied, p.copiedBytes = p.copied[:0], p.copiedBytes[:0]; cap(p.copiedBytes) > rawKept {
+		p.copiedBytes, w.text = nil, nil
+	}
 }
 
 // Close abandons an unfinished dump.

@@ -120,16 +120,16 @@ func (s *Saver) GoOn() {
 
 const (
 	// A dump in the background walks and rests, so that no loop waits behind it for longer.
-	walkFor = 200 * time.Microsecond
-	restFor = 300 * time.Microsecond
+	walkFor = 400 * time.Microsecond
+	restFor = time.Millisecond // the runtime has no shorter sleep
 	// oversleptMax bounds what it makes up for at once.
-	oversleptMax = 3 * time.Millisecond
+	oversleptMax = 5 * time.Millisecond
 	// busyFor is how long it waits for a key that is locked.
 	busyFor = 20 * time.Microsecond
 )
 
-// newPacer returns the function that a dump in the background calls after each step. A sleep takes a millisecond or more,
-// on a busy machine much more, so the dump only yields until it has made up for that.
+// newPacer returns the function that a dump in the background calls after each step. On a busy machine a sleep takes
+// much longer than it should, so the dump only yields until it has made up for that.
 func newPacer() (rest func()) {
 	since, overslept := time.Now(), time.Duration(0)
 	return func() {
@@ -141,7 +141,7 @@ func newPacer() (rest func()) {
 		} else {
 			began := time.Now()
 			time.Sleep(restFor)
-			overslept = min(time.Since(began), oversleptMax)
+			overslept = min(time.Since(began)-restFor, oversleptMax)
 		}
 		since = time.Now()
 	}

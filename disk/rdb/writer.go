@@ -65,15 +65,20 @@ func (w *Writer) Add(v *object.View) {
 		w.err = fmt.Errorf("%w: of key %.100q", ErrFlash, v.Name)
 		return
 	}
-	if int(v.DB) != w.db {
-		w.db = int(v.DB)
-		w.buf = appendLength(append(w.buf, codeDatabase), uint64(v.DB))
-	}
-	if v.ExpiresAtMS != 0 {
-		w.buf = binary.LittleEndian.AppendUint64(append(w.buf, codeExpiryMS), uint64(v.ExpiresAtMS))
-	}
-	w.buf = w.appendString(append(w.buf, byte(w.kindOf(v))), v.Name)
+	w.beginKey(v.DB, v.ExpiresAtMS, w.kindOf(v), v.Name)
 	w.buf = w.appendValue(w.buf, v)
+}
+
+// beginKey adds all of a key but its value.
+func (w *Writer) beginKey(db uint16, expiresAtMS int64, k kind, name []byte) {
+	if int(db) != w.db {
+		w.db = int(db)
+		w.buf = appendLength(append(w.buf, codeDatabase), uint64(db))
+	}
+	if expiresAtMS != 0 {
+		w.buf = binary.LittleEndian.AppendUint64(append(w.buf, codeExpiryMS), uint64(expiresAtMS))
+	}
+	w.buf = w.appendString(append(w.buf, byte(k)), name)
 	w.Keys++
 }
 
