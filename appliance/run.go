@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
 const (
@@ -128,6 +129,7 @@ func (p *process) served() {
 	closeMemory(l.memory)
 	l.memory, p.config.Inherited, p.node.config.Inherited = nil, [2]*os.File{}, [2]*os.File{}
 	detach(&p.config)
+	memlimit.ReleaseProgramPages()
 }
 
 // serve waits for the end, and returns the exit code.

@@ -3,6 +3,7 @@ package memlimit
 import (
 	"os"
 	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"sync/atomic"
 )
@@ -12,22 +13,32 @@ import (
 const (
 	earlyEveryMS    = 5000
 	earlyGarbageMin = 512 << 10
+	earlyReleaseMin = 2 << 20
 	earlyLiveMax    = 16 << 20
 )
 
-var earlyCheckedMS atomic.Int64
+var early struct {
+	checkedMS atomic.Int64
+	cycles    atomic.Uint64 // that allocation had caused by then
+}
 
-// collectEarly collects a small heap beside a keyspace with a limit.
+// collectEarly collects a small heap beside a keyspace with a limit. The runtime would keep the memory that a burst of
+// requests has left free, so that goes back to the system, unless requests still cause collections and would reuse it.
 func collectEarly(nowMS int64) {
-	if nowMS-earlyCheckedMS.Load() < earlyEveryMS || keyspaceLimit.Load() == 0 {
+	if nowMS-early.checkedMS.Load() < earlyEveryMS || keyspaceLimit.Load() == 0 {
 		return
 	}
-	earlyCheckedMS.Store(nowMS)
+	early.checkedMS.Store(nowMS)
 	go func() {
-		samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}}
+		samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"},
+			{Name: "/memory/classes/heap/free:bytes"}, {Name: "/gc/cycles/automatic:gc-cycles"}}
 		metrics.Read(samples)
-		live, all := samples[0].Value.Uint64(), samples[1].Value.Uint64()
-		if live < earlyLiveMax && all > live+earlyGarbageMin && os.Getenv("GOGC") == "" {
+		live, all, free, cycles := samples[0].Value.Uint64(), samples[1].Value.Uint64(), samples[2].Value.Uint64(), samples[3].Value.Uint64()
+		switch isQuiet := early.cycles.Swap(cycles) == cycles; {
+		case live >= earlyLiveMax || os.Getenv("GOGC") != "":
+		case isQuiet && all+free > live+earlyReleaseMin:
+			debug.FreeOSMemory()
+		case all > live+earlyGarbageMin:
 			runtime.GC()
 		}
 	}()

@@ -9,7 +9,7 @@ import (
 // the buffers of one large request for minutes.
 const (
 	// largeMin is the smallest buffer that counts, and releaseMin how much makes a release worth a collection.
-	largeMin   = 1 << 20
+	largeMin   = 64 << 10
 	releaseMin = 16 << 20
 	// A release follows releaseAfterMS after the last large buffer, and another after releaseAgainMS, for buffers that
 	// slow clients were still using.
@@ -56,13 +56,13 @@ func isReleaseDue(nowMS int64) bool {
 	return false
 }
 
-// trustFactor is how many times its present length a buffer may grow for bytes that are only announced.
-const trustFactor = 16
+// For bytes that are only announced, a buffer may grow to trustedBytes, or to trustFactor times its present length.
+const trustedBytes, trustFactor = 1 << 20, 16
 
 // NextCapacity returns the capacity for a buffer that has have bytes and is announced to reach want. The steps end
 // exactly at want, and leave a fifteenth of it as garbage. A sender that stops has cost 16 times what it sent at most.
 func NextCapacity(have, want int) int {
-	for want > largeMin && want/trustFactor > have {
+	for want > trustedBytes && want/trustFactor > have {
 		want /= trustFactor
 	}
 	return want

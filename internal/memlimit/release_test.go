@@ -21,11 +21,11 @@ func TestReleaseFollowsLargeBuffers(t *testing.T) {
 }
 
 func TestNextCapacity(t *testing.T) {
-	for _, want := range []int{1, largeMin + 1, 100 << 20, 512 << 20} {
+	for _, want := range []int{1, trustedBytes + 1, 100 << 20, 512 << 20} {
 		have, sum := 0, 0
 		for have < want {
 			next := NextCapacity(have, want)
-			if next <= have || next > max(largeMin, trustFactor*(have+1)) {
+			if next <= have || next > max(trustedBytes, trustFactor*(have+1)) {
 				t.Fatalf("%d follows %d on the way to %d", next, have, want)
 			}
 			have, sum = next, sum+next

@@ -1,0 +1,43 @@
+package memlimit
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+)
+
+// ReleaseProgramPages unmaps the resident pages of the program file. Initializing all packages touches half of them, and
+// a server uses few of those again. The pages stay in the page cache, so the next use of one costs a minor fault.
+func ReleaseProgramPages() {
+	program, err := os.Readlink("/proc/self/exe")
+	if err != nil {
+		return
+	}
+	smaps, _ := os.ReadFile("/proc/self/smaps")
+	for _, m := range findCleanMappings(string(smaps), program) {
+		syscall.Syscall(syscall.SYS_MADVISE, m.start, m.end-m.start, syscall.MADV_DONTNEED) // it fails for locked memory, which stays
+	}
+}
+
+type mapping struct{ start, end uintptr }
+
+// findCleanMappings returns the read-only mappings of a file that equal the file. One with relocations or a debugger's
+// breakpoints has anonymous pages, in memory or swapped out, which MADV_DONTNEED would discard.
+func findCleanMappings(smaps, path string) (clean []mapping) {
+	var m mapping
+	isClean := false
+	for line := range strings.Lines(smaps) {
+		switch fields := strings.Fields(line); {
+		case len(fields) < 2:
+		case !strings.HasSuffix(fields[0], ":"):
+			_, err := fmt.Sscanf(fields[0], "%x-%x", &m.start, &m.end)
+			isClean = err == nil && !strings.Contains(fields[1], "w") && strings.HasSuffix(line, " "+path+"\n")
+		case fields[0] == "Anonymous:", fields[0] == "Swap:":
+			isClean = isClean && fields[1] == "0"
+		case fields[0] == "VmFlags:" && isClean: // the last line of a mapping
+			clean = append(clean, m)
+		}
+	}
+	return clean
+}
