@@ -27,8 +27,11 @@ const (
 // prepareProcess sets what belongs to the process and not to the node, in
 // memcached's order: limits, then the user, then locked memory.
 func prepareProcess(c *config.Config) *config.Exit {
+	followsRuntime := c.Loops == 0
 	chooseLoops(c)
-	prepareRuntime(processorsFor(c))
+	if prepareRuntime(processorsFor(c)); followsRuntime { // GOMAXPROCS in the environment has chosen the loops, and they need the spare processors too
+		runtime.GOMAXPROCS(processorsFor(c))
+	}
 	if c.CoreDumps {
 		if exit := raiseCoreLimit(); exit != nil {
 			return exit
