@@ -63,7 +63,11 @@ func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
 	case UnusedFirst:
 		return -weightedIdle(v, slot, it)
 	}
-	return int64(it.stamp() * 0x9e3779b97f4a7c15 * (v.dice | 1) >> 1)
+	rank := int64(it.stamp() * 0x9e3779b97f4a7c15 * (v.dice | 1) >> 1)
+	if slot&freqMask == 0 { // any key may go, and one that was never read is somewhat more likely to
+		rank -= rank / 3
+	}
+	return rank
 }
 
 // Rank orders the item that Find returned among those that the policy covers. The lowest should be evicted first.

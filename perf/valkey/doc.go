@@ -7,7 +7,8 @@
 // # Hit ratios
 //
 // A client uses both servers as read-through caches, with the same keys at the same time. It raises the
-// maxmemory of the server with the smaller resident size, until the two are about equal. The resident size is the
+// maxmemory of the server with the smaller resident size, until Valkey is slightly larger. Panda must then have at
+// least its hit ratio, and no larger a size. The resident size is the
 // process's anonymous memory: all but the pages of its program file. Requests are paced, because both servers know the
 // time of a key's last use only to the second.
 //

@@ -149,10 +149,13 @@ func (w *workload) run(sides *[2]side) {
 	}
 }
 
+// marginBytes is how much larger than panda Valkey is made, so that panda's garbage does not make it the larger one.
+const marginBytes = 512 << 10
+
 // equalize gives Valkey, which is the smaller one at the same maxmemory, half of what its resident size lacks. Panda's
-// grows in steps of a huge page, and neither shrinks promptly.
+// grows in steps of a huge page, and Valkey's does not shrink promptly.
 func equalize(sides *[2]side) {
-	if valkey, lack := &sides[1], sides[0].residentBytes()-sides[1].residentBytes(); lack > 0 {
+	if valkey, lack := &sides[1], sides[0].residentBytes()+marginBytes-sides[1].residentBytes(); lack > 0 {
 		valkey.limit += lack / 2
 		valkey.call("config", "set", "maxmemory", strconv.FormatInt(valkey.limit, 10))
 	}
@@ -161,15 +164,14 @@ func equalize(sides *[2]side) {
 // catchUp gives panda the whole huge pages that it lacks once it has returned the garbage of its start.
 func catchUp(sides *[2]side) {
 	const hugePage = 2 << 20
-	if panda, lack := &sides[0], sides[1].residentBytes()-sides[0].residentBytes(); lack > hugePage/2 {
-		panda.limit += (lack + hugePage/2) / hugePage * hugePage
+	if panda, lack := &sides[0], sides[1].residentBytes()-marginBytes-sides[0].residentBytes(); lack > hugePage*3/4 {
+		panda.limit += (lack + hugePage/4) / hugePage * hugePage
 		panda.call("config", "set", "maxmemory", strconv.FormatInt(panda.limit, 10))
 	}
 }
 
 func TestHitRatios(t *testing.T) {
 	testenv.LongOnly(t)
-	leads := map[string][]float64{} // of panda, in percentage points
 	for _, w := range workloads {
 		t.Run(w.name, func(t *testing.T) {
 			names := strings.Fields(*policies)
@@ -186,36 +188,19 @@ func TestHitRatios(t *testing.T) {
 			running.Wait()
 			for i, policy := range names {
 				report(t, policy, &cells[i][0], &cells[i][1])
-				leads[policy] = append(leads[policy], cells[i][0].ratio()-cells[i][1].ratio())
 			}
 		})
 	}
-	for policy, list := range leads { // noise does not add up
-		sum := 0.0
-		for _, lead := range list {
-			sum += lead
-		}
-		if len(list) == len(workloads) && sum < 0 {
-			t.Errorf("%s: panda's mean hit ratio is below Valkey's", policy)
-		}
-	}
 }
-
-const (
-	// noisePoints is how much the difference of two hit ratios varies between runs of the same programs.
-	noisePoints = 0.2
-	// residentSlack is how much larger than Valkey's panda's resident size may be. Its garbage makes it vary by that much.
-	residentSlack = 1.02
-)
 
 func report(t *testing.T, policy string, panda, valkey *side) {
 	t.Logf("%-15s hits %.2f / %.2f %%; resident %.1f / %.1f MB; maxmemory %d / %d MB; keys %s / %s; CPU %.2f / %.2f s", policy, panda.ratio(), valkey.ratio(),
 		panda.meanResidentMB, valkey.meanResidentMB, panda.limit>>20, valkey.limit>>20,
 		panda.call("dbsize")[1:], valkey.call("dbsize")[1:], panda.cpuSeconds(t), valkey.cpuSeconds(t))
-	if panda.ratio() < valkey.ratio()-noisePoints {
+	if panda.ratio() < valkey.ratio() {
 		t.Errorf("%s: panda's hit ratio is below Valkey's", policy)
 	}
-	if panda.meanResidentMB > valkey.meanResidentMB*residentSlack {
+	if panda.meanResidentMB > valkey.meanResidentMB {
 		t.Errorf("%s: panda has had more memory than Valkey", policy)
 	}
 }
