@@ -126,22 +126,9 @@ func TestDumpThatBreaks(t *testing.T) {
 
 // TestKeysThatAreRenewed: a key that gets more time while the dump is on its way is there, and one that does not keeps its end.
 func TestKeysThatAreRenewed(t *testing.T) {
-	r := newRig(t, "--rdb-key-save-delay", "5000")
-	for i := range 250 {
-		r.sourceClient.Call("SET", fmt.Sprint(i), "x")
-	}
-	r.sourceClient.Pipeline([]string{"SELECT", "1"}, []string{"SET", "renewed", "x", "PX", "1000"}, []string{"SET", "moved", "x", "PX", "60000"}, []string{"SET", "other", "x", "PX", "60000"})
-	c := r.config(t)
-	c.Once = true
-	ended := make(chan error, 1)
-	go func() { ended <- Run(context.Background(), c, &Progress{}) }()
-	for !strings.Contains(string(r.sourceClient.Call("INFO", "persistence")), "rdb_bgsave_in_progress:1") && len(ended) == 0 {
-	}
-	r.sourceClient.Pipeline([]string{"PEXPIRE", "renewed", "100000"}, []string{"RENAME", "moved", "there"},
-		[]string{"SET", "new", "x", "PX", "500"}, []string{"PEXPIRE", "new", "200000000", "GT"},
-		[]string{"SELECT", "2"}, []string{"SET", "visitor", "x", "PX", "60000"}, []string{"MOVE", "visitor", "1"}, []string{"SELECT", "1"})
-	if err := <-ended; err != nil {
-		t.Fatal(err)
+	var r *rig
+	for slowness := 1; r == nil; slowness *= 2 {
+		r = importWithRenewals(t, slowness)
 	}
 	r.targetIs.Call("SELECT", "1")
 	for _, key := range []string{"renewed", "there", "other", "new", "visitor"} {
@@ -149,6 +136,37 @@ func TestKeysThatAreRenewed(t *testing.T) {
 			t.Errorf("%s ends at %q, not %q", key, got, want)
 		}
 	}
+}
+
+// importWithRenewals changes expiry times during a dump that outlasts the key "renewed". It returns nil if the machine was
+// so slow that the key or the dump had ended by then.
+func importWithRenewals(t *testing.T, slowness int) *rig {
+	r := newRig(t, "--rdb-key-save-delay", fmt.Sprint(5000*slowness))
+	for i := range 250 {
+		r.sourceClient.Call("SET", fmt.Sprint(i), "x")
+	}
+	r.sourceClient.Pipeline([]string{"SELECT", "1"}, []string{"SET", "renewed", "x", "PX", fmt.Sprint(1000 * slowness)},
+		[]string{"SET", "moved", "x", "PX", "600000"}, []string{"SET", "other", "x", "PX", "600000"})
+	c := r.config(t)
+	c.Once = true
+	ended := make(chan error, 1)
+	go func() { ended <- Run(context.Background(), c, &Progress{}) }()
+	isDumping := func() bool {
+		return strings.Contains(string(r.sourceClient.Call("INFO", "persistence")), "rdb_bgsave_in_progress:1")
+	}
+	for !isDumping() && len(ended) == 0 {
+	}
+	r.sourceClient.Pipeline([]string{"MULTI"}, []string{"PEXPIRE", "renewed", "1000000"}, []string{"RENAME", "moved", "there"},
+		[]string{"SET", "new", "x", "PX", "500"}, []string{"PEXPIRE", "new", "200000000", "GT"},
+		[]string{"SELECT", "2"}, []string{"SET", "visitor", "x", "PX", "600000"}, []string{"MOVE", "visitor", "1"}, []string{"SELECT", "1"}, []string{"EXEC"})
+	wasInTime := isDumping() && string(r.sourceClient.Call("EXISTS", "renewed", "new")) == ":2\r\n"
+	if err := <-ended; err != nil {
+		t.Fatal(err)
+	}
+	if !wasInTime {
+		return nil
+	}
+	return r
 }
 
 func TestFieldsThatAreRenewed(t *testing.T) {
