@@ -90,6 +90,7 @@ func (n *Node) openCluster() error {
 		LedShards: p.shards.LedShards, OnGossip: p.shards.Changed, MySQLStatus: func(ctx context.Context) any { return p.shards.Status(ctx) },
 		Pause: func() time.Duration { return p.replica.LongestPause() }, Copied: func() int64 { return p.replica.Copied() }, Lost: func() int64 { return p.replica.Lost() },
 		Empty: n.store.Stats().Items == 0, Writes: func() (time.Duration, bool) { return p.replica.Stalled(), p.replica.LacksCopies() },
+		Serves:        func() bool { return p.replica.Owns(0, 0) },
 		SwapDataOwner: n.keptCopies(), Left: func(id route.NodeID) {
 			if f := p.forward; f != nil {
 				f.Forget(id)
@@ -177,7 +178,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	p := &n.clusterPart
 	env := replica.Env{
 		Store: n.store, Stream: n.effects, Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Generation: m.Generation(), HasLog: n.keptCopies() != nil,
-		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: m.ReportSynced, ReportStale: m.ReportStale, Log: n.log,
+		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: n.redis.reportSynced, ReportStale: m.ReportStale, Log: n.log,
 	}
 	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
 	env.Receipt, env.AllKeepMembers = func(tunnel uint64) link.Receipt { return n.forward.Receipt(tunnel) }, m.AllKeepMembers

@@ -250,9 +250,7 @@ func TestOwnerWithoutMajorityIsUnhealthy(t *testing.T) {
 		n.pause(t)
 	}
 	until(t, "bad health", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 503") })
-	if status := nodes[0].order(t, "status"); !strings.Contains(status, "reaches no majority") {
-		t.Error(status)
-	}
+	until(t, "the reason in the status", func() bool { return strings.Contains(nodes[0].order(t, "status"), "reaches no majority") })
 	for _, n := range nodes[1:] {
 		n.Process.Signal(syscall.SIGCONT)
 	}

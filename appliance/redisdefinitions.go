@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/wire/redis"
 )
 
@@ -18,6 +19,9 @@ const queryDefinitions = "redis-definitions"
 
 // definitionsTimeout bounds the wait for a node that has stalled and is not yet known as dead.
 const definitionsTimeout = 3 * time.Second
+
+// An owner tries to share its definitions for sharingMax, which is longer than the detection of a silent host.
+const sharingMax, sharingRetry = 10 * time.Second, 100 * time.Millisecond
 
 // definitions is that query's request and its reply.
 type definitions struct {
@@ -45,8 +49,17 @@ func (p *redisPart) answerDefinitions(request []byte) ([]byte, error) {
 	return json.Marshal(definitions{Users: p.server.UserVersions()})
 }
 
-// exchangeDefinitions exchanges definitions with all live nodes. Nodes of older releases keep their own users.
-func (p *redisPart) exchangeDefinitions(ctx context.Context, own definitions) (err error) {
+func (p *redisPart) liveOthers() (others []route.NodeID) {
+	for _, m := range p.node.member.State().Members {
+		if !m.Down && m.ID != p.node.member.Self() {
+			others = append(others, m.ID)
+		}
+	}
+	return others
+}
+
+// exchangeDefinitions exchanges definitions with other nodes. Nodes of older releases keep their own users.
+func (p *redisPart) exchangeDefinitions(ctx context.Context, own definitions, others []route.NodeID) (err error) {
 	own.Users = p.server.UserVersions()
 	request, err := json.Marshal(own)
 	if err != nil {
@@ -54,12 +67,6 @@ func (p *redisPart) exchangeDefinitions(ctx context.Context, own definitions) (e
 	}
 	ctx, cancel := context.WithTimeout(ctx, definitionsTimeout)
 	defer cancel()
-	var others []route.NodeID
-	for _, m := range p.node.member.State().Members {
-		if !m.Down && m.ID != p.node.member.Self() {
-			others = append(others, m.ID)
-		}
-	}
 	failures := make([]error, len(others))
 	var asking sync.WaitGroup
 	for i, id := range others {
@@ -83,18 +90,42 @@ func (p *redisPart) exchangeDefinitions(ctx context.Context, own definitions) (e
 	return nil
 }
 
-// ShareDefinitions implements redis.Cluster.
+// ShareDefinitions implements redis.Cluster. With one owner it outlasts the death of a replica, as a write does.
 func (m *redisMembership) ShareDefinitions(save bool) error {
-	p, own := &m.node.redis, definitions{Save: save}
-	if m.Whole() {
+	p, began := &m.node.redis, time.Now()
+	for {
+		err := p.exchangeDefinitions(context.Background(), p.ownDefinitions(save), p.liveOthers())
+		if err == nil {
+			return nil
+		}
+		if !m.Whole() || !m.Owns(0) || time.Since(began) > sharingMax || p.functionSync.stopped.Load() {
+			p.requestFunctionSync()
+			return err
+		}
+		time.Sleep(sharingRetry)
+	}
+}
+
+// ownDefinitions returns what exchangeDefinitions sends besides the users.
+func (p *redisPart) ownDefinitions(save bool) definitions {
+	own := definitions{Save: save}
+	if p.node.replica.OneOwner() && p.node.redisEnv.Proxy() {
 		own.Libraries = p.server.LibraryVersions()
 		for i := range own.Libraries {
 			own.Libraries[i].Unsettled = false
 		}
 	}
-	err := p.exchangeDefinitions(context.Background(), own)
-	if err != nil {
-		p.requestFunctionSync()
+	return own
+}
+
+// reportSynced gives a new replica the owner's functions before it counts as a copy, and may become the owner.
+func (p *redisPart) reportSynced(ctx context.Context, c *topology.Copy) error {
+	if p.server != nil {
+		if own := p.ownDefinitions(false); len(own.Libraries) > 0 {
+			if err := p.exchangeDefinitions(ctx, own, []route.NodeID{c.To}); err != nil {
+				return err
+			}
+		}
 	}
-	return err
+	return p.node.member.ReportSynced(ctx, c)
 }

@@ -25,6 +25,7 @@ const (
 type functionSync struct {
 	wake    chan struct{}
 	started atomic.Bool // the node has loaded its own libraries
+	stopped atomic.Bool
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 }
@@ -65,6 +66,7 @@ func (p *redisPart) startFunctionSync() {
 }
 
 func (p *redisPart) stopFunctionSync() {
+	p.functionSync.stopped.Store(true)
 	if f := &p.functionSync; f.cancel != nil {
 		f.cancel()
 		f.running.Wait()
@@ -99,7 +101,7 @@ func (p *redisPart) runFunctionSync(ctx context.Context) {
 func (p *redisPart) syncFunctions(ctx context.Context) (again bool) {
 	self, replies := p.node.member.Self(), p.node.member.CollectReports(ctx, member.ReportFunctions)
 	again = len(replies) <= len(p.node.member.Serving()) // gossip has not found all of them yet
-	again = p.exchangeDefinitions(ctx, definitions{}) != nil || again
+	again = p.exchangeDefinitions(ctx, definitions{}, p.liveOthers()) != nil || again
 	for _, report := range replies {
 		if report.Node == self {
 			continue

@@ -51,6 +51,7 @@ type Config struct {
 	Copied        func() int64                                     // bytes that this node has copied to others
 	Empty         bool                                             // the process has begun without any key
 	Writes        func() (stalled time.Duration, lacksCopies bool) // why this node acknowledges no writes
+	Serves        func() bool                                      // this node executes the requests of a cluster with one owner; may be nil
 	Lost          func() int64                                     // changes received from nodes that no longer owned their slots
 	SwapDataOwner func(name string) (before string)                // records which membership the data directory belongs to, and returns the previous one; nil: it stores no replicas
 	Left          func(id route.NodeID)                            // a node has left, died or moved, so its replies will not come

@@ -36,6 +36,9 @@ func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request 
 }
 
 func (n *Node) answerQuery(name string, request []byte) ([]byte, error) {
+	if name == queryServes {
+		return n.answerServes()
+	}
 	answer := n.config.Queries[name]
 	if answer == nil {
 		return nil, ErrUnknownQuery

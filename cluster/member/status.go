@@ -204,9 +204,9 @@ func (n *Node) Handler() http.Handler {
 	mux.HandleFunc("GET "+PathCheck, func(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, n.CollectReports(r.Context(), ReportCheck), nil)
 	})
-	mux.HandleFunc("GET "+PathHealth, func(w http.ResponseWriter, _ *http.Request) {
-		if s := n.Status(); s.WriteProblem() != "" {
-			http.Error(w, s.WriteProblem(), http.StatusServiceUnavailable)
+	mux.HandleFunc("GET "+PathHealth, func(w http.ResponseWriter, r *http.Request) {
+		if err := n.checkHealth(r.Context()); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
 		fmt.Fprintln(w, "ok")

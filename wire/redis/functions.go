@@ -7,6 +7,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/rdb"
 	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/resp"
 	"github.com/pandabeardb/panda/wire/redis/script"
 )
 
@@ -49,7 +50,7 @@ func functionLoad(c *command.Call) {
 		c.Error(err.Error())
 		return
 	}
-	c.BulkString(l.Name)
+	replyWhenReplicated(c, func(w *resp.Writer) { w.BulkString(l.Name) })
 }
 
 func functionDelete(c *command.Call) {
@@ -57,13 +58,13 @@ func functionDelete(c *command.Call) {
 		c.Error(err.Error())
 		return
 	}
-	c.OK()
+	replyWhenReplicated(c, (*resp.Writer).OK)
 }
 
 func functionFlush(c *command.Call) {
 	if flushes(c) {
 		_ = of(c).worker.server.changeLibraries("", true, false) // nothing can be in the way
-		c.OK()
+		replyWhenReplicated(c, (*resp.Writer).OK)
 	}
 }
 
@@ -222,5 +223,5 @@ func functionRestore(c *command.Call) {
 		c.Error(text)
 		return
 	}
-	c.OK()
+	replyWhenReplicated(c, (*resp.Writer).OK)
 }

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/resp"
 	"github.com/pandabeardb/panda/wire/redis/script"
 )
 
@@ -59,8 +61,15 @@ func (srv *Server) versionChanges(before map[string]*script.Library) {
 		}
 	}
 	srv.setVersions(versions)
-	if len(versions) > 0 && srv.env.Cluster.Whole() {
-		go srv.env.Cluster.ShareDefinitions(false)
+}
+
+// replyWhenReplicated answers a command that has changed libraries. With one owner no other node has executed it, so
+// the reply waits until the live ones have the change.
+func replyWhenReplicated(c *command.Call, reply func(*resp.Writer)) {
+	if srv := of(c).worker.server; srv.isMember() && srv.env.Cluster.Whole() {
+		replyWhenShared(c, false, reply)
+	} else {
+		reply(&c.Writer)
 	}
 }
 

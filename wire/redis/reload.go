@@ -90,5 +90,9 @@ func (w *worker) load(saver *rdb.Saver, flush, merge bool) error {
 	if err := r.Err(); err != nil {
 		return err
 	}
-	return w.server.loadFunctions(r.Functions, flush, merge)
+	err = w.server.loadFunctions(r.Functions, flush, merge)
+	if srv := w.server; srv.isMember() && srv.env.Cluster.Whole() {
+		go srv.env.Cluster.ShareDefinitions(false)
+	}
+	return err
 }

@@ -206,7 +206,7 @@ func (s *session) listens() bool {
 
 // sleep is the answer of a session whose command waits.
 func (s *session) sleep(out *wire.Out) wire.Next {
-	if s.fetches.Awaits() {
+	if s.fetches.Awaits() || s.waiter != nil && s.waiter.inBackground { // both end by themselves, also for a client that has closed
 		return wire.Wait
 	}
 	if s.postponed != nil {

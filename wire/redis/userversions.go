@@ -111,7 +111,7 @@ func (srv *Server) SaveUsers() error {
 	return nil
 }
 
-// replyWhenShared answers a command that has changed users, or saved them, once the other live nodes have done so, too.
+// replyWhenShared answers a command that has changed users or functions, or saved users, once the other live nodes have done so, too.
 func replyWhenShared(c *command.Call, save bool, reply func(*resp.Writer)) {
 	s := of(c)
 	if !s.worker.server.isMember() {

@@ -40,6 +40,8 @@ type waiter struct {
 	done    atomic.Bool   // its reply is in the client's mail
 	synced  atomic.Bool   // of WAITAOF: the log has been synced
 	failed  atomic.Bool   // and is an error
+
+	inBackground bool // it waits for session.background, not for keys
 }
 
 // wait has the command that has just run wait for its keys, which are locked.
@@ -58,7 +60,7 @@ func (s *session) wait(row *command.Spec, args [][]byte) {
 	s.waiter = t
 	w.server.waiters.Add(t, t.keys, t.targets)
 	if rest := s.background; rest != nil {
-		s.background = nil
+		s.background, t.inBackground = nil, true
 		go func() {
 			if reply := rest(t); t.claimed.CompareAndSwap(false, true) {
 				t.end(reply)

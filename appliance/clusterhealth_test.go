@@ -1,0 +1,70 @@
+package appliance
+
+import (
+	"io"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
+)
+
+func hasHealth(n *clusterProcess, status string) bool {
+	return isAnswered(n.admin, "GET /cluster/health HTTP/1.0\r\nHost: localhost\r\n", "HTTP/1.0 "+status)
+}
+
+func TestNodeOutsideAClusterIsUnhealthy(t *testing.T) {
+	testenv.LongOnly(t)
+	n := launchNode(t, "a")
+	until(t, "bad health", func() bool { return hasHealth(n, "503") })
+	n.order(t, "init", "--one-owner")
+	until(t, "good health", func() bool { return hasHealth(n, "200") })
+}
+
+// Right after FUNCTION LOAD, two nodes lose their memory while the third is paused. They serve nothing until it is back.
+func TestFunctionsAndHealthWithTheLastCopy(t *testing.T) {
+	testenv.LongOnly(t)
+	nodes, redis := launchOneOwner(t, "quorum")
+	owner := redistest.Connect(t, "tcp", redis[0])
+	wantReply(t, owner, "+OK", "set", "key", "1")
+	wantReply(t, owner, "lib", "function", "load", "#!lua name=lib\nredis.register_function('f', function() return 7 end)")
+	nodes[2].pause(t)
+	for _, n := range nodes[:2] {
+		n.Process.Kill()
+		n.exit(t)
+	}
+	for _, n := range nodes[:2] {
+		launchProgram(t, exec.Command(n.Path, n.Args[1:]...))
+	}
+	until(t, "a refusal", func() bool { return isAnswered(redis[0], "get key", "-CLUSTERDOWN") })
+	for _, n := range nodes[:2] {
+		if !hasHealth(n, "503") {
+			t.Error("a node that serves no keys is healthy")
+		}
+	}
+	nodes[2].Process.Signal(syscall.SIGCONT)
+	for i, n := range nodes {
+		until(t, "good health", func() bool { return hasHealth(n, "200") })
+		until(t, "the function", func() bool { return isAnswered(redis[i], "fcall f 0", ":7") })
+	}
+}
+
+// FUNCTION LOAD waits for a paused replica until that counts as dead. What its client sent before it closed is executed.
+func TestFunctionLoadOutlastsAReplica(t *testing.T) {
+	testenv.LongOnly(t)
+	nodes, redis := launchOneOwner(t, "quorum")
+	nodes[2].pause(t)
+	var clients []io.Reader
+	for i, name := range []string{"a", "b"} {
+		c := sendRequests(t, redis[i], strings.ReplaceAll(`function load "#!lua name=N\nredis.register_function('N', function() return 7 end)"`+"\r\nfcall N 0", "N", name))
+		c.CloseWrite()
+		clients = append(clients, c)
+	}
+	for _, c := range clients {
+		if replies, err := io.ReadAll(c); !strings.HasPrefix(string(replies), "$1\r\n") || !strings.HasSuffix(string(replies), ":7\r\n") {
+			t.Errorf("got %q, %v", replies, err)
+		}
+	}
+}

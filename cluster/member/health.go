@@ -1,0 +1,41 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// queryServes asks the one owner whether it executes requests. It answers with an error if not.
+const queryServes = "serves"
+
+// servesTimeout is below the usual timeout of a load balancer's check.
+const servesTimeout = time.Second
+
+// checkHealth returns why clients should go to another node, or nil. With many owners, the slots of a dead one do not
+// count: every node lacks them, and all other keys work.
+func (n *Node) checkHealth(ctx context.Context) error {
+	s := n.Status()
+	switch {
+	case s.Self == 0:
+		return errors.New("this node is in no cluster")
+	case s.WriteProblem() != "":
+		return errors.New(s.WriteProblem())
+	case s.Owner == 0:
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, servesTimeout)
+	defer cancel()
+	if _, err := n.Query(ctx, s.Owner, queryServes, nil); err != nil && !errors.Is(err, ErrUnknownQuery) {
+		return fmt.Errorf("node %d owns all keys: %w", s.Owner, err)
+	}
+	return nil
+}
+
+func (n *Node) answerServes() ([]byte, error) {
+	if n.config.Serves != nil && !n.config.Serves() {
+		return nil, errors.New("it does not serve them yet")
+	}
+	return nil, nil
+}
