@@ -31,6 +31,7 @@ var popKinds = []popKind{
 	{"sadd q job", "spop q", "smembers q", "job"},
 	{"sadd q job other", "spop q 1", "scard q", ":2"},
 	{"sadd q job", "spop q 3", "smembers q", "job"},
+	{"rpush q a job", "multi\r\nlpop q\r\nlpop q\r\nllen q\r\nexec", "lrange q 0 -1", "a\r\n$3\r\njob"},
 }
 
 func sendRequests(t *testing.T, address, requests string) *net.TCPConn {
@@ -178,4 +179,29 @@ func TestStopOfTheOwnerUndoesNoPop(t *testing.T) {
 	next := redistest.Connect(t, "tcp", redis[2])
 	next.Call("blpop", "nothing", "1")
 	wantReply(t, next, fmt.Sprintf(":%d\r\n", jobs-popped.Load()), "llen", "q")
+}
+
+// The owner stops right after the pops of clients that do not read. Each job is in what they read later, or in its list.
+func TestStopOfTheOwnerLosesNoUnreadPop(t *testing.T) {
+	testenv.LongOnly(t)
+	const jobs, size = 100, 100_000
+	nodes, redis := launchOneOwner(t, "quorum")
+	owner := redistest.Connect(t, "tcp", redis[0])
+	for _, address := range redis[:2] {
+		owner.Call(append([]string{"rpush", address}, slices.Repeat([]string{strings.Repeat("j", size)}, jobs)...)...)
+	}
+	var workers []*net.TCPConn
+	for _, address := range redis[:2] {
+		popped := changedSince(owner)
+		workers = append(workers, sendRequests(t, address, strings.Repeat("lpop "+address+"\r\n", jobs)+"ping"))
+		until(t, "the first pop", popped)
+	}
+	nodes[0].Process.Signal(syscall.SIGTERM)
+	nodes[0].exit(t)
+	for i, worker := range workers {
+		replies, _ := io.ReadAll(worker)
+		missing := jobs - bytes.Count(replies, []byte("j"))/size
+		request := fmt.Sprintf(`eval "return redis.call('llen', KEYS[1]) >= %d" 1 %s`, missing, redis[i])
+		until(t, fmt.Sprint(missing, " jobs in their list"), func() bool { return isAnswered(redis[2], request, ":1") })
+	}
 }

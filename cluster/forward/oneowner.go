@@ -18,6 +18,9 @@ import (
 // ownerWaitMS is how long a client waits for an owner: longer than the failover of a silent host.
 const ownerWaitMS = 10_000
 
+// receiptWaitMS bounds how long a former owner keeps a connection for its receipt. The handover ends sooner.
+const receiptWaitMS = 800
+
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"
 
 // ErrWrongType means that a key holds another type by now.
@@ -60,7 +63,8 @@ type wholeState struct {
 	waitUntilMS int64        // nonzero while input waits for an owner
 	dialAtMS    int64
 
-	ended bool // the session or its input has ended while deliveries were open: see awaitReceipt
+	ended    bool  // the session or its input has ended while deliveries were open: see awaitReceipt
+	leftAtMS int64 // when the session noticed another owner
 }
 
 // OpenRedisTunnel creates the session for a client of another node.
@@ -136,13 +140,21 @@ func (s *redisSession) beginReceipt() bool {
 	return s.whole.ended
 }
 
-// awaitReceipt keeps a connection open after QUIT or the end of its input, until it shows whether the client got its
-// popped elements. One that closed while a reply was on its way answers that with a reset.
-func (s *redisSession) awaitReceipt() wire.Next {
-	if _, broken := link.SocketState(s.peer.FD); broken || !s.isOwner() {
+// awaitReceipt keeps a connection open after QUIT, the end of its input or a change of owner, until it shows whether the
+// client got its popped elements. One that closed while a reply was on its way answers that with a reset.
+func (s *redisSession) awaitReceipt(nowMS int64) wire.Next {
+	if _, broken := link.SocketState(s.peer.FD); broken {
 		return wire.Cut
 	}
-	if s.localSession.SettleDeliveries(); !s.localSession.HasOpenDeliveries() {
+	switch w := &s.whole; {
+	case w.leftAtMS == 0 && s.isOwner():
+		s.localSession.SettleDeliveries()
+	case w.leftAtMS == 0:
+		w.leftAtMS = nowMS
+	case nowMS-w.leftAtMS > receiptWaitMS:
+		return wire.Close
+	}
+	if !s.localSession.HasOpenDeliveries() {
 		return wire.Close
 	}
 	s.relay.wakeLater()
@@ -152,7 +164,7 @@ func (s *redisSession) awaitReceipt() wire.Next {
 func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
 	w := &s.whole
 	if w.ended {
-		return s.awaitReceipt()
+		return s.awaitReceipt(out.NowMS)
 	}
 	if w.waitUntilMS != 0 {
 		if next, ok := s.findOwner(out); !ok {
@@ -173,7 +185,10 @@ func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
 // leave ends a session whose node is no longer the owner. A blocked command that was served gets its reply.
 func (s *redisSession) leave(out *wire.Out) wire.Next {
 	s.localSession.Abandon()
-	s.localSession.Resume(out)
+	if s.localSession.Resume(out); s.beginReceipt() {
+		s.whole.leftAtMS = out.NowMS
+		return wire.Wait
+	}
 	return wire.Close
 }
 

@@ -20,10 +20,6 @@ const (
 	// silentMax is how long a client's host may ignore what is sent to it, while the owner asks, before it is disconnected.
 	// A client that merely does not read is not silent: its host answers window probes.
 	silentMax = 10 * time.Second
-	// silentAtClose replaces it when the server closes the connection. A healthy host leaves the first probes unanswered.
-	silentAtClose = 3 * time.Second
-	// askedWithin is how recently the owner has asked about a client that has unsettled deliveries.
-	askedWithin = time.Second
 )
 
 // receipts knows the watches of this node's clients by their IDs.
@@ -45,8 +41,6 @@ type socketWatch struct {
 	mu          sync.Mutex // the socket stays open while it is held, unless last is final
 	last        link.Receipt
 	silentSince time.Time
-	askedAt     time.Time
-	hasEnded    bool
 }
 
 // watch begins to follow a socket. pendingBytes of earlier output have yet to be written to it.
@@ -85,7 +79,6 @@ func (w *socketWatch) receipt() link.Receipt {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.update()
-	w.askedAt = time.Now()
 	return w.last
 }
 
@@ -95,14 +88,14 @@ func (w *socketWatch) update() {
 		return
 	}
 	peer, ok := link.ReadPeerState(w.fd)
-	if w.hasEnded = peer.HasEnded; peer.HasFinished {
+	if peer.HasFinished {
 		w.last.State = link.ClientFinished
 	}
 	switch w.advance(peer.AckedBytes); {
 	case !ok:
 		w.last.Bytes = math.MaxUint64
 	case peer.IsBroken:
-		w.end(wire.ByError, 0)
+		w.end(wire.ByError)
 	case peer.HasEnded: // a reset that follows silence is from a client that has given up meanwhile
 	case !peer.IsSilent:
 		w.silentSince = time.Time{}
@@ -128,32 +121,26 @@ func (w *socketWatch) endInput() {
 	}
 }
 
-// end makes the last receipt. flushedBytes of output will be written even after an orderly close.
-func (w *socketWatch) end(why wire.Reason, flushedBytes uint64) {
-	written, _ := link.BytesWritten(w.fd)
-	isSilent, isBroken := !w.silentSince.IsZero(), w.hasEnded || why == wire.ByError
+// end makes the last receipt. Only acknowledged bytes count, unless the client has reset the connection: a reset
+// acknowledges nothing, and some clients end every connection with one.
+func (w *socketWatch) end(why wire.Reason) {
 	switch {
 	case !w.isTCP && why == wire.ByError: // a write has failed, or the client has left output unread
 		w.last = link.Receipt{}
-	case isSilent && time.Since(w.silentSince) > silentAtClose && time.Since(w.askedAt) < askedWithin:
-		link.Abort(w.fd) // what is not acknowledged by now must never arrive
-		w.last.State = link.ClientClosed
-	case isBroken && (isSilent || w.last.State == link.ClientFinished):
-		w.last.State = link.ClientClosed
-	case why == wire.ByError:
+	case why == wire.ByError && w.silentSince.IsZero() && w.last.State != link.ClientFinished:
+		written, _ := link.BytesWritten(w.fd)
 		w.advance(written - min(written, link.BytesUnsent(w.fd)))
 		w.last.State = link.ClientReset
 	default:
-		w.advance(max(written, w.before+flushedBytes))
 		w.last.State = link.ClientClosed
 	}
 }
 
 // close is called while the socket is still open.
-func (w *socketWatch) close(why wire.Reason, flushedBytes uint64) {
+func (w *socketWatch) close(why wire.Reason) {
 	w.mu.Lock()
 	if w.update(); !w.last.IsFinal() {
-		w.end(why, flushedBytes)
+		w.end(why)
 	}
 	last := w.last
 	w.mu.Unlock()

@@ -404,7 +404,7 @@ func (s *redisSession) Close(why wire.Reason) {
 		t.Close(why)
 	}
 	if w := s.whole.client; w != nil {
-		w.close(why, 0)
+		w.close(why)
 	}
 	s.current.Close(why)
 }

@@ -46,13 +46,12 @@ type tunnel struct {
 
 	client *socketWatch
 
-	passedBytes uint64      // of replies, to the loop
-	throttled   bool        // input was left unread
-	deposed     bool        // tunnelGrace is running
-	answered    bool        // a reply has followed the last input
-	bulkAt      time.Time   // see tunnelBulkMin
-	watch       *time.Timer // see tunnelWatch
-	broken      bool        // it has found a reset
+	throttled bool        // input was left unread
+	deposed   bool        // tunnelGrace is running
+	answered  bool        // a reply has followed the last input
+	bulkAt    time.Time   // see tunnelBulkMin
+	watch     *time.Timer // see tunnelWatch
+	broken    bool        // it has found a reset
 
 	mu         sync.Mutex
 	changed    sync.Cond
@@ -241,7 +240,6 @@ func (t *tunnel) Resume(out *wire.Out) wire.Next {
 		t.changed.Broadcast()
 	}
 	if len(t.replies) > 0 {
-		t.passedBytes += uint64(len(t.replies))
 		out.Buf, t.replies, t.answered = append(out.Buf, t.replies...), emptied(t.replies), true
 	}
 	t.throttled = t.throttled && len(t.requests) >= tunnelInputMax
@@ -262,7 +260,7 @@ func (t *tunnel) Resume(out *wire.Out) wire.Next {
 
 // Close implements wire.Session.
 func (t *tunnel) Close(why wire.Reason) {
-	t.client.close(why, t.passedBytes)
+	t.client.close(why)
 	t.cancel()
 	t.mu.Lock()
 	defer t.mu.Unlock()

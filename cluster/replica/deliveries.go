@@ -37,6 +37,10 @@ const (
 	// process, and does not count.
 	reviewEvery  = 20 * time.Millisecond
 	reviewGapMax = 100 * time.Millisecond
+	// An owner that hands over waits up to handoverReceiptsMax for receipts. A host may delay its acknowledgement by 200 ms.
+	handoverReceiptsMax, handoverReviewEvery = 400 * time.Millisecond, 2 * time.Millisecond
+	// So many settled deliveries, each with at most so large a buffer, are kept for reuse.
+	spareMax, spareBytesMax = 1024, 4 << 10
 	// pushRetry is the delay after a key has refused an element.
 	pushRetry = 200 * time.Millisecond
 	// One request puts back at most pushElementsMax elements, and ends with the one that exceeds pushBytesMax.
@@ -57,6 +61,7 @@ type deliveries struct {
 	owning     bool // unsettled includes what earlier owners left
 	last       uint64
 	unsettled  map[uint64]*openDelivery
+	spare      []*openDelivery
 	unsent     []byte // entries
 	reviewedAt time.Time
 	pushing    bool
@@ -119,10 +124,7 @@ func (d *openDelivery) applyReceipt(receipt link.Receipt, askedAt time.Time, v *
 
 // Deliver implements command.Deliveries.
 func (r *Replicator) Deliver(client, endBytes uint64, db uint16, source uint8, blocking, afterPause bool, key, element []byte) (id uint64) {
-	both, now := slices.Concat(key, element), time.Now()
-	d := &openDelivery{Delivery: Delivery{db, source, both[:len(key)], both[len(key):]}, client: client, endBytes: endBytes, blocking: blocking, poppedAt: now}
-	d.mayBeAbandoned = blocking && afterPause
-	x := &r.deliveries
+	x, now := &r.deliveries, time.Now()
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if source > lastListSource {
@@ -134,7 +136,20 @@ func (r *Replicator) Deliver(client, endBytes uint64, db uint16, source uint8, b
 		}
 	}
 	x.inherit()
+	d := x.takeSpare()
+	both := append(append(slices.Grow(d.Key[:0], len(key)+len(element)), key...), element...)
+	*d = openDelivery{Delivery: Delivery{db, source, both[:len(key)], both[len(key):]}, client: client, endBytes: endBytes, blocking: blocking, poppedAt: now}
+	d.mayBeAbandoned = blocking && afterPause
 	return x.open(d)
+}
+
+// takeSpare returns a delivery whose Key is a buffer for reuse.
+func (x *deliveries) takeSpare() (d *openDelivery) {
+	if len(x.spare) == 0 {
+		return new(openDelivery)
+	}
+	d, x.spare = x.spare[len(x.spare)-1], x.spare[:len(x.spare)-1]
+	return d
 }
 
 func (x *deliveries) open(d *openDelivery) (id uint64) {
@@ -207,9 +222,14 @@ func (r *Replicator) Return(ids []uint64) {
 }
 
 func (x *deliveries) settle(id uint64) {
-	if _, ok := x.unsettled[id]; ok {
-		delete(x.unsettled, id)
-		x.unsent = appendSettled(x.unsent, id)
+	d := x.unsettled[id]
+	if d == nil {
+		return
+	}
+	delete(x.unsettled, id)
+	x.unsent = appendSettled(x.unsent, id)
+	if !d.returned && len(x.spare) < spareMax && cap(d.Key) <= spareBytesMax { // putBack reads a returned one without the mutex
+		x.spare = append(x.spare, d)
 	}
 }
 
@@ -226,28 +246,41 @@ func (snd *sender) cut() {
 }
 
 // settleForHandover is called when the loops have stopped executing requests under the given states. If this node passes
-// its slots on in order, it still writes all replies, so the next owner must not undo the pops. Blocking ones stay
-// unsettled, since their workers lose the connections on which they record their jobs. So do those of a client whose
-// replies are held up, which may never get them.
+// its slots on in order, it still writes all replies, and waits for their receipts so that the next owner does not undo
+// the pops. It does not wait for blocking ones, since their workers lose the connections on which they record their jobs.
 func (snd *sender) settleForHandover(states []*topology.State) {
-	self, x := snd.env.Self(), &snd.r.deliveries
+	self := snd.env.Self()
 	hasFailed := func(s *topology.State) bool { m := s.Member(self); return m != nil && m.Down && !m.Resigned }
 	if snd.env.Confirmed == nil || states[len(states)-1].Table.Owner(0) == self || slices.ContainsFunc(states, hasFailed) {
 		return
 	}
+	for began := time.Now(); snd.settleReceived() && time.Since(began) < handoverReceiptsMax; snd.pumpFollowers() {
+		select {
+		case <-time.After(handoverReviewEvery):
+			snd.flush()
+		case <-snd.r.stop:
+			return
+		}
+	}
+}
+
+// settleReceived is a review in which no time passes. It reports whether a non-blocking pop still awaits its receipt.
+func (snd *sender) settleReceived() (awaits bool) {
+	x := &snd.r.deliveries
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	now, isSlow := time.Now(), map[uint64]bool{}
-	for _, d := range x.unsettled {
-		if !d.blocking && now.Sub(d.poppedAt) > settleAfter/2 {
-			isSlow[d.client] = true
-		}
-	}
+	v := review{time.Now(), 0, map[uint64]link.Receipt{}, map[uint64]bool{}}
 	for id, d := range x.unsettled {
-		if !d.blocking && !d.returned && d.replied && !isSlow[d.client] && (snd.env.Confirmed.Load() >= d.barrier || !snd.isStalled(now)) {
+		switch {
+		case d.blocking || d.returned:
+		case snd.reviewDelivery(d, &v):
 			x.settle(id)
+		default:
+			awaits = true
 		}
 	}
+	snd.r.askReceipts(v.others)
+	return awaits
 }
 
 // isStalled reports whether replies have been waiting for the replicas unusually long.

@@ -50,3 +50,15 @@ func TestReceiptsDecideDeliveries(t *testing.T) {
 		}
 	}
 }
+
+func TestTrackingAPopAllocatesNothing(t *testing.T) {
+	r, key, element := &Replicator{}, []byte("queue"), []byte("job")
+	x := &r.deliveries
+	allocations := testing.AllocsPerRun(1000, func() {
+		x.settle(r.Deliver(1, 1, 0, 1, false, false, key, element))
+		x.unsent = x.unsent[:0]
+	})
+	if allocations != 0 {
+		t.Errorf("%v allocations", allocations)
+	}
+}

@@ -21,6 +21,9 @@ const (
 	lastListSource  = 2 // release 1.0.0-rc1 takes any other source for a list's
 )
 
+// unsentKeptMax bounds the buffer of entries that is kept for reuse.
+const unsentKeptMax = 256 << 10
+
 // allDeliveries is the ID whose settlement begins a whole list.
 const allDeliveries = 0
 
@@ -76,7 +79,10 @@ func (snd *sender) sendDeliveries() {
 		x.resign()
 	}
 	entries, epoch := x.unsent, snd.epoch
-	if x.unsent = nil; !x.owning || !snd.owned.has(0) {
+	if x.unsent = x.unsent[:0]; cap(x.unsent) > unsentKeptMax {
+		x.unsent = nil
+	}
+	if !x.owning || !snd.owned.has(0) {
 		return
 	}
 	if snd.leaving != nil && snd.leaving[0] != 0 {

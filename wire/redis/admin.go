@@ -14,10 +14,9 @@ import (
 
 func timeNow(c *command.Call) {
 	us := sinceEpochMicros()
-	if c.Scripted && !c.Redis70 { // time stands still in a script
-		r := of(c).worker.script
-		r.timeUS = cmp.Or(r.timeUS, us)
-		us = r.timeUS
+	if w := of(c).worker; w.locked && !c.Redis70 { // time stands still in a transaction or script
+		w.timeUS = cmp.Or(w.timeUS, us)
+		us = w.timeUS
 	}
 	c.Array(2)
 	c.BulkInt(us / 1e6)

@@ -50,7 +50,9 @@ func (s *session) Deliver(c *command.Call, from command.Source, key, element []b
 		if s.replies != repliesOn {
 			return true // nobody wants the element
 		}
-		endBytes = x.outputBytes + uint64(len(c.Buf)-x.turnStart)
+		if !c.OnlyPops { // a client needs all of EXEC's reply
+			endBytes = x.outputBytes + uint64(len(c.Buf)-x.turnStart)
+		}
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()

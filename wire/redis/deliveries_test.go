@@ -2,6 +2,7 @@ package redis
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -52,6 +53,22 @@ func TestDeliveriesOfASession(t *testing.T) {
 	for _, f.isHeld = range []bool{true, false} {
 		if worker.call("ping"); s.HasOpenDeliveries() != f.isHeld {
 			t.Errorf("held %v: open deliveries %v", f.isHeld, !f.isHeld)
+		}
+	}
+}
+
+// A transaction's pops can go back if that undoes all of it. They end with its whole reply.
+func TestDeliveriesOfATransaction(t *testing.T) {
+	for other, tracked := range map[string]int{"llen q": 2, "rpop q": 3, "incr n": 0, "eval return 0": 0, "rpoplpush q q": 0} {
+		f, worker := &fakeDeliveries{}, newRig(t).dial()
+		worker.call("rpush", "q", "a", "b", "c")
+		worker.session.(*session).TrackDeliveries(f, 1)
+		output := 0
+		for _, request := range []string{"multi", "lpop q", "blpop q 0", other, "exec"} {
+			output += len(worker.call(strings.Fields(request)...))
+		}
+		if want := slices.Repeat([]uint64{uint64(output)}, tracked); !slices.Equal(f.ends, want) {
+			t.Errorf("with %s, the deliveries end at %v, want %v", other, f.ends, want)
 		}
 	}
 }

@@ -154,6 +154,11 @@ func infoMemory(w *worker, i *infoWriter) {
 	heaps := srv.scriptHeapBytes()
 	scripts, scriptBytes := srv.scripts.Size()
 	libraries, functions := srv.libraries.Size()
+	libraryBytes := int64(0)
+	for _, l := range srv.libraries.All() {
+		libraryBytes += int64(len(l.Text))
+	}
+	codeBytes := int64(scriptBytes) + libraryBytes
 	i.lines("used_memory", used, "used_memory_human", stats.HumanBytes(used), "used_memory_rss", rss, "used_memory_rss_human", stats.HumanBytes(rss),
 		"used_memory_peak", peak, "used_memory_peak_human", stats.HumanBytes(peak), "used_memory_peak_perc", fmt.Sprintf("%.2f%%", float64(used)/float64(peak)*100),
 		"used_memory_overhead", usedAtStart, "used_memory_startup", usedAtStart, "used_memory_dataset", used-usedAtStart,
@@ -161,7 +166,8 @@ func infoMemory(w *worker, i *infoWriter) {
 		"allocator_allocated", used, "allocator_active", used, "allocator_resident", rss, "total_system_memory", totalMemory(), "total_system_memory_human", stats.HumanBytes(totalMemory()),
 		"used_memory_lua", heaps, "used_memory_vm_eval", heaps, "used_memory_lua_human", stats.HumanBytes(heaps), "used_memory_scripts_eval", scriptBytes, "number_of_cached_scripts", scripts,
 		"number_of_functions", functions, "number_of_libraries", libraries, "used_memory_vm_functions", 0, "used_memory_vm_total", heaps, "used_memory_vm_total_human", stats.HumanBytes(heaps),
-		"used_memory_functions", 0, "used_memory_scripts", 0, "used_memory_scripts_human", "0B", "maxmemory", limit, "maxmemory_human", stats.HumanBytes(limit),
+		"used_memory_functions", libraryBytes, "used_memory_scripts", codeBytes, "used_memory_scripts_human", stats.HumanBytes(codeBytes),
+		"maxmemory", limit, "maxmemory_human", stats.HumanBytes(limit),
 		"maxmemory_policy", srv.conf.Text("maxmemory-policy"), "allocator_frag_ratio", "1.00", "allocator_frag_bytes", 0, "allocator_rss_ratio", "1.00",
 		"allocator_rss_bytes", 0, "rss_overhead_ratio", "1.00", "rss_overhead_bytes", 0, "mem_fragmentation_ratio", fmt.Sprintf("%.2f", float64(rss)/float64(used)),
 		"mem_fragmentation_bytes", rss-used, "mem_not_counted_for_evict", 0, "mem_replication_backlog", 0, "mem_total_replication_buffers", 0,

@@ -166,3 +166,18 @@ func TestDBSizeOfAClusterNodeStopsNobody(t *testing.T) {
 		t.Errorf("DBSIZE: %q", got)
 	}
 }
+
+func TestTimeStandsStillInATransaction(t *testing.T) {
+	c := newRig(t).as72().dial()
+	var previous string
+	for range 2 {
+		for _, request := range [][]string{{"multi"}, {"time"}, {"debug", "sleep", "0.002"}, {"eval", "return redis.call('time')", "0"}} {
+			c.call(request...)
+		}
+		first, second, _ := strings.Cut(strings.TrimPrefix(c.call("exec"), "*3\r\n"), "+OK\r\n")
+		if first != second || first == previous {
+			t.Errorf("TIME was %q, then %q, and %q in the previous transaction", first, second, previous)
+		}
+		previous = first
+	}
+}

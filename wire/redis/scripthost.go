@@ -18,7 +18,6 @@ type scriptRun struct {
 	w        *worker
 	state    atomic.Int64 // the start by sinceStart, shifted left by runFlagBits, and the flags below
 	name     string       // of a function, or the script's SHA
-	timeUS   int64        // what TIME has answered; 0: it was not called
 	readOnly bool
 	allowOOM bool
 	args     [][]byte

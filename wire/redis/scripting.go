@@ -142,7 +142,9 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 	}
 	r := w.script
 	r.name, r.args, r.readOnly, r.allowOOM = name, c.Args, readOnly || flags.NoWrites, flags.AllowOOM
-	r.timeUS = 0
+	if !w.locked {
+		w.timeUS = 0
+	}
 	r.state.Or(kind)
 	if w.machine == nil || w.machine.IsRedis70() != c.Redis70 {
 		w.machine = script.NewMachineOf(c.Redis70)

@@ -48,6 +48,13 @@ func (t *transaction) queue(row *command.Spec, args [][]byte, user *acl.User) {
 	t.lacks |= ^row.Flags
 }
 
+// onlyPops reports whether putting back the popped elements would undo all of the transaction.
+func (t *transaction) onlyPops() bool {
+	return !slices.ContainsFunc(t.commands, func(q queued) bool {
+		return !q.row.Pops && (q.row.Flags&command.Write != 0 || q.row.Scripts)
+	})
+}
+
 func multi(c *command.Call) {
 	s := of(c)
 	if s.tx != nil {
@@ -118,7 +125,7 @@ func exec(c *command.Call) {
 	row, args, errors := c.Row, c.Args, c.Errors
 	start, wait := c.Start, c.MayWait
 	c.Array(len(t.commands))
-	w.locked, c.MayWait = true, false
+	w.locked, w.timeUS, c.MayWait, c.OnlyPops = true, 0, false, c.Tracked && t.onlyPops()
 	for _, q := range t.commands {
 		if !s.user.Free() {
 			if text := s.forbidden(q.row, q.args, "multi"); text != "" {
@@ -139,7 +146,7 @@ func exec(c *command.Call) {
 		w.run(q.row, q.args)
 		s.user = own
 	}
-	w.locked = false
+	w.locked, c.OnlyPops = false, false
 	w.unlock(nil)
 	c.Begin(row, args)
 	c.Start, c.MayWait, c.Errors = start, wait, errors // those of the commands are theirs

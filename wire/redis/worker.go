@@ -37,6 +37,7 @@ type worker struct {
 	countsSubscribers bool                      // it is counted in Server.subscriptions
 	oom               bool                      // there was no memory when the request began, see admit
 	locked            bool                      // keys are locked by who runs this command: EXEC, or a script
+	timeUS            int64                     // what TIME has answered in that EXEC or script; 0: it was not called
 	stale             []stale                   // copies that clients are to be told of
 	noted             int                       // how many of the changes were looked at for that
 	emptied           bool                      // it removed all keys of a database

@@ -32,7 +32,8 @@ type Call struct {
 	Scripted bool // a script runs it
 	Counted  bool // the error that it replies was counted where it happened, in a script
 
-	Tracked bool // the client has Deliveries
+	Tracked  bool // the client has Deliveries
+	OnlyPops bool // the command is part of a transaction that changes nothing except by pops
 
 	MayWait bool  // see Wait
 	Waits   bool  // the command waits for one of its keys, and has not replied

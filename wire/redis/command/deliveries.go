@@ -41,9 +41,9 @@ const (
 // packBytes of collected elements make one delivery.
 const packBytes = 64 << 10
 
-// Delivers reports whether pops must be passed to Deliver. Those of a transaction or script are not: to put one back
-// would undo a part of it.
-func (c *Call) Delivers() bool { return c.Tracked && c.MayWait }
+// Delivers reports whether pops must be passed to Deliver. Those of a script, or of a transaction with other changes,
+// are not: to put one back would undo a part of it.
+func (c *Call) Delivers() bool { return c.Tracked && (c.MayWait || c.OnlyPops) }
 
 // Deliver reports an element that the command has removed and written to its reply, if Delivers says so.
 func (c *Call) Deliver(from Source, key, element []byte) {

@@ -23,6 +23,7 @@ type Spec struct {
 	Walks             bool // it looks at all keys, one after the other: no script may have some meanwhile
 	Subscribes        bool // it changes subscriptions
 	CountsSubscribers bool // its reply depends on the subscriptions of other clients
+	Pops              bool // it removes elements, and only its reply has them
 	Scripts           bool // EVAL, FCALL or one of their kin, whose keys are not known before
 	ReadsFirst        bool // it writes, but looks its sources up as a read does: they count as hits or misses
 	Short             bool // its only key is Args[1], it never waits, and it needs nothing of the dispatcher but that key's lock
@@ -94,6 +95,8 @@ var walks = []string{"keys", "scan", "randomkey", "dbsize", "info", "memory|stat
 
 var everything = []string{"keys", "scan", "randomkey", "dbsize", "flushall", "flushdb", "swapdb", "sort", "sort_ro", "debug"}
 
+var pops = []string{"lpop", "rpop", "lmpop", "blpop", "brpop", "blmpop", "spop", "zpopmin", "zpopmax", "zmpop", "bzpopmin", "bzpopmax", "bzmpop"}
+
 var readsFirst = []string{
 	"getex", "getdel", "getset", "copy", "bitop", "pfmerge", "sort", "sinterstore", "sunionstore", "sdiffstore",
 	"zinterstore", "zunionstore", "zdiffstore", "zrangestore", "georadius", "georadiusbymember", "geosearchstore",
@@ -104,6 +107,7 @@ func (t *Table) add(r *Spec, have map[string]*Spec) {
 	r.Everything, r.Walks = slices.Contains(everything, r.Name), slices.Contains(walks, r.Name)
 	r.Scripts = r.Categories&CatScripting != 0 && r.Flags&MovableKeys != 0
 	r.Subscribes = strings.HasSuffix(r.Name, "subscribe")
+	r.Pops = slices.Contains(pops, r.Name)
 	r.CountsSubscribers = strings.HasSuffix(r.Name, "publish") || strings.HasPrefix(r.Name, "pubsub|")
 	r.ReadsFirst = slices.Contains(readsFirst, r.Name)
 	r.keys = keysOf[r.Name]
