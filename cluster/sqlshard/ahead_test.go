@@ -243,3 +243,45 @@ func TestFollowerWithOtherConvertedRowsHalts(t *testing.T) {
 		c.wantEverywhere("SELECT v FROM d.t", "0\n0")
 	})
 }
+
+func TestLocksOfReadersDoNotHoldUpRows(t *testing.T) {
+	simulate(t, 2, func(c *cluster) {
+		c.run(accounts + "; CREATE VIEW d.v AS SELECT * FROM d.t")
+		for _, n := range c.nodes {
+			for _, locks := range []string{"LOCK TABLES d.t READ", "SET autocommit = 0; LOCK TABLES d.v READ LOCAL, d.t READ LOCAL", "BEGIN; SELECT * FROM d.t LOCK IN SHARE MODE"} {
+				k, rows, position := c.connect(n, true), c.run("SELECT v FROM d.t"), c.run("SHOW MASTER STATUS")
+				k.run(locks)
+				for range 2 {
+					c.wantFlowing(c.followers()[0])
+					elapse(10 * time.Second)
+					k.want("SELECT v FROM d.t", rows)
+					k.want("SELECT v FROM d.t WHERE id = 2", strings.Fields(rows)[1])
+					if !strings.HasPrefix(locks, "BEGIN") {
+						k.want("COMMIT; SHOW MASTER STATUS", position)
+					}
+				}
+				k.want("UNLOCK TABLES; COMMIT; SELECT v FROM d.t", c.run("SELECT v FROM d.t"))
+				k.close()
+			}
+		}
+	})
+}
+
+func TestPreparedCopyFollowsCascades(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.nodes[2].deaf = true
+		c.run(family + "INSERT top VALUES (1, 1), (2, 2), (3, 3), (4, 4); INSERT middle SELECT id * 10, id FROM top; INSERT middle SELECT id + 1, up FROM middle")
+		n := c.nodes[1]
+		release := n.holdAlters()
+		_, outcome := c.begin("ALTER TABLE d.middle MODIFY id VARCHAR(9), ADD at DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6) FIRST")
+		c.run("USE d; DELETE FROM top WHERE id = 1; UPDATE top SET id = 7 WHERE id = 2; UPDATE top SET id = 8 WHERE id = 3; DELETE FROM top WHERE id = 8")
+		c.wantEverywhere("SELECT * FROM d.middle ORDER BY id", "20 7\n21 7\n40 4\n41 4")
+		copies := c.copies()
+		release()
+		c.check(<-outcome)
+		c.wantEverywhere("SELECT id, up FROM d.middle ORDER BY id", "20 7\n21 7\n40 4\n41 4")
+		if c.wantEqual(); n.alters.Load() != 1 || c.copies() != copies {
+			c.t.Errorf("the table was copied %d times, and a replica %d times", n.alters.Load(), c.copies()-copies)
+		}
+	})
+}

@@ -166,9 +166,10 @@ func TestReadersThatBlockTheLogAreEnded(t *testing.T) {
 		c.run(accounts)
 		follower := c.followers()[0]
 		for locks, change := range map[string]string{
-			"BEGIN; SELECT * FROM d.t":                    "ALTER TABLE d.t ADD w INT",
-			"BEGIN; SELECT * FROM d.t LOCK IN SHARE MODE": "UPDATE d.t SET v = v + 1",
-			"FLUSH TABLES WITH READ LOCK":                 "CREATE USER u",
+			"BEGIN; SELECT * FROM d.t":    "ALTER TABLE d.t ADD w INT",
+			"LOCK TABLES d.t READ":        "TRUNCATE d.t",
+			"LOCK TABLES mysql.user READ": "CREATE USER w",
+			"FLUSH TABLES WITH READ LOCK": "CREATE USER u",
 		} {
 			k, harmless := c.connect(follower, true), c.connect(follower, true)
 			k.run(locks)

@@ -281,6 +281,7 @@ func (c sqlConsensus) Propose(term uint64, data []byte) (uint64, error) {
 func (c sqlConsensus) Published(index uint64)              { c.group.Published(index) }
 func (c sqlConsensus) Leased(term uint64) bool             { return c.group.Leased(term) }
 func (c sqlConsensus) ReadIndex(ctx context.Context) error { return c.ReadBarrier(ctx) }
+func (c sqlConsensus) HasLeader() bool                     { return c.group.Status().Leader != 0 }
 func (c sqlConsensus) Resign()                             { c.group.Resign() }
 
 func (c sqlConsensus) Confirm(ctx context.Context, term uint64) error {

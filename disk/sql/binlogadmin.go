@@ -102,6 +102,9 @@ func (s *Session) showMaster(q *ast.Show, parameters []values.Value, out Output)
 		return false, nil
 	case q.What == ast.ShowMasterStatus:
 		end := shared.Log.Files().End()
+		if s.onlyReads() && s.locks.lockedTables != nil {
+			end = s.replica.pinnedAt
+		}
 		columns := []Column{results.StringColumn("File", 512), unsignedColumn("Position", 20), results.StringColumn("Binlog_Do_DB", 255), results.StringColumn("Binlog_Ignore_DB", 255)}
 		return true, s.sendRows(out, columns, []values.Value{stringValue(end.File), values.OfUint(end.Offset),
 			stringValue(strings.Join(shared.Filter.Do, ",")), stringValue(strings.Join(shared.Filter.Ignore, ","))})

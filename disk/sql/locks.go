@@ -171,13 +171,22 @@ func (s *Session) execLockTables(q *ast.LockTables) error {
 			return err
 		}
 	}
+	if s.onlyReads() {
+		if err := s.replica.pinTables(); err != nil {
+			return err
+		}
+	}
 	s.locks.lockedTables, s.locks.readLocalSnapshots = locked, snapshots
 	return s.locks.manager.MarkLockTables(&s.locks.owner)
 }
 
 // lockWithUnderlying locks a table for LOCK TABLES, together with the underlying tables of a view or MERGE table.
 func (s *Session) lockWithUnderlying(source *planner.Source, alias string, mode mdl.Mode, locked mdl.LockedTables, snapshots map[mdl.TableRef]*planner.Source) error {
-	if err := s.acquireMDL(source.Schema, source.Name, alias, mode); err != nil {
+	own, pinned := mode, s.onlyReads() && (source.View != nil || source.Table.Transactional())
+	if pinned {
+		own = mdl.SharedRead
+	}
+	if err := s.acquireMDL(source.Schema, source.Name, alias, own); err != nil {
 		return err
 	}
 	below, err := s.underlyingTables(source)
@@ -190,7 +199,7 @@ func (s *Session) lockWithUnderlying(source *planner.Source, alias string, mode 
 		}
 	}
 	name := mdl.NewTableRef(source.Schema, source.Name, alias)
-	if g, ok := source.Rows.(disk.ConcurrentInserter); mode == mdl.ReadLocal && source.View == nil {
+	if g, ok := source.Rows.(disk.ConcurrentInserter); own == mdl.ReadLocal && source.View == nil {
 		if !ok || !g.AppendsAtEnd() { // new rows would fill gaps between existing ones
 			if err := s.acquireMDL(source.Schema, source.Name, alias, mdl.ReadOnly); err != nil {
 				return err
@@ -200,7 +209,7 @@ func (s *Session) lockWithUnderlying(source *planner.Source, alias string, mode 
 		}
 	}
 	locked[name] = locked[name] || mode == mdl.Exclusive
-	if source.View == nil && isInnoDB(source.Table) && !s.variables.Autocommit && s.variables.Text("innodb_table_locks") == "ON" {
+	if source.View == nil && !pinned && isInnoDB(source.Table) && !s.variables.Autocommit && s.variables.Text("innodb_table_locks") == "ON" {
 		return s.txn.LockTable(source.Rows, mode == mdl.Exclusive)
 	}
 	return nil
@@ -243,6 +252,7 @@ func (s *Session) endLockTables() error {
 		return nil
 	}
 	err := s.txn.Commit()
+	s.txn.Unpin()
 	s.locks.lockedTables, s.locks.readLocalSnapshots = nil, nil
 	s.locks.releaseTransaction()
 	return err

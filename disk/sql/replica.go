@@ -46,6 +46,8 @@ type Consensus interface {
 	Resign()
 	// HandOver asks for a planned change of leader, if another replica is fit for it. It must not block.
 	HandOver()
+	// HasLeader reports whether this replica knows of a leader.
+	HasLeader() bool
 	// IsLastUsable reports whether no other voter could lead.
 	IsLastUsable() bool
 	// AllReadResults reports whether the releases of all nodes can apply entries that have results.

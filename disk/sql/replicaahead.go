@@ -139,11 +139,12 @@ func (c *notedCopy) share(old *planner.Source) {
 }
 
 // finish is called when the rows are copied, while other sessions can still read the table.
-func (c *notedCopy) finish() (err error) {
+func (c *notedCopy) finish() error {
 	if c == nil || !c.summed {
 		return nil
 	}
-	if c.step.Sum, err = c.session.sumCopy(c.made); err != nil || c.await == nil {
+	sum, err := c.session.sumCopy(c.made)
+	if c.step.Sum = sum.String(); err != nil || c.await == nil {
 		return err
 	}
 	return c.await()
@@ -151,9 +152,10 @@ func (c *notedCopy) finish() (err error) {
 
 // seal is called when no foreign key can change the rows any more.
 func (c *notedCopy) seal() (err error) {
-	if c != nil && c.summed && c.session.replica.copyCascades.Load() != c.cascaded {
-		c.step.Sum, err = c.session.sumRows(c.session.replica.closing, c.made)
+	if c == nil || !c.summed || c.session.replica.copyCascades.Load() == c.cascaded {
+		return nil
 	}
+	c.step.Sum, err = c.session.sumRows(c.session.replica.closing, c.made)
 	return err
 }
 
@@ -167,7 +169,7 @@ func (c *notedCopy) note(err error) error {
 }
 
 // sumCopy returns the sum of the rows that ALTER TABLE has committed to its copy.
-func (s *Session) sumCopy(made *planner.Source) (string, error) {
-	sum, err := s.sumRows(s.server.replica.closing, made)
+func (s *Session) sumCopy(made *planner.Source) (*rowSum, error) {
+	sum, err := s.scanSum(s.server.replica.closing, made)
 	return sum, errors.Join(err, s.txn.Commit())
 }

@@ -64,7 +64,7 @@ func (l *leaderStatement) prepare(ctx context.Context, w *alterWork) {
 		l.prepared = l.replica.prepare(w)
 	}
 	if l.prepared != nil {
-		l.prepared.await(ctx)
+		l.prepared.await(ctx.Done())
 	}
 }
 

@@ -3,8 +3,11 @@ package sql
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -16,13 +19,15 @@ const lockPollInterval = 20 * time.Millisecond
 // eval.NamedLocks.
 type leaderLocks struct {
 	session *Session
-	link    Link // nil between statements, unless it holds a lock
+	link    Link            // nil between statements, unless it holds a lock
+	linked  context.Context // of the link
+	sever   context.CancelFunc
 	holds   bool
 	failure error // of the running statement; ErrNotLeader lasts, and says that its lock is lost
 }
 
-func (l *leaderLocks) TryAcquire(name string, _ uint64) (ok bool, wait <-chan struct{}) {
-	if l.holds = l.call(deliverLock, name).Held; l.holds {
+func (l *leaderLocks) TryAcquire(name string, _ uint64, deadline time.Time) (ok bool, wait <-chan struct{}) {
+	if l.holds = l.call(deliverLock, name, deadline).Held; l.holds {
 		return true, nil
 	}
 	later := make(chan struct{})
@@ -32,13 +37,13 @@ func (l *leaderLocks) TryAcquire(name string, _ uint64) (ok bool, wait <-chan st
 
 func (l *leaderLocks) Release(uint64) {
 	if l.holds {
-		l.call(deliverUnlock, "")
+		l.call(deliverUnlock, "", time.Time{})
 		l.holds = l.failure != nil
 	}
 }
 
 func (l *leaderLocks) Holder(name string) (connection uint64, held bool) {
-	r := l.call(deliverHolder, name)
+	r := l.call(deliverHolder, name, time.Time{})
 	return r.Holder, r.Held
 }
 
@@ -47,46 +52,76 @@ func (l *leaderLocks) Failure() error { return l.failure }
 // confirm fails if the session has lost its lock. The front then closes the connection.
 func (l *leaderLocks) confirm() error {
 	if l.holds {
-		l.call(deliverHolder, "")
+		l.call(deliverHolder, "", time.Time{})
 	}
 	return l.failure
 }
 
-// call returns an empty Receipt after a failure. Without a lock it outlasts a change of leader.
-func (l *leaderLocks) call(action deliveryAction, name string) *Receipt {
+// call returns an empty Receipt after a failure. Without a lock it outlasts a change of leader. If there is none, it ends
+// at the deadline, unless that is zero. GET_LOCK has then timed out, which is no failure.
+func (l *leaderLocks) call(action deliveryAction, name string, deadline time.Time) *Receipt {
 	const attemptsMax = 2
 	s := l.session
 	d := &Delivery{Action: action, Database: s.schema, Lock: name, Connection: s.client.ID}
+	killed, holds, hasLeader := s.evalSession.Killed, l.holds, s.replica.consensus.HasLeader
+	givesUp := func() bool { // giving up releases the lock, which is lost anyway without a leader
+		return isClosed(killed) && (!holds || !hasLeader()) || !deadline.IsZero() && time.Now().After(deadline) && !hasLeader()
+	}
 	for attempt := 1; l.failure == nil; attempt++ {
-		r, err := l.send(d)
-		switch {
-		case err == nil:
+		r, gaveUp, err := l.send(d, givesUp)
+		if err == nil {
 			return r
+		}
+		switch l.close(); {
 		case l.holds:
 			l.failure = ErrNotLeader
+		case isClosed(killed):
+			l.failure = errno.New(errno.QueryInterrupted)
+		case gaveUp || errors.Is(err, ErrLinkLost) && !deadline.IsZero() && !hasLeader():
+			return &Receipt{}
 		case !errors.Is(err, ErrLinkLost) || attempt == attemptsMax:
 			l.failure = err
 		}
-		l.close()
 	}
 	return &Receipt{}
 }
 
 var errNoLeaderLocks = errno.New(errno.NotSupportedYet, "named locks on the read port until all nodes are upgraded")
 
-func (l *leaderLocks) send(d *Delivery) (_ *Receipt, err error) {
+func (l *leaderLocks) send(d *Delivery, givesUp func() bool) (r *Receipt, gaveUp bool, err error) {
 	server := l.session.server
 	if server.cluster == nil {
-		return nil, errNoLeaderLocks
+		return nil, false, errNoLeaderLocks
 	}
 	if l.link == nil {
-		if l.link, err = server.cluster.OpenLink(context.Background(), server.shard, ForLocks); isUnknownQuestion(err) {
-			return nil, errNoLeaderLocks
-		} else if err != nil {
-			return nil, err
+		l.linked, l.sever = context.WithCancel(context.Background())
+	}
+	stop := cancelWhen(givesUp, l.sever)
+	if l.link == nil {
+		if l.link, err = server.cluster.OpenLink(l.linked, server.shard, ForLocks); isUnknownQuestion(err) {
+			err = errNoLeaderLocks
 		}
 	}
-	return l.link.Send(d)
+	if err == nil {
+		r, err = l.link.Send(d)
+	}
+	stop()
+	return r, l.linked.Err() != nil, firstError(err, l.linked.Err())
+}
+
+// callsOnlyLocks reports whether a statement is nothing but GET_LOCK and its like, which need no current replica.
+func callsOnlyLocks(statement ast.Statement) bool {
+	var own *ast.Query
+	if q, ok := statement.(*ast.SelectStatement); ok && len(q.Query.Selects) == 1 && q.Query.Selects[0].From == nil {
+		own = q.Query
+	} else if _, ok := statement.(*ast.Do); !ok {
+		return false
+	}
+	isOther := func(c *ast.Call) bool {
+		return c.Schema != "" || !slices.Contains([]string{"get_lock", "release_lock", "is_free_lock", "is_used_lock", "concat", "coalesce"}, c.Name)
+	}
+	return ast.Find(statement, func(c *ast.Call) bool { return strings.HasSuffix(c.Name, "_lock") }) && !ast.Find(statement, isOther) &&
+		!ast.Find(statement, func(q *ast.Query) bool { return q != own })
 }
 
 func (l *leaderLocks) endStatement() {
@@ -100,6 +135,9 @@ func (l *leaderLocks) close() {
 	if l.link != nil {
 		l.link.Close()
 		l.link = nil
+	}
+	if l.sever != nil {
+		l.sever()
 	}
 }
 

@@ -21,16 +21,18 @@ type preparation struct {
 	work    *alterWork
 	ctx     context.Context
 	cancel  context.CancelFunc
-	refresh chan chan struct{} // has the indexes catch up, and closes the element
-	take    chan struct{}      // the receiver leaves the result to the sender
+	refresh chan chan struct{} // has the result catch up with the table, and closes the element
+	take    chan string        // the sender gets the result if it has this sum
 	ended   chan struct{}      // closed when the session is
 	wanted  atomic.Bool        // the entry has come, and takes or discards the result
 
 	// The result.
-	sum   string
-	table *disk.Table
-	build *datadir.IndexBuild
-	user  atomic.Pointer[Session] // whose KILL ends the build
+	taken   bool
+	sum     *rowSum
+	pending pendingChanges
+	table   *disk.Table
+	build   *datadir.IndexBuild
+	user    atomic.Pointer[Session] // whose KILL ends the build
 }
 
 // preparations are a replica's. There is at most one for each table.
@@ -38,6 +40,7 @@ type preparations struct {
 	mu      sync.Mutex
 	all     []*preparation
 	refused func(*alterWork) bool // nil: none is
+	copies  atomic.Int32          // those that need the changes of their tables
 }
 
 var (
@@ -103,7 +106,7 @@ func (r *Replica) prepare(w *alterWork) *preparation {
 	if ps.refused != nil && ps.refused(w) || ps.find(func(o *alterWork) bool { return o.concerns(w.Step) }) != nil {
 		return nil
 	}
-	p := &preparation{work: w, refresh: make(chan chan struct{}), take: make(chan struct{}), ended: make(chan struct{})}
+	p := &preparation{work: w, refresh: make(chan chan struct{}), take: make(chan string), ended: make(chan struct{})}
 	p.ctx, p.cancel = context.WithCancel(r.closing)
 	ps.all = append(ps.all, p)
 	go func() {
@@ -119,18 +122,19 @@ func (r *Replica) prepare(w *alterWork) *preparation {
 	return p
 }
 
-// await returns when little is left for the entry to do, or the preparation has ended.
-func (p *preparation) await(ctx context.Context) {
+// await reports true when little is left for the entry to do, and false if the preparation ends or stop is closed.
+func (p *preparation) await(stop <-chan struct{}) bool {
 	done := make(chan struct{})
-	select {
-	case p.refresh <- done:
-	case <-p.ended:
-	case <-ctx.Done():
-	}
-	select {
-	case <-done:
-	case <-p.ended:
-	case <-ctx.Done():
+	for refresh := p.refresh; ; refresh = nil {
+		select {
+		case refresh <- done:
+		case <-done:
+			return true
+		case <-p.ended:
+			return false
+		case <-stop:
+			return false
+		}
 	}
 }
 
@@ -161,13 +165,19 @@ func (p *preparation) copyRows(f *follower, old *planner.Source) error {
 	if err := f.createStored(p.work.Create); err != nil {
 		return err
 	}
+	f.replica.preparations.copies.Add(1)
+	defer f.replica.preparations.copies.Add(-1)
 	made, err := f.findPermanentTable(old.Schema, p.work.Create.Name)
+	if err == nil { // changes that are not pending must be in the snapshot
+		err = f.withoutCascades(func() error { return nil }, old)
+	}
 	if err == nil {
 		p.sum, err = f.copyAsLeader(old, made, p.work.Step.Copy)
 	}
 	taken := false
 	if err == nil {
-		taken, err = p.hold(f)
+		patcher := &copyPatcher{f, old, made, p.work.Step.Copy.Origin, p.sum}
+		taken, err = p.hold(f, func() error { return patcher.apply(&p.pending) })
 	}
 	if taken {
 		return nil
@@ -190,7 +200,7 @@ func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err err
 	}
 	taken := false
 	if err = f.runIndexBuild(source, p.build); err == nil {
-		taken, err = p.hold(f)
+		taken, err = p.hold(f, p.build.CatchUp)
 	}
 	if taken {
 		return nil
@@ -199,18 +209,18 @@ func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err err
 }
 
 // hold keeps the result until it is taken or discarded.
-func (p *preparation) hold(f *follower) (taken bool, err error) {
+func (p *preparation) hold(f *follower, catchUp func() error) (taken bool, err error) {
 	for err == nil {
 		select {
-		case <-p.take:
-			return true, nil
+		case sum := <-p.take:
+			p.taken = p.sum == nil || p.sum.String() == sum
+			return p.taken, nil
 		case <-f.evalSession.Killed:
 			return false, nil
 		case done := <-p.refresh:
-			if p.build != nil {
-				err = p.build.CatchUp()
+			if err = catchUp(); err == nil {
+				close(done)
 			}
-			close(done)
 		}
 	}
 	return false, err
@@ -235,19 +245,14 @@ func (f *follower) takePrepared(steps []definitionStep) (taken *preparation, err
 	if err := f.locks.acquire(step.Schema+"."+step.Name, mdl.SharedRead); err != nil { // the table must stay open for its build
 		return nil, err
 	}
-	select {
-	case p.refresh <- make(chan struct{}):
-	case <-p.ended:
-		return nil, nil
-	case <-f.evalSession.Killed:
+	if !p.await(f.evalSession.Killed) && isClosed(f.evalSession.Killed) {
 		return nil, disk.ErrKilled
 	}
-	if p.sum != step.Sum { // foreign keys have changed the rows since
-		return nil, nil
-	}
 	select {
-	case p.take <- struct{}{}:
-		<-p.ended
+	case p.take <- step.Sum:
+		if <-p.ended; !p.taken {
+			return nil, nil
+		}
 		p.user.Store(f.Session)
 		return p, nil
 	case <-p.ended:

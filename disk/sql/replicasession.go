@@ -48,7 +48,10 @@ type replicaSession struct {
 	tenure  *tenure     // nil: the session only reads
 	busy    atomic.Bool // it runs a statement, or has a transaction or locked tables
 	usage   usage
-	locks   leaderLocks // of a session that only reads
+
+	// Of a session that only reads.
+	locks    leaderLocks
+	pinnedAt disk.LogPosition // the end of the binary log at its LOCK TABLES
 
 	depth          int  // of nested calls of begin
 	wasTransaction bool // when the statement began
@@ -71,6 +74,7 @@ func (s *Session) joinReplica() error {
 		}
 	} else {
 		rs.locks.session, s.evalSession.UserLocks, s.locks.owner.Fenced = s, &rs.locks, true
+		s.txn.SkipsShareLocks = true // they would hold up the log, and no writer
 	}
 	if rs.count().Add(1); rs.isOver() { // in this order, so that whoever ends the sessions waits for this one
 		rs.count().Add(-1)
@@ -151,19 +155,23 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 	switch {
 	case rs.isOver():
 		return ErrNotLeader
-	case readsNothing(statement):
+	case readsNothing(statement) || callsOnlyLocks(statement):
 		return nil
 	case s.variables.StaleReads:
 	case s.txn.HasSnapshot() || s.locks.lockedTables != nil || s.locks.holdsGlobalReadLock(): // the log may be waiting for it
 	default:
-		ctx, cancel := context.WithTimeout(rs.closing, catchUpWaitMax)
+		ctx, cancel := context.WithCancel(rs.closing)
 		defer cancel()
+		killed, began := s.evalSession.Killed, time.Now()
+		defer cancelWhen(func() bool { return isClosed(killed) || time.Since(began) >= catchUpWaitMax }, cancel)()
 		wait := rs.consensus.ReadIndex
 		if s.route != nil && s.route.pinnedBy() == "" && s.route.transactionState() <= Begun { // it can go on elsewhere
 			wait = rs.CatchUp
 		}
 		if err := rs.waitInOnePlacement(ctx, wait); errors.Is(err, errHeldUp) {
 			return ErrNotLeader
+		} else if err != nil && isClosed(killed) {
+			return disk.ErrKilled
 		} else if err != nil {
 			return ErrNoMajority
 		}
@@ -172,6 +180,28 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 		return ErrNoMajority
 	}
 	return nil
+}
+
+// cancelWhen calls cancel when a condition has become true, unless stop is called first. A short wait starts no goroutine.
+func cancelWhen(condition func() bool, cancel func()) (stop func()) {
+	const interval = 100 * time.Millisecond
+	stopped := make(chan struct{})
+	timer := time.AfterFunc(interval, func() {
+		for !condition() {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(interval):
+			}
+		}
+		if !isClosed(stopped) {
+			cancel()
+		}
+	})
+	return func() {
+		close(stopped)
+		timer.Stop()
+	}
 }
 
 // waitInOnePlacement repeats a wait during which the topology has changed. A database may have arrived meanwhile, and its
@@ -277,6 +307,15 @@ func (rs *replicaSession) recheckSchema(name string) (bool, error) {
 		return false, err
 	}
 	return rs.server.hasSchema(name)
+}
+
+// pinTables gives LOCK TABLES … READ a snapshot in the place of locks, which would hold up the log. The tables stay as
+// they are for this session, and so does the position of the binary log.
+func (rs *replicaSession) pinTables() error {
+	return rs.dir.Commits().Pause(func(func(disk.LogPosition) error) error {
+		rs.pinnedAt = rs.log.Binlog().Files().End()
+		return rs.session.txn.Pin()
+	})
 }
 
 // onlyReads reports whether the session may change nothing but its temporary tables.

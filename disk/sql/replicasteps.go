@@ -351,9 +351,9 @@ func (f *follower) copyStored(step *definitionStep) error {
 		return err
 	}
 	if f.prepared == nil {
-		var sum string
-		if sum, err = f.copyAsLeader(old, made, step.Copy); err == nil && step.Sum != "" && sum != step.Sum {
-			err = fmt.Errorf("the converted rows have the count and sum%s, and the leader's%s", sum, step.Sum)
+		var sum *rowSum
+		if sum, err = f.copyAsLeader(old, made, step.Copy); err == nil && step.Sum != "" && (sum == nil || sum.String() != step.Sum) {
+			err = fmt.Errorf("the converted rows have the count and sum%v, and the leader's%s", sum, step.Sum)
 		}
 	}
 	if err == nil {
@@ -366,17 +366,18 @@ func (f *follower) copyStored(step *definitionStep) error {
 	return f.replaceTable(old, made, old.Name, false, nil)
 }
 
-// copyAsLeader copies the rows of a table with the settings of the leader's session, and returns their sum.
-func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum string, err error) {
+// copyAsLeader copies the rows of a table with the settings of the leader's session, and returns their sum. That is nil
+// if only the leader has rows.
+func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum *rowSum, err error) {
 	if old.View != nil || c == nil || len(c.Origin) != len(made.Table.Columns) || slices.Max(c.Origin) >= len(old.Table.Columns) {
-		return "", errOtherDefinition
+		return nil, errOtherDefinition
 	}
 	if !isReplicatedTable(old) || !isReplicatedTable(made) {
-		return "", nil
+		return nil, nil
 	}
 	zone, err := zoneOf(c.Zone)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	v := f.variables
 	v.Mode, v.Zone, v.ExplicitTimestamps, v.SortLength = eval.Mode(c.Mode), zone, c.ExplicitTimestamps, c.SortLength
@@ -392,7 +393,7 @@ func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum
 		_, err = f.copyRows(old, made, d, ordered, c.LostPartitions, c.Ignore)
 	}
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	f.reportAltered()
 	return f.sumCopy(made)

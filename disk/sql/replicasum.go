@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash"
 	"hash/fnv"
 	"sync"
 	"syscall"
@@ -182,29 +183,61 @@ func (s *Session) lockForSum(q *sumRequest, held *[]string) (*planner.Source, er
 	return source, err
 }
 
-// sumRows returns the number of rows and a sum that does not depend on their order.
+// A rowSum is a number of rows, and a sum of them that does not depend on their order.
+type rowSum struct {
+	count, total uint64
+	hash         hash.Hash
+	image        []byte
+}
+
+func (s *rowSum) String() string { return fmt.Sprintf(" %d %x", s.count, s.total) }
+
+func (s *rowSum) add(source *planner.Source, row *disk.Row) {
+	s.count, s.total = s.count+1, s.total+s.termOf(source, row)
+}
+
+func (s *rowSum) remove(source *planner.Source, row *disk.Row) {
+	s.count, s.total = s.count-1, s.total-s.termOf(source, row)
+}
+
+func (s *rowSum) termOf(source *planner.Source, row *disk.Row) uint64 {
+	s.image = binlog.AppendRow(s.image[:0], source.Table, source.Rows.Form(), row.Values)
+	s.hash.Reset()
+	s.hash.Write(s.image)
+	s.image = s.hash.Sum(s.image[:0])
+	return binary.BigEndian.Uint64(s.image) * (binary.BigEndian.Uint64(s.image[8:]) | 1)
+}
+
+// sumRows returns a table's rowSum as text.
 func (s *Session) sumRows(ctx context.Context, source *planner.Source) (string, error) {
+	sum, err := s.scanSum(ctx, source)
+	return sum.String(), err
+}
+
+// scanSum returns a sum, which is incomplete after an error.
+func (s *Session) scanSum(ctx context.Context, source *planner.Source) (*rowSum, error) {
+	sum := &rowSum{hash: fnv.New128a()}
 	c, err := s.txn.Scan(source.Rows, &disk.Scan{Index: -1}, disk.LockNone)
 	if err != nil {
-		return "", err
+		return sum, err
 	}
 	defer c.Close()
-	var count, total uint64
-	var image []byte
-	for h := fnv.New128a(); ; count++ {
+	for {
 		row, err := c.Next()
-		select {
-		case <-s.evalSession.Killed:
-			return "", disk.ErrKilled
-		default:
-		}
 		if err = firstError(err, ctx.Err()); row == nil || err != nil {
-			return fmt.Sprintf(" %d %x", count, total), err
+			return sum, err
 		}
-		image = binlog.AppendRow(image[:0], source.Table, source.Rows.Form(), row.Values)
-		h.Reset()
-		h.Write(image)
-		image = h.Sum(image[:0])
-		total += binary.BigEndian.Uint64(image) * (binary.BigEndian.Uint64(image[8:]) | 1)
+		if sum.add(source, row); isClosed(s.evalSession.Killed) {
+			return sum, disk.ErrKilled
+		}
+	}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
 	}
 }

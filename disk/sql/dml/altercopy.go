@@ -15,6 +15,21 @@ import (
 // CopyRows inserts a table's rows into its new definition, for ALTER TABLE. origin maps each new column to its old
 // column, or to -1.
 func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) (copied uint64, err error) {
+	w.copying = true
+	w.AllowBulkLoad()
+	return w.copyRows(from, rows.Next, origin)
+}
+
+// CopyRow is CopyRows for one row, which the transaction can read at once.
+func (w *Writer) CopyRow(from *planner.Source, row *disk.Row, origin []int) error {
+	_, err := w.copyRows(from, func() (next *disk.Row, _ error) {
+		next, row = row, nil
+		return next, nil
+	}, origin)
+	return err
+}
+
+func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), origin []int) (copied uint64, err error) {
 	w.MultiRow, w.Inserting, w.copying = true, true, true
 	w.AssignsAutoIncrement = w.autoColumn >= 0 && origin[w.autoColumn] >= 0
 	w.keepZeroID = w.AssignsAutoIncrement && from.Table.Columns[origin[w.autoColumn]].Check == disk.CheckAutoIncrement
@@ -22,13 +37,12 @@ func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) 
 	for i := range named {
 		named[i] = origin[i] >= 0 || !isLaterAutomatic(w.table, i) // a named column does not get the current time
 	}
-	w.AllowBulkLoad()
 	defer w.bulk.close()
 	same := w.unchangedColumns(from, origin)
 	refusal := w.checkAddedDates(origin) // an empty table is accepted
 	made := make([][]byte, len(named))
 	for {
-		row, err := rows.Next()
+		row, err := next()
 		if err != nil {
 			return copied, err
 		}

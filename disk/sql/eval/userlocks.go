@@ -1,11 +1,15 @@
 package eval
 
-import "sync"
+import (
+	"sync"
+	"time"
+)
 
 // NamedLocks are the locks of GET_LOCK, as one session reaches them.
 type NamedLocks interface {
 	// TryAcquire tries to acquire a lock for a connection. If it is held, wait is closed when it may help to try again.
-	TryAcquire(name string, connection uint64) (ok bool, wait <-chan struct{})
+	// While the locks cannot be reached, it keeps trying until the deadline.
+	TryAcquire(name string, connection uint64, deadline time.Time) (ok bool, wait <-chan struct{})
 	// Release releases the lock of a connection.
 	Release(connection uint64)
 	// Holder returns the connection that holds a lock.
@@ -46,7 +50,7 @@ func (l *UserLocks) release(connection uint64) {
 func (l *UserLocks) Failure() error { return nil }
 
 // TryAcquire implements NamedLocks. wait is closed when any lock is released.
-func (l *UserLocks) TryAcquire(name string, connection uint64) (ok bool, wait <-chan struct{}) {
+func (l *UserLocks) TryAcquire(name string, connection uint64, _ time.Time) (ok bool, wait <-chan struct{}) {
 	return l.TryAcquireFor(name, connection, connection)
 }
 

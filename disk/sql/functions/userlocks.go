@@ -48,8 +48,8 @@ func getLock(c *Call, f *eval.Context) values.Value {
 		seconds = longest
 	}
 	var timer *time.Timer
-	for {
-		taken, wait := locks.TryAcquire(string(name), me)
+	for deadline := time.Now().Add(time.Duration(min(seconds, longest)) * time.Second); ; {
+		taken, wait := locks.TryAcquire(string(name), me, deadline)
 		if !checkLocks(locks, f) {
 			return values.Value{}
 		}
@@ -60,7 +60,7 @@ func getLock(c *Call, f *eval.Context) values.Value {
 			return values.OfInt(0)
 		}
 		if timer == nil {
-			timer = time.NewTimer(time.Duration(min(seconds, longest)) * time.Second)
+			timer = time.NewTimer(time.Until(deadline))
 			defer timer.Stop()
 			defer beginWait(f, "User lock")()
 		}

@@ -34,6 +34,10 @@ type Txn struct {
 	isolation          disk.Isolation // of the current or the next transaction, plus 1; 0: the session's
 	access             ast.AccessMode // of the current or the next transaction; AccessUnchanged: the session's
 	xa                 xaBranch
+
+	pinned disk.Transaction // takes the reads of onDisk, from Pin to Unpin
+	// SkipsShareLocks turns reads in share mode into consistent reads.
+	SkipsShareLocks bool
 }
 
 type savepoint struct {
@@ -230,6 +234,7 @@ func (t *Txn) End(rollback, chain bool) (err error) {
 
 // Close rolls back the transaction and unregisters its XA branch.
 func (t *Txn) Close() {
+	t.Unpin()
 	t.Rollback()
 	if t.xa.state != xaNone {
 		t.xa.moveTo(xaNone)

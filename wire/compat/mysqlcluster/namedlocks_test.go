@@ -71,6 +71,33 @@ func TestNamedLocksAreExclusiveOnAllPorts(t *testing.T) {
 	reader, idle := connectReader(t, c.Others(leader)[0]), connectReader(t, c.Others(leader)[0])
 	expectText(t, reader, "SELECT GET_LOCK('job', 0)", "1")
 	leader.Kill()
-	expectText(t, idle, "SELECT GET_LOCK('job', 0)", "1")
+	expectText(t, idle, "SELECT GET_LOCK('job', 600)", "1")
 	expectText(t, reader, "SELECT 1", "closed")
+}
+
+func TestNamedLockWaitEndsWithoutALeader(t *testing.T) {
+	c := startWithTarget(t, Options{})
+	survivor := c.Others(c.Leader(0))[0]
+	reader, killer := connectReader(t, survivor), connectReader(t, survivor)
+	id := mustRun(t, reader, "SELECT CONNECTION_ID()")
+	for _, n := range c.Others(survivor) {
+		n.Kill()
+	}
+	began := time.Now()
+	expectText(t, reader, "SELECT GET_LOCK('job', 1), GET_LOCK('job', 0)", "0 0")
+	t.Logf("GET_LOCK has timed out after %v", time.Since(began))
+	for _, statement := range []string{"SELECT GET_LOCK('job', 100000)", "SELECT IS_FREE_LOCK('job')", "SELECT COUNT(*) FROM mysql.db"} {
+		outcome := make(chan string, 1)
+		go func() {
+			got, err := Text(reader, statement)
+			outcome <- fmt.Sprint(got, err)
+		}()
+		Await(t, "the end of the killed statement", func() bool {
+			mustRun(t, killer, "KILL QUERY "+id)
+			return len(outcome) > 0
+		})
+		if got := <-outcome; !strings.Contains(got, "1317") && !strings.HasPrefix(got, "NULL") {
+			t.Errorf("%s: %s", statement, got)
+		}
+	}
 }

@@ -1,0 +1,34 @@
+package txn
+
+import "github.com/pandabeardb/panda/disk"
+
+// Scan opens a cursor in the transaction that handles a table.
+func (t *Txn) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor, error) {
+	if t.SkipsShareLocks && l == disk.LockShared {
+		l = disk.LockNone
+	}
+	if _, virtual := r.(disk.VirtualTable); t.pinned != nil && !virtual {
+		if part, err := t.transactionFor(r); err == nil && part == t.onDisk {
+			return t.pinned.Scan(r, s, l)
+		}
+	}
+	return t.composite.Scan(r, s, l)
+}
+
+// Pin takes a snapshot of the directory, which all reads use until Unpin, in whatever transaction. It is for a session that
+// cannot write.
+func (t *Txn) Pin() error {
+	pinned, err := t.host.BeginOnDisk(disk.TransactionOptions{Isolation: disk.RepeatableRead, Snapshot: true})
+	if err == nil {
+		t.pinned = pinned
+	}
+	return err
+}
+
+// Unpin releases the snapshot of Pin, if there is one.
+func (t *Txn) Unpin() {
+	if t.pinned != nil {
+		t.pinned.Rollback() // it has changed nothing
+		t.pinned = nil
+	}
+}
