@@ -23,6 +23,8 @@ const (
 	// A run has so many rounds of one second at least. Each requests a quarter as many keys as the memory holds.
 	warmRounds, countedRounds = 15, 6
 	roundsPerMemory           = 4
+	// The count begins again, with more memory for Valkey, if panda was the larger one.
+	countsMax = 4
 	// Panda's limit changes settledRounds before the counted ones. Valkey's follows it in the first chasedRounds, and after that change.
 	chasedRounds, settledRounds = 4, 4
 )
@@ -128,9 +130,14 @@ func (w *workload) run(sides *[2]side) {
 	}
 	source, tick := w.trace.Source(uint32(held*w.footprint), 1), time.NewTicker(time.Second/10)
 	defer tick.Stop()
-	for round := range warmRounds + countedRounds {
-		if round == warmRounds {
-			sides[0].hits, sides[0].requests, sides[1].hits, sides[1].requests = 0, 0, 0, 0
+	for round := range warmRounds + countsMax*countedRounds {
+		if round >= warmRounds && (round-warmRounds)%countedRounds == 0 {
+			if round > warmRounds && sides[0].meanResidentMB <= sides[1].meanResidentMB {
+				return
+			}
+			for i := range sides {
+				sides[i].hits, sides[i].requests, sides[i].meanResidentMB = 0, 0, 0
+			}
 		}
 		if round < chasedRounds || round > warmRounds-settledRounds {
 			equalize(sides)
