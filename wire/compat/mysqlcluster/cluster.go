@@ -18,6 +18,7 @@ type Options struct {
 	Env   func(number int) []string // further variables of its environment
 
 	Binary string // "": the one under test
+	Disks  bool   // each node keeps the cluster's files on a Disk
 	// Loopback runs the nodes on free ports of this host. That needs no root and suits the gate, but has no network faults.
 	Loopback bool
 }

@@ -1,15 +1,8 @@
 package mysqlcluster
 
-import (
-	"os"
-	"testing"
-
-	"github.com/pandabeardb/panda/internal/testenv"
-)
+import "testing"
 
 func TestMain(m *testing.M) {
-	if testenv.Long() && os.Getenv(insideNetwork) == "" {
-		fetchReleases()
-	}
+	FetchReleases()
 	Main(m)
 }

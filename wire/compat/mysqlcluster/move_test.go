@@ -342,7 +342,7 @@ func awaitSwitch(n *Node, database string) {
 
 func TestOlderNodeRefusesMoves(t *testing.T) {
 	testenv.LongOnly(t)
-	c := Start(t, Options{Binary: buildRelease(t, "1.0.0-rc1")})
+	c := Start(t, Options{Binary: BuildRelease(t, "1.0.0-rc1")})
 	c.Nodes[0].Must(createTenant, 1)
 	for i, n := range c.Nodes {
 		if i > 0 {

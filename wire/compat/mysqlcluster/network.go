@@ -20,7 +20,8 @@ const insideNetwork = "PANDA_INSIDE_NETWORK"
 // Main is the TestMain of a package that uses a Network. Outside the gate, it runs the tests in namespaces of their own.
 func Main(m *testing.M) {
 	flag.Parse()
-	const prepare = `mount -t tmpfs none /run && mkdir /run/netns && ip link set lo up && exec "$@"`
+	// unshare has made all mounts private. Shared again, they pass a Disk's unmounting on to the nodes, and not to the host.
+	const prepare = `mount --make-rshared / && mount -t tmpfs none /run && mkdir /run/netns && ip link set lo up && exec "$@"`
 	wanted := (testenv.Long() || testenv.Bench()) && os.Getenv(insideNetwork) == "" && flag.Lookup("test.list").Value.String() == ""
 	if !wanted || exec.Command("unshare", "-n", "-m", "sh", "-c", prepare, "sh", "ip", "link", "add", "br0", "type", "bridge").Run() != nil {
 		os.Exit(m.Run())

@@ -37,6 +37,7 @@ type Node struct {
 	Number int    // of its host
 	Dir    string // holds "own" (the data directory from before the cluster) and "cluster"
 	Binary string // what the next Start runs
+	Disk   *Disk  // nil without Options.Disks
 
 	t       testing.TB
 	cluster *Cluster
@@ -57,11 +58,17 @@ func (c *Cluster) Add() *Node {
 	c.Nodes = append(c.Nodes, n)
 	c.t.Cleanup(func() {
 		n.Kill()
+		if n.Disk != nil {
+			n.Disk.unmount()
+		}
 		if log := n.Log(); c.t.Failed() {
 			c.t.Logf("node %d:\n%s", n.Number, log[max(0, len(log)-logTailSize):])
 		}
 		os.RemoveAll(dir)
 	})
+	if c.options.Disks {
+		n.Disk = newDisk(c.t, filepath.Join(dir, "disk"), filepath.Join(dir, "cluster"))
+	}
 	return n
 }
 

@@ -41,7 +41,7 @@ const createOwn = "CREATE DATABASE own; CREATE TABLE own.t (v INT PRIMARY KEY) E
 
 func TestUpgradeFromOwnTables(t *testing.T) {
 	c := New(t, Options{Args: func(int) []string { return []string{"--mysql-listen", "127.0.0.1"} }})
-	old := buildRelease(t, "0.3.0")
+	old := BuildRelease(t, "0.3.0")
 	startOld := func(engine string) *Node {
 		n := c.Add()
 		n.Binary = old

@@ -2,7 +2,6 @@ package mysqlcluster
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,44 +11,10 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// releases has the commits of the earlier releases that tests run.
-var releases = map[string]string{"0.3.0": "a3e61cbd", "1.0.0-rc1": "e8571ba0"}
-
-// fetchReleases downloads the modules of the releases, which the tests cannot do from their network namespace. If it
-// fails, their builds report what is missing.
-func fetchReleases() {
-	const script = `cd "$1" && git -C "$(git -C "$3" rev-parse --show-toplevel)" archive "$2" go.mod go.sum | tar -x && go mod download`
-	here, _ := os.Getwd()
-	for _, commit := range releases {
-		if folder, err := os.MkdirTemp("", "release-"); err == nil {
-			exec.Command("sh", "-c", script, "sh", folder, commit, here).Run()
-			os.RemoveAll(folder)
-		}
-	}
-}
-
-// buildRelease compiles panda from the repository's history, and keeps the binary in .cache.
-func buildRelease(t *testing.T, release string) string {
-	binary, commit := filepath.Join(testenv.Root(t), ".cache", "releases", "panda-"+release), releases[release]
-	if _, err := os.Stat(binary); err == nil {
-		return binary
-	}
-	if err := exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run(); err != nil {
-		t.Skipf("there is no git, or the clone has no commit %s: %v", commit, err)
-	}
-	const script = `git -C "$1" archive "$2" | tar -x && CGO_ENABLED=0 go build -trimpath -o "$3.new" ./appliance/cmd/panda && mv "$3.new" "$3"`
-	build := exec.Command("sh", "-c", script, "sh", testenv.Root(t), commit, binary)
-	build.Dir = t.TempDir()
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return binary
-}
-
 // TestUpgradeUnderLoad upgrades a cluster of 1.0.0-rc1 node by node, beside transfers, DDL and cascades.
 func TestUpgradeUnderLoad(t *testing.T) {
 	testenv.LongOnly(t)
-	old := buildRelease(t, "1.0.0-rc1")
+	old := BuildRelease(t, "1.0.0-rc1")
 	c := Start(t, Options{Binary: old})
 	bank := NewBank(t, c.Nodes[0], "bank")
 	c.Nodes[0].Must(`CREATE TABLE bank.parent (id INT PRIMARY KEY); INSERT INTO bank.parent VALUES (0);

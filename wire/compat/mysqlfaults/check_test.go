@@ -1,0 +1,91 @@
+package mysqlfaults
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+// TestCheckFindsPlantedFaults runs all forms on MySQL 5.5.9, and then lets the history and the database disagree.
+func TestCheckFindsPlantedFaults(t *testing.T) {
+	socket := mysqld.Start(t, mysqld.NewDir(t), "--default-storage-engine=InnoDB", "--innodb-flush-log-at-trx-commit=0").Socket()
+	conn, err := mysqld.Dial(socket, "root")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	d, random, s := goDriver(t, "go-sql-driver", "unix", ""), rand.New(rand.NewPCG(1, 0)), newShop(t, "shop")
+	if err := s.create(conn); err != nil {
+		t.Fatal(err)
+	}
+	run := func(x *transaction) {
+		t.Helper()
+		if x.run(d, socket, "", func() {}); x.failure != nil {
+			t.Fatal(x)
+		}
+	}
+	check := func() string {
+		t.Helper()
+		contents, err := s.read(conn)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Join(s.check(contents), "\n")
+	}
+	for _, f := range slices.Concat(rowForms, rareForms) {
+		for done := false; !done; {
+			st := s.newStep(random, f)
+			x := s.alone(st)
+			if !st.alone {
+				x = s.together(random, committed, st)
+			}
+			run(x)
+			s.record(x)
+			done = st.form == f
+		}
+	}
+	for range 200 {
+		x := s.newTransaction(random)
+		run(x)
+		s.record(x)
+	}
+	if findings := check(); findings != "" {
+		t.Fatal(findings)
+	}
+
+	runHalf := func(x *transaction) { // it commits after the first statement of its second step
+		x.actions = append(x.actions[:3:3], action{call: call{"commit"}})
+		run(x)
+	}
+	runTwice := func(x *transaction) { run(x); run(x) }
+	for _, c := range []struct {
+		does    func(*transaction)
+		outcome outcome
+		want    string
+	}{
+		{func(*transaction) {}, unknown, ""},
+		{run, unknown, ""},
+		{func(*transaction) {}, acknowledged, "lost"},
+		{run, refused, "committed"},
+		{runTwice, acknowledged, "repeated"},
+		{runTwice, unknown, "partial"},
+		{runHalf, acknowledged, "partial"},
+		{runHalf, unknown, "partial"},
+		{runHalf, refused, "partial"},
+	} {
+		s = newShop(t, "shop")
+		if err := s.create(conn); err != nil {
+			t.Fatal(err)
+		}
+		x := s.together(random, committed, s.newStep(random, rowForms[0]))
+		c.does(x)
+		x.outcome = c.outcome
+		s.record(x)
+		if got := check(); !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", x, got, c.want)
+		}
+	}
+}

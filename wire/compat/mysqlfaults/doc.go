@@ -1,0 +1,25 @@
+// Package mysqlfaults contains only tests. They check that a cluster loses, repeats and splits no transaction while
+// applications write through real drivers, nodes fail, databases move and nodes are upgraded.
+//
+// # Parts
+//
+//   - A driver is Connector/J, PDO, mysqlclient, mysql2 or go-sql-driver, with one set of options. All but the last are
+//     small programs in testdata that execute the test's calls and report the error codes (drivers_test.go).
+//   - A form is one way to write, such as an upsert, a cascade or an ALTER TABLE, with its effect (forms_test.go).
+//   - A shop is a database with the history of its transactions. Each was acknowledged, was refused, or has an unknown
+//     outcome because the connection broke during its commit (shop_test.go).
+//   - A fault is a kill, a pause, a partition, a hung disk or a power failure (faults_test.go).
+//
+// # The check
+//
+// Effects are sums, so their order does not matter, and every transaction changes rows that no concurrent one changes.
+// Those rows show whether a transaction with an unknown outcome has committed. Each replica must then hold exactly the
+// sum of the committed effects. TestCheckFindsPlantedFaults confirms the effects on MySQL 5.5.9, and that the check fails.
+//
+// A run has rounds. Each creates a shop, causes four faults, and moves the shop to its shard during one of them. It
+// then stops the clients and checks all replicas. Readers check during the faults that they see whole transactions,
+// and all that were acknowledged. A failed test keeps the nodes' logs and files, and prints where.
+//
+// The long tier runs TestHistories for an hour, and PANDA_TEST_SCALE shortens it. It needs what mysqlcluster needs,
+// loop devices, Java, Node.js, and Debian's php-mysql and python3-mysqldb.
+package mysqlfaults
