@@ -24,6 +24,7 @@
 //  3. The database panda_import on the target lists what an unfinished import has created. Nothing
 //     else is dropped or replaced without Config.Overwrite.
 //  4. Events do not run on the target while it follows the source.
+//  5. One import at a time changes the target: the one that holds its named lock (lock.go).
 //
 // # Limits
 //

@@ -120,6 +120,9 @@ func (im *importer) follow(ctx context.Context, s *state) error {
 
 // startSlave starts replication at the position of the copy, or where an earlier run left it.
 func (im *importer) startSlave(s *state) error {
+	if err := im.confirmLock(); err != nil {
+		return err
+	}
 	if id := im.target.variables["server_id"]; id == "0" || id == im.source.variables["server_id"] {
 		id = strconv.Itoa(1<<20 + rand.IntN(1<<30))
 		if err := im.target.exec("SET GLOBAL server_id = " + id); err != nil {
@@ -148,7 +151,7 @@ func (im *importer) startSlave(s *state) error {
 		return err
 	}
 	s.phase = phaseFollowing
-	if err := s.write(im.target.conn); err != nil {
+	if err := im.writeState(s); err != nil {
 		return err
 	}
 	return im.target.exec("START SLAVE")
@@ -158,6 +161,9 @@ func (im *importer) startSlave(s *state) error {
 func (im *importer) watch(ctx context.Context) error {
 	connectError := ""
 	for {
+		if err := im.confirmLock(); err != nil {
+			return err
+		}
 		status, err := im.target.slaveStatus()
 		if err != nil {
 			return fmt.Errorf("%w; run the import again to continue", err)
@@ -268,6 +274,9 @@ func (im *importer) switchWithoutSource(ctx context.Context, cause error) error 
 
 // endReplication stops the slave for good and, if source is not nil, gives the events the status that they have there.
 func (im *importer) endReplication(at Position, source *server) (err error) {
+	if err := im.confirmLock(); err != nil {
+		return err
+	}
 	if source != nil {
 		if err := im.enableEvents(source); err != nil {
 			return err

@@ -3,6 +3,7 @@ package mysqlimport
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -71,12 +72,14 @@ type importer struct {
 	selected       *selection
 	source, target *server
 	lockHolder     *server // on the target; in a cluster, a session with a named lock cannot reach all databases
+	run            string  // identifies this import in the state
+	stateOwner     string  // the run of the target's state, as last read or written
 	result         Result
 }
 
 // Run imports. Cancelling ctx during the copy undoes it; afterwards it switches over.
 func Run(ctx context.Context, c Config, p *Progress) (Result, error) {
-	im := &importer{config: &c, progress: p, selected: newSelection(&c)}
+	im := &importer{config: &c, progress: p, selected: newSelection(&c), run: rand.Text()}
 	defer im.close()
 	s, err := im.prepare(ctx)
 	if err != nil && ctx.Err() != nil {
@@ -122,6 +125,7 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
+	im.stateOwner = earlier.owner()
 	slave, err := im.target.slaveStatus()
 	if err != nil {
 		return nil, err
@@ -170,17 +174,6 @@ func (im *importer) checkServers() error {
 	return nil
 }
 
-// lockTarget keeps other imports away until close.
-func (im *importer) lockTarget(ctx context.Context) (err error) {
-	if im.lockHolder, err = connect(context.WithoutCancel(ctx), "target", &im.config.Target); err != nil {
-		return err
-	}
-	if granted, err := im.lockHolder.value("GET_LOCK('panda import', 10)"); err != nil || granted != "1" {
-		return cmp.Or(err, errors.New("another panda import is running on the target"))
-	}
-	return nil
-}
-
 func (sc *schema) databaseNames() (names []string) {
 	for _, d := range sc.databases {
 		names = append(names, d.name)
@@ -216,7 +209,12 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	if err != nil {
 		return nil, err
 	}
-	if err := job.run(ctx, writers, abort); err != nil {
+	stopWatching := im.watchLock(abort)
+	err = job.run(ctx, writers, abort)
+	if lost := stopWatching(); lost != nil { // the copy may be another import's by now, so it is not removed
+		return nil, lost
+	}
+	if err != nil {
 		abort()
 		im.undo(s)
 		return nil, err
@@ -230,7 +228,7 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 		return s, removeState(im.target.conn)
 	}
 	s.phase = phaseCopied
-	return s, s.write(im.target.conn)
+	return s, im.writeState(s)
 }
 
 // checkContent reads the source's schema, and refuses what would be overwritten or cannot be stored.
@@ -331,6 +329,9 @@ func (im *importer) beginCopy(ctx context.Context, checked *schema, shares []*sh
 // clearTarget makes the first changes to the target. It records what the job will create, and drops what is in its way.
 func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*state, error) {
 	target := im.target.conn
+	if err := im.confirmLock(); err != nil {
+		return nil, err
+	}
 	if isSlave {
 		if err := target.exec("STOP SLAVE; RESET SLAVE ALL"); err != nil {
 			return nil, err
@@ -356,7 +357,7 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 		}
 	}
 	s := &state{source: im.sourceName(), phase: phaseCopying, position: job.position, databases: job.schema.databaseNames(), accounts: added}
-	if err := s.write(target); err != nil {
+	if err := im.writeState(s); err != nil {
 		return nil, err
 	}
 	return s, dropDatabases(target, s.databases)

@@ -18,6 +18,7 @@ const (
 
 // A state is what the target records of an unfinished import, so that running it again can continue or start over.
 type state struct {
+	run       string // the import that has written it
 	source    string
 	phase     string
 	position  Position
@@ -34,6 +35,8 @@ func readState(c *conn) (*state, error) {
 	s := &state{}
 	for _, r := range rows {
 		switch value := r["value"]; r["name"] {
+		case "run":
+			s.run = value
 		case "source":
 			s.source = value
 		case "phase":
@@ -51,10 +54,19 @@ func readState(c *conn) (*state, error) {
 	return s, err
 }
 
+// owner returns the run that has written the state. It accepts nil.
+func (s *state) owner() string {
+	if s == nil {
+		return ""
+	}
+	return s.run
+}
+
 // write replaces the stored state in one transaction.
 func (s *state) write(c *conn) error {
 	var rows []string
 	add := func(name, value string) { rows = append(rows, "("+quoteString(name)+", "+quoteString(value)+")") }
+	add("run", s.run)
 	add("source", s.source)
 	add("phase", s.phase)
 	add("binlog file", s.position.File)

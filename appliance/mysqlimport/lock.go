@@ -1,0 +1,83 @@
+package mysqlimport
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+const (
+	lockName = "'panda import'"
+	// lockCheckInterval is how often a copy confirms that it still holds the lock.
+	lockCheckInterval = 500 * time.Millisecond
+)
+
+// lockTarget keeps other imports away until close.
+func (im *importer) lockTarget(ctx context.Context) error {
+	holder, err := connect(context.WithoutCancel(ctx), "target", &im.config.Target)
+	if err != nil {
+		return err
+	}
+	im.lockHolder = holder
+	if granted, err := holder.value("GET_LOCK(" + lockName + ", 10)"); err != nil || granted != "1" {
+		return cmp.Or(err, errors.New("another panda import is running on the target"))
+	}
+	return nil
+}
+
+// confirmLock fails unless the import may go on changing the target. A failover or KILL ends the lock's connection. The
+// import then takes the lock again, and goes on if no other one has changed the state meanwhile.
+func (im *importer) confirmLock() error {
+	if held, _ := im.lockHolder.value("IS_USED_LOCK(" + lockName + ") = CONNECTION_ID()"); held == "1" {
+		return nil
+	}
+	im.lockHolder.close()
+	if err := im.lockAgain(); err != nil {
+		return fmt.Errorf("the import has lost its lock on the target, and has stopped: %w", err)
+	}
+	return nil
+}
+
+func (im *importer) lockAgain() error {
+	if err := im.lockTarget(context.Background()); err != nil {
+		return err
+	}
+	stored, err := readState(im.target.conn)
+	if err == nil && stored.owner() != im.stateOwner {
+		return errors.New("another panda import has changed the target")
+	}
+	return err
+}
+
+// watchLock confirms the lock at intervals, and calls abort when that fails. stop confirms it a last time. Until then
+// nothing else may use the control connections to the target.
+func (im *importer) watchLock(abort func()) (stop func() error) {
+	stopped, result := make(chan struct{}), make(chan error, 1)
+	go func() {
+		for {
+			select {
+			case <-stopped:
+				result <- im.confirmLock()
+				return
+			case <-time.After(lockCheckInterval):
+			}
+			if err := im.confirmLock(); err != nil {
+				abort()
+				result <- err
+				return
+			}
+		}
+	}()
+	return func() error {
+		close(stopped)
+		return <-result
+	}
+}
+
+// writeState stores the state as this import's.
+func (im *importer) writeState(s *state) error {
+	s.run, im.stateOwner = im.run, im.run
+	return s.write(im.target.conn)
+}
