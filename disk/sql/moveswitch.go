@@ -184,7 +184,8 @@ func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 // describeRest collects what the log does not have: the rows of MEMORY tables, counters, and when events last ran.
 func (d *departure) describeRest(began time.Time) (*Delivery, error) {
 	s := d.session.server
-	last := &Delivery{Action: deliverRest, Counters: map[string]uint64{}, MemoryLimits: map[string]uint64{}, Events: s.eventRows(d.database), EventsHeld: began}
+	last := &Delivery{Action: deliverRest, Counters: map[string]uint64{}, MemoryLimits: map[string]uint64{}, Events: s.eventRows(d.database), EventsHeld: began,
+		Term: d.tenure.term}
 	var inMemory memoryUse
 	for _, name := range slices.Concat(d.tables, d.memoryTables) {
 		source, err := s.tables.Open(d.database, name)
@@ -246,7 +247,7 @@ func (d *departure) awaitSlave(target disk.LogPosition) error {
 			return err
 		}
 		if time.Now().After(deadline) {
-			return &busyError{"the slave has yet to repeat an interrupted transaction"}
+			return &busyError{"the slave must first repeat an interrupted transaction"}
 		}
 	}
 	return nil

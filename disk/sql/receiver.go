@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -67,6 +68,8 @@ type Delivery struct {
 	Events       []string          // statements that store all events
 	EventsHeld   time.Time         // since when the home shard has not started them
 
+	Term uint64 // of the home shard's leader, for deliverRest and deliverResume
+
 	Rows     []*applier.ForwardedRows
 	Query    *applier.Statement
 	File     []byte           // of LOAD DATA
@@ -92,6 +95,8 @@ type Receiver struct {
 	purpose Purpose
 	ctx     context.Context
 	cancel  context.CancelFunc
+	term    atomic.Uint64 // of the slave's thread that it works for
+	kept    keptDeliveries
 
 	mu      sync.Mutex
 	session *replicator // nil once it is closed
@@ -100,10 +105,12 @@ type Receiver struct {
 // receivers holds the newest Receiver of each Purpose.
 type receivers struct {
 	mu     sync.Mutex
-	newest [ForLocks]*Receiver
+	newest [ForLocks]atomic.Pointer[Receiver] // changed under mu
 
-	connections   *replicatedConnections
-	connectionsOf *tenure
+	// These outlast the slave's Receiver, until the tenure ends.
+	connections *replicatedConnections
+	kept        keptDeliveries
+	tenure      *tenure
 
 	committing sync.Mutex // held during deliverCommit, which may outlast its link
 }
@@ -119,15 +126,17 @@ func (s *Server) OpenReceiver(p Purpose) (next *Receiver, err error) {
 	}
 	r.receivers.mu.Lock()
 	defer r.receivers.mu.Unlock()
-	if previous := r.receivers.newest[p]; previous != nil {
+	if previous := r.receivers.newest[p].Load(); previous != nil {
 		previous.Close()
 	}
 	if p == ForMoves {
 		next, err = newReceiver(p, r.connectMover)
 	} else {
-		next, err = newReceiver(p, r.connectForSlave)
+		if next, err = newReceiver(p, r.connectForSlave); err == nil {
+			next.kept = r.receivers.kept
+		}
 	}
-	r.receivers.newest[p] = next
+	r.receivers.newest[p].Store(next)
 	return next, err
 }
 
@@ -167,7 +176,7 @@ func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
 	case ForMoves:
 		err = r.receiveMove(d, receipt)
 	case ForSlave:
-		err = s.receiveForwarded(d, receipt)
+		err = r.receiveOnce(d, receipt)
 	default:
 		err = s.receiveLockCall(d, receipt)
 	}
@@ -225,7 +234,7 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 	case deliverLoad:
 		return s.loadProgramsOf(d.Database, time.Now())
 	case deliverRest:
-		receipt.Position, err = s.settledPosition()
+		receipt.Position, err = s.settledPosition(d.Term)
 		return firstError(err, s.receiveRest(d))
 	}
 	return errno.New(errno.UnknownComError)

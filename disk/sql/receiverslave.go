@@ -14,8 +14,8 @@ import (
 // the master's connections outlast it, until the tenure ends. The caller holds receivers.mu.
 func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
 	all := &r.receivers
-	if t := r.tenure.Load(); all.connectionsOf != t || all.connections == nil {
-		all.connections, all.connectionsOf = &replicatedConnections{}, t
+	if t := r.tenure.Load(); all.tenure != t || all.connections == nil {
+		all.connections, all.kept, all.tenure = &replicatedConnections{}, keptDeliveries{}, t
 	}
 	state := func() string { return "Waiting for the slave SQL thread of the home shard" }
 	s, err := r.server.connectReplicator(&replicator{connections: all.connections, state: state, servesHome: true}, false, hangUp)
@@ -29,7 +29,46 @@ func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
 	return s, nil
 }
 
-// receiveForwarded executes a delivery of the forwarder.
+// keptDeliveries has the deliveries since the last commit that a rollback has not undone, because they have changed
+// MEMORY tables. The slave's thread sends them again after a failure. Like those tables' rows, they end with the tenure.
+type keptDeliveries map[deliveryKey]keptDelivery
+
+type deliveryKey struct {
+	action   deliveryAction
+	position disk.LogPosition
+}
+
+type keptDelivery struct {
+	err     error // the one that the master has had too
+	inDoubt bool  // it was interrupted, or has also changed InnoDB's tables
+}
+
+// receiveOnce executes a delivery of the forwarder, unless its changes are there already.
+func (r *Receiver) receiveOnce(d *Delivery, receipt *Receipt) error {
+	key := deliveryKey{d.Action, d.Position}
+	if kept, ok := r.kept[key]; ok && !d.Merged {
+		if receipt.Irreversible = true; !kept.inDoubt {
+			return kept.err
+		}
+		delete(r.kept, key) // the next attempt is the operator's decision
+		return errno.New(errno.SlaveFatalError, "a failure has interrupted a change of a MEMORY table in another shard. Check the table, "+
+			"then repeat the change with START SLAVE, or first skip it with SET GLOBAL sql_slave_skip_counter = 1")
+	}
+	if d.Action == deliverResume {
+		r.term.Store(d.Term)
+	}
+	writes := r.session.txn.DiskWrites()
+	err := r.session.receiveForwarded(d, receipt)
+	complete := err == nil || d.Query != nil && toMySQLError(err).Code == errno.Code(d.Query.ErrorCode)
+	switch {
+	case d.Action == deliverCommit && err == nil:
+		clear(r.kept)
+	case receipt.Irreversible && (complete || r.ctx.Err() != nil): // any other error stops the slave
+		r.kept[key] = keptDelivery{err, !complete || r.session.txn.DiskWrites() != writes}
+	}
+	return err
+}
+
 func (r *replicator) receiveForwarded(d *Delivery, receipt *Receipt) (err error) {
 	r.beforeIrreversible = func() error {
 		if d.Merged { // the slave's thread repeats the groups singly
@@ -74,10 +113,13 @@ func (s *Server) forwardedPosition() (disk.LogPosition, error) {
 	return stored.LogPosition, err
 }
 
-// settledPosition returns forwardedPosition after the running commit. If that has lost its link, the home shard has
-// rolled back and no longer waits for it.
-func (r *replicator) settledPosition() (disk.LogPosition, error) {
+// settledPosition returns forwardedPosition for the home shard's leader in a term. It waits for a running commit, which
+// may have lost its link, and shuts out the commits of earlier leaders that are still on their way.
+func (r *replicator) settledPosition(term uint64) (disk.LogPosition, error) {
 	all := &r.server.replica.receivers
+	if slave := all.newest[ForSlave].Load(); slave != nil && slave.term.Load() < term {
+		slave.Close()
+	}
 	all.committing.Lock()
 	defer all.committing.Unlock()
 	return r.server.forwardedPosition()

@@ -15,7 +15,7 @@ type composite struct {
 	beginScratch func() (disk.Transaction, error) // likewise for scratch
 	onDisk       disk.Transaction
 	scratch      disk.Transaction // of a datadir.Scratch
-	diskChanged  bool             // rows of the directory were written
+	diskWrites   int              // how many rows of the directory were written
 	irreversible bool             // rows of a non-transactional table were written
 	memory       memory.Transaction
 	positions    []disk.Savepoint   // triples: of onDisk, of memory and of scratch
@@ -48,6 +48,15 @@ func (t *composite) scratchTransaction() (_ disk.Transaction, err error) {
 	}
 	return t.scratch, err
 }
+
+func (t *composite) countWrite(part disk.Transaction) {
+	if part == t.onDisk {
+		t.diskWrites++
+	}
+}
+
+// DiskWrites returns how many rows the transaction has written in the directory, including those that it has undone.
+func (t *composite) DiskWrites() int { return t.diskWrites }
 
 // endScratch commits or rolls back the changes of temporary tables in files.
 func (t *composite) endScratch(end func(disk.Transaction) error) (err error) {
@@ -83,7 +92,7 @@ func (t *composite) Insert(r disk.OpenTable, values [][]byte) error {
 	if err != nil {
 		return err
 	}
-	t.diskChanged = t.diskChanged || part == t.onDisk
+	t.countWrite(part)
 	return part.Insert(r, values)
 }
 
@@ -91,7 +100,7 @@ func (t *composite) Insert(r disk.OpenTable, values [][]byte) error {
 func (t *composite) InsertForReplace(r disk.OpenTable, values [][]byte) error {
 	part, err := t.transactionFor(r)
 	if replacer, ok := part.(disk.Replacer); ok && err == nil {
-		t.diskChanged = t.diskChanged || part == t.onDisk
+		t.countWrite(part)
 		return replacer.InsertForReplace(r, values)
 	}
 	return t.Insert(r, values)
@@ -102,7 +111,7 @@ func (t *composite) Update(r disk.OpenTable, row *disk.Row, values [][]byte) err
 	if err != nil {
 		return err
 	}
-	t.diskChanged = t.diskChanged || part == t.onDisk
+	t.countWrite(part)
 	return part.Update(r, row, values)
 }
 
@@ -111,7 +120,7 @@ func (t *composite) Delete(r disk.OpenTable, row *disk.Row) error {
 	if err != nil {
 		return err
 	}
-	t.diskChanged = t.diskChanged || part == t.onDisk
+	t.countWrite(part)
 	return part.Delete(r, row)
 }
 
@@ -171,7 +180,7 @@ const notBegun = disk.Savepoint(-1)
 func (t *composite) rollbackTo(to disk.Savepoint) (err error) {
 	if t.onDisk != nil && t.positions[to] == notBegun {
 		err = t.onDisk.Rollback()
-		t.onDisk, t.diskChanged = nil, false
+		t.onDisk, t.diskWrites = nil, 0
 	}
 	if err = errors.Join(err, t.Undo(to)); err == nil && t.irreversible { // MySQL also warns of changes before the savepoint
 		return disk.ErrNotUndone
@@ -216,7 +225,7 @@ func (t *composite) release(from disk.Savepoint) {
 }
 
 func (t *composite) commit() (err error) {
-	if t.diskChanged || t.carried.Source != nil {
+	if t.diskWrites > 0 || t.carried.Source != nil {
 		if err = t.beforeCommit(); err != nil {
 			return errors.Join(err, t.rollback())
 		}
@@ -231,7 +240,7 @@ func (t *composite) commit() (err error) {
 	case t.onDisk != nil:
 		err = t.onDisk.Commit()
 	}
-	t.onDisk, t.positions, t.diskChanged, t.irreversible, t.carried = nil, t.positions[:0], false, false, disk.CommitOptions{}
+	t.onDisk, t.positions, t.diskWrites, t.irreversible, t.carried = nil, t.positions[:0], 0, false, disk.CommitOptions{}
 	return errors.Join(err, t.memory.Commit(), t.endScratch(disk.Transaction.Commit))
 }
 
@@ -265,6 +274,6 @@ func (t *composite) rollback() (err error) {
 	if t.onDisk != nil {
 		err = t.onDisk.Rollback()
 	}
-	t.onDisk, t.positions, t.diskChanged, t.irreversible, t.carried = nil, t.positions[:0], false, false, disk.CommitOptions{}
+	t.onDisk, t.positions, t.diskWrites, t.irreversible, t.carried = nil, t.positions[:0], 0, false, disk.CommitOptions{}
 	return errors.Join(err, t.memory.Rollback(), t.endScratch(disk.Transaction.Rollback))
 }

@@ -1,0 +1,288 @@
+package slave_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/slave"
+)
+
+// soleVoter is the consensus of a shard that has one replica.
+type soleVoter struct{ index atomic.Uint64 }
+
+func (v *soleVoter) Propose(uint64, []byte) (uint64, error) { return v.index.Add(1), nil }
+func (*soleVoter) Published(uint64)                         {}
+func (*soleVoter) Leased(uint64) bool                       { return true }
+func (*soleVoter) Confirm(context.Context, uint64) error    { return nil }
+func (*soleVoter) ReadIndex(context.Context) error          { return nil }
+func (*soleVoter) Resign()                                  {}
+func (*soleVoter) HandOver()                                {}
+func (*soleVoter) IsLastUsable() bool                       { return true }
+func (*soleVoter) AllReadResults() bool                     { return true }
+func (*soleVoter) Followers() sql.Followers                 { return noFollowers{} }
+
+type noFollowers struct{}
+
+func (noFollowers) Send([]byte)                               {}
+func (noFollowers) Await(time.Duration, <-chan struct{}) bool { return true }
+func (noFollowers) Close()                                    {}
+
+// twoShards is a home shard with a slave, and shard 1. That has the database d, and is the destination of "moving".
+type twoShards struct {
+	sql.Cluster
+	home, target *shard
+	moved        atomic.Bool
+
+	// around stands between the home shard and a Receiver.
+	around func(p sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error)
+	// beforeOpen may delay a link.
+	beforeOpen func(context.Context, sql.Purpose)
+}
+
+func (c *twoShards) Placement() sql.Placement { return c }
+func (c *twoShards) HasPatterns() bool        { return true }
+func (c *twoShards) Shards(string) []int      { return []int{0, 1} }
+
+func (c *twoShards) ShardOf(database string) int {
+	if database == "moving" && !c.moved.Load() {
+		return sql.HomeShard
+	}
+	return c.Destination(database)
+}
+
+func (c *twoShards) Destination(database string) int {
+	if database == "d" || database == "moving" {
+		return 1
+	}
+	return sql.HomeShard
+}
+
+func (c *twoShards) OpenLink(ctx context.Context, _ int, p sql.Purpose) (sql.Link, error) {
+	if c.beforeOpen(ctx, p); ctx.Err() != nil {
+		return nil, sql.ErrLinkLost
+	}
+	r, err := c.target.server.OpenReceiver(p)
+	return &link{cluster: c, purpose: p, receiver: r}, err
+}
+
+// A link's Receiver does not learn that it is closed, as in a partition.
+type link struct {
+	cluster  *twoShards
+	purpose  sql.Purpose
+	receiver *sql.Receiver
+	lost     bool
+}
+
+func (l *link) Close() {}
+
+func (l *link) Send(d *sql.Delivery) (receipt *sql.Receipt, err error) {
+	if l.lost {
+		return nil, sql.ErrLinkLost
+	}
+	receipt, err = l.cluster.around(l.purpose, d, l.receiver)
+	l.lost = errors.Is(err, sql.ErrLinkLost)
+	return receipt, err
+}
+
+// A shard is the only replica of one.
+type shard struct {
+	node
+	path    string
+	voter   soleVoter
+	term    uint64
+	replica *sql.Replica
+}
+
+func (n *shard) open(c *twoShards, number int) {
+	t, path, log := n.t, n.path, n.log
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	folder, err := dio.Folder(path)
+	check(err)
+	n.dir, err = datadir.Open(path, datadir.Options{Write: true, Replica: true, PoolBytes: 4 << 20, LogFiles: 2, LogFileBytes: 1 << 20})
+	check(err)
+	n.server, err = sql.Open(n.dir)
+	check(err)
+	n.server.JoinCluster(c, number)
+	check(errors.Join(n.server.OpenAccounts(), n.server.Variables().Configure("server_id", "2")))
+	n.slave = n.server.OpenSlave(slave.Options{
+		Folder: func(string) (dio.FS, error) { return folder, nil }, MasterInfo: "master.info", RelayInfo: "relay-log.info", DefaultRelayLog: "relay",
+		Dial: func(ctx context.Context, _ slave.Master) (slave.Conn, error) {
+			return &masterConn{log: log, ctx: ctx}, nil
+		},
+		Log: slog.New(slog.DiscardHandler),
+	})
+	n.replica, err = n.server.OpenReplica(sql.ReplicaOptions{Folder: folder, Consensus: &n.voter, Adopt: "bin", Warn: func(text string) { t.Log(text) }})
+	check(err)
+	n.term++
+	check(n.replica.Lead(n.term))
+}
+
+func (n *shard) close() {
+	n.replica.StepDown()
+	n.replica.Close()
+	n.slave.Close()
+	n.server.Close()
+	n.dir.Close()
+}
+
+// ask runs statements in a new session, since a session ends with its leader's term.
+func (n *node) ask(statements string) string {
+	n.t.Helper()
+	var err error
+	if n.session, err = n.server.Connect(&sql.Client{ID: n.server.NextID(), AllPrivileges: true, MultiStatements: true}, nil); err != nil {
+		n.t.Fatal(err)
+	}
+	defer n.session.Close()
+	return n.run("%s", statements)
+}
+
+// startTwoShards returns shards whose master has run some statements and then a transaction. The slave is not started.
+func startTwoShards(t *testing.T, before, transaction []string) *twoShards {
+	log := &masterLog{end: 4}
+	log.add(binlog.AppendFormat(nil, header, "5.5.9-log", 0))
+	log.query("CREATE DATABASE d")
+	for _, group := range [][]string{before, {"BEGIN"}, transaction, {"COMMIT"}} {
+		for _, statement := range group {
+			log.query("%s", statement)
+		}
+	}
+	c := &twoShards{beforeOpen: func(context.Context, sql.Purpose) {}}
+	c.target, c.home = &shard{node: node{t: t, log: log}, path: t.TempDir()}, &shard{node: node{t: t, log: log}, path: t.TempDir()}
+	c.target.open(c, 1)
+	t.Cleanup(c.target.close)
+	c.home.open(c, sql.HomeShard)
+	t.Cleanup(c.home.close)
+	return c
+}
+
+const startSlave = "CHANGE MASTER TO MASTER_HOST = 'master'; START SLAVE"
+
+// failOver gives the home shard a leader that knows only what is stored.
+func (c *twoShards) failOver() {
+	c.home.close()
+	c.home.open(c, sql.HomeShard)
+}
+
+func (c *twoShards) awaitEnd() {
+	c.home.t.Helper()
+	if events, ok := c.home.slave.WaitFor(disk.LogPosition{File: logName, Offset: c.home.log.end}, hangLimit, nil); !ok || events < 0 {
+		c.home.t.Fatal("the slave has stopped: ", c.home.status("Last_SQL_Error"))
+	}
+}
+
+// isLastCommit reports whether a delivery of the slave commits the last statement of the master's log.
+func (c *twoShards) isLastCommit(d *sql.Delivery) bool {
+	offsets := c.home.log.offsets
+	return d.Query == nil && d.Position.Offset == offsets[len(offsets)-1]
+}
+
+// The slave's commit in shard 1 is delayed, and its part in the home shard is rolled back. The commit arrives when a move
+// has already asked for that shard's position. The shard must not then pass over the change of the moving database.
+func TestMoveDoesNotMissDelayedCommit(t *testing.T) {
+	for _, name := range []string{"same leader", "next leader"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := startTwoShards(t, []string{"CREATE TABLE t (n INT)", "CREATE DATABASE moving", "CREATE TABLE moving.t (n INT)"},
+				[]string{"INSERT t VALUES (1)", "INSERT moving.t VALUES (2)", "INSERT t VALUES (3)"})
+			var delayed atomic.Pointer[func()]
+			resumed := make(chan struct{})
+			resume, asked := sync.OnceFunc(func() { close(resumed) }), 0
+			c.beforeOpen = func(ctx context.Context, p sql.Purpose) {
+				if p == sql.ForSlave && delayed.Load() != nil {
+					select {
+					case <-resumed:
+					case <-ctx.Done():
+					}
+				}
+			}
+			c.around = func(p sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error) {
+				if p == sql.ForSlave && c.isLastCommit(d) && delayed.CompareAndSwap(nil, new(func() { r.Send(d) })) {
+					return nil, sql.ErrLinkLost
+				}
+				receipt, err := r.Send(d)
+				if d.Counters != nil { // the switch
+					if asked++; asked == 1 {
+						(*delayed.Load())()
+					} else {
+						resume()
+					}
+				}
+				return receipt, err
+			}
+			c.home.ask(startSlave)
+			c.home.await("the slave to roll back", func() bool { return c.home.slave.Counters().Retries > 0 })
+			if name == "next leader" {
+				c.failOver()
+			}
+			m, err := c.home.replica.Mover(t.Context())
+			if err == nil {
+				err = m.Update(func(all *sql.Moves) { all.States["moving"] = sql.MoveWaiting })
+			}
+			if err == nil {
+				err = m.Move(t.Context(), "moving")
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			c.moved.Store(true)
+			resume()
+			c.awaitEnd()
+			if got := c.target.ask("SELECT CONCAT_WS(' ', (SELECT SUM(n) FROM d.t), (SELECT SUM(n) FROM moving.t))"); got != "4 2" {
+				t.Errorf("the sums are %q", got)
+			}
+		})
+	}
+}
+
+// The home shard's leader fails between a change of a MEMORY table and its commit.
+func TestMemoryTableIsChangedOnce(t *testing.T) {
+	tables := []string{"CREATE TABLE t (n INT)", "CREATE TABLE m (n INT) ENGINE=MEMORY", "INSERT t VALUES (0)", "INSERT m VALUES (0)"}
+	for name, transaction := range map[string][]string{
+		"apart":    {"UPDATE t SET n = n + 1", "UPDATE m SET n = n + 1"},
+		"together": {"UPDATE t, m SET t.n = t.n + 1, m.n = m.n + 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := startTwoShards(t, tables, transaction)
+			var lost atomic.Bool
+			c.around = func(_ sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error) {
+				if c.isLastCommit(d) && !lost.Swap(true) {
+					return nil, sql.ErrLinkLost
+				}
+				return r.Send(d)
+			}
+			c.home.ask(startSlave)
+			stopped := func() bool { return lost.Load() && !c.home.slave.Running().SQL }
+			c.home.await("the slave to stop", stopped)
+			c.failOver() // which starts the slave
+			want := "1 1"
+			if name == "apart" {
+				c.awaitEnd()
+			} else {
+				want = "0 1"
+				c.home.await("the slave to refuse the statement", func() bool {
+					return stopped() && strings.Contains(fmt.Sprint(c.home.status("Last_SQL_Error")), "Check the table")
+				})
+			}
+			if got := c.target.ask("SELECT CONCAT_WS(' ', t.n, m.n) FROM d.t, d.m"); got != want {
+				t.Errorf("the tables have %q, want %q", got, want)
+			}
+		})
+	}
+}
