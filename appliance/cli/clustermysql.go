@@ -35,7 +35,7 @@ const spreadLong = `Declare that the databases whose names match a LIKE pattern 
 other, such as those of tenants. Each is hashed to one of the shards. A statement or transaction
 that uses such a database together with another fails with error 1235.
 Those that exist are moved under load, one by one, and the command waits for that. The moves
-go on if it is interrupted.`
+go on if it is interrupted; --cancel ends them.`
 
 const recoverLong = `Remove nodes that are gone for good, and continue each shard that loses its majority, or has
 no usable replica, from its most advanced directory. Commits may be lost, so without --force
@@ -49,6 +49,7 @@ set aside. Without --force it only says what it would do.`
 func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 	var order sqlcluster.Order
 	var trusted []string
+	var cancel bool
 	command := func(name, use, short, long string, args cobra.PositionalArgs, read func([]string) error) *cobra.Command {
 		return &cobra.Command{
 			Use: use, Short: short, Long: long, Args: args, ValidArgsFunction: noFiles,
@@ -65,7 +66,14 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 	enable.Flags().IntVar(&order.Replicas, "replicas", 0, "how many nodes have each shard: 1, 3 or 5 (at first 3)")
 	enable.Flags().BoolVar(&o.wait, "wait", false, "return when everything is where it belongs")
 	spread := command(sqlcluster.OrderSpread, "spread PATTERN", "Spread the databases whose names match PATTERN over the shards", spreadLong, cobra.ExactArgs(1),
-		func(args []string) error { order.Pattern = args[0]; return topology.CheckPattern(args[0]) })
+		func(args []string) error {
+			if order.Pattern = args[0]; cancel {
+				order.Name = sqlcluster.OrderCancel
+			}
+			return topology.CheckPattern(args[0])
+		})
+	spread.Flags().BoolVar(&cancel, "cancel", false, "leave the matching databases that have not moved yet in the home shard")
+	spread.Flags().BoolVar(&order.Force, "force", false, "accept that the home shard's slaves get no further changes of the databases that move")
 	spread.Flags().IntVar(&order.Shards, "shards", 0, "over how many shards (at first 32); it cannot change once a database is spread")
 	recovery := command(sqlcluster.OrderRecover, "recover-mysql [NODE...]", "Continue the shards whose majority is gone for good", recoverLong, cobra.ArbitraryArgs,
 		func(args []string) (err error) { order.Remove, err = parseNodes(args); return err })

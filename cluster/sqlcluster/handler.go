@@ -23,6 +23,7 @@ const (
 	OrderCheck   = "check" // whether OrderEnable would accept this node's tables
 	OrderEnable  = "enable"
 	OrderSpread  = "spread"
+	OrderCancel  = "cancel-moves"
 	OrderRecover = "recover"
 	OrderRepair  = "repair"
 	OrderRoot    = "root" // resets root's password
@@ -36,10 +37,10 @@ type Order struct {
 	Replicas int            `json:"replicas"` // enable; 0: the default, or as before
 	Trust    []route.NodeID `json:"trust"`    // enable
 	Joined   bool           `json:"joined"`   // enable: it follows a join, and was not asked for by itself
-	Pattern  string         `json:"pattern"`  // spread
+	Pattern  string         `json:"pattern"`  // spread, cancel-moves
 	Shards   int            `json:"shards"`   // spread; 0: as before
 	Remove   []route.NodeID `json:"remove"`   // recover
-	Force    bool           `json:"force"`    // recover
+	Force    bool           `json:"force"`    // recover, repair, spread
 	Shard    int            `json:"shard"`    // repair
 }
 
@@ -110,6 +111,9 @@ func reply(w http.ResponseWriter, v any) {
 }
 
 func (n *Node) runOrder(ctx context.Context, o *Order) (note string, err error) {
+	if o.Name == OrderCancel { // beside the command that waits for the moves
+		return n.cancelMoves(ctx, o.Pattern)
+	}
 	if !n.commands.TryLock() {
 		return "", errors.New("another command for MySQL is running on this node")
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,43 @@ type mover struct {
 	wake     chan struct{}
 	activity atomic.Pointer[string] // for the status; nil: it has nothing to do
 	failures map[string]int         // by database
+
+	mu        sync.Mutex
+	cancelled map[string]bool    // databases, until their moves are started again
+	interrupt context.CancelFunc // of the running makeMoves
+}
+
+// cancel makes the mover give up some databases. The copy that is running starts again, if it is of another one.
+func (m *mover) cancel(names []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.cancelled == nil {
+		m.cancelled = map[string]bool{}
+	}
+	before := len(m.cancelled)
+	for _, name := range names {
+		m.cancelled[name] = true
+	}
+	if len(m.cancelled) > before && m.interrupt != nil {
+		m.interrupt()
+		signal(m.wake)
+	}
+}
+
+func (m *mover) uncancel(names []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, name := range names {
+		delete(m.cancelled, name)
+	}
+}
+
+// begin returns the databases that are cancelled, and arranges for a call of interrupt when there are more.
+func (m *mover) begin(interrupt context.CancelFunc) (cancelled map[string]bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.interrupt = interrupt
+	return maps.Clone(m.cancelled)
 }
 
 func (t *tenure) runMoves() {
@@ -64,12 +102,22 @@ func (t *tenure) hasMovesToMake(home *replica) bool {
 
 // makeMoves makes one attempt for each database that waits.
 func (t *tenure) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
 	waiting := home.Moves().In(sql.MoveWaiting)
+	cancelled := t.mover.begin(interrupt)
 	if err := t.forgetVoidMoves(ctx, home, m); err != nil {
 		return err
 	}
 	if err := t.finishMoves(ctx, home, m); err != nil {
 		return err
+	}
+	for _, name := range waiting {
+		if cancelled[name] && home.Moves().States[name] == sql.MoveWaiting {
+			if err := t.giveUp(ctx, m, name, "its move was cancelled"); err != nil {
+				return err
+			}
+		}
 	}
 	waiting = slices.DeleteFunc(waiting, func(name string) bool { return home.Moves().States[name] != sql.MoveWaiting })
 	if len(waiting) == 0 {

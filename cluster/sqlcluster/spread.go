@@ -75,7 +75,7 @@ func (t *tenure) addPattern(ctx context.Context, o *Order) error {
 		return !m.Spreads(o.Pattern, name) || m.Destination(name) != topology.HomeShard
 	})
 	if len(names) > 0 {
-		if err := t.checkMovable(ctx, names); err != nil {
+		if err := t.checkMovable(ctx, names, o.Force); err != nil {
 			return fmt.Errorf("nothing has been changed: %w", err)
 		}
 		if err := t.member.ChangeMySQL(ctx, &topology.MySQLChange{KeepHome: names}); err != nil {
@@ -89,7 +89,7 @@ func (t *tenure) addPattern(ctx context.Context, o *Order) error {
 	return nil
 }
 
-func (t *tenure) checkMovable(ctx context.Context, names []string) error {
+func (t *tenure) checkMovable(ctx context.Context, names []string, despiteSlaves bool) error {
 	switch {
 	case len(names) > movesMax:
 		return fmt.Errorf("the pattern matches %d databases, and one command moves at most %d", len(names), movesMax)
@@ -97,10 +97,16 @@ func (t *tenure) checkMovable(ctx context.Context, names []string) error {
 		return fmt.Errorf("the pattern matches %s, which cannot be moved: %w", listNames(names), errOlderNode)
 	}
 	var reply movesReply
-	if err := t.askLeader(ctx, checkWaitMax, databasesRequest{Check: names}, &reply); err != nil || len(reply.Obstacles) == 0 {
+	switch err := t.askLeader(ctx, checkWaitMax, databasesRequest{Check: names}, &reply); {
+	case err != nil:
 		return err
+	case len(reply.Obstacles) > 0:
+		return fmt.Errorf("a spread database is independent of all others, so these cannot be moved:%s", listReasons(reply.Obstacles))
+	case reply.Slaves > 0 && !despiteSlaves:
+		return fmt.Errorf("the home shard's binary log has slaves or other consumers (%d). They would keep their copies of %s, "+
+			"but get no further changes of them; --force accepts that", reply.Slaves, listNames(names))
 	}
-	return fmt.Errorf("a spread database is independent of all others, so these cannot be moved:%s", listReasons(reply.Obstacles))
+	return nil
 }
 
 // keepLatecomers makes the databases reachable that were created in the home shard while their pattern was added. If
@@ -155,6 +161,40 @@ func (t *tenure) moveAll(ctx context.Context, names []string) (note string, err 
 		}
 		select {
 		case <-ctx.Done():
+		case <-time.After(homeRetryEvery):
+		}
+	}
+}
+
+// cancelMoves ends the moves of the databases that match a pattern and have not been switched, and waits for that.
+func (n *Node) cancelMoves(ctx context.Context, pattern string) (note string, err error) {
+	t := n.tenure.Load()
+	if t == nil {
+		return "", errNotServing
+	}
+	if err := t.member.Refresh(ctx); err != nil {
+		return "", err
+	}
+	m := t.member.State().MySQL
+	names := slices.DeleteFunc(slices.Clone(m.AtHome), func(name string) bool { return !m.Spreads(pattern, name) })
+	if len(names) == 0 {
+		return "No database that matches is waiting for its move.", nil
+	}
+	for {
+		var reply movesReply
+		if err := t.askLeader(ctx, homeWaitMax, databasesRequest{Watch: names, Cancel: true}, &reply); err != nil { // it is repeated for a new leader
+			return "", err
+		}
+		switch {
+		case reply.Unfinished > 0:
+		case len(reply.Obstacles) == 0:
+			return "It was too late, and all have moved: " + listNames(names), nil
+		default:
+			return "These databases stay in the home shard: " + listNames(slices.Sorted(maps.Keys(reply.Obstacles))), nil
+		}
+		select {
+		case <-ctx.Done():
+			return "", ctx.Err()
 		case <-time.After(homeRetryEvery):
 		}
 	}
@@ -230,10 +270,13 @@ type databasesRequest struct {
 	Check []string // which cannot be moved?
 	Start []string // move them, and then as Watch
 	Watch []string // how many are under way, and which have failed?
+
+	Cancel bool // the moves that it watches
 }
 
 type movesReply struct {
 	Unfinished int
+	Slaves     int
 	Obstacles  map[string]string // by database
 }
 
@@ -272,10 +315,15 @@ func databasesOf(server *sql.Server) (names []string, err error) {
 
 func (t *tenure) answerMoves(q *databasesRequest, home *sql.Server, m *sql.Mover) (reply movesReply, err error) {
 	if q.Check != nil {
+		reply.Slaves = home.Slaves()
 		reply.Obstacles, err = home.Obstacles(q.Check)
 		return reply, err
 	}
+	if q.Cancel {
+		t.mover.cancel(q.Watch)
+	}
 	if q.Start != nil {
+		t.mover.uncancel(q.Start)
 		err = m.Update(func(all *sql.Moves) {
 			for _, name := range q.Start {
 				if !all.States[name].HasLeft() {

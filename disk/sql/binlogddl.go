@@ -3,6 +3,7 @@ package sql
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -226,6 +227,10 @@ func (l *sessionLog) describeDropSchema(d *loggedDDL, name string) {
 		return err
 	}
 	d.compose = func() []byte {
+		if s := l.session.server; s.moves.state(name) == MoveSwitched { // slaves keep their copy
+			d.Failure = nil
+			return fmt.Appendf(nil, "/* This database has moved to shard %d, whose binary log has its further changes. */", s.shardOf(name))
+		}
 		if d.Failure == nil {
 			return d.Text
 		}

@@ -95,6 +95,9 @@ func (s *Server) Moves() *Moves {
 	return &Moves{}
 }
 
+// Slaves returns how many slaves read the binary log. They get no changes of a database that has moved.
+func (s *Server) Slaves() int { return s.master.Slaves() }
+
 // errDatabaseMoved ends a transaction whose database has left the shard.
 var errDatabaseMoved = clusterError(errno.LockDeadlock, "The database has moved to another shard; try restarting transaction")
 

@@ -55,6 +55,13 @@ func (m *Master) Hosts() []Host {
 	return slices.SortedFunc(maps.Values(m.hosts), func(a, b Host) int { return cmp.Compare(b.Connection, a.Connection) })
 }
 
+// Slaves returns how many slaves and other consumers with a server ID are reading the log.
+func (m *Master) Slaves() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.dumps)
+}
+
 // track ends an older dump to the same slave, whose connection the slave has given up. It returns the function that
 // forgets the new one. Server ID 0 stands for a tool, of which there may be many.
 func (m *Master) track(d *dump) (forget func()) {

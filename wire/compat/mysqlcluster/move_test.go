@@ -140,6 +140,54 @@ func TestMoveWaitsForItsUsers(t *testing.T) {
 	}
 }
 
+func TestMoveCanBeCancelled(t *testing.T) {
+	c := startWithTarget(t, Options{})
+	n, holder := c.Nodes[1], c.Nodes[0].Connect()
+	mustRun(t, holder, "CREATE DATABASE shop; CREATE TABLE shop.t (id INT); BEGIN; INSERT shop.t VALUES (1)")
+	ended := make(chan error, 1)
+	go func() {
+		_, err := n.TryOrder("spread", "shop")
+		ended <- err
+	}()
+	Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/t.frm") })
+	n.Order("spread", "--cancel", "sh%")
+	if err := <-ended; err == nil || !strings.Contains(err.Error(), "cancelled") || n.Order("locate", "shop") != "0" {
+		t.Fatalf("the move: %v", err)
+	}
+	Await(t, "the copy to be dropped", func() bool { return !hasFile(n, 1, "shop") })
+	mustRun(t, holder, "COMMIT; INSERT shop.t SELECT 2 FROM mysql.user LIMIT 1") // it is not independent any more
+	n.Order("spread", "shop")
+	expect(t, n, "SELECT SUM(id) FROM shop.t", "3")
+}
+
+func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
+	c := startWithTarget(t, Options{})
+	n := c.Nodes[1]
+	slave, start := mysqld.Start(t, mysqld.NewDir(t), "--server-id=77"), strings.Fields(n.Query("SHOW MASTER STATUS"))
+	slave.Must("CHANGE MASTER TO master_host = '%s', master_user = 'root', master_connect_retry = 1, master_log_file = '%s', master_log_pos = %s", c.IP(n.Number), start[0], start[1])
+	slave.Must("START SLAVE")
+	catchUp := func() {
+		t.Helper()
+		end := strings.Fields(n.Query("SHOW MASTER STATUS"))
+		if got := serverText(t, slave, fmt.Sprintf("SELECT MASTER_POS_WAIT('%s', %s, 170) >= 0", end[0], end[1])); got != "1" {
+			t.Fatalf("the slave does not reach %v: %s", end, serverText(t, slave, "SHOW SLAVE STATUS"))
+		}
+	}
+	n.Must("CREATE DATABASE shop; CREATE TABLE shop.t (id INT); INSERT shop.t VALUES (1); CREATE FUNCTION shop.f() RETURNS INT DETERMINISTIC RETURN 2")
+	catchUp()
+	refuses(t, n, "--force accepts that", "spread", "shop")
+	n.Order("spread", "shop", "--force")
+	n.Must("CREATE DATABASE later")
+	if catchUp(); serverText(t, slave, "SELECT id, shop.f() FROM shop.t") != "1 2" {
+		t.Error("the slave has lost its copy")
+	}
+	for _, n := range c.Nodes {
+		Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, "shop") })
+	}
+	expect(t, n, "SELECT COUNT(*) FROM mysql.proc", "0")
+	n.Order("slots", "--check")
+}
+
 // runBlocked starts a statement, and waits until it waits for a lock.
 func runBlocked(t *testing.T, n *Node, statement string) (result <-chan error) {
 	conn, done := n.Connect(), make(chan error, 1)
