@@ -7,7 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
-	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // Linux's ioctl requests for a whole file system.
@@ -50,7 +51,7 @@ func (d *Disk) unmount() {
 }
 
 // control sends a request to the file system. It makes sure that this is not the one that has the folder, the host's.
-func (d *Disk) control(request uintptr, argument uint32) {
+func (d *Disk) control(request uint, argument int) {
 	d.t.Helper()
 	root, err := os.Open(d.folder)
 	if err != nil {
@@ -61,8 +62,8 @@ func (d *Disk) control(request uintptr, argument uint32) {
 	if syscall.Fstat(int(root.Fd()), &own) != nil || syscall.Stat(filepath.Dir(d.folder), &parent) != nil || own.Dev == parent.Dev {
 		d.t.Fatalf("%s is not mounted", d.folder)
 	}
-	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, root.Fd(), request, uintptr(unsafe.Pointer(&argument))); errno != 0 {
-		d.t.Fatalf("ioctl %#x on %s: %v", request, d.folder, errno)
+	if err := unix.IoctlSetPointerInt(int(root.Fd()), request, argument); err != nil {
+		d.t.Fatalf("ioctl %#x on %s: %v", request, d.folder, err)
 	}
 }
 
