@@ -20,7 +20,10 @@ import (
 )
 
 // soleVoter is the consensus of a shard that has one replica.
-type soleVoter struct{ index atomic.Uint64 }
+type soleVoter struct {
+	sql.Consensus // for the calls of followers
+	index         atomic.Uint64
+}
 
 func (v *soleVoter) Propose(uint64, []byte) (uint64, error) { return v.index.Add(1), nil }
 func (*soleVoter) Published(uint64)                         {}
@@ -194,7 +197,7 @@ func (c *twoShards) isLastCommit(d *sql.Delivery) bool {
 }
 
 // The slave's commit in shard 1 is delayed, and its part in the home shard is rolled back. The commit arrives when a move
-// has already asked for that shard's position. The shard must not then pass over the change of the moving database.
+// has already asked for that shard's position. The shard must not then skip the change of the moving database.
 func TestMoveDoesNotMissDelayedCommit(t *testing.T) {
 	for _, name := range []string{"same leader", "next leader"} {
 		t.Run(name, func(t *testing.T) {
