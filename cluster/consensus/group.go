@@ -128,7 +128,7 @@ func (g *Group) unlock() {
 	g.host.flush()
 }
 
-// settle wakes whoever is affected by the last calls of the core. The caller holds mu.
+// settle wakes the goroutines that are affected by the last calls of the core. The caller holds mu.
 func (g *Group) settle() {
 	c := g.core
 	if c.hasWrite() || c.needsRestart() {

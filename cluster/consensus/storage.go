@@ -44,7 +44,7 @@ func (s storage) Entries(low, high, bytesMax uint64) ([]*pb.Entry, error) {
 		if low > s.c.state.applied {
 			panic(fault{err})
 		}
-		// Only a follower needs these entries, and a snapshot can stand in for them.
+		// Only a follower needs these entries, and a snapshot can replace them.
 		if !errors.Is(err, raftlog.ErrTrimmed) {
 			s.c.logger.Error("cannot read the hints for a replica; it will fetch a copy", "err", err)
 		}

@@ -20,7 +20,7 @@ import (
 // copyChunkBytes is how much of a file is copied between two checks of whether the node stops.
 const copyChunkBytes = 64 << 20
 
-var errNotOffered = errors.New("the topology wants this node's own tables as the home shard, but nobody has run `panda cluster enable-mysql` here")
+var errNotOffered = errors.New("the topology wants this node's own tables as the home shard, but `panda cluster enable-mysql` has not been run here")
 
 // mayBootstrap reports whether a node is to prepare the first replica of a shard's group. A group that this disk has
 // bootstrapped once is never bootstrapped again, even if the replica is gone and the topology is outdated.
@@ -28,9 +28,9 @@ func (d *disk) mayBootstrap(shard *topology.Shard, self route.NodeID) bool {
 	return shard.Birth.Node == self && shard.Birth.Disk == d.ID && d.firstReplica(shard.Group) == 0
 }
 
-// giveBirth creates the first replica of a shard, if that is this node's task. It prepares a staging folder, records
+// createFirstReplica creates the first replica of a shard, if that is this node's task. It prepares a staging folder, records
 // the replica's Raft ID, and then gives the folder its name. After a crash it continues or starts again.
-func (k *keeper) giveBirth(shard *topology.Shard) error {
+func (k *keeper) createFirstReplica(shard *topology.Shard) error {
 	folder := k.disk.folder(k.number, shard.Group)
 	staging := folder + stagingSuffix
 	if k.disk.mayBootstrap(shard, k.self) {
@@ -44,7 +44,7 @@ func (k *keeper) giveBirth(shard *topology.Shard) error {
 		if err != nil {
 			return err
 		}
-		k.node.config.Log.Info("[mysql] a shard is born", "shard", k.number, "from", shard.Birth.Origin)
+		k.node.config.Log.Info("[mysql] creating a shard", "shard", k.number, "from", shard.Birth.Origin)
 	}
 	if k.disk.firstReplica(shard.Group) == 0 || !exists(staging) {
 		return nil

@@ -22,7 +22,7 @@ const (
 	diskFile    = "disk.json"
 	ownerFile   = "node.json" // in a replica's folder: the node ID under which it was created
 
-	stagingSuffix = ".new"     // a replica that is being born
+	stagingSuffix = ".new"     // a replica that is being created
 	trashSuffix   = ".deleted" // one that is being deleted
 	lostSuffix    = ".lost"    // the binary log of the entries that a recovery has given up
 

@@ -70,7 +70,7 @@ func (k *keeper) run() {
 	}
 }
 
-// step does what the view demands. It reports whether nothing remains to be done.
+// step brings the replica in line with the view. It reports whether nothing remains to be done.
 func (k *keeper) step(v *view) (settled bool, err error) {
 	shard := v.state.MySQL.Shard(k.number)
 	if r := k.replica.Load(); r != nil && r.group != shard.Group {
@@ -87,7 +87,7 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 	}
 	isTarget := slices.Contains(shard.Target, k.self)
 	if k.replica.Load() == nil {
-		if err := k.giveBirth(shard); err != nil {
+		if err := k.createFirstReplica(shard); err != nil {
 			return false, err
 		}
 		if !exists(folder) && !isTarget {
@@ -168,7 +168,7 @@ func (k *keeper) closeReplica() error {
 }
 
 // reachableTarget returns the voters that a group should work towards now. A target that is down cannot be added, and
-// until it returns the present voters stay, so that the group does not shrink.
+// until it returns the current voters stay, so that the group does not shrink.
 func reachableTarget(v *view, shard *topology.Shard, voters []route.NodeID) (target []route.NodeID) {
 	isMember := func(id route.NodeID) bool { return v.state.Member(id) != nil }
 	for _, id := range shard.Target {

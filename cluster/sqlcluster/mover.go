@@ -14,11 +14,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// attemptsMax is how often a move is begun before it has failed. The loss of a leader does not count.
+// attemptsMax is how many attempts a move gets before it fails. The loss of a leader does not count.
 const attemptsMax = 3
 
-// A mover works off the home shard's sql.Moves while this node leads that shard. So moves go on without the command
-// that has asked for them, and after any crash.
+// A mover executes the home shard's sql.Moves while this node leads that shard. Moves therefore continue without the
+// command that started them, and after any crash.
 type mover struct {
 	wake     chan struct{}
 	activity atomic.Pointer[string] // for the status; nil: it has nothing to do

@@ -22,7 +22,7 @@ func (n *Node) repairShard(ctx context.Context, o *Order) (note string, err erro
 		return "", fmt.Errorf("nothing has been changed; with --force:\nall other replicas of shard %d are replaced by copies from node %d, and ROWS THAT ONLY THEY HAVE ARE LOST, "+
 			"except in the directories that are set aside.\nThe shard has no majority until enough copies have arrived", o.Shard, t.self)
 	}
-	if err := r.Prevail(ctx); err != nil {
+	if err := r.ReplaceOthers(ctx); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("The other replicas of shard %d are copied from this node. Their directories are set aside; see `panda cluster status`.", o.Shard), nil

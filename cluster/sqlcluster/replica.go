@@ -30,7 +30,7 @@ func (r *replica) Engine() sqlproxy.Engine {
 	return nil
 }
 
-// ReadBarrier fails while an entry holds up the replica, so that the proxy asks another one.
+// ReadBarrier fails while an entry blocks the replica, so that the proxy asks another one.
 func (r *replica) ReadBarrier(ctx context.Context) error { return r.CatchUp(ctx) }
 
 // openReplica opens a replica in a folder that exists. host and self differ from the tenure's only in a recovery.

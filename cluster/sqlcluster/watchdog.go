@@ -19,7 +19,7 @@ const (
 
 var errDiskStalled = errors.New("the disk has not answered for 10 s")
 
-// probe writes and syncs one block. A failure is an answer too, and the replicas meet it by themselves.
+// probe writes and syncs one block. An error is ignored: the disk has answered, and the replicas handle their own errors.
 func (d *disk) probe() {
 	if f, err := os.OpenFile(filepath.Join(d.path, probeFile), os.O_WRONLY|os.O_CREATE, fileMode); err == nil {
 		f.WriteAt([]byte{0}, 0)

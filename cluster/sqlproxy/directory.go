@@ -14,13 +14,13 @@ type Directory interface {
 	Spreads() bool
 	// ShardOf returns the shard of a database, which need not exist. It is the home shard unless a pattern matches.
 	ShardOf(database string) (shard int, spread bool)
-	// Placement returns the present version of what ShardOf says.
+	// Placement returns the current version of the mapping that ShardOf uses.
 	Placement() sql.Placement
 	// Shards returns the shards that exist, the home shard first.
 	Shards() []int
 	// Nodes returns the live nodes, including this one.
 	Nodes() []route.NodeID
-	// Leader returns the last known leader of a shard, or 0. The term is 0 if only gossip tells of it.
+	// Leader returns the last known leader of a shard, or 0. The term is 0 if the leader is known only from gossip.
 	Leader(shard int) (node route.NodeID, term uint64)
 	// Replicas returns the live nodes that have a shard, the nearest first.
 	Replicas(shard int) []route.NodeID

@@ -22,7 +22,7 @@
 //
 //	the session was                          the client sees
 //	idle, or had done and sent nothing       a pause; the command is repeated from the image
-//	in a transaction, or amid a result       error 1213, for the application's next statement
+//	in a transaction, or within a result     error 1213, for the application's next statement
 //	possibly committing                      a closed connection, since the outcome is unknown
 //	pinned by locks or temporary tables      a closed connection
 //	without a leader for 10 s                error 1297
@@ -43,5 +43,5 @@
 //  2. The image changes only when a statement has ended, and the client learns of that end only afterwards.
 //  3. Only members of the cluster can open a stream. The leader checks every privilege itself, against the account
 //     that the front has authenticated and the client's own host.
-//  4. A shard other than home admits nobody before it has a copy of the accounts.
+//  4. A shard other than home accepts no login before it has a copy of the accounts.
 package sqlproxy

@@ -51,7 +51,7 @@ type hosted struct {
 	client  sql.Client
 	abort   func() // makes a command that waits for its client fail
 
-	dropped atomic.Bool             // the replica wants it gone
+	dropped atomic.Bool             // the replica has asked it to end
 	running atomic.Pointer[backend] // for interrupt
 
 	pinned atomic.Bool
@@ -80,7 +80,7 @@ func (f *Front) host(ctx context.Context, from route.NodeID, q *call, abort func
 	}
 	h := &hosted{front: f, replica: l, key: hostedKey{q.Shard, q.Client.ID}, from: from, client: q.Client, abort: abort, statements: map[uint32]mysql.Statement{}}
 	c := &h.client
-	if c.ReadOnly = q.Access != onLeader; c.AllPrivileges { // the front's word is not enough
+	if c.ReadOnly = q.Access != onLeader; c.AllPrivileges { // the leader does not rely on the front's check
 		login := l.engine.Login(c.User, c.Host, c.IP)
 		c.AllPrivileges = login != nil && login.SkipGrants
 	}
@@ -278,7 +278,7 @@ func (h *hosted) prepareClient(q *request) {
 	}
 }
 
-// runOwn runs the requests that the front makes on its own account.
+// runOwn runs the requests that come from the front itself, not from the client.
 func (h *hosted) runOwn(q *request) error {
 	if q.op == opImport {
 		return h.route.Import(q.data, q.transaction)
@@ -319,7 +319,7 @@ func (h *hosted) run(q *request, r *reply) error {
 	return errno.New(errno.UnknownComError)
 }
 
-// confirm checks that the session's locks still count.
+// confirm checks that the session's locks are still valid.
 func (h *hosted) confirm() error {
 	if h.client.ReadOnly {
 		return h.route.ConfirmLocks()

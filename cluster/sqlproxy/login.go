@@ -22,7 +22,7 @@ const (
 	nodeNumbersMax = 1<<31/idsPerNode - 1
 )
 
-// nodeNumber returns the part of a connection ID that stands for a node. Nodes may share it once more than
+// nodeNumber returns the part of a connection ID that identifies a node. Nodes may share it once more than
 // nodeNumbersMax have joined.
 func nodeNumber(node route.NodeID) uint64 { return (uint64(node)-1)%nodeNumbersMax + 1 }
 

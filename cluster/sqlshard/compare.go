@@ -127,7 +127,7 @@ func (s *Shard) otherNodes() (others []route.NodeID) {
 }
 
 // findDifferences returns the replicas that cannot read a table, or whose sum is not the leader's. If the leader cannot
-// read it, the first replica that can takes its place.
+// read it, the first replica that can is the reference.
 func findDifferences(table string, sums map[route.NodeID]string, leader route.NodeID, replicas int) (all []Difference) {
 	nodes, right, votes := slices.Sorted(maps.Keys(sums)), sums[leader], map[string]int{}
 	for _, node := range nodes {
@@ -168,9 +168,9 @@ func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Differe
 	return repairs
 }
 
-// Prevail has all other replicas replaced by copies, for an operator who has decided that this one is right. It first reads
-// all files as a copy would, and changes nothing if that fails.
-func (s *Shard) Prevail(ctx context.Context) error {
+// ReplaceOthers replaces all other replicas with copies of this one, which the operator has declared correct. It first
+// reads all files as a copy would, and changes nothing if that fails.
+func (s *Shard) ReplaceOthers(ctx context.Context) error {
 	waiting, cancel := context.WithTimeout(ctx, sumWaitMin)
 	defer cancel()
 	if err := s.ReadBarrier(waiting); err != nil {

@@ -108,7 +108,7 @@ func TestOperatorDecidesBetweenLeaderAndFollowers(t *testing.T) {
 			if elapse(5 * time.Second); c.copies() != copies {
 				c.t.Error("a replica was copied without the operator")
 			}
-			c.check(c.nodes[winner].Prevail(context.Background()))
+			c.check(c.nodes[winner].ReplaceOthers(context.Background()))
 			c.await("the others are copied", func() bool { return c.copies() == copies+2 })
 			c.wantEverywhere("SELECT v FROM d.t", want)
 		})
@@ -165,12 +165,12 @@ func TestDamageIsNotCopied(t *testing.T) {
 	})
 }
 
-func TestDamagedReplicaCannotPrevail(t *testing.T) {
+func TestDamagedReplicaCannotReplaceOthers(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(needles)
 		n := c.followers()[0]
 		c.damage(n, "a")
-		if err := n.Prevail(context.Background()); !datadir.IsDamage(err) {
+		if err := n.ReplaceOthers(context.Background()); !datadir.IsDamage(err) {
 			c.t.Fatalf("got %v", err)
 		}
 		if n.Damaged() {
@@ -188,7 +188,7 @@ func TestOrphanedTablespaceBlocksNoCopy(t *testing.T) {
 		_, err = f.WriteAt(bytes.Repeat([]byte{1}, 1<<14), 0)
 		c.check(errors.Join(err, f.Close()))
 		n := c.followers()[0]
-		c.check(c.leader().Prevail(context.Background()))
+		c.check(c.leader().ReplaceOthers(context.Background()))
 		c.wantCopies(n, 2)
 		c.wantEverywhere("SELECT * FROM d.a", "needle")
 	})

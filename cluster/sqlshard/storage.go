@@ -29,8 +29,8 @@ type Storage interface {
 	BeginCopy() (dio.FS, error)
 	// DiscardCopy deletes that folder.
 	DiscardCopy() error
-	// InstallCopy durably puts the complete copy in the place of the closed directory. With keep it sets that aside, and
-	// otherwise deletes it.
+	// InstallCopy durably replaces the closed directory with the complete copy. With keep it sets the old directory aside,
+	// and otherwise deletes it.
 	InstallCopy(keep bool) error
 }
 

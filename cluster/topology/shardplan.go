@@ -59,7 +59,7 @@ func (s *State) shardCandidates() (list []route.Candidate) {
 }
 
 // planBirth chooses the first voter of an empty shard. If that node fails before the shard is ready, no client has
-// used the shard, and it is born again under another group ID.
+// used the shard, and it is created again under another group ID.
 func (s *State) planBirth(shard *Shard) {
 	if shard.Ready || shard.Birth.Origin != Empty || len(shard.Target) == 0 || !s.isUp(shard.Target[0]) {
 		return

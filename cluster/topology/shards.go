@@ -120,7 +120,7 @@ func (s *Shard) holders() []route.NodeID {
 	return s.Voters
 }
 
-// HasPatterns reports whether any database can lie outside the home shard.
+// HasPatterns reports whether any database can be outside the home shard.
 func (m *MySQL) HasPatterns() bool { return len(m.Patterns) > 0 }
 
 // ShardOf returns the number of the shard that has a database, or would have it.

@@ -6,9 +6,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// A Placement says in which shard each database lies, as of one version of the topology. It is immutable and comparable.
+// A Placement maps each database to its shard, as of one version of the topology. It is immutable and comparable.
 type Placement interface {
-	// HasPatterns reports whether any database can lie outside the home shard.
+	// HasPatterns reports whether any database can be outside the home shard.
 	HasPatterns() bool
 	ShardOf(database string) int
 	// Destination is ShardOf once the database has been moved out of the home shard.

@@ -18,7 +18,7 @@ import (
 // them in a transaction. A commit goes to those shards first, and then to the home shard with the slave's position.
 //
 // Each shard stores, with its commit, the position of the last event that it was given. After any failure the thread
-// resumes at the home shard's position, and passes over the events that a shard has already.
+// resumes at the home shard's position, and skips the events that a shard has already committed.
 
 const (
 	// linkAttemptsMax is how often a shard that has no uncommitted work is tried for one event. Each attempt waits for a leader.

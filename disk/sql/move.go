@@ -18,7 +18,7 @@ import (
 
 // The leader of the home shard moves a database to another shard. The home shard's log decides which shard owns it:
 //
-//	state      the database is served by     after a crash of anybody
+//	state      the database is served by     after a crash of any node
 //	waiting    the home shard                the next attempt drops what the target has, and copies again
 //	switched   the target                    the leader updates the topology, and the home shard drops its copy
 //	moved      the target                    nothing remains to be done

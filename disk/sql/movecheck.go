@@ -95,7 +95,7 @@ func (o *obstacleSearch) checkStatement(kind, schema, name string, statement ast
 	}
 }
 
-// checkProgram passes over a program that cannot be parsed, since it cannot run either.
+// checkProgram skips a program that cannot be parsed, since it cannot run either.
 func (o *obstacleSearch) checkProgram(kind, schema, name string, create []byte, mode eval.Mode, client uint16) {
 	dialect := programs.ParserOptions(mode, client)
 	dialect.FoldNames = o.server.options.FoldNames

@@ -21,7 +21,7 @@ import (
 const (
 	// deliveryBytes is the size of the rows that the target commits together.
 	deliveryBytes = 512 << 10
-	// yieldCheckInterval is how often a copy looks whether it holds up DDL, behind which other sessions queue.
+	// yieldCheckInterval is how often a copy checks whether it blocks DDL, behind which other sessions queue.
 	yieldCheckInterval = 250 * time.Millisecond
 )
 

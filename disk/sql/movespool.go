@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// spoolBytesMax bounds the changes that a move has yet to send, since they share the disk with the tables.
+	// spoolBytesMax bounds the changes that a move has not sent yet, since they share the disk with the tables.
 	spoolBytesMax = 8 << 30
 	spoolHeadSize = 8
 )

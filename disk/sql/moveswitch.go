@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// A switch holds up the users of a database. It gives up unless it has its locks after switchLockMax, and the
+	// A switch blocks the users of a database. It gives up unless it has its locks after switchLockMax, and the
 	// target's confirmation after switchPauseMax. The rest of two seconds is for telling the topology.
 	switchLockMax  = 700 * time.Millisecond
 	switchPauseMax = 1300 * time.Millisecond
@@ -98,8 +98,8 @@ func (d *departure) waitUntil(deadline time.Time, wait func() error) error {
 	return err
 }
 
-// awaitUsers waits for the present users of the database without holding up new ones. A long transaction thus causes no
-// pause that would be in vain.
+// awaitUsers waits for the current users of the database without blocking new ones. A long transaction thus causes no
+// useless pause.
 func (d *departure) awaitUsers() error {
 	l := &d.session.locks
 	keys, err := d.lockKeys()
@@ -237,8 +237,8 @@ func (d *departure) sendRest(last *Delivery) error {
 	return nil
 }
 
-// awaitSlave waits until the slave's position has reached what the target has stored. Until then the target would pass
-// over the events that the slave repeats, which may include some for this database.
+// awaitSlave waits until the slave's position has reached what the target has stored. Until then the target would skip
+// the events that the slave repeats, which may include some for this database.
 func (d *departure) awaitSlave(target disk.LogPosition) error {
 	s := d.session.server
 	for deadline := time.Now().Add(caughtUpAfter); s.slave != nil; time.Sleep(time.Millisecond) {

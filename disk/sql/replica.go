@@ -31,7 +31,7 @@ const (
 	sharedSlaveFile = "slave"
 )
 
-// replicaDefaults keep a binary log that nobody has asked for from refusing functions, and from filling the disk.
+// replicaDefaults keep a binary log that the user has not configured from refusing functions, and from filling the disk.
 var replicaDefaults = map[string]string{"log_bin_trust_function_creators": "ON", "expire_logs_days": "10"}
 
 // Consensus is the group of replicas, as one of them sees it.
@@ -108,7 +108,7 @@ type tenure struct {
 	stopping sync.WaitGroup // the event scheduler and the slave
 }
 
-// OpenReplica takes the place of OpenBinaryLog for a directory that was opened with datadir.Options.Replica.
+// OpenReplica replaces OpenBinaryLog for a directory that was opened with datadir.Options.Replica.
 func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	dir, _ := s.tables.Dir.(*datadir.Dir)
 	commits, ok := s.tables.Dir.Commits().(disk.ReplicatedPipeline)

@@ -185,7 +185,7 @@ func (r *Replica) applyControl(e *replicated.Entry, note *replicaNote) error {
 	return r.log.Control(e)
 }
 
-// OpenForRows implements applier.RowHost. It passes over the tables that each replica has for itself.
+// OpenForRows implements applier.RowHost. It skips the tables that are local to each replica.
 func (f *follower) OpenForRows(schema, name string) (*planner.Source, error) {
 	source, err := f.rowHost.OpenForRows(schema, name)
 	if err == nil && !source.Table.Transactional() && !isReplicatedTable(source) {

@@ -54,7 +54,7 @@ func (s *Session) replicaEngine(engine, schema, table string) (string, error) {
 	return "InnoDB", nil
 }
 
-// withReplicatedEngine runs DDL with InnoDB in the place of the engines that are not replicated, both in the statement
+// withReplicatedEngine runs DDL with InnoDB instead of the engines that are not replicated, both in the statement
 // and as the default.
 func (s *Session) withReplicatedEngine(statement ast.Statement, run func(ast.Statement) error) (err error) {
 	var options *ast.TableOptions

@@ -29,7 +29,7 @@ type replicaNote struct {
 
 	// Of entries without events.
 	BeginsTerm bool        `json:",omitempty"`
-	Imposes    []uint64    `json:",omitempty"` // marks whose work the leader keeps: whoever lacks them needs a copy
+	Imposes    []uint64    `json:",omitempty"` // marks whose work the leader keeps: a replica that lacks them needs a copy
 	Sum        *sumRequest `json:",omitempty"`
 }
 

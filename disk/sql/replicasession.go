@@ -76,7 +76,7 @@ func (s *Session) joinReplica() error {
 		rs.locks.session, s.evalSession.UserLocks, s.locks.owner.Fenced = s, &rs.locks, true
 		s.txn.SkipsShareLocks = true // they would hold up the log, and no writer
 	}
-	if rs.count().Add(1); rs.isOver() { // in this order, so that whoever ends the sessions waits for this one
+	if rs.count().Add(1); rs.isOver() { // in this order, so that endSessions waits for this one
 		rs.count().Add(-1)
 		return ErrNotLeader
 	}

@@ -16,9 +16,9 @@ const HomeShard = 0
 
 // A Router connects a session to the cluster whose shard its server is. The session's goroutine calls it.
 type Router interface {
-	// Spreads reports whether any database can lie outside the home shard.
+	// Spreads reports whether any database can be outside the home shard.
 	Spreads() bool
-	// Locate returns where a database lies, or would lie if it existed. With fresh, it first catches up with the topology.
+	// Locate returns the shard of a database, which need not exist. With fresh, it first catches up with the topology.
 	Locate(database string, fresh bool) Location
 
 	// AnnounceWrite is called before a statement does anything that must not be repeated. An error aborts the statement.
@@ -34,7 +34,7 @@ type Router interface {
 	Kill(k Kill) error
 }
 
-// A Location says in which shard a database lies.
+// A Location identifies the shard of a database.
 type Location struct {
 	Shard  int
 	Spread bool // its name matches a pattern, so it is independent of all other databases

@@ -90,7 +90,7 @@ func (c *nameCollector) node(node any) bool {
 		c.visitQualified(n.Table)
 		return false
 	case *ast.CreateTable:
-		if n.Like != nil { // which may lie anywhere
+		if n.Like != nil { // which may be in any shard
 			c.table(n.Table)
 			return false
 		}
@@ -262,7 +262,7 @@ func (c *nameCollector) finish(statement ast.Statement) {
 	case locksOnlyPrograms(statement): // mysqldump does so while it reads the routines of the current database
 		c.databases, c.affinity = nil, needsDefault
 	case only != nil && holdsPrograms(only.Schema, only.Name) && len(c.conditions) > 0:
-		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return name == mysqlSchema }) // routines lie with their database
+		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return name == mysqlSchema }) // routines are stored in their database's shard
 	case only != nil && c.readsCatalog && (strings.EqualFold(only.Name, "schemata") || strings.EqualFold(only.Name, "processlist")):
 		c.conditions, c.affinity = nil, anyShard // these tables cover all shards
 	case c.readsCatalog:

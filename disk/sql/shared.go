@@ -25,7 +25,7 @@ type sharedPart struct {
 // SharedChanges are the changes that a statement has made to what all shards share.
 type SharedChanges struct {
 	Accounts  bool
-	Forwarded []string                         // statements on the grant tables that the home shard has yet to run
+	Forwarded []string                         // statements on the grant tables that the home shard has not run yet
 	globals   map[string]*variables.Assignment // nil value: DEFAULT
 }
 
