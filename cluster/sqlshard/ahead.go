@@ -107,7 +107,7 @@ func (f *followers) Await(atMost time.Duration, stop <-chan struct{}) bool {
 			return f.peers[m.Node] != nil && f.peers[m.Node].isBusy() && m.Active && m.Usable && m.Lag < aheadLagMax
 		})
 		if i < 0 {
-			break
+			return true
 		}
 		select {
 		case <-f.peers[members[i].Node].idle:
@@ -116,7 +116,7 @@ func (f *followers) Await(atMost time.Duration, stop <-chan struct{}) bool {
 			return false
 		}
 	}
-	return true
+	return false
 }
 
 // ServeAhead answers a stream of ServiceAhead, and closes it. find returns the node's replica of a group, or nil.

@@ -39,6 +39,7 @@ func (n *node) noteAltered(killed <-chan struct{}) {
 		select {
 		case <-*held:
 		case <-killed:
+			elapse(100 * time.Millisecond) // so that the next entry finds the work
 		}
 	}
 }
@@ -198,6 +199,7 @@ func TestDDLWaitsForReadersOfFollowers(t *testing.T) {
 			c.run("DROP DATABASE IF EXISTS e; CREATE DATABASE e; CREATE TABLE e.a SELECT 1 a; CREATE VIEW e.v AS SELECT a FROM e.a")
 			report, late := c.connect(n, true), c.connect(n, true)
 			report.run("BEGIN; SELECT * FROM e.v")
+			c.connect(c.leader(), false).refuses("SET lock_wait_timeout = 1; "+statement, errno.LockWaitTimeout)
 			_, outcome := c.begin(statement)
 			elapse(time.Second)
 			c.wantFlowing(n)
@@ -283,5 +285,43 @@ func TestPreparedCopyFollowsCascades(t *testing.T) {
 		if c.wantEqual(); n.alters.Load() != 1 || c.copies() != copies {
 			c.t.Errorf("the table was copied %d times, and a replica %d times", n.alters.Load(), c.copies()-copies)
 		}
+	})
+}
+
+// The copy of a failed statement has the names of foreign keys, which the next statement may use.
+func TestLeftoverOfFailedAlterIsNotInTheWay(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(family + "CREATE TABLE a (up INT); CREATE TABLE b (up INT)")
+		const addKey = "ALTER TABLE %s ADD CONSTRAINT k FOREIGN KEY (up) REFERENCES top (id)"
+		copies, k := c.copies(), c.connect(c.leader(), false)
+		for _, next := range []string{"ALTER TABLE b MODIFY up INT NOT NULL", createLeaf + "; DROP TABLE leaf", fmt.Sprintf(addKey, "b")} {
+			c.nodes[1].holdAlters()
+			time.AfterFunc(time.Second, func() {
+				c.nodes[1].held.Store(nil)
+				k.session.Interrupt()
+			})
+			k.refuses("USE d; "+fmt.Sprintf(addKey, "a"), errno.QueryInterrupted)
+			k.run(next)
+		}
+		if c.wantEqual(); c.copies() != copies {
+			c.t.Error("a follower could not apply an entry")
+		}
+		c.wantEqualFiles()
+	})
+}
+
+func TestParentIsNotRenamedDuringAlterOfItsChild(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.nodes[2].deaf = true
+		c.run(family)
+		release := c.nodes[1].holdAlters()
+		_, outcome := c.begin("ALTER TABLE d.middle ADD w INT")
+		k := c.connect(c.leader(), false)
+		k.refuses("SET lock_wait_timeout = 1; RENAME TABLE d.top TO d.roof", errno.LockWaitTimeout)
+		k.refuses("ALTER TABLE d.top RENAME d.roof", errno.LockWaitTimeout)
+		release()
+		c.check(<-outcome)
+		k.run("RENAME TABLE d.top TO d.roof")
+		c.wantEqual()
 	})
 }

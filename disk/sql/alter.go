@@ -3,6 +3,7 @@ package sql
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -161,7 +162,7 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 		return 0, false, err
 	}
 	temporary := s.tempTables[source.Schema+"."+source.Name] == source
-	name, copy := d.Table.Name, fmt.Sprintf(disk.AlterCopyPrefix+"%x_%x", s.server.started.Unix(), s.client.ID)
+	name, copy := d.Table.Name, s.copyName()
 	if !temporary && details != nil {
 		if err = s.validateAlteredKeys(d, source.Table, copy); err != nil {
 			return 0, false, err
@@ -217,11 +218,23 @@ func (s *Session) alterByCopy(source *planner.Source, changes []ast.AlterSpec, o
 	return copied, stay, noted.note(s.replaceTable(source, made, name, temporary, noted))
 }
 
+// copyName returns a name for the intermediate table. Followers may still have the one of the session's last statement.
+func (s *Session) copyName() string {
+	number := uint32(s.server.started.Unix())
+	if s.replica != nil {
+		number = rand.Uint32() | 1<<31
+	}
+	return fmt.Sprintf(disk.AlterCopyPrefix+"%x_%x", number, s.client.ID)
+}
+
 // dropUnfinishedTable drops a table that was created by a statement which then failed.
 func (s *Session) dropUnfinishedTable(made *planner.Source, temporary bool) error {
 	if temporary {
 		s.dropTempTable(made.Schema + "." + made.Name)
 		return nil
+	}
+	if s.replica != nil {
+		s.replica.endWork()
 	}
 	return s.dropTable(made.Schema, made.Name)
 }

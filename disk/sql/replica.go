@@ -94,7 +94,8 @@ type Replica struct {
 	receivers receivers
 
 	preparations preparations
-	copyCascades atomic.Uint64 // counts the statements whose foreign keys have changed the copy of an ALTER TABLE
+	sharedWork   atomic.Pointer[sharedWork] // nil: it has asked for none
+	copyCascades atomic.Uint64              // counts the statements whose foreign keys have changed the copy of an ALTER TABLE
 }
 
 // A tenure is one term of leadership. Sessions that may write belong to one, and end with it.

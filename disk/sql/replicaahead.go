@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
@@ -29,7 +30,8 @@ const (
 type Followers interface {
 	// Send passes a request to Replica.ServeLeader of each follower that is not busy with an earlier one. It does not wait.
 	Send(request []byte)
-	// Await waits for those that have not answered, as long as they keep up with the log. It reports false if it was stopped.
+	// Await waits for those that have not answered, as long as they keep up with the log. It reports false if the time is
+	// up, or stop is closed.
 	Await(atMost time.Duration, stop <-chan struct{}) bool
 	Close()
 }
@@ -51,6 +53,39 @@ type alterWork struct {
 type leaderAhead struct {
 	followers Followers // nil: nothing
 	fenced    map[string]bool
+	work      uint64 // the ID of its alterWork; 0: none
+}
+
+// sharedWork says which alterWork a leader's statements still need. IDs increase, also from one term to the next.
+type sharedWork struct {
+	Last    uint64   `json:",omitempty"`
+	Running []uint64 `json:",omitempty"`
+}
+
+// hasEnded reports whether the statement of some work had failed or was committed.
+func (s *sharedWork) hasEnded(w *alterWork) bool {
+	return s != nil && w.Step.Prepared <= s.Last && !slices.Contains(s.Running, w.Step.Prepared)
+}
+
+// changeSharedWork replaces the replica's value by a changed copy.
+func (r *Replica) changeSharedWork(change func(*sharedWork)) {
+	for {
+		old, now := r.sharedWork.Load(), &sharedWork{}
+		if old != nil {
+			now.Last, now.Running = old.Last, slices.Clone(old.Running)
+		}
+		if change(now); r.sharedWork.CompareAndSwap(old, now) {
+			return
+		}
+	}
+}
+
+// endWork is called before the statement drops its copy, since other statements may then reuse the names of its foreign keys.
+func (rs *replicaSession) endWork() {
+	if id := rs.work; id != 0 {
+		rs.changeSharedWork(func(s *sharedWork) { s.Running = slices.DeleteFunc(s.Running, func(o uint64) bool { return o == id }) })
+		rs.work = 0
+	}
 }
 
 func (rs *replicaSession) sendAhead(q *aheadRequest) {
@@ -61,19 +96,23 @@ func (rs *replicaSession) sendAhead(q *aheadRequest) {
 	rs.followers.Send(text)
 }
 
-func (rs *replicaSession) askAhead(q *aheadRequest, atMost time.Duration, state string) error {
+// askAhead returns late, which may be nil, if the time is up.
+func (rs *replicaSession) askAhead(q *aheadRequest, atMost time.Duration, late error, state string) error {
 	s := rs.session
 	s.setWaitState(state)
 	defer s.setWaitState("")
-	if rs.sendAhead(q); !rs.followers.Await(atMost, s.evalSession.Killed) {
+	switch rs.sendAhead(q); {
+	case rs.followers.Await(atMost, s.evalSession.Killed):
+		return nil
+	case isClosed(s.evalSession.Killed):
 		return disk.ErrKilled
 	}
-	return nil
+	return late
 }
 
 // endAhead is called when the statement's entry is committed, or there will be none.
 func (rs *replicaSession) endAhead() {
-	if rs.followers != nil {
+	if rs.endWork(); rs.followers != nil {
 		rs.followers.Close()
 	}
 	rs.leaderAhead = leaderAhead{}
@@ -85,11 +124,17 @@ func (s *Session) sendsSteps() bool { return s.notedSteps() != nil && s.replica.
 // shareWork has the followers begin the work of a step, and puts its ID there. create may be nil. await returns when they
 // have done it.
 func (s *Session) shareWork(source *planner.Source, create, step *definitionStep) (await func() error) {
-	step.Prepared = newMarkID()
+	rs := s.replica
+	rs.changeSharedWork(func(shared *sharedWork) {
+		const termShift = 32
+		shared.Last = max(shared.Last, rs.tenure.term<<termShift) + 1
+		rs.work, shared.Running = shared.Last, append(shared.Running, shared.Last)
+	})
+	step.Prepared = rs.work
 	q, began := &aheadRequest{Work: &alterWork{Digest: s.server.tableDigest(source.Schema, source.Name), Create: create, Step: *step}}, time.Now()
-	s.replica.sendAhead(q)
+	rs.sendAhead(q)
 	return func() error { // the second request reaches a follower that has restarted, and has the others catch up with their indexes
-		return s.replica.askAhead(q, workWaitMin+workWaitFactor*time.Since(began), "Waiting for replicas to alter the table")
+		return rs.askAhead(q, workWaitMin+workWaitFactor*time.Since(began), nil, "Waiting for replicas to alter the table")
 	}
 }
 
@@ -103,7 +148,11 @@ func (s *Session) withFence(schema, name string, lock func() error) error {
 	if _, err := s.server.tables.ResolveName(schema, name); err != nil { // it has no readers
 		return lock()
 	}
-	fence := func() error { return rs.askAhead(q, fenceWaitMax, "Waiting for table metadata lock on replicas") }
+	atMost, late := fenceWaitMax, error(nil)
+	if own := s.variables.TableLockWait; own < blockedChecksMax*blockedCheckInterval { // it gives up before readers are ended
+		atMost, late = own, errno.New(errno.LockWaitTimeout)
+	}
+	fence := func() error { return rs.askAhead(q, atMost, late, "Waiting for table metadata lock on replicas") }
 	if err := fence(); err != nil {
 		return err
 	}

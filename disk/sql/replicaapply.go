@@ -312,7 +312,7 @@ func (f *follower) finishInterrupted(e *replicated.Entry, note *replicaNote, in 
 // runStatements repeats what the leader has done for an entry, except for its rows.
 func (f *follower) runStatements(e *replicated.Entry, note *replicaNote) error {
 	if note.Steps != nil {
-		return f.applySteps(note.Steps)
+		return f.applySteps(note.Steps, note.Work)
 	}
 	if !note.Catalog && !note.Advice && len(note.Objects) == 0 {
 		return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
@@ -131,6 +132,9 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 		for _, pair := range q.Pairs {
 			tables = append(tables, pair[0])
 		}
+		if err := rs.lockChildren(tables, held); err != nil {
+			return err
+		}
 		return rs.lockParents(tables, nil, held)
 	case *ast.DropSchema:
 		var tables []*ast.TableName
@@ -140,6 +144,11 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 		}
 		return rs.lockParents(tables, nil, held)
 	case *ast.AlterTable:
+		if slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind == ast.RenameTo }) {
+			if err := rs.lockChildren([]*ast.TableName{q.Table}, held); err != nil {
+				return err
+			}
+		}
 		var added []*ast.TableName
 		for _, c := range q.Specs {
 			if c.Kind == ast.AddForeignKey {
@@ -179,6 +188,25 @@ func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]s
 		}
 		tables = append(tables, s.server.parentsOf(schema, name)...)
 		s.locks.manager.Release(&s.locks.owner, &brief)
+	}
+	return nil
+}
+
+// lockChildren keeps tables from being renamed during an ALTER TABLE of a table that refers to them. Its steps would have
+// the old name in their foreign keys.
+func (rs *replicaSession) lockChildren(parents []*ast.TableName, held *[]string) error {
+	s := rs.session
+	for _, t := range parents {
+		schema := s.resolveSchema(t.Schema)
+		keys, _ := rs.dir.ReferencedBy(&disk.Table{Schema: schema, Name: t.Name, Path: datadir.PathOf(schema, t.Name)}) // the statement reports an error
+		for _, by := range keys {
+			if disk.IsAlterCopy(by.Table) || by.Schema == schema && by.Table == t.Name || s.isTemporary(schema, t.Name) {
+				continue
+			}
+			if err := firstError(s.locks.beginWrite(), s.locks.manager.Acquire(&s.locks.owner, by.Schema+"."+by.Table, mdl.Upgradable, held)); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

@@ -112,6 +112,7 @@ func (rs *replicaSession) describeDefinition(d *loggedDDL) *replicaNote {
 	}
 	if !note.Catalog && !note.Advice && rs.log.SendsResults() {
 		note.Steps, note.Zone = append([]definitionStep{}, d.steps...), nil
+		note.Work = rs.sharedWork.Load()
 	}
 	return &note
 }

@@ -12,6 +12,7 @@ import (
 type replicaNote struct {
 	// Of DDL. Followers apply the steps. An entry without results has none, and they run its statement if it has objects.
 	Steps   []definitionStep     `json:",omitzero"`
+	Work    *sharedWork          `json:",omitempty"` // whatever else followers have prepared must go first
 	Objects []binlog.ObjectState `json:",omitempty"` // with the digests that outcomeOf gave after the statement
 	Remedy  string               `json:",omitempty"`
 	Advice  bool                 `json:",omitempty"` // it changes no data, as ANALYZE or FLUSH: followers run it and ignore errors

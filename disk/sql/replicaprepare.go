@@ -211,6 +211,7 @@ func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err err
 // hold keeps the result until it is taken or discarded.
 func (p *preparation) hold(f *follower, catchUp func() error) (taken bool, err error) {
 	for err == nil {
+		f.locks.releaseStatement() // it would keep out a global read lock
 		select {
 		case sum := <-p.take:
 			p.taken = p.sum == nil || p.sum.String() == sum

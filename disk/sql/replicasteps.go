@@ -149,10 +149,12 @@ func (s *Session) putSchema(name string, id uint16) error {
 }
 
 // applySteps makes the changes of one statement. Dropping what is gone succeeds, because a crash may have interrupted them.
-func (f *follower) applySteps(steps []definitionStep) error {
+func (f *follower) applySteps(steps []definitionStep, work *sharedWork) error {
 	f.variables.ForeignKeyChecks = false
-	f.replica.preparations.refuse(func(w *alterWork) bool { return slices.ContainsFunc(steps, w.concerns) })
-	defer f.replica.preparations.refuse(nil)
+	ps := &f.replica.preparations
+	ps.refuse(func(w *alterWork) bool { return work.hasEnded(w) || slices.ContainsFunc(steps, w.concerns) })
+	defer ps.refuse(nil)
+	ps.discard(work.hasEnded)
 	var failure error // with its causes, which the statement reduces to a code
 	err := f.runAsStatement(definitionText, func() error {
 		defer f.dropUnusedBuild()

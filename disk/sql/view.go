@@ -111,7 +111,14 @@ func (s *Session) lockViewName(schema, name string) error {
 	if err := s.locks.lockSchema(schema, mdl.SharedRead); err != nil {
 		return err
 	}
-	if err := s.withFence(schema, name, func() error { return s.locks.acquire(schema+"."+name, mdl.Exclusive) }); err != nil {
+	var err error
+	lock := func() error { return s.locks.acquire(schema+"."+name, mdl.Exclusive) }
+	if isView, _ := s.server.tables.IsView(schema, name); isView {
+		err = s.withFence(schema, name, lock)
+	} else { // the statement leaves a base table as it is
+		err = lock()
+	}
+	if err != nil {
 		return err
 	}
 	return s.noteExclusiveLock(schema, name)
