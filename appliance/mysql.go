@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/keytables"
 	"github.com/pandabeardb/panda/appliance/mysqld"
@@ -31,6 +32,7 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	}
 	options.Inherited = n.given.claimFile
 	options.Monitored = n.admin != nil
+	options.MayStop = n.guard(access.MySQL, access.Node)
 	others, err := n.keyTables().Tables()
 	if err != nil {
 		return err
@@ -39,6 +41,7 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	if err := n.startMySQL(); err != nil {
 		return fmt.Errorf("mysql: %w", errors.Join(err, n.closeMySQL()))
 	}
+	n.logins.mysql.Store(n.mysql)
 	if options.Monitored {
 		n.monitored.Store(n.mysql)
 	}
@@ -63,6 +66,13 @@ func (n *Node) startMySQL() error {
 // keyTables returns the keys as SQL sees them.
 func (n *Node) keyTables() *keytables.Keyspace {
 	k := &keytables.Keyspace{Store: n.store, Objects: n.objects}
+	k.MayRead = func(onlyItems bool) error {
+		asset := access.Keys
+		if onlyItems {
+			asset = access.Items
+		}
+		return mysqld.Refusal(n.doors().Check(access.MySQL, asset))
+	}
 	if n.redis.server != nil {
 		k.Databases = int(min(n.config.Redis.Settings.Int("databases"), object.DatabasesMax))
 	}

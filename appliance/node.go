@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/appliance/admin"
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/mysqld"
@@ -62,6 +63,7 @@ type Node struct {
 	addrs     []net.Addr
 	reach     reach // of all of them
 	auth      authentication
+	logins    logins
 	cluster   func() string // the nodes, for `config get cluster`; nil: there is no cluster, and no answer
 	shutdown  chan bool     // the shutdown command: true is graceful
 	admin     *admin.Server // nil without an admin address
@@ -160,6 +162,8 @@ func (n *Node) assemble(ctx context.Context, startedMS int64) error {
 		Restored:     n.keptState(),
 		Durable:      n.durability(),
 		PID:          os.Getpid(),
+
+		MayControlNode: n.guard(access.Memcache, access.Node),
 	}
 	if err = n.openCredentials(&env); err == nil {
 		n.memcache, err = memcache.New(c.Memcache, env)
@@ -236,6 +240,7 @@ func (n *Node) Start() error {
 		return err
 	}
 	n.redis.loaded = true
+	n.logins.serving.Store(true)
 	n.started = time.Now()
 	n.pulse.begin()
 	if err := n.net.Start(); err != nil {

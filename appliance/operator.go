@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/admin"
+	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire/memcache"
 )
@@ -24,6 +25,9 @@ func (n *Node) listenAdmin() (err error) {
 	if address == "" {
 		return nil
 	}
+	if err := n.readAdminPassword(); err != nil {
+		return err
+	}
 	source := admin.Source{
 		Version:  n.config.Version,
 		Snapshot: func() memcache.Snapshot { return n.memcache.Snapshot(time.Now().UnixMilli()) },
@@ -33,6 +37,9 @@ func (n *Node) listenAdmin() (err error) {
 		Metrics:  n.appendMetrics,
 		Servers:  n.consoleServers(),
 		History:  true,
+		Doors:    n.doors,
+		Commands: n.config.AdminCommands,
+		Password: n.logins.adminPassword.Load,
 
 		Transport: n.transport,
 		Histograms: func() []admin.Histogram {
@@ -40,7 +47,7 @@ func (n *Node) listenAdmin() (err error) {
 		},
 	}
 	if n.member != nil {
-		source.Cluster, source.OwnerOnly = n.clusterHandler(), n.config.OwnerOnly
+		source.Cluster = n.clusterHandler()
 	}
 	n.addPersist(&source)
 	n.addFlash(&source)
@@ -100,27 +107,24 @@ func turnTimes(l netio.Latency) admin.Histogram {
 	return h
 }
 
-// keyLogins names the protocols whose clients must log in to use the keys.
-func (n *Node) keyLogins() (protocols []string) {
-	if n.redis.needsLogin.Load() {
-		protocols = append(protocols, "Redis")
+// readAdminPassword reads admin.password_file, if there is one.
+func (n *Node) readAdminPassword() error {
+	name := n.config.AdminPasswordFile
+	if name == "" {
+		return nil
 	}
-	if n.config.Authenticated() {
-		protocols = append(protocols, "memcache")
+	password, err := credentials.ReadPassword(name)
+	if err != nil {
+		return fmt.Errorf("admin.password_file: %w", err)
 	}
-	return protocols
+	warnReadable(n.log, name)
+	n.logins.adminPassword.Store(&password)
+	return nil
 }
 
-// warnOfOpenAdminPort logs what the admin port, which has no login, reveals of keys that need one.
+// warnOfOpenAdminPort logs that the admin port gets around the other ports' logins, if the settings say so.
 func (n *Node) warnOfOpenAdminPort() {
-	if len(n.keyLogins()) == 0 {
-		return
-	}
-	if n.member != nil && !n.config.OwnerOnly && !n.shards.NeedsOwner() {
-		n.log.Warn("the keys need a login, but any user of this host can get a join token from the admin port, and read them through a node of their own; " +
-			"admin.cluster_commands = owner prevents that")
-	}
-	if !n.config.Memcache.DumpDisabled && !n.config.AsMemcached {
-		n.log.Info("the admin port shows the names of hot keys without a login; memcache.dump = false prevents that")
+	if n.config.AdminCommands == admin.Anyone && n.doors().HasLogin() {
+		n.log.Warn("admin.cluster_commands is anyone: every user of this host sees key names, and can get a join token and read all keys through a node of their own")
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/migration"
 	"github.com/pandabeardb/panda/disk/persist"
@@ -40,8 +41,7 @@ type redisPart struct {
 	saved   bool    // see saveBeforeShutdown
 	bound   int     // how many of the node's addresses are Redis's, the last ones
 
-	needsLogin    atomic.Bool // its default user has a password, or may not use every key
-	bypass        atomic.Bool // Redis needs a login and memcache does not
+	bypass        atomic.Bool // sharing the keys would get around a login
 	sharingLogged atomic.Bool // logSharing has run
 
 	addresses               []string   // of its listeners
@@ -53,7 +53,7 @@ type redisPart struct {
 func (p *redisPart) open() error {
 	c := p.config
 	if len(c.Redis.Listeners) == 0 && !c.AsRedis {
-		p.chooseSharing(false)
+		p.chooseSharing()
 		return nil
 	}
 	if c.Redis.Settings == nil {
@@ -93,7 +93,7 @@ func (p *redisPart) open() error {
 		Breathe:      p.breathe,
 		SetLimit:     p.setLimit,
 		OutputMemory: p.newOutputMemory(),
-		NeedsLogin:   p.chooseSharing,
+		Logins:       p.noteLogins,
 		Snapshot:     p.newSnapshot(),
 		SyncLog:      p.newLogSync(),
 		SetClients: func(most int, idle time.Duration) {
@@ -101,6 +101,7 @@ func (p *redisPart) open() error {
 			p.clients.SetIdleTimeout(idle)
 		},
 
+		MayControlNode:      p.node.guard(access.Redis, access.Node),
 		Apply:               p.applyParameters,
 		DumpsForLog:         c.AsRedis && !c.Persist.On(),
 		KeepFunctions:       p.keepFunctions,

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis"
@@ -61,6 +62,8 @@ func (p *redisPart) applyParameters(names []string) error {
 		switch {
 		case name == "appendonly" || name == "appendfsync":
 			err = p.applyLogParameter(name)
+		case name == "dir" || name == "dbfilename": // a dump could replace the other servers' files
+			err = p.node.doors().Check(access.Redis, access.Node)
 		case name == "maxclients":
 			if most := clientsAllowed(p.config, int(set.Int(name))); most < int(set.Int(name)) {
 				err = fmt.Errorf("The operating system is not able to handle the specified number of clients, try with %d", most) //lint:ignore ST1005 Redis's sentence

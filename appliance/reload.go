@@ -7,4 +7,9 @@ func (n *Node) reload() {
 	n.log.Info("reading again what can be read while clients are served")
 	n.reloadCertificates()
 	n.reloadCredentials()
+	if n.admin != nil {
+		if err := n.readAdminPassword(); err != nil {
+			n.log.Warn("the admin port keeps its password", "error", err)
+		}
+	}
 }

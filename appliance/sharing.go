@@ -1,15 +1,36 @@
 package appliance
 
-// chooseSharing decides whether memcache's clients see Redis's keys. Redis calls it at the start and
-// whenever its users change.
-func (p *redisPart) chooseSharing(redisNeedsLogin bool) {
+import (
+	"github.com/pandabeardb/panda/appliance/access"
+	"github.com/pandabeardb/panda/slab"
+)
+
+// protectedKeys says whose keys the other protocol's clients would reach without a login, if they were shared.
+func (p *redisPart) protectedKeys() slab.Shield {
+	d := p.node.keyDoors()
+	switch {
+	case d.Protects(access.Memcache):
+		return slab.ShieldCache
+	case d.Protects(access.Redis):
+		return slab.ShieldKeys
+	}
+	return slab.NoShield
+}
+
+// chooseSharing decides whether memcache's clients and Redis's see each other's keys, and can evict them.
+func (p *redisPart) chooseSharing() {
 	c := p.config
-	if p.needsLogin.Store(redisNeedsLogin); c.AsRedis {
+	if c.AsRedis {
 		return
 	}
-	bypass := redisNeedsLogin && !c.Authenticated()
-	separate := c.Redis.ShareKeys == "off" || bypass && c.Redis.ShareKeys != "on"
-	changed := p.node.store.SeparateCache(separate)
+	shield, share := p.protectedKeys(), c.Redis.ShareKeys
+	// A certificate for memcache does not stand in for Redis's password.
+	bypass := shield != slab.NoShield || p.node.logins.redisNeedsLogin.Load() && !c.Authenticated()
+	if share == "on" {
+		shield = slab.NoShield
+	}
+	p.node.store.SetShield(shield)
+	changed := p.node.store.SeparateCache(share == "off" || bypass && share != "on")
 	if changed = p.bypass.Swap(bypass) != bypass || changed; changed && p.sharingLogged.Load() {
 		p.logSharing()
 	}
@@ -18,13 +39,17 @@ func (p *redisPart) chooseSharing(redisNeedsLogin bool) {
 // logSharing logs whether memcache and Redis share their keys.
 func (p *redisPart) logSharing() {
 	p.sharingLogged.Store(true)
+	protected, open := access.Redis.String(), access.Memcache.String()
+	if p.protectedKeys() == slab.ShieldCache {
+		protected, open = open, protected
+	}
 	switch share, bypass := p.config.Redis.ShareKeys, p.bypass.Load(); {
 	case share == "off":
 		p.log.Info("memcache and Redis have separate keys, because redis.share_keys is off")
 	case bypass && share == "on":
-		p.log.Warn("memcache and Redis share their keys, because redis.share_keys is on: memcache's clients read and change Redis's database 0 without its password")
+		p.log.Warn("memcache and Redis share their keys, because redis.share_keys is on: " + open + "'s clients read and change " + protected + "'s keys without its password")
 	case bypass:
-		p.log.Info("memcache and Redis have separate keys, because Redis's clients need a login and memcache's do not; redis.share_keys = on shares them")
+		p.log.Info("memcache and Redis have separate keys, because " + protected + "'s clients need a login and " + open + "'s do not; redis.share_keys = on shares them")
 	default:
 		p.log.Info("memcache and Redis share their keys (database 0); redis.share_keys = off separates them")
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/appliance/admin"
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/appliance/status"
@@ -38,6 +39,7 @@ func (n *Node) openShards() error {
 	n.shards, err = sqlcluster.Open(sqlcluster.Config{
 		Dir: c.Dir, ReplicaDir: dir, Leaders: c.MySQLLeaders, HintWindow: c.HintWindow, HintLimit: c.HintLimit,
 		HasMySQL: n.config.MySQL.DataDir != "" || n.config.MySQL.Enabled, Stop: func() { n.requestShutdown(false) }, Log: n.log,
+		MayStop: func() error { return mysqld.Refusal(n.doors().Check(access.MySQL, access.Node)) }, HasLogins: func() bool { return n.doors().HasLogin() },
 	})
 	return err
 }
@@ -78,7 +80,7 @@ func (n *Node) compareReplicas(ctx context.Context) (any, error) {
 }
 
 // clusterHandler answers the operator's requests about the cluster. A member can read all tables without a login, so
-// whatever concerns MySQL needs root or the node's user, whatever admin.cluster_commands says.
+// whatever concerns MySQL needs root, the node's user or the admin port's password, whatever admin.cluster_commands says.
 func (n *Node) clusterHandler() http.Handler {
 	members, shards := n.member.Handler(), n.shards.Handler()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -82,7 +82,7 @@ func (h *Handle) largestValueRuns() int {
 func (h *Handle) findMemory(q queue) bool {
 	s := h.s
 	if x := h.admitted; h.runsAdmitted() {
-		if s.overdraw() || (x.one != nil || !x.exhausted) && h.reclaim(false) {
+		if s.mayOverdraw() && (s.overdraw() || (x.one != nil || !x.exhausted) && h.reclaim(false)) {
 			return true
 		}
 		x.exhausted = true
@@ -111,7 +111,7 @@ func (h *Handle) Admit(bytes int) bool {
 		return true
 	}
 	q := queueFixed
-	if s.covers(false) {
+	if s.queues(false) {
 		q = queueSmall
 	}
 	h.spent = 0
@@ -127,7 +127,9 @@ func (h *Handle) Admit(bytes int) bool {
 			s.failedSearches[q].Add(1)
 			tries = 0
 		}
-		b = s.balance(need)
+		if b = s.balance(need); freed && s.shield() == ShieldKeys && s.covers(false) {
+			b.fixedFull = false // keys that exceed their part when the shield goes up leave little by little
+		}
 	}
 	if b.room < 0 || !b.fits || b.fixedFull && q == queueFixed || b.overLimit && !freed {
 		s.outOfMemory.Add(1)
@@ -154,13 +156,14 @@ func (s *Store) balance(need int) balance {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.notePressure()
+	wanted := a.headroom() + min(need, a.limit/2)
 	return balance{
 		room:      a.room(),
-		wanted:    a.headroom() + min(need, a.limit/2),
+		wanted:    wanted,
 		fits:      need+need/4 <= a.ceiling+a.reserve()-a.inUse-a.kept(),
 		fitsEmpty: need == 0 || need+need/4 <= a.ceiling+a.reserve()-a.index-a.kept(),
 		overLimit: a.ceiling > a.limit && a.inUse-a.index > a.limit,
-		fixedFull: a.fixedFull.Load() && !s.covers(false),
+		fixedFull: a.fixedFull.Load() && !s.queues(false) || a.room() < wanted && s.displacesCache(need, 1),
 		evictable: s.evicts && (s.covers(true) || a.queues[queueSmall].runs+a.queues[queueMain].runs > 0),
 	}
 }

@@ -14,6 +14,7 @@ type cacheState struct {
 	separate atomic.Bool
 	used     atomic.Bool   // CacheDB may have items
 	changes  atomic.Uint32 // of the shards' cacheMarks
+	shield   atomic.Uint32 // a Shield
 }
 
 // SeparateCache chooses the database of the cache's clients. It reports whether that was a change.

@@ -23,7 +23,8 @@
 //
 // admit.go makes room before a Redis command, and sample.go, weights.go and frequency.go evict by Redis's policies.
 // sparse.go finds a few keys among many others.
-// cachedb.go separates cache items from other keys, compact.go frees sparsely used runs, and census.go
+// cachedb.go separates cache items from other keys, and shield.go keeps them from evicting each other.
+// compact.go frees sparsely used runs, and census.go
 // counts the keys of each database.
 //
 // # Locks

@@ -63,7 +63,7 @@ func (h *Handle) allocFor(class uint8, d *domain, q queue) (ref, error) {
 
 // domainFor is where an item's memory comes from.
 func (h *Handle) domainFor(spec *Spec) *domain {
-	if h.s.evicts && !spec.Evictable && !h.s.covers(spec.ExpiresAtMS != 0) {
+	if h.s.evicts && !spec.Evictable && !h.s.queues(spec.ExpiresAtMS != 0) {
 		return &h.s.domains[domainFixed]
 	}
 	return h.domain

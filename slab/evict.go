@@ -129,11 +129,19 @@ func (s *Store) reclaim(v *victim, spent *int, fixed bool) bool {
 
 // searchRuns examines victims until one yields memory, or fewer runs are in use than before.
 func (s *Store) searchRuns(v *victim, spent *int, before int, fixed bool) bool {
-	if s.evictSampled(v) {
-		return true
+	if s.shield() != NoShield {
+		return s.searchShielded(v, spent, before, fixed)
 	}
+	return s.evictSampled(v) || s.searchQueues(v, spent, before, fixed)
+}
+
+// searchQueues is searchRuns without a sample.
+func (s *Store) searchQueues(v *victim, spent *int, before int, fixed bool) bool {
 	s.evicting.Store(true)
 	most, laps := s.reclaimLimit()
+	if s.shield() == ShieldKeys {
+		most = min(most, shieldedRunsMax)
+	}
 	if v.fixed, v.only = 0, fixed || s.allStays(); v.only {
 		most = max(reclaimDead, min(int(s.flushedRuns.Load()), flushedRunsAtOnce))
 	}
@@ -171,7 +179,7 @@ func (s *Store) allStays() bool {
 	s.arena.mu.Lock()
 	defer s.arena.mu.Unlock()
 	q := &s.arena.queues
-	return s.evicts && q[queueSmall].runs+q[queueMain].runs == 0 && !s.covers(true)
+	return s.evicts && q[queueSmall].runs+q[queueMain].runs == 0 && !s.queues(true)
 }
 
 func (s *Store) runsInUse() int {
@@ -196,6 +204,8 @@ type victim struct {
 
 	waits bool   // the search holds no shard, so it waits for busy ones: see victim.lock
 	busy  *shard // the one for which it has waited in vain
+
+	metKeys bool // the search has found shielded keys outside the fixed runs
 
 	sample sample
 	random random
@@ -226,7 +236,7 @@ func (s *Store) nextVictim(v *victim) bool {
 	target := min(total/smallShare+small.classes, total/2)
 	var id uint32
 	every := uint32(fixedEvery)
-	if fixed.runs > total && s.covers(true) {
+	if fixed.runs > total && s.queues(true) {
 		every = 2
 	}
 	switch {
@@ -431,8 +441,8 @@ func (s *Store) evict(v *victim, it Item, stamp, hash uint64) fate {
 		return kept
 	}
 	slot := sh.index.locate(hash, it.ref())
-	if sh.stays(it, v.nowMS) {
-		if s.evicts && slot != nil && !v.aging && v.queue != queueFixed && !s.arena.fixedFull.Load() {
+	if v.keeps(sh, it) {
+		if s.evicts && slot != nil && !it.Evictable() && !v.aging && v.queue != queueFixed && !s.arena.fixedFull.Load() {
 			return s.move(v, slot, it, domainFixed) // it might go when it was stored
 		}
 		return kept
@@ -565,7 +575,7 @@ func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) fate {
 // judgePiece is judge for the piece at c of a large item: the first one decides,
 // the others follow to the main runs, unless the item is dead.
 func (sh *shard) judgePiece(v *victim, it Item, c ref) fate {
-	if sh.stays(it, v.nowMS) {
+	if v.keeps(sh, it) {
 		return kept
 	}
 	if *it.pieces().ref(0) != c && !v.all && !v.aging && sh.deadKind(it, v.nowMS) == 0 {

@@ -18,7 +18,7 @@ func (s *Store) evictNode(v *victim, word uint64, c ref) fate {
 		return kept
 	}
 	slot, it := sh.ownerOf(word, n.id())
-	if slot == nil || sh.stays(it, v.nowMS) {
+	if slot == nil || v.keeps(sh, it) {
 		return kept // without an owner it is of a dead tree, and on its way
 	}
 	first := ref(binary.LittleEndian.Uint64(rootOf(it.wide(), 0))) == c

@@ -200,7 +200,10 @@ func (sh *shard) probe(v *victim, t *table, buckets uint32) (candidate, bool) {
 		word := *meta(b) & tagHighs
 		for n := 0; n < bucketSlots && word != 0; n++ { // from a random slot on: the first ones hold the oldest keys
 			i := (int(uint16(dice)) + n) % bucketSlots
-			if word>>(8*i)&0xff != 0 && !sh.stays(sh.store.item(refOf(slot(b, i))), v.nowMS) {
+			if word>>(8*i)&0xff == 0 {
+				continue
+			}
+			if it := sh.store.item(refOf(slot(b, i))); !sh.stays(it, v.nowMS) && sh.store.isSampled(it) {
 				return sh.newCandidate(v, slot(b, i)), true
 			}
 		}
@@ -215,7 +218,11 @@ func (sh *shard) pickExpiring(v *victim, m *sparseMap) (candidate, bool) {
 	var found Item
 	for _, at := range [...]uint64{v.random.below(1 << homeBits), 0} {
 		for at < 1<<homeBits && found.IsNil() {
-			at = sh.scanSparse(m, at, beforeAnyExpiry, func(it Item) { found = it })
+			at = sh.scanSparse(m, at, beforeAnyExpiry, func(it Item) {
+				if sh.store.isSampled(it) {
+					found = it
+				}
+			})
 		}
 	}
 	if found.IsNil() {

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -18,33 +17,6 @@ import (
 var socketTables = []string{"/proc/self/net/tcp", "/proc/self/net/tcp6"}
 
 var errUnknownPeer = errors.New("the system does not say which user made this connection")
-
-// restrictChanges passes on reads, and the changes that root or the user owner requests.
-func restrictChanges(next http.Handler, owner int, userOf func(*http.Request) (int, error)) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodGet && r.Method != http.MethodHead {
-			if err := checkUser(r, owner, userOf); err != nil {
-				http.Error(w, fmt.Sprint("admin.cluster_commands ", err), http.StatusForbidden)
-				return
-			}
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-// CheckOwner returns an error, which continues a sentence, unless root or the node's own user has made a request.
-func CheckOwner(r *http.Request) error { return checkUser(r, os.Geteuid(), peerUser) }
-
-func checkUser(r *http.Request, owner int, userOf func(*http.Request) (int, error)) error {
-	uid, err := userOf(r)
-	if err == nil && uid != 0 && uid != owner {
-		err = fmt.Errorf("you are user %d", uid)
-	}
-	if err != nil {
-		return fmt.Errorf("admits only root and user %d, and %w", owner, err)
-	}
-	return nil
-}
 
 // peerUser returns the user who owns the client's end of a loopback connection.
 func peerUser(r *http.Request) (uid int, err error) {

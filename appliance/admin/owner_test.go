@@ -12,29 +12,6 @@ import (
 	"testing"
 )
 
-func TestOnlyTheOwnerChangesTheCluster(t *testing.T) {
-	const owner = 110
-	for _, c := range []struct {
-		method string
-		uid    int
-		err    error
-		want   int
-	}{
-		{"POST", 0, nil, http.StatusOK},
-		{"POST", owner, nil, http.StatusOK},
-		{"POST", 1000, nil, http.StatusForbidden},
-		{"POST", 0, errUnknownPeer, http.StatusForbidden},
-		{"GET", 1000, nil, http.StatusOK},
-	} {
-		w, ran := httptest.NewRecorder(), false
-		next := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { ran = true })
-		restrictChanges(next, owner, func(*http.Request) (int, error) { return c.uid, c.err }).ServeHTTP(w, httptest.NewRequest(c.method, "/cluster/do", nil))
-		if w.Code != c.want || ran != (c.want == http.StatusOK) {
-			t.Errorf("%+v: status %d, ran %v", c, w.Code, ran)
-		}
-	}
-}
-
 func TestPeerUserOfAConnection(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs Linux's table of sockets")

@@ -8,9 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/http/pprof"
 	"net/netip"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,7 +19,7 @@ import (
 
 const (
 	connectionsMax = 64               // scrapers, a profile or two, and up to six for each browser; each is two goroutines
-	headerMax      = 16 << 10         // no cookie and no token is expected
+	headerMax      = 16 << 10         // a password and a session's token fit
 	headerTimeout  = 5 * time.Second  // of a client that connects and says nothing
 	readTimeout    = 10 * time.Second // of a body
 	writeTimeout   = 2 * time.Minute  // the longest profile
@@ -76,9 +74,10 @@ func ListenBy(bind func(network, address string) (net.Listener, error), address 
 		return nil, err
 	}
 	s := &Server{source: source, log: logger, listener: newLimited(listener, connectionsMax), readings: make(chan struct{}, readingsMax)}
-	s.console = dashboard.New(s.read, source.Servers)
+	s.console = dashboard.New(s.read, source.Servers, dashboard.Gate{Operator: s.admitPrivate, Doors: source.doors})
 	s.http = http.Server{
-		Handler:           s.guard(s.routes()),
+		Handler:           s.guard(s.mux()),
+		ConnContext:       withCaller,
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       readTimeout,
 		WriteTimeout:      writeTimeout,
@@ -127,29 +126,6 @@ func closed(err error) error {
 		return nil
 	}
 	return err
-}
-
-func (s *Server) routes() *http.ServeMux {
-	mux := http.NewServeMux()
-	mux.Handle("/{$}", s.console)
-	mux.Handle(dashboard.Path, s.console)
-	mux.HandleFunc("/healthz", s.health)
-	mux.Handle("/metrics", s.whileAttached(s.metrics()))
-	mux.HandleFunc("/status", s.status)
-	mux.HandleFunc(status.SnapshotPath, s.snapshot)
-	if cluster := s.source.Cluster; cluster != nil {
-		if s.source.OwnerOnly {
-			cluster = restrictChanges(cluster, os.Geteuid(), peerUser)
-		}
-		mux.Handle(status.ClusterPath, s.whileAttached(cluster))
-		mux.Handle(status.ClusterPath+"/", s.whileAttached(cluster))
-	}
-	mux.HandleFunc("/debug/pprof/", pprof.Index)
-	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
-	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
-	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
-	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
-	return mux
 }
 
 // guard refuses what no scraper and no person sends: changes, and requests that

@@ -3,6 +3,7 @@ package admin
 import (
 	"net/http"
 
+	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/appliance/dashboard"
 	"github.com/pandabeardb/panda/appliance/status"
 	"github.com/pandabeardb/panda/slab"
@@ -32,8 +33,13 @@ type Source struct {
 
 	// Cluster answers what begins with ClusterPath, its POSTs with the header of `panda cluster`; nil: there is none.
 	Cluster http.Handler
-	// OwnerOnly refuses changes of the cluster unless root or the node's own user requests them.
-	OwnerOnly bool
+
+	// Doors describes the logins of the node's ports; nil: none has one.
+	Doors func() access.Doors
+	// Commands is admin.cluster_commands: Anyone, Owner, or anything else for the default.
+	Commands string
+	// Password returns the port's own password. If it is nil, or returns nil, there is none.
+	Password func() *string
 
 	// TakeSnapshot has a snapshot taken; what became of it comes from the channel, also
 	// when the node stops. ErrBusy: one is being taken. nil: nothing is kept.

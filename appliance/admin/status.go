@@ -48,13 +48,16 @@ func (s *Server) reading() status.Reading {
 
 // status answers /status. It is encoding/json's: faster encoders make code at
 // run time, which Debian's unit for memcached forbids.
-func (s *Server) status(w http.ResponseWriter, _ *http.Request) {
+func (s *Server) status(w http.ResponseWriter, request *http.Request) {
 	s.readings <- struct{}{}
 	defer func() { <-s.readings }()
 	r, err := s.read()
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
+	}
+	if s.admitPrivate(request) != nil {
+		r.HotKeys = r.HotKeys.WithoutNames()
 	}
 	body, err := json.Marshal(r)
 	if err != nil {

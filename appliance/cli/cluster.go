@@ -271,6 +271,9 @@ var errNoCluster = errors.New("that node was started without cluster.listen")
 // ask asks the node.
 func (o *clusterCommand) ask(ctx context.Context, method, path string, body []byte, reply any) error {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+o.at+path, bytes.NewReader(body))
+	if err == nil {
+		err = status.Authorize(r)
+	}
 	if err != nil {
 		return err
 	}

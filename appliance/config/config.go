@@ -56,7 +56,9 @@ type Config struct {
 	CoreDumps   bool   // -r
 	Admin       string // -o panda_admin, admin.address: a loopback address for metrics, health and profiles; "": none
 	NoDataPages bool   // admin.data_pages is false
-	OwnerOnly   bool   // admin.cluster_commands is owner
+
+	AdminCommands     string // admin.cluster_commands; "": auto
+	AdminPasswordFile string // "": none
 
 	Inherited [2]*os.File // of an upgrade: what the process before had in memory, see slab.Handover; nil: nothing
 	KeepItems bool        // likewise: the node does not start where it would begin without them

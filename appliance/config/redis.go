@@ -53,8 +53,8 @@ var redisSettings = []setting{
 		reason: "Redis's defaults suit most uses",
 		set:    func(p *parser, v value) error { p.c.Redis.File = v.text; return nil }},
 	{name: "redis.share_keys", kind: text, initial: "auto", choices: []string{"auto", "on", "off"},
-		help:   "Whether memcache items and the strings in Redis's database 0 are the same keys. auto shares them, except while Redis needs a login and memcache does not. Use the same value on all nodes of a cluster.",
-		reason: "the memcache port must not bypass Redis's password",
+		help:   "Whether memcache items and the strings in Redis's database 0 are the same keys. auto shares them, except while one of the two needs a login and the other does not. Use the same value on all nodes of a cluster.",
+		reason: "neither port may get around the other's password",
 		set:    func(p *parser, v value) error { p.c.Redis.ShareKeys = v.text; return nil }},
 }
 

@@ -249,16 +249,20 @@ var nodeSettings = []setting{
 
 	{name: "admin.address", kind: text, initial: AdminAddress, flag: "admin", zero: "none",
 		help:   "Loopback address and port for the console, /metrics, /status, /healthz and /debug/pprof. Port 0 picks a free port.",
-		reason: "loopback only, because the port has no authentication",
+		reason: "loopback only, because metrics and status need no login",
 		set:    setAdminAddress},
 	{name: "admin.data_pages", kind: truth, initial: "true",
 		help:   "Let the console log in to Redis and MySQL, as a client on this host. Turn it off if a proxy exposes the admin port.",
 		reason: "only users of this host reach the port, and they reach Redis and MySQL too",
 		set:    func(p *parser, v value) error { p.c.NoDataPages = !v.truth; return nil }},
-	{name: "admin.cluster_commands", kind: text, initial: "anyone", choices: []string{"anyone", "owner"},
-		help:   "Who may create join tokens and change the cluster: anyone on this host, or only root and the node's user (needs Linux). A node that joins can read all keys without a password.",
-		reason: "operators need no sudo; choose owner on a host that has other users",
-		set:    func(p *parser, v value) error { p.c.OwnerOnly = v.text == "owner"; return nil }},
+	{name: "admin.cluster_commands", kind: text, initial: "auto", choices: []string{"auto", "anyone", "owner"},
+		help:   "Who may create join tokens, change the cluster, take snapshots and profiles, and see key names. auto: anyone on this host until a protocol has a login, and then root, the node's user (needs Linux) and whoever has the admin port's password. anyone: always. owner: as auto, but only root and the node's user ever change the cluster.",
+		reason: "a node that joins can read all keys, so the admin port must not get around a login",
+		set:    func(p *parser, v value) error { p.c.AdminCommands = v.text; return nil }},
+	{name: "admin.password_file", kind: text, initial: "", zero: "no password",
+		help:   "A file with the admin port's password, for HTTP basic authentication with any user name. Other users than root and the node's need it for the console, too. SIGHUP reloads it.",
+		reason: "root and the node's user need none",
+		set:    func(p *parser, v value) error { p.c.AdminPasswordFile = v.text; return nil }},
 }
 
 // setAddresses reads memcache.listen. The addresses are taken apart when the

@@ -8,21 +8,11 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// requireProcess fails unless the account may see other users' statements. InnoDB's tables in information_schema
-// need the PROCESS privilege, as the full process list does.
-func requireProcess(ctx context.Context, c *sqlClient) error {
-	_, err := c.pages.query(ctx, "", "SELECT 1 FROM information_schema.INNODB_TRX LIMIT 0")
-	return err
-}
-
 type statementsRequest struct {
 	Reset bool `json:"reset"`
 }
 
-func (c *Console) statements(ctx context.Context, client *sqlClient, r statementsRequest) (any, error) {
-	if err := requireProcess(ctx, client); err != nil {
-		return nil, err
-	}
+func (c *Console) statements(_ context.Context, _ *sqlClient, r statementsRequest) (any, error) {
 	table := c.servers.SQL().Statements()
 	if r.Reset {
 		table.Reset()
@@ -35,11 +25,9 @@ type explainRequest struct {
 	ID fingerprint.ID `json:"id,string"`
 }
 
-// explain returns the plan of a fingerprint's example, under the account's own privileges.
+// explain returns the plan of a fingerprint's example, which the account's own privileges must allow.
+// The server evaluates nothing of it for this connection (SQLServer.Exclude).
 func (c *Console) explain(ctx context.Context, client *sqlClient, r explainRequest) (any, error) {
-	if err := requireProcess(ctx, client); err != nil {
-		return nil, err
-	}
 	schema, example := c.servers.SQL().Statements().Example(r.ID)
 	if example == "" {
 		return nil, errors.New("only a SELECT, UPDATE or DELETE of up to 4 KiB has a plan")
@@ -55,9 +43,6 @@ type lockWait struct {
 
 // locks returns the wait-for graph and the process list that explains its connections.
 func (c *Console) locks(ctx context.Context, client *sqlClient, _ struct{}) (any, error) {
-	if err := requireProcess(ctx, client); err != nil {
-		return nil, err
-	}
 	waits := []lockWait{}
 	add := func(kind string, edges []disk.LockWait) {
 		for _, e := range edges {

@@ -210,15 +210,21 @@ func testPlansRunNoFunctions(t *testing.T, d *demotest.Demo) {
 	root.want(`"results"`, "sql", box("CREATE TABLE calls (n INT);"+
 		"CREATE FUNCTION planted() RETURNS INT DETERMINISTIC SQL SECURITY INVOKER BEGIN INSERT INTO calls VALUES (1); RETURN 1; END;"+
 		"CREATE SQL SECURITY INVOKER VIEW hiding AS SELECT planted() AS n FROM products WHERE id = 1"))
-	for _, statement := range []string{"SELECT * FROM (SELECT planted()) direct", "SELECT * FROM (SELECT n FROM hiding) by_view"} {
+	for _, statement := range []string{"SELECT * FROM (SELECT planted()) direct", "SELECT * FROM (SELECT n FROM hiding) by_view",
+		"SELECT id FROM products WHERE id = planted()", "SELECT * FROM (SELECT GET_LOCK(DATABASE(), 0)) derived",
+		"SELECT id FROM products WHERE id = (SELECT GET_LOCK(DATABASE(), 0))", "SELECT id FROM products WHERE id = 1 AND GET_LOCK(DATABASE(), id)",
+		"SELECT id FROM products WHERE id < GET_LOCK(DATABASE(), 0) + 1", "SELECT id FROM products WHERE id IN (SELECT MAX(GET_LOCK(DATABASE(), 0)) FROM products)"} {
 		root.want(`"rows":[["1"]]`, "sql", box(statement))
-		root.want(`"affected":1`, "sql", box("DELETE FROM calls"))
-		id := regexp.MustCompile(`"id":"(\d+)","schema":"shop","text":"` + regexp.QuoteMeta(statement)).FindStringSubmatch(root.want("", "statements", object{}))
+		root.want(`"results"`, "sql", box("DELETE FROM calls; DO RELEASE_LOCK(DATABASE())"))
+		text := regexp.MustCompile(`\b\d\b`).ReplaceAllString(statement, "?")
+		id := regexp.MustCompile(`"id":"(\d+)","schema":"shop","text":"` + regexp.QuoteMeta(strings.ReplaceAll(text, "<", `\u003c`))).FindStringSubmatch(root.want("", "statements", object{}))
 		if id == nil {
 			t.Fatalf("%s has no fingerprint", statement)
 		}
-		root.want("would run the stored function shop.planted", "explain", object{"id": id[1]})
-		root.want(`"rows":[["0"]]`, "sql", box("SELECT COUNT(*) FROM calls"))
+		if reply := root.want("", "explain", object{"id": id[1]}); !strings.Contains(reply, "possible_keys") && !strings.Contains(reply, "would run the stored function") {
+			t.Errorf("the plan of %s: %s", statement, reply)
+		}
+		root.want(`"rows":[["0","1"]]`, "sql", box("SELECT COUNT(*), IS_FREE_LOCK(DATABASE()) FROM calls"))
 	}
 	root.want(`"rows":[["1"]]`, "sql", object{"statement": "SELECT * FROM shop.hiding"}) // the table browser
 }

@@ -47,7 +47,7 @@ type Servers struct {
 // An SQLServer tells what no SQL statement does.
 type SQLServer interface {
 	Statements() *fingerprint.Table
-	// Exclude keeps a connection out of Statements, and its EXPLAIN from running stored functions, if it runs a statement
+	// Exclude keeps a connection out of Statements, and its EXPLAIN from evaluating anything, if it runs a statement
 	// before done is called.
 	Exclude(connection uint64) (done func())
 	LockWaits() (rows, tables []disk.LockWait)
@@ -56,6 +56,7 @@ type SQLServer interface {
 // A Console serves the pages and their API.
 type Console struct {
 	servers  Servers
+	gate     Gate
 	history  history
 	sessions sessions
 	mux      *http.ServeMux
@@ -65,19 +66,23 @@ type Console struct {
 }
 
 // New returns a Console. read is called every few seconds from Start on.
-func New(read func() (*status.Reading, error), servers Servers) *Console {
-	c := &Console{servers: servers, history: history{read: read}, mux: http.NewServeMux(), stop: make(chan struct{})}
+func New(read func() (*status.Reading, error), servers Servers, gate Gate) *Console {
+	c := &Console{servers: servers, gate: gate, history: history{read: read}, mux: http.NewServeMux(), stop: make(chan struct{})}
 	files, _ := fs.Sub(assets, "assets") // the name is valid
 	c.mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "index.html") })
 	c.mux.Handle("GET "+Path, http.StripPrefix(Path, http.FileServerFS(files)))
-	c.mux.HandleFunc("GET "+APIPath+"overview", c.history.serve)
+	c.mux.HandleFunc("GET "+APIPath+"overview", c.overview)
 	c.mux.HandleFunc("POST "+APIPath+"login", c.login)
 	c.mux.HandleFunc("POST "+APIPath+"logout", c.logout)
-	handle(c, "redis", runRedis)
-	handle(c, "sql", runSQL)
-	handle(c, "statements", c.statements)
-	handle(c, "explain", c.explain)
-	handle(c, "locks", c.locks)
+	handle(c, "redis", func(r *http.Request, client *redisClient, q redisRequest) (any, error) {
+		return runRedis(r.Context(), client, q)
+	})
+	handle(c, "sql", func(r *http.Request, client *sqlClient, q sqlRequest) (any, error) {
+		return runSQL(r.Context(), client, q)
+	})
+	handleActivity(c, "statements", c.statements)
+	handleActivity(c, "explain", c.explain)
+	handleActivity(c, "locks", c.locks)
 	return c
 }
 
@@ -141,7 +146,7 @@ func readJSON(w http.ResponseWriter, r *http.Request, v any) bool {
 }
 
 // handle adds a path of the API that needs a session whose client has the type C.
-func handle[C, Request any](c *Console, name string, run func(context.Context, C, Request) (any, error)) {
+func handle[C, Request any](c *Console, name string, run func(*http.Request, C, Request) (any, error)) {
 	c.mux.HandleFunc("POST "+APIPath+name, func(w http.ResponseWriter, r *http.Request) {
 		var request Request
 		client, ok := c.sessions.find(r.Header.Get(sessionHeader)).(C)
@@ -152,7 +157,7 @@ func handle[C, Request any](c *Console, name string, run func(context.Context, C
 		if !readJSON(w, r, &request) {
 			return
 		}
-		reply, err := run(r.Context(), client, request)
+		reply, err := run(r, client, request)
 		if err != nil {
 			_, refused := errors.AsType[*loginError](err)
 			reply = failure{err.Error(), !refused}

@@ -16,7 +16,8 @@
 //
 //  1. Without a session, the API tells nothing that /status does not.
 //  2. A session's token travels in a header, never in a cookie, so no other page can use it.
-//  3. Fingerprints and lock waits need the PROCESS privilege, which is checked for each request.
+//  3. Fingerprints and lock waits need the PROCESS privilege, which is checked for each request. Once the node has
+//     logins, they and the names of hot keys also need one, or the operator (gate.go).
 //  4. The pages build their content from text nodes. The content security policy forbids inline
 //     code, other origins, and the assignment of markup.
 //

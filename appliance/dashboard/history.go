@@ -63,7 +63,7 @@ func (h *history) sample() error {
 }
 
 // serve answers with the last report, the events, and the points after the time in the parameter since.
-func (h *history) serve(w http.ResponseWriter, r *http.Request) {
+func (h *history) serve(w http.ResponseWriter, r *http.Request, namesKeys bool) {
 	if err := h.sample(); err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -86,6 +86,10 @@ func (h *history) serve(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	h.mu.Unlock()
+	if !namesKeys {
+		reply.Report = new(*reply.Report)
+		reply.Report.HotKeys = reply.Report.HotKeys.WithoutNames()
+	}
 	writeJSON(w, &reply)
 }
 

@@ -30,6 +30,8 @@ type redisClient struct {
 	link
 	open net.Conn // nil: not logged in
 	db   int
+
+	isOrdinary bool // the account is known to be no administrator
 }
 
 func (c *redisClient) connect(ctx context.Context) (account string, err error) {

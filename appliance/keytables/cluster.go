@@ -75,6 +75,11 @@ func (k *Keyspace) Answer(text []byte) ([]byte, error) {
 
 // newReader assigns each slot to its current owner for the whole scan.
 func (k *Keyspace) newReader(q request) virtual.Reader {
+	if k.MayRead != nil {
+		if err := k.MayRead(q.Items); err != nil {
+			return refusal{err}
+		}
+	}
 	var table *route.Table
 	if k.Cluster != nil {
 		table = k.Cluster.Placement()

@@ -27,6 +27,8 @@ type Keyspace struct {
 	Objects   *object.Shared
 	Databases int     // of Redis; 0: Redis is not served
 	Cluster   Cluster // nil: the node cannot join one
+
+	MayRead func(onlyItems bool) error // is asked before each scan; nil: SQL's privileges alone decide
 }
 
 // Tables returns the database of tables.
@@ -145,3 +147,8 @@ type localReader struct {
 func (r *localReader) Next(add func(cells ...values.Value)) (more bool, err error) {
 	return r.keyspace.scan(&r.request, func(found row) { found.addTo(add, r.request.Items) }), nil
 }
+
+// A refusal is a reader that fails.
+type refusal struct{ err error }
+
+func (r refusal) Next(func(cells ...values.Value)) (more bool, err error) { return false, r.err }

@@ -108,6 +108,9 @@ func (s *session) Settings() mysql.Settings {
 
 func (s *session) Shutdown() error {
 	err := s.MayShutDown()
+	if err == nil && s.engine.mayStop != nil {
+		err = Refusal(s.engine.mayStop())
+	}
 	if err == nil {
 		s.engine.stop()
 	}

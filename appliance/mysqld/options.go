@@ -29,6 +29,7 @@ type Config struct {
 	Resolves   bool // names of clients are looked up
 	CoreFile   bool
 	Monitored  bool                // statements are counted by fingerprint, and Server.State may be called
+	MayStop    func() error        // is asked before a client shuts the server down; nil: its privilege is enough
 	Variables  []optionfile.Option // system variables, by their names
 	Warnings   []string
 	HelpWanted bool

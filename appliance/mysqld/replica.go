@@ -90,12 +90,14 @@ func (s *Service) AssembleReplica(shard int, dir *datadir.Dir, logDir string) (e
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.replicas[shard] = m
+	s.chooseAccounts()
 	s.shareOpenFiles()
 	return m.engine, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.replicas[shard] == m {
 			delete(s.replicas, shard)
+			s.chooseAccounts()
 		}
 		m.closed.Store(true)
 		m.engine.logs.Close()

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/appliance/fingerprint"
 	"github.com/pandabeardb/panda/disk/datadir"
@@ -27,6 +28,8 @@ type Service struct {
 	stop   func()
 	common *common
 	budget func() *datadir.Budget // of all replicas
+
+	accounts atomic.Pointer[Engine] // a server that has the accounts; nil: none has
 
 	switching sync.Mutex // held while what is served changes
 
@@ -52,11 +55,12 @@ type common struct {
 	exclusions exclusions
 	resolver   *resolver
 	hostErrors *hostErrors
+	mayStop    func() error // Config.MayStop
 }
 
 func newCommon(c *Config) *common {
 	cached := c.Resolves && !c.isSet("skip_host_cache")
-	shared := &common{resolver: newResolver(cached)}
+	shared := &common{resolver: newResolver(cached), mayStop: c.MayStop}
 	if cached {
 		shared.hostErrors = &hostErrors{}
 	}
@@ -85,6 +89,7 @@ func (s *Service) ServeOwn() error {
 	if err != nil {
 		return err
 	}
+	s.accounts.Store(own.engine)
 	own.tell(c, s.log)
 	if c.Socket == "" {
 		s.log.Info("[mysql] no Unix socket: clients connect to 127.0.0.1, not to localhost; mysql.socket names one")
@@ -187,6 +192,7 @@ func (s *Service) closePorts(keepName bool) error {
 		p.socket = ""
 	}
 	if own != nil {
+		s.accounts.CompareAndSwap(own.engine, nil)
 		return own.Close()
 	}
 	if proxy != nil {

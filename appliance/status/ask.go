@@ -88,6 +88,9 @@ func openAdmin(address string) *admin {
 // Read implements Source.
 func (a *admin) Read(ctx context.Context) (*Reading, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, a.url, nil)
+	if err == nil {
+		err = Authorize(request)
+	}
 	if err != nil {
 		return nil, err
 	}

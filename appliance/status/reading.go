@@ -219,6 +219,15 @@ type Bucket struct {
 type HotKeys struct {
 	Samples uint64   `json:"samples"`
 	Keys    []HotKey `json:"keys"`
+	Hidden  bool     `json:"hidden,omitempty"` // Keys is empty, because the reader has no login
+}
+
+// WithoutNames returns what a reader without a login sees. h may be nil.
+func (h *HotKeys) WithoutNames() *HotKeys {
+	if h == nil {
+		return nil
+	}
+	return &HotKeys{Samples: h.Samples, Keys: []HotKey{}, Hidden: true}
 }
 
 // HotKey is a key, in which bytes that are not printable ASCII, and backslashes,

@@ -52,6 +52,9 @@ func TakeSnapshot(ctx context.Context, address string, progress func(SnapshotLin
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address+SnapshotPath, nil)
+	if err == nil {
+		err = Authorize(request)
+	}
 	if err != nil {
 		return SnapshotLine{}, err
 	}

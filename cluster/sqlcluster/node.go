@@ -31,6 +31,9 @@ type Config struct {
 	HasMySQL   bool   // the process will call Node.Start
 	Stop       func() // a client has sent COM_SHUTDOWN
 	Log        *slog.Logger
+
+	MayStop   func() error // is asked before Stop; nil: the privilege is enough
+	HasLogins func() bool  // whether the status, which needs no login, must quote no data; nil: it may
 }
 
 // A Server owns the node's MySQL listeners and options. The first three methods replace whatever was served before,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/sqlshard"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/disk/binlog/replicated"
 )
 
 // What a node serves on MySQL's port.
@@ -153,7 +155,7 @@ func (t *tenure) localStatus() (list []ReplicaStatus) {
 			continue
 		}
 		if r := k.replica.Load(); r != nil {
-			list = append(list, r.status(t.self))
+			list = append(list, r.status(t.self, t.node.describe))
 		} else if err := k.failure.Load(); err != nil && *err != nil {
 			list = append(list, ReplicaStatus{Shard: shard.Number, Group: shard.Group, Node: t.self, Error: (*err).Error()})
 		}
@@ -161,7 +163,15 @@ func (t *tenure) localStatus() (list []ReplicaStatus) {
 	return list
 }
 
-func (r *replica) status(self route.NodeID) ReplicaStatus {
+// describe returns why a replica has halted. The details of a divergence quote statements and rows.
+func (n *Node) describe(err error) string {
+	if has := n.config.HasLogins; has != nil && has() && errors.Is(err, replicated.ErrDiverged) {
+		return replicated.ErrDiverged.Error() + "; that node's log has the details"
+	}
+	return err.Error()
+}
+
+func (r *replica) status(self route.NodeID, describe func(error) string) ReplicaStatus {
 	s := r.Group().Status()
 	out := ReplicaStatus{
 		Shard: r.number, Group: r.group, Node: self, Leader: s.Leader, Leads: s.Serving, Usable: s.Usable, Copying: s.Copying, Copies: s.Copies,
@@ -169,7 +179,7 @@ func (r *replica) status(self route.NodeID) ReplicaStatus {
 	}
 	out.Stored, out.Intact = r.Stored()
 	if out.Damaged = r.Damaged(); s.Err != nil {
-		if out.Error = s.Err.Error(); out.Intact && r.Server() == nil {
+		if out.Error = describe(s.Err); out.Intact && r.Server() == nil {
 			out.Error = "its directory is unusable, for the reason in that node's log; " + out.Error
 		}
 	}

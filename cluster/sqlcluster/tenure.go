@@ -57,7 +57,7 @@ func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.view.Store(newView(s, self, m.Peers()))
 	t.host = consensus.NewHost(consensus.HostConfig{Self: self, Dial: m.DialService, Log: n.config.Log})
-	t.front = sqlproxy.New(sqlproxy.Config{Self: self, Directory: directory{t}, Log: n.config.Log, Dial: m.DialService, Stop: n.config.Stop})
+	t.front = sqlproxy.New(sqlproxy.Config{Self: self, Directory: directory{t}, Log: n.config.Log, Dial: m.DialService, Stop: n.config.Stop, MayStop: n.config.MayStop})
 	if err := n.server.ServeCluster(t.front); err != nil {
 		return nil, errors.Join(err, t.close())
 	}

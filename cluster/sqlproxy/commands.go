@@ -61,6 +61,9 @@ func (s *session) Statistics() string {
 // Shutdown stops the node that the client is connected to.
 func (s *session) Shutdown() error {
 	_, err := s.do(request{op: opMayShutDown}, nil)
+	if may := s.front.config.MayStop; err == nil && may != nil {
+		err = may()
+	}
 	if err == nil {
 		s.front.config.Stop()
 	}

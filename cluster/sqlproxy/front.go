@@ -41,7 +41,8 @@ type Config struct {
 	Directory Directory
 	Log       *slog.Logger
 	Dial      func(ctx context.Context, to route.NodeID, service string) (net.Conn, error)
-	Stop      func() // called for COM_SHUTDOWN
+	Stop      func()       // called for COM_SHUTDOWN
+	MayStop   func() error // is asked before Stop; nil: the privilege is enough
 
 	leaderWait time.Duration // 0: the constant of that name
 }

@@ -24,7 +24,9 @@ func (s *Session) execExplain(q *ast.Explain, parameters []values.Value, out Out
 	}
 	p := s.withMaterialization(s.newPlanner(parameters), parameters)
 	defer p.Close()
-	p.Explain = true
+	if p.Explain = true; s.client.GuardsExplain {
+		p.Materialize = nil
+	}
 	plan, err := p.PlanQuery(q.Query)
 	if err != nil {
 		return err
@@ -36,11 +38,15 @@ func (s *Session) execExplain(q *ast.Explain, parameters []values.Value, out Out
 	}
 	f := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(f)
+	reader := f
+	if s.client.GuardsExplain {
+		reader = nil
+	}
 	var names func(*disk.Table) string
 	if q.Partitions {
 		names = partitions.ExplainNames
 	}
-	return s.sendRows(out, results.ExplainColumns(q.Extended, q.Partitions), executor.Explain(f, plan, q.Extended, names)...)
+	return s.sendRows(out, results.ExplainColumns(q.Extended, q.Partitions), executor.Explain(reader, plan, q.Extended, names)...)
 }
 
 // explainAnalyze runs a query and returns its operator tree with measurements.

@@ -84,6 +84,9 @@ func cacheMemlimit(w *worker, _ *session) wire.Next {
 	if w.separate() && limit < w.server.limitBytes.Load() {
 		return w.reply("MEMLIMIT_ADJUST_FAILED the memory also holds Redis's keys, which need a login\r\n")
 	}
+	if w.refusesControl("MEMLIMIT_ADJUST_FAILED ") {
+		return finished
+	}
 	if w.server.env.Store.SetLimit(limit) != nil {
 		return w.reply("MEMLIMIT_ADJUST_FAILED out of bounds or unable to adjust\r\n")
 	}

@@ -187,6 +187,9 @@ type Env struct {
 	// loop, so it must not wait. nil: the command is refused.
 	Shutdown func(graceful bool)
 
+	// MayControlNode is asked before a command that concerns the whole process. nil: all are allowed.
+	MayControlNode func() error
+
 	// ClusterNodes is "version\nhost|ip|port host|ip|port ..." for `config get cluster`
 	// and `get AmazonElastiCache:cluster`; nil: no node is named, and the
 	// commands are unknown, as in memcached.

@@ -22,6 +22,8 @@ func lruCrawler(w *worker, s *session) wire.Next {
 	r := &w.request
 	sub, arg := r.Token(1), r.Token(2)
 	switch {
+	case r.Len() == 2 && (w.is(sub, "enable") || w.is(sub, "disable")) && w.refusesControl("CLIENT_ERROR "): // it also expires Redis's keys
+		return finished
 	case r.Len() == 2 && w.is(sub, "enable"):
 		return w.crawlerEnable()
 	case r.Len() == 2 && w.is(sub, "disable"):

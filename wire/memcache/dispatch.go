@@ -44,7 +44,24 @@ func (w *worker) run(s *session, r *row) wire.Next {
 	if r.flags&changes != 0 && w.CannotWrite() {
 		return w.comeAgain(s, w.lineLen)
 	}
+	if r.flags&(admin|own) == admin && w.refusesControl("CLIENT_ERROR ") {
+		return finished
+	}
 	return r.run(w, s)
+}
+
+// refusesControl replies with the reason, after a prefix, if the client may not change what other servers depend on.
+func (w *worker) refusesControl(prefix string) bool {
+	may := w.server.env.MayControlNode
+	if may == nil {
+		return false
+	}
+	err := may()
+	if err != nil {
+		w.noteNoreply()
+		w.reply(prefix + err.Error() + "\r\n")
+	}
+	return err != nil
 }
 
 // newUnknown looks for the commands that the new dialect looks for last: there

@@ -20,6 +20,7 @@ const (
 	later                    // not all of it works yet
 	hot                      // found by its first four bytes, see shortcuts
 	changes                  // waits while the log is behind, see worker.behind
+	own                      // with admin: it leaves the rest of the node alone, or asks Env.MayControlNode itself; any other is asked for
 )
 
 // row is a command.
@@ -63,16 +64,16 @@ var table = [...]row{
 	{"quit", quit, 0, 0, 0, 0, "close the connection"},
 	{"stats", stats, 0, 0, 0, 0, "statistics: general, items, slabs, sizes, cachedump, conns, settings, detail, reset"},
 	{"watch", watch, 0, 0, 0, 0, "stream events: fetchers, mutations, evictions, connevents, deletions; other kinds produce no lines"},
-	{"flush_all", flushAll, 1, 3, 0, admin | changes, "remove all items, now or after a delay"},
+	{"flush_all", flushAll, 1, 3, 0, admin | own | changes, "remove all items, now or after a delay"},
 	{"verbosity", verbosity, 2, 3, 0, admin, "set the log level"},
 	{"shutdown", shutdown, 0, 0, 0, admin, "stop the server (with -A)"},
-	{"cache_memlimit", cacheMemlimit, 2, 3, 0, admin, "change the memory limit"},
+	{"cache_memlimit", cacheMemlimit, 2, 3, 0, admin | own, "change the memory limit"},
 	{"lru", lru, 2, 0, 0, admin, "eviction settings: temp_ttl works, the others are only stored"},
-	{"lru_crawler", lruCrawler, 0, 0, 0, admin, "reclaim expired items; list all keys with metadump or mgdump"},
-	{"slabs", slabs, 0, 0, 0, admin, "accepted without effect: memory is rebalanced automatically"},
+	{"lru_crawler", lruCrawler, 0, 0, 0, admin | own, "reclaim expired items; list all keys with metadump or mgdump"},
+	{"slabs", slabs, 0, 0, 0, admin | own, "accepted without effect: memory is rebalanced automatically"},
 	{"extstore", extstore, 2, 0, 0, admin, "change the settings of flash storage and its compaction"},
-	{"refresh_certs", refreshCerts, 0, 0, 0, admin, "reload the TLS certificates"},
-	{"config", config, 0, 0, 0, admin, "config get cluster: auto-discovery of nodes"},
+	{"refresh_certs", refreshCerts, 0, 0, 0, admin | own, "reload the TLS certificates"},
+	{"config", config, 0, 0, 0, admin | own, "config get cluster: auto-discovery of nodes"},
 	{"debugtime", debugtime, 1, 0, 0, admin | debug, "move the clock (with -o relaxed_privileges)"},
 	{"misbehave", misbehave, 0, 0, 0, admin | debug, "attempt system calls that a sandbox forbids (with -o relaxed_privileges)"},
 }

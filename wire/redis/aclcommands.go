@@ -64,15 +64,16 @@ func (srv *Server) usersChanged(by *session) {
 	})
 }
 
-// reportLogin tells the node whether a client needs a login to read and write all keys.
+// reportLogin tells the node whether a client needs a login to read and write all keys, and whether one
+// without a login can administer the server.
 func (srv *Server) reportLogin() {
-	if srv.env.NeedsLogin == nil {
+	if srv.env.Logins == nil {
 		return
 	}
 	srv.reporting.Lock() // the last report must be of the last change
 	defer srv.reporting.Unlock()
 	u := srv.users.Default()
-	srv.env.NeedsLogin(!u.Open() || !u.UsesAllKeys(srv.users))
+	srv.env.Logins(!u.Open() || !u.UsesAllKeys(srv.users), srv.users.HasOpenAdministrator())
 }
 
 // takeUser takes over the user's rules after a change.

@@ -63,7 +63,7 @@ func (s *session) answerBusy(c *command.Call, args [][]byte) {
 		c.Error(s.refused(row, text))
 		return
 	}
-	if row.Name == "shutdown" {
+	if row.Name == "shutdown" && srv.mayControlNode() == nil {
 		for _, w := range srv.workers {
 			if r := w.running.Load(); r != nil {
 				r.state.Or(runKilled)

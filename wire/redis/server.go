@@ -35,7 +35,7 @@ type Env struct {
 	SetClients   func(most int, idle time.Duration) // limits connections; nil: they have their own limits
 	SetLimit     func(bytes int64) error            // gives the store another limit; 0: none. nil: it has its own
 	OutputMemory func() int64                       // how many bytes of unread replies the node has room for; nil: 1 GiB
-	NeedsLogin   func(needed bool)                  // is told at the start and after changes of users; nil: nobody asks
+	Logins       func(needed, open bool)            // is told at the start and after changes of users; nil: nobody asks
 	Snapshot     func() (<-chan error, error)       // starts one of the data folder; nil: there is none
 	SyncLog      func() error                       // returns when all changes until now are on the disk; nil: there is no log
 	Shutdown     func(save bool)                    // ends the process
@@ -47,6 +47,8 @@ type Env struct {
 	PID          int
 	Version      string // of panda
 
+	// MayControlNode is asked before a command that concerns the whole process. nil: ACLs alone decide.
+	MayControlNode func() error
 	// Apply does the node's part of a CONFIG SET of the named parameters, and may refuse it. nil: it has none.
 	Apply func(names []string) error
 	// DumpsForLog: the node keeps no log, and loads the dump when it starts.
@@ -119,7 +121,7 @@ func New(env Env) (*Server, error) {
 		env.Logger = slog.New(slog.DiscardHandler)
 	}
 	s := &Server{
-		env: env, conf: env.Settings, table: newTable(), databases: int(min(env.Settings.Int("databases"), object.DatabasesMax)), runID: newRunID(),
+		env: env, conf: env.Settings, table: guardNodeCommands(newTable()), databases: int(min(env.Settings.Int("databases"), object.DatabasesMax)), runID: newRunID(),
 		waiters: newKeyWaiters[*waiter](), absences: newKeyWaiters[*watchMark](), presences: newKeyWaiters[*watchMark](),
 		hub: newPubSubHub[*session](), tracking: newTrackingTable[int64](),
 	}

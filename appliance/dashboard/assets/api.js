@@ -4,7 +4,7 @@ import { button, errorNotice, fill, form, h } from "./dom.js";
 import { binary } from "./format.js";
 
 export async function get(path) {
-  const reply = await fetch(path, { signal: AbortSignal.timeout(10000) });
+  const reply = await fetch(path, { signal: AbortSignal.timeout(10000), headers: { "X-Panda-Session": sessionOf("redis")?.token ?? "" } });
   if (!reply.ok) throw new Error(await reply.text());
   return reply.json();
 }

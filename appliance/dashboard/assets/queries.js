@@ -25,7 +25,7 @@ export const statements = withLogin("mysql", (root, page) => {
     const number = (name, field, cell, kind = "") => ({
       name, cell, kind: "number." + kind, sort: order === field ? "descending" : null, onsort: () => { order = field; show(); },
     });
-    refresh(list, rows.length === 0 ? empty("No statements", all.length ? "None matches the filter." : "They appear here as clients run them.") : table([
+    refresh(list, sampled?.hidden ? empty("Key names are hidden", "Log in to Redis as an administrator to see them.") : rows.length === 0 ? empty("No statements", all.length ? "None matches the filter." : "They appear here as clients run them.") : table([
       { name: "Statement", kind: "long", cell: s => h("button.plain", { type: "button", "data-key": s.id, onclick: () => showStatement(s) }, h("span.clamp", highlight(s.text))) },
       { name: "Database", kind: "optional", cell: s => s.schema },
       number("Total time", "time_ns", s => [nanoseconds(s.time_ns), meter(s.time_ns / total)]),

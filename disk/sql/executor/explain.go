@@ -26,8 +26,8 @@ type explainRow struct {
 	extra                         []string
 }
 
-// Explain returns the rows of EXPLAIN for a plan. f is used to read const tables. extended adds the column
-// "filtered". parts returns the names of a table's partitions; if it is nil, that column is omitted.
+// Explain returns the rows of EXPLAIN for a plan. f is used to read const tables; if it is nil, nothing is evaluated.
+// extended adds the column "filtered". parts returns the names of a table's partitions; if it is nil, that column is omitted.
 func Explain(f *eval.Context, plan *planner.Query, extended bool, parts func(t *disk.Table) string) (rows [][]values.Value) {
 	e := &explainer{frame: f, partitionNames: parts, explained: map[*planner.Query]bool{}}
 	e.explainQuery(plan, "SIMPLE", "PRIMARY")
@@ -166,7 +166,7 @@ func (e *explainer) constTablesAreEmpty(s *planner.Select) bool {
 			scans = append(scans, scan)
 		}
 	})
-	if !slices.ContainsFunc(scans, func(s *planner.Scan) bool { return len(s.Filter) > 0 || s.Access.Restricted() }) {
+	if e.frame == nil || !slices.ContainsFunc(scans, func(s *planner.Scan) bool { return len(s.Filter) > 0 || s.Access.Restricted() }) {
 		return false
 	}
 	var p pipeline

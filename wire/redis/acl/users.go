@@ -65,6 +65,14 @@ func (x *Users) All() (list []*User) {
 	return list
 }
 
+// HasOpenAdministrator reports whether a user without a password may stop the server, or give anyone that right.
+func (x *Users) HasOpenAdministrator() bool {
+	administers := func(s selector) bool {
+		return slices.ContainsFunc([]string{"shutdown", "debug", "acl|setuser", "config|set"}, func(name string) bool { return s.commands[x.table.Row(name).ID] })
+	}
+	return slices.ContainsFunc(x.All(), func(u *User) bool { return u.Open() && slices.ContainsFunc(u.selectors, administers) })
+}
+
 // Authenticate returns the user who has a password; nil: there is none.
 func (x *Users) Authenticate(name, password string) *User {
 	u := x.Find(name)

@@ -1,0 +1,61 @@
+package access
+
+import (
+	"fmt"
+	"slices"
+)
+
+// A Port is one of a node's servers.
+type Port uint8
+
+// The ports.
+const (
+	Memcache Port = iota
+	Redis
+	MySQL
+	Admin
+	portCount
+)
+
+func (p Port) String() string { return [...]string{"memcache", "Redis", "MySQL", "the admin port"}[p] }
+
+// A Door describes a port's logins. Both fields are true where only some accounts have a password, and neither for a
+// port that is not served.
+type Door struct {
+	Login bool // some of its data or commands need a login
+	Open  bool // a client can administer it without one
+}
+
+// Doors are those of a node.
+type Doors [portCount]Door
+
+// An Asset is something that more than one port can reach.
+type Asset uint8
+
+// The assets.
+const (
+	Node  Asset = iota // the process, its memory limit and its settings
+	Items              // memcache's items
+	Keys               // Redis's keys, and those items
+)
+
+// guardians are the ports whose logins protect each asset.
+var guardians = [...][]Port{Node: {Memcache, Redis, MySQL, Admin}, Items: {Memcache}, Keys: {Memcache, Redis}}
+
+// Check returns an error if a port's clients would get around another port's login by using an asset.
+func (d Doors) Check(from Port, asset Asset) error {
+	for _, other := range guardians[asset] {
+		if d[from].Open && other != from && d[other].Login {
+			return fmt.Errorf("%s needs a login and %s is open; see docs/security.md", other, from)
+		}
+	}
+	return nil
+}
+
+// HasLogin reports whether any port has a login. The admin port then keeps its private routes from strangers.
+func (d Doors) HasLogin() bool {
+	return slices.ContainsFunc(d[:], func(door Door) bool { return door.Login })
+}
+
+// Protects reports whether the keys of memcache or Redis must be kept from the other one's clients.
+func (d Doors) Protects(owner Port) bool { return d[owner].Login && d[Memcache+Redis-owner].Open }

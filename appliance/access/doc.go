@@ -1,0 +1,14 @@
+// Package access decides what one port of a node may do to the others.
+//
+// Each server checks the logins of its own clients. The servers also share a process, a memory limit and a keyspace, so
+// a port that anyone can use would get around the logins of the others. The appliance describes every port as a Door,
+// and the servers ask Doors.Check before they touch something that is shared.
+//
+// # Invariants
+//
+//  1. While no port has a login, everything is allowed.
+//  2. A port is judged as a whole, not by the client that asks: whoever administers an open port can create an
+//     account there, and log in to it.
+//  3. Something new is refused until it is declared harmless. That holds for the routes of appliance/admin and for the
+//     administrative commands of wire/memcache and wire/redis.
+package access

@@ -1,0 +1,57 @@
+package dashboard
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+
+	"github.com/pandabeardb/panda/appliance/access"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// A Gate decides who sees key names and statement texts.
+type Gate struct {
+	Operator func(*http.Request) error // nil for a request that may see them without a session
+	Doors    func() access.Doors
+}
+
+// overview names hot keys only to the operator, and to a session of a Redis administrator.
+func (c *Console) overview(w http.ResponseWriter, r *http.Request) {
+	namesKeys := c.gate.Operator(r) == nil
+	if client, ok := c.sessions.find(r.Header.Get(sessionHeader)).(*redisClient); ok && !namesKeys {
+		namesKeys = client.who.Password != "" && c.gate.Doors().Check(access.Redis, access.Keys) == nil && client.isAdministrator()
+	}
+	c.history.serve(w, r, namesKeys)
+}
+
+// isAdministrator reports whether the account may manage users. After a refusal it asks no more, since Redis logs each.
+func (c *redisClient) isAdministrator() bool {
+	c.busy.Lock()
+	defer c.busy.Unlock()
+	if c.isOrdinary || c.open == nil {
+		return false
+	}
+	replies, err := c.exchange(resp.AppendRequest(nil, "ACL", "DRYRUN", cmp.Or(c.who.User, "default"), "ACL", "SETUSER", "default"), 1)
+	c.isOrdinary = err == nil && replies[0].Kind != '+'
+	return err == nil && !c.isOrdinary
+}
+
+// handleActivity adds a path that shows other users' statements. InnoDB's tables in information_schema need the PROCESS
+// privilege, as the full process list does.
+func handleActivity[Request any](c *Console, name string, run func(context.Context, *sqlClient, Request) (any, error)) {
+	handle(c, name, func(r *http.Request, client *sqlClient, request Request) (any, error) {
+		if _, err := client.pages.query(r.Context(), "", "SELECT 1 FROM information_schema.INNODB_TRX LIMIT 0"); err != nil {
+			return nil, err
+		}
+		if err := c.gate.Operator(r); err != nil {
+			if client.pages.who.Password == "" {
+				return nil, fmt.Errorf("log in to an account that has a password: %w", err)
+			}
+			if err := c.gate.Doors().Check(access.MySQL, access.Node); err != nil {
+				return nil, err
+			}
+		}
+		return run(r.Context(), client, request)
+	})
+}

@@ -1,0 +1,26 @@
+package status
+
+import (
+	"fmt"
+	"net/http"
+	"net/netip"
+	"os"
+	"strings"
+)
+
+// PasswordVariable names the file with the admin port's password, for users other than root and the node's.
+const PasswordVariable = "PANDA_ADMIN_PASSWORD_FILE"
+
+// Authorize adds that password to a request for an admin port on this host.
+func Authorize(r *http.Request) error {
+	name, host := os.Getenv(PasswordVariable), r.URL.Hostname()
+	if ip, _ := netip.ParseAddr(host); name == "" || host != "localhost" && !ip.IsLoopback() {
+		return nil
+	}
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return fmt.Errorf("%s: %w", PasswordVariable, err)
+	}
+	r.SetBasicAuth("admin", strings.TrimSpace(string(text)))
+	return nil
+}

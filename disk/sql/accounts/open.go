@@ -1,0 +1,34 @@
+package accounts
+
+import "slices"
+
+// administrative are the global privileges with which an account can stop the server, read the grant tables or change
+// them, directly or through files and the programs of other definers.
+const administrative = Select | Insert | Update | Delete | Drop | Alter | Trigger | Shutdown | File | GrantOption | Super | CreateUser | ReplicationSlave
+
+// needsCredentials reports whether a client must prove something to use the account.
+func (l *Login) needsCredentials() bool {
+	byPassword := l.Plugin == "" || l.Plugin == "mysql_native_password" || l.Plugin == "mysql_old_password"
+	return l.Password != "" || !byPassword || l.TLS.Type == "X509" || l.TLS.Type == "SPECIFIED"
+}
+
+// Logins reports whether some account needs credentials, and whether one that needs none has an administrative
+// privilege, or any privilege within one of the schemas.
+func (a *Accounts) Logins(schemas []string) (login, open bool) {
+	for i := range a.users {
+		u := &a.users[i]
+		if u.needsCredentials() {
+			login = true
+		} else {
+			open = open || u.access&administrative != 0 || slices.ContainsFunc(schemas, func(s string) bool { return a.isGranted(u.User, s) })
+		}
+	}
+	return login, open
+}
+
+// isGranted reports whether a user name has privileges within a schema, from any host.
+func (a *Accounts) isGranted(user, schema string) bool {
+	return slices.ContainsFunc(a.schemas, func(g schemaGrant) bool {
+		return (g.user == user || g.user == "") && g.access != 0 && (g.schema == "" || matchWildcard(schema, g.schema))
+	}) || slices.ContainsFunc(a.tables, func(g objectGrant) bool { return g.user == user && g.schema == schema })
+}

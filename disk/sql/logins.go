@@ -1,0 +1,15 @@
+package sql
+
+// Logins reports whether some account needs a login, and whether one that needs none can administer the server or read
+// the attached database.
+func (s *Server) Logins() (login, open bool) {
+	a := s.accounts.Load()
+	if a == nil {
+		return false, true
+	}
+	schemas := []string{"mysql"}
+	if s.virtualSchema != nil {
+		schemas = append(schemas, s.virtualSchema.Name)
+	}
+	return a.Logins(schemas)
+}
