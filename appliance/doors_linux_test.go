@@ -267,7 +267,7 @@ func TestNoPortGetsAroundALogin(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			if bits > 1<<access.Admin && bits < 15 {
-				testenv.Long(t)
+				testenv.LongOnly(t)
 			}
 			g := startGuarded(t, logins)
 			g.checkAdminRoutes()
