@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
@@ -67,4 +68,23 @@ func TestFunctionLoadOutlastsAReplica(t *testing.T) {
 			t.Errorf("got %q, %v", replies, err)
 		}
 	}
+}
+
+// A node that joins with another library for the same function takes the owner's.
+func TestOwnersFunctionWinsAConflict(t *testing.T) {
+	testenv.LongOnly(t)
+	var nodes []*clusterProcess
+	var redis []string
+	for i, host := range []string{"a", "b"} {
+		redis = append(redis, ports.Address(t))
+		nodes = append(nodes, launchNode(t, host, "--redis-listen", redis[i]))
+		wantReply(t, redistest.Connect(t, "tcp", redis[i]), host, "function", "load",
+			"#!lua name="+host+"\nredis.register_function('f', function() return {ok='"+host+"'} end)")
+	}
+	nodes[0].order(t, "init", "--one-owner")
+	nodes[1].order(t, "join", nodes[0].nodes, nodes[0].order(t, "token"))
+	untilWhole(t, nodes[0], 2)
+	wantReply(t, redistest.Connect(t, "tcp", redis[0]), "other", "function", "load", "#!lua name=other\nredis.register_function('g', function() end)")
+	nodes[0].order(t, "drain", "--wait")
+	until(t, "the function on the next owner", func() bool { return isAnswered(redis[1], "fcall f 0", "+a") })
 }

@@ -122,6 +122,25 @@ func TestReceivedPopsStayPopped(t *testing.T) {
 	wantReply(t, owner, "*0", "keys", "*")
 }
 
+// After some requests a client's host delays its acknowledgements, so CLIENT KILL comes before the last one.
+func TestKilledWorkerKeepsItsPop(t *testing.T) {
+	testenv.LongOnly(t)
+	_, redis := launchOneOwner(t, "quorum")
+	owner := redistest.Connect(t, "tcp", redis[0])
+	for _, address := range slices.Repeat(redis[:2], 5) {
+		wantReply(t, owner, ":1", "rpush", "q", "job")
+		worker := redistest.Connect(t, "tcp", address)
+		id := strings.Trim(string(worker.Call("client", "id")), ":\r\n")
+		for range 30 {
+			worker.Call("ping")
+		}
+		wantReply(t, worker, "job", "lpop", "q")
+		wantReply(t, owner, ":1", "client", "kill", "id", id)
+		wantReply(t, owner, "*-1", "blpop", "q", "0.2")
+		until(t, "the end of the connection", func() bool { return !strings.Contains(string(owner.Call("client", "list")), "id="+id+" ") })
+	}
+}
+
 // A client that does not read for a long time is not taken for one that is cut off.
 func TestSlowReaderKeepsItsPops(t *testing.T) {
 	testenv.LongOnly(t)

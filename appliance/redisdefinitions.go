@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -39,7 +40,7 @@ func (p *redisPart) answerDefinitions(request []byte) ([]byte, error) {
 	if err := json.Unmarshal(request, &theirs); err != nil || p.server == nil {
 		return []byte("{}"), err
 	}
-	_, err := p.server.MergeLibraries(theirs.Libraries, false)
+	_, err := p.server.MergeLibraries(theirs.Libraries, true)
 	if err = errors.Join(err, p.server.MergeUsers(theirs.Users)); err == nil && theirs.Save {
 		err = p.server.SaveUsers()
 	}
@@ -98,7 +99,7 @@ func (m *redisMembership) ShareDefinitions(save bool) error {
 		if err == nil {
 			return nil
 		}
-		if !m.Whole() || !m.Owns(0) || time.Since(began) > sharingMax || p.functionSync.stopped.Load() {
+		if !mayPass(err) || !m.Whole() || !m.Owns(0) || time.Since(began) > sharingMax || p.functionSync.stopped.Load() {
 			p.requestFunctionSync()
 			return err
 		}
@@ -106,10 +107,15 @@ func (m *redisMembership) ShareDefinitions(save bool) error {
 	}
 }
 
+// mayPass reports whether an exchange has failed because a node is down or starting, not because it has refused.
+func mayPass(err error) bool {
+	return err != nil && (member.IsUnanswered(err) || errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), errFunctionsNotLoaded.Error()))
+}
+
 // ownDefinitions returns what exchangeDefinitions sends besides the users.
 func (p *redisPart) ownDefinitions(save bool) definitions {
 	own := definitions{Save: save}
-	if p.node.replica.OneOwner() && p.node.redisEnv.Proxy() {
+	if table := p.node.member.Router.Load(); table != nil && table.Owner(0) == p.node.member.Self() && p.node.replica.OneOwner() && p.node.redisEnv.Proxy() {
 		own.Libraries = p.server.LibraryVersions()
 		for i := range own.Libraries {
 			own.Libraries[i].Unsettled = false
@@ -122,8 +128,11 @@ func (p *redisPart) ownDefinitions(save bool) definitions {
 func (p *redisPart) reportSynced(ctx context.Context, c *topology.Copy) error {
 	if p.server != nil {
 		if own := p.ownDefinitions(false); len(own.Libraries) > 0 {
-			if err := p.exchangeDefinitions(ctx, own, []route.NodeID{c.To}); err != nil {
+			switch err := p.exchangeDefinitions(ctx, own, []route.NodeID{c.To}); {
+			case mayPass(err):
 				return err
+			case err != nil: // it would stay no copy of the keys either
+				p.log.Warn("a replica has refused the functions or users", "error", err)
 			}
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // ownerWaitMS is how long a client waits for an owner: longer than the failover of a silent host.
 const ownerWaitMS = 10_000
 
-// receiptWaitMS bounds how long a former owner keeps a connection for its receipt. The handover ends sooner.
+// receiptWaitMS bounds how long a killed connection, or one of a former owner, stays open for its receipt. A handover ends sooner.
 const receiptWaitMS = 800
 
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"
@@ -63,8 +63,8 @@ type wholeState struct {
 	waitUntilMS int64        // nonzero while input waits for an owner
 	dialAtMS    int64
 
-	ended    bool  // the session or its input has ended while deliveries were open: see awaitReceipt
-	leftAtMS int64 // when the session noticed another owner
+	ended     bool  // the session or its input has ended while deliveries were open: see awaitReceipt
+	closeAtMS int64 // when awaitReceipt gives up; 0: never
 }
 
 // OpenRedisTunnel creates the session for a client of another node.
@@ -102,7 +102,7 @@ func (s *redisSession) feedWhole(in []byte, out *wire.Out) (n int, next wire.Nex
 	if s.env.Deliveries != nil {
 		s.trackDeliveries(out)
 	}
-	if n, next = s.localSession.Feed(in, out); next == wire.Close && s.beginReceipt() {
+	if n, next = s.localSession.Feed(in, out); (next == wire.Close || next == wire.Cut && s.localSession.Killed()) && s.beginReceipt() {
 		next = wire.Wait
 	}
 	return n, next
@@ -140,25 +140,35 @@ func (s *redisSession) beginReceipt() bool {
 	return s.whole.ended
 }
 
-// awaitReceipt keeps a connection open after QUIT, the end of its input or a change of owner, until it shows whether the
-// client got its popped elements. One that closed while a reply was on its way answers that with a reset.
+// awaitReceipt keeps a connection open after QUIT, CLIENT KILL, the end of its input or a change of owner, until it shows
+// whether the client got its popped elements. One that closed while a reply was on its way answers that with a reset.
 func (s *redisSession) awaitReceipt(nowMS int64) wire.Next {
 	if _, broken := link.SocketState(s.peer.FD); broken {
 		return wire.Cut
 	}
-	switch w := &s.whole; {
-	case w.leftAtMS == 0 && s.isOwner():
+	w, isKilled := &s.whole, s.localSession.Killed()
+	if s.isOwner() {
 		s.localSession.SettleDeliveries()
-	case w.leftAtMS == 0:
-		w.leftAtMS = nowMS
-	case nowMS-w.leftAtMS > receiptWaitMS:
-		return wire.Close
 	}
-	if !s.localSession.HasOpenDeliveries() {
+	if w.closeAtMS == 0 && (isKilled || !s.isOwner()) {
+		w.closeAtMS = nowMS + receiptWaitMS
+	}
+	if !s.localSession.HasOpenDeliveries() || w.closeAtMS != 0 && nowMS > w.closeAtMS {
+		if isKilled {
+			return wire.Cut
+		}
 		return wire.Close
 	}
 	s.relay.wakeLater()
 	return wire.Wait
+}
+
+// resumeKilled ends a session that has been killed.
+func (s *redisSession) resumeKilled(out *wire.Out) wire.Next {
+	if s.isWhole() && s.whole.tunnel == nil && (s.whole.ended || s.beginReceipt()) {
+		return s.awaitReceipt(out.NowMS)
+	}
+	return wire.Cut
 }
 
 func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
@@ -186,7 +196,6 @@ func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
 func (s *redisSession) leave(out *wire.Out) wire.Next {
 	s.localSession.Abandon()
 	if s.localSession.Resume(out); s.beginReceipt() {
-		s.whole.leftAtMS = out.NowMS
 		return wire.Wait
 	}
 	return wire.Close

@@ -317,7 +317,7 @@ func (s *redisSession) redirect(row *command.Spec, args [][]byte) string {
 // Resume implements wire.Parked.
 func (s *redisSession) Resume(out *wire.Out) wire.Next {
 	if s.current.Killed() {
-		return wire.Cut
+		return s.resumeKilled(out)
 	}
 	if s.isWhole() {
 		return s.resumeWhole(out)

@@ -16,6 +16,9 @@ import (
 // ErrUnknownQuery is the answer of a member of an older release.
 var ErrUnknownQuery = errors.New("its version is too old for this")
 
+// IsUnanswered reports whether a query has failed because the member could not be reached.
+func IsUnanswered(err error) bool { return errors.Is(err, errSilent) }
+
 // Query sends a query to a member, which may be this node, and returns its answer. Members of releases before
 // Config.Queries answer with an error.
 func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request []byte) ([]byte, error) {

@@ -19,8 +19,9 @@ import (
 //
 // No delivery is settled before its reply has reached the client's host, as the receipts of the client's node tell
 // (receipts.go). A non-blocking pop is settled then, and a blocking one by the client's next request, by the end of its connection, or by time, which passes
-// only while writes are confirmed. So an element that a client has read goes back only if a node or the network fails, or
-// seems to (openDelivery.mayBeAbandoned). A delivery that goes back is settled once the replicas have it in its key.
+// only while writes are confirmed. So an element that a client has read goes back only if a node or the network fails or
+// seems to (openDelivery.mayBeAbandoned), or if the server closes the connection before the receipt has come.
+// A delivery that goes back is settled once the replicas have it in its key.
 
 const (
 	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on

@@ -50,7 +50,7 @@ func (s *session) Deliver(c *command.Call, from command.Source, key, element []b
 		if s.replies != repliesOn {
 			return true // nobody wants the element
 		}
-		if !c.OnlyPops { // a client needs all of EXEC's reply
+		if !c.OnlyPops { // see endTransaction
 			endBytes = x.outputBytes + uint64(len(c.Buf)-x.turnStart)
 		}
 	}
@@ -65,6 +65,13 @@ func (s *session) Deliver(c *command.Call, from command.Source, key, element []b
 		x.popped = append(x.popped, id)
 	}
 	return true
+}
+
+// endTransaction is called when EXEC has written its reply, all of which the client needs. The end of the turn sets the barrier.
+func (x *deliveries) endTransaction(c *command.Call) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.to.Replied(x.popped, math.MaxUint64, x.outputBytes+uint64(len(c.Buf)-x.turnStart))
 }
 
 // pauseMS is less than the time for which clients wait for a reply.

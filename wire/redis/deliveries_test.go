@@ -64,9 +64,11 @@ func TestDeliveriesOfATransaction(t *testing.T) {
 		worker.call("rpush", "q", "a", "b", "c")
 		worker.session.(*session).TrackDeliveries(f, 1)
 		output := 0
-		for _, request := range []string{"multi", "lpop q", "blpop q 0", other, "exec"} {
+		for _, request := range []string{"multi", "lpop q", "blpop q 0", other} {
 			output += len(worker.call(strings.Fields(request)...))
 		}
+		worker.in = append(worker.in, "exec\r\n"...)
+		output += len(worker.call("ping")) // the first reply, of EXEC
 		if want := slices.Repeat([]uint64{uint64(output)}, tracked); !slices.Equal(f.ends, want) {
 			t.Errorf("with %s, the deliveries end at %v, want %v", other, f.ends, want)
 		}

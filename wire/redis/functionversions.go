@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -123,6 +124,7 @@ func (srv *Server) MergeLibraries(theirs []LibraryVersion, senior bool) (again b
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	next, versions, changed := srv.librariesByName(), map[string]int64{}, false
+	var copied []LibraryVersion
 	for _, l := range theirs {
 		own, version := next[l.Name], v.byName[l.Name]
 		if l.Version < version || l.Version == version && own != nil && !senior {
@@ -140,10 +142,15 @@ func (srv *Server) MergeLibraries(theirs []LibraryVersion, senior bool) (again b
 			if next[l.Name], err = srv.loadLibrary(l.Text); err != nil {
 				return true, err // it may have run out of time on a busy host
 			}
-			changed = true
+			changed, copied = true, append(copied, l)
 		}
 		if l.Version > version {
 			versions[l.Name] = l.Version
+		}
+	}
+	for _, l := range copied {
+		if next[l.Name] != nil {
+			v.dropConflicts(next, l, senior)
 		}
 	}
 	if changed {
@@ -153,4 +160,33 @@ func (srv *Server) MergeLibraries(theirs []LibraryVersion, senior bool) (again b
 	}
 	srv.setVersions(versions)
 	return again, nil
+}
+
+// dropConflicts removes the older one where a copied library and another define the same function.
+func (v *libraryVersions) dropConflicts(all map[string]*script.Library, copied LibraryVersion, senior bool) {
+	var losers []string
+	for name, other := range all {
+		if name == copied.Name || !shareAFunction(all[copied.Name], other) {
+			continue
+		}
+		if version := v.byName[name]; version > copied.Version || version == copied.Version && !senior {
+			delete(all, copied.Name)
+			return
+		}
+		losers = append(losers, name)
+	}
+	for _, name := range losers {
+		delete(all, name)
+	}
+}
+
+func shareAFunction(a, b *script.Library) bool {
+	for _, f := range a.Functions {
+		for _, g := range b.Functions {
+			if strings.EqualFold(f.Name, g.Name) {
+				return true
+			}
+		}
+	}
+	return false
 }

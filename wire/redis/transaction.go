@@ -146,6 +146,9 @@ func exec(c *command.Call) {
 		w.run(q.row, q.args)
 		s.user = own
 	}
+	if c.OnlyPops {
+		s.deliveries.endTransaction(c)
+	}
 	w.locked, c.OnlyPops = false, false
 	w.unlock(nil)
 	c.Begin(row, args)
