@@ -85,6 +85,7 @@ func (n *Node) listenBackups() {
 	}
 	if srv := n.redis.server; srv != nil {
 		keys.Databases, keys.Functions, keys.LoadFunctions = int(n.config.Redis.Settings.Int("databases")), srv.Functions, srv.LoadFunctions
+		keys.Users = srv.UserLines
 	}
 	s := &backup.Service{Release: n.config.Version, Log: n.log, Keys: keys}
 	if n.mysql != nil {
@@ -92,7 +93,7 @@ func (n *Node) listenBackups() {
 	}
 	if m := n.member; m != nil {
 		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, Dial: m.DialBackup, OneOwner: n.replica.OneOwner,
-			HasTables: func() bool { return m.State().MySQL != nil }, ServesTables: n.shards.Serves, Holders: n.shards.Holders}
+			HasTables: func() bool { return m.State().MySQL != nil }, ServesTables: n.shards.Serves, Holders: n.shards.Holders, LayoutPath: n.shards.LayoutPath}
 	}
 	n.backups.listen(s)
 }

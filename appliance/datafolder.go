@@ -2,6 +2,7 @@ package appliance
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -34,6 +35,9 @@ func findDataFolder(c *config.Config) (err error) {
 	}
 	if state, _, _ := strings.Cut(os.Getenv("STATE_DIRECTORY"), ":"); state != "" && !filepath.IsAbs(c.Persist.Folder) {
 		c.Persist.Folder = filepath.Join(state, c.Persist.Folder)
+		if err := checkStateFolder(c, state); err != nil {
+			return err
+		}
 	}
 	folder, err := filepath.Abs(c.Persist.Folder)
 	if err == nil {
@@ -49,6 +53,24 @@ func findDataFolder(c *config.Config) (err error) {
 		return nil // it is looked at only, see warnUnusedFolder
 	}
 	return err
+}
+
+// checkStateFolder refuses to begin a new data folder beside data that lies in the unit's folder itself, as after a restore
+// into that. The node would be empty, and its MySQL without passwords.
+func checkStateFolder(c *config.Config, state string) error {
+	if used, _ := os.ReadDir(c.Persist.Folder); len(used) > 0 {
+		return nil
+	}
+	entries, _ := os.ReadDir(state) // what cannot be read is not used either
+	for _, e := range entries {
+		_, noTables := os.Stat(filepath.Join(state, e.Name(), "ibdata1"))
+		keys := c.Persist.On() && (e.Name() == keyspaceFile || strings.HasSuffix(e.Name(), ".snapshot"))
+		if keys || c.MySQL.Enabled && c.MySQL.DataDir == "" && e.Name() == mysqlFolder && noTables == nil {
+			return fmt.Errorf("%s has data (%s), but the data folder is %s, which is new: move the data there, or set persist.folder = %q",
+				state, e.Name(), c.Persist.Folder, state)
+		}
+	}
+	return nil
 }
 
 // keyspaceFile is in every data folder that was used.

@@ -1,6 +1,9 @@
 package backup_test
 
 import (
+	"crypto/sha256"
+	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -25,6 +28,9 @@ func TestRestoreWarnsOfMissingLogins(t *testing.T) {
 	r.Call("CONFIG", "SET", "requirepass", "secret")
 	panda(t, 0, "backup", at("protected"), "--pid", n.id)
 	check(true, at("protected"), "--data", at("from-protected"))
+	if users, err := os.ReadFile(at("from-protected/users.acl")); !strings.Contains(string(users), fmt.Sprintf("#%x", sha256.Sum256([]byte("secret")))) {
+		t.Errorf("the restored users are %q, %v", users, err)
+	}
 	check(false, at("protected"), "--live", "--overwrite", "--pid", n.id)
 	r.Call("CONFIG", "SET", "requirepass", "")
 	check(true, at("protected"), "--live", "--overwrite", "--pid", n.id)

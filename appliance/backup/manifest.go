@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -47,13 +48,16 @@ type Manifest struct {
 
 	Layout *topology.Layout `json:"layout,omitempty"` // nil: no databases are spread
 	Shards []ShardTables    `json:"shards,omitempty"`
+	// LayoutPath is where the node keeps the cluster's present layout. It is empty outside of a cluster.
+	LayoutPath string `json:"layout_path,omitempty"`
 }
 
 // Keys describes the keys of a backup.
 type Keys struct {
 	Nodes     []NodeKeys `json:"nodes"`
 	Functions [][]byte   `json:"functions,omitempty"` // Redis's libraries
-	// Logins names the protocols whose clients had to log in. Their passwords and users are not in the backup.
+	Users     []string   `json:"users,omitempty"`     // Redis's, as the lines of an ACL file
+	// Logins names the protocols whose clients had to log in.
 	Logins []string `json:"logins,omitempty"`
 }
 
@@ -215,17 +219,33 @@ func (p *Progress) begin(activity string, total int64) {
 	p.activity.Store(&activity)
 }
 
-// Verify checks every file's size and checksum. The error names each file that is missing or damaged.
-func (b *Backup) Verify(ctx context.Context, p *Progress) error { return b.verify(ctx, b.Files(), p) }
+// Verify checks every file's size and checksum, and the checksums of InnoDB's pages. The error names each file that is
+// missing or damaged.
+func (b *Backup) Verify(ctx context.Context, p *Progress) error {
+	p.begin("verifying", Size(b.Files()))
+	all, buffer := []error{b.verifyFiles(ctx, b.Keys.files(), p)}, make([]byte, copyBytes)
+	for _, s := range b.allShards() {
+		pages := s.checkPages()
+		for _, f := range s.Files {
+			if !f.isDir() && ctx.Err() == nil { // a restore creates a directory from the manifest
+				check := pages.file(f)
+				all = append(all, cmp.Or(b.copyFile(ctx, check, f, buffer, p), check.damage(b.Dir)))
+			}
+		}
+	}
+	return cmp.Or(ctx.Err(), errors.Join(all...))
+}
 
 func (b *Backup) verify(ctx context.Context, files []File, p *Progress) error {
 	p.begin("verifying", Size(files))
+	return b.verifyFiles(ctx, files, p)
+}
+
+func (b *Backup) verifyFiles(ctx context.Context, files []File, p *Progress) error {
 	var all []error
 	buffer := make([]byte, copyBytes)
 	for _, f := range files {
-		if !f.isDir() { // a restore creates it from the manifest
-			all = append(all, b.copyFile(ctx, io.Discard, f, buffer, p))
-		}
+		all = append(all, b.copyFile(ctx, io.Discard, f, buffer, p))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -252,13 +272,13 @@ func (b *Backup) copyFile(ctx context.Context, w io.Writer, f File, buffer []byt
 	}
 	sum := sha256.New()
 	for ctx.Err() == nil {
-		n, err := file.Read(buffer)
+		n, err := io.ReadFull(file, buffer) // whole pages
 		if err == io.EOF {
 			if hex.EncodeToString(sum.Sum(nil)) != f.SHA256 {
 				return fmt.Errorf("%s is damaged: its checksum is wrong", name)
 			}
 			return nil
-		} else if err != nil {
+		} else if err != nil && err != io.ErrUnexpectedEOF {
 			return err
 		}
 		sum.Write(buffer[:n])

@@ -53,9 +53,10 @@ type description struct {
 	Logins     []string       `json:"logins"` // as in Keys
 
 	// The following are set if the node serves a cluster's tables.
-	Layout *topology.Layout `json:"layout,omitempty"`
-	Shards []ShardSource    `json:"shards,omitempty"`
-	Unsure string           `json:"unsure,omitempty"` // why there may be further shards
+	Layout     *topology.Layout `json:"layout,omitempty"`
+	Shards     []ShardSource    `json:"shards,omitempty"`
+	LayoutPath string           `json:"layout_path,omitempty"`
+	Unsure     string           `json:"unsure,omitempty"` // why there may be further shards
 	// Outside means that the node's cluster has tables, which the node does not serve.
 	Outside bool `json:"outside,omitempty"`
 }
@@ -89,6 +90,7 @@ type cut struct {
 	Databases  []uint16               `json:"databases"`   // slab.Store.Databases
 	CacheMarks []uint64               `json:"cache_marks"` // as in NodeKeys
 	Functions  [][]byte               `json:"functions"`
+	Users      []string               `json:"users,omitempty"`
 	Files      []datadir.SnapshotFile `json:"files"`
 	State      mysqld.SnapshotState   `json:"state"`
 }

@@ -2,128 +2,188 @@ package backup
 
 import (
 	"bufio"
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// A Replay says how far a restore applies the binary log that was written after the backup.
-type Replay struct {
-	Dir string // of the log's files; "": where the server had them
-	// The replay stops at the first transaction with a statement at or after Time, or that ends after Position.
-	// If both are zero it applies the whole log.
-	Time     time.Time
-	Position mysqld.Position
-}
+// rotationSecondsMax is how long a server may take from a rotate event to the next file. A file that was begun at
+// another time belongs to another history.
+const rotationSecondsMax = 600
 
-// Replayed is what a Replay has done.
+// Replayed is what a restore has applied of the binary logs.
 type Replayed struct {
 	Transactions int64
-	Last         time.Time       // of the last of them
-	Position     mysqld.Position // after it
-	LogEnded     bool            // before the limit
+	Last         time.Time       // of the latest of them
+	Position     mysqld.Position // of the home shard
 }
 
-// logNumber splits the name of a log's file.
-func logNumber(name string) (base string, number int, ok bool) {
-	extension := filepath.Ext(name)
-	number, err := strconv.Atoi(strings.TrimPrefix(extension, "."))
-	return strings.TrimSuffix(name, extension), number, err == nil
+// A shardLog is the part of a shard's binary log that a restore applies.
+type shardLog struct {
+	dir      string
+	files    []string // in order; the first is that of from
+	from     mysqld.Position
+	original bool // dir is the server's own, so the log ends where its last file does
+
+	stop mysqld.Position // no later event is applied; zero: no limit
+	time time.Time       // the first event with this time or a later one ends the replay; zero: no limit
+	// An archive knows when events were committed, which their times only suggest: those up to committed were before
+	// time, and none up to stop was after seen.
+	committed mysqld.Position
+	seen      time.Time
 }
 
-// find returns the paths of the log's files from the backup's on, and checks that they continue the backup.
-func (r *Replay) find(m *Manifest) (paths []string, err error) {
-	from := m.Tables.Binlog
-	if from == nil {
-		return nil, errors.New("the server had no binary log when the backup was taken")
+// endsBefore reports whether an event, which ends at a position, is beyond the limit.
+func (l *shardLog) endsBefore(h *binlog.Header, end mysqld.Position) bool {
+	when := time.Unix(int64(h.Timestamp), 0)
+	switch {
+	case l.stop.File != "" && isAfter(end, l.stop):
+		return true
+	case l.time.IsZero() || !isAfter(end, l.committed) || !isAfter(end, l.from):
+		return false
 	}
-	base, first, _ := logNumber(from.File)
-	if !r.Time.IsZero() && r.Time.Before(m.Time.Truncate(time.Second)) {
-		return nil, fmt.Errorf("the backup is of %s, after the time to stop at; use an earlier backup", m.Time.Local().Format(time.DateTime+" MST"))
-	}
-	if stopBase, stop, _ := logNumber(r.Position.File); r.Position.File != "" && (stopBase != base || stop < first || stop == first && r.Position.Offset < from.Offset) {
-		return nil, fmt.Errorf("the position to stop at does not follow the backup's, %s", from)
-	}
-	dir := r.Dir
-	if dir == "" {
-		dir = m.Tables.BinlogDir
-	}
-	mark, err := mysqld.MarkOfLog(filepath.Join(dir, from.File), from.Offset)
-	if err != nil {
-		return nil, fmt.Errorf("the binary log of the backup: %w; --binlog-dir names the directory that has it", err)
-	}
-	if mark != m.Tables.BinlogMark {
-		return nil, fmt.Errorf("%s is not the log that the backup belongs to: it is another server's, or RESET MASTER has replaced it", filepath.Join(dir, from.File))
-	}
-	entries, err := os.ReadDir(dir)
-	numbers := map[string]int{}
-	for _, e := range entries {
-		if b, n, ok := logNumber(e.Name()); ok && b == base && n >= first {
-			paths = append(paths, filepath.Join(dir, e.Name()))
-			numbers[paths[len(paths)-1]] = n
-		}
-	}
-	slices.SortFunc(paths, func(a, b string) int { return numbers[a] - numbers[b] })
-	return paths, err
+	return !when.Before(l.time) && (l.seen.IsZero() || !when.After(l.seen))
 }
 
-// A logPlayer applies log files to a restored data directory.
+// A logPlayer applies a shardLog to a restored data directory.
 type logPlayer struct {
-	limit    *Replay
+	*restorer
+	log      *shardLog
+	sealed   bool // the server ends a file with an event after a crash too
 	replayer *sql.Replayer
-	progress *Progress
-	result   Replayed
 	event    []byte
-	stopped  bool // at the limit
+
+	last    binlog.Header   // of the last event that was read
+	reached mysqld.Position // after it
+	applied mysqld.Position // after the last complete transaction
+	inUse   bool            // the flag of the current file
+	next    string          // the file that the last rotate event names
+	stopped bool            // at the limit
 }
 
-func (r *Replay) run(ctx context.Context, dataDir string, t *Tables, paths []string, p *Progress) (result Replayed, err error) {
-	total := -int64(t.Binlog.Offset)
-	for _, path := range paths {
-		if info, err := os.Stat(path); err == nil {
+func (r *restorer) replay(s *ShardTables, log *shardLog) error {
+	total := -int64(log.from.Offset)
+	for _, name := range log.files {
+		if info, err := os.Stat(filepath.Join(log.dir, name)); err == nil {
 			total += info.Size()
 		}
 	}
-	p.begin("replaying the binary log", total)
-	player := &logPlayer{limit: r, progress: p, result: Replayed{Position: *t.Binlog}}
-	err = mysqld.Replay(dataDir, t.Settings, func(replayer *sql.Replayer) error {
-		player.replayer = replayer
-		return player.playFiles(ctx, paths, t.Binlog.Offset)
+	r.progress.begin("replaying the binary log", total)
+	l := &logPlayer{restorer: r, log: log, sealed: s.Settings.Complete, applied: log.from}
+	ordered := false
+	options := sql.ReplayOptions{Settings: s.Settings, HadRows: s.HadRows, Inexact: r.inexact, OrderDependent: func(text []byte) {
+		if !ordered {
+			r.warn(fmt.Sprintf("statements such as %.200q depend on the order in which rows are read; binlog_format=ROW rules out any difference", text))
+		}
+		ordered = true
+	}}
+	err := mysqld.Replay(filepath.Join(r.staging, folderOfShard(s.Shard)), options, func(replayer *sql.Replayer) error {
+		l.replayer = replayer
+		err := l.playFiles()
+		if replayer.Statements() > 0 && !s.Settings.Complete {
+			r.warn("the release that wrote this backup did not record its options, so logged statements ran with the default ones and this host's time zone")
+		}
+		return err
 	})
-	player.result.LogEnded = !player.stopped
-	return player.result, err
+	if s.Shard == topology.HomeShard {
+		r.Replayed.Position = l.applied
+	}
+	return err
 }
 
-func (l *logPlayer) playFiles(ctx context.Context, paths []string, offset uint64) error {
-	base, next, _ := logNumber(paths[0])
-	for _, path := range paths {
-		if _, n, _ := logNumber(path); n != next {
-			return fmt.Errorf("%s.%06d is missing; the log is complete up to %s", base, next, l.result.Position)
+func (l *logPlayer) playFiles() error {
+	name, offset := l.log.from.File, l.log.from.Offset
+	for {
+		path := filepath.Join(l.log.dir, name)
+		err := l.playFile(path, offset)
+		if l.stopped = l.stopped || l.log.stop.File != "" && !isAfter(l.log.stop, l.reached); l.stopped && (err == nil || err == io.ErrUnexpectedEOF) {
+			return nil
 		}
-		if err := l.playFile(ctx, path, offset); err != nil {
-			return fmt.Errorf("%s: %w; the log applies up to %s", path, err, l.result.Position)
+		isLast := name == l.log.files[len(l.log.files)-1]
+		if err == nil || err == io.ErrUnexpectedEOF {
+			err = l.checkEnd(err != nil, isLast)
 		}
-		if l.stopped {
-			break
+		if err != nil {
+			return fmt.Errorf("%s: %w\nthe log applies up to %s", path, err, l.applied)
 		}
-		next, offset = next+1, 0
+		if base, number, _ := logNumber(name); l.last.Type != binlog.RotateEvent {
+			l.next = fmt.Sprintf("%s.%06d", base, number+1)
+		}
+		if isLast {
+			return l.checkReach()
+		}
+		if !slices.Contains(l.log.files[slices.Index(l.log.files, name)+1:], l.next) {
+			return l.missing()
+		}
+		name, offset = l.next, 0
+	}
+}
+
+func (l *logPlayer) missing() error {
+	return fmt.Errorf("%s is missing; the log is complete up to %s", filepath.Join(l.log.dir, l.next), l.applied)
+}
+
+// checkEnd refuses a file that may lack events. torn says that it ends within one.
+func (l *logPlayer) checkEnd(torn, isLast bool) error {
+	switch {
+	case !torn && (l.last.Type == binlog.RotateEvent || l.last.Type == binlog.StopEvent):
+		return nil
+	case l.inUse && isLast: // a running or killed server's file ends anywhere
+		return nil
+	case l.inUse:
+		return fmt.Errorf("the file was copied while the server wrote it, and ends at offset %d although later files follow; copy it again", l.reached.Offset)
+	case !l.sealed && !torn && !isLast && !l.replayer.InGroup():
+		return nil // checkStart expects a restart
+	}
+	return fmt.Errorf("the file is cut short at offset %d", l.reached.Offset)
+}
+
+// checkStart checks that a file with this format description follows the last event of the previous one.
+func (l *logPlayer) checkStart(h *binlog.Header) error {
+	format, err := binlog.ParseFormat(l.event)
+	switch waited := int64(h.Timestamp) - int64(l.last.Timestamp); {
+	case err != nil || l.reached.File == "":
+		return err
+	case l.last.Type == binlog.RotateEvent && max(waited, -waited) > rotationSecondsMax, l.last.Type == binlog.StopEvent && format.Created == 0:
+		return fmt.Errorf("the file does not continue %s: it is another server's, or was written after RESET MASTER", l.reached.File)
+	case l.last.Type == binlog.RotateEvent || l.last.Type == binlog.StopEvent:
+	case format.Created == 0:
+		return fmt.Errorf("%s before it is cut short at offset %d", l.reached.File, l.reached.Offset)
+	default:
+		l.warn(l.reached.File + " has no last event. A crash leaves that in a log of this release, and so would a copy that was cut between two transactions")
 	}
 	return nil
 }
 
-// playFile applies a file's format description, and its events from offset on.
-func (l *logPlayer) playFile(ctx context.Context, path string, offset uint64) error {
+// checkReach is called if the log has ended before any limit.
+func (l *logPlayer) checkReach() error {
+	toEnd, continues := l.log.time.IsZero() && l.log.stop.File == "", l.last.Type == binlog.RotateEvent
+	switch {
+	case continues && (!toEnd || l.log.original):
+		return l.missing()
+	case continues:
+		l.warn("the server went on with " + l.next + ", which is not in " + l.log.dir)
+	case l.log.stop.File != "":
+		return fmt.Errorf("the log ends at %s, before %s", l.reached, l.log.stop)
+	case !toEnd && !l.log.original:
+		return fmt.Errorf("the files in %s end at %s, and do not show what happened until the time to stop at; add the later ones, or use --until end",
+			l.log.dir, formatTime(time.Unix(int64(l.last.Timestamp), 0)))
+	}
+	return nil
+}
+
+// playFile applies a file's format description, and its events from offset on. It returns io.ErrUnexpectedEOF if the file
+// ends within an event.
+func (l *logPlayer) playFile(path string, offset uint64) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
@@ -134,33 +194,36 @@ func (l *logPlayer) playFile(ctx context.Context, path string, offset uint64) er
 		return errors.New("it is no binary log")
 	}
 	in.Discard(len(binlog.Magic))
-	at, inUse, closed := uint64(len(binlog.Magic)), false, false
-	for ctx.Err() == nil {
-		h, err := l.readEvent(in, at)
-		if err == io.EOF && closed || inUse && (err == io.EOF || err == io.ErrUnexpectedEOF) { // a running or killed server's file ends anywhere
+	end := mysqld.Position{File: filepath.Base(path), Offset: uint64(len(binlog.Magic))}
+	for first := true; l.ctx.Err() == nil; first = false {
+		h, err := l.readEvent(in, end.Offset)
+		switch {
+		case first && (err != nil || h.Type != binlog.FormatEvent):
+			return errors.New("its first event is damaged or cut short")
+		case first:
+			l.inUse, err = h.Flags&binlog.FlagInUse != 0, l.checkStart(&h)
+		case err == io.EOF:
 			return nil
-		} else if err == io.EOF || err == io.ErrUnexpectedEOF {
-			return fmt.Errorf("the file is cut short at offset %d", at)
-		} else if err != nil {
-			return fmt.Errorf("offset %d: %w", at, err)
 		}
-		at += uint64(h.Size)
-		closed = h.Type == binlog.RotateEvent || h.Type == binlog.StopEvent
-		if err := l.play(&h, mysqld.Position{File: filepath.Base(path), Offset: at}); err != nil || l.stopped {
+		if err != nil {
 			return err
 		}
-		if h.Type == binlog.FormatEvent {
-			inUse = h.Flags&binlog.FlagInUse != 0
-			if offset > at {
-				if _, err := file.Seek(int64(offset), io.SeekStart); err != nil {
-					return err
-				}
-				in.Reset(file)
-				at = offset
+		end.Offset += uint64(h.Size)
+		if err := l.play(&h, end); err != nil || l.stopped {
+			return err
+		}
+		if first && offset > end.Offset {
+			if _, err := file.Seek(int64(offset), io.SeekStart); err != nil {
+				return err
 			}
+			in.Reset(file)
+			end.Offset = offset
+		}
+		if l.last, l.reached = h, end; end == l.log.stop {
+			return nil
 		}
 	}
-	return ctx.Err()
+	return l.ctx.Err()
 }
 
 // readEvent reads the event at an offset into l.event.
@@ -171,8 +234,8 @@ func (l *logPlayer) readEvent(in *bufio.Reader, at uint64) (h binlog.Header, err
 	} else if err != nil {
 		return h, err
 	}
-	if h, err = binlog.ParseHeader(header); err != nil || h.Size > binlog.EventSizeMax || h.End != uint32(at)+h.Size {
-		return h, errors.New("the event is damaged")
+	if h, err = binlog.ParseHeader(header); err != nil || h.End != uint32(at)+h.Size {
+		return h, fmt.Errorf("the event at offset %d is damaged", at)
 	}
 	l.event = slices.Grow(l.event[:0], int(h.Size))[:h.Size]
 	_, err = io.ReadFull(in, l.event)
@@ -180,26 +243,28 @@ func (l *logPlayer) readEvent(in *bufio.Reader, at uint64) (h binlog.Header, err
 }
 
 // play applies l.event, which ends at a position, unless it is beyond the limit.
-func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) error {
+func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	l.progress.Done.Add(int64(h.Size))
-	changesData := h.Type != binlog.FormatEvent && h.Type != binlog.RotateEvent && h.Type != binlog.StopEvent
-	when := time.Unix(int64(h.Timestamp), 0)
-	if stop := l.limit.Position; changesData && stop.File != "" {
-		_, last, _ := logNumber(stop.File)
-		_, n, _ := logNumber(end.File)
-		l.stopped = n > last || n == last && end.Offset > stop.Offset
-	} else if changesData && !l.limit.Time.IsZero() {
-		l.stopped = !when.Before(l.limit.Time)
-	}
-	if l.stopped {
+	if l.stopped = l.log.endsBefore(h, end); l.stopped {
 		return nil
 	}
-	if err := l.replayer.Apply(l.event); err != nil {
+	switch h.Type {
+	case binlog.RotateEvent:
+		l.next, _, err = binlog.ParseRotate(l.event)
+	case binlog.IncidentEvent:
+		message, _ := binlog.ParseIncident(l.event) // its type says enough
+		return l.inexact("the server has noted a gap in its log: " + message)
+	}
+	if err == nil {
+		err = l.replayer.Apply(l.event)
+	}
+	if err != nil || l.replayer.InGroup() || h.Type == binlog.FormatEvent || h.Type == binlog.RotateEvent || h.Type == binlog.StopEvent {
 		return err
 	}
-	if changesData && !l.replayer.InGroup() {
-		l.result.Transactions++
-		l.result.Last, l.result.Position = when, end
+	l.applied = end
+	l.Replayed.Transactions++
+	if when := time.Unix(int64(h.Timestamp), 0); when.After(l.Replayed.Last) {
+		l.Replayed.Last = when
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -28,6 +29,10 @@ import (
 const (
 	// stagingName is where a restore builds its result, inside the destination, which may be a mount point.
 	stagingName = ".panda-restore"
+	// UsersFile is the ACL file with Redis's users in a restored data folder.
+	UsersFile = "users.acl"
+	// warningsMax bounds the warnings of one restore, since a log may have millions of inexact statements.
+	warningsMax = 20
 	// FunctionsState is the name under which a keyspace persists Redis's libraries.
 	FunctionsState = "redis functions"
 	// sequenceGap keeps a restored node from issuing CAS tokens that the original issued after the backup.
@@ -42,6 +47,10 @@ type Destination struct {
 	TablesOnTop bool
 	Parts       Parts
 	Replay      *Replay // nil: the tables stay as they were at the backup
+	// Inexact turns the reasons why the result may differ from the server's data into warnings.
+	Inexact bool
+	// OwnerOfParent gives a Dir that root creates the owner of its parent, as a service's data folder needs.
+	OwnerOfParent bool
 }
 
 // Restored is what a restore has done.
@@ -49,65 +58,138 @@ type Restored struct {
 	Keys, KeyBytes int64 // KeyBytes is about the memory that they need
 	Evicted        int64 // by a running node, for lack of memory
 	Tables         bool
+	TableBytes     int64
+	Shards         int // beside the home shard
+	FoldsNames     bool
 	Replayed       Replayed
+	Users          bool // UsersFile was written
 	// Unprotected names the protocols that needed a login at the backup, and need none at the destination.
 	Unprotected []string
+	Warnings    []string
+	NodeBytes   int64 // the largest memory limit of the nodes that had the keys
+}
+
+// A restorer builds one restored directory.
+type restorer struct {
+	Restored
+	ctx      context.Context
+	to       Destination
+	progress *Progress
+	staging  string
+}
+
+func (r *restorer) warn(text string) {
+	switch {
+	case slices.Contains(r.Warnings, text):
+	case len(r.Warnings) < warningsMax:
+		r.Warnings = append(r.Warnings, text)
+	case len(r.Warnings) == warningsMax:
+		r.Warnings = append(r.Warnings, "further warnings are left out")
+	}
+}
+
+// inexact returns the error for a reason why the result may differ from the server's data, unless the operator accepts that.
+func (r *restorer) inexact(reason string) error {
+	if !r.to.Inexact {
+		return fmt.Errorf("%s; --allow-inexact restores in spite of this", reason)
+	}
+	r.warn("WARNING: " + reason)
+	return nil
 }
 
 // Restore writes a backup into a new or empty directory, which stays so after an error.
-func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (r Restored, err error) {
+func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Restored, err error) {
+	r := &restorer{ctx: ctx, to: to, progress: p}
 	keys, tables := to.Parts.Keys && b.Keys != nil && !to.TablesOnTop, to.Parts.Tables && b.Tables != nil
+	var logs map[int]*shardLog
 	switch {
 	case !keys && !tables:
-		return r, errors.New("the backup does not have the part that is asked for")
+		err = errors.New("the backup does not have the part that is asked for")
 	case to.Replay != nil && !tables:
-		return r, errors.New("the binary log applies to tables, and none are restored")
+		err = errors.New("the binary log applies to tables, and none are restored; only an archive has the log of the keys")
 	case isWithin(to.Dir, b.Dir):
-		return r, fmt.Errorf("%s is inside the backup", to.Dir)
+		err = fmt.Errorf("%s is inside the backup", to.Dir)
+	case to.Replay == nil:
+	case keys && (Size(b.Keys.files()) > 0 || len(b.Keys.Functions) > 0):
+		err = r.inexact("the keys would be as of the backup, since only an archive has their log. --only tables leaves them out")
+	case keys:
+		r.warn("the backup has no keys, and those that were written later are not in the binary log")
 	}
-	var logs []string
-	if to.Replay != nil {
-		if logs, err = to.Replay.find(&b.Manifest); err != nil {
-			return r, err
-		}
+	if err == nil && to.Replay != nil {
+		logs, err = r.findLogs(b)
 	}
-	staging, end, err := prepareDestination(to.Dir)
 	if err != nil {
-		return r, err
+		return r.Restored, err
+	}
+	err = r.build(func() (err error) {
+		if keys {
+			err = r.restoreKeys(b)
+		}
+		if tables && err == nil {
+			err = r.restoreShards(b, logs)
+		}
+		return err
+	})
+	return r.Restored, err
+}
+
+// build has fill write into the staging directory, and moves the result into the destination.
+func (r *restorer) build(fill func() error) (err error) {
+	staging, end, err := prepareDestination(r.to.Dir, r.to.OwnerOfParent)
+	if err != nil {
+		return err
 	}
 	defer func() { err = errors.Join(err, end(err != nil)) }()
-	if keys {
-		r.Unprotected = b.Keys.Logins
-		if err := b.restoreKeys(ctx, staging, p, &r); err != nil {
-			return r, err
-		}
+	r.staging = staging
+	if err := cmp.Or(fill(), r.ctx.Err()); err != nil {
+		return err
 	}
-	if r.Tables = tables; tables {
-		if err := b.restoreTables(ctx, staging, topology.HomeShard, b.Tables, p); err != nil {
-			return r, err
-		}
-		if !to.TablesOnTop {
-			if err := b.restoreShards(ctx, staging, p); err != nil {
-				return r, err
-			}
-		}
-	}
-	if to.Replay != nil {
-		if r.Replayed, err = to.Replay.run(ctx, filepath.Join(staging, tablesDir), b.Tables, logs, p); err != nil {
-			return r, err
-		}
-	}
-	if to.TablesOnTop {
+	if r.to.TablesOnTop {
 		staging = filepath.Join(staging, tablesDir)
 	}
-	if ctx.Err() != nil {
-		return r, ctx.Err()
+	return publish(staging, r.to.Dir)
+}
+
+// shardsOf returns the shards of a backup that the destination gets.
+func (r *restorer) shardsOf(b *Backup) []ShardTables {
+	all := b.allShards()
+	if r.to.TablesOnTop && len(all) > 1 {
+		r.warn("this is only the home shard; --data DIR also restores the spread databases")
+		return all[:1]
 	}
-	return r, publish(staging, to.Dir)
+	return all
+}
+
+// restoreShards restores the home shard, and beside it the spread shards. logs is nil, or has a log for each.
+func (r *restorer) restoreShards(b *Backup, logs map[int]*shardLog) error {
+	shards := r.shardsOf(b)
+	r.Tables, r.Shards, r.FoldsNames = true, len(shards)-1, b.Tables.Settings.FoldsNames
+	for i := range shards {
+		s := &shards[i]
+		r.TableBytes += Size(s.Files)
+		err := r.restoreTables(b, s)
+		if err == nil && logs != nil {
+			err = r.replay(s, logs[s.Shard])
+		}
+		if err != nil {
+			return s.wrap(err)
+		}
+	}
+	if b.Layout == nil || r.to.TablesOnTop {
+		return nil
+	}
+	return writeLayout(r.staging, *b.Layout, shards[1:])
+}
+
+func (s *ShardTables) wrap(err error) error {
+	if s.Shard == topology.HomeShard {
+		return err
+	}
+	return fmt.Errorf("shard %d: %w", s.Shard, err)
 }
 
 // prepareDestination creates and locks the staging directory. end removes it, and with failed also a directory that was new.
-func prepareDestination(dir string) (staging string, end func(failed bool) error, err error) {
+func prepareDestination(dir string, ownerOfParent bool) (staging string, end func(failed bool) error, err error) {
 	entries, err := os.ReadDir(dir)
 	created := errors.Is(err, fs.ErrNotExist)
 	if err != nil && !created {
@@ -119,6 +201,13 @@ func prepareDestination(dir string) (staging string, end func(failed bool) error
 	}
 	if err := durable.MkdirAll(dir, 0o750); err != nil {
 		return "", nil, err
+	}
+	if parent, err := os.Stat(filepath.Join(dir, "..")); err == nil && created && ownerOfParent && os.Geteuid() == 0 {
+		if owner, ok := parent.Sys().(*syscall.Stat_t); ok {
+			if err := os.Lchown(dir, int(owner.Uid), int(owner.Gid)); err != nil {
+				return "", nil, errors.Join(err, os.Remove(dir))
+			}
+		}
 	}
 	lock, err := os.Open(dir)
 	if err != nil {
@@ -173,22 +262,27 @@ func publish(staging, dir string) error {
 }
 
 // restoreTables copies the files and runs crash recovery, so that the directory is that of a stopped server.
-func (b *Backup) restoreTables(ctx context.Context, staging string, shard int, t *Tables, p *Progress) error {
-	p.begin("restoring tables", Size(t.Files))
-	dir := filepath.Join(staging, folderOfShard(shard))
-	if err := os.Mkdir(dir, dirMode); err != nil {
+func (r *restorer) restoreTables(b *Backup, s *ShardTables) error {
+	r.progress.begin("restoring tables", Size(s.Files))
+	dir := filepath.Join(r.staging, folderOfShard(s.Shard))
+	if err := durable.MkdirAll(dir, dirMode); err != nil || s.Files == nil { // without files, the replay initializes it
 		return err
 	}
-	buffer := make([]byte, copyBytes)
-	for _, f := range t.Files {
-		if err := b.restoreFile(ctx, f, filepath.Join(staging, f.Name), buffer, p); err != nil {
+	buffer, pages := make([]byte, copyBytes), s.checkPages()
+	for _, f := range s.Files {
+		check := pages.file(f)
+		err := r.restoreFile(b, f, check, buffer)
+		if damage := check.damage(b.Dir); err == nil && damage != nil {
+			err = r.inexact(damage.Error())
+		}
+		if err != nil {
 			return err
 		}
 	}
-	if err := syncDirs(staging, folderOfShard(shard), t.Files); err != nil {
+	if err := syncDirs(r.staging, folderOfShard(s.Shard), s.Files); err != nil {
 		return err
 	}
-	p.begin("recovering tables", 0)
+	r.progress.begin("recovering tables", 0)
 	folder, err := dio.Folder(dir)
 	if err == nil { // the copy of a replica becomes an ordinary directory
 		_, err = replicated.Disown(folder, sql.SharedStateFile)
@@ -219,7 +313,8 @@ func checkMyISAM(d *datadir.Dir) {
 	}
 }
 
-func (b *Backup) restoreFile(ctx context.Context, f File, name string, buffer []byte, p *Progress) error {
+func (r *restorer) restoreFile(b *Backup, f File, check io.Writer, buffer []byte) error {
+	name := filepath.Join(r.staging, f.Name)
 	if f.isDir() {
 		return os.Mkdir(name, dirMode)
 	}
@@ -227,18 +322,27 @@ func (b *Backup) restoreFile(ctx context.Context, f File, name string, buffer []
 	if err != nil {
 		return err
 	}
-	if err = b.copyFile(ctx, file, f, buffer, p); err == nil {
+	if err = b.copyFile(r.ctx, io.MultiWriter(file, check), f, buffer, r.progress); err == nil {
 		err = file.Sync()
 	}
 	return errors.Join(err, file.Close())
 }
 
 // restoreKeys writes all keys as one snapshot, from which a node starts in any mode of persistence.
-func (b *Backup) restoreKeys(ctx context.Context, staging string, p *Progress, r *Restored) error {
+func (r *restorer) restoreKeys(b *Backup) error {
+	ctx, p := r.ctx, r.progress
 	if err := b.verify(ctx, b.Keys.files(), p); err != nil {
 		return err
 	}
-	folder, err := dio.Folder(staging)
+	for _, n := range b.Keys.Nodes {
+		r.NodeBytes = max(r.NodeBytes, n.LimitBytes)
+	}
+	if r.Unprotected, r.Users = b.Keys.Logins, b.Keys.Users != nil; r.Users {
+		if err := durable.WriteFile(filepath.Join(r.staging, UsersFile), []byte(strings.Join(b.Keys.Users, "\n")+"\n"), fileMode); err != nil {
+			return err
+		}
+	}
+	folder, err := dio.Folder(r.staging)
 	if err != nil {
 		return err
 	}

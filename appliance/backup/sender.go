@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/persist"
 	"github.com/pandabeardb/panda/slab/effects"
 	"github.com/pandabeardb/panda/slab/effects/record"
@@ -87,7 +89,10 @@ func (s *sender) run(ctx context.Context, in *frameReader) error {
 		return err
 	}
 	if m.snapshot != nil {
-		if err := m.snapshot.Copy(func(data []byte) error { return writeFrame(s.out, frameData, data) }); err != nil {
+		if err := m.snapshot.CopyChecked(func(data []byte) error { return writeFrame(s.out, frameData, data) }); err != nil {
+			if datadir.IsDamage(err) {
+				err = fmt.Errorf("the server's data is damaged: %w; keep your older backups, and restore or drop that table", err)
+			}
 			return cmp.Or(m.snapshot.Check(), err)
 		}
 		if err := m.snapshot.Check(); err != nil {
@@ -187,7 +192,7 @@ func (s *sender) freeze(ctx context.Context) (m moment, err error) {
 		m.Time = time.Now()
 		if s.queue != nil {
 			m.group, m.Databases = s.closeGroup()
-			m.Functions = s.service.Keys.functions()
+			m.Functions, m.Users = s.service.Keys.functions(), s.service.Keys.users()
 			if store := s.service.Keys.Store; store.CacheMarkChanges() != s.cacheFlushes {
 				m.CacheMarks = store.CacheMarks()
 			}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -68,6 +69,7 @@ type Keyspace struct {
 	Databases     int // 0: Redis is not served, and the following are nil
 	Functions     func() [][]byte
 	LoadFunctions func(texts [][]byte) error
+	Users         func() []string // the lines of an ACL file
 }
 
 // A Cluster is a node's view of its cluster.
@@ -82,6 +84,7 @@ type Cluster struct {
 	HasTables    func() bool                                                           // MySQL is enabled in the cluster
 	ServesTables func() bool                                                           // this node serves the cluster's tables
 	Holders      func(context.Context) (*topology.Layout, map[int]route.NodeID, error) // as sqlcluster.Node.Holders
+	LayoutPath   func() string                                                         // as sqlcluster.Node.LayoutPath
 }
 
 // Serve performs one operation and closes conn. The caller has authenticated the peer: as root or the node's own user
@@ -261,6 +264,9 @@ func (s *Service) describeShards(ctx context.Context, d *description) {
 	if d.Layout, d.Outside = layout, layout == nil && s.Cluster.HasTables(); err != nil {
 		d.Unsure = err.Error()
 	}
+	if layout != nil {
+		d.LayoutPath, _ = filepath.Abs(s.Cluster.LayoutPath()) // the process has a working directory
+	}
 	for _, shard := range slices.Sorted(maps.Keys(holders)) {
 		d.Shards = append(d.Shards, ShardSource{shard, holders[shard]})
 	}
@@ -298,6 +304,18 @@ func (k *Keyspace) functions() [][]byte {
 		return nil
 	}
 	return k.Functions()
+}
+
+// users returns Redis's users, or nil if there is only the default one with all rights and no password.
+func (k *Keyspace) users() []string {
+	if k.Users == nil {
+		return nil
+	}
+	lines := k.Users()
+	if len(lines) == 1 && lines[0] == "user default on nopass ~* &* +@all" {
+		return nil
+	}
+	return lines
 }
 
 // isEmpty looks for a key that a client can see: the count of items includes expired and flushed ones.

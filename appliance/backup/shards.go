@@ -1,11 +1,12 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"github.com/pandabeardb/panda/cluster/route"
@@ -72,27 +73,32 @@ func (t *taker) receiveShards(ctx context.Context, dial Dialer, sources []*sourc
 	return nil
 }
 
-// restoreShards restores the spread shards beside the home shard, where `panda cluster init --mysql` finds them.
-func (b *Backup) restoreShards(ctx context.Context, staging string, p *Progress) error {
-	if b.Layout == nil {
+// allShards returns the home shard, if there is one, and then the spread shards.
+func (m *Manifest) allShards() []ShardTables {
+	if m.Tables == nil {
 		return nil
 	}
-	dir := filepath.Join(staging, shardsDir)
-	if err := os.Mkdir(dir, dirMode); err != nil {
-		return err
-	}
-	layout := *b.Layout
+	return append([]ShardTables{{topology.HomeShard, *m.Tables}}, m.Shards...)
+}
+
+// placesAlike reports whether two layouts put each database into the same shard. nil is a layout without patterns.
+func placesAlike(a, b *topology.Layout) bool {
+	a, b = cmp.Or(a, &topology.Layout{}), cmp.Or(b, &topology.Layout{})
+	return slices.Equal(a.Patterns, b.Patterns) && slices.Equal(a.AtHome, b.AtHome)
+}
+
+// writeLayout describes the restored spread shards to `panda cluster init --mysql`.
+func writeLayout(staging string, layout topology.Layout, shards []ShardTables) error {
 	layout.Shards = nil
-	for i := range b.Shards {
-		s := &b.Shards[i]
-		if err := b.restoreTables(ctx, staging, s.Shard, &s.Tables, p); err != nil {
-			return fmt.Errorf("shard %d: %w", s.Shard, err)
-		}
+	for _, s := range shards {
 		layout.Shards = append(layout.Shards, s.Shard)
 	}
 	text, err := json.Marshal(layout)
+	if err == nil {
+		err = durable.MkdirAll(filepath.Join(staging, shardsDir), dirMode)
+	}
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(dir, topology.LayoutFile), text, fileMode)
+	return durable.WriteFile(filepath.Join(staging, shardsDir, topology.LayoutFile), text, fileMode)
 }

@@ -75,6 +75,7 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 		err = checkPlacement(ctx, dial, local.Layout)
 	}
 	if err == nil {
+		m.LayoutPath = local.LayoutPath
 		err = m.write(dir)
 	}
 	if err != nil {
@@ -89,7 +90,7 @@ func checkPlacement(ctx context.Context, dial Dialer, before *topology.Layout) e
 		return nil
 	}
 	now, err := dial.describe(ctx, 0)
-	if err == nil && (now.Layout == nil || !slices.Equal(now.Layout.AtHome, before.AtHome) || !slices.Equal(now.Layout.Patterns, before.Patterns)) {
+	if err == nil && (now.Layout == nil || !placesAlike(now.Layout, before)) {
 		return errors.New("databases were spread during the backup; try again when panda cluster spread has ended")
 	}
 	return err
@@ -283,7 +284,7 @@ func manifestOf(local *description, sources []*source) *Manifest {
 			continue
 		}
 		if m.Keys == nil {
-			m.Keys = &Keys{Functions: s.cut.Functions, Logins: local.Logins}
+			m.Keys = &Keys{Functions: s.cut.Functions, Users: s.cut.Users, Logins: local.Logins}
 		}
 		m.Keys.Nodes = append(m.Keys.Nodes, s.keys.describe(s.cut))
 	}

@@ -158,7 +158,7 @@ func describeBackup(m *backup.Manifest) string {
 		}
 		b.WriteByte('\n')
 		if len(m.Keys.Logins) > 0 {
-			fmt.Fprintf(&b, "  logins   not included: keep the passwords and users of %s with your configuration\n", strings.Join(m.Keys.Logins, " and "))
+			fmt.Fprintf(&b, "  logins   needed for %s: keep your configuration, too\n", strings.Join(m.Keys.Logins, " and "))
 		}
 	}
 	if t := m.Tables; t != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/pandabeardb/panda/appliance/backup"
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/console"
 )
 
@@ -25,9 +27,11 @@ const restoreLong = `Bring back what panda backup has copied. Name one destinati
 
 --until then applies the server's binary log to the tables, and stops before the first
 transaction at or after a time ("2026-05-01 14:30:00" in this host's zone, or RFC 3339), at
-a position (bin.000007:1234), or at its end (end). Keys stay as they were at the backup.
+a position (bin.000007:1234), or at its end (end). The binary log has no keys.
 
-A damaged or incomplete backup is refused, and so is a destination that has data.
+A damaged or incomplete backup, a gap in the log, and a destination that has data are
+refused. So is whatever may make the result differ from the server's data, unless you
+pass --allow-inexact.
 
 Exit code: 0 done, 1 failed, 64 wrong arguments, 130 interrupted.`
 
@@ -35,6 +39,7 @@ Exit code: 0 done, 1 failed, 64 wrong arguments, 130 interrupted.`
 type restoreOptions struct {
 	data, mysqlDataDir string
 	live, overwrite    bool
+	inexact            bool
 	only               string
 	until, binlogDir   string
 	node               nodeChoice
@@ -47,7 +52,7 @@ func newRestore(code *int, stderr io.Writer) *cobra.Command {
 		Use:     "restore BACKUP (--data DIR | --mysql-datadir DIR | --live)",
 		Short:   "Restore a backup into a new folder, or its keys into a running node or cluster",
 		Long:    restoreLong,
-		Example: "  panda restore /backups/2026-05-01 --data /var/lib/panda\n  panda restore /backups/2026-05-01 --live",
+		Example: "  panda restore /backups/2026-05-01 --data /var/lib/panda/panda-data\n  panda restore /backups/2026-05-01 --live",
 		Args:    cobra.ExactArgs(1),
 		PreRunE: func(_ *cobra.Command, args []string) error { return cmp.Or(checkDirectoryArgument(args[0]), o.check()) },
 		Run: func(c *cobra.Command, args []string) {
@@ -70,6 +75,7 @@ func newRestore(code *int, stderr io.Writer) *cobra.Command {
 	f.BoolVar(&o.overwrite, "overwrite", false, "with --live: replace keys of the same names, and keep the others")
 	f.StringVar(&o.until, "until", "", "replay the binary log up to this time, FILE:POSITION, or end")
 	f.StringVar(&o.binlogDir, "binlog-dir", "", "where the binary log's files are (default: where the server had them)")
+	f.BoolVar(&o.inexact, "allow-inexact", false, "warn instead of failing if the result may differ from the server's data")
 	complete(c, "until", "end")
 	onlyFlag(c, &o.only)
 	o.node.flags(c)
@@ -81,7 +87,8 @@ func newRestore(code *int, stderr io.Writer) *cobra.Command {
 
 func (o *restoreOptions) check() error {
 	parts, err := parseParts(o.only)
-	o.destination = backup.Destination{Dir: o.data + o.mysqlDataDir, TablesOnTop: o.mysqlDataDir != "", Parts: parts}
+	o.destination = backup.Destination{Dir: o.data + o.mysqlDataDir, TablesOnTop: o.mysqlDataDir != "", Parts: parts, Inexact: o.inexact,
+		OwnerOfParent: filepath.Base(o.data) == config.PersistFolder}
 	switch {
 	case err != nil:
 		return err
@@ -89,6 +96,8 @@ func (o *restoreOptions) check() error {
 		return errors.New("name one destination: --data DIR, --mysql-datadir DIR or --live")
 	case !o.live && o.overwrite:
 		return errors.New("--overwrite belongs to --live; a directory is never overwritten, so move the old one away")
+	case o.live && o.inexact:
+		return errors.New("--allow-inexact belongs to a restore into a directory")
 	case !o.live && o.node.isGiven():
 		return errors.New("--pid and --pid-file belong to --live")
 	case o.live && !parts.Keys:
@@ -151,68 +160,61 @@ func (o *restoreOptions) restoreLive(ctx context.Context, b *backup.Backup, p *b
 }
 
 func (o *restoreOptions) restoreFiles(ctx context.Context, b *backup.Backup, p *backup.Progress, note func(string)) (string, error) {
-	to := o.destination
-	r, err := b.Restore(ctx, to, p)
+	r, err := b.Restore(ctx, o.destination, p)
 	if err != nil {
 		return "", err
 	}
+	if o.destination.TablesOnTop && b.Keys != nil && o.only == "" {
+		note("the backup also has keys, which --data DIR or --live restores")
+	}
+	return fmt.Sprintf("restored the backup of %s into %s\n%s", b.Time.Local().Format(timeLayout), o.destination.Dir, o.describe(&r, note)), nil
+}
+
+// describe says what a restored directory holds, and how to serve it.
+func (o *restoreOptions) describe(r *backup.Restored, note func(string)) string {
+	to := o.destination
+	for _, text := range r.Warnings {
+		note(text)
+	}
 	var s strings.Builder
-	fmt.Fprintf(&s, "restored the backup of %s into %s\n", b.Time.Local().Format(timeLayout), to.Dir)
 	start := "panda serve --data " + to.Dir
-	switch {
-	case to.TablesOnTop:
+	if to.TablesOnTop {
 		start = "panda mysqld --datadir=" + to.Dir
-		if b.Keys != nil && o.only == "" {
-			note("the backup also has keys, which --data DIR or --live restores")
-		}
-	case r.Tables:
+	} else if r.Tables {
 		start += " --mysql"
 	}
 	if r.Keys > 0 {
-		memory := r.KeyBytes + r.KeyBytes/2 // with the default limit, the node would evict what it has just loaded
-		for _, n := range b.Keys.Nodes {
-			memory = max(memory, n.LimitBytes)
-		}
+		memory := max(r.KeyBytes+r.KeyBytes/2, r.NodeBytes) // with the default limit, the node would evict what it has just loaded
 		start += fmt.Sprintf(" --memory %dMB", (memory+1<<20-1)>>20)
 		fmt.Fprintf(&s, "  keys     %d, which take about %s of memory\n", r.Keys, console.Bytes(float64(r.KeyBytes)))
 	}
-	if r.Tables {
-		fmt.Fprintf(&s, "  tables   %s\n", console.Bytes(float64(backup.Size(b.Tables.Files))))
-		switch {
-		case len(b.Shards) == 0:
-		case to.TablesOnTop:
-			note("this is only the home shard; --data DIR also restores the spread databases")
-		default:
-			fmt.Fprintf(&s, "  shards   %d beside the home shard, %s\n", len(b.Shards), console.Bytes(float64(backup.Size(b.ShardFiles()))))
-			note("the spread databases are served once the node has --cluster-listen and you run panda cluster init --mysql")
-		}
-		if len(b.Shards) > 0 && to.Replay != nil {
-			note("only the home shard's binary log is replayed: the spread databases are as of the backup")
-		}
-		if b.Tables.Settings.FoldsNames {
-			note("the tables need lower_case_table_names=1")
-		}
+	if r.Users {
+		fmt.Fprintf(&s, "  users    Redis's are in %s; name it as aclfile in the file of redis.config\n", filepath.Join(to.Dir, backup.UsersFile))
 	}
-	if to.Replay != nil {
+	if r.Tables {
+		fmt.Fprintf(&s, "  tables   %s\n", console.Bytes(float64(r.TableBytes)))
+	}
+	if r.Shards > 0 {
+		fmt.Fprintf(&s, "  shards   %d beside the home shard\n", r.Shards)
+		note("the spread databases are served once the node has --cluster-listen and you run panda cluster init --mysql")
+	}
+	if r.FoldsNames {
+		note("the tables need lower_case_table_names=1")
+	}
+	if r.Tables && to.Replay != nil {
 		fmt.Fprintf(&s, "  replayed %d transactions, up to %s", r.Replayed.Transactions, r.Replayed.Position)
 		if r.Replayed.Transactions > 0 {
 			fmt.Fprintf(&s, "; the last is of %s", r.Replayed.Last.Format(timeLayout))
 		}
 		s.WriteByte('\n')
-		if r.Replayed.LogEnded && o.until != "end" {
-			note("the binary log ends before " + o.until + "; if the server wrote later files, they are not in its directory")
-		}
-		if r.Keys > 0 {
-			note("the binary log has no keys: they are as of the backup")
-		}
 	}
 	for _, protocol := range r.Unprotected {
-		note("WARNING: " + protocol + " needed a login, and a backup has none of its passwords or users. Without them, any client can use the keys. " + loginAdvice[protocol])
+		note("WARNING: " + protocol + " needed a login, which is part of the configuration. Without that, any client can use the keys. " + loginAdvice[protocol])
 	}
 	if len(r.Unprotected) > 0 {
 		fmt.Fprintf(&s, "start it with the configuration that has the passwords: %s --config FILE\n", start)
 	} else {
 		fmt.Fprintf(&s, "start it with your configuration, or with: %s\n", start)
 	}
-	return s.String(), nil
+	return s.String()
 }

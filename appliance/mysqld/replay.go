@@ -14,17 +14,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// ReplaySettings are the options that decide what a logged statement does, and that the log does not record.
-type ReplaySettings struct {
-	FoldsNames    bool   `json:"lower_case_table_names"`
-	DefaultEngine string `json:"default_storage_engine"`
-}
-
 // Replay opens a data directory without listening anywhere, and lets apply feed it the events of a binary log.
-func Replay(dataDir string, settings ReplaySettings, apply func(*sql.Replayer) error) (err error) {
-	options := []string{"--no-defaults", "--datadir=" + dataDir, "--skip-networking", "--max-allowed-packet=1G", "--innodb-flush-log-at-trx-commit=2",
-		"--default-storage-engine=" + cmp.Or(settings.DefaultEngine, "InnoDB")}
-	if settings.FoldsNames {
+func Replay(dataDir string, o sql.ReplayOptions, apply func(*sql.Replayer) error) (err error) {
+	o.Settings.DefaultEngine = cmp.Or(o.Settings.DefaultEngine, "InnoDB")
+	options := []string{"--no-defaults", "--datadir=" + dataDir, "--skip-networking", "--max-allowed-packet=1G", "--innodb-flush-log-at-trx-commit=2"}
+	if o.Settings.FoldsNames {
 		options = append(options, "--lower-case-table-names=1")
 	}
 	c, exit := Read(options)
@@ -37,7 +31,7 @@ func Replay(dataDir string, settings ReplaySettings, apply func(*sql.Replayer) e
 		return err
 	}
 	defer func() { err = errors.Join(err, server.Close()) }()
-	replayer, err := server.engine.NewReplayer()
+	replayer, err := server.engine.NewReplayer(o)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -47,11 +48,24 @@ func (s *Snapshot) Check() error {
 
 // SnapshotState is what a backup records beside the files.
 type SnapshotState struct {
-	Binlog     *Position      `json:"binlog,omitempty"` // nil: there is no binary log
-	BinlogDir  string         `json:"binlog_dir,omitempty"`
-	BinlogMark string         `json:"binlog_mark,omitempty"` // see MarkOfLog
-	Master     *Position      `json:"master,omitempty"`      // how far a slave had applied its master's log; nil: it is no slave
-	Settings   ReplaySettings `json:"settings"`
+	Binlog     *Position          `json:"binlog,omitempty"` // nil: there is no binary log
+	BinlogDir  string             `json:"binlog_dir,omitempty"`
+	BinlogMark string             `json:"binlog_mark,omitempty"` // see MarkOfLog
+	Master     *Position          `json:"master,omitempty"`      // how far a slave had applied its master's log; nil: it is no slave
+	Settings   sql.ReplaySettings `json:"settings"`
+
+	// The following are missing unless Settings.Complete.
+	Time time.Time `json:"time,omitzero"`
+	// MemoryTables has the paths of the MEMORY tables with rows. A replica does not know them.
+	MemoryTables []string `json:"memory_tables,omitempty"`
+	Replica      bool     `json:"replica,omitempty"`
+	// UnloggedSlave means that the log lacks what the server applies as a slave.
+	UnloggedSlave bool `json:"unlogged_slave,omitempty"`
+}
+
+// HadRows implements sql.ReplayOptions.HadRows.
+func (s *SnapshotState) HadRows(path string) bool {
+	return !s.Settings.Complete || s.Replica || slices.Contains(s.MemoryTables, path)
 }
 
 // Snapshot takes a snapshot under the global read lock, and calls whileLocked at that moment. While a running
@@ -90,16 +104,17 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 	if s.Snapshot, err = m.dir.Snapshot(); err != nil {
 		return nil, err
 	}
+	s.Time = time.Now()
 	whileLocked()
 	return s, nil
 }
 
 func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
-	var master, slave, settings statusRow
-	err = errors.Join(session.Run([]byte("SHOW MASTER STATUS"), &master), session.Run([]byte("SHOW SLAVE STATUS"), &slave),
-		session.Run([]byte("SELECT @@lower_case_table_names AS folds, @@global.storage_engine AS engine"), &settings))
+	var master, slave statusRow
+	err = errors.Join(session.Run([]byte("SHOW MASTER STATUS"), &master), session.Run([]byte("SHOW SLAVE STATUS"), &slave))
 	s.Binlog, s.Master = master.position("File", "Position"), slave.position("Relay_Master_Log_File", "Exec_Master_Log_Pos")
-	s.Settings = ReplaySettings{FoldsNames: settings.values["folds"] == "1", DefaultEngine: settings.values["engine"]}
+	s.Settings, s.MemoryTables, s.Replica = m.engine.ReplaySettings(), m.engine.FilledMemoryTables(), m.sharers.Load() > 0
+	s.UnloggedSlave = s.Master != nil && !s.Replica && m.engine.Variables().Number("log_slave_updates") == 0
 	if err != nil || s.Binlog == nil {
 		return s, err
 	}

@@ -60,3 +60,18 @@ func (n *Node) ownDirectory(shard int) string {
 	}
 	return filepath.Join(n.restoredDir(), strconv.Itoa(shard))
 }
+
+// LayoutPath returns the file from which ReadLayout reads.
+func (n *Node) LayoutPath() string { return n.consentPath() }
+
+// ReadLayout returns the last layout that a node has known. The node need not run.
+func ReadLayout(path string) (*topology.Layout, error) {
+	var c consent
+	if err := readJSON(path, &c); err != nil {
+		return nil, err
+	}
+	if c.Known == nil {
+		return nil, errors.New(path + " is missing, or describes no shards")
+	}
+	return c.Known.Layout(), nil
+}

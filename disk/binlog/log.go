@@ -76,6 +76,9 @@ func OpenLog(o LogOptions) (*Log, error) {
 		if err != nil {
 			return err
 		}
+		if crashed != "" {
+			l.seal(crashed)
+		}
 		if err = l.startFile(true, incident, store); err == nil && crashed != "" {
 			err = l.MarkClosed(crashed)
 		}

@@ -74,6 +74,34 @@ func (l *Log) recover() (crashed, incident string, err error) {
 	return last.Name, incident, err
 }
 
+// seal ends a recovered file with a rotate event, by which a restore tells it from a truncated copy. If the next file is
+// not made after all, the next recovery removes the event again.
+func (l *Log) seal(name string) {
+	next, err := l.files.NextName()
+	if err == nil {
+		err = l.appendTo(name, AppendRotate(nil, l.Header(), next, logfiles.FirstOffset))
+	}
+	if err != nil {
+		l.options.Warn(fmt.Sprintf("the end of the binary log %s could not be marked, so no restore gets past it; take a new backup: %v", name, err))
+	}
+}
+
+func (l *Log) appendTo(name string, event []byte) error {
+	f, err := l.files.OpenFile(name, 0)
+	if err != nil {
+		return err
+	}
+	size, err := f.Size()
+	if err != nil {
+		return errors.Join(err, f.Close())
+	}
+	SetEnd(event, uint32(size)+uint32(len(event)))
+	if _, err = f.WriteAt(event, size); err != nil {
+		return errors.Join(err, f.Truncate(size), f.Close())
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
 // isDamage reports whether a reader's error is due to the content of its file.
 func isDamage(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, logfiles.ErrTruncated) || errors.Is(err, logfiles.ErrBogus) || errors.Is(err, logfiles.ErrTooLarge)

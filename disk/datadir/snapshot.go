@@ -82,10 +82,13 @@ func (d *Dir) Snapshot() (*Snapshot, error) {
 	return s, nil
 }
 
-// rank puts the redo log first, so that commits soon have nothing to preserve.
+// rank puts the redo log first, so that commits soon have nothing to preserve, and ibdata10 after ibdata9.
 func (f *snapshotFile) rank() int {
 	if strings.HasPrefix(f.Name, "ib_logfile") {
 		return 0
+	}
+	if number, ok := strings.CutPrefix(f.Name, "ibdata"); ok && !strings.Contains(number, "/") {
+		return len(number)
 	}
 	return 1
 }

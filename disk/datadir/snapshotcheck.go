@@ -3,6 +3,7 @@ package datadir
 import (
 	"bytes"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/buffer"
@@ -11,34 +12,57 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// CopyChecked is Copy, but fails before it passes on an InnoDB page that is in use and has a wrong checksum. IsDamage
-// is true of that error. A tablespace that belongs to no table is passed on unchecked, since nothing reads it.
+// CopyChecked is Copy, but fails before it passes on a page that a PageCheck refuses.
 func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
-	data, definitions := dio.Aligned(readBytes), map[string]bool{}
-	for _, f := range s.files {
-		if table, ok := strings.CutSuffix(f.Name, ".frm"); ok {
-			definitions[table] = true
-		}
-	}
+	data, pages := dio.Aligned(readBytes), NewPageCheck(s.Files())
 	for _, f := range s.files {
 		if f.Size == 0 {
 			continue
 		}
-		pass, system := write, f.Name == "ibdata1"
-		if system || definitions[tableOfTablespace(f.Name)] {
-			c := &pageChecker{file: f.Name, system: system}
-			pass = func(data []byte) error {
-				if err := c.check(data); err != nil {
-					return err
-				}
-				return write(data)
+		check := pages.File(f.Name)
+		err := s.copyFile(f, data, func(data []byte) error {
+			if err := check(data); err != nil {
+				return err
 			}
-		}
-		if err := s.copyFile(f, data, pass); err != nil {
+			return write(data)
+		})
+		if err != nil {
 			return fmt.Errorf("%s: %w", f.Name, err)
 		}
 	}
 	return nil
+}
+
+// A PageCheck verifies the checksums of the InnoDB pages that are in use, while the files of a Snapshot are read in order.
+// IsDamage is true of its errors. A tablespace that belongs to no table is not checked, since nothing reads it.
+type PageCheck struct {
+	definitions map[string]bool
+	system      pageChecker
+	systemFiles int // that File was called for
+}
+
+// NewPageCheck returns the PageCheck for the files of one snapshot.
+func NewPageCheck(files []SnapshotFile) *PageCheck {
+	c := &PageCheck{definitions: map[string]bool{}, system: pageChecker{system: true}}
+	for _, f := range files {
+		if table, ok := strings.CutSuffix(f.Name, ".frm"); ok {
+			c.definitions[table] = true
+		}
+	}
+	return c
+}
+
+// File returns the function that checks the content of a file, in consecutive pieces of whole pages.
+func (c *PageCheck) File(name string) func(data []byte) error {
+	switch {
+	case name == "ibdata"+strconv.Itoa(c.systemFiles+1):
+		c.systemFiles++
+		c.system.file = name
+		return c.system.check
+	case c.definitions[tableOfTablespace(name)]:
+		return (&pageChecker{file: name}).check
+	}
+	return func([]byte) error { return nil }
 }
 
 // tableOfTablespace returns the path of the table whose rows an .ibd file has, and "" for any other file.
@@ -51,7 +75,7 @@ func tableOfTablespace(name string) string {
 	return table
 }
 
-// A pageChecker verifies the pages of a tablespace's first file in order. It passes over free pages, which a crash
+// A pageChecker verifies the pages of a tablespace in order. It passes over free pages, which a crash
 // during a bulk load may have torn, and over the doublewrite buffer.
 type pageChecker struct {
 	file   string

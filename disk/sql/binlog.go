@@ -58,7 +58,8 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 		return err
 	}
 	s.master.Serve(log)
-	s.master.shared, s.master.showPasswords = &recorder.Server{Log: log, Variables: g, Filter: o.Filter, RowEventBytes: o.RowEventBytes, Warn: o.Warn}, o.ShowPasswords
+	s.master.shared, s.master.showPasswords = &recorder.Server{Log: log, Variables: g, Filter: o.Filter, Engine: g.Text("default_storage_engine"),
+		RowEventBytes: o.RowEventBytes, Warn: o.Warn}, o.ShowPasswords
 	if err := log.ResolveIntents(func(in *binlog.Intent) error { return s.resolveIntent(in, o.Warn) }); err != nil {
 		s.master.shared = nil // without a stop event, the next start tries again
 		return errors.Join(err, log.Files().Close())

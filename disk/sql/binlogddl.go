@@ -140,7 +140,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 	}
 	switch q := statement.(type) {
 	case *ast.CreateTable:
-		if d.tables, d.UsesZone = true, usesZone(q); s.replica != nil { // a replica can undo it
+		if d.tables, d.UsesZone, d.Create = true, usesZone(q), q; s.replica != nil { // a replica can undo it
 			d.intent.Remedy = remedyDrop
 		}
 		if q.Like != nil && isUnknownToSlaves(q.Like) {
@@ -526,7 +526,7 @@ func (l *sessionLog) createTable(q *ast.CreateTable, parameters []values.Value, 
 	if err != nil {
 		return err
 	}
-	if l.LogsRowsOnly() || !l.Admits(&d.Definition) {
+	if d.Create = q; l.LogsRowsOnly() || !l.Admits(&d.Definition) {
 		return run(out)
 	}
 	held := &heldEnd{Output: out}

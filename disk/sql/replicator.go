@@ -3,7 +3,6 @@ package sql
 import (
 	"cmp"
 	"encoding/binary"
-	"errors"
 	"io"
 	"math"
 	"sync/atomic"
@@ -418,44 +417,4 @@ func (r *replicator) DropTemporaryTables() {
 func (c *replicatedConnections) clear() {
 	clear(c.tables)
 	c.count.Store(0)
-}
-
-// A Replayer applies the events of binary log files to a server that has no clients, for point-in-time recovery.
-type Replayer struct {
-	session *replicator
-	applier *applier.Applier
-}
-
-// NewReplayer returns a Replayer that expects the first event of a group. Its changes are not logged.
-func (s *Server) NewReplayer() (*Replayer, error) {
-	r, err := s.newReplicator(&replicatedConnections{}, nil, nil)
-	if err != nil {
-		return nil, err
-	}
-	r.variables.BinaryLog = false
-	r.applier = applier.New(r, applier.Options{RowOptions: applier.RowOptions{Variables: s.variables, FoldNames: s.options.FoldNames}})
-	return &Replayer{r, r.applier}, nil
-}
-
-// Apply applies one event. After an error the tables hold the groups before it.
-func (r *Replayer) Apply(event []byte) error {
-	const groupsPerCommit = 64
-	a := r.applier
-	err := a.Apply(event)
-	if err == nil && !a.InGroup() && (a.MustCommit() || a.Merged() >= groupsPerCommit) {
-		err = a.Commit()
-	}
-	if err != nil {
-		return errors.Join(err, a.Abort(err))
-	}
-	return nil
-}
-
-// InGroup reports whether the last event left a transaction or a statement incomplete.
-func (r *Replayer) InGroup() bool { return r.applier.InGroup() }
-
-// Close commits the complete groups and rolls back an incomplete one.
-func (r *Replayer) Close() error {
-	defer r.session.Close()
-	return r.applier.Abort(nil)
 }

@@ -1,9 +1,11 @@
 package recorder
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 )
 
 // A Definition is a statement that is logged as text in every format: DDL, and changes of accounts.
@@ -15,6 +17,7 @@ type Definition struct {
 	UsesZone                 bool
 	UsesMicroseconds         bool
 	UsesTemporary            bool
+	Create                   *ast.CreateTable // the statement, if it is one
 	Began                    time.Time
 	Failure                  error // the statement has failed after a part of its work
 }
@@ -27,7 +30,7 @@ func (r *Recorder) Admits(d *Definition) bool {
 	return r.Enabled() && r.server.Filter.Admits(r.session.Schema)
 }
 
-// Event returns the event of a definition.
+// Event returns the event of a definition, after that of its settings if it needs one.
 func (r *Recorder) Event(d *Definition) []byte {
 	h, q := r.header(), r.query(d.Text)
 	q.InvokerUser, q.InvokerHost = d.InvokerUser, d.InvokerHost
@@ -52,7 +55,11 @@ func (r *Recorder) Event(d *Definition) []byte {
 	if !d.Began.IsZero() {
 		q.ExecTime = uint32(time.Since(d.Began) / time.Second)
 	}
-	return binlog.AppendQuery(nil, h, &q)
+	var uses traits
+	if r.variables.Limits.OldPasswords && !r.server.Replicated && bytes.Contains(bytes.ToUpper(d.Text), []byte("IDENTIFIED")) {
+		uses = usesPassword
+	}
+	return binlog.AppendQuery(appendSettings(nil, r.header(), r.unusualSettings(uses, d.Create)), h, &q)
 }
 
 // WriteDefinition logs a statement that has done its work. One that has an intent is synced, and is committed with

@@ -184,7 +184,7 @@ func (f *footprint) resolveTable(use tableUse, in *pendingSummary) error {
 	if use.position > 0 && !in.inProgram && (use.changes != 0 || source != nil && source.View != nil && use.ifColumns != nil) {
 		f.updatedTables |= 1 << (use.position - 1)
 	}
-	f.traits |= [...]traits{Temporary: usesThread, Local: unsafeSystemTable, Metadata: needsRows}[kind]
+	f.traits |= [...]traits{Temporary: usesThread, Local: unsafeSystemTable | unrepeatable, Metadata: needsRows | unrepeatable}[kind]
 	switch {
 	case source == nil:
 		return err

@@ -19,6 +19,7 @@ type Server struct {
 	Log           *binlog.Log
 	Variables     *variables.Global
 	Filter        Filter
+	Engine        string            // default_storage_engine when the server started
 	RowEventBytes int               // binlog-row-event-max-size
 	Warn          func(text string) // writes to the error log; may be nil
 	// Replicated says that the log is the one of a cluster. It has only rows and permanent DDL, and no group that

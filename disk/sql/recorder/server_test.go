@@ -122,7 +122,8 @@ func (s *server) replay(t testing.TB) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	replayer, err := other.NewReplayer()
+	replayer, err := other.NewReplayer(sql.ReplayOptions{Settings: other.ReplaySettings(), HadRows: func(string) bool { return false },
+		Inexact: func(reason string) error { return errors.New(reason) }, OrderDependent: func([]byte) {}})
 	if err != nil {
 		return "", err
 	}

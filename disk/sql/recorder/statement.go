@@ -169,9 +169,10 @@ func (r *Recorder) noteContext() {
 	if f.traits&usesRand != 0 {
 		u.context = binlog.AppendRand(u.context, u.header, uint64(r.session.Random.A), uint64(r.session.Random.B))
 	}
+	u.context = appendSettings(u.context, u.header, r.unusualSettings(f.traits, u.create))
 	var seen map[string]bool
 	if len(f.variables) > 0 {
-		seen = map[string]bool{}
+		seen = map[string]bool{settingsVariable: true} // a client's variable of that name would be taken for the list
 	}
 	for _, name := range f.variables {
 		if !seen[name] {
@@ -232,7 +233,8 @@ func (r *Recorder) Opened(source *planner.Source, nested bool) error {
 	if !r.server.Filter.Admits(q.Schema) {
 		q.Schema = source.Schema
 	}
-	return r.cacheError(&r.transaction, r.transaction.cache.Append(binlog.AppendQuery(nil, r.header(), &q)))
+	settings := appendSettings(nil, r.header(), r.unusualSettings(0, u.create))
+	return r.cacheError(&r.transaction, r.transaction.cache.Append(binlog.AppendQuery(settings, r.header(), &q)))
 }
 
 // Generated notes an AUTO_INCREMENT value.

@@ -30,6 +30,12 @@ const (
 	usesMicroseconds // of its start time
 	definesTemporary
 	writes
+	usesGroupConcat
+	usesDivision
+	usesWeek
+	usesPassword
+	usesSysdate
+	unrepeatable // it reads something that is neither in the log nor in the tables
 
 	unsafe = needsRows - 1
 )
@@ -38,7 +44,12 @@ var unsafeReasons = [...]errno.Code{errno.BinlogUnsafeLimit, errno.BinlogUnsafeS
 	errno.BinlogUnsafeSystemVariable, errno.BinlogUnsafeSystemFunction, errno.BinlogUnsafeNontransAfterTrans, errno.BinlogUnsafeMixedStatement}
 
 var functionTraits = func() map[string]traits {
-	all := map[string]traits{"rand": usesRand, "connection_id": usesThread, "last_insert_id": usesLastInsertID}
+	all := map[string]traits{"rand": usesRand, "connection_id": usesThread, "last_insert_id": usesLastInsertID, "week": usesWeek, "password": usesPassword,
+		"sysdate": usesSysdate}
+	for _, name := range strings.Fields(`current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait release_lock row_count
+		session_user system_user user uuid uuid_short`) {
+		all[name] |= unrepeatable
+	}
 	for _, name := range strings.Fields(`current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait rand release_lock
 		row_count session_user sleep sysdate system_user user uuid uuid_short version`) {
 		all[name] |= unsafeSystemFunction
@@ -391,15 +402,20 @@ func (s *summary) addNode(e ast.Expr) bool {
 	case *ast.SystemVariable:
 		more, replicated := replicatedVariables[strings.ToLower(e.Name)]
 		if s.traits |= more; !replicated || e.Scope == ast.ScopeGlobal {
-			s.traits |= unsafeSystemVariable
+			s.traits |= unsafeSystemVariable | unrepeatable
 		}
 	case *ast.Call:
 		s.addCall(e)
 	case *ast.Aggregate:
 		if e.Name == "group_concat" { // the order of rows, and group_concat_max_len
-			s.traits |= needsRows
+			s.traits |= needsRows | usesGroupConcat
 		}
+		s.traits |= usesDivision // AVG and its like
 		s.addClauses(nil, e.Order, nil)
+	case *ast.Binary:
+		if e.Op == ast.OpDivide {
+			s.traits |= usesDivision
+		}
 	case *ast.Subquery:
 		s.addQuery(e.Query)
 	case *ast.Exists:

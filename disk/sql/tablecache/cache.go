@@ -327,6 +327,19 @@ func (t *Cache) RenameMemoryTable(from, to *disk.Table) {
 	}
 }
 
+// FilledMemoryTables returns the paths of the MEMORY tables that have rows.
+func (t *Cache) FilledMemoryTables() (paths []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for path, m := range t.memory {
+		if m.Count() > 0 {
+			paths = append(paths, path)
+		}
+	}
+	slices.Sort(paths)
+	return paths
+}
+
 // DropMemoryTable discards the rows of a MEMORY table.
 func (t *Cache) DropMemoryTable(path string) {
 	t.mu.Lock()

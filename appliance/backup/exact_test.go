@@ -1,0 +1,203 @@
+package backup_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/appliance/backup"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+// A loggingServer is a process of panda mysqld whose binary log is in root/log.
+type loggingServer struct {
+	*mysqld.Server
+	t       *testing.T
+	root    string
+	options []string
+}
+
+func startLogging(t *testing.T, options ...string) *loggingServer {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs Linux")
+	}
+	s := &loggingServer{t: t, root: t.TempDir()}
+	s.options = append(options, "--log-bin="+s.at("log/bin"), "--server-id=1")
+	must(t, os.Mkdir(s.at("log"), 0o700), os.Mkdir(s.at("data"), 0o700))
+	s.start()
+	return s
+}
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	for _, err := range errs {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func (s *loggingServer) at(name string) string { return filepath.Join(s.root, name) }
+func (s *loggingServer) start()                { s.Server = mysqld.StartPanda(s.t, s.at("data"), s.options...) }
+
+func (s *loggingServer) backUp() {
+	awaitBackups(s.t, strconv.Itoa(s.Pid()))
+	panda(s.t, 0, "backup", s.at("backup"), "--pid", strconv.Itoa(s.Pid()))
+}
+
+// restoring returns the arguments of a restore into root/restored.
+func (s *loggingServer) restoring(args ...string) []string {
+	must(s.t, os.RemoveAll(s.at("restored")))
+	return append([]string{"restore", s.at("backup"), "--mysql-datadir", s.at("restored")}, args...)
+}
+
+// restored returns the results of statements in root/restored.
+func (s *loggingServer) restored(statements ...string) (results []string) {
+	r := mysqld.StartPanda(s.t, s.at("restored"))
+	defer r.Kill()
+	for _, statement := range statements {
+		results = append(results, query(s.t, r.Conn, statement))
+	}
+	return results
+}
+
+// editManifest replaces text in a backup's manifest, and corrects its checksum.
+func editManifest(t *testing.T, dir, from, to string) {
+	name := filepath.Join(dir, "BACKUP")
+	text, err := os.ReadFile(name)
+	must(t, err)
+	lines := strings.SplitN(string(text), "\n", 4)
+	if !strings.Contains(lines[3], from) {
+		t.Fatalf("the manifest lacks %s", from)
+	}
+	lines[3] = strings.Replace(lines[3], from, to, 1)
+	lines[2] = fmt.Sprintf("sha256 %x", sha256.Sum256([]byte(lines[3])))
+	must(t, os.WriteFile(name, []byte(strings.Join(lines, "\n")), 0o600))
+}
+
+func TestUntilTellsCrashesFromIncompleteCopies(t *testing.T) {
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must("CREATE DATABASE d; CREATE TABLE d.t (n INT PRIMARY KEY)")
+	s.backUp()
+	s.Must("INSERT INTO d.t VALUES (1)")
+	inUse, err := os.ReadFile(s.at("log/bin.000001"))
+	must(t, err)
+	s.Must("INSERT INTO d.t VALUES (2)")
+	crashedAt, _ := strconv.Atoi(string(s.Query("SHOW MASTER STATUS")[0][1]))
+	s.Kill()
+	s.start()
+	s.Must("INSERT INTO d.t VALUES (3); FLUSH LOGS")
+	must(t, os.CopyFS(s.at("copy"), os.DirFS(s.at("log"))))
+	fromCopy := func(until string) []string { return s.restoring("--until", until, "--binlog-dir", s.at("copy")) }
+	wantAll := func() {
+		t.Helper()
+		if got := s.restored("SELECT GROUP_CONCAT(n ORDER BY n) FROM d.t"); got[0] != "1,2,3" {
+			t.Errorf("got the rows %s", got)
+		}
+	}
+	panda(t, 0, fromCopy("end")...)
+	wantAll()
+
+	later := time.Now().Add(time.Hour).Format(time.DateTime)
+	wantRefusal(t, "do not show what happened", fromCopy(later)...)
+	wantRefusal(t, "before bin.000003:9999", fromCopy("bin.000003:9999")...)
+	must(t, os.Remove(s.at("copy/bin.000003")))
+	wantRefusal(t, "bin.000003 is missing", fromCopy(later)...)
+
+	must(t, os.Truncate(s.at("copy/bin.000001"), int64(crashedAt)))
+	wantRefusal(t, "bin.000001: the file is cut short", fromCopy("end")...)
+	editManifest(t, s.at("backup"), `"complete": true`, `"complete": false`) // 1.0.0-rc1 left its file like that
+	if out := panda(t, 0, fromCopy("end")...); !strings.Contains(out, "bin.000001 has no last event") {
+		t.Errorf("the restore says:\n%s", out)
+	}
+	wantAll()
+	must(t, os.WriteFile(s.at("copy/bin.000001"), inUse, 0o600))
+	wantRefusal(t, "bin.000001: the file was copied while the server wrote it", fromCopy("end")...)
+}
+
+func TestUntilRepeatsStatementsAsTheyRan(t *testing.T) {
+	t.Setenv("TZ", "America/St_Johns")
+	s := startLogging(t, "--default-week-format=3", "--sysdate-is-now", "--ft-min-word-len=2")
+	t.Setenv("TZ", "UTC")
+	s.Must(`CREATE DATABASE d; USE d; CREATE TABLE r (id INT AUTO_INCREMENT PRIMARY KEY, v TEXT); CREATE TABLE words (v TEXT, FULLTEXT (v)) ENGINE=MyISAM;
+		CREATE TABLE hits (n INT PRIMARY KEY) ENGINE=MEMORY; CREATE TABLE scratch LIKE hits; CREATE TABLE cleared LIKE hits;
+		INSERT INTO hits VALUES (1); INSERT INTO cleared VALUES (1); INSERT INTO words VALUES ('ox'), ('cat')`)
+	s.backUp()
+	for _, step := range [][2]string{
+		{"", "WEEK('2021-01-01')"}, {"", "SYSDATE()"}, {"", "FROM_UNIXTIME(1600000000)"}, {"", "(SELECT v FROM words WHERE MATCH (v) AGAINST ('ox' IN BOOLEAN MODE))"},
+		{"SET default_week_format = 0", "WEEK('2021-01-01')"},
+		{"SET time_zone = '+03:00'", "FROM_UNIXTIME(1600000000)"}, {"SET time_zone = SYSTEM", "FROM_UNIXTIME(1600000000)"},
+		{"SET group_concat_max_len = 5", "(SELECT GROUP_CONCAT(v ORDER BY v) FROM words)"},
+		{"SET group_concat_max_len = DEFAULT", "(SELECT GROUP_CONCAT(v ORDER BY v) FROM words)"},
+		{"SET div_precision_increment = 1", "2/3"}, {"SET div_precision_increment = 9", "2/3"}, {"", "(SELECT AVG(LENGTH(v)) FROM words)"},
+		{"SET old_passwords = 1", "PASSWORD('x')"},
+		{"INSERT INTO scratch VALUES (7)", "(SELECT SUM(n) FROM scratch)"},
+		{"DELETE FROM cleared; INSERT INTO cleared VALUES (1), (2)", "(SELECT SUM(n) FROM cleared)"},
+		{"RENAME TABLE hits TO seen; INSERT INTO scratch SELECT n FROM seen; SET binlog_format = ROW; UPDATE seen SET n = 2", "UUID()"},
+	} {
+		s.Must("%s", strings.TrimPrefix(step[0]+"; INSERT INTO r (v) VALUES ("+step[1]+")", "; "))
+	}
+	s.Must(`SET storage_engine = MyISAM; CREATE TABLE a (n INT); CREATE TABLE b SELECT 1 AS n; SET storage_engine = DEFAULT; CREATE TABLE c (n INT);
+		CREATE USER u IDENTIFIED BY 'x'; GRANT SELECT ON d.r TO u; SET binlog_format = STATEMENT`)
+	checks := []string{"SELECT * FROM d.r ORDER BY id", "SELECT TABLE_NAME, ENGINE FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd' ORDER BY 1", "SHOW GRANTS FOR u"}
+	panda(t, 0, s.restoring("--until", "end")...)
+	for i, got := range s.restored(checks...) {
+		if want := query(t, s.Conn, checks[i]); got != want {
+			t.Errorf("%s:\n got %s\nwant %s", checks[i], got, want)
+		}
+	}
+
+	s.Must("INSERT INTO r (v) SELECT n FROM scratch; INSERT INTO r (v) VALUES (UUID()); ALTER TABLE seen ENGINE=InnoDB")
+	wantRefusal(t, "uses the MEMORY table d.scratch", s.restoring("--until", "end")...)
+	out := panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
+	for _, want := range []string{"uses the MEMORY table d.scratch", "a value that is not in the log", "converts a MEMORY table"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("no warning has %q:\n%s", want, out)
+		}
+	}
+}
+
+func TestDamagedPageIsRefused(t *testing.T) {
+	s := startLogging(t)
+	s.Must("CREATE DATABASE d; CREATE TABLE d.t (v CHAR(20)); INSERT INTO d.t VALUES ('needleneedle')")
+	s.Stop()
+	s.start()
+	s.backUp()
+	damage := func(name string) (before, after string) {
+		content, err := os.ReadFile(name)
+		must(t, err)
+		damaged := bytes.Replace(content, []byte("needleneedle"), []byte("noodleneedle"), 1)
+		must(t, os.WriteFile(name, damaged, 0o600))
+		return fmt.Sprintf("%x", sha256.Sum256(content)), fmt.Sprintf("%x", sha256.Sum256(damaged))
+	}
+	damage(s.at("data/d/t.ibd"))
+	wantRefusal(t, "the server's data is damaged: d/t.ibd", "backup", s.at("second"), "--pid", strconv.Itoa(s.Pid()))
+
+	before, after := damage(s.at("backup/mysql/d/t.ibd"))
+	editManifest(t, s.at("backup"), before, after) // as 1.0.0-rc1 copied it
+	b, err := backup.Open(s.at("backup"))
+	must(t, err)
+	if err := b.Verify(context.Background(), new(backup.Progress)); err == nil || !strings.Contains(err.Error(), "t.ibd was damaged before") {
+		t.Errorf("Verify: %v", err)
+	}
+	wantRefusal(t, "t.ibd was damaged before", s.restoring()...)
+	panda(t, 0, s.restoring("--allow-inexact")...)
+}
+
+func TestUntilRefusesKeysWithoutALog(t *testing.T) {
+	root := t.TempDir()
+	n := startNode(t, "--data", filepath.Join(root, "data"), "--mysql", "--mysql-binary-log")
+	n.dialRedis().Call("SET", "key", "value")
+	panda(t, 0, "backup", filepath.Join(root, "backup"), "--pid", n.id)
+	restore := []string{"restore", filepath.Join(root, "backup"), "--data", filepath.Join(root, "restored"), "--until", "end"}
+	wantRefusal(t, "the keys would be as of the backup", restore...)
+	panda(t, 0, append(restore, "--only", "tables")...)
+}

@@ -1,0 +1,145 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pandabeardb/panda/appliance/mysqld"
+	"github.com/pandabeardb/panda/cluster/sqlcluster"
+	"github.com/pandabeardb/panda/cluster/topology"
+)
+
+// A Replay says how far a restore applies the logs that were written after the backup.
+type Replay struct {
+	Dir string // of the home shard's files, and of a directory for each spread shard; "": where the server had them
+	// The replay stops at the first transaction with a statement at or after Time, or that ends after Position.
+	// If both are zero it applies the whole log.
+	Time     time.Time
+	Position mysqld.Position
+}
+
+// logFolder names the directory with a shard's log files, within Replay.Dir or an archive.
+func logFolder(shard int) string { return "shard-" + strconv.Itoa(shard) }
+
+// logNumber splits the name of a log's file.
+func logNumber(name string) (base string, number int, ok bool) {
+	extension := filepath.Ext(name)
+	number, err := strconv.Atoi(strings.TrimPrefix(extension, "."))
+	return strings.TrimSuffix(name, extension), number, err == nil
+}
+
+// isAfter reports whether a position comes after another of the same log.
+func isAfter(a, b mysqld.Position) bool {
+	_, i, _ := logNumber(a.File)
+	_, j, _ := logNumber(b.File)
+	return i > j || i == j && a.Offset > b.Offset
+}
+
+func formatTime(t time.Time) string { return t.Local().Format(time.DateTime + " MST") }
+
+// findLogs returns the log of each shard that is restored, and checks that it continues the backup.
+func (r *restorer) findLogs(b *Backup) (map[int]*shardLog, error) {
+	shards, logs := r.shardsOf(b), map[int]*shardLog{}
+	if len(shards) > 1 && r.to.Replay.Position.File != "" {
+		return nil, errors.New("each shard has a log of its own, so a position cannot say where to stop; name a time")
+	}
+	for i := range shards {
+		s := &shards[i]
+		err := r.checkLogged(&s.SnapshotState)
+		if err == nil {
+			logs[s.Shard], err = r.to.Replay.find(b, s)
+		}
+		if err != nil {
+			return nil, s.wrap(err)
+		}
+	}
+	return logs, r.checkLayout(b)
+}
+
+// checkLogged refuses a server that has changed tables without logging it.
+func (r *restorer) checkLogged(s *mysqld.SnapshotState) error {
+	switch {
+	case s.Binlog == nil:
+		return errors.New("the server had no binary log when the backup was taken")
+	case s.Settings.Filtered:
+		return r.inexact("the binary log lacks the changes that binlog-do-db or binlog-ignore-db has filtered out")
+	case s.UnloggedSlave:
+		return r.inexact("the server was a slave without log-slave-updates, so its binary log lacks its master's changes")
+	}
+	return nil
+}
+
+// checkLayout refuses if databases may have gone to shards that the backup lacks.
+func (r *restorer) checkLayout(b *Backup) error {
+	if b.Layout == nil && b.LayoutPath == "" {
+		return nil
+	}
+	now, err := sqlcluster.ReadLayout(b.LayoutPath)
+	switch {
+	case err != nil && b.Layout == nil:
+		r.warn("if you have run panda cluster spread since the backup, the spread databases are missing")
+	case err != nil && (len(b.Shards) < b.Layout.SpreadShards || len(b.Layout.AtHome) > 0):
+		return r.inexact("the cluster's present layout is unknown, and databases that went to a new shard after the backup would be missing")
+	case err != nil:
+	case !placesAlike(now, b.Layout):
+		return r.inexact("databases were spread after the backup, and those that have moved would be missing")
+	case len(now.Shards) > len(b.Shards) && !r.to.TablesOnTop:
+		return r.inexact("the cluster has created a shard since the backup, whose databases would be missing")
+	}
+	return nil
+}
+
+// moment returns a time that is not before the moment of a shard's copy.
+func (b *Backup) moment(s *ShardTables) time.Time {
+	if !s.Time.IsZero() {
+		return s.Time
+	}
+	if info, err := os.Stat(filepath.Join(b.Dir, manifestName)); err == nil && len(b.Shards) > 0 {
+		return info.ModTime()
+	}
+	return b.Time
+}
+
+func (r *Replay) find(b *Backup, s *ShardTables) (*shardLog, error) {
+	from := s.Binlog
+	if moment := b.moment(s); !r.Time.IsZero() && r.Time.Before(moment) {
+		return nil, fmt.Errorf("the backup is of %s, after the time to stop at; use an earlier backup", formatTime(moment))
+	}
+	base, _, _ := logNumber(from.File)
+	if stopBase, _, _ := logNumber(r.Position.File); r.Position.File != "" && (stopBase != base || isAfter(*from, r.Position)) {
+		return nil, fmt.Errorf("the position to stop at does not follow the backup's, %s", from)
+	}
+	dir, advice := r.Dir, "--binlog-dir names the directory that has it"
+	if s.Shard != topology.HomeShard {
+		dir, advice = filepath.Join(dir, logFolder(s.Shard)), "--binlog-dir names a directory that has it in "+logFolder(s.Shard)
+	}
+	if r.Dir == "" {
+		dir = s.BinlogDir
+	}
+	mark, err := mysqld.MarkOfLog(filepath.Join(dir, from.File), from.Offset)
+	if err != nil {
+		return nil, fmt.Errorf("the binary log of the backup: %w; %s", err, advice)
+	}
+	if mark != s.BinlogMark {
+		return nil, fmt.Errorf("%s is not the log that the backup belongs to: it is another server's, or RESET MASTER has replaced it", filepath.Join(dir, from.File))
+	}
+	log := &shardLog{dir: dir, from: *from, time: r.Time, stop: r.Position, original: isWithin(dir, s.BinlogDir) && isWithin(s.BinlogDir, dir)}
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if b, _, ok := logNumber(e.Name()); ok && b == base && !isAfter(mysqld.Position{File: from.File}, mysqld.Position{File: e.Name()}) {
+			log.files = append(log.files, e.Name())
+		}
+	}
+	slices.SortFunc(log.files, func(a, b string) int {
+		_, i, _ := logNumber(a)
+		_, j, _ := logNumber(b)
+		return i - j
+	})
+	return log, err
+}

@@ -1,0 +1,66 @@
+package recorder
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+)
+
+// Some variables change what a statement stores, although MySQL's query event has no field for them. Where one has an
+// unusual value, a user variable event precedes the statement, with a list such as "group_concat_max_len=8192". A
+// restore applies it. To slaves and other readers it is a variable that the statement does not use.
+const settingsVariable = "panda_settings"
+
+// The values that a statement without such a list has used.
+const (
+	usualGroupConcatMaxLen     = 1024
+	usualDivPrecisionIncrement = 4
+)
+
+// unusualSettings returns the list for a statement that is logged as text.
+func (r *Recorder) unusualSettings(t traits, create *ast.CreateTable) (list []byte) {
+	limits := &r.variables.Limits
+	if t&usesGroupConcat != 0 && limits.GroupConcatMaxLen != usualGroupConcatMaxLen {
+		list = fmt.Appendf(list, " group_concat_max_len=%d", limits.GroupConcatMaxLen)
+	}
+	if t&usesDivision != 0 && limits.DivPrecisionIncrement != usualDivPrecisionIncrement {
+		list = fmt.Appendf(list, " div_precision_increment=%d", limits.DivPrecisionIncrement)
+	}
+	if t&usesWeek != 0 && limits.DefaultWeek != 0 {
+		list = fmt.Appendf(list, " default_week_format=%d", limits.DefaultWeek)
+	}
+	if t&usesPassword != 0 && limits.OldPasswords {
+		list = append(list, " old_passwords=ON"...)
+	}
+	if create != nil && create.Like == nil && create.Options.Engine == "" && !r.server.Replicated && r.variables.Engine != r.server.Engine {
+		list = fmt.Appendf(list, " default_storage_engine=%s", r.variables.Engine)
+	}
+	return list
+}
+
+func appendSettings(dst []byte, h binlog.Header, list []byte) []byte {
+	if len(list) == 0 {
+		return dst
+	}
+	return binlog.AppendUserVar(dst, h, &binlog.UserVar{Name: settingsVariable, Collation: uint32(collation.DefaultOf("latin1")), Value: list[1:]})
+}
+
+// LoggedSettings returns the values of those variables for a statement with these user variables. engine is Server.Engine.
+func LoggedSettings(variables []binlog.UserVar, engine string) map[string]string {
+	settings := map[string]string{"group_concat_max_len": fmt.Sprint(usualGroupConcatMaxLen), "div_precision_increment": fmt.Sprint(usualDivPrecisionIncrement),
+		"default_week_format": "0", "old_passwords": "OFF", "default_storage_engine": engine}
+	for _, v := range variables {
+		if v.Name != settingsVariable {
+			continue
+		}
+		for item := range strings.FieldsSeq(string(v.Value)) {
+			if name, value, _ := strings.Cut(item, "="); settings[name] != "" {
+				settings[name] = value
+			}
+		}
+	}
+	return settings
+}

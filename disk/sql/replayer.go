@@ -1,0 +1,285 @@
+package sql
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/sql/applier"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/fulltext"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/recorder"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// ReplaySettings are what decides the effect of a server's logged statements, apart from the log and the files of its tables.
+type ReplaySettings struct {
+	FoldsNames    bool   `json:"lower_case_table_names"`
+	DefaultEngine string `json:"default_storage_engine"`
+
+	// Complete is false for the releases that recorded only the above. Their logs lack the settings of sessions, and a
+	// file that a crash ended has no last event.
+	Complete     bool               `json:"complete,omitempty"`
+	Variables    map[string]string  `json:"variables,omitempty"`
+	SysdateIsNow bool               `json:"sysdate_is_now,omitempty"`
+	Fulltext     *fulltext.Settings `json:"fulltext,omitempty"`
+	SystemZone   []zoneSpan         `json:"system_time_zone,omitempty"`
+	Filtered     bool               `json:"filtered,omitempty"` // binlog-do-db or binlog-ignore-db
+}
+
+// replayVariables are the global variables that change what DDL or an expression does.
+var replayVariables = []string{"automatic_sp_privileges", "ft_boolean_syntax", "innodb_file_format", "innodb_large_prefix", "panda_reported_version"}
+
+// ReplaySettings returns the settings under which this server's log is replayed.
+func (s *Server) ReplaySettings() ReplaySettings {
+	r := ReplaySettings{FoldsNames: s.options.FoldNames, DefaultEngine: s.variables.Text("default_storage_engine"), Complete: true,
+		Variables: map[string]string{}, SysdateIsNow: s.options.SysdateIsNow, SystemZone: describeZone(time.Local)}
+	for _, name := range replayVariables {
+		r.Variables[name] = s.variables.Text(name)
+	}
+	if own := s.options.Fulltext.OrDefault(); !reflect.DeepEqual(own, (*fulltext.Settings)(nil).OrDefault()) {
+		r.Fulltext = &own
+	}
+	if log := s.master.shared; log != nil && log.Replicated {
+		r.DefaultEngine = "InnoDB"
+	} else if log != nil {
+		r.DefaultEngine, r.Filtered = log.Engine, len(log.Filter.Do)+len(log.Filter.Ignore) > 0
+	}
+	return r
+}
+
+// FilledMemoryTables returns the paths of the MEMORY tables that have rows.
+func (s *Server) FilledMemoryTables() []string { return s.tables.FilledMemoryTables() }
+
+// ReplayOptions configure a Replayer.
+type ReplayOptions struct {
+	Settings ReplaySettings
+	// HadRows reports whether the MEMORY table with a path may have had rows where the replay begins.
+	HadRows func(path string) bool
+	// Inexact is called before a statement that may store other values than it did on the server. Its error ends the replay.
+	Inexact func(reason string) error
+	// OrderDependent is called before a statement whose result depends on the order in which it reads rows.
+	OrderDependent func(text []byte)
+}
+
+// A Replayer applies the events of binary log files to a server that has no clients, for point-in-time recovery.
+type Replayer struct {
+	host    *replayHost
+	applier *applier.Applier
+}
+
+// A replayHost is a replicator that runs statements under the settings of the server that logged them.
+type replayHost struct {
+	*replicator
+	options    ReplayOptions
+	systemZone *time.Location
+	settings   map[string]string // of the last statement
+	// unknown has the paths of the MEMORY tables whose rows the replay lacks. They stay empty, as after any restart.
+	unknown    map[string]bool
+	statements int64
+	refusal    error
+}
+
+// NewReplayer returns a Replayer that expects the first event of a group. Its changes are not logged.
+func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
+	h := &replayHost{options: o, systemZone: time.Local, unknown: map[string]bool{}}
+	s.options.SysdateIsNow, s.options.Fulltext = o.Settings.SysdateIsNow, o.Settings.Fulltext
+	s.Configure(s.options)
+	for name, value := range o.Settings.Variables {
+		err = errors.Join(err, s.variables.Configure(name, value))
+	}
+	if err == nil && o.Settings.SystemZone != nil {
+		h.systemZone, err = zoneOf(o.Settings.SystemZone)
+	}
+	if err == nil {
+		h.replicator, err = s.newReplicator(&replicatedConnections{}, nil, nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	names, _ := s.tables.Dir.Tables("") // it fails if there are none
+	for _, n := range names {
+		if t, err := s.tables.Dir.Definition(n); err == nil && isMemoryTable(t) && o.HadRows(t.Path) {
+			h.unknown[t.Path] = true
+		}
+	}
+	h.variables.BinaryLog, h.variables.MaxHeapTableSize = false, math.MaxInt64
+	h.applier = applier.New(h, applier.Options{RowOptions: applier.RowOptions{Variables: s.variables, FoldNames: s.options.FoldNames},
+		OrderDependent: func(q *applier.Statement) { o.OrderDependent(q.Text) }})
+	return &Replayer{h, h.applier}, nil
+}
+
+// Apply applies one event. After an error the tables hold the groups before it.
+func (r *Replayer) Apply(event []byte) error {
+	const groupsPerCommit = 64
+	a := r.applier
+	err := a.Apply(event)
+	if r.host.refusal != nil {
+		err = r.host.refusal
+	}
+	if err == nil && !a.InGroup() && (a.MustCommit() || a.Merged() >= groupsPerCommit) {
+		err = a.Commit()
+	}
+	if err != nil {
+		return errors.Join(err, a.Abort(err))
+	}
+	return nil
+}
+
+// InGroup reports whether the last event left a transaction or a statement incomplete.
+func (r *Replayer) InGroup() bool { return r.applier.InGroup() }
+
+// Statements returns how many statements that change rows were repeated from their text.
+func (r *Replayer) Statements() int64 { return r.host.statements }
+
+// Close commits the complete groups and rolls back an incomplete one.
+func (r *Replayer) Close() error {
+	defer r.host.Close()
+	return r.applier.Abort(nil)
+}
+
+func (h *replayHost) OpenForRows(schema, name string) (*planner.Source, error) {
+	if len(h.unknown) > 0 && h.unknown[datadir.PathOf(schema, name)] {
+		return nil, applier.ErrSkipTable
+	}
+	return h.replicator.OpenForRows(schema, name)
+}
+
+func (h *replayHost) RunQuery(q *applier.Statement) error {
+	if err := h.applySettings(recorder.LoggedSettings(q.UserVars, h.options.Settings.DefaultEngine)); err != nil {
+		return err
+	}
+	if q.TimeZone == "" || sameName(q.TimeZone, "SYSTEM") {
+		q.TimeZone, h.variables.Zone = "", h.systemZone
+	}
+	admit := q.Admit
+	defer func() { q.Admit = admit }()
+	q.Admit = func(statement ast.Statement) (bool, error) {
+		run, err := h.examine(statement, q.Text)
+		switch {
+		case err != nil:
+			return false, err
+		case run:
+			return admit(statement)
+		case q.ErrorCode != 0:
+			return false, &errno.Error{Code: errno.Code(q.ErrorCode)}
+		}
+		return false, nil
+	}
+	return h.replicator.RunQuery(q)
+}
+
+func (h *replayHost) applySettings(settings map[string]string) error {
+	if maps.Equal(settings, h.settings) {
+		return nil
+	}
+	h.settings = settings
+	for name, text := range settings {
+		value := stringValue(text)
+		if n, err := strconv.ParseUint(text, 10, 64); err == nil {
+			value = values.OfUint(n)
+		}
+		if _, err := h.variables.Set(name, ast.ScopeSession, &value); err != nil {
+			return err
+		}
+	}
+	const recursionMax = 255 // the statement has stayed within its own limit
+	return h.setNumber("max_sp_recursion_depth", 0, recursionMax)
+}
+
+// examine reports whether a statement is to be run. It leaves out one that only changes unknown MEMORY tables.
+func (h *replayHost) examine(statement ast.Statement, text []byte) (run bool, err error) {
+	switch q := statement.(type) {
+	case *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData, *ast.SelectStatement, *ast.Do:
+	case *ast.CreateTable:
+		if q.Query == nil {
+			return true, nil
+		}
+	default:
+		return true, h.followDefinition(statement, text)
+	}
+	var unknown *planner.Source
+	var changed []*planner.Source
+	_, lasts := statement.(*ast.CreateTable)
+	repeatable, err := h.tableFinder().Inspect(statement, h.schema, h.options.Settings.SysdateIsNow, func(source *planner.Source, isChanged bool) {
+		temporary := h.isTemporary(source.Schema, source.Name)
+		if !temporary && h.unknown[source.Table.Path] {
+			unknown = source
+		}
+		if isChanged {
+			changed, lasts = append(changed, source), lasts || temporary || !isMemoryTable(source.Table)
+		}
+	})
+	q, deletes := statement.(*ast.Delete)
+	switch h.statements++; {
+	case err != nil:
+		return false, err
+	case !lasts && len(changed) == 1 && deletes && !q.MultiTable && q.Where == nil && q.Limit == nil:
+		delete(h.unknown, changed[0].Table.Path)
+	case !lasts && (unknown != nil || !repeatable):
+		for _, source := range changed {
+			h.unknown[source.Table.Path] = true
+		}
+		return false, nil
+	case unknown != nil:
+		return true, h.inexact(text, fmt.Sprintf("uses the MEMORY table %s.%s, whose rows are not in the backup", unknown.Schema, unknown.Name))
+	case !repeatable:
+		return true, h.inexact(text, "uses a value that is not in the log, such as UUID(), SYSDATE(), USER() or a system variable")
+	}
+	return true, nil
+}
+
+// followDefinition notes what DDL does to the unknown MEMORY tables.
+func (h *replayHost) followDefinition(statement ast.Statement, text []byte) error {
+	pathOf := func(t *ast.TableName) string {
+		if schema := h.resolveSchema(t.Schema); !h.isTemporary(schema, t.Name) {
+			return datadir.PathOf(schema, t.Name)
+		}
+		return ""
+	}
+	rename := func(from, to *ast.TableName) {
+		if h.unknown[pathOf(from)] {
+			delete(h.unknown, pathOf(from))
+			h.unknown[pathOf(to)] = true
+		}
+	}
+	switch q := statement.(type) {
+	case *ast.Truncate:
+		delete(h.unknown, pathOf(q.Table))
+	case *ast.DropTable:
+		for i := 0; i < len(q.Tables) && !q.Temporary; i++ {
+			delete(h.unknown, pathOf(q.Tables[i]))
+		}
+	case *ast.DropSchema:
+		folder, _, _ := strings.Cut(datadir.PathOf(h.server.foldName(q.Name), "t"), "/")
+		maps.DeleteFunc(h.unknown, func(path string, _ bool) bool { return strings.HasPrefix(path, folder+"/") })
+	case *ast.RenameTable:
+		for _, pair := range q.Pairs {
+			rename(pair[0], pair[1])
+		}
+	case *ast.AlterTable:
+		if engine := q.Options.Engine; h.unknown[pathOf(q.Table)] && engine != "" && !sameName(engine, "MEMORY") && !sameName(engine, "HEAP") {
+			delete(h.unknown, pathOf(q.Table))
+			return h.inexact(text, "converts a MEMORY table whose rows are not in the backup")
+		}
+		for _, spec := range q.Specs {
+			if spec.Kind == ast.RenameTo {
+				rename(q.Table, spec.Table)
+			}
+		}
+	}
+	return nil
+}
+
+func (h *replayHost) inexact(text []byte, why string) error {
+	h.refusal = h.options.Inexact(fmt.Sprintf("the statement %.200q %s", text, why))
+	return h.refusal
+}
