@@ -245,6 +245,13 @@ func makeAlike(args []string, a, b *resp.Value) {
 	if strings.HasPrefix(name, "sort") && is("by") && is("limit") && len(a.Values) == len(b.Values) { // which of those that are alike
 		*a = *b
 	}
+	if strings.HasPrefix(name, "sort") && is("alpha") { // texts that differ only after a zero byte are equal, and come in any order
+		for _, v := range []*resp.Value{a, b} {
+			for i := range v.Values {
+				v.Values[i].Text = resp.CText(v.Values[i].Text)
+			}
+		}
+	}
 	if slices.Contains(unordered, name) || strings.HasPrefix(name, "sort") && is("by") {
 		sortValue(a)
 		sortValue(b)

@@ -41,8 +41,23 @@ func read(c *command.Call, key []byte) (b []byte, ok bool) {
 	return nil, false
 }
 
+// cachedCount returns the count in a value's head, or 0 for no value.
+func cachedCount(b []byte) uint64 {
+	if b == nil {
+		return 0
+	}
+	return binary.LittleEndian.Uint64(b[8:])
+}
+
+// storeOutdated stores a new value. As in Redis, its head keeps the count of the old one, marked as outdated.
+func storeOutdated(c *command.Call, key, b []byte, oldCount uint64) error {
+	binary.LittleEndian.PutUint64(b[8:], oldCount)
+	b[headSize-1] |= outdated
+	return c.Space.SetString(key, b, object.KeepTTL)
+}
+
 // store gives a key its registers, sparse if they may be.
-func (r *registers) store(c *command.Call, key []byte, sparseToo bool) error {
+func (r *registers) store(c *command.Call, key []byte, sparseToo bool, oldCount uint64) error {
 	b, ok := c.Scratch(denseSize)[:0], false
 	if sparseToo {
 		b, ok = r.appendSparse(b, sparseLimit(c))
@@ -50,7 +65,7 @@ func (r *registers) store(c *command.Call, key []byte, sparseToo bool) error {
 	if !ok {
 		b = r.appendDense(b)
 	}
-	return c.Space.SetString(key, b, object.KeepTTL)
+	return storeOutdated(c, key, b, oldCount)
 }
 
 func sparseLimit(c *command.Call) int {
@@ -97,8 +112,9 @@ func addSparse(c *command.Call, key, b []byte) (changed bool, err error) {
 			return false, nil
 		}
 	}
+	oldCount := cachedCount(b)
 	if updated, ok := appendUpdated(c.Scratch(denseSize)[:0], runs, updates, sparseLimit(c)); ok {
-		return true, c.Space.SetString(key, updated, object.KeepTTL)
+		return true, storeOutdated(c, key, updated, oldCount)
 	}
 	return true, promote(c, key, b, updates)
 }
@@ -112,7 +128,7 @@ func promote(c *command.Call, key, b []byte, updates []update) error {
 	for _, u := range updates {
 		r[u.register()] = max(r[u.register()], u.value())
 	}
-	return r.store(c, key, false)
+	return r.store(c, key, false, cachedCount(b))
 }
 
 // addDense changes the registers where they are.
@@ -165,7 +181,7 @@ func countOne(c *command.Call) {
 		c.Int(0)
 		return
 	case b[headSize-1]&outdated == 0:
-		c.Int(int64(binary.LittleEndian.Uint64(b[8:])))
+		c.Int(int64(cachedCount(b)))
 		return
 	}
 	n, ok := estimate(b)
@@ -198,7 +214,8 @@ func estimate(b []byte) (n uint64, ok bool) {
 
 func merge(c *command.Call) {
 	r, allSparse := registers{}, true
-	for _, key := range c.Args[1:] {
+	var oldCount uint64
+	for i, key := range c.Args[1:] {
 		b, ok := read(c, key)
 		if !ok {
 			return
@@ -206,13 +223,16 @@ func merge(c *command.Call) {
 		if b == nil {
 			continue
 		}
+		if i == 0 {
+			oldCount = cachedCount(b)
+		}
 		allSparse = allSparse && b[4] == sparse
 		if !r.merge(b) {
 			c.Error(errDamaged)
 			return
 		}
 	}
-	if err := r.store(c, c.Args[1], allSparse); err != nil {
+	if err := r.store(c, c.Args[1], allSparse, oldCount); err != nil {
 		c.Fail(err)
 		return
 	}
@@ -247,7 +267,7 @@ func debug(c *command.Call) {
 			c.Int(0)
 			return
 		}
-		if err := r.store(c, c.Args[2], false); err != nil {
+		if err := r.store(c, c.Args[2], false, cachedCount(b)); err != nil {
 			c.Fail(err)
 			return
 		}
