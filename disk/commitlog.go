@@ -56,6 +56,9 @@ type ReplicatedLog interface {
 	Index() uint64
 }
 
+// ErrBypassesLog refuses a commit whose rows no record of a ReplicatedLog describes.
+var ErrBypassesLog = errors.New("a replica's tables can be changed only through its log")
+
 // ErrCommitUnknown means that a batch is or may be in a ReplicatedLog, although the engine has not committed it.
 var ErrCommitUnknown = errors.New("the outcome of the commit is unknown")
 

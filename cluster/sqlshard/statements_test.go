@@ -164,3 +164,21 @@ func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 		}
 	})
 }
+
+func TestCatalogTablesInInnoDB(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		k, term := c.connect(c.leader(), false), c.leader().Group().Status().Term
+		k.want("ALTER TABLE mysql.db ENGINE=InnoDB; SHOW WARNINGS", "Warning 1266 Using storage engine MyISAM for table 'db'")
+		c.runScript(k, `
+USE mysql; CREATE DATABASE d; CREATE TABLE d.t (a INT); CREATE PROCEDURE d.p() DO 1; GRANT SELECT ON d.* TO u
+CREATE TABLE d2 LIKE db; ALTER TABLE d2 ENGINE=InnoDB; RENAME TABLE db TO d3, d2 TO db
+!GRANT SELECT ON d.* TO w
+ALTER TABLE proc RENAME p2; ALTER TABLE p2 ENGINE=InnoDB; ALTER TABLE p2 RENAME proc
+!CREATE PROCEDURE d.q() DO 1
+!DROP DATABASE d
+ALTER TABLE db ENGINE=MyISAM; ALTER TABLE proc ENGINE=MyISAM; GRANT SELECT ON d.* TO w; DROP DATABASE d`)
+		if c.wantEqual(); c.leader().Group().Status().Term != term {
+			c.t.Error("the leader has given up")
+		}
+	})
+}

@@ -11,8 +11,6 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-var errBypassesLog = errors.New("a replica's tables can be changed only through its log")
-
 // commitReplicated is commitBatch for a disk.ReplicatedLog. The log's Append is the commit point, so the redo is not
 // synced, and a failure afterwards cannot be reported as a rollback.
 func (s *store) commitReplicated(batch []*commitRequest) error {
@@ -66,7 +64,7 @@ func (c *commitRequest) checkUnlogged() error {
 	}
 	for _, l := range tables {
 		if !disk.IsAlterCopy(l.table.Name) {
-			return fmt.Errorf("%s: %w", l.table, errBypassesLog)
+			return fmt.Errorf("%s: %w", l.table, disk.ErrBypassesLog)
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
@@ -33,6 +34,9 @@ func toMySQLError(err error) *errno.Error {
 		return &errno.Error{Code: foreignDuplicateKey, State: errno.State(foreignDuplicateKey), Text: cascaded.Error()}
 	case errors.As(err, &unlogged):
 		return errno.New(errno.ErrorOnWrite, unlogged.File, cmp.Or(disk.IOErrno(err), int(syscall.EIO)))
+	case errors.Is(err, disk.ErrBypassesLog): // the server's own writes are replicated as statements
+		table, _, _ := strings.Cut(err.Error(), ": ")
+		return errno.New(errno.NotSupportedYet, table+" in InnoDB in a cluster; convert it to MyISAM")
 	case errors.Is(err, disk.ErrLockWaitTimeout):
 		return errno.New(errno.LockWaitTimeout)
 	case errors.Is(err, disk.ErrDeadlock):

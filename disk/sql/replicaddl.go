@@ -43,9 +43,15 @@ func checkReplicatedRows(source *planner.Source) error {
 	return nil
 }
 
+// catalogTables are those that the server writes itself. It does so outside the log, which InnoDB refuses.
+var catalogTables = []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "proc", "event", "plugin"}
+
 // replicaEngine returns the engine that a permanent table gets in a cluster if a statement asks for one.
 func (s *Session) replicaEngine(engine, schema, table string) (string, error) {
 	switch known := ddl.CanonicalEngineName(engine); {
+	case known != "" && known != "MyISAM" && schema == mysqlSchema && slices.Contains(catalogTables, table):
+		s.warn("Warning", errno.New(errno.WarnUsingOtherHandler, "MyISAM", table))
+		return "MyISAM", nil
 	case known == "" || known == "InnoDB" || known == "MEMORY" || schema == mysqlSchema && (known == "MyISAM" || known == "CSV"):
 		return engine, nil
 	case known == "MRG_MYISAM":
