@@ -15,7 +15,8 @@ import (
 )
 
 // ServiceAhead is the name of the streams on which a leader's DDL has followers work ahead of its entry. A stream lasts as
-// long as the statement. It has the group's ID, and then requests with their lengths; the answer to each is one byte.
+// long as the statement. It has the group's ID, and then requests with their lengths; the answer to each is one byte,
+// which is 1 if readers are in the way.
 const ServiceAhead = "mysql-ahead"
 
 const (
@@ -36,7 +37,10 @@ type followers struct {
 
 type aheadPeer struct {
 	idle chan struct{} // closed when the last request has been answered or has failed
-	conn net.Conn      // nil: none; it belongs to that request's goroutine until then
+
+	// They belong to that request's goroutine until then.
+	conn    net.Conn // nil: none
+	blocked bool     // the answer
 }
 
 func (c sqlConsensus) Followers() sql.Followers {
@@ -72,42 +76,42 @@ func (f *followers) Send(request []byte) {
 		p.idle = idle
 		go func() {
 			defer close(idle)
-			if p.conn == nil || call(p.conn, frame) != nil { // the follower may have restarted
-				p.conn = f.open(node, frame)
+			if p.conn == nil || p.call(frame) != nil { // the follower may have restarted
+				f.open(p, node, frame)
 			}
 		}()
 	}
 }
 
-// open returns a stream on which a first request has been answered, or nil. Release 1.0.0-rc1 does not have the service.
-func (f *followers) open(node route.NodeID, frame []byte) net.Conn {
+// open sends a request on a new stream. Release 1.0.0-rc1 does not have the service.
+func (f *followers) open(p *aheadPeer, node route.NodeID, frame []byte) {
 	conn, err := f.shard.options.Dial(f.ctx, node, ServiceAhead)
-	if err != nil {
-		return nil
-	}
-	context.AfterFunc(f.ctx, func() { conn.Close() })
-	if call(conn, append(binary.LittleEndian.AppendUint64(nil, uint64(f.shard.options.Group)), frame...)) != nil {
-		return nil
-	}
-	return conn
-}
-
-func call(conn net.Conn, frame []byte) error {
-	_, err := conn.Write(frame)
 	if err == nil {
-		_, err = io.ReadFull(conn, make([]byte, 1))
+		context.AfterFunc(f.ctx, func() { conn.Close() })
+		p.conn = conn
+		err = p.call(append(binary.LittleEndian.AppendUint64(nil, uint64(f.shard.options.Group)), frame...))
 	}
-	return err
+	if err != nil {
+		p.conn = nil
+	}
 }
 
-func (f *followers) Await(atMost time.Duration, stop <-chan struct{}) bool {
+func (p *aheadPeer) call(frame []byte) error {
+	p.blocked = false
+	if _, err := p.conn.Write(frame); err != nil {
+		return err
+	}
+	return binary.Read(p.conn, binary.LittleEndian, &p.blocked)
+}
+
+func (f *followers) Await(atMost time.Duration, stop <-chan struct{}) (blocked bool) {
 	for deadline := time.Now().Add(atMost); time.Now().Before(deadline); {
 		members := f.shard.group.Status().Members
 		i := slices.IndexFunc(members, func(m consensus.Member) bool {
 			return f.peers[m.Node] != nil && f.peers[m.Node].isBusy() && m.Active && m.Usable && m.Lag < aheadLagMax
 		})
 		if i < 0 {
-			return true
+			break
 		}
 		select {
 		case <-f.peers[members[i].Node].idle:
@@ -116,7 +120,10 @@ func (f *followers) Await(atMost time.Duration, stop <-chan struct{}) bool {
 			return false
 		}
 	}
-	return false
+	for _, p := range f.peers {
+		blocked = blocked || !p.isBusy() && p.blocked
+	}
+	return blocked
 }
 
 // ServeAhead answers a stream of ServiceAhead, and closes it. find returns the node's replica of a group, or nil.
@@ -148,7 +155,7 @@ func ServeAhead(conn net.Conn, find func(consensus.GroupID) *Shard) {
 			}
 		}
 	}()
-	in.replica.ServeLeader(ctx, requests, func() { conn.Write([]byte{0}) }) // the reader notices a failure
+	in.replica.ServeLeader(ctx, requests, func(blocked bool) { binary.Write(conn, binary.LittleEndian, blocked) }) // the reader notices a failure
 }
 
 func readRequest(r io.Reader) ([]byte, error) {

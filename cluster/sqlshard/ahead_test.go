@@ -3,12 +3,14 @@ package sqlshard
 import (
 	"context"
 	"fmt"
+	"net"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -323,5 +325,18 @@ func TestParentIsNotRenamedDuringAlterOfItsChild(t *testing.T) {
 		c.check(<-outcome)
 		k.run("RENAME TABLE d.top TO d.roof")
 		c.wantEqual()
+	})
+}
+
+// Only a reader makes DDL time out.
+func TestShortLockWaitOutlastsASilentFollower(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		leader, dial := c.leader(), c.leader().options.Dial
+		leader.options.Dial = func(ctx context.Context, to route.NodeID, service string) (net.Conn, error) {
+			elapse(2 * time.Second)
+			return dial(ctx, to, service)
+		}
+		c.run("SET lock_wait_timeout = 1; TRUNCATE d.t")
 	})
 }

@@ -30,16 +30,17 @@ const (
 type Followers interface {
 	// Send passes a request to Replica.ServeLeader of each follower that is not busy with an earlier one. It does not wait.
 	Send(request []byte)
-	// Await waits for those that have not answered, as long as they keep up with the log. It reports false if the time is
-	// up, or stop is closed.
-	Await(atMost time.Duration, stop <-chan struct{}) bool
+	// Await waits for those that have not answered, as long as they keep up with the log. It reports whether one
+	// has answered that readers are in the way.
+	Await(atMost time.Duration, stop <-chan struct{}) (blocked bool)
 	Close()
 }
 
-// An aheadRequest is sent as JSON. One of its parts is set.
+// An aheadRequest is sent as JSON. It has either Work or a Fence.
 type aheadRequest struct {
-	Work  *alterWork `json:",omitempty"`
-	Fence string     `json:",omitempty"` // the key of a table's metadata lock
+	Work  *alterWork    `json:",omitempty"`
+	Fence string        `json:",omitempty"` // the key of a table's metadata lock
+	Wait  time.Duration `json:",omitempty"` // for its readers
 }
 
 // alterWork is the slow part of ALTER TABLE.
@@ -96,18 +97,18 @@ func (rs *replicaSession) sendAhead(q *aheadRequest) {
 	rs.followers.Send(text)
 }
 
-// askAhead returns late, which may be nil, if the time is up.
-func (rs *replicaSession) askAhead(q *aheadRequest, atMost time.Duration, late error, state string) error {
+func (rs *replicaSession) askAhead(q *aheadRequest, atMost time.Duration, state string) error {
 	s := rs.session
 	s.setWaitState(state)
 	defer s.setWaitState("")
-	switch rs.sendAhead(q); {
-	case rs.followers.Await(atMost, s.evalSession.Killed):
-		return nil
+	rs.sendAhead(q)
+	switch blocked := rs.followers.Await(atMost, s.evalSession.Killed); {
 	case isClosed(s.evalSession.Killed):
 		return disk.ErrKilled
+	case blocked && q.Fence != "" && q.Wait < fenceWaitMax:
+		return errno.New(errno.LockWaitTimeout)
 	}
-	return late
+	return nil
 }
 
 // endAhead is called when the statement's entry is committed, or there will be none.
@@ -134,7 +135,7 @@ func (s *Session) shareWork(source *planner.Source, create, step *definitionStep
 	q, began := &aheadRequest{Work: &alterWork{Digest: s.server.tableDigest(source.Schema, source.Name), Create: create, Step: *step}}, time.Now()
 	rs.sendAhead(q)
 	return func() error { // the second request reaches a follower that has restarted, and has the others catch up with their indexes
-		return rs.askAhead(q, workWaitMin+workWaitFactor*time.Since(began), nil, "Waiting for replicas to alter the table")
+		return rs.askAhead(q, workWaitMin+workWaitFactor*time.Since(began), "Waiting for replicas to alter the table")
 	}
 }
 
@@ -148,11 +149,11 @@ func (s *Session) withFence(schema, name string, lock func() error) error {
 	if _, err := s.server.tables.ResolveName(schema, name); err != nil { // it has no readers
 		return lock()
 	}
-	atMost, late := fenceWaitMax, error(nil)
+	q.Wait = fenceWaitMax
 	if own := s.variables.TableLockWait; own < blockedChecksMax*blockedCheckInterval { // it gives up before readers are ended
-		atMost, late = own, errno.New(errno.LockWaitTimeout)
+		q.Wait = own
 	}
-	fence := func() error { return rs.askAhead(q, atMost, late, "Waiting for table metadata lock on replicas") }
+	fence := func() error { return rs.askAhead(q, fenceWaitMax, "Waiting for table metadata lock on replicas") }
 	if err := fence(); err != nil {
 		return err
 	}

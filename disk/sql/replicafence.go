@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 )
 
@@ -30,7 +31,7 @@ type leaderStatement struct {
 
 // ServeLeader executes the requests that one statement passes to Followers.Send, and calls answer after each. ctx ends
 // when the statement does, or the connection to its leader.
-func (r *Replica) ServeLeader(ctx context.Context, requests <-chan []byte, answer func()) {
+func (r *Replica) ServeLeader(ctx context.Context, requests <-chan []byte, answer func(blocked bool)) {
 	l := &leaderStatement{replica: r}
 	defer l.end()
 	for {
@@ -50,10 +51,8 @@ func (r *Replica) ServeLeader(ctx context.Context, requests <-chan []byte, answe
 			}
 			if q.Work != nil {
 				l.prepare(ctx, q.Work)
-			} else {
-				l.fence(ctx, q.Fence)
 			}
-			answer()
+			answer(q.Fence != "" && l.fence(ctx, q.Fence, q.Wait))
 		}
 	}
 }
@@ -69,20 +68,22 @@ func (l *leaderStatement) prepare(ctx context.Context, w *alterWork) {
 }
 
 // fence waits until a table has no readers, and keeps new ones out. If it fails, the entry waits for them.
-func (l *leaderStatement) fence(ctx context.Context, key string) {
+func (l *leaderStatement) fence(ctx context.Context, key string, wait time.Duration) (timedOut bool) {
 	if l.fencer == nil {
 		f, err := l.replica.connectFollower(nil)
 		if err != nil {
-			return
+			return false
 		}
-		l.fencer, f.locks.owner.Fence, f.variables.TableLockWait = f, true, fenceWaitMax
+		l.fencer, f.locks.owner.Fence = f, true
 	}
 	f := l.fencer
+	f.variables.TableLockWait = wait
 	defer l.replica.watchBlockers()()
-	f.runAsStatement(fenceText, func() error {
+	err := f.runAsStatement(fenceText, func() error {
 		defer context.AfterFunc(ctx, f.Interrupt)()
 		return f.locks.manager.Acquire(&f.locks.owner, key, mdl.Exclusive, &l.fences)
 	})
+	return err != nil && toMySQLError(err).Code == errno.LockWaitTimeout
 }
 
 func (l *leaderStatement) removeFences() {
