@@ -71,8 +71,8 @@ func (f *Context) evalNumber(e Expression, in values.Class) values.Value {
 	return AsTemporal(f.EvalForParsing(e), e.Type())
 }
 
-// AsTemporal converts a string back to a date or time, in whole seconds, if its type says that it is one. Some
-// functions, such as COALESCE and ADDTIME, return those as strings. Other values stay as they are.
+// AsTemporal converts a string back to a date or time, if its type says that it is one. Some functions, such as COALESCE
+// and ADDTIME, return those as strings. Other values stay as they are.
 func AsTemporal(v values.Value, t *values.Type) values.Value {
 	if v.Kind != values.String || !t.IsTemporal() {
 		return v
@@ -87,7 +87,12 @@ func AsTemporal(v values.Value, t *values.Type) values.Value {
 	if kind == values.Null {
 		return v
 	}
-	m.Micros = 0
+	if kind == values.Date {
+		kind = t.TemporalKind()
+	}
+	if m.Micros != 0 && kind != values.Date {
+		return values.OfFractional(kind, m, disk.FractionMax)
+	}
 	return values.OfTemporal(kind, &m)
 }
 

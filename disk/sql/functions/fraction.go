@@ -229,10 +229,10 @@ func fromFractionalUnixtime(c *Call, f *eval.Context) values.Value {
 	return values.OfClock(time.UnixMicro(micros).In(f.Session.Zone), values.DateTime, c.typ.Fraction)
 }
 
-// inheritIntervalFraction sets the type of x + INTERVAL if x has fractional digits.
+// inheritIntervalFraction sets the type of x + INTERVAL if x has fractional digits or is a TIME.
 func (c *Call) inheritIntervalFraction() {
 	x := c.argType(0)
-	if x.Fraction == 0 {
+	if x.Fraction == 0 && x.Column != disk.TypeTime {
 		return
 	}
 	digits := x.Fraction
@@ -242,7 +242,9 @@ func (c *Call) inheritIntervalFraction() {
 	case c.Unit == ast.UnitMicrosecond, len(parts) > 0 && parts[len(parts)-1] == 1 && c.Unit != ast.UnitYearMonth:
 		digits = disk.FractionMax
 	}
-	c.typ.SetFraction(resultColumn(x.HasDate()), digits)
+	if digits > 0 {
+		c.typ.SetFraction(resultColumn(x.HasDate()), digits)
+	}
 }
 
 // evalAmount evaluates the amount of an INTERVAL. Seconds keep their fraction only beside a fractional time.

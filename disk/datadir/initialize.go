@@ -1,0 +1,95 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/innodb"
+)
+
+// InitializeFile marks a directory whose accounts have yet to be created. Open writes it into a new directory, so that
+// an interrupted first start can be told from lost grant tables. An operator may write it to replace those.
+const InitializeFile = "panda-initialize"
+
+// usedFiles matches the files that show that a server has used a directory.
+var usedFiles = regexp.MustCompile(`(?i)^(ibdata\d+|ib_logfile\d+|master\.info|.*\.\d{6,})$`)
+
+// initialize creates InnoDB's files where that loses nothing, and marks a new directory.
+func (d *Dir) initialize() error {
+	if system, err := innodb.SystemFiles(d.disk); err != nil || len(system) > 0 {
+		return err
+	}
+	files, err := d.disk.List(".")
+	if err != nil {
+		return err
+	}
+	schemas, err := d.SchemaNames()
+	if err != nil {
+		return err
+	}
+	usedByServer := slices.ContainsFunc(files, func(f fs.FileInfo) bool { return usedFiles.MatchString(f.Name()) })
+	accounts, _ := d.disk.List("mysql")
+	isNew := !usedByServer && len(accounts) == 0
+	for _, s := range schemas {
+		tables, err := d.TablesOf(s)
+		if err != nil && (usedByServer || !errors.Is(err, fs.ErrPermission)) { // else it may be no database
+			return err
+		}
+		isNew = isNew && err == nil && len(tables) == 0
+		if err := d.checkNoInnoDB(tables); err != nil {
+			return err
+		}
+	}
+	if isNew {
+		if err := d.touch(InitializeFile); err != nil {
+			return err
+		}
+	}
+	return innodb.Bootstrap(d.disk, d.logSize())
+}
+
+func (d *Dir) checkNoInnoDB(tables []Name) error {
+	for _, n := range tables {
+		t, err := d.Definition(n)
+		if errors.Is(err, fs.ErrPermission) {
+			return err
+		}
+		if err == nil && t.Transactional() {
+			return fmt.Errorf("ibdata1 is missing or empty, but there are InnoDB tables, such as %s; put the file back, or restore a backup", n)
+		}
+	}
+	return nil
+}
+
+func (d *Dir) logSize() innodb.LogSize {
+	return innodb.LogSize{Files: d.o.LogFiles, FileBytes: d.o.LogFileBytes}
+}
+
+// touch creates an empty file durably.
+func (d *Dir) touch(name string) error {
+	f, err := d.disk.Open(name, dio.Create)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Close(), d.disk.SyncFolder(path.Dir(name)))
+}
+
+// NeedsAccounts reports whether the directory has an InitializeFile.
+func (d *Dir) NeedsAccounts() bool { return d.exists(InitializeFile) }
+
+// AccountsCreated makes the grant tables durable, and removes the InitializeFile.
+func (d *Dir) AccountsCreated() error {
+	err := d.myisam.Sync()
+	if err == nil {
+		err = d.disk.Remove(InitializeFile)
+	}
+	if err == nil {
+		err = d.disk.SyncFolder(".")
+	}
+	return err
+}

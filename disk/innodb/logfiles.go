@@ -1,0 +1,92 @@
+package innodb
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/innodb/redo"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+	"github.com/pandabeardb/panda/disk/innodb/undo"
+)
+
+// InUseFile exists from a start until a clean shutdown. MySQL's formats say that only in the redo log, so without it a
+// log that was removed after a crash could not be told from one that was removed safely.
+const InUseFile = "panda-in-use"
+
+// markInUse creates the InUseFile. A full disk must not stop the start.
+func markInUse(folder dio.FS) error {
+	f, err := folder.Open(InUseFile, dio.New)
+	if err == nil {
+		err = errors.Join(f.Close(), folder.SyncFolder("."))
+	}
+	if errors.Is(err, fs.ErrExist) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return nil
+	}
+	return err
+}
+
+func unmarkInUse(folder dio.FS) error {
+	err := folder.Remove(InUseFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return errors.Join(err, folder.SyncFolder("."))
+}
+
+var errLogLost = errors.New("ib_logfile0 is missing, and the server did not shut down cleanly, so commits would be lost; put the redo log back, or restore a backup")
+
+// replaceRemovedLog creates a new redo log if the old one was removed after a clean shutdown, which is how MySQL 5.5
+// changes its size.
+func replaceRemovedLog(folder dio.FS, names []string, size LogSize) error {
+	files, err := folder.List(".")
+	has := func(name string) bool {
+		return slices.ContainsFunc(files, func(f fs.FileInfo) bool { return f.Name() == name })
+	}
+	switch {
+	case err != nil || has(redo.FirstFile):
+		return err
+	case has(InUseFile) || has(tablespace.LargeName):
+		return errLogLost
+	}
+	system, err := tablespace.Open(buffer.New(0), folder, names, dio.ReadOnly, false)
+	if err != nil {
+		return err
+	}
+	defer system.Close()
+	if err := system.CheckClean(folder, undo.IsOurs); err != nil {
+		return err
+	}
+	flushed, err := system.FlushLSN()
+	if err != nil {
+		return err
+	}
+	return redo.Create(folder, size, flushed)
+}
+
+// checkSkippedSpaces fails if the redo log has changes for a table whose file is missing or has lost its first page.
+// Recovery would discard them, and the file could not be put back afterwards.
+func checkSkippedSpaces(folder dio.FS, names []string, skipped []uint32) error {
+	system, err := tablespace.Open(buffer.New(0), folder, names, dio.ReadOnly, false)
+	if err != nil {
+		return err
+	}
+	defer system.Close()
+	tables, err := readDictionary(system)
+	for name, entry := range tables {
+		if !slices.Contains(skipped, entry.space) {
+			continue
+		}
+		table, _, _ := strings.Cut(name, "#P#")
+		if f, err := folder.Open(table+".frm", dio.ReadOnly); err == nil {
+			f.Close()
+			return fmt.Errorf("%s.ibd is missing or damaged, and the redo log has changes for it; put the file back, or remove %s.frm to give up the table", name, table)
+		}
+	}
+	return err
+}

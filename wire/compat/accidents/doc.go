@@ -1,0 +1,13 @@
+// Package accidents contains only tests. They damage one file of a node at a time, start panda, and require right
+// data or a clear refusal.
+//
+// The files are those of a stopped node, a killed node, a cluster's node and a backup. Each is removed, emptied,
+// truncated, overwritten at its start or in its content, or made unreadable. Then
+//
+//   - a node that starts must refuse a login without the password, and answer each probe as before or with an error;
+//   - a node that refuses must name a cause, add and remove no file, and serve everything once the file is back.
+//
+// Some formats cannot show some damage. undetectable lists those by name, and docs/mysql-files.md tells the operator.
+//
+// The gate tries a fixed sample, and PANDA_TEST=long every combination.
+package accidents
