@@ -78,6 +78,9 @@ type Ring struct {
 
 // Open returns a Ring, or the reason why this process cannot have one.
 func Open() (*Ring, error) {
+	if err := checkFilter(); err != nil {
+		return nil, err
+	}
 	p := params{flags: setupSubmitAll}
 	fd, _, e := syscall.Syscall(unix.SYS_IO_URING_SETUP, Entries, uintptr(unsafe.Pointer(&p)), 0)
 	if e == unix.EINVAL {
