@@ -14,6 +14,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/recorder"
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -106,6 +107,11 @@ func (c *Config) openBinaryLog(tables *sql.Server, log *slog.Logger) error {
 		return nil
 	}
 	files := c.binaryLogFiles()
+	folders := files.Folder
+	files.Folder = func(dir string) (dio.FS, error) {
+		folder, err := folders(dir)
+		return dio.WatchSyncs(folder, exitOnFailure(log)), err
+	}
 	if c.binlog.name == "" && c.PIDFile == "" {
 		c.warn("--log-bin has no value, so the log is named after the host, and slaves lose their place when that changes; use --log-bin=%s", path.Base(files.Base))
 	}
@@ -113,10 +119,11 @@ func (c *Config) openBinaryLog(tables *sql.Server, log *slog.Logger) error {
 	if tables.Variables().Number("lower_case_table_names") == 1 {
 		filter = recorder.Filter{Do: lowerAll(filter.Do), Ignore: lowerAll(filter.Ignore)}
 	}
-	err := tables.OpenBinaryLog(sql.BinaryLogOptions{
+	options := sql.BinaryLogOptions{
 		Files: files, Filter: filter, RowEventBytes: cmp.Or(c.binlog.rowEventBytes, rowEventBytesDefault), ShowPasswords: c.isSet("show_slave_auth_info"),
 		Warn: func(text string) { log.Warn("[mysql] " + text) },
-	})
+	}
+	err := withReserve(files, func() error { return tables.OpenBinaryLog(options) })
 	if errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("the binary log %s cannot be opened; its directory must exist: %w", files.Base, err)
 	}

@@ -110,7 +110,7 @@ func (c *Config) describeDirectory(dir *datadir.Dir, g *variables.Global) error 
 	var err error
 	for name, have := range map[string]int64{"innodb_log_file_size": logBytes, "innodb_log_files_in_group": logFiles} {
 		if want := c.number(name); want != 0 && want != have && logFiles > 0 {
-			c.warn("%s=%d is ignored: the redo log keeps the size that it was created with, %d files of %d bytes", dashed(name), want, logFiles, logBytes)
+			c.warn("%s=%d is ignored: the redo log has %d files of %d bytes; to change that, stop the server cleanly and remove ib_logfile*", dashed(name), want, logFiles, logBytes)
 		}
 		err = errors.Join(err, g.Configure(name, strconv.FormatInt(have, 10)))
 	}

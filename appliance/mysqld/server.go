@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strconv"
 	"sync/atomic"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/slave"
@@ -50,7 +52,9 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 			err = errors.Join(err, m.Close())
 		}
 	}()
-	if m.dir, err = datadir.Open(c.DataDir, c.directoryOptions()); err != nil {
+	directory := c.directoryOptions()
+	directory.Failed = exitOnFailure(log)
+	if m.dir, err = datadir.Open(c.DataDir, directory); err != nil {
 		return m, err
 	}
 	if err := m.assemble(c, others, log, stop); err != nil {
@@ -87,6 +91,15 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	return m, err
 }
 
+// exitOnFailure returns what ends the process after a failed sync. Clients then lose their connections, which tells
+// them that the outcome is unknown; an error would make them repeat a commit that recovery may keep.
+func exitOnFailure(log *slog.Logger) func(error) {
+	return func(err error) {
+		log.Error("[mysql] exiting, because the disk did not store a change; check the disk, and the next start recovers", "error", err)
+		os.Exit(config.ExitFailure)
+	}
+}
+
 // assemble opens the SQL engine on the open directory, and applies the options.
 func (m *Server) assemble(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) error {
 	tables, err := sql.Open(m.dir)
@@ -112,17 +125,27 @@ func (m *Server) assemble(c *Config, others *virtual.Schema, log *slog.Logger, s
 		return err
 	}
 	if !c.OpenToAll {
-		switch err := tables.OpenAccounts(); {
-		case errors.Is(err, sql.ErrAccountsNotPersisted):
-			c.Warnings = append(c.Warnings, err.Error()+"; there is only root")
-		case err != nil:
-			return fmt.Errorf("the accounts of the mysql schema cannot be read: %w", err)
+		if err := m.openAccounts(); err != nil {
+			return err
 		}
 	}
 	for _, name := range c.binlog.plugins {
 		v.SetInstalled(name, true)
 	}
 	m.limitOpenFiles()
+	return nil
+}
+
+// openAccounts loads the grant tables, and creates them only in a new directory.
+func (m *Server) openAccounts() error {
+	isNew := m.dir.NeedsAccounts()
+	if err := m.engine.OpenAccounts(isNew); err != nil {
+		return fmt.Errorf("the mysql database cannot be read: %w. Check its files and their owner, or put them back. skip-grant-tables starts the server for a repair. "+
+			"If mysql.user is lost, create the empty file %s in the data directory, and the next start creates root without a password", err, datadir.InitializeFile)
+	}
+	if isNew {
+		return m.dir.AccountsCreated()
+	}
 	return nil
 }
 

@@ -104,7 +104,7 @@ func (c *testCluster) birth(folder string, shard int) error {
 	}
 	server, err := sql.Open(dir)
 	if err == nil {
-		err = errors.Join(server.Variables().Configure("innodb_flush_log_at_trx_commit", "0"), server.OpenAccounts())
+		err = errors.Join(server.Variables().Configure("innodb_flush_log_at_trx_commit", "0"), server.OpenAccounts(true))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

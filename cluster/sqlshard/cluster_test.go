@@ -122,7 +122,7 @@ func (c *cluster) await(what string, done func() bool) {
 func assemble(dir *datadir.Dir) (*sql.Server, func(), error) {
 	s, err := sql.Open(dir)
 	if err == nil {
-		err = errors.Join(s.OpenAccounts(), s.Variables().Configure("expire_logs_days", "0")) // simulated files have no dates
+		err = errors.Join(s.OpenAccounts(true), s.Variables().Configure("expire_logs_days", "0")) // simulated files have no dates
 	}
 	return s, nil, err
 }

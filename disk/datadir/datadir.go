@@ -53,10 +53,13 @@ type Options struct {
 	// several goroutines at once.
 	Force   bool
 	Damaged func(error)
-	// Write allows changes, and locks the files as a server does. The previous server must have been stopped. Missing
-	// parts of a data directory are created.
+	// Write allows changes, and locks the files as a server does. The previous server must have been stopped. A new
+	// directory is initialized.
 	Write bool
-	// LogFiles and LogFileBytes size the redo log of a new directory; 0: MySQL's default.
+	// Failed, unless nil, is called when a sync has failed or InnoDB needs recovery, before any caller gets the error. The
+	// outcome of a commit is then unknown, so a server exits.
+	Failed func(error)
+	// LogFiles and LogFileBytes size a new redo log; 0: MySQL's default.
 	LogFiles     int
 	LogFileBytes int64
 	// SyncKeepsName says that syncing a new file also makes its name durable. Open finds that out by itself.
@@ -78,7 +81,7 @@ func Open(path string, o Options) (*Dir, error) {
 	folder, err := dio.ReadOnlyFolder(path)
 	if err == nil && o.Write {
 		folder, err = dio.Folder(path)
-		o.Force = false
+		folder, o.Force = withOwner(folder, path), false
 	}
 	if err != nil {
 		return nil, err
@@ -103,11 +106,18 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if !o.Write {
 		folder = &caseFoldingFS{FS: folder}
 	}
+	if o.Failed != nil {
+		folder = dio.WatchSyncs(folder, o.Failed)
+	}
 	snapshots := newSnapshotFS(folder)
 	descriptors := newDescriptorCache(snapshots)
 	folder = descriptors
 	d := &Dir{path: path, disk: folder, descriptors: descriptors, snapshots: snapshots, o: o}
 	d.syncKeepsName = o.SyncKeepsName || path != "" && syncKeepsName(path)
+	names, err := d.listFRMFiles(".")
+	if err != nil {
+		return nil, err
+	}
 	if o.Write && !o.Replica && d.exists(ReplicaFile) {
 		return nil, ErrReplica
 	}
@@ -117,10 +127,9 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	} else if d.pool = buffer.New(o.PoolBytes); o.Write {
 		memlimit.PlanCache(int64(d.pool.Pages()) * buffer.PageSize)
 	}
-	names, err := d.listFRMFiles(".")
 	d.singleSchema = len(names) > 0 && !d.exists("mysql/db.frm") // in a whole directory, nobody asks for what lies there
-	if err == nil && o.Write && !d.singleSchema {
-		err = innodb.Bootstrap(folder, innodb.LogSize{Files: o.LogFiles, FileBytes: o.LogFileBytes})
+	if o.Write && !d.singleSchema {
+		err = d.initialize()
 	}
 	if err == nil && path != "" {
 		err = d.lockAll()
@@ -131,13 +140,13 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	}
 	d.innodb = sync.OnceValues(func() (*innodb.Engine, error) {
 		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, Budget: shared,
-			NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
+			LogSize: d.logSize(), Failed: o.Failed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
 			err = errors.Join(d.recoverDDL(e), d.settleAll(e))
 		}
 		return e, err
 	})
-	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write})
+	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, Replayed: o.Replica})
 	d.archive = archive.New(folder, o.Write)
 	d.csv = csv.New(folder, o.Write, o.Damaged)
 	if o.Write { // what a crash has left is settled before anybody looks

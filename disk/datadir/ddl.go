@@ -16,10 +16,7 @@ import (
 )
 
 // A Schema is a database.
-type Schema struct {
-	Name      string
-	Collation uint16 // default for its tables; 0 if unspecified
-}
+type Schema struct{ Name string }
 
 const schemaFile = "db.opt"
 
@@ -30,14 +27,9 @@ func (d *Dir) Schemas() (schemas []Schema, err error) {
 		return nil, err
 	}
 	for _, f := range folders {
-		if !isDirectory(d.path, f) {
-			continue
+		if isDirectory(d.path, f) && !isForeignFile(f.Name()) {
+			schemas = append(schemas, Schema{collation.TableName(f.Name())})
 		}
-		id, err := d.SchemaCollation(Name{Path: f.Name() + "/"})
-		if err != nil {
-			return nil, err
-		}
-		schemas = append(schemas, Schema{collation.TableName(f.Name()), id})
 	}
 	return schemas, nil
 }

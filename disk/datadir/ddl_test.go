@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/innodb"
 )
 
 // defineAtRandom makes, renames, replaces and drops tables until the disk fails. They have so many
@@ -144,9 +145,14 @@ func checkDefinitions(m *diotest.FS) error {
 	}
 	files, err := m.List(".")
 	for _, f := range files {
-		if strings.HasPrefix(f.Name(), "panda-") {
+		if isLeftover(f.Name()) {
 			err = errors.Join(err, fmt.Errorf("%s is still there", f.Name()))
 		}
 	}
 	return errors.Join(err, d.Close())
+}
+
+// isLeftover reports whether a file of an open directory belongs to an operation that should have ended.
+func isLeftover(name string) bool {
+	return strings.HasPrefix(name, "panda-") && name != InitializeFile && name != innodb.InUseFile
 }

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio"
@@ -76,7 +77,11 @@ func (d *Dir) renameDurably(from, to string) error {
 	return err
 }
 
+// exists also counts a file that cannot be opened just now, so that the caller fails on it instead of replacing it.
 func (d *Dir) exists(name string) bool {
 	f, err := d.disk.Open(name, dio.ReadOnly)
-	return err == nil && f.Close() == nil
+	if err == nil {
+		f.Close()
+	}
+	return err == nil || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }

@@ -6,6 +6,7 @@
 // directory of table files copied from elsewhere. A Name holds both a table's SQL name and the
 // path of its files.
 //
+//   - initialize.go, ownerfs.go: a new directory, and the owner of new files
 //   - ddl.go: creating, dropping, renaming and truncating tables
 //   - pending.go, ddllog.go, exchange.go, partition.go: crash-safe DDL and its recovery
 //   - transaction.go: one transaction across several engines

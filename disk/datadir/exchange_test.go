@@ -87,7 +87,7 @@ func leftOf(d *Dir) string {
 			return err.Error()
 		}
 		for _, f := range files {
-			if name := f.Name(); strings.HasPrefix(name, "panda-") || folder == "s" && name != schemaFile && !strings.HasPrefix(name, "t.") && !strings.HasPrefix(name, "t#P#") {
+			if name := f.Name(); isLeftover(name) || folder == "s" && name != schemaFile && !strings.HasPrefix(name, "t.") && !strings.HasPrefix(name, "t#P#") {
 				return name
 			}
 		}

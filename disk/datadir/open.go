@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -54,6 +55,8 @@ func (d *Dir) myisamOpenError(t *disk.Table, err error) error {
 	case !d.o.Write:
 	case errors.Is(err, myisam.ErrFormat):
 		return errno.BadIndexFile(t.Name)
+	case errors.Is(err, myisam.ErrRowsLost):
+		return errno.RowsLost(t.Name)
 	case !errors.Is(err, fs.ErrNotExist):
 	case errors.As(err, &at) && strings.HasSuffix(at.Path, ".MYD"):
 		return errno.FileMissing(errno.DataFileNotFound, t.Path+".MYD")
@@ -164,11 +167,19 @@ func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
 	return triggers, nil
 }
 
+// wholeSchemaFile matches a db.opt that is intact, although it may name no collation or an unknown one.
+var wholeSchemaFile = regexp.MustCompile(`(?m)^default-collation=\w+\r?\n|\Adefault-character-set=\w+\s*\n\z`)
+
 // SchemaCollation returns the default collation of a table's database, or 0 if it is unspecified.
 func (d *Dir) SchemaCollation(n Name) (uint16, error) {
-	data, err := d.readFile(path.Join(path.Dir(n.Path), "db.opt"))
+	name := path.Join(path.Dir(n.Path), schemaFile)
+	data, err := d.readFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
-	return frm.ParseSchema(data), err
+	id := frm.ParseSchema(data)
+	if err == nil && id == 0 && d.o.Write && !wholeSchemaFile.Match(data) {
+		err = fmt.Errorf("%s is damaged; ALTER DATABASE with the right CHARACTER SET and COLLATE replaces it", name)
+	}
+	return id, err
 }

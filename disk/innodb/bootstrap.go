@@ -24,7 +24,7 @@ func Bootstrap(folder dio.FS, log LogSize) error {
 	if names, err := SystemFiles(folder); err != nil || len(names) > 0 {
 		return err
 	}
-	if err := redo.Create(folder, log); err != nil {
+	if err := redo.Create(folder, log, page.FirstLSN); err != nil {
 		return err
 	}
 	name := systemName + unfinished

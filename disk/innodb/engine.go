@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 	"regexp"
@@ -69,6 +70,10 @@ type Options struct {
 	Budget *Budget
 	// SyncKeepsName says that syncing a new file makes its name durable too, so that its folder need not be synced.
 	SyncKeepsName bool
+	// LogSize is that of a redo log which replaces a removed one.
+	LogSize LogSize
+	// Failed, unless nil, is called when a change fails in a way that only recovery can settle.
+	Failed func(error)
 	// NoPageCleaner leaves the writing of dirty pages to the transactions, which makes a simulated disk deterministic.
 	NoPageCleaner bool
 }
@@ -88,10 +93,7 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
 	}
 	crashed := false
 	if o.Write {
-		if err = tablespace.RecoverLarge(folder, names); err == nil {
-			crashed, err = tablespace.RecoverLog(folder, names)
-		}
-		if err != nil {
+		if crashed, err = recoverFiles(folder, names, o.LogSize); err != nil {
 			return nil, err
 		}
 	}
@@ -109,10 +111,11 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
 	if err == nil && o.Write {
 		var s *store
 		if s, err = openStore(e, folder); err == nil {
-			e.store, s.MaxBytes, s.cleaner.stopped = s, o.ChangesBytes, o.NoPageCleaner
+			e.store, s.MaxBytes, s.cleaner.stopped, s.onFailure = s, o.ChangesBytes, o.NoPageCleaner, o.Failed
 			if s.keepsChangesInMemory.Store(o.Replicated); o.Budget != nil {
 				o.Budget.join(s)
 			}
+			err = markInUse(folder)
 		}
 	}
 	if err == nil && crashed {
@@ -133,6 +136,21 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
 		return nil, err
 	}
 	return e, nil
+}
+
+// recoverFiles brings the files to the state of a clean shutdown. crashed reports that they were not in it.
+func recoverFiles(folder dio.FS, names []string, size LogSize) (crashed bool, err error) {
+	if err = replaceRemovedLog(folder, names, size); err == nil {
+		err = tablespace.RecoverLarge(folder, names)
+	}
+	if err != nil {
+		return false, err
+	}
+	crashed, err = tablespace.RecoverLog(folder, names, func(skipped []uint32) error { return checkSkippedSpaces(folder, names, skipped) })
+	if errors.Is(err, io.EOF) {
+		err = fmt.Errorf("%s is cut short; put the whole file back, or restore a backup", names[len(names)-1])
+	}
+	return crashed, err
 }
 
 // Unclean returns the error that was ignored because of Options.Damaged: the reason why rows may be missing, stale

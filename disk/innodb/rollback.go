@@ -34,6 +34,7 @@ func (t *Transaction) undoSpilled(to int) error {
 		defer t.store.writing.Unlock()
 		if t.store.fatal == nil {
 			t.store.fatal = errors.Join(errRollbackFailed, err)
+			t.store.reportFailure()
 		}
 	}
 	return err

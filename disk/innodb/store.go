@@ -32,8 +32,9 @@ type store struct {
 	diffPagesMax int    // pages per commit that are logged as differences
 	extentsMax   int    // extents that a mini-transaction frees
 	group        redo.Group
-	spareMtr     *mtr  // the last mini-transaction, whose memory the next one uses
-	fatal        error // a durable commit could not be applied: no more writes
+	spareMtr     *mtr        // the last mini-transaction, whose memory the next one uses
+	fatal        error       // a durable commit could not be applied: no more writes
+	onFailure    func(error) // Options.Failed
 
 	rollbackSegment      uint32 // its page
 	history              undoHistory
@@ -116,6 +117,9 @@ func (s *store) commitPages(w *mtr, shown func()) (err error) {
 	defer func() {
 		if errors.Is(err, errNeedsRecovery) {
 			s.fatal = err
+		}
+		if err != nil {
+			s.reportFailure()
 		}
 	}()
 	if err = w.packPages(); err != nil {
@@ -242,7 +246,7 @@ func (s *store) publishPages(places []tablespace.PageID, drafts map[tablespace.P
 	return nil
 }
 
-var errNeedsRecovery = errors.New("what was committed is in the log only: the server has to be started anew")
+var errNeedsRecovery = errors.New("a commit is only in the redo log; restart the server to recover it")
 
 // Failed returns the error that prevents all changes until a restart, or nil. Only recovery can determine whether
 // the last DDL statement committed.
@@ -253,6 +257,13 @@ func (e *Engine) Failed() error {
 	e.store.writing.Lock()
 	defer e.store.writing.Unlock()
 	return errors.Join(e.store.fatal, e.store.log.Failed())
+}
+
+// reportFailure calls Options.Failed if no change is possible any more. The caller holds store.writing.
+func (s *store) reportFailure() {
+	if err := errors.Join(s.fatal, s.log.Failed()); err != nil && s.onFailure != nil {
+		s.onFailure(err)
+	}
 }
 
 // stopBackground ends purging and page cleaning in the background.
@@ -277,6 +288,9 @@ func (s *store) close() error {
 	err := s.checkpoint()
 	if err == nil {
 		err = tablespace.MarkClean(s.engine.system.Files, s.log.LSN())
+	}
+	if err == nil {
+		err = unmarkInUse(s.engine.disk)
 	}
 	return errors.Join(err, s.log.Close())
 }

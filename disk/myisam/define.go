@@ -1,7 +1,6 @@
 package myisam
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -101,12 +100,14 @@ func (e *Engine) Truncate(t *disk.Table) error {
 	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)))
 }
 
-// mark says in a table's index file that somebody has it open.
+// mark says in a table's index file that it is open and has no rows, so that the repair after a crash misses none.
 func (e *Engine) mark(name string, h *Header) error {
 	f, err := e.disk.Open(name, 0)
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteAt(binary.BigEndian.AppendUint16(nil, uint16(h.State.OpenCount+1)), stateAt)
+	state := h.State
+	state.OpenCount, state.Records = state.OpenCount+1, 0
+	_, err = f.WriteAt(state.appendState(nil), stateAt)
 	return errors.Join(err, f.Sync(), f.Close())
 }

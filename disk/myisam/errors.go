@@ -18,6 +18,8 @@ var (
 	ErrChecksum = errors.New("the row is damaged: its checksum is wrong")
 	// ErrOpen: the server that had the table was not stopped cleanly.
 	ErrOpen = errors.New("the table was not closed properly")
+	// ErrRowsLost: a repair after a crash would drop rows.
+	ErrRowsLost = errors.New("a repair would lose rows")
 	// ErrInUse: somebody has the table open.
 	ErrInUse = errors.New("the table is in use")
 )

@@ -29,7 +29,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	if whole {
 		err = e.closeProperly(name, h)
 	} else {
-		err = e.repair(t)
+		err = e.repair(t, &h.State)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: it was not closed properly, and cannot be repaired: %w", t, err)
@@ -46,19 +46,26 @@ func (e *Engine) closeProperly(name string, h *Header) error {
 	return errors.Join(err, f.Close())
 }
 
-// repair copies what can be read of a table into new files, which then take the old ones' place.
-func (e *Engine) repair(t *disk.Table) error {
+// repair copies the readable rows of a table into new files, which replace the old ones. A crash can tear one row. If
+// more of the expected ones are unreadable, it changes nothing and returns ErrRowsLost.
+func (e *Engine) repair(t *disk.Table, expected *State) error {
+	data, size, err := e.open(t.Path+".MYD", dio.ReadOnly)
+	if err != nil {
+		return err
+	}
+	data.Close()
 	copied := *t
 	copied.Path = t.Path + "#repaired"
 	if err := e.emptyLike(t.Path+".MYI", &copied); err != nil {
 		return err
 	}
-	all := &Engine{disk: e.disk, damaged: func(error) {}}
+	damaged := size < expected.DataBytes
+	all := &Engine{disk: e.disk, damaged: func(error) { damaged = true }}
 	source, err := all.Open(t)
 	if err != nil {
 		return errors.Join(err, e.Drop(&copied))
 	}
-	_, err = e.exchange(source, &copied)
+	_, err = e.exchange(source, &copied, func(rows int64) bool { return !damaged || e.replayed || rows+1 >= expected.Records })
 	return err
 }
 
@@ -76,13 +83,16 @@ func (e *Engine) Rebuild(t *disk.Table) (rows int64, err error) {
 	if err != nil {
 		return 0, errors.Join(err, e.Drop(&copied))
 	}
-	return e.exchange(source, &copied)
+	return e.exchange(source, &copied, func(int64) bool { return true })
 }
 
 // exchange fills new files with a table's rows, and puts them in the place of its own: first the data, so that an end
 // between the two is seen.
-func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table) (rows int64, err error) {
-	if rows, err = e.copyRows(source, copied); err != nil {
+func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, enough func(rows int64) bool) (rows int64, err error) {
+	if rows, err = e.copyRows(source, copied); err == nil && !enough(rows) {
+		err = ErrRowsLost
+	}
+	if err != nil {
 		return 0, errors.Join(err, e.Drop(copied))
 	}
 	at := source.Table().Path

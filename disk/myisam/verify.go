@@ -134,5 +134,5 @@ func (e *Engine) Repair(t *disk.Table) error {
 	case h.Options&optionCompress != 0:
 		return ErrPacked
 	}
-	return e.repair(t)
+	return e.repair(t, &State{})
 }

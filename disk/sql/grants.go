@@ -2,7 +2,6 @@ package sql
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"sync/atomic"
 
@@ -18,24 +17,32 @@ import (
 type accountState struct {
 	accounts atomic.Pointer[accounts.Accounts] // nil: privileges are not checked
 	usage    accounts.UsageTracker
+
+	programsErr error // why routines, events or plugins could not be loaded; only a server without accounts may start then
 }
 
 // mysqlSchema is the database that holds the grant tables and the other system tables.
 const mysqlSchema = "mysql"
 
-// ErrAccountsNotPersisted means that the mysql schema could not be created, so only root exists, in memory.
-var ErrAccountsNotPersisted = errors.New("accounts cannot be kept")
-
-// OpenAccounts loads the grant tables, creating the mysql schema if it is missing. Until then no privileges are
-// checked.
-func (s *Server) OpenAccounts() error {
-	if _, err := s.tables.Open(mysqlSchema, "user"); err != nil {
-		if err := s.withInternalSession(createSystemSchema); err != nil {
-			s.accounts.Store(accounts.Initial())
-			return fmt.Errorf("%w: %w", ErrAccountsNotPersisted, err)
+// OpenAccounts loads the grant tables. If create is set and there is no account, it first creates the mysql schema with
+// root. Until then no privileges are checked.
+func (s *Server) OpenAccounts(create bool) error {
+	if create {
+		if err := s.withInternalSession(createMissingAccounts); err != nil {
+			return err
 		}
 	}
-	return s.loadAccounts(nil)
+	return errors.Join(s.loadAccounts(nil), s.programsErr)
+}
+
+// createMissingAccounts creates the mysql schema, unless it has an account.
+func createMissingAccounts(own *Session) error {
+	var users results.Collector
+	err := own.Run([]byte("SELECT 1 FROM mysql.user LIMIT 1"), &users)
+	if err == nil && len(users.Rows) == 0 || errno.IsNoSuchTable(err) {
+		return createSystemSchema(own)
+	}
+	return err
 }
 
 func createSystemSchema(own *Session) error {
@@ -90,8 +97,8 @@ type grantTableReader struct{ *Session }
 func (t grantTableReader) Rows(table string, each func(names []string, row []values.Value) error) error {
 	var c results.Collector
 	err := t.Run([]byte("SELECT * FROM mysql.`"+table+"`"), &c)
-	if e := (&errno.Error{}); errors.As(err, &e) && e.Code == errno.NoSuchTable && table != "user" {
-		return nil // an old server's directory
+	if errno.IsNoSuchTable(err) && (table == "host" || table == "procs_priv" || table == "proxies_priv") {
+		return nil // other versions of MySQL do not have it
 	}
 	for _, row := range c.Rows {
 		if err == nil {

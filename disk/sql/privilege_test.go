@@ -29,7 +29,7 @@ func TestRights(t *testing.T) {
 	}
 	server, err := sql.Open(sqltest.New())
 	if err == nil {
-		err = server.OpenAccounts()
+		err = server.OpenAccounts(true)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestEventsNeedTheirRight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server, err := sql.Open(sqltest.New())
 		if err == nil {
-			err = server.OpenAccounts()
+			err = server.OpenAccounts(true)
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -12,9 +12,9 @@ import (
 
 // Routines and events are kept in tables of the mysql schema, as the real server keeps them.
 
-// hasSystemTable reports whether a table of the mysql schema exists. Test directories have none.
+// hasSystemTable reports whether a table of the mysql schema exists, even if it cannot be read.
 func (s *Server) hasSystemTable(table string) bool {
-	_, err := s.tables.Open(mysqlSchema, table)
+	_, err := s.tables.Dir.Find(mysqlSchema, table)
 	return err == nil
 }
 
@@ -27,7 +27,7 @@ func (s *Server) deleteRoutine(r *programs.Routine) error {
 }
 
 func (s *Server) writeSystemTable(table, statement string) error {
-	if !s.hasSystemTable(table) {
+	if !s.hasSystemTable(table) && !s.hasSystemTable("user") { // without a mysql schema, programs are only in memory
 		return nil
 	}
 	err := s.RunInternal(statement)

@@ -15,7 +15,7 @@ func TestRoutinesAreKept(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := server.OpenAccounts(); err != nil {
+		if err := server.OpenAccounts(true); err != nil {
 			t.Fatal(err)
 		}
 		s, err := server.Connect(&sql.Client{ID: 1, User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost", Schema: "test", Collation: 33}, nil)

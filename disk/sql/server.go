@@ -89,7 +89,8 @@ func Open(dir tablecache.Directory) (*Server, error) {
 	if s.infoSchema, err = infoschema.New(nil); err != nil {
 		return nil, err
 	}
-	return s, errors.Join(s.loadPrograms(), s.loadPlugins())
+	s.programsErr = errors.Join(s.loadPrograms(), s.loadPlugins())
+	return s, nil
 }
 
 // queryCacheOverhead is roughly the memory that an empty query cache uses in MySQL.

@@ -143,14 +143,14 @@ const (
 	logBufferBytes   = 8 << 20
 )
 
-// NewLog initializes the header of the first log file, with checkpoints at FirstLSN.
-func NewLog(head []byte) {
-	binary.BigEndian.PutUint64(head[4:], FirstLSN-LogBlockStart)
+// NewLog initializes the header of the first log file, with checkpoints at an LSN in its first block.
+func NewLog(head []byte, lsn uint64) {
+	binary.BigEndian.PutUint64(head[4:], lsn-lsn%LogBlock)
 	for i, at := range CheckpointOffsets {
 		b := head[at : at+LogBlock]
 		PutUint32(b[checkpointBuffer:], logBufferBytes)
 		binary.BigEndian.PutUint64(b[checkpointOlder:], 1<<64-1)
 		PutUint32(b[checkpointMagic:], checkpointMark)
-		PutCheckpoint(b, Checkpoint{uint64(i), FirstLSN, LogHead + LogBlockStart})
+		PutCheckpoint(b, Checkpoint{uint64(i), lsn, LogHead + int64(lsn%LogBlock)})
 	}
 }

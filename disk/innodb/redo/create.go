@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb/page"
@@ -21,34 +22,61 @@ const (
 	zeroBytes    = 1 << 20 // written at a time
 )
 
-// Create creates an empty log. The files are filled with zeros rather than only allocated, because otherwise every
-// commit would cost a second write for file system metadata.
-func Create(folder dio.FS, size Size) error {
+// FirstFile is the log file that has the checkpoints.
+const FirstFile = "ib_logfile0"
+
+func fileName(i int) string { return fmt.Sprintf("ib_logfile%d", i) }
+
+// Create creates an empty log that continues at an LSN. FirstFile appears last, so a crash leaves a whole log or none.
+func Create(folder dio.FS, size Size, lsn uint64) error {
+	const unfinished = FirstFile + ".new"
 	files, fileBytes := cmp.Or(size.Files, newFiles), cmp.Or(size.FileBytes, newFileBytes)
-	for i := range files {
-		f, err := folder.Open(fmt.Sprintf("ib_logfile%d", i), dio.Create)
-		if err != nil {
-			return err
-		}
-		head := make([]byte, zeroBytes)
-		err = f.Truncate(0)
-		for at := int64(0); at < fileBytes && err == nil; at += zeroBytes {
-			_, err = f.WriteAt(head, at)
-		}
-		if i == 0 && err == nil {
-			head = head[:page.LogHead+page.LogBlock]
-			page.NewLog(head)
-			block := head[page.LogHead:]
-			page.SetLogLength(block, page.LogBlockStart)
-			page.SetFirstGroup(block, page.LogBlockStart)
-			page.FinishLogBlock(block, page.FirstLSN, 0, true)
-			_, err = f.WriteAt(head, 0)
-		}
-		if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+	if err := folder.Remove(FirstFile); err != nil && !errors.Is(err, fs.ErrNotExist) { // of an interrupted first start
+		return err
+	}
+	for i := 1; i < files; i++ {
+		if err := createFile(folder, fileName(i), fileBytes, nil); err != nil {
 			return err
 		}
 	}
-	for i := files; folder.Remove(fmt.Sprintf("ib_logfile%d", i)) == nil; i++ { // left by an interrupted start with more files
+	for i := files; folder.Remove(fileName(i)) == nil; i++ { // of a log with more files
 	}
-	return folder.SyncFolder(".")
+	head := make([]byte, page.LogHead+page.LogBlock)
+	page.NewLog(head, lsn)
+	block := head[page.LogHead:]
+	page.SetLogLength(block, int(lsn%page.LogBlock))
+	page.SetFirstGroup(block, int(lsn%page.LogBlock))
+	page.FinishLogBlock(block, lsn, 0, true)
+	err := createFile(folder, unfinished, fileBytes, head)
+	if err == nil {
+		err = folder.SyncFolder(".")
+	}
+	if err == nil {
+		err = folder.Rename(unfinished, FirstFile)
+	}
+	if err == nil {
+		err = folder.SyncFolder(".")
+	}
+	return err
+}
+
+// createFile fills a file with zeros rather than only allocating it, because otherwise every commit would cost a second
+// write for file system metadata.
+func createFile(folder dio.FS, name string, size int64, head []byte) error {
+	f, err := folder.Open(name, dio.Create)
+	if err != nil {
+		return err
+	}
+	zeros := make([]byte, zeroBytes)
+	err = f.Truncate(0)
+	for at := int64(0); at < size && err == nil; at += zeroBytes {
+		_, err = f.WriteAt(zeros, at)
+	}
+	if head != nil && err == nil {
+		_, err = f.WriteAt(head, 0)
+	}
+	if err == nil {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close())
 }

@@ -28,12 +28,14 @@ type Log struct {
 	failed     error               // once set, nothing more is written
 }
 
+const filesMin = 2
+
 // Open opens the log at its checkpoint. Call Replay next, to read the records after it.
 func Open(folder dio.FS) (*Log, error) {
 	l := &Log{}
 	for i := 0; ; i++ {
-		f, err := folder.Open(fmt.Sprintf("ib_logfile%d", i), 0)
-		if errors.Is(err, fs.ErrNotExist) && i > 0 {
+		f, err := folder.Open(fileName(i), 0)
+		if errors.Is(err, fs.ErrNotExist) && i >= filesMin {
 			break
 		}
 		if err != nil {
@@ -52,6 +54,11 @@ func (l *Log) read() (err error) {
 	if l.fileBytes, err = l.files[0].Size(); err != nil {
 		return err
 	}
+	for i, f := range l.files[1:] {
+		if size, err := f.Size(); err != nil || size != l.fileBytes || size <= page.LogHead {
+			return cmp.Or(err, fmt.Errorf("%w: %s has %d bytes, and %s has %d", ErrDamaged, FirstFile, l.fileBytes, fileName(i+1), size))
+		}
+	}
 	head := make([]byte, page.LogHead)
 	if _, err = l.files[0].ReadAt(head, 0); err != nil {
 		return err
@@ -64,6 +71,9 @@ func (l *Log) read() (err error) {
 	}
 	if !found {
 		return fmt.Errorf("%w: it has no checkpoint", ErrDamaged)
+	}
+	if l.checkpoint.Offset >= int64(len(l.files))*l.fileBytes {
+		return fmt.Errorf("%w: its checkpoint is beyond %s", ErrDamaged, fileName(len(l.files)-1))
 	}
 	l.lsn, l.synced = l.checkpoint.LSN, l.checkpoint.LSN
 	file, at := l.locate(l.lsn)

@@ -13,7 +13,7 @@ import (
 func TestFullLastBlock(t *testing.T) {
 	m, err := dio.Folder(t.TempDir())
 	if err == nil {
-		err = Create(m, Size{})
+		err = Create(m, Size{}, page.FirstLSN)
 	}
 	if err != nil {
 		t.Fatal(err)

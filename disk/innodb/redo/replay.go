@@ -1,6 +1,7 @@
 package redo
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/pandabeardb/panda/disk/innodb/page"
@@ -34,6 +35,9 @@ func (l *Log) Replay(do func(*Record) error) error {
 			return err
 		}
 		h, ok := page.ParseLogBlock(block[:])
+		if !ok && l.continuesAfter(start, block[:]) {
+			return fmt.Errorf("%w: the block at LSN %d has a wrong checksum", ErrDamaged, start)
+		}
 		from := page.LogBlockStart
 		if start < l.lsn {
 			from = int(l.lsn % page.LogBlock)
@@ -82,6 +86,20 @@ func (l *Log) Replay(do func(*Record) error) error {
 		}
 	}
 	return l.clearStaleBlocks(end/page.LogBlock*page.LogBlock+page.LogBlock, write || end > l.synced)
+}
+
+// continuesAfter reports whether an invalid block is damaged, and not the end of the log. A power failure leaves each
+// block with its old or its new content, and the old one is valid or zero. A torn block is accepted all the same, unless
+// the next block was written too.
+func (l *Log) continuesAfter(start uint64, invalid []byte) bool {
+	var next [page.LogBlock]byte
+	if bytes.Equal(invalid, next[:]) {
+		return false
+	}
+	file, at := l.locate(start + page.LogBlock)
+	_, err := file.ReadAt(next[:], at)
+	h, ok := page.ParseLogBlock(next[:])
+	return err == nil && ok && h.Number == page.LogNumber(start+page.LogBlock)
 }
 
 // clearStaleBlocks zeroes the blocks that a torn write left after the end of the log, from start on. They carry the

@@ -14,15 +14,13 @@ import (
 // CheckClean returns nil after a clean shutdown, and otherwise the reason why the tables may not be in their last
 // committed state. canRollBack, if not nil, accepts the first page of an unfinished transaction's undo log.
 func (s *Space) CheckClean(folder dio.FS, canRollBack func(first []byte) bool) error {
-	first, err := s.Get(0)
+	flushed, err := s.FlushLSN()
 	if err != nil {
 		return err
 	}
-	flushed := page.FlushLSN(first.Data)
-	first.Release()
 	checkpoint, err := readCheckpoint(folder)
 	if errors.Is(err, fs.ErrNotExist) {
-		return s.checkTransactions(flushed, nil) // deleting the log files requires a clean shutdown
+		return s.checkTransactions(flushed, canRollBack) // deleting the log files requires a clean shutdown
 	}
 	switch {
 	case err != nil:
@@ -38,6 +36,16 @@ func (s *Space) CheckClean(folder dio.FS, canRollBack func(first []byte) bool) e
 		return fmt.Errorf("%w: the log has changes behind its last checkpoint, %d", ErrUnclean, checkpoint.LSN)
 	}
 	return s.checkTransactions(math.MaxUint64, canRollBack)
+}
+
+// FlushLSN returns the LSN at which the system tablespace was last shut down cleanly.
+func (s *Space) FlushLSN() (uint64, error) {
+	first, err := s.Get(0)
+	if err != nil {
+		return 0, err
+	}
+	defer first.Release()
+	return page.FlushLSN(first.Data), nil
 }
 
 const firstLog = "ib_logfile0"

@@ -1,10 +1,12 @@
 package tablespace
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -21,6 +23,7 @@ type recovery struct {
 	names       map[uint32]string // .ibd file names, by space ID
 	doublewrite uint32
 	pages       map[filePlace]*recoveredPage
+	skipped     []uint32 // the spaces that have records and no file
 }
 
 type filePlace struct {
@@ -34,11 +37,12 @@ type recoveredPage struct {
 	diskLSN uint64
 }
 
-var errTorn = errors.New("a page is torn, and has no copy")
+var errTorn = errors.New("the page is damaged, and the doublewrite buffer has no copy; restore a backup")
 
 // RecoverLog performs crash recovery: it replays the redo log and repairs torn pages. The directory is then in the
-// state of a clean shutdown. crashed reports that it was not before.
-func RecoverLog(folder dio.FS, names []string) (crashed bool, err error) {
+// state of a clean shutdown. crashed reports that it was not before. If the log has changes for spaces without a file,
+// confirm is called with their IDs before the log is emptied.
+func RecoverLog(folder dio.FS, names []string, confirm func(skipped []uint32) error) (crashed bool, err error) {
 	log, err := redo.Open(folder)
 	if err != nil {
 		return false, err
@@ -70,6 +74,9 @@ func RecoverLog(folder dio.FS, names []string) (crashed bool, err error) {
 	}
 	if err == nil {
 		err = r.write()
+	}
+	if err == nil && len(r.skipped) > 0 {
+		err = confirm(r.skipped)
 	}
 	if err == nil {
 		err = log.Checkpoint()
@@ -107,6 +114,9 @@ func (r *recovery) close() {
 func (r *recovery) apply(record *redo.Record) error {
 	files, err := r.space(record.Space)
 	if err != nil || files == nil { // the table was dropped
+		if !slices.Contains(r.skipped, record.Space) {
+			r.skipped = append(r.skipped, record.Space)
+		}
 		return err
 	}
 	at := filePlace{files, record.Page}
@@ -186,7 +196,7 @@ func (r *recovery) readOrRepair(files *Files, space, no uint32, fresh bool) (dat
 		clear(p)
 		return p, nil
 	}
-	return nil, fmt.Errorf("space %d: page %d: %w", space, no, errTorn)
+	return nil, fmt.Errorf("%s: page %d: %w", cmp.Or(r.names[space], "ibdata1"), no, errTorn)
 }
 
 // isStrayFolder reports whether a name cannot be a database's. Such folders may be unreadable.

@@ -254,7 +254,7 @@ func TestRights(t *testing.T) {
 
 func TestNewSchema(t *testing.T) {
 	statements := BootstrapSQL()
-	if len(statements) != 24+6 {
+	if len(statements) != 24+4 {
 		t.Fatal(len(statements))
 	}
 	for _, text := range statements {

@@ -13,17 +13,18 @@ var schemaSQL string
 
 // createRootSQL creates root, which has no password and may connect only from the local host.
 var createRootSQL = func() (statements []string) {
-	for _, host := range []string{"localhost", "127.0.0.1", "::1"} {
-		columns, yes := "", ""
-		for i := range privilegeNames {
-			columns += ", " + privilegeNames[i].column
-			yes += ", 'Y'"
-		}
-		statements = append(statements,
-			"REPLACE INTO user (Host, User"+columns+", ssl_cipher, x509_issuer, x509_subject, authentication_string) VALUES ('"+host+"', 'root'"+yes+", '', '', '', '')",
-			"REPLACE INTO proxies_priv (Host, User, With_grant) VALUES ('"+host+"', 'root', 1)")
+	var columns, yes string
+	for i := range privilegeNames {
+		columns += ", " + privilegeNames[i].column
+		yes += ", 'Y'"
 	}
-	return statements
+	var users []string
+	for _, host := range []string{"localhost", "127.0.0.1", "::1"} {
+		users = append(users, "('"+host+"', 'root'"+yes+", '', '', '', '')")
+		statements = append(statements, "REPLACE INTO proxies_priv (Host, User, With_grant) VALUES ('"+host+"', 'root', 1)")
+	}
+	// The users come last, because they show that the schema is complete.
+	return append(statements, "REPLACE INTO user (Host, User"+columns+", ssl_cipher, x509_issuer, x509_subject, authentication_string) VALUES "+strings.Join(users, ", "))
 }()
 
 // BootstrapSQL returns the statements that fill an empty mysql schema with its tables and root.
@@ -31,13 +32,4 @@ func BootstrapSQL() []string {
 	text := strings.ReplaceAll(strings.TrimSuffix(strings.TrimSpace(schemaSQL), ";"), "CREATE TABLE", "CREATE TABLE IF NOT EXISTS")
 	statements := strings.Split(text, ";\n")
 	return append(statements, createRootSQL...)
-}
-
-// Initial returns the accounts of a newly bootstrapped mysql schema.
-func Initial() *Accounts {
-	a := &Accounts{}
-	for _, host := range []string{"localhost", "127.0.0.1", "::1"} {
-		a.users = append(a.users, userRow{Login{User: "root", Host: host}, allPrivileges})
-	}
-	return a
 }

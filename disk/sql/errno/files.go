@@ -49,10 +49,17 @@ func BadIndexFile(table string) *Error {
 	return &Error{Code: WrongFormat, State: State(WrongFormat), Text: "Incorrect file format '" + table + "'"}
 }
 
+// RowsLost returns the error for a table that a crash has left with unreadable rows.
+func RowsLost(table string) *Error {
+	e := New(CrashedOnUsage, table)
+	e.Text += "; some rows are unreadable, so restore it, or keep the others with REPAIR TABLE ... USE_FRM"
+	return e
+}
+
 // IsTableFileError reports whether err means that a table is defined but its data or index file cannot be read.
 func IsTableFileError(err error) bool {
 	var e *Error
-	return errors.As(err, &e) && (e.Code == CantStatFile || e.Code == DataFileNotFound || e.Code == WrongFormat || e.Code == FileNotFound)
+	return errors.As(err, &e) && (e.Code == CantStatFile || e.Code == DataFileNotFound || e.Code == WrongFormat || e.Code == FileNotFound || e.Code == CrashedOnUsage)
 }
 
 // IsNoSuchTable reports whether err is ER_NO_SUCH_TABLE.

@@ -30,8 +30,8 @@ func path(schema, name string) string { return schema + "/" + name }
 func (d *Directory) Schemas() (all []datadir.Schema, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for name, id := range d.schemas {
-		all = append(all, datadir.Schema{Name: name, Collation: id})
+	for name := range d.schemas {
+		all = append(all, datadir.Schema{Name: name})
 	}
 	slices.SortFunc(all, func(a, b datadir.Schema) int { return strings.Compare(a.Name, b.Name) })
 	return all, nil

@@ -18,18 +18,23 @@ type Conn struct {
 }
 
 // Dial connects to a Unix socket as a user without a password. The character set is utf8.
-func Dial(socket, user string) (*Conn, error) { return dial("unix", socket, user) }
+func Dial(socket, user string) (*Conn, error) { return dial("unix", socket, user, "") }
+
+// DialWithPassword is Dial for a user who has one.
+func DialWithPassword(socket, user, password string) (*Conn, error) {
+	return dial("unix", socket, user, password)
+}
 
 // DialTCP is Dial for a host and port.
-func DialTCP(address, user string) (*Conn, error) { return dial("tcp", address, user) }
+func DialTCP(address, user string) (*Conn, error) { return dial("tcp", address, user, "") }
 
-func dial(network, address, user string) (*Conn, error) {
+func dial(network, address, user, password string) (*Conn, error) {
 	conn, err := net.DialTimeout(network, address, startMax)
 	if err != nil {
 		return nil, err
 	}
 	const utf8General = 33
-	c, err := client.Login(conn, user, "", "", utf8General, startMax)
+	c, err := client.Login(conn, user, password, "", utf8General, startMax)
 	if err != nil {
 		return nil, err
 	}
