@@ -11,7 +11,7 @@ import (
 
 // TestCheckFindsPlantedFaults runs all forms on MySQL 5.5.9, and then lets the history and the database disagree.
 func TestCheckFindsPlantedFaults(t *testing.T) {
-	socket := mysqld.Start(t, mysqld.NewDir(t), "--default-storage-engine=InnoDB", "--innodb-flush-log-at-trx-commit=0").Socket()
+	socket := mysqld.Start(t, mysqld.NewDir(t), "--skip-grant-tables=0", "--innodb-flush-log-at-trx-commit=0").Socket()
 	conn, err := mysqld.Dial(socket, "root")
 	if err != nil {
 		t.Fatal(err)
@@ -65,16 +65,18 @@ func TestCheckFindsPlantedFaults(t *testing.T) {
 		does    func(*transaction)
 		outcome outcome
 		want    string
+		visible bool // a reader notices it too
 	}{
-		{func(*transaction) {}, unknown, ""},
-		{run, unknown, ""},
-		{func(*transaction) {}, acknowledged, "lost"},
-		{run, refused, "committed"},
-		{runTwice, acknowledged, "repeated"},
-		{runTwice, unknown, "partial"},
-		{runHalf, acknowledged, "partial"},
-		{runHalf, unknown, "partial"},
-		{runHalf, refused, "partial"},
+		{func(*transaction) {}, unknown, "", false},
+		{run, unknown, "", false},
+		{func(*transaction) {}, acknowledged, "lost", true},
+		{run, refused, "committed", false},
+		{run, absent, "committed", false},
+		{runTwice, acknowledged, "repeated", false},
+		{runTwice, unknown, "partial", false},
+		{runHalf, acknowledged, "partial", true},
+		{runHalf, unknown, "partial", true},
+		{runHalf, refused, "partial", true},
 	} {
 		s = newShop(t, "shop")
 		if err := s.create(conn); err != nil {
@@ -87,5 +89,26 @@ func TestCheckFindsPlantedFaults(t *testing.T) {
 		if got := check(); !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", x, got, c.want)
 		}
+		if finding, err := s.audit(conn); err != nil || (finding != "") != c.visible {
+			t.Errorf("%s: a reader finds %q, %v", x, finding, err)
+		}
 	}
 }
+
+func TestOnlyInterruptedDDLExcusesACopy(t *testing.T) {
+	const halts = "[mysql] the replica halts, and keeps its directory until a copy replaces it: "
+	for line, want := range map[string]int{
+		halts + replicaDiffers + "entry 7: Duplicate entry":                                                  1,
+		halts + "it has a damaged or wrong table":                                                            1,
+		"[mysql] the replica's directory cannot be used: " + replicaDiffers + "its binary log is incomplete": 1,
+		halts + replicaDiffers + "as the leader it changed table d.t, and the change was not committed":      0,
+		halts + replicaDiffers + "a crash interrupted a statement on d.t":                                    0,
+		"installed a copy of the data":                                                                       0,
+	} {
+		if got, _ := findDivergence(line); len(got) != want {
+			t.Errorf("%s: got %q", line, got)
+		}
+	}
+}
+
+const replicaDiffers = "the replica does not match the cluster's log: "

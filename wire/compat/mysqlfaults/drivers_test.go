@@ -162,7 +162,7 @@ func (g *goClient) take(ctx context.Context, host string) (err error) {
 		g.conn.Close()
 	}
 	if g.pools[host] == nil {
-		if g.pools[host], err = sql.Open("mysql", fmt.Sprintf("root@%s(%s)/?readTimeout=%v&%s", g.network, host, mysqlcluster.Patience, g.settings)); err != nil {
+		if g.pools[host], err = sql.Open("mysql", fmt.Sprintf("root@%s(%s)/?allowAllFiles=true&multiStatements=true&readTimeout=%v&%s", g.network, host, mysqlcluster.Patience, g.settings)); err != nil {
 			return err
 		}
 	}

@@ -1,5 +1,11 @@
 package mysqlfaults
 
+import (
+	"hash/crc32"
+	"strconv"
+	"strings"
+)
+
 // A form is one way to write. Its statements and its effect have these variables:
 //
 //	{s}       the step: a number that this use of the form alone has
@@ -60,10 +66,12 @@ var factQueries = map[string]string{
 	"payments": "SELECT step, n FROM @@.payments",
 	"tickets":  "SELECT step, 0 FROM @@.tickets",
 	"stubs":    "SELECT s.step, IF(t.step = s.step, s.n, 0) FROM @@.stubs s LEFT JOIN @@.tickets t ON t.id = s.ticket",
-	"files":    "SELECT step, LENGTH(data) FROM @@.files",
+	"files":    "SELECT step, CRC32(data) FROM @@.files",
 	"parts":    "SELECT step, n FROM @@.parts",
 	"columns":  "SELECT SUBSTR(column_name, 2), 0 FROM information_schema.columns WHERE table_schema = '@@' AND column_name RLIKE '^c[0-9]'",
 	"indexes":  "SELECT SUBSTR(index_name, 2), 0 FROM information_schema.statistics WHERE table_schema = '@@' AND index_name RLIKE '^i[0-9]'",
+	"routines": "SELECT SUBSTR(routine_name, 2), 0 FROM information_schema.routines WHERE routine_schema = '@@' AND routine_name RLIKE '^r[0-9]'",
+	"users":    "SELECT SUBSTR(user, 2), 0 FROM mysql.user WHERE host = '@@'",
 	"tables":   "SELECT SUBSTR(table_name, 2), 0 FROM information_schema.tables WHERE table_schema = '@@' AND table_name RLIKE '^t[0-9]'",
 }
 
@@ -77,6 +85,10 @@ func raised(v variables) []change    { return []change{adds("orders", v.o, 0, v.
 
 func transferred(v variables) []change {
 	return []change{adds("accounts", v.a, 0, -v.m), adds("accounts", v.b, 0, v.m)}
+}
+
+func sumOfRepeated(number, count int) int {
+	return int(crc32.ChecksumIEEE([]byte(strings.Repeat(strconv.Itoa(number), count))))
 }
 
 const insertJournal = "INSERT @@.journal (step, n, token) VALUES ({s}, {m}, UUID())"
@@ -136,12 +148,15 @@ var rowForms = []*form{
 		insertJournal, "!SAVEPOINT p", "CALL @@.place({s})", "!ROLLBACK TO SAVEPOINT p"}},
 	{name: "failed statement", fails: 1062, effect: journaled, statements: []string{
 		"INSERT @@.totals (step, n) VALUES ({s}, 1), ({s}, 2)", insertJournal}},
-	{name: "BLOB", commits: 1, statements: []string{"INSERT @@.files (step, data) VALUES ({s}, REPEAT('x', 200 * {m}))"},
-		effect: func(v variables) []change { return []change{adds("files", v.s, 1, 200*v.m)} }},
+	{name: "BLOB", commits: 1, statements: []string{"INSERT @@.files (step, data) VALUES ({s}, REPEAT({s}, 40 * {m}))"},
+		effect: func(v variables) []change { return []change{adds("files", v.s, 1, sumOfRepeated(v.s, 40*v.m))} }},
 	{name: "partitions", statements: []string{"INSERT @@.parts (step, n) VALUES ({s}, 1), ({s}, 2)", "UPDATE @@.parts SET n = n + {m} WHERE step = {s}"},
 		effect: func(v variables) []change { return []change{adds("parts", v.s, 2, 3+2*v.m)} }},
 	{name: "LOAD DATA", commits: 1, statements: []string{"!LOAD DATA INFILE '{file}' INTO TABLE @@.journal (n) SET step = {s}"},
 		effect: func(v variables) []change { return []change{adds("journal", v.s, 3, 6)} }},
+	{name: "LOAD DATA LOCAL", commits: 1, statements: []string{"!LOAD DATA LOCAL INFILE '{file}' INTO TABLE @@.journal (n) SET step = {s}"},
+		effect: func(v variables) []change { return []change{adds("journal", v.s, 3, 6)} }},
+	{name: "two statements in one text", statements: []string{"!" + insertJournal + "; INSERT @@.audit (step, n) VALUES ({s}, {m})"}, effect: recorded},
 	{name: "PREPARE and user variables", commits: 3, effect: journaled, statements: []string{
 		"SET @s = {s}, @m = {m}", "!PREPARE p FROM 'INSERT @@.journal (step, n) VALUES (@s, @m)'", "!EXECUTE p"}},
 	{name: "temporary table", commits: 2, cleanup: "!DROP TEMPORARY TABLE IF EXISTS @@.scratch", effect: journaled, statements: []string{
@@ -151,7 +166,7 @@ var rowForms = []*form{
 		effect: func(v variables) []change { return []change{adds("totals", v.s, 1, v.m)} }},
 }
 
-// loadedFile is what the form LOAD DATA reads.
+// loadedFile is what LOAD DATA reads.
 const loadedFile = "1\n2\n3\n"
 
 func definition(name, statement, makes, takes string, effect func(v variables) []change) *form {
@@ -182,6 +197,12 @@ var rareForms = []*form{
 		func(v variables) []change {
 			return []change{adds("tables", v.o, -1, -accountCount), adds("tables", v.s, 1, accountCount)}
 		}),
-	definition("transaction of 5 MB", "INSERT @@.files (step, data) SELECT {s}, REPEAT('y', 250000) FROM @@.accounts", "", "",
-		func(v variables) []change { return []change{adds("files", v.s, accountCount, accountCount*250000)} }),
+	definition("CREATE PROCEDURE", "CREATE PROCEDURE @@.r{s}() DO 1", "routine", "", created("routines")),
+	definition("DROP PROCEDURE", "DROP PROCEDURE @@.r{o}", "", "routine", dropped("routines")),
+	definition("CREATE USER", "CREATE USER u{s}@'@@' IDENTIFIED BY 'secret'", "user", "", created("users")),
+	definition("DROP USER", "DROP USER u{o}@'@@'", "", "user", dropped("users")),
+	definition("transaction of 5 MB", "INSERT @@.files (step, data) SELECT {s}, REPEAT({m} + 100, 85000) FROM @@.accounts", "", "",
+		func(v variables) []change {
+			return []change{adds("files", v.s, accountCount, accountCount*sumOfRepeated(v.m+100, 85000))}
+		}),
 }

@@ -41,6 +41,7 @@ type trial struct {
 	random *rand.Rand
 
 	rounds, moves      int
+	interrupted        int // log lines about replicas that were copied after interrupted DDL
 	plain, amidMoves   deck
 	caused, interfered map[string]int // faults by name: all, and those that began during a move
 }
@@ -98,7 +99,7 @@ func startTrial(t *testing.T, binary string) *trial {
 	r := &trial{load: &load{t: t, c: c}, random: rand.New(rand.NewPCG(seed, 0)), caused: map[string]int{}, interfered: map[string]int{}}
 	r.load = startLoad(t, c, startDrivers(t), seed, r.createShop("home"))
 	t.Cleanup(func() {
-		t.Logf("%d rounds, %d moves\nfaults: %v\nof those, during a move: %v", r.rounds, r.moves, r.caused, r.interfered)
+		t.Logf("%d rounds, %d moves, %d log lines about interrupted DDL\nfaults: %v\nof those, during a move: %v", r.rounds, r.moves, r.interrupted, r.caused, r.interfered)
 	})
 	return r
 }
@@ -164,6 +165,7 @@ func (r *trial) runRound() {
 			r.cause(r.plain.draw(r.random), victim)
 		}
 		r.awaitProgress()
+		r.logf("all drivers write")
 		r.c.AwaitSettled()
 	}
 	old := slices.Clone(r.shops[1 : len(r.shops)-1]) // dropping them keeps the checks short
@@ -196,6 +198,7 @@ func (r *trial) cause(f fault, victim *node) {
 	f.cause(r.c, victim)
 	r.c.Heal()
 	r.avoided.Store(0)
+	r.logf("it is over")
 	r.caused[f.name]++
 }
 
@@ -257,15 +260,25 @@ func (r *trial) requireMoved(s *shop) {
 	r.moves++
 }
 
-// divergence matches the log lines about a replica that differed from the others. Such a replica is repaired, so a
-// later check would not see it. One that was interrupted in DDL is repaired too, as the manual says.
-var divergence = regexp.MustCompile(`.*(a table differs|cannot read a table|the cluster's log: entry|panic).*`)
+var (
+	divergence     = regexp.MustCompile(`.*(a table differs|cannot read a table|does not match the cluster's log|the replica halts|cannot be used|panic).*`)
+	interruptedDDL = regexp.MustCompile(`and the change was not committed|a crash interrupted a statement on|has kept a statement that was interrupted`)
+)
+
+// findDivergence returns a log's lines about replicas that were damaged or differed from the others. Those are repaired,
+// so a later check would not see them. The manual allows that only after interrupted DDL, whose lines it counts.
+func findDivergence(log string) (lines []string, excused int) {
+	all := divergence.FindAllString(log, -1)
+	lines = slices.DeleteFunc(all, interruptedDDL.MatchString)
+	return lines, len(all) - len(lines)
+}
 
 // check stops the clients, and compares each replica with the history and with the others. The clients then go on
 // without the closing shops. It ends a test that has failed.
 func (r *trial) check(closing ...*shop) {
 	r.t.Helper()
 	shards := len(r.c.AwaitSettled().MySQL.Shards)
+	r.awaitReaders()
 	r.checkShops(closing)
 	mysqlcluster.Await(r.t, "a comparison of the replicas", func() bool {
 		text, err := r.anyNode().TryOrder("slots", "--check") // a change of leader ends it
@@ -274,8 +287,11 @@ func (r *trial) check(closing ...*shop) {
 		}
 		return err == nil && strings.Count(text, " 0 differences") >= shards
 	})
+	r.interrupted = 0
 	for _, n := range r.c.Nodes {
-		for _, line := range divergence.FindAllString(n.Log(), findingsShownMax) {
+		lines, excused := findDivergence(n.Log())
+		r.interrupted += excused
+		for _, line := range lines[:min(len(lines), findingsShownMax)] {
 			r.t.Errorf("node %d: %s", n.Number, line)
 		}
 	}

@@ -19,7 +19,7 @@ const (
 	// A client waits up to thinkMax after each call, so most faults find it within a transaction. That also throttles it.
 	thinkMax = 30 * time.Millisecond
 	// rareInterval is the time between two of the rareForms.
-	rareInterval = 4 * time.Second
+	rareInterval = 3 * time.Second
 )
 
 // expectedErrors are those that the manual names for faults and moves, those of locks, and those of a server that
@@ -46,12 +46,12 @@ type load struct {
 	outcomes map[string]map[outcome]int // by driver
 	forms    map[string]int             // acknowledged
 	errors   map[int]int
-	audits   int
+	audits   map[string]int // by address
 }
 
 func startLoad(t *testing.T, c *cluster, drivers []driver, seed uint64, first *shop) *load {
 	l := &load{t: t, c: c, drivers: drivers, shops: []*shop{first}, readers: mysqlcluster.NewWorkload(t), stopped: make(chan struct{}),
-		outcomes: map[string]map[outcome]int{}, forms: map[string]int{}, errors: map[int]int{}}
+		outcomes: map[string]map[outcome]int{}, forms: map[string]int{}, errors: map[int]int{}, audits: map[string]int{}}
 	for _, d := range drivers {
 		l.outcomes[d.name] = map[outcome]int{}
 	}
@@ -59,8 +59,9 @@ func startLoad(t *testing.T, c *cluster, drivers []driver, seed uint64, first *s
 		l.clients.Go(func() { l.runClient(d, rand.New(rand.NewPCG(seed, uint64(i+1)))) })
 	}
 	for _, n := range c.Nodes {
-		l.readers.Go(n, mysqlcluster.Port, time.Second, l.audit)
-		l.readers.Go(n, mysqlcluster.ReadPort, 300*time.Millisecond, l.audit)
+		for port, rest := range map[int]time.Duration{mysqlcluster.Port: time.Second, mysqlcluster.ReadPort: 400 * time.Millisecond} {
+			l.readers.Go(n, port, rest, func(conn *mysqld.Conn) error { return l.audit(n.Address(port), conn) })
+		}
 	}
 	t.Cleanup(func() {
 		close(l.stopped)
@@ -143,19 +144,22 @@ func (l *load) countError(code int, what any) {
 	}
 }
 
-func (l *load) audit(conn *mysqld.Conn) error {
+func (l *load) audit(address string, conn *mysqld.Conn) error {
 	l.writing.RLock()
 	defer l.writing.RUnlock()
 	l.mu.Lock()
 	s := l.shops[max(0, len(l.shops)-1-rand.IntN(2))]
 	l.mu.Unlock()
-	err := s.audit(l.t, conn)
+	finding, err := s.audit(conn)
+	if finding != "" {
+		l.t.Error(time.Now().Format(time.TimeOnly), finding)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
 		l.countError(mysqlcluster.ErrorCode(err), fmt.Sprintf("a reader of %s at %s: %v", s.name, time.Now().Format(time.TimeOnly), err))
 	} else {
-		l.audits++
+		l.audits[address]++
 	}
 	return err
 }
@@ -187,6 +191,23 @@ func (l *load) awaitProgress() {
 	}
 }
 
+// awaitReaders waits until each reader has had another result.
+func (l *load) awaitReaders() {
+	l.t.Helper()
+	l.mu.Lock()
+	before := maps.Clone(l.audits)
+	l.mu.Unlock()
+	mysqlcluster.Await(l.t, "a result at every port", func() bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		advanced := 0
+		for address, count := range l.audits {
+			advanced += min(1, count-before[address])
+		}
+		return advanced == 2*len(l.c.Nodes)
+	})
+}
+
 // requireAllForms fails the test unless each form has been acknowledged.
 func (l *load) requireAllForms() {
 	l.t.Helper()
@@ -206,5 +227,5 @@ func (l *load) report() string {
 	for _, name := range slices.Sorted(maps.Keys(l.outcomes)) {
 		lines = append(lines, fmt.Sprintf("%-28s %v", name, l.outcomes[name]))
 	}
-	return fmt.Sprintf("transactions:\n%s\nacknowledged forms: %v\nerrors: %v\nreads: %d", strings.Join(lines, "\n"), l.forms, l.errors, l.audits)
+	return fmt.Sprintf("transactions:\n%s\nacknowledged forms: %v\nerrors: %v\nreads: %v", strings.Join(lines, "\n"), l.forms, l.errors, l.audits)
 }

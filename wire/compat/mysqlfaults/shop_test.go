@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/wire/compat/mysqlcluster"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
@@ -20,6 +21,9 @@ import (
 
 //go:embed testdata/shop.sql
 var shopSchema string
+
+// commitDelayMax is how long after its connection has broken a transaction may still commit.
+const commitDelayMax = time.Minute
 
 // A shop is a database and the history of its transactions.
 type shop struct {
@@ -146,6 +150,8 @@ func (s *shop) check(contents facts) (findings []string) {
 		if x.outcome == unknown && x.explains(excess, 1) {
 			x.outcome = found
 			excess.add(-1, x.effect()...)
+		} else if x.outcome == unknown && time.Since(x.ended) > commitDelayMax {
+			x.outcome = absent
 		}
 	}
 	for i := len(s.history) - 1; i >= 0 && len(excess) > 0; i-- { // an object's taker comes before its maker
@@ -176,7 +182,7 @@ func (x *transaction) blame(excess facts) string {
 		excess.add(1, x.effect()...)
 		return "lost"
 	case x.explains(excess, 1):
-		if excess.add(-1, x.effect()...); x.outcome == refused {
+		if excess.add(-1, x.effect()...); x.outcome == refused || x.outcome == absent {
 			return "committed"
 		}
 		return "repeated"
@@ -194,18 +200,18 @@ func (x *transaction) blame(excess facts) string {
 	return "partial, since " + strings.Join(differences, " and ")
 }
 
-// audit fails the test if a reader sees half a transfer, or misses an acknowledged transaction.
-func (s *shop) audit(t *testing.T, conn *mysqld.Conn) error {
+// audit returns a finding if a reader sees half a transfer, or misses an acknowledged transaction.
+func (s *shop) audit(conn *mysqld.Conn) (finding string, err error) {
 	s.mu.Lock()
 	least := s.journalRows
 	s.mu.Unlock()
 	text, err := mysqlcluster.Text(conn, fmt.Sprintf("SELECT SUM(n), (SELECT COUNT(*) FROM %s.journal) FROM %[1]s.accounts", s.name))
 	if err != nil {
-		return err
+		return "", err
 	}
 	var total, rows int
 	if _, err := fmt.Sscan(text, &total, &rows); err != nil || total != 0 || rows < least {
-		t.Errorf("%s: a reader sees the total and the journal's rows as %q, after %d were acknowledged", s.name, text, least)
+		return fmt.Sprintf("%s: a reader sees the total and the journal's rows as %q, after %d were acknowledged", s.name, text, least), nil
 	}
-	return nil
+	return "", nil
 }

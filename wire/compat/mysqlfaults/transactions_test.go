@@ -16,7 +16,8 @@ const (
 	acknowledged outcome = "acknowledged"
 	refused      outcome = "refused" // by the server, or abandoned by the application before its commit
 	unknown      outcome = "unknown"
-	found        outcome = "unknown and found" // a check has seen it, so it must stay
+	found        outcome = "unknown and found"  // a check has seen it, so it must stay
+	absent       outcome = "unknown and absent" // a check has missed it long after its end, so it must not appear
 )
 
 // A step is one use of a form.

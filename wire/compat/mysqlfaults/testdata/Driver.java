@@ -12,7 +12,7 @@ public class Driver {
         c = pool.get(host);
         if (c == null || !c.isValid(600)) {
             if (c != null) pool.remove(host).abort(Runnable::run);
-            c = DriverManager.getConnection("jdbc:mysql://" + host + "/?useSSL=false&serverTimezone=UTC&" + settings, "root", "");
+            c = DriverManager.getConnection("jdbc:mysql://" + host + "/?useSSL=false&serverTimezone=UTC&allowLoadLocalInfile=true&allowMultiQueries=true&" + settings, "root", "");
             pool.put(host, c);
         }
         c.setAutoCommit(true);

@@ -1,4 +1,5 @@
 // Executes the calls that drivers_test.go describes with mysql2 and its pool.
+const fs = require("fs");
 const mysql = require("mysql2/promise");
 const readline = require("readline");
 
@@ -10,7 +11,7 @@ const calls = {
   async take(host) {
     c?.release();
     c = undefined;
-    pools[host] ??= mysql.createPool({ host, user: "root", maxPreparedStatements: 100 });
+    pools[host] ??= mysql.createPool({ host, user: "root", maxPreparedStatements: 100, multipleStatements: true, infileStreamFactory: fs.createReadStream });
     c = await pools[host].getConnection();
   },
   use: (database) => c.query("USE " + database),

@@ -1,6 +1,7 @@
 <?php
 // Executes the calls that drivers_test.go describes with PDO. Its persistent connections are the pool.
-$options = [PDO::ATTR_ERRMODE => PDO::ERRMODE_EXCEPTION, PDO::ATTR_EMULATE_PREPARES => $argv[1] == "emulated", PDO::ATTR_PERSISTENT => true];
+$options = [PDO::ATTR_ERRMODE => PDO::ERRMODE_EXCEPTION, PDO::ATTR_EMULATE_PREPARES => $argv[1] == "emulated", PDO::ATTR_PERSISTENT => true,
+    PDO::MYSQL_ATTR_LOCAL_INFILE => true];
 
 function execute($c, $statement, $values) {
     $s = $c->prepare($statement);

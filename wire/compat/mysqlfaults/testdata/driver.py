@@ -15,7 +15,7 @@ def take(host):
             c.ping()
     except MySQLdb.Error:
         c = None
-    c = pool[host] = c or MySQLdb.connect(host=host, user="root")
+    c = pool[host] = c or MySQLdb.connect(host=host, user="root", local_infile=True)
     c.autocommit(True)
 
 
