@@ -9,19 +9,22 @@ import (
 )
 
 const (
-	lockName = "'panda import'"
+	lockName             = "'panda import'"
+	firstLockWaitSeconds = 10
+	// relockWaitSeconds lets the import's own lost session end. It is short, because the import goes on writing meanwhile.
+	relockWaitSeconds = 1
 	// lockCheckInterval is how often a copy confirms that it still holds the lock.
 	lockCheckInterval = 500 * time.Millisecond
 )
 
-// lockTarget keeps other imports away until close.
-func (im *importer) lockTarget(ctx context.Context) error {
+// lockTarget keeps other imports away until close. It waits for the lock, which a killed import may still hold.
+func (im *importer) lockTarget(ctx context.Context, waitSeconds int) error {
 	holder, err := connect(context.WithoutCancel(ctx), "target", &im.config.Target)
 	if err != nil {
 		return err
 	}
 	im.lockHolder = holder
-	if granted, err := holder.value("GET_LOCK(" + lockName + ", 10)"); err != nil || granted != "1" {
+	if granted, err := holder.value(fmt.Sprintf("GET_LOCK(%s, %d)", lockName, waitSeconds)); err != nil || granted != "1" {
 		return cmp.Or(err, errors.New("another panda import is running on the target"))
 	}
 	return nil
@@ -41,8 +44,11 @@ func (im *importer) confirmLock() error {
 }
 
 func (im *importer) lockAgain() error {
-	if err := im.lockTarget(context.Background()); err != nil {
+	if err := im.lockTarget(context.Background(), relockWaitSeconds); err != nil {
 		return err
+	}
+	if im.stateOwner == "" { // another import could have come and gone without a trace
+		return errors.New("run it again")
 	}
 	stored, err := readState(im.target.conn)
 	if err == nil && stored.owner() != im.stateOwner {

@@ -118,7 +118,7 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 	if err := im.checkServers(); err != nil {
 		return nil, err
 	}
-	if err := im.lockTarget(ctx); err != nil {
+	if err := im.lockTarget(ctx, firstLockWaitSeconds); err != nil {
 		return nil, err
 	}
 	earlier, err := readState(im.target.conn)
