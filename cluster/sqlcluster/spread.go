@@ -58,7 +58,7 @@ func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
 	case !t.member.AllReadResults():
 		return "", fmt.Errorf("%s cannot be moved out of the home shard: %w", listNames(names), errOlderNode)
 	}
-	return t.moveAll(ctx, names)
+	return t.moveAll(ctx, names, o.Force)
 }
 
 // addPattern adds a pattern so that the databases which exist stay where they are, if all of them can be moved.
@@ -103,10 +103,14 @@ func (t *tenure) checkMovable(ctx context.Context, names []string, despiteSlaves
 	case len(reply.Obstacles) > 0:
 		return fmt.Errorf("a spread database is independent of all others, so these cannot be moved:%s", listReasons(reply.Obstacles))
 	case reply.Slaves > 0 && !despiteSlaves:
-		return fmt.Errorf("the home shard's binary log has slaves or other consumers (%d). They would keep their copies of %s, "+
-			"but get no further changes of them; --force accepts that", reply.Slaves, listNames(names))
+		return slavesError(reply.Slaves, names)
 	}
 	return nil
+}
+
+func slavesError(slaves int, names []string) error {
+	return fmt.Errorf("the home shard's binary log has slaves or other consumers (%d). They would keep their copies of %s, "+
+		"but get no further changes of them; --force accepts that", slaves, listNames(names))
 }
 
 // keepLatecomers makes the databases reachable that were created in the home shard while their pattern was added. If
@@ -142,9 +146,9 @@ func (t *tenure) keepLatecomers(ctx context.Context, pattern string) error {
 }
 
 // moveAll asks the home shard to move databases, and waits until each has moved or failed.
-func (t *tenure) moveAll(ctx context.Context, names []string) (note string, err error) {
+func (t *tenure) moveAll(ctx context.Context, names []string, despiteSlaves bool) (note string, err error) {
 	var reply movesReply
-	for q := (databasesRequest{Start: names}); ; q = (databasesRequest{Watch: names}) {
+	for q := (databasesRequest{Start: names, DespiteSlaves: despiteSlaves}); ; q = (databasesRequest{Watch: names}) {
 		reply = movesReply{}
 		err := t.askLeader(ctx, homeWaitMax, q, &reply)
 		switch {
@@ -152,6 +156,8 @@ func (t *tenure) moveAll(ctx context.Context, names []string) (note string, err 
 			return "", ctx.Err()
 		case err != nil && q.Start != nil:
 			return "", fmt.Errorf("the pattern is added, but repeat the command, which could not start the moves: %w", err)
+		case reply.Slaves > 0:
+			return "", slavesError(reply.Slaves, names)
 		case err != nil || reply.Unfinished > 0:
 		case len(reply.Obstacles) > 0:
 			return "", fmt.Errorf("%d databases were moved, and these stay in the home shard until you repeat the command:%s",
@@ -271,12 +277,13 @@ type databasesRequest struct {
 	Start []string // move them, and then as Watch
 	Watch []string // how many are under way, and which have failed?
 
-	Cancel bool // the moves that it watches
+	DespiteSlaves bool // for Start
+	Cancel        bool // the moves that it watches
 }
 
 type movesReply struct {
 	Unfinished int
-	Slaves     int
+	Slaves     int               // for Start, they have prevented it
 	Obstacles  map[string]string // by database
 }
 
@@ -318,6 +325,13 @@ func (t *tenure) answerMoves(q *databasesRequest, home *sql.Server, m *sql.Mover
 		reply.Slaves = home.Slaves()
 		reply.Obstacles, err = home.Obstacles(q.Check)
 		return reply, err
+	}
+	isNew := func(name string) bool {
+		state := home.Moves().States[name]
+		return state != sql.MoveWaiting && !state.HasLeft()
+	}
+	if slaves := home.Slaves(); slaves > 0 && !q.DespiteSlaves && slices.ContainsFunc(q.Start, isNew) {
+		return movesReply{Slaves: slaves}, nil
 	}
 	if q.Cancel {
 		t.mover.cancel(q.Watch)

@@ -43,7 +43,7 @@ type ShardStatus struct {
 	Ready    bool            `json:"ready"`
 	Orphaned bool            `json:"orphaned,omitempty"` // it waits for a node that has a replica from the former cluster
 	Leader   route.NodeID    `json:"leader"`             // 0: none
-	State    string          `json:"state"`              // "ok", or what is amiss, for people
+	State    string          `json:"state"`              // "ok", or a description of the problems
 	Voters   []route.NodeID  `json:"voters"`
 	Target   []route.NodeID  `json:"target"` // the intended leader first
 	Replicas []ReplicaStatus `json:"replicas"`
@@ -288,7 +288,7 @@ func (s *ShardStatus) LeaderReplica() *ReplicaStatus {
 	return nil
 }
 
-// describe lists what is amiss.
+// describe lists the shard's problems.
 func (s *ShardStatus) describe(replicas int) string {
 	var list []string
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }

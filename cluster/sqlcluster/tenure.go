@@ -104,7 +104,7 @@ func (t *tenure) findGroup(group consensus.GroupID) *sqlshard.Shard {
 	return nil
 }
 
-// follow publishes the present topology and gossip, and wakes whoever acts on them.
+// follow publishes the current topology and gossip, and wakes the goroutines that act on them.
 func (t *tenure) follow(s *topology.State) {
 	next, before := newView(s, t.self, t.member.Peers()), t.view.Load()
 	changed := !next.equals(before)
@@ -172,7 +172,7 @@ func (n *Node) enlisting(self route.NodeID, d *disk) topology.Enlisting {
 	}
 }
 
-// runReports tells the voters what the topology has wrong about this node and the shards that it leads.
+// runReports sends the voters corrections of the topology, for this node and the shards that it leads.
 func (t *tenure) runReports() {
 	for {
 		select {

@@ -24,7 +24,7 @@ import (
 )
 
 // A testCluster has three nodes with real fronts and protocol servers. Consensus is left out: the replicas of a shard
-// are one sql.Server, and the test says which node leads it. The database tenant_N… lies in shard N.
+// are one sql.Server, and the test says which node leads it. The database tenant_N… is in shard N.
 type testCluster struct {
 	t      *testing.T
 	fronts [4]*Front // by node

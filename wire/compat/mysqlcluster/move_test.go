@@ -176,6 +176,18 @@ func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
 	n.Must("CREATE DATABASE shop; CREATE TABLE shop.t (id INT); INSERT shop.t VALUES (1); CREATE FUNCTION shop.f() RETURNS INT DETERMINISTIC RETURN 2")
 	catchUp()
 	refuses(t, n, "--force accepts that", "spread", "shop")
+	holder, ended := n.Connect(), make(chan error, 1)
+	mustRun(t, holder, "BEGIN; SELECT * FROM shop.t")
+	go func() {
+		_, err := n.TryOrder("spread", "shop", "--force")
+		ended <- err
+	}()
+	Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/t.frm") })
+	if n.Order("spread", "--cancel", "shop"); <-ended == nil {
+		t.Fatal("it has moved")
+	}
+	mustRun(t, holder, "COMMIT")
+	refuses(t, n, "--force accepts that", "spread", "shop") // although the pattern exists now
 	n.Order("spread", "shop", "--force")
 	n.Must("CREATE DATABASE later")
 	if catchUp(); serverText(t, slave, "SELECT id, shop.f() FROM shop.t") != "1 2" {
