@@ -2,6 +2,7 @@
 import sys
 
 import MySQLdb
+from MySQLdb.constants import CLIENT
 
 pool = {}
 c = None
@@ -15,7 +16,7 @@ def take(host):
             c.ping()
     except MySQLdb.Error:
         c = None
-    c = pool[host] = c or MySQLdb.connect(host=host, user="root", local_infile=True)
+    c = pool[host] = c or MySQLdb.connect(host=host, user="root", local_infile=True, client_flag=CLIENT.MULTI_STATEMENTS)
     c.autocommit(True)
 
 
