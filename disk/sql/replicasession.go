@@ -247,11 +247,11 @@ func (r *Replica) resetFlow() {
 	r.flowing.Store(&ctx)
 }
 
-// readsNothing reports whether a statement can reach no table.
+// readsNothing reports whether a statement can reach no table. Other commands, for which it is nil, can.
 func readsNothing(statement ast.Statement) bool {
 	q, ok := statement.(*ast.SetStatement)
 	if !ok {
-		return ast.PropertiesOf(statement).Has(ast.ReadsNoTables)
+		return statement != nil && ast.PropertiesOf(statement).Has(ast.ReadsNoTables)
 	}
 	return !slices.ContainsFunc(q.Items, func(a ast.Assignment) bool {
 		switch a.Value.(type) {
