@@ -12,7 +12,8 @@ import (
 // logins is what a node knows of its ports' logins besides its configuration. Any goroutine may read it.
 type logins struct {
 	serving         atomic.Bool // clients can connect
-	redisNeedsLogin atomic.Bool // its default user has a password, or may not use every key
+	servesRedis     atomic.Bool
+	redisNeedsLogin atomic.Bool // its clients need a certificate, or its default user has a password or may not use every key
 	redisWasOpen    atomic.Bool // it could be administered without a login at some time since serving began
 	mysql           atomic.Pointer[mysqld.Service]
 	adminPassword   atomic.Pointer[string] // nil: none
@@ -39,20 +40,10 @@ func (n *Node) keyDoors() (d access.Doors) {
 		login := c.Authenticated() || !plain
 		d[access.Memcache] = access.Door{Login: login, Open: !login}
 	}
-	switch {
-	case n.redis.needsCertificates():
-		d[access.Redis].Login = true
-	case len(c.Redis.Listeners) > 0 || c.AsRedis:
+	if n.logins.servesRedis.Load() {
 		d[access.Redis] = access.Door{Login: n.logins.redisNeedsLogin.Load(), Open: n.logins.redisWasOpen.Load()}
 	}
 	return d
-}
-
-// needsCertificates reports whether every TCP client of Redis must present a certificate.
-func (p *redisPart) needsCertificates() bool {
-	listeners := p.config.Redis.Listeners
-	return len(listeners) > 0 && p.config.TLS.NeedsCertificate(config.PolicyTLS) &&
-		!slices.ContainsFunc(listeners, func(l config.RedisListener) bool { return !l.TLS })
 }
 
 // guard returns the function by which a port's server asks whether its clients may use an asset.
@@ -64,6 +55,10 @@ func (n *Node) guard(from access.Port, asset access.Asset) func() error {
 // next start, because any of its clients could have set the password.
 func (p *redisPart) noteLogins(needsLogin, open bool) {
 	l := &p.node.logins
+	if p.needsCertificates() {
+		needsLogin, open = true, false
+	}
+	l.servesRedis.Store(true)
 	l.redisNeedsLogin.Store(needsLogin)
 	l.redisWasOpen.Store(open || l.serving.Load() && l.redisWasOpen.Load())
 	p.chooseSharing()

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -57,7 +58,7 @@ type launch struct {
 // given, it has to close.
 // startDir is the original working directory, if the process has left it.
 func readLaunch(startDir string) (*launch, error) {
-	l := &launch{self: os.Args[0], args: os.Args, unit: os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid())}
+	l := &launch{self: os.Args[0], args: credentials.Arguments(), unit: os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid())}
 	var err error
 	if startDir != "" {
 		l.dir = startDir

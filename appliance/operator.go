@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/admin"
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire/memcache"
@@ -37,6 +38,7 @@ func (n *Node) listenAdmin() (err error) {
 		Metrics:  n.appendMetrics,
 		Servers:  n.consoleServers(),
 		History:  true,
+		TLS:      n.tls.base(config.ServerTLS),
 		Doors:    n.doors,
 		Commands: n.config.AdminCommands,
 		Password: n.logins.adminPassword.Load,

@@ -34,7 +34,8 @@ type redisPart struct {
 
 	server  *redis.Server // nil: Redis is not served
 	clients *netio.Clients
-	saver   *rdb.Saver // of dump.rdb; nil: there is none
+	tls     *certificates // nil: no port has TLS
+	saver   *rdb.Saver    // of dump.rdb; nil: there is none
 	source  redisSource
 	percent percent // progress of loading source
 	loaded  bool    // source has been loaded
@@ -71,6 +72,9 @@ func (p *redisPart) open() error {
 				return fmt.Errorf("redis.config: %w", err)
 			}
 		}
+	}
+	if err := p.openTLS(); err != nil {
+		return err
 	}
 	p.clients = netio.NewClients(c.Loops, netio.Limits{Fast: true, Reject: []byte("-ERR max number of clients reached\r\n")})
 	p.saver = p.newSaver()
@@ -162,16 +166,14 @@ func (p *redisPart) newFollower() *migration.Follower {
 			e.Network, e.Address = "unix", c.Unix.Path
 			return e, nil
 		}
-		for _, l := range c.Listeners {
-			if host := l.Host; !l.TLS {
-				if host == "" || net.ParseIP(host).IsUnspecified() {
-					host = "localhost"
-				}
-				e.Network, e.Address = "tcp", net.JoinHostPort(host, strconv.Itoa(l.Port))
-				return e, nil
-			}
+		if e.Network, e.Address = "tcp", nearestAddress(p.plainAddrs); e.Address != "" {
+			return e, nil
 		}
-		return e, errNoWayIn
+		if e.Address = nearestAddress(p.secureAddrs); e.Address == "" || p.needsCertificates() {
+			return e, errNoWayIn
+		}
+		e.TLS, e.Encryption = true, func() (*tls.Config, error) { return &tls.Config{InsecureSkipVerify: true}, nil } // this process holds the listener
+		return e, nil
 	}
 	return f
 }
@@ -180,7 +182,7 @@ func (p *redisPart) newFollower() *migration.Follower {
 var errOneOwner = errors.New("this node is in a cluster with one owner; run REPLICAOF NO ONE, and remove replicaof from its redis.conf")
 
 // errNoWayIn means that the follower has no listener to connect to.
-var errNoWayIn = errors.New("a replica wants a port without TLS, or a unix socket, of its own")
+var errNoWayIn = errors.New("a replica needs a Unix socket, or a port of its own that asks for no client certificate")
 
 // breathe serves a loop's other clients during a long script, and keeps the watchdog from reporting a hang.
 func (p *redisPart) breathe(loop, fd int) {
@@ -302,7 +304,7 @@ func (p *redisPart) bind(network, address string, mode os.FileMode, l config.Red
 	}
 	addr, err := p.node.listenOrAdopt(p.node.given.claim(network, address), netio.Listener{
 		Network: network, Address: address, Mode: mode, Backlog: p.config.Backlog, Open: p.openSession, Clients: p.clients,
-		TLS: p.node.tls.base(security),
+		TLS: p.tls.base(security),
 	})
 	if err == nil && l.TLS {
 		p.secureAddrs = append(p.secureAddrs, addr)

@@ -37,8 +37,8 @@ func (p *redisPart) parameterInForce(name, value string) string {
 			return strconv.FormatInt(limit, 10)
 		}
 	case "port":
-		for _, address := range p.addresses {
-			if _, port, err := net.SplitHostPort(address); err == nil {
+		for _, address := range p.plainAddrs {
+			if _, port, err := net.SplitHostPort(address.String()); err == nil {
 				return port
 			}
 		}

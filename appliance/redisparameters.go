@@ -18,8 +18,7 @@ import (
 
 // nodeDecides names, for the parameters that `panda serve` does not use, the setting that counts instead.
 var nodeDecides = map[string]string{
-	"bind": "redis.listen", "port": "redis.listen", "tls-port": "redis.listen", "unixsocket": "redis.listen", "unixsocketperm": "redis.listen",
-	"tls-auth-clients": "redis.listen", "tls-ciphers": "redis.listen", "tls-protocols": "redis.listen", "tls-session-caching": "redis.listen",
+	"bind": "redis.listen", "port": "redis.listen", "unixsocket": "redis.listen", "unixsocketperm": "redis.listen",
 	"appendonly": "persist.mode", "appendfsync": "persist.fsync", "appenddirname": "persist.folder", "maxmemory": "memory.limit",
 	"loglevel": "log.level", "logfile": "the node's log", "daemonize": "the node's process", "pidfile": "the node's process",
 	"tcp-backlog": "memcache.backlog", "shutdown-on-sigint": "persist.mode", "shutdown-on-sigterm": "persist.mode",
@@ -33,6 +32,9 @@ func (p *redisPart) warnOfParameters(names []string) {
 	set := p.config.Redis.Settings
 	for _, name := range names {
 		text := set.Unsupported(name)
+		if name == "port" && p.tls != nil && set.Int(name) == 0 {
+			continue // see openTLS
+		}
 		if instead := nodeDecides[name]; instead != "" && !p.config.AsRedis && (name != "maxmemory" || set.Int(name) >= redis.SmallestLimit) {
 			text = fmt.Sprintf("%s is ignored under panda serve, where %s decides", name, instead)
 		}
@@ -72,8 +74,8 @@ func (p *redisPart) applyParameters(names []string) error {
 			p.applyKeepAlive()
 		case name == "loglevel" && asRedis && p.node.level != nil:
 			p.node.level.Set(config.RedisLogLevel(set))
-		case slices.Contains(servingTLS, name) && asRedis && p.node.tls != nil:
-			if failed := p.node.tls.reconfigure(config.RedisTLS(set)); failed != nil {
+		case slices.Contains(servingTLS, name) && p.tls != nil:
+			if failed := p.tls.reconfigure(config.RedisTLS(set)); failed != nil {
 				p.log.Warn("[redis] the TLS configuration stays as it was", "error", failed)
 				err = errors.New("Unable to update TLS configuration. Check server logs.") //lint:ignore ST1005 Redis's sentence
 			}

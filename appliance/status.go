@@ -19,6 +19,7 @@ func (n *Node) addStatus(r *status.Reading) {
 	r.IO = n.ioStatus()
 	n.addTransport(r)
 	n.addServers(r)
+	r.OpenDoors = n.openDoors()
 	for _, u := range n.store.RunUsage() {
 		r.Runs = append(r.Runs, status.Run{ChunkBytes: int64(u.ChunkBytes), Small: u.Small, Main: u.Main, Fixed: u.Fixed})
 	}

@@ -171,6 +171,7 @@ func (n *Node) reloadCertificates() {
 	if n.tls != nil {
 		n.refreshCertificates()
 	}
+	n.redis.reloadCertificates()
 }
 
 // refresher is what sessions know of it.

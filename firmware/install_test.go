@@ -124,7 +124,7 @@ func packages(t *testing.T) string {
 
 // TestPackages: the same source gives the same bytes, wherever it lies; and the .deb
 // installs in a clean Debian 12, serves a client of memcached's by the unit's command,
-// and leaves nothing after a purge.
+// and admits only the system's root as MySQL's, and leaves only the data and its user after a purge.
 func TestPackages(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("skipped: packages are for Linux, and are made there")

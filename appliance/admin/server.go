@@ -74,6 +74,9 @@ func ListenBy(bind func(network, address string) (net.Listener, error), address 
 		return nil, err
 	}
 	s := &Server{source: source, log: logger, listener: newLimited(listener, connectionsMax), readings: make(chan struct{}, readingsMax)}
+	if source.TLS != nil {
+		s.listener = eitherListener{s.listener, source.TLS}
+	}
 	s.console = dashboard.New(s.read, source.Servers, dashboard.Gate{Operator: s.admitPrivate, Doors: source.doors})
 	s.http = http.Server{
 		Handler:           s.guard(s.mux()),

@@ -98,7 +98,7 @@ func allowed(r *http.Request) (allow string, err error) {
 	case path.Clean(r.URL.Path) == status.ClusterPath+"/check" && r.Header.Get(status.SnapshotHeader) != status.ClusterValue:
 		return "", fmt.Errorf("a check of the cluster wants the header %s: %s", status.SnapshotHeader, status.ClusterValue)
 	case r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, dashboard.APIPath):
-		if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+r.Host || r.Header.Get(status.SnapshotHeader) != dashboard.HeaderValue {
+		if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+r.Host && origin != "https://"+r.Host || r.Header.Get(status.SnapshotHeader) != dashboard.HeaderValue {
 			return "", fmt.Errorf("the console's API takes requests of its own pages, with the header %s: %s", status.SnapshotHeader, dashboard.HeaderValue)
 		}
 		return "", nil

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"crypto/tls"
 	"net/http"
 
 	"github.com/pandabeardb/panda/appliance/access"
@@ -40,6 +41,8 @@ type Source struct {
 	Commands string
 	// Password returns the port's own password. If it is nil, or returns nil, there is none.
 	Password func() *string
+	// TLS lets the port answer HTTPS, too; nil: it does not.
+	TLS *tls.Config
 
 	// TakeSnapshot has a snapshot taken; what became of it comes from the channel, also
 	// when the node stops. ErrBusy: one is being taken. nil: nothing is kept.

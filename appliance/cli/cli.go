@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance"
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/firmware/boot"
 )
 
@@ -20,6 +21,14 @@ var programs = map[string]func(program string, args []string, stdout, stderr io.
 	"memcached-debug": memcached,
 	"redis-server":    redisServer,
 	"mysqld":          mysqlServer,
+}
+
+// HideArguments removes passwords from the process list, and returns the command line as it was.
+func HideArguments() []string {
+	if err := credentials.HideArguments(); err != nil {
+		fmt.Fprintln(os.Stderr, "panda: a password stays visible in the process list:", err)
+	}
+	return credentials.Arguments()
 }
 
 // Main runs the program that args name, and returns its exit code.
@@ -80,7 +89,7 @@ func newRoot(code *int, stderr io.Writer) *cobra.Command {
 	root.SetVersionTemplate("panda {{.Version}}\n") // as panda version
 	root.SetErrPrefix("panda:")                     // as all else that is told
 	root.AddCommand(newServe(code, stderr), newDemo(code, stderr), newMemcached(), newImport(code, stderr), newStatus(code, stderr), newSnapshot(code, stderr), newInspect(code, stderr), newBench(code, stderr), newUpgrade(code, stderr), newVersion())
-	root.AddCommand(newBackup(code, stderr), newRestore(code, stderr))
+	root.AddCommand(newSecure(code, stderr), newBackup(code, stderr), newRestore(code, stderr))
 	root.AddCommand(redisCommands(code, stderr)...)
 	root.AddCommand(mysqlCommands(code, stderr)...)
 	root.AddCommand(clusterCommands(code, stderr)...)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -28,8 +29,9 @@ const serveLong = `Serve memcache, Redis and, with --mysql, MySQL: to this host 
   panda serve --data DIR --mysql     all three, with keys and tables kept in DIR
 
 Settings come from one TOML file: --config, else ./panda.toml, else
-/etc/panda/panda.toml, where there is one. Flags win over it; --set takes any
-setting of it by name. --print-config prints the settings in force as such a
+/etc/panda/panda.toml, where there is one. It wins over the *.toml files in panda.d
+beside it. Flags win over both; --set takes any setting by name.
+--print-config prints the settings in force as such a
 file, with what each does, its default and its reason; --write-config FILE writes
 them to a file that is not there yet. (A shell's > would empty the file before
 panda has read it.)`
@@ -61,6 +63,8 @@ type serveOptions struct {
 	print   bool
 	write   string
 	verbose bool
+
+	parts []config.File // the files beside the config file
 }
 
 func (o *serveOptions) bind(c *cobra.Command) {
@@ -109,24 +113,30 @@ func givenSwitch(c *cobra.Command) (name string) {
 	return name
 }
 
-func (o *serveOptions) run(c *cobra.Command, stderr io.Writer) int {
-	file, err := o.file()
-	if err != nil {
-		return finish(&config.Exit{Code: config.ExitConfig, Stderr: fmt.Sprintf("panda: %v\n", err)}, nil, stderr)
-	}
+// read returns the settings of a file and the flags, and what they mean.
+func (o *serveOptions) read(c *cobra.Command, file config.File) (config.Settings, config.Config, *config.Exit) {
 	defaults, err := namedSettings("--default", o.initial)
 	var overrides []config.Override
 	if err == nil {
 		overrides, err = o.overrides(c)
 	}
 	if err != nil {
-		return finish(&config.Exit{Code: config.ExitUsage, Stderr: fmt.Sprintf("panda: %v\n", err)}, nil, stderr)
+		return config.Settings{}, config.Config{}, &config.Exit{Code: config.ExitUsage, Stderr: fmt.Sprintf("panda: %v\n", err)}
 	}
-	settings, exit := config.ReadSettings(file, overrides, defaults...)
+	settings, exit := config.ReadSettingsOf(o.parts, file, overrides, defaults...)
 	if exit != nil {
-		return finish(exit, c.OutOrStdout(), stderr)
+		return settings, config.Config{}, exit
 	}
 	node, exit := config.Serve(settings)
+	return settings, node, exit
+}
+
+func (o *serveOptions) run(c *cobra.Command, stderr io.Writer) int {
+	file, err := o.file()
+	if err != nil {
+		return finish(&config.Exit{Code: config.ExitConfig, Stderr: fmt.Sprintf("panda: %v\n", err)}, nil, stderr)
+	}
+	settings, node, exit := o.read(c, file)
 	if exit != nil {
 		return finish(exit, c.OutOrStdout(), stderr)
 	}
@@ -164,7 +174,7 @@ func writeNew(name, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-// file reads the config file. One that --config names must be there.
+// file reads the config file, and its parts. One that --config names must be there.
 func (o *serveOptions) file() (config.File, error) {
 	names := configFiles
 	if o.config != "" {
@@ -174,13 +184,36 @@ func (o *serveOptions) file() (config.File, error) {
 		data, err := readFile(name)
 		switch {
 		case err == nil:
-			return config.File{Name: name, Data: data}, nil
+			o.parts, err = readParts(name)
+			return config.File{Name: name, Data: data}, err
 		case o.config == "" && errors.Is(err, os.ErrNotExist):
 			continue
 		}
 		return config.File{}, err
 	}
 	return config.File{}, nil
+}
+
+// partsFolder returns the directory with further settings: panda.d for panda.toml.
+func partsFolder(name string) string { return strings.TrimSuffix(name, ".toml") + ".d" }
+
+// readParts reads the *.toml files in that directory. One that cannot be read is an error, since it may set a password.
+// *.service.toml is only for a service of systemd, not for a node that somebody starts by hand on the same host.
+func readParts(name string) (parts []config.File, err error) {
+	entries, err := os.ReadDir(partsFolder(name))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	for _, e := range entries {
+		if strings.HasSuffix(e.Name(), ".service.toml") && os.Getenv("STATE_DIRECTORY") == "" {
+			continue
+		}
+		if part := (config.File{Name: filepath.Join(partsFolder(name), e.Name())}); err == nil && strings.HasSuffix(part.Name, ".toml") {
+			part.Data, err = readFile(part.Name)
+			parts = append(parts, part)
+		}
+	}
+	return parts, err
 }
 
 func readFile(name string) ([]byte, error) {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +23,8 @@ import (
 const sqlLong = `Run SQL on a server, or on a data directory that no server uses.
 
 WHERE is a host with or without a port (3306), a server's Unix socket, or a data directory of
-MySQL 5.5 or panda; without it, it is this host. A directory is served to this command alone, by
+MySQL 5.5 or panda; without it, it is the packaged service's socket or this host.
+A directory is served to this command alone, by
 the rights of its files: nobody is asked for a password.
 
 Statements come from -e, from standard input, or from you: with history, and completion by the
@@ -119,6 +121,9 @@ func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) erro
 
 const accessDenied = 1045
 
+// serviceSocket is where a new installation of the package serves MySQL.
+const serviceSocket = "/run/panda/mysql.sock"
+
 // dial connects, and asks for the password if the server wants one.
 func (o *sqlOptions) dial(network, address string, t *sqlshell.Terminal) (*client.Conn, error) {
 	conn, err := client.Dial(context.Background(), network, address, o.name, o.password, o.schema)
@@ -161,8 +166,10 @@ const sqlPort = "3306"
 
 // sqlServer finds what the argument means. end is to be called when it is used no more.
 func sqlServer(where string) (network, address string, end func(), err error) {
-	info, err := os.Stat(where)
+	info, err := os.Stat(cmp.Or(where, serviceSocket))
 	switch {
+	case where == "" && err == nil:
+		return "unix", serviceSocket, func() {}, nil
 	case where == "":
 		return "tcp", net.JoinHostPort("127.0.0.1", sqlPort), func() {}, nil
 	case err == nil && info.Mode()&os.ModeSocket != 0:

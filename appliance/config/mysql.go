@@ -19,6 +19,9 @@ type MySQL struct {
 	BinaryLog bool     // it is written even if File does not ask for it
 
 	ReadAddresses []string // of a cluster's read-only port
+
+	RootBySocket     bool   // mysql.root_login is socket
+	RootPasswordFile string // "": none
 }
 
 const (
@@ -58,6 +61,14 @@ var mysqlSettings = []setting{
 		help:   "A my.cnf whose [mysqld] group applies. Addresses and the data directory still come from panda's settings.",
 		reason: "MySQL's defaults suit most uses",
 		set:    func(p *parser, v value) error { p.c.MySQL.File = v.text; return nil }},
+	{name: "mysql.root_login", kind: text, initial: "open", choices: []string{"open", "socket"},
+		help:   "Who may use a root account that has no password: every client that its host matches, or only the system's root, through mysql.socket (needs Linux).",
+		reason: "as in MySQL 5.5; a new installation of the Debian package chooses socket",
+		set:    func(p *parser, v value) error { p.c.MySQL.RootBySocket = v.text == "socket"; return nil }},
+	{name: "mysql.root_password_file", kind: text, initial: "", zero: "none",
+		help:   "A file with a password, which every root account that has none gets at the start. Other passwords are not changed.",
+		reason: "`panda secure` writes one",
+		set:    func(p *parser, v value) error { p.c.MySQL.RootPasswordFile = v.text; return nil }},
 	{name: "mysql.binary_log", kind: truth, initial: "false", flag: "mysql-binary-log",
 		help:   "Write a binary log, for slaves and point-in-time recovery. Unless mysql.config says otherwise, it is mysql-bin in the data directory, has the format ROW, is synced at each commit and is kept for 10 days.",
 		reason: "it doubles the writes of each commit",

@@ -49,7 +49,7 @@ var redisSettings = []setting{
 		reason: "loopback only. It is skipped if the port is taken, or if memcache needs a password, a certificate or the Unix socket, since both can see the same items; localhost:6379 forces it",
 		set:    setRedisAddresses},
 	{name: "redis.config", kind: text, initial: "", zero: "none",
-		help:   "A redis.conf with Redis's parameters. Addresses, memory and persistence still come from panda's settings.",
+		help:   "A redis.conf with Redis's parameters, among them its password and TLS. Addresses, memory and persistence still come from panda's settings.",
 		reason: "Redis's defaults suit most uses",
 		set:    func(p *parser, v value) error { p.c.Redis.File = v.text; return nil }},
 	{name: "redis.share_keys", kind: text, initial: "auto", choices: []string{"auto", "on", "off"},
@@ -110,7 +110,7 @@ func RedisServer(args []string, stdin io.Reader) (Config, *Exit) {
 	if exit := readRedis(set, args, stdin); exit != nil {
 		return Config{}, exit
 	}
-	if err := errors.Join(RefuseRedis(set), checkRedisTLS(set)); err != nil {
+	if err := errors.Join(RefuseRedis(set), CheckRedisTLS(set)); err != nil {
 		return Config{}, &Exit{Code: ExitFailure, Stderr: "redis-server: " + err.Error() + "\n"}
 	}
 	if dir, err := os.Getwd(); err == nil { // it has been entered, and CONFIG GET tells the whole path
@@ -122,8 +122,8 @@ func RedisServer(args []string, stdin io.Reader) (Config, *Exit) {
 	return p.c, nil
 }
 
-// checkRedisTLS refuses a port of TLS that nobody could use.
-func checkRedisTLS(set *conf.Set) error {
+// CheckRedisTLS refuses a port of TLS that nobody could use.
+func CheckRedisTLS(set *conf.Set) error {
 	switch {
 	case set.Int("tls-port") == 0:
 	case set.Text("tls-cert-file") == "" || set.Text("tls-key-file") == "":

@@ -2,6 +2,8 @@ package config
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -76,16 +78,24 @@ type Settings struct {
 // ReadSettings reads a file and what the command line adds. What is wrong is
 // told with the file's line and the setting's name, all of it at once. Over defaults the file wins, too.
 func ReadSettings(file File, overrides []Override, defaults ...Override) (Settings, *Exit) {
+	return ReadSettingsOf(nil, file, overrides, defaults...)
+}
+
+// ReadSettingsOf is ReadSettings with further files. A later part wins over an earlier one, and the file over all.
+func ReadSettingsOf(parts []File, file File, overrides []Override, defaults ...Override) (Settings, *Exit) {
 	s := Settings{given: given{}, file: file.Name, spellings: map[string]string{}}
-	if file.Name != "" {
-		values, lines, problems := readFile(file.Data)
+	for _, f := range append(slices.Clone(parts), file) {
+		if f.Name == "" {
+			continue
+		}
+		values, lines, problems := readFile(f.Data)
 		if len(problems) == 0 {
 			problems = trySettings(lines, values)
 		}
 		if len(problems) > 0 {
-			return Settings{}, &Exit{Code: ExitConfig, Stderr: complaints(file.Name, problems)}
+			return Settings{}, &Exit{Code: ExitConfig, Stderr: complaints(f.Name, problems)}
 		}
-		s.given = values
+		maps.Copy(s.given, values)
 	}
 	for i, o := range append(defaults[:len(defaults):len(defaults)], overrides...) {
 		row := settingNamed(o.Setting)

@@ -70,3 +70,6 @@ func (p *parser) finishTLS() *Exit {
 	p.c.TLS = &t
 	return nil
 }
+
+// IsOverheard reports whether a listener serves other hosts in plain text.
+func (l Listener) IsOverheard() bool { return l.Security == PlainText && !l.loopback() }

@@ -34,6 +34,9 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 	if err := c.applyReplicationSettings(m); err != nil {
 		return nil, err
 	}
+	if err := c.root.read(m); err != nil {
+		return nil, err
+	}
 	c.Addresses, c.Socket, c.socketOptional = m.Addresses, cmp.Or(m.Socket, c.given["socket"].Value), m.Socket == ""
 	c.ReadAddresses = m.ReadAddresses
 	_, err := (&Config{Variables: c.Variables, given: c.given}).loadTLS() // on a copy, since Open gives the warnings

@@ -14,7 +14,21 @@ func (s *Service) Logins() (login, open bool) {
 	if e == nil {
 		return true, true
 	}
-	return e.Logins()
+	return e.Logins(s.config.root.user())
+}
+
+// OpenAccounts returns the accounts that admit a client without a password. all is set if no account is checked.
+func (s *Service) OpenAccounts() (names []string, all bool) {
+	if e := s.accounts.Load(); e != nil {
+		names = s.config.root.unprotected(e)
+	}
+	return names, s.config.OpenToAll
+}
+
+// OffersTLS reports whether clients can ask for TLS.
+func (s *Service) OffersTLS() bool {
+	cert, _ := s.config.text("ssl_cert")
+	return cert != "" && !s.config.isUnset("ssl")
 }
 
 // chooseAccounts lets Logins ask the first replica, which is the home shard's if the node has it. mu is held.

@@ -28,7 +28,8 @@ type Config struct {
 	NoNetwork  bool
 	Resolves   bool // names of clients are looked up
 	CoreFile   bool
-	Monitored  bool                // statements are counted by fingerprint, and Server.State may be called
+	Monitored  bool // statements are counted by fingerprint, and Server.State may be called
+	root       rootGuard
 	MayStop    func() error        // is asked before a client shuts the server down; nil: its privilege is enough
 	Variables  []optionfile.Option // system variables, by their names
 	Warnings   []string

@@ -22,7 +22,7 @@ func (m *Server) tell(c *Config, log *slog.Logger) {
 		at, err := netip.ParseAddrPort(a.String())
 		beyond = beyond || err == nil && !at.Addr().Unmap().IsLoopback()
 	}
-	for _, text := range doors(c.OpenToAll, beyond, m.engine.Unprotected()) {
+	for _, text := range doors(c.OpenToAll, beyond, c.root.unprotected(m.engine)) {
 		log.Warn("[mysql] " + text)
 	}
 }

@@ -73,6 +73,9 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if err := e.runFile(c.InitFile); err != nil {
 		return m, err
 	}
+	if err := c.root.storePassword(e); err != nil {
+		return m, err
+	}
 	if encryption != nil {
 		if err := errors.Join(v.Configure("have_ssl", "YES"), v.Configure("have_openssl", "YES")); err != nil {
 			return m, err
@@ -171,6 +174,7 @@ func (c *Config) protocol(settings mysql.Config, names *resolver, encryption *tl
 	if encryption != nil {
 		settings.TLS = func() *tls.Config { return encryption }
 	}
+	settings.Account = c.root.account
 	mysql.OnSocketWarning(func(message string) { log.Warn("[mysql] " + message) })
 	return settings
 }

@@ -22,6 +22,9 @@ func (p *Report) problemLines(page *console.Page) {
 			page.Line("! %s. %s", problem.Text, problem.Advice)
 		}
 	}
+	for _, door := range p.OpenDoors {
+		page.Line("! %s. %s", door.Text, door.Advice)
+	}
 }
 
 func (p *Report) protocolsTable() *console.Table {

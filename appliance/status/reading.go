@@ -36,7 +36,8 @@ type Reading struct {
 	Redis     *Redis     `json:"redis,omitempty"`
 	MySQL     *MySQL     `json:"mysql,omitempty"`
 	Cluster   *Cluster   `json:"cluster,omitempty"`
-	Unhealthy string     `json:"unhealthy,omitempty"` // why /healthz fails
+	Unhealthy string     `json:"unhealthy,omitempty"`  // why /healthz fails
+	OpenDoors []Problem  `json:"open_doors,omitempty"` // what can be used without a login, or overheard
 }
 
 // Server says who answers.

@@ -36,6 +36,7 @@ type Report struct {
 	MySQLRates *MySQLCounters[float64] `json:"mysql_rates,omitempty"`
 	Cluster    *Cluster                `json:"cluster,omitempty"`
 	Problems   []Problem               `json:"problems,omitempty"`
+	OpenDoors  []Problem               `json:"open_doors,omitempty"`
 }
 
 // Rates are per second.
@@ -90,7 +91,7 @@ type LoopShare struct {
 func (r *Reading) Since(before *Reading) *Report {
 	p := &Report{
 		Format: Format, TimeMS: r.TimeMS, Server: r.Server, IO: r.IO,
-		Connections: r.Connections, Items: r.Items, Memory: r.Memory, Runs: r.Runs, HotKeys: r.HotKeys,
+		Connections: r.Connections, Items: r.Items, Memory: r.Memory, Runs: r.Runs, HotKeys: r.HotKeys, OpenDoors: r.OpenDoors,
 	}
 	if before == nil || !before.sameProcess(r) || before.TimeMS >= r.TimeMS {
 		before = &Reading{TimeMS: r.TimeMS - max(1, r.Server.UptimeSeconds)*1000}

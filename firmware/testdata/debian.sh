@@ -23,7 +23,7 @@ user=$(sed -n 's/^User=//p' "$unit")
 command=$(sed -n 's/^ExecStart=//p' "$unit")
 inside install -d -o "$user" -g "$user" -m 750 /var/lib/panda
 # shellcheck disable=SC2086 # a command with its arguments
-STATE_DIRECTORY=/var/lib/panda chroot --userspec="$user:$user" "$root" $command --persist log 2>"$root/tmp/log" &
+STATE_DIRECTORY=/var/lib/panda chroot --userspec="$user:$user" "$root" $command --persist log --mysql 2>"$root/tmp/log" &
 node=$!
 
 work=$(mktemp -d)
@@ -39,9 +39,20 @@ until memccp --servers=127.0.0.1:11211 "$work/greeting" 2>"$work/why"; do
 done
 echo "the client has: $(memccat --servers=127.0.0.1:11211 greeting)"
 rm -r "$work"
+tries=0
+until inside panda sql -e 'SELECT CURRENT_USER()' 2>/dev/null | grep root@localhost; do
+	tries=$((tries + 1))
+	[ $tries != 100 ] || exit 1
+	sleep 0.2 # until MySQL's directory is made
+done
+chroot --userspec=nobody "$root" panda sql -e 'DO 1' 2>&1 | grep 'Access denied'
+inside panda sql 127.0.0.1 -e 'DO 1' 2>&1 | grep 'Access denied'
 kill $node
 wait $node
 rm "$root/tmp/log"
 
 inside dpkg --purge panda
+inside test -f /var/lib/panda/panda-data/mysql/ibdata1
+inside rm -r /var/lib/panda
+inside userdel panda
 umount "$root/proc"

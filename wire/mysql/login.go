@@ -153,6 +153,9 @@ func (c *conn) authenticate(who credentials) (*accounts.Login, error) {
 	if err != nil {
 		return nil, err
 	}
+	if check := c.server.Account; login != nil && check != nil {
+		login = check(login, func() bool { return c.peer.ip == "" && c.stream.PeerIsRoot() })
+	}
 	if login == nil { // the client is asked all the same, so that it learns nothing
 		login = &accounts.Login{Password: "none"}
 	}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"sync/atomic"
 
+	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/netio/stream"
 )
 
@@ -16,6 +17,9 @@ type Config struct {
 	TLS func() *tls.Config
 	// Host names an address; nil: it is left as a number.
 	Host func(ip net.IP) string
+	// Account may replace the account that matches a client, or refuse it by returning nil. isSystemRoot reports whether the
+	// client is a process of the system's root on a Unix socket. It may be nil.
+	Account func(found *accounts.Login, isSystemRoot func() bool) *accounts.Login
 	// Recovered takes a panic that ends a connection, and may panic again; nil: a panic ends the process.
 	Recovered func(cause any)
 	// LoggedIn is called once for a connection, before the client learns that its login succeeded. An error

@@ -64,9 +64,9 @@ async function route() {
 }
 
 function showHealth() {
-  const { problems = [], server } = node.report;
+  const { problems = [], open_doors: doors, server } = node.report;
   const offline = document.body.classList.contains("offline");
-  const [tone, text] = offline ? ["critical", "No answer"] : !problems.length ? ["good", "Healthy"]
+  const [tone, text] = offline ? ["critical", "No answer"] : !problems.length ? (doors ? ["warning", "Not secured"] : ["good", "Healthy"])
     : [problems[0].critical ? "critical" : "warning", format.plural(problems.length, "problem")];
   byID("health").className = "pill " + tone;
   if (byID("health").textContent !== text) byID("health").textContent = text;

@@ -11,7 +11,8 @@ export function overview(root, page) {
   const { protocols = [], persist, mysql } = page.report;
   const [problems, tiles, resources] = [h("div.stack"), h("div.grid"), h("div.grid")];
   page.onReport(report => {
-    refresh(problems, report.problems?.map(problemNotice) ?? h("p.notice.good", h("strong", "Everything is healthy."), summary(report)));
+    refresh(problems, report.problems?.map(problemNotice) ?? h("p.notice.good", h("strong", "Everything is healthy."), summary(report)),
+      report.open_doors?.map(problemNotice));
     refresh(tiles, report.protocols?.map(p => protocolTile(p, report)));
     refresh(resources, memoryTile(report), durabilityTile(report), report.mysql && innodbTile(report.mysql));
   });

@@ -6,18 +6,18 @@ import "slices"
 // them, directly or through files and the programs of other definers.
 const administrative = Select | Insert | Update | Delete | Drop | Alter | Trigger | Shutdown | File | GrantOption | Super | CreateUser | ReplicationSlave
 
-// needsCredentials reports whether a client must prove something to use the account.
-func (l *Login) needsCredentials() bool {
+// NeedsCredentials reports whether a client must prove something to use the account.
+func (l *Login) NeedsCredentials() bool {
 	byPassword := l.Plugin == "" || l.Plugin == "mysql_native_password" || l.Plugin == "mysql_old_password"
 	return l.Password != "" || !byPassword || l.TLS.Type == "X509" || l.TLS.Type == "SPECIFIED"
 }
 
 // Logins reports whether some account needs credentials, and whether one that needs none has an administrative
-// privilege, or any privilege within one of the schemas.
-func (a *Accounts) Logins(schemas []string) (login, open bool) {
+// privilege, or any privilege within one of the schemas. The caller checks the clients of the user guarded, if there is one.
+func (a *Accounts) Logins(schemas []string, guarded string) (login, open bool) {
 	for i := range a.users {
 		u := &a.users[i]
-		if u.needsCredentials() {
+		if u.NeedsCredentials() || guarded != "" && u.User == guarded {
 			login = true
 		} else {
 			open = open || u.access&administrative != 0 || slices.ContainsFunc(schemas, func(s string) bool { return a.isGranted(u.User, s) })

@@ -14,7 +14,7 @@ var Support = support.Lists{
 			requirepass`},
 		{Note: "connections", Names: `bind client-output-buffer-limit client-query-buffer-limit maxclients maxmemory-clients port proto-max-bulk-len tcp-backlog
 			tcp-keepalive timeout tracking-table-max-keys unixsocket unixsocketperm`},
-		{Note: "TLS", Names: `tls-auth-clients tls-ca-cert-file tls-cert-file tls-ciphers tls-client-cert-file tls-client-key-file tls-key-file tls-port
+		{Note: "TLS", Names: `tls-auth-clients tls-ca-cert-file tls-cert-file tls-ciphers tls-client-cert-file tls-client-key-file tls-cluster tls-key-file tls-port
 			tls-protocols tls-replication tls-session-caching`},
 		{Note: "keys and memory", Names: `busy-reply-threshold databases hash-max-listpack-entries hash-max-listpack-value hll-sparse-max-bytes maxmemory
 			list-max-listpack-size maxmemory-policy notify-keyspace-events set-max-intset-entries set-max-listpack-entries set-max-listpack-value
@@ -45,7 +45,7 @@ var Support = support.Lists{
 		{Note: "as in Redis, these need `cluster-enabled`", Names: `cluster-allow-pubsubshard-when-down cluster-allow-reads-when-down
 			cluster-allow-replica-migration cluster-announce-bus-port cluster-announce-hostname cluster-announce-ip cluster-announce-port
 			cluster-announce-tls-port cluster-config-file cluster-link-sendbuf-limit cluster-migration-barrier cluster-node-timeout cluster-port
-			cluster-preferred-endpoint-type cluster-replica-no-failover cluster-replica-validity-factor cluster-require-full-coverage tls-cluster`},
+			cluster-preferred-endpoint-type cluster-replica-no-failover cluster-replica-validity-factor cluster-require-full-coverage`},
 		{Note: "tuning of Redis 8 and Valkey", Names: `active-defrag-cycle-us dual-channel-replication-enabled events-per-io-thread lookahead
 			max-new-connections-per-cycle max-new-tls-connections-per-cycle prefetch-batch-max-size replica-full-sync-buffer-limit`},
 		{Note: "these need `cluster-enabled` in Redis 8 and Valkey", Names: `cluster-announce-client-ipv4 cluster-announce-client-ipv6 cluster-announce-client-port

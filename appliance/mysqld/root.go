@@ -1,0 +1,71 @@
+package mysqld
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/credentials"
+	"github.com/pandabeardb/panda/disk/sql/accounts"
+)
+
+// A rootGuard closes the root accounts that have no password. It acts at each login, so it also covers a cluster's
+// accounts, and those that were created or restored later.
+type rootGuard struct {
+	bySocket bool   // only the system's root may use them
+	hash     string // of the password that they need; "": none
+}
+
+func (g *rootGuard) read(m *config.MySQL) error {
+	if g.bySocket = m.RootBySocket; m.RootPasswordFile == "" {
+		return nil
+	}
+	password, err := credentials.ReadPassword(m.RootPasswordFile)
+	if err != nil {
+		return fmt.Errorf("mysql.root_password_file: %w", err)
+	}
+	g.hash = accounts.Hash([]byte(password))
+	return nil
+}
+
+// user returns the name of the guarded accounts, or "".
+func (g rootGuard) user() string {
+	if g.bySocket || g.hash != "" {
+		return "root"
+	}
+	return ""
+}
+
+// account implements mysql.Config.Account.
+func (g rootGuard) account(found *accounts.Login, isSystemRoot func() bool) *accounts.Login {
+	switch {
+	case found.User != "root" || found.SkipGrants || found.NeedsCredentials():
+	case g.hash != "":
+		found = new(*found)
+		found.Password = g.hash
+	case g.bySocket && !isSystemRoot():
+		return nil
+	}
+	return found
+}
+
+func isRoot(account string) bool { return strings.HasPrefix(account, "root@") }
+
+// unprotected returns the accounts that admit a client without a password.
+func (g rootGuard) unprotected(e *Engine) []string {
+	return slices.DeleteFunc(e.Unprotected(), func(account string) bool { return g.user() != "" && isRoot(account) })
+}
+
+// storePassword writes the password to the grant tables, so that backups and other servers of the directory have it.
+// Slaves keep their own.
+func (g rootGuard) storePassword(e *Engine) error {
+	if g.hash == "" || !slices.ContainsFunc(e.Unprotected(), isRoot) {
+		return nil
+	}
+	err := e.runAlone([]byte("SET sql_log_bin = 0; UPDATE mysql.user SET Password = '" + g.hash + "' WHERE User = 'root' AND Password = ''; FLUSH PRIVILEGES"))
+	if err != nil {
+		return fmt.Errorf("mysql.root_password_file: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,65 @@
+package appliance
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/appliance/access"
+	"github.com/pandabeardb/panda/appliance/admin"
+	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/status"
+)
+
+const secureAdvice = "panda secure sets passwords and certificates."
+
+// doorList collects the ways in which a node can be used without a login, or overheard.
+type doorList []status.Problem
+
+func (l *doorList) add(isOpen bool, id, advice, format string, args ...any) {
+	if isOpen {
+		*l = append(*l, status.Problem{ID: id, Text: fmt.Sprintf(format, args...), Advice: advice})
+	}
+}
+
+// beyondLoopback reports whether other hosts can reach one of the addresses.
+func beyondLoopback(addrs []net.Addr) bool {
+	return slices.ContainsFunc(addrs, func(a net.Addr) bool {
+		tcp, ok := a.(*net.TCPAddr)
+		return ok && !tcp.IP.IsLoopback()
+	})
+}
+
+// openDoors returns the warnings of status and console. They need no login, so they name no account but root.
+func (n *Node) openDoors() []status.Problem {
+	var l doorList
+	c, d := &n.config, n.doors()
+	memcache := n.addrs[:len(n.addrs)-n.redis.bound]
+	hasPort := slices.ContainsFunc(memcache, func(a net.Addr) bool { return a.Network() != "unix" }) // a socket has its permissions
+	l.add(hasPort && d[access.Memcache].Open, "memcache_login", secureAdvice, "memcache needs no login")
+	isPlain := c.TLS == nil || slices.ContainsFunc(c.Listeners, config.Listener.IsOverheard)
+	l.add(beyondLoopback(memcache) && isPlain, "memcache_tls", secureAdvice, "memcache serves other hosts without TLS")
+
+	redis := d[access.Redis]
+	l.add(n.redis.bound > 0 && !redis.Login, "redis_login", secureAdvice, "Redis needs no login")
+	l.add(redis.Login && redis.Open, "redis_users", "Give every administrator a password in redis.conf, and restart the node.",
+		"Redis can be administered without a login, or could at some time since the start")
+	l.add(beyondLoopback(n.redis.plainAddrs), "redis_tls", secureAdvice, "Redis serves other hosts without TLS")
+	l.add(n.redis.bypass.Load() && c.Redis.ShareKeys == "on", "shared_keys", "Set redis.share_keys to auto.", "memcache and Redis share their keys, and only one needs a login")
+
+	if mysql := n.logins.mysql.Load(); mysql != nil {
+		accounts, all := mysql.OpenAccounts()
+		others := slices.DeleteFunc(slices.Clone(accounts), func(a string) bool { return strings.HasPrefix(a, "root@") })
+		l.add(all, "mysql_grants", "Remove skip-grant-tables, and restart the node.", "MySQL checks no logins or privileges")
+		l.add(len(others) < len(accounts), "mysql_root", secureAdvice, "MySQL's root has no password")
+		l.add(len(others) > 0, "mysql_accounts", "SELECT User, Host FROM mysql.user WHERE Password = '' lists them.", "Some of MySQL's other accounts have no password")
+		l.add(beyondLoopback(mysql.Addrs()) && !mysql.OffersTLS(), "mysql_tls", secureAdvice, "MySQL serves other hosts without TLS")
+	}
+	l.add(c.AdminCommands == admin.Anyone && d.HasLogin(), "admin_commands", "Set admin.cluster_commands to auto.",
+		"The admin port gives key names and join tokens to every user of this host")
+	host, _, _ := net.SplitHostPort(c.Cluster.Listen)
+	l.add(c.Cluster.Listen != "" && !c.Cluster.Secure() && config.Listener{Host: host}.IsOverheard(), "cluster_tls", "Set cluster.tls to auto on all nodes.",
+		"The nodes talk to each other without TLS")
+	return l
+}
