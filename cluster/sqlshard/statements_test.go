@@ -182,3 +182,25 @@ ALTER TABLE db ENGINE=MyISAM; ALTER TABLE proc ENGINE=MyISAM; GRANT SELECT ON d.
 		}
 	})
 }
+
+func TestCatalogTablesWithoutAColumn(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run("CREATE DATABASE d; CREATE PROCEDURE d.p() DO 1")
+		for i, column := range [][2]string{{"event", "starts"}, {"proc", "comment"}, {"plugin", "name"}, {"user", "max_updates"}, {"db", "Drop_priv"}, {"tables_priv", "Grantor"}} {
+			c.run(fmt.Sprintf("USE mysql; CREATE TABLE kept LIKE %s; INSERT kept SELECT * FROM %[1]s; ALTER TABLE %[1]s DROP %s", column[0], column[1]))
+			k, copies := c.connect(c.leader(), false), c.copies()
+			for _, statement := range []string{"CREATE USER u", "GRANT DROP ON d.* TO u", "DROP USER u", "CREATE PROCEDURE d.q() DO 1", "DROP PROCEDURE d.q"} {
+				k.try(statement) // some fail
+			}
+			if c.wantEqual(); c.copies() != copies {
+				c.t.Fatalf("%s: a replica was copied", column)
+			}
+			n := c.nodes[(i+1)%3]
+			c.stop(n)
+			c.start(n)
+			c.transfer(n)
+			c.run(fmt.Sprintf("USE mysql; DROP TABLE %s; RENAME TABLE kept TO %[1]s; FLUSH PRIVILEGES", column[0]))
+		}
+		c.wantEqual()
+	})
+}

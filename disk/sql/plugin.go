@@ -49,6 +49,10 @@ func (s *Session) execPlugin(q *ast.Plugin) error {
 func (s *Server) loadPlugins() error {
 	s.master.SemiSync.Warn = func(string) {}
 	s.status.AddPluginStatus(s.eachSemiSyncStatus)
+	return s.readPlugins()
+}
+
+func (s *Server) readPlugins() error {
 	return s.readSystemTable("plugin", "SELECT name FROM mysql.plugin", func(row []values.Value) {
 		if name := strings.ToLower(string(row[0].Bytes())); PluginLibraries[name] != "" {
 			s.variables.SetInstalled(name, true)

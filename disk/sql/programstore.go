@@ -1,10 +1,13 @@
 package sql
 
 import (
+	"errors"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -37,34 +40,45 @@ func (s *Server) writeSystemTable(table, statement string) error {
 	return err
 }
 
-// loadPrograms loads routines and events from mysql.proc and mysql.event.
-func (s *Server) loadPrograms() error {
-	err := s.readSystemTable("proc", programs.SelectRoutines, func(row []values.Value) { s.routines.Put(programs.RoutineFromRow(row)) })
-	if err != nil {
-		return err
+// loadCatalogs reads routines, events and plugins at the start. A replica goes on without a table that lacks a column,
+// because all others have the same table, and only a running cluster can repair it.
+func (s *Server) loadCatalogs() (err error) {
+	dir, _ := s.tables.Dir.(*datadir.Dir)
+	for _, load := range []func() error{s.loadRoutines, s.loadEvents, s.loadPlugins} {
+		if failed := load(); dir == nil || !dir.IsReplica() || !lacksColumn(failed) {
+			err = errors.Join(err, failed)
+		}
 	}
-	now := time.Now()
-	return s.readSystemTable("event", programs.SelectEvents, func(row []values.Value) { s.events.Put(programs.EventFromRow(row), now) })
+	return err
 }
 
-// reloadPrograms is loadPrograms for a running server. It also forgets the programs whose rows are gone.
-func (s *Server) reloadPrograms() error {
-	routines, events := s.routines.List(), s.events.List()
-	if err := s.loadPrograms(); err != nil {
-		return err
-	}
-	for _, old := range routines { // those that were read are new objects
-		if s.routines.Get(old.Schema, old.Name, old.Function) == old && s.hasSystemTable("proc") {
+func lacksColumn(err error) bool { return err != nil && toMySQLError(err).Code == errno.BadFieldError }
+
+// loadRoutines reads mysql.proc, and forgets the routines whose rows are gone.
+func (s *Server) loadRoutines() error {
+	before := s.routines.List()
+	err := s.readSystemTable("proc", programs.SelectRoutines, func(row []values.Value) { s.routines.Put(programs.RoutineFromRow(row)) })
+	for _, old := range before { // those that were read are new objects
+		if err == nil && s.routines.Get(old.Schema, old.Name, old.Function) == old && s.hasSystemTable("proc") {
 			s.routines.Drop(old)
 		}
 	}
-	for _, old := range events {
-		if s.events.Get(old.Schema, old.Name) == old && s.hasSystemTable("event") {
+	return err
+}
+
+// loadEvents is loadRoutines for mysql.event.
+func (s *Server) loadEvents() error {
+	before, now := s.events.List(), time.Now()
+	err := s.readSystemTable("event", programs.SelectEvents, func(row []values.Value) { s.events.Put(programs.EventFromRow(row), now) })
+	for _, old := range before {
+		if err == nil && s.events.Get(old.Schema, old.Name) == old && s.hasSystemTable("event") {
 			s.events.Drop(old)
 		}
 	}
-	return nil
+	return err
 }
+
+func (s *Server) reloadPrograms() error { return firstError(s.loadRoutines(), s.loadEvents()) }
 
 // reloadEditedPrograms applies the session's direct changes of mysql.proc and mysql.event, such as those of a restored
 // dump of all databases. It waits for the end of LOCK TABLES, which would block the reading session. The statement has

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -21,7 +20,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/results"
-	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
@@ -386,14 +384,14 @@ func (r *Replica) reloadCatalogs() (err error) {
 	if a := s.accounts.Load(); a != nil && s.hasSystemTable("user") {
 		err = s.loadAccounts(a)
 	}
-	if err = errors.Join(err, s.reloadPrograms()); err != nil {
-		return err
-	}
-	return s.readSystemTable("plugin", "SELECT name FROM mysql.plugin", func(row []values.Value) {
-		if name := strings.ToLower(string(row[0].Bytes())); PluginLibraries[name] != "" {
-			s.variables.SetInstalled(name, true)
+	for _, load := range []func() error{s.loadRoutines, s.loadEvents, s.readPlugins} {
+		if failed := load(); lacksColumn(failed) { // on all replicas, so neither a copy nor another leader would help
+			r.warn(fmt.Sprintf("the table of routines, events or plugins cannot be read: %v", failed))
+		} else {
+			err = errors.Join(err, failed)
 		}
-	})
+	}
+	return err
 }
 
 // watchBlockers ends the sessions whose locks keep entries from being applied for long, until stop is called.

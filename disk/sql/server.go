@@ -89,7 +89,7 @@ func Open(dir tablecache.Directory) (*Server, error) {
 	if s.infoSchema, err = infoschema.New(nil); err != nil {
 		return nil, err
 	}
-	s.programsErr = errors.Join(s.loadPrograms(), s.loadPlugins())
+	s.programsErr = s.loadCatalogs()
 	return s, nil
 }
 
