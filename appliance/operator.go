@@ -16,6 +16,8 @@ import (
 // errAtLimit is what /healthz says at the limit of connections.
 var errAtLimit = errors.New("the limit of connections is reached: no further client is served")
 
+var errMySQLStarts = errors.New("MySQL is starting")
+
 // listenAdmin binds the operator's port, if there is to be one.
 func (n *Node) listenAdmin() (err error) {
 	address := n.config.Admin
@@ -88,6 +90,9 @@ func (n *Node) health() error {
 	}
 	if t := n.transport(); t.AcceptingPaused || t.CurrentConnections >= int64(n.config.Clients) {
 		return errAtLimit
+	}
+	if n.config.MySQL.Enabled && n.monitored.Load() == nil {
+		return errMySQLStarts
 	}
 	return nil
 }

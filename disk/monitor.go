@@ -22,3 +22,44 @@ type LockStats struct {
 
 // A LockWait is an edge of the wait-for graph, between two values of TransactionOptions.Connection.
 type LockWait struct{ Waiter, Blocker uint64 }
+
+// A Client is the session of a transaction. The engine calls it under its latch.
+type Client interface{ DescribeClient() ClientState }
+
+// A ClientState says who runs a transaction, and which statement.
+type ClientState struct{ User, Host, Statement string }
+
+// A TransactionState describes an open transaction at one moment.
+type TransactionState struct {
+	ClientState
+	Connection uint64
+	Started    time.Time
+	Isolation  Isolation
+	Changes    int // of rows
+	Locks      int // explicit ones; a range counts once, and a changed row may have none
+	LockBytes  int64
+	Tables     int          // that it has locked
+	Wait       *AwaitedLock // nil: it does not wait
+}
+
+// An AwaitedLock is a lock that a transaction waits for. Its modes are named as in INNODB_LOCKS.
+type AwaitedLock struct {
+	Schema, Table string
+	Index, Key    string // empty for a lock on the table
+	Mode          string
+	Since         time.Time
+	Blockers      []LockOwner
+}
+
+// A LockOwner is a transaction that has a lock, or is ahead in its queue.
+type LockOwner struct {
+	Connection uint64
+	Mode       string
+}
+
+// A Deadlock has two transactions of a cycle. The second closed it, and the first waited for the second.
+type Deadlock struct {
+	At           time.Time
+	Transactions [2]TransactionState
+	Victim       int // index in Transactions
+}

@@ -68,6 +68,9 @@ type TransactionOptions struct {
 	Killed func() <-chan struct{}
 	// Connection identifies the session in a LockWait.
 	Connection uint64
+	// Client and Started are shown in a TransactionState. Client may be nil.
+	Client  Client
+	Started time.Time
 	// ReportsCascades makes a CascadeReporter keep the changes of its cascades.
 	ReportsCascades bool
 }

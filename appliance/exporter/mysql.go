@@ -42,6 +42,9 @@ func (t *Text) MySQL(s *mysqld.State, variables mysqld.Fields) {
 	t.one("panda_mysql_history_length", gauge, "Old row versions that open snapshots may still need.", float64(e.HistoryLength))
 	t.one("panda_mysql_deadlocks_total", counter, "Transactions that were rolled back to end a deadlock.", float64(e.Locks.Deadlocks))
 	t.one("panda_mysql_rows_read_total", counter, "Rows that clients' statements examined.", float64(s.Statements.RowsRead))
+	t.one("panda_mysql_disk_free_bytes", gauge, "Free space on the disk of MySQL's data directory.", float64(s.DiskFree))
+	t.one("panda_mysql_disk_low", gauge, "1 if less than 5 % and less than 10 GB of that disk are free.", truth(s.DiskLow()))
+	t.one("panda_mysql_disk_full", gauge, "1 if that disk has no room for a table to grow.", truth(s.DiskFull()))
 	t.one("panda_mysql_redo_lsn", gauge, "The log sequence number of the last commit since the start.", float64(e.LSN))
 }
 

@@ -90,11 +90,21 @@ const (
 // directoryOptions returns how the data directory is opened.
 func (c *Config) directoryOptions() datadir.Options {
 	o := datadir.Options{PoolBytes: c.number("innodb_buffer_pool_size"), Write: true}
+	recovery, _ := c.text("myisam_recover_options")
+	o.ForceMyISAMRepair = strings.Contains(strings.ToUpper(recovery), "FORCE")
 	o.LogFiles = int(min(max(c.number("innodb_log_files_in_group"), logFilesMin), logFilesMax))
 	if bytes := c.number("innodb_log_file_size"); bytes > 0 {
 		o.LogFileBytes = max(min(bytes, logBytesMax/int64(o.LogFiles))/logUnitBytes, 1) * logUnitBytes
 	}
 	return o
+}
+
+// warnOfRemovedLog must be called before the directory is opened, which creates a new log.
+func (c *Config) warnOfRemovedLog() {
+	_, noSystem := os.Stat(filepath.Join(c.DataDir, "ibdata1"))
+	if _, err := os.Stat(filepath.Join(c.DataDir, "ib_logfile0")); noSystem == nil && errors.Is(err, os.ErrNotExist) {
+		c.warn("the redo log was missing, and a new one was created; that loses no commit if the last server shut down cleanly")
+	}
 }
 
 // describeDirectory makes the variables show the files that are there, and warns where the options say otherwise.

@@ -51,7 +51,18 @@ type State struct {
 	Transactions   int // open ones
 	Engine         disk.EngineStats
 	Statements     fingerprint.Totals
+
+	DiskFree, DiskTotal int64 // of the data directory, in bytes; 0 if unknown
 }
+
+// diskFullBytes is less than InnoDB's files grow by at a time.
+const diskFullBytes = 8 << 20
+
+// DiskFull reports whether writes that need more space fail.
+func (s *State) DiskFull() bool { return s.DiskTotal > 0 && s.DiskFree < diskFullBytes }
+
+// DiskLow reports whether less than a twentieth of the disk is free, and less than 10 GB.
+func (s *State) DiskLow() bool { return s.DiskFull() || s.DiskFree < min(s.DiskTotal/20, 10<<30) }
 
 // monitor is the server's own monitoring client.
 type monitor struct {
@@ -93,6 +104,7 @@ func (m *Server) state(withReplication bool) *State {
 		Status: make(Fields, 0, 384), MaxConnections: m.engine.Variables().Number("max_connections"),
 		Transactions: m.engine.OpenTransactions(), Engine: m.dir.EngineStats(), Statements: m.engine.statements.Totals(),
 	}
+	s.DiskFree, s.DiskTotal, _ = m.dir.Space()
 	m.monitor.mu.Lock()
 	defer m.monitor.mu.Unlock()
 	m.monitor.session.EachStatus(func(name, value string) { s.Status = append(s.Status, Field{name, value}) })

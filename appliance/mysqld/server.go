@@ -52,6 +52,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 			err = errors.Join(err, m.Close())
 		}
 	}()
+	c.warnOfRemovedLog()
 	directory := c.directoryOptions()
 	directory.Failed = exitOnFailure(log)
 	if m.dir, err = datadir.Open(c.DataDir, directory); err != nil {

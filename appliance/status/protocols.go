@@ -64,6 +64,9 @@ type MySQL struct {
 	PoolBytes        int64                 `json:"buffer_pool_bytes"`
 	PoolDataBytes    int64                 `json:"buffer_pool_data_bytes"`
 	PoolDirtyBytes   int64                 `json:"buffer_pool_dirty_bytes"`
+	DiskFree         int64                 `json:"disk_free,omitempty"` // of the data directory, in bytes
+	DiskLow          bool                  `json:"disk_low,omitempty"`
+	DiskFull         bool                  `json:"disk_full,omitempty"` // writes that need more space fail
 	BinaryLog        *BinaryLog            `json:"binary_log,omitempty"`
 	Slave            *Slave                `json:"slave,omitempty"`
 }

@@ -59,6 +59,8 @@ type Options struct {
 	// Failed, unless nil, is called when a sync has failed or InnoDB needs recovery, before any caller gets the error. The
 	// outcome of a commit is then unknown, so a server exits.
 	Failed func(error)
+	// ForceMyISAMRepair lets the repair after a crash drop unreadable rows. A replica always does, since its log repeats them.
+	ForceMyISAMRepair bool
 	// LogFiles and LogFileBytes size a new redo log; 0: MySQL's default.
 	LogFiles     int
 	LogFileBytes int64
@@ -146,7 +148,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		}
 		return e, err
 	})
-	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, Replayed: o.Replica})
+	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica})
 	d.archive = archive.New(folder, o.Write)
 	d.csv = csv.New(folder, o.Write, o.Damaged)
 	if o.Write { // what a crash has left is settled before anybody looks

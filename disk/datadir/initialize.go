@@ -17,7 +17,7 @@ import (
 const InitializeFile = "panda-initialize"
 
 // usedFiles matches the files that show that a server has used a directory.
-var usedFiles = regexp.MustCompile(`(?i)^(ibdata\d+|ib_logfile\d+|master\.info|.*\.\d{6,})$`)
+var usedFiles = regexp.MustCompile(`(?i)^(ibdata\d+|ib_logfile\d+|master\.info|.*\.index)$`)
 
 // initialize creates InnoDB's files where that loses nothing, and marks a new directory.
 func (d *Dir) initialize() error {
@@ -82,9 +82,12 @@ func (d *Dir) touch(name string) error {
 // NeedsAccounts reports whether the directory has an InitializeFile.
 func (d *Dir) NeedsAccounts() bool { return d.exists(InitializeFile) }
 
+// SyncSystemTables makes the changes of the mysql database's MyISAM tables durable.
+func (d *Dir) SyncSystemTables() error { return d.myisam.SyncFolder("mysql/") }
+
 // AccountsCreated makes the grant tables durable, and removes the InitializeFile.
 func (d *Dir) AccountsCreated() error {
-	err := d.myisam.Sync()
+	err := d.SyncSystemTables()
 	if err == nil {
 		err = d.disk.Remove(InitializeFile)
 	}

@@ -1,6 +1,9 @@
 package datadir
 
-import "github.com/pandabeardb/panda/disk"
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/innodb"
+)
 
 // EngineStats returns InnoDB's counters and gauges.
 func (d *Dir) EngineStats() disk.EngineStats {
@@ -17,3 +20,27 @@ func (d *Dir) LockWaits() []disk.LockWait {
 	}
 	return nil
 }
+
+// TransactionStates describes those of some results of Begin that have not ended.
+func (d *Dir) TransactionStates(all []disk.Transaction) []disk.TransactionState {
+	e, err := d.innodb()
+	if err != nil {
+		return nil
+	}
+	var parts []*innodb.Transaction
+	for _, t := range all {
+		parts = append(parts, t.(*transaction).firstPart[0].(*innodb.Transaction))
+	}
+	return e.TransactionStates(parts)
+}
+
+// LastDeadlock returns InnoDB's latest deadlock, or nil.
+func (d *Dir) LastDeadlock() *disk.Deadlock {
+	if e, err := d.innodb(); err == nil {
+		return e.LastDeadlock()
+	}
+	return nil
+}
+
+// Space returns the free and the total bytes of the directory's disk.
+func (d *Dir) Space() (free, total int64, err error) { return d.disk.Space() }

@@ -178,7 +178,7 @@ func (d *Dir) SchemaCollation(n Name) (uint16, error) {
 		return 0, nil
 	}
 	id := frm.ParseSchema(data)
-	if err == nil && id == 0 && d.o.Write && !wholeSchemaFile.Match(data) {
+	if len(data) > 0 && id == 0 && d.o.Write && !wholeSchemaFile.Match(data) { // MySQL does not sync it, so a crash may leave it empty
 		err = fmt.Errorf("%s is damaged; ALTER DATABASE with the right CHARACTER SET and COLLATE replaces it", name)
 	}
 	return id, err

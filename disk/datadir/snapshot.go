@@ -95,7 +95,7 @@ func (f *snapshotFile) rank() int {
 
 // The files that make up the tables. Logs, sockets and replication's files may lie beside them.
 var (
-	topLevelFiles = regexp.MustCompile(`^(ibdata\d+|ib_logfile\d+|panda-(commit|definition|exchange)|mysql_upgrade_info)$`)
+	topLevelFiles = regexp.MustCompile(`^(ibdata\d+|ib_logfile\d+|panda-(commit|definition|exchange|initialize)|mysql_upgrade_info)$`)
 	logFiles      = regexp.MustCompile(`\.(\d{6,}|index)$`)
 )
 

@@ -39,7 +39,8 @@ func unmarkInUse(folder dio.FS) error {
 	return errors.Join(err, folder.SyncFolder("."))
 }
 
-var errLogLost = errors.New("ib_logfile0 is missing, and the server did not shut down cleanly, so commits would be lost; put the redo log back, or restore a backup")
+var errLogLost = errors.New("ib_logfile0 is missing, and the server did not shut down cleanly, so commits would be lost; put the redo log back, or restore a backup. " +
+	"If MySQL has shut this directory down cleanly since, remove the file " + InUseFile)
 
 // replaceRemovedLog creates a new redo log if the old one was removed after a clean shutdown, which is how MySQL 5.5
 // changes its size.

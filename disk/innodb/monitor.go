@@ -1,6 +1,14 @@
 package innodb
 
-import "github.com/pandabeardb/panda/disk"
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+)
 
 // Stats returns the engine's counters and gauges. It does not wait for a commit or a checkpoint.
 func (e *Engine) Stats() disk.EngineStats {
@@ -20,4 +28,55 @@ func (e *Engine) LockWaits() []disk.LockWait {
 		return nil
 	}
 	return e.store.LockWaits()
+}
+
+// TransactionStates describes the transactions that have not ended, all at one moment.
+func (e *Engine) TransactionStates(all []*Transaction) []disk.TransactionState {
+	if e.store == nil {
+		return nil
+	}
+	list := make([]*mvcc.Trx, len(all))
+	for i, t := range all {
+		list[i] = &t.Trx
+	}
+	return e.store.States(list)
+}
+
+// LastDeadlock returns the latest deadlock, or nil.
+func (e *Engine) LastDeadlock() *disk.Deadlock {
+	if e.store == nil {
+		return nil
+	}
+	return e.store.LastDeadlock()
+}
+
+// keyBytesShown bounds each field of a described key.
+const keyBytesShown = 256
+
+// DescribeLock names the table, and unless order is -1 one of its indexes and a key in it. It implements mvcc.Describer.
+func (l *tableState) DescribeLock(order int, key [][]byte) (lock disk.AwaitedLock) {
+	if lock.Schema, lock.Table = l.table.Schema, l.table.Name; order < 0 {
+		return lock
+	}
+	x := l.indexStates[order]
+	texts := make([]string, min(len(key), len(x.fields)))
+	for i := range texts {
+		v, at := key[i][:min(len(key[i]), keyBytesShown)], x.fields[i].column
+		switch {
+		case key[i] == nil:
+			texts[i] = "NULL"
+		case at < 0 || at >= len(l.table.Columns):
+			texts[i] = fmt.Sprintf("0x%X", v)
+		case l.table.Columns[at].Type.IsInteger() && l.table.Columns[at].Unsigned():
+			texts[i] = strconv.FormatUint(disk.FormIndex.Uint(v), 10)
+		case l.table.Columns[at].Type.IsInteger():
+			texts[i] = strconv.FormatInt(disk.FormIndex.Int(v), 10)
+		case l.table.Columns[at].IsText():
+			texts[i] = "'" + strings.ReplaceAll(string(collation.CharsetOf(l.table.Columns[at].Collation).AppendUTF8(nil, v)), "'", "''") + "'"
+		default:
+			texts[i] = fmt.Sprintf("0x%X", v)
+		}
+	}
+	lock.Index, lock.Key = x.name, strings.Join(texts, ", ")
+	return lock
 }

@@ -65,7 +65,7 @@ func (e *Engine) repair(t *disk.Table, expected *State) error {
 	if err != nil {
 		return errors.Join(err, e.Drop(&copied))
 	}
-	_, err = e.exchange(source, &copied, func(rows int64) bool { return !damaged || e.replayed || rows+1 >= expected.Records })
+	_, err = e.exchange(source, &copied, func(rows int64) bool { return !damaged || e.forceRepair || rows+1 >= expected.Records })
 	return err
 }
 

@@ -14,10 +14,10 @@ import (
 
 // An Engine reads the MyISAM tables of a data directory.
 type Engine struct {
-	replayed bool
-	disk     dio.FS
-	damaged  func(error) // what is passed over; nil: nothing is
-	write    bool
+	forceRepair bool
+	disk        dio.FS
+	damaged     func(error) // what is passed over; nil: nothing is
+	write       bool
 
 	settling sync.Mutex // one table at a time is repaired
 
@@ -32,13 +32,13 @@ type Options struct {
 	Damaged func(error)
 	// Write lets tables be changed.
 	Write bool
-	// Replayed says that a log repeats what a crash has lost, so that the repair after a crash may drop rows.
-	Replayed bool
+	// ForceRepair lets the repair after a crash drop any number of unreadable rows.
+	ForceRepair bool
 }
 
 // Open returns the engine of a data directory.
 func Open(folder dio.FS, o Options) *Engine {
-	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, replayed: o.Replayed, stores: map[string]*store{}}
+	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, stores: map[string]*store{}}
 }
 
 // rows is an open table.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"strings"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
@@ -89,12 +90,15 @@ func (e *Engine) Close() (err error) {
 }
 
 // Sync makes the changes of all open tables durable. They stay marked as open.
-func (e *Engine) Sync() (err error) {
+func (e *Engine) Sync() error { return e.SyncFolder("") }
+
+// SyncFolder is Sync for the tables whose paths have a prefix.
+func (e *Engine) SyncFolder(prefix string) (err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, s := range e.stores {
 		s.mu.Lock()
-		if s.synced != s.changes {
+		if s.synced != s.changes && strings.HasPrefix(s.path, prefix) {
 			failed := errors.Join(s.flush(), s.data.Sync(), s.index.Sync())
 			if err = errors.Join(err, failed); failed == nil {
 				s.synced = s.changes

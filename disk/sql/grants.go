@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -151,7 +152,16 @@ func (s *Session) setPassword(q *ast.Assignment) error {
 
 // changeGrantTables changes rows of the grant tables under their lock, and reloads the accounts.
 func (s *Session) changeGrantTables(change func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error)) error {
-	return s.locks.changeCatalog(accountsLock, func() error { return s.writeGrantTables(change) })
+	return s.locks.changeCatalog(accountsLock, func() error { return firstError(s.writeGrantTables(change), s.server.syncSystemTables()) })
+}
+
+// syncSystemTables makes accounts and programs durable. A power failure could otherwise undo a REVOKE, or leave tables
+// with which the server does not start. A replica has its log for that.
+func (s *Server) syncSystemTables() error {
+	if d, ok := s.tables.Dir.(*datadir.Dir); ok && !d.IsReplica() {
+		return d.SyncSystemTables()
+	}
+	return nil
 }
 
 func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error)) error {

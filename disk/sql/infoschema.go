@@ -38,7 +38,11 @@ func (s infoSchemaHost) IsUnlisted(schema string) bool {
 }
 
 func (s infoSchemaHost) SchemaCollation(schema string) (uint16, error) {
-	return s.server.schemaCollation(schema, s.serverCollation())
+	id, err := s.server.schemaCollation(schema, s.serverCollation())
+	if err != nil { // one database must not hide the others
+		s.warn("Warning", toMySQLError(err))
+	}
+	return id, nil
 }
 
 func (s infoSchemaHost) Tables(schema string) ([]string, error) {

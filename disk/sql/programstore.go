@@ -36,6 +36,7 @@ func (s *Server) writeSystemTable(table, statement string) error {
 	err := s.RunInternal(statement)
 	if err == nil {
 		s.captureSystemWrite(statement)
+		err = s.syncSystemTables()
 	}
 	return err
 }

@@ -269,7 +269,10 @@ func (s *Server) schemaCollation(schema string, otherwise uint16) (uint16, error
 	if id == 0 {
 		id = otherwise
 	}
-	return id, err
+	if err != nil {
+		return id, toMySQLError(err)
+	}
+	return id, nil
 }
 
 // resolveSchema returns the named database, or the current one if the name is empty.

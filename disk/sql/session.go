@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/admin"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -110,6 +111,9 @@ type processInfo struct {
 	inTxn     bool
 	kill      chan struct{} // closed to kill the running statement; nil once closed
 	since     time.Time
+
+	onDisk            disk.Transaction // the last one, which may have ended; nil in an idle session without one
+	checksForeignKeys bool             // at its start
 }
 
 // setProcessInfo publishes the running statement for SHOW PROCESSLIST. An empty text means that the session is
@@ -122,6 +126,9 @@ func (s *Session) setProcessInfo(text []byte) {
 	s.processInfo.Lock()
 	defer s.processInfo.Unlock()
 	s.processInfo.schema, s.processInfo.query, s.processInfo.since, s.processInfo.inTxn = s.schema, text, since, s.txn.Active()
+	if len(text) == 0 && !s.processInfo.inTxn {
+		s.processInfo.onDisk = nil
+	}
 	if s.processInfo.kill == nil {
 		s.processInfo.kill = make(chan struct{})
 		s.evalSession.Killed = s.processInfo.kill

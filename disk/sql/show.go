@@ -274,7 +274,11 @@ func (s *Session) showEngine(q *ast.Show, out Output) error {
 	case q.What != ast.ShowEngineStatus || known != "" && known != "InnoDB":
 		return s.sendRows(out, columns)
 	}
-	return s.sendRows(out, columns, []values.Value{stringValue("InnoDB"), stringValue(""), stringValue(infoschema.InnoDBStatus(infoSchemaHost{s}.ownProcesses(), s.server.started))})
+	state, err := infoSchemaHost{s}.InnoDB()
+	if err != nil {
+		return err
+	}
+	return s.sendRows(out, columns, []values.Value{stringValue("InnoDB"), stringValue(""), stringValue(state.Status())})
 }
 
 func (s *Session) showProfiles(out Output) error {

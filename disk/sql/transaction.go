@@ -18,7 +18,12 @@ func (s txnHost) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error
 	o.Connection, o.Isolation = s.client.ID, s.limitIsolation(o.Isolation)
 	o.ReportsCascades = s.replica != nil && s.binlog != nil
 	o.Killed = func() <-chan struct{} { return s.evalSession.Killed }
-	return s.server.tables.Dir.Begin(o)
+	o.Client, o.Started = s, s.stmt.startTime
+	t, err := s.server.tables.Dir.Begin(o)
+	if err == nil {
+		s.publishTransaction(t)
+	}
+	return t, err
 }
 
 // CheckCommit waits for the end of a global read lock, and refuses changes that were made before read_only was set.

@@ -17,7 +17,8 @@ func (t *Trx) LockAutoIncrement(r *TableVersions) (acquired bool, err error) {
 // waiting.
 func (t *Trx) AwaitAutoIncrement(r *TableVersions) (err error) {
 	for err == nil && !r.eachAutoIncrementHolder(t, stopAtFirst) {
-		err = t.waitForLock(&lockRequest{insertIntention: true, eachBlocker: func(each func(*Trx) bool) bool { return r.eachAutoIncrementHolder(t, each) }})
+		err = t.waitForLock(&lockRequest{insertIntention: true, shown: shownLock{r, -1, nil, "AUTO_INC"},
+			eachBlocker: func(each func(*Trx) bool) bool { return r.eachAutoIncrementHolder(t, each) }})
 	}
 	return err
 }

@@ -17,6 +17,9 @@ type lockRequest struct {
 	eachBlocker     func(each func(*Trx) bool) (more bool) // calls each with the transactions that it waits for
 	grant           func()                                 // called once when no blocker is left; may be nil
 	ready           chan struct{}
+
+	shown shownLock // for monitors, unless index says it
+	since time.Time
 }
 
 // eachEarlierWaiter calls each with the transactions queued before of for a conflicting lock on a row.
@@ -188,7 +191,8 @@ func (t *Trx) checkInsert(r *TableVersions, c *Insertion) (order int, taken bool
 			if !waited && !o.eachGapHolder(t, c.Keys[i], stopAtFirst) {
 				waited = true
 				if err = t.publishPartial(r, c, i); err == nil {
-					err = t.waitForLock(&lockRequest{insertIntention: true, eachBlocker: func(each func(*Trx) bool) bool { return t.eachGapBlocker(r, c, each) }})
+					err = t.waitForLock(&lockRequest{insertIntention: true, shown: shownLock{r, i, c.Keys[i], "X,GAP"},
+						eachBlocker: func(each func(*Trx) bool) bool { return t.eachGapBlocker(r, c, each) }})
 				}
 			}
 			if err != nil {
@@ -251,10 +255,13 @@ func (t *Trx) eachGapBlocker(r *TableVersions, c *Insertion, each func(*Trx) boo
 // waitForLock queues a request, resolves deadlocks, and sleeps until it is woken, times out or is killed.
 func (t *Trx) waitForLock(r *lockRequest) error {
 	s := t.store
-	r.trx, r.ready = t, make(chan struct{}, 1)
+	r.trx, r.ready, r.since = t, make(chan struct{}, 1), time.Now()
+	if t.request != nil {
+		r.since = t.request.since
+	}
 	t.enqueue(r)
-	for victim := t.findDeadlockVictim(); victim != nil; victim = t.findDeadlockVictim() {
-		s.lockStats.Deadlocks++
+	for victim, other := t.findDeadlockVictim(); victim != nil; victim, other = t.findDeadlockVictim() {
+		s.noteDeadlock(other, t, victim)
 		victim.End(disk.ErrDeadlock)
 		if victim == t {
 			return t.Ended
@@ -319,8 +326,8 @@ func (t *Trx) dequeue() {
 }
 
 // findDeadlockVictim searches the wait-for graph for a cycle through t. The victim is t, unless the transaction that
-// closes the cycle has a lower weight. It returns nil if there is no deadlock.
-func (t *Trx) findDeadlockVictim() (victim *Trx) {
+// closes the cycle has a lower weight. It returns nil if there is no deadlock. other is that transaction, which waits for t.
+func (t *Trx) findDeadlockVictim() (victim, other *Trx) {
 	seen := map[*Trx]bool{}
 	var search func(waits *Trx)
 	search = func(waits *Trx) {
@@ -331,14 +338,14 @@ func (t *Trx) findDeadlockVictim() (victim *Trx) {
 		waits.request.eachBlocker(func(by *Trx) bool {
 			if by != t {
 				search(by)
-			} else if victim = t; waits.weight() < t.weight() {
+			} else if victim, other = t, waits; waits.weight() < t.weight() {
 				victim = waits
 			}
 			return victim == nil
 		})
 	}
 	search(t)
-	return victim
+	return victim, other
 }
 
 // weight measures a transaction's work: its changes, plus its kinds of locks on tables and indexes.

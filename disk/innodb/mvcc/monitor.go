@@ -42,3 +42,108 @@ func (s *Store) countWait(took time.Duration) {
 	s.lockStats.Waited += took
 	s.lockStats.Longest = max(s.lockStats.Longest, took)
 }
+
+// A Describer is a TableVersions.EngineTable that can name its locks.
+type Describer interface {
+	DescribeLock(order int, key [][]byte) disk.AwaitedLock
+}
+
+// A shownLock is what a request waits for. order is the index's position, or -1 for the table.
+type shownLock struct {
+	table *TableVersions
+	order int
+	key   [][]byte
+	mode  string
+}
+
+func lockMode(intention, exclusive bool) string {
+	mode := "IS"
+	if exclusive {
+		mode = "IX"
+	}
+	if intention {
+		return mode
+	}
+	return mode[1:]
+}
+
+// blockersMax bounds the owners that are listed for one request.
+const blockersMax = 32
+
+// States describes those of some transactions that have not ended.
+func (s *Store) States(all []*Trx) (states []disk.TransactionState) {
+	s.Latch.Lock()
+	defer s.Latch.Unlock()
+	for _, t := range all {
+		if t.Ended == nil {
+			states = append(states, t.state())
+		}
+	}
+	return states
+}
+
+// LastDeadlock returns the latest deadlock, or nil. It does not change.
+func (s *Store) LastDeadlock() *disk.Deadlock {
+	s.Latch.RLock()
+	defer s.Latch.RUnlock()
+	return s.lastDeadlock
+}
+
+func (s *Store) noteDeadlock(first, second, victim *Trx) {
+	s.lockStats.Deadlocks++
+	s.lastDeadlock = &disk.Deadlock{At: time.Now(), Transactions: [2]disk.TransactionState{first.state(), second.state()}}
+	if victim == second {
+		s.lastDeadlock.Victim = 1
+	}
+}
+
+// state describes the transaction. The latch is held exclusively.
+func (t *Trx) state() disk.TransactionState {
+	state := disk.TransactionState{Connection: t.Options.Connection, Started: t.Options.Started, Isolation: t.Options.Isolation,
+		Changes: t.Changes(), Locks: len(t.locks), LockBytes: t.lockBytes, Tables: len(t.lockedTables)}
+	if t.Options.Client != nil {
+		state.ClientState = t.Options.Client.DescribeClient()
+	}
+	if r := t.request; r != nil && !r.eachBlocker(stopAtFirst) {
+		state.Wait = r.describe()
+	}
+	return state
+}
+
+func (r *lockRequest) describe() *disk.AwaitedLock {
+	shown := r.shown
+	if r.index != nil {
+		shown = shownLock{r.index.versions, r.index.at, r.key, lockMode(false, r.exclusive)}
+	}
+	var lock disk.AwaitedLock
+	if d, ok := shown.table.EngineTable.(Describer); ok {
+		lock = d.DescribeLock(shown.order, shown.key)
+	}
+	lock.Mode, lock.Since = shown.mode, r.since
+	var owners []*Trx
+	r.eachBlocker(func(by *Trx) bool {
+		if !slices.Contains(owners, by) {
+			owners = append(owners, by)
+		}
+		return len(owners) < blockersMax
+	})
+	for _, by := range owners {
+		lock.Blockers = append(lock.Blockers, disk.LockOwner{Connection: by.Options.Connection, Mode: r.modeOf(by)})
+	}
+	return &lock
+}
+
+// modeOf returns the mode in which a transaction blocks the request. It is known only for locks on records.
+func (r *lockRequest) modeOf(by *Trx) string {
+	switch o := r.index; {
+	case o == nil:
+		return "UNKNOWN"
+	case !r.exclusive || o.holdsLock(by, r.key, true) || o.lockedImplicitly(by, r.key):
+		return "X"
+	case o.holdsLock(by, r.key, false):
+		return "S"
+	case by.request != nil && by.request.index == o:
+		return lockMode(false, by.request.exclusive)
+	}
+	return "UNKNOWN"
+}

@@ -37,6 +37,7 @@ type Store struct {
 	waiting      []*lockRequest // the lock queue, in arrival order
 	spareLocks   []*recordLock
 	lockStats    disk.LockStats
+	lastDeadlock *disk.Deadlock
 }
 
 // A historyEntry is a row that a commit changed.

@@ -30,7 +30,8 @@ func (t *Trx) AcquireTable(r *TableVersions, whole, exclusive bool) (waited bool
 	}
 	for !r.eachTableConflict(wanted, stopAtFirst) {
 		waited = true
-		if err = t.waitForLock(&lockRequest{insertIntention: true, eachBlocker: func(each func(*Trx) bool) bool { return r.eachTableConflict(wanted, each) }}); err != nil {
+		if err = t.waitForLock(&lockRequest{insertIntention: true, shown: shownLock{r, -1, nil, lockMode(!whole, exclusive)},
+			eachBlocker: func(each func(*Trx) bool) bool { return r.eachTableConflict(wanted, each) }}); err != nil {
 			return true, err
 		}
 	}

@@ -50,11 +50,11 @@ var accidents = map[string]accident{
 
 // undetectable lists the damage that a format cannot show, by a pattern for STATE/FILE/ACCIDENT.
 var undetectable = map[string]string{
-	`\.(MYD|CSV)/content$|/needles\.frm/content$`: "MyISAM's and CSV's rows, and the text of a view, have no checksum",
-	`\.(CSV|MRG)/(emptied|truncated)$`:            "a shorter list of rows or of tables is valid, and users edit these files",
-	`(\.TRG|/db\.opt|/event\.frm)/removed$`:       "a table may lack triggers, a database a default collation, and an old directory events",
-	`^(stopped|killed)/0+2\.log/truncated$`:       "the end of the keys' log looks like a write that a crash has torn",
-	`^killed/0+2\.log/(emptied|removed)$`:         "the keys' newest segment is recorded up to two seconds after it was begun",
+	`\.(MYD|CSV)/content$|/needles\.frm/content$`:             "MyISAM's and CSV's rows, and the text of a view, have no checksum",
+	`\.(CSV|MRG)/(emptied|truncated)$`:                        "a shorter list of rows or of tables is valid, and users edit these files",
+	`(\.TRG|/db\.opt|/event\.frm)/removed$|/db\.opt/emptied$`: "a table may lack triggers, a database a default collation, and an old directory events",
+	`^(stopped|killed)/0+2\.log/truncated$`:                   "the end of the keys' log looks like a write that a crash has torn",
+	`^killed/0+2\.log/(emptied|removed)$`:                     "the keys' newest segment is recorded up to two seconds after it was begun",
 }
 
 // isNew matches the accidents that leave MySQL nothing, so that it begins as on a new disk.

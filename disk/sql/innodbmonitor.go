@@ -1,0 +1,61 @@
+package sql
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/sql/accounts"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
+)
+
+// statementBytesShown is the length of trx_query.
+const statementBytesShown = 1024
+
+// DescribeClient implements disk.Client.
+func (s txnHost) DescribeClient() disk.ClientState {
+	s.processInfo.Lock()
+	defer s.processInfo.Unlock()
+	text := s.processInfo.query[:min(len(s.processInfo.query), statementBytesShown)]
+	return disk.ClientState{User: s.client.User, Host: s.client.Host, Statement: strings.ToValidUTF8(string(text), "?")}
+}
+
+// publishTransaction shows a transaction that has just begun to other sessions.
+func (s *Session) publishTransaction(t disk.Transaction) {
+	s.processInfo.Lock()
+	defer s.processInfo.Unlock()
+	s.processInfo.onDisk, s.processInfo.checksForeignKeys = t, s.variables.ForeignKeyChecks
+}
+
+// InnoDB returns the transactions and locks of all sessions.
+func (s infoSchemaHost) InnoDB() (*infoschema.InnoDB, error) {
+	if r := s.securityContext(); r != nil {
+		if err := r.RequireGlobal(accounts.Process); err != nil {
+			return nil, err
+		}
+	}
+	state := &infoschema.InnoDB{Processes: s.ownProcesses(), Started: s.server.started}
+	dir, ok := s.server.tables.Dir.(*datadir.Dir)
+	if !ok {
+		return state, nil
+	}
+	var open []disk.Transaction
+	checks := map[uint64]bool{}
+	s.server.mu.Lock()
+	for id, other := range s.server.sessions {
+		other.processInfo.Lock()
+		if t := other.processInfo.onDisk; t != nil && (other != s.Session || other.processInfo.inTxn) {
+			open, checks[id] = append(open, t), other.processInfo.checksForeignKeys
+		}
+		other.processInfo.Unlock()
+	}
+	s.server.mu.Unlock()
+	for _, t := range dir.TransactionStates(open) { // the engine's latch comes before the sessions' locks
+		state.Transactions = append(state.Transactions, infoschema.Transaction{TransactionState: t, ChecksForeignKey: checks[t.Connection]})
+	}
+	slices.SortFunc(state.Transactions, func(a, b infoschema.Transaction) int { return cmp.Compare(a.Connection, b.Connection) })
+	state.Deadlock, state.Stats = dir.LastDeadlock(), dir.EngineStats()
+	return state, nil
+}
