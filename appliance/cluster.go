@@ -85,7 +85,7 @@ func (n *Node) openCluster() error {
 		},
 		Queries: map[string]func([]byte) ([]byte, error){
 			keytables.QueryName: n.answerKeyScan, queryDefinitions: n.redis.answerDefinitions, queryConfirm: n.answerConfirm,
-			sqlcluster.QueryDatabases: p.shards.AnswerDatabases,
+			sqlcluster.QueryDatabases: p.shards.AnswerDatabases, queryLogins: n.answerLogins,
 		},
 		LedShards: p.shards.LedShards, OnGossip: p.shards.Changed, MySQLStatus: func(ctx context.Context) any { return p.shards.Status(ctx) },
 		Pause: func() time.Duration { return p.replica.LongestPause() }, Copied: func() int64 { return p.replica.Copied() }, Lost: func() int64 { return p.replica.Lost() },

@@ -167,7 +167,11 @@ func (g guardedNode) mysqlSays(logIn bool, statements ...string) string {
 	if logIn && g.logins[access.MySQL] {
 		password = doorPassword
 	}
-	socket, err := net.DialTimeout("tcp", g.mysql.Addrs()[0].String(), patience)
+	return g.mysqlSaysTo(new(net.Dialer).DialContext, password, statements...)
+}
+
+func (g guardedNode) mysqlSaysTo(dial func(context.Context, string, string) (net.Conn, error), password string, statements ...string) string {
+	socket, err := dial(g.t.Context(), "tcp", g.mysql.Addrs()[0].String())
 	if err != nil {
 		g.t.Fatal(err)
 	}
@@ -452,6 +456,37 @@ func (g guardedNode) checkWrites() {
 	if reply := g.redisSays(false, "AUTH mine", "GET item-name", "SHUTDOWN NOSAVE"); g.wasStopped() || strings.Contains(reply, "item-value") {
 		g.t.Errorf("a password that was set through the open port counts: %q", reply)
 	}
+}
+
+func TestPasswordThatAStrangerGivesMySQLDoesNotCount(t *testing.T) {
+	needRoot(t)
+	for isOwner, dial := range map[bool]func(context.Context, string, string) (net.Conn, error){true: new(net.Dialer).DialContext, false: dialAsStranger} {
+		g := startGuarded(t, map[access.Port]bool{access.Redis: true})
+		g.mysqlSaysTo(dial, "", "UPDATE mysql.user SET Password = PASSWORD('mine')", "FLUSH PRIVILEGES")
+		reply := g.mysqlSaysTo(dial, "mine", "SELECT * FROM panda.keys", "SHUTDOWN")
+		if strings.Contains(reply, "key-value") != isOwner || g.wasStopped() != isOwner || !isOwner && !strings.Contains(reply, "ERROR 1227 (42000): Access denied") {
+			t.Errorf("the owner: %v: %q", isOwner, reply)
+		}
+	}
+}
+
+// TestRedisWithoutAnOpenAdministrator has a default user who reaches all keys, but cannot stop the server.
+func TestRedisWithoutAnOpenAdministrator(t *testing.T) {
+	const users = "user default on nopass ~* &* +@all -@admin\nuser admin on >secret ~* &* +@all"
+	n, _ := startLogged(t, users, "memcache.shutdown", "true")
+	if reply := talk("tcp", n.addrs[0].String(), "shutdown"); !strings.Contains(reply, "Redis needs a login") {
+		t.Errorf("memcache's shutdown: %q", reply)
+	}
+	file := filepath.Join(t.TempDir(), "users")
+	if err := os.WriteFile(file, []byte("app:secret\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n, _ = startLogged(t, users, "memcache.auth_file", file)
+	m, r := dial(t, n.addrs[0]), redisClient(t, n)
+	exchange(t, m, "set login 0 0 10\r\napp secret\r\nset k 0 0 1\r\nv\r\n", "STORED\r\nSTORED\r\n")
+	wantReply(t, r, "$-1", "get", "k")
+	r.Call("flushall")
+	exchange(t, m, "get k\r\n", "VALUE k 0 1\r\nv\r\nEND\r\n")
 }
 
 func TestClusterCommandsSetting(t *testing.T) {

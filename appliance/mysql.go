@@ -33,6 +33,7 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	options.Inherited = n.given.claimFile
 	options.Monitored = n.admin != nil
 	options.MayStop = n.guard(access.MySQL, access.Node)
+	options.WatchOpenLogins(n.noteOpenLogin)
 	others, err := n.keyTables().Tables()
 	if err != nil {
 		return err
@@ -41,7 +42,9 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	if err := n.startMySQL(); err != nil {
 		return fmt.Errorf("mysql: %w", errors.Join(err, n.closeMySQL()))
 	}
-	n.logins.mysql.Store(n.mysql)
+	if n.logins.mysql.Store(n.mysql); n.member != nil {
+		n.askForLogins()
+	}
 	if options.Monitored {
 		n.monitored.Store(n.mysql)
 	}

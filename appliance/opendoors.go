@@ -42,7 +42,7 @@ func (n *Node) openDoors() []status.Problem {
 	l.add(beyondLoopback(memcache) && isPlain, "memcache_tls", secureAdvice, "memcache serves other hosts without TLS")
 
 	redis := d[access.Redis]
-	l.add(n.redis.bound > 0 && !redis.Login, "redis_login", secureAdvice, "Redis needs no login")
+	l.add(n.redis.bound > 0 && redis.PublicKeys, "redis_login", secureAdvice, "Redis needs no login")
 	l.add(redis.Login && redis.Open, "redis_users", "Give every administrator a password in redis.conf, and restart the node.",
 		"Redis can be administered without a login, or could at some time since the start")
 	l.add(beyondLoopback(n.redis.plainAddrs), "redis_tls", secureAdvice, "Redis serves other hosts without TLS")
@@ -54,6 +54,8 @@ func (n *Node) openDoors() []status.Problem {
 		l.add(all, "mysql_grants", "Remove skip-grant-tables, and restart the node.", "MySQL checks no logins or privileges")
 		l.add(len(others) < len(accounts), "mysql_root", secureAdvice, "MySQL's root has no password")
 		l.add(len(others) > 0, "mysql_accounts", "SELECT User, Host FROM mysql.user WHERE Password = '' lists them.", "Some of MySQL's other accounts have no password")
+		l.add(n.logins.strangerHadMySQL.Load() && len(accounts) == 0, "mysql_strangers", "Check MySQL's accounts, and restart the node.",
+			"Another user could administer MySQL without a password earlier")
 		l.add(beyondLoopback(mysql.Addrs()) && !mysql.OffersTLS(), "mysql_tls", secureAdvice, "MySQL serves other hosts without TLS")
 	}
 	l.add(c.AdminCommands == admin.Anyone && d.HasLogin(), "admin_commands", "Set admin.cluster_commands to auto.",

@@ -63,6 +63,9 @@ func (n *Node) closeMySQL() error {
 	if n.shards == nil {
 		return n.mysql.Close()
 	}
+	if stop := n.logins.stopAsking; stop != nil {
+		stop()
+	}
 	n.shards.Halt()
 	return cmp.Or(n.mysql.Close(), n.shards.Close())
 }

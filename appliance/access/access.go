@@ -19,11 +19,15 @@ const (
 
 func (p Port) String() string { return [...]string{"memcache", "Redis", "MySQL", "the admin port"}[p] }
 
-// A Door describes a port's logins. Both fields are true where only some accounts have a password, and neither for a
-// port that is not served.
+// A Door describes a port's logins. Login and Open are both true where only some accounts have a password, and all fields
+// are false for a port that is not served.
 type Door struct {
 	Login bool // some of its data or commands need a login
-	Open  bool // a client can administer it without one
+	Open  bool // a client can administer it without one, or could have given itself one
+
+	// Of memcache and Redis:
+	PrivateKeys bool // some of its keys need a login
+	PublicKeys  bool // some need none
 }
 
 // Doors are those of a node.
@@ -45,8 +49,8 @@ var guardians = [...][]Port{Node: {Memcache, Redis, MySQL, Admin}, Items: {Memca
 // Check returns an error if a port's clients would get around another port's login by using an asset.
 func (d Doors) Check(from Port, asset Asset) error {
 	for _, other := range guardians[asset] {
-		if d[from].Open && other != from && d[other].Login {
-			return fmt.Errorf("%s needs a login and %s is open; see docs/security.md", other, from)
+		if d[from].Open && other != from && d[other].Login && (asset == Node || d[other].PrivateKeys) {
+			return fmt.Errorf("%s needs a login, and %s has been open since the start; run panda secure and restart the node, or see docs/security.md", other, from)
 		}
 	}
 	return nil
@@ -58,4 +62,7 @@ func (d Doors) HasLogin() bool {
 }
 
 // Protects reports whether the keys of memcache or Redis must be kept from the other one's clients.
-func (d Doors) Protects(owner Port) bool { return d[owner].Login && d[Memcache+Redis-owner].Open }
+func (d Doors) Protects(owner Port) bool {
+	other := d[Memcache+Redis-owner]
+	return d[owner].PrivateKeys && (other.Open || other.PublicKeys)
+}

@@ -8,7 +8,8 @@
 //
 //  1. While no port has a login, everything is allowed.
 //  2. A port is judged as a whole, not by the client that asks: whoever administers an open port can create an
-//     account there, and log in to it.
+//     account there, and log in to it. For the same reason a port that strangers could administer counts as open
+//     until the next start.
 //  3. Something new is refused until it is declared harmless. That holds for the routes of appliance/admin and for the
 //     administrative commands of wire/memcache and wire/redis.
 package access

@@ -23,20 +23,14 @@ const (
 // guessDelay slows the guessing of the password, to 640 attempts a second over all connections.
 const guessDelay = 100 * time.Millisecond
 
-// A caller is the other end of a connection. Its user is looked up once, because that reads the table of all sockets.
-type caller struct {
-	once sync.Once
-	uid  int
-	err  error
-}
-
 type (
-	callerKey   struct{}
+	callerKey   struct{} // the function that returns the client's user
 	passwordKey struct{} // the request has the port's password
 )
 
-func withCaller(ctx context.Context, _ net.Conn) context.Context {
-	return context.WithValue(ctx, callerKey{}, new(caller))
+// withCaller prepares the lookup of a connection's user, which is made at most once.
+func withCaller(ctx context.Context, c net.Conn) context.Context {
+	return context.WithValue(ctx, callerKey{}, sync.OnceValues(func() (int, error) { return access.PeerUser(c.RemoteAddr(), c.LocalAddr()) }))
 }
 
 func (s *Source) doors() access.Doors {
@@ -70,11 +64,11 @@ func (s *Server) identify(r *http.Request) *http.Request {
 
 // checkUser returns an error, which continues a sentence, unless root or the node's own user has made a request.
 func checkUser(r *http.Request) error {
-	c := r.Context().Value(callerKey{}).(*caller)
-	c.once.Do(func() { c.uid, c.err = peerUser(r) })
-	err, owner := c.err, os.Geteuid()
-	if err == nil && c.uid != 0 && c.uid != owner {
-		err = fmt.Errorf("you are user %d", c.uid)
+	user := r.Context().Value(callerKey{}).(func() (int, error))
+	uid, err := user()
+	owner := os.Geteuid()
+	if err == nil && uid != 0 && uid != owner {
+		err = fmt.Errorf("you are user %d", uid)
 	}
 	if err != nil {
 		return fmt.Errorf("admits only root and user %d, and %w", owner, err)

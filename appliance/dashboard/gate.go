@@ -16,6 +16,15 @@ type Gate struct {
 	Doors    func() access.Doors
 }
 
+// admitLogin keeps a stranger from using an open MySQL as the node's own user, which is who the console's connections
+// come from.
+func (g Gate) admitLogin(r *http.Request, who credentials) error {
+	if who.Protocol != "mysql" || who.Password != "" || g.Operator(r) == nil {
+		return nil
+	}
+	return g.Doors().Check(access.MySQL, access.Node)
+}
+
 // overview names hot keys only to the operator, and to a session of a Redis administrator.
 func (c *Console) overview(w http.ResponseWriter, r *http.Request) {
 	namesKeys := c.gate.Operator(r) == nil

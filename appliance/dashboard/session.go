@@ -92,7 +92,10 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var opened client
-	switch {
+	switch refusal := c.gate.admitLogin(r, who); {
+	case refusal != nil:
+		writeJSON(w, failure{Error: refusal.Error()})
+		return
 	case who.Protocol == "redis" && c.servers.Redis != nil:
 		opened = &redisClient{who: who, link: link{dial: c.servers.Redis}}
 	case who.Protocol == "mysql" && c.servers.MySQL != nil:

@@ -1,20 +1,16 @@
 package mysqld
 
-import (
-	"maps"
-	"slices"
+import "github.com/pandabeardb/panda/disk/sql/errno"
 
-	"github.com/pandabeardb/panda/disk/sql/errno"
-)
-
-// Logins reports whether some account needs a login, and whether one that needs none can administer the server. A node
-// that has no copy of the accounts assumes both. It does not block.
-func (s *Service) Logins() (login, open bool) {
+// Logins reports whether some account needs a login, and whether one that needs none can administer the server. Only a
+// node with its own tables, or a replica of the home shard, knows. It does not block.
+func (s *Service) Logins() (login, open, known bool) {
 	e := s.accounts.Load()
 	if e == nil {
-		return true, true
+		return false, false, false
 	}
-	return e.Logins(s.config.root.user())
+	login, open = e.Logins(s.config.root.user())
+	return login, open, true
 }
 
 // OpenAccounts returns the accounts that admit a client without a password. all is set if no account is checked.
@@ -31,12 +27,11 @@ func (s *Service) OffersTLS() bool {
 	return cert != "" && !s.config.isUnset("ssl")
 }
 
-// chooseAccounts lets Logins ask the first replica, which is the home shard's if the node has it. mu is held.
+// chooseAccounts lets Logins ask the home shard's replica. mu is held.
 func (s *Service) chooseAccounts() {
-	switch {
-	case len(s.replicas) > 0:
-		s.accounts.Store(s.replicas[slices.Min(slices.Collect(maps.Keys(s.replicas)))].engine)
-	case s.own == nil:
+	if home := s.replicas[homeShard]; home != nil {
+		s.accounts.Store(home.engine)
+	} else if s.own == nil {
 		s.accounts.Store(nil)
 	}
 }
@@ -46,5 +41,5 @@ func Refusal(reason error) error {
 	if reason == nil {
 		return nil
 	}
-	return &errno.Error{Code: errno.SpecificAccessDeniedError, Text: "Access denied; " + reason.Error()}
+	return &errno.Error{Code: errno.SpecificAccessDeniedError, State: "42000", Text: "Access denied; " + reason.Error()}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
+	"github.com/pandabeardb/panda/wire/mysql"
 )
 
 // A rootGuard closes the root accounts that have no password. It acts at each login, so it also covers a cluster's
@@ -15,7 +16,12 @@ import (
 type rootGuard struct {
 	bySocket bool   // only the system's root may use them
 	hash     string // of the password that they need; "": none
+
+	onOpenLogin func(from mysql.Socket) // may be nil
 }
+
+// WatchOpenLogins has f called before a client gets any account that needs no credentials.
+func (c *Config) WatchOpenLogins(f func(from mysql.Socket)) { c.root.onOpenLogin = f }
 
 func (g *rootGuard) read(m *config.MySQL) error {
 	if g.bySocket = m.RootBySocket; m.RootPasswordFile == "" {
@@ -38,14 +44,17 @@ func (g rootGuard) user() string {
 }
 
 // account implements mysql.Config.Account.
-func (g rootGuard) account(found *accounts.Login, isSystemRoot func() bool) *accounts.Login {
+func (g rootGuard) account(found *accounts.Login, from mysql.Socket) *accounts.Login {
 	switch {
 	case found.User != "root" || found.SkipGrants || found.NeedsCredentials():
 	case g.hash != "":
 		found = new(*found)
 		found.Password = g.hash
-	case g.bySocket && !isSystemRoot():
+	case g.bySocket && (from.LocalAddr().Network() != "unix" || from.PeerUser() != 0):
 		return nil
+	}
+	if g.onOpenLogin != nil && !found.NeedsCredentials() {
+		g.onOpenLogin(from)
 	}
 	return found
 }

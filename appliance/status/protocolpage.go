@@ -22,6 +22,9 @@ func (p *Report) problemLines(page *console.Page) {
 			page.Line("! %s. %s", problem.Text, problem.Advice)
 		}
 	}
+	if p.HotKeys != nil && p.HotKeys.Hidden {
+		page.Line("Hot keys are hidden: use sudo, or set %s.", PasswordVariable)
+	}
 	for _, door := range p.OpenDoors {
 		page.Line("! %s. %s", door.Text, door.Advice)
 	}

@@ -104,8 +104,8 @@ func ended(ctx context.Context, err error) error {
 
 // refusal is an answer that is no snapshot.
 func refusal(code int, text string) error {
-	if code == http.StatusConflict || code == http.StatusServiceUnavailable {
-		return fmt.Errorf("%.200s", text)
+	if code == http.StatusConflict || code == http.StatusServiceUnavailable || code == http.StatusUnauthorized || code == http.StatusForbidden {
+		return fmt.Errorf("%.300s", text)
 	}
 	return fmt.Errorf("%w: %s: %.100q", ErrFormat, http.StatusText(code), text)
 }

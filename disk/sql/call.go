@@ -347,7 +347,7 @@ func (s *Session) resolveFunction(c *ast.Call, args []eval.Expression, by *accou
 	}
 	return p.NewCall(args, func(args []values.Value, types []*values.Type) (v values.Value, err error) {
 		if s.stmt.inExplain && s.client.GuardsExplain {
-			return v, &errno.Error{Code: errno.NotSupportedYet, Text: "This plan is not shown: it would run the stored function " + r.Schema + "." + r.Name + " with your privileges"}
+			return v, &errno.Error{Code: errno.NotSupportedYet, State: "42000", Text: "This plan is not shown: it would run the stored function " + r.Schema + "." + r.Name + " with your privileges"}
 		}
 		if err := s.calls.pushRoutine(r, s.variables.MaxRecursionDepth); err != nil {
 			return v, err

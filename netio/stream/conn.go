@@ -51,6 +51,9 @@ type Conn struct {
 // RemoteAddr is where the client is.
 func (c *Conn) RemoteAddr() net.Addr { return c.raw.RemoteAddr() }
 
+// LocalAddr is the server's end of the connection.
+func (c *Conn) LocalAddr() net.Addr { return c.raw.LocalAddr() }
+
 // Close ends the connection. Whoever waits for it gets an error.
 func (c *Conn) Close() { c.raw.Close() }
 

@@ -2,13 +2,16 @@ package stream
 
 import "golang.org/x/sys/unix"
 
-// PeerIsRoot reports whether the system's root has made a connection to a Unix socket.
-func (c *Conn) PeerIsRoot() bool {
+// PeerUser returns the user who has made a connection to a Unix socket, or -1.
+func (c *Conn) PeerUser() int {
 	c.release.Lock()
 	defer c.release.Unlock()
 	if c.released {
-		return false
+		return -1
 	}
 	peer, err := unix.GetsockoptUcred(c.raw.(interface{ Fd() int }).Fd(), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	return err == nil && peer.Uid == 0
+	if err != nil {
+		return -1
+	}
+	return int(peer.Uid)
 }

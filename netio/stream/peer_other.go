@@ -2,5 +2,5 @@
 
 package stream
 
-// PeerIsRoot reports false, since only Linux is asked who has made a connection.
-func (c *Conn) PeerIsRoot() bool { return false }
+// PeerUser returns -1, since only Linux is asked who has made a connection.
+func (c *Conn) PeerUser() int { return -1 }

@@ -154,7 +154,7 @@ func (c *conn) authenticate(who credentials) (*accounts.Login, error) {
 		return nil, err
 	}
 	if check := c.server.Account; login != nil && check != nil {
-		login = check(login, func() bool { return c.peer.ip == "" && c.stream.PeerIsRoot() })
+		login = check(login, c.stream)
 	}
 	if login == nil { // the client is asked all the same, so that it learns nothing
 		login = &accounts.Login{Password: "none"}

@@ -17,9 +17,8 @@ type Config struct {
 	TLS func() *tls.Config
 	// Host names an address; nil: it is left as a number.
 	Host func(ip net.IP) string
-	// Account may replace the account that matches a client, or refuse it by returning nil. isSystemRoot reports whether the
-	// client is a process of the system's root on a Unix socket. It may be nil.
-	Account func(found *accounts.Login, isSystemRoot func() bool) *accounts.Login
+	// Account may replace the account that matches a client, or refuse it by returning nil. It may be nil.
+	Account func(found *accounts.Login, from Socket) *accounts.Login
 	// Recovered takes a panic that ends a connection, and may panic again; nil: a panic ends the process.
 	Recovered func(cause any)
 	// LoggedIn is called once for a connection, before the client learns that its login succeeded. An error
@@ -28,6 +27,13 @@ type Config struct {
 	// Aborted is called when a client that was greeted leaves without a login. err is why the login failed,
 	// or nil if the client sent nothing. It may be nil.
 	Aborted func(host, ip string, err error)
+}
+
+// A Socket is a client's connection.
+type Socket interface {
+	LocalAddr() net.Addr
+	RemoteAddr() net.Addr
+	PeerUser() int // of a Unix socket; -1: unknown
 }
 
 // A Server speaks the protocol on its listeners.

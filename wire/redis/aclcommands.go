@@ -64,16 +64,14 @@ func (srv *Server) usersChanged(by *session) {
 	})
 }
 
-// reportLogin tells the node whether a client needs a login to read and write all keys, and whether one
-// without a login can administer the server.
+// reportLogin tells the node what a client can do without a login.
 func (srv *Server) reportLogin() {
 	if srv.env.Logins == nil {
 		return
 	}
 	srv.reporting.Lock() // the last report must be of the last change
 	defer srv.reporting.Unlock()
-	u := srv.users.Default()
-	srv.env.Logins(!u.Open() || !u.UsesAllKeys(srv.users), srv.users.HasOpenAdministrator())
+	srv.env.Logins(srv.users.Logins())
 }
 
 // takeUser takes over the user's rules after a change.

@@ -35,7 +35,7 @@ type Env struct {
 	SetClients   func(most int, idle time.Duration) // limits connections; nil: they have their own limits
 	SetLimit     func(bytes int64) error            // gives the store another limit; 0: none. nil: it has its own
 	OutputMemory func() int64                       // how many bytes of unread replies the node has room for; nil: 1 GiB
-	Logins       func(needed, open bool)            // is told at the start and after changes of users; nil: nobody asks
+	Logins       func(acl.Logins)                   // is told at the start and after changes of users; nil: nobody asks
 	Snapshot     func() (<-chan error, error)       // starts one of the data folder; nil: there is none
 	SyncLog      func() error                       // returns when all changes until now are on the disk; nil: there is no log
 	Shutdown     func(save bool)                    // ends the process

@@ -25,7 +25,7 @@ export const statements = withLogin("mysql", (root, page) => {
     const number = (name, field, cell, kind = "") => ({
       name, cell, kind: "number." + kind, sort: order === field ? "descending" : null, onsort: () => { order = field; show(); },
     });
-    refresh(list, sampled?.hidden ? empty("Key names are hidden", "Log in to Redis as an administrator to see them.") : rows.length === 0 ? empty("No statements", all.length ? "None matches the filter." : "They appear here as clients run them.") : table([
+    refresh(list, rows.length === 0 ? empty("No statements", all.length ? "None matches the filter." : "They appear here as clients run them.") : table([
       { name: "Statement", kind: "long", cell: s => h("button.plain", { type: "button", "data-key": s.id, onclick: () => showStatement(s) }, h("span.clamp", highlight(s.text))) },
       { name: "Database", kind: "optional", cell: s => s.schema },
       number("Total time", "time_ns", s => [nanoseconds(s.time_ns), meter(s.time_ns / total)]),
@@ -104,7 +104,7 @@ export async function hotKeys(root, page) {
   fill(root, h("div.split", h("div.stack", h("div.toolbar", h("h2", "Hot keys"), h("span.muted", "sampled on this node")), h("div.card.flush", hot)), big));
   page.onReport(({ hot_keys: sampled }) => {
     const rows = sampled?.keys.filter(k => k.share * sampled.samples >= hotSamplesMin).slice(0, 20) ?? [];
-    refresh(hot, rows.length === 0 ? empty("No hot keys", sampled ? "No key stands out among the recent requests." : "This node does not sample keys.") : table([
+    refresh(hot, sampled?.hidden ? empty("Key names are hidden", "Log in to Redis as an administrator to see them.") : rows.length === 0 ? empty("No hot keys", sampled ? "No key stands out among the recent requests." : "This node does not sample keys.") : table([
       { name: "Key", kind: "long", cell: k => k.key },
       { name: "Requests", kind: "number", cell: k => [percent(k.share), meter(k.share / rows[0].share)] },
     ], rows));

@@ -65,12 +65,30 @@ func (x *Users) All() (list []*User) {
 	return list
 }
 
-// HasOpenAdministrator reports whether a user without a password may stop the server, or give anyone that right.
-func (x *Users) HasOpenAdministrator() bool {
-	administers := func(s selector) bool {
-		return slices.ContainsFunc([]string{"shutdown", "debug", "acl|setuser", "config|set"}, func(name string) bool { return s.commands[x.table.Row(name).ID] })
+// Logins says what a client can do without a password.
+type Logins struct {
+	PrivateKeys bool // the default user needs one, or may not read and write every key
+	PublicKeys  bool // it can see or change some keys
+	Open        bool // it can stop the server, or give anyone that right
+}
+
+// Logins examines the users.
+func (x *Users) Logins() Logins {
+	anyone := func(may func(selector) bool) bool {
+		return slices.ContainsFunc(x.All(), func(u *User) bool { return u.Open() && slices.ContainsFunc(u.selectors, may) })
 	}
-	return slices.ContainsFunc(x.All(), func(u *User) bool { return u.Open() && slices.ContainsFunc(u.selectors, administers) })
+	runs := func(names ...string) func(selector) bool {
+		return func(s selector) bool {
+			return slices.ContainsFunc(names, func(name string) bool { return s.commands[x.table.Row(name).ID] })
+		}
+	}
+	u := x.Default()
+	return Logins{
+		PrivateKeys: !u.Open() || !u.UsesAllKeys(x),
+		PublicKeys: anyone(func(s selector) bool { return s.allKeys || len(s.keys) > 0 }) ||
+			anyone(runs("keys", "scan", "randomkey", "flushall", "flushdb", "swapdb", "sync", "psync", "replicaof", "slaveof")),
+		Open: anyone(runs("shutdown", "debug", "acl|setuser", "config|set")),
+	}
 }
 
 // Authenticate returns the user who has a password; nil: there is none.

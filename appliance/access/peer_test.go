@@ -1,13 +1,10 @@
-package admin
+package access
 
 import (
-	"io"
-	"net/http"
-	"net/http/httptest"
+	"net"
 	"net/netip"
 	"os"
 	"runtime"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -16,19 +13,23 @@ func TestPeerUserOfAConnection(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs Linux's table of sockets")
 	}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if uid, err := peerUser(r); err == nil {
-			io.WriteString(w, strconv.Itoa(uid))
-		}
-	}))
-	defer server.Close()
-	reply, err := server.Client().Get(server.URL)
+	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer reply.Body.Close()
-	if got, _ := io.ReadAll(reply.Body); string(got) != strconv.Itoa(os.Geteuid()) {
-		t.Errorf("got user %q, want %d", got, os.Geteuid())
+	defer l.Close()
+	c, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, server := c.LocalAddr(), l.Addr()
+	if uid, err := PeerUser(client, server); uid != os.Geteuid() || err != nil {
+		t.Errorf("got user %d, %v; want %d", uid, err, os.Geteuid())
+	}
+	t.Log(askKernel(client.(*net.TCPAddr).AddrPort(), server.(*net.TCPAddr).AddrPort()))
+	c.Close()
+	if uid, err := PeerUser(client, server); err == nil {
+		t.Errorf("a closed socket belongs to user %d", uid)
 	}
 }
 

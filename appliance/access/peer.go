@@ -1,4 +1,4 @@
-package admin
+package access
 
 import (
 	"bufio"
@@ -6,23 +6,28 @@ import (
 	"errors"
 	"io"
 	"net"
-	"net/http"
 	"net/netip"
 	"os"
 	"strconv"
 	"strings"
 )
 
-// socketTables list the TCP sockets of this network namespace, on Linux.
+// socketTables list the TCP sockets of this network namespace, on Linux. They are slow to read, and serve where the
+// kernel answers no query for one socket.
 var socketTables = []string{"/proc/self/net/tcp", "/proc/self/net/tcp6"}
 
 var errUnknownPeer = errors.New("the system does not say which user made this connection")
 
-// peerUser returns the user who owns the client's end of a loopback connection.
-func peerUser(r *http.Request) (uid int, err error) {
-	client, err := netip.ParseAddrPort(r.RemoteAddr)
-	server, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	if err != nil || !ok {
+// PeerUser returns the user who owns the client's end of a TCP connection within this host.
+func PeerUser(remote, local net.Addr) (uid int, err error) {
+	client, errClient := netip.ParseAddrPort(remote.String())
+	server, errServer := netip.ParseAddrPort(local.String())
+	if errClient != nil || errServer != nil {
+		return 0, errUnknownPeer
+	}
+	if uid, found, err := askKernel(client, server); err == nil && found {
+		return uid, nil
+	} else if err == nil {
 		return 0, errUnknownPeer
 	}
 	for range 3 { // a read may skip a line while other sockets open and close
@@ -31,7 +36,7 @@ func peerUser(r *http.Request) (uid int, err error) {
 			if err != nil {
 				continue
 			}
-			uid, found := findSocket(table, client, server.AddrPort())
+			uid, found := findSocket(table, client, server)
 			table.Close()
 			if found {
 				return uid, nil
