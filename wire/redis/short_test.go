@@ -109,7 +109,12 @@ func TestShortPathEqualsGeneralPath(t *testing.T) {
 			seen[i] = r.observe()
 		}
 		if seen[0] != seen[1] {
-			t.Fatalf("step %d, client %d: %q\nshort path:\n%.3000q\ngeneral path:\n%.3000q", step, client, in, seen[0], seen[1])
+			from := 0
+			for from < min(len(seen[0]), len(seen[1])) && seen[0][from] == seen[1][from] {
+				from++
+			}
+			from = max(0, from-200)
+			t.Fatalf("step %d, client %d: %q\nfrom byte %d, short path:\n%.700q\ngeneral path:\n%.700q", step, client, in, from, seen[0][from:], seen[1][from:])
 		}
 	}
 	// Only the general path fills in this field, so the test has compared two paths.
