@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -118,12 +119,13 @@ func (w *keyWaiters[T]) AppendTargets(list [][]byte) [][]byte {
 	return list
 }
 
-// All are the keys that somebody waits for.
+// All are the keys that somebody waits for, sorted, so that SWAPDB serves them in a repeatable order.
 func (w *keyWaiters[T]) All() (keys []waitKey) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for k := range w.byKey {
 		keys = append(keys, k)
 	}
+	slices.SortFunc(keys, func(a, b waitKey) int { return cmp.Or(cmp.Compare(a.DB, b.DB), cmp.Compare(a.Name, b.Name)) })
 	return keys
 }
