@@ -6,12 +6,16 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/backup"
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/mysqld"
+	"github.com/pandabeardb/panda/appliance/status"
 )
 
 // backupPrefix and a process id are the abstract Unix socket at which a server is asked for backups. It admits only
@@ -23,7 +27,8 @@ var errNoBackups = errors.New("backups of a running node need Linux")
 // backups is a node's backup service. It is empty until the node serves.
 type backups struct {
 	service  atomic.Pointer[backup.Service]
-	listener net.Listener // nil: none
+	archiver atomic.Pointer[backup.Archiver] // nil: there is no archive
+	listener net.Listener                    // nil: none
 }
 
 func (b *backups) listen(s *backup.Service) {
@@ -73,6 +78,7 @@ func (b *backups) close() {
 	if b.listener != nil {
 		b.listener.Close()
 	}
+	b.archiver.Swap(nil).Close()
 	b.service.Load().Close()
 }
 
@@ -89,13 +95,42 @@ func (n *Node) listenBackups() {
 	}
 	s := &backup.Service{Release: n.config.Version, Log: n.log, Keys: keys}
 	if n.mysql != nil {
-		s.Tables = n.mysql
+		s.Tables, s.TailLog = n.mysql, n.mysql.TailLog
 	}
 	if m := n.member; m != nil {
 		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, Dial: m.DialBackup, OneOwner: n.replica.OneOwner,
 			HasTables: func() bool { return m.State().MySQL != nil }, ServesTables: n.shards.Serves, Holders: n.shards.Holders, LayoutPath: n.shards.LayoutPath}
 	}
 	n.backups.listen(s)
+	parts := backup.Parts{Keys: n.config.Persist.On(), Tables: n.mysql != nil}
+	if a := n.config.Archive; a.Folder != "" && (parts.Keys || parts.Tables) {
+		n.log.Info("[archive] keeping an archive", "folder", a.Folder, "keys", parts.Keys, "tables", parts.Tables)
+		n.backups.archiver.Store(backup.StartArchiver(s, backup.ArchiveOptions{Dir: a.Folder, Parts: parts, BackupEvery: a.BackupEvery, Keep: a.Keep}))
+	}
+}
+
+// archiveStatus describes the parts of the archive, if there is one.
+func (b *backups) archiveStatus() (list []status.Archive) {
+	for _, s := range b.archiver.Load().Status() {
+		part := status.Archive{Part: s.Part, Failure: s.Failure, Gaps: s.Gaps}
+		if !s.Through.IsZero() {
+			part.ThroughMS, part.BackupMS = s.Through.UnixMilli(), s.Backup.UnixMilli()
+		}
+		list = append(list, part)
+	}
+	return list
+}
+
+// findArchiveFolder makes the archive's name absolute, as findDataFolder does.
+func findArchiveFolder(a *config.Archive) (err error) {
+	if a.Folder == "" {
+		return nil
+	}
+	if state, _, _ := strings.Cut(os.Getenv("STATE_DIRECTORY"), ":"); state != "" && !filepath.IsAbs(a.Folder) {
+		a.Folder = filepath.Join(state, a.Folder)
+	}
+	a.Folder, err = filepath.Abs(a.Folder)
+	return err
 }
 
 func (n *Node) firstLoopMustWait() bool {

@@ -27,6 +27,9 @@ const (
 // which it was started. A relative name is in the folder that systemd keeps for the
 // unit (StateDirectory=), if there is one.
 func findDataFolder(c *config.Config) (err error) {
+	if err := findArchiveFolder(&c.Archive); err != nil {
+		return err
+	}
 	if !c.Persist.On() && c.Persist.Folder == "" {
 		if c.MySQL.Enabled && c.MySQL.DataDir == "" {
 			return errors.New("mysql.enabled needs persist.folder or mysql.datadir")

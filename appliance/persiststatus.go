@@ -9,8 +9,9 @@ import (
 	"github.com/pandabeardb/panda/disk/persist"
 )
 
-// addPersist tells the operator's port of the keyspace, if it is kept.
+// addPersist tells the operator's port of the archive, and of the keyspace if it is kept.
 func (n *Node) addPersist(s *admin.Source) {
+	s.Archive = n.backups.archiveStatus
 	if n.keyspace == nil {
 		return
 	}

@@ -37,6 +37,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is full, and writes to keys wait"
           description: "Free space on the data directory's disk. Writes continue by themselves."
+      - alert: PandaArchiveFails
+        expr: panda_archive_failing == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot archive its {{ $labels.part }}"
+          description: "panda status and the node's log have the cause. Changes since then cannot be restored."
       - alert: PandaDiskLow
         expr: panda_persist_disk_low == 1
         for: 10m

@@ -92,6 +92,9 @@ func (c *collector) Describe(out chan<- *prometheus.Desc) {
 	}
 	c.transport.describe(out)
 	c.persist.describe(out)
+	for _, m := range archiveMetrics {
+		out <- m.desc
+	}
 	c.flash.describe(out)
 	for i, d := range c.metrics {
 		if i == 0 || d != c.metrics[i-1] {
@@ -144,6 +147,7 @@ func (c *collector) ask() (out []prometheus.Metric) {
 		c.persist.add(p, time.Now().UnixMilli(), add)
 		histograms = append(histograms, persistHistograms(p)...)
 	}
+	addArchive(source.archived(), add)
 	if source.Flash != nil {
 		flash := source.Flash()
 		c.flash.add(&flash, add)

@@ -22,6 +22,7 @@ type Source struct {
 	Transport  func() wire.Transport    // for what no exporter names: TLS, UDP; nil: none
 	Status     func(r *status.Reading)  // adds what statistics commands do not say
 	Persist    func() *status.Persist   // of a keyspace that is kept; nil: none is
+	Archive    func() []status.Archive  // nil, or empty: there is none
 	Flash      func() Flash             // of a second tier; nil: there is none
 	Health     func() error             // nil: clients are served
 

@@ -39,7 +39,7 @@ func (s *Server) reading() status.Reading {
 	r.Server.Version = s.source.Version
 	memory := s.source.Memory()
 	r.Memory = status.Memory{Limit: memory.LimitBytes, Used: memory.UsedBytes, Items: memory.Bytes, Index: memory.IndexBytes}
-	r.Persist = s.source.persisted()
+	r.Persist, r.Archive = s.source.persisted(), s.source.archived()
 	if s.source.Status != nil {
 		s.source.Status(&r)
 	}

@@ -64,15 +64,24 @@ func (r *restorer) findLogs(b *Backup) (map[int]*shardLog, error) {
 
 // checkLogged refuses a server that has changed tables without logging it.
 func (r *restorer) checkLogged(s *mysqld.SnapshotState) error {
-	switch {
-	case s.Binlog == nil:
+	if s.Binlog == nil {
 		return errors.New("the server had no binary log when the backup was taken")
-	case s.Settings.Filtered:
-		return r.inexact("the binary log lacks the changes that binlog-do-db or binlog-ignore-db has filtered out")
-	case s.UnloggedSlave:
-		return r.inexact("the server was a slave without log-slave-updates, so its binary log lacks its master's changes")
+	}
+	if reason := unlogged(s); reason != "" {
+		return r.inexact(reason)
 	}
 	return nil
+}
+
+// unlogged says which changes a server does not log, or returns "".
+func unlogged(s *mysqld.SnapshotState) string {
+	switch {
+	case s.Settings.Filtered:
+		return "the binary log lacks the changes that binlog-do-db or binlog-ignore-db has filtered out"
+	case s.UnloggedSlave:
+		return "the server was a slave without log-slave-updates, so its binary log lacks its master's changes"
+	}
+	return ""
 }
 
 // checkLayout refuses if databases may have gone to shards that the backup lacks.

@@ -19,7 +19,8 @@ const (
 	frameError   = 'E' // text; the last frame of a connection
 	frameScan    = 'S' // records of a scan
 	frameChanges = 'C' // the records of one group
-	frameData    = 'D' // the next bytes of the tables' files
+	frameGroup   = 'T' // when a group was closed, in nanoseconds since 1970, and its records
+	frameData    = 'D' // the next bytes of the tables' files, or of the binary log
 	frameItems   = 'I' // items to restore: records whose containers are payloads of Redis's DUMP
 )
 

@@ -20,10 +20,15 @@ const protocolVersion = 1
 //	backup     request → scans and changes, report{Scanned}, changes
 //	           request{cut} → report{Frozen}, changes, report{Cut}, data, report{Done}
 //	restore    request → items …, request{cut} → report{Done}
+//	keylog     request → scans and groups, report{Keys}, and then without end groups and report{Keys} or report{Through}
+//	           request{cut} → groups, report{Through}, report{Done}
+//	binlog     request → report{File}, data, …, report{Log} or report{Gap}; and the same for each further request
 const (
 	opDescribe = "describe"
 	opBackup   = "backup"
 	opRestore  = "restore"
+	opKeyLog   = "keylog"
+	opBinlog   = "binlog"
 	opCut      = "cut"
 )
 
@@ -36,6 +41,9 @@ type request struct {
 	Sharded   bool         `json:"sharded,omitempty"`   // the client knows that a cluster's tables have several shards
 	Shard     int          `json:"shard,omitempty"`     // whose tables
 	Functions [][]byte     `json:"functions,omitempty"` // Redis's libraries, to restore
+
+	Cursor   mysqld.LogCursor `json:"cursor,omitzero"`    // from where the binary log is wanted
+	Settings string           `json:"settings,omitempty"` // mysqld.DigestOfSettings of the backup that it continues
 }
 
 // A description is what a node says of itself.
@@ -82,6 +90,25 @@ type report struct {
 	Cut     *cut   `json:"cut,omitempty"`
 	Done    bool   `json:"done,omitempty"`
 	Evicted int64  `json:"evicted,omitempty"` // during a restore
+
+	Keys    *keyState `json:"keys,omitempty"`
+	Through time.Time `json:"through,omitzero"` // all groups of changes up to this time have been sent
+
+	File     string            `json:"file,omitempty"` // of the binary log; the following data continues it
+	Log      *mysqld.LogCursor `json:"log,omitempty"`  // after that data
+	Complete bool              `json:"complete,omitempty"`
+	Gap      string            `json:"gap,omitempty"` // why the log does not continue at the cursor
+}
+
+// A keyState is what a restore needs of a keyspace beside its records, from a time on.
+type keyState struct {
+	Time       time.Time `json:"time"`
+	LimitBytes int64     `json:"limit_bytes"`
+	Databases  []uint16  `json:"databases,omitempty"`
+	CacheMarks []uint64  `json:"cache_marks,omitempty"`
+	Functions  [][]byte  `json:"functions,omitempty"`
+	Users      []string  `json:"users,omitempty"`
+	Logins     []string  `json:"logins,omitempty"`
 }
 
 // A cut describes the moment of a backup on one node.

@@ -177,6 +177,8 @@ func (l *logPlayer) checkReach() error {
 	case !toEnd && !l.log.original:
 		return fmt.Errorf("the files in %s end at %s, and do not show what happened until the time to stop at; add the later ones, or use --until end",
 			l.log.dir, formatTime(time.Unix(int64(l.last.Timestamp), 0)))
+	case !toEnd:
+		l.warn("the log in " + l.log.dir + " ends before the time to stop at, and was applied whole")
 	}
 	return nil
 }

@@ -64,9 +64,10 @@ type Restored struct {
 	Replayed       Replayed
 	Users          bool // UsersFile was written
 	// Unprotected names the protocols that needed a login at the backup, and need none at the destination.
-	Unprotected []string
-	Warnings    []string
-	NodeBytes   int64 // the largest memory limit of the nodes that had the keys
+	Unprotected          []string
+	Warnings             []string
+	KeysTime, TablesTime time.Time // of the data from an archive
+	NodeBytes            int64     // the largest memory limit of the nodes that had the keys
 }
 
 // A restorer builds one restored directory.

@@ -2,9 +2,11 @@ package backup_test
 
 import (
 	"bufio"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,6 +27,7 @@ import (
 type node struct {
 	t                                 *testing.T
 	cmd                               *exec.Cmd
+	args                              []string
 	log                               string
 	memcache, redis, admin, mysql, id string
 }
@@ -50,28 +53,64 @@ func startNode(t *testing.T, args ...string) *node {
 		t.Fatal(err)
 	}
 	n := &node{t: t, log: filepath.Join(run, "log"), mysql: filepath.Join(run, "socket"), memcache: ports.Address(t), redis: ports.Address(t), admin: ports.Address(t)}
-	log, err := os.Create(n.log)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer log.Close()
-	n.cmd = exec.Command(testenv.Binary(t), append([]string{"serve", "--config", os.DevNull, "--loops", "2", "--listen", n.memcache, "--redis-listen", n.redis,
-		"--admin", n.admin, "--mysql-listen", ports.Address(t), "--mysql-socket", n.mysql}, args...)...)
-	n.cmd.Stderr = log
-	if err := n.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	n.args = append([]string{"serve", "--config", os.DevNull, "--loops", "2", "--listen", n.memcache, "--redis-listen", n.redis,
+		"--admin", n.admin, "--mysql-listen", ports.Address(t), "--mysql-socket", n.mysql}, args...)
 	t.Cleanup(func() {
-		n.cmd.Process.Kill()
-		n.cmd.Wait()
+		n.kill()
 		if text, _ := os.ReadFile(n.log); t.Failed() {
 			t.Logf("%s", text)
 		}
 		os.RemoveAll(run)
 	})
-	n.id = strconv.Itoa(n.cmd.Process.Pid)
-	awaitBackups(t, n.id)
+	n.start()
 	return n
+}
+
+func (n *node) start() {
+	log, err := os.OpenFile(n.log, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	must(n.t, err)
+	defer log.Close()
+	n.cmd = exec.Command(testenv.Binary(n.t), n.args...)
+	n.cmd.Stderr = log
+	must(n.t, n.cmd.Start())
+	n.id = strconv.Itoa(n.cmd.Process.Pid)
+	awaitBackups(n.t, n.id)
+}
+
+func (n *node) kill() {
+	if n.cmd != nil && n.cmd.Process != nil {
+		n.cmd.Process.Kill()
+		n.cmd.Wait()
+	}
+}
+
+// get returns a page of the admin port, or "".
+func (n *node) get(path string) string {
+	response, err := http.Get("http://" + n.admin + path)
+	if err != nil {
+		return ""
+	}
+	defer response.Body.Close()
+	body, _ := io.ReadAll(response.Body)
+	return string(body)
+}
+
+// awaitArchived returns when the node's archive reaches a time.
+func (n *node) awaitArchived(t time.Time) {
+	n.t.Helper()
+	await(n.t, "the archive", func() bool {
+		var reading struct {
+			Archive []struct {
+				ThroughMS int64 `json:"through_ms"`
+			}
+		}
+		<-time.After(90 * time.Millisecond) // a reading is not cheap
+		reached := json.Unmarshal([]byte(n.get("/status")), &reading) == nil && len(reading.Archive) > 0
+		for _, part := range reading.Archive {
+			reached = reached && part.ThroughMS > t.UnixMilli()
+		}
+		return reached
+	})
 }
 
 func awaitBackups(t *testing.T, pid string) {

@@ -13,7 +13,6 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/persist"
-	"github.com/pandabeardb/panda/slab/effects"
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
@@ -36,9 +35,9 @@ type sender struct {
 	slots   *slotSet
 	out     io.Writer
 
-	queue        *effects.Queue // nil: no keys are asked for
-	table        *route.Table   // the last one under which the node owned the slots
-	cacheFlushes uint32         // of the store, before the scan
+	queue        *timedQueue  // nil: no keys are asked for
+	table        *route.Table // the last one under which the node owned the slots
+	cacheFlushes uint32       // of the store, before the scan
 	buffer       []byte
 	failure      error // of the scan's callbacks
 }
@@ -53,19 +52,11 @@ type moment struct {
 func (s *sender) run(ctx context.Context, in *frameReader) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	asked := make(chan struct{})
-	go func() { // ends with the connection
-		defer cancel()
-		var q request
-		if in.readMessage(&q) == nil && q.Op == opCut {
-			close(asked)
-			in.next() // returns when the client has gone
-		}
-	}()
+	asked := awaitCut(in, cancel)
 	if len(s.request.Slots) > 0 {
 		keys := s.service.Keys
 		s.cacheFlushes = keys.Store.CacheMarkChanges()
-		s.queue = effects.NewQueue(queueBytes, nil)
+		s.queue = newTimedQueue()
 		keys.Stream.Follow(s.queue)
 		defer keys.Stream.Detach(s.queue)
 		if err := s.scan(ctx); err != nil {
@@ -102,6 +93,20 @@ func (s *sender) run(ctx context.Context, in *frameReader) error {
 	return writeMessage(s.out, report{Done: true})
 }
 
+// awaitCut returns a channel that is closed when the client asks for the cut. It calls gone when the client has left.
+func awaitCut(in *frameReader, gone func()) <-chan struct{} {
+	asked := make(chan struct{})
+	go func() { // ends with the connection
+		defer gone()
+		var q request
+		if in.readMessage(&q) == nil && q.Op == opCut {
+			close(asked)
+			in.next() // returns when the client has gone
+		}
+	}()
+	return asked
+}
+
 func (s *sender) scan(ctx context.Context) error {
 	s.table = s.service.table()
 	if err := s.service.checkOwned(s.request.Slots); err != nil {
@@ -129,18 +134,23 @@ func (s *sender) AppendPieces(pieces [][]byte, _ int) error {
 
 // sendRecords sends those records that concern the requested slots. It overwrites records.
 func (s *sender) sendRecords(frame byte, records []byte) error {
+	if records = s.slots.filter(records); len(records) == 0 {
+		return nil
+	}
+	return writeFrame(s.out, frame, records)
+}
+
+// filter returns the records that concern the slots, in the memory of records.
+func (set *slotSet) filter(records []byte) []byte {
 	kept := 0
 	for at := 0; at < len(records); {
 		kind, stamp, n := record.Peek(records[at:])
-		if kind == record.KindFlushAll || kind != record.KindState && s.slots[slotOf(stamp)] {
+		if kind == record.KindFlushAll || kind != record.KindState && set[slotOf(stamp)] {
 			kept += copy(records[kept:], records[at:at+n])
 		}
 		at += n
 	}
-	if kept == 0 {
-		return nil
-	}
-	return writeFrame(s.out, frame, records[:kept])
+	return records[:kept]
 }
 
 // sendChanges sends the groups that are queued now, and no later ones, so that the scan advances under any load.
@@ -155,14 +165,14 @@ func (s *sender) sendChanges() error {
 		s.table = t
 	}
 	for last := s.service.Keys.Stream.Given(); ; {
-		group, records, lost := s.queue.Next()
+		group, closed, records, lost := s.queue.next()
 		if lost {
 			return errTooSlow
 		}
 		if records == nil {
 			return nil
 		}
-		if err := s.sendRecords(frameChanges, records); err != nil || group >= last {
+		if err := s.sendGroup(closed, records); err != nil || group >= last {
 			return err
 		}
 	}
@@ -238,21 +248,29 @@ func (s *sender) flush() {
 	}
 }
 
+// awaitGroup returns when the queue has a group and those before it.
+func (s *sender) awaitGroup(ctx context.Context, group record.Group) error {
+	for began := time.Now(); s.service.Keys.Stream.Given() < group; time.Sleep(time.Millisecond) {
+		if ctx.Err() != nil || time.Since(began) > deliveryWaitMax {
+			return cmp.Or(ctx.Err(), errors.New("the last changes of the keys do not arrive: a script runs, or the log's disk is full"))
+		}
+		s.flush()
+	}
+	return nil
+}
+
 // finishKeys sends the changes up to the last group.
 func (s *sender) finishKeys(ctx context.Context, last record.Group) error {
 	if s.queue == nil {
 		return nil
 	}
 	stream := s.service.Keys.Stream
-	for began := time.Now(); stream.Given() < last; time.Sleep(time.Millisecond) {
-		if ctx.Err() != nil || time.Since(began) > deliveryWaitMax {
-			return cmp.Or(ctx.Err(), errors.New("the last changes of the keys do not arrive: a script runs, or the log's disk is full"))
-		}
-		s.flush()
+	if err := s.awaitGroup(ctx, last); err != nil {
+		return err
 	}
 	stream.Detach(s.queue)
 	for {
-		group, records, lost := s.queue.Next()
+		group, _, records, lost := s.queue.next()
 		if lost {
 			return errTooSlow
 		}

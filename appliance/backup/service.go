@@ -37,7 +37,9 @@ type Service struct {
 	Log     *slog.Logger
 	Keys    *Keyspace   // nil: the process serves only MySQL
 	Tables  TableSource // nil: MySQL is not served
-	Cluster *Cluster    // nil: the node cannot be in one
+	// TailLog is mysqld.Service.TailLog, or nil.
+	TailLog func(shard int, settings string) (*mysqld.LogTail, error)
+	Cluster *Cluster // nil: the node cannot be in one
 
 	mu      sync.Mutex
 	closed  bool
@@ -107,7 +109,9 @@ func (s *Service) Serve(conn net.Conn, local bool) {
 		return // no client of this protocol
 	}
 	if err := s.perform(ctx, &q, local, in, out); err != nil {
-		s.Log.Warn("[backup] an operation failed", "operation", q.Op, "error", err)
+		if q.Op != opKeyLog && q.Op != opBinlog { // the Archiver logs those, and does not repeat itself
+			s.Log.Warn("[backup] an operation failed", "operation", q.Op, "error", err)
+		}
 		writeFrame(out, frameError, []byte(err.Error())) // the client may be gone
 	}
 }
@@ -136,6 +140,10 @@ func (s *Service) perform(ctx context.Context, q *request, local bool, in *frame
 		return errors.New("the node's tables are not available here")
 	case len(q.Slots) > 0 && s.Keys == nil:
 		return errors.New("the node has no keys")
+	case q.Op == opBinlog && q.Tables && s.TailLog != nil:
+		return s.sendBinlog(ctx, q, in, out)
+	case q.Op == opKeyLog && len(q.Slots) > 0:
+		return (&sender{service: s, request: q, slots: newSlotSet(q.Slots), out: out}).follow(ctx, in)
 	case !s.lockBusy():
 		return errors.New("another backup or restore is running")
 	}

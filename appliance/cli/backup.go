@@ -27,7 +27,8 @@ In a cluster the backup has the keys of all nodes, and all MySQL shards or this 
 Run it on the node's host, as root or as the node's user. It works for panda serve, and for
 panda as memcached, redis-server or mysqld. Configuration files are not copied.
 
---verify checks every file of an existing backup against its checksum, and needs no node.
+--verify checks every file and InnoDB page of an existing backup against its checksum, and
+needs no node. For an archive it also prints the times to which that can be restored.
 
 Exit code: 0 done, 1 failed or damaged, 64 wrong arguments, 130 interrupted.`
 
@@ -134,6 +135,9 @@ func takeBackup(ctx context.Context, node *nodeChoice, dir string, parts backup.
 }
 
 func verifyBackup(ctx context.Context, dir string, p *backup.Progress) (string, error) {
+	if isArchive(dir) {
+		return verifyArchive(ctx, dir, p)
+	}
 	b, err := backup.Open(dir)
 	if err == nil {
 		err = b.Verify(ctx, p)
@@ -142,6 +146,23 @@ func verifyBackup(ctx context.Context, dir string, p *backup.Progress) (string, 
 		return "", err
 	}
 	return fmt.Sprintf("%s is intact\n%s", dir, describeBackup(&b.Manifest)), nil
+}
+
+func verifyArchive(ctx context.Context, dir string, p *backup.Progress) (string, error) {
+	a, err := backup.OpenArchive(dir)
+	if err != nil {
+		return "", err
+	}
+	periods, err := a.Verify(ctx, p)
+	if err != nil {
+		return "", err
+	}
+	var s strings.Builder
+	fmt.Fprintf(&s, "%s is intact, and can be restored to these times:\n", dir)
+	for _, period := range periods {
+		fmt.Fprintf(&s, "  %-8s %s\n", period.Part, period)
+	}
+	return s.String(), nil
 }
 
 func describeBackup(m *backup.Manifest) string {

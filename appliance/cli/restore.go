@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,15 +21,18 @@ import (
 	"github.com/pandabeardb/panda/appliance/console"
 )
 
-const restoreLong = `Bring back what panda backup has copied. Name one destination:
+const restoreLong = `Bring back what panda backup has copied, or what an archive (archive.folder) has
+kept. Name one destination:
 
 --data DIR           a new or empty folder for panda serve --data DIR: keys and tables
 --mysql-datadir DIR  a new or empty MySQL data directory, for panda or MySQL 5.5: the tables
 --live               the running node on this host, or its whole cluster, of any size: the keys
 
---until then applies the server's binary log to the tables, and stops before the first
-transaction at or after a time ("2026-05-01 14:30:00" in this host's zone, or RFC 3339), at
-a position (bin.000007:1234), or at its end (end). The binary log has no keys.
+An archive needs --until: a time ("2026-05-01 14:30:00" in this host's zone, or RFC 3339),
+or end. Keys, tables and users are restored as they were when that second began.
+
+With a backup, --until applies the server's binary log to the tables, and stops before the
+first transaction at or after a time, at a position (bin.000007:1234), or at its end.
 
 A damaged or incomplete backup, a gap in the log, and a destination that has data are
 refused. So is whatever may make the result differ from the server's data, unless you
@@ -49,14 +54,22 @@ type restoreOptions struct {
 func newRestore(code *int, stderr io.Writer) *cobra.Command {
 	var o restoreOptions
 	c := &cobra.Command{
-		Use:     "restore BACKUP (--data DIR | --mysql-datadir DIR | --live)",
-		Short:   "Restore a backup into a new folder, or its keys into a running node or cluster",
-		Long:    restoreLong,
-		Example: "  panda restore /backups/2026-05-01 --data /var/lib/panda/panda-data\n  panda restore /backups/2026-05-01 --live",
-		Args:    cobra.ExactArgs(1),
-		PreRunE: func(_ *cobra.Command, args []string) error { return cmp.Or(checkDirectoryArgument(args[0]), o.check()) },
+		Use:   "restore (BACKUP | ARCHIVE) (--data DIR | --mysql-datadir DIR | --live)",
+		Short: "Restore a backup or an archive into a new folder, or its keys into a running node or cluster",
+		Long:  restoreLong,
+		Example: "  panda restore /backups/2026-05-01 --data /var/lib/panda/panda-data\n  panda restore /backups/2026-05-01 --live\n" +
+			`  panda restore /var/lib/panda-archive --data /var/lib/panda/panda-data --until "2026-05-01 14:29:00"`,
+		Args: cobra.ExactArgs(1),
+		PreRunE: func(_ *cobra.Command, args []string) error {
+			return cmp.Or(checkDirectoryArgument(args[0]), o.check(args[0]))
+		},
 		Run: func(c *cobra.Command, args []string) {
 			*code = runWithProgress(c, stderr, "not restored", func(ctx context.Context, p *backup.Progress, note func(string)) (string, error) {
+				if a, err := backup.OpenArchive(args[0]); err == nil {
+					return o.restoreArchive(ctx, a, p, note)
+				} else if isArchive(args[0]) {
+					return "", err
+				}
 				b, err := backup.Open(args[0])
 				if err != nil {
 					return "", err
@@ -73,7 +86,7 @@ func newRestore(code *int, stderr io.Writer) *cobra.Command {
 	f.StringVar(&o.mysqlDataDir, "mysql-datadir", "", "restore the tables into this new MySQL data directory")
 	f.BoolVar(&o.live, "live", false, "restore the keys into the running node or its cluster")
 	f.BoolVar(&o.overwrite, "overwrite", false, "with --live: replace keys of the same names, and keep the others")
-	f.StringVar(&o.until, "until", "", "replay the binary log up to this time, FILE:POSITION, or end")
+	f.StringVar(&o.until, "until", "", "replay the logs up to this time, FILE:POSITION, or end")
 	f.StringVar(&o.binlogDir, "binlog-dir", "", "where the binary log's files are (default: where the server had them)")
 	f.BoolVar(&o.inexact, "allow-inexact", false, "warn instead of failing if the result may differ from the server's data")
 	complete(c, "until", "end")
@@ -85,7 +98,14 @@ func newRestore(code *int, stderr io.Writer) *cobra.Command {
 	return c
 }
 
-func (o *restoreOptions) check() error {
+// isArchive reports whether a directory is meant to be an archive, although it may be damaged.
+func isArchive(dir string) bool {
+	_, err := backup.OpenArchive(dir)
+	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.ENOTDIR)
+}
+
+func (o *restoreOptions) check(source string) error {
+	archive := isArchive(source)
 	parts, err := parseParts(o.only)
 	o.destination = backup.Destination{Dir: o.data + o.mysqlDataDir, TablesOnTop: o.mysqlDataDir != "", Parts: parts, Inexact: o.inexact,
 		OwnerOfParent: filepath.Base(o.data) == config.PersistFolder}
@@ -102,7 +122,9 @@ func (o *restoreOptions) check() error {
 		return errors.New("--pid and --pid-file belong to --live")
 	case o.live && !parts.Keys:
 		return errors.New("--live restores keys; tables are restored into a directory")
-	case o.live && o.until != "":
+	case archive && (o.until == "" || logPosition.MatchString(o.until) || o.binlogDir != ""):
+		return errors.New("an archive needs --until with a time or with end, and has its own logs")
+	case o.live && o.until != "" && !archive:
 		return errors.New("--until replays the binary log, which has no keys")
 	case o.until == "" && o.binlogDir != "":
 		return errors.New("--binlog-dir needs --until; --until end replays all of it")
@@ -147,16 +169,46 @@ func (o *restoreOptions) restoreLive(ctx context.Context, b *backup.Backup, p *b
 	if err != nil {
 		return "", err
 	}
+	if b.Tables != nil && o.only == "" {
+		note("the backup also has tables, which --mysql-datadir DIR restores")
+	}
+	return describeLive(&r, b.Time, note)
+}
+
+func describeLive(r *backup.Restored, asOf time.Time, note func(string)) (string, error) {
 	for _, protocol := range r.Unprotected {
 		note("WARNING: " + protocol + " needed a login when the backup was taken, and needs none here: any client can use the keys. " + loginAdvice[protocol])
 	}
 	if r.Evicted > 0 {
 		return "", fmt.Errorf("the memory is too small: %d keys were sent, and %d were evicted meanwhile", r.Keys, r.Evicted)
 	}
-	if b.Tables != nil && o.only == "" {
-		note("the backup also has tables, which --mysql-datadir DIR restores")
+	return fmt.Sprintf("restored %d keys as of %s\n", r.Keys, asOf.Local().Format(timeLayout)), nil
+}
+
+func (o *restoreOptions) restoreArchive(ctx context.Context, a *backup.Archive, p *backup.Progress, note func(string)) (string, error) {
+	if o.live {
+		dial, err := o.node.dialer()
+		if err != nil {
+			return "", err
+		}
+		r, err := a.RestoreLive(ctx, o.destination.Replay.Time, dial, o.overwrite, p)
+		if err != nil {
+			return "", err
+		}
+		return describeLive(&r, r.KeysTime, note)
 	}
-	return fmt.Sprintf("restored %d keys as of %s\n", r.Keys, b.Time.Local().Format(timeLayout)), nil
+	r, err := a.Restore(ctx, o.destination, p)
+	if err != nil {
+		return "", err
+	}
+	var parts []string
+	if !r.KeysTime.IsZero() {
+		parts = append(parts, "the keys as of "+r.KeysTime.Local().Format(timeLayout))
+	}
+	if r.Tables {
+		parts = append(parts, "the tables as of "+r.TablesTime.Local().Format(timeLayout))
+	}
+	return fmt.Sprintf("restored %s into %s\n%s", strings.Join(parts, " and "), o.destination.Dir, o.describe(&r, note)), nil
 }
 
 func (o *restoreOptions) restoreFiles(ctx context.Context, b *backup.Backup, p *backup.Progress, note func(string)) (string, error) {

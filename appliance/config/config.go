@@ -50,6 +50,7 @@ type Config struct {
 	Daemon      bool   // -d
 	MemoryFile  string // -e; "": none
 	Persist     Persist
+	Archive     Archive
 	Flash       Flash  // -o ext_path
 	PIDFile     string // -P
 	LockMemory  bool   // -k

@@ -17,6 +17,7 @@ type MySQL struct {
 	File      string   // a my.cnf
 	ServerID  uint32   // 0: as File says
 	BinaryLog bool     // it is written even if File does not ask for it
+	Archived  bool     // the node has an archive, which needs the binary log
 
 	ReadAddresses []string // of a cluster's read-only port
 

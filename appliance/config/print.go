@@ -17,6 +17,7 @@ var sections = map[string]string{
 	"io":       "How the event loops use the machine; see docs/operating.md.",
 	"redis":    "The Redis protocol.",
 	"mysql":    "The MySQL protocol, on a MySQL 5.5 data directory.",
+	"archive":  "Scheduled backups and archived logs; see docs/backup.md.",
 	"cluster":  "Clustering; see docs/cluster.md.",
 }
 

@@ -67,6 +67,7 @@ func TestEverySettingIsApplied(t *testing.T) {
 		"flash.files":     "/f:1GB", "flash.page_size": "16MB", "flash.value_min": "1KB", "flash.idle_after": "1m", "flash.recache_rate": "0", "flash.reads": "2",
 		"log.level": "debug", "log.format": "text", "admin.address": "[::1]:0", "admin.data_pages": "false", "admin.password_file": "p", "mysql.root_login": "socket", "mysql.root_password_file": "p", "admin.cluster_commands": "owner",
 		"redis.listen": "*", "redis.config": "r", "redis.share_keys": "off", "mysql.datadir": "m", "mysql.listen": "*", "mysql.enabled": "true", "mysql.socket": "s", "mysql.config": "c",
+		"archive.folder": "a", "archive.backup_every": "1h", "archive.keep": "2d",
 		"mysql.binary_log": "true", "mysql.server_id": "2",
 		"cluster.listen": "h:1", "cluster.dir": "d", "cluster.host": "h", "cluster.rack": "r", "cluster.data_center": "d", "cluster.tls": "on", "cluster.level": "quorum",
 		"cluster.mysql_dir": "d", "cluster.mysql_leaders": "d", "mysql.read_listen": "h",

@@ -27,6 +27,7 @@ type binaryLogConfig struct {
 	filter        recorder.Filter
 	rowEventBytes int
 	plugins       []string
+	archived      bool
 }
 
 const (
@@ -121,7 +122,7 @@ func (c *Config) openBinaryLog(tables *sql.Server, log *slog.Logger) error {
 	}
 	options := sql.BinaryLogOptions{
 		Files: files, Filter: filter, RowEventBytes: cmp.Or(c.binlog.rowEventBytes, rowEventBytesDefault), ShowPasswords: c.isSet("show_slave_auth_info"),
-		Warn: func(text string) { log.Warn("[mysql] " + text) },
+		Archived: c.binlog.archived, Warn: func(text string) { log.Warn("[mysql] " + text) },
 	}
 	err := withReserve(files, func() error { return tables.OpenBinaryLog(options) })
 	if errors.Is(err, os.ErrNotExist) {
@@ -149,7 +150,7 @@ func (c *Config) applyReplicationSettings(m *config.MySQL) (err error) {
 	if m.ServerID != 0 {
 		err = c.variable("server_id", strconv.FormatUint(uint64(m.ServerID), 10))
 	}
-	if !m.BinaryLog || c.binlog.enabled {
+	if c.binlog.archived = m.Archived; !m.BinaryLog && !m.Archived || c.binlog.enabled {
 		return err
 	}
 	c.binlog.enabled, c.binlog.name = true, "mysql-bin"

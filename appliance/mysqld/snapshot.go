@@ -118,11 +118,17 @@ func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 	if err != nil || s.Binlog == nil {
 		return s, err
 	}
-	if s.BinlogDir = filepath.Dir(m.binlogBase); !filepath.IsAbs(s.BinlogDir) {
-		s.BinlogDir = filepath.Join(m.DataDir(), s.BinlogDir)
-	}
+	s.BinlogDir = m.binlogDir()
 	s.BinlogMark, err = MarkOfLog(filepath.Join(s.BinlogDir, s.Binlog.File), s.Binlog.Offset)
 	return s, err
+}
+
+// binlogDir returns the absolute path of the directory with the binary log.
+func (m *Server) binlogDir() string {
+	if dir := filepath.Dir(m.binlogBase); filepath.IsAbs(dir) {
+		return dir
+	}
+	return filepath.Join(m.DataDir(), filepath.Dir(m.binlogBase))
 }
 
 // DataDir returns the absolute path of the data directory.

@@ -29,6 +29,7 @@ func (p *Report) Page(source string) *console.Page {
 	page.Table(p.latencyTable())
 	page.Table(p.memoryTable())
 	page.Table(p.persistTable())
+	page.Table(p.archiveTable())
 	page.Table(p.loopsTable())
 	page.Table(p.hotKeysTable())
 	page.Table(p.classesTable())

@@ -46,6 +46,7 @@ func (p *Report) findProblems(before, now *Reading) {
 		p.problem("memory", critical, "Raise memory.limit (--memory), allow evictions, or delete keys.", "Writes are refused because memory is full")
 	}
 	p.persistProblems()
+	p.archiveProblems()
 	p.redisProblems()
 	p.mysqlProblems()
 	p.clusterProblems()

@@ -24,12 +24,13 @@ type Reading struct {
 	Classes     []Class     `json:"classes"`
 
 	// Of panda only, by its operator's port.
-	IO      *IO      `json:"io,omitempty"`
-	Runs    []Run    `json:"runs,omitempty"`
-	Loops   []Loop   `json:"loops,omitempty"`
-	Latency *Latency `json:"latency,omitempty"`
-	HotKeys *HotKeys `json:"hot_keys,omitempty"`
-	Persist *Persist `json:"persist,omitempty"`
+	IO      *IO       `json:"io,omitempty"`
+	Runs    []Run     `json:"runs,omitempty"`
+	Loops   []Loop    `json:"loops,omitempty"`
+	Latency *Latency  `json:"latency,omitempty"`
+	HotKeys *HotKeys  `json:"hot_keys,omitempty"`
+	Persist *Persist  `json:"persist,omitempty"`
+	Archive []Archive `json:"archive,omitempty"`
 
 	Protocols []Protocol `json:"protocols,omitempty"` // those that are served
 	Process   *Process   `json:"process,omitempty"`

@@ -28,6 +28,7 @@ type Report struct {
 
 	Persist      *Persist      `json:"persist,omitempty"`
 	PersistRates *PersistRates `json:"persist_rates,omitempty"`
+	Archive      []Archive     `json:"archive,omitempty"`
 
 	Protocols  []ProtocolRates         `json:"protocols,omitempty"`
 	Process    *Process                `json:"process,omitempty"`
@@ -103,6 +104,7 @@ func (r *Reading) Since(before *Reading) *Report {
 	p.classes(before, r)
 	p.loops(before, r)
 	p.persist(before.Persist, r.Persist)
+	p.Archive = r.Archive
 	p.Percentiles = r.Latency.since(before.Latency).quantiles()
 	p.protocols(before, r)
 	p.findProblems(before, r)

@@ -21,6 +21,8 @@ type LogOptions struct {
 	Version  string             // of the server, for format descriptions
 	Settings func() LogSettings // called at each use
 	Warn     func(text string)
+	// Archived keeps expired files at the start, when the archive cannot yet hold those that it lacks.
+	Archived bool
 }
 
 // LogSettings are the system variables that a Log follows.
@@ -87,8 +89,9 @@ func OpenLog(o LogOptions) (*Log, error) {
 	if err != nil {
 		return nil, errors.Join(err, files.Close())
 	}
-	o.Commits.SetLog(l)
-	l.purgeExpired()
+	if o.Commits.SetLog(l); !o.Archived {
+		l.purgeExpired()
+	}
 	return l, nil
 }
 

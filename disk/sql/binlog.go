@@ -28,6 +28,7 @@ type BinaryLogOptions struct {
 	RowEventBytes int  // binlog-row-event-max-size
 	ShowPasswords bool // show-slave-auth-info
 	Warn          func(text string)
+	Archived      bool // as in binlog.LogOptions
 }
 
 // masterState is a server's side of replication as a master.
@@ -53,7 +54,8 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 		}
 		s.serverIDChanged.Store(false)
 	}
-	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: Version + "-log", Warn: o.Warn, Settings: s.binaryLogSettings})
+	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: Version + "-log", Warn: o.Warn, Settings: s.binaryLogSettings,
+		Archived: o.Archived})
 	if err != nil {
 		return err
 	}

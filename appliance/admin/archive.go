@@ -1,0 +1,39 @@
+package admin
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/pandabeardb/panda/appliance/status"
+)
+
+func archiveDesc(name, help string) *prometheus.Desc {
+	return prometheus.NewDesc("panda_archive_"+name, help, []string{"part"}, nil)
+}
+
+// archiveMetrics exist for the keys and for the tables.
+var archiveMetrics = []struct {
+	desc  *prometheus.Desc
+	kind  prometheus.ValueType
+	value func(*status.Archive) float64
+}{
+	{archiveDesc("failing", "1: changes are not being archived, or the scheduled backup fails."), gauge, func(a *status.Archive) float64 { return truth(a.Failure != "") }},
+	{archiveDesc("through_timestamp_seconds", "The latest time to which a restore can go; 0: none since the start."), gauge,
+		func(a *status.Archive) float64 { return float64(a.ThroughMS) / 1000 }},
+	{archiveDesc("backup_timestamp_seconds", "The time of the full copy that is being continued."), gauge, func(a *status.Archive) float64 { return float64(a.BackupMS) / 1000 }},
+	{archiveDesc("gaps_total", "Times that a log broke off, so that a new full copy was needed."), counter, func(a *status.Archive) float64 { return float64(a.Gaps) }},
+}
+
+func (s *Source) archived() []status.Archive {
+	if s.Archive == nil {
+		return nil
+	}
+	return s.Archive()
+}
+
+func addArchive(parts []status.Archive, add adder) {
+	for _, m := range archiveMetrics {
+		for i := range parts {
+			add(m.desc, m.kind, m.value(&parts[i]), parts[i].Part)
+		}
+	}
+}

@@ -1,0 +1,219 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// An Archive is a directory that an Archiver writes or has written.
+type Archive struct{ Dir string }
+
+// OpenArchive returns an error that wraps fs.ErrNotExist if a directory is no archive.
+func OpenArchive(dir string) (*Archive, error) {
+	name := filepath.Join(dir, archiveName)
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	if string(text) != archiveText {
+		return nil, fmt.Errorf("%s is damaged, or a later panda has written it; this one expects %q", name, archiveText)
+	}
+	return &Archive{dir}, nil
+}
+
+// A Period is a span of time to which a part of an archive can be restored, including both ends.
+type Period struct {
+	Part          string
+	From, Through time.Time
+}
+
+// String names the first and the last whole second.
+func (p Period) String() string {
+	from := p.From.Add(time.Second - 1).Truncate(time.Second)
+	if from.After(p.Through) {
+		return "a moment after " + formatTime(p.From)
+	}
+	return formatTime(from) + " to " + formatTime(p.Through)
+}
+
+// choose returns the newest series that covers a time for each slot, or nil if some slot has none.
+func (l *listing) choose(part string, t time.Time) map[*series][]uint16 {
+	chosen, taken, left := map[*series][]uint16{}, make([]bool, slotsOf(part)), slotsOf(part)
+	for _, s := range slices.Backward(l.all) {
+		if !s.covers(t) {
+			continue
+		}
+		for slot := range taken {
+			if !taken[slot] && s.Slots.has(slot) {
+				chosen[s], taken[slot] = append(chosen[s], uint16(slot)), true
+				left--
+			}
+		}
+	}
+	if left > 0 {
+		return nil
+	}
+	return chosen
+}
+
+// periods returns the times that all slots cover, in order.
+func (l *listing) periods(part string) (list []Period) {
+	var times []time.Time
+	for _, s := range l.all {
+		times = append(times, s.From, s.through)
+	}
+	slices.SortFunc(times, time.Time.Compare)
+	times = slices.CompactFunc(times, time.Time.Equal)
+	for i, t := range times {
+		switch {
+		case l.choose(part, t) == nil:
+		case len(list) > 0 && list[len(list)-1].Through.Equal(times[i-1]) && l.choose(part, times[i-1].Add(t.Sub(times[i-1])/2)) != nil:
+			list[len(list)-1].Through = t
+		default:
+			list = append(list, Period{part, t, t})
+		}
+	}
+	return list
+}
+
+// find returns the series of a part for a time, or for the latest possible one if that is zero. It returns none if the
+// archive does not have the part.
+func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uint16, time.Time, error) {
+	l, err := listSeries(a.Dir, part)
+	if _, missing := os.Stat(filepath.Join(a.Dir, part)); err != nil || missing != nil {
+		return nil, t, err
+	}
+	periods := l.periods(part)
+	if t.IsZero() && len(periods) > 0 {
+		if t = periods[len(periods)-1].Through; l.damage != nil {
+			err = r.inexact(fmt.Sprintf("%v, so later changes may be missing", l.damage))
+		}
+	}
+	if chosen := l.choose(part, t); chosen != nil || err != nil {
+		return chosen, t, err
+	}
+	if len(periods) == 0 {
+		return nil, t, errors.Join(fmt.Errorf("the archive has no complete copy of the %s", part), l.damage)
+	}
+	after, _ := slices.BinarySearchFunc(periods, t, func(p Period, t time.Time) int { return p.From.Compare(t) })
+	var nearest []string
+	for _, p := range periods[max(after-1, 0):min(after+1, len(periods))] {
+		nearest = append(nearest, p.String())
+	}
+	return nil, t, errors.Join(fmt.Errorf("the archive does not have the %s as of %s; the nearest that it has: %s", part, formatTime(t), strings.Join(nearest, ", and ")), l.damage)
+}
+
+// Restore writes the data of to.Replay.Time into a new or empty directory, which stays so after an error. Without a time
+// it restores the latest keys and the latest tables.
+func (a *Archive) Restore(ctx context.Context, to Destination, p *Progress) (_ Restored, err error) {
+	r := &restorer{ctx: ctx, to: to, progress: p}
+	var keys, tables map[*series][]uint16
+	if isWithin(to.Dir, a.Dir) {
+		return r.Restored, fmt.Errorf("%s is inside the archive", to.Dir)
+	}
+	if to.Parts.Keys && !to.TablesOnTop {
+		keys, r.KeysTime, err = r.find(a, keysPart, to.Replay.Time)
+	}
+	if to.Parts.Tables && err == nil {
+		tables, r.TablesTime, err = r.find(a, tablesPart, to.Replay.Time)
+	}
+	if err == nil && keys == nil && tables == nil {
+		err = errors.New("the archive does not have the part that is asked for")
+	}
+	if keys == nil {
+		r.KeysTime = time.Time{}
+	}
+	if err != nil {
+		return r.Restored, err
+	}
+	err = r.build(func() (err error) {
+		if keys != nil {
+			err = r.withKeys(keys, r.staging, r.restoreKeys)
+		}
+		for s := range tables {
+			if err == nil {
+				err = r.restoreSeries(s)
+			}
+		}
+		return err
+	})
+	return r.Restored, err
+}
+
+// RestoreLive is Backup.RestoreLive with the keys of a time, or with the latest ones if that is zero. It needs temporary
+// files.
+func (a *Archive) RestoreLive(ctx context.Context, t time.Time, dial Dialer, overwrite bool, p *Progress) (result Restored, err error) {
+	r := &restorer{ctx: ctx, progress: p}
+	keys, t, err := r.find(a, keysPart, t)
+	if err != nil || keys == nil {
+		return result, cmp.Or(err, errors.New("the archive has no keys; tables are restored into a directory"))
+	}
+	r.KeysTime = t
+	err = r.withKeys(keys, "", func(b *Backup) (err error) {
+		result, err = b.RestoreLive(ctx, dial, overwrite, p)
+		return err
+	})
+	result.KeysTime = t
+	return result, err
+}
+
+// Verify checks all files of an archive, and returns the periods to which it can be restored.
+func (a *Archive) Verify(ctx context.Context, p *Progress) (periods []Period, err error) {
+	for _, part := range []string{keysPart, tablesPart} {
+		l, failed := listSeries(a.Dir, part)
+		periods, err = append(periods, l.periods(part)...), errors.Join(err, failed, l.damage)
+		for _, s := range l.all {
+			failed := s.verifyAll(ctx, part, p)
+			if _, removed := os.Stat(filepath.Join(s.dir, journalName)); removed == nil { // otherwise it has just expired
+				err = errors.Join(err, failed)
+			}
+		}
+	}
+	if err == nil && len(periods) == 0 {
+		err = errors.New("the archive has no complete copy")
+	}
+	return periods, cmp.Or(ctx.Err(), err)
+}
+
+func (s *series) verifyAll(ctx context.Context, part string, p *Progress) error {
+	files := map[string]extent{}
+	_, err := s.eachEntry(func(e *entry) bool {
+		e.addTo(files)
+		return true
+	})
+	err = errors.Join(err, s.verifyLogs(ctx, files, p))
+	if part == keysPart {
+		return err
+	}
+	b, failed := Open(s.dir)
+	if failed == nil {
+		failed = b.Verify(ctx, p)
+	}
+	return errors.Join(err, failed)
+}
+
+func (e *entry) addTo(files map[string]extent) {
+	for _, f := range e.Files {
+		files[f.Name] = f
+	}
+}
+
+func (s *series) verifyLogs(ctx context.Context, files map[string]extent, p *Progress) (err error) {
+	total := int64(0)
+	for _, f := range files {
+		total += f.Size
+	}
+	p.begin("verifying the logs", total)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		err = errors.Join(err, s.verify(ctx, files[name], p))
+	}
+	return cmp.Or(ctx.Err(), err)
+}

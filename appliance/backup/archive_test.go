@@ -1,0 +1,121 @@
+package backup_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// nextSecond waits until the archive has a second that follows all that was done, and returns it.
+func (n *node) nextSecond() string {
+	n.awaitArchived(time.Now())
+	at := time.Now().Add(time.Second)
+	n.awaitArchived(at.Truncate(time.Second))
+	return at.Format(time.DateTime)
+}
+
+func TestArchiveHasAllThatAKeyspaceHas(t *testing.T) {
+	root := t.TempDir()
+	at := func(name string) string { return filepath.Join(root, name) }
+	n := startNode(t, "--data", at("data"), "--fsync", "always", "--archive", at("archive"))
+	r, memcache := n.dialRedis(), n.dialMemcache()
+	library := func(name string) []string {
+		return []string{"FUNCTION", "LOAD", "#!lua name=" + name + "\nredis.register_function('" + name + "', function() return 7 end)"}
+	}
+	n.awaitArchived(time.Now())
+	memcache("set flushed 0 0 1\r\nx\r\nflush_all\r\nset cached 5 0 1\r\ny", 3)
+	r.Pipeline([]string{"SELECT", "1"}, []string{"SET", "gone", "1"}, []string{"FLUSHDB"}, []string{"SET", "swapped", "1"}, []string{"SWAPDB", "1", "2"},
+		library("early"), []string{"ACL", "SETUSER", "early", "on", ">x"})
+	before := n.nextSecond()
+	r.Pipeline([]string{"FLUSHALL"}, []string{"SET", "last", "1"}, library("late"), []string{"ACL", "SETUSER", "late"})
+	memcache("flush_all", 1)
+	n.stop()
+
+	panda(t, 0, "restore", at("archive"), "--data", at("before"), "--until", before)
+	restored := startNode(t, "--data", at("before"))
+	got := restored.dialRedis().Pipeline([]string{"FCALL", "early", "0"}, []string{"FCALL", "late", "0"}, []string{"SELECT", "1"}, []string{"DBSIZE"}, []string{"SELECT", "2"}, []string{"KEYS", "*"})
+	if got := strings.Join(strings.Fields(fmt.Sprintf("%s", got)), " "); got != "[:7 -ERR Function not found +OK :0 +OK *1 $7 swapped ]" {
+		t.Errorf("Redis has %s", got)
+	}
+	if got := restored.dialMemcache()("get flushed cached", 3); got != "VALUE cached 5 1 y END" {
+		t.Errorf("memcache has %s", got)
+	}
+	if users, _ := os.ReadFile(at("before/users.acl")); !strings.Contains(string(users), "user early on") || strings.Contains(string(users), "late") {
+		t.Errorf("the users are %s", users)
+	}
+	if out := panda(t, 0, "restore", at("archive"), "--live", "--overwrite", "--until", "end", "--pid", restored.id); !strings.Contains(out, "restored 1 keys") {
+		t.Errorf("after a clean stop, the end of the archive gives: %s", out)
+	}
+	wantRefusal(t, "the nearest that it has", "restore", at("archive"), "--data", at("refused"), "--until", time.Now().Add(time.Hour).Format(time.DateTime))
+	panda(t, 64, "restore", at("archive"), "--data", at("refused"))
+}
+
+func TestArchiveReportsFailuresAndDamage(t *testing.T) {
+	root := t.TempDir()
+	at := func(name string) string { return filepath.Join(root, name) }
+	n := startNode(t, "--data", at("data"), "--mysql", "--archive", at("archive"))
+	sql := n.dialSQL()
+	run := func(statements string) { must(t, sql.Each(statements, func([][]byte) error { return nil })) }
+	awaitMetric := func(line string) {
+		await(t, line, func() bool { return strings.Contains(n.get("/metrics"), "\npanda_archive_"+line+"\n") })
+	}
+	n.awaitArchived(time.Now())
+	run("CREATE DATABASE d; CREATE TABLE d.t (n INT); RESET MASTER; INSERT INTO d.t VALUES (1)")
+	awaitMetric(`gaps_total{part="tables"} 1`)
+	n.awaitArchived(time.Now())
+
+	logs, _ := filepath.Glob(at("archive/tables/*/binlog/shard-0/mysql-bin.000001"))
+	obstacle := filepath.Join(filepath.Dir(logs[len(logs)-1]), "mysql-bin.000002")
+	must(t, os.Mkdir(obstacle, 0o700))
+	run("FLUSH LOGS; INSERT INTO d.t VALUES (2); FLUSH LOGS")
+	awaitMetric(`failing{part="tables"} 1`)
+	run("PURGE BINARY LOGS TO 'mysql-bin.000003'; INSERT INTO d.t VALUES (3)")
+	if log, _ := os.ReadFile(n.log); !strings.Contains(string(log), "archiving fails") || !strings.Contains(n.get("/status"), "is a directory") {
+		t.Errorf("the log or the status lacks the failure: %s", n.get("/status"))
+	}
+	must(t, os.Remove(obstacle))
+	n.awaitArchived(time.Now())
+	awaitMetric(`failing{part="tables"} 0`)
+	awaitMetric(`gaps_total{part="tables"} 1`)
+	n.dialRedis().Call("SET", "key", "value")
+	n.stop()
+	restore := []string{"restore", at("archive"), "--data", at("restored"), "--until", "end"}
+	panda(t, 0, restore...)
+	restored := startNode(t, "--data", at("restored"), "--mysql")
+	if got := query(t, restored.dialSQL(), "SELECT GROUP_CONCAT(n) FROM d.t"); got != "1,2,3" {
+		t.Errorf("got the rows %s", got)
+	}
+
+	restore[3] = at("refused")
+	changes, _ := filepath.Glob(at("archive/keys/*/changes"))
+	series := filepath.Join(obstacle, "../../..")
+	for _, name := range []string{changes[0], filepath.Join(changes[0], "../JOURNAL"), obstacle, filepath.Join(series, "JOURNAL"), at("archive/ARCHIVE")} {
+		intact, err := os.ReadFile(name)
+		must(t, err)
+		damaged := []byte(string(intact))
+		damaged[len(damaged)-2] ^= 1
+		must(t, os.WriteFile(name, damaged, 0o600))
+		wantRefusal(t, name+" is damaged", restore...)
+		wantRefusal(t, name+" is damaged", "backup", "--verify", at("archive"))
+		must(t, os.WriteFile(name, intact, 0o600))
+	}
+}
+
+func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {
+	archive := filepath.Join(t.TempDir(), "archive")
+	n := startNode(t, "--data", t.TempDir(), "--archive", archive, "--set", "archive.backup_every=1s", "--set", "archive.keep=1s")
+	n.dialRedis().Call("SET", "key", "value")
+	n.awaitArchived(time.Now())
+	first, _ := filepath.Glob(filepath.Join(archive, "keys/*/JOURNAL"))
+	await(t, "the first copy to expire", func() bool {
+		_, err := os.Stat(first[0])
+		return err != nil
+	})
+	n.stop()
+	if out := panda(t, 0, "backup", "--verify", archive); strings.Count(out, "  keys ") != 1 {
+		t.Errorf("the scheduled copies leave gaps:\n%s", out)
+	}
+}

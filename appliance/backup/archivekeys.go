@@ -1,0 +1,113 @@
+package backup
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/durable"
+)
+
+// archiveKeys writes a series of keys: the frames that their node sends, as they come.
+func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
+	c, err := a.dial.call(ctx, request{Op: opKeyLog, Node: j.node, Slots: j.slots})
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	ended := make(chan struct{})
+	defer close(ended)
+	go func() {
+		select {
+		case <-j.finish:
+			writeMessage(c.conn, request{Op: opCut}) // the reader reports a broken connection
+		case <-ended:
+		}
+	}()
+	w := &changesWriter{dir: a.newSeriesDir(keysPart, j.node), job: j, extent: extent{Name: changesName}}
+	defer func() { err = errors.Join(err, w.close()) }()
+	for {
+		kind, payload, err := c.in.next()
+		var r report
+		if err == nil && kind == frameMessage {
+			err = json.Unmarshal(payload, &r)
+		}
+		switch {
+		case err != nil || r.Done:
+			return c.wrap(err)
+		case !r.Through.IsZero():
+			err = w.commit(r.Through)
+		default:
+			if r.Keys != nil && w.from.IsZero() { // it follows the scan
+				w.from = r.Keys.Time
+			}
+			err = w.add(kind, payload)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// A changesWriter writes the files of a series of keys.
+type changesWriter struct {
+	dir       string
+	job       *job
+	from      time.Time
+	file      *os.File // nil until the first frame
+	out       *bufio.Writer
+	extent    extent
+	committed int64
+	journal   *journal // nil until the scan is complete
+}
+
+func (w *changesWriter) add(kind byte, payload []byte) (err error) {
+	if w.file == nil {
+		if err := durable.MkdirAll(w.dir, dirMode); err != nil {
+			return err
+		}
+		if w.file, err = os.OpenFile(filepath.Join(w.dir, changesName), os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode); err != nil {
+			return err
+		}
+		w.out = bufio.NewWriterSize(io.MultiWriter(w.file, &w.extent), 2*bufferBytes)
+	}
+	return writeFrame(w.out, kind, payload)
+}
+
+func (w *changesWriter) commit(through time.Time) error {
+	if w.from.IsZero() {
+		return errProtocol
+	}
+	err := w.out.Flush()
+	e := &entry{At: time.Now(), Through: through}
+	if err == nil && w.extent.Size > w.committed {
+		e.Files, err = []extent{w.extent}, w.file.Sync()
+	}
+	if err == nil && w.journal == nil {
+		w.journal, err = createJournal(w.dir, seriesHead{From: w.from, Slots: bitsOf(w.job.slots)})
+	}
+	if err == nil {
+		err = w.journal.add(e)
+	}
+	if err == nil {
+		w.committed = w.extent.Size
+		w.job.progress(w.from, through, nil)
+	}
+	return err
+}
+
+// close removes a series that has no entry.
+func (w *changesWriter) close() (err error) {
+	if w.file != nil {
+		err = w.file.Close()
+	}
+	if w.committed == 0 {
+		os.RemoveAll(w.dir) // otherwise the next start does
+	}
+	return err
+}

@@ -1,0 +1,401 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/internal/durable"
+	"github.com/pandabeardb/panda/slab"
+)
+
+const (
+	// superviseEvery bounds how long a slot is without a job after it has changed its owner.
+	superviseEvery = 100 * time.Millisecond
+	retryPauseMin  = 500 * time.Millisecond
+	// finishWaitMax is how long a job may take for its last entry.
+	finishWaitMax = 2 * time.Second
+	// behindMax is how long a job may be without progress before that counts as a failure.
+	behindMax    = time.Minute
+	pruneEvery   = 10 * time.Minute
+	remindsEvery = 10 * time.Minute
+)
+
+// ArchiveOptions configure an Archiver.
+type ArchiveOptions struct {
+	Dir         string
+	Parts       Parts
+	BackupEvery time.Duration
+	Keep        time.Duration
+}
+
+// ArchiveStatus describes one part of an archive.
+type ArchiveStatus struct {
+	Part    string
+	Through time.Time // the latest time to which it can be restored; zero: none since the start
+	Backup  time.Time // of the oldest full copy that is being continued
+	Failure string
+	Gaps    uint64 // how often a log has broken off since the start
+}
+
+// An Archiver keeps an archive of a node or of its whole cluster. It is a client of the node's Service.
+type Archiver struct {
+	ArchiveOptions
+	service *Service
+	dial    Dialer
+	lock    *os.File // of the directory; nil until it is prepared
+	stop    chan struct{}
+	running sync.WaitGroup
+
+	mu    sync.Mutex // guards the parts and their jobs
+	parts []*part
+}
+
+// A part is the keys or the tables of an archive.
+type part struct {
+	ArchiveStatus
+	run     func(context.Context, *job) error
+	jobs    []*job                     // oldest first
+	pauses  map[route.NodeID]time.Time // until when a node gets no new job
+	failure error                      // of the last job that ended, until it is replaced
+	failed  time.Time                  // when that job ended
+	logged  time.Time                  // when Failure was
+	pruned  time.Time
+}
+
+// A job writes one series.
+type job struct {
+	archiver *Archiver
+	node     route.NodeID
+	slots    []uint16
+	finish   chan struct{} // closed when the job is to write its last entry
+	cancel   context.CancelFunc
+	started  time.Time
+
+	// Guarded by the Archiver's mutex.
+	from, through time.Time // of its series; zero until they are known
+	failure       error     // that it is trying to get past
+	finishing     bool
+}
+
+// progress is called by a job after each attempt to extend its series.
+func (j *job) progress(from, through time.Time, failure error) {
+	j.archiver.mu.Lock()
+	defer j.archiver.mu.Unlock()
+	j.from, j.through, j.failure = from, through, failure
+}
+
+// isLive reports whether the job has continued its series.
+func (j *job) isLive() bool { return j.through.After(j.started) && !j.through.Before(j.from) }
+
+func (j *job) end() {
+	if !j.finishing {
+		j.finishing = true
+		close(j.finish)
+		if !j.isLive() {
+			j.cancel()
+		}
+		time.AfterFunc(finishWaitMax, j.cancel)
+	}
+}
+
+// StartArchiver starts to archive what a Service serves. It reports failures in the Service's log and in Status.
+func StartArchiver(s *Service, o ArchiveOptions) *Archiver {
+	a := &Archiver{ArchiveOptions: o, service: s, stop: make(chan struct{})}
+	a.dial = func() (net.Conn, error) {
+		client, server := net.Pipe()
+		go s.Serve(server, true) // ends with the client, or with Service.Close
+		return client, nil
+	}
+	add := func(name string, run func(context.Context, *job) error) {
+		a.parts = append(a.parts, &part{ArchiveStatus: ArchiveStatus{Part: name}, run: run, pauses: map[route.NodeID]time.Time{}})
+	}
+	if o.Parts.Keys {
+		add(keysPart, a.archiveKeys)
+	}
+	if o.Parts.Tables {
+		add(tablesPart, (&tableArchiver{Archiver: a}).run)
+	}
+	a.running.Go(a.supervise)
+	return a
+}
+
+// Close writes the last entries. The Service must still be open. It accepts nil.
+func (a *Archiver) Close() {
+	if a == nil {
+		return
+	}
+	a.mu.Lock()
+	close(a.stop)
+	for _, p := range a.parts {
+		for _, j := range p.jobs {
+			j.end()
+		}
+	}
+	a.mu.Unlock()
+	ended := make(chan struct{})
+	go func() {
+		a.running.Wait()
+		a.lock.Close()
+		close(ended)
+	}()
+	select {
+	case <-ended:
+	case <-time.After(2 * finishWaitMax): // a hung disk must not keep the node from stopping
+	}
+}
+
+// Status describes the parts. It accepts nil.
+func (a *Archiver) Status() (list []ArchiveStatus) {
+	if a == nil {
+		return nil
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, p := range a.parts {
+		s := p.ArchiveStatus
+		if s.Failure == "" && !s.Through.IsZero() && time.Since(s.Through) > behindMax {
+			s.Failure = "it ends at " + formatTime(s.Through)
+		}
+		list = append(list, s)
+	}
+	return list
+}
+
+func (a *Archiver) supervise() {
+	ticks := time.NewTicker(superviseEvery)
+	defer ticks.Stop()
+	for {
+		err := a.prepare()
+		for _, p := range a.parts {
+			if a.schedule(p, err); err == nil && time.Since(p.pruned) > min(pruneEvery, a.Keep) {
+				p.pruned = time.Now()
+				a.running.Go(func() { a.prune(p.Part) })
+			}
+		}
+		select {
+		case <-a.stop:
+			return
+		case <-ticks.C:
+		}
+	}
+}
+
+// prepare creates and locks the directory, unless that is done and it is still there.
+func (a *Archiver) prepare() error {
+	name := filepath.Join(a.Dir, archiveName)
+	if a.lock != nil {
+		held, _ := a.lock.Stat()
+		if now, err := os.Stat(name); err == nil && os.SameFile(held, now) {
+			return nil
+		}
+		a.lock.Close()
+		a.lock = nil
+	}
+	if err := createArchive(a.Dir); err != nil {
+		return err
+	}
+	lock, err := os.OpenFile(name, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
+		return errors.Join(fmt.Errorf("another node is writing to %s; each needs an archive of its own", a.Dir), lock.Close())
+	}
+	a.lock = lock
+	for _, p := range a.parts {
+		os.Mkdir(filepath.Join(a.Dir, p.Part), dirMode) // so that a restore expects the part; the jobs report a failure
+		l, _ := listSeries(a.Dir, p.Part)
+		for _, dir := range l.unfinished {
+			os.RemoveAll(dir) // it only takes space
+		}
+	}
+	return nil
+}
+
+// createArchive makes a new or empty directory an archive, and checks the version of an existing one.
+func createArchive(dir string) error {
+	if _, err := OpenArchive(dir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := durable.MkdirAll(dir, dirMode); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(dir)
+	if entries = slices.DeleteFunc(entries, isLostAndFound); len(entries) > 0 {
+		return fmt.Errorf("%s is no archive and is not empty: it has %s", dir, entries[0].Name())
+	} else if err != nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(dir, archiveName), []byte(archiveText), fileMode)
+}
+
+// owners returns the node that has each slot of a part.
+func (a *Archiver) owners(p *part) []route.NodeID {
+	owners := make([]route.NodeID, slotsOf(p.Part))
+	if t := a.service.table(); t != nil && len(owners) == slab.Slots {
+		for slot := range owners {
+			owners[slot] = t.Owner(uint16(slot))
+		}
+	}
+	return owners
+}
+
+// A coverage is what the jobs of a part do for its slots.
+type coverage struct {
+	live            []bool                // by slot: its changes are being archived
+	planned         []bool                // by slot: it has a copy that is not yet due, or is getting one
+	copying         map[route.NodeID]bool // a node makes one full copy at a time
+	through, backup time.Time             // the earliest of the live jobs
+	newest          time.Time             // the latest start of a live job
+	failure         error
+}
+
+// survey ends the jobs that are no longer needed, and describes the others. The mutex is held.
+func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *coverage {
+	c := &coverage{live: make([]bool, len(owners)), planned: make([]bool, len(owners)), copying: map[route.NodeID]bool{}, through: now, backup: now}
+	for _, j := range slices.Backward(p.jobs) {
+		needed, replaced, isLive := false, true, j.isLive()
+		young := j.from.IsZero() || now.Sub(j.from) < a.BackupEvery
+		for _, slot := range j.slots {
+			replaced = replaced && c.live[slot]
+			if owners[slot] == j.node && !c.live[slot] && !j.finishing {
+				needed, c.live[slot], c.planned[slot] = true, isLive, c.planned[slot] || young
+			}
+		}
+		switch {
+		case !needed:
+			if isLive && !replaced && !j.finishing {
+				a.noteGap(p, j, errors.New("its slots have another owner"))
+			}
+			j.end()
+			continue
+		case isLive:
+			if c.through, c.backup = earlier(c.through, j.through), earlier(c.backup, j.from); c.newest.IsZero() {
+				c.newest = j.started
+			}
+		}
+		c.copying[j.node], c.failure = c.copying[j.node] || j.from.IsZero(), cmp.Or(c.failure, j.failure)
+	}
+	return c
+}
+
+func (a *Archiver) noteGap(p *part, j *job, cause error) {
+	p.Gaps++
+	a.service.Log.Warn("[archive] a log breaks off, and a new full copy is taken; no restore reaches the time between them",
+		"part", p.Part, "after", formatTime(j.through), "cause", cause)
+}
+
+// schedule starts jobs for the slots that have none or are due for a new copy.
+func (a *Archiver) schedule(p *part, unprepared error) {
+	owners, now := a.owners(p), time.Now()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if isClosed(a.stop) {
+		return
+	}
+	c, wanted := a.survey(p, owners, now), map[route.NodeID][]uint16{}
+	for slot, node := range owners {
+		if !c.planned[slot] && !c.copying[node] && unprepared == nil && now.After(p.pauses[node]) {
+			wanted[node] = append(wanted[node], uint16(slot))
+		}
+	}
+	for node, slots := range wanted {
+		a.start(p, node, slots)
+	}
+	whole := !slices.Contains(c.live, false)
+	if whole {
+		p.Through, p.Backup = c.through, c.backup
+	}
+	if whole && (c.newest.After(p.failed) || now.Sub(c.backup) < a.BackupEvery) {
+		p.failure = nil
+	}
+	a.report(p, cmp.Or(unprepared, c.failure, p.failure))
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// report logs when a part begins to fail, now and then while it does, and when it works again.
+func (a *Archiver) report(p *part, failure error) {
+	switch log := a.service.Log; {
+	case failure == nil && p.Failure != "":
+		log.Info("[archive] archiving works again", "part", p.Part)
+		p.Failure = ""
+	case failure == nil:
+	case p.Failure == "" || time.Since(p.logged) > remindsEvery:
+		log.Error("[archive] archiving fails, and is tried again", "part", p.Part, "error", failure)
+		p.logged = time.Now()
+		fallthrough
+	default:
+		p.Failure = failure.Error()
+	}
+}
+
+func (a *Archiver) start(p *part, node route.NodeID, slots []uint16) {
+	ctx, cancel := context.WithCancel(context.Background())
+	j := &job{archiver: a, node: node, slots: slots, finish: make(chan struct{}), cancel: cancel, started: time.Now()}
+	p.jobs = append(p.jobs, j)
+	a.running.Go(func() {
+		defer cancel()
+		err := p.run(ctx, j)
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		p.jobs = slices.DeleteFunc(p.jobs, func(other *job) bool { return other == j })
+		if j.finishing {
+			return
+		}
+		copied := time.Now()
+		if !j.from.IsZero() {
+			copied = j.from
+			a.noteGap(p, j, err)
+		}
+		p.failure, p.failed = err, time.Now()
+		p.pauses[node] = p.failed.Add(max(copied.Sub(j.started), retryPauseMin)) // copies take at most half of the time
+	})
+}
+
+// newSeriesDir returns the path for a new series.
+func (a *Archiver) newSeriesDir(part string, node route.NodeID) string {
+	name := time.Now().UTC().Format(seriesNameLayout)
+	if node != 0 {
+		name += fmt.Sprint("-node", node)
+	}
+	return filepath.Join(a.Dir, part, name)
+}
+
+// prune removes the series of a part that have expired.
+func (a *Archiver) prune(part string) {
+	l, err := listSeries(a.Dir, part)
+	for _, s := range l.expired(part, time.Now(), a.Keep) {
+		if failed := s.remove(); !errors.Is(failed, fs.ErrNotExist) {
+			err = errors.Join(err, failed)
+		}
+	}
+	if err = errors.Join(err, l.damage); err != nil {
+		a.service.Log.Warn("[archive] some old files cannot be read or removed", "error", err)
+	}
+}

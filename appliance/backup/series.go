@@ -1,0 +1,270 @@
+package backup
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/pandabeardb/panda/appliance/mysqld"
+	"github.com/pandabeardb/panda/internal/durable"
+	"github.com/pandabeardb/panda/slab"
+)
+
+const (
+	archiveName = "ARCHIVE"
+	archiveText = "panda archive\nversion 1\n"
+	journalName = "JOURNAL"
+	changesName = "changes"
+	binlogDir   = "binlog"
+
+	// The parts of an archive, each a directory of series.
+	keysPart   = "keys"
+	tablesPart = "tables"
+
+	seriesNameLayout = "2006-01-02T150405.000Z"
+	lineSumBytes     = len("01234567 ")
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// A series is a full copy, of the tables or of the keys of some slots, and the log that continues it.
+type series struct {
+	dir string
+	seriesHead
+	through time.Time // it can be restored to any time from From to this one
+}
+
+// seriesHead is the first line of a journal.
+type seriesHead struct {
+	From  time.Time `json:"from"`
+	Slots slotBits  `json:"slots"` // the tables count as slot 0
+}
+
+// An entry is a later line of a journal. It is written when what it names is durable.
+type entry struct {
+	At      time.Time `json:"at"`      // nothing in the files up to here happened later
+	Through time.Time `json:"through"` // everything that happened before is in them
+	Files   []extent  `json:"files,omitempty"`
+}
+
+// An extent is how far a file of a series has grown.
+type extent struct {
+	Name string `json:"name"` // within the series
+	Size int64  `json:"size"`
+	Sum  uint32 `json:"crc32c"`
+
+	Shard  int               `json:"shard,omitempty"`
+	Cursor *mysqld.LogCursor `json:"cursor,omitempty"` // set for the last file of a binary log
+}
+
+func (e *extent) add(data []byte) {
+	e.Size, e.Sum = e.Size+int64(len(data)), crc32.Update(e.Sum, castagnoli, data)
+}
+
+// Write implements io.Writer, by summing.
+func (e *extent) Write(data []byte) (int, error) {
+	e.add(data)
+	return len(data), nil
+}
+
+// verify checks the beginning of a file against its extent.
+func (s *series) verify(ctx context.Context, want extent, p *Progress) error {
+	name := filepath.Join(s.dir, want.Name)
+	file, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	var have extent
+	for have.Size < want.Size && ctx.Err() == nil {
+		n, err := io.CopyN(&have, file, min(want.Size-have.Size, copyBytes))
+		if err == io.EOF {
+			return fmt.Errorf("%s is damaged: it has %d bytes instead of at least %d", name, have.Size, want.Size)
+		} else if err != nil {
+			return err
+		}
+		p.Done.Add(n)
+	}
+	if ctx.Err() == nil && have.Sum != want.Sum {
+		return fmt.Errorf("%s is damaged: its checksum is wrong", name)
+	}
+	return ctx.Err()
+}
+
+// slotBits is a set of slots.
+type slotBits []byte
+
+func bitsOf(slots []uint16) slotBits {
+	bits := make(slotBits, slices.Max(slots)/8+1)
+	for _, slot := range slots {
+		bits[slot/8] |= 1 << (slot % 8)
+	}
+	return bits
+}
+
+func (b slotBits) has(slot int) bool { return slot/8 < len(b) && b[slot/8]&(1<<(slot%8)) != 0 }
+
+// slotsOf returns how many slots the series of a part must cover together.
+func slotsOf(part string) int {
+	if part == keysPart {
+		return slab.Slots
+	}
+	return 1
+}
+
+func (s *series) covers(t time.Time) bool { return !t.Before(s.From) && !t.After(s.through) }
+
+// A journal appends to the file JOURNAL of a series. Each line is a CRC-32C, a space and JSON.
+type journal struct {
+	name string
+	size int64 // of the complete lines
+}
+
+func journalLine(v any) []byte {
+	text, _ := json.Marshal(v) // cannot fail
+	return fmt.Appendf(nil, "%08x %s\n", crc32.Checksum(text, castagnoli), text)
+}
+
+// createJournal makes a directory a series. Its full copy is durable.
+func createJournal(dir string, head seriesHead) (*journal, error) {
+	line := journalLine(head)
+	j := &journal{filepath.Join(dir, journalName), int64(len(line))}
+	return j, durable.WriteFile(j.name, line, fileMode)
+}
+
+// add opens the file each time, so that it notices if the archive was removed or unmounted.
+func (j *journal) add(e *entry) error {
+	file, err := os.OpenFile(j.name, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	line := journalLine(e)
+	if _, err = file.WriteAt(line, j.size); err == nil {
+		err = file.Sync()
+	}
+	if err != nil {
+		return errors.Join(err, file.Truncate(j.size), file.Close())
+	}
+	j.size += int64(len(line))
+	return file.Close()
+}
+
+// readJournal returns the JSON of a journal's lines. It leaves out an incomplete last one.
+func readJournal(dir string) (j *journal, lines [][]byte, err error) {
+	j = &journal{name: filepath.Join(dir, journalName)}
+	text, err := os.ReadFile(j.name)
+	if err != nil {
+		return nil, nil, err
+	}
+	for line := range bytes.Lines(text) {
+		body, complete := bytes.CutSuffix(line[min(lineSumBytes, len(line)):], []byte("\n"))
+		if !complete {
+			break
+		}
+		if !bytes.HasPrefix(line, fmt.Appendf(nil, "%08x ", crc32.Checksum(body, castagnoli))) {
+			return nil, nil, fmt.Errorf("%s is damaged at offset %d", j.name, j.size)
+		}
+		lines, j.size = append(lines, body), j.size+int64(len(line))
+	}
+	if len(lines) == 0 {
+		return nil, nil, fmt.Errorf("%s is damaged: it has no complete line", j.name)
+	}
+	return j, lines, nil
+}
+
+func openSeries(dir string) (*series, error) {
+	_, lines, err := readJournal(dir)
+	if err != nil {
+		return nil, err
+	}
+	s := &series{dir: dir}
+	var last entry
+	if err := cmp.Or(json.Unmarshal(lines[0], &s.seriesHead), json.Unmarshal(lines[len(lines)-1], &last)); err != nil {
+		return nil, fmt.Errorf("the journal of %s: %w", dir, err)
+	}
+	s.through = last.Through
+	return s, nil
+}
+
+// eachEntry calls visit with the journal's entries in order, until it returns false.
+func (s *series) eachEntry(visit func(*entry) bool) (*journal, error) {
+	j, lines, err := readJournal(s.dir)
+	for i := 1; i < len(lines); i++ {
+		var e entry
+		if err := json.Unmarshal(lines[i], &e); err != nil {
+			return nil, fmt.Errorf("%s: %w", j.name, err)
+		}
+		if slices.ContainsFunc(e.Files, func(f extent) bool { return !filepath.IsLocal(f.Name) }) {
+			return nil, fmt.Errorf("%s is damaged: it names a file outside of its directory", j.name)
+		}
+		if !visit(&e) {
+			break
+		}
+	}
+	return j, err
+}
+
+// A listing is the series of one part of an archive.
+type listing struct {
+	all        []*series // by From
+	unfinished []string  // directories without a journal
+	damage     error
+}
+
+func listSeries(archive, part string) (l listing, err error) {
+	entries, err := os.ReadDir(filepath.Join(archive, part))
+	if errors.Is(err, fs.ErrNotExist) {
+		return l, nil
+	}
+	for _, e := range entries {
+		if _, err := time.Parse(seriesNameLayout, e.Name()[:min(len(e.Name()), len(seriesNameLayout))]); err != nil {
+			continue
+		}
+		dir := filepath.Join(archive, part, e.Name())
+		switch s, err := openSeries(dir); {
+		case errors.Is(err, fs.ErrNotExist):
+			l.unfinished = append(l.unfinished, dir)
+		case err != nil:
+			l.damage = errors.Join(l.damage, err)
+		default:
+			l.all = append(l.all, s)
+		}
+	}
+	slices.SortStableFunc(l.all, func(a, b *series) int { return a.From.Compare(b.From) })
+	return l, err
+}
+
+// expired returns the series that no restore to a time within keep needs. The last state before that period is kept too,
+// so that a long outage does not empty the archive.
+func (l *listing) expired(part string, now time.Time, keep time.Duration) (old []*series) {
+	cutoff, horizon := now.Add(-keep), time.Time{}
+	for _, p := range l.periods(part) {
+		if !p.From.After(cutoff) {
+			horizon = earlier(p.Through, cutoff)
+		}
+	}
+	for _, s := range l.all {
+		if s.through.Before(horizon) && s.From.Before(horizon) {
+			old = append(old, s)
+		}
+	}
+	return old
+}
+
+// remove takes the journal first, so that no restore finds half a series.
+func (s *series) remove() error {
+	if err := os.Remove(filepath.Join(s.dir, journalName)); err != nil {
+		return err
+	}
+	return os.RemoveAll(s.dir)
+}

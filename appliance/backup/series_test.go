@@ -1,0 +1,35 @@
+package backup
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+func TestRetentionKeepsEveryTimeWithinItsPeriod(t *testing.T) {
+	random, minute := rand.New(rand.NewPCG(testenv.Seed(t), 0)), func(n int) time.Time { return time.Unix(int64(60*n), 0) }
+	removed := 0
+	for range 1000 {
+		var all, kept listing
+		for from := 0; from < 100; from += 1 + random.IntN(20) {
+			all.all = append(all.all, &series{seriesHead: seriesHead{minute(from), bitsOf([]uint16{0})}, through: minute(from - 1 + random.IntN(25))})
+		}
+		now, keep := 100+random.IntN(100), 1+random.IntN(100)
+		expired := all.expired(tablesPart, minute(now), time.Duration(keep)*time.Minute)
+		kept.all, removed = slices.DeleteFunc(slices.Clone(all.all), func(s *series) bool { return slices.Contains(expired, s) }), removed+len(expired)
+		for at, earlier := now, false; at >= 0 && !earlier; at-- { // down to the last time before the period
+			had, has := all.choose(tablesPart, minute(at)), kept.choose(tablesPart, minute(at))
+			if fmt.Sprint(had) != fmt.Sprint(has) {
+				t.Fatalf("minute %d is lost at minute %d, although %d are kept", at, now, keep)
+			}
+			earlier = had != nil && at <= now-keep
+		}
+	}
+	if removed == 0 {
+		t.Error("nothing has expired")
+	}
+}

@@ -1,0 +1,178 @@
+package mysqld
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+// tailBytesMax is about the most that one call of LogTail.Read passes on, so that an archive stores its progress often.
+const tailBytesMax = 16 << 20
+
+// ErrLogGap means that a binary log does not continue a copy of it, and never will.
+var ErrLogGap = errors.New("the binary log does not continue the archive")
+
+// A LogCursor says how much of a binary log was copied, and identifies that log.
+type LogCursor struct {
+	Next Position `json:"next"` // zero: the log's very beginning
+	// Mark is MarkOfLog at Marked, or empty.
+	Marked Position `json:"marked"`
+	Mark   string   `json:"mark"`
+}
+
+// A LogTail reads a shard's binary log for an archive. Until it is closed, the server purges no file from the last
+// cursor on.
+type LogTail struct {
+	server *Server
+	hold   *logfiles.Reader
+}
+
+// DigestOfSettings identifies the settings under which a log is replayed.
+func DigestOfSettings(s sql.ReplaySettings) string {
+	text, _ := json.Marshal(s) // cannot fail
+	return fmt.Sprintf("%x", sha256.Sum256(text))
+}
+
+// TailLog returns a LogTail of the node's own server, or of its replica of a shard. settings is DigestOfSettings of the
+// backup that the log continues.
+func (s *Service) TailLog(shard int, settings string) (*LogTail, error) {
+	m := s.server(shard)
+	switch {
+	case m == nil:
+		return nil, fmt.Errorf("the node does not have shard %d at the moment", shard)
+	case m.engine.BinaryLog() == nil:
+		return nil, errors.New("the binary log is not open")
+	case m.sharers.Load() == 0 && DigestOfSettings(m.engine.ReplaySettings()) != settings: // a cluster logs only rows
+		return nil, fmt.Errorf("%w: the server's options have changed", ErrLogGap)
+	}
+	return &LogTail{server: m}, nil
+}
+
+// Read passes the events from a cursor on to write, with the name of their file. A file's first piece is its magic number.
+// complete says that they include every commit that was acknowledged before the call.
+func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file string, data []byte) error) (next LogCursor, complete bool, err error) {
+	m := t.server
+	if m.closed.Load() {
+		return from, false, errors.New("the data directory was closed")
+	}
+	if err := m.catchUp(ctx); err != nil {
+		return from, false, err
+	}
+	files := m.engine.BinaryLog().Files()
+	r, err := t.open(files, from)
+	if err != nil {
+		return from, false, err
+	}
+	defer r.Close()
+	end := Position(files.End())
+	if err = copyEvents(r, end, from.Next.Offset == 0, write); err != nil {
+		return from, false, err
+	}
+	next = from
+	if next.Next = Position(r.Position()); next.Next != from.Next && (next.Next.File != from.Marked.File || next.Next.Offset > from.Marked.Offset) {
+		next.Marked = next.Next
+		next.Mark, err = MarkOfLog(filepath.Join(m.binlogDir(), next.Marked.File), next.Marked.Offset)
+	}
+	return next, next.Next == end, err
+}
+
+// catchUp waits until a replica has all acknowledged commits.
+func (m *Server) catchUp(ctx context.Context) error {
+	if m.sharers.Load() == 0 {
+		return nil
+	}
+	session, err := m.engine.Server.Connect(&sql.Client{User: "backup", Host: "localhost", AccountUser: "root", AccountHost: "localhost",
+		AllPrivileges: true, ReadOnly: true}, func() {})
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	if err := session.Run([]byte("SHOW MASTER STATUS"), nowhere{}); err != nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+// open checks a cursor, moves the hold to it, and returns a Reader there.
+func (t *LogTail) open(files *logfiles.Set, from LogCursor) (*logfiles.Reader, error) {
+	if t.hold != nil && errors.Is(t.hold.MoveTo(logfiles.FirstOffset), logfiles.ErrReset) { // a mark misses that if the log was empty
+		return nil, fmt.Errorf("%w: RESET MASTER has removed it", ErrLogGap)
+	}
+	offset := max(from.Next.Offset, logfiles.FirstOffset)
+	hold, err := files.NewReader(from.Next.File, offset)
+	if errors.Is(err, logfiles.ErrNotInIndex) || errors.Is(err, logfiles.ErrBadOffset) || errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: it no longer has %s, which was purged, reset or lost in a crash", ErrLogGap, from.Next)
+	} else if err != nil {
+		return nil, err
+	}
+	t.Close()
+	t.hold = hold
+	name := hold.Position().File
+	if from.Next.File == "" && !strings.HasSuffix(name, ".000001") {
+		return nil, fmt.Errorf("%w: the files before %s were purged", ErrLogGap, name)
+	}
+	if from.Mark != "" {
+		mark, err := MarkOfLog(filepath.Join(t.server.binlogDir(), from.Marked.File), from.Marked.Offset)
+		if _, unreadable := errors.AsType[*fs.PathError](err); unreadable && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		} else if mark != from.Mark {
+			return nil, fmt.Errorf("%w: it has other events before %s, as after RESET MASTER or a restore", ErrLogGap, from.Marked)
+		}
+	}
+	return files.NewReader(name, offset)
+}
+
+// copyEvents reads up to end, or about tailBytesMax. atStart says that the first file's magic number is still to be written.
+func copyEvents(r *logfiles.Reader, end Position, atStart bool, write func(string, []byte) error) error {
+	ended := false // the last event ends its file
+	for sent := 0; Position(r.Position()) != end && (sent < tailBytesMax || ended || atStart); {
+		at := r.Position()
+		if atStart {
+			if err := write(at.File, []byte(binlog.Magic)); err != nil {
+				return err
+			}
+		}
+		event, err := r.Next()
+		switch atStart = false; {
+		case err == io.EOF && ended:
+			if atStart, ended, err = true, false, r.NextFile(); err == nil {
+				continue
+			}
+			fallthrough
+		case err == io.EOF, errors.Is(err, logfiles.ErrTruncated), errors.Is(err, logfiles.ErrBogus), errors.Is(err, logfiles.ErrTooLarge), errors.Is(err, logfiles.ErrReset):
+			return fmt.Errorf("%w: it breaks off at %s: %w", ErrLogGap, Position(at), err)
+		case err != nil:
+			return err
+		}
+		h, err := binlog.ParseHeader(event)
+		switch ended = h.Type == binlog.RotateEvent || h.Type == binlog.StopEvent; {
+		case err != nil || h.End != uint32(r.Position().Offset):
+			return fmt.Errorf("%w: the event at %s is damaged", ErrLogGap, Position(at))
+		case h.Type == binlog.FormatEvent:
+			binlog.SetFlags(event, h.Flags&^binlog.FlagInUse)
+		}
+		if err := write(at.File, event); err != nil {
+			return err
+		}
+		sent += len(event)
+	}
+	return nil
+}
+
+// Close lets the server purge the files again.
+func (t *LogTail) Close() {
+	if t.hold != nil {
+		t.hold.Close()
+		t.hold = nil
+	}
+}
