@@ -12,6 +12,7 @@
 //     5.5.9 servers pass, with panda as master, as slave and as both. ../mysql-replication-skips.txt
 //     names those that fail, with the reason.
 //   - TestStatements runs the files that testdata/statements.txt selects, and continues after a difference.
+//   - TestStatementsKeepReplicasEqual sends their recordings through a cluster, and compares its replicas.
 //
 // # Statement by statement
 //
