@@ -50,6 +50,7 @@ func newPathRig(t *testing.T, general bool) pathRig {
 	}
 	r.clients[0].call("ACL", "SETUSER", "reader", "on", ">secret", "~key1", "+@read", "+reset")
 	r.clients[0].call("CONFIG", "SET", "slowlog-log-slower-than", "-1", "slowlog-max-len", "1000000")
+	r.clients[0].call("SLOWLOG", "RESET") // on a busy machine, the commands above may have been slow
 	r.clients[3].call("PSUBSCRIBE", "__keyevent*")
 	return r
 }
