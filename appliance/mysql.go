@@ -33,6 +33,9 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	options.Inherited = n.given.claimFile
 	options.Monitored = n.admin != nil
 	options.MayStop = n.guard(access.MySQL, access.Node)
+	if err := options.Secure(&n.config.Secure); err != nil {
+		return err
+	}
 	options.WatchOpenLogins(n.noteOpenLogin)
 	others, err := n.keyTables().Tables()
 	if err != nil {

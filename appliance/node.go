@@ -172,6 +172,9 @@ func (n *Node) assemble(ctx context.Context, startedMS int64) error {
 		err = n.redis.open()
 	}
 	if err == nil {
+		err = n.redis.requirePassword()
+	}
+	if err == nil {
 		err = n.watchTier()
 	}
 	if err == nil {

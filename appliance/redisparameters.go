@@ -32,9 +32,6 @@ func (p *redisPart) warnOfParameters(names []string) {
 	set := p.config.Redis.Settings
 	for _, name := range names {
 		text := set.Unsupported(name)
-		if name == "port" && p.tls != nil && set.Int(name) == 0 {
-			continue // see openTLS
-		}
 		if instead := nodeDecides[name]; instead != "" && !p.config.AsRedis && (name != "maxmemory" || set.Int(name) >= redis.SmallestLimit) {
 			text = fmt.Sprintf("%s is ignored under panda serve, where %s decides", name, instead)
 		}

@@ -5,38 +5,63 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/credentials"
 )
 
-// openTLS loads Redis's certificates. Under panda serve, tls-port adds that port on each host of redis.listen, and
-// "port 0" beside it leaves no port without TLS.
+// openTLS loads Redis's certificates. Under panda serve, redis.tls turns the ports of redis.listen into TLS, and
+// tls-port adds that port on each of their hosts.
 func (p *redisPart) openTLS() (err error) {
-	c := &p.config.Redis
+	c, only := &p.config.Redis, p.config.Secure.RedisTLS
 	port := int(c.Settings.Int("tls-port"))
-	if p.config.AsRedis || port == 0 {
-		if p.config.AsRedis {
-			p.tls = p.node.tls
+	switch {
+	case p.config.AsRedis:
+		p.tls = p.node.tls
+		return nil
+	case only && c.Settings.Text("tls-cert-file") == "":
+		p.tls, err = loadCertificates(&config.Config{TLS: &p.config.Secure.Certificate})
+	case only || port != 0:
+		if err = config.CheckRedisTLS(c.Settings); err == nil {
+			p.tls, err = loadCertificates(&config.Config{TLS: config.RedisTLS(c.Settings)})
 		}
+	}
+	if err != nil && only {
+		return fmt.Errorf("redis.tls: %w", err)
+	} else if err != nil { // the file may be that of another server, with certificates that this user cannot read
+		p.log.Error("[redis] tls-port is not served", "error", err)
 		return nil
 	}
-	if err = config.CheckRedisTLS(c.Settings); err == nil {
-		p.tls, err = loadCertificates(&config.Config{TLS: config.RedisTLS(c.Settings)})
+	for i := range c.Listeners {
+		c.Listeners[i].TLS = only
 	}
-	if err != nil {
-		return fmt.Errorf("redis.config: %w", err)
-	}
-	var secure []config.RedisListener
+	var added []config.RedisListener
 	for _, l := range c.Listeners {
-		if l.Port, l.TLS = port, true; !slices.Contains(secure, l) {
-			secure = append(secure, l)
+		isThere := func(other config.RedisListener) bool { return other.Host == l.Host && other.Port == port }
+		if port != 0 && !slices.ContainsFunc(slices.Concat(c.Listeners, added), isThere) {
+			added = append(added, config.RedisListener{Host: l.Host, Port: port, TLS: true, Optional: true})
+		} else if l.Port == port && !only {
+			p.log.Error("[redis] tls-port is not served, because redis.listen has that port; redis.tls = true turns it into TLS")
 		}
 	}
-	switch { // a cluster tells its clients the first address
-	case c.Settings.Int("port") == 0:
-		c.Listeners = secure
-	case c.Settings.On("tls-cluster"):
-		c.Listeners = slices.Concat(secure, c.Listeners)
-	default:
-		c.Listeners = slices.Concat(c.Listeners, secure)
+	if c.Settings.On("tls-cluster") { // a cluster tells its clients the first address
+		c.Listeners = slices.Concat(added, c.Listeners)
+	} else {
+		c.Listeners = slices.Concat(c.Listeners, added)
+	}
+	return nil
+}
+
+// requirePassword applies redis.password_file.
+func (p *redisPart) requirePassword() error {
+	name := p.config.Secure.RedisPasswordFile
+	if name == "" || p.server == nil {
+		return nil
+	}
+	password, err := credentials.ReadPassword(name)
+	if err == nil {
+		err = p.server.RequirePassword(password)
+	}
+	if err != nil {
+		return fmt.Errorf("redis.password_file: %w", err)
 	}
 	return nil
 }
@@ -54,6 +79,9 @@ func (p *redisPart) reloadCertificates() {
 // needsCertificates reports whether every TCP client of Redis must present a certificate.
 func (p *redisPart) needsCertificates() bool {
 	c := &p.config.Redis
-	return p.tls != nil && c.Settings.Text("tls-auth-clients") == "yes" &&
-		!slices.ContainsFunc(c.Listeners, func(l config.RedisListener) bool { return !l.TLS })
+	required := c.Settings.Text("tls-auth-clients") == "yes"
+	if c.Settings.Text("tls-cert-file") == "" {
+		required = p.config.Secure.Certificate.NeedsCertificate(config.PolicyTLS)
+	}
+	return p.tls != nil && required && !slices.ContainsFunc(c.Listeners, func(l config.RedisListener) bool { return !l.TLS })
 }

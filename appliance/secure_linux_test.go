@@ -54,7 +54,7 @@ func logsIn(t *testing.T, socket net.Conn, err error, password string, encryptio
 func TestSecureInOneStep(t *testing.T) {
 	dir := t.TempDir()
 	memcache, redis, sql, admin := ports.Address(t), ports.Address(t), ports.Address(t), ports.Address(t)
-	for name, text := range map[string]string{"own.conf": "maxclients 77", "panda.toml": fmt.Sprintf("loops = 2\nmemcache.listen = [%q]\nredis.listen = [%q]\n"+
+	for name, text := range map[string]string{"own.conf": "maxclients 77\nuser app on >other ~* +@all", "panda.toml": fmt.Sprintf("loops = 2\nmemcache.listen = [%q]\nredis.listen = [%q]\n"+
 		"redis.config = 'own.conf'\nmysql.enabled = true\nmysql.listen = [%q]\nadmin.address = %q\n", memcache, redis, sql, admin)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
@@ -80,6 +80,9 @@ func TestSecureInOneStep(t *testing.T) {
 		if regexp.MustCompile(`PRIVATE KEY|\b[A-Z2-7]{26}\n`).Match(text) && info.Mode().Perm() != 0o600 {
 			t.Errorf("%s has the mode %v", name, info.Mode())
 		}
+	}
+	if code, printed := runProgram(t, panda("serve", "--set", "redis.password_file=")); code == 0 || !strings.Contains(printed, "secure.required") {
+		t.Errorf("a start without Redis's password: %s", printed)
 	}
 	launchProgram(t, panda("serve", "--log-format", "text")).said(t, "msg=started")
 	authority, _ := os.ReadFile(filepath.Join(dir, "panda.d", "ca.pem"))
@@ -170,7 +173,7 @@ func TestRedisTLSInACluster(t *testing.T) {
 	var nodes []*Node
 	for i := range 2 {
 		_, port, _ := net.SplitHostPort(ports.Address(t))
-		conf := fmt.Sprintf("port 0\ntls-port %s\ntls-cert-file %s\ntls-key-file %s\ntls-auth-clients no", port, a.file("server.pem"), a.file("server.key"))
+		conf := fmt.Sprintf("tls-cluster yes\ntls-port %s\ntls-cert-file %s\ntls-key-file %s\ntls-auth-clients no", port, a.file("server.pem"), a.file("server.key"))
 		nodes = append(nodes, startMember(t, fmt.Sprint("host", i), redisSettings(t, conf)...))
 	}
 	if err := nodes[0].member.Init(1); err != nil {
@@ -178,14 +181,14 @@ func TestRedisTLSInACluster(t *testing.T) {
 	}
 	joinTo(t, nodes[1], nodes[0])
 	untilAgreed(t, nodes)
-	first, second := redisAddr(nodes[0]).String(), redisAddr(nodes[1]).String()
+	first, second := nodes[0].redis.secureAddrs[0].String(), nodes[1].redis.secureAddrs[0].String()
 	for i := range 10 { // of both owners
 		key := fmt.Sprint("key", i)
 		if got := talkTLS(t, first, a.trusts(), "rpush "+key+" v") + talkTLS(t, second, a.trusts(), "blpop "+key+" 1"); !strings.Contains(got, "\nv\r") {
 			t.Errorf("%s: %q", key, got)
 		}
 	}
-	if got := nodes[1].redis.address(); got != second || len(nodes[1].redis.plainAddrs) > 0 {
+	if got := nodes[1].redis.address(); got != second || len(nodes[1].redis.plainAddrs) != 1 {
 		t.Errorf("the node announces %s, and serves %v without TLS", got, nodes[1].redis.plainAddrs)
 	}
 }
@@ -196,13 +199,19 @@ func TestReplicaWithOnlyATLSPort(t *testing.T) {
 	master, _ := startLogged(t, "")
 	redisClient(t, master).Call("set", "k", "copied")
 	host, port, _ := net.SplitHostPort(redisAddr(master).String())
-	_, own, _ := net.SplitHostPort(ports.Address(t))
 	t.Chdir(t.TempDir()) // for the replica's spool
-	replica, _ := startLogged(t, fmt.Sprintf("port 0\ntls-port %s\ntls-cert-file %s\ntls-key-file %s\ntls-auth-clients no", own, a.file("server.pem"), a.file("server.key")))
+	replica, _ := startLogged(t, "", "redis.tls", "true", "tls.certificate", a.file("server.pem"), "tls.key", a.file("server.key"))
 	talkTLS(t, redisAddr(replica).String(), a.trusts(), "replicaof "+host+" "+port)
 	until(t, "the copy", func() bool {
 		return strings.Contains(talkTLS(t, redisAddr(replica).String(), a.trusts(), "get k"), "copied")
 	})
+}
+
+func TestUnusableTLSPortLeavesTheOthers(t *testing.T) {
+	n, log := startLogged(t, "port 0\ntls-port 1\ntls-cert-file missing\ntls-key-file missing\ntls-auth-clients no")
+	if wantReply(t, redisClient(t, n), "PONG", "ping"); !log.has("tls-port is not served") {
+		t.Error("the log does not say so")
+	}
 }
 
 // TestPasswordsLeaveTheProcessList includes an upgrade, whose new process needs the password.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -24,7 +25,8 @@ and Redis need TLS and the password.
 
 The files go into panda.d beside the config file, which is found as panda serve finds it, or
 created as ./panda.toml. Passwords and certificates that exist are kept, so a second run only
-prints them again. If you start the node with flags, give the same ones here.`
+prints them again. If you start the node with flags, give the same ones here. For a
+cluster, copy panda.d to the other nodes before you run it there.`
 
 // The package's config file, and the user of its service.
 const (
@@ -82,11 +84,14 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 	folder := partsFolder(file.Name)
 	own := filepath.Join(folder, secure.SettingsFile)
 	o.parts = slices.DeleteFunc(o.parts, func(f config.File) bool { return filepath.Base(f.Name) == secure.SettingsFile })
+	set := o.set
+	o.set = append(slices.Clone(set), "secure.required=false") // it is not met yet
 	_, before, exit := o.read(c, file)
+	o.set = set
 	if exit != nil {
 		return exit
 	}
-	group, err := o.findGroup(before.User, file.Name)
+	group, err := o.findGroup(&before, file.Name)
 	if err != nil {
 		return err
 	}
@@ -103,8 +108,8 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 	if err := plan.CheckInForce(&after); err != nil {
 		return err
 	}
-	if err = plan.Apply(); err == nil && isNew {
-		err = writeNew(file.Name, "# Settings of `panda serve`. Those of `panda secure` are in "+folder+".\n")
+	if err = plan.Apply(); err == nil && !after.Secure.Required {
+		err = requireLogins(file, folder)
 	}
 	if err == nil {
 		fmt.Fprintf(c.OutOrStdout(), "%s\nThe files are in %s. Restart the node with %s to use them.\n", plan.Guide, folder, file.Name)
@@ -112,8 +117,30 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 	return err
 }
 
+// requireLogins sets secure.required at the end of the config file. Without the folder, or with a release that does not
+// read it, the node then refuses to start, where it would serve its data without a login.
+func requireLogins(file config.File, folder string) error {
+	const off, on = "[secure]\n", "required = true\n"
+	text := string(file.Data)
+	before, after, hasSection := strings.Cut("\n"+text, "\n"+off)
+	if hasSection {
+		text = (before + "\n" + off + on + after)[1:]
+	} else {
+		text += "\n# The settings of `panda secure` are in " + folder + ".\n" + off + on
+	}
+	if _, exit := config.ReadSettings(config.File{Name: file.Name, Data: []byte(text)}, nil); exit != nil {
+		return nil // the operator has set it to false, or the file has an encoding of its own
+	}
+	f, err := os.OpenFile(file.Name, os.O_WRONLY|os.O_CREATE, 0o644) // in place, which keeps its owner and links; it only grows
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
+	return errors.Join(err, f.Sync(), f.Close())
+}
+
 // findGroup returns the group of the user who runs the node, or -1 if that is the caller.
-func (o *secureOptions) findGroup(nodeUser, file string) (gid int, err error) {
+func (o *secureOptions) findGroup(node *config.Config, file string) (gid int, err error) {
 	if o.group != "" {
 		g, err := user.LookupGroup(o.group)
 		if err != nil {
@@ -121,13 +148,22 @@ func (o *secureOptions) findGroup(nodeUser, file string) (gid int, err error) {
 		}
 		return strconv.Atoi(g.Gid)
 	}
-	if nodeUser == "" && strings.HasPrefix(file, systemFolder) {
-		nodeUser = serviceUser
-	}
-	if nodeUser == "" || os.Geteuid() != 0 {
+	if os.Geteuid() != 0 {
 		return -1, nil
 	}
-	u, err := user.Lookup(nodeUser)
+	name := node.User
+	if name == "" && strings.HasPrefix(file, systemFolder) {
+		name = serviceUser
+	}
+	if name == "" { // an earlier run has chosen, or the node's files tell
+		for _, path := range []string{filepath.Join(partsFolder(file), "key.pem"), node.Persist.Folder, file} {
+			if info, err := os.Stat(path); err == nil && info.Sys().(*syscall.Stat_t).Gid != 0 {
+				return int(info.Sys().(*syscall.Stat_t).Gid), nil
+			}
+		}
+		return -1, nil
+	}
+	u, err := user.Lookup(name)
 	if err != nil {
 		return 0, fmt.Errorf("%w; --group names a group of the node, such as one of the unit's SupplementaryGroups=", err)
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +22,7 @@ import (
 const sqlLong = `Run SQL on a server, or on a data directory that no server uses.
 
 WHERE is a host with or without a port (3306), a server's Unix socket, or a data directory of
-MySQL 5.5 or panda; without it, it is the packaged service's socket or this host.
+MySQL 5.5 or panda; without it, it is this host, or for root the packaged service.
 A directory is served to this command alone, by
 the rights of its files: nobody is asked for a password.
 
@@ -121,8 +120,11 @@ func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) erro
 
 const accessDenied = 1045
 
-// serviceSocket is where a new installation of the package serves MySQL.
-const serviceSocket = "/run/panda/mysql.sock"
+// serviceAnswers reports whether the packaged service is at its socket, through which alone root may be able to log in.
+func serviceAnswers() bool {
+	c, err := net.DialTimeout("unix", config.ServiceSocket, loginLimit)
+	return err == nil && c.Close() == nil
+}
 
 // dial connects, and asks for the password if the server wants one.
 func (o *sqlOptions) dial(network, address string, t *sqlshell.Terminal) (*client.Conn, error) {
@@ -166,10 +168,10 @@ const sqlPort = "3306"
 
 // sqlServer finds what the argument means. end is to be called when it is used no more.
 func sqlServer(where string) (network, address string, end func(), err error) {
-	info, err := os.Stat(cmp.Or(where, serviceSocket))
+	info, err := os.Stat(where)
 	switch {
-	case where == "" && err == nil:
-		return "unix", serviceSocket, func() {}, nil
+	case where == "" && os.Geteuid() == 0 && serviceAnswers():
+		return "unix", config.ServiceSocket, func() {}, nil
 	case where == "":
 		return "tcp", net.JoinHostPort("127.0.0.1", sqlPort), func() {}, nil
 	case err == nil && info.Mode()&os.ModeSocket != 0:

@@ -66,6 +66,7 @@ type Config struct {
 	Redis     Redis
 	MySQL     MySQL
 	Cluster   Cluster
+	Secure    Secure
 
 	AsMemcached bool       // called as memcached: its habits on stderr
 	AsRedis     bool       // called as redis-server: its habits on stdout

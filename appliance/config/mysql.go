@@ -28,6 +28,9 @@ type MySQL struct {
 const (
 	mysqlPort     = "3306" // where clients look for MySQL
 	mysqlReadPort = "3316"
+
+	// ServiceSocket is where the packaged service serves MySQL.
+	ServiceSocket = "/run/panda/mysql.sock"
 )
 
 // mysqlSettings are the rows of settings that are about MySQL.
@@ -63,12 +66,12 @@ var mysqlSettings = []setting{
 		reason: "MySQL's defaults suit most uses",
 		set:    func(p *parser, v value) error { p.c.MySQL.File = v.text; return nil }},
 	{name: "mysql.root_login", kind: text, initial: "open", choices: []string{"open", "socket"},
-		help:   "Who may use a root account that has no password: every client that its host matches, or only the system's root, through mysql.socket (needs Linux).",
+		help:   "Who may use a root account that has no password: every client that its host matches, or only the system's root, through the Unix socket, which then defaults to " + ServiceSocket + " (needs Linux).",
 		reason: "as in MySQL 5.5; a new installation of the Debian package chooses socket",
 		set:    func(p *parser, v value) error { p.c.MySQL.RootBySocket = v.text == "socket"; return nil }},
 	{name: "mysql.root_password_file", kind: text, initial: "", zero: "none",
 		help:   "A file with a password, which every root account that has none gets at the start. Other passwords are not changed.",
-		reason: "`panda secure` writes one",
+		reason: "as in MySQL 5.5, root starts without one",
 		set:    func(p *parser, v value) error { p.c.MySQL.RootPasswordFile = v.text; return nil }},
 	{name: "mysql.binary_log", kind: truth, initial: "false", flag: "mysql-binary-log",
 		help:   "Write a binary log, for slaves and point-in-time recovery. Unless mysql.config says otherwise, it is mysql-bin in the data directory, has the format ROW, is synced at each commit and is kept for 10 days.",

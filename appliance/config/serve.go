@@ -208,7 +208,7 @@ func (s *Settings) warnIgnored(p *parser) {
 func (s *Settings) warnPlain(p *parser) {
 	for _, name := range []string{"tls.certificate", "tls.key", "tls.authorities", "tls.client_certificates"} {
 		row := settingNamed(name)
-		if v, given := s.given[name]; given && !p.tlsOn && row.show(v) != row.show(row.initialValue()) {
+		if v, given := s.given[name]; given && !p.tlsOn && !p.c.Secure.RedisTLS && !p.c.Secure.MySQLTLS && row.show(v) != row.show(row.initialValue()) {
 			p.warn(name + " is ignored, since tls.enabled is false: connections are plain text")
 		}
 	}

@@ -16,7 +16,7 @@ const AdminAddress = "127.0.0.1:8088"
 // settings are all that `panda serve` can be told, by a file, by flags and by
 // --set: the reader, --print-config and docs/settings.md are made of these
 // rows. Sections stand together, in the order in which they are printed.
-var settings = slices.Concat(nodeSettings, ioSettings, redisSettings, mysqlSettings, archiveSettings, clusterSettings)
+var settings = slices.Concat(nodeSettings, ioSettings, redisSettings, secureRedisSettings, mysqlSettings, secureMySQLSettings, archiveSettings, clusterSettings, secureSettings)
 
 // nodeSettings are those of the node itself, and of memcache.
 var nodeSettings = []setting{
@@ -380,7 +380,9 @@ func (p *parser) finishServe() error {
 			return exit
 		}
 	}
-	p.guardRedis()
+	if err := p.finishSecure(); err != nil {
+		return err
+	}
 	if err := p.finishPersist(); err != nil {
 		return err
 	}

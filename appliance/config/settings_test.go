@@ -65,7 +65,9 @@ func TestEverySettingIsApplied(t *testing.T) {
 		"persist.mode": "log", "persist.fsync": "always", "persist.folder": "d", "persist.snapshot_every": "1h", "persist.snapshot_after": "1GB",
 		"persist.salvage": "true",
 		"flash.files":     "/f:1GB", "flash.page_size": "16MB", "flash.value_min": "1KB", "flash.idle_after": "1m", "flash.recache_rate": "0", "flash.reads": "2",
-		"log.level": "debug", "log.format": "text", "admin.address": "[::1]:0", "admin.data_pages": "false", "admin.password_file": "p", "mysql.root_login": "socket", "mysql.root_password_file": "p", "admin.cluster_commands": "owner",
+		"log.level": "debug", "log.format": "text", "admin.address": "[::1]:0", "admin.data_pages": "false", "admin.password_file": "p",
+		"redis.password_file": "p", "redis.tls": "true", "mysql.tls": "true", "secure.required": "true",
+		"mysql.root_login": "socket", "mysql.root_password_file": "p", "admin.cluster_commands": "owner",
 		"redis.listen": "*", "redis.config": "r", "redis.share_keys": "off", "mysql.datadir": "m", "mysql.listen": "*", "mysql.enabled": "true", "mysql.socket": "s", "mysql.config": "c",
 		"archive.folder": "a", "archive.backup_every": "1h", "archive.keep": "2d",
 		"mysql.binary_log": "true", "mysql.server_id": "2",
@@ -85,6 +87,9 @@ func TestEverySettingIsApplied(t *testing.T) {
 			continue
 		}
 		c, exit := Serve(s)
+		if name == "secure.required" && exit != nil && strings.Contains(exit.Stderr, "memcache has no login") {
+			continue
+		}
 		if exit != nil || reflect.DeepEqual(c, plain) {
 			t.Errorf("%s=%s changes nothing (%v)", name, other[name], exit)
 		}

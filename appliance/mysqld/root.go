@@ -1,12 +1,14 @@
 package mysqld
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/credentials"
+	"github.com/pandabeardb/panda/appliance/optionfile"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/wire/mysql"
 )
@@ -18,6 +20,21 @@ type rootGuard struct {
 	hash     string // of the password that they need; "": none
 
 	onOpenLogin func(from mysql.Socket) // may be nil
+}
+
+// Secure supplies what the node's settings ask for and my.cnf has not: a certificate, and a socket for root.
+func (c *Config) Secure(s *config.Secure) error {
+	if cert, _ := c.text("ssl_cert"); s.MySQLTLS && cert == "" {
+		if s.Certificate.ChainCert == "" {
+			return errors.New("mysql.tls needs tls.certificate")
+		}
+		c.Variables = append(c.Variables, optionfile.Option{Name: "ssl_cert", Value: s.Certificate.ChainCert, Given: true},
+			optionfile.Option{Name: "ssl_key", Value: s.Certificate.Key, Given: true})
+	}
+	if c.root.bySocket && c.Socket == "" {
+		c.Socket = config.ServiceSocket
+	}
+	return nil
 }
 
 // WatchOpenLogins has f called before a client gets any account that needs no credentials.

@@ -6,6 +6,6 @@
 // # Invariants
 //
 //  1. A password or certificate that exists is kept, whether it is the operator's or that of an earlier run.
-//  2. Of the operator's files only redis.conf and my.cnf change, each by one line that includes a file.
-//  3. Only the owner and the service's group can read a file with a secret.
+//  2. redis.conf and my.cnf are neither read nor changed. The settings fill in what those leave open at each start.
+//  3. Only the owner and the node's group can read a file with a secret.
 package secure

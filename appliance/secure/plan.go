@@ -1,6 +1,7 @@
 package secure
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -30,9 +31,8 @@ type Plan struct {
 	Settings string // the content of SettingsFile
 	Guide    string // how to connect
 
-	files    []file
-	includes map[string]string // the line to add, by the operator's file
-	err      error
+	files []file
+	err   error
 }
 
 type file struct {
@@ -42,12 +42,15 @@ type file struct {
 
 // NewPlan reads what exists, and invents the rest.
 func NewPlan(o Options) (*Plan, error) {
-	p := &Plan{Options: o, includes: map[string]string{}, Settings: "# Written by `panda secure`. panda.toml and flags win over this file.\n"}
+	p := &Plan{Options: o, Settings: "# Written by `panda secure`. panda.toml and flags win over this file.\n"}
 	p.planCertificate()
 	p.planMemcache()
 	p.planRedis()
 	p.planMySQL()
 	p.planConsole()
+	if p.Node.Cluster.Listen != "" {
+		p.tell("\nAll nodes of a cluster need the same passwords. Copy %s to the others, and run panda secure there afterwards.", p.Folder)
+	}
 	return p, p.err
 }
 
@@ -62,18 +65,11 @@ func (p *Plan) read(path string) string {
 	return string(text)
 }
 
-// keep returns the content of a file in the folder. If it is missing, it gets the initial text.
-func (p *Plan) keep(name, initial string, isSecret bool) string {
-	if text := p.read(p.path(name)); text != "" {
-		return text
-	}
-	p.files = append(p.files, file{name, initial, isSecret})
-	return initial
-}
-
-// password returns the password in a file of the folder, which may have a prefix.
+// password returns the password in a file of the folder, which may have a prefix. A missing file gets a new one.
 func (p *Plan) password(name, prefix string) string {
-	line, _, _ := strings.Cut(p.keep(name, prefix+rand.Text()+"\n", true), "\n")
+	text := cmp.Or(p.read(p.path(name)), prefix+rand.Text()+"\n")
+	p.files = append(p.files, file{name, text, true}) // one that exists gets the group, too
+	line, _, _ := strings.Cut(text, "\n")
 	return strings.TrimPrefix(line, prefix)
 }
 
@@ -83,21 +79,12 @@ func (p *Plan) set(setting string, value any) {
 
 func (p *Plan) tell(format string, args ...any) { p.Guide += fmt.Sprintf(format, args...) + "\n" }
 
-// include makes a server read a file of the folder: through a setting, or from the end of the operator's own file.
-func (p *Plan) include(setting, own, name, line string) {
-	if own == "" {
-		p.set(setting, p.path(name))
-	} else if !strings.Contains(p.read(own), line) {
-		p.includes[own] = line
-	}
-}
-
 // CheckInForce returns an error if one of the operator's settings overrides the plan. after has both.
 func (p *Plan) CheckInForce(after *config.Config) error {
 	for setting, inForce := range map[string]bool{
-		"tls.enabled": after.TLS != nil, "memcache.auth_file": after.AuthFile != "", "redis.config": after.Redis.File != "",
-		"tls.certificate": after.TLS != nil && after.TLS.ChainCert == p.path(certificateFile), "tls.key": after.TLS != nil && after.TLS.Key == p.path(keyFile),
-		"mysql.config": after.MySQL.File != "", "mysql.root_password_file": after.MySQL.RootPasswordFile != "", "admin.password_file": after.AdminPasswordFile != "",
+		"tls.enabled": after.TLS != nil, "memcache.auth_file": after.AuthFile != "", "redis.password_file": after.Secure.RedisPasswordFile != "", "redis.tls": after.Secure.RedisTLS,
+		"tls.certificate": after.Secure.Certificate.ChainCert == p.path(certificateFile), "tls.key": after.Secure.Certificate.Key == p.path(keyFile),
+		"mysql.tls": after.Secure.MySQLTLS, "mysql.root_password_file": after.MySQL.RootPasswordFile != "", "admin.password_file": after.AdminPasswordFile != "",
 	} {
 		if !inForce && strings.Contains(p.Settings, "\n"+setting+" = ") {
 			return fmt.Errorf("nothing was changed, because your value of %s would win; remove it, or finish that part of the configuration", setting)
@@ -118,11 +105,6 @@ func (p *Plan) Apply() error {
 			err = p.write(f)
 		}
 	}
-	for name, line := range p.includes {
-		if err == nil {
-			err = appendLine(name, line)
-		}
-	}
 	if err != nil {
 		return err
 	}
@@ -141,13 +123,4 @@ func (p *Plan) write(f file) error {
 		return errors.Join(err, os.Remove(name))
 	}
 	return os.Chmod(name, 0o640)
-}
-
-func appendLine(name, line string) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND, 0)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString("\n# Added by `panda secure`.\n" + line + "\n")
-	return errors.Join(err, f.Sync(), f.Close())
 }
