@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // nextSecond waits until the archive has a second that follows all that was done, and returns it.
@@ -18,6 +20,7 @@ func (n *node) nextSecond() string {
 }
 
 func TestArchiveHasAllThatAKeyspaceHas(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	at := func(name string) string { return filepath.Join(root, name) }
 	n := startNode(t, "--data", at("data"), "--fsync", "always", "--archive", at("archive"))
@@ -32,6 +35,9 @@ func TestArchiveHasAllThatAKeyspaceHas(t *testing.T) {
 	before := n.nextSecond()
 	r.Pipeline([]string{"FLUSHALL"}, []string{"SET", "last", "1"}, library("late"), []string{"ACL", "SETUSER", "late"})
 	memcache("flush_all", 1)
+	if !testenv.Long() { // a stop archives the rest, but gives that only two seconds
+		n.awaitArchived(time.Now())
+	}
 	n.stop()
 
 	panda(t, 0, "restore", at("archive"), "--data", at("before"), "--until", before)
@@ -54,6 +60,7 @@ func TestArchiveHasAllThatAKeyspaceHas(t *testing.T) {
 }
 
 func TestArchiveReportsFailuresAndDamage(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	at := func(name string) string { return filepath.Join(root, name) }
 	n := startNode(t, "--data", at("data"), "--mysql", "--archive", at("archive"))
@@ -81,6 +88,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 	awaitMetric(`failing{part="tables"} 0`)
 	awaitMetric(`gaps_total{part="tables"} 1`)
 	n.dialRedis().Call("SET", "key", "value")
+	n.awaitArchived(time.Now())
 	n.stop()
 	restore := []string{"restore", at("archive"), "--data", at("restored"), "--until", "end"}
 	panda(t, 0, restore...)
@@ -105,6 +113,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 }
 
 func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {
+	t.Parallel()
 	archive := filepath.Join(t.TempDir(), "archive")
 	n := startNode(t, "--data", t.TempDir(), "--archive", archive, "--set", "archive.backup_every=1s", "--set", "archive.keep=1s")
 	n.dialRedis().Call("SET", "key", "value")

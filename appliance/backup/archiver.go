@@ -257,7 +257,7 @@ type coverage struct {
 	planned         []bool                // by slot: it has a copy that is not yet due, or is getting one
 	copying         map[route.NodeID]bool // a node makes one full copy at a time
 	through, backup time.Time             // the earliest of the live jobs
-	newest          time.Time             // the latest start of a live job
+	newest, latest  time.Time             // the latest start of a live job, and of the series of one
 	failure         error
 }
 
@@ -274,6 +274,8 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 			}
 		}
 		switch {
+		case replaced && j.through.Before(c.latest) && now.Sub(j.through) < behindMax: // it has yet to reach its successor
+			continue
 		case !needed:
 			if isLive && !replaced && !j.finishing {
 				a.noteGap(p, j, errors.New("its slots have another owner"))
@@ -283,6 +285,9 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 		case isLive:
 			if c.through, c.backup = earlier(c.through, j.through), earlier(c.backup, j.from); c.newest.IsZero() {
 				c.newest = j.started
+			}
+			if j.from.After(c.latest) {
+				c.latest = j.from
 			}
 		}
 		c.copying[j.node], c.failure = c.copying[j.node] || j.from.IsZero(), cmp.Or(c.failure, j.failure)

@@ -141,7 +141,7 @@ func (a *Archiver) open(stored *series) (*tableSeries, error) {
 		if t.Binlog == nil || !t.Settings.Complete {
 			return nil, t.wrap(errors.New("the server has no binary log, or runs an older release"))
 		}
-		s.shards[t.Shard] = &shardCopy{shard: t.Shard, settings: mysqld.DigestOfSettings(t.Settings),
+		s.shards[t.Shard] = &shardCopy{shard: t.Shard, settings: t.Settings.Digest(),
 			cursor: mysqld.LogCursor{Next: mysqld.Position{File: t.Binlog.File}, Marked: *t.Binlog, Mark: t.BinlogMark}}
 	}
 	s.journal, err = stored.eachEntry(func(e *entry) bool {

@@ -84,6 +84,7 @@ func editManifest(t *testing.T, dir, from, to string) {
 }
 
 func TestUntilTellsCrashesFromIncompleteCopies(t *testing.T) {
+	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; CREATE TABLE d.t (n INT PRIMARY KEY)")
 	s.backUp()
@@ -130,10 +131,16 @@ func TestUntilRepeatsStatementsAsTheyRan(t *testing.T) {
 	s.Must(`CREATE DATABASE d; USE d; CREATE TABLE r (id INT AUTO_INCREMENT PRIMARY KEY, v TEXT); CREATE TABLE words (v TEXT, FULLTEXT (v)) ENGINE=MyISAM;
 		CREATE TABLE hits (n INT PRIMARY KEY) ENGINE=MEMORY; CREATE TABLE scratch LIKE hits; CREATE TABLE cleared LIKE hits;
 		INSERT INTO hits VALUES (1); INSERT INTO cleared VALUES (1); INSERT INTO words VALUES ('ox'), ('cat')`)
+	other, err := s.As("root")
+	must(t, err)
+	defer other.Close()
+	must(t, other.Each("USE d; CREATE TABLE hidden (n INT); CREATE TEMPORARY TABLE hidden (n INT)", nil))
 	s.backUp()
 	for _, step := range [][2]string{
 		{"", "WEEK('2021-01-01')"}, {"", "SYSDATE()"}, {"", "FROM_UNIXTIME(1600000000)"}, {"", "(SELECT v FROM words WHERE MATCH (v) AGAINST ('ox' IN BOOLEAN MODE))"},
-		{"SET default_week_format = 0", "WEEK('2021-01-01')"},
+		{"", "EXTRACT(WEEK FROM '2021-01-01')"}, {"", "LENGTH(REPEAT('x', 2000000))"}, {"", "LENGTH(REPEAT('x', 20))"},
+		{"CREATE TEMPORARY TABLE own SELECT 4 AS n", "(SELECT n FROM own)"},
+		{"DROP TABLE own; SET default_week_format = 0", "WEEK('2021-01-01')"},
 		{"SET time_zone = '+03:00'", "FROM_UNIXTIME(1600000000)"}, {"SET time_zone = SYSTEM", "FROM_UNIXTIME(1600000000)"},
 		{"SET group_concat_max_len = 5", "(SELECT GROUP_CONCAT(v ORDER BY v) FROM words)"},
 		{"SET group_concat_max_len = DEFAULT", "(SELECT GROUP_CONCAT(v ORDER BY v) FROM words)"},
@@ -156,16 +163,53 @@ func TestUntilRepeatsStatementsAsTheyRan(t *testing.T) {
 	}
 
 	s.Must("INSERT INTO r (v) SELECT n FROM scratch; INSERT INTO r (v) VALUES (UUID()); ALTER TABLE seen ENGINE=InnoDB")
+	must(t, other.Each("INSERT INTO hidden VALUES (1)", nil))
 	wantRefusal(t, "uses the MEMORY table d.scratch", s.restoring("--until", "end")...)
 	out := panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
-	for _, want := range []string{"uses the MEMORY table d.scratch", "a value that is not in the log", "converts a MEMORY table"} {
+	for _, want := range []string{"uses the MEMORY table d.scratch", "a value that is not in the log", "converts a MEMORY table", "uses a temporary table"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no warning has %q:\n%s", want, out)
 		}
 	}
 }
 
+func TestUntilNoticesWhatHappenedAtARestart(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must("CREATE DATABASE d; CREATE TABLE d.t (n INT PRIMARY KEY)")
+	s.backUp()
+	logged := s.options
+	restart := func(options ...string) {
+		s.Stop()
+		s.options = options
+		s.start()
+	}
+	restart(append(logged, "--default-storage-engine=MyISAM")...)
+	s.Must("CREATE TABLE d.u (n INT)")
+	wantRefusal(t, "restarted with another time zone or other options", s.restoring("--until", "end")...)
+	must(t, os.Rename(s.at("log/bin.000002"), s.at("away")))
+	wantRefusal(t, "bin.000002 is missing", s.restoring("--until", "end")...)
+	must(t, os.Rename(s.at("away"), s.at("log/bin.000002")))
+	restart()
+	restart(logged...)
+	if out := panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...); !strings.Contains(out, "has run without its binary log") {
+		t.Errorf("the restore says:\n%s", out)
+	}
+
+	must(t, os.RemoveAll(s.at("backup")))
+	s.backUp()
+	durable, _ := strconv.ParseInt(string(s.Query("SHOW MASTER STATUS")[0][1]), 10, 64)
+	s.Must("INSERT INTO d.t VALUES (1)")
+	s.Kill()
+	must(t, os.Truncate(s.at("log/bin.000003"), durable)) // as after a power failure with sync_binlog=0
+	lost := time.Now().Add(time.Second).Truncate(time.Second)
+	await(t, "the next second", func() bool { return time.Now().After(lost) })
+	s.start()
+	wantRefusal(t, "noted a gap in its log", s.restoring("--until", lost.Format(time.DateTime))...)
+}
+
 func TestDamagedPageIsRefused(t *testing.T) {
+	t.Parallel()
 	s := startLogging(t)
 	s.Must("CREATE DATABASE d; CREATE TABLE d.t (v CHAR(20)); INSERT INTO d.t VALUES ('needleneedle')")
 	s.Stop()
@@ -193,6 +237,7 @@ func TestDamagedPageIsRefused(t *testing.T) {
 }
 
 func TestUntilRefusesKeysWithoutALog(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	n := startNode(t, "--data", filepath.Join(root, "data"), "--mysql", "--mysql-binary-log")
 	n.dialRedis().Call("SET", "key", "value")

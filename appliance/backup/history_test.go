@@ -366,6 +366,7 @@ func (h *history) checkAt(at time.Time) (withKeys bool) {
 }
 
 func TestRestoresEqualWhatClientsSaw(t *testing.T) {
+	t.Parallel()
 	h := newHistory(t)
 	h.addNode()
 	h.run(testenv.Scale(1, 8), testenv.Scale(1, 20), func(int) {})

@@ -43,7 +43,7 @@ type request struct {
 	Functions [][]byte     `json:"functions,omitempty"` // Redis's libraries, to restore
 
 	Cursor   mysqld.LogCursor `json:"cursor,omitzero"`    // from where the binary log is wanted
-	Settings string           `json:"settings,omitempty"` // mysqld.DigestOfSettings of the backup that it continues
+	Settings string           `json:"settings,omitempty"` // sql.ReplaySettings.Digest of the backup that it continues
 }
 
 // A description is what a node says of itself.

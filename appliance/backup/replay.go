@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
@@ -42,13 +43,10 @@ type shardLog struct {
 	seen      time.Time
 }
 
-// endsBefore reports whether an event, which ends at a position, is beyond the limit.
-func (l *shardLog) endsBefore(h *binlog.Header, end mysqld.Position) bool {
+// isLate reports whether an event, which ends at a position, has happened at or after the time to stop at.
+func (l *shardLog) isLate(h *binlog.Header, end mysqld.Position) bool {
 	when := time.Unix(int64(h.Timestamp), 0)
-	switch {
-	case l.stop.File != "" && isAfter(end, l.stop):
-		return true
-	case l.time.IsZero() || !isAfter(end, l.committed) || !isAfter(end, l.from):
+	if l.time.IsZero() || !isAfter(end, l.committed) || !isAfter(end, l.from) {
 		return false
 	}
 	return !when.Before(l.time) && (l.seen.IsZero() || !when.After(l.seen))
@@ -68,6 +66,11 @@ type logPlayer struct {
 	inUse   bool            // the flag of the current file
 	next    string          // the file that the last rotate event names
 	stopped bool            // at the limit
+	// passed says that a file has begun or ended after the time to stop at. The replay reads on, since a restart reports
+	// only then what was lost before it.
+	passed  bool
+	origin  binlog.Origin // of the first file
+	changed bool          // the current file was written under other options, and that is not reported yet
 }
 
 func (r *restorer) replay(s *ShardTables, log *shardLog) error {
@@ -122,6 +125,9 @@ func (l *logPlayer) playFiles() error {
 			return l.checkReach()
 		}
 		if !slices.Contains(l.log.files[slices.Index(l.log.files, name)+1:], l.next) {
+			if l.passed {
+				return nil
+			}
 			return l.missing()
 		}
 		name, offset = l.next, 0
@@ -152,6 +158,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	format, err := binlog.ParseFormat(l.event)
 	switch waited := int64(h.Timestamp) - int64(l.last.Timestamp); {
 	case err != nil || l.reached.File == "":
+		l.origin = format.Origin
 		return err
 	case l.last.Type == binlog.RotateEvent && max(waited, -waited) > rotationSecondsMax, l.last.Type == binlog.StopEvent && format.Created == 0:
 		return fmt.Errorf("the file does not continue %s: it is another server's, or was written after RESET MASTER", l.reached.File)
@@ -161,13 +168,25 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	default:
 		l.warn(l.reached.File + " has no last event. A crash leaves that in a log of this release, and so would a copy that was cut between two transactions")
 	}
+	l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.origin.Settings
+	if stopped := time.Unix(int64(l.last.Timestamp), 0); format.Origin.Unlogged && (l.last.Type != binlog.StopEvent || l.log.time.IsZero() || stopped.Before(l.log.time)) {
+		return l.inexact("the server has run without its binary log before it began this file")
+	}
 	return nil
+}
+
+// isIndexed reports whether the log's index, if it lies beside the files, lists a file.
+func (l *logPlayer) isIndexed(name string) bool {
+	base, _, _ := logNumber(name)
+	index, _ := os.ReadFile(filepath.Join(l.log.dir, base+".index"))
+	return slices.ContainsFunc(strings.Split(string(index), "\n"), func(path string) bool { return filepath.Base(path) == name })
 }
 
 // checkReach is called if the log has ended before any limit.
 func (l *logPlayer) checkReach() error {
-	toEnd, continues := l.log.time.IsZero() && l.log.stop.File == "", l.last.Type == binlog.RotateEvent
+	toEnd, continues := l.log.time.IsZero() && l.log.stop.File == "", l.last.Type == binlog.RotateEvent || l.log.original && l.isIndexed(l.next)
 	switch {
+	case l.passed:
 	case continues && (!toEnd || l.log.original):
 		return l.missing()
 	case continues:
@@ -247,8 +266,16 @@ func (l *logPlayer) readEvent(in *bufio.Reader, at uint64) (h binlog.Header, err
 // play applies l.event, which ends at a position, unless it is beyond the limit.
 func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	l.progress.Done.Add(int64(h.Size))
-	if l.stopped = l.log.endsBefore(h, end); l.stopped {
+	changes := !slices.Contains([]binlog.EventType{binlog.FormatEvent, binlog.RotateEvent, binlog.StopEvent, binlog.IncidentEvent}, h.Type)
+	late := l.log.isLate(h, end)
+	if l.stopped = late && changes || l.log.stop.File != "" && isAfter(end, l.log.stop); l.stopped {
 		return nil
+	}
+	if l.passed = l.passed || late; changes && l.changed {
+		l.changed = false
+		if err := l.inexact("the server was restarted with another time zone or other options that affect its statements or its log"); err != nil {
+			return err
+		}
 	}
 	switch h.Type {
 	case binlog.RotateEvent:
@@ -260,7 +287,7 @@ func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	if err == nil {
 		err = l.replayer.Apply(l.event)
 	}
-	if err != nil || l.replayer.InGroup() || h.Type == binlog.FormatEvent || h.Type == binlog.RotateEvent || h.Type == binlog.StopEvent {
+	if err != nil || l.replayer.InGroup() || !changes {
 		return err
 	}
 	l.applied = end

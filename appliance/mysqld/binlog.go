@@ -105,7 +105,7 @@ func (c *Config) openBinaryLog(tables *sql.Server, log *slog.Logger) error {
 				c.warn("%s has no effect without --log-bin", dashed(name))
 			}
 		}
-		return nil
+		return tables.OmitBinaryLog()
 	}
 	files := c.binaryLogFiles()
 	folders := files.Folder

@@ -2,8 +2,6 @@ package mysqld
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -37,13 +35,7 @@ type LogTail struct {
 	hold   *logfiles.Reader
 }
 
-// DigestOfSettings identifies the settings under which a log is replayed.
-func DigestOfSettings(s sql.ReplaySettings) string {
-	text, _ := json.Marshal(s) // cannot fail
-	return fmt.Sprintf("%x", sha256.Sum256(text))
-}
-
-// TailLog returns a LogTail of the node's own server, or of its replica of a shard. settings is DigestOfSettings of the
+// TailLog returns a LogTail of the node's own server, or of its replica of a shard. settings is the digest of those of the
 // backup that the log continues.
 func (s *Service) TailLog(shard int, settings string) (*LogTail, error) {
 	m := s.server(shard)
@@ -52,7 +44,7 @@ func (s *Service) TailLog(shard int, settings string) (*LogTail, error) {
 		return nil, fmt.Errorf("the node does not have shard %d at the moment", shard)
 	case m.engine.BinaryLog() == nil:
 		return nil, errors.New("the binary log is not open")
-	case m.sharers.Load() == 0 && DigestOfSettings(m.engine.ReplaySettings()) != settings: // a cluster logs only rows
+	case m.sharers.Load() == 0 && m.engine.ReplaySettings().Digest() != settings: // a cluster logs only rows
 		return nil, fmt.Errorf("%w: the server's options have changed", ErrLogGap)
 	}
 	return &LogTail{server: m}, nil
@@ -75,7 +67,7 @@ func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file stri
 	}
 	defer r.Close()
 	end := Position(files.End())
-	if err = copyEvents(r, end, from.Next.Offset == 0, write); err != nil {
+	if err = copyEvents(r, from, end, write); err != nil {
 		return from, false, err
 	}
 	next = from
@@ -132,9 +124,9 @@ func (t *LogTail) open(files *logfiles.Set, from LogCursor) (*logfiles.Reader, e
 	return files.NewReader(name, offset)
 }
 
-// copyEvents reads up to end, or about tailBytesMax. atStart says that the first file's magic number is still to be written.
-func copyEvents(r *logfiles.Reader, end Position, atStart bool, write func(string, []byte) error) error {
-	ended := false // the last event ends its file
+// copyEvents reads up to end, or about tailBytesMax.
+func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(string, []byte) error) error {
+	atStart, ended := from.Next.Offset == 0, false // of a file
 	for sent := 0; Position(r.Position()) != end && (sent < tailBytesMax || ended || atStart); {
 		at := r.Position()
 		if atStart {
@@ -158,6 +150,8 @@ func copyEvents(r *logfiles.Reader, end Position, atStart bool, write func(strin
 		switch ended = h.Type == binlog.RotateEvent || h.Type == binlog.StopEvent; {
 		case err != nil || h.End != uint32(r.Position().Offset):
 			return fmt.Errorf("%w: the event at %s is damaged", ErrLogGap, Position(at))
+		case (at.File != from.Marked.File || at.Offset >= from.Marked.Offset) && lacksChanges(h, event): // after the backup
+			return fmt.Errorf("%w: it lacks changes at %s, as after a power failure or a run without the log", ErrLogGap, Position(at))
 		case h.Type == binlog.FormatEvent:
 			binlog.SetFlags(event, h.Flags&^binlog.FlagInUse)
 		}
@@ -167,6 +161,15 @@ func copyEvents(r *logfiles.Reader, end Position, atStart bool, write func(strin
 		sent += len(event)
 	}
 	return nil
+}
+
+// lacksChanges reports whether an event says that the tables were changed in a way that the log does not have.
+func lacksChanges(h binlog.Header, event []byte) bool {
+	if h.Type != binlog.FormatEvent {
+		return h.Type == binlog.IncidentEvent
+	}
+	format, _ := binlog.ParseFormat(event) // a restore reports damage
+	return format.Origin.Unlogged
 }
 
 // Close lets the server purge the files again.

@@ -114,7 +114,7 @@ func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 	err = errors.Join(session.Run([]byte("SHOW MASTER STATUS"), &master), session.Run([]byte("SHOW SLAVE STATUS"), &slave))
 	s.Binlog, s.Master = master.position("File", "Position"), slave.position("Relay_Master_Log_File", "Exec_Master_Log_Pos")
 	s.Settings, s.MemoryTables, s.Replica = m.engine.ReplaySettings(), m.engine.FilledMemoryTables(), m.sharers.Load() > 0
-	s.UnloggedSlave = s.Master != nil && !s.Replica && m.engine.Variables().Number("log_slave_updates") == 0
+	s.UnloggedSlave = s.Master != nil && !s.Replica && !s.Settings.SlaveUpdates
 	if err != nil || s.Binlog == nil {
 		return s, err
 	}

@@ -23,7 +23,8 @@ var postHeaderSizes = [...]byte{56, 13, 0, 8, 0, 18, 0, 4, 4, 4, 4, 18, 0, 0, 84
 type Format struct {
 	ServerVersion string
 	Created       uint32 // not 0 in the first file after a start of the server, which has lost its temporary tables
-	Checksum      bool   // the following events end in a CRC-32
+	Origin        Origin
+	Checksum      bool // the following events end in a CRC-32
 }
 
 // AppendFormat appends 5.5's format description.
@@ -43,8 +44,8 @@ func ClearCreated(event []byte) { clear(event[createdOffset : createdOffset+4]) 
 func ParseFormat(event []byte) (Format, error) {
 	d := decodeBody(event)
 	version := d.uint16()
-	name, _, _ := bytes.Cut(d.bytes(serverVersionSize), []byte{0})
-	f := Format{ServerVersion: string(name), Created: d.uint32()}
+	name, padding, _ := bytes.Cut(d.bytes(serverVersionSize), []byte{0})
+	f := Format{ServerVersion: string(name), Origin: parseOrigin(padding), Created: d.uint32()}
 	headerSize := d.uint8()
 	if describesChecksum(f.ServerVersion) {
 		sizes := d.bytes(len(d.rest) - 1 - checksumSize)

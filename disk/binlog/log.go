@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +20,7 @@ type LogOptions struct {
 	Files    logfiles.Options
 	Commits  disk.CommitPipeline
 	Version  string             // of the server, for format descriptions
+	Digest   string             // of the options that decide what logged statements do; at most 16 letters
 	Settings func() LogSettings // called at each use
 	Warn     func(text string)
 	// Archived keeps expired files at the start, when the archive cannot yet hold those that it lacks.
@@ -50,6 +52,7 @@ type Log struct {
 	sequencer Sequencer // nil unless replicas share the log
 
 	// Guarded by the pipeline.
+	origin       Origin // of the next file
 	placer       placer
 	batch        []*Group
 	unsynced     uint64 // groups
@@ -78,7 +81,11 @@ func OpenLog(o LogOptions) (*Log, error) {
 		if err != nil {
 			return err
 		}
-		if crashed != "" {
+		stored, _, err := o.Commits.StoredPositions()
+		if err != nil {
+			return err
+		}
+		if l.origin = (Origin{o.Digest, strings.HasPrefix(stored.File, unloggedFolder)}); crashed != "" {
 			l.seal(crashed)
 		}
 		if err = l.startFile(true, incident, store); err == nil && crashed != "" {
@@ -115,6 +122,7 @@ func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition
 		return err
 	}
 	l.full.Store(false)
+	l.origin.Unlogged = false
 	if err := store(l.files.End()); err != nil { // recovery could not tell which groups of this file are committed
 		l.failed = err
 	}

@@ -36,7 +36,7 @@ func (l *Log) FileHead(first bool) []byte {
 		created = h.Timestamp
 	}
 	h.Flags = FlagInUse
-	head := AppendFormat(nil, h, l.options.Version, created)
+	head := AppendFormat(nil, h, l.origin.appendTo(l.options.Version), created)
 	SetEnd(head, uint32(len(Magic)+len(head)))
 	return head
 }

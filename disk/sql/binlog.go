@@ -54,14 +54,14 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 		}
 		s.serverIDChanged.Store(false)
 	}
+	shared := &recorder.Server{Variables: g, Filter: o.Filter, Engine: g.Text("default_storage_engine"), RowEventBytes: o.RowEventBytes, Warn: o.Warn}
 	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: Version + "-log", Warn: o.Warn, Settings: s.binaryLogSettings,
-		Archived: o.Archived})
+		Archived: o.Archived, Digest: s.replaySettings(shared).Digest()})
 	if err != nil {
 		return err
 	}
 	s.master.Serve(log)
-	s.master.shared, s.master.showPasswords = &recorder.Server{Log: log, Variables: g, Filter: o.Filter, Engine: g.Text("default_storage_engine"),
-		RowEventBytes: o.RowEventBytes, Warn: o.Warn}, o.ShowPasswords
+	shared.Log, s.master.shared, s.master.showPasswords = log, shared, o.ShowPasswords
 	if err := log.ResolveIntents(func(in *binlog.Intent) error { return s.resolveIntent(in, o.Warn) }); err != nil {
 		s.master.shared = nil // without a stop event, the next start tries again
 		return errors.Join(err, log.Files().Close())
@@ -69,6 +69,15 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	s.master.SemiSync.Warn = o.Warn
 	s.configureSemiSync()
 	return errors.Join(s.logEmptiedMemoryTables(), g.Configure("log_bin", "ON"))
+}
+
+// OmitBinaryLog takes the place of OpenBinaryLog for a server without a log. If a later one has a log again, no restore
+// passes that point unawares.
+func (s *Server) OmitBinaryLog() error {
+	if commits := s.tables.Dir.Commits(); commits != nil {
+		return binlog.NoteUnlogged(commits)
+	}
+	return nil
 }
 
 // BinaryLog returns the binary log, or nil.

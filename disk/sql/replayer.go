@@ -1,6 +1,9 @@
 package sql
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/applier"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -33,22 +37,33 @@ type ReplaySettings struct {
 	Fulltext     *fulltext.Settings `json:"fulltext,omitempty"`
 	SystemZone   []zoneSpan         `json:"system_time_zone,omitempty"`
 	Filtered     bool               `json:"filtered,omitempty"` // binlog-do-db or binlog-ignore-db
+	SlaveUpdates bool               `json:"log_slave_updates,omitempty"`
+}
+
+// Digest identifies the settings.
+func (r ReplaySettings) Digest() string {
+	text, _ := json.Marshal(r) // cannot fail
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
 }
 
 // replayVariables are the global variables that change what DDL or an expression does.
 var replayVariables = []string{"automatic_sp_privileges", "ft_boolean_syntax", "innodb_file_format", "innodb_large_prefix", "panda_reported_version"}
 
 // ReplaySettings returns the settings under which this server's log is replayed.
-func (s *Server) ReplaySettings() ReplaySettings {
+func (s *Server) ReplaySettings() ReplaySettings { return s.replaySettings(s.master.shared) }
+
+func (s *Server) replaySettings(log *recorder.Server) ReplaySettings {
 	r := ReplaySettings{FoldsNames: s.options.FoldNames, DefaultEngine: s.variables.Text("default_storage_engine"), Complete: true,
-		Variables: map[string]string{}, SysdateIsNow: s.options.SysdateIsNow, SystemZone: describeZone(time.Local)}
+		Variables: map[string]string{}, SysdateIsNow: s.options.SysdateIsNow, SystemZone: describeZone(time.Local),
+		SlaveUpdates: s.variables.Number("log_slave_updates") != 0}
 	for _, name := range replayVariables {
 		r.Variables[name] = s.variables.Text(name)
 	}
 	if own := s.options.Fulltext.OrDefault(); !reflect.DeepEqual(own, (*fulltext.Settings)(nil).OrDefault()) {
 		r.Fulltext = &own
 	}
-	if log := s.master.shared; log != nil && log.Replicated {
+	if log != nil && log.Replicated {
 		r.DefaultEngine = "InnoDB"
 	} else if log != nil {
 		r.DefaultEngine, r.Filtered = log.Engine, len(log.Filter.Do)+len(log.Filter.Ignore) > 0
@@ -163,7 +178,7 @@ func (h *replayHost) RunQuery(q *applier.Statement) error {
 	admit := q.Admit
 	defer func() { q.Admit = admit }()
 	q.Admit = func(statement ast.Statement) (bool, error) {
-		run, err := h.examine(statement, q.Text)
+		run, err := h.examine(statement, q.Text, q.Header.Flags&binlog.FlagThreadSpecific != 0)
 		switch {
 		case err != nil:
 			return false, err
@@ -184,7 +199,10 @@ func (h *replayHost) applySettings(settings map[string]string) error {
 	h.settings = settings
 	for name, text := range settings {
 		value := stringValue(text)
-		if n, err := strconv.ParseUint(text, 10, 64); err == nil {
+		if n, err := strconv.ParseUint(text, 10, 64); name == "max_allowed_packet" { // no session can set it
+			h.variables.Limits.MaxAllowedPacket = int(min(n, math.MaxInt32))
+			continue
+		} else if err == nil {
 			value = values.OfUint(n)
 		}
 		if _, err := h.variables.Set(name, ast.ScopeSession, &value); err != nil {
@@ -195,8 +213,9 @@ func (h *replayHost) applySettings(settings map[string]string) error {
 	return h.setNumber("max_sp_recursion_depth", 0, recursionMax)
 }
 
-// examine reports whether a statement is to be run. It leaves out one that only changes unknown MEMORY tables.
-func (h *replayHost) examine(statement ast.Statement, text []byte) (run bool, err error) {
+// examine reports whether a statement is to be run. It leaves out one that only changes unknown MEMORY tables, or that
+// lacks a temporary table. ofThread is binlog.FlagThreadSpecific.
+func (h *replayHost) examine(statement ast.Statement, text []byte, ofThread bool) (run bool, err error) {
 	switch q := statement.(type) {
 	case *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData, *ast.SelectStatement, *ast.Do:
 	case *ast.CreateTable:
@@ -209,7 +228,7 @@ func (h *replayHost) examine(statement ast.Statement, text []byte) (run bool, er
 	var unknown *planner.Source
 	var changed []*planner.Source
 	_, lasts := statement.(*ast.CreateTable)
-	repeatable, err := h.tableFinder().Inspect(statement, h.schema, h.options.Settings.SysdateIsNow, func(source *planner.Source, isChanged bool) {
+	repeatable, usesThread, err := h.tableFinder().Inspect(statement, h.schema, h.options.Settings.SysdateIsNow, func(source *planner.Source, isChanged bool) {
 		temporary := h.isTemporary(source.Schema, source.Name)
 		if !temporary && h.unknown[source.Table.Path] {
 			unknown = source
@@ -222,6 +241,8 @@ func (h *replayHost) examine(statement ast.Statement, text []byte) (run bool, er
 	switch h.statements++; {
 	case err != nil:
 		return false, err
+	case ofThread && !usesThread:
+		return false, h.inexact(text, "uses a temporary table that was created before the backup, and cannot be repeated")
 	case !lasts && len(changed) == 1 && deletes && !q.MultiTable && q.Where == nil && q.Limit == nil:
 		delete(h.unknown, changed[0].Table.Path)
 	case !lasts && (unknown != nil || !repeatable):

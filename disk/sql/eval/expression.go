@@ -104,6 +104,7 @@ type Session struct {
 	OnWait                func(what string)  // called when a function starts to wait, and with "" when it resumes; may be nil
 	BooleanSyntax         func() string      // ft_boolean_syntax; nil: the default
 	Fulltext              *fulltext.Settings // nil: the defaults
+	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears it
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9; stored rows were assigned to their partitions in that way
 	FoldNames             bool               // lower_case_table_names=1
 	Killed                <-chan struct{}

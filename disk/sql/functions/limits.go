@@ -39,6 +39,7 @@ func (c *Call) fitsPacket(f *eval.Context, size int) bool {
 	if name == "cast" && c.typ.Collation == collation.Binary {
 		name = "cast_as_binary"
 	}
+	f.Session.ExceededPacket = true
 	f.Warn(errno.WarnAllowedPacketOverflowed, name, most)
 	return false
 }

@@ -61,18 +61,19 @@ func (f *TableFinder) EachTable(tree ast.Statement, reusable bool, schema string
 }
 
 // Inspect calls each for all tables that a statement can reach, without locking them. It reports whether the statement
-// stores the same values when it is repeated from a log.
-func (f *TableFinder) Inspect(tree ast.Statement, schema string, sysdateIsNow bool, each func(source *planner.Source, changed bool)) (repeatable bool, err error) {
+// stores the same values when it is repeated from a log, and whether it uses a temporary table or CONNECTION_ID().
+func (f *TableFinder) Inspect(tree ast.Statement, schema string, sysdateIsNow bool, each func(source *planner.Source, changed bool)) (repeatable, ofThread bool, err error) {
 	defer f.footprint.reset()
 	defer f.summary.reset()
 	f.summary.addStatement(tree)
 	if err := f.footprint.build(&f.summary, schema, false); err != nil {
-		return false, err
+		return false, false, err
 	}
 	for _, t := range f.footprint.tables {
 		each(t.source, t.changes != 0)
 	}
-	return f.footprint.traits&unrepeatable == 0 && (sysdateIsNow || f.footprint.traits&usesSysdate == 0), nil
+	t := f.footprint.traits
+	return t&unrepeatable == 0 && (sysdateIsNow || t&usesSysdate == 0), t&usesThread != 0, nil
 }
 
 // Changes reports whether a statement of a program's body changes a table that it calls by this name or alias.

@@ -18,6 +18,7 @@ const settingsVariable = "panda_settings"
 const (
 	usualGroupConcatMaxLen     = 1024
 	usualDivPrecisionIncrement = 4
+	largestPacket              = 1 << 30 // max_allowed_packet is listed only if a result has exceeded it
 )
 
 // unusualSettings returns the list for a statement that is logged as text.
@@ -51,7 +52,7 @@ func appendSettings(dst []byte, h binlog.Header, list []byte) []byte {
 // LoggedSettings returns the values of those variables for a statement with these user variables. engine is Server.Engine.
 func LoggedSettings(variables []binlog.UserVar, engine string) map[string]string {
 	settings := map[string]string{"group_concat_max_len": fmt.Sprint(usualGroupConcatMaxLen), "div_precision_increment": fmt.Sprint(usualDivPrecisionIncrement),
-		"default_week_format": "0", "old_passwords": "OFF", "default_storage_engine": engine}
+		"default_week_format": "0", "old_passwords": "OFF", "default_storage_engine": engine, "max_allowed_packet": fmt.Sprint(largestPacket)}
 	for _, v := range variables {
 		if v.Name != settingsVariable {
 			continue

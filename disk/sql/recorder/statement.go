@@ -169,6 +169,7 @@ func (r *Recorder) noteContext() {
 	if f.traits&usesRand != 0 {
 		u.context = binlog.AppendRand(u.context, u.header, uint64(r.session.Random.A), uint64(r.session.Random.B))
 	}
+	r.session.ExceededPacket = false
 	u.context = appendSettings(u.context, u.header, r.unusualSettings(f.traits, u.create))
 	var seen map[string]bool
 	if len(f.variables) > 0 {
@@ -436,6 +437,9 @@ func (r *Recorder) textEvents() []byte {
 		events = binlog.AppendIntVar(events, u.header, binlog.InsertID, u.insertID)
 	}
 	events = append(slices.Grow(events, len(u.context)+len(u.query.Text)), u.context...)
+	if r.session.ExceededPacket {
+		events = appendSettings(events, u.header, fmt.Appendf(nil, " max_allowed_packet=%d", r.session.Limits.MaxAllowedPacket))
+	}
 	h := u.header
 	if traits&usesThread != 0 {
 		h.Flags |= binlog.FlagThreadSpecific

@@ -45,7 +45,7 @@ var unsafeReasons = [...]errno.Code{errno.BinlogUnsafeLimit, errno.BinlogUnsafeS
 
 var functionTraits = func() map[string]traits {
 	all := map[string]traits{"rand": usesRand, "connection_id": usesThread, "last_insert_id": usesLastInsertID, "week": usesWeek, "password": usesPassword,
-		"sysdate": usesSysdate}
+		"extract": usesWeek, "sysdate": usesSysdate}
 	for _, name := range strings.Fields(`current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait release_lock row_count
 		session_user system_user user uuid uuid_short`) {
 		all[name] |= unrepeatable
@@ -436,6 +436,9 @@ func (s *summary) addCall(c *ast.Call) {
 		return
 	}
 	more := functionTraits[c.Name]
+	if c.Name == "encrypt" && len(c.Args) == 1 { // it draws a salt
+		more |= unrepeatable
+	}
 	if len(c.Args) > 0 {
 		more &^= usesRand | usesLastInsertID
 	} else {

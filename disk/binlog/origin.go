@@ -1,0 +1,46 @@
+package binlog
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+)
+
+// A format description has a fixed field for the server's version, which ends at its first zero. An Origin follows there.
+const (
+	originUnlogged = "!"
+	// unloggedFolder precedes the file of the stored position once a server has run without the log.
+	unloggedFolder = "unlogged/"
+)
+
+// An Origin tells a restore under which conditions a file was begun.
+type Origin struct {
+	Settings string // LogOptions.Digest; "": the server has not recorded it
+	Unlogged bool   // a server without a log has used the data directory since the previous file
+}
+
+func (o Origin) appendTo(version string) string {
+	if o.Settings == "" {
+		return version
+	}
+	if version += "\x00" + o.Settings; o.Unlogged {
+		version += originUnlogged
+	}
+	return version
+}
+
+func parseOrigin(padding []byte) (o Origin) {
+	o.Settings, o.Unlogged = strings.CutSuffix(string(bytes.TrimRight(padding, "\x00")), originUnlogged)
+	return o
+}
+
+// NoteUnlogged records in a data directory that has had a log that it is now used without one.
+func NoteUnlogged(commits disk.CommitPipeline) error {
+	stored, _, err := commits.StoredPositions()
+	if err != nil || stored.File == "" || strings.HasPrefix(stored.File, unloggedFolder) {
+		return err
+	}
+	stored.File = unloggedFolder + stored.File[strings.LastIndexByte(stored.File, '/')+1:]
+	return commits.Pause(func(store func(disk.LogPosition) error) error { return store(stored) })
+}
