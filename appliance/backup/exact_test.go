@@ -246,3 +246,39 @@ func TestUntilRefusesKeysWithoutALog(t *testing.T) {
 	wantRefusal(t, "the keys would be as of the backup", restore...)
 	panda(t, 0, append(restore, "--only", "tables")...)
 }
+
+func TestUntilReplaysSpreadShards(t *testing.T) {
+	n, root := newClusterHistory(t).nodes[0], t.TempDir()
+	sql := n.dialSQL()
+	must(t, sql.Each("CREATE DATABASE tenant_0; CREATE TABLE tenant_0.t (n INT); INSERT INTO tenant_0.t VALUES (1)", nil))
+	n.awaitArchived(time.Now()) // a node runs one backup at a time
+	panda(t, 0, "backup", filepath.Join(root, "backup"), "--pid", n.id, "--only", "tables")
+	must(t, sql.Each("INSERT INTO tenant_0.t VALUES (2)", nil))
+	restore := []string{"restore", filepath.Join(root, "backup"), "--until", n.nextSecond(), "--data"}
+	must(t, sql.Each("DROP TABLE tenant_0.t", nil))
+	panda(t, 0, append(restore, filepath.Join(root, "restored"))...)
+	shards, _ := filepath.Glob(filepath.Join(root, "restored/mysql-shards/*/tenant_0"))
+	if got := query(t, mysqld.StartPanda(t, filepath.Dir(shards[0])).Conn, "SELECT GROUP_CONCAT(n ORDER BY n) FROM tenant_0.t"); got != "1,2" {
+		t.Errorf("got the rows %s", got)
+	}
+	must(t, sql.Each("CREATE DATABASE tenant_1; CREATE DATABASE tenant_2; CREATE DATABASE tenant_3", nil))
+	n.awaitArchived(time.Now())
+	wantRefusal(t, "has created a shard since the backup", append(restore, filepath.Join(root, "refused"))...)
+}
+
+func TestServiceFindsOrRefusesARestoredFolder(t *testing.T) {
+	root := t.TempDir()
+	dir, state := filepath.Join(root, "backup"), filepath.Join(root, "state")
+	n := startNode(t)
+	n.dialRedis().Call("SET", "key", "7")
+	panda(t, 0, "backup", dir, "--pid", n.id)
+	t.Setenv("STATE_DIRECTORY", state)
+	panda(t, 0, "restore", dir, "--data", state)
+	if out := panda(t, 71, "serve", "--config", os.DevNull, "--persist", "log", "--listen", n.memcache); !strings.Contains(out, "move the data there") {
+		t.Errorf("the service says: %s", out)
+	}
+	panda(t, 0, "restore", dir, "--data", filepath.Join(state, "panda-data"))
+	if got := numbers(startNode(t, "--persist", "log").dialRedis().Call("GET", "key")); len(got) != 1 || got[0] != 7 {
+		t.Errorf("the service has %v", got)
+	}
+}

@@ -372,7 +372,8 @@ func TestRestoresEqualWhatClientsSaw(t *testing.T) {
 	h.run(testenv.Scale(1, 8), testenv.Scale(1, 20), func(int) {})
 }
 
-func TestRestoresEqualWhatClientsSawInACluster(t *testing.T) {
+// newClusterHistory starts three nodes that spread the databases whose names begin with tenant_.
+func newClusterHistory(t *testing.T) *history {
 	testenv.LongOnly(t)
 	h, first := newHistory(t), ""
 	for i := range 3 {
@@ -387,6 +388,11 @@ func TestRestoresEqualWhatClientsSawInACluster(t *testing.T) {
 		panda(t, 0, "cluster", "join", first, token, "--wait", "--at", n.admin)
 	}
 	panda(t, 0, "cluster", "spread", `tenant\_%`, "--shards", "4", "--at", h.nodes[0].admin)
+	return h
+}
+
+func TestRestoresEqualWhatClientsSawInACluster(t *testing.T) {
+	h := newClusterHistory(t)
 	h.run(6, 20, func(fault int) {
 		if fault%3 == 0 { // its shard is newer than the last backup
 			h.addClient(tableScript{h.random.Uint64(), fmt.Sprint("tenant_", fault)}, 40*time.Millisecond)
