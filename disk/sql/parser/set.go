@@ -12,7 +12,17 @@ func (p *parser) parseSet() ast.Statement {
 	p.Next()
 	p.Accept(lexer.Option)
 	s := &ast.SetStatement{OneShot: p.Is(lexer.OneShot)}
-	p.ParseList(func() { s.Items = append(s.Items, p.parseSetItem()) })
+	var scope ast.Scope // GLOBAL or SESSION also applies to the following names, except in a stored program
+	p.ParseList(func() {
+		keyword := scopes[p.Tok.Kind]
+		a := p.parseSetItem()
+		if keyword != ast.ScopeDefault {
+			scope = keyword
+		} else if a.Kind == ast.AssignSystem && a.Scope == ast.ScopeDefault && p.programDepth == 0 {
+			a.Scope = scope
+		}
+		s.Items = append(s.Items, a)
+	})
 	return s
 }
 
