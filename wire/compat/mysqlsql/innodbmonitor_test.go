@@ -33,7 +33,7 @@ func TestInnoDBMonitor(t *testing.T) {
 		go func() { done <- a.Each(first, nil) }()
 		var waits []string
 		for deadline := time.Now().Add(time.Minute); waits == nil && time.Now().Before(deadline); {
-			time.Sleep(150 * time.Millisecond) // MySQL renews these tables only after 0.1 s without a reader
+			s.Query("DO SLEEP(0.15)") // MySQL renews these tables only after 0.1 s without a reader
 			waits = printed(s.Query(whoBlocksWhom))
 		}
 		answers = append(answers, strings.Join(waits, "\n"))
