@@ -55,7 +55,8 @@ Items keep their flags and remaining time. What the target has already is kept, 
 
 From redis://HOST it takes all keys of a live Redis, and goes on as its replica: what changes
 there changes here, until Ctrl-C. --to is a URL then, redis://127.0.0.1:6379 unless named. With
---pause the source takes no writes from Ctrl-C on, for so long, and nothing is missed.
+--pause the source takes no writes from Ctrl-C on, for so long, and nothing is missed. From a
+file, such as dump.rdb, it loads the keys and functions of that dump.
 
 From mysql://USER@HOST it copies the databases and accounts of MySQL 5.5, 5.7 or MariaDB from
 one snapshot, and makes the target its slave, until Ctrl-C switches over. --to is
@@ -82,7 +83,7 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 				*code = o.mysql.run(ctx, c.OutOrStdout(), stderr)
 				return
 			}
-			if migration.IsURL(o.from) {
+			if migration.IsURL(o.from) || isRegularFile(o.from) {
 				*code = o.redis.run(ctx, c.OutOrStdout(), stderr)
 				return
 			}
@@ -91,7 +92,7 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 		ValidArgsFunction: noFiles,
 	}
 	f := c.Flags()
-	f.StringVar(&o.from, "from", "", "the source: host, host:port, the path of a unix socket, redis://host:port, or mysql://user@host:port")
+	f.StringVar(&o.from, "from", "", "the source: host, host:port, the path of a unix socket or of a Redis dump, redis://host:port, or mysql://user@host:port")
 	f.StringVar(&o.to, "to", defaultTarget, "the target, likewise")
 	f.BoolVar(&o.overwrite, "overwrite", false, "replace what the target has already")
 	f.IntVar(&o.connections, "connections", 4, fmt.Sprintf("connections to either side, at most %d", connectionsMax))
@@ -119,7 +120,7 @@ func (o *importOptions) check() error {
 		return o.checkMySQL()
 	case o.mysql.verify || len(o.mysql.skip) > 0 || mysqlimport.IsURL(o.to):
 		return errors.New("--verify, --skip and a MySQL target need --from mysql://USER@HOST")
-	case migration.IsURL(o.from):
+	case migration.IsURL(o.from) || isRegularFile(o.from):
 		return o.checkRedis()
 	case strings.Contains(o.from+o.to, "://"):
 		return errors.New("a URL begins with redis://, rediss:// or mysql://, and --from and --to must be of the same kind")

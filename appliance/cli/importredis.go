@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -23,6 +24,11 @@ type redisImport struct {
 
 const redisTarget = "redis://127.0.0.1:6379"
 
+func isRegularFile(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular()
+}
+
 // checkRedis reads the two URLs. Users of the files are for who does not want them in the list of processes.
 func (o *importOptions) checkRedis() error {
 	if o.to == defaultTarget {
@@ -34,6 +40,12 @@ func (o *importOptions) checkRedis() error {
 		flag, text string
 		to         *migration.Endpoint
 	}{{"from", o.from, &r.config.Source}, {"to", o.to, &r.config.Target}} {
+		if i == 0 && isRegularFile(side.text) {
+			if r.config.File, r.once = side.text, true; r.pause > 0 {
+				return errors.New("--pause needs a running source")
+			}
+			continue
+		}
 		e, err := migration.ParseEndpoint(side.text)
 		if err != nil {
 			return fmt.Errorf("--%s: %w", side.flag, err)

@@ -8,6 +8,8 @@
 //	source ─ Source ─ spool (dump) ───── rdb.Reader ─ RESTORE ─┐
 //	                └ spool (commands) ─ resp.Request ─────────┴ Target
 //
+// With Config.File it only loads a dump file.
+//
 // # Types
 //
 //   - Config describes a migration, Run performs it, and Progress reports how far it is.

@@ -19,6 +19,7 @@ import (
 // Config is what is wanted.
 type Config struct {
 	Source, Target Endpoint
+	File           string        // a dump that is loaded in place of Source
 	Overwrite      bool          // the target may have keys: those of the same name are replaced
 	Replace        bool          // all that the target has is removed when the source's dump comes
 	Port           int           // where the target's clients find it, for the source to tell; 0: nobody asks
@@ -47,6 +48,9 @@ type Progress struct {
 
 // Run takes the source's data over and follows it until ctx ends, which is no error.
 func Run(ctx context.Context, c Config, p *Progress) error {
+	if c.File != "" {
+		return runFile(ctx, c, p)
+	}
 	s := &source{endpoint: c.Source, port: c.Port, linked: &p.Linked, asked: make(chan struct{}, 1), syncLog: c.SyncLog}
 	for _, spool := range []**spool{&s.dump, &s.commands} {
 		var err error
@@ -169,10 +173,16 @@ func (m *migration) restore() error {
 			return err
 		}
 	}
-	r, err := rdb.NewReader(m.source.dump, func(read int64) {
+	return m.load(m.source.dump, func(read int64) {
 		p.Bytes.Store(read)
 		p.Total.Store(m.source.total.Load())
 	})
+}
+
+// load sends the functions and keys of a dump to the target.
+func (m *migration) load(dump io.Reader, progress func(read int64)) error {
+	p := m.progress
+	r, err := rdb.NewReader(dump, progress)
 	if err != nil {
 		return err
 	}
