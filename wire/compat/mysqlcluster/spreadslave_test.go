@@ -284,6 +284,21 @@ func TestImportFillsSpreadDatabases(t *testing.T) {
 	runPanda(t, n, append(arguments, "--verify")...)
 }
 
+// A cluster would roll back a logged statement whose rows the source keeps in MyISAM.
+func TestImportNamesChangedEngines(t *testing.T) {
+	c := Start(t, Options{})
+	master, n := startMaster(t, c), c.Nodes[0]
+	serverText(t, master, "CREATE TABLE own.visits (n INT) ENGINE=MyISAM")
+	arguments := []string{"import", "--from", fmt.Sprintf("mysql://root@%s:%d/own", c.IP(masterHost), Port), "--to", "mysql://root@" + n.Address(Port)}
+	out, err := c.Command(n.Number, n.Binary, arguments...).CombinedOutput()
+	if err == nil || !bytes.Contains(out, []byte("binlog_format")) || !bytes.Contains(out, []byte("visits")) {
+		t.Fatalf("following a source that logs statements: %v: %s", err, out)
+	}
+	if out, err := c.Command(n.Number, n.Binary, append(arguments, "--once")...).CombinedOutput(); err != nil || !bytes.Contains(out, []byte("(MyISAM to InnoDB)")) {
+		t.Errorf("with --once: %v: %s", err, out)
+	}
+}
+
 // TestSlaveCatchesUpAcrossShards compares the times for one backlog, without and with spread databases.
 func TestSlaveCatchesUpAcrossShards(t *testing.T) {
 	c := Start(t, Options{})
