@@ -51,6 +51,19 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full"
           description: "Free space on the data directory's disk, or enlarge it."
+      - alert: PandaMySQLDiskFull
+        expr: panda_mysql_disk_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "MySQL's disk on {{ $labels.instance }} is full, and writes that need space fail"
+          description: "Free space on the disk of MySQL's data directory, for example with PURGE BINARY LOGS."
+      - alert: PandaMySQLDiskLow
+        expr: panda_mysql_disk_low == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "MySQL's disk on {{ $labels.instance }} is nearly full"
+          description: "Free space on the disk of MySQL's data directory, or enlarge it."
       - alert: PandaLogBehind
         expr: panda_persist_undurable_seconds > 10 and on (instance) panda_persist_info{fsync=~"always|everysec"}
         for: 2m

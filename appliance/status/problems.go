@@ -116,6 +116,12 @@ func (p *Report) mysqlProblems() {
 	if m == nil {
 		return
 	}
+	const freeSpace = "Free space on the disk of MySQL's data directory, for example with PURGE BINARY LOGS, or enlarge it."
+	if m.DiskFull {
+		p.problem("mysql_disk", critical, freeSpace, "MySQL's disk is full, and writes that need space fail")
+	} else if m.DiskLow {
+		p.problem("mysql_disk", warning, freeSpace, "MySQL's disk has only %s free", console.Bytes(float64(m.DiskFree)))
+	}
 	if m.LockWaits >= lockWaitsHigh {
 		p.problem("mysql_locks", warning, "The console's Locks page shows who blocks whom.", "%d MySQL connections wait for row locks", m.LockWaits)
 	}
