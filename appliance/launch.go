@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/slab"
 )
@@ -28,7 +29,7 @@ const (
 
 // ownVariables are meant for this process alone: whoever it starts gets its own.
 var ownVariables = []string{
-	envParent, envSockets, envMemory, envItems, envAgain,
+	envParent, envSockets, envMemory, envItems, envAgain, config.CarriedVariable,
 	"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES",
 }
 
@@ -74,6 +75,7 @@ func readLaunch(startDir string) (*launch, error) {
 		return nil, err
 	}
 	l.items = os.Getenv(envItems)
+	config.ReadCarried() // before the variable is removed
 	if l.sockets, err = readInheritance(os.Getenv, os.Getpid()); err != nil {
 		return nil, err
 	}
@@ -121,6 +123,7 @@ type childOptions struct {
 	sockets []*givenSocket // to be inherited
 	memory  *slab.Handover // likewise; nil: none
 	items   string         // envItems
+	carried string         // config.CarriedVariable
 	session bool           // in a session of its own
 }
 
@@ -144,7 +147,7 @@ func (l *launch) start(o childOptions) (*child, error) {
 		env = append(env, describedMemory(len(files), len(files)+1))
 		files = append(files, o.memory.Arena.Fd(), o.memory.Metadata.Fd())
 	}
-	attributes := syscall.ProcAttr{Dir: l.dir, Env: append(append(env, envItems+"="+o.items), l.managed()...), Files: files}
+	attributes := syscall.ProcAttr{Dir: l.dir, Env: append(append(env, envItems+"="+o.items, config.CarriedVariable+"="+o.carried), l.managed()...), Files: files}
 	if o.session {
 		attributes.Sys = &syscall.SysProcAttr{Setsid: true}
 	}

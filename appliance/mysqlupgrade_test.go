@@ -70,6 +70,49 @@ func TestUpgradeWithMySQL(t *testing.T) {
 	}
 }
 
+// Two upgrades in a row keep what clients have changed, and still read the files for everything else.
+func TestUpgradeKeepsRuntimeChanges(t *testing.T) {
+	needUpgrades(t)
+	folder, mysql, redis, master := t.TempDir(), ports.Address(t), ports.Address(t), ports.Free(t)
+	file := filepath.Join(folder, "redis.conf")
+	configure := func(text string) {
+		if err := os.WriteFile(file, []byte("user old on nopass +ping\n"+text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ask := func(statements string) string {
+		_, printed := runProgram(t, exec.Command(program(t, "panda"), "sql", mysql, "--format", "csv", "-e", statements))
+		return strings.Join(strings.Fields(printed), " ")
+	}
+	askRedis := func(commands string) string {
+		conn, err := net.Dial("tcp", redis)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		conn.SetDeadline(time.Now().Add(time.Minute))
+		io.WriteString(conn, strings.ReplaceAll(commands, "; ", "\r\n")+"\r\nQUIT\r\n")
+		replies, _ := io.ReadAll(conn)
+		return strings.Join(strings.Fields(string(replies)), " ")
+	}
+	configure("timeout 100\n")
+	r, _, _ := startNodeProcess(t, "--mysql-datadir", filepath.Join(folder, "mysql"), "--mysql-listen", mysql, "--redis-listen", redis, "--set", "redis.config="+file)
+	ask("SET GLOBAL read_only = 1, character_set_server = utf8mb4, sql_mode = 'STRICT_ALL_TABLES'")
+	askRedis("CONFIG SET timeout 200; ACL SETUSER new on nopass +ping; ACL DELUSER old; REPLICAOF 127.0.0.1 " + master)
+	configure("timeout 100\nslowlog-max-len 7\n")
+	next := upgradeTo(t, upgradeTo(t, r.Process.Pid))
+	defer endProcess(t, next)
+	if got := ask("SELECT CONCAT_WS(' ', @@read_only, @@collation_server, @@sql_mode) v"); got != "v 1 utf8mb4_general_ci STRICT_ALL_TABLES" {
+		t.Error(got)
+	}
+	got := askRedis("ROLE; CONFIG GET timeout; CONFIG GET slowlog-max-len; ACL USERS")
+	for _, want := range []string{"slave $9 127.0.0.1 :" + master, "timeout $3 200", "slowlog-max-len $1 7", "*2 $7 default $3 new"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in %s", want, got)
+		}
+	}
+}
+
 // greetUntil connects again and again, and waits for MySQL's greeting.
 func greetUntil(done <-chan struct{}, address string) error {
 	for pause := time.Tick(5 * time.Millisecond); ; {

@@ -42,17 +42,21 @@ type redisPart struct {
 	saved   bool    // see saveBeforeShutdown
 	bound   int     // how many of the node's addresses are Redis's, the last ones
 
+	configuredUsers map[string]string // see redis.Server.CarryUsers
+
 	bypass        atomic.Bool // sharing the keys would get around a login
 	sharingLogged atomic.Bool // logSharing has run
 
-	addresses               []string   // of its listeners
-	plainAddrs, secureAddrs []net.Addr // the same, by their use of TLS
+	listening               chan struct{} // closed when the addresses are known
+	addresses               []string      // of its listeners
+	plainAddrs, secureAddrs []net.Addr    // the same, by their use of TLS
 	functionSync            functionSync
 }
 
 // open creates the Redis server, if the configuration asks for one.
 func (p *redisPart) open() error {
 	c := p.config
+	p.listening = make(chan struct{})
 	if len(c.Redis.Listeners) == 0 && !c.AsRedis {
 		p.chooseSharing()
 		return nil
@@ -72,6 +76,7 @@ func (p *redisPart) open() error {
 				return fmt.Errorf("redis.config: %w", err)
 			}
 		}
+		c.Redis.Settings.Carry(config.ReadCarried().Redis)
 	}
 	if err := p.openTLS(); err != nil {
 		return err
@@ -112,6 +117,9 @@ func (p *redisPart) open() error {
 		KeepLibraryVersions: p.keepLibraryVersions,
 	})
 	if err != nil {
+		return err
+	}
+	if p.configuredUsers, err = p.server.CarryUsers(config.ReadCarried().RedisUsers); err != nil {
 		return err
 	}
 	p.warnOfConfigFile()
@@ -158,6 +166,7 @@ func (p *redisPart) newFollower() *migration.Follower {
 			LocalIP:    net.ParseIP(text("bind-source-addr")), AnnouncedIP: text("replica-announce-ip"), AnnouncedPort: int(c.Settings.Int("replica-announce-port"))}
 	}
 	f.Target = func() (e migration.Endpoint, err error) {
+		<-p.listening // replicaof in the configuration starts the follower earlier
 		if p.node.member != nil && p.node.member.State().OneOwner {
 			return e, errOneOwner
 		}
@@ -262,6 +271,7 @@ func (p *redisPart) listen(ctx context.Context) error {
 			p.addresses = append(p.addresses, addr.String())
 		}
 		p.applyKeepAlive()
+		close(p.listening)
 	}()
 	c := p.config
 	if u := c.Redis.Unix; u != nil {

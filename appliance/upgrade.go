@@ -88,6 +88,7 @@ type succession struct {
 	request upgradeRequest
 	child   *child
 	lines   chan string
+	carried string         // what clients had changed when the successor was started
 	left    bool           // this node has ended
 	memory  *slab.Handover // offered to the successor; nil: nothing
 	spare   []*givenSocket // duplicates of the listeners, with which it can start anew
@@ -134,8 +135,9 @@ func (s *succession) run() (os.Signal, error) {
 	if s.request.reply == nil || s.request.WithoutItems || s.node.store == nil || s.node.store.Stats().Items == 0 { // as in checkLoss
 		items = config.AnyItems
 	}
+	s.carried = s.node.describeRuntimeChanges()
 	keepPollersFromChildren()
-	s.child, err = s.launch.start(childOptions{program: program, purpose: forUpgrade, sockets: s.node.handover(), memory: s.memory, items: items})
+	s.child, err = s.launch.start(childOptions{program: program, purpose: forUpgrade, sockets: s.node.handover(), memory: s.memory, items: items, carried: s.carried})
 	if err != nil {
 		return nil, err
 	}
@@ -179,6 +181,9 @@ func (c *child) say(word string) { c.conn.WriteString(word + "\n") }
 // hear does what the successor wants. It reports whether that one serves.
 func (s *succession) hear(line string) (served bool, err error) {
 	word, text, _ := strings.Cut(line, " ")
+	if (word == sayMemory || word == sayReady) && !s.left && s.node.describeRuntimeChanges() != s.carried {
+		return false, s.giveUp(errChangedMeanwhile)
+	}
 	switch word {
 	case sayMemory:
 		if text == sayItems {
@@ -307,12 +312,12 @@ func (s *succession) giveUp(why error) error {
 	s.log.Error("upgrade failed after the memory was saved: this process starts anew", "error", why)
 	s.keepAll()
 	s.request.tell(upgradeReply{Error: why.Error() + "; the old one starts anew"})
-	return s.launch.again(s.spare, s.memory, s.waiting)
+	return s.launch.again(s.spare, s.memory, s.waiting, s.carried)
 }
 
 // again runs the program that runs in this process once more, which obeys a
 // signal, if there is one, as soon as it serves. It returns only when that fails.
-func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting syscall.Signal) error {
+func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting syscall.Signal, carried string) error {
 	var list []string
 	for _, g := range sockets {
 		if _, err := unix.FcntlInt(uintptr(g.fd), unix.F_SETFD, 0); err != nil {
@@ -320,7 +325,7 @@ func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting sy
 		}
 		list = append(list, g.described(g.fd))
 	}
-	env := append(append(l.env, l.managed()...), envSockets+"="+strings.Join(list, ","), envAgain+"="+strconv.Itoa(int(waiting)))
+	env := append(append(l.env, l.managed()...), envSockets+"="+strings.Join(list, ","), envAgain+"="+strconv.Itoa(int(waiting)), config.CarriedVariable+"="+carried)
 	if memory != nil {
 		fds := [...]uintptr{memory.Arena.Fd(), memory.Metadata.Fd()}
 		for _, fd := range fds {

@@ -25,6 +25,8 @@ An option that is not supported is named in the log or refused: docs/options.md.
   --bind-address=ADDRESS   listen there only        --port=N          3306
   --socket=FILE            /tmp/mysql.sock          --skip-networking socket only
   --skip-grant-tables      everybody may do all     --user=NAME       run as that user
+  --panda-trial            run on a copy of a data directory, beside the original
+  --verbose --help         list the variables after reading the options
 `
 
 // mysqlServer stands in for mysqld.
@@ -35,6 +37,13 @@ func mysqlServer(_ string, args []string, stdout, stderr io.Writer) int {
 		return finish(exit, stdout, stderr)
 	case c.Defaults != nil:
 		fmt.Fprintf(stdout, "mysqld would have been started with the following arguments:\n%s \n", strings.Join(c.Defaults, " "))
+		return config.ExitOK
+	case c.HelpWanted && c.Verbose && !c.Version:
+		table, err := c.VariableTable()
+		if err != nil {
+			return finish(&config.Exit{Code: config.ExitFailure, Stderr: "panda mysqld: " + err.Error() + "\n"}, stdout, stderr)
+		}
+		io.WriteString(stdout, mysqldHelp+table)
 		return config.ExitOK
 	case c.HelpWanted:
 		io.WriteString(stdout, mysqldHelp)

@@ -110,6 +110,7 @@ func RedisServer(args []string, stdin io.Reader) (Config, *Exit) {
 	if exit := readRedis(set, args, stdin); exit != nil {
 		return Config{}, exit
 	}
+	set.Carry(ReadCarried().Redis)
 	if err := errors.Join(RefuseRedis(set), CheckRedisTLS(set)); err != nil {
 		return Config{}, &Exit{Code: ExitFailure, Stderr: "redis-server: " + err.Error() + "\n"}
 	}

@@ -34,6 +34,7 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 	if err := c.applyReplicationSettings(m); err != nil {
 		return nil, err
 	}
+	c.carry(config.ReadCarried().MySQL)
 	if err := c.root.read(m); err != nil {
 		return nil, err
 	}

@@ -24,7 +24,8 @@ type Config struct {
 	LogFile    string // "": standard error
 	User       string
 	InitFile   string
-	OpenToAll  bool // --skip-grant-tables
+	OpenToAll  bool     // --skip-grant-tables
+	carried    []string // see carry
 	NoNetwork  bool
 	Resolves   bool // names of clients are looked up
 	CoreFile   bool
@@ -34,6 +35,7 @@ type Config struct {
 	Variables  []optionfile.Option // system variables, by their names
 	Warnings   []string
 	HelpWanted bool
+	Verbose    bool // with HelpWanted: the options are checked, and VariableTable is printed
 	Version    bool
 	Defaults   []string // --print-defaults: all options as they are written, which do nothing else
 
@@ -78,6 +80,9 @@ func Read(args []string) (*Config, *config.Exit) {
 	if err == nil && len(rest) > 0 {
 		err = fmt.Errorf("Too many arguments (first extra is '%s').", rest[0]) //lint:ignore ST1005 mysqld's sentence
 	}
+	if err == nil && slices.ContainsFunc(given, func(o optionfile.Option) bool { return o.Name == trialOption }) {
+		given, err = forTrial(given)
+	}
 	hint := ""
 	for i := 0; i < len(given) && err == nil; i++ {
 		if err = c.take(given[i]); err != nil && given[i].Where != optionfile.CommandLine {
@@ -93,14 +98,16 @@ func Read(args []string) (*Config, *config.Exit) {
 	return c, nil
 }
 
-// askedForText looks for --help and --version on the command line. They work whatever the option files hold.
+// askedForText looks for --help and --version on the command line. They work whatever the option files hold, unless
+// --verbose asks for their values.
 func (c *Config) askedForText(args []string) bool {
 	given, _, _ := optionfile.Read(append([]string{"--no-defaults"}, slices.DeleteFunc(slices.Clone(args), optionfile.ChoosesFiles)...), groups)
 	for _, o := range given {
 		c.HelpWanted = c.HelpWanted || o.Name == "help"
 		c.Version = c.Version || o.Name == "version"
+		c.Verbose = c.Verbose || o.Name == "verbose"
 	}
-	return c.HelpWanted || c.Version
+	return c.HelpWanted && !c.Verbose || c.Version
 }
 
 // take gives one option its effect.

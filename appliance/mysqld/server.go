@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"strconv"
@@ -27,7 +28,9 @@ type Server struct {
 	engine *Engine
 	slave  *slave.Slave // nil if InnoDB cannot be written
 
+	logLock    io.Closer // see lockForeignLog
 	monitor    monitor
+	changes    runtimeChanges
 	binlogBase string        // the binary log's path without its number, if there is one
 	sharers    atomic.Uint64 // replicas that share the process's descriptors; 0: it is no replica
 	closed     atomic.Bool
@@ -52,6 +55,9 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 			err = errors.Join(err, m.Close())
 		}
 	}()
+	if m.logLock, err = c.lockForeignLog(c.binaryLogFiles()); err != nil {
+		return m, err
+	}
 	c.warnOfRemovedLog()
 	directory := c.directoryOptions()
 	directory.Failed = exitOnFailure(log)
@@ -68,6 +74,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if err := m.openLogs(c.DataDir); err != nil {
 		return m, err
 	}
+	m.trackChanges(c.carried)
 	if err := m.openSlave(c, log); err != nil {
 		return m, err
 	}
@@ -89,7 +96,8 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if port := portOf(m.addrs); port != 0 {
 		err = v.Configure("port", strconv.Itoa(port))
 	}
-	if err = errors.Join(err, v.Configure("socket", m.socket)); err == nil && m.slave != nil {
+	err = errors.Join(err, v.Configure("socket", m.socket))
+	if m.changes.started.Store(true); err == nil && m.slave != nil {
 		m.slave.AutoStart()
 	}
 	return m, err
@@ -209,6 +217,9 @@ func (m *Server) Close() (err error) {
 	}
 	if m.dir != nil {
 		err = errors.Join(err, m.dir.Close())
+	}
+	if m.logLock != nil {
+		m.logLock.Close()
 	}
 	return err
 }

@@ -74,6 +74,15 @@ func (g *Global) InheritServerCollation() {
 // IsSet reports whether an option or SET GLOBAL has set a variable. The variable must exist.
 func (g *Global) IsSet(name string) bool { return g.isSet[aliasTargets[indexes[name]]].Load() }
 
+// IsBoolean reports whether the variable is a switch.
+func IsBoolean(name string) bool {
+	i, known := indexes[name]
+	if known {
+		_, known = sysVars[i].kind.(boolKind)
+	}
+	return known
+}
+
 func (r *sysVar) parseOption(option string) (setting, error) {
 	v := values.OfString([]byte(option))
 	switch r.kind.(type) {

@@ -69,6 +69,8 @@ type Set struct {
 	given   []bool   // by a file, the command line, or CONFIG SET
 	version atomic.Uint64
 
+	configured []string // the values before Carry
+
 	File       string      // that was read, and is written by Rewrite; "": none
 	Directives []Directive // of the file and the command line, in order
 	SkippedDir bool        // a file names dir, and Beside has it passed over
@@ -127,6 +129,9 @@ func (s *Set) On(name string) bool { return s.Text(name) == "yes" }
 func (s *Set) Put(name, value string) {
 	s.mu.Lock()
 	s.values[byName[name]] = value
+	if s.configured != nil && name != "replicaof" { // no client has asked for it
+		s.configured[byName[name]] = value
+	}
 	s.mu.Unlock()
 	s.version.Add(1)
 }

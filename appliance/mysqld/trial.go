@@ -1,0 +1,86 @@
+package mysqld
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/appliance/optionfile"
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+	"github.com/pandabeardb/panda/disk/dio"
+)
+
+// trialOption runs a copy of a data directory beside the original, whose my.cnf it also reads.
+const trialOption = "panda_trial"
+
+// ownedByOriginal are the options of a file that name the original's files or ports, or its part in replication.
+var ownedByOriginal = strings.Fields(`datadir innodb_data_home_dir innodb_log_group_home_dir port socket bind_address pid_file log_error init_file
+	log general_log_file log_slow_queries slow_query_log_file log_bin log_bin_index log_slave_updates
+	relay_log relay_log_index relay_log_info_file master_info_file event_scheduler`)
+
+// forTrial returns the options of a trial: without those of the original, and with defaults inside the copy. The command
+// line can still override each of them.
+func forTrial(given []optionfile.Option) ([]optionfile.Option, error) {
+	var dir string
+	given = slices.DeleteFunc(slices.Clone(given), func(o optionfile.Option) bool {
+		name, _, _ := resolve(strings.TrimPrefix(o.Name, "loose_"))
+		if name == "datadir" && o.Where == optionfile.CommandLine {
+			dir = o.Value
+		}
+		return o.Name == trialOption || o.Where != optionfile.CommandLine && slices.Contains(ownedByOriginal, name)
+	})
+	if dir == "" {
+		return nil, errors.New("--panda-trial needs the copy as --datadir on the command line")
+	}
+	dir, err := filepath.Abs(dir)
+	if err == nil {
+		err = checkSelfContained(dir)
+	}
+	var defaults []optionfile.Option
+	for _, d := range [][2]string{{"port", "3307"}, {"bind_address", "127.0.0.1"}, {"socket", filepath.Join(dir, "panda-trial.sock")}, {"event_scheduler", "OFF"},
+		{"master_info_file", "trial-master.info"}, {"relay_log_info_file", "trial-relay-log.info"}, {"relay_log", "trial-relay-bin"}} {
+		defaults = append(defaults, optionfile.Option{Name: d[0], Value: d[1], Given: true, Where: optionfile.CommandLine})
+	}
+	return append(defaults, given...), err
+}
+
+// checkSelfContained refuses a copy whose symbolic links still lead to the original's databases or tables.
+func checkSelfContained(dir string) error {
+	root, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return err
+	}
+	return filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.Type()&fs.ModeSymlink == 0 {
+			return nil // the server reports what it cannot read
+		}
+		if target, err := filepath.EvalSymlinks(name); err == nil && !strings.HasPrefix(target, root+string(os.PathSeparator)) {
+			return fmt.Errorf("--panda-trial: %s leads to %s, outside the copy; copy with cp -aL", name, target)
+		}
+		return nil
+	})
+}
+
+// lockForeignLog locks a binary log outside the data directory, which a copy of that directory would otherwise write too.
+// The result is nil for a log inside it.
+func (c *Config) lockForeignLog(files logfiles.Options) (io.Closer, error) {
+	dir := path.Dir(files.Index)
+	folder, err := files.Folder(dir)
+	if !c.binlog.enabled || err != nil || c.isDataDir(dir) { // opening the log reports a missing folder
+		return nil, nil
+	}
+	lock, err := folder.Lock("panda-" + path.Base(files.Index) + ".lock")
+	if errors.Is(err, dio.ErrInUse) {
+		return nil, fmt.Errorf("another server writes the binary log %s; run a copy of its data directory with --panda-trial", files.Base)
+	}
+	if err != nil { // such as a full disk, which must not stop the start
+		return nil, nil
+	}
+	return lock, nil
+}

@@ -1,0 +1,33 @@
+package mysqld
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/variables"
+)
+
+// VariableTable returns what --verbose adds to --help: the values after reading the options, in the form that scripts
+// know from mysqld.
+func (c *Config) VariableTable() (string, error) {
+	g := variables.NewGlobal(nil)
+	if err := c.configure(g); err != nil {
+		return "", err
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "\nVariables (--variable-name=value)\n%-49s Value (after reading options)\n%s %s\n", "and boolean options {FALSE|TRUE}", strings.Repeat("-", 49), strings.Repeat("-", 29))
+	own := map[string]string{"socket": c.Socket, "port": fmt.Sprint(c.Port)}
+	g.NewSession(0).Each(ast.ScopeGlobal, func(name, value string) {
+		if text, is := own[name]; is {
+			value = text
+		} else if variables.IsBoolean(name) {
+			value = map[string]string{"ON": "TRUE", "OFF": "FALSE"}[value]
+		}
+		if variables.IsOption(name) {
+			fmt.Fprintf(&b, "%-49s %s\n", dashed(name)[2:], value)
+		}
+	})
+	b.WriteString("\n")
+	return b.String(), nil
+}
