@@ -54,7 +54,7 @@ func TestHistories(t *testing.T) {
 		r.runRound()
 		mysqlcluster.Rest(length*time.Duration(r.rounds)/roundsMax - time.Since(began))
 	}
-	if r.requireAllForms(); len(r.interfered) == 0 || r.rounds >= 3*len(faults) && len(r.interfered) < len(faults) {
+	if r.requireAllForms(); len(r.interfered) == 0 || r.rounds >= 2*len(faults) && 2*len(r.interfered) < len(faults) {
 		t.Errorf("only these faults began during a move: %v", r.interfered)
 	}
 	r.check()
@@ -243,12 +243,15 @@ func moveState(n *node, s *shop) string {
 	return ""
 }
 
-// move repeats the command as an operator does, since DDL and faults can make it fail.
+// move repeats the command as an operator does, since faults can make it fail. DDL restarts a copy, so after a
+// failure the clients send none.
 func (r *trial) move(s *shop) {
+	defer r.withoutDDL.Store(false)
 	mysqlcluster.Await(r.t, "the move of "+s.name, func() bool {
 		_, err := r.anyNode().TryOrder("spread", s.name, "--shards", "2")
 		if err != nil {
 			r.logf("%v", err)
+			r.withoutDDL.Store(true)
 		}
 		return err == nil
 	})

@@ -38,6 +38,7 @@ type load struct {
 	writing sync.RWMutex // clients hold it for each transaction
 
 	hurryUntil atomic.Int64 // in nanoseconds; clients do not think until then, so that a fault meets commits too
+	withoutDDL atomic.Bool
 	avoided    atomic.Int64 // the number of a node that has a fault; without a load balancer all clients would soon wait for it
 
 	mu       sync.Mutex
@@ -119,7 +120,7 @@ func (l *load) choose(random *rand.Rand) (s *shop, rare *form) {
 	if len(l.shops) == 1 || random.IntN(20) == 0 { // it gets few, since every round reads it
 		return l.shops[0], nil
 	}
-	if time.Since(l.lastRare) > rareInterval {
+	if time.Since(l.lastRare) > rareInterval && !l.withoutDDL.Load() {
 		l.lastRare, rare = time.Now(), slices.MinFunc(rareForms, func(a, b *form) int { return l.forms[a.name] - l.forms[b.name] })
 	}
 	return l.shops[1+random.IntN(len(l.shops)-1)], rare
