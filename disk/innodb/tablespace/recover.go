@@ -21,6 +21,7 @@ type recovery struct {
 	system      *Files
 	spaces      map[uint32]*Files // by space ID
 	names       map[uint32]string // .ibd file names, by space ID
+	scanned     bool              // spaces has all .ibd files, of which there may be none
 	doublewrite uint32
 	pages       map[filePlace]*recoveredPage
 	skipped     []uint32 // the spaces that have records and no file
@@ -204,9 +205,10 @@ func isStrayFolder(name string) bool { return name == "lost+found" || strings.Ha
 
 // space returns the files of a tablespace, or nil if it does not exist.
 func (r *recovery) space(id uint32) (*Files, error) {
-	if files, known := r.spaces[id]; known || len(r.spaces) > 1 {
+	if files, known := r.spaces[id]; known || r.scanned {
 		return files, nil
 	}
+	r.scanned = true
 	folders, err := r.folder.List(".")
 	if err != nil {
 		return nil, err
