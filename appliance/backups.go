@@ -105,7 +105,11 @@ func (n *Node) listenBackups() {
 	parts := backup.Parts{Keys: n.config.Persist.On(), Tables: n.mysql != nil}
 	if a := n.config.Archive; a.Folder != "" && (parts.Keys || parts.Tables) {
 		n.log.Info("[archive] keeping an archive", "folder", a.Folder, "keys", parts.Keys, "tables", parts.Tables)
-		n.backups.archiver.Store(backup.StartArchiver(s, backup.ArchiveOptions{Dir: a.Folder, Parts: parts, BackupEvery: a.BackupEvery, Keep: a.Keep}))
+		data := n.config.Persist.Folder
+		if !parts.Keys && n.config.MySQL.DataDir != "" && filepath.Dir(n.config.MySQL.DataDir) != data {
+			data = n.config.MySQL.DataDir
+		}
+		n.backups.archiver.Store(backup.StartArchiver(s, backup.ArchiveOptions{Dir: a.Folder, DataDir: data, Parts: parts, BackupEvery: a.BackupEvery, Keep: a.Keep}))
 	}
 }
 

@@ -11,10 +11,15 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/durable"
 )
 
 // An Archive is a directory that an Archiver writes or has written.
-type Archive struct{ Dir string }
+type Archive struct {
+	Dir  string
+	text string // of its file ARCHIVE
+}
 
 // OpenArchive returns an error that wraps fs.ErrNotExist if a directory is no archive.
 func OpenArchive(dir string) (*Archive, error) {
@@ -23,10 +28,11 @@ func OpenArchive(dir string) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	if string(text) != archiveText {
-		return nil, fmt.Errorf("%s is damaged, or a later panda has written it; this one expects %q", name, archiveText)
+	var id string
+	if fmt.Sscanf(string(text), archiveText, &id); string(text) != fmt.Sprintf(archiveText, id) {
+		return nil, fmt.Errorf("%s is damaged, or a later panda has written it", name)
 	}
-	return &Archive{dir}, nil
+	return &Archive{dir, string(text)}, nil
 }
 
 // A Period is a span of time to which a part of an archive can be restored, including both ends.
@@ -88,7 +94,7 @@ func (l *listing) periods(part string) (list []Period) {
 // archive does not have the part.
 func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uint16, time.Time, error) {
 	l, err := listSeries(a.Dir, part)
-	if _, missing := os.Stat(filepath.Join(a.Dir, part)); err != nil || missing != nil {
+	if err != nil || exists(filepath.Join(a.Dir, part, offName)) {
 		return nil, t, err
 	}
 	periods := l.periods(part)
@@ -143,7 +149,13 @@ func (a *Archive) Restore(ctx context.Context, to Destination, p *Progress) (_ R
 				err = r.restoreSeries(s)
 			}
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		if to.TablesOnTop {
+			return durable.WriteFile(filepath.Join(r.staging, tablesDir, OwnerFile), []byte(a.text), fileMode)
+		}
+		return durable.WriteFile(filepath.Join(r.staging, OwnerFile), []byte(a.text), fileMode)
 	})
 	return r.Restored, err
 }

@@ -108,8 +108,24 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 		must(t, os.WriteFile(name, damaged, 0o600))
 		wantRefusal(t, name+" is damaged", restore...)
 		wantRefusal(t, name+" is damaged", "backup", "--verify", at("archive"))
+		must(t, os.Remove(name))
+		panda(t, 1, restore...)
+		panda(t, 1, "backup", "--verify", at("archive"))
 		must(t, os.WriteFile(name, intact, 0o600))
 	}
+
+	awaitFailure := func(n *node, text string) {
+		await(t, text, func() bool { return strings.Contains(n.get("/status"), text) })
+	}
+	other := startNode(t, "--data", at("other"), "--archive", at("archive"))
+	awaitFailure(other, "is the archive of other data")
+	other.kill()
+	restored.kill()
+	must(t, os.Rename(at("archive"), at("unmounted")))
+	restored = startNode(t, "--data", at("restored"), "--archive", at("archive"))
+	awaitFailure(restored, "mount its disk")
+	must(t, os.Rename(at("unmounted"), at("archive")))
+	restored.awaitArchived(time.Now())
 }
 
 func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {

@@ -68,6 +68,9 @@ type changesWriter struct {
 
 func (w *changesWriter) add(kind byte, payload []byte) (err error) {
 	if w.file == nil {
+		if err := markUnfinished(w.dir); err != nil {
+			return err
+		}
 		if err := durable.MkdirAll(w.dir, dirMode); err != nil {
 			return err
 		}
@@ -107,7 +110,7 @@ func (w *changesWriter) close() (err error) {
 		err = w.file.Close()
 	}
 	if w.committed == 0 {
-		os.RemoveAll(w.dir) // otherwise the next start does
+		removeUnfinished(w.dir) // otherwise the next start does
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -26,14 +27,19 @@ const (
 	// finishWaitMax is how long a job may take for its last entry.
 	finishWaitMax = 2 * time.Second
 	// behindMax is how long a job may be without progress before that counts as a failure.
-	behindMax    = time.Minute
-	pruneEvery   = 10 * time.Minute
-	remindsEvery = 10 * time.Minute
+	behindMax  = time.Minute
+	pruneEvery = 10 * time.Minute
+	// lockWaitMax lets the previous process of an upgrade end. A node that has waited longer never takes the archive over.
+	lockWaitMax = 15 * time.Second
+	// scheduledPauseMax bounds the growing pause between attempts at a scheduled copy, each of which may fill the disk.
+	scheduledPauseMax = 30 * time.Minute
+	remindsEvery      = 10 * time.Minute
 )
 
 // ArchiveOptions configure an Archiver.
 type ArchiveOptions struct {
 	Dir         string
+	DataDir     string // holds OwnerFile
 	Parts       Parts
 	BackupEvery time.Duration
 	Keep        time.Duration
@@ -53,7 +59,8 @@ type Archiver struct {
 	ArchiveOptions
 	service *Service
 	dial    Dialer
-	lock    *os.File // of the directory; nil until it is prepared
+	lock    *os.File  // of the directory; nil until it is prepared
+	held    time.Time // since when another process has had the lock
 	stop    chan struct{}
 	running sync.WaitGroup
 
@@ -71,6 +78,8 @@ type part struct {
 	failed  time.Time                  // when that job ended
 	logged  time.Time                  // when Failure was
 	pruned  time.Time
+	whole   bool          // all slots are being archived
+	backoff time.Duration // after the last failure of a scheduled copy
 }
 
 // A job writes one series.
@@ -202,7 +211,11 @@ func (a *Archiver) prepare() error {
 		a.lock.Close()
 		a.lock = nil
 	}
-	if err := createArchive(a.Dir); err != nil {
+	locked := fmt.Errorf("another node is writing to %s; each needs an archive of its own", a.Dir)
+	if !a.held.IsZero() && time.Since(a.held) > lockWaitMax {
+		return locked
+	}
+	if err := a.claim(); err != nil {
 		return err
 	}
 	lock, err := os.OpenFile(name, os.O_RDWR, 0)
@@ -210,24 +223,47 @@ func (a *Archiver) prepare() error {
 		return err
 	}
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
-		return errors.Join(fmt.Errorf("another node is writing to %s; each needs an archive of its own", a.Dir), lock.Close())
+		a.held = cmp.Or(a.held, time.Now())
+		return errors.Join(locked, lock.Close())
 	}
-	a.lock = lock
-	for _, p := range a.parts {
-		os.Mkdir(filepath.Join(a.Dir, p.Part), dirMode) // so that a restore expects the part; the jobs report a failure
+	a.lock, a.held = lock, time.Time{}
+	for _, p := range a.parts { // the jobs report a failure
+		os.Mkdir(filepath.Join(a.Dir, p.Part), dirMode)
+		os.Remove(filepath.Join(a.Dir, p.Part, offName))
 		l, _ := listSeries(a.Dir, p.Part)
 		for _, dir := range l.unfinished {
-			os.RemoveAll(dir) // it only takes space
+			removeUnfinished(dir) // it only takes space
 		}
 	}
 	return nil
 }
 
-// createArchive makes a new or empty directory an archive, and checks the version of an existing one.
-func createArchive(dir string) error {
-	if _, err := OpenArchive(dir); !errors.Is(err, fs.ErrNotExist) {
+// claim checks that the archive belongs to the node's data, and creates it if neither knows of one.
+func (a *Archiver) claim() error {
+	ownFile := filepath.Join(a.DataDir, OwnerFile)
+	own, err := os.ReadFile(ownFile)
+	known := err == nil
+	if !known && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	archive, err := OpenArchive(a.Dir)
+	switch {
+	case err == nil && string(own) != archive.text:
+		return fmt.Errorf("%s is the archive of other data; name a new folder, or to continue it with this data, copy its file %s to %s", a.Dir, archiveName, ownFile)
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	case known:
+		return fmt.Errorf("the archive of this data is not in %s; mount its disk, or to begin a new one, remove %s", a.Dir, ownFile)
+	}
+	text := fmt.Appendf(nil, archiveText, rand.Text())
+	if err := createArchive(a.Dir, text); err != nil {
+		return err
+	}
+	return durable.WriteFile(ownFile, text, fileMode)
+}
+
+// createArchive makes a new or empty directory an archive.
+func createArchive(dir string, text []byte) error {
 	if err := durable.MkdirAll(dir, dirMode); err != nil {
 		return err
 	}
@@ -237,7 +273,16 @@ func createArchive(dir string) error {
 	} else if err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(dir, archiveName), []byte(archiveText), fileMode)
+	for _, part := range []string{keysPart, tablesPart} {
+		err = cmp.Or(err, os.Mkdir(filepath.Join(dir, part), dirMode), os.WriteFile(filepath.Join(dir, part, offName), nil, fileMode))
+	}
+	if err == nil {
+		err = durable.WriteFile(filepath.Join(dir, archiveName), text, fileMode)
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(filepath.Join(dir, keysPart)), os.RemoveAll(filepath.Join(dir, tablesPart)))
+	}
+	return nil
 }
 
 // owners returns the node that has each slot of a part.
@@ -319,11 +364,12 @@ func (a *Archiver) schedule(p *part, unprepared error) {
 		a.start(p, node, slots)
 	}
 	whole := !slices.Contains(c.live, false)
+	p.whole = whole
 	if whole {
 		p.Through, p.Backup = c.through, c.backup
 	}
 	if whole && (c.newest.After(p.failed) || now.Sub(c.backup) < a.BackupEvery) {
-		p.failure = nil
+		p.failure, p.backoff = nil, 0
 	}
 	a.report(p, cmp.Or(unprepared, c.failure, p.failure))
 }
@@ -379,7 +425,12 @@ func (a *Archiver) start(p *part, node route.NodeID, slots []uint16) {
 			a.noteGap(p, j, err)
 		}
 		p.failure, p.failed = err, time.Now()
-		p.pauses[node] = p.failed.Add(max(copied.Sub(j.started), retryPauseMin)) // copies take at most half of the time
+		pause := retryPauseMin
+		if p.whole && j.from.IsZero() {
+			p.backoff = min(max(4*p.backoff, retryPauseMin), scheduledPauseMax)
+			pause = p.backoff
+		}
+		p.pauses[node] = p.failed.Add(max(copied.Sub(j.started), pause)) // copies take at most half of the time
 	})
 }
 

@@ -88,7 +88,11 @@ func (a *tableArchiver) resume() (*tableSeries, error) {
 	if err != nil || len(l.all) == 0 {
 		return nil, err
 	}
-	return a.open(l.all[len(l.all)-1])
+	newest := l.all[len(l.all)-1]
+	if now := time.Now(); newest.From.After(now) || newest.through.After(now) {
+		return nil, errors.New("its times lie in the future")
+	}
+	return a.open(newest)
 }
 
 // begin takes a backup, and makes it a series.
@@ -99,9 +103,12 @@ func (a *tableArchiver) begin(ctx context.Context) (*tableSeries, error) {
 		return nil, fmt.Errorf("the database %s has yet to move to its shard; if panda cluster spread has failed, repeat it", name)
 	}
 	s := &series{dir: a.newSeriesDir(tablesPart, 0), seriesHead: seriesHead{Slots: bitsOf([]uint16{0})}}
+	if err := markUnfinished(s.dir); err != nil {
+		return nil, err
+	}
 	m, err := Take(ctx, a.dial, s.dir, Parts{Tables: true}, new(Progress), func(text string) { a.service.Log.Warn("[archive] " + text) })
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, removeUnfinished(s.dir))
 	}
 	for _, shard := range m.allShards() {
 		if shard.Time.After(s.From) {
@@ -112,7 +119,7 @@ func (a *tableArchiver) begin(ctx context.Context) (*tableSeries, error) {
 		}
 	}
 	if _, err = createJournal(s.dir, s.seriesHead); err != nil {
-		return nil, errors.Join(err, os.RemoveAll(s.dir))
+		return nil, errors.Join(err, removeUnfinished(s.dir))
 	}
 	a.service.Log.Info("[archive] a backup of the tables was taken", "in", s.dir)
 	return a.open(s)

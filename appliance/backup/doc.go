@@ -30,13 +30,13 @@
 // An Archiver is a client of its own node's Service. Each of its jobs writes one series: a full copy, and
 // the log that continues it. A series needs no other, so retention deletes whole directories.
 //
-//	ARCHIVE                         the version; the writing node locks it
+//	ARCHIVE                         the version, and an id that the data has too; the writing node locks it
 //	tables/TIME/                    a backup of the tables, with JOURNAL and binlog/shard-NUMBER/
 //	keys/TIME-nodeNUMBER/changes    of some slots: frames 'S', 'T' a group with its time, and 'J' a keyState
 //	keys/TIME-nodeNUMBER/JOURNAL    a line each second: the time up to which all is there, and the files' sizes and sums
 //
-// The journal bounds a replay of tables by commit times, and the events' own times decide only within
-// that second. For keys, a restore picks a series for each slot, and turns those into a temporary backup.
+// The journal bounds a replay of tables by commit times, and the events' own times decide only between
+// two entries. For keys, a restore picks a series for each slot, and turns those into a temporary backup.
 //
 // # Invariants
 //
@@ -45,7 +45,7 @@
 //  3. Writers never wait for the client. If it falls too far behind, the backup fails.
 //  4. A node's own tables are served only to the local socket. Other members get only the cluster's shards.
 //  5. A backup fails if one of the slots changes its owner meanwhile.
-//  6. A directory without JOURNAL is no series. An entry is written after what it names is durable.
+//  6. A directory without JOURNAL is marked as unfinished, or is damaged. An entry is written after what it names is durable.
 //  7. A series ends only when a newer one is being continued, or when its log cannot go on.
 //  8. A restore that may differ from the server's data goes through restorer.inexact.
 package backup

@@ -56,7 +56,8 @@ func (l *shardLog) isLate(h *binlog.Header, end mysqld.Position) bool {
 type logPlayer struct {
 	*restorer
 	log      *shardLog
-	sealed   bool // the server ends a file with an event after a crash too
+	sealed   bool   // the server ends a file with an event after a crash too
+	digest   string // of the backup's settings, which SET GLOBAL may have changed since the first file began
 	replayer *sql.Replayer
 	event    []byte
 
@@ -81,7 +82,7 @@ func (r *restorer) replay(s *ShardTables, log *shardLog) error {
 		}
 	}
 	r.progress.begin("replaying the binary log", total)
-	l := &logPlayer{restorer: r, log: log, sealed: s.Settings.Complete, applied: log.from}
+	l := &logPlayer{restorer: r, log: log, sealed: s.Settings.Complete, digest: s.Settings.Digest(), applied: log.from}
 	ordered := false
 	options := sql.ReplayOptions{Settings: s.Settings, HadRows: s.HadRows, Inexact: r.inexact, OrderDependent: func(text []byte) {
 		if !ordered {
@@ -168,7 +169,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	default:
 		l.warn(l.reached.File + " has no last event. A crash leaves that in a log of this release, and so would a copy that was cut between two transactions")
 	}
-	l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.origin.Settings
+	l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.origin.Settings && format.Origin.Settings != l.digest
 	if stopped := time.Unix(int64(l.last.Timestamp), 0); format.Origin.Unlogged && (l.last.Type != binlog.StopEvent || l.log.time.IsZero() || stopped.Before(l.log.time)) {
 		return l.inexact("the server has run without its binary log before it began this file")
 	}

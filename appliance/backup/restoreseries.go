@@ -19,6 +19,9 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
+// unsampledMax is the time between two entries from which a restore warns that it has relied on the events' own times.
+const unsampledMax = 3 * time.Second
+
 // readUpTo verifies the files that a restore to a time needs, and calls visit with their entries.
 func (r *restorer) readUpTo(s *series, t time.Time, visit func(*entry)) (files map[string]extent, err error) {
 	files = map[string]extent{}
@@ -45,8 +48,11 @@ func (r *restorer) restoreSeries(s *series) error {
 		return cmp.Or(err, fmt.Errorf("%s has no tables", s.dir))
 	}
 	t, logs, seen := r.TablesTime, map[int]*shardLog{}, time.Time{}
+	known := s.From // the last entry before t
 	_, err = r.readUpTo(s, t, func(e *entry) {
-		seen = e.At
+		if seen = e.At; !seen.After(t) {
+			known = seen
+		}
 		for _, f := range e.Files {
 			name := path.Base(f.Name)
 			if logs[f.Shard] == nil {
@@ -75,7 +81,10 @@ func (r *restorer) restoreSeries(s *series) error {
 		if err := r.checkLogged(&shard.SnapshotState); err != nil || log == nil {
 			return shard.wrap(cmp.Or(err, fmt.Errorf("the journal of %s names no binary log", s.dir)))
 		}
-		log.from = *shard.Binlog
+		if log.from = *shard.Binlog; !log.time.IsZero() && seen.Sub(known) > unsampledMax && log.stop != log.committed {
+			r.warn(fmt.Sprintf("WARNING: the archive has no commit times from %s to %s, so each transaction counts with the time at which its last statement began",
+				formatTime(known), formatTime(seen)))
+		}
 	}
 	return r.restoreShards(b, logs)
 }

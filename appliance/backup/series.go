@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
@@ -22,10 +23,16 @@ import (
 
 const (
 	archiveName = "ARCHIVE"
-	archiveText = "panda archive\nversion 1\n"
-	journalName = "JOURNAL"
-	changesName = "changes"
-	binlogDir   = "binlog"
+	archiveText = "panda archive\nid %s\nversion 1\n"
+	// OwnerFile is a copy of the file ARCHIVE that lies with the data. Only a node that has it writes to that archive.
+	OwnerFile = "archive-id"
+	// offName stands in the directory of a part that was never archived.
+	offName = "OFF"
+	// unfinishedSuffix names an empty file beside a series that is being begun or removed, and so may lack its journal.
+	unfinishedSuffix = ".unfinished"
+	journalName      = "JOURNAL"
+	changesName      = "changes"
+	binlogDir        = "binlog"
 
 	// The parts of an archive, each a directory of series.
 	keysPart   = "keys"
@@ -139,7 +146,30 @@ func journalLine(v any) []byte {
 func createJournal(dir string, head seriesHead) (*journal, error) {
 	line := journalLine(head)
 	j := &journal{filepath.Join(dir, journalName), int64(len(line))}
-	return j, durable.WriteFile(j.name, line, fileMode)
+	if err := durable.WriteFile(j.name, line, fileMode); err != nil {
+		return nil, err
+	}
+	return j, os.Remove(dir + unfinishedSuffix)
+}
+
+func markUnfinished(dir string) error {
+	if err := os.WriteFile(dir+unfinishedSuffix, nil, fileMode); err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(dir))
+}
+
+// removeUnfinished removes a directory that is marked, and then its mark.
+func removeUnfinished(dir string) error {
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	return os.RemoveAll(dir + unfinishedSuffix)
+}
+
+func exists(name string) bool {
+	_, err := os.Lstat(name)
+	return err == nil
 }
 
 // add opens the file each time, so that it notices if the archive was removed or unmounted.
@@ -217,23 +247,26 @@ func (s *series) eachEntry(visit func(*entry) bool) (*journal, error) {
 // A listing is the series of one part of an archive.
 type listing struct {
 	all        []*series // by From
-	unfinished []string  // directories without a journal
+	unfinished []string  // marked directories without a journal
 	damage     error
 }
 
 func listSeries(archive, part string) (l listing, err error) {
 	entries, err := os.ReadDir(filepath.Join(archive, part))
-	if errors.Is(err, fs.ErrNotExist) {
-		return l, nil
-	}
 	for _, e := range entries {
 		if _, err := time.Parse(seriesNameLayout, e.Name()[:min(len(e.Name()), len(seriesNameLayout))]); err != nil {
 			continue
 		}
-		dir := filepath.Join(archive, part, e.Name())
+		dir, isMark := strings.CutSuffix(filepath.Join(archive, part, e.Name()), unfinishedSuffix)
+		if isMark {
+			if !exists(filepath.Join(dir, journalName)) {
+				l.unfinished = append(l.unfinished, dir)
+			}
+			continue
+		}
+		marked := exists(dir + unfinishedSuffix)
 		switch s, err := openSeries(dir); {
-		case errors.Is(err, fs.ErrNotExist):
-			l.unfinished = append(l.unfinished, dir)
+		case errors.Is(err, fs.ErrNotExist) && (marked || exists(dir+unfinishedSuffix) || !exists(dir)):
 		case err != nil:
 			l.damage = errors.Join(l.damage, err)
 		default:
@@ -263,8 +296,9 @@ func (l *listing) expired(part string, now time.Time, keep time.Duration) (old [
 
 // remove takes the journal first, so that no restore finds half a series.
 func (s *series) remove() error {
+	markUnfinished(s.dir) // a full disk must not prevent the removal
 	if err := os.Remove(filepath.Join(s.dir, journalName)); err != nil {
 		return err
 	}
-	return os.RemoveAll(s.dir)
+	return removeUnfinished(s.dir)
 }

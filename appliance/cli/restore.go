@@ -145,6 +145,9 @@ func parseUntil(text, dir string) (*backup.Replay, error) {
 	}
 	for _, layout := range []string{time.DateTime, timeLayout, time.RFC3339, "2006-01-02T15:04:05", "2006-01-02 15:04"} {
 		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
+			if wall := t.Format(layout); wall == t.Add(time.Hour).Format(layout) || wall == t.Add(-time.Hour).Format(layout) {
+				return nil, fmt.Errorf("%s occurs twice in this host's zone; add the offset, as in %s", text, t.Format(time.RFC3339))
+			}
 			r.Time = t.Truncate(time.Second) // the log's precision
 			return r, nil
 		}

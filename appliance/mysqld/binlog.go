@@ -150,7 +150,10 @@ func (c *Config) applyReplicationSettings(m *config.MySQL) (err error) {
 	if m.ServerID != 0 {
 		err = c.variable("server_id", strconv.FormatUint(uint64(m.ServerID), 10))
 	}
-	if c.binlog.archived = m.Archived; !m.BinaryLog && !m.Archived || c.binlog.enabled {
+	if c.binlog.archived = m.Archived; m.Archived { // the server may become a slave at any time
+		err = errors.Join(err, c.variable("log_slave_updates", "1"))
+	}
+	if !m.BinaryLog && !m.Archived || c.binlog.enabled {
 		return err
 	}
 	c.binlog.enabled, c.binlog.name = true, "mysql-bin"

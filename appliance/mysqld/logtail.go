@@ -31,8 +31,9 @@ type LogCursor struct {
 // A LogTail reads a shard's binary log for an archive. Until it is closed, the server purges no file from the last
 // cursor on.
 type LogTail struct {
-	server *Server
-	hold   *logfiles.Reader
+	server   *Server
+	settings string
+	hold     *logfiles.Reader
 }
 
 // TailLog returns a LogTail of the node's own server, or of its replica of a shard. settings is the digest of those of the
@@ -44,10 +45,8 @@ func (s *Service) TailLog(shard int, settings string) (*LogTail, error) {
 		return nil, fmt.Errorf("the node does not have shard %d at the moment", shard)
 	case m.engine.BinaryLog() == nil:
 		return nil, errors.New("the binary log is not open")
-	case m.sharers.Load() == 0 && m.engine.ReplaySettings().Digest() != settings: // a cluster logs only rows
-		return nil, fmt.Errorf("%w: the server's options have changed", ErrLogGap)
 	}
-	return &LogTail{server: m}, nil
+	return &LogTail{server: m, settings: settings}, nil
 }
 
 // Read passes the events from a cursor on to write, with the name of their file. A file's first piece is its magic number.
@@ -67,6 +66,9 @@ func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file stri
 	}
 	defer r.Close()
 	end := Position(files.End())
+	if m.sharers.Load() == 0 && m.engine.ReplaySettings().Digest() != t.settings { // a cluster logs only rows
+		return from, false, fmt.Errorf("%w: the server's options have changed", ErrLogGap)
+	}
 	if err = copyEvents(r, from, end, write); err != nil {
 		return from, false, err
 	}
