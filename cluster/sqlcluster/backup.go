@@ -18,7 +18,7 @@ func (n *Node) Holders(ctx context.Context) (layout *topology.Layout, nodes map[
 	if t == nil {
 		return nil, nil, nil
 	}
-	if len(t.view.Load().state.MySQL.Patterns) > 0 { // a shard may just have been born
+	if len(t.view.Load().state.MySQL.Patterns) > 0 { // a shard may just have been created
 		err = directory{t}.Refresh(ctx)
 	}
 	v := t.view.Load()

@@ -40,9 +40,9 @@ type replicator struct {
 	ahead       bool               // it is the session of a preparation
 
 	forwarder atomic.Pointer[forwarder] // of a cluster's slave thread
-	// A session that moves databases, or is a Receiver's, leaves it to the home shard where a database lies.
+	// A session that moves databases, or is a Receiver's, relies on the home shard to locate databases.
 	servesHome         bool
-	beforeIrreversible func() error // takes the place of Applier.BeforeWrite in a Receiver
+	beforeIrreversible func() error // replaces Applier.BeforeWrite in a Receiver
 	forwardedGrants    []string
 
 	// What the last statement's context became, so that an equal one is not set again.
