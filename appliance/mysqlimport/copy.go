@@ -24,9 +24,6 @@ func (j *copyJob) run(ctx context.Context, writers []*conn, abort func()) error 
 	if err := c.createTables(); err != nil {
 		return err
 	}
-	if err := j.checkEngines(j.schema.tables); err != nil {
-		return err
-	}
 	j.progress.begin(Copying, estimateRows(j.schema.tables))
 	sums := make([][]checksum, len(j.shares))
 	pace := newPacer(ctx, j.config.RowsPerSecond)

@@ -1,24 +1,30 @@
 package mysqlimport
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
 
-// checkEngines compares the engines of the created tables with the source's. A cluster stores MyISAM, CSV and ARCHIVE
-// tables in InnoDB, which would roll back logged statements whose changes the source keeps.
-func (im *importer) checkEngines(tables []*table) error {
+// probeDatabase exists while the import finds out which engine the target gives a table.
+const probeDatabase = "panda_import_probe"
+
+// checkEngines names the tables whose engine the target would change. A cluster stores MyISAM, CSV and ARCHIVE tables
+// in InnoDB, which would roll back logged statements whose changes the source keeps.
+func (im *importer) checkEngines(tables []*table) (err error) {
 	var changed []string
+	stored := map[string]string{} // by the source's engine
 	for _, t := range tables {
 		if t.isTransactional() {
 			continue
 		}
-		engine, err := im.target.column("SELECT engine FROM information_schema.tables WHERE table_schema = " + quoteString(t.database) + " AND table_name = " + quoteString(t.name))
-		if err != nil {
-			return err
+		if stored[t.engine] == "" {
+			if stored[t.engine], err = im.probeEngine(t.engine); err != nil {
+				return err
+			}
 		}
-		if len(engine) == 1 && !strings.EqualFold(engine[0], t.engine) {
-			changed = append(changed, fmt.Sprintf("%s (%s to %s)", t, t.engine, engine[0]))
+		if !strings.EqualFold(stored[t.engine], t.engine) {
+			changed = append(changed, fmt.Sprintf("%s (%s to %s)", t, t.engine, stored[t.engine]))
 		}
 	}
 	if changed == nil {
@@ -31,4 +37,16 @@ func (im *importer) checkEngines(tables []*table) error {
 	}
 	im.config.Note(text + "; a rollback will undo their changes too")
 	return nil
+}
+
+func (im *importer) probeEngine(engine string) (string, error) {
+	var stored []string
+	err := im.target.exec("CREATE DATABASE IF NOT EXISTS " + probeDatabase + "; CREATE TABLE IF NOT EXISTS " + probeDatabase + ".t (a INT NOT NULL) ENGINE = " + quoteString(engine))
+	if err == nil {
+		stored, err = im.target.column("SELECT engine FROM information_schema.tables WHERE table_schema = '" + probeDatabase + "' AND table_name = 't'")
+	}
+	if err = errors.Join(err, dropDatabases(im.target.conn, []string{probeDatabase})); err != nil || len(stored) != 1 {
+		return "", fmt.Errorf("the target cannot create a table with the engine %s: %w", engine, err)
+	}
+	return stored[0], nil
 }

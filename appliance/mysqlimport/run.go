@@ -250,7 +250,10 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 	if accounts, _, _, err = im.chooseAccounts(accounts); err != nil {
 		return nil, err
 	}
-	return sc, im.rehearse(ctx, sc, accounts)
+	if err := im.rehearse(ctx, sc, accounts); err != nil {
+		return nil, err
+	}
+	return sc, im.checkEngines(sc.tables)
 }
 
 // checkOccupied refuses to replace databases that have content, unless an unfinished copy left them.
