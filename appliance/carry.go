@@ -1,8 +1,8 @@
 package appliance
 
 import (
-	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 
 	"github.com/pandabeardb/panda/appliance/config"
@@ -10,12 +10,39 @@ import (
 
 var errChangedMeanwhile = errors.New("a client changed a role, a user or a setting during the upgrade; try again")
 
-// describeRuntimeChanges returns the value of config.CarriedVariable for the next process.
-func (n *Node) describeRuntimeChanges() string {
-	c := config.Carried{From: os.Getpid(), MySQL: n.mysql.RuntimeChanges()}
+// runtimeChanges returns what an upgrade passes to the next process.
+func (n *Node) runtimeChanges() config.Carried {
+	c := config.Carried{MySQL: n.mysql.RuntimeChanges()}
 	if n.redis.server != nil {
-		c.Redis, c.RedisUsers = n.config.Redis.Settings.RuntimeChanges(), n.redis.server.ChangedUsers(n.redis.configuredUsers)
+		c.Redis, c.RedisUsers = n.config.Redis.Settings.RuntimeChanges(), n.redis.server.ChangedUsers()
 	}
-	text, _ := json.Marshal(c) // cannot fail
-	return string(text)
+	return c
+}
+
+// freezeChanges makes Redis refuse further changes, or accept them again. MySQL needs none: its connections are closed
+// first.
+func (n *Node) freezeChanges(frozen bool) {
+	if n.redis.server != nil {
+		n.redis.server.FreezeConfiguration(frozen)
+	}
+}
+
+// writeCarried returns the file for config.ReadCarried, or nil if nothing has changed.
+func writeCarried(c config.Carried) (*os.File, error) {
+	if c.Equal(config.Carried{}) {
+		return nil, nil
+	}
+	f, err := newAnonymousFile("panda-changes")
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Write(f); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// describedCarried is the entry of the environment for a process that has the file as descriptor fd.
+func describedCarried(fd int) string {
+	return fmt.Sprintf("%s=%d:%d", config.CarriedVariable, fd, os.Getpid())
 }

@@ -37,9 +37,14 @@ func (p *redisPart) dial(ctx context.Context) (net.Conn, error) {
 
 func (n *Node) dialMySQL(ctx context.Context) (net.Conn, error) {
 	if server := n.monitored.Load(); server != nil {
-		if address := nearestAddress(server.Addrs()); address != "" {
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
-		}
+		return dialNearest(ctx, server.Addrs())
+	}
+	return nil, errNoMySQLPort
+}
+
+func dialNearest(ctx context.Context, mysql []net.Addr) (net.Conn, error) {
+	if address := nearestAddress(mysql); address != "" {
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
 	return nil, errNoMySQLPort
 }

@@ -12,14 +12,19 @@ import (
 func newHandover() (*slab.Handover, error) {
 	var files [2]*os.File
 	for i, name := range []string{"panda-items", "panda-metadata"} {
-		fd, err := unix.MemfdCreate(name, unix.MFD_CLOEXEC)
-		if err != nil {
-			if i > 0 {
-				files[0].Close()
-			}
-			return nil, os.NewSyscallError("memfd_create", err)
+		var err error
+		if files[i], err = newAnonymousFile(name); err != nil {
+			files[0].Close()
+			return nil, err
 		}
-		files[i] = os.NewFile(uintptr(fd), name)
 	}
 	return &slab.Handover{Arena: files[0], Metadata: files[1]}, nil
+}
+
+func newAnonymousFile(name string) (*os.File, error) {
+	fd, err := unix.MemfdCreate(name, unix.MFD_CLOEXEC)
+	if err != nil {
+		return nil, os.NewSyscallError("memfd_create", err)
+	}
+	return os.NewFile(uintptr(fd), name), nil
 }

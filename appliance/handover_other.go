@@ -4,9 +4,18 @@ package appliance
 
 import (
 	"errors"
+	"os"
 
 	"github.com/pandabeardb/panda/slab"
 )
 
 // newHandover needs memory files.
 func newHandover() (*slab.Handover, error) { return nil, errors.ErrUnsupported }
+
+func newAnonymousFile(name string) (*os.File, error) {
+	f, err := os.CreateTemp("", name)
+	if err != nil {
+		return nil, err
+	}
+	return f, os.Remove(f.Name())
+}

@@ -75,7 +75,9 @@ func readLaunch(startDir string) (*launch, error) {
 		return nil, err
 	}
 	l.items = os.Getenv(envItems)
-	config.ReadCarried() // before the variable is removed
+	if _, err := config.ReadCarried(); err != nil { // before the variable is removed
+		return nil, err
+	}
 	if l.sockets, err = readInheritance(os.Getenv, os.Getpid()); err != nil {
 		return nil, err
 	}
@@ -123,7 +125,7 @@ type childOptions struct {
 	sockets []*givenSocket // to be inherited
 	memory  *slab.Handover // likewise; nil: none
 	items   string         // envItems
-	carried string         // config.CarriedVariable
+	carried *os.File       // see writeCarried; nil: none
 	session bool           // in a session of its own
 }
 
@@ -147,7 +149,10 @@ func (l *launch) start(o childOptions) (*child, error) {
 		env = append(env, describedMemory(len(files), len(files)+1))
 		files = append(files, o.memory.Arena.Fd(), o.memory.Metadata.Fd())
 	}
-	attributes := syscall.ProcAttr{Dir: l.dir, Env: append(append(env, envItems+"="+o.items, config.CarriedVariable+"="+o.carried), l.managed()...), Files: files}
+	if o.carried != nil {
+		env, files = append(env, describedCarried(len(files))), append(files, o.carried.Fd())
+	}
+	attributes := syscall.ProcAttr{Dir: l.dir, Env: append(append(env, envItems+"="+o.items), l.managed()...), Files: files}
 	if o.session {
 		attributes.Sys = &syscall.SysProcAttr{Setsid: true}
 	}

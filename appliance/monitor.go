@@ -47,9 +47,7 @@ func (n *Node) survey(r *status.Reading) (s survey) {
 func (n *Node) addServers(r *status.Reading) {
 	s := n.survey(r)
 	r.Protocols, r.Cluster = s.protocols, s.cluster
-	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
-	metrics.Read(heap)
-	r.Process = &status.Process{Resident: redis.ResidentMemory(), Heap: int64(heap[0].Value.Uint64())}
+	r.Process = processStatus()
 	if s.redis != nil {
 		r.Redis = redisStatus(s.redis)
 	}
@@ -59,6 +57,12 @@ func (n *Node) addServers(r *status.Reading) {
 	if err := n.health(); err != nil {
 		r.Unhealthy = err.Error()
 	}
+}
+
+func processStatus() *status.Process {
+	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	metrics.Read(heap)
+	return &status.Process{Resident: redis.ResidentMemory(), Heap: int64(heap[0].Value.Uint64())}
 }
 
 // appendMetrics appends the series of the servers and the cluster. r has memcache's figures.

@@ -123,7 +123,7 @@ func takeNewMySQL(c *config.Config, l *launch) (later config.MySQL) {
 }
 
 // RunMySQL is `panda mysqld`: it serves until a signal or a client ends it.
-func RunMySQL(c *mysqld.Config, stderr io.Writer) int {
+func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 	if os.Geteuid() == 0 && c.User == "" {
 		fmt.Fprintln(stderr, "panda mysqld: it runs as root only when --user=root says so")
 		return config.ExitFailure
@@ -151,7 +151,24 @@ func RunMySQL(c *mysqld.Config, stderr io.Writer) int {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
-	if err := c.Run(log, signals, listenTableBackups(log)); err != nil {
+	attach := listenTableBackups(log)
+	if c.Admin != "" {
+		port, err := listenMySQLAdmin(c.Admin, version, log)
+		if err != nil {
+			log.Error("mysqld ends", "error", err)
+			return config.ExitFailure
+		}
+		defer port.Close()
+		c.Monitored, attach = true, func(s *mysqld.Server) func() {
+			port.server.Store(s)
+			stopBackups := listenTableBackups(log)(s)
+			return func() {
+				port.Detach()
+				stopBackups()
+			}
+		}
+	}
+	if err := c.Run(log, signals, attach); err != nil {
 		log.Error("mysqld ends", "error", err)
 		return config.ExitFailure
 	}

@@ -2,6 +2,7 @@ package appliance
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -96,17 +97,30 @@ func TestUpgradeKeepsRuntimeChanges(t *testing.T) {
 		return strings.Join(strings.Fields(string(replies)), " ")
 	}
 	configure("timeout 100\n")
-	r, _, _ := startNodeProcess(t, "--mysql-datadir", filepath.Join(folder, "mysql"), "--mysql-listen", mysql, "--redis-listen", redis, "--set", "redis.config="+file)
+	myCnf, initFile := filepath.Join(folder, "my.cnf"), filepath.Join(folder, "init.sql")
+	if err := errors.Join(os.WriteFile(myCnf, []byte("[mysqld]\nserver-id=2\ninit-file="+initFile), 0o600), os.WriteFile(initFile, []byte("SET GLOBAL read_only = 0;\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	r, _, _ := startNodeProcess(t, "--mysql-datadir", filepath.Join(folder, "mysql"), "--mysql-listen", mysql, "--redis-listen", redis,
+		"--set", "redis.config="+file, "--set", "mysql.config="+myCnf)
+	ask("CHANGE MASTER TO master_host = '127.0.0.1', master_port = " + master + "; START SLAVE SQL_THREAD")
 	ask("SET GLOBAL read_only = 1, character_set_server = utf8mb4, sql_mode = 'STRICT_ALL_TABLES'")
+	askRedis(`CONFIG SET masterauth "secret\xff"; ACL SETUSER new "~no\xc2\xa0break"`)
 	askRedis("CONFIG SET timeout 200; ACL SETUSER new on nopass +ping; ACL DELUSER old; REPLICAOF 127.0.0.1 " + master)
 	configure("timeout 100\nslowlog-max-len 7\n")
 	next := upgradeTo(t, upgradeTo(t, r.Process.Pid))
 	defer endProcess(t, next)
-	if got := ask("SELECT CONCAT_WS(' ', @@read_only, @@collation_server, @@sql_mode) v"); got != "v 1 utf8mb4_general_ci STRICT_ALL_TABLES" {
+	if got := ask("SELECT CONCAT_WS(' ', @@read_only, @@collation_server, @@global.character_set_client, @@sql_mode) v"); got != "v 1 utf8mb4_general_ci latin1 STRICT_ALL_TABLES" {
 		t.Error(got)
 	}
-	got := askRedis("ROLE; CONFIG GET timeout; CONFIG GET slowlog-max-len; ACL USERS")
-	for _, want := range []string{"slave $9 127.0.0.1 :" + master, "timeout $3 200", "slowlog-max-len $1 7", "*2 $7 default $3 new"} {
+	if got := ask("SHOW SLAVE STATUS"); !strings.Contains(got, ",No,Yes,") {
+		t.Errorf("only the SQL thread should run: %s", got)
+	}
+	if environment, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", next)); strings.Contains(string(environment), "secret") {
+		t.Error("the environment has a password")
+	}
+	got := askRedis("ROLE; CONFIG GET masterauth; ACL GETUSER new; CONFIG GET timeout; CONFIG GET slowlog-max-len; ACL USERS")
+	for _, want := range []string{"slave $9 127.0.0.1 :" + master, "secret\xff", "$10 ~no break", "timeout $3 200", "slowlog-max-len $1 7", "*2 $7 default $3 new"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in %s", want, got)
 		}

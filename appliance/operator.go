@@ -70,6 +70,9 @@ func (n *Node) adminOption() string {
 	if n.config.AsMemcached {
 		return "-o panda_admin=HOST:PORT"
 	}
+	if n.config.AsRedis {
+		return "panda-admin HOST:PORT"
+	}
 	return `--admin HOST:PORT, or admin.address; "" is none`
 }
 

@@ -42,8 +42,6 @@ type redisPart struct {
 	saved   bool    // see saveBeforeShutdown
 	bound   int     // how many of the node's addresses are Redis's, the last ones
 
-	configuredUsers map[string]string // see redis.Server.CarryUsers
-
 	bypass        atomic.Bool // sharing the keys would get around a login
 	sharingLogged atomic.Bool // logSharing has run
 
@@ -76,7 +74,7 @@ func (p *redisPart) open() error {
 				return fmt.Errorf("redis.config: %w", err)
 			}
 		}
-		c.Redis.Settings.Carry(config.ReadCarried().Redis)
+		c.Redis.Settings.Carry(config.CarriedChanges().Redis)
 	}
 	if err := p.openTLS(); err != nil {
 		return err
@@ -119,7 +117,7 @@ func (p *redisPart) open() error {
 	if err != nil {
 		return err
 	}
-	if p.configuredUsers, err = p.server.CarryUsers(config.ReadCarried().RedisUsers); err != nil {
+	if err := p.server.CarryUsers(config.CarriedChanges().RedisUsers); err != nil {
 		return err
 	}
 	p.warnOfConfigFile()

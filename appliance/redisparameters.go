@@ -18,7 +18,8 @@ import (
 
 // nodeDecides names, for the parameters that `panda serve` does not use, the setting that counts instead.
 var nodeDecides = map[string]string{
-	"bind": "redis.listen", "port": "redis.listen", "unixsocket": "redis.listen", "unixsocketperm": "redis.listen",
+	"panda-admin": "admin.address",
+	"bind":        "redis.listen", "port": "redis.listen", "unixsocket": "redis.listen", "unixsocketperm": "redis.listen",
 	"appendonly": "persist.mode", "appendfsync": "persist.fsync", "appenddirname": "persist.folder", "maxmemory": "memory.limit",
 	"loglevel": "log.level", "logfile": "the node's log", "daemonize": "the node's process", "pidfile": "the node's process",
 	"tcp-backlog": "memcache.backlog", "shutdown-on-sigint": "persist.mode", "shutdown-on-sigterm": "persist.mode",

@@ -210,7 +210,7 @@ func (n *Node) logStart() {
 	c := &n.config
 	warnMemory(n.log, c.Memcache.Settings.MaxBytes, memoryBounds())
 	n.warnUnusedFolder()
-	if names := config.ReadCarried().Names(); names != nil {
+	if names := config.CarriedChanges().Names(); names != nil {
 		n.log.Info("changes that were made at run time override the configuration until a restart", "changes", strings.Join(names, ", "))
 	}
 	if !c.Authenticated() { // else openCredentials says so

@@ -88,7 +88,8 @@ type succession struct {
 	request upgradeRequest
 	child   *child
 	lines   chan string
-	carried string         // what clients had changed when the successor was started
+	changes config.Carried // what clients had changed when the successor was started
+	carried *os.File       // the same, for the successor; nil: nothing
 	left    bool           // this node has ended
 	memory  *slab.Handover // offered to the successor; nil: nothing
 	spare   []*givenSocket // duplicates of the listeners, with which it can start anew
@@ -111,6 +112,7 @@ func (p *process) upgrade(r upgradeRequest) (signal os.Signal, over bool) {
 		r.tell(upgradeReply{PID: s.child.process.Pid})
 		return nil, true
 	}
+	p.node.freezeChanges(false)
 	p.log.Error("no upgrade: this process goes on serving", "error", err)
 	r.tell(upgradeReply{Error: err.Error()})
 	return signal, false
@@ -135,7 +137,11 @@ func (s *succession) run() (os.Signal, error) {
 	if s.request.reply == nil || s.request.WithoutItems || s.node.store == nil || s.node.store.Stats().Items == 0 { // as in checkLoss
 		items = config.AnyItems
 	}
-	s.carried = s.node.describeRuntimeChanges()
+	s.changes = s.node.runtimeChanges()
+	if s.carried, err = writeCarried(s.changes); err != nil {
+		return nil, err
+	}
+	defer s.carried.Close()
 	keepPollersFromChildren()
 	s.child, err = s.launch.start(childOptions{program: program, purpose: forUpgrade, sockets: s.node.handover(), memory: s.memory, items: items, carried: s.carried})
 	if err != nil {
@@ -181,8 +187,10 @@ func (c *child) say(word string) { c.conn.WriteString(word + "\n") }
 // hear does what the successor wants. It reports whether that one serves.
 func (s *succession) hear(line string) (served bool, err error) {
 	word, text, _ := strings.Cut(line, " ")
-	if (word == sayMemory || word == sayReady) && !s.left && s.node.describeRuntimeChanges() != s.carried {
-		return false, s.giveUp(errChangedMeanwhile)
+	if (word == sayMemory || word == sayReady) && !s.left {
+		if s.node.freezeChanges(true); !s.node.runtimeChanges().Equal(s.changes) {
+			return false, s.giveUp(errChangedMeanwhile)
+		}
 	}
 	switch word {
 	case sayMemory:
@@ -317,7 +325,7 @@ func (s *succession) giveUp(why error) error {
 
 // again runs the program that runs in this process once more, which obeys a
 // signal, if there is one, as soon as it serves. It returns only when that fails.
-func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting syscall.Signal, carried string) error {
+func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting syscall.Signal, carried *os.File) error {
 	var list []string
 	for _, g := range sockets {
 		if _, err := unix.FcntlInt(uintptr(g.fd), unix.F_SETFD, 0); err != nil {
@@ -325,7 +333,13 @@ func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting sy
 		}
 		list = append(list, g.described(g.fd))
 	}
-	env := append(append(l.env, l.managed()...), envSockets+"="+strings.Join(list, ","), envAgain+"="+strconv.Itoa(int(waiting)), config.CarriedVariable+"="+carried)
+	env := append(append(l.env, l.managed()...), envSockets+"="+strings.Join(list, ","), envAgain+"="+strconv.Itoa(int(waiting)))
+	if carried != nil {
+		if _, err := unix.FcntlInt(carried.Fd(), unix.F_SETFD, 0); err != nil {
+			return os.NewSyscallError("fcntl", err)
+		}
+		env = append(env, describedCarried(int(carried.Fd())))
+	}
 	if memory != nil {
 		fds := [...]uintptr{memory.Arena.Fd(), memory.Metadata.Fd()}
 		for _, fd := range fds {

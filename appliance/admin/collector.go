@@ -105,6 +105,11 @@ func (c *collector) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(out chan<- prometheus.Metric) {
+	if source := &c.server.source; source.Snapshot == nil {
+		c.server.scraped.Store(&status.Reading{})
+		out <- prometheus.MustNewConstMetric(c.build, gauge, 1, source.Version)
+		return
+	}
 	var ready []prometheus.Metric
 	up := 1.0
 	if c.server.ask(func() { ready = c.ask() }) != nil {

@@ -16,7 +16,7 @@ import (
 // until Detach.
 type Source struct {
 	Version    string                   // of panda
-	Snapshot   func() memcache.Snapshot // what the statistics commands say
+	Snapshot   func() memcache.Snapshot // what the statistics commands say; nil, like Memory, in a process without keys
 	Memory     func() slab.Stats        // of the store
 	Histograms func() []Histogram       // of times; nil: none
 	Transport  func() wire.Transport    // for what no exporter names: TLS, UDP; nil: none

@@ -35,10 +35,13 @@ func (s *Server) read() (r *status.Reading, err error) {
 // reading is the node's state, as /status answers it: what the statistics
 // commands say, and what the node adds.
 func (s *Server) reading() status.Reading {
-	r := readingOf(new(s.source.Snapshot()))
+	r := status.Reading{Format: status.Format, Server: status.Server{Name: "panda"}, Classes: []status.Class{}}
+	if s.source.Snapshot != nil {
+		r = readingOf(new(s.source.Snapshot()))
+		memory := s.source.Memory()
+		r.Memory = status.Memory{Limit: memory.LimitBytes, Used: memory.UsedBytes, Items: memory.Bytes, Index: memory.IndexBytes}
+	}
 	r.Server.Version = s.source.Version
-	memory := s.source.Memory()
-	r.Memory = status.Memory{Limit: memory.LimitBytes, Used: memory.UsedBytes, Items: memory.Bytes, Index: memory.IndexBytes}
 	r.Persist, r.Archive = s.source.persisted(), s.source.archived()
 	if s.source.Status != nil {
 		s.source.Status(&r)

@@ -26,6 +26,7 @@ An option that is not supported is named in the log or refused: docs/options.md.
   --socket=FILE            /tmp/mysql.sock          --skip-networking socket only
   --skip-grant-tables      everybody may do all     --user=NAME       run as that user
   --panda-trial            run on a copy of a data directory, beside the original
+  --panda-admin=ADDRESS    serve metrics, health and the console, e.g. 127.0.0.1:8088
   --verbose --help         list the variables after reading the options
 `
 
@@ -52,7 +53,7 @@ func mysqlServer(_ string, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stdout, "mysqld  Ver %s (panda %s)\n", mysqld.Version, version())
 		return config.ExitOK
 	}
-	return appliance.RunMySQL(c, stderr)
+	return appliance.RunMySQL(c, version(), stderr)
 }
 
 // newMySQLD is for the list of commands only: Main has handled it already.

@@ -110,9 +110,12 @@ func RedisServer(args []string, stdin io.Reader) (Config, *Exit) {
 	if exit := readRedis(set, args, stdin); exit != nil {
 		return Config{}, exit
 	}
-	set.Carry(ReadCarried().Redis)
+	set.Carry(CarriedChanges().Redis)
 	if err := errors.Join(RefuseRedis(set), CheckRedisTLS(set)); err != nil {
 		return Config{}, &Exit{Code: ExitFailure, Stderr: "redis-server: " + err.Error() + "\n"}
+	}
+	if p.c.Admin = set.Text("panda-admin"); p.c.Admin != "" && !loopbackAddress(p.c.Admin) {
+		return Config{}, fail(ExitFailure, "redis-server: panda-admin: %q is not a loopback address with a port, such as %s", p.c.Admin, AdminAddress)
 	}
 	if dir, err := os.Getwd(); err == nil { // it has been entered, and CONFIG GET tells the whole path
 		set.Put("dir", dir)

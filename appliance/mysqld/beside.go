@@ -10,7 +10,7 @@ import (
 
 // nodeSettings name, for the options of a my.cnf that `panda serve` does not use, what decides instead.
 var nodeSettings = []struct{ option, instead string }{
-	{"bind_address", "mysql.listen"}, {"port", "mysql.listen"},
+	{"bind_address", "mysql.listen"}, {"port", "mysql.listen"}, {"panda_admin", "admin.address"},
 	{"log_error", "the node's log"}, {"pid_file", "the node's process"}, {"user", "the node's process"}, {"core_file", "the node's process"},
 }
 
@@ -34,7 +34,7 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 	if err := c.applyReplicationSettings(m); err != nil {
 		return nil, err
 	}
-	c.carry(config.ReadCarried().MySQL)
+	c.carried = config.CarriedChanges().MySQL
 	if err := c.root.read(m); err != nil {
 		return nil, err
 	}

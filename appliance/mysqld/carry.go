@@ -1,45 +1,19 @@
 package mysqld
 
 import (
-	"maps"
-	"slices"
-	"sync"
-	"sync/atomic"
+	"fmt"
+	"log/slog"
+
+	"github.com/pandabeardb/panda/disk/sql/slave"
+	"github.com/pandabeardb/panda/disk/sql/variables"
+	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// runtimeChanges are the global variables that SET GLOBAL has changed, in this process or before an upgrade.
-type runtimeChanges struct {
-	mu      sync.Mutex
-	names   map[string]bool
-	started atomic.Bool // the server has configured itself
-}
+// slaveThreads is the entry of RuntimeChanges for START SLAVE and STOP SLAVE.
+const slaveThreads = "slave threads"
 
-func (r *runtimeChanges) add(names ...string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.names == nil {
-		r.names = map[string]bool{}
-	}
-	for _, name := range names {
-		if r.names[name] = true; name == "character_set_server" || name == "collation_server" { // each sets the other
-			r.names["character_set_server"], r.names["collation_server"] = true, true
-		}
-	}
-}
-
-// carry overrides the options with the RuntimeChanges of the previous process.
-func (c *Config) carry(changes map[string]string) {
-	for _, name := range slices.Sorted(maps.Keys(changes)) {
-		if err := c.variable(name, changes[name]); err != nil {
-			c.warn("SET GLOBAL %s was not kept through the upgrade: %v", name, err)
-			continue
-		}
-		c.carried = append(c.carried, name)
-	}
-}
-
-// RuntimeChanges returns the variables of the node's own server that SET GLOBAL has changed. A cluster stores its own.
-// s may be nil.
+// RuntimeChanges returns the global variables of the node's own server that clients have set, as encoded assignments.
+// A cluster stores its own. s may be nil.
 func (s *Service) RuntimeChanges() map[string]string {
 	if s == nil {
 		return nil
@@ -49,22 +23,42 @@ func (s *Service) RuntimeChanges() map[string]string {
 	if s.own == nil {
 		return nil
 	}
-	s.own.changes.mu.Lock()
-	defer s.own.changes.mu.Unlock()
 	changes := map[string]string{}
-	for name := range s.own.changes.names {
-		changes[name] = s.own.engine.Variables().Text(name)
+	s.own.changed.Range(func(name, _ any) bool {
+		changes[name.(string)] = string(s.own.engine.Variables().Assignment(name.(string)).AppendEncoded(nil))
+		return true
+	})
+	if s.own.slave != nil {
+		if wanted, changed := s.own.slave.Wanted(); changed {
+			changes[slaveThreads] = fmt.Sprint(wanted.IO, wanted.SQL)
+		}
 	}
 	return changes
 }
 
-// trackChanges notes each SET GLOBAL.
-func (m *Server) trackChanges(carried []string) {
-	m.changes.add(carried...)
-	changed := m.engine.OnSetGlobal
-	m.engine.OnSetGlobal = func(name string) {
-		if changed(name); m.changes.started.Load() {
-			m.changes.add(name)
+// carryVariables applies the RuntimeChanges of the previous process, and notes each later SET GLOBAL. It runs after the
+// init file, which clients have overridden.
+func (m *Server) carryVariables(changes map[string]string) {
+	for name, encoded := range changes {
+		if variables.Exists(name) {
+			m.engine.Variables().Assign(variables.DecodeAssignment(new(varbin.NewReader([]byte(encoded)))))
+			m.changed.Store(name, true)
 		}
+	}
+	others := m.engine.OnSetGlobal
+	m.engine.OnSetGlobal = func(name string) {
+		if others(name); variables.IsSettable(name) {
+			m.changed.Store(name, true)
+		}
+	}
+}
+
+// startSlave starts the threads that ran in the previous process, or those that the options ask for.
+func (m *Server) startSlave(changes map[string]string, log *slog.Logger) {
+	var which slave.Threads
+	if _, err := fmt.Sscan(changes[slaveThreads], &which.IO, &which.SQL); err != nil {
+		m.slave.AutoStart()
+	} else if _, err := m.slave.Start(which, slave.Until{}); err != nil {
+		log.Error("[mysql] the slave does not start", "error", err)
 	}
 }

@@ -13,6 +13,9 @@ func (s *Service) Logins() (login, open, known bool) {
 	return login, open, true
 }
 
+// Logins is Service.Logins for a server without a node.
+func (m *Server) Logins() (login, open bool) { return m.engine.Logins("") }
+
 // OpenAccounts returns the accounts that admit a client without a password. all is set if no account is checked.
 func (s *Service) OpenAccounts() (names []string, all bool) {
 	if e := s.accounts.Load(); e != nil {

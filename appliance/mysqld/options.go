@@ -24,8 +24,9 @@ type Config struct {
 	LogFile    string // "": standard error
 	User       string
 	InitFile   string
-	OpenToAll  bool     // --skip-grant-tables
-	carried    []string // see carry
+	Admin      string            // the address of the admin port of `panda mysqld`; "": none
+	OpenToAll  bool              // --skip-grant-tables
+	carried    map[string]string // the RuntimeChanges of the previous process
 	NoNetwork  bool
 	Resolves   bool // names of clients are looked up
 	CoreFile   bool
@@ -80,7 +81,7 @@ func Read(args []string) (*Config, *config.Exit) {
 	if err == nil && len(rest) > 0 {
 		err = fmt.Errorf("Too many arguments (first extra is '%s').", rest[0]) //lint:ignore ST1005 mysqld's sentence
 	}
-	if err == nil && slices.ContainsFunc(given, func(o optionfile.Option) bool { return o.Name == trialOption }) {
+	if err == nil && slices.ContainsFunc(given, isTrialOption) {
 		given, err = forTrial(given)
 	}
 	hint := ""

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"strconv"
+	"sync"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/appliance/config"
@@ -28,9 +29,9 @@ type Server struct {
 	engine *Engine
 	slave  *slave.Slave // nil if InnoDB cannot be written
 
-	logLock    io.Closer // see lockForeignLog
+	logLock    io.Closer // see lockBinaryLog
 	monitor    monitor
-	changes    runtimeChanges
+	changed    sync.Map      // the names of the variables that were set after the start
 	binlogBase string        // the binary log's path without its number, if there is one
 	sharers    atomic.Uint64 // replicas that share the process's descriptors; 0: it is no replica
 	closed     atomic.Bool
@@ -55,13 +56,13 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 			err = errors.Join(err, m.Close())
 		}
 	}()
-	if m.logLock, err = c.lockForeignLog(c.binaryLogFiles()); err != nil {
-		return m, err
-	}
 	c.warnOfRemovedLog()
 	directory := c.directoryOptions()
 	directory.Failed = exitOnFailure(log)
 	if m.dir, err = datadir.Open(c.DataDir, directory); err != nil {
+		return m, err
+	}
+	if m.logLock, err = c.lockBinaryLog(c.binaryLogFiles()); err != nil {
 		return m, err
 	}
 	if err := m.assemble(c, others, log, stop); err != nil {
@@ -74,7 +75,6 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if err := m.openLogs(c.DataDir); err != nil {
 		return m, err
 	}
-	m.trackChanges(c.carried)
 	if err := m.openSlave(c, log); err != nil {
 		return m, err
 	}
@@ -89,6 +89,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 			return m, err
 		}
 	}
+	m.carryVariables(c.carried)
 	m.server = mysql.NewServer(c.protocol(mysql.Config{Engine: e, Recovered: e.Recovered, LoggedIn: e.LoggedIn, Aborted: e.Aborted}, e.resolver, encryption, log))
 	if err := m.listen(c); err != nil {
 		return m, err
@@ -97,8 +98,8 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 		err = v.Configure("port", strconv.Itoa(port))
 	}
 	err = errors.Join(err, v.Configure("socket", m.socket))
-	if m.changes.started.Store(true); err == nil && m.slave != nil {
-		m.slave.AutoStart()
+	if err == nil && m.slave != nil {
+		m.startSlave(c.carried, log)
 	}
 	return m, err
 }

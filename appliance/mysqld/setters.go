@@ -55,6 +55,7 @@ var setters = map[string]func(c *Config, value string) error{
 		}
 		return c.variable("log_warnings", v)
 	},
+	"panda_admin": func(c *Config, v string) error { c.Admin = v; return nil },
 	"plugin_load": (*Config).loadPlugins,
 	"port": func(c *Config, v string) error {
 		n, err := strconv.ParseUint(v, 10, 16)

@@ -10,6 +10,7 @@ var Support = variables.Support.Join(support.Lists{
 	Working: []support.Group{
 		{Note: "startup options without a variable", Names: `ansi bind_address character_set_client_handshake console core_file default_time_zone help
 			log_slow_admin_statements safe_user_create skip_grant_tables skip_host_cache ssl sysdate_is_now table_cache user`},
+		{Note: "panda's own: the address of the admin port", Names: `panda_admin`},
 		{Note: "the binary log and its slaves", Names: `binlog_do_db binlog_ignore_db binlog_row_event_max_size log_bin_index show_slave_auth_info`},
 		{Note: "accepts the two plugins of semi-synchronous replication, which are built in, and refuses others", Names: `plugin_load`},
 		{Note: "replication as a slave", Names: `master_info_file master_retry_count replicate_do_db replicate_do_table replicate_ignore_db

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/pandabeardb/panda/appliance/optionfile"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
@@ -20,45 +21,64 @@ import (
 const trialOption = "panda_trial"
 
 // ownedByOriginal are the options of a file that name the original's files or ports, or its part in replication.
-var ownedByOriginal = strings.Fields(`datadir innodb_data_home_dir innodb_log_group_home_dir port socket bind_address pid_file log_error init_file
+var ownedByOriginal = strings.Fields(`datadir innodb_data_home_dir innodb_log_group_home_dir port socket bind_address pid_file log_error init_file panda_admin
 	log general_log_file log_slow_queries slow_query_log_file log_bin log_bin_index log_slave_updates
 	relay_log relay_log_index relay_log_info_file master_info_file event_scheduler`)
+
+func isTrialOption(o optionfile.Option) bool {
+	return strings.TrimPrefix(o.Name, "loose_") == trialOption
+}
 
 // forTrial returns the options of a trial: without those of the original, and with defaults inside the copy. The command
 // line can still override each of them.
 func forTrial(given []optionfile.Option) ([]optionfile.Option, error) {
-	var dir string
+	if slices.ContainsFunc(given, func(o optionfile.Option) bool { return isTrialOption(o) && o.Given }) {
+		return nil, errors.New("--panda-trial takes no value")
+	}
+	var dir, original string
+	own := [][2]string{{"port", "3307"}, {"bind_address", "127.0.0.1"}, {"event_scheduler", "OFF"},
+		{"master_info_file", "trial-master.info"}, {"relay_log_info_file", "trial-relay-log.info"}, {"relay_log", "trial-relay-bin"}}
 	given = slices.DeleteFunc(slices.Clone(given), func(o optionfile.Option) bool {
 		name, _, _ := resolve(strings.TrimPrefix(o.Name, "loose_"))
-		if name == "datadir" && o.Where == optionfile.CommandLine {
+		switch inFile := o.Where != optionfile.CommandLine; {
+		case name == "datadir" && inFile:
+			original = o.Value
+		case name == "datadir":
 			dir = o.Value
+		case name == "log_bin" && !inFile: // the copied index may list the original's files
+			own = append(own, [2]string{"log_bin_index", "trial-bin.index"})
 		}
-		return o.Name == trialOption || o.Where != optionfile.CommandLine && slices.Contains(ownedByOriginal, name)
+		return isTrialOption(o) || o.Where != optionfile.CommandLine && slices.Contains(ownedByOriginal, name)
 	})
-	if dir == "" {
-		return nil, errors.New("--panda-trial needs the copy as --datadir on the command line")
+	if dir == "" || original != "" && filepath.IsAbs(original) && (&Config{DataDir: dir}).isDataDir(original) {
+		return nil, errors.New("--panda-trial needs a copy of the data directory as --datadir on the command line")
 	}
 	dir, err := filepath.Abs(dir)
 	if err == nil {
 		err = checkSelfContained(dir)
 	}
 	var defaults []optionfile.Option
-	for _, d := range [][2]string{{"port", "3307"}, {"bind_address", "127.0.0.1"}, {"socket", filepath.Join(dir, "panda-trial.sock")}, {"event_scheduler", "OFF"},
-		{"master_info_file", "trial-master.info"}, {"relay_log_info_file", "trial-relay-log.info"}, {"relay_log", "trial-relay-bin"}} {
+	for _, d := range append(own, [2]string{"socket", filepath.Join(dir, "panda-trial.sock")}) {
 		defaults = append(defaults, optionfile.Option{Name: d[0], Value: d[1], Given: true, Where: optionfile.CommandLine})
 	}
 	return append(defaults, given...), err
 }
 
-// checkSelfContained refuses a copy whose symbolic links still lead to the original's databases or tables.
+// checkSelfContained refuses a copy whose links still lead to the original's databases or tables.
 func checkSelfContained(dir string) error {
 	root, err := filepath.EvalSymlinks(dir)
 	if err != nil {
 		return err
 	}
 	return filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.Type()&fs.ModeSymlink == 0 {
+		if err != nil {
 			return nil // the server reports what it cannot read
+		}
+		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() && info.Sys().(*syscall.Stat_t).Nlink > 1 {
+			return fmt.Errorf("--panda-trial: %s has a hard link, which may be the original's file; copy with cp -aL", name)
+		}
+		if entry.Type()&fs.ModeSymlink == 0 {
+			return nil
 		}
 		if target, err := filepath.EvalSymlinks(name); err == nil && !strings.HasPrefix(target, root+string(os.PathSeparator)) {
 			return fmt.Errorf("--panda-trial: %s leads to %s, outside the copy; copy with cp -aL", name, target)
@@ -67,12 +87,12 @@ func checkSelfContained(dir string) error {
 	})
 }
 
-// lockForeignLog locks a binary log outside the data directory, which a copy of that directory would otherwise write too.
-// The result is nil for a log inside it.
-func (c *Config) lockForeignLog(files logfiles.Options) (io.Closer, error) {
+// lockBinaryLog locks a binary log whose path does not depend on the data directory, so that a copy of that directory
+// would write it too. The result is nil for another log.
+func (c *Config) lockBinaryLog(files logfiles.Options) (io.Closer, error) {
 	dir := path.Dir(files.Index)
 	folder, err := files.Folder(dir)
-	if !c.binlog.enabled || err != nil || c.isDataDir(dir) { // opening the log reports a missing folder
+	if !c.binlog.enabled || err != nil || !path.IsAbs(dir) && c.isDataDir(dir) { // opening the log reports a missing folder
 		return nil, nil
 	}
 	lock, err := folder.Lock("panda-" + path.Base(files.Index) + ".lock")

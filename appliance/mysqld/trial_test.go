@@ -1,6 +1,7 @@
 package mysqld
 
 import (
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -18,8 +19,8 @@ func writeOptions(t *testing.T, lines ...string) string {
 }
 
 func TestTrialLeavesTheOriginalsFiles(t *testing.T) {
-	logs := t.TempDir()
-	defaults := writeOptions(t, "datadir="+newDirectory(t), "log-bin="+logs+"/bin", "server-id=1", "max-connections=77", "event-scheduler=ON")
+	logs := newDirectory(t) // as Debian's comments suggest
+	defaults := writeOptions(t, "datadir="+logs, "log-bin="+logs+"/bin", "server-id=1", "max-connections=77", "event-scheduler=ON")
 	original := startWith(t, defaults)
 	position := original.ask("root", "SHOW MASTER STATUS")
 
@@ -39,8 +40,25 @@ func TestTrialLeavesTheOriginalsFiles(t *testing.T) {
 	trial.expect("root", "CREATE DATABASE tried; SELECT @@datadir, @@log_bin, @@event_scheduler, @@max_connections", copied+"/ 0 OFF 77")
 	original.expect("root", "SHOW MASTER STATUS", position)
 
-	if _, exit := Read([]string{defaults, "--panda-trial"}); exit == nil {
-		t.Error("a trial runs on the original's directory")
+	for _, args := range [][]string{{defaults, "--panda-trial"}, {defaults, "--panda-trial", "--datadir=" + logs + "/"}} {
+		if _, exit := Read(args); exit == nil {
+			t.Errorf("%s runs on the original's directory", args)
+		}
+	}
+	index, err := os.ReadFile(logs + "/bin.index")
+	logging := newDirectory(t)
+	if err = errors.Join(err, os.WriteFile(logging+"/bin.index", index, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	startWith(t, defaults, "--panda-trial", "--datadir="+logging, "--log-bin=bin").expect("root", "RESET MASTER", "")
+	if _, err := os.Stat(logs + "/bin.000001"); err != nil {
+		t.Error(err)
+	}
+	if err := os.Link(logs+"/bin.index", logging+"/shared"); err != nil {
+		t.Fatal(err)
+	}
+	if _, exit := Read([]string{defaults, "--panda-trial", "--datadir=" + logging}); exit == nil || !strings.Contains(exit.Stderr, "hard link") {
+		t.Errorf("a hard link: %v", exit)
 	}
 	if err := os.Symlink(logs, filepath.Join(copied, "linked")); err != nil {
 		t.Fatal(err)

@@ -17,7 +17,10 @@ func (c *Config) VariableTable() (string, error) {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nVariables (--variable-name=value)\n%-49s Value (after reading options)\n%s %s\n", "and boolean options {FALSE|TRUE}", strings.Repeat("-", 49), strings.Repeat("-", 29))
-	own := map[string]string{"socket": c.Socket, "port": fmt.Sprint(c.Port)}
+	own := map[string]string{"socket": c.Socket, "port": fmt.Sprint(c.Port), "log_bin": "(No default value)"}
+	if c.binlog.enabled {
+		own["log_bin"] = c.binaryLogFiles().Base
+	}
 	g.NewSession(0).Each(ast.ScopeGlobal, func(name, value string) {
 		if text, is := own[name]; is {
 			value = text

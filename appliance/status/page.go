@@ -24,10 +24,14 @@ func (p *Report) Page(source string) *console.Page {
 	p.problemLines(page)
 	p.replicationLines(page)
 	page.Table(p.protocolsTable())
-	page.Table(p.ratesTable())
+	if p.Server.hasKeys() {
+		page.Table(p.ratesTable())
+	}
 	page.Table(p.mysqlTable())
 	page.Table(p.latencyTable())
-	page.Table(p.memoryTable())
+	if p.Server.hasKeys() {
+		page.Table(p.memoryTable())
+	}
 	page.Table(p.persistTable())
 	page.Table(p.archiveTable())
 	page.Table(p.loopsTable())
@@ -45,7 +49,9 @@ func (p *Report) title(source string) string {
 		if s.Version == "" {
 			name = "panda"
 		}
-		name += ", as memcached " + s.Memcached
+		if s.hasKeys() {
+			name += ", as memcached " + s.Memcached
+		}
 	}
 	over := fmt.Sprintf("over %.1f s", p.IntervalSeconds)
 	if p.SinceStart {
@@ -64,7 +70,7 @@ func (p *Report) summary(page *console.Page) {
 		connections = console.Count(float64(all))
 	}
 	threads := "threads"
-	if p.Server.Name == "panda" {
+	if p.Server.Name == "panda" && p.Server.hasKeys() {
 		threads = "loops"
 	}
 	page.Line("%d %s, %.2f cores busy; %s connections", p.Server.Threads, threads, p.CPU, connections)

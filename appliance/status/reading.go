@@ -51,6 +51,9 @@ type Server struct {
 	Threads       int64  `json:"threads"` // loops, of panda
 }
 
+// hasKeys is false for `panda mysqld`.
+func (s *Server) hasKeys() bool { return s.Name != "panda" || s.Memcached != "" }
+
 // Outcome counts a command's requests by what they found.
 type Outcome struct {
 	Hits   uint64 `json:"hits"`

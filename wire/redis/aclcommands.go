@@ -150,6 +150,7 @@ func aclLoad(c *command.Call) {
 		c.Error("ERR " + err.Error())
 		return
 	}
+	s.worker.server.noteUsersInFiles()
 	for _, other := range s.worker.server.clients.all() { // they may no longer be who they were
 		if other.shown.userText() != "default" {
 			other.kill(s)
@@ -170,6 +171,7 @@ func aclSave(c *command.Call) {
 		c.Error("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
 		return
 	}
+	srv.noteUsersInFiles()
 	replyWhenShared(c, true, (*resp.Writer).OK)
 }
 

@@ -228,6 +228,9 @@ func configRewrite(c *command.Call) {
 		c.Error("ERR " + err.Error())
 		return
 	}
+	if srv.conf.Text("aclfile") == "" {
+		srv.noteUsersInFiles()
+	}
 	c.OK()
 }
 

@@ -71,6 +71,9 @@ type Server struct {
 	databases      int
 	runID          string
 
+	freeze          freeze
+	configuredUsers atomic.Pointer[map[string]string] // their lines by name, as the files have them
+
 	generalPathOnly bool // tests: no command takes the short path
 	clockStands     bool // tests: time passes only between turns
 

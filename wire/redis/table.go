@@ -19,8 +19,8 @@ import (
 
 // newTable makes the table of all commands.
 func newTable() *command.Table {
-	return command.NewTable(connectionRows, serverRows, introspectionRows, keyspaceRows, channelRows, clusterRows, scriptRows, keys.Specs, strings.Specs,
-		lists.Specs, hashes.Specs, sets.Specs, zsets.Specs, streams.Specs, geo.Specs, hll.Specs, dump.Specs, replication.Rows)
+	return command.NewTable(connectionRows, freezable(serverRows), introspectionRows, keyspaceRows, channelRows, clusterRows, scriptRows, keys.Specs, strings.Specs,
+		lists.Specs, hashes.Specs, sets.Specs, zsets.Specs, streams.Specs, geo.Specs, hll.Specs, dump.Specs, freezable(replication.Rows))
 }
 
 var connectionRows = []command.Spec{

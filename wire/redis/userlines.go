@@ -12,28 +12,29 @@ func (srv *Server) UserLines() []string { return srv.users.Lines() }
 func (srv *Server) usersByName() map[string]string {
 	lines := map[string]string{}
 	for _, line := range srv.users.Lines() {
-		lines[strings.Fields(line)[1]] = line
+		lines[strings.SplitN(line, " ", 3)[1]] = line
 	}
 	return lines
 }
 
-// CarryUsers is called once, before any client is served. It applies the ChangedUsers of the previous process, and
-// returns the lines of the configured users by name.
-func (srv *Server) CarryUsers(changed map[string]string) (configured map[string]string, err error) {
-	if configured = srv.usersByName(); len(changed) == 0 {
-		return configured, nil
+// noteUsersInFiles is called when the files have the present users, so that an upgrade reads them from there.
+func (srv *Server) noteUsersInFiles() { srv.configuredUsers.Store(new(srv.usersByName())) }
+
+// CarryUsers is called once, before any client is served. It applies the ChangedUsers of the previous process.
+func (srv *Server) CarryUsers(changed map[string]string) error {
+	if srv.noteUsersInFiles(); len(changed) == 0 {
+		return nil
 	}
-	lines := maps.Clone(configured)
+	lines := srv.usersByName()
 	maps.Copy(lines, changed)
-	err = srv.users.Load("the users of the previous process", strings.Join(slices.Collect(maps.Values(lines)), "\n"))
-	srv.reportLogin()
-	return configured, err
+	defer srv.reportLogin()
+	return srv.users.Load("the users of the previous process", strings.Join(slices.Collect(maps.Values(lines)), "\n"))
 }
 
-// ChangedUsers returns the lines of the users that differ from the configuration, and "" for deleted ones.
-func (srv *Server) ChangedUsers(configured map[string]string) map[string]string {
+// ChangedUsers returns the lines of the users that differ from the files, and "" for deleted ones.
+func (srv *Server) ChangedUsers() map[string]string {
 	changed := srv.usersByName()
-	for name, line := range configured {
+	for name, line := range *srv.configuredUsers.Load() {
 		if now := changed[name]; now == line {
 			delete(changed, name)
 		} else {

@@ -9,12 +9,13 @@ const tones = { memcache: "c3", redis: "c2", mysql: "c1" };
 
 export function overview(root, page) {
   const { protocols = [], persist, mysql } = page.report;
+  const hasKeys = page.report.server.memcached !== "";
   const [problems, tiles, resources] = [h("div.stack"), h("div.grid"), h("div.grid")];
   page.onReport(report => {
     refresh(problems, report.problems?.map(problemNotice) ?? h("p.notice.good", h("strong", "Everything is healthy."), summary(report)),
       report.open_doors?.map(problemNotice));
     refresh(tiles, report.protocols?.map(p => protocolTile(p, report)));
-    refresh(resources, memoryTile(report), durabilityTile(report), report.mysql && innodbTile(report.mysql));
+    refresh(resources, hasKeys && memoryTile(report), hasKeys && durabilityTile(report), report.mysql && innodbTile(report.mysql));
   });
   const graph = (...args) => chart(page, ...args);
   const each = name => protocols.map(p => [`${p.name}.${name}`, titles[p.name], tones[p.name]]);
@@ -32,7 +33,7 @@ export function overview(root, page) {
     resources,
     h("div.grid.sparse",
       graph("Memory", bytes, [["memory.resident", "process", "c4"], ["memory.keys", "keys", "c6"]]),
-      graph("Keys removed per second", count, [["expired", "expired", "c6"], ["evicted", "evicted", "c5"]]),
+      hasKeys && graph("Keys removed per second", count, [["expired", "expired", "c6"], ["evicted", "evicted", "c5"]]),
       protocols.length > 0 && graph("Bytes sent per second", bytes, each("out"))),
     protocols.toReversed().map(protocolSection),
     persist && section("Keys on disk", graph("Log written per second", bytes, [["log.bytes", "log", "c6"]]), graph("Keys", exact, [["keys", "keys", "c6"]])));

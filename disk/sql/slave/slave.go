@@ -120,6 +120,17 @@ func (s *Slave) AutoStart() {
 	}
 }
 
+// Wanted returns the threads that a process that takes over is to start, and whether AutoStart would start others. It
+// retries a thread that has failed, and does not run past the position of UNTIL.
+func (s *Slave) Wanted() (which Threads, changed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	auto := !s.options.SkipStart
+	which.IO = s.io.stop != nil || s.io.err != nil && auto
+	which.SQL = (s.sql.stop != nil || s.sql.err != nil && auto) && s.until.target().File == ""
+	return which, s.master.Host != "" && which != Threads{IO: auto, SQL: auto}
+}
+
 // Threads selects the threads that a statement applies to.
 type Threads struct{ IO, SQL bool }
 

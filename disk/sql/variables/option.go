@@ -74,6 +74,12 @@ func (g *Global) InheritServerCollation() {
 // IsSet reports whether an option or SET GLOBAL has set a variable. The variable must exist.
 func (g *Global) IsSet(name string) bool { return g.isSet[aliasTargets[indexes[name]]].Load() }
 
+// IsSettable reports whether SET GLOBAL can change the variable.
+func IsSettable(name string) bool {
+	i, known := indexes[name]
+	return known && sysVars[i].flags&readOnly == 0
+}
+
 // IsBoolean reports whether the variable is a switch.
 func IsBoolean(name string) bool {
 	i, known := indexes[name]

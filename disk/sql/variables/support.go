@@ -27,6 +27,7 @@ var Support = support.Lists{
 			innodb_table_locks lock_wait_timeout transaction_isolation transaction_read_only tx_isolation tx_read_only`},
 		{Note: "table locks of MyISAM and MEMORY; `concurrent_insert = ALWAYS` acts as `AUTO`", Names: `concurrent_insert low_priority_updates sql_low_priority_updates`},
 		{Note: "OFF limits a column of an InnoDB key to 767 bytes", Names: `innodb_large_prefix`},
+		{Note: "with FORCE, the repair of a MyISAM table at its opening may drop damaged rows", Names: `myisam_recover_options`},
 		{Note: "panda's own: the version that clients are told, such as 5.7.44", Names: `panda_reported_version`},
 		{Note: "replication as a slave", Names: `init_slave max_relay_log_size relay_log relay_log_index relay_log_info_file relay_log_purge relay_log_recovery
 			relay_log_space_limit report_host report_password report_port report_user slave_compressed_protocol slave_exec_mode slave_load_tmpdir
@@ -70,7 +71,7 @@ var Support = support.Lists{
 		{Note: "tuning of MyISAM's internals", Names: `delay_key_write myisam_data_pointer_size myisam_max_sort_file_size myisam_mmap_size myisam_repair_threads
 			myisam_sort_buffer_size myisam_use_mmap skip_external_locking`},
 		{Note: "panda always takes the safe choice that these can switch off or ask for", Names: `innodb_checksums innodb_doublewrite innodb_fast_shutdown innodb_support_xa
-			max_sort_length myisam_recover_options old_alter_table sync_frm unique_checks`},
+			max_sort_length old_alter_table sync_frm unique_checks`},
 		{Note: "a slave commits its position with the rows, and fetches the relay log again after a crash", Names: `sync_master_info sync_relay_log
 			sync_relay_log_info`},
 		{Note: "a slave is never held back, and MySQL 5.5 does not use the rank", Names: `innodb_replication_delay rpl_recovery_rank`},

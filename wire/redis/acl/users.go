@@ -194,7 +194,7 @@ func (x *Users) Load(name, text string) error {
 	line := 0
 	for l := range strings.Lines(text) {
 		line++
-		words := strings.Fields(l)
+		words := strings.FieldsFunc(l, func(r rune) bool { return r == ' ' || '\t' <= r && r <= '\r' })
 		if len(words) == 0 || words[0][0] == '#' {
 			continue
 		}

@@ -6,7 +6,7 @@ import "slices"
 // and this one follows the files.
 var notCarried = []string{"appendonly", "appendfsync", "dir", "dbfilename"}
 
-// Carry is called once, after the configuration has been read. It applies the RuntimeChanges of the previous process.
+// Carry is called when the file has the present values. It applies the RuntimeChanges of the previous process, if any.
 func (s *Set) Carry(changes map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,6 +13,7 @@ var laterRows = []row{
 
 // laterHidden are those of versions after 7.2, and panda's own. CONFIG GET shows them by their full name only.
 var laterHidden = []row{
+	{name: "panda-admin", fixed: true},
 	{name: "panda-dump-format", kind: word, initial: "redis", words: []string{"redis", "valkey"}},
 	{name: "panda-redis-version", kind: word, initial: "7.2", words: []string{"7.0", "7.2"}},
 

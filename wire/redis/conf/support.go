@@ -25,7 +25,7 @@ var Support = support.Lists{
 			replicaof`},
 		{Note: "the process and its logs", Names: `daemonize latency-monitor-threshold latency-tracking latency-tracking-info-percentiles logfile loglevel pidfile
 			shutdown-on-sigint shutdown-on-sigterm slowlog-entry-max-argc slowlog-entry-max-string-len slowlog-log-slower-than slowlog-max-len availability-zone`},
-		{Note: "panda's own: the version that it reports and answers as, and whose format its dumps have", Names: `panda-dump-format panda-redis-version`},
+		{Note: "panda's own: its admin port, the format of its dumps, and the version that it reports and answers as", Names: `panda-admin panda-dump-format panda-redis-version`},
 	},
 	NoEffect: []support.Group{
 		{Note: "panda has its own allocator, and frees memory in the background", Names: `active-defrag-cycle-max active-defrag-cycle-min
