@@ -446,7 +446,7 @@ func (a *Archiver) newSeriesDir(part string, node route.NodeID) string {
 // prune removes the series of a part that have expired.
 func (a *Archiver) prune(part string) {
 	l, err := listSeries(a.Dir, part)
-	for _, s := range l.expired(part, time.Now(), a.Keep) {
+	for _, s := range l.expired(part, time.Now(), a.Keep, int(a.Keep/a.BackupEvery)+1) {
 		if failed := s.remove(); !errors.Is(failed, fs.ErrNotExist) {
 			err = errors.Join(err, failed)
 		}

@@ -192,8 +192,16 @@ func TestUntilNoticesWhatHappenedAtARestart(t *testing.T) {
 	must(t, os.Rename(s.at("away"), s.at("log/bin.000002")))
 	restart()
 	restart(logged...)
-	if out := panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...); !strings.Contains(out, "has run without its binary log") {
-		t.Errorf("the restore says:\n%s", out)
+	s.Must("SET GLOBAL automatic_sp_privileges = 0; CHANGE MASTER TO MASTER_HOST = 'localhost'; START SLAVE SQL_THREAD")
+	await(t, "the slave's note", func() bool {
+		return strings.Contains(query(t, s.Conn, "SHOW BINLOG EVENTS IN 'bin.000003'"), "as a slave")
+	})
+	s.Must("STOP SLAVE; RESET SLAVE ALL; SET GLOBAL automatic_sp_privileges = 1")
+	out := panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
+	for _, want := range []string{"has run without its binary log", "changed automatic_sp_privileges", "as a slave"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("no warning has %q:\n%s", want, out)
+		}
 	}
 
 	must(t, os.RemoveAll(s.at("backup")))

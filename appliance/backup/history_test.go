@@ -350,8 +350,13 @@ func (h *history) checkAt(at time.Time) (withKeys bool) {
 		folder := filepath.Join(t.TempDir(), "restored")
 		args := []string{"restore", h.archive, "--data", folder, "--until", at.Format(time.RFC3339)}
 		out, err := exec.Command(testenv.Binary(t), args...).CombinedOutput()
-		if withKeys = err == nil; strings.Contains(string(out), "does not have the keys as of") {
-			panda(t, 0, append(args, "--only", "tables")...)
+		if withKeys = !strings.Contains(string(out), "does not have the keys as of"); !withKeys {
+			args = append(args, "--only", "tables")
+			out, err = exec.Command(testenv.Binary(t), args...).CombinedOutput()
+		}
+		if strings.Contains(string(out), "has no commit times") { // no statement here takes long, so their times are enough
+			t.Log("the restore needs --allow-inexact")
+			panda(t, 0, append(args, "--allow-inexact")...)
 		} else if err != nil {
 			t.Fatal(errors.Join(err, errors.New(string(out))))
 		}

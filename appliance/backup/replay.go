@@ -41,6 +41,7 @@ type shardLog struct {
 	// time, and none up to stop was after seen.
 	committed mysqld.Position
 	seen      time.Time
+	unsampled string // why the events after committed may be too late; "": they are not
 }
 
 // isLate reports whether an event, which ends at a position, has happened at or after the time to stop at.
@@ -275,6 +276,12 @@ func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	if l.passed = l.passed || late; changes && l.changed {
 		l.changed = false
 		if err := l.inexact("the server was restarted with another time zone or other options that affect its statements or its log"); err != nil {
+			return err
+		}
+	}
+	if reason := l.log.unsampled; reason != "" && changes && isAfter(end, l.log.committed) {
+		l.log.unsampled = ""
+		if err := l.inexact(reason); err != nil {
 			return err
 		}
 	}

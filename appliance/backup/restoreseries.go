@@ -19,8 +19,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// unsampledMax is the time between two entries from which a restore warns that it has relied on the events' own times.
-const unsampledMax = 3 * time.Second
+// unsampledMax is the time between two entries beyond which the events' own times are not exact enough.
+const unsampledMax = 5 * time.Second
 
 // readUpTo verifies the files that a restore to a time needs, and calls visit with their entries.
 func (r *restorer) readUpTo(s *series, t time.Time, visit func(*entry)) (files map[string]extent, err error) {
@@ -81,9 +81,9 @@ func (r *restorer) restoreSeries(s *series) error {
 		if err := r.checkLogged(&shard.SnapshotState); err != nil || log == nil {
 			return shard.wrap(cmp.Or(err, fmt.Errorf("the journal of %s names no binary log", s.dir)))
 		}
-		if log.from = *shard.Binlog; !log.time.IsZero() && seen.Sub(known) > unsampledMax && log.stop != log.committed {
-			r.warn(fmt.Sprintf("WARNING: the archive has no commit times from %s to %s, so each transaction counts with the time at which its last statement began",
-				formatTime(known), formatTime(seen)))
+		if log.from = *shard.Binlog; !log.time.IsZero() && seen.Sub(known) > unsampledMax {
+			log.unsampled = fmt.Sprintf("the archive has no commit times from %s to %s, so a transaction that began before the time to stop at may have ended after it",
+				formatTime(known), formatTime(seen))
 		}
 	}
 	return r.restoreShards(b, logs)

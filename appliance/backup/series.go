@@ -278,13 +278,20 @@ func listSeries(archive, part string) (l listing, err error) {
 }
 
 // expired returns the series that no restore to a time within keep needs. The last state before that period is kept too,
-// so that a long outage does not empty the archive.
-func (l *listing) expired(part string, now time.Time, keep time.Duration) (old []*series) {
+// so that a long outage does not empty the archive, and so are the newest copies by number, whatever the clock says.
+func (l *listing) expired(part string, now time.Time, keep time.Duration, copies int) (old []*series) {
 	cutoff, horizon := now.Add(-keep), time.Time{}
 	for _, p := range l.periods(part) {
 		if !p.From.After(cutoff) {
 			horizon = earlier(p.Through, cutoff)
 		}
+	}
+	whole := slices.DeleteFunc(slices.Clone(l.all), func(s *series) bool { return !s.Slots.has(0) || s.through.Before(s.From) })
+	if len(whole) < copies {
+		return nil
+	}
+	for _, s := range whole[len(whole)-copies:] {
+		horizon = earlier(horizon, s.through)
 	}
 	for _, s := range l.all {
 		if s.through.Before(horizon) && s.From.Before(horizon) {

@@ -19,8 +19,11 @@ func TestRetentionKeepsEveryTimeWithinItsPeriod(t *testing.T) {
 			all.all = append(all.all, &series{seriesHead: seriesHead{minute(from), bitsOf([]uint16{0})}, through: minute(from - 1 + random.IntN(25))})
 		}
 		now, keep := 100+random.IntN(100), 1+random.IntN(100)
-		expired := all.expired(tablesPart, minute(now), time.Duration(keep)*time.Minute)
+		expired := all.expired(tablesPart, minute(now), time.Duration(keep)*time.Minute, 1)
 		kept.all, removed = slices.DeleteFunc(slices.Clone(all.all), func(s *series) bool { return slices.Contains(expired, s) }), removed+len(expired)
+		if n := len(all.all) - len(all.expired(tablesPart, minute(1e6), time.Minute, 3)); n < min(3, len(all.all)) {
+			t.Fatalf("a clock that is far ahead leaves %d series", n)
+		}
 		for at, earlier := now, false; at >= 0 && !earlier; at-- { // down to the last time before the period
 			had, has := all.choose(tablesPart, minute(at)), kept.choose(tablesPart, minute(at))
 			if fmt.Sprint(had) != fmt.Sprint(has) {

@@ -63,6 +63,7 @@ type Log struct {
 	full       atomic.Bool // the active file has reached its size
 	lastXID    atomic.Uint64
 	lastFileID atomic.Uint32
+	lastDigest atomic.Pointer[string]
 
 	tablesMu    sync.RWMutex
 	tableIDs    map[string]tableID // by path

@@ -35,6 +35,14 @@ func parseOrigin(padding []byte) (o Origin) {
 	return o
 }
 
+// ChangeDigest reports whether a digest differs from the one of the last call, or at first from LogOptions.Digest.
+func (l *Log) ChangeDigest(digest string) bool {
+	if last := l.lastDigest.Swap(&digest); last != nil {
+		return *last != digest
+	}
+	return l.options.Digest != digest
+}
+
 // NoteUnlogged records in a data directory that has had a log that it is now used without one.
 func NoteUnlogged(commits disk.CommitPipeline) error {
 	stored, _, err := commits.StoredPositions()

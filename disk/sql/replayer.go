@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -9,6 +10,7 @@ import (
 	"maps"
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -69,6 +71,27 @@ func (s *Server) replaySettings(log *recorder.Server) ReplaySettings {
 		r.DefaultEngine, r.Filtered = log.Engine, len(log.Filter.Do)+len(log.Filter.Ignore) > 0
 	}
 	return r
+}
+
+// replayNote begins a comment that a server logs when its log ceases to be enough for an exact replay.
+const replayNote = "/* panda restore: "
+
+func (s *Server) logReplayNote(text string) {
+	if log := s.master.shared; log != nil && !log.Replicated {
+		if err := s.logOwnStatement("", replayNote+text+" */"); err != nil {
+			log.Log.ReportLostEvents(err)
+		}
+	}
+}
+
+// noteReplayVariable is called when a global variable was set.
+func (s *Server) noteReplayVariable(name string) {
+	if s.master.shared == nil || !slices.Contains(replayVariables, name) {
+		return
+	}
+	if s.master.shared.Log.ChangeDigest(s.ReplaySettings().Digest()) {
+		s.logReplayNote("SET GLOBAL has changed " + name + ", which affects later statements")
+	}
 }
 
 // FilledMemoryTables returns the paths of the MEMORY tables that have rows.
@@ -169,6 +192,10 @@ func (h *replayHost) OpenForRows(schema, name string) (*planner.Source, error) {
 }
 
 func (h *replayHost) RunQuery(q *applier.Statement) error {
+	if note, ok := bytes.CutPrefix(q.Text, []byte(replayNote)); ok {
+		h.refusal = h.options.Inexact(strings.TrimSuffix(string(note), " */"))
+		return h.refusal
+	}
 	if err := h.applySettings(recorder.LoggedSettings(q.UserVars, h.options.Settings.DefaultEngine)); err != nil {
 		return err
 	}

@@ -83,7 +83,9 @@ func (r *replicator) Attach(a *applier.Applier) error {
 			return err
 		}
 	}
-	r.applier = a
+	if r.applier = a; !r.variables.BinaryLog {
+		r.server.logReplayNote("the server has run as a slave without log-slave-updates, so its log lacks its master's changes")
+	}
 	return nil
 }
 

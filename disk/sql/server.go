@@ -81,6 +81,7 @@ func Open(dir tablecache.Directory) (*Server, error) {
 			s.applyEventScheduler()
 		}
 		s.applyMasterVariable(name)
+		s.noteReplayVariable(name)
 		if s.OnSetGlobal != nil {
 			s.OnSetGlobal(name)
 		}
