@@ -74,6 +74,18 @@ func (d *Dir) Rebuild(t *disk.Table) (rows int64, err error) {
 	return d.myisam.Rebuild(t)
 }
 
+// Optimize frees the space of the deleted rows of a closed MyISAM table, which may be partitioned.
+func (d *Dir) Optimize(t *disk.Table) error {
+	if len(t.Partitions) == 0 {
+		return d.myisam.Optimize(t)
+	}
+	list, err := d.readPartitionList(t.Path)
+	for i := 0; i < len(list) && err == nil; i++ {
+		err = d.myisam.Optimize(partitionTable(t, t.Path, &list[i]))
+	}
+	return err
+}
+
 // openParts opens the tables at paths, which all have the definition t.
 func (d *Dir) openParts(t *disk.Table, engines, paths []string) (*compositeTable, error) {
 	s := &compositeTable{table: t}

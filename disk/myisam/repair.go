@@ -95,13 +95,55 @@ func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, enough func
 	if err != nil {
 		return 0, errors.Join(err, e.Drop(copied))
 	}
-	at := source.Table().Path
+	return rows, e.renameFiles(copied.Path, source.Table().Path)
+}
+
+// renameFiles renames a table's data file, and then its index file.
+func (e *Engine) renameFiles(from, to string) error {
 	for _, end := range []string{".MYD", ".MYI"} {
-		if err := e.disk.Rename(copied.Path+end, at+end); err != nil {
-			return 0, err
+		if err := e.disk.Rename(from+end, to+end); err != nil {
+			return err
 		}
 	}
-	return rows, e.disk.SyncFolder(path.Dir(at))
+	return e.disk.SyncFolder(path.Dir(to))
+}
+
+// Optimize copies the rows of a closed table into new files, if it has deleted rows. It keeps the order of the rows and
+// the AUTO_INCREMENT counter. Unlike a repair it changes nothing if a row is missing.
+func (e *Engine) Optimize(t *disk.Table) error {
+	if err := e.idle(t); err != nil {
+		return err
+	}
+	index := t.Path + ".MYI"
+	h, err := ReadHeader(e.disk, index)
+	if err != nil || !e.write || !h.canChange() || h.State.FreeBytes == 0 {
+		return err
+	}
+	copied := *t
+	copied.Path = t.Path + "#repaired"
+	if err := e.copyTable(t, &copied, h.State.Records); err != nil {
+		return errors.Join(err, e.Drop(&copied))
+	}
+	if err := e.mark(index, h); err != nil { // a crash between the two renames then leads to a repair
+		return errors.Join(err, e.Drop(&copied))
+	}
+	return e.renameFiles(copied.Path, t.Path)
+}
+
+// copyTable copies a table that has the given number of rows.
+func (e *Engine) copyTable(from, to *disk.Table, want int64) error {
+	if err := e.emptyLike(from.Path+".MYI", to); err != nil {
+		return err
+	}
+	source, err := e.Open(from)
+	if err != nil {
+		return err
+	}
+	rows, err := e.copyRows(source, to)
+	if err == nil && rows != want {
+		err = ErrRowsLost
+	}
+	return err
 }
 
 // emptyLike makes the files of an empty table with another's header.

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -34,6 +35,33 @@ func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
 		return 0, err
 	}
 	return r.server.tables.Rebuild(schema, name)
+}
+
+// ReclaimSpace rewrites a MyISAM table that has deleted rows. It holds its exclusive lock only meanwhile.
+func (r adminHost) ReclaimSpace(schema, name string) (rewritten bool, err error) {
+	source, err := r.Find(schema, name)
+	if err != nil || r.replica != nil || r.isTemporary(schema, name) || !mayHaveDeletedRows(source) {
+		return false, err
+	}
+	if err = r.txn.Commit(); err != nil { // reading the tables before this one may have begun a transaction
+		return false, err
+	}
+	r.releaseTransactionMDL() // two sessions that upgrade their locks would deadlock
+	defer r.releaseTransactionMDL()
+	if source, err = r.lockExclusive(schema, name); err != nil || !mayHaveDeletedRows(source) {
+		return false, err
+	}
+	return true, r.server.tables.Optimize(source)
+}
+
+// mayHaveDeletedRows reports whether a MyISAM table has free space in its data file, or has partitions, which may.
+func mayHaveDeletedRows(source *planner.Source) bool {
+	d, ok := source.Rows.(disk.Describer)
+	if !ok || source.View != nil || !sameName(partitions.Engine(source.Table), "MyISAM") {
+		return false
+	}
+	details, err := d.Details()
+	return err == nil && (details.FreeBytes > 0 || len(source.Table.Partitions) > 0)
 }
 
 func (r adminHost) ClientError(err error) *errno.Error { return toMySQLError(err) }

@@ -31,7 +31,7 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 				return nil, nil, err
 			}
 		}
-		source, err := s.Find(in, t.Name)
+		source, rewritten, err := openForMaintenance(s, q.Action, in, t.Name)
 		if err != nil {
 			told := s.ClientError(err)
 			if told == nil {
@@ -48,7 +48,7 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 		if rebuilt > 0 {
 			said("warning", fmt.Sprintf("Number of rows changed from 0 to %d", rebuilt))
 		}
-		for _, line := range maintainTable(s, q.Action, source) {
+		for _, line := range maintainTable(s, q.Action, source, rewritten) {
 			kind, what, _ := strings.Cut(line, ": ")
 			said(kind, what)
 		}
@@ -65,6 +65,17 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 	return columns, rows, nil
 }
 
+// openForMaintenance finds a table. For OPTIMIZE it first frees the space of deleted rows.
+func openForMaintenance(s Session, action ast.AdminAction, schema, name string) (source *planner.Source, rewritten bool, err error) {
+	if action == ast.AdminOptimize {
+		if rewritten, err = s.ReclaimSpace(schema, name); err != nil {
+			return nil, false, err
+		}
+	}
+	source, err = s.Find(schema, name)
+	return source, rewritten, err
+}
+
 // operationName returns the value of the Op column for an action.
 func operationName(action ast.AdminAction) string {
 	switch action {
@@ -77,7 +88,7 @@ func operationName(action ast.AdminAction) string {
 }
 
 // maintainTable performs an action on one table and returns its messages, each as "type: text".
-func maintainTable(s Session, action ast.AdminAction, source *planner.Source) []string {
+func maintainTable(s Session, action ast.AdminAction, source *planner.Source, rewritten bool) []string {
 	engine := ""
 	if source.View == nil {
 		engine = strings.ToUpper(source.Table.Engine)
@@ -106,7 +117,7 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source) []
 		switch changed, err := c.AnalyzeKeys(s.NullsEqual()); {
 		case err != nil:
 			return []string{"Error: " + err.Error(), "status: Operation failed"}
-		case !changed:
+		case !changed && !rewritten:
 			return []string{"status: Table is already up to date"}
 		}
 	}

@@ -24,6 +24,8 @@ type Session interface {
 	NullsEqual() bool
 	// Rebuild recreates the files of a MyISAM table from its definition and its rows, and returns the number of rows.
 	Rebuild(schema, name string) (rows int64, err error)
+	// ReclaimSpace frees the space of a MyISAM table's deleted rows. The table must be found again afterwards.
+	ReclaimSpace(schema, name string) (rewritten bool, err error)
 	// ClientError maps an error to a MySQL error. It returns nil if there is no equivalent.
 	ClientError(err error) *errno.Error
 }

@@ -147,6 +147,15 @@ func (t *Cache) Rebuild(schema, name string) (rows int64, err error) {
 	return rows, err
 }
 
+// Optimize frees the space of a MyISAM table's deleted rows. The caller must have exclusive use of the table.
+func (t *Cache) Optimize(s *planner.Source) error {
+	r, ok := t.Dir.(tableRebuilder)
+	if !ok {
+		return nil
+	}
+	return t.Redefine(s, func() error { return r.Optimize(s.Table) })
+}
+
 // ViewTables returns the tables in the FROM clause of a view, or nil for a base table.
 func (t *Cache) ViewTables(n datadir.Name) []*ast.TableName {
 	t.mu.Lock()
@@ -385,9 +394,10 @@ func (t *Cache) Close() (err error) {
 	return err
 }
 
-// A tableRebuilder is a Directory that can recreate a table's index file.
+// A tableRebuilder is a Directory that can recreate a table's files.
 type tableRebuilder interface {
 	Rebuild(t *disk.Table) (rows int64, err error)
+	Optimize(t *disk.Table) error
 }
 
 var _ tableRebuilder = (*datadir.Dir)(nil)
