@@ -69,8 +69,8 @@ func (s *Session) alterEvent(q *ast.CreateEvent, schema string) error {
 	}
 	now := s.newProgramAttributes()
 	now.Created = old.Created
-	if q.Body == nil { // the body keeps the character sets that it was written in
-		now.Client, now.Connection = old.Client, old.Connection
+	if q.Body == nil { // the body keeps the sql_mode and the character sets that it was written in
+		now.Mode, now.Client, now.Connection = old.Mode, old.Client, old.Connection
 	}
 	if changed.Attributes = now; q.Definer != nil && !q.Definer.Current {
 		changed.Definer = q.Definer.User + "@" + q.Definer.Host
@@ -96,7 +96,10 @@ func (s *Session) alterEvent(q *ast.CreateEvent, schema string) error {
 }
 
 // saveEvent checks that an event's body compiles, and then stores and schedules the event.
-func (s *Session) saveEvent(d *programs.EventDefinition) error {
+func (s *Session) saveEvent(d *programs.EventDefinition) (err error) {
+	if d.SchemaCollation, err = s.server.schemaCollation(d.Schema, s.serverCollation()); err != nil {
+		return err
+	}
 	if _, err := d.Compile(&programs.Settings{Schema: d.Schema, Collation: d.SchemaCollation, Session: &s.evalSession}); err != nil {
 		return err
 	}

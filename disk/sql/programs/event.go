@@ -71,8 +71,9 @@ func (d *EventDefinition) Alter(h Host, e *ast.CreateEvent) (err error) {
 }
 
 func (d *EventDefinition) setSchedule(h Host, e *ast.CreateEvent) (err error) {
-	d.At, d.Starts, d.Ends, d.Every, d.Unit = time.Time{}, time.Time{}, time.Time{}, 0, ast.UnitNone
+	d.At, d.Starts, d.Every, d.Unit = time.Time{}, time.Time{}, 0, ast.UnitNone
 	if e.At != nil {
+		d.Ends = time.Time{}
 		d.At, err = evalScheduleTime(h, e.At, "AT")
 		return err
 	}
@@ -85,7 +86,8 @@ func (d *EventDefinition) setSchedule(h Host, e *ast.CreateEvent) (err error) {
 			return err
 		}
 	}
-	if e.Ends == nil {
+	if e.Ends == nil { // ALTER EVENT keeps the old end
+		d.Ends = d.Ends.In(d.Starts.Location())
 		return nil
 	}
 	if d.Ends, err = evalScheduleTime(h, e.Ends, "ENDS"); err == nil && !d.Ends.After(d.Starts) {
