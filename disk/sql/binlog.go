@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -237,18 +236,19 @@ func (s *Session) loggedFile(file io.Reader) io.Reader {
 	return s.binlog.LogFile(file)
 }
 
-// checkVariable refuses to change how a transaction or statement is logged in the middle of it.
-func (l *sessionLog) checkVariable(name string, scope ast.Scope, to *values.Value) error {
-	codes, guarded := loggingVariables[strings.ToLower(name)]
-	s := l.session
+// checkLoggingVariable refuses to change how a transaction or statement is logged in the middle of it, also if the
+// binary log is off.
+func (s *Session) checkLoggingVariable(c *variables.Change, scope ast.Scope) error {
+	codes, guarded := loggingVariables[c.Name()]
+	l := s.binlog
 	switch {
 	case !guarded || scope == ast.ScopeGlobal:
 		return nil
 	case s.calls.inSubStatement():
 		return errno.New(codes.inSubStatement)
-	case sameName(name, "binlog_format") && l.HasTemporaryTables() && l.LogsRowsOnly() && !permitsRows(to):
+	case l != nil && c.Name() == "binlog_format" && l.HasTemporaryTables() && l.LogsRowsOnly() && c.Number() == variables.FormatStatement:
 		return errno.New(errno.TempTablePreventsSwitchOutOfRbr)
-	case s.txn.Active() || l.HasEvents():
+	case s.txn.Active() || l != nil && l.HasEvents():
 		return errno.New(codes.inTransaction)
 	}
 	return nil
@@ -258,14 +258,6 @@ var loggingVariables = map[string]struct{ inSubStatement, inTransaction errno.Co
 	"binlog_format": {errno.StoredFunctionPreventsSwitchBinlogFormat, errno.InsideTransactionPreventsSwitchBinlogFormat},
 	"sql_log_bin":   {errno.StoredFunctionPreventsSwitchSqlLogBin, errno.InsideTransactionPreventsSwitchSqlLogBin},
 	"binlog_direct_non_transactional_updates": {errno.StoredFunctionPreventsSwitchBinlogDirect, errno.InsideTransactionPreventsSwitchBinlogDirect},
-}
-
-// permitsRows reports whether a value of binlog_format is ROW or MIXED.
-func permitsRows(to *values.Value) bool {
-	is := func(name string, number int64) bool {
-		return to != nil && (sameName(string(to.Text(nil)), name) || to.Kind != values.String && to.Int() == number)
-	}
-	return is("ROW", variables.FormatRow) || is("MIXED", variables.FormatMixed)
 }
 
 // setLogOrigin gives the session's events another server's ID, or with 0 this server's again.

@@ -132,20 +132,25 @@ func (s *Session) execGrant(q *ast.Grant) error {
 	return changeAccounts(s, q, needs, (*accounts.Accounts).Grant)
 }
 
-// setPassword executes SET PASSWORD.
-func (s *Session) setPassword(q *ast.Assignment) error {
-	v, _, err := s.evalExpr(q.Value, nil)
-	if err = firstError(err, s.checkOwnAccounts()); err != nil {
+// checkSetPassword checks the privilege and the hash of SET PASSWORD.
+func (s *Session) checkSetPassword(account *ast.Account, hash string) error {
+	rights := s.securityContext()
+	if err := s.checkOwnAccounts(); err != nil || rights == nil {
 		return err
 	}
-	hash := string(v.Text(nil))
+	_, _, err := (&accounts.Grantor{Context: rights}).CheckSetPassword(account, hash)
+	return err
+}
+
+// setPassword executes SET PASSWORD.
+func (s *Session) setPassword(account *ast.Account, hash string) error {
 	run := func() error {
 		return s.changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
-			return a.SetPassword(q.Account, hash, by)
+			return a.SetPassword(account, hash, by)
 		})
 	}
 	if s.binlog != nil {
-		return s.binlog.setPassword(q.Account, hash, run)
+		return s.binlog.setPassword(account, hash, run)
 	}
 	return run()
 }

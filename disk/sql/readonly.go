@@ -7,7 +7,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/privilege"
-	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // checkWritable fails if read_only is on and the session lacks SUPER.
@@ -24,18 +23,6 @@ func (s *Session) checkMayChange() error {
 		return errno.New(errno.CantExecuteInReadOnlyTransaction)
 	}
 	return s.checkWritable()
-}
-
-// setAccessMode executes the READ ONLY or READ WRITE of SET TRANSACTION.
-func (s *Session) setAccessMode(a *ast.Assignment) error {
-	switch {
-	case a.Access == ast.AccessUnchanged:
-		return nil
-	case a.Scope == ast.ScopeDefault:
-		return s.txn.SetNextAccess(a.Access)
-	}
-	v := values.OfBool(a.Access == ast.ReadOnly)
-	return s.setVariable("tx_read_only", a.Scope, &v)
 }
 
 // checkReadOnly refuses a statement that read_only forbids.
@@ -83,13 +70,10 @@ func (s *Session) writesPermanentData(statement ast.Statement) bool {
 	return ast.PropertiesOf(statement).Has(ast.ChangesData)
 }
 
-// awaitWriters is called before read_only gets the value v. To turn it on, it waits until other sessions have
-// unlocked their tables and finished their changing statements.
-func (s *Session) awaitWriters(v *values.Value) error {
-	if s.locks.lockedTables != nil || s.txn.Active() {
-		return errno.New(errno.LockOrActiveTransaction)
-	}
-	if v == nil || v.Int() == 0 && !sameName(string(v.Text(nil)), "on") || s.server.variables.Number("read_only") != 0 {
+// awaitWriters is called before read_only is turned on. It waits until other sessions have unlocked their tables and
+// finished their changing statements.
+func (s *Session) awaitWriters() error {
+	if s.server.variables.Number("read_only") != 0 {
 		return nil
 	}
 	return s.locks.acquireGlobalRead(&s.locks.owner.StatementLocks)

@@ -71,7 +71,7 @@ func (s *Session) setUserVariable(name string, v *values.Value, t *values.Type) 
 // systemVariable resolves @@name to a constant, because no statement that reads it also sets it.
 func (s *Session) systemVariable(v *ast.SystemVariable) (eval.Expression, error) {
 	s.plans.markUncacheable()
-	value, err := s.variables.Get(v.Name, v.Scope)
+	value, err := s.variables.GetOfKeyCache(v.Group, v.Name, v.Scope)
 	if err != nil {
 		return nil, err
 	}
@@ -88,17 +88,19 @@ func (s *Session) systemVariable(v *ast.SystemVariable) (eval.Expression, error)
 	return eval.NewLiteral(value, t), nil
 }
 
-// execSet executes SET.
+// execSet executes SET. It evaluates and checks all assignments before it makes the first, so an error leaves the
+// variables unchanged, and every expression sees the old values.
 func (s *Session) execSet(q *ast.SetStatement, parameters []values.Value) error {
-	computed := make([]typedValue, len(q.Items))
+	checked := make([]checkedAssignment, 0, 4) // on the stack
 	for i := range q.Items {
-		var err error
-		if computed[i], err = s.assignedValue(&q.Items[i], parameters); err != nil {
+		c, err := s.checkAssignment(&q.Items[i], parameters)
+		if err != nil {
 			return err
 		}
+		checked = append(checked, c)
 	}
 	for i := range q.Items {
-		if err := s.assign(&q.Items[i], computed[i]); err != nil {
+		if err := s.assign(&q.Items[i], &checked[i]); err != nil {
 			return err
 		}
 	}
@@ -121,102 +123,168 @@ func (s *Session) endOneShot(ended ast.Statement) (err error) {
 	return err
 }
 
-// A typedValue is the right side of an assignment. Its value is nil for DEFAULT.
-type typedValue struct {
-	value *values.Value
-	typ   *values.Type
+// A checkedAssignment holds what an assignment of SET will store. The assignment's kind says which fields count.
+type checkedAssignment struct {
+	value              values.Value // of a user variable, or a password's hash
+	typ                *values.Type
+	change             variables.Change // of a system variable
+	client, connection uint16           // the collations of SET NAMES and SET CHARACTER SET
 }
 
-// assignedValue computes the value for a user or system variable.
-func (s *Session) assignedValue(a *ast.Assignment, parameters []values.Value) (typedValue, error) {
-	system := a.Kind == ast.AssignSystem
-	if a.Value == nil || !system && a.Kind != ast.AssignUser {
-		return typedValue{}, nil
+// checkAssignment evaluates an assignment and checks that it can be made.
+func (s *Session) checkAssignment(a *ast.Assignment, parameters []values.Value) (c checkedAssignment, err error) {
+	switch a.Kind {
+	case ast.AssignUser:
+		c.value, c.typ, err = s.evalExpr(a.Value, parameters)
+	case ast.AssignSystem:
+		var v *values.Value
+		if v, err = s.systemValue(a.Value, parameters); err == nil {
+			c.change, err = s.checkVariable(a, v)
+		}
+	case ast.AssignNames:
+		c.client, err = s.variables.CheckNames(a)
+		c.connection = c.client
+	case ast.AssignCharset: // literals get the collation of the database
+		c.client, err = s.variables.CheckNames(a)
+		c.connection = s.variables.Database
+	case ast.AssignPassword:
+		if c.value, _, err = s.evalExpr(a.Value, nil); err == nil {
+			err = s.checkSetPassword(a.Account, string(c.value.Text(nil)))
+		}
+	case ast.AssignIsolation:
+		if a.Scope == ast.ScopeDefault && s.txn.Active() {
+			err = errno.New(errno.CantChangeTxCharacteristics)
+		}
+	default:
+		err = errno.New(errno.NotSupportedYet, "this kind of SET")
 	}
-	if c, ok := a.Value.(*ast.Column); ok && system && c.Table == "" && (s.calls.locals == nil || s.calls.locals.Variable(c.Name) == nil) {
+	return c, err
+}
+
+// systemValue computes the value for a system variable. It returns nil for DEFAULT.
+func (s *Session) systemValue(e ast.Expr, parameters []values.Value) (*values.Value, error) {
+	if e == nil {
+		return nil, nil
+	}
+	if c, ok := e.(*ast.Column); ok && c.Table == "" && (s.calls.locals == nil || s.calls.locals.Variable(c.Name) == nil) {
 		word := stringValue(c.Name) // SET sql_mode = ansi
-		return typedValue{value: &word}, nil
+		return &word, nil
 	}
-	v, t, err := s.evalExpr(a.Value, parameters)
-	if err == nil && system && v.Kind == values.String && t.Collation != collation.Binary {
+	v, t, err := s.evalExpr(e, parameters)
+	if err == nil && v.Kind == values.String && t.Collation != collation.Binary {
 		converted, _ := values.ConvertCharset(nil, v.Bytes(), t.Collation, utf8ID)
 		v = values.OfString(converted)
 	}
-	return typedValue{&v, t}, err
+	return &v, err
 }
 
-func (s *Session) assign(a *ast.Assignment, to typedValue) error {
-	switch a.Kind {
-	case ast.AssignUser:
-		s.setUserVariable(a.Name, to.value, to.typ)
-		return nil
-	case ast.AssignSystem:
-		return s.setVariable(a.Name, a.Scope, to.value)
-	case ast.AssignNames:
-		return s.setNames(a)
-	case ast.AssignCharset:
-		return s.setCharset(a)
-	case ast.AssignPassword:
-		return s.setPassword(a)
-	case ast.AssignIsolation:
-		if err := s.setAccessMode(a); err != nil || a.Isolation == "" {
-			return err
-		}
-		if a.Scope == ast.ScopeDefault { // for the next transaction alone
-			return s.txn.SetNextIsolation(isolationLevels[strings.ToUpper(a.Isolation)])
-		}
-		if a.Scope == ast.ScopeSession {
-			s.txn.ClearNextIsolation()
-		}
-		v := values.OfString([]byte(strings.ReplaceAll(strings.ToUpper(a.Isolation), " ", "-")))
-		return s.setVariable("tx_isolation", a.Scope, &v)
-	}
-	return errno.New(errno.NotSupportedYet, "this kind of SET")
-}
-
-var isolationLevels = map[string]disk.Isolation{
-	"READ UNCOMMITTED": disk.ReadUncommitted, "READ COMMITTED": disk.ReadCommitted,
-	"REPEATABLE READ": disk.RepeatableRead, "SERIALIZABLE": disk.Serializable,
-}
-
-// setVariable sets a system variable and applies its side effects, such as the commit when autocommit is enabled.
-func (s *Session) setVariable(name string, scope ast.Scope, v *values.Value) error {
-	if scope == ast.ScopeGlobal && sameName(name, "read_only") {
-		if err := s.awaitWriters(v); err != nil {
-			return err
-		}
-	}
-	if err := s.checkSlaveVariable(name, scope); err != nil {
-		return err
-	}
-	if s.replica != nil {
-		if err := checkReplicaVariable(name, v); err != nil {
-			return err
-		}
-	}
-	if s.binlog != nil {
-		if err := s.binlog.checkVariable(name, scope, v); err != nil {
-			return err
-		}
-	}
-	if sameName(name, "autocommit") && scope != ast.ScopeGlobal && !s.variables.Autocommit { // turning it on commits
-		if err := s.txn.CheckNoXA(); err != nil && (v == nil || v.Int() != 0 || sameName(string(v.Text(nil)), "on")) {
-			return err
-		}
-	}
-	before, most := s.variables.Autocommit, s.variables.MaxErrorCount
-	warnings, err := s.variables.Set(name, scope, v)
-	s.variables.MaxErrorCount, most = most, s.variables.MaxErrorCount // the old limit applies to these warnings
+// checkVariable checks a system variable's new value, and that the session's state permits the change.
+func (s *Session) checkVariable(a *ast.Assignment, v *values.Value) (variables.Change, error) {
+	c, warnings, err := s.variables.Check(a.Group, a.Name, a.Scope, v)
 	for _, warning := range warnings {
 		s.warn("Warning", warning)
 	}
-	s.variables.MaxErrorCount = most
 	if err != nil {
-		return err
+		return c, err
 	}
+	switch name := c.Name(); {
+	case name == "read_only" && (s.locks.lockedTables != nil || s.txn.Active()):
+		return c, errno.New(errno.LockOrActiveTransaction)
+	case name == "autocommit" && a.Scope != ast.ScopeGlobal && c.Number() != 0 && !s.variables.Autocommit: // it will commit
+		return c, s.txn.CheckNoXA()
+	case isForNextTransaction(a, &c) && s.txn.Active():
+		return c, errno.New(errno.CantChangeTxCharacteristics)
+	case s.replica != nil:
+		err = checkReplicaVariable(name, v)
+	}
+	return c, cmp.Or(err, s.checkSlaveVariable(c.Name(), a.Scope), s.checkLoggingVariable(&c, a.Scope))
+}
+
+// isForNextTransaction reports whether an assignment means SET TRANSACTION, as @@tx_isolation and @@tx_read_only
+// without a scope do.
+func isForNextTransaction(a *ast.Assignment, c *variables.Change) bool {
+	return a.Unscoped && (c.Name() == "tx_isolation" || c.Name() == "tx_read_only")
+}
+
+// assign makes an assignment that checkAssignment has accepted.
+func (s *Session) assign(a *ast.Assignment, c *checkedAssignment) error {
+	switch a.Kind {
+	case ast.AssignUser:
+		s.setUserVariable(a.Name, &c.value, c.typ)
+		return nil
+	case ast.AssignNames, ast.AssignCharset:
+		info, _ := collation.Lookup(c.client)
+		err := s.variables.SetNames(info.Charset, c.connection)
+		s.syncEvalSession()
+		return err
+	case ast.AssignPassword:
+		return s.setPassword(a.Account, string(c.value.Text(nil)))
+	case ast.AssignIsolation:
+		return s.setTransaction(a)
+	}
+	if isForNextTransaction(a, &c.change) {
+		return s.setNextTransaction(&c.change)
+	}
+	return s.applyVariable(&c.change, a.Scope, a.Value == nil)
+}
+
+// setTransaction executes SET TRANSACTION.
+func (s *Session) setTransaction(a *ast.Assignment) error {
+	if a.Access != ast.AccessUnchanged {
+		if err := s.setCharacteristic("tx_read_only", a.Scope, values.OfBool(a.Access == ast.ReadOnly)); err != nil {
+			return err
+		}
+	}
+	if a.Isolation == "" {
+		return nil
+	}
+	return s.setCharacteristic("tx_isolation", a.Scope, stringValue(strings.ReplaceAll(a.Isolation, " ", "-")))
+}
+
+// setCharacteristic sets tx_isolation or tx_read_only; without a scope, for the next transaction only.
+func (s *Session) setCharacteristic(name string, scope ast.Scope, v values.Value) error {
+	c, _, err := s.variables.Check("", name, scope, &v)
+	switch {
+	case err != nil:
+		return err
+	case scope == ast.ScopeDefault:
+		return s.setNextTransaction(&c)
+	}
+	return s.applyVariable(&c, scope, false)
+}
+
+// isolationLevels are the values of tx_isolation, in order.
+var isolationLevels = [...]disk.Isolation{disk.ReadUncommitted, disk.ReadCommitted, disk.RepeatableRead, disk.Serializable}
+
+// setNextTransaction applies a change of tx_isolation or tx_read_only to the next transaction only.
+func (s *Session) setNextTransaction(c *variables.Change) error {
+	switch {
+	case c.Name() == "tx_isolation":
+		return s.txn.SetNextIsolation(isolationLevels[c.Number()])
+	case c.Number() != 0:
+		return s.txn.SetNextAccess(ast.ReadOnly)
+	}
+	return s.txn.SetNextAccess(ast.ReadWrite)
+}
+
+// applyVariable sets a system variable and applies its side effects, such as the commit when autocommit is enabled.
+func (s *Session) applyVariable(c *variables.Change, scope ast.Scope, toDefault bool) (err error) {
+	name, isGlobal := c.Name(), scope == ast.ScopeGlobal
+	switch {
+	case name == "read_only" && c.Number() != 0:
+		if err := s.awaitWriters(); err != nil {
+			return err
+		}
+	case name == "tx_isolation" && !isGlobal:
+		s.txn.ClearNextIsolation()
+	case name == "tx_read_only" && !isGlobal:
+		s.txn.ClearNextAccess()
+	}
+	before := s.variables.Autocommit
+	s.variables.Apply(c)
 	s.applySlaveVariable(name, scope)
-	if s.route != nil && scope == ast.ScopeGlobal {
-		s.route.noteGlobal(name, v == nil)
+	if s.route != nil && isGlobal && !c.IsOfNamedKeyCache() {
+		s.route.noteGlobal(name, toDefault)
 	}
 	if s.variables.Autocommit && !before {
 		err = s.txn.Commit()
@@ -226,31 +294,6 @@ func (s *Session) setVariable(name string, scope ast.Scope, v *values.Value) err
 		s.evalSession.Now = now.In(s.evalSession.Zone)
 	}
 	return err
-}
-
-func (s *Session) setNames(a *ast.Assignment) error {
-	if a.Charset == "" {
-		info, _ := collation.Lookup(s.serverCollation())
-		a = &ast.Assignment{Charset: info.Charset}
-	}
-	id, err := variables.CollationOfSetNames(a)
-	if err != nil {
-		return err
-	}
-	info, _ := collation.Lookup(id)
-	err = s.variables.SetNames(info.Charset, id)
-	s.syncEvalSession()
-	return err
-}
-
-// setCharset executes SET CHARACTER SET, after which literals have the collation of the database.
-func (s *Session) setCharset(a *ast.Assignment) error {
-	if err := s.setNames(a); err != nil {
-		return err
-	}
-	info, _ := collation.Lookup(s.variables.Database)
-	v := values.OfString([]byte(info.Name))
-	return s.setVariable("collation_connection", ast.ScopeSession, &v)
 }
 
 func (s *Session) serverCollation() uint16 { return s.variables.Server }

@@ -86,7 +86,7 @@ func (a *Accounts) Create(s *ast.CreateUser, by *Grantor) (changes []Change, err
 		if err != nil {
 			return changes, err
 		}
-		if a.findUser(name, host) != nil || isCreatedBy(changes, name, host) {
+		if a.accountRows(name, host) != nil || isCreatedBy(changes, name, host) { // it must not inherit the grants of a deleted account
 			failed.add(name, host)
 			continue
 		}
@@ -213,20 +213,27 @@ func (p *proxyGrant) key() map[string]string {
 	return k
 }
 
-// SetPassword returns the changes for SET PASSWORD. hash is the result of PASSWORD(). No user counts as the owner of
-// an anonymous account.
-func (a *Accounts) SetPassword(account *ast.Account, hash string, by *Grantor) ([]Change, error) {
-	name, host := by.Context.loginName, by.Context.host
+// CheckSetPassword checks the privilege and the hash of SET PASSWORD, and returns the account that it means. No user
+// counts as the owner of an anonymous account.
+func (g *Grantor) CheckSetPassword(account *ast.Account, hash string) (name, host string, err error) {
+	name, host = g.Context.loginName, g.Context.host
 	if account != nil && !account.Current {
-		name, host = by.resolveAccount(*account)
+		name, host = g.resolveAccount(*account)
 	}
-	if name != by.Context.loginName || !strings.EqualFold(host, by.Context.host) {
-		if err := by.Context.RequireSchema(Update, "mysql"); err != nil {
-			return nil, err
-		}
+	if name != g.Context.loginName || !strings.EqualFold(host, g.Context.host) {
+		err = g.Context.RequireSchema(Update, "mysql")
 	}
-	if !isHash(hash) {
-		return nil, errno.New(errno.PasswdLength, nativeHashLength)
+	if err == nil && !isHash(hash) {
+		err = errno.New(errno.PasswdLength, nativeHashLength)
+	}
+	return name, host, err
+}
+
+// SetPassword returns the changes for SET PASSWORD. hash is the result of PASSWORD().
+func (a *Accounts) SetPassword(account *ast.Account, hash string, by *Grantor) ([]Change, error) {
+	name, host, err := by.CheckSetPassword(account, hash)
+	if err != nil {
+		return nil, err
 	}
 	u := a.findUser(name, host)
 	if u == nil {

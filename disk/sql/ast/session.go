@@ -20,6 +20,7 @@ type (
 	Assignment struct {
 		Kind               AssignmentKind
 		Scope              Scope
+		Unscoped           bool // @@name without GLOBAL or SESSION; Scope is ScopeSession
 		Group, Name        string
 		Value              Expr // nil: DEFAULT
 		Charset, Collation string

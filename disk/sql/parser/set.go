@@ -1,6 +1,7 @@
 package parser
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -127,10 +128,9 @@ func (p *parser) parseSetAtVariable() ast.Assignment {
 		return a
 	}
 	scope := p.parseVariableScope()
-	if scope == ast.ScopeDefault {
-		scope = ast.ScopeSession
-	}
-	return p.parseSetVariable(scope)
+	a := p.parseSetVariable(cmp.Or(scope, ast.ScopeSession))
+	a.Unscoped = scope == ast.ScopeDefault
+	return a
 }
 
 func (p *parser) parseSetNames() ast.Assignment {

@@ -104,6 +104,13 @@ func (t *Txn) ClearNextIsolation() {
 	}
 }
 
+// ClearNextAccess cancels SetNextAccess. An open transaction keeps its access mode.
+func (t *Txn) ClearNextAccess() {
+	if !t.active {
+		t.access = ast.AccessUnchanged
+	}
+}
+
 // activate opens a multi-statement transaction, whose level no later SET changes.
 func (t *Txn) activate() { t.active, t.isolation = true, t.Isolation()+1 }
 

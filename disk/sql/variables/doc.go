@@ -7,7 +7,8 @@
 //
 // sysVars (table.go) defines every variable: its name, scope, kind and default. The kind validates and
 // formats values (kinds.go, lookupkinds.go, mode.go). support.go says which variables have an effect
-// in this server, and option.go sets them from options.
+// in this server, and option.go sets them from options. SET first checks all its assignments, and then
+// applies them (change.go).
 //
 // Status and SessionStatus (status.go) hold the counters of SHOW STATUS, which counters.go lists.
 //

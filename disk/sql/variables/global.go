@@ -17,12 +17,14 @@ type Global struct {
 	maxima   map[index]uint64 // --maximum-name
 
 	installed sync.Map // whether a plugin is installed, by its name
+	keyCaches keyCaches
 }
 
 // NewGlobal returns the default values. changed, which may be nil, is called with a variable's name after its global
 // value is set, possibly by several goroutines at once.
 func NewGlobal(changed func(name string)) *Global {
 	g := &Global{onChange: changed, isSet: make([]atomic.Bool, len(sysVars)), maxima: map[index]uint64{}}
+	g.keyCaches.byName = map[string]map[index]setting{}
 	first := slices.Clone(defaultSettings)
 	g.settings.Store(&first)
 	fields := &Session{global: g, base: first}

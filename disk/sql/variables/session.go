@@ -1,7 +1,6 @@
 package variables
 
 import (
-	"math"
 	"strings"
 	"time"
 
@@ -132,49 +131,6 @@ func (s *Session) Text(name string) string {
 	return sysVars[i].kind.format(s.get(i))
 }
 
-// Set executes SET name = v, where nil means DEFAULT. Warnings report an adjusted value, or a deprecated name or
-// value. The caller has checked the privilege to set global values.
-func (s *Session) Set(name string, scope ast.Scope, v *values.Value) (warnings []*errno.Error, err error) {
-	i, err := lookupIndex(name)
-	if err != nil {
-		return nil, err
-	}
-	r := &sysVars[i]
-	if r.name == "timestamp" && v != nil && v.Kind == values.DecimalKind && scope != ast.ScopeGlobal { // as mysqlbinlog writes it
-		micros := uint64(math.Round(min(max(v.Double(), 0), math.MaxUint32) * 1e6))
-		s.Timestamp, s.Microseconds = micros/1e6, uint32(micros%1e6)
-		return nil, nil
-	}
-	isGlobal, err := r.resolveScope(scope, false)
-	if err == nil {
-		err = r.checkSettable(isGlobal, scope)
-	}
-	if err == nil && r.name == "event_scheduler" && s.global.Text(r.name) == "DISABLED" {
-		err = errno.New(errno.OptionPreventsStatement, "--event-scheduler=DISABLED or --skip-grant-tables")
-	}
-	if err != nil {
-		return nil, err
-	}
-	value, warnings, err := s.check(i, isGlobal, v)
-	switch {
-	case err != nil:
-		return warnings, err
-	case isGlobal:
-		s.global.set(i, value)
-	case r.flags&sessionReadOnly != 0:
-		return nil, errno.New(errno.VariableIsReadonly, "SESSION", r.name, "GLOBAL")
-	default:
-		s.put(i, value)
-	}
-	if warning := unsupportedWarning(r, value); warning != nil {
-		warnings = append(warnings, warning)
-	}
-	if instead, old := deprecatedNames[r.name]; old {
-		warnings = append(warnings, deprecationWarning(r.name, instead))
-	}
-	return warnings, nil
-}
-
 func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting, warnings []*errno.Error, err error) {
 	r := &sysVars[i]
 	switch {
@@ -195,8 +151,6 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 		}
 		switch {
 		case err != nil:
-		case r.name == "key_buffer_size" && value.number == 0:
-			err = errno.New(errno.WarnCantDropDefaultKeycache)
 		case r.name == "optimizer_search_depth" && value.number == legacySearchDepth:
 			warnings = append(warnings, &errno.Error{Code: errno.WarnDeprecatedSyntax, State: errno.State(errno.WarnDeprecatedSyntax),
 				Text: "'optimizer-search-depth=63' is deprecated and will be removed in a future release. Please use a search depth less than 63 instead"})
