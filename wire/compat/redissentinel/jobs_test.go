@@ -92,6 +92,9 @@ func awaitAllJobs(t *testing.T, queues []*queue) {
 			}
 		}
 		t.Logf("%s: %d jobs acknowledged, %d lost, %d runs repeated", q.name, q.count("sent"), len(missing), repeated)
+		if n := q.count("stalled"); n > 0 {
+			t.Logf("%s: %d jobs ran after they had stalled more than once", q.name, n)
+		}
 		if len(missing) > 0 {
 			t.Errorf("%s has lost %.200s", q.name, fmt.Sprint(missing))
 		}

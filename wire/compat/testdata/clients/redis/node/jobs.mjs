@@ -11,7 +11,12 @@ const record = (name, numbers) => appendFileSync(`${JOBS_DIR}/${name}`, `${numbe
 const log = (e) => console.log(e.message);
 
 const queue = new Queue('jobs', { connection, defaultJobOptions: { removeOnComplete: true } }).on('error', log);
-new Worker('jobs', async (job) => record('done', [job.data]), { connection, concurrency: 25 }).on('error', log);
+// By default BullMQ fails a job without running it once it has stalled twice, as when two faults cut off its reply.
+const run = async (job) => {
+  record('done', [job.data]);
+  if (job.stalledCounter > 1) record('stalled', [job.data]);
+};
+new Worker('jobs', run, { connection, concurrency: 25, maxStalledCount: 1000 }).on('error', log).on('failed', (job, e) => log(e));
 for (let sent = 0, last = 0; ; await setTimeout(50)) {
   const numbers = Array.from({ length: Math.min(100, statSync(`${JOBS_DIR}/wanted`).size - sent) }, () => ++last);
   if (numbers.length === 0) continue;
