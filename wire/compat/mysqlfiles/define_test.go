@@ -167,8 +167,11 @@ func TestNewDirectory(t *testing.T) {
 	if err := errors.Join(d.CreateSchema("n", 8), d.Create(table, nil)); err != nil {
 		t.Fatal(err)
 	}
-	if schemas, err := d.Schemas(); err != nil || len(schemas) != 1 || schemas[0] != (datadir.Schema{Name: "n", Collation: 8}) {
+	if schemas, err := d.Schemas(); err != nil || len(schemas) != 1 || schemas[0] != (datadir.Schema{Name: "n"}) {
 		t.Errorf("databases: %v (%v)", schemas, err)
+	}
+	if collation, err := d.SchemaCollation(datadir.Name{Schema: "n", Path: "n/t"}); collation != 8 {
+		t.Errorf("collation: %d (%v)", collation, err)
 	}
 	if err := d.Close(); err != nil {
 		t.Fatal(err)
