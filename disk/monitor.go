@@ -8,6 +8,9 @@ type EngineStats struct {
 	PoolMisses, PagesRead            uint64
 	LSN                              uint64 // the end of the redo log
 
+	PagesWritten, PageBatches     uint64 // through the doublewrite buffer
+	LogWrites, LogBytes, LogSyncs uint64
+
 	UncommittedBytes int64 // memory of open transactions
 	HistoryLength    int   // old row versions and undo logs that await purge
 	Locks            LockStats

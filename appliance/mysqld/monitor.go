@@ -72,20 +72,30 @@ type monitor struct {
 
 // openMonitor connects InnoDB's counters to SHOW STATUS, and prepares State.
 func (m *Server) openMonitor(c *Config) (err error) {
+	const pageBytes = 16 << 10
 	lockMS := func(d time.Duration) uint64 { return uint64(d.Milliseconds()) }
 	for counter, number := range map[variables.Counter]func(s disk.EngineStats) uint64{
-		variables.InnodbBufferPoolPagesTotal: func(s disk.EngineStats) uint64 { return uint64(s.PoolPages) },
-		variables.InnodbBufferPoolPagesData:  func(s disk.EngineStats) uint64 { return uint64(s.DataPages) },
-		variables.InnodbBufferPoolPagesDirty: func(s disk.EngineStats) uint64 { return uint64(s.DirtyPages) },
-		variables.InnodbBufferPoolPagesFree:  func(s disk.EngineStats) uint64 { return uint64(max(0, s.PoolPages-s.DataPages)) },
-		variables.InnodbBufferPoolReads:      func(s disk.EngineStats) uint64 { return s.PoolMisses },
-		variables.InnodbDataReads:            func(s disk.EngineStats) uint64 { return s.PoolMisses },
-		variables.InnodbPagesRead:            func(s disk.EngineStats) uint64 { return s.PagesRead },
-		variables.InnodbRowLockCurrentWaits:  func(s disk.EngineStats) uint64 { return uint64(s.Locks.Waiting) },
-		variables.InnodbRowLockWaits:         func(s disk.EngineStats) uint64 { return s.Locks.Waits },
-		variables.InnodbRowLockTime:          func(s disk.EngineStats) uint64 { return lockMS(s.Locks.Waited) },
-		variables.InnodbRowLockTimeMax:       func(s disk.EngineStats) uint64 { return lockMS(s.Locks.Longest) },
-		variables.InnodbRowLockTimeAvg:       func(s disk.EngineStats) uint64 { return lockMS(s.Locks.Waited) / max(1, s.Locks.Waits) },
+		variables.InnodbBufferPoolPagesTotal:   func(s disk.EngineStats) uint64 { return uint64(s.PoolPages) },
+		variables.InnodbBufferPoolPagesData:    func(s disk.EngineStats) uint64 { return uint64(s.DataPages) },
+		variables.InnodbBufferPoolPagesDirty:   func(s disk.EngineStats) uint64 { return uint64(s.DirtyPages) },
+		variables.InnodbBufferPoolPagesFree:    func(s disk.EngineStats) uint64 { return uint64(max(0, s.PoolPages-s.DataPages)) },
+		variables.InnodbBufferPoolReads:        func(s disk.EngineStats) uint64 { return s.PoolMisses },
+		variables.InnodbDataReads:              func(s disk.EngineStats) uint64 { return s.PoolMisses },
+		variables.InnodbPagesRead:              func(s disk.EngineStats) uint64 { return s.PagesRead },
+		variables.InnodbDataRead:               func(s disk.EngineStats) uint64 { return s.PagesRead * pageBytes },
+		variables.InnodbDataWritten:            func(s disk.EngineStats) uint64 { return 2*s.PagesWritten*pageBytes + s.LogBytes },
+		variables.InnodbPagesWritten:           func(s disk.EngineStats) uint64 { return s.PagesWritten },
+		variables.InnodbBufferPoolPagesFlushed: func(s disk.EngineStats) uint64 { return s.PagesWritten },
+		variables.InnodbDblwrPagesWritten:      func(s disk.EngineStats) uint64 { return s.PagesWritten },
+		variables.InnodbDblwrWrites:            func(s disk.EngineStats) uint64 { return s.PageBatches },
+		variables.InnodbLogWrites:              func(s disk.EngineStats) uint64 { return s.LogWrites },
+		variables.InnodbOsLogWritten:           func(s disk.EngineStats) uint64 { return s.LogBytes },
+		variables.InnodbOsLogFsyncs:            func(s disk.EngineStats) uint64 { return s.LogSyncs },
+		variables.InnodbRowLockCurrentWaits:    func(s disk.EngineStats) uint64 { return uint64(s.Locks.Waiting) },
+		variables.InnodbRowLockWaits:           func(s disk.EngineStats) uint64 { return s.Locks.Waits },
+		variables.InnodbRowLockTime:            func(s disk.EngineStats) uint64 { return lockMS(s.Locks.Waited) },
+		variables.InnodbRowLockTimeMax:         func(s disk.EngineStats) uint64 { return lockMS(s.Locks.Longest) },
+		variables.InnodbRowLockTimeAvg:         func(s disk.EngineStats) uint64 { return lockMS(s.Locks.Waited) / max(1, s.Locks.Waits) },
 	} {
 		m.engine.Status().SetFunc(counter, func() uint64 { return number(m.dir.EngineStats()) })
 	}

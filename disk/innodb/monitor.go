@@ -16,6 +16,8 @@ func (e *Engine) Stats() disk.EngineStats {
 	stats := disk.EngineStats{PoolPages: e.pool.Pages(), DataPages: pool.Cached, PoolMisses: pool.Misses, PagesRead: pool.PagesRead}
 	if s := e.store; s != nil {
 		stats.DirtyPages, stats.LSN = int(s.cleaner.pinned.Load()), s.publishedLSN.Load()
+		stats.LogWrites, stats.LogBytes, stats.LogSyncs = s.log.Writes.Load(), s.log.Bytes.Load(), s.log.Syncs.Load()
+		stats.PagesWritten, stats.PageBatches = e.system.Files.BatchPages.Load(), e.system.Files.Batches.Load()
 		s.AddStats(&stats)
 		stats.HistoryLength += int(s.undoLogs.Load())
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -15,6 +16,8 @@ import (
 
 // A Log is the set of redo log files. It is safe for concurrent use.
 type Log struct {
+	Writes, Bytes, Syncs atomic.Uint64 // since the start
+
 	syncing    sync.Mutex // held during a sync or a checkpoint; taken before mu
 	mu         sync.Mutex
 	files      []dio.File
@@ -200,7 +203,7 @@ func (l *Log) SyncTo(lsn uint64) error {
 	first, _ := l.locate(from)
 	last, _ := l.locate(to)
 	l.mu.Unlock()
-	if first == last && int64(to-from) < l.fileBytes-page.LogHead {
+	if l.Syncs.Add(1); first == last && int64(to-from) < l.fileBytes-page.LogHead {
 		err = last.Sync()
 	} else {
 		err = l.syncFiles()
@@ -248,6 +251,8 @@ func (l *Log) write(data []byte) error {
 		blocks = append(blocks, make([]byte, page.LogBlock)...)
 	}
 	l.blocks = blocks
+	l.Writes.Add(1)
+	l.Bytes.Add(uint64(len(blocks)))
 	return l.writeBlocks(start, blocks)
 }
 

@@ -44,6 +44,8 @@ func Doublewrite(system *Files, copies uint32, pages []Page) error {
 	if err := system.Sync(); err != nil {
 		return err
 	}
+	system.Batches.Add(1)
+	system.BatchPages.Add(uint64(len(pages)))
 	changed := map[*Files]bool{}
 	for first, end := 0, 0; first < len(pages); first = end {
 		files, no := pages[first].Files, pages[first].No

@@ -26,6 +26,8 @@ type Space struct {
 
 // Files are the concatenated files of a tablespace.
 type Files struct {
+	Batches, BatchPages atomic.Uint64 // of the system tablespace: what Doublewrite has written
+
 	files      []dio.File
 	sizes      []int64
 	compressed int // as in Space

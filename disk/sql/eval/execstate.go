@@ -48,6 +48,15 @@ type Holder interface{ Release() }
 type HandlerStats struct {
 	First, Last, Key, Next, Prev, RndNext uint32
 	SortRows, Sorts                       uint32
+	Plans                                 PlanUsage
+}
+
+// PlanUsage counts runs of SELECTs by how they read, for Select_scan and its like.
+type PlanUsage struct{ Scans, Ranges, FullJoins, TempTables uint32 }
+
+// Add adds another count.
+func (u *PlanUsage) Add(other *PlanUsage) {
+	u.Scans, u.Ranges, u.FullJoins, u.TempTables = u.Scans+other.Scans, u.Ranges+other.Ranges, u.FullJoins+other.FullJoins, u.TempTables+other.TempTables
 }
 
 // RowsExamined returns the number of reads of all kinds.

@@ -120,6 +120,7 @@ type Evaluation struct {
 	Reassigns     []int          // items that assign a variable, and are computed before the row is sent
 	EarlyItems    []EarlyItem    // items of a group that are evaluated when a row arrives
 	EarlyPerRow   bool           // EarlyItems are evaluated for every row, not only for a group's first
+	Usage         eval.PlanUsage // what one run adds to SHOW STATUS
 	UsesTempTable bool           // MySQL 5.5 would pass the rows through a temporary table, which has its own column types
 	TempColumns   []*disk.Column // temporary table columns of the items that may be truncated there; nil if there are none
 }

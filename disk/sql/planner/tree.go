@@ -26,7 +26,32 @@ func (s *Select) buildOperators() {
 	if len(s.Order) > 0 && !s.OrderedByIndex && !s.SortsDrivingTable && !(s.Grouped && len(s.Group) == 0) {
 		op = &Sort{over(op, rows), s.Order}
 	}
-	s.Root = s.withLimit(op)
+	s.Root, s.Usage = s.withLimit(op), eval.PlanUsage{}
+	if s.UsesTempTable {
+		s.Usage.TempTables = 1
+	}
+	if s.join != nil && !s.countsTables() && s.extremes == nil {
+		s.join.countUsage(&s.Usage, s.join.constSteps())
+	}
+}
+
+// countUsage classifies the access to the driving table, and counts the later tables that are read in full.
+func (j *joinPlan) countUsage(u *eval.PlanUsage, driving int) {
+	for i, step := range j.steps {
+		switch {
+		case i < driving:
+		case step.table == nil:
+			step.inner.countUsage(u, -1)
+		case step.access.Restricted():
+			if i == driving && (step.access.Range != nil || step.access.IndexMerge != nil) {
+				u.Ranges++
+			}
+		case i == driving:
+			u.Scans++
+		default:
+			u.FullJoins++
+		}
+	}
 }
 
 func (s *Select) withLimit(op Operator) Operator {

@@ -103,6 +103,12 @@ func (k *SessionStatus) AddReads(r *eval.HandlerStats) {
 			k.Add(c.counter, uint64(c.n))
 		}
 	}
+	if p := r.Plans; p != (eval.PlanUsage{}) {
+		k.Add(SelectScan, uint64(p.Scans))
+		k.Add(SelectRange, uint64(p.Ranges))
+		k.Add(SelectFullJoin, uint64(p.FullJoins))
+		k.Add(CreatedTmpTables, uint64(p.TempTables))
+	}
 }
 
 // Publish adds the pending increments to the totals. It is called after each command.
