@@ -30,8 +30,8 @@ func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request 
 		return nil, errRemoved
 	}
 	reply, err := n.control.call(ctx, http.MethodPost, m.Address, "/query/"+name, request)
-	if _, unreachable := errors.AsType[*url.Error](err); unreachable {
-		err = errSilent
+	if _, unreachable := errors.AsType[*url.Error](err); unreachable || errors.Is(err, io.ErrUnexpectedEOF) || err != nil && err.Error() == errSilent.Error() {
+		err = errSilent // also what a stopping node replies
 	} else if err != nil && strings.HasPrefix(err.Error(), "404 ") { // net/http's reply for an unknown path
 		err = ErrUnknownQuery
 	}
