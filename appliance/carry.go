@@ -19,19 +19,16 @@ func (n *Node) runtimeChanges() config.Carried {
 	return c
 }
 
-// freezeChanges makes Redis refuse further changes, or accept them again. MySQL needs none: its connections are closed
-// first.
+// freezeChanges makes Redis refuse further changes, or accept them again. MySQL's changes are passed on again when
+// its last statement has ended.
 func (n *Node) freezeChanges(frozen bool) {
 	if n.redis.server != nil {
 		n.redis.server.FreezeConfiguration(frozen)
 	}
 }
 
-// writeCarried returns the file for config.ReadCarried, or nil if nothing has changed.
+// writeCarried returns the file for config.ReadCarried.
 func writeCarried(c config.Carried) (*os.File, error) {
-	if c.Equal(config.Carried{}) {
-		return nil, nil
-	}
 	f, err := newAnonymousFile("panda-changes")
 	if err != nil {
 		return nil, err

@@ -30,7 +30,11 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	if err != nil {
 		return err
 	}
-	options.Inherited = n.given.claimFile
+	carried, err := config.FinalCarried()
+	if err != nil {
+		return err
+	}
+	options.Inherited, options.Carried = n.given.claimFile, carried.MySQL
 	options.Monitored = n.admin != nil
 	options.MayStop = n.guard(access.MySQL, access.Node)
 	if err := options.Secure(&n.config.Secure); err != nil {

@@ -103,7 +103,13 @@ func TestUpgradeKeepsRuntimeChanges(t *testing.T) {
 	}
 	r, _, _ := startNodeProcess(t, "--mysql-datadir", filepath.Join(folder, "mysql"), "--mysql-listen", mysql, "--redis-listen", redis,
 		"--set", "redis.config="+file, "--set", "mysql.config="+myCnf)
-	ask("CHANGE MASTER TO master_host = '127.0.0.1', master_port = " + master + "; START SLAVE SQL_THREAD")
+	ask("CHANGE MASTER TO master_host = '127.0.0.1', master_port = " + master + "; START SLAVE")
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(ask("SHOW SLAVE STATUS"), ",2003,"); {
+		if time.Now().After(deadline) {
+			t.Fatal("the slave reports no error")
+		}
+	}
+	ask("STOP SLAVE IO_THREAD")
 	ask("SET GLOBAL read_only = 1, character_set_server = utf8mb4, sql_mode = 'STRICT_ALL_TABLES'")
 	askRedis(`CONFIG SET masterauth "secret\xff"; ACL SETUSER new "~no\xc2\xa0break"`)
 	askRedis("CONFIG SET timeout 200; ACL SETUSER new on nopass +ping; ACL DELUSER old; REPLICAOF 127.0.0.1 " + master)

@@ -172,9 +172,6 @@ func (n *Node) assemble(ctx context.Context, startedMS int64) error {
 		err = n.redis.open()
 	}
 	if err == nil {
-		err = n.redis.requirePassword()
-	}
-	if err == nil {
 		err = n.watchTier()
 	}
 	if err == nil {

@@ -117,6 +117,9 @@ func (p *redisPart) open() error {
 	if err != nil {
 		return err
 	}
+	if err := p.requirePassword(); err != nil {
+		return err
+	}
 	if err := p.server.CarryUsers(config.CarriedChanges().RedisUsers); err != nil {
 		return err
 	}

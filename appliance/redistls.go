@@ -53,7 +53,7 @@ func (p *redisPart) openTLS() (err error) {
 // requirePassword applies redis.password_file.
 func (p *redisPart) requirePassword() error {
 	name := p.config.Secure.RedisPasswordFile
-	if name == "" || p.server == nil {
+	if name == "" {
 		return nil
 	}
 	password, err := credentials.ReadPassword(name)

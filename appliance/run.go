@@ -210,7 +210,8 @@ func (n *Node) logStart() {
 	c := &n.config
 	warnMemory(n.log, c.Memcache.Settings.MaxBytes, memoryBounds())
 	n.warnUnusedFolder()
-	if names := config.CarriedChanges().Names(); names != nil {
+	carried, _ := config.FinalCarried() // ReadCarried or openMySQL has reported an error
+	if names := carried.Names(); names != nil {
 		n.log.Info("changes that were made at run time override the configuration until a restart", "changes", strings.Join(names, ", "))
 	}
 	if !c.Authenticated() { // else openCredentials says so

@@ -89,7 +89,7 @@ type succession struct {
 	child   *child
 	lines   chan string
 	changes config.Carried // what clients had changed when the successor was started
-	carried *os.File       // the same, for the successor; nil: nothing
+	carried *os.File       // the same, for the successor
 	left    bool           // this node has ended
 	memory  *slab.Handover // offered to the successor; nil: nothing
 	spare   []*givenSocket // duplicates of the listeners, with which it can start anew
@@ -188,7 +188,7 @@ func (c *child) say(word string) { c.conn.WriteString(word + "\n") }
 func (s *succession) hear(line string) (served bool, err error) {
 	word, text, _ := strings.Cut(line, " ")
 	if (word == sayMemory || word == sayReady) && !s.left {
-		if s.node.freezeChanges(true); !s.node.runtimeChanges().Equal(s.changes) {
+		if s.node.freezeChanges(true); !s.node.runtimeChanges().HasSameRedis(s.changes) {
 			return false, s.giveUp(errChangedMeanwhile)
 		}
 	}
@@ -252,7 +252,11 @@ func (s *succession) keepListeners() error {
 // leave ends this node. What goes wrong in that is logged.
 func (s *succession) leave(complaint string) {
 	s.left = true
-	s.node.drainMySQL()
+	if s.node.drainMySQL(); s.node.mysql != nil { // the successor waits for the data directory
+		if err := s.node.runtimeChanges().Write(s.carried); err != nil {
+			s.log.Warn("the last changes of MySQL's variables are not passed on", "error", err)
+		}
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	if err := s.node.leave(ctx); err != nil {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"syscall"
 )
 
 // CarriedVariable is the environment variable that names the file with Carried, as "descriptor:process that wrote it".
@@ -22,19 +23,34 @@ type Carried struct {
 	MySQL      map[string]string // see mysqld.Service.RuntimeChanges
 }
 
-// ReadCarried returns what the previous process has passed on. An older release leaves the variable in the environment
-// of later processes, which must not use it.
-var ReadCarried = sync.OnceValues(func() (c Carried, err error) {
+// carriedFile is nil unless the previous process has passed one on. An older release leaves the variable in the
+// environment of later processes, which must not use it.
+var carriedFile = sync.OnceValue(func() *os.File {
 	var fd, from int
 	if n, _ := fmt.Sscanf(os.Getenv(CarriedVariable), "%d:%d", &fd, &from); n != 2 || from != os.Getppid() && from != os.Getpid() {
-		return c, nil
+		return nil
 	}
-	f := os.NewFile(uintptr(fd), CarriedVariable)
-	defer f.Close()
-	if err := gob.NewDecoder(io.NewSectionReader(f, 0, math.MaxInt64)).Decode(&c); err != nil {
-		return Carried{}, fmt.Errorf("reading the run-time changes of process %d: %w", from, err)
+	syscall.CloseOnExec(fd)
+	return os.NewFile(uintptr(fd), CarriedVariable)
+})
+
+func readCarried() (c Carried, err error) {
+	if f := carriedFile(); f != nil {
+		if err := gob.NewDecoder(io.NewSectionReader(f, 0, math.MaxInt64)).Decode(&c); err != nil {
+			return Carried{}, fmt.Errorf("reading the run-time changes of the previous process: %w", err)
+		}
 	}
 	return c, nil
+}
+
+// ReadCarried returns what the previous process passed on when it started this one.
+var ReadCarried = sync.OnceValues(readCarried)
+
+// FinalCarried reads the file again, and closes it. The previous process updates MySQL's part before it gives up the
+// data directory.
+var FinalCarried = sync.OnceValues(func() (Carried, error) {
+	defer carriedFile().Close()
+	return readCarried()
 })
 
 // CarriedChanges is ReadCarried for callers that leave its error to the start of the node.
@@ -43,12 +59,12 @@ func CarriedChanges() Carried {
 	return c
 }
 
-// Write writes c for ReadCarried.
-func (c Carried) Write(w io.Writer) error { return gob.NewEncoder(w).Encode(c) }
+// Write writes c for ReadCarried, over what the file had.
+func (c Carried) Write(f *os.File) error { return gob.NewEncoder(io.NewOffsetWriter(f, 0)).Encode(c) }
 
-// Equal reports whether both have the same changes.
-func (c Carried) Equal(other Carried) bool {
-	return maps.Equal(c.Redis, other.Redis) && maps.Equal(c.RedisUsers, other.RedisUsers) && maps.Equal(c.MySQL, other.MySQL)
+// HasSameRedis reports whether both have the same changes of Redis.
+func (c Carried) HasSameRedis(other Carried) bool {
+	return maps.Equal(c.Redis, other.Redis) && maps.Equal(c.RedisUsers, other.RedisUsers)
 }
 
 // Names lists the changes without their values, which may be passwords.

@@ -178,6 +178,7 @@ func readRedis(set *conf.Set, args []string, stdin io.Reader) *Exit {
 		}
 		args = args[1:]
 	}
+	set.BeginArguments()
 	var lines strings.Builder
 	for _, a := range args {
 		switch {

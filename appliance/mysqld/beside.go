@@ -34,7 +34,6 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 	if err := c.applyReplicationSettings(m); err != nil {
 		return nil, err
 	}
-	c.carried = config.CarriedChanges().MySQL
 	if err := c.root.read(m); err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ type Config struct {
 	InitFile   string
 	Admin      string            // the address of the admin port of `panda mysqld`; "": none
 	OpenToAll  bool              // --skip-grant-tables
-	carried    map[string]string // the RuntimeChanges of the previous process
+	Carried    map[string]string // the RuntimeChanges of the previous process
 	NoNetwork  bool
 	Resolves   bool // names of clients are looked up
 	CoreFile   bool

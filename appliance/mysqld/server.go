@@ -89,7 +89,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 			return m, err
 		}
 	}
-	m.carryVariables(c.carried)
+	m.carryVariables(c.Carried)
 	m.server = mysql.NewServer(c.protocol(mysql.Config{Engine: e, Recovered: e.Recovered, LoggedIn: e.LoggedIn, Aborted: e.Aborted}, e.resolver, encryption, log))
 	if err := m.listen(c); err != nil {
 		return m, err
@@ -99,7 +99,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	}
 	err = errors.Join(err, v.Configure("socket", m.socket))
 	if err == nil && m.slave != nil {
-		m.startSlave(c.carried, log)
+		m.startSlave(c.Carried, log)
 	}
 	return m, err
 }

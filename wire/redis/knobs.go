@@ -228,7 +228,7 @@ func configRewrite(c *command.Call) {
 		c.Error("ERR " + err.Error())
 		return
 	}
-	if srv.conf.Text("aclfile") == "" {
+	if srv.conf.Text("aclfile") == "" && !srv.conf.ArgumentsSetUsers() {
 		srv.noteUsersInFiles()
 	}
 	c.OK()

@@ -1,8 +1,9 @@
 package redis
 
-// RequirePassword gives the default user a password, unless it has one or is disabled. No client may be connected.
+// RequirePassword gives the default user a password, unless it has one or is disabled; likewise after ACL LOAD. No client
+// may be connected.
 func (srv *Server) RequirePassword(password string) error {
-	if !srv.users.Default().Open() {
+	if srv.users.DefaultPassword = password; !srv.users.Default().Open() {
 		return nil
 	}
 	defer srv.reportLogin()

@@ -91,6 +91,13 @@ type thread struct {
 	done  chan struct{}
 	state string
 	err   *errno.Error // Last_IO_Error or Last_SQL_Error
+
+	stopped bool // by STOP SLAVE, since it last started
+}
+
+// isWanted reports whether it runs, or has failed and would be tried again.
+func (t *thread) isWanted(retries bool) bool {
+	return t.stop != nil || t.err != nil && !t.stopped && retries
 }
 
 // Open reads the slave's files, if there are any. If they are damaged, it logs why, and the slave refuses to start.
@@ -126,8 +133,8 @@ func (s *Slave) Wanted() (which Threads, changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	auto := !s.options.SkipStart
-	which.IO = s.io.stop != nil || s.io.err != nil && auto
-	which.SQL = (s.sql.stop != nil || s.sql.err != nil && auto) && s.until.target().File == ""
+	which.IO = s.io.isWanted(auto)
+	which.SQL = s.sql.isWanted(auto) && s.until.target().File == ""
 	return which, s.master.Host != "" && which != Threads{IO: auto, SQL: auto}
 }
 
@@ -161,6 +168,7 @@ func (s *Slave) Start(which Threads, until Until) (notes []*errno.Error, err err
 			return nil, s.fileError(err)
 		}
 	}
+	s.update(func() { s.io.stopped, s.sql.stopped = s.io.stopped && !which.IO, s.sql.stopped && !which.SQL })
 	if which.IO {
 		err = s.launch(&s.io, stateConnecting, s.receive)
 	}
@@ -269,6 +277,7 @@ func (s *Slave) Stop(which Threads) (notes []*errno.Error, err error) {
 	if running := s.Running(); !(which.IO && running.IO) && !(which.SQL && running.SQL) {
 		notes = append(notes, errno.New(errno.SlaveWasNotRunning))
 	}
+	s.update(func() { s.io.stopped, s.sql.stopped = s.io.stopped || which.IO, s.sql.stopped || which.SQL })
 	if err := s.stop(which); err != nil {
 		return nil, s.fileError(err)
 	}

@@ -12,6 +12,8 @@ import (
 
 // Users are all users.
 type Users struct {
+	DefaultPassword string // Load gives it to a default user that needs no login; "": none
+
 	table *command.Table
 	mu    sync.Mutex
 	all   map[string]*User
@@ -225,6 +227,13 @@ func (x *Users) Load(name, text string) error {
 	defer x.mu.Unlock()
 	if users["default"] == nil {
 		users["default"] = x.first()
+	}
+	if x.DefaultPassword != "" && users["default"].Open() {
+		closed, err := x.changed(users["default"], []string{"resetpass", ">" + x.DefaultPassword})
+		if err != nil {
+			return err
+		}
+		users["default"] = closed
 	}
 	x.all = users
 	return nil

@@ -6,7 +6,31 @@ import "slices"
 // and this one follows the files.
 var notCarried = []string{"appendonly", "appendfsync", "dir", "dbfilename"}
 
-// Carry is called when the file has the present values. It applies the RuntimeChanges of the previous process, if any.
+// BeginArguments says that what is read from now on overrides the file, also after Rewrite.
+func (s *Set) BeginArguments() { s.arguments = map[string]bool{} }
+
+func (s *Set) noteArgument(name string) {
+	if i, known := byName[name]; known {
+		name = all[i].name
+	}
+	s.arguments[name] = true
+}
+
+// ArgumentsSetUsers reports whether the command line overrides users of the file.
+func (s *Set) ArgumentsSetUsers() bool { return s.arguments["requirepass"] || s.arguments["user"] }
+
+// noteRewritten ends the RuntimeChanges that the next start reads from the file.
+func (s *Set) noteRewritten() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i := range s.configured {
+		if !s.arguments[all[i].name] {
+			s.configured[i] = s.values[i]
+		}
+	}
+}
+
+// Carry is called once, after the configuration has been read. It applies the RuntimeChanges of the previous process.
 func (s *Set) Carry(changes map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,15 +6,20 @@ import (
 	"testing"
 )
 
-// A password that was saved and is later rotated in the file must not survive an upgrade.
+// A password that was saved and is later rotated in the file must not survive an upgrade. A promotion must, because the
+// command line still names the master.
 func TestRewriteEndsRuntimeChanges(t *testing.T) {
 	s := New()
 	s.File = filepath.Join(t.TempDir(), "redis.conf")
-	changes := map[string]string{"requirepass": "old"}
+	s.BeginArguments()
+	if err := s.Read("the command line", []byte("slaveof 127.0.0.1 1")); err != nil {
+		t.Fatal(err)
+	}
+	changes := map[string]string{"requirepass": "old", "replicaof": ""}
 	if s.Carry(changes); !maps.Equal(s.RuntimeChanges(), changes) {
 		t.Errorf("before: %v", s.RuntimeChanges())
 	}
-	if err := s.Rewrite(nil); err != nil || len(s.RuntimeChanges()) > 0 {
+	if err := s.Rewrite(nil); err != nil || !maps.Equal(s.RuntimeChanges(), map[string]string{"replicaof": ""}) {
 		t.Errorf("after: %v, %v", s.RuntimeChanges(), err)
 	}
 }

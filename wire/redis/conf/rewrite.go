@@ -89,7 +89,7 @@ func (s *Set) Rewrite(users []string) error {
 	if err := WriteFile(s.File, s.Rewritten(plain(old), users)); err != nil {
 		return resp.ErrorText("Rewriting config file: " + err.Error())
 	}
-	s.Carry(nil)
+	s.noteRewritten()
 	return nil
 }
 

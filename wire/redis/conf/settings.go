@@ -69,7 +69,8 @@ type Set struct {
 	given   []bool   // by a file, the command line, or CONFIG SET
 	version atomic.Uint64
 
-	configured []string // the values before Carry
+	configured []string        // the values that the next start would have
+	arguments  map[string]bool // see BeginArguments
 
 	File       string      // that was read, and is written by Rewrite; "": none
 	Directives []Directive // of the file and the command line, in order
