@@ -37,6 +37,30 @@ type cluster struct {
 
 	mu    sync.Mutex
 	conns map[net.Conn][2]*node
+
+	errors errorLog
+}
+
+// An errorLog keeps the lines that the nodes log as errors.
+type errorLog struct {
+	mu    sync.Mutex
+	lines []byte
+}
+
+func (l *errorLog) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if bytes.Contains(line, []byte(" level=ERROR ")) {
+		l.lines = append(l.lines, line...)
+	}
+	return len(line), nil
+}
+
+// haltReasons returns the logged errors, which say why replicas have halted.
+func (c *cluster) haltReasons() string {
+	c.errors.mu.Lock()
+	defer c.errors.mu.Unlock()
+	return strings.ReplaceAll(strings.TrimSpace(string(c.errors.lines)), "\n", "; ")
 }
 
 type node struct {
@@ -128,7 +152,7 @@ func assemble(dir *datadir.Dir) (*sql.Server, func(), error) {
 }
 
 func (c *cluster) start(n *node) *Shard {
-	log := slog.New(slog.NewTextHandler(c.t.Output(), nil)).With("node", n.id)
+	log := slog.New(slog.NewTextHandler(io.MultiWriter(c.t.Output(), &c.errors), nil)).With("node", n.id)
 	dial := func(_ context.Context, to route.NodeID, service string) (net.Conn, error) {
 		return c.dial(n, c.nodes[to-1], service)
 	}
@@ -454,7 +478,7 @@ func (c *cluster) runScript(k *client, script string) {
 		elapse(1234 * time.Microsecond) // so that a follower's own clock would show
 		for _, n := range c.followers() {
 			if c.read(n, "DO 1"); c.copies() != seeded {
-				c.t.Fatalf("a follower could not apply %s", line)
+				c.t.Fatalf("a follower could not apply %s: %s", line, c.haltReasons())
 			}
 		}
 	}

@@ -36,6 +36,33 @@ func TestParentsWaitForDDLOnTheirChildren(t *testing.T) {
 	})
 }
 
+// A cascade that waits for a lock while ALTER TABLE begins must reach the copy, which has its rows by then.
+func TestWaitingCascadeReachesTheCopy(t *testing.T) {
+	simulateBoth(t, 3, func(c *cluster) {
+		c.run(family + `INSERT top VALUES (1, 1), (2, 2); INSERT middle VALUES (1, 1), (2, 2);
+			CREATE TABLE leaf (id INT PRIMARY KEY, up INT, KEY (up), FOREIGN KEY (up) REFERENCES middle (id) ON DELETE SET NULL); INSERT leaf VALUES (1, 1), (2, 2)`)
+		reader, definer, writer := c.connect(c.leader(), false), c.connect(c.leader(), false), c.connect(c.leader(), false)
+		copies := c.copies()
+		race := func(change, child, want string) {
+			reader.run("BEGIN; SELECT up FROM " + child + " FORCE INDEX (up) WHERE up > 0 LOCK IN SHARE MODE") // it locks only the index
+			var running sync.WaitGroup
+			running.Go(func() { writer.want(change, "") })
+			synctest.Wait()
+			running.Go(func() { definer.want("ALTER TABLE "+child+" ENGINE=InnoDB", "") })
+			elapse(time.Second)
+			reader.run("COMMIT")
+			running.Wait()
+			c.wantEverywhere("SELECT id, IFNULL(up, 'none') FROM "+child+" ORDER BY id", want)
+		}
+		race("UPDATE d.top SET id = 3 WHERE id = 1", "d.middle", "1 3\n2 2")
+		race("DELETE FROM d.top WHERE id = 3", "d.middle", "2 2")
+		race("DELETE FROM d.top WHERE id = 2", "d.leaf", "1 none\n2 none")
+		if c.wantEqual(); c.copies() != copies {
+			c.t.Errorf("a replica was replaced: %s", c.haltReasons())
+		}
+	})
+}
+
 // Each ? becomes a small number.
 var (
 	randomChanges = []string{
@@ -78,7 +105,7 @@ func TestConcurrentChangesAndDDL(t *testing.T) {
 			}
 			running.Wait()
 			if c.wantEqual(); c.copies() != copies {
-				c.t.Fatalf("round %d: the follower could not apply an entry", round)
+				c.t.Fatalf("round %d: a replica was replaced: %s", round, c.haltReasons())
 			}
 		}
 		if c.run("SELECT (SELECT COUNT(*) FROM d.top) + (SELECT COUNT(*) FROM d.bag)") == "0" {

@@ -270,6 +270,21 @@ func (t *Transaction) cascadeToChildren(all *foreignKeyMap, l *tableState, old, 
 			return err
 		}
 	}
+	return t.engine.checkNoNewChild(all, l.table.Path)
+}
+
+// checkNoNewChild returns errRedefined if a parent has a child that followed lacks. ALTER TABLE may have created a copy,
+// and filled it with rows that a cascade had not locked yet. A later copy waits for the cascade's locks.
+func (e *Engine) checkNoNewChild(followed *foreignKeyMap, parent string) error {
+	all, err := e.foreignKeys()
+	if err != nil || all == followed {
+		return err
+	}
+	for _, by := range all.byParent[parent] {
+		if !slices.ContainsFunc(followed.byParent[parent], func(known reference) bool { return known.table == by.table }) {
+			return errRedefined
+		}
+	}
 	return nil
 }
 
