@@ -67,7 +67,8 @@ func startDrivers(t *testing.T) []driver {
 		if len(jars) == 0 {
 			t.Fatalf("%s has no %s", home, j.jar)
 		}
-		drivers = append(drivers, startProgram(t, j.name, "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes+":"+jars[0], "Driver", j.settings))
+		// The file of UsePerfData is named by the process id. If another namespace has the same, Java prints a warning.
+		drivers = append(drivers, startProgram(t, j.name, "java", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes+":"+jars[0], "Driver", j.settings))
 	}
 	return drivers
 }
@@ -95,7 +96,10 @@ func startProgram(t *testing.T, name string, command ...string) driver {
 			return nil
 		}
 		number, text, _ := strings.Cut(replies.Text(), " ")
-		code, _ := strconv.Atoi(number)
+		code, err := strconv.Atoi(number)
+		if err != nil {
+			t.Errorf("%s has printed %q, so its replies no longer match the calls", name, replies.Text())
+		}
 		if code >= 2000 { // the client library's own
 			code = 0
 		}

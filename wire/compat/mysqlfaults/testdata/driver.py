@@ -42,4 +42,4 @@ for line in sys.stdin:
         calls[verb](*words)
         print("ok", flush=True)
     except MySQLdb.Error as e:
-        print(*e.args, flush=True)
+        print(e.args[0] if isinstance(e.args[0], int) else 0, e, flush=True)
