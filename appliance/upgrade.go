@@ -112,7 +112,6 @@ func (p *process) upgrade(r upgradeRequest) (signal os.Signal, over bool) {
 		r.tell(upgradeReply{PID: s.child.process.Pid})
 		return nil, true
 	}
-	p.node.freezeChanges(false)
 	p.log.Error("no upgrade: this process goes on serving", "error", err)
 	r.tell(upgradeReply{Error: err.Error()})
 	return signal, false
@@ -142,6 +141,7 @@ func (s *succession) run() (os.Signal, error) {
 		return nil, err
 	}
 	defer s.carried.Close()
+	defer func() { s.node.freezeChanges(s.left) }()
 	keepPollersFromChildren()
 	s.child, err = s.launch.start(childOptions{program: program, purpose: forUpgrade, sockets: s.node.handover(), memory: s.memory, items: items, carried: s.carried})
 	if err != nil {

@@ -194,7 +194,9 @@ func (r *selectRun) execute(inner bool, store func(int, values.Value), each func
 	switch {
 	case f.Err != nil:
 	case r.limit.count != 0 || s.CalcFoundRows:
-		f.Reads.Plans.Add(&s.Usage)
+		if s.Usage != (eval.PlanUsage{}) {
+			f.Reads.Plans.Add(&s.Usage)
+		}
 		r.run()
 	case !inner: // what needs no row is computed all the same
 		allTrue(f, s.Conditions)

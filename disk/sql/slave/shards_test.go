@@ -123,7 +123,7 @@ func (n *shard) open(c *twoShards, number int) {
 	n.server, err = sql.Open(n.dir)
 	check(err)
 	n.server.JoinCluster(c, number)
-	check(errors.Join(n.server.OpenAccounts(), n.server.Variables().Configure("server_id", "2")))
+	check(errors.Join(n.server.OpenAccounts(true), n.server.Variables().Configure("server_id", "2")))
 	n.slave = n.server.OpenSlave(slave.Options{
 		Folder: func(string) (dio.FS, error) { return folder, nil }, MasterInfo: "master.info", RelayInfo: "relay-log.info", DefaultRelayLog: "relay",
 		Dial: func(ctx context.Context, _ slave.Master) (slave.Conn, error) {
