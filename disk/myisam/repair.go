@@ -3,6 +3,7 @@ package myisam
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 
 	"github.com/pandabeardb/panda/disk"
@@ -119,6 +120,9 @@ func (e *Engine) Optimize(t *disk.Table) error {
 	if err != nil || !e.write || !h.canChange() || h.State.FreeBytes == 0 {
 		return err
 	}
+	if linked, err := e.isLinked(t.Path); linked || err != nil { // the copy would land on the data directory's volume
+		return err
+	}
 	copied := *t
 	copied.Path = t.Path + "#repaired"
 	if err := e.copyTable(t, &copied, h.State.Records); err != nil {
@@ -128,6 +132,17 @@ func (e *Engine) Optimize(t *disk.Table) error {
 		return errors.Join(err, e.Drop(&copied))
 	}
 	return e.renameFiles(copied.Path, t.Path)
+}
+
+// isLinked reports whether a file of a table is a symbolic link, as DATA DIRECTORY and INDEX DIRECTORY make them.
+func (e *Engine) isLinked(table string) (bool, error) {
+	files, err := e.disk.List(path.Dir(table))
+	for _, f := range files {
+		if name := path.Base(table); f.Mode()&fs.ModeSymlink != 0 && (f.Name() == name+".MYD" || f.Name() == name+".MYI") {
+			return true, nil
+		}
+	}
+	return false, err
 }
 
 // copyTable copies a table that has the given number of rows.

@@ -248,7 +248,7 @@ func (s *Session) checkLoggingVariable(c *variables.Change, scope ast.Scope) err
 		return errno.New(codes.inSubStatement)
 	case l != nil && c.Name() == "binlog_format" && l.HasTemporaryTables() && l.LogsRowsOnly() && c.Number() == variables.FormatStatement:
 		return errno.New(errno.TempTablePreventsSwitchOutOfRbr)
-	case s.txn.Active() || l != nil && l.HasEvents():
+	case s.txn.IsExplicit() || l != nil && (s.txn.Active() || l.HasEvents()): // work on MyISAM alone makes it active too
 		return errno.New(codes.inTransaction)
 	}
 	return nil

@@ -56,6 +56,9 @@ func New(host Host, v *variables.Session, counters *variables.SessionStatus, reg
 // Active reports whether a multi-statement transaction is open.
 func (t *Txn) Active() bool { return t.active }
 
+// IsExplicit reports whether START TRANSACTION has opened the transaction, and so has fixed its access mode.
+func (t *Txn) IsExplicit() bool { return t.active && t.access != ast.AccessUnchanged }
+
 // HasSnapshot reports whether the open transaction has begun to read, at a level at which it keeps its read view.
 func (t *Txn) HasSnapshot() bool {
 	return t.active && t.onDisk != nil && t.Isolation() >= disk.RepeatableRead
