@@ -105,11 +105,19 @@ func (n *Node) listenBackups() {
 	parts := backup.Parts{Keys: n.config.Persist.On(), Tables: n.mysql != nil}
 	if a := n.config.Archive; a.Folder != "" && (parts.Keys || parts.Tables) {
 		n.log.Info("[archive] keeping an archive", "folder", a.Folder, "keys", parts.Keys, "tables", parts.Tables)
-		data := n.config.Persist.Folder
-		if !parts.Keys && n.config.MySQL.DataDir != "" && filepath.Dir(n.config.MySQL.DataDir) != data {
-			data = n.config.MySQL.DataDir
+		data, tables := n.config.Persist.Folder, ""
+		dir := n.config.MySQL.DataDir
+		if dir == "" && n.mysql != nil { // it was created after the start
+			dir = n.mysql.DataDir()
 		}
-		n.backups.archiver.Store(backup.StartArchiver(s, backup.ArchiveOptions{Dir: a.Folder, DataDir: data, Parts: parts, BackupEvery: a.BackupEvery, Keep: a.Keep}))
+		switch {
+		case dir == "" || isSameFile(filepath.Dir(dir), data):
+		case !parts.Keys:
+			data = dir
+		case n.member == nil: // a cluster replaces that directory
+			tables = dir
+		}
+		n.backups.archiver.Store(backup.StartArchiver(s, backup.ArchiveOptions{Dir: a.Folder, DataDir: data, TablesDir: tables, Parts: parts, BackupEvery: a.BackupEvery, Keep: a.Keep}))
 	}
 }
 
@@ -177,4 +185,10 @@ func DialBackup(pid int) (net.Conn, error) {
 		return nil, fmt.Errorf("process %d: %w", pid, errNotTheNode)
 	}
 	return conn, nil
+}
+
+func isSameFile(a, b string) bool {
+	x, errX := os.Stat(a)
+	y, errY := os.Stat(b)
+	return errX == nil && errY == nil && os.SameFile(x, y)
 }

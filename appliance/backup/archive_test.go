@@ -128,6 +128,22 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 	restored.awaitArchived(time.Now())
 }
 
+// Tables on a disk that is not mounted start empty, and must not replace the real ones in the archive.
+func TestArchiveKnowsItsSeparateTables(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	args := []string{"--data", root + "/keys", "--mysql-datadir", root + "/mysql", "--archive", root + "/archive"}
+	n := startNode(t, args...)
+	n.awaitArchived(time.Now())
+	n.stop()
+	n = startNode(t, args...)
+	n.awaitArchived(time.Now())
+	n.stop()
+	must(t, os.Rename(root+"/mysql", root+"/unmounted"))
+	n = startNode(t, args...)
+	await(t, "a refusal", func() bool { return strings.Contains(n.get("/status"), "is the archive of other data") })
+}
+
 func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {
 	t.Parallel()
 	archive := filepath.Join(t.TempDir(), "archive")

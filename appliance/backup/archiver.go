@@ -40,6 +40,7 @@ const (
 type ArchiveOptions struct {
 	Dir         string
 	DataDir     string // holds OwnerFile
+	TablesDir   string // holds it too, if the tables may be on another disk; "": they are not
 	Parts       Parts
 	BackupEvery time.Duration
 	Keep        time.Duration
@@ -240,7 +241,24 @@ func (a *Archiver) prepare() error {
 
 // claim checks that the archive belongs to the node's data, and creates it if neither knows of one.
 func (a *Archiver) claim() error {
-	ownFile := filepath.Join(a.DataDir, OwnerFile)
+	if a.TablesDir == "" {
+		return a.claimFor(a.DataDir)
+	}
+	if _, err := OpenArchive(a.Dir); errors.Is(err, fs.ErrNotExist) {
+		if err := a.claimFor(a.DataDir); err != nil {
+			return err
+		}
+		text, err := os.ReadFile(filepath.Join(a.DataDir, OwnerFile))
+		if err != nil {
+			return err
+		}
+		return durable.WriteFile(filepath.Join(a.TablesDir, OwnerFile), text, fileMode)
+	}
+	return cmp.Or(a.claimFor(a.DataDir), a.claimFor(a.TablesDir))
+}
+
+func (a *Archiver) claimFor(dir string) error {
+	ownFile := filepath.Join(dir, OwnerFile)
 	own, err := os.ReadFile(ownFile)
 	known := err == nil
 	if !known && !errors.Is(err, fs.ErrNotExist) {

@@ -173,6 +173,17 @@ func TestUntilRepeatsStatementsAsTheyRan(t *testing.T) {
 	}
 }
 
+func TestUntilNoticesThatARestartUndidSetGlobal(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must("SET GLOBAL automatic_sp_privileges = 0")
+	s.backUp()
+	s.Stop()
+	s.start()
+	s.Must("CREATE DATABASE d")
+	wantRefusal(t, "restarted with another time zone or other options", s.restoring("--until", "end")...)
+}
+
 func TestUntilNoticesWhatHappenedAtARestart(t *testing.T) {
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")

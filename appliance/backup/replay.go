@@ -170,7 +170,9 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	default:
 		l.warn(l.reached.File + " has no last event. A crash leaves that in a log of this release, and so would a copy that was cut between two transactions")
 	}
-	l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.origin.Settings && format.Origin.Settings != l.digest
+	if format.Created != 0 && l.sealed { // a start has read the options again, and may have undone a SET GLOBAL before the backup
+		l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.digest
+	}
 	if stopped := time.Unix(int64(l.last.Timestamp), 0); format.Origin.Unlogged && (l.last.Type != binlog.StopEvent || l.log.time.IsZero() || stopped.Before(l.log.time)) {
 		return l.inexact("the server has run without its binary log before it began this file")
 	}
