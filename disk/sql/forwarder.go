@@ -294,7 +294,7 @@ func (f *forwarder) open(number int) (*forwardedShard, error) {
 	f.series = s.server.slave.Series()
 	var r *Receipt
 	if err = s.replica.confirm(); err == nil { // a deposed leader may just have ended its successor's link, but sends nothing
-		r, err = link.Send(&Delivery{Action: deliverResume, Position: inSeries(f.series, disk.LogPosition{}), Term: s.replica.tenure.term})
+		r, err = link.Send(&Delivery{Action: deliverResume, Position: inSeries(f.series, disk.LogPosition{}), Term: s.replica.tenure.term, Connection: s.client.ID})
 	}
 	if err != nil {
 		link.Close()

@@ -43,7 +43,7 @@ const (
 	deliverLoad                             // read the routines and events from their tables
 	deliverRest                             // MemoryLimits, Changes for those tables, Counters and Events; it may be repeated
 
-	deliverResume   // which position is stored? Position has the series
+	deliverResume   // which position is stored? Position has the series, and Connection the thread
 	deliverRows     // Rows
 	deliverQuery    // Query, File and Position
 	deliverCommit   // with Position
@@ -96,6 +96,7 @@ type Receiver struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	term    atomic.Uint64 // of the slave's thread that it works for
+	run     slaveRun      // of that thread
 	kept    keptDeliveries
 
 	mu      sync.Mutex

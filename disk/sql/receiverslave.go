@@ -39,23 +39,37 @@ type deliveryKey struct {
 }
 
 type keptDelivery struct {
-	err     error // the one that the master has had too
-	inDoubt bool  // it was interrupted, or has also changed InnoDB's tables
+	err      error    // the answer when it comes again
+	settled  bool     // the tables are as on the master, which has had err too
+	reported slaveRun // the last one that has got err
 }
 
-// receiveOnce executes a delivery of the forwarder, unless its changes are there already.
+// A slaveRun identifies one run of the slave's thread. A new leader starts the thread by itself, but any further run in
+// its term is the operator's START SLAVE.
+type slaveRun struct{ Term, Connection uint64 }
+
+func (run slaveRun) restarts(earlier slaveRun) bool {
+	return run.Term == earlier.Term && run != earlier
+}
+
+var errMemoryInDoubt = errno.New(errno.SlaveFatalError, "a failure has interrupted a change of a MEMORY table in another shard. Check the table, "+
+	"then repeat the change with START SLAVE, or first skip it with SET GLOBAL sql_slave_skip_counter = 1")
+
+// receiveOnce executes a delivery of the forwarder, unless some of its changes are there already. Only the operator can
+// have those repeated, after the slave has stopped at them.
 func (r *Receiver) receiveOnce(d *Delivery, receipt *Receipt) error {
-	key := deliveryKey{d.Action, d.Position}
-	if kept, ok := r.kept[key]; ok && !d.Merged {
-		if receipt.Irreversible = true; !kept.inDoubt {
-			return kept.err
-		}
-		delete(r.kept, key) // the next attempt is the operator's decision
-		return errno.New(errno.SlaveFatalError, "a failure has interrupted a change of a MEMORY table in another shard. Check the table, "+
-			"then repeat the change with START SLAVE, or first skip it with SET GLOBAL sql_slave_skip_counter = 1")
-	}
 	if d.Action == deliverResume {
 		r.term.Store(d.Term)
+		r.run = slaveRun{d.Term, d.Connection}
+	}
+	key := deliveryKey{d.Action, d.Position}
+	if kept, ok := r.kept[key]; ok && !d.Merged {
+		if kept.settled || !r.run.restarts(kept.reported) {
+			receipt.Irreversible, kept.reported = true, r.run
+			r.kept[key] = kept
+			return kept.err
+		}
+		delete(r.kept, key)
 	}
 	writes := r.session.txn.DiskWrites()
 	err := r.session.receiveForwarded(d, receipt)
@@ -63,8 +77,13 @@ func (r *Receiver) receiveOnce(d *Delivery, receipt *Receipt) error {
 	switch {
 	case d.Action == deliverCommit && err == nil:
 		clear(r.kept)
-	case receipt.Irreversible && (complete || r.ctx.Err() != nil): // any other error stops the slave
-		r.kept[key] = keptDelivery{err, !complete || r.session.txn.DiskWrites() != writes}
+	case !receipt.Irreversible:
+	case complete && r.session.txn.DiskWrites() == writes:
+		r.kept[key] = keptDelivery{err: err, settled: true}
+	case complete || r.ctx.Err() != nil: // a rollback undoes only its part in InnoDB, or it was interrupted
+		r.kept[key] = keptDelivery{err: errMemoryInDoubt}
+	default:
+		r.kept[key] = keptDelivery{err: err, reported: r.run}
 	}
 	return err
 }

@@ -54,6 +54,7 @@ type Applier struct {
 	applied   disk.LogPosition // the end of the last complete group
 	next      disk.LogPosition // the end of the current event
 	doubt     uint64           // a group of this file that begins before this offset may be partly applied
+	refused   bool
 
 	inTransaction bool // between BEGIN and its end
 	inStatement   bool // after events that belong to a statement which has not ended
@@ -320,9 +321,12 @@ func (a *Applier) BeforeWrite(durable bool) error {
 
 func (a *Applier) inDoubt() bool { return a.applied.Offset < a.doubt }
 
-// refuseInDoubt returns the error for work that cannot be repeated safely. The next attempt is the operator's decision.
+// Refused reports whether the applier has stopped at a group in doubt. It stops there again until the mark is removed.
+func (a *Applier) Refused() bool { return a.refused }
+
+// refuseInDoubt returns the error for work that cannot be repeated safely.
 func (a *Applier) refuseInDoubt(what string) error {
-	a.doubt = 0
+	a.refused = true
 	e := errno.New(errno.SlaveFatalError, "")
 	e.Text += "the server crashed while it applied " + what + ", which cannot be rolled back and may be complete, partial or missing. " +
 		"Check the tables, then repeat it with START SLAVE, or first skip it with SET GLOBAL sql_slave_skip_counter = 1"

@@ -274,18 +274,47 @@ func TestMemoryTableIsChangedOnce(t *testing.T) {
 			stopped := func() bool { return lost.Load() && !c.home.slave.Running().SQL }
 			c.home.await("the slave to stop", stopped)
 			c.failOver() // which starts the slave
-			want := "1 1"
-			if name == "apart" {
-				c.awaitEnd()
-			} else {
-				want = "0 1"
-				c.home.await("the slave to refuse the statement", func() bool {
-					return stopped() && strings.Contains(fmt.Sprint(c.home.status("Last_SQL_Error")), "Check the table")
-				})
+			if name == "together" {
+				c.wantStoppedThroughFailovers("Check the table")
+				c.wantTables("0 1")
+				c.home.ask("START SLAVE")
 			}
-			if got := c.target.ask("SELECT CONCAT_WS(' ', t.n, m.n) FROM d.t, d.m"); got != want {
-				t.Errorf("the tables have %q, want %q", got, want)
-			}
+			c.awaitEnd()
+			c.wantTables(map[string]string{"apart": "1 1", "together": "1 2"}[name])
 		})
+	}
+}
+
+// A statement fails after it has changed a MEMORY table.
+func TestFailedChangeOfMemoryTableWaitsForOperator(t *testing.T) {
+	c := startTwoShards(t, []string{"CREATE TABLE t SELECT 0 n", "CREATE TABLE m (n INT, u INT UNIQUE) ENGINE=MEMORY", "INSERT m VALUES (0, 1)"},
+		[]string{"INSERT m VALUES (1, NULL), (0, 1)"})
+	c.around = func(_ sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error) { return r.Send(d) }
+	c.home.ask(startSlave)
+	c.wantStoppedThroughFailovers("Duplicate entry")
+	c.wantTables("0 1")
+	c.target.ask("DELETE FROM d.m")
+	c.home.ask("START SLAVE")
+	c.awaitEnd()
+	c.wantTables("0 1")
+}
+
+func (c *twoShards) wantStoppedThroughFailovers(reason string) {
+	c.home.t.Helper()
+	for failovers := range 3 {
+		if failovers > 0 {
+			c.failOver()
+		}
+		c.home.await("the slave to stop", func() bool { return !c.home.slave.Running().SQL })
+		if got := fmt.Sprint(c.home.status("Last_SQL_Error")); !strings.Contains(got, reason) {
+			c.home.t.Fatalf("after %d failovers: %s", failovers, got)
+		}
+	}
+}
+
+func (c *twoShards) wantTables(want string) {
+	c.home.t.Helper()
+	if got := c.target.ask("SELECT CONCAT_WS(' ', (SELECT n FROM d.t), (SELECT SUM(n) FROM d.m))"); got != want {
+		c.home.t.Errorf("the tables have %q, want %q", got, want)
 	}
 }

@@ -69,6 +69,7 @@ func (s *Slave) Suspend() {
 	}
 	s.update(func() {
 		s.relay, s.master, s.applied, s.until, s.io.err, s.sql.err = nil, s.defaultMaster(), progress{}, Until{}, nil, nil
+		s.refused = false
 	})
 	s.options.DropTemporaryTables()
 }

@@ -69,6 +69,7 @@ type Slave struct {
 	relay     *relayLog // nil until the first CHANGE MASTER; changed under control too
 	master    masterInfo
 	applied   progress
+	refused   bool // the SQL thread has stopped at the mark of applied, which only the next START SLAVE removes
 	until     Until
 	skip      uint64
 	series    uint64        // see Series
@@ -173,7 +174,11 @@ func (s *Slave) Start(which Threads, until Until) (notes []*errno.Error, err err
 		err = s.launch(&s.io, stateConnecting, s.receive)
 	}
 	if which.SQL && err == nil {
-		s.update(func() { s.until, s.eventTime = until, 0 })
+		s.update(func() {
+			if s.until, s.eventTime = until, 0; s.refused {
+				s.applied.master.Mark, s.refused = 0, false
+			}
+		})
 		err = s.launch(&s.sql, stateReading, s.applyRelayLog)
 	}
 	if err == nil {

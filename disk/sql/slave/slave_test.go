@@ -214,11 +214,18 @@ func TestStatementInDoubt(t *testing.T) {
 	if err := n.catchUp(); err != nil {
 		t.Fatal(err)
 	}
-	n = newNode(t, crashed.Load(), log)
-	n.run("START SLAVE")
-	n.await("the stop", func() bool { return !n.slave.Running().SQL })
-	if text := n.status("Last_SQL_Error").(string); !strings.Contains(text, "INSERT INTO plain VALUES (1), (2)") {
-		t.Fatal(text)
+	files = crashed.Load()
+	for restart := range 2 { // which is no decision of the operator
+		if restart > 0 {
+			n.run("STOP SLAVE")
+			files = files.Crash(diotest.Tears(1)[2])
+		}
+		n = newNode(t, files, log)
+		n.run("START SLAVE")
+		n.await("the stop", func() bool { return !n.slave.Running().SQL })
+		if text := n.status("Last_SQL_Error").(string); !strings.Contains(text, "INSERT INTO plain VALUES (1), (2)") {
+			t.Fatal(text)
+		}
 	}
 	n.run("START SLAVE")
 	if err := n.catchUp(); err != nil || n.run("SELECT SUM(a) FROM d.plain") != "3" {

@@ -80,7 +80,7 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 		if failed := t.applier.Abort(err); failed != nil && !errors.Is(failed, applier.ErrInterrupted) {
 			o.Log.Error("[mysql] Slave SQL: the position cannot be stored", "error", failed)
 		}
-		s.update(func() { s.applied.master.Mark = t.applier.Position().Mark })
+		s.update(func() { s.applied.master.Mark, s.refused = t.applier.Position().Mark, t.applier.Refused() })
 		if errors.Is(err, errUntil) || errors.Is(err, applier.ErrInterrupted) {
 			return nil
 		}
