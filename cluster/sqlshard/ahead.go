@@ -20,8 +20,7 @@ import (
 const ServiceAhead = "mysql-ahead"
 
 const (
-	// aheadLagMax is the lag at which DDL stops waiting for a follower, and aheadCheckInterval how often it looks.
-	aheadLagMax        = 3 * time.Second
+	// aheadCheckInterval is how often DDL looks at the lag of a follower that it waits for.
 	aheadCheckInterval = 50 * time.Millisecond
 	// aheadRequestBytesMax is far more than a table's definition takes.
 	aheadRequestBytesMax = 16 << 20
@@ -104,11 +103,11 @@ func (p *aheadPeer) call(frame []byte) error {
 	return binary.Read(p.conn, binary.LittleEndian, &p.blocked)
 }
 
-func (f *followers) Await(atMost time.Duration, stop <-chan struct{}) (blocked bool) {
+func (f *followers) Await(atMost, lagMax time.Duration, stop <-chan struct{}) (blocked bool) {
 	for deadline := time.Now().Add(atMost); time.Now().Before(deadline); {
 		members := f.shard.group.Status().Members
 		i := slices.IndexFunc(members, func(m consensus.Member) bool {
-			return f.peers[m.Node] != nil && f.peers[m.Node].isBusy() && m.Active && m.Usable && m.Lag < aheadLagMax
+			return f.peers[m.Node] != nil && f.peers[m.Node].isBusy() && m.Active && m.Usable && m.Lag < lagMax
 		})
 		if i < 0 {
 			break

@@ -192,6 +192,30 @@ func TestAlterOutrunsAFollower(t *testing.T) {
 	})
 }
 
+// Under a load that saturates them, followers stay some seconds behind.
+func TestLongAlterWaitsForALaggingFollower(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts + "; CREATE TABLE d.a SELECT 1 a")
+		n, holder, definer := c.followers()[0], c.connect(c.leader(), false), c.connect(c.leader(), false)
+		release, blocker := n.holdAlters(), c.connect(n, true)
+		holder.run("BEGIN; SELECT * FROM d.a")
+		var running sync.WaitGroup
+		running.Go(func() { definer.want("ALTER TABLE d.a ADD KEY (a)", "") })
+		elapse(time.Minute)
+		blocker.run("LOCK TABLES mysql.db READ")
+		c.run("GRANT SELECT ON d.* TO reader")
+		elapse(4 * time.Second)
+		holder.run("COMMIT")
+		elapse(500 * time.Millisecond)
+		blocker.run("UNLOCK TABLES")
+		elapse(time.Second)
+		c.wantFlowing(n)
+		release()
+		running.Wait()
+		c.wantEqual()
+	})
+}
+
 func TestDDLWaitsForReadersOfFollowers(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts)

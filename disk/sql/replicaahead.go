@@ -24,15 +24,18 @@ const (
 	// A leader waits for the followers' work for workWaitMin, and workWaitFactor times as long as its own took.
 	workWaitMin    = time.Minute
 	workWaitFactor = 4
+	// aheadLagMax is the lag at which DDL stops waiting for a follower. ALTER TABLE accepts as much as its own work took,
+	// if that is more, since the follower would otherwise fall behind by that much again.
+	aheadLagMax = 3 * time.Second
 )
 
 // Followers are the other replicas, as one statement of the leader sees them.
 type Followers interface {
 	// Send passes a request to Replica.ServeLeader of each follower that is not busy with an earlier one. It does not wait.
 	Send(request []byte)
-	// Await waits for those that have not answered, as long as they keep up with the log. It reports whether one
-	// has answered that readers are in the way.
-	Await(atMost time.Duration, stop <-chan struct{}) (blocked bool)
+	// Await waits for those that have not answered, as long as they are less than lagMax behind. It reports whether
+	// one has answered that readers are in the way.
+	Await(atMost, lagMax time.Duration, stop <-chan struct{}) (blocked bool)
 	Close()
 }
 
@@ -97,12 +100,12 @@ func (rs *replicaSession) sendAhead(q *aheadRequest) {
 	rs.followers.Send(text)
 }
 
-func (rs *replicaSession) askAhead(q *aheadRequest, atMost time.Duration, state string) error {
+func (rs *replicaSession) askAhead(q *aheadRequest, atMost, lagMax time.Duration, state string) error {
 	s := rs.session
 	s.setWaitState(state)
 	defer s.setWaitState("")
 	rs.sendAhead(q)
-	switch blocked := rs.followers.Await(atMost, s.evalSession.Killed); {
+	switch blocked := rs.followers.Await(atMost, lagMax, s.evalSession.Killed); {
 	case isClosed(s.evalSession.Killed):
 		return disk.ErrKilled
 	case blocked && q.Fence != "" && q.Wait < fenceWaitMax:
@@ -135,7 +138,8 @@ func (s *Session) shareWork(source *planner.Source, create, step *definitionStep
 	q, began := &aheadRequest{Work: &alterWork{Digest: s.server.tableDigest(source.Schema, source.Name), Create: create, Step: *step}}, time.Now()
 	rs.sendAhead(q)
 	return func() error { // the second request reaches a follower that has restarted, and has the others catch up with their indexes
-		return rs.askAhead(q, workWaitMin+workWaitFactor*time.Since(began), "Waiting for replicas to alter the table")
+		took := time.Since(began)
+		return rs.askAhead(q, workWaitMin+workWaitFactor*took, max(aheadLagMax, took), "Waiting for replicas to alter the table")
 	}
 }
 
@@ -153,7 +157,9 @@ func (s *Session) withFence(schema, name string, lock func() error) error {
 	if own := s.variables.TableLockWait; own < blockedChecksMax*blockedCheckInterval { // it gives up before readers are ended
 		q.Wait = own
 	}
-	fence := func() error { return rs.askAhead(q, fenceWaitMax, "Waiting for table metadata lock on replicas") }
+	fence := func() error {
+		return rs.askAhead(q, fenceWaitMax, aheadLagMax, "Waiting for table metadata lock on replicas")
+	}
 	if err := fence(); err != nil {
 		return err
 	}

@@ -38,9 +38,9 @@ func (*soleVoter) Followers() sql.Followers                 { return noFollowers
 
 type noFollowers struct{}
 
-func (noFollowers) Send([]byte)                               {}
-func (noFollowers) Await(time.Duration, <-chan struct{}) bool { return true }
-func (noFollowers) Close()                                    {}
+func (noFollowers) Send([]byte)                                      {}
+func (noFollowers) Await(_, _ time.Duration, _ <-chan struct{}) bool { return true }
+func (noFollowers) Close()                                           {}
 
 // twoShards is a home shard with a slave, and shard 1. That has the database d, and is the destination of "moving".
 type twoShards struct {
