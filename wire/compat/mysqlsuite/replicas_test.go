@@ -1,6 +1,7 @@
 package mysqlsuite
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -42,7 +43,7 @@ func TestStatementsKeepReplicasEqual(t *testing.T) {
 	for len(names) > 0 { // a file that has spoilt the cluster ends its use
 		left := len(names)
 		t.Run("cluster", func(t *testing.T) {
-			c := startComparedCluster(t, totals)
+			c := startComparedCluster(t, s.dir, totals)
 			for fit := true; fit && len(names) > 0; {
 				name := names[0]
 				names = names[1:]
@@ -64,12 +65,15 @@ type comparedCluster struct {
 	totals  map[string]int
 }
 
-func startComparedCluster(t *testing.T, totals map[string]int) *comparedCluster {
+func startComparedCluster(t *testing.T, tests string, totals map[string]int) *comparedCluster {
 	options := mysqlcluster.Dissimilar(t, "GMT-3", "innodb_lock_wait_timeout=1\nlock_wait_timeout=1")
 	options.Loopback = true
 	c := &comparedCluster{Cluster: mysqlcluster.Start(t, options), totals: totals}
 	node, leader := c.Follower(), c.Leader(0)
-	c.settled, c.player = c.Status(), &player{home: node.Dir, conns: map[string]*connection{}, patience: mysqlcluster.Patience}
+	data, _ := filepath.Glob(filepath.Join(leader.ShardsDir(), "shard-0-*", "data"))
+	home := leader.ShardsDir() // the vardir of the statements that load files
+	must(t, errors.Join(os.Symlink(node.Socket(), home+"/socket"), os.Symlink(tests+"/std_data", home+"/std_data"), os.Mkdir(home+"/tmp", 0o755)))
+	c.settled, c.player = c.Status(), &player{home: home, data: data[0], conns: map[string]*connection{}, patience: mysqlcluster.Patience}
 	for _, n := range append([]*mysqlcluster.Node{leader}, c.Others(leader)...) {
 		conn, err := n.Dial(mysqlcluster.ReadPort)
 		must(t, err)
@@ -110,7 +114,7 @@ func (c *comparedCluster) play(t *testing.T, r *recording) {
 		switch {
 		case st.Action == "table" && !slices.Contains(changed, st.Name):
 			changed = append(changed, st.Name)
-		case st.Action == "connect" || st.Action == "disconnect":
+		case st.Action != "table" && st.Action != "query":
 			c.player.play(st)
 		case st.Action != "query" || onlyReads.MatchString(st.Text) && !callsFunctions || outlastsFile.MatchString(st.Text) || timeouts == timeoutsMax:
 		default:
