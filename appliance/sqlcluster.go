@@ -70,9 +70,14 @@ func (n *Node) closeMySQL() error {
 	return cmp.Or(n.mysql.Close(), n.shards.Close())
 }
 
+// keyCheckTimeout limits the comparison of a node's keys, which are in memory.
+const keyCheckTimeout = 2 * time.Minute
+
 // compareReplicas is a node's part of `panda cluster slots --check`.
 func (n *Node) compareReplicas(ctx context.Context) (any, error) {
-	slots, err := n.replica.Check(ctx)
+	keys, cancel := context.WithTimeout(ctx, keyCheckTimeout)
+	defer cancel()
+	slots, err := n.replica.Check(keys)
 	if err != nil {
 		return nil, err
 	}

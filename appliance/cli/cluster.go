@@ -46,7 +46,7 @@ Exit code: 0 done, 1 not done, 64 wrong arguments.`
 
 const (
 	clusterTimeout = member.CommandTimeout + 15*time.Second // the node says first that something takes too long
-	checkTimeout   = 3 * time.Minute                        // all nodes look at all that they have
+	viewTimeout    = 3 * time.Minute
 )
 
 // clusterWidth fits all columns: a terminal breaks lines that are too long for it.
@@ -248,7 +248,7 @@ func isLeaving(s member.Status) bool {
 func (o *clusterCommand) view(use, short string, show func(context.Context, io.Writer) error) *cobra.Command {
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cobra.NoArgs, ValidArgsFunction: noFiles,
-		Run: func(c *cobra.Command, _ []string) { o.run(c, checkTimeout, show) },
+		Run: func(c *cobra.Command, _ []string) { o.run(c, viewTimeout, show) },
 	}
 	c.Flags().BoolVar(&o.json, "json", false, "print JSON")
 	return c
@@ -429,12 +429,15 @@ func (o *clusterCommand) nodes(ctx context.Context, w io.Writer) error {
 // slotsView is `panda cluster slots`.
 func (o *clusterCommand) slotsView() *cobra.Command {
 	check := false
-	c := o.view("slots", "List who has which slots, the owner first", func(ctx context.Context, w io.Writer) error {
+	c := o.view("slots", "List who has which slots, the owner first", o.slots)
+	list := c.Run
+	c.Run = func(c *cobra.Command, args []string) {
 		if check {
-			return o.check(ctx, w)
+			o.run(c, member.CheckTimeout+clusterTimeout, o.check)
+		} else {
+			list(c, args)
 		}
-		return o.slots(ctx, w)
-	})
+	}
 	c.Flags().BoolVar(&check, "check", false, "compare all replicas with their owners, and copy those again that differ")
 	return c
 }
@@ -446,11 +449,6 @@ func (o *clusterCommand) told(ctx context.Context, w io.Writer, path string, f f
 		return err
 	}
 	if done, err := o.printed(w, list); done {
-		for _, t := range list {
-			if path == member.PathCheck && t.Error == "" {
-				err = errors.Join(err, printComparisons(io.Discard, t))
-			}
-		}
 		return err
 	}
 	var failed error
@@ -462,30 +460,6 @@ func (o *clusterCommand) told(ctx context.Context, w io.Writer, path string, f f
 		}
 	}
 	return failed
-}
-
-func (o *clusterCommand) check(ctx context.Context, w io.Writer) error {
-	var failed error
-	err := o.told(ctx, w, member.PathCheck, func(t member.NodeReport) error {
-		var c replica.Comparison
-		if err := json.Unmarshal(t.Reply, &c); err != nil {
-			return err
-		}
-		fmt.Fprintf(w, "node %d: %d replicas of its slots are equal, %d are different", t.Node, c.Equal, c.Different)
-		if c.Different > 0 {
-			fmt.Fprint(w, " and are copied again")
-		}
-		if c.Changing > 0 {
-			fmt.Fprintf(w, ", %d changed meanwhile", c.Changing)
-		}
-		for _, id := range c.Evicting {
-			fmt.Fprintf(w, "; node %d has no room for all and cannot be compared", id)
-		}
-		fmt.Fprintln(w)
-		failed = errors.Join(failed, printComparisons(w, t))
-		return nil
-	})
-	return errors.Join(err, failed)
 }
 
 func (o *clusterCommand) hints(ctx context.Context, w io.Writer) error {

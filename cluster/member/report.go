@@ -15,8 +15,11 @@ import (
 
 // A report contains data that only one node has. The node that an operator asks collects it from all members.
 
-// reportTimeout limits a node's report, for which it may have to scan all its data.
+// reportTimeout limits a node's report, for which it may have to scan all its keys.
 const reportTimeout = 2 * time.Minute
+
+// CheckTimeout limits the comparison of replicas, which reads all tables.
+const CheckTimeout = 6 * time.Hour
 
 // hintsTimeout limits the report on hints, which is in memory, so that a stalled node does not delay operators.
 const hintsTimeout = time.Second
@@ -54,21 +57,26 @@ func (n *Node) fetchReport(ctx context.Context, m *topology.Member, what string)
 	if m.ID == n.Self() || m.ID == 0 {
 		return n.localReport(ctx, what)
 	}
-	return n.control.callWithTimeout(ctx, reportTimeout, http.MethodGet, m.Address, "/tell/"+what, nil)
+	return n.control.callWithTimeout(ctx, timeoutOfReport(what), http.MethodGet, m.Address, "/tell/"+what, nil)
+}
+
+func timeoutOfReport(what string) time.Duration {
+	switch what {
+	case ReportHints, ReportLag:
+		return hintsTimeout
+	case ReportMySQL:
+		return 2 * hintsTimeout
+	case ReportFunctions:
+		return answerMax
+	case ReportCheck:
+		return CheckTimeout
+	}
+	return reportTimeout
 }
 
 // CollectReports gets a report from every live member. It stops waiting for one that dies meanwhile.
 func (n *Node) CollectReports(ctx context.Context, what string) []NodeReport {
-	most := reportTimeout
-	switch what {
-	case ReportHints, ReportLag:
-		most = hintsTimeout
-	case ReportMySQL:
-		most = 2 * hintsTimeout
-	case ReportFunctions:
-		most = answerMax
-	}
-	ctx, cancel := context.WithTimeout(ctx, most)
+	ctx, cancel := context.WithTimeout(ctx, timeoutOfReport(what))
 	defer cancel()
 	living := n.Living()
 	list := make([]NodeReport, len(living))

@@ -202,7 +202,9 @@ func (n *Node) Handler() http.Handler {
 		writeJSON(w, n.CollectReports(r.Context(), ReportLag), nil)
 	})
 	mux.HandleFunc("GET "+PathCheck, func(w http.ResponseWriter, r *http.Request) {
-		writeJSON(w, n.CollectReports(r.Context(), ReportCheck), nil)
+		list := n.CollectReports(r.Context(), ReportCheck)
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerMax)) // if it fails, only a late reply is lost
+		writeJSON(w, list, nil)
 	})
 	mux.HandleFunc("GET "+PathHealth, func(w http.ResponseWriter, r *http.Request) {
 		if err := n.checkHealth(r.Context()); err != nil {

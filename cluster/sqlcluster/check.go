@@ -2,9 +2,11 @@ package sqlcluster
 
 import (
 	"context"
+	"errors"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/sqlshard"
+	"github.com/pandabeardb/panda/disk/sql"
 )
 
 // A Comparison is the result of comparing a shard's replicas. It names no table, since the admin port has no login.
@@ -18,6 +20,7 @@ type Comparison struct {
 	Repaired   []route.NodeID `json:"repaired,omitempty"`
 	Silent     []route.NodeID `json:"silent"`
 	Error      string         `json:"error,omitempty"`
+	Leaderless bool           `json:"leaderless,omitempty"` // the Error is that the shard had no leader, or lost it
 }
 
 // Compare compares the replicas of the shards that this node leads. One that is damaged or outvoted is copied again.
@@ -26,17 +29,20 @@ func (n *Node) Compare(ctx context.Context) (list []Comparison) {
 	if t == nil {
 		return nil
 	}
+	n.comparisons.Add(1)
+	defer n.comparisons.Add(-1)
 	for _, r := range t.replicas() {
 		if s := r.Group().Status(); s.Serving {
 			list = append(list, n.compareShard(ctx, r))
 		} else if s.Leader == 0 && !s.Empty || s.Leader == t.self {
-			list = append(list, Comparison{Shard: r.number, Error: "it has no leader that could compare it"})
+			list = append(list, Comparison{Shard: r.number, Error: "it has no leader that could compare it", Leaderless: true})
 		}
 	}
 	return list
 }
 
 func (n *Node) compareShard(ctx context.Context, r *replica) Comparison {
+	term := r.Group().Status().Term
 	result, err := r.Compare(ctx)
 	c := Comparison{Shard: r.number, Tables: result.Tables, Silent: result.Silent, Repaired: result.Repaired}
 	for _, d := range result.Differing {
@@ -50,6 +56,9 @@ func (n *Node) compareShard(ctx context.Context, r *replica) Comparison {
 	}
 	if err != nil {
 		c.Error = err.Error()
+		if now := r.Group().Status(); !now.Serving || now.Term != term || errors.Is(err, sql.ErrNotLeader) {
+			c.Error, c.Leaderless = "its leader changed during the comparison", true
+		}
 	}
 	return c
 }

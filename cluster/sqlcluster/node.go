@@ -74,6 +74,8 @@ type Node struct {
 	changing sync.Mutex // held while the consent or the tenure changes
 	refuses  bool       // the Server turns clients away; guarded by changing
 
+	comparisons atomic.Int32 // the running calls of Compare, which a change of leader would end
+
 	started chan struct{}
 	wake    chan struct{}
 	ctx     context.Context

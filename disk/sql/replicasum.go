@@ -9,6 +9,7 @@ import (
 	"hash/fnv"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -21,6 +22,9 @@ import (
 
 // sumsKept is how many sums a follower keeps until the leader asks for them.
 const sumsKept = 16
+
+// sumLockWait is how long a comparison waits for a table that DDL or LOCK TABLES holds.
+const sumLockWait = 2 * time.Minute
 
 // SumUnreadable is the sum of a table whose files are damaged.
 const SumUnreadable = "unreadable"
@@ -121,7 +125,7 @@ func (r *Replica) sumTable(ctx context.Context, c *Client, hangUp func(), q *sum
 	}
 	defer s.Close()
 	defer context.AfterFunc(ctx, s.Interrupt)()
-	s.variables.Isolation = uint8(disk.RepeatableRead)
+	s.variables.Isolation, s.variables.TableLockWait = uint8(disk.RepeatableRead), sumLockWait
 	err = s.runAsStatement([]byte("comparing "+q.Schema+"."+q.Table), func() error {
 		var held []string
 		defer s.locks.manager.Release(&s.locks.owner, &held)

@@ -284,7 +284,7 @@ func (r *trial) check(closing ...*shop) {
 	r.awaitReaders()
 	r.checkShops(closing)
 	mysqlcluster.Await(r.t, "a comparison of the replicas", func() bool {
-		text, err := r.anyNode().TryOrder("slots", "--check") // a change of leader ends it
+		text, err := r.anyNode().TryOrder("slots", "--check")
 		if err != nil {
 			r.logf("%v", err)
 		}

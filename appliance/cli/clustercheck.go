@@ -1,0 +1,166 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/member"
+	"github.com/pandabeardb/panda/cluster/replica"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlcluster"
+)
+
+// A check that has missed a shard because of its leader is repeated, with pauses that double up to the last one.
+const (
+	checkPauseFirst = 250 * time.Millisecond
+	checkPauseLast  = 8 * time.Second
+)
+
+// A nodeCheck is a node's comparison of its slots, and of the shards that it leads.
+type nodeCheck struct {
+	replica.Comparison
+	MySQL []sqlcluster.Comparison
+	node  route.NodeID
+}
+
+// A clusterCheck is one attempt of `panda cluster slots --check`.
+type clusterCheck struct {
+	reports  []member.NodeReport
+	nodes    []nodeCheck // those that have answered
+	failures []error     // of the others
+	missed   []int       // shards that no node has compared to the end, for lack of a leader
+}
+
+// check is `panda cluster slots --check`.
+func (o *clusterCommand) check(ctx context.Context, w io.Writer) error {
+	c, err := o.compare(ctx)
+	for pause := checkPauseFirst; err == nil && len(c.missed) > 0 && !c.hasFindings() && pause <= checkPauseLast; pause *= 2 {
+		select {
+		case <-ctx.Done():
+		case <-time.After(pause):
+		}
+		c, err = o.compare(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	done, err := o.printed(w, c.reports)
+	if done {
+		w = io.Discard
+	}
+	return errors.Join(err, c.print(w))
+}
+
+func (o *clusterCommand) compare(ctx context.Context) (*clusterCheck, error) {
+	c := &clusterCheck{}
+	s, err := o.read(ctx)
+	if err == nil {
+		err = o.ask(ctx, http.MethodGet, member.PathCheck, nil, &c.reports)
+	}
+	if err != nil {
+		return nil, err
+	}
+	compared := map[int]bool{}
+	for _, r := range c.reports {
+		if r.Error != "" {
+			c.failures = append(c.failures, fmt.Errorf("node %d: %s", r.Node, r.Error))
+			continue
+		}
+		n := nodeCheck{node: r.Node}
+		if err := json.Unmarshal(r.Reply, &n); err != nil {
+			return nil, err
+		}
+		for _, shard := range n.MySQL {
+			compared[shard.Shard] = compared[shard.Shard] || !shard.Leaderless
+		}
+		c.nodes = append(c.nodes, n)
+	}
+	if m := shardsOf(&s); m != nil {
+		for _, shard := range m.Shards {
+			if (shard.Ready || shard.Orphaned) && !compared[shard.Shard] {
+				c.missed = append(c.missed, shard.Shard)
+			}
+		}
+	}
+	return c, nil
+}
+
+// hasFindings reports whether the check has found a difference. A repetition could hide it, since it is being repaired.
+func (c *clusterCheck) hasFindings() bool {
+	return slices.ContainsFunc(c.nodes, func(n nodeCheck) bool { return n.Different > 0 || slices.ContainsFunc(n.MySQL, hasDifferences) })
+}
+
+func hasDifferences(c sqlcluster.Comparison) bool { return len(c.Different)+len(c.Unreadable) > 0 }
+
+// print returns what keeps the check from passing.
+func (c *clusterCheck) print(w io.Writer) error {
+	failed := errors.Join(c.failures...)
+	for _, n := range c.nodes {
+		fmt.Fprintf(w, "node %d: %d replicas of its slots are equal, %d are different", n.node, n.Equal, n.Different)
+		if n.Different > 0 {
+			fmt.Fprint(w, " and are copied again")
+		}
+		if n.Changing > 0 {
+			fmt.Fprintf(w, ", %d changed meanwhile", n.Changing)
+		}
+		for _, id := range n.Evicting {
+			fmt.Fprintf(w, "; node %d has no room for all and cannot be compared", id)
+		}
+		fmt.Fprintln(w)
+		for _, shard := range n.MySQL {
+			if problem := printComparison(w, &shard, n.node); problem != "" {
+				failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: %s", shard.Shard, problem))
+			}
+		}
+	}
+	for _, shard := range c.missed {
+		failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: it was not compared, because it has no leader or keeps changing it; see `panda cluster status`", shard))
+	}
+	return failed
+}
+
+// printComparison prints a node's comparison of a shard, and returns its problem or "".
+func printComparison(w io.Writer, c *sqlcluster.Comparison, leader route.NodeID) (problem string) {
+	if c.Leaderless && !hasDifferences(*c) { // another node has compared it, or it counts as missed
+		return ""
+	} else if c.Error != "" && hasDifferences(*c) {
+		return fmt.Sprintf("%s; the log of node %d names the tables that differed until then", c.Error, leader)
+	} else if c.Error != "" {
+		return c.Error
+	}
+	fmt.Fprintf(w, "MySQL shard %d: %d tables compared, %d differences", c.Shard, c.Tables, len(c.Different))
+	printNodes := func(format string, ids []route.NodeID) {
+		if len(ids) > 0 {
+			fmt.Fprintf(w, format, joinNodes(slices.Compact(slices.Sorted(slices.Values(ids)))))
+		}
+	}
+	printNodes(" from the leader on nodes %s", c.Different)
+	printNodes("; damaged tables on nodes %s", c.Unreadable)
+	printNodes("; no answer from nodes %s", c.Silent)
+	printNodes("; nodes %s get new copies", c.Repaired)
+	fmt.Fprintln(w)
+	return describeProblem(c, leader)
+}
+
+// describeProblem returns "" if all replicas of a shard have been found equal.
+func describeProblem(c *sqlcluster.Comparison, leader route.NodeID) string {
+	tables := fmt.Sprintf("the log of node %d names the tables", leader)
+	switch {
+	case c.Disputed:
+		return fmt.Sprintf("no majority agrees with its leader, so nothing was changed; %s. Compare them on the read ports, "+
+			"and run `panda cluster repair-mysql %d` on the node that is right", tables, c.Shard)
+	case len(c.Repaired) > 0:
+		return "replicas are being repaired; " + tables + ". Repeat the command when the status is ok"
+	case hasDifferences(*c):
+		return "no replica was repaired; " + tables
+	case len(c.Silent)+c.Skipped > 0:
+		return "not all replicas were compared; repeat the command"
+	}
+	return ""
+}

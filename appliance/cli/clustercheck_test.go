@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/cluster/member"
+)
+
+func TestCheckOutlastsChangeOfLeader(t *testing.T) {
+	const (
+		equal       = `{"shard": 0, "tables": 5}`
+		interrupted = `{"shard": 0, "error": "its leader changed", "leaderless": true}`
+		repairing   = `{"shard": 7, "tables": 5, "different": [2], "repaired": [2]}`
+	)
+	for name, c := range map[string]struct {
+		attempts []string // the comparisons of each
+		says     string   // "": it passes
+	}{
+		"the leader changes":          {[]string{interrupted, equal}, ""},
+		"it moves past both nodes":    {[]string{"", equal}, ""},
+		"its next leader was in time": {[]string{interrupted + "," + equal}, ""},
+		"another shard differs":       {[]string{repairing}, "shard 0: it was not compared"},
+		"a table cannot be locked":    {[]string{`{"shard": 0, "error": "Lock wait timeout"}`}, "Lock wait timeout"},
+	} {
+		for _, format := range []string{"--json=false", "--json"} {
+			t.Run(name+format, func(t *testing.T) {
+				asked := 0
+				node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					if r.URL.Path != member.PathCheck {
+						fmt.Fprint(w, `{"mysql": {"shards": [{"shard": 0, "ready": true}]}}`)
+						return
+					}
+					asked++
+					fmt.Fprintf(w, `[{"node": 1, "reply": {"mysql": [%s]}}]`, c.attempts[min(asked, len(c.attempts))-1])
+				}))
+				code, _, stderr := run(t, "cluster", "slots", "--check", format, "--at", strings.TrimPrefix(node.URL, "http://"))
+				node.Close()
+				if (code == 0) != (c.says == "") || !strings.Contains(stderr, c.says) || asked != len(c.attempts) {
+					t.Errorf("code %d after %d attempts: %s", code, asked, stderr)
+				}
+			})
+		}
+	}
+}
