@@ -53,4 +53,7 @@ func (p *redisPart) logSharing() {
 	default:
 		p.log.Info("memcache and Redis share their keys (database 0); redis.share_keys = off separates them")
 	}
+	if p.protectedKeys() == slab.ShieldCache && p.config.Redis.ShareKeys != "on" {
+		p.log.Info("memcache leaves an eighth of the memory to Redis, which may not evict its items; a login for Redis or redis.listen = [] ends that")
+	}
 }

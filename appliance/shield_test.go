@@ -1,7 +1,10 @@
 package appliance
 
 import (
+	"bufio"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -59,33 +62,69 @@ func TestOpenMemcacheEvictsNoProtectedKeys(t *testing.T) {
 	}
 }
 
-func TestOpenRedisEvictsFewProtectedItems(t *testing.T) {
+// protectedCache is a client of a node whose memcache port alone has a login.
+type protectedCache struct {
+	t    *testing.T
+	conn net.Conn
+}
+
+func startProtectedCache(t *testing.T, policy string) (*Node, protectedCache) {
 	users := filepath.Join(t.TempDir(), "users")
 	if err := os.WriteFile(users, []byte("app:secret\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	n, _ := startLogged(t, "maxmemory-policy "+policy, "memory.limit", "16MB", "memcache.auth_file", users)
+	c := protectedCache{t, dial(t, n.addrs[0])}
+	exchange(t, c.conn, "set login 0 0 10\r\napp secret\r\n", "STORED\r\n")
+	return n, c
+}
+
+// store stores the items with the numbers from first to before end.
+func (c protectedCache) store(first, end int) {
+	var requests strings.Builder
+	for i := first; i < end; i++ {
+		fmt.Fprintf(&requests, "set m%d 0 0 1000 noreply\r\n%s\r\n", i, strings.Repeat("x", 1000))
+	}
+	exchange(c.t, c.conn, requests.String()+"mn\r\n", "MN\r\n")
+}
+
+// count returns how many of the items below a number are there.
+func (c protectedCache) count(end int) int {
+	var requests strings.Builder
+	for i := range end {
+		fmt.Fprintf(&requests, "mg m%d q u\r\n", i)
+	}
+	go io.WriteString(c.conn, requests.String()+"mn\r\n")
+	found := 0
+	for lines := bufio.NewScanner(c.conn); lines.Scan() && lines.Text() == "HD"; {
+		found++
+	}
+	return found
+}
+
+func TestOpenRedisEvictsNoProtectedItems(t *testing.T) {
 	for _, policy := range []string{"allkeys-lru", "noeviction"} {
-		for items, leastPercent := range map[int]int{4000: 100, 30_000: 65} { // a cache with room, and a full one
-			n, _ := startLogged(t, "maxmemory-policy "+policy, "memory.limit", "16MB", "memcache.auth_file", users)
-			m, r := dial(t, n.addrs[0]), redisClient(t, n)
-			var requests strings.Builder
-			for i := range items {
-				fmt.Fprintf(&requests, "set m%d 0 0 1000 noreply\r\n%s\r\n", i, strings.Repeat("x", 1000))
+		for _, items := range []int{4000, 20_000} { // a cache with room, and a full one
+			n, cache := startProtectedCache(t, policy)
+			r := redisClient(t, n)
+			cache.store(0, items)
+			before := cache.count(items)
+			if refused := fillRedis(r, "first", 1000); refused > 0 || before < min(items, 11_000) {
+				t.Errorf("%s: the cache has %d of %d items, and %d keys were refused", policy, before, items, refused)
 			}
-			exchange(t, m, "set login 0 0 10\r\napp secret\r\n", "STORED\r\n")
-			exchange(t, m, requests.String()+"mn\r\n", "MN\r\n")
-			before := n.store.Stats().Items
-			if refused := fillRedis(r, "first", 500); refused > 0 {
-				t.Errorf("%s, %d items: Redis gets no memory", policy, items)
-			}
-			if refused := fillRedis(r, "flood", 20_000); (refused > 0) != (policy == "noeviction") {
+			r.Call("set", "large", strings.Repeat("x", 7<<20))
+			if refused := fillRedis(r, "flood", 15_000); (refused > 0) != (policy == "noeviction") {
 				t.Errorf("%s, %d items: %d keys were refused", policy, items, refused)
 			}
-			r.Call("eval", "for i = 1, 30000 do redis.call('SET', 'script' .. i, string.rep('x', 1000)) end", "0")
-			var keys int64
-			fmt.Sscanf(string(r.Call("dbsize")), ":%d", &keys)
-			if left := n.store.Stats().Items - keys; left*100 < before*int64(leastPercent) {
+			wantReply(t, r, ":1", "eval", "#!lua flags=allow-oom\nfor i = 1, 20000 do redis.call('SET', 's' .. i, string.rep('x', 1000)) end return 1", "0")
+			fillRedis(r, "after", 100)
+			if left := cache.count(items); left != before {
 				t.Errorf("%s: %d of %d items are left", policy, left, before)
+			}
+			// The cache's own writes do not repay the script's overdraft either.
+			cache.store(items, items+2000)
+			if left := cache.count(items + 2000); left < before*9/10 {
+				t.Errorf("%s: the cache has shrunk from %d to %d items", policy, before, left)
 			}
 		}
 	}

@@ -82,14 +82,18 @@ func (h *Handle) largestValueRuns() int {
 func (h *Handle) findMemory(q queue) bool {
 	s := h.s
 	if x := h.admitted; h.runsAdmitted() {
-		if s.mayOverdraw() && (s.overdraw() || (x.one != nil || !x.exhausted) && h.reclaim(false)) {
+		if s.overdraw() || (x.one != nil || !x.exhausted) && h.reclaimForKeys(false) {
 			return true
 		}
 		x.exhausted = true
 		return false
 	}
+	reclaim := h.reclaim
+	if h.restoring && q == queueFixed {
+		reclaim = h.reclaimForKeys
+	}
 	// What is restored was admitted once, perhaps with an overdraft.
-	return !s.refusesWithoutSearching(q) && (h.reclaim(false) || s.borrowRun(q)) || h.restoring && s.overdraw()
+	return !s.refusesWithoutSearching(q) && (reclaim(false) || s.borrowRun(q)) || h.restoring && s.overdraw()
 }
 
 // findRun is findMemory for the index and for a field of an item, which always search.
@@ -157,15 +161,19 @@ func (s *Store) balance(need int) balance {
 	defer a.mu.Unlock()
 	a.notePressure()
 	wanted := a.headroom() + min(need, a.limit/2)
-	return balance{
+	b := balance{
 		room:      a.room(),
 		wanted:    wanted,
 		fits:      need+need/4 <= a.ceiling+a.reserve()-a.inUse-a.kept(),
 		fitsEmpty: need == 0 || need+need/4 <= a.ceiling+a.reserve()-a.index-a.kept(),
 		overLimit: a.ceiling > a.limit && a.inUse-a.index > a.limit,
-		fixedFull: a.fixedFull.Load() && !s.queues(false) || a.room() < wanted && s.displacesCache(need, 1),
+		fixedFull: a.fixedFull.Load() && !s.queues(false),
 		evictable: s.evicts && (s.covers(true) || a.queues[queueSmall].runs+a.queues[queueMain].runs > 0),
 	}
+	if s.shield() == ShieldCache && b.room < wanted { // only the keys can make room
+		b.fixedFull, b.fitsEmpty = true, b.fitsEmpty && (need == 0 || wanted <= b.room+a.queues[queueFixed].runs)
+	}
+	return b
 }
 
 // wantsSearch reports whether Admit should look for memory. Above a lowered limit each command frees one run, and
@@ -179,7 +187,7 @@ func (h *Handle) searchUnlocked(fixed bool) bool {
 	v := &h.victim
 	v.waits, v.busy = true, nil
 	defer func() { v.waits, v.busy = false, nil }()
-	found := h.reclaim(fixed)
+	found := h.reclaimForKeys(fixed)
 	if v.busy != nil {
 		h.lockShard(&Key{Slot: v.busy.first}).mu.Unlock()
 	}

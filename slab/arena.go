@@ -75,13 +75,15 @@ type arena struct {
 	// not added.
 	ceiling int
 	// shrunkFrom is the ceiling as of the last SetLimit, until the limit holds: see borrowRun.
-	shrunkFrom  int
-	overdraft   int // runs above the ceiling that may be in use, see admit.go
-	capacityMax int // Config.CapacityBytes in runs
-	loops       int
-	queues      [queueCount]runQueue
-	victims     uint32   // how many runs eviction has asked for
-	_           [64]byte // every write reads the next three
+	shrunkFrom   int
+	overdraft    int // runs above the ceiling that may be in use, see admit.go
+	capacityMax  int // Config.CapacityBytes in runs
+	loops        int
+	shieldsCache bool // see shield.go
+	cacheExcess  int  // runs of the keys' part that a shielded cache may still use
+	queues       [queueCount]runQueue
+	victims      uint32   // how many runs eviction has asked for
+	_            [64]byte // every write reads the next three
 	// fixedFull: what may not be evicted has its part of the memory, see notePressure.
 	fixedFull atomic.Bool
 	fixedNear atomic.Bool // it soon will, or takes all where no cache is
@@ -91,12 +93,12 @@ type arena struct {
 	backing   // the memory behind the runs
 }
 
-// available is the number of runs that can be handed out. Some are kept, which
+// available reports whether a run can be handed out to a queue. Some are kept, which
 // only the next growth of the index and eviction itself may take.
-func (a *arena) available(kept bool) bool {
+func (a *arena) available(q queue, kept bool) bool {
 	n := min(a.ceiling+a.overdraft, a.reach) - a.inUse
 	if !kept {
-		n -= a.kept()
+		n -= a.kept() + a.withheld(q)
 	}
 	return n > 0 && (a.free != 0 || a.bare != 0 || int(a.fresh) < len(a.runs))
 }
@@ -114,7 +116,7 @@ func (s *Store) takeRun(class, domain uint8, q queue, owner ref, kept bool) uint
 	a := &s.arena
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !a.available(kept) {
+	if !a.available(q, kept) {
 		return 0
 	}
 	id := s.nextRun()
@@ -133,6 +135,7 @@ func (s *Store) takeRun(class, domain uint8, q queue, owner ref, kept bool) uint
 	a.enqueue(id, q)
 	if q == queueSmall {
 		s.turnover.take(a.limit, s.seconds(s.nowMS.Load()))
+		a.cacheExcess = max(0, a.cacheExcess-1)
 	}
 	atomic.StoreUint64(&r.owner, uint64(owner))
 	a.notePressure()
@@ -176,11 +179,14 @@ func (a *arena) give(id uint32) {
 	if r.class == classIndex {
 		a.index--
 	}
+	repays := !a.shieldsCache || r.queue != queueSmall && r.queue != queueMain
 	a.dequeue(id)
 	r.was, r.listed = r.class+1, false
 	a.pushFree(id)
 	a.inUse--
-	a.overdraft = max(0, min(a.overdraft, a.inUse+a.kept()-a.ceiling))
+	if repays {
+		a.overdraft = max(0, min(a.overdraft, a.inUse+a.kept()-a.ceiling))
+	}
 	a.notePressure()
 }
 

@@ -123,7 +123,9 @@ func (s *Store) reclaim(v *victim, spent *int, fixed bool) bool {
 	if s.freeDead(deadBatches) {
 		return true
 	}
-	s.trimHeads(v)
+	if !v.forKeys {
+		s.trimHeads(v)
+	}
 	return s.compact(v) || s.searchRuns(v, spent, before, fixed)
 }
 
@@ -205,6 +207,7 @@ type victim struct {
 	waits bool   // the search holds no shard, so it waits for busy ones: see victim.lock
 	busy  *shard // the one for which it has waited in vain
 
+	forKeys bool // the search makes room for keys beside a shielded cache
 	metKeys bool // the search has found shielded keys outside the fixed runs
 
 	sample sample

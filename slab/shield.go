@@ -4,7 +4,8 @@ package slab
 // keys then lie in fixed runs, apart from the cache's items, whatever the policy.
 //
 //  1. Under ShieldKeys, keys are evicted only when they fill their own part of the memory (arena.fixedFull).
-//  2. Under ShieldCache, keys may use any free memory, but displace items only until they have 1/fixedRest of it.
+//  2. Under ShieldCache, keys get only memory that is free, and no search on their behalf evicts an item. So that a full
+//     cache does not starve them, it leaves 1/fixedRest of the limit to them.
 
 // A Shield says whose data the other protocol cannot evict.
 type Shield uint32
@@ -22,6 +23,11 @@ const shieldedRunsMax = 4 * reclaimPatience
 // SetShield changes the shield.
 func (s *Store) SetShield(to Shield) {
 	if s.cache.shield.Swap(uint32(to)) != uint32(to) {
+		a := &s.arena
+		a.mu.Lock()
+		a.shieldsCache = to == ShieldCache && s.evicts
+		a.noteCacheExcess()
+		a.mu.Unlock()
 		s.searchAgain()
 	}
 }
@@ -46,7 +52,7 @@ func (v *victim) keeps(sh *shard, it Item) bool {
 		return false
 	}
 	if it.Evictable() {
-		return shield == ShieldCache && v.sample.active
+		return shield == ShieldCache && (v.sample.active || v.forKeys)
 	}
 	if shield == ShieldKeys && !v.sample.active {
 		v.metKeys = v.metKeys || v.queue != queueFixed
@@ -65,17 +71,27 @@ func (s *Store) searchShielded(v *victim, spent *int, before int, fixed bool) bo
 	return s.searchQueues(v, spent, before, fixed) || v.waits && (v.metKeys || v.only) && s.evictSampled(v)
 }
 
-// displacesCache reports whether keys that grow by so many runs would take more than some eighths of the memory from a
-// shielded cache. The arena is locked.
-func (s *Store) displacesCache(need, eighths int) bool {
-	a := &s.arena
-	return s.shield() == ShieldCache && a.queues[queueFixed].runs+need >= eighths*a.limit/fixedRest
+// reclaimForKeys is reclaim for a key that needs memory.
+func (h *Handle) reclaimForKeys(fixed bool) bool {
+	if h.s.shield() != ShieldCache {
+		return h.reclaim(fixed)
+	}
+	h.victim.forKeys = true
+	defer func() { h.victim.forKeys = false }()
+	return h.reclaim(true)
 }
 
-// mayOverdraw reports whether a running command may take memory that the cache will have to repay. It gets another
-// eighth, so that an ordinary transaction does not fail halfway.
-func (s *Store) mayOverdraw() bool {
-	s.arena.mu.Lock()
-	defer s.arena.mu.Unlock()
-	return !s.displacesCache(0, 2)
+// withheld returns how many free runs a queue may not take, because they are left to the keys.
+func (a *arena) withheld(q queue) int {
+	if !a.shieldsCache || q != queueSmall && q != queueMain {
+		return 0
+	}
+	return max(0, a.limit/fixedRest-a.queues[queueFixed].runs-a.cacheExcess)
+}
+
+// noteCacheExcess lets a cache that holds more than its part, as after a restart or a lower limit, give it up gradually:
+// each run that it takes costs it another one.
+func (a *arena) noteCacheExcess() {
+	a.cacheExcess = 0
+	a.cacheExcess = max(0, a.withheld(queueSmall)-max(0, a.ceiling-a.inUse-a.kept())-1)
 }

@@ -409,6 +409,7 @@ func (s *Store) SetLimit(limitBytes int64) error {
 	a.limit = limit
 	a.ceiling, a.overdraft = max(a.limit, a.inUse+a.kept()), 0
 	a.shrunkFrom = a.ceiling
+	a.noteCacheExcess()
 	a.notePressure()
 	s.wakePopulator()
 	return nil

@@ -98,7 +98,7 @@ func (h *Handle) Tick(nowMS int64) {
 	s.searchAgain()
 	h.freeSpare()
 	if s.evicts {
-		s.enforceLimit()
+		h.enforceLimit()
 		if h.id == 0 {
 			s.rememberMore()
 			s.tickTier()
@@ -192,10 +192,17 @@ const (
 )
 
 // enforceLimit brings a store whose limit shrank nearer to it.
-func (s *Store) enforceLimit() {
+func (h *Handle) enforceLimit() {
+	s := h.s
 	from, spent := s.looked.Load(), 0
+	defer func() { h.victim.forKeys = false }()
 	for range enforceRuns {
-		if s.looked.Load()-from > enforceChunks || !s.overLimit() || !s.reclaim(&s.victim, &spent, false) {
+		over, byKeys := s.overLimit()
+		v := &s.victim
+		if byKeys { // a shielded cache does not repay their overdraft
+			v, h.victim.forKeys = &h.victim, true
+		}
+		if s.looked.Load()-from > enforceChunks || !over || !s.reclaim(v, &spent, byKeys) {
 			return
 		}
 	}
@@ -223,17 +230,18 @@ func (s *Store) rememberMore() {
 }
 
 // overLimit reports whether more is in use than may be, and lowers the ceiling
-// to what is in use.
-func (s *Store) overLimit() bool {
+// to what is in use. byKeys: the cause is an overdraft beside a shielded cache.
+func (s *Store) overLimit() (over, byKeys bool) {
 	a := &s.arena
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.ceiling = max(a.limit, min(a.ceiling, a.inUse+a.kept()))
 	if a.inUse+a.kept() < a.limit {
-		a.shrunkFrom = 0
+		a.shrunkFrom, a.overdraft = 0, 0
 	}
+	a.noteCacheExcess()
 	a.notePressure()
-	return a.inUse > a.limit
+	return a.inUse > a.limit, a.shieldsCache && a.ceiling == a.limit
 }
 
 // sweepShard looks at up to budget buckets of a shard, and reports whether it
