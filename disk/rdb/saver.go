@@ -128,18 +128,25 @@ const (
 	busyFor = 20 * time.Microsecond
 )
 
-// newPacer returns the function that a dump in the background calls after each step. On a busy machine a sleep takes
-// much longer than it should, so the dump only yields until it has made up for that.
+// newPacer returns the function that a dump in the background calls after each step. Between two sleeps it offers its
+// core to other threads, since the kernel often wakes an event loop there. On a busy machine both take much longer than
+// they should, so the dump omits them until it has made up for that.
 func newPacer() (rest func()) {
 	since, overslept := time.Now(), time.Duration(0)
 	return func() {
-		if time.Since(since) < walkFor {
+		began := time.Now()
+		switch {
+		case began.Sub(since) < walkFor:
+			if overslept < restFor {
+				yieldCore()
+				took := time.Since(began)
+				since, overslept = since.Add(took), min(overslept+took, oversleptMax)
+			}
 			return
-		}
-		if overslept -= restFor; overslept > 0 {
+		case overslept > restFor:
+			overslept -= restFor
 			runtime.Gosched()
-		} else {
-			began := time.Now()
+		default:
 			time.Sleep(restFor)
 			overslept = min(time.Since(began)-restFor, oversleptMax)
 		}

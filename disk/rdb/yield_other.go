@@ -1,0 +1,6 @@
+//go:build !linux
+
+package rdb
+
+// yieldCore does nothing on this system.
+func yieldCore() {}
