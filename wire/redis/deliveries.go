@@ -25,9 +25,20 @@ type deliveries struct {
 	inputAtMS   int64       // of the last input
 	afterPause  atomic.Bool // that input ended a pause of pauseMS or more
 
+	held      []pop // by the running transaction or script
+	heldBytes []byte
+
 	mu     sync.Mutex // another loop may serve the blocked command
 	popped []uint64   // their reply has not been written yet
 	closed bool
+}
+
+// A pop is an element that a command has removed.
+type pop struct {
+	db           uint16
+	from         command.Source
+	blocking     bool
+	key, element []byte
 }
 
 // TrackDeliveries reports the elements that the client pops from now on.
@@ -44,34 +55,74 @@ func (s *session) HasOpenDeliveries() bool {
 }
 
 // Deliver is for command.Call.Deliver. The key is locked, so the delivery is known before the pop's effect.
-func (s *session) Deliver(c *command.Call, from command.Source, key, element []byte) (tracked bool) {
-	x, endBytes := s.deliveries, uint64(math.MaxUint64) // the reply of a command that has waited ends a later turn
-	if c.Ready == nil {
-		if s.replies != repliesOn {
-			return true // nobody wants the element
-		}
-		if !c.OnlyPops { // see endTransaction
-			endBytes = x.outputBytes + uint64(len(c.Buf)-x.turnStart)
-		}
-	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	switch id := x.to.Deliver(x.client, endBytes, s.db, uint8(from), c.Row.Flags&command.Blocking != 0, x.afterPause.Load(), key, element); {
-	case id == 0:
-		return false
-	case x.closed:
-		x.to.Return([]uint64{id})
+func (s *session) Deliver(c *command.Call, from command.Source, key, element []byte) {
+	x, p := s.deliveries, pop{s.db, from, c.Row.Flags&command.Blocking != 0, key, element}
+	switch {
+	case c.Ready != nil: // the reply of a command that has waited ends a later turn
+		x.record(p, math.MaxUint64)
+	case s.replies != repliesOn: // nobody wants the element
+	case c.OnlyPops:
+		x.hold(p)
 	default:
-		x.popped = append(x.popped, id)
+		x.record(p, x.outputEnd(c))
 	}
-	return true
 }
 
-// endTransaction is called when EXEC has written its reply, all of which the client needs. The end of the turn sets the barrier.
-func (x *deliveries) endTransaction(c *command.Call) {
+// outputEnd returns the length of the session's output, with what c has written.
+func (x *deliveries) outputEnd(c *command.Call) uint64 {
+	return x.outputBytes + uint64(len(c.Buf)-x.turnStart)
+}
+
+// record opens a delivery. It falls back to single elements while the cluster has nodes that know no packs.
+func (x *deliveries) record(p pop, endBytes uint64) {
+	id := x.to.Deliver(x.client, endBytes, p.db, uint8(p.from), p.blocking, x.afterPause.Load(), p.key, p.element)
+	if id == 0 {
+		from, elements := p.from.Unpack(p.element)
+		for _, element := range elements {
+			x.record(pop{p.db, from, p.blocking, p.key, element}, endBytes)
+		}
+		return
+	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.to.Replied(x.popped, math.MaxUint64, x.outputBytes+uint64(len(c.Buf)-x.turnStart))
+	if x.closed {
+		x.to.Return([]uint64{id})
+	} else {
+		x.popped = append(x.popped, id)
+	}
+}
+
+// heldKeptMax bounds the buffer of held pops that a session keeps for reuse.
+const heldKeptMax = 4 << 10
+
+// hold keeps a pop until it is known whether its transaction or script changes anything else.
+func (x *deliveries) hold(p pop) {
+	start := len(x.heldBytes)
+	x.heldBytes = append(append(x.heldBytes, p.key...), p.element...)
+	p.key, p.element = x.heldBytes[start:][:len(p.key)], x.heldBytes[start+len(p.key):]
+	x.held = append(x.held, p)
+}
+
+// releaseHeld is called when a transaction or script has written its reply, all of which the client needs, and still
+// has its locks. Its pops become deliveries if putting them back would undo all of it.
+func (x *deliveries) releaseHeld(c *command.Call) {
+	if x != nil && len(x.held) > 0 {
+		if c.OnlyPops {
+			for _, p := range x.held {
+				x.record(p, x.outputEnd(c))
+			}
+		}
+		clear(x.held)
+		if x.held, x.heldBytes = x.held[:0], x.heldBytes[:0]; cap(x.heldBytes) > heldKeptMax {
+			x.held, x.heldBytes = nil, nil
+		}
+	}
+	c.OnlyPops = false
+}
+
+// changesMore reports whether a command has an effect that putting back popped elements would not undo.
+func changesMore(row *command.Spec) bool {
+	return !row.Pops && (row.Flags&command.Write != 0 || row.Name == "publish" || row.Name == "spublish")
 }
 
 // pauseMS is less than the time for which clients wait for a reply.

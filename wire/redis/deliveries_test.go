@@ -1,9 +1,13 @@
 package redis
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
 // fakeDeliveries is a command.Deliveries whose replies can be held back.
@@ -11,9 +15,16 @@ type fakeDeliveries struct {
 	ends    []uint64 // by ID, less one
 	settled int
 	isHeld  bool
+
+	elements     []string
+	refusesPacks bool
 }
 
-func (f *fakeDeliveries) Deliver(_, endBytes uint64, _ uint16, _ uint8, _, _ bool, _, _ []byte) uint64 {
+func (f *fakeDeliveries) Deliver(_, endBytes uint64, db uint16, source uint8, _, _ bool, key, element []byte) uint64 {
+	if f.refusesPacks && source > uint8(command.FromSortedSet) {
+		return 0
+	}
+	f.elements = append(f.elements, fmt.Sprintf("%d %d %s %s", db, source, key, element))
 	f.ends = append(f.ends, endBytes)
 	return uint64(len(f.ends))
 }
@@ -57,20 +68,39 @@ func TestDeliveriesOfASession(t *testing.T) {
 	}
 }
 
-// A transaction's pops can go back if that undoes all of it. They end with its whole reply.
-func TestDeliveriesOfATransaction(t *testing.T) {
-	for other, tracked := range map[string]int{"llen q": 2, "rpop q": 3, "incr n": 0, "eval return 0": 0, "rpoplpush q q": 0} {
+// The pops of a transaction or script can go back if that undoes all of it. They end with its whole reply.
+func TestDeliveriesOfTransactionsAndScripts(t *testing.T) {
+	const pops = "multi;lpop q;blpop q 0;"
+	const script = "eval redis.call('lpop','q')redis.call('lpop','q',2)" // one element, and a pack
+	for requests, tracked := range map[string]int{
+		pops + "llen q;exec": 2, pops + "rpop q;exec": 3, pops + "incr n;exec": 0, pops + "rpoplpush q q;exec": 0, pops + "publish c m;exec": 0,
+		pops + script + " 0;exec": 4, pops + "eval redis.call('incr','n') 0;lpop q;exec": 0, "multi;incr n;" + script + " 0;exec": 0,
+		script + "return{redis.call('llen','q')} 0": 2, script + "error('failed') 0": 2, script + "redis.call('incr','n') 0": 0,
+		script + "redis.call('publish','c','m') 0": 0, "eval redis.call('incr','n')redis.call('lpop','q') 0": 0,
+		script + "redis.call('incr','n') 0;eval redis.call('lpop','q') 0": 1,
+	} {
 		f, worker := &fakeDeliveries{}, newRig(t).dial()
-		worker.call("rpush", "q", "a", "b", "c")
+		worker.call("rpush", "q", "a", "b", "c", "d", "e")
 		worker.session.(*session).TrackDeliveries(f, 1)
-		output := 0
-		for _, request := range []string{"multi", "lpop q", "blpop q 0", other} {
+		output, list := 0, strings.Split(requests, ";")
+		for _, request := range list[:len(list)-1] {
 			output += len(worker.call(strings.Fields(request)...))
 		}
-		worker.in = append(worker.in, "exec\r\n"...)
-		output += len(worker.call("ping")) // the first reply, of EXEC
+		worker.in = resp.AppendRequest(worker.in, strings.Fields(list[len(list)-1])...)
+		output += len(worker.call("ping")) // the first reply, of the last request
 		if want := slices.Repeat([]uint64{uint64(output)}, tracked); !slices.Equal(f.ends, want) {
-			t.Errorf("with %s, the deliveries end at %v, want %v", other, f.ends, want)
+			t.Errorf("%s: the deliveries end at %v, want %v", requests, f.ends, want)
 		}
+	}
+}
+
+func TestHeldDeliveriesKeepTheirPlaces(t *testing.T) {
+	f, worker := &fakeDeliveries{refusesPacks: true}, newRig(t).dial()
+	worker.call("rpush", "q", "a")
+	worker.call("eval", "redis.call('select', 1) redis.call('rpush', 'r', 'b', 'c')", "0")
+	worker.session.(*session).TrackDeliveries(f, 1)
+	worker.call("eval", "redis.call('lpop', 'q') redis.call('select', 1) redis.call('rpop', 'r', 2)", "0")
+	if want := []string{"0 1 q a", "1 2 r c", "1 2 r b"}; !slices.Equal(f.elements, want) {
+		t.Errorf("the deliveries are %q, want %q", f.elements, want)
 	}
 }

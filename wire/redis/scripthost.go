@@ -67,6 +67,7 @@ func (r *scriptRun) Run(c *command.Call, args [][]byte) (text string) {
 	if row.Flags&command.Write != 0 && !r.is(runWrote) && !r.setUnless(runWrote, runKilled) {
 		return "ERR " + errKilled.Error()
 	}
+	c.OnlyPops = c.OnlyPops && !changesMore(row)
 	if row.Everything {
 		w.space.WidenToAll()
 	} else {
@@ -94,7 +95,7 @@ func (r *scriptRun) hasLocked(name []byte) bool {
 	return false
 }
 
-// mayNot is why a script may not run a command; "": it may.
+// mayNot returns the error if a script may not run a command, or else "".
 func (r *scriptRun) mayNot(row *command.Spec, args [][]byte) string {
 	srv := r.w.server
 	switch {
@@ -176,7 +177,7 @@ func (r *scriptRun) Log(level int, text string) {
 	r.w.server.env.Logger.Log(context.Background(), levels[level], text, "from", "script")
 }
 
-// scriptEnd is why a script was ended, as Redis words it.
+// scriptEnd is the reason for ending a script, in Redis's words.
 type scriptEnd string
 
 func (e scriptEnd) Error() string { return string(e) }
@@ -201,9 +202,9 @@ func (r *scriptRun) Poll() error {
 	return nil
 }
 
-// scriptGrace is how long a script may run that the server's end meets. One that has changed something goes on:
-// a half of it would be kept.
+// scriptGrace is how long a script may run when the server stops. One that has written runs to its end, because
+// its changes cannot be undone.
 const scriptGrace = time.Second
 
-// EndScripts has the script that runs end soon, since the server does.
+// EndScripts makes running scripts end soon, because the server is stopping.
 func (srv *Server) EndScripts() { srv.ending.Store(true) }

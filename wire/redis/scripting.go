@@ -113,7 +113,7 @@ func callFunction(c *command.Call, readOnly bool) {
 	})
 }
 
-// refuses is why a script may not begin, by what it says of itself; "": it may.
+// refuses returns the error if a script's flags do not allow it to run now, or else "".
 func (w *worker) refuses(flags script.Flags, readOnly bool) string {
 	switch {
 	case !flags.Given:
@@ -128,8 +128,8 @@ func (w *worker) refuses(flags script.Flags, readOnly bool) string {
 	return ""
 }
 
-// runScript runs a script with its keys locked. What it calls is told, counted and logged as if the
-// client had called it, within the same locks.
+// runScript runs a script with its keys locked. Its commands cause notifications, statistics and log
+// entries as if the client had sent them, under the same locks.
 func runScript(c *command.Call, name string, kind int64, readOnly bool, flags script.Flags, run func(m *script.Machine, r *scriptRun, keys, args [][]byte)) {
 	s := of(c)
 	w := s.worker
@@ -152,6 +152,9 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 	row, args, start, wait, db := c.Row, c.Args, c.Start, c.MayWait, s.db
 	failures, clock, locked, pushed := c.Errors, w.clock, w.locked, len(s.pushed)
 	w.locked, c.MayWait, c.Scripted = true, false, true
+	if !locked { // otherwise the transaction has decided
+		c.OnlyPops = c.Tracked
+	}
 	n, _ := resp.ParseInt(args[2])
 	if r.locked = nil; !locked {
 		r.locked = args[3 : 3+min(n, maxComparedKeys)]
@@ -176,6 +179,9 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 		c.Buf = slices.Insert(c.Buf, start, s.pushed[pushed:]...)
 		c.Start += len(s.pushed) - pushed
 	}
+	if !locked {
+		s.deliveries.releaseHeld(c)
+	}
 }
 
 func scriptDebug(c *command.Call) {
@@ -197,7 +203,7 @@ func scriptExists(c *command.Call) {
 	}
 }
 
-// flushes looks at the word after FLUSH. false: the error has been written.
+// flushes checks the option of FLUSH. It writes the error and returns false if that is invalid.
 func flushes(c *command.Call) bool {
 	switch {
 	case len(c.Args) > 3:

@@ -9,10 +9,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// transaction is what a client has queued since MULTI.
+// A transaction holds the commands that a client has queued since MULTI.
 type transaction struct {
 	commands   []queued
-	failed     bool          // a request was refused: EXEC is, too
+	failed     bool          // a request was refused, so EXEC fails
 	flags      command.Flags // of all commands
 	lacks      command.Flags // that some command does not have
 	scripts    bool          // one of them is a script
@@ -27,7 +27,7 @@ type queued struct {
 	user *acl.User // of a forwarded request; nil: the session's
 }
 
-// watchedKey is a key of WATCH, as it was.
+// A watchedKey is the state of a key when WATCH named it.
 type watchedKey struct {
 	db      uint16
 	name    []byte
@@ -48,11 +48,9 @@ func (t *transaction) queue(row *command.Spec, args [][]byte, user *acl.User) {
 	t.lacks |= ^row.Flags
 }
 
-// onlyPops reports whether putting back the popped elements would undo all of the transaction.
+// onlyPops reports whether the transaction changes nothing except by pops and scripts.
 func (t *transaction) onlyPops() bool {
-	return !slices.ContainsFunc(t.commands, func(q queued) bool {
-		return !q.row.Pops && (q.row.Flags&command.Write != 0 || q.row.Scripts)
-	})
+	return !slices.ContainsFunc(t.commands, func(q queued) bool { return !q.row.Scripts && changesMore(q.row) })
 }
 
 func multi(c *command.Call) {
@@ -81,7 +79,7 @@ func unwatch(c *command.Call) {
 	c.OK()
 }
 
-// watch notes how keys are: they are locked.
+// watch records the versions of its keys, which are locked.
 func watch(c *command.Call) {
 	s := of(c)
 	if s.tx != nil {
@@ -98,7 +96,7 @@ func watch(c *command.Call) {
 	c.OK()
 }
 
-// exec runs what was queued, while all its keys are locked.
+// exec runs the queued commands while all their keys are locked.
 func exec(c *command.Call) {
 	s := of(c)
 	w, t, watched := s.worker, s.tx, s.watched
@@ -146,13 +144,11 @@ func exec(c *command.Call) {
 		w.run(q.row, q.args)
 		s.user = own
 	}
-	if c.OnlyPops {
-		s.deliveries.endTransaction(c)
-	}
-	w.locked, c.OnlyPops = false, false
+	s.deliveries.releaseHeld(c)
+	w.locked = false
 	w.unlock(nil)
 	c.Begin(row, args)
-	c.Start, c.MayWait, c.Errors = start, wait, errors // those of the commands are theirs
+	c.Start, c.MayWait, c.Errors = start, wait, errors // the commands' errors do not count as EXEC's
 }
 
 // lockTransaction locks the keys of all commands, and those that are watched.
@@ -182,7 +178,7 @@ func (w *worker) lockTransaction(t *transaction, watched []watchedKey) {
 	}
 }
 
-// unchanged reports whether all watched keys are as they were.
+// unchanged reports whether no watched key has changed.
 func (w *worker) unchanged(watched []watchedKey) bool {
 	defer w.space.Select(w.current.db)
 	for _, k := range watched {

@@ -33,7 +33,7 @@ type Call struct {
 	Counted  bool // the error that it replies was counted where it happened, in a script
 
 	Tracked  bool // the client has Deliveries
-	OnlyPops bool // the command is part of a transaction that changes nothing except by pops
+	OnlyPops bool // the command is part of a transaction or script that has changed nothing so far except by pops
 
 	MayWait bool  // see Wait
 	Waits   bool  // the command waits for one of its keys, and has not replied

@@ -41,23 +41,18 @@ const (
 // packBytes of collected elements make one delivery.
 const packBytes = 64 << 10
 
-// Delivers reports whether pops must be passed to Deliver. Those of a script, or of a transaction with other changes,
-// are not: to put one back would undo a part of it.
+// Delivers reports whether pops must be passed to Deliver. Those of a script or transaction with other changes are
+// not: to put one back would undo a part of it.
 func (c *Call) Delivers() bool { return c.Tracked && (c.MayWait || c.OnlyPops) }
 
 // Deliver reports an element that the command has removed and written to its reply, if Delivers says so.
 func (c *Call) Deliver(from Source, key, element []byte) {
-	if c.Delivers() {
-		c.deliver(from, key, element)
-	}
-}
-
-// deliver reports whether the element is tracked.
-func (c *Call) deliver(from Source, key, element []byte) bool {
 	type deliverer interface {
-		Deliver(c *Call, from Source, key, element []byte) bool
+		Deliver(c *Call, from Source, key, element []byte)
 	}
-	return c.Session.(deliverer).Deliver(c, from, key, element)
+	if c.Delivers() {
+		c.Session.(deliverer).Deliver(c, from, key, element)
+	}
 }
 
 // Collect is Deliver for one of many elements of a key, if Delivers has said so. DeliverCollected must follow.
@@ -75,18 +70,17 @@ func (c *Call) CollectScored(key, member []byte, score float64) {
 // DeliverCollected delivers what Collect has left.
 func (c *Call) DeliverCollected(from Source, key []byte) {
 	if c.collected != nil {
-		c.deliverPack(from, key)
+		c.Deliver(from|packed, key, c.collected)
+		c.collected = nil
 	}
 }
 
-// deliverPack falls back to single elements while the cluster has nodes that know no packs.
-func (c *Call) deliverPack(from Source, key []byte) {
-	if !c.deliver(from|packed, key, c.collected) {
-		for _, element := range unpack(c.collected) {
-			c.deliver(from, key, element)
-		}
+// Unpack returns the elements of a delivery that stands for several, and their source. Otherwise it returns none.
+func (s Source) Unpack(element []byte) (Source, [][]byte) {
+	if s&packed == 0 {
+		return s, nil
 	}
-	c.collected = nil
+	return s &^ packed, unpack(element)
 }
 
 func unpack(pack []byte) (elements [][]byte) {
