@@ -25,6 +25,11 @@ import (
 
 // finish ends c, whose output is written but for its backlog.
 func (l *Core) finish(c *Conn, why wire.Reason) {
+	if s, ok := c.session.(wire.Relaying); ok && why == wire.ByStop && s.InputStopped() {
+		c.flags |= waiting
+		l.park(c)
+		return
+	}
 	if c.queued() > 0 && c.flags&cut == 0 || !flushDeferred(l.host, int(c.fd)) {
 		l.startClosing(c, why)
 		l.stall(c, &wire.Out{})
@@ -207,7 +212,7 @@ func (l *Core) Stop() {
 		case c.flags&(stalled|barred|queued|closing|waiting) == 0:
 			quiet := now-c.activeMS >= stopLingerMS && c.backlog == nil
 			l.finish(c, wire.ByStop)
-			if quiet && c.discarded == 0 && c.flags&stalled == 0 {
+			if quiet && c.discarded == 0 && c.flags&(stalled|waiting) == 0 {
 				l.kill(c, wire.ByStop) // it waits for nothing, and was not asking
 			}
 		}

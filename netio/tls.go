@@ -254,7 +254,7 @@ func (t *TLS) Write(fd int, p []byte) int {
 		return t.WriteVectors(fd, t.one[:])
 	}
 	c.flags = c.flags&^tlsIdle | tlsUsed
-	if _, err := c.conn.Write(p); err != nil {
+	if err := c.write(p); err != nil {
 		c.ending = endBroken
 		return Broken
 	}
@@ -314,7 +314,7 @@ func (t *TLS) sealSome(c *TLSConn, from *cursor) (n int, err error) {
 		default:
 			p = p[:min(len(p), tlsSealMax-n)]
 		}
-		_, err = c.conn.Write(p)
+		err = c.write(p)
 		from.skip(len(p))
 		n += len(p)
 	}

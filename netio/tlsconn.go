@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +25,8 @@ type TLSConn struct {
 	owed  int // bytes of out that no write of the Core's caused
 	ahead int // plaintext in out that the Core was not told is written
 	left  int // bytes of the record that crypto/tls is being given
+
+	framing atomic.Int64 // see wire.Peer.Framing
 
 	header [recordHeader]byte // of the record at hand, while the handshake is under way
 	have   uint8              // bytes of it
@@ -65,6 +68,13 @@ func (c *TLSConn) Handshake() error { return c.conn.Handshake() }
 
 // Resumed reports whether the handshake resumed an earlier session.
 func (c *TLSConn) Resumed() bool { return c.conn.ConnectionState().DidResume }
+
+// write encrypts p. Its records count as framing until they are all made, so that the count is never too low.
+func (c *TLSConn) write(p []byte) error {
+	n, err := c.conn.Write(p)
+	c.framing.Add(-int64(n))
+	return err
+}
 
 // waits is the number of bytes that wait for the socket.
 func (c *TLSConn) waits() int { return len(c.out) - c.sent }
@@ -168,12 +178,12 @@ func (s *tlsSocket) Read(b []byte) (int, error) {
 func (s *tlsSocket) Write(b []byte) (int, error) {
 	c := (*TLSConn)(s)
 	t := c.host
-	switch {
-	case t == nil:
+	if t == nil {
 		return c.shake.Write(b)
-	case t.gather:
+	}
+	if c.framing.Add(int64(len(b))); t.gather {
 		t.seal = append(t.seal, b...)
-	default:
+	} else {
 		t.send(c, b)
 	}
 	if c.ending == endBroken {

@@ -127,6 +127,9 @@ type Peer struct {
 	Network string // "tcp", "unix", "udp"
 	Remote  string // "127.0.0.1:53124", "[::1]:53124"; "" for unix
 	Local   string // the address it came in at: "127.0.0.1:11211", or the socket's path
+
+	// Framing counts the bytes that TLS has added to the output, before they reach the socket. nil: it adds none.
+	Framing *atomic.Int64
 }
 
 // An Interrupting session can be fed in the middle of another one's turn on the same loop, if that
@@ -166,4 +169,12 @@ type HalfClosing interface {
 	// InputEnded is called at the end of the input. If it returns true, the session is treated as if it had
 	// answered Wait, and it must answer Close in the end.
 	InputEnded() bool
+}
+
+// A Relaying session has its requests answered elsewhere, so replies may be outstanding when the server stops.
+type Relaying interface {
+	Parked
+
+	// InputStopped is called when a stop ends the input. The result means the same as that of HalfClosing.InputEnded.
+	InputStopped() bool
 }

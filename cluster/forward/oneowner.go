@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"math"
 	"net"
 	"strconv"
 
@@ -113,7 +114,8 @@ func (s *redisSession) trackDeliveries(out *wire.Out) {
 	case w.remoteID != 0:
 		s.localSession.TrackDeliveries(s.env.Deliveries, w.remoteID)
 	case w.client == nil:
-		w.client = s.cluster.receipts.watch(s.cluster.env.Self(), s.peer.FD, out.Len())
+		w.client = s.cluster.receipts.watch(s.cluster.env.Self(), s.peer, out.Len())
+		w.client.passedBytes.Store(math.MaxUint64) // the loop writes each reply as soon as the replicas have its pop
 		s.localSession.TrackDeliveries(s.env.Deliveries, w.client.id)
 	case s.localSession.HasOpenDeliveries():
 		w.client.receipt() // a failed write would hide that the client had closed before its replies came
@@ -123,12 +125,19 @@ func (s *redisSession) trackDeliveries(out *wire.Out) {
 // InputEnded implements wire.HalfClosing.
 func (s *redisSession) InputEnded() bool {
 	if t := s.whole.tunnel; t != nil {
+		t.client.endInput()
 		return s.current == link.TunnelSession(t) && t.endInput()
 	}
 	if w := s.whole.client; w != nil {
 		w.endInput()
 	}
 	return s.beginReceipt()
+}
+
+// InputStopped implements wire.Relaying.
+func (s *redisSession) InputStopped() bool {
+	t := s.whole.tunnel
+	return t != nil && s.current == link.TunnelSession(t) && t.stop()
 }
 
 // beginReceipt reports whether a connection that is ending must first wait in awaitReceipt.

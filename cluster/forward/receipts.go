@@ -1,9 +1,9 @@
 package forward
 
 import (
-	"math"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/link"
@@ -20,6 +20,8 @@ const (
 	// silentMax is how long a client's host may ignore what is sent to it, while the owner asks, before it is disconnected.
 	// A client that merely does not read is not silent: its host answers window probes.
 	silentMax = 10 * time.Second
+	// tlsRecordMax is the most output in one TLS record. A client can read nothing of a record that it has only in part.
+	tlsRecordMax = 16 << 10
 )
 
 // receipts knows the watches of this node's clients by their IDs.
@@ -35,8 +37,12 @@ type socketWatch struct {
 	receipts *receipts
 	id       uint64
 	fd       int
-	isTCP    bool   // otherwise the client is on this host, and has what the loop has written
+	isTCP    bool   // otherwise the client is on this host
 	before   uint64 // link.BytesWritten where the session's output begins
+
+	framing       *atomic.Int64 // wire.Peer.Framing
+	framingBefore int64
+	passedBytes   atomic.Uint64 // of the output, that the loop has got. The receipt of a client on this host
 
 	mu          sync.Mutex // the socket stays open while it is held, unless last is final
 	last        link.Receipt
@@ -44,10 +50,12 @@ type socketWatch struct {
 }
 
 // watch begins to follow a socket. pendingBytes of earlier output have yet to be written to it.
-func (x *receipts) watch(self route.NodeID, fd, pendingBytes int) *socketWatch {
-	w := &socketWatch{receipts: x, fd: fd, last: link.Receipt{State: link.ClientOpen}}
-	w.before, w.isTCP = link.BytesWritten(fd)
-	w.before += uint64(pendingBytes)
+func (x *receipts) watch(self route.NodeID, client wire.Peer, pendingBytes int) *socketWatch {
+	w := &socketWatch{receipts: x, fd: client.FD, framing: client.Framing, last: link.Receipt{State: link.ClientOpen}}
+	w.before, w.isTCP = link.BytesWritten(w.fd)
+	if w.before += uint64(pendingBytes); w.framing != nil {
+		w.framingBefore = w.framing.Load()
+	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.open == nil { // the IDs differ from those of an earlier process
@@ -93,7 +101,7 @@ func (w *socketWatch) update() {
 	}
 	switch w.advance(peer.AckedBytes); {
 	case !ok:
-		w.last.Bytes = math.MaxUint64
+		w.last.Bytes = w.passedBytes.Load()
 	case peer.IsBroken:
 		w.end(wire.ByError)
 	case peer.HasEnded: // a reset that follows silence is from a client that has given up meanwhile
@@ -107,8 +115,16 @@ func (w *socketWatch) update() {
 	}
 }
 
+// advance records that the client's host has so many of the socket's bytes.
 func (w *socketWatch) advance(socketBytes uint64) {
-	w.last.Bytes = max(w.last.Bytes, max(socketBytes, w.before)-w.before)
+	other := w.before
+	if w.framing != nil {
+		if written, ok := link.BytesWritten(w.fd); !ok || written > socketBytes {
+			other += tlsRecordMax
+		}
+		other += uint64(w.framing.Load() - w.framingBefore)
+	}
+	w.last.Bytes = max(w.last.Bytes, max(socketBytes, other)-other)
 }
 
 // endInput records that the client has closed its side. It may have done so before a reply came, so from now on only

@@ -17,7 +17,7 @@ const (
 	tunnelRepliesMax = 1 << 20 // unwritten replies, beyond which the owner's connection is not read
 	tunnelInputMax   = 8 << 20 // unsent requests, beyond which the client is not read
 
-	// tunnelGrace is how long a former owner may take to send its last replies.
+	// tunnelGrace is how long the owner may take to send its last replies, once it has been replaced or this node stops.
 	tunnelGrace = time.Second
 	// tunnelDrain is how long the owner may take to read the last requests of a client that has gone.
 	tunnelDrain = 30 * time.Second
@@ -68,7 +68,7 @@ type tunnel struct {
 func (c *Cluster) dialTunnel(table *route.Table, loop int, client wire.Peer, budget *wire.Budget) *tunnel {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	t := &tunnel{owner: table.Owner(0), fd: client.FD, wake: func() { c.env.Nudge(loop, client.FD) }, cancel: cancel, budget: budget}
-	t.changed.L, t.client = &t.mu, c.receipts.watch(c.env.Self(), client.FD, 0)
+	t.changed.L, t.client = &t.mu, c.receipts.watch(c.env.Self(), client, 0)
 	go func() {
 		defer t.end()
 		conn, err := c.env.Dial(ctx, t.owner)
@@ -163,12 +163,17 @@ func (t *tunnel) awaitEnd() {
 
 // endInput passes the end of the client's input on, and reports whether replies may still come.
 func (t *tunnel) endInput() bool {
-	t.client.endInput()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.inputEnded, t.watch = true, time.AfterFunc(tunnelWatch, t.wake)
 	t.changed.Broadcast()
 	return !t.ended || len(t.replies) > 0
+}
+
+// stop is endInput for a node that stops. The owner gets tunnelGrace to answer the requests that it has been sent.
+func (t *tunnel) stop() bool {
+	_ = t.conn.SetDeadline(time.Now().Add(tunnelGrace)) // fails if it is closed
+	return t.endInput()
 }
 
 func (t *tunnel) readReplies(conn net.Conn) {
@@ -240,6 +245,7 @@ func (t *tunnel) Resume(out *wire.Out) wire.Next {
 		t.changed.Broadcast()
 	}
 	if len(t.replies) > 0 {
+		t.client.passedBytes.Add(uint64(len(t.replies)))
 		out.Buf, t.replies, t.answered = append(out.Buf, t.replies...), emptied(t.replies), true
 	}
 	t.throttled = t.throttled && len(t.requests) >= tunnelInputMax
