@@ -129,9 +129,6 @@ func (n *Node) openCluster() error {
 		forward.Redis2:   n.redis.openTrusted(false),
 		forward.Redis3:   n.redis.openTrusted(true),
 	}
-	if err := n.listenSentinel(); err != nil {
-		return err
-	}
 	if err := n.listenMySQLHealth(); err != nil {
 		return err
 	}

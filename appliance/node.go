@@ -181,6 +181,9 @@ func (n *Node) assemble(ctx context.Context, startedMS int64) error {
 		err = n.redis.listen(ctx)
 	}
 	if err == nil {
+		err = n.listenSentinel()
+	}
+	if err == nil {
 		err = n.listenAdmin()
 	}
 	if err == nil {

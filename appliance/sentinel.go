@@ -1,11 +1,15 @@
 package appliance
 
 import (
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire/redis/sentinel"
@@ -14,7 +18,7 @@ import (
 // sentinelClientsMax is Redis's default maxclients.
 const sentinelClientsMax = 10_000
 
-// listenSentinel binds the listener for clients of Redis Sentinel, if there is one.
+// listenSentinel binds the listener for clients of Redis Sentinel, if there is one. Redis's are bound already.
 func (n *Node) listenSentinel() error {
 	c := &n.config.Cluster
 	if c.SentinelListen == "" {
@@ -30,18 +34,36 @@ func (n *Node) listenSentinel() error {
 			return fmt.Errorf("cluster.sentinel_password_file: %w", err)
 		}
 	}
+	encryption, err := n.sentinelTLS()
+	if err != nil {
+		return err
+	}
 	given := n.given.claim("tcp4", c.SentinelListen)
 	if given == nil {
 		given = n.given.claim("tcp6", c.SentinelListen)
 	}
 	limits := netio.Limits{MaxConns: sentinelClientsMax, Fast: true, Reject: []byte("-ERR max number of clients reached\r\n")}
-	addr, err := n.listenOrAdopt(given, netio.Listener{Network: "tcp", Address: c.SentinelListen, Open: server.Open, Clients: netio.NewClients(n.config.Loops, limits)})
+	addr, err := n.listenOrAdopt(given, netio.Listener{Network: "tcp", Address: c.SentinelListen, Open: server.Open, TLS: encryption,
+		Clients: netio.NewClients(n.config.Loops, limits)})
 	if err != nil {
 		return fmt.Errorf("cluster.sentinel_listen: %w", err)
 	}
 	address := n.addressAmong([]net.Addr{addr})
 	n.sentinelAddress.Store(&address)
 	return nil
+}
+
+// sentinelTLS returns that listener's TLS settings, which are Redis's, or nil if it has none.
+func (n *Node) sentinelTLS() (*tls.Config, error) {
+	p, mode := &n.redis, n.config.Cluster.SentinelTLS
+	isAnnounced := func(a net.Addr) bool { return n.addressAmong([]net.Addr{a}) == p.address() }
+	switch {
+	case mode == "on" && p.tls == nil:
+		return nil, errors.New("cluster.sentinel_tls needs Redis's certificates: set redis.tls, or tls-port in redis.config")
+	case mode == "on", mode == "auto" && slices.ContainsFunc(p.secureAddrs, isAnnounced):
+		return p.tls.base(config.PolicyTLS), nil
+	}
+	return nil, nil
 }
 
 // sentinelAt returns the address at which other hosts reach that listener; "": there is none.

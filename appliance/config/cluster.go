@@ -21,7 +21,7 @@ type Cluster struct {
 	HintWindow time.Duration // for how long changes are kept for a node that is away; 0: they are not
 	HintLimit  int64         // bytes of them, for each node
 
-	SentinelListen, SentinelMaster, SentinelUser, SentinelPasswordFile string
+	SentinelListen, SentinelMaster, SentinelUser, SentinelPasswordFile, SentinelTLS string
 
 	MySQLHealthListen string
 
@@ -87,6 +87,10 @@ var clusterSettings = []setting{
 		help:   "The user name that goes with that password.",
 		reason: "the user of clients that give only a password",
 		set:    func(p *parser, v value) error { p.c.Cluster.SentinelUser = v.text; return nil }},
+	{name: "cluster.sentinel_tls", kind: text, initial: "auto", choices: []string{"auto", "on", "off"},
+		help:   "Whether that address accepts only TLS, with Redis's certificates. auto follows the Redis port that it announces.",
+		reason: "most clients use the same TLS settings for both",
+		set:    func(p *parser, v value) error { p.c.Cluster.SentinelTLS = v.text; return nil }},
 	{name: "cluster.mysql_dir", kind: text, initial: "", zero: "the subdirectory mysql of cluster.dir",
 		help:   "Directory for this node's replicas of MySQL's shards, with their logs.",
 		reason: "one disk serves most nodes",

@@ -75,8 +75,9 @@ func TestEverySettingIsApplied(t *testing.T) {
 		"cluster.mysql_dir": "d", "cluster.mysql_leaders": "d", "mysql.read_listen": "h",
 		"cluster.min_copies":          "2",
 		"cluster.mysql_health_listen": "h:3", "cluster.sentinel_listen": "h:2", "cluster.sentinel_master": "m", "cluster.sentinel_password_file": "f", "cluster.sentinel_user": "u",
-		"cluster.hint_window": "10m",
-		"cluster.hint_limit":  "2GB",
+		"cluster.sentinel_tls": "on",
+		"cluster.hint_window":  "10m",
+		"cluster.hint_limit":   "2GB",
 	}
 	plain, _ := Serve(Settings{})
 	for i := range settings {

@@ -1,0 +1,97 @@
+package appliance
+
+import (
+	"bufio"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
+)
+
+// redisTLSSettings makes a node's Redis port accept only TLS. It also returns the client's settings.
+func redisTLSSettings(t *testing.T, more ...string) ([]string, *tls.Config) {
+	a := newAuthority(t, "authority")
+	a.issue("server")
+	return append(more, "redis.tls", "true", "tls.certificate", a.file("server.pem"), "tls.key", a.file("server.key")), a.trusts()
+}
+
+// A worker's host never gets a job that lies behind a large reply. The framing of the earlier replies, which is longer
+// than that one, must not count as a receipt.
+func TestJobOfATLSWorkerGoesBack(t *testing.T) {
+	testenv.LongOnly(t)
+	set, trust := redisTLSSettings(t, "cluster.level", "quorum")
+	nodes := startOneOwner(t, "", func(*redistest.Client) {}, set...)
+	ask := func(request string) string { return talkTLS(t, redisAddr(nodes[0]).String(), trust, request) }
+	ask("setrange large 50000 x")
+	smallWindow := net.Dialer{Control: func(_, _ string, c syscall.RawConn) error {
+		return c.Control(func(fd uintptr) { syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 2048) })
+	}}
+	for i, pop := range []string{"lpop mail", `eval "return redis.call('lpop', KEYS[1])" 1 mail`} {
+		ask("rpush mail job")
+		worker, err := tls.DialWithDialer(&smallWindow, "tcp", redisAddr(nodes[i]).String(), trust)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 3000 {
+			io.WriteString(worker, "ping\r\n")
+			io.ReadFull(worker, make([]byte, len("+PONG\r\n")))
+		}
+		io.WriteString(worker, "get large\r\n"+pop+"\r\n")
+		until(t, "the pop", func() bool { return strings.HasPrefix(ask("llen mail"), ":0") })
+		worker.NetConn().Close()
+		until(t, "the job", func() bool { return strings.Contains(ask("lpop mail"), "job") })
+	}
+}
+
+func TestSentinelPortFollowsRedisTLS(t *testing.T) {
+	set, trust := redisTLSSettings(t, "cluster.sentinel_listen", "127.0.0.1:0")
+	n := startMember(t, "host", redisSettings(t, "", set...)...)
+	if got := talkTLS(t, n.sentinelAt(), trust, "role"); !strings.Contains(got, "sentinel") || isAnswered(n.sentinelAt(), "ping", "+PONG") {
+		t.Errorf("the port answers without TLS, or with TLS %q", got)
+	}
+	n = startMember(t, "host", redisSettings(t, "", append(set, "cluster.sentinel_tls", "off")...)...)
+	if !isAnswered(n.sentinelAt(), "ping", "+PONG") {
+		t.Error("off: the port does not answer without TLS")
+	}
+	withoutCertificate := &Node{}
+	withoutCertificate.config.Cluster.SentinelTLS = "on"
+	if _, err := withoutCertificate.sentinelTLS(); err == nil {
+		t.Error("on needs no certificate")
+	}
+}
+
+// A node that stops passes on the owner's replies to all requests that it has passed to the owner.
+func TestStoppingNodeRelaysItsLastReplies(t *testing.T) {
+	testenv.LongOnly(t) // the owner has a second for them
+	for _, level := range []string{"one", "quorum"} {
+		nodes := startOneOwner(t, "", func(*redistest.Client) {}, "cluster.level", level)
+		owner, replies := redisClient(t, nodes[0]), make(chan int)
+		const clients = 8
+		for range clients {
+			conn := dial(t, redisAddr(nodes[1]))
+			go func() {
+				count := 0
+				for in := bufio.NewReader(conn); ; count++ {
+					io.WriteString(conn, "incr n\r\n")
+					if _, err := in.ReadString('\n'); err != nil {
+						break
+					}
+				}
+				replies <- count
+			}()
+		}
+		until(t, "the clients", func() bool { return len(owner.Value("get", "n").Text) > 3 })
+		end(t, nodes[1])
+		total := 0
+		for range clients {
+			total += <-replies
+		}
+		wantReply(t, owner, fmt.Sprintf("\n%d\r", total), "get", "n")
+	}
+}
