@@ -79,7 +79,19 @@ func awaitWork(t *testing.T, queues []*queue) {
 	}
 }
 
-func awaitAllJobs(t *testing.T, queues []*queue) {
+// bullMQStates lists the jobs that BullMQ still has, as "number: state reason". A job that is absent was lost by the server.
+const bullMQStates = `local found = {}
+for _, key in ipairs(redis.call('KEYS', 'bull:jobs:*[0-9]')) do
+	local id, state = key:match('%d+$'), 'in no list'
+	for _, name in ipairs{'wait', 'active'} do if redis.call('LPOS', 'bull:jobs:' .. name, id) then state = name end end
+	for _, name in ipairs{'failed', 'delayed'} do if redis.call('ZSCORE', 'bull:jobs:' .. name, id) then state = name end end
+	local job = redis.call('HMGET', key, 'data', 'failedReason')
+	found[#found + 1] = tostring(job[1]) .. ': ' .. state .. ' ' .. (job[2] or '')
+end
+return table.concat(found, ', ')`
+
+func (c *cluster) awaitAllJobs(queues []*queue) {
+	t := c.t
 	t.Helper()
 	awaitWork(t, queues)
 	for _, q := range queues {
@@ -91,12 +103,15 @@ func awaitAllJobs(t *testing.T, queues []*queue) {
 				end = time.Now().Add(recoveryMax)
 			}
 		}
-		t.Logf("%s: %d jobs acknowledged, %d lost, %d runs repeated", q.name, q.count("sent"), len(missing), repeated)
+		t.Logf("%s: %d jobs acknowledged, %d missing, %d runs repeated", q.name, q.count("sent"), len(missing), repeated)
 		if n := q.count("stalled"); n > 0 {
 			t.Logf("%s: %d jobs ran after they had stalled more than once", q.name, n)
 		}
 		if len(missing) > 0 {
-			t.Errorf("%s has lost %.200s", q.name, fmt.Sprint(missing))
+			t.Errorf("%s has not run %.200s", q.name, fmt.Sprint(missing))
+		}
+		if q.name == "bullmq" && len(missing) > 0 {
+			t.Logf("the server has these jobs of BullMQ, and has lost any others: %.2000s", c.connect(c.awaitWhole()).Value("eval", bullMQStates, "0").Text)
 		}
 	}
 }
@@ -165,7 +180,7 @@ func TestNoJobIsLost(t *testing.T) {
 			failovers++
 		}
 	}
-	awaitAllJobs(t, queues)
+	c.awaitAllJobs(queues)
 	t.Logf("%d faults, %d failovers", rounds, failovers)
 }
 
@@ -180,7 +195,7 @@ func TestJobsThroughAnotherNode(t *testing.T) {
 	}
 	mysqlcluster.Rest(200 * time.Millisecond)
 	c.Nodes[0].Kill()
-	awaitAllJobs(t, queues)
+	c.awaitAllJobs(queues)
 }
 
 // The next owner has seen neither a pop nor its delivery, and takes both from the other replica.
