@@ -14,6 +14,9 @@ import (
 // in a command that is still to be applied. So until the target has caught up, each expiry time that is near is postponed
 // by decades, in the dump and in the commands. Then the times are put right. What has expired meanwhile, the source has
 // removed, or it expires at once. A replica needs none of this, since its keys wait for their master.
+//
+// From then on the target has the real times, because clients may move there at any moment. If the import falls behind
+// again, an extension can come too late. It then fails, so that the loss is counted.
 
 const (
 	nearEnd = 24 * time.Hour
@@ -167,6 +170,24 @@ func (m *migration) postpone(name string, args [][]byte) [][]byte {
 		shiftOption(from, true, args[1])
 	case "HPEXPIREAT":
 		return m.postponeFields(args)
+	}
+	return args
+}
+
+// extend is PERSIST or PEXPIREAT, which fails if it changes nothing. A master passes on only those that succeeded.
+const extend = `if redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2)) == 0 then
+	return redis.error_reply('ERR the key was gone before the source extended its life: it has expired while the import was behind, or was evicted')
+end`
+
+// checkExtension returns a command of the source in a form that fails if it comes too late to keep a key alive.
+func (m *migration) checkExtension(name string, args [][]byte) [][]byte {
+	switch {
+	case m.postpones || m.config.Replace:
+		return args
+	case name == "PERSIST" && len(args) == 2:
+		return [][]byte{[]byte("EVAL"), []byte(extend), []byte("1"), args[1], args[0]}
+	case name == "PEXPIREAT" && int64(number(args, 2)) > time.Now().UnixMilli():
+		return [][]byte{[]byte("EVAL"), []byte(extend), []byte("1"), args[1], args[0], args[2]}
 	}
 	return args
 }

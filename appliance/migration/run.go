@@ -385,17 +385,17 @@ func (m *migration) apply(args [][]byte) error {
 	if err := m.checkDatabase(m.db); err != nil {
 		return err
 	}
-	args = m.postpone(name, args)
+	about := name
+	if len(args) > 1 && name != "EXEC" {
+		about = fmt.Sprintf("%s %.100q", name, args[1])
+	}
+	args = m.checkExtension(name, m.postpone(name, args))
 	w := resp.Writer{Buf: m.request[:0]}
 	w.Array(len(args))
 	for _, a := range args {
 		w.Bulk(a)
 	}
 	m.request = w.Buf
-	about := name
-	if len(args) > 1 && name != "EXEC" {
-		about = fmt.Sprintf("%s %.100q", name, args[1])
-	}
 	m.progress.Commands.Add(1)
 	return m.target.send(about, m.request)
 }

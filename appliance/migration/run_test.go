@@ -265,3 +265,30 @@ func TestEndpoint(t *testing.T) {
 		}
 	}
 }
+
+// Once the import has caught up, the target has the real expiry times, and an extension can come too late.
+func TestLateExtensionsAreCounted(t *testing.T) {
+	r := newRig(t)
+	var p Progress
+	ctx, stop := context.WithCancel(context.Background())
+	ended, c := make(chan error, 1), r.config(t)
+	c.Pause = time.Minute
+	r.sourceClient.Call("SET", "kept", "v", "EX", "900")
+	go func() { ended <- Run(ctx, c, &p) }()
+	for _, key := range []string{"lock", "counter"} {
+		r.sourceClient.Call("SET", key, "1", "EX", "900")
+		for tick := time.Tick(time.Millisecond); len(r.targetIs.Call("PTTL", key)) != len(":900000\r\n") && len(ended) == 0; { // the real time
+			<-tick
+		}
+		r.targetIs.Call("DEL", key) // as if it had expired
+	}
+	r.sourceClient.Pipeline([]string{"EXPIRE", "kept", "2000"}, []string{"PERSIST", "kept"}, []string{"EXPIRE", "lock", "2000"},
+		[]string{"INCR", "counter"}, []string{"PERSIST", "counter"})
+	stop()
+	if err := <-ended; err != nil || p.Refused.Load() != 2 || !strings.HasPrefix(*p.First.Load(), `PEXPIREAT "lock"`) {
+		t.Errorf("%d commands were refused: %v", p.Refused.Load(), err)
+	}
+	if ttl := string(r.targetIs.Call("TTL", "kept")); ttl != ":-1\r\n" {
+		t.Errorf("a key that was extended in time has the TTL %q", ttl)
+	}
+}
