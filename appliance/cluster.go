@@ -84,7 +84,7 @@ func (n *Node) openCluster() error {
 			member.ReportFunctions: n.redis.reportFunctions,
 		},
 		Queries: map[string]func([]byte) ([]byte, error){
-			keytables.QueryName: n.answerKeyScan, queryDefinitions: n.redis.answerDefinitions, queryConfirm: n.answerConfirm,
+			keytables.QueryName: n.answerKeyScan, queryDefinitions: n.redis.answerDefinitions, queryConfirm: n.answerConfirm, querySyncLog: n.answerSyncLog,
 			sqlcluster.QueryDatabases: p.shards.AnswerDatabases, queryLogins: n.answerLogins,
 		},
 		LedShards: p.shards.LedShards, OnGossip: p.shards.Changed, MySQLStatus: func(ctx context.Context) any { return p.shards.Status(ctx) },

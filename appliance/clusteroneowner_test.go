@@ -175,3 +175,22 @@ func TestRedisToolsInCluster(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitAOFCountsTheClustersLogs(t *testing.T) {
+	var nodes []*Node
+	for i, set := range [][]string{{"persist.mode", "log", "persist.folder", t.TempDir()}, {"persist.mode", "log", "persist.folder", t.TempDir()}, nil} {
+		nodes = append(nodes, startMember(t, fmt.Sprint("host", i), redisSettings(t, "", set...)...))
+	}
+	if err := nodes[0].member.InitOneOwner(route.CopiesMax); err != nil {
+		t.Fatal(err)
+	}
+	joinTo(t, nodes[1], nodes[0])
+	joinTo(t, nodes[2], nodes[0])
+	untilAgreed(t, nodes)
+	c := redisClient(t, nodes[2])
+	c.Call("set", "k", "v")
+	wantReply(t, c, "*2\r\n:1\r\n:1\r\n", "waitaof", "1", "1", "0")
+	if got := string(c.Call("waitaof", "0", "2", "200")); strings.HasSuffix(got, ":2\r\n") {
+		t.Error("a replica without a log counts")
+	}
+}

@@ -128,6 +128,51 @@ func (m *redisMembership) Confirm(enough int, since time.Time) (replicas int, lo
 	return replicas, failover.After(since.Add(-failoverDoubt))
 }
 
+// querySyncLog asks a node to sync its log. Request and reply are empty.
+const querySyncLog = "sync-log"
+
+func (n *Node) answerSyncLog([]byte) ([]byte, error) {
+	if syncLog := n.redis.newLogSync(); syncLog != nil {
+		return nil, syncLog()
+	}
+	return nil, errors.New("the node keeps no log")
+}
+
+// ConfirmSynced implements redis.Cluster. It counts the replicas, has all of them sync, and subtracts those that fail.
+func (m *redisMembership) ConfirmSynced(enough int, since time.Time) (synced int, lost bool) {
+	n, replicas := m.node, map[route.NodeID]bool{}
+	table, self := n.member.Router.Load(), n.member.Self()
+	if synced, lost = m.Confirm(enough, since); synced < enough || table == nil || n.member.Router.Load() != table {
+		return 0, lost
+	}
+	slots := uint16(route.Slots)
+	if n.replica.OneOwner() {
+		slots = 1
+	}
+	for slot := range slots {
+		if table.Owner(slot) == self {
+			for _, id := range table.Replicas(slot)[1:] {
+				replicas[id] = true
+			}
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), definitionsTimeout)
+	defer cancel()
+	results := make(chan error, len(replicas))
+	for id := range replicas {
+		go func() {
+			_, err := n.member.Query(ctx, id, querySyncLog, nil)
+			results <- err
+		}()
+	}
+	for range replicas {
+		if <-results != nil {
+			synced--
+		}
+	}
+	return max(synced, 0), lost
+}
+
 // redeliver puts back elements that their clients may not have received.
 func (n *Node) redeliver(batch []replica.Delivery) error {
 	first, elements := batch[0], make([][]byte, len(batch))

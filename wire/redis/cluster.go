@@ -27,6 +27,8 @@ type Cluster interface {
 	// Confirm returns how many replicas have the changes made so far. It waits a moment for enough of them. lost means
 	// that a failover may have lost changes made shortly before since.
 	Confirm(enough int, since time.Time) (replicas int, lost bool)
+	// ConfirmSynced is Confirm for the replicas that have those changes on disk. It has them sync their logs.
+	ConfirmSynced(enough int, since time.Time) (replicas int, lost bool)
 	// ShareDefinitions passes changed users and functions to the live nodes, and waits for them. With save, they write
 	// their ACL files.
 	ShareDefinitions(save bool) error

@@ -14,8 +14,8 @@ type copyWaits struct {
 	list []*waiter
 }
 
-// AskCopies asks the replicas whether they have all that was changed until now, and returns how many are known
-// to. It is for package replica.
+// AskCopies asks the replicas to acknowledge all changes so far, and returns how many already have. Package replica
+// calls it.
 func (s *session) AskCopies() int64 {
 	srv := s.worker.server
 	if srv.env.Effects == nil {
@@ -25,9 +25,9 @@ func (s *session) AskCopies() int64 {
 	return srv.replica.Copies.Have(s.question)
 }
 
-// waitForCopies has a client that has just asked wait for their answers.
+// waitForCopies registers a client that waits for the answers to its AskCopies.
 func (srv *Server) waitForCopies(t *waiter) {
-	if srv.isMember() {
+	if srv.isMember() && (t.row.Name != "waitaof" || string(t.args[2]) != "0") {
 		go srv.waitForClusterReplicas(t)
 	}
 	x := &srv.copyWaits
@@ -42,9 +42,13 @@ const confirmPause = 20 * time.Millisecond
 
 // waitForClusterReplicas counts the nodes that have the changes before a WAIT, until that ends.
 func (srv *Server) waitForClusterReplicas(t *waiter) {
-	for since := time.Now(); !t.claimed.Load() && srv.isMember(); srv.endCopyWaits() {
+	confirm := srv.env.Cluster.Confirm
+	if t.row.Name == "waitaof" {
+		confirm = srv.env.Cluster.ConfirmSynced
+	}
+	for since := time.Now(); !t.claimed.Load() && !t.hopeless.Load() && srv.isMember(); srv.endCopyWaits() {
 		before := t.confirmed.Load()
-		n, lost := srv.env.Cluster.Confirm(int(before)+1, since)
+		n, lost := confirm(int(before)+1, since)
 		switch {
 		case lost:
 			t.hopeless.Store(true)
@@ -91,7 +95,7 @@ func (srv *Server) endCopies(id string) (ended bool) {
 	return ended
 }
 
-// countCopies sees whether there are as many replicas as min-replicas-to-write wants. The caller holds knobs.mu.
+// countCopies checks whether there are as many replicas as min-replicas-to-write requires. The caller holds knobs.mu.
 func (srv *Server) countCopies(nowMS int64) {
 	least := srv.conf.Int("min-replicas-to-write")
 	srv.knobs.alone.Store(least > 0 && srv.replica.Copies.Good(nowMS, srv.conf.Int("min-replicas-max-lag")) < least)

@@ -34,7 +34,7 @@ func waitForSync(c *command.Call) {
 		c.Error("ERR WAITAOF would cover only one node of this cluster: use persist.fsync = always")
 	default:
 		if s.AskCopies(); local == 0 && replicas == 0 || !c.Wait(ms) {
-			srv.writeSynced(&c.Writer, false, s.question)
+			writeSynced(&c.Writer, false, srv.replica.Copies.HaveSynced(s.question))
 		}
 	}
 }
@@ -60,21 +60,27 @@ func (srv *Server) startSync(t *waiter) {
 func (srv *Server) endIfSynced(t *waiter) bool {
 	local, _ := resp.ParseInt(t.args[1])
 	replicas, _ := resp.ParseInt(t.args[2])
-	if local == 1 && !t.synced.Load() || srv.replica.Copies.HaveSynced(t.question) < replicas || !t.claimed.CompareAndSwap(false, true) {
+	have := srv.syncedReplicas(t)
+	if local == 1 && !t.synced.Load() || have < replicas && !t.hopeless.Load() || !t.claimed.CompareAndSwap(false, true) {
 		return t.claimed.Load()
 	}
 	var reply resp.Writer
-	srv.writeSynced(&reply, t.synced.Load(), t.question)
+	writeSynced(&reply, t.synced.Load(), have)
 	t.end(reply.Buf)
 	return true
 }
 
-func (srv *Server) writeSynced(w *resp.Writer, local bool, question uint64) {
+// syncedReplicas counts the replicas and cluster nodes that have synced the changes before a WAITAOF.
+func (srv *Server) syncedReplicas(t *waiter) int64 {
+	return srv.replica.Copies.HaveSynced(t.question) + t.confirmed.Load()
+}
+
+func writeSynced(w *resp.Writer, local bool, replicas int64) {
 	w.Array(2)
 	if local {
 		w.Int(1)
 	} else {
 		w.Int(0)
 	}
-	w.Int(srv.replica.Copies.HaveSynced(question))
+	w.Int(replicas)
 }

@@ -260,7 +260,7 @@ func (s *session) GiveUp() bool {
 // timeOut is the reply of a command for which nothing came.
 func (s *session) timeOut(t *waiter) {
 	if t.row.Name == "waitaof" {
-		s.worker.server.writeSynced(&s.worker.call.Writer, t.synced.Load(), t.question)
+		writeSynced(&s.worker.call.Writer, t.synced.Load(), s.worker.server.syncedReplicas(t))
 		return
 	}
 	if t.row.Name == "wait" {
