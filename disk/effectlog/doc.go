@@ -28,21 +28,21 @@
 //  4. A group never spans segments. Within a group, the effects of one slot may be in any order.
 //  5. An incomplete frame counts as a torn write only if no later frame records that data beyond it
 //     was durable; otherwise it is corruption. Note writes such a record for the last group.
-//     Tail.Ends reveals missing segments.
+//     Tail.Ends reveals missing segments, and the preallocated size a truncated last one.
 //
 // # File format
 //
 // A segment is named <serial>.log. Integers are little-endian.
 //
 //	header  4096   magic "PNDALOG1", CRC-32C of the rest 4, version 4, serial 8,
-//	               identity 8, first group 8 (or less), zeros
+//	               identity 8, first group 8 (or less), preallocated size 8, zeros
 //	frames         each aligned to 4096 bytes and padded with zeros
 //	zeros          preallocated space
 //
 //	frame     64   magic "PNDFRAM1", CRC-32C of the rest 4, bytes of records 4, identity
 //	               of the segment 8, last group 8, durable group 8, records 4, flags 4 (1:
 //	               the last group ends, 2: the segment ends, 4: only a note of what is
-//	               durable), first group 8 (the previous frame's, plus 1), zeros 8
+//	               durable), first group 8 (the previous frame's, plus 1), time 8
 //	records        see slab/effects/record
 //
 // # Limits

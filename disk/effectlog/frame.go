@@ -40,6 +40,7 @@ type frame struct {
 	durable Group  // the last group known to be durable when this was written
 	records uint32
 	flags   uint32
+	timeNS  int64 // see Writer.SetTime
 }
 
 // padded is how much of the file a frame of this size takes.
@@ -58,6 +59,7 @@ func (f *frame) put(dst []byte) {
 	binary.LittleEndian.PutUint32(dst[40:], f.records)
 	binary.LittleEndian.PutUint32(dst[44:], f.flags)
 	binary.LittleEndian.PutUint64(dst[48:], uint64(f.first))
+	binary.LittleEndian.PutUint64(dst[56:], uint64(f.timeNS))
 	binary.LittleEndian.PutUint32(dst[8:], crc32.Checksum(dst[12:frameHead], castagnoli))
 }
 
@@ -85,6 +87,7 @@ func parseHead(src []byte) (f frame, err error) {
 		records: binary.LittleEndian.Uint32(src[40:]),
 		flags:   binary.LittleEndian.Uint32(src[44:]),
 		first:   Group(binary.LittleEndian.Uint64(src[48:])),
+		timeNS:  int64(binary.LittleEndian.Uint64(src[56:])),
 	}
 	if f.flags >= frameFlagsEnd {
 		return f, ErrVersion
@@ -106,6 +109,7 @@ type segment struct {
 	serial   uint64 // 1, 2, 3 ...: one that is missing is noticed
 	identity uint64 // chosen at random: frames of another file are not taken for its own
 	first    Group  // no frame in it is of an earlier one; in memory: what its first one says
+	least    int64  // the file is at least this long until it has its end; 0: unknown
 	bytes    int64  // in memory: of its file
 }
 
@@ -129,6 +133,7 @@ func (s *segment) put(dst []byte) {
 	binary.LittleEndian.PutUint64(dst[16:], s.serial)
 	binary.LittleEndian.PutUint64(dst[24:], s.identity)
 	binary.LittleEndian.PutUint64(dst[32:], uint64(s.first))
+	binary.LittleEndian.PutUint64(dst[40:], uint64(s.least))
 	binary.LittleEndian.PutUint32(dst[8:], crc32.Checksum(dst[12:dio.BlockSize], castagnoli))
 }
 
@@ -144,5 +149,6 @@ func parseSegment(src []byte) (s segment, err error) {
 		serial:   binary.LittleEndian.Uint64(src[16:]),
 		identity: binary.LittleEndian.Uint64(src[24:]),
 		first:    Group(binary.LittleEndian.Uint64(src[32:])),
+		least:    int64(binary.LittleEndian.Uint64(src[40:])),
 	}, nil
 }

@@ -154,10 +154,11 @@ func (s *spare) create() {
 		return
 	}
 	s.file = f
-	head := dio.Aligned(dio.BlockSize)
-	s.segment.put(head)
 	s.fail(s.allocate())
 	if s.err == nil {
+		head := dio.Aligned(dio.BlockSize)
+		s.segment.least = s.made
+		s.segment.put(head)
 		s.fail(second(f.WriteAt(head, 0)))
 	}
 }

@@ -22,6 +22,7 @@ type Batch struct {
 	Count   int
 	File    string
 	Offset  int64 // of the frame in File
+	TimeNS  int64 // of Writer.SetTime for the last group; 0: unknown
 }
 
 // ReadOptions of Read.
@@ -329,6 +330,12 @@ func (r *reader) readSegment(f file) error {
 	}
 	r.done += r.size
 	switch {
+	case (err == nil || err == errStop) && r.last && !r.tail.ended && r.size < r.segment.least:
+		cut := fmt.Errorf("%w: the file has no end, and has shrunk from %d to %d bytes", ErrGap, r.segment.least, r.size)
+		if torn := r.tail.Torn; torn != nil {
+			return r.damage(torn.Offset, torn.Record, fmt.Errorf("%w; %w", torn.Err, cut))
+		}
+		return r.damage(r.size, -1, cut)
 	case err == errStop:
 		return nil
 	case err == nil && !r.last && !r.resync: // else it was told that its end is damaged
@@ -511,7 +518,7 @@ func (r *reader) take(parts []part, f *frame, offset, next int64) error {
 		if !last {
 			p.records = bytes.Clone(p.records) // the window moves on
 		}
-		r.group = append(r.group, Batch{f.first, f.group, p.records, p.count, r.name, offset})
+		r.group = append(r.group, Batch{f.first, f.group, p.records, p.count, r.name, offset, f.timeNS})
 	}
 	if !last {
 		return nil

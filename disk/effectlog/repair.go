@@ -2,6 +2,7 @@ package effectlog
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"path"
 
@@ -35,6 +36,9 @@ func Repair(disk dio.FS, folder string, tail *Tail) error {
 	if tail.ended {
 		return f.Sync() // the process that wrote the end may have died before it did so
 	}
+	if err := lowerLeast(f, tail.end); err != nil {
+		return err
+	}
 	// First the rest is gone for good: an end with torn frames behind it is damage.
 	if err := f.Truncate(tail.end); err != nil {
 		return err
@@ -54,6 +58,25 @@ func Repair(disk dio.FS, folder string, tail *Tail) error {
 	tail.ended = true
 	last.bytes = tail.end + dio.BlockSize
 	return nil
+}
+
+// lowerLeast lets a segment without an end be as short as size. Only the header's first sector changes, so a crash
+// cannot tear it.
+func lowerLeast(f dio.File, size int64) error {
+	block := dio.Aligned(dio.BlockSize)
+	if _, err := f.ReadAt(block, 0); err != nil && err != io.EOF {
+		return err
+	}
+	s, err := parseSegment(block)
+	if err != nil || s.least <= size { // salvage leaves a damaged header as it is
+		return nil
+	}
+	s.least = size
+	s.put(block)
+	if _, err := f.WriteAt(block, 0); err != nil {
+		return err
+	}
+	return f.Sync()
 }
 
 // Empty reports whether the log has no segment, but perhaps one that was only made ready.

@@ -70,6 +70,8 @@ type Writer struct {
 
 	begun uint64 // serial of the last segment of which something is durable
 
+	timeNS int64 // see SetTime
+
 	written Group // the last one that Write was given
 	last    Group // the last one in the file that has effects
 	durable Group
@@ -256,6 +258,9 @@ func (w *Writer) prepare() {
 	}
 }
 
+// SetTime sets the time, in nanoseconds since 1970, that is stored with the following groups.
+func (w *Writer) SetTime(ns int64) { w.timeNS = ns }
+
 // Write appends the effects of a group, which is above all before it, and may have
 // none. They may stay in memory until Flush or Sync, and are durable when Durable says
 // so. ErrFull, also of Flush and Sync: nothing has changed, and the same call may be
@@ -310,7 +315,7 @@ func (w *Writer) add(group Group, chunks []record.Chunk, size int64) error {
 		}
 		f.records += uint32(chunks[i].Records)
 	}
-	f.size, f.group = uint32(w.staged-frameHead), group
+	f.size, f.group, f.timeNS = uint32(w.staged-frameHead), group, w.timeNS
 	return nil
 }
 
@@ -416,7 +421,7 @@ func (w *Writer) writeLarge(group Group, chunks []record.Chunk) error {
 func (w *Writer) writeFrames(group Group, chunks []record.Chunk) error {
 	for first := w.last + 1; len(chunks) > 0; {
 		n, size, records := w.pack(chunks)
-		f := frame{size: uint32(size), first: first, group: group, records: uint32(records)}
+		f := frame{size: uint32(size), first: first, group: group, records: uint32(records), timeNS: w.timeNS}
 		if n == len(chunks) {
 			f.flags = frameLast
 		}
@@ -571,6 +576,9 @@ func (w *Writer) endSegment() error {
 		if err = w.back(before, w.write(block)); err == nil {
 			w.ended = true
 		}
+	}
+	if err == nil { // a short file without its end counts as damaged
+		err = w.sync()
 	}
 	if err == nil {
 		err = w.file.Truncate(w.offset)

@@ -102,6 +102,7 @@ func (k *Keyspace) watch() {
 		k.raiseBase()
 		select {
 		case <-tick.C:
+		case <-k.segmentBegun:
 		case <-k.snapshots.stop:
 			return
 		}

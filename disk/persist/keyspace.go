@@ -151,9 +151,10 @@ type Keyspace struct {
 	unkept    bool   // the store has more than the folder, at a start, and behind Close
 
 	watching     sync.WaitGroup
-	folderMu     sync.Mutex // of manifest, while others use the keyspace
-	manifest                // what the folder's file says; its base is of this start and no other
-	folderSaidAt time.Time  // raiseBase's: when it was said that the file could not be written
+	segmentBegun chan struct{} // wakes watch
+	folderMu     sync.Mutex    // of manifest, while others use the keyspace
+	manifest                   // what the folder's file says; its base is of this start and no other
+	folderSaidAt time.Time     // raiseBase's: when it was said that the file could not be written
 }
 
 // Open recovers what the folder has into a store that is empty, and goes on from
@@ -174,13 +175,14 @@ func Open(config Config, store *slab.Store) (*Keyspace, error) {
 	}
 	k := &Keyspace{
 		config: config, store: store, disk: config.Disk,
-		ahead:    sequencesAhead,
-		states:   map[string][]byte{},
-		wake:     make(chan struct{}, 1),
-		requests: make(chan func()),
-		stop:     make(chan struct{}),
-		done:     make(chan struct{}),
-		failed:   make(chan struct{}),
+		ahead:        sequencesAhead,
+		states:       map[string][]byte{},
+		wake:         make(chan struct{}, 1),
+		segmentBegun: make(chan struct{}, 1),
+		requests:     make(chan func()),
+		stop:         make(chan struct{}),
+		done:         make(chan struct{}),
+		failed:       make(chan struct{}),
 	}
 	if k.stream = config.Effects; k.stream == nil {
 		k.stream = effects.New(store, effects.Config{Loops: config.Loops, Memory: Memory})

@@ -107,7 +107,12 @@ func (k *Keyspace) publish() {
 	f.logBytes.Store(s.Written)
 	f.segments.Store(int64(s.Segments))
 	f.segmentBytes.Store(s.Bytes)
-	f.begun.Store(s.Begun)
+	if f.begun.Swap(s.Begun) != s.Begun {
+		select {
+		case k.segmentBegun <- struct{}{}:
+		default:
+		}
+	}
 	if durable := uint64(k.log.Durable()); durable > k.durable.Load() { // by the log itself, at a segment's end
 		k.durable.Store(durable)
 		if f.undurableNS.Load() != 0 {

@@ -164,6 +164,7 @@ func (k *Keyspace) writeAll() error {
 func (k *Keyspace) closeOpen() {
 	k.writing, k.chunks = k.stream.Cut()
 	k.given = false
+	k.log.SetTime(time.Now().UnixNano())
 	if len(k.chunks) > 0 {
 		k.figures.gave()
 	}
