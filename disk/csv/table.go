@@ -55,7 +55,8 @@ func (t *table) open() error {
 		return errors.Join(err, f.Close())
 	}
 	t.file, t.end = &file{f, 1}, size
-	if _, whole := readMeta(t.engine.disk, t.definition.Path); !whole {
+	var whole bool
+	if t.count, whole = readMeta(t.engine.disk, t.definition.Path); !whole {
 		err = t.recount() // nobody has closed it
 	}
 	return err

@@ -38,6 +38,8 @@ type Dir struct {
 	syncKeepsName bool                   // see syncKeepsName
 	creating      atomic.Pointer[string] // the path of the table whose .frm file is not valid yet
 
+	triggerNames sync.Map // by folder, the first result of listTriggerNames
+
 	ddlMu   sync.Mutex // serializes changes of definitions
 	locks   []*os.File
 	innodb  func() (*innodb.Engine, error)

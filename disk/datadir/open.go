@@ -163,22 +163,6 @@ func (d *Dir) View(n Name) (*frm.View, error) {
 	return v, nil
 }
 
-// Triggers reads a table's triggers, in the order in which they were made.
-func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
-	data, err := d.readFile(n.Path + ".TRG")
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	triggers, err := frm.ParseTriggers(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s.TRG: %w", n.Path, err)
-	}
-	return triggers, nil
-}
-
 // wholeSchemaFile matches a db.opt that is intact, although it may name no collation or an unknown one.
 var wholeSchemaFile = regexp.MustCompile(`(?m)^default-collation=\w+\r?\n|\Adefault-character-set=\w+\s*\n\z`)
 

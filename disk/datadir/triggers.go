@@ -1,0 +1,114 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/frm"
+)
+
+// A table's triggers are in its .TRG file, and each has a .TRN file that names the table. The .TRG file is written first
+// and removed last, so a .TRN file without it shows a loss.
+
+// Triggers reads a table's triggers, in the order in which they were made.
+func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
+	data, err := d.readFile(n.Path + ".TRG")
+	if errors.Is(err, fs.ErrNotExist) {
+		if left := d.leftTriggerNames(n); len(left) > 0 && !d.o.Force {
+			return nil, fmt.Errorf("%s.TRG: %w: it is missing; put it back, or remove %s to give up the table's triggers", n.Path, frm.ErrDamaged, strings.Join(left, " and "))
+		}
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	triggers, err := frm.ParseTriggers(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s.TRG: %w", n.Path, err)
+	}
+	return triggers, nil
+}
+
+// leftTriggerNames returns the .TRN files that name a table without a .TRG file. Each database is searched once.
+func (d *Dir) leftTriggerNames(n Name) []string {
+	folder := path.Dir(n.Path)
+	known, ok := d.triggerNames.Load(folder)
+	if !ok {
+		known, _ = d.triggerNames.LoadOrStore(folder, d.listTriggerNames(folder))
+	}
+	return slices.DeleteFunc(slices.Clone(known.(map[string][]string)[n.Table]), func(file string) bool {
+		return d.tableOfTrigger(file) != n.Table || d.exists(n.Path+".TRG")
+	})
+}
+
+// listTriggerNames returns the .TRN files of a database by table.
+func (d *Dir) listTriggerNames(folder string) map[string][]string {
+	files := map[string][]string{}
+	entries, _ := d.disk.List(folder) // what cannot be read is no evidence
+	for _, e := range entries {
+		if trigger, ok := strings.CutSuffix(e.Name(), ".TRN"); ok && trigger != "" {
+			file := folder + "/" + e.Name()
+			table := d.tableOfTrigger(file)
+			files[table] = append(files[table], file)
+		}
+	}
+	return files
+}
+
+func (d *Dir) tableOfTrigger(file string) string {
+	data, _ := d.readFile(file) // a damaged file names no table
+	table, _ := frm.ParseTriggerTable(data)
+	return table
+}
+
+// SetTriggers writes a table's triggers. An empty list removes their files.
+func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
+	if err := d.checkWritable(); err != nil {
+		return err
+	}
+	folder, old := path.Dir(n.Path), d.leftTriggerNames(n)
+	had := d.exists(n.Path + ".TRG")
+	if had {
+		old = d.listTriggerNames(folder)[n.Table]
+	}
+	for _, file := range old {
+		if err := d.removeIfExists(file); err != nil {
+			return err
+		}
+	}
+	if len(old) > 0 {
+		if err := d.disk.SyncFolder(folder); err != nil {
+			return err
+		}
+	}
+	if len(triggers) == 0 {
+		if !had {
+			return nil
+		}
+		return errors.Join(d.disk.Remove(n.Path+".TRG"), d.disk.SyncFolder(folder))
+	}
+	err := d.writeAtomically(n.Path+".TRG", frm.AppendTriggers(nil, triggers))
+	for _, t := range triggers {
+		if name := triggerName(t.Create); name != "" && err == nil {
+			err = d.writeAtomically(folder+"/"+collation.FileName(name)+".TRN", frm.AppendTriggerTable(nil, n.Table))
+		}
+	}
+	return err
+}
+
+var triggerNamePattern = regexp.MustCompile("(?i)\\bTRIGGER\\s+(?:(?:`[^`]+`|\\w+)\\s*\\.\\s*)?(?:`([^`]+)`|([\\w$\u0080-\uffff]+))")
+
+// triggerName reads a trigger's name out of the statement that made it.
+func triggerName(create string) string {
+	m := triggerNamePattern.FindStringSubmatch(create)
+	if m == nil {
+		return ""
+	}
+	return m[1] + m[2]
+}
