@@ -195,7 +195,7 @@ var errKeepsOwn = errors.New("the node goes on serving its own tables")
 
 // enlist adds this node to those that serve the cluster's tables. A join alone does not hide tables of its own.
 func (n *Node) enlist(ctx context.Context, s *topology.State, o *Order) (note string, err error) {
-	if c := n.consent.Load(); c.Cluster == "" && c.Offered != s.Cluster {
+	if c := n.consent.Load(); c.Cluster == "" && c.Offered != s.Cluster && !n.lostState {
 		own := n.server.Options().DataDir
 		err = n.server.InspectOwn(func(_ *datadir.Dir, hasTables bool) error {
 			if hasTables && o.Joined {

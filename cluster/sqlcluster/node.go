@@ -66,9 +66,10 @@ type Node struct {
 	member atomic.Pointer[member.Node]
 	server Server // set before started is closed
 
-	consent atomic.Pointer[consent]
-	tenure  atomic.Pointer[tenure] // nil: the node does not serve the cluster's tables
-	failure atomic.Pointer[error]  // why it does not, although it should
+	consent   atomic.Pointer[consent]
+	lostState bool                   // see serveOwn; set before the start
+	tenure    atomic.Pointer[tenure] // nil: the node does not serve the cluster's tables
+	failure   atomic.Pointer[error]  // why it does not, although it should
 
 	commands sync.Mutex // held by the operator's command that runs
 	changing sync.Mutex // held while the consent or the tenure changes
@@ -106,8 +107,11 @@ func (n *Node) Attach(m *member.Node) { n.member.Store(m) }
 // Start serves MySQL: the cluster's tables if the node takes part, and otherwise its own.
 func (n *Node) Start(server Server) (err error) {
 	n.server = server
+	if err := n.recoverConsent(); err != nil {
+		return err
+	}
 	if n.consent.Load().Cluster == "" {
-		err = server.ServeOwn()
+		err = n.serveOwn()
 	} else if err = server.Options().Unsuitable; err == nil {
 		err = n.reconcile()
 	}
@@ -171,6 +175,7 @@ func (n *Node) reconcile() error {
 			return err
 		}
 		n.refuses = false
+		n.markSuperseded()
 	}
 	t.follow(s)
 	return n.remember(s.MySQL)

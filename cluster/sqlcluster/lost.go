@@ -1,0 +1,68 @@
+package sqlcluster
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/durable"
+)
+
+// supersededFile is in the node's own data directory once the cluster's tables have taken its place. That directory has
+// outdated rows and accounts, so the loss of cluster.dir must not bring it back.
+const supersededFile = "panda-superseded"
+
+func (n *Node) supersededPath() string {
+	return filepath.Join(n.server.Options().DataDir, supersededFile)
+}
+
+// markSuperseded does nothing to a directory that is missing, or not yet initialized.
+func (n *Node) markSuperseded() {
+	if _, err := os.Stat(filepath.Join(n.server.Options().DataDir, "ibdata1")); err != nil {
+		return
+	}
+	if _, err := os.Stat(n.supersededPath()); errors.Is(err, fs.ErrNotExist) {
+		if err := durable.WriteFile(n.supersededPath(), nil, fileMode); err != nil {
+			n.config.Log.Warn("[mysql] the node's own data directory cannot be marked as outdated", "error", err)
+		}
+	}
+}
+
+// recoverConsent replaces a lost consent if the node has a replica of one of its cluster's present groups, which it
+// cannot have got without one.
+func (n *Node) recoverConsent() error {
+	m := n.member.Load()
+	s, self := m.State(), m.Self()
+	if _, err := os.Stat(n.consentPath()); !errors.Is(err, fs.ErrNotExist) || self == 0 || s.MySQL == nil {
+		return nil
+	}
+	entries, _ := os.ReadDir(n.config.ReplicaDir) // without them there is no evidence
+	for _, e := range entries {
+		_, group, ok := parseFolder(e.Name())
+		if ok && slices.ContainsFunc(s.MySQL.Shards, func(shard topology.Shard) bool { return shard.Group == group && slices.Contains(shard.Target, self) }) {
+			n.config.Log.Warn("[mysql] a missing file is written again", "file", n.consentPath())
+			return n.changeConsent(func(c *consent) { c.Cluster, c.Node = s.Cluster, self })
+		}
+	}
+	return nil
+}
+
+// serveOwn refuses MySQL's clients instead if the cluster's files have vanished. An operator who wants the own directory
+// back removes only the consent.
+func (n *Node) serveOwn() error {
+	if _, err := os.Stat(n.supersededPath()); err != nil {
+		return n.server.ServeOwn()
+	}
+	if _, err := os.Stat(filepath.Join(n.config.ReplicaDir, diskFile)); err == nil && n.member.Load().Self() == 0 {
+		return errors.Join(os.Remove(n.supersededPath()), n.server.ServeOwn())
+	}
+	n.config.Log.Error(fmt.Sprintf("[mysql] this node has served a cluster's tables, and %s has lost that state, so MySQL's clients are refused. "+
+		"Put those files back, or join the cluster again, or run panda cluster enable-mysql. To serve the outdated tables of its own directory, remove %s and restart",
+		n.config.Dir, n.supersededPath()))
+	n.lostState = true
+	return n.server.Refuse("this node has lost the files of its cluster")
+}
