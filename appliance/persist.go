@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/persist"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/wire/memcache"
@@ -18,6 +19,9 @@ var ErrPersist = errors.New("[persist] the data folder cannot be used")
 
 // recoveryProgressEvery is how often recovery says how far it is.
 const recoveryProgressEvery = time.Second
+
+// startReserveBytes is room for the files that a start writes to the data folder.
+const startReserveBytes = 2 << 20
 
 var persistModes = map[string]persist.Mode{"snapshot": persist.ModeSnapshot, "log": persist.ModeLog}
 
@@ -50,13 +54,21 @@ func (n *Node) openKeyspace() error {
 	if n.tier != nil {
 		c.FetchTier = n.fetchTier
 	}
-	n.keyspace, err = persist.Open(c, n.store)
+	open := func() (err error) {
+		n.keyspace, err = persist.Open(c, n.store)
+		return err
+	}
+	if n.config.MySQL.DataDir != "" || n.config.MySQL.Enabled { // whose logs may have filled the disk, and can be purged only after a start
+		err = dio.WithReserve(disk, startReserveBytes, open)
+	} else {
+		err = open()
+	}
 	if errors.Is(err, persist.ErrHeld) {
 		n.log.Warn("[persist] the memory file is not what the data folder has: the keyspace is recovered from the folder", "file", n.config.MemoryFile, "folder", p.Folder)
 		c.Held = ""
 		if err = n.reopenStore(); err == nil {
 			c.Effects = n.effects
-			n.keyspace, err = persist.Open(c, n.store)
+			err = open()
 		}
 	}
 	if err != nil {

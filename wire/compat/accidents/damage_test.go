@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -50,11 +51,9 @@ var accidents = map[string]accident{
 
 // undetectable lists the damage that a format cannot show, by a pattern for STATE/FILE/ACCIDENT.
 var undetectable = map[string]string{
-	`\.(MYD|CSV)/content$|/needles\.frm/content$`:             "MyISAM's and CSV's rows, and the text of a view, have no checksum",
-	`\.(CSV|MRG)/(emptied|truncated)$`:                        "a shorter list of rows or of tables is valid, and users edit these files",
-	`(\.TRG|/db\.opt|/event\.frm)/removed$|/db\.opt/emptied$`: "a table may lack triggers, a database a default collation, and an old directory events",
-	`^(stopped|killed)/0+2\.log/truncated$`:                   "the end of the keys' log looks like a write that a crash has torn",
-	`^killed/0+2\.log/(emptied|removed)$`:                     "the keys' newest segment is recorded up to two seconds after it was begun",
+	`\.(MYD|CSV)/content$|/needles\.frm/content$`:       "MyISAM's and CSV's rows have no checksum, and MySQL uses a view that was edited by hand",
+	`\.(CSV|MRG)/(emptied|truncated)$`:                  "a shorter list of rows or of tables is valid, and users edit these files",
+	`(/db\.opt|/event\.frm)/removed$|/db\.opt/emptied$`: "a database may lack a default collation, and an old directory events",
 }
 
 // isNew matches the accidents that leave MySQL nothing, so that it begins as on a new disk.
@@ -64,8 +63,16 @@ var isNew = regexp.MustCompile(`^(stopped|killed)/mysql/removed$`)
 var repeatedFiles = regexp.MustCompile(`/mysql/(help_|time_zone|ndb_|servers|func|slow_log|general_log|host|plugin|proxies_priv|procs_priv|columns_priv)[^/]*$|/shop/(audit|secret|audited)\.(frm|ibd)$|#P#p1`)
 
 // gateSample matches the combinations that the gate tries.
-var gateSample = regexp.MustCompile(`^stopped/mysql/(mysql/(removed|unreadable)|mysql/user.MYD/emptied|ibdata1/removed|ib_logfile0/removed)$|` +
+var gateSample = regexp.MustCompile(`^(stopped|killed)/0+2.log/truncated$|^stopped/mysql/(shop/audited.TRG/removed|mysql/(removed|unreadable)|mysql/user.MYD/emptied|ibdata1/removed|ib_logfile0/removed)$|` +
 	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/own.ibd/removed)$`)
+
+// unusedFiles are those of a cluster node's own directory, which it no longer reads.
+var unusedFiles = regexp.MustCompile(`^cluster/mysql/.`)
+
+func isTried(combination string) bool {
+	file := path.Dir(combination)
+	return !repeatedFiles.MatchString(file) && !unusedFiles.MatchString(file) && !isNew.MatchString(combination) && (testenv.Long() || gateSample.MatchString(combination))
+}
 
 // TestDamagedFiles is described in the package comment.
 func TestDamagedFiles(t *testing.T) {
@@ -75,6 +82,9 @@ func TestDamagedFiles(t *testing.T) {
 	}
 	for _, state := range states {
 		t.Run(state, func(t *testing.T) {
+			if testenv.Long() {
+				t.Parallel() // a cluster's node mostly waits
+			}
 			s := newSite(t)
 			s.prepare(state)
 			n := s.open(state, func(string) {})
@@ -87,7 +97,7 @@ func TestDamagedFiles(t *testing.T) {
 			}
 			for _, file := range listFiles(t, s.path("pristine")) {
 				for _, name := range slices.Sorted(maps.Keys(accidents)) {
-					if whole := state + "/" + file + "/" + name; !repeatedFiles.MatchString(file) && !isNew.MatchString(whole) && (testenv.Long() || gateSample.MatchString(whole)) {
+					if isTried(state + "/" + file + "/" + name) {
 						t.Run(strings.ReplaceAll(file, "/", ":")+":"+name, func(t *testing.T) {
 							trial := *s
 							trial.t = t
@@ -119,6 +129,10 @@ func (s *site) prepare(state string) {
 	source := "data"
 	switch state {
 	case "killed":
+		await(s.t, "the log's segment to be recorded", func() bool {
+			text, _ := os.ReadFile(s.path("data/KEYSPACE"))
+			return bytes.Contains(text, []byte("segment 2"))
+		})
 		n.kill()
 	case "backup":
 		s.run("backup", "backup", "--pid", fmt.Sprint(n.process.Pid))
@@ -174,8 +188,8 @@ func (s *site) try(state, file, name string, want map[string]string) {
 		if refusal == "" || strings.Contains(refusal, "goroutine ") {
 			t.Errorf("no clear refusal:\n%s", refusal)
 		}
-		after := slices.DeleteFunc(listFiles(t, s.folderOf(state)), func(added string) bool { // the keys start before MySQL refuses
-			return strings.HasPrefix(file, "mysql") && added == "0000000000000003.log"
+		after := slices.DeleteFunc(listFiles(t, s.folderOf(state)), func(added string) bool { // the keys start before MySQL or the cluster refuses
+			return (strings.HasPrefix(file, "mysql") || strings.HasPrefix(file, "cluster")) && added == "0000000000000003.log"
 		})
 		if !slices.Equal(before, after) {
 			t.Errorf("the refusal added %q and removed %q", without(after, before), without(before, after))

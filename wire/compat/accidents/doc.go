@@ -7,6 +7,8 @@
 //   - a node that starts must refuse a login without the password, and answer each probe as before or with an error;
 //   - a node that refuses must name a cause, add and remove no file, and serve everything once the file is back.
 //
+// A cluster's node may also refuse by running without MySQL, if its status says so.
+//
 // Some formats cannot show some damage. undetectable lists those by name, and docs/mysql-files.md tells the operator.
 //
 // The gate tries a fixed sample, and PANDA_TEST=long every combination.

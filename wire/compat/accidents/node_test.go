@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -25,6 +26,8 @@ const (
 	password = "pencil"
 	// waitMax bounds each wait for a condition. No result depends on it unless a node hangs.
 	waitMax = time.Minute
+	// electionMax is how long a cluster's only node gets to elect itself. A slower one passes for a refusal.
+	electionMax = 4 * time.Second
 	// nobody runs the nodes if the test is root, who can read every file.
 	nobody = 65534
 )
@@ -88,8 +91,9 @@ func (s *site) run(args ...string) {
 // A node is a running panda serve.
 type node struct {
 	*site
-	process *os.Process
-	ended   chan struct{}
+	process     *os.Process
+	ended       chan struct{}
+	unavailable bool // it runs, and reports that it cannot serve MySQL
 }
 
 // start runs a node on the folder "data". It returns nil if the node exits, and otherwise waits until MySQL answers.
@@ -105,15 +109,15 @@ func (s *site) start() *node {
 	c := s.command(args...)
 	c.Stdout, c.Stderr = log, log
 	must(s.t, c.Start())
-	n := &node{s, c.Process, make(chan struct{})}
+	n := &node{site: s, process: c.Process, ended: make(chan struct{})}
 	go func() { c.Wait(); close(n.ended) }()
 	s.t.Cleanup(n.kill)
-	for deadline := time.Now().Add(waitMax); time.Now().Before(deadline); {
-		conn, err := n.login("root", password)
-		if err == nil {
-			conn.Close()
+	for began := time.Now(); time.Since(began) < waitMax; {
+		if n.answers() {
+			return n
 		}
-		if refusal, is := errors.AsType[*client.Error](err); err == nil || is && (refusal.Code != unavailable || n.hasHalted()) {
+		if n.inCluster && (strings.Contains(s.log(), "ERROR") || time.Since(began) > electionMax) && n.reportsProblem() {
+			n.unavailable = true
 			return n
 		}
 		select {
@@ -129,7 +133,45 @@ func (s *site) start() *node {
 // unavailable is the error of a cluster's node without a usable replica.
 const unavailable = 1297
 
-func (s *site) hasHalted() bool { return strings.Contains(s.log(), "ERROR") }
+// answers reports whether MySQL accepts or refuses a login soon. A cluster's node lets it wait for a leader.
+func (n *node) answers() bool {
+	result := make(chan error, 1)
+	go func() { // ends with the node
+		conn, err := n.login("root", password)
+		if err == nil {
+			conn.Close()
+		}
+		result <- err
+	}()
+	select {
+	case err := <-result:
+		refusal, is := errors.AsType[*client.Error](err)
+		return err == nil || is && refusal.Code != unavailable
+	case <-time.After(time.Second):
+		return false
+	}
+}
+
+var mysqlProblem = regexp.MustCompile(`.*(shards without a leader|has halted|does not serve the cluster's|clients are refused|refuses MySQL's clients).*`)
+
+// reportsProblem reports whether the node tells its operator that MySQL is not served.
+func (n *node) reportsProblem() bool {
+	status, _ := n.command("status", n.admin).CombinedOutput() // it fails if there is a problem
+	problems := mysqlProblem.FindAllString(n.log()+string(status), -1)
+	if problems != nil {
+		n.t.Log("refused: ", strings.Join(problems, " "))
+	}
+	return problems != nil
+}
+
+func await(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(waitMax); !done(); <-time.After(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("timed out waiting for " + what)
+		}
+	}
+}
 
 func (s *site) log() string {
 	text, _ := os.ReadFile(s.path("log"))
@@ -146,6 +188,9 @@ func (n *node) login(user, password string) (*mysqld.Conn, error) {
 
 // ask returns the rows of some statements as one line.
 func (n *node) ask(user, password, statements string) (string, error) {
+	if n.unavailable {
+		return "", &client.Error{Code: unavailable}
+	}
 	conn, err := n.login(user, password)
 	if err != nil {
 		return "", err
