@@ -89,6 +89,9 @@ func (n *Node) listenBackups() {
 	if n.tier != nil {
 		keys.FetchTier = n.fetchTier
 	}
+	if n.keyspace != nil && n.keyspace.Logs() {
+		keys.ReadHistory = n.keyspace.ReadHistory
+	}
 	if srv := n.redis.server; srv != nil {
 		keys.Databases, keys.Functions, keys.LoadFunctions = int(n.config.Redis.Settings.Int("databases")), srv.Functions, srv.LoadFunctions
 		keys.Users = srv.UserLines
@@ -111,8 +114,8 @@ func (n *Node) listenBackups() {
 			dir = n.mysql.DataDir()
 		}
 		switch {
-		case dir == "" || isSameFile(filepath.Dir(dir), data):
-		case !parts.Keys:
+		case dir == "":
+		case !parts.Keys && !isSameFile(filepath.Dir(filepath.Clean(dir)), data):
 			data = dir
 		case n.member == nil: // a cluster replaces that directory
 			tables = dir

@@ -12,7 +12,7 @@ var errChangedMeanwhile = errors.New("a client changed a role, a user or a setti
 
 // runtimeChanges returns what an upgrade passes to the next process.
 func (n *Node) runtimeChanges() config.Carried {
-	c := config.Carried{MySQL: n.mysql.RuntimeChanges()}
+	c := config.Carried{MySQL: n.mysql.RuntimeChanges(), Memcache: n.memcache.RuntimeChanges()}
 	if n.redis.server != nil {
 		c.Redis, c.RedisUsers = n.config.Redis.Settings.RuntimeChanges(), n.redis.server.ChangedUsers()
 	}
@@ -42,4 +42,14 @@ func writeCarried(c config.Carried) (*os.File, error) {
 // describedCarried is the entry of the environment for a process that has the file as descriptor fd.
 func describedCarried(fd int) string {
 	return fmt.Sprintf("%s=%d:%d", config.CarriedVariable, fd, os.Getpid())
+}
+
+// checkCarriedFolder refuses an upgrade after which the node would not use the data folder that has its items, as after
+// CONFIG REWRITE of dir or appendonly.
+func checkCarriedFolder(c *config.Config) error {
+	old := config.CarriedChanges().DataFolder
+	if old == "" || c.Persist.On() && isSameFile(old, c.Persist.Folder) {
+		return nil
+	}
+	return fmt.Errorf("%w: they are in %s, which the configuration no longer names as the data folder; --without-items upgrades nevertheless", errItems, old)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -85,17 +86,7 @@ func TestUpgradeKeepsRuntimeChanges(t *testing.T) {
 		_, printed := runProgram(t, exec.Command(program(t, "panda"), "sql", mysql, "--format", "csv", "-e", statements))
 		return strings.Join(strings.Fields(printed), " ")
 	}
-	askRedis := func(commands string) string {
-		conn, err := net.Dial("tcp", redis)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer conn.Close()
-		conn.SetDeadline(time.Now().Add(time.Minute))
-		io.WriteString(conn, strings.ReplaceAll(commands, "; ", "\r\n")+"\r\nQUIT\r\n")
-		replies, _ := io.ReadAll(conn)
-		return strings.Join(strings.Fields(string(replies)), " ")
-	}
+	askRedis := func(commands string) string { return exchangeLines(t, redis, commands+"; QUIT") }
 	configure("timeout 100\n")
 	myCnf, initFile := filepath.Join(folder, "my.cnf"), filepath.Join(folder, "init.sql")
 	if err := errors.Join(os.WriteFile(myCnf, []byte("[mysqld]\nserver-id=2\ninit-file="+initFile), 0o600), os.WriteFile(initFile, []byte("SET GLOBAL read_only = 0;\n"), 0o600)); err != nil {
@@ -152,4 +143,84 @@ func greetUntil(done <-chan struct{}, address string) error {
 			return err
 		}
 	}
+}
+
+// Two upgrades keep MEMORY tables, in the binary log too, and what was changed through memcache.
+func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
+	needUpgrades(t)
+	folder, mysql, memcache := t.TempDir(), ports.Address(t), ports.Address(t)
+	ask := func(statements string) string {
+		_, printed := runProgram(t, exec.Command(program(t, "panda"), "sql", mysql, "--format", "csv", "-e", statements))
+		return strings.Join(strings.Fields(printed), " ")
+	}
+	myCnf, initFile := filepath.Join(folder, "my.cnf"), filepath.Join(folder, "init.sql")
+	if err := errors.Join(os.WriteFile(myCnf, []byte("[mysqld]\ninit-file="+initFile), 0o600), os.WriteFile(initFile,
+		[]byte("CREATE DATABASE IF NOT EXISTS d; CREATE TABLE IF NOT EXISTS d.seeded (n INT PRIMARY KEY) ENGINE=MEMORY; INSERT INTO d.seeded VALUES (1);\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	r, _, _ := startNodeProcess(t, "--mysql-datadir", filepath.Join(folder, "mysql"), "--mysql-listen", mysql, "--listen", memcache, "--redis-listen", "127.0.0.1:0",
+		"--memory", "64MB", "--mysql-binary-log", "--set", "mysql.config="+myCnf)
+	ask("USE d; CREATE TABLE m (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(9)) ENGINE=MEMORY; INSERT INTO m (v) VALUES ('a'), (NULL), (''), ('gone'); " +
+		"DELETE FROM m WHERE id = 4; UPDATE seeded SET n = 2")
+	exchangeLines(t, memcache, "cache_memlimit 100; lru temp_ttl 77; quit")
+	next := upgradeTo(t, upgradeTo(t, r.Process.Pid))
+	defer endProcess(t, next)
+	ask("INSERT INTO d.m (v) VALUES ('new')")
+	if got := ask("SELECT CONCAT((SELECT GROUP_CONCAT(id, '=', IFNULL(v, 'null') SEPARATOR ' ') FROM d.m), ' ', (SELECT SUM(n) FROM d.seeded)) v"); got != "v 1=a 2=null 3= 5=new 2" {
+		t.Error(got)
+	}
+	events := ask("SHOW BINLOG EVENTS IN 'mysql-bin.000003'")
+	if _, refilled, _ := strings.Cut(events[strings.LastIndex(events, "DELETE FROM"):], "(d.seeded)"); strings.Contains(events, "`d`.`m`") || !strings.Contains(refilled, "Write_rows") {
+		t.Errorf("a slave would not have the same rows after: %s", events)
+	}
+	got := exchangeLines(t, memcache, "stats settings; quit")
+	for _, want := range []string{"maxbytes 104857600", "temporary_ttl 77"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in %s", want, got)
+		}
+	}
+}
+
+// The log stays where it is, so an upgrade keeps both it and the changed parameters, or is refused.
+func TestUpgradeKeepsWhereRedisSaves(t *testing.T) {
+	needUpgrades(t)
+	first, second, port := t.TempDir(), t.TempDir(), ports.Free(t)
+	file, address := filepath.Join(first, "redis.conf"), "127.0.0.1:"+port
+	if err := os.WriteFile(file, []byte("bind 127.0.0.1\nport "+port+"\ndir "+first+"\nappendonly yes\nenable-protected-configs yes\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	server := exec.Command(program(t, "panda"), "redis-server", file)
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	go server.Wait()
+	defer server.Process.Kill()
+	for deadline := time.Now().Add(time.Minute); ; <-time.After(10 * time.Millisecond) {
+		if pids, _ := Nodes(); slices.Contains(pids, server.Process.Pid) || time.Now().After(deadline) {
+			break
+		}
+	}
+	exchangeLines(t, address, "SET key kept; CONFIG SET dir "+second+" dbfilename other.rdb appendfsync no; QUIT")
+	next := upgradeTo(t, upgradeTo(t, server.Process.Pid))
+	defer endProcess(t, next)
+	got := exchangeLines(t, address, "GET key; SAVE; CONFIG GET appendfsync; CONFIG REWRITE; QUIT")
+	if _, err := os.Stat(filepath.Join(second, "other.rdb")); err != nil || got != "$4 kept +OK *2 $11 appendfsync $2 no +OK +OK" {
+		t.Errorf("%v: %s", err, got)
+	}
+	if code, printed := askUpgrade(t, "--pid", strconv.Itoa(next)); code == 0 || !strings.Contains(printed, "no longer names as the data folder") {
+		t.Errorf("exit code %d: %s", code, printed)
+	}
+}
+
+// exchangeLines sends commands, the last of which ends the connection, and returns the words of the replies.
+func exchangeLines(t *testing.T, address, commands string) string {
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	conn.SetDeadline(time.Now().Add(time.Minute))
+	io.WriteString(conn, strings.ReplaceAll(commands, "; ", "\r\n")+"\r\n")
+	replies, _ := io.ReadAll(conn)
+	return strings.Join(strings.Fields(string(replies)), " ")
 }

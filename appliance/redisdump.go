@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/rdb"
 	"github.com/pandabeardb/panda/slab"
@@ -57,6 +58,9 @@ func (p *redisPart) newSaver() *rdb.Saver {
 
 // loadFiles loads the files chosen by findFiles, before clients are served.
 func (p *redisPart) loadFiles() (err error) {
+	if p.server != nil {
+		defer p.config.Redis.Settings.CarryFiles(config.CarriedChanges().Redis)
+	}
 	s := &p.source
 	if s.path == "" {
 		return nil

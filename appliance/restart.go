@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/persist"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
@@ -27,8 +28,8 @@ const saveProgressEvery = time.Second
 // openStore makes the store, or takes over the one that the memory file holds.
 func (n *Node) openStore(startedMS int64) error {
 	c, from := &n.config, time.Now()
-	config := slab.Config{
-		LimitBytes:    c.Memcache.Settings.MaxBytes,
+	options := slab.Config{
+		LimitBytes:    memcache.CarriedLimit(config.CarriedChanges().Memcache, c.Memcache.Settings.MaxBytes),
 		CapacityBytes: storeCapacity(),
 		Loops:         c.Loops,
 		Evict:         c.Memcache.Settings.Evictions,
@@ -43,10 +44,10 @@ func (n *Node) openStore(startedMS int64) error {
 		FileSettings: memcache.RestartSettings(c.Memcache),
 	}
 	if c.MemoryFile != "" {
-		config.File, config.Tier = c.MemoryFile, c.Flash.On()
+		options.File, options.Tier = c.MemoryFile, c.Flash.On()
 	}
 	var err error
-	if n.store, err = slab.New(config); err != nil {
+	if n.store, err = slab.New(options); err != nil {
 		if c.MemoryFile != "" {
 			err = fmt.Errorf("[restart] %w", err)
 		}
@@ -57,7 +58,7 @@ func (n *Node) openStore(startedMS int64) error {
 			n.log.Warn("warning: -k invalid, the memory of items is not locked: RLIMIT_MEMLOCK must allow the whole limit", "error", err)
 		}
 	}
-	if c.MemoryFile != "" || config.Handover != nil {
+	if c.MemoryFile != "" || options.Handover != nil {
 		n.logRestart(time.Since(from))
 	}
 	n.effects = effects.New(n.store, effects.Config{Loops: c.Loops, Memory: persist.Memory})

@@ -187,6 +187,7 @@ func startNode(c config.Config, log *slog.Logger, level *slog.LevelVar, l *launc
 		return nil, err
 	}
 	l.sockets.closeRest(log)
+	node.memcache.Carry(config.CarriedChanges().Memcache)
 	if l.parent.inUpgrade() {
 		l.parent.say(sayReady)
 		if !l.parent.await(sayGo) {

@@ -74,6 +74,8 @@ type upgradeReply struct {
 	Step  string `json:"step,omitempty"`  // what goes on
 	PID   int    `json:"pid,omitempty"`   // done: who serves now
 	Error string `json:"error,omitempty"` // not done
+	// Carried says that the old process has passed on its run-time changes. 1.0.0-rc1 and earlier do not.
+	Carried bool `json:"carried,omitempty"`
 }
 
 func (r *upgradeRequest) tell(reply upgradeReply) {
@@ -109,7 +111,7 @@ func (p *process) upgrade(r upgradeRequest) (signal os.Signal, over bool) {
 	s := &succession{process: p, request: r, lines: make(chan string, 8)}
 	signal, err := s.run()
 	if err == nil {
-		r.tell(upgradeReply{PID: s.child.process.Pid})
+		r.tell(upgradeReply{PID: s.child.process.Pid, Carried: true})
 		return nil, true
 	}
 	p.log.Error("no upgrade: this process goes on serving", "error", err)
@@ -133,10 +135,12 @@ func (s *succession) run() (os.Signal, error) {
 	s.memory = s.offerMemory()
 	defer func() { closeMemory(s.memory) }()
 	items := s.config.ItemSettings()
+	s.changes = s.node.runtimeChanges()
 	if s.request.reply == nil || s.request.WithoutItems || s.node.store == nil || s.node.store.Stats().Items == 0 { // as in checkLoss
 		items = config.AnyItems
+	} else if s.config.Persist.On() {
+		s.changes.DataFolder = s.config.Persist.Folder
 	}
-	s.changes = s.node.runtimeChanges()
 	if s.carried, err = writeCarried(s.changes); err != nil {
 		return nil, err
 	}
@@ -188,7 +192,7 @@ func (c *child) say(word string) { c.conn.WriteString(word + "\n") }
 func (s *succession) hear(line string) (served bool, err error) {
 	word, text, _ := strings.Cut(line, " ")
 	if (word == sayMemory || word == sayReady) && !s.left {
-		if s.node.freezeChanges(true); !s.node.runtimeChanges().HasSameRedis(s.changes) {
+		if s.node.freezeChanges(true); !s.node.runtimeChanges().HasSameKeyspace(s.changes) {
 			return false, s.giveUp(errChangedMeanwhile)
 		}
 	}
@@ -252,15 +256,17 @@ func (s *succession) keepListeners() error {
 // leave ends this node. What goes wrong in that is logged.
 func (s *succession) leave(complaint string) {
 	s.left = true
-	if s.node.drainMySQL(); s.node.mysql != nil { // the successor waits for the data directory
-		if err := s.node.runtimeChanges().Write(s.carried); err != nil {
-			s.log.Warn("the last changes of MySQL's variables are not passed on", "error", err)
-		}
-	}
+	s.node.drainMySQL()
+	last, memoryTables, hasMySQL := s.node.runtimeChanges(), s.node.mysql.MemoryImages(), s.node.mysql != nil
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	if err := s.node.leave(ctx); err != nil {
 		s.log.Warn(complaint, "error", err)
+	}
+	if last.MemoryTables = memoryTables(); hasMySQL { // the successor waits for the data directory
+		if err := last.Write(s.carried); err != nil {
+			s.step("WARNING: MySQL's last changes of variables and the rows of its MEMORY tables are not passed on: %v", err)
+		}
 	}
 }
 
@@ -370,7 +376,7 @@ func (p *process) awaitMemory() error {
 		return nil
 	}
 	closeLeakedConnections()
-	if err := errors.Join(p.config.Succeed(p.launch.items), checkMySQL(&p.config.MySQL)); err != nil {
+	if err := errors.Join(p.config.Succeed(p.launch.items), checkCarriedFolder(&p.config), checkMySQL(&p.config.MySQL)); err != nil {
 		return err
 	}
 	if !exclusive(&p.config) && (p.config.MySQL.DataDir == "" || p.launch.memory != nil) { // with memory, takeMemory asks

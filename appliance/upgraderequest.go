@@ -46,6 +46,9 @@ func RequestUpgrade(pid int, binary string, withoutItems bool, step func(text st
 		case r.Error != "":
 			return 0, errors.New(r.Error)
 		case r.PID != 0:
+			if !r.Carried {
+				step("WARNING: this release passes on neither what clients have changed at run time, nor the rows of MEMORY tables")
+			}
 			return r.PID, nil
 		}
 		step(r.Step)

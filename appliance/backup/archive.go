@@ -35,6 +35,9 @@ func OpenArchive(dir string) (*Archive, error) {
 	return &Archive{dir, string(text)}, nil
 }
 
+// has reports whether a part was ever archived.
+func (a *Archive) has(part string) bool { return !exists(filepath.Join(a.Dir, part, offName)) }
+
 // A Period is a span of time to which a part of an archive can be restored, including both ends.
 type Period struct {
 	Part          string
@@ -93,19 +96,27 @@ func (l *listing) periods(part string) (list []Period) {
 // find returns the series of a part for a time, or for the latest possible one if that is zero. It returns none if the
 // archive does not have the part.
 func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uint16, time.Time, error) {
-	l, err := listSeries(a.Dir, part)
-	if err != nil || exists(filepath.Join(a.Dir, part, offName)) {
+	l, err := listWhole(a.Dir, part)
+	if err != nil || !a.has(part) {
 		return nil, t, err
 	}
-	periods := l.periods(part)
-	if t.IsZero() && len(periods) > 0 {
-		if t = periods[len(periods)-1].Through; l.damage != nil {
-			err = r.inexact(fmt.Sprintf("%v, so later changes may be missing", l.damage))
+	var periods []Period
+	for _, e := range slices.Backward(l.eras()) {
+		own := e.periods(part)
+		if periods = append(periods, own...); t.IsZero() && len(own) > 0 {
+			if t = own[len(own)-1].Through; l.damage != nil {
+				err = r.inexact(fmt.Sprintf("%v, so later changes may be missing", l.damage))
+			}
+			return e.choose(part, t), t, err
+		}
+		if chosen := e.choose(part, t); chosen != nil {
+			if l.occursTwice(t) {
+				err = r.inexact(fmt.Sprintf("the clock was set back, so %s has occurred twice; of those times, the last one that the archive has is meant", formatTime(t)))
+			}
+			return chosen, t, err
 		}
 	}
-	if chosen := l.choose(part, t); chosen != nil || err != nil {
-		return chosen, t, err
-	}
+	slices.SortFunc(periods, func(a, b Period) int { return a.From.Compare(b.From) })
 	if len(periods) == 0 {
 		return nil, t, errors.Join(fmt.Errorf("the archive has no complete copy of the %s", part), l.damage)
 	}
@@ -152,12 +163,27 @@ func (a *Archive) Restore(ctx context.Context, to Destination, p *Progress) (_ R
 		if err != nil {
 			return err
 		}
-		if to.TablesOnTop {
-			return durable.WriteFile(filepath.Join(r.staging, tablesDir, OwnerFile), []byte(a.text), fileMode)
-		}
-		return durable.WriteFile(filepath.Join(r.staging, OwnerFile), []byte(a.text), fileMode)
+		return r.writeOwnerFile(a)
 	})
 	return r.Restored, err
+}
+
+// writeOwnerFile lets the restored data continue the archive, except for a part that was left out. That would be
+// archived as empty, and in time replace the real one.
+func (r *restorer) writeOwnerFile(a *Archive) error {
+	if r.Tables {
+		if err := durable.WriteFile(filepath.Join(r.staging, tablesDir, OwnerFile), []byte(a.text), fileMode); err != nil || r.to.TablesOnTop {
+			return err
+		}
+	}
+	text := a.text
+	for part, wanted := range map[string]bool{keysPart: r.to.Parts.Keys, tablesPart: r.to.Parts.Tables} {
+		if !wanted && a.has(part) {
+			text += lackingPrefix + part + "\n"
+			r.warn(fmt.Sprintf("the %s were left out, so a node on this folder does not add its own to %s; its status says how to go on", part, a.Dir))
+		}
+	}
+	return durable.WriteFile(filepath.Join(r.staging, OwnerFile), []byte(text), fileMode)
 }
 
 // RestoreLive is Backup.RestoreLive with the keys of a time, or with the latest ones if that is zero. It needs temporary
@@ -180,8 +206,11 @@ func (a *Archive) RestoreLive(ctx context.Context, t time.Time, dial Dialer, ove
 // Verify checks all files of an archive, and returns the periods to which it can be restored.
 func (a *Archive) Verify(ctx context.Context, p *Progress) (periods []Period, err error) {
 	for _, part := range []string{keysPart, tablesPart} {
-		l, failed := listSeries(a.Dir, part)
-		periods, err = append(periods, l.periods(part)...), errors.Join(err, failed, l.damage)
+		l, failed := listWhole(a.Dir, part)
+		err = errors.Join(err, failed, l.damage)
+		for _, e := range l.eras() {
+			periods = append(periods, e.periods(part)...)
+		}
 		for _, s := range l.all {
 			failed := s.verifyAll(ctx, part, p)
 			if _, removed := os.Stat(filepath.Join(s.dir, journalName)); removed == nil { // otherwise it has just expired

@@ -132,7 +132,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 func TestArchiveKnowsItsSeparateTables(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
-	args := []string{"--data", root + "/keys", "--mysql-datadir", root + "/mysql", "--archive", root + "/archive"}
+	args := []string{"--data", root + "/keys", "--mysql-datadir", root + "/mysql/", "--archive", root + "/archive"}
 	n := startNode(t, args...)
 	n.awaitArchived(time.Now())
 	n.stop()
@@ -158,5 +158,73 @@ func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {
 	n.stop()
 	if out := panda(t, 0, "backup", "--verify", archive); strings.Count(out, "  keys ") != 1 {
 		t.Errorf("the scheduled copies leave gaps:\n%s", out)
+	}
+}
+
+func TestArchiveHasTheKeysOfADowntime(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	n := startNode(t, "--data", root+"/data", "--fsync", "always", "--archive", root+"/archive")
+	n.awaitArchived(time.Now())
+	n.dialRedis().Pipeline([]string{"RPUSH", "list", "1"}, []string{"SET", "gone", "1"})
+	panda(t, 0, "snapshot", n.admin)
+	n.dialRedis().Pipeline([]string{"RPUSH", "list", "2"}, []string{"DEL", "gone"})
+	n.kill()
+	down := time.Now().Truncate(time.Second).Add(time.Second)
+	await(t, "the next second", func() bool { return time.Now().After(down) })
+	n.start()
+	n.dialRedis().Call("RPUSH", "list", "3")
+	n.awaitArchived(time.Now())
+	n.stop()
+	for until, want := range map[string]string{down.Format(time.DateTime): "[1 2] [0]", "end": "[1 2 3] [0]"} {
+		dir := filepath.Join(root, until)
+		panda(t, 0, "restore", root+"/archive", "--data", dir, "--until", until)
+		r := startNode(t, "--data", dir).dialRedis()
+		if got := fmt.Sprint(numbers(r.Call("LRANGE", "list", "0", "-1")), numbers(r.Call("EXISTS", "gone"))); got != want {
+			t.Errorf("%s: got %s, want %s", until, got, want)
+		}
+	}
+
+	journals, _ := filepath.Glob(root + "/archive/keys/*/JOURNAL")
+	text, err := os.ReadFile(journals[len(journals)-1])
+	must(t, err, os.WriteFile(journals[len(journals)-1], text[:strings.LastIndex(string(text[:len(text)-1]), "\n")+1], 0o600))
+	for range 2 {
+		wantRefusal(t, "was cut short", "restore", root+"/archive", "--data", root+"/refused", "--until", "end")
+		wantRefusal(t, "was cut short", "backup", "--verify", root+"/archive")
+		must(t, os.RemoveAll(filepath.Dir(journals[len(journals)-1])))
+	}
+}
+
+func TestArchiveRecoversFromUnloggedChanges(t *testing.T) {
+	testenv.LongOnly(t)
+	root := t.TempDir()
+	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
+	n.awaitArchived(time.Now())
+	must(t, n.dialSQL().Each("CREATE DATABASE d; CREATE TABLE d.t (n INT); SET sql_log_bin = 0; INSERT INTO d.t VALUES (1)", nil))
+	await(t, "a new copy", func() bool {
+		copies, _ := filepath.Glob(root + "/archive/tables/*/binlog")
+		return len(copies) == 2
+	})
+	panda(t, 0, "restore", root+"/archive", "--data", root+"/restored", "--until", n.nextSecond())
+	if got := query(t, startNode(t, "--data", root+"/restored", "--mysql").dialSQL(), "SELECT n FROM d.t"); got != "1" {
+		t.Errorf("got the rows %s", got)
+	}
+}
+
+func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
+	n.awaitArchived(time.Now())
+	n.stop()
+	for only, want := range map[string]string{"tables": "restored without its keys", "keys": "is the archive of other data"} {
+		dir := filepath.Join(root, only)
+		panda(t, 0, "restore", root+"/archive", "--data", dir, "--until", "end", "--only", only)
+		n = startNode(t, "--data", dir, "--mysql", "--archive", root+"/archive")
+		await(t, want, func() bool { return strings.Contains(n.get("/status"), want) })
+		id, err := os.ReadFile(root + "/archive/ARCHIVE")
+		must(t, err, os.WriteFile(dir+"/archive-id", id, 0o600), os.WriteFile(dir+"/mysql/archive-id", id, 0o600))
+		n.awaitArchived(time.Now())
+		n.stop()
 	}
 }

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,7 +16,7 @@ import (
 
 // archiveKeys writes a series of keys: the frames that their node sends, as they come.
 func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
-	c, err := a.dial.call(ctx, request{Op: opKeyLog, Node: j.node, Slots: j.slots})
+	c, err := a.dial.call(ctx, request{Op: opKeyLog, Node: j.node, Slots: j.slots, Since: a.endOfEarlierKeys(j)})
 	if err != nil {
 		return err
 	}
@@ -54,12 +55,26 @@ func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
 	}
 }
 
+// endOfEarlierKeys returns where the previous process has left off, to the first job only: if the data folder cannot be
+// read, the next one scans.
+func (a *Archiver) endOfEarlierKeys(j *job) time.Time {
+	if a.triedHistory.Swap(true) || a.service.table() != nil {
+		return time.Time{}
+	}
+	l, _ := listSeries(a.Dir, keysPart) // prune reports an error
+	if periods := l.ofEra(j.era.Number).periods(keysPart); len(periods) > 0 {
+		return periods[len(periods)-1].Through
+	}
+	return time.Time{}
+}
+
 // A changesWriter writes the files of a series of keys.
 type changesWriter struct {
 	dir       string
 	job       *job
 	from      time.Time
-	file      *os.File // nil until the first frame
+	through   time.Time // of the last entry
+	file      *os.File  // nil until the first frame
 	out       *bufio.Writer
 	extent    extent
 	committed int64
@@ -86,13 +101,17 @@ func (w *changesWriter) commit(through time.Time) error {
 	if w.from.IsZero() {
 		return errProtocol
 	}
-	err := w.out.Flush()
+	if through.Before(w.through.Add(-clockStepMin)) { // by the clock of the keys' node
+		w.job.archiver.clock.endEra(w.job.era)
+	}
+	w.through = through
+	err := cmp.Or(w.job.checkClock(), w.out.Flush())
 	e := &entry{At: time.Now(), Through: through}
 	if err == nil && w.extent.Size > w.committed {
 		e.Files, err = []extent{w.extent}, w.file.Sync()
 	}
 	if err == nil && w.journal == nil {
-		w.journal, err = createJournal(w.dir, seriesHead{From: w.from, Slots: bitsOf(w.job.slots)})
+		w.journal, err = createJournal(w.dir, seriesHead{From: w.from, Slots: bitsOf(w.job.slots), Era: w.job.era})
 	}
 	if err == nil {
 		err = w.journal.add(e)

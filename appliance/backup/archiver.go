@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -34,13 +34,15 @@ const (
 	// scheduledPauseMax bounds the growing pause between attempts at a scheduled copy, each of which may fill the disk.
 	scheduledPauseMax = 30 * time.Minute
 	remindsEvery      = 10 * time.Minute
+	// hurriedCopiesMax bounds the additional copies within the interval of two scheduled ones.
+	hurriedCopiesMax = 4
 )
 
 // ArchiveOptions configure an Archiver.
 type ArchiveOptions struct {
 	Dir         string
 	DataDir     string // holds OwnerFile
-	TablesDir   string // holds it too, if the tables may be on another disk; "": they are not
+	TablesDir   string // holds it too, since the tables may be on another disk; "": a cluster may replace that directory
 	Parts       Parts
 	BackupEvery time.Duration
 	Keep        time.Duration
@@ -58,12 +60,14 @@ type ArchiveStatus struct {
 // An Archiver keeps an archive of a node or of its whole cluster. It is a client of the node's Service.
 type Archiver struct {
 	ArchiveOptions
-	service *Service
-	dial    Dialer
-	lock    *os.File  // of the directory; nil until it is prepared
-	held    time.Time // since when another process has had the lock
-	stop    chan struct{}
-	running sync.WaitGroup
+	service      *Service
+	dial         Dialer
+	lock         *os.File  // of the directory; nil until it is prepared
+	held         time.Time // since when another process has had the lock
+	stop         chan struct{}
+	running      sync.WaitGroup
+	clock        eraClock
+	triedHistory atomic.Bool // a job has asked for the keys' history
 
 	mu    sync.Mutex // guards the parts and their jobs
 	parts []*part
@@ -72,30 +76,39 @@ type Archiver struct {
 // A part is the keys or the tables of an archive.
 type part struct {
 	ArchiveStatus
-	run     func(context.Context, *job) error
-	jobs    []*job                     // oldest first
-	pauses  map[route.NodeID]time.Time // until when a node gets no new job
-	failure error                      // of the last job that ended, until it is replaced
-	failed  time.Time                  // when that job ended
-	logged  time.Time                  // when Failure was
-	pruned  time.Time
-	whole   bool          // all slots are being archived
-	backoff time.Duration // after the last failure of a scheduled copy
+	run      func(context.Context, *job) error
+	jobs     []*job                     // oldest first
+	pauses   map[route.NodeID]time.Time // until when a node gets no new job
+	failure  error                      // of the last job that ended, until it is replaced
+	failed   time.Time                  // when that job ended
+	logged   time.Time                  // when Failure was
+	pruned   time.Time
+	whole    bool          // all slots are being archived
+	backoff  time.Duration // after the last failure of a scheduled copy
+	covering []*job        // those that last had all slots
+	hurried  time.Time     // when a copy was last taken ahead of the schedule
+
+	// The supervisor's.
+	noted reach
+	owned bool // the data is known to be this part's
 }
 
 // A job writes one series.
 type job struct {
 	archiver *Archiver
+	part     *part
 	node     route.NodeID
 	slots    []uint16
 	finish   chan struct{} // closed when the job is to write its last entry
 	cancel   context.CancelFunc
 	started  time.Time
+	era      era
 
 	// Guarded by the Archiver's mutex.
 	from, through time.Time // of its series; zero until they are known
 	failure       error     // that it is trying to get past
 	finishing     bool
+	outdated      bool // its log lacks changes, so a new copy is due
 }
 
 // progress is called by a job after each attempt to extend its series.
@@ -103,6 +116,18 @@ func (j *job) progress(from, through time.Time, failure error) {
 	j.archiver.mu.Lock()
 	defer j.archiver.mu.Unlock()
 	j.from, j.through, j.failure = from, through, failure
+}
+
+// hurry asks for a new copy ahead of the schedule. It reports whether that is granted now.
+func (j *job) hurry() bool {
+	a, p := j.archiver, j.part
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if j.outdated || !p.hurried.IsZero() && time.Since(p.hurried) < a.BackupEvery/hurriedCopiesMax {
+		return false
+	}
+	j.outdated, p.hurried = true, time.Now()
+	return true
 }
 
 // isLive reports whether the job has continued its series.
@@ -156,6 +181,11 @@ func (a *Archiver) Close() {
 	ended := make(chan struct{})
 	go func() {
 		a.running.Wait()
+		for _, p := range a.parts {
+			if a.lock != nil {
+				a.noteReach(p)
+			}
+		}
 		a.lock.Close()
 		close(ended)
 	}()
@@ -186,9 +216,17 @@ func (a *Archiver) supervise() {
 	ticks := time.NewTicker(superviseEvery)
 	defer ticks.Stop()
 	for {
-		err := a.prepare()
+		unprepared := a.prepare()
 		for _, p := range a.parts {
-			if a.schedule(p, err); err == nil && time.Since(p.pruned) > min(pruneEvery, a.Keep) {
+			err := unprepared
+			if err == nil && !p.owned {
+				err = a.claimPart(p.Part)
+				p.owned = err == nil
+			}
+			if a.schedule(p, err); err != nil {
+				continue
+			}
+			if a.noteReach(p); time.Since(p.pruned) > min(pruneEvery, a.Keep) {
 				p.pruned = time.Now()
 				a.running.Go(func() { a.prune(p.Part) })
 			}
@@ -228,56 +266,19 @@ func (a *Archiver) prepare() error {
 		return errors.Join(locked, lock.Close())
 	}
 	a.lock, a.held = lock, time.Time{}
+	var all []*series
 	for _, p := range a.parts { // the jobs report a failure
 		os.Mkdir(filepath.Join(a.Dir, p.Part), dirMode)
-		os.Remove(filepath.Join(a.Dir, p.Part, offName))
+		p.owned = false
+		createReach(a.Dir, p.Part)
 		l, _ := listSeries(a.Dir, p.Part)
 		for _, dir := range l.unfinished {
 			removeUnfinished(dir) // it only takes space
 		}
+		all = append(all, l.all...)
 	}
+	a.clock.resume(all)
 	return nil
-}
-
-// claim checks that the archive belongs to the node's data, and creates it if neither knows of one.
-func (a *Archiver) claim() error {
-	if a.TablesDir == "" {
-		return a.claimFor(a.DataDir)
-	}
-	if _, err := OpenArchive(a.Dir); errors.Is(err, fs.ErrNotExist) {
-		if err := a.claimFor(a.DataDir); err != nil {
-			return err
-		}
-		text, err := os.ReadFile(filepath.Join(a.DataDir, OwnerFile))
-		if err != nil {
-			return err
-		}
-		return durable.WriteFile(filepath.Join(a.TablesDir, OwnerFile), text, fileMode)
-	}
-	return cmp.Or(a.claimFor(a.DataDir), a.claimFor(a.TablesDir))
-}
-
-func (a *Archiver) claimFor(dir string) error {
-	ownFile := filepath.Join(dir, OwnerFile)
-	own, err := os.ReadFile(ownFile)
-	known := err == nil
-	if !known && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	archive, err := OpenArchive(a.Dir)
-	switch {
-	case err == nil && string(own) != archive.text:
-		return fmt.Errorf("%s is the archive of other data; name a new folder, or to continue it with this data, copy its file %s to %s", a.Dir, archiveName, ownFile)
-	case !errors.Is(err, fs.ErrNotExist):
-		return err
-	case known:
-		return fmt.Errorf("the archive of this data is not in %s; mount its disk, or to begin a new one, remove %s", a.Dir, ownFile)
-	}
-	text := fmt.Appendf(nil, archiveText, rand.Text())
-	if err := createArchive(a.Dir, text); err != nil {
-		return err
-	}
-	return durable.WriteFile(ownFile, text, fileMode)
 }
 
 // createArchive makes a new or empty directory an archive.
@@ -322,6 +323,7 @@ type coverage struct {
 	through, backup time.Time             // the earliest of the live jobs
 	newest, latest  time.Time             // the latest start of a live job, and of the series of one
 	failure         error
+	jobs            []*job // the live ones
 }
 
 // survey ends the jobs that are no longer needed, and describes the others. The mutex is held.
@@ -329,7 +331,7 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 	c := &coverage{live: make([]bool, len(owners)), planned: make([]bool, len(owners)), copying: map[route.NodeID]bool{}, through: now, backup: now}
 	for _, j := range slices.Backward(p.jobs) {
 		needed, replaced, isLive := false, true, j.isLive()
-		young := j.from.IsZero() || now.Sub(j.from) < a.BackupEvery
+		young := j.from.IsZero() || now.Sub(j.from) < a.BackupEvery && !j.outdated
 		for _, slot := range j.slots {
 			replaced = replaced && c.live[slot]
 			if owners[slot] == j.node && !c.live[slot] && !j.finishing {
@@ -346,6 +348,7 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 			j.end()
 			continue
 		case isLive:
+			c.jobs = append(c.jobs, j)
 			if c.through, c.backup = earlier(c.through, j.through), earlier(c.backup, j.from); c.newest.IsZero() {
 				c.newest = j.started
 			}
@@ -384,7 +387,7 @@ func (a *Archiver) schedule(p *part, unprepared error) {
 	whole := !slices.Contains(c.live, false)
 	p.whole = whole
 	if whole {
-		p.Through, p.Backup = c.through, c.backup
+		p.Through, p.Backup, p.covering = c.through, c.backup, c.jobs
 	}
 	if whole && (c.newest.After(p.failed) || now.Sub(c.backup) < a.BackupEvery) {
 		p.failure, p.backoff = nil, 0
@@ -394,6 +397,13 @@ func (a *Archiver) schedule(p *part, unprepared error) {
 
 func earlier(a, b time.Time) time.Time {
 	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
 		return b
 	}
 	return a
@@ -426,7 +436,7 @@ func (a *Archiver) report(p *part, failure error) {
 
 func (a *Archiver) start(p *part, node route.NodeID, slots []uint16) {
 	ctx, cancel := context.WithCancel(context.Background())
-	j := &job{archiver: a, node: node, slots: slots, finish: make(chan struct{}), cancel: cancel, started: time.Now()}
+	j := &job{archiver: a, part: p, era: a.clock.now(), node: node, slots: slots, finish: make(chan struct{}), cancel: cancel, started: time.Now()}
 	p.jobs = append(p.jobs, j)
 	a.running.Go(func() {
 		defer cancel()

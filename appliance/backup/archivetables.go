@@ -37,6 +37,7 @@ type tableArchiver struct {
 type tableSeries struct {
 	*series
 	archiver *Archiver
+	job      *job
 	backup   *Backup
 	journal  *journal
 	shards   map[int]*shardCopy
@@ -44,32 +45,37 @@ type tableSeries struct {
 
 // A shardCopy is the copy of one shard's binary log.
 type shardCopy struct {
-	shard    int
-	settings string
-	cursor   mysqld.LogCursor
-	last     extent // of the file that the cursor is in
-	call     *call  // nil: not connected
+	shard     int
+	settings  string
+	cursor    mysqld.LogCursor
+	last      extent // of the file that the cursor is in
+	unlogging bool   // sessions are changing tables without the log
+	call      *call  // nil: not connected
 }
 
 func (a *tableArchiver) run(ctx context.Context, j *job) error {
 	var s *tableSeries
 	var err error
 	if !a.resumed.Swap(true) {
-		if s, err = a.resume(); err != nil {
+		if s, err = a.resume(j.era); err != nil {
 			a.service.Log.Warn("[archive] the newest backup of the tables cannot be continued", "error", err)
 		}
 	}
 	if s == nil {
-		if s, err = a.begin(ctx); err != nil {
+		if s, err = a.begin(ctx, j.era); err != nil {
 			return err
 		}
 	}
+	s.job = j
 	defer s.disconnect()
 	j.progress(s.From, s.through, nil)
 	for last := false; ; {
 		more, err := s.round(ctx)
 		if _, gap := errors.AsType[gapError](err); gap || ctx.Err() != nil || last && (!more || err != nil) {
 			return err
+		}
+		if home := s.shard(topology.HomeShard); home.cursor.Inexact && !home.unlogging && j.hurry() {
+			a.service.Log.Warn("[archive] the binary log lacks changes, as after sql_log_bin = 0, and a new full copy is taken; a restore to the time between them needs --allow-inexact")
 		}
 		if j.progress(s.From, s.through, err); more && err == nil {
 			continue
@@ -83,26 +89,26 @@ func (a *tableArchiver) run(ctx context.Context, j *job) error {
 }
 
 // resume returns the newest series, or nil.
-func (a *tableArchiver) resume() (*tableSeries, error) {
+func (a *tableArchiver) resume(current era) (*tableSeries, error) {
 	l, err := listSeries(a.Dir, tablesPart)
 	if err != nil || len(l.all) == 0 {
 		return nil, err
 	}
 	newest := l.all[len(l.all)-1]
-	if now := time.Now(); newest.From.After(now) || newest.through.After(now) {
-		return nil, errors.New("its times lie in the future")
+	if now := time.Now(); newest.Era.Number != current.Number || later(newest.From, newest.through).After(now) {
+		return nil, errClockSetBack
 	}
 	return a.open(newest)
 }
 
 // begin takes a backup, and makes it a series.
-func (a *tableArchiver) begin(ctx context.Context) (*tableSeries, error) {
+func (a *tableArchiver) begin(ctx context.Context, current era) (*tableSeries, error) {
 	if layout, _, err := a.locate(ctx); err != nil {
 		return nil, err
 	} else if name := waitingDatabase(layout); name != "" {
 		return nil, fmt.Errorf("the database %s has yet to move to its shard; if panda cluster spread has failed, repeat it", name)
 	}
-	s := &series{dir: a.newSeriesDir(tablesPart, 0), seriesHead: seriesHead{Slots: bitsOf([]uint16{0})}}
+	s := &series{dir: a.newSeriesDir(tablesPart, 0), seriesHead: seriesHead{Slots: bitsOf([]uint16{0}), Era: current}}
 	if err := markUnfinished(s.dir); err != nil {
 		return nil, err
 	}
@@ -242,6 +248,9 @@ func (s *tableSeries) round(ctx context.Context) (more bool, err error) {
 	} else if len(e.Files) == 0 {
 		return more, err
 	}
+	if failed := s.job.checkClock(); failed != nil {
+		return false, failed
+	}
 	if failed := s.journal.add(e); errors.Is(failed, fs.ErrNotExist) {
 		return false, gapError{failed}
 	} else if failed != nil {
@@ -286,6 +295,7 @@ func (c *shardCopy) pull(ctx context.Context, s *tableSeries, q request) (grown 
 			if w.closeFile(); len(w.grown) > 0 {
 				w.grown[len(w.grown)-1].Cursor = r.Log
 			}
+			c.unlogging = r.Unlogging
 			return w.grown, r.Complete, w.failure
 		}
 	}

@@ -31,12 +31,15 @@
 // the log that continues it. A series needs no other, so retention deletes whole directories.
 //
 //	ARCHIVE                         the version, and an id that the data has too; the writing node locks it
+//	keys/REACH, tables/REACH        the latest time that the part has had, by which the loss of its end is noticed
 //	tables/TIME/                    a backup of the tables, with JOURNAL and binlog/shard-NUMBER/
 //	keys/TIME-nodeNUMBER/changes    of some slots: frames 'S', 'T' a group with its time, and 'J' a keyState
 //	keys/TIME-nodeNUMBER/JOURNAL    a line each second: the time up to which all is there, and the files' sizes and sums
 //
 // The journal bounds a replay of tables by commit times, and the events' own times decide only between
 // two entries. For keys, a restore picks a series for each slot, and turns those into a temporary backup.
+// The first series of keys after a restart copies the data folder's snapshot and log, and so begins where the
+// previous one ends (sendhistory.go). A clock that is set back begins a new era of series (clock.go).
 //
 // # Invariants
 //

@@ -2,6 +2,7 @@ package backup_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -300,4 +301,63 @@ func TestServiceFindsOrRefusesARestoredFolder(t *testing.T) {
 	if got := numbers(startNode(t, "--persist", "log").dialRedis().Call("GET", "key")); len(got) != 1 || got[0] != 7 {
 		t.Errorf("the service has %v", got)
 	}
+}
+
+func TestUntilRefusesUnloggedChanges(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT); CREATE TABLE m (n INT) ENGINE=MyISAM")
+	before := query(t, s.Conn, "SHOW MASTER STATUS")
+	s.Must("SET sql_log_bin = 0; INSERT INTO t VALUES (1)")
+	if after := query(t, s.Conn, "SHOW MASTER STATUS"); after != before {
+		t.Errorf("without a backup, the log has grown from %s to %s", before, after)
+	}
+	for _, c := range [][3]string{
+		{"", "CREATE TEMPORARY TABLE x SELECT 1; DROP TABLE x; BEGIN; DELETE FROM t; ROLLBACK; ANALYZE TABLE t", ""},
+		{"BEGIN; INSERT INTO t VALUES (2)", "COMMIT", "the table d.t"},
+		{"", "INSERT INTO m VALUES (1)", "the table d.m"},
+		{"", "DROP TABLE m", "a definition"},
+		{"", "CREATE USER u", "an account"},
+	} {
+		s.Must("%s", cmp.Or(c[0], "DO 0"))
+		must(t, os.RemoveAll(s.at("backup")))
+		s.backUp()
+		if c[2] == "an account" {
+			s.Stop()
+			s.start()
+			s.Must("SET sql_log_bin = 0")
+		}
+		if s.Must("%s", c[1]); c[2] == "" {
+			panda(t, 0, s.restoring("--until", "end")...)
+		} else {
+			wantRefusal(t, c[2], s.restoring("--until", "end")...)
+		}
+	}
+}
+
+func TestUntilRefusesDefinitionsThatUseOldTemporaryTables(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t)
+	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT); CREATE TEMPORARY TABLE t (v TEXT); CREATE TEMPORARY TABLE unused (n INT)")
+	s.backUp()
+	s.Must("CREATE TABLE other (n INT); DROP TABLE unused")
+	panda(t, 0, s.restoring("--until", "end")...)
+	statements := []string{"CREATE TABLE copy LIKE t", "CREATE TEMPORARY TABLE scratch SELECT * FROM t", "TRUNCATE t", "ALTER TABLE t ADD w INT"}
+	s.Must("%s", strings.Join(statements, ";"))
+	wantRefusal(t, "uses a temporary table", s.restoring("--until", "end")...)
+	out := panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
+	for _, statement := range statements {
+		if !strings.Contains(out, statement) {
+			t.Errorf("no warning names %s:\n%s", statement, out)
+		}
+	}
+}
+
+func TestUntilRefusesTimesThatGoBack(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.backUp()
+	ahead := time.Now().Add(time.Hour)
+	s.Must("SET timestamp = %d; CREATE DATABASE early; SET timestamp = DEFAULT; FLUSH LOGS; CREATE DATABASE late", ahead.Unix())
+	wantRefusal(t, "as when the clock is set back", s.restoring("--until", ahead.Add(-time.Minute).Format(time.DateTime))...)
 }

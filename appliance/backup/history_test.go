@@ -319,6 +319,9 @@ func (h *history) run(faults, count int, between func(fault int)) {
 		if victim != h.nodes[0] && fault%2 == 1 {
 			h.awaitProgress(1) // the others take over
 		}
+		if len(h.nodes) == 1 && fault%2 == 1 {
+			<-time.After(2 * time.Second) // whole seconds of downtime
+		}
 		victim.start()
 	}
 	h.awaitProgress(1)
@@ -333,8 +336,8 @@ func (h *history) run(faults, count int, between func(fault int)) {
 	for _, second := range h.random.Perm(int(last.Sub(first)/time.Second) + 1) {
 		if h.checkAt(first.Add(time.Duration(second) * time.Second)) {
 			whole++
-		} else {
-			withoutKeys++
+		} else if withoutKeys++; len(h.nodes) == 1 {
+			h.t.Error("a single node's archive lacks the keys of a second")
 		}
 		if whole == count {
 			h.t.Logf("%d restores were exact, and %d more without keys, within %s", whole, withoutKeys, last.Sub(first))

@@ -42,6 +42,9 @@ type request struct {
 	Shard     int          `json:"shard,omitempty"`     // whose tables
 	Functions [][]byte     `json:"functions,omitempty"` // Redis's libraries, to restore
 
+	// Since is where the archive of the keys ends. The node then sends its snapshot and log instead of a scan.
+	Since time.Time `json:"since,omitzero"`
+
 	Cursor   mysqld.LogCursor `json:"cursor,omitzero"`    // from where the binary log is wanted
 	Settings string           `json:"settings,omitempty"` // sql.ReplaySettings.Digest of the backup that it continues
 }
@@ -94,10 +97,11 @@ type report struct {
 	Keys    *keyState `json:"keys,omitempty"`
 	Through time.Time `json:"through,omitzero"` // all groups of changes up to this time have been sent
 
-	File     string            `json:"file,omitempty"` // of the binary log; the following data continues it
-	Log      *mysqld.LogCursor `json:"log,omitempty"`  // after that data
-	Complete bool              `json:"complete,omitempty"`
-	Gap      string            `json:"gap,omitempty"` // why the log does not continue at the cursor
+	File      string            `json:"file,omitempty"` // of the binary log; the following data continues it
+	Log       *mysqld.LogCursor `json:"log,omitempty"`  // after that data
+	Complete  bool              `json:"complete,omitempty"`
+	Unlogging bool              `json:"unlogging,omitempty"` // as mysqld.LogTail.IsUnlogging
+	Gap       string            `json:"gap,omitempty"`       // why the log does not continue at the cursor
 }
 
 // A keyState is what a restore needs of a keyspace beside its records, from a time on.

@@ -17,8 +17,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// rotationSecondsMax is how long a server may take from a rotate event to the next file. A file that was begun at
-// another time belongs to another history.
+// rotationSecondsMax is how long a server may take from a rotate event to the next file, unless it crashed. A file that
+// was begun at another time belongs to another history.
 const rotationSecondsMax = 600
 
 // Replayed is what a restore has applied of the binary logs.
@@ -73,6 +73,7 @@ type logPlayer struct {
 	passed  bool
 	origin  binlog.Origin // of the first file
 	changed bool          // the current file was written under other options, and that is not reported yet
+	unsure  bool          // nothing but their own times says that the last events were committed before the time to stop at
 }
 
 func (r *restorer) replay(s *ShardTables, log *shardLog) error {
@@ -85,7 +86,7 @@ func (r *restorer) replay(s *ShardTables, log *shardLog) error {
 	r.progress.begin("replaying the binary log", total)
 	l := &logPlayer{restorer: r, log: log, sealed: s.Settings.Complete, digest: s.Settings.Digest(), applied: log.from}
 	ordered := false
-	options := sql.ReplayOptions{Settings: s.Settings, HadRows: s.HadRows, Inexact: r.inexact, OrderDependent: func(text []byte) {
+	options := sql.ReplayOptions{Settings: s.Settings, HadRows: s.HadRows, Temporary: s.TemporaryTables, Inexact: r.inexact, OrderDependent: func(text []byte) {
 		if !ordered {
 			r.warn(fmt.Sprintf("statements such as %.200q depend on the order in which rows are read; binlog_format=ROW rules out any difference", text))
 		}
@@ -94,6 +95,9 @@ func (r *restorer) replay(s *ShardTables, log *shardLog) error {
 	err := mysqld.Replay(filepath.Join(r.staging, folderOfShard(s.Shard)), options, func(replayer *sql.Replayer) error {
 		l.replayer = replayer
 		err := l.playFiles()
+		if err == nil && l.unsure && log.unsampled != "" {
+			err = r.inexact(log.unsampled)
+		}
 		if replayer.Statements() > 0 && !s.Settings.Complete {
 			r.warn("the release that wrote this backup did not record its options, so logged statements ran with the default ones and this host's time zone")
 		}
@@ -162,7 +166,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	case err != nil || l.reached.File == "":
 		l.origin = format.Origin
 		return err
-	case l.last.Type == binlog.RotateEvent && max(waited, -waited) > rotationSecondsMax, l.last.Type == binlog.StopEvent && format.Created == 0:
+	case l.last.Type == binlog.RotateEvent && format.Created == 0 && max(waited, -waited) > rotationSecondsMax, l.last.Type == binlog.StopEvent && format.Created == 0:
 		return fmt.Errorf("the file does not continue %s: it is another server's, or was written after RESET MASTER", l.reached.File)
 	case l.last.Type == binlog.RotateEvent || l.last.Type == binlog.StopEvent:
 	case format.Created == 0:
@@ -177,6 +181,33 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 		return l.inexact("the server has run without its binary log before it began this file")
 	}
 	return nil
+}
+
+// checkLaterFiles refuses to stop at an event if a file after it was begun at an earlier time. A server begins one when its
+// clock is set back. An archive has its own times.
+func (l *logPlayer) checkLaterFiles(stop *binlog.Header, name string) error {
+	if !l.log.seen.IsZero() {
+		return nil
+	}
+	for _, next := range l.log.files[slices.Index(l.log.files, name)+1:] {
+		if h, err := readFirstHeader(filepath.Join(l.log.dir, next)); err == nil && int64(h.Timestamp)+1 < int64(stop.Timestamp) {
+			return l.inexact(fmt.Sprintf("the time to stop at is reached at %s, but the log goes on with earlier times in %s, as when the clock is set back; --until also takes a position", l.applied, next))
+		}
+	}
+	return nil
+}
+
+func readFirstHeader(path string) (h binlog.Header, err error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return h, err
+	}
+	defer file.Close()
+	header := make([]byte, binlog.HeaderSize)
+	if _, err := file.ReadAt(header, int64(len(binlog.Magic))); err != nil {
+		return h, err
+	}
+	return binlog.ParseHeader(header)
 }
 
 // isIndexed reports whether the log's index, if it lies beside the files, lists a file.
@@ -272,7 +303,10 @@ func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	l.progress.Done.Add(int64(h.Size))
 	changes := !slices.Contains([]binlog.EventType{binlog.FormatEvent, binlog.RotateEvent, binlog.StopEvent, binlog.IncidentEvent}, h.Type)
 	late := l.log.isLate(h, end)
-	if l.stopped = late && changes || l.log.stop.File != "" && isAfter(end, l.log.stop); l.stopped {
+	if l.stopped = late && changes; l.stopped {
+		return l.checkLaterFiles(h, end.File)
+	}
+	if l.stopped = l.log.stop.File != "" && isAfter(end, l.log.stop); l.stopped {
 		return nil
 	}
 	if l.passed = l.passed || late; changes && l.changed {
@@ -281,11 +315,10 @@ func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 			return err
 		}
 	}
-	if reason := l.log.unsampled; reason != "" && changes && isAfter(end, l.log.committed) {
-		l.log.unsampled = ""
-		if err := l.inexact(reason); err != nil {
-			return err
-		}
+	if changes && isAfter(end, l.log.committed) {
+		l.unsure = true
+	} else if !late && (h.Type == binlog.StopEvent || h.Type == binlog.RotateEvent) { // its time is the server's
+		l.unsure = false
 	}
 	switch h.Type {
 	case binlog.RotateEvent:

@@ -156,6 +156,7 @@ type keyReader struct {
 	slots *slotSet
 	out   *keyWriter
 	state keyState
+	ended bool // a group was too late. The clock may say otherwise of later ones
 	// databases is slab.Store.Databases as the records have it. Unlike the state's, it changes exactly with its group.
 	databases []uint16
 }
@@ -170,7 +171,7 @@ func (k *keyReader) add(kind byte, payload []byte) error {
 		}
 		return err
 	case kind == frameGroup && len(payload) >= timeBytes:
-		if time.Unix(0, int64(binary.LittleEndian.Uint64(payload))).After(k.until) {
+		if k.ended = k.ended || time.Unix(0, int64(binary.LittleEndian.Uint64(payload))).After(k.until); k.ended {
 			return nil
 		}
 		kind, payload = frameChanges, payload[timeBytes:]

@@ -34,6 +34,7 @@ type timedQueue struct {
 	mu     sync.Mutex
 	queue  *effects.Queue
 	closed []time.Time
+	sent   record.Group // this group and those before it are dropped
 }
 
 func newTimedQueue() *timedQueue { return &timedQueue{queue: effects.NewQueue(queueBytes, nil)} }
@@ -50,10 +51,14 @@ func (q *timedQueue) Take(group record.Group, chunks []record.Chunk) {
 func (q *timedQueue) next() (group record.Group, closed time.Time, records []byte, lost bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if group, records, lost = q.queue.Next(); records != nil {
-		closed, q.closed = q.closed[0], q.closed[1:]
+	for {
+		if group, records, lost = q.queue.Next(); records == nil {
+			return group, closed, nil, lost
+		}
+		if closed, q.closed = q.closed[0], q.closed[1:]; q.sent == 0 || group > q.sent {
+			return group, closed, records, lost
+		}
 	}
-	return group, closed, records, lost
 }
 
 func (s *sender) sendGroup(closed time.Time, records []byte) error {
@@ -74,13 +79,10 @@ func (s *sender) follow(ctx context.Context, in *frameReader) error {
 	s.cacheFlushes, s.queue = keys.Store.CacheMarkChanges(), newTimedQueue()
 	keys.Stream.Follow(s.queue)
 	defer keys.Stream.Detach(s.queue)
-	if err := s.scan(ctx); err != nil {
-		return err
-	}
-	if err := s.sendOpenGroup(ctx); err != nil { // the scan may have seen a part of it
-		return err
-	}
 	states := &stateWatch{sender: s}
+	if err := s.sendCopy(ctx, states); err != nil {
+		return err
+	}
 	ticks, second := time.NewTicker(groupEvery), time.NewTimer(0)
 	defer ticks.Stop()
 	defer second.Stop()
@@ -105,6 +107,17 @@ func (s *sender) follow(ctx context.Context, in *frameReader) error {
 			}
 		}
 	}
+}
+
+// sendCopy sends the full copy with which a series begins.
+func (s *sender) sendCopy(ctx context.Context, states *stateWatch) error {
+	if !s.request.Since.IsZero() && s.service.Keys.ReadHistory != nil && s.service.table() == nil {
+		return s.sendHistory(ctx, states)
+	}
+	if err := s.scan(ctx); err != nil {
+		return err
+	}
+	return s.sendOpenGroup(ctx) // the scan may have seen a part of it
 }
 
 // sendOpenGroup sends all changes that were made before the call.
@@ -138,8 +151,8 @@ type stateWatch struct {
 	due  time.Time
 }
 
-func (w *stateWatch) send() error {
-	keys, began := w.service.Keys, time.Now()
+func (w *stateWatch) read() keyState {
+	keys := w.service.Keys
 	state := keyState{Databases: keys.Store.Databases(), Functions: keys.functions(), Users: keys.users(), Logins: keys.Logins()}
 	if w.last == nil {
 		state.LimitBytes = keys.Store.Stats().LimitBytes
@@ -149,6 +162,12 @@ func (w *stateWatch) send() error {
 	if flushes := keys.Store.CacheMarkChanges(); flushes != w.cacheFlushes {
 		w.cacheFlushes, state.CacheMarks = flushes, keys.Store.CacheMarks()
 	}
+	return state
+}
+
+func (w *stateWatch) send() error {
+	began := time.Now()
+	state := w.read()
 	unchanged := reflect.DeepEqual(&state, w.last)
 	if w.due = began.Add(stateCostShare * time.Since(began)); unchanged {
 		return nil
@@ -194,7 +213,7 @@ func sendTail(ctx context.Context, tail *mysqld.LogTail, from mysqld.LogCursor, 
 	if err != nil {
 		return err
 	}
-	return writeMessage(out, report{Log: &next, Complete: complete})
+	return writeMessage(out, report{Log: &next, Complete: complete, Unlogging: tail.IsUnlogging()})
 }
 
 // dataFrames is an io.Writer that sends each piece as a frame of data.

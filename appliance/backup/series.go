@@ -26,6 +26,8 @@ const (
 	archiveText = "panda archive\nid %s\nversion 1\n"
 	// OwnerFile is a copy of the file ARCHIVE that lies with the data. Only a node that has it writes to that archive.
 	OwnerFile = "archive-id"
+	// lackingPrefix begins a further line of OwnerFile, which names a part that was not restored.
+	lackingPrefix = "without "
 	// offName stands in the directory of a part that was never archived.
 	offName = "OFF"
 	// unfinishedSuffix names an empty file beside a series that is being begun or removed, and so may lack its journal.
@@ -55,6 +57,7 @@ type series struct {
 type seriesHead struct {
 	From  time.Time `json:"from"`
 	Slots slotBits  `json:"slots"` // the tables count as slot 0
+	Era   era       `json:"era,omitzero"`
 }
 
 // An entry is a later line of a journal. It is written when what it names is durable.
@@ -196,20 +199,28 @@ func readJournal(dir string) (j *journal, lines [][]byte, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	if lines, j.size, err = parseJournal(text); err != nil {
+		return nil, nil, fmt.Errorf("%s is damaged: %w", j.name, err)
+	}
+	return j, lines, nil
+}
+
+// parseJournal also returns the size of the complete lines.
+func parseJournal(text []byte) (lines [][]byte, size int64, err error) {
 	for line := range bytes.Lines(text) {
 		body, complete := bytes.CutSuffix(line[min(lineSumBytes, len(line)):], []byte("\n"))
 		if !complete {
 			break
 		}
 		if !bytes.HasPrefix(line, fmt.Appendf(nil, "%08x ", crc32.Checksum(body, castagnoli))) {
-			return nil, nil, fmt.Errorf("%s is damaged at offset %d", j.name, j.size)
+			return nil, 0, fmt.Errorf("the line at offset %d has a wrong checksum", size)
 		}
-		lines, j.size = append(lines, body), j.size+int64(len(line))
+		lines, size = append(lines, body), size+int64(len(line))
 	}
 	if len(lines) == 0 {
-		return nil, nil, fmt.Errorf("%s is damaged: it has no complete line", j.name)
+		return nil, 0, errors.New("it has no complete line")
 	}
-	return j, lines, nil
+	return lines, size, nil
 }
 
 func openSeries(dir string) (*series, error) {
@@ -246,7 +257,7 @@ func (s *series) eachEntry(visit func(*entry) bool) (*journal, error) {
 
 // A listing is the series of one part of an archive.
 type listing struct {
-	all        []*series // by From
+	all        []*series // by era, and then by From
 	unfinished []string  // marked directories without a journal
 	damage     error
 }
@@ -273,7 +284,7 @@ func listSeries(archive, part string) (l listing, err error) {
 			l.all = append(l.all, s)
 		}
 	}
-	slices.SortStableFunc(l.all, func(a, b *series) int { return a.From.Compare(b.From) })
+	slices.SortStableFunc(l.all, func(a, b *series) int { return cmp.Or(cmp.Compare(a.Era.Number, b.Era.Number), a.From.Compare(b.From)) })
 	return l, err
 }
 
@@ -293,11 +304,15 @@ func (l *listing) expired(part string, now time.Time, keep time.Duration, copies
 	for _, s := range whole[len(whole)-copies:] {
 		horizon = earlier(horizon, s.through)
 	}
-	for _, s := range l.all {
-		if s.through.Before(horizon) && s.From.Before(horizon) {
+	endedEra := 0 // the series of earlier eras are older, whatever their times say
+	for _, s := range slices.Backward(l.all) {
+		if s.through.Before(horizon) && s.From.Before(horizon) && s.Era.Number >= endedEra {
+			old, endedEra = append(old, s), s.Era.Number
+		} else if s.Era.Number < endedEra {
 			old = append(old, s)
 		}
 	}
+	slices.Reverse(old)
 	return old
 }
 

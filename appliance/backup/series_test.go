@@ -16,7 +16,7 @@ func TestRetentionKeepsEveryTimeWithinItsPeriod(t *testing.T) {
 	for range 1000 {
 		var all, kept listing
 		for from := 0; from < 100; from += 1 + random.IntN(20) {
-			all.all = append(all.all, &series{seriesHead: seriesHead{minute(from), bitsOf([]uint16{0})}, through: minute(from - 1 + random.IntN(25))})
+			all.all = append(all.all, &series{seriesHead: seriesHead{From: minute(from), Slots: bitsOf([]uint16{0})}, through: minute(from - 1 + random.IntN(25))})
 		}
 		now, keep := 100+random.IntN(100), 1+random.IntN(100)
 		expired := all.expired(tablesPart, minute(now), time.Duration(keep)*time.Minute, 1)

@@ -61,6 +61,8 @@ type Keyspace struct {
 	Stream    *effects.Stream
 	Objects   *object.Shared
 	FetchTier func([]persist.TierFetch) // nil: no flash
+	// ReadHistory is persist.Keyspace.ReadHistory, or nil if the keys have no log.
+	ReadHistory func(persist.HistoryReader) (persist.History, error)
 	// OnLoop calls f on the event loop that owns the store's first Handle, unless that loop has ended.
 	OnLoop func(f func())
 	// LogIsFull reports, on that loop, whether writes must wait.

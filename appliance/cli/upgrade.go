@@ -17,7 +17,8 @@ const upgradeLong = `Hand a running node over to a new process, so that no clien
 The node starts the new process with its listening sockets. Once that one serves, the
 old one answers who had connected to it, and ends. When the new one does not come to
 serve, the old one goes on, and this command says why. Flags and config files are read
-anew. The items go over. New connections wait until they are there: about a second for
+anew. The items, the rows of MEMORY tables and the settings that clients have changed
+go over. New connections wait until they are there: about a second for
 some gigabytes. Flash (flash.files, ext_path) begins empty, unless there is a memory
 file (-e, --memory-file) or a data folder (persist.mode).
 

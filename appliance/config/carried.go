@@ -21,6 +21,10 @@ type Carried struct {
 	Redis      map[string]string // parameters, and the master
 	RedisUsers map[string]string // each as a line of an ACL file; "": deleted
 	MySQL      map[string]string // see mysqld.Service.RuntimeChanges
+	Memcache   map[string]string // see memcache.Server.RuntimeChanges
+
+	MemoryTables map[string][]byte // see mysqld.Service.MemoryImages; only in FinalCarried
+	DataFolder   string            // that has the items; "": none has, or they may be left behind
 }
 
 // carriedFile is nil unless the previous process has passed one on. An older release leaves the variable in the
@@ -62,9 +66,9 @@ func CarriedChanges() Carried {
 // Write writes c for ReadCarried, over what the file had.
 func (c Carried) Write(f *os.File) error { return gob.NewEncoder(io.NewOffsetWriter(f, 0)).Encode(c) }
 
-// HasSameRedis reports whether both have the same changes of Redis.
-func (c Carried) HasSameRedis(other Carried) bool {
-	return maps.Equal(c.Redis, other.Redis) && maps.Equal(c.RedisUsers, other.RedisUsers)
+// HasSameKeyspace reports whether both have the same changes of Redis and memcache.
+func (c Carried) HasSameKeyspace(other Carried) bool {
+	return maps.Equal(c.Memcache, other.Memcache) && maps.Equal(c.Redis, other.Redis) && maps.Equal(c.RedisUsers, other.RedisUsers)
 }
 
 // Names lists the changes without their values, which may be passwords.
@@ -72,7 +76,7 @@ func (c Carried) Names() (names []string) {
 	for _, part := range []struct {
 		prefix  string
 		changes map[string]string
-	}{{"Redis's ", c.Redis}, {"Redis's user ", c.RedisUsers}, {"MySQL's ", c.MySQL}} {
+	}{{"Redis's ", c.Redis}, {"Redis's user ", c.RedisUsers}, {"MySQL's ", c.MySQL}, {"memcache's ", c.Memcache}} {
 		for _, name := range slices.Sorted(maps.Keys(part.changes)) {
 			names = append(names, part.prefix+name)
 		}

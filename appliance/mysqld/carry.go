@@ -39,12 +39,7 @@ func (s *Service) RuntimeChanges() map[string]string {
 // carryVariables applies the RuntimeChanges of the previous process, and notes each later SET GLOBAL. It runs after the
 // init file, which clients have overridden.
 func (m *Server) carryVariables(changes map[string]string) {
-	for name, encoded := range changes {
-		if variables.Exists(name) {
-			m.engine.Variables().Assign(variables.DecodeAssignment(new(varbin.NewReader([]byte(encoded)))))
-			m.changed.Store(name, true)
-		}
-	}
+	m.assignCarried(changes, variables.Exists)
 	others := m.engine.OnSetGlobal
 	m.engine.OnSetGlobal = func(name string) {
 		if others(name); variables.IsSettable(name) {
@@ -61,4 +56,26 @@ func (m *Server) startSlave(changes map[string]string, log *slog.Logger) {
 	} else if _, err := m.slave.Start(which, slave.Until{}); err != nil {
 		log.Error("[mysql] the slave does not start", "error", err)
 	}
+}
+
+func (m *Server) assignCarried(changes map[string]string, wanted func(name string) bool) {
+	for name, encoded := range changes {
+		if wanted(name) {
+			m.engine.Variables().Assign(variables.DecodeAssignment(new(varbin.NewReader([]byte(encoded)))))
+			m.changed.Store(name, true)
+		}
+	}
+}
+
+// MemoryImages returns a function that gives the content of the MEMORY tables of the node's own server, also once that is
+// closed. s may be nil.
+func (s *Service) MemoryImages() func() map[string][]byte {
+	if s != nil {
+		s.mu.RLock()
+		defer s.mu.RUnlock()
+		if s.own != nil {
+			return s.own.engine.MemoryImages
+		}
+	}
+	return func() map[string][]byte { return nil }
 }

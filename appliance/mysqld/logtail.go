@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
@@ -16,6 +17,9 @@ import (
 
 // tailBytesMax is about the most that one call of LogTail.Read passes on, so that an archive stores its progress often.
 const tailBytesMax = 16 << 20
+
+// unloggedPause is how long after a change with sql_log_bin = 0 no further one is expected.
+const unloggedPause = 2 * time.Second
 
 // ErrLogGap means that a binary log does not continue a copy of it, and never will.
 var ErrLogGap = errors.New("the binary log does not continue the archive")
@@ -26,6 +30,8 @@ type LogCursor struct {
 	// Mark is MarkOfLog at Marked, or empty.
 	Marked Position `json:"marked"`
 	Mark   string   `json:"mark"`
+	// Inexact says that the server has noted, before Next, that its log does not suffice for an exact restore.
+	Inexact bool `json:"inexact,omitempty"`
 }
 
 // A LogTail reads a shard's binary log for an archive. Until it is closed, the server purges no file from the last
@@ -69,15 +75,21 @@ func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file stri
 	if m.sharers.Load() == 0 && m.engine.ReplaySettings().Digest() != t.settings { // a cluster logs only rows
 		return from, false, fmt.Errorf("%w: the server's options have changed", ErrLogGap)
 	}
-	if err = copyEvents(r, from, end, write); err != nil {
+	next = from
+	if next.Inexact, err = copyEvents(r, from, end, write); err != nil {
 		return from, false, err
 	}
-	next = from
 	if next.Next = Position(r.Position()); next.Next != from.Next && (next.Next.File != from.Marked.File || next.Next.Offset > from.Marked.Offset) {
 		next.Marked = next.Next
 		next.Mark, err = MarkOfLog(filepath.Join(m.binlogDir(), next.Marked.File), next.Marked.Offset)
 	}
 	return next, next.Next == end, err
+}
+
+// IsUnlogging reports whether a session has changed tables without the log in the last seconds, so that a new copy would
+// probably be outdated at once.
+func (t *LogTail) IsUnlogging() bool {
+	return time.Since(t.server.engine.LastUnloggedChange()) < unloggedPause
 }
 
 // catchUp waits until a replica has all acknowledged commits.
@@ -126,14 +138,15 @@ func (t *LogTail) open(files *logfiles.Set, from LogCursor) (*logfiles.Reader, e
 	return files.NewReader(name, offset)
 }
 
-// copyEvents reads up to end, or about tailBytesMax.
-func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(string, []byte) error) error {
+// copyEvents reads up to end, or about tailBytesMax. It returns LogCursor.Inexact.
+func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(string, []byte) error) (inexact bool, _ error) {
+	inexact = from.Inexact
 	atStart, ended := from.Next.Offset == 0, false // of a file
 	for sent := 0; Position(r.Position()) != end && (sent < tailBytesMax || ended || atStart); {
 		at := r.Position()
 		if atStart {
 			if err := write(at.File, []byte(binlog.Magic)); err != nil {
-				return err
+				return false, err
 			}
 		}
 		event, err := r.Next()
@@ -144,25 +157,28 @@ func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(str
 			}
 			fallthrough
 		case err == io.EOF, errors.Is(err, logfiles.ErrTruncated), errors.Is(err, logfiles.ErrBogus), errors.Is(err, logfiles.ErrTooLarge), errors.Is(err, logfiles.ErrReset):
-			return fmt.Errorf("%w: it breaks off at %s: %w", ErrLogGap, Position(at), err)
+			return false, fmt.Errorf("%w: it breaks off at %s: %w", ErrLogGap, Position(at), err)
 		case err != nil:
-			return err
+			return false, err
 		}
 		h, err := binlog.ParseHeader(event)
+		afterBackup := at.File != from.Marked.File || at.Offset >= from.Marked.Offset
 		switch ended = h.Type == binlog.RotateEvent || h.Type == binlog.StopEvent; {
 		case err != nil || h.End != uint32(r.Position().Offset):
-			return fmt.Errorf("%w: the event at %s is damaged", ErrLogGap, Position(at))
-		case (at.File != from.Marked.File || at.Offset >= from.Marked.Offset) && lacksChanges(h, event): // after the backup
-			return fmt.Errorf("%w: it lacks changes at %s, as after a power failure or a run without the log", ErrLogGap, Position(at))
+			return false, fmt.Errorf("%w: the event at %s is damaged", ErrLogGap, Position(at))
+		case afterBackup && lacksChanges(h, event):
+			return false, fmt.Errorf("%w: it lacks changes at %s, as after a power failure or a run without the log", ErrLogGap, Position(at))
+		case afterBackup && sql.IsReplayNote(h, event):
+			inexact = true
 		case h.Type == binlog.FormatEvent:
 			binlog.SetFlags(event, h.Flags&^binlog.FlagInUse)
 		}
 		if err := write(at.File, event); err != nil {
-			return err
+			return false, err
 		}
 		sent += len(event)
 	}
-	return nil
+	return inexact, nil
 }
 
 // lacksChanges reports whether an event says that the tables were changed in a way that the log does not have.

@@ -15,30 +15,31 @@ import (
 
 // A Config is how MySQL's clients are served.
 type Config struct {
-	DataDir    string
-	Addresses  []string // to listen at, with their ports; nil: Hosts and Port say it
-	Hosts      []string // to listen at; empty: everywhere
-	Port       int
-	Socket     string // "": none
-	PIDFile    string
-	LogFile    string // "": standard error
-	User       string
-	InitFile   string
-	Admin      string            // the address of the admin port of `panda mysqld`; "": none
-	OpenToAll  bool              // --skip-grant-tables
-	Carried    map[string]string // the RuntimeChanges of the previous process
-	NoNetwork  bool
-	Resolves   bool // names of clients are looked up
-	CoreFile   bool
-	Monitored  bool // statements are counted by fingerprint, and Server.State may be called
-	root       rootGuard
-	MayStop    func() error        // is asked before a client shuts the server down; nil: its privilege is enough
-	Variables  []optionfile.Option // system variables, by their names
-	Warnings   []string
-	HelpWanted bool
-	Verbose    bool // with HelpWanted: the options are checked, and VariableTable is printed
-	Version    bool
-	Defaults   []string // --print-defaults: all options as they are written, which do nothing else
+	DataDir      string
+	Addresses    []string // to listen at, with their ports; nil: Hosts and Port say it
+	Hosts        []string // to listen at; empty: everywhere
+	Port         int
+	Socket       string // "": none
+	PIDFile      string
+	LogFile      string // "": standard error
+	User         string
+	InitFile     string
+	Admin        string            // the address of the admin port of `panda mysqld`; "": none
+	OpenToAll    bool              // --skip-grant-tables
+	Carried      map[string]string // the RuntimeChanges of the previous process
+	MemoryImages map[string][]byte // its Service.MemoryImages; the start empties the map
+	NoNetwork    bool
+	Resolves     bool // names of clients are looked up
+	CoreFile     bool
+	Monitored    bool // statements are counted by fingerprint, and Server.State may be called
+	root         rootGuard
+	MayStop      func() error        // is asked before a client shuts the server down; nil: its privilege is enough
+	Variables    []optionfile.Option // system variables, by their names
+	Warnings     []string
+	HelpWanted   bool
+	Verbose      bool // with HelpWanted: the options are checked, and VariableTable is printed
+	Version      bool
+	Defaults     []string // --print-defaults: all options as they are written, which do nothing else
 
 	ReadAddresses []string // of a cluster's read-only port
 

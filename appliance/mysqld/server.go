@@ -69,8 +69,12 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 		return m, err
 	}
 	e, v := m.engine, m.engine.Variables()
+	m.assignCarried(c.Carried, sql.IsReplayVariable) // the log's first file records them
 	if err := c.openBinaryLog(e.Server, log); err != nil {
 		return m, err
+	}
+	if m.wasBackedUp() {
+		e.NoteNextUnloggedChange()
 	}
 	if err := m.openLogs(c.DataDir); err != nil {
 		return m, err
@@ -80,6 +84,9 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	}
 	if err := e.runFile(c.InitFile); err != nil {
 		return m, err
+	}
+	if err := e.LoadMemoryImages(c.MemoryImages); err != nil {
+		log.Error("[mysql] the rows of MEMORY tables were not taken over", "error", err)
 	}
 	if err := c.root.storePassword(e); err != nil {
 		return m, err

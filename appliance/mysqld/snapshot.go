@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,6 +17,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/internal/durable"
 )
 
 // Writers queue behind a waiting global read lock. A snapshot therefore waits only a second for it, and tries again later.
@@ -57,8 +60,9 @@ type SnapshotState struct {
 	// The following are missing unless Settings.Complete.
 	Time time.Time `json:"time,omitzero"`
 	// MemoryTables has the paths of the MEMORY tables with rows. A replica does not know them.
-	MemoryTables []string `json:"memory_tables,omitempty"`
-	Replica      bool     `json:"replica,omitempty"`
+	MemoryTables    []string             `json:"memory_tables,omitempty"`
+	Replica         bool                 `json:"replica,omitempty"`
+	TemporaryTables []sql.TemporaryTable `json:"temporary_tables,omitempty"`
 	// UnloggedSlave means that the log lacks what the server applies as a slave.
 	UnloggedSlave bool `json:"unlogged_slave,omitempty"`
 }
@@ -111,6 +115,7 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 
 func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 	var master, slave statusRow
+	temporary := m.engine.TemporaryTables() // the global lock does not keep them from coming and going
 	err = errors.Join(session.Run([]byte("SHOW MASTER STATUS"), &master), session.Run([]byte("SHOW SLAVE STATUS"), &slave))
 	s.Binlog, s.Master = master.position("File", "Position"), slave.position("Relay_Master_Log_File", "Exec_Master_Log_Pos")
 	s.Settings, s.MemoryTables, s.Replica = m.engine.ReplaySettings(), m.engine.FilledMemoryTables(), m.sharers.Load() > 0
@@ -118,9 +123,36 @@ func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 	if err != nil || s.Binlog == nil {
 		return s, err
 	}
+	s.TemporaryTables = m.engine.TemporaryTables()
+	for _, t := range temporary {
+		if !slices.Contains(s.TemporaryTables, t) {
+			s.TemporaryTables = append(s.TemporaryTables, t)
+		}
+	}
+	if !s.Replica { // which refuses sql_log_bin = 0
+		if err := m.noteBackup(); err != nil {
+			return s, err
+		}
+	}
 	s.BinlogDir = m.binlogDir()
 	s.BinlogMark, err = MarkOfLog(filepath.Join(s.BinlogDir, s.Binlog.File), s.Binlog.Offset)
 	return s, err
+}
+
+// backedUpFile is in a data directory whose binary log may have to continue a backup.
+const backedUpFile = "panda-backed-up"
+
+func (m *Server) wasBackedUp() bool {
+	_, err := os.Stat(filepath.Join(m.DataDir(), backedUpFile))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// noteBackup is called under the global read lock.
+func (m *Server) noteBackup() error {
+	if m.engine.NoteNextUnloggedChange(); m.wasBackedUp() {
+		return nil
+	}
+	return durable.WriteFile(filepath.Join(m.DataDir(), backedUpFile), nil, 0o660)
 }
 
 // binlogDir returns the absolute path of the directory with the binary log.

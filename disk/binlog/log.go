@@ -55,9 +55,10 @@ type Log struct {
 	origin       Origin // of the next file
 	placer       placer
 	batch        []*Group
-	unsynced     uint64 // groups
-	withIncident bool   // the batch starts with an incident
-	failed       error  // nothing more may be written until recovery
+	unsynced     uint64    // groups
+	appended     time.Time // of the last batch
+	withIncident bool      // the batch starts with an incident
+	failed       error     // nothing more may be written until recovery
 
 	lostEvents atomic.Bool // the next batch must report an incident
 	full       atomic.Bool // the active file has reached its size
@@ -78,6 +79,7 @@ func OpenLog(o LogOptions) (*Log, error) {
 	}
 	l := &Log{options: o, files: files, placer: placer{files: files}}
 	err = o.Commits.Pause(func(store func(disk.LogPosition) error) error {
+		before := files.List()
 		crashed, incident, err := l.recover()
 		if err != nil {
 			return err
@@ -87,7 +89,7 @@ func OpenLog(o LogOptions) (*Log, error) {
 			return err
 		}
 		if l.origin = (Origin{o.Digest, strings.HasPrefix(stored.File, unloggedFolder)}); crashed != "" {
-			l.seal(crashed)
+			l.seal(crashed, before[len(before)-1].Modified)
 		}
 		if err = l.startFile(true, incident, store); err == nil && crashed != "" {
 			err = l.MarkClosed(crashed)
@@ -123,7 +125,7 @@ func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition
 		return err
 	}
 	l.full.Store(false)
-	l.origin.Unlogged = false
+	l.origin.Unlogged, l.appended = false, time.Now()
 	if err := store(l.files.End()); err != nil { // recovery could not tell which groups of this file are committed
 		l.failed = err
 	}
@@ -175,6 +177,10 @@ func (l *Log) ReportLostEvents(cause error) {
 	}
 }
 
+// clockStepMax is how far the clock may be set back within a file. A restore to a time finds a larger step by the time at
+// which the next file begins.
+const clockStepMax = 2 * time.Second
+
 // Append implements disk.CommitLog. Groups that recovery may remove come last.
 func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err error) {
 	end = l.files.End()
@@ -211,7 +217,9 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 		l.Discard()
 		return end, &WriteError{end.File, err}
 	}
-	if int64(end.Offset) >= settings.FileBytes {
+	now := time.Now()
+	setBack := now.Round(0).Sub(l.appended.Round(0)) < now.Sub(l.appended)-clockStepMax
+	if l.appended = now; setBack || int64(end.Offset) >= settings.FileBytes {
 		l.full.Store(true)
 	}
 	return end, nil

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"time"
 
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
@@ -75,11 +76,16 @@ func (l *Log) recover() (crashed, incident string, err error) {
 }
 
 // seal ends a recovered file with a rotate event, by which a restore tells it from a truncated copy. If the next file is
-// not made after all, the next recovery removes the event again.
-func (l *Log) seal(name string) {
+// not made after all, the next recovery removes the event again. The event has the time of the file's last write, by which
+// all its groups were committed.
+func (l *Log) seal(name string, written time.Time) {
+	h := l.Header()
+	if written.Unix() > 0 {
+		h.Timestamp = uint32(written.Unix())
+	}
 	next, err := l.files.NextName()
 	if err == nil {
-		err = l.appendTo(name, AppendRotate(nil, l.Header(), next, logfiles.FirstOffset))
+		err = l.appendTo(name, AppendRotate(nil, h, next, logfiles.FirstOffset))
 	}
 	if err != nil {
 		l.options.Warn(fmt.Sprintf("the end of the binary log %s could not be marked, so no restore gets past it; take a new backup: %v", name, err))

@@ -287,7 +287,7 @@ func (s *Session) moveTable(from, to *ast.TableName, temporary bool) error {
 	delete(s.tempTables, from.Schema+"."+from.Name)
 	s.dropTempTable(schema + "." + to.Name)
 	t.Schema, t.Name, t.Table.Schema, t.Table.Name = schema, to.Name, schema, to.Name
-	s.tempTables[schema+"."+to.Name] = t
+	s.addTempTable(t)
 	return nil
 }
 

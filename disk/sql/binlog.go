@@ -27,7 +27,8 @@ type BinaryLogOptions struct {
 	RowEventBytes int  // binlog-row-event-max-size
 	ShowPasswords bool // show-slave-auth-info
 	Warn          func(text string)
-	Archived      bool // as in binlog.LogOptions
+	Archived      bool              // as in binlog.LogOptions
+	MemoryImages  map[string][]byte // that LoadMemoryImages will get
 }
 
 // masterState is a server's side of replication as a master.
@@ -67,7 +68,7 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	}
 	s.master.SemiSync.Warn = o.Warn
 	s.configureSemiSync()
-	return errors.Join(s.logEmptiedMemoryTables(), g.Configure("log_bin", "ON"))
+	return errors.Join(s.logEmptiedMemoryTables(o.MemoryImages), g.Configure("log_bin", "ON"))
 }
 
 // OmitBinaryLog takes the place of OpenBinaryLog for a server without a log. If a later one has a log again, no restore

@@ -73,27 +73,6 @@ func (s *Server) replaySettings(log *recorder.Server) ReplaySettings {
 	return r
 }
 
-// replayNote begins a comment that a server logs when its log ceases to be enough for an exact replay.
-const replayNote = "/* panda restore: "
-
-func (s *Server) logReplayNote(text string) {
-	if log := s.master.shared; log != nil && !log.Replicated {
-		if err := s.logOwnStatement("", replayNote+text+" */"); err != nil {
-			log.Log.ReportLostEvents(err)
-		}
-	}
-}
-
-// noteReplayVariable is called when a global variable was set.
-func (s *Server) noteReplayVariable(name string) {
-	if s.master.shared == nil || !slices.Contains(replayVariables, name) {
-		return
-	}
-	if s.master.shared.Log.ChangeDigest(s.ReplaySettings().Digest()) {
-		s.logReplayNote("SET GLOBAL has changed " + name + ", which affects later statements")
-	}
-}
-
 // FilledMemoryTables returns the paths of the MEMORY tables that have rows.
 func (s *Server) FilledMemoryTables() []string { return s.tables.FilledMemoryTables() }
 
@@ -102,6 +81,8 @@ type ReplayOptions struct {
 	Settings ReplaySettings
 	// HadRows reports whether the MEMORY table with a path may have had rows where the replay begins.
 	HadRows func(path string) bool
+	// Temporary lists the temporary tables that existed where the replay begins.
+	Temporary []TemporaryTable
 	// Inexact is called before a statement that may store other values than it did on the server. Its error ends the replay.
 	Inexact func(reason string) error
 	// OrderDependent is called before a statement whose result depends on the order in which it reads rows.
@@ -122,6 +103,7 @@ type replayHost struct {
 	settings   map[string]string // of the last statement
 	// unknown has the paths of the MEMORY tables whose rows the replay lacks. They stay empty, as after any restart.
 	unknown    map[string]bool
+	lacking    []TemporaryTable // the remaining ones of ReplayOptions.Temporary
 	statements int64
 	refusal    error
 }
@@ -160,6 +142,9 @@ func (r *Replayer) Apply(event []byte) error {
 	const groupsPerCommit = 64
 	a := r.applier
 	err := a.Apply(event)
+	if h := r.host; h.options.Temporary != nil { // after the first file's format description, which may say that the server has started
+		h.lacking, h.options.Temporary = slices.Clone(h.options.Temporary), nil
+	}
 	if r.host.refusal != nil {
 		err = r.host.refusal
 	}
@@ -243,6 +228,9 @@ func (h *replayHost) applySettings(settings map[string]string) error {
 // examine reports whether a statement is to be run. It leaves out one that only changes unknown MEMORY tables, or that
 // lacks a temporary table. ofThread is binlog.FlagThreadSpecific.
 func (h *replayHost) examine(statement ast.Statement, text []byte, ofThread bool) (run bool, err error) {
+	if ofThread && h.namesLackingTable(statement) {
+		return false, h.inexact(text, usesOldTemporary)
+	}
 	switch q := statement.(type) {
 	case *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData, *ast.SelectStatement, *ast.Do:
 	case *ast.CreateTable:
@@ -269,7 +257,7 @@ func (h *replayHost) examine(statement ast.Statement, text []byte, ofThread bool
 	case err != nil:
 		return false, err
 	case ofThread && !usesThread:
-		return false, h.inexact(text, "uses a temporary table that was created before the backup, and cannot be repeated")
+		return false, h.inexact(text, usesOldTemporary)
 	case !lasts && len(changed) == 1 && deletes && !q.MultiTable && q.Where == nil && q.Limit == nil:
 		delete(h.unknown, changed[0].Table.Path)
 	case !lasts && (unknown != nil || !repeatable):
@@ -283,6 +271,57 @@ func (h *replayHost) examine(statement ast.Statement, text []byte, ofThread bool
 		return true, h.inexact(text, "uses a value that is not in the log, such as UUID(), SYSDATE(), USER() or a system variable")
 	}
 	return true, nil
+}
+
+const usesOldTemporary = "uses a temporary table that was created before the backup, and cannot be repeated"
+
+// namesLackingTable reports whether a statement means a temporary table that is older than the replay. Here it would fail,
+// or use a permanent table of that name.
+func (h *replayHost) namesLackingTable(statement ast.Statement) (found bool) {
+	if len(h.lacking) == 0 {
+		return false
+	}
+	index := func(t *ast.TableName) int {
+		return slices.Index(h.lacking, TemporaryTable{uint32(h.variables.ThreadID), h.resolveSchema(t.Schema), t.Name})
+	}
+	forget := func(t *ast.TableName) bool {
+		i := index(t)
+		if i >= 0 {
+			h.lacking = slices.Delete(h.lacking, i, i+1)
+		}
+		return i >= 0
+	}
+	var created *ast.TableName
+	switch q := statement.(type) {
+	case *ast.DropTable:
+		for _, t := range q.Tables {
+			if q.Temporary && forget(t) {
+				q.IfExists = true
+			}
+		}
+		return false
+	case *ast.CreateTable:
+		if created = q.Table; q.Temporary && !q.IfNotExists {
+			forget(created)
+		} else if q.Temporary {
+			created = nil
+		}
+	case *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData, *ast.AlterTable, *ast.Truncate, *ast.RenameTable:
+	default:
+		return false
+	}
+	ast.Inspect(statement, func(node any) bool {
+		t, ok := node.(*ast.TableName)
+		found = found || ok && t != created && index(t) >= 0
+		return !found
+	})
+	return found
+}
+
+// DropTemporaryTables is called where the server has restarted.
+func (h *replayHost) DropTemporaryTables() {
+	h.lacking = nil
+	h.replicator.DropTemporaryTables()
 }
 
 // followDefinition notes what DDL does to the unknown MEMORY tables.

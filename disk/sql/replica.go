@@ -206,7 +206,7 @@ func (r *Replica) Lead(term uint64) error {
 	s := r.server
 	if err == nil {
 		s.tables.EmptyMemoryTables()
-		err = errors.Join(s.logEmptiedMemoryTables(), r.reloadCatalogs())
+		err = errors.Join(s.logEmptiedMemoryTables(nil), r.reloadCatalogs())
 	}
 	if err != nil {
 		return err

@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
@@ -14,6 +16,33 @@ import (
 type tempStorage struct {
 	mu      sync.Mutex
 	scratch *datadir.Scratch
+	names   map[*planner.Source]TemporaryTable // of all sessions
+}
+
+// A TemporaryTable names a temporary table as the binary log does.
+type TemporaryTable struct {
+	Thread uint32 `json:"thread"`
+	Schema string `json:"schema"`
+	Name   string `json:"name"`
+}
+
+// TemporaryTables lists the temporary tables of all sessions.
+func (s *Server) TemporaryTables() []TemporaryTable {
+	s.tempStorage.mu.Lock()
+	defer s.tempStorage.mu.Unlock()
+	return slices.Collect(maps.Values(s.tempStorage.names))
+}
+
+// addTempTable enters a temporary table under its present name.
+func (s *Session) addTempTable(source *planner.Source) {
+	s.tempTables[source.Schema+"."+source.Name] = source
+	t := &s.server.tempStorage
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.names == nil {
+		t.names = map[*planner.Source]TemporaryTable{}
+	}
+	t.names[source] = TemporaryTable{uint32(s.variables.ThreadID), source.Schema, source.Name}
 }
 
 // open returns the Scratch, or nil if tmpdir cannot be written.
@@ -49,6 +78,9 @@ func (t *tempStorage) create(table *disk.Table, autoIncrement uint64, tempDir st
 
 // drop frees the rows of a table, which may be nil.
 func (t *tempStorage) drop(source *planner.Source) {
+	t.mu.Lock()
+	delete(t.names, source)
+	t.mu.Unlock()
 	if source != nil && datadir.InScratch(source.Rows) {
 		t.opened().Drop(source.Rows) // after a failure its files stay until the server stops
 	}
@@ -75,7 +107,7 @@ func (s *Session) createTempTable(t *disk.Table, autoIncrement uint64) (*planner
 	}
 	source := &planner.Source{Schema: t.Schema, Name: t.Name, Table: t, Rows: rows}
 	s.dropTempTable(t.Schema + "." + t.Name)
-	s.tempTables[t.Schema+"."+t.Name] = source
+	s.addTempTable(source)
 	s.limitHeap(source)
 	return source, nil
 }

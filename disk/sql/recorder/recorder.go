@@ -25,6 +25,7 @@ type Server struct {
 	// Replicated says that the log is the one of a cluster. It has only rows and permanent DDL, and no group that
 	// ends with ROLLBACK.
 	Replicated bool
+	Unlogged   Unlogged
 
 	unsafeLogged atomic.Int64 // the last second in which the error log got an unsafe statement
 }
@@ -100,6 +101,7 @@ type pendingTransaction struct {
 	keep                    int64 // the events up to here include what cannot be rolled back
 	unframed                bool  // the cache has one statement that needs no BEGIN
 	createsTable            bool
+	unlogged                *planner.Source // a table of InnoDB that was written with sql_log_bin = 0
 }
 
 // New returns the Recorder of a new session.
@@ -210,6 +212,9 @@ func (r *Recorder) TakeWritten() (end disk.LogPosition) {
 // Record returns the group of a transaction that is about to commit, or nil.
 func (r *Recorder) Record() disk.CommitRecord {
 	r.group.Published, r.group.InDoubt = false, false
+	if r.pending.unlogged != nil {
+		r.noteUnloggedTable(r.pending.unlogged)
+	}
 	switch {
 	case r.transaction.cache.Len() == 0:
 		return nil

@@ -207,6 +207,9 @@ func (r *Recorder) userVariable(name string) *binlog.UserVar {
 
 // Opened is called when the statement, or one of its functions or triggers (nested), opens a table for writing.
 func (r *Recorder) Opened(source *planner.Source, nested bool) error {
+	if !r.Enabled() {
+		r.noteUnlogged(source)
+	}
 	u := &r.unit
 	if !u.active {
 		return nil
@@ -256,6 +259,9 @@ func (r *Recorder) RowChanged(source *planner.Source, before, after [][]byte) (e
 	u := &r.unit
 	transactional, temporary := source.Table.Transactional(), r.host.IsTemporary(source)
 	r.pending.changedInnoDB = r.pending.changedInnoDB || transactional && !temporary
+	if u.active && !r.Enabled() { // the rows of BINLOG, whose tables Opened does not see
+		r.noteUnlogged(source)
+	}
 	switch {
 	case !u.active:
 		return nil

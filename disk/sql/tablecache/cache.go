@@ -3,6 +3,7 @@ package tablecache
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -347,6 +348,13 @@ func (t *Cache) FilledMemoryTables() (paths []string) {
 	}
 	slices.Sort(paths)
 	return paths
+}
+
+// MemoryTables returns the MEMORY tables that have been opened, by path.
+func (t *Cache) MemoryTables() map[string]*memory.Table {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.memory)
 }
 
 // DropMemoryTable discards the rows of a MEMORY table.

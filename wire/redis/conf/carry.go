@@ -2,9 +2,9 @@ package conf
 
 import "slices"
 
-// notCarried are the parameters that say where the data is. The next process must look where this one has written it,
-// and this one follows the files.
-var notCarried = []string{"appendonly", "appendfsync", "dir", "dbfilename"}
+// ofFiles are the parameters that say where the data is. A log stays where the configuration has put it, so the next process
+// opens its files first, and then changes these as CONFIG SET has.
+var ofFiles = []string{"appendonly", "appendfsync", "dir", "dbfilename"}
 
 // BeginArguments says that what is read from now on overrides the file, also after Rewrite.
 func (s *Set) BeginArguments() { s.arguments = map[string]bool{} }
@@ -30,13 +30,30 @@ func (s *Set) noteRewritten() {
 	}
 }
 
-// Carry is called once, after the configuration has been read. It applies the RuntimeChanges of the previous process.
+// Carry is called once, after the configuration has been read. It applies the RuntimeChanges of the previous process,
+// except for those of CarryFiles.
 func (s *Set) Carry(changes map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.configured = slices.Clone(s.values)
+	s.carry(changes, false)
+}
+
+// CarryFiles is called once the data has been loaded, and applies the rest.
+func (s *Set) CarryFiles(changes map[string]string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, name := range ofFiles { // the start has made dir absolute
+		if i := byName[name]; s.configured != nil {
+			s.configured[i] = s.values[i]
+		}
+	}
+	s.carry(changes, true)
+}
+
+func (s *Set) carry(changes map[string]string, files bool) {
 	for name, value := range changes {
-		if i, known := byName[name]; known {
+		if i, known := byName[name]; known && slices.Contains(ofFiles, name) == files {
 			s.values[i], s.given[i] = value, true
 		}
 	}
@@ -50,7 +67,7 @@ func (s *Set) RuntimeChanges() map[string]string {
 	defer s.mu.Unlock()
 	changes := map[string]string{}
 	for i, configured := range s.configured {
-		if s.values[i] != configured && !slices.Contains(notCarried, all[i].name) {
+		if s.values[i] != configured {
 			changes[all[i].name] = s.values[i]
 		}
 	}

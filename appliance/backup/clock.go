@@ -1,0 +1,112 @@
+package backup
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"time"
+)
+
+// clockStepMin is the smallest step back that begins an era. After a smaller one the entries of a journal, which are a
+// second apart, are still in order, and a restore stops where the clock first showed its time.
+const clockStepMin = time.Second
+
+var errClockSetBack = errors.New("the clock was set back")
+
+// An era is a period in which the clock was not set back. Times of different eras do not compare.
+type era struct {
+	Number int       `json:"number"`
+	Began  time.Time `json:"began"`
+}
+
+// An eraClock notices when the system's clock is set back, by comparing it with the monotonic one.
+type eraClock struct {
+	mu      sync.Mutex
+	current era
+	read    time.Time // when it last looked
+}
+
+func (c *eraClock) now() era {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := time.Now()
+	c.observe(now.Round(0), now.Sub(c.read))
+	c.read = now
+	return c.current
+}
+
+func (c *eraClock) observe(wall time.Time, elapsed time.Duration) {
+	if !c.read.IsZero() && wall.Before(c.read.Round(0).Add(elapsed-clockStepMin)) {
+		c.current = era{c.current.Number + 1, wall}
+	}
+}
+
+// endEra begins a new era, unless e has ended already.
+func (c *eraClock) endEra(e era) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.current.Number == e.Number {
+		c.current = era{e.Number + 1, time.Now().Round(0)}
+	}
+}
+
+// resume continues the last era of an archive's series, unless that reaches into the future.
+func (c *eraClock) resume(all []*series) {
+	c.mu.Lock()
+	for _, s := range all {
+		if s.Era.Number > c.current.Number {
+			c.current = s.Era
+		}
+	}
+	current := c.current
+	c.mu.Unlock()
+	soon := time.Now().Add(clockStepMin)
+	if slices.ContainsFunc(all, func(s *series) bool { return s.Era.Number == current.Number && later(s.From, s.through).After(soon) }) {
+		c.endEra(current)
+	}
+}
+
+// checkClock must succeed between the moment that a journal's entry names and its writing.
+func (j *job) checkClock() error {
+	if j.archiver.clock.now().Number != j.era.Number {
+		return gapError{errClockSetBack}
+	}
+	return nil
+}
+
+func (l *listing) ofEra(number int) *listing {
+	return &listing{all: slices.DeleteFunc(slices.Clone(l.all), func(s *series) bool { return s.Era.Number != number })}
+}
+
+// eras splits a listing, oldest era first.
+func (l *listing) eras() (list []*listing) {
+	for i, s := range l.all {
+		if i == 0 || s.Era.Number != l.all[i-1].Era.Number {
+			list = append(list, l.ofEra(s.Era.Number))
+		}
+	}
+	return list
+}
+
+// occursTwice reports whether the clock has shown a time, and was then set back to before it.
+func (l *listing) occursTwice(t time.Time) bool {
+	for _, second := range l.all {
+		if second.Era.Number == 0 || t.Before(second.Era.Began) || t.After(second.through) {
+			continue
+		}
+		return slices.ContainsFunc(l.all, func(first *series) bool { return first.Era.Number < second.Era.Number && first.hasSeen(t) })
+	}
+	return false
+}
+
+// hasSeen reports whether a series was being written at a time. One whose clock has jumped ahead covers more than that.
+func (s *series) hasSeen(t time.Time) (seen bool) {
+	if !s.covers(t) {
+		return false
+	}
+	_, err := s.eachEntry(func(e *entry) bool {
+		seen = e.Through.Sub(t).Abs() <= unsampledMax
+		return !seen
+	})
+	return seen || err != nil
+}

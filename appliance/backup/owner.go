@@ -1,0 +1,76 @@
+package backup
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/pandabeardb/panda/internal/durable"
+)
+
+// claim checks that the archive belongs to the node's data, and creates it if neither knows of one.
+func (a *Archiver) claim() error {
+	ownFile := filepath.Join(a.DataDir, OwnerFile)
+	own, err := os.ReadFile(ownFile)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	archive, err := OpenArchive(a.Dir)
+	if err == nil && !strings.HasPrefix(string(own), archive.text) {
+		return a.refuseOtherData(ownFile)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	var known []string
+	for _, dir := range []string{a.DataDir, a.TablesDir} {
+		if name := filepath.Join(dir, OwnerFile); dir != "" && exists(name) {
+			known = append(known, name)
+		}
+	}
+	if known != nil {
+		return fmt.Errorf("the archive of this data is not in %s; mount its disk, or to begin a new one, remove %s", a.Dir, strings.Join(known, " and "))
+	}
+	text := fmt.Appendf(nil, archiveText, rand.Text())
+	if err := createArchive(a.Dir, text); err != nil {
+		return err
+	}
+	return durable.WriteFile(ownFile, text, fileMode)
+}
+
+func (a *Archiver) refuseOtherData(ownFile string) error {
+	return fmt.Errorf("%s is the archive of other data than that in %s; if the disk of that data is missing, mount it. Otherwise name a new folder, "+
+		"or to continue the archive with this data, copy its file %s to %s", a.Dir, filepath.Dir(ownFile), archiveName, ownFile)
+}
+
+// claimPart refuses keys or tables that are not those of the archive. They would in time replace the real ones.
+func (a *Archiver) claimPart(part string) error {
+	archive, err := OpenArchive(a.Dir)
+	if err != nil {
+		return err
+	}
+	name := filepath.Join(a.DataDir, OwnerFile)
+	if part == tablesPart && a.TablesDir != "" {
+		if name = filepath.Join(a.TablesDir, OwnerFile); !archive.has(part) {
+			if err := durable.WriteFile(name, []byte(archive.text), fileMode); err != nil {
+				return err
+			}
+		}
+	}
+	switch own, err := os.ReadFile(name); {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return err
+	case !strings.HasPrefix(string(own), archive.text):
+		return a.refuseOtherData(name)
+	case strings.HasSuffix(string(own), lackingPrefix+part+"\n"):
+		return fmt.Errorf("the data was restored without its %s; name a new folder, or to continue %s with those that the node has now, copy its file %s to %s",
+			part, a.Dir, archiveName, name)
+	}
+	if err := os.Remove(filepath.Join(a.Dir, part, offName)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

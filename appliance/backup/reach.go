@@ -1,0 +1,104 @@
+package backup
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/durable"
+)
+
+// reachName is the file that says how far a part has reached. Without it, a journal that was cut short and a missing
+// newest series would look like an archive that ends earlier.
+const reachName = "REACH"
+
+// reachBytes is the file's fixed size. It is overwritten in place, which one sector makes atomic.
+const reachBytes = 128
+
+// A reach is a time that the durable series of a part cover.
+type reach struct {
+	Era     int       `json:"era"`
+	Through time.Time `json:"through"`
+}
+
+func (r reach) encode() []byte {
+	return append(journalLine(r), make([]byte, reachBytes)...)[:reachBytes]
+}
+
+// createReach writes the file, unless it is there and intact.
+func createReach(archive, part string) error {
+	if _, err := readReach(archive, part); err == nil {
+		return nil
+	}
+	return durable.WriteFile(filepath.Join(archive, part, reachName), reach{}.encode(), fileMode)
+}
+
+// write does not sync, since an earlier reach is true as well.
+func (r reach) write(archive, part string) error {
+	file, err := os.OpenFile(filepath.Join(archive, part, reachName), os.O_WRONLY|os.O_CREATE, fileMode)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(r.encode())
+	return errors.Join(err, file.Close())
+}
+
+func readReach(archive, part string) (r reach, err error) {
+	name := filepath.Join(archive, part, reachName)
+	for range 3 { // a read may overlap a write
+		var text []byte
+		if text, err = os.ReadFile(name); err != nil {
+			return r, err
+		}
+		var lines [][]byte
+		if lines, _, err = parseJournal(text); err == nil {
+			err = json.Unmarshal(lines[0], &r)
+		}
+		if err == nil {
+			return r, nil
+		}
+	}
+	return r, fmt.Errorf("%s is damaged: %w", name, err)
+}
+
+// listWhole is listSeries. Its damage also tells if the newest entries or series are missing.
+func listWhole(archive, part string) (listing, error) {
+	r, lost := readReach(archive, part) // first, since a node may be writing
+	l, err := listSeries(archive, part)
+	if lost == nil && !r.Through.IsZero() && !l.reaches(part, r) {
+		lost = fmt.Errorf("the archive had the %s up to %s, but a %s in %s was cut short, or a directory was removed there",
+			part, formatTime(r.Through), journalName, filepath.Join(archive, part))
+	}
+	if len(l.all) > 0 || !r.Through.IsZero() {
+		l.damage = errors.Join(l.damage, lost)
+	}
+	return l, err
+}
+
+func (l *listing) reaches(part string, r reach) bool {
+	for _, e := range l.eras() {
+		periods, number := e.periods(part), e.all[0].Era.Number
+		if len(periods) > 0 && (number > r.Era || number == r.Era && !periods[len(periods)-1].Through.Before(r.Through)) {
+			return true
+		}
+	}
+	return false
+}
+
+// noteReach stores how far the jobs that last covered all slots of a part have come.
+func (a *Archiver) noteReach(p *part) {
+	a.mu.Lock()
+	var r reach
+	for i, j := range p.covering {
+		if i == 0 || j.through.Before(r.Through) {
+			r = reach{j.era.Number, j.through.Round(0)}
+		}
+	}
+	a.mu.Unlock()
+	if r != p.noted && !r.Through.IsZero() && r.write(a.Dir, p.Part) == nil { // the jobs report a failing disk
+		p.noted = r
+	}
+}

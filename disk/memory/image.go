@@ -1,0 +1,59 @@
+package memory
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/pandabeardb/panda/internal/varbin"
+)
+
+// layout describes how the values of the columns are stored.
+func (m *Table) layout() (text []byte) {
+	for _, c := range m.definition.Columns {
+		text = fmt.Append(text, c.Type, c.Length, c.Collation, c.Nullable(), c.Unsigned(), ";")
+	}
+	return text
+}
+
+// Image returns the rows, in their order, with the AUTO_INCREMENT counter and the limit, for Load in another process.
+func (m *Table) Image() []byte {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	image := varbin.AppendUints(varbin.AppendBytes(nil, m.layout()), m.autoIncrement, m.limit)
+	m.rows.AscendGreaterOrEqual(&record{}, func(r *record) bool {
+		for _, v := range r.values {
+			if image = varbin.AppendFlags(image, v != nil); v != nil {
+				image = varbin.AppendBytes(image, v)
+			}
+		}
+		return true
+	})
+	return image
+}
+
+// Load replaces the content of a table that nobody uses by an Image, and calls loaded with each row.
+func (m *Table) Load(image []byte, loaded func(values [][]byte) error) error {
+	r := varbin.NewReader(image)
+	if string(r.Bytes()) != string(m.layout()) {
+		return errors.New("its columns have changed")
+	}
+	m.Truncate()
+	m.autoIncrement, m.limit = r.Uint(), r.Uint()
+	for values := make([][]byte, len(m.definition.Columns)); r.More(); {
+		for i := range values {
+			var present bool
+			values[i] = nil
+			if r.Flags(&present); present {
+				values[i] = append([]byte{}, r.Bytes()...)
+			}
+		}
+		if r.Err() != nil {
+			break
+		}
+		m.Add(cloneAll(values))
+		if err := loaded(values); err != nil {
+			return err
+		}
+	}
+	return r.Err()
+}

@@ -1,0 +1,81 @@
+package sql
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/memory"
+)
+
+// MemoryImages returns the content of the MEMORY tables by path, for the process that follows an upgrade. It may be
+// called after Close.
+func (s *Server) MemoryImages() map[string][]byte {
+	images := map[string][]byte{}
+	for path, m := range s.tables.MemoryTables() {
+		images[path] = m.Image()
+	}
+	return images
+}
+
+// LoadMemoryImages fills the MEMORY tables before any client connects, and empties images. The binary log already has
+// those rows, unless the init file has used the table since.
+func (s *Server) LoadMemoryImages(images map[string][]byte) (err error) {
+	if len(images) == 0 {
+		return nil
+	}
+	defer clear(images)
+	used := s.tables.MemoryTables()
+	names, err := s.tables.Dir.Tables("")
+	for _, n := range names {
+		if image, ok := images[n.Path]; ok {
+			if failed := s.loadMemoryImage(n.Schema, n.Table, image, used[n.Path] != nil && s.master.shared != nil); failed != nil {
+				err = errors.Join(err, fmt.Errorf("%s.%s: %w", n.Schema, n.Table, failed))
+			}
+		}
+	}
+	return err
+}
+
+func (s *Server) loadMemoryImage(schema, name string, image []byte, logged bool) error {
+	source, err := s.tables.Open(schema, name)
+	if err != nil {
+		return err
+	}
+	m, ok := source.Rows.(*memory.Table)
+	switch {
+	case !ok:
+		return errors.New("it is no longer a MEMORY table")
+	case !logged:
+		return m.Load(image, func([][]byte) error { return nil })
+	}
+	session, err := s.Connect(&Client{ID: s.NextID(), User: "system user", AllPrivileges: true}, nil)
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	if err := s.logEmptied(schema, name); err != nil {
+		return err
+	}
+	session.syncEvalSession()
+	session.evalSession.Now = s.started
+	return session.runRowStatement(func() error {
+		return m.Load(image, func(values [][]byte) error { return session.logRow(source, nil, values) })
+	})
+}
+
+func (s *Server) logEmptied(schema, name string) error {
+	return s.logOwnStatement(schema, "DELETE FROM "+frm.QuoteIdentifier(schema)+"."+frm.QuoteIdentifier(name))
+}
+
+// logEmptiedMemoryTables tells slaves that the restart has emptied the MEMORY tables, except those that have an image.
+func (s *Server) logEmptiedMemoryTables(images map[string][]byte) error {
+	names, _ := s.tables.Dir.Tables("") // it fails if there are none
+	var err error
+	for _, n := range names {
+		if t, failed := s.tables.Dir.Definition(n); failed == nil && isMemoryTable(t) && images[n.Path] == nil {
+			err = errors.Join(err, s.logEmptied(n.Schema, n.Table))
+		}
+	}
+	return err
+}

@@ -1,0 +1,65 @@
+package sql
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/binlog"
+)
+
+// replayNote begins a comment that a server logs when its log ceases to be enough for an exact replay.
+const replayNote = "/* panda restore: "
+
+func (s *Server) logReplayNote(text string) {
+	if log := s.master.shared; log != nil && !log.Replicated {
+		if err := s.logOwnStatement("", replayNote+strings.ReplaceAll(text, "*/", "* /")+" */"); err != nil {
+			log.Log.ReportLostEvents(err)
+		}
+	}
+}
+
+// noteReplayVariable is called when a global variable was set.
+func (s *Server) noteReplayVariable(name string) {
+	if s.master.shared == nil || !slices.Contains(replayVariables, name) {
+		return
+	}
+	if s.master.shared.Log.ChangeDigest(s.ReplaySettings().Digest()) {
+		s.logReplayNote("SET GLOBAL has changed " + name + ", which affects later statements")
+	}
+}
+
+// IsReplayNote reports whether an event says that the log is no longer enough for an exact replay.
+func IsReplayNote(h binlog.Header, event []byte) bool {
+	var q binlog.Query
+	return h.Type == binlog.QueryEvent && bytes.HasSuffix(event, []byte(" */")) && q.Parse(event) == nil && bytes.HasPrefix(q.Text, []byte(replayNote))
+}
+
+// NoteNextUnloggedChange has the next change with sql_log_bin = 0 leave a note in the log. It is called for each backup,
+// and at each start of a server that has had one.
+func (s *Server) NoteNextUnloggedChange() {
+	if log := s.master.shared; log != nil {
+		log.Unlogged.ReportNext(func(what string) {
+			s.logReplayNote(what + " was changed without the binary log, as with sql_log_bin = 0")
+		})
+	}
+}
+
+// LastUnloggedChange returns when a session last changed something with sql_log_bin = 0. The server must have a log.
+func (s *Server) LastUnloggedChange() time.Time { return s.master.shared.Unlogged.Last() }
+
+// runUnlogged runs DDL that is not logged. A backup may come between the first note and the statement's locks.
+func (l *sessionLog) runUnlogged(out Output, run func(Output) error) error {
+	if !l.Enabled() {
+		note := func() {
+			l.session.server.master.shared.Unlogged.Note(func() string { return "a definition or an account" })
+		}
+		note()
+		defer note()
+	}
+	return run(out)
+}
+
+// IsReplayVariable reports whether a global variable is among the ReplaySettings.
+func IsReplayVariable(name string) bool { return slices.Contains(replayVariables, name) }

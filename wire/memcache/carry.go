@@ -1,0 +1,57 @@
+package memcache
+
+import (
+	"fmt"
+	"reflect"
+	"strconv"
+)
+
+// The entries of RuntimeChanges that are no fields of Settings.
+const (
+	carriedLimit     = "cache_memlimit"
+	carriedVerbosity = "verbosity"
+)
+
+// RuntimeChanges returns the settings that commands have changed, or that Carry has, for the process that follows an upgrade.
+func (s *Server) RuntimeChanges() map[string]string {
+	changes := map[string]string{}
+	now, configured := reflect.ValueOf(s.knobs.get()), reflect.ValueOf(s.config.Settings)
+	for i := range now.NumField() {
+		if !now.Field(i).Equal(configured.Field(i)) {
+			changes[now.Type().Field(i).Name] = fmt.Sprint(now.Field(i))
+		}
+	}
+	if limit := s.limitBytes.Load(); limit != s.config.Settings.MaxBytes {
+		changes[carriedLimit] = strconv.FormatInt(limit, 10)
+	}
+	if level := s.verbosity.Load(); level != int64(s.config.Verbosity) {
+		changes[carriedVerbosity] = strconv.FormatInt(level, 10)
+	}
+	return changes
+}
+
+// CarriedLimit returns the memory limit among RuntimeChanges, which the store must have from its start, or else configured.
+func CarriedLimit(changes map[string]string, configured int64) int64 {
+	if limit, err := strconv.ParseInt(changes[carriedLimit], 10, 64); err == nil {
+		return limit
+	}
+	return configured
+}
+
+// Carry applies the RuntimeChanges of the previous process, before any loop runs. It skips what this release lacks.
+func (s *Server) Carry(changes map[string]string) {
+	s.knobs.change(func(set *Settings) {
+		for name, value := range changes {
+			if field := reflect.ValueOf(set).Elem().FieldByName(name); field.IsValid() {
+				fmt.Sscan(value, field.Addr().Interface())
+			}
+		}
+	})
+	s.crawlAlone(s.knobs.crawler.Load())
+	s.limitBytes.Store(CarriedLimit(changes, s.config.Settings.MaxBytes))
+	if level, err := strconv.Atoi(changes[carriedVerbosity]); err == nil {
+		if s.verbosity.Store(int64(level)); s.env.SetVerbosity != nil {
+			s.env.SetVerbosity(level)
+		}
+	}
+}
