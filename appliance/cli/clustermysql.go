@@ -216,6 +216,7 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 			}
 		}
 	}
+	printTimeZones(p, m.Nodes)
 	for _, n := range m.Nodes {
 		switch {
 		case n.Error != "":
@@ -234,6 +235,21 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 			p.Line("Node %d keeps a directory that a repair has replaced, which you may delete:", n.ID)
 			p.Line("  %s", folder)
 		}
+	}
+}
+
+// printTimeZones warns if the nodes have different ones.
+func printTimeZones(p *console.Page, nodes []sqlcluster.NodeStatus) {
+	var each []string
+	zones := map[string]bool{}
+	for _, n := range nodes {
+		if n.TimeZone != "" {
+			each, zones[n.TimeZone] = append(each, fmt.Sprintf("%s on node %d", n.TimeZone, n.ID)), true
+		}
+	}
+	if len(zones) > 1 {
+		p.Line("NOW() and TIMESTAMP values change with the leader, because the time zones differ. Choose one with SET GLOBAL time_zone.")
+		p.Line("  %s", strings.Join(each, ", "))
 	}
 }
 

@@ -205,7 +205,7 @@ func (k *keeper) lead(v *view, shard *topology.Shard, status *consensus.Status) 
 	if len(shard.Target) == 0 || shard.Target[0] == k.self {
 		return status.Settled
 	}
-	if slices.Contains(shard.Target, k.self) && (k.node.comparisons.Load() > 0 || k.front.Occupied(k.number)) { // balance is not worth a client's lock or dump
+	if slices.Contains(shard.Target, k.self) && k.outweighsBalance() {
 		return false
 	}
 	if heir := shard.Target[0]; time.Now().After(k.transferAt) && v.isLive(heir) && slices.Contains(report.Voters, heir) && !k.stopping.Load() {
@@ -217,4 +217,10 @@ func (k *keeper) lead(v *view, shard *topology.Shard, status *consensus.Status) 
 		k.transferAt = time.Now().Add(leadMin)
 	}
 	return false
+}
+
+// outweighsBalance reports whether a change of leader would end a comparison or a client's work, or empty MEMORY tables.
+func (k *keeper) outweighsBalance() bool {
+	server := k.replica.Load().Server()
+	return k.node.comparisons.Load() > 0 || server != nil && server.HasMemoryRows() || k.front.Occupied(k.number)
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
@@ -89,6 +90,7 @@ type NodeStatus struct {
 	Serves   string          `json:"serves"` // "": it has not answered
 	Replicas int             `json:"replicas"`
 	Leads    int             `json:"leads"`
+	TimeZone string          `json:"time_zone,omitempty"` // of new sessions when it leads; "": it has no open replica
 	Unused   []UnusedReplica `json:"unused,omitempty"`
 	Replaced []string        `json:"replaced,omitempty"` // the directories that repairs have set aside
 	Error    string          `json:"error,omitempty"`
@@ -108,6 +110,7 @@ type NodeReport struct {
 	Replaced  []string        `json:"replaced,omitempty"`
 	Error     string          `json:"error"`
 	Spreading string          `json:"spreading,omitempty"`
+	TimeZone  string          `json:"time_zone,omitempty"`
 }
 
 func (n *Node) serves() string {
@@ -132,7 +135,7 @@ func (n *Node) Report() *NodeReport {
 		if activity := t.mover.activity.Load(); activity != nil {
 			r.Spreading = *activity
 		}
-		if r.Replicas = t.localStatus(); t.stalled.Load() { // listing the folders would hang too
+		if r.Replicas, r.TimeZone = t.localStatus(), t.timeZone(); t.stalled.Load() { // listing the folders would hang too
 			return r
 		}
 		for group, folder := range t.disk.folders() {
@@ -145,6 +148,24 @@ func (n *Node) Report() *NodeReport {
 		slices.SortFunc(r.Unused, func(a, b UnusedReplica) int { return cmp.Compare(a.Folder, b.Folder) })
 	}
 	return r
+}
+
+// timeZone returns the global time_zone. In place of SYSTEM it returns this year's offsets in January and July.
+func (t *tenure) timeZone() string {
+	for _, r := range t.replicas() {
+		server := r.Server()
+		if server == nil {
+			continue
+		}
+		if zone := server.Variables().Text("time_zone"); zone != "SYSTEM" {
+			return zone
+		}
+		offset := func(m time.Month) string {
+			return time.Date(time.Now().Year(), m, 1, 0, 0, 0, 0, time.Local).Format("-07:00")
+		}
+		return strings.Join(slices.Compact([]string{offset(time.January), offset(time.July)}), "/")
+	}
+	return ""
 }
 
 // localStatus describes the replicas that are open, or that cannot be opened.
@@ -249,6 +270,7 @@ func (n *Node) Status(ctx context.Context) *Status {
 		node := NodeStatus{ID: m.ID}
 		if r := reports[m.ID]; r != nil {
 			node.Serves, node.Unused, node.Replaced, node.Error = r.Serves, r.Unused, r.Replaced, r.Error
+			node.TimeZone = r.TimeZone
 			out.Spreading = cmp.Or(out.Spreading, r.Spreading)
 		}
 		for _, shard := range out.Shards {

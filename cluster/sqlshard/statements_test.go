@@ -141,6 +141,7 @@ func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 
 		reader := c.connect(c.leader(), true)
 		reader.run("USE d; CREATE TEMPORARY TABLE mine SELECT * FROM t; DELETE FROM mine")
+		reader.want("SHOW CREATE TABLE heap; DESCRIBE heap", c.run("SHOW CREATE TABLE d.heap; DESCRIBE d.heap"))
 		reader.refuses("SELECT * FROM heap", errno.NotSupportedYet)
 		for _, text := range []string{"INSERT INTO bag (a) VALUES (1)", "DELETE FROM mysql.db", "SELECT * FROM t FOR UPDATE", "DROP TABLE t", "GRANT ALL ON *.* TO z", "CALL p2()",
 			"SET PASSWORD = ''", "RESET MASTER", "PURGE BINARY LOGS TO 'x'", "START SLAVE", "UNINSTALL PLUGIN rpl_semi_sync_slave", "BINLOG 'AAAA'", "OPTIMIZE TABLE t"} {

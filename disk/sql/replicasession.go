@@ -321,9 +321,12 @@ func (rs *replicaSession) pinTables() error {
 // onlyReads reports whether the session may change nothing but its temporary tables.
 func (s *Session) onlyReads() bool { return s.replica != nil && s.replica.tenure == nil }
 
+// HasMemoryRows reports whether a change of leader would lose rows of MEMORY tables.
+func (s *Server) HasMemoryRows() bool { return s.tables.HasMemoryRows() }
+
 // checkReadable refuses a read-only session the tables whose rows only the leader has.
 func (s *Session) checkReadable(source *planner.Source) error {
-	if s.onlyReads() && !s.stmt.inShow && source.Table != nil && isMemoryTable(source.Table) {
+	if s.onlyReads() && !s.stmt.inShow && !s.stmt.readsNoRows && source.Table != nil && isMemoryTable(source.Table) {
 		return errno.New(errno.NotSupportedYet, "reading a MEMORY table on the read port")
 	}
 	return nil

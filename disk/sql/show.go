@@ -187,7 +187,9 @@ func (s *Session) showCreateTable(q *ast.Show, out Output) error {
 	if q.What == ast.ShowCreateView && s.isTemporary(s.resolveSchema(q.Schema), q.Name) { // the table does not hide a view
 		alias = ""
 	}
+	s.stmt.readsNoRows = true
 	source, err := s.OpenTable(s.resolveSchema(q.Schema), q.Name, alias)
+	s.stmt.readsNoRows = false
 	if err != nil {
 		return err
 	}

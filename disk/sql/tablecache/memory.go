@@ -8,3 +8,15 @@ func (t *Cache) EmptyMemoryTables() {
 		m.Truncate()
 	}
 }
+
+// HasMemoryRows reports whether any MEMORY table has rows.
+func (t *Cache) HasMemoryRows() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, m := range t.memory {
+		if m.Count() > 0 {
+			return true
+		}
+	}
+	return false
+}
