@@ -4,9 +4,9 @@ import "time"
 
 // EngineStats are the counters and gauges of the transactional engine, for SHOW STATUS and monitoring.
 type EngineStats struct {
-	PoolPages, DataPages, DirtyPages int // the buffer pool's capacity, the pages in it, and those not yet flushed
-	PoolMisses, PagesRead            uint64
-	LSN                              uint64 // the end of the redo log
+	PoolPages, DataPages, DirtyPages    int // the buffer pool's capacity, the pages in it, and those not yet flushed
+	PoolRequests, PoolMisses, PagesRead uint64
+	LSN                                 uint64 // the end of the redo log
 
 	PagesWritten, PageBatches     uint64 // through the doublewrite buffer
 	LogWrites, LogBytes, LogSyncs uint64

@@ -80,6 +80,8 @@ func (m *Server) openMonitor(c *Config) (err error) {
 		variables.InnodbBufferPoolPagesDirty:   func(s disk.EngineStats) uint64 { return uint64(s.DirtyPages) },
 		variables.InnodbBufferPoolPagesFree:    func(s disk.EngineStats) uint64 { return uint64(max(0, s.PoolPages-s.DataPages)) },
 		variables.InnodbBufferPoolReads:        func(s disk.EngineStats) uint64 { return s.PoolMisses },
+		variables.InnodbBufferPoolReadRequests: func(s disk.EngineStats) uint64 { return s.PoolRequests },
+		variables.InnodbDataWrites:             func(s disk.EngineStats) uint64 { return s.PagesWritten + s.PageBatches + s.LogWrites },
 		variables.InnodbDataReads:              func(s disk.EngineStats) uint64 { return s.PoolMisses },
 		variables.InnodbPagesRead:              func(s disk.EngineStats) uint64 { return s.PagesRead },
 		variables.InnodbDataRead:               func(s disk.EngineStats) uint64 { return s.PagesRead * pageBytes },

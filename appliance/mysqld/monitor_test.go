@@ -1,6 +1,9 @@
 package mysqld
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestStatusCounters(t *testing.T) {
 	s := start(t)
@@ -17,4 +20,28 @@ func TestStatusCounters(t *testing.T) {
 		s.expect("root", "FLUSH STATUS; "+query+counted, want)
 	}
 	s.expect("root", "SELECT COUNT(*) FROM information_schema.global_status WHERE variable_value > 0 AND variable_name REGEXP '^Innodb_(log_writes|os_log_written|os_log_fsyncs|data_written)$'", "4")
+}
+
+// increase returns by how much statements raise a global status counter.
+func (s *testServer) increase(counter, statements, want string) {
+	s.t.Helper()
+	read := "(SELECT variable_value FROM information_schema.global_status WHERE variable_name = '" + counter + "')"
+	s.expect("root", "SET @before = "+read+"; "+statements+"; SELECT "+read+" - @before "+want, "1")
+}
+
+func TestCountersOfDashboards(t *testing.T) {
+	s := start(t)
+	s.expect("root", "CREATE TABLE d.big (id INT AUTO_INCREMENT PRIMARY KEY, s VARCHAR(200)); INSERT d.big (s) VALUES ('a')"+
+		strings.Repeat("; INSERT d.big (s) SELECT CONCAT(REPEAT('x', 160), UUID()) FROM d.big", 14)+
+		"; CREATE TABLE d.other ENGINE=MyISAM SELECT * FROM d.big LIMIT 5", "")
+	const small = "SET sort_buffer_size = 32768, tmp_table_size = 1024, max_heap_table_size = 16384; "
+	s.increase("Innodb_rows_read", "DO (SELECT MAX(LENGTH(s)) FROM d.big)", "= 16384")
+	s.increase("Innodb_rows_read", "DO (SELECT s FROM d.big WHERE id = 1), (SELECT s FROM d.big WHERE id = 0), (SELECT MAX(s) FROM d.other)", "= 1")
+	s.increase("Innodb_buffer_pool_read_requests", "DO (SELECT MAX(LENGTH(s)) FROM d.big)", "> 150")
+	s.increase("Created_tmp_disk_tables", "DO (SELECT COUNT(*) FROM (SELECT DISTINCT s FROM d.other) x)", "= 0")
+	s.increase("Created_tmp_disk_tables", small+"DO (SELECT COUNT(*) FROM (SELECT DISTINCT s FROM d.big) x)", "> 0")
+	s.increase("Sort_merge_passes", small+"DO (SELECT s FROM d.big ORDER BY s LIMIT 16000, 1)", "> 0")
+	s.increase("Table_locks_immediate", "DO (SELECT MAX(s) FROM d.other)", "> 0")
+	s.increase("Handler_rollback", "BEGIN; DELETE FROM d.big WHERE id = 1; ROLLBACK", "= 1")
+	s.increase("Opened_tables", "FLUSH TABLES d.other; DO (SELECT MAX(s) FROM d.other)", "= 1")
 }

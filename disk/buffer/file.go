@@ -94,6 +94,7 @@ func (f *File) get(no uint32, run int) (*Page, error) {
 	if no >= f.Pages() {
 		return nil, &PageError{f.name, no, ErrPastEOF}
 	}
+	f.pool.requests[(no+f.id)%hazardCount].Add(1)
 	key, found := keyOf(f.id, no), f.pool.lookasideSlot(f.id, no)
 	if p := found.Load(); p != nil {
 		p.pins.Add(1) // once pinned, the page keeps its key

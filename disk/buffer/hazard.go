@@ -8,8 +8,9 @@ const hazardCount = 64
 // A hazardSlot announces the page that one reader is using. It has a cache line of its own, and one for the neighbour
 // that processors fetch with it.
 type hazardSlot struct {
-	page atomic.Pointer[Page]
-	_    [120]byte
+	page     atomic.Pointer[Page]
+	requests atomic.Uint64 // that were served without a pin
+	_        [112]byte
 }
 
 // A Reader holds one page at a time, usually by a hazard pointer. Unlike a pin, that writes no memory that other readers
@@ -17,8 +18,9 @@ type hazardSlot struct {
 type Reader struct {
 	file   *File
 	slot   *hazardSlot
-	owns   bool  // slot holds this reader's page
-	pinned *Page // instead, if the slot is taken or the page had to be searched for
+	owns   bool   // slot holds this reader's page
+	hits   uint32 // not yet added to slot.requests
+	pinned *Page  // instead, if the slot is taken or the page had to be searched for
 }
 
 // NewReader returns a Reader of the file. Readers that run at the same time should have different numbers.
@@ -32,6 +34,7 @@ func (r *Reader) Read(no uint32) ([]byte, error) {
 	f := r.file
 	if p := f.pool.lookasideSlot(f.id, no).Load(); p != nil && r.announce(p) && p.key.Load() == keyOf(f.id, no) && p.valid.Load() {
 		p.markAccessed(1)
+		r.hits++
 		return p.Data, nil
 	}
 	p, err := f.Get(no)
@@ -62,8 +65,9 @@ func (r *Reader) unpin() {
 // Release ends the use of the last page.
 func (r *Reader) Release() {
 	if r.unpin(); r.owns {
+		r.slot.requests.Add(uint64(r.hits))
 		r.slot.page.Store(nil)
-		r.owns = false
+		r.owns, r.hits = false, 0
 	}
 }
 

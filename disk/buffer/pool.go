@@ -38,6 +38,7 @@ type Pool struct {
 	arena     arena
 	lookaside []atomic.Pointer[Page] // recently found pages, for lookups without a lock
 	hazards   *[hazardCount]hazardSlot
+	requests  *[hazardCount]requestCount // by page number
 }
 
 // An arena supplies the shards with page frames.
@@ -91,7 +92,7 @@ func (p *Page) Release() { p.pins.Add(-1) }
 
 // New returns a pool of the given size, but at least PagesMin pages. Memory is allocated on demand.
 func New(bytes int64) *Pool {
-	p := &Pool{hazards: new([hazardCount]hazardSlot)}
+	p := &Pool{hazards: new([hazardCount]hazardSlot), requests: new([hazardCount]requestCount)}
 	each := max(int(bytes/PageSize), PagesMin) / shardCount
 	p.arena.max = each * shardCount
 	p.lookaside = make([]atomic.Pointer[Page], 1<<bits.Len(uint(p.arena.max)))

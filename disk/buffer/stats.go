@@ -1,14 +1,26 @@
 package buffer
 
+import "sync/atomic"
+
 // Stats are a pool's gauges and counters.
 type Stats struct {
 	Cached    int    // pages that the pool holds
+	Requests  uint64 // for a page, whether the pool had it or not
 	Misses    uint64 // reads from disk, each of one page or of a run
 	PagesRead uint64
 }
 
-// Stats sums over the shards. Hits are not counted, because a lookup would have to write to shared memory.
+// A requestCount counts the requests for some pages, in a cache line of its own.
+type requestCount struct {
+	atomic.Uint64
+	_ [120]byte
+}
+
+// Stats sums over the shards.
 func (p *Pool) Stats() (s Stats) {
+	for i := range hazardCount {
+		s.Requests += p.requests[i].Load() + p.hazards[i].requests.Load()
+	}
 	for i := range p.shards {
 		t := &p.shards[i]
 		t.mu.Lock()

@@ -133,7 +133,7 @@ func (s *Session) mayLogText() bool {
 // acquireRequested takes the requested locks. It begins again if it deadlocks with a session that locks its tables one by
 // one, as the applier of row events does.
 func (l *tableLocks) acquireRequested(priority mdl.Priority) (err error) {
-	l.owner.Yields, l.owner.Priority = true, priority
+	l.owner.Yields, l.owner.Priority, l.owner.Waited = true, priority, false
 	for i := 0; i < len(l.data.requests) && err == nil; i++ {
 		err = l.acquireData(&l.data.requests[i])
 		if e, ok := err.(*errno.Error); ok && e.Code == errno.LockDeadlock && i > 0 {
@@ -141,6 +141,7 @@ func (l *tableLocks) acquireRequested(priority mdl.Priority) (err error) {
 			i, err = -1, nil
 		}
 	}
+	l.countWait()
 	clear(l.data.requests)
 	l.owner.Yields, l.owner.Priority, l.data.requests = false, 0, l.data.requests[:0]
 	return err

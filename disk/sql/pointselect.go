@@ -53,6 +53,7 @@ func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out O
 	}
 	s.evalSession.FoundRows, s.evalSession.RowCount = 0, -1
 	if err = out.Columns(k.point.Columns); err == nil && row != nil {
+		s.stmt.reads.InnodbRows++
 		s.evalSession.FoundRows, err = 1, out.Row(row)
 	}
 	if err != nil {

@@ -68,12 +68,19 @@ type Server struct {
 func Open(dir tablecache.Directory) (*Server, error) {
 	views := &parser.Options{Charset: utf8ID, Version: versionID, StoredView: true}
 	s := &Server{tables: tablecache.New(dir, views), viewDialect: views, started: time.Now(), sessions: map[uint64]*Session{}, status: variables.NewStatus(), locks: mdl.New()}
-	s.tables.OnOpen, s.events.Holds = partitions.AttachRouter, s.holdsEvents
+	s.events.Holds = s.holdsEvents
+	s.tables.OnOpen = func(opened *planner.Source) {
+		partitions.AttachRouter(opened)
+		s.status.Add(variables.OpenedTables, 1)
+		s.status.Add(variables.OpenedTableDefinitions, 1)
+	}
 	s.status.SetFunc(variables.QcacheFreeBlocks, func() uint64 { return min(s.queryCacheSize(), 1) })
 	s.status.SetFunc(variables.QcacheTotalBlocks, func() uint64 { return min(s.queryCacheSize(), 1) })
 	s.status.SetFunc(variables.QcacheFreeMemory, func() uint64 { return s.queryCacheSize() - min(s.queryCacheSize(), queryCacheOverhead) })
 	s.status.SetFunc(variables.QcacheNotCached, func() uint64 { return s.status.Count(variables.ComSelect) * min(s.queryCacheSize(), 1) })
-	s.status.SetFunc(variables.OpenTables, func() uint64 { return uint64(len(s.tables.OpenTables())) })
+	for _, c := range []variables.Counter{variables.OpenTables, variables.OpenTableDefinitions} {
+		s.status.SetFunc(c, func() uint64 { return uint64(len(s.tables.OpenTables())) })
+	}
 	s.status.SetFunc(variables.PreparedStmtCount, func() uint64 { return uint64(s.preparedCount.Load()) })
 	s.status.SetFunc(variables.ThreadsRunning, s.threadsRunning)
 	s.variables = variables.NewGlobal(func(name string) {
@@ -161,6 +168,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	}
 	session.calls.warn = session.evalSession.Warn
 	session.syncEvalSession()
+	session.locks.counters = session.counters
 	session.locks.owner.WaitLimit = func() (time.Duration, <-chan struct{}) {
 		return session.variables.TableLockWait, session.evalSession.Killed
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
 // tableLocks holds the metadata locks of a session and its LOCK TABLES state.
@@ -17,6 +18,7 @@ type tableLocks struct {
 	globalRead         []string                           // the lock of FLUSH TABLES WITH READ LOCK, which outlasts transactions
 	last               struct{ schema, name, key string } // see keyOf
 	data               dataLocks
+	counters           *variables.SessionStatus
 
 	gates       []string                  // of the moving databases that the session uses
 	checkSchema func(schema string) error // called after a database was locked; may be nil
@@ -33,7 +35,20 @@ func (l *tableLocks) keyOf(schema, name string) string {
 
 // acquire takes a lock until the end of the transaction, or of LOCK TABLES.
 func (l *tableLocks) acquire(key string, mode mdl.Mode) error {
-	return l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks)
+	l.owner.Waited = false
+	err := l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks)
+	if !l.countWait() {
+		l.counters.Add(variables.TableLocksImmediate, 1)
+	}
+	return err
+}
+
+// countWait counts a wait of the owner in Table_locks_waited, and reports whether there was one.
+func (l *tableLocks) countWait() bool {
+	if l.owner.Waited {
+		l.counters.Add(variables.TableLocksWaited, 1)
+	}
+	return l.owner.Waited
 }
 
 func (l *tableLocks) acquireForStatement(key string, mode mdl.Mode) error {

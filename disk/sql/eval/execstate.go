@@ -47,7 +47,9 @@ type Holder interface{ Release() }
 // HandlerStats counts the reads and sorts of a statement, for SHOW STATUS (Handler_read_…).
 type HandlerStats struct {
 	First, Last, Key, Next, Prev, RndNext uint32
+	InnodbRows, OtherRows                 uint32 // that the reads have found
 	SortRows, Sorts                       uint32
+	SortFiles, TableFiles                 uint32 // temporary files, of sorts and of everything else
 	Plans                                 PlanUsage
 }
 

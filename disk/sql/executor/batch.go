@@ -178,6 +178,7 @@ func (sc *scanner) readBatches(batches *vector.Scan, reads *uint32) bool {
 			return false
 		}
 		rejected := batches.Position() - position
+		*sc.rowCounter() += uint32(rejected)
 		if position = batches.Position(); row != nil {
 			rejected--
 		}

@@ -135,7 +135,9 @@ func newSortBuffer(f *eval.Context, orders []planner.SortKey) *spill.Buffer {
 			k.collations[i] = emptyFirst(k.collations[i])
 		}
 	}
-	rows := spill.NewBuffer(spillSpace(f), k.compare)
+	space := spillSpace(f)
+	space.Files = &f.Reads.SortFiles
+	rows := spill.NewBuffer(space, k.compare)
 	if f.Depth == 1 { // the value of a subquery outlives its run
 		rows.UseBlock()
 	}

@@ -43,7 +43,9 @@ func (sc *scanner) readCached(s *disk.Scan) bool {
 			sc.f.Fail(err)
 			return false
 		}
-		l.admit(row, sc.op.Table.Used)
+		if l.admit(row, sc.op.Table.Used); row != nil {
+			*sc.rowCounter()++
+		}
 	}
 	return row == nil || sc.deliver(row, nil)
 }

@@ -18,12 +18,16 @@ type scanner struct {
 	cursor  disk.Cursor // kept open for the next range; nil: none is
 	opened  int         // ranges read since the last Release
 	matched bool        // a row has satisfied the filter in this run
+	innodb  bool
 	cache   lookupCache
 	batch   batchPlan
 }
 
 func (p *pipeline) newScanner(op *planner.Scan, next func() bool) *scanner {
 	sc := &scanner{pipeline: p, op: op, next: next}
+	if t := op.Table; t.Derived == nil && t.Source != nil && t.Source.Table != nil {
+		sc.innodb = t.Source.Table.Transactional()
+	}
 	p.holders = append(p.holders, sc)
 	return sc
 }
@@ -117,6 +121,7 @@ func (sc *scanner) readRange(s *disk.Scan) bool {
 	defer sc.close(c)
 	unlocker, _ := c.(disk.RowUnlocker)
 	count, following := sc.readCounters(s)
+	found := sc.rowCounter()
 	for read := 1; ; read++ {
 		row, err := c.Next()
 		*count++
@@ -127,7 +132,7 @@ func (sc *scanner) readRange(s *disk.Scan) bool {
 		if row == nil {
 			return true
 		}
-		if !sc.deliver(row, unlocker) {
+		if *found++; !sc.deliver(row, unlocker) {
 			return false
 		}
 		if unique && !row.SemiConsistent {
@@ -240,6 +245,14 @@ func (sc *scanner) readCounters(s *disk.Scan) (first, following *uint32) {
 		return &reads.First, &reads.Next
 	}
 	return &reads.Key, &reads.Next
+}
+
+// rowCounter returns the counter of the rows that the table's engine has returned.
+func (sc *scanner) rowCounter() *uint32 {
+	if sc.innodb {
+		return &sc.f.Reads.InnodbRows
+	}
+	return &sc.f.Reads.OtherRows
 }
 
 // openTable returns the rows of a table. A derived table is materialized on first use.

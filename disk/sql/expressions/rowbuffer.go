@@ -13,7 +13,11 @@ import (
 // SpillSpace returns the memory budget and the directory for rows that spill to disk.
 func SpillSpace(f *eval.Context) spill.Space {
 	const withoutSettings = 16 << 20
-	return spill.NewSpace(f.Session.TempDir, cmp.Or(f.Session.Limits.SpillThreshold, withoutSettings))
+	space := spill.NewSpace(f.Session.TempDir, cmp.Or(f.Session.Limits.SpillThreshold, withoutSettings))
+	if f.Reads != nil {
+		space.Files = &f.Reads.TableFiles
+	}
+	return space
 }
 
 // rowBuffer buffers the rows of a group for DISTINCT aggregates and GROUP_CONCAT. A row has the values of the arguments

@@ -54,6 +54,8 @@ type Owner struct {
 	Priority Priority
 	// The locks of a Fence owner conflict only with those of Fenced owners. Its waiting request blocks all their new ones.
 	Fence, Fenced bool
+	// Waited is set whenever a request has to wait. The owner may clear it.
+	Waited bool
 
 	private privateLocks
 }
@@ -159,7 +161,7 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 	for first := true; !l.canGrant(h, table, mode); first = false {
 		if first {
 			wait, killed := h.WaitLimit()
-			stop = killed
+			stop, h.Waited = killed, true
 			timer := time.NewTimer(wait)
 			defer timer.Stop()
 			timeout = timer.C

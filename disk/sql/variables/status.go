@@ -98,10 +98,16 @@ func (k *SessionStatus) AddReads(r *eval.HandlerStats) {
 	}{
 		{HandlerReadFirst, r.First}, {HandlerReadKey, r.Key}, {HandlerReadNext, r.Next}, {HandlerReadRndNext, r.RndNext},
 		{HandlerReadLast, r.Last}, {HandlerReadPrev, r.Prev}, {SortRows, r.SortRows}, {SortScan, r.Sorts},
+		{InnodbRowsRead, r.InnodbRows},
 	} {
 		if c.n > 0 {
 			k.Add(c.counter, uint64(c.n))
 		}
+	}
+	if r.SortFiles+r.TableFiles > 0 {
+		k.Add(SortMergePasses, uint64(r.SortFiles))
+		k.Add(CreatedTmpFiles, uint64(r.SortFiles))
+		k.Add(CreatedTmpDiskTables, uint64(r.TableFiles))
 	}
 	if p := r.Plans; p != (eval.PlanUsage{}) {
 		k.Add(SelectScan, uint64(p.Scans))

@@ -15,8 +15,9 @@ import (
 
 // A Space is the memory and the temporary directory that a statement may use.
 type Space struct {
-	Dir    string // for temporary files
-	Memory int    // bytes of rows in memory
+	Dir    string  // for temporary files
+	Memory int     // bytes of rows in memory
+	Files  *uint32 // counts the files that were created; may be nil
 }
 
 // NewSpace makes a Space with the memory that a session's settings allow, or with less if the server is short of it.
@@ -25,7 +26,7 @@ func NewSpace(dir string, memory int) Space {
 	if available := memlimit.Available(); available > 0 {
 		memory = int(min(int64(memory), available/share))
 	}
-	return Space{dir, memory}
+	return Space{Dir: dir, Memory: memory}
 }
 
 // A Buffer stores rows in memory and spills them to a temporary file. With an order, it is an external merge sort.
@@ -165,6 +166,9 @@ func (s Space) createFile() (*os.File, error) {
 	file, err := os.CreateTemp(s.Dir, "#sql-")
 	if err != nil {
 		return nil, toMySQLError(s.Dir, err)
+	}
+	if s.Files != nil {
+		*s.Files++
 	}
 	os.Remove(file.Name()) // where an open file cannot be removed, the folder's owner does
 	return file, nil
