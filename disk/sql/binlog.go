@@ -249,7 +249,7 @@ func (s *Session) checkLoggingVariable(c *variables.Change, scope ast.Scope) err
 		return errno.New(codes.inSubStatement)
 	case l != nil && c.Name() == "binlog_format" && l.HasTemporaryTables() && l.LogsRowsOnly() && c.Number() == variables.FormatStatement:
 		return errno.New(errno.TempTablePreventsSwitchOutOfRbr)
-	case s.txn.IsExplicit() || l != nil && (s.txn.Active() || l.HasEvents()): // work on MyISAM alone makes it active too
+	case s.txn.InProgress() || l != nil && l.HasEvents():
 		return errno.New(codes.inTransaction)
 	}
 	return nil

@@ -30,7 +30,7 @@ func (s *Session) syncEvalSession() {
 	k, v := &s.evalSession, s.variables
 	k.Mode, k.Zone, k.Limits, k.TimeNames = v.Mode, v.Zone, v.Limits, v.TimeNames
 	k.Limits.SpillThreshold = int(min(v.SortBuffer, math.MaxInt/sortBufferFactor) * sortBufferFactor)
-	k.Charset, k.Collation = v.Client, v.Connection
+	k.Charset, k.Collation, k.ExplicitTimestamps = v.Client, v.Connection, v.ExplicitTimestamps
 	k.LastInsertID, k.LastInsertSet = v.LastInsertID, false
 	if v.Seeds != [2]uint64{} { // SET rand_seed1 or rand_seed2, as a binary log does before RAND()
 		k.Random = cipher.NewRandom(cmp.Or(uint32(v.Seeds[0]), k.Random.A), cmp.Or(uint32(v.Seeds[1]), k.Random.B))
@@ -152,7 +152,7 @@ func (s *Session) checkAssignment(a *ast.Assignment, parameters []values.Value) 
 			err = s.checkSetPassword(a.Account, string(c.value.Text(nil)))
 		}
 	case ast.AssignIsolation:
-		if a.Scope == ast.ScopeDefault && s.txn.Active() {
+		if a.Scope == ast.ScopeDefault && s.txn.InProgress() {
 			err = errno.New(errno.CantChangeTxCharacteristics)
 		}
 	default:
@@ -192,7 +192,7 @@ func (s *Session) checkVariable(a *ast.Assignment, v *values.Value) (variables.C
 		return c, errno.New(errno.LockOrActiveTransaction)
 	case name == "autocommit" && a.Scope != ast.ScopeGlobal && c.Number() != 0 && !s.variables.Autocommit: // it will commit
 		return c, s.txn.CheckNoXA()
-	case isForNextTransaction(a, &c) && s.txn.Active():
+	case isForNextTransaction(a, &c) && s.txn.InProgress():
 		return c, errno.New(errno.CantChangeTxCharacteristics)
 	case s.replica != nil:
 		err = checkReplicaVariable(name, v)

@@ -106,6 +106,7 @@ type Session struct {
 	Fulltext              *fulltext.Settings // nil: the defaults
 	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears it
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9; stored rows were assigned to their partitions in that way
+	ExplicitTimestamps    bool               // explicit_defaults_for_timestamp
 	FoldNames             bool               // lower_case_table_names=1
 	Killed                <-chan struct{}
 	UserLocks             NamedLocks               // of GET_LOCK

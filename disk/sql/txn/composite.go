@@ -16,6 +16,7 @@ type composite struct {
 	onDisk       disk.Transaction
 	scratch      disk.Transaction // of a datadir.Scratch
 	diskWrites   int              // how many rows of the directory were written
+	usedInnoDB   bool             // onDisk has used a transactional table
 	irreversible bool             // rows of a non-transactional table were written
 	memory       memory.Transaction
 	positions    []disk.Savepoint   // triples: of onDisk, of memory and of scratch
@@ -36,9 +37,10 @@ func (t *composite) transactionFor(r disk.OpenTable) (disk.Transaction, error) {
 		if err != nil {
 			return nil, err
 		}
-		t.onDisk = stored
+		t.onDisk, t.usedInnoDB = stored, false
 		t.onDisk.BeginStatement()
 	}
+	t.usedInnoDB = t.usedInnoDB || r == nil || r.Table().Transactional()
 	return t.onDisk, nil
 }
 

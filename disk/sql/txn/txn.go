@@ -29,6 +29,7 @@ type Txn struct {
 	counters  *variables.SessionStatus
 
 	active             bool // after START TRANSACTION, or after any work on disk while autocommit is off
+	explicit           bool // if active: START TRANSACTION, AND CHAIN or XA START has opened it
 	savepoints         []savepoint
 	consistentSnapshot bool           // the next transaction on disk starts WITH CONSISTENT SNAPSHOT
 	isolation          disk.Isolation // of the current or the next transaction, plus 1; 0: the session's
@@ -56,8 +57,22 @@ func New(host Host, v *variables.Session, counters *variables.SessionStatus, reg
 // Active reports whether a multi-statement transaction is open.
 func (t *Txn) Active() bool { return t.active }
 
-// IsExplicit reports whether START TRANSACTION has opened the transaction, and so has fixed its access mode.
-func (t *Txn) IsExplicit() bool { return t.active && t.access != ast.AccessUnchanged }
+// InProgress is Active, except for an implicit transaction that has used only tables without transactions. MySQL does not
+// count that as one, and so lets the session change the settings of the next.
+func (t *Txn) InProgress() bool {
+	return t.active && (t.explicit || t.onDisk != nil && t.usedInnoDB || t.scratch != nil || len(t.savepoints) > 0)
+}
+
+// prepareNext fails if a transaction is in progress. Otherwise it makes sure that the next statement begins a new one.
+func (t *Txn) prepareNext() error {
+	switch {
+	case t.InProgress():
+		return errno.New(errno.CantChangeTxCharacteristics)
+	case t.active:
+		return t.Commit()
+	}
+	return nil
+}
 
 // HasSnapshot reports whether the open transaction has begun to read, at a level at which it keeps its read view.
 func (t *Txn) HasSnapshot() bool {
@@ -79,8 +94,8 @@ func (t *Txn) Isolation() disk.Isolation {
 
 // SetNextIsolation sets the level of the next transaction only.
 func (t *Txn) SetNextIsolation(level disk.Isolation) error {
-	if t.active {
-		return errno.New(errno.CantChangeTxCharacteristics)
+	if err := t.prepareNext(); err != nil {
+		return err
 	}
 	t.isolation = level + 1
 	return nil
@@ -88,8 +103,8 @@ func (t *Txn) SetNextIsolation(level disk.Isolation) error {
 
 // SetNextAccess sets the access mode of the next transaction only.
 func (t *Txn) SetNextAccess(mode ast.AccessMode) error {
-	if t.active {
-		return errno.New(errno.CantChangeTxCharacteristics)
+	if err := t.prepareNext(); err != nil {
+		return err
 	}
 	t.access = cmp.Or(mode, t.access)
 	return nil
@@ -115,7 +130,9 @@ func (t *Txn) ClearNextAccess() {
 }
 
 // activate opens a multi-statement transaction, whose level no later SET changes.
-func (t *Txn) activate() { t.active, t.isolation = true, t.Isolation()+1 }
+func (t *Txn) activate(explicit bool) {
+	t.active, t.explicit, t.isolation = true, explicit || t.active && t.explicit, t.Isolation()+1
+}
 
 // beginOnDisk begins the data directory's transaction with the session's current settings.
 func (t *Txn) beginOnDisk() (disk.Transaction, error) {
@@ -137,7 +154,7 @@ func (t *Txn) applyForeignKeyChecks(onDisk disk.Transaction) {
 
 // Begin implements START TRANSACTION. The caller has committed the previous transaction.
 func (t *Txn) Begin(consistentSnapshot bool) (err error) {
-	if t.activate(); t.IsReadOnly() { // a later SET SESSION does not change it
+	if t.activate(true); t.IsReadOnly() { // a later SET SESSION does not change it
 		t.access = ast.ReadOnly
 	} else {
 		t.access = ast.ReadWrite
@@ -173,7 +190,7 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 		return err
 	case !t.autocommits():
 		if t.onDisk != nil {
-			t.activate()
+			t.activate(false)
 		}
 		return err
 	case err != nil:
@@ -190,7 +207,7 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 // autocommit, where the latest committed row is the answer. ok is false if the statement must run as any other.
 func (t *Txn) ForPointRead() (onDisk disk.Transaction, ok bool) {
 	if t.active {
-		return t.onDisk, t.onDisk != nil
+		return t.onDisk, t.onDisk != nil && t.usedInnoDB
 	}
 	return nil, t.variables.Autocommit && t.onDisk == nil && t.access == ast.AccessUnchanged && t.isolation == 0 && t.Isolation() != disk.ReadUncommitted
 }
@@ -215,6 +232,9 @@ func (t *Txn) Commit() error {
 
 // Abort discards the transaction's changes, row locks and savepoints. An active transaction stays active.
 func (t *Txn) Abort() error {
+	if t.onDisk != nil {
+		t.counters.Add(variables.HandlerRollback, 1)
+	}
 	if t.savepoints = nil; !t.active && t.onDisk != nil {
 		t.isolation = 0
 	}
@@ -237,7 +257,7 @@ func (t *Txn) End(rollback, chain bool) (err error) {
 		err = t.Commit()
 	}
 	if err == nil && chain {
-		t.active, t.isolation, t.access = true, level+1, access
+		t.active, t.explicit, t.isolation, t.access = true, true, level+1, access
 	}
 	return err
 }
@@ -274,6 +294,7 @@ func (t *Txn) SetSavepoint(name string, nested bool) (err error) {
 	if i, err := t.findSavepoint(name); err == nil {
 		t.savepoints = slices.Delete(t.savepoints, i, i+1)
 	}
+	t.counters.Add(variables.HandlerSavepoint, 1)
 	t.savepoints = append(t.savepoints, savepoint{name, t.Savepoint(), logged})
 	return nil
 }
@@ -298,6 +319,7 @@ func (t *Txn) RollbackToSavepoint(name string) error {
 			return err
 		}
 	}
+	t.counters.Add(variables.HandlerSavepointRollback, 1)
 	t.savepoints = t.savepoints[:i+1]
 	return t.warnIfIncomplete(t.rollbackTo(t.savepoints[i].at))
 }

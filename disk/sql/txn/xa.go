@@ -85,9 +85,14 @@ func (t *Txn) CheckNoXA() error {
 // ExecXA executes XA START, END, PREPARE, COMMIT or ROLLBACK. tablesLocked says that LOCK TABLES is in effect.
 func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	id := XID{q.Format, string(q.Global), string(q.Branch)}
-	next, err := t.xa.nextState(q, id, t.active || tablesLocked)
+	next, err := t.xa.nextState(q, id, t.InProgress() || tablesLocked)
 	if err != nil {
 		return err
+	}
+	if t.xa.state == xaNone {
+		if err := t.prepareNext(); err != nil {
+			return err
+		}
 	}
 	if t.xa.state == xaNone && !t.xa.registry.add(id) {
 		return errno.New(errno.XaerDupid)
@@ -96,7 +101,7 @@ func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	t.xa.moveTo(next)
 	switch q.Action {
 	case ast.XAStart:
-		t.activate()
+		t.activate(true)
 	case ast.XACommit:
 		return t.Commit()
 	case ast.XARollback:
