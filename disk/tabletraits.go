@@ -11,3 +11,16 @@ type (
 	// An IndexSizer knows the size of its secondary indexes.
 	IndexSizer interface{ IndexBytes() int64 }
 )
+
+// IndexBytesOf returns the size of a table's indexes apart from its rows, or 0 if the engine does not know it.
+func IndexBytesOf(t OpenTable) int64 {
+	if sizer, ok := t.(IndexSizer); ok {
+		return sizer.IndexBytes()
+	}
+	if describer, ok := t.(Describer); ok {
+		if details, err := describer.Details(); err == nil {
+			return details.IndexBytes
+		}
+	}
+	return 0
+}

@@ -131,6 +131,17 @@ func (s *compositeTable) Bytes() (total int64) {
 	return total
 }
 
+// IndexBytes sums over the partitions. A MERGE table has no index of its own.
+func (s *compositeTable) IndexBytes() (total int64) {
+	if s.mergeList != nil {
+		return 0
+	}
+	for _, p := range s.parts {
+		total += disk.IndexBytesOf(p)
+	}
+	return total
+}
+
 func (s *compositeTable) Close() (err error) {
 	for _, p := range s.parts {
 		err = errors.Join(err, p.Close())

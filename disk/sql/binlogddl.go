@@ -279,13 +279,11 @@ func (l *sessionLog) describeProgram(d *loggedDDL, statement ast.Statement) (_ *
 	switch q := statement.(type) {
 	case *ast.CreateRoutine:
 		routine(q.Schema, q.Name, q.Function)
-		returns := ""
-		if q.Function {
-			warnings, count := s.stmt.warnings, s.dmlState.WarningCount
-			returns = s.formatReturnType(&q.Returns)
-			s.stmt.warnings, s.dmlState.WarningCount = warnings, count
+		warnings, count := s.stmt.warnings, s.dmlState.WarningCount
+		if made, err := s.defineRoutine(q); err == nil { // else the statement fails, too
+			d.Text = made.LoggedCreate(q.Schema != "")
 		}
-		d.Text = programs.DefineRoutine(q, s.resolveSchema(q.Schema), returns, s.newProgramAttributes()).LoggedCreate(q.Schema != "")
+		s.stmt.warnings, s.dmlState.WarningCount = warnings, count
 	case *ast.AlterRoutine:
 		routine(q.Schema, q.Name, q.Function)
 	case *ast.DropRoutine:

@@ -242,18 +242,21 @@ func (s *Session) withSavepointLevel(schema string, context creationContext, do 
 
 // A creationContext is the settings that a stored program was created with, and runs with.
 type creationContext struct {
-	mode               eval.Mode
-	client, connection uint16 // collations
+	mode                         eval.Mode
+	client, connection, database uint16 // collations
 }
 
 func creationContextOf(r *programs.Routine) creationContext {
-	return creationContext{r.Mode, r.Client, r.Connection}
+	return creationContext{r.Mode, r.Client, r.Connection, r.SchemaCollation}
 }
 
 // withCreationContext runs a program with the settings that it was created with. Any change to them ends with it.
 func (s *Session) withCreationContext(context creationContext, do func() error) error {
 	v := s.variables
-	defer s.applyCreationContext(creationContext{v.Mode, v.Client, v.Connection})
+	defer s.applyCreationContext(creationContext{mode: v.Mode, client: v.Client, connection: v.Connection})
+	if context.database != 0 && context.database != v.Database {
+		defer v.RestoreSchemaCollation(v.ReplaceSchemaCollation(context.database))
+	}
 	s.applyCreationContext(context)
 	return do()
 }

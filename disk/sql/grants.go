@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -239,10 +240,11 @@ func (s *Session) showGrants(q *ast.Show, out Output) error {
 	if a == nil {
 		return errno.New(errno.OptionPreventsStatement, "--skip-grant-tables")
 	}
-	name, host := s.client.AccountUser, s.client.AccountHost
+	name, host := programs.SplitDefiner(s.evalSession.Account) // in a stored program, its definer
 	if q.Account != nil && !q.Account.Current {
+		own := q.Account.User == name && strings.EqualFold(q.Account.Host, host)
 		name, host = q.Account.User, q.Account.Host
-		if r := s.securityContext(); r != nil && (name != s.client.AccountUser || !strings.EqualFold(host, s.client.AccountHost)) {
+		if r := s.securityContext(); r != nil && !own {
 			if err := r.RequireSchema(accounts.Select, mysqlSchema); err != nil {
 				return err
 			}

@@ -46,11 +46,10 @@ func (s *Session) createRoutine(q *ast.CreateRoutine) error {
 	if s.server.routines.Get(schema, q.Name, q.Function) != nil {
 		return errno.New(errno.SpAlreadyExists, programs.KindOf(q.Function), q.Name)
 	}
-	returns := ""
-	if q.Function {
-		returns = s.formatReturnType(&q.Returns)
+	made, err := s.defineRoutine(q)
+	if err != nil {
+		return err
 	}
-	made := programs.DefineRoutine(q, schema, returns, s.newProgramAttributes())
 	if _, err := programs.Compile(q, &programs.Settings{Schema: schema, Collation: made.SchemaCollation, Session: &s.evalSession}); err != nil {
 		return err
 	}
@@ -72,6 +71,19 @@ func (s *Session) createRoutine(q *ast.CreateRoutine) error {
 	})
 }
 
+// defineRoutine returns the definition that CREATE stores. Its strings default to the collation of the routine's own
+// database, which need not be the current one.
+func (s *Session) defineRoutine(q *ast.CreateRoutine) (_ *programs.Routine, err error) {
+	schema, attributes, returns := s.resolveSchema(q.Schema), s.newProgramAttributes(), ""
+	if attributes.SchemaCollation, err = s.server.schemaCollation(schema, s.serverCollation()); err != nil {
+		return nil, err
+	}
+	if q.Function {
+		returns = s.formatReturnType(&q.Returns, attributes.SchemaCollation)
+	}
+	return programs.DefineRoutine(q, schema, returns, attributes), nil
+}
+
 func (s *Session) dropRoutine(q *ast.DropRoutine) error {
 	schema := s.resolveSchema(q.Schema)
 	r := s.server.routines.Get(schema, q.Name, q.Function)
@@ -90,12 +102,13 @@ func (s *Session) dropRoutine(q *ast.DropRoutine) error {
 	})
 }
 
-// newProgramAttributes returns the definer and settings to store with a program that the session creates.
+// newProgramAttributes returns the definer and settings to store with a program that the session creates. The caller
+// adds the collation of its database.
 func (s *Session) newProgramAttributes() programs.Attributes {
 	now := s.evalSession.Now.Local()
 	return programs.Attributes{
 		Definer: s.client.AccountUser + "@" + s.client.AccountHost, Mode: s.variables.Mode, Client: s.variables.Client, Connection: s.variables.Connection,
-		SchemaCollation: s.variables.Database, Created: now, Modified: now,
+		Created: now, Modified: now,
 	}
 }
 

@@ -228,7 +228,10 @@ func (s *Session) showCreateStyle() deparse.Style {
 
 func (s *Session) showCreateView(source *planner.Source, out Output) error {
 	v := source.View.Definition
-	created := deparse.StripSchema(frm.AppendCreateView(nil, v, source.Schema, source.Name), s.schema)
+	created := frm.AppendCreateView(nil, v, source.Schema, source.Name)
+	if source.Schema == s.schema {
+		created = deparse.StripSchema(created, s.schema)
+	}
 	created = deparse.Restyle(created, deparse.Style{DoubleQuotes: s.showCreateStyle().DoubleQuotes})
 	columns := []Column{results.StringColumn("View", 64), results.StringColumn("Create View", 1024), results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32)}
 	if _, err := s.describeView(source); err != nil {

@@ -70,7 +70,7 @@ func (s *Session) compileTrigger(t frm.Trigger, source *planner.Source) (*trigge
 	if err != nil {
 		return nil, err
 	}
-	made := &trigger{Trigger: t, tree: statement.(*ast.CreateTrigger), context: creationContext{known.Mode, client, connection}}
+	made := &trigger{Trigger: t, tree: statement.(*ast.CreateTrigger), context: creationContext{known.Mode, client, connection, collation.ByName(t.SchemaCollation)}}
 	if name := made.tree.Table; name.Name != source.Name && !(known.FoldNames && sameName(name.Name, source.Name)) { // the table was renamed
 		at := made.tree.TableAt
 		t.Create = t.Create[:at[0]] + programs.ToClient(frm.QuoteIdentifier(source.Name), client) + t.Create[at[1]:]
@@ -154,7 +154,11 @@ func (s *Session) createTrigger(q *ast.CreateTrigger) error {
 	}
 	client, _ := collation.Lookup(s.variables.Client)
 	connection, _ := collation.Lookup(s.variables.Connection)
-	database, _ := collation.Lookup(s.variables.Database)
+	id, err := s.server.schemaCollation(schema, s.serverCollation())
+	if err != nil {
+		return err
+	}
+	database, _ := collation.Lookup(id)
 	definer := s.client.AccountUser + "@" + s.client.AccountHost
 	if q.Definer != nil && !q.Definer.Current {
 		definer = q.Definer.User + "@" + q.Definer.Host

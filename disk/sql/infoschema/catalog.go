@@ -121,9 +121,6 @@ func fillTables(w *filler) error {
 				details = *known
 			}
 		}
-		if of, ok := s.Rows.(disk.IndexSizer); ok {
-			details.IndexBytes = of.IndexBytes()
-		}
 		rows, bytes := estimateRows(s.Rows), s.Rows.Bytes()
 		if t.Engine == "CSV" { // which does not tell
 			bytes = 0
@@ -139,7 +136,7 @@ func fillTables(w *filler) error {
 		}
 		made, changed := w.fileTimes(dir, t)
 		info, _ := collation.Lookup(t.Collation)
-		return w.addRow(catalogName, s.Schema, s.Name, kind, engine, 10, format, count, average, bytes, details.BytesMax, details.IndexBytes, details.FreeBytes, number,
+		return w.addRow(catalogName, s.Schema, s.Name, kind, engine, 10, format, count, average, bytes, details.BytesMax, disk.IndexBytesOf(s.Rows), details.FreeBytes, number,
 			made, changed, null, info.Name, null, createOptions(t), t.Comment)
 	})
 }

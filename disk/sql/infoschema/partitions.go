@@ -48,5 +48,5 @@ func (w *filler) addPartition(s *planner.Source, p *partitions.Info, rows disk.O
 		average = bytes / count
 	}
 	return w.addRow(catalogName, s.Schema, s.Name, orNull(p.Name), orNull(p.Sub), number(p.Position), number(p.SubPosition), orNull(p.Method), orNull(p.SubMethod),
-		orNull(p.Expression), orNull(p.SubExpression), orNull(p.Description), count, average, bytes, nil, 0, 0, nil, nil, nil, nil, p.Comment, either(p.Name != "", "default", ""))
+		orNull(p.Expression), orNull(p.SubExpression), orNull(p.Description), count, average, bytes, nil, disk.IndexBytesOf(rows), 0, nil, nil, nil, nil, p.Comment, either(p.Name != "", "default", ""))
 }

@@ -135,9 +135,14 @@ func (a *assignment) exec(r *frame) flow {
 
 // refuseNull returns the error for NULL in a NOT NULL column of NEW if the trigger has a handler for it, and leaves the column's
 // zero value, as MySQL 5.5 does. Without a handler, the trigger may still replace the NULL, as in 5.7.
+// A TIMESTAMP takes the current time instead.
 func (r *frame) refuseNull(v *variable) error {
 	c := &v.column
-	if !r.values[v.slot].IsNull() || c.Nullable() || c.Check == disk.CheckAutoIncrement || c.Type.IsTimestamp() {
+	if !r.values[v.slot].IsNull() || c.Nullable() || c.Check == disk.CheckAutoIncrement {
+		return nil
+	}
+	if s := r.host.Session(); c.Type.IsTimestamp() && !s.ExplicitTimestamps {
+		r.values[v.slot] = v.decode(disk.FormRow, values.AppendNow(nil, c, disk.FormRow, s.Now), s)
 		return nil
 	}
 	refused := errno.New(errno.BadNullError, c.Name)

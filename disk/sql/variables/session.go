@@ -259,6 +259,20 @@ func (s *Session) SetSchemaCollation(collation uint16) {
 	s.put(indexes["collation_database"], setting{number: uint64(collation)})
 }
 
+// ReplaceSchemaCollation is SetSchemaCollation for the time that a stored program runs. It returns the arguments of
+// RestoreSchemaCollation.
+func (s *Session) ReplaceSchemaCollation(collation uint16) (ofSchema, variable uint16) {
+	ofSchema, variable = s.schemaCollation, s.Database
+	s.SetSchemaCollation(collation)
+	return ofSchema, variable
+}
+
+// RestoreSchemaCollation undoes ReplaceSchemaCollation.
+func (s *Session) RestoreSchemaCollation(ofSchema, variable uint16) {
+	s.SetSchemaCollation(variable)
+	s.schemaCollation = ofSchema
+}
+
 // OverridesUnloggedSettings reports whether the session has its own value for a variable that changes the results of
 // expressions, and that no event of the binary log carries.
 func (s *Session) OverridesUnloggedSettings() bool {
