@@ -16,10 +16,11 @@ import (
 	"github.com/pandabeardb/panda/cluster/sqlcluster"
 )
 
-// A check that has missed a shard because of its leader is repeated, with pauses that double up to the last one.
+// A check that has missed a shard is made up to checkAttemptsMax times, if that shard gets a leader within leaderWait.
 const (
-	checkPauseFirst = 250 * time.Millisecond
-	checkPauseLast  = 8 * time.Second
+	checkAttemptsMax   = 5
+	leaderWait         = 15 * time.Second
+	leaderPollInterval = 250 * time.Millisecond
 )
 
 // A nodeCheck is a node's comparison of its slots, and of the shards that it leads.
@@ -40,21 +41,38 @@ type clusterCheck struct {
 // check is `panda cluster slots --check`.
 func (o *clusterCommand) check(ctx context.Context, w io.Writer) error {
 	c, err := o.compare(ctx)
-	for pause := checkPauseFirst; err == nil && len(c.missed) > 0 && !c.hasFindings() && pause <= checkPauseLast; pause *= 2 {
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
-		c, err = o.compare(ctx)
-	}
 	if err != nil {
 		return err
+	}
+	for attempt := 1; attempt < checkAttemptsMax && len(c.missed) > 0 && !c.hasFindings() && o.awaitLeaders(ctx, c.missed); attempt++ {
+		next, err := o.compare(ctx)
+		if err != nil {
+			c.failures = append(c.failures, err)
+			break
+		}
+		c = next
 	}
 	done, err := o.printed(w, c.reports)
 	if done {
 		w = io.Discard
 	}
 	return errors.Join(err, c.print(w))
+}
+
+// awaitLeaders reports whether some shards all have a leader in time.
+func (o *clusterCommand) awaitLeaders(ctx context.Context, shards []int) bool {
+	for deadline := time.Now().Add(leaderWait); time.Now().Before(deadline); {
+		time.Sleep(leaderPollInterval)
+		s, err := o.read(ctx)
+		m := shardsOf(&s)
+		if err != nil || m == nil {
+			return false
+		}
+		if !slices.ContainsFunc(m.Shards, func(one sqlcluster.ShardStatus) bool { return one.Leader == 0 && slices.Contains(shards, one.Shard) }) {
+			return true
+		}
+	}
+	return false
 }
 
 func (o *clusterCommand) compare(ctx context.Context) (*clusterCheck, error) {

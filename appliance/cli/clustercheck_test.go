@@ -31,7 +31,7 @@ func TestCheckOutlastsChangeOfLeader(t *testing.T) {
 				asked := 0
 				node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					if r.URL.Path != member.PathCheck {
-						fmt.Fprint(w, `{"mysql": {"shards": [{"shard": 0, "ready": true}]}}`)
+						fmt.Fprint(w, `{"mysql": {"shards": [{"shard": 0, "ready": true, "leader": 1}]}}`)
 						return
 					}
 					asked++

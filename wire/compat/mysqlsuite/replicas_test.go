@@ -71,6 +71,9 @@ func startComparedCluster(t *testing.T, tests string, totals map[string]int) *co
 	c := &comparedCluster{Cluster: mysqlcluster.Start(t, options), totals: totals}
 	node, leader := c.Follower(), c.Leader(0)
 	data, _ := filepath.Glob(filepath.Join(leader.ShardsDir(), "shard-0-*", "data"))
+	if len(data) != 1 {
+		t.Fatal("the leader's directories are ", data)
+	}
 	home := leader.ShardsDir() // the vardir of the statements that load files
 	must(t, errors.Join(os.Symlink(node.Socket(), home+"/socket"), os.Symlink(tests+"/std_data", home+"/std_data"), os.Mkdir(home+"/tmp", 0o755)))
 	c.settled, c.player = c.Status(), &player{home: home, data: data[0], conns: map[string]*connection{}, patience: mysqlcluster.Patience}
