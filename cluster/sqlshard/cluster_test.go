@@ -45,11 +45,16 @@ type cluster struct {
 type errorLog struct {
 	mu    sync.Mutex
 	lines []byte
+
+	differences atomic.Int32 // counts the warnings about a row that differed from the leader's
 }
 
 func (l *errorLog) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if bytes.Contains(line, []byte("differed from the leader's")) {
+		l.differences.Add(1)
+	}
 	if bytes.Contains(line, []byte(" level=ERROR ")) {
 		l.lines = append(l.lines, line...)
 	}
@@ -412,6 +417,9 @@ func (c *cluster) copies() (n int) {
 func (c *cluster) wantEqual() {
 	c.t.Helper()
 	leader := c.leader()
+	if c.errors.differences.Load() > 0 {
+		c.t.Error("a follower has had another row than the leader")
+	}
 	c.wantEverywhere("SHOW MASTER LOGS", c.read(leader, "SHOW MASTER LOGS"))
 	if got, err := leader.Compare(context.Background()); err != nil || got.Differing != nil || len(got.Silent) > len(c.nodes)-len(c.running()) {
 		c.t.Fatalf("comparison: %+v, %v", got, err)

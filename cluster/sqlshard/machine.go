@@ -41,11 +41,12 @@ type machine struct {
 
 // An instance is the directory from one opening to its closing.
 type instance struct {
-	dir     *datadir.Dir
-	server  *sql.Server
-	replica *sql.Replica
-	release func()
-	damaged atomic.Bool // a copy has found a page with a wrong checksum
+	dir        *datadir.Dir
+	server     *sql.Server
+	replica    *sql.Replica
+	release    func()
+	damaged    atomic.Bool // a copy or a statement has found a page with a wrong checksum
+	handedOver atomic.Bool // because of that
 
 	closing context.Context
 	cancel  context.CancelFunc

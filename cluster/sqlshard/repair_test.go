@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -149,6 +150,42 @@ func TestDamagedReplicaIsRepaired(t *testing.T) {
 			c.wantCopies(n, 1)
 		}
 		c.wantEverywhere("SELECT * FROM d.a", "needle")
+	})
+}
+
+func TestLeaderWithDamagedPageHandsOver(t *testing.T) {
+	for _, statement := range []string{"SELECT * FROM d.a", "UPDATE d.a SET v = v", "SELECT (SELECT MAX(v) FROM d.a) FROM d.b"} {
+		simulate(t, 3, func(c *cluster) {
+			c.run(needles)
+			n := c.followers()[0]
+			c.damage(n, "a")
+			c.transfer(n)
+			elapse(5 * time.Second) // until it knows that its followers are up to date
+			k := c.connect(n, false)
+			if _, err := k.try(statement); err == nil || !n.Damaged() {
+				c.t.Fatalf("%s: the damage was not noticed: %v", statement, err)
+			}
+			k.close()
+			c.await("another replica leads", func() bool { return c.leader() != n })
+			c.run(statement)
+			c.wantComparison([]Difference{{n.id, "d.a", Unreadable}, {n.id, "", Unreadable}}, n.id)
+			c.wantCopies(n, 1)
+		})
+	}
+}
+
+func TestFollowersWarnBeforeTheyOverwriteAnotherRow(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		c.tamper(c.nodes[0], "UPDATE d.t SET v = 6 WHERE id = 2")
+		c.transfer(c.nodes[0])
+		for id, want := range []int{0, 2} {
+			c.run(fmt.Sprint("UPDATE d.t SET v = 7 WHERE id = ", id+1))
+			c.wantEverywhere(fmt.Sprint("SELECT v FROM d.t WHERE id = ", id+1), "7")
+			if got := int(c.errors.differences.Swap(0)); got != want {
+				c.t.Errorf("%d followers warn, want %d", got, want)
+			}
+		}
 	})
 }
 

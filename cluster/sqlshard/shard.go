@@ -174,7 +174,7 @@ func (s *Shard) Stored() (index uint64, ok bool) {
 	return index, s.intact.Load()
 }
 
-// Damaged reports whether a copy has found a damaged page in the directory.
+// Damaged reports whether a copy or a statement has found a damaged page in the directory.
 func (s *Shard) Damaged() bool {
 	in := s.serving()
 	return in != nil && in.damaged.Load()
@@ -292,7 +292,23 @@ func (c sqlConsensus) AllReadResults() bool {
 	return c.options.AllReadResults == nil || c.options.AllReadResults()
 }
 
-func (c sqlConsensus) HandOver() {
+// ReportDamage hands over only until that has succeeded once, since the next leader may be damaged too.
+func (c sqlConsensus) ReportDamage(err error) {
+	in := c.serving()
+	if in == nil {
+		return
+	}
+	if !in.damaged.Swap(true) {
+		c.options.Log.Error("[mysql] a statement has met a damaged page; `panda cluster slots --check` repairs the replica", "error", err)
+	}
+	if !in.handedOver.Load() && c.group.Status().Serving {
+		c.handOver("the leader has a damaged page", func() { in.handedOver.Store(true) })
+	}
+}
+
+func (c sqlConsensus) HandOver() { c.handOver("the leader's disk is full", func() {}) }
+
+func (c sqlConsensus) handOver(reason string, succeeded func()) {
 	now, last := time.Now(), c.lastHandOver.Load()
 	if last != nil && now.Sub(*last) < handOverInterval || !c.lastHandOver.CompareAndSwap(last, &now) {
 		return
@@ -300,7 +316,10 @@ func (c sqlConsensus) HandOver() {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), handOverInterval)
 		defer cancel()
-		c.options.Log.Warn("[mysql] the leader's disk is full, so it hands over", "error", c.group.Transfer(ctx, 0))
+		err := c.group.Transfer(ctx, 0)
+		if c.options.Log.Warn("[mysql] "+reason+", so it hands over", "error", err); err == nil {
+			succeeded()
+		}
 	}()
 }
 

@@ -46,6 +46,8 @@ type Consensus interface {
 	Resign()
 	// HandOver asks for a planned change of leader, if another replica is fit for it. It must not block.
 	HandOver()
+	// ReportDamage notes that a statement has met a damaged page. It must not block.
+	ReportDamage(err error)
 	// HasLeader reports whether this replica knows of a leader.
 	HasLeader() bool
 	// IsLastUsable reports whether no other voter could lead.

@@ -38,6 +38,7 @@ type follower struct {
 	replica *Replica
 	rows    *applier.RowApplier
 	applied replicated.Applied
+	warned  map[string]time.Time // of a difference, by table
 
 	// Of the entry that is being applied.
 	hasResults bool
@@ -60,8 +61,20 @@ func (r *Replica) openFollower() (*follower, error) {
 		return nil, err
 	}
 	r.dir.AllowSpilling(true)
-	r.follower, f.rows = f, applier.NewRowApplier(f, applier.RowOptions{Variables: defaultSettings()})
+	r.follower, f.rows = f, applier.NewRowApplier(f, applier.RowOptions{Variables: defaultSettings(), Differs: f.warnOfDifference})
 	return f, nil
+}
+
+// warnOfDifference reports a row that the leader had in another state, at most once a minute for each table. The entry
+// then overwrites it, so no later comparison can find that difference.
+func (f *follower) warnOfDifference(t *disk.Table) {
+	name := t.Schema + "." + t.Name
+	if !isCompared(t.Schema, t.Name) || time.Since(f.warned[name]) < time.Minute {
+		return
+	}
+	f.warned[name] = time.Now()
+	f.replica.warn("a row of " + name + " differed from the leader's, whose change replaces it. If all followers say so, the leader had lost a change; " +
+		"the binary log has the row's history. Run `panda cluster slots --check`")
 }
 
 func (r *Replica) connectFollower(kill func()) (*follower, error) {
@@ -71,7 +84,7 @@ func (r *Replica) connectFollower(kill func()) (*follower, error) {
 	}
 	v := session.variables
 	v.RowLockWait, v.MaxHeapTableSize, v.StrictInnoDB, v.Isolation = v.TableLockWait, math.MaxInt64, false, uint8(disk.ReadCommitted)
-	return &follower{replicator: session, replica: r}, nil
+	return &follower{replicator: session, replica: r, warned: map[string]time.Time{}}, nil
 }
 
 func (r *Replica) closeFollower() {

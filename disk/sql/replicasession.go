@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -266,6 +267,9 @@ func readsNothing(statement ast.Statement) bool {
 func (rs *replicaSession) end(err error) error {
 	if rs.depth--; rs.depth > 0 {
 		return err
+	}
+	if err != nil && datadir.IsDamage(err) && disk.IOErrno(err) == 0 && len(rs.session.tempTables) == 0 {
+		rs.consensus.ReportDamage(err)
 	}
 	if rs.tenure == nil {
 		rs.locks.endStatement()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -25,6 +26,8 @@ type RowOptions struct {
 	Filter     Filter
 	SkipErrors ErrorSet
 	FoldNames  bool // lower_case_table_names=1
+	// Differs is called for a row that has the key of a before image, and other values. It is changed anyway. It may be nil.
+	Differs func(*disk.Table)
 }
 
 // A RowApplier collects the table maps and row events of a statement, and applies them at its end.

@@ -38,6 +38,9 @@ func (w *rowWriter) findRow(events []rowEvent, images []byte) (*disk.Row, error)
 	index, unique := w.chooseIndex(present)
 	if unique {
 		row, _, err := w.lookUp(index, w.before, nil)
+		if report := w.options.Differs; report != nil && row != nil && !bytes.Equal(w.encode(&w.other, row.Values, present), w.encode(&w.encoded, w.before, present)) {
+			report(w.table)
+		}
 		return row, err
 	}
 	if index >= 0 && (w.wastedReads < wastedReadsMin || w.wastedReads < w.estimateRows()) {

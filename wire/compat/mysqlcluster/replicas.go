@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 )
 
@@ -39,12 +40,19 @@ func (s Status) Copies() (n int) {
 	return n
 }
 
+var overwrittenRow = regexp.MustCompile(`a row of .* differed from the leader's`)
+
 // CheckReplicas returns an error unless all replicas have equal definitions and rows, and none has halted or been copied
 // since an earlier status.
 func (c *Cluster) CheckReplicas(earlier Status) error {
 	c.t.Helper()
 	if _, err := c.Running()[0].TryOrder("slots", "--check"); err != nil {
 		return err
+	}
+	for _, n := range c.Nodes {
+		if line := overwrittenRow.FindString(n.Log()); line != "" {
+			return fmt.Errorf("node %d: %s", n.Number, line)
+		}
 	}
 	now := c.Status()
 	for _, shard := range now.MySQL.Shards {

@@ -264,7 +264,7 @@ func (r *trial) requireMoved(s *shop) {
 }
 
 var (
-	divergence     = regexp.MustCompile(`.*(a table differs|cannot read a table|does not match the cluster's log|the replica halts|cannot be used|panic).*`)
+	divergence     = regexp.MustCompile(`.*(a table differs|differed from the leader's|cannot read a table|does not match the cluster's log|the replica halts|cannot be used|panic).*`)
 	interruptedDDL = regexp.MustCompile(`and the change was not committed|a crash interrupted a statement on|has kept a statement that was interrupted`)
 )
 
