@@ -7,10 +7,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
 )
+
+// recoveryWaitMax is how long a recovery waits for its shards, to look for lost moves.
+const recoveryWaitMax = 2 * time.Minute
 
 // recoverShards removes nodes that are gone for good, and continues each shard that loses its majority by that from
 // its most advanced replica. Without Order.Force it only says what it would do.
@@ -45,7 +49,42 @@ func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err er
 	if !o.Force {
 		return "", fmt.Errorf("nothing has been changed; with --force:\n%s", strings.TrimSpace(text.String()))
 	}
-	return strings.TrimSpace(text.String()), m.ChangeMySQL(ctx, &topology.MySQLChange{Recover: plan})
+	if err = m.ChangeMySQL(ctx, &topology.MySQLChange{Recover: plan}); err == nil && len(s.MySQL.Patterns) > 0 {
+		text.WriteString(n.undoLostMoves(ctx))
+	}
+	return strings.TrimSpace(text.String()), err
+}
+
+// undoLostMoves makes the databases reachable whose moves a recovery has lost, and says what the operator must know. The
+// home shard has them again, while the topology names their shards.
+func (n *Node) undoLostMoves(ctx context.Context) (note string) {
+	const advice = "Before clients return, repeat `panda cluster spread` for each pattern once all shards are ok. Databases whose moves were lost are missing until then"
+	t := n.tenure.Load()
+	if t == nil || !t.awaitRecoveredShards(ctx) {
+		return advice
+	}
+	before := t.member.State().MySQL
+	for _, pattern := range before.Patterns {
+		if err := t.keepLatecomers(ctx, pattern); err != nil {
+			return fmt.Sprintf("%s: %v", advice, err)
+		}
+	}
+	if back := slices.DeleteFunc(slices.Clone(t.member.State().MySQL.AtHome), before.IsAtHome); len(back) > 0 {
+		t.member.AwaitPropagation(ctx)
+		return fmt.Sprintf("The moves of %s were lost. The home shard serves them again, until you repeat `panda cluster spread`", listNames(back))
+	}
+	return ""
+}
+
+// awaitRecoveredShards reports whether the shards that continue from a directory are all ready in time.
+func (t *tenure) awaitRecoveredShards(ctx context.Context) bool {
+	isComing := func(s topology.Shard) bool { return !s.Ready && s.Birth.Origin != topology.Empty }
+	for deadline := time.Now().Add(recoveryWaitMax); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(homeRetryEvery) {
+		if t.member.Refresh(ctx) == nil && !slices.ContainsFunc(t.member.State().MySQL.Shards, isComing) {
+			return true
+		}
+	}
+	return false
 }
 
 // describeRecovery says from where a shard continues, and what it loses.

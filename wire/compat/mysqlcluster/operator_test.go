@@ -235,6 +235,34 @@ func TestRecoveryAfterTwoLostDisks(t *testing.T) {
 	expectTenants(t, c.Nodes[1])
 }
 
+func TestRecoveryFromBeforeAMove(t *testing.T) {
+	c := Start(t, Options{})
+	n, others := c.Nodes[0], c.Nodes[1:]
+	n.Must("CREATE DATABASE shop; CREATE TABLE shop.t SELECT 7 a")
+	others[0].Order("spread", "first", "--shards", "1")
+	others[0].Must("CREATE DATABASE first")
+	c.AwaitSettled()
+	n.Order("slots", "--check") // it has applied all that
+	n.Stop()
+	others[0].Order("spread", "shop")
+	Kill(others...)
+	n.Start()
+	for _, other := range others {
+		if err := os.RemoveAll(other.ShardsDir()); err != nil {
+			t.Fatal(err)
+		}
+		other.Start()
+	}
+	Await(t, "a plan of recovery", func() bool {
+		_, err := n.TryOrder("recover-mysql")
+		return err != nil && strings.Count(err.Error(), "continues from node 1") == 2
+	})
+	n.Order("recover-mysql", "--force")
+	expect(t, n, "SELECT a FROM shop.t", "7")
+	n.Order("spread", "shop")
+	expect(t, n, "SELECT a FROM shop.t", "7")
+}
+
 func TestStoppingLeaderHandsOver(t *testing.T) {
 	c := Start(t, Options{})
 	leader := c.Leader(0)
