@@ -21,7 +21,7 @@ type keyWaiters[T comparable] struct {
 	movers  atomic.Int64 // those of them that have targets
 	mu      sync.Mutex
 	byKey   map[waitKey][]T
-	targets map[string]map[string]int // by a key's name, in any database: keys that its waiters change besides, with how many do
+	targets map[string]map[string]int // by a key's name, in any database: the other keys that its waiters change, with their numbers
 }
 
 // newKeyWaiters returns an empty keyWaiters.
@@ -32,20 +32,20 @@ func newKeyWaiters[T comparable]() *keyWaiters[T] {
 // Any reports whether anybody waits.
 func (w *keyWaiters[T]) Any() bool { return w.count.Load() > 0 }
 
-// Move reports whether some of them change other keys when they are served.
+// Move reports whether some waiters change other keys when they are served.
 func (w *keyWaiters[T]) Move() bool { return w.movers.Load() > 0 }
 
-// Count is how many wait, and Keys for how many keys.
+// Count returns the number of waiters.
 func (w *keyWaiters[T]) Count() int { return int(w.count.Load()) }
 
-// Keys is for how many keys somebody waits.
+// Keys returns the number of keys that have waiters.
 func (w *keyWaiters[T]) Keys() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.byKey)
 }
 
-// Add registers who waits for keys. targets are those that it will change when it is served.
+// Add registers a waiter for keys. targets are the keys that it will change when it is served.
 func (w *keyWaiters[T]) Add(t T, keys []waitKey, targets []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -68,7 +68,7 @@ func (w *keyWaiters[T]) Add(t T, keys []waitKey, targets []string) {
 	}
 }
 
-// Remove takes back what Add did.
+// Remove undoes Add.
 func (w *keyWaiters[T]) Remove(t T, keys []waitKey, targets []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -96,15 +96,15 @@ func (w *keyWaiters[T]) Remove(t T, keys []waitKey, targets []string) {
 	}
 }
 
-// Of are who waits for a key, in order.
+// Of returns a key's waiters in order of arrival.
 func (w *keyWaiters[T]) Of(db uint16, name []byte) []T {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.byKey[waitKey{db, string(name)}])
 }
 
-// AppendTargets appends the keys that change when who waits for a key is served, and those that
-// change then, as far as they are not in list already. Databases do not matter: MOVE fills a key in
+// AppendTargets appends the keys that change, directly or in turn, when the waiters of the listed keys are served,
+// unless they are in the list already. Databases do not matter: MOVE fills a key in
 // another one.
 func (w *keyWaiters[T]) AppendTargets(list [][]byte) [][]byte {
 	w.mu.Lock()
@@ -119,7 +119,7 @@ func (w *keyWaiters[T]) AppendTargets(list [][]byte) [][]byte {
 	return list
 }
 
-// All are the keys that somebody waits for, sorted, so that SWAPDB serves them in a repeatable order.
+// All returns the keys that have waiters, sorted, so that SWAPDB serves them in a repeatable order.
 func (w *keyWaiters[T]) All() (keys []waitKey) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

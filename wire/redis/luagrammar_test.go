@@ -26,6 +26,7 @@ local function show(v, depth)
 end
 local function out(...) local parts = {} for i = 1, select("#", ...) do parts[i] = show((select(i, ...)), 0) end log[#log + 1] = table.concat(parts, " ") end
 local function cut(v) return type(v) == "string" and v:sub(1, 40) or v end
+local function flat(v) return type(v) == "table" and "table" or v end -- packing a table that contains itself can take hours
 local function text(v) return (type(v) == "table" or type(v) == "function") and type(v) or v ~= v and "nan" or tostring(v) end
 local function trim(ok, ...) if ok then return ok, ... end return ok, (...) end -- Redis adds a nil after an error that is a table
 local pcall = (function(pcall) return function(...) return trim(pcall(...)) end end)(pcall)
@@ -237,7 +238,7 @@ func (g *luaGrammar) results() string {
 		return g.one("...", "...", "select($i, ...)")
 	}
 	return g.one("$F($l)", "$F()", "id($l)", "unpack($T, 1, math.min(#$T, 20))", "unpack($T, $i, 5)", "pcall($f, $l)", "string.find($s, $p, $i)", "string.match($s, $p)",
-		"$S:find($s, 1, true)", "string.byte($s, $i, $i)", "math.modf($n)", "table.remove($T)", "select(-1, $l)", "xpcall($f, text)", "cmsgpack.unpack(cmsgpack.pack($n, $s, {$n, $c}))",
+		"$S:find($s, 1, true)", "string.byte($s, $i, $i)", "math.modf($n)", "table.remove($T)", "select(-1, $l)", "xpcall($f, text)", "cmsgpack.unpack(cmsgpack.pack(flat($n), flat($s), {flat($n), flat($c)}))",
 		"cjson.decode(cjson.encode({$n, $s}))", `struct.unpack(">i3<Hd", struct.pack(">i3<Hd", $i, $i, $n))`)
 }
 
