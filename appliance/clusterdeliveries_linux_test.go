@@ -47,6 +47,21 @@ func TestJobOfATLSWorkerGoesBack(t *testing.T) {
 		worker.NetConn().Close()
 		until(t, "the job", func() bool { return strings.Contains(ask("lpop mail"), "job") })
 	}
+	// A job that has been read stays popped, although the reply to a last request is never acknowledged.
+	for i := range 20 {
+		ask("rpush mail job")
+		worker, err := tls.Dial("tcp", redisAddr(nodes[i%2]).String(), trust)
+		if err != nil {
+			t.Fatal(err)
+		}
+		io.WriteString(worker, "lpop mail\r\n")
+		io.ReadFull(worker, make([]byte, len("$3\r\njob\r\n")))
+		io.WriteString(worker, "incr done\r\n")
+		worker.NetConn().Close()
+	}
+	if got := ask("blpop mail 1"); strings.Contains(got, "job") {
+		t.Error("a job that was read has gone back")
+	}
 }
 
 func TestSentinelPortFollowsRedisTLS(t *testing.T) {

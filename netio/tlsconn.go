@@ -5,8 +5,9 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
-	"sync/atomic"
 	"time"
+
+	"github.com/pandabeardb/panda/wire"
 )
 
 // TLSConn is one connection's TLS: a handshake, then records.
@@ -26,7 +27,7 @@ type TLSConn struct {
 	ahead int // plaintext in out that the Core was not told is written
 	left  int // bytes of the record that crypto/tls is being given
 
-	framing atomic.Int64 // see wire.Peer.Framing
+	framing wire.Framing
 
 	header [recordHeader]byte // of the record at hand, while the handshake is under way
 	have   uint8              // bytes of it
@@ -69,10 +70,10 @@ func (c *TLSConn) Handshake() error { return c.conn.Handshake() }
 // Resumed reports whether the handshake resumed an earlier session.
 func (c *TLSConn) Resumed() bool { return c.conn.ConnectionState().DidResume }
 
-// write encrypts p. Its records count as framing until they are all made, so that the count is never too low.
+// write encrypts p.
 func (c *TLSConn) write(p []byte) error {
 	n, err := c.conn.Write(p)
-	c.framing.Add(-int64(n))
+	c.framing.AddOutput(n)
 	return err
 }
 
@@ -181,7 +182,7 @@ func (s *tlsSocket) Write(b []byte) (int, error) {
 	if t == nil {
 		return c.shake.Write(b)
 	}
-	if c.framing.Add(int64(len(b))); t.gather {
+	if c.framing.AddSealed(len(b)); t.gather {
 		t.seal = append(t.seal, b...)
 	} else {
 		t.send(c, b)

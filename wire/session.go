@@ -128,8 +128,7 @@ type Peer struct {
 	Remote  string // "127.0.0.1:53124", "[::1]:53124"; "" for unix
 	Local   string // the address it came in at: "127.0.0.1:11211", or the socket's path
 
-	// Framing counts the bytes that TLS has added to the output, before they reach the socket. nil: it adds none.
-	Framing *atomic.Int64
+	Framing *Framing // nil: the socket carries the output itself, without TLS
 }
 
 // An Interrupting session can be fed in the middle of another one's turn on the same loop, if that

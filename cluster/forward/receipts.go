@@ -20,8 +20,6 @@ const (
 	// silentMax is how long a client's host may ignore what is sent to it, while the owner asks, before it is disconnected.
 	// A client that merely does not read is not silent: its host answers window probes.
 	silentMax = 10 * time.Second
-	// tlsRecordMax is the most output in one TLS record. A client can read nothing of a record that it has only in part.
-	tlsRecordMax = 16 << 10
 )
 
 // receipts knows the watches of this node's clients by their IDs.
@@ -38,11 +36,12 @@ type socketWatch struct {
 	id       uint64
 	fd       int
 	isTCP    bool   // otherwise the client is on this host
-	before   uint64 // link.BytesWritten where the session's output begins
+	before   uint64 // link.BytesWritten when the watch began
+	pending  uint64 // output from before the session's, that had not been written then
 
-	framing       *atomic.Int64 // wire.Peer.Framing
-	framingBefore int64
-	passedBytes   atomic.Uint64 // of the output, that the loop has got. The receipt of a client on this host
+	framing       *wire.Framing      // nil: no TLS
+	framingBefore wire.FramingOffset // at before
+	passedBytes   atomic.Uint64      // of the output, that the loop has got. The receipt of a client on this host
 
 	mu          sync.Mutex // the socket stays open while it is held, unless last is final
 	last        link.Receipt
@@ -53,8 +52,8 @@ type socketWatch struct {
 func (x *receipts) watch(self route.NodeID, client wire.Peer, pendingBytes int) *socketWatch {
 	w := &socketWatch{receipts: x, fd: client.FD, framing: client.Framing, last: link.Receipt{State: link.ClientOpen}}
 	w.before, w.isTCP = link.BytesWritten(w.fd)
-	if w.before += uint64(pendingBytes); w.framing != nil {
-		w.framingBefore = w.framing.Load()
+	if w.pending = uint64(pendingBytes); w.framing != nil {
+		w.framingBefore = w.framing.Begin()
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -117,14 +116,12 @@ func (w *socketWatch) update() {
 
 // advance records that the client's host has so many of the socket's bytes.
 func (w *socketWatch) advance(socketBytes uint64) {
-	other := w.before
+	beyond := func(n, start uint64) uint64 { return max(n, start) - start }
+	output := beyond(socketBytes, w.before)
 	if w.framing != nil {
-		if written, ok := link.BytesWritten(w.fd); !ok || written > socketBytes {
-			other += tlsRecordMax
-		}
-		other += uint64(w.framing.Load() - w.framingBefore)
+		output = beyond(w.framing.Readable(w.framingBefore.Sealed+output), w.framingBefore.Output)
 	}
-	w.last.Bytes = max(w.last.Bytes, max(socketBytes, other)-other)
+	w.last.Bytes = max(w.last.Bytes, beyond(output, w.pending))
 }
 
 // endInput records that the client has closed its side. It may have done so before a reply came, so from now on only
