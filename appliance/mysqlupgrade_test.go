@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -169,9 +170,9 @@ func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
 	if got := ask("SELECT CONCAT((SELECT GROUP_CONCAT(id, '=', IFNULL(v, 'null') SEPARATOR ' ') FROM d.m), ' ', (SELECT SUM(n) FROM d.seeded)) v"); got != "v 1=a 2=null 3= 5=new 2" {
 		t.Error(got)
 	}
-	events := ask("SHOW BINLOG EVENTS IN 'mysql-bin.000003'")
-	if _, refilled, _ := strings.Cut(events[strings.LastIndex(events, "DELETE FROM"):], "(d.seeded)"); strings.Contains(events, "`d`.`m`") || !strings.Contains(refilled, "Write_rows") {
-		t.Errorf("a slave would not have the same rows after: %s", events)
+	steps := regexp.MustCompile("DELETE FROM `d`.`seeded`|\\(d.seeded\\)").FindAllString(ask("SHOW BINLOG EVENTS IN 'mysql-bin.000003'"), -1)
+	if got := strings.Join(steps, " "); got != "DELETE FROM `d`.`seeded` (d.seeded) DELETE FROM `d`.`seeded` (d.seeded)" {
+		t.Errorf("a slave must empty the table before the init file's rows and before the kept ones, but gets: %s", got)
 	}
 	got := exchangeLines(t, memcache, "stats settings; quit")
 	for _, want := range []string{"maxbytes 104857600", "temporary_ttl 77"} {

@@ -48,7 +48,11 @@ func readCarried() (c Carried, err error) {
 }
 
 // ReadCarried returns what the previous process passed on when it started this one.
-var ReadCarried = sync.OnceValues(readCarried)
+var ReadCarried = sync.OnceValues(func() (Carried, error) {
+	c, err := readCarried()
+	c.MemoryTables = nil // the file has them if this program starts again after a failed upgrade
+	return c, err
+})
 
 // FinalCarried reads the file again, and closes it. The previous process updates MySQL's part before it gives up the
 // data directory.

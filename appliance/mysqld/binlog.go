@@ -122,7 +122,10 @@ func (c *Config) openBinaryLog(tables *sql.Server, log *slog.Logger) error {
 	}
 	options := sql.BinaryLogOptions{
 		Files: files, Filter: filter, RowEventBytes: cmp.Or(c.binlog.rowEventBytes, rowEventBytesDefault), ShowPasswords: c.isSet("show_slave_auth_info"),
-		Archived: c.binlog.archived, MemoryImages: c.MemoryImages, Warn: func(text string) { log.Warn("[mysql] " + text) },
+		Archived: c.binlog.archived, Warn: func(text string) { log.Warn("[mysql] " + text) },
+	}
+	if c.InitFile == "" { // which expects empty tables, on slaves too
+		options.MemoryImages = c.MemoryImages
 	}
 	err := withReserve(files, func() error { return tables.OpenBinaryLog(options) })
 	if errors.Is(err, os.ErrNotExist) {

@@ -85,7 +85,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if err := e.runFile(c.InitFile); err != nil {
 		return m, err
 	}
-	if err := e.LoadMemoryImages(c.MemoryImages); err != nil {
+	if err := e.LoadMemoryImages(c.MemoryImages, c.InitFile != ""); err != nil {
 		log.Error("[mysql] the rows of MEMORY tables were not taken over", "error", err)
 	}
 	if err := c.root.storePassword(e); err != nil {

@@ -20,13 +20,19 @@ func (n *Node) supersededPath() string {
 	return filepath.Join(n.server.Options().DataDir, supersededFile)
 }
 
+// The contents of supersededFile.
+const (
+	stillMember = "member\n"
+	hasLeft     = "left\n"
+)
+
 // markSuperseded does nothing to a directory that is missing, or not yet initialized.
-func (n *Node) markSuperseded() {
+func (n *Node) markSuperseded(state string) {
 	if _, err := os.Stat(filepath.Join(n.server.Options().DataDir, "ibdata1")); err != nil {
 		return
 	}
-	if _, err := os.Stat(n.supersededPath()); errors.Is(err, fs.ErrNotExist) {
-		if err := durable.WriteFile(n.supersededPath(), nil, fileMode); err != nil {
+	if before, _ := os.ReadFile(n.supersededPath()); string(before) != state {
+		if err := durable.WriteFile(n.supersededPath(), []byte(state), fileMode); err != nil {
 			n.config.Log.Warn("[mysql] the node's own data directory cannot be marked as outdated", "error", err)
 		}
 	}
@@ -52,12 +58,13 @@ func (n *Node) recoverConsent() error {
 }
 
 // serveOwn refuses MySQL's clients instead if the cluster's files have vanished. An operator who wants the own directory
-// back removes only the consent.
+// back removes only the consent, after the node has left.
 func (n *Node) serveOwn() error {
-	if _, err := os.Stat(n.supersededPath()); err != nil {
+	state, err := os.ReadFile(n.supersededPath())
+	if errors.Is(err, fs.ErrNotExist) {
 		return n.server.ServeOwn()
 	}
-	if _, err := os.Stat(filepath.Join(n.config.ReplicaDir, diskFile)); err == nil && n.member.Load().Self() == 0 {
+	if _, err := os.Stat(filepath.Join(n.config.ReplicaDir, diskFile)); err == nil && string(state) == hasLeft {
 		return errors.Join(os.Remove(n.supersededPath()), n.server.ServeOwn())
 	}
 	n.config.Log.Error(fmt.Sprintf("[mysql] this node has served a cluster's tables, and %s has lost that state, so MySQL's clients are refused. "+

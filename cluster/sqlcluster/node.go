@@ -175,7 +175,7 @@ func (n *Node) reconcile() error {
 			return err
 		}
 		n.refuses = false
-		n.markSuperseded()
+		n.markSuperseded(stillMember)
 	}
 	t.follow(s)
 	return n.remember(s.MySQL)
@@ -185,6 +185,7 @@ func (n *Node) reconcile() error {
 func (n *Node) refuseClients() error {
 	n.config.Log.Warn("[mysql] this node has left its cluster and refuses MySQL's clients; "+
 		"to serve its own data directory again, remove the file and restart", "file", n.consentPath())
+	n.markSuperseded(hasLeft)
 	err := n.server.Refuse("this node has left its cluster")
 	n.refuses = err == nil
 	return errors.Join(err, n.tenure.Swap(nil).close())

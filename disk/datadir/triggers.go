@@ -16,12 +16,15 @@ import (
 // A table's triggers are in its .TRG file, and each has a .TRN file that names the table. The .TRG file is written first
 // and removed last, so a .TRN file without it shows a loss.
 
+// ErrTriggersMissing reports that loss.
+var ErrTriggersMissing = fmt.Errorf("%w: it is missing", frm.ErrDamaged)
+
 // Triggers reads a table's triggers, in the order in which they were made.
 func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
 	data, err := d.readFile(n.Path + ".TRG")
 	if errors.Is(err, fs.ErrNotExist) {
 		if left := d.leftTriggerNames(n); len(left) > 0 && !d.o.Force {
-			return nil, fmt.Errorf("%s.TRG: %w: it is missing; put it back, or remove %s to give up the table's triggers", n.Path, frm.ErrDamaged, strings.Join(left, " and "))
+			return nil, fmt.Errorf("%s.TRG: %w; put it back, or remove %s to give up the table's triggers", n.Path, ErrTriggersMissing, strings.Join(left, " and "))
 		}
 		return nil, nil
 	}
@@ -102,7 +105,12 @@ func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
 	return err
 }
 
-var triggerNamePattern = regexp.MustCompile("(?i)\\bTRIGGER\\s+(?:(?:`[^`]+`|\\w+)\\s*\\.\\s*)?(?:`([^`]+)`|([\\w$\u0080-\uffff]+))")
+const (
+	blankPattern = `(?:\s|/\*.*?\*/)*`
+	namePattern  = "(?:`([^`]+)`|\"([^\"]+)\"|([\\w$\u0080-\uffff]+))"
+)
+
+var triggerNamePattern = regexp.MustCompile(`(?is)\bTRIGGER\b` + blankPattern + `(?:` + namePattern + `\s*\.\s*)?` + namePattern)
 
 // triggerName reads a trigger's name out of the statement that made it.
 func triggerName(create string) string {
@@ -110,5 +118,5 @@ func triggerName(create string) string {
 	if m == nil {
 		return ""
 	}
-	return m[1] + m[2]
+	return m[4] + m[5] + m[6]
 }

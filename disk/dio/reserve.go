@@ -27,7 +27,7 @@ func WithReserve(folder FS, bytes int64, start func() error) error {
 func renewReserve(folder FS, bytes int64) {
 	if free, _, err := folder.Space(); err == nil && free < 4*bytes {
 		time.AfterFunc(reserveRetry, func() { renewReserve(folder, bytes) })
-	} else if f, err := folder.Open(reserveName, New); err == nil && errors.Join(f.Allocate(0, bytes), f.Close()) != nil {
+	} else if f, err := folder.Open(reserveName, Create); err == nil && errors.Join(f.Allocate(0, bytes), f.Close()) != nil {
 		folder.Remove(reserveName) // the server works without it
 	}
 }

@@ -18,18 +18,20 @@ func (s *Server) MemoryImages() map[string][]byte {
 	return images
 }
 
-// LoadMemoryImages fills the MEMORY tables before any client connects, and empties images. The binary log already has
-// those rows, unless the init file has used the table since.
-func (s *Server) LoadMemoryImages(images map[string][]byte) (err error) {
+// LoadMemoryImages fills the MEMORY tables before any client connects, and empties images. With relog the rows are
+// written to the binary log, for a start that has logged the tables as empty.
+func (s *Server) LoadMemoryImages(images map[string][]byte, relog bool) (err error) {
 	if len(images) == 0 {
 		return nil
 	}
 	defer clear(images)
-	used := s.tables.MemoryTables()
 	names, err := s.tables.Dir.Tables("")
 	for _, n := range names {
 		if image, ok := images[n.Path]; ok {
-			if failed := s.loadMemoryImage(n.Schema, n.Table, image, used[n.Path] != nil && s.master.shared != nil); failed != nil {
+			if failed := s.loadMemoryImage(n.Schema, n.Table, image, relog && s.master.shared != nil); failed != nil {
+				if !relog {
+					failed = errors.Join(failed, s.logEmptied(n.Schema, n.Table))
+				}
 				err = errors.Join(err, fmt.Errorf("%s.%s: %w", n.Schema, n.Table, failed))
 			}
 		}

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -197,7 +198,7 @@ func (s *Session) findTrigger(schema, name string) (*trigger, *planner.Source, e
 			continue
 		}
 		all, err := s.loadTriggers(source)
-		if err != nil {
+		if err != nil && !errors.Is(err, datadir.ErrTriggersMissing) {
 			return nil, nil, err
 		}
 		for _, t := range all {
