@@ -16,7 +16,7 @@ import (
 // removed, or it expires at once. A replica needs none of this, since its keys wait for their master.
 //
 // From then on the target has the real times, because clients may move there at any moment. If the import falls behind
-// again, an extension can come too late. It then fails, so that the loss is counted.
+// again, an extension can come too late. It then counts as refused.
 
 const (
 	nearEnd = 24 * time.Hour
@@ -174,22 +174,21 @@ func (m *migration) postpone(name string, args [][]byte) [][]byte {
 	return args
 }
 
-// extend is PERSIST or PEXPIREAT, which fails if it changes nothing. A master passes on only those that succeeded.
-const extend = `if redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2)) == 0 then
-	return redis.error_reply('ERR the key was gone before the source extended its life: it has expired while the import was behind, or was evicted')
-end`
+// extensionOf precedes the description of a command that must find its key. A master passes on only those that did.
+const extensionOf = "the extension by "
 
-// checkExtension returns a command of the source in a form that fails if it comes too late to keep a key alive.
-func (m *migration) checkExtension(name string, args [][]byte) [][]byte {
+// errTooLate stands for the reply 0 to such a command.
+const errTooLate = "the target lacks the key: it has expired while the import was behind, or was evicted or left out"
+
+// isExtension reports whether a command of the source may come too late to keep a key alive.
+func (m *migration) isExtension(name string, args [][]byte) bool {
 	switch {
 	case m.postpones || m.config.Replace:
-		return args
-	case name == "PERSIST" && len(args) == 2:
-		return [][]byte{[]byte("EVAL"), []byte(extend), []byte("1"), args[1], args[0]}
-	case name == "PEXPIREAT" && int64(number(args, 2)) > time.Now().UnixMilli():
-		return [][]byte{[]byte("EVAL"), []byte(extend), []byte("1"), args[1], args[0], args[2]}
+		return false
+	case name == "PEXPIREAT":
+		return int64(number(args, 2)) > time.Now().UnixMilli()
 	}
-	return args
+	return name == "PERSIST" || name == "EXPIRE" || name == "PEXPIRE" || name == "EXPIREAT" // before Redis 7.0
 }
 
 // compareFields is HPEXPIREAT with GT or LT on the real times of fields whose times may have been postponed. Its arguments

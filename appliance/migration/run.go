@@ -389,7 +389,10 @@ func (m *migration) apply(args [][]byte) error {
 	if len(args) > 1 && name != "EXEC" {
 		about = fmt.Sprintf("%s %.100q", name, args[1])
 	}
-	args = m.checkExtension(name, m.postpone(name, args))
+	if m.isExtension(name, args) {
+		about = extensionOf + about
+	}
+	args = m.postpone(name, args)
 	w := resp.Writer{Buf: m.request[:0]}
 	w.Array(len(args))
 	for _, a := range args {

@@ -283,9 +283,9 @@ func TestLateExtensionsAreCounted(t *testing.T) {
 		r.targetIs.Call("DEL", key) // as if it had expired
 	}
 	r.sourceClient.Pipeline([]string{"EXPIRE", "kept", "2000"}, []string{"PERSIST", "kept"}, []string{"EXPIRE", "lock", "2000"},
-		[]string{"INCR", "counter"}, []string{"PERSIST", "counter"})
+		[]string{"MULTI"}, []string{"INCR", "counter"}, []string{"PERSIST", "counter"}, []string{"EXEC"})
 	stop()
-	if err := <-ended; err != nil || p.Refused.Load() != 2 || !strings.HasPrefix(*p.First.Load(), `PEXPIREAT "lock"`) {
+	if err := <-ended; err != nil || p.Refused.Load() != 2 || !strings.HasPrefix(*p.First.Load(), `the extension by PEXPIREAT "lock"`) {
 		t.Errorf("%d commands were refused: %v", p.Refused.Load(), err)
 	}
 	if ttl := string(r.targetIs.Call("TTL", "kept")); ttl != ":-1\r\n" {

@@ -31,10 +31,18 @@ type refusalCount struct {
 	count int64
 	first string
 	lost  string // the first that means that the target cannot hold the data
+
+	queued []string // what the commands of the open transaction are about; only look uses it
 }
 
 // look finds errors, also of commands in a transaction.
 func (r *refusalCount) look(about string, v resp.Value) {
+	switch {
+	case v.Kind == '+' && string(v.Text) == "QUEUED":
+		r.queued = append(r.queued, about)
+	case v.Kind == ':' && string(v.Text) == "0" && strings.HasPrefix(about, extensionOf):
+		v = resp.Value{Kind: '-', Text: []byte(errTooLate)}
+	}
 	if v.Kind == '-' || v.Kind == '!' {
 		r.mu.Lock()
 		if r.count++; r.first == "" {
@@ -46,9 +54,10 @@ func (r *refusalCount) look(about string, v resp.Value) {
 		r.mu.Unlock()
 	}
 	if about == "EXEC" {
-		for _, part := range v.Values {
-			r.look("in EXEC", part)
+		for i, part := range v.Values[:min(len(v.Values), len(r.queued))] {
+			r.look(r.queued[i], part)
 		}
+		r.queued = r.queued[:0]
 	}
 }
 
