@@ -37,14 +37,14 @@ func (srv *Server) waitForCopies(t *waiter) {
 	srv.endCopyWaits() // one may have answered meanwhile
 }
 
-// confirmPause separates two questions to a cluster that has confirmed nothing new.
-const confirmPause = 20 * time.Millisecond
+// confirmPause separates two questions to a cluster that has confirmed nothing new. Those of WAITAOF cost syncs.
+const confirmPause, confirmSyncedPause = 20 * time.Millisecond, 250 * time.Millisecond
 
 // waitForClusterReplicas counts the nodes that have the changes before a WAIT, until that ends.
 func (srv *Server) waitForClusterReplicas(t *waiter) {
-	confirm := srv.env.Cluster.Confirm
+	confirm, pause := srv.env.Cluster.Confirm, confirmPause
 	if t.row.Name == "waitaof" {
-		confirm = srv.env.Cluster.ConfirmSynced
+		confirm, pause = srv.env.Cluster.ConfirmSynced, confirmSyncedPause
 	}
 	for since := time.Now(); !t.claimed.Load() && !t.hopeless.Load() && srv.isMember(); srv.endCopyWaits() {
 		before := t.confirmed.Load()
@@ -55,7 +55,7 @@ func (srv *Server) waitForClusterReplicas(t *waiter) {
 		case int64(n) > before:
 			t.confirmed.Store(int64(n))
 		default:
-			time.Sleep(confirmPause)
+			time.Sleep(pause)
 		}
 	}
 }

@@ -68,7 +68,7 @@ func evalKnown(c *command.Call, readOnly bool) {
 	eval(c, s, readOnly)
 }
 
-// keyCountOK looks at the number of keys. false: the error has been written.
+// keyCountOK checks the number of keys. It writes the error and returns false if that is invalid.
 func keyCountOK(c *command.Call) bool {
 	n, ok := c.IntArg(2)
 	switch {

@@ -11,11 +11,11 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A client whose command found nothing waits for its keys. Whoever changes one of them runs the
-// command again, in the waiting client's place, before the key is unlocked: so nobody comes in
-// between, and clients are served in the order in which they came.
+// A blocking command that finds nothing waits for its keys. The loop that changes one of them runs the
+// command again for the blocked client, before it unlocks the key. No other command can come in
+// between, and blocked clients are served in their order of arrival.
 
-// waiter is a command that waits.
+// A waiter is a blocked command.
 type waiter struct {
 	session *session
 	row     *command.Spec
@@ -25,26 +25,26 @@ type waiter struct {
 	untilMS int64 // 0: for ever
 	sinceMS int64
 	keys    []waitKey
-	targets []string // keys that it changes besides
+	targets []string // other keys that it changes
 
-	question  uint64       // to the replicas, of WAIT
-	confirmed atomic.Int64 // replicas in the cluster, likewise
+	question  uint64       // the acknowledgement that WAIT has requested from the replicas
+	confirmed atomic.Int64 // the cluster's replicas that have the changes before it
 
 	hopeless atomic.Bool // a failover may have lost what WAIT asks about
 
 	silent  bool          // the client wants no reply
-	took    time.Duration // to be served, before done
-	claimed atomic.Bool   // somebody serves it, or its time is over
-	gone    atomic.Bool   // the client has gone: it is nobody's any more
-	over    atomic.Bool   // CLIENT UNBLOCK: as if its time were
+	took    time.Duration // to serve it; written before done
+	claimed atomic.Bool   // a loop is serving it, or it has timed out
+	gone    atomic.Bool   // the client has disconnected
+	over    atomic.Bool   // CLIENT UNBLOCK has ended it as by a timeout
 	done    atomic.Bool   // its reply is in the client's mail
 	synced  atomic.Bool   // of WAITAOF: the log has been synced
-	failed  atomic.Bool   // and is an error
+	failed  atomic.Bool   // that reply is an error
 
 	inBackground bool // it waits for session.background, not for keys
 }
 
-// wait has the command that has just run wait for its keys, which are locked.
+// wait blocks the command that has just run on its keys, which are locked.
 func (s *session) wait(row *command.Spec, args [][]byte) {
 	w := s.worker
 	t := &waiter{session: s, row: row, args: resp.CloneArgs(args), db: s.db, resp3: s.resp3, untilMS: w.call.UntilMS, sinceMS: w.call.NowMS,
@@ -79,7 +79,7 @@ func (s *session) wait(row *command.Spec, args [][]byte) {
 	}
 }
 
-// dropWaiter is for a client that has gone.
+// dropWaiter cancels the blocked command of a client that has disconnected.
 func (s *session) dropWaiter() {
 	if t := s.waiter; t != nil {
 		t.gone.Store(true)
@@ -88,21 +88,21 @@ func (s *session) dropWaiter() {
 	s.waiter = nil
 }
 
-// release is for who has claimed a command, and it goes on waiting.
+// release gives up the claim on a command that stays blocked.
 func (t *waiter) release() {
 	t.claimed.Store(false)
 	t.leave()
 }
 
-// leave ends a command whose client has gone, unless somebody serves it just now: then release does.
+// leave ends a command whose client has gone, unless a loop is serving it; then release ends it.
 func (t *waiter) leave() {
 	if t.gone.Load() && t.claimed.CompareAndSwap(false, true) {
 		t.session.worker.server.waiters.Remove(t, t.keys, t.targets)
 	}
 }
 
-// serveWaiters serves those who wait for what the command has changed, and for what changes
-// with that.
+// serveWaiters serves the clients that are blocked on the keys that the command has changed, and on those
+// that serving them changes.
 func (w *worker) serveWaiters() {
 	w.space.End()
 	for i := 0; i < len(w.space.Changes()); i++ {
@@ -112,8 +112,8 @@ func (w *worker) serveWaiters() {
 	w.space.Select(w.current.db)
 }
 
-// serveKey serves those who wait for a key, in order, as long as they may find something. If it was a stream, all
-// are asked: readers of its groups end when it is gone.
+// serveKey serves a key's waiters in order, as long as they may find something. If the key was a stream, it tries
+// all of them, because the readers of its groups get an error when it is deleted.
 func (w *worker) serveKey(db uint16, name []byte, wasStream bool) {
 	for _, t := range w.server.waiters.Of(db, name) {
 		if w.serve(t, name) || wasStream || t.row.Name == "xreadgroup" {
@@ -125,7 +125,7 @@ func (w *worker) serveKey(db uint16, name []byte, wasStream bool) {
 	}
 }
 
-// serve runs a command that waits again, and reports whether that was its end.
+// serve runs a blocked command again, and reports whether it has finished.
 func (w *worker) serve(t *waiter, ready []byte) bool {
 	if !w.wants(t, ready) || !t.claimed.CompareAndSwap(false, true) {
 		return false
@@ -182,8 +182,8 @@ func (w *worker) replyToServed() {
 // lateKept is how much memory for a late reply stays for the next one.
 const lateKept = 64 << 10
 
-// wants reports whether a key has a value that a waiting command is for. Others leave it waiting,
-// but one for a stream's group, which ends.
+// wants reports whether a key has the type that a blocked command needs. Another type leaves it blocked,
+// unless it reads a stream's group; that command fails.
 func (w *worker) wants(t *waiter, ready []byte) bool {
 	if t.row.Name == "xreadgroup" {
 		return true
@@ -224,7 +224,7 @@ func (t *waiter) reply(reply []byte) {
 	s.nudge()
 }
 
-// resumeWaiter ends a command that waited, if its reply was in the mail, or its time is over.
+// resumeWaiter ends a blocked command if its reply has arrived, or it has timed out.
 func (s *session) resumeWaiter() {
 	t, w := s.waiter, s.worker
 	if t == nil {
@@ -246,7 +246,7 @@ func (s *session) resumeWaiter() {
 	}
 }
 
-// GiveUp ends a command that waits, as if it had never come. It reports false if somebody has served it.
+// GiveUp cancels a blocked command without a reply. It reports false if the command has been served.
 func (s *session) GiveUp() bool {
 	t := s.waiter
 	if t == nil || !t.claimed.CompareAndSwap(false, true) {
@@ -257,7 +257,7 @@ func (s *session) GiveUp() bool {
 	return true
 }
 
-// timeOut is the reply of a command for which nothing came.
+// timeOut writes the reply of a command that has timed out.
 func (s *session) timeOut(t *waiter) {
 	if t.row.Name == "waitaof" {
 		writeSynced(&s.worker.call.Writer, t.synced.Load(), s.worker.server.syncedReplicas(t))
@@ -310,7 +310,7 @@ func (s *session) resumePostponed() {
 	s.answer(s.forgetPostponed())
 }
 
-// clientDB is the database of clients that one of the store's is.
+// clientDB returns the number by which clients select one of the store's databases.
 func (srv *Server) clientDB(stored uint16) uint16 {
 	if list := srv.env.Objects.Databases(); list != nil {
 		if i := slices.Index(list, stored); i >= 0 {
@@ -320,7 +320,7 @@ func (srv *Server) clientDB(stored uint16) uint16 {
 	return stored
 }
 
-// serveDatabases serves those who wait for keys of databases that have changed places.
+// serveDatabases serves the clients that are blocked in two databases that have been swapped.
 func (w *worker) serveDatabases(databases ...uint16) {
 	for _, k := range w.server.waiters.All() {
 		if slices.Contains(databases, k.DB) {
@@ -330,7 +330,7 @@ func (w *worker) serveDatabases(databases ...uint16) {
 	w.space.Select(w.current.db)
 }
 
-// timedWaiters is how many wait for a time that ends.
+// timedWaiters counts the blocked commands that have a timeout.
 func (srv *Server) timedWaiters() (n int) {
 	for _, s := range srv.clients.all() {
 		if t := s.shown.waiter.Load(); t != nil && t.untilMS > 0 {
