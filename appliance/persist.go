@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/backup"
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/persist"
@@ -36,6 +37,9 @@ func (n *Node) openKeyspace() error {
 		return nil
 	}
 	disk, err := n.redis.source.openFolder(p.Folder)
+	if err == nil {
+		err = backup.NoteLostKeys(p.Folder)
+	}
 	if err != nil {
 		return fmt.Errorf("%w: %w%s", ErrPersist, err, persistHint(err))
 	}

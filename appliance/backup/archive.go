@@ -179,7 +179,7 @@ func (r *restorer) writeOwnerFile(a *Archive) error {
 	text := a.text
 	for part, wanted := range map[string]bool{keysPart: r.to.Parts.Keys, tablesPart: r.to.Parts.Tables} {
 		if !wanted && a.has(part) {
-			text += lackingPrefix + part + "\n"
+			text += lackingLine(part)
 			r.warn(fmt.Sprintf("the %s were left out, so a node on this folder does not add its own to %s; its status says how to go on", part, a.Dir))
 		}
 	}

@@ -227,4 +227,10 @@ func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
 		n.awaitArchived(time.Now())
 		n.stop()
 	}
+	logs, _ := filepath.Glob(root + "/data/*.log")
+	for _, name := range append(logs, root+"/data/KEYSPACE") {
+		must(t, os.Remove(name))
+	}
+	n = startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
+	await(t, "a refusal of the empty keys", func() bool { return strings.Contains(n.get("/status"), "or has lost them") })
 }

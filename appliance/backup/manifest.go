@@ -187,6 +187,9 @@ func missingManifest(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return err
 	}
+	if exists(filepath.Join(dir, tablesPart)) && exists(filepath.Join(dir, keysPart)) {
+		return fmt.Errorf("%s is an archive that lacks the file %s; a copy of the data folder's %s replaces it", dir, archiveName, OwnerFile)
+	}
 	if isUnfinished(dir) {
 		return fmt.Errorf("%s is an incomplete backup: it lacks the file %s, which is written last", dir, manifestName)
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/internal/durable"
@@ -54,10 +55,16 @@ func (a *Archiver) claimPart(part string) error {
 	}
 	name := filepath.Join(a.DataDir, OwnerFile)
 	if part == tablesPart && a.TablesDir != "" {
-		if name = filepath.Join(a.TablesDir, OwnerFile); !archive.has(part) {
-			if err := durable.WriteFile(name, []byte(archive.text), fileMode); err != nil {
-				return err
-			}
+		name = filepath.Join(a.TablesDir, OwnerFile)
+	}
+	if !archive.has(part) { // so there is nothing to replace
+		own, _ := os.ReadFile(name)
+		lacking, known := strings.CutPrefix(string(own), archive.text)
+		if !known {
+			lacking = ""
+		}
+		if err := durable.WriteFile(name, []byte(archive.text+strings.ReplaceAll(lacking, lackingLine(part), "")), fileMode); err != nil {
+			return err
 		}
 	}
 	switch own, err := os.ReadFile(name); {
@@ -65,12 +72,33 @@ func (a *Archiver) claimPart(part string) error {
 		return err
 	case !strings.HasPrefix(string(own), archive.text):
 		return a.refuseOtherData(name)
-	case strings.HasSuffix(string(own), lackingPrefix+part+"\n"):
-		return fmt.Errorf("the data was restored without its %s; name a new folder, or to continue %s with those that the node has now, copy its file %s to %s",
+	case strings.Contains(string(own), lackingLine(part)):
+		return fmt.Errorf("the data was restored without its %s, or has lost them; restore them, name a new folder, or to continue %s with those that the node has now, copy its file %s to %s",
 			part, a.Dir, archiveName, name)
 	}
 	if err := os.Remove(filepath.Join(a.Dir, part, offName)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
+}
+
+// lackingLine is a further line of OwnerFile, for a part that the data no longer has.
+func lackingLine(part string) string { return "without " + part + "\n" }
+
+// NoteLostKeys is called before a data folder is opened. If the folder has an archive but no files of keys, the node will not
+// archive its empty keyspace.
+func NoteLostKeys(dir string) error {
+	name := filepath.Join(dir, OwnerFile)
+	own, err := os.ReadFile(name)
+	if err != nil || strings.Contains(string(own), lackingLine(keysPart)) {
+		return nil // an Archiver reports the error
+	}
+	entries, err := os.ReadDir(dir)
+	hasKeys := slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return e.Name() == "KEYSPACE" || filepath.Ext(e.Name()) == ".snapshot" || filepath.Ext(e.Name()) == ".log"
+	})
+	if err != nil || hasKeys {
+		return err
+	}
+	return durable.WriteFile(name, append(own, lackingLine(keysPart)...), fileMode)
 }

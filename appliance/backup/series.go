@@ -26,8 +26,6 @@ const (
 	archiveText = "panda archive\nid %s\nversion 1\n"
 	// OwnerFile is a copy of the file ARCHIVE that lies with the data. Only a node that has it writes to that archive.
 	OwnerFile = "archive-id"
-	// lackingPrefix begins a further line of OwnerFile, which names a part that was not restored.
-	lackingPrefix = "without "
 	// offName stands in the directory of a part that was never archived.
 	offName = "OFF"
 	// unfinishedSuffix names an empty file beside a series that is being begun or removed, and so may lack its journal.

@@ -259,6 +259,9 @@ func (n *Node) Halt() {
 	n.changing.Lock() // a command may be switching the Server
 	defer n.changing.Unlock()
 	n.refuses = true
+	if m, c := n.member.Load(), n.consent.Load(); n.isStarted() && c.Cluster != "" && !c.covers(m.State(), m.Self()) { // it has only just left
+		n.markSuperseded(hasLeft)
+	}
 }
 
 // Close closes the replicas. The Server's listeners must be closed.
