@@ -9,9 +9,11 @@ func (t *Cache) EmptyMemoryTables() {
 	}
 }
 
-// HasMemoryRows reports whether any MEMORY table has rows.
+// HasMemoryRows reports whether any MEMORY table may have rows. It does not wait for a table that is being opened.
 func (t *Cache) HasMemoryRows() bool {
-	t.mu.Lock()
+	if !t.mu.TryLock() {
+		return true
+	}
 	defer t.mu.Unlock()
 	for _, m := range t.memory {
 		if m.Count() > 0 {
