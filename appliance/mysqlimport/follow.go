@@ -289,8 +289,34 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 	if err := removeState(im.target.conn); err != nil {
 		return err
 	}
-	im.result.TargetPosition, err = im.target.masterPosition()
-	return err
+	own, err := im.target.masterPosition()
+	if err != nil || own.File == "" {
+		return err
+	}
+	if err := im.checkOneLog(); err != nil {
+		im.config.Note(fmt.Sprintf("the source cannot follow the target for a way back: %v", err))
+		return nil
+	}
+	im.result.TargetPosition = own
+	return nil
+}
+
+// checkOneLog fails if a database of the target is spread, and so is missing from the home shard's binary log. Each shard
+// has its own named locks, so the import's lock is not visible from such a database.
+func (im *importer) checkOneLog() error {
+	names, err := im.target.column("SHOW DATABASES")
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.DeleteFunc(names, im.target.isSystemDatabase) {
+		if err := im.target.exec("USE " + quoteName(name)); err != nil {
+			return err
+		}
+		if free, err := im.target.value("IS_FREE_LOCK(" + lockName + ")"); err != nil || free == "1" {
+			return cmp.Or(err, fmt.Errorf("%s is a spread database, and a slave gets the changes of one shard only", name))
+		}
+	}
+	return nil
 }
 
 // enableEvents creates the disabled events again. ALTER EVENT would replace their definers and modes.

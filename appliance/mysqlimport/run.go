@@ -61,7 +61,7 @@ type Result struct {
 	Databases, Tables, Programs, Accounts int // 0 if the copy was made by an earlier run
 	Rows                                  int64
 	Position                              Position // up to which the target has the source's changes
-	TargetPosition                        Position // of the target's own binary log at the switch-over
+	TargetPosition                        Position // of the target's own binary log at the switch-over, if that log covers all databases
 	Switched                              bool     // the target followed the source, and no longer does
 	Unconfirmed                           bool     // the source did not answer at the switch-over
 }

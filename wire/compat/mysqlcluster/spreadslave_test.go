@@ -279,6 +279,9 @@ func TestImportFillsSpreadDatabases(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Fatalf("%v: %s", err, &out)
 	}
+	if printed := out.String(); strings.Contains(printed, "MASTER_LOG_FILE") || !strings.Contains(printed, "is a spread database") {
+		t.Errorf("the import offers a way back that omits the spread databases: %s", printed)
+	}
 	checkEqualsMaster(t, c, master)
 	expect(t, n, "SELECT status, COUNT(*) FROM information_schema.events GROUP BY 1", fmt.Sprint("ENABLED ", masterTenants+1))
 	runPanda(t, n, append(arguments, "--verify")...)
