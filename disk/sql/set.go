@@ -3,6 +3,7 @@ package sql
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -91,6 +92,11 @@ func (s *Session) systemVariable(v *ast.SystemVariable) (eval.Expression, error)
 // execSet executes SET. It evaluates and checks all assignments before it makes the first, so an error leaves the
 // variables unchanged, and every expression sees the old values.
 func (s *Session) execSet(q *ast.SetStatement, parameters []values.Value) error {
+	if !s.calls.inSubStatement() && s.txn.Active() && slices.ContainsFunc(q.Items, setsTransaction) {
+		if err := s.txn.EndNonTransactional(); err != nil {
+			return err
+		}
+	}
 	checked := make([]checkedAssignment, 0, 4) // on the stack
 	for i := range q.Items {
 		c, err := s.checkAssignment(&q.Items[i], parameters)
@@ -106,6 +112,12 @@ func (s *Session) execSet(q *ast.SetStatement, parameters []values.Value) error 
 	}
 	s.variables.OneShot = s.variables.OneShot || q.OneShot
 	return nil
+}
+
+// setsTransaction reports whether an assignment sets the isolation level or the access mode.
+func setsTransaction(a ast.Assignment) bool {
+	names := []string{"tx_isolation", "tx_read_only", "transaction_isolation", "transaction_read_only"}
+	return a.Kind == ast.AssignIsolation || a.Kind == ast.AssignSystem && slices.Contains(names, strings.ToLower(a.Name))
 }
 
 // endOneShot gives the variables for which SET ONE_SHOT is meant their global values, unless the statement that has
@@ -152,7 +164,7 @@ func (s *Session) checkAssignment(a *ast.Assignment, parameters []values.Value) 
 			err = s.checkSetPassword(a.Account, string(c.value.Text(nil)))
 		}
 	case ast.AssignIsolation:
-		if a.Scope == ast.ScopeDefault && s.txn.InProgress() {
+		if a.Scope == ast.ScopeDefault && s.txn.Active() {
 			err = errno.New(errno.CantChangeTxCharacteristics)
 		}
 	default:
@@ -192,7 +204,7 @@ func (s *Session) checkVariable(a *ast.Assignment, v *values.Value) (variables.C
 		return c, errno.New(errno.LockOrActiveTransaction)
 	case name == "autocommit" && a.Scope != ast.ScopeGlobal && c.Number() != 0 && !s.variables.Autocommit: // it will commit
 		return c, s.txn.CheckNoXA()
-	case isForNextTransaction(a, &c) && s.txn.InProgress():
+	case isForNextTransaction(a, &c) && s.txn.Active():
 		return c, errno.New(errno.CantChangeTxCharacteristics)
 	case s.replica != nil:
 		err = checkReplicaVariable(name, v)

@@ -16,7 +16,7 @@ type composite struct {
 	onDisk       disk.Transaction
 	scratch      disk.Transaction // of a datadir.Scratch
 	diskWrites   int              // how many rows of the directory were written
-	usedInnoDB   bool             // onDisk has used a transactional table
+	usedInnoDB   bool             // onDisk or scratch has used a transactional table
 	irreversible bool             // rows of a non-transactional table were written
 	memory       memory.Transaction
 	positions    []disk.Savepoint   // triples: of onDisk, of memory and of scratch
@@ -29,6 +29,7 @@ func (t *composite) transactionFor(r disk.OpenTable) (disk.Transaction, error) {
 	if _, ok := r.(*memory.Table); ok {
 		return &t.memory, nil
 	}
+	t.usedInnoDB = t.usedInnoDB || r == nil || r.Table().Transactional()
 	if r != nil && datadir.InScratch(r) {
 		return t.scratchTransaction()
 	}
@@ -37,10 +38,9 @@ func (t *composite) transactionFor(r disk.OpenTable) (disk.Transaction, error) {
 		if err != nil {
 			return nil, err
 		}
-		t.onDisk, t.usedInnoDB = stored, false
+		t.onDisk = stored
 		t.onDisk.BeginStatement()
 	}
-	t.usedInnoDB = t.usedInnoDB || r == nil || r.Table().Transactional()
 	return t.onDisk, nil
 }
 
@@ -242,7 +242,7 @@ func (t *composite) commit() (err error) {
 	case t.onDisk != nil:
 		err = t.onDisk.Commit()
 	}
-	t.onDisk, t.positions, t.diskWrites, t.irreversible, t.carried = nil, t.positions[:0], 0, false, disk.CommitOptions{}
+	t.onDisk, t.positions, t.diskWrites, t.irreversible, t.usedInnoDB, t.carried = nil, t.positions[:0], 0, false, false, disk.CommitOptions{}
 	return errors.Join(err, t.memory.Commit(), t.endScratch(disk.Transaction.Commit))
 }
 
@@ -276,6 +276,6 @@ func (t *composite) rollback() (err error) {
 	if t.onDisk != nil {
 		err = t.onDisk.Rollback()
 	}
-	t.onDisk, t.positions, t.diskWrites, t.irreversible, t.carried = nil, t.positions[:0], 0, false, disk.CommitOptions{}
+	t.onDisk, t.positions, t.diskWrites, t.irreversible, t.usedInnoDB, t.carried = nil, t.positions[:0], 0, false, false, disk.CommitOptions{}
 	return errors.Join(err, t.memory.Rollback(), t.endScratch(disk.Transaction.Rollback))
 }

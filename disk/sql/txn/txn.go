@@ -33,6 +33,7 @@ type Txn struct {
 	savepoints         []savepoint
 	consistentSnapshot bool           // the next transaction on disk starts WITH CONSISTENT SNAPSHOT
 	isolation          disk.Isolation // of the current or the next transaction, plus 1; 0: the session's
+	isolationChosen    bool           // if active: SET TRANSACTION gave the level
 	access             ast.AccessMode // of the current or the next transaction; AccessUnchanged: the session's
 	xa                 xaBranch
 
@@ -60,18 +61,21 @@ func (t *Txn) Active() bool { return t.active }
 // InProgress is Active, except for an implicit transaction that has used only tables without transactions. MySQL does not
 // count that as one, and so lets the session change the settings of the next.
 func (t *Txn) InProgress() bool {
-	return t.active && (t.explicit || t.onDisk != nil && t.usedInnoDB || t.scratch != nil || len(t.savepoints) > 0)
+	return t.active && (t.explicit || t.usedInnoDB || len(t.savepoints) > 0)
 }
 
-// prepareNext fails if a transaction is in progress. Otherwise it makes sure that the next statement begins a new one.
-func (t *Txn) prepareNext() error {
-	switch {
-	case t.InProgress():
-		return errno.New(errno.CantChangeTxCharacteristics)
-	case t.active:
-		return t.Commit()
+// EndNonTransactional ends a transaction that is active but not in progress, and keeps what was set for the next one. It
+// must be called between statements.
+func (t *Txn) EndNonTransactional() error {
+	if !t.active || t.InProgress() {
+		return nil
 	}
-	return nil
+	isolation, access := t.isolation, t.access
+	err := t.Commit()
+	if t.access = access; t.isolationChosen {
+		t.isolation = isolation
+	}
+	return err
 }
 
 // HasSnapshot reports whether the open transaction has begun to read, at a level at which it keeps its read view.
@@ -94,8 +98,8 @@ func (t *Txn) Isolation() disk.Isolation {
 
 // SetNextIsolation sets the level of the next transaction only.
 func (t *Txn) SetNextIsolation(level disk.Isolation) error {
-	if err := t.prepareNext(); err != nil {
-		return err
+	if t.active {
+		return errno.New(errno.CantChangeTxCharacteristics)
 	}
 	t.isolation = level + 1
 	return nil
@@ -103,8 +107,8 @@ func (t *Txn) SetNextIsolation(level disk.Isolation) error {
 
 // SetNextAccess sets the access mode of the next transaction only.
 func (t *Txn) SetNextAccess(mode ast.AccessMode) error {
-	if err := t.prepareNext(); err != nil {
-		return err
+	if t.active {
+		return errno.New(errno.CantChangeTxCharacteristics)
 	}
 	t.access = cmp.Or(mode, t.access)
 	return nil
@@ -131,6 +135,9 @@ func (t *Txn) ClearNextAccess() {
 
 // activate opens a multi-statement transaction, whose level no later SET changes.
 func (t *Txn) activate(explicit bool) {
+	if !t.active {
+		t.isolationChosen = t.isolation > 0
+	}
 	t.active, t.explicit, t.isolation = true, explicit || t.active && t.explicit, t.Isolation()+1
 }
 

@@ -84,15 +84,13 @@ func (t *Txn) CheckNoXA() error {
 
 // ExecXA executes XA START, END, PREPARE, COMMIT or ROLLBACK. tablesLocked says that LOCK TABLES is in effect.
 func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
-	id := XID{q.Format, string(q.Global), string(q.Branch)}
-	next, err := t.xa.nextState(q, id, t.InProgress() || tablesLocked)
-	if err != nil {
+	if err := t.EndNonTransactional(); err != nil {
 		return err
 	}
-	if t.xa.state == xaNone {
-		if err := t.prepareNext(); err != nil {
-			return err
-		}
+	id := XID{q.Format, string(q.Global), string(q.Branch)}
+	next, err := t.xa.nextState(q, id, t.active || tablesLocked)
+	if err != nil {
+		return err
 	}
 	if t.xa.state == xaNone && !t.xa.registry.add(id) {
 		return errno.New(errno.XaerDupid)
