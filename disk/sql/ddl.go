@@ -249,7 +249,7 @@ func (s *Session) sendAffected(n uint64, out Output) error {
 func (s *Session) tableDefaults(schema string) (*ddl.Defaults, error) {
 	id, err := s.server.schemaCollation(schema, s.serverCollation())
 	return &ddl.Defaults{
-		Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
+		Schema: s.schema, Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
 		NoEngineSubstitution: s.evalSession.Mode&eval.ModeNoEngineSubstitution != 0,
 		LargePrefix:          s.server.variables.Number("innodb_large_prefix") != 0,
 		ExplicitTimestamps:   s.variables.ExplicitTimestamps,
@@ -431,12 +431,18 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, model *plan
 	if model != nil {
 		d = ddl.BuilderFrom(model.Table, nil, given)
 		d.Table.Schema, d.Table.Name = schema, q.Table.Name
-		if of, ok := model.Rows.(disk.Describer); ok && isMergeTable(model.Table) && model.Schema == schema {
+		if of, ok := model.Rows.(disk.Describer); ok && isMergeTable(model.Table) {
 			details, err := of.Details()
 			if err != nil {
 				return nil, nil, nil, err
 			}
-			d.Details.Union, d.Details.InsertInto = details.Union, details.InsertInto
+			var members []*ast.TableName
+			for _, file := range details.Union {
+				n := datadir.MergeChildName(model.Schema, file)
+				members = append(members, &ast.TableName{Schema: n.Schema, Name: n.Table})
+			}
+			d.SetMergeTables(members)
+			d.Details.InsertInto = details.InsertInto
 		}
 		parts, err := partitions.Detach(d)
 		if err == nil {

@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 
 // Defaults supplies what a statement does not specify.
 type Defaults struct {
+	Schema    string // the current database
 	Engine    string
 	Collation uint16
 	Strict    bool
@@ -198,7 +200,7 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 		}
 	}
 	if o.Union != nil {
-		d.setMergeTables(o.Union)
+		d.SetMergeTables(o.Union)
 	}
 	if o.AutoIncrement > 0 {
 		d.Details.AutoIncrement = o.AutoIncrement
@@ -228,13 +230,13 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 	return nil
 }
 
-// setMergeTables records the file names of a MERGE table's underlying tables.
-func (d *Builder) setMergeTables(tables []*ast.TableName) {
+// SetMergeTables records the file names of a MERGE table's underlying tables.
+func (d *Builder) SetMergeTables(tables []*ast.TableName) {
 	d.Details.Union = nil
 	for _, t := range tables {
 		file := collation.FileName(t.Name)
-		if t.Schema != "" && t.Schema != d.Table.Schema {
-			file = "./" + collation.FileName(t.Schema) + "/" + file
+		if schema := cmp.Or(t.Schema, d.context.Schema, d.Table.Schema); schema != d.Table.Schema {
+			file = "./" + collation.FileName(schema) + "/" + file
 		}
 		d.Details.Union = append(d.Details.Union, file)
 	}
