@@ -1,6 +1,7 @@
 package mysqld
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -44,4 +45,25 @@ func TestCountersOfDashboards(t *testing.T) {
 	s.increase("Table_locks_immediate", "DO (SELECT MAX(s) FROM d.other)", "> 0")
 	s.increase("Handler_rollback", "BEGIN; DELETE FROM d.big WHERE id = 1; ROLLBACK", "= 1")
 	s.increase("Opened_tables", "FLUSH TABLES d.other; DO (SELECT MAX(s) FROM d.other)", "= 1")
+}
+
+// A repeated select by primary key takes a short path with its own way of counting.
+func TestPointSelectsAreCounted(t *testing.T) {
+	s := start(t)
+	s.expect("root", "CREATE TABLE d.one (id INT PRIMARY KEY, s CHAR(1)); INSERT d.one VALUES (1, '')", "")
+	const point = "SELECT s FROM d.one WHERE id = 1"
+	read := func(counter string) int {
+		n, _ := strconv.Atoi(strings.TrimPrefix(s.ask("root", "SHOW GLOBAL STATUS LIKE '"+counter+"'"), counter+" "))
+		return n
+	}
+	for _, counter := range []string{"Innodb_rows_read", "Handler_read_key", "Table_locks_immediate", "Innodb_buffer_pool_read_requests"} {
+		before := read(counter)
+		for range 10 {
+			s.expect("root", point, "")
+		}
+		// InnoDB's background work requests pages, too.
+		if got := read(counter) - before; got < 10 || got > 10 && !strings.Contains(counter, "pool") {
+			t.Errorf("10 selects raise %s by %d", counter, got)
+		}
+	}
 }

@@ -9,8 +9,21 @@ const hazardCount = 64
 // that processors fetch with it.
 type hazardSlot struct {
 	page     atomic.Pointer[Page]
-	requests atomic.Uint64 // that were served without a pin
-	_        [112]byte
+	requests uint64        // that were served without a pin; only the slot's holder uses it
+	reported atomic.Uint64 // requests, when Stats last held the slot
+	_        [104]byte
+}
+
+// noPage is what countRequests announces.
+var noPage Page
+
+// countRequests returns the requests of the slot's readers, or their last known number if the slot is in use.
+func (h *hazardSlot) countRequests() uint64 {
+	if h.page.CompareAndSwap(nil, &noPage) {
+		h.reported.Store(h.requests)
+		h.page.Store(nil)
+	}
+	return h.reported.Load()
 }
 
 // A Reader holds one page at a time, usually by a hazard pointer. Unlike a pin, that writes no memory that other readers
@@ -18,9 +31,8 @@ type hazardSlot struct {
 type Reader struct {
 	file   *File
 	slot   *hazardSlot
-	owns   bool   // slot holds this reader's page
-	hits   uint32 // not yet added to slot.requests
-	pinned *Page  // instead, if the slot is taken or the page had to be searched for
+	owns   bool  // slot holds this reader's page
+	pinned *Page // instead, if the slot is taken or the page had to be searched for
 }
 
 // NewReader returns a Reader of the file. Readers that run at the same time should have different numbers.
@@ -34,7 +46,7 @@ func (r *Reader) Read(no uint32) ([]byte, error) {
 	f := r.file
 	if p := f.pool.lookasideSlot(f.id, no).Load(); p != nil && r.announce(p) && p.key.Load() == keyOf(f.id, no) && p.valid.Load() {
 		p.markAccessed(1)
-		r.hits++
+		r.slot.requests++
 		return p.Data, nil
 	}
 	p, err := f.Get(no)
@@ -65,9 +77,8 @@ func (r *Reader) unpin() {
 // Release ends the use of the last page.
 func (r *Reader) Release() {
 	if r.unpin(); r.owns {
-		r.slot.requests.Add(uint64(r.hits))
 		r.slot.page.Store(nil)
-		r.owns, r.hits = false, 0
+		r.owns = false
 	}
 }
 

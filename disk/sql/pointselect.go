@@ -38,7 +38,7 @@ func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out O
 		return false, nil
 	}
 	s.stmt.usedTable = true
-	if err := s.locks.acquire(k.point.lockKey, mdl.SharedRead); err != nil {
+	if err := s.locks.acquireUncounted(k.point.lockKey, mdl.SharedRead); err != nil {
 		return true, err
 	}
 	if k.definitionVersion != s.server.tables.Version.Load() { // DDL has run during the wait
@@ -48,12 +48,12 @@ func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out O
 	if !ok {
 		return false, nil
 	}
-	if s.stmt.reads.Key++; t == nil {
+	s.countPointSelect(row != nil)
+	if t == nil {
 		s.counters.Add(variables.HandlerCommit, 1)
 	}
 	s.evalSession.FoundRows, s.evalSession.RowCount = 0, -1
 	if err = out.Columns(k.point.Columns); err == nil && row != nil {
-		s.stmt.reads.InnodbRows++
 		s.evalSession.FoundRows, err = 1, out.Row(row)
 	}
 	if err != nil {
@@ -62,4 +62,16 @@ func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out O
 	s.stmt.status = s.newStatus()
 	s.stmt.status.EndsResultSet = true
 	return true, out.End(&s.stmt.status)
+}
+
+// countPointSelect counts the read and the table lock of a point select.
+func (s *Session) countPointSelect(found bool) {
+	reads, waited := &s.stmt.reads, s.locks.owner.Waited
+	if reads.Key++; found && !waited && s.calls.locals == nil {
+		reads.Point = true
+		return
+	}
+	if s.locks.countLock(); found {
+		reads.InnodbRows++
+	}
 }

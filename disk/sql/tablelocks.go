@@ -35,12 +35,20 @@ func (l *tableLocks) keyOf(schema, name string) string {
 
 // acquire takes a lock until the end of the transaction, or of LOCK TABLES.
 func (l *tableLocks) acquire(key string, mode mdl.Mode) error {
+	defer l.countLock()
+	return l.acquireUncounted(key, mode)
+}
+
+func (l *tableLocks) acquireUncounted(key string, mode mdl.Mode) error {
 	l.owner.Waited = false
-	err := l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks)
+	return l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks)
+}
+
+// countLock counts the last request in Table_locks_immediate or Table_locks_waited.
+func (l *tableLocks) countLock() {
 	if !l.countWait() {
 		l.counters.Add(variables.TableLocksImmediate, 1)
 	}
-	return err
 }
 
 // countWait counts a wait of the owner in Table_locks_waited, and reports whether there was one.

@@ -50,6 +50,7 @@ type HandlerStats struct {
 	InnodbRows, OtherRows                 uint32 // that the reads have found
 	SortRows, Sorts                       uint32
 	SortFiles, TableFiles                 uint32 // temporary files, of sorts and of everything else
+	Point                                 bool   // the statement was a point select that found its row, and nothing else
 	Plans                                 PlanUsage
 }
 

@@ -21,9 +21,17 @@ type Status struct {
 // stripeCount is how many sessions can count without writing to the same cache line.
 const stripeCount = 64
 
+// pointReads is a hidden counter of point selects that found their row. It stands for one increment of each counter in
+// includesPointReads, which saves the fastest statement two atomic additions.
+const pointReads = counterCount
+
+func includesPointReads(c Counter) bool {
+	return c == HandlerReadKey || c == InnodbRowsRead || c == TableLocksImmediate
+}
+
 // A stripe holds a share of each global counter.
 type stripe struct {
-	counts [counterCount]atomic.Uint64
+	counts [pointReads + 1]atomic.Uint64
 	_      [128]byte
 }
 
@@ -55,6 +63,9 @@ func (st *Status) Count(c Counter) (sum uint64) {
 	for i := range st.stripes {
 		sum += st.stripes[i].counts[c].Load()
 	}
+	if includesPointReads(c) {
+		sum += st.Count(pointReads)
+	}
 	return sum
 }
 
@@ -65,16 +76,16 @@ func (st *Status) text(c Counter) string {
 	return strconv.FormatUint(st.Count(c), 10)
 }
 
-const touchedWords = (int(counterCount) + 63) / 64
+const touchedWords = int(pointReads)/64 + 1
 
 // SessionStatus holds a session's counters. Add costs a few instructions; Publish adds the increments to the global
 // counters.
 type SessionStatus struct {
 	server  *Status
 	stripe  *stripe
-	counts  [counterCount]uint64
-	pending [counterCount]uint64 // not yet published
-	touched [touchedWords]uint64 // bitmap of the nonzero pending counters
+	counts  [pointReads + 1]uint64
+	pending [pointReads + 1]uint64 // not yet published
+	touched [touchedWords]uint64   // bitmap of the nonzero pending counters
 
 	compressed bool // the session uses the compressed protocol
 }
@@ -92,6 +103,10 @@ func (k *SessionStatus) Add(c Counter, n uint64) {
 
 // AddReads counts the rows that a statement read and sorted.
 func (k *SessionStatus) AddReads(r *eval.HandlerStats) {
+	if r.Point {
+		k.Add(pointReads, 1)
+		return
+	}
 	for _, c := range [...]struct {
 		counter Counter
 		n       uint32
@@ -132,7 +147,7 @@ func (k *SessionStatus) Publish() {
 // Reset zeroes the session's counters and those of the binary log's caches, for FLUSH STATUS.
 func (k *SessionStatus) Reset() {
 	k.Publish()
-	k.counts = [counterCount]uint64{}
+	clear(k.counts[:])
 	for _, c := range [...]Counter{BinlogCacheUse, BinlogCacheDiskUse, BinlogStmtCacheUse, BinlogStmtCacheDiskUse} {
 		k.stripe.counts[c].Add(-k.server.Count(c)) // the stripes add up to zero
 	}
@@ -162,7 +177,11 @@ func (k *SessionStatus) Each(scope ast.Scope, f func(name, value string)) {
 		if c == Compression && k.compressed { // also where the server's are asked for
 			f(counterNames[c], "ON")
 		} else if scope != ast.ScopeGlobal && sessionCounters[c] {
-			f(counterNames[c], strconv.FormatUint(k.counts[c], 10))
+			n := k.counts[c]
+			if includesPointReads(c) {
+				n += k.counts[pointReads]
+			}
+			f(counterNames[c], strconv.FormatUint(n, 10))
 		} else {
 			f(counterNames[c], k.server.text(c))
 		}
