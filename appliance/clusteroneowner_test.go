@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -177,6 +178,7 @@ func TestRedisToolsInCluster(t *testing.T) {
 }
 
 func TestWaitAOFCountsTheClustersLogs(t *testing.T) {
+	testenv.LongOnly(t) // its nodes take long to stop
 	var nodes []*Node
 	for i, set := range [][]string{{"persist.mode", "log", "persist.folder", t.TempDir()}, {"persist.mode", "log", "persist.folder", t.TempDir()}, nil} {
 		nodes = append(nodes, startMember(t, fmt.Sprint("host", i), redisSettings(t, "", set...)...))
