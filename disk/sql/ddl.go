@@ -422,6 +422,29 @@ func (s *Session) reserveTableName(schema, name string) error {
 	return nil
 }
 
+// copyMergeMembers gives the definition of CREATE TABLE … LIKE the members of its model, if that is a MERGE table.
+func (s *Session) copyMergeMembers(d *ddl.Builder, model *planner.Source) error {
+	of, ok := model.Rows.(disk.Describer)
+	if !ok || !isMergeTable(model.Table) {
+		return nil
+	}
+	details, err := of.Details()
+	if err != nil {
+		return err
+	}
+	var members []*ast.TableName
+	for _, file := range details.Union {
+		n := datadir.MergeChildName(model.Schema, file)
+		members = append(members, &ast.TableName{Schema: n.Schema, Name: n.Table})
+	}
+	d.SetMergeTables(members)
+	d.Details.InsertInto = details.InsertInto
+	if g := s.privilegeChecker(); g != nil {
+		return g.CheckMergeMembers(members)
+	}
+	return nil
+}
+
 // buildDefinition builds the definition for CREATE TABLE from its column list, from LIKE, or from a query's result.
 func (s *Session) buildDefinition(schema string, q *ast.CreateTable, model *planner.Source, parameters []values.Value) (d *ddl.Builder, query *planner.Query, p *planner.Planner, err error) {
 	given, err := s.tableDefaults(schema)
@@ -431,18 +454,8 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, model *plan
 	if model != nil {
 		d = ddl.BuilderFrom(model.Table, nil, given)
 		d.Table.Schema, d.Table.Name = schema, q.Table.Name
-		if of, ok := model.Rows.(disk.Describer); ok && isMergeTable(model.Table) {
-			details, err := of.Details()
-			if err != nil {
-				return nil, nil, nil, err
-			}
-			var members []*ast.TableName
-			for _, file := range details.Union {
-				n := datadir.MergeChildName(model.Schema, file)
-				members = append(members, &ast.TableName{Schema: n.Schema, Name: n.Table})
-			}
-			d.SetMergeTables(members)
-			d.Details.InsertInto = details.InsertInto
+		if err := s.copyMergeMembers(d, model); err != nil {
+			return nil, nil, nil, err
 		}
 		parts, err := partitions.Detach(d)
 		if err == nil {

@@ -39,9 +39,11 @@ func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out O
 	}
 	s.stmt.usedTable = true
 	if err := s.locks.acquireUncounted(k.point.lockKey, mdl.SharedRead); err != nil {
+		s.locks.countWait()
 		return true, err
 	}
 	if k.definitionVersion != s.server.tables.Version.Load() { // DDL has run during the wait
+		s.locks.countWait()
 		return false, nil
 	}
 	row, ok := k.point.Run(t, parameters)

@@ -262,7 +262,7 @@ func (g *Checker) checkCreateTable(q *ast.CreateTable) error {
 			return err
 		}
 	}
-	if err := g.requireOnTables(accounts.Select|accounts.Update|accounts.Delete, q.Options.Union...); err != nil {
+	if err := g.CheckMergeMembers(q.Options.Union); err != nil {
 		return err
 	}
 	if q.Like != nil {
@@ -279,14 +279,23 @@ func (g *Checker) checkAlterTable(q *ast.AlterTable) error {
 		return err
 	}
 	for i := range q.Specs {
+		var err error
 		switch c := &q.Specs[i]; {
 		case c.Kind == ast.RenameTo:
-			return g.checkRename(q.Table, c.Table)
+			err = g.checkRename(q.Table, c.Table)
 		case c.Kind == ast.ChangePartitions && (c.Operation == ast.PartitionDrop || c.Operation == ast.PartitionTruncate):
-			return g.requireOnTables(accounts.Drop, q.Table)
+			err = g.requireOnTables(accounts.Drop, q.Table)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return g.requireOnTables(accounts.Select|accounts.Update|accounts.Delete, q.Options.Union...)
+	return g.CheckMergeMembers(q.Options.Union)
+}
+
+// CheckMergeMembers checks that the user may put tables into a MERGE table, through which they can be read and changed.
+func (g *Checker) CheckMergeMembers(members []*ast.TableName) error {
+	return g.requireOnTables(accounts.Select|accounts.Update|accounts.Delete, members...)
 }
 
 // anyDML is the set of privileges of which a view's creator needs at least one on each underlying table.

@@ -1,0 +1,20 @@
+package mysqld
+
+import "testing"
+
+// A MERGE table reads and changes its members, so each way to name them needs privileges on them.
+func TestMergeMembersNeedPrivileges(t *testing.T) {
+	s := start(t)
+	s.expect("root", "CREATE DATABASE own; CREATE TABLE d.secret (n INT) ENGINE=MyISAM; CREATE TABLE d.whole (n INT) ENGINE=MERGE UNION=(d.secret); "+
+		"CREATE TABLE own.a (n INT) ENGINE=MERGE; GRANT ALL ON own.* TO tenant@localhost; GRANT SELECT ON d.whole TO tenant@localhost", "")
+	for _, statement := range []string{
+		"CREATE TABLE own.b (n INT) ENGINE=MERGE UNION=(d.secret)",
+		"CREATE TABLE own.b LIKE d.whole",
+		"ALTER TABLE own.a UNION=(d.secret)",
+		"ALTER TABLE own.a UNION=(d.secret), RENAME TO own.b",
+		"ALTER TABLE own.a RENAME TO own.b, RENAME TO d.b",
+	} {
+		s.expect("tenant", statement, "E1142")
+	}
+	s.expect("tenant", "ALTER TABLE own.a RENAME TO own.b", "")
+}
