@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/pandabeardb/panda/appliance/mysqld"
 )
 
 // claimFile returns the inherited socket that net.Listen would bind for an address, if there is one.
@@ -24,7 +26,7 @@ func (in inheritance) claimFile(network, address string) (*os.File, bool) {
 }
 
 func (in inheritance) claimTCP(address string) *givenSocket {
-	at, err := net.ResolveTCPAddr("tcp", address)
+	at, err := net.ResolveTCPAddr("tcp", mysqld.WithoutLocalhost(address))
 	if err != nil {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -73,7 +74,7 @@ func (c *Config) bindOrInherit(network, address string) (net.Listener, error) {
 		}
 	}
 	if network != "unix" {
-		return net.Listen(network, address)
+		return net.Listen(network, WithoutLocalhost(address))
 	}
 	if old, err := net.Dial("unix", address); err == nil {
 		old.Close()
@@ -89,6 +90,14 @@ func (c *Config) bindOrInherit(network, address string) (net.Listener, error) {
 	}
 	l.SetUnlinkOnClose(false) // Close decides
 	return l, nil
+}
+
+// WithoutLocalhost replaces that name in a TCP address, since a minimal system has no file that defines it.
+func WithoutLocalhost(address string) string {
+	if port, ok := strings.CutPrefix(address, "localhost:"); ok {
+		return "127.0.0.1:" + port
+	}
+	return address
 }
 
 // portOf returns the first TCP port, or 0.
