@@ -35,7 +35,10 @@ func (o *importOptions) checkRedis() error {
 		o.to = redisTarget
 	}
 	r := &o.redis
-	r.config = migration.Config{Overwrite: o.overwrite, Once: r.once, Pause: r.pause, Spool: o.spool}
+	r.config = migration.Config{Overwrite: o.overwrite, Once: r.once, Pause: r.pause, Spool: o.spool, KeysPerSecond: o.rate}
+	if o.rate < 0 {
+		return errors.New("--rate wants 0 or more keys a second")
+	}
 	for i, side := range []struct {
 		flag, text string
 		to         *migration.Endpoint

@@ -36,6 +36,8 @@ type ends struct {
 	postpones bool
 	far       map[farKey]bool // true: also fields
 	upTo      int64           // where the source's history was at the end of the dump
+
+	inTransaction bool // the target queues commands
 }
 
 // nearer restores a key's own expiry time, and with an argument those of its fields, unless the source has set others
@@ -91,6 +93,21 @@ func (m *migration) giveEnds() error {
 		return err
 	}
 	return m.target.settle()
+}
+
+// abandonEnds gives all keys their own expiry times when the import fails or is interrupted. A later import would
+// not visit those that have expired on the source by then.
+func (m *migration) abandonEnds() {
+	var err error
+	if m.inTransaction && len(m.far) > 0 {
+		err = m.send("DISCARD", "DISCARD")
+	}
+	for len(m.far) > 0 && err == nil {
+		err = m.giveEnds()
+	}
+	if err != nil {
+		m.config.Note("some keys on the target expire 50 years late; flush it before another import")
+	}
 }
 
 func (m *migration) giveEnd(k farKey) error {

@@ -31,7 +31,7 @@ func runFile(ctx context.Context, c Config, p *Progress) error {
 	}
 	p.Total.Store(size)
 	p.Syncing.Store(true)
-	err = errors.Join(m.load(whole(), p.Bytes.Store), m.target.finish())
+	err = errors.Join(m.load(ctx, whole(), p.Bytes.Store), m.target.finish())
 	return errors.Join(err, m.showRefusals())
 }
 

@@ -25,6 +25,7 @@ type Config struct {
 	Port           int           // where the target's clients find it, for the source to tell; 0: nobody asks
 	Once           bool          // end when the target has what the source had after its dump
 	Pause          time.Duration // at the end the source takes no writes for so long, and the target gets all that there were; 0: it goes on
+	KeysPerSecond  int           // of the dump, at most; 0: no limit
 	Spool          string        // folder for what waits; "": the system's
 	SyncLog        func() error  // returns when the target's log has all its changes on disk; nil: there is none
 	Note           func(string)  // told of what a user should know
@@ -79,6 +80,9 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	err = m.run(ctx, stop)
 	stop()
 	<-ended
+	if err != nil {
+		m.abandonEnds()
+	}
 	err = errors.Join(err, t.finish())
 	p.Behind.Store(0)
 	if lost := m.showRefusals(); err == nil {
@@ -107,7 +111,7 @@ func (m *migration) run(ctx context.Context, stop func()) error {
 		}
 	})
 	defer interrupted()
-	if err := m.restore(); err != nil {
+	if err := m.restore(ctx); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -159,7 +163,7 @@ func (m *migration) wanted(ctx context.Context) <-chan struct{} {
 }
 
 // restore puts the dump into the target.
-func (m *migration) restore() error {
+func (m *migration) restore(ctx context.Context) error {
 	p := m.progress
 	if m.config.Replace { // until the source's dump is here, what the target has may be all that there is
 		if err := m.source.dump.whole(); err != nil {
@@ -173,21 +177,21 @@ func (m *migration) restore() error {
 			return err
 		}
 	}
-	return m.load(m.source.dump, func(read int64) {
+	return m.load(ctx, m.source.dump, func(read int64) {
 		p.Bytes.Store(read)
 		p.Total.Store(m.source.total.Load())
 	})
 }
 
 // load sends the functions and keys of a dump to the target.
-func (m *migration) load(dump io.Reader, progress func(read int64)) error {
+func (m *migration) load(ctx context.Context, dump io.Reader, progress func(read int64)) error {
 	p := m.progress
 	r, err := rdb.NewReader(dump, progress)
 	if err != nil {
 		return err
 	}
 	var payload []byte
-	functions := 0
+	functions, began := 0, time.Now()
 	for more := true; more; {
 		more = r.Next()
 		for ; functions < len(r.Functions); functions++ {
@@ -213,7 +217,12 @@ func (m *migration) load(dump io.Reader, progress func(read int64)) error {
 		if err := m.sendPayload(words[:8], m.withFieldEnds([]byte(name), payload)); err != nil {
 			return err
 		}
-		p.Keys.Add(1)
+		if keys, rate := p.Keys.Add(1), m.config.KeysPerSecond; rate > 0 {
+			select {
+			case <-time.After(time.Until(began.Add(time.Duration(keys) * time.Second / time.Duration(rate)))):
+			case <-ctx.Done():
+			}
+		}
 	}
 	if r.Err() != nil {
 		return r.Err()
@@ -381,6 +390,7 @@ func (m *migration) apply(args [][]byte) error {
 	if name == "PING" || name == "REPLCONF" {
 		return nil
 	}
+	m.inTransaction = name == "MULTI" || m.inTransaction && name != "EXEC"
 	m.follows(name, args)
 	if err := m.checkDatabase(m.db); err != nil {
 		return err

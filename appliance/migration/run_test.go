@@ -292,3 +292,23 @@ func TestLateExtensionsAreCounted(t *testing.T) {
 		t.Errorf("a key that was extended in time has the TTL %q", ttl)
 	}
 }
+
+func TestInterruptedImportLeavesRealExpiryTimes(t *testing.T) {
+	r := newRig(t)
+	r.sourceClient.Call("EVAL", "for i = 1, 5000 do redis.call('SET', 'lock' .. i, redis.sha1hex(i):rep(50), 'EX', 900) end", "0")
+	r.sourceClient.Call("CONFIG", "SET", "rdbcompression", "no")
+	var p Progress
+	ctx, stop := context.WithCancel(context.Background())
+	ended, c := make(chan error, 1), r.config(t)
+	c.KeysPerSecond = 1000
+	go func() { ended <- Run(ctx, c, &p) }()
+	for tick := time.Tick(time.Millisecond); p.Keys.Load() < 10 && len(ended) == 0; {
+		<-tick
+	}
+	stop()
+	t.Log(<-ended, p.Keys.Load())
+	const latest = "local s = 0 for _, k in ipairs(redis.call('KEYS', '*')) do s = math.max(s, redis.call('TTL', k)) end return s > 0 and s <= 900"
+	if got := string(r.targetIs.Call("EVAL", latest, "0")); got != ":1\r\n" {
+		t.Error("the target has no keys, or postponed expiry times")
+	}
+}
