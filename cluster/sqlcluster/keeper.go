@@ -211,12 +211,21 @@ func (k *keeper) lead(v *view, shard *topology.Shard, status *consensus.Status) 
 	if heir := shard.Target[0]; time.Now().After(k.transferAt) && v.isLive(heir) && slices.Contains(report.Voters, heir) && !k.stopping.Load() {
 		ctx, cancel := context.WithTimeout(k.ctx, transferMax)
 		defer cancel()
-		if err := k.replica.Load().Group().Transfer(ctx, heir); err != nil {
+		if err := k.transfer(ctx, shard, heir); err != nil {
 			k.node.config.Log.Debug("[mysql] a shard has not been handed over yet", "shard", k.number, "to", heir, "error", err)
 		}
 		k.transferAt = time.Now().Add(leadMin)
 	}
 	return false
+}
+
+// transfer hands the shard over, unless the heir's replica is known to be damaged.
+func (k *keeper) transfer(ctx context.Context, shard *topology.Shard, heir route.NodeID) error {
+	reports, _ := k.node.collect(ctx)
+	if slices.ContainsFunc(replicasOf(shard, reports), func(r ReplicaStatus) bool { return r.Node == heir && r.Damaged }) {
+		return errors.New("its replica has a damaged page")
+	}
+	return k.replica.Load().Group().Transfer(ctx, heir)
 }
 
 // outweighsBalance reports whether a change of leader would end a comparison or a client's work, or empty MEMORY tables.

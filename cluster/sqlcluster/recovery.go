@@ -64,16 +64,23 @@ func (n *Node) undoLostMoves(ctx context.Context) (note string) {
 		return advice
 	}
 	before := t.member.State().MySQL
+	var doubled []string
 	for _, pattern := range before.Patterns {
-		if err := t.keepLatecomers(ctx, pattern); err != nil {
+		hidden, err := t.keepLatecomers(ctx, pattern)
+		if err != nil {
 			return fmt.Sprintf("%s: %v", advice, err)
 		}
+		doubled = append(doubled, hidden...)
 	}
 	if back := slices.DeleteFunc(slices.Clone(t.member.State().MySQL.AtHome), before.IsAtHome); len(back) > 0 {
 		t.member.AwaitPropagation(ctx)
-		return fmt.Sprintf("The moves of %s were lost. The home shard serves them again, until you repeat `panda cluster spread`", listNames(back))
+		note = fmt.Sprintf("The moves of %s were lost. The home shard serves them again, until you repeat `panda cluster spread`\n", listNames(back))
 	}
-	return ""
+	if slices.Sort(doubled); len(doubled) > 0 {
+		note += fmt.Sprintf("CHECK %s: their shards serve them, and MAY HAVE ONLY A PART of a move's copy. The home shard's directory still has the originals",
+			listNames(slices.Compact(doubled)))
+	}
+	return note
 }
 
 // awaitRecoveredShards reports whether the shards that continue from a directory are all ready in time.

@@ -47,7 +47,7 @@ func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
 	if err := t.addPattern(ctx, o); err != nil {
 		return "", err
 	}
-	if err := t.keepLatecomers(ctx, o.Pattern); err != nil {
+	if _, err := t.keepLatecomers(ctx, o.Pattern); err != nil {
 		return "", fmt.Errorf("the pattern is added, but repeat the command, which could not finish: %w", err)
 	}
 	m := t.member.State().MySQL
@@ -114,14 +114,15 @@ func slavesError(slaves int, names []string) error {
 }
 
 // keepLatecomers makes the databases reachable that were created in the home shard while their pattern was added. If
-// their shard has such a database too, that one counts: the home shard's is the original of a move.
-func (t *tenure) keepLatecomers(ctx context.Context, pattern string) error {
+// their shard has such a database too, that one counts: the home shard's is the original of a move. It
+// returns the names of those.
+func (t *tenure) keepLatecomers(ctx context.Context, pattern string) (hidden []string, err error) {
 	names, err := t.listDatabases(ctx, topology.HomeShard)
 	if err == nil {
 		err = t.member.Refresh(ctx)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	m := t.member.State().MySQL
 	var late []string
@@ -130,19 +131,27 @@ func (t *tenure) keepLatecomers(ctx context.Context, pattern string) error {
 			continue
 		}
 		var there []string
-		if shard := m.Shard(m.ShardOf(name)); shard != nil && shard.Ready && t.member.AllReadResults() {
+		switch shard := m.Shard(m.ShardOf(name)); {
+		case shard == nil || !shard.Ready && shard.Birth.Origin == topology.Empty:
+		case !shard.Ready: // it may have a newer one
+			return nil, errNoLeader
+		case !t.member.AllReadResults():
+			return nil, errOlderNode
+		default:
 			if there, err = t.listDatabases(ctx, shard.Number); err != nil {
-				return err
+				return nil, err
 			}
 		}
-		if !slices.Contains(there, name) {
+		if slices.Contains(there, name) {
+			hidden = append(hidden, name)
+		} else {
 			late = append(late, name)
 		}
 	}
 	if len(late) == 0 {
-		return nil
+		return hidden, nil
 	}
-	return t.member.ChangeMySQL(ctx, &topology.MySQLChange{KeepHome: late})
+	return hidden, t.member.ChangeMySQL(ctx, &topology.MySQLChange{KeepHome: late})
 }
 
 // moveAll asks the home shard to move databases, and waits until each has moved or failed.

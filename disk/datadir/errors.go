@@ -30,6 +30,9 @@ var (
 	ErrDuplicateInMergeChild = errors.New("an underlying table has a row with the same key")
 )
 
+// IsWrongChecksum reports whether an error is that a page has one. IsDamage also covers pages that could not be read now.
+func IsWrongChecksum(err error) bool { return errors.Is(err, buffer.ErrDamaged) }
+
 // IsDamage reports whether an error concerns a damaged part of a file, which Options.Force would skip.
 func IsDamage(err error) bool {
 	var page *buffer.PageError

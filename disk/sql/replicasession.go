@@ -268,7 +268,7 @@ func (rs *replicaSession) end(err error) error {
 	if rs.depth--; rs.depth > 0 {
 		return err
 	}
-	if err != nil && datadir.IsDamage(err) && disk.IOErrno(err) == 0 && len(rs.session.tempTables) == 0 {
+	if err != nil && datadir.IsWrongChecksum(err) {
 		rs.consensus.ReportDamage(err)
 	}
 	if rs.tenure == nil {
