@@ -149,7 +149,7 @@ func (t *clusterTarget) route(about string, args [][]byte) {
 		keys, _ = row.AppendKeys(nil, args)
 	}
 	switch name := strings.ToLower(string(args[0])); {
-	case name == "multi" || name == "exec" || name == "select": // the database was checked to be 0
+	case name == "multi" || name == "exec" || name == "discard" || name == "select": // the database was checked to be 0
 	case name == "mset" || name == "msetnx": // the source passes on only an MSETNX that succeeded
 		for i := 1; i+1 < len(args); i += 2 {
 			t.add(about, int(slots.Of(args[i])), "", []byte("SET"), args[i], args[i+1])

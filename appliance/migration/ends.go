@@ -98,16 +98,27 @@ func (m *migration) giveEnds() error {
 // abandonEnds gives all keys their own expiry times when the import fails or is interrupted. A later import would
 // not visit those that have expired on the source by then.
 func (m *migration) abandonEnds() {
-	var err error
-	if m.inTransaction && len(m.far) > 0 {
-		err = m.send("DISCARD", "DISCARD")
+	if m.giveAllEnds() != nil {
+		m.config.Note("some keys on the target expire 50 years late; flush it before another import")
+	}
+}
+
+// giveAllEnds is called when no more commands come. The last ones may have left a transaction open, or have selected a
+// database that the target lacks.
+func (m *migration) giveAllEnds() (err error) {
+	if len(m.far) == 0 {
+		return nil
+	}
+	if m.inTransaction {
+		m.inTransaction, err = false, m.send("DISCARD", "DISCARD")
+	}
+	if m.db = 0; err == nil {
+		err = m.send("SELECT", "SELECT", "0")
 	}
 	for len(m.far) > 0 && err == nil {
 		err = m.giveEnds()
 	}
-	if err != nil {
-		m.config.Note("some keys on the target expire 50 years late; flush it before another import")
-	}
+	return err
 }
 
 func (m *migration) giveEnd(k farKey) error {

@@ -218,9 +218,8 @@ func (m *migration) load(ctx context.Context, dump io.Reader, progress func(read
 			return err
 		}
 		if keys, rate := p.Keys.Add(1), m.config.KeysPerSecond; rate > 0 {
-			select {
-			case <-time.After(time.Until(began.Add(time.Duration(keys) * time.Second / time.Duration(rate)))):
-			case <-ctx.Done():
+			if err := m.pace(ctx, began.Add(time.Duration(keys)*time.Second/time.Duration(rate))); err != nil {
+				return err
 			}
 		}
 	}
@@ -236,6 +235,19 @@ func (m *migration) load(ctx context.Context, dump io.Reader, progress func(read
 		return err
 	}
 	return m.showRefusals()
+}
+
+// pace sends what is queued and waits, if the next key is not due yet.
+func (m *migration) pace(ctx context.Context, due time.Time) error {
+	if time.Until(due) <= 0 {
+		return nil
+	}
+	err := m.target.flush()
+	select {
+	case <-time.After(time.Until(due)):
+	case <-ctx.Done():
+	}
+	return err
 }
 
 // checkDump refuses a master whose dump has a key that a replica cannot hold, before the replica gives up its own data.
@@ -335,7 +347,7 @@ func (m *migration) follow() error {
 		p.Behind.Store(s.commands.came() - s.applied.Load())
 		p.Offset.Store(s.start + s.applied.Load())
 		m.postpones = m.postpones && !m.caughtUp()
-		for len(m.far) > 0 && m.caughtUp() {
+		for len(m.far) > 0 && !m.inTransaction && m.caughtUp() {
 			if err := m.giveEnds(); err != nil {
 				return err
 			}
@@ -347,10 +359,7 @@ func (m *migration) follow() error {
 		n, err = s.commands.Read(buf[rest:cap(buf)])
 		buf = buf[:rest+n]
 		if errors.Is(err, io.EOF) || errors.Is(err, os.ErrClosed) {
-			for err = nil; len(m.far) > 0 && err == nil; {
-				err = m.giveEnds()
-			}
-			return err
+			return m.giveAllEnds()
 		}
 		if err != nil {
 			return err
