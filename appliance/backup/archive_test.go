@@ -187,7 +187,7 @@ func TestArchiveHasTheKeysOfADowntime(t *testing.T) {
 
 	journals, _ := filepath.Glob(root + "/archive/keys/*/JOURNAL")
 	text, err := os.ReadFile(journals[len(journals)-1])
-	must(t, err, os.WriteFile(journals[len(journals)-1], text[:strings.LastIndex(string(text[:len(text)-1]), "\n")+1], 0o600))
+	must(t, err, os.WriteFile(journals[len(journals)-1], text[:strings.Index(string(text), "\n")+1], 0o600))
 	for range 2 {
 		wantRefusal(t, "was cut short", "restore", root+"/archive", "--data", root+"/refused", "--until", "end")
 		wantRefusal(t, "was cut short", "backup", "--verify", root+"/archive")
