@@ -422,29 +422,6 @@ func (s *Session) reserveTableName(schema, name string) error {
 	return nil
 }
 
-// copyMergeMembers gives the definition of CREATE TABLE … LIKE the members of its model, if that is a MERGE table.
-func (s *Session) copyMergeMembers(d *ddl.Builder, model *planner.Source) error {
-	of, ok := model.Rows.(disk.Describer)
-	if !ok || !isMergeTable(model.Table) {
-		return nil
-	}
-	details, err := of.Details()
-	if err != nil {
-		return err
-	}
-	var members []*ast.TableName
-	for _, file := range details.Union {
-		n := datadir.MergeChildName(model.Schema, file)
-		members = append(members, &ast.TableName{Schema: n.Schema, Name: n.Table})
-	}
-	d.SetMergeTables(members)
-	d.Details.InsertInto = details.InsertInto
-	if g := s.privilegeChecker(); g != nil {
-		return g.CheckMergeMembers(members)
-	}
-	return nil
-}
-
 // buildDefinition builds the definition for CREATE TABLE from its column list, from LIKE, or from a query's result.
 func (s *Session) buildDefinition(schema string, q *ast.CreateTable, model *planner.Source, parameters []values.Value) (d *ddl.Builder, query *planner.Query, p *planner.Planner, err error) {
 	given, err := s.tableDefaults(schema)
@@ -730,6 +707,9 @@ func (s *Session) renameTable(from, to *ast.TableName) error {
 	renamed.Schema, renamed.Name, renamed.Path = s.resolveSchema(to.Schema), to.Name, ""
 	if len(triggers) > 0 && renamed.Schema != source.Schema {
 		return errno.New(errno.TrgInWrongSchema)
+	}
+	if err := s.checkMergeMove(source, renamed.Schema); err != nil {
+		return err
 	}
 	if r := s.foreignKeyCatalog(source.Table); r != nil {
 		refusal := errno.New(errno.ErrorOnRename, "./"+source.Table.Path, "./"+datadir.PathOf(renamed.Schema, renamed.Name), ddl.CannotAddConstraint)
