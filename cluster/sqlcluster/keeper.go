@@ -225,6 +225,9 @@ func (k *keeper) transfer(ctx context.Context, shard *topology.Shard, heir route
 	if slices.ContainsFunc(replicasOf(shard, reports), func(r ReplicaStatus) bool { return r.Node == heir && r.Damaged }) {
 		return errors.New("its replica has a damaged page")
 	}
+	if slices.Contains(shard.Target, k.self) && k.outweighsBalance() { // the reports may have taken seconds
+		return errors.New("it has become busy")
+	}
 	return k.replica.Load().Group().Transfer(ctx, heir)
 }
 

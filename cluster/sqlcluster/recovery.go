@@ -76,11 +76,8 @@ func (n *Node) undoLostMoves(ctx context.Context) (note string) {
 		t.member.AwaitPropagation(ctx)
 		note = fmt.Sprintf("The moves of %s were lost. The home shard serves them again, until you repeat `panda cluster spread`\n", listNames(back))
 	}
-	if slices.Sort(doubled); len(doubled) > 0 {
-		note += fmt.Sprintf("CHECK %s: their shards serve them, and MAY HAVE ONLY A PART of a move's copy. The home shard's directory still has the originals",
-			listNames(slices.Compact(doubled)))
-	}
-	return note
+	slices.Sort(doubled)
+	return note + describeHidden(slices.Compact(doubled))
 }
 
 // awaitRecoveredShards reports whether the shards that continue from a directory are all ready in time.

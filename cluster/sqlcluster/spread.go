@@ -47,18 +47,29 @@ func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
 	if err := t.addPattern(ctx, o); err != nil {
 		return "", err
 	}
-	if _, err := t.keepLatecomers(ctx, o.Pattern); err != nil {
+	hidden, err := t.keepLatecomers(ctx, o.Pattern)
+	if err != nil {
 		return "", fmt.Errorf("the pattern is added, but repeat the command, which could not finish: %w", err)
 	}
 	m := t.member.State().MySQL
 	names := slices.DeleteFunc(slices.Clone(m.AtHome), func(name string) bool { return !m.Spreads(o.Pattern, name) })
 	switch {
 	case len(names) == 0:
-		return "", nil
+		return describeHidden(hidden), nil
 	case !t.member.AllReadResults():
 		return "", fmt.Errorf("%s cannot be moved out of the home shard: %w", listNames(names), errOlderNode)
 	}
-	return t.moveAll(ctx, names, o.Force)
+	note, err = t.moveAll(ctx, names, o.Force)
+	return strings.TrimSpace(note + "\n" + describeHidden(hidden)), err
+}
+
+// describeHidden warns of databases that both the home shard and their own have, which a recovery can cause.
+func describeHidden(names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("CHECK %s: their shards serve them, and MAY HAVE ONLY A PART of a move's copy. "+
+		"The home shard's directory still has the originals, and this node's log names them all", listNames(names))
 }
 
 // addPattern adds a pattern so that the databases which exist stay where they are, if all of them can be moved.
@@ -144,6 +155,7 @@ func (t *tenure) keepLatecomers(ctx context.Context, pattern string) (hidden []s
 		}
 		if slices.Contains(there, name) {
 			hidden = append(hidden, name)
+			t.node.config.Log.Warn("[mysql] the home shard has a database that another shard serves", "database", name)
 		} else {
 			late = append(late, name)
 		}
