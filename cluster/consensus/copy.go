@@ -71,7 +71,7 @@ func (g *Group) fetchCopy(source route.NodeID, r copyRequest) error {
 		return errCopyRefused
 	}
 	g.core.logger.Info("fetching a copy of the data", "from", source)
-	return g.machine.InstallCopy(g.ctx, copyStream{conn})
+	return g.machine.InstallCopy(g.ctx, source, copyStream{conn})
 }
 
 func (h *Host) serveCopy(from route.NodeID, conn net.Conn) {

@@ -240,7 +240,7 @@ func (g *Group) runTasks() {
 		t, closed := g.core.takeTask(), g.ctx.Err() != nil
 		g.unlock()
 		if t != nil {
-			t.run(g.machine, g.fetchCopy)
+			t.run(g.ctx, g.machine, g.fetchCopy)
 			g.mu.Lock()
 			g.core.finishTask(t)
 			continue

@@ -76,7 +76,11 @@ func (m *listMachine) WriteCopy(_ context.Context, stream io.ReadWriter) error {
 	return gob.NewEncoder(stream).Encode(m.snapshot())
 }
 
-func (m *listMachine) InstallCopy(_ context.Context, stream io.ReadWriter) error {
+func (m *listMachine) ChooseSources(_ context.Context, proposed []route.NodeID) ([]route.NodeID, error) {
+	return proposed, nil
+}
+
+func (m *listMachine) InstallCopy(_ context.Context, _ route.NodeID, stream io.ReadWriter) error {
 	var data listData
 	err := gob.NewDecoder(stream).Decode(&data)
 	m.with(func() { m.data, m.usable = data, err == nil })

@@ -3,6 +3,8 @@ package consensus
 import (
 	"context"
 	"io"
+
+	"github.com/pandabeardb/panda/cluster/route"
 )
 
 // An Entry is a committed proposal.
@@ -13,8 +15,8 @@ type Entry struct {
 
 // A StateMachine is the data that a group replicates.
 //
-// The group calls Apply, Lead, Drain, StepDown, Sync and InstallCopy from one goroutine. They may take long, since
-// Raft continues meanwhile. Applied and WriteCopy may be called at any time.
+// The group calls Apply, Lead, Drain, StepDown, Sync, ChooseSources and InstallCopy from one goroutine. They may take
+// long, since Raft continues meanwhile. Applied and WriteCopy may be called at any time.
 type StateMachine interface {
 	// Applied returns the index of the last proposal that the data contains, which is 0 at the group's birth. If the
 	// data is not usable, the replica keeps its log and its vote, serves nothing and fetches a copy.
@@ -34,6 +36,9 @@ type StateMachine interface {
 	Sync() (index uint64, err error)
 	// WriteCopy sends the data, as of the call or later, to another replica's InstallCopy.
 	WriteCopy(ctx context.Context, stream io.ReadWriter) error
+	// ChooseSources returns the nodes to ask for a copy, in order. Unless some replicas are known to be wrong, those are the
+	// voters that the group proposes.
+	ChooseSources(ctx context.Context, proposed []route.NodeID) ([]route.NodeID, error)
 	// InstallCopy durably replaces the data.
-	InstallCopy(ctx context.Context, stream io.ReadWriter) error
+	InstallCopy(ctx context.Context, from route.NodeID, stream io.ReadWriter) error
 }

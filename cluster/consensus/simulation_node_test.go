@@ -218,7 +218,7 @@ func (n *simNode) settle() {
 	}
 	if t := c.takeTask(); t != nil {
 		n.after(s.latency(3*time.Millisecond), func() {
-			t.run(n.machine, n.fetch)
+			t.run(context.Background(), n.machine, n.fetch)
 			n.checkTrim(t)
 			c.finishTask(t)
 		})
@@ -442,5 +442,11 @@ func (m *simMachine) Sync() (uint64, error) {
 }
 
 // The simulation copies through simNode.fetch.
-func (m *simMachine) WriteCopy(context.Context, io.ReadWriter) error   { return errors.ErrUnsupported }
-func (m *simMachine) InstallCopy(context.Context, io.ReadWriter) error { return errors.ErrUnsupported }
+func (m *simMachine) WriteCopy(context.Context, io.ReadWriter) error { return errors.ErrUnsupported }
+func (m *simMachine) InstallCopy(context.Context, route.NodeID, io.ReadWriter) error {
+	return errors.ErrUnsupported
+}
+
+func (m *simMachine) ChooseSources(_ context.Context, proposed []route.NodeID) ([]route.NodeID, error) {
+	return proposed, nil
+}

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -180,7 +181,7 @@ func (c *core) takeTask() *task {
 }
 
 // run calls the state machine. fetch installs a copy from a node.
-func (t *task) run(machine StateMachine, fetch func(route.NodeID, copyRequest) error) {
+func (t *task) run(ctx context.Context, machine StateMachine, fetch func(route.NodeID, copyRequest) error) {
 	switch t.kind {
 	case taskApply:
 		var proposals []Entry
@@ -195,7 +196,9 @@ func (t *task) run(machine StateMachine, fetch func(route.NodeID, copyRequest) e
 	case taskStepDown:
 		machine.StepDown()
 	case taskCopy:
-		t.err = errNoSource
+		if t.sources, t.err = machine.ChooseSources(ctx, t.sources); t.err == nil {
+			t.err = errNoSource
+		}
 		for _, source := range t.sources {
 			err := fetch(source, t.request)
 			if t.err = nil; err == nil {

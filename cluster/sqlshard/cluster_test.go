@@ -78,6 +78,8 @@ type node struct {
 	replaced  *diotest.FS // the directory that the last repair has set aside
 	room      int64       // for a copy; 0: no limit
 
+	withholdsCopies, ignoresRepairs atomic.Bool
+
 	alters atomic.Int32                  // how often it has done the work of ALTER TABLE as a follower
 	held   atomic.Pointer[chan struct{}] // which ends only when this is closed
 }
@@ -179,13 +181,13 @@ func (c *cluster) start(n *node) *Shard {
 func (c *cluster) dial(from, to *node, service string) (net.Conn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if from.isolated || to.isolated || to.Shard == nil {
+	if from.isolated || to.isolated || to.Shard == nil || service == consensus.ServiceCopy && to.withholdsCopies.Load() {
 		return nil, errors.New("unreachable")
 	}
 	near, far := net.Pipe()
 	c.conns[near] = [2]*node{from, to}
 	if s := to.Shard; service == ServiceCompare {
-		go ServeComparison(far, func(consensus.GroupID) *Shard { return s })
+		go ServeComparison(filteredConn{far, to}, func(consensus.GroupID) *Shard { return s })
 	} else if service == ServiceAhead && (to.deaf || c.hasOlderNode.Load()) {
 		far.Close()
 	} else if service == ServiceAhead {
@@ -194,6 +196,20 @@ func (c *cluster) dial(from, to *node, service string) (net.Conn, error) {
 		go to.host.Serve(from.id, service, far)
 	}
 	return near, nil
+}
+
+// A filteredConn drops the requests that its node ignores.
+type filteredConn struct {
+	net.Conn
+	to *node
+}
+
+func (f filteredConn) Read(p []byte) (int, error) {
+	n, err := f.Conn.Read(p)
+	if f.to.ignoresRepairs.Load() && bytes.Contains(p[:n], []byte(`"Sources"`)) {
+		return 0, io.ErrUnexpectedEOF
+	}
+	return n, err
 }
 
 func (c *cluster) isolate(n *node, isolated bool) {

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/consensus"
@@ -57,6 +56,8 @@ type compareRequest struct {
 	Group    consensus.GroupID
 	Sum      uint64 // the ID of the sum that is wanted
 	Outvoted string // or what the replica has wrong
+	// Sources are the nodes whose copy may replace an outvoted replica. Release 1.0.0-rc1 names none.
+	Sources []route.NodeID `json:",omitempty"`
 	// KnowsUnreadable says that the leader understands sql.SumUnreadable. Release 1.0.0-rc1 would count it as a vote.
 	KnowsUnreadable bool `json:",omitempty"`
 }
@@ -66,11 +67,31 @@ type compareReply struct {
 	Damaged    bool `json:",omitempty"`
 }
 
-// Compare has all replicas sum each table at one index, under load. It runs on the leader.
-func (s *Shard) Compare(ctx context.Context) (c Comparison, err error) {
+// Compare has all replicas sum each table at one index, under load, and has the wrong ones replaced. It runs on the leader.
+func (s *Shard) Compare(ctx context.Context) (Comparison, error) {
+	c, compared, err := s.compareTables(ctx)
+	if err != nil {
+		return c, err
+	}
+	repairs, sources := chooseRepairs(c.Differing, compared)
+	for _, d := range repairs {
+		if what := cmp.Or(d.Table, "page"); d.Node == s.options.Self {
+			err = s.outvote(what, sources)
+		} else {
+			_, err = s.ask(ctx, d.Node, compareRequest{Outvoted: what, Sources: sources}, sumWaitMin)
+		}
+		if err == nil { // otherwise the next comparison finds it again
+			c.Repaired = append(c.Repaired, d.Node)
+		}
+	}
+	return c, nil
+}
+
+// compareTables also returns the nodes that were compared to the end, with the leader last.
+func (s *Shard) compareTables(ctx context.Context) (c Comparison, compared []route.NodeID, err error) {
 	in := s.acquire()
 	if in == nil {
-		return c, sql.ErrNotLeader
+		return c, nil, sql.ErrNotLeader
 	}
 	defer in.users.Done()
 	ctx, cancel := context.WithCancel(ctx)
@@ -78,7 +99,7 @@ func (s *Shard) Compare(ctx context.Context) (c Comparison, err error) {
 	defer context.AfterFunc(in.closing, cancel)()
 	tables, err := in.replica.ComparedTables()
 	if err != nil {
-		return c, err
+		return c, nil, err
 	}
 	self, others := s.options.Self, s.otherNodes()
 	replicas, damaged := len(others)+1, map[route.NodeID]bool{self: s.Damaged()}
@@ -86,7 +107,7 @@ func (s *Shard) Compare(ctx context.Context) (c Comparison, err error) {
 		began := time.Now()
 		id, own, err := in.replica.SumTable(ctx, t.Schema, t.Table)
 		if err != nil {
-			return c, fmt.Errorf("%s: %w", t, err)
+			return c, nil, fmt.Errorf("%s: %w", t, err)
 		}
 		sums, wait := map[route.NodeID]string{self: own}, sumWaitMin+sumWaitFactor*time.Since(began)
 		for _, node := range others {
@@ -104,16 +125,7 @@ func (s *Shard) Compare(ctx context.Context) (c Comparison, err error) {
 			c.Differing = append(c.Differing, Difference{node, "", Unreadable})
 		}
 	}
-	for _, d := range chooseRepairs(c.Differing, append(others, self)) {
-		what := cmp.Or(d.Table, "page")
-		if d.Node == self {
-			s.outvote(in, what)
-		} else if _, err := s.ask(ctx, d.Node, compareRequest{Outvoted: what}, sumWaitMin); err != nil {
-			continue // the next comparison finds it again
-		}
-		c.Repaired = append(c.Repaired, d.Node)
-	}
-	return c, nil
+	return c, append(others, self), nil
 }
 
 // otherNodes returns the nodes of the other replicas.
@@ -148,58 +160,24 @@ func findDifferences(table string, sums map[route.NodeID]string, leader route.No
 	return all
 }
 
-// chooseRepairs returns one difference for each replica that a copy is to replace. There are none while a table is
-// disputed, and none unless one of the replicas that were compared to the end has every table right.
-func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Difference) {
+// chooseRepairs returns one difference for each replica that a copy is to replace, and the compared replicas that have
+// every table right. There are no repairs without such a source, or while a table is disputed.
+func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Difference, sources []route.NodeID) {
 	isWrong := func(node route.NodeID) bool {
 		return slices.ContainsFunc(repairs, func(d Difference) bool { return d.Node == node })
 	}
 	for _, d := range all {
 		if d.Kind == Disputed {
-			return nil
+			return nil, nil
 		}
 		if !isWrong(d.Node) {
 			repairs = append(repairs, d)
 		}
 	}
-	if !slices.ContainsFunc(compared, func(node route.NodeID) bool { return !isWrong(node) }) {
-		return nil
+	if sources = slices.DeleteFunc(compared, isWrong); len(sources) == 0 {
+		return nil, nil
 	}
-	return repairs
-}
-
-// ReplaceOthers replaces all other replicas with copies of this one, which the operator has declared correct. It first
-// reads all files as a copy would, and changes nothing if that fails.
-func (s *Shard) ReplaceOthers(ctx context.Context) error {
-	waiting, cancel := context.WithTimeout(ctx, sumWaitMin)
-	defer cancel()
-	if err := s.ReadBarrier(waiting); err != nil {
-		return fmt.Errorf("this replica is not up to date: %w", err)
-	}
-	status := s.group.Status()
-	if s.Damaged() || !slices.ContainsFunc(status.Members, func(m consensus.Member) bool { return m.ID == status.ID && m.Voter }) {
-		return errors.New("this replica is damaged, or does not vote yet")
-	}
-	if err := s.checkCopyable(ctx); err != nil {
-		return fmt.Errorf("nothing has been changed, because this replica cannot be copied: %w", err)
-	}
-	others := s.otherNodes()
-	failures := make([]error, len(others))
-	var asking sync.WaitGroup // at once, so that none copies from another
-	for i, node := range others {
-		asking.Go(func() {
-			if _, err := s.ask(ctx, node, compareRequest{Outvoted: "state, as the operator has decided"}, sumWaitMin); err != nil {
-				failures[i] = fmt.Errorf("node %d keeps its replica; repeat the command: %w", node, err)
-			}
-		})
-	}
-	asking.Wait()
-	return errors.Join(failures...)
-}
-
-func (s *Shard) outvote(in *instance, what string) {
-	s.condemn(in, errors.New("it has a damaged or wrong "+what))
-	s.group.Resign()
+	return repairs, sources
 }
 
 func (s *Shard) ask(ctx context.Context, node route.NodeID, q compareRequest, wait time.Duration) (reply compareReply, err error) {
@@ -250,23 +228,17 @@ func ServeComparison(conn net.Conn, find func(consensus.GroupID) *Shard) {
 }
 
 func (s *Shard) answer(ctx context.Context, q *compareRequest) (string, error) {
-	if q.Outvoted == "" {
-		if err := s.ReadBarrier(ctx); err != nil {
-			return "", err
-		}
+	if q.Outvoted != "" {
+		return "", s.outvote(q.Outvoted, q.Sources)
+	}
+	if err := s.ReadBarrier(ctx); err != nil {
+		return "", err
 	}
 	in := s.acquire()
-	if in == nil && q.Outvoted != "" && !s.usable.Load() { // it is waiting for a copy already
-		return "", nil
-	}
 	if in == nil {
 		return "", errClosed
 	}
 	defer in.users.Done()
-	if q.Outvoted != "" {
-		s.outvote(in, q.Outvoted)
-		return "", nil
-	}
 	sum, err := in.replica.AwaitSum(ctx, q.Sum)
 	if sum == sql.SumUnreadable && !q.KnowsUnreadable {
 		return "", errors.New("the replica cannot read the table")

@@ -11,10 +11,12 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/dio"
@@ -140,12 +142,19 @@ func (w *copyWriter) Write(data []byte) (int, error) {
 
 // InstallCopy implements consensus.StateMachine. The old directory stays as it is until the copy is complete. It is then
 // set aside, unless it was merely behind the log.
-func (m *machine) InstallCopy(_ context.Context, stream io.ReadWriter) error {
+func (m *machine) InstallCopy(_ context.Context, from route.NodeID, stream io.ReadWriter) error {
 	storage := m.options.Storage
-	if err := receiveCopy(storage, stream); err != nil {
+	err := receiveCopy(storage, stream)
+	m.opening.Lock()
+	defer m.opening.Unlock()
+	if err == nil {
+		err = m.checkSource(from)
+	}
+	if err != nil {
 		return errors.Join(err, storage.DiscardCopy())
 	}
 	files, err := storage.Data().List(".")
+	files = slices.DeleteFunc(files, func(f fs.FileInfo) bool { return f.Name() == replicated.RepairFile })
 	keep := !m.usable.Swap(false) && (err != nil || len(files) > 0)
 	if err := m.closeDirectory(); err != nil {
 		m.options.Log.Warn("[mysql] the directory that a copy replaces was not closed cleanly", "error", err)
@@ -156,7 +165,7 @@ func (m *machine) InstallCopy(_ context.Context, stream io.ReadWriter) error {
 	if keep {
 		m.options.Log.Warn("[mysql] a copy has replaced the replica's directory, which was set aside", "in", m.options.Folder)
 	}
-	return m.open("")
+	return m.openLocked("")
 }
 
 // receiveCopy writes the state file last, which marks a copy as complete.

@@ -31,6 +31,9 @@ type machine struct {
 	shard   *Shard
 	path    string // of the directory; "": it is simulated
 
+	// opening is held to open or replace the directory, and to order its repair. No user of an instance may wait for it.
+	opening sync.Mutex
+
 	mu      sync.Mutex // held to start using current, and to clear it
 	current atomic.Pointer[instance]
 	usable  atomic.Bool
@@ -82,7 +85,13 @@ func (m *machine) adopt() error {
 }
 
 // open opens the directory, and sets usable and resumes whether or not that succeeds. adopt is as in sql.ReplicaOptions.
-func (m *machine) open(adopt string) (err error) {
+func (m *machine) open(adopt string) error {
+	m.opening.Lock()
+	defer m.opening.Unlock()
+	return m.openLocked(adopt)
+}
+
+func (m *machine) openLocked(adopt string) (err error) {
 	o := &m.options
 	defer o.Changed()
 	state, err := replicated.ReadState(o.Storage.Data())

@@ -116,6 +116,66 @@ func TestOperatorDecidesBetweenLeaderAndFollowers(t *testing.T) {
 	}
 }
 
+// Node 2 is right. Node 3 misses the repair and stays usable, so node 1 could copy from it while node 2 is out of reach.
+func TestRepairCopiesOnlyFromItsSource(t *testing.T) {
+	for _, halted := range []bool{false, true} {
+		simulate(t, 3, func(c *cluster) {
+			c.run(accounts)
+			n, right, wrong := c.nodes[0], c.nodes[1], c.nodes[2]
+			c.tamper(right, "UPDATE d.t SET v = 6 WHERE id = 2")
+			c.transfer(wrong)
+			if right.withholdsCopies.Store(true); halted {
+				wrong.withholdsCopies.Store(true)
+				c.check(n.outvote("page", nil))
+			}
+			wrong.ignoresRepairs.Store(true)
+			if err := right.ReplaceOthers(context.Background()); err == nil || !strings.Contains(err.Error(), "node 3 keeps") {
+				c.t.Fatalf("got %v", err)
+			}
+			wrong.withholdsCopies.Store(false)
+			for range 2 {
+				if elapse(10 * time.Second); n.Group().Status().Usable {
+					c.t.Fatal("the replica has taken the wrong copy")
+				}
+				c.stop(n)
+				c.start(n)
+			}
+			var copy bytes.Buffer // as if it had been under way before the repair
+			c.check(wrong.WriteCopy(context.Background(), &copy))
+			if err := n.InstallCopy(context.Background(), wrong.id, &copy); !errors.Is(err, errWrongSource) {
+				c.t.Fatalf("got %v", err)
+			}
+			right.withholdsCopies.Store(false)
+			if got := c.read(n, "SELECT v FROM d.t"); got != "0\n6" {
+				c.t.Errorf("got %q", got)
+			}
+		})
+	}
+}
+
+func TestOutvotedReplicasDoNotCopyFromEachOther(t *testing.T) {
+	simulate(t, 5, func(c *cluster) {
+		c.run(accounts)
+		wrong := c.nodes[3:]
+		for _, n := range wrong {
+			c.tamper(n, "UPDATE d.t SET v = 6 WHERE id = 2")
+		}
+		c.transfer(c.nodes[0])
+		for _, n := range c.nodes[:3] {
+			n.withholdsCopies.Store(true)
+		}
+		wrong[1].ignoresRepairs.Store(true)
+		c.wantComparison([]Difference{{4, "d.t", Outvoted}, {5, "d.t", Outvoted}}, 4)
+		if elapse(10 * time.Second); wrong[0].Group().Status().Usable {
+			c.t.Fatal("the replica has taken the wrong copy")
+		}
+		c.nodes[1].withholdsCopies.Store(false)
+		if got := c.read(wrong[0], "SELECT v FROM d.t"); got != "0\n0" {
+			c.t.Errorf("got %q", got)
+		}
+	})
+}
+
 // damage flips a bit of a table's row on a node's disk.
 func (c *cluster) damage(n *node, table string) {
 	c.read(n, "DO 1")
@@ -267,7 +327,7 @@ func TestDifferencesWithoutAMajority(t *testing.T) {
 		{sums{1: sql.SumUnreadable, 2: "b", 3: "c"}, []Difference{{1, "t", Unreadable}, {3, "t", Disputed}}},
 	} {
 		got := findDifferences("t", c.sums, 1, 3)
-		if repairs := chooseRepairs(got, []route.NodeID{1, 2, 3}); !reflect.DeepEqual(got, c.want) || repairs != nil {
+		if repairs, _ := chooseRepairs(got, []route.NodeID{1, 2, 3}); !reflect.DeepEqual(got, c.want) || repairs != nil {
 			t.Errorf("%v: got %v, and repairs of %v", c.sums, got, repairs)
 		}
 	}

@@ -20,6 +20,8 @@ const (
 	// sharedPrefix begins the names of the shared files, which entries replace whole.
 	sharedPrefix = datadir.ReplicaFile + "."
 	newSuffix    = "-new"
+	// RepairFile holds a Repair. It is not part of the State, because a directory may lack that or have it damaged.
+	RepairFile = datadir.ReplicaFile + "-repair"
 )
 
 var (
@@ -71,7 +73,38 @@ func ReadState(folder dio.FS) (s State, err error) {
 	case s.Unusable != "":
 		return s, fmt.Errorf("%w: %s", ErrDiverged, s.Unusable)
 	}
-	return s, nil
+	repair, err := ReadRepair(folder)
+	if repair != nil {
+		err = fmt.Errorf("%w: %s", ErrDiverged, repair.Reason)
+	}
+	return s, err
+}
+
+// A Repair says that a directory is unusable, and that only certain nodes have a right one.
+type Repair struct {
+	Reason  string   `json:"reason"`
+	Sources []uint64 `json:"sources"`
+}
+
+// ReadRepair returns a directory's Repair, or nil.
+func ReadRepair(folder dio.FS) (*Repair, error) {
+	text, err := readFile(folder, RepairFile)
+	r := &Repair{}
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case json.Unmarshal(text, r) != nil:
+		return nil, fmt.Errorf("%w: %s is damaged", ErrDiverged, RepairFile)
+	}
+	return r, nil
+}
+
+// Write replaces a directory's Repair durably.
+func (r Repair) Write(folder dio.FS) error {
+	text, _ := json.Marshal(r) // it has no value that could fail
+	return replaceFile(folder, RepairFile, append(text, '\n'))
 }
 
 // Write replaces a directory's State durably.
@@ -88,7 +121,7 @@ func (s State) Write(folder dio.FS) error {
 // base name of its binary log.
 func Disown(folder dio.FS, shared ...string) (base string, err error) {
 	former, _ := ReadState(folder) // whatever is wrong with it
-	names := []string{datadir.ReplicaFile}
+	names := []string{datadir.ReplicaFile, RepairFile}
 	for _, name := range shared {
 		names = append(names, sharedPrefix+name)
 	}
