@@ -59,6 +59,9 @@ func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
 		if err := s.checkReservedName(renamed.Name); err != nil {
 			return err
 		}
+		if err := s.checkMergeMove(source, s.resolveSchema(renamed.Schema)); err != nil && q.Options.Union == nil { // else the move checks the new members
+			return err
+		}
 		if err := s.reserveRenameTarget(renamed, temporary); err != nil {
 			return err
 		}
@@ -275,13 +278,13 @@ func (s *Session) replaceTable(old, made *planner.Source, name string, temporary
 	if err != nil {
 		return err
 	}
-	return s.renameTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: old.Schema, Name: name})
+	return s.renameTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: old.Schema, Name: name}, restoresName)
 }
 
 // moveTable renames a temporary or permanent table.
 func (s *Session) moveTable(from, to *ast.TableName, temporary bool) error {
 	if !temporary {
-		return s.renameTable(from, to)
+		return s.renameTable(from, to, !restoresName)
 	}
 	t, schema := s.tempTables[from.Schema+"."+from.Name], s.resolveSchema(to.Schema)
 	delete(s.tempTables, from.Schema+"."+from.Name)

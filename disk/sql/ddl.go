@@ -681,7 +681,7 @@ func fileNameOf(source *planner.Source) datadir.Name {
 }
 
 // renameTable renames a permanent table or a view. It ignores temporary tables.
-func (s *Session) renameTable(from, to *ast.TableName) error {
+func (s *Session) renameTable(from, to *ast.TableName, restores bool) error {
 	defer s.ignoreTemporary(s.resolveSchema(from.Schema), from.Name)()
 	source, err := s.lockExclusive(s.resolveSchema(from.Schema), from.Name)
 	if err != nil {
@@ -708,7 +708,7 @@ func (s *Session) renameTable(from, to *ast.TableName) error {
 	if len(triggers) > 0 && renamed.Schema != source.Schema {
 		return errno.New(errno.TrgInWrongSchema)
 	}
-	if err := s.checkMergeMove(source, renamed.Schema); err != nil {
+	if err := s.checkMergeMove(source, renamed.Schema); err != nil && !restores {
 		return err
 	}
 	if r := s.foreignKeyCatalog(source.Table); r != nil {
@@ -719,6 +719,10 @@ func (s *Session) renameTable(from, to *ast.TableName) error {
 	}
 	return s.renameFiles(source, renamed.Schema, renamed.Name)
 }
+
+// restoresName tells renameTable that the table gets a name back which it had before the statement. That needs no privileges
+// on the members of a MERGE table.
+const restoresName = true
 
 // renameFiles renames a base table and its triggers. Both names are locked.
 func (s *Session) renameFiles(source *planner.Source, schema, name string) error {
@@ -771,13 +775,13 @@ func (s *Session) reserveRenameTarget(to *ast.TableName, temporary bool) error {
 // renameTables executes RENAME TABLE: it renames all the tables or none.
 func (s *Session) renameTables(q *ast.RenameTable) error {
 	for i, pair := range q.Pairs {
-		err := s.renameTable(pair[0], pair[1])
+		err := s.renameTable(pair[0], pair[1], !restoresName)
 		if err == nil {
 			continue
 		}
 		_, there := s.server.tables.ResolveName(s.resolveSchema(pair[1].Schema), pair[1].Name)
 		for i--; i >= 0; i-- {
-			if undone := s.renameTable(q.Pairs[i][1], q.Pairs[i][0]); undone != nil {
+			if undone := s.renameTable(q.Pairs[i][1], q.Pairs[i][0], restoresName); undone != nil {
 				return undone
 			}
 		}

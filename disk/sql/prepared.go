@@ -142,7 +142,17 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 	}
 	p.session.stmt.astReusable = true
 	defer func() { p.session.stmt.astReusable = false }()
-	return p.session.withSchema(p.schema, func() error { return p.session.runStatement(p.tree, p.text, parameters, out) })
+	return p.inOwnSchema(func() error { return p.session.runStatement(p.tree, p.text, parameters, out) })
+}
+
+// inOwnSchema runs do in the database that was current when the statement was prepared, with its default collation.
+func (p *Prepared) inOwnSchema(do func() error) error {
+	s := p.session
+	if p.schema != s.schema && p.schema != "" {
+		id, _ := s.server.schemaCollation(p.schema, s.serverCollation()) // the statement may not need the database
+		defer s.variables.RestoreSchemaCollation(s.variables.ReplaceSchemaCollation(id))
+	}
+	return s.withSchema(p.schema, do)
 }
 
 // convertParameter converts a string in a collation to the connection's character set, as a literal would be.
@@ -258,7 +268,7 @@ func (s *Session) executeNamed(q *ast.Execute, out Output) error {
 	if s.binlog != nil {
 		s.binlog.text = p.text
 	}
-	return s.withSchema(p.schema, func() error {
+	return p.inOwnSchema(func() error {
 		return (&programHost{session: s}).withLocals(nil, func() error { return s.authorizeAndRun(p.tree, parameters, &usingVariables{out, q.Using}) })
 	})
 }
