@@ -91,7 +91,7 @@ func TestImportIntoRedisCluster(t *testing.T) {
 	nodes := startRedisPair(t, "cluster-enabled yes")
 	original := redistest.Start(t, "--repl-diskless-sync-delay", "0")
 	source := original.Dial()
-	source.Call("eval", "for i = 1, 2000 do redis.call('set', 'k' .. i, i) end", "0")
+	source.Call("eval", "for i = 1, 2000 do redis.call('set', 'k' .. i, i, 'ex', 3600) end", "0")
 	config := migration.Config{
 		Source: migration.Endpoint{Network: "unix", Address: original.Socket()}, Target: migration.Endpoint{Network: "tcp", Address: redisAddr(nodes[0]).String()},
 		Spool: t.TempDir(), Note: func(text string) { t.Log(text) },
@@ -111,6 +111,7 @@ func TestImportIntoRedisCluster(t *testing.T) {
 	for i := 1; i <= 2000; i += 1 + i/10 {
 		key := fmt.Sprint("k", i)
 		wantReply(t, c, string(source.Call("get", key)), "get", key)
+		wantReply(t, c, string(source.Call("pexpiretime", key)), "pexpiretime", key)
 	}
 
 	source.Pipeline([]string{"select", "3"}, []string{"set", "k1", "of database 3"})

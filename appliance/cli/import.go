@@ -55,8 +55,10 @@ Items keep their flags and remaining time. What the target has already is kept, 
 
 From redis://HOST it takes all keys of a live Redis, and goes on as its replica: what changes
 there changes here, until Ctrl-C. --to is a URL then, redis://127.0.0.1:6379 unless named. With
---pause the source takes no writes from Ctrl-C on, for so long, and nothing is missed. From a
-file, such as dump.rdb, it loads the keys and functions of that dump.
+--pause the source takes no writes from Ctrl-C on, for so long, and nothing is missed. Until the
+import ends, only the source expires keys: their times on the target are postponed. If it is
+killed, --restore-expiry puts those back. From a file, such as dump.rdb, it loads the keys and
+functions of that dump.
 
 From mysql://USER@HOST it copies the databases and accounts of MySQL 5.5, 5.7 or MariaDB from
 one snapshot, and makes the target its slave, until Ctrl-C switches over. --to is
@@ -83,6 +85,10 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 				*code = o.mysql.run(ctx, c.OutOrStdout(), stderr)
 				return
 			}
+			if o.redis.restoresExpiry {
+				*code = o.redis.restoreExpiry(ctx, c.OutOrStdout(), stderr)
+				return
+			}
 			if migration.IsURL(o.from) || isRegularFile(o.from) {
 				*code = o.redis.run(ctx, c.OutOrStdout(), stderr)
 				return
@@ -100,6 +106,7 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 	f.StringVar(&o.spool, "spool", "", "folder for keys that wait, when there are many (default: the system's for temporary files)")
 	f.BoolVar(&o.redis.once, "once", false, "of Redis and MySQL: end when the target has all, and do not follow")
 	f.DurationVar(&o.redis.pause, "pause", 0, "of Redis and MySQL: at the end the source takes no writes for so long, and the target gets the last ones")
+	f.BoolVar(&o.redis.restoresExpiry, "restore-expiry", false, "of Redis: restore the expiry times that a killed import left on the target, and copy nothing")
 	f.BoolVar(&o.mysql.verify, "verify", false, "of MySQL: compare every table on both sides by checksums, and copy nothing")
 	f.StringSliceVar(&o.mysql.skip, "skip", nil, "of MySQL: leave out this DATABASE, DATABASE.NAME or USER@HOST; may be repeated")
 	o.logins[0].flag(c, "from-auth-file", "log in to a source that wants it (-Y)")
@@ -116,6 +123,10 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 // check completes addresses and refuses numbers that make no sense.
 func (o *importOptions) check() error {
 	switch {
+	case o.redis.restoresExpiry && (o.mysql.verify || len(o.mysql.skip) > 0 || o.from != "" && !migration.IsURL(o.from)):
+		return errors.New("--restore-expiry is for an import from Redis, and needs only --to")
+	case o.redis.restoresExpiry:
+		return o.checkRedis()
 	case mysqlimport.IsURL(o.from):
 		return o.checkMySQL()
 	case o.mysql.verify || len(o.mysql.skip) > 0 || mysqlimport.IsURL(o.to):

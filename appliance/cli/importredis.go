@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -20,6 +22,8 @@ type redisImport struct {
 	config migration.Config
 	once   bool
 	pause  time.Duration
+
+	restoresExpiry bool
 }
 
 const redisTarget = "redis://127.0.0.1:6379"
@@ -43,6 +47,9 @@ func (o *importOptions) checkRedis() error {
 		flag, text string
 		to         *migration.Endpoint
 	}{{"from", o.from, &r.config.Source}, {"to", o.to, &r.config.Target}} {
+		if i == 0 && r.restoresExpiry {
+			continue
+		}
 		if i == 0 && isRegularFile(side.text) {
 			if r.config.File, r.once = side.text, true; r.pause > 0 {
 				return errors.New("--pause needs a running source")
@@ -67,8 +74,43 @@ func (o *importOptions) checkRedis() error {
 	return nil
 }
 
+// restoreExpiry is `panda import --restore-expiry`.
+func (r *redisImport) restoreExpiry(ctx context.Context, stdout, stderr io.Writer) int {
+	n, err := migration.RestoreExpiry(ctx, r.config)
+	if err != nil {
+		fmt.Fprintf(stderr, "panda: expiry times not restored: %v\n", err)
+		if errors.Is(err, context.Canceled) {
+			return exitInterrupted
+		}
+		return config.ExitFailure
+	}
+	fmt.Fprintf(stdout, "restored the expiry times of %d keys\n", n)
+	return config.ExitOK
+}
+
+// surviveHangup lets an import restore the target's expiry times when its terminal or the reader of its output is gone.
+// A hangup ends the returned context, unless nohup has it ignored.
+func surviveHangup(parent context.Context) (ctx context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(parent)
+	signal.Ignore(syscall.SIGPIPE)
+	hangups := make(chan os.Signal, 1)
+	if !signal.Ignored(syscall.SIGHUP) {
+		signal.Notify(hangups, syscall.SIGHUP)
+	}
+	go func() { // ends with ctx
+		select {
+		case <-hangups:
+			cancel(migration.ErrAbandoned)
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { signal.Stop(hangups); cancel(nil) }
+}
+
 // run follows the source, shows how far that is, and says at the end what was done.
 func (r *redisImport) run(ctx context.Context, stdout, stderr io.Writer) int {
+	ctx, stop := surviveHangup(ctx)
+	defer stop()
 	var p migration.Progress
 	notes := make(chan string)
 	r.config.Note = func(text string) { notes <- text }
@@ -108,7 +150,7 @@ func summarizeRedis(p *migration.Progress, err error, took time.Duration, stdout
 		code = exitPartly
 	}
 	switch {
-	case errors.Is(err, context.Canceled):
+	case errors.Is(err, context.Canceled) && !errors.Is(err, migration.ErrPostponed):
 		fmt.Fprintln(stderr, "panda: import interrupted within the dump: the target has a part of the keys")
 		return exitInterrupted
 	case err != nil:
@@ -145,7 +187,7 @@ func (d *followDisplay) step() {
 	switch {
 	case p.Following.Load() && !d.following:
 		d.following = true
-		d.line(fmt.Sprintf("%d keys are there; what changes follows. Move the clients, then end this by Ctrl-C", p.Keys.Load()))
+		d.line(fmt.Sprintf("%d keys are there; what changes follows. To switch over, press Ctrl-C and move the clients. Until then, expiry times on the target are postponed", p.Keys.Load()))
 		d.bar = nil
 	case d.bar != nil:
 		d.bar.ChangeMax64(total + 1) // a bar that is full has ended

@@ -30,7 +30,7 @@ type clusterTarget struct {
 }
 
 type clusterRequest struct {
-	about   string
+	pending
 	text    []byte
 	slot    int    // noSlot: it has no key
 	address string // "": the slot's owner
@@ -114,10 +114,22 @@ func (t *clusterTarget) masters() (list []string) {
 	return list
 }
 
+func (t *clusterTarget) servers() (list []Endpoint) {
+	for _, address := range t.masters() {
+		list = append(list, t.endpointAt(address))
+	}
+	return list
+}
+
+func (t *clusterTarget) endpointAt(address string) Endpoint {
+	e := t.endpoint
+	e.Network, e.Address = "tcp", address
+	return e
+}
+
 func (t *clusterTarget) node(address string) (l *link, err error) {
 	if l = t.nodes[address]; l == nil {
-		e := t.endpoint
-		e.Network, e.Address = "tcp", address
+		e := t.endpointAt(address)
 		if l, err = e.dial(); err == nil {
 			t.nodes[address] = l
 		}
@@ -125,7 +137,9 @@ func (t *clusterTarget) node(address string) (l *link, err error) {
 	return l, err
 }
 
-func (t *clusterTarget) send(about string, request []byte) error {
+func (t *clusterTarget) send(about string, request []byte) error { return t.ask(about, request, nil) }
+
+func (t *clusterTarget) ask(about string, request []byte, answer func(resp.Value)) error {
 	defer t.parser.Done()
 	for whole := false; !whole; {
 		n, ok, err := t.parser.Parse(request)
@@ -134,7 +148,7 @@ func (t *clusterTarget) send(about string, request []byte) error {
 		}
 		request, whole = request[n:], ok
 	}
-	t.route(about, t.parser.Args)
+	t.route(pending{about, answer}, t.parser.Args)
 	if len(t.batch) >= batchRequests || t.bytes >= batchBytes {
 		return t.settle()
 	}
@@ -142,7 +156,7 @@ func (t *clusterTarget) send(about string, request []byte) error {
 }
 
 // route adds the requests to the batch that a command of the source becomes.
-func (t *clusterTarget) route(about string, args [][]byte) {
+func (t *clusterTarget) route(p pending, args [][]byte) {
 	row := commandTable.Find(args)
 	var keys []command.KeyRef
 	if row != nil {
@@ -152,30 +166,30 @@ func (t *clusterTarget) route(about string, args [][]byte) {
 	case name == "multi" || name == "exec" || name == "discard" || name == "select": // the database was checked to be 0
 	case name == "mset" || name == "msetnx": // the source passes on only an MSETNX that succeeded
 		for i := 1; i+1 < len(args); i += 2 {
-			t.add(about, int(slots.Of(args[i])), "", []byte("SET"), args[i], args[i+1])
+			t.add(p, int(slots.Of(args[i])), "", []byte("SET"), args[i], args[i+1])
 		}
 	case name == "del" || name == "unlink":
 		for _, key := range args[1:] {
-			t.add(about, int(slots.Of(key)), "", args[0], key)
+			t.add(p, int(slots.Of(key)), "", args[0], key)
 		}
 	case len(keys) > 0:
-		t.add(about, int(slots.Of(args[keys[0].Arg])), "", args...)
+		t.add(p, int(slots.Of(args[keys[0].Arg])), "", args...)
 	case name == "publish": // the cluster passes it on
-		t.add(about, noSlot, t.owners[0], args...)
+		t.add(p, noSlot, t.owners[0], args...)
 	default:
 		for _, address := range t.masters() {
-			t.add(about, noSlot, address, args...)
+			t.add(p, noSlot, address, args...)
 		}
 	}
 }
 
-func (t *clusterTarget) add(about string, slot int, address string, args ...[]byte) {
+func (t *clusterTarget) add(p pending, slot int, address string, args ...[]byte) {
 	var w resp.Writer
 	w.Array(len(args))
 	for _, a := range args {
 		w.Bulk(a)
 	}
-	t.batch, t.bytes = append(t.batch, clusterRequest{about: about, text: w.Buf, slot: slot, address: address}), t.bytes+len(w.Buf)
+	t.batch, t.bytes = append(t.batch, clusterRequest{pending: p, text: w.Buf, slot: slot, address: address}), t.bytes+len(w.Buf)
 }
 
 func (t *clusterTarget) flush() error { return t.settle() }
@@ -235,7 +249,7 @@ func (t *clusterTarget) exchange(batch []clusterRequest, mayRetry bool) (again [
 		case postponed[r.slot]:
 			t.look(r.about, resp.Value{Kind: '-', Text: []byte("it overtook an earlier change while its slot was moving")})
 		default:
-			t.look(r.about, reply)
+			t.receive(r.pending, reply)
 		}
 	}
 	return again, nil

@@ -28,4 +28,7 @@
 //     source resumes after the last byte received, or Run returns ErrLost.
 //  2. Whatever the target rejects is counted and reported, never skipped silently. A replica
 //     (Config.Replace) stops with ErrNotHeld when a rejection loses data.
+//  3. Nothing expires on the target while an import runs, however far it falls behind: the source's
+//     DEL removes a key. For that the import postpones expiry times. Run restores them however it
+//     ends, or returns ErrPostponed; RestoreExpiry does so after a kill.
 package migration

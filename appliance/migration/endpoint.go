@@ -25,6 +25,8 @@ type Endpoint struct {
 	LocalIP       net.IP                      // to connect from; nil: any
 	AnnouncedIP   string                      // at which a master is told to find this replica; "": where it connects from
 	AnnouncedPort int                         // likewise; 0: the port that it serves
+
+	clientName string // in CLIENT LIST
 }
 
 // ParseEndpoint reads a URL.
@@ -128,6 +130,12 @@ func (e *Endpoint) dial() (*link, error) {
 			return nil, fmt.Errorf("%w%w", errLogin, err)
 		}
 	}
+	if e.clientName != "" {
+		if _, err := l.ask("CLIENT", "SETNAME", e.clientName); err != nil && !errors.Is(err, errRefused) {
+			conn.Close()
+			return nil, err
+		}
+	}
 	return l, nil
 }
 
@@ -161,6 +169,21 @@ func (l *link) ask(words ...string) (reply string, err error) {
 		}
 	}
 	return string(b[:size]), nil
+}
+
+// askValue is ask for a reply of any kind, which is valid until the next call.
+func (l *link) askValue(words ...string) (v resp.Value, err error) {
+	if err := l.SetDeadline(time.Now().Add(replyTimeout)); err != nil {
+		return v, err
+	}
+	defer l.SetDeadline(time.Time{})
+	if _, err := l.Write(resp.AppendRequest(nil, words...)); err != nil {
+		return v, err
+	}
+	if v, err = l.value(); err == nil && v.Kind == '-' {
+		err = fmt.Errorf("%s: %w: %s", words[0], errRefused, v.Text)
+	}
+	return v, err
 }
 
 // value reads a reply of any kind. It is valid until the next call.

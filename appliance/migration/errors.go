@@ -13,6 +13,16 @@ var (
 	ErrNotEmpty = errors.New("the target has keys already: --overwrite replaces those of the same name")
 	// ErrNotHeld: the source has something that the target cannot hold.
 	ErrNotHeld = errors.New("the target cannot hold all of the source's data")
+	// ErrPostponed: the import could not restore the expiry times that it had postponed.
+	ErrPostponed = errors.New("keys on the target still expire 206 years late; run `panda import --restore-expiry --to URL`")
+	// ErrReservedTime: the source has an expiry time that could not be told from a postponed one.
+	ErrReservedTime = errors.New("it expires in 201 to 211 years, which marks the keys of an unfinished import; change its expiry time, or run `panda import --restore-expiry` on the source")
+	// ErrOtherImport: the postponed expiry times on the target may be those of a running import.
+	ErrOtherImport = errors.New("another import is connected to the target, and restores its own expiry times when it ends")
+	// ErrLastChanges: with Config.Once or Config.Pause, the import ended before it had all changes.
+	ErrLastChanges = errors.New("the target may lack the source's last changes")
+	// ErrAbandoned is a cause for Run's context. It ends the import without Config.Pause.
+	ErrAbandoned = errors.New("the import was abandoned")
 	// ErrLost: changes were missed, and only a new import has all.
 	ErrLost = errors.New("the connection was interrupted for too long, and the source has not kept what changed since: begin again")
 )

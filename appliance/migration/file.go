@@ -22,7 +22,7 @@ func runFile(ctx context.Context, c Config, p *Progress) error {
 		return err
 	}
 	whole := func() io.Reader { return interruptible{ctx, io.NewSectionReader(f, 0, size)} }
-	m := &migration{config: &c, progress: p, checked: map[int]bool{0: true}, ends: ends{far: map[farKey]bool{}}}
+	m := newMigration(&c, p)
 	if err := m.checkFile(whole()); err != nil {
 		return fmt.Errorf("%s: %w", c.File, err)
 	}

@@ -60,11 +60,22 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 		}
 		defer (*spool).close()
 	}
+	if !c.Replace {
+		c.nameConnections()
+	}
 	t, err := openTarget(&c.Target, c.Overwrite || c.Replace)
 	if err != nil {
 		return err
 	}
-	l, err := s.begin()
+	m := newMigration(&c, p)
+	m.source, m.target = s, t
+	if !c.Replace { // a replica's keys wait for their master anyway
+		err = m.beginPostponing(ctx)
+	}
+	var l *link
+	if err == nil {
+		l, err = s.begin()
+	}
 	if err != nil {
 		t.finish()
 		return err
@@ -76,20 +87,19 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 		defer close(ended)
 		s.run(receiving, l, c.Note)
 	}()
-	m := &migration{config: &c, progress: p, source: s, target: t, checked: map[int]bool{0: true}, ends: ends{postpones: !c.Replace, far: map[farKey]bool{}}}
 	err = m.run(ctx, stop)
 	stop()
 	<-ended
-	if err != nil {
-		m.abandonEnds()
-	}
 	err = errors.Join(err, t.finish())
 	p.Behind.Store(0)
 	if lost := m.showRefusals(); err == nil {
 		err = lost
 	}
-	return err
+	return errors.Join(err, m.endPostponing())
 }
+
+// noDB is no database.
+const noDB = -1
 
 // migration is one that is under way.
 type migration struct {
@@ -100,7 +110,10 @@ type migration struct {
 	request  []byte
 	db       int          // of the target's connection
 	checked  map[int]bool // databases that the target is known to have
-	ends
+	// impliedDB is the database of the commands before their first SELECT: a source that is a replica passes on its
+	// master's commands from the middle.
+	impliedDB int
+	postponement
 }
 
 func (m *migration) run(ctx context.Context, stop func()) error {
@@ -121,45 +134,60 @@ func (m *migration) run(ctx context.Context, stop func()) error {
 	m.source.dump.close()
 	done := make(chan struct{})
 	defer close(done)
+	missed := make(chan error, 1)
 	go func() { // ends with done
 		select {
 		case <-done:
-		case <-m.wanted(ctx):
+		case err := <-m.wanted(ctx):
+			missed <- err
 			stop() // what has arrived is applied still
 		}
 	}()
-	return m.follow()
+	if err := m.follow(); err != nil || len(missed) == 0 {
+		return err
+	}
+	return <-missed
 }
 
-// wanted is closed when the source need not be followed any more.
-func (m *migration) wanted(ctx context.Context) <-chan struct{} {
-	c, wanted := m.config, make(chan struct{})
+// wanted receives when the source need not be followed any more. An error says that changes may be missing.
+func (m *migration) wanted(ctx context.Context) <-chan error {
+	c, wanted := m.config, make(chan error, 1)
 	go func() { // ends when the target has what it is to have, or the process ends
-		defer close(wanted)
 		if !c.Once {
 			<-ctx.Done()
-			if c.Pause == 0 {
-				return
-			}
 		}
-		var before []string
-		if c.Pause > 0 {
-			before = []string{"CLIENT", "PAUSE", strconv.FormatInt(c.Pause.Milliseconds(), 10), "WRITE"}
-		}
-		to, err := c.Source.reached(before...)
-		if err != nil {
-			c.Note(fmt.Sprintf("the source does not say how far it is (%v)", err))
-			return
-		}
-		for deadline := time.Now().Add(max(c.Pause, replyTimeout)); m.source.offset() < to; {
-			if time.Now().After(deadline) {
-				c.Note("not all of the last changes have come")
-				return
-			}
-			time.Sleep(10 * time.Millisecond)
+		switch {
+		case errors.Is(context.Cause(ctx), ErrAbandoned):
+			wanted <- ErrAbandoned
+		case c.Once || c.Pause > 0:
+			wanted <- m.receiveLastChanges()
+		default:
+			wanted <- nil
 		}
 	}()
 	return wanted
+}
+
+// receiveLastChanges pauses the source if that is wanted, and waits for all that it has done so far.
+func (m *migration) receiveLastChanges() error {
+	c := m.config
+	var before []string
+	if c.Pause > 0 {
+		before = []string{"CLIENT", "PAUSE", strconv.FormatInt(c.Pause.Milliseconds(), 10), "WRITE"}
+	}
+	to, err := c.Source.reached(before...)
+	switch {
+	case err != nil && c.Pause > 0:
+		return fmt.Errorf("%w: %w", ErrLastChanges, err)
+	case err != nil: // the dump is a complete copy
+		c.Note(fmt.Sprintf("the source does not say how far it is (%v)", err))
+	}
+	for deadline := time.Now().Add(max(c.Pause, replyTimeout)); m.source.offset() < to; time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			return fmt.Errorf("%w: they did not arrive in time", ErrLastChanges)
+		}
+	}
+	return nil
 }
 
 // restore puts the dump into the target.
@@ -213,8 +241,8 @@ func (m *migration) load(ctx context.Context, dump io.Reader, progress func(read
 		} else if err != nil {
 			return err
 		}
-		words := [9]string{"RESTORE", name, strconv.FormatInt(m.endOf([]byte(name), r.ExpiresAtMS, false), 10), "", "REPLACE", "ABSTTL", "IDLETIME", strconv.FormatInt(r.IdleMS/1000, 10)}
-		if err := m.sendPayload(words[:8], m.withFieldEnds([]byte(name), payload)); err != nil {
+		words := [9]string{"RESTORE", name, strconv.FormatInt(m.postponeTime([]byte(name), r.ExpiresAtMS, false), 10), "", "REPLACE", "ABSTTL", "IDLETIME", strconv.FormatInt(r.IdleMS/1000, 10)}
+		if err := m.sendPayload(words[:8], m.postponePayload([]byte(name), payload)); err != nil {
 			return err
 		}
 		if keys, rate := p.Keys.Add(1), m.config.KeysPerSecond; rate > 0 {
@@ -226,10 +254,8 @@ func (m *migration) load(ctx context.Context, dump io.Reader, progress func(read
 	if r.Err() != nil {
 		return r.Err()
 	}
-	if m.postpones {
-		if m.upTo, err = m.config.Source.reached(); err != nil {
-			m.config.Note(fmt.Sprintf("the source does not say how far it is (%v)", err))
-		}
+	if db, err := strconv.Atoi(r.Fields["repl-stream-db"]); err == nil {
+		m.impliedDB = db
 	}
 	if err := m.target.settle(); err != nil {
 		return err
@@ -309,6 +335,9 @@ func (m *migration) send(about string, words ...string) error {
 
 // sendPayload sends words, with a payload in the place of the fourth.
 func (m *migration) sendPayload(words []string, payload []byte) error {
+	if m.postponeErr != nil {
+		return m.postponeErr
+	}
 	w := resp.Writer{Buf: m.request[:0]}
 	w.Array(len(words))
 	for i, word := range words {
@@ -324,7 +353,6 @@ func (m *migration) sendPayload(words []string, payload []byte) error {
 
 // follow applies commands until no more come.
 func (m *migration) follow() error {
-	// The source's commands begin with a SELECT of their own.
 	p, s := m.progress, m.source
 	in, buf := resp.Request{MaxBulk: 1 << 40}, make([]byte, 0, 1<<20)
 	at := 0
@@ -346,11 +374,8 @@ func (m *migration) follow() error {
 		}
 		p.Behind.Store(s.commands.came() - s.applied.Load())
 		p.Offset.Store(s.start + s.applied.Load())
-		m.postpones = m.postpones && !m.caughtUp()
-		for len(m.far) > 0 && !m.inTransaction && m.caughtUp() {
-			if err := m.giveEnds(); err != nil {
-				return err
-			}
+		if err := m.prune(); err != nil {
+			return err
 		}
 		rest := copy(buf[:cap(buf)], buf[at:])
 		if at = 0; rest == cap(buf) {
@@ -359,7 +384,7 @@ func (m *migration) follow() error {
 		n, err = s.commands.Read(buf[rest:cap(buf)])
 		buf = buf[:rest+n]
 		if errors.Is(err, io.EOF) || errors.Is(err, os.ErrClosed) {
-			return m.giveAllEnds()
+			return nil
 		}
 		if err != nil {
 			return err
@@ -400,18 +425,16 @@ func (m *migration) apply(args [][]byte) error {
 		return nil
 	}
 	m.inTransaction = name == "MULTI" || m.inTransaction && name != "EXEC"
-	m.follows(name, args)
-	if err := m.checkDatabase(m.db); err != nil {
+	if err := m.trackDatabase(name, args); err != nil {
 		return err
 	}
 	about := name
 	if len(args) > 1 && name != "EXEC" {
 		about = fmt.Sprintf("%s %.100q", name, args[1])
 	}
-	if m.isExtension(name, args) {
-		about = extensionOf + about
+	if args = m.postponeCommand(name, args); m.postponeErr != nil {
+		return m.postponeErr
 	}
-	args = m.postpone(name, args)
 	w := resp.Writer{Buf: m.request[:0]}
 	w.Array(len(args))
 	for _, a := range args {
@@ -420,6 +443,19 @@ func (m *migration) apply(args [][]byte) error {
 	m.request = w.Buf
 	m.progress.Commands.Add(1)
 	return m.target.send(about, m.request)
+}
+
+// trackDatabase makes sure that the target executes a command in the source's database.
+func (m *migration) trackDatabase(name string, args [][]byte) error {
+	switch db := m.impliedDB; {
+	case name == "SELECT":
+		m.db, m.impliedDB = number(args, 1), noDB
+		return m.checkDatabase(m.db)
+	case db != noDB && name != "MULTI":
+		m.impliedDB = noDB
+		return m.choose(db)
+	}
+	return nil
 }
 
 // showRefusals publishes what the target has refused. A replica that has lost data must not go on: that is the error.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
@@ -266,31 +267,35 @@ func TestEndpoint(t *testing.T) {
 	}
 }
 
-// Once the import has caught up, the target has the real expiry times, and an extension can come too late.
-func TestLateExtensionsAreCounted(t *testing.T) {
-	r := newRig(t)
+// A replica passes on its master's commands without a SELECT of its own.
+func TestSourceThatIsAReplica(t *testing.T) {
+	r, port := newRig(t), ports.Free(t)
+	master := redistest.Start(t, "--port", port, "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0").Dial()
+	set := func(key string, on *redistest.Client) {
+		master.Call("SET", key, "v")
+		on.Call("SELECT", "3")
+		for tick := time.Tick(time.Millisecond); string(on.Call("EXISTS", key)) != ":1\r\n"; {
+			<-tick
+		}
+	}
+	master.Pipeline([]string{"SELECT", "5"}, []string{"SET", "last in the dump", "v"}, []string{"SELECT", "3"})
+	r.sourceClient.Call("REPLICAOF", "127.0.0.1", port)
+	set("in the replica's dump", r.sourceClient)
+	set("selects the database", r.sourceClient)
 	var p Progress
 	ctx, stop := context.WithCancel(context.Background())
 	ended, c := make(chan error, 1), r.config(t)
 	c.Pause = time.Minute
-	r.sourceClient.Call("SET", "kept", "v", "EX", "900")
 	go func() { ended <- Run(ctx, c, &p) }()
-	for _, key := range []string{"lock", "counter"} {
-		r.sourceClient.Call("SET", key, "1", "EX", "900")
-		for tick := time.Tick(time.Millisecond); len(r.targetIs.Call("PTTL", key)) != len(":900000\r\n") && len(ended) == 0; { // the real time
-			<-tick
-		}
-		r.targetIs.Call("DEL", key) // as if it had expired
+	for tick := time.Tick(time.Millisecond); !p.Following.Load() && len(ended) == 0; {
+		<-tick
 	}
-	r.sourceClient.Pipeline([]string{"EXPIRE", "kept", "2000"}, []string{"PERSIST", "kept"}, []string{"EXPIRE", "lock", "2000"},
-		[]string{"MULTI"}, []string{"INCR", "counter"}, []string{"PERSIST", "counter"}, []string{"EXEC"})
-	stop()
-	if err := <-ended; err != nil || p.Refused.Load() != 2 || !strings.HasPrefix(*p.First.Load(), `the extension by PEXPIREAT "lock"`) {
-		t.Errorf("%d commands were refused: %v", p.Refused.Load(), err)
+	set("followed", r.sourceClient)
+	if stop(); <-ended != nil {
+		t.Error("the import has failed")
 	}
-	if ttl := string(r.targetIs.Call("TTL", "kept")); ttl != ":-1\r\n" {
-		t.Errorf("a key that was extended in time has the TTL %q", ttl)
-	}
+	r.sourceClient.Call("CLIENT", "UNPAUSE")
+	r.same(t)
 }
 
 func TestInterruptedImportLeavesRealExpiryTimes(t *testing.T) {

@@ -17,12 +17,23 @@ import (
 type sink interface {
 	// send queues a request, which it may not keep. about names it in errors.
 	send(about string, request []byte) error
+	// ask is send for a request whose reply matters. Unless that is an error, answer gets it before settle returns,
+	// possibly on another goroutine.
+	ask(about string, request []byte, answer func(resp.Value)) error
 	// flush sends what is queued; settle also waits for the replies.
 	flush() error
 	settle() error
 	// finish waits for all replies and closes the connections.
 	finish() error
 	refusals() (n int64, first, lost string)
+	// servers returns the masters that have the keys.
+	servers() []Endpoint
+}
+
+// A pending request awaits its reply.
+type pending struct {
+	about  string
+	answer func(resp.Value) // may be nil
 }
 
 // refusalCount counts the errors among a target's replies.
@@ -35,13 +46,17 @@ type refusalCount struct {
 	queued []string // what the commands of the open transaction are about; only look uses it
 }
 
+// receive handles the reply to a request.
+func (r *refusalCount) receive(p pending, v resp.Value) {
+	if r.look(p.about, v); p.answer != nil && v.Kind != '-' && v.Kind != '!' {
+		p.answer(v)
+	}
+}
+
 // look finds errors, also of commands in a transaction.
 func (r *refusalCount) look(about string, v resp.Value) {
-	switch {
-	case v.Kind == '+' && string(v.Text) == "QUEUED":
+	if v.Kind == '+' && string(v.Text) == "QUEUED" {
 		r.queued = append(r.queued, about)
-	case v.Kind == ':' && string(v.Text) == "0" && strings.HasPrefix(about, extensionOf):
-		v = resp.Value{Kind: '-', Text: []byte(errTooLate)}
 	}
 	if v.Kind == '-' || v.Kind == '!' {
 		r.mu.Lock()
@@ -71,11 +86,12 @@ func (r *refusalCount) refusals() (n int64, first, lost string) {
 // there are not too many of these.
 type target struct {
 	*link
-	out     *bufio.Writer
-	waiting chan string // what each reply to come is about
-	ended   chan struct{}
-	sent    int64
-	heard   atomic.Int64 // replies
+	endpoint Endpoint
+	out      *bufio.Writer
+	waiting  chan pending
+	ended    chan struct{}
+	sent     int64
+	heard    atomic.Int64 // replies
 
 	refusalCount
 
@@ -98,7 +114,7 @@ func openTarget(e *Endpoint, overwrite bool) (sink, error) {
 		l.Close()
 		return nil, fmt.Errorf("%w: %w", ErrTarget, err)
 	}
-	t := &target{link: l, out: bufio.NewWriterSize(l, 256<<10), waiting: make(chan string, waitingMax), ended: make(chan struct{})}
+	t := &target{link: l, endpoint: *e, out: bufio.NewWriterSize(l, 256<<10), waiting: make(chan pending, waitingMax), ended: make(chan struct{})}
 	go t.replies() // ends with finish, or the connection
 	return t, nil
 }
@@ -118,16 +134,19 @@ func (t *target) flush() error {
 	return nil
 }
 
-// send sends a request. about is for its error.
-func (t *target) send(about string, request []byte) error {
+func (t *target) servers() []Endpoint { return []Endpoint{t.endpoint} }
+
+func (t *target) send(about string, request []byte) error { return t.ask(about, request, nil) }
+
+func (t *target) ask(about string, request []byte, answer func(resp.Value)) error {
 	select {
-	case t.waiting <- about:
+	case t.waiting <- pending{about, answer}:
 	default: // the replies to what stands in out would never come
 		if err := t.out.Flush(); err != nil {
 			return t.failure(err)
 		}
 		select {
-		case t.waiting <- about:
+		case t.waiting <- pending{about, answer}:
 		case <-t.ended:
 			return t.failure(io.ErrUnexpectedEOF)
 		}
@@ -168,7 +187,7 @@ func (t *target) failure(err error) error {
 // replies reads them, and counts errors.
 func (t *target) replies() {
 	defer close(t.ended)
-	for about := range t.waiting {
+	for p := range t.waiting {
 		v, err := t.value()
 		if err != nil {
 			t.mu.Lock()
@@ -177,7 +196,7 @@ func (t *target) replies() {
 			t.Close()
 			return
 		}
-		t.look(about, v)
+		t.receive(p, v)
 		t.heard.Add(1)
 	}
 }

@@ -1,0 +1,296 @@
+package migration
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// Restoring the expiry times that postpone.go has changed. An import visits only the keys that it has noted, because
+// several imports may fill one target at once. The keys of an import that was killed are found by a scan.
+
+// clientPrefix begins the name of an import's connections to the target.
+const clientPrefix = "panda-import-"
+
+// The scripts take the postponed range, and 'restore' unless they only look. They return whether they found a postponed
+// time, and a cursor. A script is needed because clients may be changing the key. fieldsScript also visits a part of a
+// hash's fields, from the cursor in its last argument.
+var (
+	keyCheck = fmt.Sprintf(`local k, found = KEYS[1], 0
+local function real(at)
+	if at < tonumber(ARGV[1]) or at > tonumber(ARGV[2]) then return end
+	found = 1
+	return ARGV[3] == 'restore' and at - %d
+end
+local at = real(redis.call('PEXPIRETIME', k))
+if at then redis.call('PEXPIREAT', k, at) end
+`, int64(postponementMS))
+	keyScript    = keyCheck + `return {found, '0'}`
+	fieldsScript = keyCheck + `if redis.call('TYPE', k).ok ~= 'hash' then return {found, '0'} end
+local probe = redis.pcall('HPEXPIRETIME', k, 'FIELDS', 1, '')
+if probe.err and probe.err:lower():find('unknown') then return {found, '0'} end
+local part = redis.call('HSCAN', k, ARGV[4], 'COUNT', 500, 'NOVALUES')
+for _, f in ipairs(part[2]) do
+	at = real(redis.call('HPEXPIRETIME', k, 'FIELDS', 1, f)[1])
+	if at then redis.call('HPEXPIREAT', k, at, 'FIELDS', 1, f) end
+end
+return {found, part[1]}`
+)
+
+func newMigration(c *Config, p *Progress) *migration {
+	m := &migration{config: c, progress: p, checked: map[int]bool{0: true}, impliedDB: noDB}
+	m.beganMS, m.postponed, m.pruneAt = time.Now().UnixMilli(), keySet{}, pruneMin
+	return m
+}
+
+// beginPostponing prepares an import that follows a source.
+func (m *migration) beginPostponing(ctx context.Context) error {
+	c := m.config
+	m.postpones = true
+	l, err := c.Target.dial()
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrTarget, err)
+	}
+	_, m.cannotRestore = l.ask("EVAL", "return 1", "0")
+	l.Close()
+	if !c.Overwrite {
+		return nil
+	}
+	// The source may no longer have the keys of an earlier import.
+	switch n, err := RestoreExpiry(ctx, *c); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case errors.Is(err, ErrOtherImport):
+	case err != nil:
+		c.Note(fmt.Sprintf("the target was not checked for the expiry times of a killed import (%v)", err))
+	case n > 0:
+		c.Note(fmt.Sprintf("restored the expiry times that an earlier import had left postponed in %d keys", n))
+	}
+	return nil
+}
+
+// endPostponing restores the times when no more commands come. It uses a new connection, because the old one may be
+// broken, or inside a transaction that closing it has discarded.
+func (m *migration) endPostponing() error {
+	n := m.postponed.len()
+	if n == 0 {
+		return nil
+	}
+	m.config.Note(fmt.Sprintf("restoring the expiry times of up to %d keys", n))
+	if err := m.withNewTarget(m.restorePostponed); err != nil {
+		return fmt.Errorf("%w: %w", ErrPostponed, err)
+	}
+	return nil
+}
+
+// withNewTarget runs work on a new connection, on which every refusal is an error.
+func (m *migration) withNewTarget(work func() error) (err error) {
+	if m.target, err = openTarget(&m.config.Target, true); err != nil {
+		return err
+	}
+	m.db = 0
+	err = work()
+	if finishErr := m.target.finish(); err == nil {
+		err = finishErr
+	}
+	if n, first, _ := m.target.refusals(); n > 0 && err == nil {
+		err = fmt.Errorf("the target refused %d requests; the first: %.200s", n, first)
+	}
+	return err
+}
+
+func (m *migration) restorePostponed() error {
+	return m.eachDatabase(func(keys map[string]bool) error { return m.visit(keys, "restore", func(string) {}) })
+}
+
+// eachDatabase selects each database that has noted keys, and calls work with those.
+func (m *migration) eachDatabase(work func(keys map[string]bool) error) error {
+	for db, keys := range m.postponed {
+		err := m.choose(db)
+		if errors.Is(err, ErrNotHeld) { // so the target has refused to move keys there
+			continue
+		}
+		if err == nil {
+			err = work(keys)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// visit runs the scripts on keys of the selected database, and calls found for those that had postponed times.
+func (m *migration) visit(keys map[string]bool, mode string, found func(key string)) error {
+	fromMS, toMS := m.postponedRange()
+	from, to := strconv.FormatInt(fromMS, 10), strconv.FormatInt(toMS, 10)
+	var unfinished [][2]string // keys and cursors
+	step := func(script, key, cursor string) error {
+		m.request = resp.AppendRequest(m.request[:0], "EVAL", script, "1", key, from, to, mode, cursor)
+		return m.target.ask(fmt.Sprintf("the expiry time of %.100q", key), m.request, func(v resp.Value) {
+			if len(v.Values) != 2 {
+				return
+			}
+			if string(v.Values[0].Text) == "1" {
+				found(key)
+			}
+			if next := string(v.Values[1].Text); next != "0" {
+				unfinished = append(unfinished, [2]string{key, next})
+			}
+		})
+	}
+	for key, hasFields := range keys {
+		script := keyScript
+		if hasFields {
+			script = fieldsScript
+		}
+		if err := step(script, key, "0"); err != nil {
+			return err
+		}
+	}
+	for {
+		if err := m.target.settle(); err != nil || len(unfinished) == 0 {
+			return err
+		}
+		round := unfinished
+		unfinished = nil
+		for _, rest := range round {
+			if err := step(fieldsScript, rest[0], rest[1]); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// prune forgets the noted keys that the target no longer has, each time that their number has doubled.
+func (m *migration) prune() error {
+	if m.inTransaction || m.postponed.len() < m.pruneAt {
+		return nil
+	}
+	db := m.db
+	err := m.eachDatabase(func(keys map[string]bool) error {
+		var gone []string
+		for key := range keys {
+			m.request = resp.AppendRequest(m.request[:0], "EXISTS", key)
+			err := m.target.ask("EXISTS", m.request, func(v resp.Value) {
+				if string(v.Text) == "0" {
+					gone = append(gone, key)
+				}
+			})
+			if err != nil {
+				return err
+			}
+		}
+		if err := m.target.settle(); err != nil {
+			return err
+		}
+		for _, key := range gone {
+			delete(keys, key)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	m.pruneAt = max(pruneMin, 2*m.postponed.len())
+	return m.choose(db)
+}
+
+// RestoreExpiry restores the expiry times that a killed import has left postponed in c.Target, and returns the number
+// of those keys. It changes nothing while another import is connected.
+func RestoreExpiry(ctx context.Context, c Config) (keys int, err error) {
+	c.nameConnections()
+	m := newMigration(&c, &Progress{})
+	err = m.withNewTarget(func() error {
+		servers := m.target.servers()
+		for _, server := range servers {
+			if err := m.findPostponed(ctx, server); err != nil {
+				return err
+			}
+		}
+		if m.postponed.len() == 0 {
+			return nil
+		}
+		for _, server := range servers { // after the scan, so that no import that wrote those keys is overlooked
+			if err := checkNoOtherImport(server); err != nil {
+				return err
+			}
+		}
+		return m.restorePostponed()
+	})
+	return m.postponed.len(), err
+}
+
+func (c *Config) nameConnections() {
+	if c.Target.clientName == "" {
+		c.Target.clientName = clientPrefix + rand.Text()
+	}
+}
+
+// findPostponed notes the keys of one server that have postponed times.
+func (m *migration) findPostponed(ctx context.Context, server Endpoint) error {
+	l, err := server.dial()
+	if err != nil {
+		return err
+	}
+	defer l.Close()
+	for db := 0; ; db++ {
+		if db > 0 {
+			_, err := l.ask("SELECT", strconv.Itoa(db))
+			if errors.Is(err, errRefused) { // there are no more
+				return nil
+			} else if err != nil {
+				return err
+			}
+		}
+		for cursor, more := "0", true; more; more = cursor != "0" {
+			part, err := l.askValue("SCAN", cursor, "COUNT", "1000")
+			if err = errors.Join(err, ctx.Err()); err != nil {
+				return err
+			}
+			if len(part.Values) != 2 {
+				return fmt.Errorf("%w: SCAN returns no cursor", ErrTarget)
+			}
+			cursor = string(part.Values[0].Text)
+			if err := m.notePostponed(db, part.Values[1].Values); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (m *migration) notePostponed(db int, names []resp.Value) error {
+	if len(names) == 0 {
+		return nil
+	}
+	keys := make(map[string]bool, len(names))
+	for _, name := range names {
+		keys[string(name.Text)] = true
+	}
+	if err := m.choose(db); err != nil {
+		return err
+	}
+	return m.visit(keys, "find", func(key string) { m.postponed.add(db, key, true) })
+}
+
+func checkNoOtherImport(server Endpoint) error {
+	l, err := server.dial()
+	if err != nil {
+		return err
+	}
+	defer l.Close()
+	clients, err := l.askValue("CLIENT", "LIST")
+	if err == nil && slices.ContainsFunc(strings.Fields(string(clients.Text)), func(field string) bool {
+		return strings.HasPrefix(field, "name="+clientPrefix) && field != "name="+server.clientName
+	}) {
+		return ErrOtherImport
+	}
+	return err
+}

@@ -1,0 +1,304 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// A scriptedImport follows a master with an empty dump, whose commands the test writes. An expiry time that has passed
+// stands for an import that has fallen behind.
+type scriptedImport struct {
+	t        *testing.T
+	config   Config
+	progress Progress
+	stream   net.Conn
+	target   *redistest.Client
+	cancel   context.CancelCauseFunc
+	ended    chan error
+	sent     int64
+}
+
+func startScripted(t *testing.T, target *redistest.Original, configure ...func(*Config)) *scriptedImport {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	x := &scriptedImport{t: t, target: target.Dial(), ended: make(chan error, 1)}
+	x.config = Config{Source: Endpoint{Network: "tcp", Address: l.Addr().String()}, Target: Endpoint{Network: "unix", Address: target.Socket()},
+		Spool: t.TempDir(), Note: func(text string) { t.Log(text) }}
+	for _, f := range configure {
+		f(&x.config)
+	}
+	var ctx context.Context
+	ctx, x.cancel = context.WithCancelCause(context.Background())
+	go func() {
+		x.ended <- Run(ctx, x.config, &x.progress)
+		l.Close()
+	}()
+	if x.stream, err = l.Accept(); err != nil {
+		t.Fatal(<-x.ended)
+	}
+	t.Cleanup(func() { x.stream.Close() })
+	fmt.Fprint(x.stream, "+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC id 0\r\n$18\r\nREDIS0009\xff\x00\x00\x00\x00\x00\x00\x00\x00")
+	x.send("SELECT 0")
+	return x
+}
+
+// send writes commands, and waits until the import has passed them on or has ended.
+func (x *scriptedImport) send(lines ...string) {
+	var text []byte
+	for _, line := range lines {
+		text = resp.AppendRequest(text, strings.Fields(line)...)
+	}
+	x.stream.Write(text)
+	x.sent += int64(len(text))
+	x.await(func() bool { return x.progress.Offset.Load() == x.sent })
+}
+
+// sendAndSettle also waits until the target has executed them, in database 0.
+func (x *scriptedImport) sendAndSettle(lines ...string) {
+	mark := fmt.Sprint("mark", x.sent)
+	x.send(append(lines, "SELECT 0", "SET mark "+mark)...)
+	x.await(func() bool { return string(x.target.Value("GET", "mark").Text) == mark })
+}
+
+func (x *scriptedImport) await(condition func() bool) {
+	for tick := time.Tick(time.Millisecond); len(x.ended) == 0 && !condition(); {
+		<-tick
+	}
+}
+
+func (x *scriptedImport) end() error {
+	x.cancel(nil)
+	return <-x.ended
+}
+
+func (x *scriptedImport) mustEnd() {
+	x.t.Helper()
+	if err := x.end(); err != nil || x.progress.Refused.Load() > 0 {
+		x.t.Fatalf("%d commands were refused: %v", x.progress.Refused.Load(), err)
+	}
+}
+
+// want checks the words of the target's reply.
+func (x *scriptedImport) want(request string, words ...any) {
+	x.t.Helper()
+	v := x.target.Value(strings.Fields(request)...)
+	got := []string{string(v.Text)}
+	if v.Values != nil {
+		got = nil
+		for _, part := range v.Values {
+			got = append(got, string(part.Text))
+		}
+	}
+	if fmt.Sprint(got) != fmt.Sprint(words) {
+		x.t.Errorf("%s: got %v, want %v", request, got, words)
+	}
+}
+
+// expiryTimes returns a time that outlasts the test and, as words to append to a command, one that has passed and that one.
+func expiryTimes() (laterMS int64, passed, later string) {
+	nowMS := time.Now().UnixMilli()
+	return nowMS + 3600_000, fmt.Sprint(" ", nowMS-5000), fmt.Sprint(" ", nowMS+3600_000)
+}
+
+func TestKeysWaitForTheSource(t *testing.T) {
+	laterMS, passed, later := expiryTimes()
+	x := startScripted(t, redistest.Start(t))
+	x.sendAndSettle("SET n 100 PXAT"+passed, "RPUSH list a", "PEXPIREAT list"+passed, "SET lock me PXAT"+passed, "SET stale x PXAT"+passed,
+		"SET deleted x PXAT"+later, "SET distant x PXAT 99999999999999", "SADD set a", "PEXPIREAT set"+passed, "SET client x PXAT"+later)
+	x.target.Call("PEXPIREAT", "client", fmt.Sprint(laterMS+1))
+	x.send("INCR n", "PERSIST n", "RPUSH list b", "PEXPIREAT list"+later+" GT", "PEXPIREAT lock"+later, "DEL deleted", "SUNIONSTORE union set",
+		"COPY lock copy DB 2", "SWAPDB 2 3", "COPY lock old", "RENAME old new")
+	x.mustEnd()
+	x.want("GET n", 101)
+	x.want("LRANGE list 0 -1", "a", "b")
+	x.want("SMEMBERS union", "a")
+	for key, atMS := range map[string]int64{"n": -1, "list": laterMS, "lock": laterMS, "new": laterMS, "stale": -2, "set": -2, "deleted": -2,
+		"distant": 99999999999999, "client": laterMS + 1} {
+		x.want("PEXPIRETIME "+key, atMS)
+	}
+	x.want("SELECT 3", "OK")
+	x.want("PEXPIRETIME copy", laterMS)
+}
+
+func TestFieldsWaitForTheSource(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, peer := range []string{redistest.Redis8, redistest.Valkey} {
+		laterMS, passed, later := expiryTimes()
+		x := startScripted(t, redistest.StartLater(t, peer))
+		x.sendAndSettle("HSETEX h PXAT"+passed+" FIELDS 4 renewed 1 kept 1 counted 1 stale 1", "HSET other f 1", "HPEXPIREAT other"+passed+" FIELDS 1 f")
+		x.send("HPEXPIREAT h"+later+" FIELDS 1 renewed", "HPERSIST h FIELDS 1 kept", "HINCRBY h counted 1", "HPEXPIREAT h"+later+" GT FIELDS 1 counted",
+			"HPEXPIREAT other"+later+" FIELDS 1 f", "PEXPIREAT other"+later)
+		var large []string
+		for i := range 3000 { // more than one script visits
+			large = append(large, fmt.Sprint("HSETEX large PXAT", []string{passed, later}[i%2], " FIELDS 1 f", i, " v"))
+		}
+		x.send(large...)
+		x.mustEnd()
+		x.want("HPEXPIRETIME h FIELDS 4 renewed kept counted stale", laterMS, -1, laterMS, -2)
+		x.want("HGET h counted", 2)
+		x.want("HPEXPIRETIME other FIELDS 1 f", laterMS)
+		x.want("PEXPIRETIME other", laterMS)
+		for i := range 3000 {
+			x.want(fmt.Sprint("HPEXPIRETIME large FIELDS 1 f", i), []int64{-2, laterMS}[i%2])
+		}
+	}
+}
+
+func TestRelativeTimesOfOldSources(t *testing.T) {
+	x := startScripted(t, redistest.Start(t))
+	seconds := fmt.Sprint(time.Now().Unix() + 900)
+	x.sendAndSettle("SETEX a 900 v", "PSETEX b 900000 v", "SET c v nx ex 900", "SET d v PX 900000", "SET e v EXAT "+seconds,
+		"MSET f v g v h v", "EXPIRE f 900", "PEXPIRE g 900000", "EXPIREAT h "+seconds)
+	check := func(when string, shiftMS int64) {
+		for _, key := range strings.Fields("a b c d e f g h") {
+			if ms, _ := resp.ParseInt(x.target.Value("PTTL", key).Text); ms-shiftMS > 900_000 || ms-shiftMS < 300_000 {
+				t.Errorf("%s, %s has %d ms", when, key, ms)
+			}
+			x.want("GET "+key, "v")
+		}
+	}
+	check("during the import", postponementMS)
+	x.mustEnd()
+	check("after it", 0)
+}
+
+func TestImportThatEndsInsideATransaction(t *testing.T) {
+	for _, last := range []string{"INCR n", "SELECT 99"} { // the latter is an error
+		laterMS, _, later := expiryTimes()
+		x := startScripted(t, redistest.Start(t))
+		x.send("SET lock me PXAT"+later, "SELECT 1", "SET n 1 PXAT"+later, "MULTI", "INCR n", "SET new x PXAT"+later, "SELECT 0", "DEL lock", last)
+		if err := x.end(); errors.Is(err, ErrNotHeld) != (last == "SELECT 99") || errors.Is(err, ErrPostponed) {
+			t.Errorf("after %s: %v", last, err)
+		}
+		x.want("PEXPIRETIME lock", laterMS)
+		x.want("SELECT 1", "OK")
+		x.want("MGET n new", 1, "")
+		x.want("PEXPIRETIME n", laterMS)
+	}
+}
+
+func TestTimesAreRestoredAfterALostTarget(t *testing.T) {
+	laterMS, _, later := expiryTimes()
+	x := startScripted(t, redistest.Start(t))
+	x.sendAndSettle("SET lock me PXAT"+later, "MOVE lock 1", "SET lock me PXAT"+later)
+	x.target.Call("CLIENT", "KILL", "TYPE", "normal")
+	x.send("SET other x")
+	if err := x.end(); !errors.Is(err, ErrTarget) || errors.Is(err, ErrPostponed) {
+		t.Error(err)
+	}
+	x.want("PEXPIRETIME lock", laterMS)
+}
+
+// An import that cannot restore its times leaves the target as one that is killed does.
+func TestTimesThatAnImportLeftPostponed(t *testing.T) {
+	laterMS, _, later := expiryTimes()
+	server := redistest.Start(t)
+	abandon := func() *scriptedImport {
+		x := startScripted(t, server, func(c *Config) { c.Overwrite = true })
+		x.sendAndSettle("SET lock me PXAT"+later, "SELECT 15", "HSET hash f v", "PEXPIREAT hash"+later, "SET plain x")
+		if _, err := RestoreExpiry(t.Context(), x.config); !errors.Is(err, ErrOtherImport) {
+			t.Errorf("beside a running import: %v", err)
+		}
+		x.want("ACL SETUSER default -eval", "OK")
+		if err := x.end(); !errors.Is(err, ErrPostponed) {
+			t.Error(err)
+		}
+		x.want("ACL SETUSER default +eval", "OK")
+		x.want("PEXPIRETIME lock", laterMS+postponementMS)
+		x.await(func() bool { return !strings.Contains(string(x.target.Call("CLIENT", "LIST")), clientPrefix) })
+		return x
+	}
+	check := func(x *scriptedImport) {
+		x.want("PEXPIRETIME lock", laterMS)
+		x.want("SELECT 15", "OK")
+		x.want("PEXPIRETIME hash", laterMS)
+		x.want("PEXPIRETIME plain", -1)
+	}
+	x := abandon()
+	for _, want := range []int{2, 0} {
+		if n, err := RestoreExpiry(t.Context(), x.config); n != want || err != nil {
+			t.Errorf("%d keys, not %d: %v", n, want, err)
+		}
+	}
+	x.await(func() bool { return !strings.Contains(string(x.target.Call("CLIENT", "LIST")), clientPrefix) })
+	check(x)
+
+	abandon()
+	x = startScripted(t, server, func(c *Config) { c.Overwrite = true })
+	x.mustEnd()
+	check(x)
+}
+
+func TestImportsShareATarget(t *testing.T) {
+	laterMS, passed, later := expiryTimes()
+	server := redistest.Start(t)
+	first := startScripted(t, server)
+	first.sendAndSettle("SET a 1 PXAT" + passed)
+	second := startScripted(t, server, func(c *Config) { c.Overwrite = true })
+	second.send("SET b 1 PXAT" + later)
+	second.mustEnd()
+	first.send("PEXPIREAT a" + later)
+	first.mustEnd()
+	first.want("PEXPIRETIME a", laterMS)
+	first.want("PEXPIRETIME b", laterMS)
+}
+
+func TestTimesThatCannotBePostponed(t *testing.T) {
+	laterMS, _, later := expiryTimes()
+	x := startScripted(t, redistest.Start(t))
+	x.send(fmt.Sprint("SET k v PXAT ", laterMS+postponementMS))
+	if err := x.end(); !errors.Is(err, ErrReservedTime) {
+		t.Error(err)
+	}
+	x = startScripted(t, redistest.Start(t, "--rename-command", "EVAL", ""))
+	x.sendAndSettle("SET plain v")
+	x.send("SET k v PXAT" + later)
+	if err := x.end(); !errors.Is(err, ErrTarget) || !strings.Contains(err.Error(), "needs EVAL") {
+		t.Error(err)
+	}
+	x.want("MGET plain k", "v", "")
+}
+
+func TestEndsThatMayMissChanges(t *testing.T) {
+	for cause, want := range map[error]error{context.Canceled: ErrLastChanges, ErrAbandoned: ErrAbandoned} {
+		laterMS, _, later := expiryTimes()
+		x := startScripted(t, redistest.Start(t), func(c *Config) { c.Pause = time.Minute }) // this source takes no second connection
+		x.send("SET k v PXAT" + later)
+		if x.cancel(cause); !errors.Is(x.end(), want) {
+			t.Errorf("no error %q", want)
+		}
+		x.want("PEXPIRETIME k", laterMS)
+	}
+}
+
+func TestPruneKeepsExistingKeys(t *testing.T) {
+	server := redistest.Start(t)
+	client := server.Dial()
+	client.Pipeline([]string{"SET", "a", "v"}, []string{"SELECT", "1"}, []string{"SET", "b", "v"})
+	m := newMigration(&Config{Target: Endpoint{Network: "unix", Address: server.Socket()}}, &Progress{})
+	for _, db := range []int{0, 1, 99} {
+		m.postponed.add(db, "a", false)
+		m.postponed.add(db, "b", true)
+	}
+	m.pruneAt = 6
+	err := m.withNewTarget(func() error { return errors.Join(m.choose(2), m.prune(), m.send("SET", "SET", "c", "v")) })
+	if got := fmt.Sprint(m.postponed[0], m.postponed[1]); err != nil || got != "map[a:false] map[b:true]" {
+		t.Error(got, err)
+	}
+	if replies := client.Pipeline([]string{"SELECT", "2"}, []string{"EXISTS", "c"}); !slices.Equal(replies[1], []byte(":1\r\n")) {
+		t.Error("the connection's database has changed")
+	}
+}

@@ -1,0 +1,257 @@
+package migration
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/rdb"
+)
+
+// A replica never expires a key or a hash field: it waits for its master's DEL, because a command that extends the time
+// may still be on its way. The target of an import is a master, and does expire them. So for as long as an import runs,
+// it postpones the expiry times in the dump and in the commands by a constant. expiry.go restores them at the end.
+
+const (
+	yearMS = 365 * 24 * 60 * 60 * 1000
+	// postponementMS is 206 years. No program is likely to choose the resulting times, so they can be recognized
+	// after an import has been killed.
+	postponementMS = 6_500_000_000_000
+	// Later times than horizonMS from now are left alone, as are those that passed over a year ago.
+	horizonMS = 5 * yearMS
+	// pruneMin is the least number of noted keys at which the import forgets those that no longer exist.
+	pruneMin = 100_000
+)
+
+// postponement is the state of an import's expiry times.
+type postponement struct {
+	postpones bool
+	beganMS   int64
+	postponed keySet // the keys that may have postponed times
+	pruneAt   int    // their number at which to prune
+	// cannotRestore is the error of a target that does not run the script that restores times.
+	cannotRestore error
+	postponeErr   error // ends the import
+	inTransaction bool  // the target queues commands
+}
+
+// keySet maps a database and a key to whether the key's hash fields may have postponed times, too.
+type keySet map[int]map[string]bool
+
+func (s keySet) add(db int, key string, hasFields bool) {
+	if s[db] == nil {
+		s[db] = map[string]bool{}
+	}
+	s[db][key] = s[db][key] || hasFields
+}
+
+func (s keySet) len() (n int) {
+	for _, keys := range s {
+		n += len(keys)
+	}
+	return n
+}
+
+// postponedRange returns the limits of the times that count as postponed.
+func (p *postponement) postponedRange() (fromMS, toMS int64) {
+	return p.beganMS + postponementMS - horizonMS, p.beganMS + postponementMS + horizonMS
+}
+
+// postponeTime returns the expiry time that the target gets for a key, or for one of its fields.
+func (m *migration) postponeTime(key []byte, atMS int64, ofField bool) int64 {
+	fromMS, toMS := m.postponedRange()
+	switch {
+	case !m.postpones:
+	case atMS >= fromMS && atMS <= toMS:
+		m.postponeErr = fmt.Errorf("key %.100q: %w", key, ErrReservedTime)
+	case atMS < m.beganMS-yearMS || atMS > m.beganMS+horizonMS:
+	case m.cannotRestore != nil:
+		m.postponeErr = fmt.Errorf("%w: key %.100q expires, which needs EVAL on the target: %w", ErrTarget, key, m.cannotRestore)
+	default:
+		m.postponed.add(m.db, string(key), ofField)
+		return atMS + postponementMS
+	}
+	return atMS
+}
+
+// postponePayload postpones the times of the fields in a payload of DUMP.
+func (m *migration) postponePayload(key, payload []byte) []byte {
+	if !m.postpones {
+		return payload
+	}
+	return rdb.MapFieldExpiry(payload, func(atMS int64) int64 { return m.postponeTime(key, atMS, true) })
+}
+
+// optionAt returns the index of an option in args[from:], or 0.
+func optionAt(args [][]byte, from int, option string) int {
+	for i := from; i < len(args); i++ {
+		if bytes.EqualFold(args[i], []byte(option)) {
+			return i
+		}
+	}
+	return 0
+}
+
+func number(args [][]byte, i int) (n int) {
+	if i < len(args) {
+		n, _ = strconv.Atoi(string(args[i]))
+	}
+	return n
+}
+
+// postponeCommand returns a command of the source with the expiry times that the target gets.
+func (m *migration) postponeCommand(name string, args [][]byte) [][]byte {
+	if !m.postpones || len(args) < 3 {
+		return args
+	}
+	name, args = withAbsoluteTime(name, slices.Clone(args))
+	shift := func(i int, ofField bool, keys ...[]byte) {
+		atMS := int64(number(args, i))
+		for _, key := range keys {
+			if later := m.postponeTime(key, atMS, ofField); later != atMS {
+				args[i] = strconv.AppendInt(nil, later, 10)
+			}
+		}
+	}
+	shiftOption := func(from int, ofField bool, keys ...[]byte) {
+		if i := optionAt(args, from, "PXAT"); i > 0 {
+			shift(i+1, ofField, keys...)
+		}
+	}
+	switch name {
+	case "SET":
+		if i := setExpiryAt(args); i > 0 {
+			shift(i+1, false, args[1])
+		}
+	case "PEXPIREAT":
+		args = args[:3] // the source has checked GT and LT against the real time
+		shift(2, false, args[1])
+	case "MSETEX":
+		end := min(2+2*max(number(args, 1), 0), len(args))
+		var keys [][]byte
+		for pair := range slices.Chunk(args[2:end], 2) {
+			keys = append(keys, pair[0])
+		}
+		shiftOption(end, false, keys...)
+	case "RESTORE":
+		if shift(2, false, args[1]); len(args) > 3 {
+			args[3] = m.postponePayload(args[1], args[3])
+		}
+	case "HSETEX":
+		fields, from := optionAt(args, 2, "FIELDS"), 2
+		if optionAt(args[:fields], from, "PXAT") == 0 { // it may also follow the fields
+			from = fields + 2 + 2*max(number(args, fields+1), 0)
+		}
+		shiftOption(from, true, args[1])
+	case "HPEXPIREAT":
+		return m.postponeFields(args)
+	default:
+		m.trackMoves(name, args)
+	}
+	return args
+}
+
+// setExpiryAt returns the index of SET's option for an expiry time, or 0.
+func setExpiryAt(args [][]byte) int {
+	for i := 3; i+1 < len(args); i++ {
+		switch strings.ToUpper(string(args[i])) {
+		case "EX", "PX", "EXAT", "PXAT":
+			return i
+		case "IFEQ", "IFNE", "IFDEQ", "IFDNE":
+			i++
+		}
+	}
+	return 0
+}
+
+// withAbsoluteTime rewrites the commands in which masters before Redis 7.0 send seconds or relative times. Like their
+// replicas, it counts from now. It may change args.
+func withAbsoluteTime(name string, args [][]byte) (string, [][]byte) {
+	// form is the command or option, whose name tells the unit and the origin.
+	absolute := func(form string, i int) []byte {
+		ms := int64(number(args, i))
+		if form[0] != 'P' {
+			ms *= 1000
+		}
+		if !strings.HasSuffix(form, "AT") {
+			ms += time.Now().UnixMilli()
+		}
+		return strconv.AppendInt(nil, ms, 10)
+	}
+	switch name {
+	case "EXPIRE", "PEXPIRE", "EXPIREAT":
+		return "PEXPIREAT", [][]byte{[]byte("PEXPIREAT"), args[1], absolute(name, 2)}
+	case "SETEX", "PSETEX":
+		return "SET", [][]byte{[]byte("SET"), args[1], args[len(args)-1], []byte("PXAT"), absolute(name, 2)}
+	case "SET":
+		if i := setExpiryAt(args); i > 0 {
+			args[i], args[i+1] = []byte("PXAT"), absolute(strings.ToUpper(string(args[i])), i+1)
+		}
+	case "RESTORE":
+		if number(args, 2) > 0 && optionAt(args, 4, "ABSTTL") == 0 {
+			args[2] = absolute("PX", 2)
+			args = append(args, []byte("ABSTTL"))
+		}
+	}
+	return name, args
+}
+
+// compareFieldsScript is HPEXPIREAT with GT or LT on the real times of fields whose times may have been postponed. Its
+// arguments are the postponed range, the condition, the real time, the time that the target gets, and the fields.
+var compareFieldsScript = fmt.Sprintf(`local key, new = KEYS[1], tonumber(ARGV[4])
+for i = 6, #ARGV do
+	local at = redis.call('HPEXPIRETIME', key, 'FIELDS', 1, ARGV[i])[1]
+	if at >= tonumber(ARGV[1]) and at <= tonumber(ARGV[2]) then at = at - %d elseif at == -1 then at = math.huge end
+	if ARGV[3] == 'GT' and new > at or ARGV[3] == 'LT' and new < at then
+		redis.call('HPEXPIREAT', key, ARGV[5], 'FIELDS', 1, ARGV[i])
+	end
+end`, int64(postponementMS))
+
+// postponeFields is postponeCommand for HPEXPIREAT. A master passes its condition on, which may hold for only some of the fields.
+func (m *migration) postponeFields(args [][]byte) [][]byte {
+	key, realAt, first := args[1], args[2], optionAt(args, 3, "FIELDS")+2
+	if first == 2 || first > len(args) {
+		return args
+	}
+	end := min(first+max(number(args, first-1), 0), len(args))
+	options := slices.Concat(args[:first], args[end:])
+	args[2] = strconv.AppendInt(nil, m.postponeTime(key, int64(number(args, 2)), true), 10)
+	for _, condition := range []string{"GT", "LT"} {
+		if m.postponed[m.db][string(key)] && optionAt(options, 3, condition) > 0 {
+			fromMS, toMS := m.postponedRange()
+			script := [][]byte{[]byte("EVAL"), []byte(compareFieldsScript), []byte("1"), key,
+				strconv.AppendInt(nil, fromMS, 10), strconv.AppendInt(nil, toMS, 10), []byte(condition), realAt, args[2]}
+			return append(script, args[first:end]...)
+		}
+	}
+	return args
+}
+
+// trackMoves notes where a command takes keys with postponed times. The old names stay noted, because the target may
+// refuse the command.
+func (m *migration) trackMoves(name string, args [][]byte) {
+	carry := func(fromDB int, from string, toDB int, to string) {
+		if hasFields, ok := m.postponed[fromDB][from]; ok {
+			m.postponed.add(toDB, to, hasFields)
+		}
+	}
+	switch db := m.db; name {
+	case "RENAME", "RENAMENX", "COPY":
+		if i := optionAt(args, 3, "DB"); i > 0 {
+			db = number(args, i+1)
+		}
+		carry(m.db, string(args[1]), db, string(args[2]))
+	case "MOVE":
+		carry(db, string(args[1]), number(args, 2), string(args[1]))
+	case "SWAPDB":
+		a, b := number(args, 1), number(args, 2)
+		for _, from := range []int{a, b} {
+			for key := range m.postponed[from] {
+				carry(from, key, a+b-from, key)
+			}
+		}
+	}
+}

@@ -1,0 +1,81 @@
+package appliance
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
+)
+
+// expiringWrites are commands in which K and L stand for keys, F for a field, and T for milliseconds.
+var expiringWrites = []string{
+	"set sK 1 px T", "incr sK", "append sK 1", "pexpire sK T", "pexpire sK T gt", "persist sK", "getex sK px T", "psetex sK T 2", "set sK 3 keepttl",
+	"msetex 2 sK 4 sL 5 px T", "increx sK px T", "rename sK sL", "copy sK sL db 3 replace", "move sK 3", "rpush lK F", "lmove lK lL left right", "pexpire lK T",
+	"sadd tK F", "sunionstore tK tK tL", "pexpire tK T", "hset hK F 1", "hincrby hK F 1", "hsetex hK px T fields 1 F 2", "hsetex hK keepttl fields 1 F 3",
+	"hpexpire hK T fields 1 F", "hpexpire hK T gt fields 1 F", "hpexpire hK T fields 2 F a", "hpexpire hK T gt fields 2 F b", "hpexpire hK T lt fields 1 F", "hpexpire hK T nx fields 1 F", "hpersist hK fields 1 F",
+	"hgetex hK px T fields 1 F", "pexpire hK T", "rename hK hL", "copy hK hL replace",
+}
+
+// An import that stalls again and again, while keys and fields expire and are renewed, ends with the source's data.
+func TestStalledImportIsExact(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, peer := range []string{redistest.Redis8, redistest.Valkey} {
+		t.Run(peer, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
+			writes := slices.DeleteFunc(slices.Clone(expiringWrites), func(line string) bool {
+				// Valkey passes these on without deleting the expired fields that they skip, so its own replicas differ from it.
+				return peer == redistest.Valkey && (strings.HasPrefix(line, "copy h") || strings.Contains(line, "fields 2"))
+			})
+			write := func(master *redistest.Client, n int) {
+				for range n {
+					ms := []int{1 + random.IntN(30), 1 + random.IntN(300), 3600_000 + random.IntN(1000)}[random.IntN(3)]
+					runLines(master, "", strings.NewReplacer("K", fmt.Sprint(random.IntN(60)), "L", fmt.Sprint(random.IntN(60)),
+						"F", string(rune('a'+random.IntN(4))), "T", fmt.Sprint(ms)).Replace(writes[random.IntN(len(writes))]))
+				}
+			}
+			c := startLaterCopy(t, peer, true, func(master *redistest.Client) { write(master, 2000) })
+			for round := range 8 {
+				c.catchUp(t)
+				stalled := []*running{c.tool, c.server}[round%2]
+				stalled.Process.Signal(syscall.SIGSTOP)
+				write(c.master, 1000)
+				<-time.After(350 * time.Millisecond) // the short times pass
+				stalled.Process.Signal(syscall.SIGCONT)
+			}
+			if !c.finish(t) {
+				t.Error(c.tool.stderr.String())
+			}
+		})
+	}
+}
+
+func TestImportEndedBySignals(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, signal := range []syscall.Signal{syscall.SIGHUP, syscall.SIGKILL} {
+		c := startLaterCopy(t, redistest.Redis8, true, func(master *redistest.Client) {
+			runLines(master, "", "set lock me pxat "+fmt.Sprint(time.Now().UnixMilli()+3600_000), "hsetex hash ex 3600 fields 1 f v")
+		})
+		c.catchUp(t)
+		c.tool.Process.Signal(signal)
+		if c.tool.exit(t) == 0 {
+			t.Errorf("%v ends the import without an error", signal)
+		}
+		if signal == syscall.SIGKILL {
+			until(t, "the end of its connection", func() bool { return !strings.Contains(string(c.target.Call("client", "list")), "panda-import") })
+			target := c.tool.Args[len(c.tool.Args)-1]
+			if code, printed := runProgram(t, exec.Command(program(t, "panda"), "import", "--restore-expiry", "--to", target)); code != 0 || !strings.Contains(printed, "of 2 keys") {
+				t.Errorf("exit code %d: %s", code, printed)
+			}
+		}
+		if got, want := fmt.Sprint(describeKeys(c.target)), fmt.Sprint(describeKeys(c.master)); got != want {
+			t.Errorf("after %v:\n got %s\nwant %s", signal, got, want)
+		}
+	}
+}
