@@ -25,6 +25,12 @@ func launchOneOwner(t *testing.T, level string, args ...string) (nodes []*cluste
 		redis = append(redis, ports.Address(t))
 		nodes = append(nodes, launchNode(t, host, append([]string{"--set", "cluster.level=" + level, "--redis-listen", redis[len(redis)-1]}, args...)...))
 	}
+	formOneOwner(t, nodes)
+	return nodes, redis
+}
+
+func formOneOwner(t *testing.T, nodes []*clusterProcess) {
+	t.Helper()
 	nodes[0].order(t, "init", "--one-owner")
 	for _, n := range nodes[1:] {
 		n.order(t, "join", nodes[0].nodes, nodes[0].order(t, "token"))
@@ -33,7 +39,6 @@ func launchOneOwner(t *testing.T, level string, args ...string) (nodes []*cluste
 		status := nodes[2].order(t, "status", "--json")
 		return strings.Count(status, `"replicas": 16384`) == 3 && strings.Count(status, `"voter": true`) == 3
 	})
-	return nodes, redis
 }
 
 // repeat calls step with a connection to a node until stop is set, and connects again after an error.
@@ -300,5 +305,32 @@ func TestEmptyNodeSparesTheLastCopies(t *testing.T) {
 		nodes[2].Process.Signal(syscall.SIGCONT)
 		untilWhole(t, nodes[0], 3)
 		exchange(t, nodes[0].dial(t), gets.String(), values.String())
+	}
+}
+
+func TestWaitAOFBesideADeadReplica(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSTOP} {
+		var nodes []*clusterProcess
+		redis := ports.Address(t)
+		for i, address := range []string{redis, ports.Address(t), ports.Address(t)} {
+			nodes = append(nodes, launchNode(t, fmt.Sprint("host", i), "--redis-listen", address, "--data", t.TempDir()))
+		}
+		formOneOwner(t, nodes)
+		c := redistest.Connect(t, "tcp", redis)
+		c.Call("set", "k", "v")
+		wantReply(t, c, "*2\r\n:1\r\n:2\r\n", "waitaof", "1", "2", "0")
+		if signal == syscall.SIGSTOP {
+			nodes[2].pause(t)
+		} else {
+			nodes[2].Process.Kill()
+			nodes[2].exit(t)
+		}
+		for range 2 { // the dead one has confirmed the first write, but not the second
+			wantReply(t, c, "*2\r\n:1\r\n:1\r\n", "waitaof", "1", "1", "2500")
+			wantReply(t, c, "*2\r\n:1\r\n:1\r\n", "waitaof", "1", "2", "2500")
+			c.Call("set", "k", "w")
+		}
+		nodes[2].Process.Kill()
 	}
 }

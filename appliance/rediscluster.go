@@ -3,6 +3,7 @@ package appliance
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -90,7 +91,7 @@ func (n *Node) answerConfirm(request []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return strconv.AppendInt(nil, int64(n.replica.Confirm(context.Background(), enough)), 10), nil
+	return strconv.AppendInt(nil, int64(n.replica.Confirm(context.Background(), enough).Count()), 10), nil
 }
 
 // Confirm implements redis.Cluster.
@@ -114,18 +115,23 @@ func (m *redisMembership) Confirm(enough int, since time.Time) (replicas int, lo
 			counts <- count
 		}()
 	}
-	replicas = n.replica.Confirm(ctx, enough)
+	replicas = n.replica.Confirm(ctx, enough).Count()
 	for range others {
 		replicas = min(replicas, <-counts)
-	}
-	failover, deposed := n.replica.LastFailover()
-	if !forwards {
-		failover = deposed
 	}
 	if replicas >= route.CopiesMax { // the node owns no slot
 		replicas = 0
 	}
-	return replicas, failover.After(since.Add(-failoverDoubt))
+	return replicas, m.mayHaveLost(since, forwards)
+}
+
+// mayHaveLost reports whether a failover may have lost the changes made shortly before since, by this node or by any.
+func (m *redisMembership) mayHaveLost(since time.Time, byAnyNode bool) bool {
+	failover, deposed := m.node.replica.LastFailover()
+	if !byAnyNode {
+		failover = deposed
+	}
+	return failover.After(since.Add(-failoverDoubt))
 }
 
 // querySyncLog asks a node to sync its log. Request and reply are empty.
@@ -138,39 +144,49 @@ func (n *Node) answerSyncLog([]byte) ([]byte, error) {
 	return nil, errors.New("the node keeps no log")
 }
 
-// ConfirmSynced implements redis.Cluster. It counts the replicas, has all of them sync, and subtracts those that fail.
+// ConfirmSynced implements redis.Cluster.
 func (m *redisMembership) ConfirmSynced(enough int, since time.Time) (synced int, lost bool) {
-	n, replicas := m.node, map[route.NodeID]bool{}
-	table, self := n.member.Router.Load(), n.member.Self()
-	if synced, lost = m.Confirm(enough, since); synced < enough || table == nil || n.member.Router.Load() != table {
-		return 0, lost
-	}
-	slots := uint16(route.Slots)
-	if n.replica.OneOwner() {
-		slots = 1
-	}
-	for slot := range slots {
-		if table.Owner(slot) == self {
-			for _, id := range table.Replicas(slot)[1:] {
-				replicas[id] = true
-			}
-		}
+	if m.Partial() {
+		return 0, m.mayHaveLost(since, true)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), definitionsTimeout)
 	defer cancel()
-	results := make(chan error, len(replicas))
-	for id := range replicas {
-		go func() {
+	for want := enough; ; {
+		confirmed := m.node.replica.Confirm(ctx, want)
+		count := confirmed.Count()
+		if count < want || count >= route.CopiesMax { // the latter: the node owns no slot
+			break
+		}
+		if synced = m.node.syncReplicas(ctx, confirmed, enough); synced >= enough {
+			break
+		}
+		want = count + 1 // the fastest replicas may have no log
+	}
+	return synced, m.mayHaveLost(since, false)
+}
+
+// syncReplicas has the confirmed replicas sync their logs, and counts those that did for the slot that has the fewest.
+// It returns as soon as that is enough, because a replica may have died since it confirmed.
+func (n *Node) syncReplicas(ctx context.Context, confirmed replica.Confirmed, enough int) (synced int) {
+	type result struct {
+		id  route.NodeID
+		err error
+	}
+	ids := slices.Compact(slices.Sorted(slices.Values(slices.Concat(confirmed...))))
+	results := make(chan result, len(ids))
+	for _, id := range ids {
+		go func() { // ends with ctx
 			_, err := n.member.Query(ctx, id, querySyncLog, nil)
-			results <- err
+			results <- result{id, err}
 		}()
 	}
-	for range replicas {
-		if <-results != nil {
-			synced--
-		}
+	hasSynced := map[route.NodeID]bool{}
+	for len(hasSynced) < len(ids) && synced < enough {
+		r := <-results
+		hasSynced[r.id] = r.err == nil
+		synced = confirmed.Least(func(id route.NodeID) bool { return hasSynced[id] })
 	}
-	return max(synced, 0), lost
+	return synced
 }
 
 // redeliver puts back elements that their clients may not have received.

@@ -21,8 +21,32 @@ type confirmation struct {
 	enough int
 	until  time.Time
 	after  map[*follower]uint64 // the frames that each must have acknowledged
-	count  chan int
+	result chan Confirmed
 }
+
+// Confirmed lists the replicas that have confirmed, for each distinct replica set of a node's slots.
+type Confirmed [][]route.NodeID
+
+// unconfirmed is the result when no replica is known to have the changes.
+var unconfirmed = Confirmed{nil}
+
+// Least counts the nodes that satisfy a condition in the set that has the fewest. Without sets it returns math.MaxInt32.
+func (c Confirmed) Least(counts func(route.NodeID) bool) int {
+	least := math.MaxInt32
+	for _, set := range c {
+		n := 0
+		for _, id := range set {
+			if counts(id) {
+				n++
+			}
+		}
+		least = min(least, n)
+	}
+	return least
+}
+
+// Count is Least for all nodes.
+func (c Confirmed) Count() int { return c.Least(func(route.NodeID) bool { return true }) }
 
 // confirmations holds those calls.
 type confirmations struct {
@@ -35,12 +59,12 @@ type confirmations struct {
 	sets    [][]route.NodeID // the distinct replica sets of this node's slots in table
 }
 
-// Confirm returns how many replicas have all changes that this node has made so far; the least number of any of its
-// slots, or math.MaxInt32 if it owns none. It returns as soon as that is enough, or else after confirmMax.
-func (r *Replicator) Confirm(ctx context.Context, enough int) int {
-	c := &confirmation{enough: enough, until: time.Now().Add(confirmMax), count: make(chan int, 1)}
+// Confirm returns the replicas that have all changes that this node has made so far. It returns as soon as each of its
+// slots has enough of them, or else after confirmMax.
+func (r *Replicator) Confirm(ctx context.Context, enough int) Confirmed {
+	c := &confirmation{enough: enough, until: time.Now().Add(confirmMax), result: make(chan Confirmed, 1)}
 	if !r.env.Stream.Settle(flushTimeout) {
-		return 0
+		return unconfirmed
 	}
 	all := &r.sender.confirmations
 	all.mu.Lock()
@@ -49,12 +73,12 @@ func (r *Replicator) Confirm(ctx context.Context, enough int) int {
 	r.nudge()
 	defer time.AfterFunc(confirmMax, r.nudge).Stop()
 	select {
-	case n := <-c.count:
-		return n
+	case confirmed := <-c.result:
+		return confirmed
 	case <-ctx.Done():
 	case <-r.stop:
 	}
-	return 0
+	return unconfirmed
 }
 
 // markConfirmations sends the changes that new calls ask about.
@@ -84,19 +108,19 @@ func (snd *sender) markConfirmations() {
 func (snd *sender) answerConfirmations() {
 	all := &snd.confirmations
 	all.waiting = slices.DeleteFunc(all.waiting, func(c *confirmation) bool {
-		n := snd.countConfirmed(c)
-		if n < c.enough && time.Now().Before(c.until) {
+		confirmed := snd.listConfirmed(c)
+		if confirmed.Count() < c.enough && time.Now().Before(c.until) {
 			return false
 		}
-		c.count <- n
+		c.result <- confirmed
 		return true
 	})
 }
 
-func (snd *sender) countConfirmed(c *confirmation) int {
+func (snd *sender) listConfirmed(c *confirmation) Confirmed {
 	all, table := &snd.confirmations, snd.state.Table
-	if table == nil || !snd.isCurrent() {
-		return 0
+	if table == nil || !snd.isCurrent() || len(snd.handovers) > 0 { // the last changes of such slots are under way
+		return unconfirmed
 	}
 	if all.table != table {
 		all.table, all.sets = table, nil
@@ -108,21 +132,16 @@ func (snd *sender) countConfirmed(c *confirmation) int {
 			}
 		}
 	}
-	least := math.MaxInt32
-	if len(snd.handovers) > 0 { // its last changes of those slots are under way
-		least = 0
-	}
-	for _, set := range all.sets {
-		n := 0
+	confirmed := make(Confirmed, len(all.sets))
+	for i, set := range all.sets {
 		for _, id := range set {
 			f := snd.followers[id]
 			if frames, asked := c.after[f]; asked && !f.failed && f.acked >= frames {
-				n++
+				confirmed[i] = append(confirmed[i], id)
 			}
 		}
-		least = min(least, n)
 	}
-	return least
+	return confirmed
 }
 
 // noteFailovers records the time if an owner has died between two states.
