@@ -95,14 +95,14 @@ func (x *scriptedImport) mustEnd() {
 func (x *scriptedImport) want(request string, words ...any) {
 	x.t.Helper()
 	v := x.target.Value(strings.Fields(request)...)
-	got := []string{string(v.Text)}
+	got := []any{string(v.Text)}
 	if v.Values != nil {
 		got = nil
 		for _, part := range v.Values {
 			got = append(got, string(part.Text))
 		}
 	}
-	if fmt.Sprint(got) != fmt.Sprint(words) {
+	if fmt.Sprintln(got...) != fmt.Sprintln(words...) {
 		x.t.Errorf("%s: got %v, want %v", request, got, words)
 	}
 }
