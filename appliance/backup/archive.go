@@ -53,11 +53,12 @@ func (p Period) String() string {
 	return formatTime(from) + " to " + formatTime(p.Through)
 }
 
-// choose returns the newest series that covers a time for each slot, or nil if some slot has none.
+// choose returns the newest series that covers a time for each slot, or nil if some slot has none. While a copy of the
+// tables is taken, only the series before it notes commit times.
 func (l *listing) choose(part string, t time.Time) map[*series][]uint16 {
 	chosen, taken, left := map[*series][]uint16{}, make([]bool, slotsOf(part)), slotsOf(part)
-	for _, s := range slices.Backward(l.all) {
-		if !s.covers(t) {
+	for i, s := range slices.Backward(l.all) {
+		if !s.covers(t) || part == tablesPart && t.Before(s.sampled) && slices.ContainsFunc(l.all[:i], func(earlier *series) bool { return earlier.covers(t) }) {
 			continue
 		}
 		for slot := range taken {
@@ -201,44 +202,6 @@ func (a *Archive) RestoreLive(ctx context.Context, t time.Time, dial Dialer, ove
 	})
 	result.KeysTime = t
 	return result, err
-}
-
-// Verify checks all files of an archive, and returns the periods to which it can be restored.
-func (a *Archive) Verify(ctx context.Context, p *Progress) (periods []Period, err error) {
-	for _, part := range []string{keysPart, tablesPart} {
-		l, failed := listWhole(a.Dir, part)
-		err = errors.Join(err, failed, l.damage)
-		for _, e := range l.eras() {
-			periods = append(periods, e.periods(part)...)
-		}
-		for _, s := range l.all {
-			failed := s.verifyAll(ctx, part, p)
-			if _, removed := os.Stat(filepath.Join(s.dir, journalName)); removed == nil { // otherwise it has just expired
-				err = errors.Join(err, failed)
-			}
-		}
-	}
-	if err == nil && len(periods) == 0 {
-		err = errors.New("the archive has no complete copy")
-	}
-	return periods, cmp.Or(ctx.Err(), err)
-}
-
-func (s *series) verifyAll(ctx context.Context, part string, p *Progress) error {
-	files := map[string]extent{}
-	_, err := s.eachEntry(func(e *entry) bool {
-		e.addTo(files)
-		return true
-	})
-	err = errors.Join(err, s.verifyLogs(ctx, files, p))
-	if part == keysPart {
-		return err
-	}
-	b, failed := Open(s.dir)
-	if failed == nil {
-		failed = b.Verify(ctx, p)
-	}
-	return errors.Join(err, failed)
 }
 
 func (e *entry) addTo(files map[string]extent) {

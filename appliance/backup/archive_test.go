@@ -209,6 +209,10 @@ func TestArchiveRecoversFromUnloggedChanges(t *testing.T) {
 	if got := query(t, startNode(t, "--data", root+"/restored", "--mysql").dialSQL(), "SELECT n FROM d.t"); got != "1" {
 		t.Errorf("got the rows %s", got)
 	}
+	if out := panda(t, 2, "backup", "--verify", root+"/archive"); !strings.Contains(out, "sql_log_bin = 0") {
+		t.Error(out)
+	}
+	wantGapsAreRefusals(t, root+"/archive")
 }
 
 func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {

@@ -111,7 +111,7 @@ func (w *changesWriter) commit(through time.Time) error {
 		e.Files, err = []extent{w.extent}, w.file.Sync()
 	}
 	if err == nil && w.journal == nil {
-		w.journal, err = createJournal(w.dir, seriesHead{From: w.from, Slots: bitsOf(w.job.slots), Era: w.job.era})
+		w.journal, err = createJournal(w.dir, seriesHead{From: w.from, Slots: bitsOf(w.job.slots), Era: w.job.era, Follows: w.job.follows})
 	}
 	if err == nil {
 		err = w.journal.add(e)

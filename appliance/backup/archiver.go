@@ -103,6 +103,7 @@ type job struct {
 	cancel   context.CancelFunc
 	started  time.Time
 	era      era
+	follows  reach
 
 	// Guarded by the Archiver's mutex.
 	from, through time.Time // of its series; zero until they are known
@@ -270,7 +271,7 @@ func (a *Archiver) prepare() error {
 	for _, p := range a.parts { // the jobs report a failure
 		os.Mkdir(filepath.Join(a.Dir, p.Part), dirMode)
 		p.owned = false
-		createReach(a.Dir, p.Part)
+		p.noted, _ = openReach(a.Dir, p.Part)
 		l, _ := listSeries(a.Dir, p.Part)
 		for _, dir := range l.unfinished {
 			removeUnfinished(dir) // it only takes space
@@ -436,7 +437,7 @@ func (a *Archiver) report(p *part, failure error) {
 
 func (a *Archiver) start(p *part, node route.NodeID, slots []uint16) {
 	ctx, cancel := context.WithCancel(context.Background())
-	j := &job{archiver: a, part: p, era: a.clock.now(), node: node, slots: slots, finish: make(chan struct{}), cancel: cancel, started: time.Now()}
+	j := &job{archiver: a, part: p, era: a.clock.now(), follows: p.noted, node: node, slots: slots, finish: make(chan struct{}), cancel: cancel, started: time.Now()}
 	p.jobs = append(p.jobs, j)
 	a.running.Go(func() {
 		defer cancel()

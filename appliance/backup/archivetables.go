@@ -62,7 +62,7 @@ func (a *tableArchiver) run(ctx context.Context, j *job) error {
 		}
 	}
 	if s == nil {
-		if s, err = a.begin(ctx, j.era); err != nil {
+		if s, err = a.begin(ctx, j); err != nil {
 			return err
 		}
 	}
@@ -102,13 +102,13 @@ func (a *tableArchiver) resume(current era) (*tableSeries, error) {
 }
 
 // begin takes a backup, and makes it a series.
-func (a *tableArchiver) begin(ctx context.Context, current era) (*tableSeries, error) {
+func (a *tableArchiver) begin(ctx context.Context, j *job) (*tableSeries, error) {
 	if layout, _, err := a.locate(ctx); err != nil {
 		return nil, err
 	} else if name := waitingDatabase(layout); name != "" {
 		return nil, fmt.Errorf("the database %s has yet to move to its shard; if panda cluster spread has failed, repeat it", name)
 	}
-	s := &series{dir: a.newSeriesDir(tablesPart, 0), seriesHead: seriesHead{Slots: bitsOf([]uint16{0}), Era: current}}
+	s := &series{dir: a.newSeriesDir(tablesPart, 0), seriesHead: seriesHead{Slots: bitsOf([]uint16{0}), Era: j.era, Follows: j.follows}}
 	if err := markUnfinished(s.dir); err != nil {
 		return nil, err
 	}

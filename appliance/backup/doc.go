@@ -40,6 +40,7 @@
 // two entries. For keys, a restore picks a series for each slot, and turns those into a temporary backup.
 // The first series of keys after a restart copies the data folder's snapshot and log, and so begins where the
 // previous one ends (sendhistory.go). A clock that is set back begins a new era of series (clock.go).
+// Each series names a time that its predecessors had reached, so Archive.Verify tells a lost one from a log that broke off.
 //
 // # Invariants
 //

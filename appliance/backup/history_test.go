@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/backup"
 	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
@@ -331,10 +332,11 @@ func (h *history) run(faults, count int, between func(fault int)) {
 	for _, n := range h.nodes {
 		n.kill()
 	}
-	h.t.Log(panda(h.t, 0, "backup", "--verify", h.archive))
+	found := verify(h.t, h.archive)
+	h.t.Log(found)
 	whole, withoutKeys := 0, 0
 	for _, second := range h.random.Perm(int(last.Sub(first)/time.Second) + 1) {
-		if h.checkAt(first.Add(time.Duration(second) * time.Second)) {
+		if h.checkAt(first.Add(time.Duration(second)*time.Second), found.Gaps) {
 			whole++
 		} else if withoutKeys++; len(h.nodes) == 1 {
 			h.t.Error("a single node's archive lacks the keys of a second")
@@ -348,7 +350,8 @@ func (h *history) run(faults, count int, between func(fault int)) {
 }
 
 // checkAt restores to a time, and reports whether the archive had its keys. It must have the tables of every time.
-func (h *history) checkAt(at time.Time) (withKeys bool) {
+// The gaps must predict each refusal.
+func (h *history) checkAt(at time.Time, gaps []backup.Gap) (withKeys bool) {
 	h.t.Run(at.Format("150405"), func(t *testing.T) {
 		folder := filepath.Join(t.TempDir(), "restored")
 		args := []string{"restore", h.archive, "--data", folder, "--until", at.Format(time.RFC3339)}
@@ -357,7 +360,11 @@ func (h *history) checkAt(at time.Time) (withKeys bool) {
 			args = append(args, "--only", "tables")
 			out, err = exec.Command(testenv.Binary(t), args...).CombinedOutput()
 		}
-		if strings.Contains(string(out), "has no commit times") { // no statement here takes long, so their times are enough
+		inexact := strings.Contains(string(out), "has no commit times")
+		if inGap(gaps, "keys", at) == withKeys || inGap(gaps, "tables", at) != inexact {
+			t.Errorf("the restore contradicts the gaps that were found: %s", out)
+		}
+		if inexact { // no statement here takes long, so their times are enough
 			t.Log("the restore needs --allow-inexact")
 			panda(t, 0, append(args, "--allow-inexact")...)
 		} else if err != nil {

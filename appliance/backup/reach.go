@@ -1,11 +1,13 @@
 package backup
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/internal/durable"
@@ -28,12 +30,12 @@ func (r reach) encode() []byte {
 	return append(journalLine(r), make([]byte, reachBytes)...)[:reachBytes]
 }
 
-// createReach writes the file, unless it is there and intact.
-func createReach(archive, part string) error {
-	if _, err := readReach(archive, part); err == nil {
-		return nil
+// openReach returns what the file says, and replaces it unless it is there and intact.
+func openReach(archive, part string) (reach, error) {
+	if r, err := readReach(archive, part); err == nil {
+		return r, nil
 	}
-	return durable.WriteFile(filepath.Join(archive, part, reachName), reach{}.encode(), fileMode)
+	return reach{}, durable.WriteFile(filepath.Join(archive, part, reachName), reach{}.encode(), fileMode)
 }
 
 // write does not sync, since an earlier reach is true as well.
@@ -56,6 +58,9 @@ func readReach(archive, part string) (r reach, err error) {
 		var lines [][]byte
 		if lines, _, err = parseJournal(text); err == nil {
 			err = json.Unmarshal(lines[0], &r)
+		}
+		if err == nil && !bytes.Equal(text, r.encode()) {
+			err = errors.New("it has a wrong size or padding")
 		}
 		if err == nil {
 			return r, nil
@@ -97,8 +102,9 @@ func (a *Archiver) noteReach(p *part) {
 			r = reach{j.era.Number, j.through.Round(0)}
 		}
 	}
+	covered := !slices.ContainsFunc(p.covering, func(j *job) bool { return j.era.Number != r.Era || j.from.After(r.Through) })
 	a.mu.Unlock()
-	if r != p.noted && !r.Through.IsZero() && r.write(a.Dir, p.Part) == nil { // the jobs report a failing disk
+	if covered && r != p.noted && !r.Through.IsZero() && r.write(a.Dir, p.Part) == nil { // the jobs report a failing disk
 		p.noted = r
 	}
 }

@@ -252,7 +252,7 @@ func (l *logPlayer) playFile(path string, offset uint64) error {
 	in.Discard(len(binlog.Magic))
 	end := mysqld.Position{File: filepath.Base(path), Offset: uint64(len(binlog.Magic))}
 	for first := true; l.ctx.Err() == nil; first = false {
-		h, err := l.readEvent(in, end.Offset)
+		h, err := readEvent(in, end.Offset, &l.event)
 		switch {
 		case first && (err != nil || h.Type != binlog.FormatEvent):
 			return errors.New("its first event is damaged or cut short")
@@ -282,8 +282,8 @@ func (l *logPlayer) playFile(path string, offset uint64) error {
 	return l.ctx.Err()
 }
 
-// readEvent reads the event at an offset into l.event.
-func (l *logPlayer) readEvent(in *bufio.Reader, at uint64) (h binlog.Header, err error) {
+// readEvent reads the event at an offset into a buffer.
+func readEvent(in *bufio.Reader, at uint64, event *[]byte) (h binlog.Header, err error) {
 	header, err := in.Peek(binlog.HeaderSize)
 	if err == io.EOF && len(header) > 0 {
 		return h, io.ErrUnexpectedEOF
@@ -293,16 +293,21 @@ func (l *logPlayer) readEvent(in *bufio.Reader, at uint64) (h binlog.Header, err
 	if h, err = binlog.ParseHeader(header); err != nil || h.End != uint32(at)+h.Size {
 		return h, fmt.Errorf("the event at offset %d is damaged", at)
 	}
-	l.event = slices.Grow(l.event[:0], int(h.Size))[:h.Size]
-	_, err = io.ReadFull(in, l.event)
+	*event = slices.Grow((*event)[:0], int(h.Size))[:h.Size]
+	_, err = io.ReadFull(in, *event)
 	return h, err
+}
+
+// isChange reports whether an event belongs to a transaction or a statement.
+func isChange(h *binlog.Header) bool {
+	return !slices.Contains([]binlog.EventType{binlog.FormatEvent, binlog.RotateEvent, binlog.StopEvent, binlog.IncidentEvent}, h.Type)
 }
 
 // play applies l.event, which ends at a position, unless it is beyond the limit.
 func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	l.progress.Done.Add(int64(h.Size))
-	changes := !slices.Contains([]binlog.EventType{binlog.FormatEvent, binlog.RotateEvent, binlog.StopEvent, binlog.IncidentEvent}, h.Type)
-	late := l.log.isLate(h, end)
+	l.eventTime = time.Unix(int64(h.Timestamp), 0)
+	changes, late := isChange(h), l.log.isLate(h, end)
 	if l.stopped = late && changes; l.stopped {
 		return l.checkLaterFiles(h, end.File)
 	}
@@ -335,8 +340,6 @@ func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	}
 	l.applied = end
 	l.Replayed.Transactions++
-	if when := time.Unix(int64(h.Timestamp), 0); when.After(l.Replayed.Last) {
-		l.Replayed.Last = when
-	}
+	l.Replayed.Last = later(l.Replayed.Last, l.eventTime)
 	return nil
 }

@@ -77,6 +77,9 @@ type restorer struct {
 	to       Destination
 	progress *Progress
 	staging  string
+	// onInexact may be nil. It gets each reason that Destination.Inexact accepts, with the time of the last event.
+	onInexact func(reason string, at time.Time)
+	eventTime time.Time
 }
 
 func (r *restorer) warn(text string) {
@@ -93,6 +96,9 @@ func (r *restorer) warn(text string) {
 func (r *restorer) inexact(reason string) error {
 	if !r.to.Inexact {
 		return fmt.Errorf("%s; --allow-inexact restores in spite of this", reason)
+	}
+	if r.onInexact != nil {
+		r.onInexact(reason, r.eventTime)
 	}
 	r.warn("WARNING: " + reason)
 	return nil

@@ -49,6 +49,7 @@ type series struct {
 	dir string
 	seriesHead
 	through time.Time // it can be restored to any time from From to this one
+	sampled time.Time // of its first complete entry, if that is more than unsampledMax after From
 }
 
 // seriesHead is the first line of a journal.
@@ -56,6 +57,8 @@ type seriesHead struct {
 	From  time.Time `json:"from"`
 	Slots slotBits  `json:"slots"` // the tables count as slot 0
 	Era   era       `json:"era,omitzero"`
+	// Follows is a time that the earlier series covered. It tells their loss from a log that has broken off.
+	Follows reach `json:"follows,omitzero"`
 }
 
 // An entry is a later line of a journal. It is written when what it names is durable.
@@ -232,6 +235,13 @@ func openSeries(dir string) (*series, error) {
 		return nil, fmt.Errorf("the journal of %s: %w", dir, err)
 	}
 	s.through = last.Through
+	var first entry
+	for i := 1; i < len(lines) && first.Through.IsZero(); i++ {
+		json.Unmarshal(lines[i], &first) // eachEntry reports an error
+	}
+	if first.At.Sub(s.From) > unsampledMax {
+		s.sampled = first.At
+	}
 	return s, nil
 }
 

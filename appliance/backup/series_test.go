@@ -36,3 +36,15 @@ func TestRetentionKeepsEveryTimeWithinItsPeriod(t *testing.T) {
 		t.Error("nothing has expired")
 	}
 }
+
+func TestALongCopyLeavesItsTimesToTheSeriesBefore(t *testing.T) {
+	second := func(n int64) time.Time { return time.Unix(n, 0) }
+	old := &series{seriesHead: seriesHead{From: second(0), Slots: bitsOf([]uint16{0})}, through: second(160)}
+	next := &series{seriesHead: seriesHead{From: second(100), Slots: bitsOf([]uint16{0})}, through: second(300), sampled: second(170)}
+	l := listing{all: []*series{old, next}}
+	for at, want := range map[int64]*series{99: old, 100: old, 160: old, 161: next, 170: next} {
+		if l.choose(tablesPart, second(at))[want] == nil {
+			t.Errorf("second %d is taken from the wrong series", at)
+		}
+	}
+}

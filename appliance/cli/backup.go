@@ -28,9 +28,14 @@ Run it on the node's host, as root or as the node's user. It works for panda ser
 panda as memcached, redis-server or mysqld. Configuration files are not copied.
 
 --verify checks every file and InnoDB page of an existing backup against its checksum, and
-needs no node. For an archive it also prints the times to which that can be restored.
+needs no node. For an archive it also prints the times to which that can be restored, and
+those between them for which a restore is refused. A binary log that has statements instead
+of rows is replayed for this, on a copy of the tables in $TMPDIR or /var/tmp.
 
-Exit code: 0 done, 1 failed or damaged, 64 wrong arguments, 130 interrupted.`
+Exit code: 0 done, 1 failed or damaged, 2 an undamaged archive lacks some times,
+64 wrong arguments, 130 interrupted.`
+
+const exitGaps = 2
 
 func (n *nodeChoice) dialer() (backup.Dialer, error) {
 	pid, err := n.find(appliance.BackupNodes)
@@ -77,9 +82,7 @@ func newBackup(code *int, stderr io.Writer) *cobra.Command {
 		},
 		Run: func(c *cobra.Command, args []string) {
 			if verify {
-				*code = runWithProgress(c, stderr, "the backup is not usable", func(ctx context.Context, p *backup.Progress, _ func(string)) (string, error) {
-					return verifyBackup(ctx, args[0], p)
-				})
+				*code = runVerify(c, stderr, args[0])
 				return
 			}
 			*code = runWithProgress(c, stderr, "no backup", func(ctx context.Context, p *backup.Progress, note func(string)) (string, error) {
@@ -134,10 +137,30 @@ func takeBackup(ctx context.Context, node *nodeChoice, dir string, parts backup.
 	return fmt.Sprintf("backup written to %s in %s\n%s", dir, time.Since(began).Round(time.Millisecond), describeBackup(m)), nil
 }
 
-func verifyBackup(ctx context.Context, dir string, p *backup.Progress) (string, error) {
-	if isArchive(dir) {
-		return verifyArchive(ctx, dir, p)
+func runVerify(c *cobra.Command, stderr io.Writer, dir string) int {
+	if !isArchive(dir) {
+		return runWithProgress(c, stderr, "the backup is not usable", func(ctx context.Context, p *backup.Progress, _ func(string)) (string, error) {
+			return verifyBackup(ctx, dir, p)
+		})
 	}
+	var found backup.Findings
+	code := runWithProgress(c, stderr, "the archive is not intact", func(ctx context.Context, p *backup.Progress, _ func(string)) (string, error) {
+		a, err := backup.OpenArchive(dir)
+		if err == nil {
+			found, err = a.Verify(ctx, p)
+		}
+		if err != nil {
+			return "", err
+		}
+		return describeArchive(dir, &found), nil
+	})
+	if code == config.ExitOK && len(found.Gaps) > 0 {
+		return exitGaps
+	}
+	return code
+}
+
+func verifyBackup(ctx context.Context, dir string, p *backup.Progress) (string, error) {
 	b, err := backup.Open(dir)
 	if err == nil {
 		err = b.Verify(ctx, p)
@@ -148,21 +171,23 @@ func verifyBackup(ctx context.Context, dir string, p *backup.Progress) (string, 
 	return fmt.Sprintf("%s is intact\n%s", dir, describeBackup(&b.Manifest)), nil
 }
 
-func verifyArchive(ctx context.Context, dir string, p *backup.Progress) (string, error) {
-	a, err := backup.OpenArchive(dir)
-	if err != nil {
-		return "", err
-	}
-	periods, err := a.Verify(ctx, p)
-	if err != nil {
-		return "", err
-	}
+func describeArchive(dir string, found *backup.Findings) string {
 	var s strings.Builder
-	fmt.Fprintf(&s, "%s is intact, and can be restored to these times:\n", dir)
-	for _, period := range periods {
+	if len(found.Gaps) == 0 {
+		fmt.Fprintf(&s, "%s is intact, and can be restored to these times:\n", dir)
+	} else {
+		fmt.Fprintf(&s, "%s has no damaged file, and covers these times:\n", dir)
+	}
+	for _, period := range found.Periods {
 		fmt.Fprintf(&s, "  %-8s %s\n", period.Part, period)
 	}
-	return s.String(), nil
+	if len(found.Gaps) > 0 {
+		s.WriteString("but a restore to these times is refused:\n")
+	}
+	for _, gap := range found.Gaps {
+		fmt.Fprintf(&s, "  %-8s %s: %s\n", gap.Part, gap.Period, gap.Reason)
+	}
+	return s.String()
 }
 
 func describeBackup(m *backup.Manifest) string {

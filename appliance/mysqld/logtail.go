@@ -168,7 +168,7 @@ func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(str
 			return false, fmt.Errorf("%w: the event at %s is damaged", ErrLogGap, Position(at))
 		case afterBackup && lacksChanges(h, event):
 			return false, fmt.Errorf("%w: it lacks changes at %s, as after a power failure or a run without the log", ErrLogGap, Position(at))
-		case afterBackup && sql.IsReplayNote(h, event):
+		case afterBackup && sql.ReplayNote(h, event) != "":
 			inexact = true
 		case h.Type == binlog.FormatEvent:
 			binlog.SetFlags(event, h.Flags&^binlog.FlagInUse)

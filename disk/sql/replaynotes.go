@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/parser"
 )
 
 // replayNote begins a comment that a server logs when its log ceases to be enough for an exact replay.
@@ -30,10 +32,42 @@ func (s *Server) noteReplayVariable(name string) {
 	}
 }
 
-// IsReplayNote reports whether an event says that the log is no longer enough for an exact replay.
-func IsReplayNote(h binlog.Header, event []byte) bool {
+// ReplayNote returns the reason if an event says that the log is no longer enough for an exact replay, and otherwise "".
+func ReplayNote(h binlog.Header, event []byte) string {
 	var q binlog.Query
-	return h.Type == binlog.QueryEvent && bytes.HasSuffix(event, []byte(" */")) && q.Parse(event) == nil && bytes.HasPrefix(q.Text, []byte(replayNote))
+	if h.Type != binlog.QueryEvent || !bytes.HasSuffix(event, []byte(" */")) || q.Parse(event) != nil || !bytes.HasPrefix(q.Text, []byte(replayNote)) {
+		return ""
+	}
+	return strings.TrimSuffix(string(q.Text[len(replayNote):]), " */")
+}
+
+// MayBeInexact reports whether a Replayer may refuse an event for a reason that depends on the tables: it repeats a change
+// of rows from its text, or may convert a MEMORY table.
+func MayBeInexact(h binlog.Header, event []byte) bool {
+	var q binlog.Query
+	if h.Type != binlog.QueryEvent {
+		return h.Type == binlog.ExecuteLoadEvent
+	} else if q.Parse(event) != nil {
+		return true
+	} else if text := string(q.Text); text == "BEGIN" || text == "COMMIT" || bytes.HasPrefix(q.Text, []byte(replayNote)) {
+		return false
+	}
+	statement, _, err := parser.Parse(q.Text, &parser.Options{Charset: q.ClientCharset})
+	switch s := statement.(type) {
+	case *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData, *ast.SelectStatement, *ast.Do:
+		return true
+	case *ast.CreateTable:
+		if s.Query != nil {
+			return true
+		}
+	case *ast.AlterTable:
+		if s.Options.Engine != "" {
+			return true
+		}
+	case *ast.DropTable:
+		return false
+	}
+	return err != nil || h.Flags&binlog.FlagThreadSpecific != 0
 }
 
 // NoteNextUnloggedChange has the next change with sql_log_bin = 0 leave a note in the log. It is called for each backup,

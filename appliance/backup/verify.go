@@ -1,0 +1,171 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+const needsInexact = "; it needs --allow-inexact"
+
+// Findings are the times that an archive covers, and those within its span for which a restore is refused.
+type Findings struct {
+	Periods []Period
+	Gaps    []Gap
+}
+
+// A Gap is whole seconds to which a part cannot be restored exactly.
+type Gap struct {
+	Period
+	Reason string
+}
+
+// Verify checks all files of an archive, and that none is missing. It also finds what a restore would refuse.
+func (a *Archive) Verify(ctx context.Context, p *Progress) (f Findings, err error) {
+	listings, end := map[string]*listing{}, time.Time{}
+	parts := slices.DeleteFunc([]string{keysPart, tablesPart}, func(part string) bool { return !a.has(part) })
+	for _, part := range parts {
+		l, failed := listWhole(a.Dir, part)
+		periods := l.allPeriods(part)
+		if failed = cmp.Or(failed, l.damage, l.findLoss(part)); failed == nil && len(periods) == 0 {
+			failed = fmt.Errorf("the archive has no complete copy of the %s", part)
+		} else if failed == nil {
+			end = later(end, periods[len(periods)-1].Through)
+		}
+		listings[part], f.Periods, err = &l, append(f.Periods, periods...), errors.Join(err, failed)
+	}
+	if len(parts) == 0 {
+		err = errors.New("the archive has no complete copy")
+	}
+	for _, part := range parts {
+		doubts := map[*series][]Gap{}
+		for _, s := range listings[part].all {
+			failed := s.verifyFiles(ctx, part, p)
+			if failed == nil && err == nil && part == tablesPart {
+				doubts[s], failed = s.findInexact(ctx, p)
+			}
+			if exists(filepath.Join(s.dir, journalName)) { // otherwise it has just expired
+				err = errors.Join(err, failed)
+			}
+		}
+		if err == nil {
+			f.Gaps = append(f.Gaps, listings[part].gaps(part, doubts, end)...)
+		}
+	}
+	return f, cmp.Or(ctx.Err(), err)
+}
+
+// allPeriods returns the periods of each era, oldest era first.
+func (l *listing) allPeriods(part string) (list []Period) {
+	for _, e := range l.eras() {
+		list = append(list, e.periods(part)...)
+	}
+	return list
+}
+
+// findLoss returns an error for each time that a series knows to have been covered, and that is not, although an earlier one
+// is. Retention deletes from the oldest on.
+func (l *listing) findLoss(part string) (err error) {
+	var first reach
+	for _, e := range l.eras() {
+		if periods := e.periods(part); len(periods) > 0 && first.Through.IsZero() {
+			first = reach{e.all[0].Era.Number, periods[0].From}
+		}
+	}
+	var last reach
+	for _, s := range l.all {
+		r := s.Follows
+		if r.Through.IsZero() || r.compare(first) < 0 || r.compare(last) == 0 || l.ofEra(r.Era).choose(part, r.Through) != nil {
+			continue
+		}
+		if !slices.ContainsFunc(l.all, func(s *series) bool { return !exists(filepath.Join(s.dir, journalName)) }) { // none has just expired
+			last, err = r, errors.Join(err, fmt.Errorf("the archive had the %s as of %s, but a directory before %s was removed, or its %s was cut short",
+				part, formatTime(r.Through), s.dir, journalName))
+		}
+	}
+	return err
+}
+
+func (r reach) compare(other reach) int {
+	return cmp.Or(cmp.Compare(r.Era, other.Era), r.Through.Compare(other.Through))
+}
+
+// gaps returns the times that restorer.find refuses within a part's span, and the doubts of the series that it chooses.
+// end is that of the whole archive.
+func (l *listing) gaps(part string, doubts map[*series][]Gap, end time.Time) []Gap {
+	periods, eras := l.allPeriods(part), l.eras()
+	span := periods[0]
+	for _, p := range periods {
+		span.From, span.Through = earlier(span.From, p.From), later(span.Through, p.Through)
+	}
+	if end.Sub(span.Through) > behindMax {
+		span.Through = end
+	}
+	times := []time.Time{span.Through}
+	for _, s := range l.all {
+		times = append(times, s.From, s.through, s.sampled, s.Era.Began)
+		for _, d := range doubts[s] {
+			times = append(times, d.From, d.Through)
+		}
+	}
+	return findGaps(span, times, func(t time.Time) string {
+		for _, e := range slices.Backward(eras) {
+			for s := range e.choose(part, t) {
+				if l.occursTwice(t) {
+					return "the clock was set back, so these times have occurred twice" + needsInexact
+				} else if i := slices.IndexFunc(doubts[s], func(d Gap) bool { return d.contains(t) }); i >= 0 {
+					return doubts[s][i].Reason
+				}
+				return ""
+			}
+		}
+		return "their log has broken off"
+	})
+}
+
+func (p Period) contains(t time.Time) bool { return !t.Before(p.From) && !t.After(p.Through) }
+
+// findGaps returns the whole seconds within a span for which reasonAt gives a reason. Its result changes only at times.
+func findGaps(span Period, times []time.Time, reasonAt func(time.Time) string) (gaps []Gap) {
+	var seconds []time.Time
+	for _, t := range append(times, span.From, span.Through) {
+		seconds = append(seconds, t.Truncate(time.Second), t.Truncate(time.Second).Add(time.Second))
+	}
+	slices.SortFunc(seconds, time.Time.Compare)
+	seconds = slices.CompactFunc(seconds, time.Time.Equal)
+	previous := ""
+	for i, t := range seconds {
+		reason := ""
+		if span.contains(t) { // so it is not the last
+			reason = reasonAt(t)
+		}
+		if reason != "" && reason != previous {
+			gaps = append(gaps, Gap{Period{Part: span.Part, From: t}, reason})
+		}
+		if previous = reason; reason != "" {
+			gaps[len(gaps)-1].Through = seconds[i+1].Add(-time.Second)
+		}
+	}
+	return gaps
+}
+
+func (s *series) verifyFiles(ctx context.Context, part string, p *Progress) error {
+	files := map[string]extent{}
+	_, err := s.eachEntry(func(e *entry) bool {
+		e.addTo(files)
+		return true
+	})
+	err = errors.Join(err, s.verifyLogs(ctx, files, p))
+	if part == keysPart {
+		return err
+	}
+	b, failed := Open(s.dir)
+	if failed == nil {
+		failed = b.Verify(ctx, p)
+	}
+	return errors.Join(err, failed)
+}
