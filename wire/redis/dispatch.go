@@ -377,16 +377,16 @@ func (w *worker) unlock(events []command.Event) {
 	if changes := w.space.Changes(); len(changes) > 0 {
 		w.made.Add(int64(len(changes)))
 		if srv.absences.Any() || srv.presences.Any() {
-			srv.markWatched(changes)
+			srv.markWatched(changes[w.resolved:])
 		}
 		if srv.knobs.events.Load()&uint32(command.ClassNew) != 0 {
-			w.noteNew(changes, events)
+			w.noteNew(changes[w.resolved:], events)
 		}
 		if srv.tracking.Any() {
 			w.noteRest()
 		}
 	}
-	w.noted = 0
+	w.noted, w.resolved = 0, 0
 	if len(w.fresh) > 0 {
 		events = withNewKeys(slices.Concat(events, w.events), w.fresh)
 		w.fresh, w.events, w.heldBytes = w.fresh[:0], w.events[:0], 0

@@ -194,6 +194,7 @@ func (w *worker) flush(databases []uint16) error {
 	if w.server.hasOneOwner() {
 		flush = w.space.FlushInPlace
 	}
+	w.resolveChanges()
 	err := flush(databases...)
 	w.space.Select(w.current.db)
 	w.made.Add(1)
@@ -226,6 +227,7 @@ func swapDB(c *command.Call) {
 		w.space.LockEvery(c.NowMS)
 		defer w.unlock(nil)
 	}
+	w.resolveChanges()
 	err := w.space.Swap(uint16(a), uint16(b))
 	if err == nil && a != b {
 		w.noteSwap(uint16(a), uint16(b))

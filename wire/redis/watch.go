@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/slab/object"
+	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
 // A watchMark records the changes of a watched key that its version does not show: a missing key is created and removed
@@ -36,6 +37,18 @@ func (srv *Server) markWatched(changes []object.Change) {
 		if mark(srv.absences, &changes[i]); changes[i].What&object.Retimed != 0 {
 			mark(srv.presences, &changes[i])
 		}
+	}
+}
+
+// resolveChanges does ahead of time what unlock does with a change's database number. A change has the number under
+// which its database is stored, which SWAPDB and FLUSHDB are about to give to another one.
+func (w *worker) resolveChanges() {
+	w.space.End()
+	changes := w.space.Changes()[w.resolved:]
+	w.resolved += len(changes)
+	w.server.markWatched(changes)
+	if w.server.knobs.events.Load()&uint32(command.ClassNew) != 0 {
+		w.noteNew(changes, nil)
 	}
 }
 

@@ -50,3 +50,28 @@ func TestServedClientFollowsTheMessages(t *testing.T) {
 		t.Errorf("the worker has %q", got)
 	}
 }
+
+// FLUSHDB and SWAPDB change where databases are stored. A transaction's earlier changes still belong to their database.
+func TestChangesBeforeADatabaseMoves(t *testing.T) {
+	for _, between := range []string{"set k v; flushdb", "set k v; flushall", "set k v; swapdb 0 1", "set k v; del k; swapdb 0 1", "swapdb 0 1; set k v; del k; swapdb 1 0"} {
+		for _, db := range []string{"0", "1"} {
+			r := newRig(t)
+			watcher, writer, subscriber := r.dial(), r.dial(), r.dial()
+			writer.call("swapdb", "0", "2") // a flush does not move the database that is stored as 0
+			writer.call("config", "set", "notify-keyspace-events", "Kn")
+			subscriber.call("psubscribe", "*")
+			watcher.call("select", db)
+			watcher.call("watch", "k")
+			for request := range strings.SplitSeq("multi; "+between+"; exec", "; ") {
+				writer.call(strings.Fields(request)...)
+			}
+			watcher.call("multi")
+			if got := watcher.call("exec"); got == "*-1\r\n" != (db == "0" || between == "set k v; swapdb 0 1") {
+				t.Errorf("watch in database %s, %s: %q", db, between, got)
+			}
+			if got := string(subscriber.reply()); !strings.Contains(got, "__keyspace@0__:k") {
+				t.Errorf("%s: the event is %q", between, got)
+			}
+		}
+	}
+}

@@ -40,6 +40,7 @@ type worker struct {
 	timeUS            int64                     // what TIME has answered in that EXEC or script; 0: it was not called
 	stale             []stale                   // copies that clients are to be told of
 	noted             int                       // how many of the changes were looked at for that
+	resolved          int                       // and how many for WATCH and the event "new": see resolveChanges
 	emptied           bool                      // it removed all keys of a database
 	events            []command.Event           // of commands that ran within another, or for a client that waited
 	machine           *script.Machine           // nil: no script has run yet
