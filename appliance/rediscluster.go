@@ -157,7 +157,7 @@ func (m *redisMembership) ConfirmSynced(enough int, since time.Time) (synced int
 		if count < want || count >= route.CopiesMax { // the latter: the node owns no slot
 			break
 		}
-		if synced = m.node.syncReplicas(ctx, confirmed, enough); synced >= enough {
+		if synced = m.node.syncReplicas(confirmed, enough); synced >= enough {
 			break
 		}
 		want = count + 1 // the fastest replicas may have no log
@@ -167,7 +167,7 @@ func (m *redisMembership) ConfirmSynced(enough int, since time.Time) (synced int
 
 // syncReplicas has the confirmed replicas sync their logs, and counts those that did for the slot that has the fewest.
 // It returns as soon as that is enough, because a replica may have died since it confirmed.
-func (n *Node) syncReplicas(ctx context.Context, confirmed replica.Confirmed, enough int) (synced int) {
+func (n *Node) syncReplicas(confirmed replica.Confirmed, enough int) (synced int) {
 	type result struct {
 		id  route.NodeID
 		err error
@@ -175,7 +175,9 @@ func (n *Node) syncReplicas(ctx context.Context, confirmed replica.Confirmed, en
 	ids := slices.Compact(slices.Sorted(slices.Values(slices.Concat(confirmed...))))
 	results := make(chan result, len(ids))
 	for _, id := range ids {
-		go func() { // ends with ctx
+		go func() { // may outlast the call: to cancel a query would close its connection
+			ctx, cancel := context.WithTimeout(context.Background(), definitionsTimeout)
+			defer cancel()
 			_, err := n.member.Query(ctx, id, querySyncLog, nil)
 			results <- result{id, err}
 		}()

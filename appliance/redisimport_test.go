@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/migration"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
@@ -77,5 +78,49 @@ func TestImportEndedBySignals(t *testing.T) {
 		if got, want := fmt.Sprint(describeKeys(c.target)), fmt.Sprint(describeKeys(c.master)); got != want {
 			t.Errorf("after %v:\n got %s\nwant %s", signal, got, want)
 		}
+	}
+}
+
+// In both modes of a cluster, an import restores the times on all nodes, and so does the scan after a killed one.
+func TestExpiryTimesAreRestoredInACluster(t *testing.T) {
+	testenv.LongOnly(t)
+	const keys, fields = 100, 2000
+	for _, conf := range []string{"", "cluster-enabled yes"} {
+		nodes, original := startRedisPair(t, conf), redistest.StartLater(t, redistest.Redis8, "--repl-diskless-sync-delay", "0")
+		source, at := original.Dial(), time.Now().UnixMilli()+3600_000
+		for i := range fields {
+			runLines(source, "", fmt.Sprint("set k", i%keys, " v pxat ", at), fmt.Sprint("hsetex hash pxat ", at, " fields 1 f", i, " v"))
+		}
+		config := migration.Config{Source: migration.Endpoint{Network: "unix", Address: original.Socket()}, Once: true, Spool: t.TempDir(),
+			Target: migration.Endpoint{Network: "tcp", Address: redisAddr(nodes[0]).String()}, Note: func(text string) { t.Log(text) }}
+		if err := migration.Run(t.Context(), config, new(migration.Progress)); err != nil {
+			t.Fatal(err)
+		}
+		clients := []*redistest.Client{redisClient(t, nodes[0]), redisClient(t, nodes[1])}
+		call := func(line string) (reply string) {
+			for _, c := range clients {
+				if reply = string(c.Call(strings.Fields(line)...)); !strings.HasPrefix(reply, "-MOVED") {
+					break
+				}
+			}
+			return reply
+		}
+		checkAndPostpone := func() {
+			for i := range keys + fields {
+				read, write := fmt.Sprint("pexpiretime k", i), fmt.Sprint("pexpireat k", i, " ", at+6_500_000_000_000)
+				if field := fmt.Sprint(" fields 1 f", i-keys); i >= keys {
+					read, write = "hpexpiretime hash"+field, fmt.Sprint("hpexpireat hash ", at+6_500_000_000_000, field)
+				}
+				if got := call(read); !strings.HasSuffix(got, fmt.Sprint(":", at, "\r\n")) {
+					t.Fatalf("%q, %s: %q", conf, read, got)
+				}
+				call(write)
+			}
+		}
+		checkAndPostpone()
+		if n, err := migration.RestoreExpiry(t.Context(), config); n != keys+1 || err != nil {
+			t.Errorf("%q: %d keys, %v", conf, n, err)
+		}
+		checkAndPostpone()
 	}
 }

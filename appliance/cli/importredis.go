@@ -187,7 +187,11 @@ func (d *followDisplay) step() {
 	switch {
 	case p.Following.Load() && !d.following:
 		d.following = true
-		d.line(fmt.Sprintf("%d keys are there; what changes follows. To switch over, press Ctrl-C and move the clients. Until then, expiry times on the target are postponed", p.Keys.Load()))
+		next := "Stop or move the clients, then press Ctrl-C"
+		if p.CanPause.Load() {
+			next = "Press Ctrl-C, then move the clients within the pause"
+		}
+		d.line(fmt.Sprintf("%d keys are there; what changes follows. %s. Until the import ends, expiry times on the target are postponed", p.Keys.Load(), next))
 		d.bar = nil
 	case d.bar != nil:
 		d.bar.ChangeMax64(total + 1) // a bar that is full has ended

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,8 +17,10 @@ import (
 // Restoring the expiry times that postpone.go has changed. An import visits only the keys that it has noted, because
 // several imports may fill one target at once. The keys of an import that was killed are found by a scan.
 
-// clientPrefix begins the name of an import's connections to the target.
-const clientPrefix = "panda-import-"
+const (
+	clientPrefix = "panda-import-" // begins the name of an import's connections to the target
+	sampledKeys  = 200             // of each database of a target that has keys; also the size of a scan's steps
+)
 
 // The scripts take the postponed range, and 'restore' unless they only look. They return whether they found a postponed
 // time, and a cursor. A script is needed because clients may be changing the key. fieldsScript also visits a part of a
@@ -50,30 +53,21 @@ func newMigration(c *Config, p *Progress) *migration {
 	return m
 }
 
-// beginPostponing prepares an import that follows a source.
-func (m *migration) beginPostponing(ctx context.Context) error {
-	c := m.config
-	m.postpones = true
-	l, err := c.Target.dial()
-	if err != nil {
-		return fmt.Errorf("%w: %w", ErrTarget, err)
+// checkRestorable reports whether the target lets an import restore a key's expiry time.
+func checkRestorable(c *Config, key string) error {
+	const script = `redis.call('PEXPIRETIME', KEYS[1])
+if not redis.acl_check_cmd('PEXPIREAT', KEYS[1], '1') then return redis.error_reply('NOPERM the user may not run PEXPIREAT') end`
+	m := newMigration(c, &Progress{})
+	return m.withNewTarget(func() error { return m.send("EVAL", "EVAL", script, "1", key) })
+}
+
+// warnOfKilledImport looks at a sample of the target's keys. A new import does not replace those that the source no longer has.
+func warnOfKilledImport(ctx context.Context, c *Config) {
+	m := newMigration(c, &Progress{})
+	err := m.withNewTarget(func() error { return m.findAbandoned(ctx, sampledKeys) })
+	if err == nil && m.postponed.len() > 0 {
+		c.Note("the target has expiry times that a killed import seems to have left postponed: run `panda import --restore-expiry` after this one")
 	}
-	_, m.cannotRestore = l.ask("EVAL", "return 1", "0")
-	l.Close()
-	if !c.Overwrite {
-		return nil
-	}
-	// The source may no longer have the keys of an earlier import.
-	switch n, err := RestoreExpiry(ctx, *c); {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case errors.Is(err, ErrOtherImport):
-	case err != nil:
-		c.Note(fmt.Sprintf("the target was not checked for the expiry times of a killed import (%v)", err))
-	case n > 0:
-		c.Note(fmt.Sprintf("restored the expiry times that an earlier import had left postponed in %d keys", n))
-	}
-	return nil
 }
 
 // endPostponing restores the times when no more commands come. It uses a new connection, because the old one may be
@@ -209,23 +203,32 @@ func RestoreExpiry(ctx context.Context, c Config) (keys int, err error) {
 	c.nameConnections()
 	m := newMigration(&c, &Progress{})
 	err = m.withNewTarget(func() error {
-		servers := m.target.servers()
-		for _, server := range servers {
-			if err := m.findPostponed(ctx, server); err != nil {
-				return err
-			}
-		}
-		if m.postponed.len() == 0 {
-			return nil
-		}
-		for _, server := range servers { // after the scan, so that no import that wrote those keys is overlooked
-			if err := checkNoOtherImport(server); err != nil {
-				return err
-			}
+		if err := m.findAbandoned(ctx, math.MaxInt); err != nil {
+			return err
 		}
 		return m.restorePostponed()
 	})
 	return m.postponed.len(), err
+}
+
+// findAbandoned notes the target's keys that have postponed times, among about keysMax of each database. It returns
+// ErrOtherImport if they may belong to a running import.
+func (m *migration) findAbandoned(ctx context.Context, keysMax int) error {
+	servers := m.target.servers()
+	for _, server := range servers {
+		if err := m.findPostponed(ctx, server, keysMax); err != nil {
+			return err
+		}
+	}
+	if m.postponed.len() == 0 {
+		return nil
+	}
+	for _, server := range servers { // after the scan, so that no import that wrote those keys is overlooked
+		if err := checkNoOtherImport(server); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *Config) nameConnections() {
@@ -235,7 +238,7 @@ func (c *Config) nameConnections() {
 }
 
 // findPostponed notes the keys of one server that have postponed times.
-func (m *migration) findPostponed(ctx context.Context, server Endpoint) error {
+func (m *migration) findPostponed(ctx context.Context, server Endpoint, keysMax int) error {
 	l, err := server.dial()
 	if err != nil {
 		return err
@@ -250,15 +253,15 @@ func (m *migration) findPostponed(ctx context.Context, server Endpoint) error {
 				return err
 			}
 		}
-		for cursor, more := "0", true; more; more = cursor != "0" {
-			part, err := l.askValue("SCAN", cursor, "COUNT", "1000")
+		for cursor, seen, more := "0", 0, true; more; more = cursor != "0" && seen < keysMax {
+			part, err := l.askValue("SCAN", cursor, "COUNT", strconv.Itoa(sampledKeys))
 			if err = errors.Join(err, ctx.Err()); err != nil {
 				return err
 			}
 			if len(part.Values) != 2 {
 				return fmt.Errorf("%w: SCAN returns no cursor", ErrTarget)
 			}
-			cursor = string(part.Values[0].Text)
+			cursor, seen = string(part.Values[0].Text), seen+len(part.Values[1].Values)
 			if err := m.notePostponed(db, part.Values[1].Values); err != nil {
 				return err
 			}

@@ -33,7 +33,6 @@ func startScripted(t *testing.T, target *redistest.Original, configure ...func(*
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
 	x := &scriptedImport{t: t, target: target.Dial(), ended: make(chan error, 1)}
 	x.config = Config{Source: Endpoint{Network: "tcp", Address: l.Addr().String()}, Target: Endpoint{Network: "unix", Address: target.Socket()},
 		Spool: t.TempDir(), Note: func(text string) { t.Log(text) }}
@@ -46,7 +45,8 @@ func startScripted(t *testing.T, target *redistest.Original, configure ...func(*
 		x.ended <- Run(ctx, x.config, &x.progress)
 		l.Close()
 	}()
-	if x.stream, err = l.Accept(); err != nil {
+	x.stream, err = l.Accept()
+	if l.Close(); err != nil {
 		t.Fatal(<-x.ended)
 	}
 	t.Cleanup(func() { x.stream.Close() })
@@ -206,40 +206,37 @@ func TestTimesAreRestoredAfterALostTarget(t *testing.T) {
 func TestTimesThatAnImportLeftPostponed(t *testing.T) {
 	laterMS, _, later := expiryTimes()
 	server := redistest.Start(t)
-	abandon := func() *scriptedImport {
-		x := startScripted(t, server, func(c *Config) { c.Overwrite = true })
-		x.sendAndSettle("SET lock me PXAT"+later, "SELECT 15", "HSET hash f v", "PEXPIREAT hash"+later, "SET plain x")
-		if _, err := RestoreExpiry(t.Context(), x.config); !errors.Is(err, ErrOtherImport) {
-			t.Errorf("beside a running import: %v", err)
-		}
-		x.want("ACL SETUSER default -eval", "OK")
-		if err := x.end(); !errors.Is(err, ErrPostponed) {
-			t.Error(err)
-		}
-		x.want("ACL SETUSER default +eval", "OK")
-		x.want("PEXPIRETIME lock", laterMS+postponementMS)
+	x := startScripted(t, server)
+	x.sendAndSettle("SET lock me PXAT"+later, "SELECT 15", "HSET hash f v", "PEXPIREAT hash"+later, "SET plain x")
+	other := Config{Target: x.config.Target}
+	if _, err := RestoreExpiry(t.Context(), other); !errors.Is(err, ErrOtherImport) {
+		t.Errorf("beside a running import: %v", err)
+	}
+	x.want("ACL SETUSER default -eval", "OK")
+	if err := x.end(); !errors.Is(err, ErrPostponed) {
+		t.Error(err)
+	}
+	x.want("ACL SETUSER default +eval", "OK")
+	awaitDisconnection := func() {
 		x.await(func() bool { return !strings.Contains(string(x.target.Call("CLIENT", "LIST")), clientPrefix) })
-		return x
 	}
-	check := func(x *scriptedImport) {
-		x.want("PEXPIRETIME lock", laterMS)
-		x.want("SELECT 15", "OK")
-		x.want("PEXPIRETIME hash", laterMS)
-		x.want("PEXPIRETIME plain", -1)
+	awaitDisconnection()
+	var notes string
+	startScripted(t, server, func(c *Config) { c.Overwrite, c.Note = true, func(text string) { notes += text } }).mustEnd()
+	if !strings.Contains(notes, "--restore-expiry") {
+		t.Errorf("the next import says %q", notes)
 	}
-	x := abandon()
+	x.want("PEXPIRETIME lock", laterMS+postponementMS)
+	awaitDisconnection()
 	for _, want := range []int{2, 0} {
 		if n, err := RestoreExpiry(t.Context(), x.config); n != want || err != nil {
 			t.Errorf("%d keys, not %d: %v", n, want, err)
 		}
 	}
-	x.await(func() bool { return !strings.Contains(string(x.target.Call("CLIENT", "LIST")), clientPrefix) })
-	check(x)
-
-	abandon()
-	x = startScripted(t, server, func(c *Config) { c.Overwrite = true })
-	x.mustEnd()
-	check(x)
+	x.want("PEXPIRETIME lock", laterMS)
+	x.want("SELECT 15", "OK")
+	x.want("PEXPIRETIME hash", laterMS)
+	x.want("PEXPIRETIME plain", -1)
 }
 
 func TestImportsShareATarget(t *testing.T) {
@@ -263,13 +260,15 @@ func TestTimesThatCannotBePostponed(t *testing.T) {
 	if err := x.end(); !errors.Is(err, ErrReservedTime) {
 		t.Error(err)
 	}
-	x = startScripted(t, redistest.Start(t, "--rename-command", "EVAL", ""))
-	x.sendAndSettle("SET plain v")
-	x.send("SET k v PXAT" + later)
-	if err := x.end(); !errors.Is(err, ErrTarget) || !strings.Contains(err.Error(), "needs EVAL") {
-		t.Error(err)
+	for _, denied := range []string{"-eval", "-pexpiretime", "-pexpireat"} {
+		x = startScripted(t, redistest.Start(t))
+		x.want("ACL SETUSER default "+denied, "OK")
+		x.send("SET plain v", "SET k v PXAT"+later)
+		if err := x.end(); !errors.Is(err, ErrTarget) || !strings.Contains(err.Error(), "needs EVAL") {
+			t.Errorf("%s: %v", denied, err)
+		}
+		x.want("MGET plain k", "v", "")
 	}
-	x.want("MGET plain k", "v", "")
 }
 
 func TestEndsThatMayMissChanges(t *testing.T) {

@@ -28,14 +28,13 @@ const (
 
 // postponement is the state of an import's expiry times.
 type postponement struct {
-	postpones bool
-	beganMS   int64
-	postponed keySet // the keys that may have postponed times
-	pruneAt   int    // their number at which to prune
-	// cannotRestore is the error of a target that does not run the script that restores times.
-	cannotRestore error
-	postponeErr   error // ends the import
-	inTransaction bool  // the target queues commands
+	postpones     bool
+	beganMS       int64
+	postponed     keySet // the keys that may have postponed times
+	pruneAt       int    // their number at which to prune
+	isRestorable  bool   // the target is known to run the script that restores times
+	postponeErr   error  // ends the import
+	inTransaction bool   // the target queues commands
 }
 
 // keySet maps a database and a key to whether the key's hash fields may have postponed times, too.
@@ -64,13 +63,18 @@ func (p *postponement) postponedRange() (fromMS, toMS int64) {
 func (m *migration) postponeTime(key []byte, atMS int64, ofField bool) int64 {
 	fromMS, toMS := m.postponedRange()
 	switch {
-	case !m.postpones:
+	case !m.postpones || m.postponeErr != nil:
 	case atMS >= fromMS && atMS <= toMS:
 		m.postponeErr = fmt.Errorf("key %.100q: %w", key, ErrReservedTime)
 	case atMS < m.beganMS-yearMS || atMS > m.beganMS+horizonMS:
-	case m.cannotRestore != nil:
-		m.postponeErr = fmt.Errorf("%w: key %.100q expires, which needs EVAL on the target: %w", ErrTarget, key, m.cannotRestore)
 	default:
+		if !m.isRestorable {
+			if err := checkRestorable(m.config, string(key)); err != nil {
+				m.postponeErr = fmt.Errorf("%w: key %.100q expires, which needs EVAL, PEXPIRETIME and PEXPIREAT on the target: %w", ErrTarget, key, err)
+				break
+			}
+			m.isRestorable = true
+		}
 		m.postponed.add(m.db, string(key), ofField)
 		return atMS + postponementMS
 	}

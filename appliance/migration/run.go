@@ -39,6 +39,7 @@ type Progress struct {
 	Loading      atomic.Bool  // it takes the place of what the target had
 	Following    atomic.Bool  // it is done
 	Linked       atomic.Bool  // the source is connected
+	CanPause     atomic.Bool  // Config.Pause will stop the source's writes
 	Offset       atomic.Int64 // in the source's history
 	Commands     atomic.Int64 // that came after it
 	Behind       atomic.Int64 // bytes of commands that have arrived and are not applied
@@ -69,16 +70,19 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	}
 	m := newMigration(&c, p)
 	m.source, m.target = s, t
-	if !c.Replace { // a replica's keys wait for their master anyway
-		err = m.beginPostponing(ctx)
+	m.postpones = !c.Replace // a replica's keys wait for their master anyway
+	if c.Overwrite {
+		warnOfKilledImport(ctx, &c)
 	}
-	var l *link
-	if err == nil {
-		l, err = s.begin()
-	}
+	l, err := s.begin()
 	if err != nil {
 		t.finish()
 		return err
+	}
+	if c.Pause > 0 {
+		if p.CanPause.Store(!c.Source.isReplica()); !p.CanPause.Load() {
+			c.Note("the source is a replica: --pause does not stop the writes on its master")
+		}
 	}
 	p.Syncing.Store(true)
 	receiving, stop := context.WithCancel(context.Background())
@@ -95,7 +99,11 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	if lost := m.showRefusals(); err == nil {
 		err = lost
 	}
-	return errors.Join(err, m.endPostponing())
+	err = errors.Join(err, m.endPostponing())
+	if at := m.pausedAt.Load(); at != nil && time.Since(*at) > c.Pause {
+		c.Note("the pause has ended before the import: the target lacks any writes that the source has taken since")
+	}
+	return err
 }
 
 // noDB is no database.
@@ -113,6 +121,7 @@ type migration struct {
 	// impliedDB is the database of the commands before their first SELECT: a source that is a replica passes on its
 	// master's commands from the middle.
 	impliedDB int
+	pausedAt  atomic.Pointer[time.Time] // when the source was asked to pause
 	postponement
 }
 
@@ -173,6 +182,7 @@ func (m *migration) receiveLastChanges() error {
 	c := m.config
 	var before []string
 	if c.Pause > 0 {
+		m.pausedAt.Store(new(time.Now()))
 		before = []string{"CLIENT", "PAUSE", strconv.FormatInt(c.Pause.Milliseconds(), 10), "WRITE"}
 	}
 	to, err := c.Source.reached(before...)

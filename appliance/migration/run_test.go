@@ -291,8 +291,8 @@ func TestSourceThatIsAReplica(t *testing.T) {
 		<-tick
 	}
 	set("followed", r.sourceClient)
-	if stop(); <-ended != nil {
-		t.Error("the import has failed")
+	if stop(); <-ended != nil || p.CanPause.Load() {
+		t.Error("the import has failed, or relies on the pause")
 	}
 	r.sourceClient.Call("CLIENT", "UNPAUSE")
 	r.same(t)

@@ -281,3 +281,14 @@ func (e *Endpoint) reached(before ...string) (int64, error) {
 	text, _, _ := strings.Cut(rest, "\r\n")
 	return strconv.ParseInt(text, 10, 64)
 }
+
+// isReplica reports whether the server says that it is a replica.
+func (e *Endpoint) isReplica() bool {
+	l, err := e.dial()
+	if err != nil {
+		return false
+	}
+	defer l.Close()
+	info, _ := l.ask("INFO", "replication")
+	return strings.Contains(info, "role:slave")
+}

@@ -108,16 +108,26 @@ func (snd *sender) markConfirmations() {
 func (snd *sender) answerConfirmations() {
 	all := &snd.confirmations
 	all.waiting = slices.DeleteFunc(all.waiting, func(c *confirmation) bool {
-		confirmed := snd.listConfirmed(c)
-		if confirmed.Count() < c.enough && time.Now().Before(c.until) {
+		sets := snd.replicaSets()
+		hasConfirmed := func(id route.NodeID) bool {
+			f := snd.followers[id]
+			frames, asked := c.after[f]
+			return asked && !f.failed && f.acked >= frames
+		}
+		if Confirmed(sets).Least(hasConfirmed) < c.enough && time.Now().Before(c.until) {
 			return false
+		}
+		confirmed := make(Confirmed, len(sets))
+		for i, set := range sets {
+			confirmed[i] = slices.DeleteFunc(slices.Clone(set), func(id route.NodeID) bool { return !hasConfirmed(id) })
 		}
 		c.result <- confirmed
 		return true
 	})
 }
 
-func (snd *sender) listConfirmed(c *confirmation) Confirmed {
+// replicaSets returns the replicas that can confirm now.
+func (snd *sender) replicaSets() [][]route.NodeID {
 	all, table := &snd.confirmations, snd.state.Table
 	if table == nil || !snd.isCurrent() || len(snd.handovers) > 0 { // the last changes of such slots are under way
 		return unconfirmed
@@ -132,16 +142,7 @@ func (snd *sender) listConfirmed(c *confirmation) Confirmed {
 			}
 		}
 	}
-	confirmed := make(Confirmed, len(all.sets))
-	for i, set := range all.sets {
-		for _, id := range set {
-			f := snd.followers[id]
-			if frames, asked := c.after[f]; asked && !f.failed && f.acked >= frames {
-				confirmed[i] = append(confirmed[i], id)
-			}
-		}
-	}
-	return confirmed
+	return all.sets
 }
 
 // noteFailovers records the time if an owner has died between two states.
