@@ -297,7 +297,7 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	how := eval.ComparatorFor(&a.typ)
 	dated := t.Column == disk.TypeString && t.Coercibility == values.CoercibilityNumeric // a date of a text stays one
 	if _, column := a.args[0].(*eval.Column); !column && !dated {
-		a.typ.Column = eval.ClassType(t.Class(), a.typ.ByteLength())
+		a.typ.Column, a.typ.WholeSeconds = eval.ClassType(t.Class(), a.typ.ByteLength()), t.IsTemporal() || t.WholeSeconds
 	}
 	a.newAccumulator = func(a *aggregate) Accumulator {
 		return &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign, plainString: a.ungrouped}

@@ -2,13 +2,15 @@ package functions
 
 import (
 	"fmt"
+	"slices"
+	"strings"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
-	"strings"
 )
 
 // builtin is one row in the table of a function family. min and max bound the number of arguments. prepare runs at
@@ -285,6 +287,7 @@ func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 	}
 	merged.Zerofill, merged.Float32, merged.HoursMayOverflow, merged.VariableScale, merged.Values, merged.Digits, merged.Name = false, false, false, false, nil, 0, ""
 	merged.Fraction, merged.Boolean = 0, false
+	merged.WholeSeconds = !slices.ContainsFunc(types, func(t *values.Type) bool { return !t.WholeSeconds && !isNullLiteral(t) })
 	merged.SetClass(class)
 	c.typ = merged
 	return nil

@@ -134,7 +134,7 @@ func resultColumn(hasDate bool) disk.Type {
 // fractionOf returns the fractional digits that an argument has when it is read as a time.
 func fractionOf(s *eval.Session, e eval.Expression) uint8 {
 	t := e.Type()
-	if t.IsTemporal() || t.Merged && t.Class() == values.ClassString && t.Coercibility == values.CoercibilityNumeric { // or the MAX of chosen dates
+	if t.IsTemporal() || t.WholeSeconds || t.Merged && t.Class() == values.ClassString && t.Coercibility == values.CoercibilityNumeric { // or chosen dates
 		return t.Fraction
 	}
 	if t.Class() == values.ClassString {

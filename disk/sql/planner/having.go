@@ -48,6 +48,9 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 		return nil, errno.New(errno.NonUniqError, c.Name, string(clauseHaving))
 	}
 	t, column, err := s.findColumnAmong(c, s.isGroupKey)
+	if t != nil && i >= 0 && !t.isColumn(s.items[i].Expr, column) {
+		s.Session().Warn("Warning", errno.New(errno.NonUniqError, c.Name, string(clauseHaving)))
+	}
 	if t != nil || err != nil {
 		return s.resolvedColumn(c, t, column, err)
 	}

@@ -52,7 +52,7 @@ func (q *Query) tempTableDefinition(name string) *disk.Table {
 	t := &disk.Table{Name: name, Engine: "MEMORY"}
 	for i := range q.Columns {
 		t.Columns = append(t.Columns, q.TempColumnDefinition(i))
-		if text := *q.Columns[i].Type; q.Union == nil && text.Values != nil && q.Selects[0].Rollup && q.IsRollupKey(i) {
+		if text := *q.Columns[i].Type; text.Values != nil && q.rollupMakesNullable(i) {
 			keepMemberText(&text)
 			t.Columns[i] = ColumnForType(q.Columns[i].Name, &text)
 		}
@@ -61,6 +61,16 @@ func (q *Query) tempTableDefinition(name string) *disk.Table {
 		}
 	}
 	return t
+}
+
+// rollupMakesNullable reports whether column i is a key of ROLLUP and a NOT NULL column of a table. MySQL cannot copy
+// the definition of such a column, and stores an ENUM or SET as text.
+func (q *Query) rollupMakesNullable(i int) bool {
+	if q.Union != nil || !q.Selects[0].Rollup || !q.IsRollupKey(i) {
+		return false
+	}
+	c, ok := q.Selects[0].Items[i].Expr.(*eval.Column)
+	return !ok || !c.OfView && !c.Type().Nullable
 }
 
 const (

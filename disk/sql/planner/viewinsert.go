@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -83,10 +84,14 @@ func viewColumnFor(names map[string]string, column string) (string, bool) {
 	return "", false
 }
 
-// CompileViewCondition compiles the WHERE clause of the first of levels, for its CHECK OPTION.
+// CompileViewCondition compiles the WHERE clause of the first of levels, for its CHECK OPTION. A condition that reads
+// another table of a join below is false, since that table has no row for the new one.
 func (t *InsertTarget) CompileViewCondition(where ast.Expr, levels []ViewLevel) (made eval.Expression, err error) {
 	err = t.insideLevel(levels, func(s *scope) error {
 		made, err = expressions.Compile(where, s)
+		if e, ok := errors.AsType[*errno.Error](err); ok && e.Code == errno.BadFieldError && slices.ContainsFunc(levels, func(l ViewLevel) bool { return l.Joins }) {
+			made, err = expressions.Compile(&ast.Literal{Kind: ast.LiteralFalse}, s)
+		}
 		return err
 	})
 	return made, err

@@ -157,6 +157,23 @@ func (p *Program) NamesColumn(row, name string) bool {
 	return p.rowColumns[row+"."+strings.ToLower(name)] != nil
 }
 
+// triggerRow returns "NEW" or "OLD" for a column of that row, and otherwise "".
+func triggerRow(c *ast.Column) string {
+	if row := strings.ToUpper(c.Table); row == "NEW" || row == "OLD" {
+		return row
+	}
+	return ""
+}
+
+// nameRowItems gives the select items NEW.x and OLD.x the name x, which they would lose as variables.
+func nameRowItems(items []ast.SelectItem) {
+	for i := range items {
+		if c, ok := items[i].Expr.(*ast.Column); ok && !items[i].HasAlias && triggerRow(c) != "" {
+			items[i].Alias, items[i].HasAlias = c.Name, true
+		}
+	}
+}
+
 // declareRowColumns turns the references to NEW.x and OLD.x in a trigger into variables.
 func (c *compiler) declareRowColumns(body ast.Statement) error {
 	var failed error
@@ -167,8 +184,10 @@ func (c *compiler) declareRowColumns(body ast.Statement) error {
 	}
 	ast.Inspect(body, func(node any) bool {
 		switch n := node.(type) {
+		case *ast.Select:
+			nameRowItems(n.Items)
 		case *ast.Column:
-			if row := strings.ToUpper(n.Table); row == "NEW" || row == "OLD" {
+			if row := triggerRow(n); row != "" {
 				check(row, n.Name)
 				n.Table, n.Name = "", row+"."+n.Name
 				if v := c.program.rowColumns[strings.ToLower(n.Name)]; v != nil {

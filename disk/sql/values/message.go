@@ -39,7 +39,7 @@ func (t *Type) AppendMessage(dst []byte) []byte {
 		dst = varbin.AppendBytes(dst, member)
 	}
 	return varbin.AppendFlags(dst, t.LengthInBytes, t.Merged, t.Textual, t.HoursMayOverflow, t.VariableScale, t.Unsigned, t.Nullable,
-		t.Zerofill, t.Float32, t.ASCII, t.Boolean)
+		t.Zerofill, t.Float32, t.ASCII, t.Boolean, t.WholeSeconds)
 }
 
 // ReadMessage reads a type, which keeps no reference to the message.
@@ -52,5 +52,5 @@ func (t *Type) ReadMessage(r *varbin.Reader) {
 		t.Values = append(t.Values, bytes.Clone(r.Bytes()))
 	}
 	r.Flags(&t.LengthInBytes, &t.Merged, &t.Textual, &t.HoursMayOverflow, &t.VariableScale, &t.Unsigned, &t.Nullable,
-		&t.Zerofill, &t.Float32, &t.ASCII, &t.Boolean)
+		&t.Zerofill, &t.Float32, &t.ASCII, &t.Boolean, &t.WholeSeconds)
 }

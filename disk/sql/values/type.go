@@ -17,6 +17,7 @@ type Type struct {
 	LengthInBytes    bool      // Length counts bytes, as for a BLOB that a function returns
 	Merged           bool      // merged from several types; a DATE is then reported as NEWDATE
 	Textual          bool      // a TIME that is compared with dates as a string, not by its digits
+	WholeSeconds     bool      // a string that is the MIN or MAX of dates or times without a fraction
 	HoursMayOverflow bool      // a DATETIME whose hour may exceed 23; clients then receive zeros
 	VariableScale    bool      // DECIMAL values keep their own scale (Value.SetDisplayScale), as from IF
 	Unsigned         bool
