@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"hash/crc32"
-	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 )
@@ -39,9 +38,6 @@ func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 	if r.index == nil {
 		return nil, r.noIndex()
 	}
-	if !r.header.keysFit(t) {
-		return nil, fmt.Errorf("%s.MYI: %w: its keys do not fit the table's definition", t.Path, ErrDamaged)
-	}
 	c := &Check{Header: r.header}
 	if s := &r.header.State; s.OpenCount > 0 || s.Changed&2 != 0 {
 		damaged(fmt.Errorf("%s.MYI: %w", t.Path, ErrOpen))
@@ -56,13 +52,6 @@ func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 		c.Keys = append(c.Keys, r.checkKey(i, c.Rows, damaged, func([]byte, int64) {}))
 	}
 	return c, nil
-}
-
-// keysFit reports whether each key is one of a table's indexes, and lies within its rows.
-func (h *Header) keysFit(t *disk.Table) bool {
-	outside := func(s Segment) bool { return s.Start > h.Base.RowBytes || s.NullAt > h.Base.RowBytes }
-	return len(h.Keys) <= len(t.Indexes) && len(h.Keys) == len(h.State.Roots) &&
-		!slices.ContainsFunc(h.Keys, func(k Key) bool { return k.Algorithm <= 1 && slices.ContainsFunc(k.Segments, outside) })
 }
 
 // checkRows counts rows and places, and adds up checksums.

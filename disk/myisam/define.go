@@ -58,7 +58,6 @@ func (e *Engine) Drop(t *disk.Table) error {
 			failed = errors.Join(failed, err)
 		}
 	}
-	e.removeSumFile(t.Path)
 	return errors.Join(failed, e.disk.SyncFolder(path.Dir(t.Path)))
 }
 
@@ -72,9 +71,6 @@ func (e *Engine) Rename(t, to *disk.Table) error {
 		if err = e.disk.Rename(t.Path+".MYI", to.Path+".MYI"); err != nil {
 			err = errors.Join(err, e.disk.Rename(to.Path+".MYD", t.Path+".MYD"))
 		}
-	}
-	if err == nil {
-		e.renameSumFile(t.Path, to.Path)
 	}
 	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)), e.disk.SyncFolder(path.Dir(to.Path)))
 }
@@ -111,7 +107,7 @@ func (e *Engine) mark(name string, h *Header) error {
 		return err
 	}
 	state := h.State
-	state.OpenCount, state.Records, state.stamp = state.OpenCount+1, 0, 0
+	state.OpenCount, state.Records = state.OpenCount+1, 0
 	_, err = f.WriteAt(state.appendState(nil), stateAt)
 	return errors.Join(err, f.Sync(), f.Close())
 }

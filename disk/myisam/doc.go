@@ -9,7 +9,6 @@
 //   - store is a writable table, shared by all sessions that have it open. Each index is a B-tree
 //     whose pages stay in memory, unpacked, until a commit writes them.
 //   - transaction applies changes immediately and cannot roll back.
-//   - guard has the checksums of an open table, and checkedFile verifies and updates those of one file.
 //   - plan computes the header of a new table.
 //
 // # Row formats
@@ -25,23 +24,6 @@
 // If the mark is found later, the files are checked before they are changed. If they are
 // inconsistent, they are rebuilt from the readable rows (repair.go), unless more than one row would be lost.
 //
-// # Checksums
-//
-// MySQL's formats have none, so TABLE.crc.opt has a CRC-32C for each 4 KiB of the .MYD file and each 1 KiB of the .MYI file.
-// They are in memory while the table is open. Every read verifies them, every write updates them, and closing the table
-// saves them without a sync. The numbers are big-endian:
-//
-//	"PCRC" | version 1 (4) | stamp (8) | CRC of the .MYI header (4) | CRC of its layout (4) | digest of its times (4)
-//	size of the .MYD (8) | size of the .MYI (8) | the .MYD's CRCs | the .MYI's CRCs | CRC of all this (4)
-//
-// The stamp is a random number that is also in the header, and is new after each period of writing. MySQL and earlier
-// releases overwrite it when they change the table, and files from a backup have another. The checksums are then
-// ignored, and computed again as blocks are read. So are those of a file that is missing, damaged or of another version.
-// If the stamp is the same and the header is not, the table is verified first, unless myisamchk has left its time in a large one.
-//
-// While a table is marked as open, the saved checksums describe its earlier rows. Before it overwrites those, the store
-// sets one of 32 bits in the header and syncs it. After a crash, the checksums of the other regions still apply.
-//
 // # Limits
 //
 // Changing a table disables its FULLTEXT and SPATIAL indexes in the file, as DISABLE KEYS does.
@@ -54,6 +36,4 @@
 //     error with the file name and offset.
 //  2. An offset in a .MYD file that once began a block always begins one, so scans stay valid while
 //     rows change.
-//  3. Saved checksums apply only to bytes that no program has changed since. Losing them never fails a statement.
-//  4. Only an explicit repair accepts rows that do not match their checksums.
 package myisam

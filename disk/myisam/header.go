@@ -3,8 +3,6 @@ package myisam
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
-	"slices"
 )
 
 // A Header is how a .MYI begins: the table's state and the shape of its rows and keys.
@@ -15,13 +13,7 @@ type Header struct {
 	Keys    []Key
 	Columns []Column
 	Size    int // bytes of all this
-
-	raw        []byte // as it was parsed
-	layout     uint32 // the checksum of Base, Keys and Columns
-	maintained uint32 // a digest of Options and of the times at which the table was created, sorted, repaired and checked
 }
-
-func (h *Header) sum() uint32 { return crc32.Checksum(h.raw, castagnoli) }
 
 // State is what changes with the rows.
 type State struct {
@@ -40,18 +32,6 @@ type State struct {
 	FreePages     []int64 // one a size of page, 1024 bytes and so on; -1: none
 	KeyMap        uint64  // keys that are in use
 	PerKey        []int64 // rows with the same values in a key's first columns, one a part of each; 0: not counted
-
-	// MySQL writes its process ID and counters in place of these whenever it changes the table.
-	stamp       uint64 // ties the table to its checksums
-	overwritten uint32 // a bit for each region of the data file that has changed since they were saved
-	writes      uint32 // of the state since then; 0: the table is not in use
-}
-
-func (s *State) appendStamp(dst []byte) []byte {
-	b := builder(dst)
-	b.u(8, s.stamp)
-	b.u(4, uint64(s.overwritten), uint64(s.writes))
-	return b
 }
 
 // Base is what does not.
@@ -139,7 +119,7 @@ func ParseHeader(data []byte) (h *Header, err error) {
 	blockSizes := int(r.u(1))
 	r.at = headBytes
 	h.parseState(r, keys, blockSizes)
-	r.skip(8) // the number of rows when PerKey was counted
+	r.skip(perKeyAt)
 	for range min(keyParts, len(data)) {
 		h.State.PerKey = append(h.State.PerKey, int64(r.u(4)))
 	}
@@ -165,8 +145,6 @@ func ParseHeader(data []byte) (h *Header, err error) {
 	if r.failed {
 		return nil, fmt.Errorf("%w: its header ends early", ErrDamaged)
 	}
-	h.raw = slices.Clone(data[:min(max(h.Size, rootsAt), len(data))])
-	h.layout = crc32.Checksum(h.raw[min(baseAt, len(h.raw)):], castagnoli)
 	return h, nil
 }
 
@@ -179,20 +157,15 @@ func (h *Header) parseState(r *reader, keys, blockSizes int) {
 	s.FreeBytes = int64(r.u(8))
 	r.skip(8)
 	s.AutoIncrement, s.Checksum = r.u(8), r.u(8)
-	s.stamp, s.overwritten, s.writes = r.u(8), uint32(r.u(4)), uint32(r.u(4))
+	r.skip(16)
 	for range keys {
 		s.Roots = append(s.Roots, int64(r.u(8)))
 	}
 	for range blockSizes {
 		s.FreePages = append(s.FreePages, int64(r.u(8)))
 	}
-	r.skip(8)
-	version := r.u(4)
+	r.skip(12)
 	s.KeyMap = r.u(8)
-	h.maintained = uint32(version) ^ uint32(h.Options)<<16
-	for range 3 {
-		h.maintained = 31*h.maintained + uint32(r.u(8))
-	}
 }
 
 func (h *Header) parseBase(r *reader) (columns int) {

@@ -1,7 +1,6 @@
 package myisam
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,13 +24,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 		return h, err
 	}
 	whole := h.State.Changed&stateCrashed == 0
-	var mismatch error // in rows that the crash cannot have touched
-	_, err = e.Verify(t, func(err error) {
-		if whole = whole && errors.Is(err, ErrOpen); mismatch == nil && isInData(err) {
-			mismatch = err
-		}
-	})
-	if err = cmp.Or(mismatch, err); err != nil {
+	if _, err = e.Check(t, func(err error) { whole = whole && errors.Is(err, ErrOpen) }); err != nil {
 		return nil, err
 	}
 	if whole {
@@ -50,9 +43,7 @@ func (e *Engine) closeProperly(name string, h *Header) error {
 	if err != nil {
 		return err
 	}
-	state := h.State
-	state.OpenCount, state.Changed, state.stamp = 0, state.Changed&^stateCrashed, 0
-	_, err = f.WriteAt(state.appendState(nil), stateAt)
+	_, err = f.WriteAt([]byte{0, 0, h.State.Changed &^ stateCrashed}, stateAt)
 	return errors.Join(err, f.Close())
 }
 
@@ -98,17 +89,14 @@ func (e *Engine) Rebuild(t *disk.Table) (rows int64, err error) {
 
 // exchange fills new files with a table's rows, and puts them in the place of its own: first the data, so that an end
 // between the two is seen.
-func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, enough func(rows int64) bool) (count int64, err error) {
-	if count, err = e.copyRows(source, copied); err == nil && !enough(count) {
+func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, enough func(rows int64) bool) (rows int64, err error) {
+	if rows, err = e.copyRows(source, copied); err == nil && !enough(rows) {
 		err = ErrRowsLost
-	}
-	if old := source.(*rows); err == nil && old.guard != nil { // its checksums must not apply to the new data file
-		err = e.mark(old.table.Path+".MYI", old.header)
 	}
 	if err != nil {
 		return 0, errors.Join(err, e.Drop(copied))
 	}
-	return count, e.renameFiles(copied.Path, source.Table().Path)
+	return rows, e.renameFiles(copied.Path, source.Table().Path)
 }
 
 // renameFiles renames a table's data file, and then its index file.
@@ -118,7 +106,6 @@ func (e *Engine) renameFiles(from, to string) error {
 			return err
 		}
 	}
-	e.renameSumFile(from, to)
 	return e.disk.SyncFolder(path.Dir(to))
 }
 
@@ -233,7 +220,7 @@ func (s *State) appendState(dst []byte) []byte {
 	b.u(2, uint64(s.OpenCount))
 	b.u(1, uint64(s.Changed), 0xff)
 	b.u(8, uint64(s.Records), uint64(s.Deleted), uint64(s.Places), uint64(s.DeletedFirst), uint64(s.IndexBytes), uint64(s.DataBytes), uint64(s.FreeBytes), 0, s.AutoIncrement, s.Checksum)
-	b = s.appendStamp(b)
+	b.u(4, 0, 0, 0, 0)
 	for _, offset := range s.Roots {
 		b.u(8, uint64(offset))
 	}

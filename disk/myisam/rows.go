@@ -15,7 +15,6 @@ import (
 // An Engine reads the MyISAM tables of a data directory.
 type Engine struct {
 	forceRepair bool
-	unchecked   bool
 	disk        dio.FS
 	damaged     func(error) // what is passed over; nil: nothing is
 	write       bool
@@ -35,13 +34,11 @@ type Options struct {
 	Write bool
 	// ForceRepair lets the repair after a crash drop any number of unreadable rows.
 	ForceRepair bool
-	// Unchecked keeps no checksums, for tables that end with the process.
-	Unchecked bool
 }
 
 // Open returns the engine of a data directory.
 func Open(folder dio.FS, o Options) *Engine {
-	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, unchecked: o.Unchecked, stores: map[string]*store{}}
+	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, stores: map[string]*store{}}
 }
 
 // rows is an open table.
@@ -54,7 +51,6 @@ type rows struct {
 	size      int64
 	index     dio.File // nil: it is not there
 	indexSize int64
-	guard     *guard   // nil: the table has no checksums, or its store has them
 	packing   *packing // of a table that myisampack has packed; nil: it has not
 	blobs     []int    // of each column the header's column that has its long values; -1: none
 }
@@ -94,16 +90,10 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 	if err != nil {
 		return nil, err
 	}
-	read := false // the whole table, so that computing its checksums is cheap in comparison
-	if e.damaged == nil {
-		read, err = e.checkHeader(t, r.header)
-	}
-	if err == nil && e.write && r.header.unclean() && r.header.canChange() {
-		r.header, err = e.settle(t)
-		read = true
-	}
-	if err != nil {
-		return nil, err
+	if e.write && r.header.unclean() && r.header.canChange() {
+		if r.header, err = e.settle(t); err != nil {
+			return nil, err
+		}
 	}
 	if e.damaged == nil && r.header.unclean() {
 		return nil, fmt.Errorf("%s.MYI: %w", t.Path, ErrOpen)
@@ -112,13 +102,18 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 		return nil, fmt.Errorf("%s.MYI: %w", t.Path, err)
 	}
 	if e.write && r.header.canChange() {
-		s, err := e.acquire(t.Path, r.header, read)
+		s, err := e.acquire(t.Path, r.header)
 		if err != nil {
 			return nil, err
 		}
 		return r.change(s)
 	}
-	if err = r.openFiles(read); err != nil {
+	if r.data, r.size, err = e.open(r.name, dio.ReadOnly|dio.Direct); err != nil {
+		return nil, err
+	}
+	// Through the page cache: it is read in small pieces, some of them often.
+	if r.index, r.indexSize, err = e.open(t.Path+".MYI", dio.ReadOnly); err != nil {
+		r.data.Close()
 		return nil, err
 	}
 	if e.damaged == nil || r.header.Options&optionCompress != 0 { // which has zeros at its end
@@ -131,26 +126,6 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 		}
 	}
 	return r, nil
-}
-
-// openFiles opens the files of a table that is only read.
-func (r *rows) openFiles(readAll bool) (err error) {
-	e, path := r.engine, r.table.Path
-	if r.data, r.size, err = e.open(r.name, dio.ReadOnly|dio.Direct); err != nil {
-		return err
-	}
-	// Through the page cache: it is read in small pieces, some of them often.
-	if r.index, r.indexSize, err = e.open(path+".MYI", dio.ReadOnly); err != nil {
-		r.data.Close()
-		return err
-	}
-	if r.guard, err = e.newGuard(path, r.header, r.data, r.index, readAll); err != nil {
-		return errors.Join(err, r.Close())
-	}
-	if r.guard != nil {
-		r.data, r.index = r.guard.data, r.guard.index
-	}
-	return nil
 }
 
 // withoutIndex opens a table of which only the rows are left: where they have their columns
@@ -253,9 +228,6 @@ func (r *rows) Bytes() int64       { return r.size }
 
 // Close closes the table's files.
 func (r *rows) Close() error {
-	if r.engine.write && !r.guard.isReplaced() {
-		r.guard.save(r.header)
-	}
 	err := r.data.Close()
 	if r.index != nil {
 		err = errors.Join(err, r.index.Close())

@@ -63,10 +63,7 @@ func (t *table) AnalyzeKeys(nullsEqual bool) (changed bool, err error) {
 	}
 	state := &s.header.State
 	_, err = s.index.WriteAt(b, int64(rootsAt+8*(len(state.Roots)+len(state.FreePages))+12+8+perKeyAt))
-	if err = errors.Join(err, s.writeState()); err == nil && !s.marked {
-		s.guard.save(s.header)
-	}
-	return true, err
+	return true, errors.Join(err, s.writeState())
 }
 
 // countDifferent counts the different values of a key's first column, of its first two, and so on.

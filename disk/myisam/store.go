@@ -22,7 +22,6 @@ type store struct {
 	mu          sync.RWMutex
 	header      *Header
 	data, index dio.File
-	guard       *guard  // nil: the table has no checksums
 	trees       []*tree // one a key; nil: it is not in use
 	changes     uint64  // cursors look for their key anew when it grew
 	synced      uint64  // changes at the last Engine.Sync
@@ -54,7 +53,7 @@ func (e *Engine) opened(path string) *store {
 func (h *Header) canChange() bool { return h.Options&(optionCompress|optionReadOnly) == 0 }
 
 // acquire opens a table's store, or uses it once more.
-func (e *Engine) acquire(path string, h *Header, readAll bool) (*store, error) {
+func (e *Engine) acquire(path string, h *Header) (*store, error) {
 	if s := e.opened(path); s != nil {
 		return s, nil
 	}
@@ -67,12 +66,6 @@ func (e *Engine) acquire(path string, h *Header, readAll bool) (*store, error) {
 	}
 	if s.index, err = e.disk.Open(path+".MYI", 0); err != nil {
 		return nil, errors.Join(err, s.data.Close())
-	}
-	if s.guard, err = e.newGuard(path, h, s.data, s.index, readAll); err != nil {
-		return nil, errors.Join(err, s.data.Close(), s.index.Close())
-	}
-	if g := s.guard; g != nil {
-		s.data, s.index, g.data.overwrite = g.data, g.index, s.noteOverwrite
 	}
 	for i := range h.Keys {
 		var x *tree
@@ -132,35 +125,18 @@ func (s *store) close() error {
 	defer s.mu.Unlock()
 	s.closed = true
 	err := s.flush()
-	if err == nil && s.marked {
-		err = errors.Join(s.data.Sync(), s.index.Sync())
-	}
-	if err == nil && !s.guard.isReplaced() {
-		err = s.seal()
+	if err == nil && s.marked && s.failed == nil {
+		if err = errors.Join(s.data.Sync(), s.index.Sync()); err == nil {
+			s.header.State.OpenCount--
+			err = s.writeState()
+		}
 	}
 	return errors.Join(err, s.data.Close(), s.index.Close())
 }
 
-// seal clears the mark of a table whose files are synced, and saves its checksums. A table that has failed keeps both,
-// so that its repair does not accept damaged rows.
-func (s *store) seal() error {
-	if state := &s.header.State; s.marked {
-		if s.failed == nil {
-			state.OpenCount--
-		}
-		state.stamp, state.overwritten, state.writes = newStamp(), 0, 0
-		if err := s.writeState(); err != nil {
-			return err
-		}
-	}
-	s.guard.save(s.header)
-	return nil
-}
-
 const (
 	stateAt       = 24
-	stampAt       = stateAt + 84
-	rootsAt       = stampAt + 16
+	rootsAt       = stateAt + 100
 	stateChanged  = 1
 	stateCrashed  = 2
 	stateUnsorted = 8 | 16 // not analyzed, keys not optimized
@@ -178,10 +154,10 @@ func (s *store) begin() error {
 	if s.marked {
 		return s.trim()
 	}
-	s.header.State.writes = 1
-	marked := s.header.State
-	marked.OpenCount++
-	_, err := s.index.WriteAt(marked.appendState(nil), stateAt)
+	var head [3]byte
+	binary.BigEndian.PutUint16(head[:], uint16(s.header.State.OpenCount+1))
+	head[2] = s.header.State.Changed
+	_, err := s.index.WriteAt(head[:], stateAt)
 	if err = errors.Join(err, s.switchOff()); err == nil {
 		err = s.index.Sync() // before any change: the machine may go down between two files
 	}
@@ -243,7 +219,6 @@ func (s *store) flush() error {
 			return s.fail(err)
 		}
 	}
-	s.header.State.writes = max(s.header.State.writes+1, 1)
 	if err := s.writeState(); err != nil {
 		return s.fail(err)
 	}

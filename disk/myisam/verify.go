@@ -28,20 +28,12 @@ func (e *Engine) Verify(t *disk.Table, damaged func(error)) (count int64, err er
 	}
 	r := opened.(*rows)
 	defer r.Close()
-	for _, err := range []error{r.checkSizes(), r.checkDeletedList(c.Free), r.checkFreePages(), r.compareKeys(c)} {
+	for _, err := range []error{r.checkDeletedList(c.Free), r.checkFreePages(), r.compareKeys(c)} {
 		if err != nil {
 			damaged(err)
 		}
 	}
 	return c.Rows, nil
-}
-
-// checkSizes checks that no new row or key page would overwrite one that exists.
-func (r *rows) checkSizes() error {
-	if s := &r.header.State; r.packing == nil && (r.size > s.DataBytes || r.indexSize > s.IndexBytes && s.KeyMap != 0) {
-		return fmt.Errorf("%s: %w: its files have %d and %d bytes, and the index file says %d and %d", r.table, ErrDamaged, r.size, r.indexSize, s.DataBytes, s.IndexBytes)
-	}
-	return nil
 }
 
 // checkDeletedList checks that the list of deleted rows has exactly the count free places of the data file.
