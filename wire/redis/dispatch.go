@@ -50,7 +50,7 @@ func (s *session) do(args [][]byte) {
 		return
 	}
 	if s.tx != nil && !endsTransaction(row) {
-		s.tx.queue(row, args, s.forwardedUser)
+		s.tx.queue(row, w.server.queuedFlags(row, args), args, s.forwardedUser)
 		s.tx.writes = s.tx.writes || w.server.writes(row, args)
 		w.call.Simple("QUEUED")
 		return
@@ -145,6 +145,9 @@ func (s *session) mayNot(row *command.Spec, args [][]byte) string {
 		if text := s.forbidden(row, args, "toplevel"); text != "" {
 			return text
 		}
+	}
+	if s.tx != nil {
+		flags |= srv.queuedFlags(row, args)
 	}
 	s.admit(row, flags, args)
 	switch {

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"crypto/sha1"
 	"fmt"
 	"math/rand/v2"
 	"regexp"
@@ -362,5 +363,44 @@ func TestRequestThatCannotFitEvictsNothing(t *testing.T) {
 		if c.call("set", "key:0", "x"); !strings.Contains(reply, "-OOM") || c.call("dbsize") != ":3000\r\n" {
 			t.Errorf("%s: %q, and %q keys are left", request, reply, c.call("dbsize"))
 		}
+	}
+}
+
+// A script that declares its flags counts as such a command, so a transaction does not pop a job that it cannot store.
+func TestTransactionWithScriptIsRefusedWhole(t *testing.T) {
+	const body = "return redis.call('rpush', 'done', 'job')"
+	for _, request := range [][]string{
+		{"fcall", "put", "0"}, {"eval", "#!lua\n" + body, "0"}, {"evalsha", fmt.Sprintf("%x", sha1.Sum([]byte("#!lua\n"+body))), "0"},
+	} {
+		for _, limit := range [][]string{{"maxmemory", "1"}, {"min-replicas-to-write", "1"}} {
+			for _, isEarly := range []bool{true, false} {
+				r := newRig(t)
+				c, admin := r.dial(), r.dial()
+				admin.call("function", "load", "#!lua name=lib\nredis.register_function('put', function() "+body+" end)")
+				admin.call("script", "load", "#!lua\n"+body)
+				admin.call("rpush", "todo", "job")
+				c.call("multi")
+				c.call("lpop", "todo")
+				if !isEarly {
+					c.call(request...)
+				}
+				admin.call("config", "set", limit[0], limit[1])
+				if isEarly && c.call(request...)[0] != '-' {
+					t.Errorf("%s is queued with %s", request[0], limit)
+				}
+				if got := c.call("exec"); !strings.HasPrefix(got, "-EXECABORT") || c.call("llen", "todo") != ":1\r\n" {
+					t.Errorf("%s with %s: %q", request[0], limit, got)
+				}
+			}
+		}
+	}
+	c := newRig(t).dial()
+	c.call("config", "set", "maxmemory", "1")
+	c.call("multi")
+	c.call("eval", "#!lua flags=allow-oom\n"+body, "0")
+	c.call("eval", "#!lua flags=no-writes\nreturn 2", "0")
+	c.call("eval", "return 3", "0")
+	if got := c.call("exec"); got != "*3\r\n:1\r\n:2\r\n:3\r\n" {
+		t.Errorf("scripts that may run with full memory: %q", got)
 	}
 }

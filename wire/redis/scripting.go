@@ -1,6 +1,8 @@
 package redis
 
 import (
+	"strings"
+
 	"slices"
 
 	"github.com/pandabeardb/panda/wire/redis/command"
@@ -111,6 +113,37 @@ func callFunction(c *command.Call, readOnly bool) {
 	runScript(c, f.Name, runsFunction, readOnly, flags, func(m *script.Machine, r *scriptRun, keys, args [][]byte) {
 		m.Call(c, r, f, keys, args)
 	})
+}
+
+// queuedFlags returns the flags of a request in a transaction. A script that declares its flags counts as a command
+// with those, so that the transaction is refused as a whole.
+func (srv *Server) queuedFlags(row *command.Spec, args [][]byte) command.Flags {
+	if !row.Scripts {
+		return row.Flags
+	}
+	var declared script.Flags
+	switch strings.TrimSuffix(row.Name, "_ro") {
+	case "eval":
+		if s, err := srv.scripts.Get(args[1]); err == nil {
+			declared = s.Flags
+		}
+	case "evalsha":
+		if s := srv.scripts.Find(args[1]); s != nil {
+			declared = s.Flags
+		}
+	case "fcall":
+		if f := srv.libraries.Find(args[1]); f != nil {
+			declared = f.Flags
+			declared.Given = true
+		}
+	}
+	switch {
+	case !declared.Given || declared.NoWrites:
+		return row.Flags
+	case declared.AllowOOM:
+		return row.Flags | command.Write
+	}
+	return row.Flags | command.Write | command.DenyOOM
 }
 
 // refuses returns the error if a script's flags do not allow it to run now, or else "".

@@ -37,14 +37,14 @@ type watchedKey struct {
 }
 
 // queue keeps a request until EXEC.
-func (t *transaction) queue(row *command.Spec, args [][]byte, user *acl.User) {
+func (t *transaction) queue(row *command.Spec, flags command.Flags, args [][]byte, user *acl.User) {
 	t.commands = append(t.commands, queued{row, resp.CloneArgs(args), user})
 	if row.Flags&command.DenyOOM != 0 || row.Scripts {
 		t.bytes += storedBytes(args)
 	}
 	t.scripts = t.scripts || row.Scripts
 	t.subscribes = t.subscribes || row.Subscribes
-	t.flags |= row.Flags
+	t.flags |= flags
 	t.lacks |= ^row.Flags
 }
 
