@@ -136,9 +136,12 @@ func TestRedisReplicaOfPanda(t *testing.T) {
 		}
 	}
 	m.Call("swapdb", "0", "1")
+	runLines(m, "", "select 0", "xadd y 1 f v", "xadd y 2 f v", "xgroup create y g 0", "xreadgroup group g c streams y >", "xtrim y maxlen 1")
+	m.Call("restore", "restored", "0", string(m.Value("dump", "y").Text))
 	if got := string(m.Call("wait", "1", "10000")); got != ":1\r\n" {
 		t.Errorf("WAIT: %s", got)
 	}
+	wantReply(t, replica, "*4\r\n:2\r\n", "xpending", "restored", "g") // also the trimmed entry
 	waitOften(t, m)
 	if want, have := m.Call("debug", "digest"), replica.Call("debug", "digest"); string(want) != string(have) {
 		t.Errorf("the replica has other data: %s, %s, %s", have, replica.Call("info", "keyspace"), m.Call("info", "keyspace"))

@@ -145,3 +145,19 @@ func (t *translator) dropSide(db int, name []byte, h *streamHeld, x *object.Side
 	}
 	return true
 }
+
+// hasDeletedPending reports whether a new stream has a pending entry that it does not contain. XCLAIM cannot create those.
+func hasDeletedPending(value []byte) bool {
+	missing := map[object.ID]bool{}
+	for _, isEntries := range []bool{false, true} {
+		told, _ := object.ReadTold(value)
+		for s := (object.Step{}); told.Next(&s); {
+			if !isEntries && s.Do == object.PutSide && s.Side.Kind == object.SidePending {
+				missing[s.Side.ID] = true
+			} else if isEntries && s.Do == object.PutEntry {
+				delete(missing, s.ID)
+			}
+		}
+	}
+	return len(missing) > 0
+}

@@ -229,6 +229,9 @@ func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
 	for ok && told.Next(&s) {
 		ok = t.step(db, told.Type, r.Key, h, &s)
 	}
+	if ok && r.Kind == record.KindSet && told.Type == object.TypeStream {
+		ok = !hasDeletedPending(r.Value)
+	}
 	if !ok || told.Damaged() {
 		t.verb, t.out.Buf, t.began, t.commands, t.selected = "", t.out.Buf[:size], began, commands, selected
 		return false
