@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os/exec"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/migration"
+	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
@@ -122,5 +124,36 @@ func TestExpiryTimesAreRestoredInACluster(t *testing.T) {
 			t.Errorf("%q: %d keys, %v", conf, n, err)
 		}
 		checkAndPostpone()
+	}
+}
+
+// Panda sends changes with a delay, and gives each replica offsets of its own.
+func TestImportFromPandaGetsTheLastWrites(t *testing.T) {
+	testenv.LongOnly(t)
+	port := ports.Free(t)
+	launchProgram(t, exec.Command(program(t, "panda"), "redis-server", "--port", port, "--bind", "127.0.0.1", "--dir", t.TempDir(), "--save", ""))
+	until(t, "the source", func() bool { return isAnswered("127.0.0.1:"+port, "ping", "+PONG") })
+	source := redistest.Connect(t, "tcp", "127.0.0.1:"+port)
+	redistest.Start(t, "--replicaof", "127.0.0.1 "+port)
+	for round := range 10 {
+		target := redistest.Start(t)
+		client := target.Dial()
+		config := migration.Config{Source: migration.Endpoint{Network: "tcp", Address: "127.0.0.1:" + port}, Pause: time.Duration(round%2) * time.Minute,
+			Target: migration.Endpoint{Network: "unix", Address: target.Socket()}, Spool: t.TempDir(), Note: func(text string) { t.Log(text) }}
+		var p migration.Progress
+		ctx, stop := context.WithCancel(t.Context())
+		done := make(chan error, 1)
+		go func() { done <- migration.Run(ctx, config, &p) }()
+		until(t, "the dump", p.Following.Load)
+		for range 200 {
+			source.Call("incr", "n")
+		}
+		stop()
+		if err := <-done; err != nil {
+			t.Fatal(err)
+		}
+		wantReply(t, client, string(source.Call("get", "n")), "get", "n")
+		source.Call("client", "unpause")
+		until(t, "only the other replica", func() bool { return strings.Contains(string(source.Call("info", "replication")), "connected_slaves:1") })
 	}
 }

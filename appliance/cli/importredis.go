@@ -149,6 +149,10 @@ func summarizeRedis(p *migration.Progress, err error, took time.Duration, stdout
 		fmt.Fprintf(stdout, "%12d  refused by the target; the first: %.200s\n", n, *p.First.Load())
 		code = exitPartly
 	}
+	if n := p.Evicted.Load(); n > 0 {
+		fmt.Fprintf(stdout, "%12d  keys evicted by the target meanwhile, for lack of memory\n", n)
+		code = exitPartly
+	}
 	switch {
 	case errors.Is(err, context.Canceled) && !errors.Is(err, migration.ErrPostponed):
 		fmt.Fprintln(stderr, "panda: import interrupted within the dump: the target has a part of the keys")

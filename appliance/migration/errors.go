@@ -10,7 +10,7 @@ var (
 	// ErrTarget: the target cannot be used.
 	ErrTarget = errors.New("the target does not take the data")
 	// ErrNotEmpty: the target has keys.
-	ErrNotEmpty = errors.New("the target has keys already: --overwrite replaces those of the same name")
+	ErrNotEmpty = errors.New("the target has keys already: flush it to repeat an import, or add to them with --overwrite, which replaces those of the same name and deletes none")
 	// ErrNotHeld: the source has something that the target cannot hold.
 	ErrNotHeld = errors.New("the target cannot hold all of the source's data")
 	// ErrPostponed: the import could not restore the expiry times that it had postponed.
@@ -19,7 +19,7 @@ var (
 	ErrReservedTime = errors.New("it expires in 201 to 211 years, which marks the keys of an unfinished import; change its expiry time, or run `panda import --restore-expiry` on the source")
 	// ErrOtherImport: the postponed expiry times on the target may be those of a running import.
 	ErrOtherImport = errors.New("another import is connected to the target, and restores its own expiry times when it ends")
-	// ErrLastChanges: with Config.Once or Config.Pause, the import ended before it had all changes.
+	// ErrLastChanges: the import cannot tell that it had all changes when it ended.
 	ErrLastChanges = errors.New("the target may lack the source's last changes")
 	// ErrAbandoned is a cause for Run's context. It ends the import without Config.Pause.
 	ErrAbandoned = errors.New("the import was abandoned")

@@ -1,12 +1,14 @@
 package migration
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,7 +27,8 @@ type scriptedImport struct {
 	target   *redistest.Client
 	cancel   context.CancelCauseFunc
 	ended    chan error
-	sent     int64
+	sent     atomic.Int64 // the source's offset
+	listener net.Listener
 }
 
 func startScripted(t *testing.T, target *redistest.Original, configure ...func(*Config)) *scriptedImport {
@@ -33,7 +36,7 @@ func startScripted(t *testing.T, target *redistest.Original, configure ...func(*
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &scriptedImport{t: t, target: target.Dial(), ended: make(chan error, 1)}
+	x := &scriptedImport{t: t, listener: l, target: target.Dial(), ended: make(chan error, 1)}
 	x.config = Config{Source: Endpoint{Network: "tcp", Address: l.Addr().String()}, Target: Endpoint{Network: "unix", Address: target.Socket()},
 		Spool: t.TempDir(), Note: func(text string) { t.Log(text) }}
 	for _, f := range configure {
@@ -45,14 +48,33 @@ func startScripted(t *testing.T, target *redistest.Original, configure ...func(*
 		x.ended <- Run(ctx, x.config, &x.progress)
 		l.Close()
 	}()
-	x.stream, err = l.Accept()
-	if l.Close(); err != nil {
+	if x.stream, err = l.Accept(); err != nil {
 		t.Fatal(<-x.ended)
 	}
+	go x.answerInfo()
 	t.Cleanup(func() { x.stream.Close() })
 	fmt.Fprint(x.stream, "+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC id 0\r\n$18\r\nREDIS0009\xff\x00\x00\x00\x00\x00\x00\x00\x00")
 	x.send("SELECT 0")
 	return x
+}
+
+// answerInfo serves the import's further connections to the source, until the listener is closed.
+func (x *scriptedImport) answerInfo() {
+	for {
+		c, err := x.listener.Accept()
+		if err != nil {
+			return
+		}
+		for lines := bufio.NewScanner(c); lines.Scan(); {
+			switch info := fmt.Sprint("master_repl_offset:", x.sent.Load()); lines.Text() {
+			case "WRITE":
+				fmt.Fprint(c, "+OK\r\n")
+			case "replication", "server":
+				fmt.Fprintf(c, "$%d\r\n%s\r\n", len(info), info)
+			}
+		}
+		c.Close()
+	}
 }
 
 // send writes commands, and waits until the import has passed them on or has ended.
@@ -62,13 +84,13 @@ func (x *scriptedImport) send(lines ...string) {
 		text = resp.AppendRequest(text, strings.Fields(line)...)
 	}
 	x.stream.Write(text)
-	x.sent += int64(len(text))
-	x.await(func() bool { return x.progress.Offset.Load() == x.sent })
+	sent := x.sent.Add(int64(len(text)))
+	x.await(func() bool { return x.progress.Offset.Load() == sent })
 }
 
 // sendAndSettle also waits until the target has executed them, in database 0.
 func (x *scriptedImport) sendAndSettle(lines ...string) {
-	mark := fmt.Sprint("mark", x.sent)
+	mark := fmt.Sprint("mark", x.sent.Load())
 	x.send(append(lines, "SELECT 0", "SET mark "+mark)...)
 	x.await(func() bool { return string(x.target.Value("GET", "mark").Text) == mark })
 }
@@ -274,12 +296,48 @@ func TestTimesThatCannotBePostponed(t *testing.T) {
 func TestEndsThatMayMissChanges(t *testing.T) {
 	for cause, want := range map[error]error{context.Canceled: ErrLastChanges, ErrAbandoned: ErrAbandoned} {
 		laterMS, _, later := expiryTimes()
-		x := startScripted(t, redistest.Start(t), func(c *Config) { c.Pause = time.Minute }) // this source takes no second connection
+		x := startScripted(t, redistest.Start(t))
 		x.send("SET k v PXAT" + later)
+		x.listener.Close()
 		if x.cancel(cause); !errors.Is(x.end(), want) {
 			t.Errorf("no error %q", want)
 		}
 		x.want("PEXPIRETIME k", laterMS)
+	}
+}
+
+func TestEndWaitsForChangesOnTheirWay(t *testing.T) {
+	x := startScripted(t, redistest.Start(t))
+	late := resp.AppendRequest(nil, "SET", "late", "v")
+	x.sent.Add(int64(len(late)))
+	x.cancel(nil)
+	time.AfterFunc(50*time.Millisecond, func() { x.stream.Write(late) })
+	x.mustEnd()
+	x.want("GET late", "v")
+}
+
+func TestPauseThatEndsTooEarly(t *testing.T) {
+	for _, writtenBytes := range []int64{0, 30} {
+		_, _, later := expiryTimes()
+		var x *scriptedImport
+		x = startScripted(t, redistest.Start(t), func(c *Config) {
+			c.Pause, c.Note = time.Nanosecond, func(string) { x.sent.Add(writtenBytes) } // when the import restores the time
+		})
+		x.send("SET k v PXAT" + later)
+		if err := x.end(); errors.Is(err, ErrLastChanges) != (writtenBytes > 0) {
+			t.Errorf("after %d bytes: %v", writtenBytes, err)
+		}
+	}
+}
+
+func TestEvictionsAreCounted(t *testing.T) {
+	x := startScripted(t, redistest.Start(t, "--maxmemory", "3mb", "--maxmemory-policy", "allkeys-lru"))
+	for i := range 100 {
+		x.send(fmt.Sprint("SETRANGE k", i, " 50000 v"))
+	}
+	x.mustEnd()
+	if x.progress.Evicted.Load() == 0 {
+		t.Error("no evictions are reported")
 	}
 }
 

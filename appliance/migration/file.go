@@ -29,6 +29,7 @@ func runFile(ctx context.Context, c Config, p *Progress) error {
 	if m.target, err = openTarget(&c.Target, c.Overwrite); err != nil {
 		return err
 	}
+	defer watchEvictions(m.target, p)()
 	p.Total.Store(size)
 	p.Syncing.Store(true)
 	err = errors.Join(m.load(ctx, whole(), p.Bytes.Store), m.target.finish())

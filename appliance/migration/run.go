@@ -45,6 +45,7 @@ type Progress struct {
 	Behind       atomic.Int64 // bytes of commands that have arrived and are not applied
 	Refused      atomic.Int64
 	First        atomic.Pointer[string] // error of the target's
+	Evicted      atomic.Int64           // keys that the target has evicted meanwhile; set at the end
 	LeftOut      atomic.Int64           // keys with values of modules
 }
 
@@ -70,7 +71,10 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	}
 	m := newMigration(&c, p)
 	m.source, m.target = s, t
-	m.postpones = !c.Replace // a replica's keys wait for their master anyway
+	if !c.Replace { // a replica's keys wait for their master anyway, and are not evicted
+		m.postpones = true
+		defer watchEvictions(t, p)()
+	}
 	if c.Overwrite {
 		warnOfKilledImport(ctx, &c)
 	}
@@ -80,7 +84,8 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 		return err
 	}
 	if c.Pause > 0 {
-		if p.CanPause.Store(!c.Source.isReplica()); !p.CanPause.Load() {
+		info, _ := c.Source.info("replication") // an error shows at the end
+		if p.CanPause.Store(info["role"] != "slave"); !p.CanPause.Load() {
 			c.Note("the source is a replica: --pause does not stop the writes on its master")
 		}
 	}
@@ -94,16 +99,17 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	err = m.run(ctx, stop)
 	stop()
 	<-ended
-	err = errors.Join(err, t.finish())
+	if finishErr := t.finish(); !errors.Is(err, ErrTarget) { // else it is the same one
+		err = errors.Join(err, finishErr)
+	}
 	p.Behind.Store(0)
 	if lost := m.showRefusals(); err == nil {
 		err = lost
 	}
-	err = errors.Join(err, m.endPostponing())
-	if at := m.pausedAt.Load(); at != nil && time.Since(*at) > c.Pause {
-		c.Note("the pause has ended before the import: the target lacks any writes that the source has taken since")
+	if err = errors.Join(err, m.endPostponing()); err != nil {
+		return err
 	}
-	return err
+	return m.checkPauseHeld()
 }
 
 // noDB is no database.
@@ -120,8 +126,9 @@ type migration struct {
 	checked  map[int]bool // databases that the target is known to have
 	// impliedDB is the database of the commands before their first SELECT: a source that is a replica passes on its
 	// master's commands from the middle.
-	impliedDB int
-	pausedAt  atomic.Pointer[time.Time] // when the source was asked to pause
+	impliedDB   int
+	pausedAt    atomic.Pointer[time.Time] // when the source was asked to pause
+	ackRequests atomic.Int64              // how many REPLCONF GETACK have been applied
 	postponement
 }
 
@@ -156,48 +163,6 @@ func (m *migration) run(ctx context.Context, stop func()) error {
 		return err
 	}
 	return <-missed
-}
-
-// wanted receives when the source need not be followed any more. An error says that changes may be missing.
-func (m *migration) wanted(ctx context.Context) <-chan error {
-	c, wanted := m.config, make(chan error, 1)
-	go func() { // ends when the target has what it is to have, or the process ends
-		if !c.Once {
-			<-ctx.Done()
-		}
-		switch {
-		case errors.Is(context.Cause(ctx), ErrAbandoned):
-			wanted <- ErrAbandoned
-		case c.Once || c.Pause > 0:
-			wanted <- m.receiveLastChanges()
-		default:
-			wanted <- nil
-		}
-	}()
-	return wanted
-}
-
-// receiveLastChanges pauses the source if that is wanted, and waits for all that it has done so far.
-func (m *migration) receiveLastChanges() error {
-	c := m.config
-	var before []string
-	if c.Pause > 0 {
-		m.pausedAt.Store(new(time.Now()))
-		before = []string{"CLIENT", "PAUSE", strconv.FormatInt(c.Pause.Milliseconds(), 10), "WRITE"}
-	}
-	to, err := c.Source.reached(before...)
-	switch {
-	case err != nil && c.Pause > 0:
-		return fmt.Errorf("%w: %w", ErrLastChanges, err)
-	case err != nil: // the dump is a complete copy
-		c.Note(fmt.Sprintf("the source does not say how far it is (%v)", err))
-	}
-	for deadline := time.Now().Add(max(c.Pause, replyTimeout)); m.source.offset() < to; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			return fmt.Errorf("%w: they did not arrive in time", ErrLastChanges)
-		}
-	}
-	return nil
 }
 
 // restore puts the dump into the target.
@@ -428,6 +393,7 @@ func (m *migration) apply(args [][]byte) error {
 		if err := m.showRefusals(); err != nil {
 			return err
 		}
+		m.ackRequests.Add(1)
 		m.source.acknowledgeSoon()
 		m.source.syncSoon()
 	}

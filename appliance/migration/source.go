@@ -260,35 +260,3 @@ func (s *source) acknowledge(l *link) error {
 	_, err := l.Write(resp.AppendRequest(nil, words...))
 	return err
 }
-
-// reached is how far the source's history is now.
-func (e *Endpoint) reached(before ...string) (int64, error) {
-	l, err := e.dial()
-	if err != nil {
-		return 0, err
-	}
-	defer l.Close()
-	if len(before) > 0 {
-		if _, err := l.ask(before...); err != nil {
-			return 0, err
-		}
-	}
-	info, err := l.ask("INFO", "replication")
-	if err != nil {
-		return 0, err
-	}
-	_, rest, _ := strings.Cut(info, "master_repl_offset:")
-	text, _, _ := strings.Cut(rest, "\r\n")
-	return strconv.ParseInt(text, 10, 64)
-}
-
-// isReplica reports whether the server says that it is a replica.
-func (e *Endpoint) isReplica() bool {
-	l, err := e.dial()
-	if err != nil {
-		return false
-	}
-	defer l.Close()
-	info, _ := l.ask("INFO", "replication")
-	return strings.Contains(info, "role:slave")
-}

@@ -217,3 +217,19 @@ func (t *target) finish() error {
 	}
 	return nil
 }
+
+// watchEvictions returns a function that sets p.Evicted to the number of keys that the target has evicted since.
+func watchEvictions(t sink, p *Progress) (publish func()) {
+	servers := t.servers()
+	before := make([]infoFields, len(servers))
+	for i := range servers {
+		before[i], _ = servers[i].info("stats") // nil or empty if the server does not say
+	}
+	return func() {
+		for i := range servers {
+			if after, err := servers[i].info("stats"); err == nil && before[i]["evicted_keys"] != "" {
+				p.Evicted.Add(max(0, after.number("evicted_keys")-before[i].number("evicted_keys")))
+			}
+		}
+	}
+}
