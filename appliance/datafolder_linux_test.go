@@ -77,7 +77,7 @@ func TestFullDisk(t *testing.T) {
 	folder := mounted(t, "tmpfs", "size=300m") // a segment of the log, and parts of one
 	var printed safeBuffer
 	log, _ := newLog(&printed, "text", slog.LevelInfo)
-	n := startKept(t, folder, log, "persist.snapshot_after", "100GB", "memcache.item_max", "2MB")
+	n := startKept(t, folder, log, "persist.snapshot_after", "100GB", "memcache.item_max", "2MB", "admin.address", "127.0.0.1:0")
 	c := dial(t, n.Addrs()[0])
 	value := strings.Repeat("v", 1<<20)
 	stored := make(chan error, 1)
@@ -93,6 +93,7 @@ func TestFullDisk(t *testing.T) {
 	}()
 	until(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
 	exchange(t, dial(t, n.Addrs()[0]), "get nothing\r\n", "END\r\n")
+	awaitWriteHealth(t, n.AdminAddr().String(), "the disk of the keys is full")
 	if got := talkBriefly(n.Addrs()[0].String(), "set more 0 0 1\r\nx\r\n"); got != "" {
 		t.Errorf("on a full disk: %q", got)
 	}
@@ -114,6 +115,7 @@ func TestFullDisk(t *testing.T) {
 	if text := printed.String(); !strings.Contains(text, "there is room on the disk again") {
 		t.Errorf("%s", text)
 	}
+	awaitWriteHealth(t, n.AdminAddr().String(), "")
 	stop(t, n)
 }
 

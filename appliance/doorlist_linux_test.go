@@ -26,12 +26,13 @@ var adminRoutes = map[string]struct {
 	requests []string
 	isSlow   bool // it is not repeated for those who are admitted
 }{
-	"/{$}":      {needsConsole, []string{"GET /"}, false},
-	"/console/": {needsConsole, consoleRequests, false},
-	"/healthz":  {needsNothing, []string{"GET /healthz"}, false},
-	"/metrics":  {needsNothing, []string{"GET /metrics"}, false},
-	"/status":   {needsNothing, []string{"GET /status"}, false},
-	"/snapshot": {needsOperator, []string{"POST /snapshot"}, false},
+	"/{$}":            {needsConsole, []string{"GET /"}, false},
+	"/console/":       {needsConsole, consoleRequests, false},
+	"/healthz":        {needsNothing, []string{"GET /healthz"}, false},
+	"/healthz/writes": {needsNothing, []string{"GET /healthz/writes"}, false},
+	"/metrics":        {needsNothing, []string{"GET /metrics"}, false},
+	"/status":         {needsNothing, []string{"GET /status"}, false},
+	"/snapshot":       {needsOperator, []string{"POST /snapshot"}, false},
 
 	"/debug/pprof/":        {needsOperator, []string{"GET /debug/pprof/", "GET /debug/pprof/threadcreate"}, false},
 	"/debug/pprof/cmdline": {needsOperator, []string{"GET /debug/pprof/cmdline"}, false},

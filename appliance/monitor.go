@@ -130,6 +130,7 @@ func redisStatus(r *redis.Report) *status.Redis {
 	s := &status.Redis{
 		Blocked: int64(infoNumber(r, "blocked_clients")), SlowLogLength: r.SlowLog.Length, DumpFailed: r.Info["rdb_last_bgsave_status"] == "err",
 		Replicas: int64(infoNumber(r, "connected_slaves")), MasterLinkUp: r.Info["master_link_status"] == "up",
+		LacksReplicas: r.LacksReplicas, Unsaved: r.Unsaved,
 	}
 	s.OOMErrors, _ = strconv.ParseUint(strings.TrimPrefix(r.Info["errorstat_OOM"], "count="), 10, 64) // 0 before the first
 	for _, d := range r.Databases {
@@ -167,7 +168,7 @@ func mysqlStatus(s *mysqld.State) *status.MySQL {
 		Running: int64(n("Threads_running")), Transactions: int64(s.Transactions), UncommittedBytes: e.UncommittedBytes,
 		HistoryLength: int64(e.HistoryLength), LockWaits: int64(e.Locks.Waiting),
 		PoolBytes: int64(e.PoolPages) * page, PoolDataBytes: int64(e.DataPages) * page, PoolDirtyBytes: int64(e.DirtyPages) * page,
-		DiskFree: s.DiskFree, DiskLow: s.DiskLow(), DiskFull: s.DiskFull(),
+		DiskFree: s.DiskFree, DiskLow: s.DiskLow(), DiskFull: s.DiskFull(), Unwritable: e.Unwritable,
 	}
 	if s.Master != nil {
 		m.BinaryLog = &status.BinaryLog{File: s.Master.Text("File"), Position: s.Master.Number("Position"), Files: len(s.BinaryLogs)}

@@ -45,12 +45,14 @@ type Node struct {
 	effects  *effects.Stream   // the store's
 	objects  *object.Shared    // state shared by Redis's data structures
 	keyspace *persist.Keyspace // nil: no persistence
-	passing  atomic.Pointer[passer]
-	loops    *worker.Shared // state shared by the sessions of all protocols
-	memcache *memcache.Server
-	redis    redisPart
-	mysql    *mysqld.Service // nil: MySQL is not served
-	backups  backups
+
+	stopReserve func() // of dio.WithReserve; may be nil
+	passing     atomic.Pointer[passer]
+	loops       *worker.Shared // state shared by the sessions of all protocols
+	memcache    *memcache.Server
+	redis       redisPart
+	mysql       *mysqld.Service // nil: MySQL is not served
+	backups     backups
 	clusterPart
 	tier      *tier.Tier // nil: none
 	tierMark  string     // the tier's mark at close, for the next process

@@ -63,7 +63,7 @@ func (n *Node) openKeyspace() error {
 		return err
 	}
 	if n.config.MySQL.DataDir != "" || n.config.MySQL.Enabled { // whose logs may have filled the disk, and can be purged only after a start
-		err = dio.WithReserve(disk, startReserveBytes, open)
+		n.stopReserve, err = dio.WithReserve(disk, startReserveBytes, open)
 	} else {
 		err = open()
 	}
@@ -228,6 +228,9 @@ func (n *Node) persistFailed() <-chan struct{} {
 
 // closeKeyspace makes all durable. No loop runs any more.
 func (n *Node) closeKeyspace() error {
+	if n.stopReserve != nil {
+		n.stopReserve()
+	}
 	if n.keyspace == nil {
 		return nil
 	}

@@ -7,6 +7,7 @@ type EngineStats struct {
 	PoolPages, DataPages, DirtyPages    int // the buffer pool's capacity, the pages in it, and those not yet flushed
 	PoolRequests, PoolMisses, PagesRead uint64
 	LSN                                 uint64 // the end of the redo log
+	Unwritable                          bool   // MySQL has left entries in the change buffer, so all tables are read-only
 
 	PagesWritten, PageBatches     uint64 // through the doublewrite buffer
 	LogWrites, LogBytes, LogSyncs uint64

@@ -56,14 +56,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "MySQL's disk on {{ $labels.instance }} is full, and writes that need space fail"
-          description: "Free space on the disk of MySQL's data directory, for example with PURGE BINARY LOGS."
+          description: "Free space on the disk of MySQL's data directory or binary log, for example with PURGE BINARY LOGS."
       - alert: PandaMySQLDiskLow
         expr: panda_mysql_disk_low == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "MySQL's disk on {{ $labels.instance }} is nearly full"
-          description: "Free space on the disk of MySQL's data directory, or enlarge it."
+          description: "Free space on the disk of MySQL's data directory or binary log, or enlarge it."
+      - alert: PandaMySQLUnwritable
+        expr: panda_mysql_unwritable == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "InnoDB tables on {{ $labels.instance }} are read-only, because MySQL has left entries in the change buffer"
+          description: "Start MySQL on this data directory once more, and stop it with innodb_fast_shutdown=0."
       - alert: PandaLogBehind
         expr: panda_persist_undurable_seconds > 10 and on (instance) panda_persist_info{fsync=~"always|everysec"}
         for: 2m
@@ -94,6 +100,13 @@ groups:
         annotations:
           summary: "Redis's last dump on {{ $labels.instance }} failed"
           description: "Redis refuses writes until a dump succeeds, unless stop-writes-on-bgsave-error is no."
+      - alert: PandaRedisLacksReplicas
+        expr: rate(redis_errors_total{err="NOREPLICAS"}[5m]) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Redis on {{ $labels.instance }} refuses writes, because it has too few replicas"
+          description: "Start the replicas that are down, or lower min-replicas-to-write."
 
   - name: panda-mysql
     rules:

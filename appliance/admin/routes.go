@@ -24,6 +24,7 @@ func (s *Server) routes() []route {
 		{"/{$}", s.admitConsole, s.console},
 		{dashboard.Path, s.admitConsole, s.console},
 		{"/healthz", admitAll, http.HandlerFunc(s.health)},
+		{"/healthz/writes", admitAll, http.HandlerFunc(s.writeHealth)},
 		{"/metrics", admitAll, s.whileAttached(s.metrics())},
 		{"/status", admitAll, http.HandlerFunc(s.status)},
 		{status.SnapshotPath, s.admitPrivate, http.HandlerFunc(s.snapshot)},

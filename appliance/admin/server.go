@@ -48,6 +48,8 @@ type Server struct {
 	scraped      atomic.Pointer[status.Reading] // memcache's figures at the last scrape
 	metricsBytes atomic.Int64                   // room for Source.Metrics, from the last scrape
 
+	refusals refusals
+
 	gate     sync.RWMutex // held to ask the source, which Detach ends
 	detached bool
 }
@@ -189,19 +191,4 @@ func (s *Server) ask(f func()) error {
 	}
 	f()
 	return nil
-}
-
-func (s *Server) health(w http.ResponseWriter, _ *http.Request) {
-	var unwell error
-	if err := s.ask(func() { unwell = s.source.Health() }); err != nil {
-		unwell = err
-	}
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.Header().Set("Cache-Control", "no-store")
-	if unwell != nil {
-		w.WriteHeader(http.StatusServiceUnavailable)
-		fmt.Fprintln(w, unwell)
-		return
-	}
-	fmt.Fprintln(w, "ok")
 }

@@ -3,6 +3,7 @@ package admin
 import (
 	"encoding/json"
 	"net/http"
+	"time"
 
 	"github.com/pandabeardb/panda/appliance/status"
 	"github.com/pandabeardb/panda/wire/memcache"
@@ -46,6 +47,7 @@ func (s *Server) reading() status.Reading {
 	if s.source.Status != nil {
 		s.source.Status(&r)
 	}
+	s.refusals.observe(r.MemoryRefusals(), time.Now())
 	return r
 }
 

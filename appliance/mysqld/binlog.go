@@ -98,7 +98,8 @@ func (c *Config) binaryLogFiles() logfiles.Options {
 }
 
 // openBinaryLog starts the binary log if the options ask for one.
-func (c *Config) openBinaryLog(tables *sql.Server, log *slog.Logger) error {
+func (m *Server) openBinaryLog(c *Config, log *slog.Logger) (err error) {
+	tables := m.engine.Server
 	if !c.binlog.enabled {
 		for _, name := range []string{"binlog_do_db", "binlog_ignore_db", "log_bin_index", "log_slave_updates", "rpl_semi_sync_master_enabled"} {
 			if c.isSet(name) {
@@ -127,7 +128,7 @@ func (c *Config) openBinaryLog(tables *sql.Server, log *slog.Logger) error {
 	if c.InitFile == "" { // which expects empty tables, on slaves too
 		options.MemoryImages = c.MemoryImages
 	}
-	err := withReserve(files, func() error { return tables.OpenBinaryLog(options) })
+	m.stopReserve, err = withReserve(files, func() error { return tables.OpenBinaryLog(options) })
 	if errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("the binary log %s cannot be opened; its directory must exist: %w", files.Base, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/fingerprint"
 	"github.com/pandabeardb/panda/appliance/querylog"
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -52,7 +53,7 @@ type State struct {
 	Engine         disk.EngineStats
 	Statements     fingerprint.Totals
 
-	DiskFree, DiskTotal int64 // of the data directory, in bytes; 0 if unknown
+	DiskFree, DiskTotal int64 // in bytes, of the data directory or of the binary log, whichever is shorter of space; 0 if unknown
 }
 
 // diskFullBytes is less than InnoDB's files grow by at a time.
@@ -108,6 +109,19 @@ func (m *Server) openMonitor(c *Config) (err error) {
 	return err
 }
 
+// space returns State.DiskFree and State.DiskTotal.
+func (m *Server) space() (free, total int64) {
+	var data, log State
+	data.DiskFree, data.DiskTotal, _ = m.dir.Space()
+	if m.engine.BinaryLog() != nil {
+		log.DiskFree, log.DiskTotal, _ = dio.Space(m.binlogDir())
+	}
+	if log.DiskLow() && (!data.DiskLow() || log.DiskFree < data.DiskFree) {
+		return log.DiskFree, log.DiskTotal
+	}
+	return data.DiskFree, data.DiskTotal
+}
+
 // State reads the server's state. Config.Monitored must be set.
 func (m *Server) State() *State { return m.state(true) }
 
@@ -116,7 +130,7 @@ func (m *Server) state(withReplication bool) *State {
 		Status: make(Fields, 0, 384), MaxConnections: m.engine.Variables().Number("max_connections"),
 		Transactions: m.engine.OpenTransactions(), Engine: m.dir.EngineStats(), Statements: m.engine.statements.Totals(),
 	}
-	s.DiskFree, s.DiskTotal, _ = m.dir.Space()
+	s.DiskFree, s.DiskTotal = m.space()
 	m.monitor.mu.Lock()
 	defer m.monitor.mu.Unlock()
 	m.monitor.session.EachStatus(func(name, value string) { s.Status = append(s.Status, Field{name, value}) })

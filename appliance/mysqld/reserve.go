@@ -11,10 +11,10 @@ import (
 const reserveBytes = 256 << 10
 
 // withReserve runs open, which starts the binary log. Every start writes a new file there.
-func withReserve(files logfiles.Options, open func() error) error {
+func withReserve(files logfiles.Options, open func() error) (stop func(), err error) {
 	folder, err := files.Folder(path.Dir(files.Base))
 	if err != nil {
-		return open() // which explains the error
+		return nil, open() // which explains the error
 	}
 	return dio.WithReserve(folder, reserveBytes, open)
 }

@@ -29,12 +29,13 @@ type Server struct {
 	engine *Engine
 	slave  *slave.Slave // nil if InnoDB cannot be written
 
-	logLock    io.Closer // see lockBinaryLog
-	monitor    monitor
-	changed    sync.Map      // the names of the variables that were set after the start
-	binlogBase string        // the binary log's path without its number, if there is one
-	sharers    atomic.Uint64 // replicas that share the process's descriptors; 0: it is no replica
-	closed     atomic.Bool
+	logLock     io.Closer // see lockBinaryLog
+	stopReserve func()    // of dio.WithReserve; may be nil
+	monitor     monitor
+	changed     sync.Map      // the names of the variables that were set after the start
+	binlogBase  string        // the binary log's path without its number, if there is one
+	sharers     atomic.Uint64 // replicas that share the process's descriptors; 0: it is no replica
+	closed      atomic.Bool
 }
 
 // Open opens the data directory, which is made if it is empty, and listens. stop is called
@@ -70,7 +71,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	}
 	e, v := m.engine, m.engine.Variables()
 	m.assignCarried(c.Carried, sql.IsReplayVariable) // the log's first file records them
-	if err := c.openBinaryLog(e.Server, log); err != nil {
+	if err := m.openBinaryLog(c, log); err != nil {
 		return m, err
 	}
 	if m.wasBackedUp() {
@@ -212,7 +213,9 @@ func (m *Server) Close() (err error) {
 	if m == nil {
 		return nil
 	}
-	m.closed.Store(true)
+	if m.closed.Store(true); m.stopReserve != nil {
+		m.stopReserve()
+	}
 	if m.server != nil {
 		m.ports.close(m.engine.Interrupt)
 	}

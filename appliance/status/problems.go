@@ -42,7 +42,7 @@ func (p *Report) findProblems(before, now *Reading) {
 	for i := range p.Protocols {
 		p.protocolProblems(&p.Protocols[i])
 	}
-	if len(p.Protocols) > 0 && !p.SinceStart && now.memoryRefusals() > before.memoryRefusals() {
+	if len(p.Protocols) > 0 && !p.SinceStart && now.MemoryRefusals() > before.MemoryRefusals() {
 		p.problem("memory", critical, "Raise memory.limit (--memory), allow evictions, or delete keys.", "Writes are refused because memory is full")
 	}
 	p.persistProblems()
@@ -61,8 +61,8 @@ func (p *Report) findProblems(before, now *Reading) {
 	})
 }
 
-// memoryRefusals counts the writes of memcache and Redis that failed for lack of memory.
-func (r *Reading) memoryRefusals() uint64 {
+// MemoryRefusals counts the writes of memcache and Redis that failed for lack of memory.
+func (r *Reading) MemoryRefusals() uint64 {
 	if r.Redis == nil {
 		return r.Items.NoMemory
 	}
@@ -105,6 +105,9 @@ func (p *Report) redisProblems() {
 	if r.Master != "" && !r.MasterLinkUp {
 		p.problem("redis_link", critical, "Check the master, the network and masterauth. The log has the reason.", "Redis has no link to its master %s", r.Master)
 	}
+	if r.LacksReplicas {
+		p.problem("redis_replicas", critical, "Start the replicas that are down, or lower min-replicas-to-write.", "Redis refuses writes, because it has too few replicas")
+	}
 	if r.DumpFailed {
 		p.problem("redis_dump", critical, "The log has the reason. Redis refuses writes until a dump succeeds, unless stop-writes-on-bgsave-error is no.",
 			"Redis's last dump failed")
@@ -116,11 +119,15 @@ func (p *Report) mysqlProblems() {
 	if m == nil {
 		return
 	}
-	const freeSpace = "Free space on the disk of MySQL's data directory, for example with PURGE BINARY LOGS, or enlarge it."
+	const freeSpace = "Free space on the disk of MySQL's data directory or binary log, for example with PURGE BINARY LOGS, or enlarge it."
 	if m.DiskFull {
 		p.problem("mysql_disk", critical, freeSpace, "MySQL's disk is full, and writes that need space fail")
 	} else if m.DiskLow {
 		p.problem("mysql_disk", warning, freeSpace, "MySQL's disk has only %s free", console.Bytes(float64(m.DiskFree)))
+	}
+	if m.Unwritable {
+		p.problem("mysql_unwritable", critical, "Start MySQL on this data directory once more, and stop it with innodb_fast_shutdown=0.",
+			"InnoDB tables are read-only, because MySQL has left entries in the change buffer")
 	}
 	if m.LockWaits >= lockWaitsHigh {
 		p.problem("mysql_locks", warning, "The console's Locks page shows who blocks whom.", "%d MySQL connections wait for row locks", m.LockWaits)

@@ -51,6 +51,9 @@ type Redis struct {
 	Master        string `json:"master,omitempty"` // host:port, if this server is a replica
 	MasterLinkUp  bool   `json:"master_link_up"`
 	OOMErrors     uint64 `json:"oom_errors"` // commands refused for lack of memory
+	// All writes are refused, by min-replicas-to-write or by stop-writes-on-bgsave-error.
+	LacksReplicas bool `json:"lacks_replicas,omitempty"`
+	Unsaved       bool `json:"unsaved,omitempty"`
 }
 
 // MySQL is the state of the MySQL server.
@@ -64,9 +67,10 @@ type MySQL struct {
 	PoolBytes        int64                 `json:"buffer_pool_bytes"`
 	PoolDataBytes    int64                 `json:"buffer_pool_data_bytes"`
 	PoolDirtyBytes   int64                 `json:"buffer_pool_dirty_bytes"`
-	DiskFree         int64                 `json:"disk_free,omitempty"` // of the data directory, in bytes
+	DiskFree         int64                 `json:"disk_free,omitempty"` // of the data directory, or of the binary log if that is low; in bytes
 	DiskLow          bool                  `json:"disk_low,omitempty"`
-	DiskFull         bool                  `json:"disk_full,omitempty"` // writes that need more space fail
+	DiskFull         bool                  `json:"disk_full,omitempty"`  // writes that need more space fail
+	Unwritable       bool                  `json:"unwritable,omitempty"` // InnoDB's change buffer is not empty
 	BinaryLog        *BinaryLog            `json:"binary_log,omitempty"`
 	Slave            *Slave                `json:"slave,omitempty"`
 }

@@ -214,10 +214,13 @@ func (d folder) Lock(name string) (io.Closer, error) {
 	return f, nil
 }
 
-func (d folder) Space() (free, total int64, err error) {
-	free, total, err = space(d.root)
+func (d folder) Space() (free, total int64, err error) { return Space(d.root) }
+
+// Space is FS.Space for a path. Unlike Folder, it creates and syncs nothing.
+func Space(path string) (free, total int64, err error) {
+	free, total, err = space(path)
 	if err != nil {
-		return 0, 0, &fs.PathError{Op: "statfs", Path: d.root, Err: err}
+		return 0, 0, &fs.PathError{Op: "statfs", Path: path, Err: err}
 	}
 	return free, total, nil
 }

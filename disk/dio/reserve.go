@@ -2,6 +2,7 @@ package dio
 
 import (
 	"errors"
+	"sync"
 	"time"
 )
 
@@ -13,21 +14,35 @@ const (
 
 // WithReserve runs start, which must write a little to a folder. On a full disk a server could then not start, and its
 // operator could not purge its logs. A file in the folder therefore holds that many bytes, and gives them up when needed.
-func WithReserve(folder FS, bytes int64, start func() error) error {
+// After stop has returned, that file is no longer renewed.
+func WithReserve(folder FS, bytes int64, start func() error) (stop func(), err error) {
 	if free, _, err := folder.Space(); err == nil && free < bytes {
 		folder.Remove(reserveName) // it may have been used already
 	}
-	err := start()
-	if err == nil {
-		renewReserve(folder, bytes)
+	if err := start(); err != nil || renewReserve(folder, bytes) {
+		return func() {}, err
 	}
-	return err
+	stopped, ended := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(ended)
+		for renewed := false; !renewed; renewed = renewReserve(folder, bytes) {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(reserveRetry):
+			}
+		}
+	}()
+	return sync.OnceFunc(func() { close(stopped); <-ended }), nil
 }
 
-func renewReserve(folder FS, bytes int64) {
+// renewReserve reports false if the disk has no room yet.
+func renewReserve(folder FS, bytes int64) bool {
 	if free, _, err := folder.Space(); err == nil && free < 4*bytes {
-		time.AfterFunc(reserveRetry, func() { renewReserve(folder, bytes) })
-	} else if f, err := folder.Open(reserveName, Create); err == nil && errors.Join(f.Allocate(0, bytes), f.Close()) != nil {
+		return false
+	}
+	if f, err := folder.Open(reserveName, Create); err == nil && errors.Join(f.Allocate(0, bytes), f.Close()) != nil {
 		folder.Remove(reserveName) // the server works without it
 	}
+	return true
 }

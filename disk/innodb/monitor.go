@@ -13,7 +13,8 @@ import (
 // Stats returns the engine's counters and gauges. It does not wait for a commit or a checkpoint.
 func (e *Engine) Stats() disk.EngineStats {
 	pool := e.pool.Stats()
-	stats := disk.EngineStats{PoolPages: e.pool.Pages(), DataPages: pool.Cached, PoolRequests: pool.Requests, PoolMisses: pool.Misses, PagesRead: pool.PagesRead}
+	stats := disk.EngineStats{PoolPages: e.pool.Pages(), DataPages: pool.Cached, PoolRequests: pool.Requests, PoolMisses: pool.Misses, PagesRead: pool.PagesRead,
+		Unwritable: e.hasIbuf}
 	if s := e.store; s != nil {
 		stats.DirtyPages, stats.LSN = int(s.cleaner.pinned.Load()), s.publishedLSN.Load()
 		stats.LogWrites, stats.LogBytes, stats.LogSyncs = s.log.Writes.Load(), s.log.Bytes.Load(), s.log.Syncs.Load()

@@ -13,6 +13,9 @@ type Report struct {
 	Commands  []CommandReport   // those that were called
 	Databases []DatabaseReport
 	SlowLog   stats.SlowLogSummary
+
+	// Why all writes are refused: by min-replicas-to-write, or by stop-writes-on-bgsave-error.
+	LacksReplicas, Unsaved bool
 }
 
 // A CommandReport holds the counters of one command.
@@ -35,6 +38,7 @@ func (srv *Server) Report(nowMS int64) *Report {
 		}
 	}
 	r := &Report{Info: make(map[string]string, 256), Databases: srv.reportDatabases(nowMS), SlowLog: srv.slow.Summary()}
+	r.LacksReplicas, r.Unsaved = srv.lacksReplicas() && !srv.replica.Active(), srv.saving.failed.Load()
 	for line := range strings.SplitSeq(text.String(), "\r\n") {
 		if name, value, ok := strings.Cut(line, ":"); ok {
 			r.Info[name] = value

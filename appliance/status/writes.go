@@ -1,0 +1,25 @@
+package status
+
+import "fmt"
+
+// WriteProblems lists the faults by which a node refuses writes or makes them wait. The role of a replica is none.
+func (r *Reading) WriteProblems() (reasons []string) {
+	add := func(holds bool, reason string) {
+		if holds {
+			reasons = append(reasons, reason)
+		}
+	}
+	add(r.Persist != nil && r.Persist.DiskFull, "the disk of the keys is full, and writes wait")
+	add(r.MySQL != nil && r.MySQL.DiskFull, "MySQL's disk is full, and writes that need space fail")
+	add(r.MySQL != nil && r.MySQL.Unwritable, "InnoDB tables are read-only, because MySQL has left entries in the change buffer")
+	add(r.Redis != nil && r.Redis.Unsaved, "Redis refuses writes, because its last dump failed")
+	add(r.Redis != nil && r.Redis.LacksReplicas, "Redis refuses writes, because it has too few replicas")
+	if c := r.Cluster; c != nil {
+		add(c.Writes != "", c.Writes)
+		add(c.MySQLOutside, "this node does not serve the cluster's MySQL tables")
+		if c.MySQL != nil {
+			add(len(c.MySQL.Leaderless) > 0, fmt.Sprint("MySQL shards without a leader: ", c.MySQL.Leaderless))
+		}
+	}
+	return reasons
+}
