@@ -28,7 +28,7 @@ func TestReserveIsRenewedUntilItIsStopped(t *testing.T) {
 				stop()
 			}
 			folder.free.Store(1 << 20)
-			<-time.After(time.Hour)
+			<-time.After(time.Hour) // on the fake clock
 			stop()
 			if err := folder.Remove("panda-reserve"); (err != nil) != stopped {
 				t.Errorf("stopped: %t; removing the reserve: %v", stopped, err)
