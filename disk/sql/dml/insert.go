@@ -23,18 +23,19 @@ type Insert struct {
 	FoundRows                   uint64 // added by ON DUPLICATE KEY UPDATE for CLIENT_FOUND_ROWS; 2 for an unchanged row
 	HidesAutoIncrement          bool   // the target is a view without the AUTO_INCREMENT column, so LAST_INSERT_ID() stays
 
-	statement   *ast.Insert
-	columns     []int  // the target column of each value
-	assigned    []bool // columns that the statement gives a value
-	rows        [][]eval.Expression
-	query       *planner.Query // for INSERT … SELECT, instead of rows
-	readsTarget bool           // the query reads the target table
-	updates     []assignment   // ON DUPLICATE KEY UPDATE
-	checks      []viewCheck
-	view        *planner.Source // the view that the statement names, or nil
-	target      *planner.InsertTarget
-	row         *disk.Row // the row being built or updated, visible to expressions
-	valuesRow   *disk.Row // read by VALUES(column)
+	statement     *ast.Insert
+	columns       []int  // the target column of each value
+	assigned      []bool // columns that the statement gives a value
+	rows          [][]eval.Expression
+	query         *planner.Query // for INSERT … SELECT, instead of rows
+	valuesReadRow bool           // an expression of VALUES may read the columns of the new row
+	readsTarget   bool           // the query reads the target table
+	updates       []assignment   // ON DUPLICATE KEY UPDATE
+	checks        []viewCheck
+	view          *planner.Source // the view that the statement names, or nil
+	target        *planner.InsertTarget
+	row           *disk.Row // the row being built or updated, visible to expressions
+	valuesRow     *disk.Row // read by VALUES(column)
 
 	holdsAutoIncrementLock bool
 }
@@ -224,6 +225,9 @@ func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err 
 			if compiled[j], err = target.CompileValue(e); err != nil {
 				return err
 			}
+			if _, literal := compiled[j].(*eval.Literal); !literal && compiled[j] != nil && !eval.IsInvariant(compiled[j]) {
+				i.valuesReadRow = true
+			}
 		}
 		i.rows = append(i.rows, compiled)
 	}
@@ -271,7 +275,7 @@ func (i *Insert) insertValues() error {
 				}
 				continue
 			}
-			v := e.Eval(i.f)
+			v := i.evalValue(e, made)
 			if i.f.Err != nil {
 				return i.f.Err
 			}
@@ -286,6 +290,16 @@ func (i *Insert) insertValues() error {
 		i.f.Release(mark)
 	}
 	return nil
+}
+
+// evalValue evaluates an expression of VALUES. It sees 0 in place of an AUTO_INCREMENT value that is still to be generated.
+func (i *Insert) evalValue(e eval.Expression, row [][]byte) values.Value {
+	if !i.valuesReadRow || i.autoColumn < 0 || row[i.autoColumn] != nil || i.table.Columns[i.autoColumn].Nullable() {
+		return e.Eval(i.f)
+	}
+	row[i.autoColumn] = i.implicitDefault(&i.table.Columns[i.autoColumn])
+	defer func() { row[i.autoColumn] = nil }()
+	return e.Eval(i.f)
 }
 
 // insertSelect inserts the rows of a query. If the query reads the target table, its rows are buffered first so that

@@ -511,9 +511,9 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 }
 
 // findSortItem returns the select item that a name in ORDER BY or GROUP BY refers to, or -1. GROUP BY prefers a
-// table column, unless several tables have the name.
+// table column, unless several tables have the name. A stored program's variable hides both.
 func (s *scope) findSortItem(c *ast.Column, in clause) (int, error) {
-	if c.Table != "" {
+	if c.Table != "" || s.planner.Variable != nil && s.planner.Variable(c.Name) != nil {
 		return -1, nil
 	}
 	item := s.findAlias(c.Name)
