@@ -94,6 +94,11 @@ type Scan struct {
 	WithIDs bool // a consistent read of InnoDB sets Row.ID, too
 	// FromID is the ID of a row, which may be gone. A scan in storage order may leave out the rows before it.
 	FromID []byte
+
+	// Parts lists the partitions to read, in ascending order; nil: all. It must not change until Close.
+	Parts []int
+	// AnyOrder lets a partitioned table read an index in one partition after the other.
+	AnyOrder bool
 }
 
 // An OpenTable is a storage engine's handle of a table.

@@ -12,6 +12,14 @@ type (
 	IndexSizer interface{ IndexBytes() int64 }
 )
 
+// EstimateRows returns the exact or estimated number of rows in a table, or 0 if the engine knows neither.
+func EstimateRows(t OpenTable) int64 {
+	if e, ok := t.(RowEstimator); ok {
+		return e.Estimate()
+	}
+	return max(t.Count(), 0)
+}
+
 // IndexBytesOf returns the size of a table's indexes apart from its rows, or 0 if the engine does not know it.
 func IndexBytesOf(t OpenTable) int64 {
 	if sizer, ok := t.(IndexSizer); ok {

@@ -40,12 +40,14 @@ type Dir struct {
 
 	triggerNames sync.Map // by folder, the first result of listTriggerNames
 
-	ddlMu   sync.Mutex // serializes changes of definitions
-	locks   []*os.File
-	innodb  func() (*innodb.Engine, error)
-	myisam  *myisam.Engine
-	csv     *csv.Engine
-	archive *archive.Engine
+	ddlMu sync.Mutex // serializes changes of definitions
+	// unfinishedDDL is the path of a partitioned table whose logged operation could be neither completed nor undone.
+	unfinishedDDL atomic.Pointer[string]
+	locks         []*os.File
+	innodb        func() (*innodb.Engine, error)
+	myisam        *myisam.Engine
+	csv           *csv.Engine
+	archive       *archive.Engine
 }
 
 // Options configures a Dir.

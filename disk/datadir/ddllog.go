@@ -35,7 +35,7 @@ func (d *Dir) recoverDDL(e *innodb.Engine) error {
 		return errors.Join(err, d.disk.Remove(ddlLogFile))
 	}
 	kind, table, other := words[0], words[1], words[2]
-	if strings.HasSuffix(kind, partitionsSuffix) { // see recoverPartitionDDL
+	if strings.HasSuffix(kind, partitionsSuffix) || kind == intentChangePartitions || kind == intentEmptyPartitions { // see recoverPartitionDDL
 		return nil
 	}
 	switch {

@@ -8,9 +8,9 @@
 //
 //   - initialize.go, ownerfs.go: a new directory, and the owner of new files
 //   - ddl.go: creating, dropping, renaming and truncating tables
-//   - pending.go, ddllog.go, exchange.go, partition.go: crash-safe DDL and its recovery
+//   - pending.go, ddllog.go, exchange.go, partition.go, alterpartitions.go: crash-safe DDL and its recovery
 //   - transaction.go: one transaction across several engines
-//   - composite.go, mergetable.go, mergecursor.go: partitioned and MERGE tables
+//   - open.go, mergetable.go: opening tables; package partitioned joins the parts of partitioned and MERGE tables
 //   - descriptors.go: the cache of open file descriptors
 //   - snapshot.go, snapshotfs.go: copy-on-write snapshots of all files, for backups
 //   - check.go: offline verification and repair

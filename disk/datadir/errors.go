@@ -26,8 +26,6 @@ var (
 	ErrNoPartitions = errors.New("neither the list of the table's partitions is here nor their files")
 	// ErrUnsupportedEngine means that the rows of this engine's tables cannot be read.
 	ErrUnsupportedEngine = errors.New("tables of this engine cannot be read")
-	// ErrDuplicateInMergeChild means that a row violates a unique key which the MERGE table itself does not have.
-	ErrDuplicateInMergeChild = errors.New("an underlying table has a row with the same key")
 )
 
 // IsWrongChecksum reports whether an error is that a page has one. IsDamage also covers pages that could not be read now.

@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/partitioned"
 )
 
 // mergeEngine creates and drops MERGE tables, each of which is a list of other tables.
@@ -80,28 +81,18 @@ func (d *Dir) openMergeTable(t *disk.Table) (disk.OpenTable, error) {
 		part, err := d.Definition(Name{Path: at})
 		if err != nil || !sameRowLayout(t, part) || !hasIndexes(t, part) {
 			broken := errors.Join(fmt.Errorf("%s: %w: %s", t, ErrBadMergeTable, at), err)
-			return &compositeTable{table: t, mergeList: &u, options: u.Options(), openErr: broken}, nil // it can be changed, and dropped
+			return partitioned.NewUnusable(t, &u, broken), nil
 		}
 		// A part that was not closed properly must be repaired by its own definition, which may have more keys.
 		if rows, err := d.myisam.Open(part); err == nil {
 			rows.Close()
 		}
 	}
-	s, err := d.openParts(t, engines, paths)
+	members, err := d.openParts(t, engines, paths)
 	if err != nil {
 		return nil, fmt.Errorf("%s%s: %w", t.Path, mergeExtension, err)
 	}
-	s.mergeList, s.options = &u, u.Options()
-	s.route = func([][]byte) (int, error) {
-		switch {
-		case len(s.parts) == 0 || u.Insert == "":
-			return 0, disk.ErrReadOnly
-		case u.Insert == "FIRST":
-			return 0, nil
-		}
-		return len(s.parts) - 1, nil
-	}
-	return s, nil
+	return partitioned.NewMerge(t, members, &u), nil
 }
 
 // hasIndexes reports whether the first indexes of an underlying table are those of its MERGE table.

@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/myisam"
+	"github.com/pandabeardb/panda/disk/partitioned"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -33,7 +34,7 @@ func (d *Dir) Open(t *disk.Table) (disk.OpenTable, error) {
 	case engine == "ARCHIVE":
 		rows, err := d.archive.Open(t)
 		if err != nil {
-			return &compositeTable{table: t, openErr: err}, nil // it can be listed, and dropped
+			return partitioned.NewUnusable(t, nil, err), nil
 		}
 		return rows, nil
 	case engine == "CSV":
@@ -43,9 +44,9 @@ func (d *Dir) Open(t *disk.Table) (disk.OpenTable, error) {
 	case engine == "MRG_MYISAM":
 		return d.openMergeTable(t)
 	case slices.Contains(enginesWithoutFiles, engine):
-		return &compositeTable{table: t}, nil
+		return partitioned.New(t, nil), nil
 	}
-	return &compositeTable{table: t, openErr: engineError(t)}, nil // it can be listed, and dropped
+	return partitioned.NewUnusable(t, nil, engineError(t)), nil
 }
 
 // myisamOpenError maps a failure to open a MyISAM table to MySQL's error.
@@ -87,29 +88,35 @@ func (d *Dir) Optimize(t *disk.Table) error {
 }
 
 // openParts opens the tables at paths, which all have the definition t.
-func (d *Dir) openParts(t *disk.Table, engines, paths []string) (*compositeTable, error) {
-	s := &compositeTable{table: t}
+func (d *Dir) openParts(t *disk.Table, engines, paths []string) (parts []disk.OpenTable, err error) {
 	for i, at := range paths {
 		part := *t
 		part.Path, part.Engine, part.Partitions = at, engines[i], nil
 		rows, err := d.Open(&part)
 		if err != nil {
-			return nil, errors.Join(err, s.Close())
+			return nil, errors.Join(err, partitioned.New(t, parts).Close())
 		}
-		s.parts = append(s.parts, rows)
+		parts = append(parts, rows)
 	}
-	return s, nil
+	return parts, nil
 }
 
 const partitionSeparator = "#P#" // between the table's and the partition's name in a file name
 
 // openPartitions opens the partitions listed in the .par file or, without that file, those that have data files.
 func (d *Dir) openPartitions(t *disk.Table) (disk.OpenTable, error) {
+	if err := d.checkNoUnfinishedDDL(t); err != nil {
+		return nil, err
+	}
 	engines, paths, err := d.listPartitions(t)
 	if err != nil {
 		return nil, err
 	}
-	return d.openParts(t, engines, paths)
+	parts, err := d.openParts(t, engines, paths)
+	if err != nil {
+		return nil, err
+	}
+	return partitioned.New(t, parts), nil
 }
 
 func (d *Dir) listPartitions(t *disk.Table) (engines, paths []string, err error) {

@@ -1,21 +1,18 @@
 package datadir
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
+	"path"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// A partitioned table is several tables of its engine, a list of them (.par), and a .frm. What
-// is to happen with them is written down before, as for one table. Each of the following can be
-// done again from wherever it ended, so that the next start finishes it.
+// A partitioned table consists of one table of its engine for each partition, a list of them (.par), and a .frm file. DDL
+// records one of these intents in the DDL log first. Each can be repeated from any point, so the next start completes it.
 const (
 	partitionsSuffix   = " parts"
 	intentCreateParts  = intentCreate + partitionsSuffix // complete if the .frm file exists; otherwise everything is removed
@@ -36,10 +33,7 @@ func (d *Dir) createPartitions(t *disk.Table, details *disk.Details, definition 
 	if err := checkNameLength(t.Name, details.Partitions); err != nil {
 		return err
 	}
-	var list []frm.Partition
-	for _, file := range details.Partitions {
-		list = append(list, frm.Partition{File: file, Engine: frm.EngineName(t.PartitionsEngine)})
-	}
+	list := partitionList(details.Partitions, frm.EngineName(t.PartitionsEngine))
 	if len(list) == 0 {
 		return fmt.Errorf("%s: %w", t, ErrNoPartitions)
 	}
@@ -50,34 +44,65 @@ func (d *Dir) createPartitions(t *disk.Table, details *disk.Details, definition 
 		if err := d.writeAtomically(t.Path+".par", frm.AppendPartitions(nil, list)); err != nil {
 			return err
 		}
-		for i := range list {
-			part := partitionTable(t, t.Path, &list[i])
-			engine, err := d.engineFor(part)
-			if err == nil {
-				err = engine.Create(part, &disk.Details{AutoIncrement: details.AutoIncrement, MayCompress: details.MayCompress})
-			}
-			if err != nil {
-				return err
-			}
+		if err := d.createEachPartition(t, list, details); err != nil {
+			return err
 		}
 		return d.writeAtomically(t.Path+".frm", definition)
 	})
 }
 
-// runLoggedPartitionDDL runs an operation that a crash or an error leaves either complete or undone.
+func (d *Dir) createEachPartition(t *disk.Table, list []frm.Partition, details *disk.Details) error {
+	for i := range list {
+		part := partitionTable(t, t.Path, &list[i])
+		engine, err := d.engineFor(part)
+		if err == nil {
+			err = engine.Create(part, &disk.Details{AutoIncrement: details.AutoIncrement, MayCompress: details.MayCompress})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runLoggedPartitionDDL runs an operation that a crash or an error leaves either complete or undone. If it can do neither,
+// its table cannot be opened until the next such operation, or the next start, has completed it.
 func (d *Dir) runLoggedPartitionDDL(kind, table, other string, do func() error) error {
 	if err := d.checkWritable(); err != nil {
 		return err
 	}
 	d.ddlMu.Lock()
 	defer d.ddlMu.Unlock()
-	if err := d.writeAtomically(ddlLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n", kind, table, other)); err != nil {
-		return err
+	if d.unfinishedDDL.Load() != nil {
+		if err := d.recoverPartitionDDL(); err != nil {
+			return err
+		}
+		d.unfinishedDDL.Store(nil)
+		return errors.New("an earlier change of a partitioned table has now been completed; repeat the statement")
 	}
-	if err := do(); err != nil {
-		return errors.Join(err, d.completePartitionDDL(kind, table, other))
+	err := d.writeAtomically(ddlLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n", kind, table, other))
+	if err == nil {
+		err = do()
 	}
-	return errors.Join(d.disk.Remove(ddlLogFile), d.disk.SyncFolder("."))
+	if err == nil {
+		err = errors.Join(d.disk.Remove(ddlLogFile), d.disk.SyncFolder("."))
+	}
+	if err == nil {
+		return nil
+	}
+	failed := errors.Join(d.recoverPartitionDDL(), d.disk.SyncFolder("."))
+	if failed != nil {
+		d.unfinishedDDL.Store(&table)
+	}
+	return errors.Join(err, failed)
+}
+
+// checkNoUnfinishedDDL refuses a table whose rows the completion of an operation could still delete.
+func (d *Dir) checkNoUnfinishedDDL(t *disk.Table) error {
+	if table := d.unfinishedDDL.Load(); table != nil && *table == t.Path {
+		return fmt.Errorf("%s: a change of its partitions failed halfway; restart the server to complete it", t)
+	}
+	return nil
 }
 
 func (d *Dir) applyPartitionDDL(kind, table, other string) error {
@@ -109,6 +134,10 @@ func (d *Dir) completePartitionDDL(kind, table, other string) error {
 
 func (d *Dir) replayPartitionDDL(kind, table, other string) error {
 	switch kind {
+	case intentChangePartitions:
+		return d.finishPartitionChange(table, other)
+	case intentEmptyPartitions:
+		return d.emptyPartitions(table, other)
 	case intentCreateParts:
 		if d.exists(table + ".frm") {
 			return nil
@@ -179,8 +208,20 @@ func (d *Dir) dropPartitions(table string) error {
 	}
 	list, err := d.readPartitionList(table)
 	if err == nil {
-		err = d.eachPartition(list, table, func(e disk.Definer, part *disk.Table, _ *frm.Partition) error { return e.Drop(part) })
+		err = d.dropEachPartition(list, table)
 	}
+	if err != nil {
+		return err
+	}
+	return d.removeIfExists(table + ".par")
+}
+
+// dropEachPartition drops those of the listed partitions that exist.
+func (d *Dir) dropEachPartition(list []frm.Partition, table string) error {
+	if err := d.Failed(); err != nil { // its redo log may have created a partition that its dictionary lacks
+		return err
+	}
+	err := d.eachPartition(list, table, func(e disk.Definer, part *disk.Table, _ *frm.Partition) error { return e.Drop(part) })
 	for _, p := range list { // what an engine has already forgotten
 		for _, end := range []string{".ibd", ".MYD", ".MYI"} {
 			if err == nil {
@@ -188,10 +229,7 @@ func (d *Dir) dropPartitions(table string) error {
 			}
 		}
 	}
-	if err != nil {
-		return err
-	}
-	return d.removeIfExists(table + ".par")
+	return errors.Join(err, d.disk.SyncFolder(path.Dir(table))) // an earlier attempt may have failed before its sync
 }
 
 func (d *Dir) renamePartitions(from, to string) error {
@@ -216,135 +254,22 @@ func (d *Dir) renamePartitions(from, to string) error {
 // truncatePartitions empties all partitions.
 func (d *Dir) truncatePartitions(t *disk.Table) error {
 	list, err := d.readPartitionList(t.Path)
-	for i := 0; i < len(list) && err == nil; i++ {
+	if err != nil {
+		return err
+	}
+	return d.truncateEachPartition(t, list)
+}
+
+func (d *Dir) truncateEachPartition(t *disk.Table, list []frm.Partition) error {
+	for i := range list {
 		part := partitionTable(t, t.Path, &list[i])
-		var e disk.Definer
-		if e, err = d.engineFor(part); err == nil {
+		e, err := d.engineFor(part)
+		if err == nil {
 			err = e.Truncate(part)
 		}
-	}
-	return err
-}
-
-// A partTaggingCursor appends the number of its part to each row's ID.
-type partTaggingCursor struct {
-	disk.Cursor
-	part int
-	row  disk.Row
-	id   []byte
-}
-
-const partTagBytes = 2
-
-func (m *partTaggingCursor) Next() (*disk.Row, error) {
-	row, err := m.Cursor.Next()
-	if row == nil || err != nil {
-		return nil, err
-	}
-	m.row = *row
-	m.id = binary.BigEndian.AppendUint16(append(m.id[:0], row.ID...), uint16(m.part))
-	m.row.ID = m.id
-	return &m.row, nil
-}
-
-// UnlockRow releases the lock on the last row, which is not needed.
-func (m *partTaggingCursor) UnlockRow() {
-	if p, ok := m.Cursor.(disk.RowUnlocker); ok {
-		p.UnlockRow()
-	}
-}
-
-// RereadLocked makes Next wait for the lock on the last row, which was a semi-consistent read.
-func (m *partTaggingCursor) RereadLocked() {
-	if p, ok := m.Cursor.(disk.RowUnlocker); ok {
-		p.RereadLocked()
-	}
-}
-
-// partOfRow returns the part that a row came from, and the row with that part's own ID.
-func (s *compositeTable) partOfRow(row *disk.Row) (disk.OpenTable, *disk.Row) {
-	own := *row
-	at := len(row.ID) - partTagBytes
-	own.ID = row.ID[:at:at]
-	return s.parts[binary.BigEndian.Uint16(row.ID[at:])], &own
-}
-
-// InSamePart implements disk.PartLocator.
-func (s *compositeTable) InSamePart(old, now [][]byte) bool {
-	from, _ := s.partForValues(old)
-	to, _ := s.partForValues(now)
-	return s.mergeList != nil || from == to
-}
-
-// partForValues returns the part that a row belongs in.
-func (s *compositeTable) partForValues(values [][]byte) (disk.OpenTable, error) {
-	if s.openErr != nil {
-		return nil, s.openErr
-	}
-	if s.route == nil {
-		return nil, fmt.Errorf("%s: tables of the engine %s: %w", s.table, s.table.Engine, disk.ErrReadOnly)
-	}
-	part, err := s.route(values)
-	if err != nil {
-		return nil, err
-	}
-	return s.parts[part], nil
-}
-
-// onlyPartFor returns the partition in which a locking read of one integer key can find its row, or -1. A unique key has
-// all columns that choose the partition. In the other partitions the read would lock gaps for nothing.
-func (s *compositeTable) onlyPartFor(scan *disk.Scan, lock disk.LockMode) int {
-	if lock == disk.LockNone || scan.Index < 0 || scan.LowOpen || scan.HighOpen || len(s.table.Partitions) == 0 || s.route == nil || s.openErr != nil {
-		return -1
-	}
-	x := &s.table.Indexes[scan.Index]
-	if !x.Unique || len(scan.Low) != len(x.Parts) || !slices.EqualFunc(scan.Low, scan.High, bytes.Equal) {
-		return -1
-	}
-	row := make([][]byte, len(s.table.Columns))
-	for i, p := range x.Parts {
-		if row[p.Column] = scan.Low[i]; scan.Low[i] == nil || !s.table.Columns[p.Column].Type.IsInteger() {
-			return -1
+		if err != nil {
+			return err
 		}
 	}
-	part, err := s.route(row)
-	if err != nil {
-		return -1
-	}
-	return part
-}
-
-func (t *transaction) insertPart(s *compositeTable, values [][]byte) error {
-	part, err := s.partForValues(values)
-	if err != nil {
-		return err
-	}
-	return s.ownError(t.Insert(part, values))
-}
-
-// ownError hides the number of a key that only the underlying table of a MERGE table has.
-func (s *compositeTable) ownError(err error) error {
-	if duplicate, ok := errors.AsType[*disk.DuplicateError](err); ok && duplicate.Index >= len(s.table.Indexes) {
-		return fmt.Errorf("%s: %w", s.table, ErrDuplicateInMergeChild)
-	}
-	return err
-}
-
-// updatePart updates a row, which may move to another partition.
-func (t *transaction) updatePart(s *compositeTable, row *disk.Row, values [][]byte) error {
-	from, own := s.partOfRow(row)
-	if s.mergeList != nil { // a row stays in its table
-		return s.ownError(t.Update(from, own, values))
-	}
-	to, err := s.partForValues(values)
-	if err != nil {
-		return err
-	}
-	if from == to {
-		return t.Update(from, own, values)
-	}
-	if err := t.Insert(to, values); err != nil { // first, since it may be refused
-		return err
-	}
-	return t.Delete(from, own)
+	return nil
 }

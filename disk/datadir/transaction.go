@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb"
+	"github.com/pandabeardb/panda/disk/partitioned"
 )
 
 // A writableEngine is an engine whose tables can be changed.
@@ -83,21 +84,8 @@ func (t *transaction) BeginStatement() {
 }
 
 func (t *transaction) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor, error) {
-	if several, ok := r.(*compositeTable); ok {
-		if part := several.onlyPartFor(s, l); part >= 0 {
-			c, err := t.Scan(several.parts[part], s, l)
-			if err != nil {
-				return nil, err
-			}
-			return &partTaggingCursor{Cursor: c, part: part}, nil
-		}
-		if l == disk.LockUpdate && s.Index >= 0 { // all parts are read ahead: none can go back to a row
-			l = disk.LockExclusive
-		}
-		return several.scanWith(s, func(r disk.OpenTable, s *disk.Scan) (disk.Cursor, error) {
-			c, err := t.Scan(r, s, l)
-			return &partTaggingCursor{Cursor: c, part: slices.Index(several.parts, r)}, err
-		})
+	if several := partitioned.Of(r); several != nil {
+		return several.ScanIn(t, s, l)
 	}
 	p, err := t.transactionFor(r)
 	if err != nil {
@@ -107,8 +95,8 @@ func (t *transaction) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (dis
 }
 
 func (t *transaction) Insert(r disk.OpenTable, values [][]byte) error {
-	if s, ok := r.(*compositeTable); ok {
-		return t.insertPart(s, values)
+	if several := partitioned.Of(r); several != nil {
+		return several.Insert(t.Insert, values)
 	}
 	p, err := t.transactionFor(r)
 	if err == nil {
@@ -119,12 +107,8 @@ func (t *transaction) Insert(r disk.OpenTable, values [][]byte) error {
 
 // InsertForReplace is Insert for a caller that will modify the conflicting row.
 func (t *transaction) InsertForReplace(r disk.OpenTable, values [][]byte) error {
-	if s, ok := r.(*compositeTable); ok {
-		part, err := s.partForValues(values)
-		if err != nil {
-			return err
-		}
-		return s.ownError(t.InsertForReplace(part, values))
+	if several := partitioned.Of(r); several != nil {
+		return several.Insert(t.InsertForReplace, values)
 	}
 	p, err := t.transactionFor(r)
 	if replacer, ok := p.(disk.Replacer); ok && err == nil {
@@ -134,8 +118,8 @@ func (t *transaction) InsertForReplace(r disk.OpenTable, values [][]byte) error 
 }
 
 func (t *transaction) Update(r disk.OpenTable, row *disk.Row, values [][]byte) error {
-	if s, ok := r.(*compositeTable); ok {
-		return t.updatePart(s, row, values)
+	if several := partitioned.Of(r); several != nil {
+		return several.Update(t, row, values)
 	}
 	p, err := t.transactionFor(r)
 	if err == nil {
@@ -146,7 +130,7 @@ func (t *transaction) Update(r disk.OpenTable, row *disk.Row, values [][]byte) e
 
 // BeginLoad is innodb.Transaction.BeginLoad. It returns nil for a table of another engine.
 func (t *transaction) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*Load, error) {
-	if _, several := r.(*compositeTable); several || !isInnoDB(r.Table()) {
+	if partitioned.Of(r) != nil || !isInnoDB(r.Table()) {
 		return nil, nil
 	}
 	return t.parts[0].(*innodb.Transaction).BeginLoad(r, skipDuplicates)
@@ -161,9 +145,8 @@ func wrapFullError(r disk.OpenTable, err error) error {
 }
 
 func (t *transaction) Delete(r disk.OpenTable, row *disk.Row) error {
-	if s, ok := r.(*compositeTable); ok {
-		part, own := s.partOfRow(row)
-		return t.Delete(part, own)
+	if several := partitioned.Of(r); several != nil {
+		return several.Delete(t, row)
 	}
 	p, err := t.transactionFor(r)
 	if err == nil {
@@ -193,8 +176,8 @@ func (t *transaction) UnlockAutoIncrement(r disk.OpenTable) {
 
 // ReserveAutoIncrement reserves values of an InnoDB table under its AUTO-INC lock.
 func (t *transaction) ReserveAutoIncrement(r disk.OpenTable, n int, offset, step uint64) (first uint64, err error) {
-	several, ok := r.(*compositeTable)
-	if !ok {
+	several := partitioned.Of(r)
+	if several == nil {
 		return t.parts[0].(*innodb.Transaction).ReserveAutoIncrement(r, n, offset, step)
 	}
 	acquired, err := t.LockAutoIncrement(r)
@@ -209,8 +192,8 @@ func (t *transaction) ReserveAutoIncrement(r disk.OpenTable, n int, offset, step
 
 // AdvanceAutoIncrement raises the counter of an InnoDB table under its AUTO-INC lock.
 func (t *transaction) AdvanceAutoIncrement(r disk.OpenTable, number uint64) error {
-	several, ok := r.(*compositeTable)
-	if !ok {
+	several := partitioned.Of(r)
+	if several == nil {
 		return t.parts[0].(*innodb.Transaction).AdvanceAutoIncrement(r, number)
 	}
 	acquired, err := t.LockAutoIncrement(r)
@@ -239,8 +222,8 @@ func (t *transaction) TakeCascades() []disk.CascadedChange {
 }
 
 func firstPart(r disk.OpenTable) disk.OpenTable {
-	if several, ok := r.(*compositeTable); ok && len(several.parts) > 0 {
-		return several.parts[0]
+	if several := partitioned.Of(r); several != nil && len(several.Parts()) > 0 {
+		return several.Parts()[0]
 	}
 	return r
 }

@@ -34,9 +34,10 @@ func firstAlterLock(q *ast.AlterTable) mdl.Mode {
 // client gets the number of rows as from MySQL.
 const renameInPlaceBytes = 1 << 20
 
-// inPlaceAltererFor returns the means to give a permanent table the definition d in place, or nil if it must be copied.
-func (s *Session) inPlaceAltererFor(source *planner.Source, d *ddl.Builder, changes []ast.AlterSpec, q *ast.AlterTable) inPlaceAlterer {
-	dir, ok := s.server.tables.Dir.(inPlaceAlterer)
+// inPlaceAlterer returns the means to give a permanent table its new definition in place, or nil if it must be copied.
+func (p *alterPlan) inPlaceAlterer() inPlaceAlterer {
+	source, d, changes, q := p.source, p.definition, p.changes, p.statement
+	dir, ok := p.session.server.tables.Dir.(inPlaceAlterer)
 	if !ok || !isInnoDB(source.Table) || q.Ignore || !d.KeepsColumnOrder() {
 		return nil
 	}
@@ -51,29 +52,54 @@ func (s *Session) inPlaceAltererFor(source *planner.Source, d *ddl.Builder, chan
 	return dir
 }
 
-// alterInPlace builds the new indexes while other sessions use the table, and then replaces its definition.
-func (s *Session) alterInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table) (err error) {
-	var step *definitionStep
+// An inPlaceAlter is the alterMethod that builds new indexes while other sessions use the table.
+type inPlaceAlter struct {
+	session *Session
+	dir     inPlaceAlterer
+	source  *planner.Source
+	now     *disk.Table
+	indexes *datadir.IndexBuild // nil if now has no new index
+	step    *definitionStep     // nil unless the session is a leader
+}
+
+func (s *Session) alterInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table) error {
+	return runAlter(&inPlaceAlter{session: s, dir: dir, source: source, now: now})
+}
+
+func (m *inPlaceAlter) build() (err error) {
+	s := m.session
 	if s.notedSteps() != nil {
-		step = new(definitionStep)
-		if *step, err = definitionOf(stepRedefine, now, nil); err != nil {
+		m.step = new(definitionStep)
+		if *m.step, err = definitionOf(stepRedefine, m.now, nil); err != nil {
 			return err
 		}
 	}
-	build := s.beginIndexBuild(dir, source, now, func() <-chan struct{} { return s.evalSession.Killed })
-	if build != nil {
-		defer build.Close() // if it cannot free the pages, the next start does
-		err = s.buildIndexes(source, build, step)
+	m.indexes = s.beginIndexBuild(m.dir, m.source, m.now, func() <-chan struct{} { return s.evalSession.Killed })
+	if m.indexes == nil {
+		return nil
 	}
-	if err == nil {
-		err = s.finishInPlace(dir, source, now, build, step)
+	return m.describeDuplicate(s.buildIndexes(m.source, m.indexes, m.step))
+}
+
+func (m *inPlaceAlter) swap() error {
+	return m.describeDuplicate(m.session.finishInPlace(m.dir, m.source, m.now, m.indexes, m.step))
+}
+
+func (m *inPlaceAlter) discard() error {
+	if m.indexes != nil {
+		m.indexes.Close() // if it cannot free the pages, the next start does
 	}
-	var duplicate *datadir.DuplicateRowError
-	if errors.As(err, &duplicate) {
-		x := &now.Indexes[duplicate.Index]
-		return errno.New(errno.DupEntry, values.AppendKey(nil, now, x, disk.FormIndex, duplicate.Values, s.evalSession.Zone), x.Name)
+	return nil
+}
+
+// describeDuplicate turns the engine's report of a duplicate in a new index into MySQL's error.
+func (m *inPlaceAlter) describeDuplicate(err error) error {
+	duplicate, ok := errors.AsType[*datadir.DuplicateRowError](err)
+	if !ok {
+		return err
 	}
-	return err
+	x := &m.now.Indexes[duplicate.Index]
+	return errno.New(errno.DupEntry, values.AppendKey(nil, m.now, x, disk.FormIndex, duplicate.Values, m.session.evalSession.Zone), x.Name)
 }
 
 // beginIndexBuild returns nil if now has no new index.

@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/partitioned"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -53,7 +54,7 @@ func toMySQLError(err error) *errno.Error {
 		return errno.New(errno.QueryInterrupted)
 	case errors.As(err, &full):
 		return errno.New(errno.RecordFileFull, full.Table)
-	case errors.Is(err, datadir.ErrDuplicateInMergeChild):
+	case errors.Is(err, partitioned.ErrDuplicateInMember):
 		return &errno.Error{Code: errno.DupEntry, State: errno.State(errno.DupEntry), Text: err.Error()}
 	case errors.Is(err, disk.ErrDuplicateForeignKey): // two sessions created the same key at once
 		return errno.New(errno.GetErrno, handlerErrDuplicateKey)

@@ -42,7 +42,7 @@ func (s *Session) execExplain(q *ast.Explain, parameters []values.Value, out Out
 	if s.client.GuardsExplain {
 		reader = nil
 	}
-	var names func(*disk.Table) string
+	var names func(*planner.Scan) string
 	if q.Partitions {
 		names = partitions.ExplainNames
 	}

@@ -16,6 +16,7 @@ import (
 // batchPlan says what a scanner may leave to package vector, once a range has proved to be long.
 type batchPlan struct {
 	allowed    bool
+	anyOrder   bool       // the rows are only aggregated, in whatever order
 	groupsFor  *selectRun // the run whose aggregator consumes the rows directly; nil: none does
 	keyFilters []vector.KeyFilter
 }
@@ -30,7 +31,7 @@ func (r *selectRun) planBatches() {
 	}
 	if r.group != nil && r.counters.group == nil && !r.s.Rollup && !r.s.EarlyPerRow {
 		if sc := r.scannerOf(withoutGuards(r.group.Input)); sc != nil {
-			sc.batch.groupsFor = r
+			sc.batch.groupsFor, sc.batch.anyOrder = r, sc.batch.allowed && len(sc.op.Table.Table.Partitions) > 0 && r.s.IgnoresRowOrder()
 		}
 	}
 	planner.WalkOperators(r.s.Root, func(op planner.Operator) {

@@ -27,8 +27,8 @@ type explainRow struct {
 }
 
 // Explain returns the rows of EXPLAIN for a plan. f is used to read const tables; if it is nil, nothing is evaluated.
-// extended adds the column "filtered". parts returns the names of a table's partitions; if it is nil, that column is omitted.
-func Explain(f *eval.Context, plan *planner.Query, extended bool, parts func(t *disk.Table) string) (rows [][]values.Value) {
+// extended adds the column "filtered". parts returns the names of the partitions that a scan reads; if it is nil, that column is omitted.
+func Explain(f *eval.Context, plan *planner.Query, extended bool, parts func(*planner.Scan) string) (rows [][]values.Value) {
 	e := &explainer{frame: f, partitionNames: parts, explained: map[*planner.Query]bool{}}
 	e.explainQuery(plan, "SIMPLE", "PRIMARY")
 	if len(e.rows) > 1 && e.nested {
@@ -91,7 +91,7 @@ func (l *explainRow) toValues(extended bool) []values.Value {
 // An explainer collects the EXPLAIN rows of a query and its subqueries.
 type explainer struct {
 	frame          *eval.Context
-	partitionNames func(t *disk.Table) string
+	partitionNames func(*planner.Scan) string
 	rows           []explainRow
 	nested         bool
 	explained      map[*planner.Query]bool
@@ -195,7 +195,7 @@ func (e *explainer) explainOperators(s *planner.Select, kind string) {
 		case *planner.Scan:
 			l := explainTable(op)
 			if l.id, l.selectType = s.Number, kind; e.partitionNames != nil && op.Table.Derived == nil {
-				l.partitions = e.partitionNames(op.Table.Table)
+				l.partitions = e.partitionNames(op)
 			}
 			if e.rows = append(e.rows, l); l.accessType == "system" || !slices.ContainsFunc(conditions, func(c eval.Expression) bool { return !guaranteedByKey(op, c) }) {
 				return

@@ -2,7 +2,6 @@ package executor
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -24,7 +23,7 @@ func (p *pipeline) compileIndexMerge(op *planner.Scan, next func() bool) func() 
 	}
 	var scanners []*scanner
 	for n := range branches {
-		branch := &planner.Scan{Table: t, Access: branches[n].AccessPath, Filter: []eval.Expression{branches[n].Condition}, StopsEarly: op.StopsEarly}
+		branch := &planner.Scan{Table: t, Access: branches[n].AccessPath, Pruning: op.Pruning, Filter: []eval.Expression{branches[n].Condition}, StopsEarly: op.StopsEarly}
 		scanners = append(scanners, p.newScanner(branch, func() bool {
 			for i := range n {
 				if p.matches(scanners[i].op.Filter) {
@@ -43,7 +42,7 @@ func (p *pipeline) compileIndexMerge(op *planner.Scan, next func() bool) func() 
 
 // tableOrder returns the keys by which a table's rows are stored: InnoDB's primary key, or else the row's position.
 func tableOrder(t *planner.Table) (keys []planner.SortKey) {
-	if !strings.EqualFold(t.Table.Engine, "InnoDB") {
+	if !t.Table.Transactional() {
 		return []planner.SortKey{{Expr: rowID(t.Number)}}
 	}
 	for _, c := range t.PrimaryKeyColumns() {

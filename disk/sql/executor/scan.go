@@ -1,6 +1,8 @@
 package executor
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -21,12 +23,22 @@ type scanner struct {
 	innodb  bool
 	cache   lookupCache
 	batch   batchPlan
+	pruner  *scanPruner // nil unless the scan has a Pruning
+}
+
+// A scanPruner holds the partitions of a scanner's current run.
+type scanPruner struct {
+	planner.PartitionSelector
+	parts []int
 }
 
 func (p *pipeline) newScanner(op *planner.Scan, next func() bool) *scanner {
 	sc := &scanner{pipeline: p, op: op, next: next}
 	if t := op.Table; t.Derived == nil && t.Source != nil && t.Source.Table != nil {
 		sc.innodb = t.Source.Table.Transactional()
+	}
+	if op.Pruning != nil {
+		sc.pruner = &scanPruner{}
 	}
 	p.holders = append(p.holders, sc)
 	return sc
@@ -87,6 +99,9 @@ var wholeTable = []keyrange.Range{{}}
 
 // buildRanges evaluates the bounds of the access path for the current outer rows.
 func (sc *scanner) buildRanges() []keyrange.Range {
+	if sc.pruner != nil && !sc.prune() {
+		return nil
+	}
 	if sc.op.Access.Parts == nil {
 		return wholeTable
 	}
@@ -98,9 +113,23 @@ func (sc *scanner) buildRanges() []keyrange.Range {
 	return ranges
 }
 
+// prune selects the partitions for the current outer rows, and reports whether there are any.
+func (sc *scanner) prune() bool {
+	mark := sc.f.Mark()
+	parts := sc.pruner.Select(sc.f, sc.op.Pruning)
+	if sc.f.Release(mark); !slices.Equal(parts, sc.pruner.parts) {
+		sc.closeKept() // it reads other partitions
+		sc.pruner.parts = append(sc.pruner.parts[:0], parts...)
+	}
+	return len(parts) > 0 && sc.f.Err == nil
+}
+
 func (sc *scanner) scanOf(r *keyrange.Range) *disk.Scan {
 	a, t := &sc.op.Access, sc.op.Table
-	sc.scan = disk.Scan{Index: a.Index, Columns: t.Used, Low: r.Low, High: r.High, LowOpen: r.LowOpen, HighOpen: r.HighOpen, Reverse: a.Reverse}
+	sc.scan = disk.Scan{Index: a.Index, Columns: t.Used, Low: r.Low, High: r.High, LowOpen: r.LowOpen, HighOpen: r.HighOpen, Reverse: a.Reverse, AnyOrder: sc.batch.anyOrder}
+	if sc.pruner != nil {
+		sc.scan.Parts = sc.pruner.parts
+	}
 	if t.Lock > disk.LockShared { // a row that may be changed needs all columns
 		sc.scan.Columns = nil
 	}
@@ -220,13 +249,21 @@ func (sc *scanner) close(c disk.Cursor) {
 	c.Close()
 }
 
-// Release closes the cursor that was kept.
-func (sc *scanner) Release() {
+func (sc *scanner) closeKept() {
 	if sc.cursor != nil {
 		sc.cursor.Close()
+		sc.cursor = nil
 	}
-	sc.cursor, sc.opened, sc.cache, sc.scan = nil, 0, lookupCache{}, disk.Scan{}
+}
+
+// Release closes the cursor that was kept.
+func (sc *scanner) Release() {
+	sc.closeKept()
+	sc.opened, sc.cache, sc.scan = 0, lookupCache{}, disk.Scan{}
 	sc.builder.Trim()
+	if sc.pruner != nil {
+		sc.pruner.Trim()
+	}
 }
 
 // readCounters returns the Handler_read counters for the first row of a scan and for the following rows.

@@ -121,7 +121,7 @@ func fillTables(w *filler) error {
 				details = *known
 			}
 		}
-		rows, bytes := estimateRows(s.Rows), s.Rows.Bytes()
+		rows, bytes := disk.EstimateRows(s.Rows), s.Rows.Bytes()
 		if t.Engine == "CSV" { // which does not tell
 			bytes = 0
 		}
@@ -159,14 +159,6 @@ func (w *filler) fileTimes(dir string, t *disk.Table) (made, changed any) {
 		return at(".frm"), at(".MYD")
 	}
 	return nil, nil
-}
-
-// estimateRows returns the exact or estimated number of rows in a table.
-func estimateRows(rows disk.OpenTable) int64 {
-	if e, ok := rows.(disk.RowEstimator); ok {
-		return e.Estimate()
-	}
-	return max(rows.Count(), 0)
 }
 
 func hasAutoIncrement(t *disk.Table) bool {
@@ -377,7 +369,7 @@ const usingBTree = 1
 
 // cardinality estimates the number of distinct values in a prefix of an index, as MySQL 5.5 does.
 func cardinality(s *planner.Source, x *disk.Index, columns int) any {
-	rows := estimateRows(s.Rows)
+	rows := disk.EstimateRows(s.Rows)
 	if strings.EqualFold(s.Table.Engine, "MEMORY") {
 		switch {
 		case !isHashIndex(s.Table, x) || columns < len(x.Parts):

@@ -43,7 +43,7 @@ func (w *filler) addPartition(s *planner.Source, p *partitions.Info, rows disk.O
 		}
 		return n
 	}
-	count, bytes, average := estimateRows(rows), rows.Bytes(), int64(0)
+	count, bytes, average := disk.EstimateRows(rows), rows.Bytes(), int64(0)
 	if count > 0 {
 		average = bytes / count
 	}

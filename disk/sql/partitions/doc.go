@@ -5,8 +5,9 @@
 // statements to it. describe.go lists partitions for information_schema.
 //
 // A Router (router.go) evaluates the partitioning function for a row. AttachRouter gives one to
-// each partitioned table when it is opened, and package datadir uses it to choose the partition
-// for each row that it writes.
+// each partitioned table when it is opened, and package partitioned uses it to choose the partition
+// for each row that it writes. A pruner (prune.go) maps the ranges of a query's conditions to the
+// partitions that can hold matching rows.
 //
 // Every row is stored in the partition in which MySQL would look for it. That includes KEY
 // partitioning on strings: a collation whose hash function is not known is rejected.

@@ -42,6 +42,7 @@ type scheme struct {
 	function eval.Expression // nil if the columns are used directly
 	columns  []int
 	bounds   []bound // one per partition for RANGE, one per value for LIST
+	prunable bool    // set by newPruner
 }
 
 // A bound is an upper limit of a RANGE partition or a value of a LIST partition.
@@ -98,7 +99,7 @@ func (p *Router) compileScheme(by *ast.Partitioning, parts int) (*scheme, error)
 	}
 	var err error
 	if r.function, err = p.target.CompileValue(by.Expr); err != nil {
-		if told, ok := err.(*errno.Error); ok && told.Code == errno.BadFieldError {
+		if e, ok := err.(*errno.Error); ok && e.Code == errno.BadFieldError {
 			name := ""
 			ast.Walk(by.Expr, func(e ast.Expr) bool {
 				if c, ok := e.(*ast.Column); ok && p.table.Column(c.Name) < 0 {
@@ -243,13 +244,18 @@ func (p *Router) Partition(row [][]byte) (int, error) {
 func (p *Router) Locate(row [][]byte) (int, error) {
 	f := p.acquireContext()
 	defer p.contexts.Put(f)
-	f.Rows[p.target.Table.Number] = &disk.Row{Form: p.form, Values: row}
+	p.setRow(f, row)
 	part, err := p.locateIn(f, p.main, row)
 	if err != nil || p.sub == nil {
 		return part, err
 	}
 	sub, err := p.locateIn(f, p.sub, row)
 	return part*p.sub.parts + sub, err
+}
+
+// setRow makes a row the one that the partitioning functions read.
+func (p *Router) setRow(f *eval.Context, row [][]byte) {
+	f.Rows[p.target.Table.Number] = &disk.Row{Form: p.form, Values: row}
 }
 
 func (p *Router) locateIn(f *eval.Context, r *scheme, row [][]byte) (int, error) {

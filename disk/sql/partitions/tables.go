@@ -15,53 +15,103 @@ import (
 
 var utf8 = collation.ByName("utf8_general_ci")
 
-// RouterFor returns the Router of a table, or nil if the table is not partitioned or its partitioning is not
-// supported.
-func RouterFor(t *disk.Table, form disk.Form) *Router {
+// compile returns the partitioning of a table and its Router, or nil if the table is not partitioned or its partitioning is
+// not supported.
+func compile(t *disk.Table, form disk.Form) (*Definition, *Router) {
 	if len(t.Partitions) == 0 {
-		return nil
+		return nil, nil
 	}
 	d, err := FromTable(t)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	p, err := NewRouter(d, t, form, eval.NewSession(0, utf8, utf8))
 	if err != nil {
-		return nil
+		return nil, nil
 	}
+	return d, p
+}
+
+// RouterFor returns the Router of a table, or nil if the table is not partitioned or its partitioning is not
+// supported.
+func RouterFor(t *disk.Table, form disk.Form) *Router {
+	_, p := compile(t, form)
 	return p
 }
 
-// ExplainNames lists a table's partitions for EXPLAIN PARTITIONS. It returns "" if there are none.
-func ExplainNames(t *disk.Table) string {
-	if len(t.Partitions) == 0 {
+// ExplainNames lists the partitions that a scan reads, for EXPLAIN PARTITIONS. It returns "" if there are none.
+func ExplainNames(scan *planner.Scan) string {
+	if len(scan.Table.Table.Partitions) == 0 {
 		return ""
 	}
-	d, err := FromTable(t)
+	d, err := FromTable(scan.Table.Table)
 	if err != nil {
 		return ""
 	}
-	names := d.Names()
-	if d.subpartitionCount() > 0 {
-		names = nil
-		for i, name := range d.Names() {
-			for j := range d.subpartitionCount() {
-				names = append(names, name+"_"+d.subpartitionName(i, j))
-			}
+	var names []string
+	read, subs := scan.KnownPartitions(), d.subpartitionCount()
+	for i := range d.count() * max(subs, 1) {
+		switch {
+		case read != nil && !slices.Contains(read, i):
+		case subs == 0:
+			names = append(names, d.Name(i))
+		default:
+			names = append(names, d.Name(i/subs)+"_"+d.subpartitionName(i/subs, i%subs))
 		}
 	}
 	return strings.Join(names, ",")
 }
 
-// AttachRouter gives a newly opened partitioned table its Router. Without one the table is read-only.
+// AttachRouter gives a newly opened partitioned table its Router, without which it is read-only, and lets the planner prune
+// it. It does neither if the table's files are not those of its definition.
 func AttachRouter(s *planner.Source) {
 	rows, ok := s.Rows.(disk.Partitioned)
 	if !ok {
 		return
 	}
-	if p := RouterFor(s.Table, s.Rows.Form()); p != nil {
-		rows.Route(p.Locate)
+	d, p := compile(s.Table, s.Rows.Form())
+	if p == nil || !slices.EqualFunc(d.FileSuffixes(), fileSuffixes(rows), strings.EqualFold) {
+		return
 	}
+	rows.Route(p.Locate)
+	if pruner := newPruner(d, p); pruner != nil {
+		s.Partitioner = pruner
+	}
+}
+
+func fileSuffixes(rows disk.Partitioned) (files []string) {
+	for _, part := range rows.Parts() {
+		_, file, _ := strings.Cut(part.Table().Path, "#P#")
+		files = append(files, file)
+	}
+	return files
+}
+
+// FilesOf returns what follows #P# in the name of each partition's files. It returns nil unless they are exactly those of
+// the table's definition.
+func FilesOf(s *planner.Source) []string {
+	rows, ok := s.Rows.(disk.Partitioned)
+	d, err := FromTable(s.Table)
+	if !ok || err != nil || !slices.Equal(d.FileSuffixes(), fileSuffixes(rows)) {
+		return nil
+	}
+	return d.FileSuffixes()
+}
+
+// NamedParts returns the numbers of the files of the partitions that a valid operation drops, truncates or reorganizes.
+func NamedParts(t *disk.Table, c *ast.AlterSpec) (parts []int) {
+	d, err := FromTable(t)
+	if err != nil || len(c.Names) == 0 && c.Operation != ast.PartitionTruncate {
+		return nil
+	}
+	named, _ := d.findPartitions(c.Names, "")
+	subs := max(d.subpartitionCount(), 1)
+	for _, i := range named {
+		for j := range subs {
+			parts = append(parts, i*subs+j)
+		}
+	}
+	return parts
 }
 
 // Engine returns the engine of a table, or that of its partitions.

@@ -72,6 +72,7 @@ func newRelation(t *Table, all []*predicate) *relation {
 		}
 	}
 	r.neighbors = r.neighbors.Without(t.baseTables())
+	t.partitions = t.knownPartitions(r.pruning(&AccessPath{}, TableSet{}))
 	return r
 }
 
@@ -141,7 +142,7 @@ func (r *relation) cheapestPath(available TableSet) *AccessPath {
 
 // fullScan returns the path that reads all rows.
 func (t *Table) fullScan() AccessPath {
-	a := AccessPath{Index: -1, Rows: t.estimatedRows()}
+	a := AccessPath{Index: -1, Rows: t.scannedRows()}
 	if !t.planner.Session.Limits.Unoptimized {
 		a.Index = t.shortestCoveringIndex()
 	}
@@ -187,8 +188,8 @@ func (t *Table) appendIndexPaths(paths []AccessPath, conditions []keyrange.Condi
 // costPath estimates the rows and the cost of an index path.
 func (t *Table) costPath(a *AccessPath) {
 	ranges := t.estimateKey(a)
-	a.cost = ranges*seekCost + a.Rows*t.rowCost(a.Index)
-	if total := t.estimatedRows(); total > smallTableRows && ranges <= divesMax && a.Rows <= indexShareMax*total {
+	a.cost = ranges*t.seekCost(a) + a.Rows*t.rowCost(a.Index)
+	if total := t.scannedRows(); total > smallTableRows && ranges <= divesMax && a.Rows <= indexShareMax*total {
 		a.cost = min(a.cost, total*t.rowCost(-1)*(1-indexShareMax+a.Rows/total)) // less than a scan
 	}
 }
@@ -306,7 +307,7 @@ func (r *relation) filteredRows() float64 {
 	for _, a := range r.accessPaths(TableSet{}) {
 		indexed = min(indexed, a.Rows)
 	}
-	if r.filtered = indexed; indexed > 1 && (len(local) > 1 || indexed == r.estimatedRows()) {
+	if r.filtered = indexed; indexed > 1 && (len(local) > 1 || indexed == r.scannedRows()) {
 		r.filtered = min(indexed, r.estimatedRows()*r.selectivity(local))
 	}
 	r.filtered = max(r.filtered, 1)

@@ -260,8 +260,7 @@ func (c *ModifyPlan) UpdatesDuringScan() bool {
 	if t.Access.IndexMerge != nil {
 		return true
 	}
-	clustered := sameName(t.Source.Table.Engine, "InnoDB")
-	if clustered && c.assignsAny(t, t.PrimaryKeyColumns()) {
+	if t.isClustered() && c.assignsAny(t, t.PrimaryKeyColumns()) {
 		return false
 	}
 	return through < 0 || !c.assignsAny(t, indexColumns(&t.Table.Indexes[through]))

@@ -58,6 +58,9 @@
 // orderSearch then tries the plans that begin with a table in a useful order, since a LIMIT may need
 // only their first rows. A plan that other parameters could make much worse is not cached.
 //
+// pruning.go turns the conditions on partitioning columns into ranges in the same way. The executor evaluates them for
+// each run of a scan, which then reads and locks only the partitions that can match.
+//
 // temptable.go determines where MySQL 5.5 would use a temporary table, since that changes column
 // types and the time at which volatile items are evaluated. resultcolumns.go derives the types of
 // result, UNION and temporary table columns.

@@ -272,16 +272,16 @@ func (t *Table) rowsInRanges(a *AccessPath, all []keyrange.Range) float64 {
 	for i := range asked {
 		switch r := &all[i*len(all)/asked]; {
 		case len(r.Low)+len(r.High) == 0:
-			rows += t.estimatedRows()
+			rows += t.scannedRows()
 		case r.Point && x.Unique && len(r.Low) >= len(x.Parts) && !slices.ContainsFunc(r.Low, func(v []byte) bool { return v == nil }):
 			rows++
 		case dives:
-			rows += float64(engine.RecordsInRange(&disk.Scan{Index: a.Index, Low: r.Low, High: r.High, LowOpen: r.LowOpen, HighOpen: r.HighOpen}))
+			rows += float64(engine.RecordsInRange(&disk.Scan{Index: a.Index, Low: r.Low, High: r.High, LowOpen: r.LowOpen, HighOpen: r.HighOpen, Parts: t.partitions}))
 		case r.Point:
 			rows += t.rowsPerKey(a.Index, len(r.Low))
 		default:
 			rows += t.estimatedRows() * equalitySelectivity
 		}
 	}
-	return max(min(rows*float64(len(all))/float64(max(asked, 1)), t.estimatedRows()), 1)
+	return max(min(rows*float64(len(all))/float64(max(asked, 1)), t.scannedRows()), 1)
 }

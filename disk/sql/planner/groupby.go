@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
 // checkFullGroupBy enforces ONLY_FULL_GROUP_BY: it rejects columns that have no single value within a group.
@@ -70,3 +71,21 @@ func (s *Select) linkGroupKeysToItems() {
 
 // ItemHasAggregate reports whether item i contains an aggregate.
 func (s *Select) ItemHasAggregate(i int) bool { return hasAggregate(s.Items[i].Expr) }
+
+// IgnoresRowOrder reports whether a grouped SELECT gives the same groups in whatever order its rows arrive.
+func (s *Select) IgnoresRowOrder() bool {
+	if s.StreamsGroups || s.OrderedByIndex || s.anyExpression(volatileOrAssigns) {
+		return false
+	}
+	for _, a := range s.Aggregates {
+		if _, simple := a.Aggregate.(expressions.SimpleAggregate); !simple {
+			return false
+		}
+	}
+	for i := range s.Items { // any other column shows the first row of its group
+		if reads, _ := tablesRead(s.Items[i].Expr); !reads.Empty() && !slices.ContainsFunc(s.Group, func(k SortKey) bool { return k.Item == i }) {
+			return false
+		}
+	}
+	return true
+}

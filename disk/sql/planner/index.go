@@ -17,7 +17,7 @@ func (t *Table) isVirtual() bool {
 	return virtual
 }
 
-func (t *Table) isClustered() bool { return t.isStored() && sameName(t.Table.Engine, "InnoDB") }
+func (t *Table) isClustered() bool { return t.isStored() && t.Table.Transactional() }
 
 // isIndexed reports whether a column is a part of some index.
 func (t *Table) isIndexed(column int) bool {
@@ -147,20 +147,23 @@ func (t *Table) shortestCoveringIndex() int {
 	if !t.isStored() || t.isVirtual() || t.scansRows {
 		return -1
 	}
-	best, primary := -1, false
+	best, primary := -1, -1
 	for i := range t.Table.Indexes {
 		switch x := &t.Table.Indexes[i]; {
 		case !t.canSearch(x) || !t.IsCoveringIndex(x):
 		case x.Primary() && t.isClustered():
-			primary = true
+			primary = i
 		case best < 0 || x.Length < t.Table.Indexes[best].Length:
 			best = i
 		}
 	}
-	if primary && best >= 0 && len(t.Table.Indexes[best].Parts) >= len(t.Table.Columns) {
-		return -1 // the table is no larger
+	switch {
+	case primary < 0 || best >= 0 && len(t.Table.Indexes[best].Parts) < len(t.Table.Columns): // else the table is no larger
+		return best
+	case len(t.Table.Partitions) > 0: // its storage order is not that of the primary key
+		return primary
 	}
-	return best
+	return -1
 }
 
 func indexColumns(x *disk.Index) (columns []int) {

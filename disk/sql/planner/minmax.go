@@ -13,8 +13,9 @@ import (
 
 // An extreme is the path that finds the MIN or MAX of a column in its first row.
 type extreme struct {
-	column *eval.Column
-	access *AccessPath
+	column   *eval.Column
+	relation *relation
+	access   *AccessPath
 }
 
 // SelectsConstantsOnly reports whether the SELECT returns only constants, without conditions, from tables with exact
@@ -95,7 +96,7 @@ func (s *Select) planExtremes(search *joinSearch) bool {
 			best.Parts, best.Range = parts, &keyrange.Condition{Op: keyrange.NotNull, Column: c.Column}
 		}
 		unfiltered = unfiltered && len(r.predicates) <= best.UsedParts
-		found, cost = append(found, extreme{c, best}), cost+search.runs*best.cost
+		found, cost = append(found, extreme{c, r, best}), cost+search.runs*best.cost
 	}
 	if !unfiltered {
 		r.planner.dependOnValues()

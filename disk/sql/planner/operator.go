@@ -37,6 +37,7 @@ type Scan struct {
 	estimate
 	Table      *Table
 	Access     AccessPath
+	Pruning    *Pruning // nil: all partitions are read
 	Filter     []eval.Expression
 	Const      bool // it finds at most one row, before any other table is read
 	Sole       bool // its rows are not joined, so an UPDATE may use semi-consistent reads

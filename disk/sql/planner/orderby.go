@@ -226,8 +226,9 @@ func (o *orderSearch) indexOrderPath(r *relation, index int, cheapest *AccessPat
 	if o.sel.modifies && cheapest.Restricted() && cheapest.Rows < narrowShare*r.estimatedRows() {
 		return a, false
 	}
-	rows := r.estimatedRows()
-	return AccessPath{Index: index, Rows: rows, cost: seekCost + rows*r.rowCost(index)}, true
+	a = AccessPath{Index: index, Rows: r.scannedRows()}
+	a.cost = r.seekCost(&a) + a.Rows*r.rowCost(index)
+	return a, true
 }
 
 // tryPath costs the plan that begins with a path. Unless mayReadAll, a LIMIT must end it early.

@@ -22,6 +22,7 @@ type Source struct {
 	Rows         disk.OpenTable
 	View         *View // nil for a table; a view has no Rows
 	Statistics   statistics.Table
+	Partitioner  Partitioner  // nil unless scans can skip partitions
 	Triggers     atomic.Value // cache owned by the code that fires triggers
 	wordIndexes  sync.Map     // see scope.WordIndex, by the number of the FULLTEXT index
 }
@@ -186,6 +187,7 @@ type Table struct {
 	planner         *Planner
 	sampled         *statistics.Sample
 	rowEstimate     float64           // cached by estimatedRows
+	partitions      []int             // those that remain after pruning by known values; nil: all
 	scansRows       bool              // a full scan reads the rows even if an index covers them
 	notConst        bool              // it has an exact row count but is not read as a const table
 	mergedView      *mergedView       // set for a view whose tables are read in its place

@@ -30,6 +30,7 @@ type keyExtractor struct {
 	available TableSet
 	// usesSubqueries allows the values of subqueries as keys. Without it, sawSubquery records that there are some.
 	usesSubqueries, sawSubquery bool
+	forPruning                  bool // the keys are those of the table's Partitioner, and not its indexes
 }
 
 // appendConditions appends key conditions that all hold if e is true.
@@ -147,12 +148,19 @@ func allOf(items []keyrange.Condition) keyrange.Condition {
 	return keyrange.Condition{Op: keyrange.And, Items: slices.Clone(items)}
 }
 
-// column returns e if it is an indexed column of the table, and otherwise nil.
+// column returns e if it is a key column of the table, and otherwise nil.
 func (x *keyExtractor) column(e eval.Expression) *eval.Column {
-	if c, ok := e.(*eval.Column); ok && c.Row == x.table.Number && x.table.isIndexed(c.Column) {
+	if c, ok := e.(*eval.Column); ok && c.Row == x.table.Number && x.isKeyColumn(c.Column) {
 		return c
 	}
 	return nil
+}
+
+func (x *keyExtractor) isKeyColumn(column int) bool {
+	if x.forPruning {
+		return x.table.prunesBy(column)
+	}
+	return x.table.isIndexed(column)
 }
 
 // appendLeaf appends "column op value" if an index can serve it.

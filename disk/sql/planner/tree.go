@@ -79,7 +79,7 @@ func (s *Select) rowSource() Operator {
 		conditions, left := b.outsideConditions(s.nest, s.nest.tables().Complement())
 		for _, e := range s.extremes {
 			filter, _ := takeEvaluable(left, TableSet{}.Complement())
-			scan := newScan(s.Tables[0], e.access, filter, 1)
+			scan := newScan(e.relation, e.access, s.nest.tables().Complement(), filter, 1)
 			scan.Extreme, scan.StopsEarly = e.column, true
 			all.Scans = append(all.Scans, scan)
 		}
@@ -193,7 +193,7 @@ func (b *treeBuilder) buildTable(j *joinPlan, at int, now []*predicate, availabl
 		}
 		return h
 	}
-	scan := newScan(step.table, step.access, now, step.fanout)
+	scan := newScan(step.relation, step.access, available, now, step.fanout)
 	scan.Const, scan.Sole = top && at < j.constSteps() && !b.repeated, len(b.s.Tables) == 1
 	scan.StopsEarly, scan.Loose = b.repeated || b.s.join.stopsEarly, step.loose
 	return scan
@@ -213,13 +213,14 @@ func (step *joinStep) splitScan(now []*predicate) (scan *Scan, conditions []eval
 	if len(local) == 0 {
 		conditions = coerceSoleCondition(conditions)
 	}
-	return newScan(step.table, step.access, local, step.relation.filteredRows()), conditions
+	return newScan(step.relation, step.access, TableSet{}, local, step.relation.filteredRows()), conditions
 }
 
-func newScan(t *Table, a *AccessPath, filter []*predicate, rows float64) *Scan {
-	scan := &Scan{estimate: estimate{rows}, Table: t, Access: *a}
+// newScan returns a scan that runs again for each combination of rows of the tables in available.
+func newScan(r *relation, a *AccessPath, available TableSet, filter []*predicate, rows float64) *Scan {
+	scan := &Scan{estimate: estimate{rows}, Table: r.Table, Access: *a, Pruning: r.pruning(a, available)}
 	for _, c := range filter {
-		if !a.guarantees(t, c.expr) {
+		if !a.guarantees(r.Table, c.expr) {
 			scan.Filter = append(scan.Filter, c.expr)
 		}
 	}

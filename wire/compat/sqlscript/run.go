@@ -57,7 +57,10 @@ func StartServer(t *testing.T) string {
 	return socket
 }
 
-func runFile(t *testing.T, socket, file string) {
+func runFile(t *testing.T, socket, file string) { runAdapted(t, socket, file, nil) }
+
+// runAdapted is runFile with a function that sees each step and its answer, and reports whether to compare it. adapt may be nil.
+func runAdapted(t *testing.T, socket, file string, adapt func(c *mysqld.Conn, s *step, answer string) bool) {
 	text, err := os.ReadFile(file)
 	steps := parse(string(text))
 	if err != nil || len(steps) == 0 {
@@ -88,7 +91,7 @@ func runFile(t *testing.T, socket, file string) {
 			t.Fatalf("%s:%d: %s: %v", file, step.line, step.statement, err)
 		}
 		recorded.WriteString(step.source + answer)
-		if answer != step.answer && !*Rewrite {
+		if (adapt == nil || adapt(c, &step, answer)) && answer != step.answer && !*Rewrite {
 			t.Errorf("%s:%d: %s\npanda:\n%sMySQL:\n%s", file, step.line, step.statement, answer, step.answer)
 		}
 	}

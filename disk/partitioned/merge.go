@@ -1,4 +1,4 @@
-package datadir
+package partitioned
 
 import (
 	"bytes"
@@ -14,9 +14,10 @@ import (
 // A mergeCursor reads the same index of several tables and returns their rows in index order.
 // It is no disk.RowUnlocker: a part can release only the transaction's latest locks, and the other parts have read ahead.
 type mergeCursor struct {
-	cursors []disk.Cursor // all that are open
+	cursors []disk.Cursor // in the order of their parts
 	heads   []mergeHead   // a heap of the cursors that have a row
 	order   []keyPart
+	reverse bool
 	started bool
 }
 
@@ -32,26 +33,34 @@ type keyPart struct {
 	compare func(a, b []byte) int
 }
 
-func (s *compositeTable) newMergeCursor(scan *disk.Scan, read scanFunc) (disk.Cursor, error) {
-	m := &mergeCursor{}
+func (t *Table) newMergeCursor(scan *disk.Scan, parts []int, open openFunc) (disk.Cursor, error) {
+	m := &mergeCursor{reverse: scan.Reverse}
 	one := *scan
 	one.Columns = slices.Clone(scan.Columns)
-	for _, p := range s.table.Indexes[scan.Index].Parts {
-		m.order = append(m.order, keyPart{p.Column, keyPartComparer(&s.table.Columns[p.Column], &p, s.Form())})
+	for _, p := range t.entryOrder(scan.Index) {
+		m.order = append(m.order, keyPart{p.Column, keyPartComparer(&t.table.Columns[p.Column], &p, t.Form())})
 		if one.Columns != nil {
 			one.Columns[p.Column] = true
 		}
 	}
-	for i, p := range s.parts {
-		c, err := read(p, &one)
+	for _, part := range parts {
+		c, err := open(part, &one)
 		if err != nil {
 			m.Close()
 			return nil, err
 		}
 		m.cursors = append(m.cursors, c)
-		m.heads = append(m.heads, mergeHead{part: i, cursor: c})
 	}
 	return m, nil
+}
+
+// entryOrder returns the key parts that order the entries of an index. In InnoDB they end with the clustered key.
+func (t *Table) entryOrder(index int) []disk.KeyPart {
+	parts := t.table.Indexes[index].Parts
+	if key := t.table.KeyIndex(); t.table.Transactional() && key >= 0 && key != index {
+		return slices.Concat(parts, t.table.Indexes[key].Parts)
+	}
+	return parts
 }
 
 // keyPartComparer returns the comparison of a column's values in an index.
@@ -86,7 +95,7 @@ func keyPartComparer(c *disk.Column, p *disk.KeyPart, form disk.Form) func(a, b 
 
 func (m *mergeCursor) Len() int      { return len(m.heads) }
 func (m *mergeCursor) Swap(i, j int) { m.heads[i], m.heads[j] = m.heads[j], m.heads[i] }
-func (m *mergeCursor) Push(any)      { panic("BUG: datadir: a part came late") }
+func (m *mergeCursor) Push(any)      { panic("BUG: partitioned: a cursor was added to a running merge") }
 
 func (m *mergeCursor) Pop() any {
 	m.heads = m.heads[:len(m.heads)-1]
@@ -95,6 +104,9 @@ func (m *mergeCursor) Pop() any {
 
 func (m *mergeCursor) Less(i, j int) bool {
 	a, b := &m.heads[i], &m.heads[j]
+	if m.reverse {
+		a, b = b, a
+	}
 	for _, p := range m.order {
 		x, y := a.row.Values[p.column], b.row.Values[p.column]
 		switch {
@@ -110,22 +122,20 @@ func (m *mergeCursor) Less(i, j int) bool {
 	return a.part < b.part
 }
 
-// Next returns the smallest of the parts' rows. The part that supplied the previous row advances only now, because
+// Next returns the first of the parts' rows. The part that supplied the previous row advances only now, because
 // that row was in its memory.
 func (m *mergeCursor) Next() (*disk.Row, error) {
 	if !m.started {
 		m.started = true
-		with := m.heads[:0]
-		for _, h := range m.heads {
-			var err error
-			if h.row, err = h.cursor.Next(); err != nil {
+		for part, c := range m.cursors {
+			row, err := c.Next()
+			if err != nil {
 				return nil, err
 			}
-			if h.row != nil {
-				with = append(with, h)
+			if row != nil {
+				m.heads = append(m.heads, mergeHead{part, c, row})
 			}
 		}
-		m.heads = with
 		heap.Init(m)
 	} else if len(m.heads) > 0 {
 		first := &m.heads[0]
@@ -145,6 +155,21 @@ func (m *mergeCursor) Next() (*disk.Row, error) {
 	return m.heads[0].row, nil
 }
 
+// Seek restarts the cursors of all parts.
+func (m *mergeCursor) Seek(low, high [][]byte) (ok bool, err error) {
+	m.heads, m.started = m.heads[:0], false
+	for _, c := range m.cursors {
+		seeker, ok := c.(disk.Seeker)
+		if ok {
+			ok, err = seeker.Seek(low, high)
+		}
+		if !ok || err != nil {
+			return ok, err
+		}
+	}
+	return true, nil
+}
+
 func (m *mergeCursor) Bytes() (total int64) {
 	for _, c := range m.cursors {
 		total += c.Bytes()
@@ -156,5 +181,5 @@ func (m *mergeCursor) Close() {
 	for _, c := range m.cursors {
 		c.Close()
 	}
-	m.heads = nil
+	m.cursors, m.heads = nil, nil
 }

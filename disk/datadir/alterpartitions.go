@@ -1,0 +1,112 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/frm"
+)
+
+// Intents that concern some partitions of a table. They name partitions by what follows #P# in their file names.
+const (
+	// intentChangePartitions has the old and the new list of partitions. The new ones are created, and the new .frm file is
+	// written under nextDefinitionSuffix. Replacing the .par file is the commit point.
+	intentChangePartitions = "change partitions"
+	// intentEmptyPartitions has the partitions to truncate. Writing it is the commit point.
+	intentEmptyPartitions = "empty partitions"
+
+	nextDefinitionSuffix = ".frm.next"
+)
+
+// ChangePartitions gives a closed table the definition now, with the partitions in details. It creates the new ones and
+// drops those that are no longer listed, with their rows. It touches no other.
+func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
+	if err := checkNameLength(now.Name, details.Partitions); err != nil {
+		return err
+	}
+	definition, err := frm.Append(nil, now)
+	if err != nil {
+		return err
+	}
+	old, err := d.readPartitionList(now.Path)
+	if err != nil || len(old) == 0 {
+		return errors.Join(err, fmt.Errorf("%s: %w", now, ErrNoPartitions))
+	}
+	list := partitionList(details.Partitions, old[0].Engine)
+	added := slices.DeleteFunc(slices.Clone(list), func(p frm.Partition) bool { return slices.Contains(old, p) })
+	err = d.eachPartition(added, now.Path, func(_ disk.Definer, part *disk.Table, _ *frm.Partition) error { // undoing would drop it
+		return fmt.Errorf("%s: %w", part.Path, ErrTableExists)
+	})
+	if err != nil {
+		return err
+	}
+	lists := formatPartitionList(old) + "/" + formatPartitionList(list)
+	return d.runLoggedPartitionDDL(intentChangePartitions, now.Path, lists, func() error {
+		err := d.createEachPartition(now, added, details)
+		if err == nil {
+			err = d.writeAtomically(now.Path+nextDefinitionSuffix, definition)
+		}
+		if err == nil {
+			err = d.writeAtomically(now.Path+".par", frm.AppendPartitions(nil, list))
+		}
+		if err != nil {
+			return err
+		}
+		return d.finishPartitionChange(now.Path, lists)
+	})
+}
+
+// finishPartitionChange completes or undoes intentChangePartitions, as the .par file says.
+func (d *Dir) finishPartitionChange(table, lists string) error {
+	current, err := d.readPartitionList(table)
+	if err != nil || len(current) == 0 {
+		return errors.Join(err, fmt.Errorf("%s: %w", table, ErrNoPartitions))
+	}
+	old, now, _ := strings.Cut(lists, "/")
+	if next := table + nextDefinitionSuffix; formatPartitionList(current) != now {
+		err = d.removeIfExists(next)
+	} else if err = d.renameDurably(next, table+".frm"); errors.Is(err, fs.ErrNotExist) { // an earlier attempt has renamed it
+		err = nil
+	}
+	if err = errors.Join(err, d.removeIfExists(table+nextDefinitionSuffix+tempSuffix)); err != nil {
+		return err
+	}
+	all := partitionList(strings.Fields(old+" "+now), current[0].Engine)
+	return d.dropEachPartition(slices.DeleteFunc(all, func(p frm.Partition) bool { return slices.Contains(current, p) }), table)
+}
+
+// TruncatePartitions empties some partitions of a closed table. A crash leaves all of them empty, or none.
+func (d *Dir) TruncatePartitions(t *disk.Table, files []string) error {
+	return d.applyPartitionDDL(intentEmptyPartitions, t.Path, strings.Join(files, " "))
+}
+
+// emptyPartitions does the work of intentEmptyPartitions.
+func (d *Dir) emptyPartitions(table, files string) error {
+	t, err := d.Definition(Name{Path: table, Table: path.Base(table)})
+	if err != nil {
+		return err
+	}
+	t.Path = table
+	return d.truncateEachPartition(t, partitionList(strings.Fields(files), frm.EngineName(t.PartitionsEngine)))
+}
+
+func partitionList(files []string, engine string) (list []frm.Partition) {
+	for _, file := range files {
+		list = append(list, frm.Partition{File: file, Engine: engine})
+	}
+	return list
+}
+
+// formatPartitionList joins the names with spaces, which no file name has.
+func formatPartitionList(list []frm.Partition) string {
+	files := make([]string, len(list))
+	for i, p := range list {
+		files[i] = p.File
+	}
+	return strings.Join(files, " ")
+}

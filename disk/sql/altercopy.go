@@ -1,0 +1,205 @@
+package sql
+
+import (
+	"fmt"
+	"math/rand/v2"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/ddl"
+	"github.com/pandabeardb/panda/disk/sql/dml"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/executor"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/partitions"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// A copyAlter is the alterMethod that creates the new table under an intermediate name, fills it, and replaces the old
+// table with it.
+type copyAlter struct {
+	*alterPlan
+	made      *planner.Source // nil until it is created, and once swap has taken it over
+	noted     *notedCopy      // nil outside a cluster
+	copied    uint64
+	unchecked bool // MySQL 5.5 would leave the rows in place, and so not check their values
+}
+
+func (c *copyAlter) build() (err error) {
+	s, source, d, q := c.session, c.source, c.definition, c.statement
+	if !c.temporary && firstAlterLock(q) != mdl.SharedNoWrite {
+		if err = s.excludeWriters(source, d); err != nil {
+			return err
+		}
+	}
+	order := c.order
+	if len(order) > 0 && isInnoDB(&d.Table) && ddl.HasNotNullUniqueKey(&d.Table) {
+		s.warn("Warning", &errno.Error{Code: errno.UnknownError, State: "HY000",
+			Text: "ORDER BY ignored as there is a user-defined clustered index in the table '" + source.Name + "'"})
+		order = nil
+	}
+	if order, err = s.replicaCopyOrder(source, d, order, q.Ignore); err != nil {
+		return err
+	}
+	d.Table.Name, d.Table.Path = c.copyName, ""
+	d.MarkUnchangedForeignKeys(source.Table)
+	made, err := s.createFromDefinition(d, c.temporary)
+	if err != nil {
+		return err
+	}
+	if c.made = made; isMergeTable(source.Table) && isMergeTable(&d.Table) { // it has no rows of its own
+		return nil
+	}
+	return c.fill(order)
+}
+
+// fill copies the rows.
+func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
+	s, source, d, q, op := c.session, c.source, c.definition, c.statement, c.partitionOp
+	c.unchecked = op != nil && partitions.IsInPlaceAlter(op) || op == nil && order == nil &&
+		ddl.IsInPlaceAlter(ddl.EffectiveChanges(c.changes, source.Table, &d.Table), &q.Options, source.Table.Transactional())
+	if c.unchecked {
+		defer func(mode eval.Mode) { s.evalSession.Mode = mode }(s.evalSession.Mode)
+		s.evalSession.Mode = s.evalSession.Mode&^eval.ModesOfValues | eval.ModeInvalidDates
+	}
+	ignore := q.Ignore || op != nil && op.Operation == ast.PartitionReorganize // rows that fit no partition are dropped
+	c.noted = s.noteCopy(source, c.made, d.Origin, order, c.lost, ignore)
+	if c.copied, err = s.copyRows(source, c.made, d, order, c.lost, ignore); err != nil {
+		return err
+	}
+	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && (dmlHost{s}).IsReferenced(source) { // the duplicates that IGNORE drops may have children
+		return errno.New(errno.RowIsReferenced)
+	}
+	return c.noted.finish()
+}
+
+func (c *copyAlter) swap() error {
+	s, source, made := c.session, c.source, c.made
+	if !c.temporary {
+		if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive); err != nil {
+			return err
+		}
+	}
+	c.made = nil
+	return c.noted.note(s.replaceTable(source, made, c.name, c.temporary, c.noted))
+}
+
+func (c *copyAlter) discard() error {
+	if c.made == nil {
+		return nil
+	}
+	c.session.txn.Abort() // before the table that holds the rows is dropped
+	return c.session.dropUnfinishedTable(c.made, c.temporary)
+}
+
+// copyName returns a name for the intermediate table. Followers may still have the one of the session's last statement.
+func (s *Session) copyName() string {
+	number := uint32(s.server.started.Unix())
+	if s.replica != nil {
+		number = rand.Uint32() | 1<<31
+	}
+	return fmt.Sprintf(disk.AlterCopyPrefix+"%x_%x", number, s.client.ID)
+}
+
+// dropUnfinishedTable drops a table that was created by a statement which then failed.
+func (s *Session) dropUnfinishedTable(made *planner.Source, temporary bool) error {
+	if temporary {
+		s.dropTempTable(made.Schema + "." + made.Name)
+		return nil
+	}
+	if s.replica != nil {
+		s.replica.endWork()
+	}
+	return s.dropTable(made.Schema, made.Name)
+}
+
+// replaceTable replaces an old table with a new one. noted may be nil.
+func (s *Session) replaceTable(old, made *planner.Source, name string, temporary bool, noted *notedCopy) error {
+	if temporary {
+		return s.moveTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: made.Schema, Name: name}, true)
+	}
+	r, ok := s.server.tables.Dir.(tableReplacer)
+	if ok {
+		if err := r.CheckNewName(made.Table, name); err != nil {
+			s.dropUnfinishedTable(made, false)
+			return err
+		}
+	}
+	if ok && name == old.Name && ddl.StoresRowsInFiles(old.Table) && ddl.StoresRowsInFiles(made.Table) {
+		err := s.withoutCascades(func() error {
+			if err := firstError(s.holdCascades(old.Table), noted.seal()); err != nil {
+				return err
+			}
+			return s.server.tables.Redefine(old, func() error {
+				return s.server.tables.Redefine(made, func() error { return r.Replace(old.Table, made.Table) })
+			})
+		}, old, made)
+		if _, lost := s.server.tables.Open(old.Schema, old.Name); err != nil && lost == nil {
+			s.dropUnfinishedTable(made, false) // the old table is intact
+		}
+		return err
+	}
+	triggers, err := s.server.tables.Dir.Triggers(fileNameOf(old))
+	if err == nil {
+		err = s.dropTable(old.Schema, old.Name)
+	}
+	if err == nil && len(triggers) > 0 {
+		err = s.server.tables.Dir.SetTriggers(fileNameOf(made), triggers)
+	}
+	if err != nil {
+		return err
+	}
+	return s.renameTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: old.Schema, Name: name}, restoresName)
+}
+
+// A tableReplacer is a Directory that replaces one table with another atomically, keeping the foreign keys that
+// reference it.
+type tableReplacer interface {
+	CheckNewName(t *disk.Table, name string) error
+	Replace(old, by *disk.Table) error
+}
+
+// copyRows copies all rows, converting the values of columns whose type has changed.
+func (s *Session) copyRows(from, to *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, lost []int, ignore bool) (copied uint64, err error) {
+	w, err := s.openWriter(s.newEvalContext(s.newPlanner(nil), nil), to, to.Name, mdl.SharedWrite, ignore)
+	if err != nil {
+		return 0, err
+	}
+	c, err := s.scanForCopy(from, ordered)
+	if err != nil {
+		return 0, err
+	}
+	defer c.Close()
+	if len(lost) > 0 {
+		c = partitions.SkipPartitions(c, lost, from.Table, from.Rows.Form())
+	}
+	if copied, err = w.CopyRows(from, c, d.Origin); err != nil {
+		return copied, err
+	}
+	return copied, s.txn.Commit()
+}
+
+// scanForCopy returns all rows of a table, in the order of ALTER TABLE … ORDER BY if there is one.
+func (s *Session) scanForCopy(from *planner.Source, ordered []ast.OrderItem) (disk.Cursor, error) {
+	if len(ordered) == 0 {
+		lock := disk.LockShared
+		if r := s.client.replicator; r != nil && r.ahead { // the log must not wait for its rows
+			lock = disk.LockNone
+		}
+		return s.txn.Scan(from.Rows, &disk.Scan{Index: -1}, lock)
+	}
+	p := s.newPlanner(nil)
+	plan, err := p.PlanModify(&ast.TableName{Schema: from.Schema, Name: from.Name}, nil, nil, ordered, nil)
+	if err != nil {
+		return nil, err
+	}
+	f := s.newEvalContext(p, nil)
+	found := executor.CollectRows(f, plan.Select, plan.Select.Tables)
+	err = f.Err
+	if err != nil {
+		found.Close()
+		return nil, err
+	}
+	return dml.NewFoundCursor(found), nil
+}

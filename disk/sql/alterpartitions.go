@@ -1,0 +1,108 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/partitions"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// A partitionAlterer is a Directory that creates, drops and empties single partitions.
+type partitionAlterer interface {
+	ChangePartitions(now *disk.Table, details *disk.Details) error
+	TruncatePartitions(t *disk.Table, files []string) error
+}
+
+// A partitionAlter is the alterMethod that touches only the partitions which a statement names, and moves no row.
+type partitionAlter struct {
+	session *Session
+	dir     partitionAlterer
+	source  *planner.Source
+	now     *disk.Table
+	details *disk.Details // with all partitions of now
+	emptied []string      // the partitions to truncate; the definition then stays
+}
+
+// byPartition returns a partitionAlter, or nil if rows may have to move.
+func (p *alterPlan) byPartition() (alterMethod, error) {
+	dir, ok := p.session.server.tables.Dir.(partitionAlterer)
+	if !ok || p.session.server.replica != nil || p.source.Table.Partitions == nil || len(p.changes) > 0 || p.statement.Options.HasAny() {
+		return nil, nil
+	}
+	old := partitions.FilesOf(p.source)
+	if old == nil {
+		return nil, nil
+	}
+	now := *p.source.Table // the builder may have renewed the format of columns
+	m := &partitionAlter{session: p.session, dir: dir, source: p.source, now: &now, details: &p.definition.Details}
+	named := partitions.NamedParts(p.source.Table, p.partitionOp)
+	switch op := p.partitionOp; {
+	case op.Operation == ast.PartitionTruncate:
+		for _, part := range named {
+			m.emptied = append(m.emptied, old[part])
+		}
+		return m, nil
+	case op.Operation == ast.PartitionReorganize && len(op.Names) > 0: // as when a month is split off the MAXVALUE partition
+		if empty, err := p.areEmpty(named); !empty || err != nil {
+			return nil, err
+		}
+	case !partitions.IsInPlaceAlter(op):
+		return nil, nil
+	}
+	for part, file := range old {
+		kept := slices.Contains(m.details.Partitions, file)
+		if !kept && (!slices.Contains(named, part) || slices.ContainsFunc(m.details.Partitions, func(other string) bool { return strings.EqualFold(other, file) })) {
+			return nil, nil // its file would get another name
+		}
+	}
+	now.Partitions = p.definition.Table.Partitions
+	return m, nil
+}
+
+// areEmpty reports whether some partitions have no row. The statement's lock keeps writers out.
+func (p *alterPlan) areEmpty(parts []int) (bool, error) {
+	c, err := p.source.Rows.Scan(&disk.Scan{Index: -1, Parts: parts})
+	if err != nil {
+		return false, err
+	}
+	defer c.Close()
+	row, err := c.Next()
+	return row == nil, err
+}
+
+// build and discard have nothing to do, because the directory creates a partition at once and undoes that itself.
+func (m *partitionAlter) build() error   { return nil }
+func (m *partitionAlter) discard() error { return nil }
+
+func (m *partitionAlter) swap() error {
+	s, source := m.session, m.source
+	err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive)
+	if err != nil {
+		return err
+	}
+	err = s.server.tables.Redefine(source, func() error {
+		if m.emptied != nil {
+			return m.dir.TruncatePartitions(source.Table, m.emptied)
+		}
+		return m.dir.ChangePartitions(m.now, m.details)
+	})
+	if err == nil {
+		m.keepAutoIncrement()
+	}
+	return err
+}
+
+// keepAutoIncrement restores the table's counter, whose highest value may have been in a partition that is now empty or gone.
+func (m *partitionAlter) keepAutoIncrement() {
+	changed, err := m.session.server.tables.Open(m.source.Schema, m.source.Name) // the next statement reports an error
+	if err != nil || m.details.AutoIncrement <= 1 {
+		return
+	}
+	if counter, ok := changed.Rows.(disk.AutoIncrementer); ok {
+		counter.AdvancePast(m.details.AutoIncrement - 1)
+	}
+}

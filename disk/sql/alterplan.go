@@ -1,0 +1,138 @@
+package sql
+
+import (
+	"errors"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/ddl"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/partitions"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// An alterPlan is the new definition that an ALTER TABLE gives a table.
+type alterPlan struct {
+	session   *Session
+	statement *ast.AlterTable
+	source    *planner.Source
+	temporary bool
+
+	newName     *ast.TableName  // the old one unless the statement renames the table
+	changes     []ast.AlterSpec // of columns, keys and constraints
+	order       []ast.OrderItem // of ORDER BY
+	partitionOp *ast.AlterSpec  // nil if there is none
+
+	definition *ddl.Builder
+	lost       []int  // the partitions whose rows are deleted
+	name       string // in definition
+	copyName   string // of the intermediate table, if one is needed
+}
+
+// An alterMethod is one way to give a table its new definition: in place, by partition or by copy.
+type alterMethod interface {
+	// build does the long part of the work, while other sessions can still read the table.
+	build() error
+	// swap takes the exclusive lock, and makes the new definition the table's.
+	swap() error
+	// discard frees whatever build has made and swap has not used.
+	discard() error
+}
+
+// runAlter runs the phases of a method.
+func runAlter(m alterMethod) error {
+	err := m.build()
+	if err == nil {
+		err = m.swap()
+	}
+	if failed := m.discard(); failed != nil {
+		return errors.Join(err, failed)
+	}
+	return err
+}
+
+// run alters the table, and returns the number of rows that MySQL 5.5 reports as copied.
+func (p *alterPlan) run() (copied uint64, err error) {
+	if err := p.define(); err != nil {
+		return 0, err
+	}
+	m, err := p.chooseMethod()
+	if err == nil {
+		err = runAlter(m)
+	}
+	if c, ok := m.(*copyAlter); ok && (!c.unchecked || p.temporary && p.moves()) {
+		copied = c.copied
+	}
+	return copied, err
+}
+
+// define builds and validates the new definition.
+func (p *alterPlan) define() error {
+	s, q := p.session, p.statement
+	defaults, err := s.tableDefaults(p.source.Schema)
+	if err != nil {
+		return err
+	}
+	var details *disk.Details
+	if d, ok := p.source.Rows.(disk.Describer); ok {
+		if details, err = d.Details(); err != nil {
+			return err
+		}
+	}
+	s.pinAlter(details)
+	if q.Options.Union != nil && s.locks.lockedTables != nil { // other tables would have to be locked
+		return errno.New(errno.LockOrActiveTransaction)
+	}
+	d := ddl.BuilderFrom(p.source.Table, details, defaults)
+	parts, err := partitions.Detach(d)
+	if err == nil {
+		err = d.Alter(p.changes, &q.Options)
+	}
+	if err == nil {
+		err = d.Finish()
+	}
+	if err == nil && p.partitionOp != nil {
+		parts, p.lost, err = partitions.Alter(parts, p.partitionOp)
+	}
+	if err == nil && p.partitionOp != nil && p.partitionOp.Partition != nil {
+		_, err = partitions.ChooseEngine(p.partitionOp.Partition, d.Table.Engine)
+	}
+	if err == nil && parts != nil {
+		err = partitions.Attach(d, parts, &s.evalSession)
+	}
+	p.definition, p.name, p.copyName = d, d.Table.Name, s.copyName()
+	if err != nil || p.temporary || details == nil {
+		return err
+	}
+	return s.validateAlteredKeys(d, p.source.Table, p.copyName)
+}
+
+// chooseMethod returns the cheapest method that can make the change.
+func (p *alterPlan) chooseMethod() (alterMethod, error) {
+	switch {
+	case p.temporary || p.order != nil:
+	case p.partitionOp != nil:
+		if m, err := p.byPartition(); m != nil || err != nil {
+			return m, err
+		}
+	default:
+		if dir := p.inPlaceAlterer(); dir != nil {
+			return &inPlaceAlter{session: p.session, dir: dir, source: p.source, now: &p.definition.Table}, nil
+		}
+	}
+	return &copyAlter{alterPlan: p}, nil
+}
+
+// validateAlteredKeys checks the foreign keys from and to a table that is being altered under the name copy.
+func (s *Session) validateAlteredKeys(d *ddl.Builder, old *disk.Table, copy string) (err error) {
+	was, becomes := s.foreignKeyCatalog(old), s.foreignKeyCatalog(&d.Table)
+	if was != nil {
+		err = was.ValidateExisting(d, old, copy)
+	} else if becomes != nil {
+		err = becomes.ValidateAsParent(&d.Table, errno.New(errno.ErrorOnRename, "./"+d.Table.Schema+"/"+copy, "./"+old.Path, ddl.CannotAddConstraint))
+	}
+	if err == nil && becomes != nil {
+		err = becomes.ValidateNew(d, copy)
+	}
+	return err
+}

@@ -1,0 +1,328 @@
+package partitions
+
+import (
+	"math"
+	"regexp"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// A pruner is the planner.Partitioner of a table.
+type pruner struct {
+	*Router
+	// keys are the columns of both levels together, and then those of the subpartitions alone.
+	keys [][]int
+}
+
+// oldKeyHash matches a definition that asks for the KEY function of MySQL 5.1.
+var oldKeyHash = regexp.MustCompile(`(?i)ALGORITHM\s*=\s*1\b`)
+
+// newKeyHashVersion is the first release of MySQL whose KEY function is the Router's.
+const newKeyHashVersion = 50503
+
+// newPruner returns nil if the Router may not find the partition in which an existing row was stored.
+func newPruner(d *Definition, r *Router) *pruner {
+	if d.sessionDependent {
+		return nil
+	}
+	p := &pruner{Router: r}
+	var both []int
+	for _, s := range []*scheme{r.main, r.sub} {
+		if s == nil || !p.canPrune(s) {
+			continue
+		}
+		var own []int
+		for _, c := range s.columns {
+			if !slices.Contains(own, c) {
+				own = append(own, c)
+			}
+			if !slices.Contains(both, c) {
+				both = append(both, c)
+			}
+		}
+		if s.prunable = true; p.keys == nil {
+			p.keys = [][]int{own}
+		} else if p.keys[0] = both; own[0] != both[0] {
+			p.keys = append(p.keys, own)
+		}
+	}
+	return p
+}
+
+// canPrune reports whether values that compare as equal always go to the same partition of a level.
+func (p *pruner) canPrune(s *scheme) bool {
+	if s.Kind == ast.ByKey && (p.table.Version < newKeyHashVersion || oldKeyHash.Match(p.table.Partitions)) {
+		return false
+	}
+	return !slices.ContainsFunc(s.columns, func(at int) bool {
+		kind := p.table.Columns[at].Type
+		return kind == disk.TypeFloat || kind == disk.TypeDouble || kind == disk.TypeEnum || kind == disk.TypeSet || kind.IsString() && s.function != nil
+	})
+}
+
+func (p *pruner) PruningKeys() [][]int { return p.keys }
+
+func (p *pruner) PartitionCount() int { return p.main.parts * p.subpartitions() }
+
+func (p *pruner) subpartitions() int {
+	if p.sub == nil {
+		return 1
+	}
+	return p.sub.parts
+}
+
+// A box is the rows within a keyrange.Range: some columns have one value each, and the next lies between two bounds.
+type box struct {
+	row               [][]byte // a row of the table with those values
+	fixed             []int    // the columns that have one
+	column            int      // the next one; -1: none is restricted
+	low, high         [][]byte // its bounds, each with one element or, if there is no bound, none
+	lowOpen, highOpen bool
+}
+
+func (p *pruner) newBox(columns []int, r *keyrange.Range) box {
+	b, longer := box{row: make([][]byte, len(p.table.Columns)), column: -1}, r.Low
+	if len(r.High) > len(longer) {
+		longer = r.High
+	}
+	n := len(longer)
+	if !r.Point && n > 0 {
+		n--
+		b.column, b.low, b.high, b.lowOpen, b.highOpen = columns[n], r.Low[n:], r.High[n:], r.LowOpen, r.HighOpen
+	}
+	b.fixed = columns[:n]
+	for i, c := range b.fixed {
+		b.row[c] = longer[i]
+	}
+	return b
+}
+
+func (p *pruner) MarkPartitions(marked []bool, key int, r *keyrange.Range, mode eval.Mode) {
+	f := p.acquireContext()
+	defer p.contexts.Put(f)
+	b := p.newBox(p.keys[key], r)
+	subs := []bool{true}
+	if p.sub != nil {
+		subs = p.matching(f, p.sub, &b, mode)
+	}
+	for i, matches := range p.matching(f, p.main, &b, mode) {
+		for j := 0; matches && j < len(subs); j++ {
+			marked[i*len(subs)+j] = marked[i*len(subs)+j] || subs[j]
+		}
+	}
+}
+
+// matching returns which partitions of one level can hold a row of a box.
+func (p *pruner) matching(f *eval.Context, s *scheme, b *box, mode eval.Mode) []bool {
+	found := make([]bool, s.parts)
+	free := slices.DeleteFunc(slices.Clone(s.columns), func(c int) bool { return slices.Contains(b.fixed, c) })
+	onlyBounded := !slices.ContainsFunc(free, func(c int) bool { return c != b.column })
+	switch {
+	case !s.prunable:
+	case len(free) == 0:
+		if p.markRow(f, s, b.row, found) {
+			return found
+		}
+	case s.function == nil && s.Kind != ast.ByKey:
+		p.markByColumns(s, b, found)
+		return found
+	case onlyBounded && (p.markByFunction(f, s, b, mode, found) || p.markEachValue(f, s, b, found)):
+		return found
+	}
+	for i := range found {
+		found[i] = true
+	}
+	return found
+}
+
+// markRow marks the partition of a row, if it has one. It reports false if the partitioning function fails.
+func (p *pruner) markRow(f *eval.Context, s *scheme, row [][]byte, found []bool) bool {
+	p.setRow(f, row)
+	f.Err = nil
+	if part, err := p.locateIn(f, s, row); err == nil {
+		found[part] = true
+	}
+	return f.Err == nil
+}
+
+// enumeratedMax bounds the values of a range that are tried one by one.
+const enumeratedMax = 1024
+
+// markEachValue marks the partitions of all values in a short range of integers.
+func (p *pruner) markEachValue(f *eval.Context, s *scheme, b *box, found []bool) bool {
+	c := &p.table.Columns[b.column]
+	if !c.Type.IsInteger() || c.Type == disk.TypeYear || len(b.low) == 0 || len(b.high) == 0 || b.low[0] == nil || b.high[0] == nil {
+		return false
+	}
+	low, high := p.valueOf(b.column, b.low[0]), p.valueOf(b.column, b.high[0])
+	span := high.Uint() - low.Uint() // also right for signed values
+	if span >= enumeratedMax {
+		return false
+	}
+	row := slices.Clone(b.row)
+	for i := uint64(0); i <= span && slices.Contains(found, false); i++ {
+		if i == 0 && b.lowOpen || i == span && b.highOpen {
+			continue
+		}
+		v := values.OfInteger(low.Uint()+i, c.Unsigned())
+		stored, _, err := values.Store(nil, &v, &values.Type{Column: disk.TypeLongLong, Unsigned: c.Unsigned()}, c, p.form, values.StoreOptions{})
+		if row[b.column] = stored; err != nil || !p.markRow(f, s, row, found) {
+			return false
+		}
+	}
+	return true
+}
+
+func (p *pruner) valueOf(column int, stored []byte) values.Value {
+	return values.FromColumn(&p.table.Columns[column], p.form, stored, p.session.Zone)
+}
+
+// An end is a bound on the leading values that RANGE or LIST compares. One without values is no bound.
+type end struct {
+	values []values.Value
+	open   bool
+}
+
+// markByColumns marks the partitions of RANGE COLUMNS or LIST COLUMNS.
+func (p *pruner) markByColumns(s *scheme, b *box, found []bool) {
+	var low, high end
+	for _, c := range s.columns {
+		if slices.Contains(b.fixed, c) {
+			low.values, high.values = append(low.values, p.valueOf(c, b.row[c])), append(high.values, p.valueOf(c, b.row[c]))
+			continue
+		}
+		if c == b.column && len(b.low) > 0 {
+			low = end{append(low.values, p.valueOf(c, b.low[0])), b.lowOpen}
+		}
+		if c == b.column && len(b.high) > 0 {
+			high = end{append(high.values, p.valueOf(c, b.high[0])), b.highOpen}
+		}
+		break
+	}
+	p.markBetween(s, low, high, found)
+}
+
+// markBetween marks the partitions of RANGE or LIST that have values between two ends.
+func (p *pruner) markBetween(s *scheme, low, high end, found []bool) {
+	isAboveHigh := func(b *bound) bool {
+		order := p.compare(s, high.values, b)
+		return order < 0 || order == 0 && high.open
+	}
+	for i := range s.bounds {
+		b := &s.bounds[i]
+		order := p.compare(s, low.values, b)
+		if s.Kind == ast.ByList {
+			found[b.part] = found[b.part] || (order < 0 || order == 0 && !low.open) && !isAboveHigh(b)
+		} else if order < 0 || order == 0 && !low.open && len(low.values) < len(b.values) { // b itself belongs to the next partition
+			found[b.part] = found[b.part] || i == 0 || !isAboveHigh(&s.bounds[i-1])
+		}
+	}
+}
+
+// A resolution is the unit that a monotonic partitioning function counts.
+type resolution uint8
+
+const (
+	notMonotonic resolution = iota
+	integers                // the column itself, or the UNIX_TIMESTAMP of whole seconds
+	seconds
+	days
+	years
+)
+
+// resolutionOf returns how a partitioning function grows with its only column.
+func resolutionOf(function ast.Expr, c *disk.Column) resolution {
+	switch e := function.(type) {
+	case *ast.Column:
+		if c.Type.IsInteger() && (c.Type != disk.TypeYear || c.Length != 2) {
+			return integers
+		}
+	case *ast.Call:
+		if len(e.Args) != 1 {
+			break
+		}
+		if _, plain := e.Args[0].(*ast.Column); !plain {
+			break
+		}
+		if c.Type == disk.TypeTimestamp && e.Name == "unix_timestamp" {
+			return integers
+		}
+		if c.Type == disk.TypeDate || c.Type.WholeSeconds() == disk.TypeDateTime {
+			return map[string]resolution{"to_seconds": seconds, "to_days": days, "year": years}[e.Name]
+		}
+	}
+	return notMonotonic
+}
+
+// markByFunction marks the partitions of RANGE or LIST by a monotonic function of the bounded column. Like MySQL, it takes
+// a year to begin on January 1, and a month to end on its last day. A session that allows invalid dates also finds those
+// between, such as February 30.
+func (p *pruner) markByFunction(f *eval.Context, s *scheme, b *box, mode eval.Mode, found []bool) bool {
+	if s.function == nil || s.Kind == ast.ByHash {
+		return false
+	}
+	unit := resolutionOf(s.Expr, &p.table.Columns[b.column])
+	if unit == notMonotonic || unit != integers && mode&eval.ModeInvalidDates != 0 {
+		return false
+	}
+	low, high := p.mapBound(f, s, b.column, b.low, b.lowOpen, unit, false), p.mapBound(f, s, b.column, b.high, b.highOpen, unit, true)
+	p.markBetween(s, low, high, found)
+	if unit != integers && !p.withinOneMonth(b) { // the function is NULL for a date with a zero month or day
+		null := end{values: []values.Value{{}}}
+		p.markBetween(s, null, null, found)
+	}
+	return true
+}
+
+// mapBound applies a monotonic function to a bound of its column.
+func (p *pruner) mapBound(f *eval.Context, s *scheme, column int, bound [][]byte, open bool, unit resolution, isHigh bool) end {
+	if len(bound) == 0 {
+		return end{}
+	}
+	if bound[0] == nil {
+		return end{[]values.Value{{}}, open}
+	}
+	if unit != integers {
+		v := p.valueOf(column, bound[0])
+		m := v.AsTemporal()
+		if !m.Valid(values.NoZeroDate) {
+			return end{}
+		}
+		open = open && isEdge(&m, p.table.Columns[column].Type, unit, isHigh)
+	}
+	row := make([][]byte, len(p.table.Columns))
+	row[column], f.Err = bound[0], nil
+	p.setRow(f, row)
+	v := s.function.Eval(f)
+	switch {
+	case f.Err != nil || v.Kind != values.Int && v.Kind != values.Uint:
+		return end{}
+	case open && !isHigh && v.Uint() != math.MaxInt64 && v.Uint() != math.MaxUint64: // so that "> 9" skips "LESS THAN (10)"
+		v, open = values.OfInteger(v.Uint()+1, v.Kind == values.Uint), false
+	}
+	return end{[]values.Value{v}, open}
+}
+
+// isEdge reports whether a value is the first of its second, day or year that a column can hold, or else the last.
+func isEdge(m *values.Temporal, column disk.Type, unit resolution, first bool) bool {
+	if first {
+		return m.Micros == 0 && (unit < days || !m.HasTime()) && (unit < years || m.Month == 1 && m.Day == 1)
+	}
+	lastOfDay := column == disk.TypeDate || m.Hour == 23 && m.Minute == 59 && m.Second == 59
+	return !column.IsFractional() && (unit < days || lastOfDay) && (unit < years || m.Month == 12 && m.Day == 31)
+}
+
+// withinOneMonth reports whether both bounds of a box are valid dates of the same month.
+func (p *pruner) withinOneMonth(b *box) bool {
+	if len(b.low) == 0 || len(b.high) == 0 || b.low[0] == nil || b.high[0] == nil {
+		return false
+	}
+	from, to := p.valueOf(b.column, b.low[0]), p.valueOf(b.column, b.high[0])
+	low, high := from.AsTemporal(), to.AsTemporal()
+	return low.Valid(values.NoZeroDate) && high.Valid(values.NoZeroDate) && low.Year == high.Year && low.Month == high.Month
+}
