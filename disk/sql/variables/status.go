@@ -15,6 +15,7 @@ type Status struct {
 	stripes  [stripeCount]stripe
 	sessions atomic.Uint32 // numbers the sessions, which take the stripes in turn
 	computed [counterCount]func() string
+	numbers  [pointReads + 1]func() uint64 // of SetFunc
 	plugins  []func(f func(name, value string))
 }
 
@@ -49,7 +50,7 @@ func NewStatus() *Status {
 
 // SetFunc makes a counter computed on demand. It must be called before the server accepts clients.
 func (st *Status) SetFunc(c Counter, number func() uint64) {
-	st.computed[c] = func() string { return strconv.FormatUint(number(), 10) }
+	st.numbers[c], st.computed[c] = number, func() string { return strconv.FormatUint(number(), 10) }
 }
 
 // SetTextFunc is SetFunc for a status variable that is no integer.
@@ -60,6 +61,9 @@ func (st *Status) Add(c Counter, n uint64) { st.stripes[0].counts[c].Add(n) }
 
 // Count returns the global value of a counter.
 func (st *Status) Count(c Counter) (sum uint64) {
+	if st.numbers[c] != nil {
+		return st.numbers[c]()
+	}
 	for i := range st.stripes {
 		sum += st.stripes[i].counts[c].Load()
 	}

@@ -35,3 +35,11 @@ func TestStatus(t *testing.T) {
 	}
 	alloctest.Zero(t, "Counts", func() { a.Add(Questions, 1); a.Publish() })
 }
+
+func TestCountOfAComputedCounter(t *testing.T) {
+	st := NewStatus()
+	st.SetFunc(SlaveOpenTempTables, func() uint64 { return 3 })
+	if got := st.Count(SlaveOpenTempTables); got != 3 {
+		t.Errorf("got %d", got)
+	}
+}
