@@ -63,7 +63,7 @@ func (n *Node) startMySQL() error {
 	if n.shards == nil {
 		return n.mysql.ServeOwn()
 	}
-	logDir, err := n.replicaDir()
+	logDir, err := replicaDir(&n.config.Cluster)
 	if err == nil {
 		err = n.shards.Start(shardServer{n.mysql, logDir})
 	}

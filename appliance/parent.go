@@ -15,6 +15,7 @@ import (
 // it, speak lines:
 //
 //	child                           parent
+//	changes                         I take config.Carried; 1.0.0-rc1 and earlier neither say nor heed this
 //	memory                          I want the memory file: stop serving, and save
 //	memory items                    the same for the memory of a plain cache
 //	                                go
@@ -24,6 +25,7 @@ import (
 //	                                main (an upgrade: the service manager knows the new process)
 //	failed "text"                   and the process ends
 const (
+	sayChanges = "changes"
 	sayMemory  = "memory"
 	sayItems   = "items" // after it: there is no memory file, but slab.Handover
 	sayReady   = "ready"

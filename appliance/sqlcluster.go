@@ -12,6 +12,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/appliance/admin"
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/appliance/status"
 	"github.com/pandabeardb/panda/cluster/member"
@@ -24,15 +25,14 @@ import (
 // replicaFolder is the directory within cluster.dir for the replicas of MySQL's shards, unless cluster.mysql_dir is set.
 const replicaFolder = "mysql"
 
-func (n *Node) replicaDir() (string, error) {
-	c := &n.config.Cluster
+func replicaDir(c *config.Cluster) (string, error) {
 	return filepath.Abs(cmp.Or(c.MySQLDir, filepath.Join(c.Dir, replicaFolder)))
 }
 
 // openShards prepares the node's part in the cluster's MySQL. openMySQL starts it.
 func (n *Node) openShards() error {
 	c := &n.config.Cluster
-	dir, err := n.replicaDir()
+	dir, err := replicaDir(c)
 	if err != nil {
 		return err
 	}

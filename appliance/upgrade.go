@@ -66,6 +66,7 @@ type upgradeRequest struct {
 	Binary string `json:"binary,omitempty"` // "": that by whose name the node was started
 	// WithoutItems: a successor that cannot take the items over may begin without.
 	WithoutItems bool               `json:"without_items,omitempty"`
+	AllowLoss    bool               `json:"allow_loss,omitempty"` // see checkChanges
 	reply        func(upgradeReply) // nil: only the log hears of it
 }
 
@@ -74,8 +75,6 @@ type upgradeReply struct {
 	Step  string `json:"step,omitempty"`  // what goes on
 	PID   int    `json:"pid,omitempty"`   // done: who serves now
 	Error string `json:"error,omitempty"` // not done
-	// Carried says that the old process has passed on its run-time changes. 1.0.0-rc1 and earlier do not.
-	Carried bool `json:"carried,omitempty"`
 }
 
 func (r *upgradeRequest) tell(reply upgradeReply) {
@@ -96,6 +95,8 @@ type succession struct {
 	memory  *slab.Handover // offered to the successor; nil: nothing
 	spare   []*givenSocket // duplicates of the listeners, with which it can start anew
 	waiting syscall.Signal // came when it had ended: for who serves next; 0: none
+
+	takesChanges bool // the successor has said that it reads carried
 }
 
 // step tells, and logs, what goes on.
@@ -111,7 +112,7 @@ func (p *process) upgrade(r upgradeRequest) (signal os.Signal, over bool) {
 	s := &succession{process: p, request: r, lines: make(chan string, 8)}
 	signal, err := s.run()
 	if err == nil {
-		r.tell(upgradeReply{PID: s.child.process.Pid, Carried: true})
+		r.tell(upgradeReply{PID: s.child.process.Pid})
 		return nil, true
 	}
 	p.log.Error("no upgrade: this process goes on serving", "error", err)
@@ -195,8 +196,13 @@ func (s *succession) hear(line string) (served bool, err error) {
 		if s.node.freezeChanges(true); !s.node.runtimeChanges().HasSameKeyspace(s.changes) {
 			return false, s.giveUp(errChangedMeanwhile)
 		}
+		if err := s.checkChanges(); err != nil {
+			return false, s.giveUp(err)
+		}
 	}
 	switch word {
+	case sayChanges:
+		s.takesChanges = true
 	case sayMemory:
 		if text == sayItems {
 			s.node.next = s.memory
@@ -379,6 +385,10 @@ func (p *process) awaitMemory() error {
 	if err := errors.Join(p.config.Succeed(p.launch.items), checkCarriedFolder(&p.config), checkMySQL(&p.config.MySQL)); err != nil {
 		return err
 	}
+	if err := p.checkPredecessor(); err != nil {
+		return err
+	}
+	p.launch.parent.say(sayChanges)
 	if !exclusive(&p.config) && (p.config.MySQL.DataDir == "" || p.launch.memory != nil) { // with memory, takeMemory asks
 		return nil
 	}

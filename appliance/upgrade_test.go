@@ -34,8 +34,13 @@ func askUpgrade(t *testing.T, args ...string) (code int, printed string) {
 // upgradeTo asks process pid for an upgrade, and returns the process that serves then.
 func upgradeTo(t *testing.T, pid int, args ...string) int {
 	t.Helper()
+	next, _ := upgradeWithReport(t, pid, args...)
+	return next
+}
+
+func upgradeWithReport(t *testing.T, pid int, args ...string) (next int, printed string) {
+	t.Helper()
 	code, printed := askUpgrade(t, append(args, "--pid", strconv.Itoa(pid))...)
-	next := 0
 	lines := strings.Split(strings.TrimSpace(printed), "\n")
 	fmt.Sscanf(lines[len(lines)-1], "process %d serves in the place of", &next)
 	if code != 0 || next == 0 || next == pid {
@@ -43,7 +48,7 @@ func upgradeTo(t *testing.T, pid int, args ...string) int {
 	}
 	t.Cleanup(func() { syscall.Kill(next, syscall.SIGKILL) })
 	until(t, "the end of the old process", func() bool { return !alive(pid) })
-	return next
+	return next, printed
 }
 
 // A visitor connects, stores, reads and leaves, over and over.
@@ -425,7 +430,7 @@ func signalWhileNobodyServes(t *testing.T, node *running, signal syscall.Signal,
 	t.Helper()
 	seen := filepath.Join(t.TempDir(), "seen")
 	wait := fmt.Sprintf("echo memory >&3\nread go <&3\nuntil test -e %s; do kill -0 $PPID || exit 1; sleep 0.01; done\n", seen)
-	return RequestUpgrade(node.Process.Pid, script(t, wait+then), false, func(text string) {
+	return RequestUpgrade(node.Process.Pid, UpgradeOptions{Binary: script(t, wait+then)}, func(text string) {
 		switch {
 		case strings.HasPrefix(text, "the memory goes over"):
 			node.Process.Signal(signal)
@@ -544,7 +549,7 @@ func TestUpgradeIsForTheNodesOwnUser(t *testing.T) {
 			c.Close()
 		}
 	}()
-	if _, err := RequestUpgrade(4194305, "", false, func(string) {}); err == nil || !strings.Contains(err.Error(), errNotTheNode.Error()) {
+	if _, err := RequestUpgrade(4194305, UpgradeOptions{}, func(string) {}); err == nil || !strings.Contains(err.Error(), errNotTheNode.Error()) {
 		t.Errorf("asked a process that is not the node: %v", err)
 	}
 }

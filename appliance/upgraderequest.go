@@ -18,11 +18,16 @@ var (
 	errHungUp     = errors.New("the node ended the conversation before it said that the new process serves; its log says why")
 )
 
-// RequestUpgrade asks the node in process pid to hand over to a new process of
-// binary, a path; "": of the path under which the node was started. step is
-// told what goes on. withoutItems: a new process that cannot take the items over may
-// begin without. The result is the new process's id.
-func RequestUpgrade(pid int, binary string, withoutItems bool, step func(text string)) (int, error) {
+// UpgradeOptions are the flags of panda upgrade.
+type UpgradeOptions struct {
+	Binary       string // "": the path under which the node was started
+	WithoutItems bool   // a new process that cannot take the items over may begin without
+	AllowLoss    bool   // likewise for run-time changes and the rows of MEMORY tables
+}
+
+// RequestUpgrade asks the node in process pid to hand over to a new process, and returns the id of that one. It calls step
+// with each step.
+func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, error) {
 	if !peersKnown {
 		return 0, errNoPeers
 	}
@@ -32,11 +37,17 @@ func RequestUpgrade(pid int, binary string, withoutItems bool, step func(text st
 	}
 	defer conn.Close()
 	// Anybody may have taken the name while no node had it.
-	if _, peer, err := peerOf(conn.(*net.UnixConn)); err != nil || peer != pid {
+	uid, peer, err := peerOf(conn.(*net.UnixConn))
+	if err != nil || peer != pid {
 		return 0, fmt.Errorf("process %d: %w (%v)", pid, errNotTheNode, err)
 	}
+	warnings, err := listenAsRequester(pid, uid, o.AllowLoss)
+	if err != nil && o.AllowLoss {
+		return 0, fmt.Errorf("is another upgrade running? %w", err)
+	}
+	defer warnings()
 	conn.SetDeadline(time.Now().Add(2*successorTimeout + putBackTimeout + killTimeout))
-	json.NewEncoder(conn).Encode(upgradeRequest{Binary: binary, WithoutItems: withoutItems}) // a node that refuses has answered, and hung up
+	json.NewEncoder(conn).Encode(upgradeRequest{Binary: o.Binary, WithoutItems: o.WithoutItems, AllowLoss: o.AllowLoss}) // a node that refuses has answered, and hung up
 	for in := json.NewDecoder(conn); ; {
 		var r upgradeReply
 		if err := in.Decode(&r); err != nil {
@@ -46,8 +57,8 @@ func RequestUpgrade(pid int, binary string, withoutItems bool, step func(text st
 		case r.Error != "":
 			return 0, errors.New(r.Error)
 		case r.PID != 0:
-			if !r.Carried {
-				step("WARNING: this release passes on neither what clients have changed at run time, nor the rows of MEMORY tables")
+			for _, text := range warnings() {
+				step("WARNING: " + text)
 			}
 			return r.PID, nil
 		}

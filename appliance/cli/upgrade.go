@@ -26,15 +26,17 @@ A new program that cannot take the items over, since it is of another version, o
 settings do not fit them, is refused, unless --without-items is given. A node of version
 0.2.5 cannot hand them over, so that the cache begins empty.
 
+An upgrade that would lose settings or MEMORY rows is refused, unless --allow-loss is given.
+That concerns a cluster's MEMORY tables, and upgrades from or to 1.0.0-rc1 and earlier.
+
 Only root and the node's own user may ask. SIGUSR2 does the same without a report.
 
 Exit code: 0 done, 1 not done, 64 wrong arguments.`
 
 // upgradeOptions are the flags of `panda upgrade`.
 type upgradeOptions struct {
-	binary  string
-	node    nodeChoice
-	without bool
+	appliance.UpgradeOptions
+	node nodeChoice
 }
 
 // newUpgrade replaces a running node's process.
@@ -57,8 +59,9 @@ func newUpgrade(code *int, stderr io.Writer) *cobra.Command {
 		ValidArgsFunction: noFiles,
 	}
 	f := c.Flags()
-	f.StringVar(&o.binary, "binary", "", "the new program (default: the path under which the node was started)")
-	f.BoolVar(&o.without, "without-items", false, "go on though the new process cannot take over the items")
+	f.StringVar(&o.Binary, "binary", "", "the new program (default: the path under which the node was started)")
+	f.BoolVar(&o.WithoutItems, "without-items", false, "go on though the new process cannot take over the items")
+	f.BoolVar(&o.AllowLoss, "allow-loss", false, "go on though run-time changes or the rows of MEMORY tables may be lost")
 	o.node.flags(c)
 	return c
 }
@@ -68,14 +71,13 @@ func (o *upgradeOptions) run(stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	binary := o.binary
-	if binary != "" {
-		if binary, err = filepath.Abs(binary); err != nil {
+	if o.Binary != "" {
+		if o.Binary, err = filepath.Abs(o.Binary); err != nil {
 			return err
 		}
 	}
 	from := time.Now()
-	next, err := appliance.RequestUpgrade(pid, binary, o.without, func(text string) { fmt.Fprintf(stdout, "process %d: %s\n", pid, text) })
+	next, err := appliance.RequestUpgrade(pid, o.UpgradeOptions, func(text string) { fmt.Fprintf(stdout, "process %d: %s\n", pid, text) })
 	if err != nil {
 		return err
 	}

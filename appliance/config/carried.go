@@ -38,6 +38,9 @@ var carriedFile = sync.OnceValue(func() *os.File {
 	return os.NewFile(uintptr(fd), CarriedVariable)
 })
 
+// IsCarried reports whether the previous process has passed its changes on. 1.0.0-rc1 and earlier do not.
+func IsCarried() bool { return carriedFile() != nil }
+
 func readCarried() (c Carried, err error) {
 	if f := carriedFile(); f != nil {
 		if err := gob.NewDecoder(io.NewSectionReader(f, 0, math.MaxInt64)).Decode(&c); err != nil {

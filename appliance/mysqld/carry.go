@@ -1,16 +1,22 @@
 package mysqld
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
+	"strings"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/slave"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// slaveThreads is the entry of RuntimeChanges for START SLAVE and STOP SLAVE.
-const slaveThreads = "slave threads"
+// The entries of RuntimeChanges for START SLAVE and STOP SLAVE.
+const (
+	slaveThreads = "slave threads"
+	slaveUntil   = "slave's UNTIL"
+)
 
 // RuntimeChanges returns the global variables of the node's own server that clients have set, as encoded assignments.
 // A cluster stores its own. s may be nil.
@@ -29,8 +35,12 @@ func (s *Service) RuntimeChanges() map[string]string {
 		return true
 	})
 	if s.own.slave != nil {
-		if wanted, changed := s.own.slave.Wanted(); changed {
+		wanted, until, changed := s.own.slave.Wanted()
+		if changed {
 			changes[slaveThreads] = fmt.Sprint(wanted.IO, wanted.SQL)
+		}
+		if until != (slave.Until{}) {
+			changes[slaveUntil] = until.Encode()
 		}
 	}
 	return changes
@@ -53,7 +63,13 @@ func (m *Server) startSlave(changes map[string]string, log *slog.Logger) {
 	var which slave.Threads
 	if _, err := fmt.Sscan(changes[slaveThreads], &which.IO, &which.SQL); err != nil {
 		m.slave.AutoStart()
-	} else if _, err := m.slave.Start(which, slave.Until{}); err != nil {
+		return
+	}
+	until, err := slave.DecodeUntil(cmp.Or(changes[slaveUntil], slave.Until{}.Encode()))
+	if err == nil {
+		_, err = m.slave.Start(which, until)
+	}
+	if err != nil {
 		log.Error("[mysql] the slave does not start", "error", err)
 	}
 }
@@ -65,6 +81,45 @@ func (m *Server) assignCarried(changes map[string]string, wanted func(name strin
 			m.changed.Store(name, true)
 		}
 	}
+}
+
+// UpgradeLosses names what an upgrade would lose. carried says that the next process takes RuntimeChanges and
+// MemoryImages, which a cluster's replicas lack. s may be nil.
+func (s *Service) UpgradeLosses(carried bool) (losses []string) {
+	if s == nil {
+		return nil
+	}
+	s.eachServer(func(_ int, m *Server) {
+		if m.engine.Status().Count(variables.SlaveOpenTempTables) > 0 {
+			losses = append(losses, "the slave's temporary tables (wait until Slave_open_temp_tables is 0)")
+		}
+		if m == s.own && carried {
+			return
+		}
+		if tables := m.engine.FilledMemoryTables(); len(tables) > 0 {
+			losses = append(losses, "the rows of the MEMORY tables "+strings.ReplaceAll(strings.Join(tables, ", "), "/", "."))
+		}
+		if m.slave != nil && m != s.own {
+			if _, until, _ := m.slave.Wanted(); until != (slave.Until{}) {
+				losses = append(losses, "the slave's UNTIL (the next leader leaves its SQL thread stopped)")
+			}
+		}
+	})
+	return losses
+}
+
+// SettableVariables returns the values that the options give the global variables that clients can set.
+func (c *Config) SettableVariables() (map[string]string, error) {
+	g, values := variables.NewGlobal(nil), map[string]string{}
+	if err := c.clone().configure(g); err != nil {
+		return nil, err
+	}
+	g.NewSession(0).Each(ast.ScopeGlobal, func(name, value string) {
+		if variables.IsSettable(name) {
+			values[name] = value
+		}
+	})
+	return values, nil
 }
 
 // MemoryImages returns a function that gives the content of the MEMORY tables of the node's own server, also once that is

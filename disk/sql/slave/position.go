@@ -2,6 +2,7 @@ package slave
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"strconv"
 	"strings"
@@ -22,6 +23,19 @@ func UntilOf(o Settings) Until {
 		return p
 	}
 	return Until{master: position("master"), relay: position("relay")}
+}
+
+const untilFormat = "%q %d %q %d"
+
+// Encode returns the text for DecodeUntil.
+func (u Until) Encode() string {
+	return fmt.Sprintf(untilFormat, u.master.File, u.master.Offset, u.relay.File, u.relay.Offset)
+}
+
+// DecodeUntil reads the result of Until.Encode.
+func DecodeUntil(text string) (u Until, err error) {
+	_, err = fmt.Sscanf(text, untilFormat, &u.master.File, &u.master.Offset, &u.relay.File, &u.relay.Offset)
+	return u, err
 }
 
 func (u Until) target() disk.LogPosition { return cmp.Or(u.master, u.relay) }

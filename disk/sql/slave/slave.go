@@ -128,15 +128,16 @@ func (s *Slave) AutoStart() {
 	}
 }
 
-// Wanted returns the threads that a process that takes over is to start, and whether AutoStart would start others. It
-// retries a thread that has failed, and does not run past the position of UNTIL.
-func (s *Slave) Wanted() (which Threads, changed bool) {
+// Wanted returns the arguments of Start for a process that takes over, and whether AutoStart would do otherwise. It
+// retries a thread that has failed.
+func (s *Slave) Wanted() (which Threads, until Until, changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	auto := !s.options.SkipStart
-	which.IO = s.io.isWanted(auto)
-	which.SQL = s.sql.isWanted(auto) && s.until.target().File == ""
-	return which, s.master.Host != "" && which != Threads{IO: auto, SQL: auto}
+	if which = (Threads{IO: s.io.isWanted(auto), SQL: s.sql.isWanted(auto)}); which.SQL {
+		until = s.until
+	}
+	return which, until, s.master.Host != "" && (which != Threads{IO: auto, SQL: auto} || until != Until{})
 }
 
 // Threads selects the threads that a statement applies to.

@@ -1,0 +1,80 @@
+package predecessor
+
+import (
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+// serve returns a listener that answers the probe with greeting, and any other request with reply. Without a reply, it
+// greets every client at once.
+func serve(t *testing.T, greeting, reply string) Listener {
+	l, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			request := make([]byte, 1024)
+			if reply == "" {
+				io.WriteString(conn, greeting)
+				conn.Read(request)
+			} else if conn.Read(request); strings.HasPrefix(string(request), "version") {
+				io.WriteString(conn, greeting)
+			} else {
+				io.WriteString(conn, reply)
+			}
+			conn.Close()
+		}
+	}()
+	return Listener{"unix", l.Addr().String()}
+}
+
+func TestExamine(t *testing.T) {
+	memcache, secured := serve(t, "VERSION 1.6\r\n", "STAT maxbytes 64\r\nEND\r\n"), serve(t, "\x15\x03\x01\x00\x02", "")
+	lockedRedis, lockedMySQL := serve(t, "-NOAUTH\r\n", "-NOAUTH\r\n"), serve(t, "\x01\x00\x00\x00\xff", "")
+	redis := func(stats string) Listener {
+		return serve(t, "-ERR unknown command\r\n", "$9\r\n# Commandstats\r\n"+stats)
+	}
+	admin := func(series ...string) Listener {
+		return serve(t, "HTTP/1.1 400", "HTTP/1.1 200 OK\r\n\r\n# HELP x\nmemcached_limit_bytes 6.4e+01\nredis_up 1\nmysql_up 1\n"+strings.Join(series, "\n"))
+	}
+	next := Successor{MemoryBytes: 64, Variables: map[string]string{"read_only": "OFF", "tx_isolation": "REPEATABLE-READ"}, DataDir: t.TempDir(), ReplicaDir: t.TempDir()}
+	want := func(lost, unchecked string, listeners ...Listener) {
+		t.Helper()
+		found := Examine(listeners, next)
+		for _, c := range [][2]string{{strings.Join(found.Losses, "; "), lost}, {strings.Join(found.Unchecked, "; "), unchecked}} {
+			if !strings.Contains(c[0], c[1]) || (c[0] == "") != (c[1] == "") {
+				t.Errorf("got %q, want %q", c[0], c[1])
+			}
+		}
+	}
+	want("", "", secured, memcache, secured, redis("cmdstat_config|get:calls=3,\r\ncmdstat_config|set:calls=0,"), serve(t, "HTTP/1.1 400", "HTTP/1.1 404 Not Found\r\n\r\n"))
+	want("", "memory limit", secured)
+	want("CONFIG SET, REPLICAOF", "", memcache, redis("cmdstat_config|set:calls=1,\r\ncmdstat_replicaof:calls=20,"))
+	want("Redis, which cannot be asked", "", memcache, lockedRedis)
+	want("MySQL's SET GLOBAL", "", memcache, lockedMySQL)
+
+	want("", "sql_mode", secured, lockedRedis, lockedMySQL, admin("mysql_global_variables_read_only 0", `mysql_transaction_isolation{level="REPEATABLE-READ"} 1`))
+	want("ACL SETUSER", "sql_mode", lockedRedis, admin(`redis_commands_total{cmd="acl|setuser"} 1`))
+	want("read_only", "sql_mode", lockedMySQL, admin("mysql_global_variables_read_only 1"))
+	want("SERIALIZABLE", "sql_mode", lockedMySQL, admin(`mysql_transaction_isolation{level="SERIALIZABLE"} 1`))
+	want("STOP SLAVE", "sql_mode", lockedMySQL, admin(`mysql_global_status_commands_total{command="slave_stop"} 1`))
+
+	if err := os.CopyFS(next.ReplicaDir, fstest.MapFS{
+		"shard-1-ab/data/d/m.frm": {Data: []byte("\xfe\x01\x09\x06")}, "shard-1-ab/data/d/innodb.frm": {Data: []byte("\xfe\x01\x09\x0c")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	want("", "", lockedMySQL, admin("panda_mysql_shards 2", "mysql_global_variables_read_only 1", `panda_mysql_shard_leader{shard="1"} 0`))
+	want("MEMORY tables d.m", "", lockedMySQL, admin("panda_mysql_shards 2", `panda_mysql_shard_leader{shard="1"} 1`))
+
+	next.MemoryBytes = 128
+	want("limit of 64 bytes", "", memcache)
+	want("limit of 64 bytes", "sql_mode", secured, admin())
+}

@@ -1,0 +1,165 @@
+package predecessor
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"net"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pandabeardb/panda/wire/mysql/client"
+)
+
+const utf8Collation = 33
+
+// logFiles are the variables whose initial value a server takes from its host, and not only from its options.
+var logFiles = []string{"general_log_file", "slow_query_log_file"}
+
+// shardDir matches the data directory of a cluster's replica.
+var shardDir = regexp.MustCompile(`/shard-\d+-[^/]+/data/?$`)
+
+// mysqlState is what either way of asking tells of a MySQL server.
+type mysqlState struct {
+	inCluster    bool // which stores global variables and the slave's state itself
+	variables    pairs
+	movedSlave   bool // START SLAVE or STOP SLAVE has run
+	hasTemporary bool // the slave has temporary tables
+	memoryTables []string
+}
+
+func (e *examination) judgeMySQL(s mysqlState) {
+	if !s.inCluster {
+		for _, name := range slices.Sorted(maps.Keys(s.variables)) {
+			if want, known := e.Variables[name]; known && want != s.variables[name] && !slices.Contains(logFiles, name) {
+				e.lose("MySQL's %s = %q, where the configuration has %q", name, s.variables[name], want)
+			}
+		}
+		if s.movedSlave {
+			e.lose("the effect of START SLAVE or STOP SLAVE")
+		}
+	}
+	if s.hasTemporary {
+		e.lose("the slave's temporary tables")
+	}
+	if len(s.memoryTables) > 0 {
+		e.lose("the rows of the MEMORY tables %s", strings.Join(s.memoryTables, ", "))
+	}
+}
+
+// pairs collects the first and the last column of a result. It implements client.Output.
+type pairs map[string]string
+
+func (pairs) Columns([]client.Column) error { return nil }
+func (pairs) End(client.Status) error       { return nil }
+
+func (p pairs) Row(values [][]byte) error {
+	if len(values) > 0 {
+		p[string(values[0])] = string(values[len(values)-1])
+	}
+	return nil
+}
+
+func (p pairs) isPositive(name string) bool { return p[name] != "" && p[name] != "0" }
+
+func (e *examination) askMySQL(conn net.Conn) error {
+	c, err := client.Login(conn, "root", "", "", utf8Collation, talkTimeout)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	conn.SetDeadline(time.Now().Add(3 * talkTimeout))
+	status, variables := pairs{}, pairs{}
+	err = errors.Join(c.Run([]byte("SELECT 1 FROM mysql.user LIMIT 0"), pairs{}), // the anonymous account would not see all tables
+		c.Run([]byte("SHOW GLOBAL STATUS"), status), c.Run([]byte("SHOW GLOBAL VARIABLES"), variables))
+	if err != nil {
+		return err
+	}
+	tables, err := filledMemoryTables(c)
+	if err == nil {
+		e.judgeMySQL(mysqlState{
+			inCluster: shardDir.MatchString(variables["datadir"]), variables: variables, memoryTables: tables,
+			movedSlave: status.isPositive("Com_slave_start") || status.isPositive("Com_slave_stop"), hasTemporary: status.isPositive("Slave_open_temp_tables"),
+		})
+	}
+	return err
+}
+
+// filledMemoryTables asks in each database, since a cluster's information_schema shows only the current one's shard.
+func filledMemoryTables(c *client.Conn) ([]string, error) {
+	const filled = "SELECT CONCAT(table_schema, '.', table_name), table_rows FROM information_schema.tables WHERE table_schema = DATABASE() AND engine = 'MEMORY' AND table_rows > 0"
+	databases, tables := pairs{}, pairs{}
+	err := c.Run([]byte("SHOW DATABASES"), databases)
+	for name := range databases {
+		if err == nil && name != "information_schema" && name != "panda" {
+			err = errors.Join(c.Run([]byte("USE `"+strings.ReplaceAll(name, "`", "``")+"`"), pairs{}), c.Run([]byte(filled), tables))
+		}
+	}
+	return slices.Sorted(maps.Keys(tables)), err
+}
+
+func (e *examination) readMySQLMetrics() {
+	const status = "mysql_global_status_"
+	m := e.metrics
+	s := mysqlState{
+		variables: pairs{}, hasTemporary: m[status+"slave_open_temp_tables"] > 0,
+		movedSlave: m[status+`commands_total{command="slave_start"}`]+m[status+`commands_total{command="slave_stop"}`] > 0,
+	}
+	if _, s.inCluster = m["panda_mysql_shards"]; !s.inCluster {
+		s.memoryTables = definedMemoryTables(e.DataDir, "*/*.frm")
+		e.Unchecked = append(e.Unchecked, "MySQL's global variables that have a text value, such as sql_mode and time_zone")
+	}
+	for series, value := range m {
+		if name, ok := strings.CutPrefix(series, "mysql_global_variables_"); ok {
+			if want, isNumber := metricOf(e.Variables[name]); isNumber && want != value {
+				s.variables[name] = strconv.FormatFloat(value, 'f', -1, 64)
+			}
+		}
+		var shard int
+		if level, ok := strings.CutPrefix(series, `mysql_transaction_isolation{level="`); ok {
+			s.variables["tx_isolation"] = strings.TrimSuffix(level, `"}`)
+		} else if _, err := fmt.Sscanf(series, `panda_mysql_shard_leader{shard="%d"}`, &shard); err == nil && value == 1 {
+			s.memoryTables = append(s.memoryTables, definedMemoryTables(e.ReplicaDir, fmt.Sprintf("shard-%d-*/data/*/*.frm", shard))...)
+		}
+	}
+	slices.Sort(s.memoryTables)
+	e.judgeMySQL(s)
+}
+
+// metricOf returns the value that the metrics give a variable.
+func metricOf(text string) (value float64, isNumber bool) {
+	switch text {
+	case "ON":
+		return 1, true
+	case "OFF", "DISABLED":
+		return 0, true
+	}
+	value, err := strconv.ParseFloat(text, 64)
+	return value, err == nil
+}
+
+// definedMemoryTables returns the MEMORY tables among the definitions in dir that match a pattern.
+func definedMemoryTables(dir, pattern string) (tables []string) {
+	const engineOffset, heapEngine = 3, 6 // DB_TYPE_HEAP
+	root := os.DirFS(dir)
+	names, _ := fs.Glob(root, pattern) // it fails only for a malformed pattern
+	for _, name := range names {
+		f, err := root.Open(name)
+		if err != nil { // dropped meanwhile
+			continue
+		}
+		var head [engineOffset + 1]byte
+		if _, err := io.ReadFull(f, head[:]); err == nil && head[engineOffset] == heapEngine {
+			tables = append(tables, path.Base(path.Dir(name))+"."+strings.TrimSuffix(path.Base(name), ".frm"))
+		}
+		f.Close()
+	}
+	return tables
+}

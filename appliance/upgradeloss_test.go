@@ -1,0 +1,119 @@
+package appliance
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqlcluster"
+)
+
+// An upgradedNode serves all protocols, with a binary log.
+type upgradedNode struct {
+	t                      *testing.T
+	pid                    int
+	memcache, redis, mysql string
+}
+
+func startUpgradedNode(t *testing.T, binary, myCnf string) *upgradedNode {
+	needUpgrades(t)
+	folder, n := t.TempDir(), &upgradedNode{t: t, memcache: ports.Address(t), redis: ports.Address(t), mysql: ports.Address(t)}
+	if err := os.WriteFile(folder+"/my.cnf", []byte("[mysqld]\n"+myCnf), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n.pid = launchProgram(t, exec.Command(binary, "serve", "--config", os.DevNull, "--listen", n.memcache, "--redis-listen", n.redis, "--admin", ports.Address(t),
+		"--mysql-listen", n.mysql, "--mysql-datadir", filepath.Join(folder, "mysql"), "--mysql-binary-log", "--set", "mysql.config="+folder+"/my.cnf")).Process.Pid
+	until(t, "the node", func() bool {
+		pids, _ := Nodes()
+		return slices.Contains(pids, n.pid) && n.ask("SELECT 1 v") == "v 1"
+	})
+	return n
+}
+
+func (n *upgradedNode) ask(statements string) string {
+	_, printed := runProgram(n.t, exec.Command(program(n.t, "panda"), "sql", n.mysql, "--format", "csv", "-e", statements))
+	return strings.Join(strings.Fields(printed), " ")
+}
+
+func (n *upgradedNode) wantRefusal(binary string, losses ...string) {
+	n.t.Helper()
+	code, printed := askUpgrade(n.t, "--binary", binary, "--pid", strconv.Itoa(n.pid))
+	for _, loss := range append(losses, "--allow-loss") {
+		if code != 1 || !strings.Contains(printed, loss) {
+			n.t.Fatalf("exit code %d, and no %q: %s", code, loss, printed)
+		}
+	}
+}
+
+func TestUpgradeWithEarlierReleasesLosesNothingUnasked(t *testing.T) {
+	testenv.LongOnly(t)
+	old, current := mysqlcluster.BuildRelease(t, "1.0.0-rc1"), program(t, "panda")
+	n := startUpgradedNode(t, old, "max_connections=40\nsql_mode=ANSI\nquery_cache_size=1M\ncharacter_set_server=utf8\nslow_query_log\n")
+	upgrade := func(binary string, flags ...string) {
+		n.pid = upgradeTo(t, n.pid, append(flags, "--binary", binary)...)
+	}
+	n.ask("SET NAMES utf8; CREATE DATABASE d; CREATE TABLE d.m (a INT) ENGINE=MEMORY")
+	upgrade(current)
+	upgrade(old)
+
+	n.ask("INSERT INTO d.m VALUES (1); SET GLOBAL read_only = 1")
+	exchangeLines(t, n.memcache, "cache_memlimit 100; quit")
+	exchangeLines(t, n.redis, "ACL SETUSER new; QUIT")
+	n.wantRefusal(current, "d.m", "read_only", "ACL SETUSER", "104857600")
+	if got := n.ask("SELECT a + @@read_only v FROM d.m"); got != "v 2" {
+		t.Errorf("after the refusal: %s", got)
+	}
+	upgrade(current, "--allow-loss")
+
+	n.ask("INSERT INTO d.m VALUES (1); SET GLOBAL read_only = 1")
+	n.wantRefusal(old, "d.m", "read_only")
+	upgrade(old, "--allow-loss")
+}
+
+// The successor cannot log in to this node, and so reads its metrics and files.
+func TestUpgradeFromAnEarlierReleaseWithPasswords(t *testing.T) {
+	testenv.LongOnly(t)
+	old, current := mysqlcluster.BuildRelease(t, "1.0.0-rc1"), program(t, "panda")
+	const lock = "UPDATE mysql.user SET password = PASSWORD('secret'); FLUSH PRIVILEGES"
+	unchanged := startUpgradedNode(t, old, "max_connections=40\nlong_query_time=0.5\nquery_cache_type=2\n")
+	unchanged.ask("CREATE DATABASE d; CREATE TABLE d.t (a INT); " + lock)
+	if _, printed := upgradeWithReport(t, unchanged.pid, "--binary", current); !strings.Contains(printed, "sql_mode") {
+		t.Errorf("no warning of what was not checked: %s", printed)
+	}
+
+	n := startUpgradedNode(t, old, "")
+	exchangeLines(t, n.redis, "CONFIG SET requirepass secret; QUIT")
+	n.ask("CREATE DATABASE d; CREATE TABLE d.m (a INT) ENGINE=MEMORY; SET GLOBAL max_connections = 9; STOP SLAVE; " + lock)
+	n.wantRefusal(current, "CONFIG SET", "d.m", "max_connections", "STOP SLAVE")
+}
+
+func TestUpgradeOfASlave(t *testing.T) {
+	testenv.LongOnly(t)
+	current := program(t, "panda")
+	master, slave := startUpgradedNode(t, current, "binlog_format=STATEMENT\n"), startUpgradedNode(t, current, "server-id=2\n")
+	awaitStatus := func(statement, want string) {
+		t.Helper()
+		until(t, want, func() bool { return strings.Contains(slave.ask(statement), want) })
+	}
+	_, port, _ := strings.Cut(master.mysql, ":")
+	slave.ask("CHANGE MASTER TO master_host = '127.0.0.1', master_user = 'root', master_port = " + port +
+		"; START SLAVE UNTIL master_log_file = 'mysql-bin.000002', master_log_pos = 4")
+	slave.pid = upgradeTo(t, upgradeTo(t, slave.pid))
+	master.ask("CREATE DATABASE d; CREATE TABLE d.t (a INT); INSERT INTO d.t VALUES (1); FLUSH LOGS; INSERT INTO d.t VALUES (2)")
+	awaitStatus("SHOW SLAVE STATUS", ",Yes,No,")
+	slave.pid = upgradeTo(t, slave.pid)
+	if got := slave.ask("SELECT SUM(a) v FROM d.t; SHOW SLAVE STATUS"); !strings.HasPrefix(got, "v 1 ") || !strings.Contains(got, ",No,") {
+		t.Errorf("the slave did not stop at its position: %s", got)
+	}
+
+	slave.ask("START SLAVE")
+	launchProgram(t, exec.Command(current, "sql", master.mysql, "-e", "CREATE TEMPORARY TABLE d.brief (a INT); DO SLEEP(600)"))
+	awaitStatus("SHOW STATUS LIKE 'Slave_open_temp_tables'", "tables,1")
+	slave.wantRefusal(current, "temporary tables")
+}
