@@ -411,15 +411,9 @@ func (srv *Server) writes(r *command.Spec, args [][]byte) bool {
 	switch r.Name {
 	case "publish", "spublish", "pfcount":
 		return true
-	case "eval":
-		s, err := srv.scripts.Get(args[1])
-		return err == nil && !s.Flags.NoWrites
-	case "evalsha":
-		s := srv.scripts.Find(args[1])
-		return s != nil && !s.Flags.NoWrites
-	case "fcall":
-		f := srv.libraries.Find(args[1])
-		return f != nil && !f.Flags.NoWrites
+	case "eval", "evalsha", "fcall":
+		flags, found := srv.declaredFlags(r, args)
+		return found && !flags.NoWrites
 	}
 	return r.Flags&command.Write != 0
 }

@@ -50,8 +50,7 @@ func (s *session) do(args [][]byte) {
 		return
 	}
 	if s.tx != nil && !endsTransaction(row) {
-		s.tx.queue(row, w.server.queuedFlags(row, args), args, s.forwardedUser)
-		s.tx.writes = s.tx.writes || w.server.writes(row, args)
+		s.tx.queue(w.server, row, args, s.forwardedUser)
 		w.call.Simple("QUEUED")
 		return
 	}
@@ -146,8 +145,8 @@ func (s *session) mayNot(row *command.Spec, args [][]byte) string {
 			return text
 		}
 	}
-	if s.tx != nil {
-		flags |= srv.queuedFlags(row, args)
+	if row.Scripts && (s.tx != nil || srv.saving.failed.Load() || srv.replica.Active()) { // else worker.refuses is enough
+		flags, _ = srv.requestFlags(row, args)
 	}
 	s.admit(row, flags, args)
 	switch {

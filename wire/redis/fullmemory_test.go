@@ -83,6 +83,10 @@ func newFullPair(t *testing.T, original *redistest.Client, policy string) *fullP
 	p := &fullPair{t: t, original: original, panda: r.dial(), listener: r.dial(), policy: policy}
 	p.panda.call("config", "set", "maxmemory-policy", policy, "notify-keyspace-events", "Ee")
 	p.listener.call("subscribe", "__keyevent@0__:evicted")
+	for i, flags := range scriptFlags {
+		p.compare([][]string{{"script", "load", bulkyScript(flags)}})
+		p.compare([][]string{{"function", "load", "replace", bulkyLibrary(i, flags)}})
+	}
 	r.server.Tick(0, r.nowMS)
 	return p
 }
@@ -94,6 +98,10 @@ func (p *fullPair) compare(requests [][]string) {
 	for _, args := range requests {
 		reply = p.panda.call(args...)
 		refused = refused || strings.HasPrefix(reply, "-") && strings.Contains(reply, "OOM")
+	}
+	if len(requests) > 1 && strings.Count(reply, "\n-OOM") == 1 { // the only writer may be a script without flags
+		readers := slices.DeleteFunc(slices.Clone(requests), func(args []string) bool { return !isReadingScript(args) })
+		refused = len(requests)-len(readers) == 3
 	}
 	if took := time.Since(began); took > hangLimit {
 		p.t.Fatalf("%.20q took %v", requests[0], took)
@@ -185,23 +193,77 @@ func (g bulkyRequests) write() []string {
 	return []string{"set", g.key("s"), g.value(), "exat", end}
 }
 
-func (g bulkyRequests) next() [][]string {
-	const script = `local sum = 0
+// scriptFlags are all combinations of the flags that decide whether a script may run, and "none" for no declaration.
+var scriptFlags = []string{"none", "", "no-writes", "allow-oom", "allow-stale", "no-writes,allow-oom", "no-writes,allow-stale",
+	"allow-oom,allow-stale", "no-writes,allow-oom,allow-stale"}
+
+// bulkyBody returns a script that stores much, or only reads if its flags say so.
+func bulkyBody(flags string) string {
+	if strings.Contains(flags, "no-writes") {
+		return "return redis.call('llen', ARGV[2] .. 1) + redis.call('dbsize')"
+	}
+	return `local sum = 0
 		for i = 1, ARGV[1] do
 			sum = sum + redis.call('rpush', ARGV[2] .. i % 7, ARGV[3]) + redis.call('append', ARGV[2] .. 's' .. i, ARGV[3])
 		end
 		return sum + redis.call('dbsize')`
+}
+
+func bulkyScript(flags string) string {
+	if flags == "none" {
+		return bulkyBody(flags)
+	}
+	return "#!lua flags=" + flags + "\n" + bulkyBody(flags)
+}
+
+func bulkyLibrary(i int, flags string) string {
+	list := ""
+	if flags != "none" && flags != "" {
+		list = "'" + strings.ReplaceAll(flags, ",", "','") + "'"
+	}
+	return fmt.Sprintf("#!lua name=l%d\nredis.register_function{function_name='f%[1]d', flags={%s}, callback=function(KEYS, ARGV) %s end}", i, list, bulkyBody(flags))
+}
+
+// readOnlyMark is the last argument of the scripts that do not write.
+const readOnlyMark = "read"
+
+func isReadingScript(args []string) bool { return args[len(args)-1] == readOnlyMark }
+
+func (g bulkyRequests) script() []string {
+	i := g.IntN(len(scriptFlags))
+	flags := scriptFlags[i]
+	text := bulkyScript(flags)
+	args := [][]string{{"eval", text}, {"evalsha", fmt.Sprintf("%x", sha1.Sum([]byte(text)))}, {"fcall", fmt.Sprint("f", i)}}[g.IntN(3)]
+	if strings.Contains(flags, "no-writes") {
+		args[0] += []string{"", "_ro"}[g.IntN(2)]
+		return append(args, "0", "1", g.key("x"), readOnlyMark)
+	}
+	if strings.Contains(flags, "allow-oom") { // nothing but the reserve limits these
+		return append(args, "0", "1", "x", "v")
+	}
+	return append(args, "0", strconv.Itoa(1+g.IntN(100)), g.key("x"), g.value())
+}
+
+func (g bulkyRequests) next() [][]string {
+	requests := [][]string{{"multi"}}
 	switch g.IntN(10) {
 	case 0:
-		requests := [][]string{{"multi"}}
 		for range 1 << g.IntN(9) {
 			requests = append(requests, g.write())
 		}
-		return append(requests, []string{"exec"})
+		if g.IntN(2) == 0 {
+			requests = slices.Insert(requests, 1+g.IntN(len(requests)), g.script())
+		}
 	case 1:
-		return [][]string{{"eval", script, "0", strconv.Itoa(1 + g.IntN(100)), g.key("x"), g.value()}}
+		return [][]string{g.script()}
+	case 2: // only its scripts can get such a transaction refused
+		for range 1 + g.IntN(4) {
+			requests = append(requests, [][]string{g.script(), {"lpop", g.key("l")}}[g.IntN(2)])
+		}
+	default:
+		return [][]string{g.write()}
 	}
-	return [][]string{g.write()}
+	return append(requests, []string{"exec"})
 }
 
 // TestLoopsEvictFromOneShard has two loops write keys of one hash tag, so each finds the shard locked by the other.
@@ -395,11 +457,18 @@ func TestTransactionWithScriptIsRefusedWhole(t *testing.T) {
 		}
 	}
 	c := newRig(t).dial()
+	c.call("rpush", "todo", "job")
 	c.call("config", "set", "maxmemory", "1")
+	c.call("multi")
+	c.call("lpop", "todo")
+	c.call("eval", body, "0")
+	if got := c.call("exec"); !strings.HasPrefix(got, "-EXECABORT") || c.call("llen", "todo") != ":1\r\n" {
+		t.Errorf("a script without flags: %q", got)
+	}
 	c.call("multi")
 	c.call("eval", "#!lua flags=allow-oom\n"+body, "0")
 	c.call("eval", "#!lua flags=no-writes\nreturn 2", "0")
-	c.call("eval", "return 3", "0")
+	c.call("eval_ro", "return 3", "0")
 	if got := c.call("exec"); got != "*3\r\n:1\r\n:2\r\n:3\r\n" {
 		t.Errorf("scripts that may run with full memory: %q", got)
 	}

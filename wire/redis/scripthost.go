@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/dump"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 	"github.com/pandabeardb/panda/wire/redis/script"
 )
@@ -15,14 +16,15 @@ import (
 // scriptRun is the script that a worker runs, and its script.Host. The worker reuses it for the next script, so other
 // loops read only w and state. Once it is Server.busy it is never reused, and they may read all of it.
 type scriptRun struct {
-	w        *worker
-	state    atomic.Int64 // the start by sinceStart, shifted left by runFlagBits, and the flags below
-	name     string       // of a function, or the script's SHA
-	readOnly bool
-	allowOOM bool
-	args     [][]byte
-	locked   [][]byte // some of its keys
-	breathes bool     // its loop serves other clients meanwhile, so args is a copy
+	w          *worker
+	state      atomic.Int64 // the start by sinceStart, shifted left by runFlagBits, and the flags below
+	name       string       // of a function, or the script's SHA
+	readOnly   bool
+	allowOOM   bool
+	allowStale bool
+	args       [][]byte
+	locked     [][]byte // some of its keys
+	breathes   bool     // its loop serves other clients meanwhile, so args is a copy
 }
 
 // The flags of scriptRun.state. Without the first two, the script has its locks but has not begun.
@@ -117,8 +119,12 @@ func (r *scriptRun) mayNot(row *command.Spec, args [][]byte) string {
 		return "ERR Write commands are not allowed from read-only scripts."
 	case row.Flags&command.Write != 0 && !r.is(runWrote) && srv.lacksReplicas():
 		return errAlone
+	case row.Flags&command.Write != 0 && !r.is(runWrote) && srv.saving.failed.Load() && !r.w.current.follows:
+		return dump.ErrUnsaved
 	case row.Flags&command.Write != 0 && r.w.current.replicaRefuses(row.Flags) != "":
 		return r.w.current.replicaRefuses(row.Flags)
+	case r.allowStale && r.w.current.replicaRefuses(row.Flags|command.Loading) != "":
+		return "ERR Can not execute the command on a stale replica"
 	case row.Flags&command.DenyOOM != 0 && !r.allowOOM && !r.is(runWrote) && r.w.oom:
 		return command.ErrMemory
 	}

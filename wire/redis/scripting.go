@@ -1,9 +1,8 @@
 package redis
 
 import (
-	"strings"
-
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/wire/redis/command"
 	"github.com/pandabeardb/panda/wire/redis/resp"
@@ -115,35 +114,45 @@ func callFunction(c *command.Call, readOnly bool) {
 	})
 }
 
-// queuedFlags returns the flags of a request in a transaction. A script that declares its flags counts as a command
-// with those, so that the transaction is refused as a whole.
-func (srv *Server) queuedFlags(row *command.Spec, args [][]byte) command.Flags {
-	if !row.Scripts {
-		return row.Flags
-	}
-	var declared script.Flags
+// declaredFlags returns the flags of the script or function that a request runs. found is false if there is none.
+func (srv *Server) declaredFlags(row *command.Spec, args [][]byte) (flags script.Flags, found bool) {
 	switch strings.TrimSuffix(row.Name, "_ro") {
 	case "eval":
 		if s, err := srv.scripts.Get(args[1]); err == nil {
-			declared = s.Flags
+			return s.Flags, true
 		}
 	case "evalsha":
 		if s := srv.scripts.Find(args[1]); s != nil {
-			declared = s.Flags
+			return s.Flags, true
 		}
 	case "fcall":
 		if f := srv.libraries.Find(args[1]); f != nil {
-			declared = f.Flags
-			declared.Given = true
+			flags = f.Flags
+			flags.Given = true
+			return flags, true
 		}
+	}
+	return flags, false
+}
+
+// requestFlags returns the flags by which a request is admitted. A script that declares its flags counts as a command
+// with those, so that it is refused before it starts, and its transaction with it. isUndeclared reports a script
+// that may write without saying so.
+func (srv *Server) requestFlags(row *command.Spec, args [][]byte) (flags command.Flags, isUndeclared bool) {
+	if !row.Scripts {
+		return row.Flags, false
+	}
+	declared, found := srv.declaredFlags(row, args)
+	if flags = row.Flags; found && !declared.AllowStale {
+		flags &^= command.Stale
 	}
 	switch {
 	case !declared.Given || declared.NoWrites:
-		return row.Flags
+		return flags, !declared.Given && !strings.HasSuffix(row.Name, "_ro")
 	case declared.AllowOOM:
-		return row.Flags | command.Write
+		return flags | command.Write, false
 	}
-	return row.Flags | command.Write | command.DenyOOM
+	return flags | command.Write | command.DenyOOM, false
 }
 
 // refuses returns the error if a script's flags do not allow it to run now, or else "".
@@ -175,6 +184,7 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 	}
 	r := w.script
 	r.name, r.args, r.readOnly, r.allowOOM = name, c.Args, readOnly || flags.NoWrites, flags.AllowOOM
+	r.allowStale = flags.AllowStale
 	if !w.locked {
 		w.timeUS = 0
 	}

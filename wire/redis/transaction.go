@@ -19,6 +19,9 @@ type transaction struct {
 	subscribes bool          // one of them changes subscriptions
 	bytes      int           // see storedBytes
 	writes     bool          // one of them may change what replicas have
+
+	writers       int  // how many of them may change keys
+	hasUndeclared bool // one of them is a script without flags
 }
 
 type queued struct {
@@ -37,7 +40,16 @@ type watchedKey struct {
 }
 
 // queue keeps a request until EXEC.
-func (t *transaction) queue(row *command.Spec, flags command.Flags, args [][]byte, user *acl.User) {
+func (t *transaction) queue(srv *Server, row *command.Spec, args [][]byte, user *acl.User) {
+	flags, isUndeclared := srv.requestFlags(row, args)
+	if isUndeclared || flags&command.Write != 0 {
+		t.writers++
+	}
+	// Full memory fails an undeclared script only when it tries to store something, which would leave the other writes done.
+	if t.hasUndeclared = t.hasUndeclared || isUndeclared; t.hasUndeclared && t.writers > 1 {
+		t.flags |= command.DenyOOM
+	}
+	t.writes = t.writes || srv.writes(row, args)
 	t.commands = append(t.commands, queued{row, resp.CloneArgs(args), user})
 	if row.Flags&command.DenyOOM != 0 || row.Scripts {
 		t.bytes += storedBytes(args)
@@ -45,7 +57,7 @@ func (t *transaction) queue(row *command.Spec, flags command.Flags, args [][]byt
 	t.scripts = t.scripts || row.Scripts
 	t.subscribes = t.subscribes || row.Subscribes
 	t.flags |= flags
-	t.lacks |= ^row.Flags
+	t.lacks |= ^flags
 }
 
 // onlyPops reports whether the transaction changes nothing except by pops and scripts.
