@@ -156,13 +156,18 @@ func (c *laterCopy) finish(t *testing.T) bool {
 	if !ok {
 		return false
 	}
-	want, got := describeKeys(c.master), describeKeys(c.target)
+	wantSameKeys(t, c.target, c.master)
+	return true
+}
+
+func wantSameKeys(t *testing.T, target, master *redistest.Client) {
+	t.Helper()
+	want, got := describeKeys(master), describeKeys(target)
 	for _, key := range slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(want)), maps.Keys(got))))) {
 		if got[key] != want[key] {
 			t.Errorf("%s:\n got %.700q\nwant %.700q", key, got[key], want[key])
 		}
 	}
-	return true
 }
 
 // Panda has the data of a current master, from its dump and from its commands, or else says that it refuses it.

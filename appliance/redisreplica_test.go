@@ -3,7 +3,9 @@ package appliance
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -142,6 +144,7 @@ func TestRedisReplicaOfPanda(t *testing.T) {
 		t.Errorf("WAIT: %s", got)
 	}
 	wantReply(t, replica, "*4\r\n:2\r\n", "xpending", "restored", "g") // also the trimmed entry
+	checkReplicaWithoutFieldExpiry(t, m, replica)
 	waitOften(t, m)
 	if want, have := m.Call("debug", "digest"), replica.Call("debug", "digest"); string(want) != string(have) {
 		t.Errorf("the replica has other data: %s, %s, %s", have, replica.Call("info", "keyspace"), m.Call("info", "keyspace"))
@@ -149,6 +152,40 @@ func TestRedisReplicaOfPanda(t *testing.T) {
 	for _, want := range []string{"connected_slaves:1\r\nslave0:ip=127.0.0.1,port=0,state=online", "sync_full:1\r\nsync_partial_ok:1\r\n"} {
 		if info := string(m.Call("info")); !strings.Contains(info, want) {
 			t.Errorf("INFO has no %q: %s", want, info)
+		}
+	}
+}
+
+// checkReplicaWithoutFieldExpiry: an old replica loses no other write for the commands that it rejects.
+func checkReplicaWithoutFieldExpiry(t *testing.T, m, replica *redistest.Client) {
+	t.Helper()
+	runLines(m, "", "multi", "set beside v", "hsetex timed ex 1000 fields 2 kept v gone v", "hpersist timed fields 1 kept", "exec", "wait 1 10000")
+	wantReply(t, replica, ":2\r\n", "exists", "beside", "timed")
+	m.Call("hpexpire", "timed", "1", "fields", "1", "gone")
+	until(t, "the field's deletion", func() bool { return string(replica.Call("hkeys", "timed")) == "*1\r\n$4\r\nkept\r\n" })
+}
+
+// Replicas get the expiry times of fields, whether or not they announce their version, and whichever format they read.
+func TestFieldExpiryReachesReplicas(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, peer := range [][]string{{redistest.Redis8}, {redistest.Redis8, "--repl-rdb-channel", "no"}, {redistest.Valkey}} {
+		port, random := ports.Free(t), rand.New(rand.NewPCG(testenv.Seed(t), 0))
+		launchProgram(t, exec.Command(program(t, "panda"), "redis-server", "--port", port, "--bind", "127.0.0.1", "--dir", t.TempDir(), "--save", ""))
+		until(t, "the master", func() bool { return isAnswered("127.0.0.1:"+port, "ping", "+PONG") })
+		m := redistest.Connect(t, "tcp", "127.0.0.1:"+port)
+		replica := redistest.StartLater(t, peer[0], peer[1:]...).Dial()
+		write := func(n int) {
+			for range n {
+				runLines(m, "", strings.NewReplacer("K", fmt.Sprint(random.IntN(30)), "L", fmt.Sprint(random.IntN(30)), "F", string(rune('a'+random.IntN(4))),
+					"T", fmt.Sprint(3600_000+random.IntN(1000))).Replace(expiringWrites[random.IntN(len(expiringWrites))]))
+			}
+		}
+		replica.Call("replicaof", "127.0.0.1", port)
+		until(t, "the dump", func() bool { return strings.Contains(string(m.Call("info", "replication")), "connected_slaves:1") })
+		for range 20 { // the first of these keys are sent whole, after the dump
+			write(300)
+			wantReply(t, m, ":1\r\n", "wait", "1", "9000")
+			wantSameKeys(t, replica, m)
 		}
 	}
 }

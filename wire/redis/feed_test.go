@@ -149,3 +149,31 @@ func toldText(all [][]string) (text string) {
 	}
 	return text
 }
+
+// A change that replaces the only element of a value must not empty it on the replica.
+func TestFeedKeepsExpiryOfSingleElements(t *testing.T) {
+	original, r := redistest.Start(t).Dial(), newRigWith(t, 64<<20, true)
+	r.nowMS = time.Now().UnixMilli()
+	f := replication.NewFeed(r.server.env.Effects, r.server.env.Objects.Databases, 256<<20, func() {})
+	f.Dumped()
+	c := r.dial()
+	for _, element := range []string{"1", strings.Repeat("1", 5000)} {
+		for create, changes := range map[string][]string{
+			"rpush k E":    {"lmove k k left right", "rpoplpush k k", "lset k 0 x", "sort k alpha store k"},
+			"zadd k 1 E":   {"zadd k 2 E", "zincrby k 1 E", "zadd k 1 E 5 E", "geoadd k 1 1 E"},
+			"sadd k E":     {"smove k k E", "sadd k E"},
+			"hset k E 1":   {"hset k E 2", "hincrby k E 1", "hincrbyfloat k E 0.5", "hset k E EE"},
+			"xadd k 1 E v": {"xadd k maxlen 1 2 E v", "xtrim k maxlen 0"},
+		} {
+			for _, change := range changes {
+				for _, line := range []string{"del k", create, "expire k 1000", change} {
+					c.call(strings.Fields(strings.ReplaceAll(line, "E", element))...)
+					original.Pipeline(told(t, r, f)...)
+				}
+				if have, want := string(original.Call("pexpiretime", "k")), c.call("pexpiretime", "k"); have != want {
+					t.Errorf("after %s the replica's key expires at %q, not %q", change, have, want)
+				}
+			}
+		}
+	}
+}

@@ -84,9 +84,10 @@ func (s *session) Follow(address, port string) (c *replication.Replica, offset i
 	c = &replication.Replica{ID: newRunID(), Address: s.replicaAddress(address), Port: port}
 	c.SetWake(s.nudge)
 	c.Feed = replication.NewFeed(srv.env.Effects, srv.env.Objects.Databases, srv.replicaOutputLimit(), c.Wake)
-	if srv.dumpsAsValkey() {
-		c.Feed.UseValkeyFormat()
-	}
+	c.Feed.OnDoubtfulFieldExpiry(func() {
+		srv.env.Logger.Warn("A replica is sent expiry times of hash fields. If it is older than Redis 7.4 or Valkey 9, it keeps the fields without them, and cannot load the next dump",
+			"replica", net.JoinHostPort(c.Address, c.Port))
+	})
 	s.shown.copy.Store(c)
 	return c, srv.replica.Copies.Add(c)
 }

@@ -17,15 +17,16 @@ import (
 
 // Syncing is what a client has asked for by REPLCONF, and what it is told.
 type Syncing struct {
-	functions bool      // it wants libraries of functions only
-	dumpOnly  bool      // and nothing after it
-	marks     bool      // it knows ends that are marks
-	port      string    // at which the replica listens
-	address   string    // and its host, if it says so
-	pass      *rdb.Pass // nil: no dump is on its way
-	mark      string    // at the end; "": the length was told
-	askedMS   int64     // when the client had last taken all of the dump that was ready
-	offered   int       // bytes that it was given then
+	functions      bool      // it wants libraries of functions only
+	dumpOnly       bool      // and nothing after it
+	marks          bool      // it knows ends that are marks
+	hasFieldExpiry bool      // it has announced a version with hash field expiry
+	port           string    // at which the replica listens
+	address        string    // and its host, if it says so
+	pass           *rdb.Pass // nil: no dump is on its way
+	mark           string    // at the end; "": the length was told
+	askedMS        int64     // when the client had last taken all of the dump that was ready
+	offered        int       // bytes that it was given then
 
 	copy    *replication.Replica // nil: it is told of no changes
 	named   bool                 // it knows its history's name, and so can ask for the rest
@@ -75,6 +76,7 @@ func replConf(c *command.Call) {
 			x.port = c.Word(i + 1)
 		case c.Is(i, "capa"):
 			x.marks = x.marks || c.Is(i+1, "eof")
+			x.hasFieldExpiry = x.hasFieldExpiry || c.Is(i+1, "rdb-channel-repl") // Redis 8
 		case c.Is(i, "ack"):
 			x.acknowledge(c, i+1)
 			return // nobody waits for a reply
@@ -85,6 +87,9 @@ func replConf(c *command.Call) {
 		case c.Is(i, "rdb-only"):
 			x.dumpOnly = c.Is(i+1, "1")
 		case c.Is(i, "version"): // of a replica that is Valkey
+			major, _, _ := strings.Cut(c.Word(i+1), ".")
+			n, _ := strconv.Atoi(major)
+			x.hasFieldExpiry = n >= 9
 		case c.Is(i, "ip-address"):
 			x.address = c.Word(i + 1)
 		default:
@@ -134,7 +139,9 @@ func sendDump(c *command.Call) {
 	id, offset := strings.Repeat("0", markSize), int64(0)
 	if !x.dumpOnly && !x.functions {
 		if x.copy, offset = s.Follow(x.address, x.port); x.copy != nil {
-			id = x.copy.ID
+			if id = x.copy.ID; x.hasFieldExpiry {
+				x.copy.Feed.AnnounceFieldExpiry()
+			}
 		} else if x.port != "" {
 			c.Error("ERR this server sends no changes to replicas: only a dump, as for redis-cli --rdb")
 			return

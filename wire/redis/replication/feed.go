@@ -70,9 +70,6 @@ func NewFeed(stream *effects.Stream, databases func() []uint16, queueMost int, w
 	return f
 }
 
-// UseValkeyFormat has keys that are sent whole written as Valkey does. Call it first.
-func (f *Feed) UseValkeyFormat() { f.encoder.Valkey = true }
-
 // Close ends it.
 func (f *Feed) Close() { f.stream.Detach(f.queue) }
 
@@ -218,6 +215,9 @@ func (f *Feed) sendWhole(s *object.Space, nowMS int64, most int) error {
 		case !v.HasString():
 			s.Unlock()
 			return errOnFlash
+		case v.Type == object.TypeHash && v.Hash().EarliestExpiryMS() != 0:
+			f.held[k] = hold(v, f.stream.Open())
+			f.sendTimedHash(db, name, v)
 		default:
 			f.held[k] = hold(v, f.stream.Open())
 			f.payload = f.encoder.AppendDump(f.payload[:0], v)

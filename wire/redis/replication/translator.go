@@ -23,6 +23,8 @@ type translator struct {
 	verb  string
 	db    int
 	words [][]byte
+
+	fieldExpiry
 }
 
 // held is what the replica has of a key.
@@ -109,6 +111,7 @@ func (t *translator) end() {
 		t.out.Buf = slices.Insert(t.out.Buf, t.began, []byte("*1\r\n$5\r\nMULTI\r\n")...)
 		t.write("EXEC")
 	}
+	t.writeDeferred()
 }
 
 // tableOf is the list that a record of the store's table of databases has.
@@ -184,6 +187,7 @@ func (t *translator) change(db int, k key, r *record.Record) bool {
 	}
 	switch r.Kind {
 	case record.KindDelete, record.KindExpire, record.KindEvict:
+		delete(t.deferred, clientKey{db, k.name})
 		delete(t.held, k)
 		t.command(db, "DEL", r.Key)
 		return true
@@ -198,6 +202,7 @@ func (t *translator) change(db int, k key, r *record.Record) bool {
 		}
 		return true
 	case record.KindSet:
+		delete(t.deferred, clientKey{db, k.name})
 		delete(t.held, k)
 		if r.Type == record.TypeBytes {
 			t.set(db, r)
@@ -225,10 +230,7 @@ func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
 			t.held[k] = h
 		}
 	}
-	var s object.Step
-	for ok && told.Next(&s) {
-		ok = t.step(db, told.Type, r.Key, h, &s)
-	}
+	ok = t.eachStep(db, r, h, &told)
 	if ok && r.Kind == record.KindSet && told.Type == object.TypeStream {
 		ok = !hasDeletedPending(r.Value)
 	}
@@ -241,6 +243,40 @@ func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
 	}
 	if h != nil {
 		h.stamp = r.Stamp
+	}
+	return true
+}
+
+// eachStep writes the steps of a change so that the replica's value is never empty in between, which would delete the
+// key and its expiry time. For that, members are removed after all others were added.
+func (t *translator) eachStep(db int, r *record.Record, h *held, told *object.Told) bool {
+	var dropped [][]byte
+	var putAgain map[string]bool
+	for s, isFirst := (object.Step{}), true; told.Next(&s); isFirst = false {
+		switch {
+		case told.Type == object.TypeStream:
+		case told.Type == object.TypeList:
+			if !isFirst && h.length == 0 { // LMOVE within a list of one element
+				return false
+			}
+		case s.Do == object.DropEntry:
+			dropped = append(dropped, s.Name)
+			delete(putAgain, string(s.Name))
+			continue
+		case s.Do == object.PutEntry && len(dropped) > 0:
+			if putAgain == nil {
+				putAgain = map[string]bool{}
+			}
+			putAgain[string(s.Name)] = true
+		}
+		if !t.step(db, told.Type, r.Key, h, &s) {
+			return false
+		}
+	}
+	for _, name := range dropped {
+		if !putAgain[string(name)] {
+			t.step(db, told.Type, r.Key, h, &object.Step{Do: object.DropEntry, Name: name})
+		}
 	}
 	return true
 }
@@ -262,11 +298,10 @@ func (t *translator) step(db int, kind object.Type, name []byte, h *held, s *obj
 		t.command(db, "SETRANGE", name, number(int64(s.Index)), s.Value)
 	case s.Do == object.SpliceList:
 		return h != nil && t.splice(db, name, h, s)
-	case s.Do == object.ExpireField && s.ExpiresAtMS == 0:
-		t.command(db, "HPERSIST", name, []byte("FIELDS"), number(1), s.Name)
 	case s.Do == object.ExpireField:
-		t.command(db, "HPEXPIREAT", name, number(s.ExpiresAtMS), []byte("FIELDS"), number(1), s.Name)
+		t.expireField(db, name, s.Name, s.ExpiresAtMS)
 	case kind == object.TypeHash && put:
+		delete(t.deferred[clientKey{db, string(name)}], string(s.Name))
 		t.collect(db, "HSET", name, s.Name, s.Value)
 	case kind == object.TypeHash:
 		t.collect(db, "HDEL", name, s.Name)

@@ -1,0 +1,88 @@
+package replication
+
+import (
+	"bytes"
+
+	"github.com/pandabeardb/panda/slab/object"
+)
+
+// A replica older than Redis 7.4 rejects the commands for hash field expiry, together with the transaction that contains
+// them, and does not tell its master. Redis 7.2 and 7.4 look alike from here. So unless a replica has announced a later
+// version, these commands follow their transaction: an old replica then lacks only the times, and gets HDEL when they pass.
+
+// fieldExpiry is a translator's state for these commands.
+type fieldExpiry struct {
+	isAnnounced bool                           // the replica is known to have them
+	warn        func()                         // called before the first one otherwise; may be nil
+	deferred    map[clientKey]map[string]int64 // the times of fields at the end of the transaction; 0: none
+}
+
+// clientKey is a key as the replica names it.
+type clientKey struct {
+	db   int
+	name string
+}
+
+// AnnounceFieldExpiry notes that the replica has hash field expiry. Call it first.
+func (f *Feed) AnnounceFieldExpiry() { f.isAnnounced = true }
+
+// OnDoubtfulFieldExpiry sets a function that is called once, when a replica that may lack hash field expiry is sent such a time.
+func (f *Feed) OnDoubtfulFieldExpiry(warn func()) { f.warn = warn }
+
+// expireField sets or, with 0, removes a field's expiry time.
+func (t *translator) expireField(db int, name, field []byte, atMS int64) {
+	if t.isAnnounced {
+		t.writeFieldExpiry(db, name, field, atMS)
+		return
+	}
+	if t.warn != nil {
+		t.warn()
+		t.warn = nil
+	}
+	if t.deferred == nil {
+		t.deferred = map[clientKey]map[string]int64{}
+	}
+	k := clientKey{db, string(name)}
+	if t.deferred[k] == nil {
+		t.deferred[k] = map[string]int64{}
+	}
+	t.deferred[k][string(field)] = atMS
+}
+
+func (t *translator) writeFieldExpiry(db int, name, field []byte, atMS int64) {
+	if atMS == 0 {
+		t.command(db, "HPERSIST", name, []byte("FIELDS"), number(1), field)
+	} else {
+		t.command(db, "HPEXPIREAT", name, number(atMS), []byte("FIELDS"), number(1), field)
+	}
+}
+
+// writeDeferred writes the times that have waited for the end of the transaction.
+func (t *translator) writeDeferred() {
+	for k, fields := range t.deferred {
+		for field, atMS := range fields {
+			t.writeFieldExpiry(k.db, []byte(k.name), []byte(field), atMS)
+		}
+	}
+	t.deferred = nil
+}
+
+// sendTimedHash sends a whole hash with expiring fields as commands, because Redis and Valkey reject each other's
+// payloads for it.
+func (t *translator) sendTimedHash(db int, name []byte, v *object.View) {
+	t.begin()
+	defer t.end()
+	t.command(db, "DEL", name)
+	h := v.Hash()
+	for i := h.All(); i.Next(); {
+		t.collect(db, "HSET", name, bytes.Clone(i.Key()), bytes.Clone(i.Value()))
+	}
+	for i := h.All(); i.Next(); {
+		if atMS := h.ExpiresAtMS(i.Key()); atMS != 0 {
+			t.expireField(db, name, i.Key(), atMS)
+		}
+	}
+	if v.ExpiresAtMS != 0 {
+		t.command(db, "PEXPIREAT", name, number(v.ExpiresAtMS))
+	}
+}
