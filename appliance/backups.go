@@ -22,6 +22,14 @@ import (
 // root and the server's own user, who can read its files and memory anyway.
 const backupPrefix = "@panda/backup/"
 
+// backupSockets returns the names of a process's socket. The second is for containers that share a network, and so these
+// names, and whose servers have the same process id.
+func backupSockets(pid int) []string {
+	name := backupPrefix + strconv.Itoa(pid)
+	namespace, _ := os.Readlink("/proc/self/ns/pid") // without it, both names may be taken
+	return []string{name, name + "/" + namespace}
+}
+
 var errNoBackups = errors.New("backups of a running node need Linux")
 
 // backups is a node's backup service. It is empty until the node serves.
@@ -36,13 +44,14 @@ func (b *backups) listen(s *backup.Service) {
 	if !peersKnown {
 		return
 	}
-	l, err := net.Listen("unix", backupPrefix+strconv.Itoa(os.Getpid()))
-	if err != nil {
-		s.Log.Warn("panda backup will not find this process", "error", err)
-		return
+	var err error
+	for _, name := range backupSockets(os.Getpid()) {
+		if b.listener, err = net.Listen("unix", name); err == nil {
+			go acceptBackups(b.listener, s) // ends with the listener
+			return
+		}
 	}
-	b.listener = l
-	go acceptBackups(l, s) // ends with the listener
+	s.Log.Warn("panda backup will not find this process", "error", err)
 }
 
 func acceptBackups(l net.Listener, s *backup.Service) {
@@ -179,15 +188,19 @@ func DialBackup(pid int) (net.Conn, error) {
 	if !peersKnown {
 		return nil, errNoBackups
 	}
-	conn, err := net.DialTimeout("unix", backupPrefix+strconv.Itoa(pid), controlTimeout)
-	if err != nil {
-		return nil, fmt.Errorf("process %d is no panda that offers backups: it may be starting, of an older version, or in another container", pid)
-	}
-	if _, peer, err := peerOf(conn.(*net.UnixConn)); err != nil || peer != pid { // anybody may take a free name
+	failure := fmt.Errorf("process %d is no panda that offers backups: it may be starting, of an older version, or in another container", pid)
+	for _, name := range backupSockets(pid) {
+		conn, err := net.DialTimeout("unix", name, controlTimeout)
+		if err != nil {
+			continue
+		}
+		if _, peer, err := peerOf(conn.(*net.UnixConn)); err == nil && peer == pid { // anybody may take a free name
+			return conn, nil
+		}
 		conn.Close()
-		return nil, fmt.Errorf("process %d: %w", pid, errNotTheNode)
+		failure = fmt.Errorf("process %d: %w", pid, errNotTheNode)
 	}
-	return conn, nil
+	return nil, failure
 }
 
 func isSameFile(a, b string) bool {

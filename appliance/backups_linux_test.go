@@ -1,0 +1,35 @@
+package appliance
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/ports"
+)
+
+// In containers that share a network, another server has the socket's first name.
+func TestBackupOfANodeWhoseSocketNameIsTaken(t *testing.T) {
+	node := exec.Command("sh", "-c", `read go; exec "$@"`, "sh", program(t, "panda"), "serve", "--config", os.DevNull, "--admin", "", "--listen", ports.Address(t), "--redis-listen", ports.Address(t))
+	start, err := node.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	pid := launchProgram(t, node).Process.Pid
+	other, err := net.Listen("unix", backupSockets(pid)[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	go func() {
+		for conn, err := other.Accept(); err == nil; conn, err = other.Accept() {
+			conn.Close()
+		}
+	}()
+	start.Close()
+	until(t, "the node's backup service", func() bool {
+		conn, err := DialBackup(pid)
+		return err == nil && conn.Close() == nil
+	})
+}
