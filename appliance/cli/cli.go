@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -23,6 +24,10 @@ var programs = map[string]func(program string, args []string, stdout, stderr io.
 	"mysqld":          mysqlServer,
 }
 
+// imageCommands replace memcached if they are its first argument. The image's entry point is memcached, which would
+// ignore such a word and open a port without a login.
+var imageCommands = []string{"redis-server", "mysqld", "serve"}
+
 // HideArguments removes passwords from the process list, and returns the command line as it was.
 func HideArguments() []string {
 	if err := credentials.HideArguments(); err != nil {
@@ -38,10 +43,9 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		boot.Run()
 	}
 	if run := programs[filepath.Base(args[0])]; run != nil {
-		if len(args) > 1 && args[1] == "redis-server" { // an image starts memcached, before what it is told
-			return redisServer(args[1], args[2:], stdout, stderr)
+		if len(args) == 1 || !slices.Contains(imageCommands, args[1]) {
+			return run(args[0], args[1:], stdout, stderr)
 		}
-		return run(args[0], args[1:], stdout, stderr)
 	}
 	if len(args) > 1 && programs[args[1]] != nil {
 		return programs[args[1]](args[1], args[2:], stdout, stderr)

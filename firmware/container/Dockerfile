@@ -5,6 +5,7 @@
 #     docker run -p 11211:11211 panda -m 1024
 #     docker run -p 11211:11211 panda memcached -m 1024
 #     docker run -p 6379:6379 -v panda:/var/lib/panda panda redis-server --protected-mode no
+#     docker run -p 3306:3306 -v panda:/var/lib/panda panda mysqld --datadir=/var/lib/panda
 #     docker run --entrypoint panda panda version
 #     docker run -p 11211:11211 -v panda:/var/lib/panda panda -o panda_persist=log,panda_data=/var/lib/panda
 
@@ -17,6 +18,7 @@ RUN CGO_ENABLED=0 go build -trimpath -o /image/usr/local/bin/panda ./appliance/c
 # The user of the official image, and the name by which the binary is memcached.
 RUN ln -s panda /image/usr/local/bin/memcached \
 	&& mkdir -p /image/etc /data \
+	&& mkdir -m 1777 /image/tmp \
 	&& echo 'memcache:x:11211:11211::/:/' > /image/etc/passwd \
 	&& echo 'memcache:x:11211:' > /image/etc/group
 
@@ -29,5 +31,5 @@ ENV PATH=/usr/local/bin
 USER memcache
 WORKDIR /var/lib/panda
 EXPOSE 11211 6379
-# getopt passes over a word that is no flag: "memcached" may stand before them, or "redis-server".
+# getopt passes over a word that is no flag: "memcached" may stand before them. "redis-server", "mysqld" and "serve" run those.
 ENTRYPOINT ["memcached"]
