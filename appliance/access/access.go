@@ -50,7 +50,7 @@ var guardians = [...][]Port{Node: {Memcache, Redis, MySQL, Admin}, Items: {Memca
 func (d Doors) Check(from Port, asset Asset) error {
 	for _, other := range guardians[asset] {
 		if d[from].Open && other != from && d[other].Login && (asset == Node || d[other].PrivateKeys) {
-			return fmt.Errorf("%s needs a login, and %s has been open since the start; run panda secure and restart the node, or see docs/security.md", other, from)
+			return fmt.Errorf("%s needs a login, and %s has been open since the start; close what panda status lists as open, for example with panda secure, and restart the node; see docs/security.md", other, from)
 		}
 	}
 	return nil

@@ -58,7 +58,7 @@ there changes here, until Ctrl-C. --to is a URL then, redis://127.0.0.1:6379 unl
 --pause the source takes no writes from Ctrl-C on, for so long, and nothing is missed. Until the
 import ends, only the source expires keys: their times on the target are postponed. If it is
 killed, --restore-expiry puts those back. From a file, such as dump.rdb, it loads the keys and
-functions of that dump.
+functions of that dump. Both refuse a target that has keys, unless --overwrite.
 
 From mysql://USER@HOST it copies the databases and accounts of MySQL 5.5, 5.7 or MariaDB from
 one snapshot, and makes the target its slave, until Ctrl-C switches over. --to is

@@ -122,6 +122,7 @@ func (p *Plan) planMySQL() {
 		host, port, _ := net.SplitHostPort(c.Addresses[0])
 		p.tell("    mysql --protocol=tcp -h %s -P %s -u root -p --ssl-ca=%s", reachable(host), port, p.authority())
 	}
+	p.tell("    Other accounts without a password stay open; after the restart, panda status names them.")
 }
 
 func (p *Plan) planConsole() {

@@ -40,6 +40,8 @@ func Open(folder dio.FS) (*Log, error) {
 		f, err := folder.Open(fileName(i), 0)
 		if errors.Is(err, fs.ErrNotExist) && i >= filesMin {
 			break
+		} else if errors.Is(err, fs.ErrNotExist) && i > 0 {
+			err = fmt.Errorf("%w: %s is missing", ErrDamaged, fileName(i))
 		}
 		if err != nil {
 			return nil, errors.Join(err, l.Close())
