@@ -366,9 +366,9 @@ func (w *Writer) reread(row *disk.Row) (*disk.Row, error) {
 	return w.Transaction.Reread(w.Source.Rows, row)
 }
 
-// rereadAfterTrigger is reread for an update whose BEFORE trigger may have caused a cascade. The columns that the update
-// leaves alone get their current values in changed.
-func (w *Writer) rereadAfterTrigger(row *disk.Row, changed [][]byte) (*disk.Row, error) {
+// rereadAfterProgram is reread for an update whose BEFORE trigger or stored function may have caused a cascade. The columns
+// that the update leaves alone get their current values in changed.
+func (w *Writer) rereadAfterProgram(row *disk.Row, changed [][]byte) (*disk.Row, error) {
 	now, err := w.reread(row)
 	if now == nil {
 		return nil, cmp.Or(err, error(errno.New(errno.KeyNotFound, w.Source.Name)))
@@ -411,8 +411,8 @@ func (w *Writer) insert(values [][]byte, over bool) error {
 }
 
 func (w *Writer) update(row *disk.Row, values [][]byte) (err error) {
-	if w.HasTriggers {
-		if row, err = w.rereadAfterTrigger(row, values); err != nil {
+	if w.HasTriggers || w.CallsFunction() {
+		if row, err = w.rereadAfterProgram(row, values); err != nil {
 			return err
 		}
 	}
