@@ -115,6 +115,10 @@ func (m *machine) openLocked(adopt string) (err error) {
 
 func (m *machine) assemble(in *instance, adopt string) (err error) {
 	o := &m.options
+	ages := datadir.CheckAges(o.Storage.Data())
+	if ages.Outdated != "" {
+		return outdatedError(ages.Outdated)
+	}
 	if m.path == "" {
 		in.dir, err = datadir.OpenFolder(o.Storage.Data(), o.Directory)
 	} else {
@@ -127,12 +131,19 @@ func (m *machine) assemble(in *instance, adopt string) (err error) {
 	if err != nil {
 		return err
 	}
+	if ages.Finish(in.dir); ages.Outdated != "" {
+		return outdatedError(ages.Outdated)
+	}
 	if in.server, in.release, err = o.Assemble(in.dir); err != nil {
 		return err
 	}
 	in.replica, err = in.server.OpenReplica(sql.ReplicaOptions{Folder: o.Storage.Data(), Consensus: sqlConsensus{m.shard}, Adopt: adopt, Altered: o.altered,
 		Warn: func(text string) { o.Log.Warn("[mysql] " + text) }})
 	return err
+}
+
+func outdatedError(file string) error {
+	return fmt.Errorf("%w: %s lacks changes that were written to it", replicated.ErrDiverged, file)
 }
 
 func (in *instance) close() (err error) {

@@ -21,6 +21,7 @@ type PageError struct {
 	File string
 	Page uint32
 	Err  error
+	Pool *Pool // which was to hold it; nil: it was read directly
 }
 
 func (e *PageError) Error() string { return fmt.Sprintf("%s: page %d: %v", e.File, e.Page, e.Err) }

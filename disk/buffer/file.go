@@ -92,7 +92,7 @@ func (f *File) Scan(no uint32) (*Page, error) {
 
 func (f *File) get(no uint32, run int) (*Page, error) {
 	if no >= f.Pages() {
-		return nil, &PageError{f.name, no, ErrPastEOF}
+		return nil, &PageError{f.name, no, ErrPastEOF, f.pool}
 	}
 	f.pool.requests[(no+f.id)%hazardCount].Add(1)
 	key, found := keyOf(f.id, no), f.pool.lookasideSlot(f.id, no)
@@ -137,7 +137,7 @@ func (f *File) read(t *shard, no uint32, run int) (*Page, error) {
 	for r.reserve(f, t, no, run) != nil {
 		if t.loading == 0 {
 			t.mu.Unlock()
-			return nil, &PageError{f.name, no, ErrFull}
+			return nil, &PageError{f.name, no, ErrFull, f.pool}
 		}
 		t.readDone.Wait() // pages stay pinned while they are read
 		if p := t.pages[keyOf(f.id, no)]; p != nil {
@@ -281,7 +281,7 @@ func (r *readRun) read(f *File, t *shard) {
 	for i, p := range r.pages {
 		wrong := r.errs[i]
 		if wrong != nil {
-			p.err = &PageError{f.name, p.No, wrong}
+			p.err = &PageError{f.name, p.No, wrong, f.pool}
 		}
 		p.valid.Store(wrong == nil)
 		p.loading.Unlock()
@@ -315,7 +315,7 @@ func (f *File) Replace(no uint32, data []byte) (*Page, error) {
 	}
 	p, err := t.allocate(key)
 	if err != nil {
-		return nil, &PageError{f.name, no, err}
+		return nil, &PageError{f.name, no, err, f.pool}
 	}
 	if old != nil {
 		old.key.Store(0)

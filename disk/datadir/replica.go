@@ -6,7 +6,9 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
@@ -16,6 +18,28 @@ const ReplicaFile = "panda-replica"
 // ErrReplica means that a cluster's directory was to be changed from outside.
 var ErrReplica = errors.New("the directory is a replica in a cluster, and changing it here would bypass the cluster's log; " +
 	"connect to the cluster, or work on a copy without the file " + ReplicaFile)
+
+// LastWritesFile is where a replica records how new its tables' files must be.
+const LastWritesFile = tablespace.LastWritesFile
+
+// An AgeCheck looks for a table's file that is older than what a replica has written to it.
+type AgeCheck struct {
+	Outdated string // the name of such a file, or ""
+	absent   []uint32
+}
+
+// CheckAges begins the check of a closed directory. Files that it cannot read are left to Open and to the statements.
+func CheckAges(folder dio.FS) (c AgeCheck) {
+	c.Outdated, c.absent, _ = tablespace.FindOutdated(newDescriptorCache(folder))
+	return c
+}
+
+// Finish completes the check when the directory is open, and its dictionary known.
+func (c *AgeCheck) Finish(d *Dir) {
+	if e, err := d.innodb(); err == nil {
+		c.Outdated = e.FindReplacedFile(c.absent)
+	}
+}
 
 // A Budget is the memory that the directories of one node share: the buffer pool, and the limit on uncommitted changes.
 type Budget struct {
@@ -45,6 +69,12 @@ func (d *Dir) TableID(t *disk.Table) uint64 {
 		}
 	}
 	return e.TableID(t.Path)
+}
+
+// OwnsWrongChecksum reports whether an error is that a page of the directory has one, and not a page of a Scratch.
+func (d *Dir) OwnsWrongChecksum(err error) bool {
+	page, ok := errors.AsType[*buffer.PageError](err)
+	return ok && page.Pool == d.pool && IsWrongChecksum(page)
 }
 
 // IsReplica reports whether the directory was opened for a cluster.

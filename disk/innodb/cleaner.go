@@ -207,6 +207,7 @@ func (s *store) dropDirtyPages(gone *tablespace.Space) {
 	c := &s.cleaner
 	c.flushing.Lock()
 	defer c.flushing.Unlock()
+	s.engine.system.Files.LastWrites.Forget(gone.ID)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.queue = slices.DeleteFunc(c.queue, func(q queuedPage) bool {

@@ -30,6 +30,8 @@ type Engine struct {
 	system   *tablespace.Space // nil: only .ibd files exist
 	tables   dictionary
 
+	lastWrites *tablespace.LastWrites // nil unless it is replicated
+
 	unclean error
 	hasIbuf bool // the change buffer is not empty
 
@@ -82,7 +84,22 @@ var systemFile = regexp.MustCompile(`(?i)^ibdata(\d+)$`)
 
 // Open opens the InnoDB files of a data directory and, with Options.Write, runs crash recovery. Without ibdata1
 // every table must have its own file.
-func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
+func Open(folder dio.FS, pool *buffer.Pool, o Options) (e *Engine, err error) {
+	var writes *tablespace.LastWrites
+	if o.Write && o.Replicated {
+		if writes, err = tablespace.OpenLastWrites(folder); err != nil {
+			return nil, err
+		}
+	}
+	if e, err = open(folder, pool, o, writes); err != nil {
+		writes.Close()
+		return nil, err
+	}
+	e.lastWrites = writes
+	return e, nil
+}
+
+func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWrites) (*Engine, error) {
 	e := &Engine{disk: folder, pool: pool, onDamage: o.Damaged, syncKeepsName: o.SyncKeepsName, mode: dio.ReadOnly, spaces: map[string]*sharedSpace{}, states: map[string]*tableState{}, foreignKeyOrder: map[string]int{}}
 	if o.Write {
 		e.mode = 0
@@ -93,13 +110,14 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
 	}
 	crashed := false
 	if o.Write {
-		if crashed, err = recoverFiles(folder, names, o.LogSize); err != nil {
+		if crashed, err = recoverFiles(folder, names, o.LogSize, writes); err != nil {
 			return nil, err
 		}
 	}
 	if e.system, err = tablespace.Open(pool, folder, names, e.mode, false); err != nil {
 		return nil, err
 	}
+	e.system.Files.LastWrites = writes
 	canRollBack := func(log []byte) bool { return o.Write && undo.IsOurs(log) }
 	if err = e.system.CheckClean(folder, canRollBack); err == nil || o.Damaged != nil {
 		e.unclean = err
@@ -139,14 +157,14 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (*Engine, error) {
 }
 
 // recoverFiles brings the files to the state of a clean shutdown. crashed reports that they were not in it.
-func recoverFiles(folder dio.FS, names []string, size LogSize) (crashed bool, err error) {
+func recoverFiles(folder dio.FS, names []string, size LogSize, writes *tablespace.LastWrites) (crashed bool, err error) {
 	if err = replaceRemovedLog(folder, names, size); err == nil {
 		err = tablespace.RecoverLarge(folder, names)
 	}
 	if err != nil {
 		return false, err
 	}
-	crashed, err = tablespace.RecoverLog(folder, names, func(skipped []uint32) error { return checkSkippedSpaces(folder, names, skipped) })
+	crashed, err = tablespace.RecoverLog(folder, names, writes, func(skipped []uint32) error { return checkSkippedSpaces(folder, names, skipped) })
 	if errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%s is cut short; put the whole file back, or restore a backup", names[len(names)-1])
 	}
@@ -175,6 +193,7 @@ func SystemFiles(folder dio.FS) (names []string, err error) {
 
 // Close closes the system tablespace. All tables must be closed first.
 func (e *Engine) Close() error {
+	defer e.lastWrites.Close() // nothing depends on its last changes
 	if e.system == nil {
 		return nil
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -268,7 +267,7 @@ func (rs *replicaSession) end(err error) error {
 	if rs.depth--; rs.depth > 0 {
 		return err
 	}
-	if err != nil && datadir.IsWrongChecksum(err) {
+	if err != nil && rs.dir.OwnsWrongChecksum(err) {
 		rs.consensus.ReportDamage(err)
 	}
 	if rs.tenure == nil {

@@ -121,7 +121,7 @@ func (s State) Write(folder dio.FS) error {
 // base name of its binary log.
 func Disown(folder dio.FS, shared ...string) (base string, err error) {
 	former, _ := ReadState(folder) // whatever is wrong with it
-	names := []string{datadir.ReplicaFile, RepairFile}
+	names := []string{datadir.ReplicaFile, RepairFile, datadir.LastWritesFile}
 	for _, name := range shared {
 		names = append(names, sharedPrefix+name)
 	}

@@ -66,6 +66,7 @@ func Doublewrite(system *Files, copies uint32, pages []Page) error {
 			return err
 		}
 	}
+	system.LastWrites.note(pages)
 	return nil
 }
 

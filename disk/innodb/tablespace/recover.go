@@ -42,8 +42,8 @@ var errTorn = errors.New("the page is damaged, and the doublewrite buffer has no
 
 // RecoverLog performs crash recovery: it replays the redo log and repairs torn pages. The directory is then in the
 // state of a clean shutdown. crashed reports that it was not before. If the log has changes for spaces without a file,
-// confirm is called with their IDs before the log is emptied.
-func RecoverLog(folder dio.FS, names []string, confirm func(skipped []uint32) error) (crashed bool, err error) {
+// confirm is called with their IDs before the log is emptied. writes may be nil.
+func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(skipped []uint32) error) (crashed bool, err error) {
 	log, err := redo.Open(folder)
 	if err != nil {
 		return false, err
@@ -54,7 +54,7 @@ func RecoverLog(folder dio.FS, names []string, confirm func(skipped []uint32) er
 	if r.system, err = OpenFiles(folder, names, 0); err != nil {
 		return false, err
 	}
-	r.spaces[0] = r.system
+	r.spaces[0], r.system.LastWrites = r.system, writes
 	p := dio.Aligned(page.Size)
 	if _, err = r.system.files[0].ReadAt(p, TrxSystemPage*page.Size); err != nil {
 		return false, err

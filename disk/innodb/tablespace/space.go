@@ -27,6 +27,7 @@ type Space struct {
 // Files are the concatenated files of a tablespace.
 type Files struct {
 	Batches, BatchPages atomic.Uint64 // of the system tablespace: what Doublewrite has written
+	LastWrites          *LastWrites   // likewise; nil: it records none
 
 	files      []dio.File
 	sizes      []int64
