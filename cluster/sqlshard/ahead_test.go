@@ -314,6 +314,48 @@ func TestPreparedCopyFollowsCascades(t *testing.T) {
 	})
 }
 
+func TestPreparedCopyWithoutAKeyFollowsCascades(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(family + `CREATE TABLE links (up INT, v CHAR(3), f FLOAT, b BLOB, gone INT, FOREIGN KEY (up) REFERENCES top (id) ON DELETE CASCADE ON UPDATE CASCADE);
+			INSERT top VALUES (1, 1), (2, 2), (3, 3), (4, 4); INSERT links SELECT a.id, IF(b.id = 1, NULL, ''), 0.1, '', b.id FROM top a, top b WHERE b.id < 4`)
+		n := c.followers()[0]
+		release := n.holdAlters()
+		_, outcome := c.begin("ALTER TABLE d.links MODIFY v VARCHAR(9), DROP gone, ADD at DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6) FIRST")
+		c.run("USE d; DELETE FROM top WHERE id = 1; UPDATE top SET id = 7 WHERE id = 2; UPDATE top SET id = 8 WHERE id = 3; DELETE FROM top WHERE id = 8")
+		const query, want = "SELECT up, COUNT(*), COUNT(v) FROM d.links GROUP BY up", "4 3 2\n7 3 2"
+		c.wantEverywhere(query, want)
+		copies := c.copies()
+		release()
+		c.check(<-outcome)
+		c.wantEverywhere(query, want)
+		if c.wantEqual(); n.alters.Load() != 1 || c.copies() != copies {
+			t.Errorf("the table was copied %d times, and a replica %d times", n.alters.Load(), c.copies()-copies)
+		}
+	})
+}
+
+func TestPreparedCopyFollowsMoreCascadesThanFitInMemory(t *testing.T) {
+	for name, key := range map[string]string{"key": "PRIMARY KEY", "keyless": ""} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 2, func(c *cluster) {
+				c.run(family + "CREATE TABLE files (id INT " + key + `, up INT, b LONGBLOB, FOREIGN KEY (up) REFERENCES top (id) ON UPDATE CASCADE);
+					INSERT top VALUES (1, 1); INSERT files VALUES (1, 1, REPEAT('x', 900000)), (2, 1, ''), (3, 1, NULL)`)
+				n := c.followers()[0]
+				release := n.holdAlters()
+				_, outcome := c.begin("ALTER TABLE d.files ADD w INT")
+				c.run(strings.Repeat("UPDATE d.top SET id = id + 1;", 11) + "DO 1")
+				const query, want = "SELECT id, up, IFNULL(LENGTH(b), 'none') FROM d.files ORDER BY id", "1 12 900000\n2 12 0\n3 12 none"
+				c.wantEverywhere(query, want)
+				release()
+				c.check(<-outcome)
+				if c.wantEverywhere(query, want); n.alters.Load() != 1 {
+					t.Errorf("the table was copied %d times", n.alters.Load())
+				}
+			})
+		})
+	}
+}
+
 // The copy of a failed statement has the names of foreign keys, which the next statement may use.
 func TestLeftoverOfFailedAlterIsNotInTheWay(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// spoolBytesMax bounds the changes that a move has not sent yet, since they share the disk with the tables.
+	// spoolBytesMax bounds the changes that wait for a move or for the copy of ALTER TABLE, since they share the disk with the tables.
 	spoolBytesMax = 8 << 30
 	spoolHeadSize = 8
 )

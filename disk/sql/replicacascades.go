@@ -3,9 +3,9 @@ package sql
 import (
 	"errors"
 	"slices"
-	"sync"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/dml"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -15,20 +15,7 @@ import (
 // While ALTER TABLE copies a table, the foreign keys of other sessions can still change its rows. The leader's engine
 // changes the copy too. A follower gets only the changes of the table, and so repeats them in the copy that it has prepared.
 
-// pendingBytesMax bounds the changes that wait for a copy. With more, the entry copies the table again.
-const pendingBytesMax = 32 << 20
-
 var errCannotFollow = errors.New("the copy cannot follow the changes of its table")
-
-// pendingChanges are the changes of a table that its copy may lack.
-type pendingChanges struct {
-	mu    sync.Mutex
-	all   []rowChange
-	bytes int
-}
-
-// A rowChange has nil for the missing side of an insert or a delete.
-type rowChange struct{ before, after *disk.Row }
 
 // RowChanged implements applier.RowHost.
 func (f *follower) RowChanged(source *planner.Source, before, after [][]byte) error {
@@ -37,46 +24,16 @@ func (f *follower) RowChanged(source *planner.Source, before, after [][]byte) er
 		p := ps.find(func(w *alterWork) bool {
 			return w.Create != nil && w.Step.Name == source.Name && w.Step.Schema == source.Schema
 		})
-		if ps.mu.Unlock(); p != nil && !p.pending.add(source.Rows.Form(), before, after) {
+		if ps.mu.Unlock(); p != nil && p.pending.add(before, after) != nil {
 			p.cancel()
 		}
 	}
 	return f.rowHost.RowChanged(source, before, after)
 }
 
-// add reports false if there are too many.
-func (c *pendingChanges) add(form disk.Form, before, after [][]byte) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	clone := func(image [][]byte) *disk.Row {
-		const sliceBytes = 24
-		for _, v := range image {
-			c.bytes += sliceBytes + len(v)
-		}
-		if image == nil || c.bytes > pendingBytesMax {
-			return nil
-		}
-		return (&disk.Row{Form: form, Values: image}).Clone(nil)
-	}
-	c.all = append(c.all, rowChange{clone(before), clone(after)})
-	if c.bytes > pendingBytesMax {
-		c.all = nil
-	}
-	return c.bytes <= pendingBytesMax
-}
-
-func (c *pendingChanges) take() (all []rowChange, err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.bytes > pendingBytesMax {
-		return nil, errCannotFollow
-	}
-	all, c.all, c.bytes = c.all, nil, 0
-	return all, nil
-}
-
 // A copyPatcher repeats changes in a copy, and keeps its sum. It finds rows by the copy's primary key, so a change that the
-// copy has already does no harm.
+// copy has already does no harm. Without such a key it finds them by their values, in a scan. A change that is repeated then
+// gives a sum other than the leader's, and the entry copies the table again.
 type copyPatcher struct {
 	*follower
 	old, made *planner.Source
@@ -85,15 +42,23 @@ type copyPatcher struct {
 }
 
 func (c *copyPatcher) apply(pending *pendingChanges) error {
-	changes, err := pending.take()
-	if len(changes) == 0 {
-		return err
+	for !isClosed(c.evalSession.Killed) {
+		changes, more, err := pending.take(c.old.Rows.Form())
+		if len(changes) > 0 {
+			err = c.commitBatch(changes)
+		}
+		if err != nil || !more {
+			return err
+		}
 	}
-	t := c.made.Table
-	if len(t.Indexes) == 0 || !t.Indexes[0].Unique || slices.ContainsFunc(t.Indexes[0].Parts, func(p disk.KeyPart) bool { return c.origin[p.Column] < 0 || t.Columns[p.Column].Nullable() }) {
-		return errCannotFollow
-	}
+	return disk.ErrKilled
+}
+
+func (c *copyPatcher) commitBatch(changes []rowChange) error {
 	w, err := c.openWriter(c.newEvalContext(c.newPlanner(nil), nil), c.made, c.made.Name, mdl.SharedWrite, false)
+	if err == nil && !c.hasKey() {
+		changes, err = nil, c.applyByValues(w, changes)
+	}
 	for i := 0; i < len(changes) && err == nil; i++ {
 		if err = firstError(c.remove(changes[i].before), c.remove(changes[i].after)); err == nil && changes[i].after != nil {
 			err = c.insert(w, changes[i].after)
@@ -103,6 +68,98 @@ func (c *copyPatcher) apply(pending *pendingChanges) error {
 		return err
 	}
 	return c.txn.Commit()
+}
+
+// hasKey reports whether the copy has a primary key that is made of the table's columns.
+func (c *copyPatcher) hasKey() bool {
+	t := c.made.Table
+	return len(t.Indexes) > 0 && t.Indexes[0].Unique &&
+		!slices.ContainsFunc(t.Indexes[0].Parts, func(p disk.KeyPart) bool { return c.origin[p.Column] < 0 || t.Columns[p.Column].Nullable() })
+}
+
+// applyByValues deletes and inserts the rows that the changes have removed and added on balance.
+func (c *copyPatcher) applyByValues(w *dml.Writer, changes []rowChange) error {
+	surplus, images := map[string]int{}, map[string]*disk.Row{}
+	count := func(image *disk.Row, by int) (err error) {
+		if image == nil {
+			return nil
+		}
+		row := make([][]byte, len(c.origin))
+		for i := 0; i < len(row) && err == nil; i++ {
+			row[i], err = c.convert(image, i)
+		}
+		key := c.encode(row)
+		surplus[key], images[key] = surplus[key]+by, image
+		return err
+	}
+	for _, change := range changes {
+		if err := firstError(count(change.before, 1), count(change.after, -1)); err != nil {
+			return err
+		}
+	}
+	unwanted, err := c.findSurplus(surplus)
+	for i := 0; i < len(unwanted) && err == nil; i++ {
+		err = c.txn.Delete(c.made.Rows, unwanted[i])
+	}
+	for key, n := range surplus {
+		for ; n < 0 && err == nil; n++ {
+			err = w.CopyRow(c.old, images[key], c.origin)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	sum, err := c.scanSum(c.replica.closing, c.made)
+	*c.sum = *sum
+	return err
+}
+
+// findSurplus returns as many rows of the copy as there are too many of each, and counts those down.
+func (c *copyPatcher) findSurplus(surplus map[string]int) (found []*disk.Row, err error) {
+	rows, err := c.txn.Scan(c.made.Rows, &disk.Scan{Index: -1, WithIDs: true}, disk.LockNone)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for !isClosed(c.evalSession.Killed) {
+		row, err := rows.Next()
+		if row == nil {
+			return found, err
+		}
+		if key := c.encode(row.Values); surplus[key] > 0 {
+			surplus[key]--
+			found = append(found, row.Clone(nil))
+		}
+	}
+	return nil, disk.ErrKilled
+}
+
+// encode returns equal strings for rows of the copy that were made from equal values.
+func (c *copyPatcher) encode(row [][]byte) string {
+	var b []byte
+	for i, value := range row {
+		if value == nil || c.origin[i] < 0 {
+			b = append(b, 0)
+		} else {
+			b = binlog.AppendValue(append(b, 1), &c.made.Table.Columns[i], c.made.Rows.Form(), value)
+		}
+	}
+	return string(b)
+}
+
+// convert returns the value that an image gives a column of the copy, or nil.
+func (c *copyPatcher) convert(image *disk.Row, column int) ([]byte, error) {
+	from := c.origin[column]
+	if from < 0 {
+		return nil, nil
+	}
+	old := &c.old.Table.Columns[from]
+	v, t := values.FromColumn(old, image.Form, image.Values[from], c.evalSession.Zone), values.TypeOf(old)
+	value, _, err := values.Store(nil, &v, &t, &c.made.Table.Columns[column], c.made.Rows.Form(), c.storeOptions())
+	if err != nil {
+		return nil, errCannotFollow
+	}
+	return value, nil
 }
 
 func (c *copyPatcher) remove(image *disk.Row) error {
@@ -133,9 +190,7 @@ func (c *copyPatcher) find(image *disk.Row) (*disk.Row, error) {
 	}
 	var key [][]byte
 	for _, p := range c.made.Table.Indexes[0].Parts {
-		column := &c.old.Table.Columns[c.origin[p.Column]]
-		v, t := values.FromColumn(column, image.Form, image.Values[c.origin[p.Column]], c.evalSession.Zone), values.TypeOf(column)
-		part, _, err := values.Store(nil, &v, &t, &c.made.Table.Columns[p.Column], c.made.Rows.Form(), c.storeOptions())
+		part, err := c.convert(image, p.Column)
 		if err != nil || part == nil {
 			return nil, errCannotFollow
 		}

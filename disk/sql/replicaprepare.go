@@ -107,6 +107,7 @@ func (r *Replica) prepare(w *alterWork) *preparation {
 		return nil
 	}
 	p := &preparation{work: w, refresh: make(chan chan struct{}), take: make(chan string), ended: make(chan struct{})}
+	p.pending.folder = r.dir.Path()
 	p.ctx, p.cancel = context.WithCancel(r.closing)
 	ps.all = append(ps.all, p)
 	go func() {
@@ -114,6 +115,7 @@ func (r *Replica) prepare(w *alterWork) *preparation {
 			r.warn(fmt.Sprintf("ALTER TABLE %s.%s could not be prepared: %v", w.Step.Schema, w.Step.Name, err))
 		}
 		p.cancel()
+		p.pending.close()
 		ps.mu.Lock()
 		defer ps.mu.Unlock()
 		ps.all = slices.DeleteFunc(ps.all, func(o *preparation) bool { return o == p })
@@ -168,8 +170,11 @@ func (p *preparation) copyRows(f *follower, old *planner.Source) error {
 	f.replica.preparations.copies.Add(1)
 	defer f.replica.preparations.copies.Add(-1)
 	made, err := f.findPermanentTable(old.Schema, p.work.Create.Name)
-	if err == nil { // changes that are not pending must be in the snapshot
-		err = f.withoutCascades(func() error { return nil }, old)
+	if err == nil { // the snapshot will have the changes so far
+		err = f.withoutCascades(func() error {
+			p.pending.clear()
+			return nil
+		}, old)
 	}
 	if err == nil {
 		p.sum, err = f.copyAsLeader(old, made, p.work.Step.Copy)
