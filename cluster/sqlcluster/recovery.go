@@ -77,7 +77,23 @@ func (n *Node) undoLostMoves(ctx context.Context) (note string) {
 		note = fmt.Sprintf("The moves of %s were lost. The home shard serves them again, until you repeat `panda cluster spread`\n", listNames(back))
 	}
 	slices.Sort(doubled)
-	return note + describeHidden(slices.Compact(doubled))
+	return note + t.describePartialCopies(ctx) + describeHidden(slices.Compact(doubled))
+}
+
+// describePartialCopies names the databases whose shards have gone back to the middle of their moves.
+func (t *tenure) describePartialCopies(ctx context.Context) (note string) {
+	m := t.member.State().MySQL
+	for _, shard := range m.Shards {
+		if !shard.Ready || shard.Number == topology.HomeShard || !t.member.AllReadResults() { // older releases make no moves
+			continue
+		}
+		var names []string
+		t.askLeader(ctx, homeWaitMax, databasesRequest{Shard: shard.Number, Partial: true}, &names) // without an answer, the clients' errors name them
+		if names = slices.DeleteFunc(names, m.IsAtHome); len(names) > 0 {
+			note += fmt.Sprintf("Shard %d has ONLY A PART of %s, and refuses them. Run DROP DATABASE, and restore them from a backup\n", shard.Number, listNames(names))
+		}
+	}
+	return note
 }
 
 // awaitRecoveredShards reports whether the shards that continue from a directory are all ready in time.

@@ -68,8 +68,8 @@ func describeHidden(names []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("CHECK %s: their shards serve them, and MAY HAVE ONLY A PART of a move's copy. "+
-		"The home shard's directory still has the originals, and this node's log names them all", listNames(names))
+	return fmt.Sprintf("CHECK %s: their shards serve them. The home shard's directory still has the originals, "+
+		"which MAY BE NEWER, and this node's log names them all", listNames(names))
 }
 
 // addPattern adds a pattern so that the databases which exist stay where they are, if all of them can be moved.
@@ -125,7 +125,7 @@ func slavesError(slaves int, names []string) error {
 }
 
 // keepLatecomers makes the databases reachable that were created in the home shard while their pattern was added. If
-// their shard has such a database too, that one counts: the home shard's is the original of a move. It
+// their shard has the whole of such a database too, that one counts: the home shard's is the original of a move. It
 // returns the names of those.
 func (t *tenure) keepLatecomers(ctx context.Context, pattern string) (hidden []string, err error) {
 	names, err := t.listDatabases(ctx, topology.HomeShard)
@@ -293,10 +293,11 @@ func (n *Node) asLeader(shard int, do func(*tenure, *sql.Server, *sql.Mover) err
 // A databasesRequest asks a shard's leader for the names of its databases. If it names some, it asks the home shard's
 // for a movesReply instead.
 type databasesRequest struct {
-	Shard int
-	Check []string // which cannot be moved?
-	Start []string // move them, and then as Watch
-	Watch []string // how many are under way, and which have failed?
+	Shard   int
+	Partial bool     `json:",omitempty"` // only those of which it has a part, and which are otherwise left out
+	Check   []string // which cannot be moved?
+	Start   []string // move them, and then as Watch
+	Watch   []string // how many are under way, and which have failed?
 
 	DespiteSlaves bool // for Start
 	Cancel        bool // the moves that it watches
@@ -318,9 +319,12 @@ func (n *Node) AnswerDatabases(request []byte) ([]byte, error) {
 	}
 	var reply any
 	err := n.asLeader(q.Shard, func(t *tenure, server *sql.Server, m *sql.Mover) (err error) {
-		if q.Check == nil && q.Start == nil && q.Watch == nil {
+		switch {
+		case q.Partial:
+			reply = server.Moves().In(sql.MoveArriving)
+		case q.Check == nil && q.Start == nil && q.Watch == nil:
 			reply, err = databasesOf(server)
-		} else {
+		default:
 			reply, err = t.answerMoves(&q, server, m)
 		}
 		return err
@@ -334,7 +338,7 @@ func (n *Node) AnswerDatabases(request []byte) ([]byte, error) {
 func databasesOf(server *sql.Server) (names []string, err error) {
 	all, err := server.Databases()
 	for _, d := range all {
-		if !server.Moves().States[d.Name].HasLeft() {
+		if state := server.Moves().States[d.Name]; !state.HasLeft() && state != sql.MoveArriving {
 			names = append(names, d.Name)
 		}
 	}

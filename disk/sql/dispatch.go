@@ -30,6 +30,9 @@ func (s *Session) authorizeAndRun(statement ast.Statement, parameters []values.V
 	if err := s.checkReadOnly(statement); err != nil {
 		return err
 	}
+	if q, ok := statement.(*ast.DropSchema); ok && s.route != nil && s.server.moves.state(q.Name) == MoveArriving {
+		return s.dropPartialCopy(q.Name, out)
+	}
 	return s.lockAndRun(statement, parameters, out)
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -27,6 +28,9 @@ import (
 // whole database, after the target has committed every change, and in the term in which both happened. The target
 // shows the database only once the topology says so, which follows that entry. The record stays for good, so that a
 // replica with an outdated topology never takes the database for its own.
+//
+// The target's own record says "arriving" until its copy is whole. Only a forced recovery can give it the database in that
+// state, and it then refuses to serve it.
 
 // sharedMovesFile is the shared file that has the Moves, as JSON.
 const sharedMovesFile = "moves"
@@ -39,13 +43,14 @@ const (
 	MoveWaiting  MoveState = "waiting"
 	MoveSwitched MoveState = "switched"
 	MoveDone     MoveState = "moved"
-	MoveFailed   MoveState = "failed" // the database stays in the home shard
+	MoveFailed   MoveState = "failed"   // the database stays in the home shard
+	MoveArriving MoveState = "arriving" // in the target
 )
 
 // HasLeft reports whether the home shard must no longer serve the database.
 func (s MoveState) HasLeft() bool { return s == MoveSwitched || s == MoveDone }
 
-// Moves is the home shard's record of the databases that it gives to other shards.
+// Moves is a shard's record of the databases that it gives away or is receiving.
 type Moves struct {
 	States  map[string]MoveState `json:"states"`
 	Reasons map[string]string    `json:"reasons,omitempty"` // why a move has failed
@@ -62,7 +67,7 @@ func (m *Moves) In(state MoveState) (databases []string) {
 	return databases
 }
 
-// serverMoves is a server's part in moves. It is empty outside the home shard.
+// serverMoves is a server's part in moves.
 type serverMoves struct {
 	changing sync.Mutex
 	stored   atomic.Pointer[Moves]
@@ -110,6 +115,40 @@ func (s *Session) checkNotMoved(database string) error {
 	return errDatabaseMoved
 }
 
+// checkWhole refuses all use of a partial copy, except for dropping it.
+func (s *Server) checkWhole(database string, statement ast.Statement) error {
+	if _, drops := statement.(*ast.DropSchema); drops || s.moves.state(database) != MoveArriving {
+		return nil
+	}
+	return clusterError(errno.GetErrmsg, "This replica has only a part of the database "+database+", from the middle of its move. "+
+		"After a recovery, repeat `panda cluster spread`; if this error remains, run DROP DATABASE and restore it from a backup")
+}
+
+// dropPartialCopy executes DROP DATABASE for a copy that may not even have a folder, and frees its name.
+func (s *Session) dropPartialCopy(database string, out Output) error {
+	held := &heldEnd{Output: out}
+	err := s.lockAndRun(&ast.DropSchema{Name: database, IfExists: true}, nil, held)
+	if err == nil {
+		err = s.setArriving(database, false)
+	}
+	if err != nil {
+		return err
+	}
+	return held.release()
+}
+
+func (s *Session) setArriving(database string, arriving bool) error {
+	m := &Mover{s.server.replica, s.replica.tenure}
+	if m.tenure == nil {
+		return ErrNotLeader
+	}
+	return m.Update(func(all *Moves) {
+		if delete(all.States, database); arriving {
+			all.States[database] = MoveArriving
+		}
+	})
+}
+
 // gateKey names the lock that sessions hold from their first use of a moving database until they are free to leave the
 // shard. The mover takes it first, so that it waits for whole transactions and cannot deadlock with them.
 func gateKey(database string) string { return "move of " + database }
@@ -134,7 +173,7 @@ func (s *Session) passGateOf(database string) error {
 // holdsEvents reports whether the events of a database must not start on this server now.
 func (s *Server) holdsEvents(database string) bool {
 	d := s.moves.current.Load()
-	return d != nil && d.database == database && d.switching.Load() || !s.ownsDatabase(database)
+	return d != nil && d.database == database && d.switching.Load() || !s.ownsDatabase(database) || s.moves.state(database) == MoveArriving
 }
 
 // A Mover moves databases out of the home shard, for one term of its leader.
@@ -240,9 +279,11 @@ func (m *Mover) clearTarget(ctx context.Context, database string) (Link, error) 
 // DiscardCopy removes what the failed attempts to move a waiting database have left in the target.
 func (m *Mover) DiscardCopy(ctx context.Context, database string) error {
 	link, err := m.clearTarget(ctx, database)
-	if err == nil {
-		link.Close()
+	if err != nil {
+		return err
 	}
+	defer link.Close()
+	_, err = link.Send(&Delivery{Action: deliverLoad, Database: database})
 	return err
 }
 

@@ -40,7 +40,7 @@ const (
 	deliverDefinition                       // Definition
 	deliverChanges                          // Changes, for the tables of InnoDB
 	deliverSum                              // of Table
-	deliverLoad                             // read the routines and events from their tables
+	deliverLoad                             // the copy is whole: read the routines and events from their tables
 	deliverRest                             // MemoryLimits, Changes for those tables, Counters and Events; it may be repeated
 
 	deliverResume   // which position is stored? Position has the series, and Connection the thread
@@ -217,6 +217,9 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 	}
 	switch d.Action {
 	case deliverStart:
+		if err := s.setArriving(d.Database, true); err != nil {
+			return err
+		}
 		s.schema = ""
 		return firstError(s.loadProgramsOf(d.Database, time.Now()), s.dropDatabase(d.Database)) // it drops only the programs that are loaded
 	case deliverDefinition:
@@ -233,7 +236,10 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 			return err
 		})
 	case deliverLoad:
-		return s.loadProgramsOf(d.Database, time.Now())
+		if err := s.loadProgramsOf(d.Database, time.Now()); err != nil {
+			return err
+		}
+		return s.setArriving(d.Database, false)
 	case deliverRest:
 		receipt.Position, err = s.settledPosition(d.Term)
 		return firstError(err, s.receiveRest(d))

@@ -197,6 +197,9 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 	if u.Shard != r.shard {
 		return r.moveTo(Move{Shard: u.Shard, Birth: creates && !u.Born}, commits)
 	}
+	if err := s.server.checkWhole(u.database, statement); err != nil {
+		return err
+	}
 	if r.transactionUnit.database == "" && len(names.databases) > 0 && runs {
 		r.transactionUnit = u
 	}
