@@ -216,6 +216,7 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 			}
 		}
 	}
+	printDelayedLeaders(p, m.Shards)
 	printTimeZones(p, m.Nodes)
 	for _, n := range m.Nodes {
 		switch {
@@ -234,6 +235,15 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 		for _, folder := range n.Replaced {
 			p.Line("Node %d keeps a directory that a repair has replaced, which you may delete:", n.ID)
 			p.Line("  %s", folder)
+		}
+	}
+}
+
+// printDelayedLeaders names the shards whose MEMORY tables keep the leaders from being balanced.
+func printDelayedLeaders(p *console.Page, shards []sqlcluster.ShardStatus) {
+	for _, s := range shards {
+		if r := s.LeaderReplica(); r != nil && r.HoldsMemoryRows && slices.Index(s.Target, r.Node) > 0 {
+			p.Line("Shard %d: node %d does not hand over to node %d, which would empty its MEMORY tables.", s.Shard, r.Node, s.Target[0])
 		}
 	}
 }

@@ -57,8 +57,9 @@ func (n *Node) recoverConsent() error {
 	return nil
 }
 
-// serveOwn refuses MySQL's clients instead if the cluster's files have vanished. An operator who wants the own directory
-// back removes only the consent, after the node has left.
+// serveOwn serves the node's own data directory when the node has no consent file. If a cluster has superseded that directory,
+// the file may have been lost, and serveOwn refuses MySQL's clients. The exception is a node that has left its cluster and
+// still has its replicas' folder: there the operator has removed the file on purpose.
 func (n *Node) serveOwn() error {
 	state, err := os.ReadFile(n.supersededPath())
 	if errors.Is(err, fs.ErrNotExist) {

@@ -52,26 +52,28 @@ type ShardStatus struct {
 
 // ReplicaStatus is a node's report about one of its replicas.
 type ReplicaStatus struct {
-	Shard     int              `json:"shard"`
-	Group     uint64           `json:"group"`
-	Node      route.NodeID     `json:"node"`
-	Leader    route.NodeID     `json:"leader"`
-	Leads     bool             `json:"leads"`
-	Voter     bool             `json:"voter"`
-	Usable    bool             `json:"usable"`
-	Copying   bool             `json:"copying"`
-	Copies    int              `json:"copies"` // installed since it was opened
-	Term      uint64           `json:"term"`
-	LastTerm  uint64           `json:"last_term"`
-	LastIndex uint64           `json:"last_index"`
-	Commit    uint64           `json:"commit"`
-	Applied   uint64           `json:"applied"`
-	Intact    bool             `json:"intact"` // it has a directory that can be opened, usable or not
-	Stored    uint64           `json:"stored"` // the index of that directory
-	Damaged   bool             `json:"damaged,omitempty"`
-	LogBytes  int64            `json:"log_bytes"`
-	Error     string           `json:"error,omitempty"`
-	Followers []FollowerStatus `json:"followers,omitempty"` // on the leader
+	Shard     int          `json:"shard"`
+	Group     uint64       `json:"group"`
+	Node      route.NodeID `json:"node"`
+	Leader    route.NodeID `json:"leader"`
+	Leads     bool         `json:"leads"`
+	Voter     bool         `json:"voter"`
+	Usable    bool         `json:"usable"`
+	Copying   bool         `json:"copying"`
+	Copies    int          `json:"copies"` // installed since it was opened
+	Term      uint64       `json:"term"`
+	LastTerm  uint64       `json:"last_term"`
+	LastIndex uint64       `json:"last_index"`
+	Commit    uint64       `json:"commit"`
+	Applied   uint64       `json:"applied"`
+	Intact    bool         `json:"intact"` // it has a directory that can be opened, usable or not
+	Stored    uint64       `json:"stored"` // the index of that directory
+	Damaged   bool         `json:"damaged,omitempty"`
+	// HoldsMemoryRows says that it leads, and has rows of MEMORY tables that a change of leader would lose.
+	HoldsMemoryRows bool             `json:"holds_memory_rows,omitempty"`
+	LogBytes        int64            `json:"log_bytes"`
+	Error           string           `json:"error,omitempty"`
+	Followers       []FollowerStatus `json:"followers,omitempty"` // on the leader
 }
 
 // FollowerStatus is a leader's view of another replica.
@@ -199,6 +201,9 @@ func (r *replica) status(self route.NodeID, describe func(error) string) Replica
 		Term: s.Term, LastTerm: s.LastTerm, LastIndex: s.LastIndex, Commit: s.Commit, Applied: s.Applied, LogBytes: s.LogBytes,
 	}
 	out.Stored, out.Intact = r.Stored()
+	if server := r.Server(); server != nil && s.Serving {
+		out.HoldsMemoryRows = server.HasMemoryRows()
+	}
 	if out.Damaged = r.Damaged(); s.Err != nil {
 		if out.Error = describe(s.Err); out.Intact && r.Server() == nil {
 			out.Error = "its directory is unusable, for the reason in that node's log; " + out.Error

@@ -1,10 +1,15 @@
 package mysqlcluster
 
 import (
+	"bytes"
+	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 func TestStatusWarnsOfDifferentTimeZones(t *testing.T) {
@@ -39,7 +44,56 @@ func TestBalanceWaitsForMemoryTables(t *testing.T) {
 	if got := inAll("SELECT COUNT(*) FROM %s.m"); got != "11111" {
 		t.Errorf("the numbers of rows are %s", got)
 	}
+	if text := absent.Order("status"); !strings.Contains(text, "which would empty its MEMORY tables") {
+		t.Error(text)
+	}
 	inAll("DELETE FROM %s.m")
 	absent.Order("slots", "--check")
 	awaitBalance(t, c)
+}
+
+func TestBalanceSkipsADamagedReplica(t *testing.T) {
+	testenv.LongOnly(t)
+	c := Start(t, Options{})
+	c.Nodes[0].Order("spread", "t%", "--shards", "2")
+	databases := []string{"home", "t1", "t2", "t3", "t4"}
+	for _, name := range databases {
+		c.Nodes[0].Must("CREATE DATABASE %s; CREATE TABLE %[1]s.t SELECT CONCAT('nee', 'dle') v", name)
+	}
+	awaitBalance(t, c)
+	n := c.Leader(0)
+	n.Order("slots", "--check") // it has applied all that
+	n.Stop()
+	for _, name := range databases {
+		file := only(t, n, "shard-*/data/"+name+"/t.ibd")
+		data, err := os.ReadFile(file)
+		if err = errors.Join(err, os.WriteFile(file, bytes.ReplaceAll(data, []byte("needle"), []byte("oeedle")), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n.Start()
+	readAll := func() (failed int) {
+		for _, name := range databases {
+			if _, err := Text(n.Connect(), "SELECT * FROM "+name+".t"); err != nil {
+				failed++
+			}
+		}
+		return failed
+	}
+	hasHandedOver := func() bool {
+		return slices.ContainsFunc(c.Status().MySQL.Shards, func(s Shard) bool {
+			return strings.Contains(s.State, "damaged") && s.Leader != 0 && s.Leader != s.Target[0]
+		})
+	}
+	Await(t, "the damaged leader to hand over", func() bool { return readAll() == 0 && hasHandedOver() })
+	for range 15 { // the balance tries every 3 s
+		if Rest(time.Second); readAll() > 0 || !hasHandedOver() {
+			t.Fatal("a damaged replica leads again")
+		}
+	}
+	n.TryOrder("slots", "--check") // it fails for what it repairs
+	awaitBalance(t, c)
+	if readAll() > 0 {
+		t.Error("the repaired replica is damaged")
+	}
 }

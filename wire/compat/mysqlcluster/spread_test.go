@@ -78,8 +78,8 @@ func isNear(n int, even float64) bool {
 func TestSpreadDatabasesSurviveARack(t *testing.T) {
 	const racks = "aabbc"
 	c := Start(t, inRacks(5, racks))
-	tenants := testenv.Scale(200, 200)
-	c.Nodes[0].Order("spread", `tenant\_%`, "--shards", strconv.Itoa(min(32, max(2, tenants/6))))
+	tenants := max(60, testenv.Scale(200, 200)) // enough shards for each node to lead some
+	c.Nodes[0].Order("spread", `tenant\_%`, "--shards", strconv.Itoa(min(32, tenants/6)))
 	eachTenant(t, c.Nodes, tenants, 2, createTenant)
 
 	s, replicas, leaders := awaitBalance(t, c)
