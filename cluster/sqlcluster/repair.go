@@ -18,12 +18,15 @@ func (n *Node) repairShard(ctx context.Context, o *Order) (note string, err erro
 	if !t.member.AllReadResults() { // 1.0.0-rc1 empties its directory before it has a copy
 		return "", errOlderNode
 	}
+	if r.Disputes() {
+		note = fmt.Sprintf("\nThis replica has halted. It first applies the later commits to its own rows, and lists those that do not fit in %s: CHECK THESE ROWS", r.ConflictsPath())
+	}
 	if !o.Force {
 		return "", fmt.Errorf("nothing has been changed; with --force:\nall other replicas of shard %d are replaced by copies from node %d, and ROWS THAT ONLY THEY HAVE ARE LOST, "+
-			"except in the directories that are set aside.\nThe shard has no majority until enough copies have arrived", o.Shard, t.self)
+			"except in the directories that are set aside.\nThe shard has no majority until enough copies have arrived%s", o.Shard, t.self, note)
 	}
 	if err := r.ReplaceOthers(ctx); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("The other replicas of shard %d are copied from this node. Their directories are set aside; see `panda cluster status`.", o.Shard), nil
+	return fmt.Sprintf("The other replicas of shard %d are copied from this node. Their directories are set aside; see `panda cluster status`.", o.Shard) + note, nil
 }

@@ -48,6 +48,9 @@ func (m *machine) WriteCopy(ctx context.Context, stream io.ReadWriter) error {
 		return errClosed
 	}
 	defer in.users.Done()
+	if m.merges.Load() { // the copy would dispute the remaining entries
+		return errMerging
+	}
 	err := m.writeCopy(ctx, in, stream)
 	if datadir.IsDamage(err) {
 		in.damaged.Store(true)
@@ -162,7 +165,7 @@ func (m *machine) InstallCopy(_ context.Context, from route.NodeID, stream io.Re
 	if err := storage.InstallCopy(keep); err != nil {
 		return err
 	}
-	if keep {
+	if m.ordered.Store(nil); keep {
 		m.options.Log.Warn("[mysql] a copy has replaced the replica's directory, which was set aside", "in", m.options.Folder)
 	}
 	return m.openLocked("")

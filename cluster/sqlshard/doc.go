@@ -22,9 +22,10 @@
 // # Unusable directories
 //
 // A directory is unusable if it is missing, if another server has run on it, if it cannot apply an entry, if it has DDL
-// that the log lacks, or if a comparison has found it damaged or outvoted. The replica then keeps its directory, its log
-// and its vote, serves nothing, and fetches a copy. A full or failing disk only halts it: the directory is opened again,
-// which is a crash recovery.
+// that the log lacks, if a table's file is outdated, or if a comparison has found it damaged or outvoted. The replica then
+// keeps its directory, its log and its vote, serves nothing, and fetches a copy. If an entry does not fit its rows, it may
+// be the one that is right, and it first waits for a decision (dispute.go). A full or failing disk only halts it: the
+// directory is opened again, which is a crash recovery.
 //
 // # Copies
 //
@@ -37,6 +38,6 @@
 //
 //  1. A directory is adopted only by the group's first replica, and only while its log is empty.
 //  2. A directory is replaced only by a complete copy, and an unusable one is then set aside (storage.go).
-//  3. A comparison never has the leader's state replaced because followers disagree with it. The operator decides that.
+//  3. Unless a majority has the leader's rows, a difference replaces no replica. The operator decides that.
 //  4. A repair names the nodes that are right, and its replica takes a copy from no other, even after a restart (repair.go).
 package sqlshard

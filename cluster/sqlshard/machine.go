@@ -37,8 +37,10 @@ type machine struct {
 	mu      sync.Mutex // held to start using current, and to clear it
 	current atomic.Pointer[instance]
 	usable  atomic.Bool
-	intact  atomic.Bool   // the directory exists and can be opened, whether or not it matches the log
-	resumes atomic.Uint64 // the index at which the closed directory will resume
+	intact  atomic.Bool                       // the directory exists and can be opened, whether or not it matches the log
+	merges  atomic.Bool                       // replicated.Repair.Merges
+	resumes atomic.Uint64                     // the index at which the closed directory will resume
+	ordered atomic.Pointer[replicated.Repair] // by outvote, until a copy is installed
 	entries []replicated.Entry
 }
 
@@ -75,6 +77,17 @@ func (m *machine) acquire() *instance {
 	return in
 }
 
+// acquireHalted is acquire for a directory that may be unusable.
+func (m *machine) acquireHalted() *instance {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	in := m.current.Load()
+	if in != nil {
+		in.users.Add(1)
+	}
+	return in
+}
+
 // adopt opens whatever the folder has as the state at index 0.
 func (m *machine) adopt() error {
 	former, err := replicated.Disown(m.options.Storage.Data(), sql.SharedStateFile)
@@ -104,11 +117,14 @@ func (m *machine) openLocked(adopt string) (err error) {
 	if m.resumes.Store(state.Index); err == nil || adopt != "" {
 		err = m.assemble(in, adopt)
 	}
-	if m.usable.Store(!errors.Is(err, replicated.ErrDiverged)); err != nil {
+	repair, failed := m.readRepair()
+	err = cmp.Or(err, failed)
+	if m.usable.Store(!errors.Is(err, replicated.ErrDiverged) && repair.Reason == ""); err != nil {
 		o.Log.Error("[mysql] the replica's directory cannot be used", "error", err)
 		return errors.Join(err, in.close())
 	}
 	in.closing, in.cancel = context.WithCancel(context.Background())
+	m.setMerging(in, repair.Merges)
 	m.current.Store(in)
 	return nil
 }
@@ -189,6 +205,9 @@ func (m *machine) condemn(in *instance, why error) {
 
 // repair deals with the error of a call of the replica, and returns it.
 func (m *machine) repair(in *instance, err error) error {
+	if dispute, ok := errors.AsType[*sql.DisputeError](err); ok {
+		err = cmp.Or(m.dispute(in, dispute), fmt.Errorf("entry %d does not fit the replica's rows", dispute.Index))
+	}
 	switch {
 	case errors.Is(err, replicated.ErrDiverged) && !in.replica.Broken():
 		m.condemn(in, err)
@@ -271,7 +290,10 @@ func (m *machine) Lead(term uint64) error {
 	if err = in.replica.Lead(term); errors.Is(err, replicated.ErrDiverged) {
 		m.condemn(in, err)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return m.endMerging(in)
 }
 
 func (m *machine) Drain() {

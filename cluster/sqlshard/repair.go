@@ -12,11 +12,17 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
 )
 
-var errWrongSource = errors.New("a repair has named another node as the source")
+var (
+	errWrongSource = errors.New("a repair has named another node as the source")
+	errCannotMerge = errors.New("it cannot merge the log; run `panda cluster recover-mysql`, or `repair-mysql` on a usable replica")
+)
 
 // ReplaceOthers replaces all other replicas with copies of this one, which the operator has declared correct. It first
 // reads all files as a copy would, and changes nothing if that fails.
 func (s *Shard) ReplaceOthers(ctx context.Context) error {
+	if s.Disputes() {
+		return s.prevail(ctx)
+	}
 	waiting, cancel := context.WithTimeout(ctx, sumWaitMin)
 	defer cancel()
 	if err := s.ReadBarrier(waiting); err != nil {
@@ -58,40 +64,49 @@ func (s *Shard) outvote(what string, sources []route.NodeID) error {
 	for _, node := range sources {
 		repair.Sources = append(repair.Sources, uint64(node))
 	}
-	if err := repair.Write(s.options.Storage.Data()); err != nil {
-		return err
-	}
+	s.ordered.Store(&repair)
+	err := repair.Write(s.options.Storage.Data())
+	s.merges.Store(false)
 	if in := s.acquire(); in != nil {
 		s.condemn(in, errors.New(repair.Reason))
 		in.users.Done()
 	}
+	s.usable.Store(false)
 	s.Group().Resign()
-	return nil
+	return err
 }
 
-// namedSources returns the nodes that a repair has named, or nil.
-func (m *machine) namedSources() (nodes []route.NodeID, err error) {
-	repair, err := replicated.ReadRepair(m.options.Storage.Data())
-	if repair != nil {
-		for _, node := range repair.Sources {
-			nodes = append(nodes, route.NodeID(node))
-		}
+// readRepair returns the directory's Repair. One that outvote could not write holds until the replica is closed.
+func (m *machine) readRepair() (replicated.Repair, error) {
+	if repair := m.ordered.Load(); repair != nil {
+		return *repair, nil
 	}
-	return nodes, err
+	return replicated.ReadRepair(m.options.Storage.Data())
 }
 
 // ChooseSources implements consensus.StateMachine.
-func (m *machine) ChooseSources(_ context.Context, proposed []route.NodeID) ([]route.NodeID, error) {
-	if named, err := m.namedSources(); named != nil || err != nil {
-		return named, err
+func (m *machine) ChooseSources(ctx context.Context, proposed []route.NodeID) (nodes []route.NodeID, err error) {
+	repair, err := m.readRepair()
+	switch {
+	case err != nil:
+		return nil, err
+	case repair.Merges:
+		return nil, errCannotMerge
+	case repair.Disputes != 0:
+		return m.shard.findMajority(ctx, repair.Disputes, proposed)
+	case repair.Sources == nil:
+		return proposed, nil
 	}
-	return proposed, nil
+	for _, node := range repair.Sources {
+		nodes = append(nodes, route.NodeID(node))
+	}
+	return nodes, nil
 }
 
 // checkSource refuses a copy that began before a repair named its sources. The caller holds opening.
 func (m *machine) checkSource(node route.NodeID) error {
-	named, err := m.namedSources()
-	if named != nil && !slices.Contains(named, node) {
+	repair, err := m.readRepair()
+	if repair.Merges || repair.Sources != nil && !slices.Contains(repair.Sources, uint64(node)) {
 		return errWrongSource
 	}
 	return err

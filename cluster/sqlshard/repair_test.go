@@ -153,6 +153,22 @@ func TestRepairCopiesOnlyFromItsSource(t *testing.T) {
 	}
 }
 
+func TestOutvotedReplicaHaltsDespiteAFailingDisk(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		n, right := c.followers()[0], c.leader()
+		c.read(n, "DO 1")
+		right.withholdsCopies.Store(true)
+		n.data.StopAt(1)
+		if n.outvote("page", []route.NodeID{right.id}) == nil {
+			t.Error("the disk has not failed")
+		}
+		if elapse(10 * time.Second); n.Group().Status().Usable {
+			t.Error("the replica serves, or has taken the wrong copy")
+		}
+	})
+}
+
 func TestOutvotedReplicasDoNotCopyFromEachOther(t *testing.T) {
 	simulate(t, 5, func(c *cluster) {
 		c.run(accounts)
@@ -234,8 +250,8 @@ func TestLeaderWithDamagedPageHandsOver(t *testing.T) {
 	}
 }
 
-func TestFollowersWarnBeforeTheyOverwriteAnotherRow(t *testing.T) {
-	simulate(t, 3, func(c *cluster) {
+func TestOlderEntriesOverwriteAnotherRowWithAWarning(t *testing.T) {
+	simulateOlder(t, 3, func(c *cluster) {
 		c.run(accounts)
 		c.tamper(c.nodes[0], "UPDATE d.t SET v = 6 WHERE id = 2")
 		c.transfer(c.nodes[0])

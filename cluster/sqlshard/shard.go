@@ -180,6 +180,9 @@ func (s *Shard) Damaged() bool {
 	return in != nil && in.damaged.Load()
 }
 
+// ConflictsPath returns where the replica lists the changes that it has merged.
+func (s *Shard) ConflictsPath() string { return filepath.Join(s.path, sql.ConflictsFile) }
+
 // HasResults reports whether the shard is known to have entries that release 1.0.0-rc1 cannot apply.
 func (s *Shard) HasResults() bool {
 	in := s.serving()

@@ -87,6 +87,9 @@ type Replica struct {
 	readers  atomic.Int64           // read-only sessions that are not closed yet
 	follower *follower              // nil until the first entry after a start or a tenure
 
+	merges        atomic.Bool // see MergeConflicts
+	disputedTable string      // whose rows the entry that is being applied does not fit
+
 	flowing atomic.Pointer[context.Context] // done while an entry holds up the log
 	holdUp  context.CancelFunc              // of flowing
 

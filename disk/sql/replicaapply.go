@@ -61,12 +61,13 @@ func (r *Replica) openFollower() (*follower, error) {
 		return nil, err
 	}
 	r.dir.AllowSpilling(true)
-	r.follower, f.rows = f, applier.NewRowApplier(f, applier.RowOptions{Variables: defaultSettings(), Differs: f.warnOfDifference})
+	r.follower, f.rows = f, applier.NewRowApplier(f, applier.RowOptions{Variables: defaultSettings(), Differs: f.warnOfDifference,
+		Checks: f.isChecked, Conflict: f.resolveConflict})
 	return f, nil
 }
 
-// warnOfDifference reports a row that the leader had in another state, at most once a minute for each table. The entry
-// then overwrites it, so no later comparison can find that difference.
+// warnOfDifference reports a row that is not checked and that the leader had in another state, at most once a minute for
+// each table. The entry then overwrites it, so no later comparison can find that difference.
 func (f *follower) warnOfDifference(t *disk.Table) {
 	name := t.Schema + "." + t.Name
 	if !isCompared(t.Schema, t.Name) || time.Since(f.warned[name]) < time.Minute {
@@ -101,6 +102,7 @@ func (r *Replica) Apply(entries []replicated.Entry) error {
 	defer r.watchProgress()()
 	for limit := mergedBytesMax; len(entries) > 0; {
 		n := r.countMerged(entries, limit)
+		r.disputedTable = ""
 		err := r.applyMerged(entries[:n])
 		if err != nil {
 			r.closeFollower()
@@ -110,6 +112,8 @@ func (r *Replica) Apply(entries []replicated.Entry) error {
 			entries = entries[n:]
 		case n > 1 && !r.Broken(): // together they may be too large
 			limit = -1
+		case r.disputedTable != "" && !r.Broken():
+			return &DisputeError{entries[0].Index, r.disputedTable}
 		case errors.Is(err, replicated.ErrDiverged) || errors.Is(err, replicated.ErrUnknownEntry) || r.Broken() || isTemporaryFailure(err):
 			return err
 		default:

@@ -162,8 +162,13 @@ func (f *follower) applySteps(steps []definitionStep, work *sharedWork) error {
 			failure = f.lockNames(steps)
 		}
 		for i := 0; i < len(steps) && failure == nil; i++ {
-			if err := f.applyStep(&steps[i]); err != nil {
-				failure = fmt.Errorf("%s %s.%s: %w", steps[i].Action, steps[i].Schema, steps[i].Name, err)
+			step := &steps[i]
+			err := f.applyStep(step)
+			if err != nil && toMySQLError(err).Code == errno.DupEntry && !f.replica.merges.Load() { // in a new unique key
+				err = f.refuseEntry(step.Schema, step.Name)
+			}
+			if err != nil {
+				failure = fmt.Errorf("%s %s.%s: %w", step.Action, step.Schema, step.Name, err)
 			}
 		}
 		return failure
@@ -355,7 +360,7 @@ func (f *follower) copyStored(step *definitionStep) error {
 	if f.prepared == nil {
 		var sum *rowSum
 		if sum, err = f.copyAsLeader(old, made, step.Copy); err == nil && step.Sum != "" && (sum == nil || sum.String() != step.Sum) {
-			err = fmt.Errorf("the converted rows have the count and sum%v, and the leader's%s", sum, step.Sum)
+			err = f.dispute(step.Schema, step.Name, fmt.Sprintf("ALTER TABLE gave rows with the count and sum%v, and on the leader%s", sum, step.Sum))
 		}
 	}
 	if err == nil {

@@ -74,31 +74,30 @@ func ReadState(folder dio.FS) (s State, err error) {
 		return s, fmt.Errorf("%w: %s", ErrDiverged, s.Unusable)
 	}
 	repair, err := ReadRepair(folder)
-	if repair != nil {
+	if repair.Reason != "" && repair.Disputes == 0 {
 		err = fmt.Errorf("%w: %s", ErrDiverged, repair.Reason)
 	}
 	return s, err
 }
 
-// A Repair says that a directory is unusable, and that only certain nodes have a right one.
+// A Repair says what must happen before a directory is an ordinary replica again. The zero value says nothing.
 type Repair struct {
-	Reason  string   `json:"reason"`
-	Sources []uint64 `json:"sources"`
+	Reason   string   `json:"reason,omitempty"`   // why it is unusable
+	Sources  []uint64 `json:"sources,omitempty"`  // the only nodes whose copy may replace it
+	Disputes uint64   `json:"disputes,omitempty"` // the entry that does not fit its rows; it can still be opened
+	Merges   bool     `json:"merges,omitempty"`   // it is usable, and applies such entries
 }
 
-// ReadRepair returns a directory's Repair, or nil.
-func ReadRepair(folder dio.FS) (*Repair, error) {
+// ReadRepair returns a directory's Repair.
+func ReadRepair(folder dio.FS) (r Repair, err error) {
 	text, err := readFile(folder, RepairFile)
-	r := &Repair{}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, nil
-	case err != nil:
-		return nil, err
-	case json.Unmarshal(text, r) != nil:
-		return nil, fmt.Errorf("%w: %s is damaged", ErrDiverged, RepairFile)
+		return r, nil
+	case err == nil && json.Unmarshal(text, &r) != nil:
+		return Repair{}, fmt.Errorf("%w: %s is damaged; run `panda cluster repair-mysql` on a node that is right", ErrDiverged, RepairFile)
 	}
-	return r, nil
+	return r, err
 }
 
 // Write replaces a directory's Repair durably.

@@ -28,6 +28,11 @@ type RowOptions struct {
 	FoldNames  bool // lower_case_table_names=1
 	// Differs is called for a row that has the key of a before image, and other values. It is changed anyway. It may be nil.
 	Differs func(*disk.Table)
+	// Checks, unless nil, reports whether a table's changes must fit its rows. If one does not, Conflict is called. Unless that
+	// fails, the change is merged: an update sets only the columns that it changed, a missing row stays missing, and a row
+	// with the same key is deleted.
+	Checks   func(*disk.Table) bool
+	Conflict func(Conflict) error
 }
 
 // A RowApplier collects the table maps and row events of a statement, and applies them at its end.

@@ -38,9 +38,6 @@ func (w *rowWriter) findRow(events []rowEvent, images []byte) (*disk.Row, error)
 	index, unique := w.chooseIndex(present)
 	if unique {
 		row, _, err := w.lookUp(index, w.before, nil)
-		if report := w.options.Differs; report != nil && row != nil && !bytes.Equal(w.encode(&w.other, row.Values, present), w.encode(&w.encoded, w.before, present)) {
-			report(w.table)
-		}
 		return row, err
 	}
 	if index >= 0 && (w.wastedReads < wastedReadsMin || w.wastedReads < w.estimateRows()) {
@@ -65,6 +62,11 @@ func (w *rowWriter) findRow(events []rowEvent, images []byte) (*disk.Row, error)
 	row := m.rows[0]
 	m.rows = m.rows[1:]
 	return row, nil
+}
+
+// differs reports whether a row is unlike the current before image.
+func (w *rowWriter) differs(row *disk.Row, present binlog.Bitmap) bool {
+	return !bytes.Equal(w.encode(&w.other, row.Values, present), w.encode(&w.encoded, w.before, present))
 }
 
 // countLookup returns how often the statement has looked up the current key before. The engine passes over the rows that

@@ -37,6 +37,7 @@ type target struct {
 	shared   int  // the number of leading columns that both servers have
 	converts bool // some of them differ in type
 	repeats  bool // its changes may have been made before a crash
+	checked  bool // RowOptions.Checks
 	search
 }
 
@@ -59,6 +60,7 @@ func (w *rowWriter) open(m *mappedTable) error {
 	}
 	t := target{mapped: m, source: source, table: source.Table, form: source.Rows.Form(), shared: min(len(m.Columns), len(source.Table.Columns))}
 	t.repeats = w.applier != nil && w.applier.inDoubt() && !t.table.Transactional()
+	t.checked = w.options.Checks != nil && w.options.Checks(t.table)
 	if t.converts, err = checkColumns(m, t.table, w.options.Variables.Number("slave_type_conversions")); err != nil {
 		return err
 	}
@@ -164,10 +166,16 @@ func (w *rowWriter) has(present binlog.Bitmap, column int) bool {
 // applyChange applies the row that readChange has decoded from the beginning of images.
 func (w *rowWriter) applyChange(events []rowEvent, images []byte) error {
 	e := &events[0]
+	if w.checked {
+		return w.applyChecked(events, images)
+	}
 	if e.Type == binlog.WriteRowsEvent {
 		return w.insertAfter(e)
 	}
 	row, err := w.findRow(events, images)
+	if row != nil && w.options.Differs != nil && w.differs(row, e.Before) {
+		w.options.Differs(w.table)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -194,8 +202,19 @@ func (w *rowWriter) applyChange(events []rowEvent, images []byte) error {
 	return w.describeDuplicate(err, w.changed)
 }
 
-// insertAfter inserts the after image, with defaults for the columns that it lacks.
+// insertAfter inserts the after image.
 func (w *rowWriter) insertAfter(e *rowEvent) error {
+	if err := w.completeAfter(e); err != nil {
+		return err
+	}
+	if w.idempotent || w.repeats {
+		return w.replace(w.after, e.After)
+	}
+	return w.describeDuplicate(w.insert(w.after), w.after)
+}
+
+// completeAfter gives the after image defaults for the columns that it lacks.
+func (w *rowWriter) completeAfter(e *rowEvent) error {
 	for i := range w.table.Columns {
 		c := &w.table.Columns[i]
 		var scratch [8]byte
@@ -212,10 +231,7 @@ func (w *rowWriter) insertAfter(e *rowEvent) error {
 		}
 	}
 	w.noteWritten(w.after)
-	if w.idempotent || w.repeats {
-		return w.replace(w.after, e.After)
-	}
-	return w.describeDuplicate(w.insert(w.after), w.after)
+	return nil
 }
 
 // applyAutoIncrement moves the table's counter past the master's value, or generates one if the master has none.

@@ -1,0 +1,136 @@
+package sqlshard
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/binlog/replicated"
+	"github.com/pandabeardb/panda/disk/sql"
+)
+
+// A follower disputes an entry that does not fit its rows. It halts, and keeps its directory open until one of these happens:
+//
+//	a majority has applied the entry     it is outvoted, and copies from that majority
+//	the operator chooses another replica  it copies from that one
+//	the operator chooses it               it merges the log until it leads, and the others then copy from it
+
+var errMerging = errors.New("the replica that `panda cluster repair-mysql` has chosen does not lead yet; if that lasts, repeat the command")
+
+// dispute halts the replica before an entry.
+func (m *machine) dispute(in *instance, cause *sql.DisputeError) error {
+	m.opening.Lock()
+	defer m.opening.Unlock()
+	if !m.usable.Load() { // a repair has come first
+		return nil
+	}
+	if _, err := in.replica.Log().Checkpoint(); err != nil {
+		return err
+	}
+	if err := (replicated.Repair{Reason: cause.Error(), Disputes: cause.Index}).Write(m.options.Storage.Data()); err != nil {
+		return err
+	}
+	m.options.Log.Error("[mysql] the replica halts, and keeps its directory until a majority or the operator decides which rows are right", "reason", cause)
+	m.usable.Store(false)
+	m.options.Changed()
+	return nil
+}
+
+// findMajority returns the voters that have applied an entry, with the leader last, if they are a majority.
+func (s *Shard) findMajority(ctx context.Context, index uint64, candidates []route.NodeID) (nodes []route.NodeID, err error) {
+	voters := slices.DeleteFunc(s.Group().Status().Members, func(m consensus.Member) bool { return !m.Voter })
+	for _, node := range candidates {
+		if reply, err := s.ask(ctx, node, compareRequest{Vote: true}, voteWaitMax); err == nil && reply.Applied >= index {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(nodes) <= len(voters)/2 {
+		return nil, fmt.Errorf("log entry %d does not fit its rows, and no majority has applied it; choose the right replica with `panda cluster repair-mysql`", index)
+	}
+	return nodes, nil
+}
+
+// vote returns the index up to which the entries have fitted this replica's rows, or 0.
+func (m *machine) vote() uint64 {
+	if index, usable := m.Applied(); usable && !m.merges.Load() {
+		return index
+	}
+	return 0
+}
+
+// Disputes reports whether the replica has halted before an entry that does not fit its rows.
+func (s *Shard) Disputes() bool {
+	repair, _ := s.readRepair() // a replica that cannot read it is merely unusable
+	return repair.Disputes != 0
+}
+
+// prevail is ReplaceOthers for a replica that disputes an entry. It goes on even if some others cannot be reached.
+func (s *Shard) prevail(ctx context.Context) error {
+	if err := s.checkMergeable(); err != nil {
+		return fmt.Errorf("nothing has been changed: %w", err)
+	}
+	unreached := s.outvoteOthers(ctx)
+	s.opening.Lock()
+	defer s.opening.Unlock()
+	in := s.current.Load()
+	if in == nil || !s.Disputes() {
+		return errors.New("another repair has replaced this replica meanwhile")
+	}
+	if err := (replicated.Repair{Merges: true}).Write(s.options.Storage.Data()); err != nil {
+		return err
+	}
+	s.options.Log.Warn("[mysql] the replica continues as the operator has decided, and lists the changes that do not fit its rows", "in", s.ConflictsPath())
+	s.setMerging(in, true)
+	s.usable.Store(true)
+	s.options.Changed()
+	s.Group().Resign() // which has it read that
+	return unreached
+}
+
+// checkMergeable checks that the log continues the directory, and that a copy could read all its files.
+func (s *Shard) checkMergeable() error {
+	repair, err := s.readRepair()
+	if err != nil {
+		return err
+	}
+	if s.Group().Status().FirstIndex > repair.Disputes {
+		return errors.New("this replica has been away for too long, and lacks a part of the log")
+	}
+	in := s.acquireHalted()
+	if in == nil {
+		return errClosed
+	}
+	defer in.users.Done()
+	snapshot, err := in.dir.Snapshot()
+	if err != nil {
+		return err
+	}
+	defer snapshot.Close()
+	return snapshot.CopyChecked(func([]byte) error { return in.closing.Err() })
+}
+
+func (m *machine) setMerging(in *instance, merges bool) {
+	m.merges.Store(merges)
+	in.replica.MergeConflicts(merges)
+}
+
+// endMerging is called when the replica has applied all that former leaders have proposed. The checkpoint keeps a crash from
+// repeating any of it.
+func (m *machine) endMerging(in *instance) error {
+	m.opening.Lock()
+	defer m.opening.Unlock()
+	if !m.merges.Load() {
+		return nil
+	}
+	if _, err := in.replica.Log().Checkpoint(); err != nil {
+		return err
+	}
+	if err := (replicated.Repair{}).Write(m.options.Storage.Data()); err != nil {
+		return err
+	}
+	m.setMerging(in, false)
+	return nil
+}

@@ -1,0 +1,85 @@
+package applier
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
+)
+
+// A Conflict is a logged change that does not fit the rows of its table. Its rows are borrowed.
+type Conflict struct {
+	Table *disk.Table
+	Form  disk.Form
+	// Own differs from Before, or has a key of After. It is nil if the table lacks the row.
+	Own [][]byte
+	// An insert has no Before, and a delete no After.
+	Before, After [][]byte
+}
+
+// applyChecked is applyChange for RowOptions.Conflict.
+func (w *rowWriter) applyChecked(events []rowEvent, images []byte) error {
+	e := &events[0]
+	c := Conflict{Table: w.table, Form: w.form}
+	if e.Type != binlog.DeleteRowsEvent {
+		c.After = w.after
+	}
+	if e.Type == binlog.WriteRowsEvent {
+		if err := w.completeAfter(e); err != nil {
+			return err
+		}
+		return w.displacing(c, w.after, func() error { return w.insert(w.after) })
+	}
+	c.Before = w.before
+	row, err := w.findRow(events, images)
+	if err != nil {
+		return err
+	}
+	if row == nil {
+		return w.options.Conflict(c)
+	}
+	differs := w.differs(row, e.Before)
+	if differs {
+		c.Own = row.Values
+		if err := w.options.Conflict(c); err != nil {
+			return err
+		}
+	}
+	if e.Type == binlog.DeleteRowsEvent {
+		return w.delete(row)
+	}
+	w.changed = append(w.changed[:0], row.Values...)
+	for i := range w.shared {
+		if e.After.Has(i) && !(differs && isSameValue(w.before[i], w.after[i])) {
+			w.changed[i] = w.after[i]
+		}
+	}
+	w.noteWritten(w.changed)
+	return w.displacing(c, w.changed, func() error { return w.update(row, w.changed) })
+}
+
+func isSameValue(a, b []byte) bool { return (a == nil) == (b == nil) && slices.Equal(a, b) }
+
+// displacing calls write, which stores a row, until no other row has one of its keys.
+func (w *rowWriter) displacing(c Conflict, row [][]byte, write func() error) error {
+	for {
+		err := write()
+		duplicate, ok := errors.AsType[*disk.DuplicateError](err)
+		if !ok {
+			return err
+		}
+		own, _, failed := w.lookUp(duplicate.Index, row, nil)
+		if own == nil {
+			return errors.Join(failed, err)
+		}
+		c.Own = own.Values
+		if err = w.options.Conflict(c); err == nil {
+			err = w.delete(own)
+		}
+		if err != nil {
+			return err
+		}
+		w.wanted = nil // the scan may have found that row
+	}
+}
