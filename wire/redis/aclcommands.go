@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// openUsers reads the users of the configuration, or of the file that it names.
+// openUsers loads the users from the ACL file, if there is one, or else from the configuration.
 func (srv *Server) openUsers() error {
 	srv.users = acl.New(srv.table)
 	srv.users.OpenChannels = func() bool { return srv.conf.Text("acl-pubsub-default") == "allchannels" }
@@ -41,8 +41,8 @@ func (srv *Server) loadUsers() error {
 	return srv.users.Load(name, conf.Text(data))
 }
 
-// usersChanged gives all clients their users as they are now, and ends those that are gone or
-// may no longer listen to what they subscribed to.
+// usersChanged gives every client the current rules of its user. It closes the clients whose user was deleted or may no
+// longer access a channel that they have subscribed to.
 func (srv *Server) usersChanged(by *session) {
 	srv.reportLogin()
 	for _, s := range srv.clients.all() {
@@ -55,7 +55,7 @@ func (srv *Server) usersChanged(by *session) {
 		s.nudge()
 	}
 	if by != nil {
-		by.takeUser()
+		by.applyUserChange()
 	}
 	srv.hub.Each(func(kind subscriptionKind, name string, s *session) {
 		if u := srv.users.Find(s.shown.userText()); u != nil && !u.ChannelAllowed(name, kind == patternSubscription) {
@@ -64,18 +64,18 @@ func (srv *Server) usersChanged(by *session) {
 	})
 }
 
-// reportLogin tells the node what a client can do without a login.
+// reportLogin reports to the node what a client can do without authenticating.
 func (srv *Server) reportLogin() {
 	if srv.env.Logins == nil {
 		return
 	}
-	srv.reporting.Lock() // the last report must be of the last change
+	srv.reporting.Lock() // the last report must reflect the last change
 	defer srv.reporting.Unlock()
 	srv.env.Logins(srv.users.Logins())
 }
 
-// takeUser takes over the user's rules after a change.
-func (s *session) takeUser() {
+// applyUserChange applies a pending change of the user's rules to the session.
+func (s *session) applyUserChange() {
 	if u := s.newUser.Swap(nil); u != nil && u.Name == s.user.Name && !s.trusted && !s.follows {
 		s.user = u
 	}
@@ -85,14 +85,14 @@ func (s *session) logRefusal(why acl.Reason, object, context string) {
 	srv := s.worker.server
 	srv.counts.denied[why].Add(1)
 	srv.refusals.Add(acl.Entry{Reason: why, Context: context, Object: object, User: s.user.Name, Client: s.line(s.worker.SeenMS, true)},
-		s.worker.SeenMS, int(min(srv.conf.Int("acllog-max-len"), slowMost)))
+		s.worker.SeenMS, int(min(srv.conf.Int("acllog-max-len"), slowLogMax)))
 }
 
 func (s *session) logRefusalAs(name string) {
 	srv := s.worker.server
 	srv.counts.denied[acl.ByAuth].Add(1)
 	srv.refusals.Add(acl.Entry{Reason: acl.ByAuth, Context: "toplevel", Object: "AUTH", User: name, Client: s.line(s.worker.SeenMS, true)},
-		s.worker.SeenMS, int(min(srv.conf.Int("acllog-max-len"), slowMost)))
+		s.worker.SeenMS, int(min(srv.conf.Int("acllog-max-len"), slowLogMax)))
 }
 
 func aclWhoAmI(c *command.Call) { c.BulkString(of(c).user.Name) }
@@ -151,7 +151,7 @@ func aclLoad(c *command.Call) {
 		return
 	}
 	s.worker.server.noteUsersInFiles()
-	for _, other := range s.worker.server.clients.all() { // they may no longer be who they were
+	for _, other := range s.worker.server.clients.all() { // their users may have been redefined
 		if other.shown.userText() != "default" {
 			other.kill(s)
 		}

@@ -14,7 +14,7 @@ import (
 
 func timeNow(c *command.Call) {
 	us := sinceEpochMicros()
-	if w := of(c).worker; w.locked && !c.Redis70 { // time stands still in a transaction or script
+	if w := of(c).worker; w.locked && !c.Redis70 { // time is frozen in a transaction or script
 		w.timeUS = cmp.Or(w.timeUS, us)
 		us = w.timeUS
 	}
@@ -23,7 +23,7 @@ func timeNow(c *command.Call) {
 	c.BulkInt(us % 1e6)
 }
 
-// changes is how many changes there were since the start.
+// changes returns the number of key changes since the server started.
 func (srv *Server) changes() (n int64) {
 	for _, w := range srv.workers {
 		n += w.made.Load()
@@ -32,7 +32,7 @@ func (srv *Server) changes() (n int64) {
 }
 
 func shutdown(c *command.Call) {
-	end, anyway := asConfigured, false
+	end, force := asConfigured, false
 	for i := 1; i < len(c.Args); i++ {
 		switch {
 		case c.Is(i, "nosave"):
@@ -40,7 +40,7 @@ func shutdown(c *command.Call) {
 		case c.Is(i, "save"):
 			end = saved
 		case c.Is(i, "force"):
-			anyway = true
+			force = true
 		case c.Is(i, "now"):
 		case c.Is(i, "abort") && len(c.Args) == 2:
 			c.Error("ERR No shutdown in progress.")
@@ -53,12 +53,12 @@ func shutdown(c *command.Call) {
 	s := of(c)
 	x := &s.worker.server.saving
 	x.atEnd.Store(end)
-	x.anyway.Store(anyway)
-	x.asker.Store(s)
+	x.force.Store(force)
+	x.requester.Store(s)
 	if f := s.worker.server.env.Shutdown; f != nil {
 		f(end != unsaved)
 	}
-	s.closing = !s.worker.server.SavesAtEnd() || anyway // else it hears when that fails
+	s.closing = !s.worker.server.SavesAtEnd() || force // otherwise the client stays connected, to get an error if the save fails
 }
 
 func lolwut(c *command.Call) {
@@ -80,7 +80,7 @@ func moduleLoad(c *command.Call) {
 	c.Error("ERR Error loading the extension. Please check the server logs.")
 }
 
-// allowed reads a parameter that is no, yes or local.
+// allowed reports whether a parameter whose value is no, yes or local enables a command for s.
 func (srv *Server) allowed(name string, s *session) bool {
 	value := srv.conf.Text(name)
 	return value == "yes" || value == "local" && s.local()
@@ -155,7 +155,8 @@ func memoryStats(c *command.Call) {
 	c.Int(0)
 }
 
-// storeStats may be asked for while keys are locked, here or by a script, and is then from the last tick.
+// storeStats returns the store's statistics. While this worker or a script holds key locks, it returns those of the
+// last tick.
 func (w *worker) storeStats() slab.Stats {
 	if w.locked || w.server.oldestScript() != nil {
 		return *w.server.counts.store.Load()
@@ -165,10 +166,10 @@ func (w *worker) storeStats() slab.Stats {
 	return t
 }
 
-// usedMemory is what keys and values take.
+// usedMemory returns the bytes that keys and values occupy, plus usedAtStart.
 func (w *worker) usedMemory() int64 { return w.storeStats().Bytes + usedAtStart }
 
-// ResidentMemory is what the process has of the machine's memory.
+// ResidentMemory returns the process's resident set size.
 func ResidentMemory() int64 {
 	data, _ := os.ReadFile("/proc/self/statm")
 	if f := strings.Fields(string(data)); len(f) > 1 {
@@ -180,7 +181,7 @@ func ResidentMemory() int64 {
 	return u.Maxrss
 }
 
-// totalMemory is the machine's.
+// totalMemory returns the size of the machine's memory in bytes.
 var totalMemory = sync.OnceValue(readTotalMemory)
 
 func readTotalMemory() int64 {

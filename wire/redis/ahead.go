@@ -7,19 +7,19 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// fillBatch parses the next requests of a pipeline, unless some are left, and prefetches their keys: most of what such
-// a request costs is waiting for memory.
+// fillBatch parses the next requests of a pipeline and prefetches their keys, unless the batch still has requests. Most
+// of the time of a pipelined request is spent waiting for memory.
 func (s *session) fillBatch(in []byte) {
 	w := s.worker
-	if b := &w.ahead; s.request.Partial() || s.request.Stranger {
+	if b := &w.ahead; s.request.Partial() || s.request.Unauthenticated {
 		b.Drop()
 	} else if b.Next() < 0 && b.Fill(in) > 0 {
-		w.foresee()
+		w.prefetchKeys()
 	}
 }
 
-// next is the next request of an input, and how much of it that was. Without args there is no whole one,
-// or an empty one.
+// next returns the next request of the input and the number of bytes consumed. args is empty if the request is
+// incomplete or empty.
 func (s *session) next(in []byte) (args [][]byte, n int, err error) {
 	w := s.worker
 	if i := w.ahead.Next(); i >= 0 {
@@ -33,8 +33,8 @@ func (s *session) next(in []byte) (args [][]byte, n int, err error) {
 	return args, n, err
 }
 
-// foresee finds the commands that come next, and asks for the memory of the keys that they name.
-func (w *worker) foresee() {
+// prefetchKeys looks up the commands of the batch and prefetches the first key of each.
+func (w *worker) prefetchKeys() {
 	w.space.Forget()
 	var row *command.Spec
 	var name []byte
@@ -47,13 +47,13 @@ func (w *worker) foresee() {
 			row, name = w.server.table.Find(args), args[0]
 		}
 		if w.rows[i] = row; row != nil && row.First > 0 && row.First < len(args) {
-			w.foreseen[i] = w.space.Expect(args[row.First])
+			w.prefetched[i] = w.space.Expect(args[row.First])
 		}
 	}
 	w.space.Foresee()
 }
 
-// isSameName compares two command names, the short ones without a call.
+// isSameName compares two command names. It avoids a function call for short names.
 func isSameName(a, b []byte) bool {
 	switch le, n := binary.LittleEndian, len(a); {
 	case n != len(b):

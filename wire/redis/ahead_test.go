@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// TestPipelineIsAsOneByOne: requests that are parsed together, and whose keys are foreseen, get the replies
-// that they get when each is sent alone.
+// TestPipelineIsAsOneByOne checks that requests that are parsed and prefetched as a batch get the same replies as when
+// each is sent alone.
 func TestPipelineIsAsOneByOne(t *testing.T) {
 	const requests = `set key one
 get key

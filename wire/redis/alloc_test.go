@@ -10,10 +10,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// TestAllocations: what queues and caches do all day takes no memory from the heap.
+// TestAllocations checks that the typical commands of queues and caches do not allocate.
 func TestAllocations(t *testing.T) {
 	r := newRig(t)
-	r.dial().call("blpop", "jobs", "0") // somebody always waits for something
+	r.dial().call("blpop", "jobs", "0") // a real server always has a blocked client
 	c := r.dial()
 	c.call("config", "set", "slowlog-log-slower-than", "-1") // a busy machine makes anything slow
 	c.call("rpush", "list", "a", "b")
@@ -41,7 +41,7 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-// TestLongRequestIsLetGo: an idle client keeps no memory of what it has sent.
+// TestLongRequestIsLetGo checks that an idle client keeps no buffer of its last request.
 func TestLongRequestIsLetGo(t *testing.T) {
 	c := newRig(t).dial()
 	for piece := range slices.Chunk(resp.AppendRequest(nil, "set", "key", strings.Repeat("x", 100<<10)), 16<<10) {

@@ -14,17 +14,17 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// shown is what other clients may see of one, on any goroutine.
+// shown is the part of a session's state that other clients may read from any goroutine.
 type shown struct {
 	name       atomic.Pointer[string]
 	user       atomic.Pointer[string]
 	row        atomic.Pointer[command.Spec] // the last command
 	waiter     atomic.Pointer[waiter]
 	tracking   atomic.Pointer[trackState]
-	copy       atomic.Pointer[replication.Replica] // that the client is
+	copy       atomic.Pointer[replication.Replica] // nil unless the client is a replica
 	output     atomic.Int64                        // bytes of replies that wait for the socket
 	db         atomic.Int32
-	queued     atomic.Int32 // of a transaction; -1: there is none
+	queued     atomic.Int32 // commands queued since MULTI; -1 outside a transaction
 	resp3      atomic.Bool
 	subscribed atomic.Bool
 	monitors   atomic.Bool
@@ -44,7 +44,7 @@ func textOf(text *atomic.Pointer[string]) string {
 	return ""
 }
 
-// show brings shown up to date, at the end of a turn.
+// show updates s.shown at the end of a turn.
 func (s *session) show(row *command.Spec) {
 	x := &s.shown
 	if row != nil && x.row.Load() != row {
@@ -78,7 +78,7 @@ func sortSessions(list []*session) {
 	slices.SortFunc(list, func(a, b *session) int { return cmp.Compare(a.id, b.id) })
 }
 
-// address is how statistics name the client.
+// address returns the client's address as CLIENT LIST and the logs show it.
 func (s *session) address() string {
 	if s.peer.Network == "unix" {
 		return s.peer.Local + ":0"
@@ -93,13 +93,13 @@ func (s *session) localAddress() string {
 	return s.peer.Local
 }
 
-// Setting tells a command a parameter of the configuration.
+// Setting returns the value of a configuration parameter.
 func (s *session) Setting(name string) string { return s.worker.server.conf.Text(name) }
 
-// ReadsAll reports whether the client may run a command with whatever keys it reads.
+// ReadsAll reports whether the client may run a command regardless of which keys it reads.
 func (s *session) ReadsAll(row *command.Spec, args [][]byte) bool { return s.user.ReadsAll(row, args) }
 
-// DB is the database that the client has selected.
+// DB returns the database that the client has selected.
 func (s *session) DB() uint16 { return s.db }
 
 // local reports whether the client is on this host.
@@ -108,7 +108,7 @@ func (s *session) local() bool {
 	return s.peer.Network == "unix" || err == nil && at.Addr().Unmap().IsLoopback()
 }
 
-// flags are those of CLIENT LIST.
+// flags returns the client's flags for CLIENT LIST.
 func (s *session) flags() string {
 	x, out := &s.shown, ""
 	if x.copy.Load() != nil {
@@ -153,7 +153,7 @@ func (s *session) flags() string {
 	return out
 }
 
-// line is the client in CLIENT LIST. asks: it is the one that runs now.
+// line returns the client's line in CLIENT LIST. asks is true for the client that runs the command.
 func (s *session) line(nowMS int64, asks bool) string {
 	x, cmd, redirect, dialect, user := &s.shown, "NULL", int64(-1), 2, "default"
 	query, output := 0, x.output.Load()
@@ -182,7 +182,7 @@ func (s *session) line(nowMS int64, asks bool) string {
 		x.subs[0].Load(), x.subs[1].Load(), x.subs[2].Load(), x.queued.Load(), query, output, 1024+output, cmd, user, redirect, dialect, library)
 }
 
-// kind is the client's type: normal, pubsub.
+// kind returns the client's type: normal, pubsub or replica.
 func (s *session) kind() string {
 	if s.shown.copy.Load() != nil {
 		return "replica"
@@ -212,7 +212,7 @@ func clientList(c *command.Call) {
 	}
 	var text strings.Builder
 	for _, other := range s.worker.server.clients.all() {
-		if other.killed.Load() && other != s || !f.matches(other, s) { // a killed one stays until its loop comes to it
+		if other.killed.Load() && other != s || !f.matches(other, s) { // a killed client stays listed until its loop closes it
 			continue
 		}
 		text.WriteString(other.line(c.NowMS, other == s) + "\n")
@@ -252,7 +252,7 @@ func clientSetName(c *command.Call) {
 	c.OK()
 }
 
-// libraryTextMax bounds what a connection keeps of CLIENT SETINFO.
+// libraryTextMax limits the length of a CLIENT SETINFO value.
 const libraryTextMax = 64 << 10
 
 func clientSetInfo(c *command.Call) {
@@ -372,7 +372,7 @@ func clientKill(c *command.Call) {
 	}
 }
 
-// kill ends a client; itself after its reply.
+// kill closes the client s on behalf of by. A client that kills itself gets its reply first.
 func (s *session) kill(by *session) {
 	if s == by {
 		s.closing = true
@@ -382,7 +382,7 @@ func (s *session) kill(by *session) {
 	s.nudge()
 }
 
-// pause is CLIENT PAUSE.
+// pause is the state of CLIENT PAUSE.
 type pause struct {
 	untilMS    atomic.Int64
 	writesOnly atomic.Bool
@@ -405,8 +405,8 @@ func (srv *Server) holds(row *command.Spec, args [][]byte, tx *transaction, nowM
 	return tx == nil && srv.writes(row, args)
 }
 
-// writes reports whether a request may change what replicas have: some do although their flags do not
-// say so, and a script may say that it does not.
+// writes reports whether a request may change the data of replicas. Some commands do so without the Write flag, and a
+// script may declare that it does not write.
 func (srv *Server) writes(r *command.Spec, args [][]byte) bool {
 	switch r.Name {
 	case "publish", "spublish", "pfcount":
@@ -436,7 +436,7 @@ func clientPause(c *command.Call) {
 		return
 	}
 	p := &of(c).worker.server.pause
-	if p.active(c.NowMS) { // a pause gets longer, and wider
+	if p.active(c.NowMS) { // an active pause can only be extended or made stricter
 		writesOnly = writesOnly && p.writesOnly.Load()
 	}
 	p.writesOnly.Store(writesOnly)
@@ -444,7 +444,7 @@ func clientPause(c *command.Call) {
 	c.OK()
 }
 
-// endPause has all go on that wait for its end. Any goroutine may call it.
+// endPause ends the pause and resumes the clients that wait for it. Any goroutine may call it.
 func (srv *Server) endPause() {
 	srv.pause.untilMS.Store(0)
 	for _, s := range srv.clients.all() {

@@ -11,7 +11,7 @@ import (
 
 // clientFilter selects the clients of CLIENT KILL or CLIENT LIST, by the filters of Redis and of Valkey.
 type clientFilter struct {
-	tests         map[string]func(*session) bool // by the filter's name: the last one counts, but IDs add up
+	tests         map[string]func(*session) bool // by filter name; a repeated filter replaces the earlier one, except that IDs accumulate
 	ids, otherIDs []int64
 	sparesOwn     bool // SKIPME
 }
@@ -25,7 +25,7 @@ func (f *clientFilter) matches(s, own *session) bool {
 	return !f.sparesOwn || s != own
 }
 
-// clientTexts are the filters that compare a text.
+// clientTexts are the filters that compare strings.
 var clientTexts = map[string]func(*session) string{
 	"addr":     (*session).address,
 	"laddr":    (*session).localAddress,
@@ -43,7 +43,7 @@ var clientTexts = map[string]func(*session) string{
 // clientFlagLetters are the flags that Redis and Valkey show in CLIENT LIST.
 const clientFlagLetters = "OSMPxbtRBdcuAUreTIiEN"
 
-// parse reads the filters after the subcommand. false: the error has been written.
+// parse reads the filters after the subcommand. It returns false after writing an error.
 func (f *clientFilter) parse(c *command.Call) bool {
 	f.tests = map[string]func(*session) bool{}
 	for i := 2; i < len(c.Args); {
@@ -66,7 +66,8 @@ func (f *clientFilter) parse(c *command.Call) bool {
 	return true
 }
 
-// parseTest reads a filter whose value is at i, and returns how many words that has. nil: the error has been written.
+// parseTest reads a filter whose value starts at argument i, and returns its test and the number of arguments in the
+// value. The test is nil if it has written an error.
 func (f *clientFilter) parseTest(c *command.Call, filter string, i int) (test func(*session) bool, values int) {
 	name := strings.TrimPrefix(filter, "not-")
 	srv, value, nowMS := of(c).worker.server, string(c.Args[i]), c.NowMS

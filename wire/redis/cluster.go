@@ -24,15 +24,16 @@ type Cluster interface {
 	Replicas() []string
 	// OwnSlots returns the slots that the table gives to this node, and whether clients speak Redis Cluster.
 	OwnSlots() (owns func(slot uint16) bool, redirects bool)
-	// Confirm returns how many replicas have the changes made so far. It waits a moment for enough of them. lost means
-	// that a failover may have lost changes made shortly before since.
+	// Confirm returns how many replicas have the changes made so far. It waits briefly for enough replicas to confirm.
+	// lost reports that a failover may have lost changes made shortly before the time since.
 	Confirm(enough int, since time.Time) (replicas int, lost bool)
-	// ConfirmSynced is Confirm for the replicas that have those changes on disk. It has them sync their logs.
+	// ConfirmSynced is like Confirm, but makes the replicas sync their logs and counts those that have the changes on
+	// disk.
 	ConfirmSynced(enough int, since time.Time) (replicas int, lost bool)
-	// ShareDefinitions passes changed users and functions to the live nodes, and waits for them. With save, they write
-	// their ACL files.
+	// ShareDefinitions sends changed users and functions to the live nodes and waits for them. If save is set, the
+	// nodes also write their ACL files.
 	ShareDefinitions(save bool) error
-	// Publish passes a message to the other nodes' subscribers; false: too many are under way.
+	// Publish sends a message to the other nodes' subscribers. It returns false if too many messages are in flight.
 	Publish(loop int, command string, channel, message []byte) bool
 }
 
@@ -49,13 +50,14 @@ func (s *session) InCluster() bool {
 	return s.worker.server.isMember() && !s.worker.server.env.Cluster.Whole()
 }
 
-// Abandon cancels a blocked or postponed command, unless it has a reply.
+// Abandon cancels a blocked or postponed command, unless its reply is ready.
 func (s *session) Abandon() {
 	s.forgetPostponed()
 	s.GiveUp()
 }
 
-// ownSlots returns the slots that this node owns, and whether it hides the keys of the others, of which it has replicas.
+// ownSlots returns the slots that this node owns, and whether it hides the keys that it holds as a replica of other
+// slots.
 func (w *worker) ownSlots() (owns func(slot uint16) bool, hides bool) {
 	if !w.server.isMember() {
 		return nil, false
@@ -125,8 +127,8 @@ func getKeysInSlot(c *command.Call) {
 	}
 }
 
-// OwnsKey reports whether a command that was routed here by the key routed may also use key.
-// The routed key's slot stays usable until the turn ends, even if it is being handed over.
+// OwnsKey reports whether a command may use key. routed is the key by which the command was routed to this node; its
+// slot stays usable until the turn ends, even if it is being handed over.
 func (s *session) OwnsKey(routed, key []byte) bool {
 	slot := slots.Of(key)
 	return routed != nil && slots.Of(routed) == slot || s.worker.server.env.Cluster.Owns(slot)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestLiftedLimitHasNoEffect: a loop has read a small maxmemory, and enforces it only after another loop has lifted it.
+// TestLiftedLimitHasNoEffect has a loop read a small maxmemory and enforce it only after another loop has lifted it.
 func TestLiftedLimitHasNoEffect(t *testing.T) {
 	for _, policy := range []string{"noeviction", "allkeys-lru"} {
 		r := newRig(t)
@@ -26,7 +26,7 @@ func TestLiftedLimitHasNoEffect(t *testing.T) {
 	}
 }
 
-// TestConfigSetBesideTicks: the next command obeys CONFIG SET, whatever the ticks of another loop are doing.
+// TestConfigSetBesideTicks checks that the next command obeys CONFIG SET, regardless of another loop's ticks.
 func TestConfigSetBesideTicks(t *testing.T) {
 	r := newRig(t)
 	c := r.dial() // on loop 1

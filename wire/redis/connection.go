@@ -24,8 +24,8 @@ func newRunID() string {
 	return hex.EncodeToString(b[:])
 }
 
-// authenticatedFrom reports whether protected mode lets a peer in.
-func (s *session) authenticatedFrom(peer wire.Peer) bool {
+// protectedModeAdmits reports whether protected mode admits a peer.
+func (s *session) protectedModeAdmits(peer wire.Peer) bool {
 	srv := s.worker.server
 	if !srv.conf.On("protected-mode") || !s.user.Open() || peer.Network == "unix" {
 		return true
@@ -34,20 +34,20 @@ func (s *session) authenticatedFrom(peer wire.Peer) bool {
 	return err != nil || at.Addr().Unmap().IsLoopback()
 }
 
-// limits gives the client's input the limits that hold for it now.
+// limits applies the client's current limits to its request parser.
 func (s *session) limits() { s.Limit(&s.request) }
 
-// Limit gives input the limits that hold for the client now. It and what follows is for who stands before the
-// session: cluster/forward.
+// Limit applies the client's current limits to input. This method and the following ones are for cluster/forward, which
+// reads requests before the session does.
 func (s *session) Limit(input *resp.Request) {
 	k := &s.worker.server.knobs
-	input.MaxBulk, input.MaxQuery, input.Stranger = int(k.maxBulk.Load()), int(k.maxQuery.Load()), !s.authenticated
+	input.MaxBulk, input.MaxQuery, input.Unauthenticated = int(k.maxBulk.Load()), int(k.maxQuery.Load()), !s.authenticated
 }
 
 // MaxSparseBytes returns hll-sparse-max-bytes.
 func (s *session) MaxSparseBytes() int { return bounded(s.worker.server.knobs.sparseBytes.Load()) }
 
-// MaxString returns proto-max-bulk-len. It does not bind a master or an append-only file.
+// MaxString returns proto-max-bulk-len. The limit does not apply to a master or an append-only file.
 func (s *session) MaxString() int64 {
 	if s.follows {
 		return never
@@ -58,27 +58,28 @@ func (s *session) MaxString() int64 {
 // IsReplaying reports whether the commands come from a master or an append-only file.
 func (s *session) IsReplaying() bool { return s.follows }
 
-// Known reports whether the client may ask for something.
+// Known reports whether the client is authenticated and admitted by protected mode.
 func (s *session) Known() bool { return s.authenticated && !s.denied }
 
-// Waits reports whether the session leaves what is fed to it.
+// Waits reports whether a command is blocked or postponed, so that the session consumes no input.
 func (s *session) Waits() bool { return s.waits() }
 
-// Partial reports whether it has the beginning of a long request.
+// Partial reports whether the session has read only part of a long request.
 func (s *session) Partial() bool { return s.request.Partial() }
 
-// Replica is for package replica.
+// Replica returns the server's replication state. Package replication calls it.
 func (s *session) Replica() *replication.State { return s.worker.server.replica }
 
-// Relay is for package replication.
+// Relay returns the master set by ShowAsReplica, or nil. Package replication calls it.
 func (s *session) Relay() *replication.Relay { return s.relay }
 
-// ShowAsReplica tells the client, which has come through another node, that it talks to a replica of this master.
+// ShowAsReplica makes the server appear as a replica of the given master to this client, which has connected through
+// another node.
 func (s *session) ShowAsReplica(host string, port int) {
 	s.relay = &replication.Relay{Host: host, Port: port}
 }
 
-// replicaRefuses is why a replica does not do what its client wants; "": it does.
+// replicaRefuses returns the error with which a replica refuses a command with these flags, or "".
 func (s *session) replicaRefuses(flags command.Flags) string {
 	if srv := s.worker.server; !s.follows {
 		return srv.replica.Refuses(flags, srv.knobs.readOnly.Load(), srv.knobs.stale.Load())
@@ -86,10 +87,10 @@ func (s *session) replicaRefuses(flags command.Flags) string {
 	return ""
 }
 
-// login makes the client a user. false: there is none of that name and password.
+// login authenticates the client as a user. It returns false if the name or password is wrong.
 func (s *session) login(name, password string) bool {
 	srv := s.worker.server
-	if srv.replica.Knows(name, password) {
+	if srv.replica.IsFollower(name, password) {
 		s.user, s.authenticated, s.denied, s.follows = acl.New(srv.table).Default(), true, false, true
 		s.limits()
 		return true
@@ -169,7 +170,7 @@ func hello(c *command.Call) {
 		s.shown.name.Store(&text)
 	}
 	if dialect != 0 {
-		s.speak(c, dialect == 3)
+		s.setProtocol(c, dialect == 3)
 	}
 	c.Map(7)
 	for _, pair := range [][2]string{{"server", "redis"}, {"version", s.worker.server.conf.RedisVersion()}} {
@@ -188,8 +189,8 @@ func hello(c *command.Call) {
 	c.Array(0)
 }
 
-// speak chooses the dialect, from this reply on.
-func (s *session) speak(c *command.Call, resp3 bool) {
+// setProtocol selects RESP2 or RESP3, starting with the current reply.
+func (s *session) setProtocol(c *command.Call, resp3 bool) {
 	s.resp3, c.RESP3 = resp3, resp3
 	s.shown.resp3.Store(resp3)
 }
@@ -240,7 +241,7 @@ func selectDB(c *command.Call) {
 	c.OK()
 }
 
-// reset makes the connection as it was when it came.
+// reset returns the connection to its initial state.
 func reset(c *command.Call) {
 	s := of(c)
 	s.tx = nil
@@ -262,6 +263,6 @@ func reset(c *command.Call) {
 	s.authenticated = s.user.Open()
 	s.shown.user.Store(nil)
 	s.limits()
-	s.speak(c, false)
+	s.setProtocol(c, false)
 	c.Simple("RESET")
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// debugState is what DEBUG has changed.
+// debugState holds the switches that DEBUG sets.
 type debugState struct {
-	paused  atomic.Bool // PAUSE-CRON: ticks do nothing that clients could see
+	paused  atomic.Bool // PAUSE-CRON: ticks have no visible effect
 	passive atomic.Bool // SET-ACTIVE-EXPIRE 0
-	scripts atomic.Bool // may run commands that are not for scripts
+	scripts atomic.Bool // scripts may run commands that have the NoScript flag
 }
 
 const errDebug = "ERR DEBUG command not allowed. If the enable-debug-command option is set to \"local\", you can run it from a local connection, " +
 	"otherwise you need to set this option in the configuration file, and then restart the server."
 
-// debugCommands have the least of words that each wants.
+// debugCommands lists DEBUG's subcommands, each with its minimum number of arguments.
 var debugCommands = map[string]struct {
 	words int
 	run   func(*command.Call)
@@ -57,8 +57,8 @@ func debugLog(c *command.Call) {
 	c.OK()
 }
 
-// debugActiveExpire: keys go when their time is over, in any case; by 0 that is told only after the
-// next command.
+// debugActiveExpire is DEBUG SET-ACTIVE-EXPIRE. Keys expire on time in any case; with 0, their events are published
+// only after the next command.
 func debugActiveExpire(c *command.Call) {
 	of(c).worker.server.debug.passive.Store(string(c.Args[2]) == "0")
 	c.OK()
@@ -87,7 +87,7 @@ func debugHelp(c *command.Call) {
 	c.Simple("DEBUG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
 }
 
-// debugSleep stops the loop, as Redis stops: tests of slow commands want it.
+// debugSleep blocks the event loop, as it does in Redis. Tests of slow commands rely on that.
 func debugSleep(c *command.Call) {
 	if seconds, ok := c.FloatArg(2); ok {
 		time.Sleep(time.Duration(min(seconds, 3600) * float64(time.Second)))
@@ -141,7 +141,7 @@ func scoreFormat(c *command.Call) rdb.ScoreFormat {
 	return resp.AppendDigits
 }
 
-// debugDigest says the same as Redis where that has the same keys and values.
+// debugDigest returns the same digest as a Redis server with the same keys and values.
 func debugDigest(c *command.Call) {
 	of(c).worker.withKeys(func() {
 		c.Space.End()
@@ -151,7 +151,7 @@ func debugDigest(c *command.Call) {
 	})
 }
 
-// debugProtocol answers with each kind of reply, for those who test clients.
+// debugProtocol sends a reply of the requested type, for testing client libraries.
 func debugProtocol(c *command.Call) {
 	switch strings.ToLower(string(c.Args[2])) {
 	case "string":
@@ -200,15 +200,15 @@ func debugProtocol(c *command.Call) {
 	}
 }
 
-// populateMost bounds what one request makes.
-const populateMost = 100_000_000
+// populateMax limits the keys that one DEBUG POPULATE creates.
+const populateMax = 100_000_000
 
 func debugPopulate(c *command.Call) {
 	n, ok := c.IntArg(2)
 	if !ok {
 		return
 	}
-	if n < 0 || n > populateMost {
+	if n < 0 || n > populateMax {
 		c.Error(command.ErrNotPositive)
 		return
 	}

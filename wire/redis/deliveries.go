@@ -10,26 +10,26 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// deliveries follows the elements that a client has popped until the client has taken charge of them.
+// deliveries tracks the elements that a client has popped until the client is known to have received them.
 type deliveries struct {
 	to     command.Deliveries
 	client uint64
 
-	outputBytes uint64   // of the session, before this turn
-	turnStart   int      // the length of wire.Out.Buf when it began
-	replied     []uint64 // their reply has been written
-	lastTaken   uint64   // the last one that has left replied. It may still await its receipt
+	outputBytes uint64   // the session's output before this turn
+	turnStart   int      // the length of wire.Out.Buf at the start of the turn
+	replied     []uint64 // deliveries whose reply has been written
+	lastTaken   uint64   // the last delivery removed from replied; it may still await its receipt
 	pruneAt     int      // the length of replied at which its settled deliveries are removed
-	pipelined   bool     // the last turn left input, which says nothing about its replies
+	pipelined   bool     // the last turn left input, which does not prove that the client read the replies
 	inTurn      bool
-	inputAtMS   int64       // of the last input
-	afterPause  atomic.Bool // that input ended a pause of pauseMS or more
+	inputAtMS   int64       // the time of the last input
+	afterPause  atomic.Bool // that input followed a pause of pauseMS or more
 
-	held      []pop // by the running transaction or script
+	held      []pop // the pops of the running transaction or script
 	heldBytes []byte
 
 	mu     sync.Mutex // another loop may serve the blocked command
-	popped []uint64   // their reply has not been written yet
+	popped []uint64   // deliveries whose reply has not been written yet
 	closed bool
 }
 
@@ -54,13 +54,13 @@ func (s *session) HasOpenDeliveries() bool {
 	return x != nil && (x.lastTaken != 0 && x.to.IsOpen(x.lastTaken) || slices.ContainsFunc(x.replied, x.to.IsOpen))
 }
 
-// Deliver is for command.Call.Deliver. The key is locked, so the delivery is known before the pop's effect.
+// Deliver implements command.Call.Deliver. The key is locked, so the delivery is recorded before the pop's effect.
 func (s *session) Deliver(c *command.Call, from command.Source, key, element []byte) {
 	x, p := s.deliveries, pop{s.db, from, c.Row.Flags&command.Blocking != 0, key, element}
 	switch {
-	case c.Ready != nil: // the reply of a command that has waited ends a later turn
+	case c.Ready != nil: // a blocked command's reply is written at the end of a later turn
 		x.record(p, math.MaxUint64)
-	case s.replies != repliesOn: // nobody wants the element
+	case s.replies != repliesOn: // the client has turned replies off
 	case c.OnlyPops:
 		x.hold(p)
 	default:
@@ -68,12 +68,12 @@ func (s *session) Deliver(c *command.Call, from command.Source, key, element []b
 	}
 }
 
-// outputEnd returns the length of the session's output, with what c has written.
+// outputEnd returns the length of the session's output, including what c has written.
 func (x *deliveries) outputEnd(c *command.Call) uint64 {
 	return x.outputBytes + uint64(len(c.Buf)-x.turnStart)
 }
 
-// record opens a delivery. It falls back to single elements while the cluster has nodes that know no packs.
+// record opens a delivery. It falls back to single elements while the cluster has nodes that do not support packs.
 func (x *deliveries) record(p pop, endBytes uint64) {
 	id := x.to.Deliver(x.client, endBytes, p.db, uint8(p.from), p.blocking, x.afterPause.Load(), p.key, p.element)
 	if id == 0 {
@@ -103,8 +103,9 @@ func (x *deliveries) hold(p pop) {
 	x.held = append(x.held, p)
 }
 
-// releaseHeld is called when a transaction or script has written its reply, all of which the client needs, and still
-// has its locks. Its pops become deliveries if putting them back would undo all of it.
+// releaseHeld turns the held pops into deliveries if putting their elements back would undo the whole transaction or
+// script. It is called before the keys are unlocked and after the reply has been written, because the client needs the
+// whole reply.
 func (x *deliveries) releaseHeld(c *command.Call) {
 	if x != nil && len(x.held) > 0 {
 		if c.OnlyPops {
@@ -125,10 +126,10 @@ func changesMore(row *command.Spec) bool {
 	return !row.Pops && (row.Flags&command.Write != 0 || row.Name == "publish" || row.Name == "spublish")
 }
 
-// pauseMS is less than the time for which clients wait for a reply.
+// pauseMS is shorter than the reply timeouts of clients.
 const pauseMS = 1000
 
-// feed wraps session.Feed. New input settles the deliveries that the client had before it sent that.
+// feed wraps session.Feed. New input settles the deliveries that the client received before it sent the input.
 func (x *deliveries) feed(s *session, in []byte, out *wire.Out) (used int, next wire.Next) {
 	if len(in) > 0 && !x.pipelined {
 		x.settle()
@@ -158,14 +159,15 @@ func (x *deliveries) endTurn(s *session, out *wire.Out, pendingBytes int) {
 	x.noteReplies(out, s.waiter)
 }
 
-// SettleDeliveries is called when the client sends nothing more.
+// SettleDeliveries is called when the client has stopped sending.
 func (s *session) SettleDeliveries() {
 	if x := s.deliveries; x != nil {
 		x.settle()
 	}
 }
 
-// settle keeps the deliveries whose replies are still held back, which the client cannot have seen.
+// settle settles the replied deliveries, except those whose replies are still held back; the client cannot have seen
+// them.
 func (x *deliveries) settle() {
 	if len(x.replied) == 0 {
 		return
@@ -176,7 +178,8 @@ func (x *deliveries) settle() {
 	}
 }
 
-// pruneMin is how many deliveries of a long pipeline a session collects before it drops those that time has settled.
+// pruneMin is how many deliveries a session collects in a long pipeline before it drops those that have been settled by
+// timeout.
 const pruneMin = 1024
 
 // noteReplies is called at the end of a turn. The replies of all pops are in out, unless a command still waits.
@@ -195,7 +198,8 @@ func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
 	x.popped = x.popped[:0]
 }
 
-// close returns the elements that have no reply. The connection's last receipt decides about the others.
+// close puts back the elements whose reply has not been written. The connection's last receipt decides what happens to
+// the others.
 func (x *deliveries) close() {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 
 // fakeDeliveries is a command.Deliveries whose replies can be held back.
 type fakeDeliveries struct {
-	ends    []uint64 // by ID, less one
+	ends    []uint64 // indexed by ID minus one
 	settled int
 	isHeld  bool
 
@@ -68,7 +68,8 @@ func TestDeliveriesOfASession(t *testing.T) {
 	}
 }
 
-// The pops of a transaction or script can go back if that undoes all of it. They end with its whole reply.
+// The pops of a transaction or script are deliveries if putting them back undoes all of it. They end with its whole
+// reply.
 func TestDeliveriesOfTransactionsAndScripts(t *testing.T) {
 	const pops = "multi;lpop q;blpop q 0;"
 	const script = "eval redis.call('lpop','q')redis.call('lpop','q',2)" // one element, and a pack

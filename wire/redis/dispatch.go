@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/dump"
 )
 
-// do answers one request: whether it may run is seen here, what it does in run.
+// do answers one request. It checks whether the request may run, and leaves its execution to run.
 func (s *session) do(args [][]byte) {
 	w := s.worker
 	row := w.row
@@ -36,8 +36,8 @@ func (s *session) do(args [][]byte) {
 		s.preceding = append(append(s.preceding, w.call.Buf[mark:]...), s.deferred...) // the events of evicted keys
 		w.call.Buf, s.pushed, s.deferred = w.call.Buf[:mark], nil, nil
 	}
-	if w.oom = false; !s.mayAll() || (row.Flags&command.DenyOOM != 0 || row.Scripts) && (!w.Handle.HasRoom() || s.request.IsLong()) {
-		if text := s.mayNot(row, args); text != "" {
+	if w.oom = false; !s.isUnrestricted() || (row.Flags&command.DenyOOM != 0 || row.Scripts) && (!w.Handle.HasRoom() || s.request.IsLong()) {
+		if text := s.refusalFor(row, args); text != "" {
 			s.refuse(row, text)
 			return
 		}
@@ -66,7 +66,7 @@ func (s *session) do(args [][]byte) {
 	w.run(row, args)
 }
 
-// doUnknown answers a request that names no command of Redis.
+// doUnknown answers a request that does not name a Redis command.
 func (s *session) doUnknown(row *command.Spec, args [][]byte) {
 	switch {
 	case command.IsHTTP(args[0]):
@@ -90,13 +90,13 @@ func (s *session) refuseHTTP() {
 	}
 }
 
-// refuse answers a request that does not run.
+// refuse answers a rejected request with an error.
 func (s *session) refuse(row *command.Spec, text string) {
 	s.worker.call.Error(s.refused(row, text))
 }
 
-// refused counts a request that does not run, and returns what the client is told. A transaction that it
-// was meant for is lost.
+// refused counts a rejected request and returns the error for the client. If the request was meant for a transaction,
+// that transaction fails.
 func (s *session) refused(row *command.Spec, text string) string {
 	w := s.worker
 	if s.tx != nil {
@@ -115,20 +115,20 @@ func (s *session) refused(row *command.Spec, text string) string {
 }
 
 const (
-	errNoAuth  = "NOAUTH Authentication required."
-	errInMulti = "ERR Command not allowed inside a transaction"
-	errAlone   = "NOREPLICAS Not enough good replicas to write."
+	errNoAuth     = "NOAUTH Authentication required."
+	errInMulti    = "ERR Command not allowed inside a transaction"
+	errNoReplicas = "NOREPLICAS Not enough good replicas to write."
 )
 
-// mayAll reports whether nothing forbids any command, if there is memory: so it is for most clients, always.
-func (s *session) mayAll() bool {
+// isUnrestricted reports whether the client may run any command, provided that there is memory. This is the usual case.
+func (s *session) isUnrestricted() bool {
 	srv := s.worker.server
 	return s.authenticated && !s.follows && s.tx == nil && s.user.Free() && !s.subs.any() &&
 		srv.knobs.smallLimit.Load() == nil && !srv.lacksReplicas() && !srv.saving.failed.Load() && !srv.replica.Active()
 }
 
-// mayNot is why a client may not have a command run now; "": he may.
-func (s *session) mayNot(row *command.Spec, args [][]byte) string {
+// refusalFor returns the error if the client may not run a command now, or else "".
+func (s *session) refusalFor(row *command.Spec, args [][]byte) string {
 	srv, flags := s.worker.server, row.Flags
 	if row.Name == "exec" && s.tx != nil {
 		flags = (flags | s.tx.flags) &^ (s.tx.lacks & (command.Loading | command.Stale))
@@ -152,13 +152,13 @@ func (s *session) mayNot(row *command.Spec, args [][]byte) string {
 	switch {
 	case flags&command.DenyOOM != 0 && s.worker.oom:
 		return command.ErrMemory
-	case s.follows: // the master has decided
+	case s.follows: // the master has already accepted the command
 	case flags&command.Write != 0 && srv.lacksReplicas() && !srv.replica.Active():
-		return errAlone
+		return errNoReplicas
 	case flags&command.Write != 0 && srv.saving.failed.Load():
 		return dump.ErrUnsaved
 	}
-	if text := s.replicaRefuses(flags); text != "" && row.Name != "replicaof" && row.Name != "slaveof" { // the way out
+	if text := s.replicaRefuses(flags); text != "" && row.Name != "replicaof" && row.Name != "slaveof" { // these end the replica role
 		return text
 	}
 	if !s.resp3 && s.subs.any() && !whileSubscribed(row) {
@@ -167,7 +167,7 @@ func (s *session) mayNot(row *command.Spec, args [][]byte) string {
 	return ""
 }
 
-// forbidden is what the user's rules say against a request; "": nothing.
+// forbidden returns the error if the user's ACL rules forbid a request, or else "".
 func (s *session) forbidden(row *command.Spec, args [][]byte, context string) string {
 	w := s.worker
 	w.keys, _ = row.AppendKeys(w.keys[:0], args)
@@ -185,7 +185,7 @@ func (s *session) forbidden(row *command.Spec, args [][]byte, context string) st
 	return "NOPERM " + refusalText(s.user.Name, why, object)
 }
 
-// refusalText is what a client is told.
+// refusalText returns the error text for an ACL refusal.
 func refusalText(user string, why acl.Reason, object string) string {
 	switch why {
 	case acl.ByKey:
@@ -196,7 +196,7 @@ func refusalText(user string, why acl.Reason, object string) string {
 	return "User " + user + " has no permissions to run the '" + object + "' command"
 }
 
-// refusalText70 is the same in the words of Redis 7.0.
+// refusalText70 is refusalText in the wording of Redis 7.0.
 func refusalText70(why acl.Reason, object string) string {
 	switch why {
 	case acl.ByKey:
@@ -207,8 +207,7 @@ func refusalText70(why acl.Reason, object string) string {
 	return "NOPERM this user has no permissions to run the '" + object + "' command"
 }
 
-// run runs a command with its keys locked, serves those who waited for what it did, and tells
-// everybody else.
+// run runs a command with its keys locked, serves the clients that are blocked on those keys, and sends notifications.
 func (w *worker) run(row *command.Spec, args [][]byte) {
 	c := &w.call
 	c.Begin(row, args)
@@ -226,7 +225,7 @@ func (w *worker) run(row *command.Spec, args [][]byte) {
 		return
 	}
 	if row.Scripts && srv.monitors.any() {
-		session.showMonitors(row, args) // before what the script calls
+		session.sendToMonitors(row, args) // before the commands that the script calls
 	}
 	if w.Observes {
 		w.observe(row, args)
@@ -243,7 +242,7 @@ func (w *worker) run(row *command.Spec, args [][]byte) {
 	switch {
 	case c.Waits:
 		session.wait(row, args)
-	case session.track.on: // while nobody can change what was read
+	case session.track.on: // the keys are still locked, so they cannot have changed
 		w.noteRead(row, args)
 	}
 	if keyed {
@@ -260,17 +259,17 @@ func (w *worker) run(row *command.Spec, args [][]byte) {
 		w.Handle.NoteHold(w.clock - from)
 	}
 	if srv.monitors.any() {
-		session.tellMonitors(row, args)
+		session.feedMonitors(row, args)
 	}
 	if len(w.stale) > 0 || w.emptied {
-		w.tellChanges()
+		w.sendInvalidations()
 	}
 	if srv.debug.passive.Load() {
-		w.tellEnds()
+		w.processEndedKeys()
 	}
 }
 
-// runWithin is run for a command of EXEC's, or a script's, whose keys are locked.
+// runWithin is run for a command inside EXEC or a script, whose keys are already locked.
 func (w *worker) runWithin(row *command.Spec, args [][]byte) {
 	c, session := &w.call, w.current
 	failed := c.Errors
@@ -287,7 +286,7 @@ func (w *worker) runWithin(row *command.Spec, args [][]byte) {
 		w.countSources(args)
 	}
 	row.Run(c)
-	if c.Scripted && c.Overflow { // the script goes on with the reply, which must be complete
+	if c.Scripted && c.Overflow { // the script uses the reply, so it must be complete
 		c.Buf, c.Overflow = c.Buf[:start], overflow
 		c.Error("OOM the command was executed, but its reply is larger than the free memory")
 	}
@@ -297,17 +296,17 @@ func (w *worker) runWithin(row *command.Spec, args [][]byte) {
 	}
 	w.endCommand()
 	if w.server.tracking.Any() {
-		w.noteRest()
+		w.noteRemainingChanges()
 	}
 	if session.track.on {
 		w.noteRead(row, args)
 	}
 	w.keep(session.db, c.Events)
 	w.done(row, args, c.Errors != failed)
-	session.tellMonitors(row, args)
+	session.feedMonitors(row, args)
 }
 
-// endCommand stores the containers that the command has made. If that fails, the error replaces the reply.
+// endCommand stores the containers that the command has created. If that fails, the error replaces the reply.
 func (w *worker) endCommand() {
 	if err := w.space.End(); err != nil {
 		c := &w.call
@@ -316,7 +315,7 @@ func (w *worker) endCommand() {
 	}
 }
 
-// lock locks what a request needs, and reports whether that is anything. It may have given up: see patience.
+// lock locks the keys that a request needs, and reports whether it locked any. It may give up instead; see patience.
 func (w *worker) lock(row *command.Spec, args [][]byte) bool {
 	w.keys, _ = row.AppendKeys(w.keys[:0], args)
 	switch {
@@ -326,7 +325,7 @@ func (w *worker) lock(row *command.Spec, args [][]byte) bool {
 		if locked := w.space.Lock(name, w.call.NowMS); !locked || !w.server.waiters.Move() {
 			return locked
 		}
-		w.space.Unlock() // somebody has begun to wait meanwhile, perhaps for this key
+		w.space.Unlock() // a client has blocked in the meantime, perhaps on this key
 	case row.Scripts:
 		return w.lockScript(row, args)
 	case len(w.keys) == 0 || w.keys[0].Access&command.NotKey != 0:
@@ -343,8 +342,8 @@ func (w *worker) lock(row *command.Spec, args [][]byte) bool {
 	return w.lockNames()
 }
 
-// lockNames locks w.names, and what changes with them when somebody who waits is served. Who
-// begins to wait meanwhile is seen, since he must lock one of them.
+// lockNames locks w.names and the keys that change when clients blocked on them are served. It cannot miss a client
+// that blocks in the meantime, because that client must lock one of these keys.
 func (w *worker) lockNames() bool {
 	for range lockTries {
 		if locked := w.space.LockAll(w.names, w.call.NowMS); !locked || !w.server.waiters.Move() {
@@ -359,17 +358,17 @@ func (w *worker) lockNames() bool {
 	return w.space.LockEvery(w.call.NowMS)
 }
 
-// lockTries is how often waiting clients may widen what is locked, before all is.
+// lockTries is how often lockNames extends its set of keys for blocked clients before it locks all keys.
 const lockTries = 8
 
-// noteRest notes what has changed since the last command within the same locks.
-func (w *worker) noteRest() {
+// noteRemainingChanges collects invalidations for the changes made since the previous command under the same locks.
+func (w *worker) noteRemainingChanges() {
 	changes := w.space.Changes()
 	w.noteChanges(changes[w.noted:])
 	w.noted = len(changes)
 }
 
-// unlock ends a command that had keys.
+// unlock finishes a command that has locked keys: it serves blocked clients, publishes events and releases the locks.
 func (w *worker) unlock(events []command.Event) {
 	srv := w.server
 	if srv.waiters.Any() {
@@ -385,7 +384,7 @@ func (w *worker) unlock(events []command.Event) {
 			w.noteNew(changes[w.resolved:], events)
 		}
 		if srv.tracking.Any() {
-			w.noteRest()
+			w.noteRemainingChanges()
 		}
 	}
 	w.noted, w.resolved = 0, 0
@@ -410,7 +409,7 @@ func (w *worker) done(row *command.Spec, args [][]byte, failed bool) {
 		w.advanceTime(now)
 	}
 	if w.call.Waits {
-		return // endWaiter counts it
+		return // resumeWaiter counts it
 	}
 	w.stats.Note(row.ID, took, failed)
 	if failed && !w.call.Counted {

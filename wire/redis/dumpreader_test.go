@@ -32,7 +32,7 @@ func TestStalledDumpReaderIsClosed(t *testing.T) {
 	}
 }
 
-// After the flush, the keys are written anew, and their old memory is swept and used again.
+// After the flush, the keys are written again, and their old memory is swept and reused.
 func TestFlushDuringDump(t *testing.T) {
 	for _, flush := range []string{"flushall", "flushall async", "flushdb", "swapdb 0 1"} {
 		r, scratch := newRigOf(t, 8<<20), newRig(t)

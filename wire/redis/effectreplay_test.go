@@ -10,9 +10,9 @@ import (
 	"github.com/pandabeardb/panda/slab/effects"
 )
 
-// TestEffectsReplay: the effects of random commands rebuild the same keys in another store, as they must in recovery
-// and on a replica. Each sequence has a new server, whose scratch buffers are still empty, and stays within one data
-// type, so that its commands meet each other's results.
+// TestEffectsReplay checks that the effects of random commands rebuild the same keys in another store, as they must in
+// recovery and on a replica. Each sequence has a new server, whose scratch buffers are still empty. It uses only one
+// data type, so that its commands work on each other's results.
 func TestEffectsReplay(t *testing.T) {
 	g := newGrammar(t, "7.0.9")
 	verbs, first := g.verbs, testenv.Seed(t)
@@ -51,12 +51,12 @@ func replaySequence(t *testing.T, g *grammar, seed uint64) {
 		stream.Flush()
 		for _, records, _ := queue.Next(); records != nil; _, records, _ = queue.Next() {
 			if err := effects.NewPlayers(store, target.nowMS, store.Handle(0)).Play(records, true); err != nil {
-				t.Fatalf("seed %d: %v after\n%s", seed, err, toldText(requests[:i+1]))
+				t.Fatalf("seed %d: %v after\n%s", seed, err, commandsText(requests[:i+1]))
 			}
 		}
 		for _, look := range [][]string{{"debug", "digest"}, {"xinfo", "stream", "x1", "full"}, {"xinfo", "stream", "x2", "full"}} {
 			if have, want := copied.call(look...), c.call(look...); have != want && settled(have) != settled(want) {
-				t.Fatalf("seed %d, %s: have %q, want %q after\n%s", seed, quoteAll(look), have, want, toldText(requests[:i+1]))
+				t.Fatalf("seed %d, %s: have %q, want %q after\n%s", seed, quoteAll(look), have, want, commandsText(requests[:i+1]))
 			}
 		}
 	}

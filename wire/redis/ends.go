@@ -10,31 +10,31 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Keys end without a command: their time is over, or memory is needed. The store reports that under the key's lock,
-// while somebody wants to know: subscribers of such events, clients that track keys, and readers of a stream's group.
-// The events of ended keys are published before any later event, so those of one key keep their order.
+// A key ends without a command when it expires or is evicted. The store reports that under the key's lock, but only
+// while there are subscribers of such events, clients that track keys, or blocked clients such as readers of a stream's
+// group. The events of ended keys are published before any later event, so the events of one key keep their order.
 
-// ends is what the store has reported since the last tick.
+// ends holds the ended keys that the store has reported since the last tick.
 type ends struct {
-	wanted      atomic.Bool // the store reports
+	wanted      atomic.Bool // the store is reporting ended keys
 	unpublished atomic.Bool // list has keys whose events have not been published
 
-	mu        sync.Mutex // nothing is taken under it
+	mu        sync.Mutex // no other lock is taken while it is held
 	list      []ended
 	published int
-	lost      bool // there were too many
+	lost      bool // list has overflowed
 }
 
 type ended struct {
-	db      uint16 // the client's
+	db      uint16 // as clients number it
 	name    []byte
 	evicted bool
 }
 
-// endsMost bounds what waits for a tick: some 100 MB of memory could end in that time.
-const endsMost = 1 << 20
+// endedKeysMax limits the ended keys that wait for a tick. About 100 MB of keys can end between two ticks.
+const endedKeysMax = 1 << 20
 
-// watchEnds has the store report ended keys while somebody wants to know.
+// watchEnds turns the store's reports of ended keys on or off, depending on whether any client needs them.
 func (srv *Server) watchEnds() {
 	x := &srv.ends
 	x.mu.Lock()
@@ -56,7 +56,7 @@ func (srv *Server) noteEnd(it slab.Item, kind slab.Kind) {
 	x := &srv.ends
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if len(x.list) == endsMost {
+	if len(x.list) == endedKeysMax {
 		x.lost = true
 		return
 	}
@@ -96,8 +96,8 @@ func (x *ends) takePublished() (list []ended, lost bool) {
 	return list, lost
 }
 
-// tellEnds publishes the events of keys that have ended since the last tick.
-func (w *worker) tellEnds() {
+// processEndedKeys publishes the events of keys that have ended since the last tick.
+func (w *worker) processEndedKeys() {
 	srv := w.server
 	if srv.watchEnds(); srv.oldestScript() != nil { // a script's events are published after it
 		return
@@ -114,11 +114,11 @@ func (w *worker) tellEnds() {
 	}
 	w.emptied = lost && srv.tracking.Any()
 	if len(w.stale) > 0 || w.emptied {
-		w.tellChanges()
+		w.sendInvalidations()
 	}
 }
 
-// endWaits ends the commands that cannot go on without a key.
+// endWaits ends the blocked XREADGROUP commands of a key that has ended.
 func (w *worker) endWaits(db uint16, name []byte) {
 	for _, t := range w.server.waiters.Of(db, name) {
 		if t.row.Name != "xreadgroup" {

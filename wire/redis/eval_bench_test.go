@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// queueScript moves a job from those that wait to those that run.
+// queueScript moves a job from the waiting list to the active set.
 const queueScript = `local job = redis.call('RPOPLPUSH', KEYS[1], KEYS[1])
 if job then redis.call('ZADD', KEYS[2], ARGV[1], job) redis.call('HSET', KEYS[3], 'state', 'active', 'at', ARGV[1]) end
 return job`

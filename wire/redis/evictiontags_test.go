@@ -40,7 +40,8 @@ func TestEvictionIgnoresHashTags(t *testing.T) {
 	}
 }
 
-// A hundredth of the keys lie in many shards, and the others in one. The limit is 15 standard deviations away.
+// One percent of the keys are spread over many shards, and the rest are in one. The limit is 15 standard deviations
+// away.
 func TestRandomKeyIgnoresHashTags(t *testing.T) {
 	c := newRig(t).dial()
 	c.call("debug", "populate", "9900", "{tag}")

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// TestFeed: Redis has the same data after it was told what random requests have changed.
+// TestFeed checks that Redis has the same data after it has applied the replication stream of random requests.
 func TestFeed(t *testing.T) {
 	server := redistest.Start(t, "--enable-debug-command", "yes", "--hz", "500")
 	original, reader := server.Dial(), server.Dial()
@@ -43,12 +43,12 @@ func TestFeed(t *testing.T) {
 			}
 		}
 		c.call("reset")
-		told := told(t, r, f)
-		for j, reply := range original.Pipeline(told...) {
+		sent := replicatedCommands(t, r, f)
+		for j, reply := range original.Pipeline(sent...) {
 			v, _, _ := resp.ParseValue(reply)
 			for _, part := range append(v.Values, v) {
 				if part.Kind == '-' {
-					t.Errorf("seed %d: %s: %s\n%.3000s", seed, quoteAll(told[j]), part.Text, toldText(told[max(0, j-len(v.Values)):j]))
+					t.Errorf("seed %d: %s: %s\n%.3000s", seed, quoteAll(sent[j]), part.Text, commandsText(sent[max(0, j-len(v.Values)):j]))
 				}
 			}
 		}
@@ -58,34 +58,35 @@ func TestFeed(t *testing.T) {
 			c.call(which...)
 			for _, look := range [][]string{{"debug", "digest"}, {"xinfo", "stream", "x1", "full"}, {"xinfo", "stream", "x2", "full"}, {"dbsize"}} {
 				want, have := settled(c.call(look...)), settled(string(reader.Call(look...)))
-				for end := time.Now().Add(3 * time.Second); want != have && time.Now().Before(end); { // Redis has not found all whose time is over
+				for end := time.Now().Add(3 * time.Second); want != have && time.Now().Before(end); { // Redis may not have removed all expired keys yet
 					have = settled(string(reader.Call(look...)))
 				}
 				if want != have {
-					t.Fatalf("seed %d, database %d, %s:\nhave %.3000s\nwant %.3000s\n%s\ntold\n%.5000s", seed, db, quoteAll(look), have, want, differing(c, reader), toldText(told))
+					t.Fatalf("seed %d, database %d, %s:\nhave %.3000s\nwant %.3000s\n%s\nsent\n%.5000s", seed, db, quoteAll(look), have, want, differing(c, reader), commandsText(sent))
 				}
 			}
 		}
 	}
 }
 
-// TestFeedOfDatabases: what cannot be told in steps leaves no trace in what is told of another database.
+// TestFeedOfDatabases checks that a change that falls back to RESTORE does not disturb the commands for another
+// database.
 func TestFeedOfDatabases(t *testing.T) {
 	r := newRigWith(t, 64<<20, true)
 	f := replication.NewFeed(r.server.env.Effects, r.server.env.Objects.Databases, 256<<20, func() {})
 	f.Dumped()
-	c, first := r.dial(), "{06S}" // of slot 0
+	c, first := r.dial(), "{06S}" // a key in slot 0
 	c.call("select", "1")
 	c.call("rpush", first, "x", "a", "x", "a")
 	c.call("select", "0")
 	c.call("set", "a", "1")
-	told(t, r, f)
+	replicatedCommands(t, r, f)
 	c.call("select", "1")
 	c.call("lrem", first, "0", "x")
 	c.call("select", "0")
 	c.call("mset", "a", "2", "b", "2")
 	names := ""
-	for _, words := range told(t, r, f) {
+	for _, words := range replicatedCommands(t, r, f) {
 		names += words[0] + " "
 	}
 	if names != "MULTI SET SET EXEC SELECT RESTORE " {
@@ -93,7 +94,7 @@ func TestFeedOfDatabases(t *testing.T) {
 	}
 }
 
-// differing names the keys that two servers have in different ways.
+// differing lists the keys that differ between two servers.
 func differing(c *rigClient, reader *redistest.Client) (text string) {
 	list, _, _ := resp.ParseValue([]byte(c.call("keys", "*")))
 	for _, name := range append(reader.Value("keys", "*").Values, list.Values...) {
@@ -107,7 +108,7 @@ func differing(c *rigClient, reader *redistest.Client) (text string) {
 	return text
 }
 
-// settled leaves out what a replica is not told, or says in its own way.
+// settled removes the fields that are not replicated or that depend on the implementation.
 func settled(reply string) string {
 	v, _, _ := resp.ParseValue([]byte(reply))
 	text := showValue(v)
@@ -117,8 +118,8 @@ func settled(reply string) string {
 	return text
 }
 
-// told are the requests that a feed makes of what has changed.
-func told(t *testing.T, r *rig, f *replication.Feed) (all [][]string) {
+// replicatedCommands returns the commands that a feed produces for the pending changes.
+func replicatedCommands(t *testing.T, r *rig, f *replication.Feed) (all [][]string) {
 	r.server.env.Effects.Flush()
 	for more := true; more; {
 		var in []byte
@@ -143,7 +144,7 @@ func told(t *testing.T, r *rig, f *replication.Feed) (all [][]string) {
 	return all
 }
 
-func toldText(all [][]string) (text string) {
+func commandsText(all [][]string) (text string) {
 	for _, words := range all {
 		text += quoteAll(words) + "\n"
 	}
@@ -168,7 +169,7 @@ func TestFeedKeepsExpiryOfSingleElements(t *testing.T) {
 			for _, change := range changes {
 				for _, line := range []string{"del k", create, "expire k 1000", change} {
 					c.call(strings.Fields(strings.ReplaceAll(line, "E", element))...)
-					original.Pipeline(told(t, r, f)...)
+					original.Pipeline(replicatedCommands(t, r, f)...)
 				}
 				if have, want := string(original.Call("pexpiretime", "k")), c.call("pexpiretime", "k"); have != want {
 					t.Errorf("after %s the replica's key expires at %q, not %q", change, have, want)

@@ -7,16 +7,16 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/hashes"
 )
 
-// Commands hide expired hash fields, and the store's sweep reports the hashes that have some. Each tick removes a share
-// of those fields as a command would, so the log, replicas and subscribers learn of it. A replica leaves that to the
-// key's master or owner.
+// Commands hide expired hash fields, and the store's sweep reports the hashes that have such fields. Each tick removes
+// some of them as a command would, so that the removal reaches the log, replicas and subscribers. A replica leaves this
+// work to the key's master or owner.
 const (
 	expiredFieldsPerLock = 256  // about 0.2 ms
-	expiredFieldsSteps   = 1024 // of a tick, for hashes with a few fields each
-	expiredFieldsBatches = 16   // of a tick, for large hashes
+	expiredFieldsSteps   = 1024 // per tick, for hashes with a few fields each
+	expiredFieldsBatches = 16   // per tick, for large hashes
 )
 
-// removeExpiredFields does a tick's share of that work.
+// removeExpiredFields removes one tick's share of the expired fields.
 func (w *worker) removeExpiredFields() {
 	srv := w.server
 	if srv.replica.Active() || srv.debug.passive.Load() || srv.debug.paused.Load() || srv.pause.active(w.SeenMS) || w.current != nil || w.LogIsFull() {
@@ -60,7 +60,7 @@ func (w *worker) removeExpiredOf(k *slab.DueKey) (more bool) {
 	}
 	w.notifyIn(db, c.Events)
 	if w.space.Unlock(); len(w.stale) > 0 {
-		w.tellChanges()
+		w.sendInvalidations()
 	}
 	return more
 }

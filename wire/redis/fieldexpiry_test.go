@@ -37,7 +37,7 @@ func describeHash(call func(...string) string, key string) string {
 	return strings.Join(lines, " ")
 }
 
-// tick lets time pass, and has all loops do their periodic work.
+// tick advances the clock and runs the periodic work of all loops.
 func (r *rig) tick(ms int64) {
 	r.nowMS += ms
 	for loop := range r.server.workers {
@@ -107,8 +107,8 @@ func (m hashModel) change(c *rigClient, r *rand.Rand, fields int) {
 	}
 }
 
-// TestFieldExpiry compares a hash with a model while time passes: itself, its copies, and what its effects and a
-// snapshot in parts make of it in other stores.
+// TestFieldExpiry compares a hash with a model while time passes. It also checks the hash's copies, and the hashes that
+// its effects and a snapshot in parts produce in other stores.
 func TestFieldExpiry(t *testing.T) {
 	for _, fields := range []int{3, 40, 1500} {
 		source, follower, recovered := newRigWith(t, 16<<20, true).as72(), newRigWith(t, 16<<20, true), newRigWith(t, 16<<20, true)
@@ -265,7 +265,8 @@ func TestOldPeersGetNothingNew(t *testing.T) {
 	}
 }
 
-// TestHashOfExpiredFieldsIsMissing compares each command on such a hash, before the sweep, with the same on no key.
+// TestHashOfExpiredFieldsIsMissing checks that, before the sweep, each command treats a hash with only expired fields
+// like a missing key.
 func TestHashOfExpiredFieldsIsMissing(t *testing.T) {
 	source, follower, empty := newRigWith(t, 16<<20, true).as72(), newRigWith(t, 16<<20, true).as72(), newRig(t).as72()
 	stream, queue := source.server.env.Effects, effects.NewQueue(64<<20, nil)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestMasterComesLate: a master's change of a key that has ended since is made in what the key had.
+// TestMasterComesLate checks that a master's change applies to a key's old value, even if the key has expired locally
+// in the meantime.
 func TestMasterComesLate(t *testing.T) {
 	r := newRig(t)
 	r.server.env.Store.KeepEnded(true) // as REPLICAOF does
@@ -23,7 +24,7 @@ func TestMasterComesLate(t *testing.T) {
 		t.Errorf("RESTORE, PERSIST: %q", got)
 	}
 	if got := c.call("get", "n") + c.call("del", "name"); got != "$-1\r\n:0\r\n" {
-		t.Errorf("who looks finds %q", got)
+		t.Errorf("an ordinary client sees %q", got)
 	}
 	r.server.env.Store.Handle(0).Tick(r.nowMS)
 	if got := follower.call("incr", "n"); got != ":6\r\n" {
@@ -36,7 +37,7 @@ func TestMasterComesLate(t *testing.T) {
 	if got := c.call("get", "n") + c.call("get", "other"); got != "$-1\r\n$1\r\nx\r\n" {
 		t.Errorf("others see %q", got)
 	}
-	follower.call("setex", "session", "30", "x") // Redis before 7.0 says it so
+	follower.call("setex", "session", "30", "x") // Redis before 7.0 replicates relative TTLs
 	if got := c.call("ttl", "session"); got != ":30\r\n" {
 		t.Errorf("TTL: %q", got)
 	}

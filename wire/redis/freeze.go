@@ -7,17 +7,17 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// configuring are the commands whose effects an upgrade passes on when it begins.
+// configuring lists the commands whose effects an upgrade hands to the next process when it begins.
 var configuring = []string{"acl|deluser", "acl|load", "acl|setuser", "config|set", "failover", "replicaof", "slaveof"}
 
-// freeze is held for reading while one of them runs.
+// freeze is locked for reading while a configuring command runs.
 type freeze struct {
 	sync.RWMutex
 	frozen bool
 }
 
-// FreezeConfiguration waits for running changes of parameters, users and the role, and refuses further ones, which
-// the next process would not get.
+// FreezeConfiguration waits for running changes of parameters, users and the replication role, and refuses further
+// changes, which would not reach the next process.
 func (srv *Server) FreezeConfiguration(frozen bool) {
 	srv.freeze.Lock()
 	defer srv.freeze.Unlock()

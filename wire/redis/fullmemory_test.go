@@ -23,9 +23,10 @@ var policies = []string{
 	"noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
 }
 
-// TestRandomWithFullMemory compares a full panda with a Redis without a limit. Redis first deletes the keys that panda has
-// evicted for a request, and then gets the request unless panda has refused it. So anything done in part, and any
-// eviction in the middle of a request, is a difference. Bulky requests alternate with random ones of all data commands.
+// TestRandomWithFullMemory compares a panda whose memory is full with a Redis without a limit. Redis first deletes the
+// keys that panda has evicted for a request, and then gets the request unless panda has refused it. So any partial
+// execution, and any eviction in the middle of a request, shows as a difference. Bulky requests alternate with random
+// data commands.
 func TestRandomWithFullMemory(t *testing.T) {
 	skipUnderRaceDetector(t)
 	steps := 250
@@ -58,10 +59,11 @@ func TestRandomWithFullMemory(t *testing.T) {
 	}
 }
 
-// isAboutTime finds the words of requests that depend on the clock, which runs faster for panda here, or that read all keys.
+// isAboutTime matches the arguments of requests that read all keys or depend on the clock, which runs faster for panda
+// here.
 var isAboutTime = regexp.MustCompile(`(?i)expire|ttl|^p?(ex|px|setex)|^b[lrz]|^x|restore|object|^keys|^scan|^move|^db`).MatchString
 
-// hangLimit is thousands of times what the largest request takes.
+// hangLimit is thousands of times longer than the largest request takes.
 const hangLimit = 20 * time.Second
 
 func skipUnderRaceDetector(t *testing.T) {
@@ -145,7 +147,7 @@ func (p *fullPair) followEvictions() {
 	}
 }
 
-// bulkyRequests makes requests that store much, in keys with so many hash tags.
+// bulkyRequests generates requests that store much data, in keys with a given number of hash tags.
 type bulkyRequests struct {
 	*rand.Rand
 	tags int
@@ -295,7 +297,7 @@ func TestPoliciesKeepValuableKeys(t *testing.T) {
 	for _, c := range []struct {
 		policy, seconds string // the valuable keys' time to live
 		readsFirst      int
-		readsEvery      int // other keys, after which they are read again
+		readsEvery      int // they are read again after this many other keys
 	}{{"volatile-ttl", "9000000", 0, 0}, {"allkeys-lfu", "9000", 30, 0}, {"volatile-lfu", "9000", 30, 0}, {"allkeys-lru", "9000", 0, 300}, {"volatile-lru", "9000", 0, 300}} {
 		for _, write := range []string{"set", "hset"} {
 			r := newRigOf(t, 12<<20)
@@ -428,7 +430,8 @@ func TestRequestThatCannotFitEvictsNothing(t *testing.T) {
 	}
 }
 
-// A script that declares its flags counts as such a command, so a transaction does not pop a job that it cannot store.
+// A script that declares its flags counts as a command with those flags, so a transaction does not pop a job that it
+// cannot store.
 func TestTransactionWithScriptIsRefusedWhole(t *testing.T) {
 	const body = "return redis.call('rpush', 'done', 'job')"
 	for _, request := range [][]string{

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/script"
 )
 
-// loadLibrary has a Machine of its own run the text.
+// loadLibrary parses a library by running its source in a separate Machine.
 func (srv *Server) loadLibrary(text []byte) (*script.Library, error) {
 	return script.ParseLibrary(string(text), &libraryHost{scriptRun{w: srv.workers[0]}, sinceStart()})
 }
@@ -22,7 +22,7 @@ type libraryHost struct {
 	since time.Duration
 }
 
-// libraryTime is how long a library's text may run.
+// libraryTime limits how long a library's source may run while it is loaded.
 const libraryTime = 500 * time.Millisecond
 
 // Poll implements script.Host.
@@ -63,7 +63,7 @@ func functionDelete(c *command.Call) {
 
 func functionFlush(c *command.Call) {
 	if flushes(c) {
-		_ = of(c).worker.server.changeLibraries("", true, false) // nothing can be in the way
+		_ = of(c).worker.server.changeLibraries("", true, false) // a flush cannot fail
 		replyWhenReplicated(c, (*resp.Writer).OK)
 	}
 }
@@ -123,7 +123,7 @@ func functionStats(c *command.Call) {
 	c.Int(int64(functions))
 }
 
-// Functions are the texts of all libraries.
+// Functions returns the source of all libraries.
 func (srv *Server) Functions() (texts [][]byte) {
 	for _, l := range srv.libraries.All() {
 		texts = append(texts, []byte(l.Text))
@@ -141,7 +141,7 @@ func (srv *Server) changeLibraries(remove string, flush, replace bool, more ...*
 	return err
 }
 
-// applyLibraries changes what functions there are, and has them kept. The caller holds versions.mu.
+// applyLibraries changes the set of libraries, persists it and sends it to replicas. The caller holds versions.mu.
 func (srv *Server) applyLibraries(remove string, flush, replace bool, more ...*script.Library) error {
 	err := srv.libraries.Change(remove, flush, replace, more...)
 	if err != nil {
@@ -151,12 +151,12 @@ func (srv *Server) applyLibraries(remove string, flush, replace bool, more ...*s
 	if keep := srv.env.KeepFunctions; keep != nil {
 		keep(all)
 	}
-	srv.replica.Copies.Say("FUNCTION", "RESTORE", string(all), "FLUSH")
+	srv.replica.Replicas.QueueCommand("FUNCTION", "RESTORE", string(all), "FLUSH")
 	return nil
 }
 
-// LoadFunctions takes the libraries of a dump in, in place of those of the same names.
-// Their versions stay: an old file must not override what the cluster has loaded since.
+// LoadFunctions loads the libraries of a dump, replacing those with the same names. Their versions do not change,
+// because an old file must not override what the cluster has loaded since.
 func (srv *Server) LoadFunctions(texts [][]byte) error {
 	list, err := srv.loadLibraries(texts)
 	if err != nil {

@@ -13,11 +13,11 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/script"
 )
 
-// In a cluster, FUNCTION LOAD, DELETE, FLUSH and RESTORE go to all living nodes. A node that joins
-// later, or was away, catches up by comparing versions: for each library the last change wins.
+// In a cluster, FUNCTION LOAD, DELETE, FLUSH and RESTORE go to all live nodes. A node that joins later or was down
+// catches up by comparing versions: for each library, the last change wins.
 
-// settleTime is how long a change is left to the request that made it. A node that copied the
-// library first would answer that request with "already exists".
+// settleTime is how long other nodes wait before they copy a change, so that the request that made it reaches them
+// first. A node that had already copied the library would answer that request with "already exists".
 const settleTime = time.Second
 
 // LibraryVersion is what a node reports to other nodes about one library.
@@ -32,7 +32,7 @@ type LibraryVersion struct {
 type libraryVersions struct {
 	mu        sync.Mutex // held during every change of Server.libraries
 	byName    map[string]int64
-	changedAt map[string]time.Time // by a client, in this process
+	changedAt map[string]time.Time // when a client changed it, in this process
 }
 
 // librariesByName returns the current libraries.
@@ -64,8 +64,8 @@ func (srv *Server) versionChanges(before map[string]*script.Library) {
 	srv.setVersions(versions)
 }
 
-// replyWhenReplicated answers a command that has changed libraries. With one owner no other node has executed it, so
-// the reply waits until the live ones have the change.
+// replyWhenReplicated answers a command that has changed libraries. In a cluster with one owner, no other node has
+// executed the command, so the reply waits until the live nodes have the change.
 func replyWhenReplicated(c *command.Call, reply func(*resp.Writer)) {
 	if srv := of(c).worker.server; srv.isMember() && srv.env.Cluster.Whole() {
 		replyWhenShared(c, false, reply)
@@ -88,7 +88,7 @@ func (srv *Server) setVersions(versions map[string]int64) {
 	}
 }
 
-// RestoreLibraryVersions takes over what Env.KeepLibraryVersions was given in the last process.
+// RestoreLibraryVersions restores the versions that the previous process passed to Env.KeepLibraryVersions.
 func (srv *Server) RestoreLibraryVersions(versions map[string]int64) {
 	srv.versions.mu.Lock()
 	defer srv.versions.mu.Unlock()
@@ -116,9 +116,9 @@ func (srv *Server) LibraryVersions() (list []LibraryVersion) {
 	return list
 }
 
-// MergeLibraries applies those of another node's libraries that are newer than this node's. If
-// senior is set, the other node also wins between equal versions. The result again reports that
-// a library was too new to be copied, so that the caller should ask again.
+// MergeLibraries applies those of another node's libraries that are newer than this node's. If senior is set, the other
+// node also wins when versions are equal. It sets again if a library was too new to be copied; the caller should then
+// retry.
 func (srv *Server) MergeLibraries(theirs []LibraryVersion, senior bool) (again bool, err error) {
 	v := &srv.versions
 	v.mu.Lock()
@@ -162,7 +162,7 @@ func (srv *Server) MergeLibraries(theirs []LibraryVersion, senior bool) (again b
 	return again, nil
 }
 
-// dropConflicts removes the older one where a copied library and another define the same function.
+// dropConflicts removes the older library if a copied library and another one define the same function.
 func (v *libraryVersions) dropConflicts(all map[string]*script.Library, copied LibraryVersion, senior bool) {
 	var losers []string
 	for name, other := range all {

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// leftOut: what depends on Redis's memory, or connects to somewhere; and ZREMRANGEBYLEX, which removes other
-// members from a skiplist than from a listpack when their scores differ.
+// leftOut lists the commands that depend on Redis's memory layout or connect to other servers. It also has
+// ZREMRANGEBYLEX, which removes different members from a skiplist than from a listpack when their scores differ.
 var leftOut = strings.Fields("zremrangebylex randomkey migrate wait waitaof dump pfdebug pfselftest")
 
 // argument is a part of a command's grammar.
@@ -33,8 +33,8 @@ type grammar struct {
 	rand     *rand.Rand
 	version  string // later commands and options are left out
 	verbs    []verb
-	entries  int      // of streams that were added
-	payloads []string // of DUMP
+	entries  int      // the number of stream entries added
+	payloads []string // results of DUMP
 }
 
 func newGrammar(t *testing.T, version string) *grammar {
@@ -112,7 +112,7 @@ func parseArguments(list resp.Value) (out []argument) {
 
 func (g *grammar) pick(list ...string) string { return list[g.rand.IntN(len(list))] }
 
-// lines are requests about other things than keys.
+// lines are requests that do not concern keys.
 var lines = strings.Split(strings.TrimSpace(`
 ping
 ping x
@@ -188,7 +188,7 @@ nothing a "b c" "\x00"
 "get\x00" a
 `), "\n")
 
-// step makes the next request of a sequence. queued: some wait for EXEC.
+// step generates the next request of a sequence. queued means that commands are waiting for EXEC.
 func (g *grammar) step(queued bool) []string {
 	switch n := g.rand.IntN(40); {
 	case queued && n < 8:
@@ -210,15 +210,15 @@ func (g *grammar) step(queued bool) []string {
 	return g.request()
 }
 
-// request makes a request; one in 12 has a word too many, too few, or another one.
+// request generates a request. One in 12 has an extra, missing or wrong argument.
 func (g *grammar) request() []string {
 	v := &g.verbs[g.rand.IntN(len(g.verbs))]
 	args := slices.Concat(v.words, g.all(v, v.args))
-	if i := slices.Index(args, "*"); i > 0 && v.words[0] == "xadd" { // the clock's
+	if i := slices.Index(args, "*"); i > 0 && v.words[0] == "xadd" { // an ID from the clock would differ
 		g.entries++
 		args[i] = fmt.Sprint(10+g.entries, "-", g.entries%3)
 	}
-	if slices.Contains(sampled, v.words[0]) && len(args) > 1 { // all there are: which ones is chance
+	if slices.Contains(sampled, v.words[0]) && len(args) > 1 { // request all elements, because a subset would be random
 		args = append(args[:2], "100")
 	}
 	if strings.HasSuffix(v.words[0], "scan") {
@@ -230,7 +230,7 @@ func (g *grammar) request() []string {
 	return hurry(args)
 }
 
-// sampled are commands that choose by chance.
+// sampled lists the commands with random results.
 var sampled = strings.Fields("spop srandmember hrandfield zrandmember")
 
 func (g *grammar) spoil(args []string) []string {
@@ -247,7 +247,7 @@ func (g *grammar) spoil(args []string) []string {
 	case 1:
 		return slices.Insert(args, i+1, g.pick("x", "0", "", "limit", "-1", "a\x00b"))
 	}
-	if i > 1 && g.rand.IntN(8) == 0 { // with a subcommand's name, the number of its bucket decides whether it is found
+	if i > 1 && g.rand.IntN(8) == 0 { // in a subcommand's name, a NUL would make the lookup depend on the hash bucket
 		args[i] += "\x00"
 		return args
 	}
@@ -255,11 +255,11 @@ func (g *grammar) spoil(args []string) []string {
 	return args
 }
 
-// hurry gives commands that wait so little time that the test need not.
+// hurry shortens the timeouts of blocking commands, so that the test need not wait.
 func hurry(args []string) []string {
 	at := 0
 	switch name := strings.ToLower(args[0]); {
-	case name == "spop" && (len(args) == 2 || len(args) == 3 && len(args[2]) < 3): // what is left must not be chance
+	case name == "spop" && (len(args) == 2 || len(args) == 3 && len(args[2]) < 3): // the remaining members must not be random
 		return append(args[:2], "100")
 	case strings.HasPrefix(name, "xread"):
 		at = 1 + slices.IndexFunc(args, func(a string) bool { return strings.EqualFold(string(resp.CText([]byte(a))), "block") })
@@ -317,7 +317,7 @@ func (g *grammar) one(v *verb, a *argument) (out []string) {
 		case "key":
 			out = append(out, g.key(v.group))
 		case "integer":
-			if strings.Contains(a.name, "seconds") || strings.Contains(a.name, "idle") || a.name == "ttl" || a.name == "ms" { // not so few that the clock matters
+			if strings.Contains(a.name, "seconds") || strings.Contains(a.name, "idle") || a.name == "ttl" || a.name == "ms" { // long enough that the clock does not matter
 				out = append(out, g.pick("100000", "-1", "0"))
 				break
 			}
@@ -339,13 +339,13 @@ func (g *grammar) one(v *verb, a *argument) (out []string) {
 	return out
 }
 
-// key is mostly one that others of the same group have, too.
+// key returns a key name, usually one that the commands of the same group share.
 func (g *grammar) key(group string) string {
 	kind := map[string]string{"string": "s", "bitmap": "s", "hyperloglog": "p", "list": "l", "hash": "h", "set": "t", "sorted-set": "z", "geo": "g", "stream": "x"}[group]
 	switch {
 	case kind == "":
 		kind = g.pick("s", "l", "h", "t", "z", "x", "p", "g")
-	case kind != "g" && g.rand.IntN(12) == 0: // a sorted set's infinite scores are no places
+	case kind != "g" && g.rand.IntN(12) == 0: // a sorted set's infinite scores are not valid locations
 		kind = g.pick("s", "l", "h", "t", "z", "x", "p")
 	}
 	return kind + g.pick("1", "2", "1")

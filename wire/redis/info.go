@@ -20,9 +20,9 @@ import (
 
 // infoWriter collects the lines of INFO.
 type infoWriter struct {
-	relay *replication.Relay // the client's
+	relay *replication.Relay // the relay of the client that asks
 	strings.Builder
-	store *slab.Stats // nil: no section has needed them yet
+	store *slab.Stats // nil until a section needs the statistics
 }
 
 // storeStats sums the store's statistics once for all sections.
@@ -51,14 +51,14 @@ func (i *infoWriter) line(name string, value any) {
 	i.WriteString("\r\n")
 }
 
-// lines writes names and values in turn.
+// lines writes alternating names and values.
 func (i *infoWriter) lines(pairs ...any) {
 	for pair := range slices.Chunk(pairs, 2) {
 		i.line(pair[0].(string), pair[1])
 	}
 }
 
-// infoSection is a part of INFO. The first ones are shown unless others are asked for.
+// infoSection is a section of INFO. The initial sections are shown by default.
 type infoSection struct {
 	name    string
 	initial bool
@@ -141,7 +141,7 @@ func infoClients(w *worker, i *infoWriter) {
 	i.lines("total_blocking_keys_on_nokey", len(groupReaders), "pubsub_clients", subscribers)
 }
 
-// usedAtStart stands for what a server has that is empty.
+// usedAtStart is the nominal memory use of an empty server.
 const usedAtStart = 1 << 20
 
 func infoMemory(w *worker, i *infoWriter) {
@@ -184,7 +184,7 @@ func infoStats(w *worker, i *infoWriter) {
 	store := i.storeStats(w)
 	hits, misses := srv.reads()
 	keys, items, prefixes := srv.tracking.Counts()
-	failures, copies := srv.errors.Total(), &srv.replica.Copies
+	failures, copies := srv.errors.Total(), &srv.replica.Replicas
 	i.lines("total_connections_received", srv.clients.nextID.Load(), "total_commands_processed", srv.commandsDone(),
 		"instantaneous_ops_per_sec", srv.counts.opsRate.Load(), "total_net_input_bytes", t.BytesRead, "total_net_output_bytes", t.BytesWritten,
 		"total_net_repl_input_bytes", 0, "total_net_repl_output_bytes", 0, "instantaneous_input_kbps", "0.00", "instantaneous_output_kbps", "0.00",

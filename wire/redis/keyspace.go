@@ -11,10 +11,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// These commands look at keys that nobody names. KEYS locks all shards, so it sees one moment. SCAN and RANDOMKEY
-// lock one after the other; within a transaction all are locked already.
+// The commands in this file work on keys that the request does not name. KEYS locks all shards, so it sees a consistent
+// state. SCAN and RANDOMKEY lock one shard at a time; within a transaction, all shards are already locked.
 
-// walkBuckets of the index are looked at at a time.
+// walkBuckets is how many index buckets a walk visits in one step.
 const walkBuckets = 64
 
 // walk calls f with the keys of the selected database.
@@ -68,13 +68,14 @@ func dbSize(c *command.Call) {
 	c.Int(count[0].Keys)
 }
 
-// randomTries is how many places are looked at before the keys are counted.
+// randomTries is how many random buckets RANDOMKEY tries before it walks all keys.
 const randomTries = 100
 
-// randomTriesPerShard gives a shard with few keys its share, although most of its buckets are empty.
+// randomTriesPerShard gives a shard with few keys a fair chance, although most of its buckets are empty.
 const randomTriesPerShard = 10
 
-// randomKey draws a shard by its number of keys, begins at a random place there, and takes one of the next keys.
+// randomKey picks a shard weighted by its number of keys, then a random position in the shard, and returns one of the
+// keys there.
 func randomKey(c *command.Call) {
 	w := of(c).worker
 	if !w.locked {
@@ -108,7 +109,7 @@ func randomKey(c *command.Call) {
 	c.BulkString(found[rand.IntN(len(found))])
 }
 
-// scanBuckets bounds the work of one SCAN, whatever it counts to.
+// scanBuckets is how many buckets one SCAN may visit, unless COUNT is larger.
 const scanBuckets = 4096
 
 func scan(c *command.Call) {
@@ -146,7 +147,7 @@ func scan(c *command.Call) {
 // keysPerBucket is about how many keys a bucket of a full index has.
 const keysPerBucket = 7
 
-// flushOptions reads SYNC or ASYNC.
+// flushOptions checks the option SYNC or ASYNC.
 func flushOptions(c *command.Call) bool {
 	if len(c.Args) > 2 || len(c.Args) == 2 && !c.Is(1, "sync") && !c.Is(1, "async") {
 		c.Syntax()
@@ -184,7 +185,7 @@ func okOrFail(c *command.Call, err error) {
 	c.OK()
 }
 
-// flush removes the keys of databases, in one step for everybody else.
+// flush removes all keys of the given databases, atomically for other clients.
 func (w *worker) flush(databases []uint16) error {
 	if !w.locked {
 		w.space.LockEvery(w.call.NowMS)
@@ -237,12 +238,12 @@ func swapDB(c *command.Call) {
 	okOrFail(c, err)
 }
 
-// migrate knows when there is nothing to be sent to another server. It sends nothing itself.
+// migrate replies NOKEY if none of the keys exists, and an error otherwise. It never sends keys.
 func migrate(c *command.Call) {
 	keys, _ := c.Row.AppendKeys(nil, c.Args)
 	for _, k := range keys {
 		if c.Space.Exists(c.Args[k.Arg]) {
-			c.Error("ERR this server cannot send keys to another one: DUMP and RESTORE take them there")
+			c.Error("ERR this server cannot send keys to another one: use DUMP and RESTORE")
 			return
 		}
 	}

@@ -18,10 +18,10 @@ type waitKey struct {
 // count is checked first, so it costs nothing without waiters.
 type keyWaiters[T comparable] struct {
 	count   atomic.Int64
-	movers  atomic.Int64 // those of them that have targets
+	movers  atomic.Int64 // the waiters that have targets
 	mu      sync.Mutex
 	byKey   map[waitKey][]T
-	targets map[string]map[string]int // by a key's name, in any database: the other keys that its waiters change, with their numbers
+	targets map[string]map[string]int // by key name, in any database: the other keys that its waiters change, with reference counts
 }
 
 // newKeyWaiters returns an empty keyWaiters.
@@ -29,7 +29,7 @@ func newKeyWaiters[T comparable]() *keyWaiters[T] {
 	return &keyWaiters[T]{byKey: map[waitKey][]T{}, targets: map[string]map[string]int{}}
 }
 
-// Any reports whether anybody waits.
+// Any reports whether there are waiters.
 func (w *keyWaiters[T]) Any() bool { return w.count.Load() > 0 }
 
 // Move reports whether some waiters change other keys when they are served.
@@ -103,9 +103,8 @@ func (w *keyWaiters[T]) Of(db uint16, name []byte) []T {
 	return slices.Clone(w.byKey[waitKey{db, string(name)}])
 }
 
-// AppendTargets appends the keys that change, directly or in turn, when the waiters of the listed keys are served,
-// unless they are in the list already. Databases do not matter: MOVE fills a key in
-// another one.
+// AppendTargets appends the keys that change, directly or transitively, when the waiters of the listed keys are served.
+// It skips keys that are already in the list. It ignores databases, because MOVE fills a key in another database.
 func (w *keyWaiters[T]) AppendTargets(list [][]byte) [][]byte {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -16,27 +16,27 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
-// knobs are parameters that every request looks at, in a form that costs nothing.
+// knobs caches the parameters that every request reads, in a form that is cheap to read.
 type knobs struct {
 	// mu is held from reading a parameter until its knob is stored, so that an older value cannot replace a newer one.
-	// Its holder waits for no key, because EXEC may run CONFIG SET.
+	// The holder must not wait for a key, because EXEC may run CONFIG SET.
 	mu sync.Mutex
 
 	smallLimit atomic.Pointer[smallLimit] // nil: the store enforces maxmemory
 
-	events       atomic.Uint32 // notify-keyspace-events, as command.Class
-	alone        atomic.Bool   // min-replicas-to-write wants more replicas than there are
-	redis70      atomic.Bool   // panda-redis-version
-	readOnly     atomic.Bool   // replica-read-only
-	stale        atomic.Bool   // replica-serve-stale-data
-	tracked      atomic.Int64  // tracking-table-max-keys
-	slowNS       atomic.Int64  // slowlog-log-slower-than; the largest number: off
-	latencyNS    atomic.Int64  // latency-monitor-threshold; likewise
-	scriptBusyNS atomic.Int64  // busy-reply-threshold
-	sparseBytes  atomic.Int64  // hll-sparse-max-bytes
-	maxBulk      atomic.Int64
-	maxQuery     atomic.Int64
-	percentiles  atomic.Bool // latency-tracking
+	events         atomic.Uint32 // notify-keyspace-events, as command.Class
+	tooFewReplicas atomic.Bool   // there are fewer replicas than min-replicas-to-write requires
+	redis70        atomic.Bool   // panda-redis-version
+	readOnly       atomic.Bool   // replica-read-only
+	stale          atomic.Bool   // replica-serve-stale-data
+	tracked        atomic.Int64  // tracking-table-max-keys
+	slowNS         atomic.Int64  // slowlog-log-slower-than; never if it is off
+	latencyNS      atomic.Int64  // latency-monitor-threshold; never if it is off
+	scriptBusyNS   atomic.Int64  // busy-reply-threshold
+	sparseBytes    atomic.Int64  // hll-sparse-max-bytes
+	maxBulk        atomic.Int64
+	maxQuery       atomic.Int64
+	percentiles    atomic.Bool // latency-tracking
 
 	normal, pubsub atomic.Pointer[conf.BufferLimit] // client-output-buffer-limit
 	clientMemory   atomic.Int64                     // maxmemory-clients, in bytes
@@ -44,7 +44,7 @@ type knobs struct {
 
 const never = 1<<63 - 1
 
-// applySettings makes parameters effective, after a change too.
+// applySettings puts the parameters into effect, at startup and after a change.
 func (srv *Server) applySettings() error {
 	if err := srv.places.Same(srv.conf); err != nil {
 		return err
@@ -71,11 +71,11 @@ func (srv *Server) storeKnobs() error {
 	k.redis70.Store(s.IsRedis70())
 	k.readOnly.Store(s.On("replica-read-only"))
 	k.stale.Store(s.On("replica-serve-stale-data"))
-	srv.countCopies(srv.env.StartedAtMS)
+	srv.checkMinReplicas(srv.env.StartedAtMS)
 	k.tracked.Store(s.Int("tracking-table-max-keys"))
 	k.percentiles.Store(s.On("latency-tracking"))
 	srv.applyOutputLimits()
-	srv.slow.Resize(int(min(s.Int("slowlog-max-len"), slowMost)))
+	srv.slow.Resize(int(min(s.Int("slowlog-max-len"), slowLogMax)))
 	rules := object.Rules{
 		HashEntries: bounded(s.Int("hash-max-listpack-entries")), HashValueBytes: bounded(s.Int("hash-max-listpack-value")),
 		SortedSetEntries: bounded(s.Int("zset-max-listpack-entries")), SortedSetValueBytes: bounded(s.Int("zset-max-listpack-value")),
@@ -97,7 +97,8 @@ func (srv *Server) storeKnobs() error {
 	return srv.applyMemory()
 }
 
-// The words of maxmemory-policy. What is not here is noeviction, or least recently used.
+// scopes and orders map the two words of maxmemory-policy. A missing scope means noeviction, and a missing order means
+// LRU.
 var (
 	scopes = map[string]slab.Scope{"allkeys": slab.EveryOther, "volatile": slab.OtherExpiring}
 	orders = map[string]slab.Order{"lfu": slab.SeldomFirst, "random": slab.AnyFirst, "ttl": slab.EndingFirst}
@@ -112,14 +113,14 @@ func threshold(n int64, unit time.Duration, off int64) int64 {
 	return n * int64(unit)
 }
 
-// renameCommands does what the configuration's lines with rename-command say.
+// renameCommands applies the rename-command directives of the configuration.
 func (srv *Server) renameCommands() error {
 	for _, d := range srv.conf.Directives {
 		if d.Name != "rename-command" {
 			continue
 		}
 		if len(d.Args) != 2 {
-			return errors.New("rename-command: it wants a command and its new name")
+			return errors.New("rename-command: expected a command and its new name")
 		}
 		if err := srv.table.Rename(d.Args[0], d.Args[1]); err != nil {
 			return fmt.Errorf("rename-command %s: %w", d.Args[0], err)
@@ -150,7 +151,7 @@ func (srv *Server) setPassword(password string) error {
 	if len(srv.clients.all()) == 0 || !srv.hasOneOwner() {
 		return set()
 	}
-	defer func() { go srv.env.Cluster.ShareDefinitions(false) }() // a client reaches no other node's CONFIG SET
+	defer func() { go srv.env.Cluster.ShareDefinitions(false) }() // clients cannot run CONFIG SET on the other nodes
 	return srv.changeUsers(nil, set)
 }
 
@@ -160,7 +161,7 @@ var classLetters = map[rune]command.Class{
 	't': command.ClassStream, 'm': command.ClassKeyMiss, 'd': command.ClassModule, 'n': command.ClassNew, 'A': command.ClassAll,
 }
 
-// eventClasses reads notify-keyspace-events. Without K and E nothing is told.
+// eventClasses parses notify-keyspace-events. Without K or E, no events are published.
 func eventClasses(text string) (c command.Class) {
 	for _, letter := range text {
 		c |= classLetters[letter]
@@ -202,7 +203,7 @@ func configSet(c *command.Call) {
 	srv := s.worker.server
 	err := srv.conf.Change(pairs, s.local(), srv.applyChange(pairs))
 	for i := 2; i < len(c.Args) && err == nil; i += 2 {
-		if c.Is(i, "requirepass") && srv.hasOneOwner() { // a former owner may have set another one than this node's
+		if c.Is(i, "requirepass") && srv.hasOneOwner() { // a former owner may have set a password that differs from this node's
 			err = srv.setPassword(string(c.Args[i+1]))
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
-// TestRenamed: who knows the new name has the command, and nobody else, scripts and COMMAND included.
+// TestRenamed checks that a renamed command is available only under its new name, also in scripts and COMMAND.
 func TestRenamed(t *testing.T) {
 	r := newRig(t)
 	r.server.conf.Directives = []conf.Directive{{Name: "rename-command", Args: []string{"CONFIG", "secret"}}, {Name: "rename-command", Args: []string{"FLUSHALL", ""}}}
@@ -26,7 +26,7 @@ func TestRenamed(t *testing.T) {
 	for _, args := range [][]string{{"none", "x"}, {"get", "set"}, {"get"}} {
 		r.server.conf.Directives = []conf.Directive{{Name: "rename-command", Args: args}}
 		if r.server.renameCommands() == nil {
-			t.Errorf("%q is no error", args)
+			t.Errorf("%q did not fail", args)
 		}
 	}
 }

@@ -10,7 +10,7 @@ func latencyDoctor(c *command.Call) {
 	srv.latency.Doctor(c, srv.knobs.latencyNS.Load() == never)
 }
 
-// latencyHistogram is the distribution of commands' durations, in powers of two of microseconds.
+// latencyHistogram replies with the distribution of command durations, in buckets of powers of two microseconds.
 func latencyHistogram(c *command.Call) {
 	srv := of(c).worker.server
 	of(c).worker.stats.Publish()

@@ -48,7 +48,7 @@ func TestLongKeysAreEvicted(t *testing.T) {
 	}
 }
 
-// Flushed keys count in used_memory until they are swept. They must neither cause OOM nor have live keys evicted.
+// Flushed keys count in used_memory until they are swept. They must cause neither OOM nor the eviction of live keys.
 func TestLowerLimitAfterFlush(t *testing.T) {
 	for _, policy := range []string{"allkeys-lru", "noeviction"} {
 		c := newRig(t).dial()

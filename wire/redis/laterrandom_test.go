@@ -67,7 +67,7 @@ hsetex $h nx|xx fields LIST:$f:$v
 hexpireat $h $at xx gt|lt fields LIST:$f
 zscan z1 0 noscores`, "\n")
 
-// templates makes requests.
+// templates generates requests from templates.
 type templates struct {
 	*rand.Rand
 	lines   []string
@@ -112,7 +112,7 @@ func TestRandomLaterCommands(t *testing.T) {
 	testenv.LongOnly(t)
 	for peer, own := range map[string][]string{redistest.Redis8: redis8Templates, redistest.Valkey: valkeyTemplates} {
 		t.Run(peer, func(t *testing.T) {
-			p, told := pairOf(redistest.StartLater(t, peer), newRig(t).as72(), nil), map[string]bool{}
+			p, reported := pairOf(redistest.StartLater(t, peer), newRig(t).as72(), nil), map[string]bool{}
 			for i := range uint64(*sequences) {
 				g := templates{Rand: rand.New(rand.NewPCG(*firstSeed+i, 3)), lines: slices.Concat(sharedTemplates, own, own)}
 				requests := [][]string{{"flushall"}}
@@ -122,8 +122,8 @@ func TestRandomLaterCommands(t *testing.T) {
 				for _, args := range requests {
 					p.ask(args)
 				}
-				if name, text := p.compare(requests); text != "" && !told[name] {
-					told[name] = true
+				if name, text := p.compare(requests); text != "" && !reported[name] {
+					reported[name] = true
 					t.Errorf("seed %d: %s", *firstSeed+i, text)
 				}
 			}
@@ -131,8 +131,8 @@ func TestRandomLaterCommands(t *testing.T) {
 	}
 }
 
-// TestFieldExpiryBetweenServers: Redis 8 and Valkey get the same hashes from our replication stream and our payloads,
-// and we from theirs.
+// TestFieldExpiryBetweenServers checks that Redis 8 and Valkey get the same hashes from panda's replication stream and
+// payloads, and that panda gets the same from their payloads.
 func TestFieldExpiryBetweenServers(t *testing.T) {
 	testenv.LongOnly(t)
 	for peer, format := range map[string]string{redistest.Redis8: "redis", redistest.Valkey: "valkey"} {
@@ -148,7 +148,7 @@ func TestFieldExpiryBetweenServers(t *testing.T) {
 				for range 10 {
 					c.call(g.request()...)
 				}
-				original.Pipeline(told(t, r, f)...)
+				original.Pipeline(replicatedCommands(t, r, f)...)
 				key := g.expand(nil, "h1|h2")[0]
 				if c.call("type", key) != "+hash\r\n" {
 					continue

@@ -2,7 +2,8 @@ package redis
 
 import "testing"
 
-// TestWhatFollowsAWaitingCommand is answered, also where others may write to the client at any time.
+// TestWhatFollowsAWaitingCommand checks that a request after a blocked command is answered, even for a client that may
+// receive pushes at any time.
 func TestWhatFollowsAWaitingCommand(t *testing.T) {
 	r := newRig(t)
 	c, other := r.dial(), r.dial()
@@ -18,6 +19,6 @@ func TestWhatFollowsAWaitingCommand(t *testing.T) {
 		t.Errorf("BLPOP: %q", got)
 	}
 	if got := string(c.reply()); got != "+PONG\r\n" {
-		t.Errorf("PING behind it: %q", got)
+		t.Errorf("PING after BLPOP: %q", got)
 	}
 }

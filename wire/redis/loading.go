@@ -15,9 +15,9 @@ import (
 // of the listeners, replies LOADING as Redis does, and reports progress in INFO. It uses one goroutine per listener
 // and per connection. Close ends them all; clients then reconnect to the event loops.
 type LoadingServer struct {
-	Authenticate func(name, password string) bool // nil: everybody may come in
-	Percent      func() float64                   // how much is loaded
-	Version      string                           // of Redis
+	Authenticate func(name, password string) bool // nil: no password is required
+	Percent      func() float64                   // the progress of loading
+	Version      string                           // the Redis version to report
 
 	began   time.Time
 	mu      sync.Mutex
@@ -34,7 +34,7 @@ const (
 	loadingIdleMax    = time.Minute
 )
 
-// Serve accepts connections, and owns ln from now on.
+// Serve takes ownership of ln and accepts connections on it.
 func (h *LoadingServer) Serve(ln net.Listener) {
 	if h.began.IsZero() {
 		h.began = time.Now()
@@ -49,13 +49,13 @@ func (h *LoadingServer) Serve(ln net.Listener) {
 				return
 			}
 			if h.own(conn) {
-				h.running.Go(func() { h.talk(conn) }) // ends with conn
+				h.running.Go(func() { h.serveConn(conn) }) // ends with conn
 			}
 		}
 	})
 }
 
-// own has Close close something too; false: it has come already, and c is closed.
+// own registers c to be closed by Close. If Close has already been called, it closes c and returns false.
 func (h *LoadingServer) own(c interface{ Close() error }) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -78,7 +78,7 @@ func (h *LoadingServer) Close() {
 	h.running.Wait()
 }
 
-func (h *LoadingServer) talk(conn net.Conn) {
+func (h *LoadingServer) serveConn(conn net.Conn) {
 	defer conn.Close()
 	in, buf := resp.Request{MaxBulk: loadingRequestMax, MaxQuery: loadingRequestMax}, make([]byte, 0, 4096)
 	known := h.Authenticate == nil
@@ -108,7 +108,7 @@ func (h *LoadingServer) talk(conn net.Conn) {
 		if len(buf) == cap(buf) {
 			buf = append(buf, make([]byte, len(buf))...)[:len(buf)]
 		}
-		_ = conn.SetDeadline(time.Now().Add(loadingIdleMax)) // else Read says so
+		_ = conn.SetDeadline(time.Now().Add(loadingIdleMax)) // Read reports a broken connection
 		n, err = conn.Read(buf[len(buf):cap(buf)])
 		if err != nil {
 			return
@@ -142,7 +142,7 @@ func (h *LoadingServer) answer(out *resp.Writer, args [][]byte, known *bool) {
 	}
 }
 
-// info has what clients and watchers look for.
+// info returns the INFO fields that clients and monitoring tools look for.
 func (h *LoadingServer) info() string {
 	share, took := h.Percent(), time.Since(h.began).Seconds()
 	left := 1.0

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// TestHost: clients hear what Redis says while it loads, and the end of their connection when that is over.
+// TestHost checks that clients get Redis's replies during loading, and are disconnected when loading ends.
 func TestHost(t *testing.T) {
 	t.Chdir(t.TempDir())
 	ln, err := net.Listen("unix", filepath.Join(".", "s"))

@@ -60,8 +60,8 @@ type luaGrammar struct {
 	*rand.Rand
 	scope   []luaVariable
 	names   int
-	depth   int // of expressions
-	nesting int // of blocks
+	depth   int // the nesting depth of expressions
+	nesting int // the nesting depth of blocks
 	inLoop  bool
 	vararg  bool
 }
@@ -269,7 +269,7 @@ func (g *luaGrammar) directive() string {
 	return `string.format("<%` + g.pick("", "", "-", "+", " ", "0", "#", "-0", "+0") + g.pick("", "", "3", "12") + g.pick("", "", ".", ".2", ".14") + verb + `>%%", ` + value + ")"
 }
 
-// function returns a function with a parameter for each letter of a signature; "." stands for "...".
+// function returns a function with a parameter for each letter of a signature; "." means "...".
 func (g *luaGrammar) function(signature string) string {
 	outer := *g
 	g.inLoop, g.vararg, g.depth = false, false, g.depth/2

@@ -12,14 +12,14 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// TestRandomLua runs random programs on Redis and on panda, and wants the same values and error messages.
+// TestRandomLua runs random programs on Redis and on panda, and expects the same values and error messages.
 func TestRandomLua(t *testing.T) {
 	compareLua(t, testenv.Scale(2000, 100_000), func(g *luaGrammar) (script string, args []string) { return g.program(), nil })
 }
 
 var luaTokens = regexp.MustCompile(`\w+|\S`)
 
-// TestRandomLuaSyntax damages one token of random programs, and wants the compiler's messages to be Redis's.
+// TestRandomLuaSyntax damages one token of random programs, and expects the same compiler messages as from Redis.
 func TestRandomLuaSyntax(t *testing.T) {
 	compareLua(t, testenv.Scale(300, 20_000), func(g *luaGrammar) (script string, args []string) {
 		text := strings.TrimPrefix(g.program(), luaPrelude)

@@ -11,16 +11,17 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Memory is checked once, before a command, transaction or script, which then runs to its end. The store keeps
-// maxmemory in steps of whole runs (slab.Handle.Admit). A
-// limit that is small beside such a step is kept here: before each command, by what keys take.
+// Memory is checked once, before a command, transaction or script, which then runs to its end. The store enforces
+// maxmemory in steps of whole runs (slab.Handle.Admit). A limit that is small compared with such a step is enforced
+// here instead: before each command, by the bytes that the keys occupy.
 
 const (
-	// SmallestLimit is what the store is given at least; a smaller maxmemory is kept here.
+	// SmallestLimit is the smallest limit that the store is given. This package enforces a smaller maxmemory.
 	SmallestLimit = 32 << 20
 
-	victims = 10 // keys of which the worst one is evicted; as good as Redis's 5 with its pool
-	// victimsPerPlace are neighbors in the index. Neighbors may share a hash tag, and so be alike.
+	victims = 10 // keys sampled per eviction; as accurate as Redis's 5 samples with its pool
+	// victimsPerPlace limits the samples from one position in the index, because neighbors may share a hash tag and so
+	// be similar.
 	victimsPerPlace = 2
 )
 
@@ -34,8 +35,8 @@ type smallLimit struct {
 
 func (l *smallLimit) isFull() bool { return l != nil && l.full.Load() }
 
-// admit makes room for a request that may store something, and sets worker.oom. flags are the request's, or those of
-// EXEC's commands. A master's commands are never refused.
+// admit makes room for a request that may store data, and sets worker.oom. flags are the request's flags, or for EXEC
+// those of the queued commands. A master's commands are never refused.
 func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
 	w := s.worker
 	stores, bytes := flags&command.DenyOOM != 0 || row.Scripts, 0
@@ -45,7 +46,7 @@ func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
 		bytes = storedBytes(args)
 	}
 	w.oom = w.server.knobs.smallLimit.Load().isFull() || stores && w.server.exceedsLimit(args)
-	if !w.oom && stores && !w.server.pause.active(w.SeenMS) { // a pause keeps the data as it is
+	if !w.oom && stores && !w.server.pause.active(w.SeenMS) { // the data must not change during a pause
 		w.oom = !w.Handle.Admit(bytes)
 	}
 	w.oom = w.oom && !s.follows
@@ -73,11 +74,11 @@ func storedBytes(args [][]byte) (bytes int) {
 	return bytes
 }
 
-// applyMemory gives the store the limit that clients were told of. The caller holds knobs.mu.
+// applyMemory passes maxmemory to the store. The caller holds knobs.mu.
 func (srv *Server) applyMemory() error {
 	limit := srv.conf.Int("maxmemory")
 	if srv.replica.Active() && srv.conf.On("replica-ignore-maxmemory") {
-		limit = 0 // the master holds its own, and tells what it evicts
+		limit = 0 // the master enforces its own limit and replicates its evictions
 	}
 	var small *smallLimit
 	if limit > 0 && limit < SmallestLimit {
@@ -106,7 +107,7 @@ func (w *worker) holdLimit(limit *smallLimit) {
 	limit.full.Store(over)
 }
 
-// releaseBuffers drops the memory that large values have left in the loop.
+// releaseBuffers frees the loop's buffers that large values have enlarged.
 func (w *worker) releaseBuffers() {
 	if w.current == nil {
 		memlimit.NoteLarge(w.space.ReleaseBuffers())
@@ -115,12 +116,12 @@ func (w *worker) releaseBuffers() {
 
 // victim is a key that may be evicted.
 type victim struct {
-	db   uint16 // the client's
+	db   uint16 // as clients number it
 	name []byte
-	rank int64 // the lowest goes first
+	rank int64 // the lowest rank is evicted first
 }
 
-// evictOne evicts one key by a policy. false: there is none that may go.
+// evictOne evicts one key according to policy. It returns false if no key may be evicted.
 func (w *worker) evictOne(policy string) bool {
 	list := w.victims(policy)
 	if len(list) == 0 {
@@ -145,12 +146,12 @@ func (w *worker) evictOne(policy string) bool {
 		w.notifyIn(v.db, []command.Event{{Class: command.ClassEvicted, Name: "evicted", Key: v.name}})
 	}
 	w.space.Unlock()
-	if w.current != nil { // else a tick
+	if w.current != nil { // nil during a tick
 		w.space.Select(w.current.db)
 	}
 	if gone {
 		w.server.counts.evicted.Add(1)
-		w.tellChanges()
+		w.sendInvalidations()
 	}
 	return true
 }
@@ -165,7 +166,7 @@ func (w *worker) victims(policy string) (list []victim) {
 	return list
 }
 
-// appendVictims adds keys from a random place on, until the list has want of them.
+// appendVictims appends keys, starting at a random position in the index, until the list has want entries.
 func (w *worker) appendVictims(list []victim, want int, volatile bool) []victim {
 	look := func(it slab.Item) bool {
 		if (!volatile || it.ExpiresAtMS() != 0) && it.DB() != slab.CacheDB {
@@ -174,7 +175,7 @@ func (w *worker) appendVictims(list []victim, want int, volatile bool) []victim 
 		return len(list) < want
 	}
 	cursor := w.Handle.EvictionCursor()
-	for range 2 { // what is before the random place comes after the end
+	for range 2 { // wrap around to the keys before the random position
 		for len(list) < want && !w.Handle.Walk(&cursor, w.SeenMS, walkBuckets, look) {
 		}
 		if len(list) >= want {

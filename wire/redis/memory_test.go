@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// fill sends requests until one is refused for lack of memory, and returns how many were taken.
+// fill sends requests until one is refused for lack of memory, and returns how many succeeded.
 func fill(t *testing.T, c *rigClient, request func(i int) []string) int {
 	t.Helper()
 	for i := 0; ; i++ {
@@ -94,7 +94,7 @@ func TestMSETStoresAllOrNothing(t *testing.T) {
 		}
 	}
 	if got := c.call("mset", "a", "1", "old", "2", "a", "3", "old", "4") + c.call("mget", "a", "old"); got != "+OK\r\n*2\r\n$1\r\n3\r\n$1\r\n4\r\n" {
-		t.Errorf("keys that come twice: %q", got)
+		t.Errorf("duplicate keys: %q", got)
 	}
 }
 

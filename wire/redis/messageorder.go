@@ -10,25 +10,25 @@ import (
 )
 
 // Subscribers see messages and keyspace events as if one thread had run all commands. Server.messageOrder is the last
-// lock that a command takes, and the moment at which it takes effect for subscribers.
+// lock that a command takes; for subscribers, the command takes effect at that moment.
 //
 //  1. A command sends all its messages under that lock, while its keys are still locked. So every subscriber gets the
 //     same order, and the messages of a transaction or script stay together.
-//  2. A subscribed client's own command takes the lock too, and puts the messages so far before its reply.
-//  3. Subscriptions change under that lock, and not between the moment at which a script or transaction first counts
-//     subscribers and its end (subscriptionGate). A transaction that changes them locks all keys, and holds that lock
-//     throughout. A connection that closes waits for neither.
+//  2. A subscribed client's own command takes the lock too, and puts the pending messages before its reply.
+//  3. Subscriptions change under that lock. They do not change from the moment a script or transaction first counts
+//     subscribers until it ends (subscriptionGate). A transaction that changes them locks all keys and holds
+//     messageOrder throughout. A connection that closes waits for neither the lock nor the gate.
 //
-// A command that has nothing to send, or nobody to send it to, does not take the lock.
+// A command that has no messages or no recipients does not take the lock.
 
 // A subscriptionGate is a read-write lock that prefers writers. Its readers are the scripts and transactions that have
-// counted subscribers, and its writers the commands that change subscriptions. Server.messageOrder excludes those from
-// each other.
+// counted subscribers, and its writers are the commands that change subscriptions. Server.messageOrder serializes the
+// writers.
 type subscriptionGate struct {
 	counting, changing atomic.Int32
 }
 
-// beginCounting keeps subscriptions as they are until the script or transaction that runs has sent its messages.
+// beginCounting freezes the subscriptions until the running script or transaction has sent its messages.
 func (w *worker) beginCounting() {
 	if !w.locked || w.countsSubscribers || w.ordersMessages {
 		return
@@ -51,7 +51,8 @@ func (w *worker) endCounting() {
 	w.server.subscriptions.counting.Add(-1)
 }
 
-// changeSubscriptions calls change under the rules above. It returns a busy script instead, which may never end.
+// changeSubscriptions calls change under the rules above. If it would have to wait for a busy script, which may never
+// end, it returns that script instead.
 func (w *worker) changeSubscriptions(change func()) (busy *scriptRun) {
 	if gate := &w.server.subscriptions; !w.locked {
 		gate.changing.Add(1)
@@ -64,7 +65,7 @@ func (w *worker) changeSubscriptions(change func()) (busy *scriptRun) {
 		}
 	}
 	defer w.unlockMessages(w.lockMessages())
-	w.publishHeld() // to the subscriptions that they were counted for
+	w.publishHeld() // these messages were counted for the old subscriptions
 	change()
 	return nil
 }
@@ -84,7 +85,7 @@ func (w *worker) lockMessages() (taken bool) {
 	return true
 }
 
-// unlockMessages takes the result of lockMessages.
+// unlockMessages releases Server.messageOrder if taken, the result of lockMessages, is true.
 func (w *worker) unlockMessages(taken bool) {
 	if taken {
 		w.ordersMessages = false
@@ -92,7 +93,8 @@ func (w *worker) unlockMessages(taken bool) {
 	}
 }
 
-// publishAll publishes the events of a command, and what it has held back. Its keys are locked.
+// publishAll publishes the events of a command, and the events and messages that it has held back. The command's keys
+// are locked.
 func (w *worker) publishAll(events []command.Event) {
 	want := command.Class(w.server.knobs.events.Load())
 	if !slices.ContainsFunc(events, func(e command.Event) bool { return e.Class&want != 0 }) {
@@ -105,7 +107,7 @@ func (w *worker) publishAll(events []command.Event) {
 	w.publishHeld()
 }
 
-// takeMessages is takeMail for a subscriber. It never takes a part of a command's messages.
+// takeMessages is takeMail for a subscriber. It takes either all of a command's messages or none.
 func (s *session) takeMessages() {
 	w := s.worker
 	w.unlockMessages(w.lockMessages())

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// ownCommands are the administrative commands that leave the node's other servers alone. A container stands for its
-// subcommands. Those of CLUSTER change nothing, and the node itself checks the parameters of CONFIG SET.
+// ownCommands are the administrative commands that do not affect the node's other servers. A container command includes
+// its subcommands. CLUSTER's subcommands change nothing, and the node itself checks the parameters of CONFIG SET.
 var ownCommands = strings.Fields(`acl bgrewriteaof bgsave client cluster config failover lastsave latency module monitor pfdebug pfselftest psync
 	replconf replicaof role save slaveof slowlog sync`)
 

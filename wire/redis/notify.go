@@ -48,7 +48,8 @@ func (w *worker) publishEvent(number uint16, e command.Event) {
 	}
 }
 
-// keep keeps events until the end of the transaction or script: the client may have selected another database then.
+// keep holds events until the end of the transaction or script. It records their database, because the client may
+// select another one before then.
 func (w *worker) keep(db uint16, events []command.Event) {
 	if w.server.knobs.events.Load() == 0 {
 		return
@@ -61,30 +62,30 @@ func (w *worker) keep(db uint16, events []command.Event) {
 	}
 }
 
-// noteNew notes the events of keys that a command has made. A key that was removed only to take
-// the result of a command such as ZUNIONSTORE is not new.
+// noteNew records a "new" event for each key that a command has created. A key is not new if it was removed only to
+// store the result of a command such as ZUNIONSTORE.
 func (w *worker) noteNew(changes []object.Change, events []command.Event) {
 	for i, c := range changes {
 		if c.What&object.Made == 0 {
 			continue
 		}
 		replaced := i > 0 && changes[i-1].What == object.Removed && changes[i-1].DB == c.DB && bytes.Equal(changes[i-1].Name, c.Name)
-		if replaced && !tellsOfRemoval(events, c.Name) && !tellsOfRemoval(w.events, c.Name) {
+		if replaced && !reportsRemoval(events, c.Name) && !reportsRemoval(w.events, c.Name) {
 			continue
 		}
 		w.fresh = append(w.fresh, command.Event{Class: command.ClassNew, Name: "new", Key: c.Name, In: w.server.clientDB(c.DB) + 1})
 	}
 }
 
-// tellsOfRemoval reports whether one of the events says that a key was removed.
-func tellsOfRemoval(events []command.Event, key []byte) bool {
+// reportsRemoval reports whether one of the events says that a key was removed.
+func reportsRemoval(events []command.Event, key []byte) bool {
 	return slices.ContainsFunc(events, func(e command.Event) bool {
 		return e.Class != 0 && bytes.Equal(e.Key, key) && (e.Name == "del" || e.Name == "restore" || strings.HasSuffix(e.Name, "_from"))
 	})
 }
 
-// withNewKeys returns events with each "new" of fresh in its place: before the first event of its key,
-// and before the event that tells where a renamed or moved key came from.
+// withNewKeys merges the "new" events in fresh into events. Each goes before the first event of its key, and before the
+// event that names the source of a renamed or moved key.
 func withNewKeys(events, fresh []command.Event) (all []command.Event) {
 	waiting := map[string][]command.Event{}
 	for _, e := range fresh {
@@ -111,10 +112,10 @@ func withNewKeys(events, fresh []command.Event) (all []command.Event) {
 	return all
 }
 
-// monitors are the clients that MONITOR. A list never changes: who comes or goes makes another one.
+// monitors holds the clients that have run MONITOR. The list is immutable: adding or removing a client replaces it.
 type monitors struct {
 	mu   sync.Mutex
-	list atomic.Pointer[[]*session] // nil: nobody does
+	list atomic.Pointer[[]*session] // nil if there are no monitors
 }
 
 func (x *monitors) any() bool { return x.list.Load() != nil }
@@ -144,14 +145,14 @@ func (x *monitors) remove(s *session) {
 	x.list.Store(&list)
 }
 
-// tellMonitors shows a request to those who MONITOR.
-func (s *session) tellMonitors(row *command.Spec, args [][]byte) {
+// feedMonitors sends a request to the MONITOR clients, unless the command is hidden from them.
+func (s *session) feedMonitors(row *command.Spec, args [][]byte) {
 	if s.worker.server.monitors.any() && row.Flags&(command.SkipMonitor|command.Admin) == 0 {
-		s.showMonitors(row, args)
+		s.sendToMonitors(row, args)
 	}
 }
 
-func (s *session) showMonitors(row *command.Spec, args [][]byte) {
+func (s *session) sendToMonitors(row *command.Spec, args [][]byte) {
 	from := "unix:" + s.peer.Local
 	switch {
 	case s.worker.call.Scripted:

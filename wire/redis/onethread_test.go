@@ -15,14 +15,16 @@ import (
 
 // These tests look for signs that the server has more than one thread.
 
-// receiveAlone is call for a client whose loop runs beside the others. It returns everything that the client has received.
+// receiveAlone is call for a client whose loop runs concurrently with the others. It returns everything that the client
+// has received.
 func (c *rigClient) receiveAlone(args ...string) string {
 	out := wire.Out{NowMS: c.rig.nowMS}
 	c.session.Feed(resp.AppendRequest(nil, args...), &out)
 	return string(out.Buf)
 }
 
-// repeatBeside has a client repeat a step on its own goroutine until the test ends. The client's loop is not the test's.
+// repeatBeside repeats a step on its own goroutine until the test ends. The step must use a different loop than the
+// test.
 func repeatBeside(t *testing.T, step func(n int)) {
 	var ended atomic.Bool
 	var done sync.WaitGroup
@@ -107,7 +109,7 @@ func TestEventsOfAKeyKeepTheirOrder(t *testing.T) {
 
 func TestTimePassesInAPipeline(t *testing.T) {
 	r := newRig(t)
-	r.server.clockStands = false
+	r.server.clockFrozen = false
 	c := r.dial()
 	c.in = []byte("debug sleep 0.02\r\nset lock 1 px 300\r\nmulti\r\nset a 1 px 300\r\ndebug sleep 0.02\r\npttl a\r\nexec\r\npexpiretime lock\r\n")
 	c.feed()
@@ -138,7 +140,8 @@ func TestScriptHoldsBackBoundedMessages(t *testing.T) {
 	}
 }
 
-// hidingCluster is a cluster whose clients see only this node's slots. It calls onKey for each key that is judged.
+// hidingCluster is a cluster whose clients see only this node's slots. It calls onKey for each key whose slot is
+// checked.
 type hidingCluster struct {
 	Cluster
 	onKey func(slot uint16)
@@ -150,7 +153,7 @@ func (c hidingCluster) OwnSlots() (func(uint16) bool, bool) {
 	return func(slot uint16) bool { c.onKey(slot); return true }, true
 }
 
-// There DBSIZE reads every key, so it must leave the other shards to their clients.
+// In such a cluster DBSIZE reads every key, so it must not lock the other shards meanwhile.
 func TestDBSizeOfAClusterNodeStopsNobody(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()

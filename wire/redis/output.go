@@ -43,7 +43,7 @@ func (srv *Server) applyOutputLimits() {
 	srv.updateOutputBudget()
 }
 
-// updateOutputBudget follows the memory that the keys leave free.
+// updateOutputBudget adjusts the budget to the memory that the keys leave free.
 func (srv *Server) updateOutputBudget() {
 	free := int64(outputBudgetDefault)
 	if srv.env.OutputMemory != nil {
@@ -52,7 +52,8 @@ func (srv *Server) updateOutputBudget() {
 	srv.output.Limit.Store(min(free, srv.knobs.clientMemory.Load()))
 }
 
-// OutputBudget implements wire.Buffering. A replica is sent more only when it has read.
+// OutputBudget implements wire.Buffering. A replica needs no budget, because it is sent more data only after it has
+// read the previous data.
 func (s *session) OutputBudget() *wire.Budget {
 	if s.syncing.Follows() {
 		return nil
@@ -98,7 +99,7 @@ func (s *session) OutputDropped(bytes int64) {
 		"id", s.id, "addr", s.address(), "name", s.shown.nameText(), "unread_bytes", bytes, "limit_bytes", srv.output.Limit.Load())
 }
 
-// logOutputLimit says why a client is closed. Any goroutine may call it.
+// logOutputLimit logs that a client is closed for exceeding its output limit. Any goroutine may call it.
 func (s *session) logOutputLimit(bytes int64) {
 	s.worker.server.env.Logger.Warn("Client closed for overcoming of output buffer limits (client-output-buffer-limit)",
 		"id", s.id, "addr", s.address(), "name", s.shown.nameText(), "unread_bytes", bytes)

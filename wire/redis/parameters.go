@@ -2,7 +2,7 @@ package redis
 
 import "github.com/pandabeardb/panda/wire/redis/conf"
 
-// applyChange returns what makes the pairs of a CONFIG SET effective, here and in the node.
+// applyChange returns a function that applies the pairs of a CONFIG SET to this server and to the node.
 func (srv *Server) applyChange(pairs []string) func() error {
 	return func() error {
 		if err := srv.applySettings(); err != nil || srv.env.Apply == nil {
@@ -16,8 +16,8 @@ func (srv *Server) applyChange(pairs []string) func() error {
 	}
 }
 
-// savePoints returns the parameter save. A log cannot start while the server runs, so after CONFIG SET appendonly yes
-// a dump follows every second with a change.
+// savePoints returns the parameter save. A log cannot be started while the server runs, so after CONFIG SET appendonly
+// yes the server writes a dump every second in which data has changed.
 func (srv *Server) savePoints() string {
 	if srv.env.DumpsForLog && srv.conf.On("appendonly") {
 		return "1 1"
@@ -33,6 +33,6 @@ func (srv *Server) EndOnSignal(parameter string) {
 	case "nosave":
 		srv.saving.atEnd.Store(unsaved)
 	case "force":
-		srv.saving.anyway.Store(true)
+		srv.saving.force.Store(true)
 	}
 }

@@ -20,8 +20,8 @@ const patternsMin = 100
 // 7.0.15. The files of testdata/patterns have the format of TestTranscripts, and in addition:
 //
 //	## Title    begins a pattern, on a new server
-//	sleep 300   lets so many milliseconds pass
-//	$id2        stands for the CLIENT ID of client 2
+//	sleep 300   waits for that many milliseconds
+//	$id2        is replaced by the CLIENT ID of client 2
 //
 // -rewrite records the replies from redis-server, and ends each pattern with a digest of all keys.
 func TestPatterns(t *testing.T) {
@@ -63,7 +63,7 @@ func TestPatterns(t *testing.T) {
 
 // patternServer is Redis or this package's server.
 type patternServer struct {
-	call  func(client int, args []string) []byte // no args: only a late reply; nil: none came
+	call  func(client int, args []string) []byte // without args, it only reads a late reply; it returns nil if no reply arrives
 	sleep func(ms int64)
 }
 
@@ -116,7 +116,7 @@ func newRigPatternServer(t *testing.T) patternServer {
 
 var clientIDs = regexp.MustCompile(`\$id\d`)
 
-// digestLine is asked by a client of its own, whatever state the others are in.
+// digestLine uses a separate client, so it works whatever state the others are in.
 const digestLine = "9: debug digest"
 
 // runPattern returns a pattern's requests with a server's replies.

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// BenchmarkPipeline is what commands cost without a socket, 16 in an input, with keys and
-// elements at random out of 100,000. An operation is one command.
+// BenchmarkPipeline measures commands without a socket, in pipelines of 16, with keys and elements drawn at random from
+// 100,000. An operation is one command.
 func BenchmarkPipeline(b *testing.B) {
 	const depth, keys, inputs = 16, 100_000, 1 << 13
 	for _, command := range []string{
@@ -60,9 +60,9 @@ func (c *rigClient) feedAll(in []byte) {
 	}
 }
 
-// processorTime is that of the process, in nanoseconds: others may load the machine.
+// processorTime returns the process's CPU time in nanoseconds, which other load on the machine does not affect.
 func processorTime() int64 {
 	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // it knows no error but of its arguments
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // it fails only for invalid arguments
 	return u.Utime.Nano() + u.Stime.Nano()
 }

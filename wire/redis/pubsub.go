@@ -8,12 +8,12 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// subscriptions are a client's, by channel.Kind.
+// subscriptions holds a client's subscriptions, indexed by subscriptionKind.
 type subscriptions [3]map[string]struct{}
 
 func (x *subscriptions) any() bool { return len(x[0])+len(x[1])+len(x[2]) > 0 }
 
-// count is what replies show: sharded channels are counted apart.
+// count returns the number of subscriptions that replies show. Shard channels are counted separately.
 func (x *subscriptions) count(kind subscriptionKind) int {
 	if kind == shardSubscription {
 		return len(x[kind])
@@ -87,7 +87,7 @@ func removeSubscriptions(s *session, c *command.Call, kind subscriptionKind) {
 	}
 }
 
-// keepPushed keeps what was written from a place on for a client that wants no replies.
+// keepPushed preserves the output after the offset from, so that it reaches a client that has turned replies off.
 func (s *session) keepPushed(from int) {
 	if s.replies != repliesOn {
 		s.pushed = append(s.pushed, s.worker.call.Buf[from:]...)
@@ -109,13 +109,13 @@ func (s *session) unsubscribeAll() {
 	}
 }
 
-// publish sends a message to a channel's subscribers, and returns how many that were.
+// publish sends a message to a channel's subscribers and returns their number.
 func (w *worker) publish(kind subscriptionKind, name string, message []byte) int {
 	return w.publishTo(kind, name, message, func(*session) bool { return true })
 }
 
-// publishInOrder is publish for a command. Within a transaction or script, clients get the message at its end, in
-// order with its keyspace events: as an event without a class, whose In is the kind.
+// publishInOrder is publish for a command. Within a transaction or script, the message is held back until the end, in
+// order with the keyspace events. It is queued as an event without a class, with the kind in the field In.
 func (w *worker) publishInOrder(kind subscriptionKind, name string, message []byte) int {
 	if !w.locked {
 		if !w.server.hub.Any() {
@@ -135,14 +135,15 @@ func (w *worker) publishInOrder(kind subscriptionKind, name string, message []by
 	return n
 }
 
-// sendsAtOnce reports whether a message is not held back for a subscriber: Redis 7.0 sends a client its own before the reply.
+// sendsAtOnce reports whether a subscriber gets a message immediately. Redis 7.0 sends a client its own messages before
+// the reply.
 func (w *worker) sendsAtOnce(s *session) bool { return s == w.current && w.call.Redis70 }
 
-// A transaction or script holds back so many bytes of messages. Beyond that they leave early, and the subscribers'
-// output limits apply.
+// A transaction or script holds back at most heldBytesMax bytes of messages. Beyond that they are sent early, and the
+// subscribers' output limits apply.
 const (
 	heldBytesMax     = 8 << 20
-	heldMessageBytes = 64 // beside the channel and the text
+	heldMessageBytes = 64 // overhead per message, in addition to the channel and the text
 )
 
 // publishHeld publishes the events and messages that a transaction or script has held back.
@@ -154,7 +155,7 @@ func (w *worker) publishHeld() {
 
 // publishTo counts all subscribers, and sends the message to the chosen ones.
 func (w *worker) publishTo(kind subscriptionKind, name string, message []byte, chosen func(*session) bool) int {
-	var texts [2][3][]byte // by dialect, and by kind; a pattern's are made anew
+	var texts [2][3][]byte // by protocol version and kind; pattern messages are encoded each time
 	return w.server.hub.Publish(kind, name, func(s *session, pattern string) {
 		if !chosen(s) {
 			return
@@ -184,15 +185,15 @@ func (w *worker) publishTo(kind subscriptionKind, name string, message []byte, c
 	})
 }
 
-// tellCopies has subscribers of the replicas get a message, too.
-func tellCopies(c *command.Call) {
-	if copies := &of(c).worker.server.replica.Copies; len(copies.All()) > 0 {
-		copies.Say(c.Row.Name, string(c.Args[1]), string(c.Args[2]))
+// publishToReplicas forwards a published message to the replicas, for their subscribers.
+func publishToReplicas(c *command.Call) {
+	if copies := &of(c).worker.server.replica.Replicas; len(copies.All()) > 0 {
+		copies.QueueCommand(c.Row.Name, string(c.Args[1]), string(c.Args[2]))
 	}
 }
 
-// publishToOtherNodes passes on a message of a script or transaction, which runs on one node only;
-// package cluster/forward sends all others to every node. false: the error has been written.
+// publishToOtherNodes forwards a message of a script or transaction, which runs on one node only. Package
+// cluster/forward sends all other messages to every node. It returns false after writing an error.
 func publishToOtherNodes(c *command.Call) bool {
 	w := of(c).worker
 	if w.locked && !w.server.env.Cluster.Publish(w.Index, c.Row.Name, c.Args[1], c.Args[2]) {
@@ -206,7 +207,7 @@ func publish(c *command.Call) {
 	if c.InCluster() && !publishToOtherNodes(c) {
 		return
 	}
-	tellCopies(c)
+	publishToReplicas(c)
 	c.Int(int64(of(c).worker.publishInOrder(channelSubscription, string(c.Args[1]), c.Args[2])))
 }
 
@@ -214,7 +215,7 @@ func publishSharded(c *command.Call) {
 	if c.HasPartialKeyspace() && !publishToOtherNodes(c) {
 		return
 	}
-	tellCopies(c)
+	publishToReplicas(c)
 	c.Int(int64(of(c).worker.publishInOrder(shardSubscription, string(c.Args[1]), c.Args[2])))
 }
 

@@ -25,7 +25,7 @@ type pubSubHub[T comparable] struct {
 	any    atomic.Bool
 	mu     sync.RWMutex
 	lists  [subscriptionKinds]map[string][]T
-	orders []string // of patterns, as they came
+	orders []string // the patterns in order of subscription
 	held   bool     // see Hold
 }
 
@@ -38,7 +38,7 @@ func newPubSubHub[T comparable]() *pubSubHub[T] {
 	return h
 }
 
-// Subscribe adds a subscriber that is not there yet.
+// Subscribe adds a subscriber, which must not be subscribed to name already.
 func (h *pubSubHub[T]) Subscribe(kind subscriptionKind, name string, t T) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -49,7 +49,7 @@ func (h *pubSubHub[T]) Subscribe(kind subscriptionKind, name string, t T) {
 	h.any.Store(true)
 }
 
-// Unsubscribe removes one.
+// Unsubscribe removes a subscriber.
 func (h *pubSubHub[T]) Unsubscribe(kind subscriptionKind, name string, t T) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -72,7 +72,8 @@ func (h *pubSubHub[T]) updateAny() {
 	h.any.Store(h.held || len(h.lists[channelSubscription])+len(h.lists[patternSubscription])+len(h.lists[shardSubscription]) > 0)
 }
 
-// Hold keeps Any true while a transaction changes subscriptions, so that nobody acts on a state in the middle of it.
+// Hold keeps Any true while a transaction changes subscriptions, so that other loops do not act on an intermediate
+// state.
 func (h *pubSubHub[T]) Hold(held bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -80,16 +81,16 @@ func (h *pubSubHub[T]) Hold(held bool) {
 	h.updateAny()
 }
 
-// Publish calls tell with who has subscribed to a channel, then to patterns that match it, and
-// returns how many that were. pattern is "" of the first.
-func (h *pubSubHub[T]) Publish(kind subscriptionKind, name string, tell func(t T, pattern string)) (n int) {
+// Publish calls notify for each subscriber of a channel, with an empty pattern, and then for each subscriber of a
+// matching pattern. It returns the number of calls.
+func (h *pubSubHub[T]) Publish(kind subscriptionKind, name string, notify func(t T, pattern string)) (n int) {
 	if !h.any.Load() {
 		return 0
 	}
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	for _, t := range h.lists[kind][name] {
-		tell(t, "")
+		notify(t, "")
 		n++
 	}
 	if kind != channelSubscription {
@@ -100,7 +101,7 @@ func (h *pubSubHub[T]) Publish(kind subscriptionKind, name string, tell func(t T
 			continue
 		}
 		for _, t := range h.lists[patternSubscription][pattern] {
-			tell(t, pattern)
+			notify(t, pattern)
 			n++
 		}
 	}
@@ -134,12 +135,12 @@ func (h *pubSubHub[T]) Each(f func(kind subscriptionKind, name string, t T)) {
 	}
 }
 
-// Count is how many have subscribed to a name.
+// Count returns the number of subscribers of a channel or pattern.
 func (h *pubSubHub[T]) Count(kind subscriptionKind, name string) int {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return len(h.lists[kind][name])
 }
 
-// Any reports whether anybody has subscribed to anything.
+// Any reports whether there are subscriptions.
 func (h *pubSubHub[T]) Any() bool { return h.any.Load() }

@@ -16,12 +16,11 @@ import (
 
 var (
 	sequences = flag.Int("sequences", 2000, "how many random sequences TestRandom sends")
-	firstSeed = flag.Uint64("seed", 1, "of the first one")
+	firstSeed = flag.Uint64("seed", 1, "the seed of the first sequence")
 )
 
-// TestRandom sends random requests to Redis and to panda, and wants the same replies. What a command
-// takes is read from its documentation; some requests are wrong on purpose. Some are in transactions,
-// some are a script's.
+// TestRandom sends random requests to Redis and to panda, and expects the same replies. The syntax of each command
+// comes from its documentation; some requests are deliberately invalid. Some run in transactions or scripts.
 func TestRandom(t *testing.T) { compareRandomly(t, newPair) }
 
 // TestRandomAsRedis72 is TestRandom for the default version.
@@ -36,16 +35,16 @@ func compareRandomly(t *testing.T, newPair func(*testing.T) *pair) {
 	if testing.Short() {
 		*sequences = min(*sequences, 40)
 	}
-	const parts = 4 // at once, since some requests wait
+	const parts = 4 // run in parallel, because some requests block
 	for part := range parts {
 		t.Run(strconv.Itoa(part), func(t *testing.T) {
 			t.Parallel()
 			p := newPair(t)
-			told := map[string]bool{}
-			for i := part; i < *sequences && len(told) < 10; i += parts {
+			reported := map[string]bool{}
+			for i := part; i < *sequences && len(reported) < 10; i += parts {
 				seed := *firstSeed + uint64(i)
-				if name, text := p.sequence(seed); text != "" && !told[name] {
-					told[name] = true
+				if name, text := p.sequence(seed); text != "" && !reported[name] {
+					reported[name] = true
 					t.Errorf("seed %d: %s", seed, text)
 				}
 			}
@@ -54,19 +53,19 @@ func compareRandomly(t *testing.T, newPair func(*testing.T) *pair) {
 }
 
 func newPair(t *testing.T) *pair {
-	return pairOf(redistest.Start(t, "--hz", "500"), newRig(t), newGrammar(t, "7.0.9")) // hz: it looks often whose time is over
+	return pairOf(redistest.Start(t, "--hz", "500"), newRig(t), newGrammar(t, "7.0.9")) // a high hz makes Redis detect timeouts and expiry promptly
 }
 
 func pairOf(original *redistest.Original, r *rig, g *grammar) *pair {
 	p := &pair{original: original.Dial(), rig: r, grammar: g}
 	p.rig.nowMS = time.Now().UnixMilli()
-	for range 3 { // Redis begins with this number
+	for range 3 { // Redis's first client ID is 3
 		p.panda = p.rig.dial()
 	}
 	return p
 }
 
-// sequence sends some requests to both servers, and says what the first different reply was, if there is one.
+// sequence sends random requests to both servers, and describes the first reply that differs, if any.
 func (p *pair) sequence(seed uint64) (name, text string) {
 	g := p.grammar
 	g.rand, g.entries = rand.New(rand.NewPCG(seed, 0)), 0
@@ -85,24 +84,24 @@ func (p *pair) sequence(seed uint64) (name, text string) {
 	return name, text
 }
 
-// differsFromRedis72 reports the requests that are left out. Redis 7.2 does not answer a failed AUTH while earlier replies
-// are unsent, as in a pipeline or a transaction, and it lacks the ID + of XREAD.
+// differsFromRedis72 reports whether a request must be left out. Redis 7.2 does not answer a failed AUTH while earlier
+// replies are unsent, as in a pipeline or a transaction, and its XREAD lacks the ID +.
 func differsFromRedis72(args []string) bool {
 	readsLast := strings.EqualFold(inner(args)[0], "xread") && slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "+") })
 	return readsLast || slices.Equal(args, []string{"auth", "x", "y"})
 }
 
-// pair is a client of either server.
+// A pair holds one client of each server.
 type pair struct {
 	original *redistest.Client
 	panda    *rigClient
 	rig      *rig
 	grammar  *grammar
-	replies  [][]byte // of panda's, in this sequence
+	replies  [][]byte // panda's replies in this sequence
 	queued   bool     // a request waits for EXEC
 }
 
-// ask has panda answer.
+// ask sends a request to panda and records the reply.
 func (p *pair) ask(args []string) {
 	p.rig.nowMS = max(p.rig.nowMS, time.Now().UnixMilli())
 	reply := []byte(p.panda.call(args...))
@@ -115,7 +114,8 @@ func (p *pair) ask(args []string) {
 	p.replies = append(p.replies, reply)
 }
 
-// compare asks Redis the same, and shows the first reply that differs, by the command's name.
+// compare sends the same requests to Redis. It returns the command's name and a description for the first reply that
+// differs.
 func (p *pair) compare(requests [][]string) (name, text string) {
 	var history []string
 	var queued [][]string
@@ -125,7 +125,7 @@ func (p *pair) compare(requests [][]string) (name, text string) {
 		want, have := explain(args, queued, reply, p.replies[i])
 		history = append(history, quoteAll(args)+"\n    "+want)
 		if want != have && strings.EqualFold(args[0], "exec") && strings.HasSuffix(want, "nil") && slices.ContainsFunc(requests[:i], trims) {
-			return "", "" // to Redis a list has changed of which LTRIM has left all
+			return "", "" // Redis counts an LTRIM that removes nothing as a change
 		}
 		if want != have && (slices.ContainsFunc(requests[:i+1], hasNULInName) || describesLongRank(args) && strings.Contains(want, "number of arguments")) {
 			return "", ""
@@ -146,7 +146,7 @@ func trims(args []string) bool {
 	return slices.ContainsFunc(inner(args), func(x string) bool { return strings.EqualFold(x, "ltrim") })
 }
 
-// dumps are a key's values as both servers write them down, for RESTORE.
+// dumps returns both servers' DUMP payloads of a key, for RESTORE.
 func (p *pair) dumps(key string) (out []string) {
 	for _, reply := range [][]byte{p.original.Pipeline([]string{"reset"}, []string{"dump", key})[1], []byte(p.panda.call("reset") + p.panda.call("dump", key))[len("+RESET\r\n"):]} {
 		if v, _, _ := resp.ParseValue(reply); v.Kind == '$' && !v.Null {
@@ -156,7 +156,7 @@ func (p *pair) dumps(key string) (out []string) {
 	return out
 }
 
-// explain shows both replies. What chance or the clock decides is made equal.
+// explain formats both replies, after equalizing the parts that depend on chance or the clock.
 func explain(args []string, queued [][]string, a, b []byte) (want, have string) {
 	v, _, _ := resp.ParseValue(a)
 	u, _, _ := resp.ParseValue(b)
@@ -170,18 +170,18 @@ func explain(args []string, queued [][]string, a, b []byte) (want, have string) 
 	return showValue(v), showValue(u)
 }
 
-// hasNULInName reports a command name with a zero byte. Whether Redis finds such a command depends on the random seed
-// of its hash tables.
+// hasNULInName reports whether the command name contains a zero byte. Whether Redis finds such a command depends on the
+// random seed of its hash tables.
 func hasNULInName(args []string) bool { return strings.Contains(inner(args)[0], "\x00") }
 
-// describesLongRank reports COMMAND GETKEYS or ACL DRYRUN of a ZRANK with more arguments than Redis 7.0 takes. Panda has
-// the arity of 7.2 whatever version it reports.
+// describesLongRank reports whether args is a COMMAND GETKEYS or ACL DRYRUN of a ZRANK with more arguments than Redis
+// 7.0 takes. Panda has the arity of 7.2 whatever version it reports.
 func describesLongRank(args []string) bool {
 	at := slices.IndexFunc(args, func(a string) bool { return a == "zrank" || a == "zrevrank" })
 	return (args[0] == "command" || args[0] == "acl") && at > 0 && len(args)-at > 3
 }
 
-// inner is the request that a script makes, or the request itself.
+// inner returns the request that a script makes, or else the request itself.
 func inner(args []string) []string {
 	if strings.EqualFold(args[0], "eval") && len(args) > 3 {
 		return args[3:]
@@ -203,18 +203,18 @@ func showValue(v resp.Value) string {
 	return text[:min(len(text), 600)] + "."
 }
 
-// unordered are commands whose replies have no order, or one that is Redis's own.
+// unordered lists the commands whose replies are unordered or in an implementation-specific order.
 var unordered = strings.Fields("keys smembers sinter sunion sdiff hgetall hkeys hvals scan sscan hscan zscan spop srandmember hrandfield zrandmember config acl")
 
-// timed are those that tell how long something has been, or will be.
+// timed lists the commands that report elapsed or remaining time.
 var timed = strings.Fields("ttl pttl httl hpttl hexpiretime hpexpiretime expiretime pexpiretime xpending xinfo object")
 
-// looser are the encodings that Redis leaves a value in which would fit into another one.
+// looser maps an encoding to the less compact ones in which Redis may leave a value that would fit it.
 var looser = map[string]string{"int": "embstr raw", "embstr": "raw", "listpack": "skiplist hashtable", "intset": "hashtable"}
 
 func makeAlike(args []string, a, b *resp.Value) {
 	name := strings.ToLower(args[0])
-	if len(args) >= 2 && strings.EqualFold(args[1], "help") && a.Kind == b.Kind { // our words are others
+	if len(args) >= 2 && strings.EqualFold(args[1], "help") && a.Kind == b.Kind { // panda has its own help texts
 		*a = *b
 	}
 	if slices.Contains(sampled, name) && len(args) < 3 && a.Kind == b.Kind {
@@ -224,10 +224,11 @@ func makeAlike(args []string, a, b *resp.Value) {
 	if strings.Contains(name, "expire") && slices.ContainsFunc(args, late) && a.Kind == b.Kind { // a millisecond decides
 		*a = *b
 	}
-	if strings.HasSuffix(name, "scan") && !slices.Contains(args[1:], "0") && a.Kind == '*' && b.Kind == '*' { // a cursor is the server's own
+	if strings.HasSuffix(name, "scan") && !slices.Contains(args[1:], "0") && a.Kind == '*' && b.Kind == '*' { // cursors are implementation-specific
 		*a = *b
 	}
-	// We say what a value is, not how it came to be; a command that failed has not used its key; numbers are not shared.
+	// Panda derives an encoding from the value, not from its history. A failed command does not touch its key, and
+	// numbers are not shared.
 	raw := a.Kind == '$' && looser[string(b.Text)] != "" && strings.Contains(looser[string(b.Text)], string(a.Text))
 	idle := len(args) > 1 && (strings.EqualFold(args[1], "idletime") || strings.EqualFold(args[1], "refcount")) && a.Kind == ':' && b.Kind == ':'
 	if name == "object" && (raw || idle) {
@@ -236,13 +237,13 @@ func makeAlike(args []string, a, b *resp.Value) {
 	odd := func(x string) bool {
 		return strings.HasPrefix(x, " ") || strings.HasPrefix(x, "+") || strings.Contains(x, "\x00")
 	}
-	if name == "command" && slices.ContainsFunc(args, odd) { // keys of what the command itself refuses
+	if name == "command" && slices.ContainsFunc(args, odd) { // the keys of a request that the command itself would refuse
 		*a = *b
 	}
 	is := func(word string) bool {
 		return slices.ContainsFunc(args, func(x string) bool { return strings.EqualFold(x, word) })
 	}
-	if strings.HasPrefix(name, "sort") && is("by") && is("limit") && len(a.Values) == len(b.Values) { // which of those that are alike
+	if strings.HasPrefix(name, "sort") && is("by") && is("limit") && len(a.Values) == len(b.Values) { // LIMIT may select different elements among equal ones
 		*a = *b
 	}
 	if strings.HasPrefix(name, "sort") && is("alpha") { // texts that differ only after a zero byte are equal, and come in any order
@@ -280,7 +281,7 @@ func makeClose(a, b *resp.Value) {
 	}
 }
 
-// about is what came before about a request's keys.
+// about returns the earlier requests that concern a request's keys.
 func about(history, args []string) (out string) {
 	for _, line := range history {
 		if slices.ContainsFunc(args, func(a string) bool {

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// countReads counts the keys that a command has read and found, or not, for keyspace_hits. They are
-// w.keys, and still locked. Most replies say that they were there; only else is looked.
+// countReads counts the keys that a command has read as keyspace hits or misses. The keys are in w.keys and still
+// locked. Most replies show that the keys exist; otherwise it looks them up.
 func (w *worker) countReads(row *command.Spec, args [][]byte) {
 	if row.Scripts {
 		return
@@ -39,14 +39,14 @@ func (w *worker) countSources(args [][]byte) {
 	}
 }
 
-// countRead counts one key as a hit or a miss. tell says whether a miss is an event, too.
-func (w *worker) countRead(name []byte, tell bool) {
+// countRead counts one key as a hit or a miss. If notify is set, a miss also causes a keymiss event.
+func (w *worker) countRead(name []byte, notify bool) {
 	if w.space.Exists(name) {
 		w.stats.Hits++
 		return
 	}
 	w.stats.Misses++
-	if tell {
+	if notify {
 		w.call.Notify(command.ClassKeyMiss, "keymiss", name)
 	}
 }

@@ -5,20 +5,20 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// Before a command runs, the log must have taken what was done before, and the values of its keys
-// must be in memory: flash may have those of memcache's clients. A request that has to wait for
-// either is postponed, as while clients are paused, and tried again when its session is resumed.
+// Before a command runs, the log must have accepted the earlier changes, and the values of the command's keys must be
+// in memory; values stored by memcached clients may be on flash. A request that has to wait for either is postponed, as
+// during CLIENT PAUSE, and retried when its session is resumed.
 
-// recallsMost bounds how often a request is tried, beside once for some of its keys: what flash gave
-// for the first ones may have had to go for the last ones.
-const recallsMost = 16
+// recallsMax limits the retries of a request, in addition to one retry per key. The values read from flash for its
+// first keys may be evicted to make room for the last ones.
+const recallsMax = 16
 
 const (
 	errUnreadable = "ERR a value cannot be read from flash at present"
 	errNoRoom     = "OOM there is no memory for values that are on flash"
 )
 
-// ready reports whether a request can run now. text is why it never can.
+// ready reports whether a request can run now. If the request must be refused, text is the error.
 func (s *session) ready(row *command.Spec, args [][]byte) (ok bool, text string) {
 	w, flags := s.worker, row.Flags
 	if row.Name == "exec" && s.tx != nil {
@@ -44,15 +44,15 @@ func (s *session) ready(row *command.Spec, args [][]byte) (ok bool, text string)
 		s.recalls = 0
 		return true, ""
 	}
-	if s.recalls++; s.recalls > recallsMost+keys {
+	if s.recalls++; s.recalls > recallsMax+keys {
 		s.recalls = 0
 		return false, errNoRoom
 	}
 	return false, ""
 }
 
-// recall has the values of a command's keys in memory, or on their way, some at a time. It counts
-// the keys. text is why it cannot.
+// recall starts to read the values of a command's keys from flash, a limited number at a time, and adds the number of
+// keys to *keys. It returns an error text if a value cannot be read.
 func (s *session) recall(row *command.Spec, args [][]byte, keys *int) (text string) {
 	w := s.worker
 	w.keys, _ = row.AppendKeys(w.keys[:0], args)
@@ -76,7 +76,7 @@ func (s *session) recall(row *command.Spec, args [][]byte, keys *int) (text stri
 	return ""
 }
 
-// storedDB is the store's database that one of the clients' is.
+// storedDB maps a client's database number to the store's.
 func (srv *Server) storedDB(db uint16) uint16 {
 	if list := srv.env.Objects.Databases(); int(db) < len(list) {
 		return list[db]
@@ -84,8 +84,8 @@ func (srv *Server) storedDB(db uint16) uint16 {
 	return db
 }
 
-// observe tells the log which keys a command names, since replies wait for what they tell of. They are locked,
-// and in w.keys.
+// observe reports a command's keys to the log, because a reply must wait for the changes that it reveals. The keys are
+// locked and in w.keys.
 func (w *worker) observe(row *command.Spec, args [][]byte) {
 	if row.Everything {
 		w.ObserveAll()

@@ -9,7 +9,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// fakeLog is a log whose writer does nothing: what was done, and what is seen of it, waits for group 5.
+// fakeLog is a log that never writes. Every change, and every reply that reveals one, waits for group 5.
 type fakeLog struct {
 	full  bool
 	dirty map[uint16]bool // slots
@@ -51,7 +51,7 @@ func newLogRig(t *testing.T) (*rig, *fakeLog) {
 	return r, log
 }
 
-// TestRepliesWait: those that tell of what is not durable, and no others.
+// TestRepliesWait checks that exactly those replies wait that reveal a change that is not yet durable.
 func TestRepliesWait(t *testing.T) {
 	r, _ := newLogRig(t)
 	writer, reader := r.dial(), r.dial()
@@ -87,7 +87,7 @@ func TestRepliesWait(t *testing.T) {
 	}
 }
 
-// TestFullLog: who writes waits until the log has taken what came before; who reads does not.
+// TestFullLog checks that writes wait until the log has accepted the earlier changes, and that reads do not.
 func TestFullLog(t *testing.T) {
 	r, log := newLogRig(t)
 	c := r.dial()
@@ -106,7 +106,7 @@ func TestFullLog(t *testing.T) {
 	}
 }
 
-// TestKeysAreSampled: hot keys are those of all protocols.
+// TestKeysAreSampled checks that Redis commands contribute to the hot keys that all protocols share.
 func TestKeysAreSampled(t *testing.T) {
 	r, _ := newLogRig(t)
 	c := r.dial()

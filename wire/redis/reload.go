@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// debugReload writes a dump and gives all keys and functions what it has, as after a restart: nosave
-// takes the one that is there, noflush keeps what it does not have, and merge replaces what it has.
+// debugReload writes a dump and reloads all keys and functions from it, as a restart would. NOSAVE uses the existing
+// dump, NOFLUSH keeps the keys that are not in the dump, and MERGE replaces those that are.
 func debugReload(c *command.Call) {
 	save, flush, merge := true, true, false
 	for i := 2; i < len(c.Args); i++ {
@@ -49,7 +49,7 @@ func debugReload(c *command.Call) {
 	c.OK()
 }
 
-var errThere = errors.New("a key of the dump is there already")
+var errKeyExists = errors.New("a key in the dump already exists")
 
 // load reads the dump file while all keys are locked.
 func (w *worker) load(saver *rdb.Saver, flush, merge bool) error {
@@ -78,7 +78,7 @@ func (w *worker) load(saver *rdb.Saver, flush, merge bool) error {
 	for r.Next() {
 		w.space.Select(r.DB)
 		if !flush && !merge && w.space.Exists(r.Name) {
-			return errThere
+			return errKeyExists
 		}
 		if r.ExpiresAtMS != 0 && r.ExpiresAtMS <= w.call.NowMS {
 			continue

@@ -13,14 +13,14 @@ import (
 )
 
 var (
-	// ErrReplay: a command that nobody knows.
+	// ErrReplay reports an unknown command.
 	ErrReplay = errors.New("redis: unknown command")
-	// ErrNotHeld: a command failed although it had succeeded in Redis.
-	ErrNotHeld = errors.New("redis: this server cannot hold what a command stored")
+	// ErrNotHeld reports that a command failed here although it had succeeded in Redis.
+	ErrNotHeld = errors.New("redis: this server cannot store the data that a command wrote")
 )
 
-// Replay runs commands that clients sent once, before the loops run: those that next returns, until its
-// error, of which io.EOF is none. Like Redis it goes on after a command that fails, unless that loses data.
+// Replay runs recorded commands before the event loops start. It calls next until that returns an error; io.EOF is the
+// normal end. Like Redis, it continues after a failed command, unless the failure loses data.
 func (s *Server) Replay(next func() ([][]byte, error)) (commands int64, err error) {
 	c := s.Open(0, wire.Peer{Network: "unix"}).(*session)
 	defer c.Close(wire.ByPeer)
@@ -51,7 +51,7 @@ func (s *Server) Replay(next func() ([][]byte, error)) (commands int64, err erro
 }
 
 // haltIfLost refuses all further commands of a master if this reply shows that one was not applied. The follower sends
-// commands without waiting for replies, and the data must stay a state that the master had.
+// commands without waiting for replies, and the data must remain in a state that the master once had.
 func (s *session) haltIfLost(reply []byte) {
 	if s.halted == "" && len(reply) > 0 && (reply[0] == '-' || reply[0] == '*') {
 		v, _, _ := resp.ParseValue(reply)

@@ -7,14 +7,14 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/stats"
 )
 
-// A Report is what INFO and SLOWLOG tell, for the node's own monitoring.
+// A Report holds the contents of INFO and SLOWLOG for the node's own monitoring.
 type Report struct {
 	Info      map[string]string // the fields of INFO's default sections, except Keyspace
-	Commands  []CommandReport   // those that were called
+	Commands  []CommandReport   // the commands that have been called
 	Databases []DatabaseReport
 	SlowLog   stats.SlowLogSummary
 
-	// Why all writes are refused: by min-replicas-to-write, or by stop-writes-on-bgsave-error.
+	// These report that min-replicas-to-write or stop-writes-on-bgsave-error, respectively, blocks all writes.
 	LacksReplicas, Unsaved bool
 }
 

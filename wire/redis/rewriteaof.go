@@ -11,12 +11,12 @@ import (
 // BGREWRITEAOF takes a snapshot of the data folder, after which the log before it is removed.
 // Without a data folder there is no log to shorten.
 
-// rewrites are the snapshots that BGREWRITEAOF asked for.
+// rewrites tracks the snapshots that BGREWRITEAOF has started.
 type rewrites struct {
-	beganMS  atomic.Int64 // of the one that runs; 0: none does
-	tookMS   atomic.Int64 // of the last one
+	beganMS  atomic.Int64 // the start of the running snapshot, or 0
+	tookMS   atomic.Int64 // the duration of the last snapshot
 	count    atomic.Int64
-	failures atomic.Int64 // in a row
+	failures atomic.Int64 // consecutive failures
 }
 
 func bgRewriteAOF(c *command.Call) {

@@ -12,7 +12,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// rig is a Server without sockets, whose clock stands.
+// A rig is a Server without sockets and with a frozen clock.
 type rig struct {
 	t       testing.TB
 	server  *Server
@@ -28,16 +28,16 @@ const (
 
 func newRig(t testing.TB) *rig { return newRigOf(t, 64<<20) }
 
-// newRigOf is a rig with so much memory.
+// newRigOf returns a rig with the given memory limit.
 func newRigOf(t testing.TB, bytes int64) *rig { return newRigWith(t, bytes, false) }
 
-// newRigWith is one whose changes are told, if that is wanted.
-func newRigWith(t testing.TB, bytes int64, tells bool) *rig {
-	return newRigWithin(t, bytes, bytes+rigReserve, tells)
+// newRigWith is newRigOf with an optional stream of effects.
+func newRigWith(t testing.TB, bytes int64, withEffects bool) *rig {
+	return newRigWithin(t, bytes, bytes+rigReserve, withEffects)
 }
 
-// newRigWithin is one on a machine that has so much capacity for keys.
-func newRigWithin(t testing.TB, bytes, capacity int64, tells bool) *rig {
+// newRigWithin is newRigWith on a machine with the given capacity for keys.
+func newRigWithin(t testing.TB, bytes, capacity int64, withEffects bool) *rig {
 	store, err := slab.New(slab.Config{LimitBytes: bytes, CapacityBytes: capacity, Loops: 2, Evict: true, StartMS: rigStartMS, Seed: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +53,7 @@ func newRigWithin(t testing.TB, bytes, capacity int64, tells bool) *rig {
 		t.Fatal(err)
 	}
 	env := Env{Shared: shared, Objects: object.NewShared(), Settings: settings, PID: 1, Version: "test"}
-	if tells {
+	if withEffects {
 		store.UseObjects(object.NewKeeper(store, env.Objects, 2))
 		env.Effects = effects.New(store, effects.Config{Loops: 2})
 	}
@@ -61,11 +61,11 @@ func newRigWithin(t testing.TB, bytes, capacity int64, tells bool) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.server.clockStands = true
+	r.server.clockFrozen = true
 	return r
 }
 
-// as72 gives the rig the default version. It begins as Redis 7.0, which most tests have as their judge.
+// as72 switches the rig to the default version. A rig starts as Redis 7.0, which most tests compare with.
 func (r *rig) as72() *rig {
 	r.server.conf.Put("panda-redis-version", "7.2")
 	if err := r.server.applySettings(); err != nil {
@@ -74,12 +74,12 @@ func (r *rig) as72() *rig {
 	return r
 }
 
-// rigClient is a connection of a rig's.
+// A rigClient is a connection to a rig.
 type rigClient struct {
 	rig     *rig
 	session wire.Session
 	out     wire.Out
-	in      []byte // not consumed
+	in      []byte // input that has not been consumed
 	parked  bool
 	closed  bool
 }
@@ -98,7 +98,7 @@ func (c *rigClient) send(args ...string) {
 	c.feed()
 }
 
-// feed does what a loop does with input and with the session's answers.
+// feed passes the input to the session and handles its result, as an event loop does.
 func (c *rigClient) feed() {
 	for len(c.in) > 0 && !c.closed {
 		c.out.NowMS = c.rig.nowMS
@@ -119,7 +119,7 @@ func (c *rigClient) after(next wire.Next) {
 	}
 }
 
-// resume resumes all parked sessions, until none has anything to say.
+// resume resumes all parked sessions until none produces output.
 func (r *rig) resume() {
 	for again := true; again; {
 		again = false
@@ -139,7 +139,7 @@ func (r *rig) resume() {
 	}
 }
 
-// reply takes the next reply; nil: there is none.
+// reply removes and returns the next reply, or nil if there is none.
 func (c *rigClient) reply() []byte {
 	b, ok := c.out.Plain()
 	if !ok {

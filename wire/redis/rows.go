@@ -4,10 +4,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// of is the session that a command of this package's came from.
+// of returns the session that sent a command.
 func of(c *command.Call) *session { return c.Session.(*session) }
 
-// endsTransaction: these run at once, also after MULTI.
+// endsTransaction reports whether a command runs immediately after MULTI instead of being queued.
 func endsTransaction(r *command.Spec) bool {
 	switch r.Name {
 	case "exec", "discard", "multi", "watch", "quit", "reset":
@@ -16,7 +16,7 @@ func endsTransaction(r *command.Spec) bool {
 	return false
 }
 
-// whileSubscribed: what a client of RESP2 may say that has subscribed to something.
+// whileSubscribed reports whether a subscribed RESP2 client may run a command.
 func whileSubscribed(r *command.Spec) bool {
 	switch r.Name {
 	case "subscribe", "unsubscribe", "psubscribe", "punsubscribe", "ssubscribe", "sunsubscribe", "ping", "quit", "reset":

@@ -10,29 +10,30 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/replication"
 )
 
-// saving is what was asked of dumps, and whether they fail.
+// saving holds the options of a pending shutdown, and whether dumps are failing.
 type saving struct {
-	asker  atomic.Pointer[session] // of the last SHUTDOWN
-	anyway atomic.Bool             // it was SHUTDOWN FORCE
-	atEnd  atomic.Int32
-	failed atomic.Bool // the last one, and nobody may write until one is written
+	requester atomic.Pointer[session] // the client that sent the last SHUTDOWN
+	force     atomic.Bool             // SHUTDOWN FORCE
+	atEnd     atomic.Int32
+	failed    atomic.Bool // the last dump failed, so writes are refused until one succeeds
 }
 
-// Whether a dump is written when the server stops: SHUTDOWN says so, or the save points.
+// These values of saving.atEnd select whether the server writes a dump when it stops. By default the save points
+// decide; SHUTDOWN can override them.
 const (
 	asConfigured int32 = iota
 	saved
 	unsaved
 )
 
-// openSaver tells the dumps what they are made of.
+// openSaver connects the Saver to this server's keyspace.
 func (srv *Server) openSaver() {
 	if s := srv.env.Saver; s != nil {
 		s.Keyspace = srv.dumped()
 	}
 }
 
-// dumped is what a dump of the server is made of.
+// dumped returns the keyspace from which dumps are written.
 func (srv *Server) dumped() rdb.Keyspace {
 	return rdb.Keyspace{
 		Store: srv.env.Store, Objects: srv.env.Objects,
@@ -50,10 +51,10 @@ func (srv *Server) dumped() rdb.Keyspace {
 
 func (srv *Server) dumpsAsValkey() bool { return srv.conf.Text("panda-dump-format") == "valkey" }
 
-// Saver is for package dump.
+// Saver returns the writer of dump files. Package dump calls it and the exported methods that follow.
 func (s *session) Saver() *rdb.Saver { return s.worker.server.env.Saver }
 
-// Syncing is, too, and what follows.
+// Syncing returns the state of the client's synchronization as a replica.
 func (s *session) Syncing() *dump.Syncing { return &s.syncing }
 
 // Dumped returns the keyspace for a dump that this client is about to read.
@@ -75,7 +76,8 @@ func (w *worker) closeStalledDumpReaders() {
 	}
 }
 
-// Follow makes the client a replica: it is told of what changes from now on. nil: nobody can.
+// Follow registers the client as a replica, which receives all changes from now on. It returns nil if the server has no
+// stream of changes.
 func (s *session) Follow(address, port string) (c *replication.Replica, offset int64) {
 	srv := s.worker.server
 	if srv.env.Effects == nil {
@@ -89,10 +91,10 @@ func (s *session) Follow(address, port string) (c *replication.Replica, offset i
 			"replica", net.JoinHostPort(c.Address, c.Port))
 	})
 	s.shown.copy.Store(c)
-	return c, srv.replica.Copies.Add(c)
+	return c, srv.replica.Replicas.Add(c)
 }
 
-// replicaAddress is what it says, or where it comes from.
+// replicaAddress returns the address that the replica has announced, or else the address of its connection.
 func (s *session) replicaAddress(said string) string {
 	if said != "" {
 		return said
@@ -101,35 +103,40 @@ func (s *session) replicaAddress(said string) string {
 	return host
 }
 
-// GoOn makes it the replica again that it was. nil: too much has happened since.
-func (s *session) GoOn(id string, offset int64) (c *replication.Replica, rest []byte) {
-	if c, rest = s.worker.server.replica.Copies.Return(id, offset); c != nil {
+// ResumeReplica resumes the client's earlier replication stream. It returns nil if the changes since offset are no longer
+// available.
+func (s *session) ResumeReplica(id string, offset int64) (c *replication.Replica, rest []byte) {
+	if c, rest = s.worker.server.replica.Replicas.Return(id, offset); c != nil {
 		c.SetWake(s.nudge)
 		s.shown.copy.Store(c)
 	}
 	return c, rest
 }
 
-// Frees ends the connection that a replica had before, if nobody has noticed yet that it is broken. true: it did.
-func (s *session) Frees(id string) bool { return id != "" && s.worker.server.endCopies(id) }
+// CloseStaleReplica closes a replica's previous connection, which may be broken without having been noticed. It reports
+// whether there was one.
+func (s *session) CloseStaleReplica(id string) bool {
+	return id != "" && s.worker.server.closeReplicas(id)
+}
 
-// Number is a parameter.
+// Number returns the value of an integer parameter.
 func (s *session) Number(name string) int64 { return s.worker.server.conf.Int(name) }
 
-// tellReplica has a client that synchronizes told what there is. false: it has to begin anew.
-func (s *session) tellReplica() bool {
+// feedReplica writes the next part of the dump or of the changes to a replica. It returns false if the replica must
+// start over.
+func (s *session) feedReplica() bool {
 	w := s.worker
 	w.call.Space = w.space
 	defer w.space.Select(s.db)
 	return s.syncing.More(&w.call, w.server.oldestScript() != nil)
 }
 
-// unfollow is for a replica whose connection has ended: it may come back.
+// unfollow cleans up after a replica's connection has ended. A fully synchronized replica may resume later.
 func (s *session) unfollow() {
 	s.syncing.Close()
 	s.worker.dumpReaders = slices.DeleteFunc(s.worker.dumpReaders, func(other *session) bool { return other == s })
 	c := s.shown.copy.Load()
-	switch copies := &s.worker.server.replica.Copies; {
+	switch copies := &s.worker.server.replica.Replicas; {
 	case c == nil:
 	case s.syncing.Whole():
 		copies.Leave(c, s.worker.SeenMS)
@@ -139,10 +146,10 @@ func (s *session) unfollow() {
 	}
 }
 
-// LastSave is for package dump.
+// LastSave returns the time of the last dump in Unix seconds.
 func (s *session) LastSave() int64 { return s.worker.server.lastSave() }
 
-// dumps is what is known of the dumps.
+// dumps returns the Saver's state.
 func (srv *Server) dumps() (s rdb.State) {
 	if srv.env.Saver != nil {
 		s = srv.env.Saver.State()
@@ -150,15 +157,15 @@ func (srv *Server) dumps() (s rdb.State) {
 	return s
 }
 
-// lastSave is when the data was last written to a file, in seconds.
+// lastSave returns the time of the last dump, or else of the server's start, in Unix seconds.
 func (srv *Server) lastSave() int64 {
 	return max(srv.dumps().SavedMS, srv.env.StartedAtMS) / 1000
 }
 
-// retryMS is how long a dump waits after one that failed.
+// retryMS is the delay before a failed dump is retried.
 const retryMS = 5000
 
-// saveIfDue begins a dump when the configuration's save points say so.
+// saveIfDue starts a dump if a save point has been reached.
 func (srv *Server) saveIfDue(nowMS int64) {
 	d := srv.dumps()
 	srv.saving.failed.Store(d.Err != nil && srv.conf.On("stop-writes-on-bgsave-error") && srv.savePoints() != "")
@@ -167,30 +174,30 @@ func (srv *Server) saveIfDue(nowMS int64) {
 	}
 	changes, waited := srv.changes()-d.Changes, nowMS-max(d.SavedMS, srv.env.StartedAtMS)
 	if dump.Due(srv.savePoints(), changes, waited) {
-		_ = srv.env.Saver.Start(false) // another one is as good
+		_ = srv.env.Saver.Start(false) // a dump that is already running will do
 	}
 }
 
-// SavesAtEnd reports whether a server that stops is to write a dump.
+// SavesAtEnd reports whether the server should write a dump when it stops.
 func (srv *Server) SavesAtEnd() bool {
 	end := srv.saving.atEnd.Load()
 	return srv.env.Saver != nil && (end == saved || end == asConfigured && srv.savePoints() != "")
 }
 
-// EndsAnyway reports whether the server is to end although its last dump cannot be written.
-func (srv *Server) EndsAnyway() bool { return srv.saving.anyway.Load() }
+// EndsAnyway reports whether the server should stop even if its final dump fails.
+func (srv *Server) EndsAnyway() bool { return srv.saving.force.Load() }
 
-// HoldWrites has clients' writes wait: the server is about to end.
+// HoldWrites pauses the writes of clients, because the server is about to stop.
 func (srv *Server) HoldWrites() {
 	srv.pause.writesOnly.Store(true)
 	srv.pause.untilMS.Store(never)
 }
 
-// GoOn is for a server that could not end. Who asked for it is told.
+// GoOn resumes service after a failed shutdown, and sends an error to the client that requested it.
 func (srv *Server) GoOn() {
 	srv.saving.atEnd.Store(asConfigured)
 	srv.endPause()
-	if s := srv.saving.asker.Swap(nil); s != nil {
+	if s := srv.saving.requester.Swap(nil); s != nil {
 		s.send(nil, []byte("-ERR Errors trying to SHUTDOWN. Check logs.\r\n"))
 	}
 }

@@ -8,10 +8,11 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Interrupts implements wire.Interrupting: while a script runs for too long, others are told so.
+// Interrupts implements wire.Interrupting. While a script runs for too long, other clients get BUSY errors.
 func (s *session) Interrupts() bool { return s.worker.server.busy.Load() != nil }
 
-// feedBusy is Feed while this loop runs a script for too long. The worker's call and keys are the script's.
+// feedBusy replaces Feed while this loop runs a script for too long. It must not use the worker's call and keys, which
+// belong to the script.
 func (s *session) feedBusy(in []byte, out *wire.Out) (used int, next wire.Next) {
 	c := &command.Call{Session: s, NowMS: out.NowMS}
 	c.Buf, c.RESP3 = out.Buf, s.resp3
@@ -40,7 +41,7 @@ func (s *session) feedBusy(in []byte, out *wire.Out) (used int, next wire.Next) 
 	return used, s.rest(out)
 }
 
-// answerBusy does one request meanwhile.
+// answerBusy answers one request while a script is busy.
 func (s *session) answerBusy(c *command.Call, args [][]byte) {
 	srv, text := s.worker.server, ""
 	row, busy := srv.table.Find(args), srv.busy.Load()
@@ -74,7 +75,8 @@ func (s *session) answerBusy(c *command.Call, args [][]byte) {
 	row.Run(c)
 }
 
-// whileBusy: these do something about a script that runs for too long, or concern the client alone.
+// whileBusy reports whether a command may run while a script is busy. Such commands deal with the script or affect only
+// their own client.
 func whileBusy(r *command.Spec) bool {
 	switch r.Name {
 	case "script|kill", "function|kill", "function|stats", "shutdown", "auth", "hello", "quit", "multi", "discard", "unwatch":
@@ -84,15 +86,15 @@ func whileBusy(r *command.Spec) bool {
 }
 
 const (
-	// scriptPatience is from when on others wait for a script whatever they want: it may take more keys.
+	// scriptPatience is how long a script may run before all other requests wait for it, because it may lock more keys.
 	scriptPatience = 50 * time.Millisecond
-	// lockSpins is how often somebody looks at once whether a lock is free, since most are soon.
+	// lockSpins is how often a loop retries a lock without pausing. Most locks are released quickly.
 	lockSpins = 200
 	// lockYields is how often a loop then lets other goroutines run, before it sleeps.
 	lockYields = 100
 )
 
-// awaitScript waits for another loop's script that lasts long, until it ends or all are told that it does not.
+// awaitScript waits for another loop's long-running script until the script ends or is declared busy.
 func (w *worker) awaitScript() (busy *scriptRun) {
 	srv := w.server
 	for r := srv.running.Load(); r != nil && r.w != w && r.lasts() >= scriptPatience && srv.busy.Load() == nil; r = srv.running.Load() {
@@ -102,18 +104,19 @@ func (w *worker) awaitScript() (busy *scriptRun) {
 	return srv.busy.Load()
 }
 
-// patience is the loop's slab.Handle.Patience: a script that never ends may have the lock. Then a request that waits
-// gives up, if it may, and the loop's other clients are told.
+// patience is the loop's slab.Handle.Patience; it backs off while the loop waits for a lock. The holder may be a busy
+// script that never ends. In that case the waiting request gives up if it can; otherwise the loop answers its other
+// clients while it waits.
 func (w *worker) patience(times int) bool {
 	if busy := w.server.busy.Load(); busy != nil {
 		if w.mayGiveUp {
 			w.gaveUp = busy
 			return false
 		}
-		w.breathe()
+		w.serveOthers()
 	}
 	switch {
-	case times < lockSpins: // Gosched would take the scheduler's one lock
+	case times < lockSpins: // Gosched would take the scheduler's global lock
 	case times < lockSpins+lockYields:
 		runtime.Gosched()
 	default:
@@ -123,16 +126,16 @@ func (w *worker) patience(times int) bool {
 	return true
 }
 
-// breathe serves the loop's other clients in the middle of a turn that lasts.
-func (w *worker) breathe() {
-	fd := -1 // a tick's
+// serveOthers serves the loop's other clients in the middle of a long turn.
+func (w *worker) serveOthers() {
+	fd := -1 // during a tick
 	if w.current != nil {
 		fd = w.current.peer.FD
 	}
 	w.server.env.Breathe(w.Index, fd)
 }
 
-// busyText is what others are told while a script runs for too long.
+// busyText returns the error that other clients get while a script runs for too long.
 func (r *scriptRun) busyText() string {
 	if r != nil && r.is(runsFunction) { // nil: it has just ended
 		return "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE."

@@ -16,15 +16,15 @@ import (
 // scriptRun is the script that a worker runs, and its script.Host. The worker reuses it for the next script, so other
 // loops read only w and state. Once it is Server.busy it is never reused, and they may read all of it.
 type scriptRun struct {
-	w          *worker
-	state      atomic.Int64 // the start by sinceStart, shifted left by runFlagBits, and the flags below
-	name       string       // of a function, or the script's SHA
-	readOnly   bool
-	allowOOM   bool
-	allowStale bool
-	args       [][]byte
-	locked     [][]byte // some of its keys
-	breathes   bool     // its loop serves other clients meanwhile, so args is a copy
+	w            *worker
+	state        atomic.Int64 // the start time (sinceStart), shifted left by runFlagBits, and the flags below
+	name         string       // the function's name or the script's SHA
+	readOnly     bool
+	allowOOM     bool
+	allowStale   bool
+	args         [][]byte
+	locked       [][]byte // some of its keys
+	servesOthers bool     // the loop serves other clients during the script, so args is a copy
 }
 
 // The flags of scriptRun.state. Without the first two, the script has its locks but has not begun.
@@ -59,7 +59,7 @@ func (r *scriptRun) setUnless(flag, other int64) bool {
 func (r *scriptRun) Run(c *command.Call, args [][]byte) (text string) {
 	w := r.w
 	row := w.server.table.Find(args)
-	if text = r.mayNot(row, args); text != "" {
+	if text = r.refusalFor(row, args); text != "" {
 		w.server.errors.NoteText(text)
 		if row != nil {
 			w.stats.Reject(row.ID)
@@ -76,7 +76,7 @@ func (r *scriptRun) Run(c *command.Call, args [][]byte) (text string) {
 		w.keys, _ = row.AppendKeys(w.keys[:0], args)
 		for _, k := range w.keys {
 			if k.Access&command.NotKey == 0 && !r.hasLocked(args[k.Arg]) && !w.space.Widen(args[k.Arg]) {
-				return "ERR internal error: the script was taken to use only its declared keys"
+				return "ERR internal error: the script used an undeclared key, although it was classified as using only declared keys"
 			}
 		}
 	}
@@ -97,8 +97,8 @@ func (r *scriptRun) hasLocked(name []byte) bool {
 	return false
 }
 
-// mayNot returns the error if a script may not run a command, or else "".
-func (r *scriptRun) mayNot(row *command.Spec, args [][]byte) string {
+// refusalFor returns the error if a script may not run a command, or else "".
+func (r *scriptRun) refusalFor(row *command.Spec, args [][]byte) string {
 	srv := r.w.server
 	switch {
 	case row == nil || row.Run == nil && row.Flags&command.NoScript == 0 && len(args) > 1:
@@ -118,7 +118,7 @@ func (r *scriptRun) mayNot(row *command.Spec, args [][]byte) string {
 	case r.readOnly && srv.writes(row, args):
 		return "ERR Write commands are not allowed from read-only scripts."
 	case row.Flags&command.Write != 0 && !r.is(runWrote) && srv.lacksReplicas():
-		return errAlone
+		return errNoReplicas
 	case row.Flags&command.Write != 0 && !r.is(runWrote) && srv.saving.failed.Load() && !r.w.current.follows:
 		return dump.ErrUnsaved
 	case row.Flags&command.Write != 0 && r.w.current.replicaRefuses(row.Flags) != "":
@@ -155,7 +155,7 @@ func (r *scriptRun) forbidden(row *command.Spec, args [][]byte) string {
 	return "ERR The user executing the script " + text
 }
 
-// Borrows implements script.Host: changes and events name their keys until the locks are released.
+// Borrows implements script.Host. Changes and events refer to their key names until the locks are released.
 func (r *scriptRun) Borrows() bool { return len(r.w.space.Changes())+len(r.w.events) > 0 }
 
 // MemoryLimit implements script.Host.
@@ -175,7 +175,7 @@ func (r *scriptRun) MayRun(args [][]byte) (may, known bool) {
 	return why == acl.Allowed, true
 }
 
-// levels are those that redis.log names.
+// levels maps the levels of redis.log to those of slog.
 var levels = [...]slog.Level{script.LogDebug: slog.LevelDebug, script.LogVerbose: slog.LevelDebug, script.LogNotice: slog.LevelInfo, script.LogWarning: slog.LevelWarn}
 
 // Log implements script.Host.
@@ -194,13 +194,13 @@ const errKilled = scriptEnd("Script killed by user with SCRIPT KILL...")
 func (r *scriptRun) Poll() error {
 	srv := r.w.server
 	if overdue := r.lasts() > time.Duration(srv.knobs.scriptBusyNS.Load()); overdue || srv.busy.Load() != nil {
-		if !r.breathes { // the loop is about to reuse its input
-			r.args, r.locked, r.breathes = resp.CloneArgs(r.args), nil, true
+		if !r.servesOthers { // the loop is about to reuse its input
+			r.args, r.locked, r.servesOthers = resp.CloneArgs(r.args), nil, true
 		}
 		if overdue {
 			srv.busy.CompareAndSwap(nil, r)
 		}
-		r.w.breathe()
+		r.w.serveOthers()
 	}
 	if r.is(runKilled) || srv.ending.Load() && r.lasts() > scriptGrace && !r.is(runWrote) {
 		return errKilled

@@ -163,7 +163,7 @@ func (w *worker) refuses(flags script.Flags, readOnly bool) string {
 	case readOnly && !flags.NoWrites:
 		return "ERR Can not execute a script with write flag using *_ro command."
 	case !flags.NoWrites && w.server.lacksReplicas():
-		return errAlone
+		return errNoReplicas
 	case !flags.NoWrites && !flags.AllowOOM && w.oom:
 		return command.ErrMemory
 	}
@@ -179,7 +179,7 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 		c.Error(text)
 		return
 	}
-	if w.running.Load() == nil { // else lock has done it
+	if w.running.Load() == nil { // otherwise lock has announced it
 		w.announceScript()
 	}
 	r := w.script
@@ -207,7 +207,7 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 		w.server.busy.Store(nil)
 		w.script = nil
 	} else {
-		r.args, r.locked, r.breathes = nil, nil, false
+		r.args, r.locked, r.servesOthers = nil, nil, false
 	}
 	w.endScript()
 	w.locked, w.clock, s.db = locked, clock, db

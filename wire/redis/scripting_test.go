@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// TestScriptAllocations: typical scripts take no memory from Go's heap, although their arguments change and Lua's
-// collector runs many times.
+// TestScriptAllocations checks that typical scripts do not allocate on Go's heap, although their arguments change and
+// Lua's collector runs many times.
 func TestScriptAllocations(t *testing.T) {
 	const codecs = `local job = cjson.decode(ARGV[1]) job.attempts = job.attempts + 1
 		redis.call('SET', KEYS[1], cmsgpack.pack(job), 'PX', 1000)
@@ -42,7 +42,8 @@ func TestScriptAllocations(t *testing.T) {
 	}
 }
 
-// TestScriptLimits: a script that wants too much gets an error, and the next one finds the memory free.
+// TestScriptLimits checks that a script that exceeds a limit gets an error, and that its memory is free for the next
+// script.
 func TestScriptLimits(t *testing.T) {
 	const shared = "local t = {('x'):rep(1e5)} for i = 1, 15 do t = {t, t, t} end "
 	c := newRig(t).dial()
@@ -66,7 +67,7 @@ func TestScriptLimits(t *testing.T) {
 	}
 }
 
-// TestDeletedLibraryIsFreed: INFO counts what a library keeps, until the library is deleted.
+// TestDeletedLibraryIsFreed checks that INFO counts a library's memory until the library is deleted.
 func TestDeletedLibraryIsFreed(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()
@@ -86,7 +87,8 @@ func TestDeletedLibraryIsFreed(t *testing.T) {
 	}
 }
 
-// TestScriptEventsOutliveCollections: notifications are sent after the script, and still name the right keys.
+// TestScriptEventsOutliveCollections checks that notifications, which are sent after the script, still name the right
+// keys.
 func TestScriptEventsOutliveCollections(t *testing.T) {
 	r := newRig(t)
 	listener, c := r.dial(), r.dial()

@@ -5,17 +5,18 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/script"
 )
 
-// A script cannot be undone, so two scripts that lock keys as they meet them could deadlock. Only one of those runs at
-// a time. A script whose code shows that it uses only its declared keys (script.KeyUse) is confined: it locks them
+// A script cannot be undone, so two scripts that lock keys on demand could deadlock. Only one such script runs at a
+// time. A script is confined if its code shows that it uses only its declared keys (script.KeyUse). It locks them
 // first, and runs in parallel with other confined scripts.
 
-// confinedCode is the script or the function whose keys were locked as a confined one's.
+// confinedCode is the confined script or function for which the worker has locked keys.
 type confinedCode struct {
 	script   *script.Script
 	function *script.Function
 }
 
-// findConfined returns what a request is about to run, if that is confined. A script's first EVAL is not.
+// findConfined returns the script or function that a request is about to run, if it is confined. A script is not
+// confined in its first EVAL.
 func (w *worker) findConfined(row *command.Spec, args [][]byte) (code confinedCode) {
 	srv := w.server
 	switch row.Name {
@@ -58,7 +59,7 @@ func (w *worker) lockScript(row *command.Spec, args [][]byte) bool {
 	return true
 }
 
-// lockConfined locks w.names as a confined script's. It fails if serving a blocked client may change other keys.
+// lockConfined locks w.names for a confined script. It fails if serving a blocked client may change other keys.
 func (w *worker) lockConfined() bool {
 	if w.server.waiters.Move() || !w.space.LockConfined(w.names, w.call.NowMS) {
 		return false
@@ -70,7 +71,7 @@ func (w *worker) lockConfined() bool {
 	return true
 }
 
-// announceScript tells other loops that this one is about to run a script.
+// announceScript publishes to the other loops that this loop is about to run a script.
 func (w *worker) announceScript() {
 	if w.script == nil {
 		w.script = &scriptRun{w: w}
@@ -82,7 +83,7 @@ func (w *worker) announceScript() {
 	}
 }
 
-// endScript takes back announceScript, unless that has been done.
+// endScript undoes announceScript. A second call does nothing.
 func (w *worker) endScript() {
 	if w.running.Load() == nil {
 		return

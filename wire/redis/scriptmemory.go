@@ -1,11 +1,11 @@
 package redis
 
-// minScriptBytes is what a script may use on any node, also one whose memory is full of keys.
+// minScriptBytes is the memory that a script may use on any node, even one that is full of keys.
 const minScriptBytes = 64 << 20
 
-// scriptMemoryLimit returns how much memory this loop's interpreter may use: what the keys and the other loops'
-// interpreters leave of the node's limit. A cache is always full, so a quarter of that limit is granted in any case.
-// The interpreter lives on Go's heap, as unread replies do, and never gets more than the host has room for there.
+// scriptMemoryLimit returns how much memory this loop's interpreter may use: the node's limit minus the keys and the
+// other loops' interpreters. A cache is always full, so at least a quarter of the limit is granted. Like unread
+// replies, the interpreter lives on Go's heap, and never gets more than the host has free for that heap.
 func (w *worker) scriptMemoryLimit() int64 {
 	srv := w.server
 	stats := srv.counts.store.Load()

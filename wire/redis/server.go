@@ -23,45 +23,44 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// Env is what a Server stands on. Shared, Objects and Settings are needed.
+// Env holds the dependencies of a Server. Shared, Objects and Settings are required.
 type Env struct {
 	*base.Shared // the store, its tier and its log, and the loops
 	Objects      *object.Shared
 	Settings     *conf.Set
 	Transport    func() wire.Transport
 	Listeners    func() []wire.Peer
-	Nudge        func(loop, fd int)                 // has a session resumed soon, parked or not; any goroutine may call it
+	Nudge        func(loop, fd int)                 // resumes a session soon, parked or not; any goroutine may call it
 	Breathe      func(loop, fd int)                 // serves a loop's other sessions in the middle of the turn of fd
-	SetClients   func(most int, idle time.Duration) // limits connections; nil: they have their own limits
-	SetLimit     func(bytes int64) error            // gives the store another limit; 0: none. nil: it has its own
+	SetClients   func(most int, idle time.Duration) // sets the connection limits; nil: the server does not control them
+	SetLimit     func(bytes int64) error            // sets the store's limit (0: no limit); nil: the server does not control it
 	OutputMemory func() int64                       // how many bytes of unread replies the node has room for; nil: 1 GiB
-	Logins       func(acl.Logins)                   // is told at the start and after changes of users; nil: nobody asks
-	Snapshot     func() (<-chan error, error)       // starts one of the data folder; nil: there is none
-	SyncLog      func() error                       // returns when all changes until now are on the disk; nil: there is no log
+	Logins       func(acl.Logins)                   // called at startup and after users change; may be nil
+	Snapshot     func() (<-chan error, error)       // starts a snapshot of the data folder; nil: there is no data folder
+	SyncLog      func() error                       // returns when all changes so far are on disk; nil: there is no log
 	Shutdown     func(save bool)                    // ends the process
-	Saver        *rdb.Saver                         // of dump files, with its File; nil: there is no folder for them
-	Effects      *effects.Stream                    // the store's; nil: nobody is told of keys that end by themselves
+	Saver        *rdb.Saver                         // writes dump files and has its File set; nil: there is no folder for them
+	Effects      *effects.Stream                    // the store's stream of changes; nil: no replica can be served
 	Follower     replication.Follower               // for REPLICAOF; nil: the server is never a replica
 	Cluster      Cluster                            // nil: the node cannot join one
-	Logger       *slog.Logger                       // the node's; nil: nothing is logged
+	Logger       *slog.Logger                       // nil: nothing is logged
 	PID          int
-	Version      string // of panda
+	Version      string // panda's version
 
-	// MayControlNode is asked before a command that concerns the whole process. nil: ACLs alone decide.
+	// MayControlNode is called before a command that affects the whole process. If it is nil, ACLs alone decide.
 	MayControlNode func() error
-	// Apply does the node's part of a CONFIG SET of the named parameters, and may refuse it. nil: it has none.
+	// Apply does the node's part of a CONFIG SET of the named parameters, and may refuse the change. It may be nil.
 	Apply func(names []string) error
-	// DumpsForLog: the node keeps no log, and loads the dump when it starts.
+	// DumpsForLog is set if the node keeps no log and loads the dump at startup.
 	DumpsForLog bool
 
-	// KeepFunctions keeps them for the next process, as FUNCTION DUMP answers. nil: nobody does.
+	// KeepFunctions persists the libraries for the next process, in the format of FUNCTION DUMP. It may be nil.
 	KeepFunctions func(dump []byte)
-	// KeepLibraryVersions keeps the borrowed map for RestoreLibraryVersions. nil: nobody does.
+	// KeepLibraryVersions persists the borrowed map for RestoreLibraryVersions. It may be nil.
 	KeepLibraryVersions func(versions map[string]int64)
 }
 
-// Server makes sessions that share one keyspace, one configuration and one set of
-// statistics.
+// Server creates sessions that share one keyspace, one configuration and one set of statistics.
 type Server struct {
 	env            Env
 	conf           *conf.Set
@@ -72,10 +71,10 @@ type Server struct {
 	runID          string
 
 	freeze          freeze
-	configuredUsers atomic.Pointer[map[string]string] // their lines by name, as the files have them
+	configuredUsers atomic.Pointer[map[string]string] // the users' lines in the files, by name
 
 	generalPathOnly bool // tests: no command takes the short path
-	clockStands     bool // tests: time passes only between turns
+	clockFrozen     bool // tests: time passes only between turns
 
 	clients       clients
 	users         *acl.Users
@@ -83,13 +82,13 @@ type Server struct {
 	reporting     sync.Mutex // see reportLogin
 	password      string     // requirepass, as it was applied
 	waiters       *keyWaiters[*waiter]
-	absences      *keyWaiters[*watchMark] // of watched keys that were missing
-	presences     *keyWaiters[*watchMark] // of the others
+	absences      *keyWaiters[*watchMark] // watches of keys that were missing
+	presences     *keyWaiters[*watchMark] // watches of keys that existed
 	hub           *pubSubHub[*session]
 	subscriptions subscriptionGate
 	messageOrder  sync.Mutex            // see messageorder.go
 	swaps         map[uint16]int        // how often SWAPDB has moved a database; written under all keys' locks
-	tracking      *trackingTable[int64] // by their numbers
+	tracking      *trackingTable[int64] // by client ID
 	slow          stats.SlowLog
 	latency       stats.LatencyMonitor
 	monitors      monitors
@@ -102,7 +101,7 @@ type Server struct {
 	libraries     script.Libraries
 	versions      libraryVersions
 	userVersions  userVersions
-	ending        atomic.Bool               // no script may run on for long
+	ending        atomic.Bool               // the server is stopping, so scripts must end soon
 	running       atomic.Pointer[scriptRun] // the script that runs, unless it is confined
 	busy          atomic.Pointer[scriptRun] // a script that has run for too long
 	debug         debugState
@@ -111,10 +110,10 @@ type Server struct {
 	replica       *replication.State
 	counts        serverCounts
 	eventLoops    eventLoopStats
-	copyWaits     copyWaits
+	replicaWaits  replicaWaits
 	places        conf.Places
 
-	output       wire.Budget  // of replies that clients have not read
+	output       wire.Budget  // for replies that clients have not read
 	httpLoggedMS atomic.Int64 // see refuseHTTP
 }
 
@@ -132,11 +131,11 @@ func New(env Env) (*Server, error) {
 		s.conf.Put("replicaof", setting)
 		env.Store.KeepEnded(setting != "")
 		s.knobs.mu.Lock()
-		_ = s.applyMemory() // a limit that was there before is possible
+		_ = s.applyMemory() // this limit was valid before, so it cannot fail
 		s.knobs.mu.Unlock()
-		if setting != "" { // replicas begin anew: if the master is one of them, both would be emptied
-			s.replica.Copies.Disown()
-			s.endCopies("")
+		if setting != "" { // replicas must resync: if the new master is one of them, both would be emptied
+			s.replica.Replicas.ForceFullSync()
+			s.closeReplicas("")
 		}
 	})
 	s.replica.InOneOwnerCluster = s.hasOneOwner
@@ -163,7 +162,7 @@ func New(env Env) (*Server, error) {
 	return s, s.followConfigured()
 }
 
-// followConfigured makes the server a replica from its start on, if replicaof says so.
+// followConfigured makes the server a replica at startup if replicaof is set.
 func (s *Server) followConfigured() error {
 	words := strings.Fields(s.conf.Text("replicaof"))
 	if len(words) == 0 {
@@ -171,28 +170,28 @@ func (s *Server) followConfigured() error {
 	}
 	port, err := strconv.ParseUint(words[len(words)-1], 10, 16)
 	if err != nil || len(words) != 2 || s.env.Follower == nil {
-		return errors.New("replicaof: it wants the master's host and port")
+		return errors.New("replicaof: expected the master's host and port")
 	}
 	s.replica.Follow(words[0], int(port))
 	return nil
 }
 
-// FollowerToken is the name and password of the Follower's client.
+// FollowerToken returns the token that the Follower's client uses as both its name and its password.
 func (s *Server) FollowerToken() string { return s.replica.Token() }
 
-// Open makes the session of a new connection of a loop.
+// Open creates the session for a new connection on a loop.
 func (s *Server) Open(loop int, peer wire.Peer) wire.Session {
 	w := s.workers[loop]
 	c := &session{worker: w, peer: peer, id: s.clients.nextID.Add(1), user: s.users.Default(), sinceMS: w.SeenMS}
 	c.seenMS.Store(w.SeenMS)
 	c.authenticated = c.user.Open()
-	c.denied = !c.authenticatedFrom(peer)
+	c.denied = !c.protectedModeAdmits(peer)
 	c.limits()
 	s.clients.add(c)
 	return c
 }
 
-// Tick does a loop's periodic work. Call it on the loop's goroutine, some times a second.
+// Tick does a loop's periodic work. Call it on the loop's goroutine several times a second.
 func (s *Server) Tick(loop int, nowMS int64) {
 	s.workers[loop].SeenMS = nowMS
 	s.workers[loop].tidyScripts()
@@ -206,27 +205,27 @@ func (s *Server) Tick(loop int, nowMS int64) {
 	if loop == 0 && !s.debug.paused.Load() {
 		s.workers[0].limitTracking()
 		if !s.debug.passive.Load() {
-			s.workers[0].tellEnds()
+			s.workers[0].processEndedKeys()
 		}
 		if limit := s.knobs.smallLimit.Load(); limit != nil {
 			s.workers[0].holdLimit(limit)
 		}
-		if len(s.replica.Copies.All()) > 0 {
+		if len(s.replica.Replicas.All()) > 0 {
 			s.env.Effects.FlushSoon()
 		}
 		if s.counts.sample(nowMS, s.commandsDone()) {
 			s.workers[0].storeStats()
 			s.eventLoops.sample(s.loopWork(), nowMS)
 			s.saveIfDue(nowMS)
-			s.replica.Copies.Forget(nowMS)
+			s.replica.Replicas.Forget(nowMS)
 			s.knobs.mu.Lock()
-			s.countCopies(nowMS)
+			s.checkMinReplicas(nowMS)
 			s.knobs.mu.Unlock()
 		}
 	}
 }
 
-// clients are all connections, by their numbers.
+// clients holds all connections by client ID.
 type clients struct {
 	mu     sync.Mutex
 	byID   map[int64]*session
@@ -251,7 +250,7 @@ func (x *clients) find(id int64) *session {
 	return x.byID[id]
 }
 
-// all are the connections in the order in which they came.
+// all returns the connections, oldest first.
 func (x *clients) all() []*session {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// session is one client's conversation. Its loop owns it but for the fields that say otherwise.
+// A session is the state of one client connection. Its loop owns it, except for the fields that say otherwise.
 type session struct {
 	worker  *worker
 	id      int64
@@ -25,57 +25,57 @@ type session struct {
 
 	user          *acl.User
 	authenticated bool
-	follows       bool      // it is the follower's: its changes are the master's
-	trusted       bool      // another node's: it runs the requests of that node's clients
-	forwardedUser *acl.User // of the forwarded request that runs; nil: it has all rights
-	denied        bool      // protected mode: told so, and closed
+	follows       bool      // the follower's session, which applies the master's changes
+	trusted       bool      // another node's session, which runs the requests of that node's clients
+	forwardedUser *acl.User // the user of the running forwarded request; nil: it has all rights
+	denied        bool      // protected mode: the client gets an error and is closed
 
-	closing       bool // the reply is written, and the connection closed
-	left          bool // there is input that was not looked at, since a command waits
+	closing       bool // close the connection after writing the reply
+	left          bool // input is left unprocessed because a command is waiting
 	tx            *transaction
 	watched       []watchedKey
-	waiter        *waiter  // a command that waits
-	postponed     [][]byte // one that comes while clients are paused
+	waiter        *waiter  // the blocked command
+	postponed     [][]byte // a request that arrived while clients were paused
 	fetches       base.Fetches
-	deliveries    *deliveries        // nil: nobody tracks them
-	relay         *replication.Relay // nil: the client is told this server's own role
+	deliveries    *deliveries        // nil: deliveries are not tracked
+	relay         *replication.Relay // nil: the client sees this server's own role
 	recalls       int                // how often the postponed request was tried, see ready.go
 	replies       replies
-	pushed        []byte // that goes out although the client wants no replies, or before a script's
+	pushed        []byte // pushes that are sent although replies are off, or before a script's reply
 	preceding     []byte // messages that go before the reply, see messageorder.go
-	deferred      []byte // messages to itself, which follow the reply
-	halted        string // the error of a master's command that was lost: no later one runs
+	deferred      []byte // messages that the client sent to itself, which follow the reply
+	halted        string // the error of a master's command that was lost; no later command runs
 	noTouch       bool   // CLIENT NO-TOUCH
 	subs          subscriptions
 	track         trackState
 	monitors      bool
 	syncing       dump.Syncing
-	outputSinceMS int64                        // since when its unread replies exceed the soft limit
-	background    func(*waiter) (reply []byte) // the rest of the command that has just asked to wait; it runs on a goroutine
-	question      uint64                       // to the replicas, of the last WAIT
+	outputSinceMS int64                        // when its unread replies began to exceed the soft limit
+	background    func(*waiter) (reply []byte) // the rest of the command that has just blocked; it runs on its own goroutine
+	ackRequest    uint64                       // the acknowledgement that the last WAIT requested from the replicas
 
 	shown shown // for other clients
 
 	mailing sync.Mutex
-	mail    []byte      // replies that others wrote for this client; under mailing
-	hasMail atomic.Bool // and the loop was asked to fetch it; written under mailing
+	mail    []byte      // output that other clients wrote for this client; guarded by mailing
+	hasMail atomic.Bool // there is mail, and the loop has been woken; written under mailing
 
-	fullSinceMS int64 // see conf.BufferLimit; likewise
+	fullSinceMS int64 // see conf.BufferLimit; guarded by mailing
 
-	seenMS  atomic.Int64             // of the last command
+	seenMS  atomic.Int64             // the time of the last command
 	killed  atomic.Bool              // CLIENT KILL
 	newUser atomic.Pointer[acl.User] // after ACL SETUSER
 	noEvict atomic.Bool
 }
 
-// replies says whether the client wants any: CLIENT REPLY.
+// replies is the mode set by CLIENT REPLY.
 type replies uint8
 
 const (
 	repliesOn replies = iota
 	repliesOff
-	repliesSkip     // none to the next command
-	repliesSkipping // none to this one
+	repliesSkip     // skip the reply to the next command
+	repliesSkipping // skip the reply to the current command
 )
 
 // Feed implements wire.Session.
@@ -149,7 +149,7 @@ func (s *session) answerNext(in []byte) (n int, err error) {
 	return n, err
 }
 
-// answer does one request, and drops the reply if the client wants none.
+// answer runs one request, and drops the reply if the client has turned replies off.
 func (s *session) answer(args [][]byte) {
 	w := s.worker
 	before := len(w.call.Buf)
@@ -181,10 +181,10 @@ func (s *session) skipReply(before int) {
 	c.Buf = append(c.Buf[:before], s.pushed...)
 }
 
-// waits reports whether the next request has to.
+// waits reports whether a command is blocked or postponed, so that the next request must wait.
 func (s *session) waits() bool { return s.waiter != nil || s.postponed != nil }
 
-// rest is the answer of a session that has nothing more to do: others may have something for it.
+// rest returns the next state of a session that has no more work. Other clients may still send it output.
 func (s *session) rest(out *wire.Out) wire.Next {
 	if s.waits() {
 		return s.sleep(out)
@@ -204,9 +204,9 @@ func (s *session) listens() bool {
 	return s.monitors || s.subs.any() || s.track.on || s.syncing.Follows()
 }
 
-// sleep is the answer of a session whose command waits.
+// sleep returns the next state of a session whose command is blocked or postponed.
 func (s *session) sleep(out *wire.Out) wire.Next {
-	if s.fetches.Awaits() || s.waiter != nil && s.waiter.inBackground { // both end by themselves, also for a client that has closed
+	if s.fetches.Awaits() || s.waiter != nil && s.waiter.inBackground { // both finish on their own, even if the client has disconnected
 		return wire.Wait
 	}
 	if s.postponed != nil {
@@ -229,14 +229,14 @@ func (s *session) Resume(out *wire.Out) wire.Next {
 		return x.resume(s, out)
 	}
 	w := s.worker
-	if w.current != nil { // whose script runs for too long
+	if w.current != nil { // another session's script is busy on this loop
 		return s.rest(out)
 	}
 	w.beginTurn(s, out)
 	defer w.endTurn(out)
 	s.takeMail()
 	if s.syncing.Sends() || s.syncing.Follows() {
-		s.closing = s.closing || !s.tellReplica()
+		s.closing = s.closing || !s.feedReplica()
 	}
 	s.resumeWaiter()
 	s.resumePostponed()
@@ -244,11 +244,11 @@ func (s *session) Resume(out *wire.Out) wire.Next {
 		return wire.Close
 	}
 	if s.syncing.Sends() {
-		return wire.Full // and on, when that is written
+		return wire.Full // continue when the output has been written
 	}
 	if s.left && !s.waits() {
 		s.left = false
-		return wire.More // whatever else the session waits for, what was left is fed
+		return wire.More // feed the remaining input, whatever else the session waits for
 	}
 	return s.rest(out)
 }
@@ -264,8 +264,8 @@ func (s *session) Body(dst [][]byte) [][]byte {
 	return dst
 }
 
-// Filled implements wire.Session. The line end after a bulk string comes by Feed, so
-// that no request ends here.
+// Filled implements wire.Session. The line end after a bulk string arrives through Feed, so no request is completed
+// here.
 func (s *session) Filled(n int, _ *wire.Out) wire.Next {
 	s.request.Filled(n)
 	return wire.More
@@ -287,15 +287,15 @@ func (s *session) Close(why wire.Reason) {
 	s.worker.server.clients.remove(s)
 }
 
-// send gives the client bytes that it did not ask for. from is the worker that runs, if the
-// caller is one's goroutine: a client that sends to itself has it after its reply, or before it in Redis 7.0.
+// send queues an unsolicited message for the client. from is the calling worker, or nil on another goroutine. A client
+// receives a message from itself after its reply, or before the reply in Redis 7.0.
 func (s *session) send(from *worker, b []byte) {
 	if from == s.worker && from.current == s {
 		if !from.call.Redis70 {
 			s.deferred = append(s.deferred, b...)
 			return
 		}
-		if from.call.Scripted { // which reads what is in Buf: see runScript
+		if from.call.Scripted { // the script reads its replies from Buf; see runScript
 			s.pushed = append(s.pushed, b...)
 			return
 		}
@@ -332,15 +332,15 @@ func (s *session) nudge() {
 	}
 }
 
-// takeMail writes what others have sent.
+// takeMail writes the output that other clients have queued for this one.
 func (s *session) takeMail() { s.worker.call.Buf = s.appendMail(s.worker.call.Buf) }
 
-// appendMail moves what others have sent to dst.
+// appendMail moves the output that other clients have queued to dst.
 func (s *session) appendMail(dst []byte) []byte {
 	s.mailing.Lock()
 	defer s.mailing.Unlock()
 	if len(s.mail) > 0 && s.waiter != nil {
-		s.worker.ObserveAll() // it may be the reply, of what another loop did
+		s.worker.ObserveAll() // the mail may be a reply that reveals another loop's changes
 	}
 	dst = append(dst, s.mail...)
 	s.hasMail.Store(false)
@@ -350,5 +350,5 @@ func (s *session) appendMail(dst []byte) []byte {
 	return dst
 }
 
-// mailKept is how much memory a client keeps for what others send.
+// mailKept limits the mail buffer that a session keeps for reuse.
 const mailKept = 4 << 10

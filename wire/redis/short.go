@@ -8,19 +8,20 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// The short path runs commands that have one key and never wait (command.Spec.Short). It checks once per batch what do
-// and run check for each command, and it leaves a request to them as soon as anything is unusual: a restricted user,
-// a transaction, a monitor, a busy shard, a full log. Everything that depends on the key, such as WATCH, blocked
-// clients and notifications, still goes through unlock. TestShortPathEqualsGeneralPath compares the two.
+// The short path runs commands that have one key and never wait (command.Spec.Short). It makes the checks of session.do
+// and worker.run once per batch instead of once per command. It leaves a request to the general path as soon as
+// anything is unusual: a restricted user, a transaction, a monitor, a busy shard, a full log. Everything that depends
+// on the key, such as WATCH, blocked clients and notifications, still goes through unlock.
+// TestShortPathEqualsGeneralPath compares the two paths.
 
-// shortReplyBytes ends a run of short commands, so that the turn's limits are checked.
+// shortReplyBytes is the output size at which a run of short commands stops, so that the turn's limits are checked.
 const shortReplyBytes = 64 << 10
 
 // isUnobserved reports whether nothing restricts, delays or watches this client's commands.
 func (s *session) isUnobserved() bool {
 	w := s.worker
 	srv := w.server
-	return s.mayAll() && s.replies == repliesOn && !s.track.on && !s.noTouch && !w.Observes && !srv.generalPathOnly &&
+	return s.isUnrestricted() && s.replies == repliesOn && !s.track.on && !s.noTouch && !w.Observes && !srv.generalPathOnly &&
 		srv.env.Tier == nil && srv.running.Load() == nil && srv.busy.Load() == nil && srv.pause.untilMS.Load() == 0 &&
 		!srv.tracking.Any() && !srv.monitors.any() && !srv.debug.passive.Load()
 }
@@ -44,7 +45,7 @@ func (s *session) answerShort() (used int) {
 			w.countCalls(&timed)
 		}
 		before, failures := len(c.Buf), c.Errors
-		if key := w.foreseen[i]; !w.runInPlace(row, args, key) && !w.runShort(row, args, key) {
+		if key := w.prefetched[i]; !w.runInPlace(row, args, key) && !w.runShort(row, args, key) {
 			break
 		}
 		w.SampleName(s.db, args[1])
@@ -59,7 +60,7 @@ func (s *session) answerShort() (used int) {
 			timed = timedCalls{row, args, timed.count + 1}
 		}
 		if len(w.stale) > 0 {
-			w.tellChanges()
+			w.sendInvalidations()
 		}
 		if c.Overflow {
 			s.dropHugeReply(before)
@@ -73,7 +74,7 @@ func (s *session) answerShort() (used int) {
 const (
 	// sharedClockMin is the lowest slow-log threshold that a batch of constant-time commands does not reach.
 	sharedClockMin = time.Millisecond
-	// sharedClockArgs keeps out commands that are constant-time only for each of many arguments.
+	// sharedClockArgs excludes commands with many arguments, whose time is constant only per argument.
 	sharedClockArgs = 8
 )
 
@@ -84,7 +85,8 @@ type timedCalls struct {
 	count int
 }
 
-// countCalls gives each call an equal share of the time. The slow log gets the last one, with the time of all.
+// countCalls attributes an equal share of the elapsed time to each call. The slow log gets the last call, with the
+// total time.
 func (w *worker) countCalls(t *timedCalls) {
 	if t.count == 0 {
 		return
@@ -100,7 +102,8 @@ func (w *worker) countCalls(t *timedCalls) {
 	t.count = 0
 }
 
-// runShort is run for a short command. It returns false, and has done nothing, if the general path must take it.
+// runShort is the short path's version of run. It returns false, without any effect, if the command needs the general
+// path.
 func (w *worker) runShort(row *command.Spec, args [][]byte, key int) bool {
 	c := &w.call
 	if row.Flags&command.Write != 0 && w.Full() || row.Flags&command.DenyOOM != 0 && !w.Handle.HasRoom() ||
@@ -126,8 +129,8 @@ func (w *worker) runShort(row *command.Spec, args [][]byte, key int) bool {
 	return true
 }
 
-// runInPlace answers the usual case of GET, SET and INCR without their handlers, and reports whether it could. The two
-// that write keep the key's memory, so they create no key and wake no client.
+// runInPlace answers the usual case of GET, SET and INCR without their handlers, and reports whether it could. SET and
+// INCR reuse the key's memory here, so they create no key and wake no client.
 func (w *worker) runInPlace(row *command.Spec, args [][]byte, key int) bool {
 	c, srv := &w.call, w.server
 	switch {

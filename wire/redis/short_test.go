@@ -22,7 +22,7 @@ var (
 		"SADD K N", "SISMEMBER K N", "ZADD K N mN", "ZSCORE K mN", "XADD K N-N f v", "PFADD K N", "PEXPIRE K N0", "TTL K", "TYPE K", "MOVE K 1",
 		"GET", "GET K K", "DEL K", "DEL K K", "MGET K K", "NOSUCH K", "EVAL return\tredis.call('incr',KEYS[1]) 1 K",
 	}
-	// Each of these changes what the dispatcher does for later commands, and the second request takes that back.
+	// The first request of each pair changes how the dispatcher treats later commands, and the second undoes that.
 	observers = [][2]string{
 		{"MONITOR", "RESET"}, {"CLIENT TRACKING ON", "CLIENT TRACKING OFF"}, {"CLIENT TRACKING ON BCAST", "CLIENT TRACKING OFF"},
 		{"AUTH reader secret", "RESET"}, {"MULTI", "EXEC"}, {"WATCH K K;MULTI", "EXEC"}, {"WATCH K K", "MULTI;EXEC"},

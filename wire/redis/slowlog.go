@@ -8,10 +8,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/stats"
 )
 
-// slowMost bounds the entries, whatever slowlog-max-len says.
-const slowMost = 1 << 20
+// slowLogMax limits the entries of the slow log, regardless of slowlog-max-len.
+const slowLogMax = 1 << 20
 
-// noteSlow keeps a command that took long in the slow log, and in that of latencies.
+// noteSlow records a slow command in the slow log and the latency monitor.
 func (w *worker) noteSlow(row *command.Spec, args [][]byte, took time.Duration) {
 	srv := w.server
 	if int64(took) >= srv.knobs.latencyNS.Load() {

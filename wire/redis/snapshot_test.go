@@ -32,7 +32,7 @@ func loadDump(t *testing.T, r *rig, dump []byte) map[string]string {
 	for d.Next() {
 		name := fmt.Sprintf("%d:%q", d.DB, d.Name)
 		if _, twice := keys[name]; twice {
-			t.Fatalf("%s comes twice", name)
+			t.Fatalf("%s occurs twice", name)
 		}
 		s.Select(d.DB)
 		s.Lock(d.Name, time.Now().UnixMilli())
@@ -49,7 +49,7 @@ func loadDump(t *testing.T, r *rig, dump []byte) map[string]string {
 	return keys
 }
 
-// walkedDump dumps a rig that nobody changes, without a snapshot.
+// walkedDump dumps an idle rig, without a snapshot.
 func walkedDump(r *rig) []byte {
 	var out bytes.Buffer
 	w := rdb.NewWriter(&out)
@@ -159,7 +159,7 @@ func TestDumpsBesideWriters(t *testing.T) {
 		var dump bytes.Buffer
 		allowed.Add(40)
 		err := keyspace.Begin(&dump, false).Finish(false, func(int64, rdb.Progress) bool {
-			for n := allowed.Add(2) - 40; numbers.Load() < n; { // the writers stay at work
+			for n := allowed.Add(2) - 40; numbers.Load() < n; { // keep the writers busy
 				runtime.Gosched()
 			}
 			return true

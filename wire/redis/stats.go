@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/stats"
 )
 
-// commandStats sums over the loops, by Row.ID.
+// commandStats returns the command statistics of all loops, indexed by Spec.ID.
 func (srv *Server) commandStats() []stats.CommandStat {
 	sum := make([]stats.CommandStat, len(srv.table.Rows()))
 	for _, w := range srv.workers {
@@ -17,7 +17,7 @@ func (srv *Server) commandStats() []stats.CommandStat {
 	return sum
 }
 
-// commandsDone is how many commands ran.
+// commandsDone returns the number of commands that have run.
 func (srv *Server) commandsDone() (n int64) {
 	for _, w := range srv.workers {
 		n += w.stats.Done()
@@ -25,7 +25,7 @@ func (srv *Server) commandsDone() (n int64) {
 	return n
 }
 
-// reads is how many keys were read and found, and how many not.
+// reads returns the numbers of keyspace hits and misses.
 func (srv *Server) reads() (hits, misses int64) {
 	for _, w := range srv.workers {
 		h, m := w.stats.Reads()
@@ -45,7 +45,7 @@ func (srv *Server) resetStats() {
 	srv.env.Store.ForgetHolds()
 }
 
-// serverCounts are numbers of INFO that no other part has.
+// serverCounts holds the INFO counters that belong to no other component.
 type serverCounts struct {
 	resetAtMS atomic.Int64
 	opsBase   atomic.Int64 // commandsDone and its time at the last sample
@@ -53,8 +53,8 @@ type serverCounts struct {
 	opsRate   atomic.Int64
 	peak      atomic.Int64
 	denied    [acl.ByAuth + 1]atomic.Int64 // by acl.Reason
-	evicted   atomic.Int64                 // by holdLimit
-	store     atomic.Pointer[slab.Stats]   // when somebody asked last, a second ago at most
+	evicted   atomic.Int64                 // keys evicted by holdLimit
+	store     atomic.Pointer[slab.Stats]   // cached by storeStats; at most a second old
 }
 
 // sample computes instantaneous_ops_per_sec, once a second, and reports whether it did.

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/rdb"
 )
 
-// TestSyncSendsADump: a client that asks as redis-cli --rdb gets all keys, in a form that it can find the end of.
+// TestSyncSendsADump checks that a client such as redis-cli --rdb gets all keys, in a dump whose end it can detect.
 func TestSyncSendsADump(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()
@@ -47,22 +47,22 @@ func TestSyncSendsADump(t *testing.T) {
 	replica := r.dial()
 	replica.call("replconf", "listening-port", "6380", "capa", "eof", "capa", "psync2")
 	if got := replica.call("psync", "?", "-1"); got[0] != '-' {
-		t.Errorf("a replica is told %q", got)
+		t.Errorf("a replica got %q", got)
 	}
 }
 
-// TestReplicaThatReadsIsLeftAlone: nothing is to be done while a replica reads its dump.
+// TestReplicaThatReadsIsLeftAlone checks that a session is not polled while its replica reads the dump.
 func TestReplicaThatReadsIsLeftAlone(t *testing.T) {
 	r := newRigWith(t, 64<<20, true)
 	c := r.dial()
 	c.call("replconf", "capa", "eof")
 	c.send("psync", "?", "-1")
 	if at := c.out.ResumeAtMS; at < r.nowMS+1000 {
-		t.Errorf("it is resumed after %d ms", at-r.nowMS)
+		t.Errorf("the session is resumed after %d ms", at-r.nowMS)
 	}
 }
 
-// TestReplicaComesBackEarly: it goes on although its last connection seems to be there still.
+// TestReplicaComesBackEarly checks that a replica can resume although its previous connection still appears open.
 func TestReplicaComesBackEarly(t *testing.T) {
 	r := newRigWith(t, 64<<20, true)
 	before, now := r.dial(), r.dial()

@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/zsets"
 )
 
-// newTable makes the table of all commands.
+// newTable builds the table of all commands.
 func newTable() *command.Table {
 	return command.NewTable(connectionRows, freezable(serverRows), introspectionRows, keyspaceRows, channelRows, clusterRows, scriptRows, keys.Specs, strings.Specs,
 		lists.Specs, hashes.Specs, sets.Specs, zsets.Specs, streams.Specs, geo.Specs, hll.Specs, dump.Specs, freezable(replication.Rows))

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// others are requests that TestRandom has not: what waits, and what looks at other clients.
+// others lists requests that TestRandom lacks: blocking commands, and commands that concern other clients.
 var others = strings.Split(strings.TrimSpace(`
 blpop l1 l2 0.01
 brpop l1 0.01
@@ -99,7 +99,7 @@ object encoding l1
 memory usage l1
 `), "\n")
 
-// TestLoopsTogether has two loops do at random what clients may ask, in race builds with the detector's eyes.
+// TestLoopsTogether runs random requests on two loops, mainly for the race detector.
 func TestLoopsTogether(t *testing.T) {
 	r := newRig(t)
 	g := newGrammar(t, "7.0.9")
@@ -149,6 +149,6 @@ func TestLoopsTogether(t *testing.T) {
 		t.Errorf("%d clients wait", n)
 	}
 	if r.server.hub.Any() {
-		t.Error("somebody is subscribed")
+		t.Error("a client is still subscribed")
 	}
 }

@@ -10,15 +10,15 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// trackState is what a client has said by CLIENT TRACKING. Its loop owns it; others read shown.
+// trackState holds a client's CLIENT TRACKING options. The client's loop owns it; other loops read the copy in shown.
 type trackState struct {
 	on, broadcast, optIn, optOut, noLoop bool
-	caching                              int8 // CLIENT CACHING: 1 yes, -1 no, 0 nothing, for the next command
+	caching                              int8 // CLIENT CACHING for the next command: 1 yes, -1 no, 0 not given
 	redirect                             int64
 	prefixes                             []string
 }
 
-// invalidations is the channel by which clients of RESP2 are told.
+// invalidations is the channel on which RESP2 clients receive invalidation messages.
 const invalidations = "__redis__:invalidate"
 
 func clientTracking(c *command.Call) {
@@ -75,7 +75,7 @@ func clientTracking(c *command.Call) {
 	c.OK()
 }
 
-// trackingProblem is why a client cannot track as it wants to; "": it can.
+// trackingProblem returns the error if the requested tracking options are invalid, or else "".
 func (s *session) trackingProblem(t *trackState) string {
 	switch {
 	case !t.broadcast && len(t.prefixes) > 0:
@@ -207,8 +207,8 @@ func clientTrackingInfo(c *command.Call) {
 	}
 }
 
-// noteRead remembers which keys the client has read, and is to be told of. Of a script that reads
-// these are the ones that it was given.
+// noteRead records the keys that the client has read, so that it receives invalidations for them. For a script in Redis
+// 7.0, it records the declared keys.
 func (w *worker) noteRead(row *command.Spec, args [][]byte) {
 	t := &w.current.track
 	if row.Flags&command.ReadOnly != 0 && !row.Scripts && !t.broadcast && (!t.optIn || t.caching > 0) && (!t.optOut || t.caching == 0) {
@@ -222,13 +222,13 @@ func (w *worker) noteRead(row *command.Spec, args [][]byte) {
 			}
 		}
 	}
-	if !w.locked && w.current.tx == nil && !strings.HasPrefix(row.Name, "client|") { // it covers a whole transaction
+	if !w.locked && w.current.tx == nil && !strings.HasPrefix(row.Name, "client|") { // CLIENT CACHING covers a whole transaction
 		t.caching = 0
 	}
 }
 
-// limitTracking forgets reads when tracking-table-max-keys is passed: then those copies are no
-// longer good.
+// limitTracking evicts keys from the tracking table when it exceeds tracking-table-max-keys, and sends invalidations
+// for them.
 func (w *worker) limitTracking() {
 	x, most := w.server.tracking, w.server.knobs.tracked.Load()
 	if most == 0 || x.Size() <= most {
@@ -236,21 +236,21 @@ func (w *worker) limitTracking() {
 	}
 	for key, clients := range x.Evict(int(most)) {
 		for _, id := range clients {
-			w.tellInvalid(id, [][]byte{[]byte(key)})
+			w.sendInvalidation(id, [][]byte{[]byte(key)})
 		}
 	}
 }
 
-// stale is what a client is to be told: copies that are old, of a key that it has read, or of all
-// that have its prefix.
+// stale is a pending invalidation message: for one key that a client has read, or for all changed keys with a prefix
+// that it tracks.
 type stale struct {
 	watch  trackedPrefix[int64]
 	prefix bool
 	keys   [][]byte
 }
 
-// noteChanges finds out whose copies are old, before the command's client reads the new values. They
-// are told when it has its reply.
+// noteChanges collects the invalidations for changed keys, before the command's client can read the new values. The
+// messages are sent after that client's reply.
 func (w *worker) noteChanges(changes []object.Change) {
 	for _, change := range changes {
 		readers, watches := w.server.tracking.Changed(string(change.Name))
@@ -259,21 +259,21 @@ func (w *worker) noteChanges(changes []object.Change) {
 		}
 		name := bytes.Clone(change.Name)
 		for _, id := range readers {
-			if w.tells(id, false) {
+			if w.wantsInvalidation(id, false) {
 				w.stale = append(w.stale, stale{trackedPrefix[int64]{Client: id}, false, [][]byte{name}})
 			}
 		}
 		for _, x := range watches {
-			if w.tells(x.Client, true) {
+			if w.wantsInvalidation(x.Client, true) {
 				w.noteWatch(x, name)
 			}
 		}
 	}
 }
 
-// tells reports whether a client is to be told of a change, whose key it has read, or a prefix of it. Those
-// who have gone stay in the table until then.
-func (w *worker) tells(id int64, prefix bool) bool {
+// wantsInvalidation reports whether a client still wants invalidations for a key that it has read or, if prefix is set,
+// for a prefix. Disconnected clients stay in the table until the key changes.
+func (w *worker) wantsInvalidation(id int64, prefix bool) bool {
 	s := w.server.clients.find(id)
 	if s == nil {
 		return false
@@ -292,8 +292,8 @@ func (w *worker) noteWatch(x trackedPrefix[int64], name []byte) {
 	}
 }
 
-// tellChanges tells clients which of their copies are old.
-func (w *worker) tellChanges() {
+// sendInvalidations sends the pending invalidation messages.
+func (w *worker) sendInvalidations() {
 	list := w.stale
 	w.stale = nil
 	if w.emptied {
@@ -302,22 +302,23 @@ func (w *worker) tellChanges() {
 		return
 	}
 	for _, x := range list {
-		w.tellInvalid(x.watch.Client, x.keys)
+		w.sendInvalidation(x.watch.Client, x.keys)
 	}
 }
 
-// invalidateAll is for FLUSHALL: nothing that clients have is good.
+// invalidateAll invalidates all keys of all tracking clients, as FLUSHALL requires.
 func (w *worker) invalidateAll() {
 	w.server.tracking.Forget()
 	for _, s := range w.server.clients.all() {
 		if s.shown.tracking.Load() != nil {
-			w.tellInvalid(s.id, nil)
+			w.sendInvalidation(s.id, nil)
 		}
 	}
 }
 
-// tellInvalid tells one client, or the one that it redirects to; nil: all keys.
-func (w *worker) tellInvalid(id int64, keys [][]byte) {
+// sendInvalidation sends an invalidation message to a client, or to the client that it redirects to. If keys is nil, the
+// message covers all keys.
+func (w *worker) sendInvalidation(id int64, keys [][]byte) {
 	s := w.server.clients.find(id)
 	if s == nil {
 		return

@@ -15,7 +15,7 @@ type trackingTable[T comparable] struct {
 	mu       sync.Mutex
 	readers  map[string]map[T]struct{}
 	prefixes map[string]map[T]struct{}
-	items    int // readers of all keys
+	items    int // the total number of readers over all keys
 }
 
 // newTrackingTable returns a trackingTable without clients.
@@ -23,16 +23,16 @@ func newTrackingTable[T comparable]() *trackingTable[T] {
 	return &trackingTable[T]{readers: map[string]map[T]struct{}{}, prefixes: map[string]map[T]struct{}{}}
 }
 
-// Any reports whether anybody tracks.
+// Any reports whether any client has tracking on.
 func (x *trackingTable[T]) Any() bool { return x.any.Load() > 0 }
 
-// Clients is how many track.
+// Clients returns the number of clients that have tracking on.
 func (x *trackingTable[T]) Clients() int { return int(x.any.Load()) }
 
-// Begin and End count a client.
+// Begin counts a client that has turned tracking on.
 func (x *trackingTable[T]) Begin() { x.any.Add(1) }
 
-// End is Begin's other half. What the client has read stays until it changes.
+// End undoes Begin. The keys that the client has read stay in the table until they change.
 func (x *trackingTable[T]) End() { x.any.Add(-1) }
 
 // Read notes that a client has a copy of a key.
@@ -51,7 +51,7 @@ func (x *trackingTable[T]) Read(key string, t T) {
 	}
 }
 
-// AddPrefix has a client told of all keys that begin with a prefix.
+// AddPrefix registers a client for invalidations of all keys that begin with prefix.
 func (x *trackingTable[T]) AddPrefix(prefix string, t T) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -61,7 +61,7 @@ func (x *trackingTable[T]) AddPrefix(prefix string, t T) {
 	x.prefixes[prefix][t] = struct{}{}
 }
 
-// RemovePrefix takes AddPrefix back.
+// RemovePrefix undoes AddPrefix.
 func (x *trackingTable[T]) RemovePrefix(prefix string, t T) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -77,7 +77,8 @@ type trackedPrefix[T comparable] struct {
 	Client T
 }
 
-// Changed returns who is to be told of a key: who has read it, once, and who has a prefix of it.
+// Changed returns the clients to notify of a change of key: its readers, which it removes from the table, and the
+// clients that track a prefix of it.
 func (x *trackingTable[T]) Changed(key string) (readers []T, watches []trackedPrefix[T]) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -97,7 +98,7 @@ func (x *trackingTable[T]) Changed(key string) (readers []T, watches []trackedPr
 	return readers, watches
 }
 
-// Evict forgets keys until there are at most so many, and returns them with who had read them.
+// Evict removes keys until no more than most remain, and returns the removed keys with their readers.
 func (x *trackingTable[T]) Evict(most int) map[string][]T {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -119,10 +120,10 @@ func (x *trackingTable[T]) Evict(most int) map[string][]T {
 	return out
 }
 
-// Size is how many keys somebody has read.
+// Size returns the number of tracked keys.
 func (x *trackingTable[T]) Size() int64 { return x.size.Load() }
 
-// Forget empties the table of what was read: FLUSHALL.
+// Forget removes all tracked keys, for FLUSHALL.
 func (x *trackingTable[T]) Forget() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -131,7 +132,7 @@ func (x *trackingTable[T]) Forget() {
 	x.items = 0
 }
 
-// Counts are those of INFO: keys, readers of all keys, prefixes.
+// Counts returns INFO's numbers of tracked keys, of their readers, and of prefixes.
 func (x *trackingTable[T]) Counts() (keys, items, prefixes int) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

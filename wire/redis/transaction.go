@@ -13,12 +13,12 @@ import (
 type transaction struct {
 	commands   []queued
 	failed     bool          // a request was refused, so EXEC fails
-	flags      command.Flags // of all commands
-	lacks      command.Flags // that some command does not have
-	scripts    bool          // one of them is a script
-	subscribes bool          // one of them changes subscriptions
+	flags      command.Flags // the union of the commands' flags
+	lacks      command.Flags // the flags that at least one command lacks
+	scripts    bool          // a command is a script
+	subscribes bool          // a command changes subscriptions
 	bytes      int           // see storedBytes
-	writes     bool          // one of them may change what replicas have
+	writes     bool          // a command may change the data of replicas
 
 	writers       int  // how many of them may change keys
 	hasUndeclared bool // one of them is a script without flags
@@ -27,7 +27,7 @@ type transaction struct {
 type queued struct {
 	row  *command.Spec
 	args [][]byte
-	user *acl.User // of a forwarded request; nil: the session's
+	user *acl.User // the user of a forwarded request; nil: the session's user
 }
 
 // A watchedKey is the state of a key when WATCH named it.
@@ -35,7 +35,7 @@ type watchedKey struct {
 	db      uint16
 	name    []byte
 	version uint64
-	swaps   int // of its database
+	swaps   int // how often its database had been swapped
 	mark    *watchMark
 }
 

@@ -16,19 +16,19 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "record testdata/*.txt from the redis-server that is installed")
 
-// TestTranscripts holds replies to those of Redis 7.0.15. A file of testdata has requests as one
-// types them, each with its reply after a tab:
+// TestTranscripts compares replies with those of Redis 7.0.15. A file in testdata has inline
+// requests, each followed by its reply after a tab:
 //
 //	set a "two words"
 //		+OK
 //
-// -rewrite asks Redis, and writes the replies. Before a request may stand:
+// -rewrite records the replies from Redis. A request may have these prefixes:
 //
-//	2:   another client, by its number; alone on its line it takes a reply that comes late
-//	~    only the kind of reply counts, since the rest is never the same
-//	sort the values of the reply have no order
+//	2:    another client, by its number; alone on a line, it reads a late reply
+//	~     only the kind of reply is compared, because the rest varies
+//	sort  the values of the reply are unordered
 //
-// Each file begins with an empty server. Those that are named for a later version have its replies.
+// Each file begins with an empty server. A file that is named for a later version has that version's replies.
 func TestTranscripts(t *testing.T) {
 	names, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(names) == 0 {
@@ -54,7 +54,7 @@ type transcriptLine struct {
 	client   int
 	kindOnly bool
 	anyOrder bool
-	args     []string // none: a late reply
+	args     []string // empty for a late reply
 }
 
 func parseTranscriptLine(t *testing.T, line string) (l transcriptLine) {
@@ -76,7 +76,7 @@ func parseTranscriptLine(t *testing.T, line string) (l transcriptLine) {
 	return l
 }
 
-// show is a reply as it stands in a file.
+// show formats a reply as it appears in a file.
 func (l *transcriptLine) show(reply []byte) string {
 	if reply == nil {
 		return "(nothing)"
@@ -177,7 +177,7 @@ func withoutProse(reply []byte) []byte {
 	return w.Buf
 }
 
-// sortReply puts the values of an array into an order.
+// sortReply sorts the values of an array.
 func sortReply(reply []byte) []byte {
 	v, _, _ := resp.ParseValue(reply)
 	var texts []string

@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// OpenTrusted is Open for another node, which has its own clients' requests run here. peer.FD is nobody else's.
+// OpenTrusted is like Open for a session on which another node runs its clients' requests. No other session may have
+// the same peer.FD.
 func (s *Server) OpenTrusted(loop int, peer wire.Peer, resp3 bool) wire.Session {
 	c := s.Open(loop, peer).(*session)
 	c.user, c.authenticated, c.denied, c.resp3 = acl.New(s.table).Default(), true, false, resp3
@@ -16,7 +17,7 @@ func (s *Server) OpenTrusted(loop int, peer wire.Peer, resp3 bool) wire.Session 
 	return c
 }
 
-// Passwords says whether a user is who he says; nil: nobody needs to.
+// Passwords returns a function that checks a user's password, or nil if clients need not authenticate.
 func (s *Server) Passwords() func(name, password string) bool {
 	if s.users.Default().Open() {
 		return nil
@@ -24,16 +25,16 @@ func (s *Server) Passwords() func(name, password string) bool {
 	return func(name, password string) bool { return s.users.Authenticate(name, password) != nil }
 }
 
-// May reports whether the client may have a request run now: another node would not ask again.
+// May reports whether the client may run a request now. A node to which the request is forwarded does not check again.
 func (s *session) May(args [][]byte) bool {
 	row := s.worker.server.table.Find(args)
-	return row != nil && row.Run != nil && row.ArityOK(len(args)) && s.mayNot(row, args) == ""
+	return row != nil && row.Run != nil && row.ArityOK(len(args)) && s.refusalFor(row, args) == ""
 }
 
 // Modern reports whether the client speaks RESP3.
 func (s *session) Modern() bool { return s.resp3 }
 
-// Command returns the row of a request, with rename-command applied; nil: there is none.
+// Command returns the Spec of a request, with rename-command applied, or nil if the command is unknown.
 func (s *session) Command(args [][]byte) *command.Spec { return s.worker.server.table.Find(args) }
 
 // Restrictions returns the name and the rules of the client's user, for command.AsUser. rules is
@@ -48,7 +49,7 @@ func (s *session) Restrictions() (name, rules string) {
 // RefreshUser applies ACL changes that were made since the session's last turn.
 func (s *session) RefreshUser() {
 	if s.newUser.Load() != nil {
-		s.takeUser()
+		s.applyUserChange()
 	}
 }
 

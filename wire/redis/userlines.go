@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// UserLines returns the lines of an ACL file with the present users.
+// UserLines returns the current users as the lines of an ACL file.
 func (srv *Server) UserLines() []string { return srv.users.Lines() }
 
 func (srv *Server) usersByName() map[string]string {
@@ -17,7 +17,7 @@ func (srv *Server) usersByName() map[string]string {
 	return lines
 }
 
-// noteUsersInFiles is called when the files have the present users, so that an upgrade reads them from there.
+// noteUsersInFiles records that the files contain the current users, so that an upgrade reads them from there.
 func (srv *Server) noteUsersInFiles() { srv.configuredUsers.Store(new(srv.usersByName())) }
 
 // CarryUsers is called once, before any client is served. It applies the ChangedUsers of the previous process.

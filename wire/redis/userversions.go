@@ -9,10 +9,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// In a cluster, a user that a client has changed or deleted is changed on all nodes. For each user the last change
-// wins. Users that only a node's files define have no version, and stay that node's own.
+// In a cluster, a client's change or deletion of a user is applied on all nodes. For each user, the last change wins.
+// Users that are defined only in a node's files have no version and stay local to that node.
 
-// UserVersion is what a node tells other nodes about one user.
+// UserVersion is what a node reports to other nodes about one user.
 type UserVersion struct {
 	Name    []byte `json:"name"`
 	Version int64  `json:"version"` // Unix nanoseconds of the change
@@ -127,7 +127,7 @@ func replyWhenShared(c *command.Call, save bool, reply func(*resp.Writer)) {
 	s.background = func(*waiter) []byte {
 		var w resp.Writer
 		if err := cluster.ShareDefinitions(save); err != nil {
-			w.Error("ERR done on this node, but not yet on all others: " + err.Error())
+			w.Error("ERR the command succeeded on this node, but has not yet reached all other nodes: " + err.Error())
 		} else {
 			reply(&w)
 		}

@@ -5,7 +5,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// waitForSync is WAITAOF. It has the log synced in the background, and counts the replicas that report a sync of theirs.
+// waitForSync is WAITAOF. It syncs the log in the background, and counts the replicas that report that they have synced
+// their logs.
 func waitForSync(c *command.Call) {
 	s := of(c)
 	srv := s.worker.server
@@ -33,13 +34,13 @@ func waitForSync(c *command.Call) {
 	case local+replicas > 0 && c.HasPartialKeyspace():
 		c.Error("ERR WAITAOF would cover only one node of this cluster: use persist.fsync = always")
 	default:
-		if s.AskCopies(); local == 0 && replicas == 0 || !c.Wait(ms) {
-			writeSynced(&c.Writer, false, srv.replica.Copies.HaveSynced(s.question))
+		if s.RequestAcks(); local == 0 && replicas == 0 || !c.Wait(ms) {
+			writeSynced(&c.Writer, false, srv.replica.Replicas.HaveSynced(s.ackRequest))
 		}
 	}
 }
 
-// startSync has the log synced for a client that waits in WAITAOF.
+// startSync starts to sync the log for a client that waits in WAITAOF.
 func (srv *Server) startSync(t *waiter) {
 	if srv.env.SyncLog == nil {
 		return
@@ -47,7 +48,7 @@ func (srv *Server) startSync(t *waiter) {
 	go func() { // ends with the sync, or with the log
 		if err := srv.env.SyncLog(); err == nil {
 			t.synced.Store(true)
-			srv.endCopyWaits()
+			srv.endReplicaWaits()
 		} else if t.claimed.CompareAndSwap(false, true) {
 			var reply resp.Writer
 			reply.Error("ERR the log cannot be synced: " + err.Error())
@@ -56,12 +57,12 @@ func (srv *Server) startSync(t *waiter) {
 	}()
 }
 
-// endIfSynced ends a WAITAOF that has what it waits for, and reports whether the wait is over.
+// endIfSynced ends a WAITAOF whose conditions are met, and reports whether the wait is over.
 func (srv *Server) endIfSynced(t *waiter) bool {
 	local, _ := resp.ParseInt(t.args[1])
 	replicas, _ := resp.ParseInt(t.args[2])
 	have := srv.syncedReplicas(t)
-	if local == 1 && !t.synced.Load() || have < replicas && !t.hopeless.Load() || !t.claimed.CompareAndSwap(false, true) {
+	if local == 1 && !t.synced.Load() || have < replicas && !t.mayBeLost.Load() || !t.claimed.CompareAndSwap(false, true) {
 		return t.claimed.Load()
 	}
 	var reply resp.Writer
@@ -72,7 +73,7 @@ func (srv *Server) endIfSynced(t *waiter) bool {
 
 // syncedReplicas counts the replicas and cluster nodes that have synced the changes before a WAITAOF.
 func (srv *Server) syncedReplicas(t *waiter) int64 {
-	return srv.replica.Copies.HaveSynced(t.question) + t.confirmed.Load()
+	return srv.replica.Replicas.HaveSynced(t.ackRequest) + t.confirmed.Load()
 }
 
 func writeSynced(w *resp.Writer, local bool, replicas int64) {

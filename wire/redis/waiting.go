@@ -22,24 +22,24 @@ type waiter struct {
 	args    [][]byte
 	db      uint16
 	resp3   bool
-	untilMS int64 // 0: for ever
+	untilMS int64 // 0: no timeout
 	sinceMS int64
 	keys    []waitKey
 	targets []string // other keys that it changes
 
-	question  uint64       // the acknowledgement that WAIT has requested from the replicas
-	confirmed atomic.Int64 // the cluster's replicas that have the changes before it
+	ackRequest uint64       // the acknowledgement that WAIT has requested from the replicas
+	confirmed  atomic.Int64 // how many of the cluster's replicas have the changes made before WAIT
 
-	hopeless atomic.Bool // a failover may have lost what WAIT asks about
+	mayBeLost atomic.Bool // a failover may have lost what WAIT asks about
 
 	silent  bool          // the client wants no reply
-	took    time.Duration // to serve it; written before done
+	took    time.Duration // the time spent serving it; written before done
 	claimed atomic.Bool   // a loop is serving it, or it has timed out
 	gone    atomic.Bool   // the client has disconnected
 	over    atomic.Bool   // CLIENT UNBLOCK has ended it as by a timeout
 	done    atomic.Bool   // its reply is in the client's mail
 	synced  atomic.Bool   // of WAITAOF: the log has been synced
-	failed  atomic.Bool   // that reply is an error
+	failed  atomic.Bool   // the reply is an error
 
 	inBackground bool // it waits for session.background, not for keys
 }
@@ -48,7 +48,7 @@ type waiter struct {
 func (s *session) wait(row *command.Spec, args [][]byte) {
 	w := s.worker
 	t := &waiter{session: s, row: row, args: resp.CloneArgs(args), db: s.db, resp3: s.resp3, untilMS: w.call.UntilMS, sinceMS: w.call.NowMS,
-		silent: s.replies != repliesOn, question: s.question}
+		silent: s.replies != repliesOn, ackRequest: s.ackRequest}
 	for _, k := range w.keys {
 		name := string(args[k.Arg])
 		if k.Access&command.Inserts != 0 && k.Access&command.Deletes == 0 {
@@ -72,9 +72,9 @@ func (s *session) wait(row *command.Spec, args [][]byte) {
 	case "xreadgroup":
 		w.server.watchEnds()
 	case "wait":
-		w.server.waitForCopies(t)
+		w.server.waitForReplicas(t)
 	case "waitaof":
-		w.server.waitForCopies(t)
+		w.server.waitForReplicas(t)
 		w.server.startSync(t)
 	}
 }
@@ -130,7 +130,7 @@ func (w *worker) serve(t *waiter, ready []byte) bool {
 	if !w.wants(t, ready) || !t.claimed.CompareAndSwap(false, true) {
 		return false
 	}
-	for _, name := range t.targets { // a script has not locked them before
+	for _, name := range t.targets { // a script has not locked these keys in advance
 		locked := w.space.Widen([]byte(name))
 		invariant.That(locked, "a command that waited changes a key that is not locked")
 	}
@@ -166,8 +166,8 @@ type servedWaiter struct {
 	start, end int
 }
 
-// replyToServed follows the messages of the command that has served the clients. Otherwise such a client could publish
-// something that overtakes those messages, or the reply of that command.
+// replyToServed replies to the served clients. It must run after the serving command has sent its messages. Otherwise a
+// served client could publish something that overtakes those messages or that command's reply.
 func (w *worker) replyToServed() {
 	c := &w.late
 	for _, x := range w.served {
@@ -179,11 +179,11 @@ func (w *worker) replyToServed() {
 	}
 }
 
-// lateKept is how much memory for a late reply stays for the next one.
+// lateKept limits the buffer of worker.late that is kept for reuse.
 const lateKept = 64 << 10
 
-// wants reports whether a key has the type that a blocked command needs. Another type leaves it blocked,
-// unless it reads a stream's group; that command fails.
+// wants reports whether a key has the type that a blocked command needs. A key of another type leaves the command
+// blocked, except for XREADGROUP, which then fails.
 func (w *worker) wants(t *waiter, ready []byte) bool {
 	if t.row.Name == "xreadgroup" {
 		return true
@@ -202,7 +202,7 @@ func (w *worker) wants(t *waiter, ready []byte) bool {
 	return kind == object.TypeStream
 }
 
-// end gives a waiting client its reply. t is claimed.
+// end unregisters a waiter and sends its reply. The caller has claimed t.
 func (t *waiter) end(reply []byte) {
 	t.session.worker.server.waiters.Remove(t, t.keys, t.targets)
 	t.reply(reply)
@@ -232,7 +232,7 @@ func (s *session) resumeWaiter() {
 	}
 	switch {
 	case t.done.Load():
-		s.takeMail() // it may have come since
+		s.takeMail() // the reply may have arrived since the last takeMail
 		s.waiter = nil
 		w.stats.Note(t.row.ID, t.took, t.failed.Load())
 		if int64(t.took) >= w.slowNS {
@@ -264,13 +264,13 @@ func (s *session) timeOut(t *waiter) {
 		return
 	}
 	if t.row.Name == "wait" {
-		s.worker.call.Int(s.worker.server.replica.Copies.Have(t.question) + t.confirmed.Load())
+		s.worker.call.Int(s.worker.server.replica.Replicas.Have(t.ackRequest) + t.confirmed.Load())
 	} else {
 		s.worker.call.NullArray()
 	}
 }
 
-// unblock is CLIENT UNBLOCK. It reports whether the client waited.
+// unblock implements CLIENT UNBLOCK. It reports whether the client was blocked.
 func (s *session) unblock(withError bool) bool {
 	t := s.shown.waiter.Load()
 	if t == nil || !t.claimed.CompareAndSwap(false, true) {
@@ -286,13 +286,13 @@ func (s *session) unblock(withError bool) bool {
 	return true
 }
 
-// postpone keeps a request that comes while clients are paused.
+// postpone saves a request that arrives while clients are paused.
 func (s *session) postpone(args [][]byte) {
 	s.postponed = resp.CloneArgs(args)
 	s.worker.server.postponed.Add(1)
 }
 
-// forgetPostponed returns the request that was kept; nil: there is none.
+// forgetPostponed removes and returns the postponed request, or returns nil.
 func (s *session) forgetPostponed() (args [][]byte) {
 	if args = s.postponed; args != nil {
 		s.postponed = nil
@@ -301,7 +301,7 @@ func (s *session) forgetPostponed() (args [][]byte) {
 	return args
 }
 
-// resumePostponed runs it when the pause is over.
+// resumePostponed runs the postponed request if the pause is over.
 func (s *session) resumePostponed() {
 	w := s.worker
 	if s.postponed == nil || w.server.pause.active(w.SeenMS) {

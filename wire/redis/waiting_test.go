@@ -11,7 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// TestServedByTheKeyThatChanged: what has become of the others is nobody's matter.
+// TestServedByTheKeyThatChanged checks that a blocked command is served from the key that changed, even if another of
+// its keys now has the wrong type.
 func TestServedByTheKeyThatChanged(t *testing.T) {
 	r := newRig(t)
 	reader, writer := r.dial(), r.dial()
@@ -39,8 +40,8 @@ func TestServedFromWhichKey(t *testing.T) {
 	}
 }
 
-// TestServedInAnotherDatabase: MOVE fills a list from which somebody there waits to move on. Race builds see
-// whether the last list is locked.
+// TestServedInAnotherDatabase has MOVE fill a list on which a BLMOVE in the other database is blocked. Race builds
+// check that the BLMOVE's target is locked.
 func TestServedInAnotherDatabase(t *testing.T) {
 	r := newRig(t)
 	mover, writer := r.dial(), r.dial()
@@ -53,7 +54,7 @@ func TestServedInAnotherDatabase(t *testing.T) {
 	}
 }
 
-// TestGoneWhileServed: a client that goes while somebody looks whether it can be served leaves nothing.
+// TestGoneWhileServed checks that a client that disconnects while a loop tries to serve it leaves no waiter behind.
 func TestGoneWhileServed(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()
@@ -67,7 +68,7 @@ func TestGoneWhileServed(t *testing.T) {
 	}
 }
 
-// TestSkippedReplyOfAPostponedRequest: CLIENT REPLY SKIP is for a request that has to wait, too.
+// TestSkippedReplyOfAPostponedRequest checks that CLIENT REPLY SKIP also applies to a postponed request.
 func TestSkippedReplyOfAPostponedRequest(t *testing.T) {
 	r := newRig(t)
 	c, other := r.dial(), r.dial()
@@ -80,7 +81,7 @@ func TestSkippedReplyOfAPostponedRequest(t *testing.T) {
 	}
 }
 
-// pace is a client for a goroutine of its own.
+// pace is a client that runs on its own goroutine.
 type pace struct {
 	session wire.Session
 	out     wire.Out
@@ -124,7 +125,8 @@ func together(r *rig, rounds int, f func(who int, p *pace), check func(clients [
 	}
 }
 
-// TestReadWhileItChanges: a client that tracks a key is told of a change that comes right after its look.
+// TestReadWhileItChanges checks that a tracking client gets an invalidation for a change that immediately follows its
+// read.
 func TestReadWhileItChanges(t *testing.T) {
 	r := newRig(t)
 	reader, writer, listens := r.dial(), r.dial(), r.dial()
@@ -134,7 +136,7 @@ func TestReadWhileItChanges(t *testing.T) {
 	reader.call("client", "tracking", "on")
 	var once sync.Once
 	var written sync.WaitGroup
-	r.server.env.Nudge = func(int, int) { // the reader is about to unlock the key, and tells that it was not there
+	r.server.env.Nudge = func(int, int) { // the reader is publishing its key miss, just before it unlocks the key
 		once.Do(func() {
 			if r.server.tracking.Size() == 0 {
 				t.Error("the read is not tracked yet")
@@ -146,12 +148,12 @@ func TestReadWhileItChanges(t *testing.T) {
 	written.Wait()
 	reader.send("ping")
 	if got := string(reader.reply()); !strings.Contains(got, "invalidate") {
-		t.Errorf("the reader was told %q", got)
+		t.Errorf("the reader received %q", got)
 	}
 }
 
-// TestWaitWhileItChanges: who begins to wait for a list while another client fills it is served with all
-// its keys locked. Race builds look.
+// TestWaitWhileItChanges checks that a client that blocks on a list while another client fills it is served with all
+// its keys locked. Race builds verify the locks.
 func TestWaitWhileItChanges(t *testing.T) {
 	r := newRig(t)
 	wait, push := resp.AppendRequest(nil, "blmove", "source", "target", "left", "left", "0"), resp.AppendRequest(nil, "rpush", "source", "a")

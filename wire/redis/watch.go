@@ -40,8 +40,8 @@ func (srv *Server) markWatched(changes []object.Change) {
 	}
 }
 
-// resolveChanges does ahead of time what unlock does with a change's database number. A change has the number under
-// which its database is stored, which SWAPDB and FLUSHDB are about to give to another one.
+// resolveChanges does in advance the work of unlock that needs the database number of a change. A change holds the
+// store's number of its database, which SWAPDB and FLUSHDB are about to reassign.
 func (w *worker) resolveChanges() {
 	w.space.End()
 	changes := w.space.Changes()[w.resolved:]

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// anyWords are what commands take, and what none does.
+// anyWords are valid arguments of various commands, and some that no command accepts.
 var anyWords = append(strings.Fields(`0 1 2 3 -1 -2 5 a b c s1 l1 h1 z1 t1 x1 g1 p1 $ > * + - ( [a (a 1-1 0-0 inf -inf nan 1.5 1e400
 	9223372036854775807 -9223372036854775808 18446744073709551615 4294967296 #1 u8 i64 u64 get set incrby streams group block count maxlen minid ~ =
 	limit store by asc desc alpha withscores withvalues weights aggregate sum min max byscore bylex rev left right before after ex px exat pxat keepttl
@@ -17,11 +17,11 @@ var anyWords = append(strings.Fields(`0 1 2 3 -1 -2 5 a b c s1 l1 h1 z1 t1 x1 g1
 	withcoord withhash any storedist match type db replace absttl idletime freq yes no on off reset id samples idx len minmatchlen overflow sat bit byte`),
 	"", "two words", "\x00\xff", "\r\n", strings.Repeat("y", 300))
 
-// unasked end the client, or the server, or have it wait.
+// unasked lists the commands that close the client, stop the server, or make it wait.
 var unasked = strings.Fields("quit shutdown client|kill client|pause client|reply sync psync debug")
 
-// TestAnyWords asks all commands with words at random, also in transactions and from scripts: whatever they
-// answer, the server goes on.
+// TestAnyWords calls all commands with random arguments, also in transactions and from scripts. The server must keep
+// running, whatever they reply.
 func TestAnyWords(t *testing.T) {
 	for i := range uint64(*sequences / 10) {
 		random := rand.New(rand.NewPCG(*firstSeed+i, 0))
@@ -62,7 +62,7 @@ func TestAnyWords(t *testing.T) {
 	}
 }
 
-// TestInfoInATransaction: the first one that a server is asked for.
+// TestInfoInATransaction checks that a server's first INFO works inside a transaction.
 func TestInfoInATransaction(t *testing.T) {
 	c := newRig(t).dial()
 	c.call("multi")

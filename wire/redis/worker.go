@@ -15,61 +15,61 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// worker is what the sessions of one loop share: what any protocol's do, its way to the keys, the
-// command that runs, and its statistics.
+// A worker holds what the sessions of one event loop share: the protocol-independent state of the loop, its access to
+// the keys, the running command, and its statistics.
 type worker struct {
 	base.Loop
 	server *Server
 	space  *object.Space
 
-	current           *session                  // whose turn it is
-	call              command.Call              // that runs
-	late              command.Call              // of a client that waited, and is served by the one that runs
-	served            []servedWaiter            // whose replies are in late.Buf
-	keys              []command.KeyRef          // of the command that runs
-	names             [][]byte                  // likewise
+	current           *session                  // the session whose turn it is
+	call              command.Call              // the running command
+	late              command.Call              // a blocked client's command, which the running command serves
+	served            []servedWaiter            // the waiters whose replies are in late.Buf
+	keys              []command.KeyRef          // the keys of the running command
+	names             [][]byte                  // the names of the keys to lock
 	ahead             resp.Batch                // the requests that come next
-	query             int                       // bytes of input from the command that runs on
-	mayGiveUp         bool                      // its request may be refused yet
-	gaveUp            *scriptRun                // the script that a request's locks were given up for, see patience
-	heldBytes         int                       // of the messages among events
-	ordersMessages    bool                      // it has Server.messageOrder
-	countsSubscribers bool                      // it is counted in Server.subscriptions
+	query             int                       // bytes of input, starting at the running command
+	mayGiveUp         bool                      // the request can still be refused
+	gaveUp            *scriptRun                // the busy script that made a request give up its locks, see patience
+	heldBytes         int                       // the size of the messages in events
+	ordersMessages    bool                      // the worker holds Server.messageOrder
+	countsSubscribers bool                      // the worker is counted in Server.subscriptions
 	oom               bool                      // there was no memory when the request began, see admit
-	locked            bool                      // keys are locked by who runs this command: EXEC, or a script
-	timeUS            int64                     // what TIME has answered in that EXEC or script; 0: it was not called
-	stale             []stale                   // copies that clients are to be told of
-	noted             int                       // how many of the changes were looked at for that
-	resolved          int                       // and how many for WATCH and the event "new": see resolveChanges
-	emptied           bool                      // it removed all keys of a database
-	events            []command.Event           // of commands that ran within another, or for a client that waited
+	locked            bool                      // an enclosing EXEC or script has locked the keys
+	timeUS            int64                     // TIME's result in that EXEC or script; 0: it was not called
+	stale             []stale                   // pending invalidation messages
+	noted             int                       // how many changes have been checked for invalidations
+	resolved          int                       // how many have been checked for WATCH and "new" events, see resolveChanges
+	emptied           bool                      // the command removed all keys of a database
+	events            []command.Event           // the events of nested commands and of served waiters
 	machine           *script.Machine           // nil: no script has run yet
-	script            *scriptRun                // likewise
-	running           atomic.Pointer[scriptRun] // script, while it runs
-	confined          confinedCode              // what it runs, if it is confined to its declared keys
+	script            *scriptRun                // nil: no script has run yet
+	running           atomic.Pointer[scriptRun] // equals script while it runs
+	confined          confinedCode              // the running code, if it is confined to its declared keys
 	scripts           script.Cache
 	due               []slab.DueKey   // hashes whose expired fields are being removed
-	peeked            object.Peeked   // of the GET that runs
+	peeked            object.Peeked   // the value that the running GET reads
 	rewriteSkips      int             // see runInPlace
-	heapBytes         atomic.Int64    // of machine, at the last tick
-	fresh             []command.Event // of keys that were not there before
-	made              atomic.Int64    // changes of keys, ever
-	told              int64           // of them, to replicas
-	slowNS            int64           // from which duration a command is kept in the slow log
+	heapBytes         atomic.Int64    // the size of machine at the last tick
+	fresh             []command.Event // "new" events of created keys
+	made              atomic.Int64    // the total number of key changes
+	madeAtFlush       int64           // the value of made at the last flush to replicas
+	slowNS            int64           // the duration at which a command counts as slow
 
-	foreseen [resp.BatchMax]int           // the numbers of the first keys of ahead, see object.Space.Expect
-	rows     [resp.BatchMax]*command.Spec // its commands
-	row      *command.Spec                // of the request that do is to answer; nil: it is to be found
+	prefetched [resp.BatchMax]int           // the first key of each request in ahead, see object.Space.Expect
+	rows       [resp.BatchMax]*command.Spec // the command of each request in ahead
+	row        *command.Spec                // the command that do answers next; nil: do looks it up
 
-	dumpReaders []*session // its clients that have asked for a dump
+	dumpReaders []*session // the loop's clients that have requested a dump
 
 	forwardedUsers map[string]*acl.User // by their rules, see doAsUser
 
-	clock   time.Duration // since the server's start, when the last command ended
+	clock   time.Duration // when the last command ended, see sinceStart
 	staleAt time.Duration // when call.NowMS is a millisecond old
 	stats   stats.CommandStats
 
-	_ [64]byte // no line of two workers
+	_ [64]byte // keeps two workers off the same cache line
 }
 
 func newWorker(s *Server, loop int) *worker {
@@ -88,7 +88,7 @@ func (w *worker) beginTurn(s *session, out *wire.Out) {
 	c := &w.call
 	c.Session, c.NowMS, c.Buf, c.RESP3, c.MayWait = s, w.NowMS, out.Buf, s.resp3, true
 	c.Tracked = s.deliveries != nil
-	w.space.SetLate(s.follows) // a key was there when the master changed it, whatever the time is here
+	w.space.SetLate(s.follows) // the master's changes apply even to keys that have expired by the local clock
 	w.space.SetNoTouch(s.noTouch)
 	w.space.Select(s.db)
 	c.Redis70 = w.server.knobs.redis70.Load()
@@ -98,13 +98,13 @@ func (w *worker) beginTurn(s *session, out *wire.Out) {
 	w.loadSlowThreshold()
 	s.seenMS.Store(w.SeenMS)
 	if s.newUser.Load() != nil {
-		s.takeUser()
+		s.applyUserChange()
 	}
 }
 
-// advanceTime lets the commands' time follow the clock within a turn. It stands still in a transaction or script.
+// advanceTime advances the time that commands see within a turn. That time is frozen in a transaction or script.
 func (w *worker) advanceTime(now time.Duration) {
-	if w.locked || w.current == nil || w.server.clockStands || now < w.staleAt {
+	if w.locked || w.current == nil || w.server.clockFrozen || now < w.staleAt {
 		return
 	}
 	passed := (now-w.staleAt)/time.Millisecond + 1
@@ -130,12 +130,12 @@ func (w *worker) endTurn(out *wire.Out) {
 	w.ahead.Drop()
 	w.space.Forget()
 	w.End()
-	if made := w.made.Load(); len(w.server.replica.Copies.All()) > 0 && w.told != made && w.server.env.Effects.FlushSoon() {
-		w.told = made // else the next turn or tick does it
+	if made := w.made.Load(); len(w.server.replica.Replicas.All()) > 0 && w.madeAtFlush != made && w.server.env.Effects.FlushSoon() {
+		w.madeAtFlush = made // if FlushSoon fails, the next turn or tick retries
 	}
 }
 
 var processStart = time.Now()
 
-// sinceStart is a clock that never runs backwards.
+// sinceStart returns the monotonic time since the process started.
 func sinceStart() time.Duration { return time.Since(processStart) }

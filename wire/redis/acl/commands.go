@@ -174,7 +174,7 @@ func (x *Users) Try(c *command.Call) {
 	}
 }
 
-// GeneratePassword is ACL GENPASS: so many random bits, in hexadecimal.
+// GeneratePassword is ACL GENPASS. It replies with the requested number of random bits, in hexadecimal.
 func GeneratePassword(c *command.Call) {
 	n := int64(256)
 	if len(c.Args) > 3 {

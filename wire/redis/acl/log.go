@@ -2,7 +2,7 @@ package acl
 
 import "sync"
 
-// Entry is what somebody was refused.
+// An Entry records a denied request.
 type Entry struct {
 	ID                   int64
 	Count                int
@@ -12,17 +12,17 @@ type Entry struct {
 	CreatedMS, UpdatedMS int64
 }
 
-// mergeMS is for how long the same refusal again is counted and not told again.
+// mergeMS is the time within which a repeated denial increments an entry's count instead of adding an entry.
 const mergeMS = 60_000
 
-// Log is the latest entries.
+// A Log holds the most recent denials.
 type Log struct {
 	mu      sync.Mutex
 	nextID  int64
 	entries []Entry // the newest first
 }
 
-// Add notes a refusal. At most so many are kept.
+// Add records a denial, and keeps no more than most entries.
 func (l *Log) Add(e Entry, nowMS int64, most int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -41,14 +41,14 @@ func (l *Log) Add(e Entry, nowMS int64, most int) {
 	l.entries = l.entries[:min(len(l.entries), most)]
 }
 
-// Latest are at most so many entries, the newest first.
+// Latest returns up to most entries, newest first.
 func (l *Log) Latest(most int) []Entry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return append([]Entry(nil), l.entries[:min(most, len(l.entries))]...)
 }
 
-// Reset forgets all entries.
+// Reset removes all entries.
 func (l *Log) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -7,10 +7,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// selector is a set of rules that hold together.
+// A selector is a set of rules that are evaluated together.
 type selector struct {
-	allCommands bool   // also those that are not known yet
-	commands    []bool // by Row.ID
+	allCommands bool   // includes commands that are added later
+	commands    []bool // indexed by Spec.ID
 	firstArgs   map[int][]string
 	keys        []keyPattern
 	allKeys     bool
@@ -35,7 +35,7 @@ func (s *selector) clone() selector {
 	return c
 }
 
-// allow switches a command, with its subcommands, on or off.
+// allow enables or disables a command and its subcommands.
 func (s *selector) allow(r *command.Spec, on bool) {
 	s.commands[r.ID] = on
 	delete(s.firstArgs, r.ID)
@@ -61,13 +61,13 @@ func (s *selector) allowCategory(t *command.Table, c command.Categories, on bool
 	}
 }
 
-// category finds one by its name.
+// category looks up an ACL category by name.
 func category(name string) (c command.Categories, ok bool) {
 	i := slices.Index(command.CategoryNames(), strings.ToLower(name))
 	return 1 << max(i, 0), i >= 0
 }
 
-// find finds a command by the name that rules give it.
+// find looks up a command by its name in a rule, such as "config|get".
 func find(t *command.Table, name string) *command.Spec {
 	container, sub, ok := strings.Cut(name, "|")
 	r := t.Named([]byte(container))
@@ -163,7 +163,7 @@ func (s *selector) addChannel(pattern string) error {
 	return nil
 }
 
-// addCommand is +name, +name|subcommand, or +name|first for a command without subcommands.
+// addCommand applies +name, +name|subcommand, or +name|first-argument for a command without subcommands.
 func (s *selector) addCommand(t *command.Table, name string) error {
 	if r := find(t, name); r != nil {
 		s.allow(r, true)
@@ -191,7 +191,7 @@ func (s *selector) addCommand(t *command.Table, name string) error {
 	return nil
 }
 
-// commandRules says which commands are allowed, in as few categories as do, and single commands.
+// commandRules describes the allowed commands with as few categories as it can, followed by single commands.
 func (s *selector) commandRules(t *command.Table) string {
 	said, left := selector{commands: make([]bool, len(s.commands))}, s.clone()
 	out, sign := "-@all", "+"
@@ -233,7 +233,7 @@ func (s *selector) commandRules(t *command.Table) string {
 	return out + s.singles(t, &said)
 }
 
-// singles says which commands differ from what has been said.
+// singles returns rules for the commands in which s differs from the rules written so far.
 func (s *selector) singles(t *command.Table, said *selector) (out string) {
 	var each func(r *command.Spec)
 	each = func(r *command.Spec) {
@@ -263,7 +263,7 @@ func sorted(t *command.Table) []*command.Spec {
 	return rows
 }
 
-// keyRules says which keys are allowed.
+// keyRules returns the rules for keys.
 func (s *selector) keyRules() string {
 	if s.allKeys {
 		return "~*"
@@ -293,7 +293,7 @@ func (s *selector) channelRules() string {
 	return strings.Join(list, " ")
 }
 
-// text is the selector as ACL LIST shows it.
+// text returns the selector as ACL LIST shows it.
 func (s *selector) text(t *command.Table) string {
 	words := []string{}
 	if keys := s.keyRules(); keys != "" {
@@ -307,14 +307,14 @@ func (s *selector) text(t *command.Table) string {
 	return strings.Join(append(words, s.commandRules(t)), " ")
 }
 
-// refusal is why a selector does not allow a request.
+// A refusal is the reason why a selector denies a request.
 type refusal struct {
 	reason Reason
 	object string
-	at     int // of the object among the request's words
+	at     int // the object's position in the request
 }
 
-// check looks at one request.
+// check reports whether the selector allows a request, and if not, why.
 func (s *selector) check(r *command.Spec, args [][]byte, keys []command.KeyRef) (refusal, bool) {
 	if !s.commands[r.ID] && !s.firstArgOK(r, args) {
 		return refusal{ByCommand, r.Name, 0}, false
@@ -356,7 +356,7 @@ func (s *selector) keyOK(key string, access command.Access) bool {
 	return false
 }
 
-// channelOK: a pattern is allowed only by its own text.
+// channelOK reports whether a channel or pattern is allowed. A pattern must equal a rule's pattern literally.
 func (s *selector) channelOK(name string, pattern bool) bool {
 	return slices.ContainsFunc(s.channels, func(c string) bool {
 		return c == name || !pattern && command.Match(c, name, false)

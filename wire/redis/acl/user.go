@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// What rules may be wrong with, in Redis's words.
+// Errors in rules, in Redis's wording.
 const (
 	errSyntax           = resp.ErrorText("Syntax error")
 	errUnknown          = resp.ErrorText("Unknown command or category name in ACL")
@@ -23,7 +23,7 @@ const (
 	errHash             = resp.ErrorText("The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters")
 )
 
-// User is one user, as he was when he was looked up.
+// A User is an immutable snapshot of one user.
 type User struct {
 	Name      string
 	on        bool
@@ -31,7 +31,7 @@ type User struct {
 	skipCheck bool     // skip-sanitize-payload
 	passwords []string // SHA-256 in hexadecimal
 	selectors []selector
-	free      bool // he may do everything: nothing needs to be looked at
+	free      bool // the user may do everything, so no checks are needed
 
 	selectorText atomic.Pointer[string] // caches Selectors
 }
@@ -44,7 +44,7 @@ func (u *User) clone() *User {
 	return &c
 }
 
-// Open reports whether everybody is this user without a password.
+// Open reports whether any client can authenticate as this user without a password.
 func (u *User) Open() bool { return u.on && u.noPass }
 
 // UsesAllKeys reports whether the user may read and write every string.
@@ -61,7 +61,7 @@ func hash(password string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// knows compares a password with all of the user's, in a time that tells nothing.
+// knows reports whether password is one of the user's. It compares in constant time.
 func (u *User) knows(password string) bool {
 	h, ok := []byte(hash(password)), 0
 	for _, p := range u.passwords {
@@ -132,7 +132,7 @@ func (u *User) finish() {
 	u.free = s.allCommands && s.allKeys && s.allChannels && !slices.Contains(s.commands, false)
 }
 
-// Flags are those of ACL GETUSER.
+// Flags returns the flags that ACL GETUSER shows.
 func (u *User) Flags() []string {
 	flags := []string{map[bool]string{true: "on", false: "off"}[u.on]}
 	if u.noPass {
@@ -144,13 +144,13 @@ func (u *User) Flags() []string {
 	return flags
 }
 
-// Passwords are the hashes.
+// Passwords returns the password hashes.
 func (u *User) Passwords() []string { return u.passwords }
 
-// Rules are a selector's, in ACL's words.
+// Rules holds a selector's rules in ACL syntax.
 type Rules struct{ Commands, Keys, Channels string }
 
-// Rules returns those of the user himself, then those of further selectors.
+// Rules returns the user's root rules, followed by those of its other selectors.
 func (u *User) Rules(x *Users) (list []Rules) {
 	for i := range u.selectors {
 		s := &u.selectors[i]
@@ -159,7 +159,7 @@ func (u *User) Rules(x *Users) (list []Rules) {
 	return list
 }
 
-// Text is the user's line in files and ACL LIST, without the word "user".
+// Text returns the user's line in ACL files and ACL LIST, without the word "user".
 func (u *User) Text(x *Users) string {
 	words := append([]string{u.Name}, u.Flags()...)
 	for _, p := range u.passwords {
@@ -186,19 +186,19 @@ func (u *User) Selectors(x *Users) string {
 	return text
 }
 
-// Reason says what a user may not do.
+// A Reason says why a request is denied.
 type Reason uint8
 
 const (
 	Allowed   Reason = iota
-	ByCommand        // he may not run the command
-	ByKey            // nor with this key
-	ByChannel        // nor with this channel
-	ByAuth           // he has not said who he is
+	ByCommand        // the user may not run the command
+	ByKey            // the user may not access a key
+	ByChannel        // the user may not access a channel
+	ByAuth           // authentication failed
 )
 
-// Check says whether the user may do a request, and if not what stands in the way: the reason of
-// the selector that came furthest.
+// Check returns Allowed if the user may run a request. Otherwise it returns the reason and the denied object, taken
+// from the selector that passed the most checks.
 func (u *User) Check(r *command.Spec, args [][]byte, keys []command.KeyRef) (why Reason, object string) {
 	if u.free || r.Flags&command.NoAuth != 0 {
 		return Allowed, ""
@@ -216,7 +216,7 @@ func (u *User) Check(r *command.Spec, args [][]byte, keys []command.KeyRef) (why
 	return why, object
 }
 
-// ReadsAll reports whether the user may run a command with whatever keys it reads.
+// ReadsAll reports whether the user may run a command regardless of which keys it reads.
 func (u *User) ReadsAll(r *command.Spec, args [][]byte) bool {
 	return u.free || slices.ContainsFunc(u.selectors, func(s selector) bool {
 		return (s.commands[r.ID] || s.firstArgOK(r, args)) &&

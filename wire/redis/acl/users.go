@@ -10,19 +10,19 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Users are all users.
+// Users holds all users by name.
 type Users struct {
-	DefaultPassword string // Load gives it to a default user that needs no login; "": none
+	DefaultPassword string // Load gives it to the default user if that user has no password; may be ""
 
 	table *command.Table
 	mu    sync.Mutex
 	all   map[string]*User
 
-	// OpenChannels is what new users may do with channels: acl-pubsub-default.
+	// OpenChannels reports whether new users may access all channels (acl-pubsub-default).
 	OpenChannels func() bool
 }
 
-// New returns Users with the default one, who may do everything without a password.
+// New returns Users with only the default user, who may do everything without a password.
 func New(t *command.Table) *Users {
 	x := &Users{table: t, all: map[string]*User{}, OpenChannels: func() bool { return false }}
 	x.all["default"] = x.first()
@@ -46,17 +46,17 @@ func (x *Users) blank(name string) *User {
 	return &User{Name: name, selectors: []selector{x.blankSelector()}}
 }
 
-// Default is the user that clients are who have not said anything.
+// Default returns the user of clients that have not authenticated.
 func (x *Users) Default() *User { return x.Find("default") }
 
-// Find finds a user; nil: there is none of that name.
+// Find returns the user with the given name, or nil.
 func (x *Users) Find(name string) *User {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.all[name]
 }
 
-// All are the users by name.
+// All returns the users, sorted by name.
 func (x *Users) All() (list []*User) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -69,12 +69,12 @@ func (x *Users) All() (list []*User) {
 
 // Logins says what a client can do without a password.
 type Logins struct {
-	PrivateKeys bool // the default user needs one, or may not read and write every key
-	PublicKeys  bool // it can see or change some keys
-	Open        bool // it can stop the server, or give anyone that right
+	PrivateKeys bool // the default user needs a password, or may not read and write every key
+	PublicKeys  bool // the client can read or change some keys
+	Open        bool // the client can stop the server, or grant that right
 }
 
-// Logins examines the users.
+// Logins reports what the current users allow without a password.
 func (x *Users) Logins() Logins {
 	anyone := func(may func(selector) bool) bool {
 		return slices.ContainsFunc(x.All(), func(u *User) bool { return u.Open() && slices.ContainsFunc(u.selectors, may) })
@@ -93,7 +93,7 @@ func (x *Users) Logins() Logins {
 	}
 }
 
-// Authenticate returns the user who has a password; nil: there is none.
+// Authenticate returns the named user if it is enabled and the password is correct, or else nil.
 func (x *Users) Authenticate(name, password string) *User {
 	u := x.Find(name)
 	if u == nil || !u.on || !u.knows(password) {
@@ -102,7 +102,7 @@ func (x *Users) Authenticate(name, password string) *User {
 	return u
 }
 
-// RuleError is a rule that was not understood.
+// A RuleError reports an invalid rule.
 type RuleError struct {
 	Rule string
 	Why  error
@@ -112,7 +112,7 @@ func (e *RuleError) Error() string {
 	return fmt.Sprintf("Error in ACL SETUSER modifier '%s': %v", e.Rule, e.Why)
 }
 
-// Set applies rules to a user, who is made if there is none of that name.
+// Set applies rules to a user, and creates the user if necessary.
 func (x *Users) Set(name string, rules []string) error {
 	rules, err := joinSelectors(rules)
 	if err != nil {
@@ -141,7 +141,7 @@ func (x *Users) changed(u *User, rules []string) (*User, error) {
 	return u, nil
 }
 
-// joinSelectors makes one word of those between parentheses.
+// joinSelectors joins the words of each parenthesized selector into one rule.
 func joinSelectors(rules []string) (out []string, err error) {
 	for i := 0; i < len(rules); i++ {
 		rule := rules[i]
@@ -181,7 +181,7 @@ func (x *Users) Replace(name, text string) error {
 	return x.Set(name, append([]string{"reset"}, rules...))
 }
 
-// Delete removes a user, and reports whether he was there.
+// Delete removes a user and reports whether it existed.
 func (x *Users) Delete(name string) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -190,7 +190,7 @@ func (x *Users) Delete(name string) bool {
 	return ok
 }
 
-// Load puts the users of a text in the place of all: lines as List has them.
+// Load replaces all users with those in text, which has the format of Lines. name identifies the text in errors.
 func (x *Users) Load(name, text string) error {
 	users, problems := map[string]*User{}, []string{}
 	line := 0
@@ -239,7 +239,7 @@ func (x *Users) Load(name, text string) error {
 	return nil
 }
 
-// Lines are the users as files have them.
+// Lines returns the users as the lines of an ACL file.
 func (x *Users) Lines() (lines []string) {
 	for _, u := range x.All() {
 		lines = append(lines, "user "+u.Text(x))

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// TestReader: a file that is cut at any byte has all commands that are whole.
+// TestReader checks that a file truncated at any byte yields all its complete commands.
 func TestReader(t *testing.T) {
 	long := strings.Repeat("x", 40<<10)
 	text := string(resp.AppendRequest(nil, "SET", "a", "1")) + "#TS:1628217473\r\n" + string(resp.AppendRequest(nil, "SET", "b", "#"+long))

@@ -32,7 +32,7 @@ func Files(manifest []byte) (names []string, err error) {
 		switch {
 		case name == "" || strings.Contains(name, "/") || kind == "":
 			return nil, fmt.Errorf("%w: %.100q in the manifest", ErrDamaged, line)
-		case kind != "h": // that was superseded
+		case kind != "h": // type h is superseded
 			names = append(names, name)
 		}
 	}

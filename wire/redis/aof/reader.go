@@ -9,27 +9,27 @@ import (
 )
 
 var (
-	// ErrDamaged: the file has something else than commands.
+	// ErrDamaged reports that the file contains something other than commands.
 	ErrDamaged = errors.New("aof: not a file of commands")
-	// ErrEnd: the file ends within a command.
+	// ErrEnd reports that the file ends within a command.
 	ErrEnd = errors.New("aof: the file ends within a command")
 )
 
-// Reader goes over the commands of a file.
+// A Reader reads the commands of a file in order.
 type Reader struct {
 	in      io.Reader
 	buf     []byte
 	at      int
 	request resp.Request
-	within  bool // a long command, of which the Request has a part
+	within  bool // request holds the first part of a long command
 }
 
 const readerBytes = 256 << 10
 
-// NewReader returns a Reader at a file's beginning, or behind its dump.
+// NewReader returns a Reader for in, which is positioned at the start of a file or after the file's dump.
 func NewReader(in io.Reader) *Reader { return &Reader{in: in, buf: make([]byte, 0, readerBytes)} }
 
-// Next returns the next command, borrowed until the next call. io.EOF: that was all.
+// Next returns the next command, which is valid until the next call. It returns io.EOF at the end of the file.
 func (r *Reader) Next() (args [][]byte, err error) {
 	for {
 		if !r.within && r.at < len(r.buf) && r.buf[r.at] == '#' {
@@ -71,7 +71,7 @@ func (r *Reader) skipLine() error {
 	}
 }
 
-// fill reads more behind what was not taken.
+// fill appends more input to the unconsumed bytes of the buffer.
 func (r *Reader) fill() error {
 	rest := copy(r.buf[:cap(r.buf)], r.buf[r.at:])
 	r.buf, r.at = r.buf[:rest], 0

@@ -7,9 +7,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// What a Table answers to COMMAND, to HELP, and to a command that there is not.
+// This file has a Table's replies to COMMAND, to HELP, and to unknown commands.
 
-// byName are the commands that are no others' subcommands.
+// byName returns the top-level commands, sorted by name.
 func (t *Table) byName() (list []*Spec) {
 	for _, r := range t.Rows() {
 		if !strings.Contains(r.Name, "|") {
@@ -155,7 +155,7 @@ func (t *Table) Help(c *Call) {
 	}
 }
 
-// Row finds a command by the name that statistics have: "config|get".
+// Row looks up a command by its full name, such as "config|get".
 func (t *Table) Row(name string) *Spec {
 	container, sub, ok := strings.Cut(name, "|")
 	r := t.Named([]byte(container))
@@ -165,17 +165,17 @@ func (t *Table) Row(name string) *Spec {
 	return r
 }
 
-// wordMax is how much of a client's words an error repeats.
+// wordMax limits how much of a client's arguments an error repeats.
 const wordMax = 128
 
 func short(b []byte) string { return shorter(b, wordMax) }
 
-// shorter is a client's word up to a length, or to its first NUL, where texts end in C.
+// shorter returns at most the first most bytes of b. Like a C string, the result ends at the first NUL.
 func shorter(b []byte, most int) string {
 	return string(resp.CText(b[:min(len(b), most)]))
 }
 
-// Unknown is the error of a name that is no command's.
+// Unknown returns the error for an unknown command or subcommand.
 func Unknown(row *Spec, args [][]byte) string {
 	if row != nil && row.HasSubcommands() && len(args) > 1 {
 		return "ERR unknown subcommand '" + short(args[1]) + "'. Try " + strings.ToUpper(row.Name) + " HELP."

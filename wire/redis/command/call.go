@@ -9,35 +9,36 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Call is one command that runs. The same one is used again for the next.
+// A Call is the state of a running command. It is reused for the next command.
 type Call struct {
-	resp.Writer // of the reply: c.Int(1), c.Bulk(b), c.Error(…)
+	resp.Writer // writes the reply: c.Int(1), c.Bulk(b), c.Error(…)
 
-	Args  [][]byte      // the request's words, Args[0] the command's name; borrowed
-	Row   *Spec         //
+	Args  [][]byte      // the request's arguments, borrowed; Args[0] is the command's name
+	Row   *Spec         // the running command
 	Space *object.Space // the command's keys, locked, in its database
 	NowMS int64         // the time of the command: milliseconds since the epoch
 
-	// Ready is nil, or the one key that changed of those for which the command waits. See Skips.
+	// Ready is the key whose change has woken a blocked command, or nil on the first run. See Skips.
 	Ready []byte
 
-	// Events are what keyspace notifications tell, in order, when the command is done.
+	// Events holds the keyspace notifications that are published, in order, when the command is done.
 	Events []Event
 
-	// Session is who asks, for commands about connections and the server. Families never look.
+	// Session is the client's session, for commands about connections and the server. Data commands do not use it
+	// directly.
 	Session any
 
-	Start int // of the reply in Buf
+	Start int // the offset of the reply in Buf
 
-	Scripted bool // a script runs it
-	Counted  bool // the error that it replies was counted where it happened, in a script
+	Scripted bool // a script runs the command
+	Counted  bool // the error reply has already been counted inside a script
 
 	Tracked  bool // the client has Deliveries
 	OnlyPops bool // the command is part of a transaction or script that has changed nothing so far except by pops
 
 	MayWait bool  // see Wait
 	Waits   bool  // the command waits for one of its keys, and has not replied
-	UntilMS int64 // how long; 0: for ever
+	UntilMS int64 // the deadline of the wait; 0: no timeout
 
 	scratch   []byte
 	collected []byte // see Collect
@@ -48,10 +49,10 @@ type Event struct {
 	Class Class
 	Name  string
 	Key   []byte
-	In    uint16 // the key's database and 1; 0: the client's
+	In    uint16 // the key's database plus 1; 0: the client's database
 }
 
-// Class is a letter of notify-keyspace-events.
+// A Class is a set of letters of notify-keyspace-events.
 type Class uint16
 
 const (
@@ -73,8 +74,8 @@ const (
 	ClassAll = ClassGeneric | ClassString | ClassList | ClassSet | ClassHash | ClassSortedSet | ClassExpired | ClassEvicted | ClassStream | ClassModule // A
 )
 
-// Notify says what happened to a key, as Redis calls it: "lpush", "del", "expire". It is told
-// when the command is done, to those who want to know.
+// Notify records a keyspace event under Redis's name for it, such as "lpush", "del" or "expire". The event is published
+// to subscribers when the command is done.
 func (c *Call) Notify(class Class, event string, key []byte) {
 	c.Events = append(c.Events, Event{Class: class, Name: event, Key: key})
 }
@@ -84,9 +85,9 @@ func (c *Call) NotifyIn(db uint16, class Class, event string, key []byte) {
 	c.Events = append(c.Events, Event{class, event, key, db + 1})
 }
 
-// Wait says that the command goes on when one of its keys changes: it has replied nothing,
-// and will be run again from its beginning. false: it may not, or its time is over; reply as
-// if nothing came. timeoutMS 0 is for ever.
+// Wait blocks the command until one of its keys changes. The handler must return without a reply; it is then run again
+// from the start. Wait returns false if the command may not block, and the handler should reply as for a timeout. A
+// timeoutMS of 0 means no timeout.
 func (c *Call) Wait(timeoutMS int64) bool {
 	if !c.MayWait {
 		return false
@@ -98,13 +99,13 @@ func (c *Call) Wait(timeoutMS int64) bool {
 	return true
 }
 
-// Skips reports whether a command that may wait is to leave a key out this time, since another one has woken it.
-// Redis 7.2 runs the whole command again, and so finds the other keys that the same transaction or script has changed.
+// Skips reports whether a blocking command should skip a key on this run, because another key has woken it. Redis 7.2
+// runs the whole command again, and so also finds the other keys that the same transaction or script has changed.
 func (c *Call) Skips(key []byte) bool {
 	return c.Ready != nil && string(c.Ready) != string(key) && (c.Redis70 || !c.Space.HasChanged(key))
 }
 
-// Timeout reads the seconds that a command may wait. false: the error has been written.
+// Timeout parses a timeout in seconds. It returns false after writing an error.
 func (c *Call) Timeout(arg int) (ms int64, ok bool) {
 	seconds, ok := resp.ParseFloat(c.Args[arg])
 	switch {
@@ -112,7 +113,7 @@ func (c *Call) Timeout(arg int) (ms int64, ok bool) {
 		c.Error(ErrTimeout)
 	case seconds*1000 >= math.MaxInt64 && !c.Redis70:
 		c.Error(ErrTimeoutSize)
-	case seconds < 0 || seconds*1000 >= math.MaxInt64: // which C makes the lowest number
+	case seconds < 0 || seconds*1000 >= math.MaxInt64: // in C, the overflow gives a negative number
 		c.Error(ErrTimeoutSign)
 	case c.NowMS > math.MaxInt64-int64(math.Ceil(seconds*1000)):
 		c.Error(ErrTimeoutSize)
@@ -122,13 +123,13 @@ func (c *Call) Timeout(arg int) (ms int64, ok bool) {
 	return 0, false
 }
 
-// Is reports whether an argument is a word of the command's, given in small letters.
+// Is reports whether an argument equals word in any letter case. word must be lowercase.
 func (c *Call) Is(arg int, word string) bool { return Equal(c.Args[arg], word) }
 
-// Word is an argument as errors repeat it: up to a NUL.
+// Word returns an argument as errors quote it: up to the first NUL.
 func (c *Call) Word(arg int) string { return shorter(c.Args[arg], len(c.Args[arg])) }
 
-// IntArg reads a whole number. false: the error has been written.
+// IntArg parses an integer argument. It returns false after writing an error.
 func (c *Call) IntArg(arg int) (n int64, ok bool) {
 	if n, ok = resp.ParseInt(c.Args[arg]); !ok {
 		c.Error(ErrNotInteger)
@@ -136,7 +137,7 @@ func (c *Call) IntArg(arg int) (n int64, ok bool) {
 	return n, ok
 }
 
-// FloatArg reads a number. false: the error has been written.
+// FloatArg parses a floating-point argument. It returns false after writing an error.
 func (c *Call) FloatArg(arg int) (v float64, ok bool) {
 	if v, ok = resp.ParseFloat(c.Args[arg]); !ok {
 		c.Error(ErrNotFloat)
@@ -144,21 +145,21 @@ func (c *Call) FloatArg(arg int) (v float64, ok bool) {
 	return v, ok
 }
 
-// WrongNumber writes the error of too few or too many arguments.
+// WrongNumber writes the error for a wrong number of arguments.
 func (c *Call) WrongNumber() {
 	c.Error("ERR wrong number of arguments for '" + c.Row.Name + "' command")
 }
 
-// WrongSubcommand writes the error of a subcommand that was given too much.
+// WrongSubcommand writes the error for a subcommand with wrong arguments.
 func (c *Call) WrongSubcommand() {
 	container, _, _ := strings.Cut(c.Row.Name, "|")
 	c.Error("ERR unknown subcommand or wrong number of arguments for '" + short(c.Args[1]) + "'. Try " + strings.ToUpper(container) + " HELP.")
 }
 
-// Syntax writes the error of words that the command does not know.
+// Syntax writes a syntax error.
 func (c *Call) Syntax() { c.Error(ErrSyntax) }
 
-// Fail writes the error that Space, or what it opened, returned.
+// Fail writes the reply for an error from Space or from a value that Space opened.
 func (c *Call) Fail(err error) {
 	switch {
 	case errors.Is(err, object.ErrWrongType):
@@ -180,22 +181,22 @@ func (c *Call) IsReplayed() bool {
 	return ok && s.IsReplaying()
 }
 
-// DB is the client's database.
+// DB returns the client's selected database.
 func (c *Call) DB() uint16 { return c.Session.(interface{ DB() uint16 }).DB() }
 
-// ReadsAll reports whether the client may run the command with whatever keys it reads.
+// ReadsAll reports whether the client may run the command regardless of which keys it reads.
 func (c *Call) ReadsAll() bool {
 	return c.Session.(interface {
 		ReadsAll(row *Spec, args [][]byte) bool
 	}).ReadsAll(c.Row, c.Args)
 }
 
-// Setting is a parameter of the configuration, as CONFIG GET shows it.
+// Setting returns the value of a configuration parameter.
 func (c *Call) Setting(name string) string {
 	return c.Session.(interface{ Setting(name string) string }).Setting(name)
 }
 
-// Scratch returns n bytes that are good until the command is done, or Scratch is called again.
+// Scratch returns a buffer of n bytes, which is valid until the command ends or Scratch is called again.
 func (c *Call) Scratch(n int) []byte {
 	if cap(c.scratch) < n {
 		c.scratch = make([]byte, n)
@@ -203,10 +204,10 @@ func (c *Call) Scratch(n int) []byte {
 	return c.scratch[:n]
 }
 
-// scratchKept is how much memory stays from one command to the next.
+// scratchKept limits the scratch buffer that is kept for the next command.
 const scratchKept = 64 << 10
 
-// Begin makes the Call ready for another command. The dispatcher sets the rest.
+// Begin prepares the Call for another command. The dispatcher sets the remaining fields.
 func (c *Call) Begin(row *Spec, args [][]byte) {
 	c.Row, c.Args = row, args
 	c.Events = c.Events[:0]

@@ -5,23 +5,23 @@ import (
 	"iter"
 )
 
-// Strings are copies of some strings, for a result that is kept in place of one of its sources.
+// Strings holds copies of strings, for a result that may replace one of its sources.
 type Strings struct {
-	packed []byte // each after its length
+	packed []byte // each string is preceded by its length
 	n      int
 }
 
-// Add adds one.
+// Add appends a copy of b.
 func (l *Strings) Add(b []byte) {
 	l.packed = binary.AppendUvarint(l.packed, uint64(len(b)))
 	l.packed = append(l.packed, b...)
 	l.n++
 }
 
-// Len is how many there are.
+// Len returns the number of strings.
 func (l *Strings) Len() int { return l.n }
 
-// All are the strings in the order in which they came.
+// All returns the strings in the order in which they were added.
 func (l *Strings) All() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for rest := l.packed; len(rest) > 0; {
@@ -35,8 +35,8 @@ func (l *Strings) All() iter.Seq[[]byte] {
 	}
 }
 
-// LimitArg reads the words of SINTERCARD and ZINTERCARD after the keys; 0: no limit. false: the
-// error has been written.
+// LimitArg parses the LIMIT option of SINTERCARD and ZINTERCARD; 0 means no limit. It returns false after writing an
+// error.
 func (c *Call) LimitArg(arg int) (limit int, ok bool) {
 	for ; arg < len(c.Args); arg += 2 {
 		if arg+1 == len(c.Args) || !c.Is(arg, "limit") {

@@ -9,19 +9,19 @@ import (
 
 // Deliveries keeps popped elements from being lost between the owner of a cluster's keys and a client; see cluster/replica.
 type Deliveries interface {
-	// Deliver records an element. client identifies the connection in the cluster, and source is a Source. The element
-	// lies within the first endBytes of the session's output. afterPause: the connection had been quiet before the
-	// request. It returns 0 if the element cannot be tracked.
+	// Deliver records a popped element. client identifies the connection in the cluster, and source is a Source. The
+	// element is within the first endBytes of the session's output. afterPause reports that the connection was idle
+	// before the request. Deliver returns 0 if the element cannot be tracked.
 	Deliver(client, endBytes uint64, db uint16, source uint8, blocking, afterPause bool, key, element []byte) (id uint64)
-	// Replied says that the replies with the elements will be written when the barrier has been passed, and that the
-	// session's output has no more than endBytes up to them.
+	// Replied records that the replies with the elements will be written once the barrier has been passed, and that
+	// they end within the first endBytes of the session's output.
 	Replied(ids []uint64, barrier, endBytes uint64)
-	// Settle says that the client has taken charge of the elements, if their replies have reached it or still do. It
-	// returns how many of the first ids need no further call.
+	// Settle records that the client is now responsible for the elements, provided that their replies have reached it
+	// or will reach it. It returns how many of the first ids need no further call.
 	Settle(ids []uint64) (n int)
-	// IsOpen reports whether the element is neither settled nor on its way back.
+	// IsOpen reports whether the element is neither settled nor being put back.
 	IsOpen(id uint64) bool
-	// Return has elements put back whose replies will never be written.
+	// Return puts back elements whose replies will never be written.
 	Return(ids []uint64)
 }
 
@@ -29,23 +29,25 @@ type Deliveries interface {
 type Source uint8
 
 const (
-	FromHead      Source = iota + 1 // of a list
-	FromTail                        // of a list
-	FromSet                         //
-	FromSortedSet                   // the element is the score's 8 bytes, and the member
+	FromHead      Source = iota + 1 // the head of a list
+	FromTail                        // the tail of a list
+	FromSet                         // a set
+	FromSortedSet                   // a sorted set; the element is the score's 8 bytes followed by the member
 
-	// packed is added to a Source whose element stands for several, each after its length as a uvarint.
+	// packed is added to a Source whose element is a pack of several elements, each preceded by its length as a
+	// uvarint.
 	packed Source = 0x80
 )
 
-// packBytes of collected elements make one delivery.
+// packBytes is the size at which collected elements are sent as one delivery.
 const packBytes = 64 << 10
 
-// Delivers reports whether pops must be passed to Deliver. Those of a script or transaction with other changes are
-// not: to put one back would undo a part of it.
+// Delivers reports whether pops must be passed to Deliver. That does not apply to a script or transaction with other
+// changes, because putting an element back would undo only a part of it.
 func (c *Call) Delivers() bool { return c.Tracked && (c.MayWait || c.OnlyPops) }
 
-// Deliver reports an element that the command has removed and written to its reply, if Delivers says so.
+// Deliver reports an element that the command has removed and written to its reply. It does nothing unless Delivers is
+// true.
 func (c *Call) Deliver(from Source, key, element []byte) {
 	type deliverer interface {
 		Deliver(c *Call, from Source, key, element []byte)
@@ -55,7 +57,8 @@ func (c *Call) Deliver(from Source, key, element []byte) {
 	}
 }
 
-// Collect is Deliver for one of many elements of a key, if Delivers has said so. DeliverCollected must follow.
+// Collect is Deliver for one of many elements of a key. Call it only if Delivers is true, and call DeliverCollected
+// afterwards.
 func (c *Call) Collect(from Source, key, element []byte) {
 	if c.collected = append(binary.AppendUvarint(c.collected, uint64(len(element))), element...); len(c.collected) >= packBytes {
 		c.DeliverCollected(from, key)
@@ -67,7 +70,7 @@ func (c *Call) CollectScored(key, member []byte, score float64) {
 	c.Collect(FromSortedSet, key, append(binary.LittleEndian.AppendUint64(make([]byte, 0, 64), math.Float64bits(score)), member...))
 }
 
-// DeliverCollected delivers what Collect has left.
+// DeliverCollected delivers the elements that Collect has buffered.
 func (c *Call) DeliverCollected(from Source, key []byte) {
 	if c.collected != nil {
 		c.Deliver(from|packed, key, c.collected)
@@ -75,7 +78,7 @@ func (c *Call) DeliverCollected(from Source, key []byte) {
 	}
 }
 
-// Unpack returns the elements of a delivery that stands for several, and their source. Otherwise it returns none.
+// Unpack returns the source and the elements of a packed delivery. For any other delivery, it returns no elements.
 func (s Source) Unpack(element []byte) (Source, [][]byte) {
 	if s&packed == 0 {
 		return s, nil
@@ -93,8 +96,8 @@ func unpack(pack []byte) (elements [][]byte) {
 	}
 }
 
-// PutBack returns the request that puts back deliveries, which are given the last one first. A member that has been added
-// again keeps its new score.
+// PutBack returns the request that puts back elements, which are given in reverse order of delivery. A member that has
+// been added again in the meantime keeps its new score.
 func (s Source) PutBack(key []byte, elements [][]byte) (args [][]byte) {
 	if s&packed != 0 {
 		var all [][]byte

@@ -39,7 +39,7 @@ func WriteDocs(w *resp.Writer, names []string) {
 	w.Value(out)
 }
 
-// field is a value of a map by its key.
+// field looks up a key in a map reply.
 func field(v resp.Value, name string) (resp.Value, bool) {
 	for i := 0; i+1 < len(v.Values); i += 2 {
 		if string(v.Values[i].Text) == name {
@@ -59,7 +59,7 @@ func docOf(name string) (resp.Value, bool) {
 	return doc, ok
 }
 
-// WriteInfo writes what COMMAND INFO says of a command.
+// WriteInfo writes a command's entry in COMMAND INFO.
 func WriteInfo(w *resp.Writer, r *Spec) {
 	w.Array(10)
 	w.BulkString(r.Name)
@@ -133,7 +133,7 @@ func (s *KeySpec) write(w *resp.Writer, notes string) {
 	}
 }
 
-// writeSpec writes a type, and its numbers by name.
+// writeSpec writes one half of a key specification: its type, and its parameters as names and values.
 func writeSpec(w *resp.Writer, kind string, pairs ...any) {
 	w.Map(2)
 	w.BulkString("type")

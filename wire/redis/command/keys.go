@@ -2,13 +2,13 @@ package command
 
 import "bytes"
 
-// KeyRef is a key of a request: which of its words, and what becomes of it.
+// A KeyRef identifies a key of a request: its argument index, and how the command accesses it.
 type KeyRef struct {
 	Arg    int
 	Access Access
 }
 
-// keysOf has the commands whose specifications do not say all, or say too much.
+// keysOf has a function for each command whose key specifications are incomplete or too broad.
 var keysOf = map[string]func(*Spec, []KeyRef, [][]byte) ([]KeyRef, bool){
 	"set":               keysOfSet,
 	"delex":             keysOfDeleteIf,
@@ -20,8 +20,8 @@ var keysOf = map[string]func(*Spec, []KeyRef, [][]byte) ([]KeyRef, bool){
 	"migrate":           keysOfMigrate,
 }
 
-// AppendKeys appends the keys of a request. ok is false when its words cannot be right:
-// the command will refuse them.
+// AppendKeys appends the keys of a request. ok is false if the arguments are malformed; the handler will then reject
+// them.
 func (r *Spec) AppendKeys(dst []KeyRef, args [][]byte) (keys []KeyRef, ok bool) {
 	if r.single {
 		return append(dst, r.only), len(args) > 1
@@ -42,7 +42,7 @@ func (r *Spec) appendKeys(dst []KeyRef, args [][]byte) (keys []KeyRef, ok bool) 
 	return dst, ok
 }
 
-// appendKeys appends what one specification finds.
+// appendKeys appends the keys that one specification finds.
 func (s *KeySpec) appendKeys(dst []KeyRef, args [][]byte) (keys []KeyRef, ok bool) {
 	first := s.At
 	if s.Begin == ByKeyword {
@@ -84,7 +84,7 @@ func (s *KeySpec) appendKeys(dst []KeyRef, args [][]byte) (keys []KeyRef, ok boo
 	return dst, true
 }
 
-// atoi reads the number that a word begins with, as C does; 0: it begins with none. Commands are stricter.
+// atoi parses the leading number of b as C does, or returns 0. The handlers are stricter.
 func atoi(b []byte) int {
 	if len(b) > 0 && b[0] <= ' ' {
 		b = bytes.TrimLeft(b, " \t\n\v\f\r")
@@ -102,7 +102,7 @@ func atoi(b []byte) int {
 	return n
 }
 
-// afterKeyword finds the word after the specification's keyword; 0: it is not there.
+// afterKeyword returns the index of the argument after the specification's keyword, or 0 if the keyword is missing.
 func (s *KeySpec) afterKeyword(args [][]byte) int {
 	if s.At < 0 {
 		for i := len(args) + s.At; i > 0; i-- {
@@ -120,7 +120,7 @@ func (s *KeySpec) afterKeyword(args [][]byte) int {
 	return 0
 }
 
-// equalFold is Equal for a keyword in capitals.
+// equalFold is Equal for an uppercase keyword.
 func equalFold(word []byte, keyword string) bool {
 	if word = beforeNUL(word, len(keyword)); len(word) != len(keyword) {
 		return false
@@ -133,7 +133,7 @@ func equalFold(word []byte, keyword string) bool {
 	return true
 }
 
-// keysOfSet: with GET or a comparison the old value is read, too.
+// keysOfSet finds the key of SET, which also reads the old value if it has GET or a comparison.
 func keysOfSet(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	access := Overwrites | Updates
 	for i := 3; i < len(args); i++ {
@@ -144,7 +144,7 @@ func keysOfSet(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	return append(dst, KeyRef{1, access}), len(args) > 1
 }
 
-// keysOfDeleteIf: a comparison reveals the value.
+// keysOfDeleteIf finds the key of DELEX. A comparison counts as a read, because it reveals the value.
 func keysOfDeleteIf(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	access := Removes | Deletes
 	if len(args) > 2 {
@@ -153,7 +153,7 @@ func keysOfDeleteIf(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	return append(dst, KeyRef{1, access}), len(args) > 1
 }
 
-// keysOfBitfield: with nothing but GET it only reads.
+// keysOfBitfield finds the key of BITFIELD, which is read-only if all operations are GET.
 func keysOfBitfield(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	access := Reads | GetsData
 	for i := 2; i < len(args); {
@@ -162,14 +162,14 @@ func keysOfBitfield(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 			i += 3
 		case Equal(args[i], "overflow") && more >= 1:
 			i += 2
-		default: // what is wrong counts as a change, too
+		default: // an invalid operation counts as a write, too
 			access, i = ReadWrite|GetsData|Updates, len(args)
 		}
 	}
 	return append(dst, KeyRef{1, access}), len(args) > 1
 }
 
-// keysOfSort: a STORE may stand among options that have words of their own.
+// keysOfSort finds the keys of SORT. It skips the arguments of other options while it looks for STORE.
 func keysOfSort(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	dst = append(dst, KeyRef{1, Reads | GetsData})
 	store := 0
@@ -181,7 +181,7 @@ func keysOfSort(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 			i++
 		case Equal(args[i], "store") && i+1 < len(args):
 			i++
-			store = i // the last one counts
+			store = i // the last STORE wins
 		}
 	}
 	if store > 0 {
@@ -190,7 +190,7 @@ func keysOfSort(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	return dst, len(args) > 1
 }
 
-// keysOfRadius: of several STOREs, or STOREDISTs, the last one counts.
+// keysOfRadius finds the keys of GEORADIUS and GEORADIUSBYMEMBER. The last STORE or STOREDIST wins.
 func keysOfRadius(r *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	dst = append(dst, KeyRef{1, r.Keys[0].Access})
 	var stores [2]int
@@ -215,7 +215,7 @@ func keysOfSortRO(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	return append(dst, KeyRef{1, Reads | GetsData}), len(args) > 1
 }
 
-// keysOfMigrate: KEYS names them when the third word is empty.
+// keysOfMigrate finds the keys of MIGRATE, which follow KEYS if the key argument is empty.
 func keysOfMigrate(r *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	access := r.Keys[0].Access
 	if len(args) > 3 && len(args[3]) > 0 {

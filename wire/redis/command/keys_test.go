@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// requests are some whose keys are not easy to find.
+// requests lists requests whose keys are hard to find.
 var requests = []string{
 	"get a", "set a b", "set a b get", "mset a 1 b 2", "del a b c", "sort a by w* get # limit 0 10 store b",
 	"sort_ro a", "eval s 2 a b c", "eval s 0", "zunionstore d 2 a b weights 1 2", "zinter 2 a b",
@@ -20,7 +20,7 @@ var requests = []string{
 	"restore a 0 x", "xgroup create a g $", "lmove a b left right", "zrangestore d s 0 1",
 }
 
-// allRows has a row for everything that Redis has.
+// allRows returns a Spec for every Redis command.
 func allRows() (rows []Spec) {
 	for _, f := range facts {
 		if f.Name != "" {
@@ -37,7 +37,7 @@ func split(request string) (args [][]byte) {
 	return args
 }
 
-// TestKeys: COMMAND GETKEYSANDFLAGS says the same.
+// TestKeys compares the keys that AppendKeys finds with Redis's COMMAND GETKEYSANDFLAGS.
 func TestKeys(t *testing.T) {
 	table := NewTable(allRows())
 	o := redistest.Start(t).Dial()

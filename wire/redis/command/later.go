@@ -35,7 +35,7 @@ var (
 		value("ifdeq-digest", "string").after("IFDEQ"), value("ifdne-digest", "string").after("IFDNE")).optional()
 )
 
-// expiryOr is the choice of EX, PX, EXAT, PXAT and one more word.
+// expiryOr describes a choice of EX, PX, EXAT, PXAT or the given keyword.
 func expiryOr(word string) argument {
 	return oneOf("expiration", value("seconds", "integer").after("EX"), value("milliseconds", "integer").after("PX"),
 		value("unix-time-seconds", "unix-time").after("EXAT"), value("unix-time-milliseconds", "unix-time").after("PXAT"), tokens(word)[0]).optional()
@@ -82,7 +82,7 @@ var laterCommands = []laterCommand{
 			oneOf("condition", tokens("NX", "XX")...).optional(), expiryOr("KEEPTTL")}},
 }
 
-// laterOptions are the arguments that commands of Redis 7.0 have gained at their ends.
+// laterOptions are the trailing arguments that later versions have added to commands of Redis 7.0.
 var laterOptions = map[string]argument{
 	"zrank":    tokens("WITHSCORE")[0].optional().since("7.2.0"),
 	"zrevrank": tokens("WITHSCORE")[0].optional().since("7.2.0"),

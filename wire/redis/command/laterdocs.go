@@ -71,7 +71,7 @@ func addArguments(doc *resp.Value, arguments []argument) {
 	}
 }
 
-// fieldOf returns the value of a key that a map has.
+// fieldOf returns a pointer to the value of an existing key in a map reply.
 func fieldOf(m *resp.Value, key string) *resp.Value {
 	i := 0
 	for string(m.Values[i].Text) != key {

@@ -6,16 +6,16 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// lostWrites begin the errors that mean: this server cannot do what the original server did.
+// lostWrites are the prefixes of errors which mean that this server cannot do what the original server did.
 var lostWrites = []string{
 	"OOM ", "EXECABORT ", ErrTooLong, ErrOldPeers, ErrSyntax, "ERR unknown command", "ERR unknown subcommand", "ERR wrong number of arguments",
 	"ERR DB index is out of range", "ERR SELECT is not allowed", "ERR Bad data format", "ERR DUMP payload",
 	"ERR Invalid stream ID", "ERR unknown argument", // options that this server lacks
 }
 
-// LostWrite inspects the reply to a command from an append-only file or a master, EXEC included.
-// It returns the first error that shows that data was left out, or "". Errors such as WRONGTYPE,
-// which follow from writes on a replica, are not among them.
+// LostWrite inspects the reply to a command from an append-only file or a master, including the replies inside EXEC. It
+// returns the first error that shows a loss of data, or "". It ignores errors such as WRONGTYPE, which result from
+// writes on a replica.
 func LostWrite(reply resp.Value) string {
 	if reply.Kind == '-' {
 		for _, prefix := range lostWrites {

@@ -4,13 +4,13 @@ import (
 	"strings"
 )
 
-// Match reports whether a text matches a pattern as KEYS has them: * any bytes, ? one, [a-c^x]
-// one of some, \ the next as it is.
+// Match reports whether text matches a glob pattern, as in KEYS. * matches any bytes, ? matches one byte, [a-c] and
+// [^x] match a class of bytes, and \ escapes the next byte.
 func Match(pattern, text string, anyCase bool) bool {
 	m := matcher{anyCase: anyCase}
 	p, s, retries := pattern, text, retriedMax+retriedPerByte*len(text)
 	starred := false
-	var afterStar, fromStar string // where pattern and text go on if the last * takes one more byte
+	var afterStar, fromStar string // where pattern and text resume if the last * takes one more byte
 	for {
 		if len(p) > 0 && p[0] == '*' {
 			if p = strings.TrimLeft(p, "*"); p == "" {
@@ -18,7 +18,7 @@ func Match(pattern, text string, anyCase bool) bool {
 			}
 			starred, afterStar, fromStar = true, p, s
 		}
-		if s == "" { // a * that took more would leave still less
+		if s == "" { // backtracking would leave even less text
 			return p == ""
 		}
 		matches := false
@@ -37,8 +37,8 @@ func Match(pattern, text string, anyCase bool) bool {
 	}
 }
 
-// These bound the bytes of the pattern that one match reads again. Beyond that there is no match: only
-// a long pattern on a text that repeats itself gets there.
+// These limit the pattern bytes that one match rereads when it backtracks. Beyond the limit, the match fails. Only a
+// long pattern on a repetitive text reaches it.
 const retriedMax, retriedPerByte = 1 << 22, 16
 
 type matcher struct{ anyCase bool }
@@ -58,7 +58,7 @@ func (m *matcher) one(p string, b byte) (rest string, ok bool) {
 
 func (m *matcher) same(a, b byte) bool { return a == b || m.anyCase && lower(a) == lower(b) }
 
-// set reads what stands between brackets, and says what comes after.
+// set matches a byte against a class in brackets, and returns the rest of the pattern.
 func (m *matcher) set(p string, b byte) (rest string, ok bool) {
 	not := len(p) > 0 && p[0] == '^'
 	if not {

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Between turns a first and a last place, which count from the end when they are below 0, into
-// a range of n. end is not part of it; nothing is from == end.
+// Between converts two inclusive indexes into a half-open range within n elements. Negative indexes count from the end.
+// The range is empty if from == end.
 func Between(first, last int64, n int) (from, end int) {
 	size := int64(n)
 	if first < 0 {
@@ -23,7 +23,7 @@ func Between(first, last int64, n int) (from, end int) {
 	return int(first), int(last) + 1
 }
 
-// RangeArgs reads two places for Between. false: the error has been written.
+// RangeArgs parses two indexes for Between. It returns false after writing an error.
 func (c *Call) RangeArgs(arg int) (first, last int64, ok bool) {
 	if first, ok = c.IntArg(arg); ok {
 		last, ok = c.IntArg(arg + 1)
@@ -31,7 +31,7 @@ func (c *Call) RangeArgs(arg int) (first, last int64, ok bool) {
 	return first, last, ok
 }
 
-// CountArg reads a number that is not below least; else text is the error, and false returned.
+// CountArg parses an integer that must not be below least. Otherwise it writes text as the error and returns false.
 func (c *Call) CountArg(arg int, least int64, text string) (n int, ok bool) {
 	v, ok := resp.ParseInt(c.Args[arg])
 	if !ok || v < least {
@@ -41,8 +41,8 @@ func (c *Call) CountArg(arg int, least int64, text string) (n int, ok bool) {
 	return int(min(v, math.MaxInt)), true
 }
 
-// PopArgs reads the number of keys at arg, and the keys, and returns the place of the word that says from
-// which end. false: the error has been written.
+// PopArgs parses the key count at arg and the keys. It also returns the index of the next argument, which selects the
+// end to pop from. It returns false after writing an error.
 func (c *Call) PopArgs(arg int) (keys [][]byte, where int, ok bool) {
 	n, ok := c.CountArg(arg, 1, "ERR numkeys should be greater than 0")
 	if !ok {
@@ -56,7 +56,7 @@ func (c *Call) PopArgs(arg int) (keys [][]byte, where int, ok bool) {
 	return c.Args[arg+1 : where], where, true
 }
 
-// PopCount reads COUNT, which may stand at arg. false: the error has been written.
+// PopCount parses an optional COUNT at arg. It returns false after writing an error.
 func (c *Call) PopCount(arg int) (count int, ok bool) {
 	if arg == len(c.Args) {
 		return 1, true

@@ -5,8 +5,7 @@ import (
 	"math/rand/v2"
 )
 
-// Sample returns count different numbers below n, in any order, each as likely as the others.
-// count is not above n.
+// Sample returns count distinct, uniformly random numbers below n, in any order. count must not exceed n.
 func Sample(n, count int) []int {
 	if count > n/sampleByMap {
 		return rand.Perm(n)[:count]
@@ -23,11 +22,11 @@ func Sample(n, count int) []int {
 	return list
 }
 
-// sampleByMap: below this part of all, a number that was chosen before is rare.
+// Sample uses a map for up to 1/sampleByMap of the numbers, where it rarely draws a number twice.
 const sampleByMap = 3
 
-// RandomArgs reads the count of HRANDFIELD and ZRANDMEMBER, and the word that wants more than
-// names. false: the error has been written.
+// RandomArgs parses the count of HRANDFIELD or ZRANDMEMBER, and the optional keyword word, such as WITHVALUES. It
+// returns false after writing an error.
 func (c *Call) RandomArgs(word string) (count int64, more, ok bool) {
 	if count, ok = c.IntArg(2); !ok {
 		return 0, false, false
@@ -48,8 +47,8 @@ func (c *Call) RandomArgs(word string) (count int64, more, ok bool) {
 	return count, more, true
 }
 
-// RandomRanks chooses among n entries: count different ones, which are fewer than n, or -count
-// of which some may be the same.
+// RandomRanks calls begin with a number of entries, and then show with each of their random ranks below n. A positive
+// count, which must be below n, selects distinct ranks. A negative count selects -count ranks that may repeat.
 func (c *Call) RandomRanks(count int64, n int, begin, show func(int)) {
 	if count >= 0 {
 		begin(int(count))

@@ -6,22 +6,22 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// ScanOptions are those of SCAN, HSCAN, SSCAN and ZSCAN.
+// ScanOptions holds the options of SCAN, HSCAN, SSCAN and ZSCAN.
 type ScanOptions struct {
 	Cursor    uint64
 	Count     int
-	Type      string // of SCAN only, if Typed
+	Type      string // SCAN's TYPE option; valid if Typed
 	Typed     bool
 	NamesOnly bool   // NOVALUES or NOSCORES
-	pattern   string // "": all
+	pattern   string // "": every name matches
 }
 
-// Shows reports whether a name is wanted.
+// Shows reports whether a name matches the MATCH option.
 func (o *ScanOptions) Shows(name []byte) bool {
 	return o.pattern == "" || Match(o.pattern, string(name), false)
 }
 
-// ScanCursor reads the cursor. false: the error has been written.
+// ScanCursor parses the cursor. It returns false after writing an error.
 func (c *Call) ScanCursor(arg int) (cursor uint64, ok bool) {
 	if cursor, ok = resp.ParseCursor(c.Args[arg]); !ok {
 		c.Error("ERR invalid cursor")
@@ -29,7 +29,7 @@ func (c *Call) ScanCursor(arg int) (cursor uint64, ok bool) {
 	return cursor, ok
 }
 
-// ScanArgs reads what follows the cursor. false: the error has been written.
+// ScanArgs parses the options after the cursor. It returns false after writing an error.
 func (c *Call) ScanArgs(arg int) (o ScanOptions, ok bool) {
 	o.Count = 10
 	for i := arg; i < len(c.Args); i += 2 {
@@ -43,7 +43,7 @@ func (c *Call) ScanArgs(arg int) (o ScanOptions, ok bool) {
 				c.Syntax()
 				return o, false
 			}
-			o.Count = int(min(n, scanMost))
+			o.Count = int(min(n, scanCountMax))
 		case i+1 < len(c.Args) && c.Is(i, "match"):
 			if o.pattern = string(c.Args[i+1]); o.pattern == "*" {
 				o.pattern = ""
@@ -67,11 +67,11 @@ func (c *Call) ScanArgs(arg int) (o ScanOptions, ok bool) {
 	return o, true
 }
 
-// scanMost bounds the work of one call, whatever a client wants.
-const scanMost = 1 << 20
+// scanCountMax limits the work of one call, regardless of COUNT.
+const scanCountMax = 1 << 20
 
-// ScanReply replies to a scan whose cursor and key are known to be there: run calls show with
-// what is wanted, which writes so many values for each, and returns the next cursor.
+// ScanReply parses the options of a scan of an existing key, and writes the reply. run writes the matching values, and
+// returns the next cursor and the number of values.
 func (c *Call) ScanReply(cursor uint64, run func(o *ScanOptions) (next uint64, values int)) {
 	o, ok := c.ScanArgs(3)
 	if !ok {
@@ -84,7 +84,7 @@ func (c *Call) ScanReply(cursor uint64, run func(o *ScanOptions) (next uint64, v
 	c.insertCursor(start, next)
 }
 
-// insertCursor puts the head of a scan's reply before its values.
+// insertCursor inserts the header and the cursor of a scan's reply before its values.
 func (c *Call) insertCursor(mark int, next uint64) {
 	end := len(c.Buf)
 	c.Array(2)
@@ -96,7 +96,7 @@ func (c *Call) insertCursor(mark int, next uint64) {
 	copy(c.Buf[mark:], head[:n])
 }
 
-// NoScan is the reply to a scan of a key that is not there.
+// NoScan writes the reply to a scan of a missing key.
 func (c *Call) NoScan() {
 	c.Array(2)
 	c.BulkString("0")

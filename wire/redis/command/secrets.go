@@ -1,6 +1,6 @@
 package command
 
-// HideSecrets replaces passwords by what logs may show.
+// HideSecrets returns args with passwords redacted, for logs and MONITOR.
 func (r *Spec) HideSecrets(args [][]byte) [][]byte {
 	from := len(args)
 	switch r.Name {

@@ -12,49 +12,48 @@ import (
 
 // A Spec defines one command: its name in Redis and its handler. The rest of its description is in Facts.
 type Spec struct {
-	Name string // in small letters; "config|get" is a subcommand
+	Name string // lowercase; "config|get" is a subcommand
 	Run  func(*Call)
 
 	*Facts
-	ID int // in the table, from 0: for statistics
+	ID int // the index in the table, for statistics
 
-	// What the dispatcher asks of each command that runs.
-	Everything        bool // it concerns keys that it does not name: EXEC and scripts lock all for it
-	Walks             bool // it looks at all keys, one after the other: no script may have some meanwhile
+	// The dispatcher checks these properties for each command that runs.
+	Everything        bool // it uses keys that it does not name, so EXEC and scripts lock all keys for it
+	Walks             bool // it visits all keys in turn, so no script may hold key locks meanwhile
 	Subscribes        bool // it changes subscriptions
 	CountsSubscribers bool // its reply depends on the subscriptions of other clients
-	Pops              bool // it removes elements, and only its reply has them
-	Scripts           bool // EVAL, FCALL or one of their kin, whose keys are not known before
-	ReadsFirst        bool // it writes, but looks its sources up as a read does: they count as hits or misses
-	Short             bool // its only key is Args[1], it never waits, and it needs nothing of the dispatcher but that key's lock
-	ConstantTime      bool // it takes about as long for any value
+	Pops              bool // it removes elements, which then exist only in its reply
+	Scripts           bool // it is a variant of EVAL or FCALL, whose keys are not known in advance
+	ReadsFirst        bool // it writes, but its source keys count as hits or misses, as in a read
+	Short             bool // its only key is Args[1], it never blocks, and it needs only that key's lock from the dispatcher
+	ConstantTime      bool // its duration hardly depends on the value
 
-	subcommands map[string]*Spec // of a command that has some
+	subcommands map[string]*Spec // nil unless the command has subcommands
 	keys        func(*Spec, []KeyRef, [][]byte) ([]KeyRef, bool)
-	single      bool   // its only key is Args[1], always
+	single      bool   // its only key is always Args[1]
 	only        KeyRef // that key
 }
 
-// Subcommands are those of a command, in the order of their names.
+// Subcommands returns the command's subcommands, sorted by name.
 func (r *Spec) Subcommands() []*Spec {
 	return slices.SortedFunc(maps.Values(r.subcommands), func(a, b *Spec) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// Table finds rows by the names that clients send.
+// A Table looks up commands by the names that clients send.
 type Table struct {
 	rows    []*Spec // by ID
 	slots   [tableSlots]*Spec
-	renamed map[string]*Spec // by names in small letters that clients use otherwise; nil: by which they find nothing
+	renamed map[string]*Spec // lowercase names that rename-command has changed; a nil value disables the name
 }
 
-// tableSlots keeps 240 names some slots apart, in 16 KB.
+// tableSlots keeps the hash table sparse for about 240 names, in 16 KB.
 const (
 	tableBits  = 11
 	tableSlots = 1 << tableBits
 )
 
-// NewTable makes a table of the families' rows. A row that Redis does not have, or that is
-// there twice, is a mistake of the program.
+// NewTable builds a table from the families' commands. It panics if a command is defined twice or is unknown to Redis.
 func NewTable(families ...[]Spec) *Table {
 	t := &Table{}
 	said := map[string]*Facts{}
@@ -67,13 +66,13 @@ func NewTable(families ...[]Spec) *Table {
 			r := &Spec{}
 			*r = family[i]
 			if r.Facts = said[r.Name]; r.Facts == nil || have[r.Name] != nil {
-				panic(fmt.Sprintf("BUG: command %q is there twice, or is not Redis's", r.Name))
+				panic(fmt.Sprintf("BUG: command %q is defined twice or is not a Redis command", r.Name))
 			}
 			t.add(r, have)
 		}
 	}
 	for i := range allFacts {
-		if f := &allFacts[i]; have[f.Name] == nil { // COMMAND and ACLs know them, too
+		if f := &allFacts[i]; have[f.Name] == nil { // COMMAND and ACLs also know the unimplemented commands
 			t.add(&Spec{Name: f.Name, Facts: f}, have)
 		}
 	}
@@ -129,7 +128,7 @@ func (t *Table) add(r *Spec, have map[string]*Spec) {
 	t.slots[i] = r
 }
 
-// slotOf is a hash of a name, the same in small letters and in capitals.
+// slotOf returns a case-insensitive hash of a name.
 func slotOf(name []byte) int {
 	const small, odd = 0x2020202020202020, 0x9e3779b97f4a7c15
 	h, n := uint64(0), len(name)
@@ -144,12 +143,12 @@ func slotOf(name []byte) int {
 	return int(h * odd >> (64 - tableBits))
 }
 
-// Rows are all rows, by ID.
+// Rows returns all commands, indexed by ID.
 func (t *Table) Rows() []*Spec { return t.rows }
 
-// Find finds the row of a request. nil: there is none of that name. Of a command with
-// subcommands it is the subcommand's; if that is not there, the command's own, whose Run is nil,
-// as that of a command which Redis has and this Table was given no row for.
+// Find returns the Spec of a request, or nil if the command is unknown. For a command with subcommands, it returns the
+// subcommand's Spec, or the parent's if the subcommand is unknown. Run is nil in such a parent, and in a Redis command
+// that has no handler in this Table.
 func (t *Table) Find(args [][]byte) *Spec {
 	r := t.Named(args[0])
 	if t.renamed != nil {
@@ -165,7 +164,8 @@ func (t *Table) Find(args [][]byte) *Spec {
 	return r
 }
 
-// Rename has clients call a command otherwise; "": not at all. ACLs and statistics keep its own name.
+// Rename changes the name by which clients call a command; "" disables the command. ACLs and statistics keep the
+// original name.
 func (t *Table) Rename(from, to string) error {
 	from, to = strings.ToLower(from), strings.ToLower(to)
 	r := t.Find([][]byte{[]byte(from)})
@@ -186,7 +186,7 @@ func (t *Table) Rename(from, to string) error {
 	return nil
 }
 
-// Named finds a command that is none of another, by its own name.
+// Named looks up a top-level command by its original name.
 func (t *Table) Named(name []byte) *Spec {
 	for i := slotOf(name); t.slots[i] != nil; i = (i + 1) % tableSlots {
 		if len(name) == len(t.slots[i].Name) && Equal(name, t.slots[i].Name) {
@@ -196,7 +196,7 @@ func (t *Table) Named(name []byte) *Spec {
 	return nil
 }
 
-// Subcommand finds one of the command's.
+// Subcommand returns the named subcommand, or nil.
 func (r *Spec) Subcommand(name []byte) *Spec {
 	var b [32]byte
 	if len(name) > len(b) {
@@ -208,13 +208,14 @@ func (r *Spec) Subcommand(name []byte) *Spec {
 	return r.subcommands[string(b[:len(name)])]
 }
 
-// Names reports whether Find found what a request names, and not only the command of an unknown subcommand.
+// Names reports whether r, the result of Find, is the command that args names, rather than the parent of an unknown
+// subcommand.
 func Names(r *Spec, args [][]byte) bool { return r != nil && (r.subcommands == nil || len(args) == 1) }
 
-// HasSubcommands reports whether the next word names one.
+// HasSubcommands reports whether the command's first argument names a subcommand.
 func (r *Spec) HasSubcommands() bool { return r.subcommands != nil }
 
-// ArityOK reports whether a request has as many words as the command wants.
+// ArityOK reports whether the command accepts this number of arguments, including its name.
 func (r *Spec) ArityOK(words int) bool { return words == r.Arity || r.Arity < 0 && words >= -r.Arity }
 
 func lower(b byte) byte {
@@ -224,7 +225,7 @@ func lower(b byte) byte {
 	return b
 }
 
-// beforeNUL cuts a word off after n bytes if a NUL follows them.
+// beforeNUL truncates word to n bytes if a NUL follows them.
 func beforeNUL(word []byte, n int) []byte {
 	if len(word) > n && word[n] == 0 {
 		return word[:n]
@@ -232,8 +233,7 @@ func beforeNUL(word []byte, n int) []byte {
 	return word
 }
 
-// Equal reports whether a word is name, which is in small letters, in any case. As in C, the word may end with
-// a NUL, and have more behind it.
+// Equal reports whether word equals name in any letter case. name must be lowercase. As in C, a NUL ends the word.
 func Equal(word []byte, name string) bool {
 	if word = beforeNUL(word, len(name)); len(word) != len(name) {
 		return false

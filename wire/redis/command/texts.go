@@ -2,7 +2,7 @@ package command
 
 import "bytes"
 
-// Errors that many commands share, word for word Redis's.
+// Errors that many commands share, in Redis's exact wording.
 const (
 	ErrSyntax       = "ERR syntax error"
 	ErrWrongType    = "WRONGTYPE Operation against a key holding the wrong kind of value"
@@ -21,7 +21,7 @@ const (
 	ErrTimeoutSize  = "ERR timeout is out of range"
 )
 
-// Shown is a client's word as an error repeats it: up to the first zero byte, as in C.
+// Shown returns a client's argument as an error quotes it: up to the first NUL, as in C.
 func Shown(word []byte) string {
 	word, _, _ = bytes.Cut(word, []byte{0})
 	return string(word)

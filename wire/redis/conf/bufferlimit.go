@@ -7,13 +7,13 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// BufferLimit is how much may wait for a client of one class: math.MaxInt64 more than hard, and more than soft only for
-// some time. 0: any number of bytes.
+// A BufferLimit limits the unread output of one class of clients. The output may never exceed the hard limit, and may
+// exceed the soft limit only for softMS. A limit of 0 is disabled.
 type BufferLimit struct {
 	hard, soft int64
 	softMS     int64
 
-	Least int64 // the lower one of those that there are: below it there is nothing to ask
+	Least int64 // the lowest enabled limit; below it, Over need not be called
 }
 
 // NewBufferLimit reads the limits of a class from client-output-buffer-limit.
@@ -37,10 +37,11 @@ func NewBufferLimit(text, class string) *BufferLimit {
 	return &BufferLimit{Least: math.MaxInt64}
 }
 
-// Hard returns the hard limit; 0: there is none.
+// Hard returns the hard limit, or 0 if there is none.
 func (l *BufferLimit) Hard() int64 { return l.hard }
 
-// Over reports whether n bytes are too much. sinceMS is since when they have been above the soft limit, 0 for not.
+// Over reports whether n bytes exceed the limit. It maintains *sinceMS: the time at which the output rose above the
+// soft limit, or 0.
 func (l *BufferLimit) Over(n, nowMS int64, sinceMS *int64) bool {
 	switch {
 	case l.hard > 0 && n > l.hard:

@@ -2,11 +2,12 @@ package conf
 
 import "slices"
 
-// ofFiles are the parameters that say where the data is. A log stays where the configuration has put it, so the next process
-// opens its files first, and then changes these as CONFIG SET has.
+// ofFiles lists the parameters that locate the data. A log stays where the configuration has put it, so the next
+// process opens its files first, and only then applies the CONFIG SET changes of these parameters.
 var ofFiles = []string{"appendonly", "appendfsync", "dir", "dbfilename"}
 
-// BeginArguments says that what is read from now on overrides the file, also after Rewrite.
+// BeginArguments marks the start of the command line. Parameters that are read from now on override the file, even
+// after Rewrite.
 func (s *Set) BeginArguments() { s.arguments = map[string]bool{} }
 
 func (s *Set) noteArgument(name string) {
@@ -19,7 +20,7 @@ func (s *Set) noteArgument(name string) {
 // ArgumentsSetUsers reports whether the command line overrides users of the file.
 func (s *Set) ArgumentsSetUsers() bool { return s.arguments["requirepass"] || s.arguments["user"] }
 
-// noteRewritten ends the RuntimeChanges that the next start reads from the file.
+// noteRewritten removes from RuntimeChanges the parameters that the next start will read from the file.
 func (s *Set) noteRewritten() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -31,7 +32,7 @@ func (s *Set) noteRewritten() {
 }
 
 // Carry is called once, after the configuration has been read. It applies the RuntimeChanges of the previous process,
-// except for those of CarryFiles.
+// except for those that CarryFiles applies.
 func (s *Set) Carry(changes map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -39,11 +40,11 @@ func (s *Set) Carry(changes map[string]string) {
 	s.carry(changes, false)
 }
 
-// CarryFiles is called once the data has been loaded, and applies the rest.
+// CarryFiles is called after the data has been loaded, and applies the changes of the parameters in ofFiles.
 func (s *Set) CarryFiles(changes map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, name := range ofFiles { // the start has made dir absolute
+	for _, name := range ofFiles { // startup has made dir absolute
 		if i := byName[name]; s.configured != nil {
 			s.configured[i] = s.values[i]
 		}
@@ -60,8 +61,7 @@ func (s *Set) carry(changes map[string]string, files bool) {
 	s.version.Add(1)
 }
 
-// RuntimeChanges returns the parameters that CONFIG SET, REPLICAOF or Carry have given other values than the
-// configuration.
+// RuntimeChanges returns the parameters that differ from the configuration because of CONFIG SET, REPLICAOF or Carry.
 func (s *Set) RuntimeChanges() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

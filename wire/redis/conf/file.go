@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Directive is a line that is no parameter.
+// A Directive is a line of the configuration that does not set a parameter.
 type Directive struct {
 	Name string // user, rename-command, loadmodule
 	Args []string
@@ -21,10 +21,10 @@ type Directive struct {
 
 var directives = []string{"user", "rename-command", "loadmodule"}
 
-// includesMax bounds how deep files include others: one that includes itself is refused.
+// includesMax limits the nesting of includes, so that a file that includes itself is refused.
 const includesMax = 16
 
-// LineError is a line that the server cannot start with.
+// A LineError reports an invalid line, which prevents the server from starting.
 type LineError struct {
 	File string
 	Line int
@@ -32,12 +32,12 @@ type LineError struct {
 	Why  error
 }
 
-// Error is what Redis prints.
+// Error returns the message that Redis prints.
 func (e *LineError) Error() string {
 	return fmt.Sprintf("\n*** FATAL CONFIG FILE ERROR (Redis "+Version72+") ***\nReading the configuration file, at line %d\n>>> '%s'\n%v\n", e.Line, e.Text, e.Why)
 }
 
-// Read sets what a file says. name is where it came from, for what it includes.
+// Read applies the contents of a configuration file. name identifies the file in errors.
 func (s *Set) Read(name string, data []byte) error {
 	return s.read(name, data, map[string]bool{}, includesMax)
 }
@@ -59,7 +59,7 @@ func (s *Set) read(name string, data []byte, seen map[string]bool, depth int) er
 	return nil
 }
 
-// plain is a file's text as editors mean it: without a byte order mark, and in UTF-8.
+// plain converts a file's text to UTF-8 without a byte order mark.
 func plain(data []byte) string {
 	switch {
 	case bytes.HasPrefix(data, []byte("\xef\xbb\xbf")):
@@ -116,7 +116,7 @@ func (s *Set) line(line string, seen map[string]bool, depth int) error {
 		return nil
 	}
 	if len(args) == 1 && r.kind == special && r.name != "dir" && r.name != "dbfilename" {
-		if words := strings.Fields(args[0]); len(words) > 1 { // not "", which is a value
+		if words := strings.Fields(args[0]); len(words) > 1 { // an empty argument is a value, and is not split
 			args = words
 		}
 	}
@@ -141,10 +141,10 @@ func (s *Set) line(line string, seen map[string]bool, depth int) error {
 	return nil
 }
 
-// include reads other files, in the order of their names.
+// include reads the files that match pattern, in the order of their names.
 func (s *Set) include(pattern string, seen map[string]bool, depth int) error {
 	if depth == 0 {
-		return errors.New("files include each other too deeply")
+		return errors.New("includes are nested too deeply")
 	}
 	names, err := filepath.Glob(pattern)
 	if err != nil || len(names) == 0 && !strings.ContainsAny(pattern, "*?[") {
@@ -162,8 +162,8 @@ func (s *Set) include(pattern string, seen map[string]bool, depth int) error {
 	return nil
 }
 
-// Quote writes a word as a line of a file wants it.
+// Quote quotes a word for a configuration file.
 func Quote(word string) string { return resp.Quote(word) }
 
-// Text is a file's text as editors mean it: without a byte order mark, and in UTF-8.
+// Text converts a file's text to UTF-8 without a byte order mark.
 func Text(data []byte) string { return plain(data) }

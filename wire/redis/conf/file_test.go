@@ -2,11 +2,11 @@ package conf
 
 import "testing"
 
-// TestBeside: the redis.conf of a machine that had another folder does for `panda serve`.
+// TestBeside checks that `panda serve` accepts a redis.conf whose dir does not exist on this machine.
 func TestBeside(t *testing.T) {
 	text := []byte("\ufeffdir /no/such/folder\r\ntimeout 7\r\n")
 	if err := New().Read("redis.conf", text); err == nil {
-		t.Error("redis-server takes a folder that is not there")
+		t.Error("redis-server mode accepted a missing directory")
 	}
 	s := New()
 	s.Beside = true

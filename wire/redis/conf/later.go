@@ -11,7 +11,8 @@ var laterRows = []row{
 	{name: "set-max-listpack-value", kind: memory, initial: "64"},
 }
 
-// laterHidden are those of versions after 7.2, and panda's own. CONFIG GET shows them by their full name only.
+// laterHidden are the parameters of versions after 7.2, and panda's own. CONFIG GET shows them only when given their
+// full name.
 var laterHidden = []row{
 	{name: "panda-admin", fixed: true},
 	{name: "panda-dump-format", kind: word, initial: "redis", words: []string{"redis", "valkey"}},
@@ -92,10 +93,10 @@ const (
 	Version70 = "7.0.15"
 )
 
-// IsRedis70 reports whether the server is to answer as Redis 7.0 does where that differs from 7.2.
+// IsRedis70 reports whether the server should answer as Redis 7.0 where that differs from 7.2.
 func (s *Set) IsRedis70() bool { return s.Text("panda-redis-version") == "7.0" }
 
-// RedisVersion returns the version that clients are told.
+// RedisVersion returns the version that the server reports to clients.
 func (s *Set) RedisVersion() string {
 	if s.IsRedis70() {
 		return Version70

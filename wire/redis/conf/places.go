@@ -2,16 +2,16 @@ package conf
 
 import "errors"
 
-// Places says where a server listens, which it does from its start to its end.
-type Places [len(places)]*string // as they were at first
+// Places records the addresses on which a server listens. They cannot change while it runs.
+type Places [len(places)]*string // the initial values
 
-// places are the parameters, with what Redis says when it cannot change them.
+// places lists the address parameters, each with Redis's error for a failed change.
 var places = [...]struct{ name, refusal string }{
 	{"port", "Unable to listen on this port. Check server logs."}, {"tls-port", "Unable to listen on this port. Check server logs."},
 	{"bind", "Failed to bind to specified addresses."},
 }
 
-// Same refuses another place than that of the first call.
+// Same returns an error if an address differs from its value at the first call.
 func (x *Places) Same(s *Set) error {
 	for i, p := range places {
 		now := s.Text(p.name)

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 )
 
-// kind is what a parameter's value is.
+// kind is the type of a parameter's value.
 type kind uint8
 
 const (
@@ -20,26 +20,26 @@ const (
 	integer      // 128
 	octal        // 755
 	memory       // 1gb; shown in bytes
-	word         // one of words
-	list         // words with blanks between them
-	special      // what check says
+	word         // one of row.words
+	list         // words separated by blanks
+	special      // validated by row.check
 )
 
-// row is a parameter.
+// A row describes a parameter.
 type row struct {
 	name     string
-	same     string // another name for the parameter of that name
+	same     string // if set, name is an alias of this parameter
 	kind     kind
 	initial  string
-	min, max int64 // max 0: the largest number there is
+	min, max int64 // a max of 0 means no upper limit
 	words    []string
 	check    func(args []string) (string, error) // returns the normal form
-	many     bool                                // in a file it may stand on several lines
+	many     bool                                // it may appear on several lines of a file
 	fixed    bool                                // it cannot change while the server runs
-	guarded  bool                                // nor that, unless enable-protected-configs allows it
+	guarded  bool                                // it can change only if enable-protected-configs allows that
 }
 
-// hidden are parameters that CONFIG GET shows by their full name only.
+// hidden lists the parameters that CONFIG GET shows only when given their full name.
 var hidden = []row{
 	{name: "key-load-delay", kind: integer, initial: "0", min: math.MinInt32, max: math.MaxInt32},
 	{name: "rdb-key-save-delay", kind: integer, initial: "0", min: math.MinInt32, max: math.MaxInt32},
@@ -62,27 +62,28 @@ var byName = func() map[string]int {
 	return m
 }()
 
-// Set is the values of all parameters. Its methods may be called by several goroutines.
+// A Set holds the values of all parameters. It is safe for concurrent use.
 type Set struct {
 	mu      sync.Mutex
 	values  []string // by row
-	given   []bool   // by a file, the command line, or CONFIG SET
+	given   []bool   // set by a file, the command line, or CONFIG SET
 	version atomic.Uint64
 
 	configured []string        // the values that the next start would have
 	arguments  map[string]bool // see BeginArguments
 
-	File       string      // that was read, and is written by Rewrite; "": none
-	Directives []Directive // of the file and the command line, in order
-	SkippedDir bool        // a file names dir, and Beside has it passed over
-	Beside     bool        // a node's own settings say where its files are: dir is passed over
+	File       string      // the file that was read and that Rewrite writes; may be ""
+	Directives []Directive // from the file and the command line, in order
+	SkippedDir bool        // a file sets dir, which was ignored because of Beside
+	Beside     bool        // the node's own settings locate its files, so dir is ignored
 
-	// InForce maps a parameter's value to the one that holds, where the node's own settings decide. CONFIG GET and
-	// INFO show its result, and CONFIG REWRITE does not write it. It must not call the Set. nil: all values hold.
+	// InForce maps a parameter's value to the effective one, where the node's own settings take precedence. CONFIG GET
+	// and INFO show its result, but CONFIG REWRITE does not write it. It must not call methods of the Set. If it is
+	// nil, all values are effective.
 	InForce func(name, value string) string
 }
 
-// New returns the defaults.
+// New returns a Set with the default values.
 func New() *Set {
 	s := &Set{values: make([]string, len(all)), given: make([]bool, len(all))}
 	for i := range all {
@@ -92,10 +93,10 @@ func New() *Set {
 	return s
 }
 
-// Version grows with every change.
+// Version returns a number that increases with every change.
 func (s *Set) Version() uint64 { return s.version.Load() }
 
-// Text is a parameter's value.
+// Text returns a parameter's value.
 func (s *Set) Text(name string) string {
 	i, ok := byName[name]
 	if !ok {
@@ -106,7 +107,7 @@ func (s *Set) Text(name string) string {
 	return s.values[i]
 }
 
-// Shown is the value of a parameter that clients are told.
+// Shown returns a parameter's effective value, as clients see it.
 func (s *Set) Shown(name string) string { return s.inForce(name, s.Text(name)) }
 
 func (s *Set) inForce(name, value string) string {
@@ -116,28 +117,28 @@ func (s *Set) inForce(name, value string) string {
 	return s.InForce(name, value)
 }
 
-// Int is the value of a number.
+// Int returns the value of a numeric parameter.
 func (s *Set) Int(name string) int64 {
 	n, _ := strconv.ParseInt(s.Text(name), 10, 64)
 	return n
 }
 
-// On is the value of yes or no.
+// On reports whether a yes/no parameter is yes.
 func (s *Set) On(name string) bool { return s.Text(name) == "yes" }
 
-// Put sets a parameter from within, whatever may change: where the server listens in fact. The
-// value must be in its normal form.
+// Put sets a parameter on behalf of the server, even an immutable one, such as the port on which it actually listens.
+// The value must be normalized.
 func (s *Set) Put(name, value string) {
 	s.mu.Lock()
 	s.values[byName[name]] = value
-	if s.configured != nil && name != "replicaof" { // no client has asked for it
+	if s.configured != nil && name != "replicaof" { // not a client's change, so not one of the RuntimeChanges
 		s.configured[byName[name]] = value
 	}
 	s.mu.Unlock()
 	s.version.Add(1)
 }
 
-// Match calls f with the parameters whose names match one of the patterns, in the order of names.
+// Match calls f for each parameter whose name matches one of the patterns, in table order.
 func (s *Set) Match(patterns []string, match func(pattern, name string) bool, f func(name, value string)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -151,7 +152,7 @@ func (s *Set) Match(patterns []string, match func(pattern, name string) bool, f 
 	}
 }
 
-// SetError is why CONFIG SET changed nothing. Name is the parameter; "": there is none of that name.
+// A SetError is the reason why CONFIG SET changed nothing. Name is the parameter, or "" if it is unknown.
 type SetError struct {
 	Name, Unknown string
 	Why           error
@@ -171,9 +172,9 @@ var (
 	errNumber    = errors.New("wrong number of arguments")
 )
 
-// Change sets parameters, names and values in turn, all of them or none. local says whether the
-// client is on this host. apply is called with what is new, may refuse it, and is then called
-// with what was before.
+// Change sets all of the given parameters or none. pairs holds alternating names and values, and local says whether the
+// client is on this host. apply is called with the new values in place. If it fails, the old values are restored and it
+// is called again.
 func (s *Set) Change(pairs []string, local bool, apply func() error) error {
 	guard := s.Text("enable-protected-configs")
 	s.mu.Lock()
@@ -235,7 +236,7 @@ func (s *Set) Change(pairs []string, local bool, apply func() error) error {
 	return nil
 }
 
-// merge is what a parameter of several parts is after some of them were given.
+// merge returns the value of a multi-part parameter after the parts in value have been set.
 func (r *row) merge(old, value string) string {
 	if r.name == "client-output-buffer-limit" {
 		return mergeBufferLimits(old, value)

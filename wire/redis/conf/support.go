@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/internal/support"
 )
 
-// Support says what each parameter does. Old names, such as slave-priority, are not listed.
+// Support classifies each parameter as working, without effect, or unsupported. Old names, such as slave-priority, are
+// not listed.
 var Support = support.Lists{
 	Working: []support.Group{
 		{Note: "access", Names: `acl-pubsub-default aclfile acllog-max-len enable-debug-command enable-module-command enable-protected-configs protected-mode
@@ -25,7 +26,7 @@ var Support = support.Lists{
 			replicaof`},
 		{Note: "the process and its logs", Names: `daemonize latency-monitor-threshold latency-tracking latency-tracking-info-percentiles logfile loglevel pidfile
 			shutdown-on-sigint shutdown-on-sigterm slowlog-entry-max-argc slowlog-entry-max-string-len slowlog-log-slower-than slowlog-max-len availability-zone`},
-		{Note: "panda's own: its admin port, the format of its dumps, and the version that it reports and answers as", Names: `panda-admin panda-dump-format panda-redis-version`},
+		{Note: "panda's own: its admin port, the format of its dumps, and the Redis version that it imitates", Names: `panda-admin panda-dump-format panda-redis-version`},
 	},
 	NoEffect: []support.Group{
 		{Note: "panda has its own allocator, and frees memory in the background", Names: `active-defrag-cycle-max active-defrag-cycle-min
@@ -33,7 +34,7 @@ var Support = support.Lists{
 			activerehashing disable-thp jemalloc-bg-thread lazyfree-lazy-eviction lazyfree-lazy-expire lazyfree-lazy-server-del lazyfree-lazy-user-del
 			lazyfree-lazy-user-flush replica-lazy-flush`},
 		{Note: "tuning of expiry and eviction", Names: `active-expire-effort dynamic-hz hz lfu-decay-time lfu-log-factor maxmemory-eviction-tenacity maxmemory-samples`},
-		{Note: "lists and streams have another layout in memory", Names: `list-compress-depth stream-node-max-bytes`},
+		{Note: "lists and streams have a different layout in memory", Names: `list-compress-depth stream-node-max-bytes`},
 		{Note: "every processor runs an event loop", Names: `io-threads io-threads-do-reads`},
 		{Note: "tuning of Redis's files; panda's log has its own format and compacts itself", Names: `aof-disable-auto-gc aof-rewrite-incremental-fsync
 			aof-use-rdb-preamble auto-aof-rewrite-min-size auto-aof-rewrite-percentage no-appendfsync-on-rewrite rdb-save-incremental-fsync`},
@@ -55,12 +56,12 @@ var Support = support.Lists{
 		{Note: "they configure commands that panda lacks: arrays, vector sets, XADD IDMP and COMMANDLOG", Names: `array-slice-size array-sparse-kmax array-sparse-kmin
 			commandlog-large-reply-max-len commandlog-large-request-max-len commandlog-reply-larger-than commandlog-request-larger-than
 			stream-idmp-duration stream-idmp-maxsize vset-force-single-threaded-execution`},
-		{Note: "panda always calls itself Redis, and reads any dump whose content it knows", Names: `extended-redis-compatibility rdb-version-check`},
+		{Note: "panda always identifies itself as Redis, and reads any dump whose contents it understands", Names: `extended-redis-compatibility rdb-version-check`},
 		{Note: "there are no crash reports with keys or values in them", Names: `hide-user-data-from-log`},
 		{Note: "switches for Redis's own tests", Names: `key-load-delay loading-process-events-interval-bytes rdb-key-save-delay use-exit-on-panic`},
 	},
 	Unsupported: []support.Group{
-		{Note: "this server stands alone; `panda serve` forms clusters", Names: `cluster-enabled`},
+		{Note: "this is a standalone server; `panda serve` forms clusters", Names: `cluster-enabled`},
 		{Note: "SORT ALPHA and scripts compare bytes", Names: `locale-collate`},
 		{Note: "a damaged append-only file is refused; redis-check-aof repairs it", Names: `aof-load-broken aof-load-broken-max-size aof-load-corrupt-tail-max-size`},
 		{Note: "clients log in with AUTH, and certificates are read at the start and by CONFIG SET", Names: `tls-auth-clients-user tls-auto-reload-interval`},
@@ -72,20 +73,20 @@ var Support = support.Lists{
 		{Note: "taskset or systemd's CPUAffinity= pins the process", Names: `aof_rewrite_cpulist bgsave_cpulist bio_cpulist server_cpulist`},
 		{Note: "systemd's OOMScoreAdjust= does this", Names: `oom-score-adj oom-score-adj-values`},
 		{Note: "the log goes to standard output or to logfile", Names: `syslog-enabled syslog-facility syslog-ident`},
-		{Note: "a replica handles errors in one way", Names: `propagation-error-behavior replica-ignore-disk-write-errors`},
+		{Note: "a replica's error handling is not configurable", Names: `propagation-error-behavior replica-ignore-disk-write-errors`},
 		{Note: "dump.rdb is never deleted", Names: `rdb-del-sync-files`},
 		{Note: "sentinels list every replica", Names: `replica-announced`},
 		{Note: "a shutdown does not wait for replicas", Names: `shutdown-timeout`},
 		{Note: "sockets are not marked", Names: `socket-mark-id`},
-		{Note: "put the authorities into tls-ca-cert-file", Names: `tls-ca-cert-dir`},
+		{Note: "put the CA certificates into tls-ca-cert-file", Names: `tls-ca-cert-dir`},
 		{Note: "keys must not be encrypted", Names: `tls-client-key-file-pass tls-key-file-pass`},
-		{Note: "Go's TLS chooses the order of ciphers and those of TLS 1.3, and has no DHE", Names: `tls-ciphersuites tls-dh-params-file tls-prefer-server-ciphers`},
+		{Note: "Go's TLS chooses the cipher order and the TLS 1.3 ciphers itself, and does not support DHE", Names: `tls-ciphersuites tls-dh-params-file tls-prefer-server-ciphers`},
 	},
 }
 
 var supportByName = Support.Index()
 
-// Canonical returns the current name of a parameter that exists, given in any letter case or by its old name.
+// Canonical returns the current name of a known parameter, which may be given in any letter case or by its old name.
 func Canonical(name string) string { return all[byName[strings.ToLower(name)]].name }
 
 // Changed returns the parameters whose values are not their defaults.

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// parse makes the normal form of a value that was given as one word, or as those of a line.
+// parse validates and normalizes a value, which is one argument of CONFIG SET or the arguments of a line.
 func (r *row) parse(args []string) (string, error) {
 	switch r.kind {
 	case list:
@@ -72,7 +72,7 @@ func (r *row) inRange(n int64) (string, error) {
 
 var memoryUnits = map[string]int64{"": 1, "b": 1, "k": 1000, "kb": 1 << 10, "m": 1000 * 1000, "mb": 1 << 20, "g": 1000 * 1000 * 1000, "gb": 1 << 30}
 
-// parseMemory reads 64mb, in any case. A b makes the unit a power of 1024.
+// parseMemory parses a size such as 64mb, in any letter case. A unit that ends in b is a power of 1024.
 func parseMemory(value string) (n int64, ok bool) {
 	digits := strings.TrimRight(value, "bBkKmMgG")
 	unit, ok := memoryUnits[strings.ToLower(value[len(digits):])]
@@ -104,7 +104,7 @@ func checkPercentOrBytes(args []string) (string, error) {
 	return strconv.FormatInt(n, 10), nil
 }
 
-// fields are the words of a value that came as one, or as several.
+// fields splits a value into words, whether it was given as one argument or several.
 func fields(args []string) []string { return strings.Fields(strings.Join(args, " ")) }
 
 func checkSave(args []string) (string, error) {
@@ -220,7 +220,7 @@ func checkEvents(args []string) (string, error) {
 
 var bufferClasses = []string{"normal", "slave", "pubsub"}
 
-// checkBufferLimits reads groups of class, hard limit, soft limit, seconds.
+// checkBufferLimits parses groups of four words: class, hard limit, soft limit and seconds.
 func checkBufferLimits(args []string) (string, error) {
 	words := fields(args)
 	if len(words) == 0 || len(words)%4 != 0 {
@@ -244,7 +244,7 @@ func checkBufferLimits(args []string) (string, error) {
 	return strings.Join(words, " "), nil
 }
 
-// mergeBufferLimits puts the classes that are given in the place of the old ones.
+// mergeBufferLimits replaces the limits in old for the classes that value names.
 func mergeBufferLimits(old, value string) string {
 	have, given := strings.Fields(old), strings.Fields(value)
 	for i := 0; i < len(given); i += 4 {

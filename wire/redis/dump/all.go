@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// saver is the server's. nil: the error has been written.
+// saver returns the server's Saver. If there is none, it writes an error and returns nil.
 func saver(c *command.Call) *rdb.Saver {
 	s := c.Session.(interface{ Saver() *rdb.Saver }).Saver()
 	if s == nil {
@@ -26,7 +26,7 @@ func failed(c *command.Call, err error) {
 	c.Error("ERR the dump was not written: " + err.Error())
 }
 
-// save has everybody wait, as Redis does: the dump is of one moment.
+// save is SAVE. As in Redis, all other clients wait until the dump has been written.
 func save(c *command.Call) {
 	s := saver(c)
 	if s == nil {
@@ -51,7 +51,7 @@ func saveInBackground(c *command.Call) {
 	if s == nil {
 		return
 	}
-	now, reply := !c.Space.HoldsLocks(), "Background saving scheduled" // for the end of the transaction
+	now, reply := !c.Space.HoldsLocks(), "Background saving scheduled" // it starts after the transaction
 	if now {
 		c.Space.LockEvery(c.NowMS)
 		defer c.Space.Unlock()
@@ -68,12 +68,12 @@ func lastSave(c *command.Call) {
 	c.Int(c.Session.(interface{ LastSave() int64 }).LastSave())
 }
 
-// ErrUnsaved is the reply to who wants to write while dumps fail.
+// ErrUnsaved is the reply to writes while dumps are failing.
 const ErrUnsaved = "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. Commands that may modify the data set are disabled, " +
 	"because this instance is configured to report errors during writes if RDB snapshotting fails (stop-writes-on-bgsave-error option). " +
 	"Please check the Redis logs for details about the RDB error."
 
-// Due reports whether save points, each seconds and changes, want a dump.
+// Due reports whether a save point has been reached. points holds pairs of seconds and changes.
 func Due(points string, changes, waitedMS int64) bool {
 	words := strings.Fields(points)
 	for i := 0; i+1 < len(words); i += 2 {

@@ -10,13 +10,13 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// encoder is one with memory for what it makes.
+// encoder is an rdb.Encoder with a reusable output buffer.
 type encoder struct {
 	rdb.Encoder
 	out []byte
 }
 
-// encoderKept is how much of that stays for the next one.
+// encoderKept limits the output buffer that is kept for reuse.
 const encoderKept = 1 << 20
 
 var (
@@ -43,7 +43,7 @@ func dump(c *command.Call) {
 	}
 }
 
-// restoreOptions are the words after the payload.
+// restoreOptions holds the options that follow RESTORE's payload.
 type restoreOptions struct {
 	replace, absolute bool
 	idleS             int64

@@ -12,38 +12,38 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Who asks by SYNC or PSYNC gets a dump of all keys, and then what changes, as a replica wants it; redis-cli --rdb
-// only the dump.
+// A client that sends SYNC or PSYNC gets a dump of all keys. A replica then gets the stream of changes; redis-cli --rdb
+// gets only the dump.
 
-// Syncing is what a client has asked for by REPLCONF, and what it is told.
+// Syncing holds a client's REPLCONF options and the progress of its synchronization.
 type Syncing struct {
-	functions      bool      // it wants libraries of functions only
-	dumpOnly       bool      // and nothing after it
-	marks          bool      // it knows ends that are marks
+	functions      bool      // the client wants only the function libraries
+	dumpOnly       bool      // the client wants no changes after the dump
+	marks          bool      // the client accepts an end mark instead of a length
 	hasFieldExpiry bool      // it has announced a version with hash field expiry
-	port           string    // at which the replica listens
-	address        string    // and its host, if it says so
-	pass           *rdb.Pass // nil: no dump is on its way
-	mark           string    // at the end; "": the length was told
-	askedMS        int64     // when the client had last taken all of the dump that was ready
-	offered        int       // bytes that it was given then
+	port           string    // the replica's listening port
+	address        string    // the replica's host, if it has announced one
+	pass           *rdb.Pass // nil: no dump is being sent
+	mark           string    // ends the dump; "": the length was sent first
+	askedMS        int64     // when the client last read all of the dump that was ready
+	offered        int       // the bytes that it was given then
 
-	copy    *replication.Replica // nil: it is told of no changes
-	named   bool                 // it knows its history's name, and so can ask for the rest
-	lost    bool                 // it is too far behind
-	reads   bool                 // it reads the dump, and looks for the mark: nothing may come behind that
-	more    bool                 // there are changes to be told at once
-	toldMS  int64                // when it was last told something
-	pingMS  int64                // how long it may hear nothing
-	retryMS int64                // when to try again; 0: when there is something
+	replica *replication.Replica // nil: the client gets no changes
+	named   bool                 // the client knows its replication ID, so it can resume
+	lost    bool                 // the client is too far behind
+	reads   bool                 // the client is still looking for the end mark, so nothing may follow the mark
+	more    bool                 // more changes are ready to be sent
+	sentMS  int64                // when data was last sent
+	pingMS  int64                // the idle time after which a PING is sent
+	retryMS int64                // when to try again; 0: when there is new data
 }
 
 const (
 	markSize = 40
 
-	// dumpAhead is how much of a dump waits for the client, about.
+	// dumpAhead is the approximate number of bytes of a dump that are buffered for the client.
 	dumpAhead = 512 << 10
-	// wholeDumpMax is the largest dump for who wants to know its length first.
+	// wholeDumpMax limits a dump for a client that needs its length in advance.
 	wholeDumpMax = 256 << 20
 
 	// retryAfterMS is how long changes wait while a script runs.
@@ -52,15 +52,15 @@ const (
 	busyTries = 1000
 )
 
-// server is what the session knows of it.
+// server is the part of the session that this package uses.
 type server interface {
 	Syncing() *Syncing
 	Dumped() rdb.Keyspace
 	Follow(address, port string) (c *replication.Replica, offset int64)
-	GoOn(id string, offset int64) (c *replication.Replica, rest []byte)
-	Frees(id string) bool
-	Number(name string) int64 // a parameter
-	Acknowledged()            // a replica has told how far it is
+	ResumeReplica(id string, offset int64) (c *replication.Replica, rest []byte)
+	CloseStaleReplica(id string) bool
+	Number(name string) int64 // returns an integer parameter
+	Acknowledged()            // called when a replica has acknowledged an offset
 	Replica() *replication.State
 }
 
@@ -79,14 +79,14 @@ func replConf(c *command.Call) {
 			x.hasFieldExpiry = x.hasFieldExpiry || c.Is(i+1, "rdb-channel-repl") // Redis 8
 		case c.Is(i, "ack"):
 			x.acknowledge(c, i+1)
-			return // nobody waits for a reply
+			return // ACK gets no reply
 		case c.Is(i, "getack"):
 			return
 		case c.Is(i, "rdb-filter-only"):
 			x.functions = c.Is(i+1, "functions")
 		case c.Is(i, "rdb-only"):
 			x.dumpOnly = c.Is(i+1, "1")
-		case c.Is(i, "version"): // of a replica that is Valkey
+		case c.Is(i, "version"): // sent by Valkey replicas
 			major, _, _ := strings.Cut(c.Word(i+1), ".")
 			n, _ := strconv.Atoi(major)
 			x.hasFieldExpiry = n >= 9
@@ -100,50 +100,50 @@ func replConf(c *command.Call) {
 	c.OK()
 }
 
-// acknowledge notes how far the replica is. With its first word it has read the dump.
+// acknowledge records the replica's offset. The first acknowledgement shows that the replica has read the dump.
 func (x *Syncing) acknowledge(c *command.Call, arg int) {
 	offset, ok := resp.ParseInt(c.Args[arg])
-	if !ok || x.copy == nil || x.pass != nil {
+	if !ok || x.replica == nil || x.pass != nil {
 		return
 	}
-	x.copy.Acknowledge(offset, c.NowMS)
+	x.replica.Acknowledge(offset, c.NowMS)
 	if arg+2 < len(c.Args) && c.Is(arg+1, "fack") {
 		synced, _ := resp.ParseInt(c.Args[arg+2])
-		x.copy.AcknowledgeSync(synced)
+		x.replica.AcknowledgeSync(synced)
 	}
 	c.Session.(server).Acknowledged()
 	if x.reads {
 		x.reads, x.more = false, true
-		x.copy.Feed.Dumped()
+		x.replica.Feed.Dumped()
 	}
 }
 
 func sendDump(c *command.Call) {
 	s := c.Session.(server)
 	x := s.Syncing()
-	x.toldMS, x.pingMS = c.NowMS, 1000*s.Number("repl-ping-replica-period")
-	if x.pass != nil || x.copy != nil {
-		return // as Redis: it is being told
+	x.sentMS, x.pingMS = c.NowMS, 1000*s.Number("repl-ping-replica-period")
+	if x.pass != nil || x.replica != nil {
+		return // as in Redis, a repeated request is ignored
 	}
 	if !x.functions && c.HasPartialKeyspace() {
 		c.Error("ERR this cluster node owns only a part of the keys, so its dump would be incomplete: read the keys with SCAN and DUMP")
 		return
 	}
-	if !x.dumpOnly && !x.functions && !s.Replica().Linked() { // it may be this server's own question
+	if !x.dumpOnly && !x.functions && !s.Replica().Linked() { // the request may come from this server itself
 		c.Error("NOMASTERLINK Can't SYNC while not connected with my master")
 		return
 	}
-	if c.Row.Name == "psync" && x.goOn(c) {
+	if c.Row.Name == "psync" && x.partialResync(c) {
 		return
 	}
 	id, offset := strings.Repeat("0", markSize), int64(0)
 	if !x.dumpOnly && !x.functions {
-		if x.copy, offset = s.Follow(x.address, x.port); x.copy != nil {
-			if id = x.copy.ID; x.hasFieldExpiry {
-				x.copy.Feed.AnnounceFieldExpiry()
+		if x.replica, offset = s.Follow(x.address, x.port); x.replica != nil {
+			if id = x.replica.ID; x.hasFieldExpiry {
+				x.replica.Feed.AnnounceFieldExpiry()
 			}
 		} else if x.port != "" {
-			c.Error("ERR this server sends no changes to replicas: only a dump, as for redis-cli --rdb")
+			c.Error("ERR this server cannot send changes to replicas; it can only send a dump, as for redis-cli --rdb")
 			return
 		}
 	}
@@ -168,49 +168,50 @@ func sendDump(c *command.Call) {
 	var whole wholeDump
 	if err := k.Begin(&whole, true).Finish(true, func(int64, rdb.Progress) bool { return len(whole) < wholeDumpMax }); err != nil {
 		x.lost = true
-		c.Error("ERR the dump is too large for who does not say REPLCONF capa eof")
+		c.Error("ERR the dump is too large for a client that has not sent REPLCONF capa eof")
 		return
 	}
 	c.BulkHeader(len(whole))
 	c.Buf = append(c.Buf, whole...)
-	if x.copy != nil {
-		x.copy.Feed.Dumped()
+	if x.replica != nil {
+		x.replica.Feed.Dumped()
 		x.more = true
 	}
 }
 
-// goOn has a replica go on where its last connection broke, if that can be.
-func (x *Syncing) goOn(c *command.Call) bool {
+// partialResync attempts a partial resynchronization from where the replica's last connection broke. It reports whether
+// it has answered the request.
+func (x *Syncing) partialResync(c *command.Call) bool {
 	from, ok := resp.ParseInt(c.Args[2])
 	if !ok || from <= 0 {
 		return false
 	}
-	if c.Session.(server).Frees(string(c.Args[1])) {
-		c.Error("LOADING the connection before this one is being closed") // which has Redis ask again
+	if c.Session.(server).CloseStaleReplica(string(c.Args[1])) {
+		c.Error("LOADING the replica's previous connection is being closed") // Redis retries after this error
 		return true
 	}
-	back, rest := c.Session.(server).GoOn(string(c.Args[1]), from-1)
+	back, rest := c.Session.(server).ResumeReplica(string(c.Args[1]), from-1)
 	if back == nil {
 		return false
 	}
-	x.copy, x.more, x.named = back, true, true
+	x.replica, x.more, x.named = back, true, true
 	c.Simple("CONTINUE")
 	c.Buf = append(c.Buf, rest...)
 	return true
 }
 
-// functionsDump is a dump without keys.
+// functionsDump returns a dump that has the functions but no keys.
 func functionsDump(k *rdb.Keyspace) (whole wholeDump) {
 	w := rdb.NewWriter(&whole)
 	w.StandardFields(time.Now().Unix(), k.UsedBytes())
 	for _, code := range k.Functions() {
 		w.Function(code)
 	}
-	_ = w.Close() // memory takes it
+	_ = w.Close() // writing to memory cannot fail
 	return whole
 }
 
-// dumpOutput writes into replies.
+// dumpOutput appends a dump to the client's output.
 type dumpOutput struct{ c *command.Call }
 
 func (o dumpOutput) Write(b []byte) (int, error) {
@@ -240,17 +241,17 @@ func (x *Syncing) IsStalled(nowMS, timeoutMS int64) bool {
 	return nowMS-x.askedMS > timeoutMS*int64(max(1, x.offered/dumpAhead))
 }
 
-// Sends reports whether the client is to be told more as soon as it has taken what there was.
+// Sends reports whether more data is ready to be sent as soon as the client has read its output.
 func (x *Syncing) Sends() bool { return x.retryMS == 0 && (x.pass != nil || x.more) }
 
-// Follows reports whether it will be told more: a replica, or who has not got all of a dump.
-func (x *Syncing) Follows() bool { return x.copy != nil || x.pass != nil }
+// Follows reports whether more data will follow, because the client is a replica or has not received its whole dump.
+func (x *Syncing) Follows() bool { return x.replica != nil || x.pass != nil }
 
-// Whole reports whether it has all of the dump, and may go on from there.
+// Whole reports whether the client has the whole dump and may resume after a disconnect.
 func (x *Syncing) Whole() bool { return x.named && x.pass == nil && !x.reads && !x.lost }
 
-// More goes on when the client has taken what there was. busy: no key can be locked. false: the client has to begin
-// anew.
+// More writes the next part of the dump or of the changes, once the client has read its output. busy means that no key
+// can be locked now. It returns false if the client must start over.
 func (x *Syncing) More(c *command.Call, busy bool) bool {
 	x.askedMS = c.NowMS
 	if x.retryMS = 0; busy && x.pass != nil {
@@ -274,17 +275,17 @@ func (x *Syncing) More(c *command.Call, busy bool) bool {
 		}
 	}
 	switch {
-	case x.copy == nil:
+	case x.replica == nil:
 		return true
 	case x.pass != nil || x.reads:
-		x.toldMS = c.NowMS
-		return x.copy.Feed.Note() == nil
+		x.sentMS = c.NowMS
+		return x.replica.Feed.Note() == nil
 	}
-	return x.tell(c, busy)
+	return x.sendChanges(c, busy)
 }
 
-// tell tells of changes.
-func (x *Syncing) tell(c *command.Call, busy bool) bool {
+// sendChanges writes the pending changes, or a PING if the link is idle.
+func (x *Syncing) sendChanges(c *command.Call, busy bool) bool {
 	if x.more = false; busy {
 		x.retryMS = c.NowMS + retryAfterMS
 		return true
@@ -292,30 +293,30 @@ func (x *Syncing) tell(c *command.Call, busy bool) bool {
 	s := c.Session.(server)
 	before, err := len(c.Buf), error(nil)
 	x.pingMS = 1000 * s.Number("repl-ping-replica-period")
-	if c.Buf, x.more, err = x.copy.Feed.Append(c.Buf, c.Space, c.NowMS); err != nil {
+	if c.Buf, x.more, err = x.replica.Feed.Append(c.Buf, c.Space, c.NowMS); err != nil {
 		x.lost = true
 		return false
 	}
-	if len(c.Buf) == before && c.NowMS-x.toldMS >= x.pingMS {
+	if len(c.Buf) == before && c.NowMS-x.sentMS >= x.pingMS {
 		c.Buf = resp.AppendRequest(c.Buf, "PING")
 	}
-	if !x.more && x.copy.Feed.Unasked() {
+	if !x.more && x.replica.Feed.HasPendingAckRequest() {
 		x.retryMS = c.NowMS + retryAfterMS
 	}
 	if len(c.Buf) > before {
-		x.copy.Tell(c.Buf[before:], int(s.Number("repl-backlog-size")))
-		x.toldMS = c.NowMS
+		x.replica.RecordSent(c.Buf[before:], int(s.Number("repl-backlog-size")))
+		x.sentMS = c.NowMS
 	}
 	return true
 }
 
-// ResumeAtMS is when there is something to be said at the latest.
+// ResumeAtMS returns when the session must be resumed at the latest, or 0 if there is no deadline.
 func (x *Syncing) ResumeAtMS() int64 {
 	switch {
 	case x.retryMS > 0:
 		return x.retryMS
-	case x.copy == nil:
+	case x.replica == nil:
 		return 0
 	}
-	return x.toldMS + x.pingMS
+	return x.sentMS + x.pingMS
 }

@@ -2,7 +2,7 @@ package dump
 
 import "github.com/pandabeardb/panda/wire/redis/command"
 
-// Specs are the commands of dumps.
+// Specs lists the commands that write or read dumps.
 var Specs = []command.Spec{
 	{Name: "dump", Run: dump},
 	{Name: "restore", Run: restore},

@@ -2,28 +2,28 @@ package geo
 
 import "math"
 
-// point is a place in degrees.
+// A point is a location in degrees.
 type point struct{ lon, lat float64 }
 
 const (
 	earthRadius = 6372797.560856 // meters
-	maxLat      = 85.05112878    // of the square map: what is nearer to a pole has no cell
+	maxLat      = 85.05112878    // the edge of the square map; points closer to a pole have no cell
 	maxLon      = 180
-	steps       = 26 // halvings of each side
+	steps       = 26 // how often each axis is halved
 )
 
-// valid reports whether a place has a cell.
+// valid reports whether a point is on the map.
 func (p point) valid() bool {
 	return p.lon >= -maxLon && p.lon <= maxLon && p.lat >= -maxLat && p.lat <= maxLat
 }
 
-// cell is a part of the map: the side halved step times.
+// A cell is one of the parts that result from halving each axis of the map step times.
 type cell struct {
 	bits uint64
 	step uint
 }
 
-// spread puts the bits of a number two apart.
+// spread moves bit i of v to bit 2i.
 func spread(v uint32) uint64 {
 	x := uint64(v)
 	x = (x | x<<16) & 0x0000FFFF0000FFFF
@@ -43,14 +43,14 @@ func gather(x uint64) uint32 {
 	return uint32(x | x>>16)
 }
 
-// cellOf is the cell of a place, on a map that ends at a latitude.
+// cellOf returns the cell of a point, on a map that ends at the latitude endLat.
 func cellOf(p point, step uint, endLat float64) cell {
 	side := float64(uint64(1) << step)
 	lat, lon := (p.lat+endLat)/(2*endLat)*side, (p.lon+maxLon)/(2*maxLon)*side
 	return cell{spread(uint32(lat)) | spread(uint32(lon))<<1, step}
 }
 
-// box is a part of the map by its sides.
+// A box is a rectangle on the map, given by two corners.
 type box struct{ low, high point }
 
 func (c cell) box() box {
@@ -62,7 +62,7 @@ func (c cell) box() box {
 	}
 }
 
-// pointOf is the middle of the cell that a score names.
+// pointOf returns the center of the cell that a score encodes.
 func pointOf(score float64) point {
 	b := cell{uint64(score), steps}.box()
 	return point{
@@ -71,12 +71,13 @@ func pointOf(score float64) point {
 	}
 }
 
-// beside is the cell so many to the east and to the north, around the map's edges.
+// beside returns the cell at the given offsets to the east and north, wrapping around the map's edges.
 func (c cell) beside(east, north int) cell {
 	return cell{spread(move(gather(c.bits), north, c.step)) | spread(move(gather(c.bits>>1), east, c.step))<<1, c.step}
 }
 
-// move goes around. What stands beyond the edge stays there, as the meridian of 180 degrees does.
+// move adds an offset to a coordinate, with wraparound. An offset of 0 leaves a coordinate beyond the edge unchanged,
+// such as that of the 180th meridian.
 func move(at uint32, by int, step uint) uint32 {
 	if by == 0 {
 		return at
@@ -84,7 +85,7 @@ func move(at uint32, by int, step uint) uint32 {
 	return (at + uint32(by)) & (1<<step - 1)
 }
 
-// scores are those of the places in a cell, from first up to end, which is not one of them.
+// scores returns the half-open range of the scores in a cell.
 func (c cell) scores() (first, end float64) {
 	shift := 2 * (steps - c.step)
 	return float64(c.bits << shift), float64((c.bits + 1) << shift)
@@ -93,14 +94,14 @@ func (c cell) scores() (first, end float64) {
 func radians(degrees float64) float64 { return degrees * (math.Pi / 180) }
 func degrees(radians float64) float64 { return radians / (math.Pi / 180) }
 
-// metersBetween is the distance on a sphere.
+// metersBetween returns the great-circle distance between two points.
 func metersBetween(a, b point) float64 {
 	u := math.Sin((radians(b.lat) - radians(a.lat)) / 2)
 	v := math.Sin((radians(b.lon) - radians(a.lon)) / 2)
 	return 2 * earthRadius * asin(math.Sqrt(u*u+math.Cos(radians(a.lat))*math.Cos(radians(b.lat))*v*v))
 }
 
-// asin is math.Asin, rounded correctly up to some 200 km: STOREDIST shows the last digit.
+// asin is math.Asin, but correctly rounded for distances up to about 200 km, because STOREDIST shows the last digit.
 func asin(x float64) float64 {
 	if x > 1.0/64 {
 		return math.Asin(x)

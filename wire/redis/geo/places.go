@@ -16,7 +16,7 @@ func open(c *command.Call, key []byte) (z *object.SortedSet, ok bool) {
 	return z, err == nil
 }
 
-// pointArg reads a longitude and a latitude. false: the error has been written.
+// pointArg parses a longitude and a latitude. It returns false after writing an error.
 func pointArg(c *command.Call, arg int) (p point, ok bool) {
 	if p.lon, ok = c.FloatArg(arg); !ok {
 		return p, false
@@ -31,7 +31,7 @@ func pointArg(c *command.Call, arg int) (p point, ok bool) {
 	return p, true
 }
 
-// sixDigits writes a number as C's %f does.
+// sixDigits formats a number as C's %f does.
 func sixDigits(v float64) string {
 	return strings.TrimPrefix(strings.ToLower(strconv.FormatFloat(v, 'f', 6, 64)), "+")
 }
@@ -55,7 +55,7 @@ words:
 		c.Syntax()
 		return
 	}
-	for i := at; i < len(c.Args); i += 3 { // all or none
+	for i := at; i < len(c.Args); i += 3 { // validate all points before changing anything
 		if _, ok := pointArg(c, i); !ok {
 			return
 		}
@@ -136,7 +136,7 @@ func scoreOf(z *object.SortedSet, member []byte) (score float64, ok bool) {
 	return z.Score(member)
 }
 
-// names is GEOHASH: the name that geohash.org gives a place.
+// names is GEOHASH. It replies with the standard geohash strings that geohash.org uses.
 func names(c *command.Call) {
 	z, ok := open(c, c.Args[1])
 	if !ok {
@@ -145,7 +145,7 @@ func names(c *command.Call) {
 	const (
 		letters = "0123456789bcdefghjkmnpqrstuvwxyz"
 		size    = 11
-		wholeN  = 90 // degrees: its map has the poles
+		wholeN  = 90 // degrees; the standard map includes the poles
 	)
 	c.Array(len(c.Args) - 2)
 	for _, member := range c.Args[2:] {
@@ -158,7 +158,7 @@ func names(c *command.Call) {
 		var b [size]byte
 		for i := range b {
 			b[i] = letters[0]
-			if i < size-1 { // 52 bits are 10 letters
+			if i < size-1 { // 52 bits fill only 10 letters
 				b[i] = letters[bits>>(2*steps-5*(i+1))&31]
 			}
 		}
@@ -196,7 +196,7 @@ func writeDistance(c *command.Call, v float64) {
 	c.Bulk(strconv.AppendFloat(nil, v, 'f', 4, 64))
 }
 
-// unitArg reads a unit, in meters. false: the error has been written.
+// unitArg parses a unit and returns its length in meters. It returns false after writing an error.
 func unitArg(c *command.Call, arg int) (meters float64, ok bool) {
 	for _, u := range []struct {
 		name   string

@@ -9,11 +9,11 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// query is what a search's words say.
+// A query holds the arguments of a search.
 type query struct {
 	area
 	unit     float64 // in meters
-	from, by bool    // GEOSEARCH has its center, and its shape
+	from, by bool    // GEOSEARCH was given a center and a shape, respectively
 
 	withDistance, withScore, withPoint bool
 
@@ -59,7 +59,7 @@ func searchMember(c *command.Call, stores bool) {
 	q.run(c, z, 5, stores)
 }
 
-// searchShape is GEOSEARCH, whose words begin at an argument, and GEOSEARCHSTORE.
+// searchShape is GEOSEARCH and GEOSEARCHSTORE. at is the index of the first option.
 func searchShape(c *command.Call, at int) {
 	z, ok := open(c, c.Args[at-1])
 	if !ok {
@@ -82,7 +82,7 @@ func (q *query) memberArg(c *command.Call, z *object.SortedSet, arg int) bool {
 	return true
 }
 
-// sizeArg reads a length that is not negative.
+// sizeArg parses a radius, width or height.
 func sizeArg(c *command.Call, arg int, what string) (v float64, ok bool) {
 	if v, ok = c.FloatArg(arg); !ok {
 		c.Buf = c.Buf[:c.Start]
@@ -122,7 +122,7 @@ func (q *query) boxArg(c *command.Call, arg int) (ok bool) {
 	return ok
 }
 
-// parse reads the options from an argument on. false: the error has been written.
+// parse parses the options, starting at the argument at. It returns false after writing an error.
 func (q *query) parse(c *command.Call, z *object.SortedSet, at int, stores bool) bool {
 	shaped := strings.HasPrefix(c.Row.Name, "geosearch")
 	for ; at < len(c.Args); at++ {
@@ -168,7 +168,8 @@ func (q *query) parse(c *command.Call, z *object.SortedSet, at int, stores bool)
 	return q.check(c, shaped)
 }
 
-// parseShape reads where GEOSEARCH looks, and says how many words that are; 0: it is none of it.
+// parseShape parses a center or shape option of GEOSEARCH. It returns the number of arguments consumed, or 0 for
+// another option.
 func (q *query) parseShape(c *command.Call, z *object.SortedSet, at, more int) (words int, ok bool) {
 	switch {
 	case more > 0 && !q.from && c.Is(at, "frommember"):
@@ -188,7 +189,7 @@ func (q *query) parseShape(c *command.Call, z *object.SortedSet, at, more int) (
 	return 0, true
 }
 
-// check looks at how the options go together. false: the error has been written.
+// check validates the combination of options. It returns false after writing an error.
 func (q *query) check(c *command.Call, shaped bool) bool {
 	name := string(c.Args[0])
 	switch {
@@ -210,7 +211,7 @@ func (q *query) check(c *command.Call, shaped bool) bool {
 	return false
 }
 
-// run reads the rest of the words, searches and replies.
+// run parses the remaining arguments, searches and replies.
 func (q *query) run(c *command.Call, z *object.SortedSet, at int, stores bool) {
 	if !q.parse(c, z, at, stores) {
 		return
@@ -274,7 +275,7 @@ func (q *query) reply(c *command.Call, list []place) {
 	}
 }
 
-// store makes a sorted set of what was found.
+// store stores the results as a sorted set.
 func (q *query) store(c *command.Call, list []place) {
 	if c.Space.Remove(q.storeKey) && len(list) == 0 {
 		c.Notify(command.ClassGeneric, "del", q.storeKey)

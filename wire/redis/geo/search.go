@@ -7,15 +7,15 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// area is what a search goes through: a circle, or a box whose sides are parallel to the grid.
+// An area is the region of a search: a circle, or a box whose sides are parallel to the grid.
 type area struct {
 	center        point
 	radius        float64 // meters
-	width, height float64 // of a box; radius is then 0
+	width, height float64 // for a box; radius is then 0
 	isBox         bool
 }
 
-// place is what was found.
+// A place is a search result.
 type place struct {
 	member []byte
 	score  float64
@@ -23,10 +23,10 @@ type place struct {
 	meters float64 // from the center
 }
 
-// distance is how far a place is from the center. false: it is outside.
+// distance returns the distance of a point from the center. ok is false if the point is outside the area.
 func (a *area) distance(p point) (meters float64, ok bool) {
 	if !a.isBox {
-		if earthRadius*math.Abs(radians(p.lat-a.center.lat)) > a.radius*1.001+1 { // far enough to need no sine
+		if earthRadius*math.Abs(radians(p.lat-a.center.lat)) > a.radius*1.001+1 { // clearly outside, so skip the trigonometry
 			return 0, false
 		}
 		meters = metersBetween(a.center, p)
@@ -39,7 +39,7 @@ func (a *area) distance(p point) (meters float64, ok bool) {
 	return metersBetween(a.center, p), true
 }
 
-// bounds is a box in degrees around the area.
+// bounds returns the area's bounding box in degrees.
 func (a *area) bounds() (b box) {
 	width, height := a.radius, a.radius
 	if a.isBox {
@@ -57,7 +57,7 @@ func (a *area) bounds() (b box) {
 // mapSide is half the map's side at the equator, in meters.
 const mapSide = 20037726.37
 
-// step is how often the map may be halved, so that a cell and those around it hold the area.
+// step returns how often the map can be halved so that a cell and its neighbors still cover the area.
 func (a *area) step() uint {
 	reach := a.radius
 	if a.isBox {
@@ -70,7 +70,7 @@ func (a *area) step() uint {
 	for ; reach < mapSide; reach *= 2 {
 		n++
 	}
-	switch lat := math.Abs(a.center.lat); { // cells are narrow there
+	switch lat := math.Abs(a.center.lat); { // cells are narrower near the poles
 	case lat > 80:
 		n -= 2
 	case lat > 66:
@@ -79,10 +79,10 @@ func (a *area) step() uint {
 	return uint(max(1, min(n, steps)))
 }
 
-// around are the places of cells beside the center's, in Redis's order: east and north.
+// around holds the east and north offsets of the center cell and its neighbors, in Redis's order.
 var around = [9][2]int{{0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}}
 
-// cells are those that the area touches.
+// cells returns the cells that the area touches.
 func (a *area) cells() (list []cell) {
 	b, step := a.bounds(), a.step()
 	middle := cellOf(a.center, step, maxLat)
@@ -105,7 +105,7 @@ func (a *area) cells() (list []cell) {
 	return list
 }
 
-// find returns the places of a sorted set within the area, at most limit; 0: all.
+// find returns up to limit members of a sorted set that are within the area. A limit of 0 means all.
 func (a *area) find(z *object.SortedSet, limit int) (list []place) {
 	for _, c := range a.cells() {
 		low, end := c.scores()

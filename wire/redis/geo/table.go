@@ -2,7 +2,7 @@ package geo
 
 import "github.com/pandabeardb/panda/wire/redis/command"
 
-// Specs are the commands of places.
+// Specs lists the geospatial commands.
 var Specs = []command.Spec{
 	{Name: "geoadd", Run: add},
 	{Name: "geopos", Run: positions},

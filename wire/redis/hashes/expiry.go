@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// What the commands for field expiry answer for each field.
+// The per-field replies of the field expiry commands.
 const (
 	noField    = -2
 	noExpiry   = -1
@@ -14,8 +14,8 @@ const (
 	deleted    = 2
 )
 
-// expiredPerWrite is how many expired fields a command removes beside one for each of its words, so that writers cannot
-// outpace the background removal.
+// expiredPerWrite is how many expired fields a write removes, plus one per argument, so that writers cannot outpace the
+// background removal.
 const expiredPerWrite = 128
 
 // RemoveExpired removes up to most expired fields of a locked key, and reports whether it has more.
@@ -31,7 +31,7 @@ func RemoveExpired(c *command.Call, key []byte, most int) (more bool) {
 	return more
 }
 
-// removeIfEmpty removes a hash that has lost its last field, with any expired ones that are left.
+// removeIfEmpty removes a hash that has lost its last live field, including any remaining expired fields.
 func removeIfEmpty(c *command.Call, key []byte, h *object.Hash) {
 	if h.Len() == 0 {
 		if h.HasExpired() {
@@ -49,7 +49,7 @@ type fieldChanges struct {
 	err                         error
 }
 
-// expire gives a field that exists an expiry time, which may have passed.
+// expire sets the expiry time of an existing field, or deletes the field if that time has passed.
 func (x *fieldChanges) expire(field []byte, atMS int64) (reply int64) {
 	if x.c.Space.Over(atMS) {
 		x.deleted = x.h.Delete(field) || x.deleted
@@ -63,7 +63,7 @@ func (x *fieldChanges) expire(field []byte, atMS int64) (reply int64) {
 	return changed
 }
 
-// persist removes the expiry time of a field that exists.
+// persist removes the expiry time of an existing field.
 func (x *fieldChanges) persist(field []byte) (reply int64) {
 	if x.h.ExpiresAtMS(field) == 0 {
 		return noExpiry
@@ -224,7 +224,7 @@ func setAndExpire(c *command.Call) {
 			_, x.err = h.Put(field, value)
 		} else if _, x.err = h.Update(field, value); x.err == nil && o.atMS != 0 {
 			if x.expire(field, o.atMS) == notChanged {
-				h.Delete(field) // it must not stay for ever
+				h.Delete(field) // the field must not remain without an expiry
 			}
 		}
 	}

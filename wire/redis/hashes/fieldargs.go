@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// The commands for field expiry take their arguments as Redis 8 does, and also the options that only Valkey has.
+// The field expiry commands take their arguments as in Redis 8, and also accept the options that only Valkey has.
 
 const (
 	// expiryMaxMS is the latest expiry time that Redis accepts for a field.
@@ -16,7 +16,7 @@ const (
 	errFewFields   = "ERR wrong number of arguments"
 )
 
-// timeUnit says how a command gives or shows a time.
+// timeUnit describes how a command's times are expressed.
 type timeUnit struct{ seconds, relative bool }
 
 var (
@@ -26,7 +26,7 @@ var (
 	unixMilliseconds = timeUnit{}
 )
 
-// parse reads an expiry time, which is never 0. false: the error has been written.
+// parse parses an expiry time. The result is never 0. It returns false after writing an error.
 func (u timeUnit) parse(c *command.Call, arg int) (atMS int64, ok bool) {
 	n, ok := c.IntArg(arg)
 	if !ok {
@@ -60,7 +60,7 @@ func (u timeUnit) show(c *command.Call, atMS int64) int64 {
 	return atMS
 }
 
-// onlyFields reads FIELDS numfields field … for a command without options. false: the error has been written.
+// onlyFields parses FIELDS numfields field … for a command without options. It returns false after writing an error.
 func onlyFields(c *command.Call) (fields [][]byte, ok bool) {
 	switch n, ok := resp.ParseInt(c.Args[3]); {
 	case !c.Is(2, "fields"):
@@ -75,7 +75,8 @@ func onlyFields(c *command.Call) (fields [][]byte, ok bool) {
 	return nil, false
 }
 
-// fieldsAt reads the list after the word FIELDS at i, with so many words for each field. nil: the error has been written.
+// fieldsAt parses the list after the keyword FIELDS at i. words is the number of arguments per field. It returns nil
+// after writing an error.
 func fieldsAt(c *command.Call, i, words int, badCount string) [][]byte {
 	switch n, ok := resp.ParseInt(c.Args[i+1]); {
 	case !ok || n < 1:
@@ -108,7 +109,7 @@ func (x condition) allows(oldMS, atMS int64) bool {
 	return x&ifPersistent == 0 && (x&ifLater == 0 || atMS > oldMS) && (x&ifEarlier == 0 || atMS < oldMS)
 }
 
-// parseExpireArgs reads what follows the time of HEXPIRE. nil: the error has been written.
+// parseExpireArgs parses the arguments after HEXPIRE's time. It returns nil after writing an error.
 func parseExpireArgs(c *command.Call) (fields [][]byte, x condition) {
 	for i := 3; i < len(c.Args); i++ {
 		this := condition(0)
@@ -147,14 +148,14 @@ func parseExpireArgs(c *command.Call) (fields [][]byte, x condition) {
 
 // fieldOptions are the arguments of HGETEX or HSETEX.
 type fieldOptions struct {
-	words             [][]byte // fields, or fields and values in turn
+	words             [][]byte // fields, or alternating fields and values
 	atMS              int64    // 0: none was given
 	hasTime, keyword  bool     // keyword: PERSIST or KEEPTTL
 	newFields, fields bool     // FNX, FXX
 	newKey, key       bool     // NX, XX
 }
 
-// parse reads them. false: the error has been written.
+// parse parses the options. It returns false after writing an error.
 func (o *fieldOptions) parse(c *command.Call, sets bool) bool {
 	for i := 2; i < len(c.Args); {
 		n := o.parseOne(c, i, sets)
@@ -174,7 +175,7 @@ var timeWords = [...]struct {
 	unit timeUnit
 }{{"ex", seconds}, {"px", milliseconds}, {"exat", unixSeconds}, {"pxat", unixMilliseconds}}
 
-// parseOne reads the option at i, and returns how many words it has. 0: the error has been written.
+// parseOne parses the option at i and returns the number of arguments consumed. It returns 0 after writing an error.
 func (o *fieldOptions) parseOne(c *command.Call, i int, sets bool) int {
 	keyword, shown, perField := "persist", "PERSIST", 1
 	if sets {

@@ -46,7 +46,7 @@ func randomSome(c *command.Call) {
 	c.RandomRanks(count, h.Len(), r.begin, func(rank int) { r.field(h.At(rank)) })
 }
 
-// fieldReply writes fields, with their values if they are wanted.
+// fieldReply writes fields, and their values if requested.
 type fieldReply struct {
 	c          *command.Call
 	withValues bool

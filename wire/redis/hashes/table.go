@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Specs are the commands of hashes.
+// Specs lists the hash commands.
 var Specs = []command.Spec{
 	{Name: "hset", Run: func(c *command.Call) { set(c, false) }},
 	{Name: "hmset", Run: func(c *command.Call) { set(c, true) }},
@@ -37,7 +37,8 @@ var Specs = []command.Spec{
 	{Name: "hsetex", Run: setAndExpire},
 }
 
-// read opens the command's hash; nil: there is none, or all its fields have expired. false: the error has been written.
+// read opens the command's hash for reading. h is nil if the key is missing or all its fields have expired. It returns
+// false after writing an error.
 func read(c *command.Call) (h *object.Hash, ok bool) {
 	h, err := c.Space.ReadHash(c.Args[1])
 	if err != nil {
@@ -48,7 +49,7 @@ func read(c *command.Call) (h *object.Hash, ok bool) {
 	return h, err == nil
 }
 
-// edit opens the command's hash to be changed. false: the error has been written.
+// edit opens the command's hash for writing. It returns false after writing an error.
 func edit(c *command.Call) (h *object.Hash, ok bool) {
 	h, err := c.Space.EditHash(c.Args[1])
 	if err == nil && h.HasExpired() {

@@ -2,15 +2,16 @@ package hll
 
 import "slices"
 
-// A sparse value is changed and counted run by run, without 16,384 registers in between.
+// A sparse value is updated and counted run by run, without expanding it to 16,384 registers.
 
-// An update raises a register: its number, shifted left by 8, and its value.
+// An update raises a register. It holds the register's number, shifted left by 8, and the new value.
 type update uint32
 
 func (u update) register() int { return int(u >> 8) }
 func (u update) value() uint8  { return uint8(u) }
 
-// appendUpdates appends the updates of some elements, in the order of their registers and one for each.
+// appendUpdates appends the updates for elements, sorted by register. It keeps only the highest update of each
+// register.
 func appendUpdates(updates []update, elements [][]byte) []update {
 	for _, element := range elements {
 		at, v := register(element)
@@ -68,13 +69,13 @@ func appendUpdated(dst, runs []byte, updates []update, most int) ([]byte, bool) 
 		at, runs = end, runs[size:]
 	}
 	w.flush()
-	return w.b, at == count && w.highest <= sparseMost && len(w.b)-len(dst) <= most+headSize
+	return w.b, at == count && w.highest <= sparseValueMax && len(w.b)-len(dst) <= most+headSize
 }
 
-// runWriter appends runs, and joins those of equal values.
+// runWriter appends runs, and merges adjacent runs with equal values.
 type runWriter struct {
 	b          []byte
-	n          int // registers of the run that is not written yet
+	n          int // the length of the pending run
 	v, highest uint8
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Specs are the commands of HyperLogLog.
+// Specs lists the HyperLogLog commands.
 var Specs = []command.Spec{
 	{Name: "pfadd", Run: add},
 	{Name: "pfcount", Run: countAll},
@@ -20,8 +20,8 @@ var Specs = []command.Spec{
 
 const errDamaged = "INVALIDOBJ Corrupted HLL object detected"
 
-// read returns a key's value, borrowed until the key changes; nil: there is none. false: the error
-// has been written.
+// read returns a key's value, which is valid until the key changes, or nil if the key is missing. It returns false
+// after writing an error.
 func read(c *command.Call, key []byte) (b []byte, ok bool) {
 	v, ok, err := c.Space.String(key)
 	if err != nil {
@@ -41,7 +41,7 @@ func read(c *command.Call, key []byte) (b []byte, ok bool) {
 	return nil, false
 }
 
-// cachedCount returns the count in a value's head, or 0 for no value.
+// cachedCount returns the count in a value's header, or 0 if b is nil.
 func cachedCount(b []byte) uint64 {
 	if b == nil {
 		return 0
@@ -49,14 +49,14 @@ func cachedCount(b []byte) uint64 {
 	return binary.LittleEndian.Uint64(b[8:])
 }
 
-// storeOutdated stores a new value. As in Redis, its head keeps the count of the old one, marked as outdated.
+// storeOutdated stores a new value. As in Redis, its header keeps the old value's count, marked as outdated.
 func storeOutdated(c *command.Call, key, b []byte, oldCount uint64) error {
 	binary.LittleEndian.PutUint64(b[8:], oldCount)
 	b[headSize-1] |= outdated
 	return c.Space.SetString(key, b, object.KeepTTL)
 }
 
-// store gives a key its registers, sparse if they may be.
+// store writes the registers to a key. It uses the sparse encoding if sparseToo is set and they fit.
 func (r *registers) store(c *command.Call, key []byte, sparseToo bool, oldCount uint64) error {
 	b, ok := c.Scratch(denseSize)[:0], false
 	if sparseToo {
@@ -104,7 +104,7 @@ func add(c *command.Call) {
 
 var errCorrupt = errors.New("the runs do not add up")
 
-// addSparse adds to a sparse value, or to none if b is nil.
+// addSparse adds the elements to a sparse value, or to a new value if b is nil.
 func addSparse(c *command.Call, key, b []byte) (changed bool, err error) {
 	runs, updates := emptyRuns, appendUpdates(make([]update, 0, 16), c.Args[2:])
 	if b != nil {
@@ -131,14 +131,14 @@ func promote(c *command.Call, key, b []byte, updates []update) error {
 	return r.store(c, key, false, cachedCount(b))
 }
 
-// addDense changes the registers where they are.
+// addDense adds the elements to a dense value without unpacking its registers.
 func addDense(c *command.Call, key, b []byte) (changed bool, err error) {
 	for _, element := range c.Args[2:] {
 		at, v := register(element)
 		if getDense(b, at) >= v {
 			continue
 		}
-		if !changed { // the first one: the rest is changed in a copy
+		if !changed { // copy the value before the first change
 			b = append(c.Scratch(denseSize)[:0], b...)
 			changed = true
 		}
@@ -170,7 +170,7 @@ func countAll(c *command.Call) {
 	c.Int(int64(r.estimate()))
 }
 
-// countOne replies with the count that was kept, or keeps it.
+// countOne replies with the cached count, after computing and storing it if it is outdated.
 func countOne(c *command.Call) {
 	key := c.Args[1]
 	b, ok := read(c, key)
@@ -281,7 +281,7 @@ func debug(c *command.Call) {
 	}
 }
 
-// runsOf shows a sparse value as Redis does: z:64 Z:1000 v:1,4.
+// runsOf formats a sparse value as Redis does: z:64 Z:1000 v:1,4.
 func runsOf(b []byte) string {
 	text := []byte(nil)
 	for b = b[headSize:]; len(b) > 0; {
@@ -301,8 +301,7 @@ func runsOf(b []byte) string {
 	return string(text[:max(0, len(text)-1)])
 }
 
-// selfTest puts different elements into registers of both forms, and holds the count to what is
-// expected.
+// selfTest adds distinct elements, and checks the dense encoding and the accuracy of the estimate.
 func selfTest(c *command.Call) {
 	const elements = 10_000
 	r := registers{}

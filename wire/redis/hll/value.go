@@ -12,18 +12,18 @@ import (
 const (
 	magic     = "HYLL"
 	headSize  = 16
-	count     = 1 << 14 // of registers
+	count     = 1 << 14 // the number of registers
 	denseSize = headSize + count*registerBits/8
 	dense     = 0
 	sparse    = 1
-	outdated  = 0x80 // in the last byte of the head
+	outdated  = 0x80 // a flag in the last byte of the header
 
-	registerBits = 6
-	sparseMost   = 32 // that a sparse register can be
-	hashBits     = 50 // that a register counts zeros in
+	registerBits   = 6
+	sparseValueMax = 32 // the largest value of a sparse register
+	hashBits       = 50 // the hash bits in which zeros are counted
 )
 
-// registers are those of one value, or the highest of several.
+// registers holds the registers of one value, or the maximum of several values.
 type registers [count]uint8
 
 // hash is MurmurHash64A with Redis's seed.
@@ -46,7 +46,7 @@ func hash(b []byte) uint64 {
 	return h ^ h>>r
 }
 
-// register says which register an element belongs to, and what it is at least then.
+// register returns the register of an element, and the value to which the element raises it.
 func register(element []byte) (at int, v uint8) {
 	h := hash(element)
 	at = int(h % count)
@@ -74,7 +74,7 @@ func setDense(b []byte, at int, v uint8) {
 	}
 }
 
-// run is one of a sparse value: n registers that are v, in size bytes.
+// run decodes the first run of a sparse value: n registers with the value v, encoded in size bytes.
 func run(b []byte) (n int, v uint8, size int) {
 	switch {
 	case b[0]&0x80 != 0:
@@ -87,7 +87,7 @@ func run(b []byte) (n int, v uint8, size int) {
 	return int(b[0]&63)<<8 + int(b[1]) + 1, 0, 2
 }
 
-// merge makes each register at least what a value has. false: the value is damaged.
+// merge raises each register to at least its value in b. It returns false if b is damaged.
 func (r *registers) merge(b []byte) bool {
 	if b[4] == dense {
 		simd.MaxUnpacked(r[:], b[headSize:])
@@ -107,17 +107,18 @@ func (r *registers) merge(b []byte) bool {
 	return at == count
 }
 
-// head appends what stands before the registers.
+// head appends the header of a value.
 func head(dst []byte, form byte) []byte {
 	dst = append(dst, magic...)
 	dst = append(dst, form, 0, 0, 0)
 	return append(dst, 0, 0, 0, 0, 0, 0, 0, outdated)
 }
 
-// appendSparse appends a sparse value; false: it would be longer than most, or cannot be one.
+// appendSparse appends the sparse encoding. It returns false if that would be longer than most or cannot represent the
+// registers.
 func (r *registers) appendSparse(dst []byte, most int) ([]byte, bool) {
 	w := runWriter{b: head(dst, sparse)}
-	fits := func() bool { return w.highest <= sparseMost && len(w.b)-len(dst) <= most+headSize }
+	fits := func() bool { return w.highest <= sparseValueMax && len(w.b)-len(dst) <= most+headSize }
 	for rest := r[:]; len(rest) > 0 && fits(); {
 		n := 1
 		if rest[0] == 0 {
@@ -142,7 +143,7 @@ func (r *registers) appendDense(dst []byte) []byte {
 // A histogram counts the registers that have each value.
 type histogram [1 << registerBits]int
 
-// estimate makes one vectorized pass for each value up to the highest, of which there are about twenty.
+// estimate builds the histogram with one vectorized pass per register value; about twenty values occur.
 func (r *registers) estimate() uint64 {
 	var have histogram
 	for v, left := 0, count; left > 0; v++ {
@@ -152,8 +153,8 @@ func (r *registers) estimate() uint64 {
 	return have.estimate()
 }
 
-// estimate is how many different elements there were, by the formula of O. Ertl, "New cardinality
-// estimation algorithms for HyperLogLog sketches", 2017.
+// estimate returns the estimated number of distinct elements, by the formula of O. Ertl, "New cardinality estimation
+// algorithms for HyperLogLog sketches", 2017.
 func (have *histogram) estimate() uint64 {
 	const m = float64(count)
 	z := m * tau((m-float64(have[hashBits+1]))/m)

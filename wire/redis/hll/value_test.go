@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestForms adds elements one by one: both forms give the same registers back, and the estimate stays
-// within five times the expected error.
+// TestForms adds elements one by one. Both encodings must return the same registers, and the estimate must stay within
+// five times the expected error.
 func TestForms(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var r registers
@@ -20,7 +20,7 @@ func TestForms(t *testing.T) {
 		}
 		b, ok := r.appendSparse(nil, 3000)
 		if !ok && len(b) > 0 {
-			t.Fatalf("%d elements: something is left of a sparse form that is too long", n)
+			t.Fatalf("%d elements: a sparse form that is too long left output behind", n)
 		}
 		if back := (registers{}); ok && (!back.merge(b) || back != r) {
 			t.Fatalf("%d elements: the sparse form is wrong", n)

@@ -7,17 +7,17 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// condition is what EXPIRE wants of the expiry that a key has.
+// condition is a set of EXPIRE's conditions on a key's current expiry.
 type condition uint8
 
 const (
 	ifNone    condition = 1 << iota // NX
 	ifAny                           // XX
-	ifLater                         // GT: the new one is
+	ifLater                         // GT
 	ifEarlier                       // LT
 )
 
-// parseConditions reads the words after the time. false: the error has been written.
+// parseConditions parses the options after the time. It returns false after writing an error.
 func parseConditions(c *command.Call) (all condition, ok bool) {
 	for i := 3; i < len(c.Args); i++ {
 		switch {
@@ -45,7 +45,8 @@ func parseConditions(c *command.Call) (all condition, ok bool) {
 	return 0, false
 }
 
-// holds says whether a key whose end is haveMS, 0 for none, gets a new one. None is later than any.
+// holds reports whether a key that expires at haveMS may get the expiry atMS. A haveMS of 0 means no expiry, which
+// counts as later than any time.
 func (x condition) holds(haveMS, atMS int64) bool {
 	switch {
 	case x&ifNone != 0 && haveMS != 0,
@@ -57,7 +58,7 @@ func (x condition) holds(haveMS, atMS int64) bool {
 	return true
 }
 
-// expire is all of EXPIRE's kin.
+// expire implements EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT.
 func expire(c *command.Call, seconds, fromNow bool) {
 	conditions, ok := parseConditions(c)
 	if !ok {
@@ -117,7 +118,7 @@ func persist(c *command.Call) {
 	c.Int(1)
 }
 
-// timeLeft answers with the time that a key has, or with its end; -1: it has none, -2: there is no key.
+// timeLeft replies with a key's TTL or expiry time, with -1 if it has none, or with -2 if the key is missing.
 func timeLeft(c *command.Call, seconds, fromNow bool) {
 	i, ok := c.Space.Info(c.Args[1])
 	at := i.ExpiresAtMS

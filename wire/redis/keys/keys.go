@@ -23,7 +23,7 @@ func remove(c *command.Call) {
 func exists(c *command.Call) { count(c, c.Space.Exists) }
 func touch(c *command.Call)  { count(c, c.Space.Use) }
 
-// count answers for how many of the keys something holds.
+// count replies with the number of keys for which f returns true.
 func count(c *command.Call, f func(key []byte) bool) {
 	n := int64(0)
 	for _, key := range c.Args[1:] {
@@ -63,7 +63,7 @@ func renameNew(c *command.Call) {
 	}
 }
 
-// renamed gives the key its new name. false: the error has been written.
+// renamed renames the key. It returns false after writing an error.
 func renamed(c *command.Call) bool {
 	source, target := c.Args[1], c.Args[2]
 	found, err := c.Space.Rename(source, target)
@@ -82,7 +82,7 @@ func renamed(c *command.Call) bool {
 	return true
 }
 
-// database reads a database's number. false: the error has been written.
+// database parses a database number. It returns false after writing an error.
 func database(c *command.Call, arg int) (db uint16, ok bool) {
 	n, ok := resp.ParseInt(c.Args[arg])
 	if !ok {
@@ -190,7 +190,7 @@ func references(c *command.Call) {
 	}
 }
 
-// sharesNumbers reports whether Redis would keep small numbers once for all keys.
+// sharesNumbers reports whether Redis would share the objects of small integers between keys.
 func sharesNumbers(c *command.Call) bool {
 	return c.Setting("maxmemory") == "0" || !strings.HasSuffix(c.Setting("maxmemory-policy"), "lfu") && !strings.HasSuffix(c.Setting("maxmemory-policy"), "lru")
 }
@@ -201,7 +201,7 @@ func isSmall(s *object.Space, key []byte) bool {
 	return ok && n >= 0 && n < 10000
 }
 
-// countsUse reports whether the policy of eviction is one that counts uses.
+// countsUse reports whether the eviction policy is LFU.
 func countsUse(c *command.Call) bool { return strings.HasSuffix(c.Setting("maxmemory-policy"), "lfu") }
 
 func frequency(c *command.Call) {

@@ -11,11 +11,11 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// sortOptions are SORT's.
+// sortOptions holds the options of SORT.
 type sortOptions struct {
 	descending, alpha, limited bool
 	offset, count              int64
-	by                         []byte // nil: the elements themselves
+	by                         []byte // nil: sort by the elements themselves
 	unsorted                   bool   // BY has no *: nothing is compared
 	get                        [][]byte
 	store                      []byte
@@ -65,7 +65,7 @@ func parseSort(c *command.Call, mayStore bool) (o sortOptions, ok bool) {
 	return o, true
 }
 
-// sortItem is an element, and what it is sorted by.
+// A sortItem is an element with its sort key.
 type sortItem struct {
 	element []byte
 	number  float64
@@ -87,7 +87,7 @@ func sortKey(c *command.Call, mayStore bool) {
 		return
 	}
 	if o.unsorted && kind == object.TypeSet && (o.store != nil || c.Scripted) {
-		o.unsorted, o.alpha, o.by = false, true, nil // a set has no order: what is kept must have one
+		o.unsorted, o.alpha, o.by = false, true, nil // a set has no order, but a stored or scripted result must be deterministic
 	}
 	if !o.unsorted {
 		if !weigh(c, items, &o) {
@@ -117,7 +117,7 @@ func sortKey(c *command.Call, mayStore bool) {
 	}
 }
 
-// elements copies what a list or a set has; a sorted set in the order of its scores.
+// elements copies the elements of a list, a set or a sorted set. A sorted set's are in score order.
 func elements(s *object.Space, key []byte, o *sortOptions) (items []sortItem, kind object.Type, err error) {
 	var all object.Iter
 	kind, ok := s.Type(key)
@@ -152,7 +152,7 @@ func elements(s *object.Space, key []byte, o *sortOptions) (items []sortItem, ki
 	return items, kind, nil
 }
 
-// weigh finds what each element is sorted by. false: the error has been written.
+// weigh finds the sort key of each element. It returns false after writing an error.
 func weigh(c *command.Call, items []sortItem, o *sortOptions) bool {
 	for i := range items {
 		x := &items[i]
@@ -162,7 +162,7 @@ func weigh(c *command.Call, items []sortItem, o *sortOptions) bool {
 			value = bytes.Clone(value)
 		}
 		if o.alpha {
-			if x.text = value; o.store == nil { // for people: C compares texts, which end at a NUL
+			if x.text = value; o.store == nil { // Redis then compares C strings, which end at a NUL
 				x.text = resp.CText(value)
 			}
 			continue
@@ -191,7 +191,7 @@ func (o *sortOptions) compare(a, b *sortItem) int {
 	return n
 }
 
-// bounds returns what LIMIT leaves of n items.
+// bounds returns the range of n items that LIMIT selects.
 func (o *sortOptions) bounds(n int) (from, end int) {
 	if !o.limited {
 		return 0, n
@@ -215,8 +215,8 @@ func ownsLookedUpKeys(c *command.Call, items []sortItem, o *sortOptions) bool {
 	return true
 }
 
-// expandPattern returns the key that a pattern names for an element: the first * stands for the
-// element, and what follows -> is the field of a hash. ok is false for a pattern without *.
+// expandPattern returns the key that a pattern names for an element. The element replaces the first *, and the text
+// after -> is a hash field. ok is false for a pattern without *.
 func expandPattern(pattern, element []byte) (key, field []byte, ok bool) {
 	star := bytes.IndexByte(pattern, '*')
 	if star < 0 {
@@ -249,7 +249,7 @@ func lookUp(s *object.Space, pattern, element []byte) ([]byte, bool) {
 	return h.Get(field)
 }
 
-// storeSorted makes a list of the result.
+// storeSorted stores the result as a list.
 func storeSorted(c *command.Call, items []sortItem, o *sortOptions) {
 	var values [][]byte
 	for i := range items {

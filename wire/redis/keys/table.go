@@ -2,7 +2,7 @@ package keys
 
 import "github.com/pandabeardb/panda/wire/redis/command"
 
-// Specs are the family's commands.
+// Specs lists the commands for keys of any type.
 var Specs = []command.Spec{
 	{Name: "del", Run: remove},
 	{Name: "unlink", Run: remove},

@@ -25,7 +25,7 @@ func waitAndMove(c *command.Call) {
 
 func waitPopAndPush(c *command.Call) { waitForOne(c, 3, object.Tail, object.Head) }
 
-// waitForOne moves an element, and waits if there is none. timeout is the argument.
+// waitForOne moves an element, or blocks if there is none. timeout is the index of the timeout argument.
 func waitForOne(c *command.Call, timeout int, from, to object.End) {
 	ms, ok := c.Timeout(timeout)
 	if ok && !moveOne(c, from, to) && !c.Wait(ms) {
@@ -40,8 +40,8 @@ func endArgs(c *command.Call) (from, to object.End, ok bool) {
 	return from, to, ok
 }
 
-// moveOne moves an element from one list to another, or within one, and replies with it. false:
-// there is none.
+// moveOne moves an element between two lists or within one list, and replies with it. It returns false, without a
+// reply, if the source is empty.
 func moveOne(c *command.Call, from, to object.End) bool {
 	source, target := c.Args[1], c.Args[2]
 	s, err := c.Space.EditList(source)
@@ -58,7 +58,7 @@ func moveOne(c *command.Call, from, to object.End) bool {
 		return true
 	}
 	var element []byte
-	if s == t { // first out, so that it is not found again at its new place
+	if s == t { // pop first, because a push would shift the element's position
 		element = s.Pop(from)
 		err = t.Push(to, element)
 	} else {

@@ -38,7 +38,7 @@ func pop(c *command.Call, end object.End) {
 	}
 }
 
-// popSome replies with up to count elements, which it removes.
+// popSome removes up to count elements and replies with them.
 func popSome(c *command.Call, key []byte, l *object.List, end object.End, count int) {
 	count = min(count, l.Len())
 	c.Array(count)
@@ -60,7 +60,7 @@ func popSome(c *command.Call, key []byte, l *object.List, end object.End, count 
 	notifyShorter(c, popped[end], key, l)
 }
 
-// waitAndPop takes an element of the first of its lists that has one, and waits if none has.
+// waitAndPop pops an element from the first non-empty list, or blocks if all are empty.
 func waitAndPop(c *command.Call, end object.End) {
 	last := len(c.Args) - 1
 	ms, ok := c.Timeout(last)
@@ -82,7 +82,7 @@ func waitAndPop(c *command.Call, end object.End) {
 	}
 }
 
-// firstList finds the first key that has a list; nil: none has. false: the error has been written.
+// firstList returns the first non-empty list among keys, or nil. It returns false after writing an error.
 func firstList(c *command.Call, keys [][]byte) (key []byte, l *object.List, ok bool) {
 	for _, key := range keys {
 		if c.Skips(key) {
@@ -116,7 +116,7 @@ func waitAndPopFromOne(c *command.Call) {
 	}
 }
 
-// popArgs reads numkeys, keys, LEFT or RIGHT, and COUNT. false: the error has been written.
+// popArgs parses numkeys, the keys, LEFT or RIGHT, and COUNT. It returns false after writing an error.
 func popArgs(c *command.Call, arg int) (keys [][]byte, end object.End, count int, ok bool) {
 	keys, where, ok := c.PopArgs(arg)
 	if ok {
@@ -128,7 +128,7 @@ func popArgs(c *command.Call, arg int) (keys [][]byte, end object.End, count int
 	return keys, end, count, ok
 }
 
-// popFirst replies with elements of the first list that has some; false: none has.
+// popFirst pops from the first non-empty list and replies. It returns false, without a reply, if all are empty.
 func popFirst(c *command.Call, keys [][]byte, end object.End, count int) bool {
 	key, l, ok := firstList(c, keys)
 	if !ok {

@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// push adds elements at an end, to a list that is missing only if makes says so.
+// push adds elements at one end of a list. It creates a missing list only if makes is set.
 func push(c *command.Call, end object.End, makes bool) {
 	key := c.Args[1]
 	l, err := c.Space.EditList(key)

@@ -38,7 +38,7 @@ func index(c *command.Call) {
 	}
 }
 
-// place turns an index, which counts from the end when it is below 0, into one of n.
+// place converts an index into a position among n elements. A negative index counts from the end.
 func place(i int64, n int) (at int, ok bool) {
 	if i < 0 {
 		i += int64(n)
@@ -67,12 +67,12 @@ func between(c *command.Call) {
 	}
 }
 
-// search is what LPOS looks for.
+// search holds the options of LPOS.
 type search struct {
-	rank   int64 // the match to begin with, from 1; below 0 from the end
+	rank   int64 // the first match to return, from 1; negative to search from the end
 	count  int   // 0: all
 	counts bool  // COUNT was given: the reply is an array
-	most   int   // elements to look at; 0: all
+	most   int   // MAXLEN: the elements to examine; 0: all
 }
 
 func position(c *command.Call) {
@@ -134,7 +134,7 @@ func searchArgs(c *command.Call) (s search, ok bool) {
 	return s, true
 }
 
-// run writes the indexes that it finds, and returns how many.
+// run writes the matching indexes and returns their number.
 func (s *search) run(c *command.Call, l *object.List) (found int) {
 	back := s.rank < 0
 	skip := s.rank

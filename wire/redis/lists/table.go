@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Specs are the commands of lists.
+// Specs lists the list commands.
 var Specs = []command.Spec{
 	{Name: "lpush", Run: func(c *command.Call) { push(c, object.Head, true) }},
 	{Name: "rpush", Run: func(c *command.Call) { push(c, object.Tail, true) }},
@@ -31,13 +31,13 @@ var Specs = []command.Spec{
 	{Name: "brpoplpush", Run: waitPopAndPush},
 }
 
-// What notifications call the changes at each end.
+// The names of the keyspace events for each end.
 var (
 	pushed = [...]string{object.Head: "lpush", object.Tail: "rpush"}
 	popped = [...]string{object.Head: "lpop", object.Tail: "rpop"}
 )
 
-// notifyShorter tells of a change that took elements away, and of the key's end if it was that.
+// notifyShorter records the event for a removal of elements, followed by "del" if the list is now empty.
 func notifyShorter(c *command.Call, event string, key []byte, l *object.List) {
 	c.Notify(command.ClassList, event, key)
 	if l.Len() == 0 {
@@ -45,7 +45,7 @@ func notifyShorter(c *command.Call, event string, key []byte, l *object.List) {
 	}
 }
 
-// endArg reads left or right. false: the error has been written.
+// endArg parses LEFT or RIGHT. It returns false after writing an error.
 func endArg(c *command.Call, arg int) (end object.End, ok bool) {
 	switch {
 	case c.Is(arg, "left"):

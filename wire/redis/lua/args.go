@@ -1,6 +1,7 @@
 package lua
 
-// These methods are for a Native. Arguments count from 1, and those that begin with Check raise the usual error.
+// These methods are for use in a Native. Arguments are numbered from 1. The Check methods raise Lua's usual error for a
+// bad argument.
 
 // ArgCount returns the number of arguments, together with the values that the Native has pushed.
 func (s *State) ArgCount() int { return s.top - s.base }
@@ -27,7 +28,7 @@ func (s *State) SetArgCount(n int) {
 // HasRoom reports whether the Native may push n more values.
 func (s *State) HasRoom(n int) bool { return n >= 0 && n <= maxValues-s.ArgCount() }
 
-// CheckAny returns argument n, which may be nil but must be there.
+// CheckAny returns argument n, which may be nil but must be present.
 func (s *State) CheckAny(n int) Value {
 	if n > s.ArgCount() {
 		s.ArgError(n, "value expected")

@@ -124,7 +124,7 @@ func baseCollectGarbage(s *State) int {
 
 func baseGCInfo(s *State) int { return s.Return(Int(s.usedBytes / 1024)) }
 
-// functionArg returns the function that getfenv or setfenv names, itself or by its level.
+// functionArg returns the function that getfenv or setfenv names, either directly or by its stack level.
 func (s *State) functionArg(level int) *closure {
 	if level < 0 {
 		s.ArgError(1, "level must be non-negative")

@@ -32,8 +32,8 @@ type frame struct {
 	closure   *closure
 	pc        int // the next instruction
 	base      int // the slot of register 0, or of a Native's first argument
-	slot      int // of the function itself; its results go there
-	wanted    int // results, or AllResults
+	slot      int // the slot of the function itself, where its results go
+	wanted    int // the number of results, or AllResults
 	tailCalls int // how many frames this one has replaced
 }
 

@@ -23,7 +23,7 @@ const (
 
 // upvalue is a local variable that a closure uses. It is open while the variable is on a stack.
 type upvalue struct {
-	value  *Value // into the stack, or to closed
+	value  *Value // points into the stack, or to the field closed
 	closed Value
 	slot   int // in the stack, while open
 	handle uint32
@@ -89,7 +89,7 @@ func (s *State) openUpvalue(slot int) *upvalue {
 	return u
 }
 
-// closeUpvalues moves the variables from a slot upwards off the stack.
+// closeUpvalues moves the captured variables at or above a slot off the stack.
 func (t *thread) closeUpvalues(slot int) {
 	for n := len(t.open) - 1; n >= 0 && t.open[n].slot >= slot; n-- {
 		u := t.open[n]

@@ -82,7 +82,7 @@ type Chunk struct {
 	texts   []string // names and string constants; a string in an instruction is an index into them
 	source  string   // as given to Compile
 	display string   // the source as error messages show it
-	bytes   int      // of a loaded copy
+	bytes   int      // the size of a loaded copy
 }
 
 // prototype is a compiled function.

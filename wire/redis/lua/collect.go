@@ -52,7 +52,7 @@ func (s *State) Collect() {
 	s.tables.sweep(s, (*State).releaseTable)
 	s.strings.sweep(s, (*State).releaseString)
 
-	// A sweep visits free slots too, so their number also spaces the collections.
+	// A sweep also visits free slots, so their number lengthens the interval between collections.
 	slots := len(s.strings.states) + len(s.tables.states) + len(s.closures.states) + len(s.upvalues.states)
 	growth := max(minGrowthBytes, s.usedBytes, 8*slots)
 	if s.limitBytes > GuaranteedBytes || s.usedBytes > GuaranteedBytes/2 {
@@ -62,11 +62,11 @@ func (s *State) Collect() {
 	s.budget = min(s.budget, 1) // allocation takes time that no loop has counted
 }
 
-// trimBytes is the growth of the heap from which Trim returns memory to Go.
+// trimBytes is the heap growth above which Trim returns memory to Go.
 const trimBytes = 4 << 20
 
-// Trim is for the time between two calls. It collects if that is due, and returns to Go what an unusually large
-// call has left behind.
+// Trim is called between two calls. It collects if a collection is due, and returns to Go the memory that an unusually
+// large call has left behind.
 func (s *State) Trim() {
 	if max(s.peakBytes, s.usedBytes) < 2*s.trimmedBytes+trimBytes {
 		s.safePoint()

@@ -5,7 +5,7 @@ package lua
 type coroutine struct {
 	thread             // while it runs, State.thread is the valid copy
 	resumer *coroutine // nil unless it is running or normal
-	depth   int        // State.depth at its resume, the only one at which it may yield
+	depth   int        // State.depth when it was resumed; it may yield only at that depth
 	handle  uint32
 	status  status
 }

@@ -89,7 +89,7 @@ func (f *emitter) emitKeyed(op opcode, a, b, c int, key Value) int {
 // setLine attributes the last instruction to a line.
 func (f *emitter) setLine(line int) { f.lines[len(f.lines)-1] = int32(line) }
 
-// nameOperand records which variable the instruction at pc finds in a register.
+// nameOperand records which variable a register holds at the instruction pc.
 func (f *emitter) nameOperand(pc, register int) {
 	v := f.holds[register]
 	if register < f.active {
@@ -239,7 +239,7 @@ func (f *emitter) place(e *operand, register int) {
 	e.kind, e.index = operandRegister, register
 }
 
-// placeAnywhere is place for a new register, unless e is in one.
+// placeAnywhere is place with a new register, unless e is already in one.
 func (f *emitter) placeAnywhere(e *operand) {
 	if e.kind != operandRegister {
 		f.place(e, f.reserve(1))
@@ -290,7 +290,7 @@ func (f *emitter) toAnyRegister(e *operand) int {
 	return e.index
 }
 
-// resolve leaves e without jumps and without a variable to read.
+// resolve emits the code for e's pending jumps and variable read.
 func (f *emitter) resolve(e *operand) {
 	if e.hasJumps() {
 		f.toAnyRegister(e)
@@ -339,7 +339,7 @@ func (f *emitter) store(target, e *operand) {
 	f.release(e)
 }
 
-// jumpIf emits a jump that is taken if the truth of e is the given one.
+// jumpIf emits a jump that is taken if e's truth value equals truth.
 func (f *emitter) jumpIf(e *operand, truth bool) jumpList {
 	sense := 0
 	if truth {
@@ -361,14 +361,14 @@ func (f *emitter) jumpIf(e *operand, truth bool) jumpList {
 	return jumpList(f.emitABC(opTestSet, 0, e.index, sense) + 1)
 }
 
-// continueIfTrue emits code that goes on if e is true, and leaves the other exits in e.onFalse.
+// continueIfTrue emits code that falls through if e is true, and leaves the other exits in e.onFalse.
 func (f *emitter) continueIfTrue(e *operand) {
 	e.onFalse = f.join(e.onFalse, f.jumpIf(e, false))
 	f.patchHere(e.onTrue)
 	e.onTrue = noJumps
 }
 
-// continueIfFalse emits code that goes on if e is false, and leaves the other exits in e.onTrue.
+// continueIfFalse emits code that falls through if e is false, and leaves the other exits in e.onTrue.
 func (f *emitter) continueIfFalse(e *operand) {
 	e.onTrue = f.join(e.onTrue, f.jumpIf(e, true))
 	f.patchHere(e.onFalse)

@@ -42,7 +42,7 @@ func (s *State) where(level int) string {
 	return f.closure.function.unit.chunk.display + ":" + strconv.Itoa(f.line()) + ": "
 }
 
-// Position returns the source name and the current line of the innermost Lua function; "" if none is running.
+// Position returns the source name and the current line of the innermost Lua function. source is "" if none is running.
 func (s *State) Position() (source string, line int) {
 	for i := len(s.frames) - 1; i >= 0; i-- {
 		if f := &s.frames[i]; f.closure.function != nil {
@@ -52,7 +52,7 @@ func (s *State) Position() (source string, line int) {
 	return "", 0
 }
 
-// noRegister stands for an operand that is not in a register of the running function.
+// noRegister marks an operand that is not in a register of the running function.
 const noRegister = -1
 
 // registerOf converts a stack slot to a register of the running function.
@@ -93,7 +93,8 @@ func (s *State) orderError(a, b Value) {
 	s.runtimeError(fmt.Sprintf("attempt to compare %s with %s", a.Type(), b.Type()))
 }
 
-// ArgError raises the error of a Native's bad argument n, under the name by which it was called. It does not return.
+// ArgError raises the error for a Native's bad argument n. The message uses the name by which the Native was called. It
+// does not return.
 func (s *State) ArgError(n int, reason string) {
 	kind, name := variableNone, ""
 	if caller, _ := s.frameAt(1); caller != nil && caller.closure.function != nil && caller.pc > 0 {

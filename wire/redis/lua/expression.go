@@ -26,7 +26,7 @@ func priorities(operator tokenKind) (left, right int) {
 
 func (p *parser) parseExpression() operand { return p.parseOperators(0) }
 
-// parseExpressionList pushes all expressions but the last, which it returns with their number.
+// parseExpressionList pushes all expressions but the last. It returns the last one and the number of expressions.
 func (p *parser) parseExpressionList() (last operand, n int) {
 	for last, n = p.parseExpression(), 1; p.accept(','); n++ {
 		p.f.push(&last)
@@ -262,8 +262,8 @@ func (p *parser) parseKeyedField(table int) {
 	f.free = free
 }
 
-// roundSize rounds the size of a constructor up to four significant bits. Lua 5.1 does, and the size of the array
-// decides which border the length operator finds.
+// roundSize rounds the size of a constructor up to four significant bits, as Lua 5.1 does, because the size of the
+// array decides which border the length operator finds.
 func roundSize(n int) int {
 	shift := 0
 	for ; n >= 16; shift++ {

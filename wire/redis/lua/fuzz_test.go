@@ -19,7 +19,7 @@ func newBoundedState() *State {
 	}})
 }
 
-// FuzzCompile compiles and runs any text. Nothing may panic, and the memory accounts must add up afterwards.
+// FuzzCompile compiles and runs any text. Nothing may panic, and the memory accounting must balance afterwards.
 func FuzzCompile(f *testing.F) {
 	for _, seed := range []string{
 		workload,

@@ -23,15 +23,15 @@ type heap struct {
 	buckets []*stringObject // all strings, chained by their hashes
 	seed    maphash.Seed
 
-	usedBytes      int // of all objects, live or not yet collected
-	bufferedBytes  int // of buffers whose owners have called back into Lua
+	usedBytes      int // the size of all objects, live or not yet collected
+	bufferedBytes  int // the size of the buffers whose owners have called back into Lua
 	thresholdBytes int // the next safe point collects once usedBytes has passed this
 	limitBytes     int // see Config.MemoryLimit
 	trimmedBytes   int // usedBytes after the last Trim that collected
 	peakBytes      int // the highest usedBytes at a collection since then
 }
 
-// What objects count for, with their slots.
+// The sizes that are charged for objects, including their slots.
 const (
 	stringBytes    = 64
 	tableBytes     = 96
@@ -98,7 +98,7 @@ func (x *slots[T]) sweep(s *State, release func(*State, *T)) {
 	x.free = free
 }
 
-// trim gives up the free slots at the end. It must follow a sweep, which sorts the free list.
+// trim releases the free slots at the end. It must follow a sweep, which sorts the free list.
 func (x *slots[T]) trim() {
 	n := len(x.states)
 	for n > 0 && x.states[n-1] == slotFree {
@@ -108,7 +108,7 @@ func (x *slots[T]) trim() {
 	x.objects, x.states = slices.Clone(x.objects[:n]), slices.Clone(x.states[:n])
 }
 
-// poolBytes is how much a pool keeps of each size. Larger slices, and more of them, are left to Go's collector.
+// poolBytes is how much memory a pool keeps for each size. Larger slices and surplus slices are left to Go's collector.
 const poolBytes = 256 << 10
 
 // pool keeps slices for reuse, by their capacities, which are powers of two.

@@ -69,8 +69,8 @@ func (s *State) keyHash(v Value) uint32 {
 	return o.keyHash
 }
 
-// hashKey places a string in a table. It has no seed, so that every State traverses a table in the same order,
-// which is also the order of Lua 5.1 in C.
+// hashKey is the hash of a string as a table key. It has no seed, so that every State traverses a table in the same
+// order, which is also the order of Lua 5.1 in C.
 func hashKey[T string | []byte](text T) uint32 {
 	h := uint32(len(text))
 	for i := len(text) - 1; i >= 0; i-- {

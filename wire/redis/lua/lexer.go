@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// tokenKind is a character for the tokens that consist of one, and otherwise one of these constants.
+// tokenKind is the character of a single-character token, or else one of these constants.
 type tokenKind int
 
 const (
@@ -60,7 +60,7 @@ func (k tokenKind) String() string {
 type token struct {
 	kind  tokenKind
 	value Value  // a number, or for a name or a string its index in lexer.texts, tagged as a string
-	text  string // of a number, a name or a string, as error messages quote it
+	text  string // the source of a number, a name or a string, as error messages quote it
 }
 
 // SyntaxError is the error of a text that does not compile.
@@ -73,13 +73,13 @@ type lexer struct {
 	input    string
 	offset   int
 	display  string // the chunk's name
-	line     int    // at offset
-	lastLine int    // of the token before the current one
+	line     int    // the line at offset
+	lastLine int    // the line of the previous token
 	token    token
 	ahead    token
 	hasAhead bool
 	texts    []string
-	indexes  map[string]int32 // of texts
+	indexes  map[string]int32 // the index of each of texts
 }
 
 func (l *lexer) fail(message string) {
@@ -241,7 +241,7 @@ func (l *lexer) scanString() token {
 	}
 }
 
-// appendEscape appends the byte that the text after a backslash stands for.
+// appendEscape appends the byte that an escape sequence denotes.
 func (l *lexer) appendEscape(text []byte) []byte {
 	c := l.at(0)
 	if isNewline(c) {

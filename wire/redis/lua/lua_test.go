@@ -110,7 +110,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestLongChains: what is long but not nested compiles, in linear time and without deep recursion.
+// TestLongChains checks that long but flat code compiles in linear time and without deep recursion.
 func TestLongChains(t *testing.T) {
 	const n = 100_000
 	for _, text := range []string{
@@ -126,7 +126,7 @@ func TestLongChains(t *testing.T) {
 	}
 }
 
-// TestPollEndsEveryLoop: neither pcall nor a coroutine keeps a program alive after Poll has failed.
+// TestPollEndsEveryLoop checks that neither pcall nor a coroutine keeps a program alive after Poll has failed.
 func TestPollEndsEveryLoop(t *testing.T) {
 	polls := 0
 	s := NewState(Config{Poll: func() error {
@@ -157,7 +157,8 @@ func TestPollEndsEveryLoop(t *testing.T) {
 	}
 }
 
-// TestGarbageIsFreed: a long program that keeps little stays small, and the accounts return to where they began.
+// TestGarbageIsFreed checks that a long program with few live objects stays small, and that the counted bytes return to
+// their initial value.
 func TestGarbageIsFreed(t *testing.T) {
 	s := NewState(Config{})
 	s.Shrink()

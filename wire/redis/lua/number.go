@@ -26,7 +26,7 @@ func AppendNumber(dst []byte, f float64, digits int) []byte {
 	return append(dst, "inf"...)
 }
 
-// Truncate converts f to an integer as C does on amd64: what does not fit becomes the lowest integer.
+// Truncate converts f to an integer as C does on amd64: a value that does not fit becomes the lowest integer.
 func Truncate(f float64) int64 {
 	if f >= math.MinInt64 && f < math.MaxInt64 {
 		return int64(f)

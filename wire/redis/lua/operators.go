@@ -2,8 +2,8 @@ package lua
 
 import "bytes"
 
-// These are the operators in full, with coercions and metamethods (manual, section 2.8). A parameter named
-// register says where the running function has an operand, so that an error can name its variable.
+// These are the complete operators, with coercions and metamethods (manual, section 2.8). A parameter named register
+// gives an operand's register in the running function, so that an error can name its variable.
 
 // maxIndexChain is how many tables __index and __newindex may lead through.
 const maxIndexChain = 100

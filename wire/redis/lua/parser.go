@@ -12,14 +12,14 @@ const (
 	maxLocals       = 200
 	maxUpvalues     = 60
 	maxRegisters    = 250
-	maxInstructions = 1 << 22 // of a chunk, which then takes some 200 MB
+	maxInstructions = 1 << 22 // per chunk; such a chunk takes about 200 MB
 )
 
 // parser compiles one chunk by recursive descent.
 type parser struct {
 	lexer
-	f            *emitter // of the innermost function
-	level        int      // of nested blocks and expressions
+	f            *emitter // the emitter of the innermost function
+	level        int      // the nesting depth of blocks and expressions
 	instructions int
 	functions    int
 	hashes       map[uint32]int32 // hashKey of the texts that are keys
@@ -104,7 +104,7 @@ func (p *parser) expect(kind tokenKind) {
 	p.advance()
 }
 
-// expectClosing expects the token that closes one that was opened on a line.
+// expectClosing expects the token that matches an opening token on the given line.
 func (p *parser) expectClosing(closing, opening tokenKind, line int) {
 	if p.token.kind != closing && line != p.line {
 		p.failAtToken(fmt.Sprintf("'%s' expected (to close '%s' at line %d)", closing, opening, line))
@@ -446,7 +446,7 @@ func (p *parser) parseLocal() {
 	f.activate(count)
 }
 
-// adjust makes a list of n expressions, all but the last of which have been pushed, into the wanted number of values.
+// adjust adjusts a list of n expressions to the wanted number of values. All but the last expression have been pushed.
 func (f *emitter) adjust(wanted, n int, last *operand) {
 	missing := wanted - n
 	if last.isMultiple() {

@@ -18,7 +18,7 @@ type matcher struct {
 	anchored   bool
 	start, end int // of the match
 	depth      int
-	count      int // of captures
+	count      int // the number of captures
 	captures   [maxCaptures]struct{ start, length int32 }
 }
 

@@ -16,7 +16,7 @@ func (s *State) openString() {
 	s.Set(s.stringMeta, s.names[nameIndex], t.Value())
 }
 
-// absolute converts a position that may count from the end. One before the start becomes 0.
+// absolute converts a position that may count from the end. A position before the start becomes 0.
 func absolute(position, length int) int {
 	if position < 0 {
 		return max(position+length+1, 0)
@@ -208,7 +208,7 @@ func (m *matcher) appendTemplate(dst, template []byte) []byte {
 			if i++; i < len(template) {
 				c = template[i]
 			} else {
-				c = 0 // as Lua 5.1, which reads the string's terminator
+				c = 0 // as in Lua 5.1, which reads the string's terminator
 			}
 			if isDigit(c) {
 				dst = m.appendCapture(dst, int(c)-'1')

@@ -12,7 +12,7 @@ import (
 // 5.1's rules.
 type Table struct {
 	array    []Value
-	nodes    []node // none, or a power of two
+	nodes    []node // the length is 0 or a power of two
 	meta     *Table
 	lastFree int32 // all nodes from here on have been used
 	handle   uint32
@@ -294,7 +294,7 @@ func (s *State) rehash(t *Table, newKey Value) {
 	s.resize(t, items, entries-inArray)
 }
 
-// resize gives a table an array of the given length, and a hash part with room for so many fields.
+// resize gives a table an array of the given length, and a hash part with room for the given number of fields.
 func (s *State) resize(t *Table, items, fields int) {
 	oldArray, oldNodes, nodes := t.array, t.nodes, nodeCount(fields)
 	if items == len(oldArray) {

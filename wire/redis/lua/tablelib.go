@@ -164,7 +164,7 @@ func (q sorter) sort(low, high int) {
 		if high-low == 2 {
 			return
 		}
-		// Recursion takes the smaller part, so that its depth is logarithmic.
+		// Recurse into the smaller part, so that the depth is logarithmic.
 		if split := q.partition(low, middle, high); split-low < high-split {
 			q.sort(low, split-1)
 			low = split + 1

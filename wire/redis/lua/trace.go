@@ -8,16 +8,16 @@ import "slices"
 // stored in a table or passed to another function.
 type Tracing struct {
 	List      string   // the global that holds the list, which has no metatable
-	Libraries []string // the globals that hold the library, which is read-only as they are
-	Functions []string // of the library
-	Harmless  []string // the other globals that the code may read, beside ipairs, pairs and unpack
+	Libraries []string // the globals that hold the library; they and the library are read-only
+	Functions []string // the library's functions to trace
+	Harmless  []string // the other globals that the code may read, besides ipairs, pairs and unpack
 }
 
 // A TracedCall is a call of one of the functions, with a constant string as its first argument.
 type TracedCall struct {
 	Name     string // the first argument
 	InList   []bool // for each argument: it is an element of the list, or nil
-	Variadic bool   // the last of them stands for any number of values
+	Variadic bool   // the last argument may expand to any number of values
 }
 
 // Trace returns the calls that a chunk can make. ok is false if it may make others.
@@ -44,13 +44,13 @@ type kind uint8
 const (
 	kindOther   kind = iota
 	kindText         // a constant string
-	kindElement      // of the list, or nil
+	kindElement      // an element of the list, or nil
 	kindUnpack
-	kindPairs // or ipairs
+	kindPairs // pairs or ipairs
 	kindList
 	kindLibrary
 	kindFunction
-	kindIterator // over the list
+	kindIterator // an iterator over the list
 	kindMixed    // one of the last four on some paths
 )
 
@@ -59,7 +59,7 @@ type tracedValue struct {
 	kind   kind
 	frozen bool   // a closure relies on its kind
 	shared bool   // a closure may assign to it
-	text   uint32 // of kindText, in Chunk.texts
+	text   uint32 // for kindText, the index in Chunk.texts
 }
 
 func (v tracedValue) merge(w tracedValue) tracedValue {
@@ -72,7 +72,7 @@ func (v tracedValue) merge(w tracedValue) tracedValue {
 	return merged
 }
 
-// traceBudget bounds the analysis, in register states: some milliseconds.
+// traceBudget limits the register states that the analysis visits, so that it takes a few milliseconds at most.
 const traceBudget = 1 << 20
 
 type tracer struct {
@@ -139,7 +139,7 @@ func (t *tracer) traceFunction(p *prototype, upvalues []tracedValue, firstParame
 
 func (t *tracer) require(condition bool) { t.failed = t.failed || !condition }
 
-// use notes that the values of some registers go where the analysis does not follow.
+// use records that the values of some registers escape from the analysis.
 func (f *flow) use(registers ...uint8) {
 	for _, r := range registers {
 		f.require(f.registers[r].kind < kindList)
@@ -166,8 +166,8 @@ func (f *flow) assignRange(first, end int) {
 	}
 }
 
-// end returns the end of the registers from first on. count is their number plus one, or 0 if they end with the multiple
-// results of the previous instruction, for which its register stands.
+// end returns the end of the registers that start at first. count is their number plus one. It is 0 if they end with
+// the multiple results of the previous instruction, which that instruction's register represents.
 func (f *flow) end(pc, first int, count uint8) int {
 	if count != 0 {
 		return first + int(count) - 1

@@ -16,14 +16,14 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Original is a redis-server of its own, at a unix socket.
+// An Original is a redis-server process that listens on a unix socket.
 type Original struct {
 	t      testing.TB
 	socket string
 }
 
-// Start starts redis-server 7.0 with more arguments than it needs; the test is skipped where it is
-// not installed. It ends with the test.
+// Start starts redis-server 7.0 with additional arguments, and stops it when the test ends. It skips the test if that
+// version is not installed.
 func Start(t testing.TB, args ...string) *Original {
 	t.Helper()
 	program, err := exec.LookPath("redis-server")
@@ -84,7 +84,7 @@ func start(t testing.TB, program string, args []string) *Original {
 	return o
 }
 
-// Socket is the path that it listens at.
+// Socket returns the path of the server's socket.
 func (o *Original) Socket() string { return o.socket }
 
 // Dial connects a client.
@@ -102,7 +102,7 @@ func (o *Original) Dial() *Client {
 	}
 }
 
-// Connect connects a client to another server.
+// Connect connects a client to the server at address.
 func Connect(t testing.TB, network, address string) *Client {
 	t.Helper()
 	conn, err := net.Dial(network, address)
@@ -139,7 +139,7 @@ func (c *Client) Call(args ...string) []byte {
 	return reply
 }
 
-// Pipeline sends requests at once and returns the bytes of their replies.
+// Pipeline sends requests in one write and returns the bytes of their replies.
 func (c *Client) Pipeline(requests ...[]string) (replies [][]byte) {
 	c.t.Helper()
 	var out []byte
@@ -156,21 +156,21 @@ func (c *Client) Pipeline(requests ...[]string) (replies [][]byte) {
 			for j := max(0, i-60); j < i; j++ {
 				fmt.Fprintf(&before, "\n%.40q: %.100q", requests[j], replies[j])
 			}
-			c.t.Fatalf("%q: no whole reply in %.100q, after%s", args, c.in, &before)
+			c.t.Fatalf("%q: no complete reply in %.100q, after%s", args, c.in, &before)
 		}
 		replies = append(replies, reply)
 	}
 	return replies
 }
 
-// Value is Call with the reply taken apart.
+// Value is like Call, but parses the reply.
 func (c *Client) Value(args ...string) resp.Value {
 	c.t.Helper()
 	v, _, _ := resp.ParseValue(c.Call(args...))
 	return v
 }
 
-// Reply returns the bytes of the next reply; nil: none came in that time, or the connection ended.
+// Reply returns the bytes of the next reply. It returns nil on a timeout or if the connection is closed.
 func (c *Client) Reply(wait time.Duration) []byte {
 	c.t.Helper()
 	if err := c.conn.SetReadDeadline(time.Now().Add(wait)); err != nil {

@@ -16,7 +16,7 @@
 // changed while the dump was being sent, the whole key is sent with RESTORE in its state at that time.
 // Sequence numbers identify the earlier changes that this value already includes.
 //
-// A replica that falls more than queueMost bytes behind is disconnected and needs a full resynchronization.
+// A replica that falls more than queueBytesMax bytes behind is disconnected and needs a full resynchronization.
 //
 // # As a replica
 //

@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	// saidMost is how many bytes of messages do, before more of them are lost.
-	saidMost = 64 << 20
-	// appendMost is about how much Append adds at a time.
-	appendMost = 256 << 10
-	// heldMost is how many keys a feed knows something about, before it forgets what it can.
-	heldMost = 1 << 16
+	// queuedBytesMax limits the bytes of queued messages. Further messages are dropped.
+	queuedBytesMax = 64 << 20
+	// appendBytesMax is the approximate number of bytes that one Append adds.
+	appendBytesMax = 256 << 10
+	// heldKeysMax is how many keys a feed tracks before it drops the entries that it no longer needs.
+	heldKeysMax = 1 << 16
 )
 
 // ErrReplicaBehind means that the replica needs a full resynchronization.
@@ -34,27 +34,27 @@ type Feed struct {
 	encoder rdb.Encoder
 	payload []byte
 
-	whole   []key        // that are sent whole, in order
-	waiting map[key]bool // the same
-	dumping bool         // and nothing is told but by whole
-	emptied bool         // the store's database 0, meanwhile
-	group   record.Group // that was told last
-	order   []placed     // of a group's records
+	whole   []key        // keys to be sent whole, in order
+	waiting map[key]bool // the same keys as a set
+	dumping bool         // the dump is being sent; changed keys are only added to whole
+	emptied bool         // the store's database 0 was flushed during the dump
+	group   record.Group // the last group that was sent
+	order   []placed     // the records of a group, sorted
 
-	saying sync.Mutex
-	said   []byte // under saying
+	queuedMu sync.Mutex
+	queued   []byte // commands from QueueCommand; guarded by queuedMu
 
-	asked    atomic.Pointer[AckRequest] // the last one
-	answered uint64                     // the number of that which was told
+	asked    atomic.Pointer[AckRequest] // the latest request
+	answered uint64                     // the number of the last request that was sent
 }
 
-// key is one of the store's: its database, which no client sees, and its name.
+// key identifies a key by its name and the store's database number, which clients do not see.
 type key struct {
 	db   uint16
 	name string
 }
 
-// placed is where a record begins, by its slot and sequence.
+// placed holds a record's offset and its sort key, which consists of its slot and sequence number.
 type placed struct {
 	rank uint64
 	at   int
@@ -62,18 +62,18 @@ type placed struct {
 
 // NewFeed starts to follow a store's changes. A dump that begins afterwards contains all earlier changes. wake is
 // called when there is something to send.
-func NewFeed(stream *effects.Stream, databases func() []uint16, queueMost int, wake func()) *Feed {
-	f := &Feed{stream: stream, queue: effects.NewQueue(queueMost, wake), waiting: map[key]bool{}, dumping: true}
-	stream.FlushSoon() // what is older is in the dump
+func NewFeed(stream *effects.Stream, databases func() []uint16, queueBytesMax int, wake func()) *Feed {
+	f := &Feed{stream: stream, queue: effects.NewQueue(queueBytesMax, wake), waiting: map[key]bool{}, dumping: true}
+	stream.FlushSoon() // earlier changes are in the dump
 	stream.Follow(f.queue)
 	f.databases, f.held, f.selected = slices.Clone(databases()), map[key]*held{}, -1
 	return f
 }
 
-// Close ends it.
+// Close stops following the store's changes.
 func (f *Feed) Close() { f.stream.Detach(f.queue) }
 
-// Note has the changes that were made while the dump is on its way told after it.
+// Note records the keys that change while the dump is being sent, so that they are sent after it.
 func (f *Feed) Note() error {
 	for {
 		_, records, lost := f.queue.Next()
@@ -88,11 +88,11 @@ func (f *Feed) Note() error {
 			at += n
 			switch {
 			case r.Kind == record.KindFlushAll:
-				f.emptied = true // what there is since then has changed since then
+				f.emptied = true // every key that exists later is recorded as changed
 			case r.Kind == record.KindState:
 			case r.DB == tableDB:
 				if !f.isTable(tableOf(&r)) {
-					return ErrReplicaBehind // the dump has some keys in one database, and some in another
+					return ErrReplicaBehind // the dump would mix the old and the new database numbers
 				}
 			default:
 				f.send(key{uint16(r.DB), string(r.Key)})
@@ -101,10 +101,10 @@ func (f *Feed) Note() error {
 	}
 }
 
-// Dumped ends the dump: changes are told from now on.
+// Dumped marks the end of the dump. Changes are sent from now on.
 func (f *Feed) Dumped() { f.dumping = false }
 
-// send has a key sent whole.
+// send queues a key to be sent whole.
 func (f *Feed) send(k key) {
 	if !f.waiting[k] {
 		f.waiting[k] = true
@@ -112,25 +112,25 @@ func (f *Feed) send(k key) {
 	}
 }
 
-// Say has the replica told something that is no change of a key. Any goroutine may call it.
-func (f *Feed) Say(words ...string) {
-	f.saying.Lock()
-	defer f.saying.Unlock()
-	if len(f.said) < saidMost || words[0] == "FUNCTION" {
-		f.said = resp.AppendRequest(f.said, words...)
+// QueueCommand queues a command that is not a change of a key, such as PUBLISH. Any goroutine may call it.
+func (f *Feed) QueueCommand(words ...string) {
+	f.queuedMu.Lock()
+	defer f.queuedMu.Unlock()
+	if len(f.queued) < queuedBytesMax || words[0] == "FUNCTION" {
+		f.queued = resp.AppendRequest(f.queued, words...)
 	}
 }
 
-// repeat appends what it was to be told. Like Redis it begins with a database.
-func (f *Feed) repeat() {
-	f.saying.Lock()
-	defer f.saying.Unlock()
-	if len(f.said) > 0 && f.selected < 0 {
+// writeQueued appends the commands that QueueCommand has queued. Like Redis, it starts the stream with a SELECT.
+func (f *Feed) writeQueued() {
+	f.queuedMu.Lock()
+	defer f.queuedMu.Unlock()
+	if len(f.queued) > 0 && f.selected < 0 {
 		f.selected = 0
 		f.write("SELECT", number(0))
 	}
-	f.out.Buf = append(f.out.Buf, f.said...)
-	f.said = nil
+	f.out.Buf = append(f.out.Buf, f.queued...)
+	f.queued = nil
 }
 
 // An AckRequest asks the replica for its offset, once a given group of changes has been sent.
@@ -142,25 +142,26 @@ type AckRequest struct {
 // GetAckCommand is REPLCONF GETACK. The replica answers with its offset before this command.
 const GetAckCommand = "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n"
 
-// Ask has the replica asked. Any goroutine may call it.
+// Ask schedules a REPLCONF GETACK for q. Any goroutine may call it.
 func (f *Feed) Ask(q *AckRequest) { f.asked.Store(q) }
 
-// Told is the number of the last Question that Append has written.
-func (f *Feed) Told() uint64 { return f.answered }
+// LastAckRequest returns the number of the last AckRequest that Append has written.
+func (f *Feed) LastAckRequest() uint64 { return f.answered }
 
-// Unasked reports whether a Question waits for its group.
-func (f *Feed) Unasked() bool {
+// HasPendingAckRequest reports whether an AckRequest is still waiting for its group to be sent.
+func (f *Feed) HasPendingAckRequest() bool {
 	q := f.asked.Load()
 	return q != nil && q.Number > f.answered
 }
 
-// Append appends commands, a part of what there is. Nothing is locked. more: there is more.
+// Append appends some of the pending commands to dst, and reports whether there are more. The caller must hold no key
+// locks.
 func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, more bool, err error) {
 	if f.dumping {
 		return dst, false, f.Note()
 	}
 	f.out.Buf = dst
-	f.repeat()
+	f.writeQueued()
 	defer func() { f.out.Buf = nil }()
 	if f.emptied {
 		f.emptied = false
@@ -171,10 +172,10 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 		whole = f.stream.Flush() >= q.Group
 	}
 	for from := len(dst); ; {
-		if err := f.sendWhole(s, nowMS, from+appendMost); err != nil {
+		if err := f.sendWhole(s, nowMS, from+appendBytesMax); err != nil {
 			return f.out.Buf, false, err
 		}
-		if len(f.out.Buf)-from >= appendMost {
+		if len(f.out.Buf)-from >= appendBytesMax {
 			return f.out.Buf, true, nil
 		}
 		group, records, lost := f.queue.Next()
@@ -188,13 +189,13 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 			}
 			return f.out.Buf, false, nil
 		}
-		f.tell(records)
+		f.writeGroup(records)
 		f.group = group
 		f.forget()
 	}
 }
 
-// sendWhole sends the keys that wait for it, until the reply is so long.
+// sendWhole sends the keys that are queued to be sent whole, until the output has most bytes.
 func (f *Feed) sendWhole(s *object.Space, nowMS int64, most int) error {
 	for len(f.whole) > 0 && len(f.out.Buf) < most {
 		k := f.whole[0]
@@ -202,7 +203,7 @@ func (f *Feed) sendWhole(s *object.Space, nowMS int64, most int) error {
 		delete(f.waiting, k)
 		db, ok := f.clientDB(k.db)
 		if !ok {
-			continue // nobody's
+			continue // no client database maps to it
 		}
 		name := []byte(k.name)
 		s.SelectStored(k.db)
@@ -224,22 +225,22 @@ func (f *Feed) sendWhole(s *object.Space, nowMS int64, most int) error {
 			f.command(db, "RESTORE", name, number(v.ExpiresAtMS), f.payload, []byte("REPLACE"), []byte("ABSTTL"))
 		}
 		s.Unlock()
-		if cap(f.payload) > appendMost {
+		if cap(f.payload) > appendBytesMax {
 			f.payload = nil
 		}
 	}
 	return nil
 }
 
-// errOnFlash: DUMP cannot give it, either.
+// errOnFlash reports a value that is on flash, which DUMP cannot return either.
 var errOnFlash = errors.New("feed: a value is on flash")
 
-// tell tells of a group's changes, as one transaction.
-func (f *Feed) tell(records []byte) {
+// writeGroup writes a group's changes as one transaction.
+func (f *Feed) writeGroup(records []byte) {
 	f.begin()
 	defer f.end()
 	f.order = f.order[:0]
-	flushed := map[uint64]uint64(nil) // by slot: the sequence up to which database 0 is empty
+	flushed := map[uint64]uint64(nil) // by slot: the sequence number up to which database 0 was flushed
 	for at := 0; at < len(records); {
 		kind, stamp, n := record.Peek(records[at:])
 		switch kind {
@@ -279,7 +280,7 @@ const (
 	slotMask = 1<<slotBits - 1
 )
 
-// marksOf takes a flush's marks apart: sequence << 14 | slot each.
+// marksOf decodes the marks of a flush into flushed. Each mark is sequence << 14 | slot.
 func marksOf(flushed map[uint64]uint64, marks []byte) map[uint64]uint64 {
 	if flushed == nil {
 		flushed = map[uint64]uint64{}
@@ -291,9 +292,10 @@ func marksOf(flushed map[uint64]uint64, marks []byte) map[uint64]uint64 {
 	return flushed
 }
 
-// forget forgets keys, when there are many: those of which no change can come that was made before they were sent.
+// forget shrinks f.held when it is large. It drops each key for which no change from before its transfer can still
+// arrive.
 func (f *Feed) forget() {
-	if len(f.held) < heldMost {
+	if len(f.held) < heldKeysMax {
 		return
 	}
 	for k, h := range f.held {

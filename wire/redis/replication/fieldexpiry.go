@@ -6,15 +6,16 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// A replica older than Redis 7.4 rejects the commands for hash field expiry, together with the transaction that contains
-// them, and does not tell its master. Redis 7.2 and 7.4 look alike from here. So unless a replica has announced a later
-// version, these commands follow their transaction: an old replica then lacks only the times, and gets HDEL when they pass.
+// A replica older than Redis 7.4 rejects the commands for hash field expiry, together with the transaction that
+// contains them, and does not notify its master. The master cannot distinguish Redis 7.2 from 7.4. So unless a replica
+// has announced a later version, these commands are sent after their transaction. An old replica then lacks only the
+// expiry times, and gets HDEL when the fields expire.
 
 // fieldExpiry is a translator's state for these commands.
 type fieldExpiry struct {
-	isAnnounced bool                           // the replica is known to have them
-	warn        func()                         // called before the first one otherwise; may be nil
-	deferred    map[clientKey]map[string]int64 // the times of fields at the end of the transaction; 0: none
+	isAnnounced bool                           // the replica is known to support them
+	warn        func()                         // if not, called before the first such command; may be nil
+	deferred    map[clientKey]map[string]int64 // the expiry times to send after the transaction; 0: none
 }
 
 // clientKey is a key as the replica names it.

@@ -10,32 +10,32 @@ import (
 
 // A Replica is a server that replicates from this one. Its session updates it; any goroutine may read it.
 type Replica struct {
-	ID            string // of its history: each copy is told of changes in words of its own
+	ID            string // the replication ID; each replica has its own stream
 	Address, Port string
 	Feed          *Feed
 	wake          atomic.Pointer[func()]
 
-	told    atomic.Int64 // up to where in our history it was told
-	acked   atomic.Int64 // up to where it has it
-	ackedMS atomic.Int64 // when it last said so; 0: it is still reading the dump
+	sent    atomic.Int64 // the offset up to which the stream has been sent
+	acked   atomic.Int64 // the offset that the replica has acknowledged
+	ackedMS atomic.Int64 // the time of the last acknowledgement; 0: the replica is still reading the dump
 
-	question uint64        // the last one that it was told
-	until    int64         // and where that begins in our history
-	answered atomic.Uint64 // the last one that it has
-	synced   atomic.Uint64 // the last one that its own log has on disk
-	backlog  []byte        // the last that it was told
-	leftMS   int64         // when its connection broke
-	over     bool          // it has to begin anew; under Copies.mu
+	ackRequest uint64        // the number of the last AckRequest that was sent
+	until      int64         // the offset at which that request begins
+	answered   atomic.Uint64 // the last request that the replica has acknowledged
+	synced     atomic.Uint64 // the last request up to which the replica has synced its log
+	backlog    []byte        // the most recent bytes that were sent
+	leftMS     int64         // when its connection broke
+	over       bool          // the replica needs a full resynchronization; guarded by Replicas.mu
 }
 
-// Wake has the Feed looked at, by the session that the copy has now. Any goroutine may call it.
+// Wake makes the replica's current session check the Feed. Any goroutine may call it.
 func (c *Replica) Wake() {
 	if f := c.wake.Load(); f != nil {
 		(*f)()
 	}
 }
 
-// SetWake is for a session that takes the copy over; nil: it has none.
+// SetWake sets the function that wakes the replica's session, or nil if there is no session.
 func (c *Replica) SetWake(f func()) {
 	if f == nil {
 		c.wake.Store(nil)
@@ -44,46 +44,46 @@ func (c *Replica) SetWake(f func()) {
 	}
 }
 
-// Tell notes what it was told. backlog is how much of that is kept, should the connection break.
-func (c *Replica) Tell(b []byte, backlog int) {
-	c.told.Add(int64(len(b)))
+// RecordSent records that b has been sent. At least backlog bytes are kept for resuming after a disconnect.
+func (c *Replica) RecordSent(b []byte, backlog int) {
+	c.sent.Add(int64(len(b)))
 	if c.backlog = append(c.backlog, b...); len(c.backlog) > 2*backlog {
 		c.backlog = append(c.backlog[:0], c.backlog[len(c.backlog)-backlog:]...)
 	}
-	if n := c.Feed.Told(); n != c.question {
-		c.question, c.until = n, c.told.Load()-int64(len(GetAckCommand))
+	if n := c.Feed.LastAckRequest(); n != c.ackRequest {
+		c.ackRequest, c.until = n, c.sent.Load()-int64(len(GetAckCommand))
 	}
 }
 
-// Acknowledge notes what it says that it has.
+// Acknowledge records the offset that the replica has reported.
 func (c *Replica) Acknowledge(offset, nowMS int64) {
-	c.acked.Store(min(offset, c.told.Load()))
+	c.acked.Store(min(offset, c.sent.Load()))
 	c.ackedMS.Store(nowMS)
 	if offset >= c.until {
-		c.answered.Store(c.question)
+		c.answered.Store(c.ackRequest)
 	}
 }
 
-// AcknowledgeSync notes up to where it says that its append-only file is synced.
+// AcknowledgeSync records the offset up to which the replica has synced its append-only file.
 func (c *Replica) AcknowledgeSync(offset int64) {
 	if offset >= c.until {
-		c.synced.Store(c.question)
+		c.synced.Store(c.ackRequest)
 	}
 }
 
 // Replicas is the set of this server's replicas.
 type Replicas struct {
 	mu      sync.Mutex
-	list    atomic.Pointer[[]*Replica] // nil: there is none
-	reached int64                      // by those that have gone; under mu
-	left    []*Replica                 // that may come back; likewise
+	list    atomic.Pointer[[]*Replica] // nil if there are no replicas
+	reached int64                      // the highest offset of removed replicas; guarded by mu
+	left    []*Replica                 // disconnected replicas that may resume; guarded by mu
 
-	asked AckRequest // the last one; likewise
+	asked AckRequest // the latest request; guarded by mu
 
-	Full, Partial, Refused atomic.Int64 // synchronizations: from the beginning; gone on; that would have gone on
+	Full, Partial, Refused atomic.Int64 // counts of full, partial and refused partial synchronizations
 }
 
-// All are the copies in the order in which they came. The list does not change.
+// All returns the replicas in order of arrival. The list is immutable.
 func (x *Replicas) All() []*Replica {
 	if p := x.list.Load(); p != nil {
 		return *p
@@ -91,18 +91,18 @@ func (x *Replicas) All() []*Replica {
 	return nil
 }
 
-// Add takes a copy in, and returns where in our history its dump is.
+// Add registers a replica and returns the replication offset of its dump.
 func (x *Replicas) Add(c *Replica) (offset int64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.Full.Add(1)
 	offset = x.offset()
-	c.told.Store(offset)
+	c.sent.Store(offset)
 	x.add(c)
 	return offset
 }
 
-// add asks it what the others were asked: somebody may wait for as many as there are with it.
+// add also sends the latest AckRequest to the new replica, because a WAIT may need its acknowledgement.
 func (x *Replicas) add(c *Replica) {
 	list := append(slices.Clone(x.All()), c)
 	x.list.Store(&list)
@@ -110,7 +110,7 @@ func (x *Replicas) add(c *Replica) {
 	c.Feed.Ask(&last)
 }
 
-// Remove forgets one.
+// Remove unregisters a replica.
 func (x *Replicas) Remove(c *Replica) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -127,10 +127,10 @@ func (x *Replicas) remove(c *Replica) {
 	x.list.Store(&list)
 }
 
-// leftForMS is how long a copy whose connection broke may come back and go on.
+// leftForMS is how long a disconnected replica may still resume.
 const leftForMS = 60_000
 
-// Leave is Remove for a copy that may come back.
+// Leave is Remove for a replica that may resume later.
 func (x *Replicas) Leave(c *Replica, nowMS int64) {
 	c.SetWake(nil)
 	x.mu.Lock()
@@ -142,8 +142,8 @@ func (x *Replicas) Leave(c *Replica, nowMS int64) {
 	x.left = append(x.left, c)
 }
 
-// Disown has all of them begin anew when they come back.
-func (x *Replicas) Disown() {
+// ForceFullSync forces a full resynchronization of all replicas when they reconnect.
+func (x *Replicas) ForceFullSync() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, c := range slices.Concat(x.All(), x.left) {
@@ -151,17 +151,18 @@ func (x *Replicas) Disown() {
 	}
 }
 
-// Return takes a copy in that comes back, with what it has not got of what it was told. nil: it has to begin anew.
+// Return registers a reconnecting replica, and returns the bytes that it has missed. It returns nil if the replica
+// needs a full resynchronization.
 func (x *Replicas) Return(id string, offset int64) (c *Replica, rest []byte) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	i, missing := slices.IndexFunc(x.left, func(c *Replica) bool { return c.ID == id && !c.over }), int64(-1)
 	if i >= 0 {
-		missing = x.left[i].told.Load() - offset
+		missing = x.left[i].sent.Load() - offset
 	}
 	if missing < 0 || missing > int64(len(x.left[i].backlog)) {
 		if i >= 0 {
-			x.left[i].leftMS = 0 // Forget frees what waits for it
+			x.left[i].leftMS = 0 // lets Forget free its queue
 		}
 		x.Refused.Add(1)
 		return nil, nil
@@ -173,7 +174,7 @@ func (x *Replicas) Return(id string, offset int64) (c *Replica, rest []byte) {
 	return c, c.backlog[len(c.backlog)-int(missing):]
 }
 
-// Forget forgets copies that did not come back.
+// Forget drops the disconnected replicas that have not resumed in time.
 func (x *Replicas) Forget(nowMS int64) {
 	var gone []*Replica
 	x.mu.Lock()
@@ -186,49 +187,50 @@ func (x *Replicas) Forget(nowMS int64) {
 	})
 	x.mu.Unlock()
 	for _, c := range gone {
-		c.Feed.Close() // which may wait for who has keys locked, and he for x
+		c.Feed.Close() // without x.mu: Close may wait for a loop that has locked keys and needs x.mu
 	}
 }
 
-// offset is how long our history is: what the copy that was told most has heard.
+// offset returns the master's replication offset, which is the highest offset sent to any replica.
 func (x *Replicas) offset() int64 {
 	most := x.reached
 	for _, c := range x.All() {
-		most = max(most, c.told.Load())
+		most = max(most, c.sent.Load())
 	}
 	return most
 }
 
-// goOn has our history begin where that of another server ended.
-func (x *Replicas) goOn(offset int64) {
+// continueFrom continues the replication offset from where the former master's stream ended.
+func (x *Replicas) continueFrom(offset int64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.reached = max(x.reached, offset)
 }
 
-// Offset is offset for anybody.
+// Offset returns the master's replication offset. Any goroutine may call it.
 func (x *Replicas) Offset() int64 {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.offset()
 }
 
-// Say has all of them told something that is no change of a key, also those that may come back.
-func (x *Replicas) Say(words ...string) {
+// QueueCommand queues a command that is not a change of a key for all replicas, including those that may resume.
+func (x *Replicas) QueueCommand(words ...string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, c := range slices.Concat(x.All(), x.left) {
-		c.Feed.Say(words...)
+		c.Feed.QueueCommand(words...)
 		c.Wake()
 	}
 }
 
-// Ask asks all how far they are, and returns the question's number. group has the last change that matters.
+// Ask requests an acknowledgement from all replicas and returns the request's number. group contains the last change
+// that must be acknowledged.
 func (x *Replicas) Ask(group record.Group) uint64 {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.asked.Number++
-	x.asked.Group = max(x.asked.Group, group) // another loop's may be later
+	x.asked.Group = max(x.asked.Group, group) // another loop may have passed a later group
 	q := x.asked
 	for _, c := range x.All() {
 		c.Feed.Ask(&q)
@@ -237,10 +239,10 @@ func (x *Replicas) Ask(group record.Group) uint64 {
 	return q.Number
 }
 
-// Have is how many have all changes before a question.
-func (x *Replicas) Have(question uint64) (n int64) {
+// Have returns how many replicas have acknowledged the given request, and so have all changes before it.
+func (x *Replicas) Have(ackRequest uint64) (n int64) {
 	for _, c := range x.All() {
-		if c.answered.Load() >= question {
+		if c.answered.Load() >= ackRequest {
 			n++
 		}
 	}
@@ -248,16 +250,16 @@ func (x *Replicas) Have(question uint64) (n int64) {
 }
 
 // HaveSynced is Have for changes that are on the replicas' disks.
-func (x *Replicas) HaveSynced(question uint64) (n int64) {
+func (x *Replicas) HaveSynced(ackRequest uint64) (n int64) {
 	for _, c := range x.All() {
-		if c.synced.Load() >= max(question, 1) {
+		if c.synced.Load() >= max(ackRequest, 1) {
 			n++
 		}
 	}
 	return n
 }
 
-// Good is how many have said in the last seconds that they follow.
+// Good returns how many replicas have sent an acknowledgement in the last lagS seconds.
 func (x *Replicas) Good(nowMS, lagS int64) (n int64) {
 	for _, c := range x.All() {
 		if at := c.ackedMS.Load(); at != 0 && nowMS-at <= lagS*1000 {
@@ -281,10 +283,11 @@ func (x *Replicas) shown(nowMS int64) (list []shownReplica) {
 	return list
 }
 
-// shown is how far a copy is in the common history: each is told of changes in words of its own.
+// shown converts a replica's lag into an offset relative to most, the master's offset. Each replica has its own stream,
+// so the raw offsets are not comparable.
 func (c *Replica) shown(most int64) int64 {
 	if c.ackedMS.Load() == 0 {
 		return 0
 	}
-	return most - (c.told.Load() - c.acked.Load())
+	return most - (c.sent.Load() - c.acked.Load())
 }

@@ -4,12 +4,12 @@ import (
 	"testing"
 )
 
-// TestCopyThatComesLaterIsAsked: who waits for more replicas than there were hears of it, too.
+// TestCopyThatComesLaterIsAsked checks that a replica that connects during a WAIT is asked for an acknowledgement, too.
 func TestCopyThatComesLaterIsAsked(t *testing.T) {
 	var x Replicas
-	question := x.Ask(7)
+	ackRequest := x.Ask(7)
 	c := &Replica{Feed: new(Feed)}
-	if x.Add(c); !c.Feed.Unasked() || x.Have(question) != 0 {
-		t.Error("it is not asked")
+	if x.Add(c); !c.Feed.HasPendingAckRequest() || x.Have(ackRequest) != 0 {
+		t.Error("the new replica was not asked")
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Follower takes a master's data over, and then what changes there. Its methods never wait.
+// A Follower copies a master's data and then applies the master's changes. Its methods never block.
 type Follower interface {
 	Follow(host string, port int)
 	End()
@@ -22,10 +22,10 @@ type Follower interface {
 
 // FollowerStatus is the progress of a Follower.
 type FollowerStatus struct {
-	Syncing bool  // the master's dump is on its way, or being read
-	Loading bool  // it is being read: what there was before is gone
-	Up      bool  // its changes come
-	Offset  int64 // in its history; -1: it has not answered yet
+	Syncing bool  // the master's dump is being transferred or loaded
+	Loading bool  // the dump is being loaded, and the old data is gone
+	Up      bool  // the master's changes are arriving
+	Offset  int64 // in the master's stream; -1: the master has not answered yet
 }
 
 // State records whether this server is a replica, and of which master.
@@ -35,10 +35,10 @@ type State struct {
 	// ClusterReplicas returns the addresses of a cluster's nodes that are shown as replicas. It may be nil.
 	ClusterReplicas func() []string
 
-	Copies   Replicas // replicas of this server
-	follower Follower // nil: it never is
+	Replicas Replicas // replicas of this server
+	follower Follower // nil: the server cannot become a replica
 	token    string
-	changed  func(setting string) // replicaof is this now
+	changed  func(setting string) // called with the new value of replicaof
 	active   atomic.Bool
 
 	mu   sync.Mutex
@@ -54,26 +54,26 @@ func NewState(f Follower, changed func(setting string)) *State {
 // Active reports whether the server is a replica.
 func (s *State) Active() bool { return s.active.Load() }
 
-// Linked reports whether the server has the changes of its master as they come, if it has one.
+// Linked reports whether the server is a master, or a replica whose link to its master is up.
 func (s *State) Linked() bool { return !s.active.Load() || s.follower.Status().Up }
 
-// Offset is how long the history is that the server has: its own, or its master's.
+// Offset returns the server's replication offset: its own, or on a replica the offset in its master's stream.
 func (s *State) Offset() int64 {
 	if s.active.Load() {
 		return max(0, s.follower.Status().Offset)
 	}
-	return s.Copies.Offset()
+	return s.Replicas.Offset()
 }
 
-// Token is the name and the password of the follower's client.
+// Token returns the user name and password of the follower's client.
 func (s *State) Token() string { return s.token }
 
-// Knows reports whether a client is the follower's.
-func (s *State) Knows(name, password string) bool {
+// IsFollower reports whether name and password identify the follower's client.
+func (s *State) IsFollower(name, password string) bool {
 	return subtle.ConstantTimeCompare([]byte(name), []byte(s.token)) == 1 && subtle.ConstantTimeCompare([]byte(password), []byte(s.token)) == 1
 }
 
-// Follow makes the server a replica. false: it is one of that master already.
+// Follow makes the server a replica. It returns false if the server already follows that master.
 func (s *State) Follow(host string, port int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,13 +87,13 @@ func (s *State) Follow(host string, port int) bool {
 	return true
 }
 
-// End makes it its own master, with the data that it has.
+// End promotes the server to a master, which keeps its current data.
 func (s *State) End() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	offset := s.Offset()
 	if s.active.CompareAndSwap(true, false) {
-		s.Copies.goOn(offset)
+		s.Replicas.continueFrom(offset)
 		s.changed("")
 		s.follower.End()
 	}
@@ -106,7 +106,8 @@ const (
 	errMasterDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."
 )
 
-// Refuses is why a replica's client may not have a command run; "": he may. stale: also while the master is away.
+// Refuses returns the error with which a replica refuses a command, or "". If stale is set, commands may also run while
+// the link to the master is down.
 func (s *State) Refuses(flags command.Flags, readOnly, stale bool) string {
 	switch {
 	case !s.active.Load():
@@ -121,24 +122,24 @@ func (s *State) Refuses(flags command.Flags, readOnly, stale bool) string {
 	return ""
 }
 
-// master is the master's address, while there is one.
+// master returns the master's address, if the server is a replica.
 func (s *State) master() (host string, port int, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.host, s.port, s.active.Load()
 }
 
-// A Relay is a node of a cluster that passes a client on to this server, whose address it has. Sentinel's clients are
-// told that such a node is a replica, and they check its role.
+// A Relay holds this server's address for a client that another cluster node has passed on to it. Sentinel presents
+// such a node as a replica, and its clients check that role.
 type Relay struct {
 	Host string
 	Port int
 }
 
-// shownMaster is the master and the link to it, as a client sees them. relay may be nil.
+// shownMaster returns the master and the state of the link as a client sees them. relay may be nil.
 func (s *State) shownMaster(relay *Relay) (host string, port int, now FollowerStatus, ok bool) {
 	if relay != nil {
-		return relay.Host, relay.Port, FollowerStatus{Up: true, Offset: s.Copies.Offset()}, true
+		return relay.Host, relay.Port, FollowerStatus{Up: true, Offset: s.Replicas.Offset()}, true
 	}
 	if host, port, ok = s.master(); ok {
 		now = s.follower.Status()
@@ -146,7 +147,7 @@ func (s *State) shownMaster(relay *Relay) (host string, port int, now FollowerSt
 	return host, port, now, ok
 }
 
-// Role is what HELLO says.
+// Role returns the role that HELLO reports.
 func (s *State) Role(relay *Relay) string {
 	if relay != nil || s.active.Load() {
 		return "replica"
@@ -154,7 +155,7 @@ func (s *State) Role(relay *Relay) string {
 	return "master"
 }
 
-// Info are INFO's first lines about replication: names and values in turn.
+// Info returns the first lines of INFO replication, as alternating names and values.
 func (s *State) Info(relay *Relay, priority, readOnly string, nowMS int64) []any {
 	list := s.shownReplicas(relay, nowMS)
 	lines := append(s.info(relay, priority, readOnly), "connected_slaves", len(list))
@@ -170,13 +171,14 @@ type shownReplica struct {
 	offset, lagSeconds int64
 }
 
-// shownReplicas lists the clients that are replicas, and the cluster's unless the client takes this server for one of those.
+// shownReplicas lists the clients that are replicas. It adds the cluster's replicas, unless the client sees this server
+// as one of them.
 func (s *State) shownReplicas(relay *Relay, nowMS int64) []shownReplica {
-	list := s.Copies.shown(nowMS)
+	list := s.Replicas.shown(nowMS)
 	if relay == nil && s.ClusterReplicas != nil {
 		for _, address := range s.ClusterReplicas() {
 			host, port, _ := net.SplitHostPort(address)
-			list = append(list, shownReplica{host, port, "online", s.Copies.Offset(), 0})
+			list = append(list, shownReplica{host, port, "online", s.Replicas.Offset(), 0})
 		}
 	}
 	return list

@@ -7,11 +7,12 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// streamHeld is what a replica has of a stream: changes name its groups and consumers by numbers.
+// streamHeld tracks a replica's state of a stream. Changes identify groups and consumers by number, but commands need
+// their names.
 type streamHeld struct {
 	last, maxDeleted object.ID
 	added            uint64
-	there            bool // an entry or a group has made it
+	there            bool // the key exists, because an entry or a group has created it
 	groups           map[uint32]string
 	consumers        map[uint32]consumer
 }
@@ -21,7 +22,7 @@ type consumer struct {
 	name  string
 }
 
-// newStreamHeld knows what a stream has; nil: one that is not there yet.
+// newStreamHeld returns the state of s, which is nil for a stream that does not exist yet.
 func newStreamHeld(s *object.Stream) *streamHeld {
 	h := &streamHeld{groups: map[uint32]string{}, consumers: map[uint32]consumer{}}
 	if s == nil {
@@ -42,7 +43,7 @@ func idText(id object.ID) []byte {
 	return strconv.AppendUint(append(b, '-'), id.Seq, 10)
 }
 
-// streamStep writes a part of a stream's change.
+// streamStep writes one step of a stream's change.
 func (t *translator) streamStep(db int, name []byte, h *streamHeld, s *object.Step) bool {
 	switch s.Do {
 	case object.PutEntry:
@@ -82,10 +83,10 @@ func (t *translator) add(db int, name []byte, h *streamHeld, s *object.Step) {
 	h.added++
 }
 
-// setHead is at the end of each change. Mostly the entries have said it all.
+// setHead handles the last step of each change. Usually the entries already imply the new head, and it writes nothing.
 func (t *translator) setHead(db int, name []byte, h *streamHeld, s *object.Step) bool {
 	if !h.there {
-		return false // one without entries and groups
+		return false // a stream without entries or groups must be sent whole
 	}
 	if h.last != s.ID || h.maxDeleted != s.MaxDeleted || h.added != s.Added {
 		h.last, h.maxDeleted, h.added = s.ID, s.MaxDeleted, s.Added
@@ -107,7 +108,7 @@ func (t *translator) putSide(db int, name []byte, h *streamHeld, x *object.Side)
 		t.command(db, "XGROUP", words...)
 	case object.SideConsumer:
 		if _, there := h.consumers[x.Number]; there {
-			return true // it was seen, which a replica does not tell
+			return true // only its seen time has changed, which is not replicated
 		}
 		if !known {
 			return false
@@ -150,8 +151,8 @@ func (t *translator) dropSide(db int, name []byte, h *streamHeld, x *object.Side
 func hasDeletedPending(value []byte) bool {
 	missing := map[object.ID]bool{}
 	for _, isEntries := range []bool{false, true} {
-		told, _ := object.ReadTold(value)
-		for s := (object.Step{}); told.Next(&s); {
+		steps, _ := object.ReadTold(value)
+		for s := (object.Step{}); steps.Next(&s); {
 			if !isEntries && s.Do == object.PutSide && s.Side.Kind == object.SidePending {
 				missing[s.Side.ID] = true
 			} else if isEntries && s.Do == object.PutEntry {

@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Rows are the commands about replicas.
+// Rows lists the replication commands.
 var Rows = []command.Spec{
 	{Name: "failover", Run: failover},
 	{Name: "replicaof", Run: replicaOf},
@@ -23,7 +23,7 @@ func role(c *command.Call) {
 		c.Array(3)
 		c.BulkString("master")
 		list := s.shownReplicas(nil, c.NowMS)
-		c.Int(s.Copies.Offset())
+		c.Int(s.Replicas.Offset())
 		c.Array(len(list))
 		for _, r := range list {
 			c.Array(3)
@@ -78,7 +78,7 @@ func failover(c *command.Call) {
 		c.Syntax()
 	case state(c).active.Load():
 		c.Error("ERR FAILOVER is not valid when server is a replica.")
-	case len(state(c).Copies.All()) > 0:
+	case len(state(c).Replicas.All()) > 0:
 		c.Error("ERR FAILOVER is not supported by this server: use CLIENT PAUSE WRITE, WAIT and REPLICAOF")
 	default:
 		c.Error("ERR FAILOVER requires connected replicas.")
@@ -101,7 +101,7 @@ func wait(c *command.Call) {
 	case ms < 0:
 		c.Error("ERR timeout is negative")
 	default:
-		if have := c.Session.(interface{ AskCopies() int64 }).AskCopies(); have >= want || !c.Wait(ms) {
+		if have := c.Session.(interface{ RequestAcks() int64 }).RequestAcks(); have >= want || !c.Wait(ms) {
 			c.Int(have)
 		}
 	}

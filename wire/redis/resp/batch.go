@@ -1,27 +1,26 @@
 package resp
 
 const (
-	// BatchMax is how many requests a Batch has: each needs two cache lines, and a core has 10 to 20
-	// fill buffers for those.
+	// BatchMax limits the requests in a Batch. Each needs two cache lines, and a core has 10 to 20 fill buffers.
 	BatchMax = 16
 
-	batchBytes = 4 << 10 // of an input that are looked at
-	batchWords = 128     // of all requests together
+	batchBytes = 4 << 10 // how much of the input Fill examines
+	batchWords = 128     // the arguments of all requests together
 )
 
-// Batch is short requests that lie whole in an input. They are parsed together, so that memory for all
-// of them can be asked for before the first is run. What it does not take is for Request.Parse.
+// A Batch holds short requests that are complete in the input. They are parsed together, so that the memory for all of
+// them can be prefetched before the first one runs. Request.Parse handles all other requests.
 type Batch struct {
 	words [batchWords][]byte
 	ends  [BatchMax]batchEnd
 	count int
-	next  int // the first that was not taken
+	next  int // the first request that has not been consumed
 }
 
-// batchEnd is where a request ends: in words, and its length in the input.
+// batchEnd holds a request's end in Batch.words, and its length in the input.
 type batchEnd struct{ words, bytes int }
 
-// Fill parses what in begins with, and returns how many requests that are.
+// Fill parses the requests at the start of in, and returns their number.
 func (b *Batch) Fill(in []byte) int {
 	in = in[:min(len(in), batchBytes)]
 	count, words := 0, 0
@@ -40,8 +39,8 @@ func (b *Batch) Fill(in []byte) int {
 	return count
 }
 
-// parseWords fills words from an offset on, and returns where they end. 0: they are incomplete or unusual, and
-// Request.Parse is to take them.
+// parseWords fills words with the arguments that start at the offset at, and returns their end. It returns 0 if they
+// are incomplete or unusual and must be left to Request.Parse.
 func parseWords(words [][]byte, in []byte, at int) int {
 	for i := range words {
 		if at+shortest > len(in) {
@@ -66,10 +65,10 @@ func parseWords(words [][]byte, in []byte, at int) int {
 	return at
 }
 
-// shortest is the length of an empty word.
+// shortest is the encoded length of an empty argument.
 const shortest = len("$0\r\n\r\n")
 
-// arrayHeader reads the number of a request's words, if it has up to two digits, and returns the offset after it.
+// arrayHeader reads a request's argument count, if it has at most two digits, and returns the offset after it.
 func arrayHeader(in []byte) (words, after int) {
 	switch {
 	case len(in) < shortest || in[0] != '*' || in[1]-'1' > 8:
@@ -82,7 +81,7 @@ func arrayHeader(in []byte) (words, after int) {
 	return 0, 0
 }
 
-// Request is the i-th of the requests; nil: there are no more.
+// Request returns the arguments of request i, or nil if there is no such request.
 func (b *Batch) Request(i int) (args [][]byte) {
 	if i >= b.count {
 		return nil
@@ -102,11 +101,11 @@ func (b *Batch) Next() int {
 	return b.next
 }
 
-// Skip passes the next request, and returns its length in the input.
+// Skip consumes the next request and returns its length in the input.
 func (b *Batch) Skip() int {
 	b.next++
 	return b.ends[b.next-1].bytes
 }
 
-// Drop forgets the requests that were not taken: the input is gone, or is to be parsed anew.
+// Drop discards the remaining requests, because the input is no longer valid or will be parsed again.
 func (b *Batch) Drop() { b.count, b.next = 0, 0 }

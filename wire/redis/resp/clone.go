@@ -1,6 +1,6 @@
 package resp
 
-// CloneArgs copies a request, in one piece of memory.
+// CloneArgs copies the arguments of a request into one buffer.
 func CloneArgs(args [][]byte) [][]byte {
 	n := 0
 	for _, a := range args {

@@ -14,7 +14,7 @@ func AppendShortest(dst []byte, v float64) []byte {
 	return AppendDigits(dst, v)
 }
 
-// AppendDigits is AppendShortest without its exception for integers: a round one may get an exponent.
+// AppendDigits is AppendShortest without the special case for integers, so a round integer may get an exponent.
 func AppendDigits(dst []byte, v float64) []byte {
 	switch {
 	case v == 0 || math.IsInf(v, 0) || math.IsNaN(v):
@@ -27,7 +27,7 @@ func AppendDigits(dst []byte, v float64) []byte {
 	e := bytes.IndexByte(text, 'e')
 	exponent, _ := strconv.Atoi(string(text[e+1:]))
 	digits := max(1, len(bytes.TrimPrefix(text[:e], []byte("-")))-1)
-	// The last digit has this power of ten.
+	// last is the power of ten of the last digit.
 	if last := exponent - digits + 1; last >= 0 && exponent < digits+7 || last < 0 && (last > -7 || max(exponent, -exponent) < 4) {
 		return strconv.AppendFloat(dst, v, 'f', -1, 64)
 	}

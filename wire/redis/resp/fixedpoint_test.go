@@ -37,7 +37,7 @@ func TestPlainSumEqualsLongDouble(t *testing.T) {
 	}
 	for _, text := range []string{"", "-", ".5", "1e3", " 1", "1 ", "+1", "010", "inf", "1.2.3", "1000000000000000000", "0.000000000000000001"} {
 		if _, ok := AppendPlainSum(nil, []byte("1"), []byte(text)); ok {
-			t.Errorf("%q is taken for a plain decimal", text)
+			t.Errorf("%q was accepted as a plain decimal", text)
 		}
 	}
 }

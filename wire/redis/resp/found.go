@@ -2,18 +2,18 @@ package resp
 
 import "bytes"
 
-// emptyScan is the cursor and the elements of HSCAN and its kin for a key that is not there.
+// emptyScan is the cursor and elements with which HSCAN, SSCAN and ZSCAN reply for a missing key.
 const emptyScan = "$1\r\n0\r\n*0\r\n"
 
-// FoundAll reports whether a reply can only come from keys that are there, as many as are named: it is neither
-// an error nor nothing, and no part of it is null. Of one key the first part tells enough.
+// FoundAll reports whether a reply proves that all of the command's keys exist: it is not an error, not empty, and has
+// no null element. For a single key, it checks only the first element.
 func FoundAll(reply []byte, keys int) bool {
 	if len(reply) < 4 {
 		return false
 	}
 	switch reply[0] {
 	case '$':
-		return reply[1] > '0' // GETRANGE of no key is empty
+		return reply[1] > '0' // GETRANGE of a missing key is empty
 	case ':':
 		return reply[1] > '0'
 	case '*':

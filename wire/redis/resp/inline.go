@@ -2,7 +2,7 @@ package resp
 
 import "bytes"
 
-// inline reads a request as people type it: words on a line, with quotes.
+// inline parses an inline request: a line of words, which may be quoted.
 func (r *Request) inline(in []byte) (n int, whole bool, err error) {
 	end := bytes.IndexByte(in, '\n')
 	if end < 0 {
@@ -25,10 +25,9 @@ func (r *Request) inline(in []byte) (n int, whole bool, err error) {
 
 func isSpace(b byte) bool { return b == ' ' || b >= '\t' && b <= '\r' }
 
-// AppendWords splits a line as Redis does, in requests and in its config file: at
-// blanks, with words in double quotes, where \n \r \t \b \a \\ \" and \xHH have their
-// meaning, and in single ones, where \' has. ok is false when a quote is not closed, or
-// something stands right after it.
+// AppendWords splits a line at blanks, as Redis does for inline requests and its config file. Double quotes recognize
+// the escapes \n \r \t \b \a \\ \" and \xHH, and single quotes recognize \'. ok is false if a quote is not closed, or
+// if the closing quote is not followed by a blank or the end of the line.
 func AppendWords(dst [][]byte, line []byte) (words [][]byte, ok bool) {
 	for i := 0; ; {
 		for i < len(line) && (isSpace(line[i]) || line[i] == 0) {
@@ -42,7 +41,7 @@ func AppendWords(dst [][]byte, line []byte) (words [][]byte, ok bool) {
 			i++
 		}
 		if i == len(line) || line[i] != '"' && line[i] != '\'' {
-			dst = append(dst, line[from:i:i]) // a plain word needs no memory of its own
+			dst = append(dst, line[from:i:i]) // an unquoted word needs no copy
 			continue
 		}
 		word, n, ok := quotedWord(line[from:])
@@ -70,7 +69,7 @@ func quotedWord(line []byte) (word []byte, n int, ok bool) {
 			word = append(word, b)
 			n += taken
 		}
-		n++ // the quote that closes
+		n++ // the closing quote
 		if n > len(line) || n < len(line) && !isSpace(line[n]) {
 			return nil, 0, false
 		}

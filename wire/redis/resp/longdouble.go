@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// longDouble is the mantissa of the C type in which Redis adds: what it writes shows it.
+// longDouble is the number of mantissa bits in C's long double. Redis adds in that type, and its replies show the
+// precision.
 const longDouble = 64
 
-// ParseLongDouble reads a number with that precision.
+// ParseLongDouble parses a number with the precision of a long double.
 func ParseLongDouble(text []byte) (*big.Float, bool) {
 	if len(text) == 0 || len(text) > 255 || text[0] == ' ' || strings.ContainsAny(string(text), "_pP") {
 		return nil, false
@@ -24,7 +25,7 @@ func ParseLongDouble(text []byte) (*big.Float, bool) {
 	return v, true
 }
 
-// AppendLongDouble writes a number for people: 17 digits after the point, without the zeros at the end.
+// AppendLongDouble appends a number with 17 digits after the point, minus trailing zeros.
 func AppendLongDouble(dst []byte, v *big.Float) []byte {
 	text := strings.TrimRight(strings.TrimRight(v.Text('f', 17), "0"), ".")
 	if text == "-0" || text == "" {

@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// ParseInt reads a whole number as Redis does: no sign but -, no blank, no
-// leading zero.
+// ParseInt parses an integer as Redis does: it accepts no plus sign, blank or leading zero.
 func ParseInt(b []byte) (v int64, ok bool) {
 	negative := len(b) > 1 && b[0] == '-'
 	if negative {
@@ -34,8 +33,8 @@ func ParseInt(b []byte) (v int64, ok bool) {
 	return 0, false
 }
 
-// ParseFloat reads a number as Redis does: decimal, with or without an exponent, or inf
-// with a sign or none, in any case; hexadecimal too; no blanks, no nan.
+// ParseFloat parses a number as Redis does. It accepts decimal and hexadecimal numbers with an optional exponent, and
+// inf with an optional sign in any letter case. It rejects blanks and nan.
 func ParseFloat(b []byte) (v float64, ok bool) {
 	if len(b) == 0 || len(b) > floatMax {
 		return 0, false
@@ -44,7 +43,7 @@ func ParseFloat(b []byte) (v float64, ok bool) {
 		return v, true
 	}
 	for _, c := range b {
-		if c == '_' { // Go's own
+		if c == '_' { // only Go accepts underscores
 			return 0, false
 		}
 	}
@@ -61,7 +60,7 @@ func ParseFloat(b []byte) (v float64, ok bool) {
 	return v, !math.IsNaN(v)
 }
 
-// plainFloat reads digits, with a point or none, so few of them that one division gives the nearest number.
+// plainFloat parses a decimal without an exponent, if it has so few digits that one division gives the nearest float64.
 func plainFloat(b []byte) (v float64, ok bool) {
 	const most = 15
 	negative := b[0] == '-'
@@ -90,7 +89,7 @@ func plainFloat(b []byte) (v float64, ok bool) {
 	return v, digits > 0
 }
 
-// floatMax is longer than any number that people write with all its digits.
+// floatMax is longer than any float64 written out with all its digits.
 const floatMax = 5 << 10
 
 func isHex(text string) bool {
@@ -98,7 +97,7 @@ func isHex(text string) bool {
 	return len(text) > 2 && text[0] == '0' && text[1]|0x20 == 'x'
 }
 
-// ParseCursor reads a number as C's strtoul does: it may have a sign, and -1 is the highest one.
+// ParseCursor parses a number as C's strtoul does: it may have a sign, and -1 is the largest value.
 func ParseCursor(b []byte) (v uint64, ok bool) {
 	text := string(CText(b))
 	digits := strings.TrimPrefix(text, "-")
@@ -115,7 +114,7 @@ func ParseCursor(b []byte) (v uint64, ok bool) {
 	return v, err == nil
 }
 
-// CText is what C finds in a text: it ends at a NUL.
+// CText returns b up to its first NUL, as C would read it.
 func CText(b []byte) []byte {
 	if i := bytes.IndexByte(b, 0); i >= 0 {
 		return b[:i]
@@ -123,8 +122,8 @@ func CText(b []byte) []byte {
 	return b
 }
 
-// ParseLooseFloat is ParseFloat for what Redis leaves to C's strtod: blanks may stand before the number, and
-// nothing is 0.
+// ParseLooseFloat is ParseFloat for arguments that Redis passes to C's strtod: leading blanks are allowed, and an empty
+// string is 0.
 func ParseLooseFloat(b []byte) (v float64, ok bool) {
 	if b = CText(b); len(b) == 0 {
 		return 0, true
@@ -135,5 +134,5 @@ func ParseLooseFloat(b []byte) (v float64, ok bool) {
 	return ParseFloat(b)
 }
 
-// FormatCursor writes one.
+// FormatCursor formats a scan cursor.
 func FormatCursor(v uint64) string { return strconv.FormatUint(v, 10) }

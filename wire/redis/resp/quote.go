@@ -34,7 +34,7 @@ func Quote(s string) string {
 	return b.String()
 }
 
-// Printable reports whether a string is ASCII that can be seen, or blanks.
+// Printable reports whether s consists of printable ASCII characters and spaces.
 func Printable(s string) bool {
 	for i := range len(s) {
 		if s[i] < ' ' || s[i] > '~' {

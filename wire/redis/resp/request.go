@@ -10,40 +10,40 @@ import (
 
 const (
 	lineMax    = 64 << 10 // Redis's PROTO_INLINE_MAX_SIZE
-	collectMin = 16 << 10 // bytes of an incomplete request from which it is kept here: below, reading it again is cheaper
-	growAhead  = 1 << 20  // bytes of an announced bulk string for which there is memory before they come
-	growStep   = 64 << 10 // bytes that are free after the buffer has grown, at least
-	keptMax    = 64 << 10 // bytes of memory that stay with a client between long requests
-	argBytes   = 32       // of memory for each argument, beside its text
-	argsKept   = 256      // arguments, likewise: an MGET of 100 keys allocates nothing
+	collectMin = 16 << 10 // an incomplete request of this size is stored here; parsing a shorter one again is cheaper
+	growAhead  = 1 << 20  // bytes of an announced bulk string that are allocated before they arrive
+	growStep   = 64 << 10 // the minimum free space after the buffer has grown
+	keptMax    = 64 << 10 // the largest buffer that a client keeps between long requests
+	argBytes   = 32       // the memory overhead of each argument
+	argsKept   = 256      // the largest argument list that a client keeps, so that an MGET of 100 keys allocates nothing
 
-	plainArgsMax = 10       // of a client that has not said who it is
-	plainBulkMax = 16 << 10 // likewise
+	plainArgsMax = 10       // the arguments that an unauthenticated client may send
+	plainBulkMax = 16 << 10 // the longest argument of an unauthenticated client
 )
 
-// Request is one client's input. The zero value has no limits but those of lines.
+// A Request parses one client's input. The zero value has only the default limits.
 type Request struct {
-	// Args are the command's name and arguments, borrowed until the next Parse. None:
-	// an empty request, which gets no reply.
+	// Args holds the command's name and arguments, and is valid until the next Parse. It is empty for an empty request,
+	// which gets no reply.
 	Args [][]byte
 
-	MaxBulk  int  // bytes of a bulk string; 0: 512 MB
-	MaxQuery int  // bytes of a request; 0: no limit
-	Stranger bool // the client has yet to say who it is
+	MaxBulk         int  // bytes of a bulk string; 0: 512 MB
+	MaxQuery        int  // bytes of a request; 0: no limit
+	Unauthenticated bool // the client has not authenticated
 
-	// Of a long request that comes in parts.
-	held []byte // its arguments, one behind the other
+	// These fields hold a long request that arrives in parts.
+	held []byte // the arguments, concatenated
 	ends []int  // where each ends in held
-	left int    // arguments to come, with the one that is on its way; 0: there is no such request
-	need int    // bytes to come of the present one; -1: its length, too
-	size int    // bytes of the present one
-	skip int    // bytes to come of the line end after it
-	own  bool   // Args have memory of their own, which is much
+	left int    // arguments still to come, including the current one; 0: no long request is in progress
+	need int    // bytes still to come of the current argument; -1: its length has not arrived yet
+	size int    // the length of the current argument
+	skip int    // bytes still to come of the line end after it
+	own  bool   // Args point into a large buffer of their own
 }
 
-// Parse finds the next request in in. It returns how much of in it consumed, and
-// whether Args are a whole request; if not, call it again with the rest and what
-// comes after. An error is a *ProtocolError: the client is told, and the connection closed.
+// Parse parses the next request in in. It returns the number of bytes consumed, and whether Args holds a complete
+// request. If not, call it again with the remaining input and the bytes that arrive next. An error is a *ProtocolError;
+// the caller sends it to the client and closes the connection.
 func (r *Request) Parse(in []byte) (n int, whole bool, err error) {
 	if r.left > 0 {
 		return r.collect(in)
@@ -79,7 +79,7 @@ func (r *Request) Parse(in []byte) (n int, whole bool, err error) {
 	return at, true, nil
 }
 
-// count reads the line that begins a request. at 0: it is not whole.
+// count parses the first line of a request. at is 0 if the line is incomplete.
 func (r *Request) count(in []byte) (count, at int, err error) {
 	v, at, ok := number(in, 1)
 	switch {
@@ -89,13 +89,13 @@ func (r *Request) count(in []byte) (count, at int, err error) {
 		return 0, 0, nil
 	case !ok || v > math.MaxInt32:
 		return 0, 0, errCount
-	case v > plainArgsMax && r.Stranger:
-		return 0, 0, errStrangerCount
+	case v > plainArgsMax && r.Unauthenticated:
+		return 0, 0, errUnauthenticatedCount
 	}
 	return int(v), at, nil
 }
 
-// bulk reads the length of the bulk string that begins at a place. after 0: the line is not whole.
+// bulk parses the length of the bulk string at the offset at. after is 0 if the line is incomplete.
 func (r *Request) bulk(in []byte, at int) (size, after int, err error) {
 	if at >= len(in) {
 		return 0, 0, nil
@@ -110,8 +110,8 @@ func (r *Request) bulk(in []byte, at int) (size, after int, err error) {
 		return 0, 0, expectedDollar(in[at])
 	case !ok || v < 0 || v > int64(r.maxBulk()):
 		return 0, 0, errBulk
-	case v > plainBulkMax && r.Stranger:
-		return 0, 0, errStrangerBulk
+	case v > plainBulkMax && r.Unauthenticated:
+		return 0, 0, errUnauthenticatedBulk
 	}
 	return int(v), after, nil
 }
@@ -123,8 +123,8 @@ func (r *Request) maxBulk() int {
 	return r.MaxBulk
 }
 
-// number reads the decimal number from at to the line's end. after 0: there is no
-// end yet. As Redis, it looks for \r only, and takes whatever comes after it for \n.
+// number parses the decimal number from at to the end of the line. after is 0 if the line is incomplete. Like Redis, it
+// looks only for \r and assumes that the next byte is \n.
 func number(in []byte, at int) (v int64, after int, ok bool) {
 	i := at
 	for i < len(in) && i < at+18 { // that many digits fit
@@ -146,7 +146,7 @@ func number(in []byte, at int) (v int64, after int, ok bool) {
 	return v, i + end + 2, ok
 }
 
-// begin keeps the incomplete request that in begins with.
+// begin starts to collect the incomplete request at the start of in.
 func (r *Request) begin(in []byte, count int) (n int, whole bool, err error) {
 	r.Args = r.Args[:0]
 	r.held, r.ends = r.held[:0], r.ends[:0]
@@ -156,7 +156,7 @@ func (r *Request) begin(in []byte, count int) (n int, whole bool, err error) {
 	return at + n, whole, err
 }
 
-// collect takes what is there of a long request.
+// collect appends the available input to a long request.
 func (r *Request) collect(in []byte) (n int, whole bool, err error) {
 	for {
 		if r.need < 0 {
@@ -195,8 +195,8 @@ func (r *Request) collect(in []byte) (n int, whole bool, err error) {
 	}
 }
 
-// fits reports whether the process has memory for the next argument of a long request. It asks
-// only when the request has to grow.
+// fits reports whether the process has memory for the next argument of a long request. It checks only when the buffers
+// have to grow.
 func (r *Request) fits(size int) bool {
 	more := 0
 	if whole := len(r.held) + size; whole > cap(r.held) {
@@ -208,8 +208,8 @@ func (r *Request) fits(size int) bool {
 	return more <= growAhead || memlimit.Fits(int64(more))
 }
 
-// grow makes room for the present bulk string, as far as it may be trusted to come. For a short one memory at least
-// doubles: a request may have a hundred thousand of them.
+// grow makes room for the current bulk string, but only a limited amount ahead of the bytes received. For a short
+// string the buffer at least doubles, because a request may have a hundred thousand of them.
 func (r *Request) grow() {
 	have := len(r.held)
 	if cap(r.held)-have >= min(r.need, growStep) {
@@ -223,7 +223,7 @@ func (r *Request) grow() {
 	r.held = append(make([]byte, 0, size), r.held...)
 }
 
-// finish makes Args of what was held, which belongs to them from then on.
+// finish builds Args from the collected bytes, which Args own from then on.
 func (r *Request) finish() {
 	r.Args = slices.Grow(r.Args, len(r.ends))
 	from := 0
@@ -255,7 +255,7 @@ func (r *Request) detachShortArgs() {
 	}
 }
 
-// Done lets go of a request that was answered: its client may be idle for long.
+// Done releases the memory of an answered request, because its client may be idle for a long time.
 func (r *Request) Done() {
 	if r.own {
 		clear(r.Args)
@@ -263,8 +263,8 @@ func (r *Request) Done() {
 	}
 }
 
-// Room is memory in which the next bytes of the input belong, unparsed. nil: give
-// them to Parse.
+// Room returns a buffer into which the next input bytes can be read without parsing. If it returns nil, pass the input
+// to Parse.
 func (r *Request) Room() []byte {
 	if r.left == 0 || r.need <= 0 {
 		return nil
@@ -275,13 +275,13 @@ func (r *Request) Room() []byte {
 	return r.held[len(r.held):min(cap(r.held), len(r.held)+r.need)]
 }
 
-// Filled says that n bytes of Room have come.
+// Filled records that n bytes have been read into Room's buffer.
 func (r *Request) Filled(n int) {
 	r.held = r.held[:len(r.held)+n]
 	r.need -= n
 }
 
-// Partial reports whether the beginning of a long request is kept.
+// Partial reports whether r holds the first part of a long request.
 func (r *Request) Partial() bool { return r.left > 0 }
 
 // IsLong reports whether Args are those of a request that was too long for the input buffer.

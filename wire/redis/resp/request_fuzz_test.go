@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// FuzzRequest reads an input as a whole, in parts, and some requests at a time: the same comes out.
+// FuzzRequest checks that an input gives the same requests when it is parsed whole, in parts, and in batches.
 func FuzzRequest(f *testing.F) {
 	f.Add([]byte("*2\r\n$3\r\nGET\r\n$1\r\na\r\nPING\r\n*1\r\n$4\r\nPING\r\n"), byte(3))
 	f.Add([]byte("*0\r\n\r\n*-1\r\n*3\r\n$3\r\nSET\r\n$0\r\n\r\n$2\r\n\r\n\r\n*1\r\n$-1\r\n"), byte(1))
@@ -15,15 +15,15 @@ func FuzzRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in []byte, part byte) {
 		whole := requests(in, len(in), nil)
 		if parts := requests(in, int(part)+1, nil); !slices.Equal(parts, whole) {
-			t.Errorf("in parts of %d bytes %q, else %q", int(part)+1, parts, whole)
+			t.Errorf("in parts of %d bytes: %q; whole: %q", int(part)+1, parts, whole)
 		}
 		if together := requests(in, len(in), new(Batch)); !slices.Equal(together, whole) {
-			t.Errorf("some at a time %q, else %q", together, whole)
+			t.Errorf("in batches: %q; whole: %q", together, whole)
 		}
 	})
 }
 
-// requests are those of an input that comes in parts, each as text, with the error that ends them.
+// requests parses an input that arrives in parts. It returns each request as text, followed by the final error.
 func requests(in []byte, part int, b *Batch) (all []string) {
 	var r Request
 	var have []byte
@@ -64,7 +64,7 @@ func requests(in []byte, part int, b *Batch) (all []string) {
 	}
 }
 
-// FuzzValue reads replies: each is whole, or wants more bytes, and is written as it was read.
+// FuzzValue parses replies. Each must be complete or need more bytes, and must be written back as it was read.
 func FuzzValue(f *testing.F) {
 	f.Add([]byte("*2\r\n$1\r\na\r\n:12\r\n"))
 	f.Add([]byte("%1\r\n+a\r\n~2\r\n,1.5\r\n_\r\n"))

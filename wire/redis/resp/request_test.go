@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestLongRequestInParts counts the memory that a request of many short arguments takes while it
-// comes in parts: it must not be copied for each of them.
+// TestLongRequestInParts checks that a request of many short arguments, which arrives in parts, is not copied for each
+// part.
 func TestLongRequestInParts(t *testing.T) {
 	args := []string{"sadd", "s"}
 	for i := range 100_000 {
@@ -32,6 +32,6 @@ func TestLongRequestInParts(t *testing.T) {
 		t.Errorf("%d arguments, the last one is %q", len(r.Args), r.Args[len(r.Args)-1])
 	}
 	if grown > 20 {
-		t.Errorf("its memory became another one %d times", grown)
+		t.Errorf("the buffer was reallocated %d times", grown)
 	}
 }

@@ -2,19 +2,18 @@ package resp
 
 import "bytes"
 
-// Value is a reply that was read. Kind is its first byte on the wire.
+// A Value is a parsed reply. Kind is its first byte on the wire.
 type Value struct {
 	Kind   byte
-	Text   []byte  // of + - $ , ( = # ; of : the digits
-	Values []Value // of * ~ > ; of % keys and values in turn
+	Text   []byte  // the content of the kinds + - $ , ( = # and :
+	Values []Value // the elements of the kinds * ~ and >; for %, alternating keys and values
 	Null   bool
 }
 
-// valueDepth bounds how deep replies are nested; COMMAND DOCS has 12.
+// valueDepth limits the nesting of replies. COMMAND DOCS has 12 levels.
 const valueDepth = 64
 
-// ParseValue reads the reply that src begins with. n is 0 when it is not whole. Text
-// lies in src.
+// ParseValue parses the reply at the start of src. n is 0 if the reply is incomplete. Text points into src.
 func ParseValue(src []byte) (v Value, n int, err error) { return parseValue(src, valueDepth) }
 
 func parseValue(src []byte, depth int) (v Value, n int, err error) {
@@ -74,7 +73,7 @@ func AppendRequest(dst []byte, args ...string) []byte {
 	return w.Buf
 }
 
-// Value writes a reply that was read, in the client's dialect.
+// Value writes a parsed reply in the client's protocol version.
 func (w *Writer) Value(v Value) {
 	switch {
 	case v.Null && v.Kind == '*':

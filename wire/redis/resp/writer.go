@@ -10,14 +10,13 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// Writer appends replies to Buf. Where RESP2 has no word for something, it gets what
-// Redis gives its clients of that dialect: a map is an array of twice the length, a
-// double a bulk string, true is 1.
+// A Writer appends replies to Buf. It converts the types that RESP2 lacks as Redis does: a map becomes an array of
+// twice the length, a double becomes a bulk string, and true becomes 1.
 type Writer struct {
 	Buf     []byte
 	RESP3   bool
 	Redis70 bool // where Redis 7.0 and 7.2 answer differently, the reply is that of 7.0
-	Errors  int  // that were written; statistics count them
+	Errors  int  // the number of errors written, for statistics
 
 	// Once Buf is longer than Max, or than free memory allows, further strings are left empty and Overflow is set:
 	// the reply must not be sent. 0: no limit.
@@ -46,18 +45,18 @@ func appendHeader(b []byte, kind byte, n int64) []byte {
 	return append(b, '\r', '\n')
 }
 
-// OK is what most commands that change something answer.
+// OK writes +OK.
 func (w *Writer) OK() { w.Buf = append(w.Buf, "+OK\r\n"...) }
 
-// Simple writes a word that has no line end.
+// Simple writes a simple string, which must not contain a line end.
 func (w *Writer) Simple(text string) {
 	w.Buf = append(w.Buf, '+')
 	w.Buf = append(w.Buf, text...)
 	w.Buf = append(w.Buf, '\r', '\n')
 }
 
-// Error writes an error: its code in capitals, a blank, and a sentence, such as
-// "ERR syntax error". Line ends in it become blanks, and those at its end nothing.
+// Error writes an error, which consists of an uppercase code, a blank and a message, such as "ERR syntax error". It
+// removes trailing line ends and replaces the others with blanks.
 func (w *Writer) Error(text string) {
 	w.Errors++
 	text = strings.TrimRight(text, "\r\n")
@@ -72,17 +71,17 @@ func (w *Writer) Error(text string) {
 	w.Buf = append(w.Buf, '\r', '\n')
 }
 
-// Int writes a whole number.
+// Int writes an integer.
 func (w *Writer) Int(n int64) {
 	w.Buf = appendHeader(w.Buf, ':', n)
 }
 
-// IntText writes a whole number that is already in decimal.
+// IntText writes an integer that is already formatted in decimal.
 func (w *Writer) IntText(text []byte) {
 	w.Buf = append(append(append(w.Buf, ':'), text...), '\r', '\n')
 }
 
-// Bulk writes a string of any bytes.
+// Bulk writes a bulk string.
 func (w *Writer) Bulk(b []byte) {
 	const most, around = 999, len("$999\r\n\r\n")
 	at, n := len(w.Buf), uint(len(b))
@@ -111,7 +110,7 @@ func (w *Writer) Bulk(b []byte) {
 const crlf = '\r' | '\n'<<8
 
 const (
-	// uncheckedMax is the size up to which Buf grows without a look at the free memory.
+	// uncheckedMax is the size up to which Buf grows without a check of the free memory.
 	uncheckedMax = 1 << 20
 	// slack is room for the headers and numbers between two strings, so that only grow enlarges a large Buf.
 	slack = 64
@@ -152,7 +151,7 @@ func (w *Writer) BulkPieces(n int, piece func(offset int) []byte) {
 	w.Buf = append(to, '\r', '\n')
 }
 
-// BulkString is Bulk.
+// BulkString is Bulk for a string.
 func (w *Writer) BulkString(s string) {
 	w.header('$', len(s))
 	w.Buf = append(w.Buf, s...)
@@ -165,10 +164,10 @@ func (w *Writer) BulkInt(n int64) {
 	w.Bulk(strconv.AppendInt(b[:0], n, 10))
 }
 
-// BulkHeader begins a string of n bytes, which the caller appends to Buf. Of a dump that is all.
+// BulkHeader begins a bulk string of n bytes, which the caller appends to Buf. A dump is not followed by a line end.
 func (w *Writer) BulkHeader(n int) { w.header('$', n) }
 
-// Null is a string that is not there.
+// Null writes a null bulk string.
 func (w *Writer) Null() {
 	if w.RESP3 {
 		w.Buf = append(w.Buf, "_\r\n"...)
@@ -177,7 +176,7 @@ func (w *Writer) Null() {
 	w.Buf = append(w.Buf, "$-1\r\n"...)
 }
 
-// NullArray is an array that is not there.
+// NullArray writes a null array.
 func (w *Writer) NullArray() {
 	if w.RESP3 {
 		w.Buf = append(w.Buf, "_\r\n"...)
@@ -189,7 +188,7 @@ func (w *Writer) NullArray() {
 // Array begins an array of n values.
 func (w *Writer) Array(n int) { w.header('*', n) }
 
-// Map begins n pairs of key and value.
+// Map begins a map of n key-value pairs.
 func (w *Writer) Map(n int) {
 	if w.RESP3 {
 		w.header('%', n)
@@ -198,7 +197,7 @@ func (w *Writer) Map(n int) {
 	w.header('*', 2*n)
 }
 
-// Set begins n values without an order.
+// Set begins a set of n values.
 func (w *Writer) Set(n int) {
 	if w.RESP3 {
 		w.header('~', n)
@@ -207,7 +206,7 @@ func (w *Writer) Set(n int) {
 	w.header('*', n)
 }
 
-// Push begins what the client did not ask for: n values.
+// Push begins an out-of-band message of n values.
 func (w *Writer) Push(n int) {
 	if w.RESP3 {
 		w.header('>', n)
@@ -216,7 +215,7 @@ func (w *Writer) Push(n int) {
 	w.header('*', n)
 }
 
-// Bool is 1 or 0 in RESP2.
+// Bool writes a boolean, which is 1 or 0 in RESP2.
 func (w *Writer) Bool(v bool) {
 	switch {
 	case w.RESP3 && v:
@@ -243,7 +242,7 @@ func (w *Writer) Double(v float64) {
 	w.Buf = append(w.Buf, '\r', '\n')
 }
 
-// BulkDouble writes a floating-point number as a string in both dialects.
+// BulkDouble writes a floating-point number as a bulk string in both protocol versions.
 func (w *Writer) BulkDouble(v float64) {
 	var b [32]byte
 	w.Bulk(w.appendDouble(b[:0], v))
@@ -264,7 +263,7 @@ func AppendDouble(dst []byte, v float64) []byte {
 	return strconv.AppendFloat(dst, v, 'g', 17, 64)
 }
 
-// Verbatim writes text for people, of a format with three letters: txt or mkd.
+// Verbatim writes human-readable text. format has three letters: txt or mkd.
 func (w *Writer) Verbatim(format, text string) {
 	if !w.RESP3 {
 		w.BulkString(text)
@@ -277,7 +276,7 @@ func (w *Writer) Verbatim(format, text string) {
 	w.Buf = append(w.Buf, '\r', '\n')
 }
 
-// BigNumber writes a whole number of any length, in digits.
+// BigNumber writes an integer of any length, given in decimal.
 func (w *Writer) BigNumber(text string) {
 	if !w.RESP3 {
 		w.BulkString(text)
@@ -288,20 +287,20 @@ func (w *Writer) BigNumber(text string) {
 	w.Buf = append(w.Buf, '\r', '\n')
 }
 
-// Mark is a place in a reply at which Insert puts the header of what follows,
-// whose length was not known before.
+// Mark returns the current position in the reply. The Insert methods later put a header there, once the number of
+// elements is known.
 func (w *Writer) Mark() int { return len(w.Buf) }
 
-// InsertArray makes what was written since mark the values of an array of n.
+// InsertArray turns the n values written since mark into an array.
 func (w *Writer) InsertArray(mark, n int) { w.insert(mark, func() { w.Array(n) }) }
 
-// InsertMap makes what was written since mark n pairs.
+// InsertMap turns the n pairs written since mark into a map.
 func (w *Writer) InsertMap(mark, n int) { w.insert(mark, func() { w.Map(n) }) }
 
-// InsertSet makes what was written since mark the values of a set of n.
+// InsertSet turns the n values written since mark into a set.
 func (w *Writer) InsertSet(mark, n int) { w.insert(mark, func() { w.Set(n) }) }
 
-// InsertScan makes the n values since mark the reply of a SCAN.
+// InsertScan turns the n values written since mark into the reply of a SCAN.
 func (w *Writer) InsertScan(mark int, cursor uint64, n int) {
 	w.insert(mark, func() {
 		w.Array(2)
@@ -310,7 +309,7 @@ func (w *Writer) InsertScan(mark int, cursor uint64, n int) {
 	})
 }
 
-// insert appends a header, and turns it to its place.
+// insert appends a header and moves it to mark.
 func (w *Writer) insert(mark int, header func()) {
 	end := len(w.Buf)
 	header()

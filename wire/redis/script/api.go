@@ -55,7 +55,7 @@ func (m *Machine) scriptExports() []lua.Export {
 	}
 }
 
-// errorTable returns the table that stands for an error reply.
+// errorTable returns the table that represents an error reply.
 func (m *Machine) errorTable(text string) lua.Value {
 	return m.tableWith(nameErr, m.s.NewString(text)).Value()
 }
@@ -68,7 +68,7 @@ func (m *Machine) raise(text string) {
 	m.s.Raise(m.errorTable(text))
 }
 
-// commandSteps is what a command counts for between two polls.
+// commandSteps is the number of interpreter steps that one command counts as, for polling.
 const commandSteps = 16
 
 // command is redis.call, which raises errors, and redis.pcall, which returns them.
@@ -105,7 +105,7 @@ func (m *Machine) commandErrorTable(text lua.Value) lua.Value {
 	return t.Value()
 }
 
-// commandArgs converts the arguments of a Native to the words of a command.
+// commandArgs converts the arguments of a Native to the arguments of a command.
 func (m *Machine) commandArgs(s *lua.State) (args [][]byte, refusal string) {
 	if s.ArgCount() == 0 {
 		return nil, "ERR Please specify at least one argument for this redis lib call"

@@ -11,7 +11,7 @@ import (
 // jsonCodec is one instance of the library cjson.
 type jsonCodec struct{ jsonSettings }
 
-// jsonSettings are what cjson's functions can change. Those of the global instance last until the script ends.
+// jsonSettings holds the settings that cjson's functions can change. The global instance is reset for each script.
 type jsonSettings struct {
 	digits                   int
 	encodeDepth, decodeDepth int
@@ -32,7 +32,7 @@ const (
 
 var jsonDefaults = jsonSettings{digits: 14, encodeDepth: 1000, decodeDepth: 1000, sparseRatio: 2, sparseSafe: 10, decodeInvalid: jsonOn, keepBuffer: jsonOn}
 
-// maxJSONDepth bounds the recursion, whatever depth a script allows.
+// maxJSONDepth limits the recursion, regardless of the depth that a script configures.
 const maxJSONDepth = 10000
 
 // jsonNull is cjson.null.
@@ -76,7 +76,7 @@ func setInteger(s *lua.State, arg int, setting *int, lowest, highest int) lua.Va
 	return lua.Int(n)
 }
 
-// setSwitch is setInteger for a setting that takes a boolean, "on", "off" or perhaps "null".
+// setSwitch is setInteger for a setting that takes a boolean, "on", "off" or, for some settings, "null".
 func setSwitch(s *lua.State, arg int, setting *jsonSwitch, highest jsonSwitch) lua.Value {
 	switch v := s.Arg(arg); {
 	case v == lua.Nil:
@@ -169,8 +169,8 @@ func (j *jsonCodec) arrayLength(s *lua.State, t *lua.Table) int {
 	return highest
 }
 
-// arrayShape returns the highest key and the number of keys, if all are positive 32-bit integers; otherwise -1 as the
-// number. A table whose keys are timestamps in milliseconds is therefore an object, as in Redis.
+// arrayShape returns the highest key and the number of keys if all keys are positive 32-bit integers. Otherwise count
+// is -1. As in Redis, a table whose keys are timestamps in milliseconds is therefore an object.
 func arrayShape(t *lua.Table) (highest, count int) {
 	for key := range t.All {
 		n := lua.Truncate(key.Float())

@@ -18,7 +18,7 @@ type jsonReader struct {
 	offset int
 	depth  int
 
-	// Of the last token.
+	// These fields describe the last token.
 	start  int
 	value  lua.Value
 	reason string // why it is tokenBad
@@ -184,7 +184,7 @@ func unescape(text []byte) (c rune, n int) {
 	return c, 2 * size
 }
 
-// codeUnit reads \u and four hexadecimal digits; -1 if text does not begin with that.
+// codeUnit parses \u and four hexadecimal digits. It returns -1 if text does not begin with them.
 func codeUnit(text []byte) rune {
 	if len(text) >= 6 && string(text[:2]) == `\u` {
 		if n, err := strconv.ParseUint(string(text[2:6]), 16, 16); err == nil {

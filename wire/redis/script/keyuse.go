@@ -8,14 +8,15 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/lua"
 )
 
-// KeyUse tells whether a script or a function can name a key that its caller has not declared.
+// A KeyUse determines whether a script or a function can name a key that its caller has not declared.
 type KeyUse struct {
 	trace    func(*lua.Tracing) ([]lua.TracedCall, bool)
 	once     sync.Once
 	confined bool
 }
 
-// tracing follows KEYS to redis.call. The other globals give no access to either; _G and loadstring would.
+// tracing follows the values of KEYS to redis.call. The Harmless globals give access to neither; _G and loadstring
+// would.
 var tracing = &lua.Tracing{
 	List: "KEYS", Libraries: []string{"redis", "server"}, Functions: []string{"call", "pcall"},
 	Harmless: []string{

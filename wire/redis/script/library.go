@@ -11,16 +11,16 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Library are functions of one text: FUNCTION LOAD. It never changes.
+// A Library is the set of functions that one FUNCTION LOAD defines. It is immutable.
 type Library struct {
 	Name      string
 	Text      string
-	Functions []*Function // by name
+	Functions []*Function // sorted by name
 
 	chunk *lua.Chunk
 }
 
-// Function is one of a library's.
+// A Function is a function that a library has registered.
 type Function struct {
 	Name        string
 	Description string
@@ -82,14 +82,14 @@ func validName(name string) bool {
 	return name != "" && strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == ""
 }
 
-// ExistsError says that there is a library of a name.
+// An ExistsError reports that a library with this name already exists.
 type ExistsError struct{ Name string }
 
 func (e *ExistsError) Error() string { return "ERR Library '" + e.Name + "' already exists" }
 
-// Libraries are all of a server.
+// Libraries holds all libraries of a server.
 type Libraries struct {
-	mu      sync.Mutex // of who changes them
+	mu      sync.Mutex // serializes changes
 	current atomic.Pointer[libraries]
 }
 
@@ -105,7 +105,7 @@ func (x *Libraries) get() libraries {
 	return libraries{}
 }
 
-// Find finds a function by its name in letters of any case; nil: there is none.
+// Find returns the function with the given name, in any letter case, or nil.
 func (x *Libraries) Find(name []byte) *Function {
 	functions := x.get().functions
 	if f := functions[string(name)]; f != nil {
@@ -114,19 +114,19 @@ func (x *Libraries) Find(name []byte) *Function {
 	return functions[strings.ToLower(string(name))]
 }
 
-// All are all libraries, by name.
+// All returns the libraries, sorted by name.
 func (x *Libraries) All() []*Library {
 	return slices.SortedFunc(maps.Values(x.get().byName), func(a, b *Library) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// Size is how many libraries and functions there are.
+// Size returns the numbers of libraries and functions.
 func (x *Libraries) Size() (libraries, functions int) {
 	l := x.get()
 	return len(l.byName), len(l.functions)
 }
 
-// Change replaces all libraries by what there are then: those of now without some, if flush is set
-// without any, and some more. replace allows one to take another's place.
+// Change atomically changes the set of libraries. It removes all libraries if flush is set, removes the library remove
+// unless that is "", and adds more. If replace is set, an added library may replace one with the same name.
 func (x *Libraries) Change(remove string, flush, replace bool, more ...*Library) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -26,11 +26,11 @@ type Host interface {
 	MemoryLimit() int
 }
 
-// Machine is an interpreter with the scripts and libraries that it has loaded. It is for one goroutine.
+// A Machine is an interpreter with the scripts and libraries that it has loaded. It is not safe for concurrent use.
 type Machine struct {
 	s         *lua.State
 	names     [nameCount]lua.Value
-	globals   *lua.Table // of scripts
+	globals   *lua.Table // the globals of scripts
 	scripts   map[*Script]lua.Value
 	libraries map[*Library]map[string]lua.Value
 	flushes   int64    // Scripts.flushes, as Tidy last saw it
@@ -38,7 +38,7 @@ type Machine struct {
 	json      jsonCodec
 	redis70   bool
 
-	// Of the script that is running.
+	// These fields describe the running script.
 	host      Host
 	call      *command.Call
 	words     words
@@ -50,7 +50,7 @@ type Machine struct {
 	tidiedBytes int // the size of the heap after the last Tidy
 }
 
-// name is the index of a string that the Machine keeps ready.
+// name is the index of a string that the Machine has preallocated.
 type name int
 
 const (
@@ -83,7 +83,7 @@ func NewMachineOf(redis70 bool) *Machine {
 	return m
 }
 
-// IsRedis70 returns what NewMachineOf was given.
+// IsRedis70 reports whether the Machine behaves as Redis 7.0.
 func (m *Machine) IsRedis70() bool { return m.redis70 }
 
 func (m *Machine) open() {
@@ -130,8 +130,8 @@ func (m *Machine) Tidy(scripts *Scripts, libraries *Libraries) {
 // smallHeapBytes is the size up to which Tidy collects a heap that was used, so that INFO does not report mostly garbage.
 const smallHeapBytes = 256 << 10
 
-// maxLoadedScripts is how many scripts a Machine keeps loaded. A client that puts values into the text makes new
-// scripts for ever.
+// maxLoadedScripts is how many scripts a Machine keeps loaded. A client that embeds values in a script's text creates
+// new scripts without end.
 const maxLoadedScripts = 1024
 
 func (m *Machine) function(script *Script) lua.Value {
@@ -194,7 +194,8 @@ func (m *Machine) list(words [][]byte) lua.Value {
 	return t.Value()
 }
 
-// run calls the function that push puts on the stack, with the number of arguments that it returns.
+// run calls a Lua function and writes its result to c. push pushes the function and its arguments, and returns the
+// number of arguments.
 func (m *Machine) run(c *command.Call, host Host, name string, push func() (args int)) {
 	m.call, m.resp3, m.json.jsonSettings = c, false, jsonDefaults
 	dialect, start := c.RESP3, c.Mark()

@@ -54,8 +54,8 @@ func appendPacked(s *lua.State, b []byte, v lua.Value, depth int) []byte {
 	return append(b, 0xc0)
 }
 
-// appendHead appends the header of a value with n parts: the byte few if n is below most, and otherwise the format
-// for 8, 16 or 32 bits. in8 is 0 if there is no such format.
+// appendHead appends the header of a value of length n. If n is below most, the header is the single byte few|n.
+// Otherwise it uses the format for 8, 16 or 32 bits; in8 is 0 if there is no 8-bit format.
 func appendHead(b []byte, n int, few byte, most int, in8, in16, in32 byte) []byte {
 	switch {
 	case n < most:
@@ -127,7 +127,7 @@ func unpackSome(s *lua.State, limit, offset int) int {
 	return 1 + unpackValues(s, limit, offset)
 }
 
-// unpackValues pushes the next offset, and then up to limit values, whose number it returns.
+// unpackValues pushes the next offset and then up to limit values. It returns the number of values.
 func unpackValues(s *lua.State, limit, offset int) (n int) {
 	text := s.CheckBytes(1)
 	r := unpacker{s, text[offset:]}

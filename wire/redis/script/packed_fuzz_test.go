@@ -32,7 +32,7 @@ func newChecker(f *testing.F, text string) func(t *testing.T, args ...[]byte) {
 	}
 }
 
-// FuzzMessagePack: what can be unpacked keeps its size when it is packed, unpacked and packed again.
+// FuzzMessagePack checks that a value that can be unpacked keeps its size when it is packed, unpacked and packed again.
 func FuzzMessagePack(f *testing.F) {
 	for _, seed := range []string{
 		"\x93\x01\xa1a\xc0", "\x82\x01\x02\xa1k\x91\xc3", "\xcb\x3f\xf0\x00\x00\x00\x00\x00\x01\xd3\xff\xff\xff\xff\x00\x00\x00\x00",
@@ -49,7 +49,7 @@ func FuzzMessagePack(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in string) { check(t, []byte(in)) })
 }
 
-// FuzzStruct: what a format has read can be written and read again.
+// FuzzStruct checks that the values that a format has unpacked can be packed and unpacked again.
 func FuzzStruct(f *testing.F) {
 	for _, seed := range [][2]string{{">I2hs", "\x01\x02\x03\x04ab\x00"}, {"!8bdxc3", "\x01aaaaaaaaaaaaaaaaaaaaaaa"}, {"bc0", "\x02ab"}, {"i32", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}, {"!3", ""}, {"c2147483647", "a"}} {
 		f.Add(seed[0], seed[1])
@@ -64,7 +64,7 @@ func FuzzStruct(f *testing.F) {
 	f.Fuzz(func(t *testing.T, format, data string) { check(t, []byte(format), []byte(data)) })
 }
 
-// FuzzJSON: what can be decoded and encoded keeps its size when that is done again.
+// FuzzJSON checks that a text that can be decoded and encoded keeps its size in a second round trip.
 func FuzzJSON(f *testing.F) {
 	for _, seed := range []string{`{"a":[1,2.5e3,null,true],"b":"\u00e9\ud83d\ude00\n"}`, `[[[[`, `-0x1p3`, `"\u12`, `"\`, `nan`} {
 		f.Add(seed)

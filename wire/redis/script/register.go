@@ -9,7 +9,7 @@ import (
 // loading is a library whose text is running.
 type loading struct {
 	library   *Library
-	first     bool // no Machine has run it yet, so its Functions are to be filled in
+	first     bool // no Machine has run it yet, so its Functions must be filled in
 	callbacks map[string]lua.Value
 }
 

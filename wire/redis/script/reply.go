@@ -95,8 +95,8 @@ func (m *Machine) readUnordered(b []byte) (v lua.Value, rest []byte) {
 // maxReplyDepth is how deeply the tables of a result may nest.
 const maxReplyDepth = 1000
 
-// writeValue writes a script's result, or a part of it. The whole reply begins at start, and counts as the
-// script's memory, since a few tables that share their elements can stand for a reply of any size.
+// writeValue writes a script's result, or a part of it. The whole reply begins at start, and counts as the script's
+// memory, because a few tables that share their elements can expand to a reply of any size.
 func (m *Machine) writeValue(c *command.Call, v lua.Value, start, depth int) {
 	switch v.Type() {
 	case lua.TypeString:
@@ -140,7 +140,8 @@ func (m *Machine) writeArray(c *command.Call, t *lua.Table, start, depth int) {
 
 var oneLine = strings.NewReplacer("\r", " ", "\n", " ")
 
-// writeTagged writes a table that stands for another kind of reply, such as {ok = "OK"}. It returns false for any other.
+// writeTagged writes a table that represents another kind of reply, such as {ok = "OK"}. It returns false for any other
+// table.
 func (m *Machine) writeTagged(c *command.Call, t *lua.Table, start, depth int) bool {
 	if text := m.field(t, nameErr); text.IsString() {
 		c.Error(m.text(text))

@@ -36,7 +36,8 @@ func (m *Machine) openSandbox() {
 
 var clockStart = time.Now()
 
-// clock is os.clock, for scripts that measure themselves. It counts elapsed seconds: other loops use the processor too.
+// clock is os.clock, for scripts that time themselves. It returns elapsed seconds, because the process's CPU time would
+// include other loops.
 func clock(s *lua.State) int { return s.Return(lua.Number(time.Since(clockStart).Seconds())) }
 
 // setAPI installs the server's library under Redis's name and under Valkey's.
@@ -67,8 +68,8 @@ func (m *Machine) refuseUnknownGlobal(s *lua.State) int {
 	return 0
 }
 
-// newLoadingGlobals returns the globals of a library whose text is about to run: nothing but the functions to
-// register and to log.
+// newLoadingGlobals returns the globals of a library that is about to be loaded. They offer only register_function and
+// log.
 func (m *Machine) newLoadingGlobals() *lua.Table {
 	g := m.s.NewTable(0, 2)
 	redis, server := m.setAPI(g, []lua.Export{{Name: "register_function", Function: m.registerFunction}, {Name: "log", Function: m.log}})

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/lua"
 )
 
-// Script is a text that was compiled. Its code never changes.
+// A Script is a compiled script. Its code is immutable.
 type Script struct {
 	SHA    string
 	Text   string
@@ -23,9 +23,9 @@ type Script struct {
 	used, evicted atomic.Bool // see Scripts.makeRoom
 }
 
-// Flags are what a script says of itself in its first line.
+// Flags holds the flags that a script declares in its shebang line.
 type Flags struct {
-	Given      bool // it has such a line
+	Given      bool // the script has a shebang line
 	NoWrites   bool
 	AllowOOM   bool
 	AllowStale bool
@@ -33,7 +33,7 @@ type Flags struct {
 	CrossSlots bool
 }
 
-// set sets a flag by its name. false: there is none.
+// set sets a flag by name. It returns false if the name is unknown.
 func (f *Flags) set(name string) bool {
 	switch name {
 	case "no-writes":
@@ -52,7 +52,7 @@ func (f *Flags) set(name string) bool {
 	return true
 }
 
-// Names are the flags that are set, as FUNCTION LIST shows them.
+// Names returns the flags that are set, as FUNCTION LIST shows them.
 func (f Flags) Names() (names []string) {
 	for _, n := range []struct {
 		set  bool
@@ -70,7 +70,7 @@ const (
 	functionsName = "@user_function"
 )
 
-// Compile reads a script's text.
+// Compile compiles a script, including its shebang line.
 func Compile(text string) (*Script, error) {
 	s := &Script{SHA: string(appendSHA(nil, []byte(text))), Text: text}
 	body := text
@@ -89,7 +89,7 @@ func Compile(text string) (*Script, error) {
 	return s, nil
 }
 
-// errorText is an error whose text clients are sent as it is.
+// errorText is an error whose text is sent to the client unchanged.
 type errorText string
 
 func (t errorText) Error() string { return string(t) }
@@ -120,16 +120,16 @@ func appendSHA(dst, text []byte) []byte {
 	return hex.AppendEncode(dst, sum[:])
 }
 
-// evalScriptsMax is how many scripts are kept that only EVAL has named. A client that puts values into the text makes
-// new ones for ever. A client whose script was evicted gets NOSCRIPT and sends it again.
+// evalScriptsMax limits the cached scripts that came only from EVAL. A client that embeds values in a script's text
+// creates new scripts without end. A client whose script was evicted gets NOSCRIPT and sends it again.
 const evalScriptsMax = 500
 
-// Scripts are all that a server has compiled. SCRIPT FLUSH forgets them.
+// Scripts is a server's cache of compiled scripts. SCRIPT FLUSH empties it.
 type Scripts struct {
 	mu        sync.RWMutex
 	byText    map[string]*Script
 	bySHA     map[string]*Script
-	evictable []*Script // those of EVAL, oldest first
+	evictable []*Script // the scripts from EVAL, oldest first
 	bytes     int
 
 	evicted atomic.Int64
@@ -139,7 +139,7 @@ type Scripts struct {
 // Load is Get for SCRIPT LOAD: the script stays until Flush.
 func (x *Scripts) Load(text []byte) (*Script, error) { return x.get(text, true) }
 
-// Get compiles a text, or finds it.
+// Get returns the cached script with this text, and compiles it if necessary.
 func (x *Scripts) Get(text []byte) (*Script, error) { return x.get(text, false) }
 
 func (x *Scripts) get(text []byte, keep bool) (s *Script, err error) {
@@ -173,7 +173,7 @@ func (x *Scripts) get(text []byte, keep bool) (s *Script, err error) {
 	return s, nil
 }
 
-// makeRoom evicts the oldest script that has not run again since it was last looked at.
+// makeRoom evicts the oldest script that has not run since makeRoom last examined it.
 func (x *Scripts) makeRoom() {
 	for spared := 0; len(x.evictable) >= evalScriptsMax; spared++ {
 		s := x.evictable[0]
@@ -190,7 +190,7 @@ func (x *Scripts) makeRoom() {
 	}
 }
 
-// Evicted counts the scripts that made room for others.
+// Evicted returns the number of evicted scripts.
 func (x *Scripts) Evicted() int64 { return x.evicted.Load() }
 
 func (s *Script) noteUse() {
@@ -205,7 +205,7 @@ func (x *Scripts) findText(text []byte) *Script {
 	return x.byText[string(text)]
 }
 
-// Find finds a script by its SHA, in letters of any case; nil: there is none.
+// Find returns the script with the given SHA, in any letter case, or nil.
 func (x *Scripts) Find(sha []byte) *Script {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -215,7 +215,7 @@ func (x *Scripts) Find(sha []byte) *Script {
 	return x.bySHA[strings.ToLower(string(sha))]
 }
 
-// Flush forgets all scripts.
+// Flush removes all scripts.
 func (x *Scripts) Flush() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -223,10 +223,10 @@ func (x *Scripts) Flush() {
 	x.flushes.Add(1)
 }
 
-// Flushes counts the calls of Flush.
+// Flushes returns the number of calls of Flush.
 func (x *Scripts) Flushes() int64 { return x.flushes.Load() }
 
-// Size is how many scripts there are, and how long their texts.
+// Size returns the number of scripts and the total length of their texts.
 func (x *Scripts) Size() (count, bytes int) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()

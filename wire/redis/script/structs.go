@@ -10,7 +10,7 @@ import (
 // structExports is the library struct (http://www.inf.puc-rio.br/~roberto/struct/).
 var structExports = []lua.Export{{Name: "pack", Function: packStruct}, {Name: "unpack", Function: unpackStruct}, {Name: "size", Function: sizeOfStruct}}
 
-// layout goes through a format of the library struct: letters with sizes, as C has them on 64 bits.
+// layout iterates over a format string of the library struct. The sizes of its letters are those of 64-bit C.
 type layout struct {
 	s      *lua.State
 	format []byte
@@ -23,13 +23,13 @@ type layout struct {
 	size   int
 }
 
-const structMost = 32 // bytes that a number may have
+const structIntegerMax = 32 // the largest size of an integer, in bytes
 
 func newLayout(s *lua.State) layout {
 	return layout{s: s, format: s.CheckBytes(1), align: 1}
 }
 
-// number reads one that may follow a letter.
+// number parses the optional number after a letter. If there is none, it returns the default, without.
 func (f *layout) number(without int) int {
 	if f.at == len(f.format) || f.format[f.at]-'0' > 9 {
 		return without
@@ -43,7 +43,7 @@ func (f *layout) number(without int) int {
 	return n
 }
 
-// next goes to the next value. false: there is none.
+// next advances to the next value. It returns false at the end of the format.
 func (f *layout) next() bool {
 	for f.at < len(f.format) {
 		f.letter = f.format[f.at]
@@ -71,8 +71,8 @@ func (f *layout) next() bool {
 		case 'l', 'L', 'T', 'd', 'n':
 			f.size = 8
 		case 'i', 'I':
-			if f.size = f.number(4); f.size > structMost {
-				f.s.Errorf("integral size %d is larger than limit of %d", f.size, structMost)
+			if f.size = f.number(4); f.size > structIntegerMax {
+				f.s.Errorf("integral size %d is larger than limit of %d", f.size, structIntegerMax)
 			}
 		case 'c':
 			f.size = f.number(1)
@@ -86,7 +86,7 @@ func (f *layout) next() bool {
 	return false
 }
 
-// padding is how many bytes stand before the next value.
+// padding returns the number of alignment bytes before the next value.
 func (f *layout) padding() int {
 	align := min(f.size, f.align)
 	if f.letter == 'c' || align <= 1 || align&(align-1) != 0 {

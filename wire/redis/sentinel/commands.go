@@ -17,7 +17,7 @@ const (
 	version      = "7.2.0"
 )
 
-// A row is a command, with the least and most arguments after its name.
+// A row describes a command: the minimum and maximum number of its arguments, and its handler.
 type row struct {
 	least, most int
 	run         func(s *session, args []string)
@@ -75,7 +75,8 @@ func (s *session) run(request [][]byte) {
 	}
 }
 
-// logIn reports whether a user and password are right. Without a password, any is, as for a user with nopass.
+// logIn reports whether a user and password are correct. If no password is configured, any is accepted, as for a user
+// with nopass.
 func (s *session) logIn(user, password string) bool {
 	want := s.server.Password
 	right := user == s.server.User && (want == "" || subtle.ConstantTimeCompare([]byte(password), []byte(want)) == 1)
@@ -229,7 +230,7 @@ func (v *View) otherSentinels() []Node {
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n Node) bool { return n.ID == v.Self || n.Sentinel == "" })
 }
 
-// ofMaster makes a command whose argument is the master's name.
+// ofMaster returns a handler for a command whose argument is the master's name.
 func ofMaster(write func(s *session, v *View, master Node)) func(*session, []string) {
 	return func(s *session, args []string) {
 		v := s.server.View()
@@ -241,7 +242,7 @@ func ofMaster(write func(s *session, v *View, master Node)) func(*session, []str
 	}
 }
 
-// masterAddress names no master while the node is unsure, so that the client asks its next sentinel.
+// masterAddress replies with null while the node is unsure of the master, so that the client asks its next sentinel.
 func (s *session) masterAddress(args []string) {
 	v := s.server.View()
 	master, ok := v.master()
@@ -264,7 +265,7 @@ func (s *session) masters([]string) {
 	}
 }
 
-// writeInstance writes the fields that every kind of instance has, and more.
+// writeInstance writes the fields that every kind of instance has, followed by those in more.
 func (s *session) writeInstance(name, address, role string, n Node, more ...string) {
 	host, port, _ := net.SplitHostPort(address)
 	if n.Down {
@@ -303,7 +304,7 @@ func (s *session) writeSentinels(v *View, _ Node) {
 func (s *session) writeQuorum(v *View, _ Node) {
 	usable := len(slices.DeleteFunc(slices.Clone(v.Nodes), func(n Node) bool { return n.Down }))
 	if v.Unsure {
-		s.reply.Error("NOQUORUM This node reaches no majority of the voters")
+		s.reply.Error("NOQUORUM This node cannot reach a majority of the voters")
 		return
 	}
 	s.reply.Simple(fmt.Sprintf("OK %d usable Sentinels. Quorum and failover authorization can be reached", usable))

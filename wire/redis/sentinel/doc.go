@@ -1,6 +1,6 @@
-// Package sentinel answers the part of Redis Sentinel's protocol that clients use to find their master.
+// Package sentinel implements the part of Redis Sentinel's protocol that clients use to find their master.
 //
-// The appliance gives it a listener of its own and a View of a cluster with one owner, whose owner is the master. The
+// The appliance gives it a separate listener and a View of a cluster with one owner, which is the master. The
 // package decides nothing: the cluster's voters do the failover.
 //
 // A session belongs to its event loop. While it has subscriptions it is parked, and announces +switch-master when the

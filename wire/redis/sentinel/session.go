@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A request holds a few names, and a client subscribes to a few channels.
+// These limits are small, because a request holds only a few names and a client subscribes to only a few channels.
 const (
 	requestBytesMax  = 4 << 10
 	subscriptionsMax = 64
@@ -19,7 +19,7 @@ const switchChannel = "+switch-master"
 
 // A Node is a member of the cluster.
 type Node struct {
-	ID       string // 40 characters, as Redis's run IDs
+	ID       string // 40 characters, like Redis's run IDs
 	Redis    string // host:port
 	Sentinel string // host:port; "": it has no such listener
 	Down     bool
@@ -28,8 +28,8 @@ type Node struct {
 // A View is the cluster as one node sees it.
 type View struct {
 	Self   string // the node's ID
-	Owner  string // the master's ID; "": this is no cluster with one owner
-	Unsure bool   // the node reaches no majority of the voters, so the master may have changed
+	Owner  string // the master's ID; "" unless the cluster has one owner
+	Unsure bool   // the node cannot reach a majority of the voters, so the master may have changed
 	Epoch  uint64
 	Nodes  []Node
 }
@@ -43,9 +43,9 @@ func (v *View) master() (Node, bool) {
 	return Node{}, false
 }
 
-// A Server makes the sessions of Sentinel's clients.
+// A Server creates the sessions of Sentinel's clients.
 type Server struct {
-	Name     string // of the master
+	Name     string // the master's name
 	User     string
 	Password string // "": none is needed
 	View     func() View
@@ -62,7 +62,7 @@ type session struct {
 	announced     string      // the master's address, as subscribers know it
 }
 
-// Open makes the session of a new connection.
+// Open creates the session for a new connection.
 func (srv *Server) Open(_ int, peer wire.Peer) wire.Session {
 	return &session{server: srv, id: peer.FD, authenticated: srv.Password == "", request: resp.Request{MaxBulk: requestBytesMax, MaxQuery: requestBytesMax}}
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// operation shows each member of a result once, until show returns false. nil is the empty set.
+// An operation calls show once for each member of its result, until show returns false. A nil set is empty.
 type operation func(sets []*object.Set, show func(member []byte) bool)
 
-// open opens sets to be read. false: the error has been written.
+// open opens sets for reading. It returns false after writing an error.
 func open(c *command.Call, keys [][]byte) (sets []*object.Set, ok bool) {
 	sets = make([]*object.Set, len(keys))
 	for i, key := range keys {
@@ -80,7 +80,7 @@ func reply(c *command.Call, run operation) {
 	c.InsertSet(mark, n)
 }
 
-// store keeps the result in place of what the first key has, which may be one of the sources.
+// store replaces the first key with the result. That key may also be one of the sources.
 func store(c *command.Call, run operation, event string) {
 	sets, ok := open(c, c.Args[2:])
 	if !ok {

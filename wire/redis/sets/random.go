@@ -52,7 +52,7 @@ func pop(c *command.Call) {
 		ranks := command.Sample(s.Len(), count)
 		slices.Sort(ranks)
 		c.Set(count)
-		for _, rank := range slices.Backward(ranks) { // those before keep their ranks
+		for _, rank := range slices.Backward(ranks) { // highest first, so that the lower ranks stay valid
 			member := s.Take(rank)
 			if c.Bulk(member); c.Delivers() {
 				c.Collect(command.FromSet, key, member)

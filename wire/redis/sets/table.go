@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Specs are the commands of sets.
+// Specs lists the set commands.
 var Specs = []command.Spec{
 	{Name: "sadd", Run: add},
 	{Name: "srem", Run: remove},
@@ -26,7 +26,7 @@ var Specs = []command.Spec{
 	{Name: "sintercard", Run: countIntersection},
 }
 
-// read opens the command's set. false: the error has been written.
+// read opens the command's set for reading. It returns false after writing an error.
 func read(c *command.Call) (s *object.Set, ok bool) {
 	s, err := c.Space.ReadSet(c.Args[1])
 	if err != nil {
@@ -35,7 +35,7 @@ func read(c *command.Call) (s *object.Set, ok bool) {
 	return s, err == nil
 }
 
-// notifySmaller tells of a change that took members away, and of the key's end if it was that.
+// notifySmaller records the event for a removal of members, followed by "del" if the set is now empty.
 func notifySmaller(c *command.Call, event string, key []byte, s *object.Set) {
 	c.Notify(command.ClassSet, event, key)
 	if s.Len() == 0 {

@@ -13,7 +13,7 @@ type CommandStat struct {
 	Took                    *Histogram // nil: it never ran
 }
 
-// Histogram counts durations in steps of an eighth of a power of two of nanoseconds.
+// A Histogram counts durations in nanoseconds, with eight buckets per power of two.
 type Histogram [64 * 8]int64
 
 func bucketOf(ns uint64) int {
@@ -24,7 +24,7 @@ func bucketOf(ns uint64) int {
 	return top*8 + int(ns>>top)
 }
 
-// BucketEnd is the longest duration of a bucket.
+// BucketEnd returns the longest duration in bucket i.
 func BucketEnd(i int) int64 {
 	if i < 16 {
 		return int64(i)
@@ -33,7 +33,7 @@ func BucketEnd(i int) int64 {
 	return int64(i%8+8+1)<<top - 1
 }
 
-// Percentile is the duration that so many of 100 commands did not exceed.
+// Percentile returns the duration that p percent of the commands did not exceed.
 func (h *Histogram) Percentile(p float64) int64 {
 	total := int64(0)
 	for _, n := range h {
@@ -53,15 +53,15 @@ func (h *Histogram) Percentile(p float64) int64 {
 // end, so that a command takes no lock.
 type CommandStats struct {
 	notes  []noted
-	Hits   int64 // keys that were read, since the last Publish
-	Misses int64 // keys that were not there
+	Hits   int64 // keyspace hits since the last Publish
+	Misses int64 // keyspace misses since the last Publish
 
 	mu                       sync.Mutex
-	shared                   []CommandStat // for everybody; under mu
-	sharedHits, sharedMisses int64         // likewise
+	shared                   []CommandStat // the published counters; guarded by mu
+	sharedHits, sharedMisses int64         // guarded by mu
 }
 
-// noted is what happened to a command.
+// noted is a buffered record of one or more calls.
 type noted struct {
 	ns    int64
 	row   int32
@@ -77,15 +77,15 @@ const (
 	rejected          // it did not run
 )
 
-// notesMost is how many are kept before they are published in the midst of a turn.
-const notesMost = 128
+// notesMax is how many records are buffered before they are published in the middle of a turn.
+const notesMax = 128
 
-// Open makes room for so many commands.
+// Open allocates counters for the given number of commands.
 func (x *CommandStats) Open(rows int) {
-	x.notes, x.shared = make([]noted, 0, notesMost), make([]CommandStat, rows)
+	x.notes, x.shared = make([]noted, 0, notesMax), make([]CommandStat, rows)
 }
 
-// Note counts a command that ran, by its Row.ID.
+// Note counts a command that has run. row is its Spec.ID.
 func (x *CommandStats) Note(row int, took time.Duration, failed bool) {
 	what := ran
 	if failed {
@@ -99,16 +99,16 @@ func (x *CommandStats) NoteMany(row, calls int, took time.Duration) {
 	x.add(noted{int64(took), int32(row), uint16(calls), ran})
 }
 
-// Reject counts one that was refused.
+// Reject counts a command that was refused.
 func (x *CommandStats) Reject(row int) { x.add(noted{row: int32(row), outcome: rejected}) }
 
 func (x *CommandStats) add(n noted) {
-	if x.notes = append(x.notes, n); len(x.notes) == notesMost {
+	if x.notes = append(x.notes, n); len(x.notes) == notesMax {
 		x.Publish()
 	}
 }
 
-// Publish shows everybody what was noted.
+// Publish makes the buffered calls visible to other goroutines.
 func (x *CommandStats) Publish() {
 	if len(x.notes) == 0 {
 		return
@@ -156,7 +156,7 @@ func (r *CommandStat) add(from *CommandStat) {
 	}
 }
 
-// AddTo adds what is counted of each command.
+// AddTo adds the counters of each command to sum.
 func (x *CommandStats) AddTo(sum []CommandStat) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -165,7 +165,7 @@ func (x *CommandStats) AddTo(sum []CommandStat) {
 	}
 }
 
-// Done is how many commands ran.
+// Done returns the number of commands that have run.
 func (x *CommandStats) Done() (n int64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -175,14 +175,14 @@ func (x *CommandStats) Done() (n int64) {
 	return n
 }
 
-// Reads is how many keys were read and found, and how many not.
+// Reads returns the numbers of keyspace hits and misses.
 func (x *CommandStats) Reads() (hits, misses int64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.sharedHits, x.sharedMisses
 }
 
-// Reset begins anew.
+// Reset sets the published counters to zero.
 func (x *CommandStats) Reset() {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -14,8 +14,8 @@ type ErrorStats struct {
 	total  int64
 }
 
-// errorsMost is how many words are told apart: scripts can make new ones.
-const errorsMost = 128
+// errorCodesMax limits the number of distinct error codes, because scripts can invent new ones.
+const errorCodesMax = 128
 
 // Note counts an error by its code.
 func (e *ErrorStats) Note(code string) {
@@ -25,25 +25,25 @@ func (e *ErrorStats) Note(code string) {
 	if e.counts == nil {
 		e.counts = map[string]int64{}
 	}
-	if _, known := e.counts[code]; known || len(e.counts) < errorsMost {
+	if _, known := e.counts[code]; known || len(e.counts) < errorCodesMax {
 		e.counts[code]++
 	}
 }
 
-// NoteText counts one by its text.
+// NoteText counts an error by the first word of its text.
 func (e *ErrorStats) NoteText(text string) {
 	code, _, _ := strings.Cut(text, " ")
 	e.Note(code)
 }
 
-// NoteReply finds the error in a reply.
+// NoteReply counts a reply if it is an error.
 func (e *ErrorStats) NoteReply(reply []byte) {
 	if len(reply) > 0 && reply[0] == '-' {
 		e.NoteText(string(reply[1:min(len(reply), 64)]))
 	}
 }
 
-// Reset begins anew.
+// Reset sets all counters to zero.
 func (e *ErrorStats) Reset() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -51,7 +51,7 @@ func (e *ErrorStats) Reset() {
 	e.total = 0
 }
 
-// All calls f with the codes in their order, and how many there were of each.
+// All calls f with each code and its count, in sorted order.
 func (e *ErrorStats) All(f func(code string, n int64)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -60,7 +60,7 @@ func (e *ErrorStats) All(f func(code string, n int64)) {
 	}
 }
 
-// Total is how many errors there were.
+// Total returns the number of errors.
 func (e *ErrorStats) Total() int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// samplesMost is how many samples of an event are kept, as in Redis.
-const samplesMost = 160
+// samplesMax is how many samples of an event are kept, as in Redis.
+const samplesMax = 160
 
 type latencySample struct{ atSeconds, ms int64 }
 
@@ -26,7 +26,7 @@ type LatencyMonitor struct {
 	events map[string]*latencyEvent
 }
 
-// Add notes a duration.
+// Add records the duration of an event.
 func (l *LatencyMonitor) Add(name string, atSeconds, ms int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -44,7 +44,7 @@ func (l *LatencyMonitor) Add(name string, atSeconds, ms int64) {
 		return
 	}
 	e.samples = append(e.samples, latencySample{atSeconds, ms})
-	if len(e.samples) > samplesMost {
+	if len(e.samples) > samplesMax {
 		e.samples = e.samples[1:]
 	}
 }
@@ -134,7 +134,7 @@ func (l *LatencyMonitor) Graph(c *command.Call) {
 	c.Verbatim("txt", text)
 }
 
-// Doctor is LATENCY DOCTOR; off: nothing is noted.
+// Doctor is LATENCY DOCTOR. off means that latency monitoring is disabled.
 func (l *LatencyMonitor) Doctor(c *command.Call, off bool) {
 	if off {
 		c.Verbatim("txt", "Latency monitoring is off. CONFIG SET latency-monitor-threshold <milliseconds> turns it on.\n")

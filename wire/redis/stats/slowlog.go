@@ -24,7 +24,7 @@ type SlowLog struct {
 	entries []SlowLogEntry // the newest first
 }
 
-// Resize changes how many are kept.
+// Resize sets the maximum number of entries.
 func (l *SlowLog) Resize(most int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -32,7 +32,7 @@ func (l *SlowLog) Resize(most int) {
 	l.entries = l.entries[:min(len(l.entries), most)]
 }
 
-// Add keeps a command.
+// Add records a slow command.
 func (l *SlowLog) Add(e SlowLogEntry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -9,14 +9,14 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// addition is what XADD's words say before the fields.
+// addition holds the arguments of XADD that precede the fields.
 type addition struct {
 	trimming
 	id         object.ID
-	givenMS    bool // else the whole ID is made
+	givenMS    bool // otherwise the whole ID is generated
 	givenSeq   bool
 	onlyIfMade bool // NOMKSTREAM
-	fields     int  // the first one's place
+	fields     int  // the index of the first field
 }
 
 func add(c *command.Call) {
@@ -107,7 +107,7 @@ func parseAddition(c *command.Call) (a addition, ok bool) {
 	return a, a.check(c)
 }
 
-// parseNewID reads an ID whose second number may be "*".
+// parseNewID parses an ID whose sequence number may be "*".
 func parseNewID(text []byte) (id object.ID, givenSeq, ok bool) {
 	text = resp.CText(text)
 	if n := len(text) - 2; n > 0 && string(text[n:]) == "-*" {
@@ -118,7 +118,7 @@ func parseNewID(text []byte) (id object.ID, givenSeq, ok bool) {
 	return id, true, ok
 }
 
-// next is the ID of a new entry. false: it would not be above the last one.
+// next returns the ID of a new entry. ok is false if it would not be greater than the last ID.
 func (a *addition) next(last object.ID, nowMS int64) (id object.ID, ok bool) {
 	switch {
 	case !a.givenMS:
@@ -172,11 +172,11 @@ func trim(c *command.Call) {
 	c.Int(int64(n))
 }
 
-// trimming is what MAXLEN, MINID and LIMIT say.
+// trimming holds the options MAXLEN, MINID and LIMIT.
 type trimming struct {
 	references
 	by      trimBy
-	about   bool // ~: as much as is cheap for Redis, and not more
+	about   bool // ~: trim only as much as is cheap for Redis
 	length  int64
 	least   object.ID
 	limited bool
@@ -191,8 +191,8 @@ const (
 	byID
 )
 
-// parse reads an option, and says how many words it has; 0: it is none of trimming's. false: the
-// error has been written.
+// parse parses a trimming option and returns the number of arguments consumed, or 0 for another option. It returns
+// false after writing an error.
 func (t *trimming) parse(c *command.Call, i, more int) (words int, ok bool) {
 	if r := referencesArg(c, i); r != unspecified && t.references == unspecified {
 		t.references = r
@@ -239,7 +239,7 @@ func (t *trimming) parse(c *command.Call, i, more int) (words int, ok bool) {
 	return words, true
 }
 
-// check looks at how the options go together. false: the error has been written.
+// check validates the combination of options. It returns false after writing an error.
 func (t *trimming) check(c *command.Call) bool {
 	switch {
 	case t.limited && t.by == byNothing:
@@ -252,7 +252,7 @@ func (t *trimming) check(c *command.Call) bool {
 	return false
 }
 
-// trim removes the first entries, and says how many.
+// trim removes the oldest entries and returns their number.
 func (t *trimming) trim(c *command.Call, s *object.Stream) (n int) {
 	switch t.by {
 	case byNothing:
@@ -272,8 +272,8 @@ func (t *trimming) trim(c *command.Call, s *object.Stream) (n int) {
 	return n
 }
 
-// wholeNodes is how much of n entries Redis would remove with ~: those of whole nodes, which have
-// stream-node-max-entries each.
+// wholeNodes returns how many of n entries Redis would remove with ~. It removes only whole nodes of
+// stream-node-max-entries entries.
 func (t *trimming) wholeNodes(c *command.Call, s *object.Stream, n int) (removed int) {
 	node := 100
 	if v, ok := parseNumber([]byte(c.Setting("stream-node-max-entries"))); ok && v > 0 && v < math.MaxInt32 {
@@ -283,7 +283,7 @@ func (t *trimming) wholeNodes(c *command.Call, s *object.Stream, n int) (removed
 	if t.limited {
 		limit = int(min(t.limit, math.MaxInt))
 	}
-	size := node - int((s.Added()-uint64(s.Len()))%uint64(node)) // of the first one
+	size := node - int((s.Added()-uint64(s.Len()))%uint64(node)) // the entries in the first node
 	for removed < n {
 		size = min(size, s.Len()-removed)
 		if removed+size > n || limit > 0 && removed+size > limit {

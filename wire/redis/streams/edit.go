@@ -94,7 +94,7 @@ func setID(c *command.Call) {
 	c.Notify(command.ClassStream, "xsetid", c.Args[1])
 }
 
-// firstEntry is the first entry's ID; 0-0: there is none.
+// firstEntry returns the ID of the first entry, or 0-0 if the stream is empty.
 func firstEntry(s *object.Stream) (id object.ID) {
 	if e := s.Range(0, 1, false); e.Next() {
 		id = e.ID()

@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// groupOptions are XGROUP CREATE's and SETID's.
+// groupOptions holds the options of XGROUP CREATE and XGROUP SETID.
 type groupOptions struct {
 	make        bool // MKSTREAM
 	entriesRead int64
@@ -36,8 +36,8 @@ func parseGroupOptions(c *command.Call, creates bool) (o groupOptions, ok bool) 
 
 const errNoStream = "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically."
 
-// positionArg reads a group's last ID, which may be "$", and "-" or "+" for SETID. false: the error has
-// been written.
+// positionArg parses a group's last ID, which may be "$" or, for SETID, "-" or "+". It returns false after writing an
+// error.
 func positionArg(c *command.Call, s *object.Stream, sets bool) (id object.ID, ok bool) {
 	switch {
 	case c.Is(4, "$"):
@@ -85,7 +85,7 @@ func createGroup(c *command.Call) {
 	}
 }
 
-// groupArg opens the group of XGROUP's other subcommands. nil: the error has been written.
+// groupArg opens the existing group that an XGROUP subcommand names. It returns nil after writing an error.
 func groupArg(c *command.Call) (*object.Stream, *object.Group) {
 	s, g, ok := openGroup(c, c.Args[2], c.Args[3])
 	switch {

@@ -5,8 +5,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// readGroup replies with what a consumer gets of a stream, and reports whether there is a reply.
-// ok is false when an error has been written.
+// readGroup replies with a consumer's entries from one stream, and reports whether it has written any reply. ok is
+// false after an error.
 func (r *reading) readGroup(c *command.Call, key []byte, after object.ID) (has, ok bool) {
 	s, g, ok := openGroup(c, key, r.group)
 	if !ok {
@@ -31,7 +31,8 @@ func (r *reading) readGroup(c *command.Call, key []byte, after object.ID) (has, 
 	return err == nil, err == nil
 }
 
-// noteAttempt records a consumer that may get nothing, as Redis does since 7.2. false: the error has been written.
+// noteAttempt records a consumer even if it gets no entries, as Redis does since 7.2. It returns false after writing an
+// error.
 func noteAttempt(c *command.Call, key []byte, g *object.Group, name []byte) bool {
 	if c.Redis70 {
 		return true
@@ -44,7 +45,8 @@ func noteAttempt(c *command.Call, key []byte, g *object.Group, name []byte) bool
 	return err == nil
 }
 
-// consumerNamed finds a consumer, or makes it, and notes that it asked. active: it gets pending entries, too.
+// consumerNamed finds or creates a consumer and updates its seen time. If active is set, it also updates its active
+// time.
 func consumerNamed(c *command.Call, key []byte, g *object.Group, name []byte, active bool) (object.Consumer, error) {
 	consumer, ok := g.Consumer(name)
 	if !ok {
@@ -57,8 +59,7 @@ func consumerNamed(c *command.Call, key []byte, g *object.Group, name []byte, ac
 	return consumer, g.SaveConsumer(&consumer)
 }
 
-// deliver replies with entries that the group has not had, which are pending with the consumer
-// then.
+// deliver replies with the entries that are new to the group, and adds them to the consumer's pending entries.
 func (r *reading) deliver(c *command.Call, s *object.Stream, g *object.Group, to object.Consumer) error {
 	first := rankAfter(s, g.LastID)
 	n := r.most(s.Len() - first)
@@ -87,7 +88,7 @@ func (r *reading) deliver(c *command.Call, s *object.Stream, g *object.Group, to
 	return g.Save()
 }
 
-// repeat replies with what is pending with the consumer after an ID.
+// repeat replies with the consumer's pending entries after an ID.
 func (r *reading) repeat(c *command.Call, s *object.Stream, g *object.Group, to object.Consumer, after object.ID) error {
 	list := []object.Pending(nil)
 	if from, ok := after.Next(); ok {
@@ -114,10 +115,10 @@ func (r *reading) repeat(c *command.Call, s *object.Stream, g *object.Group, to 
 	return nil
 }
 
-// unknown says that nobody knows how many entries a group has read.
+// unknown means that the number of entries that a group has read is not known.
 const unknown = -1
 
-// hasGaps reports whether an entry was deleted from an ID on.
+// hasGaps reports whether an entry at or after an ID has been deleted.
 func hasGaps(s *object.Stream, from object.ID) bool {
 	deleted := s.MaxDeletedID()
 	return s.Len() > 0 && deleted != (object.ID{}) && !deleted.Less(from)
@@ -128,7 +129,7 @@ func hasSkipped(s *object.Stream, g *object.Group) bool {
 	return hasGaps(s, g.LastID) || s.Len() == 0 || g.LastID.Less(firstEntry(s))
 }
 
-// entriesUpTo is how many entries were ever added up to an ID, or unknown.
+// entriesUpTo returns how many entries were ever added up to an ID, or unknown.
 func entriesUpTo(s *object.Stream, id object.ID) int64 {
 	added, last := int64(s.Added()), s.LastID()
 	switch {
@@ -152,8 +153,8 @@ func entriesUpTo(s *object.Stream, id object.ID) int64 {
 	return unknown
 }
 
-// writeLag writes how many entries a group has not had, if that is known. It is below zero after a client has
-// said that more were read than there are.
+// writeLag writes the number of entries that a group has not read, or null if that is unknown. It is negative if a
+// client has set ENTRIESREAD above the number of entries added.
 func writeLag(c *command.Call, s *object.Stream, g *object.Group) {
 	added, read := int64(s.Added()), g.EntriesRead
 	if added == 0 {

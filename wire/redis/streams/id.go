@@ -12,14 +12,14 @@ import (
 
 const errID = "ERR Invalid stream ID specified as stream command argument"
 
-// parseNumber reads a part of an ID, which may have blanks and a plus before it, as for C's strtoull.
+// parseNumber parses one part of an ID. Like C's strtoull, it accepts leading blanks and a plus sign.
 func parseNumber(text []byte) (n uint64, ok bool) {
 	text = bytes.TrimPrefix(bytes.TrimLeft(text, " \t\n\v\f\r"), []byte("+"))
 	n, err := strconv.ParseUint(string(text), 10, 64)
 	return n, err == nil
 }
 
-// parseID reads an ID, whose second number is missing if it is not given.
+// parseID parses an ID. If the sequence number is omitted, it uses the value of missing.
 func parseID(text []byte, missing uint64) (id object.ID, ok bool) {
 	ms, seq, both := bytes.Cut(resp.CText(text), []byte("-"))
 	if id.MS, ok = parseNumber(ms); !ok {
@@ -32,7 +32,7 @@ func parseID(text []byte, missing uint64) (id object.ID, ok bool) {
 	return id, ok
 }
 
-// idArg reads an ID. false: the error has been written.
+// idArg parses an ID. It returns false after writing an error.
 func idArg(c *command.Call, arg int) (id object.ID, ok bool) {
 	if id, ok = parseID(c.Args[arg], 0); !ok {
 		c.Error(errID)
@@ -40,7 +40,7 @@ func idArg(c *command.Call, arg int) (id object.ID, ok bool) {
 	return id, ok
 }
 
-// idArgs reads several IDs. false: the error has been written.
+// idArgs parses the remaining arguments as IDs. It returns false after writing an error.
 func idArgs(c *command.Call, arg int) (list []object.ID, ok bool) {
 	list = make([]object.ID, len(c.Args)-arg)
 	for i := range list {
@@ -51,8 +51,8 @@ func idArgs(c *command.Call, arg int) (list []object.ID, ok bool) {
 	return list, true
 }
 
-// boundArg reads one end of a range: an ID, "-", "+", and after "(" what is not part of it. false:
-// the error has been written.
+// boundArg parses one end of a range: "-", "+", or an ID, which is exclusive after "(". It returns false after writing
+// an error.
 func boundArg(c *command.Call, arg int, end bool) (id object.ID, ok bool) {
 	text, missing := resp.CText(c.Args[arg]), uint64(0)
 	if end {

@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// existing opens a stream that must be there. nil: the error has been written.
+// existing opens a stream that must exist. It returns nil after writing an error.
 func existing(c *command.Call) *object.Stream {
 	s, ok := open(c, c.Args[2])
 	if ok && s == nil {
@@ -63,7 +63,7 @@ func showStream(c *command.Call) {
 	showAll(c, s, int(count))
 }
 
-// nodeEntries is how many entries a node of Redis's has, whose numbers are shown.
+// nodeEntries is the number of entries in one of Redis's nodes. XINFO derives its node counts from it.
 const nodeEntries = 100
 
 func showHead(c *command.Call, s *object.Stream) {
@@ -85,7 +85,7 @@ func showHead(c *command.Call, s *object.Stream) {
 	id("recorded-first-entry-id", firstEntry(s))
 }
 
-// showAll is XINFO STREAM FULL; count 0 is for all.
+// showAll is XINFO STREAM FULL. A count of 0 means all entries.
 func showAll(c *command.Call, s *object.Stream, count int) {
 	most := func(n int) int {
 		if count == 0 {

@@ -34,7 +34,7 @@ func noGroup(c *command.Call) {
 	c.Error("NOGROUP No such key '" + command.Shown(c.Args[1]) + "' or consumer group '" + command.Shown(c.Args[2]) + "'")
 }
 
-// pendingRange is what XPENDING's further words say.
+// pendingRange holds the arguments of XPENDING's extended form.
 type pendingRange struct {
 	from, to object.ID
 	idleMS   int64
@@ -100,7 +100,7 @@ func parsePendingRange(c *command.Call) (r pendingRange, ok bool) {
 	return r, true
 }
 
-// summary replies with how much is pending, from where to where, and with whom.
+// summary replies with the number of pending entries, their lowest and highest ID, and the count per consumer.
 func summary(c *command.Call, g *object.Group) {
 	c.Array(4)
 	n := g.PendingCount()
@@ -125,7 +125,7 @@ func summary(c *command.Call, g *object.Group) {
 	c.InsertArray(start, shown)
 }
 
-// pendingStep is how many pending entries are looked at at a time.
+// pendingStep is how many pending entries are fetched at a time.
 const pendingStep = 128
 
 func (r *pendingRange) reply(c *command.Call, g *object.Group) {
@@ -176,16 +176,16 @@ func nextID(id object.ID, more bool) (object.ID, bool) {
 	return next, more && ok
 }
 
-// claiming is what XCLAIM's options say.
+// claiming holds the options of XCLAIM and XAUTOCLAIM.
 type claiming struct {
-	idleMS      int64 // the least
+	idleMS      int64 // the minimum idle time
 	deliveredMS int64 // -1: now
-	times       int64 // -1: one more
+	times       int64 // the new delivery count; -1: increment it
 	last        object.ID
 	force       bool
 	idsOnly     bool
 
-	key, name []byte // of the stream, and of the consumer
+	key, name []byte // the stream's key and the consumer's name
 	consumer  object.Consumer
 	found     bool
 }
@@ -251,7 +251,7 @@ func numberArg(c *command.Call, arg int, text string) (n int64, ok bool) {
 	return max(0, n), ok
 }
 
-// options reads what follows the IDs. false: the error has been written.
+// options parses the arguments after the IDs. It returns false after writing an error.
 func (k *claiming) options(c *command.Call, i int) (ok bool) {
 	for ; i < len(c.Args); i++ {
 		more := i+1 < len(c.Args)
@@ -287,7 +287,7 @@ func (k *claiming) options(c *command.Call, i int) (ok bool) {
 	return true
 }
 
-// take gives an entry to the consumer, and replies with it. false: the error has been written.
+// take transfers an entry to the consumer and replies with it. It returns false after writing an error.
 func (k *claiming) take(c *command.Call, s *object.Stream, g *object.Group, p object.Pending) bool {
 	err := error(nil)
 	if !k.found {
@@ -372,10 +372,10 @@ func claimIdle(c *command.Call) {
 	}
 }
 
-// idleTries is how many entries XAUTOCLAIM looks at for each that is wanted.
+// idleTries is how many entries XAUTOCLAIM examines for each entry requested.
 const idleTries = 10
 
-// idleOptions reads XAUTOCLAIM's words. false: the error has been written.
+// idleOptions parses the arguments of XAUTOCLAIM. It returns false after writing an error.
 func (k *claiming) idleOptions(c *command.Call) (from object.ID, count int, ok bool) {
 	if k.idleMS, ok = numberArg(c, 4, "ERR Invalid min-idle-time argument for XAUTOCLAIM"); !ok {
 		return from, 0, false

@@ -70,7 +70,7 @@ func replyRange(c *command.Call, back bool) {
 	}
 }
 
-// rankAfter is how many entries stand before an ID, or there.
+// rankAfter returns the number of entries up to and including an ID.
 func rankAfter(s *object.Stream, id object.ID) int {
 	next, ok := id.Next()
 	if !ok {
@@ -88,13 +88,13 @@ func writeEntry(c *command.Call, id object.ID, fields object.Fields) {
 	}
 }
 
-// reading is what XREAD's and XREADGROUP's words say.
+// reading holds the arguments of XREAD or XREADGROUP.
 type reading struct {
 	group, consumer []byte
 	count           int // 0: all
 	waitMS          int64
 	waits, noAck    bool
-	first, streams  int // the first key's place, and how many there are
+	first, streams  int // the index of the first key, and the number of keys
 }
 
 // read is XREAD and XREADGROUP.
@@ -226,11 +226,11 @@ func blockArg(c *command.Call, arg int) (ms int64, ok bool) {
 	return ms, ok
 }
 
-// newOnly is XREADGROUP's ">": what the group has not had.
+// newOnly represents XREADGROUP's ">", which selects the entries that are new to the group.
 var newOnly = object.MaxID
 
-// positions reads the IDs after which entries are wanted. "$" is replaced in the words by what it
-// means now, since the command may wait and run again. false: the error has been written.
+// positions parses the IDs after which entries are requested. It replaces "$" in the arguments with the current last
+// ID, because the command may block and run again. It returns false after writing an error.
 func (r *reading) positions(c *command.Call) (after []object.ID, ok bool) {
 	after = make([]object.ID, r.streams)
 	for i := range after {
@@ -257,7 +257,7 @@ func (r *reading) positions(c *command.Call) (after []object.ID, ok bool) {
 		case c.Is(word, "$"), c.Is(word, "+") && r.group == nil && !c.Redis70:
 			if s != nil {
 				after[i] = s.LastID()
-				if c.Is(word, "+") && s.Len() > 0 { // the last entry, too
+				if c.Is(word, "+") && s.Len() > 0 { // "+" includes the last entry
 					after[i], _ = lastEntry(s).Previous()
 				}
 			}
@@ -278,7 +278,7 @@ func (r *reading) positions(c *command.Call) (after []object.ID, ok bool) {
 
 const errKeyGone = "UNBLOCKED the stream key no longer exists"
 
-// noGroup says that there is no group, or that it went while a client waited.
+// noGroup writes the error for a group that does not exist or was removed while the client was blocked.
 func (r *reading) noGroup(c *command.Call, key []byte, noKey bool) {
 	switch {
 	case c.Ready != nil && c.Redis70 && noKey:
@@ -290,7 +290,7 @@ func (r *reading) noGroup(c *command.Call, key []byte, noKey bool) {
 	}
 }
 
-// begin writes what stands before a stream's entries.
+// begin writes the header that precedes a stream's entries.
 func begin(c *command.Call, key []byte) {
 	if !c.RESP3 {
 		c.Array(2)
@@ -298,7 +298,7 @@ func begin(c *command.Call, key []byte) {
 	c.Bulk(key)
 }
 
-// most is how many of n entries are wanted.
+// most limits n to the COUNT option.
 func (r *reading) most(n int) int {
 	if r.count == 0 {
 		return n

@@ -12,13 +12,13 @@ import (
 type references uint8
 
 const (
-	unspecified      references = iota // as keepReferences
+	unspecified      references = iota // the same as keepReferences
 	keepReferences                     // KEEPREF: the entry stays pending
 	deleteReferences                   // DELREF: it is acknowledged in all groups
 	onlyAcknowledged                   // ACKED: it is deleted only if all groups have read and acknowledged it
 )
 
-// What XDELEX and XACKDEL answer for each ID.
+// The per-ID replies of XDELEX and XACKDEL.
 const (
 	entryMissing = -1
 	entryDeleted = 1
@@ -37,7 +37,7 @@ func referencesArg(c *command.Call, arg int) references {
 	return unspecified
 }
 
-// release prepares the deletion of an entry, and reports whether it may go.
+// release prepares the deletion of an entry, and reports whether the entry may be deleted.
 func (r references) release(groups []*object.Group, id object.ID) bool {
 	switch r {
 	case deleteReferences:
@@ -56,10 +56,10 @@ func (r references) release(groups []*object.Group, id object.ID) bool {
 // deletion holds the arguments of XDELEX or XACKDEL.
 type deletion struct {
 	references
-	first, count int // of the IDs
+	first, count int // the index of the first ID, and the number of IDs
 }
 
-// parse reads the options from an argument on. false: the error has been written.
+// parse parses the options, starting at argument i. It returns false after writing an error.
 func (d *deletion) parse(c *command.Call, i int) bool {
 	for ; i < len(c.Args); i++ {
 		if r := referencesArg(c, i); r != unspecified && d.references == unspecified {
@@ -150,8 +150,8 @@ func acknowledgeAndRemove(c *command.Call) {
 	d.run(c, s, g)
 }
 
-// trimWithReferences removes up to n of the first entries under DELREF or ACKED, and returns how many. With MAXLEN,
-// later entries go in place of those that a group still needs.
+// trimWithReferences removes up to n of the oldest entries under DELREF or ACKED, and returns their number. With
+// MAXLEN, it removes later entries instead of those that a group still needs.
 func (t *trimming) trimWithReferences(s *object.Stream, groups []*object.Group, n int) int {
 	end := n
 	if t.references == onlyAcknowledged {
@@ -177,7 +177,7 @@ func (t *trimming) trimWithReferences(s *object.Stream, groups []*object.Group, 
 		for _, id := range others {
 			s.Delete(id)
 		}
-		s.SetHead(s.LastID(), maxDeleted, s.Added()) // as in Redis, trimming is no deletion
+		s.SetHead(s.LastID(), maxDeleted, s.Added()) // as in Redis, trimming does not count as deletion
 	}
 	return prefix + len(others)
 }

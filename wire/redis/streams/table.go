@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Specs are the commands of streams. The dispatcher has XGROUP HELP and XINFO HELP.
+// Specs lists the stream commands. The dispatcher implements XGROUP HELP and XINFO HELP.
 var Specs = []command.Spec{
 	{Name: "xadd", Run: add},
 	{Name: "xtrim", Run: trim},
@@ -32,7 +32,7 @@ var Specs = []command.Spec{
 	{Name: "xinfo|consumers", Run: showConsumers},
 }
 
-// open opens a stream to be read; nil: there is none. false: the error has been written.
+// open opens a stream for reading; s is nil if the key is missing. It returns false after writing an error.
 func open(c *command.Call, key []byte) (s *object.Stream, ok bool) {
 	s, err := c.Space.ReadStream(key)
 	if err != nil {
@@ -41,7 +41,7 @@ func open(c *command.Call, key []byte) (s *object.Stream, ok bool) {
 	return s, err == nil
 }
 
-// edit opens a stream to be changed. false: the error has been written.
+// edit opens a stream for writing. It returns false after writing an error.
 func edit(c *command.Call, key []byte) (s *object.Stream, ok bool) {
 	s, err := c.Space.EditStream(key)
 	if err != nil {
@@ -50,8 +50,8 @@ func edit(c *command.Call, key []byte) (s *object.Stream, ok bool) {
 	return s, err == nil
 }
 
-// openGroup opens a group to be changed; nil: there is no such group, or no such key. false: the
-// error has been written.
+// openGroup opens a group for writing; g is nil if the key or the group is missing. It returns false after writing an
+// error.
 func openGroup(c *command.Call, key, name []byte) (s *object.Stream, g *object.Group, ok bool) {
 	if s, ok = open(c, key); s == nil || !ok {
 		return nil, nil, ok

@@ -6,14 +6,14 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A field is a number of some bits anywhere in a string.
+// A field is an integer of up to 64 bits at any bit offset in a string.
 type field struct {
 	signed bool
-	bits   uint // 1 to 64, or 63 without a sign
+	bits   uint // 1 to 64, or 1 to 63 if unsigned
 	at     int64
 }
 
-// overflow says what becomes of a number that does not fit.
+// overflow selects how a value that does not fit is handled.
 type overflow uint8
 
 const (
@@ -30,7 +30,7 @@ const (
 	fieldIncrease
 )
 
-// fieldStep is one part of a request.
+// A fieldStep is one operation of a BITFIELD request.
 type fieldStep struct {
 	field
 	change   fieldChange
@@ -40,7 +40,7 @@ type fieldStep struct {
 
 const errFieldType = "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is."
 
-// parseField reads a type and a place. false: the error has been written.
+// parseField parses a type and an offset. It returns false after writing an error.
 func parseField(c *command.Call, kind, at []byte) (f field, ok bool) {
 	if len(kind) > 1 && (kind[0] == 'i' || kind[0] == 'u') {
 		n, numeric := resp.ParseInt(resp.CText(kind[1:]))
@@ -79,7 +79,7 @@ func runFields(c *command.Call, readOnly bool) {
 		c.Fail(err)
 		return
 	}
-	first, end := maxString, 0 // of the bytes that the steps may change
+	first, end := maxString, 0 // the range of bytes that the steps may change
 	for i := range steps {
 		if s := &steps[i]; s.change != fieldGet {
 			first, end = min(first, int(s.at>>3)), max(end, int(s.at+int64(s.bits)+7)>>3)
@@ -121,7 +121,7 @@ func (w *window) byteAt(i int) byte {
 	return 0
 }
 
-// parseFields reads a request's steps. false: the error has been written.
+// parseFields parses a request's operations. It returns false after writing an error.
 func parseFields(c *command.Call, readOnly bool, steps []fieldStep) (_ []fieldStep, ok bool) {
 	behavior := overflowWrap
 	for i := 2; i < len(c.Args); {
@@ -169,7 +169,7 @@ func parseFields(c *command.Call, readOnly bool, steps []fieldStep) (_ []fieldSt
 	return steps, true
 }
 
-// run does one step on a string's bytes, and writes its reply. It reports whether it changed them.
+// run executes one step and writes its reply. It reports whether the string has changed.
 func (s *fieldStep) run(c *command.Call, b *window) bool {
 	old := s.read(b)
 	if s.change == fieldGet {
@@ -182,7 +182,7 @@ func (s *fieldStep) run(c *command.Call, b *window) bool {
 		value, fits = s.add(old, s.value)
 	} else {
 		value, fits = s.add(0, s.value)
-		if !s.signed && s.value < 0 { // taken for a large number
+		if !s.signed && s.value < 0 { // interpreted as a large unsigned number
 			value, fits = s.limit(uint64(s.value))
 		}
 	}
@@ -199,7 +199,7 @@ func (s *fieldStep) run(c *command.Call, b *window) bool {
 	return value != old
 }
 
-// read returns the field's number.
+// read returns the field's value.
 func (f *field) read(b *window) int64 {
 	v := uint64(0)
 	for at, end := f.at, f.at+int64(f.bits); at < end; {
@@ -210,7 +210,7 @@ func (f *field) read(b *window) int64 {
 	return f.extend(v)
 }
 
-// extend makes a number of the field's bits.
+// extend converts the field's bits to an integer, with sign extension if the field is signed.
 func (f *field) extend(v uint64) int64 {
 	if f.signed {
 		return int64(v<<(64-f.bits)) >> (64 - f.bits)
@@ -231,7 +231,7 @@ func (f *field) write(w *window, v int64) {
 	}
 }
 
-// add adds as the step's overflow says. fits is false when the sum is out of the field's range.
+// add adds n to a under the step's overflow mode. fits is false if the sum is out of the field's range.
 func (s *fieldStep) add(a, n int64) (sum int64, fits bool) {
 	if !s.signed {
 		if n < 0 && uint64(-n) > uint64(a) {
@@ -258,7 +258,7 @@ func (s *fieldStep) add(a, n int64) (sum int64, fits bool) {
 	return s.extend(uint64(a) + uint64(n)), false
 }
 
-// limit brings a number without a sign into the field's range.
+// limit brings an unsigned number into the field's range.
 func (s *fieldStep) limit(v uint64) (int64, bool) {
 	high := uint64(1)<<s.bits - 1
 	if v <= high {

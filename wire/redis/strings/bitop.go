@@ -11,7 +11,7 @@ import (
 
 func combineBits(c *command.Call) {
 	var op simd.Op
-	var combine func(result []byte, offset int, sources []object.String) // nil: op says it all
+	var combine func(result []byte, offset int, sources []object.String) // nil: use op
 	switch {
 	case c.Is(1, "and"):
 		op = simd.And
@@ -67,10 +67,10 @@ func combineBits(c *command.Call) {
 	c.Int(int64(longest))
 }
 
-// zeros stands for the bytes after the end of a source. Its length keeps a step of BITOP within the processor's cache.
+// zeros supplies the bytes after the end of a source. Its length keeps a step of BITOP within the processor's cache.
 var zeros [16 << 10]byte
 
-// combineSources computes the part of the result that begins at an offset, from the sources where they are stored.
+// combineSources computes the part of the result that begins at offset. It reads the sources in place.
 func combineSources(op simd.Op, result []byte, offset int, sources []object.String) {
 	piece := func(v object.String) []byte {
 		if offset >= v.Len() {

@@ -11,7 +11,7 @@ import (
 
 const errBitOffset = "ERR bit offset is not an integer or out of range"
 
-// bitOffset reads a bit's number. false: the error has been written.
+// bitOffset parses a bit offset. It returns false after writing an error.
 func bitOffset(c *command.Call, text []byte) (at int64, ok bool) {
 	at, ok = resp.ParseInt(text)
 	if !ok || at < 0 || at>>3 >= stringLimit(c) {
@@ -88,14 +88,15 @@ func setBit(c *command.Call) {
 	}
 }
 
-// bitRange is the part of a string that a request is about.
+// A bitRange is the range argument of BITCOUNT or BITPOS.
 type bitRange struct {
 	first, last int64 // as given
 	byBit       bool
 	ended       bool // last was given
 }
 
-// parseBitRange reads [first [last [BYTE|BIT]]] from an argument on. false: the error has been written.
+// parseBitRange parses [first [last [BYTE|BIT]]], starting at the argument from. It returns false after writing an
+// error.
 func parseBitRange(c *command.Call, from int) (r bitRange, ok bool) {
 	r.last = -1
 	if len(c.Args) > from {
@@ -119,7 +120,7 @@ func parseBitRange(c *command.Call, from int) (r bitRange, ok bool) {
 	return r, true
 }
 
-// bits is the range in bits of a string of n bytes.
+// bits returns the range in bits, for a string of n bytes.
 func (r *bitRange) bits(n int) (from, end int) {
 	if r.byBit {
 		return between(r.first, r.last, n*8)
@@ -128,8 +129,8 @@ func (r *bitRange) bits(n int) (from, end int) {
 	return from * 8, end * 8
 }
 
-// clamp has what lies before the string mean its beginning, also where the end is before the beginning: so it is
-// for BITPOS, and not for BITCOUNT.
+// clamp moves positions before the string to its start, even if the range is reversed. BITPOS does this, but BITCOUNT
+// does not.
 func (r *bitRange) clamp(n int) {
 	if r.byBit {
 		n *= 8
@@ -154,7 +155,7 @@ func countBits(c *command.Call) {
 		c.Syntax()
 		return
 	}
-	if len(c.Args) == 5 { // BITPOS looks at the unit first
+	if len(c.Args) == 5 { // unlike BITPOS, BITCOUNT checks the range before the unit
 		first, ok := c.IntArg(2)
 		if !ok {
 			return
@@ -163,7 +164,7 @@ func countBits(c *command.Call) {
 		if !ok {
 			return
 		}
-		if first < 0 && last < first { // whatever the unit
+		if first < 0 && last < first { // even if the unit is invalid
 			c.Int(0)
 			return
 		}
@@ -223,14 +224,14 @@ func findBit(c *command.Call) {
 	switch {
 	case at >= 0:
 		c.Int(int64(at))
-	case bit == 0 && !r.ended: // beyond the string there are zeros
+	case bit == 0 && !r.ended: // the bits after the string count as zeros
 		c.Int(int64(v.Len() * 8))
 	default:
 		c.Int(-1)
 	}
 }
 
-// firstBit finds a bit from one up to end; -1: it is not there.
+// firstBit returns the position of the first matching bit in [from, end), or -1.
 func firstBit(v object.String, from, end int, bit byte) int {
 	other := bit - 1 // a byte without the bit
 	i, last := from>>3, (end-1)>>3

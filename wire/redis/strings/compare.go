@@ -22,7 +22,7 @@ func digestOf(v object.String) (text [digestLen]byte) {
 		h := xxh3.New()
 		for at := 0; at < v.Len(); at += len(b) {
 			b = v.Piece(at)
-			_, _ = h.Write(b) // a hash does not fail
+			_, _ = h.Write(b) // writing to a hash cannot fail
 		}
 		sum = h.Sum64()
 	}
@@ -47,7 +47,7 @@ func equals(v object.String, b []byte) bool {
 	return true
 }
 
-// compare reports whether a key satisfies IFEQ, IFNE, IFDEQ or IFDNE. false: the error has been written.
+// compare reports whether a key satisfies IFEQ, IFNE, IFDEQ or IFDNE. ok is false after it has written an error.
 func compare(c *command.Call, key []byte, how option, with []byte) (holds, ok bool) {
 	v, exists, err := c.Space.String(key)
 	same := false

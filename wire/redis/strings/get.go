@@ -8,7 +8,7 @@ import (
 
 func get(c *command.Call) { reply(c, c.Args[1]) }
 
-// reply answers with a key's string, or null. It reports whether that was no error.
+// reply writes a key's string, or null. It returns false after writing an error.
 func reply(c *command.Call, key []byte) bool {
 	v, ok, err := c.Space.String(key)
 	switch {
@@ -23,7 +23,7 @@ func reply(c *command.Call, key []byte) bool {
 	return true
 }
 
-// writeString copies a string into the reply once, also one that is stored in pieces.
+// writeString copies a string into the reply only once, even if it is stored in pieces.
 func writeString(c *command.Call, v object.String) {
 	if b := v.Piece(0); len(b) == v.Len() {
 		c.Bulk(b)
@@ -46,7 +46,7 @@ func getAndExpire(c *command.Call) {
 	}
 	key := c.Args[1]
 	at := int64(0)
-	if _, ok, err := c.Space.String(key); ok && err == nil { // else that is the reply
+	if _, ok, err := c.Space.String(key); ok && err == nil { // otherwise the reply is null or WRONGTYPE, even if the time is invalid
 		if at, ok = o.expiresAtMS(c); !ok {
 			return
 		}
@@ -66,7 +66,7 @@ func getAndExpire(c *command.Call) {
 	}
 }
 
-// expire gives a key that is there its end, which may be over.
+// expire sets the expiry time of an existing key. A time in the past deletes the key.
 func expire(c *command.Call, key []byte, atMS int64) {
 	event := "expire"
 	if atMS <= c.NowMS {
@@ -115,8 +115,8 @@ func getRange(c *command.Call) {
 	c.Bulk(v.Range(from, end))
 }
 
-// between is command.Between as strings have it: a last place before the first byte is the first
-// byte, unless both count from the end and are the wrong way round.
+// between is command.Between with the rules of strings: a last index before the first byte selects the first byte,
+// unless both indexes are negative and reversed.
 func between(first, last int64, n int) (from, end int) {
 	if first < 0 && last < 0 && first > last {
 		return 0, 0
@@ -124,7 +124,7 @@ func between(first, last int64, n int) (from, end int) {
 	return command.Between(first, max(last, -int64(n)), n)
 }
 
-// number reads a string as the whole number that it is.
+// number parses a string as an integer.
 func number(v object.String) (n int64, ok bool) {
 	if v.Len() > len("-9223372036854775808") {
 		return 0, false

@@ -6,13 +6,13 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// commonOptions are LCS's.
+// commonOptions holds the options of LCS.
 type commonOptions struct {
 	length, index, lengths bool
 	least                  int64
 }
 
-// commonRange is a part that both strings have, with its first and last byte in each.
+// A commonRange is a substring of both strings, given by its first and last byte in each.
 type commonRange struct{ a, aEnd, b, bEnd int }
 
 func longestCommon(c *command.Call) {
@@ -72,7 +72,7 @@ func longestCommon(c *command.Call) {
 	c.Int(int64(total))
 }
 
-// tableMax bounds the bytes of the table: Redis's proto-max-bulk-len.
+// tableMax limits the size of the table to Redis's default proto-max-bulk-len.
 const tableMax = 512 << 20
 
 func parseCommon(c *command.Call) (o commonOptions, ok bool) {
@@ -101,7 +101,8 @@ func parseCommon(c *command.Call) (o commonOptions, ok bool) {
 	return o, true
 }
 
-// commonTable has at [i*(len(y)+1)+j] how much the first i bytes of x and j of y have in common.
+// commonTable returns a table whose entry i*(len(y)+1)+j is the length of the longest common subsequence of x[:i] and
+// y[:j].
 func commonTable(x, y []byte) []uint32 {
 	w := len(y) + 1
 	t := make([]uint32, (len(x)+1)*w)
@@ -118,7 +119,7 @@ func commonTable(x, y []byte) []uint32 {
 	return t
 }
 
-// commonLength is the last number of commonTable, which needs only one row at a time.
+// commonLength computes the last entry of commonTable, with only one row in memory.
 func commonLength(x, y []byte) uint32 {
 	if len(y) > len(x) {
 		x, y = y, x
@@ -138,7 +139,7 @@ func commonLength(x, y []byte) uint32 {
 	return left
 }
 
-// walkCommon goes back through the table: what is common, and its parts from the last to the first.
+// walkCommon backtracks through the table. It returns the common subsequence, and its ranges from last to first.
 func walkCommon(t []uint32, x, y []byte, total int) (text []byte, ranges []commonRange) {
 	text = make([]byte, total)
 	w := len(y) + 1

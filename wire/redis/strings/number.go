@@ -26,7 +26,7 @@ func decreaseBy(c *command.Call) {
 	}
 }
 
-// add is all of INCR's kin.
+// add implements INCR, DECR, INCRBY and DECRBY.
 func add(c *command.Call, n int64) {
 	key := c.Args[1]
 	v, found, err := c.Space.String(key)

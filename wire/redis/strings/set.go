@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// option is a word of SET or GETEX.
+// option is a set of keywords of SET or GETEX.
 type option uint16
 
 const (
@@ -44,7 +44,7 @@ func optionOf(word []byte) option {
 	return 0
 }
 
-// without says what may not stand beside an option.
+// without returns the group of mutually exclusive options that o belongs to.
 func (o option) without() option {
 	switch {
 	case o&optionConditions != 0:
@@ -55,14 +55,14 @@ func (o option) without() option {
 	return 0
 }
 
-// options are those of a request.
+// options holds the parsed options of a request.
 type options struct {
 	has      option
-	time     []byte // of optionTimes
-	compared []byte // of optionComparisons
+	time     []byte // the argument of one of optionTimes
+	compared []byte // the argument of one of optionComparisons
 }
 
-// parseOptions reads the words from one on. false: the error has been written.
+// parseOptions parses the options, starting at the argument from. It returns false after writing an error.
 func parseOptions(c *command.Call, from int, allowed option) (o options, ok bool) {
 	for i := from; i < len(c.Args); i++ {
 		this := optionOf(c.Args[i])
@@ -86,7 +86,7 @@ func parseOptions(c *command.Call, from int, allowed option) (o options, ok bool
 	return o, true
 }
 
-// expiresAtMS is the end that the options give a key; 0: none. false: the error has been written.
+// expiresAtMS returns the expiry time that the options specify, or 0. It returns false after writing an error.
 func (o *options) expiresAtMS(c *command.Call) (atMS int64, ok bool) {
 	if o.has&optionTimes == 0 {
 		return 0, true
@@ -94,7 +94,7 @@ func (o *options) expiresAtMS(c *command.Call) (atMS int64, ok bool) {
 	return endOf(c, o.time, o.has&(optionEX|optionEXAT) != 0, o.has&(optionEX|optionPX) != 0)
 }
 
-// endOf reads a time. false: the error has been written.
+// endOf parses an expiry time. It returns false after writing an error.
 func endOf(c *command.Call, text []byte, seconds, fromNow bool) (atMS int64, ok bool) {
 	n, ok := resp.ParseInt(text)
 	if !ok {
@@ -158,12 +158,12 @@ func set(c *command.Call) {
 	mark := c.Mark()
 	if store(c, key, c.Args[2], at) && o.has&optionGet == 0 {
 		c.OK()
-	} else if o.has&optionGet != 0 && c.Mark() > mark { // an error: the only reply
+	} else if o.has&optionGet != 0 && c.Mark() > mark { // the error replaces GET's reply
 		c.Buf = append(c.Buf[:c.Start], c.Buf[mark:]...)
 	}
 }
 
-// store gives a key a value, and tells of it. false: the error has been written.
+// store sets a key's value and records the keyspace events. It returns false after writing an error.
 func store(c *command.Call, key, value []byte, atMS int64) bool {
 	if err := c.Space.SetString(key, value, atMS); err != nil {
 		c.Fail(err)
@@ -231,7 +231,7 @@ func storeMany(c *command.Call) bool {
 	return storePairs(c, c.Args[1:], 0)
 }
 
-// storePairs stores keys and values in turn, all or none. false: the error has been written.
+// storePairs stores alternating keys and values, all or none. It returns false after writing an error.
 func storePairs(c *command.Call, pairs [][]byte, atMS int64) bool {
 	if err := c.Space.SetStrings(pairs, atMS); err != nil {
 		c.Fail(err)
@@ -280,7 +280,7 @@ func setManyAndExpire(c *command.Call) {
 }
 
 func appendValue(c *command.Call) {
-	if limit := stringLimit(c); limit < maxString { // else the store checks it, without a second lookup
+	if limit := stringLimit(c); limit < maxString { // otherwise the store checks the limit, without a second lookup
 		if v, _, err := c.Space.String(c.Args[1]); err == nil && int64(v.Len()+len(c.Args[2])) > limit {
 			c.Error(command.ErrTooLong)
 			return

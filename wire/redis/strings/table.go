@@ -2,7 +2,7 @@ package strings
 
 import "github.com/pandabeardb/panda/wire/redis/command"
 
-// Specs are the family's commands.
+// Specs lists the string and bitmap commands.
 var Specs = []command.Spec{
 	{Name: "get", Run: get},
 	{Name: "getdel", Run: getAndDelete},

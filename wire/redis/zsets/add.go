@@ -7,14 +7,14 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// conditions are ZADD's words.
+// conditions holds the options of ZADD.
 type conditions struct {
 	ifNew, ifThere, ifGreater, ifLess bool
-	changed                           bool // the reply counts new scores, too
+	changed                           bool // CH: the reply also counts changed scores
 	increases                         bool
 }
 
-// parse reads the words before the scores, and says where these begin.
+// parse parses the options and returns the index of the first score.
 func (o *conditions) parse(c *command.Call) (at int) {
 	for at = 2; at < len(c.Args); at++ {
 		switch {
@@ -37,7 +37,8 @@ func (o *conditions) parse(c *command.Call) (at int) {
 	return at
 }
 
-// conflict is what is wrong with the words and the number of arguments after them; "": nothing.
+// conflict returns the error if the options conflict with each other or with the number of arguments after them, or
+// else "".
 func (o *conditions) conflict(pairs int) string {
 	switch {
 	case pairs == 0 || pairs%2 != 0:
@@ -75,9 +76,9 @@ func increase(c *command.Call) {
 	o.run(c, c.Args[2:])
 }
 
-// run gives members their scores: pairs of a score and a member.
+// run sets the scores. pairs holds alternating scores and members.
 func (o *conditions) run(c *command.Call, pairs [][]byte) {
-	for i := 0; i < len(pairs); i += 2 { // all or none
+	for i := 0; i < len(pairs); i += 2 { // validate all scores before changing anything
 		if _, ok := resp.ParseFloat(pairs[i]); !ok {
 			c.Error(command.ErrNotFloat)
 			return
@@ -91,7 +92,7 @@ func (o *conditions) run(c *command.Call, pairs [][]byte) {
 	for i := 0; i < len(pairs); i += 2 {
 		score, _ := resp.ParseFloat(pairs[i])
 		old, there := 0.0, false
-		if *o != (conditions{}) || score == 0 { // otherwise Update finds out enough; to it, 0 and -0 differ
+		if *o != (conditions{}) || score == 0 { // otherwise Update needs no lookup first; it distinguishes 0 and -0
 			old, there = z.Score(pairs[i+1])
 		}
 		if o.increases && there {

@@ -8,14 +8,14 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// result is members with their scores, copied, for a reply in order or another key.
+// A result holds copies of members with their scores, for a sorted reply or for storing in another key.
 type result struct {
 	bytes   []byte
 	entries []entry
 }
 
 type entry struct {
-	at, len int // of the member in bytes
+	at, len int // the member's position in result.bytes
 	score   float64
 }
 
@@ -32,7 +32,7 @@ func (r *result) sort() {
 	})
 }
 
-// store keeps the result in place of what a key has, and replies with its length.
+// store replaces a key with the result, and replies with the result's length.
 func (r *result) store(c *command.Call, target []byte, event string) {
 	removed := c.Space.Remove(target)
 	if len(r.entries) == 0 {
@@ -56,10 +56,10 @@ func (r *result) store(c *command.Call, target []byte, event string) {
 	c.Int(int64(len(r.entries)))
 }
 
-// operation shows the members of a result, each once, until show returns false.
+// An operation calls show once for each member of its result, until show returns false.
 type operation func(a *algebra, show func(member []byte, score float64) bool)
 
-// bySize puts the smallest source first, as Redis does: sums are rounded in that order.
+// bySize sorts the sources by size, as Redis does, because the order affects the rounding of sums.
 func (a *algebra) bySize() {
 	slices.SortStableFunc(a.sources, func(x, y source) int { return cmp.Compare(x.len(), y.len()) })
 }
@@ -112,7 +112,7 @@ func difference(a *algebra, show func(member []byte, score float64) bool) {
 	})
 }
 
-// takesScores reports whether WEIGHTS and AGGREGATE mean something: not for ZDIFF.
+// takesScores reports whether the command accepts WEIGHTS and AGGREGATE. ZDIFF does not.
 func takesScores(c *command.Call) bool { return c.Row.Name != "zdiff" && c.Row.Name != "zdiffstore" }
 
 func (a *algebra) run(op operation) (r result) {

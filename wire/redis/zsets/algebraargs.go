@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// source is a key of ZUNION and its kin: a sorted set, or a set, whose members have the score 1.
+// A source is an input of ZUNION, ZINTER or ZDIFF: a sorted set, or a set, whose members have the score 1.
 type source struct {
 	sorted *object.SortedSet
 	plain  *object.Set
@@ -36,7 +36,7 @@ func (s *source) len() int {
 	return 0
 }
 
-// score is a member's, before its weight.
+// score returns a member's unweighted score.
 func (s *source) score(member []byte) (v float64, ok bool) {
 	switch {
 	case s.sorted != nil:
@@ -47,7 +47,7 @@ func (s *source) score(member []byte) (v float64, ok bool) {
 	return 0, false
 }
 
-// each shows all members with their scores, until show returns false.
+// each calls show for each member and its score, until show returns false.
 func (s *source) each(show func(member []byte, score float64) bool) {
 	if s.sorted != nil {
 		for e := s.sorted.All(); e.Next() && show(e.Key(), e.Score()); {
@@ -58,7 +58,7 @@ func (s *source) each(show func(member []byte, score float64) bool) {
 	}
 }
 
-// weighted is a score with the source's weight.
+// weighted multiplies a score by the source's weight.
 func (s *source) weighted(score float64) float64 {
 	if v := score * s.weight; !math.IsNaN(v) {
 		return v
@@ -66,7 +66,7 @@ func (s *source) weighted(score float64) float64 {
 	return 0
 }
 
-// algebra is a request of ZUNION's kin.
+// algebra holds the arguments of ZUNION, ZINTER or ZDIFF.
 type algebra struct {
 	sources    []source
 	join       func(a, b float64) float64
@@ -74,13 +74,13 @@ type algebra struct {
 }
 
 func sum(a, b float64) float64 {
-	if v := a + b; !math.IsNaN(v) { // of two infinities
+	if v := a + b; !math.IsNaN(v) { // NaN results from opposite infinities
 		return v
 	}
 	return 0
 }
 
-// lower and higher are C's comparisons, not Go's min and max: -0 and 0 are the same.
+// lower and higher compare as C does: unlike Go's min and max, they treat -0 and 0 as equal.
 func lower(a, b float64) float64 {
 	if a < b {
 		return a
@@ -95,15 +95,14 @@ func higher(a, b float64) float64 {
 	return b
 }
 
-// parse reads the number of keys at arg, the keys, and the words after them. false: the error has
-// been written.
+// parse parses the key count at arg, the keys, and the options. It returns false after writing an error.
 func (a *algebra) parse(c *command.Call, arg int, stores, scores bool) bool {
 	end, ok := a.parseKeys(c, arg)
 	return ok && a.words(c, end, stores, scores)
 }
 
-// parseKeys reads the number of keys at arg and the keys, and says where they end. false: the error
-// has been written.
+// parseKeys parses the key count at arg and the keys, and returns the index after them. It returns false after writing
+// an error.
 func (a *algebra) parseKeys(c *command.Call, arg int) (end int, ok bool) {
 	a.join = sum
 	n, ok := c.IntArg(arg)

@@ -8,24 +8,24 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// kind says what a range's bounds are.
+// kind is the type of a range's bounds.
 type kind uint8
 
 const (
 	byRank kind = iota
 	byScore
 	byMember
-	undecided // ZRANGE's words will say
+	undecided // ZRANGE's options decide
 )
 
-// bounds are the two ends of a range as a client gives them, the lower one first.
+// bounds holds the two ends of a range as the client gave them, the lower one first.
 type bounds struct {
 	by          kind
 	first, last int64 // byRank
 	low, high   bound
 }
 
-// bound is one end by score or by member.
+// A bound is one end of a range by score or by member.
 type bound struct {
 	score     float64
 	member    []byte
@@ -34,7 +34,7 @@ type bound struct {
 	above     bool // +: after them
 }
 
-// parseBounds reads two words. false: the error has been written.
+// parseBounds parses the two ends of a range. It returns false after writing an error.
 func parseBounds(c *command.Call, by kind, low, high []byte) (b bounds, ok bool) {
 	b.by = by
 	switch by {
@@ -92,12 +92,12 @@ func parseMember(text []byte) (b bound, ok bool) {
 	return b, true
 }
 
-// span is the members of a sorted set from one rank up to another, which is not one of them.
+// A span is a half-open range of ranks in a sorted set.
 type span struct{ first, end int }
 
 func (s span) len() int { return s.end - s.first }
 
-// span is what the bounds hold of a sorted set; back says from which end it is looked for.
+// span returns the ranks within the bounds. If back is set, the search starts at the highest rank.
 func (b *bounds) span(z *object.SortedSet, back bool) (s span) {
 	switch {
 	case b.by == byRank:
@@ -111,7 +111,7 @@ func (b *bounds) span(z *object.SortedSet, back bool) (s span) {
 	return s
 }
 
-// rank is how many members stand before a bound; with after, there, too.
+// rank returns the number of members before a bound. If after is set, it includes the members equal to the bound.
 func (b *bounds) rank(z *object.SortedSet, at *bound, after bool) int {
 	switch {
 	case at.below:
@@ -124,8 +124,8 @@ func (b *bounds) rank(z *object.SortedSet, at *bound, after bool) int {
 	return z.RankOfMember(at.member, after)
 }
 
-// hasScores reports whether members have different scores. Then they are not in the order of their
-// bytes, and what a range by bytes holds depends on the way that Redis goes.
+// hasScores reports whether the members have different scores. In that case they are not in lexicographic order, and
+// the result of a lexicographic range depends on the direction of Redis's search.
 func hasScores(z *object.SortedSet) bool {
 	if z.Len() == 0 {
 		return false
@@ -135,8 +135,8 @@ func hasScores(z *object.SortedSet) bool {
 	return low != high
 }
 
-// walk finds what Redis finds: from the end where it begins, the first member within the bound
-// there, and all after it that are within the other one.
+// walk imitates Redis's search. From the starting end, it finds the first member within the near bound, and then takes
+// members for as long as they are within the far bound.
 func (b *bounds) walk(z *object.SortedSet, back bool) (s span) {
 	near, far, first, last := b.low.allowsAbove, b.high.allowsBelow, 0, z.Len()-1
 	lowest, _ := z.At(first)
@@ -181,7 +181,7 @@ func (b *bound) allowsAbove(member []byte) bool {
 	return b.below || !b.above && (order > 0 || order == 0 && !b.exclusive)
 }
 
-// allowsBelow reports whether a member is within a higher bound.
+// allowsBelow reports whether a member is within an upper bound.
 func (b *bound) allowsBelow(member []byte) bool {
 	order := bytes.Compare(member, b.member)
 	return b.above || !b.below && (order < 0 || order == 0 && !b.exclusive)

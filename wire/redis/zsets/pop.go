@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// end is where members are taken.
+// end selects the end of a sorted set from which members are popped.
 type end uint8
 
 const (
@@ -41,7 +41,7 @@ func pop(c *command.Call, from end) {
 	take(c, c.Args[1], z, from, count, nested)
 }
 
-// take replies with members and their scores, which it removes. nested: a pair is an array.
+// take removes members and replies with them and their scores. If nested is set, each pair is an array.
 func take(c *command.Call, key []byte, z *object.SortedSet, from end, count int, nested bool) {
 	if count == 0 {
 		return
@@ -66,7 +66,7 @@ func take(c *command.Call, key []byte, z *object.SortedSet, from end, count int,
 	notifySmaller(c, popped[from], key, z)
 }
 
-// waitAndPop takes a member of the first of its sets that has one, and waits if none has.
+// waitAndPop pops a member from the first non-empty sorted set, or blocks if all are empty.
 func waitAndPop(c *command.Call, from end) {
 	last := len(c.Args) - 1
 	ms, ok := c.Timeout(last)
@@ -85,8 +85,7 @@ func waitAndPop(c *command.Call, from end) {
 	}
 }
 
-// firstSet finds the first key that has a sorted set; nil: none has. false: the error has been
-// written.
+// firstSet returns the first non-empty sorted set among keys, or nil. It returns false after writing an error.
 func firstSet(c *command.Call, keys [][]byte) (key []byte, z *object.SortedSet, ok bool) {
 	for _, key := range keys {
 		if c.Skips(key) {
@@ -120,7 +119,7 @@ func waitAndPopFromOne(c *command.Call) {
 	}
 }
 
-// popArgs reads numkeys, keys, MIN or MAX, and COUNT. false: the error has been written.
+// popArgs parses numkeys, the keys, MIN or MAX, and COUNT. It returns false after writing an error.
 func popArgs(c *command.Call, arg int) (keys [][]byte, from end, count int, ok bool) {
 	keys, where, ok := c.PopArgs(arg)
 	switch {
@@ -136,7 +135,7 @@ func popArgs(c *command.Call, arg int) (keys [][]byte, from end, count int, ok b
 	return keys, from, count, ok
 }
 
-// popFirst replies with members of the first set that has some; false: none has.
+// popFirst pops from the first non-empty sorted set and replies. It returns false, without a reply, if all are empty.
 func popFirst(c *command.Call, keys [][]byte, from end, count int) bool {
 	key, z, ok := firstSet(c, keys)
 	if !ok {

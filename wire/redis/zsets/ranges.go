@@ -5,19 +5,19 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// request is what ZRANGE and its kin are asked for.
+// request holds the arguments of ZRANGE and its variants.
 type request struct {
 	by         kind
 	back       bool
-	decided    bool // the command's name says by what, and which way
+	decided    bool // the command's name fixes the kind of range and the direction
 	stores     bool
 	withScores bool
 	limited    bool
 	offset     int64
-	count      int64 // below 0: all
+	count      int64 // negative: all
 }
 
-// parse reads the words from an argument on. false: the error has been written.
+// parse parses the options, starting at the argument at. It returns false after writing an error.
 func (r *request) parse(c *command.Call, at int) bool {
 	r.count = -1
 	for ; at < len(c.Args); at++ {
@@ -56,8 +56,8 @@ func (r *request) parse(c *command.Call, at int) bool {
 	return true
 }
 
-// find opens the key and finds the members that are wanted; z is nil when there is no key.
-// false: the error has been written.
+// find opens the key and returns the span of the requested members; z is nil if the key is missing. It returns false
+// after writing an error.
 func (r *request) find(c *command.Call, key, from, to []byte) (z *object.SortedSet, s span, ok bool) {
 	if r.back && r.by != byRank {
 		from, to = to, from
@@ -76,7 +76,7 @@ func (r *request) find(c *command.Call, key, from, to []byte) (z *object.SortedS
 	return z, r.limit(s), true
 }
 
-// limit applies LIMIT to what was found.
+// limit applies LIMIT to a span.
 func (r *request) limit(s span) span {
 	if r.by == byRank {
 		return s
@@ -96,7 +96,7 @@ func (r *request) limit(s span) span {
 	return span{s.first + int(skip), s.first + int(skip+count)}
 }
 
-// iterate goes over what was found, in the order that is wanted.
+// iterate returns an iterator over a span, in the requested order.
 func (r *request) iterate(z *object.SortedSet, s span) object.Iter {
 	if r.back {
 		return z.Range(s.end-1, s.len(), true)
@@ -155,7 +155,7 @@ func countRange(c *command.Call, by kind) {
 	}
 }
 
-// memberReply writes members, with their scores if they are wanted.
+// memberReply writes members, and their scores if requested.
 type memberReply struct {
 	c          *command.Call
 	withScores bool

@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Specs are the commands of sorted sets.
+// Specs lists the sorted set commands.
 var Specs = []command.Spec{
 	{Name: "zadd", Run: add},
 	{Name: "zincrby", Run: increase},
@@ -44,7 +44,7 @@ var Specs = []command.Spec{
 	{Name: "zintercard", Run: countIntersection},
 }
 
-// read opens a sorted set. false: the error has been written.
+// read opens a sorted set for reading. It returns false after writing an error.
 func read(c *command.Call, key []byte) (z *object.SortedSet, ok bool) {
 	z, err := c.Space.ReadSortedSet(key)
 	if err != nil {
@@ -53,7 +53,7 @@ func read(c *command.Call, key []byte) (z *object.SortedSet, ok bool) {
 	return z, err == nil
 }
 
-// edit opens the command's sorted set to be changed. false: the error has been written.
+// edit opens the command's sorted set for writing. It returns false after writing an error.
 func edit(c *command.Call) (z *object.SortedSet, ok bool) {
 	z, err := c.Space.EditSortedSet(c.Args[1])
 	if err != nil {
@@ -62,7 +62,7 @@ func edit(c *command.Call) (z *object.SortedSet, ok bool) {
 	return z, err == nil
 }
 
-// notifySmaller tells of a change that took members away, and of the key's end if it was that.
+// notifySmaller records the event for a removal of members, followed by "del" if the sorted set is now empty.
 func notifySmaller(c *command.Call, event string, key []byte, z *object.SortedSet) {
 	c.Notify(command.ClassSortedSet, event, key)
 	if z.Len() == 0 {

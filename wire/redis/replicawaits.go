@@ -1,0 +1,110 @@
+package redis
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// replicaWaits are the clients that WAIT for replicas.
+type replicaWaits struct {
+	mu   sync.Mutex
+	list []*waiter
+}
+
+// RequestAcks asks the replicas to acknowledge all changes so far, and returns how many already have. Package replication
+// calls it.
+func (s *session) RequestAcks() int64 {
+	srv := s.worker.server
+	if srv.env.Effects == nil {
+		return 0
+	}
+	s.ackRequest = srv.replica.Replicas.Ask(srv.env.Effects.Open())
+	return srv.replica.Replicas.Have(s.ackRequest)
+}
+
+// waitForReplicas registers a client that waits for the acknowledgements that RequestAcks has requested.
+func (srv *Server) waitForReplicas(t *waiter) {
+	if srv.isMember() && (t.row.Name != "waitaof" || string(t.args[2]) != "0") {
+		go srv.waitForClusterReplicas(t)
+	}
+	x := &srv.replicaWaits
+	x.mu.Lock()
+	x.list = append(x.list, t)
+	x.mu.Unlock()
+	srv.endReplicaWaits() // a replica may have answered in the meantime
+}
+
+// confirmPause is the interval between polls of a cluster that has confirmed nothing new. WAITAOF polls less often,
+// because each of its polls causes syncs.
+const confirmPause, confirmSyncedPause = 20 * time.Millisecond, 250 * time.Millisecond
+
+// waitForClusterReplicas counts the nodes that have the changes made before a WAIT, until the wait ends.
+func (srv *Server) waitForClusterReplicas(t *waiter) {
+	confirm, pause := srv.env.Cluster.Confirm, confirmPause
+	if t.row.Name == "waitaof" {
+		confirm, pause = srv.env.Cluster.ConfirmSynced, confirmSyncedPause
+	}
+	for since := time.Now(); !t.claimed.Load() && !t.mayBeLost.Load() && srv.isMember(); srv.endReplicaWaits() {
+		before := t.confirmed.Load()
+		n, lost := confirm(int(before)+1, since)
+		switch {
+		case lost:
+			t.mayBeLost.Store(true)
+		case int64(n) > before:
+			t.confirmed.Store(int64(n))
+		default:
+			time.Sleep(pause)
+		}
+	}
+}
+
+// Acknowledged ends the waits that a replica's acknowledgement has satisfied. Package dump calls it.
+func (s *session) Acknowledged() { s.worker.server.endReplicaWaits() }
+
+// endReplicaWaits ends the waits for which enough replicas have answered.
+func (srv *Server) endReplicaWaits() {
+	x := &srv.replicaWaits
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.list = slices.DeleteFunc(x.list, func(t *waiter) bool {
+		if t.row.Name == "waitaof" {
+			return srv.endIfSynced(t)
+		}
+		want, _ := resp.ParseInt(t.args[1])
+		have := srv.replica.Replicas.Have(t.ackRequest) + t.confirmed.Load()
+		if have < want && !t.mayBeLost.Load() || !t.claimed.CompareAndSwap(false, true) {
+			return t.claimed.Load()
+		}
+		reply := resp.Writer{}
+		reply.Int(have)
+		t.end(reply.Buf)
+		return true
+	})
+}
+
+// closeReplicas closes the connection of the replica id, or of all replicas if id is "". It reports whether it closed
+// any.
+func (srv *Server) closeReplicas(id string) (ended bool) {
+	for _, s := range srv.clients.all() {
+		if c := s.shown.copy.Load(); c != nil && (id == "" || c.ID == id) {
+			s.kill(nil)
+			ended = true
+		}
+	}
+	return ended
+}
+
+// checkMinReplicas checks whether there are as many replicas as min-replicas-to-write requires. The caller holds
+// knobs.mu.
+func (srv *Server) checkMinReplicas(nowMS int64) {
+	least := srv.conf.Int("min-replicas-to-write")
+	srv.knobs.tooFewReplicas.Store(least > 0 && srv.replica.Replicas.Good(nowMS, srv.conf.Int("min-replicas-max-lag")) < least)
+}
+
+// lacksReplicas reports whether min-replicas-to-write or the cluster refuses writes.
+func (srv *Server) lacksReplicas() bool {
+	return srv.knobs.tooFewReplicas.Load() || srv.env.RefusesWrites()
+}
