@@ -230,7 +230,11 @@ func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
 			t.held[k] = h
 		}
 	}
-	ok = t.eachStep(db, r, h, &told)
+	for s, isFirst := (object.Step{}), true; ok && told.Next(&s); isFirst = false {
+		// LMOVE within a list of one element would delete the replica's key in between, and with it the expiry time.
+		isEmptied := !isFirst && told.Type == object.TypeList && h.length == 0
+		ok = !isEmptied && t.step(db, told.Type, r.Key, h, &s)
+	}
 	if ok && r.Kind == record.KindSet && told.Type == object.TypeStream {
 		ok = !hasDeletedPending(r.Value)
 	}
@@ -243,40 +247,6 @@ func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
 	}
 	if h != nil {
 		h.stamp = r.Stamp
-	}
-	return true
-}
-
-// eachStep writes the steps of a change so that the replica's value is never empty in between, which would delete the
-// key and its expiry time. For that, members are removed after all others were added.
-func (t *translator) eachStep(db int, r *record.Record, h *held, told *object.Told) bool {
-	var dropped [][]byte
-	var putAgain map[string]bool
-	for s, isFirst := (object.Step{}), true; told.Next(&s); isFirst = false {
-		switch {
-		case told.Type == object.TypeStream:
-		case told.Type == object.TypeList:
-			if !isFirst && h.length == 0 { // LMOVE within a list of one element
-				return false
-			}
-		case s.Do == object.DropEntry:
-			dropped = append(dropped, s.Name)
-			delete(putAgain, string(s.Name))
-			continue
-		case s.Do == object.PutEntry && len(dropped) > 0:
-			if putAgain == nil {
-				putAgain = map[string]bool{}
-			}
-			putAgain[string(s.Name)] = true
-		}
-		if !t.step(db, told.Type, r.Key, h, &s) {
-			return false
-		}
-	}
-	for _, name := range dropped {
-		if !putAgain[string(name)] {
-			t.step(db, told.Type, r.Key, h, &object.Step{Do: object.DropEntry, Name: name})
-		}
 	}
 	return true
 }
