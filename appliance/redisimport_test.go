@@ -157,3 +157,26 @@ func TestImportFromPandaGetsTheLastWrites(t *testing.T) {
 		until(t, "only the other replica", func() bool { return strings.Contains(string(source.Call("info", "replication")), "connected_slaves:1") })
 	}
 }
+
+// INFO counts only the evictions of one node of a cluster.
+func TestImportNoticesLossOnAnotherNode(t *testing.T) {
+	testenv.LongOnly(t)
+	nodes, original := startRedisPair(t, ""), redistest.Start(t, "--repl-diskless-sync-delay", "0")
+	client, lost := redisClient(t, nodes[1]), keyOf(nodes[1], "k")
+	original.Dial().Call("mset", keyOf(nodes[0], "k"), "v", keyOf(nodes[1], "kept"), "v", lost, "v")
+	config := migration.Config{Source: migration.Endpoint{Network: "unix", Address: original.Socket()}, Spool: t.TempDir(),
+		Target: migration.Endpoint{Network: "tcp", Address: redisAddr(nodes[0]).String()}, Note: func(text string) { t.Log(text) }}
+	for want, key := range []string{"none", lost} {
+		var p migration.Progress
+		ctx, stop := context.WithCancel(t.Context())
+		done := make(chan error, 1)
+		go func() { done <- migration.Run(ctx, config, &p) }()
+		until(t, "the dump", func() bool { return p.Following.Load() || len(done) > 0 })
+		client.Call("del", key)
+		stop()
+		if err := <-done; err != nil || p.Missing.Load() != int64(want) {
+			t.Errorf("%d keys are missing, not %d: %v", p.Missing.Load(), want, err)
+		}
+		wantReply(t, client, "+OK", "flushall")
+	}
+}

@@ -65,7 +65,7 @@ one snapshot, and makes the target its slave, until Ctrl-C switches over. --to i
 mysql://root@127.0.0.1:3306 unless named. What panda cannot store is refused before anything
 changes. A password is asked for, or read from a file. --verify compares the tables instead.
 
-Exit code: 0 done, 1 not done, 2 done but items were refused or evicted, or --verify found
+Exit code: 0 done, 1 not done, 2 done but items were refused, evicted or lost, or --verify found
 differences, 64 wrong arguments, 130 interrupted.`
 
 // newImport warms a node up.

@@ -28,6 +28,9 @@ type redisImport struct {
 
 const redisTarget = "redis://127.0.0.1:6379"
 
+// sourceWatch is long enough to notice an application that was not stopped.
+const sourceWatch = time.Second
+
 func isRegularFile(name string) bool {
 	info, err := os.Stat(name)
 	return err == nil && info.Mode().IsRegular()
@@ -39,7 +42,7 @@ func (o *importOptions) checkRedis() error {
 		o.to = redisTarget
 	}
 	r := &o.redis
-	r.config = migration.Config{Overwrite: o.overwrite, Once: r.once, Pause: r.pause, Spool: o.spool, KeysPerSecond: o.rate}
+	r.config = migration.Config{Overwrite: o.overwrite, Once: r.once, Pause: r.pause, Watch: sourceWatch, Spool: o.spool, KeysPerSecond: o.rate}
 	if o.rate < 0 {
 		return errors.New("--rate wants 0 or more keys a second")
 	}
@@ -116,7 +119,7 @@ func (r *redisImport) run(ctx context.Context, stdout, stderr io.Writer) int {
 	r.config.Note = func(text string) { notes <- text }
 	began, ended := time.Now(), make(chan error, 1)
 	go func() { ended <- migration.Run(ctx, r.config, &p) }()
-	show := followDisplay{w: stderr, progress: &p, following: r.once}
+	show := followDisplay{w: stderr, progress: &p, following: r.once, pauses: r.pause > 0}
 	if console.Terminal(stderr) {
 		show.bar = progressbar.NewOptions64(1, progressbar.OptionSetWriter(stderr), progressbar.OptionSetDescription("dump"),
 			progressbar.OptionFullWidth(), progressbar.OptionShowBytes(true), progressbar.OptionClearOnFinish())
@@ -131,12 +134,12 @@ func (r *redisImport) run(ctx context.Context, stdout, stderr io.Writer) int {
 			show.step()
 		case err := <-ended:
 			show.clear()
-			return summarizeRedis(&p, err, time.Since(began), stdout, stderr)
+			return r.summarize(&p, err, time.Since(began), stdout, stderr)
 		}
 	}
 }
 
-func summarizeRedis(p *migration.Progress, err error, took time.Duration, stdout, stderr io.Writer) int {
+func (r *redisImport) summarize(p *migration.Progress, err error, took time.Duration, stdout, stderr io.Writer) int {
 	if err == nil || p.Keys.Load() > 0 {
 		fmt.Fprintf(stdout, "imported %d keys, then %d commands, in %s\n", p.Keys.Load(), p.Commands.Load(), took.Round(time.Millisecond))
 	}
@@ -153,13 +156,24 @@ func summarizeRedis(p *migration.Progress, err error, took time.Duration, stdout
 		fmt.Fprintf(stdout, "%12d  keys evicted by the target meanwhile, for lack of memory\n", n)
 		code = exitPartly
 	}
+	if n := p.Missing.Load(); n > 0 && code == config.ExitOK {
+		fmt.Fprintf(stdout, "%12d  fewer keys than on the source: evicted or lost, unless the target's clients have deleted them\n", n)
+		code = exitPartly
+	}
 	switch {
 	case errors.Is(err, context.Canceled) && !errors.Is(err, migration.ErrPostponed):
 		fmt.Fprintln(stderr, "panda: import interrupted within the dump: the target has a part of the keys")
-		return exitInterrupted
+		code = exitInterrupted
 	case err != nil:
 		fmt.Fprintf(stderr, "panda: import not done: %v\n", err)
-		return config.ExitFailure
+		code = config.ExitFailure
+	}
+	if p.Syncing.Load() && !p.Complete.Load() || p.Refused.Load()+p.Evicted.Load()+p.Missing.Load() > 0 {
+		again := "empty the target with FLUSHALL, and import again"
+		if r.config.Overwrite {
+			again = "and import again; empty the target with FLUSHALL first, unless it has data of its own"
+		}
+		fmt.Fprintf(stderr, "panda: do not rely on this copy. Remove the cause, %s\n", again)
 	}
 	return code
 }
@@ -171,6 +185,7 @@ type followDisplay struct {
 	bar       *progressbar.ProgressBar // nil: lines
 	saidAt    time.Time
 	following bool // that was said, or need not be
+	pauses    bool
 }
 
 func (d *followDisplay) clear() {
@@ -192,7 +207,7 @@ func (d *followDisplay) step() {
 	case p.Following.Load() && !d.following:
 		d.following = true
 		next := "Stop or move the clients, then press Ctrl-C"
-		if p.CanPause.Load() {
+		if d.pauses {
 			next = "Press Ctrl-C, then move the clients within the pause"
 		}
 		d.line(fmt.Sprintf("%d keys are there; what changes follows. %s. Until the import ends, expiry times on the target are postponed", p.Keys.Load(), next))

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -214,33 +213,4 @@ func (l *link) line() (string, error) {
 			return text, nil
 		}
 	}
-}
-
-// infoFields are the fields of a reply to INFO.
-type infoFields map[string]string
-
-func (f infoFields) number(name string) int64 {
-	n, _ := strconv.ParseInt(f[name], 10, 64) // 0 if it is missing
-	return n
-}
-
-// info returns a section of INFO. It sends the request before first, if there is one.
-func (e *Endpoint) info(section string, before ...string) (infoFields, error) {
-	l, err := e.dial()
-	if err != nil {
-		return nil, err
-	}
-	defer l.Close()
-	if len(before) > 0 {
-		if _, err := l.ask(before...); err != nil {
-			return nil, err
-		}
-	}
-	text, err := l.ask("INFO", section)
-	fields := infoFields{}
-	for line := range strings.SplitSeq(text, "\r\n") {
-		name, value, _ := strings.Cut(line, ":")
-		fields[name] = value
-	}
-	return fields, err
 }

@@ -10,7 +10,7 @@ var (
 	// ErrTarget: the target cannot be used.
 	ErrTarget = errors.New("the target does not take the data")
 	// ErrNotEmpty: the target has keys.
-	ErrNotEmpty = errors.New("the target has keys already: flush it to repeat an import, or add to them with --overwrite, which replaces those of the same name and deletes none")
+	ErrNotEmpty = errors.New("the target has keys already: empty it with FLUSHALL to repeat an import, or add to them with --overwrite, which replaces those of the same name and keeps the others")
 	// ErrNotHeld: the source has something that the target cannot hold.
 	ErrNotHeld = errors.New("the target cannot hold all of the source's data")
 	// ErrPostponed: the import could not restore the expiry times that it had postponed.
@@ -21,6 +21,14 @@ var (
 	ErrOtherImport = errors.New("another import is connected to the target, and restores its own expiry times when it ends")
 	// ErrLastChanges: the import cannot tell that it had all changes when it ended.
 	ErrLastChanges = errors.New("the target may lack the source's last changes")
+	// ErrTargetLost: the target has lost data during the import.
+	ErrTargetLost = errors.New("the target may have lost what it was sent")
+	// ErrSameServer: both addresses lead to one server.
+	ErrSameServer = errors.New("the source and the target are the same server")
+	// ErrPauseOnReplica: a replica cannot stop its master's writes.
+	ErrPauseOnReplica = errors.New("the source is a replica, so --pause cannot stop the writes: import from its master, or leave --pause out and stop the clients first")
+	// ErrAppendOnlyFile: a dump is followed by commands.
+	ErrAppendOnlyFile = errors.New("it is an append-only file, of which only the first part is a dump: start a server on it, and import from that")
 	// ErrAbandoned is a cause for Run's context. It ends the import without Config.Pause.
 	ErrAbandoned = errors.New("the import was abandoned")
 	// ErrLost: changes were missed, and only a new import has all.

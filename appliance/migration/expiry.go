@@ -20,6 +20,7 @@ import (
 const (
 	clientPrefix = "panda-import-" // begins the name of an import's connections to the target
 	sampledKeys  = 200             // of each database of a target that has keys; also the size of a scan's steps
+	noKeyLimit   = math.MaxInt
 )
 
 // The scripts take the postponed range, and 'restore' unless they only look. They return whether they found a postponed
@@ -203,7 +204,7 @@ func RestoreExpiry(ctx context.Context, c Config) (keys int, err error) {
 	c.nameConnections()
 	m := newMigration(&c, &Progress{})
 	err = m.withNewTarget(func() error {
-		if err := m.findAbandoned(ctx, math.MaxInt); err != nil {
+		if err := m.findAbandoned(ctx, noKeyLimit); err != nil {
 			return err
 		}
 		return m.restorePostponed()
@@ -216,7 +217,7 @@ func RestoreExpiry(ctx context.Context, c Config) (keys int, err error) {
 func (m *migration) findAbandoned(ctx context.Context, keysMax int) error {
 	servers := m.target.servers()
 	for _, server := range servers {
-		if err := m.findPostponed(ctx, server, keysMax); err != nil {
+		if err := scanKeys(ctx, server, keysMax, m.notePostponed); err != nil {
 			return err
 		}
 	}
@@ -237,8 +238,8 @@ func (c *Config) nameConnections() {
 	}
 }
 
-// findPostponed notes the keys of one server that have postponed times.
-func (m *migration) findPostponed(ctx context.Context, server Endpoint, keysMax int) error {
+// scanKeys calls visit with the names of a server's keys, about keysMax of each database.
+func scanKeys(ctx context.Context, server Endpoint, keysMax int, visit func(db int, names []resp.Value) error) error {
 	l, err := server.dial()
 	if err != nil {
 		return err
@@ -262,7 +263,7 @@ func (m *migration) findPostponed(ctx context.Context, server Endpoint, keysMax 
 				return fmt.Errorf("%w: SCAN returns no cursor", ErrTarget)
 			}
 			cursor, seen = string(part.Values[0].Text), seen+len(part.Values[1].Values)
-			if err := m.notePostponed(db, part.Values[1].Values); err != nil {
+			if err := visit(db, part.Values[1].Values); err != nil {
 				return err
 			}
 		}

@@ -29,6 +29,7 @@ type scriptedImport struct {
 	ended    chan error
 	sent     atomic.Int64 // the source's offset
 	listener net.Listener
+	moreInfo atomic.Pointer[string] // further fields of the source's INFO
 }
 
 func startScripted(t *testing.T, target *redistest.Original, configure ...func(*Config)) *scriptedImport {
@@ -48,33 +49,41 @@ func startScripted(t *testing.T, target *redistest.Original, configure ...func(*
 		x.ended <- Run(ctx, x.config, &x.progress)
 		l.Close()
 	}()
-	if x.stream, err = l.Accept(); err != nil {
-		t.Fatal(<-x.ended)
+	x.moreInfo.Store(new(""))
+	for x.stream == nil {
+		c, err := l.Accept()
+		if err != nil {
+			t.Fatal(<-x.ended)
+		}
+		x.stream = x.answer(c)
 	}
-	go x.answerInfo()
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			if x.answer(c) != nil {
+				c.Close()
+			}
+		}
+	}()
 	t.Cleanup(func() { x.stream.Close() })
 	fmt.Fprint(x.stream, "+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC id 0\r\n$18\r\nREDIS0009\xff\x00\x00\x00\x00\x00\x00\x00\x00")
 	x.send("SELECT 0")
 	return x
 }
 
-// answerInfo serves the import's further connections to the source, until the listener is closed.
-func (x *scriptedImport) answerInfo() {
-	for {
-		c, err := x.listener.Accept()
-		if err != nil {
-			return
+// answer serves a connection to the source. It returns the connection if that asks for replication, and otherwise closes it.
+func (x *scriptedImport) answer(c net.Conn) net.Conn {
+	for lines := bufio.NewScanner(c); lines.Scan(); {
+		switch info := fmt.Sprint("master_replid:id\r\nmaster_repl_offset:", x.sent.Load(), "\r\n", *x.moreInfo.Load()); lines.Text() {
+		case "REPLCONF":
+			return c
+		case "WRITE":
+			fmt.Fprint(c, "+OK\r\n")
+		case "all":
+			fmt.Fprintf(c, "$%d\r\n%s\r\n", len(info), info)
 		}
-		for lines := bufio.NewScanner(c); lines.Scan(); {
-			switch info := fmt.Sprint("master_repl_offset:", x.sent.Load()); lines.Text() {
-			case "WRITE":
-				fmt.Fprint(c, "+OK\r\n")
-			case "replication", "server":
-				fmt.Fprintf(c, "$%d\r\n%s\r\n", len(info), info)
-			}
-		}
-		c.Close()
 	}
+	c.Close()
+	return nil
 }
 
 // send writes commands, and waits until the import has passed them on or has ended.
@@ -314,20 +323,6 @@ func TestEndWaitsForChangesOnTheirWay(t *testing.T) {
 	time.AfterFunc(50*time.Millisecond, func() { x.stream.Write(late) })
 	x.mustEnd()
 	x.want("GET late", "v")
-}
-
-func TestPauseThatEndsTooEarly(t *testing.T) {
-	for _, writtenBytes := range []int64{0, 30} {
-		_, _, later := expiryTimes()
-		var x *scriptedImport
-		x = startScripted(t, redistest.Start(t), func(c *Config) {
-			c.Pause, c.Note = time.Nanosecond, func(string) { x.sent.Add(writtenBytes) } // when the import restores the time
-		})
-		x.send("SET k v PXAT" + later)
-		if err := x.end(); errors.Is(err, ErrLastChanges) != (writtenBytes > 0) {
-			t.Errorf("after %d bytes: %v", writtenBytes, err)
-		}
-	}
 }
 
 func TestEvictionsAreCounted(t *testing.T) {

@@ -29,11 +29,14 @@ func runFile(ctx context.Context, c Config, p *Progress) error {
 	if m.target, err = openTarget(&c.Target, c.Overwrite); err != nil {
 		return err
 	}
-	defer watchEvictions(m.target, p)()
+	m.watch = watchTarget(m.target)
 	p.Total.Store(size)
 	p.Syncing.Store(true)
-	err = errors.Join(m.load(ctx, whole(), p.Bytes.Store), m.target.finish())
-	return errors.Join(err, m.showRefusals())
+	if err = m.finishTarget(m.load(ctx, whole())); err == nil {
+		err = m.watch.finish(p, m.checked)
+	}
+	p.Complete.Store(err == nil)
+	return err
 }
 
 // checkFile verifies a dump's structure and checksum, and that the target has its databases.
@@ -51,7 +54,14 @@ func (m *migration) checkFile(dump io.Reader) error {
 			return err
 		}
 	}
-	return r.Err()
+	if r.Err() != nil || r.Fields["aof-preamble"] != "1" && r.Fields["aof-base"] != "1" {
+		return r.Err()
+	}
+	if n, _ := r.Rest().Read(make([]byte, 1)); n > 0 {
+		return ErrAppendOnlyFile
+	}
+	m.config.Note("this is the base of an append-only file: the writes in the incr files beside it are not imported")
+	return nil
 }
 
 type interruptible struct {

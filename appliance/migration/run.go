@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -25,6 +24,7 @@ type Config struct {
 	Port           int           // where the target's clients find it, for the source to tell; 0: nobody asks
 	Once           bool          // end when the target has what the source had after its dump
 	Pause          time.Duration // at the end the source takes no writes for so long, and the target gets all that there were; 0: it goes on
+	Watch          time.Duration // without Pause, the least time at the end for which the source must take no writes
 	KeysPerSecond  int           // of the dump, at most; 0: no limit
 	Spool          string        // folder for what waits; "": the system's
 	SyncLog        func() error  // returns when the target's log has all its changes on disk; nil: there is none
@@ -34,18 +34,19 @@ type Config struct {
 // Progress may be read at any time.
 type Progress struct {
 	Bytes, Total atomic.Int64 // of the dump; Total 0: not known
-	Keys         atomic.Int64
+	Keys         atomic.Int64 // that the target has accepted
 	Syncing      atomic.Bool  // the dump comes
 	Loading      atomic.Bool  // it takes the place of what the target had
 	Following    atomic.Bool  // it is done
 	Linked       atomic.Bool  // the source is connected
-	CanPause     atomic.Bool  // Config.Pause will stop the source's writes
+	Complete     atomic.Bool  // at the end: the target has got everything, except what is counted below
 	Offset       atomic.Int64 // in the source's history
 	Commands     atomic.Int64 // that came after it
 	Behind       atomic.Int64 // bytes of commands that have arrived and are not applied
 	Refused      atomic.Int64
 	First        atomic.Pointer[string] // error of the target's
 	Evicted      atomic.Int64           // keys that the target has evicted meanwhile; set at the end
+	Missing      atomic.Int64           // how many keys it has fewer than the source, where evictions cannot be counted; likewise
 	LeftOut      atomic.Int64           // keys with values of modules
 }
 
@@ -71,23 +72,16 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	}
 	m := newMigration(&c, p)
 	m.source, m.target = s, t
+	var l *link
 	if !c.Replace { // a replica's keys wait for their master anyway, and are not evicted
-		m.postpones = true
-		defer watchEvictions(t, p)()
+		err = m.prepareImport(ctx)
 	}
-	if c.Overwrite {
-		warnOfKilledImport(ctx, &c)
+	if err == nil {
+		l, err = s.begin()
 	}
-	l, err := s.begin()
 	if err != nil {
 		t.finish()
 		return err
-	}
-	if c.Pause > 0 {
-		info, _ := c.Source.info("replication") // an error shows at the end
-		if p.CanPause.Store(info["role"] != "slave"); !p.CanPause.Load() {
-			c.Note("the source is a replica: --pause does not stop the writes on its master")
-		}
 	}
 	p.Syncing.Store(true)
 	receiving, stop := context.WithCancel(context.Background())
@@ -99,17 +93,33 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	err = m.run(ctx, stop)
 	stop()
 	<-ended
-	if finishErr := t.finish(); !errors.Is(err, ErrTarget) { // else it is the same one
+	p.Behind.Store(0)
+	if err = m.finishTarget(err); c.Replace {
+		return err
+	}
+	return m.endImport(err)
+}
+
+// finishTarget waits for the target's replies, and adds its error to err.
+func (m *migration) finishTarget(err error) error {
+	if err == nil {
+		err = m.ping()
+	}
+	if finishErr := m.target.finish(); !errors.Is(err, ErrTarget) { // else it is the same one
 		err = errors.Join(err, finishErr)
 	}
-	p.Behind.Store(0)
 	if lost := m.showRefusals(); err == nil {
 		err = lost
 	}
-	if err = errors.Join(err, m.endPostponing()); err != nil {
-		return err
+	return err
+}
+
+// ping keeps an import's idle connection to the target open, and finds out whether it is broken.
+func (m *migration) ping() error {
+	if m.config.Replace || m.inTransaction {
+		return nil
 	}
-	return m.checkPauseHeld()
+	return m.send("PING", "PING")
 }
 
 // noDB is no database.
@@ -127,8 +137,10 @@ type migration struct {
 	// impliedDB is the database of the commands before their first SELECT: a source that is a replica passes on its
 	// master's commands from the middle.
 	impliedDB   int
-	pausedAt    atomic.Pointer[time.Time] // when the source was asked to pause
-	ackRequests atomic.Int64              // how many REPLCONF GETACK have been applied
+	ackRequests atomic.Int64 // how many REPLCONF GETACK have been applied
+	oldKeys     keySet       // that the target had before, and the source has not replaced
+	watch       *targetWatch // nil for a replica
+	switchover
 	postponement
 }
 
@@ -180,23 +192,25 @@ func (m *migration) restore(ctx context.Context) error {
 			return err
 		}
 	}
-	return m.load(ctx, m.source.dump, func(read int64) {
-		p.Bytes.Store(read)
-		p.Total.Store(m.source.total.Load())
-	})
+	return m.load(ctx, m.source.dump)
 }
 
 // load sends the functions and keys of a dump to the target.
-func (m *migration) load(ctx context.Context, dump io.Reader, progress func(read int64)) error {
+func (m *migration) load(ctx context.Context, dump io.Reader) error {
 	p := m.progress
-	r, err := rdb.NewReader(dump, progress)
+	r, err := rdb.NewReader(dump, nil)
 	if err != nil {
 		return err
 	}
+	if m.source != nil {
+		p.Total.Store(m.source.total.Load())
+	}
 	var payload []byte
-	functions, began := 0, time.Now()
+	functions, keys, began := 0, 0, time.Now()
+	accepted := func(resp.Value) { p.Keys.Add(1) }
 	for more := true; more; {
 		more = r.Next()
+		p.Bytes.Store(r.Read())
 		for ; functions < len(r.Functions); functions++ {
 			if err := m.send("FUNCTION LOAD", "FUNCTION", "LOAD", "REPLACE", string(r.Functions[functions])); err != nil {
 				return err
@@ -217,11 +231,12 @@ func (m *migration) load(ctx context.Context, dump io.Reader, progress func(read
 			return err
 		}
 		words := [9]string{"RESTORE", name, strconv.FormatInt(m.postponeTime([]byte(name), r.ExpiresAtMS, false), 10), "", "REPLACE", "ABSTTL", "IDLETIME", strconv.FormatInt(r.IdleMS/1000, 10)}
-		if err := m.sendPayload(words[:8], m.postponePayload([]byte(name), payload)); err != nil {
+		if err := m.sendPayload(words[:8], m.postponePayload([]byte(name), payload), accepted); err != nil {
 			return err
 		}
-		if keys, rate := p.Keys.Add(1), m.config.KeysPerSecond; rate > 0 {
-			if err := m.pace(ctx, began.Add(time.Duration(keys)*time.Second/time.Duration(rate))); err != nil {
+		delete(m.oldKeys[m.db], name)
+		if keys++; m.config.KeysPerSecond > 0 {
+			if err := m.pace(ctx, began.Add(time.Duration(keys)*time.Second/time.Duration(m.config.KeysPerSecond))); err != nil {
 				return err
 			}
 		}
@@ -309,7 +324,7 @@ func (m *migration) send(about string, words ...string) error {
 }
 
 // sendPayload sends words, with a payload in the place of the fourth.
-func (m *migration) sendPayload(words []string, payload []byte) error {
+func (m *migration) sendPayload(words []string, payload []byte, accepted func(resp.Value)) error {
 	if m.postponeErr != nil {
 		return m.postponeErr
 	}
@@ -323,7 +338,7 @@ func (m *migration) sendPayload(words []string, payload []byte) error {
 		}
 	}
 	m.request = w.Buf
-	return m.target.send(fmt.Sprintf("%.100q", words[1]), m.request)
+	return m.target.ask(fmt.Sprintf("%.100q", words[1]), m.request, accepted)
 }
 
 // follow applies commands until no more come.
@@ -358,7 +373,7 @@ func (m *migration) follow() error {
 		}
 		n, err = s.commands.Read(buf[rest:cap(buf)])
 		buf = buf[:rest+n]
-		if errors.Is(err, io.EOF) || errors.Is(err, os.ErrClosed) {
+		if err == io.EOF { // and not an error that wraps it, of a connection
 			return nil
 		}
 		if err != nil {
@@ -397,11 +412,21 @@ func (m *migration) apply(args [][]byte) error {
 		m.source.acknowledgeSoon()
 		m.source.syncSoon()
 	}
-	if name == "PING" || name == "REPLCONF" {
+	switch name {
+	case "REPLCONF":
 		return nil
+	case "PING":
+		return m.ping()
+	case "FLUSHALL", "FLUSHDB":
+		if m.watch != nil {
+			m.watch.hasFlushed = true
+		}
 	}
 	m.inTransaction = name == "MULTI" || m.inTransaction && name != "EXEC"
 	if err := m.trackDatabase(name, args); err != nil {
+		return err
+	}
+	if err := m.deleteOldKeys(name, args); err != nil {
 		return err
 	}
 	about := name

@@ -286,15 +286,19 @@ func TestSourceThatIsAReplica(t *testing.T) {
 	ctx, stop := context.WithCancel(context.Background())
 	ended, c := make(chan error, 1), r.config(t)
 	c.Pause = time.Minute
+	if err := Run(ctx, c, &p); !errors.Is(err, ErrPauseOnReplica) {
+		t.Errorf("with a pause: %v", err)
+	}
+	c.Pause = 0
 	go func() { ended <- Run(ctx, c, &p) }()
 	for tick := time.Tick(time.Millisecond); !p.Following.Load() && len(ended) == 0; {
 		<-tick
 	}
 	set("followed", r.sourceClient)
-	if stop(); <-ended != nil || p.CanPause.Load() {
-		t.Error("the import has failed, or relies on the pause")
+	stop()
+	if err := <-ended; err != nil {
+		t.Error(err)
 	}
-	r.sourceClient.Call("CLIENT", "UNPAUSE")
 	r.same(t)
 }
 

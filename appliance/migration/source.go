@@ -19,8 +19,8 @@ import (
 // source is the server whose replica we are.
 type source struct {
 	endpoint Endpoint
-	id       string // of the source's history
-	start    int64  // offset at the dump
+	id       atomic.Pointer[string] // of the source's history
+	start    int64                  // offset at the dump
 	dump     *spool
 	commands *spool
 	total    atomic.Int64 // bytes of the dump; 0: not told
@@ -63,7 +63,7 @@ func (s *source) begin() (*link, error) {
 		l.Close()
 		return nil, fmt.Errorf("%w: it says %.100q", ErrSource, text)
 	}
-	s.id = words[1]
+	s.id.Store(&words[1])
 	if s.start, err = strconv.ParseInt(words[2], 10, 64); err != nil {
 		l.Close()
 		return nil, fmt.Errorf("%w: it says %.100q", ErrSource, text)
@@ -123,10 +123,10 @@ func (s *source) again(ctx context.Context) (l *link, err error) {
 	for deadline := time.Now().Add(retryFor); ; {
 		if l, err = s.endpoint.dial(); err == nil {
 			var text string
-			if text, err = s.sync(l, s.id, s.offset()+1); err == nil {
+			if text, err = s.sync(l, *s.id.Load(), s.offset()+1); err == nil {
 				if words := strings.Fields(text); len(words) > 0 && words[0] == "CONTINUE" {
 					if len(words) > 1 {
-						s.id = words[1]
+						s.id.Store(&words[1])
 					}
 					return l, nil
 				}
@@ -136,7 +136,7 @@ func (s *source) again(ctx context.Context) (l *link, err error) {
 			l.Close()
 		}
 		if time.Now().After(deadline) {
-			return nil, err
+			return nil, fmt.Errorf("the source has been unreachable for %v: %w", retryFor, err)
 		}
 		select {
 		case <-ctx.Done():

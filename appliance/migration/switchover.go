@@ -5,11 +5,44 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 )
 
-// The end of an import: it receives all that the source has done so far, or says that it cannot.
+// An import succeeds only if the target has all that the source has. At its end it therefore receives the source's last
+// changes, checks that the target has lost nothing, and checks that the source has taken no further writes.
+
+// switchover is the moment at which an import asked for the source's last changes.
+type switchover struct {
+	askedAt  time.Time
+	lastInfo infoFields // the source's then; nil if it did not answer
+}
+
+// prepareImport refuses an import that cannot succeed, and notes the target's state.
+func (m *migration) prepareImport(ctx context.Context) error {
+	c := m.config
+	m.postpones, m.watch = true, watchTarget(m.target)
+	info, err := c.Source.info()
+	switch {
+	case errors.Is(err, errRefused) && !errors.Is(err, errLogin) && !m.isSingleCopy():
+		c.Note(fmt.Sprintf("the source refuses INFO, without which the import cannot confirm that it has the last changes, and will fail at its end (%v)", err))
+	case info["run_id"] != "" && info["run_id"] == m.watch.before[0]["run_id"]:
+		return ErrSameServer
+	case info.isReplica() && c.Pause > 0:
+		return ErrPauseOnReplica
+	case info.isReplica() && info.isPanda() && !c.Once:
+		c.Note("the source is a replica that is panda: the import cannot confirm that it has the last changes, and will fail at its end. Import from the master")
+	case info["cluster_enabled"] == "1":
+		c.Note("the source is one node of a Redis Cluster: import each of the other masters too, with --overwrite")
+	}
+	if !c.Overwrite {
+		return nil
+	}
+	warnOfKilledImport(ctx, c)
+	return m.listOldKeys(ctx)
+}
+
+// isSingleCopy reports whether the source goes on after the import, for which its dump is then enough.
+func (m *migration) isSingleCopy() bool { return m.config.Once && m.config.Pause == 0 }
 
 // wanted receives when the source need not be followed any more. An error says that changes may be missing.
 func (m *migration) wanted(ctx context.Context) <-chan error {
@@ -34,14 +67,24 @@ func (m *migration) wanted(ctx context.Context) <-chan error {
 func (m *migration) receiveLastChanges() error {
 	c := m.config
 	var before []string
-	if c.Pause > 0 {
-		m.pausedAt.Store(new(time.Now()))
+	if m.askedAt = time.Now(); c.Pause > 0 {
 		before = []string{"CLIENT", "PAUSE", strconv.FormatInt(c.Pause.Milliseconds(), 10), "WRITE"}
 	}
-	hasArrived, err := m.askHowFar(before)
+	info, err := c.Source.info(before...)
 	switch {
-	case err != nil && c.Pause == 0 && (c.Once || errors.Is(err, errRefused)): // a dump is a complete copy; INFO may be forbidden
-		c.Note(fmt.Sprintf("the source does not say how far it is (%v)", err))
+	case info["master_link_status"] == "down":
+		return fmt.Errorf("%w: it is a replica that has lost its master", ErrLastChanges)
+	case info.isReplica() && c.Pause > 0:
+		return fmt.Errorf("%w: %w", ErrLastChanges, ErrPauseOnReplica)
+	}
+	var hasArrived func() bool
+	if m.lastInfo = info; err == nil {
+		hasArrived, err = m.askHowFar(info)
+	}
+	switch {
+	case err != nil && m.isSingleCopy():
+		c.Note(fmt.Sprintf("the source does not say how far it is, so the copy may end with its dump (%v)", err))
+		m.lastInfo = nil
 		return nil
 	case err != nil:
 		return fmt.Errorf("%w: %w", ErrLastChanges, err)
@@ -54,21 +97,14 @@ func (m *migration) receiveLastChanges() error {
 	return nil
 }
 
-// askHowFar sends the source a request, if there is one, and returns a test for the arrival of its changes up to then.
-func (m *migration) askHowFar(before []string) (hasArrived func() bool, err error) {
-	source := &m.config.Source
-	info, err := source.info("replication", before...)
-	if err != nil {
-		return nil, err
+// askHowFar returns a test for the arrival of the source's changes up to an INFO.
+func (m *migration) askHowFar(info infoFields) (hasArrived func() bool, err error) {
+	s := m.source
+	if !info.isPanda() {
+		id, to := info["master_replid"], info.number("master_repl_offset") // a restart begins another history, with lower offsets
+		return func() bool { return (id == "" || id == *s.id.Load()) && s.offset() >= to }, nil
 	}
-	if info["master_link_status"] == "down" {
-		m.config.Note("the source is a replica that has lost its master, and may lack that one's last writes")
-	}
-	if !source.isPanda() {
-		to := info.number("master_repl_offset")
-		return func() bool { return m.source.offset() >= to }, nil
-	}
-	l, err := source.dial()
+	l, err := m.config.Source.dial()
 	if err != nil {
 		return nil, err
 	}
@@ -78,24 +114,49 @@ func (m *migration) askHowFar(before []string) (hasArrived func() bool, err erro
 	if n, _ := strconv.ParseInt(count, 10, 64); err == nil && n < info.number("connected_slaves") {
 		err = fmt.Errorf("only %d of the source's %s replicas have confirmed them", n, replicas)
 	}
-	return func() bool { return m.ackRequests.Load() > asked }, err // so this import was one of them
+	return func() bool { return m.ackRequests.Load() > asked && s.linked.Load() }, err // so this import was one of them
 }
 
-// isPanda reports whether a source is panda, whose offset leaves out the changes that it has not sent yet, and may be
-// that of another replica.
-func (e *Endpoint) isPanda() bool {
-	info, _ := e.info("server")
-	return strings.HasPrefix(info["redis_build_id"], "panda")
+// endImport checks both sides unless the import has failed with err, and restores the expiry times.
+func (m *migration) endImport(err error) error {
+	if err == nil {
+		err = m.watch.finish(m.progress, m.checked) // while nothing expires
+	}
+	restoreErr := m.endPostponing()
+	if err == nil {
+		err = m.checkSource()
+	}
+	if m.progress.Complete.Store(err == nil); err == nil {
+		m.noteOldKeys()
+	}
+	return errors.Join(err, restoreErr)
 }
 
-// checkPauseHeld fails if the source has taken writes again before the import has ended.
-func (m *migration) checkPauseHeld() error {
-	if at := m.pausedAt.Load(); at == nil || time.Since(*at) < m.config.Pause {
+// checkSource fails if the source has taken writes since its last changes were received.
+func (m *migration) checkSource() error {
+	c, p := m.config, m.progress
+	if m.lastInfo == nil {
 		return nil
 	}
-	info, err := m.config.Source.info("replication")
-	if err != nil || info.number("master_repl_offset") > m.source.offset() || m.config.Source.isPanda() {
-		return fmt.Errorf("%w: the pause was over before the import, and the source may have taken more", ErrLastChanges)
+	if !c.Once && c.Pause == 0 {
+		time.Sleep(time.Until(m.askedAt.Add(c.Watch)))
+	}
+	info, err := c.Source.info()
+	isUnknown := err != nil || info["run_id"] != m.lastInfo["run_id"]
+	hasWritten := !isUnknown && info.hasWrittenSince(m.lastInfo)
+	left := c.Pause - time.Since(m.askedAt)
+	switch {
+	case c.Pause > 0 && (hasWritten || isUnknown && (left <= 0 || err == nil)):
+		return fmt.Errorf("%w: the pause was over before the import; choose a longer --pause", ErrLastChanges)
+	case hasWritten && !c.Once:
+		return fmt.Errorf("%w: clients still write to it; stop them first, or use --pause, or --once for a copy of a source that goes on", ErrLastChanges)
+	case !isUnknown && !hasWritten && m.watch.keys >= 0:
+		p.Missing.Store(max(0, info.keys()-p.LeftOut.Load()-m.watch.keys))
+	}
+	if c.Pause > 0 && left > 0 {
+		c.Note(fmt.Sprintf("the source takes writes again in %v", left.Round(100*time.Millisecond)))
+	} else if c.Pause > 0 {
+		c.Note("the pause is over: the source has taken no writes so far, but the target does not get those that it takes from now on")
 	}
 	return nil
 }

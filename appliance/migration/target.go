@@ -58,7 +58,7 @@ func (r *refusalCount) look(about string, v resp.Value) {
 	if v.Kind == '+' && string(v.Text) == "QUEUED" {
 		r.queued = append(r.queued, about)
 	}
-	if v.Kind == '-' || v.Kind == '!' {
+	if (v.Kind == '-' || v.Kind == '!') && about != "PING" {
 		r.mu.Lock()
 		if r.count++; r.first == "" {
 			r.first = about + ": " + string(v.Text)
@@ -121,10 +121,13 @@ func openTarget(e *Endpoint, overwrite bool) (sink, error) {
 
 func checkEmpty(l *link, overwrite bool) error {
 	size, err := l.ask("DBSIZE")
-	if err == nil && size != "0" && !overwrite {
+	if err != nil || overwrite {
+		return err
+	}
+	if info, _ := l.info("keyspace"); size != "0" || info.keys() > info.part("db0", "keys") { // INFO, if it is allowed, has the other databases
 		return ErrNotEmpty
 	}
-	return err
+	return nil
 }
 
 func (t *target) flush() error {
@@ -216,20 +219,4 @@ func (t *target) finish() error {
 		return fmt.Errorf("%w: %w", ErrTarget, err)
 	}
 	return nil
-}
-
-// watchEvictions returns a function that sets p.Evicted to the number of keys that the target has evicted since.
-func watchEvictions(t sink, p *Progress) (publish func()) {
-	servers := t.servers()
-	before := make([]infoFields, len(servers))
-	for i := range servers {
-		before[i], _ = servers[i].info("stats") // nil or empty if the server does not say
-	}
-	return func() {
-		for i := range servers {
-			if after, err := servers[i].info("stats"); err == nil && before[i]["evicted_keys"] != "" {
-				p.Evicted.Add(max(0, after.number("evicted_keys")-before[i].number("evicted_keys")))
-			}
-		}
-	}
 }

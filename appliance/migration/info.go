@@ -1,0 +1,91 @@
+package migration
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/pandabeardb/panda/wire/redis/command"
+)
+
+// infoFields are the fields of a reply to INFO.
+type infoFields map[string]string
+
+// info returns all of INFO. It sends the request before first, if there is one.
+func (e *Endpoint) info(before ...string) (infoFields, error) {
+	l, err := e.dial()
+	if err != nil {
+		return nil, err
+	}
+	defer l.Close()
+	if len(before) > 0 {
+		if _, err := l.ask(before...); err != nil {
+			return nil, err
+		}
+	}
+	return l.info("all")
+}
+
+func (l *link) info(section string) (infoFields, error) {
+	text, err := l.ask("INFO", section)
+	if err != nil {
+		return nil, err
+	}
+	fields := infoFields{}
+	for line := range strings.SplitSeq(text, "\r\n") {
+		name, value, _ := strings.Cut(line, ":")
+		fields[name] = value
+	}
+	return fields, nil
+}
+
+func (f infoFields) number(name string) int64 {
+	n, _ := strconv.ParseInt(f[name], 10, 64) // 0 if it is missing
+	return n
+}
+
+// part returns a number from a field such as "db0:keys=1,expires=0", or 0.
+func (f infoFields) part(name, part string) int64 {
+	_, text, _ := strings.Cut(","+f[name], ","+part+"=")
+	text, _, _ = strings.Cut(text, ",")
+	n, _ := strconv.ParseInt(text, 10, 64)
+	return n
+}
+
+// keys returns the number of keys in all databases.
+func (f infoFields) keys() (n int64) {
+	for name := range f {
+		if strings.HasPrefix(name, "db") {
+			n += f.part(name, "keys")
+		}
+	}
+	return n
+}
+
+// isPanda reports whether the server is panda, whose offset leaves out the changes that it has not sent yet, and may be
+// that of another replica.
+func (f infoFields) isPanda() bool { return strings.HasPrefix(f["redis_build_id"], "panda") }
+
+func (f infoFields) isReplica() bool { return f["role"] == "slave" }
+
+// hasWrittenSince reports whether clients have changed data since an earlier INFO. The offset does not tell, because
+// pings and expiry move it. The count of changes also moves with a save, and that of calls with a pop from an empty list.
+func (f infoFields) hasWrittenSince(before infoFields) bool {
+	changed := func(name string) bool { return f[name] != before[name] }
+	if !changed("rdb_changes_since_last_save") && !changed("rdb_last_save_time") {
+		return false
+	}
+	for field := range f {
+		name, ok := strings.CutPrefix(field, "cmdstat_")
+		if !ok || f.part(field, "calls") == before.part(field, "calls") {
+			continue
+		}
+		if f.isReplica() && (name == "del" || name == "unlink" || name == "hdel") { // its master's expiry
+			continue
+		}
+		name, subcommand, _ := strings.Cut(name, "|")
+		if row := commandTable.Find([][]byte{[]byte(name), []byte(subcommand)}); row == nil || row.Flags&command.Write != 0 {
+			return true
+		}
+	}
+	return false
+}

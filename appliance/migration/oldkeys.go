@@ -1,0 +1,90 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// With Config.Overwrite the target may have keys that the source lacks. A command of the source would add to such a key
+// where it has created a new one. So the import lists them, and deletes each before the first command that names it.
+
+// listOldKeys notes the names of the target's keys.
+func (m *migration) listOldKeys(ctx context.Context) error {
+	m.oldKeys = keySet{}
+	for _, server := range m.target.servers() {
+		err := scanKeys(ctx, server, noKeyLimit, func(db int, names []resp.Value) error {
+			for _, name := range names {
+				m.oldKeys.add(db, string(name.Text), false)
+			}
+			return nil
+		})
+		if errors.Is(err, errRefused) {
+			m.config.Note(fmt.Sprintf("the target does not list its keys (%v): a key that the source creates from now on is merged with one of the same name", err))
+		} else if err != nil {
+			return fmt.Errorf("%w: %w", ErrTarget, err)
+		}
+	}
+	return nil
+}
+
+// deleteOldKeys deletes the old keys that a command of the source names.
+func (m *migration) deleteOldKeys(name string, args [][]byte) error {
+	if len(m.oldKeys) == 0 {
+		return nil
+	}
+	switch name {
+	case "FLUSHALL":
+		clear(m.oldKeys)
+	case "FLUSHDB":
+		delete(m.oldKeys, m.db)
+	case "SWAPDB":
+		a, b := number(args, 1), number(args, 2)
+		m.oldKeys[a], m.oldKeys[b] = m.oldKeys[b], m.oldKeys[a]
+	}
+	row := commandTable.Find(args)
+	if row == nil || !row.ArityOK(len(args)) {
+		return nil
+	}
+	if name == "MOVE" {
+		return m.deleteOldKey(number(args, 2), args[1])
+	}
+	if i := optionAt(args, 3, "DB"); name == "COPY" && i > 0 {
+		return m.deleteOldKey(number(args, i+1), args[2])
+	}
+	keys, _ := row.AppendKeys(nil, args)
+	for _, k := range keys {
+		if k.Access&command.NotKey == 0 {
+			if err := m.deleteOldKey(m.db, args[k.Arg]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (m *migration) deleteOldKey(db int, key []byte) error {
+	if _, ok := m.oldKeys[db][string(key)]; !ok {
+		return nil
+	}
+	delete(m.oldKeys[db], string(key))
+	selected := m.db
+	if err := m.choose(db); err != nil {
+		return err
+	}
+	if err := m.send(fmt.Sprintf("DEL %.100q", key), "DEL", string(key)); err != nil {
+		return err
+	}
+	return m.choose(selected)
+}
+
+// noteOldKeys tells of those that remain.
+func (m *migration) noteOldKeys() {
+	if n := m.oldKeys.len(); n > 0 {
+		m.config.Note(fmt.Sprintf("%d keys that the target had before are not on the source, and were kept. If an earlier import left them, "+
+			"the source has deleted them since: empty the target with FLUSHALL and import again", n))
+	}
+}

@@ -1,0 +1,145 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/wire/redis/redistest"
+)
+
+func run(c *redistest.Client, lines ...string) {
+	for _, line := range lines {
+		c.Call(strings.Fields(line)...)
+	}
+}
+
+// importAround runs an import, and calls meanwhile between its dump and its end.
+func importAround(c Config, p *Progress, meanwhile func()) error {
+	ctx, stop := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- Run(ctx, c, p) }()
+	for tick := time.Tick(time.Millisecond); !p.Following.Load() && len(ended) == 0; {
+		<-tick
+	}
+	meanwhile()
+	stop()
+	return <-ended
+}
+
+func TestAccidentsFailTheImport(t *testing.T) {
+	for _, accident := range []struct {
+		onSource, onTarget string
+		want               error
+	}{
+		{"FLUSHALL", "PING", nil},
+		{"PING", "FLUSHALL", ErrTargetLost},
+		{"PING", "CLIENT KILL TYPE normal", ErrTarget},
+		{"ACL SETUSER default -info", "PING", ErrLastChanges},
+	} {
+		r := newRig(t)
+		run(r.sourceClient, "SET k v")
+		err := importAround(r.config(t), new(Progress), func() {
+			run(r.sourceClient, accident.onSource)
+			run(r.targetIs, accident.onTarget)
+		})
+		if !errors.Is(err, accident.want) {
+			t.Errorf("%+v: %v", accident, err)
+		}
+	}
+}
+
+func TestWritesAfterTheLastChanges(t *testing.T) {
+	for _, pause := range []time.Duration{0, time.Minute} {
+		for late, want := range map[string]error{"RPUSH queue job": ErrLastChanges, "LPOP empty": nil, "SAVE": nil} {
+			r := newRig(t)
+			run(r.sourceClient, "SET k v EX 1000")
+			c := r.config(t)
+			c.Pause, c.Note = pause, func(text string) {
+				if strings.HasPrefix(text, "restoring") {
+					run(r.sourceClient, "CLIENT UNPAUSE", "PUBLISH channel message", late)
+				}
+			}
+			if err := importAround(c, new(Progress), func() {}); !errors.Is(err, want) {
+				t.Errorf("%s after a pause of %v: %v", late, pause, err)
+			}
+		}
+	}
+}
+
+func TestSourceThatHasChangedItsHistory(t *testing.T) {
+	x := startScripted(t, redistest.Start(t))
+	x.moreInfo.Store(new("role:slave\r\nmaster_link_status:down"))
+	if err := x.end(); !errors.Is(err, ErrLastChanges) {
+		t.Errorf("a replica without its master: %v", err)
+	}
+	m := &migration{source: &source{start: 100, commands: &spool{}}}
+	m.source.id.Store(new("before"))
+	if hasArrived, _ := m.askHowFar(infoFields{"master_replid": "restarted", "master_repl_offset": "5"}); hasArrived() {
+		t.Error("the offset of another history counts")
+	}
+}
+
+// A proxy in front of a dead source accepts connections and closes them, which is not the end of the source's commands.
+func TestLostSourceIsNoEnd(t *testing.T) {
+	commands, err := newSpool(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer commands.close()
+	commands.end(errors.Join(ErrSource, io.EOF))
+	m := newMigration(&Config{}, new(Progress))
+	m.source, m.target, m.pruneAt = &source{commands: commands}, &clusterTarget{}, 1
+	if err := m.follow(); !errors.Is(err, ErrSource) {
+		t.Error(err)
+	}
+}
+
+func TestKeysAreCountedWithoutInfo(t *testing.T) {
+	r := newRig(t)
+	run(r.sourceClient, "SET a v EX 1000", "SELECT 2", "MSET b v c v")
+	run(r.targetIs, "ACL SETUSER default -info -ping", "SELECT 2")
+	var p Progress
+	if err := importAround(r.config(t), &p, func() { run(r.targetIs, "DEL b") }); err != nil || p.Missing.Load() != 1 || p.Refused.Load() != 0 {
+		t.Errorf("%d are missing, %d refused: %v", p.Missing.Load(), p.Refused.Load(), err)
+	}
+}
+
+func TestTargetWithOldKeys(t *testing.T) {
+	r := newRig(t)
+	run(r.targetIs, "SELECT 1", "RPUSH queue done", "MSET count 7 moved old copied old own v")
+	c := r.config(t)
+	if err := Run(t.Context(), c, new(Progress)); !errors.Is(err, ErrNotEmpty) {
+		t.Errorf("keys in another database: %v", err)
+	}
+	var notes string
+	c.Overwrite, c.Note = true, func(text string) { notes += text }
+	err := importAround(c, new(Progress), func() {
+		run(r.sourceClient, "SET moved new", "COPY moved copied DB 1", "MOVE moved 1", "SWAPDB 1 2", "SELECT 2", "MULTI", "RPUSH queue job", "INCR count", "EXEC")
+	})
+	if err != nil || !strings.HasPrefix(notes, "1 keys that the target had") {
+		t.Errorf("%q: %v", notes, err)
+	}
+	run(r.sourceClient, "SET own v")
+	r.same(t)
+	c.Source = c.Target
+	if err := Run(t.Context(), c, new(Progress)); !errors.Is(err, ErrSameServer) {
+		t.Errorf("from the target: %v", err)
+	}
+}
+
+func TestAppendOnlyFileIsRefused(t *testing.T) {
+	c := Config{File: filepath.Join(t.TempDir(), "appendonly.aof")}
+	const text = "REDIS0009\xfa\x0caof-preamble\xc0\x01\xff\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$8\r\nFLUSHALL\r\n"
+	if err := os.WriteFile(c.File, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := Run(t.Context(), c, new(Progress)); !errors.Is(err, ErrAppendOnlyFile) {
+		t.Error(err)
+	}
+}

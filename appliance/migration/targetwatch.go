@@ -1,0 +1,91 @@
+package migration
+
+import (
+	"fmt"
+	"strconv"
+)
+
+// A targetWatch finds out whether the target has lost data that it had accepted.
+type targetWatch struct {
+	servers    []Endpoint
+	before     []infoFields // nil for a server that refuses INFO
+	hasFlushed bool         // the import has passed on a flush of the source
+	keys       int64        // the target's number at the end, if INFO does not cover all of them; otherwise -1
+}
+
+func watchTarget(t sink) *targetWatch {
+	w := &targetWatch{servers: t.servers(), keys: -1}
+	for _, server := range w.servers {
+		info, _ := server.info() // the keys are counted instead
+		w.before = append(w.before, info)
+	}
+	return w
+}
+
+// finish counts evictions, and returns an error if a server has lost its data. databases are those that the import has used.
+func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
+	var keys int64
+	isCovered := true
+	for i, server := range w.servers {
+		before := w.before[i]
+		n, err := server.countKeys(databases)
+		var after infoFields
+		if err == nil && before != nil {
+			after, err = server.info()
+		}
+		switch {
+		case err != nil:
+			return fmt.Errorf("%w: %w", ErrTarget, err)
+		case after["run_id"] != before["run_id"]:
+			return fmt.Errorf("%w: %s was restarted", ErrTargetLost, server.Address)
+		case after["role"] == "slave" && before["role"] == "master":
+			return fmt.Errorf("%w: %s has become a replica", ErrTargetLost, server.Address)
+		case after.flushes() > before.flushes() && !w.hasFlushed:
+			return fmt.Errorf("%w: a client has flushed %s", ErrTargetLost, server.Address)
+		}
+		p.Evicted.Add(max(0, after.number("evicted_keys")-before.number("evicted_keys")))
+		keys += n
+		isCovered = isCovered && after != nil && !server.mayHaveOtherOwners(after)
+	}
+	if !isCovered {
+		w.keys = keys
+	}
+	return nil
+}
+
+func (f infoFields) flushes() int64 {
+	return f.part("cmdstat_flushall", "calls") + f.part("cmdstat_flushdb", "calls")
+}
+
+// mayHaveOtherOwners reports whether a server may be a node of a panda cluster that forwards keys to others. Such a node
+// has only one database.
+func (e *Endpoint) mayHaveOtherOwners(info infoFields) bool {
+	if !info.isPanda() || info["cluster_enabled"] == "1" {
+		return false
+	}
+	_, err := e.countKeys(map[int]bool{0: true, 1: true})
+	return err != nil
+}
+
+// countKeys returns the number of keys in some databases, among them the first.
+func (e *Endpoint) countKeys(databases map[int]bool) (keys int64, err error) {
+	l, err := e.dial()
+	if err != nil {
+		return 0, err
+	}
+	defer l.Close()
+	for db := range databases {
+		if len(databases) > 1 {
+			if _, err := l.ask("SELECT", strconv.Itoa(db)); err != nil {
+				return 0, err
+			}
+		}
+		size, err := l.ask("DBSIZE")
+		if err != nil {
+			return 0, err
+		}
+		n, _ := strconv.ParseInt(size, 10, 64)
+		keys += n
+	}
+	return keys, nil
+}
