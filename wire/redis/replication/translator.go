@@ -13,13 +13,13 @@ import (
 // translator writes changes as commands.
 type translator struct {
 	out       resp.Writer
-	databases []uint16 // the store's, of the replica's first ones
-	selected  int      // the replica's database; -1: not known
+	databases []uint16 // maps the replica's first databases to the store's
+	selected  int      // the replica's selected database; -1: unknown
 	held      map[key]*held
 	began     int // where the transaction begins in out
-	commands  int // in it
+	commands  int // the number of commands in the transaction
 
-	// The command that is being collected: neighboring steps often are one.
+	// These fields hold the command that is being collected. Consecutive steps often merge into one command.
 	verb  string
 	db    int
 	words [][]byte
@@ -27,22 +27,22 @@ type translator struct {
 	fieldExpiry
 }
 
-// held is what the replica has of a key.
+// held tracks the replica's state of a key.
 type held struct {
-	stamp  uint64       // changes up to this one are in it
-	group  record.Group // and none of them comes after this group
+	stamp  uint64       // the replica has the changes up to this stamp
+	group  record.Group // none of those changes is in a later group
 	length int          // of a list
 	stream *streamHeld
 }
 
 const (
-	tableDB = 1<<16 - 1 // where the store says which databases clients have: slab/database.go
+	tableDB = 1<<16 - 1 // holds the store's table of client databases, see slab/database.go
 
-	// wordsMost is how many words a command has, about.
-	wordsMost = 1000
+	// argsMax is the approximate limit on the arguments of a command.
+	argsMax = 1000
 )
 
-// clientDB is the replica's database that one of the store's is. false: none is.
+// clientDB maps one of the store's databases to the replica's. It returns false if no client database maps to it.
 func (t *translator) clientDB(stored uint16) (db int, ok bool) {
 	if i := slices.Index(t.databases, stored); i >= 0 {
 		return i, true
@@ -50,7 +50,7 @@ func (t *translator) clientDB(stored uint16) (db int, ok bool) {
 	return int(stored), int(stored) >= len(t.databases) && stored < object.DatabasesMax
 }
 
-// hold is what a replica knows of a key that it is sent whole.
+// hold returns the replica's state of a key that is sent whole.
 func hold(v *object.View, group record.Group) *held {
 	h := &held{stamp: v.Stamp(), group: group}
 	switch v.Type {
@@ -69,7 +69,7 @@ func (t *translator) command(db int, verb string, words ...[]byte) {
 	t.finish()
 	if db != t.selected {
 		t.selected = db
-		if t.write("SELECT", number(int64(db))); t.commands == 1 { // it stands before the transaction
+		if t.write("SELECT", number(int64(db))); t.commands == 1 { // a leading SELECT goes before the transaction
 			t.began, t.commands = len(t.out.Buf), 0
 		}
 	}
@@ -85,9 +85,9 @@ func (t *translator) write(verb string, words ...[]byte) {
 	}
 }
 
-// collect adds words to a command of a key's, whose first word is that key.
+// collect adds arguments to the pending command if that has the same verb and key. Otherwise it starts a new command.
 func (t *translator) collect(db int, verb string, name []byte, words ...[]byte) {
-	if t.verb != verb || t.db != db || len(t.words) > wordsMost || string(t.words[0]) != string(name) {
+	if t.verb != verb || t.db != db || len(t.words) > argsMax || string(t.words[0]) != string(name) {
 		t.finish()
 		t.verb, t.db, t.words = verb, db, append(t.words[:0], name)
 	}
@@ -102,7 +102,7 @@ func (t *translator) finish() {
 	}
 }
 
-// begin begins a transaction, and end ends it: if it has more than one command.
+// begin starts a transaction. end adds MULTI and EXEC only if there is more than one command.
 func (t *translator) begin() { t.began, t.commands = len(t.out.Buf), 0 }
 
 func (t *translator) end() {
@@ -114,7 +114,7 @@ func (t *translator) end() {
 	t.writeDeferred()
 }
 
-// tableOf is the list that a record of the store's table of databases has.
+// tableOf decodes a record of the store's table of databases.
 func tableOf(r *record.Record) (list []uint16) {
 	for v := r.Value; len(v) > 1 && r.Kind == record.KindSet; v = v[2:] {
 		list = append(list, binary.LittleEndian.Uint16(v))
@@ -122,7 +122,7 @@ func tableOf(r *record.Record) (list []uint16) {
 	return list
 }
 
-// widened is a copy of a list with at least n databases: all that are not in it are their own.
+// widened returns a copy of list with at least n databases. Each added database maps to itself.
 func widened(list []uint16, n int) []uint16 {
 	list = slices.Clone(list)
 	for len(list) < n {
@@ -131,13 +131,13 @@ func widened(list []uint16, n int) []uint16 {
 	return list
 }
 
-// isTable reports whether a list says the same as the replica's.
+// isTable reports whether list is equivalent to the replica's table of databases.
 func (t *translator) isTable(list []uint16) bool {
 	n := max(len(list), len(t.databases))
 	return slices.Equal(widened(list, n), widened(t.databases, n))
 }
 
-// moveDatabases has the replica's databases change places, or be emptied, as the last table of a group says.
+// moveDatabases swaps and flushes the replica's databases to match the last table in a group.
 func (t *translator) moveDatabases(records []byte) {
 	last, stamp := []uint16(nil), uint64(0)
 	for at := 0; at < len(records); {
@@ -179,7 +179,7 @@ func (t *translator) flush(stored uint16) {
 	}
 }
 
-// change writes a key's change. false: the replica would have to know more, and needs the key whole.
+// change writes the commands for a change of a key. It returns false if the key must be sent whole instead.
 func (t *translator) change(db int, k key, r *record.Record) bool {
 	h := t.held[k]
 	if h != nil && r.Stamp <= h.stamp {
@@ -191,7 +191,7 @@ func (t *translator) change(db int, k key, r *record.Record) bool {
 		delete(t.held, k)
 		t.command(db, "DEL", r.Key)
 		return true
-	case record.KindFlush: // it was absent before
+	case record.KindFlush: // the replica has already removed the key
 		delete(t.held, k)
 		return true
 	case record.KindTouch:
@@ -213,9 +213,9 @@ func (t *translator) change(db int, k key, r *record.Record) bool {
 	return t.steps(db, k, h, r)
 }
 
-// steps writes a change of a part, or a container that is new. When it cannot it writes nothing.
+// steps writes a partial change or a new container. If it cannot, it writes nothing and returns false.
 func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
-	told, ok := object.ReadTold(r.Value)
+	steps, ok := object.ReadTold(r.Value)
 	if !ok {
 		return false
 	}
@@ -223,22 +223,22 @@ func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
 	size, began, commands, selected := len(t.out.Buf), t.began, t.commands, t.selected
 	if r.Kind == record.KindSet {
 		t.command(db, "DEL", r.Key)
-		if h = (&held{stamp: r.Stamp}); told.Type == object.TypeStream {
+		if h = (&held{stamp: r.Stamp}); steps.Type == object.TypeStream {
 			h.stream = newStreamHeld(nil)
 		}
-		if told.Type == object.TypeList || told.Type == object.TypeStream {
+		if steps.Type == object.TypeList || steps.Type == object.TypeStream {
 			t.held[k] = h
 		}
 	}
-	for s, isFirst := (object.Step{}), true; ok && told.Next(&s); isFirst = false {
+	for s, isFirst := (object.Step{}), true; ok && steps.Next(&s); isFirst = false {
 		// LMOVE within a list of one element would delete the replica's key in between, and with it the expiry time.
-		isEmptied := !isFirst && told.Type == object.TypeList && h.length == 0
-		ok = !isEmptied && t.step(db, told.Type, r.Key, h, &s)
+		isEmptied := !isFirst && steps.Type == object.TypeList && h.length == 0
+		ok = !isEmptied && t.step(db, steps.Type, r.Key, h, &s)
 	}
-	if ok && r.Kind == record.KindSet && told.Type == object.TypeStream {
+	if ok && r.Kind == record.KindSet && steps.Type == object.TypeStream {
 		ok = !hasDeletedPending(r.Value)
 	}
-	if !ok || told.Damaged() {
+	if !ok || steps.Damaged() {
 		t.verb, t.out.Buf, t.began, t.commands, t.selected = "", t.out.Buf[:size], began, commands, selected
 		return false
 	}
@@ -259,7 +259,7 @@ func (t *translator) set(db int, r *record.Record) {
 	}
 }
 
-// step writes a part of a change.
+// step writes one step of a change.
 func (t *translator) step(db int, kind object.Type, name []byte, h *held, s *object.Step) bool {
 	switch put := s.Do == object.PutEntry; {
 	case kind == object.TypeStream:
@@ -292,7 +292,7 @@ func (t *translator) splice(db int, name []byte, h *held, s *object.Step) bool {
 	added := len(s.Elements)
 	switch {
 	case s.Removed == 0 && s.Index == h.length:
-		for chunk := range slices.Chunk(s.Elements, wordsMost) {
+		for chunk := range slices.Chunk(s.Elements, argsMax) {
 			t.collect(db, "RPUSH", name, chunk...)
 		}
 	case s.Removed == 0 && s.Index == 0 && added == 1:
