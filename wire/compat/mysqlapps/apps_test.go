@@ -61,7 +61,7 @@ func TestFixedApplications(t *testing.T) {
 			list += disputedLine(seed, f)
 		}
 		report(t, seed, slices.DeleteFunc(v.findings, func(f *finding) bool {
-			known := strings.Contains(string(listed), "\n"+disputedLine(seed, f)) || findingName(seed, f.step) == unstableInOriginal
+			known := strings.Contains(string(listed), "\n"+disputedLine(seed, f))
 			return !*rewrite && f.reference == b.original && known
 		}))
 	}
@@ -71,9 +71,6 @@ func TestFixedApplications(t *testing.T) {
 		}
 	}
 }
-
-// unstableInOriginal names a query for which MySQL 5.5.9 omits ref1 = 2 from "ref1 BETWEEN 1.50 AND 6" in some runs.
-const unstableInOriginal = "6:359"
 
 // disputedLine identifies a statement together with everything that is compared of panda's outcome.
 func disputedLine(seed uint64, f *finding) string {

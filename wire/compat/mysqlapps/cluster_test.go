@@ -21,11 +21,12 @@ func TestReplicasStayEqual(t *testing.T) {
 		if err := conn.Each(fmt.Sprintf("CREATE DATABASE %s CHARSET utf8; USE %[1]s; %s", database, sessionStart), nil); err != nil {
 			t.Fatal(err)
 		}
+		l := locator{home: database}
 		for _, s := range generate(seed, true).script {
 			if s.readOnly {
 				continue
 			}
-			_, err := mysqlcluster.Text(conn, s.String())
+			_, err := mysqlcluster.Text(conn, l.follow(s.String()))
 			if all++; err == nil {
 				succeeded++
 			} else if mysqlcluster.ErrorCode(err) == 0 {
@@ -35,7 +36,8 @@ func TestReplicasStayEqual(t *testing.T) {
 		if err := c.CheckReplicas(settled); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		conn.Each("DROP DATABASE "+database, nil) // the files of INTO OUTFILE make it fail after the tables
+		conn.Each("SET foreign_key_checks = 0; DROP DATABASE "+database, nil) // the files of INTO OUTFILE make it fail after the tables
+		conn.Each("DROP DATABASE IF EXISTS "+l.database(true), nil)
 		conn.Close()
 	}
 	if t.Logf("%d of %d changes succeeded", succeeded, all); 2*succeeded < all {

@@ -13,6 +13,7 @@
 //	expression_test.go   typed expressions          builtin_test.go     the signatures of functions
 //	program_test.go      routines and triggers      types_test.go       column types and their values
 //	sidetable_test.go    conversions, long values and other steps on a table of their own
+//	databases_test.go    a second database with another character set, qualified names and USE
 //
 // # Invariants
 //
@@ -33,9 +34,12 @@
 //
 //   - a rule in known_test.go names it,
 //   - 5.7 gives panda's answer, after the same history or on a dump of 5.5.9's data (dump_test.go),
-//   - 5.7 gives it on that dump once it has no indexes and merges nothing, and so contradicts itself,
-//   - 8.0 succeeds with panda's answer on that dump, so MySQL has corrected its own, or
+//   - 5.7 or 5.5.9 gives it on that dump once it has no indexes and merges nothing, and so contradicts itself,
+//   - 8.0 gives it on that dump, so MySQL has corrected its own answer,
+//   - 5.5.9 and 5.7 disagree, and MariaDB gives it on that dump, or
 //   - the reply, each table and the variables are each those of one original.
+//
+// A dump has no open transaction. So if the originals agree, it counts only if 5.5.9 repeats its answer on it.
 //
 // Applications with JSON or fractional seconds are judged by 5.7 alone, in the statements that use them. A statement
 // that no original can judge is not counted. One that leaves the servers with different data is removed, and the

@@ -12,7 +12,7 @@ import (
 var (
 	createdTable = regexp.MustCompile(`^CREATE (TEMPORARY )?TABLE (\w+)`)
 	// lasting matches the statements whose effects a dump of the tables does not hold.
-	lasting = regexp.MustCompile(`^(SET [^@]|(CREATE|ALTER|DROP) (OR REPLACE |ALGORITHM|SQL SECURITY|DEFINER|VIEW|PROCEDURE|FUNCTION|TRIGGER|EVENT))`)
+	lasting = regexp.MustCompile(`^(SET [^@]|USE |(CREATE|ALTER|DROP) (OR REPLACE |ALGORITHM|SQL SECURITY|DEFINER|VIEW|PROCEDURE|FUNCTION|TRIGGER|EVENT))`)
 )
 
 // restate returns a short script that reaches the state before the last statement of a long one without its writes, and
@@ -20,16 +20,26 @@ var (
 // are lost. The result is nil if the server fails.
 func restate(p *path, script []*statement) []*statement {
 	last, earlier := script[len(script)-1], script[:len(script)-1]
+	if strings.Contains(last.String(), "tenant") { // the dump would not know the databases of these objects
+		return script
+	}
 	if p.run(earlier, len(earlier), false); p.running == nil {
 		return nil
 	}
 	p.on = nil // the dump changes the session
-	d := dumper{conn: p.conn}
+	d := dumper{conn: p.conn, locator: p.locator}
 	const neutral = "SET NAMES utf8, time_zone = '+00:00', foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO'"
 	d.query(neutral + ", sql_select_limit = DEFAULT")
 	var tables, definitions, temporary []*statement
+	if p.split {
+		tables = []*statement{{node: seq(createAway)}, {node: seq(map[bool]string{false: "USE home", true: "USE away"}[p.abroad])}}
+		definitions = []*statement{{node: seq("USE home")}}
+	}
 	var dumped []string
 	for _, s := range earlier {
+		if strings.Contains(s.String(), "tenant") {
+			continue
+		}
 		if m := createdTable.FindStringSubmatch(s.String()); m != nil && !slices.Contains(dumped, m[2]) {
 			dumped = append(dumped, m[2])
 		} else if lasting.MatchString(s.String()) && !strings.HasPrefix(s.String(), "SET insert_id") {
@@ -55,6 +65,7 @@ func restate(p *path, script []*statement) []*statement {
 
 // A dumper reads results as SQL literals.
 type dumper struct {
+	locator
 	conn    *connection
 	columns []client.Column
 	rows    [][]string
@@ -89,13 +100,13 @@ func (d *dumper) Row(values [][]byte) error {
 
 // query returns no rows if the statement fails.
 func (d *dumper) query(text string) [][]string {
-	if d.rows = nil; d.conn.Run([]byte(text), d) != nil {
+	if d.rows = nil; d.conn.Run([]byte(d.translate(text)), d) != nil {
 		return nil
 	}
 	return d.rows
 }
 
-var needlessInDefinition = regexp.MustCompile("`| DEFAULT NULL|CONSTRAINT `\\w+` ")
+var needlessInDefinition = regexp.MustCompile("`\\w+`\\.|`| DEFAULT NULL|CONSTRAINT `\\w+` ")
 
 // table returns the statements that create and fill a copy of a table, or nil if there is no such table.
 func (d *dumper) table(name, copyName string) []*statement {

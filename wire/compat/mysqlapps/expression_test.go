@@ -241,7 +241,11 @@ func (g *generator) aggregate(rows *scope, c class) *node {
 		n = typed(c, "COUNT(*)")
 	case c == integer && p < 6:
 		if k := g.someClass(s, false); k != document {
-			n = typed(c, "COUNT(", distinct, operand(k), ")")
+			e := operand(k)
+			if g.quiet && e.column == nil && (k == word || k == phrase || k == blob) { // see item
+				e = typed(k, "CONCAT(", e, ")").seal()
+			}
+			n = typed(c, "COUNT(", distinct, e, ")")
 		}
 	case c == integer && p < 7:
 		n = typed(c, pick(g, "BIT_OR(", "BIT_XOR("), operand(integer), " & 255)")
@@ -273,7 +277,7 @@ func (g *generator) aggregate(rows *scope, c class) *node {
 // functionCall calls a stored function that has no effects, or returns nil.
 func (g *generator) functionCall(s *scope, c class, depth int) *node {
 	f, ok := pickIf(g, g.routines, func(r *routine) bool {
-		return r.returns == c && r.pure && r.reads&(g.changing|g.uncallable|g.unreadable) == 0 && r.work*s.loops <= g.workMax
+		return r.returns == c && r.pure && (r.lookup || g.mayRunPrograms()) && r.reads&(g.changing|g.uncallable|g.unreadable) == 0 && r.work*s.loops <= g.workMax
 	})
 	if !ok {
 		return nil

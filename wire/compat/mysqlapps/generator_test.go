@@ -21,6 +21,8 @@ type generator struct {
 	hideable  tableSet // the table that a temporary table may hide
 	hidden    tableSet // it does so now
 	charset   string   // of the connection
+	abroad    bool     // the current database is away
+	skipsIDs  bool     // auto_increment_increment is 2
 	repeated  []*statement
 	objects   []object
 
@@ -38,8 +40,13 @@ type profile struct {
 	// MySQL does not undo a statement that fails inside a function or a trigger if a handler there catches the error.
 	// So these programs either catch no errors, or write one row at a time.
 	atomicPrograms bool
+	// Panda hides a handled warning from callers as 5.7 does, but treats NULL in BEFORE triggers, IGNORE in programs and nested
+	// CHECK OPTIONs as 5.5.9 does. So that one original can judge each statement, an application has either those or this: programs
+	// that handle warnings and run other programs.
+	nestedHandlers bool
 	large          bool // a table has thousands of rows
 	later          bool // it uses features of MySQL 5.7
+	twoDatabases   bool
 	collation      string
 	otherEngine    string
 	variety        int             // the common values of a class that it uses; with few, more conditions hold
@@ -56,12 +63,16 @@ type context struct {
 	singleRow  bool        // a write changes at most one row
 	permissive bool        // conditions hold for most rows
 	quiet      bool        // nothing that may warn
+	watchful   bool        // a handler for warnings is in scope
 	workMax    int
 	changing   tableSet // the statement changes these, so its subqueries must not read them
 	uncallable tableSet // it must call no function that reads these
 	unreadable tableSet
 	unwritable tableSet
 }
+
+// mayRunPrograms reports whether the statement may run a routine or trigger that can warn.
+func (g *generator) mayRunPrograms() bool { return g.nestedHandlers || !g.watchful }
 
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 
@@ -128,6 +139,7 @@ func generate(seed uint64, mayBeLater bool) application {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), charset: "utf8"}
 	g.profile = profile{strict: g.chance(45), zeroDates: g.chance(25), zeroIDs: g.chance(25), atomicPrograms: g.chance(60), large: g.chance(8), later: g.chance(10) && mayBeLater,
 		collation: pick(g, "utf8_general_ci", "utf8_general_ci", "utf8_unicode_ci", "utf8_bin"), otherEngine: pick(g, "InnoDB", "MyISAM", "MyISAM", "MEMORY")}
+	g.twoDatabases, g.nestedHandlers = g.chance(35), g.chance(35)
 	g.zeroDates = g.zeroDates && !g.strict && !g.later
 	g.favourites, g.variety = map[string]bool{}, pick(g, 3, 5, 8, 20)
 	if g.large && g.chance(60) { // only large ones are merged
@@ -158,6 +170,9 @@ func (g *generator) createSchema() {
 	g.run(0, "SET NAMES utf8 COLLATE ", g.collation)
 	g.run(0, "SET @s = 'ab'") // in that collation
 	g.run(0, "SET time_zone = '", pick(g, timeZones...), "'")
+	if g.twoDatabases {
+		g.run(0, createAway)
+	}
 	g.digits = &relation{name: "digits", columns: []*column{{name: "i1", columnType: columnType{class: integer}}}, rows: 10}
 	g.run(0, "CREATE TABLE digits (i1 INT PRIMARY KEY) SELECT 0 AS i1 UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5 UNION SELECT 6 UNION SELECT 7 UNION SELECT 8 UNION SELECT 9")
 	count := 3 + g.IntN(3)
@@ -183,6 +198,9 @@ func (g *generator) createSchema() {
 	}
 	g.setSQLMode()
 	for range 6 + g.IntN(8) {
+		if g.chance(25) {
+			g.useDatabase()
+		}
 		if g.often("view", 35) {
 			g.createView()
 		} else if g.often("lookup", 8) {
@@ -202,6 +220,9 @@ func (g *generator) createSchema() {
 
 func (g *generator) step() {
 	g.begin()
+	if g.chance(4) {
+		g.useDatabase()
+	}
 	switch p := g.IntN(1000); {
 	case p < 70:
 		g.emitRepeatable(g.indexedQuery())
@@ -237,7 +258,9 @@ func (g *generator) step() {
 		g.copyQuery()
 	case p < 982 && !g.later:
 		pick(g, g.exhaustIDs, g.convertColumn, g.convertColumn, g.storeLongValues, g.sumQuotients, g.tryVariables, g.lookUpLongKeys, g.carryColumn, g.carryColumn)()
-	case p < 990:
+	case p < 983:
+		g.serveTenants()
+	case p < 991:
 		g.migrate()
 	default:
 		g.maintain()
@@ -299,7 +322,7 @@ func (g *generator) setSQLMode() {
 }
 
 func (g *generator) changeSetting() {
-	switch g.IntN(7) {
+	switch g.IntN(8) {
 	case 4:
 		g.guardedWrite()
 	case 0:
@@ -311,10 +334,36 @@ func (g *generator) changeSetting() {
 		g.run(0, "SET NAMES ", g.charset, map[string]string{"utf8": " COLLATE " + g.collation}[g.charset])
 	case 3:
 		g.run(0, "SET timestamp = ", 1577836800+g.IntN(100)*40_000)
+	case 5:
+		if g.chance(30) {
+			g.toggleIDStep()
+		}
 	default:
-		g.run(0, "SET SESSION ", pick(g, "auto_increment_increment = 2", "auto_increment_increment = 1", "div_precision_increment = 6", "sort_buffer_size = 32768", "foreign_key_checks = 0", "foreign_key_checks = 1",
+		g.run(0, "SET SESSION ", pick(g, "div_precision_increment = 6", "sort_buffer_size = 32768", "foreign_key_checks = 0", "foreign_key_checks = 1",
 			"foreign_key_checks = 1", "lc_time_names = 'de_DE'", "default_week_format = 3", "TRANSACTION ISOLATION LEVEL READ COMMITTED", "TRANSACTION ISOLATION LEVEL SERIALIZABLE", "TRANSACTION ISOLATION LEVEL REPEATABLE READ"))
 	}
+}
+
+// toggleIDStep changes auto_increment_increment. It is not defined how many ids the larger step has reserved, so all
+// counters are set when it ends.
+func (g *generator) toggleIDStep() {
+	if g.hidden != 0 {
+		return
+	}
+	if g.skipsIDs = !g.skipsIDs; g.skipsIDs {
+		g.run(0, "SET auto_increment_increment = 2")
+		return
+	}
+	g.run(0, "SET auto_increment_increment = 1")
+	for _, t := range g.tables {
+		if t.columns[0].auto {
+			g.run(0, "ALTER TABLE ", t.name, " ", g.higherFreeID(t))
+		}
+	}
+}
+
+func (g *generator) higherFreeID(t *table) *node {
+	return seq("AUTO_INCREMENT = ", t.loadedRows+100+len(g.script)*10)
 }
 
 func (g *generator) setVariable() {
@@ -440,7 +489,7 @@ func (g *generator) alteration(t *table) *node {
 	case p < 85 && ok && !c.long:
 		return seq("ALTER ", c.name, " SET DEFAULT ", g.valueOf(c))
 	case p < 92:
-		return seq("AUTO_INCREMENT = ", t.loadedRows+100+len(g.script)*10)
+		return g.higherFreeID(t)
 	}
 	return seq(fmt.Sprint("ENGINE=", t.engine))
 }

@@ -17,6 +17,7 @@ type bench struct {
 	original *path   // MySQL 5.5.9
 	second   *path   // MySQL 5.7; nil if only 5.5.9 judges
 	newest   *path   // MySQL 8.0, which only says whether MySQL has corrected an answer; nil like second
+	fork     *path   // MariaDB, which is asked only where 5.5.9 and 5.7 disagree; nil like second
 	scratch  map[*server]*path
 }
 
@@ -38,6 +39,10 @@ func newBench(t *testing.T, withSecond bool) *bench {
 			return mysqld.StartMySQL80(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0", "--secure-file-priv=", "--skip-performance-schema", "--skip-log-bin",
 				"--explicit-defaults-for-timestamp=0")
 		}}, uncached)
+		mysqld.Home(t, "mariadb")
+		b.fork = newPath(&server{name: "MariaDB", t: t, start: func() *mysqld.Server {
+			return mysqld.StartMariaDB(t, t.TempDir(), append(options, "--innodb-log-file-size=8M", "--explicit-defaults-for-timestamp=0")...)
+		}}, uncached)
 	}
 	return b
 }
@@ -54,6 +59,7 @@ type finding struct {
 	restated  []*statement     // the script from a dump, or nil
 	witness   *path            // MySQL 5.7, if it was asked in vain
 	testimony *outcome         // of the witness
+	arbiter   *path            // MariaDB, if it was asked in vain
 }
 
 func (f *finding) last() *statement { return f.script[len(f.script)-1] }
@@ -173,7 +179,7 @@ func (t *trial) compareWithOriginal() {
 
 // essential reports whether the generator relies on the statement's effect.
 func (s *statement) essential() bool {
-	return hasPrefix(s.String(), "CREATE TABLE t", "CREATE TABLE side (", "CREATE TEMPORARY TABLE t", "DROP TEMPORARY TABLE t", "SET NAMES", "SET sql_safe", "ALTER TABLE t")
+	return hasPrefix(s.String(), "CREATE TABLE t", "CREATE TABLE side (", "CREATE TEMPORARY TABLE t", "DROP TEMPORARY TABLE t", "CREATE DATABASE", "SET NAMES", "SET sql_safe", "ALTER TABLE t")
 }
 
 // decide reports a difference from the judge, unless a named rule or MySQL 5.7 explains it.
@@ -203,6 +209,8 @@ const (
 	secondAgrees   = "MySQL 5.7 gives panda's answer"
 	optimizerErrs  = "MySQL 5.7 gives panda's answer once its optimizations are off"
 	laterCorrected = "MySQL 8.0 gives panda's answer"
+	firstWavers    = "MySQL 5.5.9 gives panda's answer on a dump without indexes"
+	forkAgrees     = "the originals disagree, and MariaDB gives panda's answer"
 	eachPartAgrees = "each table, the variables and the reply are those of one original"
 	secondRefuses  = "not judged: 5.7 refuses a REPLACE that deletes a row outside its view"
 	judgeCrashes   = "not judged: the original crashes"
@@ -211,47 +219,70 @@ const (
 
 const replacesHiddenRow = 3059 // an error of MySQL 5.7
 
-// askSecond returns how MySQL 5.7 explains a difference from the judge, or "". Earlier writes may have left 5.7 with other
-// data than the judge, so it gets a second try on a dump.
+// askSecond returns how other servers explain a difference from the judge, or "".
 func (t *trial) askSecond(f *finding) string {
-	last := f.last()
-	agrees := func(p *path, script []*statement) bool {
-		f.testimony = f.lastOutcome(p, script, true)
-		return compare(last, f.got, f.testimony) == ""
-	}
-	if t.later && !t.testsLaterFeature(last) {
+	if t.later && !t.testsLaterFeature(f.last()) {
 		return undecided
 	}
-	if !t.later && agrees(t.second, f.script) {
-		return secondAgrees
-	}
-	second := t.scratch[t.second.server]
-	if f.restated = restate(t.scratch[f.reference.server], f.script); f.restated == nil {
-		return ""
-	}
+	disputed := false // the originals disagree
 	if !t.later {
-		if f.witness = second; agrees(second, f.restated) {
+		if f.witness = t.scratch[t.second.server]; f.isAnswerOf(f.testify(t.second, f.script)) {
 			return secondAgrees
 		}
-		if f.testimony.code == replacesHiddenRow {
-			return secondRefuses
+		disputed = compare(f.last(), f.want, f.testimony) != ""
+	}
+	judge := t.scratch[f.reference.server]
+	dump := restate(judge, f.script)
+	if dump == nil || !disputed && compare(f.last(), f.want, f.lastOutcome(judge, dump, false)) != "" {
+		return "" // the answer depends on something that a dump lacks, such as an open transaction
+	}
+	f.restated = dump
+	return t.askOnDump(f)
+}
+
+// askOnDump is askSecond on the judge's data, from which earlier writes may have led another server away.
+func (t *trial) askOnDump(f *finding) string {
+	last, second := f.last(), t.scratch[t.second.server]
+	if !t.later {
+		if f.isAnswerOf(f.testify(second, f.restated)) {
+			return secondAgrees
 		}
 		if partsAgree(last, f.got, f.want, f.testimony) {
 			return eachPartAgrees
 		}
-		if reason := knownDifference(f.against(f.testimony)); reason != "" {
+		if reason := knownDifference(f.against(f.testimony)); reason != "" && f.testimony.code == f.got.code { // a refusal would say nothing of panda's answer
 			return reason
 		}
 	}
-	unoptimized := f.lastOutcome(second, withoutOptimizations(f.restated), true)
-	if compare(last, f.got, unoptimized) == "" {
+	plain := withoutOptimizations(f.restated)
+	if f.isAnswerOf(f.lastOutcome(second, plain, false)) {
 		return optimizerErrs
 	}
-	if corrected := f.lastOutcome(t.newest, inNewestSyntax(f.restated), true); corrected.code == 0 && compare(last, f.got, corrected) == "" {
+	if !t.later && f.isAnswerOf(f.lastOutcome(t.scratch[t.original.server], plain, false)) {
+		return firstWavers
+	}
+	if corrected := f.lastOutcome(t.newest, inNewestSyntax(f.restated), false); (corrected.code == 0 || corrected.code == f.want.code) && f.isAnswerOf(corrected) {
 		return laterCorrected
+	}
+	if t.later || compare(last, f.want, f.testimony) == "" {
+		return ""
+	}
+	if f.arbiter = t.fork; f.isAnswerOf(f.lastOutcome(t.fork, f.restated, false)) {
+		return forkAgrees
+	}
+	if f.testimony.code == replacesHiddenRow {
+		return secondRefuses
 	}
 	return ""
 }
+
+func (f *finding) testify(p *path, script []*statement) *outcome {
+	f.testimony = f.lastOutcome(p, script, true)
+	return f.testimony
+}
+
+// isAnswerOf reports whether panda's outcome equals another in all parts.
+func (f *finding) isAnswerOf(other *outcome) bool { return compare(f.last(), f.got, other) == "" }
 
 // against returns the finding with another outcome in place of the reference's.
 func (f finding) against(want *outcome) *finding {

@@ -32,6 +32,12 @@ var rules = []rule{
 	{"panda names the view, and not the column, that lacks a default for the keyword DEFAULT", func(f *finding) bool {
 		return f.got.code == 1423 && f.want.code == 1364 && sameState(f.got, f.want)
 	}},
+	{"MySQL calls a NULL truncated if a temporary table passes it to a NOT NULL column", func(f *finding) bool {
+		return f.got.code == 1048 && f.refusedWith(1265, quotedName.FindString(f.got.text[0])) && f.mentions(`\) SELECT .* GROUP BY `) && sameState(f.got, f.want)
+	}},
+	{"MySQL does not check the ORDER BY of a part of a UNION without LIMIT", func(f *finding) bool {
+		return f.got.code == 1463 && f.mentions(`UNION`) && f.mentions(`ORDER BY [^()]*\(SELECT [^()]* HAVING [^()]*\b`+quotedName.FindStringSubmatch(f.got.text[0])[1]+`\b`)
+	}},
 	{"MySQL refuses to compare a TIME with a string of another character set", func(f *finding) bool {
 		return f.refusedWith(1267, `latin1_swedish_ci,NUMERIC`) || f.refusedWith(1270, `latin1_swedish_ci,NUMERIC`) ||
 			f.refusedWith(1271, `operation '[<=>]+'`) && f.mentions(`:\d\d' AS tm`)
@@ -39,17 +45,14 @@ var rules = []rule{
 	{"in a strict write, MySQL converts the strings of an ANY, ALL or IN subquery to numbers", func(f *finding) bool {
 		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`(ANY|ALL|IN) \(SELECT`)
 	}},
-	{"in a strict write, MySQL converts the string of a CASE in COUNT to a number", func(f *finding) bool {
-		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`COUNT\(CASE `)
-	}},
 	{"an upsert through a join view reads the other table: panda refuses it with another code", func(f *finding) bool {
 		return f.got.code == 1054 && f.want.code == 1393 && f.says(`^INSERT.* INTO v.* ON DUPLICATE`) && sameState(f.got, f.want)
 	}},
-	{"a query has two mistakes, and panda reports the one against ONLY_FULL_GROUP_BY", func(f *finding) bool {
-		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1463, 1267, 1270, 1271}, f.want.code) && f.last().readOnly
+	{"a statement has two mistakes, and panda reports the one against ONLY_FULL_GROUP_BY", func(f *finding) bool {
+		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1395, 1463, 1267, 1270, 1271}, f.want.code) && sameState(f.got, f.want)
 	}},
-	{"MySQL cannot sort a subquery by an alias of an outer column", func(f *finding) bool {
-		return f.refusedWith(1054, `in 'order clause'`) && f.mentions(`\(SELECT [^()]*\w+ AS `+f.refusedName())
+	{"MySQL cannot use an alias of an outer column in a subquery's ORDER BY or HAVING", func(f *finding) bool {
+		return f.refusedWith(1054, `in '(order|having) clause'`) && f.mentions(`\(SELECT [^()]*\w+ AS `+f.refusedName())
 	}},
 	{"MySQL does not resolve an alias of the outer query in the select list of a subquery in HAVING", func(f *finding) bool {
 		return f.refusedWith(1054, `in 'field list'`) && f.mentions(` AS `+f.refusedName()+`\b.* HAVING .*\(SELECT .*\b`+f.refusedName()+`\b`)
@@ -118,19 +121,18 @@ var rules = []rule{
 		return f.got.code == f.want.code && f.says(`(NOT IN|<> ALL) \(SELECT [^()]*(\(SELECT [^()]*\)[^()]*)? GROUP BY [^()]* HAVING `) &&
 			(f.got.rows > f.want.rows || f.got.affected > f.want.affected)
 	}},
+	{"5.7 converts a digest to any character set; panda refuses to, like 5.5.9", func(f *finding) bool {
+		return f.reference.name == "5.7" && slices.Contains([]int{1267, 1270, 1271}, f.got.code) && f.mentions(`MD5\(`) && f.earlier(`latin1`)
+	}},
 	{"5.7 allows several triggers for one event, and so refuses a repeated one by its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
 	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow }},
-	{"panda refuses every INSERT into a join view with CHECK OPTION; MySQL checks rows that an earlier read has left", func(f *finding) bool {
-		return (f.got.code == 1369 && f.want.code != 1369 || f.difference == differentState && f.earlier(`HANDLER FOR SQLEXCEPTION`)) &&
-			f.earlier(`^CREATE .*VIEW .* JOIN .* CHECK OPTION$`) && f.mentions(`(INSERT|REPLACE)( IGNORE)? INTO v\d`)
-	}},
 	{"after a program has written a table without transactions, MySQL's STRICT_TRANS_TABLES accepts invalid values for InnoDB", func(f *finding) bool {
 		return slices.Contains([]int{1048, 1264, 1265, 1364, 1366, 1406}, f.got.code) && f.want.code == 0 && f.earlier(`STRICT_TRANS_TABLES`) &&
 			f.earlier(`ENGINE=(MEMORY|MyISAM)`) && f.earlier(`^CREATE TRIGGER .*(INSERT|REPLACE|UPDATE|DELETE) `) && f.says(`\), \(`)
 	}},
-	{"panda chooses a handler as 5.5.9 does, but hides a handled warning from the caller as 5.7 does", func(f *finding) bool {
-		nested := `^CREATE (PROCEDURE|FUNCTION|TRIGGER) .*HANDLER FOR (SQLWARNING|NOT FOUND).*(CALL p|\bf)\d+\(`
-		return f.testimony != nil && !sameState(f.want, f.testimony) && f.got.code == f.want.code && f.earlier(nested) && onlyVariablesDiffer(f)
+	{"if strict mode only warns, MySQL stores 0 for a DECIMAL that text follows; panda stores the number, as without strict mode", func(f *finding) bool {
+		return f.difference == differentState && f.got.code == 0 && f.want.code == 0 && f.says(`\), \(.*'(9\.99 EUR|1\.2\.3)'`) &&
+			f.earlier(`STRICT_TRANS_TABLES`) && f.earlier(`ENGINE=(MEMORY|MyISAM)`)
 	}},
 	{"MySQL cannot open a temporary table twice in a statement", func(f *finding) bool { return f.want.code == 1137 && f.earlier(`^CREATE TEMPORARY TABLE t`) }},
 	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},
@@ -175,12 +177,6 @@ func differsOnlyIn(got, want reply, corresponds func(got, want string) bool) boo
 		others = slices.Delete(others, i, i+1)
 	}
 	return len(own) > 0 && len(others) == 0 && got.rows == want.rows
-}
-
-// onlyVariablesDiffer reports whether both sides have the same tables. The variables are the last part of a state.
-func onlyVariablesDiffer(f *finding) bool {
-	tables := len(f.got.state) - 1
-	return tables >= 0 && sameState(&outcome{state: f.got.state[:tables]}, &outcome{state: f.want.state[:tables]})
 }
 
 var timestamp = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d`)

@@ -55,7 +55,7 @@ const (
 type path struct {
 	*server
 	method
-	database string
+	locator
 
 	conn       *connection
 	on         *mysqld.Server // which conn leads to
@@ -65,10 +65,14 @@ type path struct {
 	latin1     bool
 }
 
-func newPath(s *server, m method) *path { return &path{server: s, method: m, database: string(m)} }
+func newPath(s *server, m method) *path {
+	return &path{server: s, method: m, locator: locator{home: string(m)}}
+}
 
 // scratch returns a path to the same server that leaves the database of p alone.
-func (p *path) scratch() *path { return &path{server: p.server, method: p.method, database: "scratch"} }
+func (p *path) scratch() *path {
+	return &path{server: p.server, method: p.method, locator: locator{home: "scratch"}}
+}
 
 func (p *path) String() string { return p.name + " " + string(p.method) }
 
@@ -84,17 +88,18 @@ const sessionStart = "SET sql_mode = '', timestamp = 1580515200, @i = 2, @s = 'a
 const variablesQuery = "SELECT @i, @s, @trace, @result, @other, @out_i, @out_s, @out_d, @out_da, @out_dt, @out_b, LAST_INSERT_ID()"
 
 func (p *path) reset() {
-	database := p.database
+	p.locator = locator{home: p.home}
 	if p.conn != nil {
 		p.conn.socket.Close()
 	}
 	p.conn, p.applied, p.statements, p.latin1 = p.connect(), nil, map[string]uint32{}, false
 	p.on, p.replies = p.running, nil
-	files, _ := filepath.Glob(filepath.Join(p.running.Dir, database, "rows*.txt"))
+	files, _ := filepath.Glob(filepath.Join(p.running.Dir, p.home+"*", "rows*.txt"))
 	for _, file := range files {
 		os.Remove(file)
 	}
-	setup := fmt.Sprintf("SET foreign_key_checks = 0; DROP DATABASE IF EXISTS %s; CREATE DATABASE %[1]s CHARSET utf8; USE %[1]s; SET foreign_key_checks = 1; %s", database, sessionStart)
+	setup := fmt.Sprintf("SET foreign_key_checks = 0; DROP DATABASE IF EXISTS %s; DROP DATABASE IF EXISTS %s; CREATE DATABASE %[2]s CHARSET utf8; USE %[2]s; SET foreign_key_checks = 1; %s",
+		p.database(true), p.home, sessionStart)
 	if p.method == unoptimized {
 		setup += "; SET panda_optimizer = OFF"
 	}
@@ -151,6 +156,7 @@ func (p *path) send(s *statement, r *reply) {
 	if !s.readOnly {
 		p.applied, p.replies = append(p.applied, text), append(p.replies, r)
 	}
+	located := p.follow(text)
 	switch {
 	case p.method == prepared && hasPrefix(text, "SELECT", "(", "INSERT", "REPLACE", "UPDATE", "DELETE", "CALL", "SET @"):
 		var b strings.Builder
@@ -159,22 +165,26 @@ func (p *path) send(s *statement, r *reply) {
 		for i := range literals {
 			literals[i] = p.encode(literals[i])
 		}
-		if p.statements[b.String()] == 0 {
-			p.statements[b.String()] = p.conn.prepare(p.encode(b.String()), r)
+		key := b.String() // most statements stay prepared across USE
+		if p.abroad && localName.MatchString(key) {
+			key += " abroad"
 		}
-		if id := p.statements[b.String()]; id != 0 {
+		if p.statements[key] == 0 {
+			p.statements[key] = p.conn.prepare(p.encode(p.translate(b.String())), r)
+		}
+		if id := p.statements[key]; id != 0 {
 			p.conn.execute(id, literals, r, s.ordered, s.readOnly && s.step%3 == 0 && !choosesDecimal.MatchString(text))
 		}
 		return
-	case p.method == cached && (s.readOnly || s.counted) && hasPrefix(text, "SELECT", "INSERT", "UPDATE", "DELETE"):
+	case p.method == cached && (s.readOnly || s.counted && located == text) && hasPrefix(text, "SELECT", "INSERT", "UPDATE", "DELETE"):
 		// The cache notes a statement's shape even if its tables do not exist.
 		p.conn.send(comInitDB, "empty", nil, false)
-		p.conn.send(comQuery, p.encode(text), nil, false)
-		p.conn.send(comInitDB, p.database, nil, false)
+		p.conn.send(comQuery, p.encode(located), nil, false)
+		p.conn.send(comInitDB, p.database(p.abroad), nil, false)
 	case p.method == uncached:
 		comment = "/**/"
 	}
-	p.conn.send(comQuery, comment+p.encode(text), r, s.ordered)
+	p.conn.send(comQuery, comment+p.encode(located), r, s.ordered)
 	if charset, ok := strings.CutPrefix(text, "SET NAMES "); ok {
 		p.latin1 = charset == "latin1"
 	}
@@ -199,7 +209,7 @@ func (p *path) readState(s *statement, o *outcome) {
 	queries := stateQueries(s)
 	o.state = make([]reply, len(queries))
 	for i, query := range queries {
-		p.conn.send(comQuery, query, &o.state[i], false)
+		p.conn.send(comQuery, p.translate(query), &o.state[i], false)
 	}
 }
 
@@ -213,6 +223,9 @@ func stateQueries(s *statement) (queries []string) {
 	}
 	if s.changesSide {
 		queries = append(queries, "SELECT * FROM side")
+	}
+	if s.changesTenants {
+		queries = append(queries, "SELECT * FROM home.tenant", "SELECT * FROM away.tenant", "SELECT * FROM home.tenant_log", "SELECT * FROM away.tenant_log")
 	}
 	if s.writes != 0 || !s.readOnly && (strings.HasPrefix(text, "SET @") || strings.Contains(text, " INTO @")) {
 		queries = append(queries, variablesQuery)

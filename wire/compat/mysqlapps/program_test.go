@@ -1,6 +1,7 @@
 package mysqlapps
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -15,6 +16,8 @@ type routine struct {
 	returns    class    // none for a procedure
 	pure       bool     // a function that neither changes anything nor fails, so a query may call it
 	standalone bool     // a procedure that returns rows or ends transactions, so no function or trigger may call it
+	lookup     bool     // a function that never warns
+	isolated   bool     // a standalone procedure that neither calls a procedure nor is called by one; see handlers
 	reads      tableSet
 	writes     tableSet
 	work       int
@@ -66,7 +69,7 @@ func (g *generator) createLookup() {
 	c, _ := pickIf(g, t.columns, func(c *column) bool {
 		return slices.Contains([]class{integer, decimal, word, date}, c.class) && !c.bits
 	})
-	r := &routine{name: fmt.Sprint("f", len(g.routines)), returns: integer, pure: true, parameters: []*column{g.variable(c.class)}, modes: []string{""}, reads: t.bit, work: t.rows}
+	r := &routine{name: fmt.Sprint("f", len(g.routines)), returns: integer, pure: true, lookup: true, parameters: []*column{g.variable(c.class)}, modes: []string{""}, reads: t.bit, work: t.rows}
 	g.routines = append(g.routines, r)
 	g.define("FUNCTION "+r.name, seq("CREATE FUNCTION ", r.name, "(wanted ", g.variableType(c.class), ") RETURNS BIGINT READS SQL DATA RETURN (SELECT ",
 		pick(g, "COUNT(*)", "COUNT(*)", "MAX(id)"), " FROM ", t.name, " WHERE ", c.name, pick(g, " = ", " = ", " <= "), "wanted)"))
@@ -74,6 +77,7 @@ func (g *generator) createLookup() {
 
 func (g *generator) createRoutine() {
 	r := &routine{name: fmt.Sprint("p", len(g.routines)), standalone: g.chance(50)}
+	r.isolated = r.standalone && !g.nestedHandlers && g.chance(50)
 	if g.chance(45) {
 		r = &routine{name: fmt.Sprint("f", len(g.routines)), returns: g.variableClass(), pure: g.chance(70)}
 	}
@@ -109,6 +113,9 @@ func (g *generator) createRoutine() {
 func (g *generator) createTriggers(t *table) {
 	for _, i := range g.Perm(6)[:1+g.IntN(3)] {
 		timing, event := []string{"BEFORE", "AFTER"}[i%2], []string{"INSERT", "UPDATE", "DELETE"}[i/2]
+		if g.nestedHandlers && timing == "BEFORE" && event != "DELETE" {
+			continue
+		}
 		p := g.beginProgram(&routine{})
 		g.unreadable, g.unwritable, g.workMax = g.hideable, t.bit|^g.reach(t), 100
 		if event != "INSERT" {
@@ -137,8 +144,8 @@ func (g *generator) programScope(p *program) *scope {
 
 // block returns BEGIN … END with variables and handlers. The outermost block of a function ends with RETURN.
 func (g *generator) block(outer *program, depth int, outermost bool) *node {
-	p, variables := *outer, g.variables
-	defer func() { g.variables = variables }()
+	p, variables, watchful := *outer, g.variables, g.watchful
+	defer func() { g.variables, g.watchful = variables, watchful }()
 	g.aliases++
 	label := fmt.Sprint("b", g.aliases)
 	var parts []*node
@@ -153,6 +160,7 @@ func (g *generator) block(outer *program, depth int, outermost bool) *node {
 	} else if !p.pure && g.chance(55) {
 		parts = append(parts, g.handlers(&p, returns)...)
 	}
+	g.watchful = watchful || handlesWarnings.MatchString(join("", parts).String())
 	if !returns {
 		p.labels = append(slices.Clip(p.labels), label)
 	}
@@ -167,13 +175,19 @@ func (g *generator) block(outer *program, depth int, outermost bool) *node {
 	return seq(label, ": BEGIN ", join("", parts), "END")
 }
 
+var handlesWarnings = regexp.MustCompile(`HANDLER FOR (NOT FOUND|SQLWARNING)`)
+
 var handledConditions = []string{"SQLEXCEPTION", "SQLEXCEPTION", "NOT FOUND", "SQLWARNING", "1062", "SQLSTATE '23000'", "SQLSTATE '45000'", "1048, 1452"}
 
+// handlers returns the handlers of a block. Panda chooses among them as 5.5.9 does, but hides a handled warning from callers as
+// 5.7 does. One original must be able to judge a statement, so only in an isolated procedure can the choice differ from 5.7's:
+// there SQLWARNING may follow NOT FOUND, and a handler may raise a condition for another one of its block.
 func (g *generator) handlers(outer *program, mustContinue bool) (all []*node) {
 	p := *outer
 	p.labels, p.inHandler = nil, true
 	used := map[string]bool{}
-	for range pick(g, 1, 1, 2, 3) {
+	count := pick(g, 1, 1, 2, 3)
+	for range count {
 		condition, kind := pick(g, handledConditions...), pick(g, "CONTINUE", "EXIT")
 		if !g.atomicPrograms && !p.standalone {
 			condition = pick(g, "NOT FOUND", "SQLWARNING")
@@ -181,12 +195,16 @@ func (g *generator) handlers(outer *program, mustContinue bool) (all []*node) {
 		if mustContinue {
 			kind = "CONTINUE"
 		}
-		if !used[condition] {
+		if !used[condition] && (p.isolated || condition != "SQLWARNING" || !used["NOT FOUND"]) {
 			if used[condition] = true; g.chance(30) && (condition == "1062" || strings.HasPrefix(condition, "SQLSTATE")) {
 				name := fmt.Sprint("named", len(all))
 				all, condition = slices.Insert(all, 0, seq("DECLARE ", name, " CONDITION FOR ", condition, "; ")), name
 			}
-			all = append(all, opt("DECLARE ", kind, " HANDLER FOR ", condition, " BEGIN ", g.trace(), g.maybe(60, g.programStatement(&p, 0), "; "), "END; "))
+			action := g.programStatement(&p, 0)
+			if count > 1 && !p.isolated || p.repeats > 1 { // 5.5.9 never again activates a handler that an EXIT handler has ended
+				action = cmp.Or(g.assignment(&p), seq("BEGIN END"))
+			}
+			all = append(all, opt("DECLARE ", kind, " HANDLER FOR ", condition, " BEGIN ", g.trace(), g.maybe(60, action, "; "), "END; "))
 		}
 	}
 	return all
@@ -339,7 +357,8 @@ func (g *generator) cursorLoop(p *program, depth int) *node {
 	}
 	counter, fetched := g.variable(integer), []*column{g.variable(integer), g.variable(g.variableClass())}
 	n, label, cursor, done := counter.name, "l"+counter.name, "c"+counter.name, "done"+counter.name
-	s.references = g.localVariables()
+	defer func(watchful bool) { g.watchful = watchful }(g.watchful)
+	s.references, g.watchful = g.localVariables(), true
 	q := g.query(s, shape{classes: []class{integer, fetched[1].class}, ordered: true, depth: 1})
 	return seq("BEGIN DECLARE ", n, ", ", done, " INT DEFAULT 0; DECLARE ", fetched[0].name, " BIGINT; DECLARE ", fetched[1].name, " ", g.variableType(fetched[1].class), "; DECLARE ", cursor, " CURSOR FOR ", q.node,
 		"; DECLARE CONTINUE HANDLER FOR NOT FOUND SET ", done, " = 1; OPEN ", cursor, "; ", label, ": LOOP FETCH ", cursor, " INTO ", names(fetched), "; SET ", n, " = ", n, " + 1; IF ", done, " OR ", n, " > 5 THEN LEAVE ", label,
@@ -389,6 +408,9 @@ func (g *generator) effect(p *program) *node {
 // call calls a procedure, or a function with effects, from a program or (if p is nil) from the client. It may return nil.
 func (g *generator) call(s *scope, p *program) *node {
 	r, ok := pickIf(g, g.routines, func(r *routine) bool {
+		if p != nil && (r.isolated || p.isolated || !g.mayRunPrograms()) {
+			return false
+		}
 		if p != nil && !p.standalone && g.atomicPrograms && r.returns != none && r.writes != 0 { // the calling statement may fail after some writes
 			return false
 		}

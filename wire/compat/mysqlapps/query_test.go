@@ -18,6 +18,8 @@ type relation struct {
 	checked     bool   // a view with a condition, which a write may fail
 	hasSubquery bool   // in the condition of a view; MySQL 5.5.9 cannot check it
 	noInsert    bool   // that subquery is correlated, reads a view or has groups, for which 5.5.9 refuses an INSERT
+	overCheck   bool   // it or a view below has CHECK OPTION
+	checkedJoin bool   // with CHECK OPTION, for which MySQL would join a new row to whichever rows it has read last
 	joinView    bool   // a write to it is a multi-table statement
 }
 
@@ -544,8 +546,9 @@ func (g *generator) having(s *selection) *node {
 	}
 	for i, c := range s.columns {
 		alias := *c
-		alias.sql = "" // no column of a table
-		alias.aggregated = s.scope != s.rowScope && (s.rowScope.count(c.name) > 0 || hasSealed(s.items[i]))
+		alias.sql = ""                        // no column of a table
+		hides := s.rowScope.count(c.name) > 0 // in a subquery the name means the column, which MySQL reads from the wrong row unless it is selected
+		alias.aggregated = s.scope != s.rowScope && (hides || hasSealed(s.items[i])) || hides && len(s.items[i].children) > 1
 		h.references = append(h.references, reference{"", &alias})
 	}
 	if i := g.IntN(len(s.items)); s.scope != s.rowScope && hasSealed(s.items[i]) && s.columns[i].class <= word && g.chance(40) {
@@ -575,9 +578,12 @@ func (g *generator) orderBy(s *selection) {
 	exact := !slices.ContainsFunc(s.columns, func(c *column) bool { return !c.class.exact() })
 	switch direction := g.direction(); {
 	case keyed && (!exact || s.byKeys || g.chance(50)):
-		for _, f := range s.from.sources {
+		for i, f := range s.from.sources {
 			for _, c := range f.key {
-				keys = append(keys, tagged(f, f.alias, ".", c.name, direction))
+				key := seq(f.alias, ".", c.name, direction)
+				if keys = append(keys, key); i > 0 { // the shrinker cannot remove the first table
+					key.tag = f
+				}
 			}
 		}
 	case g.chance(12) && exact:

@@ -284,7 +284,7 @@ func (g *generator) load(t *table) {
 // mayIgnore reports whether both originals give IGNORE the same meaning for an INSERT. They differ for foreign keys,
 // and for the statements of triggers.
 func (g *generator) mayIgnore(t *table) bool {
-	return t.parents == nil && t.triggers == 0
+	return t.parents == nil && t.triggers == 0 && !(g.nestedHandlers && g.stored)
 }
 
 func (g *generator) loadLarge(t *table) {
@@ -325,6 +325,10 @@ func (g *generator) createView() {
 	if g.chance(45) {
 		q = g.updatableQuery()
 		check = g.maybe(map[bool]int{false: 45}[q.hasSubquery], " WITH ", pick(g, "", "LOCAL ", "CASCADED "), "CHECK OPTION")
+		if q.overCheck && g.nestedHandlers {
+			check = g.maybe(map[bool]int{false: 100}[q.hasSubquery], " WITH CHECK OPTION")
+		}
+		q.overCheck = q.overCheck || check != nil
 	} else {
 		want := shape{depth: pick(g, 1, 1, 2)}
 		if g.later && g.chance(50) {
@@ -334,6 +338,7 @@ func (g *generator) createView() {
 		algorithm = pick(g, algorithm, algorithm, "ALGORITHM=TEMPTABLE ")
 	}
 	v := q.relation
+	v.checkedJoin = v.checkedJoin || v.joinView && check != nil
 	v.name, v.reads, v.work = fmt.Sprint("v", len(g.relations)), g.reads, g.work
 	var list *node
 	if text := q.String(); g.chance(45) && !strings.Contains(text, "HAVING") && !strings.Contains(text, "UNION") &&
@@ -356,7 +361,7 @@ var viewOrGroups = regexp.MustCompile(`\bv\d|GROUP BY|HAVING`)
 func (g *generator) updatableQuery() (q query) {
 	base, _ := pickIf(g, g.relations, func(r *relation) bool { return r.table != nil && !r.hasSubquery })
 	alias := pick(g, base.name, base.name, g.alias())
-	q.relation = relation{rows: base.rows, table: base.table, checked: base.checked}
+	q.relation = relation{rows: base.rows, table: base.table, checked: base.checked, checkedJoin: base.checkedJoin, overCheck: base.overCheck}
 	g.reads, g.work = base.reads, base.work+base.rows
 	s := &scope{references: base.references(alias), loops: base.rows}
 	var items []*node

@@ -38,7 +38,10 @@ func (s *shrinker) fails(script []*statement, cost int) bool {
 		return true
 	}
 	testimony := s.lastOutcome(s.witness, script, false)
-	return compare(last, got, testimony) != "" && testimony.code == s.testimony.code
+	if compare(last, got, testimony) == "" || testimony.code != s.testimony.code {
+		return false
+	}
+	return s.arbiter == nil || compare(last, want, testimony) == "" || compare(last, got, s.lastOutcome(s.arbiter, script, false)) != ""
 }
 
 // trialCost is what a new database costs, counted in statements.
@@ -110,7 +113,9 @@ func (s *shrinker) removeStatements() {
 	if shorter := related(s.script); s.fails(shorter, trialCost+len(shorter)) {
 		s.script = shorter
 	}
-	isSetting := func(st *statement) bool { return st != s.last() && !objectName.MatchString(st.String()) }
+	isSetting := func(st *statement) bool {
+		return st != s.last() && st.String() != createAway && !objectName.MatchString(st.String())
+	}
 	if shorter := slices.DeleteFunc(slices.Clone(s.script), isSetting); s.fails(shorter, trialCost+len(shorter)) {
 		s.script = shorter
 	}
@@ -206,8 +211,9 @@ func (f *finding) String() string {
 	}) {
 		fmt.Fprintf(&b, "%s;\n", sessionStart)
 	}
+	l := locator{home: f.suspect.home}
 	for _, s := range f.script {
-		if text := s.String(); strings.Contains(text, "; ") {
+		if text := l.follow(s.String()); strings.Contains(text, "; ") {
 			fmt.Fprintf(&b, "DELIMITER //\n%s//\nDELIMITER ;\n", text)
 		} else {
 			fmt.Fprintf(&b, "%s;\n", text)
@@ -223,6 +229,9 @@ func (f *finding) String() string {
 	if f.witness != nil {
 		paths, outcomes = append(paths, f.witness), append(outcomes, f.testimony)
 	}
+	if f.witness != nil && f.arbiter != nil && len(f.script) > 1 {
+		paths, outcomes = append(paths, f.arbiter), append(outcomes, f.lastOutcome(f.arbiter, f.script, true))
+	}
 	show := func(part func(*outcome) reply) {
 		for i, o := range outcomes {
 			other := outcomes[0]
@@ -235,7 +244,7 @@ func (f *finding) String() string {
 	show(func(o *outcome) reply { return o.reply })
 	for i, query := range stateQueries(last) {
 		if f.got.state[i].digest != f.want.state[i].digest {
-			fmt.Fprintf(&b, "%s;\n", query)
+			fmt.Fprintf(&b, "%s;\n", l.translate(query))
 			show(func(o *outcome) reply { return o.state[i] })
 		}
 	}

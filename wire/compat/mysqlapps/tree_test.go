@@ -148,14 +148,15 @@ type tableSet uint16
 // A statement is one step of an application, with what the comparison must know about it.
 type statement struct {
 	*node
-	readOnly    bool       // it changes neither tables nor the session
-	ordered     bool       // the order of its rows is defined
-	counted     bool       // its affected rows and its insert id are defined
-	anyError    bool       // it visits rows in an open order, so it may meet any of several errors first
-	repeats     *statement // the one that it runs again with other parameters, or nil
-	rendered    string
-	step        int      // its index in the application
-	advisory    bool     // its rows are messages, which are not compared
-	changesSide bool     // the table "side" is compared afterwards
-	writes      tableSet // the tables that are compared afterwards
+	readOnly       bool       // it changes neither tables nor the session
+	ordered        bool       // the order of its rows is defined
+	counted        bool       // its affected rows and its insert id are defined
+	anyError       bool       // it visits rows in an open order, so it may meet any of several errors first
+	repeats        *statement // the one that it runs again with other parameters, or nil
+	rendered       string
+	step           int      // its index in the application
+	advisory       bool     // its rows are messages, which are not compared
+	changesSide    bool     // the table "side" is compared afterwards
+	changesTenants bool     // and so are the tables of serveTenants
+	writes         tableSet // the tables that are compared afterwards
 }

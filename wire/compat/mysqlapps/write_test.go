@@ -11,7 +11,7 @@ import (
 func (g *generator) write() *statement {
 	target, ok := pickIf(g, g.relations, func(r *relation) bool {
 		return r.table != nil && g.reach(r.table)&g.unwritable == 0 && r.reads&g.unreadable == 0 && (!g.singleRow || r.key != nil && r.table.triggers == 0 && !r.joinView) && !(r.noInsert && (g.singleRow || r.joinView)) &&
-			(r.rows < 100 || !g.stored && g.chance(30)) && (r == &r.table.relation || g.chance(50) && r.reads&g.hidden == 0)
+			(g.mayRunPrograms() || g.reach(r.table)&g.triggered() == 0) && (r.rows < 100 || !g.stored && g.chance(30)) && (r == &r.table.relation || g.chance(50) && r.reads&g.hidden == 0)
 	})
 	if !ok {
 		return nil
@@ -24,6 +24,8 @@ func (g *generator) write() *statement {
 	switch p := g.IntN(100); {
 	case target.noInsert && !g.singleRow && !target.joinView:
 		pick(g, g.update, g.delete)(s, target)
+	case target.checkedJoin:
+		g.multiUpdate(s, target)
 	case p < 32, g.singleRow && p < 50:
 		g.insertValues(s, target)
 	case g.singleRow && p < 85:
@@ -104,6 +106,8 @@ func (g *generator) newValue(s *scope, c *column, computed int) *node {
 		return g.parameter(func() string { return g.storedValue(c) })
 	case c.idsMax > 0: // a large id would exhaust AUTO_INCREMENT
 		return seq("1 + ABS(", g.expression(s, integer, 1), " % ", c.idsMax, ")")
+	case c.bits: // whether a negative number becomes no bits or all depends on its type
+		return seq("ABS(", g.expression(s, integer, pick(g, 1, 1, 2)), ")")
 	case c.long && c.class != document:
 		return seq("LEFT(", g.expression(s, c.class, 2), ", 40)")
 	}
@@ -305,7 +309,7 @@ func (g *generator) scanCondition(s *scope, target *relation) *node {
 		return nil
 	}
 	f, ok := pickIf(g, g.routines, func(r *routine) bool {
-		return r.pure && r.reads&t.bit != 0 && r.work*s.loops <= g.workMax && len(r.parameters) > 0
+		return r.pure && (r.lookup || g.mayRunPrograms()) && r.reads&t.bit != 0 && r.work*s.loops <= g.workMax && len(r.parameters) > 0
 	})
 	if !ok {
 		return nil

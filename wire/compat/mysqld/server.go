@@ -61,7 +61,7 @@ func Start(t testing.TB, dir string, options ...string) *Server {
 		"--innodb-buffer-pool-size=64M", "--max-allowed-packet=64M"}, options...))
 }
 
-// StartMariaDB starts a MariaDB 10.11 on a data directory, which it upgrades.
+// StartMariaDB starts a MariaDB 10.11 on a data directory, which it upgrades, or initializes if it is empty.
 func StartMariaDB(t testing.TB, dir string, options ...string) *Server {
 	t.Helper()
 	home := filepath.Join(Home(t, "mariadb"), "usr")
@@ -69,8 +69,21 @@ func StartMariaDB(t testing.TB, dir string, options ...string) *Server {
 	if _, err := os.Stat(program); err != nil {
 		t.Skip("not installed (wire/compat/mysql-peers.sh says why): mariadbd")
 	}
-	return launch(t, program, dir, append([]string{"--no-defaults", "--user=root", "--datadir=" + dir, "--skip-networking", "--skip-grant-tables",
-		"--lc-messages-dir=" + filepath.Join(home, "share", "mysql"), "--innodb-buffer-pool-size=64M"}, options...))
+	share := filepath.Join(home, "share", "mysql")
+	options = append([]string{"--no-defaults", "--user=root", "--datadir=" + dir, "--skip-networking", "--skip-grant-tables",
+		"--lc-messages-dir=" + share, "--innodb-buffer-pool-size=64M"}, options...)
+	if files, _ := os.ReadDir(dir); len(files) == 0 {
+		tables, err := os.ReadFile(filepath.Join(share, "mysql_system_tables.sql"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		bootstrap := exec.Command(program, append(options, "--bootstrap")...)
+		bootstrap.Stdin = strings.NewReader("CREATE DATABASE mysql;\nUSE mysql;\n" + string(tables))
+		if out, err := bootstrap.CombinedOutput(); err != nil {
+			t.Fatalf("mariadbd --bootstrap: %v\n%s", err, out)
+		}
+	}
+	return launch(t, program, dir, options)
 }
 
 // StartMySQL57 starts a MySQL 5.7 on a data directory, which it initializes if it is empty.
