@@ -43,11 +43,15 @@ const tablesOfD = "SELECT GROUP_CONCAT(table_name, '.', column_name ORDER BY 1) 
 
 const twoTables = "DROP TABLE IF EXISTS d.a, d.b, d.c; CREATE TABLE d.a SELECT 1 a; CREATE TABLE d.b LIKE d.a"
 
+const twoPartitions = "DROP TABLE IF EXISTS d.p; CREATE TABLE d.p PARTITION BY LIST (id) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2)) SELECT * FROM d.t"
+
 var interruptions = []interruption{
 	{"UPDATE d.t SET v = 1", "SELECT v FROM d.t", "UPDATE d.t SET v = 0"},
 	{"ALTER TABLE d.t ADD w INT DEFAULT 4", "SELECT * FROM d.t", "DROP DATABASE d; " + accounts},
 	{"ALTER TABLE d.t ADD KEY (v)", "SHOW CREATE TABLE d.t", "DROP DATABASE d; " + accounts},
-	{"ALTER TABLE d.p DROP PARTITION a", "SELECT * FROM d.p", "DROP TABLE IF EXISTS d.p; CREATE TABLE d.p PARTITION BY LIST (id) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2)) SELECT * FROM d.t"},
+	{"ALTER TABLE d.p DROP PARTITION a", "SELECT * FROM d.p", twoPartitions},
+	{"ALTER TABLE d.p TRUNCATE PARTITION a, b", "SELECT * FROM d.p", twoPartitions},
+	{"ALTER TABLE d.p ADD PARTITION (PARTITION c VALUES IN (3))", "SHOW CREATE TABLE d.p", twoPartitions},
 	{"CREATE TABLE d.n SELECT * FROM d.t", tablesOfD, "DROP TABLE IF EXISTS d.n"},
 	{"DROP TABLE d.a, d.b", tablesOfD, twoTables},
 	{"RENAME TABLE d.a TO d.c, d.b TO d.a, d.c TO d.b", "SELECT * FROM d.a", twoTables},

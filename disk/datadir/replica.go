@@ -57,18 +57,23 @@ func NewBudget(poolBytes int64) *Budget {
 // SyncMyISAM makes the changes of MyISAM tables durable.
 func (d *Dir) SyncMyISAM() error { return d.myisam.Sync() }
 
-// TableID returns InnoDB's number for a table or for its first partition, and 0 for other engines.
+// TableID returns InnoDB's number for a table, and 0 for other engines. For a partitioned table it returns a hash of
+// the numbers of all partitions.
 func (d *Dir) TableID(t *disk.Table) uint64 {
 	e, err := d.innodb()
 	if err != nil {
 		return 0
 	}
-	if len(t.Partitions) > 0 {
-		if parts, err := d.findPartitions(t); err == nil {
-			return e.TableID(t.Path + partitionSeparator + parts[0].File)
-		}
+	if len(t.Partitions) == 0 {
+		return e.TableID(t.Path)
 	}
-	return e.TableID(t.Path)
+	const multiplier = 0x9e3779b97f4a7c15
+	var hash uint64
+	_, paths, _ := d.listPartitions(t) // the table cannot be opened after an error
+	for _, at := range paths {
+		hash = (hash + e.TableID(at)) * multiplier
+	}
+	return hash
 }
 
 // OwnsWrongChecksum reports whether an error is that a page of the directory has one, and not a page of a Scratch.

@@ -30,7 +30,10 @@ type partitionAlter struct {
 // byPartition returns a partitionAlter, or nil if rows may have to move.
 func (p *alterPlan) byPartition() (alterMethod, error) {
 	dir, ok := p.session.server.tables.Dir.(partitionAlterer)
-	if !ok || p.session.server.replica != nil || p.source.Table.Partitions == nil || len(p.changes) > 0 || p.statement.Options.HasAny() {
+	if !ok || p.source.Table.Partitions == nil || len(p.changes) > 0 || p.statement.Options.HasAny() {
+		return nil, nil
+	}
+	if p.session.server.replica != nil && !p.session.sendsSteps() { // a node that runs 1.0.0-rc1 copies, and all must do the same
 		return nil, nil
 	}
 	old := partitions.FilesOf(p.source)
@@ -80,7 +83,10 @@ func (m *partitionAlter) discard() error { return nil }
 
 func (m *partitionAlter) swap() error {
 	s, source := m.session, m.source
-	err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive)
+	step, err := definitionOf(stepPartitions, m.now, m.details)
+	if err == nil {
+		err = s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive)
+	}
 	if err != nil {
 		return err
 	}
@@ -90,10 +96,10 @@ func (m *partitionAlter) swap() error {
 		}
 		return m.dir.ChangePartitions(m.now, m.details)
 	})
-	if err == nil {
+	if step.Emptied = m.emptied; err == nil {
 		m.keepAutoIncrement()
 	}
-	return err
+	return s.noteStep(step, err)
 }
 
 // keepAutoIncrement restores the table's counter, whose highest value may have been in a partition that is now empty or gone.
@@ -105,4 +111,21 @@ func (m *partitionAlter) keepAutoIncrement() {
 	if counter, ok := changed.Rows.(disk.AutoIncrementer); ok {
 		counter.AdvancePast(m.details.AutoIncrement - 1)
 	}
+}
+
+// alterStoredPartitions repeats the leader's partitionAlter.
+func (f *follower) alterStoredPartitions(step *definitionStep) error {
+	now, err := step.table()
+	if err != nil {
+		return err
+	}
+	source, err := f.lockAndFind(step.Schema, step.Name, mdl.Exclusive)
+	if err != nil {
+		return err
+	}
+	if source.View != nil || len(source.Table.Partitions) == 0 {
+		return errOtherDefinition
+	}
+	now.Path = source.Table.Path
+	return runAlter(&partitionAlter{session: f.Session, dir: f.replica.dir, source: source, now: now, details: step.details(), emptied: step.Emptied})
 }

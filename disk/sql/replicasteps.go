@@ -32,8 +32,9 @@ const (
 	stepDrop         = "drop"
 	stepRename       = "rename"
 	stepTruncate     = "truncate"
-	stepRedefine     = "redefine" // in place
-	stepCopy         = "copy"     // the rows go into ToName, which then replaces the table
+	stepRedefine     = "redefine"   // in place
+	stepCopy         = "copy"       // the rows go into ToName, which then replaces the table
+	stepPartitions   = "partitions" // some are added, dropped or emptied
 	stepPutTriggers  = "put triggers"
 	stepPutView      = "put view"
 	stepDropView     = "drop view"
@@ -54,6 +55,7 @@ type definitionStep struct {
 	ForeignKeys   []disk.ForeignKey `json:",omitempty"`
 	Partitions    []string          `json:",omitempty"`
 
+	Emptied  []string      `json:",omitempty"` // partitions
 	Copy     *copySettings `json:",omitempty"`
 	Sum      string        `json:",omitempty"` // of the rows that the leader's copy has
 	Prepared uint64        `json:",omitempty"` // the ID under which followers were asked to do the work ahead
@@ -232,6 +234,8 @@ func (f *follower) applyStep(step *definitionStep) error {
 		return f.dropView(schema, name)
 	case stepRedefine:
 		return f.redefineStored(step)
+	case stepPartitions:
+		return f.alterStoredPartitions(step)
 	case stepCopy:
 		return f.copyStored(step)
 	case stepRename, stepTruncate, stepPutTriggers:
