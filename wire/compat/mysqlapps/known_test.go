@@ -134,6 +134,9 @@ var rules = []rule{
 		return f.difference == differentState && f.got.code == 0 && f.want.code == 0 && f.says(`\), \(.*'(9\.99 EUR|1\.2\.3)'`) &&
 			f.earlier(`STRICT_TRANS_TABLES`) && f.earlier(`ENGINE=(MEMORY|MyISAM)`)
 	}},
+	{"a digest in a view has the character set of its reader in MySQL, and that of the view's creator in panda", func(f *finding) bool {
+		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*MD5\(`) && f.earlier(`^SET NAMES latin1`)
+	}},
 	{"MySQL cannot open a temporary table twice in a statement", func(f *finding) bool { return f.want.code == 1137 && f.earlier(`^CREATE TEMPORARY TABLE t`) }},
 	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},
 }
