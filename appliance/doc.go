@@ -31,6 +31,55 @@
 // port (appliance/admin) has its own goroutine and reads the node only until it is detached. The
 // upgrade control and the heartbeat each have a goroutine, which Run stops.
 //
+// # Goroutines
+//
+//   - An event loop owns its poller, connections and sessions, one read buffer, a wire.Out, a slab.Handle and its
+//     counters. It takes shard locks, and posts tasks to other loops.
+//   - A TLS handshake runs on a goroutine of its own, which then hands the connection to a loop.
+//   - The populator faults in arena memory ahead of use. Taking a run wakes it.
+//   - The WAL writer owns the log and the buffers that it takes from the loops. It publishes the durable group's
+//     number, and calls netio.Server.Passed.
+//   - The snapshotter writes a snapshot, and holds a shard's lock for 16 buckets at a time.
+//   - A link owns one loop's connection to another node, and wakes sessions with netio.Server.ResumeOne.
+//   - The replication sender owns the followers, hints and full syncs. It reads an effects.Queue.
+//   - The console's sampler keeps an hour of status.Report values. Node.survey takes the servers' short locks for it.
+//   - The topology's goroutine owns its Raft state machine and file. It takes calls from a channel, and publishes an
+//     immutable state.
+//   - Each Raft group has a log writer and an applier, which take their work from a consensus.core under one mutex.
+//   - A shard's keeper opens, bootstraps and deletes one local replica, following a view of the topology and gossip.
+//   - InnoDB's page cleaner writes the pages of the flush list, and its purge removes the oldest undo log in short
+//     mini-transactions. Each exists only while it has work.
+//   - A slave's I/O thread owns the connection to the master, and its SQL thread a sql.Session and the
+//     applier.Applier. The relay log connects them.
+//   - A MySQL connection owns its sql.Session and txn.Txn. It takes metadata locks, row locks and InnoDB's latch.
+//
+// # Errors and overload
+//
+//   - Invalid request: The client gets the original's error, and is disconnected only where the original would do so.
+//   - Request too large or too deep: It gets an error. Code whose memory grows with a request calls memlimit.Fits
+//     first; wire/compat/overload tests each parser.
+//   - Client does not read: memcache: the connection is no longer read. Redis: replies queue within a budget
+//     (netio.Core.extendBacklog). MySQL: only that session blocks.
+//   - Endless pipeline: Its turn ends, and it queues behind the other connections (netio.Core.RunReady).
+//   - Keyspace full: slab.Handle.reclaim evicts one run at a time. If nothing can be evicted or compacted, the write is
+//     refused. A Redis command is checked once (slab.Handle.Admit), and then runs to its end, above the limit if need
+//     be.
+//   - WAL behind, or its disk full: Writes wait (persist.Loop.Full) and reads continue. A snapshot that fits frees log
+//     space.
+//   - WAL write or sync fails: No waiting reply is released, and the node exits (persist.Keyspace.Failed).
+//   - Damaged files: A damaged data directory stops the start, with advice (appliance.persistHint). A damaged memory
+//     file is discarded. An unreadable flash value is a miss.
+//   - Deadlock, transaction too large: The transaction is rolled back. disk/sql/errors.go maps engine errors to MySQL's
+//     codes.
+//   - Node fails: The voters make a replica the owner of each of its slots. At level one the last milliseconds of
+//     writes can be lost.
+//   - Loop hangs: /healthz fails and systemd's watchdog is no longer notified (appliance.pulse.hung).
+//   - Shutdown, upgrade: appliance.Node.Stop answers what was already read. appliance.succession.run passes the
+//     listeners to a new binary; if that fails, the old one continues.
+//   - Bug: A violated invariant panics with BUG: , a failure of the environment with FATAL: . The process exits rather
+//     than serve corrupt data. A panic in a SQL statement closes only its connection, unless storage or shared state
+//     may be damaged (sql.Server.Recovered).
+//
 // # Invariants
 //
 //  1. Nothing is served until every address is bound, because a half-started node would look

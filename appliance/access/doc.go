@@ -4,6 +4,12 @@
 // a port that anyone can use would get around the logins of the others. The appliance describes every port as a Door,
 // and the servers ask Doors.Check before they touch something that is shared.
 //
+// # Adding a port, a route or an administrative command
+//
+// access.Doors.Check keeps an open port from getting around the logins of the others. A route names its check in
+// admin.Server.routes, and a command is refused until it is declared harmless. appliance/doorlist_linux_test.go fails
+// until it lists the new one.
+//
 // # Invariants
 //
 //  1. While no port has a login, everything is allowed.

@@ -52,4 +52,11 @@
 //  6. A directory without JOURNAL is marked as unfinished, or is damaged. An entry is written after what it names is durable.
 //  7. A series ends only when a newer one is being continued, or when its log cannot go on.
 //  8. A restore that may differ from the server's data goes through restorer.inexact.
+//
+// # One moment for keys and tables
+//
+// A backup holds a scan of the keys with the effects that happened meanwhile, and the MySQL files of the same moment.
+// datadir.Dir.Snapshot keeps that moment by copy-on-write below the storage engines, so a restore is a crash recovery.
+// A backup.Archiver continues such copies with the effects and the binary logs, and notes each second how far they
+// reach.
 package backup

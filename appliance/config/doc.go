@@ -26,6 +26,12 @@
 // Every setting has a row with its kind, range, default, help and rationale. The TOML reader, the
 // flags of `panda serve`, --print-config and docs/settings.md all derive from these rows.
 //
+// # Adding a setting
+//
+// Add a row to config.settings and a non-default value to settings_test.go, then run make golden. A memcached flag goes
+// into config.flags or config.suboptions. An option of mysqld or Redis is listed in variables.Support, mysqld.Support
+// or conf.Support.
+//
 // # Invariants
 //
 //  1. Every memcached option is recognized.

@@ -8,6 +8,12 @@
 // The text is appended directly, because a scrape has about a thousand series and the Prometheus
 // library allocates several objects for each.
 //
+// # Adding a metric
+//
+// For memcache, add a row to its stats command and to admin.memcached; for Redis, a field to INFO and a row to
+// exporter.redisFields. MySQL's status variables are exported by themselves. For panda status and the console, add a
+// field to status.Reading and a row to dashboard.allSeries, and describe it in docs/status.md.
+//
 // # Invariants
 //
 //  1. The output passes `promtool check metrics`. Where an exporter's name and type would not, the

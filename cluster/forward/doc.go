@@ -28,6 +28,30 @@
 // Sessions, turns and parts belong to their event loop. A part's Call belongs to the link until the turn's
 // batch is done. Input is borrowed, so a request that may be retried is copied into its part.
 //
+// # The path of an HSET
+//
+//  1. forward.redisSession.Feed wraps the client's session and looks up the key's slot in the route.Table. If another
+//     node owns the slot, forward.redisSession.tryRelay forwards the request (link.Client.Send), and the session parks
+//     until the reply arrives. With cluster-enabled yes the client gets MOVED instead (forward.redisSession.redirect).
+//  2. On the owner, redis.session.do finds the command.Spec and checks arity, ACL and memory. redis.worker.run locks
+//     the key's shard (object.Space.Lock) and calls the handler, hashes.set, which edits the hash in the arena
+//     (object.Space.EditHash). For an unrestricted client, redis.session.answerShort does the same with one check per
+//     batch of single-key commands.
+//  3. Every change to the keyspace passes through slab.shard.commit. Still under the lock, effects.Stream.Append adds
+//     its effect to the open group in the loop's buffer. Persistence and replication both read this stream.
+//  4. With a write-ahead log (WAL), its writer closes the group, appends it and syncs as configured
+//     (persist.Keyspace.write). This is the keyspace's group commit.
+//  5. replica.sender.send passes the effect to the replica.follower of each node that replicates the slot, or to a
+//     hint.Log if that node is down. The replica applies it on an event loop (replica.session.apply) and acknowledges
+//     it.
+//  6. By default the reply does not wait for steps 4 and 5. With fsync = always (persist.Loop.EndTurn) or at level
+//     quorum (replica.Log.EndTurn) the turn ends with a barrier, and netio.Core.bar holds the reply until
+//     netio.Core.Passed releases it.
+//
+// Replication is primary-backup per slot. Raft only maintains the slot table, and gossip detects failures.
+// replica.ownership tracks which slots a node may serve, and keeps a newly owned slot closed until the previous owner
+// has released it or has been failed over. cluster/replica explains full sync, failover and anti-entropy.
+//
 // # Invariants
 //
 //  1. Each input byte goes either to the local session or to another node. Both receive only complete

@@ -36,4 +36,11 @@
 //
 // node.json holds the node's ID, certificate and key (identity.go). topology.db is the Raft log. state is
 // the newest known state, which a non-voter needs. Only their owner can read them.
+//
+// # Files of a node
+//
+// A cluster node stores its identity and certificate (node.json), the Raft log (topology.db), the newest topology that
+// it knows (state), and hints for absent nodes, which are discarded at a restart. A replica logs the changes that it
+// receives in its own data directory. With MySQL it also stores its owner's consent (mysql.json), and for each replica
+// of a shard a data directory and a Raft log, which doubles as the hints.
 package member

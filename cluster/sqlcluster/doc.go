@@ -21,6 +21,15 @@
 // then on the node never returns to its own data directory by itself, not even after it has left: clients would get
 // outdated rows.
 //
+// # The path of a move
+//
+//  1. panda cluster spread records the database as waiting in the home shard's sql.Moves. sqlcluster.tenure.makeMoves
+//     runs on whichever node leads that shard.
+//  2. sql.Mover.Move sends the definitions and a snapshot to a sql.Receiver on the target's leader. Later entries of
+//     the log collect in a sql.spool, and follow.
+//  3. sql.departure.trySwitch locks the database, sends the rest, and commits the move with one entry of the home
+//     shard's log. The topology learns of it afterwards, and the original is dropped.
+//
 // # Invariants
 //
 //  1. The node's own tables are only read; lost.go marks their directory as outdated. The home shard starts as a copy of it.

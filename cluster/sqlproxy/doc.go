@@ -37,6 +37,16 @@
 // to replicate it; they also fetch it when they are elected, and every few seconds. Since a leader fetches and proposes
 // under one lock and in one term, the copies need no version numbers.
 //
+// # The path of a statement
+//
+//  1. In a cluster, mysql.conn.query calls sqlproxy.session.Run. The session has a link to a sqlproxy.hosted session on
+//     its shard's leader: a direct call on the same node, or else frames on a stream (sqlproxy.remote.do).
+//  2. sql.Route.admit finds the databases in the AST. If they are in another shard, the statement ends before it has
+//     done anything, and the front repeats it there. Before anything that must not be repeated, the leader tells the
+//     front (sql.Router).
+//  3. The reply carries the changes of the session's sql.Image. When a link fails, sqlproxy.session.lose decides
+//     between repeating the statement from that image, error 1213 and closing the connection.
+//
 // # Invariants
 //
 //  1. A command is repeated only if it has certainly had no effect.

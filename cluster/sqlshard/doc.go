@@ -34,6 +34,28 @@
 // recovers as after a crash, and the log supplies the rest. The stream is a header in JSON with its length before it,
 // the files' contents, and a CRC-32C of both. The source verifies the checksums of InnoDB's pages on the way.
 //
+// # The path of a commit
+//
+//  1. topology.MySQL.ShardOf maps a database to its shard, and the local Raft group or gossip names the leader.
+//  2. The leader executes as a single server does. At commit it proposes the batch's row events
+//     (consensus.Group.Propose) and waits for a majority of disks. Only then does it publish the pages. Followers apply
+//     the same entries later, and write identical binary logs. replicated.Log.Append is InnoDB's commit log here. The
+//     redo is not synced: it stores the entry's index, and sql.Replica.Apply repeats what a crash loses. Followers
+//     decide nothing. An entry also has the rows that foreign keys changed (binlog.Cascade) and the files that DDL
+//     stored (sql.definitionStep); only the rows of ALTER TABLE are converted on each replica, with the leader's
+//     settings, and checked against the leader's sum. Followers do that work (sql.preparation) and wait for their
+//     readers (sql.leaderStatement.fence) before the entry is proposed, so the ordered log has no slow step. A follower
+//     whose rows an entry does not fit halts (sql.DisputeError), and is replaced only if a majority or the operator
+//     says so. DDL runs before it is proposed, under a replicated.Mark; a replica whose marked work is never committed
+//     undoes it or is replaced by a copy.
+//  3. A statement needs the leader's lease (consensus.Group.Confirm). A leader that loses its term rolls everything
+//     back, and the proxy rebuilds idle sessions on the next one.
+//
+// Keys are executed first and shipped afterwards, which suits memory. Tables agree first, because a deposed leader
+// could be repaired only by a copy. The topology holds only intentions: topology.State.PlanShards names each shard's
+// target nodes, and a sqlcluster.keeper on each node opens, moves and deletes the local replica. The shard's own Raft
+// configuration is the truth, and gossip never elects. cluster/sqlcluster has the invariants.
+//
 // # Invariants
 //
 //  1. A directory is adopted only by the group's first replica, and only while its log is empty.

@@ -53,6 +53,19 @@
 //     leader, replicamarks.go, replicaddl.go and replicanote.go; a follower, replicaapply.go; comparison, replicasum.go.
 //   - Mapping of storage engine errors to MySQL's: errors.go. Panics: recover.go.
 //
+// # Adding an index
+//
+//  1. An inPlaceAlter holds a metadata lock that admits readers and writers. From now on each row change logs its
+//     entries in the innodb.IndexBuild.
+//  2. innodb.IndexBuild.Run sorts the entries of a snapshot (extsort.Sorter), and an innodb.treeBuilder writes full
+//     pages bottom up.
+//  3. innodb.IndexBuild.CatchUp compares each logged entry with its committed row, and corrects the tree.
+//  4. Under a short exclusive lock, datadir.Dir.AlterInPlace enters the index into the dictionary and replaces the .frm
+//     file, which is the commit point.
+//
+// A load into an empty table builds all its trees in the same way (innodb.Load), and its commit writes only their
+// roots.
+//
 // # Invariants
 //
 //  1. One goroutine uses a Session at a time. Interrupt may be called from any goroutine.

@@ -15,4 +15,18 @@
 //   - PANDA_TEST_SEED replays a run: a failing test logs the seed it used.
 //   - PANDA_TEST_SCALE multiplies every size that a test takes from Scale; 0.1 and 10 both work.
 //   - PANDA_TEST_BINARY names a panda binary to test in place of a build of this tree.
+//
+// # Simulators and searches
+//
+// Tests use fake clocks, simulated sockets (netio/netiotest) and a simulated disk that loses unsynced writes
+// (disk/dio/diotest). cluster/consensus runs whole Raft groups in a deterministic simulation, and
+// wire/compat/mysqlcluster runs real nodes in network namespaces. mysqlfaults checks the transactions of five MySQL
+// drivers there, through faults, moves and upgrades. wire/compat/redissentinel runs job queues and Sentinel's clients
+// there, through faults. Process tests poll with a deadline instead of sleeping. internal/alloctest keeps hot paths
+// free of allocations. Race builds put the arena in Go memory and enable internal/invariant.
+//
+// redishistory checks that one thread could have given concurrent Redis clients their replies, messages and dumps.
+//
+// Three packages look for wrong SQL results. mysqlsuite replays MySQL's test files statement by statement, mysqlapps
+// generates whole applications, and mysqlhistory plays concurrent sessions.
 package testenv

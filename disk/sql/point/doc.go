@@ -8,4 +8,7 @@
 //
 // A Select may decline any execution, for example for a parameter that needs a conversion or for a row that is being
 // changed. The cached plan then runs, so a Select never raises a warning or an error.
+//
+// A point select writes only its connection's memory: a private metadata lock, a hazard pointer (buffer.Reader) and
+// its own status counters. It uses no cursor, latch or pin.
 package point

@@ -23,6 +23,21 @@
 // The transaction cache is written with InnoDB's commit, and follows its rollbacks. The statement cache holds changes of
 // non-transactional tables, and is written when the statement ends, before its table locks are released.
 //
+// # The path of a commit
+//
+//  1. A session has a recorder.Recorder only if the log is on. recorder.Recorder.Begin chooses text or rows from the
+//     statement's AST and tables, and the events collect in a binlog.Cache. At COMMIT they become the transaction's
+//     disk.CommitRecord.
+//  2. When the group commit has checked a batch, innodb.store.withRecordsLogged passes its records to the
+//     disk.CommitLog. binlog.Log.Append writes them with one sync. This interface is all that InnoDB knows of the log.
+//  3. The log's new end is stored in the batch's redo group, whose sync is the commit point. There is no prepare phase:
+//     recovery cuts the log back to the stored end.
+//  4. binlog.Log.Publish shows the batch to the slaves, which master.Master.Dump serves from the files. A
+//     semi-synchronous client then waits in master.SemiSync.Wait.
+//
+// DDL is logged after its work. A binlog.Intent, saved beforehand, lets the next start log a statement that a crash
+// interrupted.
+//
 // # Invariants
 //
 //  1. Events reach the log before the locks that order them are released.

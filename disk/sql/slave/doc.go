@@ -23,4 +23,17 @@
 //
 // Slave.control serializes the statements that start, stop or reconfigure the slave. relayLog.mu is held
 // while the relay log is written. Slave.mu guards the state that SHOW SLAVE STATUS reads, and is taken last.
+//
+// # The path of a transaction
+//
+//  1. The slave's I/O thread checks each event from the master (slave.dump.queue) and appends batches to the relay log.
+//  2. The SQL thread passes them to applier.Applier.Apply. A statement runs through sql.replicator.RunQuery with its
+//     logged context. Row events are collected until their statement ends, and applier.rowWriter.applyChange writes
+//     them straight to the txn.Txn.
+//  3. slave.sqlThread.betweenGroups commits, or lets the next transaction join while there is a backlog. The master's
+//     position is stored in the same redo group, so the commit need not wait for a sync: what a crash loses is fetched
+//     again.
+//
+// In a cluster, sql.forwarder passes the events of spread databases to a sql.Receiver in their shard. Those shards
+// commit first, each with the position of its last event, so that they can skip what the slave repeats after a failure.
 package slave

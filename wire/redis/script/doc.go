@@ -23,4 +23,9 @@
 // # Tests
 //
 // wire/redis/testdata/scripts.txt and lua.txt have Redis's replies; cjson, cmsgpack and struct are fuzzed.
+//
+// # Parallel scripts
+//
+// Scripts run in parallel if their code can name only declared keys (KeyUse). Any other script runs alone and locks
+// keys as it meets them, because two of those could deadlock and a script cannot be undone.
 package script
