@@ -7,8 +7,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// acceptBatch is how many connections a loop accepts before it looks after
-// those it has: about 0.5 ms.
+// acceptBatch is how many connections a loop accepts before it serves its existing ones again: about 0.5 ms.
 const acceptBatch = 32
 
 // accepted is a connection on its way to the loop that will serve it.
@@ -26,8 +25,8 @@ func (l *loop) acceptAll() {
 	}
 }
 
-// accept takes connections from ln until there are none, or something says to
-// come back later: acceptWaits then, since the kernel will not say it again.
+// accept accepts connections from ln until the backlog is empty. If it has to stop earlier, it sets acceptWaits,
+// because the kernel will not report the remaining connections again.
 func (l *loop) accept(ln *listener) {
 	for range acceptBatch {
 		if l.stopping || l.server.stopping.Load() {
@@ -35,7 +34,7 @@ func (l *loop) accept(ln *listener) {
 		}
 		fd, from, n, err := l.server.acceptFrom(ln)
 		if err != nil {
-			if !l.acceptGoesOn(ln, err) {
+			if !l.handleAcceptError(ln, err) {
 				return
 			}
 			continue
@@ -51,28 +50,27 @@ func (l *loop) accept(ln *listener) {
 	l.poller.ready()
 }
 
-// acceptGoesOn deals with an accept that failed.
-func (l *loop) acceptGoesOn(ln *listener, err error) bool {
+// handleAcceptError handles a failed accept, and reports whether to retry at once.
+func (l *loop) handleAcceptError(ln *listener, err error) bool {
 	switch err {
 	case unix.EAGAIN:
 		return false
-	case errHeldBack:
+	case errConnLimit:
 		l.acceptWaits = true
 		return false
 	case unix.EINTR, unix.ECONNABORTED:
 		return true
 	}
-	// No descriptors or no memory, most likely. The next tick tries again.
+	// The process is most likely out of descriptors or memory. The next tick retries.
 	l.acceptWaits = true
 	if !l.server.stopping.Load() && l.server.acceptErrorLog.CompareAndSwap(false, true) {
-		l.server.log.Error("accept fails, trying again on every tick", "address", ln.local, "error", err)
+		l.server.log.Error("accept failed; retrying on every tick", "address", ln.local, "error", err)
 	}
 	return false
 }
 
-// acceptFrom accepts a connection, unless the limit holds the listeners back,
-// and counts it: its protocol has n of them then. Where the limit is not to be
-// exceeded at all, one loop at a time looks and accepts.
+// acceptFrom accepts and counts a connection, unless the connection limit has paused the listeners. n is the protocol's
+// new connection count. If the limit must never be exceeded, only one loop at a time checks it and accepts.
 func (s *Server) acceptFrom(ln *listener) (fd int, from unix.Sockaddr, n int64, err error) {
 	c := ln.clients
 	if !c.fast && c.maxConns.Load() > 0 {
@@ -83,9 +81,9 @@ func (s *Server) acceptFrom(ln *listener) (fd int, from unix.Sockaddr, n int64, 
 				c.listenDisabled.Add(1)
 			}
 			if !c.full() {
-				s.resume(c) // one was closed meanwhile, and did not see the pause
+				s.resume(c) // a connection closed meanwhile and missed the pause
 			}
-			return 0, nil, 0, errHeldBack
+			return 0, nil, 0, errConnLimit
 		}
 	}
 	if fd, from, err = socket.Accept(ln.fd); err == nil {
@@ -97,8 +95,8 @@ func (s *Server) acceptFrom(ln *listener) (fd int, from unix.Sockaddr, n int64, 
 	return fd, from, n, err
 }
 
-// resume lets the listeners go on after a pause, unless the server stops: a
-// loop may be gone then, and nobody accepts any more.
+// resume restarts accepting after a pause. It does nothing while the server is stopping, since a loop may already have
+// exited.
 func (s *Server) resume(c *Clients) {
 	if !s.stopping.Load() && c.paused.CompareAndSwap(true, false) {
 		for _, l := range s.loops {
@@ -107,13 +105,13 @@ func (s *Server) resume(c *Clients) {
 	}
 }
 
-// reject tells a connection over the limit so, and closes it.
+// reject sends the rejection message to a connection over the limit, and closes it.
 func (l *loop) reject(fd int, c *Clients) {
 	c.rejected.Add(1)
 	if len(c.reject) > 0 {
 		writeFD(fd, c.reject)
 		l.CloseWrite(fd)
-		l.Read(fd, l.core.in) // what it has sent would turn the close into a reset
+		l.Read(fd, l.core.in) // unread input would turn the close into a reset
 	}
 	closeFD(fd)
 	c.conns.Add(-1)
@@ -133,7 +131,7 @@ func (l *loop) place(a *accepted) {
 	}
 }
 
-// peerOf says who is at the other end.
+// peerOf returns the addresses of an accepted socket.
 func (ln *listener) peerOf(fd int, from unix.Sockaddr) wire.Peer {
 	p := wire.Peer{FD: fd, Network: ln.network, Local: ln.local}
 	if ln.network == "unix" {

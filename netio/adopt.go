@@ -12,15 +12,13 @@ import (
 
 // Errors of Adopt.
 var (
-	errNotListening = errors.New("netio: the descriptor is no listening stream socket")
-	errFamily       = errors.New("netio: the socket is neither of TCP nor of unix")
+	errNotListening = errors.New("netio: the descriptor is not a listening stream socket")
+	errFamily       = errors.New("netio: the socket is neither a TCP nor a Unix socket")
 )
 
-// Adopt serves a listening socket that the process was started with, before
-// Start, in the place of a Listen. It takes fd over, unless it fails. l's Open
-// counts; its Address is read from the socket, and its Backlog was set by whoever bound it.
-// The path of a unix socket is removed at the end unless l.Foreign says that it is
-// somebody else's.
+// Adopt is like Listen for a listening socket that the process inherited. It must be called before Start, and takes
+// ownership of fd if it succeeds. l.Address and l.Backlog are ignored, because the socket is already bound. The path of
+// a Unix socket is removed at shutdown unless l.Foreign is set.
 func (s *Server) Adopt(fd int, l Listener) (net.Addr, error) {
 	if s.started {
 		return nil, errStarted
@@ -34,7 +32,7 @@ func (s *Server) Adopt(fd int, l Listener) (net.Addr, error) {
 	return ln.addr(), nil
 }
 
-// adopt makes a listener of a descriptor, as listenTCP and listenUnix leave it.
+// adopt wraps fd in a listener, with the socket options that listenTCP and listenUnix would set.
 func adopt(fd int) (*listener, error) {
 	kind, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TYPE)
 	if err != nil {

@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// asked is what other goroutines want of a loop, and may want when it has long ended: a
-// subscriber's news come from anywhere.
-type asked struct {
+// resumeRequests holds other goroutines' requests to resume sessions of a loop. Requests can arrive after the loop has
+// exited, since any goroutine may publish a message to a subscriber.
+type resumeRequests struct {
 	mu     sync.Mutex
-	closed bool    // the poller is no more
-	list   []int32 // descriptors whose sessions are to be resumed; ^fd: also if they are not parked
+	closed bool    // the poller is closed
+	list   []int32 // descriptors of the sessions to resume; ^fd resumes one even if it is not parked
 	spare  []int32
-	taken  bool // the loop takes list soon by itself
+	taken  bool // the loop is about to process list, so it needs no wake-up
 }
 
-// collect calls f, after which the loop takes what was asked.
-func (a *asked) collect(f func()) {
+// collect calls f. Requests made meanwhile do not wake the loop, so the caller must process them afterwards.
+func (a *resumeRequests) collect(f func()) {
 	a.mu.Lock()
 	a.taken = true
 	a.mu.Unlock()
@@ -26,16 +26,16 @@ func (a *asked) collect(f func()) {
 	a.mu.Unlock()
 }
 
-// ResumeOne has a loop resume one parked session soon, by its connection's descriptor. Any goroutine may
-// call it, also when the server has stopped. Whoever has the descriptor by then may be resumed in vain.
+// ResumeOne asks a loop to resume the parked session with descriptor fd. Any goroutine may call it, even after the
+// server has stopped. If the descriptor has been reused, the new session may be resumed spuriously.
 func (s *Server) ResumeOne(loop, fd int) { s.loops[loop].ask(int32(fd)) }
 
-// Nudge is ResumeOne for a session that may not be parked: it has been told something, such as
-// that it is to end.
+// Nudge is like ResumeOne, but also resumes a session that is not parked, for example so that it notices that it was
+// killed.
 func (s *Server) Nudge(loop, fd int) { s.loops[loop].ask(^int32(fd)) }
 
-// Wake has a loop resume its parked sessions soon, but for those that sleep. Any goroutine may call it;
-// calls that come before the loop got to it are one.
+// Wake asks a loop to resume all parked sessions except sleeping ones. Any goroutine may call it. Calls are coalesced
+// until the loop handles them.
 func (s *Server) Wake(loop int) {
 	if l := s.loops[loop]; l.wakeWaits.CompareAndSwap(false, true) {
 		l.postSafely(l.wakeTask)
@@ -64,7 +64,7 @@ func (l *loop) postSafely(run func(any)) {
 	}
 }
 
-// resumeAsked resumes those that were asked for.
+// resumeAsked resumes the sessions named by ResumeOne and Nudge.
 func (l *loop) resumeAsked(any) {
 	a := &l.asked
 	a.mu.Lock()
@@ -90,7 +90,7 @@ func (l *loop) resumeAsked(any) {
 	a.mu.Unlock()
 }
 
-// close closes the poller, once. What is asked from then on is nothing.
+// close closes the poller, once. Later requests are ignored.
 func (l *loop) close() {
 	l.asked.mu.Lock()
 	defer l.asked.mu.Unlock()
@@ -119,7 +119,7 @@ func (l *loop) Alarm(atMS int64) {
 	}
 }
 
-// due resumes the sessions whose deadline has come.
+// due resumes the sessions whose deadline has passed.
 func (l *loop) due(any) {
 	l.alarmMS = 0
 	l.core.Due()

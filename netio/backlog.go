@@ -2,30 +2,29 @@ package netio
 
 import "github.com/pandabeardb/panda/wire"
 
-// A client of a wire.Buffering session may write a whole pipeline before it reads. If its connection
-// stalled like others, each side would wait for the other. So when output waits and there is more
-// input, the output moves to the connection's backlog and the session is fed on. The backlog is
-// written before Conn.out.
+// A client of a wire.Buffering session may write a whole pipeline before it reads any reply. If its connection stalled
+// as others do, client and server would deadlock. So when output is blocked and more input is available, the output
+// moves to the connection's backlog and the session continues to be fed. The backlog is written before Conn.out.
 //
-// When the session's budget is used up, the connection stalls after all: a client that reads goes on
-// at its own pace, and one that does not is closed.
+// Once the session's budget is used up, the connection does stall. A client that reads continues
+// at its own pace, and one that does not read is disconnected.
 
 const (
 	backlogChunk = 64 << 10 // a backlog grows without copying, and shrinks as it is written
 
-	// How long a client may read nothing while the budget is used up. Those that hold a large share
-	// of it go first, which usually makes room for the others.
+	// How long a client may go without reading while the budget is used up. Clients that hold a large share of the
+	// budget are disconnected first, which usually makes room for the others.
 	largeBacklogPatienceMS = 2000
 	smallBacklogPatienceMS = 10_000
 	largeBacklogShare      = 4 // a quarter of what is used
 )
 
-// backlog belongs to a connection of a wire.Buffering session for as long as any of its output waits.
+// backlog holds the blocked output of a wire.Buffering session. It exists until all output is written.
 type backlog struct {
 	budget    *wire.Budget
 	chunks    [][]byte
 	bytes     int64 // in chunks
-	writtenMS int64 // when the socket last took something
+	writtenMS int64 // when the socket last accepted bytes
 }
 
 // queued is the number of bytes in c's backlog.
@@ -44,9 +43,9 @@ func (c *Conn) unwritten() int64 {
 	return c.queued() + int64(c.out.Len())
 }
 
-// hasInput reports whether c's session could be fed something new.
+// hasInput reports whether there may be new input for c's session.
 func (c *Conn) hasInput() bool {
-	return c.flags&closing == 0 && (c.flags&readable != 0 || len(c.rest) > 0 && c.flags&hungry == 0)
+	return c.flags&closing == 0 && (c.flags&readable != 0 || len(c.rest) > 0 && c.flags&needsInput == 0)
 }
 
 // beginBacklog gives c a backlog if its session wants one.
@@ -67,8 +66,8 @@ func (l *Core) beginBacklog(c *Conn) {
 	}
 }
 
-// extendBacklog is called with output that the socket did not take. It reports whether the output
-// has moved to the backlog, so that c may go on. c may be gone afterwards.
+// extendBacklog is called with output that the socket did not accept. It reports whether it moved the output to the
+// backlog, so that c may continue. It may close c.
 func (l *Core) extendBacklog(c *Conn, out *wire.Out) bool {
 	if c.backlog == nil {
 		if l.beginBacklog(c); c.backlog == nil {
@@ -92,7 +91,7 @@ func (l *Core) extendBacklog(c *Conn, out *wire.Out) bool {
 	return true
 }
 
-// checkOutputLimit asks c's session whether so many bytes may wait, and closes c if not.
+// checkOutputLimit asks c's session whether it allows this much unwritten output, and closes c if not.
 func (l *Core) checkOutputLimit(c *Conn, bytes int64) bool {
 	if s, ok := c.session.(wire.Buffering); ok && !s.OutputWaits(bytes, l.clock.NowMS()) {
 		l.kill(c, wire.BySession)

@@ -50,7 +50,7 @@ func newBacklogRig(t *testing.T, limit int64) *backlogRig {
 	r.budget.Limit.Store(limit)
 	t.Cleanup(func() {
 		if used := r.budget.Used.Load(); used != 0 {
-			t.Errorf("%d bytes of the budget were not given back", used)
+			t.Errorf("%d bytes of the budget were not released", used)
 		}
 	})
 	r.Loop = netiotest.New(t, func(wire.Peer) wire.Session { return &expander{budget: &r.budget} },
@@ -95,10 +95,10 @@ func TestBacklogKeepsRepliesUntilTheClientReads(t *testing.T) {
 				end(r, c)
 			}
 			if got := c.Recv(); got != replies {
-				t.Errorf("%d of %d bytes came, or in another order", len(got), len(replies))
+				t.Errorf("received %d of %d bytes, or in the wrong order", len(got), len(replies))
 			}
 			if c.Ended() != (end != nil) || end == nil && session.waiting != 0 {
-				t.Errorf("ended: %v; the session was last told of %d bytes", c.Ended(), session.waiting)
+				t.Errorf("ended: %v; the last OutputWaits reported %d bytes", c.Ended(), session.waiting)
 			}
 		})
 	}
@@ -127,7 +127,7 @@ func TestUsedUpBudgetSlowsAClientThatReads(t *testing.T) {
 		got.WriteString(c.RecvOnce())
 	}
 	if got.String() != replies {
-		t.Errorf("%d of %d bytes came", got.Len(), len(replies))
+		t.Errorf("received %d of %d bytes", got.Len(), len(replies))
 	}
 }
 

@@ -2,27 +2,23 @@ package netio
 
 import "github.com/pandabeardb/panda/wire"
 
-// How output waits for the barrier.
+// The barrier holds replies back until a shared counter has reached a given value.
 //
-// A session says by wire.Out.Barrier which number must have been reached before
-// its replies may be seen. Until then the connection is barred: its output lies in Conn.out,
-// and it is left alone, whatever events come, since a peer that has hung up or died
-// is found by the write that follows. So it costs no event, does not spin, and
-// nobody waits for it: a slow disk holds its descriptor at most until Stop's context
-// ends.
+// A session sets wire.Out.Barrier to the value that the counter must reach before the client may
+// see its replies. Until then the connection is barred: its output stays in Conn.out and its
+// events are only recorded, since the next write detects a peer that has hung up or died. A barred
+// connection therefore does not spin or block others. If the disk is slow, it holds its descriptor
+// at most until the context of Stop ends.
 //
-// The number is another goroutine's, which makes it grow and then looks at
-// Counts.Barred; a loop counts the connection and then looks at the number again.
-// Both are sequentially consistent, so that one of them sees the other: no
-// connection waits for a number that was reached before it began to wait.
+// Another goroutine advances the counter and then reads Counts.Barred. A loop increments
+// Counts.Barred and then reads the counter again. All four operations are sequentially consistent,
+// so at least one side sees the other's write, and no wake-up is lost.
 
-// passMax is how many connections one call of Passed lets go on: as many as a batch
-// of events has, about 1 ms of writes. The others have their turn behind the
-// events that came meanwhile.
+// passMax is how many connections one call of Passed releases: the size of an event batch, about 1 ms of writes. The
+// rest are released after the events that arrived meanwhile.
 const passMax = 256
 
-// bar has c wait if the barrier that out is to wait for has not been passed. It
-// reports whether c waits.
+// bar makes c wait if out.Barrier has not been reached, and reports whether c waits.
 func (l *Core) bar(c *Conn, out *wire.Out) bool {
 	if l.passed(out.Barrier) {
 		out.Barrier = 0
@@ -47,29 +43,28 @@ func (l *Core) bar(c *Conn, out *wire.Out) bool {
 	return true
 }
 
-// BeganToWait reports whether a connection began to wait for the barrier since it was
-// last asked. Behind a batch of events it is the moment to make the number grow: all
-// of the batch's replies wait for the same.
+// BeganToWait reports whether a connection has begun to wait for the barrier since the last call. The end of an event
+// batch is a good time to advance the counter, because one advance then releases all the batch's replies.
 func (l *Core) BeganToWait() (began bool) {
 	began, l.barBegan = l.barBegan, false
 	return began
 }
 
-// passed reports whether the barrier has come to number.
+// passed reports whether the barrier's counter has reached number.
 func (l *Core) passed(number uint64) bool {
 	return l.barrier == nil || l.barrier.Load() >= number
 }
 
-// unbar ends c's waiting.
+// unbar ends c's wait for the barrier.
 func (l *Core) unbar(c *Conn) {
 	c.flags &^= barred
 	c.out.Barrier = 0
 	l.Counts.Barred.Add(-1)
 }
 
-// Passed is to be called after the barrier's number has grown: what waited for
-// it is written. What the connections do next they do in a turn of the ready list,
-// so that a crowd that waited for one number delays the others by passMax writes only.
+// Passed must be called after the barrier's counter has advanced. It writes the output that was waiting. The released
+// connections continue from the ready list, so that many connections waiting for the same value delay the others by at
+// most passMax writes.
 func (l *Core) Passed() {
 	l.passing, l.barred = l.barred, l.passing[:0]
 	left := passMax
@@ -92,11 +87,11 @@ func (l *Core) Passed() {
 	clear(l.passing)
 }
 
-// pass writes what c held, and has it go on.
+// pass writes c's held output, and queues c if it has more to do.
 func (l *Core) pass(c *Conn) {
 	l.unbar(c)
 	if c.flags&closing != 0 {
-		c.deadlineMS = l.clock.NowMS() + closeStallMSMax // the peer could take nothing until now
+		c.deadlineMS = l.clock.NowMS() + closeStallMSMax // the peer has had nothing to read until now
 	}
 	if l.drain(c) && (len(c.rest) > 0 || c.flags&(readable|parked) != 0) {
 		l.queue(c)

@@ -17,14 +17,14 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// newBarred is a loop of toys whose replies can wait.
+// newBarred returns a loop of toy sessions with a barrier.
 func newBarred(t testing.TB, perTurn int, o netiotest.Options) (*netiotest.Loop, *ledger) {
 	o.Barrier = new(atomic.Uint64)
 	l, ledger := newToys(t, perTurn, o)
 	t.Cleanup(func() {
 		l.Core.Abort()
 		if n := l.Core.Counts.Barred.Load(); n != 0 {
-			t.Errorf("%d are barred in the end", n)
+			t.Errorf("%d connections are still barred at the end", n)
 		}
 	})
 	return l, ledger
@@ -50,13 +50,13 @@ func TestReplyWaitsForTheBarrier(t *testing.T) {
 	wantString(t, "at 5", c.Recv(), "a\nafter 5\nb\nc\n")
 	wantBarred(t, l, 0)
 	wantInt(t, "writes", c.Writes(), 2)
-	wantString(t, "of a number that was passed", c.Request("after 3\nafter 5\n"), "after 3\nafter 5\n")
+	wantString(t, "barrier already passed", c.Request("after 3\nafter 5\n"), "after 3\nafter 5\n")
 	wantString(t, "the next", c.Request("after 6\n"), "")
 	l.Pass(100)
 	wantString(t, "at 100", c.Recv(), "after 6\n")
 }
 
-// TestBeganToWait: it is told once for all that began since.
+// TestBeganToWait checks that one call reports all waits that began since the previous call.
 func TestBeganToWait(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{})
 	a, b := l.Dial(), l.Dial()
@@ -68,7 +68,7 @@ func TestBeganToWait(t *testing.T) {
 	}
 	want("at first", false)
 	a.Request("echo a\n")
-	want("without a number", false)
+	want("without a barrier", false)
 	a.Request("after 1\n")
 	b.Request("after 2\n")
 	want("two have begun", true)
@@ -77,11 +77,11 @@ func TestBeganToWait(t *testing.T) {
 	want("one goes on", false)
 	l.Pass(2)
 	a.Request("after 2\n")
-	want("of a number that was passed", false)
+	want("barrier already passed", false)
 }
 
-// TestBarrierWithoutOutput: a session that can take no byte until the log has
-// taken what is there is fed the same bytes again.
+// TestBarrierWithoutOutput checks that a session that consumes nothing until the barrier is passed is fed the same
+// bytes again.
 func TestBarrierWithoutOutput(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{})
 	c := l.Dial()
@@ -96,8 +96,8 @@ func TestBarrierWithoutOutput(t *testing.T) {
 	wantInt(t, "commands", c.Session().(*toy).ran, 4)
 }
 
-// TestBodyEndsBeforeABarrier: what came in one read with the end of a body is
-// not fed before the body's answer may leave.
+// TestBodyEndsBeforeABarrier checks that input read together with the end of a body is not fed until the body's reply
+// may be sent.
 func TestBodyEndsBeforeABarrier(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{})
 	c := l.Dial()
@@ -112,8 +112,8 @@ func TestBodyEndsBeforeABarrier(t *testing.T) {
 	wantString(t, "at 3", c.Recv(), "x\nafter 3\n")
 }
 
-// TestNoBarrier: where the number is nobody's, nothing waits, and what one session asked
-// for is not asked of the next.
+// TestNoBarrier checks that nothing waits without a barrier counter, and that one session's Barrier does not carry over
+// to the next.
 func TestNoBarrier(t *testing.T) {
 	l, _ := newToys(t, 1, netiotest.Options{})
 	c := l.Dial()
@@ -121,8 +121,8 @@ func TestNoBarrier(t *testing.T) {
 	wantInt(t, "barred", int(l.Core.Counts.Barred.Load()), 0)
 }
 
-// TestBarredYielderLeavesNothingBehind: a session that yields without output, but with
-// a barrier, does not bar whose turn is next.
+// TestBarredYielderLeavesNothingBehind checks that a session that yields with a barrier but no output does not bar the
+// next connection.
 func TestBarredYielderLeavesNothingBehind(t *testing.T) {
 	l, _ := newBarred(t, 1, netiotest.Options{Manual: true})
 	c, other := l.Dial(), l.Dial()
@@ -136,11 +136,11 @@ func TestBarredYielderLeavesNothingBehind(t *testing.T) {
 	wantString(t, "replies", c.RecvOnce(), expected("put 0\necho a\n", nil))
 }
 
-// occasion is how a connection came to be barred up to 5.
+// occasion describes how a connection comes to wait for barrier value 5.
 type occasion struct {
 	perTurn int
-	script  string // of which whole commands, but for what more ends
-	more    string // what the client sends behind it
+	script  string // complete commands, except that more may finish the last one
+	more    string // what the client sends afterwards
 }
 
 var occasions = []occasion{
@@ -168,7 +168,7 @@ type incident struct {
 var incidents = []incident{
 	{"nothing", func(*netiotest.Loop, *netiotest.Client, occasion) {}},
 	{"more", func(_ *netiotest.Loop, c *netiotest.Client, o occasion) { c.Send(o.more) }},
-	{"false events", func(_ *netiotest.Loop, c *netiotest.Client, _ occasion) {
+	{"spurious events", func(_ *netiotest.Loop, c *netiotest.Client, _ occasion) {
 		for e := range netio.Events(8) {
 			c.Pretend(e)
 		}
@@ -184,8 +184,8 @@ var incidents = []incident{
 	{"abort", func(l *netiotest.Loop, _ *netiotest.Client, _ occasion) { l.Core.Abort() }},
 }
 
-// TestBarredMeetsEverything: whatever happens while a connection is barred, and
-// whatever after that, its replies come whole and in order, unless it is cut.
+// TestBarredMeetsEverything checks that replies arrive complete and in order, whatever happens while a connection is
+// barred and afterwards, unless it is cut.
 func TestBarredMeetsEverything(t *testing.T) {
 	for i, o := range occasions {
 		for _, first := range incidents {
@@ -215,7 +215,7 @@ func meet(t *testing.T, o occasion, first, second incident) {
 		wantBarred(t, l, 1)
 	}
 	l.Pass(5)
-	cutOff := strings.HasSuffix(o.script, "cut\n") && c.Unread() > 0 // answered by a reset, which overtakes
+	cutOff := strings.HasSuffix(o.script, "cut\n") && c.Unread() > 0 // the resulting reset may destroy the replies
 	if happened("reset") || happened("abort") || cutOff {
 		if !c.Closed() {
 			t.Error("not closed")
@@ -227,7 +227,7 @@ func meet(t *testing.T, o occasion, first, second incident) {
 		return
 	}
 	ordered := happened("stop") || happened("leave")
-	if ordered { // what was sent meanwhile need not be read, and what is sent now not be answered
+	if ordered { // after an orderly close, later input need not be read or answered
 		l.Advance(200 * time.Millisecond)
 	} else if !happened("end") && !happened("more") {
 		c.Send(o.more)
@@ -237,21 +237,21 @@ func meet(t *testing.T, o occasion, first, second incident) {
 	all := answers(o.script+o.more, ledger)
 	if ordered || happened("end") && !happened("more") {
 		if len(got) != c.Session().(*toy).said || len(got) < len(answers(o.script, ledger)) {
-			t.Errorf("%d bytes, %d were answered, %d is the least", len(got), c.Session().(*toy).said, len(answers(o.script, ledger)))
+			t.Errorf("received %d bytes of the %d answered, want at least %d", len(got), c.Session().(*toy).said, len(answers(o.script, ledger)))
 		}
 		all = all[:min(len(got), len(all))]
 	}
 	wantString(t, "replies", got, all)
 	inBody := strings.HasSuffix(o.script, "put 9\nabc") && happened("leave") && !happened("more")
 	if !c.Closed() && !inBody {
-		t.Error("not closed, though idle at the least")
+		t.Error("not closed, even by the idle timeout")
 	}
 	if !happened("more") && c.WasReset() {
 		t.Error("reset")
 	}
 }
 
-// answers is expected, of the whole commands at the beginning of script.
+// answers returns the expected replies to the complete commands at the start of script.
 func answers(script string, l *ledger) string {
 	if name, body, ok := strings.Cut(script, "put 9\n"); ok && len(body) < 9 {
 		script = name
@@ -259,7 +259,7 @@ func answers(script string, l *ledger) string {
 	return expected(script[:strings.LastIndexByte(script, '\n')+1], l)
 }
 
-// TestQuitBehindABarrierDeliversEverything: much lies unread behind the held reply.
+// TestQuitBehindABarrierDeliversEverything leaves much unread input after the held reply.
 func TestQuitBehindABarrierDeliversEverything(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{})
 	c := l.Dial()
@@ -270,7 +270,7 @@ func TestQuitBehindABarrierDeliversEverything(t *testing.T) {
 	wantInt(t, "sessions", int(l.Core.Counts.Current.Load()), 0)
 	l.Advance(2 * time.Minute)
 	if c.Closed() {
-		t.Fatal("cut, though it waits for us")
+		t.Fatal("cut while waiting for the barrier")
 	}
 	l.Pass(1)
 	wantString(t, "reply", c.Recv(), "after 1\n")
@@ -279,8 +279,8 @@ func TestQuitBehindABarrierDeliversEverything(t *testing.T) {
 	}
 }
 
-// TestBarredCloserThenDeafPeer: the deadline of a peer that takes nothing begins
-// when there is something to take.
+// TestBarredCloserThenDeafPeer checks that the deadline for a peer that does not read starts only when the output is
+// released.
 func TestBarredCloserThenDeafPeer(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{})
 	c := l.Dial()
@@ -313,7 +313,7 @@ func TestPartialWritesBehindTheBarrier(t *testing.T) {
 	wantString(t, "replies", got+c.Recv(), expected(script, ledger))
 }
 
-// lateSleeper is a sleeper all of whose answers wait for a number.
+// lateSleeper is a sleeper whose replies all wait for the barrier.
 type lateSleeper struct {
 	sleeper
 	barrier uint64
@@ -363,14 +363,14 @@ func TestParkedAndBarred(t *testing.T) {
 	}
 }
 
-// TestCrowdBehindABarrier: two thousand replies that waited for one number do not
-// keep a neighbour waiting until all of them are written, nor one another.
+// TestCrowdBehindABarrier checks that other connections are served while 2,000 replies that waited for the same value
+// are written.
 func TestCrowdBehindABarrier(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{Manual: true})
 	crowd := make([]*netiotest.Client, 2000)
 	for i := range crowd {
 		crowd[i] = l.Dial()
-		crowd[i].Send(fmt.Sprintf("after %d\n", 1+i%2*4)) // every other one waits on
+		crowd[i].Send(fmt.Sprintf("after %d\n", 1+i%2*4)) // every second one keeps waiting
 	}
 	quiet := l.Dial()
 	l.Run()
@@ -381,7 +381,7 @@ func TestCrowdBehindABarrier(t *testing.T) {
 	l.Step()
 	wantString(t, "the quiet one", quiet.RecvOnce(), "q\n")
 	if n := l.Core.Counts.Barred.Load(); n <= 1000 {
-		t.Errorf("%d wait, so all were written before", n)
+		t.Errorf("%d are barred, so all were written before the quiet one's reply", n)
 	}
 	l.Run()
 	wantBarred(t, l, 1000)
@@ -414,7 +414,7 @@ func TestBarredOverTLS(t *testing.T) {
 	wantString(t, "replies", got+c.Recv(), expected(script, ledger))
 }
 
-// TestBarringAllocatesNothing: a reply that waits and leaves.
+// TestBarringAllocatesNothing measures replies that wait and are then written.
 func TestBarringAllocatesNothing(t *testing.T) {
 	s := &numbered{reply: strings.Repeat("r", 100)}
 	h := &replay{in: []byte("request\n")}
@@ -438,8 +438,8 @@ func TestBarringAllocatesNothing(t *testing.T) {
 	})
 }
 
-// TestNoWakeUpIsLost: a number that is reached while a connection begins to wait
-// for it is either seen by the loop, or the loop's count by who moved it.
+// TestNoWakeUpIsLost advances the barrier while a connection begins to wait. Either the loop must see the new value, or
+// the advancing goroutine must see the loop's count.
 func TestNoWakeUpIsLost(t *testing.T) {
 	const rounds = 20_000
 	h := &replay{in: []byte("request\n")}
@@ -458,7 +458,7 @@ func TestNoWakeUpIsLost(t *testing.T) {
 	mover.Go(func() {
 		for round := uint64(1); round <= rounds; round++ {
 			wait(&begun, &begun, round)
-			for i := uint64(0); i < round%64; i++ { // the moment is another one each time
+			for i := uint64(0); i < round%64; i++ { // varies the timing
 				begun.Load()
 			}
 			barrier.Store(round)
@@ -484,11 +484,11 @@ func TestNoWakeUpIsLost(t *testing.T) {
 	}
 	mover.Wait()
 	if lost > 0 {
-		t.Errorf("%d of %d connections that waited would do so for ever", lost, waited)
+		t.Errorf("%d of %d barred connections missed their wake-up", lost, waited)
 	}
 }
 
-// numbered answers everything with the same bytes, which wait for the next number.
+// numbered answers all input with the same bytes, which wait for the next barrier value.
 type numbered struct {
 	constant
 	reply  string
@@ -502,11 +502,11 @@ func (s *numbered) Feed(in []byte, out *wire.Out) (int, wire.Next) {
 	return len(in), wire.More
 }
 
-// lateScript makes commands out of random numbers, some of which wait for numbers up to most.
+// lateScript generates random commands, some of which wait for barrier values up to most.
 func lateScript(r *rand.Rand, commands, most int) string {
 	var s strings.Builder
 	for i := range commands {
-		number := min(most, i*most/commands+r.IntN(4)) // mostly one that is to come
+		number := min(most, i*most/commands+r.IntN(4)) // usually not yet reached
 		switch r.IntN(8) {
 		case 0:
 			n := r.IntN(12_000)
@@ -533,7 +533,7 @@ type lateSide struct {
 	todo   string
 	sent   string
 	got    strings.Builder
-	broken bool // what it has not received may be lost
+	broken bool // replies not yet received may be lost
 }
 
 func (s *lateSide) send(n int) {
@@ -550,7 +550,7 @@ func (s *lateSide) send(n int) {
 	}
 }
 
-// receive checks that nothing came that had to wait.
+// receive reads replies, and checks that none arrived before its barrier.
 func (s *lateSide) receive(t *testing.T, passed uint64) {
 	t.Helper()
 	b := s.c.RecvOnce()
@@ -562,14 +562,13 @@ func (s *lateSide) receive(t *testing.T, passed uint64) {
 	for line := range strings.Lines(s.got.String()[from:]) {
 		if number, ok := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "after "); ok && strings.HasSuffix(line, "\n") {
 			if n, err := strconv.ParseUint(number, 10, 64); err != nil || n > passed {
-				t.Fatalf("%q came when the barrier was at %d", line, passed)
+				t.Fatalf("%q arrived when the barrier was at %d", line, passed)
 			}
 		}
 	}
 }
 
-// runBarred shuffles everything that can happen to connections whose replies wait,
-// and compares all that comes back.
+// runBarred applies random events to connections with waiting replies, and verifies all output.
 func runBarred(t *testing.T, seed uint64) {
 	const most = 40
 	r := rand.New(rand.NewPCG(seed, 5))
@@ -599,7 +598,7 @@ func runBarred(t *testing.T, seed uint64) {
 			s.todo += "quit\n"
 		}
 	}
-	ended := r.IntN(4) // 0: nobody ends it
+	ended := r.IntN(4) // 0: the loop is not stopped
 	quiet := shuffle(t, r, l, sides, o.Barrier)
 	switch ended {
 	case 1:
@@ -614,7 +613,7 @@ func runBarred(t *testing.T, seed uint64) {
 		}
 		s.c.SetWindow(-1)
 	}
-	for range most + 30 { // 3 s and more of time: nobody lingers
+	for range most + 30 { // at least 3 s, so that lingering ends
 		l.Pass(o.Barrier.Load() + 1)
 		l.Run()
 		for i := range sides {
@@ -634,8 +633,7 @@ func runBarred(t *testing.T, seed uint64) {
 	wantInt(t, "barred", int(l.Core.Counts.Barred.Load()), 0)
 }
 
-// shuffle has things happen in a random order. It reports whether all that was sent
-// is to be answered.
+// shuffle applies events in random order. It reports whether all requests must be answered.
 func shuffle(t *testing.T, r *rand.Rand, l *netiotest.Loop, sides []lateSide, barrier *atomic.Uint64) (quiet bool) {
 	quiet = true
 	for range 600 {
@@ -658,7 +656,7 @@ func shuffle(t *testing.T, r *rand.Rand, l *netiotest.Loop, sides []lateSide, ba
 				quiet = quiet && l.Core.Counts.IdleKicks.Load() == 0
 			}
 		case 5:
-			barrier.Add(1) // and nobody has said so yet
+			barrier.Add(1) // without calling Passed yet
 		case 6, 7:
 			l.Passed()
 		case 8, 9, 10:
@@ -678,7 +676,7 @@ func shuffle(t *testing.T, r *rand.Rand, l *netiotest.Loop, sides []lateSide, ba
 	return quiet && l.Core.Counts.IdleKicks.Load() == 0
 }
 
-// judge compares what came with what was to come. all: everything that was sent is answered.
+// judge compares the received output with the expected. If all is set, every request must have been answered.
 func (s *lateSide) judge(t *testing.T, name string, l *ledger, all bool) {
 	t.Helper()
 	if s.broken || s.c.WasReset() {
@@ -687,7 +685,7 @@ func (s *lateSide) judge(t *testing.T, name string, l *ledger, all bool) {
 	want, got := expected(s.sent, l), s.got.String()
 	said := s.c.Session().(*toy).said
 	if len(got) != said {
-		t.Fatalf("%s: %d bytes came, %d were answered", name, len(got), said)
+		t.Fatalf("%s: received %d bytes of the %d answered", name, len(got), said)
 	}
 	if !all {
 		want = want[:min(len(got), len(want))]

@@ -19,17 +19,17 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// journal is a log that becomes durable up to a number now and then, as its owner says.
+// journal is a fake log whose owner decides when its records become durable.
 type journal struct {
 	appended atomic.Uint64
 	durable  atomic.Uint64
 	more     chan struct{} // something was appended
-	late     bool          // append wakes nobody
+	late     bool          // append does not wake the writer
 }
 
 func newJournal() *journal { return &journal{more: make(chan struct{}, 1)} }
 
-// append returns the number of what it appends.
+// append adds a record and returns its number.
 func (j *journal) append() uint64 {
 	n := j.appended.Add(1)
 	if !j.late {
@@ -38,7 +38,7 @@ func (j *journal) append() uint64 {
 	return n
 }
 
-// wake has the writer look.
+// wake wakes the writer.
 func (j *journal) wake() {
 	select {
 	case j.more <- struct{}{}:
@@ -46,14 +46,14 @@ func (j *journal) wake() {
 	}
 }
 
-// sync makes all that was appended durable, and says so to s.
+// sync makes all records durable, and calls s.Passed.
 func (j *journal) sync(s *netio.Server) {
 	n := j.appended.Load()
 	j.durable.Store(n)
 	s.Passed()
 }
 
-// writer makes what is appended durable as soon as it can, until end is closed.
+// writer syncs records as soon as possible, until end is closed.
 func (j *journal) writer(s *netio.Server, end chan struct{}) {
 	for {
 		select {
@@ -92,8 +92,7 @@ func (*recorder) Close(wire.Reason)               {}
 
 func (j *journal) open(int, wire.Peer) wire.Session { return &recorder{j} }
 
-// record sends lines in pipelines of depth, and checks that each reply came
-// when it was durable, and in order.
+// record sends lines in pipelines of depth, and checks that the replies arrive in order and only once durable.
 func (j *journal) record(c net.Conn, rounds, depth int) error {
 	defer c.Close()
 	_ = c.SetDeadline(time.Now().Add(patience))
@@ -109,7 +108,7 @@ func (j *journal) record(c net.Conn, rounds, depth int) error {
 			}
 			n, err := strconv.ParseUint(strings.TrimSpace(line), 10, 64)
 			if durable := j.durable.Load(); err != nil || n > durable || n <= last {
-				return fmt.Errorf("reply %q behind %d, durable is %d: %w", line, last, durable, err)
+				return fmt.Errorf("reply %q after %d, durable is %d: %w", line, last, durable, err)
 			}
 			last = n
 		}
@@ -127,7 +126,7 @@ func TestBarrierOnSockets(t *testing.T) {
 
 func barrierOnSockets(t *testing.T, encrypted int) {
 	j := newJournal()
-	j.late = true // only behind a batch
+	j.late = true // wake the writer only after a batch
 	s, secure, plain := serveTLS(t, netio.Config{Barrier: &j.durable, TickEvery: time.Hour, BeganToWait: func(int) { j.wake() }}, j.open)
 	end := make(chan struct{})
 	var writer, clients sync.WaitGroup
@@ -157,7 +156,7 @@ func barredServer(t *testing.T) (j *journal, s *netio.Server, barred, quiet net.
 	s, addr := serve(t, netio.Config{Loops: 1, Barrier: &j.durable}, j.open)
 	barred, quiet = dial(t, "tcp", addr), dial(t, "tcp", addr)
 	send(t, barred, "line\nline\n")
-	until(t, "both are there, and one waits", func() bool {
+	until(t, "both are connected, and one waits", func() bool {
 		return s.Transport().BarredConnections == 1 && connections(s) == 2
 	})
 	return j, s, barred, quiet
@@ -206,7 +205,7 @@ func TestStopOfBarredEndsWithItsContext(t *testing.T) {
 	j.sync(s)
 }
 
-// TestPassedDuringStop: whoever moves the barrier need not know that the server ends.
+// TestPassedDuringStop checks that Passed is safe to call while the server stops.
 func TestPassedDuringStop(t *testing.T) {
 	for range 20 {
 		j, s, barred, quiet := barredServer(t)
@@ -233,7 +232,7 @@ func TestPassedDuringStop(t *testing.T) {
 	}
 }
 
-// TestResetWhileBarredOnSockets: peers that die while they wait leave nothing behind.
+// TestResetWhileBarredOnSockets checks that peers that die while barred leak nothing.
 func TestResetWhileBarredOnSockets(t *testing.T) {
 	j := newJournal()
 	s, addr := serve(t, netio.Config{Barrier: &j.durable}, j.open)

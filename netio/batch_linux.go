@@ -25,7 +25,7 @@ import (
 //     does for its own.
 //  5. Nothing stays queued while the loop waits, or while a long turn breathes.
 const (
-	windowMax   = uring.Entries // events whose reads and writes are made together; more would delay the first reply for little gain
+	windowMax   = uring.Entries // events whose reads and writes are batched; more would delay the first reply for little gain
 	batchMin    = 3             // fewer operations are cheaper as plain calls
 	slotSize    = 4 << 10       // a pipeline of 16 sets of 200 bytes; sockets that send more are read directly
 	slotStride  = slotSize + 64 // so that the slots' first lines are not all in one cache set
@@ -228,7 +228,7 @@ func (s *socketState) noteRead(n int) int {
 	return n
 }
 
-// addRead is the result of a read that continued with the result more after it had n bytes.
+// addRead combines n bytes already read with more, the result of the following read.
 func (s *socketState) addRead(n, more int) int {
 	if n == 0 {
 		return more
@@ -284,8 +284,8 @@ func (b *batcher) submitSends() {
 	}
 }
 
-// finishSend keeps what the socket did not take. After an error that is everything: the event
-// that follows leads to another attempt, which tells a full socket from a broken one.
+// finishSend keeps the bytes that the socket did not accept. After an error it keeps all of them: the next event causes
+// a retry, which distinguishes a full socket from a broken one.
 func (b *batcher) finishSend(t transfer, n int) {
 	s := &b.sockets[t.fd]
 	s.flags &^= sendQueued
@@ -296,7 +296,7 @@ func (b *batcher) finishSend(t transfer, n int) {
 	}
 }
 
-// writeEarlier gives the socket what was written before. It returns 0 if nothing is left, else Again or Broken.
+// writeEarlier sends fd's queued and unsent output. It returns 0 if none is left, else Again or Broken.
 func (b *batcher) writeEarlier(fd int) int {
 	s := b.socket(fd)
 	if s.flags&sendQueued != 0 {
@@ -320,7 +320,7 @@ func (b *batcher) writeEarlier(fd int) int {
 	return 0
 }
 
-// writeUnsentOn continues with unsent output after the events e, and returns the events for the Core.
+// writeUnsentOn retries unsent output after the events e, and returns the events for the Core.
 func (b *batcher) writeUnsentOn(fd int, e Events) Events {
 	if b.has(fd, outputUnsent) && b.writeEarlier(fd) == Broken {
 		return e | Hangup
@@ -334,7 +334,7 @@ func (b *batcher) flush(fd int) bool {
 	return b.writeEarlier(fd) != Again
 }
 
-// noteWantWrite notes a call of Host.WantWrite, and returns whether the poller must watch for room.
+// noteWantWrite records a call of Host.WantWrite, and reports whether the poller must watch fd for writability.
 func (b *batcher) noteWantWrite(fd int, on bool) bool {
 	if b.ring == nil {
 		return on

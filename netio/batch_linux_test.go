@@ -83,7 +83,7 @@ func newBatchRig(t *testing.T, clients int) *batchRig {
 	return r
 }
 
-// wake handles what has happened, and reports whether there was anything.
+// wake handles the pending events, and reports whether there were any.
 func (r *batchRig) wake() bool {
 	again := r.loop.poller.again
 	n, _ := r.loop.poller.wait(true)
@@ -105,7 +105,7 @@ func (c *batchClient) receive(most int) bool {
 	return n > 0
 }
 
-// drain has all clients read until nothing happens any more, and checks that each got back what it sent.
+// drain makes all clients read until the loop is idle, and checks that each got back what it sent.
 func (r *batchRig) drain() {
 	r.t.Helper()
 	for busy := true; busy; {
@@ -116,12 +116,12 @@ func (r *batchRig) drain() {
 	}
 	for i, c := range r.clients {
 		if want := bytes.TrimSuffix(c.sent, []byte("Q")); !bytes.Equal(c.received, want) {
-			r.t.Fatalf("client %d sent %d bytes and received %d, or others", i, len(want), len(c.received))
+			r.t.Fatalf("client %d sent %d bytes and received %d, or different bytes", i, len(want), len(c.received))
 		}
 	}
 }
 
-// leaveUnsent has every client ask without reading until the batcher holds output of which the Core does not know.
+// leaveUnsent makes every client send without reading, until the batcher holds output that the Core considers written.
 func (r *batchRig) leaveUnsent() {
 	for _, c := range r.clients {
 		for !r.loop.sys.has(c.fd, outputUnsent) {
@@ -244,7 +244,7 @@ func TestGatheringNeedsManyActiveConnections(t *testing.T) {
 				for i := range batch {
 					batch[i].Fd, next = int32(100+next%c.conns), next+1
 				}
-				slept = g.pays(batch, ms) || slept
+				slept = g.shouldSleep(batch, ms) || slept
 			}
 		}
 		if slept != c.sleeps {

@@ -2,9 +2,9 @@ package netio
 
 import "github.com/pandabeardb/panda/wire"
 
-// A session whose turn lasts very long calls Breathe: then those of the loop's other sessions are fed
-// that are wire.Interrupting, in its midst. What happens to all others is noted, and done when the
-// turn has ended.
+// A session calls Breathe during a very long turn, such as a slow script. The loop then serves its wire.Interrupting
+// sessions in the middle of that turn. Events for all other descriptors are recorded, and handled when the turn has
+// ended.
 
 // Breathe serves a loop's interrupting sessions without waiting. Only the loop's own goroutine may
 // call it, in the turn of the session with descriptor fd.
@@ -18,8 +18,8 @@ func (s *Server) Breathe(loop, fd int) {
 	defer func() { l.core.in, l.core.out, l.core.vecs = in, out, vecs }()
 	l.sys.settle()
 	defer l.sys.settle()
-	events := [breathMax]happened{}
-	for _, h := range events[:l.poller.look(events[:])] {
+	events := [breathMax]fdEvent{}
+	for _, h := range events[:l.poller.pollNow(events[:])] {
 		c := l.plain(h.fd)
 		switch {
 		case c != nil && h.fd != fd && interrupts(c.session):
@@ -38,7 +38,7 @@ func (s *Server) Breathe(loop, fd int) {
 	}
 }
 
-// acceptFrom accepts connections, if a descriptor is a listener's.
+// acceptFrom accepts connections if fd belongs to a listener.
 func (l *loop) acceptFrom(fd int) {
 	for _, ln := range l.server.listeners {
 		if ln.fd == fd {
@@ -47,20 +47,20 @@ func (l *loop) acceptFrom(fd int) {
 	}
 }
 
-// breathMax is how many events one breath takes.
+// breathMax is how many events one call of Breathe handles.
 const breathMax = 64
 
-// happened is an event of a descriptor.
-type happened struct {
+// fdEvent is a descriptor with its events.
+type fdEvent struct {
 	fd     int
 	events Events
 }
 
-// breath is what a loop needs for Breathe, from the first time on.
+// breath holds a loop's state for Breathe. It is allocated on first use.
 type breath struct {
-	in   []byte // the read buffer: the loop's own is in use
+	in   []byte // a second read buffer, since the loop's own is in use
 	vecs [][]byte
-	late []happened
+	late []fdEvent
 }
 
 func interrupts(s wire.Session) bool {
@@ -75,7 +75,7 @@ func (l *loop) plain(fd int) *Conn {
 	return nil
 }
 
-// catchUp does what was noted. The poller calls it after each batch.
+// catchUp handles the events that Breathe deferred. It runs after each batch.
 func (l *loop) catchUp() {
 	late := l.breath.late
 	l.breath.late = nil

@@ -8,13 +8,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// look returns what has happened by now, without waiting: first the rest of the batch that is being
-// handled, since the kernel tells of it once.
-func (p *poller) look(into []happened) int {
+// pollNow returns pending events without waiting. It returns the rest of the current batch first, because the kernel
+// does not report those events again.
+func (p *poller) pollNow(into []fdEvent) int {
 	if p.next < p.end {
 		n := min(p.end-p.next, len(into))
 		for i, event := range p.events[p.next : p.next+n] {
-			into[i] = happened{int(event.Fd), eventsOf(event.Events)}
+			into[i] = fdEvent{int(event.Fd), eventsOf(event.Events)}
 		}
 		p.next += n
 		return n
@@ -23,15 +23,15 @@ func (p *poller) look(into []happened) int {
 	r, _, e := syscall.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(p.epollFD), uintptr(unsafe.Pointer(&events)), uintptr(min(len(into), breathMax)), 0, 0, 0)
 	n := countOf(r, e)
 	for i := range n {
-		into[i] = happened{int(events[i].Fd), eventsOf(events[i].Events)}
+		into[i] = fdEvent{int(events[i].Fd), eventsOf(events[i].Events)}
 	}
 	return n
 }
 
 func (p *poller) tasksFD() int { return p.eventFD }
 
-// takeAccepted takes the connections out of what was posted. The other tasks wait for catchUp, but
-// the next post must cause an event again: it may bring the client that sends SCRIPT KILL.
+// takeAccepted removes the new connections from the posted tasks and returns them. The other tasks wait for catchUp,
+// but the next post must raise an event again, since it may bring the client that sends SCRIPT KILL.
 func (p *poller) takeAccepted() (list []*accepted) {
 	p.awake.Store(false)
 	p.mu.Lock()

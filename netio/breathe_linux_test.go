@@ -8,10 +8,10 @@ func TestBusyLoopSeesEveryConnectionPostedToIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.close()
-	var events [breathMax]happened
+	var events [breathMax]fdEvent
 	for i, argument := range []any{"a tick", new(accepted), new(accepted)} {
 		p.post(func(any) {}, argument)
-		if n := p.look(events[:]); n != 1 || events[0].fd != p.tasksFD() {
+		if n := p.pollNow(events[:]); n != 1 || events[0].fd != p.tasksFD() {
 			t.Fatalf("post %d caused %d events", i, n)
 		}
 		if got := len(p.takeAccepted()); got != min(i, 1) {

@@ -6,19 +6,18 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Buffers of connections come in powers of two from 512 bytes (a connection in
-// the middle of a command line keeps one for as long) to twice restMax.
+// Connection buffers have sizes in powers of two, from 512 bytes (enough for a partial command line) to twice restMax.
 const (
 	bufferShiftMin = 9
 	bufferShiftMax = 21
 	bufferClasses  = bufferShiftMax - bufferShiftMin + 1
-	poolBytesMax   = 2 << 20  // what a loop keeps for the next: a hundred connections that yield in one batch
-	outsKeepMax    = 1 << 10  // Outs of poolBytesMax in all
+	poolBytesMax   = 2 << 20  // bytes that a loop keeps for reuse: enough for a hundred connections that yield in one batch
+	outsKeepMax    = 1 << 10  // Outs kept for reuse, within poolBytesMax
 	outKeepBufMax  = 64 << 10 // a larger Buf is not kept
-	poolTrimShift  = 6        // a tick frees a 64th of what is kept, so that a rush is forgotten in seconds
+	poolTrimShift  = 6        // each tick frees 1/64 of the pool, so it shrinks within seconds after a burst
 )
 
-// bufferPool is the buffers of one loop that no connection uses now.
+// bufferPool holds a loop's unused buffers.
 type bufferPool struct {
 	free  [bufferClasses][][]byte
 	bytes int
@@ -56,7 +55,7 @@ func (p *bufferPool) put(b []byte) {
 	p.bytes += len(b)
 }
 
-// trim gives a little back to the collector.
+// trim releases a fraction of the pool to the garbage collector.
 func (p *bufferPool) trim() {
 	for k := range p.free {
 		for range (len(p.free[k]) + 1<<poolTrimShift - 1) >> poolTrimShift {
@@ -65,13 +64,13 @@ func (p *bufferPool) trim() {
 	}
 }
 
-// outPool is the Outs of one loop that no connection uses now.
+// outPool holds a loop's unused Outs.
 type outPool struct {
 	free  []*wire.Out
-	bytes int // behind their Bufs
+	bytes int // total capacity of their Bufs
 }
 
-// get returns an empty Out with a cap.
+// get returns an empty Out whose Cap is limit.
 func (p *outPool) get(limit int) *wire.Out {
 	if len(p.free) == 0 {
 		return &wire.Out{Cap: limit}
@@ -99,7 +98,7 @@ func (p *outPool) put(o *wire.Out) {
 	}
 }
 
-// trim gives a little back to the collector.
+// trim releases a fraction of the pool to the garbage collector.
 func (p *outPool) trim() {
 	for range (len(p.free) + 1<<poolTrimShift - 1) >> poolTrimShift {
 		p.take()

@@ -8,12 +8,12 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Limits of the connections of one protocol.
+// Limits restricts the connections of one protocol.
 type Limits struct {
 	MaxConns    int           // 0: no limit
-	Fast        bool          // over the limit: true: answer Reject and close; false: stop accepting until one closes
-	Reject      []byte        // what a connection over the limit is told
-	IdleTimeout time.Duration // of TCP connections; 0: none
+	Fast        bool          // at the limit, send Reject and close; if false, stop accepting until a connection closes
+	Reject      []byte        // the message for a connection over the limit
+	IdleTimeout time.Duration // for TCP connections; 0: none
 }
 
 // Clients are the connections of one protocol: the listeners that name the same
@@ -24,22 +24,22 @@ type Clients struct {
 	maxConns atomic.Int64
 	loops    []LoopClients
 
-	accepting      sync.Mutex   // held to accept where the limit must not be exceeded
+	accepting      sync.Mutex   // serializes accepts if the limit must never be exceeded
 	conns          atomic.Int64 // open file descriptors
 	rejected       atomic.Int64
 	listenDisabled atomic.Int64
-	paused         atomic.Bool // the limit holds the listeners back
+	paused         atomic.Bool // accepting is paused at the limit
 }
 
-// LoopClients are those of one loop. Its goroutine counts.
+// LoopClients is one loop's part of a Clients. Only that loop's goroutine updates the counts.
 type LoopClients struct {
 	Counts        Counts
-	of            *Clients // nil: a Core that stands alone
+	of            *Clients // nil for a standalone Core
 	idleTimeoutMS atomic.Int64
-	_             [64]byte // other loops' memory lies elsewhere than what this one counts
+	_             [64]byte // padding against false sharing with other loops
 }
 
-// NewClients returns the clients of a server of so many loops.
+// NewClients returns a Clients for a server with the given number of loops.
 func NewClients(loops int, l Limits) *Clients {
 	c := &Clients{fast: l.Fast, reject: l.Reject, loops: make([]LoopClients, loops)}
 	for i := range c.loops {
@@ -50,10 +50,10 @@ func NewClients(loops int, l Limits) *Clients {
 	return c
 }
 
-// SetMaxConns changes the limit; 0: none. Who is connected stays. Any goroutine may call it.
+// SetMaxConns changes the connection limit; 0 means none. Existing connections stay open. Any goroutine may call it.
 func (c *Clients) SetMaxConns(n int) { c.maxConns.Store(int64(n)) }
 
-// SetIdleTimeout changes it; 0: none. Any goroutine may call it.
+// SetIdleTimeout changes the idle timeout; 0 means none. Any goroutine may call it.
 func (c *Clients) SetIdleTimeout(d time.Duration) {
 	for i := range c.loops {
 		c.loops[i].idleTimeoutMS.Store(d.Milliseconds())
@@ -66,7 +66,7 @@ func (c *Clients) full() bool {
 	return limit > 0 && c.conns.Load() >= limit
 }
 
-// addTo adds what is counted of them.
+// addTo adds c's counters to t.
 func (c *Clients) addTo(t *wire.Transport) {
 	t.RejectedConnections += c.rejected.Load()
 	t.ListenDisabled += c.listenDisabled.Load()

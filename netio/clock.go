@@ -5,14 +5,13 @@ import (
 	"time"
 )
 
-// Clock tells the time in milliseconds since the Unix epoch.
+// Clock returns the time in milliseconds since the Unix epoch.
 type Clock interface {
 	NowMS() int64
 }
 
-// systemClock is the Unix time at its start plus monotonic time, so that it
-// never runs backwards, whatever is done to the system's clock. start must have
-// its monotonic reading, and is looked at by nothing but time.Since.
+// systemClock adds monotonic time to the Unix time at its start, so it never runs backwards when the system clock is
+// changed. start must carry a monotonic reading, and is used only with time.Since.
 type systemClock struct {
 	start   time.Time
 	startMS int64
@@ -21,7 +20,7 @@ type systemClock struct {
 func newSystemClock() *systemClock { return clockFrom(time.Now()) }
 
 func clockFrom(now time.Time) *systemClock {
-	begun := -time.Duration(now.Nanosecond()) % time.Millisecond // of its millisecond: else all times would be that much late
+	begun := -time.Duration(now.Nanosecond()) % time.Millisecond // round down to the millisecond, or every reading would lag by the remainder
 	return &systemClock{now.Add(begun), now.UnixMilli()}
 }
 
@@ -33,8 +32,8 @@ func (c *systemClock) NowMS() int64 {
 // Counter is a number that one goroutine changes and others read.
 type Counter struct{ n atomic.Int64 }
 
-// Add is for the owner.
+// Add adds n. Only the owning goroutine may call it.
 func (c *Counter) Add(n int64) { c.n.Add(n) }
 
-// Load is for everybody.
+// Load returns the value. Any goroutine may call it.
 func (c *Counter) Load() int64 { return c.n.Load() }

@@ -8,8 +8,8 @@ import (
 	"unsafe"
 )
 
-// TestSystemClockIgnoresTheWall: the system's clock was stepped an hour since
-// the start. Time that has passed is monotonic time, whichever way it was.
+// TestSystemClockIgnoresTheWall steps the wall clock by an hour in either direction, and checks that only monotonic
+// time counts.
 func TestSystemClockIgnoresTheWall(t *testing.T) {
 	if start := newSystemClock().start; !strings.Contains(start.String(), " m=") {
 		t.Fatalf("the start has no monotonic reading: %v", start)
@@ -22,20 +22,18 @@ func TestSystemClockIgnoresTheWall(t *testing.T) {
 	}
 }
 
-// withWall returns now with its wall time moved and its monotonic reading as it
-// is, which the time package does not do.
+// withWall returns now with its wall time moved and its monotonic reading unchanged, which the time package cannot do.
 func withWall(t *testing.T, now time.Time, step time.Duration) time.Time {
 	const wallSecondShift = 30 // in a Time's first word, if it has a monotonic reading
 	moved := now
 	*(*uint64)(unsafe.Pointer(&moved)) += uint64(int64(step/time.Second) << wallSecondShift)
 	if moved.Sub(now) != 0 || moved.Round(0).Sub(now.Round(0)) != step {
-		t.Fatalf("a time.Time is made differently now: %v became %v", now, moved)
+		t.Fatalf("the layout of time.Time has changed: %v became %v", now, moved)
 	}
 	return moved
 }
 
-// TestSystemClockCounts: it shows the Unix time at its start, and from then on
-// what has passed.
+// TestSystemClockCounts checks that the clock starts at the Unix time and advances with elapsed time.
 func TestSystemClockCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now().UnixMilli()
@@ -44,7 +42,7 @@ func TestSystemClockCounts(t *testing.T) {
 			if got := c.NowMS(); got != start+passed {
 				t.Fatalf("after %d ms it shows %d", passed, got-start)
 			}
-			<-time.After(17 * time.Millisecond) // on the bubble's clock: none passes outside
+			<-time.After(17 * time.Millisecond) // fake time inside the synctest bubble
 		}
 	})
 }

@@ -6,24 +6,24 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// How a connection ends.
+// A connection closes in these stages:
 //
 //	Close from the session, or the end of the stream
-//	  -> closing: write what waits, throw input away
-//	  -> lingering: the peer was told that no more comes; throw input away
+//	  -> closing: write pending output, discard input
+//	  -> lingering: the write side is shut down; discard input
 //	  -> gone
 //
-// A socket that is closed with unread input answers with a reset, which makes
-// the kernel drop replies that are on their way. Hence input is read to its
-// end, for a while. A peer that has closed its side, or is dead, needs none of it.
-// One that is cut off (wire.Cut) is not worth it: it is closed once its reply is written.
+// Closing a socket with unread input sends a reset, which makes the kernel drop replies that are
+// still in flight. So the Core reads and discards input for a limited time first. It skips this if
+// the peer has closed its side or is dead. After wire.Cut it closes the socket as soon as the reply
+// is written.
 //
-// A stop does the same, for a shorter while behind the last byte, however many
-// there are, and up to the context of Server.Stop: a peer in the middle of a
-// pipeline gets what was answered, and then the end. One that sent nothing for
-// as long is closed at once.
+// During Server.Stop the linger time is shorter but restarts with each read, and the byte limit
+// does not apply; Stop's context bounds the total. A client in the middle of a pipeline thus receives
+// all replies produced so far, followed by the end of the stream. A client that has been quiet for
+// the linger time is disconnected at once.
 
-// finish ends c, whose output is written but for its backlog.
+// finish closes c in an orderly way. All its output except the backlog must have been written.
 func (l *Core) finish(c *Conn, why wire.Reason) {
 	if s, ok := c.session.(wire.Relaying); ok && why == wire.ByStop && s.InputStopped() {
 		c.flags |= waiting
@@ -50,13 +50,13 @@ func (l *Core) finish(c *Conn, why wire.Reason) {
 	l.discard(c)
 }
 
-// flushDeferred reports whether the socket has all that was written to fd through h.
+// flushDeferred reports whether the socket has accepted everything written to fd through h.
 func flushDeferred(h Host, fd int) bool {
 	d, ok := h.(deferring)
 	return !ok || d.Flush(fd)
 }
 
-// startClosing gives the session's part of c back. Its output, if any, waits.
+// startClosing closes c's session. Pending output remains to be written.
 func (l *Core) startClosing(c *Conn, why wire.Reason) {
 	if c.flags&closing != 0 {
 		return
@@ -75,7 +75,7 @@ func (l *Core) endSession(c *Conn, why wire.Reason) {
 	c.session = nil
 }
 
-// discard throws away what comes in at a closing connection.
+// discard reads and drops the input of a closing connection.
 func (l *Core) discard(c *Conn) {
 	for range turnSteps {
 		if c.flags&readable == 0 {
@@ -87,14 +87,14 @@ func (l *Core) discard(c *Conn) {
 			c.flags &^= readable
 			return
 		case n == 0 && c.flags&lingering == 0:
-			c.flags = c.flags&^readable | ended // only our output is missing
+			c.flags = c.flags&^readable | ended // only our output remains to be written
 			return
 		case n <= 0:
 			l.kill(c, wire.ByPeer)
 			return
 		}
 		c.discarded = min(c.discarded+int32(n), lingerBytesMax+1)
-		if c.discarded > lingerBytesMax && !l.stopping { // a stop has its end without that
+		if c.discarded > lingerBytesMax && !l.stopping { // during a stop, the context is the limit
 			l.kill(c, wire.BySession)
 			return
 		}
@@ -108,7 +108,7 @@ func (l *Core) discard(c *Conn) {
 	l.queue(c)
 }
 
-// kill closes c now, whatever waits.
+// kill closes c immediately, and drops its pending output.
 func (l *Core) kill(c *Conn, why wire.Reason) {
 	if c.flags&gone != 0 {
 		return
@@ -127,7 +127,7 @@ func (l *Core) kill(c *Conn, why wire.Reason) {
 		c.out.Drop()
 		l.releaseOut(c)
 	}
-	l.out.Drop() // when it is c's turn: a reply that cannot be written any more
+	l.out.Drop() // during c's turn, this holds a reply that can no longer be written
 	last := len(l.conns) - 1
 	moved := l.conns[last]
 	l.conns[c.index], l.conns[last] = moved, nil
@@ -135,11 +135,11 @@ func (l *Core) kill(c *Conn, why wire.Reason) {
 	l.conns = l.conns[:last]
 	l.host.Close(int(c.fd))
 	if open {
-		c.of.Counts.Current.Add(-1) // last: who sees it may count on the place being free
+		c.of.Counts.Current.Add(-1) // last, so that an observer of the count can rely on the slot being free
 	}
 }
 
-// Tick looks after what needs the clock: idle and closing connections.
+// Tick enforces the timeouts of idle, closing and backlogged connections, and trims the pools.
 func (l *Core) Tick() {
 	now := l.clock.NowMS()
 	l.buffers.trim()
@@ -168,9 +168,8 @@ func (l *Core) tickClosing(now int64) {
 	l.closing = kept
 }
 
-// tickIdle closes connections that sent nothing for too long. One whose output
-// waits is not idle, as with memcached, nor is one that is barred, in the middle of a
-// body, or parked.
+// tickIdle closes connections that have sent nothing for too long. As in memcached, a connection with pending output is
+// not idle. Neither is one that is barred, parked or in the middle of a body.
 func (l *Core) tickIdle(now int64) {
 	for range min(len(l.conns), idleScanMax) {
 		if l.idleScan >= len(l.conns) {
@@ -184,7 +183,7 @@ func (l *Core) tickIdle(now int64) {
 		if limit > 0 && c.flags&(kickable|stalled|backlogged|barred|queued|closing|parked) == kickable && now-c.activeMS > limit &&
 			!l.inBody(c) && flushDeferred(l.host, int(c.fd)) {
 			c.of.Counts.IdleKicks.Add(1)
-			l.kill(c, wire.ByIdle) // another connection stands in its place now
+			l.kill(c, wire.ByIdle) // moves another connection to this index
 			continue
 		}
 		l.idleScan++
@@ -198,9 +197,8 @@ func (l *Core) inBody(c *Conn) bool {
 	return len(v) > 0
 }
 
-// Stop ends every connection in order: what was read is answered, what was
-// answered is written and not lost. Len is 0 when all have ended; Tick must
-// still be called until then.
+// Stop closes every connection in an orderly way: requests already read are answered, and their replies are delivered.
+// The caller must keep calling Tick until Len returns 0.
 func (l *Core) Stop() {
 	l.stopping = true
 	now := l.clock.NowMS()
@@ -213,7 +211,7 @@ func (l *Core) Stop() {
 			quiet := now-c.activeMS >= stopLingerMS && c.backlog == nil
 			l.finish(c, wire.ByStop)
 			if quiet && c.discarded == 0 && c.flags&(stalled|waiting) == 0 {
-				l.kill(c, wire.ByStop) // it waits for nothing, and was not asking
+				l.kill(c, wire.ByStop) // it has no pending request or reply
 			}
 		}
 	}

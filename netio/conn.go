@@ -6,44 +6,44 @@ import "github.com/pandabeardb/panda/wire"
 type Conn struct {
 	session wire.Session
 	of      *LoopClients
-	out     *wire.Out // output that waits: the socket is full, the barrier not passed, or the session yielded
-	backlog *backlog  // output that waits before out, see backlog.go
-	rest    []byte    // bytes that the session has not consumed, in own
+	out     *wire.Out // pending output: the socket is full, the barrier is not yet passed, or the session yielded
+	backlog *backlog  // pending output that precedes out; see backlog.go
+	rest    []byte    // input that the session has not consumed; a slice of own
 	own     []byte    // a buffer of the loop's pool, nil most of the time
 
-	activeMS   int64 // of the last byte that came in
-	deadlineMS int64 // of a closing connection, or of one that sleeps
-	discarded  int32 // bytes thrown away while closing
+	activeMS   int64 // when the last byte arrived
+	deadlineMS int64 // for a closing or sleeping connection
+	discarded  int32 // bytes discarded while closing
 	fd         int32
 	index      int32 // in Core.conns
-	place      int32 // in Core.sleepers, with a deadline
+	place      int32 // index in Core.sleepers, if timed
 	flags      connFlags
-	heldTurns  uint8 // for which a yielding session's output was held back
+	heldTurns  uint8 // turns for which a yielding session's output has been held back
 }
 
 type connFlags uint32
 
 const (
-	readable   connFlags = 1 << iota // the socket may have more
-	hangup                           // read on to the end of the stream
+	readable   connFlags = 1 << iota // the socket may have more input
+	hangup                           // keep reading until the end of the stream
 	ended                            // the end of the stream was read
-	hungry                           // the session has seen rest, and wants more behind it
-	stalled                          // the socket took only a part of out
+	needsInput                       // the session has seen rest and needs more input
+	stalled                          // the socket accepted only part of out
 	queued                           // on the ready list
-	closing                          // the session is done: write what waits, then close
-	lingering                        // closing, all is written, and the peer was told
+	closing                          // the session is closed; write pending output, then close
+	lingering                        // closing, all output is written, and the write side is shut down
 	kickable                         // the idle timeout applies
 	gone                             // closed
 	parked                           // the session is to be resumed
-	waiting                          // before anything else: it answered Wait
-	inParked                         // among Core.parked, perhaps no longer parked
-	unheard                          // the session has been fed nothing yet
-	cut                              // when all is written it is closed without lingering
-	sleeping                         // parked, and in no list that is gone over
-	timed                            // among Core.sleepers
+	waiting                          // the session returned Wait, so it must be resumed before it is fed
+	inParked                         // in Core.parked, though perhaps no longer parked
+	neverFed                         // the session has received no input yet
+	cut                              // close without lingering once all output is written
+	sleeping                         // parked, but skipped by Core.Resume
+	timed                            // in Core.sleepers
 	barred                           // out, which may be empty, waits for the barrier
 	backlogged                       // it has a backlog
-	inBacklogs                       // among Core.backlogs, perhaps without one
+	inBacklogs                       // in Core.backlogs, though perhaps without a backlog now
 )
 
 // FD is the file descriptor.
@@ -57,8 +57,8 @@ func (c *Conn) readsAtOnce() bool {
 	return c.flags&(stalled|backlogged|barred|queued|closing|gone|waiting) == 0 && len(c.rest) == 0
 }
 
-// keep makes rest what c's session is fed next. It lies in c's own buffer when
-// c has one, else in the loop's, which is lent only for this turn.
+// keep saves rest as the next input of c's session. rest is a slice of c's own buffer if c has one. Otherwise it is in
+// the loop's buffer, which is valid only for this turn, so keep copies it.
 func (l *Core) keep(c *Conn, rest []byte) {
 	switch {
 	case len(rest) == 0:
@@ -74,7 +74,7 @@ func (l *Core) keep(c *Conn, rest []byte) {
 	}
 }
 
-// settle moves c's rest to a smaller buffer, since it may wait there for long.
+// settle moves c.rest to a smaller buffer, since it may stay there for a long time.
 func (l *Core) settle(c *Conn) {
 	if len(c.own) < 4*len(c.rest) || len(c.own) == 1<<bufferShiftMin {
 		return
@@ -85,8 +85,7 @@ func (l *Core) settle(c *Conn) {
 	l.buffers.put(old)
 }
 
-// grow moves c's rest to the front of a buffer with room behind it: half of
-// it at least.
+// grow moves c.rest to the front of a buffer that is at least half empty afterwards.
 func (l *Core) grow(c *Conn) {
 	if 2*len(c.rest) <= len(c.own) {
 		c.rest = c.own[:copy(c.own, c.rest)]

@@ -8,57 +8,57 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Limits of a Core. Each has its reason.
+// Limits of a Core.
 const (
 	readBufferSize  = 16 << 10  // a pipeline of 64 sets of 200 bytes; more of a large value would be copied twice
-	outCapDefault   = 256 << 10 // from here another write costs less than the memory of waiting longer
-	bodyDirectMin   = 4 << 10   // below it the copy costs less than the second vector
+	outCapDefault   = 256 << 10 // beyond this, another write costs less than buffering more output
+	bodyDirectMin   = 4 << 10   // below this, copying costs less than a second vector
 	bodyReadMax     = 1 << 20   // one read into a body: about 0.2 ms of copying
-	turnSteps       = 4         // reads or feeds a connection gets before the others have theirs
+	turnSteps       = 4         // reads or feeds per turn, after which other connections run
 	heldTurnsMax    = 8         // turns for which a yielding session's small output is held back
-	heldBytesMax    = 16 << 10  // output that is written at once although the session yielded
+	heldBytesMax    = 16 << 10  // larger output is written at once even if the session yielded
 	restMax         = 1 << 20   // bytes a session may leave unconsumed; then reading pauses
-	vectorsMax      = 64        // pieces of one vectored write (the kernel takes 1,024)
-	idleScanMax     = 4096      // connections looked at for idleness on one tick: about 20 µs
-	lingerMS        = 2000      // after the last byte was sent, for the peer to close
-	stopLingerMS    = 200       // likewise at a stop, and after the last byte that came in: round trips of any network
-	lingerBytesMax  = 16 << 20  // input thrown away while a connection closes, but at a stop
-	closeStallMSMax = 60_000    // a closing connection whose peer takes no byte for so long is cut
+	vectorsMax      = 64        // pieces per vectored write (the kernel allows 1,024)
+	idleScanMax     = 4096      // connections checked for idleness per tick: about 20 µs
+	lingerMS        = 2000      // how long to wait for the peer to close after the last byte was sent
+	stopLingerMS    = 200       // the same during a stop, restarted by each read: a round trip on any network
+	lingerBytesMax  = 16 << 20  // input discarded while a connection closes, except during a stop
+	closeStallMSMax = 60_000    // a closing connection is cut if its peer reads nothing for this long
 )
 
 // Results of Host.Read and Host.Write besides byte counts.
 const (
-	Again  = -1 // nothing now; an event will say when to come back
+	Again  = -1 // the call would block; retry after the next event
 	Broken = -2 // the connection is gone
 )
 
-// Host is the world of a Core: sockets, or netiotest's pretence of them.
+// Host provides a Core with sockets, either real ones or netiotest's simulated ones.
 type Host interface {
-	// Read reads into p: bytes read, 0 at the end of the stream, Again or Broken.
+	// Read reads into p. It returns the byte count, 0 at the end of the stream, Again or Broken.
 	Read(fd int, p []byte) int
 	// ReadVectors reads into the pieces of v in order, as Read does.
 	ReadVectors(fd int, v [][]byte) int
-	// Write writes p: bytes written, Again or Broken.
+	// Write writes p. It returns the byte count, Again or Broken.
 	Write(fd int, p []byte) int
 	// WriteVectors writes the pieces of v in order, as Write does.
 	WriteVectors(fd int, v [][]byte) int
-	// WantWrite asks for, or no longer for, an event when fd can be written.
+	// WantWrite enables or disables Writable events for fd.
 	WantWrite(fd int, on bool)
-	// CloseWrite tells the peer that no more bytes come.
+	// CloseWrite shuts down the write side of fd.
 	CloseWrite(fd int)
-	// Close closes fd; the Core has forgotten it.
+	// Close closes fd, which the Core no longer uses.
 	Close(fd int)
-	// Ready asks for a call of RunReady after the events that are at hand.
+	// Ready requests a call of RunReady after the current batch of events.
 	Ready()
-	// Alarm asks for a call of Due at atMS, or soon if that has passed. The earliest counts; a call
-	// in vain does no harm.
+	// Alarm requests a call of Due at atMS, or soon if that time has passed. The earliest request wins. A spurious call
+	// of Due is harmless.
 	Alarm(atMS int64)
 }
 
-// ending is a Host whose last words and the end of the stream can leave together: who has read the one sees the other,
-// and does not ask again.
-type ending interface {
-	// WritesLast says that CloseWrite comes after the next writes.
+// corking is a Host that can send the last reply together with the end of the stream. A client that has read the reply
+// then also sees the close, and does not send another request.
+type corking interface {
+	// WritesLast announces that CloseWrite will follow the next writes.
 	WritesLast(fd int)
 }
 
@@ -69,33 +69,32 @@ type deferring interface {
 	Flush(fd int) bool
 }
 
-// Counts is what a Core counts; the Host reads them from other goroutines.
+// Counts holds a Core's counters. Other goroutines may read them.
 type Counts struct {
 	Current      Counter // connections with a session
 	Total        Counter
 	IdleKicks    Counter
 	BytesRead    Counter
 	BytesWritten Counter
-	Barred       Counter // connections that wait for the barrier, now
+	Barred       Counter // connections now waiting for the barrier
 }
 
-// CoreConfig of a Core.
+// CoreConfig configures a Core.
 type CoreConfig struct {
 	OutCap        int   // 0: default
 	IdleTimeoutMS int64 // 0: none
 	Clock         Clock
 
-	// Barrier is the number that wire.Out.Barrier waits for (barrier.go). It only grows; who
-	// makes it grow calls Passed after that. nil: nothing ever waits.
+	// Barrier is the counter that wire.Out.Barrier refers to (barrier.go). It never decreases, and Passed must be
+	// called after each increase. If it is nil, output never waits.
 	Barrier *atomic.Uint64
 }
 
-// Core is the connections of one loop: everything that is decided between a
-// socket's event and a session's bytes. It does no system call itself and
-// starts nothing; all calls come from one goroutine.
+// Core manages the connections of one loop, and contains all logic between a socket event and a session. It makes no
+// system calls and starts no goroutines. Only one goroutine may call it.
 type Core struct {
-	_           [64]byte // other loops' memory lies elsewhere than what this one counts
-	LoopClients          // of connections that belong to no others; and all that are barred
+	_           [64]byte // padding against false sharing with other loops
+	LoopClients          // counts the connections without a Clients, and all barred ones
 
 	host  Host
 	clock Clock
@@ -107,20 +106,20 @@ type Core struct {
 	barrier *atomic.Uint64
 
 	conns    []*Conn        // all, closing ones included
-	closing  []*Conn        // those that Tick looks after
-	ready    []*Conn        // want a turn
-	running  []*Conn        // ready's other half, while it runs
-	parked   []*Conn        // those that Resume looks after, and some that are no longer parked
-	sleepers sleepers       // those that have a deadline
-	backlogs []*Conn        // those that have a backlog, and some that no longer do
-	groups   []*LoopClients // that conns belong to
-	barred   []*Conn        // those that Passed looks after, and some that are gone
+	closing  []*Conn        // checked by Tick
+	ready    []*Conn        // waiting for a turn
+	running  []*Conn        // swapped with ready during RunReady
+	parked   []*Conn        // visited by Resume; some may no longer be parked
+	sleepers sleepers       // connections that sleep until a deadline
+	backlogs []*Conn        // connections with a backlog; some may no longer have one
+	groups   []*LoopClients // the groups that conns belong to
+	barred   []*Conn        // visited by Passed; some may be closed
 	barBegan bool           // see BeganToWait
-	passing  []*Conn        // barred's other half, while Passed runs
-	passMore bool           // RunReady goes on with Passed
-	idleScan int            // where in conns the next tick looks
+	passing  []*Conn        // swapped with barred during Passed
+	passMore bool           // RunReady must call Passed again
+	idleScan int            // index in conns where the next idle check starts
 	stopping bool
-	leaving  bool // connections end with their next reply (leave.go)
+	leaving  bool // connections close after their next reply (leave.go)
 
 	buffers bufferPool
 	outs    outPool
@@ -144,15 +143,15 @@ func NewCore(h Host, c CoreConfig) *Core {
 // Len is the number of connections that still have a file descriptor.
 func (l *Core) Len() int { return len(l.conns) }
 
-// Add takes over a connected, non-blocking fd. Nothing is read before an event
-// says that there is something. kick: the idle timeout applies.
+// Add takes ownership of a connected, non-blocking fd. Nothing is read before the first event. If kick is set, the idle
+// timeout applies.
 func (l *Core) Add(fd int, s wire.Session, kick bool) *Conn {
 	return l.add(fd, s, kick, &l.LoopClients)
 }
 
-// add is Add for one of a protocol's clients.
+// add is like Add, but counts the connection in the given LoopClients.
 func (l *Core) add(fd int, s wire.Session, kick bool, of *LoopClients) *Conn {
-	c := &Conn{session: s, of: of, fd: int32(fd), index: int32(len(l.conns)), activeMS: l.clock.NowMS(), flags: unheard}
+	c := &Conn{session: s, of: of, fd: int32(fd), index: int32(len(l.conns)), activeMS: l.clock.NowMS(), flags: neverFed}
 	if kick {
 		c.flags |= kickable
 	}
@@ -165,7 +164,7 @@ func (l *Core) add(fd int, s wire.Session, kick bool, of *LoopClients) *Conn {
 	return c
 }
 
-// Events of a socket.
+// Events is a set of socket events.
 type Events uint8
 
 const (
@@ -174,8 +173,7 @@ const (
 	Hangup // the peer closed its side, or the socket has an error: read to the end
 )
 
-// Event says what happened to c's socket. Events may be late or false: each
-// is tried, none is believed.
+// Event handles events on c's socket. They may be late or spurious, so each is only a hint to try the operation.
 func (l *Core) Event(c *Conn, e Events) {
 	if e&(Readable|Hangup) != 0 {
 		c.flags |= readable
@@ -187,13 +185,13 @@ func (l *Core) Event(c *Conn, e Events) {
 		l.turn(c, turnSteps)
 		return
 	}
-	l.eventAside(c, e)
+	l.eventWhileBusy(c, e)
 }
 
-// eventAside is Event for a connection that is not simply waiting for input.
-func (l *Core) eventAside(c *Conn, e Events) {
+// eventWhileBusy is Event for a connection that is not simply waiting for input.
+func (l *Core) eventWhileBusy(c *Conn, e Events) {
 	if c.flags&(gone|barred) != 0 {
-		return // what happened to a barred one is found once the barrier is passed
+		return // a barred connection's events take effect once the barrier is passed
 	}
 	writable := e&(Writable|Hangup) != 0
 	if c.flags&stalled != 0 {
@@ -207,11 +205,11 @@ func (l *Core) eventAside(c *Conn, e Events) {
 	case c.flags&closing != 0:
 		l.discard(c)
 	case c.flags&(stalled|queued) == 0:
-		l.turnAside(c, turnSteps)
+		l.resumeAndTurn(c, turnSteps)
 	}
 }
 
-// RunReady gives every connection that waits for a turn one.
+// RunReady gives one turn to each connection on the ready list.
 func (l *Core) RunReady() {
 	l.running, l.ready = l.ready, l.running[:0]
 	for i, c := range l.running {
@@ -222,7 +220,7 @@ func (l *Core) RunReady() {
 		case c.flags&closing != 0:
 			l.discard(c)
 		case c.flags&stalled == 0:
-			l.turnAside(c, 1)
+			l.resumeAndTurn(c, 1)
 		}
 	}
 	if l.passMore {
@@ -243,7 +241,7 @@ func (l *Core) queue(c *Conn) {
 	}
 }
 
-// turn is what one wake-up gives to c: at most so many steps.
+// turn runs at most steps steps for c, and queues c if it has more to do.
 func (l *Core) turn(c *Conn, steps int) {
 	now := l.clock.NowMS()
 	l.out.NowMS, l.out.Cap = now, l.outCap
@@ -257,18 +255,18 @@ func (l *Core) turn(c *Conn, steps int) {
 	l.queue(c)
 }
 
-// step feeds the session once. It reports whether c could go on at once.
+// step feeds the session once. It reports whether c can continue immediately.
 func (l *Core) step(c *Conn, now int64) bool {
 	out := &l.out
 	if c.out != nil {
 		out = c.out
 		out.NowMS = now
 	}
-	if len(c.rest) > 0 && c.flags&hungry == 0 {
+	if len(c.rest) > 0 && c.flags&needsInput == 0 {
 		n, next := c.session.Feed(c.rest, out)
 		invariant.That(n >= 0 && n <= len(c.rest), "a session consumed more than it was fed")
 		l.keep(c, c.rest[n:])
-		return l.after(c, next, out)
+		return l.handleNext(c, next, out)
 	}
 	if c.flags&waiting != 0 {
 		return false
@@ -293,11 +291,11 @@ func (l *Core) step(c *Conn, now int64) bool {
 	n, next := c.session.Feed(in, out)
 	invariant.That(n >= 0 && n <= len(in), "a session consumed more than it was fed")
 	l.keep(c, in[n:])
-	return l.after(c, next, out)
+	return l.handleNext(c, next, out)
 }
 
-// read gets more bytes behind what the session left. The result lies in the
-// loop's buffer, or in c's own when the rest is large.
+// read returns the session's unconsumed input followed by newly read bytes. The result is in the loop's buffer, or in
+// c's own if the unconsumed part is large.
 func (l *Core) read(c *Conn) (in []byte, ok bool) {
 	buf, base := l.in, 0
 	if rest := len(c.rest); rest > 0 {
@@ -312,21 +310,21 @@ func (l *Core) read(c *Conn) (in []byte, ok bool) {
 	}
 	n := l.host.Read(int(c.fd), buf[base:])
 	if n <= 0 {
-		l.readNothing(c, n)
+		l.handleEmptyRead(c, n)
 		return nil, false
 	}
 	if n < len(buf)-base && c.flags&hangup == 0 {
 		c.flags &^= readable
 	}
 	if base > 0 && base <= len(l.in)/2 {
-		l.keep(c, nil) // it lies in the loop's buffer now
+		l.keep(c, nil) // rest has been copied to the loop's buffer
 	}
 	c.of.Counts.BytesRead.Add(int64(n))
 	return buf[:base+n], true
 }
 
-// readPaused: the session wants more although it holds restMax bytes already.
-// It gets none, so its connection ends when the peer or the idle timeout says.
+// readPaused handles a session that needs more input although it already holds restMax bytes. Nothing more is read, so
+// the connection ends when the peer hangs up or the idle timeout expires.
 func (l *Core) readPaused(c *Conn) bool {
 	if c.flags&hangup != 0 {
 		l.finish(c, wire.ByPeer)
@@ -334,8 +332,8 @@ func (l *Core) readPaused(c *Conn) bool {
 	return false
 }
 
-// readNothing deals with a read that returned no byte.
-func (l *Core) readNothing(c *Conn, n int) {
+// handleEmptyRead handles a read that returned no bytes.
+func (l *Core) handleEmptyRead(c *Conn, n int) {
 	switch n {
 	case Again:
 		c.flags &^= readable
@@ -352,15 +350,14 @@ func (l *Core) readNothing(c *Conn, n int) {
 	}
 }
 
-// stepBody reads straight into the memory that a session has for its body, the
-// first pieces of l.vecs, and what follows it into the loop's buffer, in one
-// system call.
+// stepBody reads directly into the session's body buffers, which are the first pieces of l.vecs. The same system call
+// reads any following input into the loop's buffer.
 func (l *Core) stepBody(c *Conn, pieces int, out *wire.Out, now int64) bool {
 	v, body, want := l.cutBody(pieces)
 	n := l.host.ReadVectors(int(c.fd), v)
 	clear(v)
 	if n <= 0 {
-		l.readNothing(c, n)
+		l.handleEmptyRead(c, n)
 		return false
 	}
 	if n < want && c.flags&hangup == 0 {
@@ -380,11 +377,11 @@ func (l *Core) stepBody(c *Conn, pieces int, out *wire.Out, now int64) bool {
 		}
 		l.keep(c, in[used:])
 	}
-	return l.after(c, next, out)
+	return l.handleNext(c, next, out)
 }
 
-// cutBody returns what one read may fill: bodyReadMax bytes of the body, or all
-// of it and the loop's buffer behind; and the bytes of the body, and of both.
+// cutBody returns the buffers for one read: either bodyReadMax bytes of the body, or the whole body followed by the
+// loop's buffer. body is the number of body bytes in v, and want is the total.
 func (l *Core) cutBody(pieces int) (v [][]byte, body, want int) {
 	v = l.vecs[:pieces]
 	for i, p := range v {
@@ -396,21 +393,21 @@ func (l *Core) cutBody(pieces int) (v [][]byte, body, want int) {
 		body += len(p)
 	}
 	if pieces == vectorsMax-1 {
-		return v, body, body // there may be more of it
+		return v, body, body // the body may have more pieces
 	}
 	return append(v, l.in), body, body + len(l.in)
 }
 
-// after does what the session wants. It reports whether c could go on at once.
-func (l *Core) after(c *Conn, next wire.Next, out *wire.Out) bool {
+// handleNext acts on the wire.Next that the session returned. It reports whether c can continue immediately.
+func (l *Core) handleNext(c *Conn, next wire.Next, out *wire.Out) bool {
 	if c.flags&sleeping != 0 {
 		l.endSleep(c)
 	}
-	c.flags &^= hungry | parked | waiting | unheard
+	c.flags &^= needsInput | parked | waiting | neverFed
 	switch next {
 	case wire.More:
 		if len(c.rest) > 0 {
-			c.flags |= hungry
+			c.flags |= needsInput
 			l.settle(c)
 		}
 		if !l.flush(c, out) {
@@ -432,18 +429,18 @@ func (l *Core) after(c *Conn, next wire.Next, out *wire.Out) bool {
 	case wire.Full:
 		return l.flush(c, out)
 	case wire.Park:
-		again := l.after(c, wire.More, out)
+		again := l.handleNext(c, wire.More, out)
 		l.park(c)
 		return again
 	case wire.Sleep:
 		atMS := out.ResumeAtMS
 		out.ResumeAtMS = 0
-		again := l.after(c, wire.More, out)
+		again := l.handleNext(c, wire.More, out)
 		l.sleep(c, atMS)
 		return again
 	case wire.Wait:
 		if len(c.rest) > 0 {
-			c.flags |= hungry
+			c.flags |= needsInput
 			l.settle(c)
 		}
 		c.flags |= waiting
@@ -454,7 +451,7 @@ func (l *Core) after(c *Conn, next wire.Next, out *wire.Out) bool {
 		c.flags |= cut
 		fallthrough
 	default:
-		if h, ok := l.host.(ending); ok && next == wire.Close && out.Len() > 0 {
+		if h, ok := l.host.(corking); ok && next == wire.Close && out.Len() > 0 {
 			h.WritesLast(int(c.fd))
 		}
 		if l.flush(c, out) {
@@ -466,8 +463,8 @@ func (l *Core) after(c *Conn, next wire.Next, out *wire.Out) bool {
 	}
 }
 
-// hold keeps a yielding session's small output back, so that the turns that
-// belong to one read need one write. It reports false when it is time to write.
+// hold delays a yielding session's small output, so that all turns for one read share one write. It returns false when
+// the output should be written.
 func (l *Core) hold(c *Conn, out *wire.Out) bool {
 	if c.heldTurns >= heldTurnsMax || out.Len() > heldBytesMax || len(c.rest) == 0 || out.Barrier > 0 {
 		return false
@@ -480,8 +477,8 @@ func (l *Core) hold(c *Conn, out *wire.Out) bool {
 	return true
 }
 
-// flush writes what is in out, or moves it to c's backlog. It reports false when something is
-// left, which then waits in c.out for the socket or the barrier, or when c died.
+// flush writes out, or moves it to c's backlog. It returns false if c was closed, or if output remains in c.out to wait
+// for the socket or the barrier.
 func (l *Core) flush(c *Conn, out *wire.Out) bool {
 	c.heldTurns = 0
 	if out.Barrier > 0 && l.bar(c, out) {
@@ -504,12 +501,12 @@ func (l *Core) flush(c *Conn, out *wire.Out) bool {
 	if out == c.out {
 		l.releaseOut(c)
 	} else if cap(out.Buf) > 2*l.outCap+heldBytesMax {
-		out.Buf = nil // one huge reply must not stay for ever
+		out.Buf = nil // do not keep a huge buffer after one huge reply
 	}
 	return true
 }
 
-// stall has c wait until its socket has taken the backlog and out.
+// stall makes c wait until its socket has accepted the backlog and out.
 func (l *Core) stall(c *Conn, out *wire.Out) {
 	if c.out == nil {
 		c.out = l.outs.get(l.outCap)
@@ -553,8 +550,8 @@ func (l *Core) write(c *Conn, out *wire.Out) int {
 	return 0
 }
 
-// drain writes what had to wait for c's socket or the barrier. It reports whether
-// c is alive and may go on.
+// drain writes the output that was waiting for c's socket or the barrier. It reports whether c is open and may
+// continue.
 func (l *Core) drain(c *Conn) bool {
 	before := c.unwritten()
 	if !l.flush(c, c.out) {
@@ -569,7 +566,7 @@ func (l *Core) drain(c *Conn) bool {
 		return false
 	}
 	c.activeMS = l.clock.NowMS()
-	if l.stopping && c.flags&waiting == 0 && (len(c.rest) == 0 || c.flags&hungry != 0) {
+	if l.stopping && c.flags&waiting == 0 && (len(c.rest) == 0 || c.flags&needsInput != 0) {
 		l.finish(c, wire.ByStop)
 		return false
 	}

@@ -8,12 +8,12 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// frozen is a clock that stands.
+// frozen is a clock that does not advance.
 type frozen struct{}
 
 func (frozen) NowMS() int64 { return 0 }
 
-// BenchmarkCore is what a wake-up costs between the socket and the session.
+// BenchmarkCore measures the cost of a wake-up between the socket and the session.
 func BenchmarkCore(b *testing.B) {
 	h := &replay{in: []byte("request\n")}
 	core := netio.NewCore(h, netio.CoreConfig{Clock: frozen{}})
@@ -24,8 +24,7 @@ func BenchmarkCore(b *testing.B) {
 	}
 }
 
-// BenchmarkBarred is the same for a reply that waits for the barrier, which is
-// passed at once.
+// BenchmarkBarred is like BenchmarkCore, for a reply that waits for a barrier that is passed immediately.
 func BenchmarkBarred(b *testing.B) {
 	h := &replay{in: []byte("request\n")}
 	barrier := new(atomic.Uint64)

@@ -108,7 +108,7 @@ func TestFullWaitsForTheReader(t *testing.T) {
 	}
 	fulls := c.Session().(*toy).fulls
 	if fulls > 2 {
-		t.Errorf("fed %d times although nobody reads", fulls)
+		t.Errorf("fed %d times although the client does not read", fulls)
 	}
 	unread := c.Unread()
 	c.Send(script)
@@ -129,7 +129,7 @@ func TestGluttonIsPaused(t *testing.T) {
 	}
 	c.CloseWrite()
 	if !c.Closed() {
-		t.Error("not closed, though nothing can come any more")
+		t.Error("not closed, although no more input can arrive")
 	}
 }
 
@@ -199,11 +199,11 @@ func TestLingerEnds(t *testing.T) {
 	d := l.Dial()
 	d.Send("quit\n" + strings.Repeat("x", 20<<20))
 	if !d.Closed() {
-		t.Error("20 MB were thrown away, and still not closed")
+		t.Error("still open after 20 MB were discarded")
 	}
 }
 
-// TestCut: who is cut off has its reply, and is closed at once.
+// TestCut checks that a connection that is cut gets its reply and is closed at once.
 func TestCut(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{})
 	c := l.Dial()
@@ -285,8 +285,8 @@ func TestYieldStarvesNobody(t *testing.T) {
 	wantInt(t, "bytes for the busy one", busy.Waiting(), 10000)
 }
 
-// TestNeighbourWaitsOneTurnOfEach: however long the pipelines of others, a
-// request is answered before any of them has had a second turn.
+// TestNeighbourWaitsOneTurnOfEach checks that a request is answered before any other connection gets a second turn,
+// however long their pipelines are.
 func TestNeighbourWaitsOneTurnOfEach(t *testing.T) {
 	const others, perTurn = 20, 7
 	l, _ := newToys(t, perTurn, netiotest.Options{Manual: true})
@@ -317,7 +317,7 @@ func TestNeighbourWaitsOneTurnOfEach(t *testing.T) {
 	}
 }
 
-// TestTurnIsAFewReads: a pusher whose requests cost nothing has its turn, too.
+// TestTurnIsAFewReads checks that a turn also ends for a client whose requests cost nothing.
 func TestTurnIsAFewReads(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{Manual: true})
 	busy := l.Dial()
@@ -379,7 +379,7 @@ func TestIdleTimeout(t *testing.T) {
 	wantInt(t, "kicks", int(l.Core.Counts.IdleKicks.Load()), 3)
 }
 
-// TestIdleTimeoutSparesABody: memcached kicks between commands only.
+// TestIdleTimeoutSparesABody checks that, as in memcached, the idle timeout applies only between commands.
 func TestIdleTimeoutSparesABody(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{IdleTimeout: time.Second})
 	body, line := l.Dial(), l.Dial()
@@ -393,7 +393,7 @@ func TestIdleTimeoutSparesABody(t *testing.T) {
 	wantString(t, "reply", body.Recv(), stored([]byte("abcdefghij")))
 	l.Advance(2 * time.Second)
 	if !body.Closed() {
-		t.Error("not kicked behind its body")
+		t.Error("not closed as idle after its body")
 	}
 }
 
@@ -440,7 +440,7 @@ func TestStopFinishesWhatWasRead(t *testing.T) {
 	busy.CloseWrite()
 	l.Run()
 	if !busy.Closed() {
-		t.Error("busy has closed its side, and is kept")
+		t.Error("busy has closed its side, but is still open")
 	}
 	var got strings.Builder
 	for !slow.Ended() {
@@ -455,8 +455,8 @@ func TestStopFinishesWhatWasRead(t *testing.T) {
 	}
 }
 
-// TestStopLosesNoReply: a peer goes on sending its pipeline while the server
-// stops. What was answered arrives, then the end, and no reset.
+// TestStopLosesNoReply stops the server while a peer keeps sending its pipeline. The peer must get all replies and then
+// the end of the stream, without a reset.
 func TestStopLosesNoReply(t *testing.T) {
 	for name, window := range map[string]int{"roomy": -1, "narrow": 5000} {
 		l, _ := newToys(t, 20, netiotest.Options{Manual: true})
@@ -480,7 +480,7 @@ func TestStopLosesNoReply(t *testing.T) {
 			l.Run()
 		}
 		if n := got.Len() / len("some reply\n"); n < 100 || got.String() != strings.Repeat("some reply\n", n) {
-			t.Errorf("%s: %d replies, and not only whole ones", name, n)
+			t.Errorf("%s: %d replies, too few or some incomplete", name, n)
 		}
 		l.Advance(300 * time.Millisecond)
 		if !c.Closed() || c.WasReset() {
@@ -489,8 +489,7 @@ func TestStopLosesNoReply(t *testing.T) {
 	}
 }
 
-// TestStopTakesAnyPipeline: more input lies unread than an ordinary close
-// throws away.
+// TestStopTakesAnyPipeline stops with more unread input than an ordinary close would discard.
 func TestStopTakesAnyPipeline(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{Manual: true})
 	c := l.Dial()
@@ -504,7 +503,7 @@ func TestStopTakesAnyPipeline(t *testing.T) {
 		l.Run()
 	}
 	if n := got.Len() / len("some reply\n"); n < 100 || got.String() != strings.Repeat("some reply\n", n) {
-		t.Errorf("%d replies, and not only whole ones", n)
+		t.Errorf("%d replies, too few or some incomplete", n)
 	}
 	if c.WasReset() || c.Unread() > 0 {
 		t.Errorf("reset %v, %d bytes unread", c.WasReset(), c.Unread())
@@ -521,7 +520,7 @@ func TestStopShortensALinger(t *testing.T) {
 	}
 	l.Advance(300 * time.Millisecond)
 	if !c.Closed() {
-		t.Error("kept as long as without a stop")
+		t.Error("lingered as long as without a stop")
 	}
 }
 
@@ -576,7 +575,7 @@ func (*constant) Body(v [][]byte) [][]byte        { return v }
 func (*constant) Filled(int, *wire.Out) wire.Next { return wire.More }
 func (*constant) Close(wire.Reason)               {}
 
-// replay is a Host whose peer sends the same bytes whenever it is asked.
+// replay is a Host that returns the same bytes for every read.
 type replay struct {
 	in    []byte
 	reads int
@@ -601,7 +600,7 @@ func (h *replay) Close(int)                      {}
 func (h *replay) Ready()                         {}
 func (h *replay) Alarm(int64)                    {}
 
-// script makes commands out of random numbers.
+// script generates random commands.
 func script(r *rand.Rand, commands int) string {
 	var s strings.Builder
 	for range commands {
@@ -620,8 +619,7 @@ func script(r *rand.Rand, commands int) string {
 	return s.String()
 }
 
-// runRandom sends a random script in random pieces through sockets with random
-// limits, and compares all that comes back.
+// runRandom sends a random script in random pieces through sockets with random limits, and verifies all output.
 func runRandom(t *testing.T, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 4))
 	o := netiotest.Options{OutCap: 1 + r.IntN(50_000), Manual: r.IntN(2) == 0}

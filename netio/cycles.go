@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// cycleSample is the share of a loop's cycles that are timed. Two clock readings would be a tenth of a short one's own work.
+// One cycle in cycleSample is timed. Reading the clock twice would add a tenth to a short cycle.
 const cycleSample = 32
 
-// cycles counts how often a loop has woken up, and estimates the time that it then worked.
+// cycles counts a loop's wake-ups, and estimates its busy time.
 type cycles struct {
 	count int64
 	busy  time.Duration

@@ -5,13 +5,13 @@ import "errors"
 // Errors of a Server.
 var (
 	errLoops       = errors.New("netio: at least one loop is needed")
-	errStarted     = errors.New("netio: the server is started already")
-	errStopped     = errors.New("netio: the server was stopped already")
+	errStarted     = errors.New("netio: the server has already been started")
+	errStopped     = errors.New("netio: the server has already been stopped")
 	errNetwork     = errors.New("netio: unknown network")
-	errHeldBack    = errors.New("netio: the connection limit is reached")
-	errNoDatagrams = errors.New("netio: the descriptor is no datagram socket of UDP")
+	errConnLimit   = errors.New("netio: the connection limit is reached")
+	errNoDatagrams = errors.New("netio: the descriptor is not a UDP socket")
 	errUnixPath    = errors.New("netio: the path of the unix socket is too long")
 
-	errSocket       = errors.New("netio: the socket broke") // within TLS
-	errLater  error = laterError{}
+	errSocket           = errors.New("netio: socket error") // returned to crypto/tls
+	errWouldBlock error = wouldBlockError{}
 )

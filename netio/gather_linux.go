@@ -6,15 +6,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A loop at moderate load wakes up for one or two requests at a time, and the wake-up costs as much
-// as they do. With Config.Gather it sleeps after a small batch, so that the next one is larger.
-// That only pays if other clients send meanwhile: a few clients that each wait for their reply would
-// just be slowed down. So the loop counts the connections that it has heard from lately.
+// At moderate load a loop wakes up for one or two requests at a time, and the wake-up costs as much as the requests.
+// With Config.Gather the loop sleeps after a small batch, so that the next batch is larger. That helps only if other
+// clients send meanwhile; a few clients that each wait for their reply would just be slowed down. So the loop counts
+// the recently active connections.
 const (
 	gatherPeriodMS = 4  // over which connections and requests are counted
 	gatherConnsMin = 24 // active connections below which a loop never sleeps
-	gatherShare    = 4  // a batch with a quarter of them is large enough
-	gatherBatchMax = 16 // and so is this one: its wake-up costs little for each request
+	gatherShare    = 4  // a batch with a quarter of the active connections is large enough
+	gatherBatchMax = 16 // so is a batch of this size, whose wake-up costs little per request
 )
 
 // gathering decides when a loop sleeps to gather requests.
@@ -27,12 +27,12 @@ type gathering struct {
 	wanted          int      // a smaller batch is followed by a sleep
 }
 
-// pays counts a batch of events, and reports whether to sleep after it.
-func (g *gathering) pays(batch []unix.EpollEvent, nowMS int64) bool {
+// shouldSleep counts a batch of events, and reports whether to sleep after it.
+func (g *gathering) shouldSleep(batch []unix.EpollEvent, nowMS int64) bool {
 	if took := nowMS - g.sinceMS; took >= gatherPeriodMS {
 		g.wanted = 0
 		if g.conns >= gatherConnsMin && time.Duration(g.requests)*g.wait >= time.Duration(took)*time.Millisecond {
-			g.wanted = min(g.conns/gatherShare, gatherBatchMax) // a sleep can expect at least one request
+			g.wanted = min(g.conns/gatherShare, gatherBatchMax) // at least one request is expected during a sleep
 		}
 		g.sinceMS, g.conns, g.requests = nowMS, 0, 0
 		clear(g.heard)

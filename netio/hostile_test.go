@@ -29,8 +29,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// push writes chunk over and over, until the peer takes no more, or limit
-// bytes are written.
+// push writes chunk repeatedly, until the peer stops accepting it or limit bytes are written.
 func push(t *testing.T, c net.Conn, chunk []byte, limit int) (pushed int) {
 	t.Helper()
 	for pushed < limit {
@@ -55,7 +54,7 @@ func TestGluttonOnSockets(t *testing.T) {
 	before := heapNow()
 	pushed := push(t, c, make([]byte, 1<<20), 300<<20)
 	if pushed > 64<<20 {
-		t.Errorf("%d bytes were taken from a peer whose session consumes nothing", pushed)
+		t.Errorf("%d bytes were accepted from a peer whose session consumes nothing", pushed)
 	}
 	if read := s.Transport().BytesRead; read > 3<<20 {
 		t.Errorf("%d bytes were read", read)
@@ -63,7 +62,7 @@ func TestGluttonOnSockets(t *testing.T) {
 	if grown := heapNow() - before; grown > 8<<20 {
 		t.Errorf("the heap grew by %d bytes", grown)
 	}
-	if err := c.(*net.TCPConn).SetLinger(0); err != nil { // the end of the stream would stand behind what is not read
+	if err := c.(*net.TCPConn).SetLinger(0); err != nil { // an orderly close would be queued after the unread input
 		t.Fatal(err)
 	}
 	c.Close()
@@ -88,7 +87,7 @@ func TestPipelineNeverRead(t *testing.T) {
 		t.Errorf("the heap grew by %d bytes", grown)
 	}
 	t.Logf("%d bytes pushed, %d read", pushed, s.Transport().BytesRead)
-	// It begins to read after all, and all is there.
+	// The client finally reads, and gets every reply.
 	whole := pushed / len(line)
 	if _, err := io.CopyN(io.Discard, deaf, int64(whole)*101); err != nil {
 		t.Fatal(err)
@@ -142,7 +141,7 @@ func TestStopInAPipelineOnSockets(t *testing.T) {
 	defer c.Close()
 	_ = c.SetDeadline(time.Now().Add(patience))
 	reply := strings.Repeat("v", 1000)
-	go func() { _, _ = io.WriteString(c, strings.Repeat("echo "+reply+"\n", 20_000)) }() // more than is taken
+	go func() { _, _ = io.WriteString(c, strings.Repeat("echo "+reply+"\n", 20_000)) }() // more than the server accepts
 	until(t, "stalled", func() bool { return s.Transport().BytesWritten > 100<<10 })
 	written := s.Transport().BytesWritten
 	stopped := make(chan error, 1)
@@ -195,7 +194,7 @@ func TestYielderBesideQuietOne(t *testing.T) {
 	}()
 	quiet := dial(t, "tcp", addr)
 	r := bufio.NewReader(quiet)
-	const attempts = 5 // the machine may be busy with others for a while
+	const attempts = 5 // the machine may be busy for a while
 	for attempt := 1; ; attempt++ {
 		times := make([]time.Duration, 300)
 		for i := range times {
@@ -225,7 +224,7 @@ func TestThousandsOfIdleConnections(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pingPong(t, addr, 1) // what the first one needs is not counted
+	pingPong(t, addr, 1) // excludes one-time allocations
 	until(t, "the first one gone", func() bool { return connections(s) == 0 })
 	written := s.Transport().BytesWritten
 	before := heapNow()
@@ -255,7 +254,7 @@ func TestThousandsOfIdleConnections(t *testing.T) {
 	until(t, "all served", func() bool { return s.Transport().BytesWritten == written+5*idle })
 	each = (heapNow() - before) / idle
 	t.Logf("%d bytes of heap an idle connection", each)
-	if each > 2<<10 && !invariant.On { // what the pool keeps for a while is counted too
+	if each > 2<<10 && !invariant.On { // includes what the pool keeps temporarily
 		t.Errorf("%d bytes of heap for each idle connection", each)
 	}
 	var wg sync.WaitGroup
@@ -371,7 +370,7 @@ func TestOutOfFiles(t *testing.T) {
 	if e := unix.Setrlimit(unix.RLIMIT_NOFILE, &old); e != nil || err != nil {
 		t.Fatal(e, err)
 	}
-	until(t, "accepted after all", func() bool { return connections(s) == 1 })
+	until(t, "accepted eventually", func() bool { return connections(s) == 1 })
 	if n := log.count(); n != 1 {
 		t.Errorf("logged %d times", n)
 	}
@@ -417,8 +416,7 @@ func TestUnixSocket(t *testing.T) {
 	}
 }
 
-// TestLittleHeapForMuchTraffic: 64 MB through a session's own memory, and no
-// more than that memory on the heap.
+// TestLittleHeapForMuchTraffic reads 64 MB into a session's own memory, and checks that little else is allocated.
 func TestLittleHeapForMuchTraffic(t *testing.T) {
 	s, addr := serve(t, netio.Config{Loops: 1}, openToys(0))
 	c := dial(t, "tcp", addr)
@@ -442,7 +440,7 @@ func TestLittleHeapForMuchTraffic(t *testing.T) {
 	}
 }
 
-// TestNoAllocationsOnSockets: poller, loop and connection together.
+// TestNoAllocationsOnSockets measures the poller, loop and connection together.
 func TestNoAllocationsOnSockets(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	open := func(int, wire.Peer) wire.Session { return &constant{reply: "reply\n"} }
@@ -468,12 +466,12 @@ func TestNoAllocationsOnSockets(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	rounds(2000)
 	runtime.ReadMemStats(&after)
-	if n := after.Mallocs - before.Mallocs; n > 50 { // the runtime's own, now and then
+	if n := after.Mallocs - before.Mallocs; n > 50 { // the runtime allocates occasionally
 		t.Errorf("%d allocations in 2,000 requests", n)
 	}
 }
 
-// TestPassedAllocatesNothing: neither the loop nor whoever moves the barrier.
+// TestPassedAllocatesNothing measures both the loop and the caller of Passed.
 func TestPassedAllocatesNothing(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	j := newJournal()
@@ -501,7 +499,7 @@ func TestPassedAllocatesNothing(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	rounds(2000)
 	runtime.ReadMemStats(&after)
-	if n := after.Mallocs - before.Mallocs; n > 50 { // the runtime's own, now and then
+	if n := after.Mallocs - before.Mallocs; n > 50 { // the runtime allocates occasionally
 		t.Errorf("%d allocations in 2,000 replies that waited", n)
 	}
 }

@@ -7,31 +7,30 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// idleWait is how a loop without connections waits: in Go's own poller, which watches the
-// loop's epoll descriptor then. A thread in a system call keeps the runtime's monitor awake,
-// 300 times a second for two loops that do nothing but tick; a goroutine that is parked does not.
-// While there are connections it would cost each of their events a wake-up, so the watching ends
-// with the first one.
+// idleWait lets a loop without connections wait in the Go runtime's poller, which then watches the loop's epoll
+// descriptor. A thread blocked in a system call keeps the runtime's monitor thread awake (300 wake-ups per second for
+// two loops that only tick), whereas a parked goroutine does not. Waiting this way costs an extra wake-up per event, so
+// it ends with the first connection.
 type idleWait struct {
-	file *os.File // another descriptor of the loop's epoll; nil: not watched
+	file *os.File // a duplicate of the loop's epoll descriptor; nil if not watched
 	raw  syscall.RawConn
 }
 
-// idleFD is from where on the other descriptor's number is: below, it would leave a gap when it is
-// closed, and clients of statistics expect that who comes later has a higher number.
+// idleFD is the lowest number for the duplicate descriptor. A low number would leave a gap when it is closed, and
+// readers of the connection statistics expect later connections to have higher numbers.
 const idleFD = 512
 
-// begin has Go's poller watch.
+// begin registers epollFD with the runtime's poller.
 func (w *idleWait) begin(epollFD int) error {
 	if w.file != nil {
 		return nil
 	}
 	fd, err := unix.FcntlInt(uintptr(epollFD), unix.F_DUPFD_CLOEXEC, idleFD)
-	if err == unix.EINVAL { // so many are not allowed
+	if err == unix.EINVAL { // the descriptor limit is below idleFD
 		fd, err = unix.FcntlInt(uintptr(epollFD), unix.F_DUPFD_CLOEXEC, 0)
 	}
 	if err == nil {
-		if err = unix.SetNonblock(fd, true); err != nil { // or Go would not watch it
+		if err = unix.SetNonblock(fd, true); err != nil { // the runtime polls only non-blocking files
 			_ = unix.Close(fd)
 		}
 	}
@@ -43,7 +42,7 @@ func (w *idleWait) begin(epollFD int) error {
 	return err
 }
 
-// end has it watch no longer.
+// end undoes begin.
 func (w *idleWait) end() {
 	if w.file != nil {
 		_ = w.file.Close()
@@ -60,7 +59,7 @@ func (p *poller) waitIdle() (n int, e syscall.Errno) {
 			return n > 0 || e != 0
 		})
 	}
-	if err != nil { // no descriptor left, say
+	if err != nil { // for example, out of descriptors
 		return p.wait(false)
 	}
 	return n, e

@@ -15,10 +15,10 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// What cannot be brought about from outside without luck.
+// These tests set up races that cannot be provoked reliably through the public API.
 
-// TestStopMeetsALatePlacement: a connection was on its way to a loop that was
-// done when it came, while the connection limit held the listeners back.
+// TestStopMeetsALatePlacement posts a connection to a loop that has exited, while accepting is paused at the connection
+// limit.
 func TestStopMeetsALatePlacement(t *testing.T) {
 	s, err := New(Config{Loops: 2})
 	if err != nil {
@@ -43,7 +43,7 @@ func TestStopMeetsALatePlacement(t *testing.T) {
 		return nil
 	}
 	last.poller.post(last.addTask, &accepted{fd: fds[0], from: &listener{network: "tcp", open: open, clients: c}})
-	s.close() // panicked: the other loop's poller is closed
+	s.close() // must not panic although the other loop's poller is closed
 	if n := s.conns.Load(); n != 0 {
 		t.Errorf("%d connections", n)
 	}
@@ -52,8 +52,7 @@ func TestStopMeetsALatePlacement(t *testing.T) {
 	}
 }
 
-// TestOneLoopIsWokenToAccept: every loop watches the listener in a way that a
-// connection wakes one of them.
+// TestOneLoopIsWokenToAccept checks that every loop registers the listener so that a connection wakes only one of them.
 func TestOneLoopIsWokenToAccept(t *testing.T) {
 	s, err := New(Config{Loops: 3})
 	if err != nil {
@@ -86,15 +85,14 @@ func TestOneLoopIsWokenToAccept(t *testing.T) {
 	}
 }
 
-// TestBarredOnTheReadyList: TLS has put a connection there whose parked session
-// has said something meanwhile that must wait.
+// TestBarredOnTheReadyList bars a parked session's output while TLS has its connection on the ready list.
 func TestBarredOnTheReadyList(t *testing.T) {
 	s := &waiter{}
 	h := &canned{records: []byte("abcdef"), each: 1}
 	core := NewCore(h, CoreConfig{Clock: still{}, Barrier: new(atomic.Uint64)})
 	c := core.Add(0, s, false)
 	core.Event(c, Readable)
-	core.Event(c, Readable) // noted
+	core.Event(c, Readable) // only recorded
 	core.queue(c)
 	core.RunReady()
 	if s.fed != 1 || h.written > 0 {
@@ -105,15 +103,15 @@ func TestBarredOnTheReadyList(t *testing.T) {
 	if h.written != 1 {
 		t.Errorf("%d bytes written", h.written)
 	}
-	core.RunReady() // what was put off
+	core.RunReady() // runs the deferred turn
 	core.Abort()
 	if s.fed < 2 || core.Counts.Barred.Load() != 0 {
 		t.Errorf("fed %d times in all, %d are barred", s.fed, core.Counts.Barred.Load())
 	}
 }
 
-// TestBarrierMovesDuringPass: the number grows while the loop writes what waited for
-// the one before. The task that runs has looked at who waits for it already.
+// TestBarrierMovesDuringPass advances the barrier while the loop is writing the replies for the previous value, after
+// it has checked the connections that wait for the new one.
 func TestBarrierMovesDuringPass(t *testing.T) {
 	barrier := new(atomic.Uint64)
 	s, err := New(Config{Loops: 1, Barrier: barrier, Mode: ModeEpoll}) // the test needs a write that fails at once
@@ -127,7 +125,7 @@ func TestBarrierMovesDuringPass(t *testing.T) {
 		s.Passed()
 	}
 	if move(); len(l.poller.tasks) > 0 {
-		t.Error("a loop on which nothing waits was woken")
+		t.Error("a loop without barred connections was woken")
 	}
 	var peers [2]int
 	for i, w := range []*waiter{{before: 2}, {before: 1, closed: move}} { // the first waits for 3, the second for 2
@@ -157,11 +155,11 @@ func TestBarrierMovesDuringPass(t *testing.T) {
 	l.core.Abort()
 }
 
-// waiter answers each input with a byte that waits for its number.
+// waiter answers each input with a byte that waits for its own barrier value.
 type waiter struct {
-	before int // numbers that others have had
+	before int // barrier values already used by others
 	fed    int
-	closed func() // nil: nothing
+	closed func() // may be nil
 }
 
 func (s *waiter) Feed(in []byte, out *wire.Out) (int, wire.Next) {

@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// TestEndComesWithTheLastReply: who has read it can see at once that there is no more, and does not ask again.
+// TestEndComesWithTheLastReply checks that a client that has read the last reply sees the end of the stream
+// immediately.
 func TestEndComesWithTheLastReply(t *testing.T) {
 	_, addr := serve(t, netio.Config{}, openEcho)
 	for range 200 {
@@ -29,7 +30,7 @@ func TestEndComesWithTheLastReply(t *testing.T) {
 			n, _, err = unix.Recvfrom(int(fd), reply, unix.MSG_DONTWAIT)
 			return true
 		}); e != nil || err != nil || n != 0 {
-			t.Fatalf("behind the last reply: %d bytes, %v, %v; want the end", n, err, e)
+			t.Fatalf("after the last reply: %d bytes, %v, %v; want the end of the stream", n, err, e)
 		}
 		c.Close()
 	}

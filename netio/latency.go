@@ -5,25 +5,22 @@ import (
 	"time"
 )
 
-// How long a connection waits for its reply is measured on one batch of events
-// in latencySample: from the moment at which the poller returned with the batch
-// to the end of the connection's turn, its reply written. So it contains the
-// turns of the connections before it in the batch; it does not contain how long
-// the batch waited for the loop, nor what a turn left for the ready list, or for the
-// barrier to be passed.
+// Latency is measured on one in latencySample event batches, from the moment the poller returns the batch until the
+// connection's turn has ended and its reply is written. It includes the turns of earlier connections in the batch. It
+// excludes the time that the batch waited for the loop, work deferred to the ready list, and waits for the barrier.
 const (
-	latencySample   = 64 // two clock readings are 0.1 µs: with one connection a request costs 6 µs, so that is 0.03 %
+	latencySample   = 64 // two clock readings take 0.1 µs and a lone connection's request 6 µs, so the overhead is 0.03%
 	latencyShiftMin = 10 // the first bucket ends at 1 µs
-	latencyShiftMax = 30 // the last but one at 1 s; what is longer is in the last
-	latencyHalves   = 2  // buckets of each power of two
+	latencyShiftMax = 30 // the second-to-last bucket ends at 1 s; the last one is unbounded
+	latencyHalves   = 2  // buckets per power of two
 	latencyBuckets  = (latencyShiftMax-latencyShiftMin)*latencyHalves + 2
 )
 
-// latency is what one loop has measured.
+// latency holds one loop's measurements.
 type latency struct {
-	began  time.Time // of the batch that is measured
-	on     bool      // one is
-	wait   int       // batches until the next
+	began  time.Time // start of the measured batch
+	on     bool      // the current batch is measured
+	wait   int       // batches until the next measurement
 	queued int64     // turns whose replies are not sent yet
 	counts [latencyBuckets]Counter
 	sumNS  Counter
@@ -38,9 +35,9 @@ func (l *latency) batch() {
 	}
 }
 
-// turned notes the end of a connection's turn in a measured batch. If its reply is queued, it is
-// counted when the queue has been sent.
-func (l *latency) turned(replyQueued bool) {
+// endTurn records the end of a connection's turn in a measured batch. If its reply is queued, the turn is counted when
+// the queue has been sent.
+func (l *latency) endTurn(replyQueued bool) {
 	if replyQueued {
 		l.queued++
 	} else {
@@ -71,7 +68,7 @@ func latencyBucket(ns int64) int {
 	return i
 }
 
-// latencyBound is the longest time that a bucket counts, in ns; 0: there is none.
+// latencyBound returns a bucket's upper bound in ns, or 0 for the last bucket.
 func latencyBound(bucket int) int64 {
 	if bucket == latencyBuckets-1 {
 		return 0
@@ -86,18 +83,18 @@ func latencyBound(bucket int) int64 {
 // Latency is a histogram of how long connections waited for their turn and its
 // replies, measured on one batch of events in 64.
 type Latency struct {
-	Buckets []LatencyBucket // in ascending order; each counts what no one before it does
+	Buckets []LatencyBucket // in ascending order; the counts are not cumulative
 	SumNS   int64
 	Count   int64
 }
 
-// LatencyBucket is a class of times.
+// LatencyBucket is one bucket of the histogram.
 type LatencyBucket struct {
-	BoundNS int64 // the longest; 0 in the last, which has none
+	BoundNS int64 // inclusive upper bound; 0 for the last bucket, which is unbounded
 	Count   int64
 }
 
-// Latency sums over the loops. Any goroutine may call it.
+// Latency returns the combined histogram of all loops. Any goroutine may call it.
 func (s *Server) Latency() Latency {
 	sum := Latency{Buckets: make([]LatencyBucket, latencyBuckets)}
 	for i := range sum.Buckets {

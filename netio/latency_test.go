@@ -38,11 +38,11 @@ func TestLatencyAllocatesNothing(t *testing.T) {
 	alloctest.Zero(t, "a measured turn", func() {
 		l.wait = 0
 		l.batch()
-		l.turned(false)
+		l.endTurn(false)
 	})
 }
 
-// repeat is a session that says what it hears.
+// repeat is a session that echoes its input.
 type repeat struct{}
 
 func (repeat) Feed(in []byte, out *wire.Out) (int, wire.Next) {
@@ -53,7 +53,7 @@ func (repeat) Body(v [][]byte) [][]byte        { return v }
 func (repeat) Filled(int, *wire.Out) wire.Next { return wire.More }
 func (repeat) Close(wire.Reason)               {}
 
-// TestLatency: of a client's requests, about one in 64 is measured.
+// TestLatency checks that about one request in 64 is measured.
 func TestLatency(t *testing.T) {
 	s, err := New(Config{Loops: 1})
 	if err != nil {

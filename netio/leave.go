@@ -8,23 +8,20 @@ import (
 )
 
 const (
-	// leaveMSMax is how long connections may go on after the listeners were
-	// left: a client that has connected has that long to send its first request.
+	// leaveMSMax is how long connections may stay open after the listeners have been handed over. A newly connected
+	// client has this long to send its first request.
 	leaveMSMax = 1000
 
-	// leaveQuietMS: one that was served, and has been quiet for so long, is
-	// between two requests, and is closed.
+	// A connection that has been served and then quiet for leaveQuietMS is taken to be between requests, and is closed.
 	leaveQuietMS = 100
 
-	// leaveBatches bounds what a loop accepts in the end: the largest backlog.
+	// leaveBatches limits a loop's final round of accepts to the largest listen backlog.
 	leaveBatches = 4096 / acceptBatch
 )
 
-// Leave is a Stop that leaves the listeners, and the paths of unix sockets, to
-// another process, which accepts at them already or will soon: nobody is
-// refused meanwhile, and datagrams wait for it. Connections that were accepted here
-// are served on until their next reply is written, or they are quiet: a client that
-// asked is answered.
+// Leave is like Stop, but leaves the listeners and Unix socket paths to another process that accepts on them now or
+// soon. No connection is refused meanwhile, and datagrams stay queued for that process. Connections already accepted
+// are served until their next reply is written or they become quiet, so that a request in progress is answered.
 func (s *Server) Leave(ctx context.Context) error {
 	if !s.started || !s.leaving.CompareAndSwap(false, true) {
 		return errStopped
@@ -50,13 +47,12 @@ func (s *Server) Leave(ctx context.Context) error {
 	return s.Stop(ctx)
 }
 
-// leave ends accepting, on the loop, and receiving datagrams. A connection or
-// datagram that was announced to this loop may be announced to nobody else: what waits
-// is taken once more.
+// leave makes the loop stop accepting connections and receiving datagrams. The kernel may have reported a pending
+// connection or datagram to this loop only, so the loop drains its sockets one last time.
 func (l *loop) leave() {
 	for _, ln := range l.server.listeners {
 		if err := l.poller.unwatchListener(ln.fd); err != nil {
-			l.server.log.Error("a listener is still watched", "address", ln.local, "error", err)
+			l.server.log.Error("could not remove a listener from the poller", "address", ln.local, "error", err)
 		}
 	}
 	l.leaveDatagrams()
@@ -72,7 +68,7 @@ func (l *loop) leave() {
 	}
 }
 
-// leaveDatagrams answers what waits, and receives no more.
+// leaveDatagrams answers the pending datagrams, and stops receiving.
 func (l *loop) leaveDatagrams() {
 	for _, s := range l.datagramSockets {
 		l.datagrams.event(s, Readable)
@@ -83,14 +79,13 @@ func (l *loop) leaveDatagrams() {
 	l.stopDatagrams()
 }
 
-// Leave makes every connection end with its next reply, or when it is quiet.
-// Tick must still be called.
+// Leave makes every connection close after its next reply, or once it is quiet. The caller must keep calling Tick.
 func (l *Core) Leave() {
 	l.leaving = true
 	l.tickLeaving(l.clock.NowMS())
 }
 
-// leaveAfter ends c, whose session has answered all that came, unless more has come.
+// leaveAfter closes c after a reply, unless more input is pending. It reports whether c can continue immediately.
 func (l *Core) leaveAfter(c *Conn) bool {
 	if c.flags&readable == 0 && len(c.rest) == 0 && !l.inBody(c) {
 		l.finish(c, wire.ByStop)
@@ -99,12 +94,11 @@ func (l *Core) leaveAfter(c *Conn) bool {
 	return c.flags&readable != 0
 }
 
-// tickLeaving ends connections that are between two requests. One that has not
-// sent a byte yet has until leaveMSMax.
+// tickLeaving closes connections that are between requests. One that has not yet sent anything may stay for leaveMSMax.
 func (l *Core) tickLeaving(now int64) {
 	for i := len(l.conns) - 1; i >= 0; i-- {
 		c := l.conns[i]
-		if c.flags&(stalled|barred|queued|closing|parked|unheard) == 0 && now-c.activeMS >= leaveQuietMS && len(c.rest) == 0 && !l.inBody(c) {
+		if c.flags&(stalled|barred|queued|closing|parked|neverFed) == 0 && now-c.activeMS >= leaveQuietMS && len(c.rest) == 0 && !l.inBody(c) {
 			l.finish(c, wire.ByStop)
 		}
 	}

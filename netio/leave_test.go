@@ -19,8 +19,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// successor is a started server that adopts the listeners of another one, as a
-// new process would that was given duplicates of their descriptors.
+// successor starts a server that adopts another's listeners, as a new process would with duplicated descriptors.
 func successor(t *testing.T, of *netio.Server) *netio.Server {
 	t.Helper()
 	s, err := netio.New(netio.Config{Loops: 2})
@@ -50,8 +49,7 @@ func timeLimit(t *testing.T) context.Context {
 	return ctx
 }
 
-// converse connects, asks and reads the reply, until done: whatever happens to
-// it is an error.
+// converse repeatedly connects, sends a request and reads the reply, until done is set. Any failure is an error.
 func converse(network, addr string, done *atomic.Bool) (n int, err error) {
 	for ; !done.Load(); n++ {
 		c, err := net.Dial(network, addr)
@@ -72,9 +70,8 @@ func converse(network, addr string, done *atomic.Bool) (n int, err error) {
 	return n, nil
 }
 
-// TestLeaveRefusesNobody: clients connect and ask all the time while one server
-// after the other takes the listeners over.
-func TestLeaveRefusesNobody(t *testing.T) {
+// TestLeaveRefusesNoConnection keeps clients connecting while a series of servers takes over the listeners.
+func TestLeaveRefusesNoConnection(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	s, err := netio.New(netio.Config{Loops: 2})
 	if err != nil {
@@ -117,10 +114,9 @@ func TestLeaveRefusesNobody(t *testing.T) {
 	}
 }
 
-// TestLeaveAnswersWhoConnected: a client that had connected and not asked yet is
-// answered, and told that there is no more; one that is between two requests is
-// told at once.
-func TestLeaveAnswersWhoConnected(t *testing.T) {
+// TestLeaveAnswersConnectedClients checks that a client that has connected but not yet sent a request is answered before it
+// is closed, and that one between requests is closed at once.
+func TestLeaveAnswersConnectedClients(t *testing.T) {
 	s, addr := serve(t, netio.Config{}, openEcho)
 	fresh, pooled := dial(t, "tcp", addr), dial(t, "tcp", addr)
 	_, _ = pooled.Write([]byte("one\n"))
@@ -129,7 +125,7 @@ func TestLeaveAnswersWhoConnected(t *testing.T) {
 		t.Fatal(reply, err)
 	}
 	for s.Transport().CurrentConnections < 2 { // fresh is accepted, too
-		<-time.After(time.Millisecond) // polling: nothing tells that a connection was accepted
+		<-time.After(time.Millisecond) // polls, since there is no notification of an accept
 	}
 	successor(t, s)
 	left := make(chan error, 1)
@@ -180,8 +176,7 @@ func TestAdoptRefuses(t *testing.T) {
 	_ = unix.Close(pair[1])
 }
 
-// TestForeignSocketOutlivesServer: what somebody else bound goes on listening
-// when the server stops.
+// TestForeignSocketOutlivesServer checks that a Foreign socket keeps listening after the server stops.
 func TestForeignSocketOutlivesServer(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	owner, err := net.Listen("unix", path)
@@ -213,7 +208,7 @@ func TestForeignSocketOutlivesServer(t *testing.T) {
 	}
 	c, err := net.Dial("unix", path)
 	if err != nil {
-		t.Fatalf("the socket of somebody else does not listen any more: %v", err)
+		t.Fatalf("the foreign socket no longer listens: %v", err)
 	}
 	c.Close()
 }

@@ -13,19 +13,19 @@ import (
 )
 
 const (
-	backlogDefault = 1024 // memcached's
-	unixPathMax    = 103  // bytes of a path that every system's sockaddr_un holds
+	backlogDefault = 1024 // memcached's default
+	unixPathMax    = 103  // the longest path that fits sockaddr_un on every system
 )
 
-// Listener is an address to accept connections at.
+// Listener describes an address on which to accept connections.
 type Listener struct {
 	Network string // "tcp", "tcp4", "tcp6", "unix"
 	Address string
-	Mode    os.FileMode // of a unix socket; 0: 0700
+	Mode    os.FileMode // permissions of a Unix socket; 0: 0700
 	Backlog int         // 0: 1024
 	TLS     *tls.Config // nil: plain text
-	Foreign bool        // of Adopt: somebody else keeps the socket and its path
-	Clients *Clients    // whose limits apply; nil: those of listeners that name none, without limits
+	Foreign bool        // for Adopt: another process owns the socket and its path
+	Clients *Clients    // supplies the limits; nil: a shared group without limits
 	// Open starts a session, on the goroutine of the loop that will serve it.
 	Open func(loop int, peer wire.Peer) wire.Session
 }
@@ -34,16 +34,16 @@ type listener struct {
 	fd       int
 	network  string // "tcp", "unix"
 	local    string
-	wildcard bool // local says nothing of where a connection came in
-	foreign  bool // somebody else keeps it: it is neither shut down nor removed
-	adopted  bool // it was bound when it came
+	wildcard bool // local is a wildcard address, so each connection's own must be looked up
+	foreign  bool // owned by another process, so it is neither shut down nor removed
+	adopted  bool // inherited, not bound by this process
 	tls      *tls.Config
 	clients  *Clients
 	open     func(loop int, peer wire.Peer) wire.Session
 }
 
-// Listen binds an address, before Start. It returns the address with the port
-// that the system chose, if it was to choose one.
+// Listen binds an address, and must be called before Start. It returns the bound address, including the port if the
+// system chose it.
 func (s *Server) Listen(l Listener) (net.Addr, error) {
 	if s.started {
 		return nil, errStarted
@@ -68,7 +68,7 @@ func (s *Server) Listen(l Listener) (net.Addr, error) {
 	return ln.addr(), nil
 }
 
-// serve adds a listener to those that Start starts.
+// serve adds a listener for Start to activate.
 func (s *Server) serve(ln *listener, l Listener) {
 	ln.open, ln.tls, ln.clients = l.Open, l.TLS, s.clientsOf(l.Clients)
 	if ln.tls != nil {
@@ -88,8 +88,8 @@ func (ln *listener) addr() net.Addr {
 	return socket.SockaddrToTCPOrUnixAddr(sa)
 }
 
-// listenTCP sets what accepted sockets inherit, so that accepting costs no
-// further call. There is no SO_REUSEPORT: two servers on one port is an error.
+// listenTCP sets the options on the listener, so that accepted sockets inherit them without further system calls. It
+// does not set SO_REUSEPORT, because starting two servers on one port should fail.
 func listenTCP(l Listener) (*listener, error) {
 	options := []socket.Option[int]{
 		{SetSockOpt: socket.SetReuseAddr, Opt: 1},
@@ -116,8 +116,8 @@ func listenTCP(l Listener) (*listener, error) {
 	return ln, nil
 }
 
-// listenUnix removes the socket that an earlier process left, as memcached
-// does. Nobody can connect before listen, so the mode is set in time.
+// listenUnix first removes any socket file left by an earlier process, as memcached does. It sets the file mode before
+// listen, when no client can connect yet.
 func listenUnix(l Listener) (*listener, error) {
 	if len(l.Address) > unixPathMax {
 		return nil, errUnixPath

@@ -15,11 +15,11 @@ const (
 	ModeAuto Mode = ""
 	// ModeIOUring batches the system calls. New fails if the kernel refuses.
 	ModeIOUring Mode = "io_uring"
-	// ModeEpoll makes one system call for each read and write. On macOS and FreeBSD it stands for kqueue.
+	// ModeEpoll makes one system call for each read and write. On macOS and FreeBSD it uses kqueue.
 	ModeEpoll Mode = "epoll"
 )
 
-// modeVariable selects the mode also where panda runs with another program's options.
+// modeVariable selects the mode even when panda runs with another program's command-line options.
 const modeVariable = "PANDA_IO"
 
 // Mode returns the mode in use. If that is a fallback, refusal says why io_uring is not available.

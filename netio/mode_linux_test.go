@@ -17,12 +17,12 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// refusedCall tells a copy of this test binary which system call to refuse to itself.
+// refusedCall is the variable that names the system call that a copy of this test binary must block.
 const refusedCall = "PANDA_TEST_REFUSED_CALL"
 
 // socketTests are those that the gate runs in both modes. The long tier runs all.
 const socketTests = "TestStop|TestGluttonOnSockets|TestPipelineNeverRead|TestQuitOnSockets|TestResetOnSockets|TestHalfOpenOnSockets|" +
-	"TestUnixSocket|TestLeaveAnswersWhoConnected|TestTLSOnSockets|TestBarrierOnSockets"
+	"TestUnixSocket|TestLeaveAnswersConnectedClients|TestTLSOnSockets|TestBarrierOnSockets"
 
 // refuseCall makes a system call fail with EPERM in all threads, as Docker's default profile does with io_uring's.
 func refuseCall(number uint32) error {
@@ -89,7 +89,7 @@ func checkFallback(t *testing.T, number int) {
 		t.Errorf("mode %s because of %v", mode, refusal)
 	}
 	if _, err := netio.New(netio.Config{Loops: 1, Mode: netio.ModeIOUring}); err == nil {
-		t.Error("a server that insists on io_uring was created")
+		t.Error("a server that requires io_uring was created")
 	}
 }
 

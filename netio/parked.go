@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// park notes that c's session is to be resumed.
+// park marks c's session to be resumed.
 func (l *Core) park(c *Conn) {
 	if c.flags&(closing|gone) != 0 {
 		return
@@ -18,7 +18,7 @@ func (l *Core) park(c *Conn) {
 	}
 }
 
-// Resume resumes every parked session whose output does not wait, but for those that sleep.
+// Resume resumes every parked session, except those that sleep or have blocked output.
 func (l *Core) Resume() {
 	kept := l.parked[:0]
 	for _, c := range l.parked {
@@ -35,24 +35,22 @@ func (l *Core) Resume() {
 	l.parked = kept
 }
 
-// turnAside is turn for a connection that waited for something else than an
-// event: a parked session is resumed before its input is looked at.
-func (l *Core) turnAside(c *Conn, steps int) {
+// resumeAndTurn is like turn, but first resumes the session if it is parked.
+func (l *Core) resumeAndTurn(c *Conn, steps int) {
 	if c.flags&parked != 0 && !l.resume(c) {
 		return
 	}
 	l.turn(c, steps)
 }
 
-// resume resumes c's session, at most turnSteps times. It reports whether c's
-// input can be looked at now.
+// resume resumes c's session, at most turnSteps times. It reports whether c's input may be processed now.
 func (l *Core) resume(c *Conn) bool {
 	if l.stopping && c.flags&waiting == 0 {
 		l.finish(c, wire.ByStop)
 		return false
 	}
 	s, ok := c.session.(wire.Parked)
-	invariant.That(ok, "a session that cannot be resumed answered Park")
+	invariant.That(ok, "a session that does not implement wire.Parked returned Park")
 	out := &l.out
 	if c.out != nil {
 		out = c.out
@@ -62,11 +60,11 @@ func (l *Core) resume(c *Conn) bool {
 		next := s.Resume(out)
 		switch next {
 		case wire.Close, wire.Cut:
-			l.after(c, next, out)
+			l.handleNext(c, next, out)
 			return false
 		case wire.More:
 			l.endSleep(c)
-			c.flags &^= parked | waiting | hungry
+			c.flags &^= parked | waiting | needsInput
 		case wire.Park, wire.Wait:
 			l.park(c)
 		case wire.Sleep:
@@ -77,7 +75,7 @@ func (l *Core) resume(c *Conn) bool {
 		if !l.flush(c, out) {
 			return false
 		}
-		out = &l.out // c's own went back to the loop
+		out = &l.out // flush has returned c.out to the pool
 		out.NowMS, out.Cap = l.clock.NowMS(), l.outCap
 		switch next {
 		case wire.Full:

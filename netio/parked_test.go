@@ -15,17 +15,16 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// sleeper is a session that can be parked. It echoes lines; on "park" it goes
-// to sleep, and says what it is told to, as it is told, when it is resumed. While
-// it sleeps it keeps its input, or, after "watch", drops it.
+// sleeper is a session that can be parked. It echoes lines, and parks on "park". Each Resume then writes the next of
+// lines and returns the next of answers. While parked it leaves its input unconsumed, or discards it after "watch".
 type sleeper struct {
 	asleep  bool
 	drops   bool
 	resumes int
 	closes  int
 	why     wire.Reason
-	lines   []string    // to say, one at each call
-	answers []wire.Next // of those calls, Park when there is none left
+	lines   []string    // one per Resume
+	answers []wire.Next // one per Resume; Park when none is left
 }
 
 func (s *sleeper) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
@@ -220,12 +219,12 @@ func TestParkedIsReset(t *testing.T) {
 	s := c.Session().(*sleeper)
 	c.Request("park\n")
 	c.Reset()
-	s.lines = []string{"nobody hears"}
+	s.lines = []string{"never delivered"}
 	l.Wake()
 	if s.resumes != 0 || s.why != wire.ByError {
 		t.Errorf("%d resumes, why %d", s.resumes, s.why)
 	}
-	d := l.Dial() // dies by its own line
+	d := l.Dial() // is reset while its output is pending
 	s = d.Session().(*sleeper)
 	d.Request("park\n")
 	d.SetWindow(0)
@@ -236,7 +235,7 @@ func TestParkedIsReset(t *testing.T) {
 	wantInt(t, "connections", l.Core.Len(), 0)
 }
 
-// TestReasons: a session is told why it ends.
+// TestReasons checks the Reason that Close receives.
 func TestReasons(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{})
 	quits, leaves, breaks, stays := l.Dial(), l.Dial(), l.Dial(), l.Dial()
@@ -252,7 +251,7 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// TestWake: any goroutine may wake a loop of a real server, and a tick resumes too.
+// TestWake checks that Wake from any goroutine resumes a real server's parked sessions, and that a tick does too.
 func TestWake(t *testing.T) {
 	var said atomic.Int64
 	s, err := netio.New(netio.Config{Loops: 2, TickEvery: time.Hour})
@@ -299,7 +298,7 @@ func TestWake(t *testing.T) {
 	}
 }
 
-// teller says a number that others change, when it is resumed.
+// teller replies, when it is resumed, with a number that other goroutines change.
 type teller struct {
 	sleeper
 	said *atomic.Int64
@@ -314,8 +313,7 @@ func (s *teller) Resume(out *wire.Out) wire.Next {
 	return wire.Park
 }
 
-// waiter is a sleeper in the middle of a request: "wait" is answered when it is
-// resumed and has something to say.
+// waiter is a sleeper in the middle of a request. It answers "wait" when it is resumed and has a line to send.
 type waiter struct {
 	sleeper
 	come    bool
@@ -349,8 +347,8 @@ func (s *waiter) Resume(*wire.Out) wire.Next {
 	return wire.More
 }
 
-// One that waits is not read, and what comes then is answered in order: also the rest
-// of a peer that has ended, and while the loop stops.
+// A waiting connection is not read, and input that arrives meanwhile is answered afterwards in order, even if the peer
+// has closed its side or the loop is stopping.
 func TestWaiting(t *testing.T) {
 	for _, how := range []string{"", "ended", "stopping"} {
 		l := netiotest.New(t, func(wire.Peer) wire.Session { return &waiter{} }, netiotest.Options{})
@@ -379,8 +377,8 @@ func TestWaiting(t *testing.T) {
 	}
 }
 
-// A stop does not end one that waits because its output, which was stalled or barred, has
-// drained: the reply that it waits for comes behind that.
+// During a stop, a waiting connection stays open when its stalled or barred output has drained, because its reply is
+// still to come.
 func TestWaitingWithOutputMeetsStop(t *testing.T) {
 	for _, how := range []string{"barred", "stalled", "stalled twice"} {
 		barrier := new(atomic.Uint64)
@@ -395,7 +393,7 @@ func TestWaitingWithOutputMeetsStop(t *testing.T) {
 		}
 		c.Send("abcdef\nwait\nb\n")
 		l.Stop()
-		if how == "stalled twice" { // the peer takes a part
+		if how == "stalled twice" { // the peer reads a part
 			c.SetWindow(3)
 			l.Wake()
 		}

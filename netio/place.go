@@ -2,8 +2,8 @@ package netio
 
 import "github.com/pandabeardb/panda/netio/numa"
 
-// nearSurplus is by what share of its connections a loop near the receive queue may exceed the
-// emptiest loop: a quarter. A card whose queues are all on one node must not leave the others idle.
+// A loop near the receive queue may have 1/nearSurplus more connections than the emptiest loop. The limit keeps a
+// network card with all its queues on one node from leaving the other nodes idle.
 const nearSurplus = 4
 
 // chooseLoop returns the loop for a new connection, and counts the connection there.

@@ -13,9 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// poller waits for events and tasks: gnet's kqueue, with a pipe that brings it
-// back to the ready list, since it has no hook behind a batch, and runs what
-// is posted from a task before it looks at sockets again.
+// poller waits for events and tasks with gnet's kqueue. gnet has no hook at the end of a batch, and runs a task posted
+// by another task before it polls sockets again, so a pipe is used to schedule the ready list.
 type poller struct {
 	kqueue *netpoll.Poller
 	pipe   [2]int
@@ -62,11 +61,10 @@ func (p *poller) close() {
 	_ = unix.Close(p.pipe[1])
 }
 
-// watchListener registers a listener. All loops hear of a connection: kqueue
-// has no way to wake one.
+// watchListener registers a listener. A new connection wakes all loops, because kqueue cannot wake just one.
 func (p *poller) watchListener(fd int) error { return p.watch(fd) }
 
-// unwatchListener forgets a listener that another process goes on with.
+// unwatchListener unregisters a listener that another process takes over.
 func (p *poller) unwatchListener(fd int) error { return p.kqueue.Delete(fd) }
 
 // watch registers fd, edge triggered, for input.
@@ -74,7 +72,7 @@ func (p *poller) watch(fd int) error {
 	return p.kqueue.AddRead(&netpoll.PollAttachment{FD: fd}, true)
 }
 
-// wantWrite asks for an event when fd can be written, or no longer for it.
+// wantWrite enables or disables Writable events for fd.
 func (p *poller) wantWrite(fd int, on bool) error {
 	a := netpoll.PollAttachment{FD: fd}
 	if on {
@@ -83,13 +81,13 @@ func (p *poller) wantWrite(fd int, on bool) error {
 	return p.kqueue.ModRead(&a, true)
 }
 
-// ready asks for a call of loop.ready behind this batch.
+// ready requests a call of loop.ready after this batch.
 func (p *poller) ready() {
-	_, _ = unix.Write(p.pipe[1], []byte{1}) // a full pipe says it as well
+	_, _ = unix.Write(p.pipe[1], []byte{1}) // if the pipe is full, an event is already pending
 }
 
-// post has the loop run f(argument). Any goroutine may call it. Polling looks
-// at the end of the loop only where it is told: a task may be what ends it.
+// post makes the loop run f(argument). Any goroutine may call it. A task may finish the loop, and Polling exits only on
+// a callback's error, so each task returns p.end().
 func (p *poller) post(f func(any), argument any) {
 	run := func(any) error {
 		p.loop.beforeBatch()
@@ -102,11 +100,11 @@ func (p *poller) post(f func(any), argument any) {
 	}
 }
 
-// runTasks is for what was posted to a loop that is done. Here it stays in
-// gnet's queue: the descriptor of a connection, at worst, until the process ends.
+// runTasks does nothing here. Tasks posted to a finished loop stay in gnet's queue, which at worst keeps a connection's
+// descriptor open until the process exits.
 func (p *poller) runTasks() {}
 
-// run is the loop, until l.done.
+// run runs the loop until l.done is set.
 func (p *poller) run(l *loop) error {
 	p.loop = l
 	err := p.kqueue.Polling(func(fd int, filter netpoll.IOEvent, flags netpoll.IOFlags) error {
@@ -118,10 +116,10 @@ func (p *poller) run(l *loop) error {
 			p.emptyPipe()
 			l.ready()
 		} else {
-			l.latency.batch() // kqueue's do not show
+			l.latency.batch() // gnet hides kqueue's batches, so each event counts as one
 			l.event(fd, eventsOf(filter, flags))
 		}
-		l.afterBatch() // there is no end of a batch to be seen
+		l.afterBatch() // likewise
 		return p.end()
 	})
 	if l.done {
@@ -130,7 +128,7 @@ func (p *poller) run(l *loop) error {
 	return err
 }
 
-// end is the error that makes Polling return, once the loop is done.
+// end returns the error that makes Polling return once the loop is done, and nil before.
 func (p *poller) end() error {
 	if p.loop.done {
 		return errorx.ErrEngineShutdown
@@ -161,8 +159,8 @@ func eventsOf(filter netpoll.IOEvent, flags netpoll.IOFlags) (out Events) {
 	return out
 }
 
-// look is for Linux: elsewhere a turn that lasts has the loop to itself.
-func (p *poller) look([]happened) int { return 0 }
+// pollNow returns no events: only on Linux can a long turn be interrupted.
+func (p *poller) pollNow([]fdEvent) int { return 0 }
 
 func (p *poller) tasksFD() int { return -1 }
 

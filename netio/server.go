@@ -18,22 +18,22 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Config of a Server.
+// Config configures a Server.
 type Config struct {
-	Loops       int                         // one goroutine, one poller each
+	Loops       int                         // each has one goroutine and one poller
 	OutCap      int                         // wire.Out.Cap of each connection; 0: 256 KiB
 	TickEvery   time.Duration               // 0: 100 ms
 	Tick        func(loop int, nowMS int64) // on the loop's goroutine; may be nil
-	Barrier     *atomic.Uint64              // what replies wait for, of streams; see Passed; nil: nothing ever waits
-	BeganToWait func(loop int)              // behind a batch of events in which connections began to wait for Barrier; on the loop's goroutine; may be nil
+	Barrier     *atomic.Uint64              // the counter that stream replies wait for; see Passed; nil: replies never wait
+	BeganToWait func(loop int)              // called by a loop after a batch in which connections began to wait for Barrier; may be nil
 	Mode        Mode                        // how sockets are read and written
 	Gather      time.Duration               // how long a busy loop may wait for more requests (gather_linux.go); 0: not at all
 	Placement   *numa.Plan                  // pins the loops and places connections; nil: none
-	Clock       Clock                       // nil: the system's
+	Clock       Clock                       // nil: the system clock
 	Log         *slog.Logger                // nil: none
 }
 
-// Server is loops, and the listeners that they share.
+// Server is a set of event loops and the listeners that they share.
 type Server struct {
 	config    Config
 	clock     Clock
@@ -44,27 +44,27 @@ type Server struct {
 	running   sync.WaitGroup // the loops
 	ticking   sync.WaitGroup // the ticker
 	tickEnd   chan struct{}
-	tickSoon  chan struct{} // a connection came to a server that had none
+	tickSoon  chan struct{} // signals the first connection to an idle server
 
 	mode        Mode  // never ModeAuto
-	modeRefusal error // why ModeAuto is not ModeIOUring
+	modeRefusal error // why ModeAuto did not select ModeIOUring
 
 	handshakes handshakes
 
 	datagramListeners []*datagramListener
 	datagramClients   []netip.Prefix
 
-	clients   []*Clients // of all listeners
-	unlimited *Clients   // of listeners that name none
+	clients   []*Clients // the groups of all listeners
+	unlimited *Clients   // the group of listeners without Clients
 
 	conns          atomic.Int64 // open file descriptors of connections
 	stopping       atomic.Bool
-	leaving        atomic.Bool   // the listeners are another process's
-	emptied        chan struct{} // while leaving: there was no connection left
-	acceptErrorLog atomic.Bool   // an accept error was logged, none has succeeded since
+	leaving        atomic.Bool   // the listeners belong to another process
+	emptied        chan struct{} // while leaving, signals that the last connection has closed
+	acceptErrorLog atomic.Bool   // an accept error was logged, and no accept has succeeded since
 }
 
-// New returns a Server that listens nowhere yet.
+// New returns a Server without listeners.
 func New(c Config) (*Server, error) {
 	if c.Loops < 1 {
 		return nil, errLoops
@@ -127,10 +127,9 @@ func (s *Server) Start() error {
 	return nil
 }
 
-// Passed is to be called after Config.Barrier's number has grown: the replies that
-// waited for it are written soon. Loops on which nothing waits are left alone. Any
-// goroutine may call it, also when the server has stopped; calls that come before a
-// loop got to it are one.
+// Passed must be called after Config.Barrier has advanced. It makes the loops write the replies that were waiting, and
+// does not wake loops without such replies. Any goroutine may call it, even after the server has stopped. Calls are
+// coalesced until a loop handles them.
 func (s *Server) Passed() {
 	for _, l := range s.loops {
 		if l.anyBarred() && l.passWaits.CompareAndSwap(false, true) {
@@ -139,11 +138,10 @@ func (s *Server) Passed() {
 	}
 }
 
-// Stop ends in order: no connection is accepted any more, what was read is
-// answered, what was answered is written (also what waits for the barrier, so
-// whoever calls Passed must go on until Stop returns), and connections are closed, those
-// whose peers still send after a moment, lest replies are lost (close.go). When
-// ctx ends first, they are cut off, and its error is returned.
+// Stop shuts the server down gracefully. It stops accepting, answers the requests already read, writes their replies,
+// and closes the connections. If a peer is still sending, the close is delayed so that no reply is lost (close.go).
+// Replies may be waiting for the barrier, so calls of Passed must continue until Stop returns. If ctx ends first, Stop
+// cuts the remaining connections and returns ctx's error.
 func (s *Server) Stop(ctx context.Context) (err error) {
 	if !s.started {
 		s.close()
@@ -154,7 +152,7 @@ func (s *Server) Stop(ctx context.Context) (err error) {
 	}
 	for _, ln := range s.listeners {
 		if !s.leaving.Load() && !ln.foreign {
-			_ = unix.Shutdown(ln.fd, unix.SHUT_RD) // refuses new peers where the system can; close does everywhere
+			_ = unix.Shutdown(ln.fd, unix.SHUT_RD) // refuses new connections early on systems that support it
 		}
 	}
 	for _, l := range s.loops {
@@ -181,14 +179,14 @@ func (s *Server) Stop(ctx context.Context) (err error) {
 	return err
 }
 
-// close gives back what the system lent. Nothing runs any more.
+// close releases the server's descriptors. No loop may be running.
 func (s *Server) close() {
 	for _, ln := range s.listeners {
 		_ = unix.Close(ln.fd)
-		given := ln.foreign || ln.adopted && !s.started // another process serves there, and goes on
+		given := ln.foreign || ln.adopted && !s.started // another process continues to serve on it
 		if ln.network == "unix" && !given && !s.leaving.Load() {
 			if err := os.Remove(ln.local); err != nil && !errors.Is(err, os.ErrNotExist) {
-				s.log.Warn("unix socket not removed", "path", ln.local, "error", err)
+				s.log.Warn("could not remove the Unix socket", "path", ln.local, "error", err)
 			}
 		}
 	}
@@ -198,15 +196,14 @@ func (s *Server) close() {
 	}
 	s.datagramListeners = nil
 	for _, l := range s.loops {
-		l.poller.runTasks() // a connection may have been on its way to a loop that was done
+		l.poller.runTasks() // a connection may have been posted to a loop that had already exited
 	}
 	for _, l := range s.loops {
 		l.close()
 	}
 }
 
-// Listeners are the addresses that are listened on, each with its descriptor.
-// Start must have been called.
+// Listeners returns the address and descriptor of each listener. Start must have been called.
 func (s *Server) Listeners() (list []wire.Peer) {
 	for _, ln := range s.listeners {
 		list = append(list, wire.Peer{FD: ln.fd, Network: ln.network, Local: ln.local})
@@ -214,7 +211,7 @@ func (s *Server) Listeners() (list []wire.Peer) {
 	return list
 }
 
-// clientsOf is whose limits a listener's connections have.
+// clientsOf registers and returns a listener's Clients, or the unlimited group if c is nil.
 func (s *Server) clientsOf(c *Clients) *Clients {
 	if c == nil {
 		c = s.unlimited
@@ -225,7 +222,7 @@ func (s *Server) clientsOf(c *Clients) *Clients {
 	return c
 }
 
-// Transport sums over the loops, for the given protocol's clients, or all if none are given.
+// Transport returns the statistics of the given Clients, or of all if none are given, summed over the loops.
 func (s *Server) Transport(of ...*Clients) wire.Transport {
 	t := wire.Transport{
 		TLSHandshakeErrors: s.handshakes.errors.Load(),

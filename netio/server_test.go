@@ -225,7 +225,7 @@ func TestLimitWaits(t *testing.T) {
 
 func TestManyComeAndGo(t *testing.T) {
 	t.Run("at the limit", func(t *testing.T) { comeAndGo(t, netio.Config{}, netio.Limits{MaxConns: 5}) })
-	t.Run("many loops", func(t *testing.T) { comeAndGo(t, netio.Config{Loops: 8}, netio.Limits{}) }) // nobody is left in the backlog
+	t.Run("many loops", func(t *testing.T) { comeAndGo(t, netio.Config{Loops: 8}, netio.Limits{}) }) // no connection is left in the backlog
 }
 
 func comeAndGo(t *testing.T, config netio.Config, limits netio.Limits) {
@@ -305,8 +305,8 @@ func TestTicks(t *testing.T) {
 	until(t, "ticks on both loops", func() bool { return ticks[0].Load() > 3 && ticks[1].Load() > 3 })
 }
 
-// TestRestsAlone: without connections ticks are rare, until somebody comes.
-func TestRestsAlone(t *testing.T) {
+// TestIdleServerTicksRarely checks that ticks are rare on a server without connections, until a client connects.
+func TestIdleServerTicksRarely(t *testing.T) {
 	const every = 2 * time.Millisecond
 	ticks := make(chan time.Time, 1000)
 	_, addr := serve(t, netio.Config{Loops: 1, TickEvery: every, Tick: func(int, int64) {
@@ -341,7 +341,7 @@ func TestIdleTimeoutOnSockets(t *testing.T) {
 	s, addr := serveLimited(t, netio.Config{TickEvery: time.Millisecond, Clock: clock}, netio.Limits{IdleTimeout: time.Hour}, openEcho)
 	c := dial(t, "tcp", addr)
 	expect(t, c, "a\n")
-	clock.ms.Store(-1e6) // the system's clock may jump; ours may only not crash
+	clock.ms.Store(-1e6) // the clock may jump, and the server must not crash
 	expect(t, c, "b\n")
 	clock.ms.Store(time.Hour.Milliseconds() * 2)
 	if got, err := io.ReadAll(c); err != nil || len(got) > 0 {

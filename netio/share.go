@@ -1,13 +1,13 @@
 package netio
 
-// Share is what one loop has of the work.
+// Share is one loop's share of the load.
 type Share struct {
 	Connections  int64 // open now
 	BytesRead    int64
 	BytesWritten int64
 }
 
-// Shares are the loops', in their order. Any goroutine may call it.
+// Shares returns the Share of each loop, in order. Any goroutine may call it.
 func (s *Server) Shares() []Share {
 	list := make([]Share, 0, len(s.loops))
 	for _, l := range s.loops {

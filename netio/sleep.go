@@ -6,15 +6,14 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// How a session sleeps (wire.Sleep). It stands in no list that ticks go over, so
-// that any number of them costs nothing. Three things resume it: somebody who names its
-// descriptor (Server.ResumeOne, Server.Nudge), its deadline, and output that has drained.
+// Ticks do not visit a sleeping session (wire.Sleep), so any number of them costs no processor time. It is resumed by
+// Server.ResumeOne or Server.Nudge, at its deadline, or when its output has drained.
 
-// dueMax is how many sessions one call of Due resumes, as many as a batch of events
-// has. The others have their turn after the events that came meanwhile.
+// dueMax is how many sessions one call of Due resumes: the size of an event batch. The rest are resumed after the
+// events that arrived meanwhile.
 const dueMax = 256
 
-// sleep notes that c's session is to be resumed when it is asked for, or at atMS, unless that is 0.
+// sleep marks c's session to be resumed on request, and also at atMS if that is not 0.
 func (l *Core) sleep(c *Conn, atMS int64) {
 	if c.flags&(closing|gone) != 0 {
 		return
@@ -28,7 +27,7 @@ func (l *Core) sleep(c *Conn, atMS int64) {
 	}
 }
 
-// endSleep forgets c's deadline.
+// endSleep clears c's sleeping state and deadline.
 func (l *Core) endSleep(c *Conn) {
 	if c.flags&timed != 0 {
 		heap.Remove(&l.sleepers, int(c.place))
@@ -36,14 +35,14 @@ func (l *Core) endSleep(c *Conn) {
 	c.flags &^= sleeping | timed
 }
 
-// alarm has the host call Due at the first deadline.
+// alarm asks the host to call Due at the earliest deadline.
 func (l *Core) alarm() {
 	if len(l.sleepers) > 0 {
 		l.host.Alarm(l.sleepers[0].deadlineMS)
 	}
 }
 
-// Due resumes the sessions whose deadline has come.
+// Due resumes the sessions whose deadline has passed.
 func (l *Core) Due() {
 	now := l.clock.NowMS()
 	for n := 0; n < dueMax && len(l.sleepers) > 0 && l.sleepers[0].deadlineMS <= now; n++ {
@@ -54,15 +53,15 @@ func (l *Core) Due() {
 	l.alarm()
 }
 
-// ResumeOne resumes c's session if it is parked. While its output waits, that is when it has drained.
+// ResumeOne resumes c's session if it is parked. If its output is blocked, it is resumed once that has drained.
 func (l *Core) ResumeOne(c *Conn) {
 	if c.flags&(parked|closing|gone|stalled|barred|queued) == parked {
 		l.resume(c)
 	}
 }
 
-// Nudge resumes c's session whether it is parked or not: somebody has told it something. One
-// whose output waits is asked whether it is to end (wire.Killable).
+// Nudge resumes c's session even if it is not parked, so that it can handle a notification. If its output is blocked
+// and the session reports that it was killed (wire.Killable), Nudge closes c.
 func (l *Core) Nudge(c *Conn) {
 	if c.flags&(closing|gone) != 0 {
 		return
@@ -80,7 +79,7 @@ func (l *Core) Nudge(c *Conn) {
 	l.ResumeOne(c)
 }
 
-// sleepers are the connections whose sessions have a deadline: a heap.
+// sleepers is a heap of connections, ordered by deadline.
 type sleepers []*Conn
 
 func (s sleepers) Len() int           { return len(s) }

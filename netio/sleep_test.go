@@ -14,8 +14,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// napper is a session that sleeps: on "sleep N" for N ms, or without end if N is 0, and leaves
-// the rest of its input unread. It says so when it is resumed after its time, or told to speak.
+// napper is a session that sleeps for N ms on "sleep N", or indefinitely if N is 0, and leaves the rest of its input
+// unconsumed. It replies when it is resumed after its deadline, or when the test asks it to.
 type napper struct {
 	sleeper
 	untilMS int64
@@ -106,9 +106,9 @@ func TestSleepersAreLeftAlone(t *testing.T) {
 	l.ResumeOne(c.FD())
 	wantString(t, "reply", c.Recv(), "served\n")
 	wantString(t, "reply", c.Request("echo\n"), "echo\n")
-	l.ResumeOne(c.FD()) // it is parked no longer
+	l.ResumeOne(c.FD()) // it is no longer parked
 	wantInt(t, "resumes", s.resumed, 1)
-	l.Advance(2 * time.Minute) // its deadline is forgotten
+	l.Advance(2 * time.Minute) // its deadline has been canceled
 	wantInt(t, "resumes", s.resumed, 1)
 	wantInt(t, "resumes without a deadline", d.Session().(*napper).resumed, 0)
 	d.Send("sleep 50\n") // a sleeper whose peer ends
@@ -147,7 +147,8 @@ func TestNudge(t *testing.T) {
 	}
 }
 
-// TestResumeOneOfAServer: from any goroutine, one connection hears of it, in time, and also when the server has stopped.
+// TestResumeOneOfAServer checks that ResumeOne from any goroutine promptly resumes just one connection, and is safe
+// after the server has stopped.
 func TestResumeOneOfAServer(t *testing.T) {
 	var sessions [2]napper
 	var opened atomic.Int32
@@ -189,7 +190,7 @@ func expectBytes(t *testing.T, c net.Conn, want string) {
 	}
 }
 
-// BenchmarkTickWithSleepers: 10,000 sleepers cost a tick and a wake-up what none do.
+// BenchmarkTickWithSleepers shows that 10,000 sleepers add nothing to the cost of a tick or a wake-up.
 func BenchmarkTickWithSleepers(b *testing.B) {
 	for _, n := range []int{0, 10_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {

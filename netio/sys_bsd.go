@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sysState is what system calls of a loop need between calls.
+// sysState holds a loop's state for system calls.
 type sysState struct{}
 
 // Only Linux batches system calls.
@@ -36,7 +36,7 @@ func (l *loop) ReadVectors(fd int, v [][]byte) int {
 		if n <= 0 && total == 0 {
 			return n
 		}
-		total += max(n, 0) // an end or an error shows again
+		total += max(n, 0) // the next read reports the end of the stream or the error again
 		if n < len(p) {
 			break
 		}

@@ -6,8 +6,8 @@ import "golang.org/x/sys/unix"
 
 // CloseWrite implements Host.
 func (l *loop) CloseWrite(fd int) {
-	_ = unix.Shutdown(fd, unix.SHUT_WR) // the peer may be gone, which is as well
+	_ = unix.Shutdown(fd, unix.SHUT_WR) // fails harmlessly if the peer is gone
 }
 
-// closeFD closes; pollers forget a closed descriptor by themselves.
+// closeFD closes fd, which also removes it from the pollers.
 func closeFD(fd int) { _ = unix.Close(fd) }

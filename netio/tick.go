@@ -8,20 +8,19 @@ import (
 const (
 	tickEveryDefault = 100 * time.Millisecond
 
-	// idleTicks is how many times longer a server without connections waits for its next
-	// tick. Nobody sees what it leaves undone, and it need not keep a processor awake.
+	// idleTicks is the factor by which the tick interval grows on a server without connections. No client can notice
+	// the delay, and the processor can sleep longer.
 	idleTicks = 25
 
-	// restTicks is how many ticks come as always after the last connection was closed: they do
-	// what clients have left to be done, such as giving memory back.
+	// restTicks is how many ticks keep the normal interval after the last connection has closed. They finish deferred
+	// work, such as releasing memory.
 	restTicks = 300
 )
 
-// tick wakes every loop up now and then. One that has not run its last tick
-// yet is left alone.
+// tick posts a tick to every loop periodically. It skips a loop that has not yet run the previous one.
 func (s *Server) tick() {
 	defer s.ticking.Done()
-	p := pace{every: s.config.TickEvery, alone: restTicks}
+	p := pace{every: s.config.TickEvery, quietTicks: restTicks}
 	t := time.NewTimer(p.every)
 	defer t.Stop()
 	for {
@@ -47,7 +46,7 @@ func (s *Server) tick() {
 	}
 }
 
-// wakeTicker has ticks come as often as connections need them.
+// wakeTicker restores the normal tick interval.
 func (s *Server) wakeTicker() {
 	select {
 	case s.tickSoon <- struct{}{}:
@@ -55,27 +54,27 @@ func (s *Server) wakeTicker() {
 	}
 }
 
-// pace is how fast ticks follow each other.
+// pace computes the interval between ticks.
 type pace struct {
-	every time.Duration
-	alone int // ticks since anybody was there
+	every      time.Duration
+	quietTicks int // ticks since the server last had a client
 }
 
-// next is how long to wait after a tick. busy: somebody is there.
+// next returns the time until the next tick. busy means that the server has connections or UDP sockets.
 func (p *pace) next(busy bool) time.Duration {
-	if p.alone++; busy {
-		p.alone = 0
+	if p.quietTicks++; busy {
+		p.quietTicks = 0
 	}
-	if p.alone > restTicks {
+	if p.quietTicks > restTicks {
 		return idleTicks * p.every
 	}
 	return p.every
 }
 
-// wake is for a connection that came to a server without any. It reports whether the next tick is to
-// come earlier: one that is due soon is not put off, however often clients come and go.
+// wake is called when a server without connections gets one. It reports whether the timer must be reset, which is true
+// only during a long interval. Otherwise clients that connect and disconnect quickly could postpone the tick forever.
 func (p *pace) wake() bool {
-	rested := p.alone > restTicks
-	p.alone = 0
+	rested := p.quietTicks > restTicks
+	p.quietTicks = 0
 	return rested
 }

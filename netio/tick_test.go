@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// TestShortConnectionsDoNotPutTicksOff: clients that come and go between two ticks.
+// TestShortConnectionsDoNotPutTicksOff connects and disconnects clients between two ticks.
 func TestShortConnectionsDoNotPutTicksOff(t *testing.T) {
-	p := pace{every: time.Second, alone: restTicks}
+	p := pace{every: time.Second, quietTicks: restTicks}
 	if got := p.next(false); got != idleTicks*time.Second {
 		t.Errorf("a server without clients waits %v", got)
 	}
@@ -15,11 +15,11 @@ func TestShortConnectionsDoNotPutTicksOff(t *testing.T) {
 		t.Error("the first client has to wait for a late tick")
 	}
 	if p.wake() {
-		t.Error("the next client puts the tick off")
+		t.Error("the next client postpones the tick")
 	}
 	for range restTicks {
 		if got := p.next(false); got != time.Second {
-			t.Fatalf("what clients left to be done waits %v", got)
+			t.Fatalf("the tick interval just after the last client is %v", got)
 		}
 	}
 }

@@ -6,46 +6,44 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Limits of TLS. Each has its reason.
+// Limits of TLS.
 const (
 	recordMax       = 16 << 10            // plaintext of a record, by the standard
 	recordHeader    = 5                   // bytes: type, version, length
-	recordSealedMax = recordMax + 2<<10   // what any version of TLS adds; a longer record is refused on its header
-	tlsReadMax      = 64 << 10            // taken from a socket at once: a read of a large body is then mostly decrypting
-	tlsSealMax      = 4 * recordMax       // encrypted ahead of one write: four records pay for its system call
-	tlsOwedMax      = 4 << 10             // answers to key updates that wait, before more is read
-	tlsScanMax      = 4 << 10             // connections looked at for idle buffers on one tick: about 20 µs
-	tlsInSize       = tlsReadMax + 20<<10 // a read, behind the beginning of a record
+	recordSealedMax = recordMax + 2<<10   // with the largest overhead of any TLS version; a longer record is rejected by its header
+	tlsReadMax      = 64 << 10            // bytes per socket read; at this size decryption dominates the cost of a large body
+	tlsSealMax      = 4 * recordMax       // bytes encrypted per write; four records amortize the system call
+	tlsOwedMax      = 4 << 10             // pending replies to key updates at which reading pauses
+	tlsScanMax      = 4 << 10             // connections checked for idle buffers per tick: about 20 µs
+	tlsInSize       = tlsReadMax + 20<<10 // one read after a partial record
 )
 
-// TLS is the Host of a Core whose connections are encrypted: what the Core
-// reads and writes is plaintext, what goes through the host below it are
-// records. crypto/tls makes and opens them, over a socket in memory that says
-// "later" when it has no whole record (tlsconn.go).
+// TLS is the Host of a Core whose connections are encrypted. The Core reads and writes plaintext, and the underlying
+// Host carries TLS records. crypto/tls encrypts and decrypts them over an in-memory socket, which returns errWouldBlock
+// when it has no complete record (tlsconn.go).
 //
-// It keeps the Host's contract: a read returns less than it could only when
-// the socket has no more, and a write has not written what the socket has not
-// taken. The last is why written bytes are reported behind the records they
-// are in: the Core keeps bytes, and so the connection, until all is out.
+// TLS keeps the Host contract: a read is short only if the socket has no more input, and a write
+// counts only bytes that the socket has accepted. Plaintext is therefore reported as written only as
+// its records are sent, so the Core keeps the connection open until all of them are out.
 type TLS struct {
 	Core   *Core
-	Errors Counter // connections that ended because of a bad record
+	Errors Counter // connections closed because of a bad record
 
 	raw   Host
 	table []*TLSConn // by file descriptor
 	one   [1][]byte
 
 	// Lent to the connection that reads or writes.
-	in      []byte // records as they came
-	seal    []byte // records on their way, when one write takes several
-	stage   []byte // plaintext of one record that lies in several pieces
-	want    int    // plaintext that the read at hand could take
-	drained bool   // the socket had no more
-	gather  bool   // records go to seal
-	scan    int    // where in Core.conns the next tick looks
+	in      []byte // records read from the socket
+	seal    []byte // outgoing records, when one write carries several
+	stage   []byte // plaintext of one record, joined from several pieces
+	want    int    // plaintext bytes that the current read can accept
+	drained bool   // the socket has no more input
+	gather  bool   // outgoing records are collected in seal
+	scan    int    // index in Core.conns where the next idle check starts
 }
 
-// NewTLS returns a Core without connections, and the TLS between it and raw.
+// NewTLS returns a TLS over raw, with a Core that has no connections yet.
 func NewTLS(raw Host, c CoreConfig) *TLS {
 	t := &TLS{
 		raw:   raw,
@@ -62,12 +60,12 @@ func (t *TLS) Add(fd int, s wire.Session, kick bool, c *TLSConn) *Conn {
 	return t.add(fd, s, kick, c, &t.Core.LoopClients)
 }
 
-// add is Add for one of a protocol's clients.
+// add is like Add, but counts the connection in the given LoopClients.
 func (t *TLS) add(fd int, s wire.Session, kick bool, c *TLSConn, of *LoopClients) *Conn {
 	for len(t.table) <= fd {
 		t.table = append(t.table, nil)
 	}
-	c.host, c.fd, c.shake, c.flags = t, fd, nil, tlsUsed
+	c.host, c.fd, c.handshakeSocket, c.flags = t, fd, nil, tlsUsed
 	c.core = t.Core.add(fd, s, kick, of)
 	t.table[fd] = c
 	return c.core
@@ -81,27 +79,27 @@ func (t *TLS) conn(fd int) *TLSConn {
 	return nil
 }
 
-// Event is Core.Event, for one of its connections.
+// Event is Core.Event for a TLS connection.
 func (t *TLS) Event(fd int, e Events) {
 	c := t.conn(fd)
 	if c == nil {
 		return
 	}
-	if e&Writable != 0 && c.waits() > 0 {
-		e = t.room(c, e)
+	if e&Writable != 0 && c.pendingBytes() > 0 {
+		e = t.flushOnWritable(c, e)
 	}
 	t.Core.Event(c.core, e)
 }
 
-// room writes records that wait, and says what the Core is to know of it.
-func (t *TLS) room(c *TLSConn, e Events) Events {
+// flushOnWritable writes pending records, and returns the events to pass to the Core.
+func (t *TLS) flushOnWritable(c *TLSConn, e Events) Events {
 	if !t.flush(c) && c.ending == endBroken {
 		e |= Readable | Hangup
 	}
 	return e
 }
 
-// Tick is Core.Tick, and takes buffers from connections that do not use them.
+// Tick calls Core.Tick, and frees the buffers of idle connections.
 func (t *TLS) Tick() {
 	t.Core.Tick()
 	for range min(len(t.Core.conns), tlsScanMax) {
@@ -143,9 +141,9 @@ func (t *TLS) ReadVectors(fd int, v [][]byte) int {
 		t.want += len(p)
 	}
 	c.flags = c.flags&^tlsIdle | tlsUsed
-	waited := c.waits()
+	waited := c.pendingBytes()
 	n, err := t.readInto(c, v)
-	c.owed += c.waits() - waited
+	c.owed += c.pendingBytes() - waited
 	if err != nil {
 		return t.readEnd(c, n, err)
 	}
@@ -153,11 +151,11 @@ func (t *TLS) ReadVectors(fd int, v [][]byte) int {
 	return n
 }
 
-// readInto fills v until there is nothing more to fill it with.
+// readInto decrypts into v until v is full or the input runs out.
 func (t *TLS) readInto(c *TLSConn, v [][]byte) (total int, err error) {
 	for _, p := range v {
 		for len(p) > 0 {
-			if err := c.lay(); err != nil {
+			if err := c.feedRecord(); err != nil {
 				return total, err
 			}
 			n, err := c.conn.Read(p)
@@ -165,17 +163,17 @@ func (t *TLS) readInto(c *TLSConn, v [][]byte) (total int, err error) {
 			if err != nil {
 				return total, err
 			}
-			if p = p[n:]; len(p) > 0 && t.drained && c.whole() == 0 {
-				return total, nil // asking crypto/tls would cost an error
+			if p = p[n:]; len(p) > 0 && t.drained && c.nextRecordLen() == 0 {
+				return total, nil // avoids a read that crypto/tls would only fail
 			}
 		}
 	}
 	return total, nil
 }
 
-// readEnd is a read that ended with an error, behind n bytes.
+// readEnd returns the result of a read that failed with err after n bytes.
 func (t *TLS) readEnd(c *TLSConn, n int, err error) int {
-	if err == errLater {
+	if err == errWouldBlock {
 		t.keep(c)
 		if n == 0 {
 			return Again
@@ -183,7 +181,7 @@ func (t *TLS) readEnd(c *TLSConn, n int, err error) int {
 		return n
 	}
 	switch {
-	case err == io.EOF: // with a good-bye or without: many clients say none
+	case err == io.EOF: // with or without close_notify, which many clients omit
 		c.ending = endStream
 	case err == errSocket:
 		c.ending = endBroken
@@ -195,7 +193,7 @@ func (t *TLS) readEnd(c *TLSConn, n int, err error) int {
 	t.keep(c)
 	switch {
 	case n > 0:
-		c.core.flags |= hangup // read on to the end
+		c.core.flags |= hangup // keep reading until the end of the stream
 		return n
 	case c.ending == endStream:
 		return 0
@@ -203,10 +201,10 @@ func (t *TLS) readEnd(c *TLSConn, n int, err error) int {
 	return Broken
 }
 
-// fill reads from c's socket behind what waits of a record.
+// fill reads from c's socket, and appends to the partial record in c.in.
 func (t *TLS) fill(c *TLSConn) error {
 	if t.drained {
-		return errLater
+		return errWouldBlock
 	}
 	base := copy(t.in, c.in)
 	if c.own != nil {
@@ -219,7 +217,7 @@ func (t *TLS) fill(c *TLSConn) error {
 	switch {
 	case n == Again:
 		t.drained = true
-		return errLater
+		return errWouldBlock
 	case n == 0 && base == 0:
 		return io.EOF
 	case n <= 0:
@@ -230,7 +228,7 @@ func (t *TLS) fill(c *TLSConn) error {
 	return nil
 }
 
-// keep stores what the loop's buffer has of c's next records with c.
+// keep moves c's unprocessed records from the loop's buffer to its own, or frees its own buffer if there are none.
 func (t *TLS) keep(c *TLSConn) {
 	switch {
 	case len(c.in) == 0:
@@ -245,11 +243,10 @@ func (t *TLS) keep(c *TLSConn) {
 	}
 }
 
-// Write implements Host. A reply that fits into one record, as most do, needs
-// none of WriteVectors' care.
+// Write implements Host. It has a fast path for replies that fit into one record, as most do.
 func (t *TLS) Write(fd int, p []byte) int {
 	c := t.table[fd]
-	if len(p) > recordMax || c.waits() > 0 || c.ahead > 0 || c.ending == endBroken {
+	if len(p) > recordMax || c.pendingBytes() > 0 || c.ahead > 0 || c.ending == endBroken {
 		t.one[0] = p
 		return t.WriteVectors(fd, t.one[:])
 	}
@@ -258,11 +255,11 @@ func (t *TLS) Write(fd int, p []byte) int {
 		c.ending = endBroken
 		return Broken
 	}
-	if c.waits() == 0 {
+	if c.pendingBytes() == 0 {
 		return len(p)
 	}
 	c.ahead = len(p)
-	if n := c.report(); n > 0 {
+	if n := c.takeWritten(); n > 0 {
 		return n
 	}
 	return Again
@@ -276,20 +273,20 @@ func (t *TLS) WriteVectors(fd int, v [][]byte) int {
 	}
 	c.flags = c.flags&^tlsIdle | tlsUsed
 	total := 0
-	if c.waits() > 0 || c.ahead > 0 {
+	if c.pendingBytes() > 0 || c.ahead > 0 {
 		t.flush(c)
-		total = c.report()
+		total = c.takeWritten()
 	}
 	from := cursor{v: v}
 	from.skip(total)
-	for c.waits() == 0 && c.ending != endBroken && !from.end() {
+	for c.pendingBytes() == 0 && c.ending != endBroken && !from.end() {
 		n, err := t.sealSome(c, &from)
 		if err != nil {
 			c.ending = endBroken
 			break
 		}
 		c.ahead = n
-		total += c.report()
+		total += c.takeWritten()
 	}
 	switch {
 	case c.ending == endBroken:
@@ -300,8 +297,7 @@ func (t *TLS) WriteVectors(fd int, v [][]byte) int {
 	return total
 }
 
-// sealSome makes at most tlsSealMax bytes into records, as few as can be, and
-// gives them to the socket in one write.
+// sealSome encrypts at most tlsSealMax bytes into as few records as possible, and sends them in one write.
 func (t *TLS) sealSome(c *TLSConn, from *cursor) (n int, err error) {
 	t.gather = from.len(recordMax+1) > recordMax
 	for n < tlsSealMax && err == nil && !from.end() {
@@ -326,9 +322,9 @@ func (t *TLS) sealSome(c *TLSConn, from *cursor) (n int, err error) {
 	return n, err
 }
 
-// send gives records to c's socket, behind those that wait.
+// send writes records to c's socket, and queues what it does not accept. Pending records go first.
 func (t *TLS) send(c *TLSConn, b []byte) {
-	if c.waits() == 0 && len(b) > 0 {
+	if c.pendingBytes() == 0 && len(b) > 0 {
 		switch n := t.raw.Write(c.fd, b); {
 		case n == Broken:
 			c.ending = endBroken
@@ -343,9 +339,9 @@ func (t *TLS) send(c *TLSConn, b []byte) {
 	}
 }
 
-// flush writes records that wait. It reports whether all are out.
+// flush writes pending records. It reports whether all were written.
 func (t *TLS) flush(c *TLSConn) bool {
-	if n := c.waits(); n > 0 {
+	if n := c.pendingBytes(); n > 0 {
 		wrote := t.raw.Write(c.fd, c.out[c.sent:])
 		if wrote == Broken {
 			c.ending = endBroken
@@ -368,7 +364,7 @@ func (t *TLS) flush(c *TLSConn) bool {
 	return true
 }
 
-// release has c read again if it was held.
+// release resumes reading from c if tlsHeld had paused it.
 func (t *TLS) release(c *TLSConn) {
 	if c.flags&tlsHeld != 0 {
 		c.flags &^= tlsHeld
@@ -377,9 +373,9 @@ func (t *TLS) release(c *TLSConn) {
 	}
 }
 
-// wantWrite asks for an event when c can be written, if something waits for it.
+// wantWrite enables Writable events for c while the Core or pending records need them.
 func (t *TLS) wantWrite(c *TLSConn) {
-	want := c.flags&tlsCoreWaits != 0 || c.waits() > 0
+	want := c.flags&tlsCoreWaits != 0 || c.pendingBytes() > 0
 	if want != (c.flags&tlsWatched != 0) {
 		c.flags ^= tlsWatched
 		t.raw.WantWrite(c.fd, want)
@@ -399,11 +395,11 @@ func (t *TLS) WantWrite(fd int, on bool) {
 // Flush implements deferring.
 func (t *TLS) Flush(fd int) bool { return flushDeferred(t.raw, fd) }
 
-// CloseWrite implements Host: it says good-bye before the stream ends.
+// CloseWrite implements Host. It sends close_notify before it shuts down the write side.
 func (t *TLS) CloseWrite(fd int) {
 	c := t.table[fd]
-	c.goodbye()
-	if c.waits() > 0 {
+	c.sendCloseNotify()
+	if c.pendingBytes() > 0 {
 		c.flags |= tlsShut
 		return
 	}
@@ -413,7 +409,7 @@ func (t *TLS) CloseWrite(fd int) {
 // Close implements Host.
 func (t *TLS) Close(fd int) {
 	c := t.table[fd]
-	c.goodbye()
+	c.sendCloseNotify()
 	c.in = nil
 	t.keep(c)
 	if c.out != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// TestTLSRequestsAllocateNothing: a request in a record, and its reply in one.
+// TestTLSRequestsAllocateNothing measures a request and a reply of one record each.
 func TestTLSRequestsAllocateNothing(t *testing.T) {
 	for name, version := range map[string]uint16{"TLS 1.2": tls.VersionTLS12, "TLS 1.3": tls.VersionTLS13} {
 		for _, reply := range []int{8, 2000, 100_000} {
@@ -20,8 +20,8 @@ func TestTLSRequestsAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestTLSAllocatesAReaderPerRecord: so much crypto/tls takes for each record
-// that it asks a socket for, where its inside is unknown; from Go 1.27 on nothing.
+// TestTLSAllocatesAReaderPerRecord measures what crypto/tls allocates per record when its layout is unknown. From Go
+// 1.27 on it allocates nothing.
 func TestTLSAllocatesAReaderPerRecord(t *testing.T) {
 	tlsLayout.known = false
 	defer func() { tlsLayout = newTLSFields() }()

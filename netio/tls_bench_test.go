@@ -20,7 +20,7 @@ type canned struct {
 	records []byte // sealed requests, all of one length
 	each    int
 	written int
-	refusal int // what writes return; 0: they take everything
+	refusal int // the result of writes; 0: they accept everything
 	closed  bool
 }
 
@@ -64,13 +64,12 @@ func (*answering) Body(v [][]byte) [][]byte        { return v }
 func (*answering) Filled(int, *wire.Out) wire.Next { return wire.More }
 func (*answering) Close(wire.Reason)               {}
 
-// still is a clock that stands.
+// still is a clock that does not advance.
 type still struct{}
 
 func (still) NowMS() int64 { return 0 }
 
-// keeper is a client's socket that keeps what is written to it behind the
-// handshake.
+// keeper is a client's socket that captures what is written after the handshake.
 type keeper struct {
 	net.Conn
 	kept *bytes.Buffer
@@ -83,7 +82,7 @@ func (k *keeper) Write(b []byte) (int, error) {
 	return k.kept.Write(b)
 }
 
-// ownCertificate is one that nobody signed.
+// ownCertificate returns a self-signed certificate.
 func ownCertificate(tb testing.TB) tls.Certificate {
 	tb.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -98,7 +97,7 @@ func ownCertificate(tb testing.TB) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
-// sealed is a connection of TLS in a Core whose peer has sealed n requests.
+// sealed returns a TLS connection in a Core, with n requests that its peer has encrypted in advance.
 func sealed(tb testing.TB, version uint16, request, reply, n int) (*TLS, *TLSConn, *canned) {
 	tb.Helper()
 	near, far := net.Pipe()
@@ -133,7 +132,7 @@ func sealed(tb testing.TB, version uint16, request, reply, n int) (*TLS, *TLSCon
 	return t, server, h
 }
 
-// BenchmarkTLS is what a request costs between the socket and the session.
+// BenchmarkTLS measures the cost of a request between the socket and the session.
 func BenchmarkTLS(b *testing.B) {
 	for name, version := range map[string]uint16{"1.2": tls.VersionTLS12, "1.3": tls.VersionTLS13} {
 		for _, size := range []struct {
@@ -143,7 +142,7 @@ func BenchmarkTLS(b *testing.B) {
 			b.Run(name+"/"+size.name, func(b *testing.B) {
 				t, _, h := sealed(b, version, size.request, size.reply, b.N)
 				b.ReportAllocs()
-				b.ResetTimer() // for b.Loop does not say beforehand how often
+				b.ResetTimer() // b.Loop is not used because the count is needed in advance
 				for range b.N {
 					t.Event(0, Readable)
 				}

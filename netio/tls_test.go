@@ -79,8 +79,8 @@ func TestTLSOneReadOneWrite(t *testing.T) {
 	}
 }
 
-// TestTLSRecordsAreFull: what one wake-up answers leaves in as few records as
-// can be, whatever pieces it lies in.
+// TestTLSRecordsAreFull checks that the replies of one wake-up use as few records as possible, however they are split
+// into pieces.
 func TestTLSRecordsAreFull(t *testing.T) {
 	l, ledger := newTLSToys(t, 0, netiotest.Options{})
 	for _, size := range []int{0, 1, 16000, 16384, 16385, 20000, 32766, 50000, 200000} {
@@ -121,8 +121,7 @@ func TestTLSBytesOneAtATime(t *testing.T) {
 	}
 }
 
-// TestTLSLarge moves what is larger than any buffer both ways, to a client that
-// takes it bit by bit.
+// TestTLSLarge transfers more than any buffer holds in both directions, with a client that reads slowly.
 func TestTLSLarge(t *testing.T) {
 	for _, o := range []netiotest.Options{{}, {ReadMax: 1000}, {ReadMax: 70_000, WriteMax: 5000}, {OutCap: 1000, WriteMax: 100}} {
 		for _, window := range []int{-1, 777, 40_000} {
@@ -137,8 +136,8 @@ func TestTLSLarge(t *testing.T) {
 	}
 }
 
-// TestTLSSlowReader: no more is encrypted ahead of the socket than a write's
-// worth, and the input of one who does not read waits.
+// TestTLSSlowReader checks that at most one write is encrypted in advance, and that input is not read while the client
+// does not read.
 func TestTLSSlowReader(t *testing.T) {
 	const window = 1000
 	l, ledger := newTLSToys(t, 0, netiotest.Options{})
@@ -148,18 +147,18 @@ func TestTLSSlowReader(t *testing.T) {
 	script := strings.Repeat("echo 0123456789\n", 5000)
 	c.Send(script)
 	if unread := c.Unread(); unread < len(script) {
-		t.Errorf("%d of %d bytes were read although nobody takes the replies", len(script)-unread, len(script))
+		t.Errorf("%d of %d bytes were read although the client reads no replies", len(script)-unread, len(script))
 	}
 	written := l.Core.Counts.BytesWritten.Load()
 	if written > window {
-		t.Errorf("%d bytes are said to be written, and the socket took %d", written, window)
+		t.Errorf("%d bytes are reported as written, but the socket accepted %d", written, window)
 	}
 	wantInt(t, "releases", len(ledger.released), 0)
 	var got strings.Builder
 	for c.Waiting() > 0 {
 		got.WriteString(c.Open(c.RecvOnce()))
 		if n := l.Core.Counts.BytesWritten.Load(); n > int64(got.Len())+window+16<<10 {
-			t.Fatalf("%d bytes are said to be written, and %d were received", n, got.Len())
+			t.Fatalf("%d bytes are reported as written, but %d were received", n, got.Len())
 		}
 	}
 	wantString(t, "replies", got.String(), expected("big 5000000\n"+script, ledger))
@@ -173,9 +172,9 @@ func TestTLSGoodbyes(t *testing.T) {
 	c.Send(script + "echo never\n")
 	wantString(t, "replies", c.Recv(), expected(script, ledger))
 	if c.End() != io.EOF {
-		t.Errorf("the stream ended with %v, want a good-bye", c.End())
+		t.Errorf("the stream ended with %v, want close_notify", c.End())
 	}
-	wantString(t, "behind it", c.Client.Recv(), "")
+	wantString(t, "afterwards", c.Client.Recv(), "")
 	c.CloseWrite()
 
 	half := l.DialTLS(clientTLS())
@@ -194,8 +193,8 @@ func TestTLSGoodbyes(t *testing.T) {
 	wantString(t, "reply", both.Recv(), "a\n")
 }
 
-// TestTLSGoodbyeWaits: there is room for the last reply, and none behind it.
-func TestTLSGoodbyeWaits(t *testing.T) {
+// TestTLSCloseNotifyWaits leaves room in the socket for the last reply, but not for close_notify.
+func TestTLSCloseNotifyWaits(t *testing.T) {
 	l, _ := newTLSToys(t, 0, netiotest.Options{})
 	c := l.DialTLS(clientTLS())
 	c.Send("echo a\n")
@@ -207,17 +206,17 @@ func TestTLSGoodbyeWaits(t *testing.T) {
 	if c.End() != nil {
 		t.Errorf("the stream ended with %v already", c.End())
 	}
-	wantString(t, "behind it", c.Recv(), "")
+	wantString(t, "afterwards", c.Recv(), "")
 	if c.End() != io.EOF || !c.Ended() {
 		t.Errorf("the stream ended with %v, the socket's: %v", c.End(), c.Ended())
 	}
 }
 
-// TestTLSEndBehindData: one read of the socket has a request, and the end.
+// TestTLSEndBehindData puts a request and the end of the stream into one read.
 func TestTLSEndBehindData(t *testing.T) {
 	for name, end := range map[string]func(*netiotest.TLSClient){
-		"a good-bye": func(c *netiotest.TLSClient) { c.Goodbye() },
-		"garbage":    func(c *netiotest.TLSClient) { c.Client.Send("\x17\x03\x03\x00\x18" + strings.Repeat("x", 24)) },
+		"close_notify": func(c *netiotest.TLSClient) { c.Goodbye() },
+		"garbage":      func(c *netiotest.TLSClient) { c.Client.Send("\x17\x03\x03\x00\x18" + strings.Repeat("x", 24)) },
 	} {
 		l, _ := newTLSToys(t, 0, netiotest.Options{Manual: true})
 		c := l.DialTLS(clientTLS())
@@ -226,7 +225,7 @@ func TestTLSEndBehindData(t *testing.T) {
 		end(c)
 		l.Run()
 		wantInt(t, name+": commands", toy.ran, 1)
-		if good := name == "a good-bye"; good {
+		if good := name == "close_notify"; good {
 			wantString(t, name, c.Recv(), "a\n")
 			wantInt(t, name+": why", int(toy.why), int(wire.ByPeer))
 		} else if toy.why != wire.ByError || l.TLS.Errors.Load() != 1 {
@@ -271,7 +270,7 @@ func TestTLSBadRecords(t *testing.T) {
 			t.Errorf("%s: closed %v, for %v", name, c.Closed(), toy.why)
 		}
 		if name != "text" && (c.End() == nil || c.End() == io.EOF) {
-			t.Errorf("%s: the client was told %v, want an alert", name, c.End())
+			t.Errorf("%s: the client got %v, want an alert", name, c.End())
 		}
 		wantInt(t, name, int(l.TLS.Errors.Load()), errors)
 	}
@@ -287,7 +286,7 @@ func TestTLSStop(t *testing.T) {
 	wantString(t, "the reply that waited", slow.Recv(), expected("big 200000\n", ledger))
 	idle.Recv()
 	if idle.End() != io.EOF || slow.End() != io.EOF {
-		t.Errorf("they were told %v and %v, want good-byes", idle.End(), slow.End())
+		t.Errorf("the clients got %v and %v, want close_notify", idle.End(), slow.End())
 	}
 	l.Advance(5 * time.Second)
 	if !idle.Closed() || !slow.Closed() {
@@ -322,19 +321,19 @@ func TestTLSRandom(t *testing.T) {
 	}
 }
 
-// FuzzTLS sends records, bad ones and pieces of good ones behind a handshake.
+// FuzzTLS sends invalid records and fragments of valid ones after a handshake.
 func FuzzTLS(f *testing.F) {
 	f.Add([]byte("echo a\n"), []byte{0x17, 3, 3, 0, 1, 0}, uint8(3))
 	f.Add([]byte("put 3\nabc"), []byte{0x15, 3, 3, 0, 2, 1, 0}, uint8(1))
 	f.Add([]byte("big 70000\n"), []byte("get a\r\n"), uint8(200))
-	long := regexp.MustCompile("[0-9]{7}|-") // more or less than a toy has
+	long := regexp.MustCompile("[0-9]{7}|-") // sizes that a toy cannot serve
 	f.Fuzz(func(t *testing.T, good, bad []byte, piece uint8) {
 		if long.Match(good) {
 			t.Skip()
 		}
 		l, _ := newTLSToys(t, 0, netiotest.Options{ReadMax: 1 + int(piece)*3})
 		c := l.DialTLS(clientTLS())
-		c.SetWindow(1 + int(piece)*100) // without any, a reply would wait for ever
+		c.SetWindow(1 + int(piece)*100) // with a window of 0, a reply would wait forever
 		sealed := string(bad)
 		if len(good) > 0 {
 			sealed = c.Seal(string(good[:min(len(good), 1000)])) + sealed
@@ -343,7 +342,7 @@ func FuzzTLS(f *testing.F) {
 		c.Recv()
 		c.CloseWrite()
 		if !c.Closed() && c.Waiting() == 0 {
-			t.Error("nothing can come any more, and it is open")
+			t.Error("still open, although no more input can arrive")
 		}
 	})
 }

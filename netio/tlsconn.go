@@ -10,32 +10,32 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// TLSConn is one connection's TLS: a handshake, then records.
+// TLSConn is the TLS state of one connection.
 type TLSConn struct {
-	conn  *tls.Conn
-	shake io.ReadWriter // the socket, while the handshake is under way
-	host  *TLS          // after it
-	core  *Conn
-	fd    int
+	conn            *tls.Conn
+	handshakeSocket io.ReadWriter // the socket; set only during the handshake
+	host            *TLS          // set after the handshake
+	core            *Conn
+	fd              int
 
-	in  []byte // records that crypto/tls has not been given, in own or the loop's buffer
+	in  []byte // records not yet passed to crypto/tls, in own or in the loop's buffer
 	own []byte // a buffer of the loop's pool, nil most of the time
-	out []byte // records that wait for the socket, likewise
+	out []byte // records waiting for the socket; also from the pool
 
-	sent  int // bytes of out that the socket has taken
-	owed  int // bytes of out that no write of the Core's caused
-	ahead int // plaintext in out that the Core was not told is written
-	left  int // bytes of the record that crypto/tls is being given
+	sent  int // bytes of out that the socket has accepted
+	owed  int // bytes of out that reads produced, such as replies to key updates
+	ahead int // plaintext bytes in out that have not been reported to the Core as written
+	left  int // bytes of the current record still to be passed to crypto/tls
 
 	framing wire.Framing
 
-	header [recordHeader]byte // of the record at hand, while the handshake is under way
-	have   uint8              // bytes of it
+	header [recordHeader]byte // of the current record, during the handshake
+	have   uint8              // bytes of header received so far
 	ending tlsEnding
 	flags  tlsFlags
 }
 
-// tlsEnding is what reads return from now on.
+// tlsEnding records how a connection's input has ended, and so what further reads return.
 type tlsEnding uint8
 
 const (
@@ -47,24 +47,23 @@ const (
 type tlsFlags uint8
 
 const (
-	tlsUsed      tlsFlags = 1 << iota // since the last look for idle buffers
-	tlsIdle                           // not since, and its buffers have not been looked at
-	tlsHeld                           // not read, since answers to key updates wait
-	tlsShut                           // the stream ends behind out
-	tlsCoreWaits                      // the Core wants to know when there is room
-	tlsWatched                        // the host below was asked for it
-	tlsGoodbye                        // close_notify was sent
+	tlsUsed          tlsFlags = 1 << iota // used since the last idle check
+	tlsIdle                               // unused since the last idle check; the next one frees its buffers
+	tlsHeld                               // reading is paused while replies to key updates are pending
+	tlsShut                               // shut down the write side once out is written
+	tlsCoreWaits                          // the Core has asked for Writable events
+	tlsWatched                            // Writable events are enabled on the underlying Host
+	tlsCloseNotified                      // close_notify was sent
 )
 
 // NewTLSConn returns a connection whose handshake goes over socket.
 func NewTLSConn(socket io.ReadWriter, config *tls.Config) *TLSConn {
-	c := &TLSConn{shake: socket}
+	c := &TLSConn{handshakeSocket: socket}
 	c.conn = tls.Server((*tlsSocket)(c), config)
 	return c
 }
 
-// Handshake does the handshake, and waits for the peer meanwhile. It reads no
-// byte behind it.
+// Handshake performs the handshake, blocking on the peer as needed. It reads nothing beyond the handshake.
 func (c *TLSConn) Handshake() error { return c.conn.Handshake() }
 
 // Resumed reports whether the handshake resumed an earlier session.
@@ -77,25 +76,24 @@ func (c *TLSConn) write(p []byte) error {
 	return err
 }
 
-// waits is the number of bytes that wait for the socket.
-func (c *TLSConn) waits() int { return len(c.out) - c.sent }
+// pendingBytes returns the number of bytes waiting for the socket.
+func (c *TLSConn) pendingBytes() int { return len(c.out) - c.sent }
 
-// report is how much plaintext the Core can be told is written: what is in
-// records that the socket took. Records are longer than what is in them, so as
-// long as one waits, the Core waits, too.
-func (c *TLSConn) report() int {
-	left := min(c.ahead, c.waits())
+// takeWritten returns how many more plaintext bytes can be reported to the Core as written. It withholds one byte for
+// each pending record byte, so the Core keeps waiting as long as any record does.
+func (c *TLSConn) takeWritten() int {
+	left := min(c.ahead, c.pendingBytes())
 	n := c.ahead - left
 	c.ahead = left
 	return n
 }
 
-// append adds records to those that wait.
+// append adds records to the pending output.
 func (c *TLSConn) append(b []byte) {
 	pool := &c.host.Core.buffers
-	if need := c.waits() + len(b); need > cap(c.out)-c.sent {
+	if need := c.pendingBytes() + len(b); need > cap(c.out)-c.sent {
 		old := c.out
-		c.out = pool.get(need)[:c.waits()]
+		c.out = pool.get(need)[:c.pendingBytes()]
 		copy(c.out, old[c.sent:])
 		c.sent = 0
 		if old != nil {
@@ -105,35 +103,35 @@ func (c *TLSConn) append(b []byte) {
 	c.out = append(c.out, b...)
 }
 
-// goodbye sends close_notify, once, unless the connection is broken.
-func (c *TLSConn) goodbye() {
-	if c.flags&tlsGoodbye == 0 && c.ending != endBroken {
-		c.flags |= tlsGoodbye
-		_ = c.conn.CloseWrite() // the peer may be gone, which is as well
+// sendCloseNotify sends close_notify once, unless the connection is broken.
+func (c *TLSConn) sendCloseNotify() {
+	if c.flags&tlsCloseNotified == 0 && c.ending != endBroken {
+		c.flags |= tlsCloseNotified
+		_ = c.conn.CloseWrite() // fails harmlessly if the peer is gone
 	}
 }
 
-// whole is the length of the record at the beginning of c.in, if all of it is
-// there, or if its header says that it never will be allowed.
-func (c *TLSConn) whole() int {
+// nextRecordLen returns the length of the first record in c.in, or 0 if it is incomplete. For an oversized record it
+// returns the length of the header.
+func (c *TLSConn) nextRecordLen() int {
 	if len(c.in) < recordHeader {
 		return 0
 	}
 	n := int(binary.BigEndian.Uint16(c.in[3:]))
 	switch {
 	case n > recordSealedMax:
-		return recordHeader // crypto/tls refuses it by that
+		return recordHeader // enough for crypto/tls to reject it
 	case len(c.in) < recordHeader+n:
 		return 0
 	}
 	return recordHeader + n
 }
 
-// give gives crypto/tls bytes of one record, whole ones only: so that all
-// plaintext there is has been asked for when no whole record is left.
-func (c *TLSConn) give(b []byte) (int, error) {
+// readRecord passes bytes of one complete record to crypto/tls. Since crypto/tls never holds more than one record, all
+// plaintext has been read when no complete record is left.
+func (c *TLSConn) readRecord(b []byte) (int, error) {
 	for c.left == 0 {
-		if c.left = c.whole(); c.left > 0 {
+		if c.left = c.nextRecordLen(); c.left > 0 {
 			break
 		}
 		if err := c.host.fill(c); err != nil {
@@ -146,16 +144,15 @@ func (c *TLSConn) give(b []byte) (int, error) {
 	return n, nil
 }
 
-// shakeRead reads from the socket itself, to the end of a record at most: what
-// is behind the handshake is the loop's to read. It does not wait for whole
-// records, since garbage never becomes one.
-func (c *TLSConn) shakeRead(b []byte) (n int, err error) {
+// readHandshake reads directly from the socket, but never beyond the end of a record, because the input after the
+// handshake belongs to the loop. It does not wait for complete records, since garbage would never form one.
+func (c *TLSConn) readHandshake(b []byte) (n int, err error) {
 	if c.left > 0 {
-		n, err = c.shake.Read(b[:min(len(b), c.left)])
+		n, err = c.handshakeSocket.Read(b[:min(len(b), c.left)])
 		c.left -= n
 		return n, err
 	}
-	n, err = c.shake.Read(b[:min(len(b), recordHeader-int(c.have))])
+	n, err = c.handshakeSocket.Read(b[:min(len(b), recordHeader-int(c.have))])
 	c.have += uint8(copy(c.header[c.have:], b[:n]))
 	if c.have == recordHeader {
 		c.have, c.left = 0, int(binary.BigEndian.Uint16(c.header[3:]))
@@ -163,24 +160,24 @@ func (c *TLSConn) shakeRead(b []byte) (n int, err error) {
 	return n, err
 }
 
-// tlsSocket is what crypto/tls takes for the socket of a TLSConn.
+// tlsSocket is the net.Conn through which crypto/tls uses a TLSConn.
 type tlsSocket TLSConn
 
 // Read implements net.Conn.
 func (s *tlsSocket) Read(b []byte) (int, error) {
 	c := (*TLSConn)(s)
 	if c.host == nil {
-		return c.shakeRead(b)
+		return c.readHandshake(b)
 	}
-	return c.give(b)
+	return c.readRecord(b)
 }
 
-// Write implements net.Conn. It takes everything, or the socket is broken.
+// Write implements net.Conn. It accepts all of b unless the socket is broken.
 func (s *tlsSocket) Write(b []byte) (int, error) {
 	c := (*TLSConn)(s)
 	t := c.host
 	if t == nil {
-		return c.shake.Write(b)
+		return c.handshakeSocket.Write(b)
 	}
 	if c.framing.AddSealed(len(b)); t.gather {
 		t.seal = append(t.seal, b...)
@@ -193,7 +190,7 @@ func (s *tlsSocket) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Close implements net.Conn. Nobody calls it: the Core closes sockets.
+// Close implements net.Conn. It is never called, because the Core closes the sockets.
 func (s *tlsSocket) Close() error { return nil }
 
 // LocalAddr implements net.Conn.
@@ -202,7 +199,7 @@ func (s *tlsSocket) LocalAddr() net.Addr { return nil }
 // RemoteAddr implements net.Conn.
 func (s *tlsSocket) RemoteAddr() net.Addr { return nil }
 
-// SetDeadline implements net.Conn. A handshake's deadline is its socket's.
+// SetDeadline implements net.Conn. It does nothing; the handshake's deadline is set on the real socket.
 func (s *tlsSocket) SetDeadline(time.Time) error { return nil }
 
 // SetReadDeadline implements net.Conn.
@@ -211,15 +208,15 @@ func (s *tlsSocket) SetReadDeadline(time.Time) error { return nil }
 // SetWriteDeadline implements net.Conn.
 func (s *tlsSocket) SetWriteDeadline(time.Time) error { return nil }
 
-// laterError is what a socket without bytes says to crypto/tls, which then
-// goes on at the next call as if nothing had happened.
-type laterError struct{}
+// wouldBlockError reports to crypto/tls that the socket has no input yet. Since the error is temporary, crypto/tls
+// continues normally on the next call.
+type wouldBlockError struct{}
 
-func (laterError) Error() string   { return "netio: later" }
-func (laterError) Timeout() bool   { return true }
-func (laterError) Temporary() bool { return true }
+func (wouldBlockError) Error() string   { return "netio: read would block" }
+func (wouldBlockError) Timeout() bool   { return true }
+func (wouldBlockError) Temporary() bool { return true }
 
-// cursor is a place in pieces of memory.
+// cursor is a position in a list of byte slices.
 type cursor struct {
 	v  [][]byte
 	at int // in v[0]
@@ -231,10 +228,10 @@ func (c *cursor) end() bool {
 	return len(c.v) == 0
 }
 
-// first is the rest of the piece at hand; end was false.
+// first returns the rest of the current piece. end must have returned false.
 func (c *cursor) first() []byte { return c.v[0][c.at:] }
 
-// last reports whether first is all that is left, but for empty pieces.
+// last reports whether only empty pieces follow the current one.
 func (c *cursor) last() bool {
 	for _, p := range c.v[1:] {
 		if len(p) > 0 {
@@ -255,7 +252,7 @@ func (c *cursor) len(limit int) int {
 	return n
 }
 
-// skip goes on by n bytes, and past empty pieces.
+// skip advances by n bytes, and past any empty pieces.
 func (c *cursor) skip(n int) {
 	c.at += n
 	for len(c.v) > 0 && c.at >= len(c.v[0]) {
@@ -264,7 +261,7 @@ func (c *cursor) skip(n int) {
 	}
 }
 
-// join copies what is next to dst, as much as there is room. It does not go on.
+// join copies as many of the next bytes as fit into dst, without advancing.
 func (c *cursor) join(dst []byte) []byte {
 	n := copy(dst, c.v[0][c.at:])
 	for _, p := range c.v[1:] {

@@ -12,59 +12,56 @@ import (
 )
 
 const (
-	// handshakeTimeout is for all of a handshake, which takes two round trips
-	// and a millisecond of computing.
+	// handshakeTimeout limits a whole handshake, which normally takes two round trips and a millisecond of computation.
 	handshakeTimeout = 10 * time.Second
 
-	// handshakesMax is how many peers are waited for at once. Each costs 20 KB.
-	// One more cuts off the one that was waited for longest.
+	// handshakesMax is how many handshakes may wait for their peers at once. Each uses 20 KB. At the limit, a new one
+	// aborts the one that has waited longest.
 	handshakesMax = 1024
 
-	// handshakeHurry is how long a peer is waited for when the connection limit
-	// keeps others out: whoever stalls must not. The slowest networks' round trip
-	// takes less.
-	handshakeHurry = time.Second
+	// handshakeTimeoutWhenFull is how long a handshake may wait for its peer while the connection limit is reached, so
+	// that stalled peers cannot lock others out. It exceeds the round-trip time of the slowest networks.
+	handshakeTimeoutWhenFull = time.Second
 )
 
-// handshakes are those under way. Each has a goroutine, since crypto/tls waits
-// for its peer in the middle of one. The Server owns them; they end in Stop.
+// handshakes tracks a Server's handshakes in progress. Each runs on its own goroutine, since crypto/tls blocks on the
+// peer. Server.Stop aborts them.
 type handshakes struct {
-	timeout time.Duration
-	most    int
-	hurry   time.Duration
+	timeout         time.Duration
+	most            int
+	timeoutWhenFull time.Duration
 
 	mu      sync.Mutex
 	open    list.List // of *handshake
-	waiting list.List // those of them that wait for their peer, longest first
+	waiting list.List // those waiting for their peer, longest wait first
 	stopped bool
 
-	turns    chan struct{} // holds as many as compute now: loops must not wait for them
+	turns    chan struct{} // a semaphore that limits concurrent computation, so that loops are not starved
 	running  sync.WaitGroup
 	errors   Counter
-	sessions Counter // that were not resumed
+	sessions Counter // full handshakes, which did not resume a session
 }
 
-// init makes room for one that computes at a time for every four loops. The
-// process has a thread more than loops, and so the loops keep theirs.
+// init allows one computing handshake for every four loops. The process has one thread more than it has loops, so the
+// loops keep their threads.
 func (h *handshakes) init(loops int) {
-	h.timeout, h.most, h.hurry = handshakeTimeout, handshakesMax, handshakeHurry
+	h.timeout, h.most, h.timeoutWhenFull = handshakeTimeout, handshakesMax, handshakeTimeoutWhenFull
 	h.turns = make(chan struct{}, max(1, loops/4))
 }
 
-// handshake is one handshake: the socket of a TLSConn for that long.
+// handshake is one handshake in progress. It serves as the TLSConn's socket until it ends.
 type handshake struct {
 	of       *handshakes
-	file     *os.File // another descriptor of the socket, which Go's own poller waits for
+	file     *os.File // a duplicate descriptor of the socket, polled by the Go runtime
 	deadline time.Time
 	place    *list.Element // in open
-	waits    *list.Element // in waiting, nil when it is not there
-	since    time.Time     // it waits
+	waits    *list.Element // in waiting; nil if not there
+	since    time.Time     // start of the current wait
 	isCut    atomic.Bool
 	heard    bool // the peer has sent something
 }
 
-// startHandshake has a goroutine shake hands, and then gives the connection to
-// the loop that is to serve it.
+// startHandshake runs the handshake on a new goroutine, and then passes the connection to the loop that will serve it.
 func (s *Server) startHandshake(a *accepted, to *loop) {
 	h, err := s.handshakes.begin(a.fd)
 	if err != nil {
@@ -83,14 +80,14 @@ func (s *Server) startHandshake(a *accepted, to *loop) {
 	}()
 }
 
-// handshakeFailed closes a connection that never was one.
+// handshakeFailed closes a connection whose handshake failed.
 func (s *Server) handshakeFailed(a *accepted, to *loop, err error) {
 	s.log.Debug("TLS handshake failed", "peer", a.peer.Remote, "error", err)
 	closeFD(a.fd)
 	to.forget(a.from.clients)
 }
 
-// begin counts a handshake on fd.
+// begin registers a handshake on fd.
 func (h *handshakes) begin(fd int) (*handshake, error) {
 	other, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
@@ -98,7 +95,7 @@ func (h *handshakes) begin(fd int) (*handshake, error) {
 		return nil, os.NewSyscallError("fcntl", err)
 	}
 	one := &handshake{of: h, file: os.NewFile(uintptr(other), "TLS"), deadline: time.Now().Add(h.timeout)}
-	_ = one.file.SetDeadline(one.deadline) // it is a socket, and open
+	_ = one.file.SetDeadline(one.deadline) // cannot fail on an open socket
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.stopped {
@@ -110,7 +107,7 @@ func (h *handshakes) begin(fd int) (*handshake, error) {
 	return one, nil
 }
 
-// run does it.
+// run performs the handshake, and counts its outcome.
 func (h *handshake) run(c *TLSConn) error {
 	h.of.turns <- struct{}{}
 	err := c.Handshake()
@@ -122,15 +119,14 @@ func (h *handshake) run(c *TLSConn) error {
 	switch {
 	case err == nil && !c.Resumed():
 		h.of.sessions.Add(1)
-	case err != nil && h.heard: // who only looks whether somebody listens makes no error
+	case err != nil && h.heard: // a port check that sends nothing does not count as an error
 		h.of.errors.Add(1)
 	}
 	return err
 }
 
-// Read implements io.Reader. Whoever waits for its peer lets others compute. It
-// may be late when its turn comes again, with many before it: computing for a
-// peer that has left would make the others late, too.
+// Read implements io.Reader. It releases the semaphore while it waits for the peer. Reacquiring it can take long under
+// load, so Read checks the deadline again: computing for a peer that has given up would delay the other handshakes too.
 func (h *handshake) Read(p []byte) (int, error) {
 	<-h.of.turns
 	h.of.enter(h)
@@ -146,7 +142,7 @@ func (h *handshake) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// enter: one begins to wait for its peer.
+// enter records that a handshake begins to wait for its peer.
 func (h *handshakes) enter(one *handshake) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -157,30 +153,30 @@ func (h *handshakes) enter(one *handshake) {
 	one.waits = h.waiting.PushBack(one)
 }
 
-// leave: it waits no longer.
+// leave records that a handshake has stopped waiting.
 func (h *handshakes) leave(one *handshake) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.remove(one)
 }
 
-// cutFirst cuts the one that waits longest; h.mu is held.
+// cutFirst aborts the handshake that has waited longest. The caller holds h.mu.
 func (h *handshakes) cutFirst() {
 	first := h.waiting.Front().Value.(*handshake)
 	h.remove(first)
 	first.cut()
 }
 
-// makeRoom cuts those that keep others out for too long.
+// makeRoom aborts the handshakes that have waited too long while the connection limit is reached.
 func (h *handshakes) makeRoom() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for h.waiting.Len() > 0 && time.Since(h.waiting.Front().Value.(*handshake).since) > h.hurry {
+	for h.waiting.Len() > 0 && time.Since(h.waiting.Front().Value.(*handshake).since) > h.timeoutWhenFull {
 		h.cutFirst()
 	}
 }
 
-// remove takes one out of those that wait; h.mu is held.
+// remove takes a handshake off the waiting list. The caller holds h.mu.
 func (h *handshakes) remove(one *handshake) {
 	if one.waits != nil {
 		h.waiting.Remove(one.waits)
@@ -188,18 +184,18 @@ func (h *handshakes) remove(one *handshake) {
 	}
 }
 
-// Write implements io.Writer. A flight fits into the socket's buffer.
+// Write implements io.Writer. It keeps the semaphore, because a handshake flight fits into the socket's buffer.
 func (h *handshake) Write(p []byte) (int, error) { return h.file.Write(p) }
 
 var _ io.ReadWriter = (*handshake)(nil)
 
-// cut has it fail soon.
+// cut makes the handshake fail soon.
 func (h *handshake) cut() {
 	h.isCut.Store(true)
-	_ = h.file.SetDeadline(time.Unix(1, 0)) // it may be closed
+	_ = h.file.SetDeadline(time.Unix(1, 0)) // the file may already be closed
 }
 
-// stop ends all handshakes, and waits until they have ended.
+// stop aborts all handshakes, and waits for their goroutines.
 func (h *handshakes) stop() {
 	h.mu.Lock()
 	h.stopped = true
@@ -210,7 +206,7 @@ func (h *handshakes) stop() {
 	h.running.Wait()
 }
 
-// openTLS prepares the loops for connections of TLS, before Start.
+// openTLS prepares the loops for TLS connections. It is called before Start.
 func (s *Server) openTLS() {
 	for _, l := range s.loops {
 		if l.tls == nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// shaking is a server of TLS whose handshakes are as set says.
+// shaking starts a TLS server whose handshake limits are adjusted by set.
 func shaking(t *testing.T, c Config, limits Limits, set func(*handshakes)) (*Server, string) {
 	t.Helper()
 	c.Loops = 1
@@ -45,15 +45,14 @@ func shaking(t *testing.T, c Config, limits Limits, set func(*handshakes)) (*Ser
 	return s, addr.String()
 }
 
-// waitingPeers is the number of those that are waited for.
+// waitingPeers returns the number of handshakes that wait for their peer.
 func waitingPeers(s *Server) int {
 	s.handshakes.mu.Lock()
 	defer s.handshakes.mu.Unlock()
 	return s.handshakes.waiting.Len()
 }
 
-// dialStalling connects a peer that says text and no more, and returns when it
-// is waited for: n of them are.
+// dialStalling connects a peer that sends text and then stalls. It returns once n handshakes are waiting.
 func dialStalling(t *testing.T, s *Server, addr, text string, n int) net.Conn {
 	t.Helper()
 	c, err := net.Dial("tcp", addr)
@@ -66,7 +65,7 @@ func dialStalling(t *testing.T, s *Server, addr, text string, n int) net.Conn {
 	}
 	for deadline := time.Now().Add(10 * time.Second); waitingPeers(s) != n; runtime.Gosched() {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d peers are waited for, want %d", waitingPeers(s), n)
+			t.Fatalf("%d handshakes are waiting, want %d", waitingPeers(s), n)
 		}
 	}
 	return c
@@ -90,14 +89,14 @@ func TestTLSHandshakeTimeout(t *testing.T) {
 	}
 }
 
-// TestTLSLongestWaitIsCut: one more than there may be ends the first.
+// TestTLSLongestWaitIsCut checks that a handshake over the limit aborts the oldest one.
 func TestTLSLongestWaitIsCut(t *testing.T) {
 	s, addr := shaking(t, Config{}, Limits{}, func(h *handshakes) { h.timeout, h.most = time.Hour, 3 })
 	var open []net.Conn
 	for i := range 6 {
 		open = append(open, dialStalling(t, s, addr, "", min(i+1, 3)))
 		if i >= 3 {
-			_, _ = io.ReadAll(open[i-3]) // it returns
+			_, _ = io.ReadAll(open[i-3]) // returns because the connection is cut
 		}
 	}
 	for _, c := range open[3:] {
@@ -108,12 +107,12 @@ func TestTLSLongestWaitIsCut(t *testing.T) {
 	}
 }
 
-// TestTLSStallingKeepsNobodyOut: the connection limit is reached by peers that
-// stall, and somebody comes who does not.
-func TestTLSStallingKeepsNobodyOut(t *testing.T) {
+// TestTLSStalledPeersDoNotBlockOthers checks that a normal client is served when stalled peers have filled the connection
+// limit.
+func TestTLSStalledPeersDoNotBlockOthers(t *testing.T) {
 	for _, fast := range []bool{false, true} {
 		c := Config{TickEvery: 10 * time.Millisecond}
-		s, addr := shaking(t, c, Limits{MaxConns: 3, Fast: fast}, func(h *handshakes) { h.timeout, h.hurry = time.Hour, 50*time.Millisecond })
+		s, addr := shaking(t, c, Limits{MaxConns: 3, Fast: fast}, func(h *handshakes) { h.timeout, h.timeoutWhenFull = time.Hour, 50*time.Millisecond })
 		for i := range 3 {
 			dialStalling(t, s, addr, "\x16\x03\x01", i+1)
 		}
@@ -127,7 +126,7 @@ func TestTLSStallingKeepsNobodyOut(t *testing.T) {
 	}
 }
 
-// greeted reports whether the server answers to a request.
+// greeted reports whether the server answers a request.
 func greeted(addr string) bool {
 	c, err := tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
@@ -140,8 +139,8 @@ func greeted(addr string) bool {
 	return err == nil && string(reply[:]) == "hello"
 }
 
-// TestTLSLateHandshakeIsNotComputed: many were before it, and its peer has
-// most likely left.
+// TestTLSLateHandshakeIsNotComputed checks that a handshake is abandoned if its deadline passes while it waits for the
+// semaphore.
 func TestTLSLateHandshakeIsNotComputed(t *testing.T) {
 	for timeout := 100 * time.Millisecond; !lateHandshake(t, timeout); timeout *= 4 {
 		if timeout > 10*time.Second {
@@ -150,7 +149,7 @@ func TestTLSLateHandshakeIsNotComputed(t *testing.T) {
 	}
 }
 
-// lateHandshake is false if the deadline passed before the peer was read from.
+// lateHandshake returns false if the deadline passed before the peer was read.
 func lateHandshake(t *testing.T, timeout time.Duration) bool {
 	var h handshakes
 	h.init(1)
@@ -174,20 +173,20 @@ func lateHandshake(t *testing.T, timeout time.Duration) bool {
 		n, err = one.Read(make([]byte, 5))
 		failed <- err
 	}()
-	h.turns <- struct{}{} // it waits for its peer, and another has its turn
+	h.turns <- struct{}{} // takes the semaphore while the handshake waits for its peer
 	if _, err := unix.Write(fds[1], []byte("hello")); err != nil {
 		t.Fatal(err)
 	}
 	<-time.After(2 * h.timeout) // its deadline passes
 	<-h.turns
 	if err := <-failed; !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("it goes on: %v", err)
+		t.Errorf("the handshake continued: %v", err)
 	}
 	<-h.turns
 	return n > 0
 }
 
-// TestTLSSocketsThatBreak: at once, or with records that wait.
+// TestTLSSocketsThatBreak breaks sockets with and without pending records.
 func TestTLSSocketsThatBreak(t *testing.T) {
 	for _, reply := range []int{8, 100_000} {
 		l, _, h := sealed(t, tls.VersionTLS13, 100, reply, 3)
@@ -196,13 +195,13 @@ func TestTLSSocketsThatBreak(t *testing.T) {
 		if l.Event(0, Readable); !h.closed || l.Core.Len() != 0 {
 			t.Errorf("a reply of %d: closed %v", reply, h.closed)
 		}
-		l.Event(0, Readable|Writable|Hangup) // late ones
+		l.Event(0, Readable|Writable|Hangup) // late events
 
 		l, c, h := sealed(t, tls.VersionTLS13, 100, reply, 3)
 		h.refusal = Again
 		l.Event(0, Readable)
-		if c.waits() == 0 || h.closed {
-			t.Fatalf("%d bytes wait, closed %v", c.waits(), h.closed)
+		if c.pendingBytes() == 0 || h.closed {
+			t.Fatalf("%d bytes wait, closed %v", c.pendingBytes(), h.closed)
 		}
 		h.refusal = Broken
 		if l.Event(0, Writable); !h.closed || l.Core.Len() != 0 || l.Errors.Load() != 0 {
@@ -211,18 +210,17 @@ func TestTLSSocketsThatBreak(t *testing.T) {
 	}
 }
 
-// TestTLSLayout: what crypto/tls has allocated for records is found, and taken
-// from a connection that does not use it.
+// TestTLSLayout checks that the record buffers of crypto/tls are found, and freed when unused.
 func TestTLSLayout(t *testing.T) {
 	if !tlsLayout.known {
-		t.Fatalf("the fields of a tls.Conn are others: %+v", tlsLayout)
+		t.Fatalf("the fields of tls.Conn have changed: %+v", tlsLayout)
 	}
 	c := NewTLSConn(nil, &tls.Config{})
 	raw := c.rawInput()
 	raw.WriteString("a record")
 	c.shrink()
 	if raw.String() != "a record" {
-		t.Errorf("a buffer in use was taken, and has %q", raw.String())
+		t.Errorf("a buffer in use was freed, and has %q", raw.String())
 	}
 	raw.Next(8)
 	c.shrink()
@@ -231,8 +229,8 @@ func TestTLSLayout(t *testing.T) {
 	}
 }
 
-// TestTLSIdleBuffers: a connection that was not used from one look to the next
-// has none of crypto/tls's buffers, those of its handshake included.
+// TestTLSIdleBuffers checks that a connection unused between two idle checks has no crypto/tls buffers, including the
+// handshake's.
 func TestTLSIdleBuffers(t *testing.T) {
 	l, c, _ := sealed(t, tls.VersionTLS13, 1000, 1000, 10)
 	check := func(when string, want bool) {
@@ -241,9 +239,9 @@ func TestTLSIdleBuffers(t *testing.T) {
 			t.Errorf("%s: %d bytes", when, c.rawInput().Cap())
 		}
 	}
-	check("behind the handshake", true)
+	check("after the handshake", true)
 	l.Tick()
-	check("after one look", true)
+	check("after one idle check", true)
 	l.Tick()
 	check("after two", false)
 	for range 3 {
@@ -255,7 +253,7 @@ func TestTLSIdleBuffers(t *testing.T) {
 	check("idle", false)
 }
 
-// TestTLSWithoutLayout: a crypto/tls whose inside is unknown serves as well.
+// TestTLSWithoutLayout checks that TLS also works when the layout of crypto/tls is unknown.
 func TestTLSWithoutLayout(t *testing.T) {
 	tlsLayout.known = false
 	defer func() { tlsLayout = newTLSFields() }()

@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/netio/netiotest"
 )
 
-// updater is the sending half of a client of TLS 1.3 that changes its keys,
-// which crypto/tls's never does: RFC 8446, 4.6.3, 5.2 and 7.
+// updater is the sending half of a TLS 1.3 client that updates its keys, which the crypto/tls client never does. See
+// RFC 8446, sections 4.6.3, 5.2 and 7.
 type updater struct {
 	t      testing.TB
 	secret []byte
@@ -25,7 +25,7 @@ type updater struct {
 	seq    uint64
 }
 
-// newUpdater shakes hands. What the client sends goes through the updater.
+// newUpdater performs a handshake. The client's records must then be made by the updater.
 func newUpdater(t testing.TB, l *netiotest.Loop) (*netiotest.TLSClient, *updater) {
 	var log bytes.Buffer
 	config := clientTLS()
@@ -69,7 +69,7 @@ func (u *updater) rekey(secret []byte) {
 	u.iv = u.expand("iv", 12)
 }
 
-// seal makes a record, of application data or of the handshake.
+// seal encrypts an application data or handshake record.
 func (u *updater) seal(kind byte, plain string) string {
 	nonce := bytes.Clone(u.iv)
 	for i, b := range binary.BigEndian.AppendUint64(nil, u.seq) {
@@ -82,7 +82,7 @@ func (u *updater) seal(kind byte, plain string) string {
 
 func (u *updater) data(plain string) string { return u.seal(23, plain) }
 
-// update is a record that changes the keys, and asks for the same.
+// update returns a record that updates the keys and asks the peer to do the same.
 func (u *updater) update() string {
 	record := u.seal(22, "\x18\x00\x00\x01\x01")
 	u.rekey(u.expand("traffic upd", sha256.Size))
@@ -97,8 +97,8 @@ func (u *updater) updates(n int) (records string) {
 	return records
 }
 
-// updatesMax are those between two records of data that crypto/tls bears, the
-// client's as well as the server's, whose answers are key updates.
+// updatesMax is how many key updates crypto/tls tolerates between two data records. The limit applies to the client
+// too, since the server answers each update with its own.
 const updatesMax = 15
 
 func TestTLSKeyUpdates(t *testing.T) {
@@ -114,19 +114,19 @@ func TestTLSKeyUpdates(t *testing.T) {
 	wantInt(t, "errors", int(l.TLS.Errors.Load()), 0)
 }
 
-// TestTLSTooManyKeyUpdates: who only changes keys is cut off.
+// TestTLSTooManyKeyUpdates checks that a client that sends only key updates is disconnected.
 func TestTLSTooManyKeyUpdates(t *testing.T) {
 	l, _ := newTLSToys(t, 0, netiotest.Options{})
 	c, u := newUpdater(t, l)
 	c.Client.Send(u.updates(updatesMax + 2))
 	if !c.Closed() {
-		t.Error("it is open")
+		t.Error("the connection is still open")
 	}
 	wantInt(t, "errors", int(l.TLS.Errors.Load()), 1)
 }
 
-// TestTLSKeyUpdatesOwed: answers to key updates that nobody takes are bounded,
-// and reading goes on when they are taken.
+// TestTLSKeyUpdatesOwed checks that unread replies to key updates are bounded, and that reading resumes once the client
+// has read them.
 func TestTLSKeyUpdatesOwed(t *testing.T) {
 	const pieces, size, answer = 100, 100, 27
 	l, _ := newTLSToys(t, 0, netiotest.Options{ReadMax: 500})
@@ -140,7 +140,7 @@ func TestTLSKeyUpdatesOwed(t *testing.T) {
 	c.Client.Send(sent)
 	read := len(sent) - c.Unread()
 	if most := (4<<10/answer + 3*updatesMax) * (size + 50); read > most {
-		t.Errorf("%d bytes were read, want %d at most, since nobody takes the answers", read, most)
+		t.Errorf("%d bytes were read, want at most %d while the client reads no replies", read, most)
 	}
 	c.SetWindow(1000)
 	answers := ""

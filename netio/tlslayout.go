@@ -7,24 +7,22 @@ import (
 	"unsafe"
 )
 
-// What is known here of the inside of a tls.Conn serves two ends. Records are
-// laid where crypto/tls would read them to, so that it makes no reader for each
-// and asks no socket that has nothing. And its buffers, which it keeps as large
-// as the largest record for as long as the connection lives, are taken from
-// connections that do not use them: up to 40 KB each.
+// This file accesses private fields of tls.Conn for two purposes. First, records are copied straight into its input
+// buffer, so that crypto/tls neither allocates a reader per record nor reads from an empty socket. Second, the buffers
+// of idle connections are freed. crypto/tls would keep them, up to 40 KB per connection, at the size of the largest
+// record until the connection closes.
 //
-// A crypto/tls whose fields are others reads and keeps its buffers as it likes,
-// and TestTLSLayout fails.
+// If a Go release changes these fields, both optimizations are turned off and TestTLSLayout fails.
 
-// tlsFields are where a tls.Conn has its buffers.
+// tlsFields holds the offsets of the buffers in a tls.Conn.
 type tlsFields struct {
 	rawInput uintptr // bytes.Buffer: records
-	input    uintptr // bytes.Reader: plaintext, which lies in rawInput's memory
-	hand     uintptr // bytes.Buffer: of the handshake
-	known    bool    // all three
+	input    uintptr // bytes.Reader: plaintext, which shares rawInput's memory
+	hand     uintptr // bytes.Buffer: handshake messages
+	known    bool    // all three fields were found
 }
 
-// tlsLayout is that of the crypto/tls that this was built with.
+// tlsLayout describes the crypto/tls in this build.
 var tlsLayout = newTLSFields()
 
 func newTLSFields() tlsFields {
@@ -34,7 +32,7 @@ func newTLSFields() tlsFields {
 	return tlsFields{raw, input, hand, raw > 0 && input > 0 && hand > 0}
 }
 
-// tlsField is where a field is; 0: there is no such field.
+// tlsField returns the offset of a field of tls.Conn, or 0 if there is no such field.
 func tlsField(name string, want reflect.Type) uintptr {
 	f, ok := reflect.TypeFor[tls.Conn]().FieldByName(name)
 	if !ok || f.Type != want {
@@ -43,7 +41,7 @@ func tlsField(name string, want reflect.Type) uintptr {
 	return f.Offset
 }
 
-// rawInput, input and hand are fields of c.conn; the layout is known.
+// rawInput, input and hand return fields of c.conn. They require tlsLayout.known.
 func (c *TLSConn) rawInput() *bytes.Buffer {
 	return (*bytes.Buffer)(unsafe.Add(unsafe.Pointer(c.conn), tlsLayout.rawInput))
 }
@@ -56,9 +54,9 @@ func (c *TLSConn) hand() *bytes.Buffer {
 	return (*bytes.Buffer)(unsafe.Add(unsafe.Pointer(c.conn), tlsLayout.hand))
 }
 
-// lay gives crypto/tls its next record, unless it has one or the rest of one.
-// The error is the socket's, which has no more for now or for good.
-func (c *TLSConn) lay() error {
+// feedRecord copies the next record into the input buffer of crypto/tls, unless that still holds data. It returns the
+// socket's error if no complete record is available.
+func (c *TLSConn) feedRecord() error {
 	if !tlsLayout.known || c.left > 0 || c.input().Len() > 0 {
 		return nil
 	}
@@ -66,8 +64,8 @@ func (c *TLSConn) lay() error {
 	if raw.Len() > 0 {
 		return nil
 	}
-	n := c.whole()
-	for ; n == 0; n = c.whole() {
+	n := c.nextRecordLen()
+	for ; n == 0; n = c.nextRecordLen() {
 		if err := c.host.fill(c); err != nil {
 			return err
 		}
@@ -77,8 +75,7 @@ func (c *TLSConn) lay() error {
 	return nil
 }
 
-// shrink gives the buffers of a connection to the collector, unless there is
-// something in them.
+// shrink releases the connection's crypto/tls buffers to the garbage collector if all are empty.
 func (c *TLSConn) shrink() {
 	if !tlsLayout.known || c.left > 0 {
 		return

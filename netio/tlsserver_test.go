@@ -22,7 +22,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// serveTLS starts a server with a listener of TLS and one without.
+// serveTLS starts a server with one TLS listener and one plain listener.
 func serveTLS(t *testing.T, c netio.Config, open func(int, wire.Peer) wire.Session, limits ...netio.Limits) (s *netio.Server, secure, plain string) {
 	t.Helper()
 	if c.Loops == 0 {
@@ -112,7 +112,7 @@ func TestTLSResumption(t *testing.T) {
 	}
 }
 
-// TestTLSGarbage: whoever does not speak TLS is closed, and costs nobody else.
+// TestTLSGarbage checks that a client that does not speak TLS is closed without affecting others.
 func TestTLSGarbage(t *testing.T) {
 	s, secure, _ := serveTLS(t, netio.Config{}, openEcho, netio.Limits{MaxConns: 3})
 	for i, garbage := range []string{
@@ -124,12 +124,12 @@ func TestTLSGarbage(t *testing.T) {
 		_, _ = io.WriteString(c, garbage) // it may be closed before the end
 		if got, _ := io.ReadAll(c); len(got) > 7 {
 			t.Errorf("%.10q: answered %q", garbage, got)
-		} else if garbage[0] >= ' ' && garbage[0] <= '~' && len(got) > 0 { // memcached says nothing, too
+		} else if garbage[0] >= ' ' && garbage[0] <= '~' && len(got) > 0 { // memcached does not reply either
 			t.Errorf("plain text %.10q: answered %q", garbage, got)
 		}
 		until(t, "counted", func() bool { return s.Transport().TLSHandshakeErrors == int64(i+1) })
 	}
-	for range 10 { // looks whether somebody listens
+	for range 10 { // port checks
 		dial(t, "tcp", secure).Close()
 	}
 	c := dialTLS(t, secure, clientTLS())
@@ -141,7 +141,7 @@ func TestTLSGarbage(t *testing.T) {
 	wantInt(t, "connections", int(s.Transport().TotalConnections), 1)
 }
 
-// TestTLSStallingHandshakes: any number of them keeps nobody from his own.
+// TestTLSStallingHandshakes checks that stalled handshakes do not block other clients' handshakes.
 func TestTLSStallingHandshakes(t *testing.T) {
 	s, secure, plain := serveTLS(t, netio.Config{}, openToys(0))
 	hello := recordedHello(t)
@@ -164,8 +164,8 @@ func TestTLSStallingHandshakes(t *testing.T) {
 	testenv.Within(t, "Stop", time.Since(before), patience/4)
 }
 
-// TestTLSRenegotiation: who wants to negotiate again is cut off; OpenSSL's client
-// takes memcached's refusal for the end, too.
+// TestTLSRenegotiation checks that a client that tries to renegotiate is disconnected. OpenSSL's client also ends the
+// connection when memcached refuses.
 func TestTLSRenegotiation(t *testing.T) {
 	openssl, err := exec.LookPath("openssl")
 	if err != nil {
@@ -196,10 +196,10 @@ func TestTLSRenegotiation(t *testing.T) {
 		case "RENEGOTIATING":
 			send("echo never\n")
 		case "never":
-			t.Error("it was served on")
+			t.Error("the client was still served")
 		}
 	}
-	_ = client.Wait() // however it ends
+	_ = client.Wait() // the exit status does not matter
 	until(t, "counted", func() bool { return s.Transport().TLSRecordErrors == 1 })
 	expect(t, other, "echo a\n")
 }
@@ -218,8 +218,7 @@ func recordedHello(t *testing.T) string {
 	return string(b[:n])
 }
 
-// TestTLSStopInHandshakes: a stop that meets handshakes at any of their points
-// leaves no goroutine and no descriptor behind.
+// TestTLSStopInHandshakes checks that a stop at any stage of a handshake leaks no goroutine or descriptor.
 func TestTLSStopInHandshakes(t *testing.T) {
 	for range 4 {
 		s, secure, _ := serveTLS(t, netio.Config{}, openEcho)
@@ -240,12 +239,12 @@ func TestTLSStopInHandshakes(t *testing.T) {
 	}
 }
 
-// TestTLSSlowReaders: many who ask for much and take nothing cost little, keep
-// nobody waiting, and get all of it when they take it after all.
+// TestTLSSlowReaders checks that many clients with large unread replies use little memory, delay no other client, and
+// get everything when they finally read.
 func TestTLSSlowReaders(t *testing.T) {
 	const readers, each = 60, 3
-	const most = readers * (128<<10 + 64<<10) // records of one write, and what they wait in
-	alloctest.SkipUnderRace(t)                // it is about memory
+	const most = readers * (128<<10 + 64<<10) // the records of one write, and their buffer
+	alloctest.SkipUnderRace(t)                // the test measures memory
 	_, secure, _ := serveTLS(t, netio.Config{}, openToys(0))
 	slow := make([]*tls.Conn, readers)
 	for i := range slow {
@@ -255,7 +254,7 @@ func TestTLSSlowReaders(t *testing.T) {
 	script := strings.Repeat("big 6000000\n", each)
 	for _, c := range slow {
 		send(t, c, script)
-		if _, err := io.ReadFull(c, make([]byte, 10_000)); err != nil { // it has begun
+		if _, err := io.ReadFull(c, make([]byte, 10_000)); err != nil { // the reply has begun
 			t.Fatal(err)
 		}
 	}
@@ -268,7 +267,7 @@ func TestTLSSlowReaders(t *testing.T) {
 	}
 	n := heapNow() - before
 	if t.Logf("%d bytes for each", n/readers); n > most {
-		t.Errorf("%d readers who do not read take %d bytes, want %d at most", readers, n, most)
+		t.Errorf("%d clients that do not read use %d bytes, want at most %d", readers, n, most)
 	}
 	rest := make([]byte, len(expected(script, newLedger()))-10_000)
 	if _, err := io.ReadFull(slow[0], rest); err != nil {
@@ -276,10 +275,10 @@ func TestTLSSlowReaders(t *testing.T) {
 	}
 }
 
-// sealer is a client's socket that keeps what is written to it.
+// sealer is a client's socket that can capture what is written to it.
 type sealer struct {
 	net.Conn
-	kept *[]byte // nil: it goes out
+	kept *[]byte // nil: writes are sent
 }
 
 func (s *sealer) Write(b []byte) (int, error) {
@@ -298,7 +297,7 @@ func TestTLSAllocations(t *testing.T) {
 	_, secure, _ := serveTLS(t, netio.Config{Loops: 1, TickEvery: time.Hour}, open)
 	socket := &sealer{Conn: dial(t, "tcp", secure)}
 	config := clientTLS()
-	config.MaxVersion = tls.VersionTLS12 // no tickets that come whenever they like
+	config.MaxVersion = tls.VersionTLS12 // avoids session tickets that arrive at unpredictable times
 	c := tls.Client(socket, config)
 	if err := c.Handshake(); err != nil {
 		t.Fatal(err)
@@ -335,7 +334,7 @@ func TestTLSAllocations(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	rounds(requests)
 	runtime.ReadMemStats(&after)
-	if n := after.Mallocs - before.Mallocs; n > 50 { // the runtime's own, now and then
+	if n := after.Mallocs - before.Mallocs; n > 50 { // the runtime allocates occasionally
 		t.Errorf("%d allocations in %d requests", n, requests)
 	}
 	t.Logf("%d allocations, %d bytes, in %d requests", after.Mallocs-before.Mallocs, after.TotalAlloc-before.TotalAlloc, requests)

@@ -17,15 +17,15 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// toy is a session with everything that a protocol can ask of netio:
+// toy is a session that uses every feature of netio:
 //
-//	echo TEXT   answers TEXT
-//	put N       takes N bytes into memory of its own, answers their number and sum
-//	big N       answers N bytes from where they lie, in two pieces
-//	after N     answers its own line once the barrier has come to N
-//	wait N      is taken once the barrier has come to N, and answers nothing
-//	hold N      has the answers of put wait until the barrier has come to N
-//	quit        closes
+//	echo TEXT    answers TEXT
+//	put N        reads N bytes into its own memory, and answers with their count and checksum
+//	big N        answers with N bytes of pinned memory, in two pieces
+//	after N      answers with its own line once the barrier has reached N
+//	wait N       is consumed once the barrier has reached N, and answers nothing
+//	hold N       makes the replies of put wait until the barrier has reached N
+//	quit         closes
 //
 // It yields after perTurn commands, and stops when its output is full.
 type toy struct {
@@ -37,8 +37,8 @@ type toy struct {
 	yields  int
 	ran     int    // commands
 	said    int    // bytes answered
-	waited  uint64 // the last number that a wait waited for
-	hold    uint64 // what answers of put wait for
+	waited  uint64 // the barrier value of the last wait
+	hold    uint64 // the barrier value for the replies of put
 
 	body []byte // of a put in progress
 	got  int
@@ -53,7 +53,7 @@ type ledger struct {
 
 func newLedger() *ledger { return &ledger{memory: pinnable(), released: map[uint64]int{}} }
 
-// pinnable is what all toys answer from, which nobody changes.
+// pinnable is the read-only memory that all toys answer from.
 var pinnable = sync.OnceValue(func() []byte {
 	memory := make([]byte, 8<<20)
 	for n := copy(memory, "The quick brown fox, 23"); n < len(memory); n *= 2 {
@@ -65,7 +65,7 @@ var pinnable = sync.OnceValue(func() []byte {
 // Release implements wire.Releaser.
 func (l *ledger) Release(token uint64) { l.released[token]++ }
 
-// err says what was released not exactly once.
+// err reports any pin that was not released exactly once.
 func (l *ledger) err() error {
 	for token := range l.pins {
 		if n := l.released[uint64(token)]; n != 1 {
@@ -143,7 +143,7 @@ func (s *toy) run(line string, out *wire.Out) wire.Next {
 	return wire.More
 }
 
-// waits reports whether line is a wait that has not been waited for.
+// waits reports whether line is a wait command that has not waited yet.
 func (s *toy) waits(line string, out *wire.Out) bool {
 	number, ok := strings.CutPrefix(line, "wait ")
 	if !ok {
@@ -237,7 +237,7 @@ func until(t *testing.T, what string, ok func() bool) {
 	deadline := time.Now().Add(patience)
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("still not: %s", what)
+			t.Fatalf("timed out waiting for: %s", what)
 		}
 		runtime.Gosched()
 	}
@@ -255,13 +255,13 @@ func heapNow() int64 {
 
 // openToys opens toys with a ledger each, since loops run side by side.
 func openToys(perTurn int) func(int, wire.Peer) wire.Session {
-	memory := pinnable() // now, so that it is not what a test sees the heap grow by
+	memory := pinnable() // allocated now, so that tests do not count it as heap growth
 	return func(int, wire.Peer) wire.Session {
 		return &toy{perTurn: perTurn, pinned: &ledger{memory: memory, released: map[uint64]int{}}}
 	}
 }
 
-// readSlowly reads to the end, in small pieces, giving way to others between them.
+// readSlowly reads to the end in small pieces, and yields between them.
 func readSlowly(t *testing.T, c net.Conn, size int) string {
 	t.Helper()
 	var got strings.Builder

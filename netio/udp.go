@@ -14,21 +14,20 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// One socket serves an address, whatever the number of loops, each with a
-// descriptor of its own, as with memcached's threads: a loop that is free takes
-// what has come, and two servers at one port are an error, as with TCP.
+// As in memcached, one socket serves each address, and every loop has its own descriptor for it. Any free loop can
+// therefore receive the next datagram, and starting two servers on one port fails, as it does with TCP.
 const (
-	sendBufferMax    = 256 << 20 // asked for: the system gives what it allows, as to memcached
-	receiveBufferMax = 4 << 20   // likewise: what comes while a loop is busy for some ms
-	bufferMin        = 64 << 10  // less is not asked for
+	sendBufferMax    = 256 << 20 // requested size, as in memcached; the system may grant less
+	receiveBufferMax = 4 << 20   // likewise; holds what arrives while a loop is busy for a few ms
+	bufferMin        = 64 << 10  // the smallest size requested
 )
 
-// DatagramListener is an address to receive datagrams at.
+// DatagramListener describes an address on which to receive datagrams.
 type DatagramListener struct {
 	Network string // "udp4", "udp6"
 	Address string
-	Shown   string   // the host that statistics show; "": Address's
-	Clients *Clients // that its bytes are counted with; nil: as a Listener's
+	Shown   string   // the host that statistics show; "": the host of Address
+	Clients *Clients // the group that counts its bytes; nil: as for a Listener
 	// Open starts a session for a loop, before the loop runs.
 	Open func(loop int, peer wire.Peer) wire.Datagrams
 }
@@ -41,12 +40,11 @@ type datagramListener struct {
 	clients *Clients
 }
 
-// DatagramClients says which networks may send datagrams besides this host.
-// Call it before Start.
+// DatagramClients sets the networks that may send datagrams, in addition to loopback. It must be called before Start.
 func (s *Server) DatagramClients(networks []netip.Prefix) { s.datagramClients = networks }
 
-// ListenDatagrams binds an address, before Start. It returns the address with
-// the port that the system chose, if it was to choose one.
+// ListenDatagrams binds an address, and must be called before Start. It returns the bound address, including the port
+// if the system chose it.
 func (s *Server) ListenDatagrams(l DatagramListener) (net.Addr, error) {
 	if s.started {
 		return nil, errStarted
@@ -63,8 +61,8 @@ func (s *Server) ListenDatagrams(l DatagramListener) (net.Addr, error) {
 	return addr, nil
 }
 
-// AdoptDatagrams serves a bound socket that the process was started with, before
-// Start, in the place of a ListenDatagrams. It takes fd over, unless it fails.
+// AdoptDatagrams is like ListenDatagrams for a bound socket that the process inherited. It must be called before Start,
+// and takes ownership of fd if it succeeds.
 func (s *Server) AdoptDatagrams(fd int, l DatagramListener) (net.Addr, error) {
 	if s.started {
 		return nil, errStarted
@@ -87,8 +85,7 @@ func (s *Server) AdoptDatagrams(fd int, l DatagramListener) (net.Addr, error) {
 	return addr, nil
 }
 
-// serveDatagrams adds a bound socket to those that Start starts. When it fails, fd
-// is still the caller's.
+// serveDatagrams adds a bound socket for Start to activate. If it fails, the caller still owns fd.
 func (s *Server) serveDatagrams(fd int, l DatagramListener) (net.Addr, error) {
 	if err := prepareDatagrams(fd); err != nil {
 		return nil, err
@@ -115,8 +112,7 @@ func (s *Server) serveDatagrams(fd int, l DatagramListener) (net.Addr, error) {
 	return net.UDPAddrFromAddrPort(ln.local), nil
 }
 
-// DatagramSockets are the sockets that receive datagrams, each with a descriptor.
-// The loops' sessions show them to clients.
+// DatagramSockets returns the address and one descriptor of each UDP socket.
 func (s *Server) DatagramSockets() (list []wire.Peer) {
 	for _, ln := range s.datagramListeners {
 		list = append(list, wire.Peer{FD: ln.fds[0], Network: "udp", Local: ln.local.String()})
@@ -124,8 +120,8 @@ func (s *Server) DatagramSockets() (list []wire.Peer) {
 	return list
 }
 
-// prepareDatagrams sets a socket's options. It takes back what gnet allows: a
-// reply to a whole network.
+// prepareDatagrams sets a socket's options. It disables SO_BROADCAST, which gnet enables, so that no reply can go to a
+// whole network.
 func prepareDatagrams(fd int) error {
 	if err := unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_BROADCAST, 0); err != nil {
 		return os.NewSyscallError("setsockopt", err)
@@ -135,8 +131,8 @@ func prepareDatagrams(fd int) error {
 	return nil
 }
 
-// enlarge asks for a buffer of a size, and for less where that is an error. The
-// system's default is no reason not to serve.
+// enlarge requests a socket buffer of the given size, and halves the size after each error. If all requests fail, the
+// system's default is good enough.
 func enlarge(fd, option, size int) {
 	for ; size >= bufferMin; size /= 2 {
 		if unix.SetsockoptInt(fd, unix.SOL_SOCKET, option, size) == nil {
@@ -169,7 +165,7 @@ func localOf(fd int) (netip.AddrPort, error) {
 	return local, nil
 }
 
-// addrPortOf is an IP address of the system's.
+// addrPortOf converts a socket address. It returns the zero value if sa is not an IP address.
 func addrPortOf(sa unix.Sockaddr) netip.AddrPort {
 	switch a := sa.(type) {
 	case *unix.SockaddrInet4:
@@ -207,14 +203,13 @@ func (s *Server) startDatagrams() error {
 	return nil
 }
 
-// datagramEvent is an event of a socket that receives datagrams. It reports
-// whether fd is one.
+// datagramEvent handles an event if fd is a UDP socket, and reports whether it is.
 func (l *loop) datagramEvent(fd int, e Events) bool {
 	for _, s := range l.datagramSockets {
 		if s.fd == fd {
 			l.datagrams.event(s, e)
 			if l.latency.on {
-				l.latency.turned(false)
+				l.latency.endTurn(false)
 			}
 			return true
 		}
@@ -222,7 +217,7 @@ func (l *loop) datagramEvent(fd int, e Events) bool {
 	return false
 }
 
-// stopDatagrams ends them.
+// stopDatagrams stops receiving datagrams, and closes the loop's UDP sessions.
 func (l *loop) stopDatagrams() {
 	if l.datagrams == nil {
 		return

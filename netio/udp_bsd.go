@@ -7,7 +7,7 @@ import "golang.org/x/sys/unix"
 // rawSource is a socket address.
 type rawSource struct{ name unix.Sockaddr }
 
-// sysDatagrams is what the calls for datagrams need between calls.
+// sysDatagrams holds a loop's state for UDP system calls.
 type sysDatagrams struct{}
 
 // receive implements datagramHost.
@@ -44,8 +44,8 @@ func (l *loop) send(fd int, f []frame) int {
 	return len(f)
 }
 
-// wantSend watches a socket of datagrams for room, or no longer.
+// wantSend enables or disables Writable events for a UDP socket.
 func (p *poller) wantSend(fd int, on bool) error { return p.wantWrite(fd, on) }
 
-// unwatch ends what watch began.
+// unwatch unregisters fd.
 func (p *poller) unwatch(fd int) error { return p.kqueue.Delete(fd) }

@@ -15,7 +15,7 @@ type rawSource struct {
 	n    uint32
 }
 
-// sysDatagrams is what the calls for datagrams need between calls.
+// sysDatagrams holds a loop's state for UDP system calls.
 type sysDatagrams struct {
 	messages [max(datagramsMax, framesMax)]unix.Mmsghdr
 	vectors  [max(datagramsMax, framesMax)]unix.Iovec
@@ -69,9 +69,9 @@ func (y *sysDatagrams) call(number uintptr, fd, count int) int {
 	}
 }
 
-// addrPort is the source, the zero value when it is no IP address.
+// addrPort returns the source address, or the zero value if it is not an IP address.
 func (r *rawSource) addrPort() netip.AddrPort {
-	port := (*[2]byte)(unsafe.Pointer(&r.name.Port)) // big endian; at one place in both
+	port := (*[2]byte)(unsafe.Pointer(&r.name.Port)) // big-endian, at the same offset for IPv4 and IPv6
 	p := uint16(port[0])<<8 | uint16(port[1])
 	switch r.name.Family {
 	case unix.AF_INET:
@@ -82,8 +82,8 @@ func (r *rawSource) addrPort() netip.AddrPort {
 	return netip.AddrPort{}
 }
 
-// wantSend watches a socket of datagrams for room, or no longer: it was
-// registered to wake one loop that waits, which epoll does not change in place.
+// wantSend enables or disables Writable events for a UDP socket. It registers the socket again, because epoll cannot
+// modify an EPOLLEXCLUSIVE registration.
 func (p *poller) wantSend(fd int, on bool) error {
 	events := uint32(listenerEvents)
 	if on {
@@ -95,7 +95,7 @@ func (p *poller) wantSend(fd int, on bool) error {
 	return p.control(unix.EPOLL_CTL_ADD, fd, events)
 }
 
-// unwatch ends what watch and watchListener began.
+// unwatch unregisters fd.
 func (p *poller) unwatch(fd int) error {
 	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.epollFD, unix.EPOLL_CTL_DEL, fd, nil))
 }

@@ -41,8 +41,8 @@ func (r *repeater) Reply(dst []byte, _ int64) (int, wire.Next) {
 func (r *repeater) Drop()  { r.left = 0 }
 func (r *repeater) Close() { *r.closed++ }
 
-// serveDatagrams starts a server of some loops at an address, and returns where it
-// is; its sessions must be closed, each once, when it has stopped.
+// serveDatagrams starts a UDP server and returns its address. After it stops, each session must have been closed
+// exactly once.
 func serveDatagrams(t *testing.T, loops int, l netio.DatagramListener) (*netio.Server, string) {
 	t.Helper()
 	s, err := netio.New(netio.Config{Loops: loops})
@@ -68,7 +68,7 @@ func serveDatagrams(t *testing.T, loops int, l netio.DatagramListener) (*netio.S
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		s.Stop(context.Background()) // an error where a test has ended it
+		s.Stop(context.Background()) // fails if the test has already stopped it
 		for loop, n := range closed {
 			if n != 1 {
 				t.Errorf("loop %d: a session was closed %d times", loop, n)
@@ -78,8 +78,7 @@ func serveDatagrams(t *testing.T, loops int, l netio.DatagramListener) (*netio.S
 	return s, addr.String()
 }
 
-// askAll sends numbered datagrams, some at a time, and wants each to come back twice.
-// One that is lost is sent again.
+// askAll sends numbered datagrams in groups, and expects each to come back twice. It resends lost ones.
 func askAll(t *testing.T, address string, count int) {
 	t.Helper()
 	c, err := net.Dial("udp", address)
@@ -121,13 +120,13 @@ func askAll(t *testing.T, address string, count int) {
 	}
 }
 
-// TestDatagramsOverSockets: several loops share a socket, and all is answered.
+// TestDatagramsOverSockets checks that several loops share a socket and answer every datagram.
 func TestDatagramsOverSockets(t *testing.T) {
 	for _, l := range []netio.DatagramListener{{Network: "udp4", Address: "127.0.0.1:0"}, {Network: "udp6", Address: "[::1]:0"}} {
 		t.Run(l.Network, func(t *testing.T) {
 			s, address := serveDatagrams(t, 3, l)
 			askAll(t, address, 800)
-			until(t, "all of it counted", func() bool { // which it is behind the system call
+			until(t, "all of it counted", func() bool { // counting happens after the system call
 				counts := s.Transport().Datagrams
 				return counts.Read >= 800 && counts.Written >= 1600 && counts.Refused == 0
 			})
@@ -138,7 +137,7 @@ func TestDatagramsOverSockets(t *testing.T) {
 	}
 }
 
-// TestDatagramPortIsTaken: two servers at one port are an error.
+// TestDatagramPortIsTaken checks that a second server cannot bind the same port.
 func TestDatagramPortIsTaken(t *testing.T) {
 	_, address := serveDatagrams(t, 1, netio.DatagramListener{Network: "udp4", Address: "127.0.0.1:0"})
 	s, err := netio.New(netio.Config{Loops: 1})
@@ -147,12 +146,12 @@ func TestDatagramPortIsTaken(t *testing.T) {
 	}
 	defer s.Stop(t.Context())
 	if _, err := s.ListenDatagrams(netio.DatagramListener{Network: "udp4", Address: address}); err == nil {
-		t.Error("a second server is at the port")
+		t.Error("a second server bound the port")
 	}
 }
 
-// TestAdoptDatagrams: a server serves a socket that was bound before, and leaves it
-// to the next one, which answers what has come meanwhile.
+// TestAdoptDatagrams checks that a server serves an inherited socket and hands it to the next server, which answers the
+// datagrams that arrived in between.
 func TestAdoptDatagrams(t *testing.T) {
 	first, address := serveDatagrams(t, 2, netio.DatagramListener{Network: "udp4", Address: "127.0.0.1:0"})
 	askAll(t, address, 40)
@@ -193,8 +192,8 @@ func TestAdoptDatagrams(t *testing.T) {
 	askAll(t, address, 40)
 }
 
-// TestAdoptDatagramsOfNoKind: what is no socket of UDP is refused.
-func TestAdoptDatagramsOfNoKind(t *testing.T) {
+// TestAdoptDatagramsRejectsTCP checks that a descriptor that is not a UDP socket is refused.
+func TestAdoptDatagramsRejectsTCP(t *testing.T) {
 	s, err := netio.New(netio.Config{Loops: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -211,6 +210,6 @@ func TestAdoptDatagramsOfNoKind(t *testing.T) {
 	}
 	defer f.Close()
 	if _, err := s.AdoptDatagrams(int(f.Fd()), netio.DatagramListener{}); err == nil {
-		t.Error("a listener of TCP was adopted")
+		t.Error("a TCP listener was adopted")
 	}
 }

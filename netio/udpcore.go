@@ -7,21 +7,21 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Limits of a datagramCore. Each has its reason.
+// Limits of a datagramCore.
 const (
-	datagramsMax  = 16       // received at once: one call for what came while the ones before were answered
-	datagramBytes = 64 << 10 // one datagram: IP has none longer
-	framesMax     = 64       // datagrams of replies that are made before they are sent: 90 KB
-	datagramsTurn = 128      // received and made before the loop's connections have their turn: about 0.3 ms
-	stallMSMax    = 1000     // replies that the system takes nothing of for so long are dropped
+	datagramsMax  = 16       // datagrams per receive call: enough for those that arrive while a batch is answered
+	datagramBytes = 64 << 10 // the largest IP datagram
+	framesMax     = 64       // reply datagrams built before they are sent: 90 KB
+	datagramsTurn = 128      // datagrams received or built per turn, after which the connections run: about 0.3 ms
+	stallMSMax    = 1000     // replies are dropped if the socket accepts nothing for this long
 )
 
-// datagram is one that was received.
+// datagram is a received datagram.
 type datagram struct {
-	bytes  []byte // datagramBytes of them
-	n      int    // how many were received
+	bytes  []byte // a buffer of datagramBytes
+	n      int    // bytes received
 	source netip.AddrPort
-	raw    rawSource // the same, as the system takes it back
+	raw    rawSource // source, in the form that the system calls use
 }
 
 // frame is a datagram of a reply.
@@ -31,66 +31,63 @@ type frame struct {
 	to    *datagram
 }
 
-// datagramHost is the world of a datagramCore: sockets, or a test's pretence of them.
+// datagramHost provides a datagramCore with sockets, either real or simulated.
 type datagramHost interface {
-	// receive fills d: how many of it, Again or Broken.
+	// receive fills d. It returns the number of datagrams, Again or Broken.
 	receive(fd int, d []datagram) int
-	// send sends frames in order: how many, Again or, when the first cannot be sent, Broken.
+	// send sends frames in order. It returns the number sent, Again, or Broken if the first one failed.
 	send(fd int, f []frame) int
-	// wantSend asks for, or no longer for, an event when fd can be written.
+	// wantSend enables or disables Writable events for fd.
 	wantSend(fd int, on bool)
-	// again asks for a call of turn after the events that are at hand.
+	// again requests a call of turn after the current batch of events.
 	again()
 }
 
-// datagramCounts are those of one loop.
+// datagramCounts holds one loop's UDP counters.
 type datagramCounts struct {
 	read, written           Counter
 	refused, capped, unsent Counter
 }
 
-// datagramSocket is a socket as one loop sees it: all loops have it, each
-// with a descriptor of its own.
+// datagramSocket is one loop's view of a UDP socket. Each loop has its own descriptor for it.
 type datagramSocket struct {
 	fd       int
 	port     uint16
 	session  wire.Datagrams
-	readable bool // it may have more; it is in datagramCore.waiting
+	readable bool // it may have more input, and is in datagramCore.waiting
 }
 
-// datagramCore is the sockets of one loop that receive datagrams: all that is
-// decided between an event and a session. Like a Core it does no system call
-// itself, and all calls come from one goroutine.
+// datagramCore manages the UDP sockets of one loop, and contains all logic between an event and a session. Like a Core,
+// it makes no system calls, and only one goroutine may call it.
 //
-// Replies are made a datagram at a time and sent in batches; no more is received
-// before they are out, nor is more made than framesMax. What the system does
-// not take is tried again when it can, as memcached does, so that a reply of more
-// than the socket's buffer comes whole; until then the loop receives nothing. Nothing here
-// waits for Config.Barrier: a session of datagrams has no wire.Out to ask for it.
+// Replies are built one datagram at a time, and sent in batches of up to framesMax. Nothing more is
+// received until they have been sent. As in memcached, a send that would block is retried when the
+// socket becomes writable, so that a reply larger than the socket's buffer arrives complete. UDP
+// replies never wait for Config.Barrier, since a datagram session has no wire.Out.
 type datagramCore struct {
 	host    datagramHost
 	clock   Clock
 	sources *sources
-	bytes   *Counts // of the loop's Core
+	bytes   *Counts // the byte counters, shared with the loop's connections
 	counts  datagramCounts
 
-	waiting []*datagramSocket // have something to read, in the order of their turns
+	waiting []*datagramSocket // readable sockets, in the order of their turns
 
-	socket   *datagramSocket // whose datagrams are in batch
+	socket   *datagramSocket // the socket whose datagrams are in batch
 	batch    []datagram
-	received int // of batch
-	next     int // in batch
+	received int // datagrams in batch
+	next     int // index in batch
 	replying bool
-	bucket   bucket // of the one that is answered
+	bucket   bucket // the rate limit of the sender being answered
 
 	frames []frame
-	made   int // of frames
-	sent   int // of made
+	made   int // frames built
+	sent   int // frames sent
 
 	nowMS     int64
-	left      int   // of datagramsTurn
-	stalledMS int64 // since when a socket takes nothing; 0: it does
-	queued    bool  // again was asked for
+	left      int   // what remains of datagramsTurn
+	stalledMS int64 // when the socket stopped accepting frames; 0 if it is not stalled
+	queued    bool  // another turn has been requested
 }
 
 func newDatagramCore(h datagramHost, c Clock, s *sources, bytes *Counts) *datagramCore {
@@ -99,14 +96,14 @@ func newDatagramCore(h datagramHost, c Clock, s *sources, bytes *Counts) *datagr
 		batch:  make([]datagram, datagramsMax),
 		frames: make([]frame, framesMax),
 	}
-	memory := make([]byte, datagramsMax*datagramBytes) // of which the kernel touches what it fills
+	memory := make([]byte, datagramsMax*datagramBytes) // pages are touched only as datagrams fill them
 	for i := range d.batch {
 		d.batch[i].bytes = memory[i*datagramBytes : (i+1)*datagramBytes : (i+1)*datagramBytes]
 	}
 	return d
 }
 
-// event says what happened to a socket.
+// event handles events on a socket.
 func (d *datagramCore) event(s *datagramSocket, e Events) {
 	if e&(Readable|Hangup) != 0 && !s.readable {
 		s.readable = true
@@ -123,7 +120,7 @@ func (d *datagramCore) event(s *datagramSocket, e Events) {
 	}
 }
 
-// turn is what one wake-up gives to datagrams.
+// turn receives and answers datagrams, up to datagramsTurn.
 func (d *datagramCore) turn() {
 	d.queued = false
 	if d.stalledMS != 0 {
@@ -135,7 +132,7 @@ func (d *datagramCore) turn() {
 	}
 }
 
-// answer answers what is in the batch. It reports false when the turn is over.
+// answer answers the datagrams in the batch. It returns false when the turn is over.
 func (d *datagramCore) answer() bool {
 	for d.replying || d.next < d.received {
 		switch {
@@ -151,7 +148,7 @@ func (d *datagramCore) answer() bool {
 	return d.flush()
 }
 
-// begin gives a datagram to the session, if its source may ask.
+// begin passes a datagram to the session if its source is allowed and within its rate limit.
 func (d *datagramCore) begin(g *datagram) {
 	d.next++
 	d.left--
@@ -170,7 +167,7 @@ func (d *datagramCore) begin(g *datagram) {
 	d.replying = true
 }
 
-// reply makes the next datagram of a reply. It reports false when the turn is over.
+// reply builds the next datagram of a reply. It returns false when the turn is over.
 func (d *datagramCore) reply() bool {
 	if d.made == framesMax && !d.flush() {
 		return false
@@ -199,7 +196,7 @@ func (d *datagramCore) reply() bool {
 	return true
 }
 
-// flush sends what was made. It reports false when the system does not take all of it now.
+// flush sends the built frames. It returns false if the socket would block.
 func (d *datagramCore) flush() bool {
 	for d.sent < d.made {
 		n := d.host.send(d.socket.fd, d.frames[d.sent:d.made])
@@ -237,7 +234,7 @@ func (d *datagramCore) receive() bool {
 		n := d.host.receive(s.fd, d.batch)
 		last := copy(d.waiting, d.waiting[1:])
 		d.waiting[last] = s
-		if n < len(d.batch) { // also after an error: an event tells of what follows it
+		if n < len(d.batch) { // also after an error, since later input raises a new event
 			d.waiting[last], d.waiting = nil, d.waiting[:last]
 			s.readable = false
 		}
@@ -263,7 +260,7 @@ func (d *datagramCore) resume() {
 	d.host.wantSend(d.socket.fd, false)
 }
 
-// tick drops what the system does not take.
+// tick drops the current reply if the socket has been stalled for stallMSMax.
 func (d *datagramCore) tick() {
 	if d.stalledMS == 0 || d.clock.NowMS()-d.stalledMS < stallMSMax {
 		return
@@ -273,7 +270,7 @@ func (d *datagramCore) tick() {
 	d.later()
 }
 
-// drop forgets the reply that is on its way.
+// drop discards the unsent frames and the rest of the current reply.
 func (d *datagramCore) drop() {
 	d.counts.unsent.Add(int64(d.made - d.sent))
 	d.made, d.sent = 0, 0
@@ -283,7 +280,7 @@ func (d *datagramCore) drop() {
 	}
 }
 
-// stop ends all: what was made is sent if the system takes it.
+// stop tries once to send the built frames, and discards all other work.
 func (d *datagramCore) stop() {
 	if d.stalledMS == 0 && d.made > d.sent {
 		d.flush()

@@ -11,8 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// parrot answers a datagram "n word" with n datagrams of that word, and a
-// datagram "yield n word" the same way with a Yield behind each.
+// parrot answers "n word" with n datagrams of that word. "yield n word" does the same, with a Yield after each.
 type parrot struct {
 	left   int
 	word   []byte
@@ -55,11 +54,11 @@ func (p *parrot) Reply(dst []byte, _ int64) (n int, next wire.Next) {
 func (p *parrot) Drop()  { p.left = 0; p.drops++ }
 func (p *parrot) Close() { p.closes++ }
 
-// pretender is a datagramHost without sockets.
-type pretender struct {
-	came   []letter // what is to be received
-	went   []letter // what was sent
-	window int      // how many more are taken; -1: all
+// fakeDatagramHost is a datagramHost without sockets.
+type fakeDatagramHost struct {
+	came   []letter // datagrams waiting to be received
+	went   []letter // datagrams sent
+	window int      // how many more datagrams send accepts; -1: all
 	broken map[string]bool
 	wants  bool
 	again_ int
@@ -72,7 +71,7 @@ type letter struct {
 	text   string
 }
 
-func (h *pretender) receive(_ int, d []datagram) int {
+func (h *fakeDatagramHost) receive(_ int, d []datagram) int {
 	h.calls++
 	n := min(len(d), len(h.came))
 	if n == 0 {
@@ -85,7 +84,7 @@ func (h *pretender) receive(_ int, d []datagram) int {
 	return n
 }
 
-func (h *pretender) send(_ int, f []frame) int {
+func (h *fakeDatagramHost) send(_ int, f []frame) int {
 	h.calls++
 	if h.window == 0 {
 		return Again
@@ -111,17 +110,17 @@ func (h *pretender) send(_ int, f []frame) int {
 	return len(f)
 }
 
-func (h *pretender) wantSend(_ int, on bool) { h.wants = on }
-func (h *pretender) again()                  { h.again_++ }
+func (h *fakeDatagramHost) wantSend(_ int, on bool) { h.wants = on }
+func (h *fakeDatagramHost) again()                  { h.again_++ }
 
-// stillClock stands still unless a test moves it.
+// stillClock advances only when a test moves it.
 type stillClock struct{ ms int64 }
 
 func (c *stillClock) NowMS() int64 { return c.ms }
 
 type datagramRig struct {
 	t      *testing.T
-	host   *pretender
+	host   *fakeDatagramHost
 	clock  *stillClock
 	parrot *parrot
 	core   *datagramCore
@@ -129,13 +128,13 @@ type datagramRig struct {
 }
 
 func newDatagramRig(t *testing.T, clients ...string) *datagramRig {
-	r := &datagramRig{t: t, host: &pretender{window: -1}, clock: &stillClock{sourceTestMS}, parrot: &parrot{froms: make([]netip.AddrPort, 0, 64)}}
+	r := &datagramRig{t: t, host: &fakeDatagramHost{window: -1}, clock: &stillClock{sourceTestMS}, parrot: &parrot{froms: make([]netip.AddrPort, 0, 64)}}
 	r.core = newDatagramCore(r.host, r.clock, clientsOf(clients...), new(Counts))
 	r.socket = &datagramSocket{fd: 3, port: 11211, session: r.parrot}
 	return r
 }
 
-// comes has datagrams come from a source.
+// comes queues datagrams from a source.
 func (r *datagramRig) comes(source string, texts ...string) {
 	for _, text := range texts {
 		r.host.came = append(r.host.came, letter{netip.MustParseAddrPort(source), text})
@@ -168,8 +167,7 @@ func (r *datagramRig) wantWent(texts ...string) {
 
 const local1, local2 = "127.0.0.1:1001", "127.0.0.1:1002"
 
-// TestDatagramsInBatches: what came together is received with one call, and
-// answered with one.
+// TestDatagramsInBatches checks that datagrams that arrive together take one call to receive and one to answer.
 func TestDatagramsInBatches(t *testing.T) {
 	r := newDatagramRig(t)
 	r.host.came = []letter{{netip.MustParseAddrPort(local2), "2 b"}}
@@ -186,8 +184,8 @@ func TestDatagramsInBatches(t *testing.T) {
 	}
 }
 
-// TestReplyGoesToWhoAsked, though frames of several wait together.
-func TestReplyGoesToWhoAsked(t *testing.T) {
+// TestReplyGoesToSender checks the destinations when replies to several senders are batched.
+func TestReplyGoesToSender(t *testing.T) {
 	r := newDatagramRig(t)
 	for i := range 40 {
 		r.host.came = append(r.host.came, letter{netip.MustParseAddrPort(fmt.Sprintf("127.0.0.1:%d", 2000+i)), fmt.Sprintf("5 %d", 2000+i)})
@@ -204,7 +202,7 @@ func TestReplyGoesToWhoAsked(t *testing.T) {
 	}
 }
 
-// TestTurnIsBounded: who sends without end leaves the loop's others their turn.
+// TestTurnIsBounded checks that a flood of datagrams does not starve the loop's other work.
 func TestTurnIsBounded(t *testing.T) {
 	r := newDatagramRig(t)
 	for range 1000 {
@@ -232,9 +230,9 @@ func TestTurnIsBounded(t *testing.T) {
 	r.wantWent("y", "y", "z")
 }
 
-// TestStrangersAreDroppedUnread, and so is what comes from a server's port: two
-// would answer each other for ever.
-func TestStrangersAreDroppedUnread(t *testing.T) {
+// TestUnlistedSourcesAreDropped checks that datagrams from unlisted sources are dropped, as are those from the server's
+// own port, which could make two servers answer each other forever.
+func TestUnlistedSourcesAreDropped(t *testing.T) {
 	r := newDatagramRig(t, "10.0.0.0/8")
 	r.comes("192.0.2.1:5", "1 a")
 	r.comes("127.0.0.1:11211", "1 a")
@@ -246,8 +244,8 @@ func TestStrangersAreDroppedUnread(t *testing.T) {
 	r.wantWent("a")
 }
 
-// TestSourceIsCapped: behind its share a source gets nothing, its requests are not
-// run, and others are served; time brings more.
+// TestSourceIsCapped checks that a source over its rate limit gets no replies and has no requests run until time
+// passes, while others are served.
 func TestSourceIsCapped(t *testing.T) {
 	r := newDatagramRig(t, "10.0.0.0/8")
 	const flooder, other = "10.0.0.1:5", "10.0.0.2:5"
@@ -265,7 +263,7 @@ func TestSourceIsCapped(t *testing.T) {
 	asked := r.parrot.asked
 	r.comes(flooder, "1 w")
 	if r.parrot.asked != asked || r.core.counts.capped.Load() != 3 {
-		t.Error("the request of a source that has had its share was run")
+		t.Error("the request of a source over its rate limit was run")
 	}
 	r.host.went = nil
 	if r.core.sources.bucketOf(netip.MustParseAddr("10.0.0.2")) != r.core.sources.bucketOf(netip.MustParseAddr("10.0.0.1")) {
@@ -277,14 +275,14 @@ func TestSourceIsCapped(t *testing.T) {
 	r.wantWent("w")
 }
 
-// TestSendIsTriedAgain: what the system does not take waits for room, in order.
+// TestSendIsTriedAgain checks that blocked datagrams are sent in order once the socket has room.
 func TestSendIsTriedAgain(t *testing.T) {
 	r := newDatagramRig(t)
 	r.host.window = 2
 	r.comes(local1, "3 a", "1 b")
 	r.wantWent("a", "a")
 	if !r.host.wants {
-		t.Fatal("nobody waits for room")
+		t.Fatal("Writable events were not requested")
 	}
 	r.comes(local1, "1 c") // while it waits, nothing is received
 	r.host.window = 1
@@ -295,11 +293,11 @@ func TestSendIsTriedAgain(t *testing.T) {
 	r.settle()
 	r.wantWent("b", "c")
 	if r.host.wants {
-		t.Error("it still waits for room")
+		t.Error("Writable events are still enabled")
 	}
 }
 
-// TestStallEnds: what the system takes nothing of for a second is dropped.
+// TestStallEnds checks that replies are dropped after the socket has been blocked for a second.
 func TestStallEnds(t *testing.T) {
 	r := newDatagramRig(t)
 	r.host.window = 0
@@ -319,7 +317,7 @@ func TestStallEnds(t *testing.T) {
 	}
 }
 
-// TestBrokenSendIsSkipped: a peer that cannot be reached costs nobody else a reply.
+// TestBrokenSendIsSkipped checks that an unreachable peer does not affect the replies to others.
 func TestBrokenSendIsSkipped(t *testing.T) {
 	r := newDatagramRig(t)
 	r.host.broken = map[string]bool{"x": true}
@@ -330,7 +328,7 @@ func TestBrokenSendIsSkipped(t *testing.T) {
 	}
 }
 
-// TestStopSendsWhatIsMade, and forgets the rest.
+// TestStopSendsWhatIsMade checks that stop sends the frames already built and discards the rest.
 func TestStopSendsWhatIsMade(t *testing.T) {
 	r := newDatagramRig(t)
 	r.comes(local1, "1000 a", "1 b")
@@ -343,7 +341,7 @@ func TestStopSendsWhatIsMade(t *testing.T) {
 	}
 }
 
-// TestDatagramsAllocateNothing, from the event to the reply.
+// TestDatagramsAllocateNothing measures the path from the event to the reply.
 func TestDatagramsAllocateNothing(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	r := newDatagramRig(t, "10.0.0.0/8")
@@ -361,6 +359,6 @@ func TestDatagramsAllocateNothing(t *testing.T) {
 		t.Errorf("%v allocations for %d datagrams", n, len(batch))
 	}
 	if r.parrot.asked == 0 {
-		t.Error("nothing was asked")
+		t.Error("no request reached the session")
 	}
 }

@@ -6,39 +6,37 @@ import (
 	"sync/atomic"
 )
 
-// Whoever sends a datagram can claim any source, and the reply, which is up to
-// hundreds of times as long, goes there: UDP caches are the amplifier that floods
-// are best made with. Three things keep this one from being useful for that:
+// The sender of a datagram can forge its source address, and the reply can be hundreds of times larger than the
+// request. That makes UDP caches ideal amplifiers for flooding attacks. Three rules prevent this abuse:
 //
-//   - This host may ask, and the networks that the operator named, nobody else.
-//     All others are dropped unread. Loopback's addresses cannot be claimed from
-//     outside: the kernel drops what comes in with them.
-//   - A source of these networks gets sourceBytesPerSecond. What is over that is
-//     dropped, the request too where it is known before it is run. Loopback is not
-//     capped: who floods this host's loopback is on it already.
-//   - Nothing is answered that comes from the port that is listened at: two caches
-//     would otherwise answer each other's errors for ever.
+//   - Only loopback and the networks that the operator has listed are served. Other datagrams are
+//     dropped unparsed. Loopback addresses cannot be forged from outside, because the kernel drops
+//     such packets.
+//   - Each source in those networks is limited to sourceBytesPerSecond. Excess replies are dropped,
+//     and so are requests that arrive while the limit is exhausted. Loopback is not limited, since
+//     an attacker who can send from it is already on this host.
+//   - Datagrams whose source port equals the listening port are ignored. Two caches could otherwise
+//     answer each other's error messages forever.
 const (
-	nsPerByte            = 32              // 31 MB/s: a quarter of a link of 1 Gbit/s, which is what a client and a victim have
+	nsPerByte            = 32              // 31 MB/s: a quarter of the 1 Gbit/s link of a typical client or victim
 	sourceBytesPerSecond = 1e9 / nsPerByte //
-	sourceBurst          = 8 << 20         // eight values of the default limit at once
+	sourceBurst          = 8 << 20         // eight values of the default maximum size
 	sourceBurstNS        = sourceBurst * nsPerByte
-	sourceBuckets        = 1 << 14 // 128 KB; two of 100 clients share one with a chance of 1 in 4
-	sourceBitsIPv6       = 64      // a host has all addresses of such a network
+	sourceBuckets        = 1 << 14 // 128 KB; with 100 clients, the chance that any two share a bucket is 1 in 4
+	sourceBitsIPv6       = 64      // one host can use all addresses of a /64
 	nsPerMS              = 1_000_000
 )
 
-// sources decides who may ask, and how much they are told.
+// sources decides which senders are served, and limits their rate with token buckets.
 //
-// A source's bucket is the one that its address hashes to, without a look at
-// whose it is: sources that meet in one share its rate, and no flood of others
-// can make a bucket forget. All loops share them, since one source's datagrams
-// may come to any. The seed is the process's own, so that nobody knows whom to
-// claim to be in order to use up somebody else's.
+// A source uses the bucket that its address hashes to. Buckets do not record an owner, so colliding
+// sources share a rate, and a flood from other addresses cannot evict a bucket. All loops share the
+// buckets, since any loop may receive a source's datagrams. The hash seed is random, so an attacker
+// cannot choose an address that drains a victim's bucket.
 type sources struct {
-	clients []netip.Prefix // besides this host
+	clients []netip.Prefix // allowed in addition to loopback
 	seed    maphash.Seed
-	fullAt  []atomic.Int64 // when a bucket would be full again, in ns of the loops' clock; its burst is what it holds then
+	fullAt  []atomic.Int64 // when each bucket will be full again, in ns of the loops' clock; a full bucket holds sourceBurst
 }
 
 func newSources(clients []netip.Prefix) *sources {
@@ -49,15 +47,15 @@ func newSources(clients []netip.Prefix) *sources {
 	return s
 }
 
-// bucket is what a source's datagrams are charged to.
+// bucket identifies the token bucket that a source's replies are charged to.
 type bucket int
 
 const (
-	refused  bucket = -1 // the source may not ask
+	refused  bucket = -1 // the source is not allowed
 	uncapped bucket = -2
 )
 
-// bucketOf looks a source up.
+// bucketOf returns the bucket of a source address.
 func (s *sources) bucketOf(a netip.Addr) bucket {
 	a = a.Unmap()
 	if a.IsLoopback() {
@@ -85,7 +83,7 @@ func (s *sources) empty(b bucket, nowMS int64) bool {
 	return b >= 0 && s.fullAt[b].Load()-nowMS*nsPerMS >= sourceBurstNS
 }
 
-// take charges n bytes to a bucket, and reports whether it had as much.
+// take charges n bytes to a bucket, and reports whether the bucket had enough.
 func (s *sources) take(b bucket, n int, nowMS int64) bool {
 	if b == uncapped {
 		return true

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-const sourceTestMS = 1_700_000_000_000 // some time
+const sourceTestMS = 1_700_000_000_000 // arbitrary
 
 func clientsOf(networks ...string) *sources {
 	var list []netip.Prefix
@@ -15,12 +15,12 @@ func clientsOf(networks ...string) *sources {
 	return newSources(list)
 }
 
-// TestOnlyNamedSourcesMayAsk: this host may, and who is in a network that was named.
-func TestOnlyNamedSourcesMayAsk(t *testing.T) {
-	nobody, some := clientsOf(), clientsOf("10.0.0.0/8", "fd00::/8", "192.0.2.7/32")
+// TestOnlyListedSourcesAreAllowed checks that only loopback and the listed networks are allowed.
+func TestOnlyListedSourcesAreAllowed(t *testing.T) {
+	none, some := clientsOf(), clientsOf("10.0.0.0/8", "fd00::/8", "192.0.2.7/32")
 	for _, c := range []struct {
-		address      string
-		nobody, some bool
+		address    string
+		none, some bool
 	}{
 		{"127.0.0.1", true, true},
 		{"127.9.9.9", true, true},
@@ -37,15 +37,15 @@ func TestOnlyNamedSourcesMayAsk(t *testing.T) {
 		{"255.255.255.255", false, false},
 	} {
 		a := netip.MustParseAddr(c.address)
-		if got := nobody.bucketOf(a) != refused; got != c.nobody {
-			t.Errorf("%s may ask where nobody is named: %v", a, got)
+		if got := none.bucketOf(a) != refused; got != c.none {
+			t.Errorf("%s allowed with no networks listed: %v", a, got)
 		}
 		if got := some.bucketOf(a) != refused; got != c.some {
-			t.Errorf("%s may ask where some are named: %v", a, got)
+			t.Errorf("%s allowed with some networks listed: %v", a, got)
 		}
 	}
-	if nobody.bucketOf(netip.Addr{}) != refused {
-		t.Error("who has no address may ask")
+	if none.bucketOf(netip.Addr{}) != refused {
+		t.Error("a source without an address is allowed")
 	}
 }
 
@@ -57,20 +57,20 @@ func takeAll(s *sources, b bucket, n int, nowMS int64) (bytes int) {
 	return bytes
 }
 
-// TestSourceHasItsShare: a burst, then so many bytes a second, on the clock.
+// TestSourceHasItsShare checks the initial burst and the sustained rate.
 func TestSourceHasItsShare(t *testing.T) {
 	s := clientsOf("10.0.0.0/8")
 	b := s.bucketOf(netip.MustParseAddr("10.1.2.3"))
 	const datagram = 1400
 	now := int64(sourceTestMS)
 	if s.empty(b, now) {
-		t.Fatal("a source begins with nothing")
+		t.Fatal("a new source's bucket is empty")
 	}
 	if got := takeAll(s, b, datagram, now); got > sourceBurst || got < sourceBurst-datagram {
 		t.Errorf("%d bytes at once, want the burst of %d", got, sourceBurst)
 	}
 	if !s.take(b, sourceBurst%datagram, now) || !s.empty(b, now) {
-		t.Error("the rest of the burst is not the rest")
+		t.Error("the remainder of the burst has the wrong size")
 	}
 	for _, ms := range []int64{1, 10, 100} {
 		now += ms
@@ -84,11 +84,12 @@ func TestSourceHasItsShare(t *testing.T) {
 		t.Errorf("%d bytes after an hour, want the burst of %d", got, sourceBurst)
 	}
 	if s.take(b, datagram, now-1) {
-		t.Error("a clock that is a moment behind brings more")
+		t.Error("a slightly earlier clock reading refills the bucket")
 	}
 }
 
-// TestSourcesDoNotShare, unless they are of one network of IPv6, or meet in a bucket.
+// TestSourcesDoNotShare checks that sources have separate limits, unless they are in one IPv6 network or collide in a
+// bucket.
 func TestSourcesDoNotShare(t *testing.T) {
 	s := clientsOf("10.0.0.0/8", "fd00::/8")
 	flooder := s.bucketOf(netip.MustParseAddr("10.1.2.3"))
@@ -104,10 +105,10 @@ func TestSourcesDoNotShare(t *testing.T) {
 		}
 	}
 	if met > others/100 {
-		t.Errorf("%d of %d sources meet the flooder", met, others)
+		t.Errorf("%d of %d sources share the flooder's bucket", met, others)
 	}
 	if s.bucketOf(netip.MustParseAddr("fd00::1:2:3:4")) != s.bucketOf(netip.MustParseAddr("fd00::9:8:7:6")) {
-		t.Error("two addresses of a host's network have a bucket each")
+		t.Error("two addresses in one /64 have different buckets")
 	}
 	if s.bucketOf(netip.MustParseAddr("127.0.0.1")) != uncapped || !s.take(uncapped, 1<<40, 0) || s.empty(uncapped, 0) {
 		t.Error("loopback is capped")

@@ -1,16 +1,17 @@
 package netio
 
-// A Watched is a descriptor that a loop waits for beside its connections.
+// A Watched is an additional descriptor that a loop polls.
 type Watched struct {
-	FD          int    // an edge that it can be read calls Ready
-	Ready       func() // on the loop's goroutine; parked sessions are resumed after it
-	Names       bool   // only those are that Ready has named by Server.ResumeOne
-	Ended       func() // when the loop ends, and nothing else is called any more; on its goroutine; may be nil
-	BeforeBatch func() // when the loop has waited, before it does anything; may be nil
-	AfterBatch  func() // after every batch of events, tasks and turns, before the loop waits; on its goroutine; may be nil
+	FD          int    // polled for input, edge-triggered
+	Ready       func() // called when FD becomes readable; parked sessions are resumed afterwards
+	Names       bool   // resume only the sessions that Ready names with Server.ResumeOne
+	Ended       func() // the last callback, when the loop exits; may be nil
+	BeforeBatch func() // called after each wait, before any other work; may be nil
+	AfterBatch  func() // called after each batch of events, tasks and turns, before the next wait; may be nil
 }
 
-// Watch adds a descriptor to a loop. Start must not have been called; its owner closes it after Stop.
+// Watch adds a descriptor to a loop, which runs w's callbacks on its own goroutine. Watch must be called before Start.
+// The caller closes the descriptor after Stop.
 func (s *Server) Watch(loop int, w Watched) error {
 	if s.started {
 		return errStarted
@@ -20,8 +21,8 @@ func (s *Server) Watch(loop int, w Watched) error {
 	return l.poller.watch(w.FD)
 }
 
-// watchedEvent is an event of what is watched. It reports whether fd is. Whoever calls Wake
-// meanwhile needs no task.
+// watchedEvent handles an event if fd is a Watched, and reports whether it is. Requests to resume sessions that arrive
+// during the callback are handled right after it, without posting a task.
 func (l *loop) watchedEvent(fd int) bool {
 	for i := range l.watched {
 		if w := &l.watched[i]; w.FD == fd && w.Names {
@@ -38,7 +39,7 @@ func (l *loop) watchedEvent(fd int) bool {
 	return false
 }
 
-// beforeBatch is called by the poller when it has waited.
+// beforeBatch is called by the poller after each wait.
 func (l *loop) beforeBatch() {
 	for i := range l.watched {
 		if before := l.watched[i].BeforeBatch; before != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// asker parks until what it asked for has come, and answers with a line then.
+// asker parks until its request has completed, and then answers with a line.
 type asker struct {
 	echo
 	ask func()
@@ -37,8 +37,8 @@ func (a *asker) Resume(*wire.Out) wire.Next {
 	return wire.More
 }
 
-// A loop tells of what it watches, resumes who waits for it, and says when a batch is over:
-// what a session asks for there comes without another event. A Wake from Ready is no task.
+// A loop calls Ready for a watched descriptor, resumes the waiting sessions, and calls AfterBatch, so that work
+// submitted there completes without another event. A Wake from Ready posts no task.
 func TestWatch(t *testing.T) {
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
 	if err != nil {
@@ -49,7 +49,7 @@ func TestWatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var asked, came bool // the loop's
+	var asked, came bool // used only on the loop's goroutine
 	var readies, behinds, ends atomic.Int64
 	check(t, s.Watch(0, netio.Watched{
 		FD: fd,
@@ -77,15 +77,15 @@ func TestWatch(t *testing.T) {
 	check(t, err)
 	check(t, s.Start())
 	defer func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second) // no tick ends what lingers
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second) // there are no ticks to end lingering connections
 		defer cancel()
 		_ = s.Stop(ctx)
 		if ends.Load() != 1 {
-			t.Errorf("the loop's end was told %d times", ends.Load())
+			t.Errorf("Ended was called %d times", ends.Load())
 		}
 	}()
 	if s.Watch(0, netio.Watched{FD: fd}) == nil {
-		t.Error("a server that runs took a descriptor")
+		t.Error("Watch succeeded on a running server")
 	}
 	c := dial(t, "tcp", address.String())
 	expect(t, c, "line\n")

@@ -1,33 +1,31 @@
 package netio
 
-// A goroutine that has not been scheduled anew for 10 ms is one that Go's runtime wants
-// to be preempted. If its thread is in a system call when the runtime's monitor comes by,
-// as that of a busy loop often is, the monitor takes the processor away from it and then
-// looks every 20 µs, for 1 ms and more, whether there is another one to take: 2,000 to
-// 3,400 times a second with two loops, 3 to 5 % of the process's time. A loop that goes
-// through the scheduler of its own accord more often than that is left alone, and the
-// monitor sleeps: docs/decisions/event-loops.md.
+// The Go runtime tries to preempt a goroutine that has run for 10 ms without being rescheduled. If its thread is in a
+// system call at that moment, as a busy loop's often is, the runtime's monitor takes its processor away, and then scans
+// for others every 20 µs for at least 1 ms. With two loops that causes 2,000 to 3,400 wake-ups per second, or 3 to 5%
+// of the process's CPU time. A loop that yields voluntarily more often is never preempted, so the monitor can sleep.
+// See docs/decisions/event-loops.md.
 const (
 	yieldMS = 5 // half of what the runtime allows
-	// yieldLook is how many events there are between two looks at the clock, of 30 ns. A
-	// loop that has fewer in 10 ms than this is idle, and may lose its processor. It is not
-	// batches: 200 connections that send 16 requests each are one of several milliseconds.
-	yieldLook = 8
+	// yieldCheckEvents is the number of events between two clock readings, which cost 30 ns each. A loop with fewer
+	// events in 10 ms is idle, and may lose its processor. Events are counted rather than batches, because one batch
+	// can take several milliseconds, as when 200 connections send 16 requests each.
+	yieldCheckEvents = 8
 )
 
-// yielding says when a loop is to yield.
+// yielding decides when a loop yields to the scheduler.
 type yielding struct {
 	clock  Clock
 	lastMS int64
-	wait   int // events until the next look at the clock
+	wait   int // events until the next clock reading
 }
 
-// due is asked behind each batch, of that many events.
+// due counts the events of a batch, and reports whether to yield now.
 func (y *yielding) due(events int) bool {
 	if y.wait -= events; y.wait > 0 {
 		return false
 	}
-	y.wait = yieldLook
+	y.wait = yieldCheckEvents
 	now := y.clock.NowMS()
 	if now-y.lastMS < yieldMS {
 		return false

@@ -2,8 +2,8 @@ package netio
 
 import "testing"
 
-// TestYield: a loop yields every 5 ms, however its events come, and looks at the clock once
-// in 8 events, behind a batch.
+// TestYield checks that a loop yields every 5 ms for any pattern of events, and reads the clock once per 8 events,
+// after a batch.
 func TestYield(t *testing.T) {
 	for _, test := range []struct {
 		batchesInMS, events int
@@ -11,7 +11,7 @@ func TestYield(t *testing.T) {
 	}{{1, 1, 125}, {7, 1, 125}, {100, 1, 125}, {1, 3, 333}, {1, 8, 1000}, {1, 256, 1000}} {
 		c := new(countingClock)
 		y := yielding{clock: c}
-		late := int64(yieldLook / test.events / test.batchesInMS) // until it looks
+		late := int64(yieldCheckEvents / test.events / test.batchesInMS) // until the next clock reading
 		yielded, last := 0, int64(0)
 		for batch := range 1000 {
 			c.now = int64(1000 + batch/test.batchesInMS)

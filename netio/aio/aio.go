@@ -2,12 +2,12 @@ package aio
 
 import "errors"
 
-// ErrUnsupported: the system has no such queue.
+// ErrUnsupported is returned by New on systems without Linux's asynchronous I/O.
 var ErrUnsupported = errors.New("aio: not supported by this system")
 
-// An Event is what became of a Read.
+// An Event is the result of one read.
 type Event struct {
-	Tag   uint64 // as given to Read
-	N     int    // bytes
+	Tag   uint64 // as passed to Add
+	N     int    // bytes read
 	Error error  // a syscall.Errno, or nil
 }

@@ -13,15 +13,15 @@ const (
 	commandRead = 0       // IOCB_CMD_PREAD
 	notify      = 1       // IOCB_FLAG_RESFD
 	noWait      = 8       // RWF_NOWAIT
-	lengthMax   = 1 << 30 // of a read: the kernel does no more than 2 GiB at once
-	addedMax    = 64      // reads in one Flush: 4 KiB of blocks
-	eventsMax   = 64      // in one Take: 2 KiB of the kernel's events
+	lengthMax   = 1 << 30 // bytes per read; the kernel reads at most 2 GiB at once
+	addedMax    = 64      // reads per Flush: 4 KiB of control blocks
+	eventsMax   = 64      // events per io_getevents call: 2 KiB
 )
 
 // block is struct iocb.
 type block struct {
 	data    uint64
-	key     [2]uint32 // aio_key and aio_rw_flags, which change places with the byte order
+	key     [2]uint32 // aio_key and aio_rw_flags, whose order depends on the byte order
 	command uint16
 	_       int16 // aio_reqprio
 	file    uint32
@@ -36,25 +36,25 @@ type block struct {
 // event is struct io_event.
 type event struct {
 	data   uint64
-	_      uint64 // of the block
+	_      uint64 // address of the control block
 	result int64
 	_      int64
 }
 
-// Queue is a context of the kernel's. One goroutine at a time may use it.
+// Queue is a kernel AIO context. Only one goroutine at a time may use it.
 type Queue struct {
 	context uintptr
 	notify  int // eventfd
 	depth   int
 	count   int // reads that have no Event yet
-	added   int // of them, those that Flush has not handed over
+	added   int // those among them that Flush has not yet submitted
 	refused []Event
 	blocks  [addedMax]block
 	list    [addedMax]*block
 	events  [eventsMax]event
 }
 
-// New makes a Queue for depth reads at a time. Its owner calls Close.
+// New returns a Queue for up to depth concurrent reads. The caller must Close it.
 func New(depth int) (*Queue, error) {
 	q := &Queue{depth: depth, refused: make([]Event, 0, depth)}
 	for i := range q.list {
@@ -71,13 +71,13 @@ func New(depth int) (*Queue, error) {
 	return q, nil
 }
 
-// FD is written to for every read that has come or was refused: who watches it for edges
-// need not read it.
+// FD returns an eventfd that is signaled whenever a read completes or is refused. An edge-triggered poller need not
+// read it.
 func (q *Queue) FD() int { return q.notify }
 
-// Add takes a read that fills buffer with what is at offset of the file fd, which was opened
-// with O_DIRECT. Flush hands it over, and Take tells of it with tag. false: depth reads are
-// on their way, or the kernel takes no such length.
+// Add queues a read into buffer from offset in the file fd, which must be open with O_DIRECT. Flush submits the read,
+// and Take returns its Event with the given tag. Add returns false if the queue is full, or if buffer is empty or
+// longer than lengthMax.
 func (q *Queue) Add(fd uintptr, buffer []byte, offset int64, tag uint64) bool {
 	if q.count == q.depth || len(buffer) == 0 || len(buffer) > lengthMax {
 		return false
@@ -105,7 +105,7 @@ var noWaitKey = func() (key [2]uint32) {
 	return key
 }()
 
-// Flush hands over what was added. What the kernel refuses at once is told by Take, too.
+// Flush submits the queued reads. Take also returns an Event for each read that the kernel refuses here.
 func (q *Queue) Flush() {
 	for from := 0; from < q.added; {
 		n, _, code := unix.Syscall(unix.SYS_IO_SUBMIT, q.context, uintptr(q.added-from), uintptr(unsafe.Pointer(&q.list[from])))
@@ -113,7 +113,7 @@ func (q *Queue) Flush() {
 		case 0:
 			from += int(n)
 		case unix.EINTR:
-		default: // of the first of them; those in front of it were taken
+		default: // the error applies to the first read of this call; earlier ones were accepted
 			q.refused = append(q.refused, Event{Tag: q.blocks[from].data, Error: code})
 			from++
 			q.signal()
@@ -129,8 +129,7 @@ func (q *Queue) signal() {
 	_, _ = unix.Write(q.notify, unsafe.Slice((*byte)(unsafe.Pointer(&one)), 8)) // it fails only if the counter is full, and so readable
 }
 
-// Take puts what has come into events, and does not wait: fewer than there is room for: that
-// was all.
+// Take stores completed reads in events without waiting. If n < len(events), no more are ready.
 func (q *Queue) Take(events []Event) (n int) {
 	n = copy(events, q.refused)
 	if n > 0 {
@@ -141,7 +140,7 @@ func (q *Queue) Take(events []Event) (n int) {
 	return q.take(events, 0)
 }
 
-// Wait is a Take that waits for at least one, if any is on its way.
+// Wait is like Take, but waits for at least one Event if any read is pending.
 func (q *Queue) Wait(events []Event) (n int) {
 	q.Flush()
 	if n = q.Take(events); n > 0 || q.count == 0 {
@@ -150,7 +149,7 @@ func (q *Queue) Wait(events []Event) (n int) {
 	return q.take(events, 1)
 }
 
-// take asks the kernel, for at least so many at first.
+// take fetches events from the kernel, and waits until it has at least least of them.
 func (q *Queue) take(events []Event, least int) (n int) {
 	for n < len(events) && q.count > 0 {
 		room := min(len(events)-n, eventsMax)
@@ -164,7 +163,7 @@ func (q *Queue) take(events []Event, least int) (n int) {
 			continue
 		}
 		if code != 0 {
-			panic("BUG: aio: io_getevents: " + code.Error()) // the context is there until Close, and the rest is memory of ours
+			panic("BUG: aio: io_getevents: " + code.Error()) // the context is valid until Close, and the other arguments point to our own memory
 		}
 		for i := range q.events[:got] {
 			e := &q.events[i]
@@ -184,10 +183,10 @@ func (q *Queue) take(events []Event, least int) (n int) {
 	return n
 }
 
-// now is a time to wait: none.
+// now is a zero timeout.
 var now unix.Timespec
 
-// Close waits for what is on its way, and gives the context back.
+// Close waits for the pending reads and destroys the context.
 func (q *Queue) Close() error {
 	_, _, code := unix.Syscall(unix.SYS_IO_DESTROY, q.context, 0, 0)
 	err := unix.Close(q.notify)

@@ -13,10 +13,10 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// blockBytes is what direct I/O wants offsets and lengths to be multiples of.
+// blockBytes is the alignment that direct I/O requires of offsets and lengths.
 const blockBytes = 4096
 
-// pages is memory of whole blocks, that begins at one.
+// pages returns n blocks of aligned memory.
 func pages(t testing.TB, n int) []byte {
 	t.Helper()
 	memory, err := unix.Mmap(-1, 0, n*blockBytes, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON)
@@ -27,7 +27,7 @@ func pages(t testing.TB, n int) []byte {
 	return memory
 }
 
-// newQueue is a queue, or the test is skipped where the kernel refuses one.
+// newQueue returns a Queue, or skips the test if the kernel refuses to create one.
 func newQueue(t testing.TB, depth int) *Queue {
 	t.Helper()
 	q, err := New(depth)
@@ -40,7 +40,7 @@ func newQueue(t testing.TB, depth int) *Queue {
 	return q
 }
 
-// direct is a file of n blocks, each full of its number, without the page cache.
+// direct opens, with O_DIRECT, a file of n blocks that are each filled with their number.
 func direct(t testing.TB, n int) *os.File {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "file")
@@ -65,22 +65,21 @@ func direct(t testing.TB, n int) *os.File {
 	return f
 }
 
-// wait is all that comes of n reads.
+// wait returns the events of n reads.
 func wait(t *testing.T, q *Queue, n int) (all []Event) {
 	t.Helper()
 	for len(all) < n {
 		var events [8]Event
 		got := q.Wait(events[:])
 		if got == 0 {
-			t.Fatalf("%d of %d have come", len(all), n)
+			t.Fatalf("%d of %d reads completed", len(all), n)
 		}
 		all = append(all, events[:got]...)
 	}
 	return all
 }
 
-// Each read comes once, with its tag and the bytes of its place, whatever their order. More
-// than fit are refused.
+// Each read completes once, with its tag and the right bytes, in any order. Reads beyond the depth are refused.
 func TestQueue(t *testing.T) {
 	const reads = 2*addedMax + 3
 	q := newQueue(t, reads)
@@ -91,21 +90,21 @@ func TestQueue(t *testing.T) {
 		}
 	}
 	if q.Add(f.Fd(), memory[:blockBytes], 0, reads) {
-		t.Error("one more than the depth was taken")
+		t.Error("a read beyond the depth was accepted")
 	}
 	q.Flush()
 	edge := []unix.PollFd{{Fd: int32(q.FD()), Events: unix.POLLIN}}
 	if n, err := unix.Poll(edge, 10_000); n != 1 || err != nil {
-		t.Errorf("the descriptor tells nothing: %d, %v", n, err)
+		t.Errorf("the eventfd was not signaled: %d, %v", n, err)
 	}
 	seen := map[uint64]bool{}
 	for _, e := range wait(t, q, reads) {
 		if seen[e.Tag] || e.Tag >= reads {
-			t.Fatalf("tag %d came again, or was never given", e.Tag)
+			t.Fatalf("tag %d is duplicate or unknown", e.Tag)
 		}
 		seen[e.Tag] = true
 		if errors.Is(e.Error, syscall.EAGAIN) {
-			continue // it would have waited
+			continue // the read would have blocked
 		}
 		want := bytes.Repeat([]byte{byte(reads - 1 - e.Tag)}, blockBytes)
 		if e.Error != nil || e.N != blockBytes || !bytes.Equal(memory[e.Tag*blockBytes:][:blockBytes], want) {
@@ -113,20 +112,20 @@ func TestQueue(t *testing.T) {
 		}
 	}
 	if n := q.Wait(make([]Event, 1)); n != 0 {
-		t.Errorf("%d more than were asked for", n)
+		t.Errorf("%d more events than reads", n)
 	}
 	if err := q.Close(); err != nil {
 		t.Error(err)
 	}
 }
 
-// What the kernel refuses is an Event as well, and hides nothing of what it takes.
+// A refused read produces an Event too, and does not affect the accepted ones.
 func TestQueueErrors(t *testing.T) {
 	q := newQueue(t, 8)
 	defer q.Close()
 	f, memory := direct(t, 1), pages(t, 5)
 	if q.Add(f.Fd(), nil, 0, 1) {
-		t.Error("a read of nothing was taken")
+		t.Error("an empty read was accepted")
 	}
 	const noFile = 1 << 30
 	for i, at := range []struct {

@@ -2,25 +2,25 @@
 
 package aio
 
-// Queue is there on Linux only.
+// Queue is a stub on systems other than Linux.
 type Queue struct{}
 
-// New fails.
+// New returns ErrUnsupported.
 func New(int) (*Queue, error) { return nil, ErrUnsupported }
 
-// FD is that of no file.
+// FD returns -1.
 func (*Queue) FD() int { return -1 }
 
-// Add refuses.
+// Add returns false.
 func (*Queue) Add(uintptr, []byte, int64, uint64) bool { return false }
 
 // Flush does nothing.
 func (*Queue) Flush() {}
 
-// Take has nothing.
+// Take returns 0.
 func (*Queue) Take([]Event) int { return 0 }
 
-// Wait has nothing.
+// Wait returns 0.
 func (*Queue) Wait([]Event) int { return 0 }
 
 // Close does nothing.

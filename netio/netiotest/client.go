@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Client is the other end of a connection, and the socket between.
+// Client is the client end of a connection, together with the simulated socket.
 type Client struct {
 	loop    *Loop
 	fd      int
@@ -13,12 +13,12 @@ type Client struct {
 	session *watched
 
 	in         []byte // sent, not yet read by the loop
-	ended      bool   // CloseWrite: behind in there is no more
+	ended      bool   // CloseWrite was called, so the stream ends after in
 	out        []byte // written by the loop, not yet received
-	window     int    // bytes of out that the socket holds; < 0: any
+	window     int    // the most bytes that out may hold; < 0: unlimited
 	wantWrite  bool
-	writeEnded bool // the loop said that no more comes
-	closed     bool // the loop closed
+	writeEnded bool // the loop has shut down its write side
+	closed     bool // the loop has closed its end
 	reset      bool
 
 	reads, writes int
@@ -36,8 +36,8 @@ func (c *Client) Send(b string) {
 	c.loop.runAuto()
 }
 
-// SendSplit sends bytes in pieces of the sizes given, the sizes over again
-// until all are sent, and lets the loop run after each piece.
+// SendSplit sends b in pieces of the given sizes, cycling through the sizes until all is sent. It runs the loop after
+// each piece.
 func (c *Client) SendSplit(b string, sizes ...int) {
 	c.loop.t.Helper()
 	for i := 0; len(b) > 0; i++ {
@@ -54,18 +54,18 @@ func (c *Client) Recv() string {
 	for len(c.out) > 0 {
 		all = append(all, c.out...)
 		c.out = c.out[:0]
-		c.room()
+		c.raiseWritable()
 		c.loop.runAuto()
 	}
 	return string(all)
 }
 
-// RecvOnce receives what lies there now, and no more.
+// RecvOnce receives only what the socket holds now.
 func (c *Client) RecvOnce() string {
 	c.loop.t.Helper()
 	got := string(c.out)
 	c.out = c.out[:0]
-	c.room()
+	c.raiseWritable()
 	c.loop.runAuto()
 	return got
 }
@@ -77,17 +77,16 @@ func (c *Client) Request(b string) string {
 	return c.Recv()
 }
 
-// SetWindow sets how many bytes the socket holds for the client to receive;
-// negative: any number.
+// SetWindow sets the capacity of the client's receive buffer. A negative n means unlimited.
 func (c *Client) SetWindow(n int) {
 	c.loop.t.Helper()
 	c.window = n
-	c.room()
+	c.raiseWritable()
 	c.loop.runAuto()
 }
 
-// room tells the loop that the socket takes bytes, if it wants to know.
-func (c *Client) room() {
+// raiseWritable raises a Writable event if the loop has asked for one and the socket has room.
+func (c *Client) raiseWritable() {
 	if c.wantWrite && !c.closed && c.free() > 0 {
 		c.loop.raise(c, netio.Writable)
 	}
@@ -100,7 +99,7 @@ func (c *Client) free() int {
 	return max(c.window-len(c.out), 0)
 }
 
-// CloseWrite ends the client's stream; it goes on to receive.
+// CloseWrite ends the client's stream. The client can still receive.
 func (c *Client) CloseWrite() {
 	c.loop.t.Helper()
 	c.ended = true
@@ -117,22 +116,20 @@ func (c *Client) Reset() {
 	c.loop.runAuto()
 }
 
-// Pretend raises an event that nothing has caused, as a descriptor's former
-// owner can.
+// Pretend raises a spurious event, such as one left over from an earlier use of the descriptor.
 func (c *Client) Pretend(what netio.Events) {
 	c.loop.t.Helper()
 	c.loop.raise(c, what)
 	c.loop.runAuto()
 }
 
-// FD is the descriptor that the session was told.
+// FD returns the descriptor that was passed to the session.
 func (c *Client) FD() int { return c.fd }
 
-// Session is what open returned.
+// Session returns the session that open created.
 func (c *Client) Session() wire.Session { return c.session.Session }
 
-// Ended reports whether the client has seen the end of the stream: all that
-// was written is received, and no more comes.
+// Ended reports whether the client has received all output and the end of the stream.
 func (c *Client) Ended() bool { return len(c.out) == 0 && (c.writeEnded || c.closed) }
 
 // Closed reports whether the loop has closed its end.
@@ -144,12 +141,11 @@ func (c *Client) WasReset() bool { return c.reset }
 // Unread is the number of bytes sent that the loop has not read.
 func (c *Client) Unread() int { return len(c.in) }
 
-// Waiting is the number of bytes that the loop has written and the client not
-// received.
+// Waiting returns the number of bytes that the loop has written and the client has not received.
 func (c *Client) Waiting() int { return len(c.out) }
 
-// Reads and Writes count system calls.
+// Reads returns the number of read calls on the socket.
 func (c *Client) Reads() int { return c.reads }
 
-// Writes counts the calls of write.
+// Writes returns the number of write calls on the socket.
 func (c *Client) Writes() int { return c.writes }

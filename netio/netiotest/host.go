@@ -2,7 +2,7 @@ package netiotest
 
 import "github.com/pandabeardb/panda/netio"
 
-// host is a Loop as the Core's Host.
+// host adapts a Loop to netio.Host.
 type host Loop
 
 func (h *host) client(fd int) *Client {
@@ -58,10 +58,10 @@ func (h *host) writeMax() int {
 	return int(^uint(0) >> 1)
 }
 
-// take is the socket taking p, or a part of it, at most limit bytes.
+// take simulates a write: the socket accepts at most limit bytes of p.
 func (h *host) take(c *Client, p []byte, limit int) int {
-	if c.session.bars() && h.options.TLS == nil { // TLS has records of its own to write
-		h.t.Errorf("fd %d is written to before the barrier came to %d", c.fd, c.session.barrier)
+	if c.session.bars() && h.options.TLS == nil { // TLS also writes records of its own
+		h.t.Errorf("fd %d was written to before the barrier reached %d", c.fd, c.session.barrier)
 	}
 	if c.writeEnded {
 		h.t.Errorf("fd %d is written to after CloseWrite", c.fd)
@@ -99,7 +99,7 @@ func (h *host) WriteVectors(fd int, v [][]byte) int {
 func (h *host) WantWrite(fd int, on bool) {
 	c := h.client(fd)
 	c.wantWrite = on
-	c.room()
+	c.raiseWritable()
 }
 
 // CloseWrite implements netio.Host.

@@ -12,8 +12,8 @@ import (
 
 const (
 	stepsMax  = 1_000_000              // batches of one Run
-	startMS   = 1_800_000_000_000      // where the clock stands at first
-	tickEvery = 100 * time.Millisecond // as a server's
+	startMS   = 1_800_000_000_000      // the clock's initial value
+	tickEvery = 100 * time.Millisecond // the server's default
 	fdFirst   = 100                    // the first connection's descriptor
 )
 
@@ -23,27 +23,27 @@ type Options struct {
 	OutCap      int
 	IdleTimeout time.Duration
 	Tick        func(nowMS int64)
-	ReadMax     int       // bytes that one read returns at most; 0: no limit
-	WriteMax    int       // bytes that one write takes at most; 0: no limit
-	Peer        wire.Peer // of every connection, but for FD; default: TCP on loopback
-	Manual      bool      // nothing runs but by Step and Run
+	ReadMax     int       // the most bytes that one read returns; 0: no limit
+	WriteMax    int       // the most bytes that one write accepts; 0: no limit
+	Peer        wire.Peer // the peer of every connection, except for FD; default: TCP on loopback
+	Manual      bool      // the loop runs only in Step and Run
 
-	Barrier *atomic.Uint64 // a netio.Config's; nil: nothing ever waits
+	Barrier *atomic.Uint64 // as in netio.Config; nil: output never waits
 
-	TLS *tls.Config // of a server: connections are DialTLS's; nil: plain text
+	TLS *tls.Config // the server's configuration, for use with DialTLS; nil: plain text
 }
 
-// Loop is one loop over pretended sockets.
+// Loop is one event loop over simulated sockets.
 type Loop struct {
 	Core *netio.Core
-	TLS  *netio.TLS // below it; nil: plain text
+	TLS  *netio.TLS // between Core and the sockets; nil: plain text
 
 	t       testing.TB
 	open    func(wire.Peer) wire.Session
 	options Options
 	nowMS   int64
 	clients []*Client // by fd - fdFirst
-	events  []event   // at hand, in order
+	events  []event   // pending, in order
 	batch   []event   // being handled
 	signals int
 	alarmMS int64 // when Due is to be called; 0: never
@@ -53,7 +53,7 @@ type Loop struct {
 type event struct {
 	client *Client // nil: the ready list
 	what   netio.Events
-	asked  func(*netio.Core, *netio.Conn) // nil: what happened; else somebody wants the session resumed
+	asked  func(*netio.Core, *netio.Conn) // a request to resume the session; nil for a socket event
 }
 
 // New returns a Loop whose connections get their sessions from open.
@@ -78,7 +78,7 @@ func New(t testing.TB, open func(wire.Peer) wire.Session, o Options) *Loop {
 	return l
 }
 
-// check holds sessions and connections to the contract when the test ends.
+// check verifies at the end of the test that every session and socket was closed.
 func (l *Loop) check() {
 	l.Core.Abort()
 	for _, c := range l.clients {
@@ -94,7 +94,7 @@ func (l *Loop) check() {
 // NowMS implements netio.Clock.
 func (l *Loop) NowMS() int64 { return l.nowMS }
 
-// Signals is how often the loop asked for a turn of its ready list.
+// Signals returns how often the Core has requested a run of its ready list.
 func (l *Loop) Signals() int { return l.signals }
 
 // Dial opens a connection.
@@ -115,7 +115,7 @@ func (l *Loop) dial(secure *netio.TLSConn) *Client {
 	return c
 }
 
-// Advance moves the clock in a server's ticks, and stops on the way where a session's deadline is.
+// Advance moves the clock forward tick by tick, and also stops at each session deadline.
 func (l *Loop) Advance(d time.Duration) {
 	for d > 0 {
 		step := min(d, tickEvery)
@@ -134,7 +134,7 @@ func (l *Loop) Advance(d time.Duration) {
 	}
 }
 
-// advanceTo moves the clock, by way of the alarms until then.
+// advanceTo moves the clock to nowMS, and fires the alarms on the way.
 func (l *Loop) advanceTo(nowMS int64) {
 	for l.alarmMS != 0 && l.alarmMS <= nowMS {
 		l.nowMS, l.alarmMS = l.alarmMS, 0
@@ -166,14 +166,14 @@ func (l *Loop) Wake() {
 	l.runAuto()
 }
 
-// Passed writes what waited for the barrier, as Server.Passed does.
+// Passed writes the output that waited for the barrier, as Server.Passed does.
 func (l *Loop) Passed() {
 	l.t.Helper()
 	l.Core.Passed()
 	l.runAuto()
 }
 
-// Pass lets the barrier grow to number, and says so.
+// Pass advances the barrier to number and calls Passed.
 func (l *Loop) Pass(number uint64) {
 	l.t.Helper()
 	l.options.Barrier.Store(number)
@@ -183,8 +183,7 @@ func (l *Loop) Pass(number uint64) {
 // SetClock sets the clock, to any time, without a tick.
 func (l *Loop) SetClock(nowMS int64) { l.nowMS = nowMS }
 
-// Step handles the events that are at hand now, as one batch. It reports
-// whether there were any.
+// Step handles the pending events as one batch. It reports whether there were any.
 func (l *Loop) Step() bool {
 	l.batch, l.events = l.events, l.batch[:0]
 	for _, e := range l.batch {
@@ -216,8 +215,8 @@ func (l *Loop) Run() {
 	l.t.Fatalf("the loop is not done after %d batches", stepsMax)
 }
 
-// Stop ends all connections in order, as Server.Stop does: Advance must end
-// those that were active a moment ago.
+// Stop closes all connections in an orderly way, as Server.Stop does. Recently active connections linger until Advance
+// is called.
 func (l *Loop) Stop() {
 	l.t.Helper()
 	l.Core.Stop()
@@ -235,14 +234,14 @@ func (l *Loop) raise(c *Client, what netio.Events) {
 	l.events = append(l.events, event{client: c, what: what})
 }
 
-// watched is a session under the eyes of the contract.
+// watched wraps a session, and checks that the Core calls it according to the wire.Session contract.
 type watched struct {
 	wire.Session
 	t      testing.TB
 	closes int
 
-	barrier uint64         // what the connection waits for
-	passed  *atomic.Uint64 // nil: it does not
+	barrier uint64         // the barrier value that the connection waits for
+	passed  *atomic.Uint64 // the barrier's counter; nil if there is none
 }
 
 func (w *watched) Feed(in []byte, out *wire.Out) (int, wire.Next) {
@@ -276,7 +275,7 @@ func (w *watched) Resume(out *wire.Out) wire.Next {
 	w.called("Resume")
 	s, ok := w.Session.(wire.Parked)
 	if !ok {
-		w.t.Fatal("a session that cannot be parked answered Park")
+		w.t.Fatal("a session that does not implement wire.Parked returned Park")
 	}
 	if out.Len() > 0 {
 		w.t.Errorf("Resume with %d bytes waiting", out.Len())
@@ -292,7 +291,7 @@ func (w *watched) Killed() bool {
 	return ok && s.Killed()
 }
 
-// called notes a call that may only come when nothing waits for the barrier.
+// OutputBudget implements wire.Buffering.
 func (w *watched) OutputBudget() *wire.Budget {
 	if b, ok := w.Session.(wire.Buffering); ok {
 		return b.OutputBudget()
@@ -313,13 +312,13 @@ func (w *watched) OutputDropped(bytes int64) {
 func (w *watched) called(call string) {
 	w.alive(call)
 	if w.bars() {
-		w.t.Errorf("%s before the barrier came to %d", call, w.barrier)
+		w.t.Errorf("%s was called before the barrier reached %d", call, w.barrier)
 	}
 }
 
 func (w *watched) returned(out *wire.Out) { w.barrier = max(w.barrier, out.Barrier) }
 
-// bars reports whether what the session said must wait.
+// bars reports whether the session's output must still wait for the barrier.
 func (w *watched) bars() bool { return w.passed != nil && w.barrier > w.passed.Load() }
 
 func (w *watched) alive(call string) {

@@ -107,7 +107,7 @@ func TestStop(t *testing.T) {
 	want(t, "closed", c.Closed(), true)
 }
 
-// failures is a TB that notes what a test would report.
+// failures is a TB that records what a test would report.
 type failures struct {
 	testing.TB
 	text    []string
@@ -124,7 +124,7 @@ func (f *failures) Fatalf(format string, a ...any) {
 	panic(f)
 }
 
-// greedy says that it consumed more than it got.
+// greedy claims to have consumed more than it was fed.
 type greedy struct{ upper }
 
 func (*greedy) Feed(in []byte, _ *wire.Out) (int, wire.Next) { return len(in) + 1, wire.More }

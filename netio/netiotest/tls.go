@@ -12,21 +12,20 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// TLSClient is a Client that speaks TLS: what it sends and receives is
-// plaintext, what the sockets carry are records. The methods of its Client
-// move records, and split them wherever they are told to.
+// TLSClient is a Client that uses TLS. Its own methods send and receive plaintext. Those of the embedded Client send
+// and receive raw records, and can split them at any byte.
 type TLSClient struct {
 	*Client
 
 	conn  *tls.Conn
 	shake *pipe  // during the handshake
-	in    []byte // records received, not yet opened
-	out   []byte // records sealed, not yet taken
-	ended error  // what the stream of the loop ended with
+	in    []byte // records received but not yet decrypted
+	out   []byte // records encrypted but not yet sent
+	ended error  // the error that ended the loop's stream
 }
 
-// DialTLS opens a connection and shakes hands. Options.TLS must be set. The
-// server's half needs a goroutine, which has ended when DialTLS returns.
+// DialTLS opens a connection and performs the handshake. Options.TLS must be set. The server side runs on a goroutine,
+// which has exited when DialTLS returns.
 func (l *Loop) DialTLS(config *tls.Config) *TLSClient {
 	l.t.Helper()
 	near, far := newPipe()
@@ -46,12 +45,12 @@ func (l *Loop) DialTLS(config *tls.Config) *TLSClient {
 	if err = errors.Join(err, <-done); err != nil {
 		l.t.Fatalf("handshake: %v", err)
 	}
-	c.in, c.shake = near.in.Bytes(), nil // tickets
+	c.in, c.shake = near.in.Bytes(), nil // session tickets
 	c.Client = l.dial(server)
 	return c
 }
 
-// Seal makes records of plaintext, which nobody has sent.
+// Seal encrypts b, and returns the records without sending them.
 func (c *TLSClient) Seal(b string) string {
 	c.loop.t.Helper()
 	if _, err := c.conn.Write([]byte(b)); err != nil {
@@ -66,7 +65,7 @@ func (c *TLSClient) take() string {
 	return records
 }
 
-// Open takes plaintext out of records that were received.
+// Open decrypts received records, and returns the plaintext.
 func (c *TLSClient) Open(records string) string {
 	c.in = append(c.in, records...)
 	var plain bytes.Buffer
@@ -107,7 +106,7 @@ func (c *TLSClient) Request(b string) string {
 	return c.Recv()
 }
 
-// Goodbye sends close_notify: the client's stream ends, its socket's does not.
+// Goodbye sends close_notify, which ends the client's TLS stream but leaves the socket open.
 func (c *TLSClient) Goodbye() {
 	c.loop.t.Helper()
 	if err := c.conn.CloseWrite(); err != nil {
@@ -116,11 +115,10 @@ func (c *TLSClient) Goodbye() {
 	c.Client.Send(c.take())
 }
 
-// End is what the loop's stream ended with, as far as it was received:
-// io.EOF is a good-bye.
+// End returns the error that ended the loop's stream, or nil if no end has been received. io.EOF means close_notify.
 func (c *TLSClient) End() error { return c.ended }
 
-// tlsEnd is what crypto/tls takes for the socket of a TLSClient.
+// tlsEnd is the net.Conn through which crypto/tls uses a TLSClient.
 type tlsEnd TLSClient
 
 // Read implements net.Conn.
@@ -129,7 +127,7 @@ func (e *tlsEnd) Read(b []byte) (int, error) {
 		return e.shake.Read(b)
 	}
 	if len(e.in) == 0 {
-		return 0, laterError{}
+		return 0, wouldBlockError{}
 	}
 	n := copy(b, e.in)
 	e.in = e.in[n:]
@@ -145,7 +143,7 @@ func (e *tlsEnd) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Close and what follows implement net.Conn.
+// Close and the following methods implement net.Conn.
 func (e *tlsEnd) Close() error                     { return nil }
 func (e *tlsEnd) LocalAddr() net.Addr              { return nil }
 func (e *tlsEnd) RemoteAddr() net.Addr             { return nil }
@@ -153,17 +151,16 @@ func (e *tlsEnd) SetDeadline(time.Time) error      { return nil }
 func (e *tlsEnd) SetReadDeadline(time.Time) error  { return nil }
 func (e *tlsEnd) SetWriteDeadline(time.Time) error { return nil }
 
-// laterError: nothing more is received.
-type laterError struct{}
+// wouldBlockError means that no more input has been received yet.
+type wouldBlockError struct{}
 
-func (laterError) Error() string   { return "netiotest: later" }
-func (laterError) Timeout() bool   { return true }
-func (laterError) Temporary() bool { return true }
+func (wouldBlockError) Error() string   { return "netiotest: read would block" }
+func (wouldBlockError) Timeout() bool   { return true }
+func (wouldBlockError) Temporary() bool { return true }
 
-// pipe is one end of a connection for a handshake, which takes what is written
-// before the other end asks for it.
+// pipe is one end of an in-memory connection for a handshake. Its writes never block.
 type pipe struct {
-	mu    *sync.Mutex // of both ends
+	mu    *sync.Mutex // shared by both ends
 	more  *sync.Cond
 	in    *bytes.Buffer
 	other *pipe
@@ -199,7 +196,7 @@ func (p *pipe) Write(b []byte) (int, error) {
 	return p.other.in.Write(b)
 }
 
-// close ends what this end writes.
+// close ends the stream that this end writes.
 func (p *pipe) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -15,7 +15,7 @@ const (
 	policyInterleave = 3 // MPOL_INTERLEAVE
 )
 
-// PinLoop locks the calling goroutine to its thread, and that to the loop's node, until unpin is called.
+// PinLoop locks the calling goroutine to its thread, and the thread to the loop's node, until unpin is called.
 func (p *Plan) PinLoop(loop int) (unpin func()) {
 	if p.Reason != "" {
 		return func() {}

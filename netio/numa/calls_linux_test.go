@@ -43,7 +43,7 @@ func TestFilterThatKills(t *testing.T) {
 		}
 		p := Decide(twoSockets.topology("", ""), Request{Loops: 96})
 		if p.CheckFilter(); (p.Reason == "") != c.placed {
-			t.Fatalf("system call %d kills: the reason not to place is %q", c.call, p.Reason)
+			t.Fatalf("with a filter that kills on system call %d, the plan's Reason is %q", c.call, p.Reason)
 		}
 		if !c.placed {
 			p.PlaceMemory(make([]byte, 4096))

@@ -1,19 +1,18 @@
-// Package numa reads a machine's topology, and decides where a node's event loops, memory and
-// connections go.
+// Package numa reads a machine's topology, and decides where to place the server's event loops, memory and connections.
 //
 //	Read ─ Topology ─ Decide ─ Plan ─ PinLoop, PlaceMemory, and netio's choice of a loop
 //
-// The appliance makes the Plan once, before the store exists. netio pins each loop and places
-// connections by it, and the store passes its arena to PlaceMemory.
+// The appliance makes the Plan once, before the store exists. netio uses it to pin each loop and to
+// place connections, and the store passes its arena to PlaceMemory.
 //
 // # Decisions
 //
 //  1. With one NUMA node there is nothing to place.
-//  2. By default panda places things only where it has the machine to itself: it may use every
-//     processor without a quota, has a loop for every core, and nobody has set a memory policy.
+//  2. By default placement is used only if panda has the machine to itself: it may use every
+//     processor without a quota, has a loop for every core, and has inherited no memory policy.
 //     Several small instances would otherwise all choose the same node.
-//  3. Loops are pinned to a node's processors, in proportion to their number. They are not pinned to
-//     single processors, so the scheduler can still move a loop away from a SQL statement or an interrupt.
+//  3. Loops are spread over the nodes in proportion to their processors. A loop is pinned to a node,
+//     not to one processor, so the scheduler can move it away from a SQL statement or an interrupt.
 //  4. Every loop reads every key, so the arena is interleaved over the nodes that have loops. Nodes
 //     without processors, such as a GPU's memory, get none of it.
 //  5. If placement is forced and the loops and the memory fit into one node, all go there. That node
@@ -23,5 +22,5 @@
 // Their numbering follows published lscpu listings, but their /sys trees are constructed.
 // TestInQEMU, in the long tier, makes the real calls on two emulated nodes.
 //
-// Other systems than Linux report no nodes.
+// Systems other than Linux report no nodes.
 package numa

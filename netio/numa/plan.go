@@ -5,34 +5,34 @@ import (
 	"sync"
 )
 
-// Mode says when to place.
+// Mode selects when placement is used.
 type Mode string
 
 const (
-	Auto Mode = ""    // where panda has the machine to itself
-	On   Mode = "on"  // within whatever the process may use
+	Auto Mode = ""    // if panda has the machine to itself
+	On   Mode = "on"  // always, within the processors and memory that the process may use
 	Off  Mode = "off" // never
 )
 
-// nodeFillPercent is how much of a node's memory the arena may take if it is to fit there.
+// nodeFillPercent is the largest share of a node's memory that the arena may take and still count as fitting.
 const nodeFillPercent = 80
 
-// Request describes the node that is to be placed.
+// Request describes the server to be placed.
 type Request struct {
 	Mode        Mode
 	Loops       int
-	MemoryBytes int64 // of the arena
+	MemoryBytes int64 // size of the arena
 	HasQuota    bool  // the process has less CPU time than its processors would give
 }
 
 // A Plan says where loops and memory go. Its methods do nothing if Reason is set.
 type Plan struct {
 	*Topology
-	Reason      string // why nothing is placed; "": things are
-	LoopNodes   []int  // for each loop, its index in Nodes
-	MemoryNodes []int  // IDs; the arena is interleaved over several, prefers a single one, and is left alone with none
+	Reason      string // why placement is off; "" if it is on
+	LoopNodes   []int  // for each loop, the index of its node in Nodes
+	MemoryNodes []int  // node IDs for the arena: several are interleaved, a single one is preferred, none sets no policy
 
-	cpuNodes []int // by processor: its index in Nodes, or -1
+	cpuNodes []int // for each processor, the index of its node in Nodes, or -1
 
 	mu     sync.Mutex
 	failed error
@@ -90,7 +90,7 @@ func (r Request) fitsInto(n Node) bool {
 	return r.Mode == On && r.Loops <= len(n.CPUs) && r.MemoryBytes <= n.MemoryBytes/100*nodeFillPercent
 }
 
-// spreadLoops gives each loop to the node that then has the fewest loops for each processor.
+// spreadLoops assigns each loop to the node that would then have the fewest loops per processor.
 func spreadLoops(nodes []Node, loops int) (loopNodes []int) {
 	counts := make([]int, len(nodes))
 	for range loops {
@@ -115,7 +115,7 @@ func (p *Plan) NodeOfCPU(cpu int) int {
 	return p.cpuNodes[cpu]
 }
 
-// Failure returns the first error of PinLoop or PlaceMemory. The node serves all the same.
+// Failure returns the first error of PinLoop or PlaceMemory. Such errors do not stop the server.
 func (p *Plan) Failure() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -17,19 +17,19 @@ const cpusMax = 1 << 16
 
 // Topology is the machine as this process sees it.
 type Topology struct {
-	Processor      string // the brand name; "" if the processor does not tell
+	Processor      string // the brand name; "" if unknown
 	ThreadsPerCore int
 	CPUs           int    // online
-	Nodes          []Node // with processors that the process may use
+	Nodes          []Node // only those with processors that the process may use
 	Restricted     bool   // a cpuset or an affinity mask excludes some processors
-	MemoryPolicy   string // that the process inherited, as from numactl; "": none
+	MemoryPolicy   string // inherited, for example from numactl; "": none
 }
 
 // Node is a NUMA node.
 type Node struct {
 	ID          int
-	CPUs        []int // that the process may use
-	MemoryBytes int64 // 0: it has none, or the process may not use it
+	CPUs        []int // only those that the process may use
+	MemoryBytes int64 // 0 if the node has no memory that the process may use
 }
 
 // Read returns the topology of this machine.
@@ -68,7 +68,7 @@ func readFiles(root fs.FS, threadsPerCore int) *Topology {
 			t.Nodes = append(t.Nodes, n)
 		}
 	}
-	if len(t.Nodes) > 1 { // reading it walks the page tables
+	if len(t.Nodes) > 1 { // reading numa_maps walks the page tables, so avoid it if possible
 		if first := strings.Fields(strings.SplitN(read("proc/self/numa_maps"), "\n", 2)[0]); len(first) > 1 && first[1] != "default" {
 			t.MemoryPolicy = first[1]
 		}
@@ -104,7 +104,7 @@ func parseList(text string) (set []int) {
 	return set
 }
 
-// FormatList is the kernel's notation for an ascending list of numbers.
+// FormatList formats an ascending list of numbers in the kernel's notation.
 func FormatList(set []int) string {
 	var parts []string
 	for len(set) > 0 {

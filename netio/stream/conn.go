@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-var errLate = errors.New("TLS is for a connection's first request")
+var errLate = errors.New("TLS can be started only during a connection's first request")
 
 // A Conn is a connection.
 type Conn struct {
@@ -23,15 +23,15 @@ type Conn struct {
 	accepted time.Time
 
 	tls     *tls.Conn
-	plain   []byte // what TLS gave, or the socket itself; from plainAt on nobody has read it
+	plain   []byte // input from TLS or from direct reads; plain[plainAt:] is unread
 	plainAt int
 
 	direct      bool // the socket is read by the session's goroutine (direct.go)
-	eager       bool // the last request came within directWait of the reply before it
+	eager       bool // the last request arrived within directWait of the previous reply
 	socket      int
-	polled      [1]unix.PollFd // memory for receiveBlocking
-	blockingMax int32          // with more direct connections than this, it parks
-	parker      *parker        // nil until it first parks
+	polled      [1]unix.PollFd // scratch space for receiveBlocking
+	blockingMax int32          // with more direct connections than this, wait in the parker instead
+	parker      *parker        // nil until first needed
 	parked      parkedRead
 
 	release  sync.Mutex
@@ -39,22 +39,22 @@ type Conn struct {
 
 	readTimeout time.Duration
 
-	held bool // the socket is not read (Throttle)
+	held bool // Throttle has paused reading
 
-	idleSince atomic.Int64 // in ns; 0: a request runs
+	idleSince atomic.Int64 // in ns; 0 while a request runs
 	idleMax   atomic.Int64
-	yielded   time.Time // when others could last run in its place
+	yielded   time.Time // when the goroutine last yielded to the scheduler
 
-	Received, Sent uint64 // bytes of the protocol, by its session's goroutine only
+	Received, Sent uint64 // protocol bytes; only the session's goroutine may use them
 }
 
-// RemoteAddr is where the client is.
+// RemoteAddr returns the client's address.
 func (c *Conn) RemoteAddr() net.Addr { return c.raw.RemoteAddr() }
 
-// LocalAddr is the server's end of the connection.
+// LocalAddr returns the server's address.
 func (c *Conn) LocalAddr() net.Addr { return c.raw.LocalAddr() }
 
-// Close ends the connection. Whoever waits for it gets an error.
+// Close closes the connection. Blocked reads and writes return an error.
 func (c *Conn) Close() { c.raw.Close() }
 
 // Abort is Close with the socket shut down before it returns. Close alone leaves the socket open until a running
@@ -68,22 +68,22 @@ func (c *Conn) Abort() {
 	c.Close()
 }
 
-// ReadTimeout is for how long Next waits; 0: without end.
+// ReadTimeout sets how long Next may block; 0 means no limit.
 func (c *Conn) ReadTimeout(d time.Duration) {
 	c.readTimeout = d
 	c.raw.SetReadTimeout(d)
 }
 
-// lingerTime is how long a goroutine waits for the connection's next request, before it leaves
-// the connection idle. A new one would have to grow its stack: a quarter of the time of SELECT 1.
+// lingerTime is how long a goroutine waits for the connection's next request before it exits. A new goroutine would
+// have to grow its stack, which takes a quarter of the time of SELECT 1.
 const lingerTime = 10 * time.Millisecond
 
-// yieldTime is how long a goroutine serves one request after the other before the runtime may run
-// another. After 10 ms the runtime would take its processor away in the next call of the system, and
-// look every 20 µs for more to take: a seventh of what a commit costs.
+// yieldTime is how long a goroutine serves consecutive requests before it yields to the scheduler. After 10 ms the
+// runtime would take its processor away during the next system call, and then scan for others every 20 µs, which adds
+// up to a seventh of the cost of a commit.
 const yieldTime = 4 * time.Millisecond
 
-// linger says whether another request has come.
+// linger waits briefly for another request, and reports whether one has arrived.
 func (c *Conn) linger() bool {
 	now := time.Now()
 	c.idleSince.Store(now.UnixNano())
@@ -109,11 +109,10 @@ func (c *Conn) await(now time.Time) bool {
 	return err == nil
 }
 
-// WriteTimeout is for how long Send waits; 0: without end.
+// WriteTimeout sets how long Send may block; 0 means no limit.
 func (c *Conn) WriteTimeout(d time.Duration) { c.raw.SetWriteTimeout(d) }
 
-// IdleTimeout is how long the connection may be without a request; 0: for ever. It is kept
-// to a second.
+// IdleTimeout sets how long the connection may stay without a request; 0 means no limit. It is checked once per second.
 func (c *Conn) IdleTimeout(d time.Duration) { c.idleMax.Store(int64(d)) }
 
 func (c *Conn) overdue(now int64) bool {
@@ -143,11 +142,11 @@ func (c *Conn) Next(n int) ([]byte, error) {
 	return p, nil
 }
 
-// recordMax is the most that a record of TLS holds: with room for it, no plaintext stays
-// inside of crypto/tls, where no event would tell of it.
+// recordMax is the largest plaintext of a TLS record. Reading into a buffer of this size leaves no plaintext inside
+// crypto/tls, where it would raise no event.
 const recordMax = 16 << 10
 
-// open reads more into plain, for a request of n bytes. What was returned before stays as it is.
+// open reads more input into plain, for a request of n bytes. Slices returned earlier stay valid.
 func (c *Conn) open(n int) error {
 	if cap(c.plain)-len(c.plain) < recordMax {
 		rest := c.plain[c.plainAt:]
@@ -172,7 +171,7 @@ func (c *Conn) fill(p []byte) (int, error) {
 		if !errors.Is(err, errQuiet) {
 			return n, err
 		}
-		c.endDirect() // the rest of a request may be long in coming
+		c.endDirect() // the rest of the request may take a long time
 		c.attach()
 	}
 	r := c.raw.Reader()
@@ -183,10 +182,10 @@ func (c *Conn) fill(p []byte) (int, error) {
 	return copy(p, got), err
 }
 
-// bufferKept is the longest buffer that a direct connection keeps from request to request.
+// bufferKept is the largest buffer that a direct connection keeps between requests.
 const bufferKept = 4 * recordMax
 
-// Release gives up what Next returned.
+// Release frees the slices that Next returned.
 func (c *Conn) Release() {
 	switch {
 	case c.plainAt < len(c.plain):
@@ -200,7 +199,8 @@ func (c *Conn) Release() {
 	}
 }
 
-// Send writes p and waits until it was taken. After an error p may still be read.
+// Send writes p, and blocks until the socket has accepted it. After an error netpoll may still read p, so the caller
+// must not reuse it.
 func (c *Conn) Send(p []byte) error {
 	c.Sent += uint64(len(p))
 	if c.tls != nil {
@@ -221,7 +221,8 @@ func (c *Conn) Send(p []byte) error {
 	return w.Flush()
 }
 
-// StartTLS takes the client's handshake and goes on encrypted. It belongs to the first request.
+// StartTLS performs the server's side of the TLS handshake, and encrypts the connection from then on. It must be called
+// during the first request.
 func (c *Conn) StartTLS(config *tls.Config) error {
 	if c.direct {
 		return errLate
@@ -234,7 +235,7 @@ func (c *Conn) StartTLS(config *tls.Config) error {
 	return nil
 }
 
-// TLS says how the connection is encrypted; nil: it is not.
+// TLS returns the connection's TLS state, or nil if it is not encrypted.
 func (c *Conn) TLS() *tls.ConnectionState {
 	if c.tls == nil {
 		return nil
@@ -243,17 +244,17 @@ func (c *Conn) TLS() *tls.ConnectionState {
 	return &state
 }
 
-// records gives crypto/tls one record after the other, so that it never holds the next one:
-// an event comes only for what is still here.
+// records passes one record at a time to crypto/tls, so that it never buffers the next one. netpoll raises events only
+// for input that is still in its own buffer.
 type records struct {
 	net.Conn
 	reader netpoll.Reader
-	left   int // of the current record
+	left   int // unread bytes of the current record
 }
 
 const (
 	recordHead    = 5
-	recordLengths = 3 // where the length stands, in two bytes
+	recordLengths = 3 // offset of the two-byte length
 )
 
 func (r *records) Read(p []byte) (int, error) {

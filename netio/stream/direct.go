@@ -23,16 +23,16 @@ import (
 // directMax is how many connections at a time are read directly. Each holds a thread or a second descriptor.
 const directMax = 256
 
-var directs atomic.Int32 // of all servers
+var directs atomic.Int32 // the number of direct connections, across all servers
 
 // directWait is how long a client may be quiet before netpoll gets the connection back. It exceeds the kernel's tick, so
 // that a wait does not reprogram the timer interrupt.
 const directWait = 5 * time.Millisecond
 
-// errQuiet: the client has sent nothing for directWait.
-var errQuiet = errors.New("nothing comes")
+// errQuiet means that the client has sent nothing for directWait.
+var errQuiet = errors.New("no input from the client")
 
-// goDirect takes the socket from the poller, unless too many are.
+// goDirect detaches the socket from the poller if the connection qualifies and directMax allows it.
 func (c *Conn) goDirect() bool {
 	if c.tls != nil || c.held || !c.eager {
 		return false
@@ -42,7 +42,7 @@ func (c *Conn) goDirect() bool {
 		return false
 	}
 	operator, marks := c.operator()
-	// With this mark the poller passes over events that it has but did not look at yet.
+	// The busy state makes the poller skip events that it has fetched but not yet handled.
 	if operator == nil || !atomic.CompareAndSwapInt32(marks.state, operatorIdle, operatorBusy) {
 		directs.Add(-1)
 		return false
@@ -60,8 +60,7 @@ func (c *Conn) goDirect() bool {
 	return true
 }
 
-// endDirect ends what goDirect began. The socket is not polled before attach; one that is closed
-// never again.
+// endDirect leaves direct mode. The caller must then attach the socket to the poller again, or close it.
 func (c *Conn) endDirect() {
 	if !c.direct {
 		return
@@ -100,7 +99,7 @@ type parkedRead struct {
 func (c *Conn) receiveParked(p []byte, now time.Time) (int, error) {
 	r := &c.parked
 	r.buffer = p
-	arrived := c.parker.wait(now, r.try) || c.tryRead(0) // on a busy server the time may pass although there is input
+	arrived := c.parker.wait(now, r.try) || c.tryRead(0) // on a busy server the wait may time out although there is input
 	r.buffer = nil
 	switch {
 	case !c.raw.IsActive():
@@ -113,7 +112,7 @@ func (c *Conn) receiveParked(p []byte, now time.Time) (int, error) {
 	return max(r.n, 0), r.err
 }
 
-// tryRead reports whether the socket has given input or an error.
+// tryRead reads once, and reports whether the result was anything but EAGAIN.
 func (c *Conn) tryRead(uintptr) bool {
 	r := &c.parked
 	for r.err = syscall.EINTR; r.err == syscall.EINTR; {
@@ -171,7 +170,8 @@ func (c *Conn) awaitDirect(now time.Time) bool {
 	return true
 }
 
-// sendDirect writes what the socket takes at once. What is left goes netpoll's way, which waits.
+// sendDirect writes as much as the socket accepts without blocking. The caller passes the rest to netpoll, which
+// blocks.
 func (c *Conn) sendDirect(p []byte) (rest []byte, err error) {
 	for {
 		if !c.raw.IsActive() {

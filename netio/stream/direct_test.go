@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestDirect: a connection that asks again and again is read by its session's goroutine, and goes back
-// to the poller when its client is quiet, or does not read.
+// TestDirect checks that a connection with back-to-back requests is read directly, and returns to the poller when its
+// client pauses or stops reading.
 func TestDirect(t *testing.T) {
 	t.Run("blocking", func(t *testing.T) { testDirect(t, directMax) })
 	t.Run("parked", func(t *testing.T) { testDirect(t, 0) })
@@ -54,12 +54,12 @@ func testDirect(t *testing.T, blockingMax int32) {
 	}
 	for limit := time.Now().Add(10 * time.Second); !direct(); {
 		if time.Now().After(limit) {
-			t.Fatal("the connection stays with the poller: does netpoll still have the fields that are looked for?")
+			t.Fatal("the connection stays with the poller: does netpoll still have the private fields that poller.go uses?")
 		}
 	}
 	ask("firstsecon", "FIRSTSECON")
 	io.WriteString(c, "th")
-	quiet() // it is given back in the middle of a request
+	quiet() // returns it to the poller in the middle of a request
 	ask("ird", "THIRD")
 	io.WriteString(c, "large")
 	quiet()

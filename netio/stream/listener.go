@@ -14,7 +14,7 @@ import (
 	"github.com/cloudwego/netpoll"
 )
 
-// A listener is netpoll's, with sockets that child processes do not inherit.
+// A listener wraps netpoll's, so that child processes do not inherit the accepted sockets.
 type listener struct {
 	netpoll.Listener
 	original net.Listener
@@ -31,9 +31,9 @@ func (l *listener) Fd() int {
 	return l.Listener.Fd()
 }
 
-// Close replaces netpoll's, which closes one descriptor twice and so may close a file that has just been opened. Only
-// netpoll's own os.File can take that descriptor out of the runtime's epoll set. An entry that stays there while the socket
-// lives on makes the next listener with the same socket and number fail.
+// Close replaces netpoll's Close, which closes one descriptor twice and so may close an unrelated file that has just
+// been opened. Only netpoll's own os.File can remove that descriptor from the runtime's epoll set. If the entry stayed
+// there while the socket is still open, the next listener with the same socket and descriptor number would fail.
 func (l *listener) Close() error {
 	l.closing.Lock()
 	defer l.closing.Unlock()

@@ -2,7 +2,7 @@ package stream
 
 import "golang.org/x/sys/unix"
 
-// PeerUser returns the user who has made a connection to a Unix socket, or -1.
+// PeerUser returns the user ID of a Unix socket's client, or -1.
 func (c *Conn) PeerUser() int {
 	c.release.Lock()
 	defer c.release.Unlock()

@@ -2,5 +2,5 @@
 
 package stream
 
-// PeerUser returns -1, since only Linux is asked who has made a connection.
+// PeerUser returns -1. Peer credentials are supported only on Linux.
 func (c *Conn) PeerUser() int { return -1 }

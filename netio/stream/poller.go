@@ -7,23 +7,22 @@ import (
 	"github.com/cloudwego/netpoll"
 )
 
-// netpoll has no call that takes a socket from its poller for a while. The fields that this needs
-// are found by their names; without them TestThrottle and TestDirect fail, and each connection
-// stays with the poller.
+// netpoll has no API to detach a socket from its poller temporarily, so the necessary private fields are found by
+// reflection. If they are missing, every connection stays with the poller, and TestThrottle and TestDirect fail.
 
-// marks are what netpoll notes of a socket.
+// marks points to netpoll's private state of a socket.
 type marks struct {
-	detached *int32 // it is not polled
+	detached *int32 // nonzero if the socket is not polled
 	state    *int32
 }
 
-// What state says. The poller looks at a socket's events only when it can change idle to busy.
+// Values of marks.state. The poller handles a socket's events only if it can change the state from idle to busy.
 const (
 	operatorIdle = 1
 	operatorBusy = 2
 )
 
-// operator is what netpoll's poller knows of the socket.
+// operator returns netpoll's FDOperator for the socket and its private state, or nil if they cannot be found.
 func (c *Conn) operator() (*netpoll.FDOperator, marks) {
 	raw := reflect.ValueOf(c.raw)
 	if raw.Kind() != reflect.Pointer {

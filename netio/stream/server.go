@@ -12,9 +12,9 @@ import (
 	"github.com/cloudwego/netpoll"
 )
 
-// A Session is what a protocol does with a connection.
+// A Session is a protocol's handler for one connection.
 type Session interface {
-	// Opened is called first; a protocol whose server speaks first does so here.
+	// Opened is called first. It may send the server's greeting.
 	Opened() error
 	// Serve is called when there is input, and handles one request. After an error the
 	// connection is closed.
@@ -22,7 +22,7 @@ type Session interface {
 	Closed()
 }
 
-// A Server has listeners, and their connections.
+// A Server holds listeners and their connections.
 type Server struct {
 	open        func(*Conn) Session
 	mu          sync.Mutex
@@ -31,7 +31,7 @@ type Server struct {
 	descriptors []int // of the listeners
 	draining    atomic.Bool
 	ended       chan struct{}
-	work        sync.WaitGroup // goroutines, and connections that are open
+	work        sync.WaitGroup // counts goroutines and open connections
 }
 
 // NewServer makes a server without listeners. open gives each connection its Session.
@@ -41,8 +41,7 @@ func NewServer(open func(*Conn) Session) *Server {
 	return s
 }
 
-// Listen accepts connections from a listener of TCP or of Unix sockets, which it closes at
-// the end.
+// Listen accepts connections from a TCP or Unix listener. The server closes l at shutdown.
 func (s *Server) Listen(l net.Listener) error {
 	polled, err := netpoll.ConvertListener(l)
 	if err != nil {
@@ -58,7 +57,7 @@ func (s *Server) Listen(l net.Listener) error {
 	started := make(chan struct{})
 	served := &listener{Listener: polled, original: l, draining: &s.draining, polled: sync.OnceFunc(func() { close(started) })}
 	s.work.Go(func() { loop.Serve(served) })
-	<-started // a loop ignores a Shutdown that comes before
+	<-started // a loop ignores a Shutdown that precedes its start
 	return nil
 }
 
@@ -70,7 +69,7 @@ func (s *Server) Close() {
 	s.mu.Unlock()
 	close(s.ended)
 	ctx, cancel := context.WithCancel(context.Background())
-	cancel() // it closes the connections that are idle; ours are closed below
+	cancel() // Shutdown then closes only idle connections; the rest are closed below
 	for _, loop := range loops {
 		loop.Shutdown(ctx)
 	}
@@ -107,7 +106,7 @@ func (s *Server) prepare(raw netpoll.Connection) context.Context {
 		c.release.Lock()
 		c.released = true
 		c.release.Unlock()
-		go s.closed(c) // a session's end may wait for a disk; this may be the poller's goroutine
+		go s.closed(c) // closing a session may wait for the disk, and this may be the poller's goroutine
 		return nil
 	})
 	return &carrier{context.Background(), c}
@@ -135,7 +134,7 @@ func (s *Server) connect(ctx context.Context, _ netpoll.Connection) context.Cont
 	return ctx
 }
 
-// request is called when there is input, on a goroutine that nobody else waits for.
+// request is called when there is input. It runs on its own goroutine, so it may block.
 func (s *Server) request(ctx context.Context, _ netpoll.Connection) error {
 	defer fatal()
 	c := ctx.(*carrier).conn
@@ -147,14 +146,14 @@ func (s *Server) request(ctx context.Context, _ netpoll.Connection) error {
 			return nil
 		}
 		c.Release()
-		if len(c.plain) == c.plainAt && !c.linger() { // else TLS gave more than a request
+		if len(c.plain) == c.plainAt && !c.linger() { // a further request may already be buffered
 			return nil
 		}
 	}
 }
 
-// fatal ends the process after a panic, as Go does by itself elsewhere: netpoll's goroutines
-// would go on with what the panic left behind.
+// fatal exits the process after a panic, as Go normally does. netpoll's goroutines would recover, and continue with
+// inconsistent state.
 func fatal() {
 	if r := recover(); r != nil {
 		os.Stderr.WriteString("panic: ")
@@ -171,12 +170,12 @@ func fatal() {
 
 const (
 	watchInterval = time.Second
-	// pendingMax is how much a client may send ahead while its request runs: netpoll reads
-	// whatever comes. The longest packet of MySQL has 16 MB.
+	// pendingMax is how much a client may send ahead while its request runs. A limit is needed because netpoll buffers
+	// all input. The largest MySQL packet is 16 MB.
 	pendingMax = 64 << 20
 )
 
-// watch closes connections that are idle for too long, and those that flood us.
+// watch closes connections that have been idle for too long or have exceeded pendingMax.
 func (s *Server) watch() {
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()

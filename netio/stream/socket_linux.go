@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Sockets do not block, and the runtime need not know of calls that take a microsecond: telling it
-// costs a twentieth of a short request.
+// readSocket bypasses the Go scheduler. The socket is non-blocking and the call takes a microsecond, whereas notifying
+// the scheduler would add a twentieth to a short request.
 
 func readSocket(fd int, p []byte) (int, error) {
 	n, _, e := syscall.RawSyscall(unix.SYS_READ, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)))

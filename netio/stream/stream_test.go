@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// A session answers as its test says.
+// A session serves requests with a function that the test supplies.
 type session struct {
 	conn   *Conn
 	serve  func(c *Conn) error
@@ -126,7 +126,7 @@ func TestReadTimeout(t *testing.T) {
 	}
 }
 
-// TestThrottle: an upload that nobody uses stops its client.
+// TestThrottle checks that an unconsumed upload blocks its client.
 func TestThrottle(t *testing.T) {
 	const all = 64 << 20
 	release, done := make(chan struct{}), make(chan error, 1)
@@ -139,7 +139,7 @@ func TestThrottle(t *testing.T) {
 			}
 			c.Release()
 			for read == 0 && c.raw.Reader().Len() < throttleHigh {
-				runtime.Gosched() // nobody uses it
+				runtime.Gosched() // the upload is not consumed
 			}
 			c.Throttle()
 			if read == 0 {
@@ -153,7 +153,7 @@ func TestThrottle(t *testing.T) {
 	c.SetWriteDeadline(time.Now().Add(time.Second))
 	sent, err := c.Write(data)
 	if !errors.Is(err, os.ErrDeadlineExceeded) || sent > all/2 {
-		t.Fatalf("%d bytes were taken: %v", sent, err)
+		t.Fatalf("%d bytes were accepted: %v", sent, err)
 	}
 	close(release)
 	c.SetWriteDeadline(time.Time{})
@@ -165,7 +165,7 @@ func TestThrottle(t *testing.T) {
 	}
 }
 
-// certificate is one for nobody.
+// certificate returns a throwaway certificate.
 func certificate(t *testing.T) tls.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

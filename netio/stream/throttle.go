@@ -4,16 +4,16 @@ import (
 	"github.com/cloudwego/netpoll"
 )
 
-// netpoll reads whatever a client sends, read or not. A long upload would fill the memory when
-// it comes faster than it is used, so its socket is taken out of the poller meanwhile, and TCP
-// slows the client down.
+// netpoll buffers all input, whether or not the session consumes it. A long upload that arrives faster than it is
+// processed would exhaust memory, so its socket is temporarily detached from the poller, and TCP flow control slows the
+// client down.
 
 const (
-	throttleHigh = 4 << 20 // of input that waits: more is not read from the socket
-	throttleLow  = 1 << 20 // with less, it is read again
+	throttleHigh = 4 << 20 // reading pauses at this much buffered input
+	throttleLow  = 1 << 20 // reading resumes below this
 )
 
-// Throttle is called between the parts of an upload. It keeps what nobody has read yet bounded.
+// Throttle limits the amount of buffered input. A session calls it between the parts of an upload.
 func (c *Conn) Throttle() {
 	if c.held || c.raw.Reader().Len() < throttleHigh {
 		return
@@ -23,7 +23,7 @@ func (c *Conn) Throttle() {
 	}
 }
 
-// resume has the socket read again, when there is little left.
+// resume reattaches the socket once little buffered input is left.
 func (c *Conn) resume(wanted int) {
 	if c.raw.Reader().Len() >= max(wanted, throttleLow) {
 		return

@@ -70,7 +70,7 @@ type Ring struct {
 	submissions            *[Entries]submission
 	completions            []completion
 
-	tail    uint32 // of the submissions that the kernel has taken
+	tail    uint32 // the end of the submissions that the kernel has taken
 	queued  uint32
 	results [Entries]int32
 	buffers [Entries]*byte // keeps the operations' memory alive and off goroutine stacks, which move
@@ -197,7 +197,7 @@ func (r *Ring) submit() ([]int32, syscall.Errno) {
 	return r.results[:queued], e
 }
 
-// enter does not tell the Go scheduler, like netio's other calls on sockets.
+// enter bypasses the Go scheduler, as netio's other socket calls do.
 func (r *Ring) enter(submit, wait, flags uint32) (uint32, syscall.Errno) {
 	n, _, e := syscall.RawSyscall6(unix.SYS_IO_URING_ENTER, uintptr(r.fd), uintptr(submit), uintptr(wait), uintptr(flags), 0, 0)
 	if e != 0 {
