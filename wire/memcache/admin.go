@@ -10,12 +10,11 @@ import (
 
 const (
 	verbosityMax  = 2             // MAX_VERBOSITY_LEVEL
-	memlimitMinMB = 8             // cache_memlimit refuses less
-	memlimitMaxMB = 1_000_000_000 // and takes more for bytes
+	memlimitMinMB = 8             // cache_memlimit rejects smaller values
+	memlimitMaxMB = 1_000_000_000 // larger ones are assumed to be bytes by mistake
 )
 
-// is reports whether a token is the word. The new dialect compares only as
-// many bytes as the token has, so that it takes "s" for settings.
+// is reports whether token matches word. The new dialect accepts any prefix, so "s" matches "settings".
 func (w *worker) is(token []byte, word string) bool {
 	if w.dialect == ascii.New {
 		return len(token) > 0 && len(token) <= len(word) && word[:len(token)] == string(token)
@@ -51,7 +50,7 @@ func shutdown(w *worker, s *session) wire.Next {
 	stop := w.server.env.Shutdown
 	if !w.server.config.ShutdownEnabled || stop == nil {
 		if w.dialect == ascii.Old {
-			return w.say("ERROR: shutdown not enabled\r\n")
+			return w.replyAlways("ERROR: shutdown not enabled\r\n")
 		}
 		return w.reply("SERVER_ERROR: shutdown not enabled\r\n")
 	}
@@ -67,8 +66,8 @@ func shutdown(w *worker, s *session) wire.Next {
 	return wire.Close
 }
 
-// cacheMemlimit changes the limit, up to the machine's memory: the store has no
-// more address space.
+// cacheMemlimit changes the memory limit. The maximum is the machine's memory, since the store reserves no more address
+// space than that.
 func cacheMemlimit(w *worker, _ *session) wire.Next {
 	w.noteNoreply()
 	mb, ok := w.dialect.Uint32(w.request.Token(1))
@@ -94,8 +93,7 @@ func cacheMemlimit(w *worker, _ *session) wire.Next {
 	return w.reply(replyOK)
 }
 
-// debugtime moves the clock that commands see: by seconds, or it stops it (p)
-// and lets it go on (r).
+// debugtime adjusts the clock that commands see. Its argument is a number of seconds to add, p to pause or r to resume.
 func debugtime(w *worker, _ *session) wire.Next {
 	arg := w.request.Token(1)
 	switch {
@@ -119,8 +117,7 @@ func debugtime(w *worker, _ *session) wire.Next {
 
 func misbehave(w *worker, _ *session) wire.Next { return w.reply(replyError) }
 
-// discoveryKey is what clients of the first ElastiCache versions get instead
-// of `config get cluster`.
+// discoveryKey is the key that clients of early ElastiCache versions request instead of `config get cluster`.
 const discoveryKey = "AmazonElastiCache:cluster"
 
 // config answers `config get cluster`, by which clients of ElastiCache find
@@ -131,7 +128,7 @@ func config(w *worker, _ *session) wire.Next {
 		return w.reply(replyError)
 	}
 	w.appendCluster("CONFIG cluster 0 ")
-	return w.say(replyEnd)
+	return w.replyAlways(replyEnd)
 }
 
 // discovery answers a get of discoveryKey when no such item is stored.
@@ -141,22 +138,22 @@ func (w *worker) discovery(key []byte) {
 	}
 }
 
-// packetConfig is config get, in binary: the key says of what.
+// packetConfig is the binary form of config get. The key names the setting.
 func packetConfig(w *worker, _ *session, _ *binary.Command) wire.Next {
 	if string(w.asked.Key) != "cluster" {
 		return w.answer(binary.NotFound)
 	}
 	nodes := w.server.env.ClusterNodes()
 	b := w.asked.AppendHeader(w.Out.Buf, binary.Success, clusterExtras, 0, clusterExtras+len(nodes)+1, 0)
-	w.Out.Buf = append(append(append(b, make([]byte, clusterExtras)...), nodes...), '\n') // flags, as a get has
+	w.Out.Buf = append(append(append(b, make([]byte, clusterExtras)...), nodes...), '\n') // zero flags, as in a get reply
 	return finished
 }
 
-// clusterExtras is the length of a get's flags, which discovery's replies have, too.
+// clusterExtras is the length of the flags in a get reply, which discovery replies have too.
 const clusterExtras = 4
 
 func (w *worker) appendCluster(head string) {
-	nodes := w.server.env.ClusterNodes() // once: it may change
+	nodes := w.server.env.ClusterNodes() // read once, since it may change
 	b := ascii.AppendUint(append(w.Out.Buf, head...), uint64(len(nodes)+1))
 	w.Out.Buf = append(append(append(b, "\r\n"...), nodes...), "\n\r\n"...)
 }

@@ -66,7 +66,7 @@ func TestClusterDiscovery(t *testing.T) {
 	}
 }
 
-// TestClusterDiscoveryInBinary: opcode 60, which memcached does not know, nor do we without a cluster.
+// TestClusterDiscoveryInBinary tests opcode 60, which is unknown to memcached, and to this server without a cluster.
 func TestClusterDiscoveryInBinary(t *testing.T) {
 	r := newRig(t, Config{})
 	ask := func(key string) string {
@@ -181,7 +181,7 @@ func TestStatsNames(t *testing.T) {
 	}
 }
 
-// TestStatsWithout: machinery that is switched off does not show.
+// TestStatsWithout checks that the statistics of disabled features are omitted.
 func TestStatsWithout(t *testing.T) {
 	config := Config{Compat: Compat1618, Settings: DefaultSettings()}
 	config.Settings.LRUCrawler, config.Settings.LRUMaintainerThread = false, false
@@ -269,8 +269,8 @@ func TestStatTime(t *testing.T) {
 	}
 }
 
-// TestCacheMemlimitDown: what is over the limit is evicted by ticks, and what
-// is left can be read.
+// TestCacheMemlimitDown checks that ticks evict the excess over a lowered limit, and that the remaining items are
+// readable.
 func TestCacheMemlimitDown(t *testing.T) {
 	for _, evict := range []bool{true, false} {
 		r := newRigOf(t, Config{}, 32<<20, evict)
@@ -308,8 +308,7 @@ func TestCacheMemlimitDown(t *testing.T) {
 	}
 }
 
-// TestCacheMemlimitBeyond: there is no more address space than the machine has
-// memory, so that a limit above that is refused, and nothing changes.
+// TestCacheMemlimitBeyond checks that a limit above the machine's memory is refused and changes nothing.
 func TestCacheMemlimitBeyond(t *testing.T) {
 	r := newRig(t, Config{})
 	r.dial().want("cache_memlimit 1000000000\r\n", "MEMLIMIT_ADJUST_FAILED out of bounds or unable to adjust\r\n")

@@ -7,20 +7,19 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// seenLine is the line that a key of the loop's Ahead stands in.
+// seenLine locates the line that contains a key of the loop's Ahead.
 type seenLine struct {
-	at  int // capacity of the input from its first byte on: that tells where it is
-	len int // with its \n; 0: the key is not the first of a line
+	at  int // capacity of the input slice at the line's start, which identifies the position
+	len int // including the \n; 0 if the key is not the line's first
 }
 
 const (
-	aheadBytes     = 4096 // looked at for the keys of the next requests: 32 sets of 100 bytes
-	aheadLine      = 512  // of these without a newline: it is the middle of a large value
+	aheadBytes     = 4096 // input scanned for upcoming keys: 32 sets of 100 bytes
+	aheadLine      = 512  // this many bytes without a newline are taken to be part of a large value
 	commandNameMax = 7    // "prepend" and "replace" are the longest that are followed by a key
 )
 
-// prefetchLines looks at the lines that in begins with. It returns how many bytes
-// it has looked at.
+// prefetchLines prefetches the keys of the lines at the start of in. It returns the number of bytes scanned.
 func (w *worker) prefetchLines(in []byte) (seen int) {
 	a := &w.Ahead
 	a.Count, a.Next = 0, 0
@@ -51,14 +50,14 @@ func (w *worker) prefetchLines(in []byte) (seen int) {
 	return max(seen, 1)
 }
 
-// prefetchList looks at the next keys of a get with several.
+// prefetchList prefetches the next keys of a multi-key get.
 func (w *worker) prefetchList(list []byte) {
 	w.Ahead.Count, w.Ahead.Next = 0, 0
 	w.expectKeys(list)
 	w.Prefetch()
 }
 
-// expectKeys notes the keys of a list.
+// expectKeys adds the keys of a list to Ahead.
 func (w *worker) expectKeys(list []byte) {
 	for w.Ahead.Count < base.AheadMax && len(list) > 0 {
 		w.lines[w.Ahead.Count].len = 0
@@ -66,7 +65,7 @@ func (w *worker) expectKeys(list []byte) {
 	}
 }
 
-// expectKey notes the key that text begins with, and returns what follows.
+// expectKey adds the key at the start of text to Ahead, and returns the rest of text.
 func (w *worker) expectKey(text []byte) (rest []byte) {
 	key, rest := text, []byte(nil)
 	if end := bytes.IndexByte(text, ' '); end >= 0 {
@@ -80,7 +79,7 @@ func (w *worker) expectKey(text []byte) (rest []byte) {
 	return rest
 }
 
-// line cuts the first line off in, whose end is known if its key was prefetched.
+// line returns the first line of in. If its key was prefetched, its length is already known.
 func (w *worker) line(in []byte) (line []byte, n int) {
 	a := &w.Ahead
 	if a.Next >= a.Count || w.lines[a.Next].at != cap(in) || w.lines[a.Next].len == 0 {

@@ -9,8 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// TestAhead: all keys of a pipeline are prefetched, however many its lines
-// have.
+// TestAhead checks that all keys of a pipeline are prefetched, for any number of keys per line.
 func TestAhead(t *testing.T) {
 	r := newRig(t, Config{})
 	w := r.server.workers[0]
@@ -28,7 +27,7 @@ func TestAhead(t *testing.T) {
 				w.Ahead.Met = slab.Key{}
 				feedAll(t, r.server.Open(0, wire.Peer{}), []byte(in.String()), &wire.Out{NowMS: startMS})
 				if met := w.Ahead.Met.Bytes; met != nil {
-					t.Errorf("%d times %s of %d keys: %s was met before it was prefetched", depth, name, keys, met)
+					t.Errorf("%d times %s of %d keys: %s was used before it was prefetched", depth, name, keys, met)
 				}
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// numberMax is the longest number: 20 digits of 2^64-1. INCR_MAX_STORAGE_LEN
+// numberMax is the length of the longest number, 2^64-1 (INCR_MAX_STORAGE_LEN).
 const numberMax = 20
 
 func deleteKey(w *worker, _ *session) wire.Next {
@@ -30,8 +30,8 @@ func deleteKey(w *worker, _ *session) wire.Next {
 	return w.reply(replyNotFound)
 }
 
-// deleteNamed removes a key, if it has the wanted token; 0: any. The outcome is stored,
-// notFound or exists. The trace calls it what name says; "": it does not tell.
+// deleteNamed removes a key if its CAS token equals wanted, or if wanted is 0. It returns done, notFound or exists.
+// name is the command name for the trace; "" writes no trace line.
 func (w *worker) deleteNamed(key []byte, wanted uint64, name string) (o outcome) {
 	if w.server.prefixes.enabled.Load() {
 		w.server.prefixes.delete(w.server.config.StatsPrefix, key)
@@ -53,7 +53,7 @@ func (w *worker) deleteNamed(key []byte, wanted uint64, name string) (o outcome)
 	return o
 }
 
-// removeTraced removes a locked item as a client's command says.
+// removeTraced removes a locked item, and traces the deletion unless command is "".
 func (w *worker) removeTraced(l *slab.Locked, it slab.Item, command string) {
 	if w.trace.streams&streamDeletions != 0 && command != "" {
 		w.traceDelete(it, command)
@@ -81,7 +81,7 @@ func touch(w *worker, _ *session) wire.Next {
 	return w.reply(replyNotFound)
 }
 
-// touchKey gives a key a new expiry. The outcome is stored, notFound or noMemory.
+// touchKey sets a key's expiry. It returns done, notFound or noMemory.
 func (w *worker) touchKey(key []byte, expiresAtMS int64) (o outcome, flags uint32, cas uint64) {
 	hk := w.Key(key)
 	for {
@@ -137,7 +137,7 @@ func (w *worker) arithmetic(down bool) wire.Next {
 	return w.reply(replyNotFound)
 }
 
-// countNoDelta counts an incr or decr that found nothing.
+// countNoDelta counts an incr or decr miss.
 func (w *worker) countNoDelta(down bool) {
 	if down {
 		w.count(decrMisses)
@@ -146,22 +146,21 @@ func (w *worker) countNoDelta(down bool) {
 	}
 }
 
-// delta is an incr or decr, and what became of it.
+// delta holds the arguments and results of an incr or decr.
 type delta struct {
 	by     uint64
 	down   bool
-	wanted uint64 // the token that the item must have; 0: any
-	newCAS uint64 // the token that it gets; 0: the store chooses
-	touch  bool   // with a new expiry
-	newMS  int64  // which
+	wanted uint64 // the CAS token that the item must have; 0: any
+	newCAS uint64 // the item's new CAS token; 0: the store chooses
+	touch  bool   // also set the expiry
+	newMS  int64  // the new expiry
 
 	value    uint64
 	cas      uint64
-	beforeMS int64 // the expiry that the item had
+	beforeMS int64 // the item's previous expiry
 }
 
-// add adds to a number. The outcome is stored, notFound, exists, notNumeric or
-// noMemory.
+// add applies d to a stored number. It returns done, notFound, exists, notNumeric or noMemory.
 func (w *worker) add(hk *slab.Key, d *delta) outcome {
 	for {
 		if o := w.addOnce(hk, d); o != retry {
@@ -173,7 +172,7 @@ func (w *worker) add(hk *slab.Key, d *delta) outcome {
 func (w *worker) addOnce(hk *slab.Key, d *delta) outcome {
 	l := w.Handle.Lock(hk)
 	it, found := w.find(&l)
-	o := d.look(w, it, found)
+	o := d.compute(w, it, found)
 	if o != done {
 		l.Unlock()
 		return o
@@ -199,7 +198,7 @@ func (w *worker) addOnce(hk *slab.Key, d *delta) outcome {
 	}
 	read := it.Fetched()
 	l.Accessed(it, w.NowMS)
-	it.SetFetched(read) // that it was used is no read, as in memcached
+	it.SetFetched(read) // as in memcached, this access does not count as a fetch
 	d.cas = w.cas(it)
 	w.countItem(it, d.counter())
 	l.Unlock()
@@ -214,7 +213,7 @@ func (w *worker) roomAndRetry(l *slab.Locked) outcome {
 	return retry
 }
 
-// counter is what counts a hit.
+// counter returns the hit counter for d.
 func (d *delta) counter() classCounter {
 	if d.down {
 		return decrHits
@@ -222,13 +221,13 @@ func (d *delta) counter() classCounter {
 	return incrHits
 }
 
-// look computes the new value of a locked item.
-func (d *delta) look(w *worker, it slab.Item, found bool) outcome {
+// compute computes the new value of a locked item.
+func (d *delta) compute(w *worker, it slab.Item, found bool) outcome {
 	switch {
 	case !found:
 		return notFound
 	case it.ValueLen() == 0 || it.OnTier() || it.IsObject() || w.server.itemTotal(len(it.Key()), it.Flags(), it.ValueLen()) > w.server.config.Settings.SlabChunkMax:
-		return notNumeric // as in memcached, nothing that is longer than a chunk is a number
+		return notNumeric // as in memcached, a value larger than a chunk is never a number
 	case d.wanted != 0 && d.wanted != w.cas(it):
 		return exists
 	}
@@ -246,11 +245,10 @@ func (d *delta) look(w *worker, it slab.Item, found bool) outcome {
 	return done
 }
 
-// addMoved stores the new value in a new item: it is longer than the old one,
-// or the old one is large and may be on its way out of the server. As in
-// memcached, a number that grows longer keeps the expiry that it had and loses
-// its marks: there, ma's T goes to the item that was replaced, though the reply
-// shows it. One that does not grow is changed in place there, and keeps them.
+// addMoved stores the result in a new item, because it is longer than the old value, or because the old item is large
+// and may be pinned by a reply. It imitates memcached in both cases. A number that grows keeps its old expiry and loses
+// its marks, since memcached applies ma's T to the replaced item, although the reply shows the new TTL. A number that
+// does not grow takes the new expiry and keeps its marks, since memcached changes it in place.
 func (w *worker) addMoved(hk *slab.Key, d *delta, l *slab.Locked, it slab.Item) outcome {
 	seen, oldLen := versionOf(it), it.ValueLen()
 	spec := slab.Spec{
@@ -289,7 +287,7 @@ func (w *worker) addMoved(hk *slab.Key, d *delta, l *slab.Locked, it slab.Item) 
 	if d.cas == 0 {
 		return noMemory
 	}
-	d.cas = w.shown(d.cas)
+	d.cas = w.visibleCAS(d.cas)
 	w.countClass(class, d.counter())
 	return done
 }

@@ -7,22 +7,20 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// SASL is who may come in by the binary protocol, and how. Its methods are
-// called on loops, by several at a time. Nothing they do may take longer for
-// one name or one wrong password than for another.
+// SASL authenticates clients of the binary protocol. Several loops may call its methods concurrently. Their running
+// time must not depend on the user name or on how a password is wrong.
 type SASL interface {
-	// Mechanisms are the names of what a client can choose from, with spaces
-	// between: PLAIN and CRAM-MD5 are known.
+	// Mechanisms returns the offered mechanisms, separated by spaces. PLAIN and CRAM-MD5 are supported.
 	Mechanisms() string
 
-	// Plain checks what PLAIN sends: who wants to act (empty: the user), as whom
-	// it presents itself, and its password.
+	// Plain checks PLAIN credentials: the authorization identity (empty means the same as user), the user name and the
+	// password.
 	Plain(identity, user, password []byte) bool
 
-	// Challenge makes what CRAM-MD5 asks a client to sign.
+	// Challenge returns a new CRAM-MD5 challenge.
 	Challenge() []byte
 
-	// Response checks what CRAM-MD5's client made of a challenge.
+	// Response checks a client's response to a CRAM-MD5 challenge.
 	Response(challenge, response []byte) bool
 }
 
@@ -30,16 +28,15 @@ const (
 	mechanismPlain = "PLAIN"
 	mechanismCRAM  = "CRAM-MD5"
 
-	// mechanismMax is the longest name of a mechanism (MAX_SASL_MECH_LEN): a
-	// longer one is answered "Invalid arguments", whatever its data.
+	// mechanismMax is the longest mechanism name (MAX_SASL_MECH_LEN). A longer one gets "Invalid arguments", regardless
+	// of the data.
 	mechanismMax = 32
 
-	// saslDataMax is how much data of a request is looked at: nobody whose name
-	// and password are longer can be known, so that the rest need not be kept.
+	// saslDataMax is how much of a request's data is kept. No valid user name and password are longer.
 	saslDataMax = 16 << 10
 )
 
-// saslResult is how a step of SASL ended.
+// saslResult is the result of one SASL step.
 type saslResult uint8
 
 const (
@@ -48,14 +45,14 @@ const (
 	saslContinue                   // status 0x21, and a challenge
 )
 
-// saslState is where the conversation of opcodes 21 and 22 stands.
+// saslState is the state of a SASL exchange (opcodes 21 and 22).
 type saslState struct {
-	mechanism string // of the last start that was not refused; "": none, a step has nothing to go on
-	challenge []byte // CRAM-MD5: what is to be signed; nil once a response came
-	done      bool   // a client that was let in cannot begin again
+	mechanism string // from the last accepted start; if "", a step fails
+	challenge []byte // the outstanding CRAM-MD5 challenge; nil after the response
+	done      bool   // authentication has succeeded, and cannot be repeated
 }
 
-// openAuth decides, once, whether a new session must say who it is.
+// openAuth decides whether a new session must authenticate.
 func (s *session) openAuth() {
 	env := &s.worker.server.env
 	s.authenticated = env.Token == nil && env.SASL == nil
@@ -64,16 +61,16 @@ func (s *session) openAuth() {
 	}
 }
 
-// goodbye is how the conversation ends. A stranger that goes on is not heard, as
-// memcached hears nobody whom it hung up on.
-func (s *session) goodbye() wire.Next {
+// closeAction returns how to close the connection. An unauthenticated client is cut off without lingering, as in
+// memcached.
+func (s *session) closeAction() wire.Next {
 	if s.authenticated {
 		return wire.Close
 	}
 	return wire.Cut
 }
 
-// countAuth counts an attempt.
+// countAuth counts an authentication attempt.
 func (s *session) countAuth(ok bool) {
 	w := s.worker
 	w.count(authCommands)
@@ -86,19 +83,17 @@ func (s *session) countAuth(ok bool) {
 	}
 }
 
-// saslEnabled reports whether opcodes 20 to 22 are known at all.
+// saslEnabled reports whether opcodes 20 to 22 are available.
 func (s *Server) saslEnabled() bool { return s.env.SASL != nil }
 
-// saslMechanisms answers opcode 20. As in memcached, who asks is a stranger
-// again.
+// saslMechanisms answers opcode 20. As in memcached, the request makes the session unauthenticated again.
 func (w *worker) saslMechanisms(s *session) string {
 	s.authenticated = false
 	return w.server.env.SASL.Mechanisms()
 }
 
-// saslAuthenticate runs opcode 21, and 22 when step is set, with the key and the
-// value of the request. The bytes are the challenge, if there is one. Whatever
-// comes of it, who was let in before is a stranger again, as in memcached.
+// saslAuthenticate runs opcode 21, or 22 if step is set, with the request's key and value. It returns the result and
+// the challenge, if any. As in memcached, any earlier authentication is revoked first.
 func (w *worker) saslAuthenticate(s *session, step bool, mechanism, data []byte) (saslResult, []byte) {
 	s.authenticated = false
 	w.Work -= tokenWork
@@ -124,8 +119,7 @@ func (w *worker) saslAuthenticate(s *session, step bool, mechanism, data []byte)
 	return result, challenge
 }
 
-// mechanism is the one of that name, a C string in whatever case; "" when it is
-// not on offer.
+// mechanism returns the offered mechanism that matches name, or "". name is a C string, and case is ignored.
 func (w *worker) mechanism(name []byte) string {
 	if end := bytes.IndexByte(name, 0); end >= 0 {
 		name = name[:end]
@@ -138,8 +132,8 @@ func (w *worker) mechanism(name []byte) string {
 	return ""
 }
 
-// saslRefused ends a conversation that a start did not begin. A step that fails
-// leaves PLAIN where it was: it may be tried again.
+// saslRefused resets the exchange after a rejected request. A rejected step keeps the mechanism, so PLAIN may be
+// retried.
 func (s *session) saslRefused(step bool) {
 	s.sasl.challenge = nil
 	if !step {
@@ -147,7 +141,7 @@ func (s *session) saslRefused(step bool) {
 	}
 }
 
-// saslStart begins a conversation.
+// saslStart begins a SASL exchange.
 func (s *session) saslStart(mechanism string, data []byte) (saslResult, []byte) {
 	s.saslRefused(false)
 	switch {
@@ -166,8 +160,7 @@ func (s *session) saslStart(mechanism string, data []byte) (saslResult, []byte) 
 	return saslFailed, nil
 }
 
-// saslStep goes on with one. It is the mechanism of the start, whatever this
-// request says.
+// saslStep continues a SASL exchange. It uses the mechanism from the start, and ignores the one in this request.
 func (s *session) saslStep(data []byte) saslResult {
 	accepted := false
 	switch {
@@ -194,5 +187,5 @@ func (w *worker) saslPlain(data []byte) bool {
 	return w.server.env.SASL.Plain(identity, user, password)
 }
 
-// closeAuth forgets what a conversation held.
+// closeAuth discards the state of any authentication in progress.
 func (s *session) closeAuth() { s.token, s.sasl = nil, nil }

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// knownSASL lets bob in.
+// knownSASL accepts the user bob.
 type knownSASL struct{}
 
 func (knownSASL) Mechanisms() string { return "PLAIN CRAM-MD5" }
@@ -25,37 +25,37 @@ type saslCall struct {
 	want            saslResult
 }
 
-// TestSASLConversations holds the order of things to what memcached 1.6.18 did.
+// TestSASLConversations checks sequences of SASL requests against the behavior of memcached 1.6.18.
 func TestSASLConversations(t *testing.T) {
 	const good, bad, signed = "\x00bob\x00secret", "\x00bob\x00wrong", "bob signs <1@vm>"
 	for name, calls := range map[string][]saslCall{
-		"plain":                     {{false, "PLAIN", good, saslAccepted}},
-		"in small letters":          {{false, "plain", good, saslAccepted}},
-		"a C string":                {{false, "PLAIN\x00x", good, saslAccepted}},
-		"a space behind":            {{false, "PLAIN ", good, saslFailed}},
-		"wrong, then right":         {{false, "PLAIN", bad, saslFailed}, {false, "PLAIN", good, saslAccepted}},
-		"nobody comes in twice":     {{false, "PLAIN", good, saslAccepted}, {false, "PLAIN", good, saslFailed}},
-		"nor by a step":             {{false, "PLAIN", good, saslAccepted}, {true, "PLAIN", good, saslFailed}},
-		"a step first":              {{true, "PLAIN", good, saslFailed}},
-		"in steps":                  {{false, "PLAIN", "", saslContinue}, {true, "LOGIN", good, saslAccepted}},
-		"a step that fails":         {{false, "PLAIN", "", saslContinue}, {true, "PLAIN", bad, saslFailed}, {true, "PLAIN", good, saslAccepted}},
-		"a step behind a bad start": {{false, "PLAIN", bad, saslFailed}, {true, "PLAIN", good, saslFailed}},
-		"unknown":                   {{false, "LOGIN", good, saslFailed}},
-		"three NULs":                {{false, "PLAIN", good + "\x00", saslFailed}},
-		"one NUL":                   {{false, "PLAIN", "bob\x00secret", saslFailed}},
-		"signed":                    {{false, "CRAM-MD5", "", saslContinue}, {true, "CRAM-MD5", signed, saslAccepted}},
-		"signed, by any name":       {{false, "cram-md5", "", saslContinue}, {true, "PLAIN", signed, saslAccepted}},
-		"signed at once":            {{false, "CRAM-MD5", signed, saslFailed}},
-		"signed twice":              {{false, "CRAM-MD5", "", saslContinue}, {true, "CRAM-MD5", "x", saslFailed}, {true, "CRAM-MD5", signed, saslFailed}},
-		"another start":             {{false, "CRAM-MD5", "", saslContinue}, {false, "NONE", "", saslFailed}, {true, "CRAM-MD5", signed, saslFailed}},
-		"from one to the other":     {{false, "CRAM-MD5", "", saslContinue}, {false, "PLAIN", good, saslAccepted}},
-		"too much":                  {{false, "PLAIN", good + string(make([]byte, saslDataMax)), saslFailed}},
+		"plain":                    {{false, "PLAIN", good, saslAccepted}},
+		"in lower case":            {{false, "plain", good, saslAccepted}},
+		"a C string":               {{false, "PLAIN\x00x", good, saslAccepted}},
+		"a trailing space":         {{false, "PLAIN ", good, saslFailed}},
+		"wrong, then right":        {{false, "PLAIN", bad, saslFailed}, {false, "PLAIN", good, saslAccepted}},
+		"no second authentication": {{false, "PLAIN", good, saslAccepted}, {false, "PLAIN", good, saslFailed}},
+		"nor by a step":            {{false, "PLAIN", good, saslAccepted}, {true, "PLAIN", good, saslFailed}},
+		"a step first":             {{true, "PLAIN", good, saslFailed}},
+		"in steps":                 {{false, "PLAIN", "", saslContinue}, {true, "LOGIN", good, saslAccepted}},
+		"a step that fails":        {{false, "PLAIN", "", saslContinue}, {true, "PLAIN", bad, saslFailed}, {true, "PLAIN", good, saslAccepted}},
+		"a step after a bad start": {{false, "PLAIN", bad, saslFailed}, {true, "PLAIN", good, saslFailed}},
+		"unknown":                  {{false, "LOGIN", good, saslFailed}},
+		"three NULs":               {{false, "PLAIN", good + "\x00", saslFailed}},
+		"one NUL":                  {{false, "PLAIN", "bob\x00secret", saslFailed}},
+		"signed":                   {{false, "CRAM-MD5", "", saslContinue}, {true, "CRAM-MD5", signed, saslAccepted}},
+		"signed, by any name":      {{false, "cram-md5", "", saslContinue}, {true, "PLAIN", signed, saslAccepted}},
+		"signed at once":           {{false, "CRAM-MD5", signed, saslFailed}},
+		"signed twice":             {{false, "CRAM-MD5", "", saslContinue}, {true, "CRAM-MD5", "x", saslFailed}, {true, "CRAM-MD5", signed, saslFailed}},
+		"another start":            {{false, "CRAM-MD5", "", saslContinue}, {false, "NONE", "", saslFailed}, {true, "CRAM-MD5", signed, saslFailed}},
+		"from one to the other":    {{false, "CRAM-MD5", "", saslContinue}, {false, "PLAIN", good, saslAccepted}},
+		"too much":                 {{false, "PLAIN", good + string(make([]byte, saslDataMax)), saslFailed}},
 	} {
 		r := newRig(t, Config{Protocol: ProtocolBinary})
 		r.server.env.SASL = knownSASL{}
 		s := r.server.Open(0, wire.Peer{FD: 7}).(*session)
 		if s.authenticated {
-			t.Fatal("everybody is let in")
+			t.Fatal("a new session is already authenticated")
 		}
 		for i, c := range calls {
 			got, challenge := s.worker.saslAuthenticate(s, c.step, []byte(c.mechanism), []byte(c.data))
@@ -65,7 +65,7 @@ func TestSASLConversations(t *testing.T) {
 		}
 		s.worker.saslMechanisms(s)
 		if s.authenticated {
-			t.Errorf("%s: not a stranger again", name)
+			t.Errorf("%s: still authenticated", name)
 		}
 		s.Close(wire.ByPeer)
 	}

@@ -7,36 +7,36 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// A stranger of the text protocol (-Y) may say one thing, a set of whatever key,
-// flags and exptime, whose data is its name and password:
+// With -Y, an unauthenticated client of the text protocol may send only a set whose data is its user name and password.
+// The key, flags and exptime are ignored:
 //
 //	set <key> <flags> <exptime> <length>\r\n
 //	<name> <password>\r\n
 //
-// Everything else is refused a line at a time, and so are the lines of its data.
+// Any other command is rejected line by line, including the lines of its data.
 const (
-	tokenMax        = 16 << 10 // MAX_AUTH_REQ_LEN: the new dialect says so
-	tokenHeld       = 16 << 10 // READ_BUFFER_SIZE: who sends so much of a longer line or data block is hung up on
-	tokenLineMin    = 6        // MIN_AUTH_REQ_LEN: the new dialect hangs up on a shorter line
-	tokenWaitOld    = 2        // bytes before which the old dialect does not look for a line
-	tokenWaitNew    = 3        // the same, of the new dialect
-	tokenWords      = 5        // of the line: set, key, flags, exptime, length
-	tokenWork       = 4        // units of a turn: a keyed digest
-	lineEnd         = "\r\n"
-	replyStranger   = "CLIENT_ERROR unauthenticated\r\n"
-	replyTokenSize  = "CLIENT_ERROR auth token too long\r\n"
-	replyTokenEnd   = "CLIENT_ERROR bad command line termination\r\n"
-	replyTokenWords = "CLIENT_ERROR bad authentication token format\r\n"
-	replyTokenWrong = "CLIENT_ERROR authentication failure\r\n"
+	tokenMax          = 16 << 10 // MAX_AUTH_REQ_LEN; the new dialect answers a longer token with an error
+	tokenHeld         = 16 << 10 // READ_BUFFER_SIZE; a longer line or data block closes the connection
+	tokenLineMin      = 6        // MIN_AUTH_REQ_LEN; in the new dialect a shorter line closes the connection
+	tokenWaitOld      = 2        // bytes that the old dialect needs before it looks for a line
+	tokenWaitNew      = 3        // the same for the new dialect
+	tokenWords        = 5        // words in the line: set, key, flags, exptime, length
+	tokenWork         = 4        // work units charged for a keyed digest
+	lineEnd           = "\r\n"
+	replyAuthRequired = "CLIENT_ERROR unauthenticated\r\n"
+	replyTokenSize    = "CLIENT_ERROR auth token too long\r\n"
+	replyTokenEnd     = "CLIENT_ERROR bad command line termination\r\n"
+	replyTokenWords   = "CLIENT_ERROR bad authentication token format\r\n"
+	replyTokenWrong   = "CLIENT_ERROR authentication failure\r\n"
 )
 
-// tokenData is the data block of a set that says who a client is.
+// tokenData is the data block of an authenticating set.
 type tokenData struct {
-	size int    // bytes, the line's end among them
-	held []byte // those that came
+	size int    // expected bytes, including the \r\n
+	held []byte // bytes received so far
 }
 
-// tokenLine takes a stranger's line.
+// tokenLine handles a line from an unauthenticated client.
 func (s *session) tokenLine(in []byte) (n int, p wire.Next) {
 	w := s.worker
 	wait := tokenWaitNew
@@ -65,8 +65,8 @@ func (s *session) tokenLine(in []byte) (n int, p wire.Next) {
 	return end + 1, p
 }
 
-// newTokenLine takes a line without its \n. What is cut from its end is what
-// the original cuts: one byte at least, be it a \r or not.
+// newTokenLine handles a line without its \n in the new dialect. As in memcached, at least one more byte is removed
+// from the end, even if it is not \r.
 func (s *session) newTokenLine(line []byte) wire.Next {
 	w := s.worker
 	if len(line) < tokenLineMin {
@@ -83,14 +83,14 @@ func (s *session) newTokenLine(line []byte) wire.Next {
 	}
 	switch {
 	case !ok:
-		return w.answerStranger(replyStranger)
+		return w.replyUnauthenticated(replyAuthRequired)
 	case size > tokenMax:
-		return w.answerStranger(replyTokenSize)
+		return w.replyUnauthenticated(replyTokenSize)
 	}
 	return s.awaitToken(int(size) + len(lineEnd))
 }
 
-// oldTokenLine takes a line without its \n, as a C string.
+// oldTokenLine handles a line without its \n in the old dialect, which treats it as a C string.
 func (s *session) oldTokenLine(line []byte) wire.Next {
 	w := s.worker
 	if end := bytes.IndexByte(line, 0); end >= 0 {
@@ -102,35 +102,34 @@ func (s *session) oldTokenLine(line []byte) wire.Next {
 		size, ok = ascii.Old.Strtoul(w.request.Token(tokenWords - 1))
 	}
 	if !ok {
-		return w.answerStranger(replyStranger)
+		return w.replyUnauthenticated(replyAuthRequired)
 	}
-	need := int(int32(size + uint32(len(lineEnd)))) // 32 bits, with a sign: the original's
+	need := int(int32(size + uint32(len(lineEnd)))) // a signed 32-bit sum, as in memcached
 	if need < 0 {
-		return w.hangUp() // the original crashes
+		return w.hangUp() // memcached crashes here
 	}
 	return s.awaitToken(need)
 }
 
-// answerStranger answers, instead of what the turn has answered so far: memcached
-// has one reply for all that a stranger sends at once, and it is the last one.
-func (w *worker) answerStranger(text string) wire.Next {
-	w.unsay()
-	return w.say(text)
+// replyUnauthenticated replaces the turn's earlier replies with text. memcached sends only the last reply to an
+// unauthenticated client's pipeline.
+func (w *worker) replyUnauthenticated(text string) wire.Next {
+	w.discardReplies()
+	return w.replyAlways(text)
 }
 
-// hangUp ends the conversation, and takes that one reply with it.
+// hangUp discards the turn's reply, and closes the connection.
 func (w *worker) hangUp() wire.Next {
-	w.unsay()
+	w.discardReplies()
 	return wire.Close
 }
 
-// unsay takes back what was said in this turn. A stranger is told nothing that is
-// pinned.
-func (w *worker) unsay() {
+// discardReplies removes this turn's output. Replies to unauthenticated clients contain no pinned memory.
+func (w *worker) discardReplies() {
 	w.Out.Buf = w.Out.Buf[:len(w.Out.Buf)-(w.Out.Len()-w.Start)]
 }
 
-// awaitToken waits for a data block of so many bytes.
+// awaitToken starts to read a data block of size bytes.
 func (s *session) awaitToken(size int) wire.Next {
 	s.token = &tokenData{size: size}
 	if size == 0 {
@@ -140,7 +139,7 @@ func (s *session) awaitToken(size int) wire.Next {
 	return working
 }
 
-// tokenBlock takes bytes of the data block.
+// tokenBlock consumes bytes of the data block.
 func (s *session) tokenBlock(in []byte) (n int, p wire.Next) {
 	d := s.token
 	n = min(d.size-len(d.held), tokenHeld-len(d.held), len(in))
@@ -154,32 +153,32 @@ func (s *session) tokenBlock(in []byte) (n int, p wire.Next) {
 	return n, wire.More
 }
 
-// tokenDone answers a whole data block.
+// tokenDone checks the complete data block, and replies.
 func (s *session) tokenDone() wire.Next {
 	w := s.worker
 	body, ended := bytes.CutSuffix(s.token.held, []byte(lineEnd))
 	s.token, s.state = nil, stateToken
 	if !ended {
-		return w.answerStranger(replyTokenEnd)
+		return w.replyUnauthenticated(replyTokenEnd)
 	}
 	name, password, ok := bytes.Cut(body, []byte{' '})
 	if w.dialect == ascii.Old {
 		name, password, ok = oldTokenWords(body)
 	}
 	if !ok {
-		return w.answerStranger(replyTokenWords)
+		return w.replyUnauthenticated(replyTokenWords)
 	}
 	w.Work -= tokenWork
 	if !w.server.env.Token(name, password) {
 		s.countAuth(false)
-		return w.answerStranger(replyTokenWrong)
+		return w.replyUnauthenticated(replyTokenWrong)
 	}
 	s.countAuth(true)
 	s.authenticated, s.state = true, stateLine
-	return w.answerStranger(replyStored)
+	return w.replyUnauthenticated(replyStored)
 }
 
-// oldTokenWords are the first two words of a C string.
+// oldTokenWords returns the first two words of a C string.
 func oldTokenWords(body []byte) (name, password []byte, ok bool) {
 	if end := bytes.IndexByte(body, 0); end >= 0 {
 		body = body[:end]

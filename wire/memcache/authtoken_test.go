@@ -12,7 +12,7 @@ import (
 // tokens are the users of testdata/tokens-*.
 var tokens = map[string]string{"foo": "bar", "baaaz": "quux"}
 
-// newTokenRig is a server that wants to know who a client is.
+// newTokenRig returns a server that requires authentication.
 func newTokenRig(t testing.TB, config Config) *rig {
 	t.Helper()
 	config.Protocol = ProtocolASCII
@@ -26,8 +26,8 @@ func newTokenRig(t testing.TB, config Config) *rig {
 
 const letIn = "set foo 0 0 7\r\nfoo bar\r\n"
 
-// TestTokens1618 and TestTokens1645 hold strangers to what memcached answered
-// when all of it came at once, on a connection of its own.
+// TestTokens1618 and TestTokens1645 compare the replies to unauthenticated clients with memcached's. Each script is
+// sent in one piece on its own connection.
 func TestTokens1618(t *testing.T) { testTokens(t, "tokens-1.6.18.txt", Compat1618) }
 func TestTokens1645(t *testing.T) { testTokens(t, "tokens-1.6.45.txt", Compat1645) }
 
@@ -40,15 +40,15 @@ func testTokens(t *testing.T, name string, compat Compat) {
 	}
 }
 
-// TestTokensSplit: whatever comes in two pieces is answered as if it had come in
-// one, but that the first piece's last answer has been sent already.
+// TestTokensSplit checks that input in two pieces gets the same replies as in one, except that the first piece's last
+// reply has already been sent.
 func TestTokensSplit(t *testing.T) {
 	for name, compat := range map[string]Compat{"tokens-1.6.18.txt": Compat1618, "tokens-1.6.45.txt": Compat1645} {
 		r := newTokenRig(t, Config{Compat: compat})
 		for _, p := range readTranscript(t, name) {
 			in := expand(t, p.in)
 			if len(in) > 200 {
-				continue // one that waits for a limit
+				continue // this case waits for a size limit
 			}
 			var bytewise strings.Builder
 			one := r.dial()
@@ -68,7 +68,7 @@ func TestTokensSplit(t *testing.T) {
 					t.Fatalf("%q, cut at %d: %q, a byte at a time %q", in, cut, got, &bytewise)
 				}
 				if in := two.send(""); in != "" {
-					t.Fatalf("said %q of nothing", in)
+					t.Fatalf("replied %q without input", in)
 				}
 			}
 		}
@@ -90,8 +90,7 @@ func isSubsequence(some, all string) bool {
 	return true
 }
 
-// TestTokensCutAfterLetIn: the session goes on as any other, wherever the pieces
-// end.
+// TestTokensCutAfterLetIn checks that an authenticated session behaves normally, wherever the input is split.
 func TestTokensCutAfterLetIn(t *testing.T) {
 	const script = letIn + "set t 0 0 2\r\nhi\r\nget t\r\nset foo 0 0 7\r\nfoo bab\r\nget foo\r\nbogus\r\n"
 	const want = "STORED\r\nSTORED\r\nVALUE t 0 2\r\nhi\r\nEND\r\nSTORED\r\nVALUE foo 0 7\r\nfoo bab\r\nEND\r\nERROR\r\n"
@@ -106,7 +105,7 @@ func TestTokensCutAfterLetIn(t *testing.T) {
 	}
 }
 
-// TestTokenCounters: attempts count, refused lines do not.
+// TestTokenCounters checks that authentication attempts are counted, and rejected lines are not.
 func TestTokenCounters(t *testing.T) {
 	r := newTokenRig(t, Config{})
 	failed := 0
@@ -116,7 +115,7 @@ func TestTokenCounters(t *testing.T) {
 		}
 	}
 	p := r.dial()
-	p.want("get a\r\n", replyStranger)
+	p.want("get a\r\n", replyAuthRequired)
 	p.want("set foo 0 0 7\r\nfoo bab\r\n", replyTokenWrong)
 	p.want("set foo 0 0 6\r\nfoobar\r\n", replyTokenWords)
 	p.want("set foo 0 0 16385\r\n", replyTokenSize)
@@ -128,7 +127,7 @@ func TestTokenCounters(t *testing.T) {
 		}
 	}
 	if failed != 1 {
-		t.Errorf("told of %d failures", failed)
+		t.Errorf("AuthFailed was called %d times", failed)
 	}
 	p.want("stats reset\r\n", "RESET\r\n")
 	if reply := p.send("stats\r\n"); !strings.Contains(reply, "STAT auth_cmds 0\r\n") {
@@ -136,7 +135,7 @@ func TestTokenCounters(t *testing.T) {
 	}
 }
 
-// TestTokenBlockEndless: who sends more than any data block can be is not kept.
+// TestTokenBlockEndless checks that an oversized data block closes the connection.
 func TestTokenBlockEndless(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newTokenRig(t, Config{Compat: compat})
@@ -149,14 +148,14 @@ func TestTokenBlockEndless(t *testing.T) {
 	p.want("set foo 0 0 2000000000\r\n"+strings.Repeat("x", 1<<20), "<EOF>")
 }
 
-// TestOneReplyToAStranger: memcached has one for all that comes at once.
-func TestOneReplyToAStranger(t *testing.T) {
+// TestOneReplyBeforeAuth checks that an unauthenticated pipeline gets a single reply, as in memcached.
+func TestOneReplyBeforeAuth(t *testing.T) {
 	p := newTokenRig(t, Config{}).dial()
-	p.want(strings.Repeat("get a\r\n", 50), replyStranger)
+	p.want(strings.Repeat("get a\r\n", 50), replyAuthRequired)
 	p.want("get a\r\nset foo 0 0 7\r\nfoo bab\r\n"+letIn+"mn\r\n", "STORED\r\nMN\r\n")
 }
 
-// TestAuthenticationCostsNothing: where nobody is asked, a session is what it was.
+// TestAuthenticationCostsNothing checks that a session has no authentication overhead when none is required.
 func TestAuthenticationCostsNothing(t *testing.T) {
 	r := newRig(t, Config{})
 	s := r.server.Open(0, wire.Peer{FD: 9}).(*session)
@@ -172,8 +171,8 @@ func TestAuthenticationCostsNothing(t *testing.T) {
 	})
 }
 
-// TestStrangerStates are what `stats conns` shows.
-func TestStrangerStates(t *testing.T) {
+// TestUnauthenticatedStates checks what `stats conns` shows for unauthenticated clients.
+func TestUnauthenticatedStates(t *testing.T) {
 	for state, want := range map[state]string{stateToken: "conn_read", stateTokenData: "conn_read"} {
 		if got := stateNames[state]; got != want {
 			t.Errorf("%d: %s", state, got)
@@ -208,7 +207,7 @@ func FuzzTokens(f *testing.F) {
 		if !let {
 			for _, line := range strings.SplitAfter(strings.TrimSuffix(reply, "<EOF>"), "\n") {
 				if line != "" && !strings.HasPrefix(line, "CLIENT_ERROR ") {
-					t.Fatalf("a stranger was told %q", line)
+					t.Fatalf("an unauthenticated client got %q", line)
 				}
 			}
 		}

@@ -6,27 +6,26 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/binary"
 )
 
-// The binary protocol: another encoding of the same commands. A request's way is
+// The binary protocol is another encoding of the same commands. A request passes through
 //
-//	Feed -> run -> request -> serve -> row of packetTable -> what the text command calls
+//	Feed -> run -> request -> serve -> row of packetTable -> functions shared with the text command
 //
-// and, when it has a value, on by body or Filled to finishPacket.
+// If it has a value, it continues through body or Filled to finishPacket.
 
-// bodyMax is the longest body that the new dialect takes for one.
-// ITEM_SIZE_MAX_UPPER_LIMIT
+// bodyMax is the longest body that the new dialect accepts (ITEM_SIZE_MAX_UPPER_LIMIT).
 const bodyMax = 1 << 30
 
-// packet is what a session keeps of a binary request that goes on.
+// packet is the state of a binary request that needs more input.
 type packet struct {
 	binary.Reply
 	quiet     bool
 	status    binary.Status // stateLongKey: the reply
-	mechanism int           // stateSASL: length of the mechanism's name, which data begins with
+	mechanism int           // stateSASL: length of the mechanism name at the start of data
 	data      []byte        // stateSASL
 }
 
-// speak decides what protocol the session speaks.
-func (s *session) speak(p Protocol) {
+// setProtocol selects the session's protocol.
+func (s *session) setProtocol(p Protocol) {
 	switch p {
 	case ProtocolAuto:
 		s.state = stateFirst
@@ -37,18 +36,17 @@ func (s *session) speak(p Protocol) {
 	}
 }
 
-// first looks at a connection's first byte.
+// first selects the protocol from a connection's first byte.
 func (s *session) first(in []byte) (n int, p wire.Next) {
 	if in[0] == binary.RequestMagic {
-		s.speak(ProtocolBinary)
+		s.setProtocol(ProtocolBinary)
 	} else {
-		s.speak(ProtocolASCII)
+		s.setProtocol(ProtocolASCII)
 	}
 	return 0, working
 }
 
-// prefetch looks at the requests that in begins with, and returns how many bytes it
-// has looked at.
+// prefetch prefetches the keys of the requests at the start of in, and returns the number of bytes scanned.
 func (s *session) prefetch(in []byte) int {
 	if s.between == statePacket {
 		return s.worker.prefetchPackets(in)
@@ -71,8 +69,8 @@ func (s *session) request(in []byte) (n int, p wire.Next) {
 	return n - w.unread, p
 }
 
-// badRequest decides about a request that cannot be read. As in memcached, the
-// whole of a key that is too long must have come before anything is answered.
+// badRequest handles a request that cannot be parsed. As in memcached, an overlong key is read completely before the
+// error is sent.
 func (s *session) badRequest(err error) (n int, p wire.Next) {
 	if err != binary.ErrLongKey {
 		return 0, wire.Close
@@ -88,7 +86,7 @@ func (s *session) badRequest(err error) (n int, p wire.Next) {
 	return 0, working
 }
 
-// longKey drops a key that is too long, and hangs up.
+// longKey skips an overlong key, replies, and closes the connection.
 func (s *session) longKey(in []byte) (n int, p wire.Next) {
 	n = min(s.skip, len(in))
 	if s.skip -= n; s.skip > 0 {
@@ -98,8 +96,7 @@ func (s *session) longKey(in []byte) (n int, p wire.Next) {
 	return n, wire.Close
 }
 
-// serve runs the request in w.asked. What memcached refuses by closing is looked
-// for in its order.
+// serve runs the request in w.asked. It checks for errors that close the connection in the same order as memcached.
 func (w *worker) serve(s *session) wire.Next {
 	if status := w.refusal(s); status != binary.Success {
 		w.answer(status)
@@ -108,7 +105,7 @@ func (w *worker) serve(s *session) wire.Next {
 	row := &packets[w.asked.Opcode]
 	if row.run == nil || w.asked.Opcode == binary.GetConfig && w.server.env.ClusterNodes == nil {
 		w.answer(binary.UnknownCommand)
-		return s.swallow(int(int32(w.asked.BodyLen))) // though extras and key are read by then
+		return s.swallow(int(int32(w.asked.BodyLen))) // the whole body length, although extras and key are already consumed
 	}
 	if !row.command.Fits(&w.asked) {
 		w.answer(binary.Invalid)
@@ -118,12 +115,12 @@ func (w *worker) serve(s *session) wire.Next {
 		if w.server.env.RefusesWrites() {
 			return wire.Close
 		}
-		return w.comeAgain(s, binary.HeaderLen+int(w.asked.ExtrasLen)+int(w.asked.KeyLen))
+		return w.deferRequest(s, binary.HeaderLen+int(w.asked.ExtrasLen)+int(w.asked.KeyLen))
 	}
 	return row.run(w, s, row.command)
 }
 
-// refusal is the status of a request that is not even looked at; Success: it is.
+// refusal returns the status that rejects a request before dispatch, or Success.
 func (w *worker) refusal(s *session) binary.Status {
 	q := &w.asked
 	switch {
@@ -131,13 +128,13 @@ func (w *worker) refusal(s *session) binary.Status {
 		return binary.UnknownCommand
 	case q.BodyLen > bodyMax && w.dialect == ascii.New:
 		return binary.Invalid
-	case !s.authenticated && !packets[q.Opcode].stranger:
+	case !s.authenticated && !packets[q.Opcode].preAuth:
 		return binary.AuthFailed
 	}
 	return binary.Success
 }
 
-// answer answers with a status and its text, which quiet requests are told, too.
+// answer replies with a status and its message, even to a quiet request.
 func (w *worker) answer(status binary.Status) wire.Next {
 	return w.explain(status, status.Text())
 }
@@ -147,7 +144,7 @@ func (w *worker) explain(status binary.Status, text string) wire.Next {
 	return finished
 }
 
-// succeed answers a request that has nothing to tell but its success.
+// succeed sends an empty success reply, unless the request is quiet.
 func (w *worker) succeed(c *binary.Command) wire.Next {
 	if !c.Quiet {
 		w.Out.Buf = w.asked.AppendHeader(w.Out.Buf, binary.Success, 0, 0, 0, 0)
@@ -155,14 +152,14 @@ func (w *worker) succeed(c *binary.Command) wire.Next {
 	return finished
 }
 
-// answer is worker.answer for a request that went on.
+// answer is like worker.answer, for the request saved in s.packet.
 func (s *session) answer(status binary.Status) wire.Next {
 	out := s.worker.Out
 	out.Buf = s.packet.AppendText(out.Buf, status, status.Text())
 	return finished
 }
 
-// swallow leaves n bytes unread, if that is a number of bytes.
+// swallow skips the next n bytes of input if n is positive.
 func (s *session) swallow(n int) wire.Next {
 	if n <= 0 {
 		return finished
@@ -171,7 +168,7 @@ func (s *session) swallow(n int) wire.Next {
 	return working
 }
 
-// filled is Filled behind a value's last byte.
+// filled completes a request after Filled has received the last byte of its value.
 func (s *session) filled(out *wire.Out) wire.Next {
 	w := s.worker
 	w.beginTurn(s, out)

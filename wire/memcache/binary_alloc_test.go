@@ -56,8 +56,8 @@ func TestBinaryAllocatesNothing(t *testing.T) {
 	}
 }
 
-// TestBinaryLargeSetCostsNoHeap: a value of 64 MB goes straight into the store, and
-// its last byte, wherever it is read, is answered.
+// TestBinaryLargeSetCostsNoHeap checks that a 64 MB value goes directly into the store, and is answered after its last
+// byte, however that is read.
 func TestBinaryLargeSetCostsNoHeap(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	const n = 64 << 20

@@ -28,10 +28,9 @@ var binarySeeds = []string{
 	packetOf(codec.Stat, noExtras, "sizes_enable", "") + packetOf(codec.Stat, noExtras, "sizes", "") + packetOf(codec.SASLList, "\x00", "", ""),
 }
 
-// FuzzBinarySession feeds anything to a binary connection in one piece, and again
-// cut into pieces of two sizes, bodies as netio would read them: it never panics,
-// what it answers is well formed and the same, and it answers what was asked, which
-// a second reading of the input says.
+// FuzzBinarySession feeds arbitrary input to a binary connection, once whole and once in pieces of two sizes, with
+// bodies read as netio would. The session must not panic. Its replies must be well formed, equal in both runs, and
+// match the requests that an independent parser finds.
 func FuzzBinarySession(f *testing.F) {
 	for _, seed := range binarySeeds {
 		f.Add([]byte(seed), uint16(7), uint16(100), false)
@@ -54,8 +53,8 @@ func FuzzBinarySession(f *testing.F) {
 	})
 }
 
-// playBinary feeds in to an empty store, in alternating pieces, and returns the
-// replies with tokens renumbered and without what statistics say.
+// playBinary feeds in to an empty store, in alternating pieces. It returns the replies with CAS tokens renumbered and
+// the values of statistics removed.
 func (r *rig) playBinary(t *testing.T, in []byte, first, second int) string {
 	r.t = t
 	r.restart()
@@ -113,7 +112,7 @@ func maskPackets(reply string) string {
 	return b.String()
 }
 
-// packetLen is how long the reply is that text begins with; 0: it is none.
+// packetLen returns the length of the reply at the start of text, or 0 if there is none.
 func packetLen(text string) int {
 	if len(text) < codec.HeaderLen || text[0] != codec.ReplyMagic {
 		return 0
@@ -126,8 +125,7 @@ func packetLen(text string) int {
 	return n
 }
 
-// packetsWellFormed checks that replies are whole, of known statuses, and of
-// opcodes as they were asked for.
+// packetsWellFormed checks that replies are complete, and have known statuses and valid opcodes.
 func packetsWellFormed(t *testing.T, reply string) {
 	t.Helper()
 	rest := strings.TrimSuffix(reply, "<EOF>")
@@ -154,8 +152,8 @@ type askedPacket struct {
 	silent bool // it may go unanswered
 }
 
-// packetsAsked reads input as proto_bin.c does, apart from the code under test: its
-// requests as far as they have come, and whether the connection ends behind them.
+// packetsAsked parses input as proto_bin.c does, independently of the code under test. It returns the requests received
+// so far, and whether the connection closes after them.
 func packetsAsked(in []byte, old bool) (list []askedPacket, closed bool) {
 	for len(in) >= 24 {
 		if in[0] != 0x80 {
@@ -168,7 +166,7 @@ func packetsAsked(in []byte, old bool) (list []askedPacket, closed bool) {
 		}
 		a := askedPacket{opcode: opcode, opaque: binary.BigEndian.Uint32(in[12:])}
 		if opcode == 0x10 && slices.ContainsFunc(list, func(b askedPacket) bool { return b.opcode == opcode && b.opaque == a.opaque }) {
-			a.silent = true // nothing tells its replies from the other's
+			a.silent = true // its replies cannot be distinguished from the other request's
 		}
 		in = in[24+extras+key:]
 		shape, known := packetShapes[opcode]
@@ -185,7 +183,7 @@ func packetsAsked(in []byte, old bool) (list []askedPacket, closed bool) {
 		}
 		a.silent = a.silent || shape.quiet
 		if known && value > len(in) && shape.value == 's' {
-			a.silent = true // it waits, or it was refused already
+			a.silent = true // it is incomplete, or has already been refused
 		}
 		list = append(list, a)
 		if opcode == 0x07 || opcode == 0x17 {
@@ -196,10 +194,10 @@ func packetsAsked(in []byte, old bool) (list []askedPacket, closed bool) {
 	return list, false
 }
 
-// packetShape is what lengths an opcode's requests have.
+// packetShape describes the valid lengths of an opcode's requests.
 type packetShape struct {
 	extras int
-	bare   bool // or none
+	bare   bool // the extras may be omitted
 	key    byte // y: always, n: never, e: either
 	value  byte // n: never, s: stored, w: swallowed, u: taken for the next request
 	quiet  bool
@@ -227,20 +225,19 @@ var packetShapes = func() map[byte]packetShape {
 	return m
 }()
 
-// answersAsked checks that replies are those to the requests, in their order, each
-// once, but of statistics any number. Where opaques are alike a reply may be to one
-// of several: all that can be are followed.
+// answersAsked checks that the replies match the requests in order: one each, or any number for statistics. Requests
+// with equal opaques are ambiguous, so it tracks every possible match.
 func answersAsked(t *testing.T, reply string, asked []askedPacket, closed bool) {
 	t.Helper()
 	rest, ended := strings.CutSuffix(reply, "<EOF>")
 	if ended != closed {
 		t.Fatalf("closed is %v, want %v: %+v", ended, closed, asked)
 	}
-	const askedMax = 300 // more would take seconds, and tell nothing new
+	const askedMax = 300 // more would take seconds and find nothing new
 	if len(asked) > askedMax {
 		return
 	}
-	answered := make([]bool, len(asked)+1) // i: the last reply can have been to the request before i
+	answered := make([]bool, len(asked)+1) // true at i if the last reply may belong to request i-1
 	answered[0] = true
 	for ; len(rest) > 0; rest = rest[packetLen(rest):] {
 		answers := func(a *askedPacket) bool {

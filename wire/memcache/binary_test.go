@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/binary"
 )
 
-// TestBinaryStatIsTextStat: both protocols tell the same statistics.
+// TestBinaryStatIsTextStat checks that both protocols report the same statistics.
 func TestBinaryStatIsTextStat(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat, Settings: func() Settings {
@@ -79,7 +79,7 @@ func TestPacketTable(t *testing.T) {
 	}
 }
 
-// TestFirstByte: it decides, unless the listener does.
+// TestFirstByte checks that the first byte selects the protocol, unless the listener fixes it.
 func TestFirstByte(t *testing.T) {
 	r := newRig(t, Config{})
 	noop := packetOf(binary.Noop, noExtras, "", "")
@@ -95,8 +95,7 @@ func TestFirstByte(t *testing.T) {
 	open(ProtocolASCII).want(noop+"\r\n", replyFormat+replyError) // its opcode is a newline
 }
 
-// TestBinaryFull: a client that does not read is answered no further than the
-// cap, and the rest when it has read.
+// TestBinaryFull checks that output stops at the cap while the client does not read, and continues afterwards.
 func TestBinaryFull(t *testing.T) {
 	r := newRig(t, Config{})
 	s := r.server.OpenAs(ProtocolBinary, 0, wire.Peer{FD: 7})
@@ -119,7 +118,7 @@ func TestBinaryFull(t *testing.T) {
 	}
 }
 
-// TestBinaryTurn: -R counts binary requests, and a turn without end is ended.
+// TestBinaryTurn checks that -R counts binary requests, and that an endless pipeline yields.
 func TestBinaryTurn(t *testing.T) {
 	r := newRig(t, Config{RequestsPerTurn: 3})
 	s := r.server.OpenAs(ProtocolBinary, 0, wire.Peer{FD: 7})
@@ -134,7 +133,7 @@ func TestBinaryTurn(t *testing.T) {
 	}
 }
 
-// TestBinaryLargeValueIsPinned: it is written from where it lies.
+// TestBinaryLargeValueIsPinned checks that a large value is written without copying.
 func TestBinaryLargeValueIsPinned(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -146,13 +145,13 @@ func TestBinaryLargeValueIsPinned(t *testing.T) {
 		t.Errorf("%d bytes, of which %d are copied", out.Len(), len(out.Buf))
 	}
 	if got := bytes.Join(out.AppendVectors(nil, 100), nil); string(got[28:]) != value {
-		t.Error("another value")
+		t.Error("wrong value")
 	}
 	out.Drop()
 }
 
-// TestBinaryTrace: what watchers are told is what text tells, but that a binary
-// delete has no line, as in memcached.
+// TestBinaryTrace checks that binary commands produce the same trace lines as text commands, except that delete has
+// none, as in memcached.
 func TestBinaryTrace(t *testing.T) {
 	r := newRig(t, Config{})
 	watcher, p := r.dial(), r.dial()
@@ -185,7 +184,7 @@ func TestBinaryTrace(t *testing.T) {
 	}
 }
 
-// TestBinaryOutOfMemory: with -M a store command is told.
+// TestBinaryOutOfMemory checks that with -M a store command gets an out-of-memory error.
 func TestBinaryOutOfMemory(t *testing.T) {
 	r := newRigOf(t, Config{}, 8<<20, false)
 	p := r.dial()
@@ -205,8 +204,7 @@ func TestBinaryOutOfMemory(t *testing.T) {
 	t.Error("40 values of 500 kB found room in 8 MB")
 }
 
-// TestBinaryRefusedIsNotCounted: as in memcached, store_too_large is the text
-// protocol's alone.
+// TestBinaryRefusedIsNotCounted checks that, as in memcached, store_too_large counts only text commands.
 func TestBinaryRefusedIsNotCounted(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -217,6 +215,6 @@ func TestBinaryRefusedIsNotCounted(t *testing.T) {
 	}
 	r.dial().send("set k 0 0 2097152\r\n" + value + "\r\n")
 	if got := r.stat("store_too_large"); got != "1" {
-		t.Error("of the text protocol: store_too_large", got)
+		t.Error("store_too_large after a text command:", got)
 	}
 }

@@ -19,27 +19,27 @@ import (
 
 // The binary transcripts in testdata are conversations with a real memcached:
 //
-//	server [flag]...            a new server, with these of memcached's flags
-//	connect                     a new connection
-//	> 01 key=k ext=00 val=v     a request: an opcode, and what differs from a plain one
-//	> … +                       one that is sent together with the next
-//	< 01 0000 ext=00 val=v      a reply: opcode, status, and what it has
-//	< closed                    the server hung up
-//	= 01 0000                   our reply, where that is another on purpose
+//	server [flag]...           a new server, with these of memcached's flags
+//	connect                    a new connection
+//	> 01 key=k ext=00 val=v    a request: an opcode, and the fields that are not the default
+//	> … +                      a request that is sent together with the next
+//	< 01 0000 ext=00 val=v     a reply: opcode, status and fields
+//	< closed                   the server closed the connection
+//	= 01 0000                  our reply, where it differs deliberately
 //
-// What we answer on purpose in another way: memcached holds the reply to what it
-// swallows back until all of that has come, drops what it has not sent when it then
-// meets no request, and waits for ever for a key of more than 16 KB. We answer at once.
+// We deliberately reply at once in three cases where memcached does not. It delays the reply to a
+// swallowed request until all of the body has arrived, drops unsent replies if invalid input follows,
+// and waits forever for a key of more than 16 KB.
 //
-// cas=last is the token that the last reply had; keylen, extlen, bodylen and magic
-// stand in place of the right ones; raw= are bytes as they are, in hexadecimal;
-// {k*250} stands for 250 k's. Replies' tokens are numbered by their order.
+// cas=last is the CAS token of the last reply. keylen, extlen, bodylen and magic override the correct
+// values. raw= gives literal bytes in hexadecimal, and {k*250} means 250 k's. CAS tokens in replies
+// are numbered in order of appearance.
 //
-// `go test ./wire/memcache -run BinaryTranscript1618 -args -binary-oracle=FILE` takes
-// the replies from a memcached of that version.
+// `go test ./wire/memcache -run BinaryTranscript1618 -args -binary-oracle=FILE` records the replies
+// from a memcached of that version.
 var binaryOracle = stdflag.String("binary-oracle", "", "a memcached whose replies become the transcript")
 
-// binaryPeer is a server that a transcript is compared with, or taken from.
+// binaryPeer is a server that a transcript is compared with or recorded from.
 type binaryPeer interface {
 	restart(flags []string)
 	connect()
@@ -48,7 +48,7 @@ type binaryPeer interface {
 	exchange(in []byte) (out []byte, closed bool)
 }
 
-// rigPeer is us.
+// rigPeer is the server under test.
 type rigPeer struct {
 	t      *testing.T
 	compat Compat
@@ -90,7 +90,7 @@ func (p *rigPeer) exchange(in []byte) (out []byte, closed bool) {
 	return []byte(strings.TrimSuffix(reply, "<EOF>")), p.peer.closed
 }
 
-// oraclePeer is a process.
+// oraclePeer is a real memcached process.
 type oraclePeer struct {
 	t      *testing.T
 	binary string
@@ -134,10 +134,10 @@ func (p *oraclePeer) connect() {
 }
 
 const (
-	oracleStart   = 5 * time.Second // until which it listens
+	oracleStart   = 5 * time.Second // how long to wait for it to listen
 	oraclePoll    = 10 * time.Millisecond
-	oracleSilence = 400 * time.Millisecond // behind which no reply comes from a memcached,
-	oraclePause   = 80 * time.Millisecond  // and no more of one
+	oracleSilence = 400 * time.Millisecond // silence after which no reply is expected
+	oraclePause   = 80 * time.Millisecond  // silence after which a reply is considered complete
 )
 
 func (p *oraclePeer) exchange(in []byte) (out []byte, closed bool) {
@@ -219,7 +219,7 @@ type binaryReplies struct {
 	last   uint64
 }
 
-// figure is a statistic that nobody foresees.
+// figure matches the values of statistics that cannot be predicted.
 var figure = regexp.MustCompile(`^([0-9.]+|none|2.*-stable|NULL|/.*|UNKNOWN)$`)
 
 func (r *binaryReplies) show(out []byte, closed bool) (lines []string) {
@@ -271,7 +271,7 @@ func (r *binaryReplies) show(out []byte, closed bool) (lines []string) {
 type binaryStep struct {
 	line   string
 	theirs []string
-	ours   []string // if that is something else on purpose
+	ours   []string // our replies, if they differ deliberately
 }
 
 func readBinary(t *testing.T, name string) (steps []binaryStep) {
@@ -312,8 +312,7 @@ func writeBinary(t *testing.T, name string, steps []binaryStep) {
 	}
 }
 
-// runBinary has a transcript's conversations with a peer, and calls replied with
-// what was answered behind each step.
+// runBinary plays a transcript against a peer, and calls replied with the replies to each step.
 func runBinary(t *testing.T, steps []binaryStep, p binaryPeer, replied func(step *binaryStep, replies []string)) {
 	t.Helper()
 	r := binaryReplies{tokens: map[uint64]int{}}
@@ -371,7 +370,7 @@ func testBinaryTranscript(t *testing.T, compat Compat) {
 	}
 }
 
-const binaryStepsMin = 300 // that the transcripts were written with
+const binaryStepsMin = 300 // the number of steps when the transcripts were written
 
 func TestBinaryTranscript1618(t *testing.T) { testBinaryTranscript(t, Compat1618) }
 func TestBinaryTranscript1645(t *testing.T) { testBinaryTranscript(t, Compat1645) }

@@ -33,8 +33,8 @@ func packetFlush(w *worker, _ *session, c *binary.Command) wire.Next {
 	return w.succeed(c)
 }
 
-// packetStat is stats: a reply for each statistic, and an empty one behind. As in
-// memcached, words may follow those that begin a key.
+// packetStat is the binary form of stats. It sends one reply per statistic, and then an empty one. As in memcached,
+// some subcommands are matched by prefix.
 func packetStat(w *worker, s *session, _ *binary.Command) wire.Next {
 	name := w.asked.Key
 	w.beginStats(statEncoding{true, w.asked.Reply})
@@ -79,8 +79,7 @@ func (w *worker) packetDetail(word []byte) (ok bool) {
 	return true
 }
 
-// packetPrefixes answers with all of `stats detail dump` in one statistic, which
-// its bounds keep below 16 MB.
+// packetPrefixes returns all of `stats detail dump` as one statistic. The limits in prefix.go keep it below 16 MB.
 func (w *worker) packetPrefixes() {
 	const name = "detailed"
 	at := len(w.Out.Buf)

@@ -24,7 +24,7 @@ func (w *worker) packetValue(c *binary.Command, k keys) wire.Next {
 		return wire.Wait
 	case got == done || c.Quiet:
 		return finished
-	case c.WithKey: // instead of a text
+	case c.WithKey: // the key replaces the error message
 		n := len(q.Key)
 		w.Out.Buf = append(q.AppendHeader(w.Out.Buf, binary.NotFound, 0, n, n, 0), q.Key...)
 		return finished
@@ -32,8 +32,7 @@ func (w *worker) packetValue(c *binary.Command, k keys) wire.Next {
 	return w.answer(binary.NotFound)
 }
 
-// packetTouch is gat without the value. As in memcached, statistics by prefix take
-// it for a get.
+// packetTouch is gat without the value. As in memcached, the prefix statistics count it as a get.
 func packetTouch(w *worker, _ *session, _ *binary.Command) wire.Next {
 	q := &w.asked
 	o, flags, cas := w.touchKey(q.Key, w.server.momentMS(int64(q.NewExpiry()), w.NowMS))
@@ -50,7 +49,7 @@ func packetTouch(w *worker, _ *session, _ *binary.Command) wire.Next {
 	return finished
 }
 
-// prefetchPackets is prefetchLines of binary requests.
+// prefetchPackets is prefetchLines for binary requests.
 func (w *worker) prefetchPackets(in []byte) (seen int) {
 	a := &w.Ahead
 	a.Count, a.Next = 0, 0

@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/binary"
 )
 
-// textAuthenticated is the body of the reply to a client that was let in.
+// textAuthenticated is the body of the reply to a successful authentication.
 const textAuthenticated = "Authenticated"
 
 func packetMechanisms(w *worker, s *session, _ *binary.Command) wire.Next {
@@ -15,8 +15,8 @@ func packetMechanisms(w *worker, s *session, _ *binary.Command) wire.Next {
 	return w.explain(binary.Success, w.saslMechanisms(s))
 }
 
-// packetAuthenticate begins opcodes 21 and 22, whose value is collected as it comes.
-// As in memcached, one that would not fit into a chunk has no room.
+// packetAuthenticate starts opcodes 21 and 22, whose value is collected as it arrives. As in memcached, a value that
+// does not fit into a chunk fails with OutOfMemory.
 func packetAuthenticate(w *worker, s *session, _ *binary.Command) wire.Next {
 	q := &w.asked
 	n := q.ValueLen()
@@ -42,7 +42,7 @@ func packetAuthenticate(w *worker, s *session, _ *binary.Command) wire.Next {
 	return working
 }
 
-// saslData collects a value, as much of it as anybody looks at.
+// saslData collects the value, and discards the excess over saslDataMax.
 func (s *session) saslData(in []byte) (n int, p wire.Next) {
 	k := &s.packet
 	n = min(s.skip, len(in))

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/binary"
 )
 
-// Texts that stand in place of a status's own.
+// Messages that replace a status's default text.
 const (
 	textNoItem    = "Out of memory allocating item"
 	textNoNumber  = "Out of memory incrementing value"
@@ -44,8 +44,8 @@ func (w *worker) packetStore(s *session, c *binary.Command, m mode) wire.Next {
 	})
 }
 
-// packetUpdate begins a store command: its value goes into an item as it comes.
-// With a token, a set, add or replace is a cas.
+// packetUpdate starts a store command, whose value is copied into an item as it arrives. A set, add or replace with a
+// CAS token becomes a cas.
 func (w *worker) packetUpdate(s *session, c *binary.Command, m mode, spec slab.Spec) wire.Next {
 	q := &w.asked
 	replaces := m == modeSet
@@ -76,7 +76,7 @@ func (w *worker) packetUpdate(s *session, c *binary.Command, m mode, spec slab.S
 	return working
 }
 
-// finishPacket stores what has come, and answers.
+// finishPacket stores the received item, and replies.
 func (s *session) finishPacket() wire.Next {
 	w, st := s.worker, &s.store
 	s.state = s.between
@@ -87,7 +87,7 @@ func (s *session) finishPacket() wire.Next {
 	switch o {
 	case done:
 		if !s.packet.quiet {
-			w.Out.Buf = s.packet.AppendHeader(w.Out.Buf, binary.Success, 0, 0, 0, w.shown(cas))
+			w.Out.Buf = s.packet.AppendHeader(w.Out.Buf, binary.Success, 0, 0, 0, w.visibleCAS(cas))
 		}
 		return finished
 	case exists:
@@ -122,7 +122,7 @@ func packetDecrement(w *worker, _ *session, c *binary.Command) wire.Next {
 	return w.packetArithmetic(c, true)
 }
 
-// packetArithmetic is incr and decr, which can store a number where there is none.
+// packetArithmetic implements incr and decr, which can also create a missing key.
 func (w *worker) packetArithmetic(c *binary.Command, down bool) wire.Next {
 	q := &w.asked
 	d := delta{by: q.Delta(), down: down, wanted: q.CAS}
@@ -134,10 +134,10 @@ func (w *worker) packetArithmetic(c *binary.Command, down bool) wire.Next {
 			return w.answer(binary.NotFound)
 		}
 		expiresAtMS := w.server.momentMS(int64(q.SeedExpiry()), w.NowMS)
-		if o, _ = w.plant(hk, &d, q.Initial(), slab.Spec{ExpiresAtMS: expiresAtMS}); o == noMemory {
+		if o, _ = w.storeInitialNumber(hk, &d, q.Initial(), slab.Spec{ExpiresAtMS: expiresAtMS}); o == noMemory {
 			return w.explain(binary.OutOfMemory, textNoNewItem)
 		}
-		if o == exists { // by now there is one
+		if o == exists { // another client created it meanwhile
 			o = w.add(hk, &d)
 		}
 	}

@@ -10,15 +10,15 @@ import (
 
 // packetRow is a command of the binary protocol, with all its variants.
 type packetRow struct {
-	base     binary.Opcode
-	run      func(w *worker, s *session, c *binary.Command) wire.Next
-	stranger bool   // also for clients that have not said who they are
-	text     string // the command of the table that it is another encoding of,
-	summary  string // or what it does
+	base    binary.Opcode
+	run     func(w *worker, s *session, c *binary.Command) wire.Next
+	preAuth bool   // allowed before authentication
+	text    string // the equivalent text command, if any
+	summary string // a description, if there is no text command
 }
 
-// packetTable has a row for each command. What requests of an opcode must look
-// like is in the codec, what the commands do in table, where they are described.
+// packetTable has a row for each command. The codec defines the shape of each opcode's requests, and table describes
+// the commands.
 var packetTable = [...]packetRow{
 	{binary.Get, packetGet, false, "get", ""},
 	{binary.GAT, packetGAT, false, "gat", ""},
@@ -46,10 +46,10 @@ var packetTable = [...]packetRow{
 var packets = newPackets()
 
 type packetEntry struct {
-	run      func(w *worker, s *session, c *binary.Command) wire.Next
-	command  *binary.Command
-	stranger bool
-	flags    flag // of the text command
+	run     func(w *worker, s *session, c *binary.Command) wire.Next
+	command *binary.Command
+	preAuth bool
+	flags   flag // of the text command
 }
 
 func newPackets() (entries [256]packetEntry) {
@@ -60,13 +60,13 @@ func newPackets() (entries [256]packetEntry) {
 			flags = text.flags
 		}
 		for _, o := range row.variants() {
-			entries[o] = packetEntry{row.run, o.Command(), row.stranger, flags}
+			entries[o] = packetEntry{row.run, o.Command(), row.preAuth, flags}
 		}
 	}
 	return entries
 }
 
-// variants are the opcodes of a row, in their order.
+// variants returns the opcodes of a row, in ascending order.
 func (r *packetRow) variants() (list []binary.Opcode) {
 	for o := range 256 {
 		if c := binary.Opcode(o).Command(); c.Name != "" && c.Base == r.base {
@@ -76,7 +76,7 @@ func (r *packetRow) variants() (list []binary.Opcode) {
 	return list
 }
 
-// names are a row's opcodes, as the support table shows them.
+// names formats a row's opcodes for the support table.
 func (r *packetRow) names() string {
 	var names []string
 	for _, o := range r.variants() {
@@ -85,7 +85,7 @@ func (r *packetRow) names() string {
 	return strings.Join(names, ", ")
 }
 
-// binaryNames are the opcodes of a text command.
+// binaryNames formats the opcodes that correspond to a text command.
 func binaryNames(text string) string {
 	for i := range packetTable {
 		if packetTable[i].text == text {

@@ -6,13 +6,14 @@ import (
 	"strconv"
 )
 
-// The entries of RuntimeChanges that are no fields of Settings.
+// The entries of RuntimeChanges that are not fields of Settings.
 const (
 	carriedLimit     = "cache_memlimit"
 	carriedVerbosity = "verbosity"
 )
 
-// RuntimeChanges returns the settings that commands have changed, or that Carry has, for the process that follows an upgrade.
+// RuntimeChanges returns the settings that commands or Carry have changed, to be passed to the new process in an
+// upgrade.
 func (s *Server) RuntimeChanges() map[string]string {
 	changes := map[string]string{}
 	now, configured := reflect.ValueOf(s.knobs.get()), reflect.ValueOf(s.config.Settings)
@@ -30,7 +31,8 @@ func (s *Server) RuntimeChanges() map[string]string {
 	return changes
 }
 
-// CarriedLimit returns the memory limit among RuntimeChanges, which the store must have from its start, or else configured.
+// CarriedLimit returns the memory limit in changes, or configured if there is none. The store must be created with this
+// limit.
 func CarriedLimit(changes map[string]string, configured int64) int64 {
 	if limit, err := strconv.ParseInt(changes[carriedLimit], 10, 64); err == nil {
 		return limit
@@ -38,7 +40,8 @@ func CarriedLimit(changes map[string]string, configured int64) int64 {
 	return configured
 }
 
-// Carry applies the RuntimeChanges of the previous process, before any loop runs. It skips what this release lacks.
+// Carry applies the RuntimeChanges of the previous process, before any loop runs. It skips settings that this release
+// does not have.
 func (s *Server) Carry(changes map[string]string) {
 	s.knobs.change(func(set *Settings) {
 		for name, value := range changes {
@@ -47,7 +50,7 @@ func (s *Server) Carry(changes map[string]string) {
 			}
 		}
 	})
-	s.crawlAlone(s.knobs.crawler.Load())
+	s.setAutoCrawl(s.knobs.crawler.Load())
 	s.limitBytes.Store(CarriedLimit(changes, s.config.Settings.MaxBytes))
 	if level, err := strconv.Atoi(changes[carriedVerbosity]); err == nil {
 		if s.verbosity.Store(int64(level)); s.env.SetVerbosity != nil {

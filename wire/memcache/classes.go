@@ -6,17 +6,15 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// Statistics by slab class. The store's memory has no such classes: it counts
-// items by what they would weigh in memcached (slab.Groups), and what is told of
-// chunks and pages is what memcached would need for the items that are there.
-// Of its four lists, temp is what eviction leaves alone; hot, warm and cold are the
-// store's word for how an item is used (slab.Heat): a list there is a place, here
-// it is a state.
+// The store has no slab classes, so their statistics are emulated. It groups items by the size that they would have in
+// memcached (slab.Groups), and the figures for chunks and pages are what memcached would need for the same items. Of
+// memcached's four LRU lists, temp corresponds to the items exempt from eviction. Hot, warm and cold are not lists
+// here, but an item's usage state (slab.Heat).
 
 // classStats appends STAT lines of one class.
 type classStats struct {
 	*statList
-	prefix []byte // of the names, as "items:31:"
+	prefix []byte // of the names, such as "items:31:"
 }
 
 func (l *classStats) n(name string, v int64) {
@@ -81,8 +79,8 @@ func (s *Server) appendClassEvents(l *classStats, g *slab.GroupStats) {
 	l.zeros("lrutail_reflocked")
 }
 
-// appendClassMoves ends a class. Every eviction is a direct reclaim: who needs
-// memory looks for it.
+// appendClassMoves appends the last statistics of a class. Every eviction counts as a direct reclaim, because the
+// request that needs memory does the evicting.
 func (s *Server) appendClassMoves(l *classStats, g *slab.GroupStats, class int) {
 	var of classTotals
 	s.addClassTotals(class, &of)
@@ -96,8 +94,8 @@ func (s *Server) appendClassMoves(l *classStats, g *slab.GroupStats, class int) 
 	l.n("hits_to_temp", int64(of[tempHits]))
 }
 
-// appendSlabStats appends `stats slabs`: the classes that ever had items. As in
-// memcached, one that has none left keeps a page.
+// appendSlabStats appends `stats slabs` for the classes that have ever had items. As in memcached, a class that has
+// become empty keeps one page.
 func (s *Server) appendSlabStats(w *worker) {
 	l := w.openStats()
 	active := int64(0)
@@ -116,8 +114,8 @@ func (s *Server) appendSlabStats(w *worker) {
 	w.closeStats(l)
 }
 
-// appendClassChunks appends the chunks that memcached would use. An item above
-// the largest chunk is a chain of these.
+// appendClassChunks appends the chunks that memcached would use. An item larger than the largest chunk takes a chain of
+// them.
 func (s *Server) appendClassChunks(l *classStats, g *slab.GroupStats, class int) {
 	size := int64(s.classes[class])
 	perPage := max(1, pageBytes/size)
@@ -163,8 +161,8 @@ func (s *Server) groupSum() (sum slab.GroupStats) {
 	return sum
 }
 
-// crawlAlone says whether ticks find dead items. As in memcached it takes both:
-// the LRU maintainer, which has crawls begin, and the crawler.
-func (s *Server) crawlAlone(crawler bool) {
+// setAutoCrawl sets whether ticks reclaim expired items. As in memcached, that requires both the crawler and the LRU
+// maintainer, which starts the crawls.
+func (s *Server) setAutoCrawl(crawler bool) {
 	s.env.Store.SetCrawler(crawler && s.config.Settings.LRUMaintainerThread)
 }

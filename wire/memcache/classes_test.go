@@ -35,7 +35,7 @@ func (p *peer) expect(command string, want ...string) {
 	}
 }
 
-// statNames are a reply's, in order.
+// statNames returns the names in a reply, in order.
 func statNames(reply, prefix string) (list []string) {
 	for _, line := range strings.Split(reply, "\r\n") {
 		if rest, ok := strings.CutPrefix(line, "STAT "+prefix); ok {
@@ -87,8 +87,8 @@ func (r *rig) tickRound() {
 	}
 }
 
-// TestStatsItemsWithoutMaintainer: as in memcached, what its LRU maintainer counts
-// is not shown without one.
+// TestStatsItemsWithoutMaintainer checks that, as in memcached, the LRU maintainer's counters are omitted when it is
+// off.
 func TestStatsItemsWithoutMaintainer(t *testing.T) {
 	config := Config{Settings: DefaultSettings()}
 	config.Settings.LRUMaintainerThread = false
@@ -137,7 +137,7 @@ func TestClassesWithoutCAS(t *testing.T) {
 func TestStatsSizes(t *testing.T) {
 	p := newRig(t, Config{Compat: Compat1618}).dial()
 	p.want("stats sizes\r\n", "STAT sizes_status disabled\r\nEND\r\n")
-	p.want("stats sizes_enable\r\n", "STAT sizes_status enabled\r\n") // no END, nor behind the others
+	p.want("stats sizes_enable\r\n", "STAT sizes_status enabled\r\n") // these commands send no END
 	p.want("stats sizes\r\n", "END\r\n")
 	p.want("set a 0 0 2\r\nok\r\nset b 0 0 2\r\nok\r\nset c 0 0 5\r\nhello\r\n", "STORED\r\nSTORED\r\nSTORED\r\n") // 62, 62, 65
 	p.want("stats sizes\r\n", "STAT 64 2\r\nSTAT 96 1\r\nEND\r\n")
@@ -151,7 +151,7 @@ func TestStatsSizes(t *testing.T) {
 	p.want("stats sizes\r\n", "END\r\n")
 }
 
-// TestStatsSizesIsSetAtTheStart: later releases have no commands for it.
+// TestStatsSizesIsSetAtTheStart checks that the new dialect has no commands to switch size tracking.
 func TestStatsSizesIsSetAtTheStart(t *testing.T) {
 	p := newRig(t, Config{}).dial()
 	p.want("stats sizes_enable\r\nstats sizes_disable\r\n", "ERROR\r\nERROR\r\n")
@@ -162,8 +162,8 @@ func TestStatsSizesIsSetAtTheStart(t *testing.T) {
 	p.want("set a 0 0 2\r\nok\r\nstats sizes\r\n", "STORED\r\nSTAT 64 1\r\nEND\r\n")
 }
 
-// TestStatsSizesOfLargeItems: a large -I costs no memory by itself, and the list is
-// made a part at a time, in order.
+// TestStatsSizesOfLargeItems checks that a large -I costs no memory by itself, and that the list is produced in parts,
+// in order.
 func TestStatsSizesOfLargeItems(t *testing.T) {
 	config := Config{Settings: DefaultSettings(), ItemSizeMax: 1 << 30}
 	config.Settings.TrackSizes = true
@@ -185,19 +185,19 @@ func TestStatsSizesOfLargeItems(t *testing.T) {
 	if n := after.TotalAlloc - before.TotalAlloc; n > 2<<20 {
 		t.Errorf("%d bytes of memory", n)
 	}
-	p.out.Cap = 1 // the list stops behind each part
+	p.out.Cap = 1 // suspends the list after each part
 	p.want("stats sizes\r\n", want+replyEnd)
 }
 
-// TestStatsOfNoStorage: both originals are built with extstore.
+// TestStatsOfNoStorage checks `stats extstore` without a tier. Both reference versions are built with extstore.
 func TestStatsOfNoStorage(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		newRig(t, Config{Compat: compat}).dial().want("stats extstore\r\n", "END\r\n")
 	}
 }
 
-// TestCachedumpIsWhole: every item of a class is listed once, in the steps of many
-// turns, and nothing else; the commands behind it wait.
+// TestCachedumpIsWhole checks that a dump over many turns lists exactly the items of its class, once each, and that
+// later commands wait for it.
 func TestCachedumpIsWhole(t *testing.T) {
 	p := newRig(t, Config{}).dial()
 	const n = 20_000

@@ -2,22 +2,20 @@ package memcache
 
 import "sync"
 
-// relativeMaxSeconds is the longest exptime that counts from now; a larger one
-// is a Unix time. REALTIME_MAXDELTA
+// relativeMaxSeconds is the largest relative exptime (REALTIME_MAXDELTA). A larger one is a Unix time.
 const relativeMaxSeconds = 60 * 60 * 24 * 30
 
-// startSlackMS is how long before its own start memcached's clock begins
-// (ITEM_UPDATE_INTERVAL + 2 seconds), which shows in what counts as an absolute
-// time of the past.
+// startSlackMS is how long before the process's start memcached's clock begins (ITEM_UPDATE_INTERVAL + 2 seconds). It
+// determines which absolute times count as past.
 const startSlackMS = 62_000
 
-// expiresAtMS is the moment that an exptime of the text protocol means.
+// expiresAtMS converts an exptime of the text protocol to an expiry time.
 func (s *Server) expiresAtMS(exptime int32, nowMS int64) int64 {
 	return s.momentMS(int64(exptime), nowMS)
 }
 
-// momentMS is the moment that a client's seconds mean, on the loops' clock.
-// Only absolute times depend on the system's clock, and that as it was at start.
+// momentMS converts a client's exptime to a time on the loops' clock. Only absolute times depend on the system clock,
+// and only on its value at startup.
 func (s *Server) momentMS(seconds, nowMS int64) int64 {
 	switch {
 	case seconds == 0:
@@ -31,8 +29,8 @@ func (s *Server) momentMS(seconds, nowMS int64) int64 {
 	}
 }
 
-// ttlSeconds is what is left until expiresAtMS, as a clock that ticks once a
-// second shows it: the second that has begun counts whole.
+// ttlSeconds returns the seconds until expiresAtMS. A positive time is rounded up, to match a clock that ticks once per
+// second.
 func ttlSeconds(expiresAtMS, nowMS int64) int64 {
 	left := expiresAtMS - nowMS
 	if left < 0 {
@@ -49,7 +47,7 @@ type debugClock struct {
 	frozenMS int64
 }
 
-// now is the time that commands see: the loop's, unless debugtime moved it.
+// now returns the time that commands see: the loop's time, adjusted by debugtime.
 func (s *Server) now(loopNowMS int64) int64 {
 	if !s.debugging.Load() {
 		return loopNowMS
@@ -78,8 +76,7 @@ func (s *Server) resumeClock() {
 	s.clock.mu.Unlock()
 }
 
-// moveClock adds to the clock. As in memcached a paused clock moves by all
-// that was ever added.
+// moveClock adds seconds to the clock. As in memcached, a paused clock moves by the sum of all adjustments so far.
 func (s *Server) moveClock(seconds int64) {
 	s.clock.mu.Lock()
 	s.clock.shiftMS += seconds * 1000

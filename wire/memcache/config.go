@@ -7,8 +7,8 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// Compat says whose replies are given where memcached's own changed: in 1.6.40
-// its text parser was rewritten.
+// Compat selects which memcached version's replies to imitate. They changed in 1.6.40, when the text parser was
+// rewritten.
 type Compat uint8
 
 const (
@@ -16,7 +16,7 @@ const (
 	Compat1618               // replies of memcached <= 1.6.39
 )
 
-// Version is what the version command and `stats` say.
+// Version returns the version that the version and stats commands report.
 func (c Compat) Version() string {
 	if c == Compat1618 {
 		return "1.6.18"
@@ -24,25 +24,25 @@ func (c Compat) Version() string {
 	return "1.6.45"
 }
 
-// Protocol says which of memcached's protocols a connection speaks.
+// Protocol selects which of memcached's protocols a connection uses.
 type Protocol uint8
 
 const (
-	ProtocolAuto   Protocol = iota // its first byte decides: 0x80 is binary (the default)
-	ProtocolASCII                  // text, whatever comes
-	ProtocolBinary                 // binary, whatever comes
+	ProtocolAuto   Protocol = iota // chosen by the first byte, where 0x80 means binary (the default)
+	ProtocolASCII                  // always text
+	ProtocolBinary                 // always binary
 )
 
 // String is the protocol as `stats settings` names it.
 func (p Protocol) String() string { return [...]string{"auto-negotiate", "ascii", "binary"}[p] }
 
-// Config is everything a session must know, fixed at start.
+// Config holds the options that are fixed at startup.
 type Config struct {
 	Compat   Compat
-	Protocol Protocol // -B, of connections whose listener says nothing else
+	Protocol Protocol // -B, unless the listener has its own protocol
 
-	ItemSizeMax       int  // -I, bytes of a whole item on memcached's formula (see itemTotal); 0: 1 MiB
-	RequestsPerTurn   int  // -R, the most requests of a turn; 0: not given, see turn.go
+	ItemSizeMax       int  // -I, the size of a whole item by memcached's formula (see itemTotal); 0: 1 MiB
+	RequestsPerTurn   int  // -R, the most requests per turn; 0: not given, see turn.go
 	CASDisabled       bool // -C
 	FlushDisabled     bool // -F
 	ShutdownEnabled   bool // -A
@@ -52,16 +52,15 @@ type Config struct {
 
 	StatsPrefix byte // -D, the delimiter of `stats detail`; 0: ':'
 	StatsDetail bool // -D was given: detail is on from the start
-	Verbosity   int  // -v's given
+	Verbosity   int  // the number of -v flags
 
-	Settings Settings // what else `stats settings` prints
+	Settings Settings // the other values that `stats settings` prints
 }
 
-// Settings is what `stats settings` prints beside what Config and the session
-// decide themselves (verbosity, oldest, shutdown_command, stat_key_prefix,
-// detail_enabled, reqs_per_event, cas_enabled, item_size_max, flush_enabled,
-// dump_enabled). One field per key, in memcached's order. Start from
-// DefaultSettings and change what a flag changed.
+// Settings holds the values that `stats settings` prints, one field per key, in memcached's order. Start from
+// DefaultSettings and apply the flags. The following keys come from Config or the server's state instead: verbosity,
+// oldest, shutdown_command, stat_key_prefix, detail_enabled, reqs_per_event, cas_enabled, item_size_max, flush_enabled
+// and dump_enabled.
 type Settings struct {
 	MaxBytes              int64   // maxbytes
 	MaxConns              int     // maxconns
@@ -130,7 +129,7 @@ type Settings struct {
 	MemoryFile            string  // memory_file; "" prints (null)
 }
 
-// DefaultSettings are memcached's, started without flags.
+// DefaultSettings returns the settings of a memcached started without flags.
 func DefaultSettings() Settings {
 	return Settings{
 		MaxBytes:              64 << 20,
@@ -173,53 +172,50 @@ func DefaultSettings() Settings {
 	}
 }
 
-// Env is what lies around the sessions, given by the appliance.
+// Env holds the server's dependencies, which the appliance provides.
 type Env struct {
 	*base.Shared // the store, its tier and its log, and the loops
 
-	// Effects are the store's; nil: nobody is shown evictions.
+	// Effects is the store's stream of changes. If it is nil, watchers see no evictions.
 	Effects *effects.Stream
 
-	// Transport is the layer below's counters; nil: all zero.
+	// Transport returns the network layer's counters. If it is nil, they are all zero.
 	Transport func() wire.Transport
 
-	// Shutdown asks the process to stop: the shutdown command (-A). Called on a
-	// loop, so it must not wait. nil: the command is refused.
+	// Shutdown asks the process to stop, for the shutdown command (-A). It is called on a loop, so it must not block.
+	// If it is nil, the command is refused.
 	Shutdown func(graceful bool)
 
-	// MayControlNode is asked before a command that concerns the whole process. nil: all are allowed.
+	// MayControlNode authorizes a command that affects the whole process. If it is nil, all are allowed.
 	MayControlNode func() error
 
-	// ClusterNodes is "version\nhost|ip|port host|ip|port ..." for `config get cluster`
-	// and `get AmazonElastiCache:cluster`; nil: no node is named, and the
-	// commands are unknown, as in memcached.
+	// ClusterNodes returns "version\nhost|ip|port host|ip|port ..." for `config get cluster` and `get
+	// AmazonElastiCache:cluster`. If it is nil, these commands are unknown, as in memcached.
 	ClusterNodes func() string
 
-	// Listeners are the addresses that are listened on, with their descriptors,
-	// for `stats conns`; nil: none is shown.
+	// Listeners returns the listening addresses and their descriptors for `stats conns`. It may be nil.
 	Listeners func() []wire.Peer
 
-	// Token checks a name and a password of the text protocol (-Y); nil: nobody
-	// is asked. Called on loops, by several at a time; it takes as long whatever
-	// it is given.
+	// Token checks a user name and password for the text protocol (-Y). If it is nil, no authentication is required.
+	// Several loops may call it concurrently, and its running time must not depend on its arguments.
 	Token func(user, password []byte) bool
 
-	// SASL is asked by the binary protocol (-S); nil: nobody is asked.
+	// SASL authenticates clients of the binary protocol (-S). If it is nil, no authentication is required.
 	SASL SASL
 
-	// AuthFailed hears of a failed attempt; nil: nobody does. Called on a loop.
+	// AuthFailed is called on a loop after each failed authentication. It may be nil.
 	AuthFailed func(peer *wire.Peer)
 
-	// SetVerbosity hears of the verbosity command; nil: nobody does.
+	// SetVerbosity is called by the verbosity command. It may be nil.
 	SetVerbosity func(level int)
 
-	// Certificates are TLS's; nil: there is no TLS.
+	// Certificates gives access to the TLS certificates; nil without TLS.
 	Certificates *Certificates
 
-	// Durable keeps what FlushAll plans; nil: nothing does.
+	// Durable persists a pending flush_all; nil without persistence.
 	Durable *Durability
 
-	// Restored is what State of the server before a warm restart said.
+	// Restored is the result of the previous process's State, after a warm restart.
 	Restored []slab.Field
 
 	PID int

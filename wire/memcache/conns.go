@@ -11,19 +11,19 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// connection is what `stats conns` shows of a session, whichever loop asks.
+// connection holds what `stats conns` shows of a session. Any loop may read it.
 type connection struct {
 	peer      wire.Peer
-	datagrams *datagrams    // of a socket of UDP
-	status    atomic.Uint64 // the second of the last command << statusShift | what comes next
+	datagrams *datagrams    // set for a UDP socket
+	status    atomic.Uint64 // the second of the last command << statusShift | the session's state
 }
 
 const statusShift = 8
 
-// connections are those of all loops, by file descriptor.
+// connections maps file descriptors to the connections of all loops.
 type connections = xsync.MapOf[int, *connection]
 
-// stateNames are memcached's, by what a session does with the next bytes.
+// stateNames maps session states to memcached's names for them.
 var stateNames = [...]string{
 	stateLine:      "conn_read",
 	stateBody:      "conn_nread",
@@ -40,7 +40,7 @@ var stateNames = [...]string{
 	stateSASL:      "conn_nread",
 }
 
-// enter makes a session known.
+// enter registers a session for `stats conns`.
 func (s *session) enter(peer wire.Peer, nowMS int64) {
 	s.conn = &connection{peer: peer}
 	s.status = statusOf(nowMS, s.state)
@@ -48,13 +48,13 @@ func (s *session) enter(peer wire.Peer, nowMS int64) {
 	s.worker.server.connections.Store(peer.FD, s.conn)
 }
 
-// leave makes it unknown. Its descriptor is still open, and so nobody else's.
+// leave unregisters a session. Its descriptor is still open, so it cannot have been reused.
 func (s *session) leave() { s.worker.server.connections.Delete(s.conn.peer.FD) }
 
 func statusOf(nowMS int64, st state) uint64 { return uint64(nowMS/1000)<<statusShift | uint64(st) }
 
-// note tells what a turn left the session at, once a second at most if that is
-// the same. In the middle of a data block no command has begun.
+// note publishes the session's state after a turn, at most once per second if the state is unchanged. A turn within a
+// data block does not count as a new command.
 func (s *session) note(nowMS int64) {
 	status := statusOf(nowMS, s.state)
 	if status == s.status || s.state == stateBody && state(s.status&(1<<statusShift-1)) == stateBody {
@@ -64,7 +64,7 @@ func (s *session) note(nowMS int64) {
 	s.conn.status.Store(status)
 }
 
-// appendConns appends `stats conns`, asked by the connection of descriptor own.
+// appendConns appends `stats conns`. own is the descriptor of the requesting connection.
 func (s *Server) appendConns(w *worker, own int) {
 	var listeners []wire.Peer
 	if f := s.env.Listeners; f != nil {
@@ -106,7 +106,7 @@ func (w *worker) appendConn(c *connection, now int64, own bool) {
 		return
 	}
 	if c.peer.Network == "unix" {
-		l.line("addr", "", "?:<AF 0>") // memcached's words for a peer without an address
+		l.line("addr", "", "?:<AF 0>") // memcached's text for a peer without an address
 	} else {
 		l.line("addr", networkOf(c.peer.Network, c.peer.Remote), c.peer.Remote)
 	}
@@ -124,7 +124,7 @@ func (w *worker) appendListener(p *wire.Peer, now int64) {
 	w.Out.Buf = l.buf
 }
 
-// networkOf is what stands before an address.
+// networkOf returns the prefix that is printed before an address.
 func networkOf(network, address string) string {
 	switch {
 	case network == "unix":

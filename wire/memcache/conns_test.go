@@ -67,17 +67,17 @@ func TestStatsConns(t *testing.T) {
 	asks.want("stats conns\r\n", "STAT "+strings.TrimSuffix(want, "STAT ")+"END\r\n")
 }
 
-// TestDescriptorIsUsedAgain: what a connection leaves behind is nobody else's.
+// TestDescriptorIsUsedAgain checks that a closed connection leaves no entry for the next user of its descriptor.
 func TestDescriptorIsUsedAgain(t *testing.T) {
 	r := newRig(t, Config{})
 	for i := range 3 {
 		s := r.server.Open(i%2, wire.Peer{FD: 9, Network: "unix"})
 		if n := r.server.connections.Size(); n != 1 {
-			t.Errorf("%d connections are known", n)
+			t.Errorf("%d connections are registered", n)
 		}
 		s.Close(wire.ByPeer)
 	}
 	if n := r.server.connections.Size(); n != 0 {
-		t.Errorf("%d connections are known when none is left", n)
+		t.Errorf("%d connections are registered after all have closed", n)
 	}
 }

@@ -2,20 +2,20 @@ package memcache
 
 import "github.com/pandabeardb/panda/slab"
 
-// Redis's clients keep containers under the same keys: hashes, lists, sets, streams. To memcache's a
-// container is a key without a value:
+// Redis clients store containers in the same keyspace: hashes, lists, sets and streams. Memcache commands treat a
+// container as a key without a value:
 //
-//	get, gat, mg                   a miss (lookUp)
-//	set                            replaces it
-//	add, replace, append, prepend  NOT_STORED
-//	cas                            EXISTS
-//	incr, decr, ma                 no number (delta.look)
-//	delete, touch, md              work
+//	get, gat, mg                     a miss (lookUp)
+//	set                              replaces it
+//	add, replace, append, prepend    NOT_STORED
+//	cas                              EXISTS
+//	incr, decr, ma                   not a number (delta.compute)
+//	delete, touch, md                work as usual
 
-// isContainer reports whether what a look-up found, if anything, is one.
+// isContainer reports whether it, which may be nil, is a container.
 func isContainer(it slab.Item) bool { return !it.IsNil() && it.IsObject() }
 
-// refuseContainer is the outcome of a store command, but set, that meets one.
+// refuseContainer returns the outcome of a store command other than set that finds a container.
 func (w *worker) refuseContainer(st *store, it slab.Item) outcome {
 	if st.mode == modeCAS {
 		w.countItem(it, casBadValue)

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// hash puts a hash of Redis's under a key.
+// hash stores a Redis hash under a key.
 func (r *rig) hash(name string) {
 	r.t.Helper()
 	s := object.NewSpace(r.store, r.store.Handle(1), object.NewShared())
@@ -25,7 +25,7 @@ func (r *rig) hash(name string) {
 	}
 }
 
-// TestContainers: what each command says of a key that Redis keeps a hash under.
+// TestContainers checks each command's reply for a key that holds a Redis hash.
 func TestContainers(t *testing.T) {
 	const there, gone = "HD\r\n", "EN\r\n"
 	for _, c := range []struct{ request, reply, after string }{
@@ -62,7 +62,7 @@ func TestContainers(t *testing.T) {
 	}
 }
 
-// hasHash reports whether the hash is whole.
+// hasHash reports whether the hash is intact.
 func (r *rig) hasHash(name string) bool {
 	r.t.Helper()
 	s := object.NewSpace(r.store, r.store.Handle(1), object.NewShared())
@@ -79,7 +79,7 @@ func (r *rig) hasHash(name string) bool {
 	return ok && string(v) == "7"
 }
 
-// TestDumpOfForeignKeys: a key that Redis's clients chose does not forge a line of a dump.
+// TestDumpOfForeignKeys checks that a key chosen by a Redis client cannot forge a line of a dump.
 func TestDumpOfForeignKeys(t *testing.T) {
 	r := newRig(t, Config{})
 	r.hash("a b\nmg forged")

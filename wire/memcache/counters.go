@@ -35,8 +35,7 @@ const (
 	counterCount
 )
 
-// classCounter names a total that is kept for each slab class. The first ones
-// are the hits of gets, by the item's heat.
+// classCounter identifies a total that is kept for each slab class. The first four count get hits by the item's heat.
 type classCounter uint8
 
 const (
@@ -55,14 +54,13 @@ const (
 	classCounterCount
 )
 
-// counters are the totals of one loop. Commands add to pending, with plain
-// instructions; publish folds that into totals once per turn, so that a
-// command costs no locked instruction and other loops can read.
+// counters holds the totals of one loop. Commands add to pending without atomic instructions. Once per turn, publish
+// adds pending to totals, which other loops can read.
 type counters struct {
 	pending      [counterCount]uint64
-	dirty        uint64 // a bit for each pending that is not 0
+	dirty        uint64 // a bit for each nonzero element of pending
 	pendingClass [slabClassMax][classCounterCount]uint64
-	dirtyClass   uint64 // a bit for each class of which something is pending
+	dirtyClass   uint64 // a bit for each class with pending counts
 	_            [64]byte
 	totals       [counterCount]atomic.Uint64
 	totalsClass  [slabClassMax][classCounterCount]atomic.Uint64
@@ -81,7 +79,7 @@ func (c *counters) countN(i counter, n uint64) {
 	}
 }
 
-// countItem counts what happened to an item.
+// countItem increments a counter of the item's class.
 func (c *counters) countItem(it slab.Item, i classCounter) { c.countClass(it.Group(), i) }
 
 // countGet counts a get that found an item.

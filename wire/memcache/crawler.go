@@ -9,7 +9,7 @@ import (
 
 const (
 	crawlerSleepMaxUS = 1_000_000
-	classListMax      = 511 // bytes of a list of classes that the new dialect looks at
+	classListMax      = 511 // the new dialect truncates a list of classes to this many bytes
 
 	replyCrawlerOff = "CLIENT_ERROR lru crawler disabled\r\n"
 	replyCrawling   = "BUSY currently processing crawler request\r\n"
@@ -17,7 +17,7 @@ const (
 	replyNotStarted = "NOTSTARTED no items to crawl\r\n"
 )
 
-// lruCrawler is early reclaim, and what walks over all items.
+// lruCrawler implements lru_crawler, which reclaims expired items and dumps keys.
 func lruCrawler(w *worker, s *session) wire.Next {
 	r := &w.request
 	sub, arg := r.Token(1), r.Token(2)
@@ -55,7 +55,7 @@ func (w *worker) crawlerEnable() wire.Next {
 
 func (w *worker) setCrawler(on bool) {
 	w.server.knobs.change(func(set *Settings) { set.LRUCrawler = on })
-	w.server.crawlAlone(on)
+	w.server.setAutoCrawl(on)
 }
 
 func (w *worker) crawlerToCrawl(arg []byte) wire.Next {
@@ -79,7 +79,7 @@ func (w *worker) crawlerSleep(arg []byte) wire.Next {
 	return w.reply(replyOK)
 }
 
-// crawl has the memory of expired items found by the next ticks.
+// crawl makes the next ticks reclaim the memory of expired items.
 func (w *worker) crawl(arg []byte) wire.Next {
 	server := w.server
 	if !server.knobs.crawler.Load() {
@@ -103,15 +103,15 @@ func (w *worker) crawl(arg []byte) wire.Next {
 	return w.reply(replyOK)
 }
 
-// classList is what `lru_crawler` walks over.
+// classList is the set of slab classes that an `lru_crawler` command visits.
 type classList struct {
-	classes uint64 // bit n: slab class n; class 0 is there for all only
-	hash    bool   // all, as the index has them
+	classes uint64 // bit n: slab class n; bit 0 is set only for all classes
+	hash    bool   // all items, in the order of the index
 }
 
 const allClasses = ^uint64(0)
 
-// classList reads a list of slab classes: "all", "hash", or numbers with commas.
+// classList parses a list of slab classes: "all", "hash", or comma-separated numbers.
 func (w *worker) classList(arg []byte) (list classList, ok bool) {
 	if w.dialect == ascii.New {
 		arg = arg[:min(len(arg), classListMax)]
@@ -139,7 +139,7 @@ func (w *worker) classList(arg []byte) (list classList, ok bool) {
 	return list, true
 }
 
-// appendCrawler appends what stats tells of the crawler.
+// appendCrawler appends the crawler's statistics.
 func (s *Server) appendCrawler(l *statList) {
 	running := uint64(0)
 	if s.dumps.Load() > 0 || s.env.Store.Crawling() {

@@ -11,47 +11,47 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// A datagram is a frame's head and one or more requests, of which the first
-// byte says the protocol. Its replies are frames, too:
+// A request datagram is a frame header followed by one or more requests, whose first byte selects the protocol. Reply
+// datagrams have the same header:
 //
-//	request id  2 bytes, the client's, which comes back
-//	sequence    2 bytes, from 0, of this reply; ignored in a request
-//	total       2 bytes, how many datagrams this reply has; 1 in a request
-//	reserved    2 bytes, 0; ignored in a request
-//	payload     at most 1,392 bytes
+//	request id    2 bytes, chosen by the client and echoed
+//	sequence      2 bytes, the datagram's number within the reply, from 0; ignored in a request
+//	total         2 bytes, the number of datagrams in the reply; 1 in a request
+//	reserved      2 bytes, 0; ignored in a request
+//	payload       at most 1,392 bytes
 //
-// What memcached does, tried with both versions, is done here: a datagram with
-// nothing behind its head, or that says it is one of several, is dropped; each
-// request of a datagram has a reply of its own, with its own sequence, and of a
-// get each key but the last, whose reply has the END, too; a reply without a byte
-// (a key that is not there, a quiet request that has nothing to say, quit) is a
-// head with total 0 when it comes first, and nothing at all behind another one that
-// leaves with it; what is incomplete at the datagram's end has no reply.
+// The following behavior matches both memcached versions:
 //
-// On purpose not as there: the rest of a value that a datagram does not hold
-// whole is not taken from the datagrams that follow, nor does quit end what later
-// ones may say; watch, metadump and mgdump are refused, where there the
-// socket is lost to them.
+//   - A datagram without a payload, or with a total other than 1, is dropped.
+//   - Each request gets its own reply, with its own sequence numbers. So does each key of a get; the
+//     reply for the last key includes the END.
+//   - An empty reply (a miss, a quiet request, quit) is a bare header with total 0 if it comes first,
+//     and is omitted if it follows another reply that is sent together with it.
+//   - An incomplete request at the end of a datagram gets no reply.
+//
+// These differences are deliberate: an incomplete value is not continued from later datagrams, and
+// quit does not affect later datagrams. watch, metadump and mgdump are refused, because in memcached
+// they take over the socket.
 const (
 	frameHead    = 8
 	framePayload = wire.DatagramMax - frameHead // UDP_DATA_SIZE
-	frameVectors = 8                            // pieces of a value looked at together
+	frameVectors = 8                            // pieces of output gathered per datagram
 	replyKeepMax = 64 << 10                     // a larger buffer is not kept for the next reply
 )
 
-// datagrams are what comes in at one socket of one loop.
+// datagrams implements wire.Datagrams for one socket of one loop.
 type datagrams struct {
-	session session // of the datagram that is answered
+	session session // runs the current datagram
 	source  netip.AddrPort
-	in      []byte   // what of it is not consumed
-	out     wire.Out // the reply that is made, or sent
-	packets bool     // its requests are of the binary protocol
+	in      []byte   // the unconsumed part of the datagram
+	out     wire.Out // the reply being built or sent
+	packets bool     // the datagram uses the binary protocol
 
 	id       [2]byte
 	sequence uint16
 	total    uint16
-	sending  bool // out is a whole reply
-	first    bool // a reply without a byte is shown
+	sending  bool // out holds a complete reply
+	first    bool // an empty reply would be sent rather than omitted
 	vectors  [frameVectors][]byte
 }
 
@@ -101,15 +101,15 @@ func (d *datagrams) Reply(dst []byte, nowMS int64) (n int, next wire.Next) {
 	return n, wire.More
 }
 
-// begin makes the session ready for a datagram. Nothing of the one before is kept:
-// unlike a connection, a socket speaks both protocols by turns.
+// begin resets the session for a new datagram. Unlike a connection, a socket may change its protocol with each
+// datagram.
 func (s *session) begin(p Protocol) {
-	s.speak(p)
+	s.setProtocol(p)
 	s.store = store{}
 	s.scanned, s.ending = 0, wire.BySession
 }
 
-// abandon gives back what the request that is on its way holds.
+// abandon releases the resources of the request in progress.
 func (s *session) abandon() {
 	if s.state == stateBody {
 		s.worker.Handle.Discard(s.store.item)
@@ -119,8 +119,8 @@ func (s *session) abandon() {
 	s.state = s.between
 }
 
-// answer runs requests until there is a reply to send, which is Full, or none to
-// come, More. Yield means that a long list is on its way.
+// answer runs requests until it has a reply to send (Full) or the input is used up (More). It returns Yield in the
+// middle of a long listing.
 func (d *datagrams) answer(nowMS int64) wire.Next {
 	s := &d.session
 	w := s.worker
@@ -155,7 +155,7 @@ func (d *datagrams) request() wire.Next {
 	}
 	for len(d.in) > 0 {
 		if s.state == stateLine || s.state == stateKeys {
-			s.worker.Work = 1 // a list ends its turn behind each key
+			s.worker.Work = 1 // ends the turn after each key of a list
 		}
 		n, p := s.step(d.in)
 		d.in = d.in[n:]
@@ -169,25 +169,24 @@ func (d *datagrams) request() wire.Next {
 	return wire.More
 }
 
-// send makes what was answered a reply, and reports whether it has to be sent.
+// send prepares the output as a reply, and reports whether it must be sent.
 func (d *datagrams) send(p wire.Next) bool {
 	n := d.out.Len()
 	switch {
 	case n > 0:
 	case !d.first, p == wire.Close && d.session.ending != wire.ByPeer, p == finished && !d.packets:
-		return false // what memcached skips, or does not show
+		return false // memcached sends nothing in these cases
 	}
 	d.sequence = 0
 	d.total = uint16(min((n+framePayload-1)/framePayload, math.MaxUint16))
 	d.sending = true
-	d.first = p == finished && n > 0 && d.leaves()
+	d.first = p == finished && n > 0 && d.sendsAtOnce()
 	return true
 }
 
-// leaves reports whether memcached sends a reply at once, with those before it,
-// and not with those that follow it: the binary protocol's noop, and errors that name
-// no key; mn; and what 1.6.18 answers to a get.
-func (d *datagrams) leaves() bool {
+// sendsAtOnce reports whether memcached would send this reply and the earlier ones immediately, without waiting for
+// later ones. It does so for binary noop, binary errors without a key, mn, and the reply to a get in 1.6.18.
+func (d *datagrams) sendsAtOnce() bool {
 	b := d.out.Buf
 	switch {
 	case d.packets:
@@ -233,8 +232,8 @@ func (d *datagrams) Close() {
 	d.session.leave()
 }
 
-// appendConn appends what `stats conns` shows of the socket: who asks, if that
-// is its present request, or the address at which it waits.
+// appendConn appends the socket's entry in `stats conns`. It shows the sender if the stats request came through this
+// socket, and otherwise the listening address.
 func (d *datagrams) appendConn(l *connList, c *connection, own bool, since int64) {
 	l.line("UDP", "", "UDP")
 	local := c.peer.Local

@@ -25,7 +25,7 @@ func (r *rig) correspond() *correspondent {
 	return &correspondent{r: r, datagrams: r.server.OpenDatagrams(0, peer).(*datagrams), from: netip.MustParseAddrPort("127.0.0.1:4711")}
 }
 
-// ask sends one datagram as it is, and returns the ones of its replies.
+// ask sends one raw datagram, and returns the reply datagrams.
 func (c *correspondent) ask(datagram []byte) (frames [][]byte) {
 	c.datagrams.Datagram(datagram, c.from)
 	var b [wire.DatagramMax]byte
@@ -43,7 +43,7 @@ func (c *correspondent) ask(datagram []byte) (frames [][]byte) {
 	}
 }
 
-// framed puts the head of a request before it.
+// framed prepends a frame header to a request.
 func framed(id uint16, request string) []byte {
 	return append(binary.BigEndian.AppendUint16(nil, id), "\x00\x00\x00\x01\x00\x00"+request...)
 }
@@ -79,14 +79,13 @@ func unframed(t testing.TB, id uint16, frames [][]byte) (replies []string) {
 }
 
 const (
-	fuzzDatagramMax = 8 << 10 // bytes of a datagram: longer ones find nothing more, and take long
-	fuzzFramesMax   = 1 << 14 // datagrams of a reply to it: 4,000 keys of a value of 4 KB
+	fuzzDatagramMax = 8 << 10 // bytes per datagram; longer ones are slow and find nothing new
+	fuzzFramesMax   = 1 << 14 // reply datagrams per request: 4,000 keys with values of 4 KB
 )
 
-// FuzzDatagram sends three datagrams to one socket, and the requests in them to a
-// connection each: every frame is right, each datagram is answered as by a
-// connection of its own, so that nothing of the ones before is left, and what
-// the last one holds of a request without an end has no answer.
+// FuzzDatagram sends three datagrams to one socket, and the same requests over one connection each. Every frame must be
+// valid. Each datagram must get the same replies as its connection, which shows that no state carries over, and an
+// incomplete last request must get no reply.
 func FuzzDatagram(f *testing.F) {
 	seeds := append(append([]string(nil), fuzzSeeds...), binarySeeds...)
 	for i, seed := range seeds {
@@ -106,7 +105,7 @@ func FuzzDatagram(f *testing.F) {
 		}
 		requests := [][]byte{first, second, third}
 		for _, q := range requests {
-			if len(q) > fuzzDatagramMax || volatile(q) || notBehind.Match(q) || ofTheStore.Match(q) {
+			if len(q) > fuzzDatagramMax || volatile(q) || notPipelinable.Match(q) || ofTheStore.Match(q) {
 				return
 			}
 		}
@@ -124,11 +123,10 @@ func FuzzDatagram(f *testing.F) {
 	})
 }
 
-// ofTheStore finds statistics that name what the store has left of earlier requests,
-// or who asks.
+// ofTheStore matches the statistics that depend on earlier requests or on the requesting client.
 var ofTheStore = regexp.MustCompile(`conns|items|slabs|sizes`)
 
-// commonPrefix is how many bytes two texts begin with in common.
+// commonPrefix returns the length of the common prefix of a and b.
 func commonPrefix(a, b string) (n int) {
 	for n < min(len(a), len(b)) && a[n] == b[n] {
 		n++
@@ -149,14 +147,14 @@ func (r *rig) playDatagrams(t *testing.T, requests [][]byte) (replies []string) 
 		}
 		replies = append(replies, maskReply(q, strings.Join(unframed(t, id, frames), "")))
 		if s := &c.datagrams.session; c.datagrams.out.Len() > 0 || !s.store.item.IsNil() || s.walk != nil {
-			t.Fatalf("datagram %d, %q, leaves something: state %d, %d bytes of output", i, q, s.state, c.datagrams.out.Len())
+			t.Fatalf("datagram %d, %q, left state %d and %d bytes of output", i, q, s.state, c.datagrams.out.Len())
 		}
 	}
 	c.datagrams.Close()
 	return replies
 }
 
-// answered is what a connection said, and whether it has nothing left of what it was sent.
+// answered holds a connection's replies, and whether it consumed all its input.
 type answered struct {
 	reply string
 	whole bool

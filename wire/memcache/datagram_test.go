@@ -10,8 +10,7 @@ import (
 	codec "github.com/pandabeardb/panda/wire/memcache/binary"
 )
 
-// want sends a request as datagram 1, and wants these replies, as they are behind
-// their heads.
+// want sends a request with ID 1, and checks the payloads of the replies.
 func (c *correspondent) want(request string, replies ...string) {
 	c.r.t.Helper()
 	got := unframed(c.r.t, 1, c.ask(framed(1, request)))
@@ -20,7 +19,7 @@ func (c *correspondent) want(request string, replies ...string) {
 	}
 }
 
-// TestLargeReply: a value of several chunks comes in datagrams that are full, in order.
+// TestLargeReply checks that a value of several chunks arrives in full datagrams, in order.
 func TestLargeReply(t *testing.T) {
 	r := newRig(t, Config{})
 	c := r.correspond()
@@ -37,12 +36,12 @@ func TestLargeReply(t *testing.T) {
 		t.Errorf("%d datagrams, want %d", len(frames), want)
 	}
 	if got := strings.Join(unframed(t, 1, frames), ""); got != reply {
-		t.Error("it is another value")
+		t.Error("wrong value")
 	}
 }
 
-// TestTextBehindBinary: a value that comes by one protocol behind one that came by the
-// other. (ms was answered by the binary protocol, and its value's end as a command.)
+// TestTextBehindBinary stores a value with one protocol right after a store with the other. An ms must not get a binary
+// reply, and the end of its value must not be parsed as a command.
 func TestTextBehindBinary(t *testing.T) {
 	c := newRig(t, Config{}).correspond()
 	for range 2 {
@@ -57,8 +56,8 @@ func TestTextBehindBinary(t *testing.T) {
 	}
 }
 
-// TestReplyIsCutOff: a reply that is dropped half way leaves nothing to the next
-// datagram, nor does one that the next overtakes.
+// TestReplyIsCutOff checks that a reply that is dropped halfway, or interrupted by the next datagram, does not affect
+// that datagram.
 func TestReplyIsCutOff(t *testing.T) {
 	r := newRig(t, Config{})
 	c := r.correspond()
@@ -78,8 +77,7 @@ func TestReplyIsCutOff(t *testing.T) {
 	r.dial().want("set k 0 0 50000\r\n"+strings.Repeat("c", 50000)+"\r\n", "STORED\r\n")
 }
 
-// TestLongListYields: a reply that takes long to make lets the loop's others have
-// their turn, and comes whole.
+// TestLongListYields checks that a slow reply yields to the loop's other work, and arrives complete.
 func TestLongListYields(t *testing.T) {
 	const prefixes = 5000
 	r := newRig(t, Config{StatsDetail: true})
@@ -93,11 +91,11 @@ func TestLongListYields(t *testing.T) {
 		t.Errorf("%d replies, the first %.300q", len(replies), replies)
 	}
 	if c.yields == 0 {
-		t.Error("it was made in one turn")
+		t.Error("the reply was built in one turn")
 	}
 }
 
-// TestDatagramsAllocateNothing, whatever they ask often.
+// TestDatagramsAllocateNothing measures the common requests.
 func TestDatagramsAllocateNothing(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	r := newRig(t, Config{})
@@ -133,7 +131,7 @@ func TestDatagramsAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestStatsOfDatagrams: who asks by datagram is shown as memcached shows it.
+// TestStatsOfDatagrams checks that `stats conns` shows a UDP client as memcached does.
 func TestStatsOfDatagrams(t *testing.T) {
 	r := newRig(t, Config{})
 	c := r.correspond()

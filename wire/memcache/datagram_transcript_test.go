@@ -13,29 +13,29 @@ import (
 	"time"
 )
 
-// The datagram transcripts in testdata are what one socket sent to a real memcached
-// by UDP, and each datagram that came back:
+// The datagram transcripts in testdata record what one socket sent to a real memcached over UDP, and each datagram that
+// came back:
 //
-//	server                      a new server
-//	> 0001000000010000 get k    a datagram: the frame's head in hexadecimal, and the rest
-//	> 0001000000010000 /01 key=k ext=00 val=v /0a    the same of the binary protocol
-//	< 0001000000010000 END\r\n  a datagram of a reply
-//	! why                       we answer otherwise on purpose,
-//	= 0001000000010000 ERROR    and what
+//	server                                           a new server
+//	> 0001000000010000 get k                         a datagram: its header in hexadecimal, and its payload
+//	> 0001000000010000 /01 key=k ext=00 val=v /0a    the same in the binary protocol
+//	< 0001000000010000 END\r\n                       a reply datagram
+//	! why                                            the reason for a deliberate difference
+//	= 0001000000010000 ERROR                         our reply in that case
 //
-// Binary requests are written as in the binary transcripts. Bytes are as in a Go
-// string; {k*250} stands for 250 k's. Tokens are numbered by their order.
+// Binary requests are written as in the binary transcripts. Bytes are escaped as in a Go string, and
+// {k*250} means 250 k's. CAS tokens are numbered in order of appearance.
 //
-// `go test ./wire/memcache -run DatagramTranscript1618 -args -binary-oracle=FILE`
-// takes the replies from a memcached of that version.
+// `go test ./wire/memcache -run DatagramTranscript1618 -args -binary-oracle=FILE` records the replies
+// from a memcached of that version.
 
-// datagramPeer is a server that a transcript is compared with, or taken from.
+// datagramPeer is a server that a transcript is compared with or recorded from.
 type datagramPeer interface {
 	restart()
 	exchange(in []byte) (frames [][]byte)
 }
 
-// rigDatagrams is us.
+// rigDatagrams is the server under test.
 type rigDatagrams struct {
 	t      *testing.T
 	compat Compat
@@ -48,10 +48,10 @@ func (p *rigDatagrams) restart() {
 
 func (p *rigDatagrams) exchange(in []byte) [][]byte { return p.ask(in) }
 
-// datagramSilence is behind which no datagram of a reply comes.
+// datagramSilence is the silence after which a reply is considered complete.
 const datagramSilence = time.Second
 
-// oracleDatagrams is a process.
+// oracleDatagrams is a real memcached process.
 type oracleDatagrams struct {
 	t      *testing.T
 	binary string
@@ -85,11 +85,11 @@ func (p *oracleDatagrams) restart() {
 	again := time.NewTicker(oraclePoll)
 	defer again.Stop()
 	for range oracleStart / oraclePoll {
-		<-again.C // nobody may be there yet
+		<-again.C // it may not be listening yet
 		p.conn.Write(framed(0, "version\r\n"))
 		p.conn.SetReadDeadline(time.Now().Add(oraclePoll))
 		if _, err := p.conn.Read(make([]byte, 100)); err == nil {
-			p.exchange(nil) // until it has answered all
+			p.exchange(nil) // drains the replies to earlier attempts
 			return
 		}
 	}
@@ -116,7 +116,7 @@ type datagramStep struct {
 	line   string
 	theirs []string
 	why    string
-	ours   []string // if why
+	ours   []string // our replies, if why is set
 }
 
 func readDatagrams(t *testing.T, name string) (steps []datagramStep) {
@@ -220,8 +220,7 @@ func shortRuns(text string) string {
 	return b.String()
 }
 
-// runDatagrams sends a transcript's datagrams to a peer, and calls replied with what
-// came back behind each.
+// runDatagrams sends a transcript's datagrams to a peer, and calls replied with the replies to each.
 func runDatagrams(t *testing.T, steps []datagramStep, p datagramPeer, replied func(step *datagramStep, replies []string)) {
 	t.Helper()
 	tokens := casTokens{}
@@ -261,7 +260,7 @@ func testDatagramTranscript(t *testing.T, compat Compat) {
 	}
 }
 
-const datagramStepsMin = 190 // that the transcripts were written with
+const datagramStepsMin = 190 // the number of steps when the transcripts were written
 
 func TestDatagramTranscript1618(t *testing.T) { testDatagramTranscript(t, Compat1618) }
 func TestDatagramTranscript1645(t *testing.T) { testDatagramTranscript(t, Compat1645) }

@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	shortestNewLine  = 4 // bytes with the line's end; what is shorter is no command to the new dialect
+	shortestNewLine  = 4 // the new dialect rejects shorter lines, counting the line ending
 	httpVersion      = "HTTP/"
-	oldUnknownErrors = "gsacidt" // a word with one of these first is never taken for HTTP by the old dialect
+	oldUnknownErrors = "gsacidt" // the old dialect never treats a command with one of these initials as HTTP
 )
 
-// command runs a line. n is its length with its end.
+// command runs a command line. n is its length, including the line ending.
 func (w *worker) command(s *session, line []byte, n int) wire.Next {
 	w.noreply = false
 	w.lineLen, w.lineCap = n, cap(line)
@@ -21,7 +21,7 @@ func (w *worker) command(s *session, line []byte, n int) wire.Next {
 		return w.oldCommand(s, line)
 	}
 	if n < shortestNewLine {
-		return w.say(replyFormat)
+		return w.replyAlways(replyFormat)
 	}
 	r := w.named(line)
 	if r == nil || r.flags&admin != 0 {
@@ -33,16 +33,16 @@ func (w *worker) command(s *session, line []byte, n int) wire.Next {
 	}
 	w.request.Parse(line)
 	if w.request.Len() < int(r.newMin) {
-		return w.say(replyFormat)
+		return w.replyAlways(replyFormat)
 	}
 	return w.run(s, r)
 }
 
-// run runs a command whose request can be read, unless it has to wait for the log: then nothing of
-// it is used up, and it comes again.
+// run runs a parsed command. If the command must wait for the log, its input is left unconsumed so that it runs again
+// later.
 func (w *worker) run(s *session, r *row) wire.Next {
 	if r.flags&changes != 0 && w.CannotWrite() {
-		return w.comeAgain(s, w.lineLen)
+		return w.deferRequest(s, w.lineLen)
 	}
 	if r.flags&(admin|own) == admin && w.refusesControl("CLIENT_ERROR ") {
 		return finished
@@ -50,7 +50,8 @@ func (w *worker) run(s *session, r *row) wire.Next {
 	return r.run(w, s)
 }
 
-// refusesControl replies with the reason, after a prefix, if the client may not change what other servers depend on.
+// refusesControl reports whether the client is denied commands that affect the whole node. If so, it replies with
+// prefix and the reason.
 func (w *worker) refusesControl(prefix string) bool {
 	may := w.server.env.MayControlNode
 	if may == nil {
@@ -64,8 +65,8 @@ func (w *worker) refusesControl(prefix string) bool {
 	return err != nil
 }
 
-// newUnknown looks for the commands that the new dialect looks for last: there
-// spaces may come first, and noreply silences whatever is answered.
+// newUnknown handles the commands that the new dialect matches last. These allow leading spaces, and noreply suppresses
+// every reply.
 func (w *worker) newUnknown(s *session, line []byte) wire.Next {
 	req := &w.request
 	req.Parse(line)
@@ -79,8 +80,7 @@ func (w *worker) newUnknown(s *session, line []byte) wire.Next {
 	return w.reply(replyError)
 }
 
-// oldCommand runs a line as a C string: it ends at a NUL, and spaces may come
-// first.
+// oldCommand runs a line in the old dialect, which ends it at a NUL and allows leading spaces.
 func (w *worker) oldCommand(s *session, line []byte) wire.Next {
 	if end := bytes.IndexByte(line, 0); end >= 0 {
 		line = line[:end]
@@ -99,7 +99,7 @@ func (w *worker) oldCommand(s *session, line []byte) wire.Next {
 	w.request.Parse(line)
 	tokens := w.request.Len()
 	if tokens < int(r.oldMin) || r.oldMax > 0 && tokens > int(r.oldMax) {
-		return w.say(replyError)
+		return w.replyAlways(replyError)
 	}
 	return w.run(s, r)
 }
@@ -113,5 +113,5 @@ func (w *worker) oldUnknown(line []byte) wire.Next {
 			return wire.Close
 		}
 	}
-	return w.say(replyError)
+	return w.replyAlways(replyError)
 }

@@ -18,9 +18,8 @@ func (s *session) mgdump(arg []byte) wire.Next {
 	return s.startDump(arg, "ERROR key dump not allowed\r\n", "ERROR cannot pipeline other commands before mgdump\r\n", w.appendMetaGet, "EN\r\n")
 }
 
-// startDump begins to list items, once memcached's conditions hold. Unlike
-// there, any number of dumps can be on their way, none waits for a crawl, and what
-// a client sends meanwhile is kept.
+// startDump checks memcached's preconditions, and starts to list the items. Unlike in memcached, any number of dumps
+// may run at once, a dump does not wait for a crawl, and input that arrives during a dump is kept.
 func (s *session) startDump(arg []byte, forbidden, pipelined string, show func(slab.Item), end string) wire.Next {
 	w := s.worker
 	server := w.server
@@ -42,16 +41,16 @@ func (s *session) startDump(arg []byte, forbidden, pipelined string, show func(s
 	server.crawls.Add(1)
 	server.dumps.Add(1)
 	if w.dialect == ascii.New {
-		w.say(replyOK)
+		w.replyAlways(replyOK)
 	}
 	return s.startWalk(&itemWalk{
 		dumps:   true,
 		classes: list.classes,
-		end:     func(*itemWalk) { w.say(end) },
+		end:     func(*itemWalk) { w.replyAlways(end) },
 		visit: func(walk *itemWalk, it slab.Item) bool {
 			switch {
 			case w.Out.Full() || w.Done():
-				return false // it will be shown again
+				return false // the item will be visited again
 			case w.flushing || !w.sees(it) || walk.classes>>it.Group()&1 == 0:
 			default:
 				show(it)
@@ -61,7 +60,7 @@ func (s *session) startDump(arg []byte, forbidden, pipelined string, show func(s
 	})
 }
 
-// appendMeta appends a line of a metadump, whose end is no more than a newline.
+// appendMeta appends a line of a metadump, which ends in \n without \r.
 func (w *worker) appendMeta(it slab.Item) {
 	b := ascii.AppendURI(append(w.Out.Buf, "key="...), it.Key())
 	exp := int64(-1)
@@ -79,7 +78,7 @@ func (w *worker) appendMeta(it slab.Item) {
 	b = ascii.AppendUint(append(b, " cls="...), uint64(it.Group()))
 	b = ascii.AppendUint(append(b, " size="...), uint64(it.Weight()))
 	if w.dialect == ascii.New {
-		b = append(ascii.AppendUint(append(b, " flags="...), uint64(it.Flags())), ' ') // the space is theirs
+		b = append(ascii.AppendUint(append(b, " flags="...), uint64(it.Flags())), ' ') // memcached prints this trailing space
 	}
 	w.Out.Buf = append(b, '\n')
 }

@@ -22,7 +22,7 @@ func (r *rig) fill(prefix string, n int) {
 	p.close()
 }
 
-// TestMetadump: every field.
+// TestMetadump checks every field of a metadump line.
 func TestMetadump(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -52,7 +52,7 @@ func TestMetadump(t *testing.T) {
 	}
 }
 
-// TestDumpEncoded: a key that came in base64 is shown so by mgdump only.
+// TestDumpEncoded checks that only mgdump shows a key in base64 if it was stored that way.
 func TestDumpEncoded(t *testing.T) {
 	p := newRig(t, Config{}).dial()
 	p.want("ms AWL/fiB+ 3 b E5\r\nabc\r\n", "HD\r\n")
@@ -65,7 +65,7 @@ func TestDumpEncoded(t *testing.T) {
 	p.want("lru_crawler mgdump hash\r\n", "OK\r\nmg plain\r\nEN\r\n")
 }
 
-// TestDumpAbsent: what a get would not find is not shown.
+// TestDumpAbsent checks that dumps omit the items that a get would not find.
 func TestDumpAbsent(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -102,7 +102,7 @@ func TestDumpPipelined(t *testing.T) {
 
 var dumpedKey = regexp.MustCompile(`(?m)^mg (\S+)\r$`)
 
-// dumper reads a dump as a slow client: out is full after a few lines.
+// dumper reads a dump like a slow client, whose output is full after a few lines.
 type dumper struct {
 	t    *testing.T
 	p    *peer
@@ -117,7 +117,7 @@ func (r *rig) dumper(t *testing.T, cap int) *dumper {
 	return d
 }
 
-// step is one turn. It checks that what a turn makes is bounded.
+// step runs one turn, and checks that its output is bounded.
 func (d *dumper) step() {
 	d.t.Helper()
 	const longest = 300 // bytes of a line
@@ -141,7 +141,7 @@ func (d *dumper) step() {
 	}
 }
 
-// keys are how often each key was shown.
+// keys returns how often each key was listed.
 func (d *dumper) keys() map[string]int {
 	d.t.Helper()
 	text := d.text.String()
@@ -183,8 +183,8 @@ func TestDumpInSteps(t *testing.T) {
 	}
 }
 
-// TestDumpWhileItChanges: the index grows several times under a dump, items are
-// replaced, come and go. What stays is shown, and nothing twice.
+// TestDumpWhileItChanges grows the index and changes items during a dump. Items that exist throughout must be listed,
+// and none twice.
 func TestDumpWhileItChanges(t *testing.T) {
 	for _, before := range []int{1, 500, 10_000} {
 		r := newRig(t, Config{})
@@ -218,7 +218,7 @@ func TestDumpWhileItChanges(t *testing.T) {
 	}
 }
 
-// TestDumpGivenUp: a client that goes away in the middle leaves nothing behind.
+// TestDumpGivenUp checks that a client that disconnects during a dump leaks nothing.
 func TestDumpGivenUp(t *testing.T) {
 	r := newRig(t, Config{})
 	r.fill("k", 5000)
@@ -233,7 +233,7 @@ func TestDumpGivenUp(t *testing.T) {
 	}
 }
 
-// TestTwoDumps: they do not wait for each other.
+// TestTwoDumps checks that two dumps can run concurrently.
 func TestTwoDumps(t *testing.T) {
 	r := newRig(t, Config{})
 	r.fill("k", 3000)
@@ -251,8 +251,7 @@ func TestTwoDumps(t *testing.T) {
 	}
 }
 
-// TestCrawl: expired items that nobody asks for are found, unless the crawler
-// is off.
+// TestCrawl checks that expired items are reclaimed without being requested, unless the crawler is off.
 func TestCrawl(t *testing.T) {
 	set := DefaultSettings()
 	set.LRUCrawler = false

@@ -13,8 +13,8 @@ func TestExpiry(t *testing.T) {
 	const hour = 3600_000
 	for _, c := range []struct {
 		exptime string
-		afterMS int64 // how long it is there, at least
-		goneMS  int64 // by when it is gone; 0: never
+		afterMS int64 // the item must still exist after this time
+		goneMS  int64 // it must be gone by this time; 0: never
 	}{
 		{"0", 1000 * hour, 0},
 		{"-1", -1, 0},
@@ -42,7 +42,7 @@ func TestExpiry(t *testing.T) {
 	}
 }
 
-// TestTTLShown: t is what a clock that ticks once a second shows.
+// TestTTLShown checks that t matches a clock that ticks once per second.
 func TestTTLShown(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -87,8 +87,7 @@ func TestIdleTime(t *testing.T) {
 	p.want("me k\r\n", "ME k exp=-1 la=0 cas="+tokenOf(t, p, "k")+" fetch=yes cls=1 size=61\r\n")
 }
 
-// TestFarExpiry: me shows seconds in 32 bits with a sign, and the binary protocol
-// can ask for more.
+// TestFarExpiry checks that me prints seconds as a signed 32-bit number, although the binary protocol can set more.
 func TestFarExpiry(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -139,7 +138,7 @@ func TestFlushAll(t *testing.T) {
 	}
 }
 
-// TestFlushAllNextSecond: a delay of 1 covers the second that has begun.
+// TestFlushAllNextSecond checks that a delay of 1 covers the current second.
 func TestFlushAllNextSecond(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -154,8 +153,7 @@ func TestFlushAllNextSecond(t *testing.T) {
 	}
 }
 
-// TestFlushAllBeforeStart: a moment before the server started flushes nothing,
-// and takes the place of a flush that is pending.
+// TestFlushAllBeforeStart checks that a time before the server's start flushes nothing, and cancels a pending flush.
 func TestFlushAllBeforeStart(t *testing.T) {
 	for _, config := range []Config{{}, {Compat: Compat1618}, {Compat: Compat1618, CASDisabled: true}} {
 		r := newRig(t, config)
@@ -168,8 +166,7 @@ func TestFlushAllBeforeStart(t *testing.T) {
 	}
 }
 
-// TestFlushAllWithoutCAS: without tokens the old memcached's flush covers the
-// whole second in which it comes.
+// TestFlushAllWithoutCAS checks that with CAS disabled, a flush in the old dialect covers the whole current second.
 func TestFlushAllWithoutCAS(t *testing.T) {
 	r := newRig(t, Config{Compat: Compat1618, CASDisabled: true})
 	p := r.dial()
@@ -206,10 +203,10 @@ func TestDebugtime(t *testing.T) {
 	newRig(t, Config{}).dial().want("debugtime 1\r\n", "ERROR\r\n")
 }
 
-// TestClockNeverAsked: a relative expiry rests on the loop's clock alone.
+// TestClockNeverAsked checks that a relative expiry depends only on the loop's clock.
 func TestClockNeverAsked(t *testing.T) {
 	r := newRig(t, Config{})
-	r.nowMS = startMS + 1<<40 // no machine's clock says so
+	r.nowMS = startMS + 1<<40 // far from any real clock
 	p := r.dial()
 	p.want("set a 0 1 1\r\n1\r\nget a\r\n", "STORED\r\nVALUE a 0 1\r\n1\r\nEND\r\n")
 	r.nowMS += 1000

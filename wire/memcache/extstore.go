@@ -5,8 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// extstore sets what the tier goes by. As in memcached these settings are taken
-// whether there is one or not.
+// extstore changes the flash tier's settings. As in memcached, they are accepted even if there is no tier.
 func extstore(w *worker, _ *session) wire.Next {
 	w.noteNoreply()
 	r := &w.request
@@ -33,7 +32,7 @@ func extstore(w *worker, _ *session) wire.Next {
 	case w.is(sub, "max_frag"):
 		ok = w.extMaxFrag(arg)
 	case w.is(sub, "drop_unread"):
-		if w.extIs(arg) {
+		if w.isUint32(arg) {
 			ok = w.extSet(arg, func(set *Settings, v uint32) { set.ExtDropUnread = v != 0 })
 		}
 	}
@@ -44,7 +43,7 @@ func extstore(w *worker, _ *session) wire.Next {
 	return w.reply(replyOK)
 }
 
-// extSet sets a number. What is none leaves a 0 behind in the old dialect.
+// extSet sets a numeric setting. In the old dialect an invalid number sets it to 0.
 func (w *worker) extSet(arg []byte, put func(*Settings, uint32)) bool {
 	v, ok := w.dialect.Uint32(arg)
 	if !ok {
@@ -56,8 +55,7 @@ func (w *worker) extSet(arg []byte, put func(*Settings, uint32)) bool {
 	return ok
 }
 
-// extMaxFrag sets a fraction. What is none leaves a 0 behind, in either dialect
-// that looks at it.
+// extMaxFrag sets ext_max_frag. An invalid number sets it to 0, unless the new dialect rejects the token as too long.
 func (w *worker) extMaxFrag(arg []byte) bool {
 	v, ok := w.dialect.Float64(arg)
 	if !ok {
@@ -69,8 +67,8 @@ func (w *worker) extMaxFrag(arg []byte) bool {
 	return ok
 }
 
-// extIs reports whether a token is a number.
-func (w *worker) extIs(arg []byte) bool {
+// isUint32 reports whether a token is a valid unsigned 32-bit number.
+func (w *worker) isUint32(arg []byte) bool {
 	_, ok := w.dialect.Uint32(arg)
 	return ok
 }

@@ -8,8 +8,8 @@ import (
 // noFlush is Server.flushSecond when no flush_all is pending.
 const noFlush = 0
 
-// flushAll answers flush_all: what is in the store now, or at the moment that
-// the delay names, becomes absent. A new flush_all replaces a pending one.
+// flushAll implements flush_all, which invalidates all items now or after a delay. A new flush_all replaces a pending
+// one.
 func flushAll(w *worker, _ *session) wire.Next {
 	r := &w.request
 	w.noteNoreply()
@@ -32,7 +32,7 @@ func flushAll(w *worker, _ *session) wire.Next {
 	return w.reply(replyOK)
 }
 
-// flush is flush_all.
+// flush runs flush_all for both protocols.
 func (w *worker) flush(exptime int64) {
 	w.Walked()
 	w.server.flush(exptime, w.NowMS)
@@ -40,19 +40,18 @@ func (w *worker) flush(exptime int64) {
 	w.ObserveAll()
 }
 
-// flush plans a flush_all, or does it. memcached's clock has seconds only: one
-// with a delay covers the whole of a second, from its first moment on, so that
-// what is stored within it is absent at once. That second is the one before the
-// moment which the client named, but in the old dialect without CAS tokens.
+// flush performs or schedules a flush_all. Because memcached's clock counts whole seconds, a delayed flush covers one
+// entire second, and items stored during that second are absent at once. It is the second before the time that the
+// client gave, except in the old dialect with CAS disabled, where it is one later.
 func (s *Server) flush(seconds, nowMS int64) {
 	s.flushing.Lock()
 	defer s.flushing.Unlock()
 	second := nowMS / 1000
-	inSeconds := s.dialect == ascii.Old && s.config.CASDisabled // then a flush without delay covers its second too
+	inSeconds := s.dialect == ascii.Old && s.config.CASDisabled // an immediate flush then also covers its second
 	switch {
 	case seconds > relativeMaxSeconds && seconds*1000 <= s.env.StartedAtMS-startSlackMS:
 		s.oldestMS.Store(0)
-		s.plan(noFlush) // a moment before memcached's clock began means no flush at all
+		s.plan(noFlush) // a time before memcached's clock began cancels the flush
 		return
 	case seconds > relativeMaxSeconds:
 		second = seconds - 1
@@ -73,14 +72,14 @@ func (s *Server) flush(seconds, nowMS int64) {
 	s.plan(second)
 }
 
-// plan has a flush cover second.
+// plan schedules a flush that covers the given second.
 func (s *Server) plan(second int64) {
 	s.flushSecond.Store(second)
 	s.keepState()
 }
 
-// flushDue looks at the pending flush, and reports whether this is the second
-// that it covers, in which nothing is present. Behind that second it is done.
+// flushDue reports whether the pending flush covers the current second, during which all items are absent. Once that
+// second has passed, it performs the flush.
 func (s *Server) flushDue(nowMS int64) (covered bool) {
 	second := s.flushSecond.Load()
 	switch now := nowMS / 1000; {
@@ -89,7 +88,7 @@ func (s *Server) flushDue(nowMS int64) (covered bool) {
 	case now == second:
 		return true
 	}
-	s.flushing.Lock() // who comes here meanwhile waits: what it stores then must stay
+	s.flushing.Lock() // other loops must wait, or the flush could remove items that they store afterwards
 	defer s.flushing.Unlock()
 	if s.flushSecond.Load() == second {
 		s.flushStore(noFlush)

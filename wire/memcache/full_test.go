@@ -24,7 +24,7 @@ func fullRig(t *testing.T, before string) (*rig, *peer) {
 	return r, p
 }
 
-// TestFullAndNothingEvicted: what changes an item needs no memory.
+// TestFullAndNothingEvicted checks that modifying an item in place needs no free memory.
 func TestFullAndNothingEvicted(t *testing.T) {
 	const value = "VALUE k 0 1\r\n5\r\nEND\r\n"
 	for _, n := range []int{1, 20_000} {
@@ -39,8 +39,8 @@ func TestFullAndNothingEvicted(t *testing.T) {
 	}
 }
 
-// TestFullAndStruck: md x takes the value, whatever happens to the item.
-func TestFullAndStruck(t *testing.T) {
+// TestFullAndValueRemoved checks that md x removes the value even when memory is full.
+func TestFullAndValueRemoved(t *testing.T) {
 	for _, n := range []int{1, 300, 20_000} {
 		for _, flags := range []string{"x", "x I", "x E5", "x T30 F7"} {
 			_, p := fullRig(t, fmt.Sprintf("set k 0 0 %d\r\n%s\r\n", n, strings.Repeat("v", n)))
@@ -57,8 +57,8 @@ func TestFullAndStruck(t *testing.T) {
 	}
 }
 
-// TestFullOfDead: what expired or was flushed makes room.
-func TestFullOfDead(t *testing.T) {
+// TestFullOfExpired checks that the memory of expired and flushed items is reused.
+func TestFullOfExpired(t *testing.T) {
 	for _, n := range []int{1, 400, 20_000} {
 		body := strings.Repeat("y", n) + "\r\n"
 		r, p := fullRig(t, "")

@@ -5,11 +5,10 @@ import (
 	"sync/atomic"
 )
 
-// knobs are the settings that commands change while the server runs. They are
-// checked, remembered and shown as in memcached. What is made of them: items that
-// live no longer than temporary_ttl are never evicted, and without the crawler no
-// expired item's memory is looked for. The others steer machinery that we do not
-// have, and change nothing.
+// knobs holds the settings that commands can change at run time. They are validated, stored and shown as in memcached.
+// Items whose TTL is at most temporary_ttl are never evicted, and without the crawler expired items are not reclaimed
+// in the background. The extstore settings apply to the tier. The others control mechanisms that this server does not
+// have, and have no effect.
 type knobs struct {
 	mu       sync.Mutex
 	settings Settings // as `stats settings` shows them
@@ -22,12 +21,12 @@ type knobs struct {
 
 const noTemporary = -1
 
-// open takes the settings that the server starts with.
+// open sets the initial settings.
 func (k *knobs) open(set Settings) {
 	k.change(func(now *Settings) { *now = set })
 }
 
-// change changes settings.
+// change applies f to the settings, and updates their atomic copies.
 func (k *knobs) change(f func(set *Settings)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -41,16 +40,15 @@ func (k *knobs) change(f func(set *Settings)) {
 	}
 }
 
-// get returns the settings of now.
+// get returns the current settings.
 func (k *knobs) get() Settings {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.settings
 }
 
-// evictable reports whether an item with this expiry may be evicted. As in
-// memcached that is decided when an item gets its memory: a touch, which leaves
-// it there, decides nothing, and neither does a change of the setting.
+// evictable reports whether an item with this expiry may be evicted. As in memcached, this is decided when the item is
+// allocated. Neither a touch nor a later change of the setting affects it.
 func (w *worker) evictable(expiresAtMS int64) bool {
 	seconds := w.server.knobs.temporary.Load()
 	return seconds == noTemporary || expiresAtMS < w.NowMS || ttlSeconds(expiresAtMS, w.NowMS) > seconds

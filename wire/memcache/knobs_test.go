@@ -10,16 +10,15 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// knobNames are what a line of the admin transcripts ends with: the settings
-// that commands change, as `stats settings` showed them afterwards.
+// knobNames lists the settings that commands can change. Each line of the admin transcripts ends with their values from
+// `stats settings`.
 var knobNames = strings.Fields(`maxbytes slab_automove slab_automove_ratio slab_automove_window slab_automove_freeratio
 	lru_crawler lru_crawler_sleep lru_crawler_tocrawl lru_segmented hot_lru_pct warm_lru_pct hot_max_factor warm_max_factor
 	temp_lru temporary_ttl ext_item_size ext_item_age ext_low_ttl ext_recache_rate ext_compact_under ext_drop_under
 	ext_max_sleep ext_max_frag ext_drop_unread`)
 
-// testAdmin replays what a real server was asked and what it answered, each
-// request on a connection of its own. What it takes memory to find out is done
-// by the ticks between two requests.
+// testAdmin replays a real server's transcript, with each request on its own connection. Ticks between the requests
+// complete the background work.
 func testAdmin(t *testing.T, name string, compat Compat) {
 	r := newRig(t, Config{Compat: compat})
 	text, err := os.ReadFile("testdata/" + name)
@@ -57,7 +56,7 @@ func testAdmin(t *testing.T, name string, compat Compat) {
 func TestAdmin1618(t *testing.T) { testAdmin(t, "admin-1.6.18.txt", Compat1618) }
 func TestAdmin1645(t *testing.T) { testAdmin(t, "admin-1.6.45.txt", Compat1645) }
 
-// tickUntilCrawled lets time stand still until a crawl is done.
+// tickUntilCrawled ticks without advancing the clock until a crawl has finished.
 func (r *rig) tickUntilCrawled() {
 	r.t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); r.store.Crawling(); {
@@ -84,8 +83,7 @@ func (r *rig) evictable(key string) bool {
 	return it.Evictable()
 }
 
-// TestTemporary: what decides is the time that an item has left to live when it
-// gets its memory.
+// TestTemporary checks that evictability depends on an item's TTL when it is allocated.
 func TestTemporary(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -106,7 +104,7 @@ func TestTemporary(t *testing.T) {
 		check("set k 0 0 1\r\n1\r\n", true)
 		check(fmt.Sprintf("set k 0 %d 1\r\n1\r\n", r.nowMS/1000+60), false)
 		check(fmt.Sprintf("set k 0 %d 1\r\n1\r\n", r.nowMS/1000+61), true)
-		check("touch k 5\r\n", true) // stays where it is
+		check("touch k 5\r\n", true) // the item is not reallocated
 		check("gat 5 k\r\n", true)
 		check("mg k T5\r\n", true)
 		check("append k 0 0 1\r\n2\r\n", false) // a new item, with five seconds left
@@ -124,7 +122,7 @@ func TestTemporary(t *testing.T) {
 	}
 }
 
-// TestTemporaryStays: -o temporary_ttl, and a cache that is filled ten times.
+// TestTemporaryStays checks that with -o temporary_ttl a short-lived item survives filling the cache ten times.
 func TestTemporaryStays(t *testing.T) {
 	set := DefaultSettings()
 	set.TempLRU = true
@@ -138,7 +136,7 @@ func TestTemporaryStays(t *testing.T) {
 	p.want("get canary\r\nget other\r\n", "VALUE canary 0 5\r\nsings\r\nEND\r\nEND\r\n")
 }
 
-// TestWithoutMaintainer: lru mode and temp_ttl need it (-o no_lru_maintainer).
+// TestWithoutMaintainer checks that lru mode and temp_ttl fail with -o no_lru_maintainer.
 func TestWithoutMaintainer(t *testing.T) {
 	set := DefaultSettings()
 	set.LRUMaintainerThread = false

@@ -8,17 +8,18 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Durability is what keeps a flush_all that is yet to come, given by the appliance.
+// Durability persists a pending flush_all. The appliance provides it.
 type Durability struct {
-	// SetState keeps what State made, in the log's order; nil: nothing is kept.
+	// SetState writes the protocol's state to the log. If it is nil, the state is not persisted.
 	SetState func(state []byte)
-	// FlushAll is the store's and SetState together: a crash takes back both or neither.
+	// FlushAll flushes the store and sets the state atomically: after a crash, both have happened or neither.
 	FlushAll func(state []byte)
 }
 
-// comeAgain leaves the whole request of n bytes unread. A datagram, for which nobody
-// waits, is lost. A write that the cluster refuses ends its connection, because its body is unread.
-func (w *worker) comeAgain(s *session, n int) wire.Next {
+// deferRequest leaves a write request of n bytes unconsumed, to be retried when the log has room. A datagram cannot
+// wait, and is dropped. If the cluster refuses writes, the connection is closed, because the request's body has not
+// been read.
+func (w *worker) deferRequest(s *session, n int) wire.Next {
 	if s.conn.datagrams != nil {
 		return wire.Close
 	}
@@ -30,19 +31,18 @@ func (w *worker) comeAgain(s *session, n int) wire.Next {
 	return wire.Full
 }
 
-// keepsState reports whether a flush_all that is yet to come outlives the process.
+// keepsState reports whether a pending flush_all survives a restart.
 func (s *Server) keepsState() bool { return s.env.Durable != nil && s.env.Durable.SetState != nil }
 
-// keepState keeps what a flush_all that is yet to come needs: the items' own state is
-// in the log. flushing is held, or nobody else is there.
+// keepState persists a pending flush_all; the items themselves are already in the log. The caller holds s.flushing, or
+// has exclusive access to s.
 func (s *Server) keepState() {
 	if s.keepsState() {
 		s.env.Durable.SetState(s.flushState(s.flushSecond.Load()))
 	}
 }
 
-// flushStore makes all that is there absent, and leaves second as what is yet to come.
-// flushing is held.
+// flushStore invalidates all items, and makes second the pending flush. The caller holds s.flushing.
 func (s *Server) flushStore(second int64) {
 	db, strays := s.env.Store.CacheDatabase()
 	if strays {
@@ -59,7 +59,7 @@ func (s *Server) flushStore(second int64) {
 	s.flushSecond.Store(second)
 }
 
-// flushState is what is kept of a flush_all that covers second.
+// flushState encodes the persistent state for a pending flush_all that covers second.
 func (s *Server) flushState(second int64) []byte {
 	state := appendState(appendState(nil, stateFlush, second), stateOldest, s.oldestMS.Load())
 	s.keptMarks.Store(s.env.Store.CacheMarkChanges())
@@ -74,7 +74,7 @@ func appendState(b []byte, name string, n int64) []byte {
 	return append(strconv.AppendInt(b, n, 10), '\n')
 }
 
-// KeptState are the fields for Env.Restored of what SetState was given last.
+// KeptState decodes the last state passed to SetState into fields for Env.Restored.
 func KeptState(state []byte) (fields []slab.Field) {
 	for line := range strings.Lines(string(state)) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")

@@ -10,15 +10,15 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// fakeLog is a log on which everything waits that saw or did something.
+// fakeLog is a log that makes every reply wait if it has read or changed data that is not durable.
 type fakeLog struct {
-	open    uint64 // group
+	open    uint64 // the current group
 	full    bool
-	durable map[uint64]bool // stamps
+	durable map[uint64]bool // by stamp
 	waits   uint64
 	last    map[uint16]uint64 // stamp of a slot's last effect
 	state   string
-	changes []string // of the state and flushes, in order
+	changes []string // state changes and flushes, in order
 }
 
 func (f *fakeLog) Append(e slab.Effect) {
@@ -56,7 +56,7 @@ func (f *fakeLog) EndTurn() (barrier uint64) {
 
 func (f *fakeLog) Full() (uint64, bool) { return f.open, f.full }
 
-// sync makes all durable.
+// sync makes everything durable.
 func (f *fakeLog) sync() {
 	for _, stamp := range f.last {
 		f.durable[stamp] = true
@@ -84,7 +84,7 @@ func newLogRig(t *testing.T, compat Compat) (*rig, *fakeLog) {
 	return r, log
 }
 
-// wantBarrier feeds in and looks at what its replies wait for.
+// wantBarrier feeds in, and checks the reply and its barrier.
 func (p *peer) wantBarrier(in, reply string, barrier uint64) {
 	p.r.t.Helper()
 	p.out.NowMS = p.r.nowMS
@@ -101,7 +101,7 @@ func (p *peer) wantBarrier(in, reply string, barrier uint64) {
 	}
 }
 
-// TestRepliesWait: those that tell of what is not durable, and no others.
+// TestRepliesWait checks that exactly the replies that reveal non-durable data wait.
 func TestRepliesWait(t *testing.T) {
 	r, log := newLogRig(t, Compat1645)
 	writer, reader := r.dial(), r.dial()
@@ -125,13 +125,13 @@ func TestRepliesWait(t *testing.T) {
 	writer.wantBarrier("flush_all 100\r\n", "OK\r\n", 7)
 	for _, f := range KeptState([]byte(log.state)) {
 		if f.Name == stateFlush && f.Value == "0" {
-			t.Errorf("the flush to come is not kept: %q", log.state)
+			t.Errorf("the pending flush was not persisted: %q", log.state)
 		}
 	}
 }
 
-// TestStatisticsDoNotWait: numbers and watchers tell also of what is not durable yet, at
-// once; a list of keys waits.
+// TestStatisticsDoNotWait checks that statistics and watchers report non-durable changes at once, whereas a list of
+// keys waits.
 func TestStatisticsDoNotWait(t *testing.T) {
 	r, _ := newLogRig(t, Compat1645)
 	watcher, writer, reader := r.watcherOf(" mutations"), r.dial(), r.dial()
@@ -141,7 +141,7 @@ func TestStatisticsDoNotWait(t *testing.T) {
 		t.Errorf("the watcher waits for %d", watcher.out.Barrier)
 	}
 	if line := watcher.drain(); !strings.Contains(line, "key=a ") {
-		t.Errorf("the watcher hears %q", line)
+		t.Errorf("the watcher received %q", line)
 	}
 	for request, barrier := range map[string]uint64{
 		"stats": 0, "stats items": 0, "stats slabs": 0, "stats settings": 0, "stats conns": 0, "stats cachedump 1 0": 5,
@@ -161,8 +161,8 @@ func TestStatisticsDoNotWait(t *testing.T) {
 	}
 }
 
-// TestFlushGoesWithItsState: what is kept of a flush_all becomes another in the same step
-// as all is flushed: a crash between would do a flush twice, or undo the end of its delay.
+// TestFlushGoesWithItsState checks that a flush and the change of its persisted state are atomic. A crash between the
+// two would repeat or lose the flush.
 func TestFlushGoesWithItsState(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r, log := newLogRig(t, compat)
@@ -202,29 +202,29 @@ func TestFlushGoesWithItsState(t *testing.T) {
 	}
 }
 
-// TestChangesWaitForTheLog: while it is full, and then are done as if nothing had been.
+// TestChangesWaitForTheLog checks that writes wait while the log is full, and then run normally.
 func TestChangesWaitForTheLog(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		for i := range table {
 			row := &table[i]
 			request := changeRequests[row.name]
 			if (request != "") != (row.flags&changes != 0) {
-				t.Errorf("%s: the flag says otherwise", row.name)
+				t.Errorf("%s: the table's changes flag disagrees", row.name)
 			}
 			if request != "" {
-				testComesAgain(t, compat, request)
+				testDeferredRequest(t, compat, request)
 			}
 		}
-		testComesAgain(t, compat, "get k\r\n")
-		testComesAgain(t, compat, "mg k T100\r\n")
-		testComesAgain(t, compat, "mg n N100 t\r\n")
+		testDeferredRequest(t, compat, "get k\r\n")
+		testDeferredRequest(t, compat, "mg k T100\r\n")
+		testDeferredRequest(t, compat, "mg n N100 t\r\n")
 		for _, packet := range changePackets {
-			testComesAgain(t, compat, packet)
+			testDeferredRequest(t, compat, packet)
 		}
 	}
 }
 
-// changeRequests are a request for every command that changes something.
+// changeRequests has a request for every write command.
 var changeRequests = map[string]string{
 	"set": "set k 0 0 1\r\n2\r\n", "add": "add n 0 0 1\r\n2\r\n", "replace": "replace k 0 0 1\r\n2\r\n",
 	"append": "append k 0 0 1\r\n2\r\n", "prepend": "prepend k 0 0 1\r\n2\r\n", "cas": "cas k 0 0 1 1\r\n2\r\n",
@@ -233,7 +233,7 @@ var changeRequests = map[string]string{
 	"flush_all": "flush_all\r\n",
 }
 
-// changePackets are the same of the binary protocol, with extras of every length.
+// changePackets has the same for the binary protocol, with extras of every length.
 var changePackets = []string{
 	packetOf(binary.Set, storeExtras, "k", "2"),
 	packetOf(binary.Append, noExtras, "k", "2"),
@@ -243,8 +243,8 @@ var changePackets = []string{
 	packetOf(binary.Flush, noExtras, "", ""),
 }
 
-// testComesAgain has a request come while the log is full, and again when it is not.
-func testComesAgain(t *testing.T, compat Compat, request string) {
+// testDeferredRequest sends a request while the log is full, and feeds it again once the log has room.
+func testDeferredRequest(t *testing.T, compat Compat, request string) {
 	t.Helper()
 	const before = "set k 0 0 1\r\n1\r\n"
 	plain, _ := newLogRig(t, compat)
@@ -272,7 +272,7 @@ func testComesAgain(t *testing.T, compat Compat, request string) {
 	}
 }
 
-// TestListWaitsForTheLog: the keys of a gat go on when the log has room again.
+// TestListWaitsForTheLog checks that a gat continues with its remaining keys once the log has room.
 func TestListWaitsForTheLog(t *testing.T) {
 	r, log := newLogRig(t, Compat1645)
 	r.dial().want("set k 0 0 1\r\n1\r\n", "STORED\r\n")
@@ -296,7 +296,7 @@ func TestListWaitsForTheLog(t *testing.T) {
 	}
 }
 
-// TestDatagramsAreLost: those that change something, while the log is full.
+// TestDatagramsAreLost checks that UDP writes are dropped while the log is full.
 func TestDatagramsAreLost(t *testing.T) {
 	r, log := newLogRig(t, Compat1645)
 	r.dial().want("set k 0 0 1\r\n1\r\n", "STORED\r\n")

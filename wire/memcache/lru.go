@@ -12,7 +12,7 @@ const (
 	automoveWindowMax = 1800
 )
 
-// lru sets what memcached's LRUs go by. Of that we have temp_ttl.
+// lru changes memcached's LRU settings. Only temp_ttl has an effect.
 func lru(w *worker, _ *session) wire.Next {
 	w.noteNoreply()
 	r := &w.request
@@ -37,7 +37,7 @@ func (w *worker) lruTune() wire.Next {
 	switch {
 	case !ok1 || !ok2 || !ok3 || !ok4:
 		return w.reply(replyError)
-	case hot+warm > hotWarmPctMax: // which wraps around, in memcached too
+	case hot+warm > hotWarmPctMax: // the sum may wrap around, as in memcached
 		return w.reply("ERROR hot and warm pcts must not exceed 80\r\n")
 	case hotFactor <= 0 || warmFactor <= 0:
 		return w.reply("ERROR hot/warm age factors must be greater than 0\r\n")
@@ -72,7 +72,7 @@ func (w *worker) lruTempTTL(arg []byte) wire.Next {
 	return w.reply(replyOK)
 }
 
-// slabs moves pages by hand, and sets how they move by themselves.
+// slabs implements `slabs reassign` and `slabs automove`.
 func slabs(w *worker, _ *session) wire.Next {
 	r := &w.request
 	switch sub := r.Token(1); {
@@ -84,8 +84,8 @@ func slabs(w *worker, _ *session) wire.Next {
 	return w.reply(replyError)
 }
 
-// slabsReassign checks what memcached checks, by virtual pages. There is nothing
-// to do then: memory goes to the size that asks for it.
+// slabsReassign makes memcached's checks against emulated page counts. It moves nothing, because the store already
+// gives memory to any size that needs it.
 func (w *worker) slabsReassign() wire.Next {
 	server, r := w.server, &w.request
 	if !server.config.Settings.SlabReassign {
@@ -114,8 +114,8 @@ func (w *worker) slabsReassign() wire.Next {
 }
 
 const (
-	anyClass    = -1 // `slabs reassign -1`: one that can spare a page
-	pagesToMove = 2  // that a class must have to lose one
+	anyClass    = -1 // `slabs reassign -1`: any class that can spare a page
+	pagesToMove = 2  // pages that a class needs in order to give one up
 )
 
 // spareClass is a class other than target that can spare a page, or anyClass.

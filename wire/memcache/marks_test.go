@@ -6,12 +6,11 @@ import (
 	"testing"
 )
 
-// marksSizes are a value in its item's own chunk and one in pieces: what
-// becomes of an item's marks does not depend on that.
+// marksSizes has the size of a value stored inline and of one stored in pieces. An item's marks must behave the same
+// for both.
 var marksSizes = []int{8, 20_000}
 
-// marked stores a number of n bytes whose item was read, made stale, won and
-// whose key came encoded.
+// marked stores a number of n bytes with all marks set: fetched, stale, token sent and key encoded.
 func marked(t *testing.T, n int) *peer {
 	t.Helper()
 	p := newRig(t, Config{}).dial()
@@ -46,8 +45,7 @@ func TestMarksStay(t *testing.T) {
 	}
 }
 
-// TestMarksUnread: a number that nobody has read is unread after it was
-// changed.
+// TestMarksUnread checks that changing a number does not mark it as fetched.
 func TestMarksUnread(t *testing.T) {
 	for _, n := range marksSizes {
 		p := newRig(t, Config{}).dial()
@@ -56,7 +54,7 @@ func TestMarksUnread(t *testing.T) {
 	}
 }
 
-// TestUseOfNumber: a change of a number is an access, of any size.
+// TestUseOfNumber checks that changing a number of any size counts as an access.
 func TestUseOfNumber(t *testing.T) {
 	for _, n := range marksSizes {
 		r := newRig(t, Config{})
@@ -67,7 +65,7 @@ func TestUseOfNumber(t *testing.T) {
 	}
 }
 
-// TestMarksGo: an item that another takes the place of takes its marks with it.
+// TestMarksGo checks that replacing an item clears its marks.
 func TestMarksGo(t *testing.T) {
 	for _, n := range marksSizes {
 		for _, c := range []struct{ command, reply, after string }{

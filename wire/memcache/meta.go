@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// oldFlagTokens and newFlagTokens are the tokens that a meta line may have.
-// MFLAG_MAX_OPT_LENGTH, which the old dialect compares with one more.
+// oldFlagTokens and newFlagTokens are the most tokens in a meta line (MFLAG_MAX_OPT_LENGTH). The old dialect allows one
+// fewer.
 const (
 	oldFlagTokens = 19
 	newFlagTokens = 20
@@ -17,12 +17,11 @@ const (
 
 func metaNoop(w *worker, _ *session) wire.Next {
 	w.sentAt = w.requests - 1
-	return w.say("MN\r\n")
+	return w.replyAlways("MN\r\n")
 }
 
-// metaStart checks a meta command's line up to its flags, which begin at token
-// first, and reads them. text is the error, "" for none; inFlags says that it
-// lies in a flag.
+// metaStart validates a meta command's line, and parses its flags, which begin at token first. text is the error reply,
+// or "". inFlags reports whether the error is in a flag.
 func (w *worker) metaStart(first int, tooMany string) (text string, inFlags bool) {
 	r := &w.request
 	limit := newFlagTokens
@@ -40,13 +39,13 @@ func (w *worker) metaStart(first int, tooMany string) (text string, inFlags bool
 	return w.flags.Parse(r, first, w.dialect), true
 }
 
-// metaShape reports whether the new dialect takes the line for a meta command.
+// metaShape reports whether the dialect accepts the line as a meta command.
 func (w *worker) metaShape(first int) bool {
 	return w.dialect == ascii.Old || w.request.MetaShape(first)
 }
 
-// badOpaque is the first token, from first on, that is an opaque of more than
-// MaxOpaque bytes; the number of tokens when there is none.
+// badOpaque returns the index of the first opaque token, from first on, that exceeds MaxOpaque bytes. It returns the
+// number of tokens if there is none.
 func (w *worker) badOpaque(first int) int {
 	r := &w.request
 	if w.flags.Has('O') {
@@ -59,7 +58,7 @@ func (w *worker) badOpaque(first int) int {
 	return r.Len()
 }
 
-// appendEcho appends what O and k send back, in the order of the request.
+// appendEcho appends the O and k flags of a reply, in the order of the request.
 func (w *worker) appendEcho(dst []byte, first int) []byte {
 	r := &w.request
 	for i := first; i < r.Len(); i++ {
@@ -73,8 +72,7 @@ func (w *worker) appendEcho(dst []byte, first int) []byte {
 	return dst
 }
 
-// appendTTL appends t, which memcached prints as an unsigned number even when
-// the time is over.
+// appendTTL appends the t flag, which memcached prints as unsigned even if the item has expired.
 func (w *worker) appendTTL(dst []byte, expiresAtMS int64) []byte {
 	if expiresAtMS == 0 {
 		return append(dst, " t-1"...)
@@ -82,15 +80,15 @@ func (w *worker) appendTTL(dst []byte, expiresAtMS int64) []byte {
 	return ascii.AppendFlag(dst, 't', uint64(uint32(ttlSeconds(expiresAtMS, w.NowMS))))
 }
 
-// metaMarks is what ms sends back, kept until the data has come.
+// metaMarks holds the flags that ms returns, until its data has arrived.
 type metaMarks struct {
-	letters   [4]byte // of O, k, c, s, in the order of the request
+	letters   [4]byte // O, k, c and s, in the order of the request
 	count     uint8
 	opaqueLen uint8
-	opaque    [ascii.MaxOpaque]byte // with its O
+	opaque    [ascii.MaxOpaque]byte // including the O
 }
 
-// note keeps the marks of the request.
+// note saves the flags of the request that the reply returns.
 func (m *metaMarks) note(r *ascii.Request, first int, d ascii.Dialect) {
 	m.count, m.opaqueLen = 0, 0
 	for i := first; i < r.Len(); i++ {
@@ -120,18 +118,17 @@ func (m *metaMarks) wantKey() bool {
 	return false
 }
 
-// metaSet begins ms. From the moment that the length of its data is known the
-// data is skipped when something is wrong; in the old dialect some errors come
-// before that.
+// metaSet starts ms. After an error it skips the data block if the length is known. The old dialect reports some errors
+// before it parses the length.
 func metaSet(w *worker, s *session) wire.Next {
 	r, f, st := &w.request, &w.flags, &s.store
 	n, text := w.metaSetLine()
 	if text != "" {
-		return w.say(text)
+		return w.replyAlways(text)
 	}
 	text, longOpaque := w.metaSetFlags(st)
 	if text != "" {
-		w.say(text)
+		w.replyAlways(text)
 		return s.skipData(n)
 	}
 	exptime := f.TTL
@@ -153,15 +150,15 @@ func metaSet(w *worker, s *session) wire.Next {
 	}
 	if longOpaque {
 		w.Handle.Discard(st.item)
-		w.say(replyOpaque)
+		w.replyAlways(replyOpaque)
 		return s.skipData(n)
 	}
 	st.item.SetKeyEncoded(f.KeyEncoded)
 	return p
 }
 
-// metaSetLine looks at what of an ms comes before its flags. Behind an error
-// the data is taken for commands.
+// metaSetLine validates the part of an ms line before the flags. After an error here, the data block is parsed as
+// commands.
 func (w *worker) metaSetLine() (n int, text string) {
 	r := &w.request
 	old := w.dialect == ascii.Old
@@ -177,8 +174,8 @@ func (w *worker) metaSetLine() (n int, text string) {
 	return n, ""
 }
 
-// metaSetFlags makes a store command of an ms's flags. The new dialect finds
-// out about an opaque that is too long when the item is reserved already.
+// metaSetFlags fills st from the flags of ms. The new dialect reports an overlong opaque only after the item has been
+// reserved.
 func (w *worker) metaSetFlags(st *store) (text string, longOpaque bool) {
 	if text, _ = w.metaStart(3, replyFlagsTooMany); text != "" {
 		return text, false
@@ -197,7 +194,7 @@ func (w *worker) metaSetFlags(st *store) (text string, longOpaque bool) {
 	return "", longOpaque
 }
 
-// metaMode is what M and C make of ms. A token turns a plain set into a cas.
+// metaMode returns the store mode for the M and C flags of ms. A CAS token turns a set or replace into a cas.
 func metaMode(f *ascii.Flags, d ascii.Dialect) (m mode, vivify, ok bool) {
 	switch f.Mode {
 	case 0, 'S':
@@ -221,7 +218,7 @@ func metaMode(f *ascii.Flags, d ascii.Dialect) (m mode, vivify, ok bool) {
 
 var metaOutcomes = [...]string{done: "HD", notStored: "NS", exists: "EX", notFound: "NF"}
 
-// finishMeta stores what came for ms, and answers.
+// finishMeta stores the item of an ms, and replies.
 func (w *worker) finishMeta(st *store, hk *slab.Key) wire.Next {
 	key, encoded := w.scratch[:0], false
 	if st.marks.wantKey() {
@@ -232,7 +229,7 @@ func (w *worker) finishMeta(st *store, hk *slab.Key) wire.Next {
 	st.item = slab.Item{}
 	switch {
 	case o == noMemory:
-		return w.say(replyNoMemory)
+		return w.replyAlways(replyNoMemory)
 	case o == done && st.noreply:
 		return finished
 	}
@@ -244,7 +241,7 @@ func (w *worker) finishMeta(st *store, hk *slab.Key) wire.Next {
 		case 'k':
 			b = ascii.AppendFlagKey(b, key, encoded)
 		case 'c':
-			b = ascii.AppendFlag(b, 'c', w.shown(cas))
+			b = ascii.AppendFlag(b, 'c', w.visibleCAS(cas))
 		case 's':
 			b = ascii.AppendFlag(b, 's', uint64(size))
 		}
@@ -253,13 +250,13 @@ func (w *worker) finishMeta(st *store, hk *slab.Key) wire.Next {
 	return finished
 }
 
-// metaDebug is me. The new dialect looks for its b only when another token
-// follows, and turned the sign of exp around.
+// metaDebug implements me. The new dialect recognizes b only if another token follows it, and the old one prints exp
+// negated.
 func metaDebug(w *worker, _ *session) wire.Next {
 	r := &w.request
 	key := r.Token(1)
 	if r.Len() < 2 || len(key) > ascii.MaxKey || !w.metaShape(2) {
-		return w.say(replyFormat)
+		return w.replyAlways(replyFormat)
 	}
 	shortest := 3
 	if w.dialect == ascii.New {
@@ -269,7 +266,7 @@ func metaDebug(w *worker, _ *session) wire.Next {
 		w.scratch = append(w.scratch[:0], key...)
 		n := ascii.DecodeKey(w.scratch, key)
 		if n == 0 {
-			return w.say(replyFormat)
+			return w.replyAlways(replyFormat)
 		}
 		key = w.scratch[:n]
 	}
@@ -279,7 +276,7 @@ func metaDebug(w *worker, _ *session) wire.Next {
 	if it, found := w.find(&l); found {
 		w.appendDebug(&l, it)
 	} else {
-		w.say("EN\r\n")
+		w.replyAlways("EN\r\n")
 	}
 	l.Unlock()
 	return finished
@@ -300,7 +297,7 @@ func (w *worker) appendDebug(l *slab.Locked, it slab.Item) {
 		}
 	}
 	total := w.server.itemTotal(len(it.Key()), it.Flags(), it.ValueLen())
-	b = strconv.AppendInt(append(b, " exp="...), int64(int32(exp)), 10) // %d: binary can ask for 2^32-1 seconds
+	b = strconv.AppendInt(append(b, " exp="...), int64(int32(exp)), 10) // printed with %d, although a binary request can set 2^32-1 seconds
 	b = ascii.AppendUint(append(b, " la="...), uint64(it.IdleMS(w.NowMS)/1000))
 	b = ascii.AppendUint(append(b, " cas="...), w.cas(it))
 	b = append(b, " fetch="...)

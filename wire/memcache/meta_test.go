@@ -26,7 +26,7 @@ func TestMetaConditional(t *testing.T) {
 	old.want("mg k v C"+tokenOf(t, old, "k")+"\r\n", "VA 3\r\nabc\r\n")
 }
 
-// TestLease is the anti-stampede game: vivify, win, lose, fill, recache, stale.
+// TestLease runs the anti-stampede protocol: vivify, win, lose, fill, recache, stale.
 func TestLease(t *testing.T) {
 	p := newRig(t, Config{}).dial()
 	p.want("mg k s v N30 t\r\n", "VA 0 s0 t30 W\r\n\r\n")
@@ -39,7 +39,7 @@ func TestLease(t *testing.T) {
 	p.want("ms k 4 T300\r\nzuuu\r\nmg k v\r\n", "HD\r\nVA 4\r\nzuuu\r\n")
 	p.want("md k I T30\r\n", "HD\r\n")
 	if again := tokenOf(t, p, "k"); again == token {
-		t.Error("md I left the token as it was")
+		t.Error("md I did not change the CAS token")
 	}
 }
 
@@ -48,12 +48,12 @@ func TestStale(t *testing.T) {
 	p := r.dial()
 	p.want("set k 0 0 3\r\nmoo\r\nmd k I T30\r\n", "STORED\r\nHD\r\n")
 	p.want("mg k t v\r\nmg k v\r\n", "VA 3 t30 X W\r\nmoo\r\nVA 3 Z X\r\nmoo\r\n")
-	// Too low a token stores nothing without I, and a stale item with it.
+	// An outdated CAS token stores nothing without I, and a stale item with I.
 	p.want("ms k 1 T90 C1\r\nf\r\n", "EX\r\n")
 	r.nowMS += 5_000
 	p.want("ms k 1 I T90 C1\r\nf\r\nmg k t v\r\n", "HD\r\nVA 1 t25 Z X\r\nf\r\n")
 	p.want("ms k 1 T90 C"+tokenOf(t, p, "k")+"\r\ng\r\nmg k t v\r\n", "HD\r\nVA 1 t90\r\ng\r\n")
-	// Without another expiry the filled item is stored as it is.
+	// If the expiry is unchanged, the filled item is stored without being rebuilt.
 	p.want("set j 0 90 1\r\na\r\nms j 1 I T90 C1\r\nb\r\nmg j t v\r\n", "STORED\r\nHD\r\nVA 1 t90 X W\r\nb\r\n")
 }
 
@@ -110,5 +110,5 @@ func TestOpaqueTooLong(t *testing.T) {
 		p.want(strings.Replace(command, "%", long, 1)+"\r\n", replyOpaque)
 	}
 	p.want("ms k 2"+long+"\r\nhi\r\n", replyOpaque)
-	p.want("mg k v"+fits+"\r\nmg made t\r\n", "VA 1"+fits+"\r\n2\r\nHD t30\r\n") // ma had counted
+	p.want("mg k v"+fits+"\r\nmg made t\r\n", "VA 1"+fits+"\r\n2\r\nHD t30\r\n") // ma has incremented the value
 }

@@ -6,19 +6,19 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// metaDelete is md.
+// metaDelete implements md.
 func metaDelete(w *worker, _ *session) wire.Next {
 	if !w.metaShape(2) {
-		return w.say(replyFormat)
+		return w.replyAlways(replyFormat)
 	}
 	if text, inFlags := w.metaStart(2, replyFlagsTooMany); text != "" {
 		if w.dialect == ascii.Old && inFlags {
 			text = replyFlags
 		}
-		return w.say(text)
+		return w.replyAlways(text)
 	}
 	if w.badOpaque(2) < w.request.Len() {
-		return w.say(replyOpaque)
+		return w.replyAlways(replyOpaque)
 	}
 	hk := w.Key(w.flags.Key)
 	o := retry
@@ -27,7 +27,7 @@ func metaDelete(w *worker, _ *session) wire.Next {
 	}
 	switch {
 	case o == noMemory:
-		return w.say(replyOutOfMemory)
+		return w.replyAlways(replyOutOfMemory)
 	case o == done && w.flags.Quiet:
 		return finished
 	}
@@ -35,8 +35,7 @@ func metaDelete(w *worker, _ *session) wire.Next {
 	return finished
 }
 
-// deleteOnce removes an item, or empties it, or makes it stale. stored means that
-// it is done.
+// deleteOnce makes one attempt to remove, empty or invalidate an item.
 func (w *worker) deleteOnce(hk *slab.Key) outcome {
 	f := &w.flags
 	l := w.Handle.Lock(hk)
@@ -79,8 +78,8 @@ func (w *worker) invalidate(l *slab.Locked, it slab.Item) outcome {
 	return done
 }
 
-// clearValue puts an empty item in the place of one that md x names. It keeps
-// the token unless E or I say otherwise, but neither flags nor expiry.
+// clearValue implements md x, which replaces an item with an empty one. It keeps the CAS token unless E or I is given,
+// but not the flags or the expiry.
 func (w *worker) clearValue(hk *slab.Key, l *slab.Locked, it slab.Item) outcome {
 	f := &w.flags
 	seen, cas := versionOf(it), it.CAS()
@@ -100,12 +99,12 @@ func (w *worker) clearValue(hk *slab.Key, l *slab.Locked, it slab.Item) outcome 
 	return w.putEmpty(hk, seen, empty)
 }
 
-// putEmpty puts an empty item in the place of the one that was seen.
+// putEmpty stores the empty item if the key still has the version that was seen.
 func (w *worker) putEmpty(hk *slab.Key, seen itemVersion, empty slab.Item) outcome {
 	f := &w.flags
 	empty.SetStale(f.Invalidate)
 	again := w.Handle.Lock(hk)
-	now, found := w.find(&again) // in memcached a store of its own
+	now, found := w.find(&again) // memcached counts this as a separate store
 	if !found || versionOf(now) != seen {
 		again.Unlock()
 		w.Handle.Discard(empty)
@@ -123,9 +122,8 @@ func (w *worker) putEmpty(hk *slab.Key, seen itemVersion, empty slab.Item) outco
 	return o
 }
 
-// deleteInsteadOfClear is clearValue without memory for the empty item: what md x names
-// must not outlive it, so that the whole item goes. What it was made of may be
-// enough for the empty one; if not, the item is as one that was evicted.
+// deleteInsteadOfClear handles md x when there is no memory for the empty item. The old value must not survive, so the
+// item is deleted. That may free enough memory for the empty item; if not, the key behaves as if it had been evicted.
 func (w *worker) deleteInsteadOfClear(hk *slab.Key, seen itemVersion, spec slab.Spec) outcome {
 	l := w.Handle.Lock(hk)
 	now, found := w.findAgain(&l)
@@ -152,16 +150,16 @@ func (w *worker) deleteInsteadOfClear(hk *slab.Key, seen itemVersion, spec slab.
 	return done
 }
 
-// metaArithmetic is ma.
+// metaArithmetic implements ma.
 func metaArithmetic(w *worker, _ *session) wire.Next {
 	if !w.metaShape(2) {
-		return w.say(replyFormat)
+		return w.replyAlways(replyFormat)
 	}
 	if text, inFlags := w.metaStart(2, replyFlagsTooMany); text != "" {
 		if w.dialect == ascii.New || inFlags {
 			text = replyFlags
 		}
-		return w.say(text)
+		return w.replyAlways(text)
 	}
 	f := &w.flags
 	d := delta{by: f.Delta, wanted: f.CAS, newCAS: f.NewCAS}
@@ -170,7 +168,7 @@ func metaArithmetic(w *worker, _ *session) wire.Next {
 	case 'D', '-':
 		d.down = true
 	default:
-		return w.say("CLIENT_ERROR invalid mode for ma M token\r\n")
+		return w.replyAlways("CLIENT_ERROR invalid mode for ma M token\r\n")
 	}
 	end := w.badOpaque(2)
 	for i := 2; i < end; i++ {
@@ -188,22 +186,22 @@ func (w *worker) answerArithmetic(hk *slab.Key, d *delta, end int) wire.Next {
 	o := w.add(hk, d)
 	created := false
 	if o == notFound && f.Vivify {
-		if o, created = w.seed(hk, d, end); o == exists {
+		if o, created = w.vivifyNumber(hk, d, end); o == exists {
 			return w.answerArithmetic(hk, d, end) // another client was faster
 		}
 	}
 	switch {
 	case o == notNumeric:
-		return w.say(replyNonNumeric)
+		return w.replyAlways(replyNonNumeric)
 	case o == noMemory && created:
-		return w.say("SERVER_ERROR Out of memory allocating new item\r\n")
+		return w.replyAlways("SERVER_ERROR Out of memory allocating new item\r\n")
 	case o == noMemory:
-		return w.say(replyOutOfMemory)
+		return w.replyAlways(replyOutOfMemory)
 	case o == notFound:
 		w.countNoDelta(d.down)
 	}
 	if end < w.request.Len() {
-		return w.say(replyOpaque)
+		return w.replyAlways(replyOpaque)
 	}
 	if o != done {
 		w.Out.Buf = append(w.appendEcho(append(w.Out.Buf, metaOutcomes[o]...), 2), '\r', '\n')
@@ -216,9 +214,8 @@ func (w *worker) answerArithmetic(hk *slab.Key, d *delta, end int) wire.Next {
 	return finished
 }
 
-// seed stores the number that ma's N and J ask for where there is none. exists:
-// by now there is one. created tells, with noMemory, whose memory it was.
-func (w *worker) seed(hk *slab.Key, d *delta, end int) (o outcome, created bool) {
+// vivifyNumber creates a missing key from ma's N and J flags.
+func (w *worker) vivifyNumber(hk *slab.Key, d *delta, end int) (o outcome, created bool) {
 	f, r := &w.flags, &w.request
 	spec := slab.Spec{CAS: f.NewCAS}
 	for i := 2; i < end; i++ {
@@ -229,11 +226,12 @@ func (w *worker) seed(hk *slab.Key, d *delta, end int) (o outcome, created bool)
 			spec.ExpiresAtMS = d.newMS
 		}
 	}
-	return w.plant(hk, d, f.Initial, spec)
+	return w.storeInitialNumber(hk, d, f.Initial, spec)
 }
 
-// plant is seed with the number and what else the item has.
-func (w *worker) plant(hk *slab.Key, d *delta, initial uint64, spec slab.Spec) (o outcome, created bool) {
+// storeInitialNumber creates a missing key with the value initial. It returns exists if another client has created the
+// key meanwhile. created is true otherwise, even with noMemory, which then refers to the new item.
+func (w *worker) storeInitialNumber(hk *slab.Key, d *delta, initial uint64, spec slab.Spec) (o outcome, created bool) {
 	digits := ascii.AppendUint(w.scratch[:0], initial)
 	w.scratch = digits
 	spec.ValueLen, spec.Evictable = len(digits), w.evictable(spec.ExpiresAtMS)
@@ -250,11 +248,11 @@ func (w *worker) plant(hk *slab.Key, d *delta, initial uint64, spec slab.Spec) (
 	}
 	o, cas := w.putMade(&l, it, modeAdd)
 	l.Unlock()
-	d.value, d.cas, d.beforeMS = initial, w.shown(cas), 0
+	d.value, d.cas, d.beforeMS = initial, w.visibleCAS(cas), 0
 	return o, true
 }
 
-// appendNumber answers ma: t shows the expiry as the flags before it left it.
+// appendNumber appends the reply to ma. t shows the expiry after the flags that precede it.
 func (w *worker) appendNumber(d *delta, created bool) {
 	f, r := &w.flags, &w.request
 	var number [numberMax]byte

@@ -7,16 +7,16 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// metaGet is mg.
+// metaGet implements mg.
 func metaGet(w *worker, s *session) wire.Next {
 	if !w.metaShape(2) {
-		return w.say(replyFormat)
+		return w.replyAlways(replyFormat)
 	}
 	if text, _ := w.metaStart(2, ascii.ErrTooManyFlags); text != "" {
-		return w.say(text)
+		return w.replyAlways(text)
 	}
-	if (w.flags.HasTTL || w.flags.Vivify) && w.CannotWrite() { // not in the table: most of them only read
-		return w.comeAgain(s, w.lineLen)
+	if (w.flags.HasTTL || w.flags.Vivify) && w.CannotWrite() { // checked here and not in the table, since most mg requests only read
+		return w.deferRequest(s, w.lineLen)
 	}
 	g := fetch{end: w.badOpaque(2)}
 	g.plan(w)
@@ -28,18 +28,18 @@ func metaGet(w *worker, s *session) wire.Next {
 	}
 }
 
-// fetch is an mg on its way.
+// fetch is the state of an mg in progress.
 type fetch struct {
-	end      int   // of the flags that count: the request's, or at an opaque that is too long
+	end      int   // end of the effective flags: the last token, or an overlong opaque
 	ttlMS    int64 // T's expiry
 	vivifyMS int64 // N's expiry
-	setsTTL  bool  // T is among the flags that count
-	vivifies bool  // N is
-	stubMS   int64 // expiry of an item that N makes: N's or T's, whichever comes last
+	setsTTL  bool  // T is among the effective flags
+	vivifies bool  // N is among them
+	stubMS   int64 // expiry of an item that N creates: from N or T, whichever comes last
 	stub     slab.Item
 }
 
-// plan works out the expiries, which count up to an opaque that is too long.
+// plan computes the expiries from the effective flags.
 func (g *fetch) plan(w *worker) {
 	f, r := &w.flags, &w.request
 	if !f.HasTTL && !f.Vivify {
@@ -57,7 +57,7 @@ func (g *fetch) plan(w *worker) {
 	}
 }
 
-// fetch looks the key up and answers; ok is false when it must be called again.
+// fetch looks up the key and replies. If ok is false, it must be called again.
 func (w *worker) fetch(hk *slab.Key, g *fetch) (p wire.Next, ok bool) {
 	f := &w.flags
 	l := w.Handle.Lock(hk)
@@ -80,7 +80,7 @@ func (w *worker) fetch(hk *slab.Key, g *fetch) (p wire.Next, ok bool) {
 		return wire.Wait, true
 	case notFound:
 		if it, found := l.Find(w.NowMS); found == slab.Hit && f.Vivify {
-			l.Lose(it) // it is made anew
+			l.Lose(it) // N will create it again
 		}
 		return w.fetchMiss(hk, g, &l)
 	}
@@ -89,11 +89,11 @@ func (w *worker) fetch(hk *slab.Key, g *fetch) (p wire.Next, ok bool) {
 		if it, ok = l.Touch(it, g.ttlMS); !ok {
 			l.Unlock()
 			if value != nil {
-				w.PutBack(value) // it is not to be read again
+				w.PutBack(value) // avoids reading it from flash again
 			}
 			if w.Handle.MakeRoom() != nil {
 				w.discardStub(g)
-				return w.say(replyNoMemory), true
+				return w.replyAlways(replyNoMemory), true
 			}
 			return finished, false
 		}
@@ -109,7 +109,7 @@ func (w *worker) fetch(hk *slab.Key, g *fetch) (p wire.Next, ok bool) {
 		l.Unlock()
 		w.discardStub(g)
 		w.Out.Rewind(mark)
-		return w.say(replyOpaque), true
+		return w.replyAlways(replyOpaque), true
 	}
 	if won {
 		it.SetTokenSent(true)
@@ -121,8 +121,7 @@ func (w *worker) fetch(hk *slab.Key, g *fetch) (p wire.Next, ok bool) {
 	return finished, true
 }
 
-// fetchEnd ends a fetch that found an item, and answers with its value if that came from
-// the tier. It unlocks.
+// fetchEnd completes a hit, appends the value if it came from the tier, and unlocks l.
 func (w *worker) fetchEnd(hk *slab.Key, g *fetch, l *slab.Locked, it slab.Item, value *base.Fetch) {
 	var back base.Refill
 	if value != nil {
@@ -140,7 +139,7 @@ func (w *worker) fetchEnd(hk *slab.Key, g *fetch, l *slab.Locked, it slab.Item, 
 	}
 }
 
-// lookUpFor is lookUp, or findAgain when an item was made meanwhile.
+// lookUpFor is lookUp, except that it uses findAgain for the second lookup, after N has reserved an item.
 func (w *worker) lookUpFor(g *fetch, l *slab.Locked) (slab.Item, bool) {
 	if g.stub.IsNil() {
 		return w.lookUp(l)
@@ -149,7 +148,7 @@ func (w *worker) lookUpFor(g *fetch, l *slab.Locked) (slab.Item, bool) {
 	return it, again == slab.Hit && !it.IsObject()
 }
 
-// viewOf is what mg shows of a locked item.
+// viewOf returns the attributes of a locked item that mg can show.
 func (w *worker) viewOf(l *slab.Locked, it slab.Item) view {
 	return view{
 		key: it.Key(), encoded: it.KeyEncoded(), size: it.ValueLen(), flags: it.Flags(), cas: w.cas(it),
@@ -157,8 +156,8 @@ func (w *worker) viewOf(l *slab.Locked, it slab.Item) view {
 	}
 }
 
-// metaFetched is the value that an mg wants of an item whose value is in the tier;
-// nil and hit: it wants none, or memory has it.
+// metaFetched fetches an item's value from the tier for mg. It returns nil and done if the value is in memory or is not
+// needed.
 func (w *worker) metaFetched(g *fetch, l *slab.Locked, it slab.Item) (*base.Fetch, outcome) {
 	f := &w.flags
 	if !it.OnTier() || !f.Value || g.end < w.request.Len() || w.dialect == ascii.New && f.HasCAS && f.CAS == w.cas(it) {
@@ -167,15 +166,14 @@ func (w *worker) metaFetched(g *fetch, l *slab.Locked, it slab.Item) (*base.Fetc
 	return w.fetched(l, it)
 }
 
-// delaysBump reports whether memcached notes the read after it made the reply,
-// and so not at all when that fails.
+// delaysBump reports whether memcached records the access only after it has built the reply, and thus not at all after
+// an error.
 func (w *worker) delaysBump() bool {
 	f := &w.flags
 	return f.Vivify || f.HasTTL || f.Has('R') || f.Has('l') || f.Has('h')
 }
 
-// fetchMiss answers a miss, or makes the item that N asks for. An item that no
-// memory is free for is a miss.
+// fetchMiss replies to a miss, or creates the item if N is given. Without memory for the item, it replies with a miss.
 func (w *worker) fetchMiss(hk *slab.Key, g *fetch, l *slab.Locked) (p wire.Next, ok bool) {
 	f := &w.flags
 	if f.Vivify && g.stub.IsNil() {
@@ -203,9 +201,9 @@ func (w *worker) fetchMiss(hk *slab.Key, g *fetch, l *slab.Locked) (p wire.Next,
 		return w.fetchNothing(g), true
 	}
 	if g.end < w.request.Len() {
-		return w.say(replyOpaque), true
+		return w.replyAlways(replyOpaque), true
 	}
-	v := view{key: f.Key, cas: w.shown(cas), created: true}
+	v := view{key: f.Key, cas: w.visibleCAS(cas), created: true}
 	withValue := f.Value && !(w.dialect == ascii.New && f.HasCAS && f.CAS == v.cas)
 	w.appendView(g, &v, withValue)
 	if withValue {
@@ -226,11 +224,11 @@ func (w *worker) discardStub(g *fetch) {
 	}
 }
 
-// fetchNothing answers a miss. q silences it, an opaque that is too long does not.
+// fetchNothing replies to a miss. q suppresses the reply, but not the error for an overlong opaque.
 func (w *worker) fetchNothing(g *fetch) wire.Next {
 	w.count(getMisses)
 	if g.end < w.request.Len() {
-		return w.say(replyOpaque)
+		return w.replyAlways(replyOpaque)
 	}
 	if w.flags.Quiet {
 		return finished
@@ -250,12 +248,12 @@ type view struct {
 	idleMS      int64
 	fetched     bool
 	stale       bool
-	sent        bool // a client has won the right to fill the item
+	sent        bool // a client has already won the right to recache the item
 	created     bool // by this command's N
 }
 
-// appendView appends the head of an mg's reply, and reports whether the client
-// won. t shows the expiry as the flags before it left it.
+// appendView appends the first line of an mg reply, and reports whether the client won the right to recache (W). t
+// shows the expiry after the flags that precede it.
 func (w *worker) appendView(g *fetch, v *view, withValue bool) (won bool) {
 	r := &w.request
 	b := append(w.Out.Buf, "HD"...)
@@ -307,8 +305,7 @@ func (w *worker) appendView(g *fetch, v *view, withValue bool) (won bool) {
 	return won
 }
 
-// recache reports whether less is left to live than R asks for, in whole
-// seconds as memcached's clock counts them.
+// recache reports whether the remaining TTL is below R's, compared in whole seconds as in memcached.
 func (w *worker) recache(expiresAtMS int64) bool {
 	limitMS := w.server.expiresAtMS(w.flags.RecacheTTL, w.NowMS)
 	return expiresAtMS != 0 && limitMS != 0 && ttlSeconds(expiresAtMS, w.NowMS) < ttlSeconds(limitMS, w.NowMS)

@@ -9,24 +9,22 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// What clients can make `stats detail` remember is bounded: 65,536 prefixes of
-// together 4 MB, which with their counts take 12 MB at most. memcached has no
-// bound.
+// `stats detail` tracks at most 65,536 prefixes totaling 4 MB, which take at most 12 MB with their counters. memcached
+// has no limit.
 const (
 	prefixesMax     = 1 << 16
 	prefixBytesMax  = 4 << 20
-	prefixesPerPage = 64 // lines that a dump makes while it holds the lock, 10 us
+	prefixesPerPage = 64 // lines that a dump formats per lock acquisition: 10 µs
 )
 
-// prefixStats counts commands by what stands before the delimiter in their
-// key. All is behind one lock, as in memcached: it is off unless an operator
-// looks for something.
+// prefixStats counts commands by the part of their key before the delimiter. As in memcached, one lock guards
+// everything, which is acceptable because the feature is enabled only for diagnosis.
 type prefixStats struct {
 	enabled atomic.Bool
 	mu      sync.Mutex
 	index   map[string]int32
 	counts  []prefixCounts // in the order of their first command
-	bytes   int            // of all prefixes
+	bytes   int            // total length of the prefixes
 }
 
 type prefixCounts struct {
@@ -89,12 +87,12 @@ func (p *prefixStats) clear() {
 	p.mu.Unlock()
 }
 
-// appendPage appends a line for each of the next prefixes, from number at on,
-// and returns where to go on. done: there are no more.
+// appendPage appends a line for each of the next prefixes, starting at index at. It returns the next index, and whether
+// the list is complete.
 func (p *prefixStats) appendPage(dst []byte, at int) (longer []byte, next int, done bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	next = min(at+prefixesPerPage, len(p.counts)) // there may be fewer than before: stats reset
+	next = min(at+prefixesPerPage, len(p.counts)) // `stats reset` may have shortened the list
 	for ; at < next; at++ {
 		c := &p.counts[at]
 		dst = append(append(dst, "PREFIX "...), c.prefix...)
@@ -107,8 +105,8 @@ func (p *prefixStats) appendPage(dst []byte, at int) (longer []byte, next int, d
 	return dst, next, next == len(p.counts)
 }
 
-// dump goes on with `stats detail dump`, which can be interrupted: as long as
-// there are more lines, the end of the command's own is left unread.
+// dump continues `stats detail dump`, which may span several turns. The last byte of the command stays unconsumed until
+// the list is complete.
 func (s *session) dump() (n int, p wire.Next) {
 	w := s.worker
 	for done := false; ; {
@@ -117,7 +115,7 @@ func (s *session) dump() (n int, p wire.Next) {
 		switch {
 		case done:
 			s.state = stateLine
-			w.say(replyEnd)
+			w.replyAlways(replyEnd)
 			return 1, finished
 		case w.Out.Full():
 			return 0, wire.Full

@@ -11,8 +11,8 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// TestDumpInTurns: a long dump gives way to other connections and to a full
-// output, and is the same in the end.
+// TestDumpInTurns checks that a long dump is suspended for other connections and for a full output, without changing
+// its result.
 func TestDumpInTurns(t *testing.T) {
 	const prefixes = 5000
 	r := newRig(t, Config{StatsDetail: true})
@@ -65,7 +65,7 @@ func TestDumpReset(t *testing.T) {
 	p.want("stats detail dump\r\n"[n:]+"version\r\n", "END\r\nVERSION 1.6.45\r\n")
 }
 
-// TestPrefixMemory: what clients can fill it with is bounded.
+// TestPrefixMemory checks that the memory for prefix statistics is bounded.
 func TestPrefixMemory(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	const most = 12 << 20

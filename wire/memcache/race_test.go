@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// TestLoopsTogether: two loops work on the same few keys, while their counters
-// are read and reset. The race detector watches.
+// TestLoopsTogether runs two loops on the same few keys while their counters are read and reset. It is meant for the
+// race detector.
 func TestLoopsTogether(t *testing.T) {
 	r := newRig(t, Config{StatsDetail: true})
 	script := strings.Join([]string{

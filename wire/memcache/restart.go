@@ -7,10 +7,9 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// What a warm restart keeps beside the items is what memcached's keeps: the time
-// since the start, a flush_all that is yet to come, the number of the last log
-// line, the hash table's size as statistics show it. Counters begin anew, and so
-// does what commands changed.
+// Besides the items, a warm restart keeps the same state as in memcached: the start time, a pending flush_all, the
+// number of the last log line, and the reported size of the hash table. Counters and settings changed by commands are
+// reset.
 const (
 	stateStarted = "process_started_ms"
 	stateFlush   = "flush_second"
@@ -19,8 +18,7 @@ const (
 	stateHash    = "hashpower"
 )
 
-// RestartSettings are the settings that a saved store must have been made with,
-// by memcached's names.
+// RestartSettings returns the settings that a saved store must match, under memcached's names.
 func RestartSettings(c Config) []slab.Field {
 	set := &c.Settings
 	return []slab.Field{
@@ -32,7 +30,7 @@ func RestartSettings(c Config) []slab.Field {
 	}
 }
 
-// State is what Env.Restored is to be after a restart. No loop runs any more.
+// State returns the value for Env.Restored after a restart. All loops must have stopped.
 func (s *Server) State() []slab.Field {
 	field := func(name string, n int64) slab.Field {
 		return slab.Field{Name: name, Value: strconv.FormatInt(n, 10)}
@@ -46,7 +44,7 @@ func (s *Server) State() []slab.Field {
 	}, s.cacheState()...)
 }
 
-// restore takes what State said. Names of other versions are passed over.
+// restore applies the fields from State. It skips unknown names, which come from other versions.
 func (s *Server) restore(state []slab.Field) error {
 	take := map[string]func(n int64){
 		stateStarted: func(n int64) { s.env.StartedAtMS = n },
@@ -59,7 +57,7 @@ func (s *Server) restore(state []slab.Field) error {
 	for _, f := range state {
 		if f.Name == stateCacheMarks {
 			if err := s.restoreCacheMarks(f.Value); err != nil {
-				return fmt.Errorf("memcache: %s of the restart: %w", f.Name, err)
+				return fmt.Errorf("memcache: invalid %s in the saved state: %w", f.Name, err)
 			}
 		}
 		if take[f.Name] == nil {
@@ -67,21 +65,19 @@ func (s *Server) restore(state []slab.Field) error {
 		}
 		n, err := strconv.ParseInt(f.Value, 10, 64)
 		if err != nil {
-			return fmt.Errorf("memcache: %s of the restart: %w", f.Name, err)
+			return fmt.Errorf("memcache: invalid %s in the saved state: %w", f.Name, err)
 		}
 		take[f.Name](n)
 	}
 	return nil
 }
 
-// hashPowerFirst is that of memcached's table when it starts. // HASHPOWER_DEFAULT
+// hashPowerFirst is the initial hash power of memcached's table (HASHPOWER_DEFAULT).
 const hashPowerFirst = 16
 
-// hashPower is hash_power_level: the binary logarithm of the buckets that memcached
-// had for so many items. Its table doubles when items are more than one and a half
-// times its buckets, and never becomes smaller. Our index grows by itself in small
-// steps, at other times after each start (its hash is seeded); how large it really
-// is says hash_bytes.
+// hashPower emulates hash_power_level: the binary logarithm of the buckets that memcached would have for this many
+// items. memcached's table doubles when it has more than 1.5 items per bucket, and never shrinks. The store's own index
+// grows in small steps, at points that depend on its random hash seed; hash_bytes reports its real size.
 func (s *Server) hashPower(items int64) int64 {
 	now := int64(max(hashPowerFirst, s.config.Settings.HashpowerInit))
 	for items > 3<<(now-1) {

@@ -6,8 +6,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestHashPower: the level follows from how many items there were, and lives
-// through a restart.
+// TestHashPower checks that the level follows the highest item count, and survives a restart.
 func TestHashPower(t *testing.T) {
 	s := newRig(t, Config{}).server
 	level := func(items, want int64) {
@@ -36,12 +35,11 @@ func TestHashPower(t *testing.T) {
 	level(0, 20)
 	level(1_572_865, 21)
 	if err := s.restore([]slab.Field{{Name: stateHash, Value: "x"}}); err == nil {
-		t.Error("a level that is no number is taken")
+		t.Error("a level that is not a number was accepted")
 	}
 }
 
-// TestRestoredState: what is known goes on, what another version knew is passed
-// over whatever it is, and a number that is none is refused.
+// TestRestoredState checks that known fields are restored, unknown ones are skipped, and invalid numbers are refused.
 func TestRestoredState(t *testing.T) {
 	before := newRig(t, Config{}).server
 	before.env.StartedAtMS = 1_700_000_000_123

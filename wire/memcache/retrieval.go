@@ -9,14 +9,14 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// keys is what a get that was interrupted in its list of keys needs to go on.
+// keys is the state that a multi-key get needs in order to continue in a later turn.
 type keys struct {
 	expiresAtMS int64 // gat: the new expiry
 	cas         bool  // gets, gats
 	touch       bool  // gat, gats
-	any         bool  // a key was seen
-	packet      bool  // of the binary protocol, which asks for one at a time
-	named       bool  // GetK, GATK: the reply has the key
+	any         bool  // at least one key has been seen
+	packet      bool  // a binary request, which has a single key
+	named       bool  // GetK, GATK: the reply includes the key
 }
 
 func getPlain(w *worker, s *session) wire.Next    { return w.get(s, "get", keys{}) }
@@ -30,7 +30,7 @@ func (w *worker) get(s *session, name string, k keys) wire.Next {
 	return w.list(s, w.request.Line()[len(name):], w.Out.Mark())
 }
 
-// getTouch is gat and gats. Without any key the old dialect answers END.
+// getTouch implements gat and gats. If no key is given, the old dialect answers END.
 func (w *worker) getTouch(s *session, k keys) wire.Next {
 	line := w.request.Line()
 	exptime, list := ascii.Key(line[len(ascii.Word(line)):])
@@ -42,7 +42,7 @@ func (w *worker) getTouch(s *session, k keys) wire.Next {
 	}
 	seconds, ok := w.dialect.Int32(exptime)
 	if !ok {
-		return w.say(replyExptime)
+		return w.replyAlways(replyExptime)
 	}
 	k.expiresAtMS = w.server.expiresAtMS(seconds, w.NowMS)
 	k.any = true
@@ -52,15 +52,13 @@ func (w *worker) getTouch(s *session, k keys) wire.Next {
 
 func (w *worker) missingTokens() wire.Next {
 	if w.dialect == ascii.Old {
-		return w.say(replyError)
+		return w.replyAlways(replyError)
 	}
-	return w.say(replyFormat)
+	return w.replyAlways(replyFormat)
 }
 
-// list answers the keys of a whole list. An overlong key takes back what the
-// command answered before. When the output is full or the turn over it stops,
-// and leaves the rest of the line unread for moreKeys; by then it is sure that
-// no overlong key comes.
+// list answers the keys of a complete line. An overlong key discards the command's earlier output. If the output is
+// full or the turn is over, list checks the remaining keys for length, and leaves them unconsumed for moreKeys.
 func (w *worker) list(s *session, list []byte, start wire.Mark) wire.Next {
 	for first := true; ; first = false {
 		key, rest := ascii.Key(list)
@@ -68,10 +66,10 @@ func (w *worker) list(s *session, list []byte, start wire.Mark) wire.Next {
 		case len(key) == 0 && !s.keys.any:
 			return w.missingTokens()
 		case len(key) == 0:
-			return w.say(replyEnd)
+			return w.replyAlways(replyEnd)
 		case len(key) > ascii.MaxKey:
 			w.Out.Rewind(start)
-			return w.say(replyFormat)
+			return w.replyAlways(replyFormat)
 		case len(rest) > 0 && !w.Ahead.Expects(key):
 			w.prefetchList(list)
 		}
@@ -84,7 +82,7 @@ func (w *worker) list(s *session, list []byte, start wire.Mark) wire.Next {
 		case got == awaited:
 			stop = wire.Wait
 		case len(rest) == 0:
-			return w.say(replyEnd)
+			return w.replyAlways(replyEnd)
 		default:
 			list = rest
 		}
@@ -100,7 +98,7 @@ func (w *worker) list(s *session, list []byte, start wire.Mark) wire.Next {
 		if hasLongKey(list) {
 			s.abortFetches(list)
 			w.Out.Rewind(start)
-			return w.say(replyFormat)
+			return w.replyAlways(replyFormat)
 		}
 		w.unread = w.lineLen - (w.lineCap - cap(list))
 		s.state = stateKeys
@@ -121,7 +119,7 @@ func hasLongKey(list []byte) bool {
 	}
 }
 
-// value answers one key, if it is there.
+// value appends the reply for one key, if the key exists.
 func (w *worker) value(key []byte, k *keys) (got outcome) {
 	k.any = true
 	hk := w.Key(key)
@@ -138,7 +136,7 @@ func (w *worker) value(key []byte, k *keys) (got outcome) {
 	return got
 }
 
-// peekValue answers with a small value without its shard's lock, and reports whether it could.
+// peekValue tries to answer with a small value without locking its shard, and reports whether it succeeded.
 func (w *worker) peekValue(hk *slab.Key, key []byte, k *keys) (got outcome, ok bool) {
 	if k.touch || w.Again || w.flushing || w.Observes || w.trace.streams&streamFetchers != 0 {
 		return got, false
@@ -169,7 +167,7 @@ func (w *worker) lockedValue(hk *slab.Key, key []byte, k *keys) outcome {
 		l.Unlock()
 		return notFound
 	case k.touch || it.OnTier():
-		return w.valueElsewhere(hk, &l, it, key, k)
+		return w.valueSlowPath(hk, &l, it, key, k)
 	}
 	l.Accessed(it, w.NowMS)
 	w.countGet(it)
@@ -194,9 +192,9 @@ func (w *worker) countMiss(key []byte, k *keys) {
 	}
 }
 
-// valueElsewhere is value of a locked item that gets a new expiry, or whose value is on flash. It
-// unlocks. If there is no memory for an expiry (room false), the value is answered all the same.
-func (w *worker) valueElsewhere(hk *slab.Key, l *slab.Locked, it slab.Item, key []byte, k *keys) outcome {
+// valueSlowPath replies with a locked item that needs a new expiry or whose value is on flash, and unlocks l. The value
+// is returned even if there is no memory to store the expiry.
+func (w *worker) valueSlowPath(hk *slab.Key, l *slab.Locked, it slab.Item, key []byte, k *keys) outcome {
 	for room := true; ; {
 		var f *base.Fetch
 		if it.OnTier() {
@@ -214,12 +212,12 @@ func (w *worker) valueElsewhere(hk *slab.Key, l *slab.Locked, it slab.Item, key 
 			it, ok = l.Touch(it, k.expiresAtMS)
 		}
 		if ok || !room {
-			w.answerElsewhere(hk, l, it, f, key, k)
+			w.answerSlowPath(hk, l, it, f, key, k)
 			return done
 		}
 		l.Unlock()
 		if f != nil {
-			w.PutBack(f) // it is not to be read again
+			w.PutBack(f) // avoids reading it from flash again
 		}
 		room = w.Handle.MakeRoom() == nil
 		*l = w.Handle.Lock(hk)
@@ -231,9 +229,8 @@ func (w *worker) valueElsewhere(hk *slab.Key, l *slab.Locked, it slab.Item, key 
 	}
 }
 
-// answerElsewhere answers with a locked item, whose value f has if that came from the tier. It
-// unlocks.
-func (w *worker) answerElsewhere(hk *slab.Key, l *slab.Locked, it slab.Item, f *base.Fetch, key []byte, k *keys) {
+// answerSlowPath replies with a locked item, and unlocks l. If f is not nil, it holds the value from the tier.
+func (w *worker) answerSlowPath(hk *slab.Key, l *slab.Locked, it slab.Item, f *base.Fetch, key []byte, k *keys) {
 	var back base.Refill
 	if f != nil {
 		back = w.planRefill(l, it, f)
@@ -255,7 +252,7 @@ func (w *worker) answerElsewhere(hk *slab.Key, l *slab.Locked, it slab.Item, f *
 	}
 }
 
-// countRead counts a read that found an item; one with a new expiry is a touch.
+// countRead counts a hit, as a touch if the request set a new expiry.
 func (w *worker) countRead(it slab.Item, touch bool) {
 	if touch {
 		w.countItem(it, touchHits)
@@ -264,7 +261,7 @@ func (w *worker) countRead(it slab.Item, touch bool) {
 	}
 }
 
-// appendHead answers with what comes before a locked item's value.
+// appendHead appends the header that precedes a locked item's value.
 func (w *worker) appendHead(it slab.Item, n int, key []byte, k *keys) {
 	w.appendHeadOf(it.Flags(), it.CAS(), n, key, k)
 }
@@ -276,22 +273,21 @@ func (w *worker) appendHeadOf(flags uint32, cas uint64, n int, key []byte, k *ke
 		if !k.named {
 			key = nil
 		}
-		out.Buf = w.asked.AppendItemHeader(out.Buf, flags, key, n, w.shown(cas))
+		out.Buf = w.asked.AppendItemHeader(out.Buf, flags, key, n, w.visibleCAS(cas))
 	case k.cas:
-		out.Buf = ascii.AppendValueHeadCAS(out.Buf, key, flags, n, w.shown(cas))
+		out.Buf = ascii.AppendValueHeadCAS(out.Buf, key, flags, n, w.visibleCAS(cas))
 	default:
 		out.Buf = ascii.AppendValueHead(out.Buf, key, flags, n)
 	}
 }
 
-// appendValue answers with the value and \r\n.
+// appendValue appends the value and \r\n.
 func (w *worker) appendValue(l *slab.Locked, it slab.Item, n int) {
 	w.appendBytes(l, it, n)
 	w.Out.Buf = append(w.Out.Buf, '\r', '\n')
 }
 
-// appendBytes answers with the value: a small one is copied under the lock, a
-// large one is pinned and written from where it lies.
+// appendBytes appends the value. A small one is copied under the lock, and a large one is pinned and written in place.
 func (w *worker) appendBytes(l *slab.Locked, it slab.Item, n int) {
 	out := w.Out
 	switch {
@@ -316,14 +312,12 @@ func (w *worker) pinValue(l *slab.Locked, it slab.Item, n int) {
 	}
 }
 
-// moreKeys goes on with the list of a get that was interrupted: because the
-// output was full, the turn over, or its line longer than what had come. What
-// was answered before may be written already, so that an overlong key is an
-// error behind it.
+// moreKeys continues a get that was suspended because the output was full, the turn was over or the line was
+// incomplete. Earlier values may already have been sent, so the error for an overlong key follows them.
 func (s *session) moreKeys(in []byte) (n int, p wire.Next) {
 	w := s.worker
-	if s.keys.touch && w.CannotWrite() { // a list has no end
-		return 0, w.comeAgain(s, 0)
+	if s.keys.touch && w.CannotWrite() { // the list of keys is unbounded, so check in every turn
+		return 0, w.deferRequest(s, 0)
 	}
 	w.unread = 0
 	if line, n := ascii.Line(in); n > 0 {
@@ -338,7 +332,7 @@ func (s *session) moreKeys(in []byte) (n int, p wire.Next) {
 			return s.endKeys(key, n, len(in))
 		}
 		unfinished := len(rest) == 0
-		if len(key) > ascii.MaxKey+1 || len(key) > ascii.MaxKey && !unfinished { // one byte may be the \r of the line's end
+		if len(key) > ascii.MaxKey+1 || len(key) > ascii.MaxKey && !unfinished { // one byte may be the \r of the line ending
 			s.state, s.verdict = stateDiscard, replyFormat
 			return len(in), working
 		}
@@ -362,7 +356,7 @@ func (s *session) moreKeys(in []byte) (n int, p wire.Next) {
 	return n, wire.More
 }
 
-// endKeys answers the last key of a list that a NUL ends, in the old dialect.
+// endKeys answers the last key of a list that ends at a NUL, in the old dialect.
 func (s *session) endKeys(key []byte, before, n int) (int, wire.Next) {
 	if key = s.worker.cut(key); len(key) > 0 && s.worker.value(key, &s.keys) == awaited {
 		return before, wire.Wait
@@ -371,7 +365,7 @@ func (s *session) endKeys(key []byte, before, n int) (int, wire.Next) {
 	return n, working
 }
 
-// cut ends a C string at its NUL in the old dialect.
+// cut truncates line at the first NUL in the old dialect.
 func (w *worker) cut(line []byte) []byte {
 	if w.dialect == ascii.Old {
 		if end := bytes.IndexByte(line, 0); end >= 0 {
@@ -381,7 +375,7 @@ func (w *worker) cut(line []byte) []byte {
 	return line
 }
 
-// longGet takes the first keys of a line that is longer than what has come.
+// longGet starts a get whose line is incomplete and already exceeds MaxLine.
 func (s *session) longGet(in []byte) (n int, p wire.Next) {
 	spaces := 0
 	for spaces < len(in) && in[spaces] == ' ' {

@@ -12,7 +12,7 @@ import (
 // startMS is when the tests' clock begins: 2026-11-24 12:00:00 UTC.
 const startMS = 1795521600_000
 
-// rig is a server in memory, with a clock that stands still.
+// rig is an in-memory server with a manual clock.
 type rig struct {
 	t      testing.TB
 	store  *slab.Store
@@ -54,7 +54,7 @@ func sharedOf(t testing.TB, env base.Env) *base.Shared {
 	return s
 }
 
-// tick is a loop's tick, as the node does it.
+// tick runs a loop's tick, as the node does.
 func (r *rig) tick(loop int, nowMS int64) {
 	r.store.Handle(loop).Tick(r.server.Tick(loop, nowMS))
 }
@@ -83,8 +83,7 @@ func (p *peer) close() {
 	}
 }
 
-// send gives the session more bytes and returns what it answers; "<EOF>" stands
-// for a closed connection.
+// send feeds bytes to the session and returns its replies. "<EOF>" marks a closed connection.
 func (p *peer) send(in string) string {
 	p.unread = append(p.unread, in...)
 	reply := ""
@@ -108,7 +107,7 @@ func (p *peer) send(in string) string {
 	return reply
 }
 
-// drain takes what waits to be written.
+// drain removes and returns the pending output.
 func (p *peer) drain() string {
 	text := ""
 	for _, piece := range p.out.AppendVectors(nil, 1<<20) {

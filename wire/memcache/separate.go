@@ -8,24 +8,24 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// While Redis's keys need a login that memcache's clients have not given, those clients work in a
-// database of their own (slab.CacheDB). flush_all then covers only their items, by marks that are
-// kept with the protocol's state.
+// If Redis's keys require a login that memcache clients have not performed, those clients use a separate database
+// (slab.CacheDB). flush_all then covers only their items, by means of marks that are persisted with the protocol's
+// state.
 
 const (
 	stateCacheMarks = "cache_marks" // slab.Store.CacheMarks: varints in base64
 	stateCacheDB    = "cache_db"    // present if slab.CacheDB may have items
 )
 
-// separate reports whether this turn's client is kept from Redis's keys.
+// separate reports whether the current client is isolated from Redis's keys.
 func (w *worker) separate() bool { return w.DB == slab.CacheDB }
 
-// sees reports whether a list of items may show it.
+// sees reports whether an item may appear in this protocol's listings.
 func (w *worker) sees(it slab.Item) bool {
 	return w.server.env.Store.CacheSees(it.DB(), it.Evictable())
 }
 
-// cacheMarksText encodes the store's marks; "": there are none.
+// cacheMarksText encodes the store's marks, or returns "" if there are none.
 func (s *Server) cacheMarksText() string {
 	var b []byte
 	for _, seq := range s.env.Store.CacheMarks() {
@@ -43,7 +43,7 @@ func (s *Server) restoreCacheMarks(text string) error {
 	for len(b) > 0 {
 		seq, n := binary.Uvarint(b)
 		if n <= 0 {
-			return errors.New("a number is damaged")
+			return errors.New("malformed varint")
 		}
 		marks, b = append(marks, seq), b[n:]
 	}
@@ -51,7 +51,7 @@ func (s *Server) restoreCacheMarks(text string) error {
 	return nil
 }
 
-// cacheState is what a warm restart keeps of the separate database.
+// cacheState returns the state of the separate database for a warm restart.
 func (s *Server) cacheState() (fields []slab.Field) {
 	if _, used := s.env.Store.CacheDatabase(); used {
 		fields = append(fields, slab.Field{Name: stateCacheDB, Value: "1"})
@@ -62,7 +62,7 @@ func (s *Server) cacheState() (fields []slab.Field) {
 	return fields
 }
 
-// keepChangedMarks keeps the state again after a cluster has reset marks of slots that it copied again.
+// keepChangedMarks persists the state again if the marks have changed, as they do when a cluster resynchronizes slots.
 func (s *Server) keepChangedMarks() {
 	if s.keepsState() && s.keptMarks.Load() != s.env.Store.CacheMarkChanges() {
 		s.flushing.Lock()

@@ -21,18 +21,18 @@ type Server struct {
 	env          Env
 	dialect      ascii.Dialect
 	classes      []int // slab classes of memcached, see size.go
-	pastMS       int64 // what a negative exptime means: over before anything began
+	pastMS       int64 // the expiry for a negative exptime: a time before the server started
 	turnRequests int   // -R, see turn.go
 	workers      []*worker
 
 	verbosity   atomic.Int64
-	flushSecond atomic.Int64  // Unix time that the pending flush_all covers, noFlush without
+	flushSecond atomic.Int64  // the Unix second that the pending flush_all covers, or noFlush
 	oldestMS    atomic.Int64  // of the last flush_all, for stats settings
-	flushing    sync.Mutex    // a flush_all is planned or done
-	keptMarks   atomic.Uint32 // slab.Store.CacheMarkChanges as of the kept state
+	flushing    sync.Mutex    // held while a flush_all is scheduled or performed
+	keptMarks   atomic.Uint32 // slab.Store.CacheMarkChanges as of the last persisted state
 	limitBytes  atomic.Int64  // maxbytes, as cache_memlimit changed it
 	crawls      atomic.Uint64 // crawls and dumps that began since the last `stats reset`
-	dumps       atomic.Int64  // that are on their way
+	dumps       atomic.Int64  // dumps in progress
 	ticks       atomic.Uint64 // lru_maintainer_juggles
 	trackSizes  atomic.Bool
 	knobs       knobs
@@ -43,7 +43,7 @@ type Server struct {
 	connections *connections
 	trace       trace
 
-	hashPowerMax atomic.Int64 // the largest hash_power_level that there was
+	hashPowerMax atomic.Int64 // the highest hash_power_level so far
 }
 
 // New returns a Server. It starts nothing.
@@ -70,7 +70,7 @@ func New(config Config, env Env) (*Server, error) {
 	s.verbosity.Store(int64(config.Verbosity))
 	s.limitBytes.Store(set.MaxBytes)
 	s.knobs.open(*set)
-	s.crawlAlone(set.LRUCrawler)
+	s.setAutoCrawl(set.LRUCrawler)
 	s.trackSizes.Store(set.TrackSizes)
 	s.prefixes.enabled.Store(config.StatsDetail)
 	s.connections = xsync.NewMapOf[int, *connection]()
@@ -88,24 +88,24 @@ func New(config Config, env Env) (*Server, error) {
 	return s, nil
 }
 
-// Open makes the session of a new connection of a loop.
+// Open creates the session for a new connection on a loop.
 func (s *Server) Open(loop int, peer wire.Peer) wire.Session {
 	return s.OpenAs(s.config.Protocol, loop, peer)
 }
 
-// OpenAs is Open for a listener that has a protocol of its own.
+// OpenAs is like Open, for a listener that has its own protocol.
 func (s *Server) OpenAs(protocol Protocol, loop int, peer wire.Peer) wire.Session {
 	w := s.workers[loop]
 	c := &session{worker: w, fd: int32(peer.FD)}
-	c.speak(protocol)
+	c.setProtocol(protocol)
 	c.openAuth()
 	c.enter(peer, w.SeenMS)
 	w.traceOpen(&c.conn.peer)
 	return c
 }
 
-// Tick does a loop's periodic work, such as a delayed flush_all, and returns the time for the store's:
-// debugtime may have moved the clock. Call it on the loop's goroutine, at least once a second.
+// Tick does a loop's periodic work, such as a delayed flush_all. It returns the time to use for the store's tick, which
+// debugtime may have moved. Call it on the loop's goroutine, at least once a second.
 func (s *Server) Tick(loop int, nowMS int64) (storeMS int64) {
 	now, w := s.now(nowMS), s.workers[loop]
 	w.SeenMS = nowMS
@@ -116,37 +116,37 @@ func (s *Server) Tick(loop int, nowMS int64) (storeMS int64) {
 	return now
 }
 
-// worker is what the sessions of one loop share: what any protocol's do, the
-// loop's counters, and the scratch memory of the command that runs.
+// worker holds what the sessions of one loop share: the protocol-independent Loop, the counters, and scratch memory for
+// the current command.
 type worker struct {
-	counters // first: its padding keeps loops apart
+	counters // first, so that its padding separates the loops' memory
 	base.Loop
 
 	server  *Server
 	dialect ascii.Dialect
 
-	// Of the turn that runs, see turn.go.
+	// State of the current turn; see turn.go.
 	requests int
-	sentAt   int  // requests left when mn had the replies sent
-	flushing bool // a flush_all covers this second: nothing is present
+	sentAt   int  // the value of requests when mn last flushed the replies
+	flushing bool // a flush_all covers this second, so all items are absent
 	trace    tracer
 
-	// Of the command that runs.
+	// State of the current command.
 	noreply  bool
-	lineLen  int // bytes of the line, with its end
-	lineCap  int // capacity of the slice that began with it: capacities tell how far a part of it is in
-	unread   int // bytes at the end of the line that the command gave back
+	lineLen  int // length of the line, including its ending
+	lineCap  int // capacity of the line's slice; a subslice's offset is the difference in capacity
+	unread   int // bytes at the end of the line that the command left unconsumed
 	request  ascii.Request
 	flags    ascii.Flags
-	asked    binary.Request // by a binary session
-	encoding statEncoding   // of the statistics that are asked for
+	asked    binary.Request // the current binary request
+	encoding statEncoding   // for the current stats command
 	scratch  []byte
 
-	lines       [base.AheadMax]seenLine // of the loop's Ahead
-	recacheHits uint64                  // values from the tier that might have gone back to memory
+	lines       [base.AheadMax]seenLine // the lines of the keys in Ahead
+	recacheHits uint64                  // hits on the tier, counted for ext_recache_rate
 }
 
-// reply answers a classic command, which noreply silences, errors too.
+// reply appends text unless noreply is set. In classic commands, noreply also suppresses errors.
 func (w *worker) reply(text string) wire.Next {
 	if !w.noreply {
 		w.Out.Buf = append(w.Out.Buf, text...)
@@ -154,21 +154,20 @@ func (w *worker) reply(text string) wire.Next {
 	return finished
 }
 
-// say answers whatever noreply says.
-func (w *worker) say(text string) wire.Next {
+// replyAlways appends text even if noreply is set.
+func (w *worker) replyAlways(text string) wire.Next {
 	w.Out.Buf = append(w.Out.Buf, text...)
 	return finished
 }
 
-// noteNoreply looks whether the last token is noreply.
+// noteNoreply sets noreply if the last token is "noreply".
 func (w *worker) noteNoreply() { w.noreply = string(w.request.Last()) == "noreply" }
 
-// find looks a locked key up, and counts what it did not find because of its
-// age or of flush_all.
+// find looks up a locked key, and counts misses caused by expiry or flush_all.
 func (w *worker) find(l *slab.Locked) (slab.Item, bool) {
 	it, found := l.Find(w.NowMS)
 	if found != slab.Hit || w.flushing {
-		it, found = w.absent(l, it, found)
+		it, found = w.countAbsent(l, it, found)
 	}
 	if w.Observes {
 		w.Observe(l, it, found)
@@ -179,12 +178,11 @@ func (w *worker) find(l *slab.Locked) (slab.Item, bool) {
 	return it, found == slab.Hit
 }
 
-// findAgain is find for a request that looks once more, of which the trace
-// tells once.
+// findAgain is like find, but writes no trace line. It is for a request's repeated lookups.
 func (w *worker) findAgain(l *slab.Locked) (slab.Item, slab.Lookup) {
 	it, found := l.Find(w.NowMS)
 	if found != slab.Hit || w.flushing {
-		it, found = w.absent(l, it, found)
+		it, found = w.countAbsent(l, it, found)
 	}
 	if w.Observes {
 		w.Observe(l, it, found)
@@ -192,10 +190,10 @@ func (w *worker) findAgain(l *slab.Locked) (slab.Item, slab.Lookup) {
 	return it, found
 }
 
-// absent is findAgain of what is not there, or is no more.
-func (w *worker) absent(l *slab.Locked, it slab.Item, found slab.Lookup) (slab.Item, slab.Lookup) {
+// countAbsent handles a lookup that missed or that hit during a flush, and counts the cause.
+func (w *worker) countAbsent(l *slab.Locked, it slab.Item, found slab.Lookup) (slab.Item, slab.Lookup) {
 	switch found {
-	case slab.Hit: // and flushing
+	case slab.Hit: // only reached while flushing
 		l.Remove(it)
 		w.count(getFlushed)
 		found = slab.Flushed
@@ -210,7 +208,7 @@ func (w *worker) absent(l *slab.Locked, it slab.Item, found slab.Lookup) (slab.I
 	return slab.Item{}, found
 }
 
-// cas is an item's token as clients see it.
+// cas returns an item's CAS token, or 0 if CAS is disabled.
 func (w *worker) cas(it slab.Item) uint64 {
 	if w.server.config.CASDisabled {
 		return 0
@@ -218,8 +216,8 @@ func (w *worker) cas(it slab.Item) uint64 {
 	return it.CAS()
 }
 
-// shown is a token that the store gave, as clients see it.
-func (w *worker) shown(cas uint64) uint64 {
+// visibleCAS returns cas, or 0 if CAS is disabled.
+func (w *worker) visibleCAS(cas uint64) uint64 {
 	if w.server.config.CASDisabled {
 		return 0
 	}

@@ -6,55 +6,55 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// state is what a session does with the next bytes.
+// state is what a session expects as its next input.
 type state uint8
 
 const (
 	stateLine      state = iota // a command line
-	stateBody                   // the data of a store command, into its item
+	stateBody                   // the data of a store command, copied into its item
 	stateSkip                   // the data of a store command that failed
-	stateKeys                   // the keys of a get whose line is not used up
+	stateKeys                   // the remaining keys of a get
 	stateDiscard                // the rest of a line whose reply is known
-	stateDump                   // the end of a line whose reply is a long list
-	stateWalk                   // the same, of what a look at all items tells
-	stateWatch                  // drop them: the session watches
-	stateToken                  // a line of a client that has not said who it is, see authtoken.go
-	stateTokenData              // the data block in which it says so
-	stateFirst                  // the first byte, which says what protocol the client speaks
+	stateDump                   // the last byte of `stats detail dump`, held until the reply is complete
+	stateWalk                   // the same for a command that scans all items
+	stateWatch                  // anything; a watcher's input is discarded
+	stateToken                  // a line from an unauthenticated client; see authtoken.go
+	stateTokenData              // the data block with its credentials
+	stateFirst                  // the first byte, which selects the protocol
 	statePacket                 // a request of the binary protocol
-	stateLongKey                // the same, whose key is longer than any
+	stateLongKey                // the rest of a binary request whose key is too long
 	stateSASL                   // the data of opcodes 21 and 22
 )
 
-// What a piece of work answers besides a session's own answers.
+// Internal results of a step, in addition to those that a session returns.
 const (
-	working  wire.Next = 1<<7 + iota // the request goes on with the bytes that follow
+	working  wire.Next = 1<<7 + iota // the request continues with the following bytes
 	finished                         // a request was answered
 )
 
-// session is one client's conversation.
+// session is the state of one client connection.
 type session struct {
 	worker  *worker
 	state   state
-	between state     // between two requests: stateLine or statePacket
-	scanned int       // stateLine: bytes of an incomplete line that hold no newline
-	skip    int       // stateSkip: bytes to go
+	between state     // the state between requests: stateLine or statePacket
+	scanned int       // stateLine: bytes already searched for a newline
+	skip    int       // stateSkip: bytes left to skip
 	keys    keys      // stateKeys
 	verdict string    // stateDiscard: the reply when the line ends
-	dumped  int       // stateDump: lines of the reply that are made
+	dumped  int       // stateDump: lines already appended
 	walk    *itemWalk // stateWalk
 	store   store     // stateBody
-	packet  packet    // of the binary request that goes on
+	packet  packet    // the binary request in progress
 
-	authenticated bool       // always, when nobody is asked who they are
+	authenticated bool       // always true if no authentication is required
 	token         *tokenData // stateTokenData
 	sasl          *saslState // nil before opcode 21 or 22
 
-	fd      int32       // the socket's number, as lines of the trace show it
-	ending  wire.Reason // why it answered Close, when the client asked for it
+	fd      int32       // the descriptor, as trace lines show it
+	ending  wire.Reason // the reason for returning Close, if the client requested it
 	watcher *watcher    // stateWatch
-	conn    *connection // what others see
-	status  uint64      // that conn shows
+	conn    *connection // visible to other loops
+	status  uint64      // the last value stored in conn.status
 	fetches base.Fetches
 }
 
@@ -74,7 +74,7 @@ func (s *session) Feed(in []byte, out *wire.Out) (int, wire.Next) {
 	return n, next
 }
 
-// run does requests until the input, the output or the turn ends.
+// run executes requests until the input is used up, the output is full or the turn is over.
 func (s *session) run(in []byte) (used int, next wire.Next) {
 	w := s.worker
 	prefetched := 0
@@ -96,7 +96,7 @@ func (s *session) run(in []byte) (used int, next wire.Next) {
 		case wire.Yield:
 			return used, w.yield(true)
 		case wire.Close:
-			return used, s.goodbye()
+			return used, s.closeAction()
 		case wire.Park:
 			return len(in), p
 		default:
@@ -106,7 +106,7 @@ func (s *session) run(in []byte) (used int, next wire.Next) {
 	return used, wire.More
 }
 
-// step does one piece of work on in, and returns how much of in it took.
+// step does one piece of work, and returns the number of bytes consumed.
 func (s *session) step(in []byte) (n int, p wire.Next) {
 	switch s.state {
 	case stateLine:
@@ -127,7 +127,7 @@ func (s *session) step(in []byte) (n int, p wire.Next) {
 	case stateDump:
 		return s.dump()
 	case stateWalk:
-		return s.walkOn()
+		return s.continueWalk()
 	case stateWatch:
 		return len(in), wire.Park
 	case stateToken:
@@ -163,9 +163,8 @@ func (s *session) line(in []byte) (n int, p wire.Next) {
 	return n - w.unread, p
 }
 
-// incomplete decides about a line without an end. As in memcached, more than
-// MaxLine bytes of it are hopeless unless it is a get, whose keys are taken as
-// they come.
+// incomplete handles a line without an ending. As in memcached, more than MaxLine bytes close the connection unless the
+// line is a get, whose keys are processed as they arrive.
 func (s *session) incomplete(in []byte) (n int, p wire.Next) {
 	if len(in) <= ascii.MaxLine {
 		s.scanned = len(in)
@@ -180,7 +179,7 @@ func (s *session) discard(in []byte) (n int, p wire.Next) {
 	if _, n = ascii.Line(in); n == 0 {
 		return len(in), wire.More
 	}
-	s.worker.say(s.verdict)
+	s.worker.replyAlways(s.verdict)
 	s.verdict = ""
 	s.state = stateLine
 	return n, finished
@@ -194,9 +193,8 @@ func (s *session) Body(dst [][]byte) [][]byte {
 	return s.store.room(dst)
 }
 
-// Filled implements wire.Session. The \r\n behind a value of the text protocol
-// always comes by Feed, so that only the last byte of a binary one finishes its
-// request.
+// Filled implements wire.Session. Only a binary request can finish here, because the \r\n after a text protocol value
+// always arrives through Feed.
 func (s *session) Filled(n int, out *wire.Out) wire.Next {
 	st := &s.store
 	st.got += n

@@ -54,8 +54,8 @@ func feedAll(b testing.TB, s wire.Session, batch []byte, out *wire.Out) {
 
 func benchmark(b *testing.B, request func(key string) string) { benchmarkWatched(b, "", request) }
 
-// benchmarkWatched has a watcher of streams, unless that is "". It takes its
-// lines as often as netio would have it.
+// benchmarkWatched runs a benchmark with a watcher of streams, unless that is "". The watcher is drained as often as
+// under netio.
 func benchmarkWatched(b *testing.B, streams string, request func(key string) string) {
 	r := newRig(b, Config{})
 	s := r.server.Open(0, wire.Peer{})
@@ -126,7 +126,7 @@ func BenchmarkTouch(b *testing.B) {
 	benchmark(b, func(key string) string { return "touch " + key + " 0\r\n" })
 }
 
-// BenchmarkFeedOne is a turn of a single get: what a turn costs beside its work.
+// BenchmarkFeedOne measures a turn with a single get, which shows the overhead of a turn.
 func BenchmarkFeedOne(b *testing.B) {
 	r := newRig(b, Config{})
 	s := r.server.Open(0, wire.Peer{})

@@ -26,7 +26,7 @@ var fuzzSeeds = []string{
 	"get " + strings.Repeat("k ", 1100) + "\r\nget a " + strings.Repeat("k", 251) + "\r\n",
 }
 
-// replyStarts is how every line of a reply that is no data begins.
+// replyStarts lists the first words of all reply lines other than data.
 var replyStarts = strings.Fields("STORED NOT_STORED EXISTS NOT_FOUND DELETED TOUCHED OK RESET END ERROR CLIENT_ERROR SERVER_ERROR " +
 	"VALUE VERSION STAT PREFIX HD VA EN NS NF EX MN ME Error ERROR: SERVER_ERROR: MEMLIMIT_TOO_SMALL MEMLIMIT_ADJUST_FAILED SAME BADCLASS NOSPARE NOTSTARTED BUSY CONFIG mg")
 
@@ -35,7 +35,7 @@ var replyStarts = strings.Fields("STORED NOT_STORED EXISTS NOT_FOUND DELETED TOU
 func wellFormed(t *testing.T, reply string) {
 	t.Helper()
 	for rest := reply; rest != ""; {
-		if strings.HasPrefix(rest, "key=") { // of a metadump, which has its own end of lines
+		if strings.HasPrefix(rest, "key=") { // a metadump line, which ends in a bare \n
 			_, rest, _ = strings.Cut(rest, "\n")
 			continue
 		}
@@ -59,7 +59,7 @@ func wellFormed(t *testing.T, reply string) {
 		rest = after
 		if n >= 0 {
 			if len(rest) < n+2 || rest[n:n+2] != "\r\n" {
-				t.Fatalf("no %d bytes of data behind %.200q", n, line)
+				t.Fatalf("%d bytes of data are missing after %.200q", n, line)
 			}
 			rest = rest[n+2:]
 		}
@@ -70,14 +70,14 @@ func number(t *testing.T, s string) (n int) {
 	t.Helper()
 	for _, c := range s {
 		if c < '0' || c > '9' {
-			t.Fatalf("%q is no number", s)
+			t.Fatalf("%q is not a number", s)
 		}
 		n = n*10 + int(c-'0')
 	}
 	return n
 }
 
-// isReply: numbers are what incr and decr answer.
+// isReply reports whether word can start a reply line. That includes numbers, the replies of incr and decr.
 func isReply(word string) bool {
 	for _, start := range replyStarts {
 		if word == start {
@@ -87,8 +87,8 @@ func isReply(word string) bool {
 	return strings.Trim(word, "0123456789") == ""
 }
 
-// FuzzSession feeds anything in one piece, and again cut into pieces of two
-// sizes: it never panics, what it answers is well formed, and it is the same.
+// FuzzSession feeds arbitrary input, once whole and once in pieces of two sizes. The session must not panic, and its
+// replies must be well formed and equal in both runs.
 func FuzzSession(f *testing.F) {
 	for _, seed := range fuzzSeeds {
 		f.Add([]byte(seed), uint16(7), uint16(100), false)
@@ -107,16 +107,16 @@ func FuzzSession(f *testing.F) {
 		whole := r.play(t, in, len(in), len(in))
 		wellFormed(t, strings.TrimSuffix(whole, "<EOF>"))
 		cut := r.play(t, in, int(first), int(second))
-		if whole != cut && !notBehind.Match(in) {
+		if whole != cut && !notPipelinable.Match(in) {
 			t.Fatalf("in one:    %.1000q\nin pieces: %.1000q", whole, cut)
 		}
 	})
 }
 
-// notBehind finds what refuses to follow another request in one piece.
-var notBehind = regexp.MustCompile(`watch|lru_crawler +m`)
+// notPipelinable matches the commands that may not be pipelined after another.
+var notPipelinable = regexp.MustCompile(`watch|lru_crawler +m`)
 
-// fuzzRigs are a server of either kind, by Compat.
+// fuzzRigs returns a server for each Compat.
 func fuzzRigs(f *testing.F) (rigs [2]*rig) {
 	for _, compat := range []Compat{Compat1645, Compat1618} {
 		rigs[compat] = newRigOf(f, Config{Compat: compat, RelaxedPrivileges: true}, 8<<20, true)
@@ -124,9 +124,8 @@ func fuzzRigs(f *testing.F) (rigs [2]*rig) {
 	return rigs
 }
 
-// volatile input makes replies depend on more than what was sent: lines without
-// an end close the connection or do not, depending on what has come; memory
-// limits change what fits.
+// volatile reports whether the replies to in depend on more than the input. A long unterminated line may close the
+// connection depending on how it is split, and memory limits change what fits.
 func volatile(in []byte) bool {
 	for _, line := range bytes.Split(in, []byte("\n")) {
 		if len(line) > 2000 {
@@ -152,7 +151,7 @@ func (r *rig) play(t *testing.T, in []byte, first, second int) string {
 	return casTokens{}.mask(statValue.ReplaceAllString(reply.String(), "$1"))
 }
 
-// statValue: what statistics say depends on what was done before.
+// statValue matches the values of statistics, which depend on earlier requests.
 var statValue = regexp.MustCompile(`(STAT \S+) [^\r]*`)
 
 // restart empties the store and forgets what commands have set.
@@ -171,8 +170,8 @@ func (r *rig) restart() {
 	r.tickUntilCrawled()
 }
 
-// FuzzDispatcher runs single command lines of either dialect: whatever the
-// line, the session answers it or waits for data, and is in step afterwards.
+// FuzzDispatcher runs single command lines in both dialects. The session must answer the line or wait for data, and
+// stay synchronized.
 func FuzzDispatcher(f *testing.F) {
 	for _, seed := range fuzzSeeds {
 		for _, line := range strings.SplitAfter(seed, "\n") {
@@ -214,7 +213,7 @@ func FuzzDispatcher(f *testing.F) {
 			}
 		case stateSkip, stateLine:
 		default:
-			t.Fatalf("state %d behind a whole line", s.state)
+			t.Fatalf("state %d after a complete line", s.state)
 		}
 	})
 }

@@ -11,7 +11,7 @@ func (s *Server) appendSettings(w *worker) {
 	w.closeStats(l)
 }
 
-// reqsPerEvent is what -R is without a flag, in memcached.
+// reqsPerEvent is memcached's default for -R.
 const reqsPerEvent = 20
 
 func (s *Server) appendBasicSettings(l *statList, set *Settings) {
@@ -98,7 +98,7 @@ func (s *Server) appendFeatureSettings(l *statList, set *Settings) {
 	l.f("ext_max_frag", set.ExtMaxFrag, 2)
 	l.f("slab_automove_freeratio", set.SlabAutomoveFreeRatio, 3)
 	l.yes("ext_drop_unread", set.ExtDropUnread)
-	appendTLSSettings(l, set) // Debian's build and the usual images know TLS
+	appendTLSSettings(l, set) // Debian's build and the usual images have TLS support
 	if s.dialect == ascii.Old && set.NumNAPIIDs == 0 {
 		l.s("num_napi_ids", "(null)")
 	} else {

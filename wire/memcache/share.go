@@ -1,9 +1,9 @@
 package memcache
 
-// Share is what one loop has answered, since the last `stats reset`.
+// Share counts the requests that one loop has served since the last `stats reset`.
 type Share struct{ Gets, Sets uint64 }
 
-// Shares are the loops', in their order. Any goroutine may call it.
+// Shares returns the Share of each loop, in order. Any goroutine may call it.
 func (s *Server) Shares() []Share {
 	list := make([]Share, 0, len(s.workers))
 	for _, w := range s.workers {

@@ -2,8 +2,8 @@ package memcache
 
 import "github.com/pandabeardb/panda/slab"
 
-// The sizes that memcached's replies and limits speak of. Our items are
-// smaller, but -I, `me` and the statistics are in memcached's bytes.
+// Item sizes as memcached computes them. The store's items are smaller, but -I, `me` and the statistics use memcached's
+// sizes.
 const (
 	headerBytes    = 48 // sizeof(item)
 	casBytes       = 8
@@ -16,7 +16,7 @@ const (
 	slabClassesMax = 63 // MAX_NUMBER_OF_SLAB_CLASSES - 1
 )
 
-// itemTotal is what memcached's item would take. ITEM_ntotal
+// itemTotal returns the size that the item would have in memcached (ITEM_ntotal).
 func (s *Server) itemTotal(keyLen int, flags uint32, valueLen int) int {
 	n := headerBytes + keyLen + keyEndBytes + valueLen + valueEndBytes
 	if flags != 0 {
@@ -32,8 +32,8 @@ func (s *Server) fits(keyLen int, flags uint32, valueLen int) bool {
 	return s.itemTotal(keyLen, flags, valueLen) <= s.config.ItemSizeMax
 }
 
-// classSizes are memcached's slab classes, class 1 at index 1, as slabs_init
-// makes them of -f, -n and slab_chunk_max.
+// classSizes returns the chunk sizes of memcached's slab classes, with class 1 at index 1. Like slabs_init, it derives
+// them from -f, -n and slab_chunk_max.
 func classSizes(factor float64, chunkSize, chunkMax int) []int {
 	sizes := []int{0}
 	size := headerBytes + chunkSize
@@ -60,7 +60,7 @@ func (s *Server) class(total int) int {
 // pageBytes is memcached's slab page.
 const pageBytes = 1 << 20
 
-// Groups are memcached's slab classes, as the store counts by them.
+// Groups returns memcached's slab classes in the form in which the store counts items.
 func Groups(c Config) slab.Groups {
 	set := &c.Settings
 	overhead := headerBytes + keyEndBytes + valueEndBytes
@@ -74,8 +74,8 @@ func Groups(c Config) slab.Groups {
 	}
 }
 
-// virtualPages is how many pages of memcached's the items of each class would
-// fill. Page 0 is the pool of free ones, which has none.
+// virtualPages returns how many memcached pages the items of each class would fill. Index 0 is the free pool, which is
+// always empty.
 func (s *Server) virtualPages() []int64 {
 	pages := make([]int64, len(s.classes))
 	for i, g := range s.env.Store.GroupStats(nil) {

@@ -11,8 +11,8 @@ import (
 // Stat is one row of a statistics command.
 type Stat struct{ Name, Value string }
 
-// Snapshot is what the statistics commands say, for those who do not ask by a
-// connection. There is no other source of it than the commands themselves.
+// Snapshot holds the results of the stats commands, for callers without a connection. It is produced by running the
+// commands themselves.
 type Snapshot struct {
 	General  []Stat // stats
 	Items    []Stat // stats items; the names are items:CLASS:NAME
@@ -20,12 +20,11 @@ type Snapshot struct {
 	Settings []Stat // stats settings
 }
 
-// snapshotSteps bounds the steps of one command: a list of all slab classes is a
-// few.
+// snapshotSteps limits the steps of one command. Listing all slab classes takes only a few.
 const snapshotSteps = 1 << 12
 
-// Snapshot may be called on any goroutine, as often as wanted: it takes the
-// shards' locks one by one, as the commands do, and never a loop's turn.
+// Snapshot runs the stats commands. Any goroutine may call it at any time. Like the commands, it locks one shard at a
+// time, and it does not run on a loop.
 func (s *Server) Snapshot(nowMS int64) Snapshot {
 	return Snapshot{
 		General:  s.statRows("stats", nowMS),
@@ -35,8 +34,7 @@ func (s *Server) Snapshot(nowMS int64) Snapshot {
 	}
 }
 
-// statRows runs a statistics command on a worker of its own, which has no way
-// into the store but the server's.
+// statRows runs a stats command on a temporary worker, which has no store handle of its own.
 func (s *Server) statRows(command string, nowMS int64) []Stat {
 	w := &worker{server: s, dialect: s.dialect}
 	session := &session{worker: w}
@@ -53,8 +51,7 @@ func (s *Server) statRows(command string, nowMS int64) []Stat {
 	return parseRows(out.Buf)
 }
 
-// parseRows reads STAT lines. Anything else, as the error of a command that is
-// not there, is no row.
+// parseRows parses STAT lines. It ignores all others, such as the error for an unknown command.
 func parseRows(text []byte) (rows []Stat) {
 	for len(text) > 0 {
 		line, n := ascii.Line(text)

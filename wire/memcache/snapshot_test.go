@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestSnapshotSaysWhatTheCommandsSay: row for row, but for those that tick.
+// TestSnapshotSaysWhatTheCommandsSay compares every row, except those that change with time.
 func TestSnapshotSaysWhatTheCommandsSay(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()

@@ -36,14 +36,14 @@ var mixed = strings.Join([]string{
 	"get a " + strings.Repeat("k", 251) + "\r\n",
 	"mg noit s v N30 t\r\nmg noit s v N30\r\n",
 	"flush_all\r\nget a\r\nversion\r\n",
-	"set large 0 0 1048576\r\n", // too large: what follows is skipped, and does not end
+	"set large 0 0 1048576\r\n", // too large: the rest of the script is skipped as its data
 }, "")
 
-// large is a value that lies in pieces of its own, stored and read.
+// large stores and reads a value that is kept in several pieces.
 var large = "set big 0 0 20000\r\n" + strings.Repeat("0123456789abcdef", 1250) + "\r\nget big\r\n"
 
-// TestEverySplit feeds the conversation in two pieces, cut at every byte, and
-// wants the replies that it gives in one.
+// TestEverySplit feeds the conversation in two pieces, split at every byte, and expects the same replies as for one
+// piece.
 func TestEverySplit(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -84,8 +84,7 @@ func TestByteByByte(t *testing.T) {
 	}
 }
 
-// TestFilledInPlace lets values come by Body and Filled, in pieces of every
-// kind, as netio reads them from the socket.
+// TestFilledInPlace delivers values through Body and Filled in pieces of various sizes, as netio does.
 func TestFilledInPlace(t *testing.T) {
 	for _, n := range []int{0, 1, 100, 5000, 16 << 10, 100_000, 1_000_000} {
 		for _, piece := range []int{1 << 30, 4096, 997} {
@@ -96,7 +95,7 @@ func TestFilledInPlace(t *testing.T) {
 			for left := value; left != ""; {
 				rooms := p.session.Body(make([][]byte, 0, 3))
 				if len(rooms) == 0 {
-					t.Fatalf("no room with %d bytes to come", len(left))
+					t.Fatalf("Body returned no buffer with %d bytes to come", len(left))
 				}
 				filled := 0
 				for _, room := range rooms {
@@ -109,14 +108,14 @@ func TestFilledInPlace(t *testing.T) {
 				}
 			}
 			if rooms := p.session.Body(make([][]byte, 0, 3)); len(rooms) > 0 {
-				t.Errorf("%d rooms behind the value", len(rooms))
+				t.Errorf("Body returned %d buffers after the value", len(rooms))
 			}
 			p.want("\r\nget k\r\n", fmt.Sprintf("STORED\r\nVALUE k 7 %d\r\n%s\r\nEND\r\n", n, value))
 		}
 	}
 }
 
-// TestClosedInTheMiddle: what a connection reserved is given back.
+// TestClosedInTheMiddle checks that closing a connection frees the item that it had reserved.
 func TestClosedInTheMiddle(t *testing.T) {
 	r := newRig(t, Config{})
 	before := r.store.Stats().UsedBytes

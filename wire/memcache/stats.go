@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	uptimeSlackSeconds = 60 // ITEM_UPDATE_INTERVAL: memcached is two seconds old when it starts
+	uptimeSlackSeconds = 60 // ITEM_UPDATE_INTERVAL; memcached's uptime starts at two seconds
 	slabClassMax       = 64 // MAX_NUMBER_OF_SLAB_CLASSES
-	floatMax           = 32 // bytes of a number with decimals
+	floatMax           = 32 // the longest formatted float
 	pointerBits        = 32 << (^uint(0) >> 63)
 )
 
-// baseline is what the layer below had counted at `stats reset`.
+// baseline holds the transport's counters as of the last `stats reset`.
 type baseline struct {
 	mu        sync.Mutex
 	transport wire.Transport
@@ -35,7 +35,7 @@ func stats(w *worker, s *session) wire.Next {
 	case w.is(sub, "reset"):
 		w.Walked()
 		server.reset()
-		return w.say("RESET\r\n")
+		return w.replyAlways("RESET\r\n")
 	case w.is(sub, "detail"):
 		return w.statsDetail(s)
 	case w.is(sub, "settings"):
@@ -46,19 +46,19 @@ func stats(w *worker, s *session) wire.Next {
 	case w.is(sub, "conns"):
 		w.Walked()
 		server.appendConns(w, int(s.fd))
-	case w.is(sub, "extstore"): // nothing, as in an original without ext_path
+	case w.is(sub, "extstore"): // empty without a tier, as in a memcached without ext_path
 		w.Walked()
 		server.appendTierPages(w)
 	default:
 		if p, ok := s.storeStats(sub); ok {
 			return p
 		}
-		return w.say(replyError)
+		return w.replyAlways(replyError)
 	}
-	return w.say(replyEnd)
+	return w.replyAlways(replyEnd)
 }
 
-// beginStats has all that was counted by this loop so far told, too.
+// beginStats publishes this loop's pending counts, so that the reply includes them.
 func (w *worker) beginStats(e statEncoding) {
 	w.encoding = e
 	w.publish()
@@ -67,7 +67,7 @@ func (w *worker) beginStats(e statEncoding) {
 	}
 }
 
-// storeStats answers what both protocols ask for by the same names. get_stats
+// storeStats answers the subcommands that have the same names in both protocols (memcached's get_stats).
 func (s *session) storeStats(name []byte) (p wire.Next, ok bool) {
 	w := s.worker
 	switch string(name) {
@@ -91,7 +91,7 @@ func (s *session) storeStats(name []byte) (p wire.Next, ok bool) {
 func (w *worker) statsDetail(s *session) wire.Next {
 	server := w.server
 	if server.config.DumpDisabled && w.dialect == ascii.New {
-		return w.say("CLIENT_ERROR stats detail not allowed\r\n")
+		return w.replyAlways("CLIENT_ERROR stats detail not allowed\r\n")
 	}
 	switch arg := w.request.Token(2); {
 	case w.is(arg, "on"):
@@ -103,9 +103,9 @@ func (w *worker) statsDetail(s *session) wire.Next {
 		w.unread = 1
 		return working
 	default:
-		return w.say("CLIENT_ERROR usage: stats detail on|off|dump\r\n")
+		return w.replyAlways("CLIENT_ERROR usage: stats detail on|off|dump\r\n")
 	}
-	return w.say(replyOK)
+	return w.replyAlways(replyOK)
 }
 
 func (s *Server) transport() wire.Transport {
@@ -115,7 +115,7 @@ func (s *Server) transport() wire.Transport {
 	return s.env.Transport()
 }
 
-// reset zeroes the totals; what is current stays.
+// reset zeroes the totals. Gauges keep their values.
 func (s *Server) reset() {
 	s.resetCounters()
 	s.prefixes.clear()
@@ -128,7 +128,7 @@ func (s *Server) reset() {
 	s.baseline.mu.Unlock()
 }
 
-// sinceReset is what the layer below counted since the last reset.
+// sinceReset returns the transport's counters since the last reset.
 func (s *Server) sinceReset() wire.Transport {
 	t := s.transport()
 	s.baseline.mu.Lock()
@@ -146,27 +146,25 @@ func (s *Server) sinceReset() wire.Transport {
 	return t
 }
 
-// statList is a list of statistics that grows: of STAT lines, or of the binary
-// protocol's replies.
+// statList builds a list of statistics, as STAT lines or as binary replies.
 type statList struct {
 	buf []byte
 	statEncoding
 }
 
-// statEncoding is how statistics are told.
+// statEncoding selects the format of statistics.
 type statEncoding struct {
-	packet bool         // by the binary protocol,
-	reply  binary.Reply // whose replies these are
+	packet bool         // use the binary protocol
+	reply  binary.Reply // the request fields that binary replies echo
 }
 
-// openStats begins a list behind what is in the output, closeStats puts it there,
-// and endStats says that nothing follows.
+// openStats starts a list at the end of the output, closeStats stores it there, and endStats appends the terminator.
 func (w *worker) openStats() statList   { return statList{w.Out.Buf, w.encoding} }
 func (w *worker) closeStats(l statList) { w.Out.Buf = l.buf }
 
 func (w *worker) endStats() wire.Next {
 	if !w.encoding.packet {
-		return w.say(replyEnd)
+		return w.replyAlways(replyEnd)
 	}
 	w.Out.Buf = binary.AppendStat(w.encoding.reply, w.Out.Buf, "", "")
 	return finished
@@ -204,7 +202,7 @@ func (l *statList) byte(name string, v byte) {
 	l.add(name, b[:])
 }
 
-// f appends a number with so many decimals.
+// f appends a number with the given number of decimals.
 func (l *statList) f(name string, v float64, decimals int) {
 	var digits [floatMax]byte
 	l.add(name, ascii.AppendFloat(digits[:0], v, decimals))
@@ -242,23 +240,21 @@ func (l *statList) or(name, v, none string) {
 	l.s(name, v)
 }
 
-// zeros appends counters of machinery that we do not have, and that therefore
-// never counted anything.
+// zeros appends counters that are always zero, because this server does not have the mechanisms that they count.
 func (l *statList) zeros(names ...string) {
 	for _, name := range names {
 		l.u(name, 0)
 	}
 }
 
-// appendGeneral appends `stats`: the names and order of memcached, started as
-// Settings say.
+// appendGeneral appends `stats`, with the names and order of a memcached that has the same Settings.
 func (s *Server) appendGeneral(w *worker) {
 	l := w.openStats()
 	t, st := s.sinceReset(), s.env.Store.Stats()
 	s.appendProcess(&l, w.NowMS, &t)
 	s.appendCommands(&l)
 	s.appendConnections(&l, &t, &st)
-	s.appendMachinery(&l, w.NowMS, &t)
+	s.appendBackgroundStats(&l, w.NowMS, &t)
 	s.appendItems(&l, &st)
 	w.closeStats(l)
 }
@@ -339,7 +335,7 @@ func (s *Server) appendConnections(l *statList, t *wire.Transport, st *slab.Stat
 	l.zeros("hash_is_expanding")
 }
 
-func (s *Server) appendMachinery(l *statList, nowMS int64, t *wire.Transport) {
+func (s *Server) appendBackgroundStats(l *statList, nowMS int64, t *wire.Transport) {
 	set := &s.config.Settings
 	if set.SlabReassign {
 		l.zeros("slab_reassign_rescues", "slab_reassign_chunk_rescues")

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// mode is what a store command does with what is there.
+// mode is how a store command treats an existing item.
 type mode uint8
 
 const (
@@ -16,10 +16,10 @@ const (
 	modeAppend
 	modePrepend
 	modeCAS
-	modeNone // of lines of the trace
+	modeNone // used only in trace lines
 )
 
-// outcome is what became of a key that a command names.
+// outcome is the result of a command for one key.
 type outcome uint8
 
 const (
@@ -30,26 +30,26 @@ const (
 	noMemory
 	notNumeric
 	tooLarge
-	awaited // its value is on its way from flash: the request is run again
-	retry   // what was looked at has changed meanwhile: look again
+	awaited // the value is being read from flash; the request will run again
+	retry   // the item changed meanwhile; look it up again
 )
 
-// store is a store command whose data is on its way.
+// store is a store command whose data is still arriving.
 type store struct {
-	item    slab.Item // reserved; its key is the command's
+	item    slab.Item // reserved under the command's key
 	hash    uint64    // of the key
 	slot    uint16
 	mode    mode
 	noreply bool
-	packet  bool // a binary request: nothing comes behind the value
-	meta    bool // ms: answer is mark
-	stale   bool // ms I with C: a token below the item's is good enough
-	vivify  bool // ms N with MA or MP: store when there is nothing to add to
+	packet  bool // a binary request: no \r\n follows the value
+	meta    bool // ms: the reply returns the flags in marks
+	stale   bool // ms I with C: an older CAS token is accepted
+	vivify  bool // ms N with MA or MP: create the item if it is missing
 	marks   metaMarks
-	end     [valueEndBytes]byte // what came after the value
+	end     [valueEndBytes]byte // the two bytes that followed the value
 	len     int                 // of the value
-	got     int                 // bytes of value and end that came
-	cas     uint64              // 0: no token was given
+	got     int                 // bytes of the value and end received so far
+	cas     uint64              // 0: no CAS token was given
 	newCAS  uint64              // ms E, 0: the store chooses
 }
 
@@ -60,9 +60,8 @@ func storeAppend(w *worker, s *session) wire.Next  { return w.update(s, modeAppe
 func storePrepend(w *worker, s *session) wire.Next { return w.update(s, modePrepend) }
 func storeCAS(w *worker, s *session) wire.Next     { return w.update(s, modeCAS) }
 
-// update begins a classic store command. When its line is wrong the new
-// dialect skips the data if it knows its length; the old one takes the data
-// for commands.
+// update starts a classic store command. If the line is invalid, the new dialect skips the data block if it knows the
+// length, whereas the old one parses the data as commands.
 func (w *worker) update(s *session, m mode) wire.Next {
 	r := &w.request
 	if w.dialect == ascii.Old {
@@ -71,7 +70,7 @@ func (w *worker) update(s *session, m mode) wire.Next {
 	n, ok := w.valueLen(r.Token(4))
 	if w.dialect == ascii.New {
 		if !ok {
-			return w.say(replyFormat)
+			return w.replyAlways(replyFormat)
 		}
 		w.noteNoreply()
 	}
@@ -102,7 +101,7 @@ func (w *worker) update(s *session, m mode) wire.Next {
 	})
 }
 
-// begin forgets what the last store command was.
+// begin resets st for a new store command.
 func (st *store) begin(m mode, cas uint64) {
 	st.mode, st.packet, st.meta, st.stale, st.vivify, st.cas, st.newCAS = m, false, false, false, false, cas, 0
 }
@@ -113,15 +112,14 @@ func (w *worker) valueLen(token []byte) (n int, ok bool) {
 	return int(v), ok && v >= 0 && v <= valueLenMax
 }
 
-// skipData leaves a failed command's data block unread.
+// skipData discards the data block of a failed command.
 func (s *session) skipData(n int) wire.Next {
 	s.skip = n + valueEndBytes
 	s.state = stateSkip
 	return working
 }
 
-// reserve gets memory for the data of a store command, of which s.store knows
-// the rest.
+// reserve allocates the item for the store command in s.store.
 func (w *worker) reserve(s *session, key []byte, spec slab.Spec) wire.Next {
 	st := &s.store
 	st.noreply = w.noreply
@@ -131,19 +129,18 @@ func (w *worker) reserve(s *session, key []byte, spec slab.Spec) wire.Next {
 		s.state = stateBody
 		return working
 	case st.meta:
-		w.say(outcomeReplies[o])
+		w.replyAlways(outcomeReplies[o])
 	default:
 		w.reply(outcomeReplies[o])
 	}
 	return s.skipData(spec.ValueLen)
 }
 
-// refusals count the stores of the text protocol that found no room.
+// refusals maps the failures of a text protocol store to their counters.
 var refusals = [...]counter{noMemory: storeNoMemory, tooLarge: storeTooLarge}
 
-// allocate is reserve without an answer: stored, tooLarge or noMemory. A command
-// that replaces, and fails, removes what it was meant to replace. Without CAS an
-// item cannot keep the token that it was sent with, so that it has none.
+// allocate is reserve without the reply. It returns done, tooLarge or noMemory. If it fails and replaces is set, it
+// removes the existing item. With CAS disabled, the request's CAS token is ignored.
 func (w *worker) allocate(st *store, key []byte, spec slab.Spec, replaces bool) (o outcome) {
 	if w.server.prefixes.enabled.Load() && !st.meta { // as in memcached
 		w.server.prefixes.set(w.server.config.StatsPrefix, key)
@@ -175,7 +172,7 @@ func (w *worker) allocate(st *store, key []byte, spec slab.Spec, replaces bool) 
 	return o
 }
 
-// remove takes a key out and reports whether it was there.
+// remove deletes a key, and reports whether it existed.
 func (w *worker) remove(hk *slab.Key) bool {
 	l := w.Handle.Lock(hk)
 	it, found := w.find(&l)
@@ -188,7 +185,7 @@ func (w *worker) remove(hk *slab.Key) bool {
 	return found
 }
 
-// room appends the memory in which the next bytes of the value belong.
+// room appends the buffers for the rest of the value to dst.
 func (st *store) room(dst [][]byte) [][]byte {
 	for off := st.got; off < st.len && len(dst) < cap(dst); {
 		segment := st.item.Segment(off)
@@ -198,7 +195,7 @@ func (st *store) room(dst [][]byte) [][]byte {
 	return dst
 }
 
-// body takes the data of a store command as it comes.
+// body consumes the data of a store command as it arrives.
 func (s *session) body(in []byte) (n int, p wire.Next) {
 	st := &s.store
 	s.worker.Copied(min(st.len-st.got, len(in)))
@@ -223,7 +220,7 @@ func (s *session) body(in []byte) (n int, p wire.Next) {
 	return n, s.worker.finish(st)
 }
 
-// finish stores what has come, and answers.
+// finish stores the received item, and replies.
 func (w *worker) finish(st *store) wire.Next {
 	w.countItem(st.item, setCommands)
 	if st.end != [valueEndBytes]byte{'\r', '\n'} {
@@ -241,7 +238,7 @@ func (w *worker) finish(st *store) wire.Next {
 	if st.noreply {
 		return finished
 	}
-	return w.say(outcomeReplies[o])
+	return w.replyAlways(outcomeReplies[o])
 }
 
 var outcomeReplies = [...]string{
@@ -253,14 +250,13 @@ var outcomeReplies = [...]string{
 	tooLarge:  replyTooLarge,
 }
 
-// put stores a filled item as its mode says, or discards it. cas and size are
-// those of the item that was stored.
+// put stores a filled item according to its mode, or discards it. cas and size describe the stored item.
 func (w *worker) put(st *store, hk *slab.Key) (o outcome, cas uint64, size int) {
 	if w.trace.streams&streamMutations == 0 {
 		return w.place(st, hk)
 	}
 	t := &w.trace
-	t.key = append(t.key[:0], hk.Bytes...) // the item may be gone behind place
+	t.key = append(t.key[:0], hk.Bytes...) // place may free the item
 	t.expiryMS, t.flags = st.item.ExpiresAtMS(), st.item.Flags()
 	o, cas, size = w.place(st, hk)
 	class := w.server.class(w.server.itemTotal(len(t.key), t.flags, size))
@@ -268,9 +264,9 @@ func (w *worker) put(st *store, hk *slab.Key) (o outcome, cas uint64, size int) 
 	return o, cas, size
 }
 
-// place is put without a line of the trace.
+// place is put without tracing.
 func (w *worker) place(st *store, hk *slab.Key) (o outcome, cas uint64, size int) {
-	if hk.DB != w.DB { // the keyspaces were separated, or joined, while the data came
+	if hk.DB != w.DB { // the keyspaces were separated or joined while the data was arriving
 		w.Handle.Discard(st.item)
 		return notStored, 0, st.len
 	}
@@ -301,7 +297,7 @@ func (w *worker) place(st *store, hk *slab.Key) (o outcome, cas uint64, size int
 	}
 }
 
-// putMade stores an item that a command has made by itself, as mode says.
+// putMade stores an item that a command has built itself. m is the mode for the trace line.
 func (w *worker) putMade(l *slab.Locked, it slab.Item, m mode) (o outcome, cas uint64) {
 	expiresAtMS, class, size := it.ExpiresAtMS(), int(w.server.classOf(it)), it.ValueLen()
 	cas = l.Put(it, w.NowMS)
@@ -311,7 +307,7 @@ func (w *worker) putMade(l *slab.Locked, it slab.Item, m mode) (o outcome, cas u
 	return placed(cas), cas
 }
 
-// placed is the outcome of a Put: an index that is full takes no new item.
+// placed converts the result of a Put to an outcome. Put returns 0 if the index is full.
 func placed(cas uint64) outcome {
 	if cas == 0 {
 		return noMemory
@@ -319,8 +315,8 @@ func placed(cas uint64) outcome {
 	return done
 }
 
-// admit decides whether a filled item may be stored. retry: it must be made
-// again first, to live until keepMS.
+// admit decides whether a filled item may be stored. retry means that the item must first be rebuilt with the expiry
+// keepMS.
 func (w *worker) admit(st *store, l *slab.Locked) (o outcome, keepMS int64) {
 	old, found := w.find(l)
 	if found && old.IsObject() && st.mode != modeSet {
@@ -355,8 +351,8 @@ func (w *worker) admit(st *store, l *slab.Locked) (o outcome, keepMS int64) {
 	return done, 0
 }
 
-// admitStale lets an item in by an old token: it keeps the expiry of what it
-// replaces, and is stale.
+// admitStale admits an item with an outdated CAS token. The item is marked stale, and keeps the expiry of the one that
+// it replaces.
 func (w *worker) admitStale(st *store, old slab.Item) (o outcome, keepMS int64) {
 	if keepMS = old.ExpiresAtMS(); keepMS != st.item.ExpiresAtMS() {
 		return retry, keepMS
@@ -367,7 +363,7 @@ func (w *worker) admitStale(st *store, old slab.Item) (o outcome, keepMS int64) 
 	return done, 0
 }
 
-// remake reserves the filled item again with another expiry.
+// remake copies the filled item into a new one with a different expiry.
 func (w *worker) remake(st *store, hk *slab.Key, expiresAtMS int64) bool {
 	it, err := w.Handle.Reserve(hk, slab.Spec{
 		ValueLen: st.len, Flags: st.item.Flags(), ExpiresAtMS: expiresAtMS, CAS: st.newCAS, Evictable: w.evictable(expiresAtMS),
@@ -385,8 +381,8 @@ func (w *worker) remake(st *store, hk *slab.Key, expiresAtMS int64) bool {
 	return true
 }
 
-// itemVersion tells whether an item is still the one that was seen. Its token
-// would not: clients may choose the same one twice.
+// itemVersion detects whether an item has changed since it was seen. The CAS token is not enough, because clients may
+// choose the same one twice.
 type itemVersion struct {
 	version     uint64
 	expiresAtMS int64
@@ -394,21 +390,21 @@ type itemVersion struct {
 
 func versionOf(it slab.Item) itemVersion { return itemVersion{it.Version(), it.ExpiresAtMS()} }
 
-// extension is an append or prepend between its two locks.
+// extension is the state of an append or prepend between its two lookups.
 type extension struct {
 	seen   itemVersion
-	len    int         // of the value that is there
-	spec   slab.Spec   // of the longer item
-	value  slab.Pinned // what is there, when it is large
+	len    int         // of the existing value
+	spec   slab.Spec   // of the combined item
+	value  slab.Pinned // the existing value, if it is large
 	pinned bool
 }
 
-// extend adds the filled item's value to what is there. The longer item is
-// reserved while nothing is locked, so what is there may change meanwhile.
+// extend appends or prepends the filled item's value to the existing one. The combined item is reserved without a lock,
+// so extend retries if the existing item changes meanwhile.
 func (w *worker) extend(st *store, hk *slab.Key) (o outcome, cas uint64, size int) {
 	for {
 		var x extension
-		o, cas = w.extendLook(st, hk, &x)
+		o, cas = w.extendLookup(st, hk, &x)
 		if o != retry {
 			return o, cas, st.len
 		}
@@ -429,9 +425,9 @@ func (w *worker) extend(st *store, hk *slab.Key) (o outcome, cas uint64, size in
 	}
 }
 
-// extendLook sees what is there. An outcome other than retry is final, and the
-// filled item is gone.
-func (w *worker) extendLook(st *store, hk *slab.Key, x *extension) (o outcome, cas uint64) {
+// extendLookup looks up the existing item, and returns retry if extendPut should follow. Any other outcome is final,
+// and the filled item has been stored or discarded.
+func (w *worker) extendLookup(st *store, hk *slab.Key, x *extension) (o outcome, cas uint64) {
 	l := w.Handle.Lock(hk)
 	old, found := w.find(&l)
 	switch {
@@ -462,8 +458,8 @@ func (w *worker) extendLook(st *store, hk *slab.Key, x *extension) (o outcome, c
 	return o, 0
 }
 
-// extendPut makes the longer item and stores it, if what was there still is. A
-// pinned value is copied without the lock.
+// extendPut builds the combined item, and stores it if the existing item is unchanged. A pinned value is copied without
+// the lock.
 func (w *worker) extendPut(st *store, hk *slab.Key, x *extension) (o outcome, cas uint64) {
 	if !w.server.fits(len(hk.Bytes), x.spec.Flags, x.spec.ValueLen) {
 		return notStored, 0
@@ -480,7 +476,7 @@ func (w *worker) extendPut(st *store, hk *slab.Key, x *extension) (o outcome, ca
 	}
 	l := w.Handle.Lock(hk)
 	old, found := w.findAgain(&l)
-	if found != slab.Hit || versionOf(old) != x.seen || old.OnTier() && !x.pinned { // which the room for longer may have cost
+	if found != slab.Hit || versionOf(old) != x.seen || old.OnTier() && !x.pinned { // reserving longer may have moved it to the tier
 		l.Unlock()
 		w.Handle.Discard(longer)
 		return retry, 0
@@ -493,7 +489,7 @@ func (w *worker) extendPut(st *store, hk *slab.Key, x *extension) (o outcome, ca
 	return placed(cas), cas
 }
 
-// around is where in the longer value the old one, of n bytes, and the new one go.
+// around returns the offsets of the old value, which has n bytes, and of the added one in the combined value.
 func (st *store) around(n int) (old, added int) {
 	if st.mode == modeAppend {
 		return 0, n

@@ -20,14 +20,14 @@ func TestStoreCommands(t *testing.T) {
 	p.want("cas k 0 0 1 "+tokenOf(t, p, "k")+"\r\nx\r\nget k\r\n", "STORED\r\nVALUE k 0 1\r\nx\r\nEND\r\n")
 }
 
-// TestStoreForgets: nothing of an ms is left for the store command behind it.
+// TestStoreForgets checks that no state of an ms carries over to the next store command.
 func TestStoreForgets(t *testing.T) {
 	p := newRig(t, Config{}).dial()
 	p.want("set k 0 0 1\r\n1\r\nms k 1 I C1\r\n2\r\ncas k 0 0 1 3\r\n3\r\n", "STORED\r\nHD\r\nEXISTS\r\n")
 	p.want("ms j 1 N30 MA b\r\n1\r\n", "CLIENT_ERROR error decoding key\r\n")
 	p.want("ms j 1 N30 MA E5\r\n1\r\nappend no 0 0 1\r\n2\r\nset j 0 0 1\r\n3\r\n", "HD\r\nNOT_STORED\r\nSTORED\r\n")
 	if token := tokenOf(t, p, "j"); token == "5" {
-		t.Error("the token that a client chose came again")
+		t.Error("a CAS token chosen by a client was reused")
 	}
 }
 
@@ -52,8 +52,7 @@ func TestTokensAreUnique(t *testing.T) {
 	}
 }
 
-// TestFailedSet: a set that fails takes the old value with it, other store
-// commands do not.
+// TestFailedSet checks that a failed set removes the old value, and that other store commands keep it.
 func TestFailedSet(t *testing.T) {
 	tooLarge := "SERVER_ERROR object too large for cache\r\n"
 	body := strings.Repeat("x", 2000) + "\r\n"
@@ -76,7 +75,7 @@ func TestFailedSet(t *testing.T) {
 	p.want("ms k 2000 q\r\n"+body, tooLarge) // errors are never quiet in meta
 }
 
-// TestItemSizeMax: the limit is on memcached's whole item.
+// TestItemSizeMax checks that the limit applies to the whole item, as memcached measures it.
 func TestItemSizeMax(t *testing.T) {
 	const max = 1 << 20
 	r := newRig(t, Config{})
@@ -113,8 +112,7 @@ func TestLargeValues(t *testing.T) {
 	}
 }
 
-// TestOverwrittenWhileWritten: what was queued for a reply stays as it was,
-// whatever happens to the item (multiversioning).
+// TestOverwrittenWhileWritten checks that a queued reply is unaffected by later changes to its item.
 func TestOverwrittenWhileWritten(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -154,8 +152,7 @@ func TestOutOfMemory(t *testing.T) {
 	p.want("delete k2\r\nversion\r\n", "DELETED\r\nVERSION 1.6.45\r\n")
 }
 
-// TestStaleWithoutMemory: an item that must be made again to be stored as stale
-// is an error when there is no memory for that.
+// TestStaleWithoutMemory checks that storing a stale item fails if it must be rebuilt and there is no memory.
 func TestStaleWithoutMemory(t *testing.T) {
 	r := newRigOf(t, Config{}, 2<<20, false)
 	p := r.dial()
@@ -169,7 +166,7 @@ func TestStaleWithoutMemory(t *testing.T) {
 	p.want("mg k v\r\n", "VA 1 X W\r\n1\r\n")
 }
 
-// TestEviction: nothing fails for lack of memory when items may go.
+// TestEviction checks that no command fails for lack of memory while eviction is enabled.
 func TestEviction(t *testing.T) {
 	r := newRigOf(t, Config{}, 2<<20, true)
 	p := r.dial()
@@ -192,7 +189,7 @@ func TestArithmetic(t *testing.T) {
 	before := tokenOf(t, p, "n")
 	p.want("incr n 1\r\n", "2\r\n")
 	if tokenOf(t, p, "n") == before {
-		t.Error("incr left the token as it was")
+		t.Error("incr did not change the CAS token")
 	}
 	large := "5" + strings.Repeat(" ", 20_000)
 	p.want(fmt.Sprintf("set n 0 0 %d\r\n%s\r\nincr n 7\r\nget n\r\n", len(large), large),
@@ -213,8 +210,8 @@ func TestKeyLimits(t *testing.T) {
 	old.want("ma "+long+"\r\n", replyFormat)
 }
 
-// TestSameTokenTwice: an append that saw an item does not take another with the
-// same token, length and expiry for it.
+// TestSameTokenTwice checks that an append notices when its item is replaced by one with the same CAS token, length and
+// expiry.
 func TestSameTokenTwice(t *testing.T) {
 	for _, n := range []int{3, 20_000} {
 		r := newRig(t, Config{})
@@ -233,12 +230,12 @@ func TestSameTokenTwice(t *testing.T) {
 		it.WriteAt([]byte("+"), 0)
 		st := store{item: it, mode: modeAppend, len: 1}
 		var x extension
-		if o, _ := w.extendLook(&st, &hk, &x); o != retry {
+		if o, _ := w.extendLookup(&st, &hk, &x); o != retry {
 			t.Fatalf("outcome %d", o)
 		}
 		put("b")
 		if o, _ := w.extendPut(&st, &hk, &x); o != retry {
-			t.Errorf("%d bytes: the item changed between two looks, outcome %d", n, o)
+			t.Errorf("%d bytes: the item changed between the two lookups, outcome %d", n, o)
 		}
 	}
 }

@@ -8,36 +8,34 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// flag says something about a command.
+// flag is a property of a command.
 type flag uint16
 
 const (
 	lines   flag = 1 << iota // takes the raw line: any number of keys, no tokens
-	admin                    // in the new dialect looked up after all others: leading spaces are allowed, noreply is seen
+	admin                    // the new dialect matches it last, allows leading spaces and honors noreply
 	old                      // only in the old dialect
 	debug                    // only with relaxed_privileges
 	data                     // a data block follows
-	later                    // not all of it works yet
+	later                    // only partly implemented
 	hot                      // found by its first four bytes, see shortcuts
-	changes                  // waits while the log is behind, see worker.behind
-	own                      // with admin: it leaves the rest of the node alone, or asks Env.MayControlNode itself; any other is asked for
+	changes                  // a write, which waits while the log is full; see worker.Loop.Full
+	own                      // with admin: skip the Env.MayControlNode check, because the command is local or checks itself
 )
 
 // row is a command.
 type row struct {
 	name    string
 	run     func(w *worker, s *session) wire.Next
-	oldMin  int8 // tokens, the command itself among them, that the old dialect asks for,
-	oldMax  int8 // and allows (0: any number); else it answers ERROR
-	newMin  int8 // tokens that the new dialect asks for; else "CLIENT_ERROR bad command line format"
+	oldMin  int8 // the old dialect's minimum number of tokens, including the command
+	oldMax  int8 // its maximum (0: none); outside these bounds it answers ERROR
+	newMin  int8 // the new dialect's minimum; below it, "CLIENT_ERROR bad command line format"
 	flags   flag
 	summary string // for the support table
 }
 
-// table has a row for each command: its name, what runs it, how many tokens
-// the two dialects want, and what is special about it. A command may look at
-// its tokens again; the counts here are those whose violation memcached finds
-// before it looks at anything else.
+// table has a row for each command: its name, handler, token counts for the two dialects, and flags. The counts are
+// those that memcached checks before anything else; a handler may check further.
 var table = [...]row{
 	{"get", getPlain, 2, 0, 2, lines | hot, "return values"},
 	{"gets", getCAS, 2, 0, 2, lines, "return values and CAS tokens"},
@@ -96,7 +94,7 @@ func newNameIndex() *nameIndex {
 			return x
 		}
 	}
-	panic("BUG: no multiplier makes the names of the commands collide nowhere")
+	panic("BUG: no multiplier gives a perfect hash of the command names")
 }
 
 func (x *nameIndex) fill() bool {
@@ -127,7 +125,7 @@ func lookup(name []byte) *row {
 	return r
 }
 
-// shortcuts are the hot commands by name and space, in four bytes or three.
+// shortcuts matches the hot commands by their name and the following space, three or four bytes in all.
 var shortcuts = newShortcuts()
 
 type shortcut struct {
@@ -160,7 +158,7 @@ func (w *worker) named(line []byte) *row {
 	return w.known(ascii.Word(line))
 }
 
-// known is lookup, for the commands that this server has.
+// known is like lookup, but omits the commands that the dialect or the configuration disables.
 func (w *worker) known(name []byte) *row {
 	r := lookup(name)
 	if r == nil || r.flags&(old|debug) == 0 {

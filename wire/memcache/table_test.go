@@ -20,7 +20,7 @@ func TestLookup(t *testing.T) {
 	}
 }
 
-// TestNamed: the shortcuts lead where a lookup leads.
+// TestNamed checks that the shortcuts agree with lookup.
 func TestNamed(t *testing.T) {
 	w := newRig(t, Config{Compat: Compat1618, RelaxedPrivileges: true}).server.workers[0]
 	for i := range table {
@@ -42,7 +42,7 @@ func TestNamed(t *testing.T) {
 	}
 }
 
-// TestKnown: some commands are there in one dialect or with a flag only.
+// TestKnown checks the commands that exist only in one dialect or with a flag.
 func TestKnown(t *testing.T) {
 	for _, c := range []struct {
 		config Config
@@ -59,7 +59,7 @@ func TestKnown(t *testing.T) {
 	}
 }
 
-// TestTokenCounts: the columns of the table, and what their violation answers.
+// TestTokenCounts checks the replies to lines that violate the table's token counts.
 func TestTokenCounts(t *testing.T) {
 	older := newRig(t, Config{Compat: Compat1618})
 	newer := newRig(t, Config{})

@@ -2,7 +2,7 @@ package memcache
 
 import "github.com/pandabeardb/panda/wire/memcache/ascii"
 
-// Texts that more than one command answers with.
+// Replies that several commands share.
 const (
 	replyOK           = "OK\r\n"
 	replyError        = "ERROR\r\n"

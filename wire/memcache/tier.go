@@ -8,10 +8,9 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// What get, gat and mg make of values on flash, which wire/worker fetches.
+// This file handles values on flash for get, gat and mg. wire/worker does the reading.
 
-// fetched is the value of a locked item that is in the tier. The fetch that is returned is
-// the caller's to finish.
+// fetched returns the value of a locked item that is in the tier. The caller must finish the returned fetch.
 func (w *worker) fetched(l *slab.Locked, it slab.Item) (*base.Fetch, outcome) {
 	f, err := w.Value(l, it)
 	switch err {
@@ -28,9 +27,8 @@ func (w *worker) fetched(l *slab.Locked, it slab.Item) (*base.Fetch, outcome) {
 	return nil, notFound
 }
 
-// abortFetches gives up what the session has asked for, since a list is answered by an
-// error: it has an overlong key. Counted is what memcached would have asked for: all
-// values on flash up to that key.
+// abortFetches cancels the session's fetches after an overlong key has failed the request. It counts the reads that
+// memcached would have aborted: all values on flash before that key.
 func (s *session) abortFetches(list []byte) {
 	w, n := s.worker, uint64(0)
 	if !w.Drop(&s.fetches) {
@@ -45,8 +43,8 @@ func (s *session) abortFetches(list []byte) {
 	w.countN(abortedExtstore, n)
 }
 
-// lookUp is find for a request that wants the value, or findAgain when it has waited for that
-// since. A container is a miss.
+// lookUp is find for a request that needs the value, or findAgain if the request is running again after a fetch. A
+// container counts as a miss.
 func (w *worker) lookUp(l *slab.Locked) (it slab.Item, found bool) {
 	if w.Again {
 		w.Again = false
@@ -59,8 +57,8 @@ func (w *worker) lookUp(l *slab.Locked) (it slab.Item, found bool) {
 	return it, found && !it.IsObject()
 }
 
-// appendFetched answers with a value from the tier, and the end of a line: a small one is
-// copied, a large one written from where it lies.
+// appendFetched appends a value from the tier, followed by \r\n if line is set. A small value is copied, and a large
+// one is pinned.
 func (w *worker) appendFetched(f *base.Fetch, line bool) {
 	if v := f.Bytes(); len(v) < wire.PinMin {
 		w.Out.Buf = append(w.Out.Buf, v...)
@@ -72,8 +70,8 @@ func (w *worker) appendFetched(f *base.Fetch, line bool) {
 	}
 }
 
-// planRefill decides whether the value of a locked item goes back to memory: one in
-// ext_recache_rate does, and what is read again and again. The read has not been noted.
+// planRefill decides whether a locked item's value moves back into memory. That happens for one read in
+// ext_recache_rate, and for items that are read repeatedly. The access must not have been recorded yet.
 func (w *worker) planRefill(l *slab.Locked, it slab.Item, f *base.Fetch) base.Refill {
 	rate := w.server.knobs.recacheRate.Load()
 	if rate == 0 {
@@ -83,7 +81,7 @@ func (w *worker) planRefill(l *slab.Locked, it slab.Item, f *base.Fetch) base.Re
 	return w.Plan(it, f, w.recacheHits%uint64(rate) == 0 || l.Recalls(it, w.NowMS))
 }
 
-// refillDone ends a fetch that was answered. No shard is locked.
+// refillDone finishes a fetch after its reply. No shard may be locked.
 func (w *worker) refillDone(hk *slab.Key, p *base.Refill) {
 	if w.EndFetch(hk, p) {
 		w.count(recacheExtstore)

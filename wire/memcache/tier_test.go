@@ -17,7 +17,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// tierRig is a rig with a tier, whose reads wait until they are let go.
+// tierRig is a rig with a tier whose reads the test can block.
 type tierRig struct {
 	*rig
 	tier  *tier.Tier
@@ -61,7 +61,7 @@ func newTierRig(t testing.TB, change func(*Settings)) *tierRig {
 			t.Error(err)
 		}
 		if n := r.tier.Stats().ReadQueue; n != 0 {
-			t.Errorf("%d reads are still on their way", n)
+			t.Errorf("%d reads are still pending", n)
 		}
 		store.Close()
 	})
@@ -88,7 +88,7 @@ func (r *tierRig) before(e diotest.Event) error {
 	return nil
 }
 
-// hold has reads wait from here on, or lets them go.
+// hold blocks or releases the tier's reads.
 func (r *tierRig) hold(on bool) {
 	r.mu.Lock()
 	r.held = on
@@ -102,7 +102,7 @@ func (r *tierRig) readCount() int {
 	return r.reads
 }
 
-// out moves all values to the tier, and those of before to the disk.
+// out moves all values to the tier, and writes fillers until the earlier values are on disk.
 func (r *tierRig) out(p *peer) {
 	r.t.Helper()
 	r.tick(0, r.nowMS)
@@ -136,8 +136,7 @@ func (r *tierRig) onDisk(key string) bool {
 	return true
 }
 
-// await resumes a parked session as often as it is woken, until it has nothing to wait
-// for, and returns what it answers.
+// await resumes a parked session after each wake-up until it stops waiting, and returns its replies.
 func (p *peer) await(woken chan struct{}) string {
 	reply := ""
 	for !p.closed {
@@ -157,7 +156,7 @@ func (p *peer) await(woken chan struct{}) string {
 	return reply
 }
 
-// await1 is await up to the next value that is waited for.
+// await1 is like await, but returns when the session waits for the next value.
 func (p *peer) await1(woken chan struct{}) string {
 	for {
 		<-woken
@@ -167,7 +166,7 @@ func (p *peer) await1(woken chan struct{}) string {
 	}
 }
 
-// ask sends what has to wait, and returns all that is answered.
+// ask sends a request that must wait for the tier, and returns all replies.
 func (p *peer) ask(in string, woken chan struct{}) string {
 	reply := p.send(in)
 	if p.parked {
@@ -178,7 +177,7 @@ func (p *peer) ask(in string, woken chan struct{}) string {
 
 func filled(c byte, n int) string { return strings.Repeat(string(c), n) }
 
-// Every way to ask for a value that is on flash, with others before and behind it.
+// Every command that reads a value on flash gets the right reply, also within a pipeline.
 func TestFlashReplies(t *testing.T) {
 	for _, n := range []int{200, 5000, 50_000} {
 		r := newTierRig(t, nil)
@@ -213,7 +212,7 @@ func TestFlashReplies(t *testing.T) {
 	}
 }
 
-// The same by the binary protocol, whose quiet gets overlap.
+// The same holds in the binary protocol, where the reads of quiet gets overlap.
 func TestFlashPackets(t *testing.T) {
 	r := newTierRig(t, nil)
 	text := r.dial()
@@ -232,7 +231,7 @@ func TestFlashPackets(t *testing.T) {
 	if got := p.send(get(0x09, "aa") + get(0x09, "bb") + get(0x09, "cc") + get(0x0a, "")); got != "" {
 		t.Fatalf("answers %q at once", got)
 	}
-	for n := 0; n < 2; { // both are asked for
+	for n := 0; n < 2; { // both reads have started
 		r.mu.Lock()
 		n = r.reads
 		r.mu.Unlock()
@@ -245,7 +244,7 @@ func TestFlashPackets(t *testing.T) {
 	}
 }
 
-// The reads of a get's keys, and of the gets behind it, overlap.
+// The reads for a get's keys overlap with each other and with those of the following gets.
 func TestFlashReadsOverlap(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
@@ -264,7 +263,7 @@ func TestFlashReadsOverlap(t *testing.T) {
 		t.Errorf("answers %q at once", got)
 	}
 	if n, _ := p.session.(*session).fetches.Asked(); n != 12 {
-		t.Errorf("%d values are asked for", n)
+		t.Errorf("%d values are being fetched", n)
 	}
 	if n, next := p.session.Feed([]byte("more"), &p.out); n != 0 || next != wire.Wait {
 		t.Errorf("fed while it waits: %d, %v", n, next)
@@ -277,7 +276,7 @@ func TestFlashReadsOverlap(t *testing.T) {
 	}
 }
 
-// What happens to a key while its value is on its way is seen.
+// A request sees the changes made to its key while the value is being read.
 func TestFlashChangesMeanwhile(t *testing.T) {
 	for _, c := range []struct{ change, want string }{
 		{"set a 0 0 3 noreply\r\nnew\r\n", "VALUE a 0 3\r\nnew\r\nEND\r\n"},
@@ -299,8 +298,8 @@ func TestFlashChangesMeanwhile(t *testing.T) {
 	}
 }
 
-// The value that an append adds to goes to flash while memory is found for the longer one:
-// it is looked up again, and is one on flash then.
+// If a value moves to flash while an append reserves the combined item, the append looks it up again and treats it as a
+// value on flash.
 func TestFlashAppendMeanwhile(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
@@ -315,14 +314,14 @@ func TestFlashAppendMeanwhile(t *testing.T) {
 	item.WriteAt([]byte("new"), 0)
 	st := &store{item: item, len: 3, mode: modeAppend}
 	var x extension
-	if o, _ := w.extendLook(st, &key, &x); o != retry {
+	if o, _ := w.extendLookup(st, &key, &x); o != retry {
 		t.Fatalf("before: %v", o)
 	}
 	r.out(p)
 	if o, _ := w.extendPut(st, &key, &x); o != retry {
-		t.Errorf("the value that is on flash was added to: %v", o)
+		t.Errorf("a value on flash was appended to: %v", o)
 	}
-	if o, _ := w.extendLook(st, &key, &x); o != notStored {
+	if o, _ := w.extendLookup(st, &key, &x); o != notStored {
 		t.Errorf("behind: %v", o)
 	}
 	if got, want := p.ask("get a\r\n", r.woken), fmt.Sprintf("VALUE a 0 300\r\n%s\r\nEND\r\n", filled('a', 300)); got != want {
@@ -330,7 +329,7 @@ func TestFlashAppendMeanwhile(t *testing.T) {
 	}
 }
 
-// A value that cannot be read is a miss, counted, and gone.
+// An unreadable value is counted as a miss, and its item is removed.
 func TestFlashMisses(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
@@ -362,7 +361,7 @@ func TestFlashMisses(t *testing.T) {
 	p.want("get a b c\r\n", "END\r\n")
 }
 
-// An error of the disk that passes costs a miss, and no value; one that stays does.
+// A transient disk error causes a miss but keeps the item. A persistent one removes it.
 func TestFlashErrorPasses(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
@@ -383,12 +382,12 @@ func TestFlashErrorPasses(t *testing.T) {
 		}
 		fails.Store(false)
 		if got := p.ask("get a\r\n", r.woken); got != value {
-			t.Errorf("behind that: %.60q", got)
+			t.Errorf("after the failure: %.60q", got)
 		}
 	}
 	fails.Store(true)
 	if got := p.ask("mg b v N100\r\nmg b v\r\n", r.woken); got != "VA 0 W\r\n\r\nVA 0 Z\r\n\r\n" {
-		t.Errorf("made anew: %q", got)
+		t.Errorf("recreated: %q", got)
 	}
 	for range 20 { // seconds
 		p.ask("get a\r\n", r.woken)
@@ -400,8 +399,7 @@ func TestFlashErrorPasses(t *testing.T) {
 	p.want("get a\r\n", "END\r\n")
 }
 
-// A connection that ends while it waits leaves nothing behind, nor does one whose
-// reply cannot be written.
+// A connection leaks nothing if it closes while waiting, or if its reply cannot be written.
 func TestFlashCloses(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
@@ -425,7 +423,7 @@ func TestFlashCloses(t *testing.T) {
 	}
 }
 
-// A line that turns out to be wrong gives up what it asked for.
+// A line that turns out to be invalid cancels its fetches.
 func TestFlashAborts(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
@@ -438,7 +436,7 @@ func TestFlashAborts(t *testing.T) {
 	if got := p.ask("get a\r\n", r.woken); got != "VALUE a 0 300\r\n"+filled('a', 300)+"\r\nEND\r\n" {
 		t.Errorf("%q", got)
 	}
-	// Of large values one is asked for at a time, and all of the line are counted.
+	// Large values are fetched one at a time, but all values of the line count as aborted.
 	for _, key := range []string{"c", "d", "e"} {
 		p.want(fmt.Sprintf("set %s 0 0 200000\r\n%s\r\n", key, filled('c', 200_000)), "STORED\r\n")
 	}
@@ -449,8 +447,7 @@ func TestFlashAborts(t *testing.T) {
 	}
 }
 
-// Values go back to memory as ext_recache_rate says, and those that are read again and
-// again.
+// Values return to memory according to ext_recache_rate, and when they are read repeatedly.
 func TestFlashRecache(t *testing.T) {
 	for _, c := range []struct{ rate, reads int }{{0, 1000}, {1, 1}, {10, 3}} {
 		for _, n := range []int{300, 50_000} {
@@ -576,7 +573,7 @@ func TestFlashAllocatesNothing(t *testing.T) {
 	}
 }
 
-// A list of large values has no more of them asked for than their bytes may be.
+// The fetches for a list of large values stay within AheadBytes.
 func TestFlashAheadBytes(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
@@ -600,7 +597,7 @@ func TestFlashAheadBytes(t *testing.T) {
 		t.Errorf("the reply has %d bytes of %d", len(reply), len(want)+5)
 	}
 	if most > base.AheadBytes+n || most < 2*n {
-		t.Errorf("%d bytes are asked for", most)
+		t.Errorf("%d bytes are being fetched", most)
 	}
 }
 
@@ -610,7 +607,7 @@ func TestFlashTouchesInFullMemory(t *testing.T) {
 		r := newTierRig(t, nil)
 		p := r.dial()
 		value := filled('v', 1011) // fills its chunk: there is no room for an expiry
-		for i := range 20_000 {    // SetLimit wants a megabyte to be used
+		for i := range 20_000 {    // SetLimit needs at least a megabyte in use
 			p.want(fmt.Sprintf("set key%05d 0 0 %d\r\n%s\r\n", i, len(value), value), "STORED\r\n")
 			if i%100 == 0 {
 				r.tick(0, r.nowMS)

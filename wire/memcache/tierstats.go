@@ -6,20 +6,20 @@ import (
 	"github.com/pandabeardb/panda/disk/tier"
 )
 
-// appendTierGets appends what became of gets whose values were on flash.
+// appendTierGets appends the counters for gets of values on flash.
 func (s *Server) appendTierGets(l *statList) {
 	if s.env.Tier == nil {
 		return
 	}
 	l.u("get_extstore", s.total(getExtstore))
 	l.u("get_aborted_extstore", s.total(abortedExtstore))
-	l.zeros("get_oom_extstore") // a value is written from where it was read to
+	l.zeros("get_oom_extstore") // replies are written directly from the read buffer
 	l.u("recache_from_extstore", s.total(recacheExtstore))
 	l.u("miss_from_extstore", s.total(missExtstore))
 	l.u("badcrc_from_extstore", s.total(badCRCExtstore))
 }
 
-// appendTier appends how the tier stands.
+// appendTier appends the tier's statistics.
 func (s *Server) appendTier(l *statList) {
 	if s.env.Tier == nil {
 		return
@@ -42,7 +42,7 @@ func (s *Server) appendTier(l *statList) {
 	}
 }
 
-// tierBucketNames are memcached's numbers of buckets.
+// tierBucketNumbers maps the tier's buckets to memcached's numbers.
 var tierBucketNumbers = [...]int64{tier.Default: 0, tier.Compacted: 1, tier.Chunked: 2, tier.LowTTL: 3}
 
 // appendTierPages appends a few lines for each page.

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TierOwner is a store as a tier's owner.
+// TierOwner adapts a store to tier.Owner.
 func TierOwner(s *slab.Store) tier.Owner { return tierOwner{s} }
 
 type tierOwner struct{ store *slab.Store }
@@ -20,13 +20,13 @@ func (o tierOwner) Moved(head, key []byte, source, target tier.Ref) bool {
 	return o.store.TierMoved(head, key, slab.TierRef(source), slab.TierRef(target))
 }
 
-// UseTier has a store's values go to t, as the settings say. waits is for who restores
-// a store, with nobody else there: then values wait for t, and are not evicted.
+// UseTier makes a store move values to t according to the settings. If waits is set, values wait for t instead of being
+// evicted. That is meant for restoring a store before any client uses it.
 func UseTier(s *slab.Store, t *tier.Tier, set *Settings, waits bool) {
 	s.UseTier(tierStore{t, waits}, tierRules(set))
 }
 
-// tierStore is a tier as a store's.
+// tierStore adapts a tier for use by a store.
 type tierStore struct {
 	tier  *tier.Tier
 	waits bool
@@ -49,7 +49,7 @@ func (t tierStore) Delete(ref slab.TierRef, headLen, keyLen, valueLen int) {
 
 func (t tierStore) Live(ref slab.TierRef) bool { return t.tier.Live(tier.Ref(ref)) }
 
-// tierRules are the settings that say what goes to the tier.
+// tierRules returns the settings that select values for the tier.
 func tierRules(set *Settings) slab.TierRules {
 	rules := slab.TierRules{
 		LeastBytes: set.ExtItemSize, LargeBytes: set.SlabChunkMax, ShortMS: int64(set.ExtLowTTL) * 1000, AgeS: int64(set.ExtItemAge),
@@ -60,14 +60,14 @@ func tierRules(set *Settings) slab.TierRules {
 	return rules
 }
 
-// TierPolicy is what the settings say of compaction.
+// TierPolicy returns the compaction policy for the settings.
 func TierPolicy(set *Settings) tier.Policy {
 	return tier.Policy{
 		CompactUnder: set.ExtCompactUnder, DropUnder: set.ExtDropUnder, MaxFrag: set.ExtMaxFrag, DropUnread: set.ExtDropUnread,
 	}
 }
 
-// applyTier has the tier and the store go by the settings of now.
+// applyTier applies the current settings to the tier and the store.
 func (s *Server) applyTier() {
 	if s.env.Tier == nil {
 		return

@@ -5,30 +5,30 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// Certificates are what sessions know of TLS, which the layer below speaks.
+// Certificates gives sessions access to the certificates of the transport's TLS.
 type Certificates struct {
-	// Refresh reads them again: "" when it could, or what refresh_certs is to
-	// answer. Called on loops.
+	// Refresh reloads the certificates. It returns "" on success, and otherwise the reply for refresh_certs. It is
+	// called on the loops.
 	Refresh func() string
 
-	// RefreshedMS is the Unix time when they were last; 0: at the start.
+	// RefreshedMS returns the Unix time of the last reload, or 0 if there has been none.
 	RefreshedMS func() int64
 }
 
-// refreshCerts has new connections use certificates that are read now.
+// refreshCerts reloads the certificates for new connections.
 func refreshCerts(w *worker, _ *session) wire.Next {
 	c := w.server.env.Certificates
 	if c == nil {
-		return w.say("Error TLS not enabled\r\n")
+		return w.replyAlways("Error TLS not enabled\r\n")
 	}
 	if text := c.Refresh(); text != "" {
-		return w.say(text)
+		return w.replyAlways(text)
 	}
 	return w.reply(replyOK)
 }
 
-// appendTLS appends what `stats` shows of TLS, if there is any. Sessions are
-// handshakes that resumed none; memcached counts those whose ticket it sent.
+// appendTLS appends the TLS statistics, if TLS is enabled. ssl_new_sessions counts the handshakes that did not resume a
+// session; memcached counts those for which it sent a ticket.
 func (s *Server) appendTLS(l *statList, nowMS int64, t *wire.Transport) {
 	c := s.env.Certificates
 	if c == nil {
@@ -43,7 +43,7 @@ func (s *Server) appendTLS(l *statList, nowMS int64, t *wire.Transport) {
 	}
 	since := c.RefreshedMS()
 	if since == 0 {
-		since = s.env.StartedAtMS - startSlackMS // memcached's clock says so from its start
+		since = s.env.StartedAtMS - startSlackMS // the start of memcached's clock
 	}
 	l.n("time_since_server_cert_refresh", max(nowMS/1000-since/1000, 0))
 }

@@ -13,16 +13,15 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// The trace is what watch shows. A session writes its lines, ready to be sent,
-// to a buffer of its loop (tracer). At a turn's end, or on a tick, the loop
-// delivers what is in there to the watchers, each of which has a buffer too; a
-// watcher's own loop moves that to its output. A watcher that does not read
-// fast enough misses lines, and is told how many; nobody waits for it.
+// The trace is the stream of events that watch shows. A session formats its lines into its loop's buffer (tracer). At
+// the end of a turn or on a tick, the loop copies them to the buffer of each watcher, and the watcher's own loop moves
+// them to its output. A watcher that reads too slowly misses lines and is sent their number; it never delays the
+// server.
 //
 //	find, put, … -> tracer.lines -> deliver -> watcher.lines -> Session.Resume -> Out
 //
-// Nobody watches, most of the time: then a turn's begin reads one word that
-// only watch writes, and each place that has something to tell tests a bit of it.
+// Usually there are no watchers. The cost is then one atomic load per turn, of a word that only watch
+// writes, and one bit test at each trace point.
 
 // stream is a set of the kinds of lines that watch shows.
 type stream uint16
@@ -33,81 +32,79 @@ const (
 	streamEvictions
 	streamConnections
 	streamDeletions
-	streamSilent // those that have no line here: rawcmds (nor in memcached), sysevents, the proxy's
+	streamSilent // kinds without lines here: rawcmds (none in memcached either), sysevents and the proxy's
 )
 
 const (
 	watchersMax = 20 // WATCHER_LIMIT
 
-	// traceHead is what stands before each line in a tracer: its length with
-	// this, its stream, its number.
+	// traceHead is the size of the header before each line in a tracer: the total length, the stream and the line
+	// number.
 	traceHead = 2 + 2 + 8
-	// traceLineMax holds the longest key, URI encoded, and 256 bytes of the rest.
+	// traceLineMax has room for the longest URI-encoded key and 256 other bytes.
 	traceLineMax = traceHead + 3*ascii.MaxKey + 256
-	// traceDeliver is how many bytes of lines a turn's end delivers: more than a
-	// hundred lines, so that the lock and the wake-up cost a few ns of each.
+	// traceDeliver is the amount of buffered lines at which the end of a turn delivers them. That is over a hundred
+	// lines, so the lock and the wake-up cost a few ns per line.
 	traceDeliver = 16 << 10
-	// traceBufferMin is the least that worker_logbuf_size gives: a turn's end
-	// must find room for more than it delivers.
+	// traceBufferMin is the minimum for worker_logbuf_size. The buffer must hold more than traceDeliver.
 	traceBufferMin = 2 * traceDeliver
-	// traceWake is how many bytes of lines wait for a watcher before its loop is
-	// told, unless a tick comes first: most of what a line costs is the write, and
-	// one of 64 KiB costs less than four of 16.
+	// traceWake is the amount of buffered lines at which a watcher's loop is woken before its next tick. The write is
+	// most of a line's cost, and one write of 64 KiB is cheaper than four of 16 KiB.
 	traceWake = 4 * traceDeliver
-	// watcherBufferMin is the least that watcher_logbuf_size gives: what is
-	// delivered until the watcher's loop comes to it must fit.
+	// watcherBufferMin is the minimum for watcher_logbuf_size. The buffer must hold what arrives until the watcher's
+	// loop has woken up.
 	watcherBufferMin = 2 * traceWake
-	// skippedRoom is what a watcher's buffer must hold beside a line, for the
-	// line that says how many were skipped. memcached's
+	// skippedRoom is the space that a watcher's buffer reserves for the line that reports skipped lines, as in
+	// memcached.
 	skippedRoom = 128
 )
 
-// trace is what the loops share of it.
+// trace is the trace state that all loops share.
 type trace struct {
-	streams atomic.Uint32 // what anybody watches; read with every turn
+	streams atomic.Uint32 // the union of all watchers' streams; read in every turn
 	_       [64]byte
-	number  atomic.Uint64 // of the last line; a watcher takes one too
+	number  atomic.Uint64 // number of the last line; a new watcher also uses one
 	_       [64]byte
 
-	mu       sync.Mutex // of what follows
+	mu       sync.Mutex // guards the following fields
 	watchers [watchersMax]*watcher
 	counts   traceCounts
 
 	evictions evictions
 }
 
-// traceCounts are stats' log_*.
+// traceCounts holds the log_* statistics.
 type traceCounts struct {
-	written, dropped uint64 // lines of loops
-	sent, skipped    uint64 // lines of watchers
+	written, dropped uint64 // lines produced by the loops
+	sent, skipped    uint64 // lines offered to watchers
 }
 
-// watcher is a session that watches. All of it is under trace.mu.
+// watcher is a session that has run watch. trace.mu guards all its fields.
 type watcher struct {
 	streams stream
 	loop    int
 	first   uint64 // the number of its first line
-	lines   []byte // that wait for the session
-	limit   int    // of len(lines)
+	lines   []byte // waiting to be moved to the session's output
+	limit   int    // maximum of len(lines)
 	skipped uint64 // since the last line
-	woken   bool   // the loop was told of lines
+	woken   bool   // its loop has been woken
 }
 
 // tracer is a loop's part of the trace.
 type tracer struct {
-	streams  stream // that anybody watches, as of the turn's begin
+	streams  stream // the watched streams, as of the start of the turn
 	fd       int32  // of the session whose turn it is
-	at       int    // where the line begins that is being written
+	at       int    // offset of the line being written
 	lines    []byte // not yet delivered
-	stamp    []byte // the time, as the turn's lines show it; empty: not made yet
-	key      []byte // of an item that may be gone when its line is written
-	written  uint64 // lines in lines
-	due      bool   // watchers were given lines, and their loops not told
-	expiryMS int64  // of the item that a store command made,
-	flags    uint32 // and its flags
+	stamp    []byte // the turn's formatted timestamp; empty until first needed
+	key      []byte // a copy, since the item may be freed before its line is written
+	written  uint64 // the number of lines in lines
+	due      bool   // watchers have received lines, but their loops have not been woken
+	expiryMS int64  // expiry of the item that a store command built
+	flags    uint32 // flags of that item
 }
 
-// traceTurn begins a turn, for the trace.
+// traceTurn prepares the tracer for a turn.
 func (w *worker) traceTurn(fd int32) {
 	w.trace.fd = fd
 	if w.trace.streams = stream(w.server.trace.streams.Load()); w.trace.streams != 0 {
@@ -115,29 +112,28 @@ func (w *worker) traceTurn(fd int32) {
 	}
 }
 
-// traceEnd ends a turn in which somebody watched.
+// traceEnd ends a turn during which there were watchers.
 func (w *worker) traceEnd() {
 	if len(w.trace.lines) >= traceDeliver || w.trace.due || w.evictionsWait() {
 		w.deliver(traceWake)
 	}
 }
 
-// evictionsWait reports whether there are so many that they are not left to the tick.
+// evictionsWait reports whether too many evictions are pending to wait for the next tick.
 func (w *worker) evictionsWait() bool {
 	s := w.server
 	return w.trace.streams&streamEvictions != 0 && (s.trace.evictions.waiting.Load() >= traceDeliver ||
 		s.env.Effects != nil && s.env.Effects.Pending() >= traceDeliver)
 }
 
-// traceTick delivers what waits, so that no line waits for long.
+// traceTick delivers all pending lines, so that none is delayed for long.
 func (w *worker) traceTick() {
 	if w.server.trace.streams.Load() != 0 || len(w.trace.lines) > 0 {
 		w.deliver(1)
 	}
 }
 
-// deliver gives the watchers all lines that wait, and has their loops resume
-// those for whom that many bytes wait then.
+// deliver passes all pending lines to the watchers, and wakes the loops of those that then have at least least bytes.
 func (w *worker) deliver(least int) {
 	t := &w.server.trace
 	w.handOver()
@@ -158,7 +154,7 @@ func (w *worker) deliver(least int) {
 	}
 }
 
-// handOver gives the watchers the loop's lines. A shard may be locked.
+// handOver passes the loop's lines to the watchers. It is safe to call with a shard locked.
 func (w *worker) handOver() {
 	t := &w.server.trace
 	t.mu.Lock()
@@ -184,7 +180,7 @@ func (t *trace) deliver(lines []byte) {
 	}
 }
 
-// take takes a line, if there is room.
+// take buffers a line, or counts it as skipped if there is no room.
 func (v *watcher) take(line []byte, counts *traceCounts) {
 	if len(v.lines)+len(line)+skippedRoom > v.limit {
 		v.skipped++
@@ -199,8 +195,8 @@ func (v *watcher) take(line []byte, counts *traceCounts) {
 	counts.sent++
 }
 
-// wake returns the loops whose watchers are to be resumed, a bit each; those
-// beyond the 64th wait for their tick. t.mu is held.
+// wake returns a bit mask of the loops whose watchers should be resumed. Loops beyond the 64th wait for their next
+// tick. t.mu is held.
 func (t *trace) wake(least int) (loops uint64) {
 	for _, v := range t.watchers {
 		if v != nil && len(v.lines) >= least && !v.woken {
@@ -211,14 +207,13 @@ func (t *trace) wake(least int) (loops uint64) {
 	return loops
 }
 
-// evictions are the lines of evicted items, which have no loop: memory is
-// searched for by whoever needs it. It reads the stream of effects while somebody
-// watches evictions.
+// evictions buffers the lines for evicted items. They belong to no loop, since any goroutine that needs memory may
+// evict. It reads the stream of effects while evictions are being watched.
 type evictions struct {
 	server  *Server
 	waiting atomic.Int64 // len(lines)
 
-	mu      sync.Mutex // nothing is taken under it
+	mu      sync.Mutex // no other lock is acquired while it is held
 	lines   []byte
 	spare   []byte
 	written uint64
@@ -259,7 +254,7 @@ func (e *evictions) add(r *record.Record) {
 	e.waiting.Store(int64(len(e.lines)))
 }
 
-// take returns the lines, which are good until the next call. trace.mu is held.
+// take returns the buffered lines, which are valid until the next call. trace.mu is held.
 func (e *evictions) take(counts *traceCounts) (lines []byte) {
 	e.mu.Lock()
 	lines = e.lines
@@ -277,7 +272,7 @@ func (s *Server) traceBuffer() int {
 	return max(s.config.Settings.WorkerLogbufSize, traceBufferMin)
 }
 
-// add makes a watcher, nil when there are too many.
+// add registers a watcher. It returns nil if there are too many.
 func (t *trace) add(s *Server, loop int, streams stream) *watcher {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -303,7 +298,7 @@ func (t *trace) remove(s *Server, v *watcher) {
 	t.refresh(s)
 }
 
-// refresh tells who writes lines what is watched. t.mu is held.
+// refresh publishes the set of watched streams. t.mu is held.
 func (t *trace) refresh(s *Server) {
 	var all stream
 	for _, v := range t.watchers {
@@ -329,7 +324,7 @@ func (t *trace) drain(v *watcher, out *wire.Out) {
 	t.mu.Unlock()
 }
 
-// count returns the counts, and how many watch.
+// count returns the counters and the number of watchers.
 func (t *trace) count() (c traceCounts, watchers int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

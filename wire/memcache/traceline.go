@@ -13,11 +13,11 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// Lines of the trace, memcached's to the byte (logger.c), but for two: what a
-// store command tells of an item that is too large or finds no memory has class
-// and connection where memcached prints what lies on its stack.
+// Trace lines match memcached's (logger.c) byte for byte, with one exception. When a store fails because the item is
+// too large or memory is exhausted, the line has a valid class and connection, whereas memcached prints garbage from
+// its stack.
 
-// The words of lines.
+// The names used in trace lines.
 var (
 	traceCommands = [...]string{
 		modeSet: "set", modeAdd: "add", modeReplace: "replace", modeAppend: "append", modePrepend: "prepend", modeCAS: "cas",
@@ -35,7 +35,7 @@ var (
 	}
 )
 
-// traceLine begins a line, up to its type.
+// traceLine starts a line, and returns the buffer up to the type field.
 func (w *worker) traceLine(s stream) []byte {
 	t := &w.trace
 	if len(t.lines)+traceLineMax > cap(t.lines) {
@@ -70,15 +70,14 @@ func appendTraceHead(b []byte, s stream, gid uint64) []byte {
 	return binary.LittleEndian.AppendUint64(b, gid)
 }
 
-// endTraceLine ends the line whose head stands at at.
+// endTraceLine ends the line whose header is at offset at.
 func endTraceLine(b []byte, at int) []byte {
 	b = append(b, '\n')
 	binary.LittleEndian.PutUint16(b[at:], uint16(len(b)-at))
 	return b
 }
 
-// appendStamp appends the time up to the line's number. As in memcached, the
-// microseconds have no leading zeros.
+// appendStamp appends the timestamp and " gid=". As in memcached, the microseconds have no leading zeros.
 func appendStamp(b []byte, now time.Time) []byte {
 	b = strconv.AppendInt(append(b, "ts="...), now.Unix(), 10)
 	b = strconv.AppendInt(append(b, '.'), int64(now.Nanosecond()/1000), 10)
@@ -96,7 +95,7 @@ func (s *Server) classOf(it slab.Item) uint64 {
 	return uint64(s.class(s.itemTotal(len(it.Key()), it.Flags(), it.ValueLen())))
 }
 
-// traceFetch tells that a key was looked up.
+// traceFetch traces a lookup.
 func (w *worker) traceFetch(key []byte, it slab.Item, found slab.Lookup) {
 	class, size := uint64(0), 0
 	if found == slab.Hit {
@@ -109,7 +108,7 @@ func (w *worker) traceFetch(key []byte, it slab.Item, found slab.Lookup) {
 	w.traceWrite(appendSize(b, w.trace.fd, size))
 }
 
-// traceStore tells what a store command did with a key.
+// traceStore traces the result of a store command.
 func (w *worker) traceStore(key []byte, m mode, status string, expiresAtMS int64, class, size int) {
 	ttl := uint32(0)
 	if expiresAtMS != 0 {
@@ -124,8 +123,8 @@ func (w *worker) traceStore(key []byte, m mode, status string, expiresAtMS int64
 	w.traceWrite(appendSize(b, w.trace.fd, size))
 }
 
-// traceRefused tells that a store command's data finds no room. As in memcached,
-// a binary one has no name then, and an append or prepend no line.
+// traceRefused traces a store command whose item could not be allocated. As in memcached, a binary command then has no
+// name, and a binary append or prepend has no line.
 func (w *worker) traceRefused(st *store, key []byte, o outcome) {
 	m := st.mode
 	if st.packet {
@@ -137,7 +136,7 @@ func (w *worker) traceRefused(st *store, key []byte, o outcome) {
 	w.traceStore(key, m, traceOutcomes[o], 0, 0, 0)
 }
 
-// traceDelete tells that an item is being removed.
+// traceDelete traces the deletion of an item.
 func (w *worker) traceDelete(it slab.Item, command string) {
 	b := append(w.traceLine(streamDeletions), " type=deleted key="...)
 	b = ascii.AppendURI(b, it.Key())
@@ -146,7 +145,7 @@ func (w *worker) traceDelete(it slab.Item, command string) {
 	w.traceWrite(ascii.AppendUint(append(b, " size="...), uint64(it.ValueLen())))
 }
 
-// appendEviction appends what is told of an evicted item.
+// appendEviction appends the fields of an eviction line.
 func (s *Server) appendEviction(b []byte, r *record.Record, nowMS int64) []byte {
 	it, _ := effects.ParseEvicted(r)
 	b = ascii.AppendURI(append(b, " type=eviction key="...), r.Key)
@@ -165,7 +164,7 @@ func (s *Server) appendEviction(b []byte, r *record.Record, nowMS int64) []byte 
 	return ascii.AppendUint(append(b, " size="...), uint64(it.ValueLen))
 }
 
-// traceOpen and traceClose tell of a connection. They happen outside a turn.
+// traceOpen and traceClose trace connection events. They are called outside a turn.
 func (w *worker) traceOpen(p *wire.Peer) {
 	if w.traceTurn(int32(p.FD)); w.trace.streams&streamConnections != 0 {
 		b := append(w.traceLine(streamConnections), " type=conn_new"...)

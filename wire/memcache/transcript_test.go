@@ -9,19 +9,17 @@ import (
 	"testing"
 )
 
-// The transcripts in testdata are pairs of what was sent to a real memcached
-// (1.6.18 and 1.6.45, started with -A, otherwise by default) on a connection
-// of its own, and of what came back, one after the other on the same server.
-// {k*250} stands for 250 k's. probe-* holds requests of every command and flag, edges-*
-// what the sources of both versions make look doubtful.
+// The transcripts in testdata are pairs of a request and a real memcached's reply (1.6.18 and 1.6.45, started with only
+// -A). The requests were sent in order to one server, each on its own connection. {k*250} means 250 k's. probe-* covers
+// every command and flag, and edges-* the corner cases found in the sources of both versions.
 
 // transcriptElsewhere holds the requests whose replies are compared elsewhere.
 var transcriptElsewhere = map[string]string{
 	`stats s\r\n`: "settings have a test of their own",
 }
 
-// transcriptOurs holds the requests that we answer in our own way on purpose,
-// with what we answer, and why. What no transcript shows is in doc.go.
+// transcriptOurs holds the requests that we deliberately answer differently, with our reply and the reason. doc.go
+// lists the differences that no transcript shows.
 var transcriptOurs = map[string]struct{ reply, why string }{
 	`get {k*251}\r\n`:                      {replyFormat, "1.6.45 ends this error with two line ends, which leaves clients out of step"},
 	`get a {k*251}\r\nversion\r\n`:         {replyFormat + "VERSION 1.6.45\r\n", "as above"},
@@ -30,7 +28,7 @@ var transcriptOurs = map[string]struct{ reply, why string }{
 	`get a noreply {k*252}\r\nversion\r\n`: {replyFormat + "VERSION 1.6.45\r\n", "as above"},
 	`set n 0 0 2\r\n10\r\ndecr n 1\r\nget n\r\ndecr n 100\r\nget n\r\nincr n 5\r\nget n\r\nincr n 100\r\nget n\r\n`: {
 		"STORED\r\n9\r\nVALUE n 0 2\r\n9 \r\nEND\r\n0\r\nVALUE n 0 2\r\n0 \r\nEND\r\n5\r\nVALUE n 0 2\r\n5 \r\nEND\r\n105\r\nVALUE n 0 3\r\n105\r\nEND\r\n",
-		"in a pipeline 1.6.45's own replies make it move the item: the padding goes",
+		"in a pipeline, 1.6.45's pending replies make it copy the item, which drops the padding",
 	},
 	`set k 0 0 2147483645\r\n`: {replyTooLarge, "memcached holds this error back until all data has come"},
 }
@@ -69,8 +67,7 @@ func expand(t *testing.T, text string) string {
 	return s
 }
 
-// casTokens renumbers the tokens in replies by their order of appearance, and
-// forgets the seconds that passed.
+// casTokens renumbers the CAS tokens in replies by their order of appearance, and masks elapsed times.
 type casTokens map[string]int
 
 var (
@@ -119,9 +116,9 @@ func testTranscript(t *testing.T, name string, compat Compat) {
 	}
 }
 
-// sweep is what a server's ticks do in the time between two clients.
+// sweep runs the ticks that a server would run between two clients.
 func (r *rig) sweep() {
-	const enough = 8 // ticks of each loop to come by all that a test stores
+	const enough = 8 // ticks per loop that cover everything a test stores
 	for i := range 2 * enough {
 		r.tick(i%2, r.nowMS)
 	}

@@ -2,13 +2,14 @@ package memcache
 
 import "github.com/pandabeardb/panda/wire"
 
-// Known reports whether the client may do what it asks for.
+// Known reports whether the client is authenticated.
 func (s *session) Known() bool { return s.authenticated }
 
-// OpenTrusted is OpenAs for a client that another node has let in. peer.FD is nobody else's.
+// OpenTrusted is like OpenAs, for a client that another node has authenticated. peer.FD must not be in use by another
+// session.
 func (s *Server) OpenTrusted(protocol Protocol, loop int, peer wire.Peer) wire.Session {
 	w := s.workers[loop]
 	c := &session{worker: w, fd: int32(peer.FD), authenticated: true, conn: &connection{peer: peer}}
-	c.speak(protocol)
+	c.setProtocol(protocol)
 	return c
 }

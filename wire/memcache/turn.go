@@ -2,10 +2,9 @@ package memcache
 
 import "github.com/pandabeardb/panda/wire"
 
-// With -R a turn has at most that number of requests, as in memcached, and each
-// that reached it counts as a yield (conn_yields). Without -R memcached's
-// default of 20 would cost a write per 20 requests, three at a pipeline of 64.
-// What else bounds a turn is in wire/worker.
+// With -R, a turn runs at most that many requests, and reaching the limit counts in conn_yields, as in memcached.
+// Without -R there is no such limit, because memcached's default of 20 would cost a write per 20 requests: three more
+// for a pipeline of 64. The other limits of a turn are in wire/worker.
 
 const settingsWork = 64 // a reply of 100 lines
 
@@ -36,8 +35,7 @@ func (w *worker) turnOver() bool {
 	return w.Done() || w.requests <= 0
 }
 
-// yield ends a turn that did its share. One that did -R's number of requests
-// counts even when nothing is left to do, as in memcached.
+// yield ends a turn that is used up. As in memcached, reaching the -R limit counts as a yield even if no input is left.
 func (w *worker) yield(inputLeft bool) wire.Next {
 	if inputLeft || w.requests <= 0 {
 		w.count(connYields)

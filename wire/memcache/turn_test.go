@@ -9,7 +9,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// TestExplicitTurn: -R is obeyed to the request, and counted.
+// TestExplicitTurn checks that -R limits a turn to exactly that many requests, and that the yields are counted.
 func TestExplicitTurn(t *testing.T) {
 	r := newRig(t, Config{RequestsPerTurn: 2})
 	s := r.server.Open(0, wire.Peer{})
@@ -29,7 +29,7 @@ func TestExplicitTurn(t *testing.T) {
 	}
 }
 
-// TestTurnOfOne is what memcached's t/issue_61.t looks at.
+// TestTurnOfOne covers the same case as memcached's t/issue_61.t.
 func TestTurnOfOne(t *testing.T) {
 	r := newRig(t, Config{RequestsPerTurn: 1})
 	r.dial().want(strings.Repeat("set foobar 0 0 5\r\nBubba\r\n", 6), strings.Repeat("STORED\r\n", 6))
@@ -60,12 +60,12 @@ func TestDefaultTurn(t *testing.T) {
 			t.Errorf("%s: %d of %d bytes, next %d; want at most %d and a yield", c.name, n, len(c.in), next, c.most)
 		}
 	}
-	// Whatever the turns, the reply is the same.
+	// The reply does not depend on where the turns end.
 	p.want("get"+strings.Repeat(" a", 5000)+"\r\nversion\r\n", strings.Repeat("VALUE a 0 1\r\nx\r\n", 5000)+"END\r\nVERSION 1.6.45\r\n")
 }
 
-// TestTurnCountsWork: what a request copies or walks over counts, with -R too,
-// so that no pipeline keeps a loop for longer than a turn and one request.
+// TestTurnCountsWork checks that copies and scans count toward a turn, even with -R, so that no pipeline holds a loop
+// for longer than one turn and one request.
 func TestTurnCountsWork(t *testing.T) {
 	const many = 2000
 	for _, perTurn := range []int{0, many} {
@@ -99,7 +99,7 @@ func TestTurnCountsWork(t *testing.T) {
 	}
 }
 
-// TestWorkIsNoRequest: with -R only a full number of requests is a yield.
+// TestWorkIsNoRequest checks that with -R, only reaching the request limit counts as a yield.
 func TestWorkIsNoRequest(t *testing.T) {
 	r := newRig(t, Config{RequestsPerTurn: 5})
 	r.dial().want("flush_all\r\n", "OK\r\n")
@@ -108,8 +108,7 @@ func TestWorkIsNoRequest(t *testing.T) {
 	}
 }
 
-// TestFull: a session stops at the cap, in the middle of a list too, and goes
-// on where it was.
+// TestFull checks that a session stops at the output cap, even within a list, and continues where it stopped.
 func TestFull(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -140,7 +139,7 @@ func TestFull(t *testing.T) {
 	}
 }
 
-// TestLongKeyAfterFull: it is known before anything of the list may be written.
+// TestLongKeyAfterFull checks that an overlong key is detected before any of the list's output is written.
 func TestLongKeyAfterFull(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -149,8 +148,7 @@ func TestLongKeyAfterFull(t *testing.T) {
 	p.want("version\r\nget a a a a a "+strings.Repeat("k", 251)+" a\r\n", "VERSION 1.6.45\r\n"+replyFormat)
 }
 
-// TestUnboundedGet: the keys of a get are taken as they come, so that a line of
-// any length costs no more than its keys.
+// TestUnboundedGet checks that a get's keys are processed as they arrive, so that a long line is never buffered.
 func TestUnboundedGet(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -192,8 +190,8 @@ func TestUnboundedGet(t *testing.T) {
 	}
 }
 
-// TestReusedInput: two connections of a loop share its input buffer, so a key
-// of the one may lie where a key of the other was prefetched but never asked for.
+// TestReusedInput checks that a key is not confused with one that another connection prefetched at the same address in
+// the loop's shared input buffer.
 func TestReusedInput(t *testing.T) {
 	r := newRig(t, Config{})
 	p, q := r.dial(), r.dial()

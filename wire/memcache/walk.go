@@ -7,25 +7,24 @@ import (
 )
 
 const (
-	// walkBuckets is how many buckets of the index a step of a walk locks and looks
-	// at: about 50 items.
+	// walkBuckets is how many index buckets one step of a walk locks and visits: about 50 items.
 	walkBuckets = 8
-	// walkWork is what a step costs of a turn: an item is half a look-up.
+	// walkWork is the work units charged per step. An item costs half a lookup.
 	walkWork = 24
 )
 
-// itemWalk is a list on its way that takes a look at all items.
+// itemWalk is the state of a command that scans all items.
 type itemWalk struct {
 	at    slab.Cursor
-	ended bool // before the last item
+	ended bool // stopped early
 	visit func(*itemWalk, slab.Item) bool
-	more  func(*itemWalk) bool // nil, or lists a part of what was counted when all was visited; false: the last
+	more  func(*itemWalk) bool // if not nil, appends one part of the result after the scan; returns false for the last
 	end   func(*itemWalk)
 
-	// Of cachedump.
+	// For cachedump.
 	class, left, bytes int
 
-	// Of metadump and mgdump.
+	// For metadump and mgdump.
 	dumps   bool
 	classes uint64 // bit n: items of slab class n are shown
 
@@ -33,8 +32,7 @@ type itemWalk struct {
 	encoding statEncoding
 }
 
-// startWalk begins a list; the end of the line, or a request's last byte, stays
-// unread until it is done.
+// startWalk starts a scan. The last byte of the request stays unconsumed until the scan is complete.
 func (s *session) startWalk(walk *itemWalk) wire.Next {
 	s.walk, s.state = walk, stateWalk
 	walk.encoding = s.worker.encoding
@@ -42,8 +40,8 @@ func (s *session) startWalk(walk *itemWalk) wire.Next {
 	return working
 }
 
-// walkOn goes on with a list until it is done, or the turn, or the output is full.
-func (s *session) walkOn() (n int, p wire.Next) {
+// continueWalk continues a scan until it is complete, the turn is over or the output is full.
+func (s *session) continueWalk() (n int, p wire.Next) {
 	w, walk := s.worker, s.walk
 	w.encoding = walk.encoding
 	if w.Observes {
@@ -57,7 +55,7 @@ func (s *session) walkOn() (n int, p wire.Next) {
 		}
 		switch {
 		case done || walk.ended:
-			if !walk.dumps { // whose work is charged item by item
+			if !walk.dumps { // dumps are charged per item
 				w.Walked()
 			}
 			walk.end(walk)
@@ -72,7 +70,7 @@ func (s *session) walkOn() (n int, p wire.Next) {
 	}
 }
 
-// endWalk forgets a walk, if there is one, whether it is done or not.
+// endWalk discards the session's walk, if any, whether or not it is complete.
 func (s *session) endWalk() {
 	if s.walk != nil && s.walk.dumps {
 		s.worker.server.dumps.Add(-1)
@@ -80,7 +78,7 @@ func (s *session) endWalk() {
 	s.walk = nil
 }
 
-// cachedumpBytes is how much a cachedump lists, as in memcached.
+// cachedumpBytes is the maximum size of a cachedump, as in memcached.
 const cachedumpBytes = 2 << 20
 
 // cachedump lists items of a slab class.
@@ -88,27 +86,27 @@ func (s *session) cachedump() wire.Next {
 	w := s.worker
 	r := &w.request
 	if w.server.config.DumpDisabled {
-		return w.say("CLIENT_ERROR stats cachedump not allowed\r\n")
+		return w.replyAlways("CLIENT_ERROR stats cachedump not allowed\r\n")
 	}
 	if r.Len() < 4 {
-		return w.say(replyBadLine)
+		return w.replyAlways(replyBadLine)
 	}
 	class, ok1 := w.dialect.Uint32(r.Token(2))
 	limit, ok2 := w.dialect.Uint32(r.Token(3))
 	switch {
 	case !ok1 || !ok2:
-		return w.say(replyFormat)
+		return w.replyAlways(replyFormat)
 	case class >= slabClassMax:
-		return w.say("CLIENT_ERROR Illegal slab id\r\n")
+		return w.replyAlways("CLIENT_ERROR Illegal slab id\r\n")
 	}
 	walk := &itemWalk{class: int(class), left: int(limit) - 1, bytes: cachedumpBytes - len(replyEnd)}
 	walk.visit = w.cachedumpItem
-	walk.end = func(*itemWalk) { w.say(replyEnd) }
+	walk.end = func(*itemWalk) { w.replyAlways(replyEnd) }
 	return s.startWalk(walk)
 }
 
-// cachedumpItem appends the line of an item. As in memcached, nothing is listed
-// that would not fit, nor a key that no line can name.
+// cachedumpItem appends the line of an item. As in memcached, it omits lines beyond the size limit, and keys that
+// cannot appear in a text command.
 func (w *worker) cachedumpItem(walk *itemWalk, it slab.Item) bool {
 	if it.Group() != walk.class || !w.sees(it) || it.KeyEncoded() || !ascii.Plain(it.Key()) || w.flushing {
 		return true
@@ -130,12 +128,12 @@ func (w *worker) cachedumpItem(walk *itemWalk, it slab.Item) bool {
 
 const (
 	sizesStep  = 32   // bytes
-	sizesWork  = 256  // of a turn, for a block's list
-	sizesBlock = 1024 // steps counted side by side: the sizes that differ by less than 32 KiB
+	sizesWork  = 256  // work units charged for listing one block
+	sizesBlock = 1024 // steps per block, which covers 32 KiB of sizes
 )
 
-// sizeCounts are numbers of items by weight, in steps of sizesStep. Blocks come
-// when there is an item for them, so that a large -I costs nothing by itself.
+// sizeCounts is a histogram of item sizes, in steps of sizesStep. Blocks are allocated on demand, so a large -I costs
+// nothing by itself.
 type sizeCounts struct {
 	blocks [][]uint32
 	next   int // the block that is listed next, after the walk
@@ -157,8 +155,8 @@ func (c *sizeCounts) count(weight int) {
 	c.blocks[block][at%sizesBlock]++
 }
 
-// sizes tells how many items there are of each size. memcached counts only what
-// was stored since that was switched on; we look at what is there.
+// sizes implements `stats sizes`. memcached counts only the items stored since tracking was enabled, whereas this scans
+// all items.
 func (s *session) sizes() wire.Next {
 	w := s.worker
 	server := w.server
@@ -201,8 +199,8 @@ func (w *worker) listSizes(walk *itemWalk) bool {
 	return false
 }
 
-// switchSizes switches `stats sizes` on, which in memcached needs tokens, or off.
-// As there, nothing ends the list.
+// switchSizes enables or disables `stats sizes`. As in memcached, enabling it requires CAS, and the reply has no
+// terminator.
 func (w *worker) switchSizes(name []byte) (p wire.Next, ok bool) {
 	l := w.openStats()
 	switch {

@@ -5,8 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// traceStreams are watch's arguments, in the order in which the new dialect
-// takes a beginning of one for it.
+// traceStreams lists the arguments of watch, in the order in which the new dialect matches prefixes.
 var traceStreams = [...]struct {
 	name    string
 	streams stream
@@ -24,8 +23,7 @@ var traceStreams = [...]struct {
 	{"deletions", streamDeletions, true},
 }
 
-// watch makes the session a watcher: from here on it says nothing but lines of
-// the trace, and what it hears is dropped.
+// watch turns the session into a watcher. From then on it sends only trace lines, and discards its input.
 func watch(w *worker, s *session) wire.Next {
 	if w.dialect == ascii.Old {
 		w.noteNoreply()
@@ -53,7 +51,7 @@ func watch(w *worker, s *session) wire.Next {
 		return w.reply("WATCHER_TOO_MANY log watcher limit reached\r\n")
 	}
 	s.state = stateWatch
-	w.say(replyOK)
+	w.replyAlways(replyOK)
 	return wire.Park
 }
 
@@ -66,8 +64,8 @@ func (w *worker) streamNamed(token []byte) stream {
 	return 0
 }
 
-// pipelined reports whether the request that runs follows another whose reply,
-// were it only that there is none, is not on its way yet. mn has replies sent.
+// pipelined reports whether the current request follows another whose reply, even an empty one, has not been sent yet.
+// mn counts as sending the earlier replies.
 func (w *worker) pipelined() bool {
 	return w.requests != w.server.turnRequests && w.requests != w.sentAt || w.Start > 0
 }
@@ -84,7 +82,7 @@ func (s *session) Resume(out *wire.Out) wire.Next {
 	return wire.Park
 }
 
-// traceClosed tells that the conversation is over.
+// traceClosed traces the end of the connection, and removes the session's watcher, if any.
 func (s *session) traceClosed(why wire.Reason) {
 	w, reason := s.worker, traceReasons[why]
 	switch {

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// What watch says to a real client's commands is in wire/compat's transcripts.
+// The transcripts in wire/compat cover what watch shows for a real client's commands.
 
 // watcherOf opens a connection that watches.
 func (r *rig) watcherOf(streams string) *peer {
@@ -22,12 +22,12 @@ func (r *rig) watcherOf(streams string) *peer {
 	return p
 }
 
-// hear is what a watcher is told by the next tick, without times and numbers.
+// hear returns the lines that a watcher has received by the next tick, without timestamps and line numbers.
 func (p *peer) hear() string {
 	p.r.t.Helper()
 	p.r.tick(0, p.r.nowMS)
 	if next := p.session.(wire.Parked).Resume(&p.out); next != wire.Park {
-		p.r.t.Fatalf("Resume says %d", next)
+		p.r.t.Fatalf("Resume returned %d", next)
 	}
 	return stampPattern.ReplaceAllString(p.drain(), "")
 }
@@ -87,7 +87,7 @@ func TestWatchersAreCounted(t *testing.T) {
 	}
 }
 
-// TestWatchedStreams: a watcher hears what it asked for, from when it asked.
+// TestWatchedStreams checks that a watcher receives only its streams, starting from its watch command.
 func TestWatchedStreams(t *testing.T) {
 	r := newRig(t, Config{})
 	c := r.dial()
@@ -113,8 +113,8 @@ func TestWatchedStreams(t *testing.T) {
 	}
 }
 
-// TestWatcherHearsNothing: what it says is dropped, whatever it is.
-func TestWatcherHearsNothing(t *testing.T) {
+// TestWatcherInputIsDiscarded checks that all input from a watcher is discarded.
+func TestWatcherInputIsDiscarded(t *testing.T) {
 	r := newRig(t, Config{})
 	w := r.watcherOf(" fetchers")
 	for _, text := range []string{"get a\r\n", "quit\r\n", "set a 0 0 10\r\nabc", strings.Repeat("x", 5000)} {
@@ -128,8 +128,8 @@ func TestWatcherHearsNothing(t *testing.T) {
 
 var numberPattern = regexp.MustCompile(`ts=\d+\.\d+ gid=(\d+) `)
 
-// TestSkippedLines: a watcher that takes nothing is told how many lines it
-// missed, in the place where they are missing.
+// TestSkippedLines checks that a watcher that does not read is sent the number of missed lines, at the position of the
+// gap.
 func TestSkippedLines(t *testing.T) {
 	settings := DefaultSettings()
 	settings.WatcherLogbufSize = 8 << 10
@@ -155,8 +155,8 @@ func TestSkippedLines(t *testing.T) {
 	}
 }
 
-// TestLongTurn: more lines than a loop's buffer holds, in one turn: none is lost,
-// and they are numbered in order.
+// TestLongTurn produces more lines in one turn than a loop's buffer holds. None may be lost, and their numbers must
+// ascend.
 func TestLongTurn(t *testing.T) {
 	settings := DefaultSettings()
 	settings.WatcherLogbufSize = 1 << 20
@@ -180,8 +180,8 @@ func TestLongTurn(t *testing.T) {
 	}
 }
 
-// TestWake: the loop of a watcher is told when many lines wait, and on a tick
-// when any does, once until it has come.
+// TestWake checks that a watcher's loop is woken when many lines are pending, or on a tick if any are, and only once
+// until it has drained them.
 func TestWake(t *testing.T) {
 	r := newRig(t, Config{})
 	var woken []int
@@ -208,7 +208,7 @@ func TestWake(t *testing.T) {
 	}
 }
 
-// TestWatchedEvictions: every evicted item has its line, while somebody watches.
+// TestWatchedEvictions checks that every eviction produces a line while evictions are watched.
 func TestWatchedEvictions(t *testing.T) {
 	r := newRigOf(t, Config{}, 2<<20, true)
 	c := r.dial()
@@ -238,11 +238,11 @@ func TestWatchedEvictions(t *testing.T) {
 	w.close()
 	set(5000, 6000)
 	if got := r.watcherOf(" evictions").hear(); got != "" {
-		t.Errorf("%q from before", got)
+		t.Errorf("%q is from before the watch", got)
 	}
 }
 
-// evictionPattern: items lie there for 50 s or not at all, of 1,000 if they have an end.
+// evictionPattern matches items that were idle for 0 or 50 s, and had a TTL of 1,000 s or none.
 var evictionPattern = regexp.MustCompile(
 	`^type=eviction key=key\d*([02468] fetch=no ttl=-1 la=(50|0)|[13579] fetch=(no|yes) ttl=(950 la=50|1000 la=0)) clsid=12 size=1000\n$`)
 
@@ -275,8 +275,8 @@ func TestWatchedConnections(t *testing.T) {
 	}
 }
 
-// TestNobodyWatches: what is left of the trace then is a word.
-func TestNobodyWatches(t *testing.T) {
+// TestNoWatchers checks that nothing is traced after the last watcher has left.
+func TestNoWatchers(t *testing.T) {
 	r := newRig(t, Config{})
 	c, w := r.dial(), r.watcherOf(" fetchers evictions")
 	c.want("get a\r\n", "END\r\n")
@@ -303,8 +303,7 @@ func TestTraceAllocatesNothing(t *testing.T) {
 	})
 }
 
-// TestEvictionsFromAnywhere: lines of evictions that nobody delivers are dropped,
-// and counted.
+// TestEvictionsFromAnywhere checks that eviction lines that no loop delivers are dropped and counted.
 func TestEvictionsFromAnywhere(t *testing.T) {
 	r := newRig(t, Config{})
 	r.watcherOf(" evictions")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// FuzzRequest compares the tokens of any line with the plain way to cut it.
+// FuzzRequest compares the tokens of any line with those of a naive tokenizer.
 func FuzzRequest(f *testing.F) {
 	for _, seed := range []string{"get a", "set key 0 0 10 noreply", "  a  b ", "12345678 12345678 1", "x\x00 y\xff"} {
 		f.Add([]byte(seed))
@@ -34,7 +34,7 @@ func FuzzRequest(f *testing.F) {
 	})
 }
 
-// FuzzFlags: what is taken without an error was there, and in range.
+// FuzzFlags checks that every flag accepted without an error was in the input and in range.
 func FuzzFlags(f *testing.F) {
 	for _, seed := range []string{"mg k v", "ms k 2 T30 ME", "mg Zm9v b k", "ma k N0 J13 D5 MD", "md k I T30 x E5", "mg k M", "mg k Oabc q"} {
 		f.Add([]byte(seed), false)
@@ -72,7 +72,7 @@ func FuzzFlags(f *testing.F) {
 	})
 }
 
-// FuzzDecodeKey: what is base64 decodes as base64; what comes back can be encoded.
+// FuzzDecodeKey checks that valid base64 decodes correctly, and that any decoded key survives a round trip.
 func FuzzDecodeKey(f *testing.F) {
 	for _, seed := range []string{"Zm9v", "Zg==", "Z-g-=-=", "====", "foo"} {
 		f.Add([]byte(seed))
@@ -88,13 +88,13 @@ func FuzzDecodeKey(f *testing.F) {
 			t.Fatalf("%q: %q, want %q", in, got, want)
 		}
 		if again := dst[:DecodeKey(dst, AppendEncoded(nil, got))]; len(got) > 0 && len(again) != len(got) {
-			t.Fatalf("%q does not come back", got)
+			t.Fatalf("%q does not survive a round trip", got)
 		}
 	})
 }
 
-// FuzzNumbers: where both dialects take a string they mean the same number,
-// unless it is too long for the new or truncated by the old one.
+// FuzzNumbers checks that both dialects agree on a number, unless it is too long for the new one or truncated by the
+// old one.
 func FuzzNumbers(f *testing.F) {
 	for _, c := range cNumbers {
 		f.Add([]byte(c.in))

@@ -2,8 +2,7 @@ package ascii
 
 import "encoding/base64"
 
-// sextets maps a byte to its six bits. Bytes outside of the alphabet are
-// passed over by memcached's decoder, wherever they stand.
+// sextets maps a byte to its six bits. memcached's decoder skips bytes outside the alphabet at any position.
 var sextets = func() (t [256]uint8) {
 	for i := range t {
 		t[i] = outside
@@ -18,10 +17,9 @@ var sextets = func() (t [256]uint8) {
 
 const outside = 0x80
 
-// DecodeKey decodes base64 the way memcached does and returns how many bytes
-// of dst it filled, 0 when src is not base64: an incomplete group of four, or
-// more than two '=' in one. What follows a group with a '=' is not looked at.
-// dst must have room for three bytes for each four of src.
+// DecodeKey decodes base64 as memcached does, and returns the number of bytes written to dst. It returns 0 if src has
+// an incomplete group of four, or more than two '=' in a group. Input after a padded group is ignored. dst must have
+// three bytes for every four of src.
 func DecodeKey(dst, src []byte) int {
 	count := 0
 	for _, c := range src {

@@ -17,7 +17,7 @@ func TestDecodeKeyRoundTrip(t *testing.T) {
 	}
 }
 
-// TestDecodeKey has what memcached's decoder makes of what is not quite base64.
+// TestDecodeKey checks that malformed base64 is decoded as memcached decodes it.
 func TestDecodeKey(t *testing.T) {
 	for _, c := range []struct{ in, want string }{
 		{"", ""},
@@ -26,13 +26,13 @@ func TestDecodeKey(t *testing.T) {
 		{"Zm9v", "foo"},
 		{"Zg==", "f"},
 		{"Zm8=", "fo"},
-		{"Zm9v!", "foo"},   // bytes outside of the alphabet are passed over
+		{"Zm9v!", "foo"},   // bytes outside the alphabet are skipped
 		{"Z-m-9-v", "foo"}, // anywhere
-		{"Zg==Zm9v", "f"},  // nothing is read behind a padded group
+		{"Zg==Zm9v", "f"},  // input after a padded group is ignored
 		{"====", ""},       // too much padding
 		{"Z===", ""},       //
 		{"Zm9vZ", ""},      // an incomplete group
-		{"=m9v", "\x02o"},  // a pad is a zero, and takes a byte off the end
+		{"=m9v", "\x02o"},  // '=' decodes as zero, and removes a byte from the end
 	} {
 		dst := make([]byte, 200)
 		if got := dst[:DecodeKey(dst, []byte(c.in))]; string(got) != c.want {

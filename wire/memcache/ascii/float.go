@@ -6,12 +6,12 @@ import (
 )
 
 const (
-	FloatLenMax = 31        // of the new dialect's token: mc_toktod's buffer without its end mark
+	FloatLenMax = 31        // the new dialect's longest token: mc_toktod's buffer without the NUL
 	floatTiny   = 0x1p-1022 // below this C's strtod reports a range error
 )
 
-// Float64 is memcached's safe_strtod, which is C's strtod and an end of the
-// token behind it. The new dialect takes no more than 31 bytes.
+// Float64 imitates memcached's safe_strtod: C's strtod, which must stop at the end of the token. The new dialect
+// accepts at most 31 bytes.
 func (d Dialect) Float64(b []byte) (float64, bool) {
 	if d == New && len(b) > FloatLenMax {
 		return 0, false
@@ -28,9 +28,8 @@ func (d Dialect) Float64(b []byte) (float64, bool) {
 	return strtod(b)
 }
 
-// strtod reads a number that fills b. What C's strtod and Go's ParseFloat do
-// not share is a hexadecimal number without an exponent, a sign before NaN,
-// and '_' between digits.
+// strtod parses all of b as a number. It handles the cases in which C's strtod and Go's ParseFloat differ: a
+// hexadecimal number without an exponent, a sign before NaN, and '_' between digits.
 func strtod(b []byte) (float64, bool) {
 	text, negative := string(b), false
 	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
@@ -49,7 +48,7 @@ func strtod(b []byte) (float64, bool) {
 			return 0, false
 		case c == 'x' || c == 'X':
 			hex = true
-			zero = i == 1 // "0x": the zeros come behind it
+			zero = i == 1 // "0x": the digits follow
 		case c == 'p' || c == 'P' || !hex && (c == 'e' || c == 'E'):
 			exponent = true
 		case c != '0' && c != '.' && !exponent:
@@ -73,8 +72,7 @@ func isWordNaN(text string) bool {
 	return len(text) == 3 && text[0]|0x20 == 'n' && text[1]|0x20 == 'a' && text[2]|0x20 == 'n'
 }
 
-// isPayload reports whether text is what C allows behind NaN: letters, digits
-// and '_' in parentheses.
+// isPayload reports whether text is a suffix that C allows after NaN: letters, digits and '_' in parentheses.
 func isPayload(text string) bool {
 	if len(text) < 2 || text[0] != '(' || text[len(text)-1] != ')' {
 		return false
@@ -87,7 +85,7 @@ func isPayload(text string) bool {
 	return true
 }
 
-// AppendFloat appends a number with so many decimals, as C's %.*f prints it.
+// AppendFloat appends v with the given number of decimals, as C's %.*f does.
 func AppendFloat(dst []byte, v float64, decimals int) []byte {
 	switch {
 	case math.IsNaN(v) && math.Signbit(v):

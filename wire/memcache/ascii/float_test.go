@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// floats are texts and what C's strtod (glibc 2.36) makes of them, as safe_strtod
-// asks it.
+// floats lists inputs and the results of safe_strtod with glibc 2.36.
 var floats = []struct {
 	text  string
 	ok    bool
@@ -85,9 +84,9 @@ func TestFloat64(t *testing.T) {
 func TestFloat64OfAnyLength(t *testing.T) {
 	long := []byte("0." + strings.Repeat("5", 30))
 	if _, ok := Old.Float64(long); !ok {
-		t.Error("the old dialect takes any length")
+		t.Error("the old dialect must accept any length")
 	}
 	if _, ok := New.Float64(long); ok {
-		t.Error("the new dialect takes 32 bytes")
+		t.Error("the new dialect accepted 32 bytes")
 	}
 }

@@ -6,16 +6,16 @@ import (
 	"math/bits"
 )
 
-// Limits of a command line. All are memcached's.
+// Limits of a command line, the same as in memcached.
 const (
 	MaxTokens = 23   // MAX_TOKENS without the end mark
 	MaxKey    = 250  // KEY_MAX_LENGTH
-	MaxLine   = 2048 // bytes without a newline that make a line hopeless
-	MaxOpaque = 32   // MFLAG_MAX_OPAQUE_LENGTH, with the O
-	MaxSpaces = 100  // before a get that is longer than MaxLine
+	MaxLine   = 2048 // more bytes than this without a newline close the connection, except in a get
+	MaxOpaque = 32   // MFLAG_MAX_OPAQUE_LENGTH, including the O
+	MaxSpaces = 100  // leading spaces allowed in a get that exceeds MaxLine
 )
 
-// Dialect says which of memcached's parsers decides where they differ.
+// Dialect selects which of memcached's two parsers to follow where they differ.
 type Dialect uint8
 
 const (
@@ -23,8 +23,8 @@ const (
 	Old                // until 1.6.39: C strings and strtol
 )
 
-// Line cuts the first line off in: without its \n and a \r before that. n is
-// what it takes of in, 0 when no line is complete.
+// Line returns the first line of in, without its \n or \r\n. n is the number of bytes consumed, or 0 if the line is
+// incomplete.
 func Line(in []byte) (line []byte, n int) {
 	end := bytes.IndexByte(in, '\n')
 	if end < 0 {
@@ -37,7 +37,7 @@ func Line(in []byte) (line []byte, n int) {
 	return in[:end], n
 }
 
-// Request is a command line cut into tokens.
+// Request is a command line split into tokens.
 type Request struct {
 	line   []byte
 	n      int
@@ -57,7 +57,7 @@ func spaces(x uint64) uint64 {
 	return ^(x&lowBits + lowBits | x | lowBits)
 }
 
-// Parse cuts line into tokens, which are borrowed from it.
+// Parse splits line into tokens, which borrow from it.
 func (r *Request) Parse(line []byte) {
 	r.line = line
 	n, start, i := 0, 0, 0
@@ -93,13 +93,13 @@ func (r *Request) Parse(line []byte) {
 	r.n = n
 }
 
-// Hold takes line without cutting it into tokens: for lists without a limit.
+// Hold stores line without splitting it, for commands with any number of keys.
 func (r *Request) Hold(line []byte) { r.line, r.n = line, 0 }
 
 // Line is the whole line.
 func (r *Request) Line() []byte { return r.line }
 
-// Len is the number of tokens, the command among them.
+// Len returns the number of tokens, including the command.
 func (r *Request) Len() int { return r.n }
 
 // Token is token i, or nil when there is none.
@@ -111,8 +111,8 @@ func (r *Request) Token(i int) []byte {
 	return r.line[t.start:t.end]
 }
 
-// Tail is the line from token i on: what a C function that does not know the
-// end of the token gets to see.
+// Tail returns the line from token i to its end. This is what memcached's C functions see when they ignore the token's
+// length.
 func (r *Request) Tail(i int) []byte {
 	if uint(i) >= uint(r.n) || uint(i) >= MaxTokens {
 		return nil
@@ -123,7 +123,7 @@ func (r *Request) Tail(i int) []byte {
 // Last is the last token, or nil when there is none.
 func (r *Request) Last() []byte { return r.Token(r.n - 1) }
 
-// Word is the command that a line begins with: its bytes up to a space.
+// Word returns the command name: the bytes of line up to the first space.
 func Word(line []byte) []byte {
 	if end := bytes.IndexByte(line, ' '); end >= 0 {
 		return line[:end]
@@ -131,8 +131,7 @@ func Word(line []byte) []byte {
 	return line
 }
 
-// Key cuts the first token off line, for lists of keys that have no limit.
-// key is empty when there is none.
+// Key splits off the first token of a list of keys. key is empty if there is none.
 func Key(line []byte) (key, rest []byte) {
 	for len(line) > 0 && line[0] == ' ' {
 		line = line[1:]

@@ -29,7 +29,7 @@ func TestLine(t *testing.T) {
 	}
 }
 
-// tokens cuts a line the plain way.
+// tokens is a naive tokenizer.
 func tokens(line string) (list []string) {
 	for _, t := range strings.Split(line, " ") {
 		if t != "" && len(list) < MaxTokens {
@@ -56,7 +56,7 @@ func checkTokens(t *testing.T, line string) {
 		}
 	}
 	if r.Token(len(want)) != nil || r.Token(-1) != nil || r.Tail(len(want)) != nil {
-		t.Errorf("%q: tokens beyond its own", line)
+		t.Errorf("%q: tokens exist beyond Len", line)
 	}
 }
 

@@ -1,6 +1,6 @@
 package ascii
 
-// What a meta command's flags can get wrong.
+// Error replies for the flags of a meta command.
 const (
 	ErrFormat        = "CLIENT_ERROR bad command line format\r\n"
 	ErrTooManyFlags  = "CLIENT_ERROR options flags are too long\r\n"
@@ -13,10 +13,10 @@ const (
 	ErrDelta         = "CLIENT_ERROR invalid numeric delta value\r\n"
 )
 
-// Flags is what the flags of a meta command ask for. Some flags are only
-// looked at again when the reply is made: Request keeps their order.
+// Flags holds the parsed flags of a meta command. Flags that only affect the reply are read again from the Request,
+// which keeps their order.
 type Flags struct {
-	Key         []byte // decoded if need be
+	Key         []byte // decoded if b is given
 	KeyEncoded  bool   // b
 	Value       bool   // v
 	Vivify      bool   // N
@@ -38,11 +38,11 @@ type Flags struct {
 	Initial     uint64 // J
 	Delta       uint64 // D
 
-	seen    [2]uint64 // which letters came, a bit each
+	seen    [2]uint64 // a bit for each flag letter in the request
 	decoded [MaxKey/4*3 + 3]byte
 }
 
-// reset forgets everything but the memory of decoded keys.
+// reset clears all fields except the buffer for decoded keys.
 func (f *Flags) reset() {
 	f.Key = nil
 	f.KeyEncoded, f.Value, f.Vivify, f.NoBump, f.Quiet = false, false, false, false, false
@@ -53,14 +53,13 @@ func (f *Flags) reset() {
 	f.seen = [2]uint64{}
 }
 
-// Has reports whether the flag came.
+// Has reports whether the request has the flag.
 func (f *Flags) Has(letter byte) bool {
 	return letter < 128 && f.seen[letter>>6]&(1<<(letter&63)) != 0
 }
 
-// Parse reads the flags of r from token first on; token 1 is the key. It
-// returns "" or the error to send. As in memcached, a second or unknown flag
-// ends the reading, and of other errors the last one counts.
+// Parse parses the flags of r, starting at token first; token 1 is the key. It returns the error reply, or "". As in
+// memcached, a duplicate or unknown flag stops parsing, and otherwise the last error wins.
 func (f *Flags) Parse(r *Request, first int, d Dialect) (errText string) {
 	f.reset()
 	f.Key = r.Token(1)
@@ -93,7 +92,7 @@ func (f *Flags) Parse(r *Request, first int, d Dialect) (errText string) {
 	return ""
 }
 
-// flag takes in one flag. An error without a text leaves the one before.
+// flag parses one flag. If it fails with an empty errText, the previous error text is kept.
 func (f *Flags) flag(token, tail []byte, d Dialect) (errText string, ok bool) {
 	switch letter, arg := token[0], token[1:]; letter {
 	case 'O', 'P', 'L', 'k', 's', 't', 'c', 'f', 'l', 'h':
@@ -143,7 +142,7 @@ func (f *Flags) flag(token, tail []byte, d Dialect) (errText string, ok bool) {
 	return "", true
 }
 
-// newFlag takes in the flags that came after 1.6.18: x and E.
+// newFlag parses the flags added after 1.6.18: x and E.
 func (f *Flags) newFlag(letter byte, arg []byte, d Dialect) (errText string, ok bool) {
 	switch {
 	case d == Old:
@@ -159,8 +158,8 @@ func (f *Flags) newFlag(letter byte, arg []byte, d Dialect) (errText string, ok 
 	return ErrUnknownFlag, false
 }
 
-// mode reads M. The new dialect takes the byte that follows the M, whatever it
-// is, so that a bare M has the mode of the space or newline behind it.
+// mode parses M. The new dialect uses whatever byte follows the M, so the mode of a bare M is the following space or
+// newline.
 func (f *Flags) mode(arg, tail []byte, d Dialect) (errText string, ok bool) {
 	switch {
 	case d == Old && len(arg) != 1:
@@ -196,9 +195,8 @@ func (d Dialect) argInt32(arg []byte) (int32, bool) {
 	return d.Int32(arg)
 }
 
-// MetaShape reports whether the new dialect's tokenizer takes the line for a
-// meta command: from token first on, each must begin with a letter, one of
-// [\]^_` or a digit.
+// MetaShape reports whether the new dialect's tokenizer accepts the line as a meta command. Each token from first on
+// must begin with a letter, a digit or one of [\]^_`.
 func (r *Request) MetaShape(first int) bool {
 	for i := first; i < r.n; i++ {
 		c := r.line[r.tokens[i].start]

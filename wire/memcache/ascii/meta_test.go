@@ -35,7 +35,7 @@ func TestFlags(t *testing.T) {
 	}
 }
 
-// TestFlagsForget: a Flags is used again and again.
+// TestFlagsForget checks that a reused Flags keeps nothing from the previous request.
 func TestFlagsForget(t *testing.T) {
 	f := new(Flags)
 	var full, empty Request
@@ -53,7 +53,7 @@ func TestFlagsForget(t *testing.T) {
 	if f.seen != want.seen || f.KeyEncoded || f.Value || f.NoBump || f.Quiet || f.Invalidate || f.RemoveValue ||
 		f.Vivify || f.HasTTL || f.HasCAS || f.HasNewCAS || f.Mode != 0 || f.TTL != 0 || f.VivifyTTL != 0 ||
 		f.RecacheTTL != 0 || f.ClientFlags != 0 || f.CAS != 0 || f.NewCAS != 0 || f.Initial != 0 || f.Delta != 1 {
-		t.Errorf("not forgotten: %+v", f)
+		t.Errorf("not reset: %+v", f)
 	}
 }
 

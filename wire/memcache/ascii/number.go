@@ -2,15 +2,14 @@ package ascii
 
 import "math"
 
-// The numbers of the old dialect are C's strtoul family as memcached wraps it
-// (safe_strtoul and its sisters): leading white space, a sign, digits; what
-// follows must be white space, a NUL or the end. All numbers are 64 bits wide
-// inside; the 32-bit ones are truncated, not checked. A negative unsigned
-// number is the two's complement of its digits, refused only when that has the
-// top bit set and a '-' stands in front, or, in the old dialect, anywhere.
+// The old dialect parses numbers with memcached's wrappers of C's strtoul family, such as safe_strtoul. They accept
+// leading white space, a sign and digits, followed by white space, a NUL or the end. All numbers are parsed as 64 bits,
+// and 32-bit ones are truncated without a check. A negative unsigned number becomes its two's complement. It is
+// rejected only if the result has the top bit set and there is a '-' before the digits or, in the old dialect, anywhere
+// in the text.
 //
-// The numbers of the new dialect are digits only, a '-' before signed ones, at
-// most 11 or 22 bytes, checked for range. No digits at all make 0.
+// The new dialect accepts only digits, with a '-' before signed numbers, in at most 11 or 22 bytes,
+// and checks the range. An empty string of digits is 0.
 
 const (
 	strictLen32 = 11 // MCMC_TOKTO32_MAX
@@ -19,9 +18,8 @@ const (
 
 func isSpace(c byte) bool { return c == ' ' || c-'\t' < 5 }
 
-// scan reads what strtoull reads of b: the digits as a number, and whether a
-// '-' stood before them. ok is false when there are no digits, the number is
-// beyond 64 bits, or something else than an end follows.
+// scan parses b as strtoull does, and returns the magnitude and the sign. ok is false if there are no digits, the
+// number exceeds 64 bits, or it is not followed by white space, a NUL or the end.
 func scan(b []byte) (v uint64, negative, ok bool) {
 	i := 0
 	for i < len(b) && isSpace(b[i]) {
@@ -48,7 +46,7 @@ func scan(b []byte) (v uint64, negative, ok bool) {
 	return v, negative, i == len(b) || isSpace(b[i]) || b[i] == 0
 }
 
-// plain reads a short run of digits, which is what nearly every number is.
+// plain is the fast path for a short run of digits, by far the most common case.
 func plain(b []byte) (v uint64, ok bool) {
 	if len(b) == 0 || len(b) > 9 {
 		return 0, false
@@ -136,7 +134,7 @@ func digits(b []byte, limit uint64) (v uint64, ok bool) {
 	return v, true
 }
 
-// Uint64 is the new dialect's unsigned 64-bit number.
+// Uint64 parses an unsigned 64-bit number in the new dialect.
 func Uint64(b []byte) (uint64, bool) {
 	if len(b) > strictLen64 {
 		return 0, false
@@ -144,7 +142,7 @@ func Uint64(b []byte) (uint64, bool) {
 	return digits(b, math.MaxUint64)
 }
 
-// Uint32 is the new dialect's unsigned 32-bit number.
+// Uint32 parses an unsigned 32-bit number in the new dialect.
 func Uint32(b []byte) (uint32, bool) {
 	if len(b) > strictLen32 {
 		return 0, false
@@ -153,7 +151,7 @@ func Uint32(b []byte) (uint32, bool) {
 	return uint32(v), ok
 }
 
-// Int64 is the new dialect's signed 64-bit number.
+// Int64 parses a signed 64-bit number in the new dialect.
 func Int64(b []byte) (int64, bool) {
 	if len(b) > strictLen64 {
 		return 0, false
@@ -161,7 +159,7 @@ func Int64(b []byte) (int64, bool) {
 	return signed(b, math.MaxInt64)
 }
 
-// Int32 is the new dialect's signed 32-bit number.
+// Int32 parses a signed 32-bit number in the new dialect.
 func Int32(b []byte) (int32, bool) {
 	if len(b) > strictLen32 {
 		return 0, false

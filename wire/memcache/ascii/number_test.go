@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// cNumbers is what C's strtoull and strtoll, wrapped as memcached wraps them
-// (the old dialect), make of strings.
+// cNumbers lists inputs and the results of memcached's wrappers of strtoull and strtoll (the old dialect).
 var cNumbers = []struct {
 	in       string
 	unsigned bool
@@ -90,7 +89,7 @@ func TestOldNumbers(t *testing.T) {
 	}
 }
 
-// TestOldNumberEndsAtNUL: a value is no C string, but memcached reads it as one.
+// TestOldNumberEndsAtNUL checks that a value is parsed as a C string, as in memcached.
 func TestOldNumberEndsAtNUL(t *testing.T) {
 	for _, in := range []string{"10\x00", "10\x00abc", "10 \x00", "9223372036854775808\x00-"} {
 		want, _ := strconv.ParseUint(in[:bytes.IndexAny([]byte(in), "\x00 ")], 10, 64)
@@ -99,15 +98,15 @@ func TestOldNumberEndsAtNUL(t *testing.T) {
 		}
 	}
 	if _, ok := Old.Strtoull([]byte("9223372036854775808 -")); ok {
-		t.Error("the old dialect took a big number with a '-' somewhere behind it")
+		t.Error("the old dialect accepted a large number followed by a '-'")
 	}
 	if v, ok := New.Strtoull([]byte("9223372036854775808 -")); v != 1<<63 || !ok {
-		t.Error("the new dialect looked for a '-' behind the number")
+		t.Error("the new dialect rejected a number because of a later '-'")
 	}
 }
 
-// TestNewNumbers compares with strconv, which takes the same strings but for
-// signs, an empty string and the length.
+// TestNewNumbers compares with strconv, which accepts the same strings except for signs, the empty string and the
+// length limit.
 func TestNewNumbers(t *testing.T) {
 	for _, c := range cNumbers {
 		b := []byte(c.in)

@@ -2,7 +2,7 @@ package ascii
 
 import "strconv"
 
-// twoDigits are the numbers 00 to 99, one after the other.
+// twoDigits is the concatenation of the numbers 00 to 99.
 const twoDigits = "00010203040506070809" +
 	"10111213141516171819" +
 	"20212223242526272829" +
@@ -14,8 +14,7 @@ const twoDigits = "00010203040506070809" +
 	"80818283848586878889" +
 	"90919293949596979899"
 
-// AppendUint appends v in decimal. Flags and lengths, which nearly every reply
-// has, are short.
+// AppendUint appends v in decimal. It is optimized for small numbers, such as the flags and lengths in most replies.
 func AppendUint(dst []byte, v uint64) []byte {
 	switch {
 	case v < 10:
@@ -43,7 +42,7 @@ func AppendValueHead(dst, key []byte, flags uint32, n int) []byte {
 	return append(dst, '\r', '\n')
 }
 
-// AppendValueHeadCAS is AppendValueHead with the token that gets shows.
+// AppendValueHeadCAS is like AppendValueHead, but adds the CAS token, as gets does.
 func AppendValueHeadCAS(dst, key []byte, flags uint32, n int, cas uint64) []byte {
 	dst = AppendValueHead(dst, key, flags, n)
 	dst = append(dst[:len(dst)-2], ' ')
@@ -56,8 +55,7 @@ func AppendFlag(dst []byte, letter byte, v uint64) []byte {
 	return AppendUint(append(dst, ' ', letter), v)
 }
 
-// AppendFlagKey appends a meta reply's k, with a b behind it for a key that is
-// shown in base64.
+// AppendFlagKey appends the k flag of a meta reply, followed by b if the key is in base64.
 func AppendFlagKey(dst, key []byte, encoded bool) []byte {
 	dst = append(dst, " k"...)
 	if !encoded {
@@ -84,8 +82,7 @@ func AppendStatUint(dst []byte, name string, v uint64) []byte {
 	return append(dst, '\r', '\n')
 }
 
-// AppendDumped appends a line of `stats cachedump`; expiry in Unix seconds, 0
-// for never.
+// AppendDumped appends a line of `stats cachedump`. expiry is in Unix seconds, or 0 for never.
 func AppendDumped(dst, key []byte, valueLen int, expiry int64) []byte {
 	dst = append(append(dst, "ITEM "...), key...)
 	dst = AppendUint(append(dst, " ["...), uint64(valueLen))

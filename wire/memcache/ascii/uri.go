@@ -2,8 +2,7 @@ package ascii
 
 const hexDigits = "0123456789ABCDEF"
 
-// unreserved are the bytes that URI encoding leaves as they are: letters, digits
-// and the four marks.
+// unreserved marks the bytes that URI encoding leaves unchanged: letters, digits and "-._~".
 var unreserved = func() (t [256]bool) {
 	for b := range t {
 		switch {
@@ -14,8 +13,7 @@ var unreserved = func() (t [256]bool) {
 	return t
 }()
 
-// AppendURI appends a key as logs and dumps show it: URI encoded. It takes at
-// most three times the key's bytes.
+// AppendURI appends a URI-encoded key, as logs and dumps show it. The result is at most three times as long as the key.
 func AppendURI(dst, key []byte) []byte {
 	for i, b := range key {
 		if !unreserved[b] {
@@ -36,7 +34,7 @@ func appendURISlowly(dst, key []byte) []byte {
 	return dst
 }
 
-// Plain reports whether a key can stand in a command: it has neither blanks nor control characters.
+// Plain reports whether a key can appear in a text command, that is, it has no spaces or control characters.
 func Plain(key []byte) bool {
 	for _, b := range key {
 		if b <= ' ' || b == 0x7f {

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// request makes one of these lengths; the bytes of its extras and key count up.
+// request builds a request with the given lengths, whose extras and key are ascending bytes.
 func request(o Opcode, extras, key, value int) []byte {
 	body := extras + key + value
 	b := []byte{
@@ -67,7 +67,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-// TestFits: for each command, all lengths that it takes are among these.
+// TestFits checks exactly which lengths each command accepts.
 func TestFits(t *testing.T) {
 	takes := map[Opcode][][3]int{
 		Get: {{0, 1, 0}}, Delete: {{0, 1, 0}}, Touch: {{4, 1, 0}, {4, 1, 1}}, GAT: {{4, 1, 0}, {4, 1, 1}},
@@ -139,9 +139,8 @@ func TestNothingAllocates(t *testing.T) {
 	})
 }
 
-// FuzzRequest: a parse says the same of any longer input, what it hands out is
-// what the bytes of the header say, read here one by one, and what fits has the
-// extras that handlers read.
+// FuzzRequest checks that a parse gives the same result for any longer input, that it matches the header's bytes, and
+// that a request that fits has the extras that handlers read.
 func FuzzRequest(f *testing.F) {
 	f.Add(request(Set, 8, 3, 5), uint16(30))
 	f.Add(request(Increment, 20, 1, 0), uint16(24))
@@ -178,7 +177,7 @@ func FuzzRequest(f *testing.F) {
 	})
 }
 
-// asHeader compares what Parse made of a header with its bytes.
+// asHeader compares the result of Parse with the header's bytes.
 func asHeader(t *testing.T, in []byte, r *Request, n int, err error) {
 	t.Helper()
 	number := func(at, size int) (v uint64) {

@@ -1,10 +1,10 @@
 package binary
 
-// Opcode is a command, as the header names it.
+// Opcode identifies the command in a header.
 type Opcode uint8
 
-// The opcodes that memcached knows. Those of ranges (30 to 3c) are in its header
-// file and unknown to it.
+// The opcodes that memcached implements. Its header file also defines range opcodes (30 to 3c), which it does not
+// implement.
 const (
 	Get        Opcode = 0x00
 	Set        Opcode = 0x01
@@ -41,32 +41,32 @@ const (
 	SASLStep   Opcode = 0x22
 	GATK       Opcode = 0x23
 	GATKQ      Opcode = 0x24
-	GetConfig  Opcode = 0x60 // ElastiCache's: memcached knows it as little as we do without a cluster
+	GetConfig  Opcode = 0x60 // ElastiCache's; unknown to memcached, and to this server without a cluster
 )
 
-// presence says whether a request has a part.
+// presence specifies whether a request must have a key or a value.
 type presence uint8
 
 const (
-	never  presence = iota // or it is invalid
-	always                 // or it is invalid
+	never  presence = iota // must be absent
+	always                 // must be present
 	either
-	unseen // of a value: nobody looks whether there is one, and it is taken for the next request
+	unseen // not checked; a value that is sent is parsed as the next request
 )
 
-// Command is what an opcode asks for, and the shape that its requests must have.
+// Command describes an opcode, and the shape that its requests must have.
 type Command struct {
 	Name     string // "" when there is no such opcode
 	Base     Opcode // the opcode that it is a variant of, or itself
-	Quiet    bool   // it is not answered when nothing is to be told
-	WithKey  bool   // the reply has the key
-	extras   uint8  // how many bytes
-	noExtras bool   // or none
+	Quiet    bool   // a routine result gets no reply
+	WithKey  bool   // the reply includes the key
+	extras   uint8  // required length of the extras
+	noExtras bool   // the extras may be omitted
 	key      presence
 	value    presence
 }
 
-// commands are the shapes that proto_bin.c's dispatch checks.
+// commands lists the shapes that the dispatcher in proto_bin.c checks.
 var commands = [256]Command{
 	Get:        {"Get", Get, false, false, 0, false, always, never},
 	GetQ:       {"GetQ", Get, true, false, 0, false, always, never},
@@ -109,8 +109,7 @@ var commands = [256]Command{
 // Command describes an opcode.
 func (o Opcode) Command() *Command { return &commands[o] }
 
-// Fits reports whether the lengths of a consistent request are those of the
-// command's.
+// Fits reports whether the lengths in a consistent request are valid for the command.
 func (c *Command) Fits(r *Request) bool {
 	if r.ExtrasLen != c.extras && (r.ExtrasLen != 0 || !c.noExtras) {
 		return false

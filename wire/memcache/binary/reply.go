@@ -2,7 +2,7 @@ package binary
 
 import "encoding/binary"
 
-// Status is how a request ended.
+// Status is the result code of a request.
 type Status uint16
 
 // The statuses that memcached sends.
@@ -33,17 +33,16 @@ var statusTexts = [statusTextsSize]string{
 	OutOfMemory:    "Out of memory",
 }
 
-// Text is the body of a reply with the status.
+// Text returns the message that is sent with the status.
 func (s Status) Text() string { return statusTexts[s] }
 
-// Reply is what of a request its reply repeats.
+// Reply holds the request fields that a reply echoes.
 type Reply struct {
 	Opaque uint32
 	Opcode Opcode
 }
 
-// AppendHeader appends the header of a reply whose body has so many bytes, of
-// which extras and key are some.
+// AppendHeader appends a reply header. body is the total length, including extras and key.
 func (r Reply) AppendHeader(dst []byte, status Status, extras, key, body int, cas uint64) []byte {
 	var h [HeaderLen]byte
 	h[0] = ReplyMagic
@@ -62,11 +61,11 @@ func (r Reply) AppendText(dst []byte, status Status, text string) []byte {
 	return append(r.AppendHeader(dst, status, 0, 0, len(text), 0), text...)
 }
 
-// FlagsLen is the length of the extras of a value's reply.
+// FlagsLen is the length of the extras in a reply with a value.
 const FlagsLen = 4
 
-// AppendItemHeader appends what stands before a value of n bytes: the header, the
-// client's flags, and the key unless it is empty.
+// AppendItemHeader appends everything that precedes a value of n bytes: the header, the client's flags, and the key, if
+// any.
 func (r Reply) AppendItemHeader(dst []byte, flags uint32, key []byte, n int, cas uint64) []byte {
 	dst = r.AppendHeader(dst, Success, FlagsLen, len(key), FlagsLen+len(key)+n, cas)
 	dst = binary.BigEndian.AppendUint32(dst, flags)
@@ -79,12 +78,12 @@ func (r Reply) AppendNumber(dst []byte, v, cas uint64) []byte {
 	return binary.BigEndian.AppendUint64(r.AppendHeader(dst, Success, 0, 0, numberLen, cas), v)
 }
 
-// AppendStat appends a reply of Stat: one of a list, which one without a name ends.
+// AppendStat appends one reply to a Stat request. A reply with an empty name ends the list.
 func AppendStat[N, V ~string | ~[]byte](r Reply, dst []byte, name N, value V) []byte {
 	dst = r.AppendHeader(dst, Success, 0, len(name), len(name)+len(value), 0)
 	return append(append(dst, name...), value...)
 }
 
-// PatchBody sets the length of the body in the header that b begins with, of a
-// reply that was appended before its length was known.
+// PatchBody sets the body length in the header at the start of b, for a reply that was appended before its length was
+// known.
 func PatchBody(b []byte, body int) { binary.BigEndian.PutUint32(b[8:], uint32(body)) }

@@ -5,38 +5,36 @@ import (
 	"errors"
 )
 
-// Sizes and marks of the protocol.
+// Sizes and magic bytes of the protocol.
 const (
 	HeaderLen = 24
 	MaxKey    = 250
 
-	// RequestMagic is a request's first byte, by which a connection is known to
-	// speak this protocol. PROTOCOL_BINARY_REQ
+	// RequestMagic is the first byte of a request (PROTOCOL_BINARY_REQ). It identifies a connection as binary.
 	RequestMagic = 0x80
-	// ReplyMagic is a reply's. PROTOCOL_BINARY_RES
+	// ReplyMagic is the first byte of a reply (PROTOCOL_BINARY_RES).
 	ReplyMagic = 0x81
 )
 
-// ErrMagic: what came is no request, and nothing tells where one begins.
-var ErrMagic = errors.New("binary: not the first byte of a request")
+// ErrMagic means that the input does not start with a request. The stream cannot be resynchronized.
+var ErrMagic = errors.New("binary: invalid magic byte")
 
-// ErrLongKey: the key is longer than MaxKey. Only the header was read.
+// ErrLongKey means that the key is longer than MaxKey. Only the header has been parsed.
 var ErrLongKey = errors.New("binary: key too long")
 
-// Request is a request up to its value.
+// Request is a request without its value.
 type Request struct {
-	Reply            // what its reply repeats
+	Reply            // the fields that the reply echoes
 	CAS       uint64 // 0: any
-	BodyLen   uint32 // of extras, key and value
+	BodyLen   uint32 // length of extras, key and value
 	KeyLen    uint16
 	ExtrasLen uint8
 	Extras    []byte
 	Key       []byte
 }
 
-// Parse reads the request that in begins with. n is where its value begins; 0
-// without an error: more bytes are needed. With an error the header is read, and
-// nothing else.
+// Parse parses the request at the start of in, and returns the offset of its value. It returns 0 and no error if more
+// input is needed. After an error, at most the header has been parsed.
 func (r *Request) Parse(in []byte) (n int, err error) {
 	if len(in) < HeaderLen {
 		return 0, nil
@@ -64,8 +62,8 @@ func (r *Request) Parse(in []byte) (n int, err error) {
 	return n, nil
 }
 
-// Peek returns the key of the request that in begins with and where the next one
-// would begin; n is 0 when in does not say. It believes the lengths.
+// Peek returns the key of the request at the start of in, and the offset of the next request. n is 0 if the header or
+// key is unavailable. The lengths are not validated.
 func Peek(in []byte) (key []byte, n int) {
 	if len(in) < HeaderLen || in[0] != RequestMagic {
 		return nil, 0
@@ -83,11 +81,10 @@ func (r *Request) Consistent() bool { return r.headLen() <= int64(r.BodyLen) }
 
 func (r *Request) headLen() int64 { return int64(r.ExtrasLen) + int64(r.KeyLen) }
 
-// ValueLen is how long the value is. As in memcached, whose int it is there, it is
-// negative where a body is said to be longer than 2 GiB.
+// ValueLen returns the length of the value. Like memcached's int, it is negative if the declared length exceeds 2 GiB.
 func (r *Request) ValueLen() int { return int(int32(int64(r.BodyLen) - r.headLen())) }
 
-// Flags and Expiry are the extras of a store command; Flags stand first.
+// Flags and Expiry return the extras of a store command.
 func (r *Request) Flags() uint32  { return binary.BigEndian.Uint32(r.Extras) }
 func (r *Request) Expiry() uint32 { return binary.BigEndian.Uint32(r.Extras[4:]) }
 
@@ -99,5 +96,5 @@ func (r *Request) Delta() uint64      { return binary.BigEndian.Uint64(r.Extras)
 func (r *Request) Initial() uint64    { return binary.BigEndian.Uint64(r.Extras[8:]) }
 func (r *Request) SeedExpiry() uint32 { return binary.BigEndian.Uint32(r.Extras[16:]) }
 
-// NoSeed is the SeedExpiry of an incr or decr that stores nothing where no number is.
+// NoSeed is the SeedExpiry of an incr or decr that must not create a missing key.
 const NoSeed = 1<<32 - 1
