@@ -5,12 +5,12 @@ import "sync"
 const (
 	// recordMax is the most output in one TLS record.
 	recordMax = 16 << 10
-	// framingEnds is how many of the last writes a Framing knows exactly.
+	// framingEnds is the number of recent writes whose end positions a Framing remembers.
 	framingEnds = 64
 )
 
-// A Framing relates a connection's output to the bytes of the TLS records that carry it. The connection's loop reports
-// both, and any goroutine may ask.
+// A Framing maps a connection's plaintext output to the bytes of the TLS records that carry it. The connection's loop
+// reports both, and any goroutine may query it.
 type Framing struct {
 	mu     sync.Mutex
 	total  FramingOffset
@@ -38,7 +38,7 @@ func (f *Framing) AddOutput(n int) {
 	f.mu.Unlock()
 }
 
-// Begin returns the current position. Readable may be asked about those that follow.
+// Begin returns the current position. Readable may then be called for later positions.
 func (f *Framing) Begin() FramingOffset {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -48,8 +48,8 @@ func (f *Framing) Begin() FramingOffset {
 	return f.total
 }
 
-// Readable returns how much output a peer can decrypt from the first bytes of the records. The result is exact at the end
-// of a recent write, and otherwise a lower bound: a record that has arrived in part yields nothing.
+// Readable returns how much output a peer can decrypt after it has received sealed bytes of records. The result is
+// exact at the end of a recent write. Otherwise it is a lower bound, because a partial record yields nothing.
 func (f *Framing) Readable(sealed uint64) (output uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

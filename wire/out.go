@@ -1,82 +1,78 @@
 package wire
 
-// Releaser gets pinned memory back once it is written or its connection died.
-// Token is the value that was given to Out.Pin. Release may be called from the
-// goroutine of any loop.
+// Releaser is notified when pinned memory is no longer needed, because it has been written or its connection has
+// closed. token is the value passed to Out.Pin. Release may be called on any loop's goroutine.
 type Releaser interface {
 	Release(token uint64)
 }
 
-// PinMin is the size from which a value is worth pinning instead of copying:
-// below it, the copy costs less than the second iovec and the reference count.
+// PinMin is the smallest value that is worth pinning. For a smaller one, copying costs less than the extra iovec and
+// the reference count.
 const PinMin = 16 << 10
 
-// Out is the output of a connection: a queue of own bytes (Buf) and of pinned
-// memory between them. Codecs append to Buf directly:
+// Out is the output queue of a connection: copied bytes in Buf, interleaved with pinned memory. Codecs append to Buf
+// directly:
 //
 //	out.Buf = append(out.Buf, "STORED\r\n"...)
 //
 // The zero value is ready for use, with no cap.
 type Out struct {
-	Buf []byte // own bytes; pinned memory stands between them, see pins
+	Buf []byte // copied bytes; pins records where pinned memory is inserted
 
 	// NowMS is the time of this wake-up: milliseconds since the Unix epoch at
 	// process start plus monotonic time, so that it never runs backwards.
 	NowMS int64
 
-	// ResumeAtMS belongs to an answer Sleep, for which it is set: when the session is
-	// to be resumed, if nothing does before. 0: no deadline.
+	// ResumeAtMS is the deadline that a session sets when it returns Sleep. The session is resumed then at the latest.
+	// 0 means no deadline.
 	ResumeAtMS int64
 
-	// Cap is the output size in bytes from which a session returns Full.
+	// Cap is the output size in bytes at which a session returns Full.
 	Cap int
 
-	// Barrier is a number that the layer below knows by the same name and that
-	// grows, such as the group up to which a log is durable. Until it has come to
-	// this one, nothing of what waits here is written, even if that is nothing, and
-	// the session is called with no input, nor resumed. A session sets it in
-	// Feed, Filled or Resume, and only to something higher, since replies before
-	// may need the present one:
+	// Barrier is a value that the transport's barrier counter must reach before this output is written. The counter
+	// only increases; an example is the last durable group of a log. Until then the session is neither fed nor resumed,
+	// even if the output is empty. A session sets Barrier in Feed, Filled or Resume. It must never lower it, since
+	// earlier replies may depend on the current value:
 	//
 	//	out.Barrier = max(out.Barrier, group)
 	//
-	// 0: nothing is waited for. Replies of datagrams never wait.
+	// 0 means no wait. UDP replies never wait.
 	Barrier uint64
 
 	pins   []pin
 	pinned int // bytes in pins
-	head   int // bytes of Buf that are written already
+	head   int // bytes of Buf already written
 }
 
 type pin struct {
-	at    int // position in Buf before which the memory goes
+	at    int // offset in Buf at which the memory is inserted
 	bytes []byte
 	owner Releaser // nil: nothing to release with this piece
 	token uint64
 }
 
-// Len is the number of bytes that wait to be written.
+// Len returns the number of unwritten bytes.
 func (o *Out) Len() int { return len(o.Buf) - o.head + o.pinned }
 
 // Full reports whether the output has reached its cap.
 func (o *Out) Full() bool { return o.Cap > 0 && o.Len() >= o.Cap }
 
-// Pin queues b, which stays where it is until owner.Release(token). A value in
-// several pieces is pinned piece by piece, with the owner on the last one only
-// (owner nil on the others).
+// Pin queues b without copying it. b must stay valid until owner.Release(token) is called. To pin a value in several
+// pieces, pass the owner with the last piece and nil with the others.
 func (o *Out) Pin(b []byte, owner Releaser, token uint64) {
 	o.pins = append(o.pins, pin{len(o.Buf), b, owner, token})
 	o.pinned += len(b)
 }
 
-// Mark is a position in the output to which Rewind can go back.
+// Mark is a position in the output to which Rewind can return.
 type Mark struct{ buf, pins int }
 
-// Mark returns the present end of the output.
+// Mark returns the current end of the output.
 func (o *Out) Mark() Mark { return Mark{len(o.Buf), len(o.pins)} }
 
-// Rewind takes back all that was queued since m, but not Barrier. Nothing of it
-// may have been written: a mark is good until the session returns to netio.
+// Rewind removes everything queued since m, but leaves Barrier unchanged. None of it may have been written, so a mark
+// is valid only until the session returns to netio.
 func (o *Out) Rewind(m Mark) {
 	for _, p := range o.pins[m.pins:] {
 		o.release(p)
@@ -86,8 +82,7 @@ func (o *Out) Rewind(m Mark) {
 	o.Buf = o.Buf[:m.buf]
 }
 
-// AppendVectors appends the pieces that wait, in order, at most limit of them,
-// for a vectored write.
+// AppendVectors appends the unwritten pieces to dst in order, for a vectored write. It stops when dst has limit pieces.
 func (o *Out) AppendVectors(dst [][]byte, limit int) [][]byte {
 	at := o.head
 	for i := range o.pins {
@@ -109,7 +104,7 @@ func (o *Out) AppendVectors(dst [][]byte, limit int) [][]byte {
 	return dst
 }
 
-// Plain returns the waiting bytes when no pinned memory is among them.
+// Plain returns the unwritten bytes if they include no pinned memory.
 func (o *Out) Plain() (b []byte, ok bool) {
 	if len(o.pins) > 0 {
 		return nil, false
@@ -117,8 +112,8 @@ func (o *Out) Plain() (b []byte, ok bool) {
 	return o.Buf[o.head:], true
 }
 
-// Advance says that n more bytes have been written, and releases the pinned
-// memory that is wholly among them. When nothing waits any more, Barrier is 0.
+// Advance records that n more bytes have been written, and releases the pinned memory that is now fully written. It
+// resets Barrier once the output is empty.
 func (o *Out) Advance(n int) {
 	done := 0
 	for i := range o.pins {
@@ -148,9 +143,8 @@ func (o *Out) Advance(n int) {
 	}
 }
 
-// MoveTo appends what waits to dst and empties o; dst has the higher Barrier
-// then. It is used when a write was partial, or must wait: the loop's Out is free
-// again and the connection keeps the rest.
+// MoveTo appends the unwritten output to dst and empties o. dst keeps the higher of the two Barriers. After a partial
+// or delayed write, netio uses it to move the rest to the connection and free the loop's Out.
 func (o *Out) MoveTo(dst *Out) {
 	shift := len(dst.Buf) - o.head
 	dst.Buf = append(dst.Buf, o.Buf[o.head:]...)
@@ -163,7 +157,7 @@ func (o *Out) MoveTo(dst *Out) {
 	o.empty()
 }
 
-// Drop forgets all that waits and releases what is pinned.
+// Drop discards the unwritten output, and releases its pinned memory.
 func (o *Out) Drop() {
 	for _, p := range o.pins {
 		o.release(p)

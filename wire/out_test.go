@@ -21,7 +21,7 @@ type model struct {
 	out   *Out
 	want  []byte // all that was queued
 	done  int    // bytes of want that were written
-	after uint64 // the barrier of what waits
+	after uint64 // the barrier of the pending output
 	owner *owner
 	ends  []int // by token: where in want the piece ends
 }
@@ -53,7 +53,7 @@ func (m *model) advance(n int) {
 	m.check()
 }
 
-// check compares all that can be asked with what it must be.
+// check compares everything observable about the Out with the model.
 func (m *model) check() {
 	m.t.Helper()
 	waits := m.want[m.done:]
@@ -77,7 +77,7 @@ func (m *model) check() {
 	}
 }
 
-// allReleased: nothing waits, and every piece was given back once.
+// allReleased checks that the output is empty, and that every piece was released once.
 func (m *model) allReleased() {
 	m.t.Helper()
 	if m.out.Len() != 0 {
@@ -90,7 +90,7 @@ func (m *model) allReleased() {
 	}
 }
 
-// shapes are outputs of every kind: [x] is pinned, the rest are own bytes.
+// shapes lists outputs of every kind. [x] is pinned, and the rest is copied.
 var shapes = []string{
 	"", "a", "abc", "[p]", "[pq]", "ab[pqr]cd", "[p][qr]", "a[p][qr]bcd[s]",
 	"[p]a[q]b[r]c", "[]", "a[]b", "[][]", "a[p][]", "[][p]", "ab[][pq][]cd[]",
@@ -149,7 +149,7 @@ func TestMoveToAtEveryByte(t *testing.T) {
 	}
 }
 
-// moveFrom moves what waits in from behind what waits in m.
+// moveFrom appends the pending output of from to m.
 func (m *model) moveFrom(from *model, written int) {
 	m.t.Helper()
 	from.out.MoveTo(m.out)
@@ -178,7 +178,7 @@ func TestRewind(t *testing.T) {
 			m.out.Rewind(mark)
 			for token := kept; token < len(m.ends); token++ {
 				if n := m.owner.released[uint64(token)]; n != 1 {
-					t.Fatalf("piece %d taken back, and released %d times", token, n)
+					t.Fatalf("piece %d was rewound, and released %d times", token, n)
 				}
 			}
 			m.ends = m.ends[:kept]
@@ -203,7 +203,7 @@ func TestDrop(t *testing.T) {
 	}
 }
 
-// TestBarrier: it goes with the bytes, ends with the last of them, and never sinks before.
+// TestBarrier checks that the barrier moves with the output, never decreases, and is reset after the last byte.
 func TestBarrier(t *testing.T) {
 	want := func(what string, o *Out, number uint64) {
 		t.Helper()
@@ -242,7 +242,7 @@ func TestVectorLimit(t *testing.T) {
 			t.Errorf("limit %d: %d pieces", limit, len(v))
 		}
 		if got := bytes.Join(v, nil); !bytes.HasPrefix(m.want, got) {
-			t.Errorf("limit %d: %q is no beginning of %q", limit, got, m.want)
+			t.Errorf("limit %d: %q is not a prefix of %q", limit, got, m.want)
 		}
 	}
 }
@@ -306,7 +306,7 @@ type silent struct{ n int }
 
 func (s *silent) Release(uint64) { s.n++ }
 
-// FuzzOut runs a list of operations on an Out, and holds it to the model.
+// FuzzOut runs a list of operations on an Out, and compares it with the model.
 func FuzzOut(f *testing.F) {
 	f.Add([]byte("aPbWPcWDa"))
 	f.Add([]byte("PPPWWWMaWMPW"))

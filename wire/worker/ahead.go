@@ -2,39 +2,38 @@ package worker
 
 import "github.com/pandabeardb/panda/slab"
 
-// Ahead is the keys of the requests that come next. Their memory is asked for all at
-// once, before the first is run: most of what a pipelined request costs is waiting for two
-// cache lines, its bucket's and its item's.
+// Ahead holds the keys of upcoming requests, so that their memory can be prefetched together before the first one runs.
+// Most of the cost of a pipelined request is waiting for two cache lines, those of its bucket and its item.
 //
-// It is only ever a hint. A wrong guess (a line of a value taken for a command) costs a
-// prefetch; a key that is not in it is hashed when it is met.
+// Ahead is only a hint. A wrong guess, such as a line of a value mistaken for a command, wastes a
+// prefetch. A key that is missing from it is hashed when its request runs.
 type Ahead struct {
 	Keys  [AheadMax]slab.Key
 	Count int
-	Next  int // the first that no request has asked for
+	Next  int // the first key that no request has used yet
 
-	Met slab.Key // a key that was not in it
+	Met slab.Key // scratch space for a key that is not in Keys
 }
 
-// AheadMax is how many cache lines are in flight: a core has 10 to 20 line fill buffers.
+// AheadMax is how many prefetches may be in flight. A core has 10 to 20 line fill buffers.
 const AheadMax = 16
 
-// Expects reports whether key is the next.
+// Expects reports whether key is the next prefetched key.
 func (a *Ahead) Expects(key []byte) bool {
 	return a.Next < a.Count && &a.Keys[a.Next].Bytes[0] == &key[0]
 }
 
-// Expect notes a key of the next requests, of which there are fewer than AheadMax yet.
+// Expect adds the key of an upcoming request. Ahead must hold fewer than AheadMax keys.
 func (l *Loop) Expect(key []byte) {
 	l.Handle.SetKey(&l.Ahead.Keys[l.Ahead.Count], l.DB, key)
 	l.Ahead.Count++
 }
 
-// Prefetch asks for the memory of the keys that were noted.
+// Prefetch prefetches the memory of the keys added by Expect.
 func (l *Loop) Prefetch() { l.Handle.Foresee(l.Ahead.Keys[:l.Ahead.Count]) }
 
-// Key is a request's key with its hash, which Ahead may have. It is good until the next
-// call.
+// Key returns a request's key with its hash, reusing the hash from Ahead if possible. The result is valid until the
+// next call.
 func (l *Loop) Key(b []byte) *slab.Key {
 	a := &l.Ahead
 	for i := a.Next; i < a.Count; i++ {

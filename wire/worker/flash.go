@@ -8,31 +8,32 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// Values on flash. A request for one is interrupted, and its session parked:
+// A request for a value on flash is suspended, and its session is parked:
 //
-//	Value, Recall -> Fetches.find -> tier.Read     the value, or ErrAwaited
-//	              -> AskAhead                      those that the input asks for next
-//	the session answers Wait; the loop, or a worker of the tier: Fetch.came -> Env.Wake
-//	the session is resumed when Awaits says no, and the request is run again
+//	Value, Recall -> fetches.find -> tier.Read    returns the value or ErrAwaited
+//	              -> AskAhead                     also reads the values of upcoming keys
+//	the session returns Wait; the loop or a tier worker calls Fetch.complete -> Env.Wake
+//	once Awaits returns false, the session is resumed and the request runs again
 //
-// So replies keep their order, the store is locked only while it is looked at, and
-// what happened to the key meanwhile is seen: a fetch is known by its item's version.
+// Replies thus keep their order, and no shard is locked during the read. A fetch is identified by
+// its item's version, so the second run notices any change to the key.
 const (
-	// fetchesMax is how many values a session asks for at a time, and AheadBytes of
-	// how many bytes these may be, unless it is one.
+	// fetchesMax is how many values a session may fetch at a time. AheadBytes limits their total size, except that a
+	// single value may be larger.
 	fetchesMax = AheadMax
 	AheadBytes = 256 << 10
-	// spareMax is how many fetches a loop keeps for the next ones: 300 bytes each.
+	// spareMax is how many Fetch structs a loop keeps for reuse, at 300 bytes each.
 	spareMax = 1024
 )
 
-// Errors of Value and Recall. Others are the tier's: the value is gone, or cannot be read now.
+// Errors of Value and Recall. Any other error comes from the tier, and means that the value is lost or temporarily
+// unreadable.
 var (
-	ErrAwaited = errors.New("worker: the value is on its way from flash")
-	ErrMemory  = errors.New("worker: there is no memory for a value from flash")
+	ErrAwaited = errors.New("worker: the value is still being read from flash")
+	ErrMemory  = errors.New("worker: not enough memory to load a value from flash")
 )
 
-// A Fetch is a value on its way from the tier, or there.
+// A Fetch is a pending or completed read of a value from the tier.
 type Fetch struct {
 	read    tier.Read
 	version uint64
@@ -41,33 +42,33 @@ type Fetch struct {
 	stage   atomic.Uint32
 }
 
-// The stages of a fetch. What has come takes it from asked to there, its session
-// from asked to unwanted, whichever is first.
+// The stages of a fetch. A pending fetch is either completed by the tier or canceled by its session, whichever happens
+// first.
 const (
-	fetchAsked uint32 = iota
-	fetchThere
-	fetchUnwanted
+	fetchPending uint32 = iota
+	fetchDone
+	fetchCanceled
 )
 
-// Bytes is the value, until Keep's token is released, or End is called without Keep.
+// Bytes returns the value. It is valid until EndFetch or, after Keep, until the token is released.
 func (f *Fetch) Bytes() []byte { return f.read.Value }
 
-// Keep has the value outlive End, until the tier's Release is called with this token.
+// Keep extends the value's lifetime beyond EndFetch, until the returned token is passed to the tier's Release.
 func (f *Fetch) Keep() uint64 { return f.read.Keep() }
 
-// Fetches are the values that a session has asked for. The zero value has none.
+// Fetches holds the fetches of one session. The zero value is empty.
 type Fetches struct{ asked *fetches }
 
 type fetches struct {
 	list  [fetchesMax]*Fetch // the oldest first
 	count int
 	waits bool // the session is parked
-	again bool // the request that waits has looked its key up
+	again bool // the waiting request has already looked up its key
 }
 
-// came is called by a worker of the tier, or its loop.
-func (f *Fetch) came() {
-	if !f.stage.CompareAndSwap(fetchAsked, fetchThere) {
+// complete is called by a tier worker or by the loop when the read has finished.
+func (f *Fetch) complete() {
+	if !f.stage.CompareAndSwap(fetchPending, fetchDone) {
 		f.read.Release()
 		return
 	}
@@ -76,27 +77,27 @@ func (f *Fetch) came() {
 	}
 }
 
-// ask begins to fetch a value.
+// ask starts to fetch a value.
 func (l *Loop) ask(ref tier.Ref, version uint64, size int) *Fetch {
 	var f *Fetch
 	if n := len(l.spare); n > 0 {
 		f, l.spare = l.spare[n-1], l.spare[:n-1]
 	} else {
 		f = &Fetch{shared: l.shared, loop: l.Index}
-		f.read.Done = func(*tier.Read) { f.came() }
+		f.read.Done = func(*tier.Read) { f.complete() }
 	}
 	f.read.Ref, f.read.Size, f.read.Loop, f.version = ref, size, l.Index+1, version
-	f.stage.Store(fetchAsked)
+	f.stage.Store(fetchPending)
 	if l.shared.Tier.Read(&f.read) {
-		f.stage.Store(fetchThere)
+		f.stage.Store(fetchDone)
 	}
 	return f
 }
 
-// forget gives up a fetch.
+// forget cancels or releases a fetch.
 func (l *Loop) forget(f *Fetch) {
-	if f.stage.CompareAndSwap(fetchAsked, fetchUnwanted) {
-		return // came, on its way, does the rest
+	if f.stage.CompareAndSwap(fetchPending, fetchCanceled) {
+		return // complete will release it
 	}
 	f.read.Release()
 	if len(l.spare) < spareMax {
@@ -104,7 +105,7 @@ func (l *Loop) forget(f *Fetch) {
 	}
 }
 
-// Drop gives up all that a session has asked for. It reports whether it ever asked.
+// Drop cancels all of a session's fetches. It reports whether the session has ever made one.
 func (l *Loop) Drop(s *Fetches) bool {
 	if s.asked != nil {
 		l.drop(s.asked)
@@ -120,8 +121,8 @@ func (l *Loop) drop(x *fetches) {
 	x.count, x.waits, x.again = 0, false, false
 }
 
-// Awaits reports whether the session waits for a value that has not come: for all that
-// it asked for, since these come at about the same time, and are written together.
+// Awaits reports whether the session is still waiting for a value. It waits for all its fetches, since they finish at
+// about the same time and their replies can share one write.
 func (s *Fetches) Awaits() bool { return s.asked != nil && s.asked.awaits() }
 
 func (x *fetches) awaits() bool {
@@ -129,7 +130,7 @@ func (x *fetches) awaits() bool {
 		return false
 	}
 	for _, f := range x.list[:x.count] {
-		if f.stage.Load() == fetchAsked {
+		if f.stage.Load() == fetchPending {
 			return true
 		}
 	}
@@ -137,7 +138,7 @@ func (x *fetches) awaits() bool {
 	return false
 }
 
-// Asked is how many values the session has asked for, and of how many bytes.
+// Asked returns the number and total size of the session's fetches.
 func (s *Fetches) Asked() (values, bytes int) {
 	if s.asked == nil {
 		return 0, 0
@@ -145,7 +146,7 @@ func (s *Fetches) Asked() (values, bytes int) {
 	return s.asked.count, s.asked.bytes()
 }
 
-// find is the fetch of an item's version, or -1.
+// find returns the index of the fetch for an item version, or -1.
 func (x *fetches) find(version uint64) int {
 	for i, f := range x.list[:x.count] {
 		if f.version == version {
@@ -155,7 +156,7 @@ func (x *fetches) find(version uint64) int {
 	return -1
 }
 
-// bytes is how many are asked for.
+// bytes returns the total size of the fetches.
 func (x *fetches) bytes() (n int) {
 	for _, f := range x.list[:x.count] {
 		n += f.read.Size
@@ -170,18 +171,18 @@ func (x *fetches) remove(i int) {
 	x.list[x.count] = nil
 }
 
-// mine are the fetches of the session whose turn it is.
-func (l *Loop) mine() *fetches {
+// sessionFetches returns the fetches of the current turn's session.
+func (l *Loop) sessionFetches() *fetches {
 	if l.fetches.asked == nil {
 		l.fetches.asked = &fetches{}
 	}
 	return l.fetches.asked
 }
 
-// PutBack keeps what Value returned for the request's next try, in the place of the oldest
-// fetch if need be.
+// PutBack keeps a Fetch that Value returned for the request's next attempt. If the list is full, it drops the oldest
+// fetch.
 func (l *Loop) PutBack(f *Fetch) {
-	x := l.mine()
+	x := l.sessionFetches()
 	if x.count == fetchesMax {
 		l.forget(x.list[0])
 		x.remove(0)
@@ -190,11 +191,11 @@ func (l *Loop) PutBack(f *Fetch) {
 	x.count++
 }
 
-// Value is the value of a locked item that is in the tier, until End. ErrAwaited: it is on its
-// way, and the request is to be run again when Awaits says no. Another error: it is gone, and
-// the item with it, or the disk failed in a way that may pass: then the item stays.
+// Value returns the value of a locked item that is in the tier, valid until EndFetch. ErrAwaited means that the read is
+// pending, and the request must run again once Awaits returns false. After any other error the item is removed as lost,
+// unless the disk error may be transient.
 func (l *Loop) Value(k *slab.Locked, it slab.Item) (*Fetch, error) {
-	x := l.mine()
+	x := l.sessionFetches()
 	for {
 		i := x.find(it.Version())
 		if i < 0 {
@@ -203,7 +204,7 @@ func (l *Loop) Value(k *slab.Locked, it slab.Item) (*Fetch, error) {
 			i = x.count - 1
 		}
 		f := x.list[i]
-		if f.stage.Load() == fetchAsked {
+		if f.stage.Load() == fetchPending {
 			x.waits, x.again = true, true
 			return nil, ErrAwaited
 		}
@@ -214,7 +215,7 @@ func (l *Loop) Value(k *slab.Locked, it slab.Item) (*Fetch, error) {
 		err, passing := f.read.Err, f.read.Passing
 		moved := f.read.Ref != tier.Ref(it.TierRef())
 		l.forget(f)
-		if moved { // meanwhile
+		if moved { // the record moved during the read
 			continue
 		}
 		if !passing {
@@ -224,8 +225,8 @@ func (l *Loop) Value(k *slab.Locked, it slab.Item) (*Fetch, error) {
 	}
 }
 
-// AskFirst asks for the values of a list's keys before any is answered, so that its
-// reply is written at once. It reports whether there is something to wait for.
+// AskFirst starts the fetches for a list of keys before any key is answered, so that the reply can go out in one write.
+// It reports whether the session must wait.
 func (l *Loop) AskFirst() bool {
 	if l.shared.Tier == nil {
 		return false
@@ -239,7 +240,7 @@ func (l *Loop) AskFirst() bool {
 	return x.awaits()
 }
 
-// AskAhead asks for the values of the keys that the input has next.
+// AskAhead starts the fetches for the upcoming keys in Ahead.
 func (l *Loop) AskAhead() {
 	a := &l.Ahead
 	left := AheadBytes
@@ -251,7 +252,7 @@ func (l *Loop) AskAhead() {
 		if !ok {
 			continue
 		}
-		x := l.mine()
+		x := l.sessionFetches()
 		if x.count == fetchesMax {
 			return
 		}
@@ -267,17 +268,17 @@ func (l *Loop) AskAhead() {
 	}
 }
 
-// A Refill is a value from the tier that may go back to memory.
+// A Refill is a value from the tier that may be moved back into memory.
 type Refill struct {
 	f       *Fetch
-	value   []byte // which Keep takes from f
+	value   []byte // saved here because Keep removes it from f
 	version uint64
 	spec    slab.Spec
 	wanted  bool
 }
 
-// Plan notes, while the item is locked and its reading has not been noted, what its value
-// needs in memory; wanted: it is to go back there.
+// Plan prepares a Refill, which moves the value back into memory if wanted is set. The item must be locked, and the
+// access not yet recorded.
 func (l *Loop) Plan(it slab.Item, f *Fetch, wanted bool) Refill {
 	p := Refill{f: f, value: f.read.Value, version: it.Version(), wanted: wanted}
 	if wanted {
@@ -289,9 +290,8 @@ func (l *Loop) Plan(it slab.Item, f *Fetch, wanted bool) Refill {
 	return p
 }
 
-// EndFetch ends a fetch that was used, and puts the value back to memory if that was planned: refilled
-// says that it is there now. No shard is locked; the output may have the value, but has not
-// been written yet.
+// EndFetch releases a fetch after use, and moves its value back into memory if that was planned. It reports whether it
+// did. No shard may be locked. The output may refer to the value, but must not have been written yet.
 func (l *Loop) EndFetch(hk *slab.Key, p *Refill) (refilled bool) {
 	refilled = p.wanted && l.refill(hk, p)
 	l.forget(p.f)
@@ -317,9 +317,9 @@ func (l *Loop) refill(hk *slab.Key, p *Refill) bool {
 	return ok
 }
 
-// Recall has a key's value in memory again, if the tier has it: for protocols whose commands know
-// of memory only. ErrAwaited: it is on its way. Another error: it cannot be had now; a value that
-// is gone is none.
+// Recall moves a key's value from the tier back into memory, for protocols whose commands work only on memory. It
+// returns ErrAwaited while the read is pending, and another error if the value is temporarily unavailable. A lost value
+// is not an error: the key is simply absent.
 func (l *Loop) Recall(hk *slab.Key) error {
 	if _, ok := l.Handle.OnTier(hk, l.NowMS); !ok {
 		return nil

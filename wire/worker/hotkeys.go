@@ -8,73 +8,69 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// Hot keys are found by sampling: of the keys that requests name, a loop notes
-// about one in hotEvery, at distances that it draws, so that no order of keys in
-// a pipeline is in step with it.
+// Hot keys are found by sampling. A loop records about one in hotEvery of the requested keys, at random intervals so
+// that no pattern in a pipeline can bias the sample.
 //
-// What it notes them in is a space-saving sketch (Metwally et al. 2005), made of
-// sets of eight counters: a key whose set has no counter for it takes over the
-// smallest one there, and its number, which is the most that the number is too
-// high. Counters know keys by their hash; the keys themselves are kept of the
-// hotNames highest ones. Numbers are halved every ten seconds, so that what was
-// hot is forgotten.
+// Samples go into a space-saving sketch (Metwally et al. 2005) made of sets of eight counters. A key
+// without a counter takes over the smallest one in its set and inherits its count, which is then the
+// bound on its overestimate. Counters identify keys by hash, and only the hotNames highest store the
+// key itself. Counts are halved every ten seconds, so that old activity fades.
 //
-// It costs a request one instruction and a branch. A loop's sketch is 34 KB, and
-// there is none unless Env.SampleKeys asks for it.
+// Sampling costs a request one instruction and a branch. A loop's sketch takes 34 KB, and exists only
+// if Env.SampleKeys is set.
 const (
-	hotEvery   = 128    // keys to a sample: one is some 20 ns, so 0.2 ns of each request
-	hotWays    = 8      // counters of a set: with its hashes they fill a cache line
-	hotSetBits = 7      // 1,024 counters: a number is too high by a thousandth of all samples at most, roughly
-	hotNames   = 64     // of these the most that anybody is shown is some 20
-	hotHalfMS  = 10_000 // numbers are halved so often,
-	hotHalfMin = 1024   // but only when there are so many samples: fewer say nothing
-	hotKeyMax  = 250    // bytes of a key that are shown: all that memcached's clients may send
+	hotEvery   = 128    // keys per sample; a sample takes about 20 ns, or 0.2 ns per request
+	hotWays    = 8      // counters per set; with their tags they fill a cache line
+	hotSetBits = 7      // 1,024 counters; a count is too high by at most about 0.1% of all samples
+	hotNames   = 64     // keys stored by name; at most about 20 are displayed
+	hotHalfMS  = 10_000 // counts are halved at this interval,
+	hotHalfMin = 1024   // but only with at least this many samples; fewer are not significant
+	hotKeyMax  = 250    // bytes stored per key: the limit of memcached's keys
 )
 
-// HotKeys is what the loops' samples say.
+// HotKeys is the combined result of the loops' samples.
 type HotKeys struct {
-	Samples uint64   // what the numbers of Keys are parts of
+	Samples uint64   // the total number of samples
 	Keys    []HotKey // the hottest first
 }
 
-// HotKey is a key that many requests name.
+// HotKey is a frequently requested key.
 type HotKey struct {
-	Key     string // printable: other bytes, and backslashes, are \xNN
-	Samples uint64 // at least
+	Key     string // unprintable bytes and backslashes are escaped as \xNN
+	Samples uint64 // a lower bound
 }
 
-// sketch is a loop's. The loop only tries the lock: while somebody reads,
-// a sample is lost, and nobody waits.
+// sketch holds one loop's samples. The loop never waits for the lock: it skips the sample while a reader holds it.
 type sketch struct {
 	mu      sync.Mutex
 	random  uint64
 	samples uint64
-	halved  int64 // when numbers were halved, in units of hotHalfMS
+	halved  int64 // when the counts were last halved, in units of hotHalfMS
 	floor   uint32
 	sets    [1 << hotSetBits]hotSet
 	names   [hotNames]hotName
 }
 
-// hotSet is the counters of the keys whose hashes begin alike.
+// hotSet holds the counters of the keys whose hashes have the same top bits.
 type hotSet struct {
-	tags   [hotWays]uint32 // the other end of the hash
+	tags   [hotWays]uint32 // the low bits of the hash
 	counts [hotWays]uint32
-	excess [hotWays]uint32 // the most by which the count is too high
-	named  [hotWays]uint8  // the key's place in names, from 1; 0: it is not kept
-	_      [24]byte        // two cache lines
+	excess [hotWays]uint32 // the most by which the count may be too high
+	named  [hotWays]uint8  // the key's position in names, from 1; 0 if it is not stored
+	_      [24]byte        // pads the set to two cache lines
 }
 
-// hotName is a key of which a counter tells.
+// hotName stores the key that a counter belongs to.
 type hotName struct {
 	hash uint64
 	way  uint8
-	len  uint8 // 0: the place is free
+	len  uint8 // 0: the entry is free
 	key  [hotKeyMax]byte
 }
 
 func newSketch(loop int) *sketch { return &sketch{random: uint64(loop) + 1} }
 
-// distance draws how many keys are passed over before the next sample.
+// distance returns a random number of keys to skip before the next sample.
 func (h *sketch) distance() int {
 	h.random ^= h.random << 13 // xorshift64 (Marsaglia 2003)
 	h.random ^= h.random >> 7
@@ -82,14 +78,14 @@ func (h *sketch) distance() int {
 	return int(h.random >> 32 * (2*hotEvery - 1) >> 32)
 }
 
-// Sample passes a key over that a request names, or notes it.
+// Sample counts a requested key, and records it if a sample is due.
 func (l *Loop) Sample(k *slab.Key) {
 	if l.hotWait--; l.hotWait < 0 {
 		l.sample(k)
 	}
 }
 
-// SampleName is Sample for who has no hash of the key.
+// SampleName is like Sample, for a caller that does not have the key's hash.
 func (l *Loop) SampleName(db uint16, name []byte) {
 	if l.hotWait--; l.hotWait < 0 {
 		l.sampleName(db, name)
@@ -101,7 +97,7 @@ func (l *Loop) sampleName(db uint16, name []byte) {
 	l.sample(&k)
 }
 
-// sample notes a key, and says when the next one is due.
+// sample records a key, and schedules the next sample.
 func (l *Loop) sample(k *slab.Key) {
 	l.hotWait = l.hot.distance()
 	l.hot.note(k.Hash, k.Bytes)
@@ -120,7 +116,7 @@ func (h *sketch) note(hash uint64, key []byte) {
 		set.tags[way], set.excess[way] = tag, set.counts[way]
 	}
 	set.counts[way]++
-	if set.named[way] == 0 && set.sure(way) > h.floor {
+	if set.named[way] == 0 && set.lowerBound(way) > h.floor {
 		h.name(set, way, hash, key)
 	}
 	h.mu.Unlock()
@@ -142,10 +138,10 @@ func (s *hotSet) find(tag uint32) (way int, found bool) {
 	return least, false
 }
 
-// sure is how often a counter's key was seen at least.
-func (s *hotSet) sure(way int) uint32 { return s.counts[way] - s.excess[way] }
+// lowerBound returns the minimum number of times that a counter's key was sampled.
+func (s *hotSet) lowerBound(way int) uint32 { return s.counts[way] - s.excess[way] }
 
-// forget frees the place of a counter's key.
+// forget frees the name entry of a counter.
 func (h *sketch) forget(set *hotSet, way int) {
 	if at := set.named[way]; at != 0 {
 		h.names[at-1].len = 0
@@ -154,8 +150,8 @@ func (h *sketch) forget(set *hotSet, way int) {
 	}
 }
 
-// name keeps a counter's key, in a place that is free or whose own counter is
-// lower. floor is what no counter with a kept key is below.
+// name stores a counter's key in a free entry, or in one whose counter is lower. It also updates floor, a lower bound
+// on the counters whose keys are stored.
 func (h *sketch) name(set *hotSet, way int, hash uint64, key []byte) {
 	at, least := 0, ^uint32(0)
 	for i := range h.names {
@@ -164,11 +160,11 @@ func (h *sketch) name(set *hotSet, way int, hash uint64, key []byte) {
 			at, least = i, 0
 			break
 		}
-		if sure := h.set(n.hash).sure(int(n.way)); sure < least {
-			at, least = i, sure
+		if lowerBound := h.set(n.hash).lowerBound(int(n.way)); lowerBound < least {
+			at, least = i, lowerBound
 		}
 	}
-	if h.floor = least; set.sure(way) <= least {
+	if h.floor = least; set.lowerBound(way) <= least {
 		return
 	}
 	n := &h.names[at]
@@ -179,7 +175,7 @@ func (h *sketch) name(set *hotSet, way int, hash uint64, key []byte) {
 	set.named[way] = uint8(at) + 1
 }
 
-// tick halves the numbers when it is time to.
+// tick halves the counts when that is due.
 func (h *sketch) tick(nowMS int64) {
 	if nowMS/hotHalfMS == h.halved || !h.mu.TryLock() {
 		return
@@ -200,24 +196,23 @@ func (h *sketch) tick(nowMS int64) {
 	}
 }
 
-// copyTo makes a copy, so that the loop's samples are lost for some microseconds only.
+// copyTo copies the sketch, so that a reader blocks sampling for only a few microseconds.
 func (h *sketch) copyTo(c *sketch) {
 	h.mu.Lock()
 	c.samples, c.sets, c.names = h.samples, h.sets, h.names
 	h.mu.Unlock()
 }
 
-// sure is how often a key was seen at least.
-func (h *sketch) sure(hash uint64) uint64 {
+// lowerBound returns the minimum number of times that a key was sampled.
+func (h *sketch) lowerBound(hash uint64) uint64 {
 	set := h.set(hash)
 	if way, found := set.find(uint32(hash)); found {
-		return uint64(set.sure(way))
+		return uint64(set.lowerBound(way))
 	}
 	return 0
 }
 
-// HotKeys returns the most often named keys, at most so many; false: nobody
-// samples. Any goroutine may call it.
+// HotKeys returns up to most of the most requested keys. ok is false if sampling is off. Any goroutine may call it.
 func (s *Shared) HotKeys(most int) (hot HotKeys, ok bool) {
 	var loops []*sketch
 	for _, h := range s.hot {
@@ -237,7 +232,7 @@ func (s *Shared) HotKeys(most int) (hot HotKeys, ok bool) {
 			seen[string(key)] = true
 			k := HotKey{Key: printable(key)}
 			for _, other := range loops {
-				k.Samples += other.sure(n.hash)
+				k.Samples += other.lowerBound(n.hash)
 			}
 			hot.Keys = append(hot.Keys, k)
 		}
@@ -249,7 +244,7 @@ func (s *Shared) HotKeys(most int) (hot HotKeys, ok bool) {
 	return hot, len(loops) > 0
 }
 
-// printable writes a key as people can read it and no terminal obeys it.
+// printable escapes a key so that it is readable and safe to print on a terminal.
 func printable(key []byte) string {
 	const hex = "0123456789abcdef"
 	text := make([]byte, 0, len(key))

@@ -14,7 +14,7 @@ import (
 
 const startMS = 1_800_000_000_000
 
-// newShared is for two loops on a small store.
+// newShared returns a Shared for two loops on a small store.
 func newShared(t testing.TB, change func(*Env)) *Shared {
 	t.Helper()
 	store, err := slab.New(slab.Config{LimitBytes: 64 << 20, Loops: 2, Evict: true, StartMS: startMS, Seed: 1})
@@ -42,7 +42,7 @@ func TestNewRefuses(t *testing.T) {
 	}
 }
 
-// zipf draws ranks 0 … n-1 by the inverse of the sums of their weights.
+// zipf draws ranks 0 … n-1 from a Zipf distribution, by inverting its cumulative weights.
 func zipf(n int, skew float64, random *rand.Rand) func() int {
 	sums := make([]float64, n)
 	total := 0.0
@@ -64,8 +64,8 @@ func zipf(n int, skew float64, random *rand.Rand) func() int {
 	}
 }
 
-// TestHotKeysZipf: of the ten keys shown first, each is among the 15 truly
-// hottest of 100,000, after two loops answered a million gets in pipelines.
+// TestHotKeysZipf checks that after a million pipelined gets on two loops, the top ten reported keys are among the 15
+// hottest of 100,000.
 func TestHotKeysZipf(t *testing.T) {
 	requests := 1_000_000
 	if testing.Short() {
@@ -101,8 +101,7 @@ func TestHotKeysZipf(t *testing.T) {
 	}
 }
 
-// TestHotKeysRoundRobin: keys that come in an order as long as the distance of
-// samples are all noted.
+// TestHotKeysRoundRobin checks that all keys are sampled when they cycle with the same period as the sampling.
 func TestHotKeysRoundRobin(t *testing.T) {
 	s := newShared(t, sampling)
 	l := s.Loop(0)
@@ -118,7 +117,7 @@ func TestHotKeysRoundRobin(t *testing.T) {
 	}
 }
 
-// TestHotKeysEscaped: a key may hold any byte; what is shown of it does not.
+// TestHotKeysEscaped checks that arbitrary bytes in a key are escaped.
 func TestHotKeysEscaped(t *testing.T) {
 	s := newShared(t, sampling)
 	l := s.Loop(0)
@@ -129,7 +128,7 @@ func TestHotKeysEscaped(t *testing.T) {
 	}
 }
 
-// TestHotKeysForget: what was hot is not for ever.
+// TestHotKeysForget checks that old counts decay.
 func TestHotKeysForget(t *testing.T) {
 	h := newSketch(0)
 	note := func(n int, key string) {
@@ -144,7 +143,7 @@ func TestHotKeysForget(t *testing.T) {
 		h.tick(now)
 		note(1000, "news")
 	}
-	old, news := h.sure(3*mixForTest), h.sure(4*mixForTest)
+	old, news := h.lowerBound(3*mixForTest), h.lowerBound(4*mixForTest)
 	if old > 5000/16+1 || news < 1500 {
 		t.Errorf("old %d, news %d", old, news)
 	}
@@ -170,7 +169,7 @@ func TestHotKeysOff(t *testing.T) {
 	}
 }
 
-// TestHotKeysNames: places of names and counters point at each other, whatever comes.
+// TestHotKeysNames checks that name entries and counters always point to each other.
 func TestHotKeysNames(t *testing.T) {
 	h := newSketch(0)
 	random := rand.New(rand.NewPCG(1, 2))
@@ -193,14 +192,14 @@ func TestHotKeysNames(t *testing.T) {
 		kept++
 		set := h.set(n.hash)
 		if int(set.named[n.way]) != i+1 || set.tags[n.way] != uint32(n.hash) || binary.LittleEndian.Uint64(n.key[:]) != n.hash {
-			t.Fatalf("place %d: its counter says %d", i, set.named[n.way])
+			t.Fatalf("entry %d: its counter points to %d", i, set.named[n.way])
 		}
-		if sure := set.sure(int(n.way)); sure < h.floor {
-			t.Errorf("place %d: %d, below the floor of %d", i, sure, h.floor)
+		if lowerBound := set.lowerBound(int(n.way)); lowerBound < h.floor {
+			t.Errorf("entry %d: %d, below the floor of %d", i, lowerBound, h.floor)
 		}
 	}
 	if kept != hotNames {
-		t.Errorf("%d places are taken", kept)
+		t.Errorf("%d entries are in use", kept)
 	}
 	back := 0
 	for i := range h.sets {
@@ -211,7 +210,7 @@ func TestHotKeysNames(t *testing.T) {
 		}
 	}
 	if back != kept {
-		t.Errorf("%d counters have a place, of %d", back, kept)
+		t.Errorf("%d counters have an entry, of %d", back, kept)
 	}
 }
 

@@ -2,23 +2,23 @@ package worker
 
 import "github.com/pandabeardb/panda/slab"
 
-// Log is a loop's side of what makes the store durable: a disk/persist.Loop. Only
-// the loop's goroutine calls it.
+// Log is a loop's interface to the write-ahead log, implemented by disk/persist.Loop. Only the loop's goroutine calls
+// it.
 type Log interface {
-	// Observe is told, under the shard's lock, what a request has seen of a key of
-	// the slot: the stamp of its item, 0 if there is none.
+	// Observe records that a request has read a key in the slot. stamp is the item's stamp, or 0 if the key is absent.
+	// The caller holds the shard's lock.
 	Observe(slot uint16, stamp uint64)
-	// ObserveAll is Observe for a reply that tells of any number of keys.
+	// ObserveAll is like Observe, for a reply that may depend on any key.
 	ObserveAll()
-	// BeginTurn is called before what EndTurn ends.
+	// BeginTurn is called at the start of each turn.
 	BeginTurn()
-	// EndTurn returns the barrier of the turn's replies, 0 for none: wire.Out.Barrier.
+	// EndTurn returns the wire.Out.Barrier for the turn's replies, or 0 for none.
 	EndTurn() (barrier uint64)
-	// Full reports whether nothing that changes the store may run before a barrier.
+	// Full reports whether changes to the store must wait until the returned barrier is passed.
 	Full() (barrier uint64, full bool)
 }
 
-// Observe tells the log what a request has seen of a locked key.
+// Observe reports to the log that a request has read a locked key.
 func (l *Loop) Observe(k *slab.Locked, it slab.Item, found slab.Lookup) {
 	stamp := uint64(0)
 	if found == slab.Hit {
@@ -27,10 +27,10 @@ func (l *Loop) Observe(k *slab.Locked, it slab.Item, found slab.Lookup) {
 	l.log.Observe(k.Slot(), stamp)
 }
 
-// ObserveSlot is Observe of any keys of a slot that is locked.
+// ObserveSlot is like Observe, for any keys of a locked slot.
 func (l *Loop) ObserveSlot(slot uint16) { l.log.Observe(slot, 0) }
 
-// ObserveAll tells the log that a reply tells of any number of keys.
+// ObserveAll reports to the log that a reply may depend on any key.
 func (l *Loop) ObserveAll() {
 	if l.log != nil {
 		l.log.ObserveAll()
@@ -40,9 +40,8 @@ func (l *Loop) ObserveAll() {
 // Logs reports whether there is a log.
 func (l *Loop) Logs() bool { return l.log != nil }
 
-// Full reports whether a command that changes something has to wait, since the log has not
-// taken what the loop's commands did before. The output waits for it; after that the
-// command is to be tried again.
+// Full reports whether a write command must wait because the log has not yet accepted the loop's earlier changes. If
+// so, it sets the output's barrier, and the caller must retry the command once that is passed.
 func (l *Loop) Full() bool {
 	if l.log == nil {
 		return false
@@ -54,7 +53,7 @@ func (l *Loop) Full() bool {
 	return full
 }
 
-// LogIsFull is Full outside a turn.
+// LogIsFull is like Full, for use outside a turn.
 func (l *Loop) LogIsFull() (full bool) {
 	if l.log != nil {
 		_, full = l.log.Full()
@@ -71,7 +70,7 @@ func (l *Loop) endLog() {
 // RefusesWrites reports whether the keys have too few copies in the cluster.
 func (e *Env) RefusesWrites() bool { return e.LacksCopies != nil && e.LacksCopies.Load() }
 
-// CannotWrite is Full, or Env.RefusesWrites.
+// CannotWrite reports whether Full or Env.RefusesWrites is true.
 func (l *Loop) CannotWrite() bool { return l.guarded && l.cannotWrite() }
 
 func (l *Loop) cannotWrite() bool { return l.shared.RefusesWrites() || l.Full() }

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Env is what lies around the sessions of all protocols. Store and Loops are needed.
+// Env holds the dependencies of all protocols' sessions. Store and Loops are required.
 type Env struct {
 	// LacksCopies is set while the cluster refuses writes. nil: it never does.
 	LacksCopies *atomic.Bool
@@ -18,20 +18,20 @@ type Env struct {
 	Store *slab.Store
 	Loops int
 
-	// Tier holds values that memory has no room for; nil: there is none.
+	// Tier holds the values that do not fit in memory; nil if there is none.
 	Tier *tier.Tier
 
-	// Log is a loop's side of the log; nil, or one that returns nil: there is no log.
+	// Log returns a loop's interface to the log. If it is nil or returns nil, there is no log.
 	Log func(loop int) Log
 
-	// Observes: replies wait for what they tell of, not only for what they did.
+	// Observes makes replies wait for the durability of the data that they read, not only of the data that they change.
 	Observes bool
 
-	// Wake has a loop resume its parked sessions soon. Called on any goroutine, so that
-	// it must not wait. nil: ticks do.
+	// Wake asks a loop to resume its parked sessions. Any goroutine may call it, so it must not block. If it is nil,
+	// sessions are resumed only by ticks.
 	Wake func(loop int)
 
-	// SampleKeys asks for HotKeys.
+	// SampleKeys enables HotKeys.
 	SampleKeys bool
 
 	StartedAtMS int64 // Unix time of the process's start, on the loops' clock (wire.Out.NowMS)
@@ -46,10 +46,10 @@ var (
 // Shared is what the loops of a node have in common.
 type Shared struct {
 	Env
-	hot []*sketch // a loop's each; nil: nobody samples
+	hot []*sketch // one per loop; nil if sampling is off
 }
 
-// New returns what the protocols' workers are made of.
+// New returns the state that the protocols' workers share.
 func New(env Env) (*Shared, error) {
 	switch {
 	case env.Store == nil:
@@ -73,7 +73,7 @@ func (s *Shared) Tick(loop int, nowMS int64) {
 	}
 }
 
-// Loop is the part of one loop, for one protocol.
+// Loop returns a new Loop for event loop i, to be used by one protocol.
 func (s *Shared) Loop(i int) Loop {
 	l := Loop{Index: i, Handle: s.Store.Handle(i), SeenMS: s.StartedAtMS, shared: s, hotWait: math.MaxInt}
 	if s.Log != nil {
@@ -92,23 +92,23 @@ type Loop struct {
 	Handle *slab.Handle
 	SeenMS int64 // the loop's time as of the last tick or turn
 
-	// Of the turn that runs.
+	// State of the current turn.
 	Out      *wire.Out
-	NowMS    int64  // the time of its commands; who moves the clock changes it after Begin
-	DB       uint16 // of Key and Expect
-	Strays   bool   // Key looks for the item in the other database, too: see slab.Store.CacheDatabase
-	Observes bool   // Observe is to be called
-	Again    bool   // the request that runs has waited for a value, and looked its key up before
-	Work     int    // units that are left, see turn.go
-	Start    int    // length of the output when it began
-	guarded  bool   // there is a log, or Env.LacksCopies
+	NowMS    int64  // the time that its commands see; a protocol may override it after Begin
+	DB       uint16 // the database that Key and Expect use
+	Strays   bool   // Key also looks for the item in the other database; see slab.Store.CacheDatabase
+	Observes bool   // reads must call Observe
+	Again    bool   // the current request is running again after a fetch, and has already looked up its key
+	Work     int    // remaining work units; see turn.go
+	Start    int    // length of the output at the start of the turn
+	guarded  bool   // there is a log, or Env.LacksCopies is not nil
 	log      Log
-	fetches  *Fetches // the session's
+	fetches  *Fetches // those of the current session
 
 	Ahead Ahead
 
 	shared  *Shared
 	spare   []*Fetch
 	hot     *sketch
-	hotWait int // keys to the next sample
+	hotWait int // keys until the next sample
 }

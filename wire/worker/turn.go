@@ -2,13 +2,13 @@ package worker
 
 import "github.com/pandabeardb/panda/wire"
 
-// A turn is one call of a session. It ends early so that a connection that pipelines
-// without end does not keep the loop's others waiting.
+// A turn is one call of a session. It is limited so that a client with an endless pipeline cannot starve the loop's
+// other connections.
 //
-// What bounds it is the work that was done: a unit for each key and request, one for
-// each WorkBytes that were copied within the store, and the rest of the turn for what walks
-// over the whole store. A turn ends after the request that used the work up, and that
-// one may cost a copy of the largest value, or a walk.
+// The limit is measured in work units. Each key and each request costs one unit, as do each
+// WorkBytes copied within the store. A scan of the whole store costs the rest of the turn. A turn
+// ends after the request that uses up the last unit, so it can overrun by one copy of the largest
+// value, or by one scan.
 const (
 	TurnWork  = 1024      // units; about 0.2 ms
 	TurnBytes = 256 << 10 // of replies; about 0.1 ms of copying
@@ -16,7 +16,7 @@ const (
 	workShift = 9
 )
 
-// Begin begins a turn of the session that has these fetches.
+// Begin starts a turn for the session that owns f.
 func (l *Loop) Begin(out *wire.Out, f *Fetches) {
 	l.Out, l.NowMS, l.SeenMS, l.fetches = out, out.NowMS, out.NowMS, f
 	l.Work, l.Start = TurnWork, out.Len()
@@ -28,25 +28,23 @@ func (l *Loop) Begin(out *wire.Out, f *Fetches) {
 	}
 }
 
-// End ends the turn: its replies are told what they wait for.
+// End ends the turn, and sets the barrier that its replies must wait for.
 func (l *Loop) End() {
 	l.Handle.PublishStats()
 	if l.log != nil {
 		l.endLog()
 	}
 	l.Out, l.fetches, l.Again = nil, nil, false
-	l.Ahead.Count, l.Ahead.Next = 0, 0 // its keys lie in the input, which is gone
+	l.Ahead.Count, l.Ahead.Next = 0, 0 // the keys point into the input, which is no longer valid
 }
 
 // Copied charges the turn for n bytes that a request copied within the store.
 func (l *Loop) Copied(n int) { l.Work -= n >> workShift }
 
-// Walked charges the turn for a walk over all shards, or for a list: the request that
-// did it is the turn's last.
+// Walked charges the turn for a scan of all shards or for a long list. The current request becomes the turn's last.
 func (l *Loop) Walked() { l.Work = 0 }
 
-// Done notes that a key was looked up, or a request answered, and reports whether the turn
-// has done its share.
+// Done charges the turn for one key or request, and reports whether the turn is used up.
 func (l *Loop) Done() bool {
 	l.Work--
 	return l.Work <= 0 || l.Out.Len()-l.Start >= TurnBytes
