@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// A Redis command, transaction or script cannot be undone, so it must not run out of memory halfway. Its caller asks
-// Admit before it takes any lock, and Admit evicts. The command then allocates without searching: what the limit lacks
-// is an overdraft. The next Admit, or a tick, repays it by evicting.
+// A Redis command, transaction or script cannot be undone, so it must not run out of memory halfway. The caller
+// therefore calls Admit before it takes any lock, and Admit evicts. The command then allocates without evicting, and
+// any memory above the limit is an overdraft. The next Admit or tick repays the overdraft by evicting.
 //
-//  1. Eviction for a command runs while the command holds no shard, so it reaches every key.
-//  2. Admit refuses while there is an overdraft that it cannot repay.
-//  3. Admit refuses a command whose arguments exceed arena.reserve. What a script will store is unknown, so the
-//     overdraft itself is bounded only by arena.capacity. A command that needs more searches once, and then fails.
+//   1. Eviction for a command runs while the command holds no shard, so it reaches every key.
+//   2. Admit refuses while there is an overdraft that it cannot repay.
+//   3. Admit refuses a command whose arguments exceed arena.reserve. What a script will store is unknown, so the
+//      overdraft itself is bounded only by arena.capacity. A command that needs more searches once, and then fails.
 
 const (
-	// reserveMin is the smallest reserve, in runs. A larger store's equals its limit.
+	// reserveMin is the smallest reserve, in runs. In a larger store the reserve equals the limit.
 	reserveMin = 64 << 20 >> runShift
 	// Where Config.CapacityBytes leaves no reserve, Admit keeps 1/marginShare of it free, at most marginMax runs.
 	marginShare = 32
@@ -61,13 +61,14 @@ func (s *Store) overdraw() bool {
 	return true
 }
 
-// AllowOverdraft says that the commands that run under x have been admitted. It is called once.
+// AllowOverdraft declares that the commands that run under x have been admitted. It is called once.
 func (x *Held) AllowOverdraft(h *Handle) { h.admitted = x }
 
 func (h *Handle) runsAdmitted() bool { return h.admitted != nil && h.admitted.h != nil }
 
-// largestValueRuns bounds one value. A transaction or script must not fail halfway for a value that outgrows the limit.
-// A command with one key, such as SETRANGE, fails as a whole, instead of having all keys evicted for a value that cannot stay.
+// largestValueRuns returns the maximum size of one value. A transaction or script must not fail halfway because a value
+// outgrows the limit. A single-key command such as SETRANGE fails instead of evicting all keys for a value that cannot
+// stay.
 func (h *Handle) largestValueRuns() int {
 	a := &h.s.arena
 	a.mu.Lock()
@@ -92,11 +93,11 @@ func (h *Handle) findMemory(q queue) bool {
 	if h.restoring && q == queueFixed {
 		reclaim = h.reclaimForKeys
 	}
-	// What is restored was admitted once, perhaps with an overdraft.
+	// Restored data was admitted before, possibly with an overdraft.
 	return !s.refusesWithoutSearching(q) && (reclaim(false) || s.borrowRun(q)) || h.restoring && s.overdraw()
 }
 
-// findRun is findMemory for the index and for a field of an item, which always search.
+// findRun is findMemory for the index and for optional item fields. It always searches, even after failed searches.
 func (h *Handle) findRun() bool {
 	if h.runsAdmitted() {
 		return h.findMemory(queueFixed)
@@ -107,8 +108,8 @@ func (h *Handle) findRun() bool {
 // HasRoom reports whether Admit would accept a small command without any work.
 func (h *Handle) HasRoom() bool { return !h.s.arena.tight.Load() }
 
-// Admit evicts to make room for a command that stores about so many bytes, and reports whether the command may run.
-// It evicts nothing for a command that can never fit. The caller holds no shard.
+// Admit evicts to make room for a command that stores about the given number of bytes, and reports whether the command
+// may run. It evicts nothing for a command that can never fit. The caller holds no shard.
 func (h *Handle) Admit(bytes int) bool {
 	s, need := h.s, bytes>>runShift
 	if need == 0 && h.HasRoom() {
@@ -132,7 +133,7 @@ func (h *Handle) Admit(bytes int) bool {
 			tries = 0
 		}
 		if b = s.balance(need); freed && s.shield() == ShieldKeys && s.covers(false) {
-			b.fixedFull = false // keys that exceed their part when the shield goes up leave little by little
+			b.fixedFull = false // keys that exceed their share when the shield is enabled are evicted gradually
 		}
 	}
 	if b.room < 0 || !b.fits || b.fixedFull && q == queueFixed || b.overLimit && !freed {
@@ -146,7 +147,7 @@ func (h *Handle) Admit(bytes int) bool {
 type balance struct {
 	room, wanted int  // runs
 	fits         bool // the command fits into the room and the reserve
-	fitsEmpty    bool // it would if all keys were evicted
+	fitsEmpty    bool // it would fit if all keys were evicted
 	overLimit    bool // the limit was lowered, and the items still exceed it
 	fixedFull    bool
 	evictable    bool // some run holds items that may be evicted

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// ref names memory in the arena: its offset in units of 8 bytes. 0 is none.
+// ref is an offset into the arena, in units of 8 bytes. 0 is the null reference.
 type ref uint64
 
 const refShift = 3
@@ -24,34 +24,32 @@ func (it Item) ref() ref {
 
 func (s *Store) item(r ref) Item { return Item{s.at(r), s} }
 
-// run is what the store knows of one run. class, domain, queue and the queue's
-// links change under the arena's lock, and the first three only while no chunk of
-// the run is out; scanned changes under the list's lock; the rest belongs to the
-// list of the run's class, and next of a free run to the arena.
+// run describes one run. class, domain, queue and the queue links change under the arena lock, and the first three only
+// while no chunk of the run is allocated. The free list of the run's class guards the other fields, except that the
+// arena lock guards next while the run is free.
 type run struct {
 	class  uint8
 	domain uint8
 	queue  queue
-	was    uint8 // 1 + its class before it was free; 0: it was never used
-	// scanned: eviction walks over the run, so it must keep its class, and no
-	// chunk of it is handed out.
+	was    uint8 // 1 + the class it had before it was freed; 0 if never used
+	// scanned is set while eviction scans the run. The run then keeps its class, and none of its chunks is allocated.
 	scanned bool
-	claimed bool   // a loop has chosen it as its victim; under the arena's lock
+	claimed bool   // a loop has chosen it as its victim; guarded by the arena lock
 	listed  bool   // in the class's list of runs with free chunks
 	idle    bool   // wholly free, but kept for the class
 	free    uint16 // free chunks, the fresh ones included
-	fresh   uint16 // chunks from here on were never handed out
-	head    uint16 // first free chunk + 1; the others hang on it
+	fresh   uint16 // chunks from this index on have never been allocated
+	head    uint16 // 1 + the index of the first chunk in the free chain
 	next    uint32 // in the class's list, or the free list
 	prev    uint32
 	older   uint32 // in its queue
 	newer   uint32
-	owner   uint64 // atomic: of a piece, its item
+	owner   uint64 // atomic; the item that owns the run, if it is a piece of a large value
 }
 
-// newRuns makes the table of runs, which is as long as the machine's memory allows and touched
-// only as far as runs are used. It is not on the Go heap, whose collections would be as rare as if
-// all of it lived there. It holds no pointers.
+// newRuns allocates the run table, which has an entry for every run of the address space and is touched only as runs
+// are used. The table holds no pointers. It is kept off the Go heap, where its size would make garbage collections too
+// rare.
 func newRuns(n int) ([]run, pages.Mapping, error) {
 	m, err := pages.Zeroed(n*int(unsafe.Sizeof(run{})), false)
 	if err != nil {
@@ -60,21 +58,20 @@ func newRuns(n int) ([]run, pages.Mapping, error) {
 	return unsafe.Slice((*run)(unsafe.Pointer(unsafe.SliceData(m.Bytes))), n), m, nil
 }
 
-// arena hands out runs.
+// arena allocates runs.
 type arena struct {
 	mu     sync.Mutex
 	runs   []run  // not on the Go heap: no pointers
-	free   uint32 // head of the list of free runs that have memory
-	fresh  uint32 // runs from here on were never handed out
-	inUse  int    // runs handed out, run 0 included
-	index  int    // of these, cut into index segments
+	free   uint32 // head of the list of free runs that are backed by memory
+	fresh  uint32 // runs from this index on have never been allocated
+	inUse  int    // allocated runs, including run 0
+	index  int    // allocated runs that hold index segments
 	limit  int    // runs that may be in use
-	locked int    // runs below are not swapped out
-	// ceiling is the limit, or what was in use when the limit shrank: until ticks
-	// have evicted the difference, or clients removed it, memory may be exchanged but
-	// not added.
+	locked int    // runs below this index are locked in RAM
+	// ceiling is the limit or, after the limit was lowered, the number of runs that were in use then. Until ticks have
+	// evicted the excess or clients have deleted it, memory can be reused but not added.
 	ceiling int
-	// shrunkFrom is the ceiling as of the last SetLimit, until the limit holds: see borrowRun.
+	// shrunkFrom is the ceiling as of the last SetLimit, until usage is within the limit. See borrowRun.
 	shrunkFrom   int
 	overdraft    int // runs above the ceiling that may be in use, see admit.go
 	capacityMax  int // Config.CapacityBytes in runs
@@ -82,19 +79,19 @@ type arena struct {
 	shieldsCache bool // see shield.go
 	cacheExcess  int  // runs of the keys' part that a shielded cache may still use
 	queues       [queueCount]runQueue
-	victims      uint32   // how many runs eviction has asked for
-	_            [64]byte // every write reads the next three
-	// fixedFull: what may not be evicted has its part of the memory, see notePressure.
+	victims      uint32   // number of victims that eviction has requested
+	_            [64]byte // every write reads the next three fields
+	// fixedFull is set when non-evictable items have used up their share of memory. See notePressure.
 	fixedFull atomic.Bool
-	fixedNear atomic.Bool // it soon will, or takes all where no cache is
+	fixedNear atomic.Bool // they are close to that share, or to the whole limit if there is no cache
 	tight     atomic.Bool // Admit has work to do
 	noCache   bool        // Config.NoCache
 	_         [64]byte
 	backing   // the memory behind the runs
 }
 
-// available reports whether a run can be handed out to a queue. Some are kept, which
-// only the next growth of the index and eviction itself may take.
+// available reports whether a run can be allocated for a queue. A few runs are held back for index growth and for
+// eviction itself; kept allows their use.
 func (a *arena) available(q queue, kept bool) bool {
 	n := min(a.ceiling+a.overdraft, a.reach) - a.inUse
 	if !kept {
@@ -103,15 +100,15 @@ func (a *arena) available(q queue, kept bool) bool {
 	return n > 0 && (a.free != 0 || a.bare != 0 || int(a.fresh) < len(a.runs))
 }
 
-// keptForEviction is what eviction keeps to copy what it keeps of a run into:
-// one, and it is back when the run is free.
+// keptForEviction is the number of runs held back so that eviction can copy the survivors of a victim. One is enough,
+// because freeing the victim replaces it.
 const keptForEviction = 1
 
-// kept is the number of runs that items do not get.
+// kept returns the number of runs that are held back from items.
 func (a *arena) kept() int { return a.index/growLeast + 1 + keptForEviction }
 
-// takeRun hands out a run for class, domain and queue, or 0. A piece says its
-// owner. kept: it may be one of those that are kept.
+// takeRun allocates a run for a class, domain and queue, or returns 0. owner is the item, if the run is a piece of a
+// large value. If kept is true, it may use the runs that are held back.
 func (s *Store) takeRun(class, domain uint8, q queue, owner ref, kept bool) uint32 {
 	a := &s.arena
 	a.mu.Lock()
@@ -143,14 +140,14 @@ func (s *Store) takeRun(class, domain uint8, q queue, owner ref, kept bool) uint
 }
 
 const (
-	// fixedRest is the part of the memory that only what may be evicted gets, so that eviction
-	// has something to work with: an eighth.
+	// 1/fixedRest of memory is reserved for evictable items, so that eviction always has something to free.
 	fixedRest = 8
-	// fixedNear: from this part before the end on, free chunks are not cached and compaction comes first.
+	// Within 1/fixedNear of the limit from the end of the fixed share, free chunks are not cached and compaction runs
+	// first.
 	fixedNear = 32
 )
 
-// notePressure is called where a number changes on which fixedFull, fixedNear and tight depend.
+// notePressure recomputes fixedFull, fixedNear and tight. It must be called when a count that they depend on changes.
 func (a *arena) notePressure() {
 	runs, most := a.queues[queueFixed].runs, a.limit-a.limit/fixedRest-a.index
 	if a.noCache {
@@ -167,7 +164,7 @@ func (a *arena) notePressure() {
 	}
 }
 
-// giveRun takes a run back.
+// giveRun returns a run to the arena.
 func (s *Store) giveRun(id uint32) {
 	s.arena.mu.Lock()
 	s.arena.give(id)
@@ -190,7 +187,7 @@ func (a *arena) give(id uint32) {
 	a.notePressure()
 }
 
-// allocRun allocates a whole run for a piece of owner, evicting if it must.
+// allocRun allocates a whole run for a piece of owner, evicting if necessary.
 func (h *Handle) allocRun(owner ref, q queue) (ref, error) {
 	for q == queueFixed && h.s.arena.fixedFull.Load() && !h.runsAdmitted() {
 		if h.s.refusesWithoutSearching(q) || !h.reclaim(true) {
@@ -218,8 +215,8 @@ func (h *Handle) allocRun(owner ref, q queue) (ref, error) {
 	return 0, h.s.refuse(q)
 }
 
-// borrowRun raises the ceiling by one run for something that may be evicted, and reports whether it could. After the
-// limit has shrunk, what is over may be memory that only ticks can free, such as the index of keys that were flushed.
+// borrowRun raises the ceiling by one run for an evictable item, and reports whether it could. After the limit was
+// lowered, the excess may be memory that only ticks can free, such as the index of flushed keys.
 func (s *Store) borrowRun(q queue) bool {
 	a := &s.arena
 	a.mu.Lock()
@@ -232,7 +229,7 @@ func (s *Store) borrowRun(q queue) bool {
 	return true
 }
 
-// freeRun gives back a run that allocRun returned.
+// freeRun frees a run that allocRun returned.
 func (s *Store) freeRun(r ref) {
 	s.arena.mu.Lock()
 	s.arena.givePiece(r.run())
@@ -244,7 +241,7 @@ func (a *arena) givePiece(id uint32) {
 	a.give(id)
 }
 
-// limitRuns is the limit in runs.
+// limitRuns returns the memory limit in runs.
 func (s *Store) limitRuns() int {
 	s.arena.mu.Lock()
 	defer s.arena.mu.Unlock()

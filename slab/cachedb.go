@@ -2,22 +2,22 @@ package slab
 
 import "sync/atomic"
 
-// The cache's clients (memcache's) normally share database 0 with Redis's. While they are separated
-// they use CacheDB, which no other client can select. Items that they stored before a change of mode
-// move to the current database when they are next used; in database 0 these are the evictable strings.
+// Memcache clients normally share database 0 with Redis clients. While the two are separated, memcache clients use
+// CacheDB, which no other client can select. Cache items that were stored before a change of mode move to the current
+// database when they are next used. In database 0, the cache items are the evictable strings.
 
 // CacheDB holds the cache's items while they are separated.
 const CacheDB = freshDBs - 1
 
-// cacheState is the Store's part of that.
+// cacheState is the Store's state for separating and shielding the cache.
 type cacheState struct {
 	separate atomic.Bool
 	used     atomic.Bool   // CacheDB may have items
-	changes  atomic.Uint32 // of the shards' cacheMarks
+	changes  atomic.Uint32 // counts changes to the shards' cacheMarks
 	shield   atomic.Uint32 // a Shield
 }
 
-// SeparateCache chooses the database of the cache's clients. It reports whether that was a change.
+// SeparateCache selects the database of the cache's clients, and reports whether the mode changed.
 func (s *Store) SeparateCache(on bool) (changed bool) {
 	if on {
 		s.NoteCacheDB()
@@ -25,8 +25,8 @@ func (s *Store) SeparateCache(on bool) (changed bool) {
 	return s.cache.separate.Swap(on) != on
 }
 
-// CacheDatabase returns the database of the cache's clients, and whether the other one may still
-// hold items of theirs, for which AdoptItem must be called.
+// CacheDatabase returns the database of the cache's clients. strays reports that the other database may still hold
+// cache items, in which case the caller must call AdoptItem.
 func (s *Store) CacheDatabase() (db uint16, strays bool) {
 	if s.cache.separate.Load() {
 		return CacheDB, true
@@ -46,8 +46,9 @@ func (s *Store) CacheSees(db uint16, evictable bool) bool {
 	return db == CacheDB || db == 0 && (evictable || !s.cache.separate.Load())
 }
 
-// AdoptItem moves the cache's item with k's name from the other database to k's, unless k has a newer
-// one or another client's key. A value in the tier, or one for which there is no memory, is evicted instead.
+// AdoptItem moves the cache item with k's name from the other database to k's database, unless that already holds a
+// newer item or another protocol's key. The item is evicted instead if its value is in the tier or there is no memory
+// for it.
 func (h *Handle) AdoptItem(k *Key, nowMS int64) {
 	other := *k
 	other.DB = CacheDB - k.DB
@@ -76,8 +77,8 @@ func (h *Handle) AdoptItem(k *Key, nowMS int64) {
 	source.Remove(it)
 }
 
-// FlushCache makes the cache's items absent and leaves all other keys. It is no effect: the caller
-// keeps CacheMarks, and each node of a cluster flushes by itself.
+// FlushCache invalidates the cache's items and leaves all other keys. It produces no effect: the caller persists
+// CacheMarks, and each node of a cluster flushes separately.
 func (s *Store) FlushCache() {
 	for i := range s.shards {
 		sh := &s.shards[i]
@@ -95,7 +96,7 @@ func (s *Store) FlushCache() {
 	s.noteFlush()
 }
 
-// markCache makes the cache's items of a slot absent up to a sequence.
+// markCache invalidates a slot's cache items up to sequence seq.
 func (sh *shard) markCache(slot uint16, seq uint64) {
 	if sh.cacheMarks == nil {
 		sh.cacheMarks = make([]uint64, len(sh.seqs))
@@ -112,7 +113,8 @@ func (sh *shard) isCacheFlushed(it Item) bool {
 	return sh.cacheMarks != nil && stamp>>slotBits <= sh.cacheMarks[stamp&(Slots-1)>>sh.bits]
 }
 
-// CacheMarks returns, for each slot, the sequence up to which FlushCache made items absent; nil: it was never called.
+// CacheMarks returns, for each slot, the sequence up to which FlushCache invalidated items. It returns nil if
+// FlushCache was never called.
 func (s *Store) CacheMarks() []uint64 {
 	if s.CacheMarkChanges() == 0 {
 		return nil
@@ -120,10 +122,10 @@ func (s *Store) CacheMarks() []uint64 {
 	return s.bySlot(false, func(sh *shard) []uint64 { return sh.cacheMarks })
 }
 
-// CacheMarkChanges grows whenever CacheMarks changes.
+// CacheMarkChanges returns a counter that increases whenever CacheMarks changes.
 func (s *Store) CacheMarkChanges() uint32 { return s.cache.changes.Load() }
 
-// RestoreCacheMarks takes back what CacheMarks returned before a restart.
+// RestoreCacheMarks restores the marks that CacheMarks returned before a restart.
 func (s *Store) RestoreCacheMarks(marks []uint64) {
 	for slot, seq := range marks[:min(len(marks), Slots)] {
 		sh := &s.shards[uint16(slot)&s.shardMask]

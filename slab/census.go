@@ -9,31 +9,31 @@ import (
 )
 
 // The census is the sum of the shards' key counts. CountKeys visits only the shards whose counts have changed since
-// their last visit. A shard announces that once per visit, so the loops share no write while nobody counts.
+// their last visit. A shard announces that once per visit, so loops share no writes between calls of CountKeys.
 //
 // As in Redis, an expired key counts until it is removed. Redis removes a few keys sooner than the sweep does, so while
 // few keys can expire, CountKeys reads the shards that may have expired ones, and leaves those out.
 const (
 	fewExpiring = 10_000
-	// censusReadsMax bounds the items that one CountKeys reads for that: about half a millisecond.
+	// censusReadsMax bounds the items that one CountKeys reads to find expired keys: about half a millisecond.
 	censusReadsMax = 16 << 10
 )
 
 type census struct {
 	changed  []atomic.Uint64 // a bit for each shard that needs a visit
-	complete atomic.Uint64   // 1 + Store.flushes as of the last visit to all shards; 0: there was none
+	complete atomic.Uint64   // 1 + Store.flushes as of the last visit to all shards; 0 before the first
 
 	mu         sync.Mutex // taken after a shard's lock; guards the rest
 	shards     []censusEntry
-	totals     map[uint16]KeyCount // by the store's databases
-	expiring   int64               // in all of them
+	totals     map[uint16]KeyCount // by internal database
+	expiring   int64               // keys with an expiry, in all databases
 	firstDueMS int64               // no entry's dueMS is lower
 }
 
 // censusEntry is what a shard has contributed to the totals.
 type censusEntry struct {
 	counts keyCounts
-	dueMS  int64 // from when on that may include an expired key
+	dueMS  int64 // time from which counts may include an expired key
 }
 
 func (c *census) open(shards int) {
@@ -41,7 +41,7 @@ func (c *census) open(shards int) {
 	c.shards, c.totals = make([]censusEntry, shards), map[uint16]KeyCount{}
 }
 
-// noteCountChange has the next CountKeys visit the shard.
+// noteCountChange marks the shard for a visit by the next CountKeys.
 func (sh *shard) noteCountChange() {
 	if sh.inCensus {
 		sh.inCensus = false
@@ -49,8 +49,9 @@ func (sh *shard) noteCountChange() {
 	}
 }
 
-// CountKeys fills counts for the clients' databases from first on. held has the caller's locks, or is nil. Any
-// goroutine may call it. exact: no command has changed a count meanwhile, so they are those of one moment.
+// CountKeys fills counts for the client databases, starting with first. held holds the caller's locks, or is nil. Any
+// goroutine may call it. exact reports that no command changed a count during the call, so the counts are a consistent
+// snapshot.
 func (s *Store) CountKeys(counts []KeyCount, first uint16, nowMS int64, held *Held) (exact bool) {
 	c := &s.census
 	v := censusVisit{store: s, held: held, nowMS: nowMS, flushes: s.flushes.Load()}
@@ -84,8 +85,8 @@ func (s *Store) CountKeys(counts []KeyCount, first uint16, nowMS int64, held *He
 	return true
 }
 
-// DrawCursors returns the range of Scan's cursors of one shard. Its chance is in proportion to its keys of a client's
-// database, as of the last CountKeys.
+// DrawCursors picks a shard at random and returns its range of Scan cursors. Each shard is weighted by its number of
+// keys in the client database db, as of the last CountKeys.
 func (s *Store) DrawCursors(db uint16) (from, end uint64) {
 	c, stored := &s.census, s.stored(db)
 	c.mu.Lock()

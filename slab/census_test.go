@@ -85,7 +85,7 @@ func TestCountKeysSkipsUnchangedShards(t *testing.T) {
 	c.set(0, 0, 100)
 	c.set(1, 0, 50)
 	s.CountKeys(counts[:], 0, testStartMS, nil)
-	c.set(0, 0, 100) // replaced keys change no count
+	c.set(0, 0, 100) // replacing a key changes no count
 	c.change(func(*Held) error {
 		s.CountKeys(counts[:], 0, testStartMS, nil)
 		return nil

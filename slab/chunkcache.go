@@ -7,8 +7,8 @@ import "math/bits"
 // keeps its run in use, so every tick and every search for memory empties the cache.
 const (
 	cachedClasses = 40      // chunks of up to about 2 KiB
-	cachedChunks  = 32      // of one class, at most
-	cachedBytes   = 8 << 10 // likewise
+	cachedChunks  = 32      // maximum chunks per class
+	cachedBytes   = 8 << 10 // maximum bytes per class
 	// cacheLimitMin is the memory limit per loop from which Handles cache chunks. A full cache is 5 % of it.
 	cacheLimitMin = 8 << 20
 )
@@ -35,8 +35,8 @@ func newChunkCache(classes *sizeClasses) *chunkCache {
 	return c
 }
 
-// stackFor returns the cache for a class of a domain, or nil. The last memory for keys that cannot be evicted is not
-// cached, since another loop would be refused it.
+// stackFor returns the cache for a class of a domain, or nil. Fixed chunks are not cached when they are about to run
+// out, because another loop could then be refused memory.
 func (h *Handle) stackFor(class, domain uint8) *chunkStack {
 	i := 0
 	switch {
@@ -51,14 +51,14 @@ func (h *Handle) stackFor(class, domain uint8) *chunkStack {
 	return &h.cache.stacks[i][class]
 }
 
-// takeCached pops a chunk, and refills an empty stack from one run. It returns 0 if that would take eviction.
+// takeCached pops a chunk, and refills an empty stack from one run. It returns 0 if that would require eviction.
 func (s *Store) takeCached(stack *chunkStack, class uint8, d *domain) ref {
 	if stack.count == 0 {
 		l := &d.classes[class]
 		l.mu.Lock()
 		if l.head != 0 || s.addRun(d, class, false) {
 			stack.count = min(stack.capacity, int32(s.arena.runs[l.head].free))
-			for i := stack.count - 1; i >= 0; i-- { // the first is used first
+			for i := stack.count - 1; i >= 0; i-- { // chunks are popped in list order
 				stack.chunks[i] = s.pop(l, class)
 			}
 		}

@@ -8,10 +8,10 @@ const (
 
 // Values of run.class beyond the size classes.
 const (
-	classFree    = 255 // in the store's free list
-	classIndex   = 254 // cut into index segments
+	classFree    = 255 // in the arena's free list
+	classIndex   = 254 // divided into index segments
 	classPiece   = 253 // one whole piece of a large item
-	classReserve = 252 // run 0, so that a zero reference is none
-	classGhost   = 251 // the ghosts of evicted items
-	classBare    = 250 // free, without memory behind it
+	classReserve = 252 // run 0, so that no valid reference is zero
+	classGhost   = 251 // holds the ghost table (ghost.go)
+	classBare    = 250 // free, and not backed by memory
 )

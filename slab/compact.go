@@ -5,32 +5,32 @@ import (
 	"sync/atomic"
 )
 
-// Deleting most items of a size class leaves runs that are nearly empty, and a run serves no other
-// class until it is wholly free. Eviction empties the runs of a cache. For all other
-// keys, compaction does: it moves the items of a sparse run into the free chunks of other runs of
-// their class. It runs only when an allocation would fail or evict.
+// Deleting most items of a size class leaves runs that are nearly empty, and a run cannot serve another class until it
+// is completely free. Eviction empties the runs of cache items, and compaction empties the others: it moves the items
+// of a sparse run into the free chunks of other runs of the same class. It runs only when an allocation would otherwise
+// fail or evict.
 
 const (
-	compactCandidates = 16  // runs of a class that are compared at least
+	compactCandidates = 16  // minimum number of runs compared in each class
 	compactTries      = 8   // runs that one call tries to empty
-	compactEvery      = 64  // searches of a cache, after one that found no sparse run
+	compactEvery      = 64  // searches that skip compaction after one that found no sparse run
 	compactStuckMax   = 256 // runs that are remembered as impossible to empty
 
-	// flushedRunsAtOnce is how many fixed runs one search looks at for flushed items: about 20 ms.
+	// flushedRunsAtOnce is the number of fixed runs that one search scans for flushed items: about 20 ms.
 	flushedRunsAtOnce = 1024
 )
 
-// compactor is guarded by Store.reclaiming, but for its atomic fields.
+// compactor is guarded by Store.reclaiming, except for its atomic fields.
 type compactor struct {
-	held    *Held    // its shards are locked by the caller, who has borrowed nothing from them; nil: none
-	stuck   []uint32 // runs with something that cannot move, such as the head of a large item
-	stuckMS int64    // the tick in which that list was last shortened
+	held    *Held    // shards that the caller has locked and borrowed nothing from; may be nil
+	stuck   []uint32 // runs with an immovable chunk, such as the head of a large item
+	stuckMS int64    // the tick in which stuck was last shortened
 
-	skip    atomic.Int32 // searches that evict without another look
+	skip    atomic.Int32 // remaining searches that skip compaction
 	blocked atomic.Bool  // the last attempt met a locked shard, so the next one may succeed
 }
 
-// noteFlush has the next searches for memory look at all fixed runs, since any may hold flushed items.
+// noteFlush makes the next searches for memory scan all fixed runs, because any of them may hold flushed items.
 func (s *Store) noteFlush() {
 	s.arena.mu.Lock()
 	runs := s.arena.queues[queueFixed].runs
@@ -46,8 +46,8 @@ func (s *Store) noteSparseRun(q queue) {
 	}
 }
 
-// compact frees one run whose items may not be evicted, and reports whether it did. The caller holds
-// reclaiming, and may hold shards.
+// compact frees one run of non-evictable items, and reports whether it did. The caller holds Store.reclaiming, and may
+// hold shards.
 func (s *Store) compact(v *victim) bool {
 	c := &s.compactor
 	if s.skipsCompaction() {
@@ -89,8 +89,8 @@ func (s *Store) skipsCompaction() bool {
 }
 
 // MakeRoomFor compacts runs for a command with these arguments, between two commands under the same locks. A script
-// that has deleted keys holds their shards, so no other search can move anything there. Only a store without a
-// reserve needs that. Nothing may be borrowed from the store.
+// that has deleted keys holds their shards, so no other search can move items there. Only a store without a reserve
+// needs this. The caller must not hold memory borrowed from the store.
 func (x *Held) MakeRoomFor(args [][]byte) {
 	if x.h == nil || !x.h.s.arena.fixedNear.Load() || x.h.s.hasReserve() {
 		return
@@ -132,7 +132,8 @@ func (s *Store) chooseSparseRun(v *victim) bool {
 	return best != 0
 }
 
-// sparsestRun returns a run of a list whose items fit into the list's other runs, and their bytes; 0: none.
+// sparsestRun returns a run whose items fit into the other runs of the list, and the size of those items. It returns 0
+// if there is no such run.
 func (s *Store) sparsestRun(l *freeList, class uint8) (best uint32, usedBytes int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -162,7 +163,7 @@ const (
 	shardLocked            // its shard is locked
 )
 
-// emptyRun moves what the victim holds to other runs of its class.
+// emptyRun moves the victim's chunks to other runs of its class.
 func (s *Store) emptyRun(v *victim) relocation {
 	l, chunks := &s.domains[v.domain].classes[v.class], s.classes.Cap[v.class]
 	if _, ok := s.beginScan(l, v); !ok {
@@ -218,7 +219,7 @@ func (s *Store) relocate(v *victim, c ref) relocation {
 		if owner.loadStamp() != stamp || atomic.LoadUint32(owner.references()) > 1 {
 			return unmoved
 		}
-	case chunk.Large(): // pins and pieces name it by its address
+	case chunk.Large(): // pins and pieces refer to it by address
 		return unmoved
 	default:
 		slot = sh.index.locate(hash(s.seed, chunk.DB(), chunk.Key()), c)

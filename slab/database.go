@@ -5,26 +5,26 @@ import (
 	"slices"
 )
 
-// A client's database is one of the store's: at first the one of the same number. To swap two, or
-// to empty one, changes which it is, and what nobody's database has any more is dead. Only the
-// store's database 0, which memcache's clients have, is emptied in place.
+// Each client database maps to an internal database, initially the one with the same number. Swapping or emptying a
+// client database only changes the mapping, and the items of an unmapped internal database are dead. Only internal
+// database 0, which memcache clients use, is emptied in place.
 //
-// Which is which is an item of its own, so that logs, snapshots and memory files have it.
+// The mapping is stored as an item, so that logs, snapshots and memory files include it.
 const (
-	tableDB  = 1<<16 - 1 // has that item
-	freshDBs = 1 << 15   // the first that is given for one that was emptied
+	tableDB  = 1<<16 - 1 // the database that holds the mapping item
+	freshDBs = 1 << 15   // the first number assigned to replace an emptied database
 )
 
 var tableName = []byte("databases")
 
-// databases are those that clients have.
+// databases maps client databases to internal ones.
 type databases struct {
-	stored []uint16             // of the first ones; all others are their own
-	dead   [1 << 16 / 64]uint64 // a bit for each that is nobody's
+	stored []uint16             // indexed by client database; higher numbers map to themselves
+	dead   [1 << 16 / 64]uint64 // a bit for each unmapped internal database
 }
 
-// Databases says in which of the store's databases each of the clients' first ones is. All others
-// are in their own. It is borrowed, and does not change.
+// Databases returns the internal database of each client database. Numbers beyond the end of the list map to
+// themselves. The list is borrowed and immutable.
 func (s *Store) Databases() []uint16 {
 	if d := s.databases.Load(); d != nil {
 		return d.stored
@@ -39,7 +39,7 @@ func (s *Store) stored(db uint16) uint16 {
 	return db
 }
 
-// LoadDatabases takes Databases from what was restored, before clients come.
+// LoadDatabases loads the mapping from the restored data. It is called before clients connect.
 func (s *Store) LoadDatabases() {
 	var x Held
 	s.handles[0].LockEvery(&x)
@@ -57,7 +57,7 @@ func (s *Store) LoadDatabases() {
 	s.useDatabases(list)
 }
 
-// useDatabases makes a list effective. All shards are locked.
+// useDatabases activates a mapping. All shards are locked.
 func (s *Store) useDatabases(list []uint16) {
 	d := &databases{stored: list}
 	for db := range tableDB {
@@ -80,7 +80,7 @@ func (d *databases) isDropped(db uint16) bool {
 	return d != nil && d.dead[db/64]>>(db%64)&1 != 0
 }
 
-// keepDatabases makes a list effective, and keeps it. All shards are locked.
+// keepDatabases stores a mapping and activates it. All shards are locked.
 func (x *Held) keepDatabases(list []uint16, nowMS int64) error {
 	for n := len(list); n > 0 && list[n-1] == uint16(n-1); n-- {
 		list = list[:n-1]
@@ -114,7 +114,7 @@ func (x *Held) keepDatabases(list []uint16, nowMS int64) error {
 	return nil
 }
 
-// table is Databases for a change, as long as these need.
+// table returns a copy of Databases, extended to cover dbs.
 func (x *Held) table(dbs ...uint16) []uint16 {
 	list := slices.Clone(x.h.s.Databases())
 	for len(list) <= int(slices.Max(dbs)) {
@@ -123,23 +123,23 @@ func (x *Held) table(dbs ...uint16) []uint16 {
 	return list
 }
 
-// SwapDatabases has two of the clients' databases change places. LockEvery holds.
+// SwapDatabases swaps two client databases. The caller has called LockEvery.
 func (x *Held) SwapDatabases(a, b uint16, nowMS int64) error {
 	list := x.table(a, b)
 	list[a], list[b] = list[b], list[a]
 	return x.keepDatabases(list, nowMS)
 }
 
-// SetDatabases makes a list that another store's Databases returned this one's. LockEvery holds.
+// SetDatabases adopts the mapping that another store's Databases returned. The caller has called LockEvery.
 func (x *Held) SetDatabases(list []uint16, nowMS int64) error {
 	return x.keepDatabases(slices.Clone(list), nowMS)
 }
 
-// FlushDatabases empties some of the clients' databases. LockEvery holds. The memory is found as it
-// is needed, and by ticks.
+// FlushDatabases empties the given client databases. The caller has called LockEvery. The memory is reclaimed later, on
+// demand and by ticks.
 func (x *Held) FlushDatabases(nowMS int64, dbs ...uint16) error {
 	s, list, plain, changed := x.h.s, x.table(dbs...), false, false
-	told := s.told.Load() != 0 // else nobody would ever take the marks
+	logged := s.loggedKinds.Load() != 0 // without a reader, the flush marks need not be logged
 	for _, db := range dbs {
 		if list[db] == 0 {
 			plain = true
@@ -147,7 +147,7 @@ func (x *Held) FlushDatabases(nowMS int64, dbs ...uint16) error {
 			list[db], changed = x.emptyDatabase(list), true
 		}
 	}
-	if changed || plain && told { // the flush is in the group of an effect
+	if changed || plain && logged { // the flush must be in a log group with an effect
 		if err := x.keepDatabases(list, nowMS); err != nil {
 			return err
 		}
@@ -168,21 +168,22 @@ func (x *Held) FlushDatabases(nowMS int64, dbs ...uint16) error {
 			}
 		}
 	}
-	if told {
+	if logged {
 		s.log.AppendFlush(s.flushMarks(true))
 	}
 	return nil
 }
 
-// FlushOwn has FlushDatabases leave copies of other nodes' keys: own names this one's slots. FlushAll
-// empties them up to a sequence of their owner's, which upTo has: a slot's here may be ahead.
+// FlushOwn protects replicas of other nodes' keys. FlushDatabases then flushes only the slots for which own returns
+// true. FlushAll flushes each slot up to the owner's sequence, which upTo returns, because the local sequence may be
+// ahead.
 func (s *Store) FlushOwn(own func(slot uint16) bool, upTo func(slot uint16, seq uint64) uint64) {
 	s.own, s.flushTo = own, upTo
 }
 
-// emptyDatabase is one of the store's that has nothing, and that list does not have.
+// emptyDatabase returns an internal database that has no items and is not in list.
 func (x *Held) emptyDatabase(list []uint16) uint16 {
-	db := max(freshDBs, slices.Max(list)) // the last one that was given
+	db := max(freshDBs, slices.Max(list)) // the last number that was assigned
 	for slices.Contains(list, db) || x.h.count(db) > 0 {
 		if db++; db == tableDB {
 			db = freshDBs

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// clients is what a client of each database sees.
+// clients accesses the store as a client of each database would.
 type clients struct {
 	t testing.TB
 	h *Handle
@@ -25,7 +25,7 @@ func (c clients) set(db uint16, from, to int) {
 	}
 }
 
-// want checks how many of 1000 keys each database has, by Count and by looking.
+// want checks how many of 1000 keys each database has, by Count and by lookups.
 func (c clients) want(what string, counts ...int) {
 	c.t.Helper()
 	for db, want := range counts {
@@ -50,7 +50,8 @@ func (c clients) change(f func(x *Held) error) {
 	}
 }
 
-// TestDatabases: one is emptied and the others are not, two change places, and a restart keeps that.
+// TestDatabases checks that a flush empties only its database, that two databases can be swapped, and that both survive
+// a restart.
 func TestDatabases(t *testing.T) {
 	r := newRestarter(t, Config{Loops: 1, Evict: true})
 	s := r.open()
@@ -64,7 +65,7 @@ func TestDatabases(t *testing.T) {
 	c.change(func(x *Held) error { return x.FlushDatabases(testStartMS, 1) })
 	c.want("1 emptied", 400, 0, 300, 100)
 	c.set(1, 0, 10)
-	c.change(func(x *Held) error { return x.FlushDatabases(testStartMS, 3) }) // the store's 0
+	c.change(func(x *Held) error { return x.FlushDatabases(testStartMS, 3) }) // internal database 0
 	c.set(3, 50, 70)
 	c.want("3 emptied", 400, 10, 300, 20)
 	r.save(s)
@@ -72,24 +73,24 @@ func TestDatabases(t *testing.T) {
 	s.LoadDatabases()
 	c.h = s.Handle(0)
 	c.want("after a restart", 400, 10, 300, 20)
-	for range 2000 { // what was emptied goes, and is counted as before
+	for range 2000 { // the sweep removes the flushed items without changing the counts
 		c.h.Tick(testStartMS)
 	}
 	c.want("swept", 400, 10, 300, 20)
 	if n := s.Stats().Items; n != 731 {
-		t.Errorf("%d items, with the one that says which database is which", n)
+		t.Errorf("%d items, including the database mapping", n)
 	}
 	s.FlushAll()
-	c.want("the store's 0 emptied", 400, 10, 300, 0)
+	c.want("after flushing internal database 0", 400, 10, 300, 0)
 	c.change(func(x *Held) error { return x.FlushDatabases(testStartMS, 0, 1, 2, 3) })
-	c.want("all emptied", 0, 0, 0, 0)
+	c.want("after flushing all databases", 0, 0, 0, 0)
 	var cursor Cursor
 	for !c.h.Walk(&cursor, testStartMS, 100, func(it Item) bool { t.Errorf("%q is shown", it.Key()); return true }) {
 	}
 	r.close(s)
 }
 
-// TestDatabasesEmptiedOften: no number is given again while something is in it.
+// TestDatabasesEmptiedOften checks that a database number is not reused while it has items.
 func TestDatabasesEmptiedOften(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Shards: 4, Loops: 1})
 	c := clients{t, s.Handle(0)}
@@ -98,13 +99,13 @@ func TestDatabasesEmptiedOften(t *testing.T) {
 		c.set(5, 0, 10)
 		c.change(func(x *Held) error { return x.FlushDatabases(testStartMS, 5) })
 		if db := s.stored(5); given[db] {
-			t.Errorf("%d is given again", db)
+			t.Errorf("database number %d was reused", db)
 		} else {
 			given[db] = true
 		}
 	}
 	c.want("in the end", 0, 0, 0, 0, 0, 0)
 	if list := s.Databases(); !slices.Equal(list[:5], []uint16{0, 1, 2, 3, 4}) {
-		t.Errorf("others have changed: %v", list)
+		t.Errorf("other databases have changed: %v", list)
 	}
 }

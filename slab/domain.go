@@ -6,10 +6,9 @@ import (
 	"unsafe"
 )
 
-// domain is a set of runs with free chunks, one list per size class. Below
-// sharedBelow of limit all loops share one, so that half-filled runs cost little;
-// above, a loop has its own, or shares one with few others as idleShare allows, and
-// meets the rest only to free, or when its own has nothing.
+// domain is a set of runs with free chunks, one list per size class. With a limit below sharedBelow, all loops share
+// one domain, so that half-filled runs waste little. Otherwise each loop has its own, or shares one with a few others
+// as idleShare requires. It then uses other domains only to free chunks, or when its own has none.
 type domain struct {
 	id      uint8
 	queue   queue
@@ -17,26 +16,26 @@ type domain struct {
 }
 
 const (
-	// The first two domains are everybody's: of main runs, to which only eviction
-	// moves items, and of fixed ones.
+	// The first two domains are shared by all loops. One holds the main runs, into which only eviction moves items, and
+	// the other holds the fixed runs.
 	domainMain  = 0
 	domainFixed = 1
-	domainLoops = 2 // from here on, the loops'
+	domainLoops = 2 // the first per-loop domain
 
 	sharedBelow = 1 << 30
 	maxDomains  = 64
 	idleShare   = 50 // half-filled runs of the loops' domains may cost 1/50 of the limit
 )
 
-// freeList is the runs of one class in one domain that have free chunks.
+// freeList lists the runs of one class in one domain that have free chunks.
 type freeList struct {
 	mu   sync.Mutex
 	head uint32
-	_    [52]byte // a cache line each: neighbours are other loops' hot classes
+	_    [52]byte // pads to a cache line, because other loops use the neighbouring lists
 }
 
-// alloc allocates a chunk of class in d, evicting if it must. What may not be evicted is
-// refused when it has its part of the memory, and nothing of that is dead.
+// alloc allocates a chunk of class in d, evicting if necessary. It refuses a non-evictable item if such items have used
+// up their share of memory and none of them is dead.
 func (h *Handle) alloc(class uint8, d *domain) (ref, error) {
 	for d.id == domainFixed && h.s.arena.fixedFull.Load() && !h.runsAdmitted() {
 		if r := h.s.takeListed(class, d); r != 0 {
@@ -52,8 +51,8 @@ func (h *Handle) alloc(class uint8, d *domain) (ref, error) {
 	return h.allocFor(class, d, d.queue)
 }
 
-// allocFor is alloc for an item of queue q: the heads of large ones are in fixed runs, and can be
-// evicted.
+// allocFor is alloc for an item of queue q, which may differ from d's queue: the head of a large item is in a fixed run
+// even if the item is evictable.
 func (h *Handle) allocFor(class uint8, d *domain, q queue) (ref, error) {
 	if r := h.tryAlloc(class, d); r != 0 {
 		return r, nil
@@ -61,7 +60,7 @@ func (h *Handle) allocFor(class uint8, d *domain, q queue) (ref, error) {
 	return h.allocSlow(class, d, q)
 }
 
-// domainFor is where an item's memory comes from.
+// domainFor returns the domain from which an item is allocated.
 func (h *Handle) domainFor(spec *Spec) *domain {
 	if h.s.evicts && !spec.Evictable && !h.s.queues(spec.ExpiresAtMS != 0) {
 		return &h.s.domains[domainFixed]
@@ -69,7 +68,7 @@ func (h *Handle) domainFor(spec *Spec) *domain {
 	return h.domain
 }
 
-// free gives a chunk back, or keeps it for the next allocation.
+// free frees a chunk, or caches it for the next allocation.
 func (h *Handle) free(c ref) {
 	r := &h.s.arena.runs[c.run()]
 	if stack := h.stackFor(r.class, r.domain); stack != nil {
@@ -83,7 +82,7 @@ func (h *Handle) free(c ref) {
 	h.spare, h.spareClass = c, r.class
 }
 
-// freeSpare gives back the free chunks that the Handle has kept.
+// freeSpare returns the Handle's cached chunks to their free lists.
 func (h *Handle) freeSpare() {
 	h.flushCache()
 	if h.spare != 0 {
@@ -105,7 +104,7 @@ func (h *Handle) tryAlloc(class uint8, d *domain) ref {
 	return h.s.take(class, d, false)
 }
 
-// take takes a free chunk of class in d, from a fresh run if need be, or returns 0.
+// take allocates a free chunk of class in d, adding a run if necessary. It returns 0 if there is no memory.
 func (s *Store) take(class uint8, d *domain, kept bool) ref {
 	l := &d.classes[class]
 	l.mu.Lock()
@@ -120,7 +119,7 @@ func (h *Handle) allocSlow(class uint8, d *domain, q queue) (ref, error) {
 	if h.s.refusesWithoutSearching(q) && !h.runsAdmitted() && !h.restoring {
 		return h.s.takeLarger(class, d, q)
 	}
-	h.freeSpare() // its run may be free for this class then
+	h.freeSpare() // this may free a run for this class
 	if h.s.idle.Load() > 0 {
 		h.s.collect()
 	}
@@ -143,8 +142,8 @@ func (h *Handle) allocSlow(class uint8, d *domain, q queue) (ref, error) {
 	return h.s.takeLarger(class, d, q)
 }
 
-// takeLarger takes a chunk of a larger class than asked for, where that can be had and nothing is moved
-// to make room: among fixed runs. Else it refuses.
+// takeLarger allocates a chunk of a larger class than requested, or returns ErrNoMemory. It does so only in fixed runs,
+// whose items eviction does not move.
 func (s *Store) takeLarger(class uint8, d *domain, q queue) (ref, error) {
 	for class++; d.queue == queueFixed && int(class) < s.classes.Count; class++ {
 		if r := s.takeListed(class, d); r != 0 {
@@ -154,8 +153,7 @@ func (s *Store) takeLarger(class uint8, d *domain, q queue) (ref, error) {
 	return 0, s.refuse(q)
 }
 
-// allocForeign takes a free chunk of class from whichever domain has one, from
-// domain first on.
+// allocForeign allocates a free chunk of class from any domain numbered first or higher.
 func (s *Store) allocForeign(class uint8, first int) (r ref) {
 	for i := first; i < len(s.domains); i++ {
 		l := &s.domains[i].classes[class]
@@ -171,8 +169,7 @@ func (s *Store) allocForeign(class uint8, first int) (r ref) {
 	return 0
 }
 
-// collect gives every run that is wholly free back to the arena: each class may
-// have kept one.
+// collect returns all completely free runs to the arena. Each class may have kept one.
 func (s *Store) collect() {
 	for d := range s.domains {
 		for class := range uint8(s.classes.Count) {
@@ -207,18 +204,18 @@ func (s *Store) addRun(d *domain, class uint8, kept bool) bool {
 	return true
 }
 
-// cleanRun zeroes the first words of the chunks of a run that was used by another
-// class: eviction takes a word that is not zero for an item's stamp.
+// cleanRun zeroes the first word of each chunk of a run that another class used before, because eviction treats a
+// nonzero word as an item's stamp.
 func (s *Store) cleanRun(id uint32, class uint8) {
 	if was := s.arena.runs[id].was; was == class+1 || was == 0 && !s.dirty {
 		return
 	}
-	for at := range s.classes.Cap[class] { // no pointer beyond the last: it may be the arena's end
+	for at := range s.classes.Cap[class] { // never point past the last chunk, which may end the arena
 		atomic.StoreUint64((*uint64)(s.at(s.chunk(id, at, class))), 0)
 	}
 }
 
-// pop takes a chunk of the first run of the list, which has one. The list is locked.
+// pop allocates a chunk from the first run of the list, which must be locked and not empty.
 func (s *Store) pop(l *freeList, class uint8) ref {
 	id := l.head
 	r := &s.arena.runs[id]
@@ -245,14 +242,12 @@ func (s *Store) chunk(id uint32, at uint16, class uint8) ref {
 	return runRef(id) + ref(uint32(at)*s.classes.Size[class]>>refShift)
 }
 
-// chunkNext is the link of a free chunk: its second word, since the first is
-// looked at by eviction.
+// chunkNext returns the link of a free chunk. It is in the second word, because eviction reads the first.
 func (s *Store) chunkNext(id uint32, at uint16, class uint8) *uint16 {
 	return (*uint16)(unsafe.Add(s.at(s.chunk(id, at, class)), 8))
 }
 
-// freeChunk gives a chunk back to the class and domain its run belongs to. Its
-// first word is zero.
+// freeChunk returns a chunk to the free list of its run. The chunk's first word must be zero.
 func (s *Store) freeChunk(c ref) {
 	l := s.listOf(c)
 	l.mu.Lock()
@@ -260,7 +255,7 @@ func (s *Store) freeChunk(c ref) {
 	l.mu.Unlock()
 }
 
-// listOf returns the free list of a chunk that is in use. Its run keeps its class and domain that long.
+// listOf returns the free list of an allocated chunk. A run keeps its class and domain while any chunk is allocated.
 func (s *Store) listOf(c ref) *freeList {
 	r := &s.arena.runs[c.run()]
 	return &s.domains[r.domain].classes[r.class]
@@ -281,7 +276,7 @@ func (s *Store) push(l *freeList, c ref) {
 	switch {
 	case r.scanned:
 	case r.free == s.classes.Cap[class] && (l.head != id || r.next != 0):
-		// Wholly free, and not the class's only run with room: others may have it.
+		// The run is completely free and the class has another with room, so release it.
 		s.dropRun(l, id)
 	case r.free == s.classes.Cap[class]:
 		r.idle = true
@@ -291,7 +286,7 @@ func (s *Store) push(l *freeList, c ref) {
 	}
 }
 
-// dropRun gives a wholly free run of a locked list back to the arena.
+// dropRun returns a completely free run to the arena. The list is locked.
 func (s *Store) dropRun(l *freeList, id uint32) {
 	r := &s.arena.runs[id]
 	if r.idle {
@@ -313,8 +308,8 @@ func (s *Store) link(l *freeList, id uint32) {
 	l.head = id
 }
 
-// linkBehind puts a run behind the first of the list: what is new shall lie in
-// new runs as long as these have room.
+// linkBehind inserts a run after the first of the list, so that new items keep filling the newest run while it has
+// room.
 func (s *Store) linkBehind(l *freeList, id uint32) {
 	if l.head == 0 {
 		s.link(l, id)

@@ -2,61 +2,60 @@ package slab
 
 import "github.com/pandabeardb/panda/internal/invariant"
 
-// Kind says what an effect did.
+// Kind identifies the type of an effect.
 type Kind uint8
 
 const (
-	KindSet    Kind = iota + 1 // the key has this item now
-	KindTouch                  // the item's expiry changed; its token did not
+	KindSet    Kind = iota + 1 // the key now has this item
+	KindTouch                  // the item's expiry changed; its CAS token did not
 	KindDelete                 // a client removed the key
-	KindExpire                 // the key's time was over
-	KindEvict                  // memory was needed
-	KindFlush                  // FlushAll had made the item absent; now it is gone
-	KindMark                   // the item's marks and its token changed; its value did not
-	KindChange                 // parts of the item's value changed: Effect.Change says which
-	KindPart                   // of snapshots only: more of an object that a KindSet with this stamp began
-	KindGone                   // a client removed the key, which is not here: Change is the key
+	KindExpire                 // the key expired
+	KindEvict                  // the key was evicted to free memory
+	KindFlush                  // an item that FlushAll had invalidated was removed
+	KindMark                   // the item's marks and CAS token changed; its value did not
+	KindChange                 // parts of the item's value changed; see Effect.Change
+	KindPart                   // in snapshots only: continues the object that a KindSet with this stamp began
+	KindGone                   // a client removed a key that this store lacks; Change is the key
 )
 
-// Effect is one change of one key. Slot and Seq stamp it: Seq grows by one with
-// every effect of a slot, for ever.
+// Effect is one change to one key. Slot and Seq form its stamp. Seq increases by one with every effect in the slot and
+// is never reset.
 type Effect struct {
 	Kind   Kind
 	Slot   uint16
-	Source uint16 // the loop whose Handle did it, or Config.Loops: a search for memory did
-	DB     uint16 // of KindGone, which has no Item
+	Source uint16 // the loop whose Handle made the change, or Config.Loops for eviction
+	DB     uint16 // set for KindGone, which has no Item
 	Seq    uint64
-	Item   Item // the state after KindSet, KindTouch, KindMark and KindChange, the last one before the others
-	// Change is, of KindChange, what was put and removed; of KindSet, if it is an object, all of it. It is
-	// borrowed, and what Objects restores.
+	Item   Item // the new state for KindSet, KindTouch, KindMark and KindChange; otherwise the removed item
+	// Change holds the added and removed elements for KindChange, and the whole object for the KindSet of an object. It
+	// is borrowed, and in the format that Objects.Restore accepts.
 	Change []byte
 }
 
-// Stamp is seq << 14 | slot.
+// Stamp returns seq << 14 | slot.
 func (e Effect) Stamp() uint64 { return e.Seq<<slotBits | uint64(e.Slot) }
 
-// EffectLog is told of every change of the store, under the shard's lock: it takes what
-// it needs and returns; it must not block or call the store. See package effects.
+// EffectLog receives every change to the store. Its methods run under the shard lock, so they must copy what they need,
+// and must not block or call the store. See package effects.
 type EffectLog interface {
-	// Append is told of every change of a key. Effects of one source come one after
-	// the other, those of the same slot in the order of their sequences.
+	// Append receives a change to a key. A source's effects arrive in order, and the effects of one slot arrive in
+	// sequence order.
 	Append(e Effect)
 
-	// BeginAtomic says that the effects of a source until EndAtomic are one command's, which
-	// a crash takes back together. The shards of all are locked; if it widens, those of the
-	// later ones may not be yet. It is called under their locks.
+	// BeginAtomic declares that a source's effects until EndAtomic belong to one command, so recovery must apply all or
+	// none of them. It is called with the command's shards locked. If widens is true, the command may lock more shards
+	// later.
 	BeginAtomic(source uint16, widens bool)
 	EndAtomic(source uint16)
 
-	// AppendFlush is told of FlushAll, behind the effects that came before: marks has
-	// sequence << 14 | slot for every slot that ever had an effect, slot by slot.
-	// Its items up to that sequence are absent. All shards may be locked; marks is borrowed.
+	// AppendFlush receives a FlushAll, after all earlier effects. marks holds sequence << 14 | slot, in slot order, for
+	// every slot that has ever had an effect. The slot's items up to that sequence are invalid. All shards may be
+	// locked, and marks is borrowed.
 	AppendFlush(marks []uint64)
 }
 
-// commit is the one function through which every change of a shard goes. It
-// advances the slot's sequence, tells the readers, and returns the new stamp
-// seq<<14 | slot, which is unique over all keys for ever.
+// commit is the single function through which every change to a shard passes. It advances the slot's sequence, logs the
+// effect, and returns the new stamp seq<<14 | slot, which is never reused.
 func (sh *shard) commit(t *tally, kind Kind, slot uint16, it Item) (stamp uint64) {
 	if invariant.On {
 		sh.checkPreserved(it)
@@ -67,54 +66,52 @@ func (sh *shard) commit(t *tally, kind Kind, slot uint16, it Item) (stamp uint64
 	if kind == KindSet || kind == KindMark || kind == KindChange {
 		it.setStamp(stamp)
 	}
-	if s := sh.store; s.told.Load()>>kind&1 != 0 {
-		s.tell(Effect{Kind: kind, Slot: slot, Source: t.source, Seq: *seq, Item: it, Change: sh.change})
+	if s := sh.store; s.loggedKinds.Load()>>kind&1 != 0 {
+		s.logEffect(Effect{Kind: kind, Slot: slot, Source: t.source, Seq: *seq, Item: it, Change: sh.change})
 	}
 	return stamp
 }
 
-// tell tells of an effect.
+// logEffect appends an effect to the log.
 //
 //go:noinline
-func (s *Store) tell(e Effect) { s.log.Append(e) }
+func (s *Store) logEffect(e Effect) { s.log.Append(e) }
 
-// Kinds is a set of kinds: 1 << kind each.
+// Kinds is a bit set, with bit 1 << kind for each Kind.
 type Kinds uint32
 
-// AllKinds are all effects but KindGone, and flushes.
+// AllKinds selects flushes and all effects except KindGone.
 const AllKinds Kinds = 1<<(KindPart+1) - 1
 
-// LogEffects has l told of everything. It is called once, before any Handle is used but
-// for Restore.
+// LogEffects sends all effects to l. It is called once, before any Handle is used for anything but Restore.
 func (s *Store) LogEffects(l EffectLog) {
 	s.log = l
-	s.TellEffects(AllKinds)
+	s.SetLoggedKinds(AllKinds)
 }
 
-// TellEffects says which effects are told from now on. Any goroutine may call it at any
-// time.
-func (s *Store) TellEffects(kinds Kinds) { s.told.Store(uint32(kinds)) }
+// SetLoggedKinds selects the effects that the log receives from now on. Any goroutine may call it at any time.
+func (s *Store) SetLoggedKinds(kinds Kinds) { s.loggedKinds.Store(uint32(kinds)) }
 
-// NowMS is the time as of the last tick: milliseconds since the Unix epoch.
+// NowMS returns the time of the last tick, in milliseconds since the Unix epoch.
 func (s *Store) NowMS() int64 { return s.nowMS.Load() }
 
-// Flushes is how many FlushAlls there were. They are no effects of keys.
+// Flushes returns the number of FlushAll calls. A flush produces no per-key effects.
 func (s *Store) Flushes() uint32 { return s.flushes.Load() }
 
-// FlushAll makes every item of database 0 that is there now absent, by the sequence of
-// its slot: items stored later are not touched. It is one step for all shards,
-// each of which does its part when it is locked next, or here, if there is a log
-// that must know up to where. Memory is found as it is needed.
+// FlushAll invalidates every existing item of database 0 by recording each slot's sequence, so later items are
+// unaffected. It is atomic across shards. Each shard records its marks when it is next locked, or at once if a log
+// needs them. The memory is reclaimed on demand.
 func (s *Store) FlushAll() {
 	s.flushes.Add(1)
 	s.noteFlush()
-	if s.told.Load() == 0 {
+	if s.loggedKinds.Load() == 0 {
 		return
 	}
-	s.log.AppendFlush(s.FlushMarks()) // a flush is rare, and costs all shards' locks
+	s.log.AppendFlush(s.FlushMarks()) // locks every shard, but flushes are rare
 }
 
-// ReportEnds has f called with each item that expires or is evicted, under its lock. f must not call the store. nil ends that.
+// ReportEnds registers f to be called with each item that expires or is evicted, under the item's lock. f must not call
+// the store. A nil f removes the callback.
 func (s *Store) ReportEnds(f func(Item, Kind)) {
 	if f == nil {
 		s.reportEnd.Store(nil)

@@ -4,20 +4,20 @@ import "errors"
 
 // Errors of New.
 var (
-	// ErrLimit: the limit is below what the smallest store needs (MinLimit).
+	// ErrLimit means that the memory limit is below MinLimit.
 	ErrLimit = errors.New("slab: memory limit too small")
-	// ErrShards: not a power of two, or more than slots.
+	// ErrShards means that the number of shards is not a power of two, or exceeds Slots.
 	ErrShards = errors.New("slab: shards must be a power of two up to 16,384")
-	// ErrGroups: too many bounds, out of order, or not multiples of 8.
-	ErrGroups = errors.New("slab: groups are not as they must be")
+	// ErrGroups means that Groups.Bounds is too long, is not sorted, or has a bound that is not a multiple of 8.
+	ErrGroups = errors.New("slab: invalid size group bounds")
 )
 
 // Errors of Reserve and SetLimit.
 var (
-	// ErrNoMemory: nothing is free, and nothing may or can be evicted.
+	// ErrNoMemory means that no memory is free and nothing can be evicted.
 	ErrNoMemory = errors.New("slab: out of memory")
-	// ErrTooLarge: the item could not fit even into an empty store.
+	// ErrTooLarge means that the item would not fit even into an empty store.
 	ErrTooLarge = errors.New("slab: item larger than the store")
-	// ErrBounds: SetLimit was asked for more than the address space reserved at start.
+	// ErrBounds means that the limit is below MinLimit or exceeds the address space reserved at startup.
 	ErrBounds = errors.New("slab: limit out of bounds")
 )

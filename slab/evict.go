@@ -8,49 +8,47 @@ import (
 )
 
 const (
-	// reclaimLaps bounds one search for memory: two laps find everything that
-	// may be evicted, since all of a run goes when patience ends.
+	// reclaimLaps bounds one search for memory. Two passes over all runs find every evictable item, because a search
+	// that has used up its patience evicts whole runs.
 	reclaimLaps = 2
-	// reclaimPatience is how many runs, and patienceChunks how many chunks in them,
-	// may yield nothing, because all is hot, before a run has to: about a millisecond.
+	// A search may scan reclaimPatience runs, or patienceChunks chunks, that hold only hot items before it evicts hot
+	// items too. That takes about a millisecond.
 	reclaimPatience = 16
 	patienceChunks  = 4096
-	// reservePatience is the same, in chunks, for all searches of one reservation, of
-	// which a large value needs many: two milliseconds. A run counts as runChunks at
-	// least, since to copy large items takes time, too.
+	// reservePatience is the same bound, in chunks, for all searches of one reservation, since a large value needs
+	// many: two milliseconds. A run counts as at least runChunks, because copying large items also takes time.
 	reservePatience = 16 << 10
 	runChunks       = 256
-	// smallShare: small runs are 1/smallShare of all, beside one for each class,
-	// so that what is new gets its time where classes are many and runs few.
+	// The small queue gets 1/smallShare of the runs plus one per class, so that new items stay long enough even with
+	// many classes and few runs.
 	smallShare = 10
-	// fixedEvery: one victim in so many is a fixed run, in which only the dead go,
-	// until a search has looked at fixedChunks there: half a millisecond. The next
-	// search goes on from there.
+	// One victim in fixedEvery is a fixed run, from which only dead items are removed, until the search has scanned
+	// fixedChunks chunks there: half a millisecond. The next search continues from that point.
 	fixedEvery  = 16
 	fixedChunks = 4096
-	// scanAhead items of a run have their buckets fetched together.
+	// scanAhead is the number of items whose buckets a scan prefetches together.
 	scanAhead = 16
-	// reclaimDead is how many runs a store that may not evict looks at for dead
-	// items before it refuses: about 0.1 ms. The next request goes on from there.
+	// reclaimDead is the number of runs that a non-evicting store scans for dead items before it refuses: about 0.1 ms.
+	// The next request continues from that point.
 	reclaimDead = 4
-	// failedSearchesMax is how many such searches may find nothing until the next tick:
-	// what is refused after that costs nothing.
+	// failedSearchesMax is the number of failed searches allowed per tick. Further allocations are refused without a
+	// search.
 	failedSearchesMax = 32
 )
 
-// refusesWithoutSearching reports that searches for a queue's runs have found nothing too often lately.
+// refusesWithoutSearching reports whether too many recent searches for a queue's runs have failed.
 func (s *Store) refusesWithoutSearching(q queue) bool {
 	return s.failedSearches[q].Load() >= failedSearchesMax
 }
 
-// searchAgain is called when there may be something again.
+// searchAgain resets the counts of failed searches. It is called when memory may have become reclaimable.
 func (s *Store) searchAgain() {
 	for q := range s.failedSearches {
 		s.failedSearches[q].Store(0)
 	}
 }
 
-// refuse counts an allocation that found nothing.
+// refuse counts a failed allocation and returns ErrNoMemory.
 func (s *Store) refuse(q queue) error {
 	s.outOfMemory.Add(1)
 	if q != queueFixed || !s.compactor.blocked.Swap(false) {
@@ -59,8 +57,7 @@ func (s *Store) refuse(q queue) error {
 	return ErrNoMemory
 }
 
-// reclaimLimit is how many runs of items one search looks at, and how many of
-// any kind it passes.
+// reclaimLimit returns how many runs of items one search may scan, and how many runs of any kind it may visit.
 func (s *Store) reclaimLimit() (items, runs int) {
 	s.arena.mu.Lock()
 	runs = reclaimLaps * int(s.arena.fresh)
@@ -71,22 +68,22 @@ func (s *Store) reclaimLimit() (items, runs int) {
 	return runs, runs
 }
 
-// attempts is how many searches an allocation makes: each yields something, if
-// not always what it asked for.
+// attempts returns the maximum number of searches for one allocation. A search may free memory that the allocation
+// cannot use.
 func (s *Store) attempts() int {
 	_, runs := s.reclaimLimit()
 	return runs
 }
 
-// reclaim is Store.reclaim for a loop. A caller that holds all shards finds nothing.
+// reclaim is Store.reclaim for an event loop. It frees nothing if the caller holds all shards.
 //
-// Loops evict side by side, each with a victim of its own, and share Store.reclaiming. Compaction, the tier and the
+// Loops evict in parallel, each with its own victim, and hold Store.reclaiming shared. Compaction, the tier and the
 // last search before a refusal hold it exclusively.
 func (h *Handle) reclaim(fixed bool) bool {
 	if h.every {
 		return false
 	}
-	if h.s.everyHeld.Load() { // then nobody would, and this one has no shard: it can wait
+	if h.s.everyHeld.Load() { // no search can succeed now; this loop holds no shard, so it can wait
 		for !h.await(&h.s.widening) {
 		}
 		h.spent = 0
@@ -109,12 +106,12 @@ func (h *Handle) evictAlongside() bool {
 	return s.freeDead(deadBatches) || s.searchRuns(&h.victim, &h.spent, before, false)
 }
 
-// reclaim gives memory back: it looks at one run after the other, wherever they
-// belong, and stops behind the first that yielded something. So all classes age at
-// the same rate, and memory goes where it is asked for. It reports whether
-// anything was freed. The caller may have shards, which are only tried, and no list. A store that may not evict
-// only finds what is dead. spent is what searches for the same purpose have looked at
-// in vain, in chunks. fixed: only some fixed runs are looked at.
+// reclaim frees memory, and reports whether it freed any. It scans runs in queue order regardless of class, and stops
+// after the first that yields memory. All classes therefore age at the same rate, and memory moves to the classes that
+// need it. A non-evicting store frees only dead items.
+//
+// The caller may hold shards, since reclaim only try-locks them, but must not hold a free list. spent counts the chunks
+// that searches for the same allocation have scanned without success. If fixed is true, only a few fixed runs are scanned.
 func (s *Store) reclaim(v *victim, spent *int, fixed bool) bool {
 	s.reclaiming.Lock()
 	defer s.reclaiming.Unlock()
@@ -124,7 +121,7 @@ func (s *Store) reclaim(v *victim, spent *int, fixed bool) bool {
 		return true
 	}
 	if !v.forKeys {
-		s.trimHeads(v)
+		s.trimTierStubs(v)
 	}
 	return s.compact(v) || s.searchRuns(v, spent, before, fixed)
 }
@@ -144,7 +141,7 @@ func (s *Store) searchQueues(v *victim, spent *int, before int, fixed bool) bool
 	if s.shield() == ShieldKeys {
 		most = min(most, shieldedRunsMax)
 	}
-	if v.fixed, v.only = 0, fixed || s.allStays(); v.only {
+	if v.fixed, v.only = 0, fixed || s.allExempt(); v.only {
 		most = max(reclaimDead, min(int(s.flushedRuns.Load()), flushedRunsAtOnce))
 	}
 	chunks := 0
@@ -161,7 +158,7 @@ func (s *Store) searchQueues(v *victim, spent *int, before int, fixed bool) bool
 			if v.queue == queueFixed {
 				v.fixed += n
 			}
-			s.looked.Add(int64(n))
+			s.chunksScanned.Add(int64(n))
 		}
 		if v.queue == queueFixed && s.flushedRuns.Load() > 0 {
 			s.flushedRuns.Add(-1)
@@ -176,8 +173,8 @@ func (s *Store) searchQueues(v *victim, spent *int, before int, fixed bool) bool
 	return false
 }
 
-// allStays reports whether nothing may be evicted that lives.
-func (s *Store) allStays() bool {
+// allExempt reports whether no live item may be evicted.
+func (s *Store) allExempt() bool {
 	s.arena.mu.Lock()
 	defer s.arena.mu.Unlock()
 	q := &s.arena.queues
@@ -190,22 +187,22 @@ func (s *Store) runsInUse() int {
 	return s.arena.inUse
 }
 
-// victim is the run that eviction looks at, and what it found.
+// victim is the run that eviction is scanning, with the state of the search.
 type victim struct {
 	run    uint32
 	class  uint8
 	domain uint8
 	queue  queue
-	all    bool // what is hot goes, too
-	aging  bool // what is old goes to the tier, nothing else changes
-	heads  bool // items whose values are in the tier go
-	fixed  int  // chunks of fixed runs that the search has looked at
-	only   bool // fixed runs are all that is looked at
+	all    bool // evict hot items too
+	aging  bool // only move old values to the tier
+	heads  bool // evict tier stubs
+	fixed  int  // chunks of fixed runs that the search has scanned
+	only   bool // scan only fixed runs
 	nowMS  int64
 	tally  *tally
 
 	waits bool   // the search holds no shard, so it waits for busy ones: see victim.lock
-	busy  *shard // the one for which it has waited in vain
+	busy  *shard // the shard for which the wait timed out
 
 	forKeys bool // the search makes room for keys beside a shielded cache
 	metKeys bool // the search has found shielded keys outside the fixed runs
@@ -213,19 +210,19 @@ type victim struct {
 	sample sample
 	random random
 
-	gone  int // chunks that the walk freed; they are marked in freed
+	gone  int // chunks that the scan freed; they are marked in freed
 	freed [runSize / minChunk / 64]uint64
 
 	dice, low uint64 // see Store.spares
 
-	now, idleMax uint32 // seconds; what is idle for longer outlived its use, see turnover
+	now, idleMax uint32 // seconds; an item idle for longer than idleMax has outlived its use, see turnover
 
-	// The items that the walk looks at next, and their hashes.
+	// The stamps and hashes of the items that the scan examines next.
 	stamps [scanAhead]uint64
 	hashes [scanAhead]uint64
 }
 
-// nextVictim chooses the run whose turn it is.
+// nextVictim chooses the next run to evict from.
 func (s *Store) nextVictim(v *victim) bool {
 	a := &s.arena
 	a.mu.Lock()
@@ -257,7 +254,7 @@ func (s *Store) nextVictim(v *victim) bool {
 		return false
 	}
 	a.runs[id].claimed = true
-	s.look(v, id)
+	s.selectVictim(v, id)
 	return true
 }
 
@@ -270,17 +267,16 @@ func (s *Store) releaseVictim(v *victim) (inUse int) {
 	return a.inUse
 }
 
-// look makes a run the victim. The arena is locked.
-func (s *Store) look(v *victim, id uint32) {
+// selectVictim makes a run the victim. The arena is locked.
+func (s *Store) selectVictim(v *victim, id uint32) {
 	r := &s.arena.runs[id]
 	v.nowMS = s.nowMS.Load()
 	v.now = s.seconds(v.nowMS)
 	v.run, v.class, v.domain, v.queue = id, r.class, r.domain, r.queue
 }
 
-// reclaimVictim evicts what is cold in a run and moves the rest to main runs, so
-// that the run is free. In a store that may not evict it reports whether there is
-// more room in the run.
+// reclaimVictim evicts the cold items of a run and moves the others to main runs, which frees the run. If the search
+// removes only dead items, it reports whether the run gained free chunks.
 func (s *Store) reclaimVictim(v *victim) bool {
 	if v.class == classPiece {
 		s.reclaimPiece(v)
@@ -296,8 +292,8 @@ func (s *Store) reclaimVictim(v *victim) bool {
 	return (!s.evicts || v.only) && free > before
 }
 
-// reclaimPiece is reclaimVictim for a run that is one piece of a large value. The
-// first piece decides for the others.
+// reclaimPiece is reclaimVictim for a run that is one piece of a large value. The decision for the whole value is made
+// at its first piece.
 func (s *Store) reclaimPiece(v *victim) {
 	if s.evictOwner(v, &s.arena.runs[v.run].owner, 0, runRef(v.run)) == gone || v.aging {
 		return
@@ -309,7 +305,8 @@ func (s *Store) reclaimPiece(v *victim) {
 	s.requeue(v, q)
 }
 
-// beginScan keeps the run as it is, out of its list, if it still is the class's.
+// beginScan removes the run from its free list and prevents its reuse during the scan. It fails if the run's class or
+// domain has changed.
 func (s *Store) beginScan(l *freeList, v *victim) (free uint16, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -329,8 +326,7 @@ func (s *Store) beginScan(l *freeList, v *victim) (free uint16, ok bool) {
 	return r.free, true
 }
 
-// scan looks at all chunks of a run, a few at a time: first it asks for the memory
-// of their buckets.
+// scan examines all chunks of a run in small batches, and prefetches the buckets of each batch first.
 func (s *Store) scan(v *victim) {
 	chunks := s.classes.Cap[v.class]
 	for from := uint16(0); from < chunks; from += scanAhead {
@@ -344,7 +340,7 @@ func (s *Store) scan(v *victim) {
 	}
 }
 
-// scanForesee notes which item is in chunk c, and asks for its bucket.
+// scanForesee records the stamp and hash of the item in chunk c, and prefetches its bucket.
 func (s *Store) scanForesee(v *victim, i uint16, c ref) {
 	stamp := atomic.LoadUint64((*uint64)(s.at(c)))
 	v.stamps[i] = stamp
@@ -369,7 +365,7 @@ func (s *Store) scanForesee(v *victim, i uint16, c ref) {
 	}
 }
 
-// scanChunk decides about the chunk that scanForesee noted as i.
+// scanChunk evicts, moves or keeps the chunk that scanForesee recorded at index i.
 func (s *Store) scanChunk(v *victim, i, at uint16) {
 	stamp := v.stamps[i]
 	c := s.chunk(v.run, at, v.class)
@@ -393,8 +389,8 @@ func (v *victim) free(at uint16) {
 	v.freed[at/64] |= 1 << (at % 64)
 }
 
-// endScan gives a run that is wholly free to the arena, or else the chunks that the
-// walk freed to the run, and returns how many are free.
+// endScan returns the run to the arena if it is completely free, and otherwise adds the freed chunks to its free chain.
+// It returns the number of free chunks.
 func (s *Store) endScan(l *freeList, v *victim) (free uint16) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -422,19 +418,19 @@ func (s *Store) endScan(l *freeList, v *victim) (free uint16) {
 	return r.free
 }
 
-// fate is what eviction did with an item.
-type fate uint8
+// evictResult is what eviction did with an item.
+type evictResult uint8
 
 const (
-	kept    fate = iota
-	gone         // it is not in the index any more
-	moved        // its chunk is free, it lies in another one
-	spilled      // its value is to go to the tier
+	kept    evictResult = iota
+	gone                // it was removed from the index
+	moved               // it was moved to another chunk, and the old one is free
+	spilled             // its value must be written to the tier
 )
 
-// evict decides about the item whose stamp and hash were noted. It skips a shard
-// that is busy, and heads of large items: these go by their pieces.
-func (s *Store) evict(v *victim, it Item, stamp, hash uint64) fate {
+// evict evicts, moves or keeps the item with the recorded stamp and hash. It skips busy shards, and the heads of large
+// items, which are evicted through their pieces.
+func (s *Store) evict(v *victim, it Item, stamp, hash uint64) evictResult {
 	sh := &s.shards[stamp&uint64(s.shardMask)]
 	if !v.lock(sh) {
 		return kept
@@ -446,11 +442,11 @@ func (s *Store) evict(v *victim, it Item, stamp, hash uint64) fate {
 	slot := sh.index.locate(hash, it.ref())
 	if v.keeps(sh, it) {
 		if s.evicts && slot != nil && !it.Evictable() && !v.aging && v.queue != queueFixed && !s.arena.fixedFull.Load() {
-			return s.move(v, slot, it, domainFixed) // it might go when it was stored
+			return s.move(v, slot, it, domainFixed) // it was evictable under the policy when it was stored
 		}
 		return kept
 	}
-	switch sh.judge(v, slot, it, hash) {
+	switch sh.decideEviction(v, slot, it, hash) {
 	case gone:
 		return gone
 	case moved:
@@ -463,15 +459,14 @@ func (s *Store) evict(v *victim, it Item, stamp, hash uint64) fate {
 	return kept
 }
 
-// stays reports whether an item is none that eviction may take: it lives, and it,
-// or the whole store, is exempt.
-func (sh *shard) stays(it Item, nowMS int64) bool {
-	return !sh.store.mayGo(it) && sh.deadKind(it, nowMS) == 0
+// isExempt reports whether an item is live and may not be evicted.
+func (sh *shard) isExempt(it Item, nowMS int64) bool {
+	return !sh.store.mayEvict(it) && sh.deadKind(it, nowMS) == 0
 }
 
-// judge evicts an item that does not stay (gone), or says that it deserves a main
-// run (moved) or is left alone. The shard is locked.
-func (sh *shard) judge(v *victim, slot *uint64, it Item, hash uint64) fate {
+// decideEviction handles an item that is not exempt. It either evicts the item (gone), or returns what the caller
+// should do: move it to a main run (moved), write it to the tier (spilled), or nothing (kept). The shard is locked.
+func (sh *shard) decideEviction(v *victim, slot *uint64, it Item, hash uint64) evictResult {
 	if slot == nil {
 		panic("BUG: slab: an item with a stamp is not in the index")
 	}
@@ -483,9 +478,9 @@ func (sh *shard) judge(v *victim, slot *uint64, it Item, hash uint64) fate {
 		sh.unlink(t, hash, slot, it, sh.deadKind(it, v.nowMS))
 		return gone
 	case it.Large() && atomic.LoadUint32(it.references()) > 1:
-		return kept // a pinned value is in use, and gives no memory back
+		return kept // a pinned value is in use, and evicting it would free no memory
 	case it.OnTier():
-		return sh.judgeHead(v, slot, it, hash)
+		return sh.evictTierStub(v, slot, it, hash)
 	case v.aging && s.isAged(v, it):
 		return spilled
 	case v.aging:
@@ -493,15 +488,15 @@ func (sh *shard) judge(v *victim, slot *uint64, it Item, hash uint64) fate {
 	case !v.all && s.spares(v, slot, it):
 		t.spare(it)
 		return moved
-	case s.mayMove(it):
+	case s.mayMoveToTier(it):
 		return spilled
 	}
-	sh.evictOut(v, slot, it, hash)
+	sh.evictItem(v, slot, it, hash)
 	return gone
 }
 
-// evictOut evicts an item. The shard is locked.
-func (sh *shard) evictOut(v *victim, slot *uint64, it Item, hash uint64) {
+// evictItem evicts an item and counts the eviction. The shard is locked.
+func (sh *shard) evictItem(v *victim, slot *uint64, it Item, hash uint64) {
 	s, t := sh.store, v.tally
 	if v.queue == queueSmall {
 		s.ghosts.add(hash)
@@ -518,7 +513,7 @@ func (sh *shard) evictOut(v *victim, slot *uint64, it Item, hash uint64) {
 }
 
 // move moves a small item to a run of another domain. The shard is locked.
-func (s *Store) move(v *victim, slot *uint64, it Item, domain int) fate {
+func (s *Store) move(v *victim, slot *uint64, it Item, domain int) evictResult {
 	r := s.take(v.class, &s.domains[domain], true)
 	if r == 0 {
 		return kept
@@ -537,9 +532,9 @@ func (s *Store) moveItemTo(slot *uint64, it Item, r ref) {
 	to.setStamp(stamp)
 }
 
-// evictOwner decides about the large item that the word at mark names as the
-// owner of the piece at c. moved: it has another piece in the place of this one.
-func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) fate {
+// evictOwner evicts or keeps the large item that owns the piece at c. word holds the owner's reference, combined with
+// mark. A result of moved means that the piece was copied to another chunk.
+func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) evictResult {
 	owner := atomic.LoadUint64(word)
 	if owner&^mark == 0 {
 		return kept
@@ -555,7 +550,7 @@ func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) fate {
 	}
 	f := kept
 	if atomic.LoadUint64(word) == owner && it.loadStamp() == stamp {
-		f = sh.judgePiece(v, it, c)
+		f = sh.decidePieceEviction(v, it, c)
 		if f == moved && mark != 0 {
 			f = s.movePiece(v, it, c)
 		}
@@ -575,9 +570,9 @@ func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) fate {
 	return f
 }
 
-// judgePiece is judge for the piece at c of a large item: the first one decides,
-// the others follow to the main runs, unless the item is dead.
-func (sh *shard) judgePiece(v *victim, it Item, c ref) fate {
+// decidePieceEviction is decideEviction for the piece at c of a large item. The decision is made at the first piece.
+// Other pieces move to main runs, unless the item is dead.
+func (sh *shard) decidePieceEviction(v *victim, it Item, c ref) evictResult {
 	if v.keeps(sh, it) {
 		return kept
 	}
@@ -585,12 +580,11 @@ func (sh *shard) judgePiece(v *victim, it Item, c ref) fate {
 		return moved
 	}
 	h := hash(sh.store.seed, it.DB(), it.Key())
-	return sh.judge(v, sh.index.locate(h, it.ref()), it, h)
+	return sh.decideEviction(v, sh.index.locate(h, it.ref()), it, h)
 }
 
-// movePiece moves the piece in chunk c of a large item that nobody has pinned to
-// a main run. The shard is locked.
-func (s *Store) movePiece(v *victim, it Item, c ref) fate {
+// movePiece moves the piece in chunk c to a main run, unless its item is pinned. The shard is locked.
+func (s *Store) movePiece(v *victim, it Item, c ref) evictResult {
 	if atomic.LoadUint32(it.references()) > 1 || v.leavesInPlace(it) {
 		return kept
 	}
@@ -618,5 +612,5 @@ func (s *Store) movePieceTo(it Item, c, r ref, class uint8) {
 		*p.ref(i) = r
 		return
 	}
-	panic("BUG: slab: a piece is not its owner's")
+	panic("BUG: slab: a piece is missing from its owner's table")
 }

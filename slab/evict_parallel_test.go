@@ -21,7 +21,7 @@ func TestLoopEvictsWhileAnotherIsEvicting(t *testing.T) {
 	}
 	before := s.evictions()
 	if err := h.MakeRoom(); err != nil || s.evictions() == before || h.victim.run == other.run {
-		t.Errorf("%v: evicted %d items of run %d, beside a loop in run %d", err, s.evictions()-before, h.victim.run, other.run)
+		t.Errorf("%v: evicted %d items of run %d while another loop had run %d", err, s.evictions()-before, h.victim.run, other.run)
 	}
 }
 
@@ -64,7 +64,7 @@ func TestEvictionPassesStuckMainRun(t *testing.T) {
 		k := h.Key(0, []byte(name))
 		l := h.Lock(&k)
 		it, _ := l.Find(testStartMS)
-		s.move(&victim{class: s.arena.runs[it.ref().run()].class}, l.look(), it, domainMain)
+		s.move(&victim{class: s.arena.runs[it.ref().run()].class}, l.lookupSlot(), it, domainMain)
 		s.freeChunk(it.ref())
 		l.Unlock()
 	}

@@ -5,15 +5,15 @@ import (
 	"testing"
 )
 
-// looks is what f makes eviction look at: runs, and chunks in them.
+// looks returns the runs and chunks that eviction scans during f.
 func looks(s *Store, f func()) (runs, chunks int) {
-	victims, looked := s.arena.victims, s.looked.Load()
+	victims, looked := s.arena.victims, s.chunksScanned.Load()
 	f()
-	return int(s.arena.victims - victims), int(s.looked.Load() - looked)
+	return int(s.arena.victims - victims), int(s.chunksScanned.Load() - looked)
 }
 
-// TestRefusedLargeValueMovesNothing: a store that may not evict once took a tail that
-// it had copied to another run for room, and went on for as long as there were runs.
+// TestRefusedLargeValueMovesNothing is a regression test. A non-evicting store treated moving a tail to another run as
+// progress, and so searched every run.
 func TestRefusedLargeValueMovesNothing(t *testing.T) {
 	for _, n := range []int{22_000, 40_000, 200_000} {
 		s := newStore(t, Config{LimitBytes: 64 << 20, Loops: 1})
@@ -26,7 +26,7 @@ func TestRefusedLargeValueMovesNothing(t *testing.T) {
 			}
 		})
 		if runs > reclaimDead {
-			t.Errorf("size %d: a refusal looked at %d runs of %d", n, runs, s.arena.fresh)
+			t.Errorf("size %d: a refusal scanned %d runs of %d", n, runs, s.arena.fresh)
 		}
 		checkRuns(t, s)
 	}
@@ -46,10 +46,10 @@ func fillHot(t *testing.T, h *Handle) {
 	}
 }
 
-// TestFixedItemsStallNobody: where nothing may go, a search ends early.
-func TestFixedItemsStallNobody(t *testing.T) {
+// TestFixedItemsEndSearch checks that a search ends early if nothing is evictable.
+func TestFixedItemsEndSearch(t *testing.T) {
 	for _, n := range []int{20, 100, 22_000} {
-		s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true}) // some times what a search may look at
+		s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true}) // several times what one search may scan
 		h := s.Handle(0)
 		count := fillUp(t, h, "a", n, Spec{})
 		for i := range 3 {
@@ -61,16 +61,16 @@ func TestFixedItemsStallNobody(t *testing.T) {
 			})
 			// A large value may search twice: for its own chunk, and for a piece.
 			if most := 2 * (fixedChunks + runSize/minChunk); chunks > most {
-				t.Errorf("size %d: a set looked at %d chunks, more than %d", n, chunks, most)
+				t.Errorf("size %d: a set scanned %d chunks, more than %d", n, chunks, most)
 			}
 		}
 		if st := s.Stats(); st.Items != int64(count) || st.Evictions != 0 {
-			t.Errorf("size %d: %d of %d items are there, %d were evicted", n, st.Items, count, st.Evictions)
+			t.Errorf("size %d: %d of %d items exist, %d were evicted", n, st.Items, count, st.Evictions)
 		}
 	}
 }
 
-// TestFewThatMayGo: what may go is found among much that may not.
+// TestFewThatMayGo checks that a few evictable items are found among many others.
 func TestFewThatMayGo(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -78,15 +78,14 @@ func TestFewThatMayGo(t *testing.T) {
 		set(t, h, fmt.Sprint("may not", i), value(1, 100), Spec{})
 	}
 	for i := range 5000 {
-		set(t, h, fmt.Sprint(i), value(2, 3000), Spec{Evictable: true}) // fails the test when it is refused
+		set(t, h, fmt.Sprint(i), value(2, 3000), Spec{Evictable: true}) // fails the test if it is refused
 	}
 	if st := s.Stats(); st.Evictions == 0 || st.Items < 90_000 {
 		t.Errorf("%d evictions, %d items", st.Evictions, st.Items)
 	}
 }
 
-// TestSmallerLimitWithoutEviction: what clients remove is not stored again beyond
-// the new limit.
+// TestSmallerLimitWithoutEviction checks that memory freed by clients is not reused above a lowered limit.
 func TestSmallerLimitWithoutEviction(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 1})
 	h := s.Handle(0)
@@ -104,7 +103,7 @@ func TestSmallerLimitWithoutEviction(t *testing.T) {
 	}
 }
 
-// TestLargeValueAmongHotItems: a value of many runs does not wait for each of them.
+// TestLargeValueAmongHotItems checks that the searches for a value of many runs share one budget.
 func TestLargeValueAmongHotItems(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -112,6 +111,6 @@ func TestLargeValueAmongHotItems(t *testing.T) {
 	v := value(2, 1<<20)
 	_, chunks := looks(s, func() { set(t, h, "large", v, Spec{Evictable: true}) })
 	if evicted := 20 * 500; chunks > reservePatience+patienceChunks+evicted {
-		t.Errorf("one set looked at %d chunks", chunks)
+		t.Errorf("one set scanned %d chunks", chunks)
 	}
 }

@@ -7,15 +7,14 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// arenaFile is the file that the arena lies in, see Config.File.
+// arenaFile is the file that backs the arena. See Config.File.
 type arenaFile struct {
 	pages.File
 	name string
 }
 
-// system is the kernel's part for an arena in a file. Memory is made accessible by
-// having the file system allocate it: what is only mapped would end the process by
-// SIGBUS when the file system is full.
+// system returns the system calls for a file-backed arena. They allocate file space before memory is used, because
+// touching an unallocated page raises SIGBUS when the file system is full.
 func (f *arenaFile) system(m pages.Mapping) *system {
 	offset := func(b []byte) int64 { return pages.OffsetIn(m.Bytes, b) }
 	allocate := func(b []byte) error {
@@ -31,21 +30,21 @@ func (f *arenaFile) system(m pages.Mapping) *system {
 			return pages.Populate(b)
 		},
 		discard: func(b []byte) error { return f.Punch(offset(b), b) },
-		spare:   func(int) (pages.Mapping, error) { return pages.Mapping{}, nil }, // the file takes nothing from the Go runtime
+		spare:   func(int) (pages.Mapping, error) { return pages.Mapping{}, nil }, // the file does not compete with the Go runtime for memory
 		strict:  true,
 	}
 }
 
-// Errors of New with Config.File, or Config.Handover.
+// Errors of New with Config.File or Config.Handover.
 var (
-	// ErrFileKind: the arena can only lie in a regular file.
+	// ErrFileKind means that the memory file is not a regular file.
 	ErrFileKind = pages.ErrFileKind
-	// ErrFileInUse: another process has its arena in the file.
+	// ErrFileInUse means that another process is using the memory file.
 	ErrFileInUse = pages.ErrFileInUse
-	// ErrFileSpace: the file system is too small for the limit.
+	// ErrFileSpace means that the file system is too small for the memory limit.
 	ErrFileSpace = pages.ErrFileSpace
-	// ErrMetadata: what has the metadata's name is something else.
+	// ErrMetadata means that the file with the metadata's name is not a metadata file.
 	ErrMetadata = errors.New("slab: corrupt metadata file")
-	// ErrMisfit: Config.MustFit.
-	ErrMisfit = errors.New("the items that were saved do not fit this program, or its settings")
+	// ErrMisfit means that Config.MustFit is set and the saved items cannot be restored.
+	ErrMisfit = errors.New("the saved items do not fit this version or its settings")
 )

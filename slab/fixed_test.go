@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// tryPut stores a value of so many bytes, or reports that it was refused.
+// tryPut stores a value of the given size, and reports whether it was accepted.
 func tryPut(h *Handle, name string, size int, evictable bool) bool {
 	k := h.Key(0, []byte(name))
 	it, err := h.Reserve(&k, Spec{ValueLen: size, Evictable: evictable})
@@ -19,9 +19,8 @@ func tryPut(h *Handle, name string, size int, evictable bool) bool {
 	return true
 }
 
-// TestCacheBesideFixed: items that may not be evicted take what they find, or an eighth less than
-// everything; they stay, and are refused without work. The cache beside them keeps storing, for as
-// little work as if it were alone.
+// TestCacheBesideFixed checks that non-evictable items can use up to seven eighths of memory, are never evicted, and
+// are refused cheaply. The cache must keep accepting items with no more work than if it were alone.
 func TestCacheBesideFixed(t *testing.T) {
 	const limit, sets = 32 << 20, 50_000
 	for _, percent := range []int{0, 50, 120} {
@@ -46,7 +45,7 @@ func TestCacheBesideFixed(t *testing.T) {
 			}
 		})
 		if refused > 0 || chunks > 20*sets {
-			t.Errorf("%d %%: %d of %d sets were refused; %d chunks were looked at", percent, refused, sets, chunks)
+			t.Errorf("%d %%: %d of %d sets were refused; %d chunks were scanned", percent, refused, sets, chunks)
 		}
 		for i := range fixed {
 			if get(h, fmt.Sprint("fixed ", i), testStartMS) == nil {
@@ -59,8 +58,8 @@ func TestCacheBesideFixed(t *testing.T) {
 	}
 }
 
-// refuseMore stores what may not be evicted where that has its part: once some searches have found
-// nothing, others wait for the next tick.
+// refuseMore stores non-evictable items after their share is full. After a few failed searches, the rest must be
+// refused without a search until the next tick.
 func refuseMore(t *testing.T, s *Store) {
 	t.Helper()
 	h := s.Handle(0)
@@ -75,12 +74,11 @@ func refuseMore(t *testing.T, s *Store) {
 			tryPut(h, "again", 30_000, false)
 		}
 	}); chunks > 0 {
-		t.Errorf("1000 refusals looked at %d chunks", chunks)
+		t.Errorf("1000 refusals scanned %d chunks", chunks)
 	}
 }
 
-// TestFixedTakeAll: where no cache is, items that may not be evicted have all memory, and get again
-// what others of them left.
+// TestFixedTakeAll checks that without a cache, non-evictable items can use all memory, and can reuse it after a flush.
 func TestFixedTakeAll(t *testing.T) {
 	for _, noCache := range []bool{true, false} {
 		s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true, NoCache: noCache})

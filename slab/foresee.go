@@ -7,12 +7,11 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// Foresee is a hint that these keys will be looked up soon: it asks for the
-// memory of their buckets, then of their items, so that the waits overlap. A key
-// that is not asked for costs nothing else. Call it while no shard is locked.
+// Foresee prefetches the buckets and then the items of keys that will be looked up soon, so that their cache misses
+// overlap. Prefetching a key that is never looked up is harmless. The caller must hold no shard.
 //
-// On 2 cores it takes a third to a half off what requests of a pipeline cost:
-// an item's first line and its bucket's are the two cache misses of a request.
+// The bucket and the item's first cache line are the two cache misses of a request. On 2 cores, prefetching them
+// reduces the cost of a pipelined request by a third to a half.
 func (h *Handle) Foresee(keys []Key) {
 	for ; len(keys) > foreseeMax; keys = keys[foreseeMax:] {
 		h.Foresee(keys[:foreseeMax])
@@ -58,7 +57,7 @@ func (s *Store) guessItem(b bucket, hash uint64) unsafe.Pointer {
 	}
 }
 
-// ForeseeBytes asks for the first cache lines of memory that will be read soon.
+// ForeseeBytes prefetches the first cache lines of p.
 func ForeseeBytes(p []byte) {
 	const line, most = 64, 192
 	p = p[:min(len(p), most)]
@@ -68,20 +67,20 @@ func ForeseeBytes(p []byte) {
 	}
 }
 
-// foreseeBucket asks for a bucket, and for the next one, where most searches that go on do.
+// foreseeBucket prefetches a bucket and the next one, where most longer probes end.
 func foreseeBucket(b bucket) {
 	pages.Prefetch(b)
 	pages.Prefetch(unsafe.Add(b, 1<<bucketShift))
 }
 
-// foresee is where a hash's bucket most likely is, without the shard's lock: an
-// index that grows may have it elsewhere yet.
+// foresee returns the likely bucket of a hash, without the shard lock. In a growing index the item may still be in the
+// old table.
 func (x *index) foresee(hash uint64) bucket {
 	t := x.hint.Load()
 	return x.store.bucketAt(t, home(hash, t.n))
 }
 
-// foreseeItem is where k's item most likely is.
+// foreseeItem returns the likely address of k's item, or nil.
 func (h *Handle) foreseeItem(k *Key) unsafe.Pointer {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	if !sh.mu.TryLock() {
@@ -92,9 +91,8 @@ func (h *Handle) foreseeItem(k *Key) unsafe.Pointer {
 	return p
 }
 
-// foreseeItem is where the item with this hash is, or another one with much the same. Of
-// those that are not in their home bucket, a fifth when the index is full, nearly all
-// are in the next two.
+// foreseeItem returns the address of the item with this hash or a similar one, or nil. In a full index a fifth of the
+// items are outside their home bucket, and nearly all of those are in the next two.
 func (x *index) foreseeItem(hash uint64) unsafe.Pointer {
 	t, at := x.tableOf(hash)
 	for range 3 {

@@ -5,17 +5,17 @@ package slab
 // minute of this credit is one step of Redis's counter, and it decays as time passes.
 
 const (
-	// decaySeconds without a use cancel one step, as Redis's default lfu-decay-time does.
+	// decaySeconds without a use cancel one step, which matches Redis's default lfu-decay-time.
 	decaySeconds = 60
 	// creditStep is added with a chance of one in 1 + the minutes of credit. That matches the default lfu-log-factor.
 	creditStep = decaySeconds / 10
-	// creditMax is reached after about 17,000 uses. It stays within what idleSeconds takes for the future.
+	// creditMax is reached after about 17,000 uses. It stays within the range that idleSeconds treats as the future.
 	creditMax = 3480
 	// newFrequency is the counter of a new key in Redis (LFU_INIT_VAL).
 	newFrequency = 5
 )
 
-func (s *Store) countsUses() bool { return s.firstOf() == SeldomFirst }
+func (s *Store) countsUses() bool { return s.evictionOrder() == SeldomFirst }
 
 func creditSeconds(now, accessed uint32) uint32 {
 	if idleSeconds(now, accessed) > 0 {
@@ -26,7 +26,7 @@ func creditSeconds(now, accessed uint32) uint32 {
 
 // creditedAccess returns an item's access time after one more use under an LFU policy. entry is its word in the index.
 func (h *Handle) creditedAccess(it Item, entry uint64, now uint32) uint32 {
-	if entry&freqMask < freqMask-freqOne || it.Evictable() { // the last use that the index counts gives credit too, or Peek would see no need to
+	if entry&freqMask < freqMask-freqOne || it.Evictable() { // the last counted use earns credit too, because Peek skips the update if nothing changes
 		return now
 	}
 	credit := creditSeconds(now, it.accessed())
@@ -36,10 +36,10 @@ func (h *Handle) creditedAccess(it Item, entry uint64, now uint32) uint32 {
 	return (now + credit) & accessMask
 }
 
-// useSeconds is what the uses that the index counts are worth. As in Redis, the first one is a whole step.
+// useSeconds is the credit for each use count in the index. As in Redis, the first use is a whole step.
 var useSeconds = [...]int64{0, decaySeconds, decaySeconds + 3, decaySeconds + 6}
 
-// frequencySeconds is how far an item's counter is above that of a new key, at decaySeconds a step.
+// frequencySeconds returns how far an item's counter is above that of a new key, in decaySeconds per step.
 func frequencySeconds(it Item, entry uint64, now uint32) int64 {
 	reads, accessed := entry&freqMask>>freqShift, it.accessed()
 	return useSeconds[reads] + int64(creditSeconds(now, accessed)) - int64(idleSeconds(now, accessed))
@@ -47,5 +47,5 @@ func frequencySeconds(it Item, entry uint64, now uint32) int64 {
 
 // Frequency estimates Redis's LFU counter for the item that Find returned.
 func (l *Locked) Frequency(it Item, nowMS int64) int {
-	return max(0, newFrequency+int(frequencySeconds(it, *l.look(), l.h.s.seconds(nowMS))/decaySeconds))
+	return max(0, newFrequency+int(frequencySeconds(it, *l.lookupSlot(), l.h.s.seconds(nowMS))/decaySeconds))
 }

@@ -7,19 +7,17 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// ghosts remembers hashes of items that were evicted before they were read
-// again. One that comes back counts as read once. An entry is 16 bits of the hash
-// in one of the words that others choose; a word is the last four that went there.
-// A wrong match is one in 8,000, and costs an undeserved second chance.
+// ghosts remembers the hashes of items that were evicted from the small queue. If such a key is stored again, it starts
+// with one read. An entry is 16 bits of the hash, and other bits select its word, which holds the last four entries.
+// About one lookup in 8,000 matches falsely, which only gives that item an extra chance.
 type ghosts struct {
 	table atomic.Pointer[ghostTable]
-	// unused runs wait until nobody can be reading the table that had them.
+	// unused holds the runs of a replaced table until no goroutine can still be reading it.
 	unused []uint32
 }
 
-// ghostTable is words in runs, as many as fit the number of items: a memory that
-// reaches further back would take for used what only a larger cache would hold. It
-// is replaced, never changed, and read under a shard's lock.
+// ghostTable holds the ghost words in runs. Its size follows the number of items, because a longer history would favour
+// keys that only a larger cache could hold. A table is replaced rather than resized, and is read under a shard lock.
 type ghostTable struct {
 	s     *Store
 	runs  []uint32
@@ -48,7 +46,7 @@ func (g *ghosts) add(hash uint64) {
 	}
 }
 
-// frequency is freqOne for what is remembered, else 0.
+// frequency returns freqOne for a remembered hash, and 0 otherwise.
 func (g *ghosts) frequency(hash uint64) uint64 {
 	t := g.table.Load()
 	if t == nil {
@@ -61,7 +59,7 @@ func (g *ghosts) frequency(hash uint64) uint64 {
 	return 0
 }
 
-// foresee asks for the memory that frequency will read.
+// foresee prefetches the word that frequency will read.
 func (g *ghosts) foresee(hash uint64) {
 	if t := g.table.Load(); t != nil {
 		pages.Prefetch(unsafe.Pointer(t.word(hash)))
@@ -69,14 +67,14 @@ func (g *ghosts) foresee(hash uint64) {
 }
 
 const (
-	// ghostRunsMax is how many runs one step adds: 0.1 ms of clearing.
+	// ghostRunsMax is the number of runs that one step adds. Clearing them takes 0.1 ms.
 	ghostRunsMax = 16
-	// ghostSlack: a table that is wrong by less than 1/ghostSlack stays.
+	// The table is not resized if its size is within 1/ghostSlack of the target.
 	ghostSlack = 4
 )
 
-// fitGhosts makes room for as many ghosts as there are items, n, step by step. What
-// was remembered is forgotten then. The search for memory is locked.
+// fitGhosts resizes the table by one step towards n entries, which discards the history. The caller holds
+// Store.reclaiming.
 func (s *Store) fitGhosts(n int64) {
 	want := uint64(n / ghostsPerWord)
 	t := &ghostTable{s: s}
@@ -110,8 +108,8 @@ func (s *Store) fitGhosts(n int64) {
 	s.ghosts.table.Store(t)
 }
 
-// freeGhosts gives back the runs that the last table did not take over. The search
-// for memory is locked, and every shard was since that table was replaced.
+// freeGhosts frees the runs that the current table no longer uses. The caller holds Store.reclaiming, and has locked
+// every shard at least once since the table was replaced.
 func (s *Store) freeGhosts() {
 	for _, id := range s.ghosts.unused {
 		s.giveRun(id)

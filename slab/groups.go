@@ -7,28 +7,26 @@ import (
 	"sync/atomic"
 )
 
-// Groups says how statistics group items by size: what an item weighs, and the
-// bounds. It is the protocol's business: memcached's slab classes.
+// Groups defines how statistics group items by size. The protocol supplies it, to reproduce memcached's slab classes.
 type Groups struct {
-	Overhead  int // of every item, beside its key and value
-	FlagsSize int // of an item whose client flags are not 0
-	// Bounds never fall. Group i, from 1, is the first with Bounds[i-1] >= the
-	// weight; the last one takes the rest. Those up to groupTableMax, but the last,
-	// are multiples of 8. Of equal ones, which memcached has with a small -f, all
-	// but the first stay empty. None: there is one group.
+	Overhead  int // bytes added to every item's key and value
+	FlagsSize int // bytes added if the item's client flags are not 0
+	// Bounds is sorted. An item belongs to the first group i (counted from 1) with Bounds[i-1] >= its weight, or else
+	// to the last group. Bounds up to groupTableMax must be multiples of 8, except the last. If bounds are equal, as in
+	// memcached with a small -f, only the first of those groups is used. Without bounds there is one group.
 	Bounds []int
 }
 
 const (
-	// MaxGroups is as many as memcached has slab classes: one word of bits.
+	// MaxGroups is the number of slab classes in memcached. A set of groups fits in one word.
 	MaxGroups = 63
-	// groupTableMax: up to here a table of 8 KiB tells the group, above a search,
-	// whose cost is small beside that of such a value.
+	// Weights up to groupTableMax are looked up in an 8 KiB table. Larger ones use a binary search, which is cheap
+	// compared with handling such a value.
 	groupTableMax = 64 << 10
 	groupStep     = 3
 )
 
-// groups is Groups, made ready for lookups.
+// groups is Groups with a lookup table.
 type groups struct {
 	overhead, flagsSize int
 	bounds              []int
@@ -57,7 +55,7 @@ func newGroups(g Groups) (*groups, error) {
 	return t, nil
 }
 
-// find returns the group of a weight, from 0.
+// find returns the zero-based group of a weight.
 func (t *groups) find(weight int) int {
 	if at := uint(weight+1<<groupStep-1) >> groupStep; at < uint(len(t.of)) {
 		return int(t.of[at])
@@ -74,7 +72,7 @@ func (t *groups) weight(keyLen, valueLen int, flags uint32) int {
 	return n
 }
 
-// Weight is what the item counts for in its group, in bytes.
+// Weight returns the item's size in bytes as Groups defines it.
 func (it Item) Weight() int {
 	n := tierWeighs
 	if !it.has(bitTier) {
@@ -83,29 +81,28 @@ func (it Item) Weight() int {
 	return it.s.groups.weight(it.keyLen(), n, it.Flags())
 }
 
-// Group is the item's group, from 1.
+// Group returns the item's group, counted from 1.
 func (it Item) Group() int { return it.group() + 1 }
 
-// Heat is where an item stands by its age and use. Eviction decides for itself,
-// at the time it comes by; this is what statistics tell of it. The sweep changes
-// it, so a new item is hot for up to a minute or two in a large store.
+// Heat classifies an item by age and use. It serves only statistics; eviction does not depend on it. The sweep updates
+// it, so in a large store a new item may stay hot for a minute or two.
 type Heat uint8
 
 const (
-	Hot   Heat = iota // stored lately
-	Warm              // was read more than once
+	Hot   Heat = iota // stored recently
+	Warm              // read more than once
 	Cold              // neither
 	Fixed             // not evictable
 )
 
-// counting names a number that is kept for each group.
+// counting identifies a per-group counter.
 type counting uint8
 
-// The first four are the items of each Heat.
+// The first four counters are the numbers of items of each Heat.
 const (
 	countWeight counting = iota + 4
 	countSets
-	countEvicted // from here on what happens once in a while, see tally
+	countEvicted // this and the following counters change rarely; see tally
 	countEvictedNonzero
 	countEvictedUnfetched
 	countEvictedActive
@@ -119,32 +116,31 @@ const (
 	countMovesWithinWarm
 
 	countings
-	totalsFrom = countSets    // from here on ResetStats makes them 0
-	seldomFrom = countEvicted // from here on tally.seldom tells
+	totalsFrom = countSets    // ResetStats clears the counters from here on
+	seldomFrom = countEvicted // tally.seldom tracks the counters from here on
 )
 
-// counts are the numbers of one group.
+// counts holds the counters of one group.
 type counts [countings]int64
 
-// tally is what one goroutine at a time counts of the groups, with plain
-// instructions, in pending; publish makes it visible. An item may be stored by one
-// and removed by another, so a current value may be negative here: only the sum
-// over all tallies is right.
+// tally holds per-group counters. One goroutine at a time updates pending without atomic instructions, and publish
+// makes the updates visible. One loop may store an item and another remove it, so a single tally can be negative. Only
+// the sum over all tallies is meaningful.
 type tally struct {
 	pending [MaxGroups]counts
-	dirty   uint64 // a bit for each group of which something is pending
-	seldom  uint64 // a bit for each group of which something from seldomFrom on is
-	source  uint16 // of effects
+	dirty   uint64 // a bit for each group with pending updates
+	seldom  uint64 // a bit for each group with pending updates from seldomFrom on
+	source  uint16 // the Effect.Source of this tally's owner
 
 	_      [64]byte
 	mu     sync.Mutex // guards the rest
 	totals [MaxGroups]counts
-	used   uint64                   // a bit for each group of which something was ever counted
-	oldest [MaxGroups][Fixed]uint32 // idle seconds, as of the last whole sweep
+	used   uint64                   // a bit for each group that has ever been counted
+	oldest [MaxGroups][Fixed]uint32 // idle seconds, as of the last complete sweep
 	_      [64]byte
 }
 
-// count adds one to what is counted of group, from 0.
+// count increments a counter of a zero-based group.
 func (t *tally) count(group int, what counting) {
 	t.pending[group][what]++
 	t.dirty |= 1 << group
@@ -153,7 +149,7 @@ func (t *tally) count(group int, what counting) {
 	}
 }
 
-// add counts an item that has come into the index.
+// add counts an item that has entered the index.
 func (t *tally) add(it Item) {
 	group := it.group()
 	c := &t.pending[group]
@@ -180,7 +176,7 @@ func (t *tally) reclaim(it Item, what counting) {
 	}
 }
 
-// evict counts an item that makes room, and how long it was not used.
+// evict counts an evicted item and records its idle time.
 func (t *tally) evict(it Item, active bool, nowMS int64) {
 	group := it.group()
 	t.count(group, countEvicted)
@@ -198,7 +194,7 @@ func (t *tally) evict(it Item, active bool, nowMS int64) {
 	}
 }
 
-// spare counts an item that made no room because it was read.
+// spare counts an item that eviction kept because it had been read.
 func (t *tally) spare(it Item) {
 	group := it.group()
 	if it.Heat() == Warm {
@@ -209,7 +205,7 @@ func (t *tally) spare(it Item) {
 	t.reheat(it, Warm)
 }
 
-// reheat moves an item to another heat.
+// reheat changes an item's Heat.
 func (t *tally) reheat(it Item, to Heat) {
 	group := it.group()
 	t.pending[group][it.Heat()]--
@@ -218,8 +214,8 @@ func (t *tally) reheat(it Item, to Heat) {
 	it.setHeat(to)
 }
 
-// publish makes visible what was counted. Every turn that stored something does:
-// so it touches little of what was not counted.
+// publish makes the pending updates visible. It runs after every loop iteration that stored something, so it touches
+// only the groups that changed.
 func (t *tally) publish() {
 	if t.dirty == 0 {
 		return
@@ -244,34 +240,32 @@ func (t *tally) publish() {
 	t.mu.Unlock()
 }
 
-// PublishStats makes visible in GroupStats what this handle's loop counted so
-// far. Ticks do it, too.
+// PublishStats makes this Handle's counts visible to GroupStats. Tick does so too.
 func (h *Handle) PublishStats() { h.tally.publish() }
 
-// GroupStats are the numbers of one group.
+// GroupStats holds the statistics of one group.
 type GroupStats struct {
-	Used bool // there was ever anything of the group
+	Used bool // the group has been used
 
-	Hot, Warm, Cold, Fixed               int64 // items in the index now, dead ones that were not found yet included
-	Weight                               int64 // of these, see Groups
-	OldestHotS, OldestWarmS, OldestColdS int64 // seconds since the longest unused of them was used, as of the last whole sweep
+	Hot, Warm, Cold, Fixed               int64 // items in the index, including dead ones not yet reclaimed
+	Weight                               int64 // total weight of those items; see Groups
+	OldestHotS, OldestWarmS, OldestColdS int64 // longest idle time in seconds, as of the last complete sweep
 
 	Sets                                                     int64 // items put into the index
-	Evicted, EvictedNonzero, EvictedUnfetched, EvictedActive int64 // all; those with an expiry; never read; read lately
-	EvictedIdleS                                             int64 // seconds that the last evicted one was not used
+	Evicted, EvictedNonzero, EvictedUnfetched, EvictedActive int64 // all; those with an expiry; never read; read recently
+	EvictedIdleS                                             int64 // idle seconds of the last evicted item
 	OutOfMemory                                              int64 // reservations refused
 	Reclaimed                                                int64 // dead items (expired or flushed) found by requests, by eviction, and by the ticks' sweep
-	CrawlerReclaimed, CrawlerChecked                         int64 // dead items found, and all items looked at, by Crawl
-	ExpiredUnfetched                                         int64 // of both kinds of reclaimed, those never read
+	CrawlerReclaimed, CrawlerChecked                         int64 // dead items found and items examined by Crawl
+	ExpiredUnfetched                                         int64 // reclaimed items of both kinds that were never read
 	MovesToCold, MovesToWarm                                 int64
-	MovesWithinWarm                                          int64 // warm ones that made no room because they were read again
+	MovesWithinWarm                                          int64 // warm items that eviction kept because they were read again
 }
 
-// Items is the number of items of the group.
+// Items returns the number of items in the group.
 func (g *GroupStats) Items() int64 { return g.Hot + g.Warm + g.Cold + g.Fixed }
 
-// GroupStats sums over all handles: dst, extended as need be, has the numbers of
-// group i at i-1 then.
+// GroupStats sums the counters of all handles into dst, which it grows as needed. Group i is at index i-1.
 func (s *Store) GroupStats(dst []GroupStats) []GroupStats {
 	n := len(s.groups.bounds)
 	dst = slices.Grow(dst[:0], n)[:n]
@@ -299,8 +293,8 @@ func (s *Store) GroupStats(dst []GroupStats) []GroupStats {
 	return dst
 }
 
-// stats makes numbers of sums. A current value is below 0 for the moment between
-// what two loops publish, when one removed what the other has just stored.
+// stats converts summed counters to GroupStats. It clamps gauges at 0, because one loop may publish the removal of an
+// item before another has published its insertion.
 func (c *counts) stats() GroupStats {
 	return GroupStats{
 		Hot: max(0, c[Hot]), Warm: max(0, c[Warm]), Cold: max(0, c[Cold]), Fixed: max(0, c[Fixed]),
@@ -321,7 +315,7 @@ func (c *counts) stats() GroupStats {
 	}
 }
 
-// eachTally calls f with every tally, locked.
+// eachTally calls f with every tally, under that tally's lock.
 func (s *Store) eachTally(f func(*tally)) {
 	visit := func(t *tally) {
 		t.mu.Lock()
@@ -336,7 +330,7 @@ func (s *Store) eachTally(f func(*tally)) {
 	visit(&s.restoredTally)
 }
 
-// resetGroups sets the totals to zero; current values stay.
+// resetGroups clears the cumulative counters and keeps the gauges.
 func (s *Store) resetGroups() {
 	s.eachTally(func(t *tally) {
 		for i := range t.totals {
@@ -348,5 +342,5 @@ func (s *Store) resetGroups() {
 	}
 }
 
-// evictedIdles are, by group, the idle seconds of the item that was evicted last.
+// evictedIdles holds, for each group, the idle seconds of the last evicted item.
 type evictedIdles [MaxGroups]atomic.Uint32

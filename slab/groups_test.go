@@ -40,11 +40,11 @@ func TestGroupsThatAreRefused(t *testing.T) {
 		}
 	}
 	if _, err := newGroups(Groups{Bounds: []int{96, 1001}}); err != nil {
-		t.Errorf("the last bound may be any: %v", err)
+		t.Errorf("the last bound need not be a multiple of 8: %v", err)
 	}
 }
 
-// TestGroupsOfEqualBounds: memcached's classes with -f 1.01, and large ones.
+// TestGroupsOfEqualBounds tests memcached's classes with -f 1.01, and large classes.
 func TestGroupsOfEqualBounds(t *testing.T) {
 	groups, err := newGroups(Groups{Bounds: []int{96, 96, 96, 104, 80_000, 80_000, 524_288}})
 	if err != nil {
@@ -57,8 +57,7 @@ func TestGroupsOfEqualBounds(t *testing.T) {
 	}
 }
 
-// TestGroupOfAnItem: what an item keeps of its group is what its weight says, also
-// when it was made again with more fields.
+// TestGroupOfAnItem checks that an item's stored group matches its weight, even after it is rebuilt with more fields.
 func TestGroupOfAnItem(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: MinLimit, Loops: 1, Evict: true, Groups: testGroups})
 	h := s.Handle(0)
@@ -81,7 +80,7 @@ func TestGroupOfAnItem(t *testing.T) {
 	}
 }
 
-// groupStats publishes what all handles counted, and sums it.
+// groupStats publishes the counts of all handles, and returns their sum.
 func groupStats(s *Store) []GroupStats {
 	for i := range s.handles {
 		s.handles[i].PublishStats()
@@ -89,8 +88,7 @@ func groupStats(s *Store) []GroupStats {
 	return s.GroupStats(nil)
 }
 
-// checkGroups compares what was counted with what a walk over the index finds,
-// and with the shards' own counts.
+// checkGroups compares the group counters with a walk over the index, and with the shards' own counts.
 func checkGroups(t testing.TB, s *Store) {
 	t.Helper()
 	want := make([]GroupStats, len(s.groups.bounds))
@@ -110,7 +108,7 @@ func checkGroups(t testing.TB, s *Store) {
 	for i, got := range groupStats(s) {
 		w := want[i]
 		if got.Hot != w.Hot || got.Warm != w.Warm || got.Cold != w.Cold || got.Fixed != w.Fixed || got.Weight != w.Weight {
-			t.Errorf("group %d: counted %+v, there are %+v", i+1, got, w)
+			t.Errorf("group %d: counted %+v, found %+v", i+1, got, w)
 		}
 		items -= int(got.Items())
 		sum.Evicted += got.Evicted
@@ -140,8 +138,8 @@ func countBucket(sh *shard, b bucket, groups []GroupStats) {
 	}
 }
 
-// TestGroupStatsAgainstWalk runs random operations on several loops, in a store
-// that must evict, and compares what they counted with what is there.
+// TestGroupStatsAgainstWalk runs random operations on several loops in a store that must evict, and compares the
+// counters with the store's contents.
 func TestGroupStatsAgainstWalk(t *testing.T) {
 	for _, evict := range []bool{true, false} {
 		t.Run(fmt.Sprintf("evict=%v", evict), func(t *testing.T) {
@@ -199,7 +197,7 @@ func TestGroupStatsOfEvents(t *testing.T) {
 	set(t, h, "c", value(1, 1000), Spec{Flags: 9})
 	set(t, h, "c", value(1, 40), Spec{Flags: 9})
 	get(h, "a", testStartMS+1) // found dead
-	k := h.Key(0, []byte("b")) // replaced when dead
+	k := h.Key(0, []byte("b")) // replaces a dead item
 	it, _ := s.Handle(1).Reserve(&k, Spec{Evictable: true})
 	l := s.Handle(1).Lock(&k)
 	l.Put(it, testStartMS+1)
@@ -223,7 +221,7 @@ func TestGroupStatsOfEvents(t *testing.T) {
 	checkGroups(t, s)
 }
 
-// TestHeat: what is read twice is warm, what is not used is cold.
+// TestHeat checks that an item read twice becomes warm, and an unused one cold.
 func TestHeat(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true, Groups: testGroups})
 	h := s.Handle(0)
@@ -249,15 +247,14 @@ func TestHeat(t *testing.T) {
 	checkGroups(t, s)
 }
 
-// tickRound ticks until the sweep has come round.
+// tickRound ticks until the sweep has completed a round.
 func tickRound(h *Handle, nowMS int64) {
 	for range len(h.s.shards) {
 		h.Tick(nowMS)
 	}
 }
 
-// TestGroupStatsAreNeverNegative: what a loop removed may be visible before the
-// storing of it by another is.
+// TestGroupStatsAreNeverNegative covers one loop publishing a removal before another publishes the insertion.
 func TestGroupStatsAreNeverNegative(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 2, Groups: testGroups})
 	a, b := s.Handle(0), s.Handle(1)

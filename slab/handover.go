@@ -12,18 +12,15 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// A store whose arena is ordinary memory goes to the next process through two memory
-// files: HandOver moves it there, New with Config.Handover moves it out again. Each
-// part is given back where it was before the next one is copied, so that both
-// processes together never need more than a few megabytes above what the store has.
-// The memory is the process's own at both ends, with huge pages, which a memory file
-// does not have.
+// A store in anonymous memory passes to the next process through two memory files. HandOver moves the data into them,
+// and New with Config.Handover moves it out again. Each part is released at its source before the next is copied, so
+// the two processes together need only a few megabytes more than the store. Both processes keep the arena in their own
+// memory, because a memory file has no huge pages.
 
-// Handover is a store on its way from one process to the next. Who made the files
-// closes them.
+// Handover is a store in transit from one process to the next. The creator of the files closes them.
 type Handover struct {
-	Arena    *os.File // the runs in use, each where it lies in the arena
-	Metadata *os.File // as those of a memory file (restart_metadata.go); empty: there is no store
+	Arena    *os.File // the runs in use, each at its offset in the arena
+	Metadata *os.File // in the format of restart_metadata.go; empty if there is no store
 }
 
 const (
@@ -33,8 +30,8 @@ const (
 	reasonNotGiven = "nothing was handed over"
 )
 
-// HandOver moves the store into to. As with Save, no handle may be used any more, and
-// Close is all that may follow. After an error nothing is left of it.
+// HandOver moves the store into to. As with Save, no Handle may be used afterwards, and only Close may follow. After an
+// error the data is lost.
 func (s *Store) HandOver(to *Handover, nowMS int64, state []Field, progress func(done, of int64)) error {
 	if err := checkFields(state); err != nil {
 		return err
@@ -42,7 +39,7 @@ func (s *Store) HandOver(to *Handover, nowMS int64, state []Field, progress func
 	m := s.summary(nowMS, state, progress)
 	for id := range m.runs {
 		if m.runs[id].class == classFree {
-			m.runs[id].class = classBare // its memory stays here
+			m.runs[id].class = classBare // its memory is not transferred
 		}
 	}
 	err := errors.Join(to.Metadata.Truncate(0), to.Arena.Truncate(0), to.Arena.Truncate(int64(len(m.runs))<<runShift))
@@ -61,7 +58,7 @@ func (s *Store) HandOver(to *Handover, nowMS int64, state []Field, progress func
 	return err
 }
 
-// openHandover takes the metadata, if they fit.
+// openHandover loads the metadata, if it is compatible.
 func (s *Store) openHandover(c *Config) error {
 	text, err := io.ReadAll(io.NewSectionReader(c.Handover.Metadata, 0, math.MaxInt64))
 	switch {
@@ -75,8 +72,8 @@ func (s *Store) openHandover(c *Config) error {
 	return s.accept(c, text)
 }
 
-// takeOver moves the runs that were handed over into the arena, whose lists are made.
-// From here on nobody else can take them.
+// takeOver moves the transferred runs into the arena, whose lists have been rebuilt. After that, no other process can
+// restore them.
 func (s *Store) takeOver() error {
 	from := s.handover
 	s.handover = nil
@@ -93,7 +90,7 @@ func (s *Store) takeOver() error {
 	})
 }
 
-// openTaken is openFirst of an arena that has runs in use.
+// openTaken is openFirst for an arena that has runs in use.
 func (s *Store) openTaken() error {
 	a := &s.arena
 	if !s.system.strict && s.system.open(s.memory.Bytes) == nil {
@@ -108,13 +105,12 @@ func (s *Store) openTaken() error {
 		return err
 	}
 	if a.open < len(a.runs) && a.open < a.limit {
-		_ = s.opened(s.openFrom(a.open, a.limit)) // or else it is full with what it has
+		_ = s.opened(s.openFrom(a.open, a.limit)) // on failure, the store is limited to its current memory
 	}
 	return nil
 }
 
-// eachMoved calls move with all memory that is in use and where it lies, a few
-// megabytes at a time, on all cores.
+// eachMoved calls move with each range of memory in use and its offset, a few megabytes at a time, on all cores.
 func (s *Store) eachMoved(m *metadata, move func(part []byte, at int64) error) error {
 	var next atomic.Int64
 	var all sync.WaitGroup
@@ -134,7 +130,7 @@ func (s *Store) eachMoved(m *metadata, move func(part []byte, at int64) error) e
 	return errors.Join(failures...)
 }
 
-// movePart moves the runs in use of a part, those that lie together at once.
+// movePart moves the used runs between from and to, with one call for each contiguous range.
 func (s *Store) movePart(m *metadata, from, to int, move func(part []byte, at int64) error) error {
 	for from < to {
 		end := from

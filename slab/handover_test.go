@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// newHandover makes the files: a test has no need of memory files.
+// newHandover creates a Handover with ordinary files, which suffice for tests.
 func newHandover(t *testing.T) *Handover {
 	t.Helper()
 	var files [2]*os.File
@@ -22,8 +22,8 @@ func newHandover(t *testing.T) *Handover {
 	return &Handover{Arena: files[0], Metadata: files[1]}
 }
 
-// TestHandOver: all items go from store to store, twice, and the third begins empty,
-// since the second has them.
+// TestHandOver hands all items from store to store twice. Another store that uses the same files starts empty, because
+// the items have been taken.
 func TestHandOver(t *testing.T) {
 	for name, system := range map[string]func() *system{"": func() *system { return nil }, "strict": func() *system {
 		s := theSystem()
@@ -39,7 +39,7 @@ func TestHandOver(t *testing.T) {
 			}
 			items := storeAllKinds(t, first, 2000)
 			if missing := checkItems(t, first, items); missing > 0 {
-				t.Fatalf("%d items are missing before", missing)
+				t.Fatalf("%d items are missing before the handover", missing)
 			}
 			s := first
 			for range 2 {
@@ -63,13 +63,14 @@ func TestHandOver(t *testing.T) {
 				t.Fatalf("taken twice: %+v, %v", third.Restart(), err)
 			}
 			third.Close()
-			storeAllKinds(t, s, 5000) // it can be written, and evicts
+			storeAllKinds(t, s, 5000) // the store accepts writes, and evicts
 			s.Close()
 		})
 	}
 }
 
-// TestHandOverThatDoesNotFit begins empty, and says why. It is refused before, and still there, if it must fit.
+// TestHandOverThatDoesNotFit checks that an incompatible store starts empty and reports why. With MustFit, New fails
+// and leaves the data in place.
 func TestHandOverThatDoesNotFit(t *testing.T) {
 	h := newHandover(t)
 	c := Config{LimitBytes: 16 << 20, Evict: true, StartMS: testStartMS, FileSettings: []Field{{"a", "1"}}}
@@ -84,7 +85,7 @@ func TestHandOverThatDoesNotFit(t *testing.T) {
 	s.Close()
 	c.Handover, c.FileSettings, c.MustFit = h, []Field{{"a", "2"}}, true
 	if _, err := New(c); !errors.Is(err, ErrMisfit) {
-		t.Errorf("what must fit: %v", err)
+		t.Errorf("with MustFit: %v", err)
 	}
 	c.MustFit = false
 	s, err = New(c)

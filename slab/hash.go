@@ -12,12 +12,12 @@ const (
 	slotBits = slots.Bits
 )
 
-// Key is a key with what is derived from it.
+// Key is a key with its hash and slot.
 type Key struct {
 	DB    uint16
 	Slot  uint16 // CRC16 of the key, or of its {tag}, modulo Slots
 	Bytes []byte
-	Hash  uint64 // seeded; of database and bytes
+	Hash  uint64 // seeded hash of DB and Bytes
 }
 
 // wide maps a hash to 0..n-1 by its high bits.

@@ -2,35 +2,35 @@ package slab
 
 import "math/bits"
 
-// Held are the locks of all keys of one command, which gets to them by Handle.Under. What it changes is
-// one step for everybody else, and for a crash: its effects stand in one group of the log. Keep a Held,
-// so that its memory is used again.
+// Held is the set of shard locks for all keys of one command, which accesses the keys through Handle.Under. The
+// command's changes are atomic for other clients and in a crash, because its effects form one group in the log. Reuse a
+// Held to avoid allocations.
 //
-// Nobody waits for a shard while holding another, but who has Store.widening. So one command
-// at a time may lock what it did not name before, in any order.
+// Only the holder of Store.widening may wait for a shard while it holds another. So one command at a time may lock
+// undeclared keys, in any order.
 type Held struct {
-	h         *Handle  // nil: nothing is locked
-	one       *shard   // of LockOne; nil: shards says which are locked
+	h         *Handle  // nil if nothing is locked
+	one       *shard   // set by LockOne; if nil, shards lists the locked shards
 	shards    []uint64 // a bit for each shard that is locked
-	low, high int      // the words that have some
+	low, high int      // the range of words in shards that have bits set
 	count     int
 	widens    bool
-	token     bool // it has Store.widening
+	token     bool // it holds Store.widening
 	confined  bool // see LockConfined
 	exhausted bool // the reserve is used up, and a search has failed
-	told      bool // somebody reads effects
+	logged    bool // effects are being logged
 }
 
 const (
-	// heldTries is how often a busy shard is tried before all are given up: most look at one
-	// key, which takes less.
+	// heldTries is the number of attempts to lock a busy shard before all locks are released. Most holders access one
+	// key, which takes less time than that.
 	heldTries = 64
-	// heldFew: more shards are seldom free at the same moment. Who wants them waits for one
-	// after the other.
+	// More than heldFew shards are seldom free at the same moment, so a command that needs more waits for them one at a
+	// time.
 	heldFew = 16
 )
 
-// LockOne is LockAll of one key: most commands have no more.
+// LockOne is LockAll for a single key, which is the common case.
 func (h *Handle) LockOne(k *Key, x *Held) bool {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	if !sh.mu.TryLock() && !h.await(&sh.mu) {
@@ -59,15 +59,14 @@ func (x *Held) beginOne(h *Handle, sh *shard) {
 	x.beginAtomic()
 }
 
-const errHeldInUse = "BUG: slab: a Held that holds locks is used for more"
+const errHeldInUse = "BUG: slab: a Held was reused while it holds locks"
 
-// LockAll locks the shards of all keys, of which some may be equal. Nothing may block until Held.Unlock.
-// false: Handle.Patience was over, and nothing is locked.
+// LockAll locks the shards of all keys, which may include duplicates. The caller must not block until Held.Unlock. It
+// returns false, with nothing locked, if Handle.Patience ends the wait.
 func (h *Handle) LockAll(keys []Key, x *Held) bool { return h.lockAll(keys, x, false) }
 
-// LockWidening is LockAll for a command that may meet keys that it did not name, such as a
-// script: Held.Lock locks their shards, too. There is one such command at a time; all others
-// go on with the shards that it does not have.
+// LockWidening is LockAll for a command that may access undeclared keys, such as a script. Held.Lock locks their shards
+// later. Only one such command runs at a time, and other commands continue on the shards that it does not hold.
 func (h *Handle) LockWidening(keys []Key, x *Held) bool { return h.lockAll(keys, x, true) }
 
 func (h *Handle) lockAll(keys []Key, x *Held, widens bool) bool {
@@ -95,7 +94,7 @@ func (h *Handle) LockEvery(x *Held) bool {
 	return locked
 }
 
-// await takes a lock. false: Handle.Patience is over.
+// await acquires a lock. It returns false if Handle.Patience ends the wait.
 func (h *Handle) await(mu *seqLock) bool {
 	for times := 0; !mu.TryLock(); times++ {
 		if h.Patience == nil {
@@ -109,7 +108,7 @@ func (h *Handle) await(mu *seqLock) bool {
 	return true
 }
 
-// LockRest locks all shards that are not, for a command that widens.
+// LockRest locks all remaining shards for a widening command.
 func (x *Held) LockRest() {
 	h := x.h
 	if !x.widens || h.every {
@@ -144,12 +143,12 @@ func (x *Held) wantAll(h *Handle, keys []Key, widens bool) {
 
 func (x *Held) beginAtomic() {
 	s := x.h.s
-	if x.told = s.told.Load() != 0; x.told {
+	if x.logged = s.loggedKinds.Load() != 0; x.logged {
 		s.log.BeginAtomic(x.h.tally.source, x.widens)
 	}
 }
 
-// want notes a key's shard, and reports whether it is new.
+// want adds a key's shard to the set, and reports whether it is new.
 func (x *Held) want(k *Key) bool {
 	id := int(k.Slot & x.h.s.shardMask)
 	word, bit := id/64, uint64(1)<<(id%64)
@@ -162,7 +161,7 @@ func (x *Held) want(k *Key) bool {
 	return true
 }
 
-// next is the first shard from id on that is wanted; -1: there is none.
+// next returns the first shard in the set from id on, or -1.
 func (x *Held) next(id int) int {
 	for word := max(id/64, x.low); word <= x.high; word++ {
 		rest := x.shards[word]
@@ -176,7 +175,7 @@ func (x *Held) next(id int) int {
 	return -1
 }
 
-// lockInTurn takes Store.widening, and locks what is wanted, one shard after the other.
+// lockInTurn takes Store.widening, and then locks the shards in the set one at a time.
 func (x *Held) lockInTurn() bool {
 	s := x.h.s
 	if !x.h.await(&s.widening) {
@@ -196,7 +195,7 @@ func (x *Held) lockInTurn() bool {
 	return true
 }
 
-// giveUp releases what is locked: the shards before one.
+// giveUp unlocks the shards numbered below before, empties the set, and returns false.
 func (x *Held) giveUp(before int) bool {
 	for id := x.next(0); id >= 0; id = x.next(id + 1) {
 		if x.shards[id/64] &^= 1 << (id % 64); id < before {
@@ -207,7 +206,7 @@ func (x *Held) giveUp(before int) bool {
 	return false
 }
 
-// lockAtOnce locks what is wanted, or gives all up and waits for the one that is busy.
+// lockAtOnce locks all shards in the set. If one is busy, it releases the others, waits for that one, and retries.
 func (x *Held) lockAtOnce() bool {
 	shards := x.h.s.shards
 	for first := x.next(0); ; {
@@ -243,15 +242,15 @@ func (sh *shard) tryLockAgain() bool {
 	return false
 }
 
-// InUse reports whether x is between a lock and its Unlock, even of no shard.
+// InUse reports whether x is between a lock call and Unlock, even if it holds no shard.
 func (x *Held) InUse() bool { return x.h != nil }
 
 // Any reports whether shards are locked, and Every whether all are.
 func (x *Held) Any() bool   { return x.h != nil && x.count > 0 }
 func (x *Held) Every() bool { return x.h != nil && x.count == len(x.h.s.shards) }
 
-// Lock reports whether a key's shard is locked. A command that widens locks it; any other one begins
-// again with LockWidening.
+// Lock reports whether a key's shard is held. For a widening command it locks the shard if necessary. Any other command
+// must restart with LockWidening if the result is false.
 func (x *Held) Lock(k *Key) bool {
 	id := int(k.Slot & x.h.s.shardMask)
 	switch sh := &x.h.s.shards[id]; {
@@ -267,14 +266,14 @@ func (x *Held) Lock(k *Key) bool {
 	return true
 }
 
-// Unlock releases all there is, and lets indexes grow.
+// Unlock releases all locks, and then grows the indexes that need it.
 func (x *Held) Unlock() {
 	h := x.h
 	if h == nil {
 		return
 	}
 	s := h.s
-	if x.told {
+	if x.logged {
 		s.log.EndAtomic(h.tally.source)
 	}
 	if sh := x.one; sh != nil {

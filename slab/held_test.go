@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// heldStore has few shards, so that keys meet.
+// heldStore returns a store with few shards, so that keys share them.
 func heldStore(t testing.TB, loops int) *Store {
 	t.Helper()
 	s, err := New(Config{LimitBytes: 16 << 20, Shards: 64, Loops: loops, Evict: true, StartMS: 1})
@@ -34,7 +34,7 @@ func reserveText(t testing.TB, h *Handle, k *Key, text string) Item {
 	return it
 }
 
-// TestHeldSameKey: a key may be named several times, and changed any number of times.
+// TestHeldSameKey checks that a key may be named several times, and changed any number of times.
 func TestHeldSameKey(t *testing.T) {
 	s := heldStore(t, 1)
 	h := s.Handle(0)
@@ -71,13 +71,13 @@ func TestHeldSameKey(t *testing.T) {
 	l.Remove(it)
 	l.Settle()
 	if _, found := find(1); found != Miss {
-		t.Error("a key that was removed is there by its other name")
+		t.Error("a removed key is still found through its duplicate")
 	}
 	x.Unlock()
 }
 
-// TestHeldIsOneStep: commands of several kinds move amounts between accounts, and whoever
-// looks at all of them finds the same sum.
+// TestHeldIsOneStep moves amounts between accounts with several kinds of locking, and checks that a reader of all
+// accounts always sees the same sum.
 func TestHeldIsOneStep(t *testing.T) {
 	const loops, accounts, rounds = 3, 40, 4000
 	s := heldStore(t, loops)
@@ -110,7 +110,7 @@ func TestHeldIsOneStep(t *testing.T) {
 			for range rounds {
 				a, b, c := r.IntN(accounts), r.IntN(accounts), r.IntN(accounts)
 				switch r.IntN(8) {
-				case 0: // a script, which names one key and meets others
+				case 0: // a script that declares one key and then locks others
 					h.LockWidening(all[a:a+1], &x)
 					change(h, a, -2)
 					for _, i := range []int{b, c} {

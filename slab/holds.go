@@ -2,15 +2,15 @@ package slab
 
 import "time"
 
-// NoteHold says how long at most a command had locks of shards. Only who knows the time anyway tells.
-// A process that got no processor meanwhile counts, as others have waited.
+// NoteHold records an upper bound on the time for which a command held shard locks. Only callers that measure the time
+// anyway call it. Time during which the process was descheduled counts too, because other loops were waiting.
 func (h *Handle) NoteHold(d time.Duration) {
 	if int64(d) > h.longestHold.Load() {
 		h.longestHold.Store(int64(d))
 	}
 }
 
-// LongestHold is the longest of what NoteHold was told, and of the sweeps' locks.
+// LongestHold returns the longest lock hold that NoteHold has recorded, including those of the sweep.
 func (s *Store) LongestHold() time.Duration {
 	longest := int64(0)
 	for i := range s.handles {
@@ -19,7 +19,7 @@ func (s *Store) LongestHold() time.Duration {
 	return time.Duration(longest)
 }
 
-// ForgetHolds makes LongestHold begin anew.
+// ForgetHolds resets LongestHold.
 func (s *Store) ForgetHolds() {
 	for i := range s.handles {
 		s.handles[i].longestHold.Store(0)

@@ -7,19 +7,18 @@ import (
 	"unsafe"
 )
 
-// A bucket is one cache line: a word of seven tags and a count, then seven
-// slots. The count says how many items whose way led over this bucket had to
-// go further, so a search ends at the first bucket where it is zero.
+// A bucket is one cache line: a word with seven tags and an overflow count, then seven slots. The overflow count is the
+// number of items whose probe passed this bucket, so a lookup ends at the first bucket where it is zero.
 //
 //	byte 0..6   tag of slot 0..6, 0 when it is empty
-//	byte 7      items that went further; stays at 255 once there
+//	byte 7      overflow count; stays at 255 once it gets there
 //	word 1..7   hash:22 | frequency:2 | reference:40
 const (
 	bucketShift = 6
 	bucketSlots = 7
 	segBuckets  = segSize >> bucketShift
 
-	homeBits  = 22 // of the hash in a slot: they choose the home bucket
+	homeBits  = 22 // hash bits stored in a slot; they select the home bucket
 	refBits   = 40
 	refMask   = 1<<refBits - 1
 	freqShift = refBits
@@ -32,60 +31,56 @@ const (
 	overOne  = 1 << 56
 	overMax  = 0xff << 56
 
-	// An index grows at 44/50 of its slots, by an eighth on average. The shards of
-	// a store fill alike, and must not all grow at once: each grows by a share of
-	// its own, from 1/growLeast to 1/(growLeast+growSpread-1). So a slot costs
-	// 11 bytes on average; growth moves an item about nine times in all, in the
-	// order of memory.
+	// An index grows when 44/50 of its slots are used, by an eighth on average. Shards fill at the same rate and must
+	// not all grow at once, so each grows by its own fraction, from 1/growLeast to 1/(growLeast+growSpread-1). A slot
+	// then costs 11 bytes on average, and growth moves an item about nine times in total, in memory order.
 	loadNum, loadDen      = 44, 50
 	growLeast, growSpread = 6, 6
 	// Removals leave items far from their home buckets, and searches in a dense index would then become long. Until
 	// 1/churnShare of its items have been removed, an index fills up to denseNum/loadDen, and grows by half its
 	// share. A slot then costs 10.3 bytes.
 	denseNum, churnShare = 46, 16
-	// fullNum/loadDen of the slots is where an index takes no more; a store that
-	// may not evict begins to refuse a little before.
+	// An index accepts no more items at a load of fullNum/loadDen. A non-evicting store starts to refuse them slightly
+	// earlier.
 	fullNum = 49
 )
 
-// tagOf is the part of the hash that a bucket's first word keeps: 7 bits that
-// the home bits do not have, and one so that it is never 0.
+// tagOf returns the tag of a hash: 7 bits that are not among the home bits, plus a set bit so that it is never 0.
 func tagOf(hash uint64) uint64 { return hash>>32&0xff | 0x80 }
 
-// matchTag returns a word with bit 7 of byte i set where tag i may be equal (a
-// byte above an equal one may be set wrongly: the slot is compared, too).
+// matchTag returns a word with bit 7 of byte i set where tag i may equal tag. The byte above a match can be a false
+// positive, so the caller also compares the slot.
 func matchTag(meta, tag uint64) uint64 {
 	x := meta ^ tag*tagLows
 	return (x - tagLows) & ^x & tagHighs
 }
 
-// table is one generation of an index: n buckets in segments. Items are in
-// order of their hashes' home bits, so a larger table has them in the same order
-// and growing is one walk from the first bucket to the last.
+// table is one generation of an index: n buckets, stored in segments. Items are ordered by the home bits of their
+// hashes, so a larger table has the same order and growing takes one pass over the buckets.
 type table struct {
-	segs []uint32 // where each segment is: arena offset >> segShift; zeroSeg before its first item
+	segs []uint32 // each segment's arena offset >> segShift; zeroSeg until it gets an item
 	n    uint32
 }
 
-// index finds a shard's items.
+// index is a shard's hash table.
 type index struct {
 	store *Store
 	cur   table
-	old   table    // while growing: what is not moved yet
+	old   table    // during a resize, the items not yet moved
 	moved uint32   // home buckets of old below this are in cur
-	spare []uint32 // segments for cur, given out when it first needs them
+	spare []uint32 // segments reserved for cur, assigned on first use
 	items int
 	// changes grows by two with every item that is added or removed, which may move others.
 	changes uint32
-	grow    int    // items from which the index wants to grow
-	removed int    // items, since the table was made
-	phase   uint32 // which of the shares it grows by
-	// starved: a segment was wanted while none was spare.
+	grow    int    // item count at which the index should grow
+	removed int    // items removed since the table was created
+	phase   uint32 // selects the growth fraction
+	// starved is set when a segment was needed and spare was empty.
 	starved bool
-	// expected: buckets for what is going to be restored; 0: nobody knows.
+	// expected is the number of buckets that the data being restored will need, or 0 if unknown.
 	expected uint32
 
-	hint atomic.Pointer[table] // cur, for Foresee, which takes no lock for it
+	hint atomic.Pointer[table] // a copy of cur for lock-free readers
 }
 
 type bucket = unsafe.Pointer
@@ -108,7 +103,7 @@ func (t *table) next(i uint32) uint32 {
 	return i
 }
 
-// tableOf returns the table in which an item with this hash is, or belongs.
+// tableOf returns the table and the home bucket for a hash.
 func (x *index) tableOf(hash uint64) (*table, uint32) {
 	if x.old.n != 0 {
 		if at := home(hash, x.old.n); at >= x.moved {
@@ -161,8 +156,8 @@ func (x *index) locate(hash uint64, r ref) *uint64 {
 	return nil
 }
 
-// insert adds an item that is not there: reference and frequency. It fails only
-// when every bucket is full.
+// insert adds a new entry v, which holds a reference and a frequency. It fails only if the index is full or lacks a
+// segment.
 func (x *index) insert(hash, v uint64) bool {
 	if x.items >= int(x.cur.n)*bucketSlots*fullNum/loadDen {
 		return false
@@ -179,7 +174,7 @@ func (x *index) insert(hash, v uint64) bool {
 	return true
 }
 
-// put writes v into the first free slot on the way from bucket at.
+// put writes v into the first free slot of the probe sequence that starts at bucket at.
 func (x *index) put(t *table, at uint32, tag, v uint64) bool {
 	from, steps := at, uint32(0)
 	for ; steps < t.n && x.back(t, at); steps++ {
@@ -193,14 +188,14 @@ func (x *index) put(t *table, at uint32, tag, v uint64) bool {
 		x.over(b, 1)
 		at = t.next(at)
 	}
-	for ; steps > 0; steps-- { // take the counts back
+	for ; steps > 0; steps-- { // undo the overflow counts
 		x.over(x.bucket(t, from), -1)
 		from = t.next(from)
 	}
 	return false
 }
 
-// over changes a bucket's count of items that went further.
+// over adjusts a bucket's overflow count.
 func (x *index) over(b bucket, by int) {
 	word := *meta(b)
 	if word >= overMax {
@@ -209,7 +204,7 @@ func (x *index) over(b bucket, by int) {
 	*meta(b) = word + uint64(by)*overOne
 }
 
-// back makes sure that bucket i has memory behind it.
+// back ensures that bucket i is backed by a segment.
 func (x *index) back(t *table, i uint32) bool {
 	s := &t.segs[i/segBuckets]
 	if *s != x.store.zeroSeg {
@@ -238,10 +233,10 @@ func (x *index) remove(hash uint64, p *uint64) {
 	}
 }
 
-// churnLimit is the number of removals from which the index must not be dense.
+// churnLimit returns the number of removals after which the index must not be dense.
 func (x *index) churnLimit() int { return int(x.cur.n) * bucketSlots / churnShare }
 
-// take empties slot p, which is on the way from bucket at.
+// take empties slot p, which is in the probe sequence that starts at bucket at.
 func (x *index) take(t *table, at uint32, p *uint64) {
 	for range t.n {
 		b := x.bucket(t, at)
@@ -254,14 +249,14 @@ func (x *index) take(t *table, at uint32, p *uint64) {
 		x.over(b, -1)
 		at = t.next(at)
 	}
-	panic("BUG: slab: slot is not on its hash's way")
+	panic("BUG: slab: slot is not in its hash's probe sequence")
 }
 
-// moveStep is how many home buckets of the old table every insert moves, in about
-// a microsecond: the move ends in a tenth of the inserts until the next.
+// moveStep is the number of old home buckets that each insert migrates, in about a microsecond. A migration then
+// finishes within a tenth of the inserts before the next one.
 const moveStep = 16
 
-// move moves the items of the next home buckets from the old table.
+// move migrates the items of the next home buckets from the old table.
 func (x *index) move(homes int) {
 	for ; homes > 0 && x.old.n != 0; homes-- {
 		if !x.moveHome(x.moved) {
@@ -281,8 +276,8 @@ func (x *index) move(homes int) {
 	}
 }
 
-// releaseEmpty releases segment i of the old table unless something is in it:
-// the way from the last bucket leads to the first ones.
+// releaseEmpty releases segment i of the old table if it is empty. It may not be, because probes wrap around from the
+// last bucket to the first ones.
 func (x *index) releaseEmpty(i uint32) {
 	for at := i * segBuckets; at < (i+1)*segBuckets; at++ {
 		if *meta(x.bucket(&x.old, at)) != 0 {
@@ -292,7 +287,7 @@ func (x *index) releaseEmpty(i uint32) {
 	x.release(i)
 }
 
-// release makes segment i of the old table one for the new table.
+// release makes segment i of the old table available to the new table.
 func (x *index) release(i uint32) {
 	if s := x.old.segs[i]; s != x.store.zeroSeg {
 		atomic.StoreUint32(&x.old.segs[i], x.store.zeroSeg)
@@ -300,7 +295,7 @@ func (x *index) release(i uint32) {
 	}
 }
 
-// trim gives back the segments that the new table will not need.
+// trim frees the spare segments that the new table will not need.
 func (x *index) trim() {
 	need := 0
 	for _, seg := range x.cur.segs {
@@ -315,8 +310,8 @@ func (x *index) trim() {
 	}
 }
 
-// moveHome moves the items whose home in the old table is bucket at: all of them,
-// or none when the new table lacks memory, since a search looks into one table.
+// moveHome migrates the items whose home in the old table is bucket from. If the new table lacks memory it moves none
+// of them, because a lookup searches only one table.
 func (x *index) moveHome(from uint32) bool {
 	n, first, last := x.atHome(from)
 	if n == 0 {
@@ -337,7 +332,7 @@ func (x *index) moveHome(from uint32) bool {
 				continue
 			}
 			if !x.put(&x.cur, home(v, x.cur.n), word>>(8*i)&0xff, v) {
-				panic("BUG: slab: an index moves items for which it has no room")
+				panic("BUG: slab: no room in the new table while resizing an index")
 			}
 			x.take(&x.old, from, p)
 			if n--; n == 0 {
@@ -348,8 +343,8 @@ func (x *index) moveHome(from uint32) bool {
 	}
 }
 
-// atHome counts the items whose home in the old table is bucket at, and returns the
-// lowest and the highest of their homes in the new one.
+// atHome counts the items whose home in the old table is bucket from, and returns the lowest and highest of their homes
+// in the new table.
 func (x *index) atHome(from uint32) (n int, first, last uint32) {
 	at := from
 	first = x.cur.n
@@ -372,8 +367,7 @@ func (x *index) atHome(from uint32) (n int, first, last uint32) {
 	return n, first, last
 }
 
-// room makes sure that n items find free slots in the new table on the way from
-// bucket at.
+// room ensures that the new table has n free slots in the probe sequence that starts at bucket at.
 func (x *index) room(at uint32, n int) bool {
 	for range x.cur.n {
 		if !x.back(&x.cur, at) {
@@ -387,21 +381,19 @@ func (x *index) room(at uint32, n int) bool {
 	return false
 }
 
-// wantsGrow reports whether there are more items than the index is good for, or a
-// growing one lacks memory to go on.
+// wantsGrow reports whether the index is overloaded, or needs more memory to continue a resize.
 func (x *index) wantsGrow() bool { return x.items >= x.grow && x.old.n == 0 || x.starved }
 
-// thinNum/loadDen of its slots is where an index has become too large for its
-// items. It shrinks to thinTo/loadDen, and by half at most: what is inserted while
-// it moves must fit.
+// An index shrinks when its load falls below thinNum/loadDen. It shrinks to a load of thinTo/loadDen, but by at most
+// half, because items inserted during the migration must fit.
 const thinNum, thinTo = 22, 38
 
-// wantsShrink reports whether there are far fewer items than the index is good for.
+// wantsShrink reports whether the index is much larger than its items need.
 func (x *index) wantsShrink() bool {
 	return x.old.n == 0 && x.cur.n > 2*segBuckets && x.items < int(x.cur.n)*bucketSlots*thinNum/loadDen
 }
 
-// nextSize is the number of buckets of the next generation, in whole segments.
+// nextSize returns the number of buckets of the next table, rounded up to whole segments.
 func (x *index) nextSize() uint32 {
 	if x.wantsShrink() {
 		n := max(x.cur.n/2, uint32(x.items*loadDen/(bucketSlots*thinTo)))
@@ -414,13 +406,12 @@ func (x *index) nextSize() uint32 {
 	return (x.cur.n + max(x.cur.n/by, 1) + segBuckets - 1) / segBuckets * segBuckets
 }
 
-// growSlack is what a growing index may need beyond the segments by which the
-// new table is larger and those that the move has released: the one that is being
-// moved, the old table's first, into which the way from its last bucket leads, the
-// new table's last, and one more. When even more is wanted, starved says so.
+// growSlack is the number of extra segments that a resize may need, beyond the difference in size and the segments that
+// the migration releases. They cover the segment being migrated, the old table's first (where probes wrap around), the
+// new table's last, and one more. If even more are needed, starved is set.
 const growSlack = 4
 
-// growNeeds is how many segments it takes to grow into n buckets, or to go on.
+// growNeeds returns the number of segments needed to start a resize to n buckets, or to continue the current one.
 func (x *index) growNeeds(n uint32) int {
 	if x.old.n != 0 {
 		return growSlack
@@ -428,8 +419,7 @@ func (x *index) growNeeds(n uint32) int {
 	return min(max(int(n)-int(x.cur.n), 0)/segBuckets+growSlack, int(n/segBuckets))
 }
 
-// start begins to grow into n buckets, with the segments that this needs, or
-// goes on with those.
+// start begins a resize to n buckets with the given segments, or adds them to the current resize.
 func (x *index) start(n uint32, segs []uint32) {
 	x.starved = false
 	x.spare = append(x.spare, segs...)
@@ -446,16 +436,16 @@ func (x *index) setGrow() {
 	x.grow, x.removed = int(x.cur.n)*bucketSlots*denseNum/loadDen, 0
 }
 
-// growLater puts the next wish off: there was no memory, or another loop was faster.
+// growLater postpones growth, because there was no memory or another loop has already grown the index.
 func (x *index) growLater() { x.grow, x.starved = max(x.grow, x.items+x.items/32+1), false }
 
-// shrink gives back what an empty index does not need.
+// shrink frees the segments that an empty index does not need.
 func (x *index) shrink() {
 	if x.items != 0 || x.old.n != 0 || x.cur.n == segBuckets {
 		return
 	}
 	segs := slices.DeleteFunc(append(x.spare, x.cur.segs...), func(seg uint32) bool { return seg == x.store.zeroSeg })
-	x.spare = segs[:min(1, len(segs))] // which no other loop gets meanwhile
+	x.spare = segs[:min(1, len(segs))] // keep one, so that another loop cannot take it
 	for _, seg := range segs[len(x.spare):] {
 		x.store.freeSegment(seg)
 	}
@@ -478,8 +468,7 @@ func (s *Store) newTable(n uint32) table {
 	return t
 }
 
-// full reports whether the index can take few more items: a store that may not
-// evict then refuses.
+// full reports whether the index is nearly full. A non-evicting store then refuses new items.
 func (x *index) full() bool {
 	return x.items >= int(x.cur.n)*bucketSlots*(fullNum-1)/loadDen
 }

@@ -1,15 +1,13 @@
 package slab
 
-// While a store is restored nobody waits for a single change, and there is a guess of how
-// many items it will have. So an index that must grow then takes the size for all of
-// them, or twice its own, and moves at once, in the order of memory: an item is moved
-// once in all, not nine times, and recovery takes a third less of the processors.
+// During recovery no client waits for a single change, and the final number of items can be estimated. An index that
+// must grow then takes its expected size, or at most twice its current size, and migrates all items at once in memory
+// order. Each item moves about once instead of nine times, which saves a third of recovery's CPU time.
 
-// Expect says how many items a store that is restored will have in the end. It may be
-// called again when more is known. An empty store's indexes have room for so many then,
-// others when they grow, by twice their size at most: what is there may have been set
-// again and again. Fit ends it. What there is no memory for is not expected, and of what
-// is expected empty indexes get no more than expectShare of memory at once.
+// Expect announces how many items the store will hold after recovery. It may be called again with a better estimate,
+// and Fit ends its effect. Empty indexes are sized at once, using at most 1/expectShare of memory. Other indexes at
+// most double each time they grow, because the log may set the same keys repeatedly. The estimate is capped at the
+// number of items that fit in memory.
 func (s *Store) Expect(items int64) {
 	st := s.Stats()
 	each := int64(expectBytes)
@@ -32,29 +30,26 @@ func (s *Store) Expect(items int64) {
 }
 
 const (
-	// expectBytes is what an item has at least, with its part of the index.
+	// expectBytes is the minimum size of an item, including its share of the index.
 	expectBytes = 64
-	// expectMargin is what shards may have above their share, in parts of it: with ten
-	// thousand items three standard deviations.
+	// A shard may exceed its share of the items by 1/expectMargin. With ten thousand items, that is three standard
+	// deviations.
 	expectMargin = 32
-	// expectShare of memory is less than the sixteenth by which recovery raises the limit,
-	// with the runs that are kept for growth: items that have fit fit again, whatever is
-	// expected.
+	// 1/expectShare of memory, plus the runs held back for growth, is less than the sixteenth by which recovery raises
+	// the limit. So items that fitted before fit again, even if the estimate is wrong.
 	expectShare = 20
 )
 
-// bucketsFor is how many buckets an index of so many items has, in whole segments.
+// bucketsFor returns the number of buckets for an index of the given items, rounded up to whole segments.
 func bucketsFor(items int64) uint32 {
 	slots := (items + items/expectMargin) * loadDen / loadNum
 	return uint32(slots/(bucketSlots*segBuckets)+1) * segBuckets
 }
 
-// fitMargin is by which part of its size an index may be too large. Less is not worth
-// that it moves.
+// Fit leaves an index alone if it is too large by less than 1/fitMargin.
 const fitMargin = 8
 
-// Fit ends what Expect began: indexes that have become too large for what they have in the
-// end shrink, and all lie close together.
+// Fit ends the effect of Expect. It shrinks oversized indexes, and packs all segments into as few runs as possible.
 func (s *Store) Fit() {
 	for i := range s.shards {
 		sh := &s.shards[i]
@@ -76,7 +71,7 @@ func (s *Store) Fit() {
 	}
 }
 
-// growAtOnce is grow for a store that is restored.
+// growAtOnce is grow for a store that is being restored.
 func (h *Handle) growAtOnce(sh *shard) {
 	sh.lock()
 	x := &sh.index
@@ -90,8 +85,8 @@ func (h *Handle) growAtOnce(sh *shard) {
 	}
 }
 
-// resize makes a shard's index one of n buckets, at once, and reports whether there was
-// free memory for that. No shard is locked.
+// resize rebuilds a shard's index with n buckets in one step, and reports whether there was enough free memory. The
+// caller holds no shard.
 func (s *Store) resize(sh *shard, n uint32) bool {
 	segs := make([]uint32, n/segBuckets)
 	for i := range segs {
@@ -121,8 +116,8 @@ func (s *Store) freeSegments(segs []uint32) {
 	}
 }
 
-// rebuild moves all into a table of n buckets, which lies in segs, and returns the
-// segments of the one before, and those that were spare. It is not growing.
+// rebuild moves all items into a table of n buckets, stored in segs. It returns the old and the spare segments. No
+// resize may be in progress.
 func (x *index) rebuild(n uint32, segs []uint32) []uint32 {
 	old := x.cur
 	x.cur = table{segs, n}
@@ -136,7 +131,7 @@ func (x *index) rebuild(n uint32, segs []uint32) []uint32 {
 			}
 			v := *slot(b, i)
 			if !x.put(&x.cur, home(v, n), tag, v) {
-				panic("BUG: slab: an index moves items for which it has no room")
+				panic("BUG: slab: no room in the new table while resizing an index")
 			}
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// restoreItems restores items number from to to, and checks that all are there.
+// restoreItems restores the items in a range of numbers, and checks that all exist.
 func restoreItems(t *testing.T, s *Store, from, to int) {
 	t.Helper()
 	h := s.Handle(0)
@@ -29,17 +29,17 @@ func expecting(t *testing.T) *Store {
 	return newStore(t, Config{LimitBytes: 16 << 20, Shards: 4, Loops: 1, Evict: true})
 }
 
-// checkFits checks that no index is much too large, or stays in the middle of a move.
+// checkFits checks that no index is much too large, or is left in the middle of a resize.
 func checkFits(t *testing.T, s *Store) {
 	t.Helper()
 	s.Fit()
 	for i := range s.shards {
 		x := &s.shards[i].index
 		if n := bucketsFor(int64(x.items)); x.old.n != 0 || x.cur.n > n+n/fitMargin {
-			t.Errorf("shard %d: %d buckets, %d of before, for %d items", i, x.cur.n, x.old.n, x.items)
+			t.Errorf("shard %d: %d buckets, %d old buckets, for %d items", i, x.cur.n, x.old.n, x.items)
 		}
 		if n := x.hint.Load().n; n != x.cur.n {
-			t.Errorf("shard %d: %d buckets are foreseen of %d", i, n, x.cur.n)
+			t.Errorf("shard %d: the hint has %d buckets of %d", i, n, x.cur.n)
 		}
 	}
 	if free := s.segments.count; free >= 2*segsPerRun {
@@ -47,27 +47,27 @@ func checkFits(t *testing.T, s *Store) {
 	}
 }
 
-// TestExpect: indexes that were told do not grow, and those that were told too much shrink.
+// TestExpect checks that indexes do not grow after a correct estimate, and shrink after one that was too high.
 func TestExpect(t *testing.T) {
 	const items = 20_000
-	for _, told := range []int64{-1 << 40, 0, 100, items, 1 << 40} {
+	for _, estimate := range []int64{-1 << 40, 0, 100, items, 1 << 40} {
 		s := expecting(t)
-		s.Expect(told)
+		s.Expect(estimate)
 		before := s.shards[0].index.cur.n
-		if told <= 0 && s.shards[0].index.expected != segBuckets {
-			t.Errorf("told of %d: %d buckets are expected", told, s.shards[0].index.expected)
+		if estimate <= 0 && s.shards[0].index.expected != segBuckets {
+			t.Errorf("estimate %d: %d buckets are expected", estimate, s.shards[0].index.expected)
 		}
 		restoreItems(t, s, 0, items)
-		if after := s.shards[0].index.cur.n; told == items && after != before {
-			t.Errorf("%d items: %d buckets became %d", told, before, after)
+		if after := s.shards[0].index.cur.n; estimate == items && after != before {
+			t.Errorf("%d items: %d buckets became %d", estimate, before, after)
 		}
 		checkFits(t, s)
 		restoreItems(t, s, items, items+1)
 	}
 }
 
-// TestExpectLater: indexes that are told when they have something take the size at the
-// next growth, but not more than twice theirs; they move at once.
+// TestExpectLater checks that non-empty indexes take the expected size at their next growth, in one step, but at most
+// double.
 func TestExpectLater(t *testing.T) {
 	const items = 20_000
 	for _, first := range []int{items * 3 / 5, items / 3} {
@@ -83,13 +83,13 @@ func TestExpectLater(t *testing.T) {
 			t.Fatalf("%d buckets, %d to come", before, want)
 		}
 		if x.cur.n != want {
-			t.Errorf("told after %d: %d buckets, want %d", first, x.cur.n, want)
+			t.Errorf("estimate after %d items: %d buckets, want %d", first, x.cur.n, want)
 		}
 		checkFits(t, s)
 	}
 }
 
-// TestExpectTooMuch: an index that is told too much has twice the size that it needs, at most.
+// TestExpectTooMuch checks that an overestimate makes an index at most twice as large as it needs to be.
 func TestExpectTooMuch(t *testing.T) {
 	const items = 20_000
 	s := expecting(t)
@@ -102,7 +102,7 @@ func TestExpectTooMuch(t *testing.T) {
 	}
 }
 
-// TestExpectLittleMemory: what an index expects takes no memory that items have.
+// TestExpectLittleMemory checks that an estimate never takes memory that items need.
 func TestExpectLittleMemory(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -123,8 +123,8 @@ func TestExpectLittleMemory(t *testing.T) {
 	checkFits(t, s)
 }
 
-// TestExpectOfEmptyShards: empty indexes take a share of memory at once, whatever is expected;
-// they grow into the rest.
+// TestExpectOfEmptyShards checks that empty indexes take only a bounded share of memory at once, and reach the expected
+// size by growing.
 func TestExpectOfEmptyShards(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 64 << 20, Shards: 4, Loops: 1})
 	s.Expect(1 << 40)
@@ -132,11 +132,11 @@ func TestExpectOfEmptyShards(t *testing.T) {
 		t.Errorf("%d bytes of index, the limit is %d", st.IndexBytes, st.LimitBytes)
 	}
 	if x := &s.shards[0].index; x.expected <= x.cur.n {
-		t.Errorf("%d buckets are expected, %d are there", x.expected, x.cur.n)
+		t.Errorf("%d buckets are expected, %d exist", x.expected, x.cur.n)
 	}
 }
 
-// TestResizeFreesSpare: an index that has memory for all its buckets keeps none beside them.
+// TestResizeFreesSpare checks that a fully allocated index keeps no spare segments.
 func TestResizeFreesSpare(t *testing.T) {
 	s := expecting(t)
 	for i := range s.shards {

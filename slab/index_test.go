@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestIndexThatStarvesLosesNothing: a growing index that runs out of memory stops in
-// front of a home bucket, never within one, and finds everything meanwhile.
+// TestIndexThatStarvesLosesNothing checks that a resize that runs out of memory stops between home buckets, and that
+// all items can still be found.
 func TestIndexThatStarvesLosesNothing(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Shards: 4})
 	starved := 0
@@ -51,8 +51,8 @@ func TestIndexThatStarvesLosesNothing(t *testing.T) {
 	}
 }
 
-// TestWishOfTheSlowerLoop: when two loops want to grow the same index, the one that
-// comes late must not have it grow again at once.
+// TestWishOfTheSlowerLoop checks that if two loops try to grow the same index, the second does not grow it again at
+// once.
 func TestWishOfTheSlowerLoop(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Shards: 4})
 	x := &s.shards[0].index

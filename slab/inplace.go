@@ -11,8 +11,8 @@ type InPlace struct {
 	it    Item
 }
 
-// TryInPlace locks a key's shard for Commit or Cancel. It returns false, with nothing locked, if the shard is busy, a
-// Snapshot has yet to scan it, or the key has no live, small, plain string, or is long.
+// TryInPlace locks a key's shard until Commit or Cancel. It returns false, with nothing locked, if the shard is busy, a
+// Snapshot has yet to scan it, the key is long, or its value is not a live, small, plain string.
 func (h *Handle) TryInPlace(k *Key, nowMS int64, e *InPlace) bool {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	if !sh.mu.TryLock() {
@@ -39,7 +39,7 @@ func (h *Handle) TryInPlace(k *Key, nowMS int64, e *InPlace) bool {
 // Cancel unlocks the shard. The value is unchanged.
 func (e *InPlace) Cancel() { e.sh.mu.Unlock() }
 
-// Commit makes the changed value one effect, and unlocks the shard. fetched says whether the old value was read.
+// Commit records the changed value as one effect, and unlocks the shard. fetched says whether the old value was read.
 func (h *Handle) Commit(e *InPlace, nowMS int64, fetched bool) {
 	sh, it, accessed := e.sh, e.it, h.s.seconds(nowMS)
 	if h.s.countsUses() {

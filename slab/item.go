@@ -6,7 +6,7 @@ import (
 	"unsafe"
 )
 
-// The bytes of an item, see doc.go. Only the fields that an item uses are there.
+// The field sizes of an item; doc.go shows the layout. An item has only the optional fields that it uses.
 const (
 	headerSize  = 8 + 4 + 4 // stamp, lengths, bits and access
 	largeSize   = 4 + 4     // references, value length
@@ -15,10 +15,10 @@ const (
 	flagsSize   = 4
 	dbSize      = 2
 	tablePtr    = 8   // one piece reference
-	longKey     = 255 // the key length of those that have theirs in longKeySize bytes before the key
+	longKey     = 255 // in the lengths field: the real key length precedes the key
 	longKeySize = 4
 	groupShift  = 16
-	valueMask   = 1<<groupShift - 1 // of a small item's value length
+	valueMask   = 1<<groupShift - 1 // selects a small item's value length
 	groupMask   = 63
 	heatShift   = 22
 	heatMask    = 3
@@ -26,18 +26,17 @@ const (
 	accessShift = 14
 	accessMask  = 1<<(32-accessShift) - 1
 
-	// AccessRoundMS is after how long the clock of accesses says the same again.
+	// AccessRoundMS is the period after which the access clock wraps around.
 	AccessRoundMS = (accessMask + 1) * 1000
 )
 
-// The fields of lengths hold what they must.
+// Compile-time checks that the fields of lengths are wide enough.
 const (
 	_ = uint(valueMask - (largeMin - 1))
 	_ = uint(groupMask - (MaxGroups - 1))
 )
 
-// The low bits of an item's second word. The first five say which optional
-// fields there are, and so where the key begins.
+// The low bits of an item's bits field. The first five select the optional fields, and so determine the key's offset.
 const (
 	bitLarge = 1 << iota
 	bitCAS
@@ -49,16 +48,16 @@ const (
 	bitTokenSent
 	bitFetched
 	bitType0      // its value is in a tier (tier.go)
-	bitObject     // its value is a container's (node.go)
-	bitPadded     // a number that memcached's decr left with blanks after it
-	bitEdited     // a string that was changed in part
-	bitKeyEncoded // the key came encoded and is shown so (meta b)
+	bitObject     // its value is a container (node.go)
+	bitPadded     // a number that memcached's decr padded with spaces
+	bitEdited     // a string that was partly modified
+	bitKeyEncoded // the key was sent in base64 and is reported that way (meta flag b)
 
 	presence = bitLarge | bitCAS | bitExpiry | bitFlags | bitDB
 	marked   = (1<<accessShift - 1) &^ (bitFetched | bitCAS | bitExpiry | bitDB)
 )
 
-// keyOffsets[bits & presence] is where the key begins.
+// keyOffsets[bits & presence] is the offset of the key.
 var keyOffsets = func() (t [presence + 1]uint8) {
 	for b := range t {
 		t[b] = uint8(flagsOffset(uint32(b)) + sizeIf(uint32(b), bitFlags, flagsSize) + sizeIf(uint32(b), bitDB, dbSize))
@@ -77,8 +76,7 @@ func casOffset(bits uint32) int    { return headerSize + sizeIf(bits, bitLarge, 
 func expiryOffset(bits uint32) int { return casOffset(bits) + sizeIf(bits, bitCAS, casSize) }
 func flagsOffset(bits uint32) int  { return expiryOffset(bits) + sizeIf(bits, bitExpiry, expirySize) }
 
-// Item is an item's memory. One that Find returned is valid until Unlock, one
-// that Reserve returned until Put or Discard.
+// Item refers to an item's memory. An item from Find is valid until Unlock, and one from Reserve until Put or Discard.
 type Item struct {
 	p unsafe.Pointer
 	s *Store
@@ -94,9 +92,8 @@ func (it Item) bytes(off, n int) []byte {
 	return unsafe.Slice((*byte)(unsafe.Add(it.p, off)), n)
 }
 
-// The stamp (sequence << 14 | slot) is the item's first word. It is zero while
-// the memory is not an item in the index, and changes under the shard's lock
-// only; eviction reads it without, so every write of it is atomic.
+// The stamp (sequence << 14 | slot) is the item's first word. It is zero unless the item is in the index, and changes
+// only under the shard lock. Eviction reads it without the lock, so every write is atomic.
 func (it Item) stamp() uint64       { return *it.u64(0) }
 func (it Item) setStamp(v uint64)   { atomic.StoreUint64(it.u64(0), v) }
 func (it Item) loadStamp() uint64   { return atomic.LoadUint64(it.u64(0)) }
@@ -120,7 +117,8 @@ func (it Item) setAccessed(seconds uint32) {
 	*w = *w&(1<<accessShift-1) | seconds<<accessShift
 }
 
-// markAccessed notes a read. It stores only a change, so that other cores keep their copies of the cache line.
+// markAccessed records a read. It writes only if the word changes, so that other cores keep their copies of the cache
+// line.
 func (it Item) markAccessed(seconds uint32) {
 	w := it.u32(12)
 	if marked := *w&(1<<accessShift-1) | bitFetched | seconds<<accessShift; marked != *w {
@@ -137,7 +135,7 @@ func (it Item) keyLen() int {
 	return int(it.longKeyField() &^ externalKey)
 }
 
-// group is the item's group, from 0.
+// group returns the item's zero-based group.
 func (it Item) group() int { return int(it.lengths() >> groupShift & groupMask) }
 
 func (it Item) setGroup(group int) {
@@ -145,11 +143,11 @@ func (it Item) setGroup(group int) {
 	*w = *w&^(groupMask<<groupShift) | uint32(group)<<groupShift
 }
 
-// Heat says where the item stands by its age and use.
+// Heat returns the item's classification by age and use.
 func (it Item) Heat() Heat     { return Heat(it.lengths() >> heatShift & heatMask) }
 func (it Item) setHeat(h Heat) { w := it.u32(8); *w = *w&^(heatMask<<heatShift) | uint32(h)<<heatShift }
 
-// Key is the item's key: in place, or a copy of one longer than InlineKeyMax.
+// Key returns the item's key. The result points into the item, unless the key is longer than InlineKeyMax.
 func (it Item) Key() []byte {
 	if n := int(it.lengths() >> keyShift); n != longKey {
 		return it.bytes(it.keyOffset(), n)
@@ -157,7 +155,7 @@ func (it Item) Key() []byte {
 	return it.longKeyBytes()
 }
 
-// DB is the database that the key is in.
+// DB returns the key's internal database.
 func (it Item) DB() uint16 {
 	if !it.has(bitDB) {
 		return 0
@@ -165,7 +163,7 @@ func (it Item) DB() uint16 {
 	return binary.LittleEndian.Uint16(it.bytes(it.keyOffset()-dbSize, dbSize))
 }
 
-// ValueLen is the length of the value in bytes.
+// ValueLen returns the length of the value in bytes.
 func (it Item) ValueLen() int {
 	switch bits := it.bits(); {
 	case bits&(bitLarge|bitTier) == 0:
@@ -176,8 +174,7 @@ func (it Item) ValueLen() int {
 	return it.tierLen()
 }
 
-// Large reports whether the value lies in pieces outside the item's own
-// chunk and can be pinned.
+// Large reports whether the value is stored in pieces outside the item's chunk. Such a value can be pinned.
 func (it Item) Large() bool { return it.has(bitLarge) }
 
 func (it Item) valueOffset() int {
@@ -187,19 +184,19 @@ func (it Item) valueOffset() int {
 	return it.keyOffset() + longKeySize + it.keyLen()
 }
 
-// Value is a small item's value, in place.
+// Value returns a small item's value without copying it.
 func (it Item) Value() []byte {
 	if it.has(bitLarge | bitTier) {
-		panic("BUG: Value of an item that has it elsewhere")
+		panic("BUG: Value called on a large item or a tier stub")
 	}
 	return it.bytes(it.valueOffset(), int(it.lengths()&valueMask))
 }
 
-// KeyValue is the key and a small item's value behind it, in place.
+// KeyValue returns a small item's key and value as one slice, normally without copying them.
 func (it Item) KeyValue() (both []byte, keyLen int) {
 	bits, lengths := it.bits(), it.lengths()
 	if bits&(bitLarge|bitTier) != 0 {
-		panic("BUG: KeyValue of an item that has its value elsewhere")
+		panic("BUG: KeyValue called on a large item or a tier stub")
 	}
 	if keyLen = int(lengths >> keyShift); keyLen == longKey {
 		if it.hasExternalKey() {
@@ -211,21 +208,20 @@ func (it Item) KeyValue() (both []byte, keyLen int) {
 	return it.bytes(int(keyOffsets[bits&presence]), keyLen+int(lengths&valueMask)), keyLen
 }
 
-// IsObject reports whether the value is a container's, which memcache does not know.
+// IsObject reports whether the value is a container, which memcache clients cannot use.
 func (it Item) IsObject() bool { return it.has(bitObject) }
 
-// Plain reports whether the value is a string, in memory, and as its client wrote it; Bare, whether the item
-// has nothing but that, if it is small, and the key.
+// Plain reports whether the value is an unpadded string in memory. Bare reports whether the item is small and plain,
+// and has no expiry, flags or marks.
 func (it Item) Plain() bool { return !it.has(bitObject | bitTier | bitPadded) }
 func (it Item) Bare() bool  { return !it.has(marked) && it.ExpiresAtMS() == 0 }
 
-// Size is the memory that the item asks for, in bytes: header, key, value.
+// Size returns the bytes that the item needs for its header, key and value.
 func (it Item) Size() int {
 	return it.headSize() + it.pieceBytes() + it.nodeBytes() + it.externalKeyLen()
 }
 
-// alike reports whether two items are of the same size, group, weight and heat. If
-// not it may be so all the same.
+// alike reports whether two items have the same size, group, weight and heat. It may return false even if they do.
 func (it Item) alike(other Item) bool {
 	return it.lengths() == other.lengths() && (it.bits()^other.bits())&(presence|typeMask) == 0 && !it.has(bitLarge|bitObject)
 }
@@ -245,7 +241,7 @@ func (it Item) pieceBytes() int {
 	return 0
 }
 
-// Flags are the client's flags.
+// Flags returns the client's flags.
 func (it Item) Flags() uint32 {
 	if !it.has(bitFlags) {
 		return 0
@@ -253,7 +249,7 @@ func (it Item) Flags() uint32 {
 	return binary.LittleEndian.Uint32(it.bytes(flagsOffset(it.bits()), flagsSize))
 }
 
-// CAS is the item's token: its stamp, unless a client chose one.
+// CAS returns the item's CAS token, which is its stamp unless a client chose one.
 func (it Item) CAS() uint64 {
 	if it.has(bitCAS) {
 		if cas := *it.u64(casOffset(it.bits())); cas != 0 {
@@ -263,18 +259,16 @@ func (it Item) CAS() uint64 {
 	return it.stamp()
 }
 
-// Version differs whenever anything of the item but its expiry changed, also
-// where clients choose tokens.
+// Version changes whenever anything but the item's expiry changes, even if clients choose the CAS tokens.
 func (it Item) Version() uint64 { return it.stamp() }
 
-// expired reports whether the time of an item with an expiry field is over.
+// expired reports whether the item has expired by nowMS.
 func (it Item) expired(nowMS int64) bool {
 	at := it.ExpiresAtMS()
 	return at != 0 && at <= nowMS
 }
 
-// ExpiresAtMS is the end of the item's life in milliseconds since the epoch,
-// 0 for never.
+// ExpiresAtMS returns the expiry time in milliseconds since the epoch, or 0 if there is none.
 func (it Item) ExpiresAtMS() int64 {
 	if !it.has(bitExpiry) {
 		return 0
@@ -292,8 +286,7 @@ func (it Item) setExpiry(ms int64) {
 	binary.LittleEndian.PutUint16(b[4:], uint16(ms>>32))
 }
 
-// IdleMS is the time since the last access or the store, to the second. It grows to two days and
-// stays there.
+// IdleMS returns the time since the item was last read or stored, in whole seconds and at most two days.
 func (it Item) IdleMS(nowMS int64) int64 {
 	return int64(min(idleSeconds(it.s.seconds(nowMS), it.accessed()), idleMax)) * 1000
 }
@@ -301,37 +294,34 @@ func (it Item) IdleMS(nowMS int64) int64 {
 // Fetched reports whether the item was read since it was stored.
 func (it Item) Fetched() bool { return it.has(bitFetched) }
 
-// SetFetched changes that mark, under the lock or on a reserved item.
+// SetFetched changes the mark that Fetched reports. The item must be locked or reserved.
 func (it Item) SetFetched(on bool) { it.setIf(bitFetched, on) }
 
-// Evictable reports whether eviction may take the item.
+// Evictable reports whether the item is a cache item, which may be evicted under any policy.
 func (it Item) Evictable() bool { return it.has(bitEvictable) }
 
-// Stale and TokenSent are meta's stale and win bits. They may be changed under
-// the lock, or on a reserved item.
+// Stale and TokenSent are the meta protocol's stale and win bits. To change them, the item must be locked or reserved.
 func (it Item) Stale() bool          { return it.has(bitStale) }
 func (it Item) TokenSent() bool      { return it.has(bitTokenSent) }
 func (it Item) SetStale(on bool)     { it.setIf(bitStale, on) }
 func (it Item) SetTokenSent(on bool) { it.setIf(bitTokenSent, on) }
 
-// KeyEncoded and SetKeyEncoded are meta's mark of a key that came in base64
-// and is shown so, whoever asks. It may be changed under the lock, or on a
-// reserved item.
+// KeyEncoded and SetKeyEncoded access the mark of a key that was sent in base64 and is reported that way to all
+// clients. To change it, the item must be locked or reserved.
 func (it Item) KeyEncoded() bool      { return it.has(bitKeyEncoded) }
 func (it Item) SetKeyEncoded(on bool) { it.setIf(bitKeyEncoded, on) }
 
-// Padded and SetPadded are the mark of a number that has become shorter, with blanks in the place
-// of the digits that it lost: they belong to no one's value. The rules are SetKeyEncoded's.
+// Padded and SetPadded access the mark of a number that became shorter and was padded with spaces. The spaces are not
+// part of the value. To change it, the item must be locked or reserved.
 func (it Item) Padded() bool      { return it.has(bitPadded) }
 func (it Item) SetPadded(on bool) { it.setIf(bitPadded, on) }
 
-// Edited and SetEdited are the mark of a string that was changed in part. It is not kept in files.
-// The rules are SetKeyEncoded's.
+// Edited and SetEdited access the mark of a partly modified string, which is not persisted. To change it, the item must
+// be locked or reserved.
 func (it Item) Edited() bool      { return it.has(bitEdited) }
 func (it Item) SetEdited(on bool) { it.setIf(bitEdited, on) }
 
-// Segment is the contiguous memory of the value from offset off, to the end
-// of the value or of the piece.
+// Segment returns the contiguous bytes of the value from offset off to the end of the value or of its piece.
 func (it Item) Segment(off int) []byte {
 	if it.has(bitLarge) {
 		return it.pieces().segment(off)
@@ -379,7 +369,7 @@ func (it Item) CopyValue(off int, from Item) {
 	}
 }
 
-// presenceOf says which optional fields a specification needs, and whether it is a container's.
+// presenceOf returns the bits for the optional fields that spec needs, and bitObject for a container.
 func (spec *Spec) presenceOf(db uint16) uint32 {
 	return bitIf(bitCAS, spec.CAS != 0) | bitIf(bitExpiry, spec.ExpiresAtMS != 0) | bitIf(bitFlags, spec.Flags != 0) |
 		bitIf(bitDB, db != 0) | bitIf(bitObject, spec.Object)
@@ -436,7 +426,7 @@ func (it Item) writeOptional(db uint16, spec *Spec, bits uint32) {
 	}
 }
 
-// matches reports whether the item is k's.
+// matches reports whether the item has key k.
 func (it Item) matches(k *Key) bool {
 	if n := int(it.lengths() >> keyShift); n != longKey {
 		return string(it.bytes(it.keyOffset(), n)) == string(k.Bytes) && it.DB() == k.DB

@@ -52,14 +52,14 @@ func (c *KeyCount) addAll(other KeyCount, by int64) {
 	c.endsLow += by * other.endsLow
 }
 
-// dbCount is the KeyCount of one of the store's databases.
+// dbCount is the KeyCount of one internal database.
 type dbCount struct {
 	db uint16
 	KeyCount
 }
 
-// keyCounts has a KeyCount for each database. Database 0's leaves out the items that a flush made absent. The others'
-// include them: a dropped database's number is not reused while it has items.
+// keyCounts has a KeyCount for each database. The count of database 0 excludes flushed items. The other counts include
+// them, so that a dropped database's number is not reused while it has items.
 type keyCounts struct {
 	first  KeyCount
 	others []dbCount // none is empty
@@ -123,13 +123,13 @@ func (sh *shard) countKey(it Item, by int64) {
 	sh.noteCountChange()
 }
 
-// forgetCounts has the shard's keys counted anew when they are next needed. Only partial flushes require that.
+// forgetCounts forces a recount of the shard's keys when they are next needed. Only partial flushes require that.
 func (sh *shard) forgetCounts() {
 	sh.uncounted = true
 	sh.noteCountChange()
 }
 
-// restamp gives a restored item its stamp, which may revive one that a flush made absent.
+// restamp sets the stamp of a restored item, which may revive a flushed item.
 func (sh *shard) restamp(it Item, stamp uint64) {
 	if !sh.isCounted(it) {
 		sh.forgetCounts()
@@ -138,7 +138,7 @@ func (sh *shard) restamp(it Item, stamp uint64) {
 }
 
 // recount reads all items, and sets the shard's counts. If live is not nil, it receives the counts without the keys
-// that have expired by nowMS. nextEndMS is when the next of the others expires.
+// that have expired by nowMS, and nextEndMS is the earliest expiry among the remaining keys.
 func (sh *shard) recount(live *keyCounts, nowMS int64) (nextEndMS int64) {
 	sh.keys.reset()
 	sh.uncounted, sh.firstEndMS, nextEndMS = false, math.MaxInt64, math.MaxInt64

@@ -5,19 +5,18 @@ import (
 	"unsafe"
 )
 
-// A large item's value lies in pieces: whole runs, then what remains in one or
-// two chunks of the size classes. Where a piece is depends on nothing but the
-// value's length, so no lengths are kept. A chunk that is a piece begins with
-// its owner's mark, so that eviction, which walks over chunks, finds the owner.
+// A large item's value is stored in pieces: whole runs, then the remainder in one or two chunks. The layout depends
+// only on the value's length, so piece lengths are not stored. A chunk that holds a piece begins with a reference to
+// its owner, so that eviction can find the owner when it scans chunks.
 const (
 	pieceMark   = 1 << 63
-	directMax   = 1024 // piece references in the item's own chunk; more go through whole runs of references
+	directMax   = 1024 // maximum piece references in the item's chunk; longer tables take whole runs
 	refsPerRun  = runSize / tablePtr
 	maxValueLen = 1 << 30 // memcached's largest -I
 )
 
-// pieceCount returns the pieces of a value: those that are whole runs, and all.
-// A tail too long for two chunks has a run to itself.
+// pieceCount returns the number of whole-run pieces of a value, and the number of all pieces. A tail too long for two
+// chunks takes a whole run.
 func pieceCount(valueLen int) (whole, all int) {
 	whole = (valueLen + runSize - 2*maxTail - 1) >> runShift
 	if tail := valueLen - whole<<runShift; tail > 0 {
@@ -46,7 +45,7 @@ func pieceAt(valueLen, off int) (i, start, end int, whole bool) {
 	return runs + 1, start + first, start + first + second, false
 }
 
-// tableOffset is where the piece table begins behind a key that ends at n.
+// tableOffset returns the offset of the piece table, after a key that ends at n.
 func tableOffset(n int) int { return (n + 7) &^ 7 }
 
 // pieceTableSize is the size in bytes of the table in the item's own chunk.
@@ -58,8 +57,8 @@ func pieceTableSize(valueLen int) int {
 	return all * tablePtr
 }
 
-// pieces is a large value: its table of piece references, and its length. None
-// of it changes while the item lives, so who pinned the item needs no lock.
+// pieces is a large value's table of piece references and its length. Neither changes while the item is pinned, so the
+// holder of a pin needs no lock.
 type pieces struct {
 	s     *Store
 	table unsafe.Pointer
@@ -70,7 +69,7 @@ func (it Item) pieces() pieces {
 	return pieces{it.s, unsafe.Add(it.p, tableOffset(it.valueOffset())), it.ValueLen()}
 }
 
-// ref is the slot of the table that names piece i.
+// ref returns the table entry for piece i.
 func (v pieces) ref(i int) *ref {
 	table := v.table
 	if _, all := pieceCount(v.n); all > directMax {
@@ -80,7 +79,7 @@ func (v pieces) ref(i int) *ref {
 	return (*ref)(unsafe.Add(table, i*tablePtr))
 }
 
-// segment is the memory of the value from off to the end of its piece.
+// segment returns the bytes of the value from off to the end of that piece.
 func (v pieces) segment(off int) []byte {
 	if off >= v.n {
 		return nil
@@ -93,24 +92,23 @@ func (v pieces) segment(off int) []byte {
 	return unsafe.Slice((*byte)(unsafe.Add(p, off-start)), end-off)
 }
 
-// Pinned is a large value that stays where it is until Handle.Release(Token).
-// Until then it may be read without a lock.
+// Pinned is a large value that is neither moved nor freed until Handle.Release is called with its Token. It may be read
+// without a lock.
 type Pinned struct {
 	pieces
 	token uint64
 }
 
-// Token is what gives the value's memory back.
+// Token returns the argument for Release.
 func (p Pinned) Token() uint64 { return p.token }
 
-// Len is the length of the value in bytes.
+// Len returns the length of the value in bytes.
 func (p Pinned) Len() int { return p.n }
 
-// Segment is the contiguous memory of the value from offset off, to the end of
-// the piece.
+// Segment returns the contiguous bytes of the value from offset off to the end of that piece.
 func (p Pinned) Segment(off int) []byte { return p.segment(off) }
 
-// references counts the index's and the pins' references of a large item.
+// references returns a large item's reference count: one for the index, and one for each pin.
 func (it Item) references() *uint32 { return it.u32(headerSize) }
 
 // unpin drops one reference and reports whether it was the last.
@@ -147,7 +145,7 @@ func (h *Handle) reservePieces(it Item) error {
 	return nil
 }
 
-// reserveTable allocates the runs of references of a very large item.
+// reserveTable allocates the runs for the piece table of a very large item.
 func (h *Handle) reserveTable(it Item, all int, owner ref, q queue) error {
 	for i := 0; i < all; i += refsPerRun {
 		run, err := h.allocRun(owner, q)
@@ -162,7 +160,7 @@ func (h *Handle) reserveTable(it Item, all int, owner ref, q queue) error {
 	return nil
 }
 
-// tableRun is the entry for the run of references that holds piece i's.
+// tableRun returns the entry for the table run that holds the reference to piece i.
 func (it Item) tableRun(i int) *ref {
 	return (*ref)(unsafe.Add(it.p, tableOffset(it.valueOffset())+i/refsPerRun*tablePtr))
 }
@@ -176,8 +174,7 @@ func (h *Handle) allocTail(n int, owner ref, d *domain) (ref, error) {
 	return r, err
 }
 
-// freePieces gives back the first count pieces and, if there are any, the runs
-// of references.
+// freePieces frees the first count pieces, and the table runs if there are any.
 func (s *Store) freePieces(it Item, count int) {
 	n := it.ValueLen()
 	whole, all := pieceCount(n)

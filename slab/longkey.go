@@ -21,15 +21,16 @@ const (
 	keyPieceHead  = 16
 	keyPieceBytes = maxChunk - keyPieceHead
 
-	// bitWritten is in the bits that reserve returns for an item that it has written. No item has it.
+	// bitWritten is set in the bits that reserve returns if it has already written the item. It is never stored in an
+	// item.
 	bitWritten = 1 << 31
 )
 
-// SetOldPeers says whether the store is replicated to a node of a release that knows neither keys longer than
+// SetOldPeers records whether the store is replicated to a node of a release that supports neither keys longer than
 // InlineKeyMax nor hash fields that expire. While it is, clients cannot create them.
 func (s *Store) SetOldPeers(any bool) { s.oldPeers.Store(any) }
 
-// HasOldPeers returns what SetOldPeers was given.
+// HasOldPeers returns the value last passed to SetOldPeers.
 func (s *Store) HasOldPeers() bool { return s.oldPeers.Load() }
 
 // reserveWithExternalKey is reserve for a key longer than InlineKeyMax.
@@ -102,7 +103,7 @@ func (it Item) markExternalKey() {
 	binary.LittleEndian.PutUint32(it.bytes(it.keyOffset(), longKeySize), longKey|externalKey)
 }
 
-// storedKey returns what the item's own chunk has of the key.
+// storedKey returns the key bytes in the item's chunk, which are a stub for an external key.
 func (it Item) storedKey() []byte { return it.bytes(it.valueOffset()-it.keyLen(), it.keyLen()) }
 
 func (it Item) keyStub() (length int, first ref) {

@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// procNumber reads a number of kB from a file of the kernel's, in bytes.
+// procNumber reads a value in kB from a /proc file, and returns it in bytes.
 func procNumber(t *testing.T, file, name string) int64 {
 	t.Helper()
 	text, err := os.ReadFile(file)
@@ -37,8 +37,8 @@ func procNumber(t *testing.T, file, name string) int64 {
 	return 0
 }
 
-// TestKernelRefusesForReal: RLIMIT_DATA refuses what overcommit_memory=2 does,
-// to this process alone. The Go runtime must not be starved.
+// TestKernelRefusesForReal uses RLIMIT_DATA to imitate overcommit_memory=2 for this process alone. The Go runtime must
+// not be starved.
 func TestKernelRefusesForReal(t *testing.T) {
 	const room = 128 << 20
 	var old unix.Rlimit
@@ -50,29 +50,29 @@ func TestKernelRefusesForReal(t *testing.T) {
 		t.Skipf("skipped: RLIMIT_DATA: %v", err)
 	}
 	defer unix.Setrlimit(unix.RLIMIT_DATA, &old)
-	told := make(chan int64, 1)
-	s := newStore(t, Config{LimitBytes: 512 << 20, Loops: 1, Evict: true, Refused: func(have int64, err error) { told <- have }})
+	refusals := make(chan int64, 1)
+	s := newStore(t, Config{LimitBytes: 512 << 20, Loops: 1, Evict: true, Refused: func(have int64, err error) { refusals <- have }})
 	h := s.Handle(0)
 	for i := range 150_000 {
 		set(t, h, fmt.Sprint(i), value(1, 1000), Spec{Evictable: true})
 	}
 	var heap [10][]byte
-	for i := range heap { // what the store left is the runtime's
+	for i := range heap { // the runtime can use the memory that the store has left
 		heap[i] = value(1, 4<<20)
 	}
 	st := s.Stats()
 	if st.Evictions == 0 || st.UsedBytes > room || st.UsedBytes < room/2 {
-		t.Errorf("%d bytes used where there are %d, %d evictions, %d on the heap", st.UsedBytes, room, st.Evictions, len(heap)*len(heap[0]))
+		t.Errorf("%d bytes used of %d granted, %d evictions, %d on the heap", st.UsedBytes, room, st.Evictions, len(heap)*len(heap[0]))
 	}
-	await(t, s, "told of the refusal", func(*arena) bool { return len(told) == 1 })
+	await(t, s, "the refusal is reported", func(*arena) bool { return len(refusals) == 1 })
 	if err := unix.Setrlimit(unix.RLIMIT_DATA, &old); err != nil {
 		t.Fatal(err)
 	}
-	await(t, s, "taking what there is", func(a *arena) bool { return a.reach == reachAll })
+	await(t, s, "the store takes the added memory", func(a *arena) bool { return a.reach == reachAll })
 }
 
-// promised is how many bytes the kernel counts as given to this process,
-// touched or not: the mappings with the flag ac.
+// promised returns the bytes that the kernel has committed to this process, touched or not. These are the mappings with
+// the flag ac.
 func promised(t *testing.T) (n int64) {
 	t.Helper()
 	text, err := os.ReadFile("/proc/self/smaps")
@@ -91,8 +91,8 @@ func promised(t *testing.T) (n int64) {
 	return n
 }
 
-// strictOvercommit sets vm.overcommit_memory to 2 for the whole machine, with so
-// high a limit that nobody is refused anything, until the test ends.
+// strictOvercommit sets vm.overcommit_memory to 2 for the whole machine until the test ends, with a limit so high that
+// no allocation fails.
 func strictOvercommit(t *testing.T) {
 	t.Helper()
 	const dir = "/proc/sys/vm/overcommit_"
@@ -115,18 +115,18 @@ func strictOvercommit(t *testing.T) {
 	}
 }
 
-// TestStrictOvercommit: memory is promised as it is used, and not before.
+// TestStrictOvercommit checks that memory is committed only as it is used.
 func TestStrictOvercommit(t *testing.T) {
 	if os.Getenv("PANDA_STRICT_OVERCOMMIT") == "" {
 		t.Skip("skipped: it changes a setting of the whole machine for seconds; as root, PANDA_STRICT_OVERCOMMIT=1 runs it")
 	}
 	strictOvercommit(t)
-	const limit, heap = 256 << 20, 70 << 20 // heap: an arena of the Go runtime's, and the table of runs
+	const limit, heap = 256 << 20, 70 << 20 // heap: one arena of the Go runtime, and the run table
 	before := promised(t)
 	s := newStore(t, Config{LimitBytes: limit, Loops: 1, Evict: true})
 	empty := promised(t) - before
 	if empty > spareBytes+2*openStep<<runShift+heap {
-		t.Errorf("%d bytes are promised to an empty store", empty)
+		t.Errorf("%d bytes are committed for an empty store", empty)
 	}
 	h := s.Handle(0)
 	for i := range 300_000 {
@@ -137,13 +137,13 @@ func TestStrictOvercommit(t *testing.T) {
 	}
 	full := promised(t) - before
 	if full < limit || full > limit+spareBytes+heap {
-		t.Errorf("%d bytes are promised to a full store", full)
+		t.Errorf("%d bytes are committed for a full store", full)
 	}
 	huge := procNumber(t, "/proc/self/smaps_rollup", "AnonHugePages:")
-	t.Logf("promised: %d MB empty, %d MB full; huge pages: %d MB", empty>>20, full>>20, huge>>20)
+	t.Logf("committed: %d MB empty, %d MB full; huge pages: %d MB", empty>>20, full>>20, huge>>20)
 }
 
-// resident is how many bytes of b have memory behind them.
+// resident returns the number of resident bytes in b.
 func resident(t *testing.T, b []byte) (n int64) {
 	t.Helper()
 	page := os.Getpagesize()
@@ -158,7 +158,7 @@ func resident(t *testing.T, b []byte) (n int64) {
 	return n
 }
 
-// TestRunsHaveMemoryBeforeTheyAreHandedOut, so that no loop waits for the kernel.
+// TestRunsHaveMemoryBeforeTheyAreHandedOut checks that runs are prefaulted, so that no loop waits for the kernel.
 func TestRunsHaveMemoryBeforeTheyAreHandedOut(t *testing.T) {
 	for _, strict := range []bool{false, true} {
 		kernel := theSystem()
@@ -166,19 +166,18 @@ func TestRunsHaveMemoryBeforeTheyAreHandedOut(t *testing.T) {
 		s := newStore(t, Config{LimitBytes: 128 << 20, Loops: 1, system: kernel})
 		for taken := 0; taken < 96<<20>>runShift; taken++ {
 			if taken%hugeRuns == 0 {
-				await(t, s, "memory ahead", func(a *arena) bool { return a.ready() >= a.ahead()/2 })
+				await(t, s, "memory is prefaulted", func(a *arena) bool { return a.ready() >= a.ahead()/2 })
 			}
 			id := s.takeRun(classPiece, 0, queueMain, 0, false)
 			if n := resident(t, s.memory.Bytes[id<<runShift:(id+1)<<runShift]); n != runSize {
-				t.Fatalf("run %d, strict %v: %d bytes of it are there", id, strict, n)
+				t.Fatalf("run %d, strict %v: %d bytes of it are resident", id, strict, n)
 			}
 		}
 	}
 }
 
-// TestResidentMemoryIsWithinTheLimit while it is filled with all sizes, changed,
-// and filled again: what the kernel gave is never more than the limit, but for
-// half a huge page that is rounded up.
+// TestResidentMemoryIsWithinTheLimit fills a store with all sizes, changes the limit, and fills it again. Resident
+// memory may exceed the limit only by rounding to huge pages.
 func TestResidentMemoryIsWithinTheLimit(t *testing.T) {
 	const most = 96 << 20
 	s := newStore(t, Config{LimitBytes: 32 << 20, Loops: 1, Evict: true})
@@ -210,9 +209,9 @@ func TestResidentMemoryIsWithinTheLimit(t *testing.T) {
 	}
 }
 
-// TestLockedMemory: as much as the limit is locked, and a smaller limit gives memory back.
+// TestLockedMemory checks that memory up to the limit is locked, and that lowering the limit releases memory.
 func TestLockedMemory(t *testing.T) {
-	const limit = 6 << 20 // what a process may lock without asking
+	const limit = 6 << 20 // within the default RLIMIT_MEMLOCK
 	locked := func() int64 { return procNumber(t, "/proc/self/status", "VmLck:") }
 	before := locked()
 	s := newStore(t, Config{LimitBytes: limit, Loops: 1, Evict: true})
@@ -229,13 +228,13 @@ func TestLockedMemory(t *testing.T) {
 	if err := s.SetLimit(limit / 3); err != nil {
 		t.Fatal(err)
 	}
-	await(t, s, "memory goes back", func(a *arena) bool {
+	await(t, s, "memory is released", func(a *arena) bool {
 		a.mu.Unlock()
 		h.Tick(testStartMS)
 		a.mu.Lock()
 		return a.over() <= 0
 	})
 	if n := resident(t, s.memory.Bytes[:limit]); n > limit/3+pages.HugePage {
-		t.Errorf("%d bytes are there, the limit is %d", n, limit/3)
+		t.Errorf("%d bytes are resident, the limit is %d", n, limit/3)
 	}
 }

@@ -10,16 +10,15 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// stingy is a kernel that gives so many bytes and no more, and knows which of
-// its memory may be touched.
+// stingy is a fake kernel that grants a limited number of bytes, and tracks which memory is accessible.
 type stingy struct {
 	mu        sync.Mutex
 	budget    int  // bytes that may be opened
 	opens     int  // calls
 	discarded int  // bytes
 	spares    int  // calls
-	poor      bool // it gives no spare memory
-	refusals  int  // of that
+	poor      bool // it refuses spare memory
+	refusals  int  // of spare memory
 }
 
 var errStingy = errors.New("stingy kernel")
@@ -64,7 +63,7 @@ func (k *stingy) give(bytes int) {
 	k.mu.Unlock()
 }
 
-// await polls until the store's own goroutine has made it true.
+// await polls until the populator has made ok true.
 func await(t *testing.T, s *Store, what string, ok func(a *arena) bool) {
 	t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; {
@@ -81,18 +80,18 @@ func await(t *testing.T, s *Store, what string, ok func(a *arena) bool) {
 	}
 }
 
-// TestKernelThatRefusesMemory: the store is full with what the kernel gave,
-// says so once, and takes more when there is more.
+// TestKernelThatRefusesMemory checks that the store makes do with the memory that the kernel granted, reports the
+// refusal once, and takes more when it becomes available.
 func TestKernelThatRefusesMemory(t *testing.T) {
 	const given = 32 << 20
 	k := &stingy{budget: given}
-	told := make(chan int64, 100)
+	refusals := make(chan int64, 100)
 	s := newStore(t, Config{LimitBytes: 64 << 20, Loops: 1, Evict: true, system: k.system(),
 		Refused: func(have int64, err error) {
 			if !errors.Is(err, errStingy) {
-				t.Errorf("told of %v", err)
+				t.Errorf("Refused received %v", err)
 			}
-			told <- have
+			refusals <- have
 		}})
 	h := s.Handle(0)
 	fill := func(prefix string, n int) {
@@ -106,13 +105,13 @@ func TestKernelThatRefusesMemory(t *testing.T) {
 	if st.Evictions == 0 || st.UsedBytes > given || st.UsedBytes < given*95/100 {
 		t.Errorf("%d bytes used of %d, %d evictions", st.UsedBytes, given, st.Evictions)
 	}
-	await(t, s, "told of the refusal", func(*arena) bool { return len(told) > 0 })
-	if have := <-told; have != given {
-		t.Errorf("told of %d bytes, have %d", have, given)
+	await(t, s, "the refusal is reported", func(*arena) bool { return len(refusals) > 0 })
+	if have := <-refusals; have != given {
+		t.Errorf("Refused received %d bytes, want %d", have, given)
 	}
 	k.mu.Lock()
 	if k.poor = true; k.spares == 0 {
-		t.Error("nothing was spared for others")
+		t.Error("no spare memory was set aside for the runtime")
 	}
 	k.mu.Unlock()
 	k.give(given)
@@ -122,23 +121,23 @@ func TestKernelThatRefusesMemory(t *testing.T) {
 		return k.refusals > 2
 	})
 	if s.Stats().UsedBytes > given {
-		t.Error("the store grows though nothing is spared")
+		t.Error("the store grows without holding spare memory")
 	}
 	k.mu.Lock()
 	k.poor = false
 	k.mu.Unlock()
-	await(t, s, "taking what there is", func(a *arena) bool { return a.reach == reachAll })
+	await(t, s, "the store takes the added memory", func(a *arena) bool { return a.reach == reachAll })
 	before := s.Stats().Evictions
 	fill("b", 15_000)
 	if n := s.Stats().Evictions - before; n > 0 {
-		t.Errorf("%d evictions beside free memory", n)
+		t.Errorf("%d evictions although memory is free", n)
 	}
-	if len(told) > 0 {
-		t.Errorf("told %d times more", len(told))
+	if len(refusals) > 0 {
+		t.Errorf("Refused was called %d more times", len(refusals))
 	}
 }
 
-// TestKernelThatRefusesAtTheStart makes New fail, and crash nothing.
+// TestKernelThatRefusesAtTheStart checks that New fails without crashing.
 func TestKernelThatRefusesAtTheStart(t *testing.T) {
 	k := &stingy{budget: 1 << 20}
 	if _, err := New(Config{LimitBytes: 64 << 20, system: k.system()}); !errors.Is(err, errStingy) {
@@ -146,7 +145,7 @@ func TestKernelThatRefusesAtTheStart(t *testing.T) {
 	}
 }
 
-// TestRefusedStoreThatMayNotEvict refuses items and loses none.
+// TestRefusedStoreThatMayNotEvict checks that a non-evicting store refuses new items and loses none.
 func TestRefusedStoreThatMayNotEvict(t *testing.T) {
 	k := &stingy{budget: 32 << 20}
 	s := newStore(t, Config{LimitBytes: 64 << 20, Loops: 1, system: k.system()})
@@ -162,7 +161,7 @@ func TestRefusedStoreThatMayNotEvict(t *testing.T) {
 	}
 }
 
-// TestMemoryGoesBackWhenTheLimitShrinks, and comes again when it grows.
+// TestMemoryGoesBackWhenTheLimitShrinks also checks that the memory returns when the limit grows.
 func TestMemoryGoesBackWhenTheLimitShrinks(t *testing.T) {
 	const high, low = 24 << 20, 6 << 20
 	k := &stingy{budget: 1 << 40}
@@ -193,14 +192,14 @@ func TestMemoryGoesBackWhenTheLimitShrinks(t *testing.T) {
 		}
 	}
 	if k.discarded < (high-low)*3/2 {
-		t.Errorf("%d bytes given back", k.discarded)
+		t.Errorf("%d bytes were released", k.discarded)
 	}
 }
 
-// TestPopulatedMemoryGoesBack, though no run of it was ever handed out.
+// TestPopulatedMemoryGoesBack checks that prefaulted runs are released even if they were never allocated.
 func TestPopulatedMemoryGoesBack(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 64 << 20, Loops: 1})
-	await(t, s, "memory ahead", func(a *arena) bool { return a.ready() >= a.ahead() })
+	await(t, s, "memory is prefaulted", func(a *arena) bool { return a.ready() >= a.ahead() })
 	if err := s.SetLimit(2 << 20); err != nil {
 		t.Fatal(err)
 	}

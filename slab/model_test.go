@@ -14,8 +14,8 @@ import (
 	"github.com/pandabeardb/panda/internal/invariant"
 )
 
-// mirror is a log of effects that keeps what the store should hold, and checks
-// that every slot's sequence grows by one.
+// mirror is an effect log that tracks what the store should hold, and checks that every slot's sequence increases by
+// one.
 type mirror struct {
 	t      testing.TB
 	mu     sync.Mutex // effects of different shards come from different loops
@@ -39,7 +39,7 @@ func (m *mirror) Append(e Effect) {
 	} else if _, ok := m.values[key]; ok {
 		delete(m.values, key)
 	} else {
-		m.t.Errorf("effect %d for %q, which is not there", e.Kind, key)
+		m.t.Errorf("effect %d for %q, which does not exist", e.Kind, key)
 	}
 }
 
@@ -54,9 +54,8 @@ func unsealed(key string, b []byte) bool {
 	return n >= len(key) && bytes.HasSuffix(b[:n], []byte(key)) && crc32.ChecksumIEEE(b[:n]) == binary.LittleEndian.Uint32(b[n:])
 }
 
-// TestLoopsAgainstMirror runs random operations on several loops at once, in a
-// store that is too small for them, and compares what is left with what the
-// effects said. Under the race detector it is the test of every lock.
+// TestLoopsAgainstMirror runs random operations on several loops at once, in a store that is too small for them, and
+// compares the remaining items with the effects. Under the race detector it tests every lock.
 func TestLoopsAgainstMirror(t *testing.T) {
 	for _, c := range []struct {
 		evict bool
@@ -78,8 +77,8 @@ func TestLoopsAgainstMirror(t *testing.T) {
 	}
 }
 
-// modelOps is n operations of a loop, or as many as tell enough: the race detector
-// sees every pair of accesses long before counts have had time to drift.
+// modelOps returns the number of operations per loop. Race builds need fewer than n, because the detector finds a race
+// long before the counts would drift.
 func modelOps(n int) int {
 	switch {
 	case testing.Short():
@@ -97,7 +96,7 @@ func (m *mirror) compare(t *testing.T, s *Store) {
 	}
 	for key, sum := range m.values {
 		v := get(h, key, testStartMS)
-		if _, there := m.values[key]; there != (v != nil) { // a flushed item goes when it is found
+		if _, there := m.values[key]; there != (v != nil) { // a flushed item is removed when it is looked up
 			t.Fatalf("%q: found %v, the effects say %v", key, v != nil, there)
 		}
 		if v != nil && crc32.ChecksumIEEE(v) != sum {
@@ -192,7 +191,7 @@ func modelTouch(t *testing.T, h *Handle, key string, nowMS int64) {
 	}
 }
 
-// modelMark marks an item stale, with a token of the client's or without.
+// modelMark marks an item stale, with or without a client's CAS token.
 func modelMark(h *Handle, key string, nowMS int64, cas uint64) {
 	k := h.Key(0, []byte(key))
 	l := h.Lock(&k)
@@ -223,8 +222,8 @@ func modelPinned(t *testing.T, h *Handle, key string, nowMS int64) {
 	h.Release(p.Token())
 }
 
-// TestPinnedValueIsReadWithoutALock while other loops read, touch and replace
-// the item: the race detector is the judge.
+// TestPinnedValueIsReadWithoutALock reads a pinned value while other loops read, touch and replace the item. It relies
+// on the race detector.
 func TestPinnedValueIsReadWithoutALock(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 2})
 	set(t, s.Handle(0), "k", sealed("k", 100_000, 1), Spec{})
@@ -246,7 +245,7 @@ func TestPinnedValueIsReadWithoutALock(t *testing.T) {
 	wg.Wait()
 }
 
-// TestForeseeWhileIndexesGrow: a hint takes no lock, so the race detector looks.
+// TestForeseeWhileIndexesGrow lets the race detector check Foresee, which takes no lock.
 func TestForeseeWhileIndexesGrow(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Shards: 4, Loops: 2, Evict: true})
 	var wg sync.WaitGroup

@@ -10,21 +10,21 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// A container too large for its item has nodes: chunks that name each other, from one or two roots
-// that the item's value names. They are read and changed under the lock of the item's shard only.
+// A container that is too large for its item is stored in nodes: chunks that form one or two trees, whose roots are in
+// the item's value. Nodes are read and changed only under the lock of the item's shard.
 //
-//	 0  word    8   11 in the highest bits, the owner's slot 14, the first 48 bits of its hash
-//	 8  parent  8   the node that names this one, 0: the item does (40 bits); level (8); references (16)
-//	16  id      4   the container's, as its item's value has it
-//	20  size    2   of the chunk, in bytes
-//	22  content     the container's business, but for the references
+//	 0  word      8   11 in the highest bits, the owner's slot (14 bits), the first 48 bits of its hash
+//	 8  parent    8   the parent node, 0 for a root (40 bits); level (8); number of references (16)
+//	16  id        4   the container's id, which is also in its item's value
+//	20  size      2   of the chunk, in bytes
+//	22  content       defined by the container, except for the references
 //
-// The word is all that the index looks at, so that an item and its nodes move without telling each
-// other. The references of an inner node, whose level is above 0, are the first words of records
-// of ChildSize bytes that begin at ChildrenAt; a leaf has its own at the end of the chunk, the first
-// one last. So eviction can move a node: it changes one reference, and the parent of those below.
+// The word finds the owner through the index, so an item can move without updating its nodes. In an inner node
+// (level > 0), each reference is the first word of a ChildSize record, starting at ChildrenAt. A leaf stores its
+// references backwards from the end of the chunk. Eviction can therefore move any node: it updates one reference, and
+// the parent field of the node's children.
 const (
-	nodeMark    = 3 << 62 // no stamp has both bits, nor has a piece of a large value
+	nodeMark    = 3 << 62 // neither a stamp nor a piece of a large value has both bits
 	nodeParent  = 8
 	nodeLevel   = 13
 	nodeRefs    = 14
@@ -32,19 +32,19 @@ const (
 	nodeSize    = 20
 	nodeContent = 22
 
-	// ChildrenAt is where an inner node's records begin in its Content, ChildSize the size of one.
+	// ChildrenAt is the offset of an inner node's records in its Content, and ChildSize is the size of a record.
 	ChildrenAt = 4
 	ChildSize  = 24
 
-	// MaxContent is what the largest node holds.
+	// MaxContent is the content size of the largest node.
 	MaxContent = maxChunk - nodeContent
 )
 
-// The value of an object whose second byte has ObjectWide begins with
+// If an object's second byte has ObjectWide set, its value begins with these fields:
 //
-//	 4  id     4   its nodes have the same
-//	 8  roots  8   two; 0: there is none
-//	24  bytes  8   of memory in nodes, as Weigh was told
+//	 4  id        4   also stored in its nodes
+//	 8  roots     8   each of two; 0 if unused
+//	24  bytes     8   memory in nodes, as last passed to Weigh
 const (
 	ObjectWide  = 1 << 7
 	ObjectID    = 4
@@ -54,7 +54,7 @@ const (
 	rootCount   = 2
 )
 
-// Node names a node; 0: none.
+// Node is a reference to a node. 0 is the null reference.
 type Node uint64
 
 // node is a node's memory.
@@ -73,7 +73,7 @@ func (n node) content() []byte    { return n.bytes(nodeContent, n.size()-nodeCon
 func nodeWord(k *Key) uint64      { return nodeMark | uint64(k.Slot)<<48 | k.Hash>>16 }
 func wordSlot(word uint64) uint16 { return uint16(word>>48) & (Slots - 1) }
 
-// reference is the bytes of reference i.
+// reference returns the bytes of reference i.
 func (n node) reference(i int) []byte {
 	if n.inner() {
 		return n.bytes(nodeContent+ChildrenAt+i*ChildSize, 8)
@@ -83,8 +83,8 @@ func (n node) reference(i int) []byte {
 
 func (n node) child(i int) ref { return ref(binary.LittleEndian.Uint64(n.reference(i))) }
 
-// NewNode allocates a node with room for so much content, evicting if it must. The container's item
-// is, or will be, the key's that is locked. 0: there is no memory. Its content is not cleared.
+// NewNode allocates a node with at least content bytes for the container of the locked key, evicting if necessary. It
+// returns 0 if there is no memory. The content is not cleared.
 func (l *Locked) NewNode(id uint32, level uint8, content int, evictable bool) Node {
 	s := l.h.s
 	class := s.classes.For(content + nodeContent)
@@ -106,37 +106,37 @@ func (h *Handle) allocLocked(class uint8, d *domain) (ref, error) {
 	return h.alloc(class, d)
 }
 
-// Content is a node's content, all that the chunk has room for.
+// Content returns a node's content, up to the end of its chunk.
 func (h *Handle) Content(n Node) []byte { return h.s.node(ref(n)).content() }
 
-// PrefetchNode asks for the first KiB of a leaf that is about to be searched, so that its cache misses overlap.
+// PrefetchNode prefetches the first KiB of a leaf that is about to be searched, so that its cache misses overlap.
 func (h *Handle) PrefetchNode(n Node) {
 	pages.PrefetchKiB(h.s.at(ref(n)))
 }
 
-// Level is a node's level, 0 for a leaf.
+// Level returns a node's level, which is 0 for a leaf.
 func (h *Handle) Level(n Node) uint8 { return *(*uint8)(unsafe.Add(h.s.at(ref(n)), nodeLevel)) }
 
-// Parent is the node that names n, or 0.
+// Parent returns the parent of n, or 0 for a root.
 func (h *Handle) Parent(n Node) Node { return Node(h.s.node(ref(n)).parent()) }
 
-// SetParent says which node names n.
+// SetParent sets the parent of n.
 func (h *Handle) SetParent(n, parent Node) { h.s.node(ref(n)).setParent(ref(parent)) }
 
-// References is how many references a node has, and SetReferences changes that.
+// References returns the number of references in a node, and SetReferences changes it.
 func (h *Handle) References(n Node) int          { return int(*h.s.node(ref(n)).refs()) }
 func (h *Handle) SetReferences(n Node, refs int) { *h.s.node(ref(n)).refs() = uint16(refs) }
 
-// Reference is reference i of a node, and SetReference changes it.
+// Reference returns reference i of a node, and SetReference changes it.
 func (h *Handle) Reference(n Node, i int) Node { return Node(h.s.node(ref(n)).child(i)) }
 func (h *Handle) SetReference(n Node, i int, to Node) {
 	binary.LittleEndian.PutUint64(h.s.node(ref(n)).reference(i), uint64(to))
 }
 
-// NodeBytes is the memory that a node takes.
+// NodeBytes returns the size of a node's chunk.
 func (h *Handle) NodeBytes(n Node) int { return h.s.node(ref(n)).size() }
 
-// FreeNode gives a node's memory back, not that of what it names.
+// FreeNode frees a node, but not its children.
 func (h *Handle) FreeNode(n Node) {
 	h.s.item(ref(n)).setStamp(0)
 	h.free(ref(n))
@@ -150,15 +150,15 @@ func (s *Store) freeNode(r ref) {
 // freeAtOnce is how many nodes are freed under a shard's lock at a time: 30 us.
 const freeAtOnce = 256
 
-// deadBatches is how many such steps a search for memory makes: a quarter of a millisecond. A tick makes
-// deadBatchesTick, which frees about 80 MB a second.
+// deadBatches is the number of such batches that a search for memory frees, in a quarter of a millisecond. A tick frees
+// deadBatchesTick, which is about 80 MB a second.
 const (
 	deadBatches     = 8
 	deadBatchesTick = 32
 )
 
-// FreeTree gives back a node and all that it names: a few at once, ticks and searches for memory do
-// the rest. The shard is locked.
+// FreeTree frees a node and all its descendants. It frees one batch at once, and leaves the rest to ticks and searches
+// for memory. The shard is locked.
 func (h *Handle) FreeTree(n Node) { h.s.freeTree(ref(n)) }
 
 func (s *Store) freeTree(r ref) {
@@ -173,8 +173,8 @@ func (s *Store) freeTree(r ref) {
 	d.mu.Unlock()
 }
 
-// freeSome frees nodes of a tree from its end, and reports whether that was all. What is left is
-// whole.
+// freeSome frees up to budget nodes from the end of a tree, and reports whether it freed the whole tree. The remainder
+// is a valid tree.
 func (s *Store) freeSome(r ref, budget *int) bool {
 	n := s.node(r)
 	for refs := n.refs(); *refs > 0; *refs-- {
@@ -187,15 +187,15 @@ func (s *Store) freeSome(r ref, budget *int) bool {
 	return true
 }
 
-// deadTrees are those that are freed in steps. No item names them.
+// deadTrees lists the trees that are being freed in batches. No item refers to them.
 type deadTrees struct {
 	mu      sync.Mutex
 	roots   []ref
 	waiting atomic.Int64
 }
 
-// freeDead frees some nodes of dead trees, and reports whether there were any whose shard is not
-// locked. Shards are only tried, so the caller may have some.
+// freeDead frees some nodes of dead trees, and reports whether it freed any. It only try-locks shards, so the caller
+// may hold some.
 func (s *Store) freeDead(batches int) (freed bool) {
 	d := &s.deadTrees
 	if d.waiting.Load() == 0 {
@@ -221,7 +221,7 @@ func (s *Store) freeDead(batches int) (freed bool) {
 	return freed
 }
 
-// wide is the value of an object that has nodes; nil: it has none.
+// wide returns the value of an object that has nodes, or nil for any other item.
 func (it Item) wide() []byte {
 	if !it.has(bitObject) || it.has(bitLarge) {
 		return nil
@@ -234,7 +234,7 @@ func (it Item) wide() []byte {
 
 func rootOf(v []byte, i int) []byte { return v[ObjectRoots+8*i:][:8] }
 
-// releaseNodes gives back the nodes of an item that goes.
+// releaseNodes frees the nodes of an item that is being removed.
 func (s *Store) releaseNodes(it Item) {
 	v := it.wide()
 	if v == nil {
@@ -247,7 +247,7 @@ func (s *Store) releaseNodes(it Item) {
 	}
 }
 
-// nodeBytes is the memory of an item's nodes.
+// nodeBytes returns the memory used by an item's nodes.
 func (it Item) nodeBytes() int {
 	if v := it.wide(); v != nil {
 		return int(binary.LittleEndian.Uint64(v[ObjectBytes:]))
@@ -255,15 +255,14 @@ func (it Item) nodeBytes() int {
 	return 0
 }
 
-// Weigh notes how much memory the nodes of an object take, which Find returned.
+// Weigh records the memory used by the nodes of the object that Find returned.
 func (l *Locked) Weigh(it Item, nodeBytes int) {
 	at := it.wide()[ObjectBytes:]
 	l.sh.counts.bytes += int64(nodeBytes) - int64(binary.LittleEndian.Uint64(at))
 	binary.LittleEndian.PutUint64(at, uint64(nodeBytes))
 }
 
-// Rehome makes a tree that of the key that is locked, as is the one that it belonged to until now: a walk
-// over all its nodes.
+// Rehome transfers a tree to the locked key, visiting all its nodes. The previous owner must be locked too.
 func (l *Locked) Rehome(n Node) {
 	if n != 0 {
 		l.h.s.rehome(ref(n), nodeWord(&l.k))

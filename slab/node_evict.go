@@ -5,9 +5,9 @@ import (
 	"math/bits"
 )
 
-// evictNode decides about the node at c. The first root decides for the whole container; the other
-// nodes follow to main runs.
-func (s *Store) evictNode(v *victim, word uint64, c ref) fate {
+// evictNode evicts, moves or keeps the node at c. The decision for the whole container is made at its first root. Other
+// nodes move to main runs.
+func (s *Store) evictNode(v *victim, word uint64, c ref) evictResult {
 	sh := &s.shards[wordSlot(word)&s.shardMask]
 	if !v.lock(sh) {
 		return kept
@@ -19,12 +19,12 @@ func (s *Store) evictNode(v *victim, word uint64, c ref) fate {
 	}
 	slot, it := sh.ownerOf(word, n.id())
 	if slot == nil || v.keeps(sh, it) {
-		return kept // without an owner it is of a dead tree, and on its way
+		return kept // a node without an owner belongs to a dead tree, which will be freed
 	}
 	first := ref(binary.LittleEndian.Uint64(rootOf(it.wide(), 0))) == c
 	if first || v.all || sh.deadKind(it, v.nowMS) != 0 {
-		switch sh.judge(v, slot, it, hash(s.seed, it.DB(), it.Key())) {
-		case gone: // this node with it, or soon
+		switch sh.decideEviction(v, slot, it, hash(s.seed, it.DB(), it.Key())) {
+		case gone: // this node was freed with the item, or soon will be
 			s.freeChunk(it.ref())
 			return kept
 		case kept:
@@ -37,7 +37,7 @@ func (s *Store) evictNode(v *victim, word uint64, c ref) fate {
 	return s.moveNode(v, it, n)
 }
 
-// ownerOf finds the object that a node's word names, and its place in the index.
+// ownerOf returns the index slot and the item of the object that owns a node with this word and id.
 func (sh *shard) ownerOf(word uint64, id uint32) (*uint64, Item) {
 	h, x := word<<16, &sh.index
 	t, at := x.tableOf(h)
@@ -63,7 +63,7 @@ func (sh *shard) ownerOf(word uint64, id uint32) (*uint64, Item) {
 }
 
 // moveNode moves a node to a main run. The shard is locked.
-func (s *Store) moveNode(v *victim, it Item, n node) fate {
+func (s *Store) moveNode(v *victim, it Item, n node) evictResult {
 	r := s.take(v.class, &s.domains[domainMain], true)
 	if r == 0 {
 		return kept
@@ -86,7 +86,7 @@ func (s *Store) moveNodeTo(it Item, n node, r ref) {
 	}
 }
 
-// rename makes what named a node by from name it where it is now.
+// rename updates the reference to a node that has moved away from address from.
 func (s *Store) rename(it Item, n node, from ref) {
 	if p := n.parent(); p != 0 {
 		parent := s.node(p)
@@ -96,7 +96,7 @@ func (s *Store) rename(it Item, n node, from ref) {
 				return
 			}
 		}
-		panic("BUG: slab: a node is not its parent's")
+		panic("BUG: slab: a node is missing from its parent")
 	}
 	for i, v := 0, it.wide(); i < rootCount; i++ {
 		if b := rootOf(v, i); ref(binary.LittleEndian.Uint64(b)) == from {
@@ -104,5 +104,5 @@ func (s *Store) rename(it Item, n node, from ref) {
 			return
 		}
 	}
-	panic("BUG: slab: a root is not its item's")
+	panic("BUG: slab: a root node is missing from its item")
 }

@@ -1,32 +1,34 @@
 package slab
 
-// Objects turns containers into bytes for files, and back. Package object does. The shard is locked while
-// it is called, but by Restore.
+// Objects serializes and restores containers. Package object implements it. Append is called with the shard locked, and
+// Restore without.
 type Objects interface {
-	// Append appends what an object has from a place on, about most bytes of it, and returns the place
-	// where the next part begins; nil: that was all. From nil it begins at the beginning.
+	// Append appends about most bytes of an object, starting at position from, or at the beginning if from is nil. It
+	// returns the position of the next part, or nil after the last.
 	Append(dst []byte, h *Handle, it Item, from []byte, most int) (packed, next []byte)
-	// Restore makes a change whose value is packed: KindSet, KindChange or KindPart.
+	// Restore applies a KindSet, KindChange or KindPart whose value is packed.
 	Restore(h *Handle, c *Change, nowMS int64) error
 }
 
-// UseObjects has changes of containers told as what was put and removed, and restored. It is called once,
-// before any Handle is used. Without it, an effect of a container has nothing that can be kept.
+// UseObjects enables logging and restoring changes to containers. It is called once, before any Handle is used. Without
+// it, the effects of containers carry no data that could be persisted.
 func (s *Store) UseObjects(o Objects) { s.objects = o }
 
-// TellsChanges reports whether somebody wants to know what changed in an object.
-func (s *Store) TellsChanges() bool { return s.objects != nil && s.told.Load()>>KindChange&1 != 0 }
+// LogsChanges reports whether the log wants the details of changes to objects.
+func (s *Store) LogsChanges() bool {
+	return s.objects != nil && s.loggedKinds.Load()>>KindChange&1 != 0
+}
 
-// AppendPacked is Objects.Append for an object that an effect or a walk shows.
+// AppendPacked is Objects.Append for an object from an effect or a walk.
 func (it Item) AppendPacked(dst, from []byte, most int) (packed, next []byte) {
 	return it.s.objects.Append(dst, &it.s.handles[0], it, from, most)
 }
 
-// Number is the number of the Handle.
+// Number returns the Handle's loop number.
 func (h *Handle) Number() int { return h.id }
 
-// Changed makes what was changed in the value of the object that Find returned one effect. change says
-// what, as Objects.Restore takes it; nil: nobody asks.
+// Changed records the modifications to the object that Find returned as one effect. change describes them in the format
+// of Objects.Restore, or is nil if changes are not logged.
 func (l *Locked) Changed(it Item, change []byte) {
 	kind := KindSet
 	if change != nil {
@@ -37,7 +39,7 @@ func (l *Locked) Changed(it Item, change []byte) {
 	l.sh.change = nil
 }
 
-// PutObject is Put for an object, of which packed is all.
+// PutObject is Put for an object. packed is the whole serialized object.
 func (l *Locked) PutObject(it Item, nowMS int64, packed []byte) (ok bool) {
 	l.sh.change = packed
 	ok = l.Put(it, nowMS) != 0
@@ -45,7 +47,8 @@ func (l *Locked) PutObject(it Item, nowMS int64, packed []byte) (ok bool) {
 	return ok
 }
 
-// RestoreFind finds what a key has that a change with this stamp is for; older: it is to be made.
+// RestoreFind looks up the key for a change with this stamp. older reports that the key's state is older than the
+// change, so the change must be applied.
 func (l *Locked) RestoreFind(stamp uint64) (it Item, older bool) {
 	l.sh.sawStamp(stamp)
 	notOlder := l.restoreFinds(&l.k, stamp)
@@ -55,18 +58,18 @@ func (l *Locked) RestoreFind(stamp uint64) (it Item, older bool) {
 	return it, !notOlder
 }
 
-// Restored notes that a change was made in the object that RestoreFind returned.
+// Restored records that a change was applied to the object that RestoreFind returned.
 func (l *Locked) Restored(it Item, stamp uint64) { l.sh.restamp(it, stamp) }
 
-// RestorePut links a reserved object in the place of what RestoreFind returned. false: the index has no room,
-// and the item is the caller's still.
+// RestorePut replaces the item that RestoreFind returned with a reserved object. It returns false if the index is full,
+// in which case the caller still owns the item.
 func (l *Locked) RestorePut(it Item, c *Change, nowMS int64) bool {
 	it.setMarks(c.Marks)
 	l.restoreFinds(&l.k, c.Stamp)
 	return l.restoreSet(&Change{Key: l.k, Past: Past{Stamp: c.Stamp}, item: it}, nowMS) == nil
 }
 
-// restoreObjects makes the first changes if they are packed, and returns the others.
+// restoreObjects applies the leading packed changes, and returns the rest.
 func (h *Handle) restoreObjects(changes []Change, nowMS int64) ([]Change, error) {
 	for len(changes) > 0 && changes[0].Packed {
 		if err := h.s.objects.Restore(h, &changes[0], nowMS); err != nil {
@@ -77,7 +80,7 @@ func (h *Handle) restoreObjects(changes []Change, nowMS int64) ([]Change, error)
 	return changes, nil
 }
 
-// plain is how many changes come before one that is packed.
+// plain returns the number of changes before the first packed one.
 func plain(changes []Change) int {
 	for i := range changes {
 		if changes[i].Packed {

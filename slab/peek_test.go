@@ -77,7 +77,8 @@ func TestPeekOfAHotKeyLocksOnceASecond(t *testing.T) {
 	}
 }
 
-// A writer rewrites, resizes and evicts keys, and grows the index. Each value repeats one byte, which tells its length.
+// A writer rewrites, resizes and evicts keys, and grows the index. Each value repeats one byte, which determines its
+// length.
 func TestPeekNeverReturnsATornValue(t *testing.T) {
 	s := newLockFreeStore(t, Config{LimitBytes: 16 << 20, Loops: 2, Shards: 4, Evict: true})
 	valueOf := func(b byte) []byte { return bytes.Repeat([]byte{b}, 1+int(b%4)*500) }
@@ -123,7 +124,7 @@ func TestScanShowsEachItemOnceWhileTheIndexGrows(t *testing.T) {
 		}
 		for i := range stays {
 			if n := seen[fmt.Sprint("stays", i)]; n != 1 {
-				t.Fatalf("%d buckets at a time: item %d was shown %d times", buckets, i, n)
+				t.Fatalf("%d buckets at a time: item %d was visited %d times", buckets, i, n)
 			}
 		}
 	}

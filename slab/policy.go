@@ -1,6 +1,6 @@
 package slab
 
-// Scope says which items may be evicted beside those that are Evictable.
+// Scope selects the items that may be evicted in addition to the Evictable ones.
 type Scope uint8
 
 const (
@@ -9,44 +9,43 @@ const (
 	EveryOther
 )
 
-// Order says which of them go first.
+// Order selects which of those items are evicted first.
 type Order uint8
 
 const (
-	UnusedFirst Order = iota // what was not used for long
-	SeldomFirst              // what was read least
+	UnusedFirst Order = iota // least recently used
+	SeldomFirst              // least frequently used
 	AnyFirst
-	EndingFirst // what expires soon
+	EndingFirst // earliest expiry
 )
 
-// SetPolicy says how memory is made of items that are not Evictable, from now on. At first none
-// of them goes. Those that are Evictable are a cache, and go as ever.
+// SetPolicy sets the eviction policy for items that are not Evictable. By default none of them is evicted. Evictable
+// items form a cache and are evicted under any policy.
 func (s *Store) SetPolicy(which Scope, first Order) {
 	s.policy.Store(uint32(which) | uint32(first)<<8)
 	s.searchAgain()
 }
 
-func (s *Store) firstOf() Order { return Order(s.policy.Load() >> 8) }
+func (s *Store) evictionOrder() Order { return Order(s.policy.Load() >> 8) }
 
-// covers reports whether the policy lets items go that have an expiry, or have none.
+// covers reports whether the policy allows evicting items with an expiry (expires is true) or without one.
 func (s *Store) covers(expires bool) bool {
 	scope := Scope(s.policy.Load())
 	return scope == EveryOther || scope == OtherExpiring && expires
 }
 
-// mayGo reports whether memory may be made of a living item.
-func (s *Store) mayGo(it Item) bool {
+// mayEvict reports whether a live item may be evicted.
+func (s *Store) mayEvict(it Item) bool {
 	return s.evicts && (it.Evictable() || s.covers(it.ExpiresAtMS() != 0) && it.DB() != tableDB)
 }
 
-// spares reports whether an item gets more time when its run's turn has come, and notes that it
-// was asked.
+// spares reports whether an item of the victim run gets another chance, and lowers its frequency if that is the reason.
 func (s *Store) spares(v *victim, slot *uint64, it Item) bool {
 	if !it.Evictable() {
 		if v.sample.active {
 			return v.sample.bytes >= sampledBytesMax || s.rank(v, *slot, it) > v.sample.rankMax
 		}
-		switch s.firstOf() {
+		switch s.evictionOrder() {
 		case UnusedFirst:
 			idle := idleSeconds(v.now, it.accessed())
 			return !v.isLow(1<<32/(uint64(idle)+1), 2)
@@ -68,13 +67,13 @@ func (s *Store) spares(v *victim, slot *uint64, it Item) bool {
 	return true
 }
 
-// outlived reports whether an item was not used for so long that its reads do not count.
+// outlived reports whether an item has been idle for so long that its earlier reads no longer count.
 func (s *Store) outlived(v *victim, it Item) bool {
-	return idleSeconds(v.now, it.accessed()) > v.idleMax && (it.Evictable() || s.firstOf() != SeldomFirst)
+	return idleSeconds(v.now, it.accessed()) > v.idleMax && (it.Evictable() || s.evictionOrder() != SeldomFirst)
 }
 
-// isLow reports whether a number is among the lowest of those asked lately, one in share of them.
-// The bound goes up by a step for each that is higher, and down by share-1 for each other.
+// isLow reports whether n is among the lowest 1/share of recent values. It estimates that quantile by raising a
+// threshold one step for each higher value, and lowering it share-1 steps for each other value.
 func (v *victim) isLow(n, share uint64) bool {
 	const steps, least, most = 64, 64, 1 << 50
 	v.low = min(max(v.low, least), most)

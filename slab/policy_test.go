@@ -5,15 +5,15 @@ import (
 	"testing"
 )
 
-// Kinds of keys, by their reads. Of each a quarter lives for ever.
+// Kinds of keys, by how they are read. A quarter of each kind never expires.
 const (
 	unread = iota
-	often  // long ago
-	lately // once, and again and again
+	often  // but long ago
+	lately // once at first, then repeatedly during eviction
 	readKinds
 )
 
-// TestPolicies fills a store with keys of all kinds, then with as many again, and looks who is left.
+// TestPolicies fills a store with keys of all kinds, stores as many again, and checks which keys survive.
 func TestPolicies(t *testing.T) {
 	const limit, keys, size = 8 << 20, 3000, 1000
 	for _, c := range []struct {
@@ -82,15 +82,15 @@ func TestPolicies(t *testing.T) {
 			}
 			if !c.right(left) {
 				for kind, name := range []string{"unread", "often", "lately"} {
-					t.Errorf("%s: %d %% of those that live for ever are left, %d %% that end soon, %d %% late", name, left(kind, "never"), left(kind, "soon"), left(kind, "late"))
+					t.Errorf("%s: surviving keys: %d %% without an expiry, %d %% that expire soon, %d %% that expire late", name, left(kind, "never"), left(kind, "soon"), left(kind, "late"))
 				}
 			}
 		})
 	}
 }
 
-// storeMore stores new keys, of which it says how many were refused. Time passes, and those that are read
-// lately are.
+// storeMore stores new keys, and returns how many were refused. Meanwhile it advances the time and reads the keys of
+// kind lately.
 func storeMore(h *Handle, n, size, keys int, now, expiresAtMS int64) (refused int, endMS int64) {
 	for i := range n {
 		k := h.Key(0, fmt.Appendf(nil, "new %d", i))

@@ -8,41 +8,40 @@ import (
 
 const (
 	hugeRuns = pages.HugePage / runSize
-	// populateAhead is what lies populated before it is needed: 30 ms of the
-	// fastest filling, when a huge page takes the kernel 0.2 to 4 ms.
+	// populateAhead is the number of runs populated before they are needed. It lasts 30 ms at the fastest fill rate,
+	// while the kernel needs 0.2 to 4 ms for a huge page.
 	populateAhead = 4 << 20 >> runShift
-	// populateShare keeps that small beside a small limit.
+	// populateShare caps that at 1/populateShare of a small limit.
 	populateShare = 16
 )
 
-// populator is a helper that has the kernel put memory behind the arena's next
-// runs, so that no loop waits for it: the first touch of a huge page was
-// measured at up to 31 ms. It also takes the memory away that a smaller limit
-// leaves over (release.go). No lock is held while the kernel works.
+// populator is a goroutine that prefaults the arena's next runs, so that event loops do not wait for page faults. The
+// first touch of a huge page was measured at up to 31 ms. It also releases surplus memory (release.go). It holds no
+// lock during system calls.
 type populator struct {
-	wake    chan struct{} // capacity 1: there may be something to do
-	ended   chan struct{}
-	stop    atomic.Bool
-	told    bool // of a refusal
-	plain   bool // huge pages are not asked for
-	trimmed bool // unused runs were released, and none was needed since
+	wake            chan struct{} // capacity 1; signals possible work
+	ended           chan struct{}
+	stop            atomic.Bool
+	refusalReported bool // Config.Refused has been called
+	plain           bool // huge pages are disabled
+	trimmed         bool // unused runs were released, and none was needed since
 }
 
-// backing is what the arena knows of the memory behind its runs.
+// backing tracks the physical memory behind the arena's runs.
 type backing struct {
-	open      int // runs below are accessible
-	reach     int // runs that may be in use: open, when the kernel refuses more
+	open      int // runs below this index are accessible
+	reach     int // maximum runs in use; equals open after the kernel has refused more
 	refusal   error
 	spare     pages.Mapping // see spareBytes
 	spareHeld bool
-	to        int    // the populator is done below
-	freeRuns  int    // in the list of free runs, with memory behind them
-	bare      uint32 // head of the list of free runs without
+	to        int    // runs below this index have been populated
+	freeRuns  int    // free runs that are backed by memory
+	bare      uint32 // head of the list of free runs that are not backed
 	bareRuns  int
 	unused    unusedRuns
 }
 
-// startPopulator starts the helper; Close ends it.
+// startPopulator starts the populator. Close stops it.
 func (s *Store) startPopulator() {
 	p := &s.populator
 	p.wake, p.ended = make(chan struct{}, 1), make(chan struct{})
@@ -61,27 +60,25 @@ func (s *Store) populate() {
 			}
 		}
 		s.releaseOver()
-		s.tellRefusal()
+		s.reportRefusal()
 	}
 }
 
-// ahead is how many runs the populator keeps populated.
+// ahead returns the number of runs that the populator keeps ready.
 func (a *arena) ahead() int { return max(hugeRuns, min(populateAhead, a.limit/populateShare)) }
 
-// ready is how many runs can be handed out whose memory is there.
+// ready returns the number of unallocated runs that are backed by memory.
 func (a *arena) ready() int { return a.freeRuns + max(0, a.to-int(a.fresh)) }
 
-// backed is how many runs have memory behind them, or will when their owner
-// has used them up.
+// backed returns the number of runs that are backed by memory, or will be once they are filled.
 func (a *arena) backed() int { return max(int(a.fresh), a.to) - a.bareRuns }
 
-// wants reports whether fewer than n runs are ready, and more may be.
+// wants reports whether fewer than n runs are ready and more can be populated.
 func (a *arena) wants(n int) bool {
 	return a.ready() < n && a.backed() < a.limit && (a.bare != 0 || a.to < a.open)
 }
 
-// populateNext has the kernel put memory behind the next huge page, or the next
-// bare run, and reports whether it did.
+// populateNext prefaults the next huge page or the next bare run, and reports whether it did.
 func (s *Store) populateNext() bool {
 	a := &s.arena
 	a.mu.Lock()
@@ -98,7 +95,7 @@ func (s *Store) populateNext() bool {
 	to := min((from/hugeRuns+1)*hugeRuns, a.open)
 	a.mu.Unlock()
 	if s.system.populate(s.memory.Bytes[from<<runShift:to<<runShift]) != nil {
-		return false // loops touch the memory themselves then
+		return false // the loops will fault the memory in themselves
 	}
 	a.mu.Lock()
 	a.to = to
@@ -106,7 +103,7 @@ func (s *Store) populateNext() bool {
 	return true
 }
 
-// populateBare makes run id, which is in no list, one with memory.
+// populateBare prefaults run id, which is in no list, and adds it to the free list.
 func (s *Store) populateBare(id uint32) bool {
 	a := &s.arena
 	err := s.system.populate(s.runBytes(id))
@@ -120,7 +117,7 @@ func (s *Store) populateBare(id uint32) bool {
 	return true
 }
 
-// nextRun takes the best run that is free, or 0. The arena is locked.
+// nextRun takes a free run, preferably one that is backed by memory, or returns 0. The arena is locked.
 func (s *Store) nextRun() uint32 {
 	a := &s.arena
 	id := a.free
@@ -176,7 +173,7 @@ func (a *arena) popBare() uint32 {
 	return id
 }
 
-// reopenBare takes a bare run, or 0 if it cannot have memory. The arena is locked.
+// reopenBare takes a bare run, or returns 0 if it cannot be backed by memory. The arena is locked.
 func (s *Store) reopenBare() uint32 {
 	id := s.arena.popBare()
 	if s.system.reopen != nil && s.system.reopen(s.runBytes(id)) != nil {
@@ -186,13 +183,12 @@ func (s *Store) reopenBare() uint32 {
 	return id
 }
 
-// runBytes is the memory of a run.
+// runBytes returns the memory of a run.
 func (s *Store) runBytes(id uint32) []byte {
 	return s.memory.Bytes[int(id)<<runShift : int(id+1)<<runShift]
 }
 
-// tickMemory wakes the populator for what time has made possible: to try again
-// what the kernel refused, and to take away what eviction freed.
+// tickMemory wakes the populator if it should retry an allocation that the kernel refused, or release free runs.
 func (s *Store) tickMemory(nowMS int64) {
 	a := &s.arena
 	a.mu.Lock()
@@ -210,7 +206,7 @@ func (s *Store) wakePopulator() {
 	if p := &s.populator; p.wake != nil {
 		select {
 		case p.wake <- struct{}{}:
-		default: // it is awake
+		default: // a wake-up is already pending
 		}
 	}
 }

@@ -2,10 +2,10 @@ package slab
 
 import "sync/atomic"
 
-// A flush of Redis's databases only makes their keys absent. Operators expect the memory back soon, so for one round
-// after it the sweep works harder, and the populator then releases the free runs (release.go).
+// Flushing Redis databases only invalidates their keys. Operators expect the memory back soon, so the sweep then runs
+// one fast round, and the populator releases the free runs (release.go).
 
-// sweepWorkFlushed is the work of a tick in that round: about 10 ms, for some 300,000 keys a second and loop.
+// sweepWorkFlushed is the work of a tick in that round: about 10 ms, or 300,000 keys per second and loop.
 const sweepWorkFlushed = 32 << 10
 
 // purges counts the requests for such a round.
@@ -14,7 +14,7 @@ type purges struct {
 	done  atomic.Uint32 // the value of asked when RemoveFlushed last ended
 }
 
-// Purge has the memory of dead items found soon, and free memory returned to the system.
+// Purge requests a fast sweep for dead items, after which free memory returns to the system.
 func (s *Store) Purge() { s.purges.asked.Add(1) }
 
 // beginPurge starts a fast round of the sweep if one was asked for. The current shard is visited twice, since the

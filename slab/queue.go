@@ -1,19 +1,18 @@
 package slab
 
-// queue is one of the queues that runs of items stand in. New items are put into
-// small runs; what was read again when such a run's turn comes is moved to main
-// runs, the rest is evicted and remembered for a while (ghost.go). That is S3-FIFO
-// (Yang et al., SOSP 2023), with runs in the place of objects: it costs an item
-// no link, and eviction walks over memory in order.
+// queue identifies an eviction queue of runs. New items are stored in small runs. When such a run is the victim, the
+// items that were read move to main runs, and the others are evicted and remembered for a while (ghost.go). This is
+// S3-FIFO (Yang et al., SOSP 2023) applied to runs instead of objects, so items need no links and eviction scans memory
+// sequentially.
 type queue uint8
 
 const (
-	queueSmall queue = iota // what came lately; all items of a store that may not evict are in main
+	queueSmall queue = iota // new items; a non-evicting store uses queueMain instead
 	queueMain
-	queueFixed // what eviction leaves alone: items that are not evictable, heads of large ones
+	queueFixed // non-evictable items, and the heads of large items
 	queueCount
 
-	queueNone = queueCount // of the index's and the ghosts' runs
+	queueNone = queueCount // runs of the index and the ghost table
 )
 
 // runQueue is a queue of runs in order of age.
@@ -21,12 +20,12 @@ type runQueue struct {
 	oldest uint32
 	newest uint32
 	runs   int
-	// classes is how many size classes have runs here, runsOf how many each.
+	// classes is the number of size classes with runs in the queue, and runsOf counts the runs of each.
 	classes int
 	runsOf  [256]int32
 }
 
-// enqueue puts a run at the young end of q. The arena is locked.
+// enqueue appends a run to q as its newest. The arena is locked.
 func (a *arena) enqueue(id uint32, q queue) {
 	r := &a.runs[id]
 	r.queue = q
@@ -71,7 +70,7 @@ func (a *arena) dequeue(id uint32) {
 	}
 }
 
-// requeue moves the victim, unless it was given back meanwhile, to the young end of q.
+// requeue makes the victim the newest run of q, unless it has been freed meanwhile.
 func (s *Store) requeue(v *victim, q queue) {
 	a := &s.arena
 	a.mu.Lock()

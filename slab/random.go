@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 )
 
-// random makes the choices of eviction. Each victim has its own, seeded from the store's seed, so one goroutine that
-// repeats its calls with the same Config.Seed loses the same keys.
+// random is eviction's random number generator. Each victim has its own, derived from the store's seed, so a single
+// goroutine that repeats its calls with the same Config.Seed evicts the same keys.
 type random struct{ rand.PCG }
 
 // below returns a number in [0, n).

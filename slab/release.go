@@ -31,7 +31,7 @@ func (a *arena) findUnused(nowMS int64) {
 	u.sinceMS, u.least = nowMS, a.freeRuns
 }
 
-// over is how many free runs have memory that is beyond the limit, or unused.
+// over returns the number of backed free runs that exceed the limit or have stayed unused.
 func (a *arena) over() int {
 	return max(a.overLimit(), min(a.unused.surplus, a.freeRuns-a.ahead()))
 }
@@ -41,7 +41,7 @@ func (a *arena) overLimit() int { return min(a.backed()-a.hugeLimit(), a.ready()
 // hugeLimit is the limit in whole huge pages.
 func (a *arena) hugeLimit() int { return (a.limit + hugeRuns - 1) &^ (hugeRuns - 1) }
 
-// releaseOver gives the memory of free runs back until the limit holds.
+// releaseOver returns the memory of surplus free runs to the system.
 func (s *Store) releaseOver() {
 	s.arena.mu.Lock()
 	s.populator.trimmed = s.populator.trimmed || s.arena.unused.surplus > 0
@@ -56,7 +56,7 @@ func (s *Store) releaseOver() {
 	}
 }
 
-// adviseHuge asks for huge pages while they do not bring released memory back.
+// adviseHuge enables huge pages, unless the kernel would use them to refill released memory.
 func (s *Store) adviseHuge() {
 	if huge := s.adoptPopulated() && !s.populator.trimmed; huge == s.populator.plain {
 		s.populator.plain = !huge
@@ -64,9 +64,8 @@ func (s *Store) adviseHuge() {
 	}
 }
 
-// adoptPopulated makes free runs of those that were populated and not handed
-// out yet, when they are too many. It reports whether huge pages do no harm:
-// the limit holds even if all that was ever used is made of them.
+// adoptPopulated moves populated but never allocated runs to the free list if they exceed the limit. It reports whether
+// huge pages are safe, which is when all runs ever used fit within the limit.
 func (s *Store) adoptPopulated() (huge bool) {
 	a := &s.arena
 	a.mu.Lock()
@@ -78,15 +77,15 @@ func (s *Store) adoptPopulated() (huge bool) {
 	return max(int(a.fresh), a.to) <= a.hugeLimit()
 }
 
-// highestBlock is the highest huge page up to block that was ever used.
+// highestBlock returns the highest huge page up to block that has ever been used.
 func (s *Store) highestBlock(block int) int {
 	s.arena.mu.Lock()
 	defer s.arena.mu.Unlock()
 	return min(block, (int(s.arena.fresh)-1)/hugeRuns)
 }
 
-// releaseBlock gives the memory of a huge page's free runs back if there are at
-// least so many, and reports whether more may have to go.
+// releaseBlock releases the free runs of one huge page, if it has the minimum number given by least. It reports whether
+// more memory may need releasing.
 func (s *Store) releaseBlock(block, least int) bool {
 	a := &s.arena
 	var ids [hugeRuns]uint32
@@ -112,14 +111,14 @@ func (s *Store) releaseBlock(block, least int) bool {
 	a.unused.surplus = max(0, a.unused.surplus-n)
 	for _, id := range ids[:n] {
 		a.takeFree(id)
-		a.runs[id].class = classReserve // nobody's, until it is bare
+		a.runs[id].class = classReserve // in no list until it is bare
 	}
 	a.mu.Unlock()
 	s.discardRuns(ids[:n])
 	return true
 }
 
-// discardRuns gives the memory of runs back that are in no list.
+// discardRuns returns the memory of runs to the system. The runs must be in no list.
 func (s *Store) discardRuns(ids []uint32) {
 	a := &s.arena
 	for len(ids) > 0 {

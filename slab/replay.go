@@ -9,14 +9,12 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// What a snapshot and a log have kept comes back by Restore and RestoreFlush: the same
-// changes with the stamps that they had, and no effect. First a snapshot's items, in any
-// order; then the effects since it began, those of one slot in the order of their
-// sequences. What is older than what the key has changes nothing, so that the snapshot
-// may have seen some of them, and that they may come twice. One goroutine restores a
-// shard.
+// Restore and RestoreFlush replay snapshots and logs. They apply the changes with their original stamps, and produce no
+// effects. The snapshot's items come first, in any order. The effects since the start of the snapshot follow, in
+// sequence order within each slot. A change that is not newer than the key's item is ignored, so the snapshot may
+// already include some effects, and effects may be repeated. Each shard is restored by a single goroutine.
 
-// Marks are what an item has beside its fields, as numbers that never change.
+// Marks are an item's flag bits in their persistent form. The values must never change.
 type Marks uint32
 
 const (
@@ -28,7 +26,7 @@ const (
 	MarkPadded
 )
 
-// markBits are the bits of an item's second word that Marks stand for.
+// markBits maps each mark to its bit in the item.
 var markBits = [...]struct {
 	mark Marks
 	bit  uint32
@@ -41,16 +39,16 @@ var markBits = [...]struct {
 	{MarkPadded, bitPadded},
 }
 
-// Marks are the item's marks.
+// Marks returns the item's marks.
 func (it Item) Marks() Marks {
 	bits := it.bits() // the first four are in the same order
 	return Marks(bits/bitEvictable&15 | bits/bitKeyEncoded<<4&uint32(MarkKeyEncoded) | bits/bitPadded<<5&uint32(MarkPadded))
 }
 
-// Stamp is slot sequence << 14 | slot of the item's last change but of its expiry.
+// Stamp returns sequence << 14 | slot of the item's last change, not counting changes to its expiry.
 func (it Item) Stamp() uint64 { return it.stamp() }
 
-// ChosenCAS is the token that a client chose, 0 when the token is the stamp.
+// ChosenCAS returns the CAS token that a client chose, or 0 if the token is the stamp.
 func (it Item) ChosenCAS() uint64 {
 	if it.has(bitCAS) {
 		return *it.u64(casOffset(it.bits()))
@@ -58,63 +56,60 @@ func (it Item) ChosenCAS() uint64 {
 	return 0
 }
 
-// Pin keeps a large item's value in place until Store.Release of its token. The
-// shard is locked.
+// Pin keeps a large item's value in place until Store.Release is called with its token. The shard is locked.
 func (it Item) Pin() Pinned {
 	atomic.AddUint32(it.references(), 1)
 	return Pinned{it.pieces(), uint64(it.ref())}
 }
 
-// Release gives back what Item.Pin returned, by its token. Any goroutine may call it.
+// Release releases a pin by its token. Any goroutine may call it.
 func (s *Store) Release(token uint64) { s.dropLarge(s.item(ref(token))) }
 
-// setMarks gives the item its marks but MarkEvictable, which says where it lies.
+// setMarks sets the item's marks, except MarkEvictable, which is fixed when the item is allocated.
 func (it Item) setMarks(m Marks) {
 	const bits = bitStale | bitTokenSent | bitFetched | bitKeyEncoded | bitPadded
 	w := it.u32(12)
 	*w = *w&^bits | (uint32(m)*bitEvictable|uint32(m)/uint32(MarkKeyEncoded)*bitKeyEncoded|uint32(m)/uint32(MarkPadded)*bitPadded)&bits
 }
 
-// Past is an item as it was kept.
+// Past is the persisted state of an item.
 type Past struct {
 	Stamp uint64
-	Spec  Spec // Evictable is of Marks, ValueLen of Value
+	Spec  Spec // Evictable is derived from Marks, and ValueLen from Value
 	Marks Marks
 	Value []byte
-	// Packed: Value is what Objects wrote.
+	// Packed means that Value was serialized by Objects.
 	Packed bool
 }
 
-// Change is an effect of a key as it was kept: KindSet has all of Past, KindTouch the
-// expiry, KindMark the marks and a chosen token. The other kinds remove the item.
+// Change is a persisted effect. KindSet uses all of Past, KindTouch the expiry, and KindMark the marks and a chosen CAS
+// token. The other kinds remove the item.
 type Change struct {
 	Key  Key
 	Kind Kind
 	Past
 
-	item Item   // what a set has reserved
-	bits uint32 // that it will have
+	item Item   // the item reserved for a KindSet
+	bits uint32 // the bits of that item
 }
 
-// restoreTries is how often room is made: others that restore may take it.
+// restoreTries is the number of attempts to make room, since other restoring goroutines may take the freed memory.
 const restoreTries = 16
 
-// restoreBytes of values, or one that is larger, are in memory twice at most: what they
-// replace is still there.
+// restoreBytes bounds the values that are reserved while the items that they replace still exist. A single larger value
+// is allowed.
 const restoreBytes = 1 << 20
 
-// errRoom is said of an item that has no room for an expiry or a token, errIndex of one
-// for which the index lacks a segment, or room.
+// errRoom means that there is no memory to add an expiry or CAS token to an item. errIndex means that the index is full
+// or lacks a segment.
 var (
 	errRoom  = errors.New("slab: no room")
 	errIndex = errors.New("slab: no room in the index")
 )
 
-// Restore makes changes, unless the key has what is not older, or a flush that came later
-// has removed it. Those of a slot come in the order of their sequences; those of a shard
-// that come one behind the other cost one lock. An item whose time is over is stored,
-// too, since a touch that follows may have given it another. It evicts when it must. The
-// errors are Reserve's.
+// Restore applies changes, skipping those that are not newer than the key's item or a flush. The changes of a slot must
+// be in sequence order. Consecutive changes in one shard share a lock acquisition. Expired items are stored too,
+// because a later touch may extend them. Restore evicts if necessary, and returns the same errors as Reserve.
 func (h *Handle) Restore(changes []Change, nowMS int64) error {
 	was := h.restoring
 	h.restoring = true
@@ -143,8 +138,8 @@ func (h *Handle) Restore(changes []Change, nowMS int64) error {
 	return nil
 }
 
-// reservePasts reserves what the first changes restore, up to about restoreBytes, fills it,
-// and says how many those are.
+// reservePasts reserves and fills the items for the leading changes, up to about restoreBytes, and returns the number
+// of changes covered.
 func (h *Handle) reservePasts(changes []Change) (n int, err error) {
 	for size := 0; n < len(changes) && size < restoreBytes; n++ {
 		if err := h.reservePast(&changes[n]); err != nil {
@@ -159,7 +154,7 @@ func (h *Handle) reservePasts(changes []Change) (n int, err error) {
 	return n, nil
 }
 
-// restoreReserved makes changes for which all is reserved.
+// restoreReserved applies changes whose items have been reserved.
 func (h *Handle) restoreReserved(changes []Change, nowMS int64) error {
 	for tries := 0; len(changes) > 0; {
 		n, err := h.restoreShard(changes, nowMS)
@@ -170,7 +165,7 @@ func (h *Handle) restoreReserved(changes []Change, nowMS int64) error {
 			continue
 		}
 		switch {
-		case err == errIndex && tries == 0: // it has grown meanwhile, if there was memory
+		case err == errIndex && tries == 0: // the index has grown by now, if there was memory
 			err = nil
 		case tries < restoreTries:
 			err = h.MakeRoom()
@@ -186,17 +181,17 @@ func (h *Handle) restoreReserved(changes []Change, nowMS int64) error {
 	return nil
 }
 
-// reservePast reserves what a set restores, and asks for its memory.
+// reservePast reserves the item for a KindSet, and prefetches its memory.
 func (h *Handle) reservePast(c *Change) (err error) {
 	c.item = Item{}
 	if c.Kind != KindSet {
 		return nil
 	}
 	c.Spec.ValueLen, c.Spec.Evictable = len(c.Value), c.Marks&MarkEvictable != 0
-	c.item, c.bits, err = h.reserve(&c.Key, &c.Spec) // a copy of Spec would wait for the stores before it
+	c.item, c.bits, err = h.reserve(&c.Key, &c.Spec) // copying Spec would stall on the preceding stores
 	if err == nil && c.bits&bitWritten == 0 {
 		n := headerSize + len(c.Key.Bytes)
-		if c.bits&bitLarge == 0 { // a large one's value is not in its chunk
+		if c.bits&bitLarge == 0 { // a large item's value is not in its chunk
 			n += len(c.Value)
 		}
 		ForeseeBytes(c.item.bytes(0, n))
@@ -204,7 +199,7 @@ func (h *Handle) reservePast(c *Change) (err error) {
 	return err
 }
 
-// fill writes what was reserved.
+// fill writes the reserved item.
 func (c *Change) fill() {
 	if c.item.IsNil() {
 		return
@@ -216,7 +211,7 @@ func (c *Change) fill() {
 	c.item.setMarks(c.Marks)
 }
 
-// discardPast gives back what was reserved for changes that are not made.
+// discardPast frees the items reserved for changes that will not be applied.
 func (h *Handle) discardPast(changes []Change) {
 	for i := range changes {
 		switch c := &changes[i]; {
@@ -229,8 +224,8 @@ func (h *Handle) discardPast(changes []Change) {
 	}
 }
 
-// restoreShard makes the first changes, as many as are of one shard, or fewer, and says
-// how many. errRoom, errIndex: the next one needs memory.
+// restoreShard applies leading changes that belong to one shard, and returns how many it applied. errRoom and errIndex
+// mean that the next change needs memory.
 func (h *Handle) restoreShard(changes []Change, nowMS int64) (n int, err error) {
 	l := h.Lock(&changes[0].Key)
 	mask := h.s.shardMask
@@ -252,7 +247,7 @@ func (h *Handle) restoreShard(changes []Change, nowMS int64) (n int, err error) 
 	return n, err
 }
 
-// restore makes one change.
+// restore applies one change.
 func (l *Locked) restore(c *Change, nowMS int64) error {
 	l.sh.sawStamp(c.Stamp)
 	finds := l.restoreFinds(&c.Key, c.Stamp)
@@ -283,7 +278,7 @@ func (l *Locked) restore(c *Change, nowMS int64) error {
 	return nil
 }
 
-// unlockRestored is Unlock behind Restore.
+// unlockRestored is Unlock for Restore.
 func (l *Locked) unlockRestored() {
 	grow := l.sh.index.wantsGrow()
 	l.sh.mu.Unlock()
@@ -295,8 +290,7 @@ func (l *Locked) unlockRestored() {
 	}
 }
 
-// restoreFinds looks the key up and reports whether what it has, or a flush, is not
-// older than stamp.
+// restoreFinds looks up the key, and reports whether its item or a flush is at least as new as stamp.
 func (l *Locked) restoreFinds(k *Key, stamp uint64) (notOlder bool) {
 	l.sh.preserve(k)
 	l.slot, l.seen = l.sh.index.find(k), l.sh.index.changes|1
@@ -309,10 +303,10 @@ func (l *Locked) restoreFinds(k *Key, stamp uint64) (notOlder bool) {
 	return l.slot != nil && l.found().stamp() >= stamp
 }
 
-// found is the item in the index.
+// found returns the item in l.slot.
 func (l *Locked) found() Item { return l.h.s.item(ref(*l.slot & refMask)) }
 
-// restoreSet links a filled item, with its stamp. errIndex: it is still the change's.
+// restoreSet inserts a filled item with its stamp. After errIndex, the change still owns the item.
 func (l *Locked) restoreSet(c *Change, nowMS int64) error {
 	sh, it := l.sh, c.item
 	it.setAccessed(l.h.s.seconds(nowMS))
@@ -324,7 +318,7 @@ func (l *Locked) restoreSet(c *Change, nowMS int64) error {
 		l.discard(old)
 		*l.slot = *l.slot&^refMask | uint64(it.ref())
 	} else if !sh.index.insert(c.Key.Hash, uint64(it.ref())) {
-		sh.index.setGrow() // it may have put its wish off
+		sh.index.setGrow() // growth may have been postponed
 		return errIndex
 	}
 	sh.counts.bytes += int64(it.Size())
@@ -335,7 +329,7 @@ func (l *Locked) restoreSet(c *Change, nowMS int64) error {
 	return nil
 }
 
-// restoreRemoves takes what the key has out of the index, without an effect.
+// restoreRemoves removes the key's item from the index, without an effect.
 func (l *Locked) restoreRemoves(hash uint64) {
 	it := l.found()
 	l.sh.index.remove(hash, l.slot)
@@ -346,14 +340,14 @@ func (l *Locked) restoreRemoves(hash uint64) {
 	l.discard(it)
 }
 
-// sawStamp keeps the slot's sequence at least at a stamp's.
+// sawStamp advances the slot's sequence to at least that of stamp.
 func (sh *shard) sawStamp(stamp uint64) {
 	seq := &sh.seqs[stamp&(Slots-1)>>sh.bits]
 	*seq = max(*seq, stamp>>slotBits)
 }
 
-// RestoreFlush makes the items of a slot absent up to mark, sequence << 14 | slot. Sequence 0 takes
-// earlier marks back: what comes now has another store's sequences.
+// RestoreFlush invalidates a slot's items up to mark, which is sequence << 14 | slot. Sequence 0 clears earlier marks,
+// because the following changes carry another store's sequences.
 func (s *Store) RestoreFlush(mark uint64) {
 	sh := &s.shards[uint16(mark&(Slots-1))&s.shardMask]
 	sh.lock()
@@ -371,8 +365,8 @@ func (s *Store) RestoreFlush(mark uint64) {
 	sh.mu.Unlock()
 }
 
-// Look shows f the key's living item, under its shard's lock, without noting that it
-// was read. f must not call the store. Any goroutine may call it.
+// Look calls f with the key's live item, under the shard lock, without recording an access. f must not call the store.
+// Any goroutine may call Look.
 func (h *Handle) Look(k *Key, nowMS int64, f func(Item)) {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	sh.lock()
@@ -384,16 +378,16 @@ func (h *Handle) Look(k *Key, nowMS int64, f func(Item)) {
 	}
 }
 
-// Shards is how many shards there are: a slot's is its low bits.
+// Shards returns the number of shards. The low bits of a slot select its shard.
 func (s *Store) Shards() int { return len(s.shards) }
 
-// Sequences are the last sequence of every slot. They are not of one moment.
+// Sequences returns the last sequence of every slot. The result is not an atomic snapshot.
 func (s *Store) Sequences() []uint64 {
 	return s.bySlot(false, func(sh *shard) []uint64 { return sh.seqs })
 }
 
-// FlushMarks are the marks of FlushAll, sequence << 14 | slot, of the slots that have
-// one. They are not of one moment.
+// FlushMarks returns the flush mark, sequence << 14 | slot, of every slot that has one. The result is not an atomic
+// snapshot.
 func (s *Store) FlushMarks() (marks []uint64) { return s.flushMarks(false) }
 
 func (s *Store) flushMarks(locked bool) (marks []uint64) {
@@ -421,8 +415,8 @@ func (s *Store) bySlot(locked bool, of func(*shard) []uint64) (list []uint64) {
 	return list
 }
 
-// RestoreSequences sees to it that sequences go on above what list has, by at least
-// ahead: tokens that were given out, and are in no log, are given out no more.
+// RestoreSequences advances each slot's sequence to at least its value in list, plus ahead. The gap prevents the reuse
+// of CAS tokens that were issued but never logged.
 func (s *Store) RestoreSequences(list []uint64, ahead uint64) {
 	for i := range s.shards {
 		sh := &s.shards[i]

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// changesOf are sets of new keys, shard by shard.
+// changesOf returns sets of new keys, in shard order.
 func changesOf(h *Handle, n int, past Past) (changes []Change) {
 	byShard := map[uint16][]Change{}
 	for i := range n {
@@ -23,7 +23,7 @@ func changesOf(h *Handle, n int, past Past) (changes []Change) {
 	return changes
 }
 
-// TestRestoreManyOfOneShard: an index grows in the middle of what is restored together.
+// TestRestoreManyOfOneShard makes an index grow in the middle of a batch.
 func TestRestoreManyOfOneShard(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1, Evict: true})
 	changes := changesOf(s.Handle(0), 4000, Past{Value: []byte("v")})
@@ -35,8 +35,7 @@ func TestRestoreManyOfOneShard(t *testing.T) {
 	}
 }
 
-// TestRestoreOlder: what is older than what is there, or than a flush, changes nothing, and leaves
-// nothing behind.
+// TestRestoreOlder checks that a change older than the item or a flush is ignored, and leaks no memory.
 func TestRestoreOlder(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -71,7 +70,7 @@ func TestRestoreOlder(t *testing.T) {
 	checkEmpty(t, s)
 }
 
-// TestRestoreMarks: each mark comes back by a set, and by a mark.
+// TestRestoreMarks checks that both KindSet and KindMark restore each mark.
 func TestRestoreMarks(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -94,8 +93,7 @@ func TestRestoreMarks(t *testing.T) {
 	}
 }
 
-// TestRestoreWithoutMemory: what is not restored for want of memory, for items or for an
-// index, leaves nothing behind.
+// TestRestoreWithoutMemory checks that a restore that runs out of memory, for items or for an index, leaks nothing.
 func TestRestoreWithoutMemory(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: MinLimit, Shards: 4, Loops: 1})
 	h := s.Handle(0)
@@ -106,7 +104,7 @@ func TestRestoreWithoutMemory(t *testing.T) {
 		checkEmpty(t, s)
 	}
 	changes := changesOf(h, 1000, Past{})
-	if err := h.Restore(changes[:1], testStartMS); err != nil { // there is a run for the others then
+	if err := h.Restore(changes[:1], testStartMS); err != nil { // allocates a run for the other items
 		t.Fatal(err)
 	}
 	s.collect()
@@ -136,8 +134,8 @@ func TestRestoreWithoutMemory(t *testing.T) {
 	checkEmpty(t, s)
 }
 
-// TestRestoreStarved: an index that has no segment for an item gets one, and the item is
-// restored, whether the store may evict or not.
+// TestRestoreStarved checks that an index that lacks a segment gets one and the item is restored, whether or not the
+// store evicts.
 func TestRestoreStarved(t *testing.T) {
 	for _, evict := range []bool{true, false} {
 		s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1, Evict: evict})
@@ -166,8 +164,7 @@ func TestRestoreStarved(t *testing.T) {
 	}
 }
 
-// TestRestoreLargeInPlace: values that are restored together need little memory beside
-// those that they replace.
+// TestRestoreLargeInPlace checks that a batch of large values needs little memory beyond the values that it replaces.
 func TestRestoreLargeInPlace(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 24 << 20, Shards: 4, Loops: 1})
 	h := s.Handle(0)
@@ -185,8 +182,8 @@ func TestRestoreLargeInPlace(t *testing.T) {
 	}
 }
 
-// TestRestoreLargeAtTheEnd: what is asked for of a large item is its own chunk's, which may
-// be the arena's last; race builds see it.
+// TestRestoreLargeAtTheEnd checks that the prefetch of a large item stays within its chunk, which may be the arena's
+// last. Race builds detect an overrun.
 func TestRestoreLargeAtTheEnd(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: MinLimit, Shards: 4, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -220,12 +217,12 @@ func TestRestoreLargeAtTheEnd(t *testing.T) {
 	}
 	h.Look(&large[0].Key, testStartMS, func(it Item) {
 		if it.ref() != s.chunk(last, s.classes.Cap[class]-1, class) {
-			t.Errorf("it lies in run %d, not at the end of %d", it.ref().run(), last)
+			t.Errorf("the item is in run %d, not at the end of %d", it.ref().run(), last)
 		}
 	})
 }
 
-// TestRestoreTouchesOfAFullStore: a touch that has no room for an expiry gets it by eviction.
+// TestRestoreTouchesOfAFullStore checks that a touch evicts to make room for an expiry field.
 func TestRestoreTouchesOfAFullStore(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: MinLimit, Shards: 4, Loops: 1, Evict: true})
 	h := s.Handle(0)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// change is an effect as a log keeps it.
+// change is an effect as a log stores it.
 type change struct {
 	kind  Kind
 	stamp uint64 // of the effect
@@ -19,7 +19,7 @@ type change struct {
 	marks []uint64 // of FlushAll
 }
 
-// keeper is a log that keeps all in memory, and the order in which it came.
+// keeper is a log that keeps all effects in memory, in order.
 type keeper struct {
 	mu      sync.Mutex
 	effects []change
@@ -38,7 +38,7 @@ func (k *keeper) Append(e Effect) {
 	defer k.mu.Unlock()
 	k.effects = append(k.effects, change{kind: e.Kind, stamp: e.Stamp(), key: string(e.Item.Key()), past: pastOf(e.Item)})
 	if (e.Kind == KindSet || e.Kind == KindMark) && e.Item.Stamp() != e.Stamp() {
-		k.fail("a set's stamp is not its item's")
+		k.fail("a set's stamp differs from its item's")
 	}
 }
 
@@ -51,7 +51,7 @@ func (k *keeper) AppendFlush(marks []uint64) {
 	k.effects = append(k.effects, change{marks: slices.Clone(marks)})
 }
 
-// replayTogether is how many effects a test restores together, or fewer.
+// replayTogether is the largest batch that a test restores.
 const replayTogether = 20
 
 // replay restores effects in another store.
@@ -82,18 +82,18 @@ func replay(t *testing.T, s *Store, effects []change) {
 	}
 }
 
-// restore makes one change.
+// restore applies one change.
 func restore(h *Handle, k *Key, kind Kind, past *Past) error {
 	return h.Restore([]Change{{Key: *k, Kind: kind, Past: *past}}, testStartMS)
 }
 
-// contents is all that a store has.
+// contents returns all items of a store.
 func contents(s *Store) map[string]Past {
 	all := map[string]Past{}
 	var c Cursor
 	for !s.Handle(0).Walk(&c, testStartMS, 1000, func(it Item) bool {
 		p := pastOf(it)
-		p.Marks &^= MarkFetched // a read is no effect
+		p.Marks &^= MarkFetched // reads are not logged
 		all[string(it.Key())] = p
 		return true
 	}) {
@@ -117,14 +117,14 @@ func compareContents(t *testing.T, stage string, got, want map[string]Past) {
 	}
 	for key := range got {
 		if _, ok := want[key]; !ok {
-			t.Fatalf("%q is there again", key)
+			t.Fatalf("%q has reappeared", key)
 		}
 	}
 }
 
-// TestReplay: loops change a store, a goroutine walks over it meanwhile as a
-// snapshot does, and what it saw, with the effects since it began, is the store
-// again; also when effects come twice, and when those of different slots are shuffled.
+// TestReplay has loops change a store while a goroutine walks over it, as a snapshot does. Replaying the walk and the
+// effects since its start must reproduce the store, even if effects are repeated or those of different slots are
+// shuffled.
 func TestReplay(t *testing.T) {
 	for _, evict := range []bool{true, false} {
 		t.Run(fmt.Sprintf("evict=%v", evict), func(t *testing.T) {
@@ -164,8 +164,7 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// walkSlowly is what a walk sees while others change the store, and the marks of
-// flushes behind it.
+// walkSlowly returns the items that a walk sees while others change the store, followed by the flush marks.
 func walkSlowly(s *Store) (effects []change) {
 	h := s.Handle(0)
 	var c Cursor
@@ -177,8 +176,7 @@ func walkSlowly(s *Store) (effects []change) {
 	return effects
 }
 
-// shuffleSlots is effects in another order, in which those of a slot have theirs, and
-// flushes come where they came.
+// shuffleSlots shuffles effects, but keeps the order within each slot and the positions of flushes.
 func shuffleSlots(effects []change) (all []change) {
 	r := rand.New(rand.NewPCG(1, 2))
 	from := 0
@@ -211,7 +209,7 @@ func shuffled(r *rand.Rand, effects []change) (all []change) {
 	return all
 }
 
-// checkReplayed: what a store says of itself is what it has.
+// checkReplayed checks that a store's statistics match its contents.
 func checkReplayed(t *testing.T, s *Store) {
 	t.Helper()
 	items, size := int64(0), int64(0)
@@ -222,13 +220,13 @@ func checkReplayed(t *testing.T, s *Store) {
 		return true
 	}) {
 	}
-	if st := s.Stats(); st.Items < items || st.Bytes < size { // dead ones are counted until they are found
+	if st := s.Stats(); st.Items < items || st.Bytes < size { // dead items count until they are reclaimed
 		t.Errorf("%d items of %d bytes, Stats says %d of %d", items, size, st.Items, st.Bytes)
 	}
 }
 
-// TestRestoreOfWhatIsOver: an item whose time is over is not there, nor what it replaced,
-// unless a touch follows.
+// TestRestoreOfWhatIsOver checks that neither an expired item nor the item that it replaced is visible, unless a touch
+// follows.
 func TestRestoreOfWhatIsOver(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 4 << 20, Loops: 1})
 	h := s.Handle(0)
@@ -244,12 +242,12 @@ func TestRestoreOfWhatIsOver(t *testing.T) {
 	if err := restore(h, &k, KindSet, over); err != nil {
 		t.Fatal(err)
 	}
-	h.Look(&k, testStartMS, func(Item) { t.Error("it is there") })
+	h.Look(&k, testStartMS, func(Item) { t.Error("the expired item is visible") })
 	if err := restore(h, &k, KindTouch, &Past{Stamp: stamp(3), Spec: Spec{ExpiresAtMS: testStartMS + 1}}); err != nil {
 		t.Fatal(err)
 	}
 	if v := get(h, "k", testStartMS); string(v) != "new" {
-		t.Errorf("%q, and was touched", v)
+		t.Errorf("got %q after the touch", v)
 	}
 	s.RestoreSequences(nil, 999)
 	set(t, h, "k", []byte("next"), Spec{})
@@ -261,8 +259,8 @@ func TestRestoreOfWhatIsOver(t *testing.T) {
 	l.Unlock()
 }
 
-// TestRestoreInAFullStore: a token and an expiry for which an item has no room come back
-// although the store is full.
+// TestRestoreInAFullStore checks that a CAS token and an expiry that need a larger chunk are restored even if the store
+// is full.
 func TestRestoreInAFullStore(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 4 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -296,11 +294,11 @@ func TestRestoreInAFullStore(t *testing.T) {
 		})
 	}
 	if there < 500 {
-		t.Errorf("only %d items are there", there)
+		t.Errorf("only %d items exist", there)
 	}
 }
 
-// TestMarks: each bit is its own mark.
+// TestMarks checks that each bit maps to its own mark.
 func TestMarks(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 4 << 20, Loops: 1})
 	set(t, s.Handle(0), "k", []byte("v"), Spec{})

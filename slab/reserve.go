@@ -2,21 +2,21 @@ package slab
 
 import "github.com/pandabeardb/panda/slab/slots"
 
-// largeMin is the value size from which an item is large: reference counted,
-// its value in pieces that can be pinned and read into. Below, a copy is cheaper.
+// largeMin is the smallest value size of a large item. A large item is reference counted, and its value is stored in
+// pieces that can be pinned and used for I/O directly. Smaller values are cheaper to copy.
 const largeMin = 16 << 10
 
-// Spec says what to reserve.
+// Spec describes an item to reserve.
 type Spec struct {
 	ValueLen    int
-	Flags       uint32 // the client's
+	Flags       uint32 // the client's flags
 	ExpiresAtMS int64  // milliseconds since the epoch; 0: never
 	CAS         uint64 // a token that the client chose; 0: the item's stamp
 	Evictable   bool
-	Object      bool // a container's
+	Object      bool // the value is a container
 }
 
-// chunkSize is the size of an item's own chunk, in bytes.
+// chunkSize returns the size of an item's own chunk, in bytes.
 func chunkSize(k *Key, spec *Spec, bits uint32) int {
 	n := int(keyOffsets[bits&presence]) + len(k.Bytes)
 	if len(k.Bytes) >= longKey {
@@ -28,24 +28,23 @@ func chunkSize(k *Key, spec *Spec, bits uint32) int {
 	return n + spec.ValueLen
 }
 
-// Key computes hash and slot of a key, which is borrowed as long as the Key lives.
+// Key computes the hash and slot of a key. The result borrows b.
 func (h *Handle) Key(db uint16, b []byte) Key {
 	return Key{DB: db, Slot: slots.Of(b), Bytes: b, Hash: hash(h.s.seed, db, b)}
 }
 
-// SetKey is Key without a copy of the result.
+// SetKey is like Key, but fills k in place.
 func (h *Handle) SetKey(k *Key, db uint16, b []byte) {
 	k.DB, k.Bytes = db, b
 	k.Slot = slots.Of(b)
 	k.Hash = hash(h.s.seed, db, b)
 }
 
-// Reserve allocates an item that nobody else sees. It evicts when it must. Fill it by
-// WriteAt or Segment, then Put or Discard it. The errors are ErrNoMemory and ErrTooLarge.
+// Reserve allocates an item that is not yet visible, evicting if necessary. Fill it with WriteAt or Segment, then Put
+// or Discard it. The errors are ErrNoMemory and ErrTooLarge.
 //
-// It may be called under a Locked or a Held, too: what lies in shards that are locked is
-// not evicted, and stays as it is. Before a lock is better: others wait for less. Who looked
-// at a key before Reserve, and has unlocked it, looks again.
+// The caller may hold a Locked or a Held, since items in locked shards are neither evicted nor moved. Reserving before
+// locking is better, because other loops wait less. A caller that unlocks a key to call Reserve must look it up again.
 func (h *Handle) Reserve(k *Key, spec Spec) (Item, error) {
 	it, bits, err := h.reserve(k, &spec)
 	if err == nil && bits&(bitLarge|bitWritten) == 0 {
@@ -54,8 +53,8 @@ func (h *Handle) Reserve(k *Key, spec Spec) (Item, error) {
 	return it, err
 }
 
-// reserve is Reserve for who writes the item, which will have bits, himself; a large one
-// is written.
+// reserve is Reserve for a caller that writes the item's header itself, with the returned bits. A large item's header
+// is already written.
 func (h *Handle) reserve(k *Key, spec *Spec) (it Item, bits uint32, err error) {
 	h.spent = 0
 	if !h.s.evicts && h.s.shards[k.Slot&h.s.shardMask].full.Load() {
@@ -71,13 +70,13 @@ func (h *Handle) reserve(k *Key, spec *Spec) (it Item, bits uint32, err error) {
 	}
 	bits = spec.presenceOf(k.DB)
 	if !h.s.evicts {
-		bits |= bitExpiry | bitIf(bitCAS, !spec.Object) // a touch or a mark must not fail for want of memory
+		bits |= bitExpiry | bitIf(bitCAS, !spec.Object) // a touch or a mark must not fail for lack of memory
 	}
 	size := chunkSize(k, spec, bits)
 	class := h.s.classes.For(size)
 	h.s.ghosts.foresee(k.Hash)
 	if bits&bitExpiry == 0 && size+expirySize <= int(h.s.classes.Size[class]) {
-		bits |= bitExpiry // room that costs nothing, so that a touch needs no other chunk
+		bits |= bitExpiry // the space is free anyway, and saves a reallocation on touch
 	}
 	r, err := h.alloc(class, h.domainFor(spec))
 	if err != nil {
@@ -117,22 +116,22 @@ func (h *Handle) allocFixedFor(class uint8, d *domain) (ref, error) {
 	return h.alloc(class, d)
 }
 
-// refused counts a reservation that failed, and returns why.
+// refused counts a failed reservation, and returns err.
 func (h *Handle) refused(k *Key, spec *Spec, err error) error {
 	h.tally.count(h.s.groups.find(h.s.groups.weight(len(k.Bytes), spec.ValueLen, spec.Flags)), countOutOfMemory)
 	return err
 }
 
-// Discard gives a reserved item back.
+// Discard frees a reserved item.
 func (h *Handle) Discard(it Item) {
 	h.s.releaseKey(it)
 	h.drop(it)
 }
 
-// Release gives back what Locked.Pin returned, by its token. It may be called from any goroutine.
+// Release releases a pin by its token. Any goroutine may call it.
 func (h *Handle) Release(token uint64) { h.s.dropLarge(h.s.item(ref(token))) }
 
-// drop is Store.drop for the loop's own frees.
+// drop is Store.drop with the Handle's chunk cache.
 func (h *Handle) drop(it Item) {
 	if it.Large() {
 		h.s.dropLarge(it)
@@ -141,8 +140,7 @@ func (h *Handle) drop(it Item) {
 	h.free(it.ref())
 }
 
-// drop gives back the memory of an item that is not in the index, or for a
-// large one the reference to it.
+// drop frees an item that is not in the index. For a large item it drops one reference.
 func (s *Store) drop(it Item) {
 	if it.Large() {
 		s.dropLarge(it)
@@ -151,8 +149,8 @@ func (s *Store) drop(it Item) {
 	s.freeChunk(it.ref())
 }
 
-// dropLarge drops one reference of a large item. Nothing else of it may be
-// looked at before that was the last: it may still be in the index.
+// dropLarge drops one reference to a large item, and frees the item if that was the last. Before that it must not read
+// other fields, because the item may still be in the index.
 func (s *Store) dropLarge(it Item) {
 	if it.unpin() {
 		_, all := pieceCount(it.ValueLen())

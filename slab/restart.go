@@ -13,63 +13,59 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// A store whose arena lies in a file (Config.File) survives its process: Save
-// writes what is not in the arena to the file's metadata, and New with the same
-// file takes both. No item is walked over then. The index's segments stay as they
-// are, since references are offsets; the lists of runs are made of the table of
-// runs, which the metadata has.
+// A store with a file-backed arena (Config.File) survives its process. Save writes the state outside the arena to a
+// metadata file, and New restores both without visiting any item. Index segments are reused unchanged, because
+// references are offsets. The run lists are rebuilt from the run table in the metadata.
 //
-// Nothing that the file says is believed without its checksum. The metadata have
-// one, and those of the segments and the runs, which New compares on all cores, at some
-// gigabytes a second. If one is wrong, the store begins empty.
+// Everything in the file is verified. The metadata has its own checksum and holds those of the segments and runs, which
+// New checks on all cores at several gigabytes a second. If any checksum is wrong, the store starts empty.
 //
-// The metadata are removed before anything of the arena changes: a process that
-// ends without Save leaves a file that the next one empties. A New that fails
-// before that, because the limit does not fit the file system, say, changes nothing.
+// The metadata is removed before the arena changes, so if a process ends without Save, the next one starts empty. If New
+// fails before that point, for example because the file system is too small, nothing changes.
 
-// Field is a line of the metadata that the store's user adds.
+// Field is a line that the caller adds to the metadata.
 type Field struct{ Name, Value string }
 
-// Restart says what became of the content of the file at New.
+// Restart describes the outcome of restoring saved data in New.
 type Restart struct {
 	Restored bool
-	Items    int64         // restored
-	State    []Field       // as Save was given it
+	Items    int64         // number of restored items
+	State    []Field       // the state that was passed to Save
 	Down     time.Duration // between Save and New, on the clock of StartMS
 
-	// Why the store began empty, and which field did not fit, if that was it.
+	// Reason explains why the store started empty. If a field was incompatible, the other three describe it.
 	Reason               string
 	Field, Saved, Wanted string
 }
 
-// Restart says what New found in the file.
+// Restart returns the outcome of restoring saved data.
 func (s *Store) Restart() Restart { return s.restart }
 
 const (
 	metadataSuffix = ".meta"
 	temporaryName  = ".meta.tmp"
 
-	// clockBackMS is how far the clock may have gone back since the save: what an
-	// access may be in the future, see idleSeconds.
+	// clockBackMS is how far the clock may have gone back since the save. It equals the time by which an access may be
+	// in the future; see idleSeconds.
 	clockBackMS = 3600 * 1000
-	// downMaxMS: the access clock goes round in three days, of which items may have
-	// been idle for two. A longer stop counts as that long for idle times.
+	// downMaxMS caps the downtime that is added to idle times. The access clock wraps after three days, and items may
+	// already have been idle for two.
 	downMaxMS = 20 * 3600 * 1000
 )
 
-// Reasons why a store begins empty.
+// Reasons why a store starts empty.
 const (
 	reasonNone    = "no metadata save file"
 	reasonDamaged = "the metadata file is damaged"
 	reasonMemory  = "the memory file is damaged"
-	reasonField   = "a setting does not fit"
+	reasonField   = "a setting is incompatible"
 )
 
 // castagnoli is the polynomial of CRC32C, for which processors have an instruction.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// openFile opens the arena's file and takes its metadata, if they fit: c becomes
-// what they say of shards, seed and clock.
+// openFile opens the arena's file and loads its metadata. If that is compatible, it sets the shards, seed and clock in
+// c.
 func (s *Store) openFile(c *Config) error {
 	file, err := pages.OpenFile(c.File)
 	if err != nil {
@@ -77,7 +73,7 @@ func (s *Store) openFile(c *Config) error {
 	}
 	f := &arenaFile{file, c.File}
 	s.file = f
-	_ = os.Remove(f.name + temporaryName) // of a save that was cut off
+	_ = os.Remove(f.name + temporaryName) // left by an interrupted save
 	text, err := os.ReadFile(f.name + metadataSuffix)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -87,13 +83,13 @@ func (s *Store) openFile(c *Config) error {
 		return err
 	}
 	if err := s.accept(c, text); err != nil {
-		return fmt.Errorf("%s: %w", f.name+metadataSuffix, err) // somebody else's file is left alone
+		return fmt.Errorf("%s: %w", f.name+metadataSuffix, err) // an unrelated file is left alone
 	}
 	return nil
 }
 
-// accept takes metadata, if they fit: c becomes what they say. Its error says that
-// they are none.
+// accept loads metadata and, if it is compatible, updates c from it. It returns an error only if text is not a metadata
+// file.
 func (s *Store) accept(c *Config, text []byte) error {
 	m, err := parseMetadata(text)
 	if errors.Is(err, ErrMetadata) {
@@ -103,7 +99,7 @@ func (s *Store) accept(c *Config, text []byte) error {
 		s.restart.Reason = reasonDamaged
 		return nil
 	}
-	if field, wanted := m.misfit(c, s); field.Name != "" {
+	if field, wanted := m.findMismatch(c, s); field.Name != "" {
 		s.restart.Reason, s.restart.Field, s.restart.Saved, s.restart.Wanted = reasonField, field.Name, field.Value, wanted
 		return nil
 	}
@@ -118,14 +114,13 @@ func (s *Store) accept(c *Config, text []byte) error {
 	return nil
 }
 
-// refuseSaved makes the store begin empty after all, because of what was found.
+// refuseSaved discards the loaded metadata, so that the store starts empty.
 func (s *Store) refuseSaved(reason string) {
 	s.saved = nil
 	s.restart = Restart{Reason: reason}
 }
 
-// consume removes the metadata, if there are any, for good: not even a crash
-// brings them back.
+// consume durably removes the metadata file, if there is one.
 func (f *arenaFile) consume() error {
 	err := os.Remove(f.name + metadataSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -146,7 +141,7 @@ func (f *arenaFile) syncDirectory() error {
 	return d.Sync()
 }
 
-// writeMetadata writes the metadata so that they are there whole or not at all.
+// writeMetadata writes the metadata file atomically.
 func (f *arenaFile) writeMetadata(text []byte) error {
 	temporary := f.name + temporaryName
 	t, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -170,7 +165,7 @@ func (f *arenaFile) writeMetadata(text []byte) error {
 	return f.syncDirectory()
 }
 
-// checkFields refuses what cannot be a line of the metadata.
+// checkFields rejects fields that cannot be written as a metadata line.
 func checkFields(fields []Field) error {
 	for _, f := range fields {
 		if f.Name == "" || strings.ContainsAny(f.Name, " \n") || strings.Contains(f.Value, "\n") {

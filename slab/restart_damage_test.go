@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// image is a saved store that can be damaged as often as wanted.
+// image is a saved store that tests can damage repeatedly.
 type image struct {
 	*restarter
 	arena, metadata []byte
@@ -46,7 +46,7 @@ func (im *image) read(name string) []byte {
 	return b
 }
 
-// write puts the files back, as they are or as they were damaged.
+// write writes the arena and metadata files, intact or damaged.
 func (im *image) write(arena, metadata []byte) {
 	for name, b := range map[string][]byte{im.config.File: arena, im.config.File + metadataSuffix: metadata} {
 		if err := os.WriteFile(name, b, 0o600); err != nil {
@@ -55,7 +55,7 @@ func (im *image) write(arena, metadata []byte) {
 	}
 }
 
-// checkCounts compares what is told of a store with what is in it.
+// checkCounts compares a store's statistics with its contents.
 func checkCounts(t *testing.T, s *Store) {
 	t.Helper()
 	var items, bytes int64
@@ -74,11 +74,11 @@ func checkCounts(t *testing.T, s *Store) {
 	}
 	st := s.Stats()
 	if st.Items != items || st.Bytes != bytes {
-		t.Errorf("told: %d items of %d bytes; there are %d of %d", st.Items, st.Bytes, items, bytes)
+		t.Errorf("Stats reports %d items of %d bytes; found %d of %d", st.Items, st.Bytes, items, bytes)
 	}
 	for i, g := range s.GroupStats(nil) {
 		if got := (groupSums{g.Hot, g.Warm, g.Cold, g.Fixed, g.Weight}); got != sums[i] {
-			t.Errorf("group %d: told %v, there are %v", i+1, got, sums[i])
+			t.Errorf("group %d: reported %v, found %v", i+1, got, sums[i])
 		}
 	}
 }
@@ -102,11 +102,10 @@ func use(t *testing.T, s *Store, seed uint64) {
 	}
 }
 
-// TestRestartOfDamagedFiles flips bits anywhere in what is in use: the store begins
-// empty, and goes on.
+// TestRestartOfDamagedFiles flips bits anywhere in the used data. The store must start empty and work normally.
 func TestRestartOfDamagedFiles(t *testing.T) {
 	starts := testenv.Scale(30, 600)
-	if invariant.On { // a race build, which copies the file and sums it slowly
+	if invariant.On { // a race build copies the file and checksums it slowly
 		starts = 10
 	}
 	im := newImage(t, 8<<20, 500)
@@ -137,7 +136,7 @@ func TestRestartOfDamagedFiles(t *testing.T) {
 	}
 }
 
-// TestRestartOfDamagedKinds damages each kind of run: only what is in none is no matter.
+// TestRestartOfDamagedKinds damages each kind of run. Only damage to unused memory may be ignored.
 func TestRestartOfDamagedKinds(t *testing.T) {
 	im := newImage(t, 16<<20, 900)
 	m, err := parseMetadata(im.metadata)
@@ -172,7 +171,7 @@ func TestRestartOfDamagedKinds(t *testing.T) {
 	}
 }
 
-// TestRestartOfTruncatedFiles begins empty, or finds what is whole.
+// TestRestartOfTruncatedFiles checks that the store starts empty unless all used data is intact.
 func TestRestartOfTruncatedFiles(t *testing.T) {
 	im := newImage(t, 8<<20, 200)
 	for _, n := range []int{0, 1, runSize, im.used - 1, len(im.arena) - 1} {
@@ -192,7 +191,7 @@ func TestRestartOfTruncatedFiles(t *testing.T) {
 		s, err := New(im.config)
 		if n < len(magic) {
 			if err == nil {
-				t.Fatalf("%d bytes of metadata are taken for ours", n)
+				t.Fatalf("%d bytes of metadata were accepted as a metadata file", n)
 			}
 			continue
 		}

@@ -10,13 +10,13 @@ import (
 	"testing"
 )
 
-// sealText is a metadata text with its checksum.
+// sealText appends the checksum to a metadata text.
 func sealText(body []byte) []byte {
 	return binary.LittleEndian.AppendUint32(append([]byte(nil), body...), crc32.Checksum(body, castagnoli))
 }
 
-// FuzzRestartMetadata: whatever stands in the metadata, though its checksum is
-// right, New takes it, and finds what it says, or begins empty.
+// FuzzRestartMetadata changes the metadata and fixes its checksum. New must either restore what the metadata describes,
+// or start empty.
 func FuzzRestartMetadata(f *testing.F) {
 	dir := f.TempDir()
 	config := Config{LimitBytes: 2 << 20, Loops: 1, Evict: true, StartMS: testStartMS, File: filepath.Join(dir, "arena"), Shards: 4}
@@ -37,7 +37,7 @@ func FuzzRestartMetadata(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	// A change is two bytes of offset from the start or the end, and a byte of what to add there.
+	// A change is a two-byte offset from the start or the end, and a byte to add there.
 	f.Add([]byte{0, 0, 0})
 	f.Add([]byte{0, 20, 1, 0, 200, 1})
 	f.Add([]byte("whole:" + magic + "1\n\n"))
@@ -61,10 +61,10 @@ func FuzzRestartMetadata(f *testing.F) {
 			return
 		}
 		if again, err := parseMetadata(m.append(nil)); len(m.runs) > 0 && (err != nil || len(again.runs) != len(m.runs)) {
-			t.Fatalf("what was read cannot be read again: %v", err)
+			t.Fatalf("parsed metadata does not survive a round trip: %v", err)
 		}
-		if field, _ := m.misfit(&config, s); field.Name != "" || !m.valid(s.classes, len(s.groups.bounds)) {
-			return // New begins empty, which takes long and finds nothing: TestRestartRefusals
+		if field, _ := m.findMismatch(&config, s); field.Name != "" || !m.valid(s.classes, len(s.groups.bounds)) {
+			return // New would start empty, which is slow and is covered by TestRestartRefusals
 		}
 		if err := errors.Join(os.WriteFile(config.File, arena, 0o600), os.WriteFile(config.File+metadataSuffix, sealText(body), 0o600)); err != nil {
 			t.Fatal(err)
@@ -74,7 +74,7 @@ func FuzzRestartMetadata(f *testing.F) {
 			t.Fatal(err)
 		}
 		if !s.Restart().Restored {
-			t.Fatalf("what fits was refused: %+v", s.Restart())
+			t.Fatalf("compatible metadata was refused: %+v", s.Restart())
 		}
 		for i := range 300 {
 			get(s.Handle(0), fmt.Sprint("key:", i), testStartMS)

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// smallTmpfs mounts a file system of so many bytes, and returns a restarter in it.
+// smallTmpfs mounts a file system of the given size, and returns a restarter in it.
 func smallTmpfs(t *testing.T, bytes int64, c Config) (*restarter, string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -29,7 +29,7 @@ func smallTmpfs(t *testing.T, bytes int64, c Config) (*restarter, string) {
 	return r, dir
 }
 
-// TestTmpfsThatIsTooSmall is refused by that name, before anything is served.
+// TestTmpfsThatIsTooSmall checks that New fails with ErrFileSpace.
 func TestTmpfsThatIsTooSmall(t *testing.T) {
 	r, _ := smallTmpfs(t, 32<<20, Config{LimitBytes: 64 << 20})
 	if _, err := New(r.config); !errors.Is(err, ErrFileSpace) {
@@ -44,22 +44,22 @@ func TestTmpfsThatIsTooSmall(t *testing.T) {
 		t.Errorf("64 MB in 32 MB, saved: %v", err)
 	}
 	r.config.LimitBytes = 24 << 20
-	s = r.reopen() // what was refused has taken nothing away
+	s = r.reopen() // the failed start has not destroyed the data
 	if get(s.Handle(0), "a", testStartMS) == nil {
 		t.Error("the item is gone")
 	}
 	r.close(s)
 }
 
-// TestTmpfsThatFillsUp while it is used: the store is full with what it has, and
-// nothing dies. A save that has no room for its metadata says so.
+// TestTmpfsThatFillsUp checks that the store continues with the memory that it has when the file system fills up, and
+// that Save reports an error if the metadata does not fit.
 func TestTmpfsThatFillsUp(t *testing.T) {
-	told := make(chan int64, 1)
+	refusals := make(chan int64, 1)
 	r, dir := smallTmpfs(t, 128<<20, Config{
 		LimitBytes: 100 << 20, Evict: true, Loops: 1,
 		Refused: func(have int64, err error) {
 			if errors.Is(err, unix.ENOSPC) {
-				told <- have
+				refusals <- have
 			}
 		},
 	})
@@ -72,15 +72,15 @@ func TestTmpfsThatFillsUp(t *testing.T) {
 	if st := s.Stats(); st.Evictions == 0 || st.UsedBytes > 80<<20 {
 		t.Errorf("%d bytes used, %d evictions", st.UsedBytes, st.Evictions)
 	}
-	await(t, s, "told of the refusal", func(*arena) bool { return len(told) == 1 })
-	fillFile(t, hog+"2") // what openAhead and the pages' tables left
+	await(t, s, "the refusal is reported", func(*arena) bool { return len(refusals) == 1 })
+	fillFile(t, hog+"2") // fills the space that openAhead and the page tables have left
 	if err := s.Save(testStartMS, nil, nil); !errors.Is(err, unix.ENOSPC) {
 		t.Errorf("a save without room: %v", err)
 	}
 	r.close(s)
 	for _, name := range []string{metadataSuffix, temporaryName} {
 		if _, err := os.Stat(r.config.File + name); !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("%s is there: %v", name, err)
+			t.Errorf("%s exists: %v", name, err)
 		}
 	}
 	if err := errors.Join(os.Remove(hog), os.Remove(hog+"2")); err != nil {
@@ -88,7 +88,7 @@ func TestTmpfsThatFillsUp(t *testing.T) {
 	}
 	s = r.open()
 	if s.Restart().Restored {
-		t.Error("restored what was not saved")
+		t.Error("restored data that was not saved")
 	}
 	set(t, s.Handle(0), "a", []byte("1"), Spec{})
 	r.save(s)
@@ -113,7 +113,8 @@ func fillFile(t *testing.T, name string) {
 	}
 }
 
-// TestSmallerLimitGivesTheFileSystemBack what it does not need, and takes it again.
+// TestSmallerLimitGivesTheFileSystemBack checks that lowering the limit frees file space, and that raising it allocates
+// the space again.
 func TestSmallerLimitGivesTheFileSystemBack(t *testing.T) {
 	r, _ := smallTmpfs(t, 128<<20, Config{LimitBytes: 64 << 20, Evict: true, Loops: 1})
 	s := r.open()

@@ -9,11 +9,11 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// wasUnknown is run.was of a run whose chunks may begin with anything.
+// wasUnknown is the run.was of a run whose chunks may begin with arbitrary bytes.
 const wasUnknown = 255
 
-// openMapped is openArena's part for a file: its size is the limit, or what it was
-// if that is more, and its content what was saved or nothing.
+// openMapped maps the arena's file. Its size is the limit or the saved size, whichever is larger. The file is emptied
+// unless the saved data is valid.
 func (s *Store) openMapped(limit int64) error {
 	size := (limit + runSize - 1) &^ (runSize - 1)
 	if s.saved != nil {
@@ -26,7 +26,7 @@ func (s *Store) openMapped(limit int64) error {
 	if err := s.file.CheckSpace(limit); err != nil {
 		return err
 	}
-	if s.saved == nil { // else openShards is the first that changes something
+	if s.saved == nil { // otherwise nothing changes until openShards
 		if err := s.file.consume(); err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func (s *Store) openMapped(limit int64) error {
 	if s.saved == nil {
 		return nil
 	}
-	if err := s.fillHoles(s.saved); err != nil || s.isWhole(s.saved) {
+	if err := s.fillHoles(s.saved); err != nil || s.checksumsMatch(s.saved) {
 		return err
 	}
 	s.refuseSaved(reasonMemory)
@@ -54,8 +54,8 @@ func (s *Store) openMapped(limit int64) error {
 	return s.openMapped(limit)
 }
 
-// fillHoles has the file system allocate what it did not: a copy of a file may have
-// holes, and memory that cannot be had must not be found out by a signal.
+// fillHoles allocates file space for all runs in use. A copied file may be sparse, and running out of space later would
+// raise SIGBUS.
 func (s *Store) fillHoles(m *metadata) error {
 	inUse := int64(0)
 	for id := range m.runs {
@@ -69,8 +69,8 @@ func (s *Store) fillHoles(m *metadata) error {
 	return s.eachMoved(m, func(part []byte, _ int64) error { return s.system.open(part) })
 }
 
-// isWhole compares the checksums of all that was saved, on all cores.
-func (s *Store) isWhole(m *metadata) bool {
+// checksumsMatch verifies all saved runs and segments, on all cores.
+func (s *Store) checksumsMatch(m *metadata) bool {
 	const step = 64 // runs, or shards
 	var next atomic.Int64
 	var damaged atomic.Bool
@@ -88,7 +88,7 @@ func (s *Store) isWhole(m *metadata) bool {
 					}
 				}
 				for i := max(from-len(m.runs), 0); i < min(from+step-len(m.runs), len(m.shards)); i++ {
-					if !s.segmentsAreWhole(&m.shards[i]) {
+					if !s.segmentChecksumsMatch(&m.shards[i]) {
 						damaged.Store(true)
 					}
 				}
@@ -99,7 +99,7 @@ func (s *Store) isWhole(m *metadata) bool {
 	return !damaged.Load()
 }
 
-func (s *Store) segmentsAreWhole(h *savedShard) bool {
+func (s *Store) segmentChecksumsMatch(h *savedShard) bool {
 	for _, list := range [...][]savedSegment{h.cur, h.old} {
 		for _, seg := range list {
 			if seg.segment != zeroSegment && s.segmentSum(seg.segment) != seg.sum {
@@ -110,7 +110,7 @@ func (s *Store) segmentsAreWhole(h *savedShard) bool {
 	return true
 }
 
-// restoreRuns makes the arena's lists of what was saved.
+// restoreRuns rebuilds the arena's lists from the metadata.
 func (s *Store) restoreRuns(m *metadata) error {
 	a := &s.arena
 	a.fresh, a.open, a.reach, a.to = uint32(len(m.runs)), len(m.runs), reachAll, len(m.runs)
@@ -156,12 +156,12 @@ func (s *Store) reopenRestored() error {
 	}
 	a := &s.arena
 	if a.open < len(a.runs) && a.open < a.limit {
-		_ = s.opened(s.openFrom(a.open, a.limit)) // or else it is full with what it has
+		_ = s.opened(s.openFrom(a.open, a.limit)) // on failure, the store is limited to its current memory
 	}
 	return nil
 }
 
-// restoreShards makes the shards' indexes of their segments as they lie in the arena.
+// restoreShards rebuilds the shards' indexes from their segments in the arena.
 func (s *Store) restoreShards(m *metadata) {
 	clear(s.segment(zeroSegment))
 	s.restoreSegments(m)
@@ -177,7 +177,7 @@ func (s *Store) restoreShards(m *metadata) {
 	}
 }
 
-// restoreSegments finds the free segments: those that no index has.
+// restoreSegments marks the segments that no index uses as free.
 func (s *Store) restoreSegments(m *metadata) {
 	g := &s.segments
 	at := make(map[uint32]int)

@@ -25,7 +25,7 @@ import (
 //	groups  each              items by heat 4 * 8, weight 8
 //	CRC32C  4
 type metadata struct {
-	settings, state  []Field // of the store's user
+	settings, state  []Field // supplied by the caller
 	layout           string
 	groups           string
 	arenaBytes       int64
@@ -55,14 +55,14 @@ type savedShard struct {
 	spare          []uint32
 }
 
-// groupSums are the first numbers of counts: what a group has now.
+// groupSums holds a group's gauges, which are the first entries of counts.
 type groupSums [countWeight + 1]int64
 
 type savedSegment struct{ segment, sum uint32 }
 
 const (
 	magic = "panda-restart "
-	// metadataFormat changes with what the metadata hold; layoutOf with what the arena holds.
+	// metadataFormat is the version of the metadata, and itemLayout is the version of the arena's contents.
 	metadataFormat = 1
 	itemLayout     = 1
 	crcSize        = 4
@@ -71,7 +71,8 @@ const (
 	statePrefix    = "state."
 )
 
-// layoutOf names what the bytes of the arena mean: sizes, classes, byte order, and whether values may be in a tier.
+// layoutOf returns a string that identifies the arena's format: sizes, classes, byte order, and whether values may be
+// in a tier.
 func layoutOf(c *sizeClasses, tier bool) string {
 	b := binary.LittleEndian.AppendUint32(nil, itemLayout)
 	for i := range c.Count {
@@ -87,10 +88,10 @@ func layoutOf(c *sizeClasses, tier bool) string {
 	return fmt.Sprintf("%s-%d-%d-%08x%s", order, runSize, segSize, crc32.Checksum(b, castagnoli), end)
 }
 
-// objectsLayout is what the layout ends with when there are containers, which earlier programs do not know.
+// objectsLayout is appended to the layout if the store has containers, which earlier versions cannot read.
 const objectsLayout = "-objects2"
 
-// name stands for how items are grouped, since items have their group's number.
+// name identifies the grouping. It must match on restart, because each item stores its group number.
 func (t *groups) name() string {
 	b := fmt.Append(nil, t.overhead, t.flagsSize, t.bounds)
 	return fmt.Sprintf("%d-%08x", len(t.bounds), crc32.Checksum(b, castagnoli))
@@ -156,7 +157,7 @@ func (h *savedShard) append(b []byte) []byte {
 	return appendList(b, h.spare)
 }
 
-// fields are the lines of the metadata behind the first.
+// fields returns the text lines of the metadata after the first.
 func (m *metadata) fields() []Field {
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	fields := []Field{
@@ -177,11 +178,11 @@ func (m *metadata) fields() []Field {
 	return fields
 }
 
-// Errors of parseMetadata beside ErrMetadata.
-var errDamaged = errors.New("slab: metadata are damaged")
+// errDamaged is the error of parseMetadata for a damaged metadata file.
+var errDamaged = errors.New("slab: the metadata is damaged")
 
-// parseMetadata reads what append wrote. ErrMetadata: that is none of ours. A text
-// of another version has only its format, as the one field that does not fit.
+// parseMetadata parses the output of append. It returns ErrMetadata if text is not a metadata file. For another format
+// version it returns only that version, which findMismatch then reports.
 func parseMetadata(text []byte) (*metadata, error) {
 	if !bytes.HasPrefix(text, []byte(magic)) {
 		return nil, ErrMetadata
@@ -222,7 +223,7 @@ func parseMetadata(text []byte) (*metadata, error) {
 	return m, nil
 }
 
-// setField takes a line. Names that are not known are of a later minor change.
+// setField parses one line. It ignores unknown names, which a later compatible version may add.
 func (m *metadata) setField(name, v string) bool {
 	var err error
 	switch name {
@@ -250,7 +251,7 @@ func (m *metadata) setField(name, v string) bool {
 	return err == nil
 }
 
-// metadataReader takes numbers off the front of b.
+// metadataReader reads numbers from the front of b.
 type metadataReader struct {
 	b     []byte
 	short bool
@@ -280,7 +281,7 @@ func (r *metadataReader) u64() uint64 {
 	return 0
 }
 
-// count is how many things of so many bytes follow, or 0 when there are not so many.
+// count returns n if n elements of the given size remain. Otherwise it marks the input as short and returns 0.
 func (r *metadataReader) count(n uint32, size int) int {
 	if uint64(n)*uint64(size) > uint64(len(r.b)) {
 		r.short = true
@@ -345,8 +346,8 @@ func (m *metadata) read(r *metadataReader) {
 	}
 }
 
-// misfit finds what does not fit this store, and what it wants instead.
-func (m *metadata) misfit(c *Config, s *Store) (field Field, wanted string) {
+// findMismatch returns the first saved field that is incompatible with this store, and the value that the store needs.
+func (m *metadata) findMismatch(c *Config, s *Store) (field Field, wanted string) {
 	if format, ok := strings.CutPrefix(m.layout, "format "); ok {
 		return Field{"format", format}, strconv.Itoa(metadataFormat)
 	}
@@ -375,7 +376,7 @@ func (m *metadata) misfit(c *Config, s *Store) (field Field, wanted string) {
 	return Field{}, ""
 }
 
-// valueOf is the value of the field with this name, or "".
+// valueOf returns the value of the field with this name, or "".
 func valueOf(fields []Field, name string) string {
 	for _, f := range fields {
 		if f.Name == name {
@@ -385,8 +386,7 @@ func valueOf(fields []Field, name string) string {
 	return ""
 }
 
-// valid reports whether the metadata can be what a store wrote: nothing that is
-// made of them lies out of bounds or is used twice.
+// valid reports whether the metadata is consistent: no reference is out of bounds, and nothing is used twice.
 func (m *metadata) valid(c *sizeClasses, groups int) bool {
 	runs := len(m.runs)
 	if m.arenaBytes&(runSize-1) != 0 || m.arenaBytes < MinLimit || m.arenaBytes > MaxLimit ||
@@ -417,10 +417,10 @@ func (r *savedRun) valid(c *sizeClasses) bool {
 	return r.fresh <= most && r.head <= r.fresh && r.free < most && r.free >= most-r.fresh && (r.free > most-r.fresh) == (r.head != 0)
 }
 
-// holdsItems reports whether a run is one that stands in a queue.
+// holdsItems reports whether a run holds items or pieces, and so belongs in a queue.
 func (r *savedRun) holdsItems() bool { return r.class < maxClasses || r.class == classPiece }
 
-// queuesValid reports whether each run of items stands in its queue once.
+// queuesValid reports whether each run of items is in its queue exactly once.
 func (m *metadata) queuesValid(c *sizeClasses) bool {
 	want := 0
 	for i := range m.runs {
@@ -441,8 +441,7 @@ func (m *metadata) queuesValid(c *sizeClasses) bool {
 	return want == 0
 }
 
-// segmentsValid reports whether each index's segments lie in runs of the index's,
-// and no segment is used twice.
+// segmentsValid reports whether all segments are in index runs, and no segment is used twice.
 func (m *metadata) segmentsValid() bool {
 	used := make([]uint64, len(m.runs)) // a bit for each segment of a run
 	use := func(seg uint32, mayBeNone bool) bool {

@@ -8,10 +8,9 @@ import (
 	"sync/atomic"
 )
 
-// Save writes what New with the same file needs to go on: the store is as it was
-// then, at nowMS. No handle may be used any more, and Close is all that may follow.
-// state comes back in Restart. progress, which may be nil, is told now and then how
-// many of the bytes in use have been summed.
+// Save writes the metadata that New needs to restore the store from the same file, as of nowMS. No Handle may be used
+// afterwards, and only Close may follow. state is returned in Restart. If progress is not nil, it is called
+// periodically with the number of bytes checksummed.
 func (s *Store) Save(nowMS int64, state []Field, progress func(done, of int64)) error {
 	if s.file == nil {
 		panic("BUG: slab: Save of a store without a file")
@@ -26,7 +25,7 @@ func (s *Store) Save(nowMS int64, state []Field, progress func(done, of int64)) 
 	return s.file.writeMetadata(m.append(nil))
 }
 
-// summary puts the store in order, and makes the metadata of what it holds then.
+// summary cleans up the store and builds its metadata.
 func (s *Store) summary(nowMS int64, state []Field, progress func(done, of int64)) *metadata {
 	s.stopPopulator()
 	s.settle()
@@ -46,7 +45,7 @@ func (s *Store) summary(nowMS int64, state []Field, progress func(done, of int64
 	return m
 }
 
-// settle gives back what only a running store needs.
+// settle frees the memory that only a running store needs.
 func (s *Store) settle() {
 	for s.freeDead(1 << 20) {
 	}
@@ -75,13 +74,12 @@ func (s *Store) ownerLives(owner uint64) bool {
 	return stamp != 0 && stamp&pieceMark == 0
 }
 
-// sumRuns makes the checksums of all runs in use, on all cores. What nobody
-// will ever give back, since who had it is gone, is given back before; and behind
-// it, runs in which there is nothing then.
+// sumRuns computes the checksums of all runs in use, on all cores. It first frees chunks whose owner no longer exists,
+// and afterwards frees the runs that have become empty.
 func (s *Store) sumRuns(m *metadata, progress func(done, of int64)) {
 	const step = 64 // runs: 4 MB
 	var next, done atomic.Int64
-	var telling sync.Mutex
+	var progressMu sync.Mutex
 	of := int64(len(m.runs)) << runShift
 	var all sync.WaitGroup
 	for range runtime.NumCPU() {
@@ -96,23 +94,23 @@ func (s *Store) sumRuns(m *metadata, progress func(done, of int64)) {
 					m.runs[id].sum = s.sumRun(uint32(id))
 				}
 				if n := done.Add((to - from) << runShift); progress != nil {
-					telling.Lock()
+					progressMu.Lock()
 					progress(n, of)
-					telling.Unlock()
+					progressMu.Unlock()
 				}
 			}
 		})
 	}
 	all.Wait()
 	s.collect()
-	for id := range m.runs { // those that stand in no list, since all of them was out
+	for id := range m.runs { // runs that are in no list, because all their chunks were allocated
 		if r := &s.arena.runs[id]; r.class < maxClasses && r.free == s.classes.Cap[r.class] {
 			s.giveRun(uint32(id))
 		}
 	}
 }
 
-// sumRun is the checksum of a run in use, put in order.
+// sumRun cleans up a run in use, and returns its checksum.
 func (s *Store) sumRun(id uint32) uint32 {
 	switch r := &s.arena.runs[id]; {
 	case r.class < maxClasses:
@@ -123,10 +121,10 @@ func (s *Store) sumRun(id uint32) uint32 {
 	return s.runSum(id)
 }
 
-// runSum is the checksum of a run: it belongs to this place in this store.
+// runSum returns the checksum of a run. It also covers the run's number and the store's seed.
 func (s *Store) runSum(id uint32) uint32 { return s.sum(uint64(id)<<16, s.runBytes(id)) }
 
-// segmentSum is the checksum of an index segment.
+// segmentSum returns the checksum of an index segment.
 func (s *Store) segmentSum(seg uint32) uint32 { return s.sum(uint64(seg)<<16|1, s.segment(seg)) }
 
 func (s *Store) sum(name uint64, b []byte) uint32 {
@@ -136,8 +134,7 @@ func (s *Store) sum(name uint64, b []byte) uint32 {
 	return crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, b)
 }
 
-// settleRun makes the free chunks of a run those that hold nothing: a loop that was
-// cut off may not have given all of them back.
+// settleRun frees all chunks of a run that hold nothing, because an interrupted loop may have leaked some.
 func (s *Store) settleRun(id uint32) {
 	r := &s.arena.runs[id]
 	free := uint16(0)
@@ -154,7 +151,7 @@ func (s *Store) settleRun(id uint32) {
 				free++
 			}
 		case it.Large():
-			*it.references() = 1 // nobody reads it any more
+			*it.references() = 1 // no pins remain
 		case it.has(bitObject):
 			s.hasObjects.Store(true)
 		}
@@ -164,7 +161,7 @@ func (s *Store) settleRun(id uint32) {
 	}
 }
 
-// rechain makes the list of a run's free chunks anew.
+// rechain rebuilds a run's chain of free chunks.
 func (s *Store) rechain(id uint32, free uint16) {
 	r := &s.arena.runs[id]
 	r.head, r.fresh, r.free = 0, s.classes.Cap[r.class], free
@@ -194,7 +191,7 @@ func (s *Store) saveRuns(m *metadata) {
 func (s *Store) saveShards(m *metadata) {
 	for i := range s.shards {
 		sh := &s.shards[i]
-		sh.lock() // and do what FlushAll asked for
+		sh.lock() // also applies a pending FlushAll
 		x, to := &sh.index, &m.shards[i]
 		*to = savedShard{
 			n: x.cur.n, oldN: x.old.n, moved: x.moved, flushed: sh.flushed,
@@ -213,7 +210,7 @@ func (s *Store) saveSegments(segs []uint32) []savedSegment {
 	return list
 }
 
-// saveSums saves what groups have now; what they ever had begins anew.
+// saveSums saves the gauges of each group. Cumulative counters restart at zero.
 func (s *Store) saveSums(m *metadata) {
 	m.sums = make([]groupSums, len(s.groups.bounds))
 	s.eachTally(func(t *tally) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// restarter makes stores one after the other in one file.
+// restarter opens successive stores on one file.
 type restarter struct {
 	t      testing.TB
 	config Config
@@ -52,7 +52,7 @@ func (r *restarter) close(s *Store) {
 	}
 }
 
-// reopen is open of a store that must take over what was saved.
+// reopen opens a store that must restore the saved data.
 func (r *restarter) reopen() *Store {
 	r.t.Helper()
 	s := r.open()
@@ -62,7 +62,7 @@ func (r *restarter) reopen() *Store {
 	return s
 }
 
-// kept is an item as it must be found again.
+// keptItem is the expected state of an item after a restart.
 type keptItem struct {
 	value   []byte
 	flags   uint32
@@ -112,7 +112,7 @@ func storeAllKinds(t testing.TB, s *Store, n int) map[string]keptItem {
 	return items
 }
 
-// checkItems compares a store with what must be there.
+// checkItems compares a store with the expected items.
 func checkItems(t testing.TB, s *Store, items map[string]keptItem) (missing int) {
 	t.Helper()
 	h := s.Handle(0)
@@ -135,7 +135,7 @@ func checkItems(t testing.TB, s *Store, items map[string]keptItem) (missing int)
 	return missing
 }
 
-// current are the numbers that must survive a restart.
+// current returns the statistics that must survive a restart.
 func current(s *Store) string {
 	for i := range s.handles {
 		s.handles[i].tally.publish()
@@ -175,7 +175,7 @@ func TestRestart(t *testing.T) {
 		if n := checkItems(t, s, items); n != 0 {
 			t.Fatalf("round %d: %d of %d items are missing", round, n, len(items))
 		}
-		for i := range 3000 { // it goes on
+		for i := range 3000 { // the store keeps working
 			key := fmt.Sprint("new:", round, i)
 			v := value(uint64(i), 10+i%300)
 			items[key] = keptItem{value: v, cas: set(t, s.Handle(i%loops), key, v, Spec{Evictable: true})}
@@ -186,8 +186,8 @@ func TestRestart(t *testing.T) {
 	r.close(s)
 }
 
-// TestRestartOfReservations: what was reserved and never stored, of which whole
-// runs may consist, is free after the restart.
+// TestRestartOfReservations checks that items that were reserved but never stored are free after a restart, even if
+// they fill whole runs.
 func TestRestartOfReservations(t *testing.T) {
 	r := newRestarter(t, Config{Evict: true})
 	s := r.open()
@@ -213,7 +213,7 @@ func TestRestartOfReservations(t *testing.T) {
 	r.close(s)
 }
 
-// TestRestartWithAnotherSeed: the saved one holds, as the items lie by it.
+// TestRestartWithAnotherSeed checks that the saved seed wins, because the index depends on it.
 func TestRestartWithAnotherSeed(t *testing.T) {
 	r := newRestarter(t, Config{Evict: true, Seed: 1})
 	s := r.open()
@@ -223,7 +223,7 @@ func TestRestartWithAnotherSeed(t *testing.T) {
 		r.config.Seed = seed
 		s = r.reopen()
 		if s.seed != 1 || get(s.Handle(0), "a", testStartMS) == nil {
-			t.Errorf("seed %d: it is %d, or the item is gone", seed, s.seed)
+			t.Errorf("configured seed %d: the store has seed %d, or the item is gone", seed, s.seed)
 		}
 		r.save(s)
 	}
@@ -239,7 +239,7 @@ func remove(h *Handle, key string) {
 	l.Unlock()
 }
 
-// TestRestartWithoutSave begins empty, and the memory is as new.
+// TestRestartWithoutSave checks that the store starts empty, with clean memory.
 func TestRestartWithoutSave(t *testing.T) {
 	r := newRestarter(t, Config{Evict: true})
 	s := r.open()
@@ -252,16 +252,15 @@ func TestRestartWithoutSave(t *testing.T) {
 	checkItems(t, s, storeAllKinds(t, s, 2000))
 	r.save(s)
 	s = r.reopen()
-	r.close(s) // the metadata are gone
+	r.close(s) // the metadata has been consumed
 	s = r.open()
 	if re := s.Restart(); re.Restored || re.Reason != reasonNone {
-		t.Errorf("the metadata were used twice: %+v", re)
+		t.Errorf("the metadata was used twice: %+v", re)
 	}
 	r.close(s)
 }
 
-// TestRestartKeepsFlushes: what was flushed before stays absent, and the
-// sequences go on.
+// TestRestartKeepsFlushes checks that flushed items stay absent, and that sequences continue.
 func TestRestartKeepsFlushes(t *testing.T) {
 	r := newRestarter(t, Config{Evict: true})
 	s := r.open()
@@ -281,7 +280,7 @@ func TestRestartKeepsFlushes(t *testing.T) {
 	r.close(s)
 }
 
-// TestRestartWhileIndexGrows with every index in the middle of a move.
+// TestRestartWhileIndexGrows restarts with every index in the middle of a resize.
 func TestRestartWhileIndexGrows(t *testing.T) {
 	r := newRestarter(t, Config{Evict: true, Shards: 4})
 	s := r.open()
@@ -313,7 +312,7 @@ func TestRestartWhileIndexGrows(t *testing.T) {
 	r.close(s)
 }
 
-// TestRestartWithAnotherLimit: a larger one is used, a smaller one evicts.
+// TestRestartWithAnotherLimit checks that a larger limit is used, and that a smaller one causes eviction.
 func TestRestartWithAnotherLimit(t *testing.T) {
 	r := newRestarter(t, Config{LimitBytes: 16 << 20, Evict: true, Loops: 1})
 	s := r.open()
@@ -347,7 +346,7 @@ func TestRestartWithAnotherLimit(t *testing.T) {
 	r.close(s)
 }
 
-// TestRestartUnderPressure: eviction meets runs that nobody has checked.
+// TestRestartUnderPressure evicts from restored runs that have not been accessed yet.
 func TestRestartUnderPressure(t *testing.T) {
 	r := newRestarter(t, Config{LimitBytes: 16 << 20, Evict: true, Loops: 2})
 	s := r.open()
@@ -400,7 +399,7 @@ func TestRestartRefusals(t *testing.T) {
 	}
 }
 
-// TestRestartWithATier: items whose values a tier has go on with it, and are refused without.
+// TestRestartWithATier checks that stubs are restored if there is a tier, and refused otherwise.
 func TestRestartWithATier(t *testing.T) {
 	rules := quietRules
 	rules.AgeS = 0
@@ -447,7 +446,7 @@ func TestRestartWithATier(t *testing.T) {
 	r.close(s)
 }
 
-// TestRestartOfAnotherFormat is refused by that name.
+// TestRestartOfAnotherFormat checks that the refusal names the format.
 func TestRestartOfAnotherFormat(t *testing.T) {
 	m := &metadata{}
 	text := bytes.Replace(m.append(nil), []byte("restart 1\n"), []byte("restart 7\n"), 1)
@@ -463,7 +462,7 @@ func TestRestartOfAnotherFormat(t *testing.T) {
 	r.close(s)
 }
 
-// TestMetadataOfOthers is left where it is, and nothing starts.
+// TestMetadataOfOthers checks that an unrelated file with the metadata's name is left alone, and that New fails.
 func TestMetadataOfOthers(t *testing.T) {
 	for _, text := range []string{"", "Tmain\nKslab_config 1.25\n"} {
 		r := newRestarter(t, Config{})
@@ -480,7 +479,7 @@ func TestMetadataOfOthers(t *testing.T) {
 	}
 }
 
-// TestMemoryFileIsOneStores only.
+// TestMemoryFileIsOneStores checks that only one store can use a memory file.
 func TestMemoryFileIsOneStores(t *testing.T) {
 	r := newRestarter(t, Config{})
 	s := r.open()
@@ -488,10 +487,10 @@ func TestMemoryFileIsOneStores(t *testing.T) {
 		t.Errorf("a second store in the file: %v", err)
 	}
 	r.save(s)
-	r.close(r.reopen()) // who was refused has taken nothing away
+	r.close(r.reopen()) // the refused store has not destroyed the data
 	r.config.File = t.TempDir()
 	if _, err := New(r.config); err == nil {
-		t.Error("a directory is a memory file")
+		t.Error("a directory was accepted as a memory file")
 	}
 	r.config.File = os.DevNull
 	if _, err := New(r.config); !errors.Is(err, ErrFileKind) {

@@ -7,33 +7,36 @@ import (
 	"slices"
 )
 
-// The queues suit a cache's items. Keys that go by a policy are chosen as in Redis instead, from a sample of the index,
-// because the age of a run says nothing about expiry times or the last use, and such keys may lie scattered among keys
-// that must stay. The run of a key in the sample's worst quarter becomes the victim. Its keys go if they rank with that
-// quarter. The others stay where they are, and new keys fill the gaps; a run is emptied only when the gaps of its size
-// class add up to one. A sample that begins with a cache's item leaves the search to the queues, so both kinds give up
-// memory by their share.
+// The queues suit cache items. Keys that are evicted by a policy are chosen from a sample of the index instead, as in
+// Redis. A run's age says nothing about expiry times or last use, and such keys may be scattered among keys that must
+// stay.
+//
+// The victim is the run of a key in the sample's worst quarter, and its keys that rank within that quarter are evicted.
+// The other keys stay in place, and new keys fill the gaps. A run is emptied only when the gaps in its size class add up
+// to a whole run. If a sample begins with a cache item, the queues are searched instead, so both kinds of items give up
+// memory in proportion to their numbers.
 
 const (
 	// A sample grows beyond sampleMin while a few large keys make up most of its bytes.
 	sampleMin, sampleMax = 16, 48
 	// sampledBytesMax ends the evictions in one run, whose chunks may be the heads of many large containers.
 	sampledBytesMax = 2 * runSize
-	// probeBuckets are searched for a candidate, before a sparseMap shows the way to the keys with an expiry.
+	// probeBuckets is the number of buckets searched for a candidate before a sparseMap is used to find keys with an
+	// expiry.
 	probeBuckets = 8
 )
 
-// sample is what a victim knows of the sample that has chosen it.
+// sample describes the sample that selected a victim.
 type sample struct {
-	rankMax int64 // of the keys that go
-	bytes   int   // that have gone
+	rankMax int64 // the highest rank that is evicted
+	bytes   int   // bytes evicted so far
 	active  bool
 }
 
 // leavesInPlace reports whether a spared item needs no move to a main run.
 func (v *victim) leavesInPlace(it Item) bool { return v.sample.active && !it.Evictable() }
 
-// candidate is a key that may be evicted, by the run in which eviction decides about it.
+// candidate is an evictable key, identified by the run in which its eviction is decided.
 type candidate struct {
 	run   uint32
 	rank  int64
@@ -48,13 +51,13 @@ func weightedIdle(v *victim, slot uint64, it Item) int64 {
 	return idleWeights[slot&freqMask>>freqShift] * int64(2*idleSeconds(v.now, it.accessed())+1)
 }
 
-// Under EndingFirst, LRU decides between keys whose times to live differ by less than 1/ttlPrecision: each unit of
-// weightedIdle counts as ttlIdleMS less to live. Where all keys have one time to live, their ends say only which is older.
+// Under EndingFirst, LRU decides between keys whose TTLs differ by less than 1/ttlPrecision: each unit of weightedIdle
+// shortens the TTL by ttlIdleMS. If all keys have the same TTL, their expiry times would only reflect their age.
 const ttlPrecision, ttlIdleMS = 16, 1000
 
 // rank orders the keys that the policy covers. The lowest is evicted first.
 func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
-	switch s.firstOf() {
+	switch s.evictionOrder() {
 	case EndingFirst:
 		endMS := it.ExpiresAtMS()
 		return endMS - min(max(0, endMS-v.nowMS)/ttlPrecision, weightedIdle(v, slot, it)*ttlIdleMS)
@@ -64,7 +67,7 @@ func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
 		return -weightedIdle(v, slot, it)
 	}
 	rank := int64(it.stamp() * 0x9e3779b97f4a7c15 * (v.dice | 1) >> 1)
-	if slot&freqMask == 0 { // any key may go, and one that was never read is somewhat more likely to
+	if slot&freqMask == 0 { // a key that was never read is somewhat more likely to be evicted
 		rank -= rank / 3
 	}
 	return rank
@@ -72,10 +75,11 @@ func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
 
 // Rank orders the item that Find returned among those that the policy covers. The lowest should be evicted first.
 func (l *Locked) Rank(it Item, nowMS int64) int64 {
-	return l.h.s.rank(&victim{nowMS: nowMS, now: l.h.s.seconds(nowMS), dice: l.h.victim.random.Uint64()}, *l.look(), it)
+	return l.h.s.rank(&victim{nowMS: nowMS, now: l.h.s.seconds(nowMS), dice: l.h.victim.random.Uint64()}, *l.lookupSlot(), it)
 }
 
-// evictSampled evicts one of the worst keys of a sample, and its like in the same run. It reports whether anything went.
+// evictSampled evicts one of the worst keys of a sample, and the similarly ranked keys in its run. It reports whether
+// it evicted anything.
 func (s *Store) evictSampled(v *victim) bool {
 	if !s.evicts || !s.covers(true) {
 		return false
@@ -128,9 +132,10 @@ func (s *Store) joinGaps(v *victim) {
 	}
 }
 
-// pickBySize picks a candidate with a chance in proportion to the square of its size. One factor makes up for a run of
-// small keys being in more samples than one of large keys. The other prefers to lose few keys for the same memory.
-// The list is sorted, and its first keys count more: otherwise a stale key in a run of popular ones would rarely go.
+// pickBySize picks a candidate with a probability proportional to the square of its size. One factor compensates for
+// runs of small keys appearing in more samples than runs of large keys. The other favours evicting fewer keys for the
+// same memory. The list is sorted and its first keys weigh more, or a stale key in a run of popular ones would rarely
+// be evicted.
 func pickBySize(list []candidate, r *random) (picked candidate) {
 	total := int64(0)
 	for i, c := range list {
@@ -151,11 +156,12 @@ func (s *Store) claimRun(v *victim, id uint32) bool {
 		return false
 	}
 	a.runs[id].claimed = true
-	s.look(v, id)
+	s.selectVictim(v, id)
 	return true
 }
 
-// pickCandidate finds a random key that may be evicted. If the shard that it draws is busy or has none, any other will do.
+// pickCandidate finds a random evictable key. If the shard that it draws is busy or has none, it tries the other
+// shards.
 func (s *Store) pickCandidate(v *victim) (c candidate, ok bool) {
 	if sh := s.drawShard(v); v.lock(sh) {
 		sh.checkWeight()
@@ -191,19 +197,19 @@ func (sh *shard) pickCandidate(v *victim) (c candidate, ok bool) {
 	return sh.probe(v, &x.cur, x.cur.n)
 }
 
-// probe searches so many buckets of a table for a candidate, from a random one on.
+// probe searches the given number of buckets for a candidate, starting at a random bucket.
 func (sh *shard) probe(v *victim, t *table, buckets uint32) (candidate, bool) {
 	dice := v.random.Uint64()
 	at := uint32(dice >> 32 * uint64(t.n) >> 32)
 	for range min(buckets, t.n) {
 		b := sh.index.bucket(t, at)
 		word := *meta(b) & tagHighs
-		for n := 0; n < bucketSlots && word != 0; n++ { // from a random slot on: the first ones hold the oldest keys
+		for n := 0; n < bucketSlots && word != 0; n++ { // start at a random slot, because the first ones hold the oldest keys
 			i := (int(uint16(dice)) + n) % bucketSlots
 			if word>>(8*i)&0xff == 0 {
 				continue
 			}
-			if it := sh.store.item(refOf(slot(b, i))); !sh.stays(it, v.nowMS) && sh.store.isSampled(it) {
+			if it := sh.store.item(refOf(slot(b, i))); !sh.isExempt(it, v.nowMS) && sh.store.isSampled(it) {
 				return sh.newCandidate(v, slot(b, i)), true
 			}
 		}
@@ -212,7 +218,7 @@ func (sh *shard) probe(v *victim, t *table, buckets uint32) (candidate, bool) {
 	return candidate{}, false
 }
 
-// pickExpiring finds the first key with an expiry, from a random place on. It may have expired.
+// pickExpiring finds the first key with an expiry after a random position. The key may have expired.
 func (sh *shard) pickExpiring(v *victim, m *sparseMap) (candidate, bool) {
 	const beforeAnyExpiry = 0
 	var found Item

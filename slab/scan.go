@@ -9,9 +9,10 @@ import (
 // scanHomes is how many home buckets Scan reads under one lock.
 const scanHomes = 16
 
-// Scan calls f with a database's live items of about so many buckets from a cursor on, and returns the next cursor; 0 is the
-// beginning and the end. An item that is there throughout is shown once. Unlike Walk it cannot stop within a bucket,
-// so it neither hashes nor sorts. The caller holds all shards or none, and f must not call the store.
+// Scan calls f with a database's live items in about the given number of buckets from cursor on, and returns the next
+// cursor. A scan starts and ends with cursor 0. An item that exists throughout the scan is visited once. Unlike Walk,
+// Scan cannot stop within a bucket, so it neither hashes nor sorts. The caller holds all shards or none, and f must not
+// call the store.
 func (h *Handle) Scan(db uint16, cursor uint64, nowMS int64, buckets int, locked bool, f func(Item)) (next uint64) {
 	for end := uint64(len(h.s.shards)) << homeBits; cursor < end; {
 		if buckets <= 0 {
@@ -30,13 +31,13 @@ func (h *Handle) Scan(db uint16, cursor uint64, nowMS int64, buckets int, locked
 	return 0
 }
 
-// SlotCursors returns the range of Scan's cursors in which the items of a slot are found, among others.
+// SlotCursors returns the range of Scan cursors of the shard that holds a slot.
 func (s *Store) SlotCursors(slot uint16) (from, end uint64) {
 	shard := uint64(slot & s.shardMask)
 	return shard << homeBits, (shard + 1) << homeBits
 }
 
-// scan shows a database's items whose home bits are from first up to end, and counts the buckets that it has read.
+// scan visits a database's items whose home bits are in [first, end), and returns end and the number of buckets read.
 func (sh *shard) scan(db uint16, first uint64, nowMS int64, homes uint32, f func(Item)) (end uint64, scanned int) {
 	if sh.index.items == 0 || !sh.uncounted && sh.keys.of(db).Keys == 0 {
 		return 1 << homeBits, 1
@@ -47,14 +48,15 @@ func (sh *shard) scan(db uint16, first uint64, nowMS int64, homes uint32, f func
 	return sh.scanRange(&scanQuery{class: keyClass(db), nowMS: nowMS}, first, 1<<homeBits, homes, f)
 }
 
-// scanQuery selects the items that a scan shows.
+// scanQuery selects the items that a scan visits.
 type scanQuery struct {
 	class keyClass
 	nowMS int64
 	found bool // the scan has met a counted key of the class, live or not
 }
 
-// scanRange shows the items whose home bits are from first up to end, which is at most limit and so many buckets ahead.
+// scanRange visits the items whose home bits are in [first, end). It chooses end to be at most limit, and at most homes
+// buckets ahead.
 func (sh *shard) scanRange(q *scanQuery, first, limit uint64, homes uint32, f func(Item)) (end uint64, scanned int) {
 	x := &sh.index
 	t, at := x.tableOf(first << homeShift)

@@ -8,24 +8,23 @@ import (
 	"unsafe"
 )
 
-// segments are the index's memory: runs cut into segments. What is asked for comes
-// from the lowest run that has some, and a run whose segments are all free goes
-// back to the arena.
+// segments allocates index memory from runs that are divided into segments. It uses the lowest run with a free segment,
+// and returns a run to the arena when all its segments are free.
 type segments struct {
 	mu    sync.Mutex
-	runs  []uint32 // in order
-	free  []uint64 // of each run, a bit for each free segment
+	runs  []uint32 // sorted
+	free  []uint64 // for each run, a bit for each free segment
 	count int      // free segments
-	first int      // no run before it has a free one
+	first int      // no earlier run has a free segment
 }
 
-// segsPerRun is as many as a word has bits.
+// segsPerRun is 64, so one word holds a run's free bits.
 const segsPerRun = runSize / segSize
 
-// zeroSegment is one that stays empty: it lies in run 0, which holds nothing.
+// zeroSegment is a segment that always stays empty. It is in the unused run 0.
 const zeroSegment = segsPerRun / 2
 
-// takeSegment hands out a segment, or 0. Its memory is not cleared.
+// takeSegment allocates a segment without clearing it, or returns 0.
 func (s *Store) takeSegment() uint32 {
 	g := &s.segments
 	g.mu.Lock()
@@ -43,7 +42,7 @@ func (s *Store) takeSegment() uint32 {
 	return g.take()
 }
 
-// take hands out the lowest free segment, which there is.
+// take allocates the lowest free segment. There must be one.
 func (g *segments) take() uint32 {
 	for g.free[g.first] == 0 {
 		g.first++
@@ -69,13 +68,13 @@ func (s *Store) freeSegment(seg uint32) {
 	}
 }
 
-// lowerSegment hands out a segment in a lower run than seg's, or 0.
+// lowerSegment allocates a segment in a lower run than seg's, or returns 0.
 func (s *Store) lowerSegment(seg uint32) uint32 {
 	g := &s.segments
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.count < segsPerRun {
-		return 0 // no run can be had by it
+		return 0 // moving segments could not free a run
 	}
 	for g.free[g.first] == 0 {
 		g.first++
@@ -111,8 +110,8 @@ func (s *Store) clearSegment(seg uint32) {
 	clear(s.segment(seg))
 }
 
-// grow gives a shard's index the memory to grow into, or what it takes to shrink. When there
-// is no memory the index goes on as it is, and asks again.
+// grow allocates memory for a shard's index and starts to resize it. If there is no memory, the index keeps its size
+// and tries again later.
 func (h *Handle) grow(sh *shard) {
 	sh.lock()
 	if sh.index.wantsGrow() || sh.index.wantsShrink() {

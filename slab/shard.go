@@ -2,22 +2,22 @@ package slab
 
 import "sync/atomic"
 
-// shard is one part of the keyspace: slots whose low bits are its number.
+// shard is one partition of the keyspace. It holds the slots whose low bits equal its number.
 type shard struct {
 	mu    seqLock
 	store *Store
 	first uint16 // the lowest of its slots
-	bits  uint8  // log2 of the number of shards: slot >> bits counts the shard's slots
-	// flushed: FlushAll was called since start, so marks are compared.
+	bits  uint8  // log2 of the number of shards; slot >> bits indexes the shard's slots
+	// flushed is set after the first flush. From then on, lookups compare items with the marks.
 	flushed    bool
-	flushes    uint32        // FlushAlls that marks know of
-	snapshots  *snapshotPart // those that have not scanned all of the shard
+	flushes    uint32        // the value of Store.flushes that marks reflects
+	snapshots  *snapshotPart // snapshots that have not finished scanning the shard
 	index      index
 	seqs       []uint64 // last sequence of each of the shard's slots
-	marks      []uint64 // sequence up to which FlushAll made the slot's items absent
-	cacheMarks []uint64 // the same of FlushCache; nil: there was none
-	sweepAt    uint32   // bucket at which the next sweep goes on
-	change     []byte   // of the effect that is being made
+	marks      []uint64 // for each slot, the sequence up to which FlushAll invalidated items
+	cacheMarks []uint64 // the same for FlushCache; nil before its first call
+	sweepAt    uint32   // the bucket at which the sweep continues
+	change     []byte   // Effect.Change for the effect being committed
 	full       atomic.Bool
 	counts     shardCounts
 	// See keycount.go.
@@ -26,7 +26,7 @@ type shard struct {
 	firstEndMS int64       // no counted key expires sooner
 	uncounted  bool        // keys is out of date
 	inCensus   bool        // the census has the current counts
-	_          [64]byte    // no line of two shards
+	_          [64]byte    // prevents false sharing between shards
 }
 
 // shardCounts are a shard's part of Stats, under its lock.
@@ -37,8 +37,7 @@ type shardCounts struct {
 	evictedActive                      int64
 }
 
-// lock takes the shard's lock. What FlushAll asked for is done by whoever takes
-// the lock next.
+// lock locks the shard, and applies any pending FlushAll.
 func (sh *shard) lock() {
 	sh.mu.Lock()
 	sh.begin()
@@ -58,7 +57,7 @@ func (sh *shard) begin() {
 	}
 }
 
-// flush makes all items of database 0 that are there absent.
+// flush invalidates all existing items of database 0.
 func (sh *shard) flush(n uint32) {
 	sh.flushes, sh.flushed = n, true
 	for j, seq := range sh.seqs {
@@ -77,9 +76,9 @@ type Lookup uint8
 const (
 	Miss Lookup = iota
 	Hit
-	Expired // it was there, but its time was over; it has been removed
-	Flushed // it was there, from before FlushAll; it has been removed
-	Lost    // it was there, but the tier has dropped its value; it has been removed
+	Expired // the item had expired, and has been removed
+	Flushed // the item had been flushed, and has been removed
+	Lost    // the tier had dropped the item's value, and the item has been removed
 )
 
 // Locked is one key's shard, locked. Keep it on the stack, and call Unlock.
@@ -87,17 +86,17 @@ type Locked struct {
 	h       *Handle
 	sh      *shard
 	k       Key     // by value: a pointer would force the caller's Key to the heap
-	slot    *uint64 // what the index has for k, if looked
-	seen    uint32  // index.changes when slot was found, see looked
+	slot    *uint64 // k's index slot, valid if isSlotCurrent
+	seen    uint32  // index.changes|1 when slot was looked up
 	garbage Item    // freed by Unlock
 }
 
-// Lock takes the lock of k's shard. Nothing may block until Unlock.
+// Lock locks k's shard. The caller must not block until Unlock.
 func (h *Handle) Lock(k *Key) Locked {
 	return Locked{h: h, sh: h.lockShard(k), k: *k}
 }
 
-// lockShard is apart so that Lock is inlined: a Locked is not copied then.
+// lockShard is a separate function so that Lock is inlined, which avoids copying the Locked.
 //
 //go:noinline
 func (h *Handle) lockShard(k *Key) *shard {
@@ -108,13 +107,13 @@ func (h *Handle) lockShard(k *Key) *shard {
 	return sh
 }
 
-// Slot is the slot of the key that was locked.
+// Slot returns the slot of the locked key.
 func (l *Locked) Slot() uint16 { return l.k.Slot }
 
-// Key is the key that was locked, borrowed as Lock's is.
+// Key returns the bytes of the locked key, which are borrowed from the argument of Lock.
 func (l *Locked) Key() []byte { return l.k.Bytes }
 
-// Unlock releases the shard, then the memory of what was replaced or removed.
+// Unlock unlocks the shard, and then frees any replaced or removed item.
 func (l *Locked) Unlock() {
 	grow := l.sh.index.wantsGrow()
 	l.sh.mu.Unlock()
@@ -126,22 +125,22 @@ func (l *Locked) Unlock() {
 	}
 }
 
-// looked reports whether slot is what the index has for k: nothing was added or removed
-// since. changes is even, so 0 is never right.
-func (l *Locked) looked() bool { return l.seen == l.sh.index.changes|1 }
+// isSlotCurrent reports whether l.slot is still valid, because no item has been added or removed since the lookup. A
+// valid l.seen is odd, so its zero value never matches.
+func (l *Locked) isSlotCurrent() bool { return l.seen == l.sh.index.changes|1 }
 
-// look finds the key's slot.
-func (l *Locked) look() *uint64 {
-	if !l.looked() {
+// lookupSlot returns the key's index slot, or nil.
+func (l *Locked) lookupSlot() *uint64 {
+	if !l.isSlotCurrent() {
 		l.slot, l.seen = l.sh.index.find(&l.k), l.sh.index.changes|1
 	}
 	return l.slot
 }
 
-// Find looks the key up. An item that is expired (expiry <= nowMS) or flushed
-// is removed, but for KeepEnded, and said to be so.
+// Find looks up the key. It removes an expired (expiry <= nowMS) or flushed item and reports that in the result. With
+// KeepEnded, an expired item is reported but not removed.
 func (l *Locked) Find(nowMS int64) (Item, Lookup) {
-	if l.look() == nil {
+	if l.lookupSlot() == nil {
 		return Item{}, Miss
 	}
 	it := l.h.s.item(ref(*l.slot & refMask))
@@ -177,15 +176,14 @@ func (sh *shard) isFlushed(it Item) bool {
 	return stamp>>slotBits <= sh.marks[stamp&(Slots-1)>>sh.bits] || it.Evictable() && sh.isCacheFlushed(it)
 }
 
-// Put links a reserved item in place of what the key had, as one effect, and
-// returns its token. 0: the index is full and can take no more items; the item
-// has been discarded, and the key is as it was.
+// Put replaces the key's item with a reserved item, as one effect, and returns the CAS token. If the index is full, it
+// discards the item, leaves the key unchanged, and returns 0.
 func (l *Locked) Put(it Item, nowMS int64) (cas uint64) {
 	sh := l.sh
 	l.WillChange()
 	it.setAccessed(l.h.s.seconds(nowMS))
 	r, counts := it.ref(), true
-	if l.look() != nil {
+	if l.lookupSlot() != nil {
 		old := l.h.s.item(ref(*l.slot & refMask))
 		if sh.deadKind(old, nowMS) != 0 {
 			sh.countDead(&l.h.tally, old)
@@ -234,8 +232,7 @@ func (sh *shard) countDead(t *tally, it Item) {
 	t.reclaim(it, countReclaimed)
 }
 
-// forget takes an item out of the counts and clears its stamp: from here on
-// eviction does not see it.
+// forget subtracts an item from the counts and clears its stamp, which hides it from eviction.
 func (sh *shard) forget(t *tally, it Item) {
 	sh.counts.bytes -= int64(it.Size())
 	t.take(it)
@@ -245,22 +242,23 @@ func (sh *shard) forget(t *tally, it Item) {
 // Remove unlinks the item that Find returned.
 func (l *Locked) Remove(it Item) { l.remove(it, KindDelete) }
 
-// Gone is Remove of a key that is not here. Another replica of its slot may have it yet: each evicts by itself.
+// Gone logs the removal of a key that this store does not have. Another replica may still have it, because replicas
+// evict independently.
 func (l *Locked) Gone() {
-	if l.h.s.told.Load()>>KindGone&1 != 0 {
+	if l.h.s.loggedKinds.Load()>>KindGone&1 != 0 {
 		seq := &l.sh.seqs[l.k.Slot>>l.sh.bits]
 		*seq++
-		l.h.s.tell(Effect{Kind: KindGone, Slot: l.k.Slot, Source: l.h.tally.source, DB: l.k.DB, Seq: *seq, Change: l.k.Bytes})
+		l.h.s.logEffect(Effect{Kind: KindGone, Slot: l.k.Slot, Source: l.h.tally.source, DB: l.k.DB, Seq: *seq, Change: l.k.Bytes})
 	}
 }
 
 func (l *Locked) remove(it Item, kind Kind) {
-	l.sh.unlink(&l.h.tally, l.k.Hash, l.look(), it, kind)
+	l.sh.unlink(&l.h.tally, l.k.Hash, l.lookupSlot(), it, kind)
 	l.slot, l.seen = nil, l.sh.index.changes|1
 	l.discard(it)
 }
 
-// discard leaves an item's memory to Unlock.
+// discard schedules an item to be freed by Unlock.
 func (l *Locked) discard(it Item) {
 	if l.garbage.p != nil {
 		l.h.drop(l.garbage)
@@ -268,7 +266,7 @@ func (l *Locked) discard(it Item) {
 	l.garbage = it
 }
 
-// unlink takes an item out of the index, as one effect. Its memory stays.
+// unlink removes an item from the index, as one effect. It does not free the item.
 func (sh *shard) unlink(t *tally, hash uint64, slot *uint64, it Item, kind Kind) {
 	if sh.snapshots != nil {
 		sh.preserveSlow(&Key{DB: it.DB(), Bytes: it.Key(), Hash: hash})
@@ -288,10 +286,9 @@ func (sh *shard) unlink(t *tally, hash uint64, slot *uint64, it Item, kind Kind)
 	sh.forget(t, it)
 }
 
-// SetValue overwrites a small item's value in place with b, of the same
-// length, as one effect. The token changes, to cas when that is not 0; an item
-// without room for a chosen token is rebuilt: use the one returned. false:
-// there was no memory for that, and nothing changed.
+// SetValue overwrites a small item's value with b, which has the same length, as one effect. The CAS token changes, to
+// cas if that is not 0. The item may move to make room for the token, so use the returned item. It returns false, with
+// nothing changed, if there is no memory for that.
 func (l *Locked) SetValue(it Item, b []byte, cas uint64) (Item, bool) {
 	l.WillChange()
 	it, ok := l.choose(it, cas)
@@ -303,8 +300,7 @@ func (l *Locked) SetValue(it Item, b []byte, cas uint64) (Item, bool) {
 	return it, true
 }
 
-// MarkStale marks an item stale and takes back its token-sent mark, as one
-// effect. The token changes as SetValue says.
+// MarkStale marks an item stale and clears its token-sent mark, as one effect. The CAS token changes as in SetValue.
 func (l *Locked) MarkStale(it Item, cas uint64) (Item, bool) {
 	l.WillChange()
 	it, ok := l.choose(it, cas)
@@ -317,7 +313,7 @@ func (l *Locked) MarkStale(it Item, cas uint64) (Item, bool) {
 	return it, true
 }
 
-// choose makes cas the item's token; 0 makes it the stamp again.
+// choose sets the item's CAS token. If cas is 0, the token is the stamp again.
 func (l *Locked) choose(it Item, cas uint64) (Item, bool) {
 	if it.has(bitCAS) {
 		*it.u64(casOffset(it.bits())) = cas
@@ -329,9 +325,9 @@ func (l *Locked) choose(it Item, cas uint64) (Item, bool) {
 	return l.rebuild(it, Spec{Flags: it.Flags(), ExpiresAtMS: it.ExpiresAtMS(), CAS: cas})
 }
 
-// Touch changes the expiry (0: never). The token stays. The item may move: use
-// the one returned. false: there is no memory for the field; Unlock, call
-// Handle.MakeRoom, and begin again with Lock and Find.
+// Touch changes the expiry (0 for none) and keeps the CAS token. The item may move, so use the returned item. It
+// returns false if there is no memory for the expiry field. The caller should then Unlock, call Handle.MakeRoom, and
+// retry from Lock.
 func (l *Locked) Touch(it Item, expiresAtMS int64) (Item, bool) {
 	l.WillChange()
 	it, ok := l.expireAt(it, expiresAtMS)
@@ -358,10 +354,9 @@ func (l *Locked) expireAt(it Item, expiresAtMS int64) (_ Item, ok bool) {
 	return it, ok
 }
 
-// rebuild gives a small item more optional fields (a large one has them all):
-// a copy of it takes its place in the index, with the same stamp. It allocates
-// under the shard's lock, but only what is free: the lock of a free list is taken
-// inside that of a shard, never the other way round.
+// rebuild replaces a small item with a copy that has more optional fields and the same stamp. (A large item always has
+// them all.) It allocates under the shard lock, without evicting. That is safe because free lists are locked after
+// shards, never before.
 func (l *Locked) rebuild(it Item, spec Spec) (Item, bool) {
 	spec.ValueLen, spec.Evictable = len(it.stored()), it.Evictable()
 	key := Key{DB: it.DB(), Bytes: it.storedKey()}
@@ -372,7 +367,7 @@ func (l *Locked) rebuild(it Item, spec Spec) (Item, bool) {
 		d = &l.h.s.domains[domainFixed]
 	}
 	r := l.h.tryAlloc(class, d)
-	if r == 0 && !it.OnTier() { // which eviction must find in a fixed run
+	if r == 0 && !it.OnTier() { // a tier stub must stay in a fixed run
 		r = l.h.s.allocForeign(class, 0)
 	}
 	if r == 0 {
@@ -392,16 +387,16 @@ func (l *Locked) rebuild(it Item, spec Spec) (Item, bool) {
 	l.sh.forget(&l.h.tally, it)
 	l.h.tally.add(moved)
 	l.sh.counts.bytes += int64(moved.Size())
-	slot := l.look()
+	slot := l.lookupSlot()
 	*slot = *slot&^refMask | uint64(r)
 	moved.setStamp(stamp)
 	l.discard(it)
 	return moved, true
 }
 
-// Accessed notes a read: fetched, the time, and eviction's frequency.
+// Accessed records a read: it updates the fetched mark, the access time and the frequency.
 func (l *Locked) Accessed(it Item, nowMS int64) {
-	entry, accessed := l.look(), l.h.s.seconds(nowMS)
+	entry, accessed := l.lookupSlot(), l.h.s.seconds(nowMS)
 	if l.h.s.countsUses() {
 		accessed = l.h.creditedAccess(it, *entry, accessed)
 	}
@@ -409,12 +404,12 @@ func (l *Locked) Accessed(it Item, nowMS int64) {
 	l.sh.warm(entry)
 }
 
-// warm notes for eviction that an item was used.
+// warm increments an item's frequency, which eviction uses.
 func (sh *shard) warm(slot *uint64) {
 	if *slot&freqMask != freqMask {
 		*slot += freqOne
 	}
 }
 
-// Pin keeps a large item's value in place until Handle.Release of its token.
+// Pin keeps a large item's value in place until Handle.Release is called with its token.
 func (l *Locked) Pin(it Item) Pinned { return it.Pin() }

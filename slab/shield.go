@@ -1,13 +1,13 @@
 package slab
 
-// Where only one of memcache and Redis needs a login, the other one's clients must not be able to evict its data. All
-// keys then lie in fixed runs, apart from the cache's items, whatever the policy.
+// If only one of memcache and Redis requires a login, clients of the other protocol must not be able to evict its data.
+// Under every policy, all keys are then stored in fixed runs, separate from the cache's items.
 //
-//  1. Under ShieldKeys, keys are evicted only when they fill their own part of the memory (arena.fixedFull).
-//  2. Under ShieldCache, keys get only memory that is free, and no search on their behalf evicts an item. So that a full
-//     cache does not starve them, it leaves 1/fixedRest of the limit to them.
+//   1. Under ShieldKeys, keys are evicted only when they fill their own part of the memory (arena.fixedFull).
+//   2. Under ShieldCache, keys get only free memory, and never cause the eviction of a cache item. The cache leaves
+//      1/fixedRest of the limit to keys, so that a full cache does not starve them.
 
-// A Shield says whose data the other protocol cannot evict.
+// A Shield selects the data that the other protocol cannot evict.
 type Shield uint32
 
 // The shields.
@@ -37,14 +37,15 @@ func (s *Store) shield() Shield { return Shield(s.cache.shield.Load()) }
 // queues reports whether keys with an expiry, or without one, share the queues with the cache's items.
 func (s *Store) queues(expires bool) bool { return s.covers(expires) && s.shield() == NoShield }
 
-// isSampled reports whether a sample may have an item. The cache's items on flash can fill the fixed runs, so they count.
+// isSampled reports whether a sample may include an item. Tier stubs are included under ShieldKeys, because they can
+// fill the fixed runs.
 func (s *Store) isSampled(it Item) bool {
 	return !it.Evictable() || s.shield() == NoShield || s.shield() == ShieldKeys && it.OnTier()
 }
 
 // keeps reports whether this search must leave an item in the store.
 func (v *victim) keeps(sh *shard, it Item) bool {
-	if sh.stays(it, v.nowMS) {
+	if sh.isExempt(it, v.nowMS) {
 		return true
 	}
 	shield := sh.store.shield()
@@ -61,8 +62,8 @@ func (v *victim) keeps(sh *shard, it Item) bool {
 	return false
 }
 
-// searchShielded is searchRuns under a shield. It samples keys only to make room among them. Admit's search, which
-// waits, also does so if the queues are empty, or still hold keys.
+// searchShielded is searchRuns under a shield. It samples keys only to make room for other keys. Admit's search also
+// samples them if the queues are empty or still hold keys.
 func (s *Store) searchShielded(v *victim, spent *int, before int, fixed bool) bool {
 	if fixed && s.evictSampled(v) {
 		return true
@@ -89,8 +90,8 @@ func (a *arena) withheld(q queue) int {
 	return max(0, a.limit/fixedRest-a.queues[queueFixed].runs-a.cacheExcess)
 }
 
-// noteCacheExcess lets a cache that holds more than its part, as after a restart or a lower limit, give it up gradually:
-// each run that it takes costs it another one.
+// noteCacheExcess lets a cache that exceeds its share, for example after a restart or a lower limit, shrink gradually:
+// it must free two runs for each run that it allocates.
 func (a *arena) noteCacheExcess() {
 	a.cacheExcess = 0
 	a.cacheExcess = max(0, a.withheld(queueSmall)-max(0, a.ceiling-a.inUse-a.kept())-1)

@@ -3,14 +3,14 @@ package slab
 // Sizes in bytes.
 const (
 	runShift = 16
-	runSize  = 1 << runShift // what a class takes at a time: about 500 small items, 2 of the largest
+	runSize  = 1 << runShift // the unit of allocation for a class: about 500 small items, or 2 of the largest
 	minChunk = 32            // header, a short key, a short value
 	maxChunk = runSize / 2   // larger items are stored in pieces, see large.go
-	// fineMax: 8 bytes are much of what is smaller; as fine steps above it would cost
-	// more in half-filled runs than they save.
+	// Size classes up to fineMax are 8 bytes apart. Above it, such fine steps would waste more in half-filled runs than
+	// they save.
 	fineMax = 160
-	// closeMin: above it every number of chunks that a run can have is a class, for
-	// an eighth of what is large is much.
+	// Above closeMin, every possible number of chunks per run is a class, because steps of an eighth would waste too
+	// much.
 	closeMin = 3000
 )
 

@@ -9,9 +9,8 @@ const (
 	secondTailChunkCost = 512
 )
 
-// tailFirsts[n] is, in units of 8 bytes, what the first of the two chunks holds of
-// a tail of n units, 0 when one chunk is as good: classes are far apart where
-// chunks are large, and two of them often fit better than one.
+// tailFirsts[n] is the size of the first chunk's part of a tail of n units, both in units of 8 bytes. It is 0 if a
+// single chunk is as good. Large size classes are far apart, so two chunks often fit better than one.
 var tailFirsts = func() (firsts [2*maxTail/8 + 1]uint16) {
 	c := newSizeClasses()
 	chunkFor := func(n int) int { return int(c.Size[c.For(n+markSize)]) }

@@ -21,14 +21,14 @@ type Snapshot struct {
 	handOver  func(Item)
 	goOn      func() bool
 	changed   atomic.Int64 // keys in all parts' sets
-	ended     atomic.Bool  // writers record nothing any more
+	ended     atomic.Bool  // writers have stopped recording keys
 }
 
 // snapshotPart is a Snapshot's state in one shard, under that shard's lock.
 type snapshotPart struct {
 	snapshot          *Snapshot
 	next              *snapshotPart // of another snapshot
-	scannedBelow      uint64        // a hash
+	scannedBelow      uint64        // keys with a lower hash have been scanned
 	changed           map[keyDigest]struct{}
 	marks, cacheMarks []uint64
 }
@@ -36,7 +36,7 @@ type snapshotPart struct {
 // keyDigest identifies a key by two independent hashes.
 type keyDigest [2]uint64
 
-// changedKeyBytes is about what an entry of snapshotPart.changed takes.
+// changedKeyBytes is the approximate size of an entry in snapshotPart.changed.
 const changedKeyBytes = 40
 
 func (s *Store) digest(keyHash uint64, db uint16, name []byte) keyDigest {
@@ -58,9 +58,9 @@ func (s *Store) WithAllLocked(f func()) {
 	}
 }
 
-// BeginSnapshot begins a Snapshot of this moment. The caller holds all shards. Writers call handOver from any goroutine,
-// under the item's lock, and goOn for each key that they record. Neither may call the store. After goOn has returned
-// false, the Snapshot takes no more memory, and what it shows is wrong.
+// BeginSnapshot starts a Snapshot of the current state. The caller holds all shards. Writers call handOver from any
+// goroutine, under the item's lock, and goOn for each key that they record. Neither may call the store. Once goOn has
+// returned false, the Snapshot stops growing and its contents are invalid.
 func (s *Store) BeginSnapshot(nowMS int64, handOver func(Item), goOn func() bool) *Snapshot {
 	x := &Snapshot{store: s, nowMS: nowMS, databases: s.databases.Load(), handOver: handOver, goOn: goOn, cursor: Cursor{Whole: true, dead: true}}
 	s.snapshots.Add(1)
@@ -74,8 +74,8 @@ func (s *Store) BeginSnapshot(nowMS int64, handOver func(Item), goOn func() bool
 	return x
 }
 
-// Next calls f with the items of one bucket that no writer has handed over. It does not wait for a shard: busy says
-// that nothing was shown. locked: the caller holds all shards.
+// Next calls f with the items of one bucket that no writer has handed over. If the shard is busy, it returns true
+// without visiting anything. locked means that the caller holds all shards.
 func (x *Snapshot) Next(locked bool, f func(Item)) (busy bool) {
 	sh, p := &x.store.shards[x.cursor.shard], &x.parts[x.cursor.shard]
 	if !locked {
@@ -113,10 +113,10 @@ func (x *Snapshot) end() {
 // Running returns how many Snapshots of the store are recording changes.
 func (x *Snapshot) Running() int64 { return x.store.snapshots.Load() }
 
-// Done reports whether all items have been shown. No writer calls handOver any more.
+// Done reports whether all items have been visited. After that, no writer calls handOver.
 func (x *Snapshot) Done() bool { return x.cursor.shard == len(x.parts) }
 
-// MemoryBytes is what the Snapshot takes to remember changed keys.
+// MemoryBytes returns the memory that the Snapshot uses to record changed keys.
 func (x *Snapshot) MemoryBytes() int64 { return x.changed.Load() * changedKeyBytes }
 
 // Close abandons a Snapshot. It does not wait, so handOver may be called a little longer.
@@ -214,7 +214,7 @@ func (p *snapshotPart) needs(k *Key) bool {
 func (sh *shard) checkPreserved(it Item) {
 	for p := sh.snapshots; p != nil; p = p.next {
 		if p.needs(&Key{DB: it.DB(), Bytes: it.Key(), Hash: hash(sh.store.seed, it.DB(), it.Key())}) {
-			panic("BUG: slab: a key was changed before a snapshot had it")
+			panic("BUG: slab: a key was changed before it was preserved for a snapshot")
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 //     clears it.
 //  2. While shard.uncounted, maps are not used. The recount sets the cells again.
 
-// keyClass is the number of one of the store's databases, or expiringKeys.
+// keyClass is the number of an internal database, or expiringKeys.
 type keyClass int32
 
 const expiringKeys keyClass = -1
@@ -33,7 +33,7 @@ type sparseMap struct {
 }
 
 const (
-	// A class gets a map if it has less than 1/sparseShare of a shard's items, and loses it at twice as many.
+	// A class gets a map if it has less than 1/sparseShare of a shard's items, and loses the map at twice that share.
 	sparseShare = 8
 	// sparseMapsMax bounds a shard's maps, which together take less than a byte for each item.
 	sparseMapsMax = 17
@@ -84,7 +84,7 @@ func (sh *shard) markSparse(it Item) {
 	}
 }
 
-// next returns the first cell that is set, from one on, or the number of cells.
+// next returns the first set cell at or after cell, or the number of cells if there is none.
 func (m *sparseMap) next(cell uint64) uint64 {
 	for ; cell/64 < uint64(len(m.cells)); cell = cell/64*64 + 64 {
 		if rest := m.cells[cell/64] >> (cell % 64); rest != 0 {
@@ -94,7 +94,8 @@ func (m *sparseMap) next(cell uint64) uint64 {
 	return uint64(len(m.cells)) * 64
 }
 
-// scanSparse shows the live items of the next cell that is set, from the home bits first on. It returns the cell's end.
+// scanSparse visits the live items of the next set cell, starting at the home bits first. It returns the end of the
+// cell.
 func (sh *shard) scanSparse(m *sparseMap, first uint64, nowMS int64, f func(Item)) (end uint64) {
 	cell := m.next(first >> m.shift)
 	start := cell << m.shift

@@ -55,7 +55,7 @@ func (r sparseRig) scan(db uint16) (names map[string]bool, calls int) {
 	for cursor := uint64(0); calls == 0 || cursor != 0; calls++ {
 		cursor = r.h.Scan(db, cursor, sparseNowMS, 1, false, func(it Item) {
 			if names[string(it.Key())] {
-				r.t.Fatalf("%s is shown twice", it.Key())
+				r.t.Fatalf("%s was visited twice", it.Key())
 			}
 			names[string(it.Key())] = true
 		})
@@ -109,7 +109,7 @@ func TestFewExpiringKeysAreFoundDirectly(t *testing.T) {
 		r.put(0, fmt.Sprint("expiring", i), 2*sparseNowMS+i)
 		for range 200 {
 			c, ok := r.s.pickCandidate(v)
-			c.rank += idleWeights[0] * ttlIdleMS // what an unread new key loses
+			c.rank += idleWeights[0] * ttlIdleMS // the rank penalty of an unread new key
 			if ends[c.rank] = true; !ok || c.rank < 2*sparseNowMS || c.rank > 2*sparseNowMS+i {
 				t.Fatalf("with %d keys: %+v, %v", i+1, c, ok)
 			}

@@ -2,21 +2,21 @@ package slab
 
 import "time"
 
-// Stats of a Store, summed over its shards. Bytes are bytes.
+// Stats holds a Store's statistics, summed over its shards.
 type Stats struct {
-	Items            int64 // in the index now; dead ones that were not found yet included
-	TotalItems       int64 // ever stored
-	Bytes            int64 // of the items in the index: header, key and value
+	Items            int64 // items in the index, including dead ones not yet reclaimed
+	TotalItems       int64 // items ever stored
+	Bytes            int64 // headers, keys and values of the items in the index
 	LimitBytes       int64
-	UsedBytes        int64 // of the arena, by runs, the index included
+	UsedBytes        int64 // allocated runs, including the index
 	IndexBytes       int64
 	Evictions        int64
-	Reclaimed        int64 // expired or flushed items that were found, but for Crawl's
+	Reclaimed        int64 // expired or flushed items removed, except by Crawl
 	ExpiredUnfetched int64
 	EvictedUnfetched int64
 	EvictedActive    int64
 	OutOfMemory      int64
-	LongestHold      time.Duration // of a shard's lock, see NoteHold
+	LongestHold      time.Duration // longest hold of a shard lock; see NoteHold
 }
 
 // readCounts copies the shard's counts and returns its number of items. It locks only a shard that is changing.
@@ -34,7 +34,7 @@ func (sh *shard) readCounts(c *shardCounts) (items int) {
 	return sh.index.items
 }
 
-// Stats sums over the shards, one after the other.
+// Stats sums the statistics of the shards, reading one shard at a time.
 func (s *Store) Stats() Stats {
 	var t Stats
 	for i := range s.shards {
@@ -58,7 +58,7 @@ func (s *Store) Stats() Stats {
 	return t
 }
 
-// ResetStats sets the totals to zero; current values stay.
+// ResetStats clears the cumulative counters and keeps the gauges.
 func (s *Store) ResetStats() {
 	for i := range s.shards {
 		sh := &s.shards[i]

@@ -15,59 +15,56 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// Config of a Store.
+// Config configures a Store.
 type Config struct {
-	LimitBytes int64  // what items, index and overhead may use together; at least MinLimit
+	LimitBytes int64  // total memory for items, index and overhead; at least MinLimit
 	Shards     int    // a power of two up to 16,384; 0: chosen from cores and limit
-	Loops      int    // how many Handles there will be
-	Seed       uint64 // of the index's hash and of eviction's choices; 0: random
-	Groups     Groups // of sizes, for statistics; zero: one group
-	Evict      bool   // false: a full store refuses (memcached's -M)
-	NoCache    bool   // nothing Evictable will be stored, so that nothing is kept for it
-	StartMS    int64  // milliseconds since the epoch: the time at which the access clock begins
+	Loops      int    // number of Handles
+	Seed       uint64 // seeds the index hash and eviction; 0: random
+	Groups     Groups // size groups for statistics; zero: one group
+	Evict      bool   // if false, a full store refuses new items (memcached's -M)
+	NoCache    bool   // no Evictable items will be stored, so no memory is reserved for them
+	StartMS    int64  // start of the access clock, in milliseconds since the epoch
 
-	// CapacityBytes is the memory that the store may use at all. What exceeds the limit is the reserve of
-	// Handle.Admit. 0: the limit.
+	// CapacityBytes is the hard bound on the store's memory. The part above the limit is the reserve of Handle.Admit. 0
+	// means the limit.
 	CapacityBytes int64
 
-	// Refused is told once, by the populator, if the kernel gives less memory than
-	// the limit: the store is then full with what it has, and goes on. May be nil.
+	// Refused is called once, by the populator, if the kernel grants less memory than the limit. The store continues
+	// with the memory that it has. Refused may be nil.
 	Refused func(haveBytes int64, err error)
 
 	// Mapped receives the arena before any of it is touched, to set a NUMA policy. It may be nil.
 	Mapped func(arena []byte)
 
-	// File is the name of the file in which the arena lies, as large as the limit: a
-	// tmpfs or DAX file system's, since its pages are the memory. "": none. It
-	// survives the process, see Save and Restart. It takes what another store has
-	// saved there, whose shards, seed and clock then hold; FileSettings must be as
-	// they were. A file that another process has is refused.
+	// File optionally names a file that backs the arena and survives the process; see Save and Restart. It is as large
+	// as the limit, and should be on a tmpfs or DAX file system, because its pages are the store's memory. New restores
+	// any data saved there, with its shards, seed and clock, provided that FileSettings are unchanged. New fails if
+	// another process is using the file.
 	File         string
 	FileSettings []Field
-	// Tier says that UseTier will come. What was saved with one is taken with one only.
+	// Tier announces that UseTier will be called. Data that was saved with a tier can only be restored with one.
 	Tier bool
 
-	// Handover is what HandOver of another process's store filled: the store takes it
-	// into its own memory. FileSettings must be as they were. Not with File; nil: none.
+	// Handover, if not nil, holds the data that another process's HandOver wrote. New moves it into its own memory,
+	// provided that FileSettings are unchanged. It cannot be combined with File.
 	Handover *Handover
 
-	MustFit bool // New fails, and changes nothing, where it would begin empty since what was saved does not fit
+	MustFit bool // if saved data is incompatible, New fails and changes nothing instead of starting empty
 
-	domains int     // for tests: how many, whatever the limit
-	system  *system // for tests: a kernel that refuses
+	domains int     // for tests: the number of domains, regardless of the limit
+	system  *system // for tests: replaces the system calls
 }
 
 const (
-	// MinLimit is the smallest store: 16 runs of memory, of which the index has
-	// two and the arena's first, unused one is another.
+	// MinLimit is the smallest limit: 16 runs, of which the index takes two and the unused run 0 another.
 	MinLimit = 1 << 20
 
-	// MaxLimit is what an index slot's reference can name.
+	// MaxLimit is the range of a reference in an index slot.
 	MaxLimit = 1 << (refBits + refShift)
 
-	// shardsPerCore keeps the chance that two cores want the same shard at the
-	// same moment near 1 in 100; shardBytes keeps the smallest index (a segment a
-	// shard) near 2 % of a small limit.
+	// shardsPerCore keeps the chance that two cores contend for a shard near 1 in 100. shardBytes keeps the smallest
+	// index (one segment per shard) near 2 % of a small limit.
 	shardsPerCore = 256
 	shardBytes    = 256 << 10
 	minShards     = 4
@@ -76,59 +73,59 @@ const (
 // Store is the keyspace.
 type Store struct {
 	// Fixed after New, read by every request.
-	base      unsafe.Pointer
-	mapped    func([]byte) // Config.Mapped
-	memory    pages.Mapping
-	table     pages.Mapping // of arena.runs
-	system    *system
-	refused   func(haveBytes int64, err error)
-	classes   *sizeClasses
-	groups    *groups
-	shards    []shard
-	shardMask uint16
-	evicts    bool
-	lockFree  bool // Peek and Foresee may read without a lock
-	seed      uint64
-	startMS   int64
-	told      atomic.Uint32 // Kinds that the log is told of
-	log       EffectLog
-	objects   Objects
-	databases atomic.Pointer[databases] // nil: clients have their own
-	policy    atomic.Uint32             // Scope and Order
-	own       func(slot uint16) bool    // see FlushOwn; nil: all are
-	flushTo   func(slot uint16, seq uint64) uint64
+	base        unsafe.Pointer
+	mapped      func([]byte) // Config.Mapped
+	memory      pages.Mapping
+	table       pages.Mapping // the memory of arena.runs
+	system      *system
+	refused     func(haveBytes int64, err error)
+	classes     *sizeClasses
+	groups      *groups
+	shards      []shard
+	shardMask   uint16
+	evicts      bool
+	lockFree    bool // Peek and Foresee may read without a lock
+	seed        uint64
+	startMS     int64
+	loggedKinds atomic.Uint32 // the Kinds that the log receives
+	log         EffectLog
+	objects     Objects
+	databases   atomic.Pointer[databases] // nil: every database maps to itself
+	policy      atomic.Uint32             // Scope and Order
+	own         func(slot uint16) bool    // see FlushOwn; nil: all slots
+	flushTo     func(slot uint16, seq uint64) uint64
 
-	snapshots  atomic.Int64                     // that are neither done nor abandoned
+	snapshots  atomic.Int64                     // number of running snapshots
 	reportEnd  atomic.Pointer[func(Item, Kind)] // see ReportEnds
-	hasObjects atomic.Bool                      // what is saved, or was
+	hasObjects atomic.Bool                      // the saved data includes containers
 	keepsEnded atomic.Bool                      // see KeepEnded
 	oldPeers   atomic.Bool                      // see SetOldPeers
 	cache      cacheState
 	zeroSeg    uint32 // an index segment that stays empty
 	domains    []domain
 	handles    []Handle
-	flushes    atomic.Uint32 // FlushAlls, read with every lock of a shard
+	flushes    atomic.Uint32 // number of FlushAll calls; read whenever a shard is locked
 
 	_         [64]byte
-	widening  seqLock     // of who waits for shards while it has some, see Held
+	widening  seqLock     // required to wait for a shard while holding another; see Held
 	widens    atomic.Bool // its holder excludes confined commands, see LockConfined
-	everyHeld atomic.Bool // LockEvery has all
+	everyHeld atomic.Bool // one caller holds all shards
 	_         [64]byte
 	arena     arena
 
 	_              [64]byte
 	nowMS          atomic.Int64 // as of the last tick
 	outOfMemory    atomic.Int64
-	failedSearches [queueCount]atomic.Int32 // searches since the last tick that found nothing, by what they were for
-	idle           atomic.Int32             // runs that are wholly free but kept for their class
-	evicting       atomic.Bool              // memory was searched for since the ghosts were last looked at
+	failedSearches [queueCount]atomic.Int32 // failed searches since the last tick, by queue
+	idle           atomic.Int32             // runs that are completely free but kept for their class
+	evicting       atomic.Bool              // a search for memory has run since the last tickGhosts
 	reclaiming     sync.RWMutex             // see Handle.reclaim
 	compactor      compactor                // guarded by reclaiming
-	flushedRuns    atomic.Int32             // fixed runs that searches have yet to look at since a flush
-	victim         victim                   // of ticks
-	looked         atomic.Int64             // chunks that searches ever looked at
+	flushedRuns    atomic.Int32             // fixed runs that searches have yet to scan since a flush
+	victim         victim                   // used by ticks
+	chunksScanned  atomic.Int64             // total chunks that searches have scanned
 	turnover       turnover                 // guarded by the arena's lock
-	evictTally     tally                    // of that victim
+	evictTally     tally                    // the tally of victim
 	evictedIdle    evictedIdles
 	weights        shardWeights
 	tiering        tiering
@@ -138,47 +135,46 @@ type Store struct {
 	segments       segments
 	populator      populator
 
-	// Of an arena in a file, see restart.go.
+	// State of a file-backed arena; see restart.go.
 	file          *arenaFile
-	handover      *Handover // while New takes it
+	handover      *Handover // set while New restores from it
 	fileSettings  []Field
 	withTier      bool      // Config.Tier
-	saved         *metadata // while New restores it
-	dirty         bool      // runs that were never used may hold anything
+	saved         *metadata // set while New restores from it
+	dirty         bool      // unused runs may hold arbitrary bytes
 	restart       Restart
-	restoredTally tally // what a restart took over
+	restoredTally tally // the counts of restored items
 	ghosts        ghosts
 	deadTrees     deadTrees
 }
 
-// Handle is one loop's way into the store. It is not safe for concurrent use,
-// except Release.
+// Handle is one event loop's access to the store. It is not safe for concurrent use, except for Release.
 type Handle struct {
 	s      *Store
 	domain *domain
 	id     int
 	sweep  sweep
 
-	// Patience is called again and again while a lock is wanted that somebody has, with how often it was, and
-	// may sleep. false: a Held gives up. nil: they wait.
+	// Patience is called repeatedly, with the number of attempts so far, while the Handle waits for a lock. It may
+	// sleep. If it returns false, locking a Held fails. If Patience is nil, the Handle blocks.
 	Patience func(times int) bool
 
-	// spare is one free chunk that is not in its run's list: a set frees the item
-	// it replaces, and the next one of that size needs no lock. A tick gives it back.
+	// spare caches one free chunk. A set frees the item that it replaces, so the next set of that size needs no free
+	// list lock. A tick returns the chunk.
 	spare      ref
 	spareClass uint8
 	cache      *chunkCache // nil: the store is too small
 
-	victim     victim // of its own evictions
-	evictTally tally  // of that victim
+	victim     victim // used by this loop's evictions
+	evictTally tally  // the tally of victim
 
 	confined atomic.Bool // see LockConfined
 
 	admitted  *Held // see Held.AllowOverdraft
 	restoring bool  // Restore is running
 
-	every bool // LockEvery: it has all shards
-	spent int  // patience that searches for the reservation at hand have used up
+	every bool // it holds all shards; see LockEvery
+	spent int  // chunks scanned without success for the current reservation
 
 	longestHold atomic.Int64 // in nanoseconds, see NoteHold
 
@@ -186,7 +182,7 @@ type Handle struct {
 	_     [64]byte
 }
 
-// New makes a Store. Its memory is reserved, and touched only as it is used.
+// New creates a Store. It reserves address space, and touches memory only as it is used.
 func New(c Config) (*Store, error) {
 	if c.LimitBytes < MinLimit {
 		return nil, ErrLimit
@@ -210,7 +206,7 @@ func New(c Config) (*Store, error) {
 	return s, nil
 }
 
-// open makes the parts of a Store, or takes them from its file.
+// open initializes a Store, or restores it from saved data.
 func (s *Store) open(c *Config) error {
 	if c.File != "" {
 		if err := s.openFile(c); err != nil {
@@ -237,7 +233,7 @@ func (s *Store) open(c *Config) error {
 	if s.system = c.system; s.system == nil {
 		s.system = theSystem()
 	}
-	// The race detector would report every such read, and a hole in a full file system raises SIGBUS.
+	// Lock-free reads would trigger the race detector, and reading a hole in a full file system raises SIGBUS.
 	s.lockFree = hasFence && !invariant.On && s.file == nil
 	s.openDomains(c)
 	s.arena.capacityMax, s.arena.loops = int(min(c.CapacityBytes, MaxLimit)>>runShift), len(s.handles)
@@ -252,8 +248,8 @@ func chooseShards(limit int64) int {
 	return max(minShards, 1<<(bits.Len64(uint64(n))-1))
 }
 
-// openArena reserves the address space: the machine's memory where that costs
-// nothing, so that SetLimit can raise the limit, else the limit.
+// openArena reserves the address space. Where that is free of cost, it reserves the size of physical memory, so that
+// SetLimit can raise the limit. Otherwise it reserves only the limit.
 func (s *Store) openArena(limit int64, noCache bool) error {
 	err := s.reserveArena(limit)
 	if err != nil {
@@ -299,7 +295,7 @@ func (s *Store) setMemory(m pages.Mapping) {
 	}
 }
 
-// releaseArena gives back what openArena reserved.
+// releaseArena releases what openArena reserved.
 func (s *Store) releaseArena() error {
 	m, table, spare := s.memory, s.table, s.arena.spare
 	s.memory, s.table, s.base, s.arena.runs, s.arena.spare = pages.Mapping{}, pages.Mapping{}, nil, nil, pages.Mapping{}
@@ -315,7 +311,7 @@ func (s *Store) openDomains(c *Config) {
 	loops := max(c.Loops, 1)
 	n := max(c.domains, 1)
 	if c.LimitBytes >= sharedBelow {
-		idle := int64(s.classes.Count) * runSize // of one domain, at most
+		idle := int64(s.classes.Count) * runSize // maximum waste per domain
 		n = max(1, min(loops, maxDomains, int(c.LimitBytes/idleShare/idle)))
 	}
 	s.domains = make([]domain, domainLoops+n)
@@ -380,7 +376,7 @@ func (s *Store) openShards() error {
 	return nil
 }
 
-// Close unmaps the arena. No handle may be used any more.
+// Close unmaps the arena. No Handle may be used afterwards.
 func (s *Store) Close() error {
 	s.stopPopulator()
 	return s.releaseArena()
@@ -389,10 +385,10 @@ func (s *Store) Close() error {
 // Handle returns loop i's handle.
 func (s *Store) Handle(i int) *Handle { return &s.handles[i] }
 
-// seconds is the access clock.
+// seconds converts a time to the access clock.
 func (s *Store) seconds(nowMS int64) uint32 { return uint32((nowMS-s.startMS)/1000) & accessMask }
 
-// SetLimit changes the memory limit. When it shrinks, ticks evict what is over.
+// SetLimit changes the memory limit. If it is lowered, ticks evict the excess.
 func (s *Store) SetLimit(limitBytes int64) error {
 	if limitBytes < MinLimit || limitBytes>>runShift > int64(len(s.arena.runs)) {
 		return ErrBounds
@@ -415,8 +411,8 @@ func (s *Store) SetLimit(limitBytes int64) error {
 	return nil
 }
 
-// LockMemory keeps the store's memory, up to the limit, from being swapped out. So much counts
-// for RLIMIT_MEMLOCK. What SetLimit adds is locked, too, or refused.
+// LockMemory prevents the store's memory, up to the limit, from being swapped out. The whole limit counts against
+// RLIMIT_MEMLOCK. A later SetLimit locks any added memory, or fails.
 func (s *Store) LockMemory() error {
 	s.arena.mu.Lock()
 	defer s.arena.mu.Unlock()

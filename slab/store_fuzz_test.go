@@ -6,9 +6,8 @@ import (
 	"testing"
 )
 
-// FuzzStore runs operations that the input chooses on a small store and on a
-// model of it: what is found must be what was put last; what eviction may not take
-// must be found; and memory must add up, whatever was moved.
+// FuzzStore runs the input's operations on a small store and on a model. A lookup must return the last value stored,
+// non-evictable items must never disappear, and the memory accounting must stay correct.
 func FuzzStore(f *testing.F) {
 	f.Add([]byte{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
 	f.Add(bytes.Repeat([]byte{0, 7, 200, 0, 8, 255, 1, 7}, 40))
@@ -26,7 +25,7 @@ func FuzzStore(f *testing.F) {
 	})
 }
 
-// machine is a store and what it should hold.
+// machine is a store and its expected contents.
 type machine struct {
 	t      *testing.T
 	s      *Store
@@ -43,7 +42,7 @@ type wanted struct {
 	seed      uint64
 	n         int
 	expiresMS int64
-	fixed     bool // eviction may not take it
+	fixed     bool // not evictable
 }
 
 type held struct {
@@ -57,13 +56,12 @@ type pinned struct {
 	wanted
 }
 
-// machineSizes are of values: small, on both sides of what is large, of one run
-// and of several.
+// machineSizes are value sizes: small, around largeMin, about one run, and several runs.
 var machineSizes = [16]int{0, 1, 30, 100, 101, 700, 4000, 15_000, largeMin - 1, largeMin, 22_000, 33_000, 65_000, 70_000, 200_000, 600_000}
 
 const (
 	machineLimit = 4 << 20
-	machineKeys  = 32        // between those that two values of an operation's argument name
+	machineKeys  = 32        // distance between the keys of consecutive argument values
 	machineFill  = 128 << 10 // bytes that one operation stores, if more than one item
 )
 
@@ -113,7 +111,7 @@ func (m *machine) step(op, a, b byte) {
 	}
 }
 
-// fill puts keys from first on: count, or as many as have machineFill bytes.
+// fill stores count keys from first on, but at most machineFill bytes.
 func (m *machine) fill(h *Handle, first, n, count int) {
 	for i := range min(count, 1+machineFill/(n+1)) {
 		key := fmt.Sprint(first + i)
@@ -123,8 +121,7 @@ func (m *machine) fill(h *Handle, first, n, count int) {
 	}
 }
 
-// reserve makes an item of which every fifth expires and every seventh is exempt
-// from eviction.
+// reserve reserves an item. Every fifth item expires, and every seventh is not evictable.
 func (m *machine) reserve(h *Handle, key string, n int) (it Item, w wanted, ok bool) {
 	m.seed++
 	w = wanted{seed: m.seed, n: n, fixed: m.seed%7 == 0}
@@ -134,7 +131,7 @@ func (m *machine) reserve(h *Handle, key string, n int) (it Item, w wanted, ok b
 	k := h.Key(0, []byte(key))
 	it, err := h.Reserve(&k, Spec{ValueLen: n, ExpiresAtMS: w.expiresMS, Evictable: !w.fixed})
 	if err != nil {
-		return it, w, false // what was there stays
+		return it, w, false // the old value stays
 	}
 	it.WriteAt(value(w.seed, n), 0)
 	return it, w, true
@@ -175,7 +172,7 @@ func (m *machine) letGo(h *Handle, i int, put bool) {
 	}
 }
 
-// mark gives an item a token, for which it may have to move.
+// mark gives an item a CAS token, which may move it.
 func (m *machine) mark(h *Handle, key string, cas uint64) {
 	k := h.Key(0, []byte(key))
 	l := h.Lock(&k)
@@ -187,7 +184,7 @@ func (m *machine) mark(h *Handle, key string, cas uint64) {
 	l.Unlock()
 }
 
-// walk goes on with a walk over the store: what it shows was put last.
+// walk continues a walk over the store, and checks that it sees the latest values.
 func (m *machine) walk(h *Handle, buckets int) {
 	done := h.Walk(&m.cursor, m.nowMS, 1+buckets, func(it Item) bool {
 		w, there := m.want[string(it.Key())]
@@ -209,9 +206,9 @@ func (m *machine) get(h *Handle, key string) {
 	case got == nil && there && (!m.evicts || w.fixed):
 		m.t.Fatalf("%q: lost", key)
 	case got != nil && !there:
-		m.t.Fatalf("%q: it is not there any more", key)
+		m.t.Fatalf("%q has disappeared", key)
 	case got != nil && !bytes.Equal(got, value(w.seed, w.n)):
-		m.t.Fatalf("%q: %d bytes, not what was put", key, len(got))
+		m.t.Fatalf("%q: %d bytes differ from the stored value", key, len(got))
 	}
 }
 
@@ -247,7 +244,7 @@ func (m *machine) pin(h *Handle, key string) {
 	l.Unlock()
 }
 
-// unpin checks that a pinned value is what it was, whatever became of its item.
+// unpin checks that a pinned value is unchanged, even if its item was replaced or removed.
 func (m *machine) unpin(i int) {
 	if len(m.pins) == 0 {
 		return
@@ -274,7 +271,7 @@ func (m *machine) limit(quarters int) {
 	}
 }
 
-// end looks at everything, removes it, and checks that no memory is left out.
+// end checks and removes all keys, and then checks that no memory has leaked.
 func (m *machine) end() {
 	h := m.s.Handle(1)
 	for len(m.pins) > 0 {
@@ -298,9 +295,8 @@ func (m *machine) end() {
 	checkEmpty(m.t, m.s)
 }
 
-// checkRuns verifies that each run stands in the queue that it says, and that its
-// chunks are free, or an item's in the index or a piece of one. Nothing is reserved
-// or pinned.
+// checkRuns verifies that each run is in the queue that it names, and that each chunk is free or belongs to an item in
+// the index. No item may be reserved or pinned.
 func checkRuns(t testing.TB, s *Store) {
 	t.Helper()
 	for i := range s.handles {
@@ -324,7 +320,7 @@ func checkRuns(t testing.TB, s *Store) {
 		r := &s.arena.runs[id]
 		if r.class < maxClasses {
 			if out := int(s.classes.Cap[r.class] - r.free); out != used[uint32(id)] {
-				t.Errorf("run %d: %d chunks are out, %d in use", id, out, used[uint32(id)])
+				t.Errorf("run %d: %d chunks are allocated, %d in use", id, out, used[uint32(id)])
 			}
 		}
 		if r.queue < queueCount && (r.class < maxClasses || r.class == classPiece) {
@@ -337,12 +333,12 @@ func checkRuns(t testing.TB, s *Store) {
 			n++
 		}
 		if n != queued[q] || n != s.arena.queues[q].runs {
-			t.Errorf("queue %d: %d runs linked, %d counted, %d say so", q, n, s.arena.queues[q].runs, queued[q])
+			t.Errorf("queue %d: %d runs linked, %d counted, %d name this queue", q, n, s.arena.queues[q].runs, queued[q])
 		}
 	}
 }
 
-// usedBy counts the chunks of the items of a bucket by their runs.
+// usedBy counts, by run, the chunks that the items of a bucket use.
 func usedBy(s *Store, b bucket, used map[uint32]int) {
 	for i := range bucketSlots {
 		v := *slot(b, i)

@@ -75,8 +75,8 @@ func value(seed uint64, n int) []byte {
 	return b
 }
 
-// brief is for tests on one goroutine, of which the race detector sees nothing: they
-// do less in a race build.
+// brief reports whether single-goroutine tests should do less work. They do in race builds, where the detector can find
+// nothing in them.
 func brief() bool { return testing.Short() || invariant.On }
 
 func TestEverySizeRoundTrips(t *testing.T) {
@@ -108,8 +108,8 @@ func TestEverySizeRoundTrips(t *testing.T) {
 	checkEmpty(t, s)
 }
 
-// checkEmpty verifies that nothing leaked: no item, no bytes, and no run but
-// the index's and one partly used per class.
+// checkEmpty verifies that nothing has leaked: no items, no bytes, and no runs except those of the index and one per
+// class.
 func checkEmpty(t testing.TB, s *Store) {
 	t.Helper()
 	for i := range s.handles {
@@ -124,7 +124,7 @@ func checkEmpty(t testing.TB, s *Store) {
 	for id := range s.arena.runs[:s.arena.fresh] {
 		r := &s.arena.runs[id]
 		if r.class == classPiece || r.class < maxClasses && r.free != s.classes.Cap[r.class] {
-			t.Errorf("run %d of class %d still has chunks out (%d free)", id, r.class, r.free)
+			t.Errorf("run %d of class %d still has allocated chunks (%d free)", id, r.class, r.free)
 		}
 	}
 }
@@ -161,10 +161,10 @@ func TestExpiryIsExactToTheMillisecond(t *testing.T) {
 	h := s.Handle(0)
 	set(t, h, "k", []byte("v"), Spec{ExpiresAtMS: testStartMS + 1500})
 	if get(h, "k", testStartMS+1499) == nil {
-		t.Error("gone a millisecond early")
+		t.Error("the item expired a millisecond early")
 	}
 	if get(h, "k", testStartMS+1500) != nil {
-		t.Error("there when its time was over")
+		t.Error("the item exists after its expiry time")
 	}
 	if st := s.Stats(); st.Reclaimed != 1 || st.Items != 0 {
 		t.Errorf("stats: %+v", st)
@@ -324,14 +324,13 @@ func TestFullStoreRefusesOrEvicts(t *testing.T) {
 	}
 }
 
-// TestShiftingSizes fills the store with one size after the other: memory must
-// follow, whatever had it before.
+// TestShiftingSizes fills the store with one size after another. Memory must move to the current size.
 func TestShiftingSizes(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
 	for round, n := range []int{50, 4000, 100_000, 700, 1 << 20, 50, 20_000} {
 		count := 16 << 20 / (n + 50)
-		h.Tick(testStartMS + int64(round)*100_000) // what was read in one round is idle in the next
+		h.Tick(testStartMS + int64(round)*100_000) // items read in one round are idle in the next
 		for i := range count {
 			set(t, h, fmt.Sprintf("%d-%d", round, i), value(uint64(i), n), Spec{Evictable: true})
 		}
@@ -344,14 +343,14 @@ func TestShiftingSizes(t *testing.T) {
 				}
 			}
 		}
-		if min := 3 << 20 / (n + 50); found < min { // what was read before keeps a part for a while
-			t.Errorf("size %d: %d of the last items are there, want at least %d", n, found, min)
+		if min := 3 << 20 / (n + 50); found < min { // previously read items keep some memory for a while
+			t.Errorf("size %d: %d of the last items exist, want at least %d", n, found, min)
 		}
 	}
 }
 
-// TestForeseeFindsNearlyAll: of a full index's items a fifth are not in their home
-// buckets, and foreseen nevertheless.
+// TestForeseeFindsNearlyAll checks that Foresee finds nearly all items of a full index, although a fifth are outside
+// their home buckets.
 func TestForeseeFindsNearlyAll(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 64 << 20, Shards: minShards, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -374,10 +373,10 @@ func TestForeseeFindsNearlyAll(t *testing.T) {
 		}
 	}
 	if away < items/20 {
-		t.Errorf("%d of %d items are away from home: the test needs more", away, items)
+		t.Errorf("only %d of %d items are outside their home bucket; the test needs more", away, items)
 	}
 	if items-found > away/8 {
-		t.Errorf("%d of %d items foreseen, %d away from home", found, items, away)
+		t.Errorf("%d of %d items prefetched, %d outside their home bucket", found, items, away)
 	}
 }
 
@@ -480,7 +479,7 @@ func TestHotItemsStallNobody(t *testing.T) {
 	victims := s.arena.victims
 	set(t, h, "new", value(1, 1000), Spec{Evictable: true})
 	if looked := s.arena.victims - victims; looked > 2*reclaimPatience {
-		t.Errorf("one set looked at %d of %d runs", looked, s.arena.fresh)
+		t.Errorf("one set scanned %d of %d runs", looked, s.arena.fresh)
 	}
 }
 
@@ -521,7 +520,7 @@ func TestLimitDownAndUp(t *testing.T) {
 	}
 	set(t, h, "again", value(1, 100_000), Spec{Evictable: true})
 	if err := s.SetLimit(MaxLimit + 1); err != ErrBounds {
-		t.Errorf("beyond all bounds: %v", err)
+		t.Errorf("a limit that is out of bounds: %v", err)
 	}
 }
 
@@ -560,8 +559,7 @@ func TestIdleTimeOfTwoClocks(t *testing.T) {
 	}
 }
 
-// TestTableThatGrowsLate: an index that could not grow in time is fuller than
-// usual when it does, and must lose nothing.
+// TestTableThatGrowsLate checks that an index loses nothing if it grows late and is fuller than usual.
 func TestTableThatGrowsLate(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 64 << 20, Loops: 1, Shards: 4})
 	type entry struct {
@@ -613,8 +611,8 @@ func TestTableThatGrowsLate(t *testing.T) {
 	}
 }
 
-// TestLongKeys: a key of any length up to the limit is found, with its database and its value, where
-// it moves, too.
+// TestLongKeys checks that keys of any length up to the limit are found with their database and value, even after the
+// item moves.
 func TestLongKeys(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 32 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -650,6 +648,6 @@ func TestLongKeys(t *testing.T) {
 	checkEmpty(t, s)
 	k := h.Key(0, make([]byte, 33<<20))
 	if _, err := h.Reserve(&k, Spec{}); err != ErrTooLarge {
-		t.Errorf("one longer than the store: %v", err)
+		t.Errorf("a key larger than the store: %v", err)
 	}
 }

@@ -9,12 +9,10 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// A tick sweeps sweepWork units: a bucket is one, a dead item is another, a unit
-// about half a microsecond. So 10 million items on two loops are seen about every
-// two minutes, at a cost of some milliseconds a second. Where one in sweepRich
-// items is dead, or a crawl is wanted, it is sweepWorkMost: a million items that
-// end together are gone in half a minute on two loops, and no tick takes a
-// millisecond.
+// A tick sweeps sweepWork units of about half a microsecond each. A bucket is one unit, and so is a dead item. Two
+// loops then visit 10 million items about every two minutes, at a cost of a few milliseconds per second. The work rises
+// to sweepWorkMost during a crawl, or if one item in sweepRich is dead. Two loops then remove a million expired items
+// in half a minute, and no tick takes a millisecond.
 const (
 	sweepWork     = 512
 	sweepWorkMost = 2048
@@ -22,36 +20,33 @@ const (
 	sweepLocked   = 64 // buckets at a time under the lock: about 30 us
 	sweepDeads    = sweepLocked * bucketSlots
 
-	// idleMax is where an item's idle time stays: the access clock goes round in
-	// three days, and every item is swept well within one.
+	// idleMax caps an item's idle time. The access clock wraps after three days, and the sweep visits every item well
+	// within the remaining day.
 	idleMax = 2 * 24 * 3600
-	// An item that was not used for so long is not hot any more, or not warm.
+	// An item stops being hot after hotS idle seconds, and stops being warm after warmS.
 	hotS      = 1
 	warmS     = 60
 	warmReads = 2 << freqShift
 )
 
-// crawler is what is wanted of the sweep.
+// crawler holds the settings and requests for the sweep.
 type crawler struct {
 	off     atomic.Bool
-	mu      sync.Mutex    // guards Crawl against itself
-	groups  atomic.Uint64 // of the pass that is wanted
-	passes  atomic.Uint32 // that were ever wanted
-	waiting atomic.Int32  // handles that have not done their part of it
+	mu      sync.Mutex    // serializes calls of Crawl
+	groups  atomic.Uint64 // the groups of the requested pass
+	passes  atomic.Uint32 // number of passes ever requested
+	waiting atomic.Int32  // handles that have not finished the current pass
 }
 
-// SetCrawler says whether ticks give back the memory of dead items before
-// anybody comes across these. It is on at first.
+// SetCrawler sets whether ticks reclaim dead items in the background. It is on by default.
 func (s *Store) SetCrawler(on bool) { s.crawler.off.Store(!on) }
 
-// KeepEnded says whether items whose time is over stay until they are removed or replaced, though nobody finds them: a
-// replica does not know yet whether its master has given them more.
+// KeepEnded sets whether expired items stay in the store until they are removed or replaced. Lookups still miss them. A
+// replica needs this, because its master may have extended their TTL.
 func (s *Store) KeepEnded(on bool) { s.keepsEnded.Store(on) }
 
-// Crawl asks for one pass over the whole store soon, by the ticks of all handles,
-// that gives back the memory of the dead items of the groups whose bits are set:
-// bit 0 for group 1. It is done whether SetCrawler is on or off. false: one is on
-// its way.
+// Crawl requests one pass over the whole store that reclaims the dead items of the given groups (bit 0 is group 1). The
+// ticks of all handles perform it, regardless of SetCrawler. Crawl returns false if a pass is already in progress.
 func (s *Store) Crawl(groups uint64) bool {
 	c := &s.crawler
 	c.mu.Lock()
@@ -65,33 +60,33 @@ func (s *Store) Crawl(groups uint64) bool {
 	return true
 }
 
-// Crawling reports whether a pass that Crawl asked for is on its way.
+// Crawling reports whether a pass that Crawl requested is in progress.
 func (s *Store) Crawling() bool { return s.crawler.waiting.Load() > 0 }
 
-// sweep is a handle's way over its shards: those whose number is its own, modulo
-// the number of handles.
+// sweep is a Handle's progress through its shards. Shard i belongs to the Handle numbered i modulo the number of
+// handles.
 type sweep struct {
 	shard  int
-	passes uint32 // of crawler.passes, those begun
-	left   int    // shards to go in the one that is on its way
-	groups uint64 // that this one is for
+	passes uint32 // the value of crawler.passes when the last pass began
+	left   int    // shards left in the current pass
+	groups uint64 // the groups of the current pass
 
-	purges    uint32 // of Store.purges, those begun
-	purgeLeft int    // shards to go in the fast round
+	purges    uint32 // the value of purges.asked when the last fast round began
+	purgeLeft int    // shards left in the fast round
 
-	// Of the tick.
+	// State of the current tick.
 	due           []DueKey
 	nowMS         int64
 	reclaims      bool
-	lost          bool // items whose values the tier has dropped go
+	lost          bool // remove items whose values the tier has dropped
 	checked, dead int
 
-	oldest [MaxGroups][Fixed]uint32 // of this round, see tally
-	items  []Item                   // dead ones, kept for its memory
+	oldest [MaxGroups][Fixed]uint32 // collected in this round; see tally
+	items  []Item                   // removed items that have yet to be freed
 }
 
-// Tick does a small step of background work: the memory of expired and flushed
-// items is found, the index moves on, a limit that shrank is enforced.
+// Tick does a small step of background work. It reclaims expired and flushed items, continues index resizes, and
+// enforces a lowered limit.
 func (h *Handle) Tick(nowMS int64) {
 	s := h.s
 	s.nowMS.Store(nowMS)
@@ -100,11 +95,11 @@ func (h *Handle) Tick(nowMS int64) {
 	if s.evicts {
 		h.enforceLimit()
 		if h.id == 0 {
-			s.rememberMore()
+			s.tickGhosts()
 			s.tickTier()
 		}
 	} else {
-		s.overLimit() // clients make it less
+		s.overLimit() // only deletions by clients reduce the excess
 	}
 	s.freeDead(deadBatchesTick)
 	s.tickMemory(nowMS)
@@ -112,7 +107,7 @@ func (h *Handle) Tick(nowMS int64) {
 	h.tally.publish()
 }
 
-// sweepOn goes on with the sweep until this tick has done its share.
+// sweepOn continues the sweep until this tick's work is done.
 func (h *Handle) sweepOn(nowMS int64) {
 	w := &h.sweep
 	clear(w.due)
@@ -145,7 +140,7 @@ func (w *sweep) limit() int {
 	return sweepWork
 }
 
-// beginCrawl begins with the pass that was asked for last. false: the shard is busy.
+// beginCrawl starts the most recently requested pass, if it is new. It returns false if the shard is busy.
 func (h *Handle) beginCrawl() bool {
 	c, w := &h.s.crawler, &h.sweep
 	if passes := c.passes.Load(); passes != w.passes {
@@ -161,8 +156,7 @@ func (h *Handle) beginCrawl() bool {
 	return true
 }
 
-// nextShard goes on to the handle's next shard, and reports whether that was the
-// last of the round.
+// nextShard advances to the Handle's next shard, and reports whether the round is complete.
 func (h *Handle) nextShard() bool {
 	w := &h.sweep
 	w.purgeLeft = max(0, w.purgeLeft-1)
@@ -183,18 +177,17 @@ func (h *Handle) nextShard() bool {
 	return true
 }
 
-// A tick looks at enforceRuns runs, or enforceChunks chunks in them, because a
-// smaller limit made them too much: 6 MB a loop, 1 MB where items are small, in
-// about two milliseconds.
+// To enforce a lowered limit, a tick scans at most enforceRuns runs or enforceChunks chunks. That frees 6 MB per loop,
+// or 1 MB with small items, in about two milliseconds.
 const (
 	enforceRuns   = 100
 	enforceChunks = 8192
 )
 
-// enforceLimit brings a store whose limit shrank nearer to it.
+// enforceLimit evicts some of the memory that exceeds the limit.
 func (h *Handle) enforceLimit() {
 	s := h.s
-	from, spent := s.looked.Load(), 0
+	from, spent := s.chunksScanned.Load(), 0
 	defer func() { h.victim.forKeys = false }()
 	for range enforceRuns {
 		over, byKeys := s.overLimit()
@@ -202,14 +195,14 @@ func (h *Handle) enforceLimit() {
 		if byKeys { // a shielded cache does not repay their overdraft
 			v, h.victim.forKeys = &h.victim, true
 		}
-		if s.looked.Load()-from > enforceChunks || !over || !s.reclaim(v, &spent, byKeys) {
+		if s.chunksScanned.Load()-from > enforceChunks || !over || !s.reclaim(v, &spent, byKeys) {
 			return
 		}
 	}
 }
 
-// rememberMore gives the ghosts of a store that evicts the memory they deserve.
-func (s *Store) rememberMore() {
+// tickGhosts resizes the ghost table to the number of items, if the store has been evicting.
+func (s *Store) tickGhosts() {
 	if !s.evicting.Swap(false) {
 		return
 	}
@@ -224,13 +217,13 @@ func (s *Store) rememberMore() {
 		sh.mu.Unlock()
 	}
 	s.reclaiming.Lock()
-	s.freeGhosts() // every shard was locked since they were given up: nobody reads them
+	s.freeGhosts() // every shard has been locked since the table was replaced, so it has no readers
 	s.fitGhosts(items)
 	s.reclaiming.Unlock()
 }
 
-// overLimit reports whether more is in use than may be, and lowers the ceiling
-// to what is in use. byKeys: the cause is an overdraft beside a shielded cache.
+// overLimit reports whether usage exceeds the limit, and lowers the ceiling to the current usage. byKeys reports that
+// the cause is an overdraft by keys while the cache is shielded.
 func (s *Store) overLimit() (over, byKeys bool) {
 	a := &s.arena
 	a.mu.Lock()
@@ -244,8 +237,8 @@ func (s *Store) overLimit() (over, byKeys bool) {
 	return a.inUse > a.limit, a.shieldsCache && a.ceiling == a.limit
 }
 
-// sweepShard looks at up to budget buckets of a shard, and reports whether it
-// came to the end. No buckets: a script may have it for long, and the loop has clients.
+// sweepShard sweeps up to budget buckets of a shard, and reports whether it reached the end. It returns 0 buckets if
+// the shard is busy, because a script may hold it for a long time and the loop must serve its clients.
 func (h *Handle) sweepShard(sh *shard, budget int) (done bool, buckets int) {
 	w := &h.sweep
 	w.items = w.items[:0]
@@ -257,7 +250,7 @@ func (h *Handle) sweepShard(sh *shard, budget int) (done bool, buckets int) {
 	case x.old.n != 0:
 		moved := x.moved
 		x.move(budget)
-		done = x.old.n != 0 && x.moved == moved // it lacks memory: its next round is soon enough
+		done = x.old.n != 0 && x.moved == moved // the resize lacks memory; retry in the next round
 		buckets, sh.sweepAt = budget, 0
 	case x.items == 0:
 		x.shrink()
@@ -298,8 +291,8 @@ func (h *Handle) dropSwept() {
 	clear(h.sweep.items)
 }
 
-// sweepBucket removes what is dead in a bucket, and notes the age of the rest.
-// The memory of the dead is left to the caller.
+// sweepBucket removes the dead items of a bucket, and updates the age of the others. The caller frees the removed
+// items.
 func (h *Handle) sweepBucket(sh *shard, b bucket) {
 	w := &h.sweep
 	for m := *meta(b) & tagHighs; m != 0; m &= m - 1 {
@@ -313,7 +306,7 @@ func (h *Handle) sweepBucket(sh *shard, b bucket) {
 		}
 		switch kind := sh.deadKind(it, w.nowMS); {
 		case kind == 0 && w.lost && h.s.isLost(it):
-			h.sweepOut(sh, p, it, KindEvict)
+			h.sweepRemove(sh, p, it, KindEvict)
 		case kind == 0 || kind == KindExpire && h.s.keepsEnded.Load():
 			h.age(it, *p&freqMask, group)
 			if it.IsObject() {
@@ -321,15 +314,15 @@ func (h *Handle) sweepBucket(sh *shard, b bucket) {
 			}
 		case crawled:
 			h.tally.reclaim(it, countCrawlerReclaimed)
-			h.sweepOut(sh, p, it, kind)
+			h.sweepRemove(sh, p, it, kind)
 		case w.reclaims:
 			sh.countDead(&h.tally, it)
-			h.sweepOut(sh, p, it, kind)
+			h.sweepRemove(sh, p, it, kind)
 		}
 	}
 }
 
-// deadKind says whether an item is flushed or expired; 0: it lives. What is flushed expires no more.
+// deadKind returns KindFlush or KindExpire for a dead item, and 0 for a live one. KindFlush takes precedence.
 func (sh *shard) deadKind(it Item, nowMS int64) Kind {
 	switch {
 	case sh.flushed && sh.isFlushed(it):
@@ -340,14 +333,14 @@ func (sh *shard) deadKind(it Item, nowMS int64) Kind {
 	return 0
 }
 
-// sweepOut removes a dead item.
-func (h *Handle) sweepOut(sh *shard, p *uint64, it Item, kind Kind) {
+// sweepRemove removes a dead item.
+func (h *Handle) sweepRemove(sh *shard, p *uint64, it Item, kind Kind) {
 	sh.unlink(&h.tally, hash(h.s.seed, it.DB(), it.Key()), p, it, kind)
 	h.sweep.items = append(h.sweep.items, it)
 	h.sweep.dead++
 }
 
-// age keeps an item's idle time in range, and its heat true.
+// age caps an item's idle time and updates its Heat.
 func (h *Handle) age(it Item, reads uint64, group int) {
 	now := h.s.seconds(h.sweep.nowMS)
 	idle := idleSeconds(now, it.accessed())
@@ -373,8 +366,8 @@ func (h *Handle) age(it Item, reads uint64, group int) {
 	*oldest = max(*oldest, idle)
 }
 
-// idleSeconds is the time since an access, on a clock that goes round. Loops read
-// the time for themselves: an access may be a little in the future.
+// idleSeconds returns the time since an access, allowing for the clock to wrap. Each loop reads the time separately, so
+// an access may be slightly in the future.
 func idleSeconds(now, accessed uint32) uint32 {
 	const future = 3600
 	if idle := (now - accessed) & accessMask; idle <= accessMask-future {

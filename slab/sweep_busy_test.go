@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// TestTicksDoNotWaitForShards: a script of another loop may have them for as long as it runs.
+// TestTicksDoNotWaitForShards checks that ticks skip locked shards, which a script on another loop may hold for a long
+// time.
 func TestTicksDoNotWaitForShards(t *testing.T) {
 	s, err := New(Config{LimitBytes: MinLimit, Loops: 2, Shards: 4, StartMS: testStartMS, Evict: true})
 	if err != nil {

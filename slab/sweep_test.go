@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// mortals stores n items that end together.
+// mortals stores n items that expire at the same time.
 func mortals(t testing.TB, h *Handle, n int, spec Spec) {
 	for i := range n {
 		set(t, h, fmt.Sprintf("mortal-%d", i), []byte("v"), spec)
@@ -23,7 +23,7 @@ func TestTicksFindDeadItems(t *testing.T) {
 			t.Fatalf("%d items left after %d ticks", s.Stats().Items, ticks)
 		}
 	}
-	if most := n/1000 + 20; ticks > most { // a tick that finds much goes on
+	if most := n/1000 + 20; ticks > most { // a tick that finds many dead items does more work
 		t.Errorf("%d ticks, want at most %d", ticks, most)
 	}
 	if st := s.Stats(); st.Reclaimed != n || st.ExpiredUnfetched != n {
@@ -60,7 +60,7 @@ func TestCrawlerOff(t *testing.T) {
 		t.Errorf("group 1: %+v", g)
 	}
 	if g := groups[4]; g.Items() != 1 || g.CrawlerChecked != 0 {
-		t.Errorf("group 5, which was not asked for: %+v", g)
+		t.Errorf("group 5, which was not requested: %+v", g)
 	}
 	s.SetCrawler(true)
 	tickRound(h, testStartMS+1000)
@@ -70,7 +70,7 @@ func TestCrawlerOff(t *testing.T) {
 	checkGroups(t, s)
 }
 
-// TestCrawlWhileIndexesGrow: a crawl sees everything, wherever it lies.
+// TestCrawlWhileIndexesGrow checks that a crawl sees the items in both tables of a growing index.
 func TestCrawlWhileIndexesGrow(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 64 << 20, Shards: 4, Loops: 1})
 	h := s.Handle(0)
@@ -82,7 +82,7 @@ func TestCrawlWhileIndexesGrow(t *testing.T) {
 	if s.shards[0].index.old.n == 0 {
 		t.Fatal("the index never grew")
 	}
-	h.Tick(testStartMS) // leaves the sweep somewhere
+	h.Tick(testStartMS) // moves the sweep to an arbitrary position
 	s.Crawl(^uint64(0))
 	for range 1000 {
 		h.Tick(testStartMS + 1)
@@ -95,11 +95,10 @@ func TestCrawlWhileIndexesGrow(t *testing.T) {
 	}
 }
 
-// BenchmarkTickDead is a tick that finds nothing but dead items: it must stay
-// below a millisecond.
+// BenchmarkTickDead measures a tick that finds only dead items, which must stay below a millisecond.
 func BenchmarkTickDead(b *testing.B) { benchTick(b, true) }
 
-// BenchmarkTick is a tick that finds nothing dead.
+// BenchmarkTick measures a tick that finds no dead items.
 func BenchmarkTick(b *testing.B) { benchTick(b, false) }
 
 func benchTick(b *testing.B, dead bool) {
@@ -121,8 +120,8 @@ func benchTick(b *testing.B, dead bool) {
 	}
 }
 
-// TestSweepOfMovingIndex: an index that moves is swept in the same round as the
-// others, though nobody stores anything that would have it move.
+// TestSweepOfMovingIndex checks that an index in mid-resize is swept in the same round as the others, even if no insert
+// advances the resize.
 func TestSweepOfMovingIndex(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 64 << 20, Shards: 16, Loops: 1})
 	h := s.Handle(0)
@@ -131,7 +130,7 @@ func TestSweepOfMovingIndex(t *testing.T) {
 	living := 0
 	for x := &s.shards[0].index; x.old.n == 0 || x.cur.n < 1000; living++ {
 		if living == 1_000_000 {
-			t.Fatal("no index moves")
+			t.Fatal("no index is being resized")
 		}
 		set(t, h, fmt.Sprint(living), []byte("v"), Spec{})
 	}

@@ -2,41 +2,39 @@ package slab
 
 import "github.com/pandabeardb/panda/slab/pages"
 
-// system is what the store asks of the operating system. Tests put a kernel
-// that refuses into its place.
+// system holds the store's system calls for memory, so that tests can make them fail.
 type system struct {
 	open     func(b []byte) error // makes reserved memory accessible
-	reopen   func(b []byte) error // the same for what discard took away; nil: it stays accessible
-	populate func(b []byte) error // puts memory behind it
-	discard  func(b []byte) error // takes the memory away; it reads as zero then
+	reopen   func(b []byte) error // the same after discard; nil if memory stays accessible
+	populate func(b []byte) error // prefaults memory
+	discard  func(b []byte) error // releases memory, which then reads as zero
 	spare    func(n int) (pages.Mapping, error)
-	strict   bool // what is open counts as used
+	strict   bool // accessible memory counts as committed
 }
 
 func theSystem() *system {
 	return &system{open: pages.Open, populate: pages.Populate, discard: pages.Discard, spare: spareMemory, strict: pages.Strict()}
 }
 
-// spareMemory maps memory that nobody touches.
+// spareMemory maps memory that is never touched.
 func spareMemory(n int) (pages.Mapping, error) { return pages.Zeroed(n, true) }
 
 const (
-	// openStep is what is made accessible at a time where that counts as used: more than
-	// populateAhead, so that the populator is in time, and a kernel call for 32 MB.
+	// openStep is the number of runs made accessible per system call under strict overcommit: 32 MB. It exceeds
+	// populateAhead, so that the populator stays ahead.
 	openStep = 32 << 20 >> runShift
 	// openLeast is tried when the kernel refuses openStep.
 	openLeast = hugeRuns
-	// spareBytes is what the store keeps from itself where the kernel is strict: as
-	// long as it grows it holds a claim to so much, and gives it up when it is
-	// refused more. The Go runtime ends the process if it gets nothing; it asks
-	// for 64 MB at a time.
+	// spareBytes is memory that the store sets aside for the Go runtime under strict overcommit. The store holds it
+	// while it grows, and releases it when the kernel refuses more. The runtime allocates 64 MB at a time, and ends the
+	// process if that fails.
 	spareBytes = 80 << 20
-	// reachAll: the kernel refused nothing.
+	// reachAll is the value of arena.reach while the kernel has refused nothing.
 	reachAll = int(^uint(0) >> 1)
 )
 
-// openFirst makes the memory accessible with which the store begins: all where
-// that costs nothing. A kernel that refuses so much is asked in steps.
+// openFirst makes the store's initial memory accessible. It opens the whole arena if that is free of cost and the
+// kernel allows it, and otherwise only the first step.
 func (s *Store) openFirst() error {
 	a := &s.arena
 	a.reach = reachAll
@@ -51,8 +49,7 @@ func (s *Store) openFirst() error {
 	return s.opened(s.openFrom(0, a.limit))
 }
 
-// holdSpare lays claim to spareBytes, unless it does already. Only the populator
-// comes here once there is one.
+// holdSpare maps spareBytes, unless they are already held. Once the populator has started, only it calls holdSpare.
 func (s *Store) holdSpare() error {
 	a := &s.arena
 	a.mu.Lock()
@@ -70,8 +67,8 @@ func (s *Store) holdSpare() error {
 	return err
 }
 
-// openFrom makes the next step of the reservation accessible, up to limit if
-// that is further on, and returns where it ends. A step may be done twice.
+// openFrom makes the next step of the arena accessible, and returns where that step ends. It stops at limit if from is
+// below limit. Repeating a step is harmless.
 func (s *Store) openFrom(from, limit int) (to int, err error) {
 	for _, step := range [...]int{openStep, openLeast} {
 		to = min(from+step, len(s.arena.runs))
@@ -85,13 +82,12 @@ func (s *Store) openFrom(from, limit int) (to int, err error) {
 	return from, err
 }
 
-// opened notes what openFrom did. When the kernel refused, what is open is all
-// there is until the populator has more luck: the store is full then. The arena
-// is locked.
+// opened records the result of openFrom. If the kernel refused, the store is limited to the accessible memory until the
+// populator's retry succeeds. The arena is locked.
 func (s *Store) opened(to int, err error) error {
 	a := &s.arena
 	if err != nil {
-		_ = a.spare.Release() // it fails for what is not mapped
+		_ = a.spare.Release() // fails if nothing is mapped
 		a.spare, a.spareHeld = pages.Mapping{}, false
 		a.reach, a.refusal = a.open, err
 		return err
@@ -100,13 +96,13 @@ func (s *Store) opened(to int, err error) error {
 	return nil
 }
 
-// openMore is for a loop that is ahead of the populator. The arena is locked.
+// openMore makes more memory accessible for a loop that is ahead of the populator. The arena is locked.
 func (s *Store) openMore() bool {
 	a := &s.arena
 	return a.reach == reachAll && s.opened(s.openFrom(a.open, a.limit)) == nil
 }
 
-// openAhead makes more accessible than loops will soon need, without the lock.
+// openAhead makes memory accessible before the loops need it. It releases the arena lock during system calls.
 func (s *Store) openAhead() {
 	a := &s.arena
 	for {
@@ -129,19 +125,19 @@ func (s *Store) openAhead() {
 	}
 }
 
-// wantsOpen reports whether the end of what is accessible is near.
+// wantsOpen reports whether the accessible memory is nearly used up.
 func (a *arena) wantsOpen() bool {
 	return a.open < min(max(int(a.fresh), a.to)+openStep, a.limit, len(a.runs))
 }
 
-// tellRefusal says once that the kernel gave less memory than the limit.
-func (s *Store) tellRefusal() {
+// reportRefusal calls Config.Refused once if the kernel has granted less memory than the limit.
+func (s *Store) reportRefusal() {
 	a := &s.arena
 	a.mu.Lock()
 	err, open := a.refusal, int64(a.open)<<runShift
 	a.mu.Unlock()
-	if p := &s.populator; err != nil && !p.told {
-		p.told = true
+	if p := &s.populator; err != nil && !p.refusalReported {
+		p.refusalReported = true
 		if s.refused != nil {
 			s.refused(open, err)
 		}

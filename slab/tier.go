@@ -7,82 +7,82 @@ import (
 	"github.com/pandabeardb/panda/slab/slots"
 )
 
-// A Tier holds values that memory has no room for. It is called under a shard's lock,
-// from any goroutine, and never waits; it must not call the store.
+// A Tier holds values that do not fit in memory. Its methods may be called from any goroutine under a shard lock, so
+// they must not block or call the store.
 type Tier interface {
-	// Append takes a value, in pieces that are borrowed; false: it takes none now.
+	// Append stores a value, given as borrowed pieces. It returns false if the tier cannot accept it now.
 	Append(kind TierKind, head, key []byte, pieces [][]byte) (TierRef, bool)
-	// Delete says that nobody wants a value any more.
+	// Delete frees a stored value.
 	Delete(ref TierRef, headLen, keyLen, valueLen int)
-	// Live reports whether the tier still has what ref names.
+	// Live reports whether the tier still holds the value at ref.
 	Live(ref TierRef) bool
 }
 
-// TierRef is where a Tier has a value.
+// TierRef is the location of a value in a Tier.
 type TierRef struct{ Page, Version, Offset uint32 }
 
-// TierKind says which values belong together.
+// TierKind classifies values that a Tier should store together.
 type TierKind uint8
 
 const (
 	TierPlain TierKind = iota
-	TierLarge          // from TierRules.LargeBytes on
-	TierShort          // values that end within TierRules.ShortMS
+	TierLarge          // values of at least TierRules.LargeBytes
+	TierShort          // values that expire within TierRules.ShortMS
 )
 
-// TierRules say what goes to a Tier.
+// TierRules select the values that move to a Tier.
 type TierRules struct {
-	LeastBytes int   // of a value; below tierLeast none goes
-	LargeBytes int   // see TierLarge; 0: no value is
+	LeastBytes int   // minimum value size; tierLeast applies if it is larger
+	LargeBytes int   // see TierLarge; 0: no value is large
 	ShortMS    int64 // see TierShort
-	AgeS       int64 // what was not used for more seconds goes, whether memory is needed or not; 0: all; negative: nothing
+	AgeS       int64 // values idle for more seconds move even if memory is free; 0: all values; negative: none
 }
 
-// An item whose value a tier has keeps all else in memory, in a fixed run. Behind its
-// key stands, in the place of a small value:
+// An item whose value is in a tier is a stub, which keeps its header and key in a fixed run. These fields follow the
+// key in place of the value:
 //
 //	page, version, offset  4 each
 //	value length           4
 const (
 	typeMask      = 7 * bitType0
-	bitTier       = bitType0 // of the three bits: type 1
+	bitTier       = bitType0 // type 1 in the three type bits
 	tierRefLen    = 12
 	tierValueLen  = tierRefLen + 4
-	tierHeadLen   = dbSize // what the tier keeps beside key and value: the database
+	tierHeadLen   = dbSize // the tier stores the database number with the key and value
 	tierWeighs    = tierRefLen
 	_             = uint(bitTier & typeMask)
-	tierLeast     = 64 // a shorter value would save nothing, and numbers must stay where they can be added to
-	tierHeadsPart = 4  // items whose value is in a tier may have 3/4 of the memory
-	// agingChunks and agingBytes are what a tick looks at and moves out because of
-	// its age: half a millisecond, and 160 MB/s.
+	tierLeast     = 64 // shorter values would save nothing, and numbers must stay in memory for incr
+	tierStubsPart = 4  // stubs may use up to 3/4 of the memory
+	// agingChunks and agingBytes bound what one tick scans and moves to the tier because of age: half a millisecond,
+	// and 160 MB/s.
 	agingChunks = 4096
 	agingBytes  = 16 << 20
-	agingLeast  = 16 // a run counts as so many chunks more
-	// recallReads: a value comes back at the next read after so many. To bring it back
-	// and out again costs about as much as a read of it.
+	agingLeast  = 16 // the fixed cost of a run, in chunks
+	// After recallReads reads, the next read brings a value back into memory. Moving it in and out again costs about as
+	// much as one read.
 	recallReads = 2
-	// stayPart is how much of the mean stay in memory each value that goes makes up.
+	// Each value that moves to the tier has a weight of 1/stayPart in the mean idle time.
 	stayPart = 64
-	// lostPart: the sweep removes items whose values the tier has dropped when items in
-	// fixed runs have 1/8 of the memory. Before, they tell a miss what it is.
+	// The sweep removes stubs whose values the tier has dropped once fixed runs exceed 1/lostPart of memory. Until then
+	// they stay, so that a lookup can report Lost instead of Miss.
 	lostPart = 8
 )
 
-// tiering is a store's tier and what it is doing with it.
+// tiering holds a store's tier and the related state.
 type tiering struct {
 	tier  Tier
 	rules atomic.Pointer[TierRules]
 
-	// Of the search for memory, which has the lock.
-	parcel parcel
-	stay   atomic.Int64 // how long what goes was not used: 1/stayPart seconds, a mean; 0: nothing went
-	bytes  int          // that went since a tick began
-	next   uint32       // run that aging looks at next; 0: the oldest
-	queue  queue        // in which it stands
+	// Guarded by Store.reclaiming.
+	write    tierWrite
+	meanIdle atomic.Int64 // mean idle time of moved values, in 1/stayPart seconds; 0 before the first
+	bytes    int          // bytes moved since the start of the tick
+	next     uint32       // the run that aging scans next; 0: the oldest
+	queue    queue        // the queue of that run
 }
 
-// UseTier has values that are to be evicted go to t. It is called before any
-// Handle is used but for Restore, on a store that evicts.
+// UseTier makes eviction move values to t. The store must be an evicting one. UseTier is called before any Handle is
+// used for anything but Restore.
 func (s *Store) UseTier(t Tier, rules TierRules) {
 	s.tiering.tier = t
 	s.SetTierRules(rules)
@@ -91,11 +91,10 @@ func (s *Store) UseTier(t Tier, rules TierRules) {
 // SetTierRules changes the rules.
 func (s *Store) SetTierRules(rules TierRules) { s.tiering.rules.Store(&rules) }
 
-// OnTier reports whether a tier has the value: Value, Segment and AppendValue must
-// not be called then.
+// OnTier reports whether the value is in a tier. If so, Value, Segment and AppendValue must not be called.
 func (it Item) OnTier() bool { return it.has(bitTier) }
 
-// TierRef is where the tier has the value.
+// TierRef returns the location of the value in the tier.
 func (it Item) TierRef() TierRef {
 	b := it.bytes(it.valueOffset(), tierRefLen)
 	return TierRef{binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:]), binary.LittleEndian.Uint32(b[8:])}
@@ -108,18 +107,17 @@ func (it Item) setTierRef(r TierRef) {
 	binary.LittleEndian.PutUint32(b[8:], r.Offset)
 }
 
-// TierHeadLen is the length of the head that every value in a tier has.
+// TierHeadLen returns the length of the header that every value in a tier has.
 func (it Item) TierHeadLen() int { return tierHeadLen }
 
 func (it Item) tierLen() int {
 	return int(binary.LittleEndian.Uint32(it.bytes(it.valueOffset()+tierRefLen, 4)))
 }
 
-// stored is what stands behind a small item's key.
+// stored returns the bytes that follow a small item's key.
 func (it Item) stored() []byte { return it.bytes(it.valueOffset(), int(it.lengths()&valueMask)) }
 
-// releaseTier tells the tier that the value of an item that goes is not wanted, and gives back a
-// container's nodes.
+// releaseTier frees what a removed item owns outside its chunk: its value in the tier, its nodes, and its external key.
 func (s *Store) releaseTier(it Item) {
 	s.releaseNodes(it)
 	s.releaseKey(it)
@@ -131,44 +129,43 @@ func (s *Store) releaseTier(it Item) {
 // isLost reports whether the tier has dropped the item's value.
 func (s *Store) isLost(it Item) bool { return it.has(bitTier) && !s.tiering.tier.Live(it.TierRef()) }
 
-// mayMove reports whether an item's value belongs in the tier rather than nowhere.
-func (s *Store) mayMove(it Item) bool {
+// mayMoveToTier reports whether an item's value should move to the tier instead of being evicted.
+func (s *Store) mayMoveToTier(it Item) bool {
 	t := &s.tiering
 	return t.tier != nil && !it.has(bitTier) && !it.has(bitObject) && it.Evictable() && !it.hasExternalKey() &&
 		it.ValueLen() >= max(tierLeast, t.rules.Load().LeastBytes)
 }
 
-// isAged reports whether an item goes to the tier because of its age.
+// isAged reports whether an item's value should move to the tier because of its age.
 func (s *Store) isAged(v *victim, it Item) bool {
 	age := s.tiering.rules.Load().AgeS
-	return age >= 0 && s.mayMove(it) && (age == 0 || isIdle(it, v.now, age))
+	return age >= 0 && s.mayMoveToTier(it) && (age == 0 || isIdle(it, v.now, age))
 }
 
-// isIdle reports whether an item was not used for more than so many seconds. They are
-// whole ones: a difference of one may be no time at all.
+// isIdle reports whether an item has been idle for more than the given seconds. The clock counts whole seconds, so a
+// difference of one may be almost no time.
 func isIdle(it Item, now uint32, seconds int64) bool {
 	return int64(idleSeconds(now, it.accessed())) > seconds
 }
 
-// headsFull reports whether items whose values are in the tier have their part of the
-// memory: then one of them must go for each that comes.
-func (s *Store) headsFull() bool {
+// tierStubsFull reports whether stubs have used up their share of memory. Each new stub must then replace an old one.
+func (s *Store) tierStubsFull() bool {
 	a := &s.arena
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.queues[queueFixed].runs >= a.limit-a.limit/tierHeadsPart-a.index
+	return a.queues[queueFixed].runs >= a.limit-a.limit/tierStubsPart-a.index
 }
 
-// tierSize is the room that an item takes whose value is in the tier.
+// tierSize returns the size of the item's stub.
 func (it Item) tierSize() int {
 	bits := it.bits() &^ bitLarge
 	return int(keyOffsets[bits&presence]) + it.keyLen() + tierValueLen
 }
 
-// A parcel is an item's value on its way to the tier. What it borrows of a large item
-// does not change while that is pinned.
-type parcel struct {
-	class  uint8 // of the chunk that the item will have
+// A tierWrite is a value that is being written to the tier. It borrows the memory of a large item, which does not
+// change while the item is pinned.
+type tierWrite struct {
+	class  uint8 // the size class of the stub
 	kind   TierKind
 	head   [tierHeadLen]byte
 	key    []byte
@@ -176,9 +173,9 @@ type parcel struct {
 	len    int
 }
 
-// pack makes the parcel of an item whose shard is locked.
+// pack prepares the tierWrite for an item. The shard is locked.
 func (s *Store) pack(it Item, nowMS int64) {
-	p := &s.tiering.parcel
+	p := &s.tiering.write
 	p.class = s.classes.For(it.tierSize())
 	p.kind = s.tiering.rules.Load().kind(it, nowMS)
 	binary.LittleEndian.PutUint16(p.head[:], it.DB())
@@ -190,12 +187,12 @@ func (s *Store) pack(it Item, nowMS int64) {
 	}
 }
 
-// send appends the parcel to the tier and returns the item's new chunk; 0: it stays.
-// Nothing has changed then.
+// send allocates a chunk for the stub and appends the tierWrite to the tier. If either fails, it changes nothing and
+// returns 0.
 func (s *Store) send() (r ref, to TierRef) {
 	t := &s.tiering
-	p := &t.parcel
-	if s.headsFull() {
+	p := &t.write
+	if s.tierStubsFull() {
 		r = s.takeListed(p.class, &s.domains[domainFixed])
 	} else {
 		r = s.take(p.class, &s.domains[domainFixed], true)
@@ -222,7 +219,7 @@ func (rules *TierRules) kind(it Item, nowMS int64) TierKind {
 	return TierPlain
 }
 
-// takeListed is take of what is free without another run.
+// takeListed is take without adding a run to the list.
 func (s *Store) takeListed(class uint8, d *domain) (r ref) {
 	l := &d.classes[class]
 	l.mu.Lock()
@@ -233,9 +230,8 @@ func (s *Store) takeListed(class uint8, d *domain) (r ref) {
 	return r
 }
 
-// replace puts the item at r, whose value is in the tier, in the place of it. The
-// stamp stays: the keyspace has not changed. The shard is locked; it's memory is left
-// to the caller.
+// replace writes a stub for the item into chunk r and swaps it in. The stamp stays the same, because the keyspace has
+// not changed. The shard is locked, and the caller frees the old item.
 func (sh *shard) replace(t *tally, slot *uint64, it Item, r ref, at TierRef) {
 	s := sh.store
 	to := s.item(r)
@@ -250,8 +246,8 @@ func (sh *shard) replace(t *tally, slot *uint64, it Item, r ref, at TierRef) {
 	sh.exchange(t, slot, it, to)
 }
 
-// exchange puts to, which is not in the index, in the place of it, as the same state
-// of the key. it's memory is left to the caller.
+// exchange replaces the item it with the unlinked item to, which represents the same state of the key. The caller frees
+// the old item.
 func (sh *shard) exchange(t *tally, slot *uint64, it, to Item) {
 	stamp := it.stamp()
 	sh.forget(t, it)
@@ -263,29 +259,29 @@ func (sh *shard) exchange(t *tally, slot *uint64, it, to Item) {
 
 // spill moves the value of a small item that eviction has chosen to the tier, or else
 // evicts the item. The shard is locked; the chunk is free afterwards.
-func (s *Store) spill(v *victim, sh *shard, slot *uint64, it Item, hash uint64) fate {
+func (s *Store) spill(v *victim, sh *shard, slot *uint64, it Item, hash uint64) evictResult {
 	s.pack(it, v.nowMS)
 	if r, at := s.send(); r != 0 {
-		s.stayed(v, it)
+		s.recordIdleTime(v, it)
 		sh.replace(v.tally, slot, it, r, at)
 		return moved
 	}
 	if v.aging {
 		return kept
 	}
-	sh.evictOut(v, slot, it, hash)
+	sh.evictItem(v, slot, it, hash)
 	return gone
 }
 
-// spillLarge is spill for a large item, which is packed and pinned: its value is copied
-// while no shard is locked. gone: the index's reference is the caller's to drop.
-func (s *Store) spillLarge(v *victim, sh *shard, it Item, stamp uint64) fate {
+// spillLarge is spill for a large item that has been packed and pinned. It copies the value with no shard locked. If
+// the result is gone, the caller must drop the index's reference.
+func (s *Store) spillLarge(v *victim, sh *shard, it Item, stamp uint64) evictResult {
 	r, at := s.send()
-	p := &s.tiering.parcel // the item itself is read under the lock only
+	p := &s.tiering.write // the item itself is read under the lock only
 	if r == 0 && v.aging {
 		return kept
 	}
-	if !sh.tryLockAgain() { // who has it may wait for this search
+	if !sh.tryLockAgain() { // the shard's holder may be waiting for this search
 		if r != 0 {
 			s.tiering.tier.Delete(at, tierHeadLen, len(p.key), p.len)
 			s.freeChunk(r)
@@ -303,29 +299,28 @@ func (s *Store) spillLarge(v *victim, sh *shard, it Item, stamp uint64) fate {
 		}
 		return kept
 	case r == 0:
-		sh.evictOut(v, slot, it, h)
+		sh.evictItem(v, slot, it, h)
 	default:
-		s.stayed(v, it)
+		s.recordIdleTime(v, it)
 		sh.replace(v.tally, slot, it, r, at)
 	}
 	return gone
 }
 
-// stayed notes how long an item was not used whose value goes since memory is full.
-func (s *Store) stayed(v *victim, it Item) {
+// recordIdleTime adds the idle time of a value that memory pressure has moved to the tier to the running mean.
+func (s *Store) recordIdleTime(v *victim, it Item) {
 	if v.aging {
 		return
 	}
-	mean := &s.tiering.stay
+	mean := &s.tiering.meanIdle
 	was := mean.Load()
 	mean.Store(max(1, was-was/stayPart+int64(idleSeconds(v.now, it.accessed()))))
 }
 
-// trimHeads makes room among the items whose values are in the tier, when these have
-// their part of the memory: the oldest run's that were not read go. The search for
-// memory is locked.
-func (s *Store) trimHeads(v *victim) {
-	if s.tiering.tier == nil || !s.headsFull() {
+// trimTierStubs evicts the unread stubs of the oldest fixed run, if stubs have used up their share of memory. The
+// caller holds Store.reclaiming.
+func (s *Store) trimTierStubs(v *victim) {
+	if s.tiering.tier == nil || !s.tierStubsFull() {
 		return
 	}
 	a := &s.arena
@@ -333,7 +328,7 @@ func (s *Store) trimHeads(v *victim) {
 	id := a.queues[queueFixed].oldest
 	ok := id != 0
 	if ok {
-		s.look(v, id)
+		s.selectVictim(v, id)
 	}
 	a.mu.Unlock()
 	if ok {
@@ -343,8 +338,8 @@ func (s *Store) trimHeads(v *victim) {
 	}
 }
 
-// judgeHead decides about an item whose value is in the tier.
-func (sh *shard) judgeHead(v *victim, slot *uint64, it Item, hash uint64) fate {
+// evictTierStub evicts or keeps an item whose value is in the tier.
+func (sh *shard) evictTierStub(v *victim, slot *uint64, it Item, hash uint64) evictResult {
 	s := sh.store
 	switch {
 	case s.isLost(it):
@@ -356,11 +351,11 @@ func (sh *shard) judgeHead(v *victim, slot *uint64, it Item, hash uint64) fate {
 		*slot -= freqOne
 		return kept
 	}
-	sh.evictOut(v, slot, it, hash)
+	sh.evictItem(v, slot, it, hash)
 	return gone
 }
 
-// tickTier moves out what is old, a little at a time.
+// tickTier moves a limited amount of old values to the tier.
 func (s *Store) tickTier() {
 	t := &s.tiering
 	if t.tier == nil || t.rules.Load().AgeS < 0 {
@@ -385,14 +380,14 @@ func (s *Store) tickTier() {
 	v.aging = false
 }
 
-// nextAging chooses the next run in the order of age: small ones, then main ones.
-// false: that was the last.
+// nextAging chooses the next run in order of age, first from the small queue and then from the main queue. It returns
+// false if there is none.
 func (s *Store) nextAging(v *victim) bool {
 	t, a := &s.tiering, &s.arena
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	id := t.next
-	if id == 0 || a.runs[id].queue != t.queue { // a new round, or it is not there any more
+	if id == 0 || a.runs[id].queue != t.queue { // a new round, or the run has left its queue
 		t.queue, id = queueSmall, a.queues[queueSmall].oldest
 	}
 	if id == 0 && t.queue == queueSmall {
@@ -402,7 +397,7 @@ func (s *Store) nextAging(v *victim) bool {
 		t.next = 0
 		return false
 	}
-	s.look(v, id)
+	s.selectVictim(v, id)
 	t.next = a.runs[id].newer
 	if t.next == 0 && t.queue == queueSmall {
 		t.queue, t.next = queueMain, a.queues[queueMain].oldest
@@ -421,7 +416,7 @@ func (s *Store) sweepsLost() bool {
 	return a.queues[queueFixed].runs > a.limit/lostPart
 }
 
-// tierKey is the key of what a tier has.
+// tierKey builds the Key of a tier record.
 func (s *Store) tierKey(head, key []byte) (k Key, ok bool) {
 	if len(head) != tierHeadLen {
 		return Key{}, false
@@ -430,8 +425,8 @@ func (s *Store) tierKey(head, key []byte) (k Key, ok bool) {
 	return Key{DB: db, Slot: slots.Of(key), Bytes: key, Hash: hash(s.seed, db, key)}, true
 }
 
-// TierHolds reports whether the value of a key is the one at ref, and whether it was
-// read since the last time eviction came by. Any goroutine may call it.
+// TierHolds reports whether a key's current value is the one at ref, and whether it has been read since eviction last
+// examined it. Any goroutine may call it.
 func (s *Store) TierHolds(head, key []byte, ref TierRef) (holds, read bool) {
 	s.atTier(head, key, ref, func(sh *shard, slot *uint64, it Item) {
 		holds, read = sh.deadKind(it, s.nowMS.Load()) == 0, *slot&freqMask != 0
@@ -439,8 +434,8 @@ func (s *Store) TierHolds(head, key []byte, ref TierRef) (holds, read bool) {
 	return holds, read
 }
 
-// TierMoved tells that what the tier had at source is at target now. false: nobody
-// wants it. Any goroutine may call it.
+// TierMoved notifies the store that the tier has moved a value from source to target. It returns false if no item
+// refers to the value. Any goroutine may call it.
 func (s *Store) TierMoved(head, key []byte, source, target TierRef) (wanted bool) {
 	s.atTier(head, key, source, func(_ *shard, _ *uint64, it Item) {
 		it.setTierRef(target)
@@ -469,27 +464,25 @@ func (s *Store) atTier(head, key []byte, ref TierRef, f func(*shard, *uint64, It
 
 func refOf(slot *uint64) ref { return ref(*slot & refMask) }
 
-// Lose removes the item that Find returned, whose value the tier could not give.
+// Lose removes the item that Find returned, after the tier has failed to read its value.
 func (l *Locked) Lose(it Item) { l.remove(it, KindEvict) }
 
-// Recalls reports whether the value of the item that Find returned, which the tier has
-// and somebody reads, is worth its memory: it was read again and again, and the last
-// time lately enough that it would have been in memory still. It comes before Accessed.
+// Recalls reports whether a read should bring the item that Find returned back from the tier into memory. It should if
+// the item has been read repeatedly, and recently enough that it would have stayed in memory. Call it before Accessed.
 func (l *Locked) Recalls(it Item, nowMS int64) bool {
 	t, now := &l.h.s.tiering, l.h.s.seconds(nowMS)
 	if age := t.rules.Load().AgeS; age > 0 && isIdle(it, now, age) {
 		return false
 	}
-	stay := t.stay.Load()
+	stay := t.meanIdle.Load()
 	return l.Reads() >= recallReads && (stay == 0 || !isIdle(it, now, stay/stayPart+1))
 }
 
-// Reads is how often the item that Find returned was read lately, 0 to 3.
-func (l *Locked) Reads() int { return int(*l.look() & freqMask / freqOne) }
+// Reads returns the recent read count, from 0 to 3, of the item that Find returned.
+func (l *Locked) Reads() int { return int(*l.lookupSlot() & freqMask / freqOne) }
 
-// Refill puts full, a reserved item with the whole value of it, in its place: the
-// value is in memory again. The keyspace has not changed, the token stays. false: full
-// has no room for what the item has gained since it was reserved, and is discarded.
+// Refill replaces a stub with full, a reserved item that holds the whole value. The keyspace and the CAS token do not
+// change. If the stub has gained a field that full lacks, Refill discards full and returns false.
 func (l *Locked) Refill(it, full Item) bool {
 	if !full.has(bitExpiry) && it.ExpiresAtMS() != 0 || !full.has(bitCAS) && it.has(bitCAS) || !full.has(bitFlags) && it.Flags() != 0 {
 		l.discard(full)
@@ -510,12 +503,12 @@ func (l *Locked) Refill(it, full Item) bool {
 	full.setAccessed(it.accessed())
 	full.setHeat(it.Heat())
 	l.h.s.releaseTier(it)
-	l.sh.exchange(&l.h.tally, l.look(), it, full)
+	l.sh.exchange(&l.h.tally, l.lookupSlot(), it, full)
 	l.discard(it)
 	return true
 }
 
-// A TierValue is a value that a tier has.
+// A TierValue describes a value in a tier.
 type TierValue struct {
 	Ref      TierRef
 	Version  uint64 // Item.Version of its item
@@ -523,8 +516,8 @@ type TierValue struct {
 	ValueLen int
 }
 
-// OnTier reports whether a tier has a key's value, and which. It notes and removes
-// nothing.
+// OnTier reports whether a key's value is in a tier, and describes it. It neither records an access nor removes a dead
+// item.
 func (h *Handle) OnTier(k *Key, nowMS int64) (v TierValue, ok bool) {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	sh.lock()

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// shelf is a Tier in Go memory that keeps so many values, and then drops the oldest.
+// shelf is a Tier in Go memory. It keeps a limited number of values, and drops the oldest.
 type shelf struct {
 	mu      sync.Mutex
 	most    int
@@ -55,7 +55,7 @@ func (s *shelf) Delete(ref TierRef, headLen, keyLen, valueLen int) {
 	defer s.mu.Unlock()
 	v, ok := s.values[ref]
 	if ok && (len(v.head) != headLen || len(v.key) != keyLen || len(v.value) != valueLen) {
-		panic("another value's size")
+		panic("the size does not match the stored value")
 	}
 	delete(s.values, ref)
 }
@@ -67,7 +67,7 @@ func (s *shelf) Live(ref TierRef) bool {
 	return ok
 }
 
-// get is the value of an item; nil when it has been dropped since it was found.
+// get returns an item's value, or nil if the tier has dropped it since the lookup.
 func (s *shelf) get(it Item) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,12 +76,12 @@ func (s *shelf) get(it Item) []byte {
 		return nil
 	}
 	if !bytes.Equal(v.key, it.Key()) || len(v.value) != it.ValueLen() {
-		panic("another item's value")
+		panic("the value belongs to another item")
 	}
 	return v.value
 }
 
-// move gives a value another place, as compaction does.
+// move relocates a value, as compaction does.
 func (s *shelf) move(from TierRef) (to TierRef, v shelved, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -111,7 +111,7 @@ func tierStore(t testing.TB, limit int64, most int, rules TierRules) (*Store, *s
 	return s, tier
 }
 
-// Values that memory has no room for are all still there.
+// Values that do not fit in memory remain readable from the tier.
 func TestPressureMovesValuesOut(t *testing.T) {
 	s, tier := tierStore(t, 8<<20, 1<<30, quietRules)
 	h := s.Handle(0)
@@ -147,7 +147,7 @@ func TestPressureMovesValuesOut(t *testing.T) {
 			onTier++
 		}
 		if it.CAS() != tokens[key] || it.Flags() != uint32(i%3) || (it.ExpiresAtMS() != 0) != (i%5 == 0) || it.ValueLen() != 2000+int(i%100) {
-			t.Fatalf("%s is another: token %d, flags %d, expiry %d, %d bytes", key, it.CAS(), it.Flags(), it.ExpiresAtMS(), it.ValueLen())
+			t.Fatalf("%s has changed: token %d, flags %d, expiry %d, %d bytes", key, it.CAS(), it.Flags(), it.ExpiresAtMS(), it.ValueLen())
 		}
 		if i%2 == 0 {
 			l.Remove(it)
@@ -178,7 +178,7 @@ func TestPressureMovesValuesOut(t *testing.T) {
 	}
 }
 
-// A tier that takes nothing changes nothing: what is cold goes.
+// If the tier accepts nothing, cold items are evicted as usual.
 func TestTierRefuses(t *testing.T) {
 	s, tier := tierStore(t, 4<<20, 1<<30, quietRules)
 	tier.refuses = true
@@ -192,8 +192,7 @@ func TestTierRefuses(t *testing.T) {
 	}
 }
 
-// Small values and those of other protocols stay; items whose values are out have
-// their part of the memory, and no more.
+// Small values and the values of other protocols stay in memory. Stubs use their share of memory, and no more.
 func TestHeadsHaveTheirPart(t *testing.T) {
 	s, tier := tierStore(t, 4<<20, 1<<30, quietRules)
 	h := s.Handle(0)
@@ -220,7 +219,7 @@ func TestHeadsHaveTheirPart(t *testing.T) {
 	}
 }
 
-// Short values stay, whatever the rules say.
+// Short values stay in memory under any rules.
 func TestShortValuesStay(t *testing.T) {
 	rules := quietRules
 	rules.LeastBytes, rules.AgeS = 0, 0
@@ -229,7 +228,7 @@ func TestShortValuesStay(t *testing.T) {
 	for n := range 2 * tierLeast {
 		set(t, h, fmt.Sprint(n), value(1, n), Spec{Evictable: true})
 	}
-	for range 50 { // each looks at a few runs
+	for range 50 { // each tick scans a few runs
 		h.Tick(testStartMS)
 	}
 	if tier.sent != tierLeast {
@@ -237,7 +236,7 @@ func TestShortValuesStay(t *testing.T) {
 	}
 }
 
-// What was not used for a while goes, without any need of memory; what is read stays.
+// Idle values move to the tier even if memory is free. Values that are read stay.
 func TestAging(t *testing.T) {
 	rules := quietRules
 	rules.AgeS = 2
@@ -249,9 +248,9 @@ func TestAging(t *testing.T) {
 		set(t, h, fmt.Sprint("fixed", i), value(uint64(i), 1000), Spec{})
 	}
 	set(t, h, "huge", value(1, 300_000), Spec{Evictable: true})
-	h.Tick(testStartMS + 2999) // 2 seconds that are over, and not more than 2
+	h.Tick(testStartMS + 2999) // 2 whole seconds have passed, which is not more than 2
 	if tier.sent != 0 {
-		t.Fatalf("%d went at once", tier.sent)
+		t.Fatalf("%d values moved at once", tier.sent)
 	}
 	k := h.Key(0, []byte("s7"))
 	l := h.Lock(&k)
@@ -280,13 +279,13 @@ func TestAging(t *testing.T) {
 	}
 }
 
-// Comes back what was read twice before, and the last time before so long that memory
-// had it still.
+// A value returns to memory if it was read twice before, the last time recently enough that it would have stayed in
+// memory.
 func TestRecalls(t *testing.T) {
 	for _, c := range []struct {
-		age    int64 // the rule's
+		age    int64 // TierRules.AgeS
 		idleS  int64 // between the second read and this one
-		stayed int   // seconds that values stay in memory; 0: there is room
+		stayed int   // seconds that values stay in memory; 0: memory is not full
 		reads  int
 		want   bool
 	}{
@@ -309,8 +308,8 @@ func TestRecalls(t *testing.T) {
 		k := h.Key(0, []byte("key"))
 		l := h.Lock(&k)
 		it, _ := l.Find(testStartMS)
-		for range 500 * min(c.stayed, 1) { // mean of those that went
-			s.stayed(&victim{now: it.accessed() + uint32(c.stayed)}, it)
+		for range 500 * min(c.stayed, 1) { // builds up the mean idle time
+			s.recordIdleTime(&victim{now: it.accessed() + uint32(c.stayed)}, it)
 		}
 		for range c.reads {
 			l.Accessed(it, testStartMS)
@@ -322,7 +321,7 @@ func TestRecalls(t *testing.T) {
 	}
 }
 
-// How long values stay in memory is what those that pressure moves out were not used.
+// The time that values stay in memory is the mean idle time of those that memory pressure moves out.
 func TestStay(t *testing.T) {
 	for _, size := range []int{2000, 50_000} {
 		s, _ := tierStore(t, 8<<20, 1<<30, quietRules)
@@ -333,18 +332,18 @@ func TestStay(t *testing.T) {
 			}
 		}
 		fill("first", 4<<20)
-		if got := s.tiering.stay.Load(); got != 0 {
-			t.Fatalf("%d/%d s, and memory has room", got, stayPart)
+		if got := s.tiering.meanIdle.Load(); got != 0 {
+			t.Fatalf("%d/%d s although memory is not full", got, stayPart)
 		}
 		h.Tick(testStartMS + 10_000)
 		fill("second", 8<<20)
-		if got := s.tiering.stay.Load() / stayPart; got < 3 || got > 10 {
+		if got := s.tiering.meanIdle.Load() / stayPart; got < 3 || got > 10 {
 			t.Errorf("values of %d bytes: %d s, want about 8", size, got)
 		}
 	}
 }
 
-// A value that comes back is the same item in memory again.
+// A value that returns from the tier is the same item as before.
 func TestRefill(t *testing.T) {
 	rules := quietRules
 	rules.AgeS = 0
@@ -358,7 +357,7 @@ func TestRefill(t *testing.T) {
 		l := h.Lock(&k)
 		it, _ := l.Find(testStartMS)
 		if !it.OnTier() || it.CAS() != cas || l.Reads() != 0 {
-			t.Fatalf("%s did not go", key)
+			t.Fatalf("%s did not move to the tier", key)
 		}
 		l.Accessed(it, testStartMS)
 		it.SetStale(true)
@@ -380,7 +379,7 @@ func TestRefill(t *testing.T) {
 		}
 		l.Unlock()
 		if v := get(h, key, testStartMS); !bytes.Equal(v, value(7, n)) {
-			t.Errorf("%s: another value", key)
+			t.Errorf("%s: wrong value", key)
 		}
 		l = h.Lock(&k)
 		it, _ = l.Find(testStartMS)
@@ -393,7 +392,7 @@ func TestRefill(t *testing.T) {
 	checkEmpty(t, s)
 }
 
-// A value in the tier whose item recovery replaces or removes is not wanted any more.
+// If recovery replaces or removes an item, its value is deleted from the tier.
 func TestRestoreReleases(t *testing.T) {
 	rules := quietRules
 	rules.AgeS = 0
@@ -424,7 +423,7 @@ func TestRestoreReleases(t *testing.T) {
 	}
 }
 
-// What the tier dropped is a miss, once.
+// A value that the tier has dropped is reported as lost once.
 func TestLost(t *testing.T) {
 	rules := quietRules
 	rules.AgeS = 0
@@ -441,7 +440,7 @@ func TestLost(t *testing.T) {
 		if _, found := l.Find(testStartMS); found == Lost {
 			lost++
 			if _, found = l.Find(testStartMS); found != Miss {
-				t.Error("it is still there")
+				t.Error("the lost item still exists")
 			}
 		}
 		l.Unlock()
@@ -469,33 +468,33 @@ func TestTierOwner(t *testing.T) {
 	from := tier.order[0]
 	to, v, _ := tier.move(from)
 	if holds, read := s.TierHolds(v.head, v.key, from); !holds || read {
-		t.Error("it is the one, and was not read")
+		t.Error("TierHolds should report the value as held and unread")
 	}
 	get(h, "key", testStartMS)
 	if holds, read := s.TierHolds(v.head, v.key, from); !holds || !read {
-		t.Error("it was read")
+		t.Error("TierHolds should report the value as read")
 	}
 	if holds, _ := s.TierHolds(v.head, v.key, to); holds {
-		t.Error("it is not there yet")
+		t.Error("TierHolds accepted a location that the value does not have yet")
 	}
 	if holds, _ := s.TierHolds(v.head[:1], v.key, from); holds {
-		t.Error("a head of another's")
+		t.Error("TierHolds accepted a foreign header")
 	}
 	if s.TierMoved(v.head, []byte("other"), from, to) || s.TierMoved(v.head, v.key, to, from) || !s.TierMoved(v.head, v.key, from, to) {
-		t.Error("moved what is not, or not what is")
+		t.Error("TierMoved accepted a wrong location, or refused the right one")
 	}
 	tier.Delete(from, tierHeadLen, 3, 1000)
 	if !bytes.Equal(get(h, "key", testStartMS), value(1, 1000)) {
-		t.Error("another value")
+		t.Error("wrong value")
 	}
 	s.FlushAll()
 	if holds, _ := s.TierHolds(v.head, v.key, to); holds {
-		t.Error("it is flushed")
+		t.Error("TierHolds accepted a flushed item")
 	}
 }
 
-// TestLoopsWithATier is the model's loops over a store whose values come and go, with
-// a compactor beside them, and a tier that refuses and forgets.
+// TestLoopsWithATier runs the model's loops while values move in and out of a tier, which also compacts, refuses and
+// drops values.
 func TestLoopsWithATier(t *testing.T) {
 	rules := quietRules
 	rules.AgeS = 0
@@ -559,7 +558,7 @@ func TestLoopsWithATier(t *testing.T) {
 		l.Unlock()
 	}
 	if tier.count() != 0 {
-		t.Errorf("%d values that nobody has", tier.count())
+		t.Errorf("%d values in the tier have no item", tier.count())
 	}
 	checkEmpty(t, s)
 }

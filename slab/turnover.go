@@ -3,28 +3,24 @@ package slab
 import "sync/atomic"
 
 const (
-	// turnoverParts: the access clock is noted each time this part of the limit
-	// was taken for new items.
+	// The access clock is recorded each time new items have taken 1/turnoverParts of the limit.
 	turnoverParts = 8
-	// turnoverIdle: an item of a main run that was not used while this many parts
-	// were taken has outlived its use. Below the whole, which is when a single
-	// queue would evict it, loads that change recover as fast as with one; above a
-	// half, loads that do not change lose less than a percent of hits
-	// (perf/hits, zipf-0.8 and the minutes).
+	// An item in a main run has outlived its use if it stayed idle while new items took turnoverIdle parts. A single
+	// queue would evict it after all parts, so with fewer, a changing load recovers at least as fast. With more than
+	// half, a stable load loses less than 1 % of its hits (measured with perf/hits, zipf-0.8 and the minutes).
 	turnoverIdle = 6
-	// idleMin: what was used within so many seconds is in use, however fast new
-	// items come.
+	// An item that was used within idleMin seconds counts as active, however fast new items arrive.
 	idleMin = 8
-	// turnoverSample is how many items of the oldest main run are asked.
+	// turnoverSample is the number of items sampled from the oldest main run.
 	turnoverSample = 8
 )
 
-// turnover is the access clock's time at which memory was taken for new items.
+// turnover records how fast new items consume memory.
 type turnover struct {
-	taken int // runs, since the last note
+	taken int // runs taken since the last note
 	at    int
 	notes [turnoverParts]uint32 // seconds; the oldest is overwritten next
-	full  bool                  // there were turnoverIdle notes
+	full  bool                  // at least turnoverIdle notes exist
 }
 
 // take counts one run taken.
@@ -38,8 +34,7 @@ func (t *turnover) take(limit int, now uint32) {
 	t.full = t.full || t.at == turnoverIdle
 }
 
-// idleMax is how many seconds an item may be idle that was used since
-// turnoverIdle parts were taken.
+// idleMax returns the seconds in which new items took the last turnoverIdle parts, but at least idleMin.
 func (t *turnover) idleMax(now uint32) uint32 {
 	if !t.full {
 		return accessMask
@@ -47,10 +42,9 @@ func (t *turnover) idleMax(now uint32) uint32 {
 	return max(idleMin, idleSeconds(now, t.notes[(t.at+turnoverParts-turnoverIdle)%turnoverParts]))
 }
 
-// mainIsIdle reports whether some items of the oldest main run all outlived their
-// use, or were not used since they were last looked at: the load has changed, and
-// they make room before what is new does. The arena is locked, so the run keeps its
-// class; a shard's lock is only tried.
+// mainIsIdle reports whether all sampled items of the oldest main run are unused (see isUsed). If so, the load has
+// changed, and they should be evicted before new items. The arena is locked, so the run keeps its class. Shards are
+// only try-locked.
 func (s *Store) mainIsIdle(v *victim, id uint32) bool {
 	r := &s.arena.runs[id]
 	if r.class == classPiece {
@@ -64,7 +58,7 @@ func (s *Store) mainIsIdle(v *victim, id uint32) bool {
 		word := (*uint64)(s.at(c))
 		it, stamp := s.item(c), atomic.LoadUint64(word)
 		if stamp&nodeMark == nodeMark {
-			continue // the container's first one is asked when its turn comes
+			continue // a container is judged at its first root
 		}
 		if stamp&pieceMark != 0 {
 			it = s.item(ref(stamp &^ pieceMark))
@@ -76,9 +70,8 @@ func (s *Store) mainIsIdle(v *victim, id uint32) bool {
 	return true
 }
 
-// isUsed reports whether an item was used lately, and since eviction looked at it.
-// One whose shard is busy is. The word that named the item, its stamp or a piece's
-// owner, was as given.
+// isUsed reports whether an item has been used recently, and since eviction last examined it. An item in a busy shard
+// counts as used. word is the stamp or owner reference that led to the item, and was is the value read from it.
 func (s *Store) isUsed(v *victim, it Item, word *uint64, was uint64) bool {
 	stamp := it.loadStamp()
 	if stamp == 0 || stamp&pieceMark != 0 {
@@ -93,7 +86,7 @@ func (s *Store) isUsed(v *victim, it Item, word *uint64, was uint64) bool {
 		return false
 	}
 	if it.Large() && s.arena.runs[it.pieces().ref(0).run()].queue != queueMain {
-		return true // this piece is here because others of its run were: the first one decides
+		return true // the first piece has not been promoted yet, and it decides for the item
 	}
 	slot := sh.index.locate(hash(s.seed, it.DB(), it.Key()), it.ref())
 	return slot != nil && *slot&freqMask != 0

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A scan does not cost what is read again and again its place; what is not read
-// any more loses it when others have taken most of the limit.
+// A scan does not evict items that are read repeatedly. Items that are no longer read are evicted once new items have
+// taken most of the limit.
 func TestMainYieldsWhenIdle(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
@@ -20,7 +20,7 @@ func TestMainYieldsWhenIdle(t *testing.T) {
 		}
 		return found
 	}
-	// scan stores others, half of the limit, in ten seconds.
+	// scan stores other items, half of the limit, in ten seconds.
 	scan := func() {
 		now += 10_000
 		h.Tick(now)
@@ -38,13 +38,13 @@ func TestMainYieldsWhenIdle(t *testing.T) {
 		scan()
 	}
 	if found := read(); found < n*9/10 {
-		t.Errorf("%d of %d are left beside scans", found, n)
+		t.Errorf("%d of %d items survive the scans", found, n)
 	}
 	for range 8 {
 		scan()
 	}
 	if found := read(); found > n/10 {
-		t.Errorf("%d of %d are still there, long after anybody asked", found, n)
+		t.Errorf("%d of %d items still exist long after their last read", found, n)
 	}
 }
 
@@ -52,14 +52,14 @@ func TestTurnover(t *testing.T) {
 	var v turnover
 	const limit = 8 * turnoverParts
 	if v.idleMax(5) != accessMask {
-		t.Error("something is idle before memory was taken once")
+		t.Error("an item counts as idle before memory has turned over once")
 	}
-	const each = 10 // seconds a part
+	const each = 10 // seconds per part
 	for part := range uint32(2 * turnoverParts) {
 		for range limit / turnoverParts {
 			v.take(limit, part*each)
 		}
-		// This part is the last one, and six were taken since the note.
+		// Counting this part, six have been taken since the note.
 		if got := v.idleMax(part * each); part >= turnoverIdle-1 && got != (turnoverIdle-1)*each {
 			t.Errorf("part %d: %d s", part, got)
 		}

@@ -2,13 +2,12 @@ package slab
 
 import "sync/atomic"
 
-// Under is Lock for who has the lock of k's shard already. End it by Settle, not by Unlock.
+// Under is Lock for a caller that already holds k's shard. Call Settle instead of Unlock.
 func (h *Handle) Under(k *Key) Locked {
 	return Locked{h: h, sh: &h.s.shards[k.Slot&h.s.shardMask], k: *k}
 }
 
-// Settle gives back the memory of what was replaced or removed, and lets the index grow. The
-// shard stays locked.
+// Settle frees any replaced or removed item, and grows the index if necessary. The shard stays locked.
 func (l *Locked) Settle() {
 	if l.garbage.p != nil {
 		l.h.drop(l.garbage)
@@ -46,8 +45,8 @@ func (h *Handle) growLocked(sh *shard) {
 	}
 }
 
-// Overwrite writes p into the value that Find returned, at offset off, as one effect; change is as for
-// Changed. false: it is pinned, or in a tier, and nothing changed.
+// Overwrite writes p at offset off into the value that Find returned, as one effect. change is as for Changed. It
+// returns false, with nothing changed, if the value is pinned or in a tier.
 func (l *Locked) Overwrite(it Item, off int, p, change []byte) bool {
 	if it.OnTier() || it.Large() && atomic.LoadUint32(it.references()) > 1 {
 		return false
@@ -61,16 +60,16 @@ func (l *Locked) Overwrite(it Item, off int, p, change []byte) bool {
 	return true
 }
 
-// Number is the cursor as a client keeps it, between two calls of Walk whose f returned true, and
-// CursorOf turns it back. 0 is the beginning.
+// Number encodes the cursor for a client, and CursorOf decodes it. It is valid only after a Walk that f did not stop. 0
+// is the beginning.
 func (c Cursor) Number() uint64 { return uint64(c.shard)<<homeBits | c.hash>>homeShift }
 
-// CursorOf is the cursor of a Number. One that never was is somewhere, or the end.
+// CursorOf decodes a Number. An invalid number yields an arbitrary position or the end.
 func CursorOf(number uint64) Cursor {
 	return Cursor{shard: int(min(number>>homeBits, Slots)), hash: number << homeShift}
 }
 
-// WalkLocked is Walk for who has locked all shards.
+// WalkLocked is Walk for a caller that holds all shards.
 func (h *Handle) WalkLocked(c *Cursor, nowMS int64, buckets int, f func(Item) bool) (done bool) {
 	for ; buckets > 0 && c.shard < len(h.s.shards); buckets-- {
 		if !h.s.shards[c.shard].walkHome(c, nowMS, f) {
@@ -80,16 +79,16 @@ func (h *Handle) WalkLocked(c *Cursor, nowMS int64, buckets int, f func(Item) bo
 	return c.shard >= len(h.s.shards)
 }
 
-// Fill gives the value of a reserved small item all the room that its memory has.
+// Fill extends the value of a reserved small item to the end of its chunk.
 func (it Item) Fill() {
 	class := it.s.arena.runs[it.ref().run()].class
 	w := it.u32(8)
 	*w = *w&^valueMask | uint32(int(it.s.classes.Size[class])-it.valueOffset())
 }
 
-// Resize gives the value of a small object room for n bytes, and what its memory has beyond. The item
-// that Find or Reserve returned moves: use the one returned. What was borrowed of it stays until the
-// next change. false: there is no memory, and nothing changed.
+// Resize moves a small object from Find or Reserve to a chunk with at least n bytes for its value. Use the returned
+// item. Slices of the old item stay valid until the next change. It returns false, with nothing changed, if there is no
+// memory.
 func (l *Locked) Resize(it Item, n int) (Item, bool) {
 	offset := it.valueOffset()
 	r, err := l.h.allocLocked(l.h.s.classes.For(offset+n), l.h.domainFor(&Spec{Evictable: it.Evictable(), ExpiresAtMS: it.ExpiresAtMS()}))
@@ -107,5 +106,5 @@ func (l *Locked) Resize(it Item, n int) (Item, bool) {
 	return to, true
 }
 
-// HashOf is a seeded hash for the inside of containers. It is this process's own.
+// HashOf returns a seeded hash for use inside containers. It differs between stores.
 func (h *Handle) HashOf(b []byte) uint64 { return hash(^h.s.seed, 0, b) }

@@ -1,14 +1,12 @@
 package slab
 
-// RunUsage is the memory of runs that are cut alike, by the queue that they
-// stand in.
+// RunUsage is the memory of the runs of one size class, by queue.
 type RunUsage struct {
-	ChunkBytes         int   // what a run is cut into; a whole run is a piece of a large value
+	ChunkBytes         int   // the chunk size; a whole run for pieces of large values
 	Small, Main, Fixed int64 // bytes of runs, free chunks included
 }
 
-// RunUsage tells what items' runs are cut into, the smallest chunks first. What
-// is cut so nowhere is missing.
+// RunUsage returns the memory of each size class that is in use, smallest first.
 func (s *Store) RunUsage() (list []RunUsage) {
 	a := &s.arena
 	a.mu.Lock()

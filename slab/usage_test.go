@@ -2,8 +2,8 @@ package slab
 
 import "testing"
 
-// TestRunUsage: runs of items are told by their chunks, and are what Stats counts
-// beside the index.
+// TestRunUsage checks that item runs are reported by chunk size, and add up to the memory that Stats counts outside the
+// index.
 func TestRunUsage(t *testing.T) {
 	s, err := New(Config{LimitBytes: 16 << 20, Loops: 1, Evict: true})
 	if err != nil {
@@ -30,7 +30,7 @@ func TestRunUsage(t *testing.T) {
 	list := s.RunUsage()
 	for _, u := range list {
 		if u.ChunkBytes <= last {
-			t.Errorf("chunks of %d behind those of %d", u.ChunkBytes, last)
+			t.Errorf("chunks of %d are listed after those of %d", u.ChunkBytes, last)
 		}
 		last = u.ChunkBytes
 		sum += u.Small + u.Main + u.Fixed
@@ -40,6 +40,6 @@ func TestRunUsage(t *testing.T) {
 		t.Errorf("%+v", list)
 	}
 	if st := s.Stats(); sum > st.UsedBytes-st.IndexBytes || sum < st.UsedBytes-st.IndexBytes-(2<<20) {
-		t.Errorf("runs of %d bytes, %d are used but for the index", sum, st.UsedBytes-st.IndexBytes)
+		t.Errorf("runs of %d bytes, but %d are used outside the index", sum, st.UsedBytes-st.IndexBytes)
 	}
 }

@@ -2,22 +2,19 @@ package slab
 
 import "math/bits"
 
-// Cursor is a place in a walk over a store: a shard, and a hash. Items lie in
-// their shard's index in the order of their hashes' high bits, however large it
-// is, so a cursor stays good while indexes grow. The zero value is the beginning.
+// Cursor is a position in a walk over a store: a shard and a hash. An index of any size orders its items by the high
+// bits of their hashes, so a cursor stays valid across resizes. The zero value is the beginning.
 type Cursor struct {
 	shard int
-	hash  uint64 // of the shard's items, those below were shown
+	hash  uint64 // the shard's items with lower hashes have been visited
 
-	Whole bool // the store's own items are shown, too: for who copies all
-	dead  bool // so are expired and flushed ones
+	Whole bool // also visit the store's internal items, for a full copy
+	dead  bool // also visit expired and flushed items
 }
 
-// Walk calls f with the living items behind the cursor, each under its shard's
-// lock, of about so many buckets, and reports whether that was the last. Between
-// calls items come and go, and may change; one that is there throughout is shown
-// once. f must not call the store. When it returns false the walk stops, and the
-// next begins with the same item.
+// Walk calls f with the live items in about the given number of buckets after the cursor, each under its shard lock,
+// and reports whether the walk is complete. The store may change between calls, but an item that exists throughout is
+// visited once. f must not call the store. If f returns false, Walk stops, and the next call starts with the same item.
 func (h *Handle) Walk(c *Cursor, nowMS int64, buckets int, f func(Item) bool) (done bool) {
 	for ; buckets > 0; buckets-- {
 		if c.shard >= len(h.s.shards) {
@@ -33,17 +30,17 @@ func (h *Handle) Walk(c *Cursor, nowMS int64, buckets int, f func(Item) bool) (d
 	return c.shard >= len(h.s.shards)
 }
 
-// walkItem is an item in the order of the walk.
+// walkItem is an item with the hash by which the walk sorts it.
 type walkItem struct {
 	hash uint64
 	at   ref
 }
 
-// walkMost is how many items of one home bucket are put into order at a time.
+// walkMost is the number of items of one home bucket that are sorted at a time.
 const walkMost = 32
 
-// walkHome shows the items that have the same home bucket as the cursor's hash,
-// and moves the cursor on. It reports whether f wants more.
+// walkHome visits the items in the cursor's home bucket, and advances the cursor. It returns false if f stopped the
+// walk.
 func (sh *shard) walkHome(c *Cursor, nowMS int64, f func(Item) bool) bool {
 	x := &sh.index
 	if x.items == 0 {
@@ -76,13 +73,12 @@ func (sh *shard) walkHome(c *Cursor, nowMS int64, f func(Item) bool) bool {
 	return true
 }
 
-// firstHash is the lowest hash whose home is bucket i, or 0 when i is n.
+// firstHash returns the lowest hash whose home is bucket i, or 0 if i is n.
 func firstHash(i, n uint32) uint64 {
 	return (uint64(i)<<homeBits + uint64(n) - 1) / uint64(n) << homeShift
 }
 
-// gather finds the first items, in order, whose hash is from..last: they are on
-// the way from bucket at.
+// gather collects the items with the lowest hashes in [from, last], in order, by probing from bucket at.
 func (sh *shard) gather(found *[walkMost]walkItem, t *table, at uint32, from, last uint64) (n int) {
 	for range t.n {
 		b := sh.index.bucket(t, at)
@@ -105,8 +101,7 @@ func (sh *shard) gather(found *[walkMost]walkItem, t *table, at uint32, from, la
 	return n
 }
 
-// insertWalkItem puts an item in its place among the first n, of which the last
-// goes when there are too many.
+// insertWalkItem inserts an item into the sorted first n entries, and drops the last entry if the array is full.
 func insertWalkItem(found *[walkMost]walkItem, n int, add walkItem) int {
 	i := min(n, walkMost-1)
 	if i < n && found[i].hash < add.hash {

@@ -8,7 +8,7 @@ import (
 func TestWalkShowsLivingItems(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1})
 	h := s.Handle(0)
-	for i := range 2000 { // some of it while the indexes grow
+	for i := range 2000 { // some are stored while the indexes grow
 		spec := Spec{}
 		if i%4 == 0 {
 			spec.ExpiresAtMS = testStartMS + 1
@@ -23,19 +23,19 @@ func TestWalkShowsLivingItems(t *testing.T) {
 		}
 	}
 	if len(seen) != 1500 {
-		t.Errorf("%d living items seen, want 1500", len(seen))
+		t.Errorf("%d live items seen, want 1500", len(seen))
 	}
 	for key, n := range seen {
 		if n != 1 {
 			t.Errorf("%q seen %d times", key, n)
 		}
 	}
-	if !h.Walk(&c, testStartMS, 1, func(Item) bool { t.Error("an item behind the end"); return true }) {
-		t.Error("the end is not the end any more")
+	if !h.Walk(&c, testStartMS, 1, func(Item) bool { t.Error("an item after the end"); return true }) {
+		t.Error("a finished cursor is no longer at the end")
 	}
 }
 
-// TestWalkThatStops: an item that was refused is shown again, and none is lost.
+// TestWalkThatStops checks that the item at which f stopped is visited again, and that none is lost.
 func TestWalkThatStops(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1})
 	h := s.Handle(0)
@@ -74,7 +74,7 @@ func TestWalkThatStops(t *testing.T) {
 	}
 }
 
-// TestWalkWhileIndexesGrow: what is there throughout is shown exactly once.
+// TestWalkWhileIndexesGrow checks that an item that exists throughout is visited exactly once.
 func TestWalkWhileIndexesGrow(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 32 << 20, Shards: 4, Loops: 1})
 	h := s.Handle(0)
@@ -85,7 +85,7 @@ func TestWalkWhileIndexesGrow(t *testing.T) {
 	seen := map[string]int{}
 	var c Cursor
 	for i := 0; !h.Walk(&c, testStartMS, 3, func(it Item) bool { seen[string(it.Key())]++; return true }); i++ {
-		c = CursorOf(c.Number()) // which is all that a client keeps
+		c = CursorOf(c.Number()) // a client keeps only the number
 		for j := range 40 {
 			set(t, h, fmt.Sprintf("new-%d-%d", i, j), []byte("v"), Spec{})
 		}

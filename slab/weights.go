@@ -15,9 +15,9 @@ const drawsPerShard = 2
 
 // shardWeights is read without a lock. A draw during an update may be biased, but always yields a shard.
 type shardWeights struct {
-	sums      []atomic.Int64 // of the weights up to and including each shard
-	drawsLeft atomic.Int64   // until the next update
-	updating  sync.Mutex     // only ever tried
+	sums      []atomic.Int64 // running totals of the weights, up to and including each shard
+	drawsLeft atomic.Int64   // draws until the next update
+	updating  sync.Mutex     // only try-locked
 }
 
 func (w *shardWeights) of(id int) int64 {

@@ -7,22 +7,22 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// A Batch is a number of records. The memory of large values is pinned until Clear.
+// A Batch collects records. It keeps large values pinned until Clear.
 type Batch struct {
 	s      *Stream
 	blocks []*block
-	stamps []uint64 // of effects; only where slots are tracked
+	stamps []uint64 // the stamps of its effects, if slots are tracked
 	record record.Record
 }
 
-// NewBatch makes an empty one, for one goroutine.
+// NewBatch returns an empty Batch, for use by one goroutine.
 func (s *Stream) NewBatch() *Batch { return &Batch{s: s} }
 
-// room is the block in which the next record goes, of need bytes and a large value.
+// room returns a block with space for a record of need bytes and a pinned value of large bytes.
 func (b *Batch) room(need, large int) *block {
 	if n := len(b.blocks); n > 0 {
 		last := b.blocks[n-1]
-		alone := last.valueBytes > blockValuesMax // a Chunk that large has one record
+		alone := last.valueBytes > blockValuesMax // such a large Chunk holds only one record
 		if !alone && cap(last.bytes)-len(last.bytes) >= need && (large == 0 || last.valueBytes+int64(large) <= blockValuesMax) {
 			return last
 		}
@@ -32,7 +32,7 @@ func (b *Batch) room(need, large int) *block {
 	return last
 }
 
-// Put adds a record as it is, and returns how many bytes it has.
+// Put adds a record unchanged, and returns its encoded size.
 func (b *Batch) Put(r *record.Record) (size int) {
 	to := b.room(recordRoom+len(r.Key)+len(r.Value), 0)
 	from := len(to.bytes)
@@ -41,17 +41,17 @@ func (b *Batch) Put(r *record.Record) (size int) {
 	return len(to.bytes) - from
 }
 
-// Add adds an item as a KindSet of all that it is, and returns how many bytes that takes. It is no container,
-// and its value is in memory. The shard is locked.
+// Add adds a whole item as a KindSet, and returns the record's size. The item must be a string in memory, and its shard
+// must be locked.
 func (b *Batch) Add(it slab.Item) (size int) {
 	r := &b.record
 	Describe(r, slab.KindSet, it.Stamp(), it)
 	return b.set(r, it)
 }
 
-// AddPacked adds a container, or what it has from a place on: the first part, of about most bytes, is a
-// KindSet, and the others bear its stamp. next is where the rest begins; nil: that was all. The parts may be
-// of different moments, if all that changes from the first on is played after them. The shard is locked.
+// AddPacked adds about most bytes of a container, starting at position from. The first part is a KindSet, and later
+// parts carry the same stamp. next is the position of the following part, or nil after the last. The container may
+// change between parts, provided that all changes since the first part are replayed after them. The shard is locked.
 func (b *Batch) AddPacked(it slab.Item, stamp uint64, from []byte, most int) (next []byte, size int) {
 	r := &b.record
 	Describe(r, slab.KindSet, stamp, it)
@@ -65,7 +65,7 @@ func (b *Batch) AddPacked(it slab.Item, stamp uint64, from []byte, most int) (ne
 	return next, size
 }
 
-// All is for AddPacked: more than any container has.
+// All makes AddPacked add a whole container. It exceeds the size of any container.
 const All = 1 << 50
 
 // set adds a record with the item's value.
@@ -82,7 +82,7 @@ func (b *Batch) set(r *record.Record, it slab.Item) (size int) {
 	return len(to.bytes) - from
 }
 
-// setLarge is set for a value that stays where it is, pinned. Who reads the record seals it.
+// setLarge is set for a large value, which it pins instead of copying. block.chunk computes the checksum later.
 func (b *Batch) setLarge(r *record.Record, it slab.Item) (size int) {
 	n := it.ValueLen()
 	to := b.room(recordRoom+len(r.Key), n)
@@ -94,7 +94,7 @@ func (b *Batch) setLarge(r *record.Record, it slab.Item) (size int) {
 	return len(to.bytes) - from + n
 }
 
-// effect adds what a change did.
+// effect adds the record for an effect.
 func (b *Batch) effect(e *slab.Effect) (size int) {
 	r, it := &b.record, e.Item
 	if e.Kind == slab.KindGone {
@@ -104,7 +104,7 @@ func (b *Batch) effect(e *slab.Effect) (size int) {
 	Describe(r, e.Kind, e.Stamp(), it)
 	switch {
 	case e.Kind == slab.KindSet && it.IsObject() && (e.Change == nil || len(e.Change) > b.s.packedMost):
-		return b.wholeObject(e) // nobody asked when the command began, or it is too much for a record
+		return b.wholeObject(e) // changes were not logged when the command began, or exceed one record
 	case e.Change != nil:
 		r.Type, r.Value = record.TypePacked, e.Change
 	case e.Kind == slab.KindSet:
@@ -119,7 +119,7 @@ func (b *Batch) effect(e *slab.Effect) (size int) {
 	return size
 }
 
-// wholeObject adds all of a container, in parts.
+// wholeObject adds a whole container, in as many parts as necessary.
 func (b *Batch) wholeObject(e *slab.Effect) (size int) {
 	for from, first := []byte(nil), true; first || from != nil; first = false {
 		next, n := b.AddPacked(e.Item, e.Stamp(), from, b.s.packedMost)
@@ -128,10 +128,10 @@ func (b *Batch) wholeObject(e *slab.Effect) (size int) {
 	return size
 }
 
-// packedMost is how much of a container a record has. A list is not cut: it may have 3 GB.
+// packedMost is the maximum size of one part of a container. A list is never split, and may have up to 3 GB.
 const packedMost = 256 << 20
 
-// Size is how many bytes the records have.
+// Size returns the total size of the records in bytes.
 func (b *Batch) Size() (n int64) {
 	for _, to := range b.blocks {
 		n += int64(len(to.bytes)) + to.valueBytes
@@ -139,12 +139,12 @@ func (b *Batch) Size() (n int64) {
 	return n
 }
 
-// Full reports whether it is time to write: there is a Chunk, or a large value that is pinned.
+// Full reports whether the batch should be written, because it has a complete Chunk or a pinned value.
 func (b *Batch) Full() bool {
 	return len(b.blocks) > 1 || len(b.blocks) == 1 && len(b.blocks[0].values) > 0
 }
 
-// AppendChunks appends what there is. It is borrowed until Clear.
+// AppendChunks appends the batch's chunks to dst. They are borrowed until Clear.
 func (b *Batch) AppendChunks(dst []record.Chunk) []record.Chunk {
 	for _, to := range b.blocks {
 		dst = append(dst, to.chunk())
@@ -152,7 +152,7 @@ func (b *Batch) AppendChunks(dst []record.Chunk) []record.Chunk {
 	return dst
 }
 
-// Clear forgets all, and gives back what was pinned for it.
+// Clear empties the batch and releases its pins.
 func (b *Batch) Clear() {
 	for _, from := range b.blocks {
 		for i := range from.values {
@@ -164,7 +164,7 @@ func (b *Batch) Clear() {
 	b.blocks, b.stamps = b.blocks[:0], b.stamps[:0]
 }
 
-// Describe makes r what an effect says of an item, without its value.
+// Describe fills r with an effect on an item, except for the value.
 func Describe(r *record.Record, kind slab.Kind, stamp uint64, it slab.Item) {
 	r.Kind, r.Stamp, r.DB, r.Key = kinds[kind], stamp, uint32(it.DB()), it.Key()
 	r.ExpiryMS, r.CAS, r.Flags, r.Bits = 0, 0, 0, 0
@@ -178,7 +178,7 @@ func Describe(r *record.Record, kind slab.Kind, stamp uint64, it slab.Item) {
 	}
 }
 
-// kinds are the records' numbers of the store's kinds.
+// kinds maps the store's kinds to record kinds.
 var kinds = [...]record.Kind{
 	slab.KindSet:    record.KindSet,
 	slab.KindTouch:  record.KindTouch,
@@ -191,7 +191,7 @@ var kinds = [...]record.Kind{
 	slab.KindPart:   record.KindPart,
 }
 
-// Evicted is what the record of an eviction says besides, while somebody wants EvictedItems.
+// Evicted holds the extra fields of an eviction record, which are present while a reader requests EvictedItems.
 type Evicted struct {
 	ValueLen int
 	IdleMS   int64
@@ -202,7 +202,7 @@ func (s *Stream) describeEvicted(r *record.Record, it slab.Item) {
 	r.Value = binary.AppendUvarint(binary.AppendUvarint(nil, uint64(it.ValueLen())), uint64(it.IdleMS(s.store.NowMS())))
 }
 
-// ParseEvicted is what describes the item of a KindEvict. ok: somebody wanted it then.
+// ParseEvicted returns the extra fields of a KindEvict record. ok is false if the record has none.
 func ParseEvicted(r *record.Record) (e Evicted, ok bool) {
 	length, n := binary.Uvarint(r.Value)
 	if n <= 0 {

@@ -8,48 +8,47 @@ import (
 )
 
 const (
-	// blockBytes is a buffer's unit: few enough of them for a burst, and what is copied
-	// at once is in a core's cache.
+	// blockBytes is the size of a block: large enough that a burst needs few blocks, and small enough to fit in a
+	// core's cache.
 	blockBytes = 256 << 10
-	// blockValuesMax is how much of large values a block may have, unless it is one:
-	// then there is a new block, which is a Chunk.
+	// blockValuesMax bounds the pinned values of a block, and so the size of a Chunk. A single value may exceed it.
 	blockValuesMax = 1 << 20
-	// blocksKept is how many blocks that nobody uses are kept: 2 MiB, a huge page.
+	// blocksKept is the number of unused blocks that the pool keeps: 2 MiB, or one huge page.
 	blocksKept = 8
-	// recordRoom is what a record has beside key and value, at most.
+	// recordRoom is an upper bound on a record's size without its key and value.
 	recordRoom = 64
 )
 
-// block is a number of whole records, of which large values lie elsewhere.
+// block holds complete records. Large values stay pinned in the store.
 type block struct {
-	memory     []byte // to write from, with room for a head in front; nil: bytes is elsewhere
-	kept       bool   // a part of the memory that all have together
+	memory     []byte // the I/O buffer, with room for a header; nil if bytes was allocated separately
+	kept       bool   // it is one of the preallocated blocks
 	bytes      []byte
 	values     []largeValue
 	valueBytes int64
 	records    int
-	pieces     [][]byte // of all of it, for readers
+	pieces     [][]byte // the records and their large values in order, for readers
 }
 
-// largeValue is a value that stays where it is, pinned, until all have read it.
+// largeValue is a value that stays pinned until all readers have read it.
 type largeValue struct {
-	record int // where in bytes its record begins
-	at     int // where in bytes it belongs
+	record int // offset of its record in block.bytes
+	at     int // offset in block.bytes at which the value belongs
 	pinned slab.Pinned
 }
 
-// blocks are those that nobody uses. The first blocksKept are parts of one memory, and
-// come back to free for ever. More are needed in a burst, and with many loops always, each
-// of which has one in the open group and one in the one that is read: of them as many are
-// kept as the others leave room for, or each group would make them anew under a shard's lock.
+// blocks is the pool of unused blocks. The first blocksKept share one allocation and always return to free. More are
+// needed during bursts, and always with many loops, since each loop has one block in the open group and one in the
+// group being read. The pool keeps such extra blocks while it has room, or every group would allocate them under a
+// shard lock.
 type blocks struct {
 	memory func(bytes int, stays bool) []byte
 	mu     sync.Mutex
 	free   []*block
-	more   []*block // together no more than blocksKept
+	more   []*block // with free, at most blocksKept
 }
 
-// prepare makes the first blocks before a loop wants them under a shard's lock.
+// prepare preallocates the first blocks, so that no loop has to under a shard lock.
 func (p *blocks) prepare() {
 	memory := p.memory(blocksKept*blockBytes, true)
 	clear(memory)
@@ -60,7 +59,7 @@ func (p *blocks) prepare() {
 	}
 }
 
-// take is an empty block with room for need bytes.
+// take returns an empty block with room for need bytes.
 func (p *blocks) take(need int) *block {
 	if need > blockBytes-record.HeadRoom { // a protocol's state, or a container
 		return &block{bytes: make([]byte, 0, need)}
@@ -68,10 +67,10 @@ func (p *blocks) take(need int) *block {
 	if b := p.kept(); b != nil {
 		return b
 	}
-	return newBlock(p.memory(blockBytes, false)) // without the lock: other loops take some, too
+	return newBlock(p.memory(blockBytes, false)) // allocate without the lock, which other loops need too
 }
 
-// kept is a block that was given back; nil: there is none.
+// kept returns a block from the pool, or nil if it is empty.
 func (p *blocks) kept() *block {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -93,7 +92,7 @@ func newBlock(memory []byte) *block {
 	return &block{memory: memory, bytes: memory[record.HeadRoom:record.HeadRoom]}
 }
 
-// give gives blocks back.
+// give returns blocks to the pool.
 func (p *blocks) give(list []*block) {
 	for _, b := range list {
 		clear(b.values)
@@ -116,7 +115,7 @@ func (p *blocks) give(list []*block) {
 	}
 }
 
-// chunk is the block for readers. It seals the records whose values lie elsewhere.
+// chunk returns the block as a Chunk. It computes the checksums of the records with pinned values.
 func (b *block) chunk() record.Chunk {
 	at := 0
 	for i := range b.values {

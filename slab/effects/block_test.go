@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// TestBlocksAreApart: blocks that are cut from one memory have no byte in common, and what
-// grows over the end of one leaves the next alone.
+// TestBlocksAreApart checks that blocks from one allocation do not overlap, and that appending past the end of one does
+// not overwrite the next.
 func TestBlocksAreApart(t *testing.T) {
 	list := takeBlocks(preparedBlocks(), blocksKept)
 	for i, b := range list {
@@ -23,14 +23,13 @@ func TestBlocksAreApart(t *testing.T) {
 	}
 	for i, b := range list {
 		if !bytes.Equal(b.memory, bytes.Repeat([]byte{byte(i + 1)}, blockBytes)) {
-			t.Errorf("another one wrote to block %d", i)
+			t.Errorf("block %d was overwritten through another block", i)
 		}
 	}
 }
 
-// TestBlocksOfManyLoops: groups of as many blocks as are kept, one open while the writer
-// has the other, make no block anew, and when all come back no more than those of one
-// memory stay.
+// TestBlocksOfManyLoops alternates two groups of blocksKept blocks each. No block may be reallocated, and after all are
+// returned the pool keeps only the preallocated ones.
 func TestBlocksOfManyLoops(t *testing.T) {
 	p := preparedBlocks()
 	written, open := takeBlocks(p, blocksKept), takeBlocks(p, blocksKept)
@@ -43,18 +42,18 @@ func TestBlocksOfManyLoops(t *testing.T) {
 		written, open = open, takeBlocks(p, blocksKept)
 		for _, b := range open {
 			if !known[b] {
-				t.Fatal("a block was made anew")
+				t.Fatal("a block was reallocated")
 			}
 		}
 	}
 	p.give(append(written, p.take(2*blockBytes)))
 	p.give(open)
 	if len(p.free) != blocksKept || len(p.more) != 0 {
-		t.Errorf("%d and %d stay", len(p.free), len(p.more))
+		t.Errorf("the pool keeps %d preallocated and %d extra blocks", len(p.free), len(p.more))
 	}
 	for _, b := range p.free {
 		if !b.kept {
-			t.Error("one of another memory stays")
+			t.Error("the pool keeps a block that was not preallocated")
 		}
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestNobodyReadsFlushes: where nobody reads, nothing is kept of a database that is emptied.
-func TestNobodyReadsFlushes(t *testing.T) {
+// TestFlushWithoutReaders checks that flushing a database buffers nothing if there is no reader.
+func TestFlushWithoutReaders(t *testing.T) {
 	store := newStore(t, 1)
 	s, h := New(store, Config{Loops: 1}), store.Handle(0)
 	set(t, h, "key", []byte("value"), slab.Spec{})
@@ -18,11 +18,11 @@ func TestNobodyReadsFlushes(t *testing.T) {
 	}
 	x.Unlock()
 	if n := s.Pending(); n != 0 {
-		t.Errorf("%d bytes wait for ever", n)
+		t.Errorf("%d bytes are pending without a reader", n)
 	}
 }
 
-// TestFlushSoonDoesNotWait for a command that keeps its group open.
+// TestFlushSoonDoesNotWait checks that FlushSoon does not wait for a command that keeps its group open.
 func TestFlushSoonDoesNotWait(t *testing.T) {
 	store := newStore(t, 1)
 	s, h := New(store, Config{Loops: 1}), store.Handle(0)
@@ -34,13 +34,13 @@ func TestFlushSoonDoesNotWait(t *testing.T) {
 		t.Error(err)
 	}
 	if s.FlushSoon() {
-		t.Error("half a command was told")
+		t.Error("half of a command was delivered")
 	}
 	x.Unlock()
 	if _, records, _ := q.Next(); !s.FlushSoon() || records != nil {
 		t.Error("the group is not closed")
 	}
 	if _, records, _ := q.Next(); records == nil {
-		t.Error("nothing was told")
+		t.Error("nothing was delivered")
 	}
 }

@@ -25,11 +25,11 @@ type follower struct {
 	stream  *effects.Stream
 	queue   *effects.Queue
 	players *effects.Players
-	whole   record.Group // from which group on a command is there whole
+	whole   record.Group // the first group from which commands are complete
 	groups  int
 }
 
-// follow begins with a walk, while the first store changes.
+// follow starts a follower with a walk over the first store, while that store changes.
 func follow(t testing.TB, from *objecttest.Node, stream *effects.Stream) *follower {
 	f := &follower{t: t, Node: objecttest.Open(t, 1, 64<<20), stream: stream, queue: effects.NewQueue(1<<30, nil)}
 	f.players = effects.NewPlayers(f.Store, objecttest.NowMS, f.Store.Handle(0))
@@ -56,13 +56,13 @@ func follow(t testing.TB, from *objecttest.Node, stream *effects.Stream) *follow
 	return f
 }
 
-// next plays what has come.
+// next applies the groups that have arrived.
 func (f *follower) next() {
 	f.stream.Flush()
 	for {
 		group, records, lost := f.queue.Next()
 		if lost {
-			f.t.Error("groups are lost")
+			f.t.Error("groups were lost")
 		}
 		if records == nil {
 			return
@@ -74,7 +74,7 @@ func (f *follower) next() {
 	}
 }
 
-// TestFollower: a reader that comes while the store changes keeps a second store equal to it.
+// TestFollower checks that a reader that attaches while the store changes can keep a second store equal to it.
 func TestFollower(t *testing.T) {
 	const loops = 2
 	first := objecttest.Open(t, loops, 8<<20)
@@ -83,7 +83,7 @@ func TestFollower(t *testing.T) {
 	if testing.Short() {
 		commands = 3000
 	}
-	first.Load(0, commands/4, nil, nil) // nobody reads
+	first.Load(0, commands/4, nil, nil) // no reader yet
 	var load sync.WaitGroup
 	for i := range loops {
 		load.Go(func() { first.Load(i, commands, nil, nil) })
@@ -115,16 +115,16 @@ func TestFollower(t *testing.T) {
 	}
 	t.Logf("%d keys, %d groups, %d evictions", there, second.groups, first.Store.Stats().Evictions)
 	if there < 30 || first.Store.Stats().Evictions == 0 || second.groups < 2 {
-		t.Error("too little has happened")
+		t.Error("the load made too few changes")
 	}
 	stream.Detach(second.queue)
 	first.Load(0, 10, nil, nil)
 	if stream.Pending() != 0 {
-		t.Error("nobody reads, and effects are told")
+		t.Error("effects are recorded although there is no reader")
 	}
 }
 
-// TestQueueLoses: a queue that has no room says so once, and goes on.
+// TestQueueLoses checks that a full queue reports the loss once, and then continues.
 func TestQueueLoses(t *testing.T) {
 	n := objecttest.Open(t, 1, 8<<20)
 	stream, woken := effects.New(n.Store, effects.Config{Loops: 1}), 0

@@ -16,54 +16,55 @@ import (
 const (
 	slotBits = 14
 	slotMask = 1<<slotBits - 1
-	// together is how many records' memory is asked for at once.
+	// together is the number of records that are prefetched and restored at a time.
 	together = 32
 )
 
-// ErrForeign: a record's key is not of the slot that its stamp names.
-var ErrForeign = errors.New("effects: a record of another keyspace")
+// ErrForeign means that a record's key does not belong to the slot in its stamp.
+var ErrForeign = errors.New("effects: record belongs to another keyspace")
 
-// Players make the changes that records tell of, each of the shards whose number is its
-// own. What is older than what a key has changes nothing.
+// Players applies records to a store in parallel, with each shard assigned to one player. A record that is older than
+// the key's item is ignored.
 type Players struct {
 	store   *slab.Store
 	players []player
 	wait    sync.WaitGroup
-	// States are the values of records of KindState, by their keys.
+	// States holds the values of KindState records, by key.
 	States map[string][]byte
 }
 
-// player is one of them: a goroutine with a store's Handle.
+// player is one goroutine of Players, with its own Handle.
 type player struct {
 	handle *slab.Handle
 	nowMS  int64
-	work   chan played // of which at names its own records
+	work   chan played // batches to apply; at lists this player's records in them
 	at     []place
 	err    error
 
-	// Of what is in at, in the order of the shards.
+	// The entries of at, sorted by shard.
 	inOrder []place
-	shards  int // its own
-	shift   int // slot >> shift is one of them, modulo shards
+	shards  int // number of shards assigned to this player
+	shift   int // (slot >> shift) % shards selects one of them
 	ends    []int
 
 	changes [together]slab.Change
 }
 
-// played is what is played together.
+// played is a batch of records to apply.
 type played struct {
 	records []byte
-	sorted  bool // they must be: else no key is there twice, and they come shard by shard
+	sorted  bool // the records need sorting; otherwise each key occurs once, in shard order
 }
 
-// place is where a record begins, and its stamp with the slot in front.
+// place is a record's offset and its sort key, which is the slot followed by the sequence.
 type place struct {
 	key uint64
 	at  int
 }
 
-// NewPlayers uses the handles of loops that do not run yet, or one of a loop that calls
-// Play itself: then there is no other goroutine. nowMS is the time for items.
+// NewPlayers returns Players that use the given handles. These belong to loops that are not running yet, or the single
+// handle belongs to the loop that calls Play, in which case no goroutine is started. nowMS is the access time of
+// restored items.
 func NewPlayers(store *slab.Store, nowMS int64, handles ...*slab.Handle) *Players {
 	n := 1
 	for n*2 <= len(handles) { // a power of two, so that a shard has one player
@@ -83,7 +84,7 @@ func NewPlayers(store *slab.Store, nowMS int64, handles ...*slab.Handle) *Player
 	return p
 }
 
-// End ends the goroutines.
+// End stops the goroutines.
 func (p *Players) End() {
 	for i := range p.players {
 		if p.players[i].work != nil {
@@ -92,16 +93,16 @@ func (p *Players) End() {
 	}
 }
 
-// Play makes what whole records say, and returns when that is done. sorted: they are
-// effects, and those of a slot must be in order, so a group comes whole; else they are a
-// snapshot's, which has no key twice. The errors are ErrForeign and slab's.
+// Play applies complete records and waits until they are done. Pass sorted for effects, which Play sorts by sequence
+// within each slot, so records must hold whole groups. Otherwise the records come from a snapshot, which has no key
+// twice. The errors are ErrForeign and those of package slab.
 func (p *Players) Play(records []byte, sorted bool) error {
 	p.clear()
 	for at := 0; at < len(records); {
 		kind, stamp, n := record.Peek(records[at:])
 		switch kind {
 		case record.KindFlushAll:
-			if isAnew(records[at : at+n]) {
+			if resetsSequences(records[at : at+n]) {
 				if err := p.playAll(records, sorted); err != nil {
 					return err
 				}
@@ -127,7 +128,7 @@ func (p *Players) clear() {
 	}
 }
 
-// playAll plays what at names of the players.
+// playAll makes each player apply the records listed in its at.
 func (p *Players) playAll(records []byte, sorted bool) error {
 	if len(p.players) == 1 {
 		return p.players[0].play(records, sorted)
@@ -145,9 +146,9 @@ func (p *Players) playAll(records []byte, sorted bool) error {
 	return nil
 }
 
-// isAnew reports whether a FlushAll says that slots begin anew: what follows has another store's sequences, and is not to be
-// sorted with what came before.
-func isAnew(b []byte) bool {
+// resetsSequences reports whether a FlushAll record resets a slot. The following records then carry another store's
+// sequences, and must not be sorted together with the earlier ones.
+func resetsSequences(b []byte) bool {
 	r, _ := record.ParseChecked(b)
 	for mark := range record.Marks(r.Value) {
 		if mark>>slotBits == 0 {
@@ -157,8 +158,8 @@ func isAnew(b []byte) bool {
 	return false
 }
 
-// flush restores a FlushAll. Its place among other effects does not matter: its
-// marks say which it is after.
+// flush applies a FlushAll record. Its position among other effects does not matter, because its marks determine which
+// of them it covers.
 func (p *Players) flush(b []byte) {
 	r, _ := record.ParseChecked(b)
 	for marks := r.Value; len(marks) >= 8; marks = marks[8:] {
@@ -176,8 +177,8 @@ func (q *player) run(wait *sync.WaitGroup) {
 	}
 }
 
-// play restores the player's records, shard by shard, and those of a slot in the order
-// of its sequence: a group has them loop by loop.
+// play applies the player's records shard by shard, and in sequence order within each slot. A group lists them loop by
+// loop.
 func (q *player) play(records []byte, sorted bool) error {
 	if sorted {
 		q.sort()
@@ -186,7 +187,7 @@ func (q *player) play(records []byte, sorted bool) error {
 	}
 	for at := q.inOrder; len(at) > 0; {
 		n := min(len(at), together)
-		for _, place := range at[n:min(2*together, len(at))] { // those that come then
+		for _, place := range at[n:min(2*together, len(at))] { // prefetch the next batch
 			slab.ForeseeBytes(records[place.at:])
 		}
 		for i, place := range at[:n] {
@@ -203,12 +204,12 @@ func (q *player) play(records []byte, sorted bool) error {
 	return nil
 }
 
-// shardOf is which of the player's shards a record is of.
+// shardOf returns the index of a record's shard among the player's shards.
 func (q *player) shardOf(p *place) int {
 	return int(p.key>>(64-slotBits)>>q.shift) & (q.shards - 1)
 }
 
-// sort puts the places in order: it counts what each shard has, and puts it there.
+// sort fills inOrder, with a counting sort by shard and then a sort within each shard.
 func (q *player) sort() {
 	clear(q.ends)
 	for i := range q.at {
@@ -232,13 +233,13 @@ func (q *player) sort() {
 	}
 }
 
-// insertMost is up to how many places are sorted by insertion: they may all be out of order.
+// insertMost is the longest list that is sorted by insertion, since the input may be completely unsorted.
 const insertMost = 64
 
 // sortShard puts a shard's places in the order of their keys.
 func sortShard(at []place) {
 	if len(at) > insertMost {
-		slices.SortFunc(at, func(a, b place) int { return cmp.Or(cmp.Compare(a.key, b.key), a.at-b.at) }) // parts in their order
+		slices.SortFunc(at, func(a, b place) int { return cmp.Or(cmp.Compare(a.key, b.key), a.at-b.at) }) // keeps the parts of a container in order
 		return
 	}
 	for i := 1; i < len(at); i++ {
@@ -251,11 +252,11 @@ func sortShard(at []place) {
 	}
 }
 
-// change makes c of a record.
+// change converts a record to a slab.Change.
 func (q *player) change(c *slab.Change, r *record.Record) error {
 	c.Key = q.handle.Key(uint16(r.DB), r.Key)
 	if uint64(c.Key.Slot) != r.Stamp&slotMask {
-		return fmt.Errorf("%w: key %q is not of slot %d", ErrForeign, r.Key, r.Stamp&slotMask)
+		return fmt.Errorf("%w: key %q does not belong to slot %d", ErrForeign, r.Key, r.Stamp&slotMask)
 	}
 	c.Kind, c.Stamp, c.Marks, c.Value = kindOf(r.Kind), r.Stamp, slab.Marks(r.Bits), r.Value
 	c.Packed = r.Type == record.TypePacked
@@ -263,7 +264,7 @@ func (q *player) change(c *slab.Change, r *record.Record) error {
 	return nil
 }
 
-// kindOf is the store's number of a record's kind.
+// kindOf maps a record kind to the store's kind.
 func kindOf(kind record.Kind) slab.Kind {
 	switch kind {
 	case record.KindSet:
@@ -279,5 +280,5 @@ func kindOf(kind record.Kind) slab.Kind {
 	case record.KindDelete, record.KindExpire, record.KindEvict, record.KindFlush:
 		return slab.KindDelete
 	}
-	panic("BUG: effects: a record of a kind that changes no key")
+	panic("BUG: effects: record kind does not change a key")
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// A Queue is a Reader for who is slower than the store: it keeps copies of groups until they are asked for. When
-// it has no room it forgets all, and takes no more until its reader has heard of it.
+// A Queue is a Reader for consumers that are slower than the store. It buffers copies of groups until Next returns
+// them. If it overflows, it discards its content and accepts no more groups until Next has reported the loss.
 type Queue struct {
 	most  int
 	wake  func()
@@ -22,8 +22,8 @@ type queued struct {
 	records []byte
 }
 
-// NewQueue has room for so many bytes. wake is called when there is something, on the goroutine of Cut; it may
-// be nil.
+// NewQueue returns a Queue that buffers up to most bytes. If wake is not nil, Cut's goroutine calls it after each
+// group.
 func NewQueue(most int, wake func()) *Queue { return &Queue{most: most, wake: wake} }
 
 // Take implements Reader.
@@ -53,8 +53,8 @@ func (q *Queue) Take(group record.Group, chunks []record.Chunk) {
 	}
 }
 
-// Next is the oldest group; records is nil when there is none. lost: groups are missing. Then the reader begins
-// anew, with a walk over the store: whatever changes from now on will come.
+// Next returns the oldest group, or nil records if the queue is empty. lost reports that groups were discarded. The
+// reader must then start again with a scan of the store, and receives all changes from now on.
 func (q *Queue) Next() (group record.Group, records []byte, lost bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -7,14 +7,15 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// A Reader is given groups, one after the other, each whole.
+// A Reader receives complete groups in order.
 type Reader interface {
-	// Take is given what a group has, if that is anything. It copies what it needs and does not wait: the log
-	// writes after it. There may be more kinds than were asked for.
+	// Take receives the records of a non-empty group, which may include kinds that the reader did not request. It must
+	// copy what it needs and must not block, because the log writes only after it returns.
 	Take(group record.Group, chunks []record.Chunk)
 }
 
-// EvictedItems has evictions say what the item was: ParseEvicted. It is a part of the kinds that a reader wants.
+// EvictedItems is an extra bit in a reader's kinds. It adds a description of the item to eviction records; see
+// ParseEvicted.
 const EvictedItems slab.Kinds = 1 << 31
 
 type attached struct {
@@ -22,19 +23,19 @@ type attached struct {
 	kinds slab.Kinds
 }
 
-// Attach has r read effects of these kinds from about now on. Any goroutine may call it.
+// Attach subscribes r to effects of the given kinds, starting at about the time of the call. Any goroutine may call it.
 func (s *Stream) Attach(r Reader, kinds slab.Kinds) { s.attach(r, kinds, func() {}) }
 
-// Follow has r read everything: whatever changes after Follow has returned will come, and all before it can be
-// seen in the store. The caller has no shard locked.
+// Follow subscribes r to all effects. r receives every change made after Follow returns, and all earlier changes are
+// visible in the store. The caller must hold no shard.
 func (s *Stream) Follow(r Reader) { s.follow(r, slab.AllKinds) }
 
-// FollowGone is Follow for who tells replicas that evict by themselves: it reads of slab.KindGone, too.
+// FollowGone is Follow with slab.KindGone added. It is for replicating to stores that evict independently.
 func (s *Stream) FollowGone(r Reader) { s.follow(r, slab.AllKinds|1<<slab.KindGone) }
 
 func (s *Stream) follow(r Reader, kinds slab.Kinds) {
 	s.attach(r, kinds, func() {
-		s.store.Sequences() // has every shard for a moment: who began when nothing was told has ended
+		s.store.Sequences() // locks each shard briefly, which waits for commands that began unlogged
 	})
 }
 
@@ -46,14 +47,14 @@ func (s *Stream) attach(r Reader, kinds slab.Kinds, settle func()) {
 		list = append(slices.Clone(*before), list...)
 	}
 	if len(list) == 1 {
-		s.Flush() // what the last reader has not seen is nobody's
+		s.Flush() // discard what the previous readers left unread
 	}
-	s.tell(list)
+	s.updateLoggedKinds(list)
 	settle()
-	s.readers.Store(&list) // a group that is cut from now on comes to r, with what it had before
+	s.readers.Store(&list) // r receives every group cut from now on, including its earlier records
 }
 
-// Detach ends that r reads. A group that is being given may still come.
+// Detach unsubscribes r. A group that is being delivered may still reach it.
 func (s *Stream) Detach(r Reader) {
 	s.changing.Lock()
 	defer s.changing.Unlock()
@@ -63,14 +64,14 @@ func (s *Stream) Detach(r Reader) {
 	}
 	list := slices.DeleteFunc(slices.Clone(*before), func(a attached) bool { return a.Reader == r })
 	s.readers.Store(&list)
-	s.tell(list)
-	if len(list) == 0 && !s.FlushSoon() { // large values are pinned
-		go s.Flush() // ends with the script that runs
+	s.updateLoggedKinds(list)
+	if len(list) == 0 && !s.FlushSoon() { // flush to release pinned values
+		go s.Flush() // waits for the running script
 	}
 }
 
-// tell has the store tell what somebody wants.
-func (s *Stream) tell(list []attached) {
+// updateLoggedKinds makes the store log the kinds that the readers and the log need.
+func (s *Stream) updateLoggedKinds(list []attached) {
 	all := slab.Kinds(0)
 	for _, r := range list {
 		all |= r.kinds
@@ -79,5 +80,5 @@ func (s *Stream) tell(list []attached) {
 	if s.hurry != nil {
 		all |= slab.AllKinds
 	}
-	s.store.TellEffects(all)
+	s.store.SetLoggedKinds(all)
 }

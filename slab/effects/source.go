@@ -8,34 +8,32 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// takeEvery is how often Cut looks whether the turn has ended that it waits for, should
-// nobody have told it.
+// takeEvery is how often Cut polls for the end of a loop's turn, in case it is not notified.
 const takeEvery = time.Millisecond
 
-// Source is what one source of effects has made and Cut has not taken: a loop, or, for
-// the last one, whoever is none. Effects are appended under the shard's lock. A loop that
-// says when its turns begin and end keeps the source's lock from the first effect of a
-// turn to the turn's end, so that an effect costs no lock: 13 ns of 60. Nobody who has a
-// shard's lock may wait for another loop's source.
+// Source buffers the effects of one producer until Cut takes them. Each loop has one, and another serves all other
+// goroutines. Effects are appended under the shard lock. A loop that calls BeginTurn and EndTurn holds the source's
+// lock from its first effect to the end of the turn, which saves 13 of 60 ns per effect. The holder of a shard lock
+// must never wait for another loop's source.
 type Source struct {
 	mu     sync.Mutex
-	turn   bool          // the loop's: it keeps the lock
-	kept   bool          // the loop's: it has it
-	wanted atomic.Uint64 // the group whose half Cut waits for; 0: none
-	given  chan struct{} // it was given
-	halves [2]Batch      // of the open group and, until Cut takes it, of the one before
-	taken  Batch         // Cut's; else empty
+	turn   bool          // loop only: keep mu until the turn ends
+	kept   bool          // loop only: mu is held
+	wanted atomic.Uint64 // the group that Cut is waiting for, or 0
+	given  chan struct{} // signals that taken is ready
+	halves [2]Batch      // the open group, and the previous one until Cut takes it
+	taken  Batch         // owned by Cut until Done; otherwise empty
 
-	// appended is in bytes, and so is read. A loop reads its own without the lock.
+	// appended and read count bytes. A loop reads its own appended without the lock.
 	appended int64
-	read     atomic.Int64 // of that, by all readers
-	seen     atomic.Int64 // of pending
+	read     atomic.Int64 // bytes that all readers have consumed
+	seen     atomic.Int64 // the last result of pending
 
-	touched record.Group // the loop's: of the last effect of its turn; 0: none
+	touched record.Group // loop only: the group of the turn's last effect, or 0
 
-	atomic bool         // the source's: its effects are one command's
-	widens bool         // and no group may be closed from the first of them on
-	pinned record.Group // of the first of them, and so of all; 0: there was none
+	atomic bool         // the current effects belong to one command
+	widens bool         // and no group may close between its first effect and its end
+	pinned record.Group // the group of that command's effects; 0 before the first
 	_      [64]byte
 }
 
@@ -44,8 +42,8 @@ func (b *Source) open(s *Stream) {
 	b.halves[0].s, b.halves[1].s, b.taken.s = s, s, s
 }
 
-// BeginTurn says that EndTurn will be called before the loop waits for anything. keeps:
-// the turn's effects are held back until then, together, which is cheaper.
+// BeginTurn starts a loop iteration. The loop must call EndTurn before it waits for anything. If keeps is true, the
+// turn's effects are held back until then, which is cheaper.
 func (b *Source) BeginTurn(keeps bool) {
 	if keeps {
 		b.turn = true
@@ -54,7 +52,7 @@ func (b *Source) BeginTurn(keeps bool) {
 	}
 }
 
-// EndTurn returns the group of the last effect of the turn; 0: there was none.
+// EndTurn returns the group of the turn's last effect, or 0 if there was none.
 func (b *Source) EndTurn() (touched record.Group) {
 	touched = b.touched
 	b.touched, b.turn = 0, false
@@ -64,7 +62,7 @@ func (b *Source) EndTurn() (touched record.Group) {
 	return touched
 }
 
-// release ends what began with the first effect of a turn, or of a command.
+// release unlocks the source, which the first effect of a turn or command has locked.
 func (b *Source) release() {
 	b.kept = false
 	if b.wanted.Load() != 0 {
@@ -73,11 +71,10 @@ func (b *Source) release() {
 	b.mu.Unlock()
 }
 
-// Pending is how many bytes have not been read by all, for the source's own loop.
+// Pending returns the bytes that not all readers have consumed. Only the source's own loop may call it.
 func (b *Source) Pending() int64 { return b.appended - b.read.Load() }
 
-// pending is Pending for any goroutine: while a loop is in its turn, what it was when one
-// was not.
+// pending is Pending for any goroutine. During the loop's turn it returns the last known value.
 func (b *Source) pending() int64 {
 	if b.mu.TryLock() {
 		b.seen.Store(b.appended - b.read.Load())
@@ -86,7 +83,7 @@ func (b *Source) pending() int64 {
 	return b.seen.Load()
 }
 
-// idle reports whether there is nothing, for who cuts.
+// idle reports whether the source has no unread records. Only the goroutine that cuts may call it.
 func (b *Source) idle() bool {
 	if !b.mu.TryLock() {
 		return false
@@ -95,9 +92,9 @@ func (b *Source) idle() bool {
 	return b.appended == b.read.Load()
 }
 
-// take is the half of a group that is closed. If the loop is in its turn, it hands it over
-// at the turn's end. It does not find Cut waiting for the lock: a Mutex would then go to
-// Cut first, and the loop would wait until that runs.
+// take returns the source's records of a closed group. If the loop is in a turn, it hands them over when the turn ends.
+// take never blocks on the lock, because the Mutex could then pass to Cut, and the loop would stall until Cut is
+// scheduled.
 func (b *Source) take(group record.Group, wait *time.Timer) *Batch {
 	b.wanted.Store(uint64(group))
 	for {
@@ -117,16 +114,16 @@ func (b *Source) take(group record.Group, wait *time.Timer) *Batch {
 	}
 }
 
-// handOver does what take waits for, if it does. The lock is held.
+// handOver passes the closed group to take, if it is waiting. The lock is held.
 func (b *Source) handOver() {
 	if group := b.wanted.Swap(0); group != 0 {
 		b.taken, b.halves[group&1] = b.halves[group&1], b.taken
 		b.seen.Store(b.appended - b.read.Load())
-		b.given <- struct{}{} // which has room for it
+		b.given <- struct{}{} // never blocks
 	}
 }
 
-// done forgets what was taken.
+// done clears the taken batch, and returns its size.
 func (b *Source) done() (size int64) {
 	size = b.taken.Size()
 	b.taken.Clear()

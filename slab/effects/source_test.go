@@ -36,8 +36,8 @@ func set(t testing.TB, h *slab.Handle, key string, value []byte, spec slab.Spec)
 	l.Unlock()
 }
 
-// TestTurnHandsOver: a loop keeps what it does in a turn, and who waits for it gets it when
-// the turn ends, however soon the next one begins.
+// TestTurnHandsOver checks that a loop holds back a turn's effects, and that a waiting Cut receives them when the turn
+// ends, even if the next turn begins at once.
 func TestTurnHandsOver(t *testing.T) {
 	store := newStore(t, 2)
 	s := New(store, Config{Loops: 2})
@@ -47,17 +47,17 @@ func TestTurnHandsOver(t *testing.T) {
 	b.BeginTurn(false)
 	set(t, store.Handle(0), "free", []byte("value"), slab.Spec{})
 	if b.kept || b.EndTurn() != s.Open() {
-		t.Error("a turn that keeps nothing has kept something")
+		t.Error("a turn that should not hold back effects has kept the lock")
 	}
 	if s.Settle(0) || hurried == 0 {
-		t.Error("who writes the log was not asked to, or waited for")
+		t.Error("Flush did not wake the log's writer, or waited for it")
 	}
 	s.Cut()
 	s.Done()
 	b.BeginTurn(true)
 	set(t, store.Handle(0), "key", []byte("value"), slab.Spec{})
 	if !b.kept || s.Idle() {
-		t.Error("the turn has kept nothing")
+		t.Error("the turn did not hold back its effects")
 	}
 	taken := make(chan []record.Chunk)
 	go func() {
@@ -80,7 +80,8 @@ func TestTurnHandsOver(t *testing.T) {
 	s.Done()
 }
 
-// TestWholeObject: an effect of a container that does not say what changed, or too much, has all of it, in parts.
+// TestWholeObject checks that a container's effect is logged as the whole container, in parts, if its change is missing
+// or too large.
 func TestWholeObject(t *testing.T) {
 	first, second := objecttest.Open(t, 1, 64<<20), objecttest.Open(t, 1, 64<<20)
 	first.Load(0, 2000, nil, nil)
@@ -114,7 +115,7 @@ func TestWholeObject(t *testing.T) {
 	}
 }
 
-// lastEffect keeps the last one.
+// lastEffect is a log that keeps only the last effect.
 type lastEffect struct{ effect slab.Effect }
 
 func (l *lastEffect) Append(e slab.Effect)   { l.effect = e }
@@ -122,7 +123,7 @@ func (*lastEffect) BeginAtomic(uint16, bool) {}
 func (*lastEffect) EndAtomic(uint16)         {}
 func (*lastEffect) AppendFlush([]uint64)     {}
 
-// BenchmarkAppend is what an effect costs its loop.
+// BenchmarkAppend measures the cost of an effect to its loop.
 func BenchmarkAppend(b *testing.B) {
 	store := newStore(b, 2)
 	s := New(store, Config{Loops: 2})

@@ -10,39 +10,39 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Config of a Stream.
+// Config configures a Stream.
 type Config struct {
-	Loops int // of the store
-	// Memory makes room for records, of whole pages for direct I/O; stays: as long as the process
-	// runs. nil: the heap.
+	Loops int // the store's number of loops
+	// Memory allocates page-aligned buffers for records, for direct I/O. stays means that the buffer is never freed. If
+	// Memory is nil, buffers come from the Go heap.
 	Memory func(bytes int, stays bool) []byte
 }
 
-// Stream tells of a store's changes.
+// Stream delivers a store's changes to its readers.
 type Stream struct {
 	store   *slab.Store
-	group   atomic.Uint64 // that is open
-	given   atomic.Uint64 // the last one that readers have
-	closing sync.Mutex    // of who closes it, or keeps it open
+	group   atomic.Uint64 // the open group
+	given   atomic.Uint64 // the last group delivered to readers
+	closing sync.Mutex    // held to close the group, or to keep it open
 	blocks  blocks
-	sources []Source // one a loop, one for who is none, and one for what Keep is given
+	sources []Source // one per loop, one for other goroutines, and one for Keep
 	slots   []Slot   // nil unless TrackSlots was called
 	flush   atomic.Pointer[record.Record]
-	own     func(slot uint16) bool // see Own; nil: all are
+	own     func(slot uint16) bool // see Own; nil: all slots
 
 	readers  atomic.Pointer[[]attached]
-	changing sync.Mutex  // of readers
-	evicted  atomic.Bool // somebody wants EvictedItems
-	hurry    func()      // of the log, whose writer alone cuts; nil: there is none
+	changing sync.Mutex  // serializes changes to readers
+	evicted  atomic.Bool // a reader has requested EvictedItems
+	hurry    func()      // wakes the log's writer, which then is the only caller of Cut; nil without a log
 
-	cutting sync.Mutex // of Flush
+	cutting sync.Mutex // serializes Flush
 	chunks  []record.Chunk
-	wait    *time.Timer // of Cut
+	wait    *time.Timer // used by Cut
 
-	packedMost int // tests: less
+	packedMost int // tests lower it
 }
 
-// New makes the stream of a store that nobody uses yet. It tells nothing until there is a reader.
+// New creates the stream of a store that is not in use yet. It records nothing until there is a reader.
 func New(store *slab.Store, c Config) *Stream {
 	s := &Stream{store: store, sources: make([]Source, c.Loops+2), wait: time.NewTimer(takeEvery), packedMost: packedMost}
 	if s.blocks.memory = c.Memory; c.Memory == nil {
@@ -53,29 +53,29 @@ func New(store *slab.Store, c Config) *Stream {
 	}
 	s.group.Store(1)
 	store.LogEffects(s)
-	store.TellEffects(0)
+	store.SetLoggedKinds(0)
 	return s
 }
 
-// GoOn has this group be open: those before it are of an earlier process. It is called before the loops run.
+// GoOn sets the open group, to continue the numbering of an earlier process. It is called before the loops run.
 func (s *Stream) GoOn(group record.Group) { s.group.Store(uint64(group)) }
 
-// Log has everything told, and groups closed by the caller's Cut alone: hurry asks him to do so soon. It is
-// called before the loops run.
+// Log attaches the log. All effects are then recorded, and only the log's writer closes groups, by calling Cut. hurry
+// asks it to do so soon. Log is called before the loops run.
 func (s *Stream) Log(hurry func()) {
 	s.hurry = hurry
 	s.blocks.prepare()
-	s.tell(nil)
+	s.updateLoggedKinds(nil)
 }
 
-// Slot is what a slot's effects have come to. It is guarded by the shard's lock.
+// Slot tracks the latest effects of a slot. It is guarded by the shard lock.
 type Slot struct {
 	Last    uint64       // sequence of the last effect
-	Touched uint64       // of the last touch, which leaves the item's stamp
-	Group   record.Group // of Last
+	Touched uint64       // sequence of the last touch, which does not change the item's stamp
+	Group   record.Group // the group of Last
 }
 
-// TrackSlots has Slot tell. It is called before the loops run.
+// TrackSlots enables Slot and Stamps. It is called before the loops run.
 func (s *Stream) TrackSlots() {
 	if s.slots != nil {
 		return
@@ -86,16 +86,16 @@ func (s *Stream) TrackSlots() {
 	}
 }
 
-// Slot is what a slot has come to. Its shard is locked.
+// Slot returns the state of a slot. Its shard is locked.
 func (s *Stream) Slot(slot uint16) *Slot { return &s.slots[slot] }
 
-// Source is a loop's.
+// Source returns a loop's Source.
 func (s *Stream) Source(loop int) *Source { return &s.sources[loop] }
 
-// Given is the last group that all readers have.
+// Given returns the last group that all readers have received.
 func (s *Stream) Given() record.Group { return record.Group(s.given.Load()) }
 
-// Open is the group that is open.
+// Open returns the open group.
 func (s *Stream) Open() record.Group { return record.Group(s.group.Load()) }
 
 // Append implements slab.EffectLog.
@@ -128,15 +128,15 @@ func (s *Stream) Append(e slab.Effect) {
 	}
 }
 
-// ownRemovals are what a store does by itself.
+// ownRemovals are the removals that a store makes without a client's request.
 const ownRemovals = 1<<slab.KindExpire | 1<<slab.KindEvict | 1<<slab.KindFlush
 
-// Own names the slots in which this store changes something. The others are copies of another one's: what is played there
-// has that one's sequences, with which this one's do not compare. So a removal there has sequence 0, and changes nothing when
-// it is played back. It is called before the loops run.
+// Own identifies the slots that this store owns. The other slots are replicas and carry their owner's sequences, which
+// cannot be compared with local ones. An expiry, eviction or flush in such a slot is therefore logged with sequence 0,
+// and is ignored on replay. Own is called before the loops run.
 func (s *Stream) Own(own func(slot uint16) bool) { s.own = own }
 
-// Keep has the log have records that were played into the store, one call after the other. No other reader hears of them.
+// Keep writes records that were applied to the store to the log, in call order. Other readers do not receive them.
 func (s *Stream) Keep(records []byte) {
 	b := &s.sources[len(s.sources)-1]
 	b.mu.Lock()
@@ -152,7 +152,7 @@ func (s *Stream) Keep(records []byte) {
 	}
 }
 
-// Kept is how many bytes Keep was given, and how many of them the log has. Both only grow.
+// Kept returns the total bytes passed to Keep, and how many of them the log has taken.
 func (s *Stream) Kept() (given, logged int64) {
 	b := &s.sources[len(s.sources)-1]
 	b.mu.Lock()
@@ -160,7 +160,7 @@ func (s *Stream) Kept() (given, logged int64) {
 	return b.appended, b.read.Load()
 }
 
-// openFor is the group of an effect, and of those that belong to it.
+// openFor returns the group for an effect. For an atomic command it pins that group for the remaining effects.
 func (s *Stream) openFor(b *Source) record.Group {
 	if !b.atomic {
 		return s.Open()
@@ -172,9 +172,8 @@ func (s *Stream) openFor(b *Source) record.Group {
 	return b.pinned
 }
 
-// BeginAtomic implements slab.EffectLog. When the first effect comes, all shards are
-// locked, so that no later group has what came before it. Where more shards may be locked
-// after that, the group stays open instead.
+// BeginAtomic implements slab.EffectLog. A command normally holds all its shards at its first effect, so nothing that
+// it depends on can be in a later group. If it may lock more shards afterwards, the group is kept open instead.
 func (s *Stream) BeginAtomic(source uint16, widens bool) {
 	b := &s.sources[source]
 	b.atomic, b.widens = true, widens
@@ -206,14 +205,15 @@ func (s *Stream) AppendFlush(marks []uint64) {
 	}
 }
 
-// FlushAll is the store's, in one group with a record: a crash takes back both or neither.
+// FlushAll flushes the store, and logs the flush in one group with another record, so that recovery applies both or
+// neither.
 func (s *Stream) FlushAll(with *record.Record) {
 	s.flush.Store(with)
-	s.store.FlushAll() // calls AppendFlush, if somebody reads
+	s.store.FlushAll() // calls AppendFlush, if there is a reader
 	s.flush.Store(nil)
 }
 
-// FlushRecord is the record of a flush with these marks, see slab.EffectLog.
+// FlushRecord returns the record of a flush with these marks. See slab.EffectLog.
 func FlushRecord(marks []uint64) *record.Record {
 	value := make([]byte, 0, 8*len(marks))
 	for _, mark := range marks {
@@ -222,7 +222,7 @@ func FlushRecord(marks []uint64) *record.Record {
 	return &record.Record{Kind: record.KindFlushAll, Value: value}
 }
 
-// Put adds records that are no change of a key, in one group. Any goroutine may call it.
+// Put adds records that do not change a key, all in one group. Any goroutine may call it.
 func (s *Stream) Put(records ...*record.Record) {
 	b := &s.sources[len(s.sources)-2]
 	b.mu.Lock()
@@ -233,7 +233,7 @@ func (s *Stream) Put(records ...*record.Record) {
 	b.mu.Unlock()
 }
 
-// Pending is how many bytes have not been read by all.
+// Pending returns the bytes that not all readers have consumed.
 func (s *Stream) Pending() (n int64) {
 	for i := range s.sources {
 		n += s.sources[i].pending()
@@ -241,7 +241,7 @@ func (s *Stream) Pending() (n int64) {
 	return n
 }
 
-// Idle reports whether the open group has nothing, for who cuts.
+// Idle reports whether the open group is empty. Only the goroutine that cuts may call it.
 func (s *Stream) Idle() bool {
 	for i := range s.sources {
 		if !s.sources[i].idle() {
@@ -251,7 +251,7 @@ func (s *Stream) Idle() bool {
 	return true
 }
 
-// Cut closes the group that is open, and gives it to the readers. What it returns is borrowed until Done.
+// Cut closes the open group and delivers it to the readers. The returned chunks are borrowed until Done.
 func (s *Stream) Cut() (record.Group, []record.Chunk) {
 	s.closing.Lock()
 	group := record.Group(s.group.Add(1) - 1)
@@ -271,7 +271,7 @@ func (s *Stream) Cut() (record.Group, []record.Chunk) {
 	return group, s.chunks
 }
 
-// Stamps calls f for each change of the group that was cut, where slots are tracked.
+// Stamps calls f with the stamp of each effect in the group that was cut. It requires TrackSlots.
 func (s *Stream) Stamps(f func(stamp uint64)) {
 	for i := range s.sources {
 		for _, stamp := range s.sources[i].taken.stamps {
@@ -280,7 +280,7 @@ func (s *Stream) Stamps(f func(stamp uint64)) {
 	}
 }
 
-// Done gives back what Cut returned, and says how many bytes of records it had.
+// Done releases the chunks that Cut returned, and returns their size in bytes.
 func (s *Stream) Done() (bytes int64) {
 	clear(s.chunks)
 	for i := range s.sources {
@@ -289,8 +289,9 @@ func (s *Stream) Done() (bytes int64) {
 	return bytes
 }
 
-// FlushSoon is Flush for a loop, which must not wait for a script or a transaction on another one: these keep the group
-// until they end. It reports false if so, or if somebody else is at it. A log's writer does it some milliseconds later.
+// FlushSoon is Flush for an event loop, which must not wait for a script or transaction on another loop. It returns
+// false if one is holding the group open, or if another flush is in progress. With a log it returns true at once,
+// because the writer cuts within a few milliseconds.
 func (s *Stream) FlushSoon() bool {
 	if s.hurry != nil {
 		return true
@@ -310,8 +311,8 @@ func (s *Stream) FlushSoon() bool {
 	return true
 }
 
-// Flush closes the group that is open and has it read. Where the log does so, it is asked to, and Flush does not
-// wait. It returns the last group that all readers have. Any goroutine may call it that has no shard locked.
+// Flush closes the open group and delivers it. With a log, it only wakes the writer and does not wait. It returns the
+// last group that all readers have received. Any goroutine that holds no shard may call it.
 func (s *Stream) Flush() (group record.Group) {
 	if s.hurry != nil {
 		s.hurry()
@@ -324,11 +325,11 @@ func (s *Stream) Flush() (group record.Group) {
 	return group
 }
 
-// settleEvery is how often Settle looks.
+// settleEvery is the polling interval of Settle.
 const settleEvery = 200 * time.Microsecond
 
-// Settle returns when readers have all that was changed before, or false after some time: a log whose disk is
-// full closes no group.
+// Settle waits until the readers have received all earlier changes. It returns false after the timeout most, for
+// example if the log's disk is full and no group can close.
 func (s *Stream) Settle(most time.Duration) bool {
 	for open, end := s.Open(), time.Now().Add(most); s.Flush() < open; time.Sleep(settleEvery) {
 		if time.Now().After(end) {

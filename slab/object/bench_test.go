@@ -18,15 +18,15 @@ func fieldName(b []byte, i int) []byte {
 // scatter visits 0..many-1 in a random order.
 func scatter(i int) int { return int(uint64(i) * 7919 * 104729 % many) }
 
-// processorNS is what the process has used, which says more than the time on a busy machine.
+// processorNS returns the process's CPU time, which is more reliable than wall time on a busy machine.
 func processorNS() int64 {
 	var r syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r)
 	return r.Utime.Nano() + r.Stime.Nano()
 }
 
-// BenchmarkCommands does what commands do, each under its own lock, in containers of the commands before
-// it in the list. What is "new" grows by one entry each time.
+// BenchmarkCommands measures typical commands, each under its own lock, on the containers that earlier commands in the
+// list have built. A "new" benchmark adds one entry per iteration.
 func BenchmarkCommands(b *testing.B) {
 	s, value := newSpace(b, 2<<30), []byte("0123456789abcdef")
 	f, added := []byte(nil), 0

@@ -6,20 +6,20 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// What changed in a container, for the log, replicas and snapshots: its type and flags, a byte each, then
-// steps. Of a new container, and in a snapshot, the steps make all of it from nothing.
+// A change describes the modifications of a container for the log, replicas and snapshots. It consists of the type and
+// the flags, one byte each, followed by steps. For a new container and in a snapshot, the steps build it from scratch.
 //
-//	stepPut      entry           of main: by its key, or of a sorted set its member, whatever was there
-//	stepDrop     key             the same
-//	stepPutSide, stepDropSide    of a stream's groups
-//	stepSplice   index, removed, added, elements      a list: so many elements there, in the place of others
-//	stepDropTo   ID              a stream's entries up to there
-//	stepHead     a stream's head
-//	stepWrite    offset, bytes   a string
-//	stepExpire   field, time     a hash field's expiry time; 0: none. stepPut keeps it, and stepDrop removes it
+//	stepPut        entry                      adds or replaces an entry of main, by key or sorted set member
+//	stepDrop       key                        removes such an entry
+//	stepPutSide, stepDropSide                 the same for a stream's groups
+//	stepSplice     index, removed, added, elements    replaces a range of a list
+//	stepDropTo     ID                         removes a stream's entries up to ID
+//	stepHead       a stream's head
+//	stepWrite      offset, bytes              overwrites part of a string
+//	stepExpire     field, time                a hash field's expiry time; 0: none. stepPut keeps it, and stepDrop removes it
 //
-// Numbers are varints; strings stand after their length, whole. All but stepSplice and stepWrite may be
-// made twice: so a snapshot can have a container in parts while it changes.
+// Numbers are varints, and each string is preceded by its length. All steps except stepSplice and stepWrite are
+// idempotent, so a snapshot can copy a container in parts while it changes.
 //
 // A stepSplice that neither removes nor adds is read as the insertion of an empty element: release 0.3.0 wrote
 // it that way for some moves between lists.
@@ -41,7 +41,7 @@ func appendString(dst, b []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
 }
 
-// appendRecord appends an entry as it is in changes.
+// appendRecord appends an entry in the format of a change.
 func (s *shape) appendRecord(dst []byte, r *record) []byte {
 	dst = appendString(append(dst, r.fixed...), r.key)
 	if s.strings == 2 {
@@ -50,7 +50,7 @@ func (s *shape) appendRecord(dst []byte, r *record) []byte {
 	return dst
 }
 
-// appendKey appends what an entry is found by: a sorted set's member, without its score.
+// appendKey appends the key that identifies an entry. For a sorted set that is the member without its score.
 func (q *sequence) appendKey(dst []byte, p place) []byte {
 	if q.keyed {
 		return appendString(dst, q.keyIn(p, longOther))
@@ -58,10 +58,10 @@ func (q *sequence) appendKey(dst []byte, p place) []byte {
 	return append(dst, q.fixedOf(p.node, q.raw(p))...)
 }
 
-// put notes a record that was put into a sequence.
+// put records the insertion or replacement of an entry as a step.
 func (c *container) put(q *sequence, r *record) {
 	c.changed = true
-	if c.tells {
+	if c.logsSteps {
 		step := byte(stepPut)
 		if q == &c.side {
 			step = stepPutSide
@@ -70,16 +70,16 @@ func (c *container) put(q *sequence, r *record) {
 	}
 }
 
-// drop removes entries.
+// drop removes entries, and records the steps.
 func (c *container) drop(q *sequence, p place, count int) {
 	c.changed = true
-	if c.tells {
-		c.tellDrop(q, p, count)
+	if c.logsSteps {
+		c.logDrop(q, p, count)
 	}
 	q.remove(p, count)
 }
 
-func (c *container) tellDrop(q *sequence, p place, count int) {
+func (c *container) logDrop(q *sequence, p place, count int) {
 	if q.order == byPlace {
 		c.steps = appendSplice(c.steps, q.rank(p), count, 0)
 		return
@@ -93,32 +93,32 @@ func (c *container) tellDrop(q *sequence, p place, count int) {
 	}
 }
 
-// spliced records that an element was put into a list, in the place of so many others.
+// spliced records that an element was inserted into a list, replacing removed others.
 func (c *container) spliced(index, removed int, element []byte) {
 	c.changed = true
-	if c.tells {
+	if c.logsSteps {
 		c.steps = appendString(appendSplice(c.steps, index, removed, 1), element)
 	}
 }
 
-// appendSplice appends a stepSplice up to its elements.
+// appendSplice appends a stepSplice without its elements.
 func appendSplice(dst []byte, index, removed, added int) []byte {
 	dst = binary.AppendUvarint(append(dst, stepSplice), uint64(index))
 	return binary.AppendUvarint(binary.AppendUvarint(dst, uint64(removed)), uint64(added))
 }
 
-// trimmed notes that a stream's entries up to an ID are gone.
+// trimmed records that a stream's entries up to an ID were removed.
 func (c *container) trimmed(last ID) {
 	c.changed = true
-	if c.tells {
+	if c.logsSteps {
 		id := last.bytes()
 		c.steps = append(append(c.steps, stepDropTo), id[:]...)
 	}
 }
 
-// change is what to tell of the container; nil: nobody asks.
+// change returns the container's recorded change, or nil if changes are not logged.
 func (c *container) change() []byte {
-	if !c.tells {
+	if !c.logsSteps {
 		return nil
 	}
 	if c.kind == TypeStream {
@@ -128,10 +128,10 @@ func (c *container) change() []byte {
 	return c.steps
 }
 
-// writeChange is what to tell of bytes that are written into a long string; nil: its value says it all.
+// writeChange returns the change for a write into a long string, or nil if the whole value should be logged instead.
 func (s *Space) writeChange(length, offset int, b []byte) []byte {
 	const short = 1024
-	if length < short || !s.store.TellsChanges() {
+	if length < short || !s.store.LogsChanges() {
 		return nil
 	}
 	s.packed = append(s.packed[:0], byte(TypeString), 0, stepWrite)
@@ -139,14 +139,14 @@ func (s *Space) writeChange(length, offset int, b []byte) []byte {
 	return s.packed
 }
 
-// packAll is all of an object; nil: nobody asks.
+// packAll serializes a whole object. It returns nil for a string, or if changes are not logged.
 func (s *Space) packAll(it slab.Item) []byte {
-	if !it.IsObject() || !s.store.TellsChanges() {
+	if !it.IsObject() || !s.store.LogsChanges() {
 		return nil
 	}
 	b, _ := it.AppendPacked(nil, nil, maxPacked)
 	return b
 }
 
-// maxPacked is more than any container has.
+// maxPacked exceeds the size of any container.
 const maxPacked = 1 << 50

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// Type is what kind of value a key has. The numbers are in files.
+// Type is the data type of a key. The numbers are stored in files.
 type Type uint8
 
 const (
@@ -18,36 +18,36 @@ const (
 	TypeStream
 )
 
-// String is what Redis's TYPE says.
+// String returns the name that Redis's TYPE reports.
 func (t Type) String() string {
 	return [...]string{"string", "list", "set", "zset", "hash", "stream"}[t]
 }
 
-// The value of a container's item:
+// The value of a container's item has this layout:
 //
 //	0  type     1
 //	1  flags    1
-//	2  a leaf                             a small container, but a stream
+//	2  a leaf       the entries of a small container other than a stream
 //
-// or, where flagWide says that there are nodes, or may be:
+// With flagWide, which means that the container can have nodes, the layout is:
 //
-//	 0  type, flags, 2 unused, id, roots, bytes    as slab has them
-//	32  counts   2 × 8   of entries in the trees
-//	48  a stream's head, then a leaf              a stream: see entry.go
-//	48  the earliest expiry 8, then a leaf        a hash with expiry times: see fieldexpiry.go
+//	 0  type, flags, 2 unused, id, roots, bytes     as defined by slab
+//	32  counts    2 × 8   entries in each tree
+//	48  a stream's head, then a leaf                a stream: see entry.go
+//	48  the earliest expiry 8, then a leaf          a hash with expiry times: see fieldexpiry.go
 const (
 	countsAt     = slab.ObjectHead
 	streamHeadAt = countsAt + 16
 	smallAt      = 2
 
-	flagTable = 1                // OBJECT ENCODING says what the large form is called, since a threshold was passed; it stays
+	flagTable = 1                // a threshold was passed, so OBJECT ENCODING reports the large encoding; never cleared
 	flagTimed = slab.ObjectTimed // a hash has fields that expire
 	flagShort = 1 << 5           // scores are short: see score.go
-	flagTree  = 1 << 6           // entries are in a tree, even when there are none
+	flagTree  = 1 << 6           // entries are in a tree, even if it is empty
 	flagWide  = slab.ObjectWide
 )
 
-// packedMax is how many bytes of entries a small container has. Redis looks through as many.
+// packedMax is the maximum size of a small container's entries, in bytes. Redis searches a similar amount linearly.
 const (
 	packedMax     = 4000
 	packedMaxList = 8000
@@ -56,38 +56,38 @@ const (
 // container is an open container of any type.
 type container struct {
 	s         *Space
-	l         slab.Locked // its key's
+	l         slab.Locked // the key's lock
 	k         slab.Key
-	it        slab.Item // nil: nothing was ever put in
+	it        slab.Item // nil for a new container that is still empty
 	v         []byte    // the item's value
 	id        uint32
 	kind      Type
 	flags     uint8
 	evictable bool
-	linked    bool // the item is the key's
+	linked    bool // the item is in the index
 	writes    bool // open for writing
 	changed   bool
 
-	expiresAtMS int64 // that a new one gets
+	expiresAtMS int64 // the expiry for a new container
 
-	tells bool   // somebody wants to know what changed
-	steps []byte // see change.go
+	logsSteps bool   // changes are recorded in steps
+	steps     []byte // see change.go
 
 	main      sequence
-	side      sequence // where main is a tree: a sorted set's members by hash. A stream's groups.
+	side      sequence // a large sorted set's members by hash, a stream's groups, or a hash's expiry times
 	stream    streamHead
-	liveRanks []int // of a hash with expired fields: see Hash.At
-	finger    place // of a set that is only read: see Set.Has
+	liveRanks []int // for a hash with expired fields: see Hash.At
+	finger    place // for a read-only set: see Set.Has
 }
 
 var mainShapes = [...]shape{TypeList: listShape, TypeSet: setShape, TypeSortedSet: scoreShape, TypeHash: hashShape, TypeStream: streamShape}
 
 var sideShapes = [...]shape{TypeSortedSet: memberShape, TypeHash: groupShape, TypeStream: groupShape}
 
-// open makes c the container of a key, whose item it has, or none.
+// open initializes c from a key's item, which is nil for a new container.
 func (c *container) open(kind Type, it slab.Item) {
 	c.it, c.v, c.kind, c.flags, c.id, c.changed, c.expiresAtMS = it, nil, kind, 0, 0, false, 0
-	c.linked, c.tells, c.finger = !it.IsNil(), false, place{}
+	c.linked, c.logsSteps, c.finger = !it.IsNil(), false, place{}
 	c.main.open(c, &mainShapes[kind])
 	c.side.open(c, &sideShapes[kind])
 	if kind == TypeStream {
@@ -95,7 +95,7 @@ func (c *container) open(kind Type, it slab.Item) {
 	}
 	c.side.inTree = true
 	if !c.linked {
-		c.evictable = false // but by the store's policy
+		c.evictable = false // only the store's policy can evict it
 		return
 	}
 	c.evictable = it.Evictable()
@@ -112,7 +112,7 @@ func (c *container) open(kind Type, it slab.Item) {
 	c.main.root, c.main.count = slab.Node(le.Uint64(v[slab.ObjectRoots:])), int(le.Uint64(v[countsAt:]))
 	c.side.root, c.side.count = slab.Node(le.Uint64(v[slab.ObjectRoots+8:])), int(le.Uint64(v[countsAt+8:]))
 	c.main.inTree, c.liveRanks = c.flags&flagTree != 0, nil
-	c.main.bytes = int(le.Uint64(v[slab.ObjectBytes:])) // the sum is what counts
+	c.main.bytes = int(le.Uint64(v[slab.ObjectBytes:])) // only the sum of both trees matters
 	if kind == TypeStream {
 		c.stream.read(c.v[streamHeadAt:])
 	}
@@ -122,7 +122,7 @@ func (q *sequence) open(c *container, s *shape) {
 	q.shape, q.c, q.inTree, q.root, q.count, q.bytes, q.leaf = *s, c, false, 0, 0, 0, 0
 }
 
-// sync writes into the item's value what is kept beside it.
+// sync writes the container's cached header fields back to the item's value.
 func (c *container) sync() {
 	if c.flags&flagWide != 0 && c.kind == TypeHash {
 		c.syncExpiry()
@@ -144,7 +144,7 @@ func (c *container) sync() {
 
 var noEntries = make(leaf, leafHead)
 
-// leafAt is where a small container's leaf begins.
+// leafAt returns the offset of a small container's leaf.
 func (c *container) leafAt() int {
 	if c.flags&flagWide != 0 {
 		if c.kind == TypeHash {
@@ -158,7 +158,7 @@ func (c *container) leafAt() int {
 	return smallAt
 }
 
-// small is the leaf in the item.
+// small returns the leaf in the item.
 func (c *container) small() leaf {
 	if c.v == nil {
 		return noEntries
@@ -166,8 +166,8 @@ func (c *container) small() leaf {
 	return leaf(c.v[c.leafAt():])
 }
 
-// makeRoom gives a small container's leaf room for so many bytes more, of which a record is part. false: it
-// belongs in a tree then.
+// makeRoom grows a small container's leaf by more bytes, for record r. fits is false if the container must become a
+// tree instead.
 func (c *container) makeRoom(more int, r *record) (fits bool, err error) {
 	b, most := c.small(), packedMax
 	if c.kind == TypeList {
@@ -183,7 +183,7 @@ func (c *container) makeRoom(more int, r *record) (fits bool, err error) {
 	return true, c.resize(c.leafAt() + need)
 }
 
-// resize gives the item's value room for n bytes, and makes it when there is none.
+// resize makes room for n bytes in the item's value, creating the item if necessary.
 func (c *container) resize(n int) error {
 	if c.v == nil {
 		return c.create(n)
@@ -208,15 +208,15 @@ func (c *container) create(n int) error {
 	return nil
 }
 
-// newID names the nodes of one container: so those of a dead one are not taken for those of a new one by
-// the same key.
+// newID assigns the id that the container's nodes carry. It distinguishes them from the nodes of a deleted container
+// with the same key.
 func (c *container) newID() {
 	if c.id == 0 {
 		c.id = c.s.shared.ids.Add(1)
 	}
 }
 
-// editInTree puts a small container's entries into a tree, then makes the change for which there was no room.
+// editInTree converts a small container to a tree, and then applies the edit that did not fit.
 func (c *container) editInTree(p place, replaces bool, r *record) error {
 	if err := c.spread(); err != nil {
 		return err
@@ -225,7 +225,7 @@ func (c *container) editInTree(p place, replaces bool, r *record) error {
 	switch q.order {
 	case byHash:
 		p, replaces = q.find(r.key)
-	case byKey: // by its rank it could come to the next leaf, where nobody would look for it
+	case byKey: // its rank could put it in the next leaf, where a search would miss it
 		p, _ = q.seek(r.fixed, r.key)
 	case byPlace:
 		p = q.place(p.i)
@@ -236,7 +236,7 @@ func (c *container) editInTree(p place, replaces bool, r *record) error {
 	return q.insert(p, r)
 }
 
-// spread puts a small container's entries into a tree.
+// spread converts a small container to a tree.
 func (c *container) spread() error {
 	least := countsAt + 16
 	wasWide := c.flags&flagWide != 0
@@ -271,16 +271,16 @@ func (c *container) spread() error {
 	if wasWide {
 		b.set(0, 0)
 	} else {
-		clear(c.v[slab.ObjectBytes:][:8]) // an entry stood there: save counts from 0
+		clear(c.v[slab.ObjectBytes:][:8]) // these bytes held an entry, and save must count from 0
 	}
 	c.flags |= flagTree | flagWide
-	if it, ok := c.l.Resize(c.it, least); ok { // else it stays as large as it is
+	if it, ok := c.l.Resize(c.it, least); ok { // on failure the item keeps its size
 		c.it, c.v = it, it.Value()
 	}
 	return nil
 }
 
-// spreadEntry puts an entry, which has no long string, at the end of the tree.
+// spreadEntry adds a packed entry to the tree. The entry has no long string.
 func (c *container) spreadEntry(e []byte) error {
 	q := &c.main
 	r := record{fixed: q.fixedOf(0, e)}
@@ -304,11 +304,10 @@ func (c *container) spreadEntry(e []byte) error {
 	return q.insert(p, &r)
 }
 
-// fits reports whether a string may be in a container.
+// fits reports whether a string is short enough for a container.
 func (c *container) fits(b []byte) bool { return len(b) <= maxString }
 
-// label notes whether the container has passed a threshold after an entry came whose key and
-// value are so long.
+// label sets flagTable if a new entry with these lengths has taken the container past a threshold.
 func (c *container) label(keyLen, valueLen int) {
 	if c.flags&flagTable != 0 {
 		return
@@ -336,15 +335,15 @@ func (c *container) removeKey(key []byte) bool {
 	return ok
 }
 
-// take removes an entry and returns its key, in memory of the Space's.
+// take removes an entry, and returns its key in a buffer of the Space.
 func (c *container) take(p place) []byte {
 	c.s.taken = append(c.s.taken[:0], c.main.key(p)...)
 	c.drop(&c.main, p, 1)
 	return c.s.taken
 }
 
-// scan shows the entries of a sequence from a cursor on: whole leaves, so that a cursor is where one
-// begins. A small container is one.
+// scan visits the entries of a sequence from a cursor on. It visits whole leaves, so a cursor is always the start of a
+// leaf. A small container is a single leaf.
 func (q *sequence) scan(cursor uint64, count int, f func(p place)) (next uint64) {
 	if !q.inTree {
 		for p := (place{}); p.i < q.len(); p = q.next(p) {
@@ -373,7 +372,7 @@ func (q *sequence) scan(cursor uint64, count int, f func(p place)) (next uint64)
 	}
 }
 
-// nextOrder is where the leaf after the path's begins, 0 if that is the last.
+// nextOrder returns the order at which the leaf after the path's leaf begins, or 0 if there is none.
 func (q *sequence) nextOrder() uint64 {
 	h := q.c.s.h
 	for level := range h.Level(q.root) {

@@ -301,7 +301,7 @@ func TestStreamAgainstModel(t *testing.T) {
 	})
 }
 
-// anyScore is mostly one of a few, which can be short, and seldom one that cannot.
+// anyScore usually returns one of a few scores that have a short form, and rarely one that has none.
 func anyScore(r *rand.Rand) float64 {
 	switch r.IntN(200) {
 	case 0:
@@ -312,7 +312,7 @@ func anyScore(r *rand.Rand) float64 {
 	return float64(r.IntN(40)-20) / 4
 }
 
-// streamFields are up to three fields, of names that come again and of others, seldom with a long value.
+// streamFields returns up to three fields, with both recurring and unique names, and rarely a long value.
 func streamFields(r *rand.Rand) (b []byte) {
 	for i := range 1 + r.IntN(3) {
 		name := fmt.Append(nil, "field", i)
@@ -369,7 +369,7 @@ func TestGroups(t *testing.T) {
 	want(t, "left", x.side.len(), 0)
 }
 
-// A container that is long by its entries, and one that is large by one of them.
+// TestLarge tests a container with many entries, and one with a single large entry.
 func TestLarge(t *testing.T) {
 	s, name := newSpace(t, 64<<20), []byte("long")
 	long := bytes.Repeat([]byte("0123456789"), 20_000)

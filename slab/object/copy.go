@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// Rename gives the key source the name target, in place of what that has. false: there is no source.
+// Rename renames source to target, replacing any existing value. It returns false if source does not exist.
 func (s *Space) Rename(source, target []byte) (ok bool, err error) {
 	if string(source) == string(target) {
 		return s.Exists(source), nil
@@ -14,7 +14,7 @@ func (s *Space) Rename(source, target []byte) (ok bool, err error) {
 	return s.move(source, s.db, target)
 }
 
-// MoveTo moves a key to another database. false: there is none, or one of that name there.
+// MoveTo moves a key to another database. It returns false if the key does not exist, or already exists there.
 func (s *Space) MoveTo(name []byte, db uint16) (ok bool, err error) {
 	there := s.stored(db)
 	if there == s.db || s.existsIn(there, name) {
@@ -29,7 +29,7 @@ func (s *Space) existsIn(db uint16, name []byte) bool {
 	return !it.IsNil()
 }
 
-// closedIn is closed for a name in another database of the store's.
+// closedIn is closed for a name in another internal database.
 func (s *Space) closedIn(db uint16, name []byte) *slab.Key {
 	here := s.db
 	s.db = db
@@ -57,7 +57,7 @@ func (s *Space) move(source []byte, db uint16, target []byte) (ok bool, err erro
 	return true, nil
 }
 
-// replaceBy gives a key what an item has, which loses its nodes.
+// replaceBy stores a copy of an item under key k, and transfers the item's nodes to the copy.
 func (s *Space) replaceBy(to *slab.Locked, k *slab.Key, it slab.Item) (slab.Item, error) {
 	spec := s.spec(it, 0)
 	spec.ValueLen, spec.Evictable, spec.Object = it.ValueLen(), it.Evictable(), it.IsObject()
@@ -82,7 +82,7 @@ func (s *Space) replaceBy(to *slab.Locked, k *slab.Key, it slab.Item) (slab.Item
 			to.Rehome(roots[i])
 		}
 	}
-	if !to.PutObject(moved, s.nowMS, s.packAll(moved)) { // the container is lost with it: an index without room is rare
+	if !to.PutObject(moved, s.nowMS, s.packAll(moved)) { // the index is full, which is rare; the container is lost
 		for _, n := range roots {
 			if n != 0 {
 				s.h.FreeTree(n)
@@ -93,8 +93,8 @@ func (s *Space) replaceBy(to *slab.Locked, k *slab.Key, it slab.Item) (slab.Item
 	return moved, nil
 }
 
-// Copy gives target what source has, value and expiry, in place of what was there. false: there is no
-// source.
+// Copy copies the value and expiry of source to target, replacing any existing value. It returns false if source does
+// not exist.
 func (s *Space) Copy(source, target []byte) (ok bool, err error) {
 	return s.copy(source, s.db, target)
 }
@@ -127,7 +127,7 @@ func (s *Space) copy(source []byte, db uint16, target []byte) (ok bool, err erro
 	return true, err
 }
 
-// copyTree gives a key a copy of a container with nodes.
+// copyTree stores a copy of a container with nodes under key k.
 func (s *Space) copyTree(to *slab.Locked, k *slab.Key, l slab.Locked, it slab.Item) error {
 	source, c := &container{s: s, l: l}, &container{s: s, l: *to, k: *k}
 	source.open(typeOf(it), it)
@@ -139,7 +139,7 @@ func (s *Space) copyTree(to *slab.Locked, k *slab.Key, l slab.Locked, it slab.It
 	if err := c.resize(len(source.v)); err != nil {
 		return err
 	}
-	copy(c.v, source.v[:min(len(c.v), len(source.v))]) // a stream's leaf, too
+	copy(c.v, source.v[:min(len(c.v), len(source.v))]) // includes a stream's leaf
 	c.main.inTree = source.main.inTree
 	err := error(nil)
 	if c.main.inTree {
@@ -163,7 +163,7 @@ func (s *Space) copyTree(to *slab.Locked, k *slab.Key, l slab.Locked, it slab.It
 	return err
 }
 
-// fill puts copies of all entries of another sequence into an empty tree.
+// fill copies all entries of source into an empty tree.
 func (q *sequence) fill(source *sequence) error {
 	for e := source.iterate(0, source.len(), false); e.Next(); {
 		r := record{fixed: source.fixedOf(e.p.node, source.raw(e.p)), key: e.Key()}

@@ -6,19 +6,20 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// DatabasesMax is how many databases clients can select. The numbers above are the store's own.
+// DatabasesMax is the number of databases that clients can select. Higher numbers are internal.
 const DatabasesMax = slab.CacheDB
 
-// These concern whole databases of the clients. All keys are locked, but for Count. Select comes after them.
+// These methods work on whole client databases. Except for Count, they require all keys to be locked. The caller must
+// call Select again afterwards.
 
-// Flush empties databases. Their memory is given back later.
+// Flush empties databases. Their memory is reclaimed later.
 func (s *Space) Flush(dbs ...uint16) error {
 	s.End()
 	return s.moved(s.held.FlushDatabases(s.nowMS, dbs...))
 }
 
-// FlushInPlace is Flush for a store with replicas, which follow removals but not a change of where a database is
-// stored. It removes the keys one by one. LockEvery holds.
+// FlushInPlace is Flush for a store with replicas, which follow removals but not changes to the database mapping. It
+// removes the keys one by one. The caller has called LockEvery.
 func (s *Space) FlushInPlace(dbs ...uint16) (err error) {
 	var names [][]byte
 	for _, db := range dbs {
@@ -42,7 +43,7 @@ func (s *Space) FlushInPlace(dbs ...uint16) (err error) {
 	return err
 }
 
-// Swap has two databases change places.
+// Swap swaps two databases.
 func (s *Space) Swap(a, b uint16) error {
 	s.End()
 	return s.moved(s.held.SwapDatabases(a, b, s.nowMS))
@@ -65,7 +66,7 @@ func (s *Space) Count(counts []slab.KeyCount, first uint16, nowMS int64) (exact 
 	return s.store.CountKeys(counts, first, nowMS, &s.held)
 }
 
-// LoadDatabases takes from a store which database is which, after it was restored.
+// LoadDatabases loads the database mapping from a restored store.
 func (x *Shared) LoadDatabases(store *slab.Store) {
 	store.LoadDatabases()
 	x.SetDatabases(store.Databases())

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// leafMax and leafMaxLong are how many bytes of entries a leaf has before it is split. To look through
-// one costs as much as the way to it; of lists and streams more is read at a time.
+// leafMax and leafMaxLong are the sizes in bytes at which a leaf is split. Searching such a leaf costs about as much as
+// descending to it. Lists and streams use larger leaves, because they are read in ranges.
 const (
 	leafMax     = 1000
 	leafMaxLong = 2000
@@ -21,13 +21,13 @@ func (q *sequence) leafMax() int {
 	return leafMax
 }
 
-// insert puts a record before the entry at p.
+// insert inserts a record before the entry at p.
 func (q *sequence) insert(p place, r *record) error { return q.edit(p, 0, r) }
 
-// replace puts a record in the place of the entry at p, with the same key or order.
+// replace replaces the entry at p with a record that has the same key or order.
 func (q *sequence) replace(p place, r *record) error { return q.edit(p, q.size(q.raw(p)), r) }
 
-// edit puts a record in the place of the entry at p, whose size is old, or before it, when that is 0.
+// edit replaces the entry at p, whose size is old, with a record. If old is 0, it inserts the record before p.
 func (q *sequence) edit(p place, old int, r *record) error {
 	size := q.recordSize(r)
 	if !q.inTree {
@@ -65,7 +65,7 @@ func (q *sequence) put(p place, old, size int, r *record) {
 	q.write(b[leafHead+p.at:], r, 0)
 }
 
-// recount changes how many entries there are below the nodes on the way to a leaf.
+// recount adjusts the entry counts on the path to a leaf.
 func (q *sequence) recount(n slab.Node, by int) {
 	q.trace(n)
 	q.count += by
@@ -76,14 +76,14 @@ func (q *sequence) recount(n slab.Node, by int) {
 	}
 }
 
-// handOver takes entries from the count of the leaf that the path leads to, for one beside it.
+// handOver subtracts entries from the count of the path's leaf, because they move to a new sibling.
 func (q *sequence) handOver(count int) {
 	if h := q.c.s.h; h.Level(q.root) > 0 {
 		inner(h.Content(q.path[0].node)).add(q.path[0].i, -count)
 	}
 }
 
-// begin makes the tree's first leaf.
+// begin creates the tree's first leaf.
 func (q *sequence) begin(r *record) error {
 	n := q.alone(r)
 	if n == 0 {
@@ -93,7 +93,7 @@ func (q *sequence) begin(r *record) error {
 	return nil
 }
 
-// alone makes a leaf of one record; 0: there is no memory.
+// alone creates a leaf with one record. It returns 0 if there is no memory.
 func (q *sequence) alone(r *record) slab.Node {
 	s := q.c.s
 	if !q.gatherLongs(0, r) {
@@ -113,7 +113,7 @@ func (q *sequence) alone(r *record) slab.Node {
 	return n
 }
 
-// rebuild makes one leaf, or two, in the place of one that has no room for a change.
+// rebuild replaces a leaf that has no room for an edit with one or two new leaves.
 func (q *sequence) rebuild(p place, old, size int, r *record) error {
 	q.trace(p.node)
 	b, s := q.leafOf(p.node), q.c.s
@@ -144,7 +144,7 @@ func (q *sequence) rebuild(p place, old, size int, r *record) error {
 	return nil
 }
 
-// isEdge reports whether the path leads to the last leaf, or with end 0 to the first.
+// isEdge reports whether the path leads to the first leaf (end is 0) or the last (end is 1).
 func (q *sequence) isEdge(end int) bool {
 	h := q.c.s.h
 	for level := range h.Level(q.root) {
@@ -156,8 +156,8 @@ func (q *sequence) isEdge(end int) bool {
 	return true
 }
 
-// extend puts a record into a leaf of its own after the last one, or with end 0 before the first: what
-// grows at its ends has full leaves.
+// extend puts a record into a new first leaf (end is 0) or last leaf (end is 1). A container that grows at its ends
+// therefore has full leaves.
 func (q *sequence) extend(r *record, end int) error {
 	if !q.prepare() {
 		return ErrMemory
@@ -176,7 +176,7 @@ func (q *sequence) extend(r *record, end int) error {
 	return nil
 }
 
-// orderAt is the order of a leaf's first entry.
+// orderAt returns the order of a leaf's first entry.
 func (q *sequence) orderAt(n slab.Node) uint64 {
 	if q.order != byKey {
 		return 0
@@ -188,8 +188,8 @@ func (q *sequence) orderAt(n slab.Node) uint64 {
 	return q.orderOf(q.fixedOf(n, q.raw(p)), key)
 }
 
-// setOrder says where the first leaf begins, to which the path leads: the first child of a node may have
-// entries that came before what its record says.
+// setOrder updates the starting order of the first leaf along the path. That is necessary because a node's first child
+// may hold entries below its recorded order.
 func (q *sequence) setOrder(order uint64) {
 	h := q.c.s.h
 	for level := range h.Level(q.root) {
@@ -198,8 +198,8 @@ func (q *sequence) setOrder(order uint64) {
 	}
 }
 
-// swap makes new leaves of the entries in the Space's memory, in the place of the one that p is in. false:
-// there is no memory, and nothing changed but the parents of long strings.
+// swap replaces p's leaf with new leaves built from Space.packed. It returns false if there is no memory, in which case
+// only the parents of long strings have changed.
 func (q *sequence) swap(p place, old, count int) bool {
 	s, b := q.c.s, q.c.s.packed
 	cut, at, order := 0, 0, uint64(0)
@@ -234,8 +234,7 @@ func (q *sequence) swap(p place, old, count int) bool {
 	return true
 }
 
-// slack is the room for so many bytes of entries and some more, so that the next ones do not come to a
-// leaf that is full.
+// slack returns the size of a leaf for used bytes of entries, with some room for later inserts.
 func (q *sequence) slack(used int) int {
 	if q.order == byPlace {
 		return max(used, q.leafMax())
@@ -243,8 +242,8 @@ func (q *sequence) slack(used int) int {
 	return used + used/16
 }
 
-// leave frees the leaf that p is in, when n has taken its place, with one entry more if old is 0; else
-// with another one for that at p, whose long strings go.
+// leave replaces p's leaf with n and frees it. If old is 0, n has one more entry. Otherwise n has replaced the entry at
+// p, whose long strings are freed.
 func (q *sequence) leave(p place, old int, n slab.Node) {
 	if old > 0 {
 		q.dropLongs(p)
@@ -257,7 +256,7 @@ func (q *sequence) leave(p place, old int, n slab.Node) {
 	}
 }
 
-// replaceNode makes what names a node on the path name another one.
+// replaceNode updates the parent or root reference to a node on the path.
 func (q *sequence) replaceNode(level int, was, is slab.Node) {
 	h := q.c.s.h
 	if was == q.root {
@@ -270,8 +269,8 @@ func (q *sequence) replaceNode(level int, was, is slab.Node) {
 	h.SetParent(is, s.node)
 }
 
-// split says where the entries in the Space's memory become two leaves: so many and their bytes go to the
-// first, and where the second begins. 0: they cannot.
+// split divides the entries in Space.packed between two leaves. It returns the number and size of the first leaf's
+// entries, and the order at which the second begins. cut is 0 if they cannot be divided.
 func (q *sequence) split(count int) (cut, at int, order uint64) {
 	b := q.c.s.packed
 	if q.order == byHash {
@@ -286,7 +285,7 @@ func (q *sequence) split(count int) (cut, at int, order uint64) {
 	return cut, at, order
 }
 
-// packedKey is the key of an entry in the Space's memory.
+// packedKey returns the key of an entry in Space.packed.
 func (q *sequence) packedKey(e []byte) []byte {
 	if !q.keyed {
 		return nil
@@ -299,13 +298,13 @@ func (q *sequence) packedKey(e []byte) []byte {
 	return s.readLong(s.longs[binary.LittleEndian.Uint16(e[q.fixed+size:])], n, longOther)
 }
 
-// orderMask: a leaf of hashes begins at one that has these bits only, so that a cursor of SCAN is a number
-// that every client can keep.
+// A hash-ordered leaf begins at an order with only the bits of orderMask set, so that a SCAN cursor is small enough for
+// every client.
 const orderMask = ^uint64(1<<cursorShift - 1)
 
 const cursorShift = 16
 
-// splitByHash puts the entries in the Space's memory into two halves, by their hashes.
+// splitByHash partitions the entries in Space.packed into two halves by hash.
 func (q *sequence) splitByHash(count int) (cut, at int, order uint64) {
 	s := q.c.s
 	s.hashes = s.hashes[:0]

@@ -3,15 +3,15 @@ package object
 import "github.com/pandabeardb/panda/slab"
 
 const (
-	// embeddedMax is the longest string that Redis keeps beside its key.
+	// embeddedMax is the longest string that Redis encodes as embstr.
 	embeddedMax = 44
-	// listpackMax is the size of a list's listpack where list-max-listpack-size counts elements.
+	// listpackMax is the byte limit of a list's listpack if list-max-listpack-size counts elements.
 	listpackMax = 8192
-	// Redis's listpack has a head and an end, and each entry about two bytes beside its string.
+	// A Redis listpack has a header and a terminator, and about two extra bytes per entry.
 	listpackOverhead, listpackEntryOverhead = 7, 2
 )
 
-// Encoding returns what OBJECT ENCODING says of a key; false: there is none. It does not count as a use.
+// Encoding returns a key's OBJECT ENCODING, or false if the key does not exist. It does not count as an access.
 func (s *Space) Encoding(name []byte) (encoding string, ok bool) {
 	l, it := s.look(s.closed(name))
 	defer l.Settle()
@@ -74,7 +74,7 @@ func (c *container) isSmallList() bool {
 	return room >= 0
 }
 
-// isSmallSet reports whether Redis would keep a set that is no intset in a listpack.
+// isSmallSet reports whether Redis would use a listpack for a set that is not an intset.
 func (c *container) isSmallSet() bool {
 	r, onlyInts := c.s.rules(), true
 	if c.main.len() > r.SetEntries {

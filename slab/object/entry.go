@@ -6,36 +6,36 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// An entry of a stream lies in memory as one string, without what its stream knows already:
+// A stream entry is stored as one string, which omits the data that is in the stream's head:
 //
-//	how     1   which names (3 bits), bytes of the second number (2), of the milliseconds (3)
-//	ms          since the stream's base, the lowest byte first; or, in 8 bytes, since 1970
-//	seq         likewise
-//	fields      the values, the last without its length, if the names are one of the stream's lists;
-//	            else names and values in turn
+//	how     1   name list (3 bits), size code of seq (2), size code of ms (3)
+//	ms          little-endian; relative to the stream's base, or to 1970 if it has 8 bytes
+//	seq         little-endian
+//	fields      if the names match one of the stream's lists, only the values, the last without its length;
+//	            otherwise alternating names and values
 //
-// So a stream's head has, behind what is in files, too:
+// In memory, these fields follow the persisted part of a stream's head:
 //
 //	base    8   the milliseconds of its first entry
 //	size    2   of the lists
-//	lists       of names: each its length, then the names
+//	lists       the name lists, each preceded by its length
 const (
 	baseAt    = streamHeadAt + streamHeadSize
 	listsAt   = baseAt + 8 + 2
-	listsMax  = 7    // what 3 bits can say
-	listsSize = 1000 // more is no saving
+	listsMax  = 7    // the range of 3 bits
+	listsSize = 1000 // longer lists would not save memory
 
 	howSize    = 1
 	entryExtra = howSize + 8 + 8
 )
 
-// How many bytes a number has, by its bits of how.
+// The size in bytes of a number, for each size code.
 var (
 	msSizes  = [8]int{0, 1, 2, 3, 4, 5, 6, 8}
 	seqSizes = [4]int{0, 1, 2, 8}
 )
 
-// sizeIn is the first of some sizes that a number fits in.
+// sizeIn returns the index of the first size that can hold v.
 func sizeIn(sizes []int, v uint64) (i int) {
 	for i < len(sizes)-1 && v>>(8*sizes[i]) != 0 {
 		i++
@@ -63,7 +63,7 @@ func (c *container) listsLen() int     { return int(binary.LittleEndian.Uint16(c
 func (c *container) lists() []byte     { return c.v[listsAt:][:c.listsLen()] }
 func (c *container) setListsLen(n int) { binary.LittleEndian.PutUint16(c.v[baseAt+8:], uint16(n)) }
 
-// pack is an entry as it lies in memory, in memory of the Space's.
+// pack encodes an entry for storage, in a buffer of the Space.
 func (c *container) pack(id ID, fields []byte) ([]byte, error) {
 	if c.v == nil {
 		if err := c.resize(listsAt + leafHead + min(len(fields), packedMax) + entryExtra); err != nil {
@@ -118,8 +118,8 @@ func appendNames(dst, fields []byte) []byte {
 	return dst
 }
 
-// listOf says which of the stream's lists has the names of fields, from 1 on, and makes one if there is
-// room; 0: none.
+// listOf returns the number (from 1) of the stream's list that matches the names in fields. It adds a list if there is
+// room, and otherwise returns 0.
 func (c *container) listOf(fields []byte) (list int) {
 	for lists := c.lists(); len(lists) > 0; {
 		list++
@@ -161,7 +161,7 @@ func haveNames(fields, names []byte) bool {
 	return len(fields) == 0 && len(names) == 0
 }
 
-// areFields reports whether a string from a file is names and values in turn.
+// areFields reports whether bytes from a file are well-formed pairs of names and values.
 func areFields(b []byte) bool {
 	r, count := reader{b, false}, 0
 	for ; len(r.rest) > 0 && !r.damaged; count++ {
@@ -170,7 +170,7 @@ func areFields(b []byte) bool {
 	return !r.damaged && count%2 == 0
 }
 
-// idIn is the ID of an entry, whose how stands first, and how many bytes stand before its fields.
+// idIn returns the ID of a packed entry, and the offset of its fields.
 func (c *container) idIn(b []byte) (id ID, size int) {
 	how := b[0]
 	ms, seq := msSizes[how&7], seqSizes[how>>3&3]
@@ -181,7 +181,7 @@ func (c *container) idIn(b []byte) (id ID, size int) {
 	return id, howSize + ms + seq
 }
 
-// fieldsIn are the fields of an entry.
+// fieldsIn returns the fields of a packed entry.
 func (c *container) fieldsIn(b []byte) Fields {
 	_, at := c.idIn(b)
 	f := Fields{rest: b[at:]}
@@ -194,8 +194,8 @@ func (c *container) fieldsIn(b []byte) Fields {
 	return f
 }
 
-// idAt is the ID of the entry e of a leaf; with 0, of the item's leaf or of the Space's memory. Of a long
-// string it reads the first piece only.
+// idAt returns the ID of entry e in leaf n. If n is 0, e is in the item's leaf or in a buffer of the Space. It reads
+// only the first piece of a long string.
 func (q *sequence) idAt(n slab.Node, e []byte) ID {
 	size, at := length(e)
 	if e = e[at:]; size > inlineMax {
@@ -212,7 +212,7 @@ func (q *sequence) idAt(n slab.Node, e []byte) ID {
 	return id
 }
 
-// fixedOf is what the entry e of a leaf is found by beside its key, borrowed until the next call.
+// fixedOf returns the fixed part of the sort key of entry e in leaf n. The result is borrowed until the next call.
 func (q *sequence) fixedOf(n slab.Node, e []byte) []byte {
 	switch {
 	case q.ids:

@@ -3,16 +3,16 @@ package object
 import "errors"
 
 var (
-	// ErrWrongType: the key has a value of another type.
+	// ErrWrongType means that the key holds a value of another type.
 	ErrWrongType = errors.New("object: the key has another type")
-	// ErrMemory: there is no memory for the change, and nothing was changed.
+	// ErrMemory means that there is no memory for the change. Nothing was changed.
 	ErrMemory = errors.New("object: out of memory")
-	// ErrTooLong: a key, or a string, is longer than the store takes.
+	// ErrTooLong means that a key or string exceeds the store's limit.
 	ErrTooLong = errors.New("object: too long")
-	// ErrOldPeers: a node of the cluster could not apply the change. See slab.Store.SetOldPeers.
+	// ErrOldPeers means that a node of the cluster could not apply the change. See slab.Store.SetOldPeers.
 	ErrOldPeers = errors.New("object: a node of the cluster runs an older release")
-	// ErrElsewhere: a string is on flash, and its command has not had it recalled.
+	// ErrElsewhere means that a string is on flash and was not loaded before the command ran.
 	ErrElsewhere = errors.New("object: the value is on flash; name its key in the command")
-	// ErrDamaged: packed entries that are not what AppendPacked writes.
+	// ErrDamaged means that packed entries are not in the format that AppendPacked writes.
 	ErrDamaged = errors.New("object: packed entries are damaged")
 )

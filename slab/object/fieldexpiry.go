@@ -22,7 +22,7 @@ const (
 	timedLeafAt = slab.ObjectDue + timeSize
 )
 
-// ExpiresAtMS returns the expiry time of a field that exists; 0: it has none.
+// ExpiresAtMS returns the expiry time of an existing field, or 0 if it has none.
 func (h *Hash) ExpiresAtMS(field []byte) int64 {
 	if !h.isTimed() {
 		return 0
@@ -30,7 +30,7 @@ func (h *Hash) ExpiresAtMS(field []byte) int64 {
 	return (*container)(h).expiryOf(field)
 }
 
-// EarliestExpiryMS returns the earliest expiry time of all fields, expired ones included; 0: none has one.
+// EarliestExpiryMS returns the earliest expiry time of all fields, including expired ones, or 0 if none has one.
 func (h *Hash) EarliestExpiryMS() int64 {
 	if !h.isTimed() {
 		return 0
@@ -41,7 +41,7 @@ func (h *Hash) EarliestExpiryMS() int64 {
 // HasExpired reports whether there are fields for RemoveExpired.
 func (h *Hash) HasExpired() bool { return h.isTimed() && h.s.Over(h.EarliestExpiryMS()) }
 
-// MayExpireFields returns the error with which Expire would refuse any time.
+// MayExpireFields returns an error if Expire would currently refuse to set any expiry time.
 func (s *Space) MayExpireFields() error {
 	if s.store.HasOldPeers() {
 		return ErrOldPeers
@@ -49,7 +49,7 @@ func (s *Space) MayExpireFields() error {
 	return nil
 }
 
-// Expire gives a field that exists an expiry time; 0: none. After an error the field is as it was.
+// Expire sets the expiry time of an existing field, or removes it if atMS is 0. After an error the field is unchanged.
 func (h *Hash) Expire(field []byte, atMS int64) error {
 	c := (*container)(h)
 	if atMS != 0 {
@@ -221,7 +221,7 @@ func (c *container) widenHash() error {
 	return nil
 }
 
-// syncExpiry keeps the store's count of hashes with expiry times right.
+// syncExpiry updates the store's count of hashes with expiry times.
 func (c *container) syncExpiry() {
 	if c.linked && (c.v[1]^c.flags)&flagTimed != 0 {
 		c.l.SetTimed(c.it, c.flags&flagTimed != 0)
@@ -230,7 +230,7 @@ func (c *container) syncExpiry() {
 
 func (c *container) noteExpiry(field []byte, atMS int64) {
 	c.changed = true
-	if c.tells {
+	if c.logsSteps {
 		c.steps = appendExpiry(c.steps, field, atMS)
 	}
 }

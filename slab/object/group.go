@@ -5,13 +5,13 @@ import (
 	"encoding/binary"
 )
 
-// A stream's groups are entries of its second sequence. Their keys, with numbers whose first
-// byte is the highest, and values:
+// A stream's consumer groups are entries of its second sequence. Numbers in the keys are big-endian.
 //
-//	'g' name                       number 4, last ID 16, entries read 8      a group
-//	'c' group 4, name              number 4, seen 8, active 8                 its consumers
-//	'p' group 4, ID 16             consumer 4, delivered 8, times 8           what is pending
-//	'q' group 4, consumer 4, ID 16                                            the same, by consumer
+//	key                            value
+//	'g' name                       number 4, last ID 16, entries read 8     a group
+//	'c' group 4, name              number 4, seen 8, active 8               a consumer
+//	'p' group 4, ID 16             consumer 4, delivered 8, times 8         a pending entry
+//	'q' group 4, consumer 4, ID 16                                          the same, indexed by consumer
 const (
 	keyGroup    = 'g'
 	keyConsumer = 'c'
@@ -29,28 +29,28 @@ type Group struct {
 	name   []byte
 	number uint32
 
-	LastID      ID    // that was delivered
-	EntriesRead int64 // -1: nobody knows
+	LastID      ID    // the last delivered entry
+	EntriesRead int64 // -1 if unknown
 }
 
 // Consumer is a consumer of a group.
 type Consumer struct {
 	Name     []byte
-	SeenMS   int64 // when it last asked
-	ActiveMS int64 // when it last got something; -1: never
+	SeenMS   int64 // time of its last request
+	ActiveMS int64 // time of its last delivery; -1: never
 	number   uint32
 }
 
-// Pending is an entry that a consumer has and has not acknowledged.
+// Pending is an entry that has been delivered to a consumer but not acknowledged.
 type Pending struct {
 	ID          ID
 	DeliveredMS int64
-	Times       uint64 // that it was delivered
+	Times       uint64 // number of deliveries
 
 	consumer uint32
 }
 
-// groupKey writes a key into the Space's memory.
+// groupKey builds a key in a buffer of the Space.
 func (c *container) groupKey(kind byte, numbers []uint32, rest []byte) []byte {
 	b := append(c.s.groupKey[:0], kind)
 	for _, n := range numbers {
@@ -61,8 +61,7 @@ func (c *container) groupKey(kind byte, numbers []uint32, rest []byte) []byte {
 	return b
 }
 
-// Group finds a group; nil: there is none of that name. name is borrowed as long as the Group
-// is used.
+// Group returns the named group, or nil. The Group borrows name.
 func (s *Stream) Group(name []byte) *Group {
 	c := (*container)(s)
 	p, ok := c.side.seek(nil, c.groupKey(keyGroup, nil, name))
@@ -82,7 +81,7 @@ func (c *container) groupOf(p place) *Group {
 	}
 }
 
-// MakeGroup makes a group; nil without an error: there is one of that name.
+// MakeGroup creates a group. It returns nil and no error if the group already exists.
 func (s *Stream) MakeGroup(name []byte, last ID, entriesRead int64) (*Group, error) {
 	c := (*container)(s)
 	if s.Group(name) != nil {
@@ -97,7 +96,7 @@ func (s *Stream) MakeGroup(name []byte, last ID, entriesRead int64) (*Group, err
 	return g, nil
 }
 
-// Groups returns all groups by name.
+// Groups returns all groups, sorted by name.
 func (s *Stream) Groups() (list []*Group) {
 	c := (*container)(s)
 	first, end := c.sideRange([]byte{keyGroup})
@@ -109,7 +108,7 @@ func (s *Stream) Groups() (list []*Group) {
 	return list
 }
 
-// sideRange is the ranks of the second sequence's keys with a prefix.
+// sideRange returns the range of ranks of the second sequence's keys with a prefix.
 func (c *container) sideRange(prefix []byte) (first, end int) {
 	p, _ := c.side.seek(nil, prefix)
 	end = c.side.len()
@@ -124,7 +123,7 @@ func (c *container) sideRange(prefix []byte) (first, end int) {
 	return c.side.rank(p), end
 }
 
-// setSide gives a key of the second sequence a value.
+// setSide sets the value of a key in the second sequence.
 func (c *container) setSide(key, value []byte) error {
 	c.newID()
 	r := record{key: key, value: value}
@@ -157,10 +156,10 @@ func (c *container) dropSides(prefix []byte) {
 	}
 }
 
-// Name is the group's name.
+// Name returns the group's name.
 func (g *Group) Name() []byte { return g.name }
 
-// Save keeps what was changed of LastID and EntriesRead.
+// Save stores LastID and EntriesRead.
 func (g *Group) Save() error {
 	var v [groupSize]byte
 	binary.LittleEndian.PutUint32(v[:], g.number)
@@ -170,7 +169,7 @@ func (g *Group) Save() error {
 	return g.c.setSide(g.c.groupKey(keyGroup, nil, g.name), v[:])
 }
 
-// Destroy removes the group with all that it has.
+// Destroy removes the group with its consumers and pending entries.
 func (g *Group) Destroy() {
 	for _, kind := range []byte{keyConsumer, keyPending, keyOwned} {
 		g.c.dropSides(g.c.groupKey(kind, []uint32{g.number}, nil))
@@ -178,7 +177,7 @@ func (g *Group) Destroy() {
 	g.c.dropSide(g.c.groupKey(keyGroup, nil, g.name))
 }
 
-// Consumer finds a consumer; false: there is none of that name.
+// Consumer returns the named consumer, or false if it does not exist.
 func (g *Group) Consumer(name []byte) (Consumer, bool) {
 	p, ok := g.c.side.seek(nil, g.c.groupKey(keyConsumer, []uint32{g.number}, name))
 	if !ok {
@@ -197,8 +196,7 @@ func (g *Group) consumerOf(p place) Consumer {
 	}
 }
 
-// SaveConsumer keeps a consumer's times, and makes it if Consumer did not find it: then with
-// its name and times only.
+// SaveConsumer stores a consumer's times. To create a consumer, pass one with only the name and times set.
 func (g *Group) SaveConsumer(c *Consumer) error {
 	if c.number == 0 {
 		g.c.stream.numbers++
@@ -212,7 +210,7 @@ func (g *Group) SaveConsumer(c *Consumer) error {
 	return g.c.setSide(g.c.groupKey(keyConsumer, []uint32{g.number}, c.Name), v[:])
 }
 
-// RemoveConsumer removes a consumer and what is pending with it, and says how much that was.
+// RemoveConsumer removes a consumer and its pending entries, and returns the number of those entries.
 func (g *Group) RemoveConsumer(c Consumer) (pending int) {
 	for _, p := range g.PendingOf(c, ID{}, -1) {
 		g.Acknowledge(p.ID)
@@ -222,7 +220,7 @@ func (g *Group) RemoveConsumer(c Consumer) (pending int) {
 	return pending
 }
 
-// Consumers returns all consumers by name.
+// Consumers returns all consumers, sorted by name.
 func (g *Group) Consumers() (list []Consumer) {
 	first, end := g.c.sideRange(g.c.groupKey(keyConsumer, []uint32{g.number}, nil))
 	for e := g.c.side.iterate(first, end-first, false); e.Next(); {
@@ -233,19 +231,20 @@ func (g *Group) Consumers() (list []Consumer) {
 	return list
 }
 
-// PendingCount is how many entries are pending in the group.
+// PendingCount returns the number of pending entries in the group.
 func (g *Group) PendingCount() int {
 	first, end := g.c.sideRange(g.c.groupKey(keyPending, []uint32{g.number}, nil))
 	return end - first
 }
 
-// PendingCountOf is how many entries are pending with a consumer.
+// PendingCountOf returns the number of a consumer's pending entries.
 func (g *Group) PendingCountOf(c Consumer) int {
 	first, end := g.c.sideRange(g.c.groupKey(keyOwned, []uint32{g.number, c.number}, nil))
 	return end - first
 }
 
-// Deliver makes an entry pending with a consumer, whoever had it, as p says: its times.
+// Deliver makes an entry pending for consumer c, with the delivery time and count in p. It takes the entry from any
+// previous owner.
 func (g *Group) Deliver(c Consumer, p Pending) error {
 	id := p.ID.bytes()
 	if old, ok := g.Pending(p.ID); ok && old.consumer != c.number {
@@ -261,7 +260,7 @@ func (g *Group) Deliver(c Consumer, p Pending) error {
 	return g.c.setSide(g.c.groupKey(keyOwned, []uint32{g.number, c.number}, id[:]), nil)
 }
 
-// Pending finds an entry that is pending.
+// Pending returns the pending entry with an ID, if there is one.
 func (g *Group) Pending(id ID) (Pending, bool) {
 	b := id.bytes()
 	at, ok := g.c.side.seek(nil, g.c.groupKey(keyPending, []uint32{g.number}, b[:]))
@@ -271,7 +270,7 @@ func (g *Group) Pending(id ID) (Pending, bool) {
 	return g.pendingOf(at), true
 }
 
-// LastPending is the pending entry with the highest ID, of a group that has some.
+// LastPending returns the pending entry with the highest ID. The group must have one.
 func (g *Group) LastPending() Pending {
 	_, end := g.c.sideRange(g.c.groupKey(keyPending, []uint32{g.number}, nil))
 	return g.pendingOf(g.c.side.place(end - 1))
@@ -285,10 +284,10 @@ func (g *Group) pendingOf(p place) Pending {
 	}
 }
 
-// Has reports whether an entry is pending with a consumer.
+// Has reports whether the consumer owns a pending entry.
 func (c Consumer) Has(p Pending) bool { return c.number == p.consumer }
 
-// Owner is who of a group's consumers has a pending entry.
+// Owner returns the consumer that owns a pending entry.
 func Owner(consumers []Consumer, p Pending) (c Consumer) {
 	for _, c = range consumers {
 		if c.Has(p) {
@@ -298,7 +297,7 @@ func Owner(consumers []Consumer, p Pending) (c Consumer) {
 	return Consumer{}
 }
 
-// Acknowledge takes an entry out of what is pending, and reports whether it was there.
+// Acknowledge removes a pending entry, and reports whether it existed.
 func (g *Group) Acknowledge(id ID) bool {
 	p, ok := g.Pending(id)
 	if !ok {
@@ -310,7 +309,7 @@ func (g *Group) Acknowledge(id ID) bool {
 	return true
 }
 
-// PendingFrom returns what is pending in the group from an ID on, at most count; -1: all.
+// PendingFrom returns up to count pending entries from an ID on, or all of them if count is -1.
 func (g *Group) PendingFrom(id ID, count int) (list []Pending) {
 	b := id.bytes()
 	from, _ := g.c.side.seek(nil, g.c.groupKey(keyPending, []uint32{g.number}, b[:]))
@@ -322,7 +321,7 @@ func (g *Group) PendingFrom(id ID, count int) (list []Pending) {
 	return list
 }
 
-// PendingOf is PendingFrom for what is pending with a consumer.
+// PendingOf is PendingFrom for one consumer's entries.
 func (g *Group) PendingOf(c Consumer, id ID, count int) (list []Pending) {
 	b := id.bytes()
 	from, _ := g.c.side.seek(nil, g.c.groupKey(keyOwned, []uint32{g.number, c.number}, b[:]))
@@ -337,7 +336,7 @@ func (g *Group) PendingOf(c Consumer, id ID, count int) (list []Pending) {
 	return list
 }
 
-// most is how many of n a caller wants who asked for count.
+// most limits n to count, unless count is negative.
 func most(count, n int) int {
 	if count < 0 {
 		return n

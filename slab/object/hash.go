@@ -1,13 +1,12 @@
 package object
 
-// Hash is an open hash: fields and their values. A small one keeps the order in which its
-// fields came.
+// Hash is an open hash of fields and values. A small hash keeps its fields in insertion order.
 type Hash container
 
 // isTimed reports whether some fields have an expiry time. Only then can there be expired ones to hide.
 func (h *Hash) isTimed() bool { return h.flags&flagTimed != 0 }
 
-// Len is how many fields there are.
+// Len returns the number of fields.
 func (h *Hash) Len() int {
 	if h.isTimed() {
 		return h.main.len() - (*container)(h).countExpired()
@@ -30,7 +29,7 @@ func (h *Hash) Has(field []byte) bool {
 	return ok && !(h.isTimed() && (*container)(h).isExpired(field))
 }
 
-// Put gives a field a value and no expiry time, and reports whether the field is new.
+// Put sets a field's value and removes its expiry time. It reports whether the field is new.
 func (h *Hash) Put(field, value []byte) (added bool, err error) {
 	if h.isTimed() {
 		return (*container)(h).putTimed(field, value, false)
@@ -76,7 +75,7 @@ func (h *Hash) Delete(field []byte) bool {
 	return c.removeKey(field) && !expired
 }
 
-// At returns the field of a rank, 0 to Len()-1, and its value: to choose some at random.
+// At returns the field and value at a rank from 0 to Len()-1, for random sampling.
 func (h *Hash) At(rank int) (field, value []byte) {
 	if h.HasExpired() {
 		rank = (*container)(h).storedRank(rank)
@@ -85,15 +84,15 @@ func (h *Hash) At(rank int) (field, value []byte) {
 	return h.main.key(p), h.main.value(p)
 }
 
-// All goes over all fields.
+// All iterates over all fields.
 func (h *Hash) All() Iter {
 	i := h.main.iterate(0, h.main.len(), false)
 	i.hidesExpired = h.HasExpired()
 	return i
 }
 
-// Scan calls f with fields from a cursor on, some count of them, and returns the next cursor, 0
-// at the end. What is there from the first call to the last is shown, perhaps twice.
+// Scan calls f with about count fields from a cursor on, and returns the next cursor, or 0 at the end. A field that
+// exists throughout the scan is visited at least once.
 func (h *Hash) Scan(cursor uint64, count int, f func(field, value []byte)) (next uint64) {
 	hides := h.HasExpired()
 	return h.main.scan(cursor, count, func(p place) {

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// BenchmarkLongestHold says how long a lock is held at most while a large set grows, by -benchtime 10000000x
-// to ten million members, is deleted or expires, and while ticks free what is left. All is done three times in
-// the same way, and the shortest of each step counts: what the machine does meanwhile comes at other steps.
+// BenchmarkLongestHold reports the longest lock hold while a large set grows (to ten million members with -benchtime
+// 10000000x), is deleted or expires, and is freed by ticks. It runs three times and takes the minimum for each step,
+// which filters out noise from the machine.
 func BenchmarkLongestHold(b *testing.B) {
 	const rounds = 3
 	began := time.Now()
@@ -39,7 +39,7 @@ func BenchmarkLongestHold(b *testing.B) {
 	}
 }
 
-// holdSteps makes a set and ends it. It calls done after each step with keys locked.
+// holdSteps builds a set, and then deletes it or lets it expire. It calls done after each step with keys locked.
 func holdSteps(b *testing.B, end string, done func(what string)) {
 	s, name, member, at := newSpace(b, 2<<30), []byte("set"), make([]byte, 8), int64(now)
 	held := func(what string, f func()) {

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// These methods work on one foreseen key, which the caller has not locked, and record no Change. Each reports whether it
-// could do its work at once. If not, nothing has happened, and the caller locks the key and uses the other methods.
+// These methods work on one key that was passed to Expect and is not locked, and record no Change. Each reports whether
+// it could complete at once. If not, nothing has happened, and the caller locks the key and uses the other methods.
 
 // Peeked is a string that Peek has found.
 type Peeked = slab.Peeked
@@ -32,7 +32,7 @@ func (s *Space) foreseen(key int) *slab.Key {
 	return nil
 }
 
-// Rewrite is SetString without an expiry, for a key that has a string of the same length and nothing else.
+// Rewrite is SetString without an expiry, for a key that holds a bare string (slab.Item.Bare) of the same length.
 func (s *Space) Rewrite(key int, value []byte, nowMS int64) bool {
 	k, e := s.foreseen(key), &s.inPlace
 	if k == nil || !s.h.TryInPlace(k, nowMS, e) {

@@ -9,17 +9,17 @@ import (
 // MaxKeyLen is the longest key, in bytes.
 const MaxKeyLen = slab.MaxKeyLen
 
-// Info is what is known of a key.
+// Info describes a key.
 type Info struct {
 	Type        Type
 	ExpiresAtMS int64 // milliseconds since the epoch; 0: never
-	IdleMS      int64 // since it was last used, before this look
+	IdleMS      int64 // time since the last access before this call
 	Frequency   int   // as Redis's LFU counter
-	Bytes       int   // of memory
+	Bytes       int   // memory used
 	Evictable   bool
 }
 
-// Info tells about a key; false: there is none of that name. It does not count as a use.
+// Info describes a key, or returns false if it does not exist. It does not count as an access.
 func (s *Space) Info(name []byte) (i Info, ok bool) {
 	k := s.closed(name)
 	l, it := s.look(k)
@@ -44,7 +44,7 @@ func (s *Space) EvictionRank(name []byte) int64 {
 	return l.Rank(it, s.nowMS)
 }
 
-// Type is the type of a key; false: there is none of that name.
+// Type returns the type of a key, or false if it does not exist.
 func (s *Space) Type(name []byte) (t Type, ok bool) {
 	k := s.closed(name)
 	l, it := s.look(k)
@@ -55,13 +55,13 @@ func (s *Space) Type(name []byte) (t Type, ok bool) {
 	return typeOf(it), true
 }
 
-// Exists reports whether there is a key of that name.
+// Exists reports whether a key exists.
 func (s *Space) Exists(name []byte) bool {
 	_, ok := s.Type(name)
 	return ok
 }
 
-// Use notes that a key is in use, without a look at its value: TOUCH. false: there is none.
+// Use records an access to a key without reading its value, for TOUCH. It reports whether the key exists.
 func (s *Space) Use(name []byte) bool {
 	l, it := s.look(s.closed(name))
 	defer l.Settle()
@@ -71,7 +71,7 @@ func (s *Space) Use(name []byte) bool {
 	return !it.IsNil()
 }
 
-// Version differs whenever a key changed, for WATCH; 0: there is none.
+// Version returns a number that changes whenever the key does, for WATCH. It is 0 for a missing key.
 func (s *Space) Version(name []byte) uint64 {
 	l, it := s.look(s.closed(name))
 	defer l.Settle()
@@ -82,7 +82,7 @@ func (s *Space) Version(name []byte) uint64 {
 	return it.Version() ^ uint64(it.ExpiresAtMS())*odd
 }
 
-// closed is the key of a name that nothing is open for writing by.
+// closed returns the key for a name, after saving any container that is open for writing under that name.
 func (s *Space) closed(name []byte) *slab.Key {
 	k := s.find(name)
 	if s.used > 0 {
@@ -112,11 +112,11 @@ func (s *Space) Remove(name []byte) bool {
 	return existed
 }
 
-// EndMaxMS is the latest end that a key can have, in 8,900 years.
+// EndMaxMS is the latest expiry time that a key can have, in about 8,900 years.
 const EndMaxMS = 1<<48 - 1
 
-// Expire gives a key another end, in milliseconds since the epoch; 0: none. One that is over
-// removes the key. false: there is none of that name.
+// Expire sets a key's expiry time in milliseconds since the epoch, or removes it if atMS is 0. A time in the past
+// removes the key. It returns false if the key does not exist.
 func (s *Space) Expire(name []byte, atMS int64) (ok bool, err error) {
 	if s.Over(atMS) {
 		return s.Remove(name), nil
@@ -139,5 +139,5 @@ func (s *Space) Expire(name []byte, atMS int64) (ok bool, err error) {
 	return true, ErrMemory
 }
 
-// expireTries is how often room is made for the field: other loops may take it.
+// expireTries is the number of attempts to make room for the expiry field, since other loops may take the freed memory.
 const expireTries = 16

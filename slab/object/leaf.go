@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// A leaf is packed entries: how many, their bytes, and the entries. A small container's only one is in
-// its item's value, the others are the content of nodes.
+// A leaf holds packed entries, preceded by their count and total size. A small container's only leaf is in its item's
+// value. All other leaves are the content of nodes.
 type leaf []byte
 
 const leafHead = 4
@@ -21,15 +21,16 @@ func (b leaf) set(count, used int) {
 	binary.LittleEndian.PutUint16(b[2:], uint16(used))
 }
 
-// splice makes room for size bytes in the place of old ones, in a leaf that has it.
+// splice resizes the old bytes at offset at to size bytes, and adds count to the number of entries. The leaf must have
+// room.
 func (b leaf) splice(at, old, size, count int) {
 	used := b.used()
 	copy(b[leafHead+at+size:], b[leafHead+at+old:leafHead+used])
 	b.set(b.count()+count, used-old+size)
 }
 
-// An inner node has a record for each of its children: the node, how many entries are below it, and
-// the order from which on they are there.
+// An inner node has a record for each child: the node, the number of entries below it, and the order at which they
+// begin.
 type inner []byte
 
 const (
@@ -57,12 +58,12 @@ func (b inner) set(i int, c child) {
 	binary.LittleEndian.PutUint64(r[childOrder:], c.order)
 }
 
-// open moves the records from i on, of n, by one.
+// open makes room for a record at index i of n.
 func (b inner) open(i, n int) {
 	copy(b[slab.ChildrenAt+(i+1)*slab.ChildSize:], b[slab.ChildrenAt+i*slab.ChildSize:slab.ChildrenAt+n*slab.ChildSize])
 }
 
-// close removes the record i of n.
+// close removes record i of n.
 func (b inner) close(i, n int) {
 	copy(b[slab.ChildrenAt+i*slab.ChildSize:], b[slab.ChildrenAt+(i+1)*slab.ChildSize:slab.ChildrenAt+n*slab.ChildSize])
 }

@@ -2,7 +2,7 @@ package object
 
 import "bytes"
 
-// List is an open list. Elements are named by their index, 0 to Len()-1.
+// List is an open list. Its elements have indexes from 0 to Len()-1.
 type List container
 
 // End is one of a list's ends.
@@ -13,10 +13,10 @@ const (
 	Tail
 )
 
-// Len is how many elements there are.
+// Len returns the number of elements.
 func (l *List) Len() int { return l.main.len() }
 
-// At is an element, borrowed until the next change.
+// At returns an element, which is borrowed until the next change.
 func (l *List) At(index int) []byte { return l.main.key(l.main.place(index)) }
 
 // Push adds an element at an end.
@@ -27,8 +27,8 @@ func (l *List) Push(end End, element []byte) error {
 	return l.Insert(l.Len(), element)
 }
 
-// Pop removes the element at an end of a list that has one, and returns it, borrowed until the
-// next Pop or Take of the same Space.
+// Pop removes and returns the element at one end of a non-empty list. The result is borrowed until the next Pop or Take
+// on the same Space.
 func (l *List) Pop(end End) []byte {
 	index := 0
 	if end == Tail {
@@ -37,7 +37,7 @@ func (l *List) Pop(end End) []byte {
 	return (*container)(l).take(l.main.place(index))
 }
 
-// Insert puts an element before the one at index, or at the end.
+// Insert inserts an element before index, or appends it if index is Len().
 func (l *List) Insert(index int, element []byte) error {
 	c := (*container)(l)
 	if !c.fits(element) {
@@ -51,7 +51,7 @@ func (l *List) Insert(index int, element []byte) error {
 	return nil
 }
 
-// Set gives the element at index another value.
+// Set replaces the element at index.
 func (l *List) Set(index int, element []byte) error {
 	c := (*container)(l)
 	if !c.fits(element) {
@@ -72,8 +72,8 @@ func (l *List) Delete(index, count int) {
 	}
 }
 
-// Remove removes elements that are equal to one: count of them from the head, -count from the
-// tail, or all when count is 0. It says how many there were.
+// Remove removes occurrences of element: count of them from the head, -count from the tail, or all if count is 0. It
+// returns the number removed.
 func (l *List) Remove(element []byte, count int) (removed int) {
 	back := count < 0
 	if count < 0 {
@@ -100,7 +100,8 @@ func (l *List) Remove(element []byte, count int) (removed int) {
 	return removed
 }
 
-// Index finds an element that is equal to one, from index on, towards the head if back; -1: none.
+// Index returns the index of the first occurrence of element from index on, or -1. It searches towards the head if back
+// is true.
 func (l *List) Index(element []byte, index int, back bool) int {
 	for e := l.Range(index, l.Len(), back); e.Next(); {
 		if bytes.Equal(e.Key(), element) {
@@ -110,5 +111,5 @@ func (l *List) Index(element []byte, index int, back bool) int {
 	return -1
 }
 
-// Range goes over count elements from index on, towards the head if back.
+// Range iterates over count elements from index on, towards the head if back is true.
 func (l *List) Range(index, count int, back bool) Iter { return l.main.iterate(index, count, back) }

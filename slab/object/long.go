@@ -7,13 +7,14 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// A long string is a tree of nodes of its own, full but for the last: leaves without a head, whose children
-// count bytes. Its parent is the leaf that has its entry, which names it in its references.
+// A long string is stored in its own tree of nodes, all of which are full except the last. Its leaves have no header,
+// and its inner nodes count bytes instead of entries. The tree's parent is the leaf that holds the string's entry and
+// refers to it.
 
-// piecesMax is how many children the inner nodes of a long string have.
+// piecesMax is the maximum number of children in an inner node of a long string.
 const piecesMax = (slab.MaxContent - slab.ChildrenAt) / slab.ChildSize
 
-// storeLong keeps a string in nodes; 0: there is no memory.
+// storeLong stores a string in nodes, and returns the root, or 0 if there is no memory.
 func (q *sequence) storeLong(b []byte) slab.Node {
 	span, level := slab.MaxContent, uint8(0)
 	for len(b) > span {
@@ -27,7 +28,7 @@ func (q *sequence) storeLong(b []byte) slab.Node {
 	return n
 }
 
-// storePiece keeps what is below one node, which has room for span bytes.
+// storePiece stores b in a subtree that has room for span bytes.
 func (q *sequence) storePiece(b []byte, level uint8, span int) slab.Node {
 	l, h := &q.c.l, q.c.s.h
 	if level == 0 {
@@ -59,7 +60,7 @@ func (q *sequence) storePiece(b []byte, level uint8, span int) slab.Node {
 	return n
 }
 
-// Where a Space reads long strings to: what it returns, and what it compares these with.
+// The Space's buffers for long strings: two for results, and one for comparisons.
 const (
 	longKey = iota
 	longValue
@@ -83,13 +84,13 @@ func (s *Space) appendLong(dst []byte, n slab.Node, size int) []byte {
 	return dst
 }
 
-// longAt reads the string whose reference stands at the beginning of b, in an entry of a leaf.
+// longAt reads the long string whose reference number is at the start of b, in an entry of leaf n.
 func (c *container) longAt(n slab.Node, b []byte, size, memory int) []byte {
 	return c.s.readLong(c.s.h.Reference(n, int(binary.LittleEndian.Uint16(b))), size, memory)
 }
 
-// gatherLongs lists the long strings of a leaf (0: none), then those of a record, which it keeps. false:
-// there is no memory.
+// gatherLongs lists the long strings of leaf n (if not 0) in Space.longs, and then stores and appends those of r. It
+// returns false if there is no memory.
 func (q *sequence) gatherLongs(n slab.Node, r *record) bool {
 	s := q.c.s
 	s.longs = s.longs[:0]
@@ -115,7 +116,7 @@ func (q *sequence) gatherLongs(n slab.Node, r *record) bool {
 	return true
 }
 
-// dropFresh gives back the long strings of a record that found no place.
+// dropFresh frees the long strings of a record that could not be inserted.
 func (q *sequence) dropFresh() {
 	s := q.c.s
 	for _, n := range s.longs[s.fresh:] {
@@ -125,7 +126,7 @@ func (q *sequence) dropFresh() {
 	s.longs, s.freshBytes = s.longs[:s.fresh], 0
 }
 
-// keepLongs gives the long strings that a leaf names back to it.
+// keepLongs makes a leaf the parent of its long strings again.
 func (q *sequence) keepLongs(n slab.Node) {
 	h := q.c.s.h
 	for i := range h.References(n) {
@@ -135,7 +136,7 @@ func (q *sequence) keepLongs(n slab.Node) {
 	}
 }
 
-// dropLongs gives back the long strings of the entry at p.
+// dropLongs frees the long strings of the entry at p.
 func (q *sequence) dropLongs(p place) {
 	h, e := q.c.s.h, q.raw(p)
 	at := q.fixed
@@ -152,8 +153,8 @@ func (q *sequence) dropLongs(p place) {
 	}
 }
 
-// makeLeaf makes a leaf of packed entries, whose long strings are numbers in the Space's list, with room
-// for so many bytes at least; 0: there is no memory.
+// makeLeaf creates a leaf with at least room bytes from packed entries, whose long strings are indexes into
+// Space.longs. It returns 0 if there is no memory.
 func (q *sequence) makeLeaf(entries []byte, count, room int) slab.Node {
 	s, longs := q.c.s, 0
 	if len(s.longs) > 0 {
@@ -180,7 +181,7 @@ func (q *sequence) makeLeaf(entries []byte, count, room int) slab.Node {
 	return n
 }
 
-// eachLong calls f with what stands for each long string, and says how many there are.
+// eachLong calls f with the reference number of each long string, and returns their count.
 func (q *sequence) eachLong(b []byte, f func(at []byte)) (count int) {
 	for at := 0; at < len(b); {
 		at += q.fixed
@@ -197,7 +198,7 @@ func (q *sequence) eachLong(b []byte, f func(at []byte)) (count int) {
 	return count
 }
 
-// newNode allocates a node of the container's; 0: there is no memory.
+// newNode allocates a node for the container, or returns 0 if there is no memory.
 func (q *sequence) newNode(level uint8, content int) slab.Node {
 	n := q.c.l.NewNode(q.c.id, level, content, q.c.evictable)
 	if n != 0 {

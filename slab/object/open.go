@@ -1,9 +1,8 @@
 package object
 
-// Each type has two ways to be opened. Read… returns nil when there is no such key; Edit… makes an
-// empty container then, which leaves nothing behind if it stays empty. Both return ErrWrongType when
-// the key has another type. What is open is good until End or Unlock, or until the key is removed,
-// renamed or given a string.
+// Each type can be opened in two ways. If the key does not exist, Read… returns nil, and Edit… creates an empty
+// container, which is discarded if it stays empty. Both return ErrWrongType if the key has another type. An open
+// container is valid until End or Unlock, or until its key is removed, renamed or set to a string.
 
 // ReadHash opens a hash to be read.
 func (s *Space) ReadHash(name []byte) (*Hash, error) {
@@ -59,7 +58,7 @@ func (s *Space) ReadStream(name []byte) (*Stream, error) {
 	return (*Stream)(c), err
 }
 
-// EditStream opens a stream to be changed. One that is made stays only if something was done to it.
+// EditStream opens a stream to be changed. A new stream is kept only if it is modified.
 func (s *Space) EditStream(name []byte) (*Stream, error) {
 	c, err := s.openAs(name, TypeStream, true)
 	return (*Stream)(c), err

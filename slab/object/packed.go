@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// openAs opens a container. nil without an error: there is none, and none is to be made.
+// openAs opens a container. It returns nil and no error if the key does not exist and writes is false.
 func (s *Space) openAs(name []byte, kind Type, writes bool) (*container, error) {
 	k := s.find(name)
 	if c := s.opened(k); c != nil {
@@ -41,8 +41,8 @@ func (s *Space) openAs(name []byte, kind Type, writes bool) (*container, error) 
 	if it.IsNil() && s.newExpiresAtMS != 0 {
 		c.expiresAtMS = s.newExpiresAtMS
 	}
-	if writes && s.store.TellsChanges() {
-		c.tells, c.steps = true, append(c.steps[:0], make([]byte, changeHead)...)
+	if writes && s.store.LogsChanges() {
+		c.logsSteps, c.steps = true, append(c.steps[:0], make([]byte, changeHead)...)
 	}
 	return c, nil
 }
@@ -59,7 +59,7 @@ func (s *Space) openOverOtherType(name []byte, it slab.Item, kind Type, writes b
 	return s.openAs(name, kind, writes)
 }
 
-// opened is the container that is open for writing by a key.
+// opened returns the container that is open for writing under a key, or nil.
 func (s *Space) opened(k *slab.Key) *container {
 	for _, c := range s.open[:s.used] {
 		if c.writes && c.k.Hash == k.Hash && c.k.DB == k.DB && string(c.k.Bytes) == string(k.Bytes) {
@@ -69,7 +69,7 @@ func (s *Space) opened(k *slab.Key) *container {
 	return nil
 }
 
-// save makes what changed one effect, and removes a container that nothing is in.
+// save commits the container's changes as one effect, and removes the key if the container is empty.
 func (c *container) save() error {
 	if !c.writes {
 		return nil
@@ -113,14 +113,14 @@ func (c *container) save() error {
 	return nil
 }
 
-// discard gives back what a container that is not linked has.
+// discard frees a container that is not in the index.
 func (c *container) discard() {
 	c.main.clear()
 	c.side.clear()
 	c.s.h.Discard(c.it)
 }
 
-// forget closes a container whose key gets another value, or none.
+// forget closes a container whose key is being overwritten or removed.
 func (c *container) forget() {
 	c.writes = false
 	if c.linked {
@@ -131,7 +131,7 @@ func (c *container) forget() {
 	c.l.Settle()
 }
 
-// weighNew notes the memory of the nodes of a container that is not linked.
+// weighNew records the memory of the nodes of a container that is not in the index yet.
 func (c *container) weighNew() {
 	if c.flags&flagWide != 0 {
 		binary.LittleEndian.PutUint64(c.v[slab.ObjectBytes:], uint64(c.main.bytes+c.side.bytes))

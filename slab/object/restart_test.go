@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestMemoryFile: containers are in a memory file as they were; of a damaged one nothing is.
+// TestMemoryFile checks that containers are restored from a memory file, and that nothing is restored from a damaged
+// one.
 func TestMemoryFile(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		c := slab.Config{LimitBytes: 64 << 20, Seed: 1, StartMS: 1, Shards: 4, File: filepath.Join(t.TempDir(), "memory")}

@@ -7,11 +7,11 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// Keeper is slab.Objects: it packs containers for files and restores them. Each Handle's restorer is one
-// goroutine.
+// Keeper implements slab.Objects: it serializes and restores containers. Only one goroutine may restore through each
+// Handle.
 type Keeper struct {
 	spaces  []*Space
-	packers sync.Pool // of containers to read with
+	packers sync.Pool // containers for Append to read through
 }
 
 // NewKeeper returns the Keeper of a store, for slab.Store.UseObjects.
@@ -24,7 +24,7 @@ func NewKeeper(store *slab.Store, shared *Shared, loops int) *Keeper {
 	return k
 }
 
-// Append implements slab.Objects. A list is one part.
+// Append implements slab.Objects. A list is never split into parts.
 func (k *Keeper) Append(dst []byte, h *slab.Handle, it slab.Item, from []byte, most int) (packed, next []byte) {
 	c, ok := k.packers.Get().(*container)
 	if !ok {
@@ -48,7 +48,7 @@ func (k *Keeper) Append(dst []byte, h *slab.Handle, it slab.Item, from []byte, m
 	}
 	q := &c.main
 	if c.kind == TypeSortedSet {
-		q = c.members() // its scores may change between two parts, its order does not
+		q = c.members() // this order is stable even if scores change between parts
 	}
 	cursor := uint64(0)
 	if from != nil {
@@ -83,8 +83,8 @@ func (q *sequence) appendEntry(dst []byte, p place) []byte {
 	return q.appendRecord(dst, &r)
 }
 
-// appendStream appends a stream's entries from an ID on, then its groups from a key on. A place is the
-// step, then these.
+// appendStream appends a stream's entries, and then its groups. A position is stepPut and an ID, or stepPutSide and a
+// key.
 func (c *container) appendStream(dst, from []byte, most int) (packed, next []byte) {
 	start := len(dst)
 	rank := 0
@@ -115,7 +115,7 @@ func (c *container) appendStream(dst, from []byte, most int) (packed, next []byt
 	return dst, nil
 }
 
-// Restore implements slab.Objects. A change that is not for what the key has changes nothing.
+// Restore implements slab.Objects. It ignores a change that is outdated or does not match the key's type.
 func (k *Keeper) Restore(h *slab.Handle, change *slab.Change, nowMS int64) error {
 	if len(change.Value) < changeHead || change.Value[0] > byte(TypeStream) {
 		return ErrDamaged
@@ -149,7 +149,7 @@ func (k *Keeper) Restore(h *slab.Handle, change *slab.Change, nowMS int64) error
 	return nil
 }
 
-// restoreNew makes a container of all that is in a change.
+// restoreNew builds a new container from a change.
 func (s *Space) restoreNew(l *slab.Locked, change *slab.Change) error {
 	c := &container{s: s, l: *l, k: change.Key}
 	c.open(Type(change.Value[0]), slab.Item{})
@@ -169,7 +169,7 @@ func (s *Space) restoreNew(l *slab.Locked, change *slab.Change) error {
 				c.l.Settle()
 				return nil
 			}
-			c.l.Settle() // the index grows
+			c.l.Settle() // lets the index grow
 		}
 		err = ErrMemory
 	}
@@ -226,7 +226,7 @@ func (r *reader) number() int {
 
 func (r *reader) string() []byte { return r.take(r.number()) }
 
-// apply makes the steps of a change.
+// apply applies the steps of a change.
 func (c *container) apply(change []byte) error {
 	r := reader{change[changeHead:], false}
 	for len(r.rest) > 0 && !r.damaged {
@@ -276,7 +276,7 @@ func (c *container) step(r *reader) error {
 	return nil
 }
 
-// splice makes a change of a list.
+// splice applies a stepSplice to a list.
 func (c *container) splice(r *reader) error {
 	l, index, removed, added := (*List)(c), r.number(), r.number(), r.number()
 	if r.damaged || index+removed > l.Len() || index < 0 || removed < 0 {
@@ -311,7 +311,7 @@ func (c *container) dropTo(id []byte) {
 	}
 }
 
-// fixedSizes are how much stands before the strings of an entry in a change.
+// fixedSizes is the number of bytes before an entry's strings in a change, by type.
 var fixedSizes = [...]int{TypeSortedSet: scoreSize, TypeStream: idSize}
 
 func (c *container) restoreEntry(r *reader) (err error) {

@@ -32,7 +32,7 @@ func (r *recorder) AppendFlush([]uint64)     {}
 func (r *recorder) BeginAtomic(uint16, bool) {}
 func (r *recorder) EndAtomic(uint16)         {}
 
-// recorded is a Space whose changes go to a recorder.
+// recorded returns a Space whose changes go to a recorder.
 func recorded(t testing.TB) (*Space, *recorder) {
 	s, r := newSpace(t, 128<<20), new(recorder)
 	s.store.UseObjects(NewKeeper(s.store, s.shared, 1))
@@ -40,7 +40,7 @@ func recorded(t testing.TB) (*Space, *recorder) {
 	return s, r
 }
 
-// replay makes changes in another store.
+// replay applies changes to another store.
 func (s *Space) replay(t testing.TB, changes []slab.Change) {
 	t.Helper()
 	list := make([]slab.Change, len(changes))
@@ -51,7 +51,7 @@ func (s *Space) replay(t testing.TB, changes []slab.Change) {
 	must(t, s.h.Restore(list, now))
 }
 
-// dump is all that a key has, as text; only what is in no order is sorted.
+// dump renders a key's whole content as text. It sorts only unordered types.
 func dump(t testing.TB, s *Space, name []byte) string {
 	t.Helper()
 	s.Lock(name, now)
@@ -104,7 +104,7 @@ func wantSame(t testing.TB, name, got, want string) {
 	}
 }
 
-// changeAny does something to a key of a type that its name says.
+// changeAny makes a random change to a key, whose name determines its type.
 func changeAny(t testing.TB, s *Space, r *rand.Rand, name []byte) {
 	w, v := treeWord(r, r.IntN(400)), treeWord(r, r.IntN(3000))
 	switch name[0] {
@@ -248,7 +248,8 @@ func TestReplayEmptyElement(t *testing.T) {
 	wantSame(t, "to", dump(t, copied, to), dump(t, s, to))
 }
 
-// TestSnapshotInParts: a container that changes between the parts of a snapshot is whole after the log.
+// TestSnapshotInParts checks that a container that changes between the parts of a snapshot is correct after the log is
+// replayed.
 func TestSnapshotInParts(t *testing.T) {
 	for _, name := range []string{"h", "s", "z", "x", "l"} {
 		s, log := recorded(t)

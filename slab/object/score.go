@@ -5,15 +5,14 @@ import (
 	"math"
 )
 
-// A score stands before its member as eight bytes that stand in its order. In a small sorted set these
-// are four, as long as the others say nothing: those of numbers that a float of 32 bits nearly has, as
-// all whole ones up to two millions.
+// A score precedes its member as eight bytes that sort like the score. A small sorted set stores only the first four,
+// as long as the low 32 bits of all its scores are zero. That is true of all integers up to two million.
 const (
 	scoreSize  = 8
 	shortScore = 4
 )
 
-// sortable turns a score into bytes that stand in its order.
+// sortable encodes a score as bytes that sort in the same order.
 func sortable(score float64) (b [scoreSize]byte) {
 	v := math.Float64bits(score + 0) // -0 is 0
 	if v>>63 != 0 {
@@ -25,7 +24,7 @@ func sortable(score float64) (b [scoreSize]byte) {
 	return b
 }
 
-// scoreOf is the score of which sortable made these bits.
+// scoreOf is the inverse of sortable.
 func scoreOf(v uint64) float64 {
 	if v>>63 != 0 {
 		v &^= 1 << 63
@@ -35,7 +34,7 @@ func scoreOf(v uint64) float64 {
 	return math.Float64frombits(v)
 }
 
-// scoreBits are what an entry has of its score, and what is left out.
+// scoreBits returns the full 64 bits of an entry's encoded score.
 func (s *shape) scoreBits(e []byte) uint64 {
 	if s.fixed == scoreSize {
 		return binary.BigEndian.Uint64(e)
@@ -45,7 +44,7 @@ func (s *shape) scoreBits(e []byte) uint64 {
 
 func lengthen(short uint32) uint64 {
 	v := uint64(short) << 32
-	if v>>63 == 0 { // below 0 all bits are turned
+	if v>>63 == 0 { // all bits of a negative score are inverted
 		v |= math.MaxUint32
 	}
 	return v
@@ -53,7 +52,7 @@ func lengthen(short uint32) uint64 {
 
 func (q *sequence) scoreAt(p place) float64 { return scoreOf(q.scoreBits(q.raw(p))) }
 
-// setShort says whether scores are short: flagShort or 0.
+// setShort sets the width of scores. flag is flagShort or 0.
 func (c *container) setShort(flag uint8) {
 	if c.kind != TypeSortedSet {
 		return
@@ -65,7 +64,7 @@ func (c *container) setShort(flag uint8) {
 	}
 }
 
-// fitScore sees to it that a score can stand in a sorted set.
+// fitScore chooses a score width that can hold this score, and converts existing entries if necessary.
 func (c *container) fitScore(fixed [scoreSize]byte) error {
 	v := binary.BigEndian.Uint64(fixed[:])
 	short := lengthen(uint32(v>>32)) == v
@@ -86,7 +85,7 @@ func (c *container) fitScore(fixed [scoreSize]byte) error {
 	return nil
 }
 
-// longScores appends entries, with their scores in full.
+// longScores appends entries with their scores at full width.
 func (c *container) longScores(dst, entries []byte) []byte {
 	if c.flags&flagShort == 0 {
 		return append(dst, entries...)

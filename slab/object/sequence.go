@@ -7,25 +7,25 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// A sequence is a container's entries in order: in its item, or in a tree of nodes that counts them.
+// A sequence holds a container's entries in order, either in its item or in a counted tree of nodes.
 type sequence struct {
 	shape
 	c      *container
 	inTree bool
-	root   slab.Node // 0: there is nothing in the tree
+	root   slab.Node // 0 if the tree is empty
 	count  int       // entries in the tree
-	bytes  int       // of its nodes
+	bytes  int       // memory of its nodes
 
-	// The way from the root to a leaf, for who comes to the same again.
+	// The cached path from the root to the leaf that was used last.
 	path [depthMax]step
-	leaf slab.Node // 0: nowhere
+	leaf slab.Node // 0 if path is invalid
 
-	// Where the entries of a leaf begin, for who goes backwards.
+	// The cached entry offsets of one leaf, for backward iteration.
 	begins   []uint16
 	beginsOf slab.Node
-	begun    bool // begins is of beginsOf, which may be 0
+	begun    bool // begins is valid for beginsOf, which may be 0
 
-	id [idSize]byte // of the entry that was asked for last
+	id [idSize]byte // the buffer that fixedOf returns
 }
 
 // step is a child of an inner node.
@@ -37,11 +37,11 @@ type step struct {
 // depthMax is enough for 2^32 entries in nodes that are nearly empty.
 const depthMax = 9
 
-// place is where an entry stands, or could: valid until the sequence changes.
+// place is the position of an entry or an insertion point. It is valid until the sequence changes.
 type place struct {
-	node slab.Node // 0: the item
-	at   int       // its first byte
-	i    int       // among the leaf's
+	node slab.Node // 0: the item's leaf
+	at   int       // byte offset in the leaf
+	i    int       // index in the leaf
 }
 
 func (q *sequence) len() int {
@@ -51,7 +51,7 @@ func (q *sequence) len() int {
 	return q.c.small().count()
 }
 
-// leafOf is the leaf of a node, or the item's.
+// leafOf returns the leaf of a node, or the item's leaf if n is 0.
 func (q *sequence) leafOf(n slab.Node) leaf {
 	if n == 0 {
 		return q.c.small()
@@ -61,10 +61,10 @@ func (q *sequence) leafOf(n slab.Node) leaf {
 
 func (q *sequence) raw(p place) []byte { return q.leafOf(p.node)[leafHead+p.at:] }
 
-// key is an entry's first string, for who called the package.
+// key returns an entry's first string, in the buffer meant for results.
 func (q *sequence) key(p place) []byte { return q.keyIn(p, longKey) }
 
-// keyIn is an entry's first string; a long one is read into that memory.
+// keyIn returns an entry's first string. It reads a long string into the given buffer of Space.long.
 func (q *sequence) keyIn(p place, memory int) []byte {
 	e := q.raw(p)
 	n, size := length(e[q.fixed:])
@@ -74,7 +74,7 @@ func (q *sequence) keyIn(p place, memory int) []byte {
 	return e[q.fixed+size:][:n]
 }
 
-// value is an entry's second string.
+// value returns an entry's second string.
 func (q *sequence) value(p place) []byte {
 	e := q.raw(p)
 	n, size := length(e[q.fixed:])
@@ -86,7 +86,7 @@ func (q *sequence) value(p place) []byte {
 	return e[size:][:n]
 }
 
-// place finds the entry of a rank; len() is the end.
+// place returns the position of a rank. Rank len() is the end.
 func (q *sequence) place(rank int) place {
 	if !q.inTree {
 		return q.within(0, rank)
@@ -99,7 +99,7 @@ func (q *sequence) place(rank int) place {
 		b, i := inner(h.Content(n)), 0
 		if last {
 			i = h.References(n) - 1
-		} else if rank >= below/2 { // the tail of a queue is found from the tail
+		} else if rank >= below/2 { // search from the right, which is fast for the tail of a queue
 			i = h.References(n) - 1
 			for rank -= below - b.count(i); rank < 0; rank += b.count(i) {
 				i--
@@ -121,7 +121,7 @@ func (q *sequence) place(rank int) place {
 	return q.within(n, rank)
 }
 
-// within is the entry i of a leaf.
+// within returns the position of entry i in a leaf.
 func (q *sequence) within(n slab.Node, i int) place {
 	b := q.leafOf(n)
 	if i == b.count() {
@@ -130,7 +130,7 @@ func (q *sequence) within(n slab.Node, i int) place {
 	return place{n, q.skip(b[leafHead:], i), i}
 }
 
-// trace makes path the way to a leaf.
+// trace sets path to lead to a leaf.
 func (q *sequence) trace(n slab.Node) {
 	if q.leaf == n {
 		return
@@ -148,7 +148,7 @@ func (q *sequence) trace(n slab.Node) {
 	}
 }
 
-// rank is how many entries stand before p.
+// rank returns the number of entries before p.
 func (q *sequence) rank(p place) (rank int) {
 	if p.node == 0 {
 		return p.i
@@ -164,7 +164,7 @@ func (q *sequence) rank(p place) (rank int) {
 	return rank + p.i
 }
 
-// next is the entry after p, or the end.
+// next returns the position after p.
 func (q *sequence) next(p place) place {
 	b := q.leafOf(p.node)
 	after := place{p.node, p.at + q.size(b[leafHead+p.at:]), p.i + 1}
@@ -177,7 +177,7 @@ func (q *sequence) next(p place) place {
 	return after
 }
 
-// previous is the entry before p, which is not the first.
+// previous returns the position before p, which must not be the first.
 func (q *sequence) previous(p place) place {
 	n, i := p.node, p.i-1
 	if i < 0 {
@@ -194,7 +194,7 @@ func (q *sequence) previous(p place) place {
 	return place{n, int(q.begins[i]), i}
 }
 
-// beside is the leaf after a leaf (by 1) or before it (by -1), or 0.
+// beside returns the next leaf (by is 1) or the previous leaf (by is -1), or 0.
 func (q *sequence) beside(n slab.Node, by int) slab.Node {
 	q.trace(n)
 	h := q.c.s.h
@@ -221,8 +221,7 @@ func (q *sequence) beside(n slab.Node, by int) slab.Node {
 	return 0
 }
 
-// find looks for the entry with a key. If there is none, p is where one may be put of a sequence that is
-// ordered by hash.
+// find looks up the entry with a key. If there is none, p is a valid insertion point in a hash-ordered sequence.
 func (q *sequence) find(key []byte) (p place, ok bool) {
 	if q.inTree {
 		if q.root == 0 {
@@ -244,7 +243,7 @@ func (q *sequence) find(key []byte) (p place, ok bool) {
 	return p, false
 }
 
-// findShort looks for a key whose length takes one byte among packed entries: where it stands, or the end.
+// findShort searches packed entries for a key whose length takes one byte. It returns the key's position, or the end.
 func (s *shape) findShort(e []byte, count int, key []byte) (at, i int, ok bool) {
 	for {
 		if s.strings == 1 {
@@ -315,7 +314,7 @@ func nextCandidatePair(e []byte, at, i int, key []byte) (int, int) {
 	return at, i
 }
 
-// descend is the leaf to which an order leads.
+// descend returns the leaf that covers an order.
 func (q *sequence) descend(order uint64) slab.Node {
 	h, n := q.c.s.h, q.root
 	for level := h.Level(n); level > 0; level-- {
@@ -329,10 +328,10 @@ func (q *sequence) descend(order uint64) slab.Node {
 	return n
 }
 
-// pick is the last of n children that begins at order or before; the first one begins anywhere.
+// pick returns the last of n children that begins at or before order. The first child has no lower bound.
 func (b inner) pick(n int, order uint64) int {
 	first := 0
-	for n > 1 { // without a branch that depends on the order: half of them would be mispredicted
+	for n > 1 { // branch-free, because half of the branches would be mispredicted
 		half := n / 2
 		_, above := bits.Sub64(order, binary.LittleEndian.Uint64(b[slab.ChildrenAt+(first+half)*slab.ChildSize+childOrder:]), 0)
 		first += half & (int(above) - 1)
@@ -341,8 +340,8 @@ func (b inner) pick(n int, order uint64) int {
 	return first
 }
 
-// seek finds the first entry that does not stand before fixed and key, in a sequence ordered by these,
-// and says whether it is that one. At the end of a leaf it may stand for the next one's first.
+// seek finds the first entry that is not less than fixed and key in a sorted sequence, and reports whether it is equal.
+// It may return the end of a leaf instead of the start of the next.
 func (q *sequence) seek(fixed, key []byte) (p place, same bool) {
 	if q.inTree {
 		if q.root == 0 {
@@ -363,7 +362,7 @@ func (q *sequence) seek(fixed, key []byte) (p place, same bool) {
 	return p, false
 }
 
-// passScores goes on to the first entry of a leaf that has this score or a higher one.
+// passScores advances p to the first entry of a leaf with at least this score.
 func (s *shape) passScores(b leaf, p *place, score uint64) {
 	e, at, i := b.entries(), p.at, p.i
 	for count, head := b.count(), s.fixed; i < count && s.scoreBits(e[at:]) < score; i++ {
@@ -376,8 +375,8 @@ func (s *shape) passScores(b leaf, p *place, score uint64) {
 	p.at, p.i = at, i
 }
 
-// descendTo is the leaf that has a key, or where it belongs. Where children begin at the same order
-// their first entries decide.
+// descendTo returns the leaf in which a key is or belongs. If several children begin at the same order, it compares
+// their first entries.
 func (q *sequence) descendTo(fixed, key []byte) slab.Node {
 	h, n, order := q.c.s.h, q.root, q.orderOf(fixed, key)
 	for level := h.Level(n); level > 0; level-- {
@@ -385,7 +384,7 @@ func (q *sequence) descendTo(fixed, key []byte) slab.Node {
 		end := b.pick(h.References(n), order)
 		first := end + 1
 		switch {
-		case end == 0 || b.order(end) != order: // as most often
+		case end == 0 || b.order(end) != order: // the common case
 		case order == 0:
 			first = 1
 		default:
@@ -406,7 +405,7 @@ func (q *sequence) descendTo(fixed, key []byte) slab.Node {
 	return n
 }
 
-// lowest is the first leaf below a node.
+// lowest returns the first leaf below a node.
 func (q *sequence) lowest(n slab.Node) slab.Node {
 	h := q.c.s.h
 	for h.Level(n) > 0 {
@@ -415,7 +414,7 @@ func (q *sequence) lowest(n slab.Node) slab.Node {
 	return n
 }
 
-// An Iter goes over entries. Nothing of the container may change meanwhile. What its methods return is
+// An Iter iterates over entries. The container must not change during the iteration. The results of its methods are
 // borrowed until the container changes or the keys are unlocked.
 //
 //	for e := h.All(); e.Next(); {
@@ -429,20 +428,20 @@ type Iter struct {
 	back    bool
 	started bool
 
-	hidesExpired bool // fields of a hash; more stays 0 then
+	hidesExpired bool // skip expired hash fields; more then stays 0
 
-	raw  []byte // the entry, and what stands behind it in its leaf
-	more int    // entries behind it in its leaf
+	raw  []byte // the leaf's bytes from the current entry on
+	more int    // entries after it in its leaf
 }
 
-// iterate is over count entries from a rank on, backwards if back.
+// iterate returns an Iter over count entries from a rank on, backwards if back is true.
 func (q *sequence) iterate(rank, count int, back bool) Iter {
 	n := q.len()
 	if rank < 0 || rank >= n {
 		return Iter{}
 	}
 	if back {
-		q.begun = false // it may have changed
+		q.begun = false // the cached offsets may be stale
 		count = min(count, rank+1)
 	} else {
 		count = min(count, n-rank)
@@ -450,7 +449,7 @@ func (q *sequence) iterate(rank, count int, back bool) Iter {
 	return Iter{q: q, p: q.place(rank), rank: rank, left: count, back: back}
 }
 
-// Next goes to the next entry, at first to the first one, and reports whether there is one.
+// Next advances to the next entry, and reports whether there is one. It must be called before the first entry is read.
 func (i *Iter) Next() bool {
 	if i.left <= 0 {
 		return false
@@ -485,7 +484,7 @@ func (i *Iter) skipExpired() bool {
 	return false
 }
 
-// goOn is Next for the first entry, and where another leaf may begin.
+// goOn is the slow path of Next, for the first entry, leaf boundaries and backward iteration.
 func (i *Iter) goOn() bool {
 	switch {
 	case !i.started:
@@ -502,13 +501,13 @@ func (i *Iter) goOn() bool {
 	return true
 }
 
-// Left is how many entries Next will still go to.
+// Left returns the number of remaining entries.
 func (i *Iter) Left() int { return i.left }
 
-// Rank is where the entry stands among all of its container, from 0.
+// Rank returns the entry's zero-based position in its container.
 func (i *Iter) Rank() int { return i.rank }
 
-// Key is a hash's field, a set's or sorted set's member, a list's element.
+// Key returns the hash field, set member or list element.
 func (i *Iter) Key() []byte {
 	e := i.raw[i.q.fixed:]
 	if n := int(e[0]); n < 0x80 {
@@ -517,8 +516,8 @@ func (i *Iter) Key() []byte {
 	return i.q.key(i.p)
 }
 
-// Value is the value of a hash's field.
+// Value returns the value of a hash field.
 func (i *Iter) Value() []byte { return i.q.value(i.p) }
 
-// Score is a sorted set's score.
+// Score returns the score of a sorted set member.
 func (i *Iter) Score() float64 { return scoreOf(i.q.scoreBits(i.raw)) }

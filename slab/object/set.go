@@ -2,11 +2,11 @@ package object
 
 import "strconv"
 
-// Set is an open set. A small one whose members are all integers has them in ascending
-// order, as Redis's intset; another small one in the order in which they came.
+// Set is an open set. A small set of integers is in ascending order, like Redis's intset. Other small sets are in
+// insertion order.
 type Set container
 
-// Len is how many members there are.
+// Len returns the number of members.
 func (s *Set) Len() int { return s.main.len() }
 
 // Has reports whether a member is there. A small set is searched from the last member found, since sets that are
@@ -56,7 +56,7 @@ func (s *Set) Add(member []byte) (added bool, err error) {
 	return true, nil
 }
 
-// intPlace is where an integer belongs among integers. They are compared as they are written.
+// intPlace returns the sorted position of an integer in a set of integers. It compares them without parsing.
 func (c *container) intPlace(member []byte) (p place) {
 	for e := c.small().entries(); p.at < len(e); p.i++ {
 		other := e[p.at+1:][:e[p.at]]
@@ -87,23 +87,22 @@ func isGreaterInt(a, b []byte) bool {
 // Delete removes a member, and reports whether it was there.
 func (s *Set) Delete(member []byte) bool { return (*container)(s).removeKey(member) }
 
-// At is the member of a rank, 0 to Len()-1: to choose some at random.
+// At returns the member at a rank from 0 to Len()-1, for random sampling.
 func (s *Set) At(rank int) []byte { return s.main.key(s.main.place(rank)) }
 
 // Take removes the member of a rank and returns it, borrowed until the next Take or Pop of
 // the same Space.
 func (s *Set) Take(rank int) []byte { return (*container)(s).take(s.main.place(rank)) }
 
-// All goes over all members.
+// All iterates over all members.
 func (s *Set) All() Iter { return s.main.iterate(0, s.main.len(), false) }
 
-// Scan is Hash.Scan.
+// Scan works like Hash.Scan.
 func (s *Set) Scan(cursor uint64, count int, f func(member []byte)) (next uint64) {
 	return s.main.scan(cursor, count, func(p place) { f(s.main.key(p)) })
 }
 
-// ParseInt reads a string that is exactly what strconv writes of an integer: what Redis
-// keeps as a number.
+// ParseInt parses an integer in canonical decimal form, which is the form that Redis stores as a number.
 func ParseInt(b []byte) (v int64, ok bool) {
 	const most = 20 // len("-9223372036854775808")
 	if len(b) == 0 || len(b) > most {

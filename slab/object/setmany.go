@@ -2,15 +2,15 @@ package object
 
 import "github.com/pandabeardb/panda/slab"
 
-// pendingString is a value of SetStrings that has its memory.
+// pendingString is a value that SetStrings has reserved memory for.
 type pendingString struct {
 	key     slab.Key
-	item    slab.Item // nil: it was stored
+	item    slab.Item // nil once it is stored
 	created bool      // the key did not exist
 }
 
-// SetStrings gives keys strings and an expiry as SetString does; pairs holds names and values in turn. After an error
-// all keys are as they were.
+// SetStrings is SetString for several keys. pairs holds alternating names and values. After an error all keys are
+// unchanged.
 func (s *Space) SetStrings(pairs [][]byte, expiresAtMS int64) error {
 	defer s.dropPending()
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -27,7 +27,7 @@ func (s *Space) SetStrings(pairs [][]byte, expiresAtMS int64) error {
 		it.WriteAt(pairs[i+1], 0)
 		s.pending = append(s.pending, pendingString{key: *k, item: it})
 	}
-	// Only a new key can still fail, for lack of room in the index. So those come first: they can be taken back.
+	// Only a new key can still fail, if the index is full. New keys therefore go first, because they can be undone.
 	noted := len(s.changes)
 	for i := range s.pending {
 		if !s.putPending(&s.pending[i], true) {
@@ -44,7 +44,7 @@ func (s *Space) SetStrings(pairs [][]byte, expiresAtMS int64) error {
 	return nil
 }
 
-// putPending stores a value; with onlyNew, only if its key does not exist. false: the index is full.
+// putPending stores a value, unless onlyNew is true and the key exists. It returns false if the index is full.
 func (s *Space) putPending(p *pendingString, onlyNew bool) bool {
 	l := s.h.Under(&p.key)
 	defer l.Settle()
@@ -80,7 +80,7 @@ func (s *Space) removeCreated() {
 // pendingKept is how many entries of Space.pending stay allocated for the next command.
 const pendingKept = 1024
 
-// dropPending gives back the memory of values that were not stored.
+// dropPending frees the values that were not stored.
 func (s *Space) dropPending() {
 	for _, p := range s.pending {
 		if !p.item.IsNil() {

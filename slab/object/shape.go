@@ -6,23 +6,23 @@ import (
 	"encoding/binary"
 )
 
-// An entry is a number of fixed bytes, then strings, each after its length as a varint. Of a string
-// longer than inlineMax there stands, instead of its bytes, the number of a reference of its leaf.
+// shape describes the entries of a sequence. An entry has a fixed-size part followed by strings, each preceded by its
+// length as a varint. A string longer than inlineMax is replaced by the number of a reference in its leaf.
 type shape struct {
 	fixed   int // bytes
 	strings int
-	keyed   bool // the first string belongs to what entries are found by
+	keyed   bool // the first string is part of the lookup key
 	order   order
 	ids     bool // a stream's entries, whose IDs are packed: see entry.go
 }
 
-// order says where an entry stands among the others.
+// order defines how a sequence sorts its entries.
 type order uint8
 
 const (
-	byPlace order = iota // where it was put
-	byHash               // of its key; within a leaf as it came
-	byKey                // fixed bytes, then the key
+	byPlace order = iota // by insertion position
+	byHash               // by the key's hash; in insertion order within a leaf
+	byKey                // by the fixed part, then the key
 )
 
 var (
@@ -36,15 +36,15 @@ var (
 )
 
 const (
-	// inlineMax keeps a leaf that is split within what a node can hold.
+	// inlineMax is the longest string stored in a leaf. It ensures that both halves of a split leaf fit in a node.
 	inlineMax = 8000
-	// longSize is what an entry has of a longer string.
+	// longSize is the size of the reference number that replaces a longer string.
 	longSize = 2
 	// maxString is Redis's proto-max-bulk-len, the longest string that a client can send.
 	maxString = 512 << 20
 )
 
-// length reads a string's length and says how many bytes that took.
+// length decodes a string's length, and returns it with the size of its encoding.
 func length(b []byte) (n, size int) {
 	if b[0] < 0x80 {
 		return int(b[0]), 1
@@ -63,7 +63,7 @@ func lengthSize(n int) (size int) {
 	return size
 }
 
-// stored is how many bytes an entry has of a string.
+// stored returns the bytes that a string of length n takes in an entry.
 func stored(n int) int {
 	if n > inlineMax {
 		return longSize
@@ -71,7 +71,7 @@ func stored(n int) int {
 	return n
 }
 
-// size is how many bytes the entry at the beginning of b takes.
+// size returns the size of the entry at the start of b.
 func (s *shape) size(b []byte) int {
 	if n := b[s.fixed]; n < 0x80 && s.strings == 1 {
 		return s.fixed + 1 + int(n)
@@ -89,11 +89,12 @@ func (s *shape) sizeOfAny(b []byte) int {
 	return at
 }
 
-// skip is how many bytes the next count entries take. A queue's end is found by it: most strings are short.
+// skip returns the total size of the next count entries. It finds the end of a queue, so it has a fast path for short
+// strings.
 func (s *shape) skip(b []byte, count int) (at int) {
 	head, single := s.fixed, s.strings == 1
 	for range count {
-		if n := b[at+head]; n < 0x80 && single { // size, which is too large to be inlined
+		if n := b[at+head]; n < 0x80 && single { // a copy of size, which is too large to be inlined
 			at += head + 1 + int(n)
 		} else {
 			at += s.sizeOfAny(b[at:])
@@ -104,8 +105,8 @@ func (s *shape) skip(b []byte, count int) (at int) {
 
 // A record is an entry before it is packed.
 type record struct {
-	fixed      []byte // of a stream's entry the ID
-	key, value []byte // value only where there are two strings
+	fixed      []byte // a score, or a stream entry's ID
+	key, value []byte // value is used only by shapes with two strings
 }
 
 func (s *shape) recordSize(r *record) int {
@@ -141,7 +142,7 @@ func writeString(b []byte, at int, v []byte, reference int) (end, next int) {
 	return at + copy(b[at:], v), reference
 }
 
-// orderOf is what stands for a key in an inner node.
+// orderOf returns the 64-bit order that represents a key in inner nodes.
 func (q *sequence) orderOf(fixed, key []byte) uint64 {
 	switch {
 	case q.order == byHash:
@@ -158,7 +159,7 @@ func (q *sequence) orderOf(fixed, key []byte) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// compare says where the entry at p stands beside what is sought.
+// compare compares the entry at p with fixed and key.
 func (q *sequence) compare(p place, fixed, key []byte) int {
 	e := q.raw(p)
 	if q.ids {

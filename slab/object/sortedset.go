@@ -5,16 +5,16 @@ import (
 	"math"
 )
 
-// SortedSet is an open sorted set: members by score, those of the same score by their bytes. Ranges are
-// ranks, 0 to Len(); RankOf… turns scores and members into them.
+// SortedSet is an open sorted set. Members are ordered by score, and then by their bytes. Ranges are given as ranks
+// from 0 to Len(), and the RankOf… methods convert scores and members to ranks.
 //
-// A large one has its members twice: main is in the order of scores, side finds a member's score.
+// A large set stores each member twice: main is ordered by score, and side maps members to scores.
 type SortedSet container
 
-// Len is how many members there are.
+// Len returns the number of members.
 func (z *SortedSet) Len() int { return z.main.len() }
 
-// members is the sequence that finds members by their bytes.
+// members returns the sequence in which members can be looked up by name.
 func (c *container) members() *sequence {
 	if c.main.inTree {
 		return &c.side
@@ -32,7 +32,7 @@ func (z *SortedSet) Score(member []byte) (score float64, ok bool) {
 	return q.scoreAt(p), true
 }
 
-// member finds a member among the scores.
+// member returns a member's position in score order.
 func (c *container) member(member []byte) (p place, ok bool) {
 	q := c.members()
 	if p, ok = q.find(member); !ok || q == &c.main {
@@ -41,13 +41,13 @@ func (c *container) member(member []byte) (p place, ok bool) {
 	return c.main.seek(q.raw(p)[:scoreSize], member)
 }
 
-// Put gives a member a score, which is a number, and reports whether the member is new.
+// Put sets a member's score, which must not be NaN, and reports whether the member is new.
 func (z *SortedSet) Put(member []byte, score float64) (added bool, err error) {
 	added, _, err = z.Update(member, score)
 	return added, err
 }
 
-// Update is Put that also reports whether a member that was there had another score.
+// Update is like Put, but also reports whether an existing member's score changed.
 func (z *SortedSet) Update(member []byte, score float64) (added, changed bool, err error) {
 	c := (*container)(z)
 	if !c.fits(member) {
@@ -93,7 +93,7 @@ func (c *container) putSmall(at place, was bool, old [scoreSize]byte, r *record)
 			c.main.remove(p, 1)
 		}
 	}
-	if err != nil && was { // there is room for what was there
+	if err != nil && was { // restore the old entry, for which there is still room
 		r.fixed = append(c.s.score[:0], old[:]...)
 		c.putSmall(place{}, false, old, r)
 	}
@@ -155,14 +155,14 @@ func (c *container) dropScored(p place, count int) {
 	c.drop(&c.main, p, count)
 }
 
-// DeleteRange removes the members of the ranks from first up to end, which is not one of them.
+// DeleteRange removes the members with ranks in [first, end).
 func (z *SortedSet) DeleteRange(first, end int) {
 	if first < end {
 		(*container)(z).dropScored(z.main.place(first), end-first)
 	}
 }
 
-// Rank is where a member stands, from 0 for the lowest score.
+// Rank returns a member's rank, which is 0 for the lowest score.
 func (z *SortedSet) Rank(member []byte) (rank int, ok bool) {
 	p, ok := (*container)(z).member(member)
 	if !ok {
@@ -171,7 +171,8 @@ func (z *SortedSet) Rank(member []byte) (rank int, ok bool) {
 	return z.main.rank(p), true
 }
 
-// RankOfScore is how many members have a lower score; with after, a lower one or this.
+// RankOfScore returns the number of members with a lower score. If after is true, it includes those with an equal
+// score.
 func (z *SortedSet) RankOfScore(score float64, after bool) int {
 	fixed := sortable(score)
 	if after {
@@ -185,8 +186,8 @@ func (z *SortedSet) RankOfScore(score float64, after bool) int {
 	return z.main.rank(p)
 }
 
-// RankOfMember is how many members stand before these bytes, where all have the same score; with after,
-// before them or there.
+// RankOfMember returns the number of members that sort before member, assuming that all scores are equal. If after is
+// true, it includes member itself.
 func (z *SortedSet) RankOfMember(member []byte, after bool) int {
 	if z.Len() == 0 {
 		return 0
@@ -200,7 +201,7 @@ func (z *SortedSet) RankOfMember(member []byte, after bool) int {
 	return rank
 }
 
-// At is the member of a rank, 0 to Len()-1, and its score.
+// At returns the member and score at a rank from 0 to Len()-1.
 func (z *SortedSet) At(rank int) (member []byte, score float64) {
 	p := z.main.place(rank)
 	return z.main.key(p), z.main.scoreAt(p)
@@ -215,13 +216,13 @@ func (z *SortedSet) Take(rank int) (member []byte, score float64) {
 	return c.s.taken, score
 }
 
-// Range goes over count members from a rank on, towards lower ranks if back.
+// Range iterates over count members from a rank on, towards lower ranks if back is true.
 func (z *SortedSet) Range(rank, count int, back bool) Iter { return z.main.iterate(rank, count, back) }
 
-// All goes over all members.
+// All iterates over all members.
 func (z *SortedSet) All() Iter { return z.main.iterate(0, z.Len(), false) }
 
-// Scan is Hash.Scan.
+// Scan works like Hash.Scan.
 func (z *SortedSet) Scan(cursor uint64, count int, f func(member []byte, score float64)) (next uint64) {
 	q := (*container)(z).members()
 	return q.scan(cursor, count, func(p place) { f(q.key(p), q.scoreAt(p)) })

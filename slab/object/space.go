@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// Rules are Redis's settings that say how keys are kept and what OBJECT ENCODING says.
+// Rules are the Redis settings that determine the result of OBJECT ENCODING.
 type Rules struct {
 	HashEntries, HashValueBytes           int // hash-max-listpack-…
 	SortedSetEntries, SortedSetValueBytes int // zset-max-listpack-…
@@ -25,25 +25,25 @@ var DefaultRules = Rules{HashEntries: 512, HashValueBytes: 64, SortedSetEntries:
 // Shared is what the Spaces of a server share.
 type Shared struct {
 	rules     atomic.Pointer[Rules]
-	databases atomic.Pointer[[]uint16] // where SWAPDB has put them; nil: nowhere else
-	ids       atomic.Uint32            // of containers with nodes
+	databases atomic.Pointer[[]uint16] // the database mapping; nil: the identity
+	ids       atomic.Uint32            // the last id given to a container with nodes
 
 	ExpiredFields atomic.Int64 // how many hash fields were removed because they had expired
 }
 
-// NewShared returns what Spaces share, with DefaultRules.
+// NewShared returns a Shared with DefaultRules.
 func NewShared() *Shared {
 	x := new(Shared)
 	x.SetRules(DefaultRules)
-	x.ids.Store(rand.Uint32()) // those of before a restart are in use
+	x.ids.Store(rand.Uint32()) // avoids the ids of containers that survived a restart
 	return x
 }
 
-// SetRules changes the rules, for what is written from now on.
+// SetRules changes the rules for later writes.
 func (x *Shared) SetRules(r Rules) { x.rules.Store(&r) }
 
-// Databases says in which of the store's databases each of the clients' is: nil, as at first, all
-// in their own. It is to be kept where the keys are.
+// Databases returns the internal database of each client database. nil, the initial value, means that each maps to
+// itself. The mapping must be persisted with the keys.
 func (x *Shared) Databases() []uint16 {
 	if p := x.databases.Load(); p != nil {
 		return *p
@@ -51,42 +51,42 @@ func (x *Shared) Databases() []uint16 {
 	return nil
 }
 
-// SetDatabases changes Databases, while all keys are locked.
+// SetDatabases changes the mapping. All keys must be locked.
 func (x *Shared) SetDatabases(list []uint16) { x.databases.Store(&list) }
 
-// Space is one loop's way to the keys of a command. It is for one goroutine.
+// Space gives one event loop's commands access to the keys. It is not safe for concurrent use.
 type Space struct {
 	h      *slab.Handle
 	store  *slab.Store
 	shared *Shared
 
-	selected uint16    // the client's database, if follows
+	selected uint16    // the client's database, if follows is set
 	follows  bool      // db came from Select
 	mapping  *[]uint16 // Shared.databases at that time
 
-	db       uint16 // the store's
+	db       uint16 // the internal database
 	nowMS    int64
 	late     bool      // see SetLate
 	noTouch  bool      // see SetNoTouch
 	restores bool      // it belongs to a Keeper
-	key      *slab.Key // of the name that was used last
-	met      slab.Key  // one that was not foreseen
+	key      *slab.Key // the key that was used last
+	met      slab.Key  // the buffer for a key that was not expected
 
-	ahead    []slab.Key // of the names that Expect was given
-	distinct int        // how many of them differ from the one before
-	next     int        // the first of them that was not asked for
+	ahead    []slab.Key // the keys passed to Expect
+	distinct int        // how many of them differ from their predecessor
+	next     int        // the first of them that has not been used
 
 	held    slab.Held
-	keys    []slab.Key // of held
-	nextKey int        // the one that a look-up most likely names
+	keys    []slab.Key // the keys locked in held
+	nextKey int        // the one that the next lookup most likely needs
 
-	newExpiresAtMS int64 // of containers that are made
+	newExpiresAtMS int64 // the expiry for new containers
 
 	open    []*container // those in use first
 	used    int
-	probe   *container // of isExpiredHash
+	probe   *container // used by isExpiredHash
 	changes []Change
-	pending []pendingString // of SetStrings
+	pending []pendingString // used by SetStrings
 
 	scratch  []byte // a long string, copied
 	taken    []byte // what Take or Pop returned
@@ -95,19 +95,19 @@ type Space struct {
 	inPlace  slab.InPlace
 	score    [scoreSize]byte
 
-	// Of a leaf that is made anew.
+	// Buffers for rebuilding a leaf.
 	packed, other  []byte // its entries
 	hashes, sorted []uint64
-	longs          []slab.Node // its long strings, those of the new entry from fresh on
+	longs          []slab.Node // its long strings; those of the new entry start at index fresh
 	fresh          int
 	freshBytes     int
-	long           [longMemories][]byte // long strings that are read
+	long           [longMemories][]byte // buffers for reading long strings
 	spread         []byte
-	entry          []byte // a stream's, packed
+	entry          []byte // a packed stream entry
 	spares         []slab.Node
 }
 
-// NewSpace returns the Space of a loop, whose Handle h is.
+// NewSpace returns a Space for the loop that owns h.
 func NewSpace(store *slab.Store, h *slab.Handle, shared *Shared) *Space {
 	return &Space{h: h, store: store, shared: shared, key: &noKey}
 }
@@ -116,14 +116,14 @@ var noKey slab.Key
 
 func (s *Space) rules() *Rules { return s.shared.rules.Load() }
 
-// Select chooses the database that names are in, from now on.
+// Select sets the database in which names are looked up.
 func (s *Space) Select(db uint16) {
 	s.selected, s.follows, s.mapping = db, true, s.shared.databases.Load()
 	s.db = s.stored(db)
 }
 
-// followSelected repeats Select if another loop has flushed or swapped databases since, and returns locked. That
-// cannot happen while any lock is held.
+// followSelected repeats Select if another loop has flushed or swapped databases since the last one, which cannot
+// happen while a lock is held. It returns its argument.
 func (s *Space) followSelected(locked bool) bool {
 	if s.shared.databases.Load() != s.mapping && s.follows {
 		s.Select(s.selected)
@@ -138,8 +138,8 @@ func (s *Space) stored(db uint16) uint16 {
 	return db
 }
 
-// Lock locks the one key of a command, in all databases. Nothing may block until Unlock. nowMS
-// is the time for the whole command: milliseconds since the epoch.
+// Lock locks a command's single key, in all databases. The caller must not block until Unlock. nowMS is the time for
+// the whole command, in milliseconds since the epoch.
 func (s *Space) Lock(name []byte, nowMS int64) bool {
 	s.SetTime(nowMS)
 	return s.followSelected(s.h.LockOne(s.find(name), &s.held))
@@ -155,7 +155,7 @@ func (s *Space) TryLock(key int, nowMS int64) bool {
 	return s.followSelected(true)
 }
 
-// LockAll locks several keys, in all databases. The list may have some twice.
+// LockAll locks several keys, in all databases. The list may contain duplicates.
 func (s *Space) LockAll(names [][]byte, nowMS int64) bool {
 	return s.followSelected(s.keepKeys(s.h.LockAll(s.prepareKeys(names, nowMS), &s.held)))
 }
@@ -190,26 +190,26 @@ func (s *Space) LockEvery(nowMS int64) bool {
 	return s.followSelected(s.h.LockEvery(&s.held))
 }
 
-// Unlock ends the command, if End has not, and unlocks all keys. What was borrowed is invalid.
+// Unlock calls End and unlocks all keys. Borrowed bytes become invalid.
 func (s *Space) Unlock() {
 	s.End()
 	s.held.Unlock()
 	s.changes, s.keys = s.changes[:0], s.keys[:0]
 }
 
-// End ends a command of several that run under the same locks, as EXEC's and a script's: what it
-// changed becomes one effect a key, and empty containers go. What was borrowed stays so.
+// End finishes one of several commands that run under the same locks, as in EXEC or a script. It emits one effect for
+// each changed key, and removes empty containers. Borrowed bytes stay valid.
 func (s *Space) End() error {
 	err := error(nil)
 	if s.used > 0 {
 		err = s.close()
 	}
 	s.newExpiresAtMS = 0
-	s.key = &noKey // the next command's names may lie where this one's did
+	s.key = &noKey // the next command may reuse the memory of these names
 	return err
 }
 
-// close saves what is open.
+// close saves all open containers.
 func (s *Space) close() (err error) {
 	for _, c := range s.open[:s.used] {
 		if c.writes {
@@ -222,25 +222,25 @@ func (s *Space) close() (err error) {
 	return err
 }
 
-// A Change is what happened to a key since its lock was taken.
+// A Change describes what happened to a key since it was locked.
 type Change struct {
-	DB   uint16 // the store's
-	Name []byte // the command's bytes
+	DB   uint16 // the internal database
+	Name []byte // borrowed from the command
 	Type Type
 	What What
 }
 
-// What happened to a key.
+// What is a set of events on a key.
 type What uint8
 
 const (
-	Made    What = 1 << iota // there was none of that name, or it is the target of a rename or a copy
+	Made    What = 1 << iota // it was created, or is the target of a rename or copy
 	Written                  // its value changed
-	Removed                  // it is gone
+	Removed                  // it was removed
 	Retimed                  // its expiry changed
 )
 
-// Changes are what happened since the locks were taken, until Unlock.
+// Changes returns the changes since the locks were taken. The result is valid until Unlock.
 func (s *Space) Changes() []Change { return s.changes }
 
 // HasChanged reports whether Changes has a key of the selected database.
@@ -253,7 +253,7 @@ func (s *Space) note(k *slab.Key, t Type, what What) {
 	s.changes = append(s.changes, Change{k.DB, k.Bytes, t, what})
 }
 
-// Expect notes a key that one of the next commands names, and returns its number. The name must stay as it is until Forget.
+// Expect registers a key of an upcoming command, and returns its number. The name must not change until Forget.
 func (s *Space) Expect(name []byte) (key int) {
 	key = len(s.ahead)
 	s.ahead = slices.Grow(s.ahead, 1)[:key+1]
@@ -280,23 +280,23 @@ func equal(a, b []byte) bool {
 	return n == len(b) && (n == 0 || a[n-1] == b[n-1] && string(a) == string(b))
 }
 
-// Forget ends what Expect has begun.
+// Forget clears the keys that Expect has registered.
 func (s *Space) Forget() { s.ahead, s.next, s.distinct, s.key = s.ahead[:0], 0, 0, &noKey }
 
-// find returns the key of a name in the database that is selected.
+// find returns the key for a name in the selected database.
 func (s *Space) find(name []byte) *slab.Key {
 	if k := s.key; s.names(k, name) {
 		return k
 	}
-	return s.findAnew(name)
+	return s.findSlow(name)
 }
 
-// names reports whether k is the key of a name that lies where it lay before.
+// names reports whether k was made from this very slice, in the selected database.
 func (s *Space) names(k *slab.Key, name []byte) bool {
 	return len(name) > 0 && len(k.Bytes) == len(name) && &k.Bytes[0] == &name[0] && k.DB == s.db
 }
 
-func (s *Space) findAnew(name []byte) *slab.Key {
+func (s *Space) findSlow(name []byte) *slab.Key {
 	if n := len(s.keys); n > 0 {
 		if s.nextKey == n {
 			s.nextKey = 0
@@ -318,7 +318,7 @@ func (s *Space) findAnew(name []byte) *slab.Key {
 	return s.key
 }
 
-// look finds a key's item. l is to be settled.
+// look returns a key's item, or a nil Item. The caller must call l.Settle.
 func (s *Space) look(k *slab.Key) (l slab.Locked, it slab.Item) {
 	l = s.h.Under(k)
 	it, found := l.Find(s.nowMS)
@@ -331,8 +331,8 @@ func (s *Space) look(k *slab.Key) (l slab.Locked, it slab.Item) {
 	return l, it
 }
 
-// trim takes the blanks off a number that memcache's clients have made shorter. Without memory it
-// keeps them.
+// trim removes the padding from a number that a memcache client has shortened. It keeps the padding if there is no
+// memory.
 func (s *Space) trim(l *slab.Locked, k *slab.Key, it slab.Item) slab.Item {
 	s.scratch = it.AppendValue(s.scratch[:0])
 	number := bytes.TrimRight(s.scratch, " ")

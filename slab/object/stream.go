@@ -6,7 +6,7 @@ import (
 	"math"
 )
 
-// ID names a stream's entry.
+// ID identifies a stream entry.
 type ID struct{ MS, Seq uint64 }
 
 // MaxID is the largest ID.
@@ -14,7 +14,7 @@ var MaxID = ID{math.MaxUint64, math.MaxUint64}
 
 const idSize = 16
 
-// Less reports whether id stands before other.
+// Less reports whether id sorts before other.
 func (id ID) Less(other ID) bool {
 	return id.MS < other.MS || id.MS == other.MS && id.Seq < other.Seq
 }
@@ -26,7 +26,7 @@ func (id ID) compare(other ID) int {
 	return cmp.Compare(id.Seq, other.Seq)
 }
 
-// Next is the ID after id; false: id is the largest.
+// Next returns the ID after id, or false if id is the largest.
 func (id ID) Next() (ID, bool) {
 	switch {
 	case id.Seq != math.MaxUint64:
@@ -37,7 +37,7 @@ func (id ID) Next() (ID, bool) {
 	return id, false
 }
 
-// Previous is the ID before id; false: id is the lowest.
+// Previous returns the ID before id, or false if id is the smallest.
 func (id ID) Previous() (ID, bool) {
 	switch {
 	case id.Seq != 0:
@@ -56,12 +56,12 @@ func (id ID) bytes() (b [idSize]byte) {
 
 func idOf(b []byte) ID { return ID{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])} }
 
-// streamHead is what a stream has beside its entries.
+// streamHead holds a stream's metadata.
 type streamHead struct {
-	last       ID // that was ever given
+	last       ID // the highest ID ever assigned
 	maxDeleted ID
 	added      uint64 // entries that were ever added
-	numbers    uint32 // of groups and consumers that were ever made
+	numbers    uint32 // the last number assigned to a group or consumer
 }
 
 const streamHeadSize = 2*idSize + 8 + 4
@@ -86,22 +86,22 @@ func (h *streamHead) read(b []byte) {
 	h.numbers = binary.LittleEndian.Uint32(b[2*idSize+8:])
 }
 
-// Stream is an open stream. It stays when its last entry goes.
+// Stream is an open stream. It continues to exist after its last entry is removed.
 type Stream container
 
-// Len is how many entries there are.
+// Len returns the number of entries.
 func (s *Stream) Len() int { return s.main.len() }
 
-// LastID is the highest ID that was ever given.
+// LastID returns the highest ID ever assigned.
 func (s *Stream) LastID() ID { return s.stream.last }
 
-// MaxDeletedID is the highest ID of an entry that was deleted.
+// MaxDeletedID returns the highest ID of a deleted entry.
 func (s *Stream) MaxDeletedID() ID { return s.stream.maxDeleted }
 
-// Added is how many entries were ever added.
+// Added returns the number of entries ever added.
 func (s *Stream) Added() uint64 { return s.stream.added }
 
-// SetHead changes what LastID, MaxDeletedID and Added say: XSETID.
+// SetHead sets the values of LastID, MaxDeletedID and Added, for XSETID.
 func (s *Stream) SetHead(last, maxDeleted ID, added uint64) {
 	s.stream.last, s.stream.maxDeleted, s.stream.added = last, maxDeleted, added
 	(*container)(s).headChanged()
@@ -109,8 +109,8 @@ func (s *Stream) SetHead(last, maxDeleted ID, added uint64) {
 
 func (c *container) headChanged() { c.changed = true }
 
-// Add adds an entry, whose ID is above LastID. fields are names and values in turn, as
-// AppendField wrote them.
+// Add appends an entry, whose ID must be above LastID. fields holds alternating names and values, encoded by
+// AppendField.
 func (s *Stream) Add(id ID, fields []byte) error {
 	c := (*container)(s)
 	if !c.fits(fields) {
@@ -159,22 +159,22 @@ func (s *Stream) Trim(count int) {
 	c.trimmed(last)
 }
 
-// RankOf is how many entries stand before an ID.
+// RankOf returns the number of entries with a lower ID.
 func (s *Stream) RankOf(id ID) int {
 	fixed := id.bytes()
 	p, _ := s.main.seek(fixed[:], nil)
 	return s.main.rank(p)
 }
 
-// Range goes over count entries from a rank on, towards the first if back.
+// Range iterates over count entries from a rank on, towards the first if back is true.
 func (s *Stream) Range(rank, count int, back bool) Entries {
 	return Entries{s.main.iterate(rank, count, back)}
 }
 
-// From goes over count entries from the first that does not stand before an ID.
+// From iterates over count entries, starting with the first whose ID is at least id.
 func (s *Stream) From(id ID, count int) Entries { return s.Range(s.RankOf(id), count, false) }
 
-// Entry is the entry with an ID.
+// Entry returns the fields of the entry with an ID.
 func (s *Stream) Entry(id ID) (fields Fields, ok bool) {
 	fixed := id.bytes()
 	p, ok := s.main.seek(fixed[:], nil)
@@ -184,30 +184,30 @@ func (s *Stream) Entry(id ID) (fields Fields, ok bool) {
 	return (*container)(s).fieldsIn(s.main.key(p)), true
 }
 
-// Entries goes over a stream's entries, as an Iter.
+// Entries iterates over a stream's entries, like an Iter.
 type Entries struct{ i Iter }
 
-// Next goes to the next entry, at first to the first one, and reports whether there is one.
+// Next advances to the next entry, and reports whether there is one. It must be called before the first entry is read.
 func (e *Entries) Next() bool { return e.i.Next() }
 
-// ID is the entry's ID.
+// ID returns the entry's ID.
 func (e *Entries) ID() ID { return e.i.q.idAt(e.i.p.node, e.i.raw) }
 
-// Fields are the entry's names and values, in turn.
+// Fields returns the entry's names and values.
 func (e *Entries) Fields() Fields { return e.i.q.c.fieldsIn(e.i.Key()) }
 
-// Fields are names and values, in turn, borrowed as an Iter's.
+// Fields iterates over alternating names and values. They are borrowed like the results of an Iter.
 type Fields struct {
 	rest  []byte
-	names []byte // what is left of them, if they do not stand in rest
+	names []byte // the remaining names, if they are not in rest
 	named bool
-	value bool // is next, if named
+	value bool // if named, a value comes next
 }
 
-// FieldsOf are the fields that AppendField wrote.
+// FieldsOf returns the Fields of bytes that AppendField has encoded.
 func FieldsOf(packed []byte) Fields { return Fields{rest: packed} }
 
-// Next returns the next string; false: there is none.
+// Next returns the next name or value, or false at the end.
 func (f *Fields) Next() (b []byte, ok bool) {
 	from := &f.rest
 	if f.named {
@@ -226,7 +226,7 @@ func (f *Fields) Next() (b []byte, ok bool) {
 	return b, true
 }
 
-// Count is how many strings there are still.
+// Count returns the number of remaining names and values.
 func (f Fields) Count() (n int) {
 	for _, ok := f.Next(); ok; _, ok = f.Next() {
 		n++
@@ -240,7 +240,7 @@ func AppendField(dst, b []byte) []byte {
 	return append(dst, b...)
 }
 
-// all are the fields as AppendField writes them, in memory that may grow.
+// all returns the fields in the encoding of AppendField. It may use and grow the buffer memory.
 func (f Fields) all(memory *[]byte) []byte {
 	if !f.named {
 		return f.rest

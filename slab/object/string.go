@@ -4,14 +4,14 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// String is a key's string. What it returns is borrowed until the key changes, or another String
-// is read.
+// String is a key's string value. The results of its methods are borrowed until the key changes or another String is
+// read.
 type String struct {
 	s  *Space
 	it slab.Item
 }
 
-// String returns a key's string; false: there is no such key.
+// String returns a key's string, or false if the key does not exist.
 func (s *Space) String(name []byte) (v String, ok bool, err error) {
 	k := s.closed(name)
 	l := s.h.Under(k)
@@ -24,7 +24,7 @@ func (s *Space) String(name []byte) (v String, ok bool, err error) {
 	return s.stringAside(k)
 }
 
-// stringAside is String of a key that has no plain one.
+// stringAside is the slow path of String, for keys that do not hold a plain string.
 func (s *Space) stringAside(k *slab.Key) (v String, ok bool, err error) {
 	l, it := s.look(k)
 	defer l.Settle()
@@ -40,7 +40,7 @@ func (s *Space) stringAside(k *slab.Key) (v String, ok bool, err error) {
 	return String{s, it}, true, nil
 }
 
-// Len is the length in bytes.
+// Len returns the length in bytes.
 func (v String) Len() int {
 	if v.it.IsNil() {
 		return 0
@@ -48,7 +48,7 @@ func (v String) Len() int {
 	return v.it.ValueLen()
 }
 
-// Bytes is the whole string.
+// Bytes returns the whole string.
 func (v String) Bytes() []byte {
 	if !v.it.IsNil() && !v.it.Large() {
 		return v.it.Value()
@@ -64,7 +64,7 @@ func (v String) Piece(offset int) []byte {
 	return v.it.Segment(offset)
 }
 
-// Range is the bytes from first up to end, which is not one of them.
+// Range returns the bytes in [first, end).
 func (v String) Range(first, end int) []byte {
 	if first >= end {
 		return nil
@@ -84,11 +84,11 @@ func (v String) Range(first, end int) []byte {
 	}
 }
 
-// KeepTTL, for SetString: the key keeps its expiry.
+// KeepTTL makes SetString keep the key's expiry.
 const KeepTTL = -1
 
-// SetString gives a key a string, whatever it had, and an expiry in milliseconds since the epoch;
-// 0: none.
+// SetString sets a key to a string, replacing a value of any type. expiresAtMS is in milliseconds since the epoch, or 0
+// for no expiry.
 func (s *Space) SetString(name, value []byte, expiresAtMS int64) error {
 	k := s.find(name)
 	if c := s.opened(k); c != nil {
@@ -96,7 +96,7 @@ func (s *Space) SetString(name, value []byte, expiresAtMS int64) error {
 	}
 	l, it := s.look(k)
 	defer l.Settle()
-	if expiresAtMS == 0 && !it.IsNil() && it.Bare() && it.ValueLen() == len(value) { // its memory stays
+	if expiresAtMS == 0 && !it.IsNil() && it.Bare() && it.ValueLen() == len(value) { // overwrite in place
 		l.Accessed(it, s.nowMS)
 		it.SetFetched(false)
 		l.Overwrite(it, 0, value, nil)
@@ -122,8 +122,8 @@ func (s *Space) SetString(name, value []byte, expiresAtMS int64) error {
 	return nil
 }
 
-// BuildString gives a key a string of n bytes without expiry, which fill writes piece by piece. Until it returns, all
-// Strings stay valid, also that of the same key.
+// BuildString sets a key to a string of n bytes without an expiry. fill writes it piece by piece. All Strings,
+// including that of the same key, stay valid until it returns.
 func (s *Space) BuildString(name []byte, n int, fill func(piece []byte, offset int)) error {
 	k := s.closed(name)
 	it, err := s.reserve(k, slab.Spec{ValueLen: n})
@@ -141,8 +141,8 @@ func (s *Space) BuildString(name []byte, n int, fill func(piece []byte, offset i
 	return nil
 }
 
-// Overwrite gives a key other bytes in the place of those that String returned, as many as they are. false:
-// there are not as many, or others still read them; use SetString.
+// Overwrite replaces the bytes of v, which String returned, with b in place. It returns false if the lengths differ or
+// the value is pinned. Use SetString in that case.
 func (s *Space) Overwrite(name []byte, v String, b []byte) bool {
 	if v.it.IsNil() || v.Len() != len(b) {
 		return false
@@ -157,8 +157,7 @@ func (s *Space) Overwrite(name []byte, v String, b []byte) bool {
 	return true
 }
 
-// Append adds bytes to the end of a key's string, which is made when missing, and returns its
-// length.
+// Append appends bytes to a key's string, creating it if necessary, and returns the new length.
 func (s *Space) Append(name, value []byte) (n int, err error) {
 	v, _, err := s.String(name)
 	if err != nil {
@@ -173,8 +172,8 @@ func (s *Space) Append(name, value []byte) (n int, err error) {
 	return s.SetRange(name, v.Len(), value)
 }
 
-// SetRange writes bytes into a key's string, which grows by zeros as it must and is made when
-// missing, and returns its length.
+// SetRange writes bytes into a key's string, creating it or padding it with zeros if necessary, and returns the new
+// length.
 func (s *Space) SetRange(name []byte, offset int, value []byte) (n int, err error) {
 	v, _, err := s.String(name)
 	if err != nil {
@@ -220,8 +219,8 @@ func (s *Space) SetRange(name []byte, offset int, value []byte) (n int, err erro
 	return n, nil
 }
 
-// spec is what a key needs that takes the place of it, which may be nil, with the same expiry, or
-// with this one.
+// spec returns the Spec for an item that replaces it, with the same expiry, flags and evictability. If it is nil, the
+// Spec has only expiresAtMS.
 func (s *Space) spec(it slab.Item, expiresAtMS int64) slab.Spec {
 	if it.IsNil() {
 		return slab.Spec{ExpiresAtMS: expiresAtMS}
@@ -229,7 +228,7 @@ func (s *Space) spec(it slab.Item, expiresAtMS int64) slab.Spec {
 	return slab.Spec{ExpiresAtMS: it.ExpiresAtMS(), Flags: it.Flags(), Evictable: it.Evictable()}
 }
 
-// put gives a key a value that nobody has pinned. l is the key's.
+// put stores value in a new item. l is the key's lock.
 func (s *Space) put(l *slab.Locked, k *slab.Key, spec slab.Spec, value []byte) error {
 	to, err := s.reserve(k, spec)
 	if err != nil {

@@ -2,14 +2,14 @@ package object
 
 import "github.com/pandabeardb/panda/slab"
 
-// childrenMin and childrenMax are the sizes of inner nodes: the largest is 4 KB.
+// childrenMin and childrenMax bound the capacity of an inner node. The largest takes 4 KB.
 const (
 	childrenMin = 8
 	childrenMax = 168
 )
 
-// prepare allocates the inner nodes that one more child on the lowest level may need, so that link cannot
-// fail. false: there is no memory.
+// prepare allocates the inner nodes that adding one leaf may need, so that link cannot fail. It returns false if there
+// is no memory.
 func (q *sequence) prepare() bool {
 	s := q.c.s
 	s.spares = s.spares[:0]
@@ -55,8 +55,8 @@ func (q *sequence) giveSpares() {
 	q.c.s.spares = q.c.s.spares[:0]
 }
 
-// link puts a child beside the one that the path leads over: after it, or before it when after is 0. What
-// it counts is in the counts above already, but in no record of its level.
+// link inserts a child after (after is 1) or before (after is 0) the child on the path. The levels above must already
+// include its count, and its siblings must not.
 func (q *sequence) link(level, after int, c child) {
 	h := q.c.s.h
 	if level == int(h.Level(q.root)) {
@@ -77,11 +77,11 @@ func (q *sequence) link(level, after int, c child) {
 	q.leaf = 0
 }
 
-// newRoot makes the root and a child that comes beside it the children of a new one.
+// newRoot creates a new root whose children are the old root and c.
 func (q *sequence) newRoot(after int, c child) {
 	h, top := q.c.s.h, q.takeSpare()
 	was := child{q.root, q.count - c.count, 0}
-	if after == 0 { // what was the first begins where it begins
+	if after == 0 { // the old root is no longer first, so it needs its real order
 		was.order = q.orderAt(q.lowest(q.root))
 	}
 	q.adopt(top, 0, was)
@@ -100,8 +100,8 @@ func (q *sequence) adopt(n slab.Node, i int, c child) {
 	h.SetParent(c.node, n)
 }
 
-// hand gives the children of an inner node from first on to another one, which is empty, and returns how
-// many entries are below them.
+// hand moves the children of an inner node from first on to an empty node, and returns the number of entries below
+// them.
 func (q *sequence) hand(from, to slab.Node, first int) (count int) {
 	h := q.c.s.h
 	b, t, refs := inner(h.Content(from)), inner(h.Content(to)), h.References(from)
@@ -115,7 +115,7 @@ func (q *sequence) hand(from, to slab.Node, first int) (count int) {
 	return count
 }
 
-// enlarge puts a larger inner node in the place of one on the path.
+// enlarge replaces an inner node on the path with a larger one.
 func (q *sequence) enlarge(level int) slab.Node {
 	was, is := q.path[level].node, q.takeSpare()
 	q.hand(was, is, 0)
@@ -124,11 +124,11 @@ func (q *sequence) enlarge(level int) slab.Node {
 	return is
 }
 
-// splitInner makes two of an inner node that is full, with a child that belongs at i.
+// splitInner splits a full inner node, and inserts c at index i.
 func (q *sequence) splitInner(level, i int, c child) {
 	h, n, right := q.c.s.h, q.path[level].node, q.takeSpare()
 	half := childrenMax / 2
-	if i == childrenMax { // what grows at its end has full nodes
+	if i == childrenMax { // appending leaves full nodes behind
 		half = childrenMax - 1
 	}
 	order := inner(h.Content(n)).order(half)
@@ -163,7 +163,7 @@ func (q *sequence) remove(p place, count int) {
 	for ; ; p = q.place(rank) {
 		b := q.leafOf(p.node)
 		if p.i == b.count() {
-			continue // it stands for the next leaf's first
+			continue // the end of a leaf is the start of the next
 		}
 		n := min(count, b.count()-p.i)
 		if q.c.s.h.References(p.node) > 0 {
@@ -186,7 +186,7 @@ func (q *sequence) cutLeaf(b leaf, p place, count int) {
 	b.splice(p.at, end-p.at, 0, -count)
 }
 
-// clear removes all, and gives its memory back in steps.
+// clear removes all entries. Their memory is freed in batches.
 func (q *sequence) clear() {
 	if q.root != 0 {
 		q.c.s.h.FreeTree(q.root)
@@ -194,8 +194,7 @@ func (q *sequence) clear() {
 	q.root, q.count, q.bytes, q.leaf = 0, 0, 0, 0
 }
 
-// tidy removes a leaf that is empty, and joins one that has little with its neighbour. Without memory it
-// stays as it is.
+// tidy removes an empty leaf, and merges or shrinks an underfull one. If there is no memory, the leaf stays as it is.
 func (q *sequence) tidy(n slab.Node) {
 	h, b := q.c.s.h, q.leafOf(n)
 	switch {
@@ -212,7 +211,7 @@ func (q *sequence) tidy(n slab.Node) {
 	}
 }
 
-// trim gives a leaf less memory.
+// trim moves a half-empty leaf to a smaller node.
 func (q *sequence) trim(n slab.Node) {
 	b := q.leafOf(n)
 	if b.used()+leafHead > len(b)/2 {
@@ -228,7 +227,7 @@ func (q *sequence) trim(n slab.Node) {
 	}
 }
 
-// join puts the entries of a leaf and of one beside it, if they have the same parent, into one.
+// join merges a leaf with a neighbour under the same parent, and reports whether it did.
 func (q *sequence) join(n slab.Node) bool {
 	h := q.c.s.h
 	q.trace(n)
@@ -271,8 +270,8 @@ func (q *sequence) join(n slab.Node) bool {
 	return true
 }
 
-// unlink removes the record that the path leads over on a level, of a child without entries, and the inner
-// nodes that this leaves empty, or of no use.
+// unlink removes the path's child at a level, which must have no entries. It also frees inner nodes that become empty,
+// and a root with only one child.
 func (q *sequence) unlink(level int) {
 	h := q.c.s.h
 	q.leaf = 0

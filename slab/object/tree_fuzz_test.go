@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// FuzzTrees makes changes that its input chooses, three bytes each, in a hash, a sorted set, a list and a stream,
-// and in a simple model.
+// FuzzTrees applies changes, three input bytes each, to a hash, a sorted set, a list and a stream, and to a simple
+// model.
 func FuzzTrees(f *testing.F) {
 	f.Add([]byte("\x00\x00\xff\x00\x40\xff\x02\x00\xff\x03\x10\x20\x01\x05\x00\x05\x00\x30\x06\x01\x01\x07\x00\x00"))
 	f.Add([]byte("\x08\x01\xf0\x08\x02\x32\x08\x81\xff\x08\x33\x05\x08\x07\x10\x08\xf0\xff\x08\x01\x10"))
@@ -15,7 +15,7 @@ func FuzzTrees(f *testing.F) {
 	names := [][]byte{[]byte("tree"), []byte("z"), []byte("l"), []byte("x"), []byte("other")}
 	f.Fuzz(func(t *testing.T, input []byte) {
 		s := shared
-		if broken { // an input that failed has left it as it was then
+		if broken { // a failed input has left the store in an unknown state
 			s = newSpace(t, 64<<20)
 		}
 		defer func() { broken = broken || t.Failed() || s.held.Any() }()
@@ -37,7 +37,7 @@ func FuzzTrees(f *testing.F) {
 			s.Unlock()
 		}
 		s.LockAll(names, now)
-		s.EditHash(names[0]) // what is empty is not there
+		s.EditHash(names[0]) // an empty container is not stored
 		s.Unlock()
 		if len(m.fields) > 0 && len(m.scores) > 0 && len(m.elements) > 0 {
 			compareAll(t, s, names[0], m.fields, m.scores, m.elements)
@@ -162,7 +162,7 @@ func (m *treeModel) compareStream(t *testing.T, s *Space) {
 	x, err := s.ReadStream([]byte("x"))
 	must(t, err)
 	if x == nil {
-		want(t, "entries of no stream", len(m.entries), 0)
+		want(t, "entries of a missing stream", len(m.entries), 0)
 		return
 	}
 	want(t, "entries", x.Len(), len(m.entries))
@@ -175,7 +175,7 @@ func (m *treeModel) compareStream(t *testing.T, s *Space) {
 	}
 }
 
-// move gives the hash another name and back, or makes a copy take its place.
+// move renames the hash and renames it back, or replaces it with a copy.
 func (m *treeModel) move(t *testing.T, s *Space, a int) {
 	name, other := []byte("tree"), []byte("other")
 	ok, err := s.Rename(name, other)

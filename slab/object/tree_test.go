@@ -9,14 +9,14 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// checkTree fails t unless a sequence is what it must be: parents, counts, order, memory.
+// checkTree verifies a sequence's parents, counts, order and memory.
 func checkTree(t testing.TB, q *sequence) (memory int) {
 	t.Helper()
 	if !q.inTree {
 		return 0
 	}
 	if q.root == 0 {
-		want(t, "count of nothing", q.count, 0)
+		want(t, "count of an empty tree", q.count, 0)
 		return 0
 	}
 	h, total := q.c.s.h, 0
@@ -60,7 +60,7 @@ func checkTree(t testing.TB, q *sequence) (memory int) {
 			if q.order == byKey {
 				now := append(bytes.Clone(q.fixedOf(n, e)), q.keyFor()(p)...)
 				if last != nil && bytes.Compare(last, now) >= 0 {
-					t.Fatalf("%q stands after %q", now, last)
+					t.Fatalf("%q comes after %q", now, last)
 				}
 				last = now
 			}
@@ -89,7 +89,7 @@ func (q *sequence) keyFor() func(place) []byte {
 	return func(place) []byte { return nil }
 }
 
-// long strings now and then, most are short.
+// treeWord returns a string that is usually short and occasionally long.
 func treeWord(r *rand.Rand, n int) []byte {
 	b := fmt.Appendf(nil, "word:%d", n)
 	switch n % 97 {
@@ -169,7 +169,7 @@ func TestTreesAgainstModel(t *testing.T) {
 	}
 }
 
-// removeAll removes keys, and checks that their memory comes back.
+// removeAll removes keys, and checks that their memory is freed.
 func removeAll(t *testing.T, s *Space, before int64, names ...string) {
 	t.Helper()
 	for _, name := range names {
@@ -181,7 +181,7 @@ func removeAll(t *testing.T, s *Space, before int64, names ...string) {
 		s.h.Tick(now + int64(i))
 	}
 	if after := s.store.Stats().UsedBytes; after > before+8<<20 {
-		t.Errorf("%d bytes are in use after all is removed, %d before", after, before)
+		t.Errorf("%d bytes are in use after removing all keys, %d before", after, before)
 	}
 }
 
@@ -218,7 +218,7 @@ func compareAll(t *testing.T, s *Space, name []byte, fields map[string]string, s
 		if cursor == 0 {
 			break
 		}
-		want(t, "a cursor that every client can keep", cursor < 1<<48, true)
+		want(t, "the cursor is small enough for every client", cursor < 1<<48, true)
 	}
 	want(t, "scanned", len(scanned), len(fields))
 }

@@ -2,10 +2,10 @@ package object
 
 import "github.com/pandabeardb/panda/slab"
 
-// A View is a key as a whole, to be written somewhere. Its type says which of the methods below is for
-// it. It is borrowed as long as the key is locked.
+// A View gives read access to a whole key, for serialization. Type determines which of its methods apply. It is valid
+// while the key is locked.
 type View struct {
-	DB          uint16 // as clients count
+	DB          uint16 // the client database
 	Name        []byte
 	Type        Type
 	ExpiresAtMS int64 // 0: never
@@ -16,10 +16,10 @@ type View struct {
 // AppendString appends a string's bytes.
 func (v *View) AppendString(dst []byte) []byte { return v.it.AppendValue(dst) }
 
-// HasString reports whether a string's bytes are in memory: those on flash are not.
+// HasString reports whether a string's bytes are in memory rather than on flash.
 func (v *View) HasString() bool { return !v.it.OnTier() }
 
-// Len counts a string's bytes, and the parts of all else.
+// Len returns the length of a string, or the number of entries in a container.
 func (v *View) Len() int {
 	if v.Type == TypeString {
 		return v.it.ValueLen()
@@ -30,14 +30,14 @@ func (v *View) Len() int {
 	return v.c.main.len()
 }
 
-// List, Set, SortedSet, Hash and Stream are what the key has, to be read.
+// List, Set, SortedSet, Hash and Stream return the key's container for reading.
 func (v *View) List() *List           { return (*List)(v.c) }
 func (v *View) Set() *Set             { return (*Set)(v.c) }
 func (v *View) SortedSet() *SortedSet { return (*SortedSet)(v.c) }
 func (v *View) Hash() *Hash           { return (*Hash)(v.c) }
 func (v *View) Stream() *Stream       { return (*Stream)(v.c) }
 
-// look makes v show an item, and reports whether that has anything: all fields of a hash may have expired.
+// look points v at an item. It returns false for a hash whose fields have all expired.
 func (v *View) look(it slab.Item) bool {
 	v.it, v.Name, v.Type, v.ExpiresAtMS = it, it.Key(), typeOf(it), it.ExpiresAtMS()
 	if v.Type != TypeString {
@@ -46,7 +46,7 @@ func (v *View) look(it slab.Item) bool {
 	return v.Type != TypeHash || v.Hash().Len() > 0
 }
 
-// View shows a key as a whole; nil: there is none.
+// View returns a View of a key, or nil if it does not exist.
 func (s *Space) View(name []byte) *View {
 	l, it := s.look(s.closed(name))
 	defer l.Settle()
@@ -63,7 +63,7 @@ func (s *Space) View(name []byte) *View {
 	return v
 }
 
-// A Walker shows all keys to one goroutine, which needs no Space of its own.
+// A Walker visits all keys from one goroutine, which needs no Space.
 type Walker struct {
 	h      *slab.Handle
 	shared *Shared
@@ -78,9 +78,9 @@ func NewWalker(store *slab.Store, shared *Shared) *Walker {
 	return w
 }
 
-// Next shows f the keys of about so many buckets of some keys each, every one under its lock, and reports
-// whether these were the last. When f returns false the next call begins with the same key. What is there
-// throughout the walk is shown once. locked: the caller has locked all keys, and ended what it did.
+// Next calls f with the keys in about the given number of index buckets, each under its lock, and reports whether the
+// walk is complete. If f returns false, the next call starts with the same key. A key that exists throughout the walk
+// is visited once. locked means that the caller has locked all keys and called End.
 func (w *Walker) Next(nowMS int64, buckets int, locked bool, f func(*View) bool) (done bool) {
 	w.view.c.s.nowMS = nowMS
 	walk := w.h.Walk
@@ -102,7 +102,7 @@ func (w *Walker) Cursor() uint64 { return w.cursor.Number() }
 // Seek continues another Walker's walk.
 func (w *Walker) Seek(cursor uint64) { w.cursor = slab.CursorOf(cursor) }
 
-// Find shows f the keys of one name in so many databases, each under its lock.
+// Find calls f with the key of this name in each of the first databases, under its lock.
 func (w *Walker) Find(name []byte, databases int, nowMS int64, f func(*View) bool) {
 	w.view.c.s.nowMS = nowMS
 	for db := range databases {
@@ -120,7 +120,7 @@ func (w *Walker) Find(name []byte, databases int, nowMS int64, f func(*View) boo
 	}
 }
 
-// clientDB is the database of clients that one of the store's is.
+// clientDB returns the client database that maps to an internal one.
 func (x *Shared) clientDB(stored uint16) uint16 {
 	for i, db := range x.Databases() {
 		if db == stored {
@@ -130,15 +130,15 @@ func (x *Shared) clientDB(stored uint16) uint16 {
 	return stored
 }
 
-// ExpireNew has containers that are made until End expire then: milliseconds since the epoch; 0: never.
+// ExpireNew sets the expiry of the containers that are created until End, in milliseconds since the epoch (0 for none).
 func (s *Space) ExpireNew(atMS int64) { s.newExpiresAtMS = atMS }
 
-// SetIdle says that a key was last used so long ago. false: there is none of that name.
+// SetIdle sets a key's idle time, and reports whether the key exists.
 func (s *Space) SetIdle(name []byte, idleMS int64) bool {
 	l, it := s.look(s.closed(name))
 	defer l.Settle()
 	if !it.IsNil() {
-		l.Accessed(it, s.nowMS-idleMS-999) // it is rounded down to seconds
+		l.Accessed(it, s.nowMS-idleMS-999) // the access clock has whole seconds
 	}
 	return !it.IsNil()
 }

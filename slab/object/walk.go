@@ -2,9 +2,9 @@ package object
 
 import "github.com/pandabeardb/panda/slab"
 
-// Walk shows f the keys of the selected database from a cursor on, of about so many buckets of some
-// keys each, and returns the next cursor, 0 at the end. What is there from the first call to the last
-// is shown once. f must not call the Space. Either all keys are locked, or none.
+// Walk calls f with the selected database's keys in about the given number of index buckets from cursor on. It returns
+// the next cursor, or 0 at the end. A key that exists throughout the walk is visited once. f must not call the Space.
+// Either all keys or none must be locked.
 func (s *Space) Walk(cursor uint64, buckets int, f func(name []byte, t Type)) (next uint64) {
 	locked := s.held.Any()
 	if locked && !s.held.Every() {
@@ -20,18 +20,18 @@ func (s *Space) Walk(cursor uint64, buckets int, f func(name []byte, t Type)) (n
 	})
 }
 
-// SetTime is the time for a Walk that nothing is locked for: milliseconds since the epoch.
+// SetTime sets the current time, in milliseconds since the epoch, for a Walk without locks.
 func (s *Space) SetTime(nowMS int64) {
-	if s.nowMS = nowMS; s.late { // before all ends, and for the clock of accesses the same
+	if s.nowMS = nowMS; s.late { // earlier than any expiry, but the same on the access clock
 		s.nowMS = nowMS%slab.AccessRoundMS - slab.AccessRoundMS
 	}
 }
 
-// SetLate has keys be found, however long ago they ended, from the next lock on.
+// SetLate sets whether lookups find expired keys, starting with the next lock.
 func (s *Space) SetLate(on bool) { s.late = on }
 
-// Over reports whether a key with this end, in milliseconds since the epoch, is not found any more; 0: none.
+// Over reports whether an expiry time, in milliseconds since the epoch, has passed. 0 means no expiry.
 func (s *Space) Over(atMS int64) bool { return atMS != 0 && atMS <= s.nowMS }
 
-// SetNoTouch says whether reading a key leaves its idle time and its frequency as they are.
+// SetNoTouch sets whether reads leave a key's idle time and frequency unchanged.
 func (s *Space) SetNoTouch(on bool) { s.noTouch = on }

@@ -2,8 +2,8 @@ package object
 
 import "testing"
 
-// TestWeight: what keys take is counted right while containers grow out of their items, and is nothing when they
-// are gone.
+// TestWeight checks that memory is counted correctly while containers grow into trees, and drops to zero when they are
+// removed.
 func TestWeight(t *testing.T) {
 	s, name := newSpace(t, 64<<20), []byte("key")
 	for kind, grow := range map[Type]func(b []byte) error{
@@ -46,6 +46,6 @@ func TestWeight(t *testing.T) {
 		s.Lock(name, now)
 		s.Remove(name)
 		s.Unlock()
-		want(t, "bytes of no key", s.store.Stats().Bytes, 0)
+		want(t, "bytes of an empty store", s.store.Stats().Bytes, 0)
 	}
 }

@@ -1,8 +1,9 @@
 package object
 
-// A script may use keys that it did not name. One at a time has its way: it may lock what it meets.
+// A script may use keys that it did not declare. Only one such script runs at a time, and it locks keys as it uses
+// them.
 
-// LockWidening is LockAll for a script. Without names it keeps scripts from beginning, and locks nothing.
+// LockWidening is LockAll for a script. Without names it locks no key, but prevents other scripts from starting.
 func (s *Space) LockWidening(names [][]byte, nowMS int64) bool {
 	locked := s.h.LockWidening(s.prepareKeys(names, nowMS), &s.held)
 	s.keys = s.keys[:0] // a script looks up copies of the names
@@ -16,17 +17,17 @@ func (s *Space) LockConfined(names [][]byte, nowMS int64) bool {
 	return s.followSelected(locked)
 }
 
-// Widen locks a key more, if the locks were taken by LockWidening. It reports whether the key is locked.
+// Widen locks another key, if the locks were taken by LockWidening. It reports whether the key is locked.
 func (s *Space) Widen(name []byte) bool {
 	k := s.h.Key(0, name)
 	return s.held.Lock(&k)
 }
 
-// WidenToAll locks all keys that are not, likewise.
+// WidenToAll locks all remaining keys, if the locks were taken by LockWidening.
 func (s *Space) WidenToAll() { s.held.LockRest() }
 
-// MakeRoomFor frees fragmented memory for the next command under the same locks. The last one has ended.
+// MakeRoomFor frees fragmented memory for the next command under the same locks. The previous command must have ended.
 func (s *Space) MakeRoomFor(args [][]byte) { s.held.MakeRoomFor(args) }
 
-// AllowOverdraft says that this Space's commands pass slab.Handle.Admit before they run.
+// AllowOverdraft declares that this Space's commands pass slab.Handle.Admit before they run.
 func (s *Space) AllowOverdraft() { s.held.AllowOverdraft(s.h) }

@@ -2,11 +2,11 @@ package pages
 
 import "unsafe"
 
-// HugePage is what a Mapping is aligned to, so that the kernel can give it pages of that
-// size: amd64's, and arm64's with pages of 4 KiB.
+// HugePage is the huge page size on amd64, and on arm64 with 4 KiB pages. A Mapping is aligned to it, so that the
+// kernel can use huge pages.
 const HugePage = 2 << 20
 
-// OffsetIn is where b, a part of whole, begins in it.
+// OffsetIn returns the offset of the subslice b in whole.
 func OffsetIn(whole, b []byte) int64 {
 	return int64(uintptr(unsafe.Pointer(unsafe.SliceData(b))) - uintptr(unsafe.Pointer(unsafe.SliceData(whole))))
 }

@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// File is one that a Mapping lies in. It is locked as long as it is open: two processes that
-// wrote into one would serve each other's damage.
+// File is a file that backs a Mapping. It is locked while it is open, because two processes would corrupt each other's
+// data.
 type File struct{ *os.File }
 
-// OpenFile opens or makes the file, and locks it.
+// OpenFile opens or creates the file, and locks it.
 func OpenFile(name string) (File, error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -46,8 +46,7 @@ func lockFile(f *os.File) error {
 	}
 }
 
-// Resize gives the file its size, without memory behind what is new. empty: it
-// has none behind the rest either, and reads as zero.
+// Resize sets the file's size without allocating space. If empty is true, it also discards the existing content.
 func (f File) Resize(n int64, empty bool) error {
 	if empty {
 		if err := f.Truncate(0); err != nil {
@@ -57,13 +56,13 @@ func (f File) Resize(n int64, empty bool) error {
 	return f.Truncate(n)
 }
 
-// CheckSpace refuses a file system that cannot hold n bytes of the file.
+// CheckSpace returns ErrFileSpace if the file system has no room for the file to reach n bytes.
 func (f File) CheckSpace(n int64) error {
 	free, have, ok := f.Space()
 	if !ok || free+have >= n {
 		return nil
 	}
-	return fmt.Errorf("%s: %w: it needs %d bytes, has %d, and its file system has %d left", f.Name(), ErrFileSpace, n, have, free)
+	return fmt.Errorf("%s: %w: the file needs %d bytes, %d are allocated, and %d are free", f.Name(), ErrFileSpace, n, have, free)
 }
 
 // Errors of a File.

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Allocate has the file system allocate a part of the file. One that cannot do that is
-// taken at its word when it maps the file.
+// Allocate allocates space for a range of the file. It succeeds without effect if the file system does not support
+// that.
 func (f File) Allocate(from, n int64) error {
 	for {
 		err := unix.Fallocate(int(f.Fd()), 0, from, n)
@@ -21,7 +21,7 @@ func (f File) Allocate(from, n int64) error {
 	}
 }
 
-// Punch gives the file system back what is behind b, which lies at from.
+// Punch deallocates the file space behind b, which is mapped at offset from.
 func (f File) Punch(from int64, b []byte) error {
 	err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, int64(len(b)))
 	if err == nil {
@@ -30,7 +30,7 @@ func (f File) Punch(from int64, b []byte) error {
 	return os.NewSyscallError("fallocate", err)
 }
 
-// Space is what the file system has left, and what the file has already.
+// Space returns the file system's free bytes and the file's allocated bytes.
 func (f File) Space() (free, have int64, ok bool) {
 	var system unix.Statfs_t
 	var file unix.Stat_t
@@ -44,7 +44,7 @@ func (f File) Space() (free, have int64, ok bool) {
 	return int64(system.Bavail) * system.Bsize, file.Blocks * statBlock, true
 }
 
-// DropRange gives back what a memory file has at from.
+// DropRange deallocates n bytes of a memory file at offset from.
 func DropRange(f *os.File, from, n int64) {
-	_ = unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, n) // or else later, with the file
+	_ = unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, n) // on failure, closing the file frees them
 }

@@ -7,11 +7,10 @@ import (
 	"os"
 )
 
-// Allocate cannot be had everywhere: these systems' file systems are taken at
-// their word when they map the file.
+// Allocate does nothing, because there is no portable way to preallocate file space.
 func (f File) Allocate(int64, int64) error { return nil }
 
-// Punch gives nothing back: the runs stay free with memory behind them.
+// Punch is not supported, so free runs keep their memory.
 func (f File) Punch(int64, []byte) error { return errors.ErrUnsupported }
 
 func (f File) Space() (free, have int64, ok bool) { return 0, 0, false }

@@ -9,15 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Mapping is address space. Bytes is the usable part of raw.
+// Mapping is a range of address space. Bytes is the usable part of raw.
 type Mapping struct{ raw, Bytes []byte }
 
-// Growable: address space beyond the limit is free, so the limit can be raised up to the
-// machine's memory.
+// Growable reports that reserving extra address space costs nothing, so the limit can later be raised to the size of
+// physical memory.
 const Growable = true
 
-// Reserve maps n bytes of address space that cost nothing: no memory, and no promise of
-// any where the kernel counts what it promised (overcommit_memory=2).
+// Reserve maps n bytes of inaccessible address space. It uses no memory, and does not count as committed under strict
+// overcommit (overcommit_memory=2).
 func Reserve(n int) (Mapping, error) {
 	raw, err := unix.Mmap(-1, 0, n+HugePage, unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANON|mapNoReserve)
 	if err != nil {
@@ -29,7 +29,7 @@ func Reserve(n int) (Mapping, error) {
 	return m, nil
 }
 
-// ReserveFile maps the first n bytes of a file in the place of memory.
+// ReserveFile maps the first n bytes of a file.
 func ReserveFile(f File, n int) (Mapping, error) {
 	m, err := Reserve(n)
 	if err != nil {
@@ -44,7 +44,7 @@ func ReserveFile(f File, n int) (Mapping, error) {
 	return m, nil
 }
 
-// WriteTo makes sure that the file has what the mapping has, as far as n.
+// WriteTo flushes the first n bytes of the mapping to its file.
 func (m Mapping) WriteTo(f File, n int) error {
 	if err := unix.Msync(m.Bytes[:n], unix.MS_SYNC); err != nil {
 		return os.NewSyscallError("msync", err)
@@ -52,7 +52,7 @@ func (m Mapping) WriteTo(f File, n int) error {
 	return f.Sync()
 }
 
-// Release gives the address space back.
+// Release unmaps the address space.
 func (m Mapping) Release() error {
 	if m.raw == nil {
 		return nil
@@ -60,8 +60,8 @@ func (m Mapping) Release() error {
 	return os.NewSyscallError("munmap", unix.Munmap(m.raw))
 }
 
-// Zeroed maps memory that may be touched at once, and costs nothing until then but, where the
-// kernel is strict, its promise.
+// Zeroed maps accessible, zeroed memory, which is allocated on first access. If promised is true, or under strict
+// overcommit, it counts as committed at once.
 func Zeroed(n int, promised bool) (Mapping, error) {
 	flags := unix.MAP_PRIVATE | unix.MAP_ANON
 	if !promised {
@@ -76,5 +76,5 @@ func Open(b []byte) error {
 	return os.NewSyscallError("mprotect", unix.Mprotect(b, unix.PROT_READ|unix.PROT_WRITE))
 }
 
-// Forget is Discard for what a hole in the file has made zero.
+// Forget zeroes a range after a hole was punched in its file. With a real mapping, the kernel has already done that.
 func Forget([]byte) {}

@@ -14,8 +14,8 @@ import (
 // is strict.
 const mapNoReserve = unix.MAP_NORESERVE
 
-// AdviseHuge asks for huge pages: a fifth less CPU for values of 500 KB, 3 %
-// for small ones, which a kernel without them does not give.
+// AdviseHuge enables or disables transparent huge pages for b. They save a fifth of the CPU time for values of 500 KB,
+// and 3 % for small ones. It has no effect if the kernel lacks them.
 func AdviseHuge(b []byte, huge bool) {
 	advice := unix.MADV_NOHUGEPAGE
 	if huge {
@@ -24,7 +24,7 @@ func AdviseHuge(b []byte, huge bool) {
 	_ = unix.Madvise(b, advice)
 }
 
-// Populate makes the kernel put memory behind b, as if it had been touched.
+// Populate prefaults b.
 func Populate(b []byte) error {
 	err := unix.Madvise(b, unix.MADV_POPULATE_WRITE)
 	if err == unix.EINVAL { // before Linux 5.14
@@ -34,17 +34,17 @@ func Populate(b []byte) error {
 	return err
 }
 
-// touch writes to every page what is there, while loops may use it.
+// touch faults in every page without changing its content, because loops may already be using it.
 func touch(b []byte) {
 	for i := 0; i < len(b); i += os.Getpagesize() {
 		atomic.AddUint64((*uint64)(unsafe.Pointer(&b[i])), 0)
 	}
 }
 
-// Discard gives the memory behind b back. It is zero when it is next touched.
+// Discard releases the memory behind b, which then reads as zeros.
 func Discard(b []byte) error {
 	err := unix.Madvise(b, unix.MADV_DONTNEED)
-	if err == unix.EINVAL { // it is locked
+	if err == unix.EINVAL { // the range is locked
 		if err = unix.Munlock(b); err == nil {
 			err = unix.Madvise(b, unix.MADV_DONTNEED)
 		}
@@ -53,8 +53,7 @@ func Discard(b []byte) error {
 	return os.NewSyscallError("madvise", err)
 }
 
-// Lock keeps b from being swapped out, from when it is touched. All of it counts for
-// RLIMIT_MEMLOCK.
+// Lock prevents the pages of b from being swapped out once they are touched. All of b counts against RLIMIT_MEMLOCK.
 func Lock(b []byte) error {
 	const onFault = 1 // MLOCK_ONFAULT
 	_, _, errno := unix.Syscall(unix.SYS_MLOCK2, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)), onFault)
@@ -64,14 +63,14 @@ func Lock(b []byte) error {
 	return nil
 }
 
-// Strict reports whether memory that is accessible counts as used, used
-// or not: vm.overcommit_memory is 2, or cannot be read.
+// Strict reports whether accessible memory counts as committed even if it is unused. That is assumed if
+// vm.overcommit_memory is 2 or cannot be read.
 func Strict() bool {
 	mode, err := os.ReadFile("/proc/sys/vm/overcommit_memory")
 	return err != nil || len(mode) == 0 || mode[0] == '2'
 }
 
-// Physical is the machine's memory in bytes.
+// Physical returns the size of physical memory in bytes.
 func Physical() int64 {
 	var info unix.Sysinfo_t
 	if unix.Sysinfo(&info) != nil {

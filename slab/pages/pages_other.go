@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mapNoReserve: these kernels overcommit anonymous memory by default.
+// mapNoReserve is not needed, because these kernels overcommit anonymous memory by default.
 const mapNoReserve = 0
 
 func AdviseHuge([]byte, bool) {}
@@ -16,17 +16,16 @@ func AdviseHuge([]byte, bool) {}
 // Populate does nothing: loops touch the memory themselves.
 func Populate([]byte) error { return nil }
 
-// Discard gives the memory behind b back when others want it. The advice leaves
-// open when b is zero, so it is made zero.
+// Discard lets the kernel reclaim the memory behind b. It zeroes b first, because MADV_FREE does not guarantee that.
 func Discard(b []byte) error {
 	clear(b)
 	return unix.Madvise(b, unix.MADV_FREE)
 }
 
-// Lock is not there: it would put memory behind all of b.
+// Lock is not supported, because mlock would fault in all of b.
 func Lock([]byte) error { return errors.ErrUnsupported }
 
 func Strict() bool { return false }
 
-// Physical is not asked for: the reservation is the limit.
+// Physical returns 0, so the store reserves only its limit.
 func Physical() int64 { return 0 }

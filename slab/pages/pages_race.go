@@ -8,16 +8,16 @@ import (
 	"unsafe"
 )
 
-// Mapping is Go memory here.
+// Mapping is Go memory in race builds.
 type Mapping struct{ Bytes []byte }
 
-// Growable: what is reserved is real memory here, so it is no larger than asked.
+// Growable is false, because a reservation uses real memory in race builds.
 const Growable = false
 
 // Reserve takes the memory from the Go heap.
 func Reserve(n int) (Mapping, error) { return Mapping{make([]byte, n)}, nil }
 
-// ReserveFile copies the file, so that all but the kernel's part of a restart is tested here, too.
+// ReserveFile reads the file into memory, so that race builds can test restarts too.
 func ReserveFile(f File, n int) (Mapping, error) {
 	m := Mapping{make([]byte, n)}
 	if _, err := f.ReadAt(m.Bytes, 0); err != nil && err != io.EOF {
@@ -26,7 +26,7 @@ func ReserveFile(f File, n int) (Mapping, error) {
 	return m, nil
 }
 
-// WriteTo writes what the mapping has, as far as n.
+// WriteTo writes the first n bytes of the mapping to the file.
 func (m Mapping) WriteTo(f File, n int) error {
 	if _, err := f.WriteAt(m.Bytes[:n], 0); err != nil {
 		return err
@@ -34,7 +34,7 @@ func (m Mapping) WriteTo(f File, n int) error {
 	return f.Sync()
 }
 
-// Zeroed makes memory. What would only be promised is none.
+// Zeroed allocates zeroed memory. A promised mapping is never accessed, so it is left empty.
 func Zeroed(n int, promised bool) (Mapping, error) {
 	if promised {
 		return Mapping{}, nil
@@ -42,8 +42,7 @@ func Zeroed(n int, promised bool) (Mapping, error) {
 	return Reserve(n)
 }
 
-// Discard makes b zero, as the kernel would. A look ahead, which takes no lock, may read it
-// meanwhile.
+// Discard zeroes b, as the kernel would. The stores are atomic, because a prefetch may read b without a lock.
 func Discard(b []byte) error {
 	for i := 0; i < len(b); i += 8 {
 		atomic.StoreUint64((*uint64)(unsafe.Pointer(&b[i])), 0)
@@ -51,7 +50,7 @@ func Discard(b []byte) error {
 	return nil
 }
 
-// The rest has nothing to do.
+// The remaining functions need no system call in race builds.
 func (m Mapping) Release() error { return nil }
 func Open([]byte) error          { return nil }
 func Forget(b []byte)            { _ = Discard(b) }

@@ -4,17 +4,17 @@ package pages
 
 import "unsafe"
 
-// Prefetch asks for the cache line at p. It never faults.
+// Prefetch prefetches the cache line at p. It never faults.
 //
 //go:noescape
 func Prefetch(p unsafe.Pointer)
 
-// PrefetchEach asks for the cache line at each address, and for the next two.
+// PrefetchEach prefetches three cache lines at each address.
 //
 //go:noescape
 func PrefetchEach(addresses []unsafe.Pointer)
 
-// PrefetchKiB asks for the 16 cache lines from p on.
+// PrefetchKiB prefetches 16 cache lines, starting at p.
 //
 //go:noescape
 func PrefetchKiB(p unsafe.Pointer)

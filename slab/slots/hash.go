@@ -18,8 +18,8 @@ func fold(a, b uint64) uint64 {
 	return hi ^ lo
 }
 
-// Hash is a seeded 64-bit hash of a database and a key, made of folded 128-bit products, for the index
-// only: it is stored nowhere but in this process's memory.
+// Hash returns a seeded 64-bit hash of a database and a key, built from folded 128-bit products. It is meant only for
+// the store's in-memory structures.
 func Hash(seed uint64, db uint16, p []byte) uint64 {
 	n := len(p)
 	h := seed ^ fold(uint64(n)^mixB, uint64(db)^mixA)

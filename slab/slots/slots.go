@@ -11,8 +11,8 @@ const (
 	Count = 1 << Bits
 )
 
-// Of is the slot of a key: only what stands between the first '{' and the
-// next '}' counts, when that is not empty.
+// Of returns the slot of a key. If the key has a non-empty hash tag between the first '{' and the next '}', only the
+// tag is hashed.
 func Of(key []byte) uint16 {
 	if open := bytes.IndexByte(key, '{'); open >= 0 {
 		if n := bytes.IndexByte(key[open+1:], '}'); n > 0 {

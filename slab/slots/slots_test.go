@@ -12,7 +12,7 @@ func TestCRC16(t *testing.T) {
 	}
 	for key, same := range map[string]string{"{user1000}.following": "user1000", "foo{}{bar}": "foo{}{bar}", "foo{{bar}}zap": "{bar", "a{b}c{d}": "b"} {
 		if Of([]byte(key)) != simd.CRC16([]byte(same))&(Count-1) {
-			t.Errorf("slot of %q is not that of %q", key, same)
+			t.Errorf("%q and %q have different slots", key, same)
 		}
 	}
 }

@@ -2,20 +2,20 @@ package record
 
 import "iter"
 
-// A Chunk is a number of whole records, whose bytes may lie in pieces: up to 8 MiB, or
-// one record. A record begins within a piece, and so does its value's end.
+// A Chunk holds complete records, whose bytes may be split into pieces. It has up to 8 MiB, or a single larger record.
+// Only a record's value may span pieces.
 type Chunk struct {
 	Pieces  [][]byte
 	Records int
-	// Block is nil, or memory for direct I/O, of whole blocks, in which the only piece
-	// stands after HeadRoom bytes: it may be written from there, and not be copied.
+	// Block, if not nil, is an aligned buffer for direct I/O that holds the only piece after HeadRoom bytes. The chunk
+	// can be written from it without a copy.
 	Block []byte
 }
 
-// HeadRoom is how many bytes of a Chunk's Block are for whoever writes it.
+// HeadRoom is the number of bytes at the start of a Chunk's Block that are reserved for the writer's header.
 const HeadRoom = 64
 
-// Size is how many bytes the records have.
+// Size returns the total size of the records in bytes.
 func (c *Chunk) Size() (n int64) {
 	for _, piece := range c.Pieces {
 		n += int64(len(piece))
@@ -27,10 +27,10 @@ func (c *Chunk) Size() (n int64) {
 type Entry struct {
 	Kind   Kind
 	Stamp  uint64
-	Pieces [][]byte // the first has at least head and key
+	Pieces [][]byte // the first holds at least the header and the key
 }
 
-// Bytes is the whole record, for ParseChecked. One that lies in pieces is copied to scratch.
+// Bytes returns the whole record, for ParseChecked. A record in several pieces is copied to scratch.
 func (e *Entry) Bytes(scratch []byte) []byte {
 	if len(e.Pieces) == 1 {
 		return e.Pieces[0]
@@ -42,11 +42,11 @@ func (e *Entry) Bytes(scratch []byte) []byte {
 	return scratch
 }
 
-// All are the chunk's records, in their order. An Entry is good until the next.
+// All yields the chunk's records in order. Each Entry is valid until the next.
 func (c *Chunk) All() iter.Seq[*Entry] {
 	return func(yield func(*Entry) bool) {
 		var e Entry
-		at, from := 0, 0 // piece, and where in it
+		at, from := 0, 0 // the current piece, and the offset in it
 		for at < len(c.Pieces) {
 			if from == len(c.Pieces[at]) {
 				at, from = at+1, 0

@@ -5,20 +5,20 @@ import (
 	"iter"
 )
 
-// The value of a KindFlushAll: for each slot concerned a mark, slot sequence << 14 |
-// slot, in the order of the slots. What has no later stamp in its slot is absent.
+// The value of a KindFlushAll is a list of marks in slot order, one for each affected slot. A mark is sequence << 14 |
+// slot, and invalidates the slot's items that have no later stamp.
 
 const (
 	markLen  = 8         // bytes
 	slotMask = 1<<14 - 1 // of a stamp
 )
 
-// AppendMark appends a slot's mark, whose slot is above those before it.
+// AppendMark appends a mark. Its slot must be higher than those of the earlier marks.
 func AppendMark(dst []byte, mark uint64) []byte {
 	return binary.LittleEndian.AppendUint64(dst, mark)
 }
 
-// Marks are those of the value of a record that is whole.
+// Marks yields the marks in the value of a checked record.
 func Marks(value []byte) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		for ; len(value) >= markLen; value = value[markLen:] {
@@ -29,7 +29,7 @@ func Marks(value []byte) iter.Seq[uint64] {
 	}
 }
 
-// marksInOrder says whether a value is whole marks, one for a slot, in their order.
+// marksInOrder reports whether a value consists of complete marks with strictly increasing slots.
 func marksInOrder(value []byte) bool {
 	if len(value)%markLen != 0 {
 		return false

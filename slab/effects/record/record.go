@@ -8,49 +8,49 @@ import (
 )
 
 var (
-	// ErrDamaged: the bytes are no whole record.
+	// ErrDamaged means that the bytes are not a complete, valid record.
 	ErrDamaged = errors.New("effectlog: damaged record")
-	// ErrVersion: a later version of this program has written here.
+	// ErrVersion means that a later version of this program wrote the record.
 	ErrVersion = errors.New("effectlog: written by a later version")
 )
 
-// Kind says what an effect did. The numbers stand in files: they never change.
+// Kind identifies the type of an effect. The numbers are stored in files and must never change.
 type Kind uint8
 
 const (
-	KindSet    Kind = 1 // the key has this value now
+	KindSet    Kind = 1 // the key now has this value
 	KindTouch  Kind = 2 // the key's expiry changed
 	KindDelete Kind = 3 // a client removed the key
-	KindExpire Kind = 4 // the key's time was over
-	KindEvict  Kind = 5 // memory was needed
-	KindFlush  Kind = 6 // a flush had made the item absent; now it is gone
-	// KindFlushAll: in each slot that Value marks, what has no later stamp is absent. Sequence 0: what follows in the slot has
-	// another store's sequences.
+	KindExpire Kind = 4 // the key expired
+	KindEvict  Kind = 5 // the key was evicted to free memory
+	KindFlush  Kind = 6 // an item that a flush had invalidated was removed
+	// KindFlushAll invalidates the items up to the marks in Value (marks.go). A mark with sequence 0 means that the
+	// slot's later records carry another store's sequences.
 	KindFlushAll Kind = 7
-	// KindState: Value is what the protocol that Key names wants back after a restart.
+	// KindState holds state in Value that the protocol named by Key needs after a restart.
 	KindState Kind = 8
-	KindMark  Kind = 9 // the item's stamp, token and bits changed; its value did not
-	// KindChange: parts of the value changed, and Value says which; of TypePacked only.
+	KindMark  Kind = 9 // the item's stamp, CAS token and bits changed; its value did not
+	// KindChange describes changes to parts of the value. Its type is always TypePacked.
 	KindChange Kind = 10
-	// KindPart: Value has more of what a KindSet with this stamp began; of TypePacked, in snapshots.
+	// KindPart continues the value that a KindSet with the same stamp began. It is used in snapshots, with TypePacked.
 	KindPart Kind = 11
 	kindEnd  Kind = 12 // the first number that this version does not know
 )
 
-// Type says what a value is.
+// Type identifies the encoding of a value.
 type Type uint8
 
 const (
-	TypeBytes  Type = 0 // a memcache value, a Redis string
-	TypePacked Type = 1 // a container of Redis, or a part of a string, as slab/object packs it
+	TypeBytes  Type = 0 // a memcache value or a Redis string
+	TypePacked Type = 1 // a Redis container or part of a string, as serialized by slab/object
 	typeEnd    Type = 2
 )
 
-// Group numbers effects that became durable, or were told, together; it only grows.
+// Group numbers a set of effects that are logged and delivered together. The numbers only increase.
 type Group uint64
 
-// A Record is one effect: the state after it, never what the client said. What an
-// item does not have is zero, and takes no room.
+// A Record is one effect. It holds the resulting state, never the client's request. Optional fields that are zero take
+// no space.
 type Record struct {
 	Kind     Kind
 	Type     Type
@@ -58,19 +58,19 @@ type Record struct {
 	DB       uint32
 	ExpiryMS int64  // since 1970; 0: never
 	CAS      uint64 // a token that the client chose; 0: the stamp is the token
-	Flags    uint32 // the client's
-	Bits     uint32 // of the item, as the keyspace numbers them
+	Flags    uint32 // the client's flags
+	Bits     uint32 // the item's slab.Marks
 	Key      []byte
-	Value    []byte // of KindFlushAll: AppendMark, Marks
+	Value    []byte // for KindFlushAll, see AppendMark and Marks
 }
 
 const (
-	// Head is how many bytes of a record are always there.
+	// Head is the size of a record's fixed header.
 	Head      = 24
-	keyMax    = 512 << 20 // of Redis; memcache has 250 bytes, this keyspace 255
-	valueMax  = 3 << 30   // of a container; a string has 1 GiB
+	keyMax    = 512 << 20 // Redis's limit; memcache's is 250 bytes
+	valueMax  = 3 << 30   // for a container; a string has at most 1 GiB
 	fieldsMax = 28        // bytes of all the optional fields
-	// Max is the largest record: its length has 32 bits.
+	// Max is the size of the largest record. It fits in the 32-bit length field.
 	Max = valueMax + keyMax + Head + fieldsMax
 )
 
@@ -86,7 +86,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Append appends r, whole.
+// Append appends the encoding of r, with its checksum.
 func Append(dst []byte, r *Record) []byte {
 	from := len(dst)
 	if need := Head + fieldsMax + len(r.Key) + len(r.Value); cap(dst)-from < need {
@@ -98,14 +98,13 @@ func Append(dst []byte, r *Record) []byte {
 	return dst
 }
 
-// AppendHead appends r up to its value, of which there will be valueLen bytes. When
-// they are there, too, Seal is to be called. What could not be read again is a bug of
-// the caller's: keys above 512 MB, values above 3 GiB.
+// AppendHead appends r without its value, which will have valueLen bytes. The caller must append the value and then
+// call Seal. It panics for keys above 512 MB and values above 3 GiB, which could not be read back.
 func AppendHead(dst []byte, r *Record, valueLen int) []byte {
 	return append(AppendFields(dst, r, len(r.Key), valueLen), r.Key...)
 }
 
-// AppendFields is AppendHead up to the key, for who has key and value in one piece.
+// AppendFields is AppendHead without the key, for callers that have the key and value in one slice.
 func AppendFields(dst []byte, r *Record, keyLen, valueLen int) []byte {
 	if keyLen > keyMax || valueLen > valueMax {
 		panic("BUG: record: a record is too large")
@@ -142,13 +141,13 @@ func AppendFields(dst []byte, r *Record, keyLen, valueLen int) []byte {
 		n += 4
 	}
 	size := uint64(n + keyLen + valueLen)
-	binary.LittleEndian.PutUint64(head, size<<32) // the checksum is Seal's
+	binary.LittleEndian.PutUint64(head, size<<32) // Seal fills in the checksum
 	binary.LittleEndian.PutUint64(head[8:], uint64(r.Kind)|uint64(r.Type)<<8|fields<<16|uint64(keyLen)<<32)
 	binary.LittleEndian.PutUint64(head[16:], r.Stamp)
 	return dst[:from+n]
 }
 
-// Seal puts the checksum into a record, whose value may lie in pieces elsewhere.
+// Seal writes a record's checksum. pieces holds the value if it is not part of head.
 func Seal(head []byte, pieces ...[]byte) {
 	sum := crc32.Checksum(head[4:], castagnoli)
 	for _, piece := range pieces {
@@ -157,15 +156,14 @@ func Seal(head []byte, pieces ...[]byte) {
 	binary.LittleEndian.PutUint32(head, sum)
 }
 
-// Peek tells the kind, the stamp and the bytes of the record at the beginning of
-// src, which Read has checked.
+// Peek returns the kind, stamp and length of the record at the start of src, which must have been checked.
 func Peek(src []byte) (kind Kind, stamp uint64, n int) {
 	_ = src[Head-1]
 	return Kind(src[8]), binary.LittleEndian.Uint64(src[16:]), int(binary.LittleEndian.Uint32(src[4:]))
 }
 
-// Parse is the record at the beginning of src, and its length. Key and Value
-// are parts of src. An error is ErrDamaged, or ErrVersion.
+// Parse returns the record at the start of src, and its length. Key and Value point into src. The errors are ErrDamaged
+// and ErrVersion.
 func Parse(src []byte) (r Record, n int, err error) {
 	if _, err := Check(src); err != nil {
 		return Record{}, 0, err
@@ -174,7 +172,7 @@ func Parse(src []byte) (r Record, n int, err error) {
 	return r, n, nil
 }
 
-// ParseChecked is Parse for a record that Read, or Parse, has found whole.
+// ParseChecked is Parse for a record that has already been checked.
 func ParseChecked(src []byte) (r Record, n int) {
 	n = int(binary.LittleEndian.Uint32(src[4:]))
 	rest := src[Head:n]
@@ -201,7 +199,7 @@ func ParseChecked(src []byte) (r Record, n int) {
 	return r, n
 }
 
-// Check is the length of the record at the beginning of src, if it is whole.
+// Check validates the record at the start of src, and returns its length.
 func Check(src []byte) (n int, err error) {
 	if len(src) < Head {
 		return 0, ErrDamaged
@@ -229,7 +227,7 @@ func Check(src []byte) (n int, err error) {
 	return int(size), nil
 }
 
-// fieldsLen is how many bytes the optional fields take.
+// fieldsLen is the size in bytes of each combination of optional fields.
 var fieldsLen = func() (lengths [fieldEnd]int64) {
 	for fields := range lengths {
 		for i, size := range []int64{8, 8, 4, 4, 4} {

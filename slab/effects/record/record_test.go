@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// sample is record number i of a group: every kind, type and field in turn.
+// sample returns record i of a group. The samples cycle through every kind, type and field.
 func sample(group, i int) Record {
 	r := Record{Kind: Kind(1 + i%int(kindEnd-1)), Stamp: uint64(group)<<14 | uint64(i), Key: fmt.Appendf(nil, "key:%d:%d", group, i)}
 	if i%2 == 1 {
@@ -34,7 +34,7 @@ func sample(group, i int) Record {
 	return r
 }
 
-// typical is a set of a 16-byte key and a 64-byte value.
+// typical returns a set of a 16-byte key and a 64-byte value.
 func typical() Record {
 	return Record{Kind: KindSet, Stamp: 77<<14 | 5, ExpiryMS: 1_800_000_000_000, Flags: 1,
 		Key: []byte("key:000000000001"), Value: make([]byte, 64)}
@@ -54,7 +54,7 @@ func TestRecord(t *testing.T) {
 		pieces := AppendHead(nil, &want, len(want.Value))
 		Seal(pieces, want.Value[:len(want.Value)/2], want.Value[len(want.Value)/2:])
 		if !bytes.Equal(append(pieces, want.Value...), b) {
-			t.Fatal("sealed in pieces it is another")
+			t.Fatal("the record differs when it is sealed in pieces")
 		}
 		for cut := range b {
 			if _, _, err := Parse(b[:cut]); !errors.Is(err, ErrDamaged) {
@@ -64,7 +64,7 @@ func TestRecord(t *testing.T) {
 	}
 }
 
-// A record of a kind, a type or a field that this version does not know is no damage.
+// A record with an unknown kind, type or field is reported as a later version, not as damage.
 func TestRecordOfLaterVersion(t *testing.T) {
 	for _, change := range []func(b []byte){
 		func(b []byte) { b[8] = byte(kindEnd) },
@@ -81,7 +81,7 @@ func TestRecordOfLaterVersion(t *testing.T) {
 	}
 }
 
-// The marks of a flush are one for a slot, in their order, and whole.
+// The marks of a flush must be complete and in slot order, with at most one per slot.
 func TestMarks(t *testing.T) {
 	value := AppendMark(AppendMark(AppendMark(nil, 9<<14), 7<<14|5), 8<<14|slotMask)
 	r := Record{Kind: KindFlushAll, Stamp: 9 << 14, Value: value}
@@ -98,7 +98,7 @@ func TestMarks(t *testing.T) {
 		if _, _, err := Parse(Append(nil, &r)); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: %v", name, err)
 		}
-		r.Kind = KindSet // in whose value they are bytes as any others
+		r.Kind = KindSet // as the value of a set, the same bytes are valid
 		if _, _, err := Parse(Append(nil, &r)); err != nil {
 			t.Errorf("%s, as a value: %v", name, err)
 		}
@@ -112,14 +112,14 @@ func same(a, b Record) bool {
 	return keys && fmt.Sprint(a) == fmt.Sprint(b)
 }
 
-// FuzzRecord: what is parsed is what Append writes.
+// FuzzRecord checks that a parsed record survives a round trip through Append.
 func FuzzRecord(f *testing.F) {
 	for i := range 12 {
 		r := sample(i, i)
 		f.Add(Append(nil, &r))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if len(b) >= Head { // the checksum is not what is tested
+		if len(b) >= Head { // fix the checksum, which is not under test
 			size := binary.LittleEndian.Uint32(b[4:])
 			if size >= Head && int(size) <= len(b) {
 				Seal(b[:size])
@@ -139,7 +139,7 @@ func FuzzRecord(f *testing.F) {
 	})
 }
 
-// What loops do for each command, and recovery for each record, allocates nothing.
+// Encoding a record for a command and parsing one in recovery do not allocate.
 func TestAllocations(t *testing.T) {
 	r := typical()
 	b := make([]byte, 0, 1<<10)
@@ -152,7 +152,7 @@ func TestAllocations(t *testing.T) {
 	alloctest.Zero(t, "ParseChecked", func() { ParseChecked(b) })
 }
 
-// What a loop does for each set, under a lock.
+// BenchmarkAppendRecord measures the work that a loop does under a lock for each set.
 func BenchmarkAppendRecord(b *testing.B) {
 	r := typical()
 	buffer := make([]byte, 0, 1<<20)
@@ -165,7 +165,7 @@ func BenchmarkAppendRecord(b *testing.B) {
 	}
 }
 
-// The same without its checksum, which somebody has to make.
+// BenchmarkAppendUnsealed measures the same without the checksum.
 func BenchmarkAppendUnsealed(b *testing.B) {
 	r := typical()
 	buffer := make([]byte, 0, 1<<20)
@@ -178,7 +178,7 @@ func BenchmarkAppendUnsealed(b *testing.B) {
 	}
 }
 
-// Whoever makes it behind the loop has to walk the records for it.
+// BenchmarkSealLater measures computing the checksums outside the loop, which takes another pass over the records.
 func BenchmarkSealLater(b *testing.B) {
 	r := typical()
 	var buffer []byte
@@ -212,7 +212,7 @@ func BenchmarkParseChecked(b *testing.B) {
 	}
 }
 
-// TestChunk: records are the same in whatever pieces their values lie.
+// TestChunk checks that records are the same however their values are split into pieces.
 func TestChunk(t *testing.T) {
 	var want []Record
 	var chunk Chunk

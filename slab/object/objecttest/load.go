@@ -22,7 +22,7 @@ type Node struct {
 	Spaces []*object.Space
 }
 
-// Open makes one, which ends with the test.
+// Open creates a Node that is closed when the test ends.
 func Open(t testing.TB, loops int, limit int64) *Node {
 	t.Helper()
 	store, err := slab.New(slab.Config{LimitBytes: limit, Shards: 16, Loops: loops, Seed: 1, StartMS: NowMS, Evict: true})
@@ -39,20 +39,21 @@ func Open(t testing.TB, loops int, limit int64) *Node {
 }
 
 func (n *Node) must(err error) {
-	// What may not be evicted fills its share, and of few shards another loop may have those of all the rest.
+	// Memory errors are expected: non-evictable keys fill their share, and another loop may hold the few shards with
+	// evictable items.
 	if err != nil && !errors.Is(err, object.ErrMemory) && !errors.Is(err, slab.ErrNoMemory) {
 		n.t.Error(err)
 	}
 }
 
-// names of keys say their types: hashes, sets, sorted sets, lists, streams, texts, and memcache's items.
+// The first letter of a key gives its type: hash, set, sorted set, list, stream, string, or memcache item.
 const (
 	types     = "hszlxtm"
 	keysEach  = 6
 	itemsEach = 200
 )
 
-// Keys are all that Load changes.
+// Keys returns all keys that Load changes.
 func Keys() (keys []string) {
 	keys = append(keys, "pair", "riap")
 	for _, kind := range types {
@@ -71,8 +72,8 @@ func Keys() (keys []string) {
 
 func name(r *rand.Rand, kind byte) []byte { return fmt.Appendf(nil, "%c%d", kind, r.IntN(keysEach)) }
 
-// Load changes keys of all types, some of them two at a time. Each command is one turn of its loop: before and
-// after it are called around it, if they are not nil.
+// Load runs commands that change keys of all types, sometimes two at once. Each command is one turn of its loop. before
+// and after, if not nil, are called around each command.
 func (n *Node) Load(loop, commands int, before, after func(loop int)) {
 	r, s := rand.New(rand.NewPCG(uint64(loop), 9)), n.Spaces[loop]
 	for i := range commands {
@@ -119,7 +120,7 @@ func (n *Node) command(r *rand.Rand, s *object.Space, loop, i int) {
 	}
 }
 
-// setPair sets two keys to the same, by one command.
+// setPair sets two keys to the same value in one command.
 func (n *Node) setPair(s *object.Space, value []byte) {
 	s.LockAll([][]byte{[]byte("pair"), []byte("riap")}, NowMS)
 	n.must(s.SetString([]byte("pair"), value, 0))
@@ -127,7 +128,7 @@ func (n *Node) setPair(s *object.Space, value []byte) {
 	s.Unlock()
 }
 
-// SetItem sets an item of memcache's.
+// SetItem stores a memcache item.
 func (n *Node) SetItem(loop int, key string, size int) {
 	h := n.Store.Handle(loop)
 	k := h.Key(0, []byte(key))
@@ -187,7 +188,7 @@ func (n *Node) change(s *object.Space, r *rand.Rand, key []byte) {
 	n.must(err)
 }
 
-// Text is all that a key has; "": there is none.
+// Text renders a key's type, expiry and content, or returns "" if it does not exist.
 func (n *Node) Text(key []byte) string {
 	s := n.Spaces[0]
 	s.Lock(key, NowMS)

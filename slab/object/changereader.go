@@ -2,14 +2,14 @@ package object
 
 import "encoding/binary"
 
-// Told reads a change of a container, or of a part of a string, as the stream of effects has it, for who says
-// it in other words: to a Redis server, say.
+// Told decodes a change to a container or to part of a string, as it appears in the stream of effects. It
+// serves code that translates changes, for example into commands for a Redis server.
 type Told struct {
 	Type Type
 	r    reader
 }
 
-// ReadTold begins with a record's value. false: it is none of ours.
+// ReadTold returns a Told for a record's value, or false if the value is not a change.
 func ReadTold(value []byte) (t Told, ok bool) {
 	if len(value) < changeHead || value[0] > byte(TypeStream) {
 		return Told{}, false
@@ -17,23 +17,24 @@ func ReadTold(value []byte) (t Told, ok bool) {
 	return Told{Type(value[0]), reader{value[changeHead:], false}}, true
 }
 
-// Doing is what a Step does.
+// Doing is the operation of a Step.
 type Doing uint8
 
-// What is put replaces what has the same name; what is dropped need not be there.
+// A put replaces any entry with the same name. A drop may name an entry that does not exist.
 const (
-	PutEntry      Doing = stepPut      // Name; a hash's Value, a sorted set's Score, a stream's ID with fields in Name
+	PutEntry      Doing = stepPut      // Name, and a hash's Value or a sorted set's Score; for a stream, ID with the fields in Name
 	DropEntry     Doing = stepDrop     // Name, or a stream's ID
 	PutSide       Doing = stepPutSide  // Side
 	DropSide      Doing = stepDropSide // Side without its values
-	SpliceList    Doing = stepSplice   // from Index on Removed elements go, and Elements come
-	DropEntriesTo Doing = stepDropTo   // a stream's, up to ID
+	SpliceList    Doing = stepSplice   // replaces Removed elements at Index with Elements
+	DropEntriesTo Doing = stepDropTo   // removes a stream's entries up to ID
 	SetHead       Doing = stepHead     // ID, MaxDeleted, Added: as Stream.SetHead
 	WriteString   Doing = stepWrite    // Value, from Index on
 	ExpireField   Doing = stepExpire   // Name, ExpiresAtMS; it follows every PutEntry of a field that expires
 )
 
-// Step is a part of a change. It is borrowed from that, but for Elements: they are until the next one.
+// Step is one operation of a change. Its bytes are borrowed from the change, and the Elements slice is valid until the
+// next step.
 type Step struct {
 	Do             Doing
 	Name, Value    []byte
@@ -46,40 +47,40 @@ type Step struct {
 	Side           Side
 }
 
-// Side is something of a stream's groups.
+// Side is a consumer group, a consumer or a pending entry of a stream.
 type Side struct {
 	Kind     SideKind
-	Group    uint32 // of a consumer and of what is pending
-	Number   uint32 // that a group or a consumer goes by; of what is pending: its consumer's
+	Group    uint32 // the group of a consumer or pending entry
+	Number   uint32 // the number of the group or consumer; for a pending entry, of its consumer
 	Name     []byte
-	ID       ID    // that a group has come to; or that is pending
+	ID       ID    // a group's last delivered ID, or the pending entry's ID
 	Read     int64 // Group.EntriesRead
 	Delivery Pending
 }
 
-// SideKind is what a Side is.
+// SideKind is the type of a Side.
 type SideKind byte
 
 const (
 	SideGroup    SideKind = keyGroup
 	SideConsumer SideKind = keyConsumer
 	SidePending  SideKind = keyPending
-	SideOwned    SideKind = keyOwned // the same again, by consumer: without any meaning of its own
+	SideOwned    SideKind = keyOwned // a pending entry's index by consumer; it carries no information
 )
 
-// Number is what a group goes by in changes.
+// Number returns the number that identifies the group in changes.
 func (g *Group) Number() uint32 { return g.number }
 
-// Number is what a consumer goes by in changes.
+// Number returns the number that identifies the consumer in changes.
 func (c Consumer) Number() uint32 { return c.number }
 
-// Stamp is that of the last change of the value.
+// Stamp returns the stamp of the last change to the value.
 func (v *View) Stamp() uint64 { return v.it.Stamp() }
 
-// SelectStored is Select for a database of the store's, as effects name them.
+// SelectStored is Select for an internal database, as used in effects.
 func (s *Space) SelectStored(db uint16) { s.db, s.follows = db, false }
 
-// Next reads the next step. false: there is none; see Damaged.
+// Next reads the next step. It returns false at the end or after an error; see Damaged.
 func (t *Told) Next(s *Step) bool {
 	r := &t.r
 	if len(r.rest) == 0 || r.damaged {
@@ -123,7 +124,7 @@ func (t *Told) Next(s *Step) bool {
 	return !r.damaged
 }
 
-// entry reads one of a hash, a set or a sorted set.
+// entry reads an entry of a hash, set or sorted set.
 func (t *Told) entry(s *Step) {
 	r := &t.r
 	if t.Type == TypeSortedSet && s.Do == PutEntry {
@@ -137,7 +138,7 @@ func (t *Told) entry(s *Step) {
 	}
 }
 
-// Damaged reports whether Next has met something that is no step.
+// Damaged reports whether Next has found a malformed step.
 func (t *Told) Damaged() bool { return t.r.damaged }
 
 func (r *reader) id() ID {
@@ -147,7 +148,7 @@ func (r *reader) id() ID {
 	return ID{}
 }
 
-// read takes a key of a stream's second sequence apart, and its value, if that is there: see group.go.
+// read decodes a key of a stream's second sequence, and its value if present. See group.go.
 func (x *Side) read(key, value []byte) bool {
 	if len(key) == 0 {
 		return false
