@@ -10,10 +10,9 @@ import (
 // Runs is how often a measured function is called per attempt.
 const Runs = 200
 
-// attempts is how often a measurement that failed is repeated: the runtime and
-// goroutines that come to their end allocate now and then on their own account, code
-// does so every time. Between two attempts the collector runs, which lets them end:
-// attempts alone may be over within a millisecond.
+// attempts is the number of measurements before a check fails. The runtime and exiting goroutines allocate
+// occasionally, whereas code that allocates does so every time. A collection between attempts gives those goroutines
+// time to exit, since the attempts alone may take less than a millisecond.
 const attempts = 5
 
 // Zero fails t unless f allocates nothing at all.
@@ -22,7 +21,7 @@ func Zero(t testing.TB, name string, f func()) {
 	AtMost(t, name, 0, f)
 }
 
-// AtMost fails t if f allocates more than so many times a call.
+// AtMost fails t if f makes more than most allocations per call.
 func AtMost(t testing.TB, name string, most int, f func()) {
 	t.Helper()
 	SkipUnderRace(t)
@@ -40,7 +39,7 @@ func AtMost(t testing.TB, name string, most int, f func()) {
 func SkipUnderRace(t testing.TB) {
 	t.Helper()
 	if invariant.On {
-		t.Skip("allocation gate skipped: the race detector allocates on its own account")
+		t.Skip("allocation gate skipped: the race detector itself allocates")
 	}
 }
 

@@ -20,7 +20,7 @@ func fixture(t *testing.T, pairs ...string) *Tree {
 	return tree
 }
 
-// wantFindings fails unless each finding contains the text at its place.
+// wantFindings fails unless each finding contains the corresponding text.
 func wantFindings(t *testing.T, got []string, want ...string) {
 	t.Helper()
 	if len(got) != len(want) {

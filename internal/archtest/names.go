@@ -11,8 +11,8 @@ import (
 // quotedName is `package.Name` or `package.Type.Method` in a text.
 var quotedName = regexp.MustCompile("`([a-z]+)((?:\\.[A-Za-z]+)+)`")
 
-// Names finds names in a text that the source does not have: each `package.Name`
-// whose package is one of ours must be declared there.
+// Names finds names in a text that the source does not declare. It checks each `package.Name` whose package is in this
+// module.
 func (t *Tree) Names(text string) (findings []string) {
 	declared := t.declared()
 	for _, match := range quotedName.FindAllStringSubmatch(text, -1) {
@@ -25,8 +25,8 @@ func (t *Tree) Names(text string) (findings []string) {
 	return findings
 }
 
-// declared returns, by the last element of a package's folder, what it declares
-// at the top level, and the methods of its types and interfaces.
+// declared returns each package's top-level names and the methods of its types and interfaces, keyed by the last
+// element of the package's path.
 func (t *Tree) declared() map[string]map[string]bool {
 	all := map[string]map[string]bool{}
 	for _, f := range t.files {

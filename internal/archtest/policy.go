@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Policy is the files of imports/, as one text: for every package, what it may import.
+// A Policy lists what each package may import. It is parsed from the concatenated files in imports/.
 type Policy struct {
 	order []string
 	rules map[string]rule
@@ -15,16 +15,16 @@ type Policy struct {
 
 // rule is a package's line.
 type rule struct {
-	local []string // packages of ours, all of them on lines above
+	local []string // packages of this module, which must be on earlier lines
 	third []string // third-party modules
-	tests []string // what its tests may import besides, ours or third-party
+	tests []string // additional imports for its tests, local or third-party
 }
 
 // alwaysForTests is what any package's tests may import.
 var alwaysForTests = []string{"internal/alloctest", "internal/invariant", "internal/ports", "internal/testenv"}
 
-// ParsePolicy reads it. Findings are offences of the text itself: a
-// line that names a package which is not above it, or a package with two lines.
+// ParsePolicy parses a policy. The findings are errors in the text itself: a dependency that is not on an earlier line,
+// or a package with two lines.
 func ParsePolicy(text string) (p *Policy, findings []string) {
 	p = &Policy{rules: map[string]rule{}}
 	for i, line := range strings.Split(text, "\n") {
@@ -82,7 +82,7 @@ func (t *Tree) Imports(p *Policy) (findings []string) {
 	return findings
 }
 
-// allows says whether a file of pkg may import a path.
+// allows reports whether a file of pkg may import a path.
 func (r rule) allows(pkg string, test bool, imported string) bool {
 	local, ours := strings.CutPrefix(imported, Module)
 	if !ours {

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	fileLinesMax      = 1500 // above it nobody finds anything
-	docLinesMin       = 5    // of text, in a package of more than smallPackageLines
-	docLinesMax       = 120  // where a layout is drawn
+	fileLinesMax      = 1500 // longer files are hard to navigate
+	docLinesMin       = 5    // non-blank lines, in a package of more than smallPackageLines
+	docLinesMax       = 120  // leaves room for a diagram
 	smallPackageLines = 200
 )
 
@@ -114,7 +114,7 @@ func (t *Tree) SleepingTests() (findings []string) {
 	return findings
 }
 
-// commentedLines are the lines of f on which a comment begins.
+// commentedLines returns the lines of f on which a comment begins.
 func (t *Tree) commentedLines(f file) map[int]bool {
 	lines := map[int]bool{}
 	for _, group := range f.ast.Comments {
@@ -125,7 +125,7 @@ func (t *Tree) commentedLines(f file) map[int]bool {
 	return lines
 }
 
-// receivesAfter reports whether a statement is <-time.After(...) and no more.
+// receivesAfter reports whether a statement is a bare <-time.After(...).
 func receivesAfter(s ast.Stmt) bool {
 	statement, ok := s.(*ast.ExprStmt)
 	if !ok {
@@ -149,7 +149,7 @@ func isTime(e *ast.SelectorExpr, name string) bool {
 	return ok && pkg.Name == "time" && e.Sel.Name == name
 }
 
-// PackageNames finds names that say nothing.
+// PackageNames finds packages with generic names.
 func (t *Tree) PackageNames() (findings []string) {
 	names, _ := t.packages()
 	for _, name := range names {
@@ -163,14 +163,13 @@ func (t *Tree) PackageNames() (findings []string) {
 	return findings
 }
 
-// topLevel is what may stand at the top, besides dot files: what
-// ARCHITECTURE.md maps, and the folders of later releases.
+// topLevel lists the entries allowed in the top directory, in addition to dot files.
 var topLevel = strings.Fields(`
 	appliance netio slab wire disk cluster perf firmware internal docs
 	README.md ARCHITECTURE.md Makefile LICENSE go.mod go.sum
-	bin panda-data`) // the last two are ignored by git: built, and served data
+	bin panda-data`) // git ignores the last two, which hold build output and server data
 
-// TopLevel finds strangers at the top.
+// TopLevel finds unexpected entries in the top directory.
 func (t *Tree) TopLevel() (findings []string) {
 	for _, name := range t.top {
 		if !strings.HasPrefix(name, ".") && !slices.Contains(topLevel, name) &&

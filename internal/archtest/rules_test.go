@@ -20,7 +20,7 @@ func loadRepository(t *testing.T) *Tree {
 	return tree
 }
 
-// policyText is the files of imports/, in the order of their names.
+// policyText concatenates the files of imports/, sorted by name.
 func policyText(t *testing.T) string {
 	t.Helper()
 	names, err := filepath.Glob("imports/*.txt") // sorted

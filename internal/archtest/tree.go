@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Module is the path all our packages begin with.
+// Module is the import path prefix of this module's packages.
 const Module = "github.com/pandabeardb/panda/"
 
 // A Tree is the repository's Go source, parsed.
@@ -55,7 +55,7 @@ func Load(root fs.FS) (*Tree, error) {
 	return t, err
 }
 
-// skipped says which folders hold no source of ours.
+// skipped reports whether a folder is excluded from the source tree.
 func skipped(dir string) bool {
 	name := path.Base(dir)
 	return dir != "." && (strings.HasPrefix(name, ".") || name == "testdata" || dir == "bin")
@@ -82,8 +82,7 @@ func (t *Tree) add(root fs.FS, name string) error {
 	return nil
 }
 
-// packages returns the folders that hold Go files, in order of their names,
-// and whether they hold nothing but tests.
+// packages returns the folders that hold Go files, sorted by name, and which of them hold only tests.
 func (t *Tree) packages() (names []string, testOnly map[string]bool) {
 	testOnly = map[string]bool{}
 	for _, f := range t.files {

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// WriteFile replaces the contents of a file completely or not at all.
+// WriteFile replaces the contents of a file atomically.
 func WriteFile(name string, data []byte, mode fs.FileMode) error {
 	f, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*.new")
 	if err != nil {
@@ -60,8 +60,8 @@ func MkdirAll(dir string, mode fs.FileMode) error {
 	return err
 }
 
-// SyncDir makes the creations, renames and removals in a directory durable. It is no error if the
-// directory may not be read or its file system cannot sync directories: nothing more can be done.
+// SyncDir makes the creations, renames and removals in a directory durable. It succeeds if the directory is unreadable
+// or its file system cannot sync directories, because nothing more can be done.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err == nil {

@@ -12,13 +12,13 @@ import (
 	"strings"
 )
 
-// event is one line of go test -json; what is not used here is left out.
+// event holds the relevant fields of one line of go test -json.
 type event struct {
 	Action, Package, Test, Output string
 	Elapsed                       float64 // seconds
 }
 
-// report prints what a person wants to see of events.
+// report prints a readable summary of test events.
 type report struct {
 	to      io.Writer
 	outputs map[testName][]string // of tests that have not ended
@@ -34,7 +34,7 @@ const (
 // otherTier matches the reason of a test that internal/testenv leaves to another tier.
 var otherTier = regexp.MustCompile(`: runs in (make [a-z-]+)$`)
 
-// testName is a test of a package; of the package itself, if test is "".
+// testName identifies a test, or the package itself if test is "".
 type testName struct{ pkg, test string }
 
 func newReport(to io.Writer) *report {
@@ -105,7 +105,7 @@ func (r *report) line(line string) {
 	}
 }
 
-// output keeps what a test says, and prints what the package says.
+// output buffers a test's output, and prints the package's own output at once.
 func (r *report) output(name testName, text string) {
 	if name.test != "" {
 		r.outputs[name] = append(r.outputs[name], text)
@@ -129,7 +129,7 @@ func (r *report) rest(pkg string) {
 	}
 }
 
-// reason is what a test said before it was skipped, on one line.
+// reason returns a skipped test's output as one line.
 func reason(output []string) string {
 	var words []string
 	for _, line := range output {

@@ -1,15 +1,15 @@
 package invariant
 
-// That panics, where assertions are on, unless ok. What is a constant string:
-// building a text on a hot path would cost even where nothing is checked.
+// That panics if assertions are on and ok is false. what should be a constant, because building a string would cost
+// time even with assertions off.
 func That(ok bool, what string) {
 	if On && !ok {
 		panic("BUG: " + what)
 	}
 }
 
-// Unreachable panics in every build: the program is where its author proved it
-// cannot be, and going on would damage what is still whole.
+// Unreachable panics in every build. It marks a state that should be impossible, in which continuing could corrupt
+// data.
 func Unreachable(what string) {
 	panic("BUG: unreachable: " + what)
 }

@@ -10,13 +10,14 @@ import (
 )
 
 const (
-	// gcPercentMax lets a small heap grow to five times its live size. The keyspace is not on the
-	// heap, so this costs little memory and keeps collections below one in many seconds.
+	// gcPercentMax lets a small heap grow to five times its live size. The keyspace is not on the heap, so this costs
+	// little memory and keeps collections many seconds apart.
 	gcPercentMax = 400
 
 	// garbageMin is the garbage that a large heap may always accumulate between collections.
 	garbageMin = 256 << 20
-	// cacheGarbageMin takes the place of garbageMin beside a small cache, whose size says how much memory to use.
+	// cacheGarbageMin replaces garbageMin if there is a small cache, whose size indicates how much memory the process
+	// should use.
 	cacheGarbageMin = 32 << 20
 )
 
@@ -78,7 +79,7 @@ func gcPercent(live, cache int64) int {
 	return int(min(garbage*100/max(live, 1), gcPercentMax))
 }
 
-// keyspaceGarbageMin and keyspaceShare give the garbage beside a keyspace with a limit: 8 MB and 1 % of it.
+// If the keyspace has a limit, the allowed garbage is 8 MB plus 1 % of that limit.
 const (
 	keyspaceGarbageMin = 8 << 20
 	keyspaceShare      = 100
@@ -86,5 +87,6 @@ const (
 
 var keyspaceLimit atomic.Int64
 
-// SetKeyspaceLimit keeps the garbage small beside the keyspace, in a process whose size the keyspace's limit is to decide.
+// SetKeyspaceLimit keeps the garbage small relative to the keyspace, for a process whose size should follow the
+// keyspace's limit.
 func SetKeyspaceLimit(bytes int64) { keyspaceLimit.Store(bytes) }

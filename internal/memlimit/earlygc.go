@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// A cache that allocates little would still fill its whole allowance of garbage, and keep that memory resident. An early
-// collection of its small heap takes a few milliseconds, so one in some seconds costs a thousandth of a core.
+// A cache server that allocates little would still fill its whole allowance of garbage, and keep that memory resident.
+// Collecting its small heap early takes a few milliseconds, so doing it every few seconds costs a thousandth of a core.
 const (
 	earlyEveryMS    = 5000
 	earlyGarbageMin = 512 << 10
@@ -19,11 +19,11 @@ const (
 
 var early struct {
 	checkedMS atomic.Int64
-	cycles    atomic.Uint64 // that allocation had caused by then
+	cycles    atomic.Uint64 // the number of automatic collections at checkedMS
 }
 
-// collectEarly collects a small heap beside a keyspace with a limit. The runtime would keep the memory that a burst of
-// requests has left free, so that goes back to the system, unless requests still cause collections and would reuse it.
+// collectEarly collects a small heap if the keyspace has a limit. It also returns the free memory that a burst of
+// requests has left to the system, unless requests are still causing collections and would reuse it.
 func collectEarly(nowMS int64) {
 	if nowMS-early.checkedMS.Load() < earlyEveryMS || keyspaceLimit.Load() == 0 {
 		return

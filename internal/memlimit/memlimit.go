@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// availableMin lets small requests run when the keyspace or the buffer pool leaves nothing.
+// availableMin lets small requests run even if the keyspace or the buffer pool leaves no memory.
 const availableMin = 24 << 20
 
 var (
@@ -17,7 +17,7 @@ var (
 	collecting   sync.Mutex // lets concurrent callers of Fits share one collection
 )
 
-// PlanCache announces the cache on the Go heap that will grow to the given size and never shrink.
+// PlanCache declares a cache on the Go heap that will grow to the given size and never shrink.
 func PlanCache(bytes int64) { cachePlanned.Store(bytes) }
 
 // GrowCache records that such a cache has allocated more.

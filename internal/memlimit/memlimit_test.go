@@ -10,10 +10,10 @@ import (
 
 func TestLimit(t *testing.T) {
 	if invariant.On {
-		t.Skip("the race detector's memory counts as the process's")
+		t.Skip("the race detector's memory counts against the process")
 	}
 	if !Fits(1 << 50) {
-		t.Fatal("something is refused before Start")
+		t.Fatal("an allocation was refused before Start")
 	}
 	t.Setenv("GOMEMLIMIT", "")
 	t.Setenv("GOGC", "")
@@ -32,7 +32,7 @@ func TestLimit(t *testing.T) {
 	}
 	runtime.KeepAlive(kept)
 	if !Fits(total / 4) {
-		t.Error("memory that is garbage is not available")
+		t.Error("garbage was not counted as available memory")
 	}
 	before := Available()
 	if PlanCache(total / 2); before-Available() < total/3 {
@@ -55,6 +55,6 @@ func TestStackFull(t *testing.T) {
 	var descend func(levels int) bool
 	descend = func(levels int) bool { return levels == 0 && StackFull() || levels > 0 && descend(levels-1) }
 	if descend(framesMax/2) || !descend(framesMax) {
-		t.Error("the limit is elsewhere")
+		t.Error("the stack limit is wrong")
 	}
 }

@@ -16,13 +16,13 @@ func ReleaseProgramPages() {
 	}
 	smaps, _ := os.ReadFile("/proc/self/smaps")
 	for _, m := range findCleanMappings(string(smaps), program) {
-		syscall.Syscall(syscall.SYS_MADVISE, m.start, m.end-m.start, syscall.MADV_DONTNEED) // it fails for locked memory, which stays
+		syscall.Syscall(syscall.SYS_MADVISE, m.start, m.end-m.start, syscall.MADV_DONTNEED) // fails for locked memory, which stays resident
 	}
 }
 
 type mapping struct{ start, end uintptr }
 
-// findCleanMappings returns the read-only mappings of a file that equal the file. One with relocations or a debugger's
+// findCleanMappings returns the unmodified read-only mappings of a file. A mapping with relocations or a debugger's
 // breakpoints has anonymous pages, in memory or swapped out, which MADV_DONTNEED would discard.
 func findCleanMappings(smaps, path string) (clean []mapping) {
 	var m mapping

@@ -8,10 +8,10 @@ import (
 // The runtime collects only when more is allocated, and returns free memory slowly. An idle server would therefore keep
 // the buffers of one large request for minutes.
 const (
-	// largeMin is the smallest buffer that counts, and releaseMin how much makes a release worth a collection.
+	// largeMin is the smallest buffer that NoteLarge counts, and releaseMin is the total that justifies a collection.
 	largeMin   = 64 << 10
 	releaseMin = 16 << 20
-	// A release follows releaseAfterMS after the last large buffer, and another after releaseAgainMS, for buffers that
+	// Memory is released releaseAfterMS after the last large buffer, and again after releaseAgainMS, for buffers that
 	// slow clients were still using.
 	releaseAfterMS = 1000
 	releaseAgainMS = 10_000
@@ -31,8 +31,8 @@ func NoteLarge(n int) {
 	}
 }
 
-// ReleaseIfIdle returns the heap's garbage to the system, in the background, once large buffers have stopped coming.
-// Call it some times a second.
+// ReleaseIfIdle returns the heap's garbage to the system, in the background, once no more large buffers are being
+// allocated. Call it several times a second.
 func ReleaseIfIdle(nowMS int64) {
 	collectEarly(nowMS)
 	if isReleaseDue(nowMS) {
@@ -56,11 +56,12 @@ func isReleaseDue(nowMS int64) bool {
 	return false
 }
 
-// For bytes that are only announced, a buffer may grow to trustedBytes, or to trustFactor times its present length.
+// Before announced bytes arrive, a buffer may grow to trustedBytes, or to trustFactor times its present length.
 const trustedBytes, trustFactor = 1 << 20, 16
 
-// NextCapacity returns the capacity for a buffer that has have bytes and is announced to reach want. The steps end
-// exactly at want, and leave a fifteenth of it as garbage. A sender that stops has cost 16 times what it sent at most.
+// NextCapacity returns the next capacity for a buffer that holds have bytes and is announced to reach want. The steps
+// end exactly at want, and leave a fifteenth of it as garbage. A sender that stops early costs at most 16 times what it
+// sent.
 func NextCapacity(have, want int) int {
 	for want > trustedBytes && want/trustFactor > have {
 		want /= trustFactor

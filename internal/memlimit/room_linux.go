@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// heapRoom returns how much the Go runtime may use: nine tenths of what is left of total beside
-// the memory that is resident outside the runtime. The limits of ulimit -v and -d count in the same way.
+// heapRoom returns how much memory the Go runtime may use: nine tenths of total, after subtracting the memory that is
+// resident outside the runtime. It applies the limits of ulimit -v and -d in a similar way.
 func heapRoom(total int64, state heapState) int64 {
 	var size, resident, shared, text, library, data int64 // in pages
 	if statm, err := os.ReadFile("/proc/self/statm"); err == nil {

@@ -17,12 +17,12 @@ const (
 	tries = 1_000
 )
 
-// taken are the pairs of this process, each with a socket that says so to others.
+// taken holds this process's port pairs. On Linux, each has a socket that marks it as taken for other processes.
 var taken sync.Map
 
 var errNone = errors.New("no two free ports")
 
-// Find returns a port that nobody has, nor the one after it. No other process that asks here gets them while this one
+// Find returns the first of two consecutive free ports. Find in other processes does not return them while this process
 // runs.
 func Find() (int, error) {
 	for range tries {
@@ -58,7 +58,7 @@ func isFree(port int) bool {
 	return true
 }
 
-// Free is Find's port as text.
+// Free returns a port from Find as a string.
 func Free(t testing.TB) string {
 	t.Helper()
 	port, err := Find()
@@ -68,7 +68,7 @@ func Free(t testing.TB) string {
 	return strconv.Itoa(port)
 }
 
-// Address is Free's port at 127.0.0.1.
+// Address returns a free address on 127.0.0.1.
 func Address(t testing.TB) string {
 	t.Helper()
 	return "127.0.0.1:" + Free(t)

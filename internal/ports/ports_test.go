@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestFind: ports are free, and nobody gets one twice.
+// TestFind checks that ports are free and are never returned twice.
 func TestFind(t *testing.T) {
 	seen := map[int]bool{}
 	for range 50 {
@@ -14,7 +14,7 @@ func TestFind(t *testing.T) {
 			t.Fatal(err)
 		}
 		if seen[port] {
-			t.Fatalf("port %d twice", port)
+			t.Fatalf("port %d was returned twice", port)
 		}
 		seen[port] = true
 	}
@@ -24,6 +24,6 @@ func TestFind(t *testing.T) {
 	}
 	defer l.Close()
 	if isFree(l.Addr().(*net.TCPAddr).Port) {
-		t.Error("a port that somebody listens at is free")
+		t.Error("a port with a listener was reported as free")
 	}
 }

@@ -23,7 +23,7 @@ type Group struct {
 	// Names are separated by white space. An unsupported option may be written name=a|b: the values a and b
 	// describe what panda does anyway, and are not reported.
 	Names   string
-	Refused bool // the server does not start, where it otherwise logs a warning
+	Refused bool // the server refuses to start instead of logging a warning
 }
 
 // Lists are the three lists of one server.
@@ -35,7 +35,7 @@ type Entry struct {
 	Class   Class
 	Note    string
 	Refused bool
-	Values  []string // that an unsupported option may have without a report
+	Values  []string // values of an unsupported option that are not reported
 }
 
 // Reported says whether setting the option to a value must be reported.
@@ -85,7 +85,7 @@ func (l Lists) Check(names []string) (err error) {
 	for _, e := range l.Entries() {
 		times[e.Name]++
 		if !slices.Contains(names, e.Name) {
-			err = errors.Join(err, fmt.Errorf("%s is listed, but is no option", e.Name))
+			err = errors.Join(err, fmt.Errorf("%s is listed, but is not an option", e.Name))
 		}
 	}
 	for _, name := range names {

@@ -18,12 +18,12 @@ var (
 
 // Errors of Decode.
 var (
-	ErrUTF32 = errors.New("it is in UTF-32; save it as UTF-8")
-	ErrUTF16 = errors.New("it begins as UTF-16 and is damaged; save it as UTF-8")
+	ErrUTF32 = errors.New("the file is in UTF-32; save it as UTF-8")
+	ErrUTF16 = errors.New("the file is not valid UTF-16; save it as UTF-8")
 )
 
-// Decode returns a file's text in UTF-8 with \n at the ends of lines. data is not
-// changed; the result may be a part of it.
+// Decode returns a file's text in UTF-8 with \n line endings. It does not change data, but the result may point into
+// it.
 func Decode(data []byte) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(data, markUTF8):
@@ -47,9 +47,8 @@ func Decode(data []byte) ([]byte, error) {
 	return data, nil
 }
 
-// wide finds the byte order of UTF-16, nil if the data are something else, and the
-// text after its mark. Without a mark the first two characters must be ASCII: their
-// other bytes are zero, which no text in UTF-8 has.
+// wide detects UTF-16, and returns its byte order (nil for other encodings) and the text after the mark. Without a
+// mark, the first two characters must be ASCII. Their high bytes are then zero, which never occurs in UTF-8 text.
 func wide(data []byte) (order binary.ByteOrder, text []byte) {
 	switch {
 	case bytes.HasPrefix(data, markLittle):

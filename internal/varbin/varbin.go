@@ -108,5 +108,6 @@ func (r *Reader) Flags(flags ...*bool) {
 	}
 }
 
-// Consume reads a field in an encoding of its own. decode gets the rest of the message, and returns what it has left.
+// Consume reads a field with a custom encoding. decode receives the rest of the message, and returns the bytes that it
+// did not consume.
 func (r *Reader) Consume(decode func(src []byte) (rest []byte)) { r.rest = decode(r.rest) }
