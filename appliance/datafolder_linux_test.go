@@ -102,7 +102,7 @@ func TestFullDisk(t *testing.T) {
 		t.Errorf("all was stored on a disk that is full (%v)", err)
 	default:
 	}
-	if text := printed.String(); !strings.Contains(text, "level=ERROR msg=\"[persist] the disk is full: what changes something waits until there is room, reads go on\"") ||
+	if text := printed.String(); !strings.Contains(text, "level=ERROR msg=\"[persist] the disk is full: writes wait until there is free space, and reads continue\"") ||
 		!strings.Contains(text, "level=WARN msg=\"[persist] the disk is nearly full: ") {
 		t.Errorf("%s", text)
 	}
@@ -112,7 +112,7 @@ func TestFullDisk(t *testing.T) {
 	if err := <-stored; err != nil {
 		t.Error(err)
 	}
-	if text := printed.String(); !strings.Contains(text, "there is room on the disk again") {
+	if text := printed.String(); !strings.Contains(text, "the disk has free space again") {
 		t.Errorf("%s", text)
 	}
 	awaitWriteHealth(t, n.AdminAddr().String(), "")

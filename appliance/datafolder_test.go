@@ -88,7 +88,7 @@ func TestDataFolderRefusals(t *testing.T) {
 		}, []string{"in use by another process (another node uses it: end that one, or give this one a folder of its own)"}},
 		"later version": {func(t *testing.T, folder string) {
 			change(t, filepath.Join(folder, "KEYSPACE"), len("panda keyspace\nversion "), "9")
-		}, []string{"of another version: 9, and this program knows 1 (start the version of panda that wrote it, or begin with another folder)"}},
+		}, []string{"by another version: format 9, but this program supports format 1 (start the version of panda that wrote it, or begin with another folder)"}},
 		"not ours": {func(t *testing.T, folder string) {
 			change(t, filepath.Join(folder, "KEYSPACE"), 0, "somebody's")
 		}, []string{"KEYSPACE file is damaged (what is it? A folder that is given to panda must be its own, or empty)"}},

@@ -13,8 +13,7 @@ import (
 
 var pairs = flag.Int("pairs", 30_000, "how many pairs of keys TestPairsStayTogether changes")
 
-// TestPairsStayTogether: whatever group of the log is the last that a crash leaves, a
-// command that changed two keys is there whole or not at all.
+// A command that changes two keys is atomic, whichever group is the last to survive a crash.
 func TestPairsStayTogether(t *testing.T) {
 	for _, fsync := range []Fsync{FsyncEverySecond, FsyncAlways} {
 		disk := diotest.New()
@@ -39,7 +38,7 @@ func TestPairsStayTogether(t *testing.T) {
 
 var pairHeld slab.Held
 
-// changePair changes two keys as one command: of a kind that names both, or one.
+// changePair changes two keys in one command, which names either both keys or one.
 func (r *rig) changePair(n int) {
 	h := r.store.Handle(0)
 	var items [2]slab.Item

@@ -11,11 +11,11 @@ import (
 	"github.com/pandabeardb/panda/slab/object/objecttest"
 )
 
-// containers is a rig with Redis's types, one of them a hash that a snapshot has in parts.
+// containers is a rig with Redis's types, including a hash so large that a snapshot stores it in parts.
 type containers struct {
 	*rig
 	node *objecttest.Node
-	mu   sync.Mutex // of big's random numbers
+	mu   sync.Mutex // guards the random numbers for the large hash
 	rand *rand.Rand
 }
 
@@ -32,7 +32,7 @@ func openContainers(t *testing.T, c Config) *containers {
 	return r
 }
 
-// changeBig gives two fields the same value, by one command.
+// changeBig sets two fields to the same value in one command.
 func (r *containers) changeBig(loop, i int) {
 	s := r.node.Spaces[loop]
 	s.Lock([]byte("big"), objecttest.NowMS)
@@ -52,7 +52,7 @@ func (r *containers) changeBig(loop, i int) {
 	}
 }
 
-// wantPairs looks at what changeBig has done.
+// wantPairs checks that the fields set by changeBig are equal.
 func (r *containers) wantPairs() {
 	r.t.Helper()
 	s := r.node.Spaces[0]
@@ -60,7 +60,7 @@ func (r *containers) wantPairs() {
 	defer s.Unlock()
 	h, err := s.ReadHash([]byte("big"))
 	if err != nil || h == nil || h.Len() != 2*bigPairs {
-		r.t.Fatalf("no whole hash: %v", err)
+		r.t.Fatalf("the hash is incomplete: %v", err)
 	}
 	for i := range bigPairs {
 		a, _ := h.Get(fmt.Appendf(nil, "a%d", i))
@@ -71,7 +71,7 @@ func (r *containers) wantPairs() {
 	}
 }
 
-// load has both loops change all kinds of keys, and takes snapshots meanwhile.
+// load changes all kinds of keys from both loops, and takes snapshots concurrently.
 func (r *containers) load(commands int) {
 	before := func(int) {}
 	if r.k.Logs() {
@@ -111,8 +111,7 @@ func (r *containers) texts() map[string]string {
 	return all
 }
 
-// TestContainersSurvive: after a crash everything that was acknowledged is there, though snapshots
-// were taken while containers changed.
+// Every acknowledged change survives a crash, even if snapshots were taken while containers changed.
 func TestContainersSurvive(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeLog, FsyncAlways)
@@ -136,7 +135,7 @@ func TestContainersSurvive(t *testing.T) {
 	}
 }
 
-// TestContainersInSnapshots: without a log, each container is as it was at one moment.
+// Without a log, a snapshot holds each container as it was at one point in time.
 func TestContainersInSnapshots(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeSnapshot, FsyncNo)

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// changesOf are all that a store has told since, as another node gets them.
+// changesOf returns the effects that change produces, as another node would receive them.
 func changesOf(t *testing.T, from *rig, change func()) (all []byte) {
 	t.Helper()
 	queue := effects.NewQueue(1<<30, nil)
@@ -19,7 +19,7 @@ func changesOf(t *testing.T, from *rig, change func()) (all []byte) {
 	defer from.k.stream.Detach(queue)
 	change()
 	if !from.k.stream.Settle(time.Minute) {
-		t.Fatal("the log closes no group")
+		t.Fatal("the log did not close a group")
 	}
 	for _, records, _ := queue.Next(); records != nil; _, records, _ = queue.Next() {
 		all = append(all, records...)
@@ -27,8 +27,8 @@ func changesOf(t *testing.T, from *rig, change func()) (all []byte) {
 	return all
 }
 
-// TestCopiesComeBack: the log has what was played into a store. What that removes by itself, and what it had before it got
-// other copies, has sequences that do not compare with those.
+// The log records the effects that a replica applied. The sequence numbers of the replica's own removals, and of copies
+// that it held earlier, are not comparable with theirs.
 func TestCopiesComeBack(t *testing.T) {
 	const keys = 50
 	key := func(i int) string { return fmt.Sprintf("{slot}%d", i) }
@@ -53,12 +53,12 @@ func TestCopiesComeBack(t *testing.T) {
 	for i := range keys {
 		k := h.Key(0, []byte(key(i)))
 		l := h.Lock(&k)
-		l.Find(testNowMS + 20) // it has expired here
+		l.Find(testNowMS + 20) // expires the key on the replica
 		l.Unlock()
 	}
 	play(changesOf(t, first, func() { first.set(0, key(1), []byte("new"), slab.Spec{}) }))
 	if r.contents()[key(1)] == "" {
-		t.Fatal("it was not played")
+		t.Fatal("the change was not applied")
 	}
 	first.close()
 	same := func(what string, want int) {
@@ -79,7 +79,7 @@ func TestCopiesComeBack(t *testing.T) {
 	}
 	same("changes", 1)
 
-	second := open(t, testConfig(diotest.New(), ModeLog, FsyncEverySecond)) // its sequences are lower
+	second := open(t, testConfig(diotest.New(), ModeLog, FsyncEverySecond)) // its sequence numbers are lower
 	defer second.close()
 	copied := changesOf(t, second, func() {
 		for i := range keys {

@@ -16,22 +16,22 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-var everyCrash = flag.Bool("every-crash", false, "crash at every call of the disk, with every tear, instead of some")
+var everyCrash = flag.Bool("every-crash", false, "crash at every disk call with every tear, instead of a sample")
 
-// crashOps is acceptance's workload; the sampled run is a part of it.
+// crashOps is the size of the full workload. The sampled run uses part of it.
 const crashOps = 2000
 
-// history is what a client did, one operation after the other, and knows of it.
+// history records a client's operations in order, and what it knows about them.
 type history struct {
 	mu     sync.Mutex
-	states []map[string]string // behind each operation; states[0] is the beginning
-	groups []uint64            // in which all of an operation's effects are, or in earlier ones
-	acked  atomic.Int64        // operations whose replies came
+	states []map[string]string // the state after each operation; states[0] is the initial one
+	groups []uint64            // the last group that may hold each operation's effects
+	acked  atomic.Int64        // number of acknowledged operations
 }
 
-// change does an operation of the mixed workload, if it is one that changes something.
+// change performs one of the mixed workload's write operations.
 func (h *history) change(r *rig, random *rand.Rand, i int) (loop int) {
-	h.mu.Lock() // a crash meanwhile is looked at when it is known what it may have seen
+	h.mu.Lock() // a concurrent crash is checked only once this state is recorded
 	defer h.mu.Unlock()
 	key := fmt.Sprintf("key-%d", random.IntN(40))
 	loop = random.IntN(2)
@@ -59,7 +59,7 @@ func (h *history) change(r *rig, random *rand.Rand, i int) (loop int) {
 	return loop
 }
 
-// known is all that the client knows: what is in the store, and what is kept beside.
+// known returns everything that the client knows: the store's content and the protocol state.
 func (r *rig) known() map[string]string {
 	all := r.contents()
 	if state := r.k.State("p"); state != nil {
@@ -68,15 +68,15 @@ func (r *rig) known() map[string]string {
 	return all
 }
 
-// crash is what is known of a machine that has stopped.
+// crash describes a machine at the moment of a crash.
 type crash struct {
 	disk    *diotest.FS
-	acked   int    // operations
-	durable uint64 // group
+	acked   int    // number of acknowledged operations
+	durable uint64 // last durable group
 	where   string
 }
 
-// check recovers from a crash, and reports which of the states it found.
+// check recovers from a crash, and returns the index of the state that it found.
 func (h *history) check(t *testing.T, c Config, at crash) (found int) {
 	c.Disk = at.disk
 	r, err := tryOpen(t, c)
@@ -106,9 +106,9 @@ func (h *history) check(t *testing.T, c Config, at crash) (found int) {
 	return 0
 }
 
-// TestCrash: the machine stops at a call of the disk, and what is then found in the
-// folder is a state that the client knows: with FsyncAlways that of the last reply or
-// of the request that was on its way, else that of some request behind the last sync.
+// TestCrash stops the machine at a disk call, and checks that recovery yields a state that the client knows. With
+// FsyncAlways that is the state after the last reply or after the request in flight. Otherwise it is any state since
+// the last sync.
 func TestCrash(t *testing.T) {
 	for name, fsync := range map[string]Fsync{"always": FsyncAlways, "everysec": FsyncEverySecond, "no": FsyncNo} {
 		t.Run(name, func(t *testing.T) { crashEverywhere(t, fsync) })
@@ -134,7 +134,7 @@ func crashEverywhere(t *testing.T, fsync Fsync) {
 		if n%stride != 0 {
 			return nil
 		}
-		var checks sync.WaitGroup // each has a machine of its own
+		var checks sync.WaitGroup // each check has its own simulated disk
 		defer checks.Wait()
 		for i, tear := range diotest.Tears(uint64(n)) {
 			if !*everyCrash && (n/stride+i)%4 != 0 {
@@ -175,10 +175,10 @@ func crashEverywhere(t *testing.T, fsync Fsync) {
 	again.close()
 }
 
-// crashAgain has recovery crash, too, at some of its calls.
+// crashAgain also crashes the recovery, at a sample of its calls.
 func (h *history) crashAgain(t *testing.T, c Config, at crash) {
 	const every = 7
-	first := at.disk.Crash(diotest.Tears(1)[0]) // nothing is pending: a copy
+	first := at.disk.Crash(diotest.Tears(1)[0]) // nothing is pending, so this makes a copy
 	calls := 0
 	var mu sync.Mutex
 	first.Before(func(e diotest.Event) error {

@@ -40,8 +40,8 @@ func (r *rig) put(x *slab.Held, client uint16, name string, n int) {
 	l.Settle()
 }
 
-// TestDatabasesStayEmpty: what emptied databases stands in one group of the log with what the command
-// did besides, and a start finds them so.
+// Flushing databases is logged in the same group as the command's other effects, and the databases are still empty
+// after a restart.
 func TestDatabasesStayEmpty(t *testing.T) {
 	const commands = 300
 	disk := diotest.New()
@@ -74,7 +74,7 @@ func TestDatabasesStayEmpty(t *testing.T) {
 	group, flushes, sets := record.Group(0), 0, 0
 	if _, err := effectlog.Read(disk, ".", effectlog.ReadOptions{}, func(b *effectlog.Batch) error {
 		if b.Group != group && flushes != sets {
-			t.Fatalf("group %d has %d flushes and %d of the keys that were set after these", group, flushes, sets)
+			t.Fatalf("group %d has %d flushes and %d of the keys that were set after them", group, flushes, sets)
 		}
 		group = b.Group
 		for at := 0; at < len(b.Records); {

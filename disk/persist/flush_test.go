@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// TestFlushIsOneGroup: a flush and what a protocol keeps because of it are in one group,
-// whenever that is closed: a crash has both of them or neither.
+// A flush and the protocol state that goes with it are in one group, whenever that group is closed. A crash keeps both
+// or neither.
 func TestFlushIsOneGroup(t *testing.T) {
 	const flushes = 300
 	disk := diotest.New()
@@ -21,7 +21,7 @@ func TestFlushIsOneGroup(t *testing.T) {
 	r := open(t, c)
 	var closing sync.WaitGroup
 	stop := make(chan struct{})
-	closing.Go(func() { // groups, one after the other
+	closing.Go(func() { // closes groups continuously
 		for {
 			select {
 			case <-stop:
@@ -67,8 +67,8 @@ func TestFlushIsOneGroup(t *testing.T) {
 	}
 }
 
-// TestFlushWithinASnapshot: what a snapshot has walked over when all is flushed is not
-// there again, even if there is no log. What was set behind the flush is, if there is one.
+// Keys that a snapshot scanned before a flush do not return, even without a log. With a log, keys set after the flush
+// survive.
 func TestFlushWithinASnapshot(t *testing.T) {
 	for _, mode := range []Mode{ModeLog, ModeSnapshot} {
 		disk := diotest.New()
@@ -95,7 +95,7 @@ func TestFlushWithinASnapshot(t *testing.T) {
 		want := r.contents()
 		again := open(t, testConfig(crashed(t, r, disk), mode, FsyncNo))
 		got := again.contents()
-		if mode == ModeSnapshot { // what the walk had passed when it was set is not there
+		if mode == ModeSnapshot { // a key set where the scan had already passed is missing
 			for key := range want {
 				if got[key] == "" {
 					delete(want, key)
@@ -111,16 +111,16 @@ func TestFlushWithinASnapshot(t *testing.T) {
 	}
 }
 
-// endSnapshots ends the snapshots' goroutine, and the watch's: the test does what they did.
+// endSnapshots stops the snapshot and watch goroutines, so that the test can do their work.
 func (r *rig) endSnapshots() {
 	s := &r.k.snapshots
 	close(s.stop)
 	<-s.done
 	r.k.watching.Wait()
-	s.stop = make(chan struct{}) // for the end
+	s.stop = make(chan struct{}) // for Close
 }
 
-// crashed is the disk as a crash of the machine leaves it.
+// crashed returns the disk as a crash of the machine leaves it.
 func crashed(t *testing.T, r *rig, disk *diotest.FS) *diotest.FS {
 	t.Helper()
 	if r.k.Logs() {

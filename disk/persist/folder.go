@@ -12,9 +12,9 @@ import (
 	"github.com/pandabeardb/panda/disk/snapshot"
 )
 
-// The folder has a file that says what it is, up to where sequences may have been used,
-// to which segment the log goes at least, and, where no log shows that it is missing, which
-// snapshot there is at least: lines of text, replaced as a whole at every start, and since.
+// The KEYSPACE file is a few lines of text that identify the folder. It records the base of the sequence numbers, the
+// last log segment known to exist and, if there is no log to reveal a missing snapshot, the newest snapshot known to
+// exist. The file is replaced atomically at every start and whenever these values change.
 const (
 	lockName      = "LOCK"
 	folderName    = "KEYSPACE"
@@ -23,19 +23,19 @@ const (
 	folderVersion = 1
 )
 
-// manifest is what the file says.
+// manifest is the content of the KEYSPACE file.
 type manifest struct {
-	base    uint64 // of sequences
-	segment uint64 // of the log, which a crash cannot take back; 0: there is none
-	newest  uint64 // a snapshot's number; 0: a log says what there must be, or there is none yet
+	base    uint64 // base of the sequence numbers
+	segment uint64 // last durable log segment; 0 if there is none
+	newest  uint64 // number of the newest snapshot; 0 if there is none yet or the log determines it
 }
 
-// text is the file's.
+// text formats m as the content of the KEYSPACE file.
 func (m manifest) text() string {
 	return fmt.Sprintf(folderText, folderVersion, m.base, m.segment, m.newest)
 }
 
-// openFolder is what the file of a folder of ours says, nothing in an empty one.
+// openFolder reads the KEYSPACE file. It returns the zero manifest if the file does not exist.
 func (k *Keyspace) openFolder() (m manifest, err error) {
 	f, err := k.disk.Open(folderName, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -49,13 +49,13 @@ func (k *Keyspace) openFolder() (m manifest, err error) {
 	if err != nil {
 		return m, err
 	}
-	text := make([]byte, min(size, 128)) // more than it ever has
+	text := make([]byte, min(size, 128)) // a valid file is always shorter
 	if _, err := f.ReadAt(text, 0); err != nil {
 		return m, err
 	}
 	version := 0
 	if n, _ := fmt.Sscanf(string(text), folderText, &version, &m.base, &m.segment, &m.newest); n >= 1 && version != folderVersion {
-		return m, fmt.Errorf("%w: %d, and this program knows %d", ErrVersion, version, folderVersion)
+		return m, fmt.Errorf("%w: format %d, but this program supports format %d", ErrVersion, version, folderVersion)
 	}
 	if string(text) != m.text() {
 		return m, ErrFolder
@@ -63,22 +63,22 @@ func (k *Keyspace) openFolder() (m manifest, err error) {
 	return m, nil
 }
 
-// checkEnd says whether the log has come to its end before the segment that the folder's
-// file names: the last ones are missing.
+// checkEnd returns an error if the log ends before the segment named in the KEYSPACE file, which means that the last
+// segments are missing.
 func (k *Keyspace) checkEnd(tail *effectlog.Tail) error {
 	err := tail.Ends(".", k.segment)
 	if err != nil && k.config.Salvage != nil {
 		k.salvage(err)
-		k.segment, err = 0, nil // the log goes on with that number
+		k.segment, err = 0, nil // the log reuses the missing segment's number
 	}
 	return err
 }
 
-// checkNewest says whether the snapshot is missing that the folder's file names.
+// checkNewest returns an error if the snapshot named in the KEYSPACE file is missing.
 func (k *Keyspace) checkNewest() error {
 	_, header, _, err := snapshot.Newest(k.disk, ".")
 	if err != nil || header.Serial >= k.newest {
-		return nil // who reads it says so
+		return nil // the error is reported when the snapshot is read
 	}
 	err = fmt.Errorf("%w: number %d", ErrSnapshot, k.newest)
 	if k.config.Salvage != nil {
@@ -88,12 +88,12 @@ func (k *Keyspace) checkNewest() error {
 	return err
 }
 
-// watchEvery is how often is looked at what the folder's file is to say: in a second a
-// slot does not have sequencesAhead/2 effects, 8 million, by far.
+// watchEvery is how often the KEYSPACE file is brought up to date. In one second a slot gets far fewer than
+// sequencesAhead/2 (8 million) effects.
 const watchEvery = time.Second
 
-// watch is the goroutine that keeps the folder's file, and looks how full the disk is. It
-// waits for nothing else: a snapshot may wait for the disk for minutes.
+// watch is the goroutine that updates the KEYSPACE file and checks the free disk space. It is separate from the
+// snapshot goroutine, which may wait for the disk for minutes.
 func (k *Keyspace) watch() {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
@@ -109,11 +109,11 @@ func (k *Keyspace) watch() {
 	}
 }
 
-// raiseBase keeps the folder's base so high that sequencesAhead leads above all sequences
-// that were given out: a crash may take back those since the last snapshot, or what no
-// sync was behind. It also keeps up to which segment the log goes, and the newest snapshot.
+// raiseBase keeps the recorded base high enough that base+sequencesAhead exceeds every sequence number issued so far. A
+// crash may lose the numbers issued since the last snapshot or sync. It also records the last log segment and the
+// newest snapshot.
 func (k *Keyspace) raiseBase() {
-	top, begun := slices.Max(k.store.Sequences()), k.figures.begun.Load()
+	top, begun := slices.Max(k.store.Sequences()), k.logMetrics.begun.Load()
 	err := k.changeFolder(func(m *manifest) {
 		m.segment = max(m.segment, begun)
 		m.newest = max(m.newest, k.snapshots.published.Load())
@@ -121,13 +121,13 @@ func (k *Keyspace) raiseBase() {
 			m.base = top
 		}
 	})
-	if err != nil && time.Since(k.folderSaidAt) >= sayFullEvery {
-		k.folderSaidAt = time.Now()
-		k.note("the folder's base of tokens, or the number of the log's last segment, or of the newest snapshot, could not be written", err)
+	if err != nil && time.Since(k.folderWarnedAt) >= fullWarningEvery {
+		k.folderWarnedAt = time.Now()
+		k.note("cannot update the KEYSPACE file, which records the CAS token base, the last log segment and the newest snapshot", err)
 	}
 }
 
-// changeFolder has the folder's file say what change makes of it.
+// changeFolder applies change to the manifest and writes the KEYSPACE file.
 func (k *Keyspace) changeFolder(change func(*manifest)) error {
 	k.folderMu.Lock()
 	defer k.folderMu.Unlock()
@@ -136,8 +136,7 @@ func (k *Keyspace) changeFolder(change func(*manifest)) error {
 	return k.writeFolder(m)
 }
 
-// writeFolder keeps what the next start needs to know, unless that is what the file says.
-// Open calls it, and changeFolder.
+// writeFolder atomically replaces the KEYSPACE file with m, unless m is unchanged.
 func (k *Keyspace) writeFolder(m manifest) error {
 	if m == k.manifest {
 		return nil

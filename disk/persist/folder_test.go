@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// logFiles are the names of the log's files.
+// logFiles returns the names of the log's files.
 func logFiles(t *testing.T, disk *diotest.FS) (names []string) {
 	t.Helper()
 	infos, err := disk.List(".")
@@ -28,8 +28,8 @@ func logFiles(t *testing.T, disk *diotest.FS) (names []string) {
 	return names
 }
 
-// TestMissingLastSegment: a log whose last files are gone is named as damaged, also one
-// that the process was killed with, a while after the last segment was begun.
+// A log whose last files are missing is reported as damaged, even if the process was killed soon after the last segment
+// was started.
 func TestMissingLastSegment(t *testing.T) {
 	for _, fsync := range []Fsync{FsyncAlways, FsyncEverySecond} {
 		for _, closed := range []bool{false, true} {
@@ -58,14 +58,14 @@ func TestMissingLastSegment(t *testing.T) {
 	}
 }
 
-// TestMissingWithinASnapshot: also one that the process was killed with while a snapshot
-// waited for the disk, however long.
+// A missing segment is also detected if the process was killed while a snapshot was waiting for the disk, however long
+// it waited.
 func TestMissingWithinASnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()
 		c := testConfig(disk, ModeLog, FsyncAlways)
 		r := open(t, c)
-		goOn := stallSnapshots(disk)
+		resume := stallSnapshots(disk)
 		if _, err := r.k.StartSnapshot(); err != nil {
 			t.Fatal(err)
 		}
@@ -80,13 +80,12 @@ func TestMissingWithinASnapshot(t *testing.T) {
 		} else {
 			testMissing(t, c, crashed, names)
 		}
-		goOn()
+		resume()
 		r.close()
 	})
 }
 
-// TestMissingNewestSnapshot: where there is no log, the folder's file says which snapshot there
-// must be, a second after it was taken, or behind a stop.
+// Without a log, the KEYSPACE file names the newest snapshot within a second of its completion, or after a shutdown.
 func TestMissingNewestSnapshot(t *testing.T) {
 	for _, closed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -128,19 +127,19 @@ func testMissingNewest(t *testing.T, c Config, disk *diotest.FS) {
 		}
 	}
 	c.Mode = ModeSnapshot
-	told := 0
-	c.Salvage = func(error) { told++ }
+	reported := 0
+	c.Salvage = func(error) { reported++ }
 	r = open(t, c)
-	if n := len(r.contents()); n != 2 || told != 1 {
-		t.Errorf("%d of 2 keys, told %d times", n, told)
+	if n := len(r.contents()); n != 2 || reported != 1 {
+		t.Errorf("%d of 2 keys, damage reported %d times", n, reported)
 	}
 	r.close()
 	c.Salvage = nil
-	open(t, c).close() // it is as it is now
+	open(t, c).close() // the salvaged folder is now consistent
 }
 
-// stallSnapshots has writes of snapshots wait until goOn is called.
-func stallSnapshots(disk *diotest.FS) (goOn func()) {
+// stallSnapshots blocks the writes of snapshots until resume is called.
+func stallSnapshots(disk *diotest.FS) (resume func()) {
 	open := make(chan struct{})
 	disk.Before(func(e diotest.Event) error {
 		if e.Call == "write" && strings.Contains(e.Name, ".snapshot") {
@@ -154,7 +153,7 @@ func stallSnapshots(disk *diotest.FS) (goOn func()) {
 func testMissing(t *testing.T, c Config, disk *diotest.FS, names []string) {
 	for gone := range names {
 		c.Disk = disk.Crash(kept())
-		for _, name := range names[len(names)-1-gone:] { // the newest may be one that is only made ahead
+		for _, name := range names[len(names)-1-gone:] { // the newest may be only preallocated
 			if err := c.Disk.Remove(name); err != nil {
 				t.Fatal(err)
 			}
@@ -170,19 +169,19 @@ func testMissing(t *testing.T, c Config, disk *diotest.FS, names []string) {
 		case !IsDamage(err) || !strings.Contains(err.Error(), ".log"):
 			t.Errorf("without %d files: %v", gone+1, err)
 		}
-		told := 0
-		c.Salvage = func(error) { told++ }
+		reported := 0
+		c.Salvage = func(error) { reported++ }
 		open(t, c).close()
 		c.Salvage = nil
-		if told != 1 {
-			t.Errorf("without %d files: told of %d damages", gone+1, told)
+		if reported != 1 {
+			t.Errorf("without %d files: damage reported %d times", gone+1, reported)
 		}
-		open(t, c).close() // it is as it is now
+		open(t, c).close() // the salvaged folder is now consistent
 	}
 }
 
-// TestNoSegmentIsMissing: that the log is not there, since there is none in this mode, is
-// no damage; nor is what a stop at any call leaves of the log's last removal.
+// A missing log is not damage in a mode without a log. Neither is the state that a crash leaves at any call while the
+// log is being removed.
 func TestNoSegmentIsMissing(t *testing.T) {
 	disk := diotest.New()
 	log, snapshots := testConfig(disk, ModeLog, FsyncNo), testConfig(disk, ModeSnapshot, FsyncNo)
@@ -205,7 +204,7 @@ func TestNoSegmentIsMissing(t *testing.T) {
 	}
 	disk.Before(nil)
 	if names := logFiles(t, disk); len(names) > 0 {
-		t.Errorf("the log is there: %v", names)
+		t.Errorf("the log still exists: %v", names)
 	}
 	want = r.contents()
 	r.close()

@@ -13,44 +13,43 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// When the disk has no room for the log's next segment, the group that is closed
-// waits, and with it all that would change something: loops are told that they are
-// full. Nothing that was acknowledged under FsyncAlways is lost by that, reads go on,
-// and once there is room everything does.
+// When the disk has no space for the next log segment, the closed group waits, and Loop.Full makes all write requests
+// wait too. Nothing acknowledged under FsyncAlways is lost. Reads continue, and writes resume as soon as there is
+// space.
 //
-// A snapshot makes room, if it fits: it begins with the last group that the log has. The
-// snapshot before the newest goes for it, of what is free then the log takes nothing while
-// it is taken, and, when it is whole, a segment as small as need be for what waits. Then
-// the log of before is not needed any more.
+// A snapshot frees space, provided that it fits. It begins at the last group in the log, and the
+// second newest snapshot is deleted to make room for it. While it is being written, the log takes
+// none of the free space. When it is complete, the log takes the smallest segment that holds the
+// waiting group. The earlier segments can then be deleted.
 
 const (
-	// retryEvery is how often is looked whether there is room again.
+	// retryEvery is how often the writer retries while the disk is full.
 	retryEvery = time.Second
-	// sayFullEvery is how often is said that there is not.
-	sayFullEvery = time.Minute
+	// fullWarningEvery is how often the warning about a full disk is repeated.
+	fullWarningEvery = time.Minute
 
-	// spaceEvery is how often is looked how much room the disk has.
+	// spaceEvery is how often the free disk space is checked.
 	spaceEvery = 5 * time.Second
-	// spaceShare and spaceSegments are what should be free: a part of the disk, and
-	// segments besides two snapshots, of which one is being taken before the other goes.
+	// The disk should have 1/spaceShare of its size free. It should also have room for spaceSegments segments and two
+	// snapshots, since a new snapshot is written before the old one is deleted.
 	spaceShare    = 10
 	spaceSegments = 4
-	// recordRoom is what a snapshot has of an item beside key and value, at most.
+	// recordRoom is the maximum size of an item's snapshot record, excluding key and value.
 	recordRoom = 64
 )
 
-// fullDisk is how the writer waits for room. Its fields are the writer's, who may be asked
-// for held and times; reserved is of whoever takes a snapshot.
+// fullDisk is the state of the writer while it waits for disk space. The writer goroutine owns the fields, but any
+// goroutine may read held and times. The goroutine that takes a snapshot sets reserved.
 type fullDisk struct {
-	held     atomic.Bool // a group waits
-	reserved atomic.Bool // what room there is is a snapshot's
+	held     atomic.Bool // a group is waiting for space
+	reserved atomic.Bool // the remaining space is reserved for a snapshot
 	times    atomic.Int64
 	since    time.Time
 	triedAt  time.Time
-	saidAt   time.Time
+	warnedAt time.Time
 }
 
-// hold has the group that is being written wait, and returns ErrFull.
+// hold makes the current group wait for disk space, and returns ErrFull.
 func (k *Keyspace) hold(cause error) error {
 	f, now := &k.full, time.Now()
 	f.triedAt = now
@@ -58,33 +57,33 @@ func (k *Keyspace) hold(cause error) error {
 	case !f.held.Load():
 		f.held.Store(true)
 		f.times.Add(1)
-		f.since, f.saidAt = now, now
-		k.note("the disk is full: what changes something waits until there is room, reads go on", cause)
-	case now.Sub(f.saidAt) >= sayFullEvery:
-		f.saidAt = now
+		f.since, f.warnedAt = now, now
+		k.note("the disk is full: writes wait until there is free space, and reads continue", cause)
+	case now.Sub(f.warnedAt) >= fullWarningEvery:
+		f.warnedAt = now
 		k.note(fmt.Sprintf("the disk has been full for %s", now.Sub(f.since).Round(time.Second)), cause)
 	}
 	return fmt.Errorf("%w: %w", ErrFull, cause)
 }
 
-// letGo ends the waiting, if there was any.
-func (k *Keyspace) letGo() {
+// endFullWait ends the wait for disk space, if there was one.
+func (k *Keyspace) endFullWait() {
 	if k.full.held.Load() {
 		k.full.held.Store(false)
-		k.wakeWriter() // loops wait for the next group, which may have nothing
-		k.note(fmt.Sprintf("there is room on the disk again, after %s", time.Since(k.full.since).Round(time.Second)), nil)
+		k.wakeWriter() // loops are waiting for the next group, which may be empty
+		k.note(fmt.Sprintf("the disk has free space again after %s", time.Since(k.full.since).Round(time.Second)), nil)
 	}
 }
 
-// waits reports whether a group waits, and it is not time to try again.
+// waits reports whether a group is waiting for space and it is too early to retry.
 func (f *fullDisk) waits() bool {
 	return f.held.Load() && (f.reserved.Load() || time.Since(f.triedAt) < retryEvery)
 }
 
-// isFull reports whether a write found no room, and has changed nothing.
+// isFull reports whether a write failed for lack of space. Such a write changes nothing.
 func isFull(err error) bool { return errors.Is(err, effectlog.ErrFull) }
 
-// fullError makes an error of what takes room an ErrFull, if it is one.
+// fullError wraps err in ErrFull if it means that the disk or the quota is full.
 func fullError(err error) error {
 	if !errors.Is(err, ErrFull) && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) {
 		return fmt.Errorf("%w: %w", ErrFull, err)
@@ -92,8 +91,7 @@ func fullError(err error) error {
 	return err
 }
 
-// reserve keeps the room that there is, and that of the snapshot before the newest, for
-// a snapshot and for the group that waits.
+// reserve deletes all snapshots but the newest, and reserves the free space for a new snapshot and the waiting group.
 func (k *Keyspace) reserve() error {
 	k.full.reserved.Store(true)
 	if err := snapshot.RemoveOlder(k.disk, "."); err != nil {
@@ -101,15 +99,15 @@ func (k *Keyspace) reserve() error {
 	}
 	return k.onWriter(func() error {
 		waits := k.chunks
-		if k.given { // it is in the log's memory
+		if k.given { // the group is already in the log's buffer
 			waits = nil
 		}
 		return fullError(k.log.Spare(waits))
 	})
 }
 
-// writeTight makes all durable, also what waits for room, if there is only a little. The
-// writer's.
+// writeTight makes all changes durable, including a group that waits for space, even if little space is left. It runs
+// on the writer goroutine.
 func (k *Keyspace) writeTight() error {
 	k.log.Squeeze(true)
 	defer k.log.Squeeze(false)
@@ -119,16 +117,16 @@ func (k *Keyspace) writeTight() error {
 	return k.sync()
 }
 
-// snapshotHelps reports whether a snapshot is likely to make room on a disk that is full:
-// the log's files have more than it will have, and it fits. Once in a while it is tried.
+// snapshotHelps reports whether a snapshot is likely to free space on a full disk: it must fit, and be smaller than the
+// log that it replaces. It allows one attempt per fullWarningEvery.
 func (k *Keyspace) snapshotHelps() bool {
 	if !k.full.held.Load() || k.config.SnapshotBytes < 0 || k.config.FetchTier != nil {
-		return false // what a tier has is not known
+		return false // with a tier, the size of the snapshot cannot be estimated
 	}
 	k.snapshots.mu.Lock()
 	tried, bytes := k.snapshots.takenAt, k.snapshots.bytes
 	k.snapshots.mu.Unlock()
-	if time.Since(tried) < sayFullEvery {
+	if time.Since(tried) < fullWarningEvery {
 		return false
 	}
 	free, _, err := k.disk.Space()
@@ -137,14 +135,14 @@ func (k *Keyspace) snapshotHelps() bool {
 	}
 	store := k.store.Stats()
 	bytes = max(bytes, store.Bytes+store.Items*recordRoom+8*slab.Slots)
-	return k.figures.segmentBytes.Load() > bytes && free+k.olderBytes() > bytes
+	return k.logMetrics.segmentBytes.Load() > bytes && free+k.olderBytes() > bytes
 }
 
-// olderBytes is what the snapshots before the newest have.
+// olderBytes returns the total size of all snapshots except the newest.
 func (k *Keyspace) olderBytes() (sum int64) {
 	infos, err := k.disk.List(".")
 	newest := int64(0)
-	for _, info := range infos { // by name
+	for _, info := range infos { // sorted by name
 		if err == nil && strings.HasSuffix(info.Name(), ".snapshot") {
 			sum += newest
 			newest = info.Size()
@@ -153,26 +151,27 @@ func (k *Keyspace) olderBytes() (sum int64) {
 	return sum
 }
 
-// diskSpace is what is known of the disk's room. What is no atomic is the watch's.
+// diskSpace holds the result of the last check of the free space. The watch goroutine owns the fields that are not
+// atomic.
 type diskSpace struct {
 	free, total atomic.Int64
 	low         atomic.Bool
-	lookedAt    time.Time
-	failed      bool // the last look did
+	checkedAt   time.Time
+	failed      bool // the last check failed
 }
 
-// watchSpace looks how much room there is, when it is time, and tells when that
-// becomes too little, and when it no longer is.
+// watchSpace checks the free space every spaceEvery. It notifies the operator when space becomes low and when it
+// recovers.
 func (k *Keyspace) watchSpace() {
 	s := &k.space
-	if !s.lookedAt.IsZero() && time.Since(s.lookedAt) < spaceEvery {
+	if !s.checkedAt.IsZero() && time.Since(s.checkedAt) < spaceEvery {
 		return
 	}
-	s.lookedAt = time.Now()
+	s.checkedAt = time.Now()
 	free, total, err := k.disk.Space()
 	if err != nil {
 		if !s.failed {
-			k.note("it cannot be seen how full the disk is", err)
+			k.note("cannot determine the free disk space", err)
 		}
 		s.failed = true
 		return
@@ -181,20 +180,20 @@ func (k *Keyspace) watchSpace() {
 	s.free.Store(free)
 	s.total.Store(total)
 	if total == 0 {
-		return // a file system that does not say, such as ramfs
+		return // the file system reports no size, as with ramfs
 	}
 	want := k.spaceWanted(total)
 	switch low := s.low.Load(); {
 	case !low && free < want:
 		s.low.Store(true)
-		k.note(fmt.Sprintf("%d MB are free on the disk, of %d MB: less than %d MB", free>>20, total>>20, want>>20), ErrSpace)
-	case low && free >= want+want/spaceShare: // not at each byte
+		k.note(fmt.Sprintf("%d MB of %d MB are free, less than the recommended %d MB", free>>20, total>>20, want>>20), ErrSpace)
+	case low && free >= want+want/spaceShare: // the margin prevents flapping
 		s.low.Store(false)
-		k.note(fmt.Sprintf("%d MB are free on the disk again", free>>20), nil)
+		k.note(fmt.Sprintf("the disk has %d MB free again", free>>20), nil)
 	}
 }
 
-// spaceWanted is what should be free of a disk.
+// spaceWanted returns how many bytes should be free on a disk of the given size.
 func (k *Keyspace) spaceWanted(total int64) int64 {
 	k.snapshots.mu.Lock()
 	want := 2 * k.snapshots.bytes

@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// notes are what an operator was told.
+// notes collects the messages for the operator.
 type notes struct {
 	mu   sync.Mutex
 	list []Note
@@ -29,7 +29,7 @@ func (n *notes) add(note Note) {
 	n.list = append(n.list, note)
 }
 
-// take returns what was told since it was called before.
+// take returns the notes since the previous call.
 func (n *notes) take() []Note {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -38,7 +38,7 @@ func (n *notes) take() []Note {
 	return list
 }
 
-// used is how many bytes the files of a disk have.
+// used returns the total size of the files on a disk.
 func used(t *testing.T, disk *diotest.FS) (sum int64) {
 	t.Helper()
 	infos, err := disk.List(".")
@@ -51,8 +51,8 @@ func used(t *testing.T, disk *diotest.FS) (sum int64) {
 	return sum
 }
 
-// TestFullDisk: on a disk that is full all changes wait and reads go on; what was
-// acknowledged before outlives a crash meanwhile, and the rest is there later.
+// On a full disk, writes wait and reads continue. Acknowledged writes survive a crash during the wait, and the others
+// complete later.
 func TestFullDisk(t *testing.T) {
 	for _, fsync := range []Fsync{FsyncAlways, FsyncEverySecond, FsyncNo} {
 		t.Run(fmt.Sprint(fsync), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testFullDisk(t, fsync) }) })
@@ -61,9 +61,9 @@ func TestFullDisk(t *testing.T) {
 
 func testFullDisk(t *testing.T, fsync Fsync) {
 	disk := diotest.New()
-	told := &notes{}
+	reported := &notes{}
 	c := testConfig(disk, ModeLog, fsync)
-	c.Note = told.add
+	c.Note = reported.add
 	r := open(t, c)
 	disk.SetSpace(used(t, disk) + 1000)
 	acked := r.contents()
@@ -91,7 +91,7 @@ func testFullDisk(t *testing.T, fsync Fsync) {
 	if err := r.k.Snapshot(); !errors.Is(err, ErrFull) {
 		t.Errorf("a snapshot: %v", err)
 	}
-	checkNotes(t, told.take(), "what changes something waits", "has been full for 1m", "has been full for 2m")
+	checkNotes(t, reported.take(), "writes wait", "has been full for 1m", "has been full for 2m")
 	crashed := c
 	crashed.Disk = disk.Crash(diotest.Tears(1)[0])
 	crashed.Disk.(*diotest.FS).SetSpace(0)
@@ -103,13 +103,13 @@ func testFullDisk(t *testing.T, fsync Fsync) {
 	}
 	after.close()
 
-	told.take()
+	reported.take()
 	disk.SetSpace(0)
 	pass(retryEvery + 2*writeEvery)
 	if _, full := r.k.Loop(0).Full(); full || r.k.Released().Load() < wait || r.k.Stats().DiskFull {
 		t.Errorf("with room again: full %v, released %d of %d", full, r.k.Released().Load(), wait)
 	}
-	checkNotes(t, told.take(), "there is room on the disk again, after 3m")
+	checkNotes(t, reported.take(), "the disk has free space again after 3m")
 	want := r.contents()
 	r.close()
 	again := open(t, c)
@@ -117,23 +117,23 @@ func testFullDisk(t *testing.T, fsync Fsync) {
 	again.close()
 }
 
-// pass has virtual time pass, and everybody do what is due then.
+// pass advances virtual time, and lets all goroutines do the work that is due.
 func pass(d time.Duration) {
 	<-time.After(d) // virtual
 	synctest.Wait()
 }
 
-// checkNotes compares notes with their beginnings, or parts.
+// checkNotes checks that each note contains the expected text.
 func checkNotes(t *testing.T, got []Note, want ...string) {
 	t.Helper()
 	for _, text := range want {
 		if !slices.ContainsFunc(got, func(n Note) bool { return strings.Contains(n.Text, text) }) {
-			t.Errorf("nobody was told that %q: %v", text, got)
+			t.Errorf("no note says %q: %v", text, got)
 		}
 	}
 }
 
-// TestCloseOnFullDisk: the end is not in order, and loses nothing that was durable.
+// Close fails on a full disk, but loses nothing that was durable.
 func TestCloseOnFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()
@@ -162,15 +162,14 @@ func TestCloseOnFullDisk(t *testing.T) {
 	})
 }
 
-// TestSpaceWarning: it is said once that the disk is nearly full, and once that it no
-// longer is.
+// Low disk space is reported once, and so is its recovery.
 func TestSpaceWarning(t *testing.T) {
 	for _, mode := range []Mode{ModeLog, ModeSnapshot} {
 		synctest.Test(t, func(t *testing.T) {
 			disk := diotest.New()
-			told := &notes{}
+			reported := &notes{}
 			c := testConfig(disk, mode, FsyncEverySecond)
-			c.Note = told.add
+			c.Note = reported.add
 			r := open(t, c)
 			defer r.close()
 			const size = 10 << 20
@@ -192,22 +191,22 @@ func TestSpaceWarning(t *testing.T) {
 				if s.DiskFree != free || s.DiskTotal != size || s.DiskLow != low {
 					t.Errorf("%d free: %+v", free, s)
 				}
-				got := told.take()
+				got := reported.take()
 				if text == "" && len(got) > 0 || text != "" && (len(got) != 1 || !strings.Contains(got[0].Text, text) || errors.Is(got[0].Err, ErrSpace) != low) {
-					t.Errorf("%d free: told %v, want %q", free, got, text)
+					t.Errorf("%d free: got notes %v, want %q", free, got, text)
 				}
 			}
 			check(size/2, false, "")
 			check(size/10+1, false, "")
-			check(size/10-1, true, "0 MB are free on the disk, of 10 MB: less than 1 MB")
+			check(size/10-1, true, "0 MB of 10 MB are free, less than the recommended 1 MB")
 			check(size/20, true, "")
-			check(size/10+1, true, "") // not at each byte
-			check(size/2, false, "are free on the disk again")
+			check(size/10+1, true, "") // within the margin
+			check(size/2, false, "MB free again")
 		})
 	}
 }
 
-// TestSpaceWanted: two snapshots and some segments, whatever the disk's size.
+// The desired free space covers two snapshots and several segments, whatever the disk's size.
 func TestSpaceWanted(t *testing.T) {
 	r := open(t, testConfig(diotest.New(), ModeLog, FsyncNo))
 	defer r.close()
@@ -217,12 +216,12 @@ func TestSpaceWanted(t *testing.T) {
 	}
 	s := r.k.Stats().Snapshot
 	if want := r.k.spaceWanted(0); s.Bytes == 0 || want != 2*s.Bytes+spaceSegments*64<<10 {
-		t.Errorf("%d wanted, of snapshots of %d", want, s.Bytes)
+		t.Errorf("%d bytes wanted, with snapshots of %d", want, s.Bytes)
 	}
 }
 
-// TestCloseOfAFullDisk: once there is room, the end writes the group that waited and
-// what came behind it; and so does a snapshot before it is published.
+// Once there is space, Close writes the waiting group and the changes after it. So does a snapshot before it is
+// published.
 func TestCloseOfAFullDisk(t *testing.T) {
 	for _, snapshot := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -235,7 +234,7 @@ func TestCloseOfAFullDisk(t *testing.T) {
 				r.set(0, fmt.Sprintf("key-%d", i), value, slab.Spec{})
 				pass(25 * time.Millisecond)
 			}
-			r.set(1, "behind", value, slab.Spec{}) // it was on its way
+			r.set(1, "behind", value, slab.Spec{}) // this request was already running
 			want := r.contents()
 			disk.SetSpace(1 << 30)
 			if snapshot {
@@ -260,8 +259,7 @@ func TestCloseOfAFullDisk(t *testing.T) {
 	}
 }
 
-// TestLogFailsInSnapshot: a log that cannot be written when a snapshot asks for it has
-// failed for all, though nothing more is written.
+// If the log fails while a snapshot is syncing it, the keyspace fails, even if nothing more is written.
 func TestLogFailsInSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()
@@ -275,18 +273,18 @@ func TestLogFailsInSnapshot(t *testing.T) {
 		})
 		r.set(0, "key", []byte("x"), slab.Spec{})
 		if err := r.k.Snapshot(); err == nil {
-			t.Error("a snapshot is there")
+			t.Error("a snapshot was published")
 		}
 		pass(time.Second)
 		if r.k.Err() == nil {
-			t.Error("nobody was told")
+			t.Error("the failure was not reported")
 		}
 		r.close()
 	})
 }
 
-// TestFullStoreComesBack: what a store that may not evict had, when it was full and many
-// items had come and gone, fits again.
+// The content of a full store that may not evict fits again after recovery, even after many items were added and
+// removed.
 func TestFullStoreComesBack(t *testing.T) {
 	if invariant.On {
 		t.Skip("SKIP: a race build's store cannot grow beyond its first limit, which recovery needs where nothing may be evicted")
@@ -319,7 +317,7 @@ func TestFullStoreComesBack(t *testing.T) {
 	}
 }
 
-// tryset is set, and reports whether there was memory.
+// tryset is like set, and reports whether there was enough memory.
 func (r *rig) tryset(loop int, key string, value []byte) bool {
 	r.hold(loop)
 	h := r.store.Handle(loop)

@@ -14,13 +14,12 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// fillLog sets the same keys again and again until the disk is full, and returns what was
-// there when the last reply came.
+// fillLog overwrites the same keys until the disk is full, and returns the state at the last reply.
 func fillLog(t *testing.T, r *rig, space int64) (acked map[string]string) {
 	t.Helper()
 	for i := 0; !r.k.full.held.Load(); i++ {
 		if i == 10_000 {
-			t.Fatalf("%d bytes of a disk are not full", space)
+			t.Fatalf("a disk of %d bytes did not fill up", space)
 		}
 		acked = r.tokens()
 		r.set(i&1, fmt.Sprint(i%20), []byte(strings.Repeat("v", 60_000+i%13)), slab.Spec{})
@@ -43,8 +42,7 @@ func snapshotsOf20(t *testing.T, r *rig) {
 	}
 }
 
-// TestSnapshotMakesRoom: on a disk that is full, a snapshot that fits, beside the newest
-// one, takes the place of the log, whenever the machine stops meanwhile.
+// On a full disk, a snapshot that fits beside the newest one replaces the log, and a crash at any point loses nothing.
 func TestSnapshotMakesRoom(t *testing.T) {
 	for _, fsync := range []Fsync{FsyncAlways, FsyncNo} {
 		t.Run(fmt.Sprint(fsync), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testSnapshotMakesRoom(t, fsync) }) })
@@ -54,9 +52,9 @@ func TestSnapshotMakesRoom(t *testing.T) {
 func testSnapshotMakesRoom(t *testing.T, fsync Fsync) {
 	const space = 9 << 20
 	disk := diotest.New()
-	told := &notes{}
+	reported := &notes{}
 	c := testConfig(disk, ModeLog, fsync)
-	c.SegmentBytes, c.Note = 4<<20, told.add
+	c.SegmentBytes, c.Note = 4<<20, reported.add
 	r := open(t, c)
 	snapshotsOf20(t, r)
 	disk.SetSpace(space)
@@ -65,7 +63,7 @@ func testSnapshotMakesRoom(t *testing.T, fsync Fsync) {
 		t.Fatalf("%d bytes are used", used(t, disk))
 	}
 	every := 4
-	if invariant.On { // the race detector makes it long
+	if invariant.On { // too slow with the race detector
 		every = 32
 	}
 	var mu sync.Mutex // calls come from several goroutines
@@ -92,22 +90,22 @@ func testSnapshotMakesRoom(t *testing.T, fsync Fsync) {
 	}
 	disk.Before(nil)
 	pass(2 * retryEvery)
-	const atMost = 4<<20 + 4<<20 // two snapshots, a segment that is made ahead, and a small one
+	const atMost = 4<<20 + 4<<20 // two snapshots, a preallocated segment, and a small segment
 	if s := r.k.Stats(); s.DiskFull || s.Segments != 1 || used(t, disk) > atMost || calls < 10 {
 		t.Errorf("%d bytes are used, %d calls, %+v", used(t, disk), calls, s)
 	}
 	if _, full := r.k.Loop(0).Full(); full {
-		t.Error("changes wait")
+		t.Error("writes are still waiting")
 	}
 	sameContents(t, tokensOf(t, Config{Disk: disk.Crash(diotest.Tears(1)[0]), Mode: c.Mode, Fsync: fsync, Loops: 2, SegmentBytes: c.SegmentBytes, SnapshotBytes: -1, NowMS: c.NowMS}), want)
-	checkNotes(t, told.take(), "there is room on the disk again")
+	checkNotes(t, reported.take(), "the disk has free space again")
 	r.set(0, "more", []byte("x"), slab.Spec{})
 	want = r.tokens()
 	r.close()
 	sameContents(t, tokensOf(t, c), want)
 }
 
-// tokens are those of all that is in the store: no two sets have the same.
+// tokens returns the CAS tokens of all items in the store. Every set has a different token.
 func (r *rig) tokens() map[string]string {
 	all := map[string]string{}
 	var c slab.Cursor
@@ -119,7 +117,7 @@ func (r *rig) tokens() map[string]string {
 	return all
 }
 
-// tokensOf is what a start finds.
+// tokensOf returns the tokens that recovery finds.
 func tokensOf(t *testing.T, c Config) map[string]string {
 	t.Helper()
 	if disk, ok := c.Disk.(*diotest.FS); ok {
@@ -134,8 +132,7 @@ func tokensOf(t *testing.T, c Config) map[string]string {
 	return r.tokens()
 }
 
-// hasAll reports whether got has every key of want, as it is or as a later request,
-// which was on its way, made it.
+// hasAll reports whether got has every key of want, either unchanged or overwritten by a request that was in flight.
 func hasAll(got, want map[string]string) bool {
 	others := 0
 	for key, state := range want {
@@ -146,8 +143,7 @@ func hasAll(got, want map[string]string) bool {
 	return others <= 1
 }
 
-// TestSnapshotWithoutRoom: one that does not fit is none, changes go on waiting, and
-// once there is room nothing is lost.
+// A snapshot that does not fit fails, and writes keep waiting. Once there is space, nothing is lost.
 func TestSnapshotWithoutRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()
@@ -167,7 +163,7 @@ func TestSnapshotWithoutRoom(t *testing.T) {
 		r.k.full.reserved.Store(true) // as a snapshot does
 		pass(2 * retryEvery)
 		if s := r.k.Stats(); !s.DiskFull {
-			t.Error("the log took what is reserved")
+			t.Error("the log used the reserved space")
 		}
 		r.k.full.reserved.Store(false)
 		pass(retryEvery + 2*writeEvery)
@@ -179,9 +175,8 @@ func TestSnapshotWithoutRoom(t *testing.T) {
 	})
 }
 
-// TestFullDiskHelpsItself: a snapshot that will fit, and be shorter than the log, is taken
-// without being asked for.
-func TestFullDiskHelpsItself(t *testing.T) {
+// On a full disk, a snapshot is taken automatically if it fits and is smaller than the log.
+func TestFullDiskTriggersSnapshot(t *testing.T) {
 	for _, never := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			const space = 9 << 20
@@ -195,7 +190,7 @@ func TestFullDiskHelpsItself(t *testing.T) {
 			snapshotsOf20(t, r)
 			disk.SetSpace(space)
 			fillLog(t, r, space)
-			pass(2 * sayFullEvery)
+			pass(2 * fullWarningEvery)
 			if s := r.k.Stats(); s.DiskFull != never || s.Snapshot.Taken != map[bool]int64{false: 4, true: 3}[never] {
 				t.Errorf("never: %v: %+v", never, s)
 			}
@@ -208,8 +203,8 @@ func TestFullDiskHelpsItself(t *testing.T) {
 	}
 }
 
-// TestCloseWithLittleRoom: the end writes what waits for room for a whole segment into a
-// small one, and takes the room of the snapshot before the newest if it must.
+// Close writes the waiting group into a small segment if a whole one does not fit, and deletes the older snapshot if
+// necessary.
 func TestCloseWithLittleRoom(t *testing.T) {
 	for _, free := range []int64{2 * 64 << 10, 0} {
 		synctest.Test(t, func(t *testing.T) {
@@ -229,8 +224,8 @@ func TestCloseWithLittleRoom(t *testing.T) {
 	}
 }
 
-// TestSnapshotMakesRoomForLargeGroup: what waits may be larger than the segment that was begun
-// for it; that becomes longer before the snapshot takes the disk's room.
+// The waiting group may be larger than the segment started for it. That segment is extended before the snapshot uses
+// the free space.
 func TestSnapshotMakesRoomForLargeGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()
@@ -238,7 +233,7 @@ func TestSnapshotMakesRoomForLargeGroup(t *testing.T) {
 		r := open(t, c)
 		largeAndSmallSnapshot(t, r)
 		err := r.k.onWriter(func() error {
-			disk.SetSpace(used(t, disk) + c.SegmentBytes + 1000) // for one more segment, which begins
+			disk.SetSpace(used(t, disk) + c.SegmentBytes + 1000) // space for one more segment, which is started
 			for i := range 8 {
 				r.set(0, fmt.Sprint(i), []byte(strings.Repeat("w", 60_000)), slab.Spec{})
 			}
@@ -282,8 +277,7 @@ func largeAndSmallSnapshot(t *testing.T, r *rig) {
 	}
 }
 
-// TestSnapshotOfAStop: where there is no log, a stop has the room of the snapshot before the
-// newest, too.
+// Without a log, the final snapshot may also use the space of the older snapshot.
 func TestSnapshotOfAStop(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeSnapshot, FsyncNo)

@@ -8,9 +8,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestGoneStaysAway: what was evicted, or has expired, before the end or since, is not
-// there again, from a log nor from a snapshot.
-func TestGoneStaysAway(t *testing.T) {
+// Keys that were evicted, or that expired before or after the shutdown, do not return from the log or a snapshot.
+func TestRemovedKeysDoNotReturn(t *testing.T) {
 	for _, snapshot := range []bool{false, true} {
 		disk := diotest.New()
 		c := testConfig(disk, ModeLog, FsyncEverySecond)
@@ -50,7 +49,7 @@ func TestGoneStaysAway(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := r.contents()
-		for key := range want { // what is played back may need more room for a while
+		for key := range want { // replay may temporarily need more memory
 			if got[key] == "" && r.k.Recovery().Evicted > 0 {
 				delete(want, key)
 			}

@@ -16,8 +16,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// fullStop is a keyspace that was closed while the disk was full: the store has more than
-// the folder.
+// fullStop returns a keyspace that was closed on a full disk, so that the store holds changes that the folder lacks.
 func fullStop(t *testing.T, c Config) *rig {
 	t.Helper()
 	disk := c.Disk.(*diotest.FS)
@@ -34,7 +33,7 @@ func fullStop(t *testing.T, c Config) *rig {
 	return r
 }
 
-// crashedHas reports what a machine that stops now leaves.
+// crashedHas checks that a crash at this moment leaves want.
 func crashedHas(t *testing.T, c Config, want map[string]string) {
 	t.Helper()
 	c.Disk, c.Held = c.Disk.(*diotest.FS).Crash(diotest.Tears(1)[0]), ""
@@ -43,8 +42,8 @@ func crashedHas(t *testing.T, c Config, want map[string]string) {
 	after.close()
 }
 
-// TestHeldAfterAFullStop: what a stop on a full disk could not write, and memory has, is in
-// the folder before anything comes behind it.
+// Changes that a shutdown on a full disk could not write, but that are in the saved store, reach the folder before any
+// new change.
 func TestHeldAfterAFullStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()
@@ -61,7 +60,7 @@ func TestHeldAfterAFullStop(t *testing.T) {
 	})
 }
 
-// reopen goes on with the same store.
+// reopen opens the keyspace again with the same store.
 func (r *rig) reopen(c Config) {
 	r.t.Helper()
 	k, err := Open(c, r.store)
@@ -71,10 +70,10 @@ func (r *rig) reopen(c Config) {
 	r.k = k
 }
 
-// TestHeldRefusedStart: a start that is refused since the disk is still full leaves the
-// folder as one to which the store fits that was saved; a later one keeps what it has.
+// A start that fails because the disk is still full leaves the folder matching the saved store. A later start keeps all
+// its data.
 func TestHeldRefusedStart(t *testing.T) {
-	for _, room := range []int64{0, 64 << 10, 80 << 10} { // for a segment or not, and never for a snapshot
+	for _, room := range []int64{0, 64 << 10, 80 << 10} { // enough for a segment or not, but never for a snapshot
 		synctest.Test(t, func(t *testing.T) {
 			disk := diotest.New()
 			c := testConfig(disk, ModeLog, FsyncEverySecond)
@@ -82,7 +81,7 @@ func TestHeldRefusedStart(t *testing.T) {
 			want := r.contents()
 			c.Held = r.k.Mark()
 			for range 2 {
-				disk.SetSpace(used(t, disk) + room + 200) // and for the folder's file
+				disk.SetSpace(used(t, disk) + room + 200) // plus the KEYSPACE file
 				if _, err := Open(c, r.store); !errors.Is(err, ErrFull) && !errors.Is(err, syscall.ENOSPC) {
 					t.Fatalf("%d bytes of room: %v", room, err)
 				}
@@ -96,14 +95,14 @@ func TestHeldRefusedStart(t *testing.T) {
 	}
 }
 
-// TestHeldStartFails: whatever call of a start finds no room, or fails, the next start has
-// all: the store that was saved fits, or the folder has what it had.
+// Whichever call of a start fails or runs out of space, the next start has all data: either the saved store still
+// matches, or the folder holds its content.
 func TestHeldStartFails(t *testing.T) {
 	step := 4
 	switch {
 	case *everyCrash:
 		step = 1
-	case invariant.On: // the race detector makes it long
+	case invariant.On: // too slow with the race detector
 		step = 16
 	}
 	for _, mode := range []Mode{ModeLog, ModeSnapshot} {
@@ -116,11 +115,11 @@ func TestHeldStartFails(t *testing.T) {
 	}
 }
 
-// testHeldStartFails has call n of a start fail, and reports whether the start did.
+// testHeldStartFails makes call n of a start fail, and reports whether the start failed.
 func testHeldStartFails(t *testing.T, mode Mode, n int, cause error) (failed bool) {
 	disk := diotest.New()
 	c := testConfig(disk, mode, FsyncEverySecond)
-	r := unkeptRig(t, c)
+	r := unsavedRig(t, c)
 	want := r.contents()
 	c.Held = r.k.Mark()
 	var mu sync.Mutex // calls come from several goroutines
@@ -139,7 +138,7 @@ func testHeldStartFails(t *testing.T, mode Mode, n int, cause error) (failed boo
 	mu.Lock()
 	failed = calls >= n
 	mu.Unlock()
-	if err == nil { // the call was one that may fail
+	if err == nil { // the failure of this call is tolerated
 		r.k = k
 		r.close()
 		return failed
@@ -170,8 +169,8 @@ func testHeldStartFails(t *testing.T, mode Mode, n int, cause error) (failed boo
 	return failed
 }
 
-// unkeptRig is a keyspace whose Close has failed, with more than the folder has.
-func unkeptRig(t *testing.T, c Config) *rig {
+// unsavedRig returns a keyspace whose Close has failed, so that the store holds changes that the folder lacks.
+func unsavedRig(t *testing.T, c Config) *rig {
 	t.Helper()
 	disk := c.Disk.(*diotest.FS)
 	r := open(t, c)
@@ -191,8 +190,7 @@ func unkeptRig(t *testing.T, c Config) *rig {
 	return r
 }
 
-// TestHeldStartOnFullDisk: a start that has to take a snapshot has the room of the one before
-// the newest, but not where the newest is damaged.
+// A start that must take a snapshot may delete the older one for space, unless the newest is damaged.
 func TestHeldStartOnFullDisk(t *testing.T) {
 	for _, mode := range []Mode{ModeLog, ModeSnapshot} {
 		for _, damaged := range []bool{false, true} {
@@ -208,7 +206,7 @@ func testHeldStartOnFullDisk(t *testing.T, mode Mode, damaged bool) {
 	largeAndSmallSnapshot(t, r)
 	disk.Before(func(e diotest.Event) error {
 		if e.Call == "write" {
-			return syscall.EIO // and the snapshot before the newest stays
+			return syscall.EIO // so that the older snapshot is kept
 		}
 		return nil
 	})
@@ -223,7 +221,7 @@ func testHeldStartOnFullDisk(t *testing.T, mode Mode, damaged bool) {
 		damageNewestSnapshot(t, disk)
 		c.Salvage = func(error) {}
 	}
-	disk.SetSpace(used(t, disk) + 64<<10 + 1000) // for a segment, and the folder's file
+	disk.SetSpace(used(t, disk) + 64<<10 + 1000) // enough for a segment and the KEYSPACE file
 	if damaged {
 		if _, err := Open(c, r.store); !errors.Is(err, ErrFull) {
 			t.Errorf("mode %d, damaged: %v", mode, err)

@@ -14,15 +14,16 @@ import (
 type HistoryReader interface {
 	// Snapshot receives some records of the snapshot.
 	Snapshot(records []byte) error
-	// Changes receives whole groups of the log, in order. closed is zero if an earlier release has written them.
+	// Changes receives whole groups of the log, in order. closed is zero if an earlier release wrote them.
 	Changes(closed time.Time, records []byte) error
 }
 
 // A History describes what ReadHistory has read.
 type History struct {
-	// From is when the snapshot was complete. Only with all changes up to then is it a state that the keyspace had.
+	// From is the time at which the snapshot was completed. The snapshot is consistent only after all changes up to
+	// that time have been applied.
 	From time.Time
-	Last record.Group // this group and all before it were passed on
+	Last record.Group // the reader received this group and all earlier ones
 }
 
 var errEnoughRead = errors.New("the rest of the log is not wanted")
@@ -34,7 +35,7 @@ func (k *Keyspace) ReadHistory(r HistoryReader) (h History, err error) {
 	if err != nil {
 		return h, err
 	}
-	h.Last = k.stream.Open() // not before the snapshot's end
+	h.Last = k.stream.Open() // at or after the snapshot's last group
 	if err := k.Sync(); err != nil {
 		return h, err
 	}
@@ -45,7 +46,7 @@ func (k *Keyspace) ReadHistory(r HistoryReader) (h History, err error) {
 		}
 		h.From = time.UnixMilli(ends.CreatedMS + 1)
 	}
-	var parts effectlog.Batch // of the same groups
+	var parts effectlog.Batch // collects the batches of the same groups
 	pass := func() error {
 		var closed time.Time
 		if parts.TimeNS != 0 {

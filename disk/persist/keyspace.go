@@ -14,90 +14,89 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Mode says what is kept.
+// Mode selects what is persisted.
 type Mode uint8
 
 const (
-	ModeSnapshot Mode = iota // what the last snapshot has
+	ModeSnapshot Mode = iota // the state at the last snapshot
 	ModeLog                  // every change
 )
 
-// Fsync says when the log is made durable.
+// Fsync selects when the log is synced.
 type Fsync uint8
 
 const (
 	FsyncEverySecond Fsync = iota
 	FsyncAlways            // before the reply
-	FsyncNo                // when the system likes
+	FsyncNo                // left to the operating system
 )
 
-// Config of a Keyspace.
+// Config configures a Keyspace.
 type Config struct {
-	Disk  dio.FS // its folder
+	Disk  dio.FS // the data folder
 	Mode  Mode
 	Fsync Fsync
-	Loops int // of the store
-	// Effects is the store's stream; nil: it has none yet.
+	Loops int // number of event loops that use the store
+	// Effects is the store's effect stream. If it is nil, Open creates one.
 	Effects *effects.Stream
 
-	// LoopBytes is how much of a loop's effects may wait for the log; 0: default, which
-	// all loops together hold to a sixteenth of the store's limit, or to 16 MB each.
+	// LoopBytes limits the effects that each loop may buffer for the log. The default, 0, divides a sixteenth of the
+	// store's memory limit among the loops, up to 16 MB each.
 	LoopBytes int64
-	// SegmentBytes is the size of the log's files; 0: default.
+	// SegmentBytes is the size of a log file. 0 selects the default.
 	SegmentBytes int64
-	// SnapshotBytes is how long the log gets, at least, before a snapshot makes it
-	// short again; 0: default; < 0: never.
+	// SnapshotBytes is the minimum size of the log before a snapshot replaces it. 0 selects the default, and a negative
+	// value disables such snapshots.
 	SnapshotBytes int64
-	// SnapshotEvery is how often ModeSnapshot takes one if something has changed; 0: only when asked.
+	// SnapshotEvery is the interval between snapshots in ModeSnapshot, provided that something has changed. With 0,
+	// snapshots are taken only on request.
 	SnapshotEvery time.Duration
 
-	// Held is what Mark said when the store was saved that is given to Open: it has all
-	// already, and nothing is read but the log's end. "": the store is empty.
+	// Held is the result of Mark at the time when the store passed to Open was saved. Such a store is already complete,
+	// so Open only finds the end of the log. Held is "" for an empty store.
 	Held string
 
-	// FetchTier reads values that the store's tier has, and waits for them. nil: there is
-	// no tier.
+	// FetchTier reads values from the store's tier, and blocks until they arrive. It is nil if there is no tier.
 	FetchTier func([]TierFetch)
 
-	// Passed is called by the writer's goroutine when Released has grown. May be nil.
+	// Passed is called on the writer goroutine when Released has advanced. It may be nil.
 	Passed func()
-	// Salvage is told of damage; nil: damage is an error of Open.
+	// Salvage is called for each damaged place. If it is nil, Open fails on damage.
 	Salvage func(error)
-	// Progress is told how much of recovery is done, in bytes. May be nil.
+	// Progress receives the progress of recovery in bytes. It may be nil.
 	Progress func(done, total int64)
-	// Note is told what an operator should know. May be nil.
+	// Note receives messages for the operator. It may be nil.
 	Note func(Note)
 
-	// NowMS is the time for expiries; nil: the system's.
+	// NowMS is the clock used for expiry. If it is nil, the system clock is used.
 	NowMS func() int64
 }
 
-// A Note is something that an operator should know.
+// A Note is a message for the operator.
 type Note struct {
 	Text string
-	Err  error // nil: it is good news
+	Err  error // nil if the message is informational
 }
 
 const (
 	slotBits = 14
 	slotMask = 1<<slotBits - 1
 
-	// loopBytesDefault is what a loop makes in about 50 ms at its best, or a disk
-	// writes meanwhile.
+	// loopBytesDefault is what a loop produces at peak rate, or a disk writes, in about 50 ms.
 	loopBytesDefault = 16 << 20
-	// waitingShare of a small store may wait: large values are pinned meanwhile, and what
-	// is pinned cannot be evicted, so that stores would be refused for want of memory.
+	// waitingShare limits the buffered effects to a fraction of a small store. Large values are pinned while they wait
+	// and cannot be evicted, so too many of them would make writes fail for lack of memory.
 	waitingShare = 16
-	// segmentBytesDefault is half a second of a fast disk.
+	// segmentBytesDefault is what a fast disk writes in half a second.
 	segmentBytesDefault = 256 << 20
-	// snapshotBytesDefault is a segment's size: no part of one can be given back, and
-	// recovery from it takes a second or two.
+	// snapshotBytesDefault equals the segment size, because only whole segments can be deleted. Replaying that much
+	// takes a second or two.
 	snapshotBytesDefault = 256 << 20
 
-	// sequencesAhead is how many effects of one slot a crash may have taken back whose
-	// tokens clients have seen: more than a slot has in a second, by far, see raiseBase.
+	// sequencesAhead bounds how many effects of one slot a crash can lose after clients have seen their CAS tokens. It
+	// is far more than a slot gets in a second; see raiseBase.
 	sequencesAhead = 1 << 24
-	// sequencesSalvaged is the same when something was lost that had sequences.
+	// sequencesSalvaged replaces sequencesAhead after salvage, when records with sequence numbers may have been lost.
 	sequencesSalvaged = 1 << 36
 )
 
@@ -109,34 +108,34 @@ type Keyspace struct {
 	lock   io.Closer
 
 	stream   *effects.Stream
-	last     record.Group // that was closed before this start
+	last     record.Group // the last group closed before this start
 	released atomic.Uint64
-	durable  atomic.Uint64 // the last group that a crash cannot take back
+	durable  atomic.Uint64 // the last group that survives a crash
 	loops    []Loop
-	slots    []atomic.Uint64 // sequence up to which a slot is durable; nil unless replies wait
+	slots    []atomic.Uint64 // last durable sequence number of each slot; nil unless replies wait
 
-	flushing sync.Mutex // of FlushAll; no shard is locked
-	stateMu  sync.Mutex // of states; shards may be locked, and none is within it
+	flushing sync.Mutex // serializes FlushAll; taken with no shard locked
+	stateMu  sync.Mutex // guards states; may be taken under shard locks, but not the reverse
 	states   map[string][]byte
 
-	// The writer's.
+	// These fields belong to the writer goroutine.
 	log        *effectlog.Writer
-	chunks     []record.Chunk // of the group that is being written
+	chunks     []record.Chunk // the group being written
 	unsynced   bool
 	noted      bool
 	unsyncedAt time.Time
-	took       time.Duration // to write and sync the last group, where replies wait
-	letGoAt    time.Time     // when its replies could go
-	logWritten atomic.Int64  // bytes of records since Open, and what it found
-	figures    figures       // for Stats
+	took       time.Duration // time to write and sync the last group, if replies wait
+	releasedAt time.Time     // when that group's replies were released
+	logWritten atomic.Int64  // bytes of records that Open found, plus those written since
+	logMetrics logMetrics    // for Stats
 	writing    record.Group
-	given      bool // the log has it
+	given      bool // the group has been passed to the log
 	full       fullDisk
 	space      diskSpace
 
-	bell     dio.Bell // where replies wait
+	bell     dio.Bell // used only if replies wait
 	asked    atomic.Bool
-	askedNS  atomic.Int64 // when, where replies wait; 0: not known
+	askedNS  atomic.Int64 // when the writer was woken, if replies wait; 0 if unknown
 	wake     chan struct{}
 	requests chan func()
 	stop     chan struct{}
@@ -147,19 +146,19 @@ type Keyspace struct {
 
 	snapshots snapshots
 	recovery  Recovery
-	ahead     uint64 // how far sequences jump at this start
-	unkept    bool   // the store has more than the folder, at a start, and behind Close
+	ahead     uint64 // how far sequence numbers jump at this start
+	unsaved   bool   // the store holds changes that the folder lacks; set by Open and Close
 
-	watching     sync.WaitGroup
-	segmentBegun chan struct{} // wakes watch
-	folderMu     sync.Mutex    // of manifest, while others use the keyspace
-	manifest                   // what the folder's file says; its base is of this start and no other
-	folderSaidAt time.Time     // raiseBase's: when it was said that the file could not be written
+	watching       sync.WaitGroup
+	segmentBegun   chan struct{} // wakes watch
+	folderMu       sync.Mutex    // guards manifest after Open has returned
+	manifest                     // content of the KEYSPACE file; its base is unique to this start
+	folderWarnedAt time.Time     // when raiseBase last reported that it could not write the file
 }
 
-// Open recovers what the folder has into a store that is empty, and goes on from
-// there. Nothing else may use the store yet. The errors are those of errors.go,
-// *effectlog.DamageError, *snapshot.DamageError, dio.ErrInUse, and the disk's.
+// Open recovers the folder's data into an empty store, and persists later changes. Nothing else may use the store until
+// Open returns. It returns the errors in errors.go, *effectlog.DamageError, *snapshot.DamageError, dio.ErrInUse or an
+// I/O error.
 func Open(config Config, store *slab.Store) (*Keyspace, error) {
 	if config.LoopBytes == 0 {
 		config.LoopBytes = loopBytes(store.Stats().LimitBytes, config.Loops)
@@ -197,7 +196,7 @@ func Open(config Config, store *slab.Store) (*Keyspace, error) {
 	return k, nil
 }
 
-// Memory is what effects.Config wants: the log writes from there.
+// Memory is the allocator for effects.Config. Its buffers are aligned, so that the log can write them directly.
 func Memory(bytes int, stays bool) []byte {
 	if stays {
 		return dio.AlignedHuge(bytes)
@@ -205,7 +204,7 @@ func Memory(bytes int, stays bool) []byte {
 	return dio.Aligned(bytes)
 }
 
-// loopBytes is the default of Config.LoopBytes.
+// loopBytes returns the default for Config.LoopBytes.
 func loopBytes(limit int64, loops int) int64 {
 	return min(loopBytesDefault, limit/waitingShare/int64(max(loops, 1)))
 }
@@ -230,7 +229,7 @@ func (k *Keyspace) open() error {
 	if err != nil {
 		return err
 	}
-	base, err := k.goOn(tail)
+	base, err := k.advanceSequences(tail)
 	if err != nil {
 		return err
 	}
@@ -254,11 +253,11 @@ func (k *Keyspace) open() error {
 	return nil
 }
 
-// goOn sees to it that no token is given out twice, and that no segment is missing when
-// one is removed that was only made ready. It returns the folder's new base. The folder of
-// a store that was saved gets that last of all: until then the store fits to the folder, and
-// may be all that has what the last stop could not write.
-func (k *Keyspace) goOn(tail *effectlog.Tail) (base uint64, err error) {
+// advanceSequences ensures that no CAS token is issued twice, and that the KEYSPACE file does not name a preallocated
+// segment that is about to be removed. It returns the folder's new base. For a saved store, the caller writes the base
+// as the last step of Open. Until then the store still matches the folder, which matters because it may hold the only
+// copy of changes that the last shutdown could not write.
+func (k *Keyspace) advanceSequences(tail *effectlog.Tail) (base uint64, err error) {
 	base, list := k.base, k.store.Sequences()
 	for _, seq := range list {
 		base = max(base, seq)
@@ -278,7 +277,7 @@ func (k *Keyspace) goOn(tail *effectlog.Tail) (base uint64, err error) {
 	})
 }
 
-// openLog begins the log's next segment, and has the store tell of its effects.
+// openLog starts the next log segment and makes the store record its effects.
 func (k *Keyspace) openLog(tail *effectlog.Tail) (err error) {
 	if err = effectlog.Repair(k.disk, ".", tail); err != nil {
 		return err
@@ -310,19 +309,19 @@ func (k *Keyspace) logs() bool { return k.config.Mode == ModeLog }
 // waits reports whether replies wait for the disk.
 func (k *Keyspace) waits() bool { return k.slots != nil }
 
-// Logs reports whether loops have to tell what they do, by Loop.
+// Logs reports whether the event loops must report their activity through Loop.
 func (k *Keyspace) Logs() bool { return k.logs() }
 
-// Released is the number up to which waiting replies may go. It only grows.
+// Released returns the last group whose waiting replies may be sent. The value only increases.
 func (k *Keyspace) Released() *atomic.Uint64 { return &k.released }
 
-// Close makes all durable and gives the folder back. The loops have stopped, and the
-// store is still there.
+// Close makes all changes durable and unlocks the folder. The loops must have stopped, and the store must still be
+// open.
 func (k *Keyspace) Close() error {
 	err := k.closeSnapshots()
 	err = errors.Join(err, k.closeLog())
-	k.unkept = err != nil
-	k.raiseBase() // the log has an end now, or there is a last snapshot
+	k.unsaved = err != nil
+	k.raiseBase() // records the log's last segment or the final snapshot
 	return errors.Join(err, k.lock.Close())
 }
 

@@ -7,8 +7,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// TestEffectsAllocateNothing: neither on the loop nor on the writer, once buffers
-// have grown.
+// Once the buffers have grown, effects cause no allocation on the loop or the writer.
 func TestEffectsAllocateNothing(t *testing.T) {
 	for _, fsync := range []Fsync{FsyncEverySecond, FsyncAlways} {
 		disk, err := dio.Folder(t.TempDir())
@@ -16,13 +15,13 @@ func TestEffectsAllocateNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := testConfig(disk, ModeLog, fsync)
-		c.SegmentBytes = 256 << 20 // no other is begun
+		c.SegmentBytes = 256 << 20 // so that no other segment is started
 		r := open(t, c)
 		s := newSetter(r, 1000)
-		for range 200 { // until the index is as large as it gets; half a segment later the next is made
+		for range 200 { // grows the index fully, but stays below half a segment
 			s.turn()
 		}
-		r.k.folderMu.Lock() // what looks at the folder each second, and allocates, waits from then on
+		r.k.folderMu.Lock() // blocks the watch goroutine, which allocates every second
 		alloctest.Zero(t, "a turn of 16 sets", s.turn)
 		r.k.folderMu.Unlock()
 		r.close()

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// setter is a loop that sets keys of 16 bytes to values of 64, 16 in a turn.
+// setter is a loop that sets 16-byte keys to 64-byte values, 16 per turn.
 type setter struct {
 	r    *rig
 	keys [][]byte
@@ -80,20 +80,20 @@ func BenchmarkSetOff(b *testing.B) {
 func BenchmarkSetEverySecond(b *testing.B) { benchmarkSet(b, FsyncEverySecond) }
 func BenchmarkSetAlways(b *testing.B)      { benchmarkSet(b, FsyncAlways) }
 
-// recovered is what a benchmark of recovery has to bring back, in another order than
-// that of its numbers: what lies side by side in memory or in the log helps nobody.
+// recovered describes the data of a recovery benchmark. The keys are shuffled, so that locality in memory or in the log
+// gives no advantage.
 type recovered struct {
 	snapshot bool
 	items    int // keys of 16 bytes with flags, values of 32 to 100 bytes
-	times    int // that each is set
+	times    int // how often each key is set
 }
 
 const (
-	recoveryStride = 1_618_033 // prime to the numbers of items
+	recoveryStride = 1_618_033 // coprime to the item counts
 	recoveryLimit  = 1 << 30   // bytes, more than the items need
 )
 
-// fill makes a folder's log or snapshot. Two loops set what the other one does not.
+// fill creates the folder's log or snapshot. Two loops set disjoint keys.
 func (c recovered) fill(b *testing.B, config Config) {
 	r := &rig{t: b, store: recoveryStore(b)}
 	var err error
@@ -125,8 +125,7 @@ func recoveryStore(b *testing.B) *slab.Store {
 	return s
 }
 
-// benchmark measures Open: its time, and that of all processors, for each item that is
-// there in the end.
+// benchmark measures the elapsed time and CPU time of Open per recovered item.
 func (c recovered) benchmark(b *testing.B) {
 	disk, err := dio.Folder(b.TempDir())
 	if err != nil {
@@ -162,7 +161,7 @@ func (c recovered) benchmark(b *testing.B) {
 	b.ReportMetric(float64(memory)/float64(c.items), "B/item")
 }
 
-// cpuTime is what the process has used of all processors.
+// cpuTime returns the total CPU time of the process.
 func cpuTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

@@ -37,7 +37,7 @@ func sameContents(t *testing.T, got, want map[string]string) {
 	}
 }
 
-// fill does a few of everything.
+// fill performs a mix of all operations.
 func (r *rig) fill(seed uint64, ops int) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	for i := range ops {
@@ -68,7 +68,7 @@ func (r *rig) fill(seed uint64, ops int) {
 	}
 }
 
-// TestRecovery: what there was is there again, after a close and after another.
+// The data survives one restart, and then another.
 func TestRecovery(t *testing.T) {
 	for _, mode := range []Mode{ModeLog, ModeSnapshot} {
 		for _, fsync := range []Fsync{FsyncEverySecond, FsyncAlways, FsyncNo} {
@@ -99,8 +99,7 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-// TestHeld: a store that was saved goes on without being read back, and only with the
-// folder as it was then.
+// A saved store is resumed without a replay, and only if the folder is unchanged.
 func TestHeld(t *testing.T) {
 	for _, mode := range []Mode{ModeLog, ModeSnapshot} {
 		disk := diotest.New()
@@ -140,7 +139,7 @@ func TestHeld(t *testing.T) {
 	}
 }
 
-// TestModesFollow: a folder of one mode goes on in the other.
+// A folder written in one mode can be opened in the other.
 func TestModesFollow(t *testing.T) {
 	disk := diotest.New()
 	for i, mode := range []Mode{ModeLog, ModeSnapshot, ModeLog, ModeLog, ModeSnapshot, ModeSnapshot, ModeLog} {
@@ -154,8 +153,8 @@ func TestModesFollow(t *testing.T) {
 	}
 }
 
-// TestTokensGoOn: a token that was given out and lost is never given out again.
-func TestTokensGoOn(t *testing.T) {
+// A CAS token that was issued and then lost in a crash is never issued again.
+func TestTokensAreNotReused(t *testing.T) {
 	disk := diotest.New()
 	last := uint64(0)
 	for range 3 {
@@ -163,7 +162,7 @@ func TestTokensGoOn(t *testing.T) {
 		for range 3 {
 			cas := r.set(0, "key", []byte("value"), slab.Spec{})
 			if cas <= last {
-				t.Errorf("token %x behind %x", cas, last)
+				t.Errorf("token %x follows %x", cas, last)
 			}
 			last = cas
 		}
@@ -203,7 +202,7 @@ func TestRefusedFolders(t *testing.T) {
 	}
 }
 
-// TestMissingSnapshot: a log that goes on from a snapshot that is gone is no whole one.
+// A log that continues from a missing snapshot is incomplete.
 func TestMissingSnapshot(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeLog, FsyncAlways)
@@ -224,8 +223,7 @@ func TestMissingSnapshot(t *testing.T) {
 	}
 }
 
-// TestLargeThenSmall: what comes behind a large value, in the same group, is no part of
-// its Chunk.
+// Effects that follow a large value in the same group are not part of its Chunk.
 func TestLargeThenSmall(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeLog, FsyncAlways)
@@ -240,8 +238,7 @@ func TestLargeThenSmall(t *testing.T) {
 	r.close()
 }
 
-// TestTouchIsSeen: a reader of a key whose new expiry is not durable waits, and one of
-// another slot does not.
+// A read of a key whose new expiry is not durable waits, but a read in another slot does not.
 func TestTouchIsSeen(t *testing.T) {
 	r := open(t, testConfig(diotest.New(), ModeLog, FsyncAlways))
 	for _, key := range []string{"key", "other"} {
@@ -249,7 +246,7 @@ func TestTouchIsSeen(t *testing.T) {
 	}
 	r.wait(0)
 	var waits map[string]uint64
-	err := r.k.onWriter(func() error { // which can make nothing durable meanwhile
+	err := r.k.onWriter(func() error { // blocks the writer, so that nothing becomes durable
 		r.touch(0, "key", testNowMS+100_000)
 		waits = map[string]uint64{"key": r.look(1, "key"), "other": r.look(1, "other")}
 		return nil
@@ -259,20 +256,19 @@ func TestTouchIsSeen(t *testing.T) {
 	}
 	r.wait(0)
 	if wait := r.look(1, "key"); wait != 0 {
-		t.Errorf("a reader waits for %d, and all is durable", wait)
+		t.Errorf("a reader waits for %d, although everything is durable", wait)
 	}
 	r.close()
 }
 
-// TestTickDelaysNobody: what a loop did between turns, as ticks do, is nothing that the next
-// turn's replies wait for, unless they tell of it.
-func TestTickDelaysNobody(t *testing.T) {
+// Replies do not wait for effects that the loop made between turns, as ticks do, unless they reveal those effects.
+func TestTickDelaysNoReply(t *testing.T) {
 	r := open(t, testConfig(diotest.New(), ModeLog, FsyncAlways))
 	r.set(0, "key", []byte("x"), slab.Spec{})
 	r.set(0, "other", []byte("x"), slab.Spec{})
 	r.wait(0)
 	waits := map[string]uint64{}
-	err := r.k.onWriter(func() error { // it is here, and writes nothing
+	err := r.k.onWriter(func() error { // blocks the writer
 		r.remove(0, "other")
 		for _, key := range []string{"key", "other"} {
 			r.k.Loop(0).BeginTurn()
@@ -289,7 +285,7 @@ func TestTickDelaysNobody(t *testing.T) {
 	r.close()
 }
 
-// look reads a key, and returns what the reply waits for.
+// look reads a key, and returns the group that the reply waits for.
 func (r *rig) look(loop int, key string) uint64 {
 	h := r.store.Handle(loop)
 	k := h.Key(0, []byte(key))
@@ -303,13 +299,12 @@ func (r *rig) look(loop int, key string) uint64 {
 	return r.k.Loop(loop).EndTurn()
 }
 
-// TestFullIsWoken: who is told to wait for a group waits for one that gets closed, even
-// if there is nothing to write any more.
+// The group that Full returns is always closed eventually, even if there is nothing more to write.
 func TestFullIsWoken(t *testing.T) {
 	c := testConfig(diotest.New(), ModeLog, FsyncNo)
 	c.LoopBytes = 1
 	r := open(t, c)
-	for i := range 20_000 { // a mistake showed within 10,000
+	for i := range 20_000 { // a bug here showed up within 10,000 rounds
 		r.set(0, "key", []byte("x"), slab.Spec{})
 		wait, full := r.k.Loop(0).Full()
 		for begun := time.Now(); full && r.k.Released().Load() < wait; runtime.Gosched() {
@@ -321,8 +316,8 @@ func TestFullIsWoken(t *testing.T) {
 	r.close()
 }
 
-// TestTouchedLives: a key whose first expiry has passed by the time of recovery, or of
-// the snapshot, is there when a touch has given it another.
+// A key survives if a touch extended its TTL, even if its original expiry has passed by the time of the recovery or
+// snapshot.
 func TestTouchedLives(t *testing.T) {
 	for _, snapshot := range []bool{false, true} {
 		disk := diotest.New()
@@ -333,7 +328,7 @@ func TestTouchedLives(t *testing.T) {
 		r.set(0, "touched", []byte("x"), slab.Spec{ExpiresAtMS: testNowMS + 1000})
 		r.set(0, "other", []byte("x"), slab.Spec{ExpiresAtMS: testNowMS + 1000})
 		if snapshot {
-			nowMS = testNowMS + 1000 // a loop's clock may be behind the snapshots'
+			nowMS = testNowMS + 1000 // a loop's clock may lag behind the snapshot's
 			if err := r.k.Snapshot(); err != nil {
 				t.Fatal(err)
 			}
@@ -346,14 +341,13 @@ func TestTouchedLives(t *testing.T) {
 		r = open(t, c)
 		sameContents(t, r.contents(), want)
 		if len(want) != 1 {
-			t.Errorf("%d keys are there", len(want))
+			t.Errorf("found %d keys", len(want))
 		}
 		r.close()
 	}
 }
 
-// TestFlushAloneIsKept: the last snapshot has a flush, or a state, though no key was
-// changed since the one before.
+// The final snapshot records a flush or a state change, even if no key has changed since the previous snapshot.
 func TestFlushAloneIsKept(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeSnapshot, FsyncNo)
@@ -375,53 +369,53 @@ func TestFlushAloneIsKept(t *testing.T) {
 	r.k.SetState("p", []byte("x"))
 	r.close()
 	if n := r.k.Stats().Snapshot.Taken; n != 0 {
-		t.Errorf("%d snapshots, and nothing has changed", n)
+		t.Errorf("%d snapshots, although nothing has changed", n)
 	}
 }
 
-// TestManyTokensGoOn: though a crash takes more effects of a slot back than a start skips,
-// also while a snapshot waits for the disk.
-func TestManyTokensGoOn(t *testing.T) {
+// Tokens stay unique even if a crash loses more effects of a slot than a start skips, and even while a snapshot is
+// waiting for the disk.
+func TestManyTokensAreNotReused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()
 		c := testConfig(disk, ModeSnapshot, FsyncNo)
 		for round := range 4 {
 			c.Disk = disk
 			r := open(t, c)
-			goOn := func() {}
+			resume := func() {}
 			if round%2 == 1 {
-				goOn = stallSnapshots(disk)
+				resume = stallSnapshots(disk)
 				if _, err := r.k.StartSnapshot(); err != nil {
 					t.Fatal(err)
 				}
 			}
 			for range 4 {
-				r.store.RestoreSequences(nil, sequencesAhead/2+1) // as many effects
+				r.store.RestoreSequences(nil, sequencesAhead/2+1) // simulates that many effects
 				pass(2 * watchEvery)
 			}
 			last := r.set(0, "key", []byte("x"), slab.Spec{})
 			disk = disk.Crash(diotest.Tears(1)[0])
-			goOn()
+			resume()
 			r.close()
 			c.Disk = disk
 			r = open(t, c)
 			if cas := r.set(0, "key", []byte("y"), slab.Spec{}); cas <= last {
-				t.Errorf("token %x behind %x", cas, last)
+				t.Errorf("token %x follows %x", cas, last)
 			}
 			r.close()
 		}
 	})
 }
 
-// TestLargeGroup: what one loop removes, touches or replaces behind another one's set, in
-// a group that is so large that the log has it in several parts.
+// TestLargeGroup has one loop delete, touch or replace keys that another loop has set, within a group so large that the
+// log stores it in several parts.
 func TestLargeGroup(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeLog, FsyncEverySecond)
 	r := bigRig(t, c)
 	value := make([]byte, 100<<10)
-	err := r.k.onWriter(func() error { // so that it is one group
-		for i := range 200 { // 20 MB a loop
+	err := r.k.onWriter(func() error { // blocks the writer, so that everything is in one group
+		for i := range 200 { // 20 MB per loop
 			key := fmt.Sprintf("key-%d", i)
 			r.set(1, key, value, slab.Spec{ExpiresAtMS: testNowMS + 1000})
 			switch r.set(0, fmt.Sprintf("other-%d", i), value, slab.Spec{}); i % 4 {
@@ -445,7 +439,7 @@ func TestLargeGroup(t *testing.T) {
 	again.close()
 }
 
-// bigRig is open with a store of 64 MB.
+// bigRig is like open, with a store of 64 MB.
 func bigRig(t *testing.T, c Config) *rig {
 	s, err := slab.New(slab.Config{LimitBytes: 64 << 20, Shards: 16, Loops: 2, Seed: 1, StartMS: testNowMS})
 	if err != nil {
@@ -458,7 +452,7 @@ func bigRig(t *testing.T, c Config) *rig {
 	return r
 }
 
-// TestSettle: who wants to have all changes now gets them from the log's writer.
+// A consumer that needs all changes immediately receives them from the log's writer.
 func TestSettle(t *testing.T) {
 	r := open(t, testConfig(diotest.New(), ModeLog, FsyncNo))
 	q := effects.NewQueue(1<<20, nil)
@@ -475,8 +469,7 @@ func TestSettle(t *testing.T) {
 	r.close()
 }
 
-// A loop keeps its buffer through a turn: nobody but the writer waits for it, and when the
-// turn ends, all of it goes.
+// A loop keeps its buffer during a turn, which delays only the writer. When the turn ends, the whole buffer is written.
 func TestTurnKeepsItsBuffer(t *testing.T) {
 	disk := diotest.New()
 	r := open(t, testConfig(disk, ModeLog, FsyncNo))
@@ -486,7 +479,7 @@ func TestTurnKeepsItsBuffer(t *testing.T) {
 		r.set(0, fmt.Sprintf("key-%d", i), []byte("value"), slab.Spec{})
 	}
 	if r.k.stream.Idle() {
-		t.Error("the loop has given its changes away")
+		t.Error("the loop released its changes during the turn")
 	}
 	r.set(1, "other", []byte("value"), slab.Spec{}) // not in a turn
 	r.k.Stats()
@@ -497,7 +490,7 @@ func TestTurnKeepsItsBuffer(t *testing.T) {
 		runtime.Gosched()
 	}
 	if !r.k.stream.Idle() {
-		t.Error("not all is written")
+		t.Error("not everything was written")
 	}
 	want := r.contents()
 	r.close()
@@ -506,14 +499,13 @@ func TestTurnKeepsItsBuffer(t *testing.T) {
 	again.close()
 }
 
-// On a slow disk the clients that wait are one group, and not two that wait for each
-// other in turns.
+// On a slow disk, the waiting clients form one group instead of two that alternate.
 func TestSlowDiskGathers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const syncTakes, think, rounds = 10 * time.Millisecond, 100 * time.Microsecond, 20
 		disk := diotest.New()
 		c := testConfig(disk, ModeLog, FsyncAlways)
-		c.SegmentBytes = 1 << 20 // of which there is one
+		c.SegmentBytes = 1 << 20 // a single segment
 		r := open(t, c)
 		var syncs atomic.Int32
 		disk.Before(func(e diotest.Event) error {
@@ -537,10 +529,10 @@ func TestSlowDiskGathers(t *testing.T) {
 		var clients sync.WaitGroup
 		for loop := range 2 {
 			clients.Go(func() { client(loop) })
-			<-time.After(syncTakes / 2) // the second comes while the first is being synced
+			<-time.After(syncTakes / 2) // the second client arrives while the first is being synced
 		}
 		clients.Wait()
-		if n := syncs.Load(); n > rounds+3 { // and not 2 a round
+		if n := syncs.Load(); n > rounds+3 { // rather than 2 per round
 			t.Errorf("%d groups for %d rounds of two clients", n, rounds)
 		}
 		disk.Before(nil)

@@ -7,22 +7,21 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Loop is one loop's side of the keyspace. Only its goroutine calls it.
+// Loop is an event loop's interface to the keyspace. Only that loop's goroutine may use it.
 type Loop struct {
 	k      *Keyspace
 	source *effects.Source
-	waits  record.Group // for what was seen in this turn and is not durable
-	fulls  atomic.Int64 // how often it was full
-	wants  bool         // a turn's replies wait, and the writer was not woken for them
+	waits  record.Group // the last group that this turn observed before it was durable
+	fulls  atomic.Int64 // how often Full returned true
+	wants  bool         // replies are waiting, and the writer has not been woken yet
 }
 
-// Loop is loop i's side.
+// Loop returns the Loop of event loop i.
 func (k *Keyspace) Loop(i int) *Loop { return &k.loops[i] }
 
-// Observe is told, under the shard's lock, what a request has seen of a key: its
-// item's stamp, or 0 if there is none. If a crash could still take that back, the
-// reply waits: for a key that is there, only if itself was written, or a key of its slot
-// was given another expiry, for one that is not, if any key of its slot was written.
+// Observe records that a request has read a key. The caller holds the shard lock, and passes the item's stamp, or 0 if
+// the key does not exist. The reply waits if a crash could still undo what the request saw. For an existing key, that
+// is a write to the key itself or an expiry change in its slot. For a missing key, it is any write in its slot.
 func (l *Loop) Observe(slot uint16, stamp uint64) {
 	if !l.k.waits() {
 		return
@@ -37,20 +36,19 @@ func (l *Loop) Observe(slot uint16, stamp uint64) {
 	}
 }
 
-// ObserveAll is Observe for a reply that tells of any number of keys.
+// ObserveAll is like Observe, for a reply that depends on any number of keys.
 func (l *Loop) ObserveAll() {
 	if l.k.waits() {
 		l.waits = l.k.stream.Open()
 	}
 }
 
-// BeginTurn says that EndTurn will be called, before the loop waits for anything. Where
-// replies wait, what a turn has done is not held back by the rest of it, nor does a turn
-// wait for what a tick did before: of that a reply tells by Observe, or not at all.
+// BeginTurn starts a turn. The loop must call EndTurn before it blocks. If replies wait for the log, a turn's effects
+// can be written before the turn ends, and a turn does not wait for the effects of an earlier tick unless it reads them
+// through Observe.
 func (l *Loop) BeginTurn() { l.source.BeginTurn(!l.k.waits()) }
 
-// EndTurn returns the number that the replies of a turn wait for, see
-// Keyspace.Released; 0: for nothing.
+// EndTurn returns the group that the turn's replies must wait for, or 0 if they can be sent now. See Keyspace.Released.
 func (l *Loop) EndTurn() (wait uint64) {
 	touched := l.source.EndTurn()
 	if !l.k.waits() {
@@ -68,9 +66,8 @@ func (l *Loop) EndTurn() (wait uint64) {
 	return waits
 }
 
-// EndBatch wakes the writer for the turns that ended since the last call: after a batch
-// of events, so that what they did is one group. If it is not called, the writer comes
-// by itself within writeEvery.
+// EndBatch wakes the writer for the turns that have ended since the last call. The loop calls it after a batch of
+// events, so that their effects form one group. Without the call, the writer wakes by itself within writeEvery.
 func (l *Loop) EndBatch() {
 	if l.wants {
 		l.wants = false
@@ -78,14 +75,14 @@ func (l *Loop) EndBatch() {
 	}
 }
 
-// Full reports whether the loop has so much that the log has not taken that nothing
-// that changes the keyspace may run, or the disk is full; and the number to wait for.
+// Full reports whether write requests must wait, because the loop's buffer or the disk is full. It also returns the
+// group to wait for.
 func (l *Loop) Full() (wait uint64, full bool) {
 	if l.source.Pending() < l.k.config.LoopBytes && !l.k.full.held.Load() {
 		return 0, false
 	}
 	l.fulls.Add(1)
-	wait = uint64(l.k.stream.Open()) // before the writer is woken: nobody may ever close the next one
+	wait = uint64(l.k.stream.Open()) // read before waking the writer, since the following group may never be closed
 	l.k.wakeWriter()
 	return wait, true
 }

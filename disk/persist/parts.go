@@ -7,21 +7,21 @@ import (
 	"github.com/pandabeardb/panda/slab/effects"
 )
 
-// partBytes of a container are packed under its shard's lock: 0.1 to 0.3 ms.
+// partBytes is how much of a container is packed while its shard is locked. That takes 0.1 to 0.3 ms.
 const partBytes = 256 << 10
 
-// part is a container of which a snapshot does not have all. What changes in it meanwhile
-// is played after the snapshot.
+// part is a container that the snapshot has copied only partly. Changes made to it in the meantime are replayed from
+// the log after the snapshot.
 type part struct {
 	db    uint16
-	kind  byte // of which type it is: a container's first byte
+	kind  byte // the container's type, from its first byte
 	key   []byte
-	stamp uint64 // of the first part, which all bear
+	stamp uint64 // stamp of the first part, which all parts carry
 	from  []byte
 }
 
-// addContainer collects a container. The shard is locked. Where there is no log to mend
-// it, it is collected in one part.
+// addContainer collects a container. The caller holds the shard lock. Without a log to repair concurrent changes, the
+// container is collected in one part.
 func (w *walk) addContainer(it slab.Item) {
 	most := partBytes
 	if !w.k.logs() {
@@ -34,8 +34,8 @@ func (w *walk) addContainer(it slab.Item) {
 	}
 }
 
-// addParts collects the rest of containers. One that is gone, or another one now, needs no
-// more: the log says so.
+// addParts collects the remaining parts of containers. It skips a container that has been deleted or replaced, because
+// the log records that change.
 func (w *walk) addParts(handle *slab.Handle) error {
 	for i := range w.parts {
 		p := &w.parts[i]
@@ -48,7 +48,7 @@ func (w *walk) addParts(handle *slab.Handle) error {
 			}
 			from := p.from
 			p.from = nil
-			handle.Look(&key, everMS, func(it slab.Item) {
+			handle.Look(&key, noExpiryMS, func(it slab.Item) {
 				if !it.IsObject() || it.Segment(0)[0] != p.kind {
 					return
 				}

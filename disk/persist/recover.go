@@ -14,22 +14,22 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Recovery says what Open found.
+// Recovery describes what Open found.
 type Recovery struct {
-	Snapshot        string // name of the file, "" for none
+	Snapshot        string // file name, or "" if there was no snapshot
 	SnapshotRecords int64
 	LogRecords      int64
 	LogBytes        int64
-	Group           record.Group // the last one of the log
-	Torn            error        // nil, or where an interrupted write ended the log
-	Evicted         int64        // did not fit into the memory limit any more
+	Group           record.Group // the last group in the log
+	Torn            error        // where an interrupted write ended the log, or nil
+	Evicted         int64        // items that no longer fit in the memory limit
 	Took            time.Duration
 }
 
-// Recovery is what Open found.
+// Recovery returns what Open found.
 func (k *Keyspace) Recovery() Recovery { return k.recovery }
 
-// recover plays the newest snapshot and the log behind it back.
+// recover loads the newest snapshot and replays the log that follows it.
 func (k *Keyspace) recover() (*effectlog.Tail, error) {
 	begun := time.Now()
 	r := &k.recovery
@@ -40,7 +40,7 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := foresight{store: k.store, had: k.store.Stats().Items}
+	f := itemEstimator{store: k.store, had: k.store.Stats().Items}
 	options := effectlog.ReadOptions{After: after, Progress: func(done, total int64) {
 		f.progress(done, total)
 		if k.config.Progress != nil {
@@ -68,26 +68,25 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 	k.logWritten.Store(r.LogBytes)
 	r.Evicted = k.store.Stats().Evictions
 	r.Took = time.Since(begun)
-	k.goOnAfter(max(tail.Group, end))
+	k.continueAfter(max(tail.Group, end))
 	return tail, nil
 }
 
-// foresight tells the store how many items a log is going to have made: as many more in
-// each byte as in the last half of what was played. A key that is set again is none, and
-// where more is removed than set nothing more is expected.
-type foresight struct {
+// itemEstimator predicts for the store how many items it will hold after replay. It extrapolates from the growth per
+// byte in the most recent half of the replayed log. Overwritten keys do not count, and if deletions outnumber
+// insertions it expects no further growth.
+type itemEstimator struct {
 	store *slab.Store
-	at    int64 // bytes, where had was counted
-	had   int64 // items
-	last  int64 // bytes, where it was told last
+	at    int64 // log offset at which had was counted
+	had   int64 // number of items
+	last  int64 // log offset of the last estimate
 }
 
-// foresightStep is how much of the log is played before the store is told again: a part
-// of it.
-const foresightStep = 32
+// estimateSteps is how many times the estimate is updated during a replay.
+const estimateSteps = 32
 
-func (f *foresight) progress(done, total int64) {
-	if done <= f.at || f.last > 0 && done-f.last < total/foresightStep {
+func (f *itemEstimator) progress(done, total int64) {
+	if done <= f.at || f.last > 0 && done-f.last < total/estimateSteps {
 		return
 	}
 	have := f.store.Stats().Items
@@ -97,51 +96,50 @@ func (f *foresight) progress(done, total int64) {
 	}
 }
 
-// goOnAfter has the next group come after those that were closed before.
-func (k *Keyspace) goOnAfter(last record.Group) {
+// continueAfter makes the group numbers continue after last.
+func (k *Keyspace) continueAfter(last record.Group) {
 	k.last = last
 	k.stream.GoOn(last + 1)
 	k.released.Store(uint64(last))
 }
 
-// makeSlack raises the memory limit while effects come in another order than they had
-// happened in: what made room for an item may come behind it, in the same batch. What
-// is too much in the end goes by evictions that the log has.
+// makeSlack raises the memory limit during replay. Within a batch, effects are replayed out of order, so the eviction
+// that made room for an item may come after the item. The logged evictions remove the excess in the end.
 func (k *Keyspace) makeSlack() (end func()) {
 	limit := k.store.Stats().LimitBytes
 	if k.store.SetLimit(limit+limit/slackShare+slackBytes) != nil {
-		return func() {} // all of the machine's memory is in use, or a file of this size
+		return func() {} // the limit is already the machine's memory or the size of the backing file
 	}
 	return func() {
 		if err := k.store.SetLimit(limit); err != nil {
-			panic("BUG: keyspace: the limit of before is refused: " + err.Error())
+			panic("BUG: keyspace: cannot restore the previous memory limit: " + err.Error())
 		}
 	}
 }
 
 const (
 	slackShare = 16
-	// slackBytes is what eight players reserve before they restore it, 1 MiB and a value of
-	// that size each. Values that are larger take more: they evict, or do not fit.
+	// slackBytes covers what eight players reserve before they store it: 1 MiB plus a value of 1 MiB each. Larger
+	// values cause evictions or do not fit.
 	slackBytes = 16 << 20
 )
 
-// markText is what Mark is: the folder's base, which every start makes another one, the
-// last group, and whether the store has more than the folder.
+// markText is the format of Mark: the folder's base, which changes at every start, the last group, and whether the
+// store holds changes that the folder lacks.
 const markText = "%d/%d/%t"
 
-// Mark says, behind Close, what a store that is saved with it has: all that the folder
-// has, and if Close failed what the folder could not take any more.
+// Mark returns a string to save with the store after Close. It states that the store holds everything in the folder
+// and, if Close failed, also the changes that could not be written.
 func (k *Keyspace) Mark() string {
-	return fmt.Sprintf(markText, k.base, k.stream.Open()-1, k.unkept)
+	return fmt.Sprintf(markText, k.base, k.stream.Open()-1, k.unsaved)
 }
 
-// resume is recover for a store that has all already. Damage that is salvaged has a
-// snapshot taken of it, and so has what the folder does not have.
+// resume replaces recover for a saved store, which is already complete. If it salvages damage, or the store holds
+// changes that the folder lacks, Open takes a snapshot afterwards.
 func (k *Keyspace) resume(base uint64) (*effectlog.Tail, error) {
 	var heldBase, group uint64
-	var end record.Group // of the newest snapshot: a start that failed may have taken it
-	if _, err := fmt.Sscanf(k.config.Held, markText, &heldBase, &group, &k.unkept); err != nil || heldBase != base {
+	var end record.Group // last group of the newest snapshot, which a failed start may have taken
+	if _, err := fmt.Sscanf(k.config.Held, markText, &heldBase, &group, &k.unsaved); err != nil || heldBase != base {
 		return nil, ErrHeld
 	}
 	name, header, found, err := snapshot.Newest(k.disk, ".")
@@ -153,7 +151,7 @@ func (k *Keyspace) resume(base uint64) (*effectlog.Tail, error) {
 	}
 	if IsDamage(err) && !IsVersion(err) && k.config.Salvage != nil {
 		k.salvage(err)
-		err = nil // the store has all that it had
+		err = nil // the store holds everything that was in the snapshot
 	}
 	if err != nil {
 		return nil, err
@@ -173,16 +171,16 @@ func (k *Keyspace) resume(base uint64) (*effectlog.Tail, error) {
 		return nil, err
 	}
 	k.recovery.Group = record.Group(group)
-	k.goOnAfter(max(record.Group(group), tail.Group, end))
+	k.continueAfter(max(record.Group(group), tail.Group, end))
 	return tail, nil
 }
 
-// recoverSnapshot plays the newest snapshot back, and says from which group on the
-// log is needed, and up to which it had something of it.
+// recoverSnapshot loads the newest snapshot. It returns the group after which the log must be replayed, and the last
+// group whose effects the snapshot may contain.
 func (k *Keyspace) recoverSnapshot(p *players) (after, end record.Group, err error) {
 	name, header, found, err := snapshot.Newest(k.disk, ".")
 	if IsDamage(err) && k.config.Salvage != nil {
-		err = nil // Read tells of it
+		err = nil // Read reports the damage
 	}
 	if err != nil || !found {
 		return 0, 0, err
@@ -191,7 +189,7 @@ func (k *Keyspace) recoverSnapshot(p *players) (after, end record.Group, err err
 	if k.config.Salvage != nil {
 		options.Salvage = func(d *snapshot.DamageError) { k.salvage(d) }
 	}
-	if ends, _, err := snapshot.ReadEnds(k.disk, name); err == nil { // else Read tells of it
+	if ends, _, err := snapshot.ReadEnds(k.disk, name); err == nil { // otherwise Read reports the error
 		k.store.Expect(int64(min(ends.Records, math.MaxInt64)))
 	}
 	trailer, err := snapshot.Read(k.disk, name, options, func(b *snapshot.Batch) error {
@@ -204,24 +202,24 @@ func (k *Keyspace) recoverSnapshot(p *players) (after, end record.Group, err err
 	k.recovery.Snapshot = name
 	k.store.RestoreSequences(trailer.Seqs, 0)
 	begin := max(header.Begin, trailer.Header.Begin)
-	return begin, max(begin, trailer.End), nil // salvaged, it may be without an end
+	return begin, max(begin, trailer.End), nil // a salvaged snapshot may have no trailer
 }
 
-// salvage tells of damage. Sequences may be among what is lost.
+// salvage reports damage. The lost records may have used sequence numbers.
 func (k *Keyspace) salvage(damage error) {
 	k.ahead = sequencesSalvaged
 	k.config.Salvage(damage)
 }
 
-// gatherBytes of small groups are played together. One group has no more than what
-// waits for the log at a time.
+// gatherBytes is how many bytes of small groups are replayed together. A single group is limited by what the loops can
+// buffer.
 const gatherBytes = 1 << 20
 
-// players play groups.
+// players replays groups.
 type players struct {
 	*effects.Players
-	gathered []byte       // of whole groups, but maybe the last one
-	group    record.Group // which that is
+	gathered []byte       // whole groups, except that the last may be incomplete
+	group    record.Group // the last gathered group
 }
 
 func newPlayers(k *Keyspace) *players {
@@ -232,9 +230,9 @@ func newPlayers(k *Keyspace) *players {
 	return &players{Players: effects.NewPlayers(k.store, k.config.NowMS(), handles...)}
 }
 
-// gather plays records of a group, as soon as they are enough, and only whole groups: one
-// may come in several parts, each of other loops, and a key that one loop removed after
-// another one's set must not come back because its removal was played before.
+// gather buffers the records of a group, and replays the buffer when it is large enough. It replays only whole groups.
+// A group may arrive in several parts from different loops, and if one loop's delete were replayed before another
+// loop's earlier set, the key would reappear.
 func (p *players) gather(group record.Group, records []byte) error {
 	if group != p.group && len(p.gathered) >= gatherBytes {
 		if err := p.play(); err != nil {
@@ -246,14 +244,14 @@ func (p *players) gather(group record.Group, records []byte) error {
 	return nil
 }
 
-// play plays what was gathered.
+// play replays the gathered records.
 func (p *players) play() error {
 	records := p.gathered
 	p.gathered = p.gathered[:0]
 	return memoryError(p.Play(records, true))
 }
 
-// memoryError makes an error of what does not fit an ErrMemory.
+// memoryError wraps err in ErrMemory if it means that an item does not fit.
 func memoryError(err error) error {
 	if errors.Is(err, slab.ErrNoMemory) || errors.Is(err, slab.ErrTooLarge) {
 		return fmt.Errorf("%w: %w", ErrMemory, err)

@@ -11,10 +11,10 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestRecoveredIndexFits: keys that are set again make recovery expect more than comes; in
-// the end the index is as large as for a log where each is set once.
+// Overwritten keys make recovery overestimate the item count. The final index must still be as large as for a log that
+// sets each key once.
 func TestRecoveredIndexFits(t *testing.T) {
-	const keys = 150_000 // whose index has 25 of the arena's runs
+	const keys = 150_000 // their index takes 25 of the arena's runs
 	index := func(times int) int64 {
 		c := testConfig(diotest.New(), ModeLog, FsyncNo)
 		c.SegmentBytes = 1 << 20
@@ -50,9 +50,9 @@ func TestRecoveredIndexFits(t *testing.T) {
 	}
 }
 
-// TestForesightOfRemovals: a log that removes more than it sets is not expected to go on so;
-// shards that are empty get the room that others have, and no more.
-func TestForesightOfRemovals(t *testing.T) {
+// If a log deletes more than it sets, the trend is not extrapolated. Empty shards get as much index as the others, and
+// no more.
+func TestEstimateAfterRemovals(t *testing.T) {
 	const removed = 1 << 20
 	r := open(t, testConfig(diotest.New(), ModeSnapshot, FsyncNo))
 	defer r.close()
@@ -63,21 +63,21 @@ func TestForesightOfRemovals(t *testing.T) {
 		}
 	}
 	before := r.store.Stats()
-	f := foresight{store: r.store, had: before.Items + removed}
+	f := itemEstimator{store: r.store, had: before.Items + removed}
 	f.progress(1000, 100_000)
 	if st := r.store.Stats(); st.IndexBytes <= before.IndexBytes || st.IndexBytes > before.IndexBytes+before.LimitBytes/16 {
-		t.Errorf("%d bytes of index became %d", before.IndexBytes, st.IndexBytes)
+		t.Errorf("the index changed from %d to %d bytes", before.IndexBytes, st.IndexBytes)
 	}
 	if f.had != before.Items || f.at != 1000 {
 		t.Errorf("%d items at %d are remembered", f.had, f.at)
 	}
 }
 
-// TestRecoverSmallBeforeLarge: a snapshot whose first records are small and whose others
-// are larger than a frame; what fitted fits again.
+// Data that fitted in memory fits again after recovery from a snapshot with small records followed by records larger
+// than a frame.
 func TestRecoverSmallBeforeLarge(t *testing.T) {
 	const (
-		limit = 160 << 20 // less, and any index had room in what recovery may take beyond it
+		limit = 160 << 20 // with less, any index would fit in recovery's extra memory
 		size  = 2_000_001
 		small = 2000
 		large = limit * 31 / 32 / size
@@ -116,8 +116,7 @@ func TestRecoverSmallBeforeLarge(t *testing.T) {
 	}
 }
 
-// TestHeldSalvages: a store that was saved goes on with a damaged folder when that is to be
-// salvaged; what it has is whole there then.
+// With Salvage, a saved store can be resumed from a damaged folder, which then holds all of the store's data.
 func TestHeldSalvages(t *testing.T) {
 	for _, suffix := range []string{".log", ".snapshot head", ".snapshot trailer"} {
 		disk := diotest.New()
@@ -141,14 +140,14 @@ func TestHeldSalvages(t *testing.T) {
 		if _, err := Open(again, r.store); !IsDamage(err) {
 			t.Errorf("%s: %v", suffix, err)
 		}
-		told := 0
-		again.Salvage = func(error) { told++ }
+		reported := 0
+		again.Salvage = func(error) { reported++ }
 		k, err := Open(again, r.store)
 		if err != nil {
 			t.Fatalf("%s: %v", suffix, err)
 		}
-		if told == 0 {
-			t.Errorf("%s: nothing was told", suffix)
+		if reported == 0 {
+			t.Errorf("%s: no damage was reported", suffix)
 		}
 		r.k = k
 		sameContents(t, r.contents(), want)
@@ -159,8 +158,8 @@ func TestHeldSalvages(t *testing.T) {
 	}
 }
 
-// damageFile changes a block of the first log segment that is not the last, or of the
-// snapshot's head or trailer.
+// damageFile corrupts a block of the first log segment, which is not the last one, or of the snapshot's header or
+// trailer.
 func damageFile(t *testing.T, disk *diotest.FS, which string) {
 	t.Helper()
 	suffix, part, _ := strings.Cut(which, " ")
@@ -179,7 +178,7 @@ func damageFile(t *testing.T, disk *diotest.FS, which string) {
 		offset := int64(0)
 		switch part {
 		case "trailer":
-			offset = info.Size() - 8*dio.BlockSize // its sequences have several blocks
+			offset = info.Size() - 8*dio.BlockSize // the trailer's sequence numbers span several blocks
 		case "":
 			offset = 8 * dio.BlockSize
 		}

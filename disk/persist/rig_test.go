@@ -17,7 +17,7 @@ type rig struct {
 	t     testing.TB
 	store *slab.Store
 	k     *Keyspace
-	fail  bool // a log that fails is expected
+	fail  bool // the log is expected to fail
 }
 
 func testConfig(disk dio.FS, mode Mode, fsync Fsync) Config {
@@ -65,7 +65,7 @@ func (r *rig) close() {
 	}
 }
 
-// wait waits for a turn's replies, and reports whether they came.
+// wait waits for a turn's replies, and reports whether they were released.
 func (r *rig) wait(loop int) bool {
 	if !r.k.Logs() {
 		return true
@@ -83,8 +83,7 @@ func (r *rig) wait(loop int) bool {
 	return true
 }
 
-// hold waits while a loop has too much that the log has not taken, as netio's loops do
-// in front of a request.
+// hold waits while the loop's buffer is full, as netio's loops do before a request.
 func (r *rig) hold(loop int) {
 	for wait, full := r.k.Loop(loop).Full(); full && r.k.Released().Load() < wait; {
 		runtime.Gosched()
@@ -123,18 +122,18 @@ func (r *rig) touch(loop int, key string, expiresAtMS int64) {
 	l := h.Lock(&k)
 	if it, found := l.Find(testNowMS); found == slab.Hit {
 		if _, ok := l.Touch(it, expiresAtMS); !ok {
-			r.t.Error("no room for a touch")
+			r.t.Error("no memory for a touch")
 		}
 	}
 	l.Unlock()
 }
 
-// state is what an item is, as text.
+// state describes an item as text.
 func state(it slab.Item) string {
 	return fmt.Sprintf("%x %d %d %d %q", it.CAS(), it.Flags(), it.ExpiresAtMS(), it.Marks()&^slab.MarkFetched, it.AppendValue(nil))
 }
 
-// contents is all that is in the store.
+// contents returns all items in the store.
 func (r *rig) contents() map[string]string {
 	all := map[string]string{}
 	var c slab.Cursor

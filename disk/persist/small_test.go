@@ -2,7 +2,7 @@ package persist
 
 import "testing"
 
-// What waits for the log pins large values: of a small store it is a small part.
+// Buffered effects pin large values, so they are limited to a small part of a small store.
 func TestWaitingIsASmallPartOfASmallStore(t *testing.T) {
 	for _, c := range []struct {
 		limit int64

@@ -15,89 +15,88 @@ import (
 )
 
 const (
-	// A snapshot walks for walkFor and rests for restFor, so that it has a small part of a
-	// core and no loop waits behind it for longer than that.
+	// A snapshot alternates between scanning for walkFor and pausing for restFor, so that it uses only part of a core
+	// and never delays a loop for longer than walkFor.
 	walkFor     = 200 * time.Microsecond
 	restFor     = 300 * time.Microsecond
-	walkBuckets = 16 // at a time: about 100 items, 20 us
+	walkBuckets = 16 // per step: about 100 items, 20 us
 
-	// everMS is a time at which nothing has expired: an item stays a part of the store
-	// until an effect removes it, and before that a loop whose clock is behind may touch it.
-	everMS = 0
+	// noExpiryMS is a time at which nothing has expired. An item belongs to the store until an effect removes it, and
+	// until then a loop with a lagging clock may extend its TTL.
+	noExpiryMS = 0
 
-	// dueEvery is how often is looked whether a snapshot is due.
+	// dueEvery is how often the goroutine checks whether a snapshot is due.
 	dueEvery = time.Second
 )
 
-// snapshots take them: one goroutine, for the asked and the due ones.
+// snapshots is the state of the goroutine that takes both requested and scheduled snapshots.
 type snapshots struct {
-	asked   chan struct{} // has one when waiting is set
+	asked   chan struct{} // holds a token while waiting is set
 	stop    chan struct{}
 	done    chan struct{}
 	running atomic.Bool
 
-	doneItems, ofItems atomic.Int64  // of the one that is running
-	states             atomic.Uint64 // how often a state became another one
-	published          atomic.Uint64 // number of the newest since Open, where there is no log
+	doneItems, ofItems atomic.Int64  // progress of the running snapshot
+	states             atomic.Uint64 // how often SetState changed a value
+	published          atomic.Uint64 // number of the newest snapshot since Open, if there is no log
 
 	mu        sync.Mutex
-	waiting   chan error // who asked for one that has not begun; nil: nobody
+	waiting   chan error // result channel of a request that has not started, or nil
 	closed    bool
-	bytes     int64 // of the newest
+	bytes     int64 // size of the newest snapshot
 	items     int64
-	at        time.Time // when it was taken; zero: there is none
-	takenAt   time.Time // the last try, or the start
+	at        time.Time // when it was taken; zero if there is none
+	takenAt   time.Time // time of the last attempt, or of Open
 	took      time.Duration
 	taken     int64
 	failures  int64
-	logBytes  int64  // written to the log when it was taken
-	changed   uint64 // changes when it was taken
-	hasOldLog bool   // of ModeLog, which the first of ModeSnapshot replaces
+	logBytes  int64  // logWritten when it was taken
+	changed   uint64 // result of changes when it was taken
+	hasOldLog bool   // a log from ModeLog may remain, which the first snapshot in ModeSnapshot replaces
 }
 
-// openSnapshots takes one, if the log does not have what the store has.
+// openSnapshots initializes the snapshot state, and takes a snapshot if the store differs from the log.
 func (k *Keyspace) openSnapshots() error {
 	s := &k.snapshots
 	s.asked, s.stop, s.done = make(chan struct{}, 1), make(chan struct{}), make(chan struct{})
 	s.changed = k.changes()
 	s.takenAt = time.Now()
 	s.hasOldLog = !k.logs()
-	if err := s.remember(k); err != nil {
+	if err := s.loadNewestStats(k); err != nil {
 		return err
 	}
 	if err := snapshot.RemoveLeftovers(k.disk, "."); err != nil {
 		return err
 	}
-	if k.recovery.Evicted > 0 || k.ahead == sequencesSalvaged || k.unkept {
-		// The log does not know of these evictions: without a snapshot they would be
-		// there again, and a delete that found nothing would be undone. Nor is what was
-		// salvaged to be salvaged anew at each start, or what the last stop could not
-		// write to be lost behind what comes now.
-		if k.ahead == sequencesSalvaged { // the newest may be what is damaged
-			return k.take(atOnce)
+	if k.recovery.Evicted > 0 || k.ahead == sequencesSalvaged || k.unsaved {
+		// The log does not contain the evictions made during recovery. Without a snapshot the evicted keys would return
+		// at the next start, even if a client had tried to delete them. A snapshot also avoids salvaging the same
+		// damage at every start, and saves the changes that the last shutdown could not write.
+		if k.ahead == sequencesSalvaged { // keep the older snapshot, since the newest may be damaged
+			return k.take(noPause)
 		}
-		return k.takeTight()
+		return k.takeUrgent()
 	}
 	return nil
 }
 
-// atOnce is no rest.
-func atOnce(time.Duration) bool { return true }
+// noPause is the rest function of a snapshot that runs at full speed.
+func noPause(time.Duration) bool { return true }
 
-// takeTight takes a snapshot that nothing can wait for: on a disk that is full it takes the
-// place of the one before the newest.
-func (k *Keyspace) takeTight() error {
-	err := k.take(atOnce)
+// takeUrgent takes a snapshot that cannot be postponed. If the disk is full, it deletes all snapshots but the newest
+// and retries.
+func (k *Keyspace) takeUrgent() error {
+	err := k.take(noPause)
 	if errors.Is(err, ErrFull) {
 		if err = snapshot.RemoveOlder(k.disk, "."); err == nil {
-			err = k.take(atOnce)
+			err = k.take(noPause)
 		}
 	}
 	return err
 }
 
-// remember takes what there is to know of the newest snapshot from its file.
-func (s *snapshots) remember(k *Keyspace) error {
+// loadNewestStats reads the size, item count and time of the newest snapshot from its file.
+func (s *snapshots) loadNewestStats(k *Keyspace) error {
 	name, _, found, err := snapshot.Newest(k.disk, ".")
 	if err == nil && found {
 		var t *snapshot.Trailer
@@ -105,13 +104,13 @@ func (s *snapshots) remember(k *Keyspace) error {
 			s.items, s.at = int64(t.Records), time.UnixMilli(t.CreatedMS)
 		}
 	}
-	if IsDamage(err) && k.config.Salvage != nil { // it was told
+	if IsDamage(err) && k.config.Salvage != nil { // the damage has been reported already
 		return nil
 	}
 	return err
 }
 
-// changes grows with every effect there ever was, flush, and state.
+// changes returns a counter that increases with every effect, flush and state change.
 func (k *Keyspace) changes() uint64 {
 	n := uint64(k.store.Flushes()) + k.snapshots.states.Load()
 	for _, seq := range k.store.Sequences() {
@@ -120,7 +119,7 @@ func (k *Keyspace) changes() uint64 {
 	return n
 }
 
-// runSnapshots is the snapshots' goroutine.
+// runSnapshots is the snapshot goroutine.
 func (k *Keyspace) runSnapshots() {
 	s := &k.snapshots
 	defer s.end()
@@ -147,7 +146,7 @@ func (k *Keyspace) runSnapshots() {
 	}
 }
 
-// end tells whoever waits that there will be no snapshot.
+// end fails a pending request with ErrClosed, and rejects later ones.
 func (s *snapshots) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -159,8 +158,8 @@ func (s *snapshots) end() {
 	close(s.done)
 }
 
-// StartSnapshot has one taken now. What became of it comes from the channel, which
-// nobody has to read. ErrBusy: one is on its way, or asked for. Any goroutine may call it.
+// StartSnapshot starts a snapshot now. The result arrives on the channel, which the caller need not read. It returns
+// ErrBusy if a snapshot is running or has been requested. Any goroutine may call it.
 func (k *Keyspace) StartSnapshot() (<-chan error, error) {
 	s := &k.snapshots
 	s.mu.Lock()
@@ -172,11 +171,11 @@ func (k *Keyspace) StartSnapshot() (<-chan error, error) {
 		return nil, ErrBusy
 	}
 	s.waiting = make(chan error, 1)
-	s.asked <- struct{}{} // has room: nobody else waits
+	s.asked <- struct{}{} // never blocks, since no other request is pending
 	return s.waiting, nil
 }
 
-// Snapshot takes one now, and waits for it. Any goroutine may call it.
+// Snapshot takes a snapshot now and waits for it. Any goroutine may call it.
 func (k *Keyspace) Snapshot() error {
 	answer, err := k.StartSnapshot()
 	if err != nil {
@@ -185,7 +184,7 @@ func (k *Keyspace) Snapshot() error {
 	return <-answer
 }
 
-// stats are the figures now.
+// stats returns the current statistics.
 func (s *snapshots) stats() SnapshotStats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,7 +194,7 @@ func (s *snapshots) stats() SnapshotStats {
 	}
 }
 
-// snapshotDue reports whether it is time for one.
+// snapshotDue reports whether a scheduled snapshot is due.
 func (k *Keyspace) snapshotDue() bool {
 	s := &k.snapshots
 	s.mu.Lock()
@@ -206,20 +205,20 @@ func (k *Keyspace) snapshotDue() bool {
 	return k.config.SnapshotEvery > 0 && time.Since(s.takenAt) >= k.config.SnapshotEvery && k.changes() != s.changed
 }
 
-// snapshot takes one with rests between, unless the keyspace is closed meanwhile.
+// snapshot takes a snapshot with pauses. It gives up if the keyspace is closed in the meantime.
 func (k *Keyspace) snapshot() error {
 	err := k.take(k.rest)
 	if err != nil {
 		k.snapshots.mu.Lock()
 		k.snapshots.failures++
-		k.snapshots.takenAt = time.Now() // the next try is not at once
+		k.snapshots.takenAt = time.Now() // delays the next attempt
 		k.snapshots.logBytes = k.logWritten.Load()
 		k.snapshots.mu.Unlock()
 	}
 	return err
 }
 
-// rest waits, and reports false when the keyspace is closed.
+// rest pauses for d. It returns false if the keyspace is closed.
 func (k *Keyspace) rest(d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -229,10 +228,9 @@ func (k *Keyspace) rest(d time.Duration) bool {
 	}
 }
 
-// take takes a snapshot: a walk over the store while others change it. Every effect
-// up to the group begin is in it, since those are in the shards before the walk
-// comes there; what it has of later ones is older than, or the same as, what the log
-// behind begin leads to.
+// take writes a snapshot by scanning the store while clients change it. The snapshot contains every effect up to the
+// group begin, because those reach the shards before the scan does. It may also contain later effects, which replaying
+// the log after begin repeats or supersedes.
 func (k *Keyspace) take(rest func(time.Duration) bool) error {
 	s := &k.snapshots
 	s.doneItems.Store(0)
@@ -274,19 +272,20 @@ func (k *Keyspace) take(rest func(time.Duration) bool) error {
 	return nil
 }
 
-// closeGroup is the last group that is closed: what comes now is in a later one.
+// closeGroup closes the open group and returns the last group that has been written. Later changes belong to later
+// groups.
 func (k *Keyspace) closeGroup() (record.Group, error) {
 	if !k.logs() {
 		return k.stream.Flush(), nil
 	}
 	err := k.onWriter(k.writeAll)
-	if errors.Is(err, ErrFull) { // what waits is behind the snapshot's beginning
+	if errors.Is(err, ErrFull) { // the waiting group comes after the snapshot's start
 		err = k.reserve()
 	}
 	return record.Group(k.released.Load()), err
 }
 
-// forget removes what a published snapshot has made superfluous.
+// forget deletes the log segments that a published snapshot has made obsolete.
 func (k *Keyspace) forget(begin record.Group) error {
 	if k.logs() {
 		return k.onWriter(func() error { return k.log.Forget(begin) })
@@ -294,11 +293,11 @@ func (k *Keyspace) forget(begin record.Group) error {
 	if !k.snapshots.hasOldLog {
 		return nil
 	}
-	if err := k.changeFolder(func(m *manifest) { m.segment = 0 }); err != nil { // no segment is missing then
+	if err := k.changeFolder(func(m *manifest) { m.segment = 0 }); err != nil { // so that the deleted segments do not count as missing
 		return err
 	}
 	infos, err := k.disk.List(".")
-	for _, info := range infos { // by name: the oldest goes first
+	for _, info := range infos { // sorted by name, so the oldest is deleted first
 		if err == nil && strings.HasSuffix(info.Name(), ".log") {
 			err = k.disk.Remove(info.Name())
 		}
@@ -307,8 +306,7 @@ func (k *Keyspace) forget(begin record.Group) error {
 	return err
 }
 
-// closeSnapshots ends the goroutine, and the watch's. Where there is no log, the last
-// snapshot is taken now.
+// closeSnapshots stops the snapshot and watch goroutines. If there is no log, it takes the final snapshot.
 func (k *Keyspace) closeSnapshots() error {
 	close(k.snapshots.stop)
 	<-k.snapshots.done
@@ -316,34 +314,34 @@ func (k *Keyspace) closeSnapshots() error {
 	if k.logs() || k.changes() == k.snapshots.changed {
 		return nil
 	}
-	return k.takeTight()
+	return k.takeUrgent()
 }
 
-// walk is a snapshot on its way.
+// walk is the state of a snapshot in progress.
 type walk struct {
 	k      *Keyspace
 	w      *snapshot.Writer // nil for Scan
 	out    RecordWriter
-	batch  *effects.Batch // what was collected and is not written
-	parts  []part         // containers of which there is more
-	chunks []record.Chunk // of batch
+	batch  *effects.Batch // records collected but not yet written
+	parts  []part         // containers that are only partly collected
+	chunks []record.Chunk // the chunks of batch
 	items  int64
 	bytes  int64
 	cursor slab.Cursor
 
-	flushes uint32 // of the store, before
+	flushes uint32 // the store's flush count at the start
 
-	tiered      []tiered // items whose values a tier has
+	tiered      []tiered // items whose values are in the tier
 	tieredBytes int
-	unread      int // values that are left out, where there is no log
+	unread      int // unreadable values that were skipped, which happens only without a log
 	firstUnread error
 }
 
-// run walks over the whole store.
+// run scans the whole store.
 func (w *walk) run(rest func(time.Duration) bool) error {
-	handle := w.k.store.Handle(0) // a walk uses nothing of it but the store
+	handle := w.k.store.Handle(0) // the scan uses the handle only to reach the store
 	for since := time.Now(); ; {
-		done := handle.Walk(&w.cursor, everMS, walkBuckets, w.add)
+		done := handle.Walk(&w.cursor, noExpiryMS, walkBuckets, w.add)
 		if err := w.addParts(handle); err != nil {
 			return err
 		}
@@ -365,7 +363,7 @@ func (w *walk) run(rest func(time.Duration) bool) error {
 	}
 }
 
-// add collects an item, under its shard's lock.
+// add collects an item. The caller holds the shard lock.
 func (w *walk) add(it slab.Item) bool {
 	if w.full() {
 		return false
@@ -383,13 +381,13 @@ func (w *walk) add(it slab.Item) bool {
 	return true
 }
 
-// full reports whether what was collected is to be written: a block, or one large
-// value, which stays pinned meanwhile.
+// full reports whether the collected records should be written now. That is the case for a full block, or for one large
+// value, which stays pinned until it is written.
 func (w *walk) full() bool {
 	return len(w.tiered) >= tieredMax || w.tieredBytes >= tieredBytesMax || w.batch.Full()
 }
 
-// write writes what was collected.
+// write writes the collected records.
 func (w *walk) write() (err error) {
 	w.chunks = w.batch.AppendChunks(w.chunks[:0])
 	for _, c := range w.chunks {
@@ -404,12 +402,12 @@ func (w *walk) write() (err error) {
 	return err
 }
 
-// addStates collects what protocols want back, and up to where all is absent if there
-// was a flush meanwhile, which a part of the walk has not seen.
+// addStates collects the protocols' states. If the store was flushed during the scan, it also collects the flush marks,
+// because part of the scan ran before the flush.
 func (w *walk) addStates() {
 	k := w.k
 	k.flushing.Lock()
-	defer k.flushing.Unlock() // both of it, or neither
+	defer k.flushing.Unlock() // sees both parts of a FlushAll or neither
 	k.stateMu.Lock()
 	for name, value := range k.states {
 		w.batch.Put(stateRecord(name, value))
@@ -420,12 +418,12 @@ func (w *walk) addStates() {
 	}
 }
 
-// finish makes the snapshot durable, waits until the log has all that it may have
-// seen, and publishes it.
+// finish makes the snapshot durable, waits until every effect that the scan may have seen is durable in the log, and
+// publishes the snapshot.
 func (w *walk) finish() error {
 	k := w.k
 	if w.unread > 0 {
-		k.note(fmt.Sprintf("flash could not give %d values back: the snapshot does not have them", w.unread), w.firstUnread)
+		k.note(fmt.Sprintf("%d values could not be read from flash and are missing from the snapshot", w.unread), w.firstUnread)
 	}
 	w.addStates()
 	if err := w.write(); err != nil {

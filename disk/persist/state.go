@@ -10,11 +10,11 @@ func stateRecord(name string, value []byte) *record.Record {
 	return &record.Record{Kind: record.KindState, Key: []byte(name), Value: value}
 }
 
-// SetState keeps what a protocol wants back after a restart, under its name. What
-// it gave before is forgotten. Any goroutine may call it, also with shards locked.
+// SetState stores a value that a protocol needs after a restart, replacing the previous value of that name. Any
+// goroutine may call it, even with shards locked.
 func (k *Keyspace) SetState(name string, value []byte) {
 	k.stateMu.Lock()
-	defer k.stateMu.Unlock() // the log's order is the order of calls
+	defer k.stateMu.Unlock() // keeps the log in the order of the calls
 	if before, ok := k.states[name]; !ok || !bytes.Equal(before, value) {
 		k.snapshots.states.Add(1)
 	}
@@ -24,8 +24,8 @@ func (k *Keyspace) SetState(name string, value []byte) {
 	}
 }
 
-// FlushAll is the store's and SetState together: a crash takes back both or neither. It
-// is not called while SetState is with the same name.
+// FlushAll flushes the store and calls SetState atomically, so a crash undoes both or neither. It must not run
+// concurrently with a SetState of the same name.
 func (k *Keyspace) FlushAll(name string, value []byte) {
 	k.flushing.Lock()
 	defer k.flushing.Unlock()
@@ -35,7 +35,7 @@ func (k *Keyspace) FlushAll(name string, value []byte) {
 	k.stream.FlushAll(stateRecord(name, value))
 }
 
-// State is what SetState was given last under a name, before a restart or since.
+// State returns the value last passed to SetState under name, even before a restart.
 func (k *Keyspace) State(name string) []byte {
 	k.stateMu.Lock()
 	defer k.stateMu.Unlock()

@@ -8,41 +8,40 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Stats are the figures of a keyspace, for its operator. Any goroutine may ask, also
-// after Close.
+// Stats holds the statistics of a keyspace.
 type Stats struct {
-	PendingBytes    int64         // that loops have made, and the log does not have yet
-	UndurableBytes  int64         // that the log has, and a crash of the machine may take back
-	UndurableGroups uint64        // that are closed, and not durable
-	UndurableFor    time.Duration // how long the oldest write has not been durable; 0: there is none
+	PendingBytes    int64         // buffered by the loops, and not yet in the log
+	UndurableBytes  int64         // in the log, but not yet synced
+	UndurableGroups uint64        // closed, but not yet durable
+	UndurableFor    time.Duration // age of the oldest write that is not durable; 0 if there is none
 	LogBytes        int64         // written to the log's files since Open
-	Segments        int           // of the log
-	SegmentBytes    int64         // of these files
-	Syncs           Histogram     // how long they took
-	Waits           Histogram     // how long the first reply of a group waited: FsyncAlways
-	Fulls           int64         // requests that came again later, since the log was behind
-	DiskFull        bool          // what changes something waits for room
-	DisksFull       int64         // how often it did
+	Segments        int           // number of log files
+	SegmentBytes    int64         // their total size
+	Syncs           Histogram     // duration of the syncs
+	Waits           Histogram     // with FsyncAlways, how long the first reply of each group waited
+	Fulls           int64         // requests that were postponed because the log had fallen behind
+	DiskFull        bool          // writes are waiting for disk space
+	DisksFull       int64         // how often that has happened
 	DiskFree        int64         // bytes
 	DiskTotal       int64         // bytes
-	DiskLow         bool          // an operator was warned
+	DiskLow         bool          // the operator has been warned of low space
 	Snapshot        SnapshotStats
 }
 
-// SnapshotStats are those of snapshots.
+// SnapshotStats holds the statistics of snapshots.
 type SnapshotStats struct {
 	Running  bool
-	Done, Of int64 // items, of the one that is being taken; Of is an estimate
+	Done, Of int64 // progress of the running snapshot in items; Of is an estimate
 
 	Taken    int64     // since Open
 	Failures int64     // since Open
-	At       time.Time // when the newest was taken, maybe by an earlier process; zero: there is none
+	At       time.Time // time of the newest snapshot, even from an earlier run; zero if there is none
 	Took     time.Duration
 	Bytes    int64
 	Items    int64
 }
 
-// Stats are the figures now.
+// Stats returns the current statistics. Any goroutine may call it, even after Close.
 func (k *Keyspace) Stats() Stats {
 	s := Stats{
 		Snapshot: k.snapshots.stats(), DiskFull: k.full.held.Load(), DisksFull: k.full.times.Load(),
@@ -51,12 +50,12 @@ func (k *Keyspace) Stats() Stats {
 	if !k.logs() {
 		return s
 	}
-	f := &k.figures
+	f := &k.logMetrics
 	s.PendingBytes = k.stream.Pending()
 	for i := range k.loops {
 		s.Fulls += k.loops[i].fulls.Load()
 	}
-	durable := k.durable.Load() // before what it is behind
+	durable := k.durable.Load() // read before the open group, which is ahead of it
 	s.UndurableGroups = max(uint64(k.stream.Open())-1, durable) - durable
 	if since := f.undurableNS.Load(); since != 0 {
 		s.UndurableFor = max(time.Since(time.Unix(0, since)), 1)
@@ -67,9 +66,9 @@ func (k *Keyspace) Stats() Stats {
 	return s
 }
 
-// figures are what the writer's goroutine tells Stats.
-type figures struct {
-	undurableNS    atomic.Int64 // time of the oldest write that is not durable; 0: there is none
+// logMetrics holds the values that the writer goroutine publishes for Stats.
+type logMetrics struct {
+	undurableNS    atomic.Int64 // time of the oldest write that is not durable; 0 if there is none
 	undurableBytes atomic.Int64
 	logBytes       atomic.Int64
 	segments       atomic.Int64
@@ -77,32 +76,32 @@ type figures struct {
 	begun          atomic.Uint64 // see effectlog.Stats
 	syncs, waits   histogram
 
-	askedNS int64 // time at which the first reply began to wait for the group being written; 0: none did
+	askedNS int64 // when the first reply began to wait for the current group; 0 if none has
 }
 
 // begin is called before a group is closed.
-func (f *figures) begin(askedNS int64) { f.askedNS = askedNS }
+func (f *logMetrics) begin(askedNS int64) { f.askedNS = askedNS }
 
-// gave is called before effects are given to the log.
-func (f *figures) gave() { f.undurableNS.CompareAndSwap(0, time.Now().UnixNano()) }
+// submitted is called before effects are passed to the log.
+func (f *logMetrics) submitted() { f.undurableNS.CompareAndSwap(0, time.Now().UnixNano()) }
 
-// synced is called when all that was given to the log is durable.
-func (f *figures) synced(took time.Duration) {
+// synced is called when everything passed to the log is durable.
+func (f *logMetrics) synced(took time.Duration) {
 	f.syncs.note(took)
 	f.undurableNS.Store(0)
 }
 
-// released is called when the replies of a group may go.
-func (f *figures) released() {
+// released is called when the replies of a group may be sent.
+func (f *logMetrics) released() {
 	if f.askedNS != 0 {
 		f.waits.note(time.Duration(time.Now().UnixNano() - f.askedNS))
 		f.askedNS = 0
 	}
 }
 
-// publish tells Stats how the log stands.
+// publish copies the log's statistics to where Stats reads them.
 func (k *Keyspace) publish() {
-	f, s := &k.figures, k.log.Stats()
+	f, s := &k.logMetrics, k.log.Stats()
 	f.undurableBytes.Store(s.Pending)
 	f.logBytes.Store(s.Written)
 	f.segments.Store(int64(s.Segments))
@@ -113,7 +112,7 @@ func (k *Keyspace) publish() {
 		default:
 		}
 	}
-	if durable := uint64(k.log.Durable()); durable > k.durable.Load() { // by the log itself, at a segment's end
+	if durable := uint64(k.log.Durable()); durable > k.durable.Load() { // the log synced by itself at the end of a segment
 		k.durable.Store(durable)
 		if f.undurableNS.Load() != 0 {
 			f.undurableNS.Store(k.undurableSince(record.Group(durable)))
@@ -121,7 +120,7 @@ func (k *Keyspace) publish() {
 	}
 }
 
-// undurableSince is figures.undurableNS, when all up to a group has become durable.
+// undurableSince returns the new value of undurableNS after the given group has become durable.
 func (k *Keyspace) undurableSince(durable record.Group) int64 {
 	if uint64(durable) >= k.released.Load() {
 		return 0
@@ -129,10 +128,10 @@ func (k *Keyspace) undurableSince(durable record.Group) int64 {
 	return time.Now().UnixNano()
 }
 
-// histogramBuckets: the last but one ends at 4.2 s.
+// histogramBuckets is chosen so that the last bounded bucket ends at 4.2 s.
 const histogramBuckets = 24
 
-// histogram counts durations by powers of two of microseconds.
+// histogram counts durations in buckets whose bounds are powers of two, in microseconds.
 type histogram struct {
 	counts [histogramBuckets]atomic.Int64
 	sumUS  atomic.Int64
@@ -144,14 +143,14 @@ func (h *histogram) note(d time.Duration) {
 	h.sumUS.Add(us)
 }
 
-// Histogram is how often something took how long: Counts[i] are those below 2^i
-// microseconds which no count before it has, the last one all others.
+// Histogram is a distribution of durations. Counts[i] counts those below 2^i microseconds that are in no earlier
+// bucket. The last bucket counts all the rest.
 type Histogram struct {
 	Counts [histogramBuckets]int64
 	Sum    time.Duration
 }
 
-// Bound is what is below in Counts[i]; 0: nothing is, it is the last.
+// Bound returns the exclusive upper bound of Counts[i], or 0 for the last bucket, which has none.
 func (h *Histogram) Bound(i int) time.Duration {
 	if i == histogramBuckets-1 {
 		return 0

@@ -11,14 +11,14 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// gate is a hook of a disk that has calls of one kind wait.
+// gate is a disk hook that blocks the calls of one kind.
 type gate struct {
 	disk    *diotest.FS
-	reached chan string   // one for each call that waits
-	open    chan struct{} // lets one go
+	reached chan string   // receives a value for each blocked call
+	open    chan struct{} // releases one call
 }
 
-// gateAt has calls of a kind wait from now on, until the gate is ended.
+// gateAt blocks the calls of one kind until the gate is ended.
 func gateAt(disk *diotest.FS, call string) *gate {
 	g := &gate{disk, make(chan string), make(chan struct{})}
 	disk.Before(func(e diotest.Event) error {
@@ -39,7 +39,7 @@ func (g *gate) end() {
 	close(g.open)
 }
 
-// TestStats: what is not durable shows while it is not, and what was done is counted.
+// Stats shows data as undurable until it is synced, and counts the completed work.
 func TestStats(t *testing.T) {
 	disk := diotest.New()
 	r := open(t, testConfig(disk, ModeLog, FsyncAlways))
@@ -61,7 +61,7 @@ func TestStats(t *testing.T) {
 	<-g.reached
 	during := r.k.Stats()
 	if during.UndurableFor <= 0 || during.PendingBytes < 1000 || during.UndurableGroups != waits-r.k.Released().Load() {
-		t.Errorf("while it is synced: %+v", during)
+		t.Errorf("during the sync: %+v", during)
 	}
 	g.end()
 	for r.k.Released().Load() < waits {
@@ -82,8 +82,8 @@ func TestStats(t *testing.T) {
 	}
 }
 
-// TestNothingStaysInTheProcess: what was written outlives a process that is killed,
-// whatever fsync says, though no crash of the machine.
+// Written data survives a kill of the process with every fsync setting, although not necessarily a crash of the
+// machine.
 func TestNothingStaysInTheProcess(t *testing.T) {
 	for _, fsync := range []Fsync{FsyncEverySecond, FsyncNo} {
 		disk := diotest.New()
@@ -102,13 +102,12 @@ func TestNothingStaysInTheProcess(t *testing.T) {
 	}
 }
 
-// kept is the tear of a process that dies alone.
+// kept returns the tear for a crash of the process alone.
 func kept() diotest.Tear {
 	return diotest.Tear{Name: "kept", Sector: 512, Keep: func(int, int, int) bool { return true }, Sizes: true, Names: 1}
 }
 
-// TestHistogramBounds: each duration is below its bucket's bound, and not below the
-// one before.
+// Each duration is below its bucket's bound, and not below that of the previous bucket.
 func TestHistogramBounds(t *testing.T) {
 	for _, d := range []time.Duration{0, 1, time.Microsecond, 999 * time.Microsecond, time.Second, time.Hour} {
 		var h histogram
@@ -125,7 +124,7 @@ func TestHistogramBounds(t *testing.T) {
 	}
 }
 
-// TestStartSnapshot: one at a time; what it did shows, also after a restart.
+// Only one snapshot runs at a time, and Stats reports it, even after a restart.
 func TestStartSnapshot(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeLog, FsyncEverySecond)
@@ -146,7 +145,7 @@ func TestStartSnapshot(t *testing.T) {
 		t.Errorf("meanwhile: %+v", s)
 	}
 	if _, err := r.k.StartSnapshot(); !errors.Is(err, ErrBusy) {
-		t.Errorf("another one: %v", err)
+		t.Errorf("a second snapshot: %v", err)
 	}
 	g.end()
 	if err := <-answer; err != nil {
@@ -167,11 +166,11 @@ func TestStartSnapshot(t *testing.T) {
 	}
 	disk.Before(nil)
 	if s := r.k.Stats().Snapshot; s.Running || s.Failures != 1 || s.Taken != 1 {
-		t.Errorf("after one that failed: %+v", s)
+		t.Errorf("after a failed snapshot: %+v", s)
 	}
 	r.close()
 	if _, err := r.k.StartSnapshot(); !errors.Is(err, ErrClosed) {
-		t.Errorf("of a closed one: %v", err)
+		t.Errorf("after Close: %v", err)
 	}
 	again := open(t, c)
 	defer again.close()
@@ -180,8 +179,8 @@ func TestStartSnapshot(t *testing.T) {
 	}
 }
 
-// TestStatsOfHeld: a store that was saved goes on with the figures of the newest snapshot,
-// and a snapshot is due when the log is long, whichever process wrote it.
+// A resumed store keeps the statistics of the newest snapshot. A snapshot is due when the log is long, whichever
+// process wrote it.
 func TestStatsOfHeld(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeLog, FsyncNo)
@@ -212,7 +211,7 @@ func TestStatsOfHeld(t *testing.T) {
 		k.snapshots.bytes = 0
 		k.snapshots.mu.Unlock()
 		if due := k.snapshotDue(); due != (i >= 1) {
-			t.Errorf("behind %d sets: due %v, %d bytes", i+1, due, k.logWritten.Load())
+			t.Errorf("after %d sets: due %v, %d bytes", i+1, due, k.logWritten.Load())
 		}
 	}
 	r.close()

@@ -10,39 +10,38 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Values that a tier has are not in the log's way: an effect never has one. A
-// snapshot reads them back, since recovery fills an empty tier.
+// The tier does not affect the log, because an effect never refers to a value in the tier. A snapshot must read such
+// values back, because recovery starts with an empty tier.
 
 const (
-	// tieredMax values are read at a time, or tieredBytesMax bytes and one value: what
-	// keeps flash busy, and no more memory than that.
+	// A snapshot reads up to tieredMax values at a time, or tieredBytesMax bytes plus one value. That is just enough to
+	// keep a flash device busy.
 	tieredMax      = 64
 	tieredBytesMax = 8 << 20
-	// tieredTries is how often a value is looked for that has moved meanwhile: a tier
-	// compacts a page in seconds.
+	// tieredTries limits the attempts to read a value that keeps moving. Compacting a page takes the tier seconds.
 	tieredTries = 8
 )
 
-// TierFetch is a value that is to be read.
+// TierFetch is a request to read one value from the tier.
 type TierFetch struct {
 	Ref      slab.TierRef
 	HeadLen  int
 	KeyLen   int
 	ValueLen int
 
-	Value   []byte // good until Release
-	Err     error  // there is no value
-	Gone    bool   // since the tier has dropped it, as it does when it has no room; else it should have it
+	Value   []byte // valid until Release
+	Err     error  // the value could not be read
+	Gone    bool   // the tier dropped the value for lack of space; otherwise Err means a failure
 	Release func()
 }
 
-// tiered is an item of a snapshot whose value is to be read.
+// tiered is a snapshot item whose value must be read from the tier.
 type tiered struct {
 	record record.Record
 	fetch  TierFetch
 }
 
-// addTiered collects an item whose value a tier has. The shard is locked.
+// addTiered collects an item whose value is in the tier. The caller holds the shard lock.
 func (w *walk) addTiered(it slab.Item) {
 	var t tiered
 	effects.Describe(&t.record, slab.KindSet, it.Stamp(), it)
@@ -52,8 +51,8 @@ func (w *walk) addTiered(it slab.Item) {
 	w.tieredBytes += it.ValueLen()
 }
 
-// writeTiered reads the values that were collected, and writes their records. One that
-// the tier has dropped is as one that was evicted.
+// writeTiered reads the values of the collected items and writes their records. A value that the tier has dropped
+// counts as evicted.
 func (w *walk) writeTiered() error {
 	defer func() {
 		clear(w.tiered)
@@ -73,12 +72,12 @@ func (w *walk) writeTiered() error {
 			case f.Err == nil && err == nil:
 				err = w.writeValue(&t.record, f.Value)
 			case f.Err != nil && err == nil:
-				switch w.lookAgain(&t) {
+				switch w.locateValue(&t) {
 				case moved:
 					left = append(left, t)
 				case unread:
 					if !f.Gone {
-						err = w.leaveOut(&t, f.Err)
+						err = w.skipUnreadable(&t, f.Err)
 					}
 				}
 			}
@@ -92,21 +91,21 @@ func (w *walk) writeTiered() error {
 		w.tiered = left
 	}
 	if len(w.tiered) > 0 {
-		return errMoving // the next snapshot finds them in another place
+		return errMoving // the next snapshot finds them at their new location
 	}
 	return nil
 }
 
 var (
 	errMoving = errors.New("keyspace: values move in the tier faster than they are read")
-	errUnread = errors.New("keyspace: the tier cannot give a value back")
+	errUnread = errors.New("keyspace: cannot read a value from the tier")
 )
 
-// leaveOut decides about a value that the tier should have and cannot give. The log has
-// it, so the snapshot that would replace the log is given up. Without a log it is lost,
-// as it is for who reads it, and the rest is worth a snapshot.
-func (w *walk) leaveOut(t *tiered, cause error) error {
-	err := fmt.Errorf("%w, that of %q: %w", errUnread, t.record.Key, cause)
+// skipUnreadable handles a value that should be in the tier but cannot be read. If there is a log, it still holds the
+// value, so the snapshot that would replace it fails. Without a log the value is lost in any case, and the snapshot
+// continues with the other items.
+func (w *walk) skipUnreadable(t *tiered, cause error) error {
+	err := fmt.Errorf("%w: key %q: %w", errUnread, t.record.Key, cause)
 	if w.k.logs() {
 		return err
 	}
@@ -116,7 +115,7 @@ func (w *walk) leaveOut(t *tiered, cause error) error {
 	return nil
 }
 
-// writeValue writes a record whose value was read.
+// writeValue writes a record with the value read from the tier.
 func (w *walk) writeValue(r *record.Record, value []byte) error {
 	head := record.AppendHead(nil, r, len(value))
 	record.Seal(head, value)
@@ -125,21 +124,21 @@ func (w *walk) writeValue(r *record.Record, value []byte) error {
 	return w.out.AppendPieces([][]byte{head, value}, 1)
 }
 
-// whereabouts is where an item's value is that could not be read.
-type whereabouts uint8
+// valueLocation is the current location of a value that could not be read.
+type valueLocation uint8
 
 const (
-	elsewhere whereabouts = iota // nowhere, or in memory, where it was collected
-	moved                        // in another place of the tier
-	unread                       // where it was
+	elsewhere valueLocation = iota // deleted, or back in memory and collected from there
+	moved                          // at another location in the tier
+	unread                         // at the same location
 )
 
-// lookAgain finds where an item's value is now, and what else of it has changed: marks
-// are in the log without the value. One that came back to memory is collected there.
-func (w *walk) lookAgain(t *tiered) (where whereabouts) {
-	handle := w.k.store.Handle(0) // which looks, and changes nothing
+// locateValue finds where an item's value is now. It also refreshes the item's metadata, because the log records such
+// changes without the value. A value that has returned to memory is collected from there.
+func (w *walk) locateValue(t *tiered) (where valueLocation) {
+	handle := w.k.store.Handle(0) // used only for a read-only lookup
 	key := handle.Key(uint16(t.record.DB), t.record.Key)
-	handle.Look(&key, everMS, func(it slab.Item) {
+	handle.Look(&key, noExpiryMS, func(it slab.Item) {
 		if !it.OnTier() {
 			w.bytes += int64(w.batch.Add(it))
 			w.items++

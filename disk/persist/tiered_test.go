@@ -9,11 +9,11 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// memoryTier is a tier whose values lie in a map, under places that may change.
+// memoryTier is a tier that stores its values in a map, under references that may change.
 type memoryTier struct {
 	values map[slab.TierRef][]byte
 	next   uint32
-	moves  int                   // fetches that find nothing, since the value has moved meanwhile
+	moves  int                   // number of fetches that fail because the value has moved
 	broken map[slab.TierRef]bool // cannot be read
 	store  *slab.Store
 }
@@ -33,7 +33,7 @@ func (m *memoryTier) Delete(ref slab.TierRef, _, _, _ int) { delete(m.values, re
 
 func (m *memoryTier) Live(ref slab.TierRef) bool { return m.values[ref] != nil }
 
-// fetch is Config.FetchTier.
+// fetch implements Config.FetchTier.
 func (m *memoryTier) fetch(list []TierFetch) {
 	for i := range list {
 		f := &list[i]
@@ -52,7 +52,7 @@ func (m *memoryTier) fetch(list []TierFetch) {
 	}
 }
 
-// move has a value lie elsewhere, as a tier does when it compacts.
+// move relocates a value, as compaction does.
 func (m *memoryTier) move(source slab.TierRef) {
 	if m.broken[source] {
 		panic("BUG: the test moves a value that cannot be read")
@@ -69,12 +69,12 @@ func (m *memoryTier) move(source slab.TierRef) {
 	}) {
 	}
 	if key == nil || !m.store.TierMoved(head, key, source, target) {
-		panic("BUG: the test moves a value that nobody has")
+		panic("BUG: the test moves a value that no item refers to")
 	}
 	delete(m.values, source)
 }
 
-// openRoomy recovers into memory that has room for all.
+// openRoomy recovers into a store that is large enough for everything.
 func openRoomy(t *testing.T, disk *diotest.FS) *rig {
 	t.Helper()
 	store, err := slab.New(slab.Config{LimitBytes: 64 << 20, Shards: 4, Loops: 2, Evict: true, Seed: 1, StartMS: testNowMS})
@@ -88,8 +88,8 @@ func openRoomy(t *testing.T, disk *diotest.FS) *rig {
 	return r
 }
 
-// TestSnapshotOfATier: what a tier has is in a snapshot, also what moves meanwhile; a
-// snapshot that cannot have all of it is none.
+// A snapshot includes the values in the tier, even those that move in the meantime. It fails if it cannot read them
+// all.
 func TestSnapshotOfATier(t *testing.T) {
 	disk := diotest.New()
 	store, err := slab.New(slab.Config{LimitBytes: 2 << 20, Shards: 4, Loops: 2, Evict: true, Seed: 1, StartMS: testNowMS})
@@ -114,7 +114,7 @@ func TestSnapshotOfATier(t *testing.T) {
 	}
 	tier.moves = 1 << 30
 	if err := r.k.Snapshot(); !errors.Is(err, errMoving) {
-		t.Errorf("a snapshot of what is never found: %v", err)
+		t.Errorf("a snapshot of values that keep moving: %v", err)
 	}
 	tier.moves = 200
 	if err := r.k.Snapshot(); err != nil {
@@ -131,8 +131,7 @@ func TestSnapshotOfATier(t *testing.T) {
 	}
 }
 
-// TestSnapshotOfMarks: a value in a tier that has moved, and whose item was marked, is in
-// the snapshot: of the mark alone the log could make nothing.
+// A tier value that moved, and whose item was marked, is in the snapshot. The logged mark alone could not restore it.
 func TestSnapshotOfMarks(t *testing.T) {
 	disk := diotest.New()
 	store, err := slab.New(slab.Config{LimitBytes: 2 << 20, Shards: 4, Loops: 2, Evict: true, Seed: 1, StartMS: testNowMS})

@@ -40,7 +40,7 @@ func openTierRigOf(t *testing.T, c Config) *tierRig {
 	return r
 }
 
-// fill sets keys, and has all their values go to the tier.
+// fill sets keys, and moves all their values to the tier.
 func (r *tierRig) fill(from, to, size int) {
 	for i := from; i < to; i++ {
 		r.set(0, fmt.Sprint(i), bytes.Repeat([]byte{byte(i)}, size+i%7), slab.Spec{Evictable: true})
@@ -52,7 +52,7 @@ func (r *tierRig) fill(from, to, size int) {
 	}
 }
 
-// breaks has the tier not give the values of these keys back.
+// breaks makes the values of these keys unreadable in the tier.
 func (r *tierRig) breaks(keys ...string) {
 	h := r.store.Handle(0)
 	for _, key := range keys {
@@ -65,7 +65,7 @@ func (r *tierRig) breaks(keys ...string) {
 	}
 }
 
-// whole is what the store has, with the values from the tier.
+// whole returns the store's content, including the values in the tier.
 func (r *tierRig) whole() map[string]string {
 	all := map[string]string{}
 	var c slab.Cursor
@@ -83,7 +83,7 @@ func (r *tierRig) whole() map[string]string {
 	return all
 }
 
-// mark marks a key, whose value stays.
+// mark changes a key's metadata but not its value.
 func (r *tierRig) mark(key string) {
 	h := r.store.Handle(1)
 	k := h.Key(0, []byte(key))
@@ -96,7 +96,7 @@ func (r *tierRig) mark(key string) {
 	r.wait(1)
 }
 
-func (r *tierRig) told(text string) bool {
+func (r *tierRig) reported(text string) bool {
 	for _, n := range r.notes {
 		if errors.Is(n.Err, errRead) && strings.Contains(n.Text, text) {
 			return true
@@ -105,13 +105,12 @@ func (r *tierRig) told(text string) bool {
 	return false
 }
 
-// TestSnapshotOfUnreadable: a snapshot that lacks a value is given up, and what it would
-// have replaced has all.
+// A snapshot that cannot read a value fails, and the files that it would have replaced still hold everything.
 func TestSnapshotOfUnreadable(t *testing.T) {
 	disk := diotest.New()
 	r := openTierRig(t, disk, ModeLog)
 	r.fill(0, 40, 2000)
-	if err := r.k.Snapshot(); err != nil { // 0 to 19 are in it, the others in the log
+	if err := r.k.Snapshot(); err != nil { // keys 0 to 19 are in the snapshot, and the others in the log
 		t.Fatal(err)
 	}
 	r.fill(20, 60, 2000)
@@ -120,7 +119,7 @@ func TestSnapshotOfUnreadable(t *testing.T) {
 	want := r.whole()
 	for range 2 {
 		if err := r.k.Snapshot(); !errors.Is(err, errUnread) || !errors.Is(err, errRead) {
-			t.Errorf("a snapshot of what cannot be read: %v", err)
+			t.Errorf("a snapshot with unreadable values: %v", err)
 		}
 	}
 	r.close()
@@ -129,7 +128,7 @@ func TestSnapshotOfUnreadable(t *testing.T) {
 	sameContents(t, again.contents(), want)
 }
 
-// TestSnapshotModeOfUnreadable: without a log there is a snapshot of the rest.
+// Without a log, the snapshot skips the unreadable values.
 func TestSnapshotModeOfUnreadable(t *testing.T) {
 	disk := diotest.New()
 	r := openTierRig(t, disk, ModeSnapshot)
@@ -141,7 +140,7 @@ func TestSnapshotModeOfUnreadable(t *testing.T) {
 	if err := r.k.Snapshot(); err != nil {
 		t.Fatal(err)
 	}
-	if !r.told("2 values back") {
+	if !r.reported("2 values could not be read") {
 		t.Errorf("notes %v", r.notes)
 	}
 	r.close()
@@ -150,7 +149,7 @@ func TestSnapshotModeOfUnreadable(t *testing.T) {
 	sameContents(t, again.contents(), want)
 }
 
-// TestSnapshotOfDropped: a value that the tier has dropped is as one that was evicted.
+// A value that the tier has dropped counts as evicted.
 func TestSnapshotOfDropped(t *testing.T) {
 	disk := diotest.New()
 	r := openTierRig(t, disk, ModeLog)

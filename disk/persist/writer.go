@@ -10,28 +10,27 @@ import (
 )
 
 const (
-	// writeEvery is how long a group is open where nobody waits for it, unless its
-	// loop has eagerBytes. Groups of 20 ms are 50 writes a second.
+	// writeEvery is how long a group stays open if no reply waits for it and no loop has buffered eagerBytes. Groups of
+	// 20 ms make 50 writes a second.
 	writeEvery = 20 * time.Millisecond
 	eagerBytes = 512 << 10
 
-	// A group that took gatherFrom or more is followed by a rest of a gatherShare of that,
-	// at most gatherMax: longer than a client needs to send again what its reply let it
-	// send, and of 100 ms of a slow disk no more than is needed. Below that the rest is
-	// shorter than the timer is exact.
+	// After a group that took gatherFrom or longer, the writer pauses for 1/gatherShare of that time, up to gatherMax.
+	// That lets the released clients send their next requests, without wasting time on a disk that takes 100 ms. Below
+	// gatherFrom the pause would be shorter than the timer's resolution.
 	gatherFrom  = time.Millisecond
 	gatherShare = 8
 	gatherMax   = 2 * time.Millisecond
 
-	// bellWait is how long the writer waits by itself for the next group, before it leaves
-	// that to Go's scheduler: some groups of a fast disk.
+	// bellWait is how long the writer waits on the bell for the next group before it falls back to Go's scheduler. A
+	// fast disk writes several groups in that time.
 	bellWait = 2 * time.Millisecond
 
-	// syncEvery is fsync=everysec, with room for a write and a sync.
+	// syncEvery implements fsync=everysec, and leaves time for a write and a sync.
 	syncEvery = 900 * time.Millisecond
 )
 
-// wakeWriter has the writer close the group that is open, soon.
+// wakeWriter asks the writer to close the open group soon.
 func (k *Keyspace) wakeWriter() {
 	if k.asked.Swap(true) {
 		return
@@ -48,14 +47,14 @@ func (k *Keyspace) wakeWriter() {
 	}
 }
 
-// run is the writer's goroutine.
+// run is the writer goroutine.
 func (k *Keyspace) run() {
 	defer close(k.done)
 	tick := time.NewTicker(writeEvery)
 	defer tick.Stop()
-	rung := make(chan struct{}) // in place of wake, when the bell was rung
+	rung := make(chan struct{}) // replaces wake when the bell has been rung
 	close(rung)
-	grouped := false // a group was written: the next one may be close behind
+	grouped := false // a group was just written, so the next may follow soon
 	for {
 		err, wake := error(nil), k.wake
 		if grouped = grouped && k.bell.Wait(&k.asked, bellWait); grouped {
@@ -80,29 +79,28 @@ func (k *Keyspace) run() {
 		k.publish()
 		if err != nil {
 			k.fail(err)
-			k.log.Close() // for its goroutine and file; what went wrong is told
+			k.log.Close() // releases its goroutine and file; the error has been reported
 			return
 		}
 	}
 }
 
-// gather waits behind a group that a slow disk took long for, so that the clients whose
-// replies went with it are in the next one. Else they would wait for each other's half
-// in turns, two groups each. Who comes when nobody waited before is not held up.
+// gather pauses after a slow group, so that the clients released by that group can join the next one. Otherwise the
+// clients would split into two alternating halves, and each would wait for two groups. A client that arrives while the
+// log is idle is not delayed.
 func (k *Keyspace) gather() {
 	if k.took < gatherFrom {
 		return
 	}
-	if rest := min(k.took/gatherShare, gatherMax) - time.Since(k.letGoAt); rest > 0 {
+	if rest := min(k.took/gatherShare, gatherMax) - time.Since(k.releasedAt); rest > 0 {
 		time.Sleep(rest)
 	}
 }
 
-// step closes a group, writes it, and syncs it if it is time. Asked, it does so
-// even if there is nothing in it.
+// step closes a group, writes it, and syncs it if a sync is due. If asked is true, it does so even for an empty group.
 func (k *Keyspace) step(asked bool) error {
-	k.asked.Store(false) // before the group is closed: who asks later is in the next one
-	k.figures.begin(k.askedNS.Swap(0))
+	k.asked.Store(false) // cleared before the group is closed, so that a later request wakes the writer again
+	k.logMetrics.begin(k.askedNS.Swap(0))
 	if k.full.waits() {
 		return nil
 	}
@@ -122,8 +120,8 @@ func (k *Keyspace) step(asked bool) error {
 	return nil
 }
 
-// write closes the group that is open and writes it, or writes the one that waits for
-// room. ErrFull: it waits.
+// write closes and writes the open group, or retries the group that is waiting for space. It returns ErrFull if the
+// group must wait.
 func (k *Keyspace) write() error {
 	if !k.full.held.Load() {
 		k.closeOpen()
@@ -141,16 +139,16 @@ func (k *Keyspace) write() error {
 	if err != nil {
 		return err
 	}
-	k.letGo()
+	k.endFullWait()
 	k.release(k.writing)
 	if k.waits() {
-		k.letGoAt = time.Now()
-		k.took = k.letGoAt.Sub(begun)
+		k.releasedAt = time.Now()
+		k.took = k.releasedAt.Sub(begun)
 	}
 	return k.syncDue()
 }
 
-// writeAll writes up to the group that is open now, also behind one that waits for room.
+// writeAll writes the group that is waiting for space, if any, and then the open group.
 func (k *Keyspace) writeAll() error {
 	if k.full.held.Load() {
 		if err := k.write(); err != nil {
@@ -160,18 +158,17 @@ func (k *Keyspace) writeAll() error {
 	return k.write()
 }
 
-// closeOpen closes the group that is open, and takes what it has.
+// closeOpen closes the open group and takes its chunks.
 func (k *Keyspace) closeOpen() {
 	k.writing, k.chunks = k.stream.Cut()
 	k.given = false
 	k.log.SetTime(time.Now().UnixNano())
 	if len(k.chunks) > 0 {
-		k.figures.gave()
+		k.logMetrics.submitted()
 	}
 }
 
-// append gives the group that is being written to the log, and sees to it that nothing
-// of it stays in memory. It may be called again after ErrFull.
+// append passes the current group to the log and flushes it. It may be called again after ErrFull.
 func (k *Keyspace) append() error {
 	if !k.given {
 		if err := k.log.Write(k.writing, k.chunks); err != nil {
@@ -185,10 +182,10 @@ func (k *Keyspace) append() error {
 	if k.config.Fsync == FsyncAlways {
 		return k.sync()
 	}
-	return k.log.Flush() // so that nothing is lost when only the process dies
+	return k.log.Flush() // so that a crash of the process alone loses nothing
 }
 
-// markDurable notes that a change is durable, and so is what its slot had before.
+// markDurable records that a change is durable, along with all earlier changes in its slot.
 func (k *Keyspace) markDurable(stamp uint64) {
 	s := &k.slots[stamp&slotMask]
 	if seq := stamp >> slotBits; seq > s.Load() {
@@ -196,16 +193,16 @@ func (k *Keyspace) markDurable(stamp uint64) {
 	}
 }
 
-// release lets go whoever waits for group.
+// release lets the loops send the replies that wait for group.
 func (k *Keyspace) release(group record.Group) {
 	k.released.Store(uint64(group))
-	k.figures.released()
+	k.logMetrics.released()
 	if k.config.Passed != nil {
 		k.config.Passed()
 	}
 }
 
-// syncDue is fsync=everysec's.
+// syncDue syncs the log if fsync=everysec requires it now.
 func (k *Keyspace) syncDue() error {
 	if !k.unsynced || k.config.Fsync != FsyncEverySecond || time.Since(k.unsyncedAt) < syncEvery {
 		return nil
@@ -223,14 +220,14 @@ func (k *Keyspace) sync() error {
 	}
 	k.unsynced = false
 	k.durable.Store(uint64(k.log.Durable()))
-	k.figures.synced(time.Since(begun))
+	k.logMetrics.synced(time.Since(begun))
 	return nil
 }
 
-// finish writes what there is, and closes the log. The loops have stopped.
+// finish writes the remaining changes and closes the log. The loops must have stopped.
 func (k *Keyspace) finish() error {
 	err := k.writeTight()
-	if errors.Is(err, ErrFull) { // nothing is lost without the snapshot before the newest
+	if errors.Is(err, ErrFull) { // deleting older snapshots frees space and loses nothing
 		if err = snapshot.RemoveOlder(k.disk, "."); err == nil {
 			err = k.writeTight()
 		}
@@ -238,7 +235,7 @@ func (k *Keyspace) finish() error {
 	return errors.Join(err, k.log.Close())
 }
 
-// fail ends the log: nothing is released any more. The first error is kept.
+// fail marks the log as failed, so that no more replies are released. It keeps the first error.
 func (k *Keyspace) fail(err error) {
 	k.failOnce.Do(func() {
 		k.failure = err
@@ -246,11 +243,11 @@ func (k *Keyspace) fail(err error) {
 	})
 }
 
-// Failed is closed when the log cannot be written any more: no reply that waits will
-// go, and whoever runs the server must end it. Err says why.
+// Failed returns a channel that is closed when the log can no longer be written. Waiting replies will never be
+// released, so the caller must shut the server down. Err returns the cause.
 func (k *Keyspace) Failed() <-chan struct{} { return k.failed }
 
-// Err is why Failed was closed.
+// Err returns the error that closed the Failed channel, or nil.
 func (k *Keyspace) Err() error {
 	select {
 	case <-k.failed:
@@ -260,8 +257,8 @@ func (k *Keyspace) Err() error {
 	}
 }
 
-// onWriter has the writer's goroutine run f, and waits for it. A log that fails
-// meanwhile fails as if the writer had found it by itself.
+// onWriter runs f on the writer goroutine and waits for it. If the log fails during f, the keyspace fails as it would
+// for any other write.
 func (k *Keyspace) onWriter(f func() error) error {
 	result := make(chan error, 1)
 	request := func() {
@@ -279,7 +276,7 @@ func (k *Keyspace) onWriter(f func() error) error {
 	}
 }
 
-// Sync returns when all changes until now are on the disk, whatever Config.Fsync says. The keyspace must have a log.
+// Sync returns when all changes made so far are durable, regardless of Config.Fsync. The keyspace must have a log.
 func (k *Keyspace) Sync() error {
 	return k.onWriter(func() error {
 		if err := k.writeAll(); err != nil {
