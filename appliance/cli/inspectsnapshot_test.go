@@ -81,7 +81,7 @@ func TestInspectDamagedSnapshot(t *testing.T) {
 		end    string
 	}{
 		{4096 + 64 + 30, "offset 4160, record 0: effectlog: damaged record", "2 frames, 2 records; 1 damaged"},
-		{20, "offset 0: snapshot: not a snapshot, or its head is damaged", "2 frames, 3 records; 1 damaged"},
+		{20, "offset 0: snapshot: not a snapshot, or its header is damaged", "2 frames, 3 records; 1 damaged"},
 		{len(b) - 5000, "snapshot: its trailer is damaged or missing", "2 frames, 3 records; 1 damaged"},
 	} {
 		b[c.offset] ^= 1

@@ -14,9 +14,9 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-const crashFrames = 8 // of each snapshot in these tests
+const crashFrames = 8 // frames per snapshot in these tests
 
-// session publishes snapshots up to number to, and says which was published last.
+// session publishes the snapshots numbered from from to to, and returns the last one published.
 func session(disk dio.FS, from, to int) (published int, err error) {
 	published = from - 1
 	for seed := from; seed <= to && err == nil; seed++ {
@@ -27,9 +27,9 @@ func session(disk dio.FS, from, to int) (published int, err error) {
 	return published, err
 }
 
-// The writer dies at each of its calls, and the machine with it, tearing what was not
-// synced in each way. The newest snapshot is the last that was published, or the one
-// that was about to be; all that have a name are whole; and the next can be written.
+// TestCrash crashes the machine at each I/O call of the writer, with every kind of torn write. The newest snapshot must
+// be the last one published or the one being published. All published files must be valid, and the next snapshot must
+// succeed.
 func TestCrash(t *testing.T) {
 	stride := 1
 	if !testenv.Long() || invariant.On {
@@ -55,7 +55,7 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// recovers checks what is there, and goes on: the newest is to be number low or high.
+// recovers checks that the newest snapshot is number low or high, and then writes another.
 func recovers(disk dio.FS, low, high int) error {
 	name, h, found, err := Newest(disk, ".")
 	if err != nil {
@@ -76,12 +76,12 @@ func recovers(disk dio.FS, low, high int) error {
 	}
 	infos, err := disk.List(".")
 	if err == nil && len(infos) != min(2, last+1) {
-		err = fmt.Errorf("%d files are there", len(infos))
+		err = fmt.Errorf("found %d files", len(infos))
 	}
 	return err
 }
 
-// sameNames checks that all published snapshots are whole, to the last.
+// sameNames checks that all published snapshots up to last are valid.
 func sameNames(disk dio.FS, last int) error {
 	serials, err := published(disk, ".")
 	if err != nil {
@@ -96,8 +96,7 @@ func sameNames(disk dio.FS, last int) error {
 	return nil
 }
 
-// Each call fails, once. What was published before is as it was, the room is given
-// back, and a crash then finds nothing else.
+// Each call fails once. Earlier snapshots stay intact, the space is freed, and a crash afterwards reveals nothing else.
 func TestEachCallFails(t *testing.T) {
 	whole := diotest.New()
 	must(t, second(session(whole, 1, 2)))
@@ -124,7 +123,7 @@ func TestEachCallFails(t *testing.T) {
 		disk.Before(nil)
 		last := 2
 		if err == nil || errors.Is(err, ErrNotRemoved) {
-			last = 3 // a close or a comparison that failed does no harm
+			last = 3 // a failed close or comparison is harmless
 		}
 		if err != nil && !errors.Is(err, syscall.EIO) {
 			t.Errorf("%s fails: %v", call, err)
@@ -136,7 +135,7 @@ func TestEachCallFails(t *testing.T) {
 			t.Errorf("%s fails: %v", call, err)
 		}
 		for _, tear := range diotest.Tears(uint64(n)) {
-			// The name's sync may have failed after it was done.
+			// The folder's sync may have taken effect although it reported a failure.
 			if err := recovers(disk.Crash(tear), last, 3); err != nil {
 				t.Errorf("%s fails, %s: %v", call, tear.Name, err)
 			}
@@ -155,7 +154,7 @@ func noLeftovers(disk dio.FS) error {
 	return err
 }
 
-// A disk that is full at any size ends the snapshot, and has its room again.
+// A disk that fills up at any point fails the snapshot, which frees its space.
 func TestFullDisk(t *testing.T) {
 	disk := diotest.New()
 	must(t, second(session(disk, 1, 2)))
@@ -177,7 +176,7 @@ func TestFullDisk(t *testing.T) {
 	must(t, sameNames(disk, 2))
 }
 
-// The room is given back when the write fails, before anybody calls.
+// The space is freed as soon as the write fails, without waiting for the next call.
 func TestFullDiskAtOnce(t *testing.T) {
 	disk := diotest.New()
 	removed := make(chan string, 1)
@@ -196,7 +195,7 @@ func TestFullDiskAtOnce(t *testing.T) {
 	if name := <-removed; name != tempName(1) {
 		t.Errorf("%s was removed", name)
 	}
-	for err = nil; err == nil; { // until the writer's goroutine has told
+	for err = nil; err == nil; { // until the background goroutine's error arrives
 		err = w.Append(records(1, 0, 10), 10)
 	}
 	wantIs(t, err, ErrFailed)
@@ -207,7 +206,7 @@ func TestFullDiskAtOnce(t *testing.T) {
 	wantNames(t, disk)
 }
 
-// What could not be removed is so later.
+// A removal that failed succeeds when Abandon is retried.
 func TestAbandonAgain(t *testing.T) {
 	disk := diotest.New()
 	w, err := Create(disk, ".", Options{})
@@ -226,7 +225,7 @@ func TestAbandonAgain(t *testing.T) {
 	wantNames(t, disk)
 	next, err := Create(disk, ".", Options{})
 	must(t, err)
-	must(t, w.Abandon()) // has nothing there any more
+	must(t, w.Abandon()) // nothing is left to remove
 	wantNames(t, disk, tempName(1))
 	must(t, next.Abandon())
 }
@@ -254,14 +253,13 @@ func (f *cachedFile) Sync() error {
 	return f.File.Sync()
 }
 
-// Where the page cache is in between, it is synced on the way; and a failure of that
-// ends the snapshot.
+// With the page cache, the file is synced periodically, and a failure of such a sync fails the snapshot.
 func TestSyncsOnTheWay(t *testing.T) {
 	disk := &cached{FS: diotest.New()}
 	w, err := Create(disk, ".", Options{})
 	must(t, err)
 	large := make([]byte, 3*syncBytes)
-	must(t, w.Append(large, 1)) // no record, which nobody reads
+	must(t, w.Append(large, 1)) // not a valid record, but it is never read
 	must(t, w.Finish(1, sequences(1)))
 	if syncs := disk.syncs.Load(); syncs != 4 {
 		t.Errorf("%d syncs", syncs)

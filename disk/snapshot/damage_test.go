@@ -21,7 +21,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// put makes b the file's bytes.
+// put replaces the file's content with b.
 func put(t *testing.T, disk dio.FS, name string, b []byte) {
 	t.Helper()
 	f, err := disk.Open(name, dio.Create)
@@ -32,7 +32,7 @@ func put(t *testing.T, disk dio.FS, name string, b []byte) {
 	must(t, f.Close())
 }
 
-// clean is a snapshot's bytes, and its frames.
+// clean returns the bytes and frames of an undamaged snapshot.
 func clean(t *testing.T, seed, frames int) (b []byte, found []Frame) {
 	t.Helper()
 	disk := diotest.New()
@@ -46,17 +46,17 @@ func clean(t *testing.T, seed, frames int) (b []byte, found []Frame) {
 	return readFile(t, disk, name), found
 }
 
-// salvage reads what can be read, and is the numbers of the records that came.
-func salvage(t *testing.T, disk dio.FS, seed int, options ReadOptions) (numbers []uint64, told []*DamageError, trailer *Trailer) {
+// salvage reads with Salvage, and returns the numbers of the recovered records.
+func salvage(t *testing.T, disk dio.FS, seed int, options ReadOptions) (numbers []uint64, reported []*DamageError, trailer *Trailer) {
 	t.Helper()
-	options.Salvage = func(d *DamageError) { told = append(told, d) }
+	options.Salvage = func(d *DamageError) { reported = append(reported, d) }
 	trailer, err := Read(disk, fileName(1), options, func(b *Batch) error {
 		rest := b.Records
 		for i := range b.Count {
 			number := b.First + uint64(i)
 			want := records(seed, int(number), 1)
 			if !bytes.HasPrefix(rest, want) {
-				return fmt.Errorf("another record %d", number)
+				return fmt.Errorf("record %d is wrong", number)
 			}
 			rest = rest[len(want):]
 			numbers = append(numbers, number)
@@ -65,10 +65,10 @@ func salvage(t *testing.T, disk dio.FS, seed int, options ReadOptions) (numbers 
 	})
 	must(t, err)
 	slices.Sort(numbers)
-	return numbers, told, trailer
+	return numbers, reported, trailer
 }
 
-// place is where damage at an offset is to be found: the record or the frame.
+// place returns the record or frame at which damage at offset should be reported.
 func place(b []byte, frames []Frame, offset int64) (at int64, record int) {
 	for _, f := range frames {
 		body := f.Offset + frameHead
@@ -92,8 +92,8 @@ func place(b []byte, frames []Frame, offset int64) (at int64, record int) {
 	return int64(len(b)) - trailerBytes, -1
 }
 
-// Every flipped bit is noticed, and the error names file, offset and record. Salvaging,
-// one record is lost, or one frame if the bit is in its head, or a length.
+// Every flipped bit is detected, and the error names the file, offset and record. Salvage loses one record, or one
+// frame if the bit is in a frame header or a length.
 func TestBitFlips(t *testing.T) {
 	trials := 10_000
 	if !testenv.Long() || invariant.On {
@@ -127,19 +127,19 @@ func TestBitFlips(t *testing.T) {
 		case record >= 0:
 			lost = 1
 		}
-		numbers, told, trailer := salvage(t, disk, 1, ReadOptions{})
-		if len(numbers) < 120-lost || len(told) != 1 || trailer.Seqs == nil != (at == int64(len(b))-trailerBytes) {
-			t.Fatalf("%s: %d records, %v", what, len(numbers), told)
+		numbers, reported, trailer := salvage(t, disk, 1, ReadOptions{})
+		if len(numbers) < 120-lost || len(reported) != 1 || trailer.Seqs == nil != (at == int64(len(b))-trailerBytes) {
+			t.Fatalf("%s: %d records, %v", what, len(numbers), reported)
 		}
 	}
 }
 
-// Frames that are missing, doubled, exchanged or another file's, and files that are cut
-// off or too long, are noticed; and what is whole is salvaged.
+// Missing, duplicated, swapped and foreign frames are detected, and so are truncated and overlong files. The valid
+// records are salvaged.
 func TestHarm(t *testing.T) {
 	b, frames := clean(t, 1, 12)
 	other, _ := clean(t, 1, 12)
-	cut := func(i, j int) []byte { // frames from i up to before j
+	cut := func(i, j int) []byte { // frames i to j-1
 		end := int64(len(b)) - trailerBytes
 		if j < len(frames) {
 			end = frames[j].Offset
@@ -158,7 +158,7 @@ func TestHarm(t *testing.T) {
 	}{
 		{"nothing", nil, 120, ErrHead, 0},
 		{"only a head", head, 120, ErrTrailer, 0},
-		{"no head", b[dio.BlockSize:], 10, ErrHead, 0}, // the first frame is in its place
+		{"no head", b[dio.BlockSize:], 10, ErrHead, 0}, // the first frame takes the header's place
 		{"no frames", join(head, trailer), 120, ErrOrder, dio.BlockSize},
 		{"first missing", join(head, cut(1, 12), trailer), 10, ErrOrder, dio.BlockSize},
 		{"one missing", join(head, cut(0, 5), cut(6, 12), trailer), 10, ErrOrder, frames[5].Offset},
@@ -186,19 +186,19 @@ func TestHarm(t *testing.T) {
 			if !errors.Is(err, c.err) || !errors.As(err, &damage) || damage.File != fileName(1) || damage.Offset != c.at {
 				t.Errorf("%v", err)
 			}
-			numbers, told, _ := salvage(t, disk, 1, ReadOptions{})
-			if got := len(slices.Compact(numbers)); got != 120-c.lost || len(told) == 0 {
-				t.Errorf("%d records are lost, wanted %d: %v", 120-got, c.lost, told)
+			numbers, reported, _ := salvage(t, disk, 1, ReadOptions{})
+			if got := len(slices.Compact(numbers)); got != 120-c.lost || len(reported) == 0 {
+				t.Errorf("%d records are lost, wanted %d: %v", 120-got, c.lost, reported)
 			}
-			if c.name == "cut off in a frame" && told[len(told)-1].Offset != frames[11].Offset {
-				t.Errorf("%v", told)
+			if c.name == "cut off in a frame" && reported[len(reported)-1].Offset != frames[11].Offset {
+				t.Errorf("%v", reported)
 			}
 		})
 	}
 }
 
-// Parts that are whole in themselves, and not those that were written, are noticed by
-// the checksum of what they are parts of: records by the frame's, frames by the file's.
+// A part that is valid in itself but was not written there is detected by the enclosing checksum: a record by the
+// frame's, and a frame by the file's.
 func TestExchangedWithin(t *testing.T) {
 	b, frames := clean(t, 1, 4)
 	body := b[frames[2].Offset+frameHead:][:frames[2].Bytes]
@@ -223,17 +223,17 @@ func TestExchangedWithin(t *testing.T) {
 
 	last := frames[3]
 	head = b[last.Offset:][:frameHead]
-	head[40]-- // the records in it
+	head[40]-- // the frame's record count
 	reseal(head)
 	put(t, disk, fileName(1), b)
 	_, err := Read(disk, fileName(1), ReadOptions{}, func(*Batch) error { return nil })
 	var damage *DamageError
 	if !errors.As(err, &damage) || damage.Record != 39 {
-		t.Errorf("a frame of more records than it says: %v", err)
+		t.Errorf("a frame with more records than its header says: %v", err)
 	}
 }
 
-// Damage ends Read's goroutines, in a file of many spans.
+// Damage in a file of many spans stops all of Read's goroutines.
 func TestDamageEndsAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // which fails if a goroutine is left
 		disk := diotest.New()
@@ -253,7 +253,7 @@ func TestDamageEndsAll(t *testing.T) {
 	})
 }
 
-// What a later version has written is refused, and not salvaged.
+// A file from a later version is rejected, and not salvaged.
 func TestLaterVersion(t *testing.T) {
 	for name, change := range map[string]func(b []byte){
 		"file": func(b []byte) {
@@ -290,13 +290,13 @@ func TestLaterVersion(t *testing.T) {
 	}
 }
 
-// reseal makes a head whole again.
+// reseal recomputes a header's checksum.
 func reseal(head []byte) {
 	binary.LittleEndian.PutUint32(head[8:], crc32.Checksum(head[12:], castagnoli))
 }
 
-// A newest snapshot that is damaged is named, and not passed over for an older one;
-// one that has another's name is damaged.
+// A damaged newest snapshot is reported, and not skipped in favour of an older one. A snapshot under the wrong name
+// counts as damaged.
 func TestNewestIsDamaged(t *testing.T) {
 	disk := diotest.New()
 	must(t, second(session(disk, 1, 2)))
@@ -308,7 +308,7 @@ func TestNewestIsDamaged(t *testing.T) {
 	if name != fileName(2) || !found || !errors.As(err, &damage) || damage.File != name || !errors.Is(err, ErrHead) {
 		t.Errorf("%s, %v, %v", name, found, err)
 	}
-	must(t, write(disk, 3, 1, Options{})) // mends it
+	must(t, write(disk, 3, 1, Options{})) // replaces the damaged snapshot
 	must(t, disk.Rename(fileName(3), fileName(9)))
 	if name, _, _, err = Newest(disk, "."); name != fileName(9) || !errors.Is(err, ErrHead) {
 		t.Errorf("%s, %v", name, err)
@@ -320,8 +320,8 @@ func TestNewestIsDamaged(t *testing.T) {
 	must(t, sameAs(disk, "copy", 3, 1, ReadOptions{}))
 }
 
-// The log notices that the newest snapshot was removed: it has forgotten what is
-// behind the older one.
+// The log reveals that the newest snapshot was removed, because the segments that follow the older one have been
+// deleted.
 func TestNewestIsMissing(t *testing.T) {
 	disk := diotest.New()
 	log, err := effectlog.NewWriter(disk, ".", &effectlog.Tail{}, effectlog.Options{SegmentBytes: 64 << 10})
@@ -345,7 +345,7 @@ func TestNewestIsMissing(t *testing.T) {
 	wantIs(t, replay(), effectlog.ErrGap)
 }
 
-// A sector that cannot be read is named; salvaging, its block is lost.
+// An unreadable sector is reported, and salvage loses only its block.
 func TestUnreadable(t *testing.T) {
 	b, frames := clean(t, 1, 12)
 	disk := &unreadable{FS: diotest.New()}
@@ -358,14 +358,14 @@ func TestUnreadable(t *testing.T) {
 		if _, err := Read(disk, fileName(1), ReadOptions{}, func(*Batch) error { return nil }); !errors.Is(err, syscall.EIO) {
 			t.Errorf("at %d: %v", c.at, err)
 		}
-		numbers, told, _ := salvage(t, disk, 1, ReadOptions{})
-		if len(numbers) != 120-c.lost || len(told) == 0 || !errors.Is(told[0], syscall.EIO) {
-			t.Errorf("at %d: %d records, %v", c.at, len(numbers), told)
+		numbers, reported, _ := salvage(t, disk, 1, ReadOptions{})
+		if len(numbers) != 120-c.lost || len(reported) == 0 || !errors.Is(reported[0], syscall.EIO) {
+			t.Errorf("at %d: %d records, %v", c.at, len(numbers), reported)
 		}
 	}
 }
 
-// unreadable is a disk that cannot read from from to to.
+// unreadable is a disk on which reads of a range of offsets fail.
 type unreadable struct {
 	dio.FS
 	from, to int64
@@ -392,13 +392,13 @@ func (f *unreadableFile) ReadAt(p []byte, offset int64) (int, error) {
 	return n, err
 }
 
-// Inspect tells what is in a frame that is damaged.
+// Inspect reports the content of a damaged frame.
 func TestInspect(t *testing.T) {
 	b, frames := clean(t, 1, 3)
 	b[frames[1].Offset+frameHead+30] ^= 1
 	disk := diotest.New()
 	put(t, disk, "copy", b)
-	var told []string
+	var reported []string
 	frame := func(f *Frame) {
 		text := fmt.Sprintf("frame %d at %d: records %d to %d, %d bytes, %d damaged;", f.Number, f.Offset, f.First, f.First+uint64(f.Records), f.Bytes, len(f.Damage))
 		for _, b := range f.Batches {
@@ -406,14 +406,16 @@ func TestInspect(t *testing.T) {
 			r := sample(1, int(b.First))
 			if at := b.Offset - frames[f.Number].Offset - frameHead; !bytes.Equal(b.Records, frames[f.Number].Batches[0].Records[at:]) ||
 				!bytes.HasPrefix(b.Records, record.Append(nil, &r)) {
-				t.Errorf("other records from %d on", b.First)
+				t.Errorf("wrong records from %d on", b.First)
 			}
 		}
-		told = append(told, text)
+		reported = append(reported, text)
 	}
 	trailer, err := Inspect(disk, "copy", &Inspector{
-		Header: func(h *Header) { told = append(told, fmt.Sprintf("number %d, begin %d", h.Serial, h.Begin)) },
-		Damage: func(d *DamageError) { told = append(told, d.Error()) },
+		Header: func(h *Header) {
+			reported = append(reported, fmt.Sprintf("number %d, begin %d", h.Serial, h.Begin))
+		},
+		Damage: func(d *DamageError) { reported = append(reported, d.Error()) },
 		Frame:  frame,
 	})
 	must(t, err)
@@ -424,7 +426,7 @@ func TestInspect(t *testing.T) {
 		fmt.Sprintf("frame 1 at %d: records 10 to 20, %d bytes, 1 damaged; 9 from 11", frames[1].Offset, frames[1].Bytes),
 		fmt.Sprintf("frame 2 at %d: records 20 to 30, %d bytes, 0 damaged; 10 from 20", frames[2].Offset, frames[2].Bytes),
 	}
-	if !slices.Equal(told, want) || trailer.Records != 30 || trailer.Seqs == nil {
-		t.Errorf("%q", told)
+	if !slices.Equal(reported, want) || trailer.Records != 30 || trailer.Seqs == nil {
+		t.Errorf("%q", reported)
 	}
 }

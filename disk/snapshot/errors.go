@@ -6,38 +6,38 @@ import (
 	"github.com/pandabeardb/panda/disk/effectlog"
 )
 
-// Of a Writer.
+// Errors returned by a Writer.
 var (
-	// ErrFailed: an earlier call failed; the file is gone.
+	// ErrFailed means that an earlier call failed and the file has been removed.
 	ErrFailed = errors.New("snapshot: an earlier write failed")
-	// ErrOver: the snapshot is finished, published or abandoned already.
-	ErrOver = errors.New("snapshot: it is finished or abandoned already")
-	// ErrNotFinished: Publish before Finish.
-	ErrNotFinished = errors.New("snapshot: it is not finished")
-	// ErrRecords: several records above 8 MiB in one call, or none.
-	ErrRecords = errors.New("snapshot: records above 8 MiB come one at a time")
-	// ErrSlots: Finish wants the sequence of each of the slots.
-	ErrSlots = errors.New("snapshot: not the sequences of 16,384 slots")
-	// ErrGroup: a snapshot that begins before the newest one, or ends before it begins.
-	ErrGroup = errors.New("snapshot: a group comes too late")
-	// ErrNotRemoved: the snapshot is published, but an older one could not be removed.
-	ErrNotRemoved = errors.New("snapshot: published, but an older one is not removed")
+	// ErrOver means that the snapshot has already been finished, published or abandoned.
+	ErrOver = errors.New("snapshot: already finished or abandoned")
+	// ErrNotFinished means that Publish was called before Finish.
+	ErrNotFinished = errors.New("snapshot: not finished")
+	// ErrRecords means that a call passed no records, or several that together exceed 8 MiB.
+	ErrRecords = errors.New("snapshot: an append must have one record, or several of up to 8 MiB in total")
+	// ErrSlots means that Finish did not receive one sequence number for each slot.
+	ErrSlots = errors.New("snapshot: expected the sequence numbers of 16,384 slots")
+	// ErrGroup means that a snapshot begins before the newest one, or ends before it begins.
+	ErrGroup = errors.New("snapshot: a group is out of order")
+	// ErrNotRemoved means that the snapshot is published, but an older one could not be removed.
+	ErrNotRemoved = errors.New("snapshot: published, but an older snapshot could not be removed")
 )
 
-// Of a file. They come in a DamageError, which names the place.
+// Errors in a file. They are wrapped in a DamageError, which gives the location.
 var (
-	// ErrHead: the file is no snapshot, or its head is damaged.
-	ErrHead = errors.New("snapshot: not a snapshot, or its head is damaged")
-	// ErrFrame: the bytes are no whole frame.
+	// ErrHead means that the file is not a snapshot, or that its header is damaged.
+	ErrHead = errors.New("snapshot: not a snapshot, or its header is damaged")
+	// ErrFrame means that the bytes are not a valid frame.
 	ErrFrame = errors.New("snapshot: damaged frame")
-	// ErrOrder: a frame is missing before this one, or it was there already.
-	ErrOrder = errors.New("snapshot: a frame is missing, or out of its order")
-	// ErrTrailer: the trailer is damaged, or not there: the file was cut off.
+	// ErrOrder means that a frame is missing before this one, or that this one is a duplicate.
+	ErrOrder = errors.New("snapshot: a frame is missing or out of order")
+	// ErrTrailer means that the trailer is damaged, or missing because the file is truncated.
 	ErrTrailer = errors.New("snapshot: its trailer is damaged or missing")
-	// ErrVersion: a later version of this program has written the file.
+	// ErrVersion means that a later version of this program wrote the file.
 	ErrVersion = errors.New("snapshot: written by a later version")
 )
 
-// A DamageError says where a file cannot be believed: File is its name as it was given,
-// Record counts from the file's beginning.
+// A DamageError locates corruption in a file. File is the name that the caller passed, and Record counts from the start
+// of the file.
 type DamageError = effectlog.DamageError

@@ -17,12 +17,12 @@ const (
 	suffixTemp = ".snapshot.temporary" // until Publish
 )
 
-// fileName is the published name.
+// fileName returns the name of a published snapshot.
 func fileName(serial uint64) string { return fmt.Sprintf("%016d%s", serial, suffix) }
 
 func tempName(serial uint64) string { return fmt.Sprintf("%016d%s", serial, suffixTemp) }
 
-// parseName is the serial in the name of a published snapshot; 0: it is none's.
+// parseName returns the serial number in the name of a published snapshot, or 0 for any other name.
 func parseName(name string) (serial uint64) {
 	digits, ok := strings.CutSuffix(name, suffix)
 	serial, err := strconv.ParseUint(digits, 10, 64)
@@ -32,7 +32,7 @@ func parseName(name string) (serial uint64) {
 	return serial
 }
 
-// published are the serials of the folder's snapshots, in order.
+// published returns the serial numbers of the folder's snapshots, in order.
 func published(disk dio.FS, folder string) (serials []uint64, err error) {
 	infos, err := disk.List(folder)
 	if err != nil {
@@ -46,9 +46,8 @@ func published(disk dio.FS, folder string) (serials []uint64, err error) {
 	return serials, nil
 }
 
-// Newest is the newest published snapshot in folder, as a name for Read. It changes
-// nothing, and reads no more than the head: a *DamageError, with the name, if that
-// cannot be believed.
+// Newest returns the newest published snapshot in folder, as a name for Read. It changes nothing and reads only the
+// header. If that is damaged, it returns the name and a *DamageError.
 func Newest(disk dio.FS, folder string) (name string, h Header, found bool, err error) {
 	serials, err := published(disk, folder)
 	if err != nil || len(serials) == 0 {
@@ -64,7 +63,7 @@ func Newest(disk dio.FS, folder string) (name string, h Header, found bool, err 
 	return name, h, true, err
 }
 
-// readHeader reads the head of the file name with block, which is one.
+// readHeader reads the header of the file f, using block as a buffer of one block.
 func readHeader(f dio.File, name string, block []byte) (Header, error) {
 	n, err := f.ReadAt(block, 0)
 	if err != nil && err != io.EOF {
@@ -72,7 +71,7 @@ func readHeader(f dio.File, name string, block []byte) (Header, error) {
 	}
 	h, err := parseHeader(block[:n])
 	if serial := parseName(path.Base(name)); err == nil && serial > 0 && serial != h.Serial {
-		err = fmt.Errorf("%w: it is that of number %d", ErrHead, h.Serial)
+		err = fmt.Errorf("%w: the header belongs to snapshot %d", ErrHead, h.Serial)
 	}
 	if err != nil {
 		return h, &DamageError{File: name, Record: -1, Err: err}
@@ -80,8 +79,8 @@ func readHeader(f dio.File, name string, block []byte) (Header, error) {
 	return h, nil
 }
 
-// RemoveLeftovers removes what snapshots have left that were never published, since the
-// process or the machine died. Nobody may write one meanwhile.
+// RemoveLeftovers removes the temporary files of snapshots that a crash interrupted. No Writer may be active in the
+// folder.
 func RemoveLeftovers(disk dio.FS, folder string) error {
 	infos, err := disk.List(folder)
 	if err != nil {
@@ -95,7 +94,7 @@ func RemoveLeftovers(disk dio.FS, folder string) error {
 	return err
 }
 
-// RemoveOlder removes all published snapshots but the newest, to make room.
+// RemoveOlder frees space by removing all published snapshots except the newest.
 func RemoveOlder(disk dio.FS, folder string) error {
 	serials, err := published(disk, folder)
 	if err != nil || len(serials) < 2 {
@@ -107,7 +106,7 @@ func RemoveOlder(disk dio.FS, folder string) error {
 	return disk.SyncFolder(folder)
 }
 
-// removeOlder removes all but the keep newest of those before serial.
+// removeOlder removes the snapshots older than serial, except for the newest keep of them.
 func removeOlder(disk dio.FS, folder string, serial uint64, keep int) error {
 	serials, err := published(disk, folder)
 	for len(serials) > 0 && serials[len(serials)-1] >= serial {

@@ -14,17 +14,17 @@ const Slots = 16384
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// A file's head fills its first block. The magic, the checksum and the version keep
-// their places in every version.
+// The file header fills the first block. The magic number, the checksum and the version have the same offsets in every
+// version.
 const (
 	headMagic   = 0x3150414e53444e50 // "PNDSNAP1"
 	headVersion = 1
 )
 
-// Header says what a snapshot is one of.
+// Header identifies a snapshot.
 type Header struct {
-	Serial    uint64 // 1, 2, 3 ...: the highest is the newest
-	Identity  uint64 // chosen at random: frames of another file are not taken for its own
+	Serial    uint64 // counts from 1; the highest is the newest
+	Identity  uint64 // random, so that frames from another file are rejected
 	Begin     record.Group
 	CreatedMS int64 // since 1970
 }
@@ -40,14 +40,14 @@ func (h *Header) put(dst []byte) {
 	binary.LittleEndian.PutUint32(dst[8:], crc32.Checksum(dst[12:dio.BlockSize], castagnoli))
 }
 
-// parseHeader is the head in the block src. An error is ErrHead, or ErrVersion.
+// parseHeader parses the file header in the block src. It fails with ErrHead or ErrVersion.
 func parseHeader(src []byte) (h Header, err error) {
 	if len(src) < dio.BlockSize || binary.LittleEndian.Uint64(src) != headMagic ||
 		binary.LittleEndian.Uint32(src[8:]) != crc32.Checksum(src[12:dio.BlockSize], castagnoli) {
 		return Header{}, ErrHead
 	}
 	if version := binary.LittleEndian.Uint32(src[12:]); version != headVersion {
-		return Header{}, fmt.Errorf("%w: version %d of the format; this program reads version %d", ErrVersion, version, headVersion)
+		return Header{}, fmt.Errorf("%w: the format is version %d, but this program reads version %d", ErrVersion, version, headVersion)
 	}
 	return Header{
 		Serial:    binary.LittleEndian.Uint64(src[16:]),
@@ -57,12 +57,12 @@ func parseHeader(src []byte) (h Header, err error) {
 	}, nil
 }
 
-// A frame's head, at a multiple of dio.BlockSize in its file.
+// A frame header starts at a multiple of dio.BlockSize in its file.
 const (
 	frameMagic = 0x314d524653444e50 // "PNDSFRM1"
 	frameHead  = 64
-	// frameMax is how many bytes of records one call appends, unless it is one record:
-	// what a reader keeps in memory beside its buffers.
+	// frameMax limits the bytes that one call appends, unless they are a single record. It bounds the memory that a
+	// reader needs in addition to its buffers.
 	frameMax = 8 << 20
 )
 
@@ -72,21 +72,21 @@ const (
 )
 
 type frame struct {
-	size     uint32 // of what follows the head, in bytes
-	identity uint64 // of the file
+	size     uint32 // bytes after the header
+	identity uint64 // the file's identity
 	number   uint64 // 0, 1, 2 ...
 	first    uint64 // records in the frames before it
 	records  uint32
-	sum      uint32 // CRC-32C of what follows the head
+	sum      uint32 // CRC-32C of the bytes after the header
 	flags    uint32
 }
 
-// padded is how much of the file a frame of this size takes.
+// padded returns the file space taken by a frame with size bytes of records.
 func padded(size int64) int64 {
 	return (frameHead + size + dio.BlockSize - 1) &^ (dio.BlockSize - 1)
 }
 
-// put writes the head to dst.
+// put writes the frame header to dst.
 func (f *frame) put(dst []byte) {
 	clear(dst[:frameHead])
 	binary.LittleEndian.PutUint64(dst[0:], frameMagic)
@@ -100,10 +100,10 @@ func (f *frame) put(dst []byte) {
 	binary.LittleEndian.PutUint32(dst[8:], crc32.Checksum(dst[12:frameHead], castagnoli))
 }
 
-// addFrame is the sum of the frames' checksums, with that of the head src.
+// addFrame adds the checksum of the frame header src to the running checksum sum.
 func addFrame(sum uint32, src []byte) uint32 { return crc32.Update(sum, castagnoli, src[8:12]) }
 
-// parseFrame is the head at the beginning of src. An error is ErrFrame, or ErrVersion.
+// parseFrame parses the frame header at the start of src. It fails with ErrFrame or ErrVersion.
 func parseFrame(src []byte) (f frame, err error) {
 	if len(src) < frameHead || binary.LittleEndian.Uint64(src) != frameMagic ||
 		binary.LittleEndian.Uint32(src[8:]) != crc32.Checksum(src[12:frameHead], castagnoli) {
@@ -127,26 +127,26 @@ func parseFrame(src []byte) (f frame, err error) {
 	return f, nil
 }
 
-// A Trailer is the end of a snapshot, and says what is in it.
+// A Trailer ends a snapshot and summarizes its content.
 type Trailer struct {
 	Header
-	// End is the last group of which effects may be among the records. The keyspace is
-	// whole when the log's are played back on it, from behind Begin to at least End.
+	// End is the last group whose effects may be among the records. The keyspace is consistent once the log has been
+	// replayed from after Begin to at least End.
 	End     record.Group
 	Frames  uint64
 	Records uint64
-	Bytes   uint64   // of the records
-	Seqs    []uint64 // the last sequence of each of the Slots
+	Bytes   uint64   // total size of the records
+	Seqs    []uint64 // the last sequence number of each slot
 
-	sum uint32 // of the head's and the frames' checksums
+	sum uint32 // checksum over the checksums of the file header and the frames
 }
 
 const (
-	trailerSize  = 56 + 8*Slots // without its frame's head
+	trailerSize  = 56 + 8*Slots // excluding the frame header
 	trailerBytes = (frameHead + trailerSize + dio.BlockSize - 1) &^ (dio.BlockSize - 1)
 )
 
-// put writes the trailer, with its frame's head, to dst, which is trailerBytes long.
+// put writes the trailer and its frame header to dst, which is trailerBytes long.
 func (t *Trailer) put(dst []byte) {
 	clear(dst[:trailerBytes])
 	body := dst[frameHead:][:trailerSize]
@@ -168,7 +168,7 @@ func (t *Trailer) put(dst []byte) {
 	f.put(dst)
 }
 
-// parseTrailer is the trailer that fills src. An error is ErrTrailer, or ErrVersion.
+// parseTrailer parses the trailer that fills src. It fails with ErrTrailer or ErrVersion.
 func parseTrailer(src []byte) (*Trailer, error) {
 	f, err := parseFrame(src)
 	if err == ErrVersion {
@@ -202,7 +202,7 @@ func parseTrailer(src []byte) (*Trailer, error) {
 	return t, nil
 }
 
-// zero says whether there is nothing in b, which is shorter than a block.
+// zero reports whether b contains only zeros. b is shorter than a block.
 func zero(b []byte) bool {
 	for _, c := range b {
 		if c != 0 {

@@ -10,48 +10,46 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A Batch is a number of whole records.
+// A Batch is a run of valid records.
 type Batch struct {
-	Records []byte // one after the other, checked: record.ParseChecked
+	Records []byte // consecutive verified records, ready for record.ParseChecked
 	Count   int
-	First   uint64 // records before them in the file
-	Offset  int64  // of the first in the file
+	First   uint64 // number of earlier records in the file
+	Offset  int64  // file offset of the first record
 }
 
-// ReadOptions of Read.
+// ReadOptions configures Read.
 type ReadOptions struct {
-	// Progress is told how many bytes of how many are through, on Read's goroutine.
+	// Progress receives the number of bytes read so far and the total, on Read's goroutine.
 	Progress func(done, total int64)
-	// Salvage is told of damage, on Read's goroutine. Without it, damage ends Read;
-	// with it, all records are visited that are whole, some perhaps twice.
+	// Salvage is called on Read's goroutine for each damaged place. Without it, damage ends Read. With it, all valid
+	// records are visited, some possibly twice.
 	Salvage func(*DamageError)
-	// Checkers is how many goroutines check frames; 0: one for each processor, up to 8.
+	// Checkers is the number of goroutines that verify frames. 0 selects one per processor, up to 8.
 	Checkers int
-	// Parallel has the checkers call visit, several at a time.
+	// Parallel makes the checkers call visit concurrently.
 	Parallel bool
 
-	header func(*Header) // of Inspect
+	header func(*Header) // set by Inspect
 }
 
 const (
-	checkersMax = 8 // they check more than a disk reads: one does 3 GB/s of small records
-	// spanBytes is read at once: one call for which the kernel keeps a disk busy.
+	checkersMax = 8 // enough to outpace a disk: each verifies 3 GB/s of small records
+	// spanBytes is the size of one read, which is large enough to keep a disk busy.
 	spanBytes = 4 << 20
-	// carryBytes is what a frame of the usual size, that two spans share, takes.
+	// carryBytes is the space for a frame of the usual size that crosses two spans.
 	carryBytes = stageBytes
-	// loaders read at a time: while one waits for a processor, which the checkers keep
-	// busy, the disk has something to do for another.
+	// loaders is the number of concurrent reads. While one loader waits for a processor that the checkers keep busy,
+	// the disk works for the other.
 	loaders = 2
-	// spansAhead: those that are read, and one that is scanned, beside those that are checked.
+	// spansAhead counts the spans being read and the one being scanned, in addition to those being checked.
 	spansAhead = loaders + 1
 )
 
-// Read visits the records of the snapshot name, in batches that come in any order, one
-// at a time on the caller's goroutine unless Parallel is set. A Batch is the visitor's
-// until it returns. Batches are visited before the whole file has been checked: what was
-// visited is a snapshot only when Read returns no error. An error of the file is a
-// *DamageError. Salvaging, a Trailer that is damaged has no Seqs and no End, and counts
-// what was visited.
+// Read visits the records of the snapshot name in batches, in any order. It calls visit on the caller's goroutine
+// unless Parallel is set, and a Batch is valid until visit returns. Batches are visited before the whole file has been
+// verified, so they form a snapshot only if Read returns no error. Corruption is returned as a *DamageError. If salvage
+// finds the trailer damaged, the returned Trailer has no Seqs or End, and counts what was visited.
 func Read(disk dio.FS, name string, options ReadOptions, visit func(*Batch) error) (*Trailer, error) {
 	return read(disk, name, options, func(f *Frame) error {
 		for i := range f.Batches {
@@ -63,16 +61,16 @@ func Read(disk dio.FS, name string, options ReadOptions, visit func(*Batch) erro
 	})
 }
 
-// An Inspector is told what is in a file, in its order, but for damage of the trailer,
-// which comes first. What it is given is its own until it returns.
+// An Inspector receives the content of a file in order, except that damage to the trailer comes first. The arguments
+// are valid only until the callback returns.
 type Inspector struct {
-	Header func(*Header) // unless it is damaged
+	Header func(*Header) // not called for a damaged header
 	Frame  func(*Frame)
-	Damage func(*DamageError) // that within a frame before the frame
+	Damage func(*DamageError) // damage within a frame is reported before the frame
 }
 
-// Inspect goes through a file, around all damage. It changes nothing. A Trailer without
-// Seqs is one that the file does not have; it counts what was found.
+// Inspect scans a file and continues past damage. It changes nothing. If the file has no valid trailer, the returned
+// Trailer has no Seqs and counts what was found.
 func Inspect(disk dio.FS, name string, visit *Inspector) (*Trailer, error) {
 	options := ReadOptions{Salvage: visit.Damage, Checkers: 1, header: visit.Header}
 	return read(disk, name, options, func(f *Frame) error {
@@ -81,59 +79,59 @@ func Inspect(disk dio.FS, name string, visit *Inspector) (*Trailer, error) {
 	})
 }
 
-// A Frame is one of the file's, as it was found.
+// A Frame describes a frame as it was found in the file.
 type Frame struct {
 	Offset  int64
-	Number  uint64         // of the frame
-	First   uint64         // records before it
-	Records int            // in it, as its head says
-	Bytes   int            // of them
-	Batches []Batch        // its whole records: one batch, if there is no damage
-	Damage  []*DamageError // within it
+	Number  uint64         // frame number
+	First   uint64         // number of earlier records in the file
+	Records int            // the count in its header
+	Bytes   int            // total size of its records
+	Batches []Batch        // its valid records; a single batch unless there is damage
+	Damage  []*DamageError // damage within the frame
 
 	sum uint32
-	at  int // of its head, in the span
+	at  int // offset of its header in the span
 }
 
-// A span is a part of the file in memory, and the frames that are whole in it.
+// A span is a part of the file in memory, with the frames that it contains completely.
 type span struct {
-	buffer []byte // of carryBytes and spanBytes, or one frame
-	bytes  []byte // the part of it that is in use
-	offset int64  // of bytes in the file
-	size   int    // of the frames, up to where the next span's begin
-	large  bool   // a frame that is larger than carryBytes has it alone
+	buffer []byte // carryBytes+spanBytes long, or the size of one large frame
+	bytes  []byte // the part of buffer in use
+	offset int64  // file offset of bytes
+	size   int    // bytes up to the start of the next span's first frame
+	large  bool   // the span holds a single frame larger than carryBytes
 	frames []Frame
-	damage []*DamageError // between frames
-	err    error          // of visit, when Parallel
+	damage []*DamageError // damage between frames
+	err    error          // the error from visit, with Parallel
 }
 
-// loader is a goroutine that reads. Nobody gets ahead of the others: nobody could go on
-// if it had all spans.
+// loader is a goroutine that reads spans. A loader cannot run ahead of the others, because the pipeline would deadlock
+// if it took all the spans.
 type loader struct {
-	loaded chan *span // without room
-	err    error      // of the disk, when loaded is closed
+	loaded chan *span // unbuffered
+	err    error      // the I/O error, valid once loaded is closed
 }
 
-// reader reads one file. Goroutines read it, one looks for frames, some check them, and
-// the caller's visits them and gives the spans back. All end when the spans have come by.
+// reader reads one file through a pipeline. The loaders read spans, the scanner finds the frames, the checkers verify
+// them, and the caller's goroutine visits them and recycles the spans. Each stage exits after the last span.
 type reader struct {
 	file    dio.File
 	name    string
 	options ReadOptions
 	visit   func(*Frame) error
-	end     int64 // of the frames, in the file
+	end     int64 // file offset at which the frames end
 	trailer *Trailer
 	damaged bool // some damage was reported
 	done    int64
 	size    int64
-	carry   int // what of a span's buffer is for the beginning of a frame
+	carry   int // space at the start of a span's buffer for a partial frame
 
-	free    chan *span // those that nobody has; all have room in it, and in the next two
+	free    chan *span // idle spans; this channel and the next two have room for all spans
 	found   chan *span
 	checked chan *span
-	large   chan *span // the one for large frames
+	large   chan *span // the span for large frames
 	loaders [loaders]loader
-	active  atomic.Int32 // checkers
+	active  atomic.Int32 // number of running checkers
 	stopped atomic.Bool  // the rest need not be read
 
 	scan scanner
@@ -175,8 +173,8 @@ func read(disk dio.FS, name string, options ReadOptions, visit func(*Frame) erro
 	return r.trailer, nil
 }
 
-// ReadEnds is the trailer of the snapshot name, with its head, and the file's size. It
-// reads nothing of the records. An error of the file is a *DamageError.
+// ReadEnds returns the trailer of the snapshot name, which includes the header, and the file size. It reads no records.
+// Corruption is returned as a *DamageError.
 func ReadEnds(disk dio.FS, name string) (t *Trailer, size int64, err error) {
 	f, err := disk.Open(name, dio.Direct|dio.ReadOnly)
 	if err != nil {
@@ -190,7 +188,7 @@ func ReadEnds(disk dio.FS, name string) (t *Trailer, size int64, err error) {
 	return r.trailer, r.size, nil
 }
 
-// readEnds reads the file's head and its trailer.
+// readEnds reads the file's header and trailer.
 func (r *reader) readEnds() (err error) {
 	if r.size, err = r.file.Size(); err != nil {
 		return err
@@ -215,31 +213,31 @@ func (r *reader) readEnds() (err error) {
 		r.end = offset
 		r.trailer = t
 		if whole && t.Header != header {
-			err = fmt.Errorf("%w: it is that of another file", ErrTrailer)
+			err = fmt.Errorf("%w: the trailer belongs to another file", ErrTrailer)
 		}
 	}
 	if err != nil {
-		r.scan.told = offset
+		r.scan.reportedAt = offset
 		if err := r.report(r.at(offset, -1, err)); err != nil {
 			return err
 		}
 	}
 	r.scan.begin(header, block)
 	switch {
-	case whole && r.trailer != nil && t.Identity != header.Identity: // the frames will tell
+	case whole && r.trailer != nil && t.Identity != header.Identity: // the frames will decide which is right
 	case whole:
-		r.scan.believe(header.Identity)
+		r.scan.setIdentity(header.Identity)
 	case r.trailer != nil:
-		r.scan.believe(t.Identity)
+		r.scan.setIdentity(t.Identity)
 	}
 	r.done = dio.BlockSize + r.size - r.end
 	return nil
 }
 
-// readTrailer is the trailer at offset, where the file is whole.
+// readTrailer reads the trailer at offset, its position in a complete file.
 func (r *reader) readTrailer(offset int64) (*Trailer, error) {
 	if r.size%dio.BlockSize != 0 || offset < dio.BlockSize {
-		return nil, fmt.Errorf("%w: the file is cut off", ErrTrailer)
+		return nil, fmt.Errorf("%w: the file is truncated", ErrTrailer)
 	}
 	b := dio.Aligned(trailerBytes)
 	if _, err := r.file.ReadAt(b, offset); err != nil {
@@ -257,7 +255,7 @@ func (r *reader) start() {
 	r.large = make(chan *span, 1)
 	r.large <- &span{large: true}
 	bytes := int(min(max(r.end-dio.BlockSize, 0), spanBytes+1))
-	if bytes > spanBytes { // there are frames that two spans share
+	if bytes > spanBytes { // frames may cross spans
 		r.carry = carryBytes
 		bytes = carryBytes + spanBytes
 	}
@@ -275,7 +273,7 @@ func (r *reader) start() {
 	}
 }
 
-// release gives a span's memory back to those that read.
+// release returns a span to the loaders.
 func (r *reader) release(s *span) {
 	*s = span{buffer: s.buffer, large: s.large, frames: s.frames[:0]}
 	if s.large {
@@ -285,7 +283,7 @@ func (r *reader) release(s *span) {
 	}
 }
 
-// take reports and visits what is in a span.
+// take reports the damage in a span and visits its frames.
 func (r *reader) take(s *span) error {
 	for _, damage := range s.damage {
 		if err := r.report(damage); err != nil {
@@ -311,8 +309,8 @@ func (r *reader) take(s *span) error {
 	return s.err
 }
 
-// compare holds what was read to what the trailer says, and gives what there is if
-// there is none.
+// compare checks the data read against the trailer. If the file has no matching trailer, it substitutes one that
+// describes what was found.
 func (r *reader) compare() error {
 	s := &r.scan
 	if r.trailer == nil || s.known && r.trailer.Identity != s.identity {
@@ -322,7 +320,7 @@ func (r *reader) compare() error {
 		return nil
 	}
 	if t := r.trailer; !r.damaged && (t.Frames != s.number || t.Records != s.records || t.Bytes != s.bytes || t.sum != s.sum) {
-		return r.report(r.at(r.end, -1, fmt.Errorf("%w: %d frames are there, and were %d", ErrOrder, s.number, t.Frames)))
+		return r.report(r.at(r.end, -1, fmt.Errorf("%w: found %d frames, expected %d", ErrOrder, s.number, t.Frames)))
 	}
 	return nil
 }
@@ -331,7 +329,7 @@ func (r *reader) at(offset int64, record int, err error) *DamageError {
 	return &DamageError{File: r.name, Offset: offset, Record: record, Err: err}
 }
 
-// report is err, unless it is damage that is to be salvaged around.
+// report returns err. When salvaging, it passes damage to Salvage and returns nil instead.
 func (r *reader) report(err error) error {
 	var damage *DamageError
 	if err == nil || r.options.Salvage == nil || !errors.As(err, &damage) || laterVersion(err) {
@@ -342,7 +340,7 @@ func (r *reader) report(err error) error {
 	return nil
 }
 
-// load reads every so many-th span of the file, from the i-th on.
+// load reads span i, and then every span at a stride of loaders.
 func (r *reader) load(i int) {
 	l := &r.loaders[i]
 	defer close(l.loaded)
@@ -359,7 +357,7 @@ func (r *reader) load(i int) {
 	}
 }
 
-// read fills b from offset on. Salvaging, what cannot be read is zero, and damage.
+// read fills b from offset. When salvaging, it zeroes unreadable blocks and records them as damage.
 func (r *reader) read(s *span, b []byte, offset int64) error {
 	n, err := r.file.ReadAt(b, offset)
 	switch {

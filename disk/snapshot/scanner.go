@@ -11,35 +11,35 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// scanner is how far the goroutine has come that looks for frames.
+// scanner is the state of the goroutine that locates frames.
 type scanner struct {
-	header   Header // the file's; of one that is damaged, what is known of it
-	identity uint64
-	known    bool     // the identity is
-	trailer  *Trailer // that was not in its place
-	lost     bool     // behind damage, no frame has been found yet
-	told     int64    // where damage is known to be: a trailer's place; 0: nowhere
+	header     Header // the file header, or what is known of a damaged one
+	identity   uint64
+	known      bool     // identity is valid
+	trailer    *Trailer // a trailer found at an unexpected offset
+	lost       bool     // no frame has been found since the last damage
+	reportedAt int64    // offset of a trailer whose damage has been reported, or 0
 
-	rest  []byte // the beginning of a frame, from the span before
-	large *span  // of a frame that is larger than a span
-	have  int    // bytes of it
+	rest  []byte // the start of a frame, carried over from the previous span
+	large *span  // holds a frame that is larger than a span
+	have  int    // bytes of that frame collected so far
 
-	number  uint64 // of the next frame
-	records uint64 // before it
+	number  uint64 // number of the next frame
+	records uint64 // records before that frame
 	sum     uint32
 
-	frames, total, bytes uint64 // frames, records, and bytes of them that were found
+	frames, total, bytes uint64 // totals of the frames, records and record bytes found
 }
 
-// begin has the scanner begin behind the head, of which block is the bytes.
+// begin starts the scan after the file header. block holds the header's bytes.
 func (c *scanner) begin(header Header, block []byte) {
 	c.header = header
 	c.sum = crc32.Update(0, castagnoli, block[8:12])
 }
 
-// believe has it take frames of this identity for the file's, and no others. Until then
-// it takes the first it finds.
-func (c *scanner) believe(identity uint64) { c.identity, c.known = identity, true }
+// setIdentity makes the scanner accept only frames with this identity. Until it is called, the scanner adopts the
+// identity of the first frame that it finds.
+func (c *scanner) setIdentity(identity uint64) { c.identity, c.known = identity, true }
 
 // run finds the frames, span by span.
 func (r *reader) run() {
@@ -63,14 +63,14 @@ func (r *reader) run() {
 		r.keepRest(s, r.split(s))
 		r.found <- s
 	}
-	for i := range r.loaders { // those that are stopped hand over what they have
+	for i := range r.loaders { // collect the spans of stopped loaders
 		for s := range r.loaders[i].loaded {
 			r.free <- s
 		}
 	}
 }
 
-// keepRest keeps the beginning of a frame that is not whole in s, and takes need bytes.
+// keepRest saves the start of a frame that does not end in s. need is the frame's full size.
 func (r *reader) keepRest(s *span, need int) {
 	c := &r.scan
 	rest := s.bytes[s.size:]
@@ -83,7 +83,7 @@ func (r *reader) keepRest(s *span, need int) {
 	}
 	c.large = <-r.large
 	if len(c.large.buffer) < need {
-		c.large.buffer = nil // first it is the collector's
+		c.large.buffer = nil // lets the garbage collector free the old buffer first
 		c.large.buffer = make([]byte, need)
 	}
 	c.large.offset = s.offset + int64(s.size)
@@ -91,7 +91,7 @@ func (r *reader) keepRest(s *span, need int) {
 	c.have = copy(c.large.bytes, rest)
 }
 
-// extend adds to the frame that is larger than a span what s has of it.
+// extend appends the start of s to the large frame that is being collected.
 func (r *reader) extend(s *span) {
 	c := &r.scan
 	n := copy(c.large.bytes[c.have:], s.bytes)
@@ -105,8 +105,7 @@ func (r *reader) extend(s *span) {
 	}
 }
 
-// split finds the frames that are whole in s. What follows them, if there is anything,
-// is the beginning of one that takes need bytes.
+// split finds the complete frames in s. If a partial frame follows them, it returns that frame's full size.
 func (r *reader) split(s *span) (need int) {
 	for s.size < len(s.bytes) {
 		rest := s.bytes[s.size:]
@@ -116,7 +115,7 @@ func (r *reader) split(s *span) (need int) {
 			err = ErrFrame
 		}
 		if err != nil {
-			if !r.lose(s, offset, err) {
+			if !r.recordDamage(s, offset, err) {
 				return 0
 			}
 			s.size += dio.BlockSize
@@ -133,16 +132,16 @@ func (r *reader) split(s *span) (need int) {
 	return 0
 }
 
-// lose notes damage where a frame should be, and says whether to look for the next.
-func (r *reader) lose(s *span, offset int64, err error) bool {
-	if !r.scan.lost && offset != r.scan.told {
+// recordDamage records damage where a frame was expected, and reports whether to search for the next frame.
+func (r *reader) recordDamage(s *span, offset int64, err error) bool {
+	if !r.scan.lost && offset != r.scan.reportedAt {
 		s.damage = append(s.damage, r.at(offset, -1, err))
 	}
 	r.scan.lost = true
 	return !r.ends(err)
 }
 
-// ends has the rest not read, if the damage err ends Read.
+// ends reports whether the damage err ends Read, and if so stops the pipeline.
 func (r *reader) ends(err error) bool {
 	if r.options.Salvage != nil && !laterVersion(err) {
 		return false
@@ -151,8 +150,8 @@ func (r *reader) ends(err error) bool {
 	return true
 }
 
-// place takes a frame that is whole in s, and says whether to go on: it is the one
-// that is due, or what is missing is to be salvaged around.
+// place accepts a complete frame in s, and reports whether to continue. The scan continues if the frame is the expected
+// one, or if salvage skips the gap.
 func (r *reader) place(s *span, f *frame, offset int64) bool {
 	c := &r.scan
 	head := s.bytes[s.size:]
@@ -161,17 +160,17 @@ func (r *reader) place(s *span, f *frame, offset int64) bool {
 			c.trailer = t
 			return true
 		}
-		return r.lose(s, offset, ErrFrame)
+		return r.recordDamage(s, offset, ErrFrame)
 	}
 	if due := f.number == c.number && f.first == c.records; !due && (!c.lost || f.number < c.number) {
-		err := fmt.Errorf("%w: frame %d, where %d is due", ErrOrder, f.number, c.number)
+		err := fmt.Errorf("%w: found frame %d, expected frame %d", ErrOrder, f.number, c.number)
 		s.damage = append(s.damage, r.at(offset, -1, err))
 		if r.ends(err) {
 			return false
 		}
 	}
 	c.lost = false
-	c.believe(f.identity)
+	c.setIdentity(f.identity)
 	c.number, c.records = f.number+1, f.first+uint64(f.records)
 	c.sum = addFrame(c.sum, head)
 	c.frames++
@@ -183,7 +182,7 @@ func (r *reader) place(s *span, f *frame, offset int64) bool {
 	return true
 }
 
-// runChecks checks spans, until there are no more.
+// runChecks verifies spans until there are no more.
 func (r *reader) runChecks() {
 	for s := range r.found {
 		for i := range s.frames {
@@ -203,11 +202,10 @@ func (r *reader) runChecks() {
 	}
 }
 
-// check looks at each record of a frame, at the frame's checksum, and at what is
-// behind the records.
+// check verifies each record of a frame, the frame's checksum, and the padding.
 func (r *reader) check(s *span, f *Frame) {
 	body := s.bytes[f.at+frameHead:][:f.Bytes]
-	at, from, count, begin := 0, 0, 0, 0 // the record's place, and that of the first whole one
+	at, from, count, begin := 0, 0, 0, 0 // offset and index of the current record and of the batch's first record
 	for count < f.Records {
 		_, n, err := record.Parse(body[at:])
 		if err == nil {
@@ -234,8 +232,8 @@ func (r *reader) check(s *span, f *Frame) {
 	}
 }
 
-// batch adds count records, from the frame's record first on, which stand in the
-// frame's bytes from from to to.
+// batch adds a Batch of count records, which occupy body[from:to]. first is the index of the first of them in the
+// frame.
 func (f *Frame) batch(body []byte, from, to, count, first int) {
 	if count > 0 {
 		f.Batches = append(f.Batches, Batch{
@@ -244,8 +242,8 @@ func (f *Frame) batch(body []byte, from, to, count, first int) {
 	}
 }
 
-// skip is the length of the damaged record at the beginning of src, if it leads to a
-// whole record, or to the end behind the last; else 0.
+// skip returns the length of the damaged record at the start of src, if that length leads to a valid record or, for the
+// last record, to the end. Otherwise it returns 0.
 func skip(src []byte, last bool) (n int) {
 	if len(src) < 8 {
 		return 0
@@ -263,7 +261,7 @@ func skip(src []byte, last bool) (n int) {
 	return int(size)
 }
 
-// laterVersion says whether err is no damage, but what a later version has written.
+// laterVersion reports whether err is caused by a later version's format rather than by damage.
 func laterVersion(err error) bool {
 	return errors.Is(err, ErrVersion) || errors.Is(err, effectlog.ErrVersion)
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-const benchBytes = 512 << 20 // of records, in a snapshot
+const benchBytes = 512 << 20 // total size of a snapshot's records
 
-// benchChunk is count records of this value's size.
+// benchChunk returns count records with values of valueLen bytes.
 func benchChunk(count, valueLen int) (b []byte) {
 	r := record.Record{Kind: record.KindSet, Key: []byte("key:0123456789"), Value: bytes.Repeat([]byte("v"), valueLen)}
 	for i := range count {
@@ -37,7 +37,7 @@ func benchWrite(b *testing.B, disk dio.FS, chunk []byte, count int) {
 	}
 }
 
-// The product's disk is that of TMPDIR.
+// BenchmarkWrite writes to the disk that holds TMPDIR.
 func BenchmarkWrite(b *testing.B) {
 	disk, err := dio.Folder(b.TempDir())
 	if err != nil {
@@ -82,7 +82,7 @@ func BenchmarkRead(b *testing.B) {
 	}
 }
 
-// BenchmarkCheck is what checking alone costs, on one processor.
+// BenchmarkCheck measures verification alone, on one processor.
 func BenchmarkCheck(b *testing.B) {
 	chunk := benchChunk(7000, 100)
 	w := &Writer{}

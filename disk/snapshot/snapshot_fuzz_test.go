@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// FuzzRead: whatever is done to a file's bytes, Read ends, and what it visits are whole
-// records; without Salvage it takes no file that is not as it was written.
+// FuzzRead checks that Read terminates on any corrupted file and visits only valid records. Without Salvage it must
+// reject every modified file.
 func FuzzRead(f *testing.F) {
 	disk := diotest.New()
 	if err := write(disk, 1, 7, Options{}); err != nil {
@@ -29,8 +29,8 @@ func FuzzRead(f *testing.F) {
 	file.ReadAt(whole, 0)
 	f.Add([]byte{}, uint32(0), false)
 	f.Add([]byte{0, 0x10, 12, 200, 0, 0x10, 16, 3}, uint32(0), true) // a frame's size and identity
-	f.Add([]byte{0, 0, 24, 1}, uint32(0), true)                      // the identity in the head
-	f.Add([]byte{0, 0x10, 40, 9}, uint32(9000), true)                // a frame's records, in a file cut off
+	f.Add([]byte{0, 0, 24, 1}, uint32(0), true)                      // the identity in the file header
+	f.Add([]byte{0, 0x10, 40, 9}, uint32(9000), true)                // a frame's record count, in a truncated file
 	f.Fuzz(func(t *testing.T, changes []byte, size uint32, resealed bool) {
 		b := slices.Clone(whole)
 		if size > 0 {
@@ -53,7 +53,7 @@ func FuzzRead(f *testing.F) {
 			var damage *DamageError
 			switch {
 			case err == nil && options.Salvage == nil && !resealed && !bytes.Equal(b, whole):
-				t.Fatal("another file is taken for whole")
+				t.Fatal("a modified file was accepted")
 			case err == nil && trailer == nil, err != nil && !errors.As(err, &damage):
 				t.Fatal(err)
 			case err != nil && options.Salvage != nil && !laterVersion(err):
@@ -64,7 +64,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// resealAll gives the head, and all heads of frames, their checksums again.
+// resealAll recomputes the checksums of the file header and all frame headers.
 func resealAll(b []byte) {
 	if len(b) >= dio.BlockSize {
 		reseal(b[:dio.BlockSize])

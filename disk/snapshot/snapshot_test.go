@@ -17,9 +17,9 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata/*.txt anew")
+var rewrite = flag.Bool("rewrite", false, "regenerate testdata/*.txt")
 
-// sample is record number i of a snapshot of this seed.
+// sample returns record i of the snapshot for a seed.
 func sample(seed, i int) record.Record {
 	r := record.Record{
 		Kind:  record.KindSet,
@@ -33,7 +33,7 @@ func sample(seed, i int) record.Record {
 	return r
 }
 
-// records are those from number from on, as bytes.
+// records returns count encoded records, starting with number from.
 func records(seed, from, count int) (b []byte) {
 	for i := range count {
 		r := sample(seed, from+i)
@@ -42,7 +42,7 @@ func records(seed, from, count int) (b []byte) {
 	return b
 }
 
-// sequences are those of the slots, of this seed.
+// sequences returns the slots' sequence numbers for a seed.
 func sequences(seed int) []uint64 {
 	seqs := make([]uint64, Slots)
 	for i := range seqs {
@@ -65,7 +65,7 @@ func write(disk dio.FS, seed, frames int, options Options) error {
 			b := records(seed, i*10+6, 4)
 			err = w.AppendPieces([][]byte{b[:7], nil, b[7:90], b[90:]}, 4)
 		}
-		w.endFrame() // earlier than a full stage would
+		w.endFrame() // ends the frame before the stage is full
 		if i%3 == 2 {
 			w.handOver()
 		}
@@ -79,12 +79,12 @@ func write(disk dio.FS, seed, frames int, options Options) error {
 	return errors.Join(err, w.Abandon())
 }
 
-// sameAs reads a snapshot, and says what is not as write made it.
+// sameAs reads a snapshot, and returns an error if it differs from what write produced.
 func sameAs(disk dio.FS, name string, seed, frames int, options ReadOptions) error {
 	had := map[uint64][]byte{}
 	t, err := Read(disk, name, options, func(b *Batch) error {
 		if had[b.First] != nil {
-			return fmt.Errorf("record %d came twice", b.First)
+			return fmt.Errorf("record %d was visited twice", b.First)
 		}
 		had[b.First] = bytes.Clone(b.Records)
 		return nil
@@ -99,11 +99,11 @@ func sameAs(disk dio.FS, name string, seed, frames int, options ReadOptions) err
 	want := records(seed, 0, frames*10)
 	switch {
 	case !bytes.Equal(all, want):
-		return fmt.Errorf("%d bytes of records, wanted %d of others", len(all), len(want))
+		return fmt.Errorf("wrong records: got %d bytes, want %d", len(all), len(want))
 	case t.Begin != record.Group(seed*100), t.End != t.Begin+7, t.CreatedMS != int64(seed)*1000,
 		!slices.Equal(t.Seqs, sequences(seed)), t.Records != uint64(frames*10), t.Bytes != uint64(len(want)):
 		t.Seqs = nil
-		return fmt.Errorf("another trailer: %+v", t)
+		return fmt.Errorf("wrong trailer: %+v", t)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func wantNames(t *testing.T, disk dio.FS, want ...string) {
 	}
 }
 
-// Records of all sizes, which fill stages, are as large as one, or larger than a span.
+// TestSizes covers records of all sizes: filling a stage, as large as a stage, and larger than a span.
 func TestSizes(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	must(t, err)
@@ -175,7 +175,7 @@ func TestSizes(t *testing.T) {
 	sizes := []int{1, 4000, stageBytes - 2*frameHead, stageBytes - frameHead - 24, stageBytes - frameHead - 23, 100, stageBytes, 5 << 20,
 		spanBytes - 100, 1, 9 << 20, 20, 20, 700_000, 700_000, 12 << 20, 3 << 20}
 	for i := range 30 {
-		sizes = append(sizes, 600_000+10_000*i) // one in a frame, which two spans may share
+		sizes = append(sizes, 600_000+10_000*i) // one per frame, which may cross two spans
 	}
 	for i, size := range sizes {
 		r := record.Record{Kind: record.KindSet, Stamp: uint64(i), Value: bytes.Repeat([]byte{byte(i)}, size)}
@@ -186,7 +186,7 @@ func TestSizes(t *testing.T) {
 	must(t, w.Publish())
 	whole := readFile(t, disk, fileName(1))
 	for _, parallel := range []bool{false, true} {
-		seen := make([]int, len(sizes)) // each by one goroutine
+		seen := make([]int, len(sizes)) // each element is written by one goroutine
 		done := int64(0)
 		options := ReadOptions{Checkers: 3, Parallel: parallel, Progress: func(n, total int64) {
 			if n < done || n > total {
@@ -202,7 +202,7 @@ func TestSizes(t *testing.T) {
 					return err
 				}
 				if !bytes.Equal(r.Value, bytes.Repeat([]byte{byte(r.Stamp)}, len(r.Value))) {
-					return errors.New("another value")
+					return errors.New("wrong value")
 				}
 				seen[r.Stamp] = len(r.Value)
 				rest = rest[n:]
@@ -220,7 +220,7 @@ func TestSizes(t *testing.T) {
 		}})
 		must(t, err)
 		if info := readSize(t, disk, fileName(1)); done != info {
-			t.Errorf("%d of %d bytes were told of", done, info)
+			t.Errorf("progress reported %d of %d bytes", done, info)
 		}
 	}
 }
@@ -235,7 +235,7 @@ func readSize(t *testing.T, disk dio.FS, name string) int64 {
 	return size
 }
 
-// What is not as the methods want it is refused, and changes nothing.
+// Invalid calls are rejected and change nothing.
 func TestRefused(t *testing.T) {
 	disk := diotest.New()
 	w, err := Create(disk, ".", Options{Begin: 9})
@@ -264,7 +264,7 @@ func TestRefused(t *testing.T) {
 	wantNames(t, disk, fileName(1))
 }
 
-// What a process has left that died is ignored, and removed.
+// The temporary file of a crashed process is ignored and removed.
 func TestLeftovers(t *testing.T) {
 	disk := diotest.New()
 	must(t, write(disk, 1, 1, Options{}))
@@ -302,12 +302,12 @@ func TestVisitorFails(t *testing.T) {
 	}
 }
 
-// TestLayout holds the bytes: files of this version must be read for ever.
+// TestLayout pins the bytes of the format, because files of this version must stay readable forever.
 func TestLayout(t *testing.T) {
 	disk := diotest.New()
 	w, err := Create(disk, ".", Options{Begin: 0x0102030405060708, CreatedMS: 0x1112131415161718})
 	must(t, err)
-	w.header.Identity = 0x1122334455667788 // in place of a random one
+	w.header.Identity = 0x1122334455667788 // replaces the random identity
 	w.total.Header = w.header
 	w.header.put(w.stage.bytes)
 	w.total.sum = 0
@@ -337,7 +337,7 @@ func TestLayout(t *testing.T) {
 	}
 }
 
-// dropZeros leaves out the lines of a dump in which there is nothing.
+// dropZeros removes the all-zero lines from a hex dump.
 func dropZeros(dump string) string {
 	var b strings.Builder
 	for line := range strings.Lines(dump) {
@@ -377,7 +377,7 @@ func wantIs(t *testing.T, err, target error) {
 	}
 }
 
-// TestRemoveOlder: the newest stays.
+// RemoveOlder keeps the newest snapshot.
 func TestRemoveOlder(t *testing.T) {
 	disk := diotest.New()
 	if err := RemoveOlder(disk, "."); err != nil {

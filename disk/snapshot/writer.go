@@ -12,41 +12,40 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Options of a Writer.
+// Options configures a Writer.
 type Options struct {
-	// Begin is the group up to which all effects are in the snapshot: the log is played
-	// back on it from the next one on.
+	// Begin is the last group whose effects are all in the snapshot. Replay starts with the next group.
 	Begin record.Group
-	// CreatedMS is the time of it, since 1970.
+	// CreatedMS is the snapshot's time in milliseconds since 1970.
 	CreatedMS int64
-	// Keep is how many older snapshots Publish leaves; 0: 1; below 0: none.
+	// Keep is how many older snapshots Publish keeps. 0 selects one, and a negative value none.
 	Keep int
 }
 
 const (
 	keepDefault = 1
-	// stageBytes is written at once: above it a disk's rate grows no more, nor does it
-	// when the file is allocated ahead. It is also how large a frame of many records grows.
+	// stageBytes is the size of one write. Neither larger writes nor preallocation increase a disk's throughput. It
+	// also limits a frame that collects several appends.
 	stageBytes = 1 << 20
-	// stages: one is filled, one waits, one is written.
+	// stages allows one stage to be filled, one to be queued and one to be written.
 	stages = 3
-	// syncBytes is synced at a time where the page cache is in between, so that Finish
-	// does not have it all to do: 80 ms of a disk that does 100 MB/s.
+	// syncBytes is how much is written between syncs when the file uses the page cache, so that Finish does not have to
+	// flush everything. It takes 80 ms at 100 MB/s.
 	syncBytes = 8 << 20
 )
 
-// state says what may be called.
+// state determines which methods may be called.
 type state uint8
 
 const (
 	stateWriting   state = iota
-	stateFinished        // whole and durable, under the temporary name
+	stateFinished        // complete and durable, under the temporary name
 	statePublished       // under its final name
 	stateOver            // failed or abandoned
 )
 
-// A Writer writes one snapshot. One goroutine uses it; another, of its own, writes to
-// the disk until Finish or Abandon ends it.
+// A Writer writes one snapshot. It is not safe for concurrent use. A background goroutine writes to the disk until
+// Finish or Abandon stops it.
 type Writer struct {
 	disk   dio.FS
 	folder string
@@ -55,38 +54,38 @@ type Writer struct {
 	file   dio.File
 	state  state
 
-	stage  *stage    // that is filled; nil: none
-	frame  frame     // that is open in it
-	at     int       // of its head, in the stage; -1: none is open
-	offset int64     // of the stage in the file
-	total  Trailer   // of the frames so far
+	stage  *stage    // the stage being filled, or nil
+	frame  frame     // the open frame in that stage
+	at     int       // offset of its header in the stage; -1 if no frame is open
+	offset int64     // file offset of the stage
+	total  Trailer   // totals of the frames so far
 	one    [1][]byte // for Append
 
-	free   chan *stage // all stages have room in both: nobody waits to send
+	free   chan *stage // free and full have room for all stages, so a send never blocks
 	full   chan *stage
-	ended  chan struct{} // the writing goroutine has
+	ended  chan struct{} // closed when the background goroutine has exited
 	failed atomic.Pointer[error]
 
-	// The writing goroutine's, until it has ended.
+	// These fields belong to the background goroutine until it exits.
 	unsynced int64 // bytes
-	closed   bool  // the file is
-	removed  bool  // it has its temporary name no more
+	closed   bool  // the file is closed
+	removed  bool  // the temporary name no longer exists
 }
 
-// A stage is a part of the file that is made in memory.
+// A stage is a write buffer for a part of the file.
 type stage struct {
 	bytes  []byte
 	used   int
 	offset int64
 }
 
-// Create begins a snapshot in folder, under a temporary name, and removes what others
-// have left there: one Writer at a time writes in a folder.
+// Create starts a snapshot in folder under a temporary name, and removes the temporary files of earlier attempts. Only
+// one Writer at a time may use a folder.
 func Create(disk dio.FS, folder string, options Options) (*Writer, error) {
 	if err := RemoveLeftovers(disk, folder); err != nil {
 		return nil, err
 	}
-	// One whose head is damaged is mended by a new one.
+	// A snapshot with a damaged header does not prevent a new one, which replaces it.
 	if _, newest, _, err := Newest(disk, folder); err == nil && newest.Begin > options.Begin {
 		return nil, ErrGroup
 	}
@@ -121,7 +120,7 @@ func Create(disk dio.FS, folder string, options Options) (*Writer, error) {
 	return w, nil
 }
 
-// begin makes the file, with its head.
+// begin creates the file and writes its header.
 func (w *Writer) begin() (err error) {
 	if w.file, err = w.disk.Open(w.name(), dio.New|dio.Direct); err != nil {
 		return err
@@ -135,16 +134,16 @@ func (w *Writer) begin() (err error) {
 	return err
 }
 
-// name is the file's, until it is published.
+// name returns the file's temporary name.
 func (w *Writer) name() string { return path.Join(w.folder, tempName(w.header.Serial)) }
 
-// run writes what is full. It ends when full is closed.
+// run writes the full stages until the channel is closed.
 func (w *Writer) run() {
 	defer close(w.ended)
 	for s := range w.full {
 		if w.failure() == nil {
 			if err := w.write(s); err != nil {
-				// Now, and not when somebody asks: the log may need the room.
+				// Remove the file immediately, because the log may need the space.
 				w.fail(errors.Join(err, w.remove()))
 			}
 		}
@@ -165,13 +164,13 @@ func (w *Writer) write(s *stage) error {
 	return w.file.Sync()
 }
 
-// remove closes the file, and gives its room back.
+// remove closes and deletes the file.
 func (w *Writer) remove() (err error) {
 	if !w.closed {
 		w.closed = true
 		err = w.file.Close()
 	}
-	if w.removed { // another Writer's may have the name by now
+	if w.removed { // another Writer may be using the name by now
 		return err
 	}
 	removal := w.disk.Remove(w.name())
@@ -191,7 +190,7 @@ func (w *Writer) failure() error {
 	return nil
 }
 
-// refuse is the error if w is not in this state, or has failed.
+// refuse returns an error if w has failed or is not in the state want.
 func (w *Writer) refuse(want state) error {
 	switch err := w.failure(); {
 	case err != nil:
@@ -204,10 +203,9 @@ func (w *Writer) refuse(want state) error {
 	return ErrOver
 }
 
-// Append adds count whole records (record.Append): 8 MiB, or one record. They
-// are copied. For each MiB of them it waits for at most one write of a MiB, and a sync
-// of 8 MiB where there is no direct I/O. After an error, other than ErrRecords, the file
-// is gone: there is nothing left but Abandon.
+// Append copies count complete records (see record.Append) into the snapshot. They must total at most 8 MiB, or be a
+// single record. For each MiB it waits for at most one write of 1 MiB, and without direct I/O also for a sync of 8 MiB.
+// After any error other than ErrRecords the file has been removed, and only Abandon may be called.
 func (w *Writer) Append(records []byte, count int) error {
 	w.one[0] = records
 	err := w.AppendPieces(w.one[:], count)
@@ -215,7 +213,7 @@ func (w *Writer) Append(records []byte, count int) error {
 	return err
 }
 
-// AppendPieces is Append of records whose bytes lie in pieces.
+// AppendPieces is like Append, for records whose bytes are split across pieces.
 func (w *Writer) AppendPieces(pieces [][]byte, count int) error {
 	if err := w.refuse(stateWriting); err != nil {
 		return err
@@ -251,8 +249,8 @@ func (w *Writer) AppendPieces(pieces [][]byte, count int) error {
 	return nil
 }
 
-// beginFrame opens a frame that takes size bytes: in the open stage if they fit, or
-// if they fit in none.
+// beginFrame opens a frame for size bytes. It uses the current stage if they fit in it, or if they are too large for
+// any stage.
 func (w *Writer) beginFrame(size int) {
 	room := stageBytes - w.stage.used
 	if room < frameHead || frameHead+size > room && frameHead+size <= stageBytes {
@@ -263,7 +261,7 @@ func (w *Writer) beginFrame(size int) {
 	w.stage.used += frameHead
 }
 
-// endFrame closes the frame that is open.
+// endFrame closes the open frame.
 func (w *Writer) endFrame() {
 	if w.at < 0 {
 		return
@@ -272,7 +270,7 @@ func (w *Writer) endFrame() {
 	w.pad()
 }
 
-// putHead puts the open frame's head, and counts it.
+// putHead encodes the open frame's header and adds the frame to the totals.
 func (w *Writer) putHead() {
 	head := w.stage.bytes[w.at:][:frameHead]
 	w.frame.put(head)
@@ -283,14 +281,14 @@ func (w *Writer) putHead() {
 	w.at = -1
 }
 
-// pad puts zeros up to where a frame may begin.
+// pad appends zeros up to the next block boundary.
 func (w *Writer) pad() {
 	end := (w.stage.used + dio.BlockSize - 1) &^ (dio.BlockSize - 1)
 	clear(w.stage.bytes[w.stage.used:end])
 	w.stage.used = end
 }
 
-// putLarge puts a frame that is larger than a stage, whose checksums are known.
+// putLarge writes a frame that is larger than a stage. Its checksums must have been computed.
 func (w *Writer) putLarge(pieces [][]byte) {
 	w.putHead()
 	for _, piece := range pieces {
@@ -306,7 +304,7 @@ func (w *Writer) putLarge(pieces [][]byte) {
 	w.pad()
 }
 
-// handOver has the stage written, and takes another one.
+// handOver queues the stage for writing and takes a free one.
 func (w *Writer) handOver() {
 	if w.stage.used > 0 {
 		w.stage.offset = w.offset
@@ -316,12 +314,12 @@ func (w *Writer) handOver() {
 	}
 }
 
-// take waits for a stage: no longer than one of them is written.
+// take waits for a free stage, which takes at most one write.
 func (w *Writer) take() { w.stage = <-w.free }
 
-// Finish adds the trailer and makes everything durable, still under the temporary name.
-// No effect in the snapshot is of a group above end; seqs are the last sequences of
-// the 16,384 slots, not below those of any record in it.
+// Finish appends the trailer and makes the file durable, still under its temporary name. The snapshot must contain no
+// effect of a group after end. seqs holds the last sequence number of each of the 16,384 slots, and no record may have
+// a higher one.
 func (w *Writer) Finish(end record.Group, seqs []uint64) error {
 	if err := w.refuse(stateWriting); err != nil {
 		return err
@@ -338,7 +336,7 @@ func (w *Writer) Finish(end record.Group, seqs []uint64) error {
 	}
 	w.total.End, w.total.Seqs = end, seqs
 	w.total.put(w.stage.bytes[w.stage.used:])
-	w.total.Seqs = nil // the caller's
+	w.total.Seqs = nil // the slice belongs to the caller
 	w.stage.used += trailerBytes
 	w.handOver()
 	w.end()
@@ -356,19 +354,19 @@ func (w *Writer) Finish(end record.Group, seqs []uint64) error {
 	return w.refuse(stateFinished)
 }
 
-// end waits for the goroutine that writes.
+// end stops the background goroutine and waits for it.
 func (w *Writer) end() {
 	close(w.full)
 	<-w.ended
 	w.stage = nil
 	for range stages - 1 {
-		<-w.free // the memory is the collector's
+		<-w.free // lets the garbage collector free the stage
 	}
 }
 
-// Publish gives the snapshot its final name, durably, and only then removes older
-// ones. After ErrNotRemoved it is published; after another error it is not, and gone,
-// or it is found in its place after a crash, whole: the log is to be kept as it is.
+// Publish durably renames the snapshot to its final name, and then removes older snapshots. After ErrNotRemoved the
+// snapshot is published. After any other error it has been removed, although a crash may bring it back intact, and the
+// caller must keep the log.
 func (w *Writer) Publish() error {
 	if err := w.refuse(stateFinished); err != nil {
 		return err
@@ -390,8 +388,8 @@ func (w *Writer) Publish() error {
 	return nil
 }
 
-// Abandon removes the snapshot, unless it is published. It may be called at any time
-// after Create, and after an error again.
+// Abandon removes the snapshot unless it is published. It may be called at any time after Create, and may be retried
+// after an error.
 func (w *Writer) Abandon() error {
 	switch w.state {
 	case statePublished:
