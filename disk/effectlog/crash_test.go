@@ -12,15 +12,15 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-const crashGroups = 40 // with rotations
+const crashGroups = 40 // enough to rotate segments
 
-// promised is what a session was told.
+// promised holds what the Writer guaranteed to a session.
 type promised struct {
 	durable   Group
-	forgotten Group // a snapshot has it
+	forgotten Group // replaced by a snapshot
 }
 
-// A session writes, syncs now and then, forgets, and closes.
+// session writes groups, syncs periodically, calls Forget, and closes the log.
 func session(disk *diotest.FS, tail *Tail, every int, options Options) (p promised, err error) {
 	p.durable = tail.Group
 	w, err := NewWriter(disk, ".", tail, options)
@@ -53,22 +53,21 @@ func session(disk *diotest.FS, tail *Tail, every int, options Options) (p promis
 	return p, err
 }
 
-// The writer dies at each of its calls, and the machine with it, tearing what was not
-// synced in each way. All that was durable is there, as whole groups; the log goes on
-// behind it; and a second death while it is mended changes nothing.
+// TestCrash crashes the machine at each I/O call of the writer, with every kind of torn write. All durable groups must
+// survive intact, the log must accept further writes, and a second crash during the repair must change nothing.
 func TestCrash(t *testing.T) {
 	stride := 1
 	if !testenv.Long() || invariant.On {
-		stride = 7 // the race detector makes it 100 s, and there is one goroutine
+		stride = 7 // the full run takes 100 s with the race detector, and has only one goroutine
 	}
 	overwrite, beside, large := small, small, small
-	large.SegmentBytes *= 24 // than which the disk is smaller
+	large.SegmentBytes *= 24 // larger than the disk
 	overwrite.Overwrite = true
-	beside.inline = false // calls are in no certain order
+	beside.inline = false // the order of calls is not deterministic
 	for name, kind := range map[string]struct {
 		every, stride int
 		options       Options
-		space         int64 // of the disk; 0: without end
+		space         int64 // disk size; 0 for unlimited
 	}{
 		"always": {1, 1, small, 0}, "now and then": {7, 2, small, 0},
 		"overwriting": {2, 5, overwrite, 0}, "a goroutine": {1, 7, beside, 0},
@@ -101,7 +100,7 @@ func crashes(t *testing.T, every, stride int, options Options, space int64) {
 	}
 }
 
-// recovers crashes the disk, and mends and prolongs the log.
+// recovers crashes the disk, and then repairs and extends the log.
 func recovers(disk *diotest.FS, tear diotest.Tear, p promised, twice bool) error {
 	after := disk.Crash(tear)
 	after.SetSpace(0)
@@ -110,7 +109,7 @@ func recovers(disk *diotest.FS, tear diotest.Tear, p promised, twice bool) error
 		return err
 	}
 	if last < lastOf(p.durable) {
-		return fmt.Errorf("up to %d, although %d was durable", last, p.durable)
+		return fmt.Errorf("read up to group %d, although %d was durable", last, p.durable)
 	}
 	if twice {
 		if err := recoversTwice(after, tear, tail, p.forgotten); err != nil {
@@ -120,9 +119,9 @@ func recovers(disk *diotest.FS, tear diotest.Tear, p promised, twice bool) error
 	return prolongs(after, tail, p.forgotten)
 }
 
-// recoversTwice dies at each call of Repair and of the first groups after it.
+// recoversTwice crashes again at each call of Repair and of the first writes after it.
 func recoversTwice(disk *diotest.FS, tear diotest.Tear, tail *Tail, forgotten Group) error {
-	none := diotest.Tears(0)[2] // kept: a copy
+	none := diotest.Tears(0)[2] // this tear keeps everything, so Crash makes a copy
 	for n := 1; ; n++ {
 		again := disk.Crash(none)
 		again.StopAt(n)
@@ -152,9 +151,9 @@ func recoversTwice(disk *diotest.FS, tear diotest.Tear, tail *Tail, forgotten Gr
 	}
 }
 
-// prolongs mends the log, writes to it, and reads it all.
+// prolongs repairs the log, appends to it, and reads it back.
 func prolongs(disk *diotest.FS, tail *Tail, forgotten Group) error {
-	for range 2 { // the second time there is nothing to do
+	for range 2 { // the second Repair has nothing to do
 		if err := Repair(disk, ".", tail); err != nil {
 			return err
 		}
@@ -166,7 +165,7 @@ func prolongs(disk *diotest.FS, tail *Tail, forgotten Group) error {
 	if err := writeGroups(w, tail.Group+1, tail.Group+3); err != nil {
 		return err
 	}
-	if err := Repair(disk, ".", tail); err != nil { // too late for anything
+	if err := Repair(disk, ".", tail); err != nil { // a late Repair must have no effect
 		return err
 	}
 	if err := w.Close(); err != nil {
@@ -174,13 +173,13 @@ func prolongs(disk *diotest.FS, tail *Tail, forgotten Group) error {
 	}
 	end, last, err := readAll(disk, ReadOptions{After: forgotten})
 	if err == nil && (last != lastOf(tail.Group+3) || end.Torn != nil) {
-		err = fmt.Errorf("prolonged to %d, up to %d, torn: %v", tail.Group+3, last, end.Torn)
+		err = fmt.Errorf("extended to group %d, read up to %d, torn: %v", tail.Group+3, last, end.Torn)
 	}
 	return err
 }
 
-// A process dies when a segment has its end, which is not durable, and the next process
-// goes on behind it: that end must be durable before.
+// The process dies after writing a segment's end frame but before syncing it. The next process must sync that frame
+// before it continues.
 func TestEndedAndNotDurable(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -207,8 +206,8 @@ func TestEndedAndNotDurable(t *testing.T) {
 	}
 }
 
-// All but the segment that was made ahead is forgotten, and the process dies: there is
-// nothing to repair, and the log goes on with the number of that one.
+// The process dies after all segments except a preallocated one have been deleted. There is nothing to repair, and the
+// log reuses that segment's number.
 func TestOnlyBlank(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -219,7 +218,7 @@ func TestOnlyBlank(t *testing.T) {
 		must(t, w.Sync())
 	}
 	begun := w.Stats().Begun
-	must(t, w.begin(last+1)) // as the next group does, before it is written
+	must(t, w.begin(last+1)) // as the next group would, before it is written
 	must(t, w.Forget(last))
 	for range 2 {
 		tail, err := Read(disk, ".", ReadOptions{After: last}, wholeRecords)
@@ -230,7 +229,7 @@ func TestOnlyBlank(t *testing.T) {
 		must(t, Repair(disk, ".", tail))
 		w = start(t, disk, tail)
 		if w.segment.serial != begun+1 || w.Stats().Begun != begun {
-			t.Errorf("goes on in segment %d, begun %d", w.segment.serial, w.Stats().Begun)
+			t.Errorf("continued in segment %d, begun %d", w.segment.serial, w.Stats().Begun)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// damaged is a log with one bit flipped.
+// damaged returns a copy of the log with one bit flipped.
 func damaged(t *testing.T, disk *diotest.FS, name string, offset int64, bit int) *diotest.FS {
 	t.Helper()
 	kept := diotest.Tears(0)[2]
@@ -23,7 +23,7 @@ func damaged(t *testing.T, disk *diotest.FS, name string, offset int64, bit int)
 	return after
 }
 
-// flip turns a bit around.
+// flip inverts one bit of a file.
 func flip(t *testing.T, disk *diotest.FS, name string, offset int64, bit int) {
 	t.Helper()
 	f, err := disk.Open(name, 0)
@@ -34,12 +34,11 @@ func flip(t *testing.T, disk *diotest.FS, name string, offset int64, bit int) {
 	must(t, second(f.WriteAt(b, offset)))
 }
 
-// maxSample is more than a record of the tests' takes, or what is behind a frame's last.
+// maxSample exceeds the size of any test record, and of a frame's padding.
 const maxSample = 4200
 
-// Every flipped bit of a log that was closed is noticed, and the error says where it
-// is, to the frame or record. Salvaging, every other record is there, or, where it is a
-// frame's head or a record's length that is damaged, what is in other frames.
+// Every flipped bit in a closed log is detected, and the error identifies the frame or record. Salvage recovers all
+// other records or, if a frame header or a record's length is damaged, all other frames.
 func TestBitFlips(t *testing.T) {
 	trials := 10_000
 	if !testenv.Long() || invariant.On {
@@ -50,7 +49,7 @@ func TestBitFlips(t *testing.T) {
 	for group := Group(1); group <= 90; group++ {
 		must(t, w.Write(group, chunksOf(group)))
 		if group%4 == 0 {
-			must(t, w.Flush()) // frames of several groups, of one, and of a part of one
+			must(t, w.Flush()) // gives frames with several groups, one group, and part of a group
 		}
 	}
 	must(t, w.Close())
@@ -73,28 +72,28 @@ func TestBitFlips(t *testing.T) {
 		if damage.File != file.Name() || damage.Offset > offset || damage.Offset < offset-frameHead-maxSample {
 			t.Fatalf("%s, offset %d, bit %d: found at %v", file.Name(), offset, bit, damage)
 		}
-		lost, told := salvage(t, disk)
+		lost, reported := salvage(t, disk)
 		most := 0
 		for _, f := range frames {
 			if f.File == file.Name() && f.Offset <= offset && offset < f.Offset+f.Bytes {
 				most = f.Records
 				if damage.Record >= 0 && offset-damage.Offset >= 8 {
-					most = 1 // its length is believed
+					most = 1 // the record's length is intact
 				}
 				if offset-f.Offset >= frameHead && damage.Record < 0 {
-					most = 0 // behind the records
+					most = 0 // in the padding
 				}
 			}
 		}
-		if lost > most || damage.Record >= 0 && lost == 0 || told > 1 {
-			t.Fatalf("%s, offset %d, bit %d: %d records are lost of at most %d, told %d times: %v", file.Name(), offset, bit, lost, most, told, damage)
+		if lost > most || damage.Record >= 0 && lost == 0 || reported > 1 {
+			t.Fatalf("%s, offset %d, bit %d: lost %d records, want at most %d; damage reported %d times: %v", file.Name(), offset, bit, lost, most, reported, damage)
 		}
-		flip(t, disk, file.Name(), offset, bit) // back
+		flip(t, disk, file.Name(), offset, bit) // restore the bit
 	}
 }
 
-// A flipped bit of a log whose writer was interrupted, all of it durable and noted, is
-// noticed as well, or it lies where nothing of the log is: then all is there.
+// In an interrupted log that is fully durable and noted, a flipped bit is either detected or in unused space, where it
+// loses nothing.
 func TestBitFlipsInterrupted(t *testing.T) {
 	trials := 3_000
 	if !testenv.Long() || invariant.On {
@@ -103,7 +102,7 @@ func TestBitFlipsInterrupted(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
 	for group := Group(1); group <= 90 || w.spare == nil; group++ {
-		must(t, w.Write(group, chunksOf(min(group, 90)))) // with a segment made ahead
+		must(t, w.Write(group, chunksOf(min(group, 90)))) // includes a preallocated segment
 		must(t, w.Sync())
 	}
 	must(t, w.Note())
@@ -131,12 +130,12 @@ func TestBitFlipsInterrupted(t *testing.T) {
 		case err == nil:
 			harmless++
 		}
-		flip(t, disk, file.Name(), offset, bit) // back
+		flip(t, disk, file.Name(), offset, bit) // restore the bit
 	}
 	t.Logf("%d of %d were harmless", harmless, trials)
 }
 
-// salvaged is all the records that salvage finds.
+// salvaged returns all records that salvage finds.
 func salvaged(t *testing.T, disk dio.FS) (records []string) {
 	t.Helper()
 	_, err := Read(disk, ".", ReadOptions{Salvage: func(d *DamageError) { t.Error(d) }}, func(b *Batch) error {
@@ -147,7 +146,7 @@ func salvaged(t *testing.T, disk dio.FS) (records []string) {
 	return records
 }
 
-// framesOf is all frames of a log.
+// framesOf returns all frames of a log.
 func framesOf(t *testing.T, disk dio.FS) (frames []Frame) {
 	t.Helper()
 	_, err := Inspect(disk, ".", "", &Inspector{
@@ -159,36 +158,35 @@ func framesOf(t *testing.T, disk dio.FS) (frames []Frame) {
 	return frames
 }
 
-// salvage is how many of the records of 90 groups are not there as they were written,
-// and how often damage is told.
-func salvage(t *testing.T, disk dio.FS) (lost, told int) {
+// salvage returns how many records of the 90 groups are lost, and how often damage was reported.
+func salvage(t *testing.T, disk dio.FS) (lost, reported int) {
 	t.Helper()
 	var got []string
 	all := all90()
-	_, err := Read(disk, ".", ReadOptions{Salvage: func(*DamageError) { told++ }, chunk: 8 << 10}, func(b *Batch) error {
+	_, err := Read(disk, ".", ReadOptions{Salvage: func(*DamageError) { reported++ }, chunk: 8 << 10}, func(b *Batch) error {
 		records := recordsIn(b.Records)
 		if len(records) != b.Count {
-			t.Errorf("%d records in place of %d", len(records), b.Count)
+			t.Errorf("got %d records, want %d", len(records), b.Count)
 		}
 		got = append(got, records...)
 		return nil
 	})
 	must(t, err)
 	lost = len(all) - len(got)
-	if told == 0 && lost > 0 {
-		t.Error("nothing was said to be salvaged around")
+	if reported == 0 && lost > 0 {
+		t.Error("no damage was reported")
 	}
-	for _, record := range got { // what is there is so in the order in which it was written
+	for _, record := range got { // the surviving records must be in the order in which they were written
 		i := slices.Index(all, record)
 		if i < 0 {
-			t.Fatal("a record that nobody has written, or in another order")
+			t.Fatal("found a record that was never written, or is out of order")
 		}
 		all = all[i+1:]
 	}
-	return lost, told
+	return lost, reported
 }
 
-// all90 is every record of 90 groups.
+// all90 returns every record of the 90 groups.
 var all90 = sync.OnceValue(func() (all []string) {
 	for group := Group(1); group <= 90; group++ {
 		all = append(all, recordsIn(content(group))...)
@@ -196,7 +194,7 @@ var all90 = sync.OnceValue(func() (all []string) {
 	return all
 })
 
-// recordsIn is each of the records.
+// recordsIn splits b into records.
 func recordsIn(b []byte) (records []string) {
 	for len(b) > 0 {
 		_, _, n := record.Peek(b)
@@ -206,8 +204,7 @@ func recordsIn(b []byte) (records []string) {
 	return records
 }
 
-// A log that was not closed has a torn end, if it is behind what was durable; a place
-// before that is damage.
+// In a log that was not closed, corruption after the durable groups is a torn end. Corruption within them is damage.
 func TestTornOrDamaged(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -282,8 +279,8 @@ func truncate(disk *diotest.FS, name string, size int64) error {
 	return f.Truncate(size)
 }
 
-// What is durable is damaged, not torn, when a Note was written behind it; and also
-// where a snapshot has it, so that it is not wanted.
+// Corruption of a durable group counts as damage if a Note follows it, even if the group is skipped because a snapshot
+// covers it.
 func TestNoteAndAfter(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -296,7 +293,7 @@ func TestNoteAndAfter(t *testing.T) {
 	_, last, err := readAll(damaged(t, disk, "0000000000000001.log", offsets[4]+70, 3), ReadOptions{After: 9})
 	var damage *DamageError
 	if !errors.As(err, &damage) {
-		t.Errorf("behind damage in what is not wanted: up to %d, %v", last, err)
+		t.Errorf("after damage in a skipped group: up to %d, %v", last, err)
 	}
 	must(t, w.Note())
 	must(t, w.Note())
@@ -310,7 +307,7 @@ func TestNoteAndAfter(t *testing.T) {
 	}
 }
 
-// A damaged head does not change a segment's place in the log.
+// A damaged header does not change a segment's position in the log.
 func TestDamagedHead(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})

@@ -9,27 +9,27 @@ import (
 )
 
 var (
-	// ErrVersion: a later version of this program has written here.
+	// ErrVersion means that a later version of this program wrote the log.
 	ErrVersion = record.ErrVersion
-	// ErrFrame: the bytes are no whole frame.
+	// ErrFrame means that the bytes are not a valid frame.
 	ErrFrame = errors.New("effectlog: damaged frame")
-	// ErrSegment: the file is no segment, or its head is damaged.
-	ErrSegment = errors.New("effectlog: not a segment, or its head is damaged")
-	// ErrGap: a segment, or the end of one, is missing.
+	// ErrSegment means that the file is not a segment, or that its header is damaged.
+	ErrSegment = errors.New("effectlog: not a segment, or its header is damaged")
+	// ErrGap means that a segment, or the end of one, is missing.
 	ErrGap = errors.New("effectlog: a part of the log is missing")
-	// ErrFailed: an earlier write or sync failed; the log takes no more.
+	// ErrFailed means that an earlier write or sync failed. The log accepts no more writes.
 	ErrFailed = errors.New("effectlog: an earlier write failed")
-	// ErrFull: the disk, or the user's share of it, has no room for a segment.
+	// ErrFull means that the disk or the user's quota has no space for a segment.
 	ErrFull = errors.New("effectlog: no room for the log on the disk")
-	// ErrChunk: a chunk of several records above 8 MiB.
+	// ErrChunk means that a chunk of several records exceeds 8 MiB.
 	ErrChunk = errors.New("effectlog: a chunk is too large")
-	// ErrGroup: a group that is not above the last one.
-	ErrGroup = errors.New("effectlog: a group comes too late")
-	// ErrNotRepaired: the log's end is not mended.
-	ErrNotRepaired = errors.New("effectlog: the log was interrupted, and not repaired")
+	// ErrGroup means that a group's number is not above that of the previous group.
+	ErrGroup = errors.New("effectlog: a group is out of order")
+	// ErrNotRepaired means that the log needs Repair before it can be written.
+	ErrNotRepaired = errors.New("effectlog: the log was interrupted and has not been repaired")
 )
 
-// checkFull makes an error of what takes room an ErrFull, if it is one.
+// checkFull wraps err in ErrFull if it means that the disk or the quota is full.
 func checkFull(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return fmt.Errorf("%w: %w", ErrFull, err)
@@ -37,11 +37,11 @@ func checkFull(err error) error {
 	return err
 }
 
-// A DamageError says where the log cannot be believed.
+// A DamageError locates corruption in the log.
 type DamageError struct {
 	File   string
-	Offset int64 // in the file, of the frame or record
-	Record int   // its number in the segment, from 0; -1: a frame's or segment's head
+	Offset int64 // file offset of the frame or record
+	Record int   // record number in the segment, from 0; -1 for a frame or segment header
 	Err    error
 }
 

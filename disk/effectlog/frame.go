@@ -11,15 +11,15 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Group numbers what became durable together; it only grows.
+// Group numbers a set of effects that become durable together. The numbers only increase.
 type Group = record.Group
 
-// A frame's head, at a multiple of dio.BlockSize in its segment.
+// A frame header starts at a multiple of dio.BlockSize in its segment.
 const (
 	frameMagic = 0x314d415246444e50 // "PNDFRAM1"
 	frameHead  = record.HeadRoom    // 64
-	// frameMax is how many bytes of records a frame takes, unless one record alone is
-	// larger: what a reader keeps in memory, beside what it has visited.
+	// frameMax limits the bytes of records in a frame, unless a single record is larger. It bounds the memory that a
+	// reader needs for one frame.
 	frameMax = 8 << 20
 )
 
@@ -27,28 +27,28 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 const (
 	frameLast = 1 << iota // the group ends with this frame
-	frameEnd              // the segment ends with this frame, which is empty
-	frameNote             // the frame is empty, and says what is durable
+	frameEnd              // the frame is empty and ends the segment
+	frameNote             // the frame is empty and only records the durable group
 	frameFlagsEnd
 )
 
 type frame struct {
-	size    uint32 // of the records, in bytes
+	size    uint32 // total size of the records in bytes
 	segment uint64 // the segment's identity
-	first   Group  // what no frame before this one covers: groups from here on
-	group   Group  // and up to here; those without effects count, too
-	durable Group  // the last group known to be durable when this was written
+	first   Group  // the first group that no earlier frame covers
+	group   Group  // the last group covered; groups without effects count too
+	durable Group  // the last group known to be durable when the frame was written
 	records uint32
 	flags   uint32
 	timeNS  int64 // see Writer.SetTime
 }
 
-// padded is how much of the file a frame of this size takes.
+// padded returns the file space taken by a frame with size bytes of records.
 func padded(size int64) int64 {
 	return (frameHead + size + dio.BlockSize - 1) &^ (dio.BlockSize - 1)
 }
 
-// put writes the head to dst.
+// put writes the frame header to dst.
 func (f *frame) put(dst []byte) {
 	clear(dst[:frameHead])
 	binary.LittleEndian.PutUint64(dst[0:], frameMagic)
@@ -63,8 +63,8 @@ func (f *frame) put(dst []byte) {
 	binary.LittleEndian.PutUint32(dst[8:], crc32.Checksum(dst[12:frameHead], castagnoli))
 }
 
-// parseFrame is the head at the beginning of src, of a segment with this identity.
-// An error is ErrFrame, or ErrVersion.
+// parseFrame parses the frame header at the start of src, and checks that it belongs to the segment with the given
+// identity. It fails with ErrFrame or ErrVersion.
 func parseFrame(src []byte, segment uint64) (f frame, err error) {
 	f, err = parseHead(src)
 	if err == nil && f.segment != segment {
@@ -73,7 +73,7 @@ func parseFrame(src []byte, segment uint64) (f frame, err error) {
 	return f, err
 }
 
-// parseHead is the head of any segment's frame.
+// parseHead parses a frame header without checking which segment it belongs to.
 func parseHead(src []byte) (f frame, err error) {
 	if len(src) < frameHead || binary.LittleEndian.Uint64(src) != frameMagic ||
 		binary.LittleEndian.Uint32(src[8:]) != crc32.Checksum(src[12:frameHead], castagnoli) {
@@ -98,7 +98,7 @@ func parseHead(src []byte) (f frame, err error) {
 	return f, nil
 }
 
-// A segment's head fills its first block.
+// A segment header fills the first block of the file.
 const (
 	segmentMagic   = 0x31474f4c41444e50 // "PNDALOG1"
 	segmentVersion = 1
@@ -106,17 +106,17 @@ const (
 
 // A segment is one file of the log.
 type segment struct {
-	serial   uint64 // 1, 2, 3 ...: one that is missing is noticed
-	identity uint64 // chosen at random: frames of another file are not taken for its own
-	first    Group  // no frame in it is of an earlier one; in memory: what its first one says
-	least    int64  // the file is at least this long until it has its end; 0: unknown
-	bytes    int64  // in memory: of its file
+	serial   uint64 // consecutive from 1, so that a missing segment is detected
+	identity uint64 // random, so that frames from another file are rejected
+	first    Group  // lower bound of its groups; in memory, the first group of its first frame
+	least    int64  // minimum file size until the end frame is written; 0 if unknown
+	bytes    int64  // file size; not stored in the header
 }
 
-// name is the file's.
+// name returns the segment's file name.
 func (s *segment) name() string { return fmt.Sprintf("%016d.log", s.serial) }
 
-// parseName is the serial in a segment's name; 0: it is no segment's.
+// parseName returns the serial number in a segment's file name, or 0 for any other name.
 func parseName(name string) (serial uint64) {
 	digits, ok := strings.CutSuffix(name, ".log")
 	serial, err := strconv.ParseUint(digits, 10, 64)

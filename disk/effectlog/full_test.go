@@ -10,15 +10,15 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// TestWritesFindNoRoom: where a file system cannot reserve room, writes may find none, also in the
-// middle of a group. They are tried again, and whatever a crash leaves between is a whole log.
+// On a file system without preallocation, writes may run out of space even in the middle of a group. They are retried,
+// and a crash in between leaves a valid log.
 func TestWritesFindNoRoom(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
 	r := rand.New(rand.NewPCG(1, 1))
 	found := 0
 	full := func(e diotest.Event) error {
-		if e.Call == "write" && e.Size > dio.BlockSize && r.IntN(3) == 0 { // one block is written, or not
+		if e.Call == "write" && e.Size > dio.BlockSize && r.IntN(3) == 0 { // a write of one block is atomic
 			found++
 			return syscall.ENOSPC
 		}
@@ -56,6 +56,6 @@ func TestWritesFindNoRoom(t *testing.T) {
 	}
 	must(t, w.Close())
 	if _, last, err := readAll(disk, ReadOptions{}); err != nil || last != groups || found < 50 {
-		t.Errorf("up to %d, %v, without room %d times", last, err, found)
+		t.Errorf("up to %d, %v, out of space %d times", last, err, found)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// An Inspector is told what is in a log, segment by segment and frame by frame, in
-// the order of the files. What it is given is its own until it returns.
+// An Inspector receives the segments and frames of a log in file order. The arguments are valid only until the callback
+// returns.
 type Inspector struct {
 	Segment func(*Segment)
 	Frame   func(*Frame)
@@ -19,38 +19,37 @@ type Segment struct {
 	File     string
 	Serial   uint64
 	Identity uint64
-	First    Group // nothing in it is of an earlier one
+	First    Group // lower bound of its groups
 	Bytes    int64
-	Blank    bool // made ready, and no part of the log yet
+	Blank    bool // preallocated, and not yet part of the log
 }
 
-// A Frame is what was written at once.
+// A Frame is a set of records that were written together.
 type Frame struct {
 	File    string
-	Offset  int64 // in File
-	Bytes   int64 // of File
-	First   Group // groups from First to Group, or frames of one
+	Offset  int64 // position in File
+	Bytes   int64 // space taken in File
+	First   Group // the frame holds the groups from First to Group, or part of one group
 	Group   Group
-	Durable Group // the last one known to be durable then
-	Records int   // as the head says
+	Durable Group // the last group known to be durable when the frame was written
+	Records int   // the count in the header
 	Last    bool  // Group ends here
 	End     bool  // the segment ends here
-	Note    bool  // it only says what is durable
+	Note    bool  // the frame only records the durable group
 	Parts   []Part
 }
 
-// A Part is records of a frame, one after the other, all of them whole: Peek,
-// record.ParseChecked. Only damage makes several of a frame.
+// A Part is a run of consecutive valid records in a frame, ready for Peek and record.ParseChecked. Only a damaged frame
+// has several parts.
 type Part struct {
 	Records []byte
 	Count   int
 	Offset  int64 // in the file
-	Number  int   // of the first one in the segment
+	Number  int   // number of its first record within the segment
 }
 
-// Inspect goes through the log in folder, or through one file of it, around all
-// damage. It changes nothing, and the log may be in use. An error that is a
-// *DamageError is one that ends it.
+// Inspect scans the log in folder, or only the named file, and continues past damage. It changes nothing, and the log
+// may be in use. It returns a *DamageError only for damage that it cannot skip.
 func Inspect(disk dio.FS, folder, name string, visit *Inspector) (*Tail, error) {
 	files, err := segmentFiles(disk, folder)
 	if err != nil {
@@ -82,7 +81,7 @@ func (r *reader) emitSegment(s *segment) error {
 	return r.emit(event{segment: &Segment{File: r.name, Serial: s.serial, Identity: s.identity, First: s.first, Bytes: r.size}})
 }
 
-// emitBlank tells of a segment that was only made ready.
+// emitBlank reports a segment that was only preallocated.
 func (r *reader) emitBlank(f file) error {
 	if !r.inspect || r.only != "" && r.only != f.name {
 		return nil

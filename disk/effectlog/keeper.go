@@ -11,22 +11,22 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A keeper is the goroutine on which a Writer has done what would delay it: files are
-// made and removed, each of which may wait for the file system's journal.
+// A keeper is the goroutine that creates and removes files for a Writer. These operations may wait for the file
+// system's journal, which would delay the Writer.
 type keeper struct {
 	lock   sync.Mutex
-	change sync.Cond // of jobs, busy, closed
+	change sync.Cond // signals changes of jobs, busy and closed
 	jobs   []func()
 	busy   bool
 	closed bool
-	inline bool // tests: jobs are done by who gives them, so that calls have an order
+	inline bool // for tests: the caller runs the jobs, so that the order of I/O calls is deterministic
 	ended  sync.WaitGroup
 
-	disk     dio.FS
-	folder   string
-	doomed   []string // segments to be removed, oldest first
-	doomErr  error    // why the last removal failed
-	zeroFill []byte
+	disk      dio.FS
+	folder    string
+	obsolete  []string // segments to be removed, oldest first
+	removeErr error    // why the last removal failed
+	zeroFill  []byte
 }
 
 func newKeeper(disk dio.FS, folder string, inline bool) *keeper {
@@ -58,7 +58,7 @@ func (k *keeper) run() {
 	}
 }
 
-// do has a job done, after those before it.
+// do queues a job. Jobs run in order.
 func (k *keeper) do(job func()) {
 	if k.inline {
 		job()
@@ -79,7 +79,7 @@ func (k *keeper) wait() {
 	k.lock.Unlock()
 }
 
-// close ends the goroutine, when all jobs are done.
+// close waits for all jobs and stops the goroutine.
 func (k *keeper) close() {
 	k.lock.Lock()
 	k.closed = true
@@ -88,22 +88,22 @@ func (k *keeper) close() {
 	k.ended.Wait()
 }
 
-// forget is a job: remove the segments of these names, after those that could not be
-// removed before. One after the other, durably: a crash must not leave a gap.
+// forget is a job that removes the named segments, after any that an earlier attempt failed to remove. Each removal is
+// synced before the next, because a crash must not leave a gap.
 func (k *keeper) forget(names []string) {
 	k.lock.Lock()
-	k.doomed = append(k.doomed, names...)
-	doomed := k.doomed
+	k.obsolete = append(k.obsolete, names...)
+	obsolete := k.obsolete
 	k.lock.Unlock()
 	err := error(nil)
-	for len(doomed) > 0 && err == nil {
-		err = k.remove(doomed[0])
+	for len(obsolete) > 0 && err == nil {
+		err = k.remove(obsolete[0])
 		if err == nil {
-			doomed = doomed[1:]
+			obsolete = obsolete[1:]
 		}
 	}
 	k.lock.Lock()
-	k.doomed, k.doomErr = doomed, err
+	k.obsolete, k.removeErr = obsolete, err
 	k.lock.Unlock()
 }
 
@@ -114,39 +114,38 @@ func (k *keeper) remove(name string) error {
 	return k.disk.SyncFolder(k.folder)
 }
 
-// forgetError is why the last removal failed.
+// forgetError returns the error of the last removal, if it failed.
 func (k *keeper) forgetError() error {
 	k.lock.Lock()
 	defer k.lock.Unlock()
-	return k.doomErr
+	return k.removeErr
 }
 
-// A spare is a segment that is made ahead. Until ready only the keeper's jobs touch it.
+// A spare is a preallocated segment. Until it is ready, only the keeper's jobs access it.
 type spare struct {
 	keeper  *keeper
 	segment segment
-	size    int64 // that is wanted
-	least   int64 // that is enough, if the disk has no room for size
-	made    int64 // that it has
-	filled  int64 // bytes that are written, in place of only being allocated
-	asked   int64 // of these, the Writer's
+	size    int64 // desired size
+	least   int64 // minimum size, if the disk has no space for the desired one
+	made    int64 // actual size
+	filled  int64 // bytes written, rather than only allocated
+	asked   int64 // how far the Writer has asked for the file to be filled
 	file    dio.File
 	err     error
-	ready   atomic.Bool // durable: its first frame may be written
+	ready   atomic.Bool // the file is durable, so its first frame may be written
 }
 
-// newSpare is the segment of a serial; nothing in it will be of a group before first.
+// newSpare returns a spare with the given serial number, which will hold no group before first.
 func newSpare(k *keeper, serial uint64, first Group, size, least int64) *spare {
 	s := segment{serial: serial, identity: rand.Uint64(), first: first}
 	return &spare{keeper: k, segment: s, size: size, least: min(size, least), filled: dio.BlockSize}
 }
 
-// path is the file's.
+// path returns the path of the spare's file.
 func (s *spare) path() string { return path.Join(s.keeper.folder, s.segment.name()) }
 
-// create is a job: make the file, with its head. It has its name at once, so that
-// nothing but writes is left to do when it is wanted: without a frame it is no part of
-// the log.
+// create is a job that creates the file and writes its header. The file gets its final name immediately, so that using
+// it later takes only writes. It is not part of the log until it has a frame.
 func (s *spare) create() {
 	f, err := s.keeper.disk.Open(s.path(), dio.New|dio.Direct)
 	if err != nil {
@@ -163,19 +162,19 @@ func (s *spare) create() {
 	}
 }
 
-// allocate takes room on the disk: what is wanted, or a quarter to a half of what there is;
-// of less than four times what is enough it may take all.
+// allocate reserves the desired size on disk. If that does not fit, it takes a quarter to a half of the free space. If
+// the free space is below four times the minimum, it may take all of it.
 func (s *spare) allocate() error {
 	half := func(size int64) int64 { return size / 2 &^ (dio.BlockSize - 1) }
 	size := s.size
 	err := s.file.Allocate(0, size)
 	for errors.Is(checkFull(err), ErrFull) && half(size) >= s.least {
 		size = half(size)
-		if err = s.file.Truncate(0); err == nil { // of what it may have got
+		if err = s.file.Truncate(0); err == nil { // releases a partial allocation
 			err = s.file.Allocate(0, size)
 		}
 	}
-	if err == nil && size < s.size && half(size) >= s.least { // the rest is for snapshots, and for others
+	if err == nil && size < s.size && half(size) >= s.least { // leaves space for snapshots and other programs
 		size = half(size)
 		err = s.file.Truncate(size)
 	}
@@ -183,7 +182,7 @@ func (s *spare) allocate() error {
 	return err
 }
 
-// fail removes what cannot be finished.
+// fail records err and removes the incomplete file. It does nothing if err is nil.
 func (s *spare) fail(err error) {
 	if err == nil {
 		return
@@ -192,7 +191,7 @@ func (s *spare) fail(err error) {
 	s.file = nil
 }
 
-// fill is a job: write zeros up to an offset.
+// fill is a job that writes zeros up to the offset end.
 func (s *spare) fill(end int64) {
 	k := s.keeper
 	if k.zeroFill == nil {
@@ -205,7 +204,7 @@ func (s *spare) fill(end int64) {
 	}
 }
 
-// finish is a job: make the file durable.
+// finish is a job that makes the file durable.
 func (s *spare) finish() {
 	if s.err != nil || s.ready.Load() {
 		return
@@ -217,7 +216,7 @@ func (s *spare) finish() {
 	s.ready.Store(s.err == nil)
 }
 
-// discard removes a spare that is not needed, when the keeper has no jobs left.
+// discard removes an unused spare. The keeper must be idle.
 func (s *spare) discard() error {
 	if s.file == nil {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// writeSmall writes groups that go into one frame, while a condition holds.
+// writeSmall writes single-frame groups while a condition holds.
 func writeSmall(t *testing.T, w *Writer, group *Group, while func() bool) {
 	t.Helper()
 	for ; while(); *group++ {
@@ -19,8 +19,7 @@ func writeSmall(t *testing.T, w *Writer, group *Group, while func() bool) {
 	}
 }
 
-// The next segment is there before it is needed; if it could not be made, it is tried
-// again when it is.
+// The next segment is created before it is needed. If that failed, it is retried when the segment is needed.
 func TestSegmentAhead(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -33,7 +32,7 @@ func TestSegmentAhead(t *testing.T) {
 	disk.Before(func(e diotest.Event) error { calls[e.Call]++; return nil })
 	writeSmall(t, w, &group, func() bool { return w.spare != nil })
 	if calls["sync"] != calls["write"] || calls["open"]+calls["allocate"]+calls["syncfolder"]+calls["truncate"] > 0 {
-		t.Errorf("to rotate took %v", calls)
+		t.Errorf("rotation took %v", calls)
 	}
 	disk.Before(nil)
 
@@ -50,7 +49,7 @@ func TestSegmentAhead(t *testing.T) {
 	}
 }
 
-// Overwriting, a segment is filled before it is needed, and the first is small.
+// With Overwrite, a segment is zero-filled before it is needed, and the first segment is small.
 func TestOverwrite(t *testing.T) {
 	disk := diotest.New()
 	options := small
@@ -77,7 +76,7 @@ func TestOverwrite(t *testing.T) {
 	w, err = NewWriter(disk, ".", &Tail{}, options)
 	must(t, err)
 	if written != options.SegmentBytes {
-		t.Errorf("%d bytes are filled of the first segment", written)
+		t.Errorf("%d bytes of the first segment are filled", written)
 	}
 	disk.Before(nil)
 	group := Group(1)
@@ -95,7 +94,7 @@ func TestOverwrite(t *testing.T) {
 	}
 }
 
-// A segment that could not be removed is tried again, before those behind it.
+// A failed removal of a segment is retried before later segments are removed.
 func TestForgetAgain(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -134,7 +133,7 @@ func TestForgetAgain(t *testing.T) {
 	}
 }
 
-// Groups wait in memory for Flush, and are pending until Sync.
+// Groups stay in memory until Flush, and are pending until Sync.
 func TestStage(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -159,8 +158,8 @@ func TestStage(t *testing.T) {
 	must(t, w.Close())
 }
 
-// A disk that has no room for a whole segment gets smaller ones, down to a part of one; to
-// begin with, and squeezed, as small as need be.
+// If a whole segment does not fit on the disk, the Writer uses smaller ones, down to a fraction of the size. At startup
+// and with Squeeze it goes down to the minimum.
 func TestSmallDisk(t *testing.T) {
 	const whole = 64 * segmentBytesMin
 	options := small
@@ -198,9 +197,9 @@ func TestSmallDisk(t *testing.T) {
 			t.Fatalf("%d bytes: %v", c.room, err)
 		}
 		if used := w.Stats().Bytes; c.room > whole/leastShare && used < c.room/2 {
-			t.Errorf("%d bytes: it is full when %d are used", c.room, used)
+			t.Errorf("%d bytes: the disk is full with %d used", c.room, used)
 		}
-		disk.SetSpace(w.Stats().Bytes + 3*segmentBytesMin) // in a least segment there is no room
+		disk.SetSpace(w.Stats().Bytes + 3*segmentBytesMin) // too little for a reduced segment
 		w.Squeeze(true)
 		if err := w.Sync(); err != nil || w.Durable() == 0 {
 			t.Errorf("%d bytes, squeezed: %v", c.room, err)

@@ -11,13 +11,13 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// typical is a set of a 16-byte key and a 64-byte value.
+// typical returns a set record with a 16-byte key and a 64-byte value.
 func typical() record.Record {
 	return record.Record{Kind: record.KindSet, Stamp: 77<<14 | 5, ExpiryMS: 1_800_000_000_000, Flags: 1,
 		Key: []byte("key:000000000001"), Value: make([]byte, 64)}
 }
 
-// onDisk is a folder on the disk, where TMPDIR is on one.
+// onDisk returns a folder in TMPDIR, which should be on a real disk.
 func onDisk(b *testing.B) dio.FS {
 	disk, err := dio.Folder(b.TempDir())
 	if err != nil {
@@ -26,7 +26,7 @@ func onDisk(b *testing.B) dio.FS {
 	return disk
 }
 
-// BenchmarkSync is fsync=always: groups of so many bytes, each made durable.
+// BenchmarkSync models fsync=always: it syncs each group, for several group sizes.
 func BenchmarkSync(b *testing.B) {
 	for _, overwrite := range []bool{false, true} {
 		for _, records := range []int{1, 30, 500} {
@@ -60,7 +60,7 @@ func BenchmarkSync(b *testing.B) {
 	}
 }
 
-// BenchmarkWrite is fsync=no: as fast as the disk takes it.
+// BenchmarkWrite models fsync=no: it writes as fast as the disk allows.
 func BenchmarkWrite(b *testing.B) {
 	w, err := NewWriter(onDisk(b), ".", &Tail{}, Options{})
 	if err != nil {
@@ -84,7 +84,7 @@ func BenchmarkWrite(b *testing.B) {
 	}
 }
 
-// largeChunk is typical records of so many bytes.
+// largeChunk returns about size bytes of typical records.
 func largeChunk(size int) record.Chunk {
 	r := typical()
 	var c record.Chunk
@@ -96,7 +96,7 @@ func largeChunk(size int) record.Chunk {
 	return c
 }
 
-// BenchmarkRead reads and checks, and decodes every record.
+// BenchmarkRead reads, verifies and decodes every record.
 func BenchmarkRead(b *testing.B) {
 	disk := onDisk(b)
 	w, err := NewWriter(disk, ".", &Tail{}, Options{})

@@ -12,13 +12,13 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// reseal makes a segment's head whole again.
+// reseal recomputes the checksum of a segment header.
 func reseal(block []byte) {
 	binary.LittleEndian.PutUint32(block[8:], crc32.Checksum(block[12:dio.BlockSize], castagnoli))
 }
 
-// FuzzRead: whatever is done to a segment's bytes, Read ends, and what it visits are
-// whole records; what it takes for the log's end can be repaired and prolonged.
+// FuzzRead checks that Read terminates on any corrupted segment and visits only valid records, and that the tail it
+// finds can be repaired and extended.
 func FuzzRead(f *testing.F) {
 	disk := diotest.New()
 	w, err := NewWriter(disk, ".", &Tail{}, small)
@@ -63,7 +63,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// resealAll gives all heads of frames their checksums again.
+// resealAll recomputes the checksums of all frame headers.
 func resealAll(b []byte) {
 	if len(b) >= dio.BlockSize {
 		reseal(b)
@@ -103,7 +103,7 @@ func prolongsAnything(disk *diotest.FS, tail *Tail) error {
 	}
 	end, err := Read(disk, ".", ReadOptions{}, wholeRecords)
 	last := tail.Group + 2
-	for len(chunksOf(last)) == 0 { // one without effects leaves nothing
+	for len(chunksOf(last)) == 0 { // a group without effects leaves no trace
 		last--
 	}
 	if err == nil && end.Group != max(last, tail.Group) {

@@ -20,10 +20,9 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata/*.txt anew")
+var rewrite = flag.Bool("rewrite", false, "regenerate testdata/*.txt")
 
-// sample is record number i of a group: every kind and field in turn, values of all
-// sizes.
+// sample returns record i of a group. The samples cycle through all kinds, fields and value sizes.
 func sample(group Group, i int) record.Record {
 	r := record.Record{
 		Kind:  record.Kind(1 + i%int(record.KindMark)),
@@ -47,7 +46,7 @@ func sample(group Group, i int) record.Record {
 	return r
 }
 
-// chunk is records 0 to n-1 of a group.
+// chunk returns records 0 to n-1 of a group.
 func chunk(group Group, n int) record.Chunk {
 	var b []byte
 	for i := range n {
@@ -57,7 +56,7 @@ func chunk(group Group, n int) record.Chunk {
 	return record.Chunk{Pieces: [][]byte{b[:len(b)/3], b[len(b)/3:]}, Records: n}
 }
 
-// recordsOf is how many records the tests give a group.
+// recordsOf returns the number of test records in a group.
 func recordsOf(group Group) int { return 1 + int(group)%5 }
 
 // writeGroups writes groups, each in frames of its own.
@@ -73,7 +72,7 @@ func writeGroups(w *Writer, from, to Group) error {
 	return nil
 }
 
-// chunksOf is a group of the tests: some take several frames, some have no effects.
+// chunksOf returns a test group. Some groups span several frames, and some are empty.
 func chunksOf(group Group) []record.Chunk {
 	switch {
 	case group%11 == 0:
@@ -84,19 +83,19 @@ func chunksOf(group Group) []record.Chunk {
 	return []record.Chunk{chunk(group, recordsOf(group))}
 }
 
-// blockOf is a chunk that may be written from where it is.
+// blockOf returns a copy of c that can be written in place.
 func blockOf(c record.Chunk) record.Chunk {
 	whole := slices.Concat(c.Pieces...)
 	c.Block = dio.Aligned(int(padded(int64(len(whole)))))
 	for i := range c.Block {
-		c.Block[i] = 0xff // of another use
+		c.Block[i] = 0xff // stale data from an earlier use
 	}
 	n := copy(c.Block[record.HeadRoom:], whole)
 	c.Pieces = [][]byte{c.Block[record.HeadRoom:][:n]}
 	return c
 }
 
-// lastOf is the last group up to this one that has effects.
+// lastOf returns the last nonempty group at or before group.
 func lastOf(group Group) Group {
 	for group > 0 && len(chunksOf(group)) == 0 {
 		group--
@@ -112,14 +111,13 @@ func start(t *testing.T, disk dio.FS, tail *Tail) *Writer {
 	return w
 }
 
-// small is for segments and frames of which there are many, and calls in an order.
+// small gives many segments and frames, and a deterministic order of calls.
 var small = Options{SegmentBytes: segmentBytesMin, frameBytes: 8 << 10, ownBytes: 1, inline: true}
 
-// readAll reads the log, and checks that what it has is groups from after+1 on, whole
-// and as they were written.
+// readAll reads the log, and checks that it holds the complete groups from after+1 on, exactly as written.
 func readAll(disk dio.FS, options ReadOptions) (tail *Tail, last Group, err error) {
 	got := &written{last: options.After}
-	options.chunk = []int64{4 << 10, 12 << 10, 0}[reads.Add(1)%3] // windows are small, or hold it all
+	options.chunk = []int64{4 << 10, 12 << 10, 0}[reads.Add(1)%3] // small windows, or one that holds everything
 	tail, err = Read(disk, ".", options, got.visit)
 	if err == nil {
 		err = got.whole()
@@ -132,10 +130,10 @@ func readAll(disk dio.FS, options ReadOptions) (tail *Tail, last Group, err erro
 
 var reads atomic.Int64
 
-// written checks that batches are what the tests have written.
+// written checks batches against what the tests wrote.
 type written struct {
-	last Group  // of what was visited
-	rest []byte // of groups of several batches
+	last Group  // the last group visited
+	rest []byte // expected remainder of a group that spans batches
 }
 
 func (w *written) visit(b *Batch) error {
@@ -157,25 +155,25 @@ func (w *written) visit(b *Batch) error {
 		rest = rest[size:]
 	}
 	if n != b.Count {
-		return fmt.Errorf("%d records in place of %d", n, b.Count)
+		return fmt.Errorf("got %d records, want %d", n, b.Count)
 	}
 	rest, ok := bytes.CutPrefix(w.rest, b.Records)
 	if !ok {
-		return fmt.Errorf("groups %d to %d have other records", b.First, b.Group)
+		return fmt.Errorf("groups %d to %d have the wrong records", b.First, b.Group)
 	}
 	w.rest = rest
 	return nil
 }
 
-// whole says whether the last group is.
+// whole returns an error if the last group is incomplete.
 func (w *written) whole() error {
 	if len(w.rest) > 0 {
-		return fmt.Errorf("group %d is not whole", w.last)
+		return fmt.Errorf("group %d is incomplete", w.last)
 	}
 	return nil
 }
 
-// content is the records of a group, which are made once.
+// content returns the records of a group, and caches them.
 func content(group Group) []byte {
 	made, ok := contents.Load(group)
 	if !ok {
@@ -205,7 +203,7 @@ func TestLog(t *testing.T) {
 	w := start(t, disk, tail)
 	must(t, writeGroups(w, 1, 100))
 	if w.Durable() >= 100 {
-		t.Errorf("group %d is said to be durable", w.Durable())
+		t.Errorf("group %d is reported as durable", w.Durable())
 	}
 	must(t, w.Sync())
 	if w.Durable() != 100 {
@@ -232,7 +230,7 @@ func TestLog(t *testing.T) {
 	}
 }
 
-// A group larger than a segment makes its segment larger, and takes several frames.
+// A group that is larger than a segment extends its segment, and spans several frames.
 func TestLargeGroup(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -246,7 +244,7 @@ func TestLargeGroup(t *testing.T) {
 		frames = append(frames, fmt.Sprintf("%d:%d of %s", b.Group, b.Count, b.File))
 		r, _, err := record.Parse(b.Records)
 		if !same(r, large) {
-			t.Error("another record")
+			t.Error("wrong record")
 		}
 		return err
 	})
@@ -256,7 +254,7 @@ func TestLargeGroup(t *testing.T) {
 	}
 }
 
-// What a snapshot has is forgotten, in whole segments.
+// Forget removes the whole segments that a snapshot covers.
 func TestForget(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -278,8 +276,7 @@ func TestForget(t *testing.T) {
 	}
 }
 
-// A write or a sync that failed ends the log, and nothing is said to be durable that is
-// not.
+// A failed write or sync ends the log, and Durable never reports a group that is not durable.
 func TestFailures(t *testing.T) {
 	broken := errors.New("broken")
 	for name, arm := range map[string]func(*diotest.FS) error{
@@ -332,8 +329,8 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-// What is forgotten after a restart is what a snapshot has, whatever it has; and who
-// wants more than is left is told so.
+// After a restart, Forget removes only what the snapshot covers, wherever the snapshot begins. Reading from a removed
+// group returns an error.
 func TestForgetLater(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -362,8 +359,8 @@ func TestForgetLater(t *testing.T) {
 	}
 }
 
-// A disk that is full, at any moment and for any segment or large group, has the same
-// call come again, loses nothing that was durable meanwhile, and nothing at all later.
+// Whenever the disk fills up, for a new segment or a large group, the call can be retried. A crash in the meantime
+// loses nothing durable, and after the retry nothing is lost at all.
 func TestFullDisk(t *testing.T) {
 	full := 0
 	for space := int64(0); space < 6*segmentBytesMin; space += 3 * dio.BlockSize {
@@ -379,7 +376,7 @@ func TestFullDisk(t *testing.T) {
 					t.Fatalf("again: %v", err)
 				}
 				if _, last, err := readAll(disk.Crash(diotest.Tears(1)[0]), ReadOptions{}); err != nil || last < lastOf(w.Durable()) {
-					t.Fatalf("a crash while it is full: up to %d of %d, %v", last, w.Durable(), err)
+					t.Fatalf("a crash while the disk is full: up to %d of %d, %v", last, w.Durable(), err)
 				}
 				disk.SetSpace(0)
 				err = call()
@@ -405,7 +402,7 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// A log that found no room for its next segment has lost nothing by it.
+// A log loses nothing when there is no space for its next segment.
 func TestForgetAfterFullDisk(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -422,8 +419,8 @@ func TestForgetAfterFullDisk(t *testing.T) {
 	}
 }
 
-// Groups that come too late, and chunks that are too large, are refused, and the log
-// goes on. A group without effects is durable with what was before it.
+// Groups that are out of order and chunks that are too large are rejected, and the log continues. An empty group is
+// durable as soon as the groups before it are.
 func TestGroups(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -452,7 +449,7 @@ func TestGroups(t *testing.T) {
 	}
 }
 
-// Only what has a segment's name is one; a log that was interrupted must be repaired.
+// Only files with a segment's name count as segments, and an interrupted log must be repaired.
 func TestNamesAndRepair(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -471,11 +468,11 @@ func TestNamesAndRepair(t *testing.T) {
 	}
 }
 
-// TestLayout holds the bytes: files of this version must be read for ever.
+// TestLayout pins the bytes of the format, because files of this version must stay readable forever.
 func TestLayout(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
-	w.segment.identity = 0x1122334455667788 // in place of a random one
+	w.segment.identity = 0x1122334455667788 // replaces the random identity
 	w.segment.put(w.stage)
 	must(t, second(w.file.WriteAt(w.stage[:dio.BlockSize], 0)))
 	set := record.Record{Kind: record.KindSet, Stamp: 3<<14 | 5, ExpiryMS: 0x0102030405060708, CAS: 0x1112131415161718,
@@ -501,7 +498,7 @@ func TestLayout(t *testing.T) {
 	}
 }
 
-// dropZeros leaves out the lines of a dump in which there is nothing.
+// dropZeros removes the all-zero lines from a hex dump.
 func dropZeros(dump string) string {
 	var b strings.Builder
 	for line := range strings.Lines(dump) {

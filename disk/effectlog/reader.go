@@ -13,50 +13,49 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// A Batch is records of whole groups, from First to Group: those of a frame, or what
-// salvage has left of them. A group may take several.
+// A Batch holds the records of one frame, or those that salvage recovered from it. They belong to the complete groups
+// from First to Group. A group may span several batches.
 type Batch struct {
-	First   Group  // what is before it has been visited; those without effects count, too
-	Group   Group  // the last one
-	Records []byte // one after the other, all of them whole: Peek, record.ParseChecked
+	First   Group  // all earlier groups have been visited; groups without effects count too
+	Group   Group  // the last group
+	Records []byte // consecutive valid records, ready for Peek and record.ParseChecked
 	Count   int
 	File    string
-	Offset  int64 // of the frame in File
-	TimeNS  int64 // of Writer.SetTime for the last group; 0: unknown
+	Offset  int64 // position of the frame in File
+	TimeNS  int64 // the last group's time from Writer.SetTime; 0 if unknown
 }
 
-// ReadOptions of Read.
+// ReadOptions configures Read.
 type ReadOptions struct {
-	// After is the last group that is not wanted; a Batch that goes beyond it is visited
-	// whole. The log must not begin later than with the one behind it.
+	// After is the last group to skip. A Batch that extends beyond it is visited in full. The log must begin at or
+	// before the following group.
 	After Group
-	// Salvage is told of damage, which otherwise ends Read, and what is whole behind
-	// it is visited, too. Groups that it has made a part of are visited as they are.
+	// Salvage, if set, is called for damage that would otherwise end Read. Read then continues with the valid records
+	// after the damage, and also visits groups that are left incomplete.
 	Salvage func(*DamageError)
-	// Progress is told how many bytes of how many are through.
+	// Progress receives the number of bytes read so far and the total.
 	Progress func(done, total int64)
 
-	chunk int64 // tests: in place of chunkBytes
+	chunk int64 // for tests: replaces chunkBytes
 }
 
-// A Tail is where the log ends.
+// A Tail describes the end of the log.
 type Tail struct {
-	Group Group // the last one that is whole
-	// Torn is nil, or where the last segment is not what a writer would have left
-	// that was not interrupted: what follows is no part of the log.
+	Group Group // the last complete group
+	// Torn is the place where an interrupted write ends the last segment, or nil. The data after it is not part of the
+	// log.
 	Torn *DamageError
 
 	segments []segment // oldest first
-	serial   uint64    // of the last segment
-	end      int64     // of what is whole in it
-	ended    bool      // it has its end
-	blank    []string  // names of segments behind it that were only made ready
+	serial   uint64    // serial number of the last segment
+	end      int64     // end of the valid data in that segment
+	ended    bool      // that segment has its end frame
+	blank    []string  // names of later segments that were only preallocated
 }
 
-// Read visits the log in folder, group by group. It changes nothing. The Batch is the
-// visitor's until it returns; meanwhile Read is ahead of it, by 20 MiB or one frame,
-// if that is larger. An error of the log is a *DamageError. Salvaging, a group that
-// damage has made a part of comes as it is; one at the log's torn end does not.
+// Read visits the log in folder, group by group, without changing it. A Batch is valid until visit returns. Read reads
+// ahead by 20 MiB, or by one frame if that is larger. Corruption is returned as a *DamageError. With Salvage, Read
+// visits a group that damage has left incomplete, but not an incomplete group at the torn end of the log.
 func Read(disk dio.FS, folder string, options ReadOptions, visit func(*Batch) error) (*Tail, error) {
 	files, err := segmentFiles(disk, folder)
 	if err != nil {
@@ -85,14 +84,14 @@ func Read(disk dio.FS, folder string, options ReadOptions, visit func(*Batch) er
 	return r.tail, nil
 }
 
-// A file of the log.
+// A file is a directory entry of a log segment.
 type file struct {
 	name   string
 	serial uint64
 	size   int64
 }
 
-// segmentFiles are the segments in a folder, in order.
+// segmentFiles lists the segments in a folder, in order.
 func segmentFiles(disk dio.FS, folder string) (files []file, err error) {
 	infos, err := disk.List(folder)
 	if err != nil {
@@ -106,49 +105,49 @@ func segmentFiles(disk dio.FS, folder string) (files []file, err error) {
 	return files, nil
 }
 
-// An event is what the reader's goroutine tells the visitor's, in order: one of its
-// fields is set.
+// An event is a message from the reader goroutine to the visitor's goroutine. Events arrive in order, and each has one
+// field set.
 type event struct {
 	batch   Batch
 	damage  *DamageError
 	segment *Segment
 	frame   *Frame
-	window  *window // it is not needed any more
-	done    int64   // bytes that are through
+	window  *window // a window that can be reused
+	done    int64   // bytes read so far
 }
 
-// eventsMax is how many events may wait: what is in the windows bounds the memory.
+// eventsMax is the capacity of the event queue. The windows, not the events, bound the memory.
 const eventsMax = 64
 
-// A reader goes through the segments, once, on a goroutine of its own.
+// A reader makes one pass over the segments on its own goroutine.
 type reader struct {
 	disk    dio.FS
 	folder  string
 	files   []file
 	after   Group
 	salvage bool
-	inspect bool   // frames are visited, whatever group they are of
-	only    string // this segment alone
+	inspect bool   // visit all frames, regardless of their groups
+	only    string // read only this segment
 	total   int64
 	events  chan event
-	quit    chan struct{} // the visitor wants no more
+	quit    chan struct{} // closed when the visitor stops
 	windows *windows
 
 	tail *Tail
-	last bool // this segment is the last one that was begun
+	last bool // the current segment is the last one in use
 	done int64
 
 	source  source
 	name    string
 	segment segment
 	size    int64
-	records int   // in this segment, so far
-	again   int64 // a place that was looked at again
+	records int   // records read so far in this segment
+	again   int64 // the last offset that was read a second time
 
-	seen          Group // the last whole group, wanted or not, or known to be forgotten
-	resync        bool  // behind damage: some groups are missing
-	partial       Group // the one that is not whole yet; 0: none
-	partialOffset int64 // of its first frame
+	seen          Group // the last group that was complete, even if skipped, or is known to be deleted
+	resync        bool  // the reader has skipped damage, so groups may be missing
+	partial       Group // the group that is still incomplete, or 0
+	partialOffset int64 // offset of its first frame
 	group         []Batch
 }
 
@@ -164,13 +163,13 @@ func newReader(disk dio.FS, folder string, files []file) *reader {
 }
 
 var (
-	// errStop ends a segment early, without being an error.
+	// errStop ends a segment early. It does not indicate a failure.
 	errStop = errors.New("stop")
-	// errQuit: the visitor wants no more.
+	// errQuit means that the visitor has stopped.
 	errQuit = errors.New("quit")
 )
 
-// run reads, and visits what is read on the caller's goroutine.
+// run starts the reader goroutine, and calls visit for each event on the caller's goroutine.
 func (r *reader) run(visit func(*event) error) (err error) {
 	r.events, r.quit = make(chan event, eventsMax), make(chan struct{})
 	var readErr error
@@ -180,7 +179,7 @@ func (r *reader) run(visit func(*event) error) (err error) {
 	}()
 	defer func() {
 		close(r.quit)
-		for range r.events { // until its goroutine has ended
+		for range r.events { // drain until the reader goroutine has exited
 		}
 		if err == nil {
 			err = readErr
@@ -197,7 +196,7 @@ func (r *reader) run(visit func(*event) error) (err error) {
 	return nil
 }
 
-// emit gives an event to the visitor.
+// emit sends an event to the visitor.
 func (r *reader) emit(e event) error {
 	select {
 	case r.events <- e:
@@ -212,13 +211,13 @@ func (r *reader) read() error {
 	if err != nil {
 		return err
 	}
-	for _, f := range r.files[begun:] { // before the first event: the visitor's goroutine reads it
+	for _, f := range r.files[begun:] { // before the first event, because the visitor's goroutine reads total
 		r.total -= f.size
 	}
 	for i, f := range r.files[:begun] {
 		r.last = i == begun-1 || i == begun-2 && dirt != nil
-		if i == begun-1 && i > 0 && dirt != nil && !r.tail.ended && r.only == "" { // it was only made ready
-			if err := r.tell(dirt); err != nil {
+		if i == begun-1 && i > 0 && dirt != nil && !r.tail.ended && r.only == "" { // the segment was only preallocated
+			if err := r.reportDamage(dirt); err != nil {
 				return err
 			}
 			begun--
@@ -238,14 +237,13 @@ func (r *reader) read() error {
 		}
 	}
 	if r.partial > 0 && r.tail.Torn == nil {
-		r.tail.Torn = r.at(r.partialOffset, -1, fmt.Errorf("%w: group %d has no end", ErrGap, r.partial))
+		r.tail.Torn = r.at(r.partialOffset, -1, fmt.Errorf("%w: group %d is incomplete", ErrGap, r.partial))
 	}
 	return r.emit(event{done: r.total})
 }
 
-// begun is how many of the segments are a part of the log: behind them there may be
-// one that was only made ready. dirt is not nil if the last one has no whole frame, but
-// not only zeros either: the place where they end. It may have been begun, or damaged.
+// begun returns how many segments belong to the log; a preallocated one may follow them. If the last segment has
+// nonzero data but no valid frame, dirt locates that data. Such a segment is either torn at its first write or damaged.
 func (r *reader) begun() (n int, dirt *DamageError, err error) {
 	for n = len(r.files); n > 0; n-- {
 		blank, dirt, err := r.blank(r.files[n-1])
@@ -256,7 +254,8 @@ func (r *reader) begun() (n int, dirt *DamageError, err error) {
 	return n, nil, nil
 }
 
-// blank says whether there is nothing behind a segment's head, or dirt.
+// blank reports whether a segment has only zeros after its header. If it has nonzero data but no valid frame, dirt
+// locates that data.
 func (r *reader) blank(f file) (blank bool, dirt *DamageError, err error) {
 	name := path.Join(r.folder, f.name)
 	opened, err := r.disk.Open(name, dio.Direct|dio.ReadOnly)
@@ -272,7 +271,7 @@ func (r *reader) blank(f file) (blank bool, dirt *DamageError, err error) {
 	for offset := int64(0); offset < f.size; offset += int64(len(b)) {
 		n, err := opened.ReadAt(b, offset)
 		if err != nil && err != io.EOF {
-			return false, nil, nil // who reads it next says so
+			return false, nil, nil // readSegment reports the error
 		}
 		clear(b[n:])
 		for at := int64(0); at < int64(n); at += dio.BlockSize {
@@ -303,7 +302,7 @@ func (r *reader) readSegment(f file) error {
 	}
 	name := path.Join(r.folder, f.name)
 	opened, err := r.disk.Open(name, dio.Direct|dio.ReadOnly)
-	if r.inspect && errors.Is(err, fs.ErrNotExist) { // forgotten since the folder was listed
+	if r.inspect && errors.Is(err, fs.ErrNotExist) { // deleted since the folder was listed
 		r.tail.serial, r.resync = f.serial, true
 		return nil
 	}
@@ -331,15 +330,15 @@ func (r *reader) readSegment(f file) error {
 	r.done += r.size
 	switch {
 	case (err == nil || err == errStop) && r.last && !r.tail.ended && r.size < r.segment.least:
-		cut := fmt.Errorf("%w: the file has no end, and has shrunk from %d to %d bytes", ErrGap, r.segment.least, r.size)
+		cut := fmt.Errorf("%w: the file has no end marker and has shrunk from %d to %d bytes", ErrGap, r.segment.least, r.size)
 		if torn := r.tail.Torn; torn != nil {
 			return r.damage(torn.Offset, torn.Record, fmt.Errorf("%w; %w", torn.Err, cut))
 		}
 		return r.damage(r.size, -1, cut)
 	case err == errStop:
 		return nil
-	case err == nil && !r.last && !r.resync: // else it was told that its end is damaged
-		return r.damage(offset, -1, fmt.Errorf("%w: the segment has no end", ErrGap))
+	case err == nil && !r.last && !r.resync: // with resync, the damaged end has been reported already
+		return r.damage(offset, -1, fmt.Errorf("%w: the segment has no end marker", ErrGap))
 	}
 	return err
 }
@@ -363,7 +362,7 @@ func (r *reader) readHead(serial uint64) error {
 		if readErr != nil {
 			return readErr
 		}
-		// Salvaging, the first frame is believed.
+		// When salvaging, trust the first frame instead.
 		s = segment{serial: serial, identity: first.segment, first: first.first}
 	case index > 0 && serial != r.tail.serial+1 || index == 0 && s.first > r.after+1 && !r.inspect:
 		err = ErrGap
@@ -384,7 +383,7 @@ func (r *reader) readHead(serial uint64) error {
 	return r.emitSegment(&s)
 }
 
-// firstFrame is the first frame of a segment whose head is damaged.
+// firstFrame returns the first valid frame of a segment whose header is damaged.
 func (r *reader) firstFrame() (frame, error) {
 	for offset := int64(dio.BlockSize); offset < r.size; offset += dio.BlockSize {
 		block, err := r.source.bytes(offset, dio.BlockSize)
@@ -398,15 +397,15 @@ func (r *reader) firstFrame() (frame, error) {
 	return frame{}, nil
 }
 
-// A part is whole records of a frame, one after the other.
+// A part is a run of consecutive valid records in a frame.
 type part struct {
 	records []byte
 	count   int
 	offset  int64 // in the file
-	number  int   // of its first record in the segment
+	number  int   // number of its first record within the segment
 }
 
-// readFrame reads the frame at offset, and is where the next one begins.
+// readFrame reads the frame at offset, and returns the offset of the next one.
 func (r *reader) readFrame(offset int64) (next int64, err error) {
 	block, err := r.source.bytes(offset, dio.BlockSize)
 	if err != nil {
@@ -434,16 +433,15 @@ func (r *reader) readFrame(offset int64) (next int64, err error) {
 		if parts, damages = r.check(all, &f, offset); twice || len(damages) == 0 {
 			return next, r.take(parts, &f, offset, next)
 		}
-		// What follows has been looked at then, in place of this.
+		// broken moves the window past this frame, so the loop reads the frame again.
 		if again, err := r.broken(offset, damages...); again || err != nil {
 			return offset, err
 		}
 	}
 }
 
-// check is the whole records of a frame, and what is damaged among or behind them. A
-// record that is not whole is left out, if its length leads to one that is; else
-// what follows it cannot be found.
+// check returns the valid records of a frame, and the damage among or after them. It skips a damaged record if its
+// length leads to a valid one. Otherwise the remaining records cannot be located.
 func (r *reader) check(all []byte, f *frame, offset int64) (parts []part, damages []*DamageError) {
 	all = all[:len(all):len(all)]
 	end := frameHead + int(f.size)
@@ -459,7 +457,7 @@ func (r *reader) check(all []byte, f *frame, offset int64) (parts []part, damage
 		damages = append(damages, r.at(offset+int64(at), r.records+i, err))
 		p.records = all[p.offset-offset : at]
 		parts = append(parts, p)
-		n = leads(all[at:end], i == int(f.records)-1)
+		n = damagedLength(all[at:end], i == int(f.records)-1)
 		if n == 0 || !r.salvage || errors.Is(err, ErrVersion) {
 			return parts, damages
 		}
@@ -476,9 +474,9 @@ func (r *reader) check(all []byte, f *frame, offset int64) (parts []part, damage
 	return parts, damages
 }
 
-// leads is the length of a damaged record, if it can be believed: behind it there is
-// a whole one, or, if it is the last, nothing.
-func leads(records []byte, last bool) (n int) {
+// damagedLength returns the length of a damaged record, or 0 if the length is implausible. It is plausible if a valid
+// record follows or, for the last record, if nothing follows.
+func damagedLength(records []byte, last bool) (n int) {
 	if len(records) < record.Head {
 		return 0
 	}
@@ -492,7 +490,7 @@ func leads(records []byte, last bool) (n int) {
 	return n
 }
 
-// take visits the frame, with those before it, when its group is whole.
+// take accepts a frame. When the frame completes a group, take visits all the group's frames.
 func (r *reader) take(parts []part, f *frame, offset, next int64) error {
 	if err := r.emitFrame(parts, f, offset, next); err != nil {
 		return err
@@ -516,7 +514,7 @@ func (r *reader) take(parts []part, f *frame, offset, next int64) error {
 			continue
 		}
 		if !last {
-			p.records = bytes.Clone(p.records) // the window moves on
+			p.records = bytes.Clone(p.records) // the window will be reused
 		}
 		r.group = append(r.group, Batch{f.first, f.group, p.records, p.count, r.name, offset, f.timeNS})
 	}
@@ -528,8 +526,8 @@ func (r *reader) take(parts []part, f *frame, offset, next int64) error {
 	return r.visitGroup()
 }
 
-// follows checks that the frame is of what comes next, and drops a group that has no
-// end.
+// follows checks that the frame continues the sequence of groups. If not, it reports a gap and drops the incomplete
+// group.
 func (r *reader) follows(f *frame, offset int64) error {
 	s := &r.tail.segments[len(r.tail.segments)-1]
 	if r.tail.end == dio.BlockSize && r.partial == 0 {
@@ -541,24 +539,24 @@ func (r *reader) follows(f *frame, offset int64) error {
 	}
 	late := f.first > before+1 && !r.resync && r.partial == 0
 	if r.inspect && len(r.tail.segments) == 1 && r.tail.end == dio.BlockSize {
-		late = false // the log may have been forgotten up to here
+		late = false // the earlier segments may have been deleted
 	}
 	r.resync = false
 	if !late && f.group > r.seen && (r.partial == 0 || f.group == r.partial) {
 		return nil
 	}
-	err := r.damage(offset, -1, fmt.Errorf("%w: groups from %d to %d follow %d", ErrGap, f.first, f.group, max(before, r.partial)))
+	err := r.damage(offset, -1, fmt.Errorf("%w: groups %d to %d follow group %d", ErrGap, f.first, f.group, max(before, r.partial)))
 	if err != nil {
 		return err
 	}
 	return r.dropGroup()
 }
 
-// takeEnd is the frame with which the segment ends. Behind it there may be zeros: what
-// was left of a full segment, or what an interrupted writer did not cut off.
+// takeEnd handles the end frame of a segment. Only zeros may follow it: the unused rest of a full segment, or space
+// that an interrupted writer did not truncate.
 func (r *reader) takeEnd(offset, next int64) error {
 	if r.partial > 0 {
-		err := r.damage(offset, -1, fmt.Errorf("%w: group %d has no end", ErrGap, r.partial))
+		err := r.damage(offset, -1, fmt.Errorf("%w: group %d is incomplete", ErrGap, r.partial))
 		if err = cmp.Or(err, r.dropGroup()); err != nil {
 			return err
 		}
@@ -571,7 +569,7 @@ func (r *reader) takeEnd(offset, next int64) error {
 	return cmp.Or(err, errStop)
 }
 
-// visitGroup visits the frames of a group, which is whole now.
+// visitGroup visits the frames of the group that has just been completed.
 func (r *reader) visitGroup() (err error) {
 	for i := range r.group {
 		if err == nil {
@@ -582,7 +580,7 @@ func (r *reader) visitGroup() (err error) {
 	return err
 }
 
-// dropGroup forgets frames whose group's end is missing; salvaging, it visits them.
+// dropGroup discards the frames of an incomplete group. When salvaging, it visits them instead.
 func (r *reader) dropGroup() error {
 	r.partial = 0
 	if r.salvage {
@@ -592,10 +590,9 @@ func (r *reader) dropGroup() error {
 	return nil
 }
 
-// broken is what to do at a place that is no whole frame: end there, if it is what
-// an interrupted writer may leave; else it is damage, and salvaging goes on. The first
-// time it is only read again: the log may be one that is being written, and that place
-// was read too early.
+// broken handles a place that has no valid frame. If an interrupted write explains it, the log ends there. Otherwise it
+// is damage, which salvage skips. In the last segment, broken first asks for the place to be read again, because the
+// log may be in use and the first read may have come too early.
 func (r *reader) broken(offset int64, damages ...*DamageError) (again bool, err error) {
 	for _, damage := range damages {
 		if errors.Is(damage, ErrVersion) {
@@ -626,7 +623,7 @@ func (r *reader) broken(offset int64, damages ...*DamageError) (again bool, err 
 	return false, nil
 }
 
-// skip is where the next whole frame is.
+// skip returns the offset of the next valid frame header.
 func (r *reader) skip(offset int64) (next int64, err error) {
 	if err := r.dropGroup(); err != nil {
 		return offset, err
@@ -644,9 +641,9 @@ func (r *reader) skip(offset int64) (next int64, err error) {
 	return next, nil
 }
 
-// rest looks at what is behind offset. later: there is a frame that was written when
-// more was durable than has been read so far, and what was read before it is damaged,
-// not torn. Else end is up to where the segment is as Allocate has left it.
+// rest scans the segment from offset on. later reports whether some frame records a durable group beyond those read so
+// far, which proves that the data before it is damaged and not torn. Otherwise end is the offset of the first nonzero
+// block, or the file size.
 func (r *reader) rest(offset int64) (later bool, end int64, err error) {
 	end = r.size
 	for at := offset; at < r.size; at += dio.BlockSize {
@@ -665,10 +662,10 @@ func (r *reader) rest(offset int64) (later bool, end int64, err error) {
 	return false, end, nil
 }
 
-// zeros is what Allocate leaves.
+// zeros is the content of a preallocated block.
 var zeros [dio.BlockSize]byte
 
-// zero is up to where the segment is as Allocate has left it.
+// zero returns the offset of the first nonzero block at or after offset, or the file size.
 func (r *reader) zero(offset int64) (end int64, err error) {
 	for ; offset < r.size; offset += dio.BlockSize {
 		block, err := r.source.bytes(offset, dio.BlockSize)
@@ -683,17 +680,17 @@ func (r *reader) at(offset int64, number int, err error) *DamageError {
 	return &DamageError{r.name, offset, number, err}
 }
 
-// damage is the error, unless it is to be salvaged around.
+// damage returns a *DamageError. When salvaging, it reports the damage and returns nil instead.
 func (r *reader) damage(offset int64, number int, err error) error {
-	return r.tell(r.at(offset, number, err))
+	return r.reportDamage(r.at(offset, number, err))
 }
 
-func (r *reader) tell(damage *DamageError) error {
+func (r *reader) reportDamage(damage *DamageError) error {
 	if !r.salvage {
 		return damage
 	}
 	return r.emit(event{damage: damage})
 }
 
-// unreadable is damage that the disk itself tells of.
+// unreadable treats a read error from the disk as damage.
 func (r *reader) unreadable(offset int64, err error) error { return r.damage(offset, -1, err) }

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// Progress leaves out a segment that is only made ready, and comes to the end.
+// Progress excludes a preallocated segment, and reaches the total.
 func TestProgress(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -30,6 +30,6 @@ func TestProgress(t *testing.T) {
 	}}, wholeRecords)
 	must(t, err)
 	if len(tail.blank) != 1 || total >= all || total == 0 || last != total {
-		t.Errorf("%d of %d bytes in the end, %d in files, %d made ready", last, total, all, len(tail.blank))
+		t.Errorf("%d of %d bytes in the end, %d in files, %d preallocated", last, total, all, len(tail.blank))
 	}
 }

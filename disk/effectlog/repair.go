@@ -9,12 +9,11 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// Repair ends the last segment behind what Read found whole in it, so that a log
-// that goes on in the next one has no torn place within, and removes a segment that was
-// only made ready. It may be interrupted, and done again, with the same Tail or that of
-// another Read. Nothing is changed of a log that was closed.
+// Repair truncates the last segment after the valid data that Read found and writes its end frame, so that the log can
+// continue in a new segment. It also removes segments that were only preallocated. An interrupted Repair may be
+// repeated with the same Tail or one from another Read. It does not change a log that was closed cleanly.
 func Repair(disk dio.FS, folder string, tail *Tail) error {
-	for len(tail.blank) > 0 { // the newest first: a crash must not leave a gap
+	for len(tail.blank) > 0 { // newest first, because a crash must not leave a gap
 		newest := len(tail.blank) - 1
 		if err := disk.Remove(tail.blank[newest]); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -34,12 +33,12 @@ func Repair(disk dio.FS, folder string, tail *Tail) error {
 	}
 	defer f.Close()
 	if tail.ended {
-		return f.Sync() // the process that wrote the end may have died before it did so
+		return f.Sync() // the process that wrote the end frame may have died before syncing it
 	}
 	if err := lowerLeast(f, tail.end); err != nil {
 		return err
 	}
-	// First the rest is gone for good: an end with torn frames behind it is damage.
+	// Truncate durably first, because torn frames after an end frame count as damage.
 	if err := f.Truncate(tail.end); err != nil {
 		return err
 	}
@@ -60,7 +59,7 @@ func Repair(disk dio.FS, folder string, tail *Tail) error {
 	return nil
 }
 
-// lowerLeast lets a segment without an end be as short as size. Only the header's first sector changes, so a crash
+// lowerLeast lowers the minimum size in a segment's header to size. Only the header's first sector changes, so a crash
 // cannot tear it.
 func lowerLeast(f dio.File, size int64) error {
 	block := dio.Aligned(dio.BlockSize)
@@ -79,11 +78,11 @@ func lowerLeast(f dio.File, size int64) error {
 	return f.Sync()
 }
 
-// Empty reports whether the log has no segment, but perhaps one that was only made ready.
+// Empty reports whether the log has no segments other than preallocated ones.
 func (t *Tail) Empty() bool { return len(t.segments) == 0 }
 
-// Ends reports whether the log goes up to the segment of a number, which Stats.Begun was:
-// nil, or what is missing.
+// Ends checks that the log reaches the segment begun, an earlier value of Stats.Begun. If not, it returns an error that
+// names the missing segment.
 func (t *Tail) Ends(folder string, begun uint64) error {
 	if t.serial >= begun {
 		return nil

@@ -9,34 +9,33 @@ import (
 )
 
 const (
-	// chunkBytes is read at once: above it a disk's rate grows no more.
+	// chunkBytes is the size of one read. Larger reads do not increase a disk's throughput.
 	chunkBytes = 4 << 20
-	// carryBytes of a chunk are taken along into the next one's window, so that a frame
-	// of the usual size lies there in one piece.
+	// carryBytes is how much of a chunk can be copied into the next chunk's window, so that a frame of the usual size
+	// is contiguous there.
 	carryBytes = stageBytes + dio.BlockSize
-	// windowsMax is one that is read into, one that is checked, one that is visited, and
-	// one between them: 20 MiB.
+	// windowsMax allows one window each for reading, checking and visiting, and one in transit: 20 MiB in all.
 	windowsMax = 4
 )
 
-// A window is memory for a chunk, behind room for what the one before it has left.
+// A window is a buffer for one chunk, preceded by space for the remainder of the previous chunk.
 type window struct{ buffer []byte }
 
-// windows are those of one Read.
+// windows is the pool of windows of one Read.
 type windows struct {
 	free  chan *window
-	made  int // the fetching goroutine's; there is one at a time
+	made  int // owned by the fetch goroutine, of which only one runs at a time
 	carry int
 	chunk int
 }
 
-// newWindows are for files up to this size.
+// newWindows returns a pool for files of up to the given size.
 func newWindows(largest int64) *windows {
 	chunk := min(chunkBytes, padded(largest))
 	return &windows{free: make(chan *window, windowsMax), carry: int(min(carryBytes, chunk)), chunk: int(chunk)}
 }
 
-// take waits for a window; nil: until stop.
+// take waits for a free window. It returns nil if stop is closed first.
 func (ws *windows) take(stop <-chan struct{}) *window {
 	select {
 	case w := <-ws.free:
@@ -55,7 +54,7 @@ func (ws *windows) take(stop <-chan struct{}) *window {
 	}
 }
 
-// fetched is a chunk, which one read has brought.
+// fetched is the result of reading one chunk.
 type fetched struct {
 	window *window
 	offset int64
@@ -63,26 +62,26 @@ type fetched struct {
 	err    error
 }
 
-// A source gives the bytes of one file to its one user, and reads ahead of him.
+// A source reads one file ahead of its single consumer.
 type source struct {
 	file    dio.File
 	size    int64
 	windows *windows
 	quit    <-chan struct{}
-	release func(*window)                       // a window that is behind the user
-	broken  func(offset int64, err error) error // a block cannot be read; nil: it is taken for zeros
+	release func(*window)                       // receives each window that the consumer has finished with
+	broken  func(offset int64, err error) error // called for an unreadable block; nil treats it as zeros
 
 	window *window
-	data   []byte // in window
-	from   int64  // where data is in the file
-	next   int64  // the chunk that comes
+	data   []byte // a slice of window
+	from   int64  // file offset of data
+	next   int64  // file offset of the next chunk
 
-	ahead chan fetched // from the goroutine that reads
+	ahead chan fetched // chunks from the fetch goroutine
 	stop  chan struct{}
 	ended sync.WaitGroup
 }
 
-// seek goes on at offset, a multiple of the block.
+// seek restarts reading at offset, which must be a multiple of the block size.
 func (s *source) seek(offset int64) {
 	s.close()
 	s.from, s.next, s.data = offset, offset, nil
@@ -90,7 +89,7 @@ func (s *source) seek(offset int64) {
 	s.ended.Go(func() { s.fetch(offset) })
 }
 
-// fetch reads chunks to the file's end.
+// fetch reads chunks from offset to the end of the file.
 func (s *source) fetch(offset int64) {
 	defer close(s.ahead)
 	for offset < s.size {
@@ -101,12 +100,12 @@ func (s *source) fetch(offset int64) {
 		n, err := s.file.ReadAt(w.buffer[s.windows.carry:], offset)
 		if err == io.EOF {
 			err = nil
-			if offset+int64(n) < s.size { // it has become shorter
+			if offset+int64(n) < s.size { // the file has shrunk
 				err = io.ErrUnexpectedEOF
 			}
 		}
 		c := fetched{w, offset, n, err}
-		s.ahead <- c // has room for all windows
+		s.ahead <- c // never blocks, since the channel has room for all windows
 		select {
 		case <-s.stop:
 			return
@@ -116,7 +115,7 @@ func (s *source) fetch(offset int64) {
 	}
 }
 
-// close ends the reading ahead.
+// close stops the read-ahead.
 func (s *source) close() {
 	if s.window != nil {
 		s.release(s.window)
@@ -133,8 +132,8 @@ func (s *source) close() {
 	}
 }
 
-// bytes are n bytes of the file from offset on, a multiple of the block; what is
-// behind its end is zero. They are valid until the window is released.
+// bytes returns n bytes of the file at offset, which must be a multiple of the block size. Bytes past the end of the
+// file are zero. The result is valid until the window is released.
 func (s *source) bytes(offset int64, n int) ([]byte, error) {
 	if s.stop == nil || offset < s.from || offset > s.next {
 		s.seek(offset)
@@ -155,7 +154,7 @@ func (s *source) bytes(offset int64, n int) ([]byte, error) {
 	}
 }
 
-// large are bytes that no window holds, in memory of their own.
+// large copies a range that does not fit in a window into a new buffer.
 func (s *source) large(have []byte, n int) ([]byte, error) {
 	b := append(make([]byte, 0, n), have...)
 	for len(b) < n && s.next < s.size {
@@ -167,19 +166,19 @@ func (s *source) large(have []byte, n int) ([]byte, error) {
 	return b[:n], nil
 }
 
-// advance goes on to the next chunk, and takes along what was had of the last one.
+// advance moves to the next chunk, and carries over have, the remainder of the previous one.
 func (s *source) advance(have []byte) error {
 	var c fetched
 	select {
 	case c = <-s.ahead:
-	case <-s.quit: // nobody gives windows back any more
+	case <-s.quit: // the visitor no longer returns windows
 		return errQuit
 	}
 	carry := s.windows.carry
 	end := carry + int(padded(int64(c.n)-frameHead)) // to the end of the block
 	if c.err != nil {
 		end = carry + s.windows.chunk
-		if err := s.mend(c); err != nil {
+		if err := s.rereadBlocks(c); err != nil {
 			s.windows.free <- c.window
 			return err
 		}
@@ -196,8 +195,8 @@ func (s *source) advance(have []byte) error {
 	return nil
 }
 
-// mend reads a chunk again that could not be read, block by block.
-func (s *source) mend(c fetched) error {
+// rereadBlocks reads a failed chunk again, block by block.
+func (s *source) rereadBlocks(c fetched) error {
 	all := c.window.buffer[s.windows.carry:]
 	for at := 0; at < len(all); at += dio.BlockSize {
 		block := all[at : at+dio.BlockSize]

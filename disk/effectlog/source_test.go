@@ -40,8 +40,8 @@ func (f *scratchedFile) ReadAt(p []byte, offset int64) (int, error) {
 	return f.File.ReadAt(p, offset)
 }
 
-// A sector that cannot be read ends Read with its place, and not salvage, which loses
-// what lies in it: a record, a frame's head, or a segment's.
+// An unreadable sector ends Read with its location. Salvage continues, and loses only what the sector held: a record, a
+// frame header or a segment header.
 func TestUnreadable(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -64,16 +64,16 @@ func TestUnreadable(t *testing.T) {
 	}
 	bad := &scratched{disk, frames[0].File, map[int64]bool{0: true}}
 	if lost, _ := salvage(t, bad); lost > 0 {
-		t.Errorf("a segment's head: %d records are lost", lost)
+		t.Errorf("a segment header: %d records are lost", lost)
 	}
 }
 
-// early is a disk from which a block is read, at one time, before it was written.
+// early is a disk on which one read of a block returns its content from before the write.
 type early struct {
 	dio.FS
 	name  string
 	block int64
-	reads int // of it, until that time
+	reads int // reads of the block, up to the early one
 }
 
 func (e *early) Open(name string, mode dio.Mode) (dio.File, error) {
@@ -99,8 +99,8 @@ func (f *earlyFile) ReadAt(p []byte, offset int64) (n int, err error) {
 	return n, err
 }
 
-// A frame that was read before it was written, and others behind it after that, is no
-// damage: that is how a log looks which is in use.
+// A frame that is read before it is written, while later frames are read after they are written, is not damage. That
+// happens when the log is in use.
 func TestReadTooEarly(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -109,14 +109,14 @@ func TestReadTooEarly(t *testing.T) {
 		must(t, w.Sync())
 	}
 	for _, f := range framesOf(t, disk) {
-		e := &early{FS: disk, name: f.File, block: f.Offset, reads: 2} // the first one sees whether there is anything
+		e := &early{FS: disk, name: f.File, block: f.Offset, reads: 2} // the first read checks whether the segment is blank
 		if _, last, err := readAll(e, ReadOptions{}); f.Group < 6 && (err != nil || last != 7) {
 			t.Errorf("group %d: up to %d, %v", f.Group, last, err)
 		}
 	}
 }
 
-// A visitor's error ends Read, wherever it comes, and nothing is left running.
+// A visitor's error ends Read at any point, and leaves no goroutine running.
 func TestVisitorsError(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -137,7 +137,7 @@ func TestVisitorsError(t *testing.T) {
 	}
 }
 
-// A log may be inspected while it is written: it is never taken for damaged.
+// A log that is inspected while it is being written never appears damaged.
 func TestInspectInUse(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	must(t, err)

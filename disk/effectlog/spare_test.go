@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// chunkOf is a chunk of one record of so many bytes.
+// chunkOf returns a chunk with one record of the given size.
 func chunkOf(size int) record.Chunk {
 	r := record.Record{Kind: record.KindSet, Stamp: 1, Key: []byte("key")}
 	head := record.Append(nil, &r)
@@ -18,7 +18,7 @@ func chunkOf(size int) record.Chunk {
 	return record.Chunk{Pieces: [][]byte{record.Append(nil, &r)}, Records: 1}
 }
 
-// groupsToSpare are chunks of a group, of all kinds of frames.
+// groupsToSpare returns groups that cover all kinds of frames.
 func groupsToSpare() map[string][]record.Chunk {
 	groups := map[string][]record.Chunk{}
 	for _, size := range []int{100, dio.BlockSize, 10_000, 40_000, 64<<10 - record.HeadRoom, 100_000, 1_000_000} {
@@ -28,7 +28,7 @@ func groupsToSpare() map[string][]record.Chunk {
 	for _, n := range []int{2, 20, 100} {
 		var blocks, mixed []record.Chunk
 		for i := range n {
-			blocks = append(blocks, blockOf(chunkOf(4100+i))) // most of a block is lost to each
+			blocks = append(blocks, blockOf(chunkOf(4100+i))) // each wastes most of a block on padding
 			mixed = append(mixed, chunkOf(100+i), blockOf(chunkOf(9000+i)))
 		}
 		groups[fmt.Sprintf("%d blocks", n)], groups[fmt.Sprintf("%d of both", n)] = blocks, mixed
@@ -36,8 +36,7 @@ func groupsToSpare() map[string][]record.Chunk {
 	return groups
 }
 
-// TestSpare: when room was made for a group, it is written though the disk has none: behind
-// what waits in memory, and wherever the segment stands.
+// After Spare, a group can be written on a full disk, whatever is buffered and however full the segment is.
 func TestSpare(t *testing.T) {
 	for name, chunks := range groupsToSpare() {
 		for before := range 40 {
@@ -55,7 +54,7 @@ func testSpare(t *testing.T, name string, chunks []record.Chunk, before int, wai
 	options.SegmentBytes = int64(1+before%3) * segmentBytesMin
 	w, err := NewWriter(disk, ".", &Tail{}, options)
 	must(t, err)
-	disk.SetSpace(1) // there is no spare segment but what Spare makes
+	disk.SetSpace(1) // so that only Spare can create a segment
 	group := Group(1)
 	for ; group <= Group(before); group++ {
 		err := w.Write(group, []record.Chunk{chunkOf(3000)})
@@ -73,11 +72,11 @@ func testSpare(t *testing.T, name string, chunks []record.Chunk, before int, wai
 		group++
 	}
 	if err := w.Spare(chunks); !errors.Is(err, ErrFull) && w.size-w.offset < w.need(chunks) {
-		t.Errorf("%s: without room: %v", name, err)
+		t.Errorf("%s: on a full disk: %v", name, err)
 	}
 	disk.SetSpace(0)
 	must(t, w.Spare(chunks))
-	must(t, w.Spare(chunks)) // it is there already
+	must(t, w.Spare(chunks)) // the space is already reserved
 	disk.SetSpace(1)
 	if err := w.Write(group, chunks); err != nil {
 		t.Errorf("%s: %v", name, err)
@@ -91,8 +90,7 @@ func testSpare(t *testing.T, name string, chunks []record.Chunk, before int, wai
 	}
 }
 
-// TestSpareTooSmall: a segment that was made ahead gives way to one that is large enough, and
-// so does one that is being made.
+// Spare replaces a preallocated segment that is too small, even while it is still being created.
 func TestSpareTooSmall(t *testing.T) {
 	for _, ready := range []bool{true, false} {
 		disk := diotest.New()
@@ -113,8 +111,7 @@ func TestSpareTooSmall(t *testing.T) {
 	}
 }
 
-// TestLargeGroupOnFullDisk: a group that is larger than a new segment, for which there is no
-// room, takes none.
+// A group that is larger than a new segment and does not fit on the disk consumes no space.
 func TestLargeGroupOnFullDisk(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -130,9 +127,9 @@ func TestLargeGroupOnFullDisk(t *testing.T) {
 		}
 	}
 	disk.SetSpace(0)
-	must(t, w.Spare(large)) // the segment has only its head, and becomes longer
+	must(t, w.Spare(large)) // the segment has only its header, and is extended
 	if w.spare != nil {
-		t.Error("another segment is made")
+		t.Error("another segment was created")
 	}
 	disk.SetSpace(1)
 	must(t, w.Write(1, large))
@@ -143,8 +140,8 @@ func TestLargeGroupOnFullDisk(t *testing.T) {
 	}
 }
 
-// TestSpareInASmallSegment: a segment that was begun on a nearly full disk, and has only its
-// head, becomes as long as what must be free in one of that length wants.
+// An empty segment that was started on a nearly full disk is extended far enough to include the reserve for its new
+// size.
 func TestSpareInASmallSegment(t *testing.T) {
 	for name, chunks := range groupsToSpare() {
 		for _, waits := range []bool{false, true} {

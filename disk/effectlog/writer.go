@@ -8,90 +8,89 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Options of a Writer.
+// Options configures a Writer.
 type Options struct {
-	// SegmentBytes is how large a segment is made before the next begins; 0: 256 MiB,
-	// half a second of a fast disk. A group may need a larger one.
+	// SegmentBytes is the size of a segment. 0 selects 256 MiB, which a fast disk writes in half a second. A large
+	// group may need a larger segment.
 	SegmentBytes int64
-	// Overwrite has segments filled with zeros before they are used, which makes a Sync
-	// shorter by a third and has everything written twice: for who waits for Sync. The
-	// first one is filled at once, so it is small, and the next are twice as large each.
+	// Overwrite fills segments with zeros before use. That shortens Sync by a third but doubles the bytes written, so
+	// it suits callers that wait for Sync. The first segment is small because NewWriter must fill it, and each
+	// following one is twice as large.
 	Overwrite bool
 
-	inline     bool  // tests: without a goroutine
-	frameBytes int64 // tests: in place of frameMax
-	ownBytes   int   // tests: in place of ownBytes
+	inline     bool  // for tests: no background goroutine
+	frameBytes int64 // for tests: replaces frameMax
+	ownBytes   int   // for tests: replaces ownBytes
 }
 
 const (
 	segmentBytesDefault = 256 << 20
 	segmentBytesMin     = 64 << 10
-	// leastShare of a segment is made while the disk has no room for more: 16 MiB, so
-	// that a log which goes on like this has no thousands of files.
+	// leastShare limits how far a segment shrinks on a nearly full disk: to 16 MiB by default, so that the log does not
+	// turn into thousands of files.
 	leastShare = 16
-	// firstFilled is the first segment that is filled, which NewWriter waits for: 15 to
-	// 100 ms of a disk, and a second's groups of a fast one.
+	// firstFilled is the size of the first zero-filled segment. NewWriter waits 15 to 100 ms for it, and it holds about
+	// a second of groups on a fast disk.
 	firstFilled = 16 << 20
-	// stageBytes is written at once: above it a disk's rate grows no more.
+	// stageBytes is the size of one write. Larger writes do not increase a disk's throughput.
 	stageBytes = 1 << 20
-	// ownBytes is how long a chunk must be to be a frame of its own: of which at most a
-	// sixteenth is the last block's rest.
+	// ownBytes is the minimum size of a chunk that gets a frame of its own. Padding then wastes at most a sixteenth.
 	ownBytes = 64 << 10
-	// fillBytes is how far zeros are written at once: 1 ms of a disk.
+	// fillBytes is the size of one write of zeros, which takes a disk about 1 ms.
 	fillBytes = 1 << 20
 )
 
-// own reports whether a chunk is a frame of its own, written from where it is: it is so
-// long that little is lost to its last block.
+// own reports whether a chunk is written in place as a frame of its own. It must be long enough that its padding wastes
+// little space.
 func (w *Writer) own(c *record.Chunk) bool {
 	return c.Block != nil && len(c.Pieces) == 1 && len(c.Pieces[0]) >= w.options.ownBytes
 }
 
-// A Writer appends to the log. One goroutine uses it.
+// A Writer appends to the log. It is not safe for concurrent use.
 type Writer struct {
 	disk    dio.FS
 	folder  string
 	options Options
 	keeper  *keeper
-	spare   *spare // the next segment, being made; nil: not yet
+	spare   *spare // the next segment, once its preparation has begun
 
 	file    dio.File
 	segment segment
-	size    int64 // of its file
+	size    int64 // size of the segment's file
 	end
 	tight   bool      // see Squeeze
-	earlier []segment // those that are full, oldest first
+	earlier []segment // the full segments, oldest first
 
-	vector  [][]byte // blocks of Chunks that are to be written
-	stage   []byte   // a frame, and room for the segment's end
+	vector  [][]byte // blocks of Chunks that are waiting to be written
+	stage   []byte   // buffer for one frame and the segment's end frame
 	staged  int
-	pending frame // in stage, of whole groups; without bytes there is none
-	before  Group // the last one that Write was given before those
+	pending frame // the staged frame, which holds whole groups; its size is 0 if there is none
+	before  Group // the last group passed to Write before the staged ones
 
-	begun uint64 // serial of the last segment of which something is durable
+	begun uint64 // serial number of the last segment with durable frames
 
 	timeNS int64 // see SetTime
 
-	written Group // the last one that Write was given
-	last    Group // the last one in the file that has effects
+	written Group // the last group passed to Write
+	last    Group // the last group in the file that has effects
 	durable Group
-	mark    Group // the last one that has effects and is durable
-	noted   Group // what a frame in the log says of that
-	loose   bool  // a note was, whose loss would not matter but for a segment's end
+	mark    Group // the last durable group that has effects
+	noted   Group // the value of mark that a frame in the log records
+	loose   bool  // a note is unsynced, which matters only when the segment ends
 	failed  error
 }
 
-// end is where the log ends, and what a write changes besides.
+// end holds the end of the log and the other fields that a write changes.
 type end struct {
-	offset   int64 // of the next frame
-	ended    bool  // the segment's last frame is written, before offset
+	offset   int64 // offset of the next frame
+	ended    bool  // the segment's end frame has been written, just before offset
 	syncNeed bool  // something was written since the last Sync
-	bytes    int64 // written, all together
-	unsynced int64 // of these, since the last Sync
+	bytes    int64 // total bytes written
+	unsynced int64 // bytes written since the last Sync
 }
 
-// NewWriter begins a new segment behind what Read has found, and Repair mended. Close
-// ends it, and the goroutine it has.
+// NewWriter starts a new segment after the tail that Read returned and Repair repaired. Close ends the segment and
+// stops the Writer's goroutine.
 func NewWriter(disk dio.FS, folder string, tail *Tail, options Options) (*Writer, error) {
 	if options.SegmentBytes == 0 {
 		options.SegmentBytes = segmentBytesDefault
@@ -114,7 +113,7 @@ func NewWriter(disk dio.FS, folder string, tail *Tail, options Options) (*Writer
 	}
 	w.stage = dio.Aligned(w.stageLen() + dio.BlockSize)
 	w.keeper = newKeeper(disk, folder, options.inline)
-	w.Squeeze(true) // to begin is better than to refuse it
+	w.Squeeze(true) // a small segment is better than failing to start
 	if err := w.begin(tail.Group + 1); err != nil {
 		w.keeper.close()
 		return nil, err
@@ -123,18 +122,17 @@ func NewWriter(disk dio.FS, folder string, tail *Tail, options Options) (*Writer
 	return w, nil
 }
 
-// stageLen is what the stage takes of one frame: a quarter of a small segment.
+// stageLen returns the maximum size of a staged frame: stageBytes, or a quarter of a small segment.
 func (w *Writer) stageLen() int {
 	return int(min(stageBytes, w.options.SegmentBytes/4&^(dio.BlockSize-1)))
 }
 
-// Squeeze says whether a segment may be as small as 64 KiB, or a group, when the disk
-// has no room for more: for who makes room behind it.
+// Squeeze controls whether a segment may be as small as 64 KiB, or one group, when the disk is nearly full. It is for
+// callers that will free space afterwards.
 func (w *Writer) Squeeze(on bool) { w.tight = on }
 
-// Spare sees to it now that there is room for what waits in memory and, behind it, for an
-// group of these chunks: where the segment is, or in the next one, which is no larger than
-// need be. It is for who is about to use the room that the disk has. ErrFull: there is none.
+// Spare reserves space now for the buffered groups and one more group made of chunks. It uses the current segment, or a
+// new one of minimal size. Call it before using up the free disk space. It returns ErrFull if there is not enough.
 func (w *Writer) Spare(chunks []record.Chunk) error {
 	if w.failed != nil {
 		return errors.Join(ErrFailed, w.failed)
@@ -142,12 +140,12 @@ func (w *Writer) Spare(chunks []record.Chunk) error {
 	need := w.need(chunks)
 	if w.pending.size > 0 {
 		need += padded(int64(w.pending.size))
-		if len(chunks) > 0 { // else the segment may end between both
+		if len(chunks) > 0 { // otherwise the segment could end between the two
 			need += int64(w.stageLen())
 		}
 	}
 	if !w.ended && (w.offset == dio.BlockSize || w.size-w.offset >= need) {
-		for size := w.size; size < w.offset+need; { // more must be free in a longer one
+		for size := w.size; size < w.offset+need; { // a longer segment needs a larger reserve
 			before := w.reserveIn(size)
 			size = w.offset + need
 			need += w.reserveIn(size) - before
@@ -169,16 +167,16 @@ func (w *Writer) Spare(chunks []record.Chunk) error {
 	return checkFull(w.spare.err)
 }
 
-// reserve is what must be free in a segment that goes on: the stage, or a part of a small
-// segment, and the end.
+// reserve returns how much space a segment must have free to stay in use: the size of the stage, or a quarter of a
+// small segment, plus the end frame.
 func (w *Writer) reserve() int64 { return w.reserveIn(w.size) }
 
-// reserveIn is reserve in a segment of a size.
+// reserveIn returns the reserve for a segment of the given size.
 func (w *Writer) reserveIn(size int64) int64 {
 	return min(int64(w.stageLen()), size/4&^(dio.BlockSize-1)) + dio.BlockSize
 }
 
-// begin goes on in the next segment, whose first frame will be of first.
+// begin switches to the next segment, which starts with the group first.
 func (w *Writer) begin(first Group) error {
 	if w.syncNeed || w.loose { // only the last segment may be torn
 		if err := w.sync(); err != nil {
@@ -201,7 +199,7 @@ func (w *Writer) begin(first Group) error {
 	return nil
 }
 
-// takeSpare is the next segment. If it could not be made ahead, it is tried once more.
+// takeSpare returns the next segment. If preallocation failed, it tries once more.
 func (w *Writer) takeSpare(first Group) (*spare, error) {
 	s := w.spare
 	w.spare = nil
@@ -232,8 +230,8 @@ func (w *Writer) newSpare(first Group) *spare {
 	return newSpare(w.keeper, w.segment.serial+1, first, size, least)
 }
 
-// prepare has the next segment made when half of this one is used, and filled so fast
-// that it is full when the rest of this one is used.
+// prepare starts creating the next segment when half of the current one is used. It paces the zero fill so that it
+// finishes when the current segment is full.
 func (w *Writer) prepare() {
 	over := w.offset - w.size/2
 	if over < 0 {
@@ -261,11 +259,12 @@ func (w *Writer) prepare() {
 // SetTime sets the time, in nanoseconds since 1970, that is stored with the following groups.
 func (w *Writer) SetTime(ns int64) { w.timeNS = ns }
 
-// Write appends the effects of a group, which is above all before it, and may have
-// none. They may stay in memory until Flush or Sync, and are durable when Durable says
-// so. ErrFull, also of Flush and Sync: nothing has changed, and the same call may be
-// tried again. After an error other than that, ErrGroup and ErrChunk the log takes no
-// more: Close it, Read and Repair what is there, and begin anew.
+// Write appends the effects of a group. The group may be empty, and its number must exceed all earlier ones. The
+// effects may stay in memory until Flush or Sync, and are durable once Durable reports the group.
+//
+// If Write, Flush or Sync returns ErrFull, nothing has changed and the call may be retried. After
+// any error other than ErrFull, ErrGroup and ErrChunk, the log accepts no more writes. The caller
+// must then Close it, call Read and Repair, and create a new Writer.
 func (w *Writer) Write(group Group, chunks []record.Chunk) error {
 	if w.failed != nil {
 		return errors.Join(ErrFailed, w.failed)
@@ -288,13 +287,12 @@ func (w *Writer) Write(group Group, chunks []record.Chunk) error {
 	}
 	w.written = group
 	if w.pending.size == 0 && !w.syncNeed {
-		w.durable = group // there is nothing of it
+		w.durable = group // the group is empty
 	}
 	return nil
 }
 
-// add puts a group into the frame in the stage, if there is room, or into frames of
-// its own.
+// add appends a group to the staged frame if it fits, and otherwise writes it in frames of its own.
 func (w *Writer) add(group Group, chunks []record.Chunk, size int64) error {
 	large := frameHead+size > int64(w.stageLen()) || slices.ContainsFunc(chunks, func(c record.Chunk) bool { return w.own(&c) })
 	if large || frameHead+int64(w.pending.size)+size > int64(w.stageLen()) {
@@ -319,8 +317,7 @@ func (w *Writer) add(group Group, chunks []record.Chunk, size int64) error {
 	return nil
 }
 
-// Flush writes what is in memory. A crash of the machine may still take it back, one
-// of the process not.
+// Flush writes the buffered groups. They then survive a crash of the process, but not necessarily one of the machine.
 func (w *Writer) Flush() error {
 	if w.failed != nil {
 		return errors.Join(ErrFailed, w.failed)
@@ -328,7 +325,7 @@ func (w *Writer) Flush() error {
 	return w.fail(w.flush())
 }
 
-// fail keeps an error, after which the log takes no more. A full disk is none.
+// fail records an error, after which the log accepts no more writes. A full disk does not count as a failure.
 func (w *Writer) fail(err error) error {
 	if err == nil || errors.Is(err, ErrFull) {
 		return err
@@ -337,7 +334,7 @@ func (w *Writer) fail(err error) error {
 	return errors.Join(ErrFailed, err)
 }
 
-// flush writes the frame that is in the stage.
+// flush writes the staged frame.
 func (w *Writer) flush() error {
 	if w.pending.size == 0 {
 		return nil
@@ -355,8 +352,8 @@ func (w *Writer) flush() error {
 	return nil
 }
 
-// writeStage writes the stage as this frame, and behind it the segment's end, if there
-// is no room for another one: it becomes durable with what is before it.
+// writeStage writes the stage as the frame f. If the segment has no space for another frame, it appends the end frame,
+// so that both become durable together.
 func (w *Writer) writeStage(f *frame) error {
 	f.segment, f.durable = w.segment.identity, w.mark
 	f.put(w.stage)
@@ -375,7 +372,7 @@ func (w *Writer) writeStage(f *frame) error {
 	return nil
 }
 
-// putEnd is the block with which the segment ends.
+// putEnd encodes the segment's end frame into block.
 func (w *Writer) putEnd(block []byte, group Group) {
 	clear(block[:dio.BlockSize])
 	f := frame{segment: w.segment.identity, first: group, group: group, durable: w.mark, flags: frameEnd}
@@ -394,7 +391,7 @@ func (w *Writer) write(blocks []byte) error {
 	return nil
 }
 
-// wrote counts what was written.
+// wrote accounts for n written bytes.
 func (w *Writer) wrote(n int64) {
 	w.offset += n
 	w.bytes += n
@@ -402,9 +399,8 @@ func (w *Writer) wrote(n int64) {
 	w.syncNeed = true
 }
 
-// writeLarge puts a group that is larger than the stage, or in blocks of its own, into
-// frames of its own, all in one segment, so that a part of it can only stand at the log's
-// end.
+// writeLarge writes a group that exceeds the stage, or has chunks that are written in place, as frames of its own. They
+// all go into one segment, so that an incomplete group can occur only at the end of the log.
 func (w *Writer) writeLarge(group Group, chunks []record.Chunk) error {
 	if err := w.room(w.need(chunks)); err != nil {
 		return err
@@ -435,7 +431,7 @@ func (w *Writer) writeFrames(group Group, chunks []record.Chunk) error {
 	return w.writeOwn()
 }
 
-// room sees to it that need bytes are free in the segment.
+// room ensures that the current segment has need bytes free, starting a new segment if necessary.
 func (w *Writer) room(need int64) error {
 	if w.size-w.offset < need && w.offset > dio.BlockSize && !w.ended {
 		if err := w.endSegment(); err != nil {
@@ -450,14 +446,14 @@ func (w *Writer) room(need int64) error {
 	return w.grow(need)
 }
 
-// grow makes the segment longer, unless need bytes are free in it.
+// grow extends the segment until need bytes are free in it.
 func (w *Writer) grow(need int64) error {
 	size := w.offset + need
 	if w.size >= size {
 		return nil
 	}
 	if err := w.file.Allocate(0, size); err != nil {
-		if back := w.file.Truncate(w.size); back != nil { // of what it may have got
+		if back := w.file.Truncate(w.size); back != nil { // releases a partial allocation
 			return errors.Join(err, back)
 		}
 		return checkFull(err)
@@ -466,8 +462,7 @@ func (w *Writer) grow(need int64) error {
 	return nil
 }
 
-// need is what a group of these chunks takes in frames of its own, and what must be free
-// behind them.
+// need returns the space that these chunks take in frames of their own, plus the reserve.
 func (w *Writer) need(chunks []record.Chunk) int64 {
 	need := w.reserve()
 	for len(chunks) > 0 {
@@ -478,7 +473,7 @@ func (w *Writer) need(chunks []record.Chunk) int64 {
 	return need
 }
 
-// pack is how many of the chunks go into one frame.
+// pack returns how many of the chunks go into the next frame.
 func (w *Writer) pack(chunks []record.Chunk) (n int, size int64, records int) {
 	for i := range chunks {
 		more, own := chunks[i].Size(), w.own(&chunks[i])
@@ -493,7 +488,7 @@ func (w *Writer) pack(chunks []record.Chunk) (n int, size int64, records int) {
 	return n, size, records
 }
 
-// addOwn makes a Chunk's block a frame, which writeOwn writes with those before it.
+// addOwn turns a Chunk's block into a frame in place, and queues it for writeOwn.
 func (w *Writer) addOwn(f frame, block []byte) {
 	f.segment, f.durable = w.segment.identity, w.mark
 	f.put(block)
@@ -502,7 +497,7 @@ func (w *Writer) addOwn(f frame, block []byte) {
 	w.vector = append(w.vector, block[:end])
 }
 
-// writeOwn writes the blocks that were added.
+// writeOwn writes the blocks that addOwn queued.
 func (w *Writer) writeOwn() error {
 	if len(w.vector) == 0 {
 		return nil
@@ -516,8 +511,8 @@ func (w *Writer) writeOwn() error {
 	return checkFull(err)
 }
 
-// back returns to the log's end of before, if a write has found no room: some file systems
-// cannot reserve any. What is there of it is as a torn write, and is written over.
+// back restores the previous end of the log if a write failed for lack of space, which happens on file systems that
+// cannot preallocate. The partial data looks like a torn write and is overwritten later.
 func (w *Writer) back(before end, err error) error {
 	if errors.Is(err, ErrFull) {
 		w.end = before
@@ -525,7 +520,7 @@ func (w *Writer) back(before end, err error) error {
 	return err
 }
 
-// writeFrame writes a frame through the stage, behind what was added.
+// writeFrame writes the queued blocks, and then writes a frame through the stage.
 func (w *Writer) writeFrame(f frame, chunks []record.Chunk) error {
 	if err := w.writeOwn(); err != nil {
 		return err
@@ -562,22 +557,22 @@ func (w *Writer) put(b []byte) error {
 	return nil
 }
 
-// end ends the segment before it is full, or once more, after all in it is durable, as
-// the end says then: where it stands, nothing can be torn.
+// endSegment writes the end frame before the segment is full, or rewrites it. It syncs the segment first, so an end
+// frame written here proves that nothing before it is torn.
 func (w *Writer) endSegment() error {
 	err := w.sync()
 	if err == nil {
 		before := w.end
-		if w.ended { // one block, in place: it is the old one, or the new one
+		if w.ended { // overwrites one block, so a crash leaves the old or the new frame
 			w.offset -= dio.BlockSize
 		}
-		block := w.stage[w.stageLen():] // before it may be a frame that waits
+		block := w.stage[w.stageLen():] // the start of the stage may hold a pending frame
 		w.putEnd(block, w.mark)
 		if err = w.back(before, w.write(block)); err == nil {
 			w.ended = true
 		}
 	}
-	if err == nil { // a short file without its end counts as damaged
+	if err == nil { // a short file without an end frame counts as damaged
 		err = w.sync()
 	}
 	if err == nil {
@@ -590,7 +585,7 @@ func (w *Writer) endSegment() error {
 	return err
 }
 
-// Sync makes all durable that was given to Write.
+// Sync makes all groups passed to Write durable.
 func (w *Writer) Sync() error {
 	if w.failed != nil {
 		return errors.Join(ErrFailed, w.failed)
@@ -602,7 +597,7 @@ func (w *Writer) Sync() error {
 	return w.fail(err)
 }
 
-// sync makes all durable that is in the file.
+// sync makes the data in the file durable.
 func (w *Writer) sync() error {
 	if err := w.file.Sync(); err != nil {
 		return err
@@ -618,14 +613,14 @@ func (w *Writer) sync() error {
 	return nil
 }
 
-// Note writes down what is durable, unless it stands there already, so that damage to
-// it is told from a torn end. It is for when there is nothing else to write.
+// Note records the last durable group in the log, unless it is recorded already, so that a reader can distinguish
+// damage to that group from a torn write. Call it when there is nothing else to write.
 func (w *Writer) Note() error {
 	if w.failed != nil || w.syncNeed || w.pending.size > 0 || w.noted >= w.mark {
 		return nil
 	}
 	before, err := w.end, error(nil)
-	if w.ended { // it says so, in place
+	if w.ended { // update the end frame in place
 		w.putEnd(w.stage, w.mark)
 		w.offset -= dio.BlockSize
 		err = w.write(w.stage[:dio.BlockSize])
@@ -633,7 +628,7 @@ func (w *Writer) Note() error {
 		err = w.writeStage(&frame{first: w.mark, group: w.mark, flags: frameNote})
 	}
 	if err = w.back(before, err); errors.Is(err, ErrFull) {
-		return nil // the next frame says it
+		return nil // the next frame will record it
 	} else if err != nil {
 		return w.fail(err)
 	}
@@ -642,20 +637,20 @@ func (w *Writer) Note() error {
 	return nil
 }
 
-// Durable is the last group that a crash cannot take back.
+// Durable returns the last group that survives a crash.
 func (w *Writer) Durable() Group { return w.durable }
 
-// Stats are figures of a log.
+// Stats holds the statistics of a log.
 type Stats struct {
-	Written  int64 // bytes, by this Writer
-	Pending  int64 // of these, not durable, or still in memory
+	Written  int64 // bytes written by this Writer
+	Pending  int64 // bytes that are unsynced or still in memory
 	Segments int
-	Bytes    int64  // of their files
-	Oldest   Group  // nothing before it is in the log
-	Begun    uint64 // number of the last segment that a crash leaves with something in it
+	Bytes    int64  // total size of the segments
+	Oldest   Group  // the log holds no earlier group
+	Begun    uint64 // serial number of the last segment with durable frames
 }
 
-// Stats are the figures now.
+// Stats returns the current statistics.
 func (w *Writer) Stats() Stats {
 	s := Stats{Written: w.bytes, Pending: w.unsynced + int64(w.pending.size), Segments: 1 + len(w.earlier),
 		Bytes: w.size, Oldest: w.segment.first, Begun: w.begun}
@@ -668,9 +663,8 @@ func (w *Writer) Stats() Stats {
 	return s
 }
 
-// Forget has the segments removed in which nothing is later than group: a snapshot has
-// it all. It does not wait for that; an error is of an earlier removal, which is tried
-// again.
+// Forget removes the segments that hold nothing after group, because a snapshot has replaced them. It does not wait for
+// the removal. A returned error comes from an earlier removal, which is retried.
 func (w *Writer) Forget(group Group) error {
 	var names []string
 	for len(w.earlier) > 0 {
@@ -691,9 +685,8 @@ func (w *Writer) Forget(group Group) error {
 	return err
 }
 
-// Close makes all durable, and ends the segment so that any damage to it is
-// noticed: there is no torn end to be expected any more. It returns when what Forget
-// was asked for is done.
+// Close makes all groups durable and writes the end frame, so that later damage cannot be mistaken for a torn write. It
+// waits for the removals that Forget started.
 func (w *Writer) Close() error {
 	err := w.failed
 	if err == nil {
@@ -708,7 +701,7 @@ func (w *Writer) Close() error {
 	}
 	if err == nil {
 		if err = w.endSegment(); errors.Is(err, ErrFull) {
-			err = nil // all is durable, and the next start ends it
+			err = nil // everything is durable, and the next start writes the end frame
 		}
 	}
 	if w.file != nil {
