@@ -4,28 +4,27 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A buffer is a stretch of a page that is not on the disk yet. Values are copied
-// into it outside the lock: it is written when it is closed and nobody copies.
+// A buffer holds a range of a page that is not on disk yet. Values are copied into it outside the lock, so it is
+// written only when it is closed and no copy is in progress.
 type buffer struct {
-	memory  []byte // from the page's byte start on
+	memory  []byte // the page's bytes from offset start on
 	page    *page
 	bucket  Bucket
-	version uint32 // of the page when it was opened
+	version uint32 // the page's version when the buffer was opened
 	start   int
-	size    int // of memory, what the page has room for
+	size    int // how much of memory fits in the page
 	used    int
-	copying int // values that are being copied into it
-	reading int // reads from it
+	copying int // copies into the buffer in progress
+	reading int // reads from the buffer in progress
 	closed  bool
-	written bool // or failed: of no use any more
+	written bool // the write has completed or failed
 	call    dio.Call
 	vector  [1][]byte
-	next    *buffer // of the page's, or of the spare ones
+	next    *buffer // next buffer of the page, or next spare buffer
 }
 
-// Append takes a value for a bucket's page: pieces, one behind the other. It never
-// waits. false: all buffers wait for the disk, no file takes values, or it is longer
-// than Config.BufferSize.
+// Append stores a value, the concatenation of pieces, in a page of the bucket. It never blocks. It returns false if all
+// buffers are waiting for the disk, no file accepts values, or the record is longer than Config.BufferSize.
 func (t *Tier) Append(bucket Bucket, head, key []byte, pieces [][]byte) (Ref, bool) {
 	valueLen := 0
 	for _, p := range pieces {
@@ -65,11 +64,11 @@ func (t *Tier) Append(bucket Bucket, head, key []byte, pieces [][]byte) (Ref, bo
 	return ref, true
 }
 
-// gapPart: a record of so many bytes may leave one of them unused in front.
+// gapPart limits the gap before a record to 1/gapPart of the record's size.
 const gapPart = 16
 
-// place is where a record goes: behind the others, or at the next block, if it then is in
-// one block less, which a read of it saves, and the gap is small.
+// place returns the offset for a new record. That is directly after the previous record, or at the next block boundary
+// if the gap is small and the record then spans one block less, which shortens its reads.
 func (b *buffer) place(size int) int {
 	next := blocks(b.used)
 	gap := next - b.used
@@ -80,8 +79,8 @@ func (b *buffer) place(size int) int {
 	return next
 }
 
-// bufferFor is the bucket's open buffer, or a new one, with room for size bytes; nil:
-// there is none.
+// bufferFor returns the bucket's open buffer, or a new one, with space for size bytes. It returns nil if no buffer is
+// available.
 func (t *Tier) bufferFor(bucket Bucket, size int) *buffer {
 	if t.closed {
 		return nil
@@ -126,7 +125,7 @@ func (t *Tier) takeBuffer() *buffer {
 	return b
 }
 
-// closeBuffer ends the filling of an open buffer.
+// closeBuffer stops filling an open buffer.
 func (t *Tier) closeBuffer(b *buffer) {
 	t.open[b.bucket] = nil
 	b.closed = true
@@ -134,10 +133,10 @@ func (t *Tier) closeBuffer(b *buffer) {
 	t.writeIfReady(b)
 }
 
-// blocks is n rounded up to whole blocks.
+// blocks rounds n up to a multiple of the block size.
 func blocks(n int) int { return (n + dio.BlockSize - 1) &^ (dio.BlockSize - 1) }
 
-// writeIfReady hands a closed buffer, into which nobody copies, to the disk.
+// writeIfReady submits the buffer's write if the buffer is closed and no copy is in progress.
 func (t *Tier) writeIfReady(b *buffer) {
 	if !b.closed || b.copying > 0 {
 		return
@@ -151,10 +150,10 @@ func (t *Tier) writeIfReady(b *buffer) {
 			return
 		}
 	}
-	t.end(b) // nobody wants it
+	t.end(b) // its content is no longer needed
 }
 
-// wrote is called by a worker when a buffer is on the disk, or is not.
+// wrote is called on a worker when a buffer's write has completed or failed.
 func (t *Tier) wrote(b *buffer) {
 	t.lock.Lock()
 	file, err, first := b.page.file, b.call.Err, false
@@ -164,7 +163,7 @@ func (t *Tier) wrote(b *buffer) {
 			first = t.fail(b.page)
 		}
 	}
-	fresh := b.bucket != Compacted // else compaction would drive itself
+	fresh := b.bucket != Compacted // otherwise compaction would keep triggering itself
 	t.end(b)
 	t.lock.Unlock()
 	if first && t.config.Fault != nil {
@@ -175,7 +174,7 @@ func (t *Tier) wrote(b *buffer) {
 	}
 }
 
-// end takes a buffer that has been written from its page.
+// end detaches a written buffer from its page.
 func (t *Tier) end(b *buffer) {
 	p := b.page
 	for at := &p.buffers; *at != nil; at = &(*at).next {
@@ -189,7 +188,7 @@ func (t *Tier) end(b *buffer) {
 	t.recycle(b)
 }
 
-// recycle makes a buffer free that was written and that nobody reads.
+// recycle frees a buffer once it has been written and has no readers.
 func (t *Tier) recycle(b *buffer) {
 	if b.written && b.reading == 0 {
 		b.page = nil

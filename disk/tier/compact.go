@@ -3,16 +3,16 @@ package tier
 import "github.com/pandabeardb/panda/disk/dio"
 
 const (
-	// scanBytes is how much of a page is read at once, beside its longest record.
+	// scanBytes is how much of a page is read at once, in addition to the maximum record size.
 	scanBytes = 1 << 20
-	// compactTries is how often a page is compacted that the disk fails to read, once in
-	// retryTicks, a minute: longer than a disk that was pulled needs to come back.
+	// compactTries limits the attempts to compact a page that gives read errors. They are retryTicks (one minute)
+	// apart, which is longer than a disconnected disk needs to return.
 	compactTries = 4
 	retryTicks   = 600
 )
 
-// compactor compacts pages as the policy says, until Close: one each time it is woken,
-// by what is written and by Tick, so that it takes a part of the disk and not all.
+// compactor compacts pages according to the policy, until Close. Writes and Tick wake it, and it compacts one page each
+// time, so that it uses only part of the disk's bandwidth.
 func (t *Tier) compactor() {
 	c := &compaction{t: t}
 	for range t.wake {
@@ -22,7 +22,7 @@ func (t *Tier) compactor() {
 	}
 }
 
-// next compacts the page that is most worth it, if there is one. false: the tier closes.
+// next compacts the best candidate page, if there is one. It returns false if the tier is closing.
 func (c *compaction) next() bool {
 	p, dropUnread, ended := c.t.choose()
 	if p != nil {
@@ -31,9 +31,8 @@ func (c *compaction) next() bool {
 	return !ended
 }
 
-// choose is the page that is most worth compacting, which then is busy; nil: none. A
-// tier that fills up takes less and less of a page's garbage: what is half dead is
-// worth the work only when pages are few.
+// choose returns the best page to compact and marks it busy, or returns nil. The fuller the tier, the less garbage it
+// tolerates in a page: a half-dead page is worth compacting only when few pages are free.
 func (t *Tier) choose() (best *page, dropUnread, ended bool) {
 	policy := t.policy.Load()
 	t.lock.Lock()
@@ -41,7 +40,7 @@ func (t *Tier) choose() (best *page, dropUnread, ended bool) {
 	if t.closed {
 		return nil, false, true
 	}
-	if t.usable(Compacted) == 0 && t.current[Compacted] == nil { // there is no place to move to
+	if t.usable(Compacted) == 0 && t.current[Compacted] == nil { // no destination for the live values
 		return nil, false, false
 	}
 	limit := t.aliveUnder(policy)
@@ -70,7 +69,7 @@ func (t *Tier) choose() (best *page, dropUnread, ended bool) {
 	return best, dropUnread, false
 }
 
-// aliveUnder is how many bytes a page may have alive to be compacted: fewer. 0: none is.
+// aliveUnder returns the threshold of live bytes below which a page is compacted. 0 disables compaction.
 func (t *Tier) aliveUnder(policy *Policy) int64 {
 	if t.free > policy.CompactUnder {
 		return 0
@@ -81,13 +80,13 @@ func (t *Tier) aliveUnder(policy *Policy) int64 {
 // debtStride is how many pages are counted under the lock at a time: 20 µs.
 const debtStride = 4096
 
-// Debt is what compaction has not given back.
+// Debt is the space that compaction has not reclaimed yet.
 type Debt struct {
-	Garbage int64 // bytes of full pages that nobody wants any more, padding and gaps as well
-	Pages   int64 // that the policy wants compacted now
+	Garbage int64 // dead bytes in full pages, including padding and gaps
+	Pages   int64 // pages that the policy would compact now
 }
 
-// Debt counts. Meanwhile pages change: it is exact in a tier that rests.
+// Debt computes the current debt. Pages may change during the scan, so the result is exact only if the tier is idle.
 func (t *Tier) Debt() (d Debt) {
 	for from := 0; from < len(t.pages); from += debtStride {
 		t.addDebt(&d, t.pages[from:min(from+debtStride, len(t.pages))])
@@ -112,20 +111,19 @@ func (t *Tier) addDebt(d *Debt, pages []page) {
 	}
 }
 
-// A compaction moves what is alive in one page to others.
+// A compaction moves the live values of one page to other pages.
 type compaction struct {
 	t                      *Tier
 	memory                 []byte
 	pieces                 [1][]byte
 	rescued, skipped, lost int64
-	found                  int64 // records
-	refused                bool  // a value was not taken, so the page stays
-	err                    error // of the disk; then not all was looked at
+	found                  int64 // number of records found
+	refused                bool  // a value could not be appended, so the page is kept
+	err                    error // a read error, after which the scan is incomplete
 }
 
-// page moves what is alive in p, and drops it, unless there is no more room, or something in
-// it could not be read. At the last try what the disk cannot read is passed over, up to the
-// next record that begins where a block does.
+// page moves the live values out of p and drops it, unless space runs out or part of it is unreadable. The last attempt
+// skips an unreadable range and resumes at the next record that starts on a block boundary.
 func (c *compaction) page(p *page, dropUnread bool) {
 	t := c.t
 	if c.memory == nil {
@@ -154,10 +152,9 @@ func (c *compaction) page(p *page, dropUnread bool) {
 	c.end(p)
 }
 
-// end drops the page, if nothing in it is wanted any more. One that the disk failed to read
-// comes again later, a few times. One with values that were not found stays until its room
-// is needed: a drop would make them as those that were evicted, where they are lost, and
-// their reads are to say so.
+// end drops the page if it has no live values left. A page that gave a read error is retried later, a few times. A page
+// with live values that the scan did not find is kept until its space is needed. Dropping it would make these values
+// look evicted, whereas reads should report that they are lost.
 func (c *compaction) end(p *page) {
 	t := c.t
 	t.lock.Lock()
@@ -174,7 +171,7 @@ func (c *compaction) end(p *page) {
 		p.retryAt = t.ticks + retryTicks
 	case unread && p.objects > c.skipped:
 		p.damaged, given = true, p.objects-c.skipped
-	case c.refused && p.objects > 0: // the rest stays until its room is needed
+	case c.refused && p.objects > 0: // the remaining values stay until the space is needed
 	default:
 		t.counts.PageReclaims++
 		t.counts.CompactSkipped += c.skipped
@@ -190,7 +187,7 @@ func (c *compaction) end(p *page) {
 	}
 }
 
-// record moves one value, if it is alive. false: the tier closes, or takes none.
+// record moves one value if it is live. It returns false if the tier is closing or accepts no values.
 func (c *compaction) record(r *Record, ref Ref, dropUnread bool) bool {
 	t := c.t
 	c.found++
@@ -218,7 +215,7 @@ func (c *compaction) record(r *Record, ref Ref, dropUnread bool) bool {
 	return true
 }
 
-// AppendWait is Append for who may wait for a buffer.
+// AppendWait is like Append, but waits for a free buffer.
 func (t *Tier) AppendWait(bucket Bucket, head, key []byte, pieces [][]byte) (Ref, bool) {
 	for {
 		t.lock.Lock()
@@ -234,13 +231,12 @@ func (t *Tier) AppendWait(bucket Bucket, head, key []byte, pieces [][]byte) (Ref
 		again := before != t.recycled && !t.closed
 		t.lock.Unlock()
 		if !again {
-			return Ref{}, false // it is not for want of buffers
+			return Ref{}, false // the cause is not a shortage of buffers
 		}
 	}
 }
 
-// writing is how many buffers are on their way to a disk, or wait for who fills or
-// reads them.
+// writing returns the number of buffers that are being written, or are waiting for a copy or a read to finish.
 func (t *Tier) writing() int {
 	n := t.buffers
 	for _, b := range t.open {
@@ -254,18 +250,17 @@ func (t *Tier) writing() int {
 	return n
 }
 
-// A walker finds the records of a page, from the first on.
+// A walker iterates over the records of a page from its start.
 type walker struct {
 	page, version uint32
 	used          int // bytes of the page that were written
-	offset        int // of what comes next
+	offset        int // offset of the next record
 }
 
 func (w *walker) done() bool { return w.offset >= w.used }
 
-// walk visits the records that lie wholly in b, which begins at the page's byte from,
-// and reports whether the visitor wants more. What is no record is passed over, to the
-// end of its block: buffers begin where one does.
+// walk visits the records that are entirely in b, which starts at the page offset from. It reports whether the visitor
+// wants more. Invalid data is skipped up to the next block boundary, since write buffers start on one.
 func (w *walker) walk(b []byte, from int, visit func(*Record, Ref) bool) bool {
 	first := w.offset
 	for w.offset < w.used && w.offset-from < len(b) {
@@ -281,12 +276,12 @@ func (w *walker) walk(b []byte, from int, visit func(*Record, Ref) bool) bool {
 		}
 		n := (recordLen(b[at:]) + recordStep - 1) &^ (recordStep - 1)
 		if from+len(b) < w.used && w.offset > first && (len(b)-at < recordHead || n > len(b)-at) {
-			return true // it may go on behind b
+			return true // the record may continue past b
 		}
 		if n > 0 && n < len(b)-at {
 			next := Ref{w.page, w.version, uint32(w.offset + n)}
 			if _, err := ParseRecord(b[at+n:], next); err == nil {
-				w.offset += n // only this one is damaged
+				w.offset += n // only this record is damaged
 				continue
 			}
 		}

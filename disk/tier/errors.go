@@ -2,25 +2,26 @@ package tier
 
 import "errors"
 
-// Of Open.
+// Errors returned by Open.
 var (
-	// ErrSizes: pages and buffers are multiples of dio.BlockSize, a page of a buffer.
-	ErrSizes = errors.New("tier: page and buffer sizes must be multiples of 4096, and a buffer no larger than a page")
-	// ErrNoPage: a file is smaller than one page, or there is no file.
-	ErrNoPage = errors.New("tier: not even one page fits into a file")
-	// ErrTooManyPages: a Ref names no more.
-	ErrTooManyPages = errors.New("tier: too many pages, larger ones are needed")
+	// ErrSizes means that the page or buffer size is not a multiple of dio.BlockSize, or that a buffer is larger than a
+	// page.
+	ErrSizes = errors.New("tier: page and buffer sizes must be multiples of 4096, and a buffer must not be larger than a page")
+	// ErrNoPage means that a file is smaller than one page, or that there are no files.
+	ErrNoPage = errors.New("tier: a file is smaller than one page")
+	// ErrTooManyPages means that the files hold more pages than a Ref can address.
+	ErrTooManyPages = errors.New("tier: too many pages; use a larger page size")
 )
 
-// Of Read.
+// Errors returned by Read.
 var (
-	// ErrGone: the page has been dropped, and the value with it.
+	// ErrGone means that the value's page has been dropped.
 	ErrGone = errors.New("tier: the value is gone")
-	// ErrDamaged: what was read is not what was written.
+	// ErrDamaged means that the data read differs from the data written.
 	ErrDamaged = errors.New("tier: the value is damaged")
-	// ErrClosed: the tier is closed.
+	// ErrClosed means that the tier is closed.
 	ErrClosed = errors.New("tier: closed")
 )
 
-// ErrRecord: the bytes are no record of that place.
+// ErrRecord means that the bytes are not a valid record for the given Ref.
 var ErrRecord = errors.New("tier: no record")

@@ -13,20 +13,20 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// What CloseKeeping keeps stands behind the pages of each file:
+// CloseKeeping writes this trailer after the pages of each file:
 //
 //	 0  magic     8  "PandaFls"
 //	 8  save     16  a random number, the same in all files and in the mark
-//	24  page     4   size of one
-//	28  first    4   page of the file
-//	32  count    4   of pages
+//	24  page      4  page size
+//	28  first     4  number of the file's first page
+//	32  count     4  number of pages
 //	36  pages, each: version, used, taken, objects, bytes 4 each; bucket, state, damaged 1 each, 0
-//	    checksum 4   CRC-32C of all that; zeros up to a block's end
+//	    checksum  4  CRC-32C of all the above, then zeros to the end of the block
 //
-// The next Open takes it if the mark that it is given has the same number, and takes it
-// away before anything else is written: a file is that of the mark, and as it was then, or
-// begins empty. Versions go on from the mark's in either case, so that no Ref of before
-// names what comes later. Records have their checksums as ever.
+// The next Open loads the trailer if its mark has the same random number, and erases the trailer
+// before it writes anything else. A file is therefore either exactly as it was when the mark was
+// made, or starts empty. In both cases page versions continue from the mark's, so that an old Ref
+// never matches new data. Records are verified by their checksums as usual.
 const (
 	keptMagic = "PandaFls"
 	keptID    = 16
@@ -35,18 +35,18 @@ const (
 	keptSum   = 4
 )
 
-// keptSize is how many bytes stand behind a number of pages.
+// keptSize returns the size of the trailer for count pages.
 func keptSize(count int) int { return blocks(keptHead + count*keptPage + keptSum) }
 
-// mark is what an owner keeps in between.
+// mark is the token that the owner keeps between CloseKeeping and the next Open.
 type mark struct {
 	id      [keptID]byte
-	version uint32 // of the last page that was opened
+	version uint32 // version of the most recently opened page
 }
 
 func (m *mark) String() string { return fmt.Sprintf("%x %d", m.id, m.version) }
 
-// parseMark reads what String wrote.
+// parseMark parses the output of String.
 func parseMark(s string) (m mark, ok bool) {
 	id, version, _ := strings.Cut(s, " ")
 	n, err := strconv.ParseUint(version, 10, 32)
@@ -60,9 +60,9 @@ func parseMark(s string) (m mark, ok bool) {
 	return m, true
 }
 
-// CloseKeeping is Close, behind which an Open of the same files goes on with what is in
-// them, if Config.Kept is the mark that is returned. What an error cost is not there then;
-// the mark is good for the rest, and for what is in no file any more.
+// CloseKeeping is like Close, but returns a mark. A later Open with that mark in Config.Kept continues with the content
+// of the files. The mark is valid even if there is an error: the values in the affected files are lost, and their Refs
+// stay dead.
 func (t *Tier) CloseKeeping() (keeps string, err error) {
 	err = t.shut()
 	t.lock.Lock()
@@ -79,7 +79,7 @@ func (t *Tier) CloseKeeping() (keeps string, err error) {
 	binary.LittleEndian.PutUint64(m.id[8:], rand.Uint64())
 	for _, f := range t.files {
 		if f.failed {
-			continue // it cannot be written
+			continue // the file is not writable
 		}
 		if _, e := f.handle.WriteAt(t.appendKept(f, &m), f.end(t)); e != nil {
 			err = errors.Join(err, e)
@@ -90,13 +90,13 @@ func (t *Tier) CloseKeeping() (keeps string, err error) {
 	return m.String(), errors.Join(err, t.closeFiles())
 }
 
-// end is where a file's pages end.
+// end returns the offset at which the file's pages end.
 func (f *file) end(t *Tier) int64 { return int64(f.count) * int64(t.config.PageSize) }
 
-// pagesOf are a file's pages.
+// pagesOf returns a file's pages.
 func (t *Tier) pagesOf(f *file) []page { return t.pages[f.first : f.first+f.count] }
 
-// appendKept is what stands behind a file's pages.
+// appendKept encodes a file's trailer.
 func (t *Tier) appendKept(f *file, m *mark) []byte {
 	le := binary.LittleEndian
 	b := append(dio.Aligned(keptSize(f.count))[:0], keptMagic...)
@@ -119,9 +119,9 @@ func (t *Tier) appendKept(f *file, m *mark) []byte {
 	return b[:cap(b)]
 }
 
-// restore takes what was kept, and makes sure that nobody else does.
+// restore loads the trailers that match the mark, and erases all trailers so that none is loaded twice.
 func (t *Tier) restore() error {
-	t.version = rand.Uint32() // no page has a version of what is still in the files
+	t.version = rand.Uint32() // avoids the versions of stale records in the files
 	m, wanted := parseMark(t.config.Kept)
 	if wanted {
 		t.version = m.version
@@ -146,7 +146,7 @@ func (t *Tier) restore() error {
 	return nil
 }
 
-// takeKept gives a file's pages what b says, if that is of the mark.
+// takeKept restores a file's pages from the trailer b, if it matches the mark.
 func (t *Tier) takeKept(f *file, b []byte, m *mark) bool {
 	le := binary.LittleEndian
 	end := keptHead + f.count*keptPage
@@ -167,14 +167,14 @@ func (t *Tier) takeKept(f *file, b []byte, m *mark) bool {
 	return true
 }
 
-// keptPageFits reports whether a page can be as b says.
+// keptPageFits reports whether the page entry in b is plausible.
 func (t *Tier) keptPageFits(b []byte) bool {
 	le := binary.LittleEndian
 	used, taken, objects, bytes := le.Uint32(b[4:]), le.Uint32(b[8:]), le.Uint32(b[12:]), le.Uint32(b[16:])
 	return used <= uint32(t.config.PageSize) && used&(dio.BlockSize-1) == 0 && bytes <= used && objects <= taken && Bucket(b[20]) < BucketCount
 }
 
-// takePageKept makes p as b says. One that was being filled goes on with that.
+// takePageKept restores p from the entry in b. A page that was being filled stays open.
 func (t *Tier) takePageKept(p *page, b []byte) {
 	le := binary.LittleEndian
 	version, state := le.Uint32(b), pageState(b[21])
@@ -194,7 +194,7 @@ func (t *Tier) takePageKept(p *page, b []byte) {
 	t.counts.ObjectsUsed += p.objects
 }
 
-// NotKept are the files that do not have what Config.Kept names: their values are gone.
+// NotKept returns the files that did not match Config.Kept, and whose values are therefore gone.
 func (t *Tier) NotKept() (names []string) {
 	for _, f := range t.files {
 		if !f.kept {

@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// FuzzKept changes what stands behind a file's pages, also with a checksum that fits: the next
-// tier opens, gives values as they were or none, and takes new ones.
+// FuzzKept corrupts a file's trailer, with or without a matching checksum. The next tier must open, return the original
+// values or none, and accept new ones.
 func FuzzKept(f *testing.F) {
 	f.Add(uint16(0), []byte{1}, false)
 	f.Add(uint16(keptHead), []byte{1, 2, 3, 4}, true) // a page's version
@@ -29,7 +29,7 @@ func FuzzKept(f *testing.F) {
 		r.fill(tier, 100, 140)
 		for ref := range r.values {
 			if _, taken := before[ref]; taken {
-				t.Errorf("%v names what came before, too", ref)
+				t.Errorf("%v is also the Ref of an old value", ref)
 			}
 		}
 		r.check(tier)
@@ -37,7 +37,7 @@ func FuzzKept(f *testing.F) {
 	})
 }
 
-// changeKept changes the list of the first file.
+// changeKept modifies the trailer of the first file.
 func changeKept(t *testing.T, disk *diotest.FS, at int, change []byte, fits bool) {
 	t.Helper()
 	const pages = 6

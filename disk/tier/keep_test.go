@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// keptRig is what an owner has in between: values by the places they are at.
+// keptRig holds what an owner keeps across a restart: the values by their Refs.
 type keptRig struct {
 	t      *testing.T
 	disk   *diotest.FS
@@ -36,7 +36,7 @@ func (r *keptRig) open() *Tier {
 	return tier
 }
 
-// fill puts values, of each bucket some.
+// fill appends values to every bucket.
 func (r *keptRig) fill(tier *Tier, from, to int) {
 	for i := from; i < to; i++ {
 		v := text(3000+i%200, uint64(i))
@@ -44,7 +44,7 @@ func (r *keptRig) fill(tier *Tier, from, to int) {
 	}
 }
 
-// keep ends a tier, and has the next one go on with it.
+// keep closes a tier so that the next one continues with its content.
 func (r *keptRig) keep(tier *Tier) {
 	r.t.Helper()
 	var err error
@@ -53,7 +53,7 @@ func (r *keptRig) keep(tier *Tier) {
 	}
 }
 
-// check reads all values: which are whole, and which are gone. There are no others.
+// check reads all values, and counts those that are intact and those that are gone. Any other outcome is an error.
 func (r *keptRig) check(tier *Tier) (whole, gone int) {
 	r.t.Helper()
 	for ref, v := range r.values {
@@ -61,7 +61,7 @@ func (r *keptRig) check(tier *Tier) (whole, gone int) {
 		case err == nil && string(b) == v:
 			whole++
 		case err == nil:
-			r.t.Errorf("%v: another value", ref)
+			r.t.Errorf("%v: wrong value", ref)
 		default:
 			gone++
 		}
@@ -69,7 +69,7 @@ func (r *keptRig) check(tier *Tier) (whole, gone int) {
 	return whole, gone
 }
 
-// close ends a tier as a crash would: nothing is kept.
+// close closes a tier without keeping anything, as a crash would.
 func (r *keptRig) close(tier *Tier) {
 	r.t.Helper()
 	if err := tier.Close(); err != nil {
@@ -77,12 +77,12 @@ func (r *keptRig) close(tier *Tier) {
 	}
 }
 
-// A tier goes on with what was kept: values, pages that were being filled, and counts.
+// A reopened tier keeps its values, its open pages and its counters.
 func TestKeep(t *testing.T) {
 	r := newKept(t)
 	tier := r.open()
 	if len(tier.NotKept()) != 2 {
-		t.Error("files without anything kept have something")
+		t.Error("new files have kept content")
 	}
 	for round := range 4 {
 		r.fill(tier, round*20, round*20+20)
@@ -105,8 +105,8 @@ func TestKeep(t *testing.T) {
 			t.Errorf("round %d: %d of %d are gone", round, gone, whole+gone)
 		}
 	}
-	if s := tier.Stats(); s.PagesUsed > 8 { // 80 values, 20 to a page, of 4 buckets
-		t.Errorf("pages that were being filled are not filled: %+v", s)
+	if s := tier.Stats(); s.PagesUsed > 8 { // 80 values, 20 per page, in 4 buckets
+		t.Errorf("the open pages were not reused: %+v", s)
 	}
 	for ref, v := range r.values {
 		tier.Delete(ref, sizeOf("key000", v))
@@ -117,7 +117,7 @@ func TestKeep(t *testing.T) {
 	r.close(tier)
 }
 
-// What was kept is compacted as if nothing had been between.
+// Kept pages are compacted as if there had been no restart.
 func TestKeptIsCompacted(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	c := Config{Files: []File{{FS: disk, Name: "tier", Size: 6 * testPage}}, PageSize: testPage, BufferSize: testBuffer, Keeps: true, Owner: o}
@@ -146,8 +146,7 @@ func TestKeptIsCompacted(t *testing.T) {
 	}
 }
 
-// Files that are not those of the mark give their values up, and what comes then is never
-// taken for them.
+// Files that do not match the mark lose their values, and new values are never mistaken for the old ones.
 func TestKeepRefuses(t *testing.T) {
 	damage := func(name string, at int64) func(*keptRig) {
 		return func(r *keptRig) {
@@ -160,7 +159,7 @@ func TestKeepRefuses(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		change func(*keptRig)
-		files  int // that are not kept
+		files  int // number of files that are not kept
 	}{
 		"another mark":  {func(r *keptRig) { r.config.Kept = strings.Repeat("0", 32) + r.config.Kept[32:] }, 2},
 		"no mark":       {func(r *keptRig) { r.config.Kept = "" }, 2},
@@ -198,14 +197,14 @@ func TestKeepRefuses(t *testing.T) {
 			}
 			whole, gone := r.check(tier)
 			if gone == 0 || (whole == 0) != (c.files == 2) {
-				t.Errorf("%d values are there, %d gone", whole, gone)
+				t.Errorf("%d values are intact, %d gone", whole, gone)
 			}
 			if used := tier.Stats().ObjectsUsed; int(used) != whole {
-				t.Errorf("%d are counted, of %d", used, whole)
+				t.Errorf("counted %d objects, want %d", used, whole)
 			}
-			for i := range 100 { // in the pages of those that are gone
+			for i := range 100 { // reuses the pages of the lost values
 				if ref := put(t, tier, Default, fmt.Sprintf("key%03d", i), text(3000+i%200, uint64(1000+i))); r.values[ref] != "" {
-					t.Errorf("%v names two values", ref)
+					t.Errorf("%v refers to two values", ref)
 				}
 			}
 			r.check(tier)
@@ -214,7 +213,7 @@ func TestKeepRefuses(t *testing.T) {
 	}
 }
 
-// A value that was damaged meanwhile is damaged, and no other.
+// Damage to a value between two runs affects only that value.
 func TestKeptDamage(t *testing.T) {
 	r := newKept(t)
 	tier := r.open()
@@ -227,13 +226,12 @@ func TestKeptDamage(t *testing.T) {
 	f.WriteAt(make([]byte, 3*dio.BlockSize), testPage)
 	tier = r.open()
 	if whole, gone := r.check(tier); gone == 0 || gone > 6 {
-		t.Errorf("%d values are there, %d gone", whole, gone)
+		t.Errorf("%d values are intact, %d gone", whole, gone)
 	}
 	r.close(tier)
 }
 
-// Every call of the disk fails once, while a tier is ended or opened: what is there then
-// is right.
+// Each disk call during closing or opening fails once. The values that remain must be correct.
 func TestKeepFaults(t *testing.T) {
 	for at := 1; at < 40; at++ {
 		r := newKept(t)
@@ -275,8 +273,8 @@ func TestMark(t *testing.T) {
 	}
 }
 
-// Versions go on though the files are gone: a place of before is not that of a new value.
-func TestKeptVersionsGoOn(t *testing.T) {
+// Versions continue even if the files are gone, so an old Ref never matches a new value.
+func TestKeptVersionsContinue(t *testing.T) {
 	r := newKept(t)
 	tier := r.open()
 	r.fill(tier, 0, 60)

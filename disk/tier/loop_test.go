@@ -12,15 +12,15 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A loop's reads come when it takes them, also more than may be on their way at a time, which
-// the loop begins as well: each once, and Close waits for none.
+// A loop's reads complete when it calls Take, exactly once each. The loop also starts the reads that exceed the
+// in-flight limit, and Close has none to wait for.
 func TestLoopReads(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	tier := open(t, disk, 8, func(c *Config) { c.Loops = 2 })
-	const values = 4 * testPage / testBuffer // that fill four pages
+	const values = 4 * testPage / testBuffer // enough to fill four pages
 	value := func(i int) string { return fmt.Sprintf("%0*d", testBuffer-100, i) }
 	size := sizeOf("key", value(0))
 	var refs []Ref
@@ -50,7 +50,7 @@ func TestLoopReads(t *testing.T) {
 	for limit := time.Now().Add(10 * time.Second); came.Load() < reads; q.Take() {
 		tier.Flush(0)
 		if time.Now().After(limit) {
-			t.Fatalf("%d of %d reads came", came.Load(), reads)
+			t.Fatalf("%d of %d reads completed", came.Load(), reads)
 		}
 	}
 	addInFlight(-1)
@@ -69,7 +69,7 @@ func TestLoopReads(t *testing.T) {
 		t.Errorf("%d of %d reads were given to workers", others, reads)
 	}
 
-	// Nobody takes what this loop asks for, and Close does.
+	// The loop does not collect this read, so Close must.
 	var left Read
 	done := make(chan error, 1)
 	left.Ref, left.Size, left.Loop, left.Done = refs[0], size, 2, func(r *Read) { done <- r.Err }
@@ -84,7 +84,7 @@ func TestLoopReads(t *testing.T) {
 	}
 }
 
-// What the disk does not give a loop it gives no worker: the error is the disk's.
+// A read that fails on a loop also fails on a worker, with the disk's error.
 func TestLoopReadFails(t *testing.T) {
 	folder := t.TempDir()
 	disk, err := dio.Folder(folder)
@@ -94,7 +94,7 @@ func TestLoopReadFails(t *testing.T) {
 	tier := open(t, disk, 4, func(c *Config) { c.Loops = 1 })
 	v := fmt.Sprintf("%0*d", testBuffer-100, 1)
 	ref := put(t, tier, Default, "key", v)
-	put(t, tier, Default, "key", v) // so that the first is written
+	put(t, tier, Default, "key", v) // forces the first value to disk
 	q, done := tier.Loop(0), make(chan error, 1)
 	r := &Read{Ref: ref, Size: sizeOf("key", v), Loop: 1, Done: func(r *Read) { done <- r.Err }}
 	fetch := func() (err error, fromDisk bool) {
@@ -104,7 +104,7 @@ func TestLoopReadFails(t *testing.T) {
 		tier.Flush(0)
 		for limit := time.Now().Add(10 * time.Second); len(done) == 0; q.Take() {
 			if time.Now().After(limit) {
-				t.Fatal("the read does not come")
+				t.Fatal("the read did not complete")
 			}
 		}
 		return <-done, true
@@ -118,12 +118,11 @@ func TestLoopReadFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err, _ := fetch(); err == nil || errors.Is(err, ErrGone) {
-		t.Errorf("behind the end of the file: %v", err)
+		t.Errorf("past the end of the file: %v", err)
 	}
 }
 
-// What loops left behind when they ended holds up nobody who reads later, such as the last
-// snapshot's walk.
+// Reads that stopped loops left behind do not block later readers, such as the final snapshot.
 func TestLoopsEnd(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	if err != nil {
@@ -133,10 +132,10 @@ func TestLoopsEnd(t *testing.T) {
 	v := fmt.Sprintf("%0*d", testBuffer-100, 1)
 	size := sizeOf("key", v)
 	ref := put(t, tier, Default, "key", v)
-	put(t, tier, Default, "key", v) // so that the first is written
+	put(t, tier, Default, "key", v) // forces the first value to disk
 	tier.settled()
 	var came atomic.Int64
-	left := make([]Read, readsMax+10) // more than are on their way at a time
+	left := make([]Read, readsMax+10) // more than the in-flight limit
 	for i := range left {
 		r := &left[i]
 		r.Ref, r.Size, r.Loop = ref, size, 1
@@ -160,20 +159,19 @@ func TestLoopsEnd(t *testing.T) {
 			t.Errorf("%d bytes, %v", len(r.Value), err)
 		}
 		r.Release()
-	case <-time.After(10 * time.Second): // it would wait for ever
-		t.Error("a read behind the loops' end does not come")
+	case <-time.After(10 * time.Second): // it would wait forever
+		t.Error("a read after the loops ended did not complete")
 	}
-	if err := tier.Close(); err != nil { // waits for the workers'
+	if err := tier.Close(); err != nil { // waits for the workers' reads
 		t.Error(err)
 	}
 	if n := came.Load(); n != int64(len(left)) {
-		t.Errorf("%d of %d reads came", n, len(left))
+		t.Errorf("%d of %d reads completed", n, len(left))
 	}
 }
 
-// TestShuffledLoops: several loops have the kernel read at once, more than may be on their
-// way, while pages are compacted, dropped and used again: a read gives the value of its place,
-// or none, and each comes.
+// In TestShuffledLoops several loops submit more kernel reads than may be in flight, while pages are compacted, dropped
+// and reused. Every read must complete, with the right value or a miss.
 func TestShuffledLoops(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	if err != nil {
@@ -201,7 +199,7 @@ func TestShuffledLoops(t *testing.T) {
 	c.check(t)
 }
 
-// readTogether reads what a loop's keys had a moment ago, all of it at once.
+// readTogether reads the current values of all of a loop's keys at once.
 func (c *cache) readTogether(t *testing.T, loop int) {
 	type asked struct {
 		Read
@@ -226,13 +224,13 @@ func (c *cache) readTogether(t *testing.T, loop int) {
 	for limit := time.Now().Add(20 * time.Second); left.Load() > 0; q.Take() {
 		c.tier.Flush(loop)
 		if time.Now().After(limit) {
-			t.Errorf("loop %d: %d reads do not come", loop, left.Load())
+			t.Errorf("loop %d: %d reads did not complete", loop, left.Load())
 			return
 		}
 	}
 	for _, a := range list {
 		if a.Err == nil && string(a.Value) != string(a.item.value()) {
-			t.Errorf("loop %d: another value at %v", loop, a.Ref)
+			t.Errorf("loop %d: wrong value at %v", loop, a.Ref)
 		} else if a.Err != nil && !errors.Is(a.Err, ErrGone) {
 			t.Errorf("loop %d: %v", loop, a.Err)
 		}

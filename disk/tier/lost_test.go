@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// half fills two pages of a tier, and deletes every other value: o has what is left.
+// half fills two pages of a tier, and deletes every other value. o holds the remaining ones.
 func half(t *testing.T, tier *Tier, o *owner, value string) {
 	t.Helper()
 	for i := range 24 {
@@ -27,11 +27,11 @@ func half(t *testing.T, tier *Tier, o *owner, value string) {
 			tier.Delete(ref, sizeOf(key, value))
 		}
 	}
-	put(t, tier, Default, "other", value) // the second page is closed
+	put(t, tier, Default, "other", value) // closes the second page
 	tier.settled()
 }
 
-// get reads the value of a key, again if it was moved meanwhile.
+// get reads the value of a key, and retries if it has moved.
 func (o *owner) get(tier *Tier, key string, size int) (value []byte, err error) {
 	for last := (Ref{}); ; {
 		o.lock.Lock()
@@ -47,8 +47,7 @@ func (o *owner) get(tier *Tier, key string, size int) (value []byte, err error) 
 	}
 }
 
-// kept wants every value to be there or to fail with an error that is not ErrGone, and
-// counts those.
+// kept checks that every value is intact or fails with an error other than ErrGone. It returns the number of failures.
 func kept(t *testing.T, tier *Tier, o *owner, value string) (failed int) {
 	t.Helper()
 	o.lock.Lock()
@@ -62,14 +61,13 @@ func kept(t *testing.T, tier *Tier, o *owner, value string) (failed int) {
 		case err != nil:
 			failed++
 		case string(b) != value:
-			t.Errorf("%s: another value", key)
+			t.Errorf("%s: wrong value", key)
 		}
 	}
 	return failed
 }
 
-// Values that compaction finds damaged stay damaged: they are not as those that were
-// dropped for want of room.
+// Values that compaction finds damaged keep reporting damage, unlike values that were dropped for lack of space.
 func TestCompactionKeepsDamage(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	tier := open(t, disk, 6, func(c *Config) { c.Owner = o })
@@ -81,7 +79,7 @@ func TestCompactionKeepsDamage(t *testing.T) {
 	}
 	ref := o.refs["key04"]
 	at := tier.pages[ref.Page].at + int64(ref.Offset)
-	// All of a block that was never written looks like what is between records.
+	// A zeroed block looks like the padding between records.
 	f.WriteAt(make([]byte, 2*dio.BlockSize), at&^(dio.BlockSize-1))
 	ref = o.refs["key16"]
 	f.WriteAt([]byte{1}, tier.pages[ref.Page].at+int64(ref.Offset)+100)
@@ -101,16 +99,16 @@ func TestCompactionKeepsDamage(t *testing.T) {
 		t.Errorf("%d cannot be read", n)
 	}
 	if d := tier.Debt(); d.Pages != 0 {
-		t.Errorf("what is not compacted is owed: %+v", d)
+		t.Errorf("a page that cannot be compacted counts as debt: %+v", d)
 	}
 	tier.SetPolicy(Policy{CompactUnder: -1})
-	for i := range 200 { // its room is used when it is needed
+	for i := range 200 { // the page is reused when its space is needed
 		put(t, tier, Default, "more", text(5000, uint64(i)))
 	}
 	wantErr(t, tier, ref, sizeOf("key16", value), ErrGone)
 }
 
-// One read of compaction that fails costs no value.
+// A single failed read during compaction loses no value.
 func TestCompactionReadFails(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	tier := open(t, disk, 6, func(c *Config) { c.Owner = o })
@@ -133,7 +131,7 @@ func TestCompactionReadFails(t *testing.T) {
 	}
 }
 
-// A write that fails costs what it was to write, and reads say that it is damaged.
+// A failed write loses only its own values, and reads report them as damaged.
 func TestFailedWriteIsDamage(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	tier := open(t, disk, 6, func(c *Config) { c.Owner = o })
@@ -157,13 +155,13 @@ func TestFailedWriteIsDamage(t *testing.T) {
 	if s := tier.Stats(); s.FilesFailed != 1 {
 		t.Fatalf("%+v", s)
 	}
-	if n := kept(t, tier, o, value); n == 0 || n > 3 || len(o.refs) < 6 { // 3 are in a buffer, and a part of it was written
+	if n := kept(t, tier, o, value); n == 0 || n > 3 || len(o.refs) < 6 { // a buffer holds 3, and part of it was written
 		t.Errorf("%d of %d cannot be read", n, len(o.refs))
 	}
 }
 
-// An error of the disk may pass, until reads of the page have failed often enough; those of
-// one second are one. What has other bytes stays damaged.
+// A disk error counts as transient until reads of the page have failed often enough. Failures within one second count
+// once. A checksum mismatch is never transient.
 func TestReadErrorsPass(t *testing.T) {
 	disk := diotest.New()
 	tier := open(t, disk, 6, nil)
@@ -207,18 +205,18 @@ func TestReadErrorsPass(t *testing.T) {
 	other := all
 	other.Size += 64
 	if r := read(other); r.Err != ErrDamaged || r.Passing {
-		t.Errorf("another size: %v, passing %v", r.Err, r.Passing)
+		t.Errorf("wrong size: %v, passing %v", r.Err, r.Passing)
 	}
 	tier.Delete(ref, all.Size)
 	fails = true
-	for i := range 100 { // the page is used again, and its failures are forgotten
+	for i := range 100 { // reuses the page, which resets its failures
 		if again := put(t, tier, Default, "key", text(5000, uint64(i))); again.Page == ref.Page && again.Version != ref.Version {
 			ref = again
 		}
 	}
 	tier.settled()
 	if r := read(Read{Ref: ref, Size: all.Size}); ref == all.Ref || !r.Passing {
-		t.Errorf("a new life of the page: %v, passing %v", r.Err, r.Passing)
+		t.Errorf("after the page was reused: %v, passing %v", r.Err, r.Passing)
 	}
 }
 
@@ -240,7 +238,7 @@ func TestCompactionTriesAgain(t *testing.T) {
 	})
 	fails.Store(true)
 	tier.SetPolicy(Policy{CompactUnder: 6, MaxFrag: 2})
-	for range 9 { // more often than pages are
+	for range 9 { // more often than there are pages
 		compactAll(tier)
 	}
 	fails.Store(false)
@@ -262,7 +260,7 @@ func TestCompactionTriesAgain(t *testing.T) {
 	}
 }
 
-// compactAll has the compactor do a page, beside the tier's own.
+// compactAll compacts a page, in addition to the tier's own compactor.
 func compactAll(tier *Tier) {
 	(&compaction{t: tier}).next()
 	tier.settled()
@@ -271,23 +269,22 @@ func compactAll(tier *Tier) {
 	}
 }
 
-// What a page has that cannot be read is given up at last, and that is told. What can be
-// read is moved.
+// The unreadable values of a page are eventually given up and reported. The readable ones are moved.
 func TestCompactionGivesUp(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
-	var told, files atomic.Int64
+	var reported, files atomic.Int64
 	const page = 2 << 20
 	tier := open(t, disk, 6, func(c *Config) {
 		c.Owner, c.PageSize, c.Files[0].Size = o, page, 6*page
 		c.Lost = func(file string, values int64, err error) {
-			told.Add(values)
+			reported.Add(values)
 			if file == "tier" && errors.Is(err, syscall.EIO) {
 				files.Add(1)
 			}
 		}
 	})
 	value := text(5000, 1)
-	const count = page/testBuffer*3 + 1 // three values a buffer, and one that closes the page
+	const count = page/testBuffer*3 + 1 // three values per buffer, and one that closes the page
 	for i := range count {
 		key := fmt.Sprintf("key%03d", i)
 		ref := put(t, tier, Default, key, value)
@@ -301,7 +298,7 @@ func TestCompactionGivesUp(t *testing.T) {
 	o.lock.Unlock()
 	tier.settled()
 	disk.Before(func(e diotest.Event) error {
-		if e.Call == "read" && e.Size > scanBytes { // the first half of the page, and no value alone
+		if e.Call == "read" && e.Size > scanBytes { // fails the scan of the page's first half, but not the read of a single value
 			return syscall.EIO
 		}
 		return nil
@@ -309,7 +306,7 @@ func TestCompactionGivesUp(t *testing.T) {
 	tier.SetPolicy(Policy{CompactUnder: 6, MaxFrag: 6})
 	for try := range compactTries + 2 {
 		compactAll(tier)
-		if n := told.Load(); try < compactTries-1 && n != 0 {
+		if n := reported.Load(); try < compactTries-1 && n != 0 {
 			t.Errorf("try %d: %d values were given up", try, n)
 		}
 		for range retryTicks {
@@ -318,11 +315,11 @@ func TestCompactionGivesUp(t *testing.T) {
 	}
 	compactAll(tier)
 	s := tier.Stats()
-	if n := told.Load(); n < count/3 || n > count*2/3 || files.Load() != 1 || s.CompactRescues+n != count-2 {
-		t.Errorf("%d values were given up, told %d times, %+v", n, files.Load(), s)
+	if n := reported.Load(); n < count/3 || n > count*2/3 || files.Load() != 1 || s.CompactRescues+n != count-2 {
+		t.Errorf("%d values were given up, reported %d times, %+v", n, files.Load(), s)
 	}
 	if d := tier.Debt(); d.Pages != 0 {
-		t.Errorf("what is not compacted is owed: %+v", d)
+		t.Errorf("a page that cannot be compacted counts as debt: %+v", d)
 	}
 	if n := kept(t, tier, o, value); n != 0 {
 		t.Errorf("%d cannot be read", n)

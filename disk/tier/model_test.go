@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// cache is an owner that knows what each key's value must be: its serial, repeated.
+// cache is an owner that knows each key's expected value, which is its serial number repeated.
 type cache struct {
 	lock  sync.Mutex
 	items map[string]item
@@ -50,8 +50,8 @@ func (it item) value() []byte {
 	return b
 }
 
-// TestShuffled has several loops store, read and delete while pages are compacted and
-// dropped, and now and then the disk fails: a read gives the value of its time or none.
+// In TestShuffled several loops store, read and delete while pages are compacted and dropped, and the disk fails
+// occasionally. A read must return the value that was current, or a miss.
 func TestShuffled(t *testing.T) {
 	for _, faulty := range []bool{false, true} {
 		t.Run(fmt.Sprint("faulty ", faulty), func(t *testing.T) { shuffle(t, faulty) })
@@ -83,12 +83,12 @@ func shuffle(t *testing.T, faulty bool) {
 	loops.Wait()
 	s := c.tier.Stats()
 	if s.CompactRescues == 0 || s.PageEvictions == 0 || s.ObjectsRead == 0 || faulty != (s.FilesFailed > 0) {
-		t.Errorf("not all happened: %+v", s)
+		t.Errorf("some events never occurred: %+v", s)
 	}
 	c.check(t)
 }
 
-// loop has keys of its own, as a loop has its connections.
+// loop works on its own keys, as an event loop has its own connections.
 func (c *cache) loop(t *testing.T, loop, operations int) {
 	random := rand.New(rand.NewPCG(uint64(loop), 9))
 	for n := range operations {
@@ -106,7 +106,7 @@ func (c *cache) loop(t *testing.T, loop, operations int) {
 			c.lock.Unlock()
 			size := RecordSize(0, len(key), it.size)
 			if b, err := get(c.tier, it.ref, size); err == nil && string(b) != string(it.value()) {
-				t.Errorf("%s: another value", key)
+				t.Errorf("%s: wrong value", key)
 			}
 		case 3:
 			c.replace(key, item{})
@@ -125,10 +125,10 @@ func (c *cache) replace(key []byte, it item) {
 	c.tier.Delete(old.ref, RecordSize(0, len(key), old.size))
 }
 
-// check ends the tier, and compares the counts with what is there.
+// check closes the tier, and compares its counters with its content.
 func (c *cache) check(t *testing.T) {
 	t.Helper()
-	if err := c.tier.Close(); err != nil { // ends the compaction
+	if err := c.tier.Close(); err != nil { // stops the compaction
 		t.Error(err)
 	}
 	var objects, bytes int64
@@ -143,8 +143,8 @@ func (c *cache) check(t *testing.T) {
 	}
 }
 
-// FuzzWalk looks for records in any bytes: it ends, stays inside them, and finds what
-// was put there before the damage.
+// FuzzWalk searches arbitrary bytes for records. The walk must terminate, stay within the bytes, and find the records
+// before the damage.
 func FuzzWalk(f *testing.F) {
 	page := make([]byte, 8192)
 	n := RecordSize(2, 3, 40)
@@ -161,7 +161,7 @@ func FuzzWalk(f *testing.F) {
 		last := -1
 		for rounds := 0; !w.done(); rounds++ {
 			if rounds > len(b)+1 {
-				t.Fatal("it does not end")
+				t.Fatal("the walk does not terminate")
 			}
 			from := w.offset &^ 4095
 			piece := b[from:min(len(b), from+4096+int(at)%8192)]
@@ -171,7 +171,7 @@ func FuzzWalk(f *testing.F) {
 				}
 				last = int(ref.Offset)
 				if binary.LittleEndian.Uint32(b[ref.Offset:]) != checksum(ref, b[ref.Offset+4:int(ref.Offset)+recordHead+len(r.Head)+len(r.Key)+len(r.Value)]) {
-					t.Fatal("its checksum is wrong")
+					t.Fatal("the record's checksum is wrong")
 				}
 				return true
 			})
@@ -179,7 +179,7 @@ func FuzzWalk(f *testing.F) {
 	})
 }
 
-// TestWalk holds that a damaged value costs no other.
+// TestWalk checks that a damaged value does not hide any other.
 func TestWalk(t *testing.T) {
 	page := make([]byte, 3*4096)
 	used := 0

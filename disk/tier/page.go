@@ -5,40 +5,38 @@ import (
 	"sync/atomic"
 )
 
-// A page is a part of a file, with values that are dropped together.
+// A page is a part of a file whose values are dropped together.
 type page struct {
-	version atomic.Uint32 // 0: nothing in it is alive
+	version atomic.Uint32 // 0 if the page has no live values
 	id      uint32
 	file    *file
-	at      int64 // in the file, in bytes
+	at      int64 // byte offset in the file
 	bucket  Bucket
 	state   pageState
-	used    int   // bytes that buffers have taken
-	taken   int64 // objects that were appended
+	used    int   // bytes assigned to write buffers
+	taken   int64 // number of objects appended
 	bytes   int64
 	objects int64
-	buffers *buffer // that have not been written
-	busy    bool    // the compactor reads it
-	damaged bool    // the compactor could not read all of it, and leaves it alone
+	buffers *buffer // buffers not yet written
+	busy    bool    // the compactor is reading the page
+	damaged bool    // the compactor could not read all of it and will not try again
 
 	failures uint8  // see failed
-	failedAt uint64 // tick of the last of them
-	tries    uint8  // of the compactor, that the disk failed
-	retryAt  uint64 // tick before which it does not try again
+	failedAt uint64 // tick of the last failure
+	tries    uint8  // compactions that ended in a read error
+	retryAt  uint64 // tick before which the compactor does not retry
 }
 
 const (
-	// failuresMax is how often reads of a page may fail before a value of it that cannot be
-	// read is given up: a path to a disk comes back within seconds, a bad block never does,
-	// and each read of one may take a disk seconds.
+	// failuresMax is how many read failures of a page count as transient. After that, an unreadable value is given up.
+	// A path to a disk recovers within seconds, but a bad block never does, and each read of it may take seconds.
 	failuresMax = 8
-	// failureTicks: failures so close to each other are one, since a disk that fails does
-	// so for all that it was asked. A second.
+	// failureTicks is one second. Failures within that time count as one, because a failing disk fails all outstanding
+	// requests.
 	failureTicks = 10
 )
 
-// failed notes that the disk failed to read from the page, and reports whether that may
-// pass.
+// failed records a read error on the page, and reports whether it may be transient.
 func (p *page) failed(tick uint64) (passing bool) {
 	if p.failures == 0 || tick-p.failedAt >= failureTicks {
 		p.failures = min(p.failures+1, failuresMax+1)
@@ -53,12 +51,12 @@ const (
 	pageFree pageState = iota
 	pageOpen
 	pageClosed
-	pageDropped // nothing is alive, but a buffer of it is being written
-	pageLost    // in a file that failed, for good
+	pageDropped // no live values, but one of its buffers is still being written
+	pageLost    // permanently unusable, because its file has failed
 )
 
 func (t *Tier) openPages() {
-	for i := len(t.pages) - 1; i >= 0; i-- { // the first page is taken first
+	for i := len(t.pages) - 1; i >= 0; i-- { // so that the first page is allocated first
 		p := &t.pages[i]
 		p.id = uint32(i)
 		if p.state == pageFree {
@@ -68,12 +66,12 @@ func (t *Tier) openPages() {
 	}
 }
 
-// Live reports whether what ref names may still be read. It takes no lock.
+// Live reports whether the value at ref can still be read. It takes no lock.
 func (t *Tier) Live(ref Ref) bool {
 	return ref.Version != 0 && int(ref.Page) < len(t.pages) && t.pages[ref.Page].version.Load() == ref.Version
 }
 
-// Delete says that nobody wants a value of RecordSize size any more.
+// Delete frees a stored value. size is its RecordSize.
 func (t *Tier) Delete(ref Ref, size int) {
 	t.lock.Lock()
 	defer t.lock.Unlock()
@@ -95,16 +93,15 @@ func (t *Tier) forget(ref Ref, size int) {
 	}
 }
 
-// takePage opens a page for a bucket, if need be after dropping the oldest one; nil: no
-// file takes values, or the pages that could be dropped are being written, or none is
-// free for what compaction moves.
+// takePage opens a page for a bucket, dropping the oldest page if necessary. It returns nil if no file accepts values,
+// if the pages that could be dropped are being written, or if the bucket is Compacted and no page is free.
 func (t *Tier) takePage(bucket Bucket) *page {
 	reserved := 0
 	if bucket != Compacted && len(t.pages) >= reserveFrom && t.config.Owner != nil {
 		reserved = 1
 	}
 	for t.usable(bucket) <= reserved {
-		if bucket == Compacted || !t.dropOldest(bucket) { // what is moved drives out nothing
+		if bucket == Compacted || !t.dropOldest(bucket) { // compaction never evicts
 			break
 		}
 	}
@@ -127,15 +124,15 @@ func (t *Tier) takePage(bucket Bucket) *page {
 	return p
 }
 
-// takes reports whether a file takes a bucket's values: its own or anybody's, and only
-// if there is none for anybody, another bucket's. So a slow disk for what compaction
-// moves gets nothing fresh.
+// takes reports whether a file accepts a bucket's values. A file accepts its own bucket, and a Default file accepts
+// all. Other files accept a foreign bucket only if there is no working Default file. A slow disk reserved for compacted
+// values therefore gets no new ones.
 func (t *Tier) takes(f *file, bucket Bucket) bool {
 	return !f.failed && (f.Bucket == bucket || f.Bucket == Default ||
 		!slices.ContainsFunc(t.files, func(f *file) bool { return !f.failed && f.Bucket == Default }))
 }
 
-// usable is how many pages are free in files that take a bucket's values.
+// usable returns the number of free pages in the files that accept the bucket.
 func (t *Tier) usable(bucket Bucket) (n int) {
 	for _, f := range t.files {
 		if t.takes(f, bucket) {
@@ -145,8 +142,8 @@ func (t *Tier) usable(bucket Bucket) (n int) {
 	return n
 }
 
-// chooseFile is the file of the bucket's own, or else of no bucket's, or else any,
-// that has most free pages: so files fill alike.
+// chooseFile returns the file with the most free pages, so that files fill evenly. It prefers the bucket's own files,
+// then Default files, then any other.
 func (t *Tier) chooseFile(bucket Bucket) (best *file) {
 	for _, want := range [...]func(*file) bool{
 		func(f *file) bool { return f.Bucket == bucket },
@@ -165,7 +162,7 @@ func (t *Tier) chooseFile(bucket Bucket) (best *file) {
 	return nil
 }
 
-// dropOldest drops the closed page that was opened first, in files that take the bucket.
+// dropOldest drops the oldest closed page in the files that accept the bucket.
 func (t *Tier) dropOldest(bucket Bucket) bool {
 	var oldest *page
 	for i := range t.pages {
@@ -185,7 +182,7 @@ func (t *Tier) dropOldest(bucket Bucket) bool {
 	return true
 }
 
-// closePage ends the writing to a page. One with nothing alive is free at once.
+// closePage stops appending to a page. A page without live values is freed immediately.
 func (t *Tier) closePage(p *page) {
 	t.current[p.bucket] = nil
 	p.state = pageClosed
@@ -195,8 +192,7 @@ func (t *Tier) closePage(p *page) {
 	}
 }
 
-// drop makes all of a closed page's values misses, and the page free as soon as nothing
-// of it is being written.
+// drop turns all values of a closed page into misses, and frees the page once no write to it is in flight.
 func (t *Tier) drop(p *page) {
 	t.counts.BytesUsed -= p.bytes
 	t.counts.ObjectsUsed -= p.objects
@@ -206,7 +202,7 @@ func (t *Tier) drop(p *page) {
 	t.settle(p)
 }
 
-// settle makes a dropped page free if nothing of it is being written.
+// settle frees a dropped page if no write to it is in flight.
 func (t *Tier) settle(p *page) {
 	switch {
 	case p.state != pageDropped || p.buffers != nil || p.busy:
@@ -219,8 +215,8 @@ func (t *Tier) settle(p *page) {
 	}
 }
 
-// fail stops the use of a file for what is new. Of bad a part could not be written: reads
-// find it damaged. It reports whether that is news.
+// fail stops using a file for new values after a write to the page bad has failed. Reads will find that part of the
+// page damaged. It reports whether this is the file's first failure.
 func (t *Tier) fail(bad *page) (first bool) {
 	f := bad.file
 	first, f.failed = !f.failed, true

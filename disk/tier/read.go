@@ -8,28 +8,28 @@ import (
 )
 
 const (
-	// readsMax reads, of readBytesMax bytes, are on their way at a time; others wait
-	// without memory: more in flight makes no disk faster.
+	// At most readsMax reads, totalling readBytesMax bytes, are in flight, since more would not make a disk faster.
+	// Further reads wait without holding a buffer.
 	readsMax     = 256
 	readBytesMax = 32 << 20
-	// keptBytesMax is what stays of memory for reads when nothing is read.
+	// keptBytesMax limits the idle read buffers that are kept for reuse.
 	keptBytesMax = 8 << 20
 
-	leastBits  = 13 // read buffers are 8 KiB, and powers of two above it
+	leastBits  = 13 // read buffer sizes are powers of two, from 8 KiB up
 	bufferBits = 32 - leastBits
 )
 
-// A Read fetches one value. It belongs to the Tier from Tier.Read on until that has
-// returned true or Done was called, and may be used again after Release.
+// A Read fetches one value. It belongs to the Tier from the call of Tier.Read until that call returns true or Done is
+// called. It may be reused after Release.
 type Read struct {
 	Ref  Ref
-	Size int         // RecordSize of what is there
-	Loop int         // 1 + the loop that calls Read; 0, or beyond Config.Loops: workers read
-	Done func(*Read) // on a worker, or the loop: short, usually a post to a loop
+	Size int         // RecordSize of the stored value
+	Loop int         // 1 + index of the calling loop; if 0 or above Config.Loops, a worker reads
+	Done func(*Read) // runs on a worker or the loop; must be short, and usually posts to a loop
 
-	Value   []byte // good until Release
-	Err     error  // ErrGone, ErrDamaged or ErrClosed, or the disk's; all mean a miss
-	Passing bool   // Err is the disk's and may pass: another read of the value is worth it
+	Value   []byte // valid until Release
+	Err     error  // ErrGone, ErrDamaged, ErrClosed or an I/O error; all mean a miss
+	Passing bool   // Err is an I/O error that may be transient, so a retry is worthwhile
 
 	tier   *Tier
 	source int // see readers.sources
@@ -40,8 +40,7 @@ type Read struct {
 	next   *Read
 }
 
-// memory is a buffer to read into. What was read may stay in it for as long as somebody
-// writes it to a socket.
+// memory is a read buffer. A value may stay in it while it is being written to a socket.
 type memory struct {
 	bytes []byte
 	class int
@@ -49,19 +48,19 @@ type memory struct {
 	next  *memory
 }
 
-// readers is what the Tier knows of reads, under its lock.
+// readers is the Tier's state of reads, guarded by its lock.
 type readers struct {
-	all       []*memory           // by id; nil: not made
-	ids       []int               // free ones
-	kept      [bufferBits]*memory // free ones, by class
-	keptBytes int                 // of those
-	sources   []source            // of reads that loops begin, by Read.Loop; of all others the first
-	waiting   atomic.Int64        // reads, of all sources
-	inFlight  int                 // reads
-	bytes     int                 // of them
+	all       []*memory           // indexed by id; nil for an unused id
+	ids       []int               // unused ids
+	kept      [bufferBits]*memory // idle buffers, by size class
+	keptBytes int                 // their total size
+	sources   []source            // indexed by Read.Loop; element 0 holds the reads that no loop starts
+	waiting   atomic.Int64        // waiting reads of all sources
+	inFlight  int                 // number of reads in flight
+	bytes     int                 // their total size
 }
 
-// source is where reads come from that are begun together, and wait for that.
+// source is the queue of reads that are waiting to be started by one loop, or by the workers.
 type source struct {
 	head, tail *Read
 	inFlight   int
@@ -83,8 +82,8 @@ func (s *source) take() (r *Read) {
 	return r
 }
 
-// Read fetches r.Ref. true: it is done, and Done is not called: the value had not
-// been written yet, or there is none.
+// Read fetches r.Ref. It returns true, and does not call Done, if the read completed immediately because the value is
+// still in a write buffer or is gone.
 func (t *Tier) Read(r *Read) (done bool) {
 	r.tier, r.Value, r.Err, r.Passing, r.memory = t, nil, nil, false, nil
 	t.lock.Lock()
@@ -120,7 +119,7 @@ func (t *Tier) Read(r *Read) (done bool) {
 	return false
 }
 
-// holding is the buffer that has the byte at offset, if it is not on the disk.
+// holding returns the write buffer that holds the byte at offset, or nil if the byte is on disk.
 func (p *page) holding(offset int) *buffer {
 	for b := p.buffers; b != nil; b = b.next {
 		if offset >= b.start && offset < b.start+b.used {
@@ -130,7 +129,7 @@ func (p *page) holding(offset int) *buffer {
 	return nil
 }
 
-// readMemory takes the value from a write buffer, and unlocks.
+// readMemory copies the value from a write buffer, and releases the lock.
 func (t *Tier) readMemory(r *Read, b *buffer) {
 	b.reading++
 	at := int(r.Ref.Offset) - b.start
@@ -149,7 +148,7 @@ func (t *Tier) readMemory(r *Read, b *buffer) {
 	t.lock.Unlock()
 }
 
-// span is how many bytes of the file a read wants: whole blocks.
+// span returns how many bytes the read transfers, in whole blocks.
 func (r *Read) span() int {
 	lead := int(r.Ref.Offset) & (dio.BlockSize - 1)
 	return blocks(lead + r.Size)
@@ -159,7 +158,8 @@ func (s *readers) hasRoom(n int) bool {
 	return s.inFlight == 0 || s.inFlight < readsMax && s.bytes+n <= readBytesMax
 }
 
-// sourceOf is a loop's own, if the kernel reads for it: then it begins what waits.
+// sourceOf returns the source of a read. A loop that has a kernel queue has its own source, and starts its waiting
+// reads itself.
 func (t *Tier) sourceOf(r *Read) int {
 	if loop := r.Loop - 1; uint(loop) < uint(len(t.loops)) && t.loops[loop].FD() >= 0 {
 		return r.Loop
@@ -167,12 +167,12 @@ func (t *Tier) sourceOf(r *Read) int {
 	return 0
 }
 
-// Flush begins what a loop has asked for, also before, if there is room for it now. The
-// loop calls it before it waits for anything.
+// Flush starts the reads that a loop has requested, including earlier ones for which there is capacity now. The loop
+// calls it before it blocks.
 func (t *Tier) Flush(loop int) {
 	if t.reader.waiting.Load() > 0 {
 		for r := t.beginOf(loop + 1); r != nil; {
-			next := r.next // it is the queue's, or a worker's, then
+			next := r.next // after submit, r belongs to the queue or a worker
 			t.submit(r)
 			r = next
 		}
@@ -180,8 +180,7 @@ func (t *Tier) Flush(loop int) {
 	t.loops[loop].Flush()
 }
 
-// beginOf makes room for the reads of a source that wait, as long as there is some, and
-// returns them, one behind the other.
+// beginOf admits as many waiting reads of a source as there is capacity for, and returns them as a linked list.
 func (t *Tier) beginOf(number int) *Read {
 	t.lock.Lock()
 	defer t.lock.Unlock()
@@ -196,8 +195,8 @@ func (t *Tier) beginOf(number int) *Read {
 	return begun.head
 }
 
-// beginWaiting has workers do what is nobody's to begin: reads that are no loop's, and one of
-// each loop that has none on its way, which would have it call Flush. The lock is held.
+// beginWaiting hands to the workers the reads that no loop would start: those without a loop, and one for each loop
+// that has no read in flight to make it call Flush. The caller holds the lock.
 func (t *Tier) beginWaiting() {
 	s := &t.reader
 	if s.waiting.Load() == 0 {
@@ -209,13 +208,13 @@ func (t *Tier) beginWaiting() {
 			r := from.take()
 			s.waiting.Add(-1)
 			t.begin(r)
-			r.Loop = 0 // which may be another one
+			r.Loop = 0 // the current goroutine may not be that loop
 			t.submit(r)
 		}
 	}
 }
 
-// endSource has workers do what a loop has not begun.
+// endSource hands the reads that a loop has not started to the workers.
 func (t *Tier) endSource(number int) {
 	t.lock.Lock()
 	for from := &t.reader.sources[number]; from.head != nil; {
@@ -227,7 +226,7 @@ func (t *Tier) endSource(number int) {
 	t.lock.Unlock()
 }
 
-// begin makes room for a read, which submit is to follow. The lock is held.
+// begin reserves capacity and a buffer for a read. The caller holds the lock, and must call submit next.
 func (t *Tier) begin(r *Read) {
 	p, n := &t.pages[r.Ref.Page], r.span()
 	r.lead = int(r.Ref.Offset) & (dio.BlockSize - 1)
@@ -252,11 +251,11 @@ func (t *Tier) submit(r *Read) {
 		err = t.reads.Submit(&r.call)
 	}
 	if err != nil {
-		panic("BUG: tier: the pool took no read: " + err.Error()) // readsMax is below its limit, and Close comes last
+		panic("BUG: tier: the pool rejected a read: " + err.Error()) // readsMax is below the pool's limit, and the pool is closed last
 	}
 }
 
-// finish is called by a worker or a loop when a read has come, or has not.
+// finish is called on a worker or a loop when a read has completed or failed.
 func (t *Tier) finish(r *Read) {
 	if r.Err = r.call.Err; r.Err == nil {
 		r.parse()
@@ -277,11 +276,11 @@ func (t *Tier) finish(r *Read) {
 	r.Done(r)
 }
 
-// failRead says why there is no value. The lock is held.
+// failRead classifies a failed read and frees its buffer. The caller holds the lock.
 func (t *Tier) failRead(r *Read) {
 	switch {
 	case !t.Live(r.Ref):
-		r.Err = ErrGone // the page was used again meanwhile
+		r.Err = ErrGone // the page has been reused in the meantime
 	case r.Err == ErrDamaged:
 		t.counts.Damaged++
 	default:
@@ -292,7 +291,7 @@ func (t *Tier) failRead(r *Read) {
 	r.memory, r.Value = nil, nil
 }
 
-// parse finds the value in what was read.
+// parse extracts the value from the read buffer.
 func (r *Read) parse() {
 	record, err := ParseRecord(r.memory.bytes[r.lead:r.lead+r.Size], r.Ref)
 	if err != nil || record.Size != r.Size {
@@ -302,7 +301,7 @@ func (r *Read) parse() {
 	r.Value = record.Value
 }
 
-// Release gives the value's memory back.
+// Release frees the value's buffer.
 func (r *Read) Release() {
 	if r.memory != nil {
 		t := r.tier
@@ -313,22 +312,21 @@ func (r *Read) Release() {
 	}
 }
 
-// Keep lets the value's memory outlive the Read, until Tier.Release is called with the
-// token.
+// Keep detaches the value's buffer from the Read. The buffer stays valid until the token is passed to Tier.Release.
 func (r *Read) Keep() (token uint64) {
 	token = uint64(r.memory.id)
 	r.memory, r.Value = nil, nil
 	return token
 }
 
-// Release gives back what Read.Keep kept. Any goroutine may call it.
+// Release frees a buffer that Read.Keep detached. Any goroutine may call it.
 func (t *Tier) Release(token uint64) {
 	t.lock.Lock()
 	t.giveMemory(t.reader.all[token])
 	t.lock.Unlock()
 }
 
-// takeMemory is a read buffer of at least n bytes.
+// takeMemory returns a read buffer of at least n bytes.
 func (t *Tier) takeMemory(n int) *memory {
 	s := &t.reader
 	class := max(0, bits.Len(uint(n-1))-leastBits)
@@ -348,7 +346,7 @@ func (t *Tier) takeMemory(n int) *memory {
 	return m
 }
 
-// giveMemory keeps a read buffer for the next one, or leaves it to the collector.
+// giveMemory keeps a read buffer for reuse, or leaves it to the garbage collector.
 func (t *Tier) giveMemory(m *memory) {
 	s := &t.reader
 	if s.keptBytes+len(m.bytes) > keptBytesMax {

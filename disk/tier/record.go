@@ -5,37 +5,36 @@ import (
 	"hash/crc32"
 )
 
-// A Ref names a value: a page, which of the page's lives it belongs to, and the byte
-// in the page. The zero Ref names none.
+// A Ref locates a value by its page, the page's version and the offset in the page. The zero Ref refers to no value.
 type Ref struct{ Page, Version, Offset uint32 }
 
 const (
 	recordHead = 4 + 4 + 2 + 2
-	recordStep = 8 // records begin at multiples of it
+	recordStep = 8 // alignment of records
 	keyLenMax  = 1<<16 - 1
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// RecordSize is how many bytes of a page a value takes, with its owner's head and key.
+// RecordSize returns how many bytes of a page a value takes, including the owner's head and key.
 func RecordSize(headLen, keyLen, valueLen int) int {
 	return (recordHead + headLen + keyLen + valueLen + recordStep - 1) &^ (recordStep - 1)
 }
 
-// A Record is what a page has at one place. Its slices are borrowed.
+// A Record is one entry of a page. Its slices are borrowed.
 type Record struct {
 	Head, Key, Value []byte
-	Size             int // in the page
+	Size             int // bytes taken in the page
 }
 
-// checksum begins with where the record is, so that one of another place, or of another
-// life of the page, is not taken for it: at one place each version has another
-// beginning, and so the same bytes another sum.
+// checksum seeds the CRC with the record's location, so that a record from another location or another version of the
+// page is rejected. At a given location, each version has a different seed, and so gives the same bytes a different
+// checksum.
 func checksum(ref Ref, b []byte) uint32 {
 	return crc32.Update(ref.Version^ref.Page*0x9e3779b1^ref.Offset*0x85ebca6b, castagnoli, b)
 }
 
-// putRecord writes a record into dst, which has its size, as it is to stand at ref.
+// putRecord encodes a record for the location ref into dst, which must have the record's size.
 func putRecord(dst []byte, ref Ref, head, key []byte, pieces [][]byte) {
 	n := recordHead
 	n += copy(dst[n:], head)
@@ -51,8 +50,8 @@ func putRecord(dst []byte, ref Ref, head, key []byte, pieces [][]byte) {
 	clear(dst[n:])
 }
 
-// ParseRecord reads the record that src begins with and that stands at ref. It
-// is ErrRecord unless all of it is in src and its checksum is right.
+// ParseRecord parses the record at the start of src, which was read from ref. It returns ErrRecord if the record is
+// incomplete or its checksum is wrong.
 func ParseRecord(src []byte, ref Ref) (r Record, err error) {
 	n := recordLen(src)
 	if n == 0 || n > len(src) || binary.LittleEndian.Uint32(src) != checksum(ref, src[4:n]) {
@@ -66,8 +65,8 @@ func ParseRecord(src []byte, ref Ref) (r Record, err error) {
 	}, nil
 }
 
-// recordLen is what the head of a record says it is long, without its padding; 0: there
-// is none. A key has at least one byte, so zeros are none.
+// recordLen returns the length in a record's header, excluding padding, or 0 if there is no record. A key has at least
+// one byte, so zeros are never a record.
 func recordLen(src []byte) int {
 	if len(src) < recordHead {
 		return 0

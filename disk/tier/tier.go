@@ -11,102 +11,97 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A Bucket is a kind of values that get pages of their own, because they end
-// together, or stay.
+// A Bucket is a class of values that share pages because they have similar lifetimes.
 type Bucket uint8
 
 const (
 	Default Bucket = iota
 	Compacted
 	Chunked // large values
-	LowTTL  // values that end soon: their pages empty by themselves
+	LowTTL  // values that expire soon, so that their pages empty without compaction
 	BucketCount
 )
 
 const (
 	pagesMax = 1 << 20 // 64 TB in pages of 64 MB; 40 bytes of memory each
-	// buffersSpare is how many write buffers there are beside one for each bucket:
-	// two are written while two fill, at 1.3 GB/s 6 ms for 2 of 4 MB.
+	// buffersSpare is the number of write buffers in addition to one per bucket. Two are written while two fill; at 1.3
+	// GB/s, writing two buffers of 4 MB takes 6 ms.
 	buffersSpare = 4
-	// reserveFrom: a tier of at least so many pages keeps the last free one for what
-	// compaction moves, so that to make room it need not drop anything.
+	// reserveFrom is the number of pages from which a tier reserves its last free page for compaction, so that it can
+	// reclaim space without evicting values.
 	reserveFrom = 4
-	writers     = 1 // workers that write: buffers are large, one keeps a disk busy
+	writers     = 1 // write workers; buffers are large, so one worker keeps a disk busy
 )
 
-// Config of a Tier.
+// Config configures a Tier.
 type Config struct {
 	Files      []File
 	PageSize   int // bytes
-	BufferSize int // bytes of a write buffer, and the longest record
-	Readers    int // workers that read
-	Loops      int // that may Read without workers, see Tier.Loop
+	BufferSize int // size of a write buffer in bytes, and the maximum record size
+	Readers    int // number of read workers
+	Loops      int // number of loops that read without workers; see Tier.Loop
 	Policy     Policy
-	Owner      Owner // of the values; nil: pages are not compacted
+	Owner      Owner // owner of the values; nil disables compaction
 
-	// Keeps has the files have room for what CloseKeeping writes. Kept is what it returned
-	// for these files. Of a file that is not as it was then, the values are gone; without
-	// Kept, of all.
+	// Keeps reserves space in the files for the trailer that CloseKeeping writes. Kept is the mark that it returned for
+	// these files. A file that has changed since then starts empty. Without Kept, all files do.
 	Keeps bool
 	Kept  string
 
-	// Fault is told once for each file that it takes no more values, and why. It is
-	// called on a worker. May be nil.
+	// Fault is called on a worker, once for each file that fails and accepts no more values. It may be nil.
 	Fault func(file string, err error)
-	// Lost is told how many values of a page cannot be read, and are given up: they stay
-	// until the page's room is needed, and their reads fail. It is called by the
-	// compaction's goroutine. May be nil.
+	// Lost receives the number of values in a page that are unreadable and have been given up. They stay until the
+	// page's space is needed, and reading them fails. It is called on the compaction goroutine, and may be nil.
 	Lost func(file string, values int64, err error)
 }
 
-// A File is one place for pages.
+// A File describes a file that holds pages.
 type File struct {
 	FS     dio.FS
 	Name   string
-	Size   int64  // bytes; what is no whole page is not used
-	Bucket Bucket // whose pages go here first
+	Size   int64  // in bytes; a partial page at the end is not used
+	Bucket Bucket // the bucket that prefers this file
 }
 
-// Policy says when pages are compacted, and may be changed at any time.
+// Policy controls when pages are compacted. It may be changed at any time.
 type Policy struct {
-	CompactUnder int     // compact while no more pages are free
-	DropUnder    int     // drop unread values while no more pages are free
-	MaxFrag      float64 // a page is compacted when less than this part of it is alive, in a full tier
-	DropUnread   bool    // what was not read is not moved
+	CompactUnder int     // compact while at most this many pages are free
+	DropUnder    int     // drop unread values while at most this many pages are free
+	MaxFrag      float64 // in a full tier, a page is compacted if its live fraction is below this
+	DropUnread   bool    // compaction may drop values that have not been read
 }
 
-// An Owner knows which values are alive. It is called by the compaction's goroutine,
-// which holds no lock.
+// An Owner knows which values are live. Its methods are called on the compaction goroutine, with no lock held.
 type Owner interface {
-	// Holds reports whether the value of key is the one at ref, and whether it was
-	// read lately.
+	// Holds reports whether the value of key is the one at ref, and whether it has been read recently.
 	Holds(head, key []byte, ref Ref) (holds, read bool)
-	// Moved tells that the value at source is at target now; false: nobody wants it any more.
+	// Moved notifies the owner that the value at source is now at target. It returns false if the value is no longer
+	// needed.
 	Moved(head, key []byte, source, target Ref) bool
 }
 
-// Tier holds values on disks.
+// Tier stores values on disk.
 type Tier struct {
 	config Config
-	pages  []page // fixed after Open; what they hold is guarded by lock, but for version
+	pages  []page // fixed after Open; lock guards all fields of a page except version
 	policy atomic.Pointer[Policy]
 	files  []*file
 	reads  *dio.Pool
-	loops  []*dio.Queue // by loop; each is that loop's
+	loops  []*dio.Queue // one queue per loop, used only by that loop
 	writes *dio.Pool
-	wake   chan struct{} // there may be a page to compact
+	wake   chan struct{} // signals that there may be a page to compact
 	ended  sync.WaitGroup
 
 	lock     sync.Mutex
-	room     sync.Cond // a write buffer is free again, the last read is done, or the tier closes
+	room     sync.Cond // signals a free write buffer, the end of the last read, or Close
 	closed   bool
-	version  uint32 // of the last page that was opened
+	version  uint32 // version of the most recently opened page
 	open     [BucketCount]*buffer
 	current  [BucketCount]*page
-	free     int     // pages
-	spare    *buffer // free ones
-	buffers  int     // that were made
-	recycled uint64  // how often one became free again
+	free     int     // number of free pages
+	spare    *buffer // list of free write buffers
+	buffers  int     // number of write buffers allocated
+	recycled uint64  // how often a write buffer has been freed
 	ticks    uint64  // how often Tick was called
 	reader   readers
 	counts   Stats
@@ -117,16 +112,16 @@ type file struct {
 	File
 	handle dio.File
 	held   io.Closer
-	had    int64 // bytes, before Open made it larger
-	grown  bool  // Open did, or tried to
-	first  int   // page
-	count  int   // of pages
-	kept   bool  // it had what Config.Kept names
-	failed bool  // takes no more values
+	had    int64 // size in bytes before Open extended it
+	grown  bool  // Open extended the file, or tried to
+	first  int   // index of its first page
+	count  int   // number of pages
+	kept   bool  // the file matched Config.Kept
+	failed bool  // the file accepts no more values
 	free   []*page
 }
 
-// Stats are what happened since Open, and what is there.
+// Stats holds the counters since Open and the current usage.
 type Stats struct {
 	PageAllocs, PageEvictions, PageReclaims           int64
 	ObjectsWritten, ObjectsRead, ObjectsEvicted       int64
@@ -138,8 +133,8 @@ type Stats struct {
 	FilesFailed                                       int64
 }
 
-// Open makes the files, whatever was in them but for what Config.Kept names, and starts
-// the workers.
+// Open creates or opens the files and starts the workers. It discards the content of the files unless it matches
+// Config.Kept.
 func Open(c Config) (*Tier, error) {
 	if c.BufferSize <= 0 || c.PageSize < c.BufferSize || (c.PageSize|c.BufferSize)&(dio.BlockSize-1) != 0 || c.PageSize > 1<<31 {
 		return nil, ErrSizes
@@ -174,7 +169,7 @@ func Open(c Config) (*Tier, error) {
 	return t, nil
 }
 
-// openFile takes a file for itself, and makes it as large as its pages.
+// openFile locks and opens a file, and extends it to hold its pages.
 func (t *Tier) openFile(c *File) (err error) {
 	n := c.Size / int64(t.config.PageSize)
 	if n == 0 {
@@ -202,7 +197,7 @@ func (t *Tier) openFile(c *File) (err error) {
 	return nil
 }
 
-// reserve has the file system find room for a file of this size.
+// reserve preallocates the file up to size bytes.
 func (f *file) reserve(size int64) (err error) {
 	if f.had, err = f.handle.Size(); err != nil {
 		return err
@@ -211,14 +206,14 @@ func (f *file) reserve(size int64) (err error) {
 	if err != nil {
 		return err
 	}
-	if size-f.had > free { // to try would fill the disk for a moment
-		return fmt.Errorf("%s: %d MB more are wanted, and %d MB are free: %w", f.Name, (size-f.had)>>20, free>>20, syscall.ENOSPC)
+	if size-f.had > free { // trying would briefly fill the disk
+		return fmt.Errorf("%s: needs %d MB more, but only %d MB are free: %w", f.Name, (size-f.had)>>20, free>>20, syscall.ENOSPC)
 	}
 	f.grown = true
 	return f.handle.Allocate(0, size)
 }
 
-// giveUp ends Open, and gives back the room that it took.
+// giveUp cleans up after a failed Open, and releases the disk space that it took.
 func (t *Tier) giveUp(err error) error {
 	for _, f := range t.files {
 		if f.grown {
@@ -228,12 +223,12 @@ func (t *Tier) giveUp(err error) error {
 	return errors.Join(err, t.closeFiles())
 }
 
-// Loop is the queue of a loop's reads: the loop calls its Take when its FD tells of an edge,
-// and Tier.Flush before it waits for anything.
+// Loop returns a loop's read queue. The loop calls the queue's Take when its FD becomes readable, and calls Tier.Flush
+// before it blocks.
 func (t *Tier) Loop(loop int) *dio.Queue { return t.loops[loop] }
 
-// Close ends the workers. Reads and writes that are on their way are done first; no
-// other call may come any more, nor after it; no loop runs.
+// Close waits for the reads and writes in flight, and stops the workers. The loops must have stopped, and no other
+// method may be called during or after Close.
 func (t *Tier) Close() error {
 	err := t.shut()
 	t.reads.Close()
@@ -241,14 +236,14 @@ func (t *Tier) Close() error {
 	return errors.Join(err, t.closeFiles())
 }
 
-// EndLoop takes what a loop has asked for and left behind: until then it holds up others who
-// read. The loop does not run any more, or is who calls; it may be called again.
+// EndLoop completes the reads that a loop has left unfinished, which would otherwise block other readers. The loop must
+// have stopped, or be the caller. EndLoop may be called repeatedly.
 func (t *Tier) EndLoop(loop int) error {
 	t.endSource(loop + 1)
 	return t.loops[loop].Close()
 }
 
-// EndLoops is EndLoop of all.
+// EndLoops calls EndLoop for every loop.
 func (t *Tier) EndLoops() (err error) {
 	for i := range t.loops {
 		err = errors.Join(err, t.EndLoop(i))
@@ -256,7 +251,7 @@ func (t *Tier) EndLoops() (err error) {
 	return err
 }
 
-// shut has the tier take nothing more, waits for reads, and ends compaction.
+// shut rejects new requests, waits for reads, and stops compaction.
 func (t *Tier) shut() (err error) {
 	err = t.EndLoops()
 	t.lock.Lock()
@@ -288,8 +283,8 @@ func (t *Tier) SetPolicy(p Policy) {
 	t.nudge()
 }
 
-// Tick has the compactor do a page, if one is worth it. It is the tier's clock: call it
-// ten times a second.
+// Tick advances the tier's clock, and lets the compactor process one page if that is worthwhile. Call it ten times a
+// second.
 func (t *Tier) Tick() {
 	t.lock.Lock()
 	t.ticks++
@@ -297,7 +292,7 @@ func (t *Tier) Tick() {
 	t.nudge()
 }
 
-// nudge has the compactor look whether there is something to do.
+// nudge wakes the compactor.
 func (t *Tier) nudge() {
 	select {
 	case t.wake <- struct{}{}:
@@ -307,7 +302,7 @@ func (t *Tier) nudge() {
 
 func (t *Tier) buffersMax() int { return int(BucketCount) + buffersSpare }
 
-// Stats counts.
+// Stats returns the current statistics.
 func (t *Tier) Stats() Stats {
 	t.lock.Lock()
 	defer t.lock.Unlock()
@@ -325,15 +320,15 @@ func (t *Tier) Stats() Stats {
 	return s
 }
 
-// A PageStat is how one page stands. Version 0: it is free.
+// A PageStat describes one page. Version is 0 for a free page.
 type PageStat struct {
 	Version uint32
 	Bytes   int64
-	Bucket  Bucket // of its values
-	Free    Bucket // of its file
+	Bucket  Bucket // bucket of its values
+	Free    Bucket // bucket of its file
 }
 
-// PageStats appends all pages.
+// PageStats appends a PageStat for every page to dst.
 func (t *Tier) PageStats(dst []PageStat) []PageStat {
 	t.lock.Lock()
 	defer t.lock.Unlock()

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// What loops do all day allocates nothing.
+// The calls on the event loops' hot path do not allocate.
 func TestNothingAllocates(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	if err != nil {
@@ -17,13 +17,13 @@ func TestNothingAllocates(t *testing.T) {
 	key, value := []byte("key"), [][]byte{make([]byte, 3000), make([]byte, 1000)}
 	var ref Ref
 	for range 100 {
-		tier.AppendWait(Default, nil, key, value) // all buffers are made
+		tier.AppendWait(Default, nil, key, value) // allocates all the buffers
 	}
 	size := RecordSize(0, 3, 4000)
 	alloctest.Zero(t, "append, delete", func() {
 		var ok bool
 		if ref, ok = tier.AppendWait(Default, nil, key, value); !ok {
-			t.Fatal("not taken")
+			t.Fatal("Append failed")
 		}
 		tier.Live(ref)
 		tier.Delete(ref, size)

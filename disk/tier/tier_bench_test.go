@@ -38,7 +38,7 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// Reads of values that lie anywhere in 500 MB, so many on their way at a time.
+// BenchmarkRead reads values at random locations in 500 MB, with several numbers of reads in flight.
 func BenchmarkRead(b *testing.B) {
 	for _, depth := range []int{1, 8, 32} {
 		b.Run(fmt.Sprint(depth), func(b *testing.B) {

@@ -20,7 +20,7 @@ const (
 	testBuffer = 16 << 10
 )
 
-// open makes a tier of so many small pages in memory.
+// open creates a tier with the given number of small pages.
 func open(t testing.TB, disk dio.FS, pages int, change func(*Config)) *Tier {
 	t.Helper()
 	c := Config{
@@ -42,19 +42,19 @@ func open(t testing.TB, disk dio.FS, pages int, change func(*Config)) *Tier {
 	return tier
 }
 
-// put appends, as often as buffers wait for the disk.
+// put appends a value, and waits for a buffer if necessary.
 func put(t testing.TB, tier *Tier, bucket Bucket, key, value string) Ref {
 	t.Helper()
 	ref, ok := tier.AppendWait(bucket, []byte("head"), []byte(key), [][]byte{[]byte(value)})
 	if !ok {
-		t.Fatalf("%s was not taken: %+v", key, tier.Stats())
+		t.Fatalf("%s was not accepted: %+v", key, tier.Stats())
 	}
 	return ref
 }
 
 func sizeOf(key, value string) int { return RecordSize(4, len(key), len(value)) }
 
-// get reads and waits.
+// get reads a value and waits for it.
 func get(tier *Tier, ref Ref, size int) ([]byte, error) {
 	came := make(chan struct{})
 	r := &Read{Ref: ref, Size: size, Done: func(*Read) { close(came) }}
@@ -79,7 +79,7 @@ func wantErr(t testing.TB, tier *Tier, ref Ref, size int, target error) {
 	}
 }
 
-// settle waits until no buffer is on its way to the disk.
+// settled waits until no buffer is being written.
 func (t *Tier) settled() {
 	t.lock.Lock()
 	for t.writing() > 0 {
@@ -88,7 +88,7 @@ func (t *Tier) settled() {
 	t.lock.Unlock()
 }
 
-// text is n letters that seed chooses.
+// text returns n pseudo-random letters for the seed.
 func text(n int, seed uint64) string {
 	type choice struct {
 		n    int
@@ -132,7 +132,7 @@ func TestReadBack(t *testing.T) {
 	}
 }
 
-// A real file, opened as servers open it.
+// TestFolder uses a real file, opened as the server opens it.
 func TestFolder(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	if err != nil {
@@ -186,11 +186,11 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// A full tier drops its oldest pages, and what was in them is gone.
+// A full tier drops its oldest pages, and their values are gone.
 func TestOldestGoes(t *testing.T) {
 	tier := open(t, diotest.New(), 4, nil)
 	var refs []Ref
-	for i := range 100 { // 13 of them fill a page
+	for i := range 100 { // 13 values fill a page
 		refs = append(refs, put(t, tier, Default, "key", text(5000, uint64(i))))
 	}
 	tier.settled()
@@ -202,7 +202,7 @@ func TestOldestGoes(t *testing.T) {
 			continue
 		}
 		if live > 0 {
-			t.Fatalf("%d went before an older one", i)
+			t.Fatalf("%d was dropped before an older value", i)
 		}
 		wantErr(t, tier, ref, sizeOf("key", text(5000, 0)), ErrGone)
 	}
@@ -212,7 +212,7 @@ func TestOldestGoes(t *testing.T) {
 	}
 }
 
-// What is deleted frees its page, once nothing else is in it.
+// A page is freed once all its values are deleted.
 func TestDelete(t *testing.T) {
 	tier := open(t, diotest.New(), 4, nil)
 	size := sizeOf("key", text(5000, 0))
@@ -223,7 +223,7 @@ func TestDelete(t *testing.T) {
 	tier.settled()
 	for _, ref := range refs[:26] {
 		tier.Delete(ref, size)
-		tier.Delete(Ref{ref.Page, ref.Version + 77, ref.Offset}, size) // of another life: nothing
+		tier.Delete(Ref{ref.Page, ref.Version + 77, ref.Offset}, size) // a stale version has no effect
 	}
 	s := tier.Stats()
 	if s.PageReclaims != 2 || s.PagesFree != 3 || s.ObjectsUsed != 4 || s.BytesUsed != 4*int64(size) {
@@ -257,7 +257,7 @@ func (o *owner) Moved(_, key []byte, source, target Ref) bool {
 
 func newOwner() *owner { return &owner{refs: map[string]Ref{}, read: map[string]bool{}} }
 
-// compacted compacts until the tier has so many free pages.
+// compacted compacts until the tier has the given number of free pages.
 func compacted(t *testing.T, tier *Tier, free int64) Stats {
 	t.Helper()
 	c := &compaction{t: tier}
@@ -320,32 +320,32 @@ func TestCompaction(t *testing.T) {
 	if s.CompactRescues < 13 || s.CompactSkipped != 0 || s.PageReclaims < 4 || s.ObjectsUsed != 20 {
 		t.Errorf("%+v", s)
 	}
-	// Unread values are dropped when that is wanted.
+	// Unread values are dropped if the policy says so.
 	tier.SetPolicy(Policy{CompactUnder: 8, DropUnder: 8, DropUnread: true})
 	s = compacted(t, tier, 6)
 	if s.CompactSkipped == 0 {
 		t.Errorf("%+v", s)
 	}
-	for i := 1; i < 80; i += 8 { // those were read
+	for i := 1; i < 80; i += 8 { // these values were read
 		key := fmt.Sprintf("key%02d", i)
 		want(t, tier, o.refs[key], key, text(5000, uint64(i)))
 	}
 }
 
-// A record that would begin just before a block's end begins in the next, and the
-// compactor finds what is behind the gap.
+// A record that would begin just before the end of a block is moved to the next block, and the compactor finds the
+// records after the gap.
 func TestGaps(t *testing.T) {
 	for _, c := range []struct {
 		value     int
 		offsets   []uint32
-		inBuffers int // places of a page that hold one
+		inBuffers int // how many such records fit in a page
 	}{
 		{4000, []uint32{0, 4096, 8192, 12288}, 16}, // 4,024 bytes: a gap of 72
 		{4096 - 24, []uint32{0, 4096, 8192, 12288}, 16},
 		{3800, []uint32{0, 3824, 7648, 11472}, 16}, // 3,824: a gap of 272 is too large
 		{1000, []uint32{0, 1024, 2048, 3072}, 64},
 		{5000, []uint32{0, 5024, 10048}, 12},
-		{7900, []uint32{0, 8192}, 8}, // 7,924: of two blocks
+		{7900, []uint32{0, 8192}, 8}, // 7,924: spans two blocks
 	} {
 		o := newOwner()
 		tier := open(t, diotest.New(), 8, func(config *Config) { config.Owner = o })
@@ -357,7 +357,7 @@ func TestGaps(t *testing.T) {
 			o.refs[key] = ref
 			o.lock.Unlock()
 			if i < len(c.offsets) && ref.Offset != c.offsets[i] {
-				t.Errorf("%d bytes: the record %d is at %d, want %d", c.value, i, ref.Offset, c.offsets[i])
+				t.Errorf("%d bytes: record %d is at %d, want %d", c.value, i, ref.Offset, c.offsets[i])
 			}
 			if end := blocks(int(ref.Offset) + size); c.value == 4000 && end-int(ref.Offset) > dio.BlockSize {
 				t.Errorf("%d bytes at %d: two blocks", c.value, ref.Offset)
@@ -384,7 +384,7 @@ func TestGaps(t *testing.T) {
 	}
 }
 
-// What compaction owes is garbage in full pages, and the pages that the policy wants done.
+// Debt counts the garbage in full pages, and the pages that the policy would compact.
 func TestDebt(t *testing.T) {
 	tier := open(t, diotest.New(), 8, nil) // without an owner nothing is compacted
 	size := sizeOf("key", text(5000, 0))
@@ -397,7 +397,7 @@ func TestDebt(t *testing.T) {
 		short = append(short, put(t, tier, LowTTL, "key", text(5000, 0)))
 	}
 	tier.settled()
-	padding := int64(4 * (testPage - perPage*size)) // behind records, and to whole blocks
+	padding := int64(4 * (testPage - perPage*size)) // padding after records and up to block boundaries
 	check := func(garbage, pages int64) {
 		t.Helper()
 		if d := tier.Debt(); d != (Debt{Garbage: padding + garbage, Pages: pages}) {
@@ -405,11 +405,11 @@ func TestDebt(t *testing.T) {
 		}
 	}
 	check(0, 0)
-	for i := range perPage / 2 { // of one page more than a half, of the next less
+	for i := range perPage / 2 { // deletes more than half of one page, and less than half of the next
 		tier.Delete(plain[i], size)
 		tier.Delete(short[i], size)
 	}
-	tier.Delete(plain[3*perPage], size) // of the open page: no debt yet
+	tier.Delete(plain[3*perPage], size) // the open page adds no debt yet
 	tier.Delete(plain[perPage/2], size)
 	tier.Delete(plain[perPage], size)
 	dead := int64((perPage + 2) * size)
@@ -422,7 +422,7 @@ func TestDebt(t *testing.T) {
 	check(dead, 0)
 }
 
-// Values prefer the files of their bucket; without, files fill alike.
+// Values go to their bucket's files if it has any. Otherwise the files fill evenly.
 func TestFiles(t *testing.T) {
 	tier := open(t, diotest.New(), 4, func(c *Config) {
 		c.Files = append(c.Files,
@@ -449,7 +449,7 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// Every call of the disk fails once: values are lost, and no others come.
+// Each disk call fails once. Values may be lost, but a read never returns a wrong one.
 func TestFaults(t *testing.T) {
 	for at := 1; at < 60; at++ {
 		var calls, faults atomic.Int64
@@ -479,22 +479,22 @@ func TestFaults(t *testing.T) {
 				if err != nil {
 					misses++
 				} else if string(b) != text(5000, uint64(j)) {
-					t.Fatalf("fault %d: %d is another value", at, j)
+					t.Fatalf("fault %d: value %d is wrong", at, j)
 				}
 			}
 		}
 		tier.settled()
 		s := tier.Stats()
 		if got := faults.Load(); wrote != (got == 1) || wrote != (s.FilesFailed == 1) {
-			t.Errorf("fault %d, a write: %v; %d faults told, %+v", at, wrote, got, s)
+			t.Errorf("fault %d, a write: %v; %d faults reported, %+v", at, wrote, got, s)
 		}
 		if ref := put(t, tier, Default, "key", "after"); !tier.Live(ref) {
-			t.Errorf("fault %d: nothing is taken any more", at)
+			t.Errorf("fault %d: the tier accepts no more values", at)
 		}
 	}
 }
 
-// What a failed file has is not dropped by compaction, which could move it nowhere.
+// Compaction does not drop the values of a failed file when it has nowhere to move them.
 func TestFailedFileKeepsValues(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	tier := open(t, disk, 8, func(c *Config) {
@@ -525,14 +525,14 @@ func TestFailedFileKeepsValues(t *testing.T) {
 	for range 20 {
 		(&compaction{t: tier}).next()
 	}
-	for i := range 24 { // of the pages that were not being written
+	for i := range 24 { // the values of the pages that were not being written
 		if key := fmt.Sprintf("key%02d", i); i%2 == 0 {
 			want(t, tier, o.refs[key], key, value)
 		}
 	}
 }
 
-// A page whose values find no more room keeps the rest.
+// If compaction runs out of space, the page keeps its remaining values.
 func TestCompactionWithoutRoom(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	tier := open(t, disk, 3, func(c *Config) { c.Owner = o })
@@ -565,11 +565,11 @@ func TestCompactionWithoutRoom(t *testing.T) {
 	}
 }
 
-// With every file broken nothing is taken, what can be read is, and nothing waits.
+// When all files have failed, appends are rejected, readable values can still be read, and nothing blocks.
 func TestAllFilesFail(t *testing.T) {
 	disk := diotest.New()
-	var told atomic.Int64
-	tier := open(t, disk, 8, func(c *Config) { c.Fault = func(string, error) { told.Add(1) } })
+	var reported atomic.Int64
+	tier := open(t, disk, 8, func(c *Config) { c.Fault = func(string, error) { reported.Add(1) } })
 	first := put(t, tier, Default, "first", text(5000, 0))
 	for i := range 20 {
 		put(t, tier, Default, "key", text(5000, uint64(i)))
@@ -586,15 +586,15 @@ func TestAllFilesFail(t *testing.T) {
 	}
 	tier.settled()
 	if _, ok := tier.Append(Default, nil, []byte("key"), [][]byte{{1}}); ok {
-		t.Error("a broken file takes values")
+		t.Error("a failed file accepts values")
 	}
 	want(t, tier, first, "first", text(5000, 0))
-	if s := tier.Stats(); told.Load() != 1 || s.WriteErrors == 0 || s.FilesFailed != 1 {
-		t.Errorf("told %d times, %+v", told.Load(), s)
+	if s := tier.Stats(); reported.Load() != 1 || s.WriteErrors == 0 || s.FilesFailed != 1 {
+		t.Errorf("reported %d times, %+v", reported.Load(), s)
 	}
 }
 
-// A disk without the room is refused at the start, and is as it was.
+// Open fails on a disk with too little space, and leaves the disk as it was.
 func TestFullDisk(t *testing.T) {
 	disk := diotest.New()
 	disk.SetSpace(5 * testPage)
@@ -607,7 +607,7 @@ func TestFullDisk(t *testing.T) {
 		}
 	}
 	refuse()
-	disk.Before(func(e diotest.Event) error { // others fill the disk meanwhile
+	disk.Before(func(e diotest.Event) error { // other programs fill the disk in the meantime
 		if e.Call == "allocate" && e.Name == "two" {
 			return syscall.ENOSPC
 		}
@@ -617,7 +617,7 @@ func TestFullDisk(t *testing.T) {
 	refuse()
 }
 
-// A record is good at its place only, and only in its page's life.
+// A record is valid only at its own location, and only for its page's version.
 func TestPlaces(t *testing.T) {
 	b := make([]byte, 64)
 	n := RecordSize(0, 3, 20)
@@ -677,7 +677,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// Close waits for reads that wait, and all are told.
+// Close waits for the queued reads, and Done is called for each.
 func TestCloseUnderWay(t *testing.T) {
 	disk := diotest.New()
 	c := Config{Files: []File{{FS: disk, Name: "tier", Size: 8 * testPage}}, PageSize: testPage, BufferSize: testBuffer, Readers: 2}
@@ -690,29 +690,29 @@ func TestCloseUnderWay(t *testing.T) {
 		put(t, tier, Default, "key", text(5000, uint64(i)))
 	}
 	tier.settled()
-	var told atomic.Int64
+	var reported atomic.Int64
 	const asked = 2 * readsMax
 	reads := make([]Read, asked)
 	for i := range reads {
 		reads[i] = Read{Ref: ref, Size: sizeOf("key", text(5000, 0)), Done: func(r *Read) {
 			if r.Err == nil && string(r.Value) == text(5000, 0) {
-				told.Add(1)
+				reported.Add(1)
 			}
 			r.Release()
 		}}
 		if tier.Read(&reads[i]) {
-			t.Fatal("it should be on the disk")
+			t.Fatal("the value should be on the disk")
 		}
 	}
-	if err := tier.Close(); err != nil || told.Load() != asked {
-		t.Errorf("%v, %d of %d came", err, told.Load(), asked)
+	if err := tier.Close(); err != nil || reported.Load() != asked {
+		t.Errorf("%v, %d of %d completed", err, reported.Load(), asked)
 	}
 	if _, err := get(tier, ref, 100); !errors.Is(err, ErrClosed) {
 		t.Error(err)
 	}
 }
 
-// A page is not used again while an old write to it is on its way.
+// A page is not reused while an earlier write to it is in flight.
 func TestDropWhileWritten(t *testing.T) {
 	disk := diotest.New()
 	begun, goOn := make(chan struct{}, 100), make(chan struct{})
@@ -744,7 +744,7 @@ func TestDropWhileWritten(t *testing.T) {
 	}
 }
 
-// A file for what compaction moves gets nothing fresh, however full the others are.
+// A file for compacted values gets no new values, however full the other files are.
 func TestFreshValuesStayOutOfCompactedFile(t *testing.T) {
 	disk := diotest.New()
 	tier := open(t, disk, 4, func(c *Config) {
