@@ -7,25 +7,24 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A Bell wakes a goroutine that writes to a disk for others, through the kernel alone. A
-// goroutine that another one wakes through a channel is next on that one's own processor
-// of Go's: while that runs on, a thread has to be woken to steal it from there, which lets
-// 3 µs pass before, that the kernel's timers make 60: half of what a fast disk takes for a
-// sync. Its zero value never waits.
+// A Bell wakes a disk writer goroutine directly through the kernel. A goroutine woken through a channel is queued on
+// the sender's processor. While the sender keeps running, another thread must wake up and steal it. That thread first
+// sleeps for 3 µs, which the kernel's timers stretch to 60 µs, half the time of a sync on a fast disk. The zero Bell
+// never waits.
 type Bell struct {
 	fd    int         // an eventfd
-	on    bool        // there is one
-	waits atomic.Bool // somebody is in Wait
+	on    bool        // fd is valid
+	waits atomic.Bool // a goroutine is in Wait
 	poll  [1]unix.PollFd
 }
 
-// Open makes it. If no descriptor is left, it stays as it was.
+// Open creates the eventfd. If no file descriptor is available, the Bell stays disabled.
 func (b *Bell) Open() {
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
 	b.fd, b.on = fd, err == nil
 }
 
-// Close is for when nobody rings any more.
+// Close releases the eventfd. Ring must not be called afterwards.
 func (b *Bell) Close() {
 	if b.on {
 		b.on = false
@@ -33,20 +32,20 @@ func (b *Bell) Close() {
 	}
 }
 
-// Ring ends the Wait that somebody is in, and reports whether somebody is. Any goroutine
-// may call it, when it has set what Wait is told to look at.
+// Ring wakes the goroutine in Wait, and reports whether there was one. Any goroutine may call it, after setting the
+// flag that was passed to Wait.
 func (b *Bell) Ring() bool {
 	if !b.waits.Load() {
 		return false
 	}
 	one := [8]byte{1}
-	_, _ = unix.Write(b.fd, one[:]) // it fails if it has been rung often
+	_, _ = unix.Write(b.fd, one[:]) // fails only if the counter is already saturated
 	return true
 }
 
-// Wait waits until asked is set, at most for limit, of whole milliseconds, and reports
-// whether it is. Who sets it rings behind that: either he finds that somebody waits, or it
-// is found to be set. One goroutine may call it.
+// Wait waits until asked is set or limit, rounded down to milliseconds, has passed, and returns asked. The other side
+// sets asked and then calls Ring, so either Ring sees the waiter or Wait sees the flag. Only one goroutine may call
+// Wait.
 func (b *Bell) Wait(asked *atomic.Bool, limit time.Duration) bool {
 	if !b.on {
 		return false

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A Bell wakes a goroutine on Linux. Here nobody waits for it.
+// A Bell wakes a goroutine on Linux. On other systems it never waits.
 type Bell struct{}
 
 // Open does nothing.
@@ -16,8 +16,8 @@ func (*Bell) Open() {}
 // Close does nothing.
 func (*Bell) Close() {}
 
-// Ring reports that nobody waits.
+// Ring returns false, since no goroutine ever waits.
 func (*Bell) Ring() bool { return false }
 
-// Wait reports that nobody has asked.
+// Wait returns false immediately.
 func (*Bell) Wait(*atomic.Bool, time.Duration) bool { return false }

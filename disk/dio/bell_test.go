@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// TestBell: whoever asks and rings is heard, by a Wait or because nobody waits.
+// Every request that is followed by Ring is noticed, either by Wait or through the fallback channel.
 func TestBell(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("Linux's")
@@ -25,7 +25,7 @@ func TestBell(t *testing.T) {
 	defer b.Close()
 	var asked atomic.Bool
 	var heard, unheard atomic.Int64
-	told := make(chan struct{}, 1) // what the keyspace's writer selects on
+	reported := make(chan struct{}, 1) // the channel that the keyspace's writer selects on
 	next := make(chan struct{}, ringers)
 	var all sync.WaitGroup
 	for range ringers {
@@ -34,11 +34,11 @@ func TestBell(t *testing.T) {
 				if !asked.Swap(true) && !b.Ring() {
 					unheard.Add(1)
 					select {
-					case told <- struct{}{}:
+					case reported <- struct{}{}:
 					default:
 					}
 				}
-				<-next // an answer, to this question or another one's
+				<-next // an answer to this request or to another goroutine's
 			}
 		})
 	}
@@ -59,34 +59,34 @@ func TestBell(t *testing.T) {
 			answer()
 		}
 		select {
-		case <-told:
+		case <-reported:
 			answer()
 		case <-done:
 			if heard.Load() == 0 {
-				t.Errorf("never heard; %d were told", unheard.Load())
+				t.Errorf("the bell was never heard; %d requests came by channel", unheard.Load())
 			}
 			return
 		case <-time.After(20 * time.Second): // a ring was lost
-			t.Fatalf("nobody asks any more: %d heard, %d told", heard.Load(), unheard.Load())
+			t.Fatalf("the requests stopped: %d by bell, %d by channel", heard.Load(), unheard.Load())
 		}
 	}
 }
 
-// TestBellWithoutAsking: nobody asks, or there is no bell.
+// Wait returns false if there is no request or no bell.
 func TestBellWithoutAsking(t *testing.T) {
 	var b dio.Bell
 	var asked atomic.Bool
 	asked.Store(true)
 	if b.Ring() || b.Wait(&asked, time.Hour) {
-		t.Error("rang without a bell")
+		t.Error("Ring succeeded without a bell")
 	}
 	b.Open()
 	defer b.Close()
 	asked.Store(false)
 	if b.Wait(&asked, time.Millisecond) {
-		t.Error("nobody had asked")
+		t.Error("Wait returned true without a request")
 	}
 	if b.Ring() {
-		t.Error("rang, and nobody waited")
+		t.Error("Ring succeeded without a waiter")
 	}
 }

@@ -12,9 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// FuzzSame does what its input says on the kernel's files and on diotest's, four
-// bytes an operation, and compares all that comes back: what tests in memory see is
-// what the kernel does.
+// FuzzSame runs the same operations, four input bytes each, on real files and on diotest, and compares all results.
+// This shows that the in-memory file system behaves like the kernel.
 func FuzzSame(f *testing.F) {
 	f.Add([]byte("\x00\x00\x00\x01\x02\x00\x40\x30\x03\x00\x10\x50\x04\x00\x00\x00\x08\x00\x01\x02\x09\x00\x00\x00"))
 	f.Add([]byte("\x00\x01\x00\x02\x01\x00\x00\x00\x06\x01\x00\x20\x07\x01\x01\x00\x05\x01\x00\x10\x03\x01\x00\xff\x0a\x00\x00\x00"))
@@ -31,7 +30,7 @@ func FuzzSame(f *testing.F) {
 	})
 }
 
-// A machine is an FS with the file that was opened last.
+// A machine is an FS with its most recently opened file.
 type machine struct {
 	disk dio.FS
 	file dio.File
@@ -45,7 +44,7 @@ func (m *machine) close() {
 	}
 }
 
-// do is what came of one operation, as a text.
+// do performs one operation, and returns its result as text.
 func (m *machine) do(step [4]byte) string {
 	name := []string{"a", "b", "c", "folder/a", "folder", "no/a"}[step[1]%6]
 	place, size := int64(step[2])*200, int(step[3])*100
@@ -98,7 +97,7 @@ func (m *machine) doFile(operation byte, place int64, size int, fill byte) strin
 	}
 }
 
-// outcome is the kind of an error.
+// outcome classifies an error.
 func outcome(err error) string {
 	switch {
 	case err == nil:

@@ -31,7 +31,7 @@ func folder(t *testing.T, root string) dio.FS {
 	return disk
 }
 
-// course is what every FS does alike.
+// course tests the behaviour that all implementations of FS share.
 func course(t *testing.T, open func(*testing.T) dio.FS) {
 	for name, test := range map[string]func(*testing.T, dio.FS){
 		"names": testNames, "modes": testModes, "bytes": testBytes, "vectors": testVectors,
@@ -113,10 +113,10 @@ func testBytes(t *testing.T, disk dio.FS) {
 	b := make([]byte, 8)
 	n, err := f.ReadAt(b, 6)
 	if n != 5 || err != io.EOF {
-		t.Errorf("reading past the end: %d, %v", n, err)
+		t.Errorf("reading across the end: %d, %v", n, err)
 	}
 	if n, err := f.ReadAt(b, 100); n != 0 || err != io.EOF {
-		t.Errorf("reading behind the end: %d, %v", n, err)
+		t.Errorf("reading past the end: %d, %v", n, err)
 	}
 	if _, err := f.ReadAt(b, -1); err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("reading before the beginning: %v", err)
@@ -127,7 +127,7 @@ func testVectors(t *testing.T, disk dio.FS) {
 	f := openFile(t, disk, "a", dio.Create)
 	var buffers [][]byte
 	var whole []byte
-	for i := range 2500 { // more than one system call takes
+	for i := range 2500 { // more buffers than one system call accepts
 		b := bytes.Repeat([]byte{byte(i)}, i%7)
 		buffers, whole = append(buffers, b), append(whole, b...)
 	}
@@ -159,7 +159,7 @@ func testDirect(t *testing.T, disk dio.FS) {
 		t.Fatalf("read %d, %v", n, err)
 	}
 	if !bytes.Equal(back[dio.BlockSize:], block[:dio.BlockSize]) || !bytes.Equal(back[:dio.BlockSize], block[dio.BlockSize:]) {
-		t.Error("read something else")
+		t.Error("read the wrong data")
 	}
 	for name, err := range map[string]error{
 		"buffer": second(f.WriteAt(block[8:8+dio.BlockSize], 0)),
@@ -173,10 +173,10 @@ func testDirect(t *testing.T, disk dio.FS) {
 	}
 	must(t, f.Truncate(dio.BlockSize+10))
 	if n, err := f.ReadAt(back, 0); n != dio.BlockSize+10 || err != io.EOF {
-		t.Errorf("an end within a block: %d, %v", n, err)
+		t.Errorf("EOF within a block: %d, %v", n, err)
 	}
 	if n, err := f.ReadVec([][]byte{back[:dio.BlockSize], back[dio.BlockSize:]}, 0); n != dio.BlockSize+10 || err != io.EOF {
-		t.Errorf("an end within a block: %d, %v", n, err)
+		t.Errorf("EOF within a block: %d, %v", n, err)
 	}
 }
 
@@ -194,7 +194,7 @@ func testSizes(t *testing.T, disk dio.FS) {
 	must(t, f.Truncate(0))
 	wantSize(t, f, 0)
 	if f.Truncate(-1) == nil {
-		t.Error("a negative size")
+		t.Error("a negative size was accepted")
 	}
 }
 
@@ -225,8 +225,7 @@ func testClosed(t *testing.T, disk dio.FS) {
 	}
 }
 
-// TestFolderDirect shows that the page cache is bypassed where the tests run, or says
-// why not.
+// TestFolderDirect checks that the page cache is bypassed, and skips if the file system cannot do that.
 func TestFolderDirect(t *testing.T) {
 	f := openFile(t, folder(t, t.TempDir()), "a", dio.Create|dio.Direct)
 	if !f.Direct() {
@@ -234,7 +233,7 @@ func TestFolderDirect(t *testing.T) {
 	}
 }
 
-// TestFolderErrorNames holds that an error names the file.
+// TestFolderErrorNames checks that an error names the file.
 func TestFolderErrorNames(t *testing.T) {
 	root := t.TempDir()
 	f := openFile(t, folder(t, root), "a", dio.Create|dio.Direct)
@@ -244,7 +243,7 @@ func TestFolderErrorNames(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	if _, err := dio.Folder(root + "/a/b"); err == nil {
-		t.Error("a folder below a file")
+		t.Error("created a folder inside a file")
 	}
 	if info, err := os.Stat(root + "/a"); err != nil || info.Mode().Perm() != 0o640 {
 		t.Errorf("%v, %v", info.Mode(), err)
@@ -324,24 +323,23 @@ func listing(infos []fs.FileInfo) string {
 	return strings.Join(words, ", ")
 }
 
-// TestAligned: a buffer of any size is what direct I/O takes, and one in huge pages begins
-// where a huge page does.
+// A buffer of any size is aligned for direct I/O, and a huge buffer starts on a huge page.
 func TestAligned(t *testing.T) {
 	f := openFile(t, folder(t, t.TempDir()), "a", dio.Create|dio.Direct)
 	for _, n := range []int{dio.BlockSize, 2<<20 - dio.BlockSize, 2 << 20, 2<<20 + dio.BlockSize, 5 << 20} {
 		b := dio.AlignedHuge(n)
 		if len(b) != n || cap(b) != n {
-			t.Fatalf("%d bytes, room for %d, want %d", len(b), cap(b), n)
+			t.Fatalf("length %d, capacity %d, want %d", len(b), cap(b), n)
 		}
 		if at := reflect.ValueOf(&b[0]).Pointer(); at%(2<<20) != 0 {
-			t.Errorf("%d bytes lie at %#x", n, at)
+			t.Errorf("a buffer of %d bytes is at %#x", n, at)
 		}
 		must(t, dio.CheckAligned(b, 0))
 		b[0], b[n-1] = 1, byte(n>>12)
 		must(t, second(f.WriteAt(b, 0)))
 		back := dio.Aligned(n)
 		if len(back) != n || cap(back) != n {
-			t.Fatalf("%d bytes, room for %d, want %d", len(back), cap(back), n)
+			t.Fatalf("length %d, capacity %d, want %d", len(back), cap(back), n)
 		}
 		if _, err := f.ReadAt(back, 0); err != nil || back[0] != 1 || back[n-1] != byte(n>>12) {
 			t.Errorf("%d bytes: %d, %d, %v", n, back[0], back[n-1], err)

@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	folderMode = 0o750 // what is stored is the operator's, and the group's to back up
+	folderMode = 0o750 // the owner writes the data, and the group may read it for backups
 	fileMode   = 0o640
 )
 
-// folder is the kernel's FS.
+// folder implements FS with the operating system's files.
 type folder struct {
 	root     string
 	readOnly bool
 }
 
-// Folder makes the folder root, if it is not there, and is its FS.
+// Folder returns the FS of the folder root, which it creates if necessary.
 func Folder(root string) (FS, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -41,9 +41,8 @@ func Folder(root string) (FS, error) {
 	return folder{root: root}, nil
 }
 
-// changedParents are the folders that get a name when root is made: root itself must be
-// there after a crash, and so must all that leads to it. That of root is always one, since
-// somebody may have made root and not synced it.
+// changedParents returns the folders that gain an entry when root is created. They must be synced for root to survive a
+// crash. The parent of root is always included, because root may have been created earlier without a sync.
 func changedParents(root string) (parents []string) {
 	for path := root; ; path = filepath.Dir(path) {
 		parent := filepath.Dir(path)
@@ -54,9 +53,8 @@ func changedParents(root string) (parents []string) {
 	}
 }
 
-// ReadOnlyFolder is the FS of a folder that must be there, which another process may
-// use meanwhile: every file is opened with ReadOnly, and all that would change
-// something is refused with syscall.EROFS.
+// ReadOnlyFolder returns the FS of an existing folder, which another process may be using. It opens every file with
+// ReadOnly, and rejects all modifications with syscall.EROFS.
 func ReadOnlyFolder(root string) (FS, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -72,12 +70,12 @@ func ReadOnlyFolder(root string) (FS, error) {
 	return folder{root: root, readOnly: true}, nil
 }
 
-// refused is the error of what would change a folder that is only read.
+// refused returns the error for a modification of a read-only folder.
 func refused(operation, path string) error {
 	return &fs.PathError{Op: operation, Path: path, Err: syscall.EROFS}
 }
 
-// writable is path, for what changes the folder.
+// writable is like path, but fails if the folder is read-only.
 func (d folder) writable(operation, name string) (string, error) {
 	path, err := d.path(operation, name)
 	if err == nil && d.readOnly {
@@ -86,7 +84,7 @@ func (d folder) writable(operation, name string) (string, error) {
 	return path, err
 }
 
-// path is where name is; a name that leads out of the folder is refused.
+// path returns the full path of name. It rejects a name that leads outside the folder.
 func (d folder) path(operation, name string) (string, error) {
 	if !fs.ValidPath(name) || strings.ContainsRune(name, filepath.Separator) && filepath.Separator != '/' {
 		return "", &fs.PathError{Op: operation, Path: name, Err: fs.ErrInvalid}
@@ -175,7 +173,7 @@ func (d folder) List(name string) ([]fs.FileInfo, error) {
 	for _, entry := range entries {
 		info, err := entry.Info()
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // removed since
+			continue // removed since ReadDir
 		}
 		if err != nil {
 			return nil, err
@@ -225,20 +223,20 @@ func Space(path string) (free, total int64, err error) {
 	return free, total, nil
 }
 
-// diskFile is the kernel's File.
+// diskFile implements File with an operating system file.
 type diskFile struct {
 	*os.File
 	aligned bool         // the caller asked for direct I/O
-	direct  bool         // and has it
-	reads   bool         // and nothing else
-	open    sync.RWMutex // read: the descriptor is in use; written: it is closed
-	syncing sync.Mutex   // the kernel tells one Sync of a failure, and no other
+	direct  bool         // direct I/O is in effect
+	reads   bool         // the file is read-only
+	open    sync.RWMutex // read-locked while the descriptor is in use, write-locked to close it
+	syncing sync.Mutex   // serializes Sync, because the kernel reports a failure to only one caller
 	failed  atomic.Pointer[error]
 }
 
 func (f *diskFile) Direct() bool { return f.direct }
 
-// refuse is the error of a call that the file's state or its arguments forbid.
+// refuse returns an error if the file's state or the arguments forbid the call.
 func (f *diskFile) refuse(operation string, write bool, p []byte, offset int64) error {
 	err := f.afterSync(write)
 	if err == nil && f.aligned {
@@ -250,7 +248,7 @@ func (f *diskFile) refuse(operation string, write bool, p []byte, offset int64) 
 	return nil
 }
 
-// afterSync refuses what writes after a Sync that failed, and to a file that is only read.
+// afterSync rejects a write if a Sync has failed or the file is read-only.
 func (f *diskFile) afterSync(write bool) error {
 	if write && f.reads {
 		return syscall.EBADF
@@ -270,7 +268,7 @@ func (f *diskFile) refuseVec(operation string, write bool, buffers [][]byte, off
 	return nil
 }
 
-// ReadAt and WriteAt are os.File's own: they allocate nothing.
+// ReadAt and WriteAt call os.File's methods, which do not allocate.
 func (f *diskFile) ReadAt(p []byte, offset int64) (n int, err error) {
 	if err := f.refuse("read", false, p, offset); err != nil {
 		return 0, err
@@ -289,8 +287,8 @@ func (f *diskFile) WriteAt(p []byte, offset int64) (n int, err error) {
 	return f.File.WriteAt(p, offset)
 }
 
-// endsWithin says whether direct reads that had n bytes met the end of a file that
-// is no multiple of a block: the next read would be refused, not at the end.
+// endsWithin reports whether a direct read of n bytes reached the end of the file inside a block. The next read would
+// then fail as unaligned instead of returning EOF.
 func (f *diskFile) endsWithin(n int) bool { return f.direct && n&(BlockSize-1) != 0 }
 
 func (f *diskFile) ReadVec(buffers [][]byte, offset int64) (n int, err error) {
@@ -310,8 +308,7 @@ func (f *diskFile) WriteVec(buffers [][]byte, offset int64) (n int, err error) {
 // vecMax is how many buffers go into one system call (IOV_MAX of all systems).
 const vecMax = 1024
 
-// transfer calls until all buffers are through, since the kernel may do less than
-// it was asked to.
+// transfer repeats call until all buffers are transferred, since the kernel may transfer less than requested.
 func (f *diskFile) transfer(operation string, call func(fd int, buffers [][]byte, offset int64) (int, error),
 	buffers [][]byte, offset int64) (n int, err error) {
 	raw, err := f.SyscallConn()
@@ -343,8 +340,8 @@ func (f *diskFile) transfer(operation string, call func(fd int, buffers [][]byte
 	return n, nil
 }
 
-// skip is what is left of buffers after n bytes, without empty ones in front. It
-// changes no slice of the caller's.
+// skip returns the buffers that remain after n bytes, without leading empty ones. It does not modify the caller's
+// slices.
 func skip(buffers [][]byte, n int) [][]byte {
 	for len(buffers) > 0 && n >= len(buffers[0]) {
 		n -= len(buffers[0])

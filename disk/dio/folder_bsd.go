@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// One buffer a call: what is developed on these systems need not be fast there.
+// readVec and writeVec transfer one buffer per call. These systems are used for development, where speed does not
+// matter.
 func readVec(fd int, buffers [][]byte, offset int64) (int, error) {
 	return unix.Pread(fd, buffers[0], offset)
 }
@@ -21,7 +22,7 @@ func bypassCache(*os.File) bool { return false }
 
 func adviseHuge([]byte) {}
 
-// syncData is os.File's Sync, which asks darwin's disks to empty their caches.
+// syncData calls os.File's Sync, which on darwin also flushes the disk's cache.
 func syncData(f *os.File) error { return f.Sync() }
 
 func allocate(f *os.File, offset, n int64) error { return grow(f, offset+n) }

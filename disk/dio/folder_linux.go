@@ -14,8 +14,8 @@ func writeVec(fd int, buffers [][]byte, offset int64) (int, error) {
 	return unix.Pwritev(fd, buffers, offset)
 }
 
-// bypassCache turns direct I/O on, and says whether the file system has it: it
-// refuses the flag, or a read of one block.
+// bypassCache enables direct I/O, and reports whether the file system supports it. One that does not rejects either the
+// flag or a read of one block.
 func bypassCache(f *os.File) bool {
 	flags, err := unix.FcntlInt(f.Fd(), unix.F_GETFL, 0)
 	if err != nil {
@@ -31,7 +31,7 @@ func bypassCache(f *os.File) bool {
 	return true
 }
 
-// adviseHuge asks for huge pages. A kernel without them says no, and all is well.
+// adviseHuge requests huge pages. The error from a kernel without them is harmless.
 func adviseHuge(b []byte) { _ = unix.Madvise(b, unix.MADV_HUGEPAGE) }
 
 func syncData(f *os.File) error {
@@ -42,7 +42,7 @@ func syncData(f *os.File) error {
 	}
 }
 
-// allocate only makes the file longer where the file system cannot allocate.
+// allocate preallocates a range. If the file system cannot do that, it only extends the file.
 func allocate(f *os.File, offset, n int64) error {
 	for {
 		err := unix.Fallocate(int(f.Fd()), 0, offset, n)

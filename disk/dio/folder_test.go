@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The kernel's File remembers that a Sync failed, too.
+// A real File also remembers that a Sync has failed.
 func TestSyncFailsForGood(t *testing.T) {
 	disk, err := Folder(t.TempDir())
 	if err != nil {
@@ -35,11 +35,11 @@ func TestSyncFailsForGood(t *testing.T) {
 	}
 }
 
-// A folder that is only read is not made, and not changed.
+// A read-only folder is neither created nor modified.
 func TestReadOnlyFolder(t *testing.T) {
 	root := t.TempDir()
 	if _, err := ReadOnlyFolder(filepath.Join(root, "none")); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("a folder that is not there: %v", err)
+		t.Errorf("a missing folder: %v", err)
 	}
 	if err := os.WriteFile(filepath.Join(root, "a"), []byte("text"), 0o440); err != nil {
 		t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestChangedParents: each folder that gets a new name in it is synced.
+// Every folder that gains an entry is synced.
 func TestChangedParents(t *testing.T) {
 	at := t.TempDir()
 	root := filepath.Join(at, "a", "b", "c")
@@ -17,6 +17,6 @@ func TestChangedParents(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, want := changedParents(root), []string{filepath.Join(at, "a", "b")}; !slices.Equal(got, want) {
-		t.Errorf("of one that is there: %q, want %q", got, want)
+		t.Errorf("for an existing folder: %q, want %q", got, want)
 	}
 }

@@ -2,27 +2,25 @@ package dio
 
 import "sync"
 
-// PoolQueueMax is how many calls may wait for a worker: at the 100 µs of a flash
-// read and 8 workers the last of them waits 50 ms, which clients still take for an
-// answer. More is refused at once, and the caller degrades as it has decided to.
+// PoolQueueMax is how many calls may wait for a worker. With 8 workers and 100 µs per flash read, the last call waits
+// 50 ms, which clients still tolerate. Further calls are rejected immediately, and the caller decides how to degrade.
 const PoolQueueMax = 4096
 
-// A Call is one of File's calls, done by a Pool. Its owner may use it again after
-// Done was called.
+// A Call is a File operation that a Pool performs. Its owner may reuse it after Done has been called.
 type Call struct {
 	File    File
 	Kind    Kind
-	Buffers [][]byte // of CallRead and CallWrite
+	Buffers [][]byte // for CallRead and CallWrite
 	Offset  int64
-	Done    func(*Call) // on a worker: short, usually a post to a loop
+	Done    func(*Call) // runs on a worker; must be short, and usually posts to a loop
 
-	N   int // what the File returned
+	N   int // the result of the operation
 	Err error
 
 	next *Call
 }
 
-// Kind says which of File's calls a Call is.
+// Kind selects the File operation of a Call.
 type Kind uint8
 
 const (
@@ -52,12 +50,11 @@ func (c *Call) do() {
 	c.Done(c)
 }
 
-// A Pool does calls for those who may not wait. Calls begin in the order of Submit,
-// and end in any order: a Sync covers the writes whose Done was called before its
-// Submit.
+// A Pool performs calls for goroutines that must not block. Calls start in the order of Submit, and complete in any
+// order. A Sync covers the writes whose Done was called before it was submitted.
 type Pool struct {
 	lock    sync.Mutex
-	work    sync.Cond // there is something to do, or the pool closes
+	work    sync.Cond // signals a new call or Close
 	head    *Call
 	tail    **Call
 	waiting int
@@ -65,7 +62,7 @@ type Pool struct {
 	workers sync.WaitGroup
 }
 
-// NewPool starts the workers. The pool owns them; Close ends them.
+// NewPool starts a pool of workers. Close stops them.
 func NewPool(workers int) *Pool {
 	p := &Pool{}
 	p.work.L = &p.lock
@@ -76,7 +73,7 @@ func NewPool(workers int) *Pool {
 	return p
 }
 
-// Submit hands c over until its Done is called. After an error Done is not called.
+// Submit queues c, which belongs to the pool until Done is called. If Submit fails, Done is not called.
 func (p *Pool) Submit(c *Call) error {
 	p.lock.Lock()
 	defer p.lock.Unlock()
@@ -94,7 +91,7 @@ func (p *Pool) Submit(c *Call) error {
 	return nil
 }
 
-// Close refuses new calls, and returns when all that waited are done.
+// Close rejects new calls, and waits for the queued ones to complete.
 func (p *Pool) Close() {
 	p.lock.Lock()
 	p.closed = true
@@ -109,7 +106,7 @@ func (p *Pool) run() {
 	}
 }
 
-// take waits for a call; nil: the pool is closed, and nothing is left to do.
+// take waits for a call. It returns nil when the pool is closed and its queue is empty.
 func (p *Pool) take() *Call {
 	p.lock.Lock()
 	defer p.lock.Unlock()

@@ -39,15 +39,15 @@ func TestPool(t *testing.T) {
 	wantIs(t, p.Submit(&dio.Call{File: f}), dio.ErrPoolClosed)
 }
 
-// A slow disk fills the queue: what is more than its limit is refused, what was taken
-// is done in order, and Close waits for it.
+// When a slow disk fills the queue, further calls are rejected. The accepted ones run in order, and Close waits for
+// them.
 func TestPoolSlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()
 		f := openFile(t, disk, "a", dio.Create)
 		disk.Before(func(e diotest.Event) error {
 			if e.Call == "write" {
-				<-time.After(time.Second) // of the bubble
+				<-time.After(time.Second) // virtual time
 			}
 			return nil
 		})
@@ -58,7 +58,7 @@ func TestPoolSlowDisk(t *testing.T) {
 				Done: func(c *dio.Call) { order = append(order, c.Offset) }})
 		}
 		must(t, submit(0))
-		synctest.Wait() // the worker has it
+		synctest.Wait() // the worker has taken the call
 		for i := range dio.PoolQueueMax {
 			must(t, submit(i+1))
 		}

@@ -7,27 +7,27 @@ import (
 	"github.com/pandabeardb/panda/netio/aio"
 )
 
-// takenMax is how many reads that have come are taken at a time.
+// takenMax is how many completions are collected at a time.
 const takenMax = 64
 
-// A Queue has the kernel do a loop's reads, without a worker for each. One goroutine may
-// use it, and Close it when that has ended.
+// A Queue submits a loop's reads to the kernel asynchronously, without a worker for each. Only one goroutine may use
+// it. Another may call Close after that goroutine has exited.
 type Queue struct {
-	kernel *aio.Queue // nil: the Pool does all
+	kernel *aio.Queue // nil if the Pool does all the work
 	pool   *Pool
-	calls  []*Call  // that the kernel has, by tag
-	free   []uint64 // tags
-	off    bool     // the file system cannot do it
+	calls  []*Call  // calls in the kernel, indexed by tag
+	free   []uint64 // unused tags
+	off    bool     // the file system does not support asynchronous reads
 	events [takenMax]aio.Event
 }
 
-// NewQueue makes a Queue for depth reads at a time. What the kernel cannot do, or not
-// without waiting, pool does.
+// NewQueue creates a Queue for up to depth concurrent reads. Calls that the kernel cannot perform without blocking go
+// to pool.
 func NewQueue(pool *Pool, depth int) *Queue {
 	q := &Queue{pool: pool}
 	kernel, err := aio.New(depth)
 	if err != nil {
-		return q // no such queues here, or no more of them: FD says so
+		return q // kernel queues are unsupported or exhausted, and FD returns -1
 	}
 	q.kernel = kernel
 	q.calls, q.free = make([]*Call, depth), make([]uint64, depth)
@@ -37,7 +37,7 @@ func NewQueue(pool *Pool, depth int) *Queue {
 	return q
 }
 
-// FD is what to watch for edges: Take is to be called then. -1: nothing.
+// FD returns a descriptor for edge-triggered polling, or -1 if there is none. Call Take when it becomes readable.
 func (q *Queue) FD() int {
 	if q.kernel == nil {
 		return -1
@@ -45,8 +45,7 @@ func (q *Queue) FD() int {
 	return q.kernel.FD()
 }
 
-// Submit is Pool.Submit, and begins a read with the next Flush. Done is called by Take, or
-// on a worker.
+// Submit is like Pool.Submit, but a read starts at the next Flush. Done is called by Take or on a worker.
 func (q *Queue) Submit(c *Call) error {
 	if !q.add(c) {
 		return q.pool.Submit(c)
@@ -54,7 +53,7 @@ func (q *Queue) Submit(c *Call) error {
 	return nil
 }
 
-// add has the kernel read; false: it will not.
+// add queues a read for the kernel, and reports whether that was possible.
 func (q *Queue) add(c *Call) bool {
 	if q.kernel == nil || q.off || len(q.free) == 0 || c.Kind != CallRead || len(c.Buffers) != 1 {
 		return false
@@ -64,7 +63,7 @@ func (q *Queue) add(c *Call) bool {
 		return false
 	}
 	if !f.open.TryRLock() {
-		return false // Close waits for what only Take can end
+		return false // a pending Close waits for reads that only Take can complete
 	}
 	last := len(q.free) - 1
 	tag := q.free[last]
@@ -76,26 +75,26 @@ func (q *Queue) add(c *Call) bool {
 	return true
 }
 
-// Flush begins what was submitted.
+// Flush starts the submitted reads.
 func (q *Queue) Flush() {
 	if q.kernel != nil {
 		q.kernel.Flush()
 	}
 }
 
-// Take ends what has come, and does not wait.
+// Take completes the reads that have finished. It does not block.
 func (q *Queue) Take() {
 	if q.kernel == nil {
 		return
 	}
 	for n := takenMax; n == takenMax; {
 		n = q.kernel.Take(q.events[:])
-		q.came(n)
+		q.complete(n)
 	}
 }
 
-// came ends the first n of the events.
-func (q *Queue) came(n int) {
+// complete handles the first n events.
+func (q *Queue) complete(n int) {
 	for i := range q.events[:n] {
 		e := &q.events[i]
 		c := q.calls[e.Tag]
@@ -106,14 +105,13 @@ func (q *Queue) came(n int) {
 			c.N, c.Err = e.N, nil
 			c.Done(c)
 		} else {
-			q.again(c, e.Error)
+			q.retryOnWorker(c, e.Error)
 		}
 	}
 }
 
-// again has a worker do what failed or is not whole once more, so that ends of files and
-// errors are those of File.ReadAt.
-func (q *Queue) again(c *Call, cause error) {
+// retryOnWorker repeats a failed or short read on a worker, so that EOF and errors match those of File.ReadAt.
+func (q *Queue) retryOnWorker(c *Call, cause error) {
 	q.off = q.off || errors.Is(cause, syscall.EOPNOTSUPP)
 	if err := q.pool.Submit(c); err != nil {
 		c.N, c.Err = 0, err
@@ -121,13 +119,13 @@ func (q *Queue) again(c *Call, cause error) {
 	}
 }
 
-// Close waits for what is on its way, and ends it. The Pool must be open.
+// Close waits for the reads in flight and completes them. The Pool must still be open.
 func (q *Queue) Close() error {
 	if q.kernel == nil {
 		return nil
 	}
 	for n := q.kernel.Wait(q.events[:]); n > 0; n = q.kernel.Wait(q.events[:]) {
-		q.came(n)
+		q.complete(n)
 	}
 	err := q.kernel.Close()
 	q.kernel = nil

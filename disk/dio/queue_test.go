@@ -14,19 +14,19 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// queue is one that the kernel reads for, or the test is skipped.
+// queue returns a Queue that uses the kernel, or skips the test.
 func queue(t *testing.T, depth int) (*dio.Queue, *dio.Pool) {
 	t.Helper()
 	p := dio.NewPool(2)
 	q := dio.NewQueue(p, depth)
 	if q.FD() < 0 {
 		p.Close()
-		t.Skip("the kernel has no queues for reads here")
+		t.Skip("the kernel does not support asynchronous reads here")
 	}
 	return q, p
 }
 
-// numbered is a file of so many blocks, each full of its number.
+// numbered creates a file in which each block is filled with its number.
 func numbered(t *testing.T, disk dio.FS, mode dio.Mode, blocks int) dio.File {
 	t.Helper()
 	f := openFile(t, disk, "numbered", mode|dio.Create)
@@ -41,18 +41,18 @@ func numbered(t *testing.T, disk dio.FS, mode dio.Mode, blocks int) dio.File {
 	return f
 }
 
-// takeUntil is what a loop does until so many are done.
+// takeUntil polls the queue as a loop does, until done returns true.
 func takeUntil(t *testing.T, q *dio.Queue, done func() bool) {
 	t.Helper()
 	for limit := time.Now().Add(10 * time.Second); !done(); q.Take() {
 		if time.Now().After(limit) {
-			t.Fatal("reads do not come")
+			t.Fatal("the reads did not complete")
 		}
 	}
 }
 
-// Reads come with the bytes of their place, whoever does them: the kernel, or workers since
-// the kernel's part is full, the page cache is not bypassed, or the file is no file.
+// Reads return the right bytes, whether the kernel or a worker performs them. Workers take over if the kernel queue is
+// full, the file uses the page cache, or the file is simulated.
 func TestQueue(t *testing.T) {
 	const reads = 100
 	for name, open := range map[string]func(t *testing.T) dio.File{
@@ -86,7 +86,7 @@ func TestQueue(t *testing.T) {
 	}
 }
 
-// Behind the end of a file, and of what Submit refuses: what File says.
+// Reads past the end of a file, and invalid reads, give the same errors as File does.
 func TestQueueErrors(t *testing.T) {
 	q, p := queue(t, 8)
 	defer p.Close()
@@ -103,13 +103,13 @@ func TestQueueErrors(t *testing.T) {
 		"between blocks":  {dio.BlockSize, 1, dio.ErrUnaligned, 0},
 		"part of a block": {10, 0, dio.ErrUnaligned, 0},
 	} {
-		came := make(chan struct{})
-		c := &dio.Call{File: f, Offset: at.offset, Buffers: [][]byte{dio.Aligned(at.size)}, Done: func(*dio.Call) { close(came) }}
+		complete := make(chan struct{})
+		c := &dio.Call{File: f, Offset: at.offset, Buffers: [][]byte{dio.Aligned(at.size)}, Done: func(*dio.Call) { close(complete) }}
 		must(t, q.Submit(c))
 		q.Flush()
 		takeUntil(t, q, func() bool {
 			select {
-			case <-came:
+			case <-complete:
 				return true
 			default:
 				return false
@@ -120,17 +120,16 @@ func TestQueueErrors(t *testing.T) {
 		}
 	}
 	must(t, f.Close())
-	came := make(chan error, 1)
-	must(t, q.Submit(&dio.Call{File: f, Buffers: [][]byte{dio.Aligned(dio.BlockSize)}, Done: func(c *dio.Call) { came <- c.Err }}))
+	complete := make(chan error, 1)
+	must(t, q.Submit(&dio.Call{File: f, Buffers: [][]byte{dio.Aligned(dio.BlockSize)}, Done: func(c *dio.Call) { complete <- c.Err }}))
 	q.Flush()
-	takeUntil(t, q, func() bool { return len(came) == 1 })
-	if err := <-came; err == nil {
+	takeUntil(t, q, func() bool { return len(complete) == 1 })
+	if err := <-complete; err == nil {
 		t.Error("a closed file was read")
 	}
 }
 
-// Close ends what is on its way, also what was not handed over, and a file is closed behind
-// its reads.
+// Close completes the reads in flight, including those not yet flushed. Closing a file waits for its reads.
 func TestQueueClose(t *testing.T) {
 	q, p := queue(t, 8)
 	f := numbered(t, folder(t, t.TempDir()), dio.Direct, 8)
@@ -147,15 +146,15 @@ func TestQueueClose(t *testing.T) {
 	go func() { closed <- f.Close() }()
 	select {
 	case <-closed:
-		t.Error("the file was closed under its reads")
-	case <-time.After(20 * time.Millisecond): // as long as Close would have needed
+		t.Error("the file was closed while reads were in flight")
+	case <-time.After(20 * time.Millisecond): // long enough for Close to have finished otherwise
 	}
 	late := make(chan error, 1)
 	must(t, q.Submit(&dio.Call{File: f, Buffers: [][]byte{dio.Aligned(dio.BlockSize)}, Done: func(c *dio.Call) { late <- c.Err }}))
 	must(t, q.Close())
 	p.Close()
 	must(t, <-closed)
-	<-late // of a file that is being closed: either way
+	<-late // a read of a file that is being closed may succeed or fail
 	for range 8 {
 		if c := <-done; c.Err != nil || c.Buffers[0][0] != byte(c.Offset/dio.BlockSize) {
 			t.Errorf("read at %d: %v", c.Offset, c.Err)
@@ -168,12 +167,12 @@ func TestQueueAllocates(t *testing.T) {
 	defer p.Close()
 	defer q.Close()
 	f := numbered(t, folder(t, t.TempDir()), dio.Direct, 1)
-	var came atomic.Bool // a worker may have done it
-	c := &dio.Call{File: f, Buffers: [][]byte{dio.Aligned(dio.BlockSize)}, Done: func(*dio.Call) { came.Store(true) }}
+	var complete atomic.Bool // a worker may have done it
+	c := &dio.Call{File: f, Buffers: [][]byte{dio.Aligned(dio.BlockSize)}, Done: func(*dio.Call) { complete.Store(true) }}
 	alloctest.Zero(t, "a read", func() {
-		came.Store(false)
+		complete.Store(false)
 		if q.Submit(c) == nil {
-			for q.Flush(); !came.Load(); {
+			for q.Flush(); !complete.Load(); {
 				q.Take()
 			}
 		}

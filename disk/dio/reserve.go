@@ -12,9 +12,9 @@ const (
 	reserveRetry = time.Minute
 )
 
-// WithReserve runs start, which must write a little to a folder. On a full disk a server could then not start, and its
-// operator could not purge its logs. A file in the folder therefore holds that many bytes, and gives them up when needed.
-// After stop has returned, that file is no longer renewed.
+// WithReserve runs start, which needs to write a little data to folder. On a full disk that would keep the server from
+// starting, and its operator from purging logs. WithReserve therefore keeps a reserve file of the given size in the
+// folder, and deletes it when the space is needed. After stop has returned, the file is no longer renewed.
 func WithReserve(folder FS, bytes int64, start func() error) (stop func(), err error) {
 	if free, _, err := folder.Space(); err == nil && free < bytes {
 		folder.Remove(reserveName) // it may have been used already
@@ -36,7 +36,7 @@ func WithReserve(folder FS, bytes int64, start func() error) (stop func(), err e
 	return sync.OnceFunc(func() { close(stopped); <-ended }), nil
 }
 
-// renewReserve reports false if the disk has no room yet.
+// renewReserve creates the reserve file. It returns false if the disk has too little space.
 func renewReserve(folder FS, bytes int64) bool {
 	if free, _, err := folder.Space(); err == nil && free < 4*bytes {
 		return false

@@ -9,22 +9,21 @@ import (
 	"slices"
 )
 
-// A Tear says what a crash keeps of what was not synced.
+// A Tear decides which unsynced changes survive a crash.
 type Tear struct {
 	Name   string
-	Sector int64 // what a disk writes whole: 512, 4096 or 16384 bytes
-	// Keep says whether a sector of a pending write is kept: write counts the pending
-	// changes of all files, sector those within the write.
+	Sector int64 // the unit that a disk writes atomically: 512, 4096 or 16384 bytes
+	// Keep reports whether a sector of a pending write survives. write is the index among the pending changes of all
+	// files, and sector the index within the write.
 	Keep func(write, sector, sectors int) bool
-	// Sizes keeps changes of a file's size, also where a write's bytes are lost.
+	// Sizes keeps changes of a file's size, even if the written bytes are lost.
 	Sizes bool
-	// Names is the share of pending changes of names that is kept, from 0 to 1.
+	// Names is the fraction of pending directory changes that survives, from 0 to 1.
 	Names float64
 }
 
-// Tears lists kinds of tears: all that is pending lost, or kept; for each size of
-// sector the first half of each write, the second, every other sector, and a random
-// choice of the seed's.
+// Tears returns the kinds of tears. Some lose or keep all pending writes. For each sector size, others keep the first
+// half of each write, the second half, every other sector, or a random selection based on seed.
 func Tears(seed uint64) []Tear {
 	all := func(int, int, int) bool { return true }
 	none := func(int, int, int) bool { return false }
@@ -47,8 +46,7 @@ func Tears(seed uint64) []Tear {
 	return tears
 }
 
-// Crash is the file system that is found after the machine has lost its power now.
-// m itself goes on.
+// Crash returns the file system as it would be after a power failure at this moment. m is unaffected.
 func (m *FS) Crash(t Tear) *FS {
 	m.lock.Lock()
 	defer m.lock.Unlock()
@@ -59,9 +57,9 @@ func (m *FS) Crash(t Tear) *FS {
 	after := New()
 	after.space = m.space
 	writes := 0
-	for _, name := range slices.Sorted(maps.Keys(names)) { // a folder before what is in it
+	for _, name := range slices.Sorted(maps.Keys(names)) { // sorts a folder before its entries
 		if after.names[path.Dir(name)] == nil || name == "." {
-			continue // in a folder that is lost
+			continue // its folder is lost
 		}
 		n := names[name]
 		data := bytes.Clone(n.durable)
@@ -75,7 +73,7 @@ func (m *FS) Crash(t Tear) *FS {
 	return after
 }
 
-// apply is data with what is kept of c.
+// apply applies the surviving part of c to data.
 func (t Tear) apply(data []byte, c change, write int) []byte {
 	if c.bytes == nil {
 		if t.Sizes {

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// What was synced, and a name that was, are there after every kind of crash.
+// Synced data and synced names survive every kind of crash.
 func TestCrashKeepsWhatWasSynced(t *testing.T) {
 	disk := diotest.New()
 	f := open(t, disk, "a", dio.New)
@@ -29,7 +29,7 @@ func TestCrashKeepsWhatWasSynced(t *testing.T) {
 	}
 }
 
-// Each kind of tear makes of a write what its name says.
+// Each kind of tear affects a write as its name says.
 func TestTears(t *testing.T) {
 	disk := diotest.New()
 	f := open(t, disk, "a", dio.New)
@@ -62,7 +62,7 @@ func TestTears(t *testing.T) {
 	}
 }
 
-// runs describes bytes as runs of the same.
+// runs describes b as runs of equal bytes.
 func runs(b []byte) (text string) {
 	for len(b) > 0 {
 		n := 1
@@ -78,8 +78,7 @@ func runs(b []byte) (text string) {
 	return text
 }
 
-// A name is what it was, or what it is, until its folder is synced; then it is what
-// it is.
+// Until its folder is synced, a name may have its old or its new target after a crash. Afterwards it has the new one.
 func TestCrashNames(t *testing.T) {
 	disk := diotest.New()
 	must(t, disk.MakeFolder("log"))
@@ -110,7 +109,7 @@ func TestCrashNames(t *testing.T) {
 	wantNames(t, disk.Crash(half), "log")
 }
 
-// A folder whose own name was lost takes what is in it along.
+// If a folder's own name is lost, its content is lost too.
 func TestCrashFolder(t *testing.T) {
 	disk := diotest.New()
 	must(t, disk.MakeFolder("log"))
@@ -119,8 +118,7 @@ func TestCrashFolder(t *testing.T) {
 	wantNames(t, disk.Crash(diotest.Tears(1)[0]), ".")
 }
 
-// After a Sync that failed nothing it covered becomes durable, nor does the File
-// pretend so.
+// The data covered by a failed Sync never becomes durable, and the File never claims that it has.
 func TestFailedSync(t *testing.T) {
 	disk := diotest.New()
 	f := open(t, disk, "a", dio.New)
@@ -140,7 +138,7 @@ func TestFailedSync(t *testing.T) {
 	wantIs(t, second(f.WriteAt([]byte("more"), 4)), dio.ErrSyncFailed)
 	wantIs(t, f.Truncate(0), dio.ErrSyncFailed)
 	wantIs(t, f.Allocate(0, 1), dio.ErrSyncFailed)
-	must(t, open(t, disk, "a", 0).Sync()) // another File's Sync does not bring it back
+	must(t, open(t, disk, "a", 0).Sync()) // a Sync through another File does not recover the data
 	if got := read(t, disk.Crash(diotest.Tears(1)[0]), "a"); len(got) != 0 {
 		t.Errorf("%q is durable", got)
 	}
@@ -149,8 +147,8 @@ func TestFailedSync(t *testing.T) {
 	}
 }
 
-// A process that dies at its n-th call has done what came before, half of a write
-// that it died in, and nothing after.
+// A process that dies at its n-th call has completed the earlier calls, half of the write in which it died, and nothing
+// later.
 func TestStopAt(t *testing.T) {
 	program := func(disk *diotest.FS) error {
 		f, err := disk.Open("a", dio.New)
@@ -212,7 +210,7 @@ func TestFullDisk(t *testing.T) {
 	must(t, second(open(t, disk, "b", dio.New).WriteAt(make([]byte, 1000), 0)))
 }
 
-// What an allocation got of a disk that is full stays the file's, until it is truncated.
+// A partial allocation on a full disk stays with the file until it is truncated.
 func TestAllocateOnFullDisk(t *testing.T) {
 	disk := diotest.New()
 	disk.SetSpace(10*dio.BlockSize + 1000)

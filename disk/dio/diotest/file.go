@@ -9,16 +9,15 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A change is what was done to a file and no Sync has covered: bytes at an offset,
-// or, without bytes, a new size.
+// A change is an unsynced modification of a file: bytes written at an offset or, if bytes is nil, a new size.
 type change struct {
 	offset   int64
 	bytes    []byte
 	size     int64
-	doubtful bool // a Sync that covered it has failed: no other will make it durable
+	doubtful bool // a Sync that covered it failed, so no later Sync makes it durable
 }
 
-// apply is data after the change.
+// apply returns data with the change applied.
 func (c change) apply(data []byte) []byte {
 	if c.bytes == nil {
 		return resize(data, c.size)
@@ -46,12 +45,12 @@ type file struct {
 	node    *node
 	name    string
 	aligned bool
-	reads   bool // and nothing else
+	reads   bool // the file is read-only
 	closed  bool
-	failed  error // of the first Sync that failed
+	failed  error // error of the first failed Sync
 }
 
-// begin takes the file system's lock if there is no error.
+// begin starts a call. It takes the file system's lock unless it returns an error.
 func (f *file) begin(call string, size int) error {
 	if err := f.fs.begin(call, f.name, size); err != nil {
 		return err
@@ -63,7 +62,7 @@ func (f *file) begin(call string, size int) error {
 	return nil
 }
 
-// refuse is an error if the arguments, or an earlier Sync, forbid the call.
+// refuse returns an error if the arguments or an earlier failed Sync forbid the call.
 func (f *file) refuse(write bool, buffers [][]byte, offset int64) error {
 	if offset < 0 {
 		return errors.New("negative offset")
@@ -178,7 +177,7 @@ func (f *file) Allocate(offset, n int64) error {
 		return fail("allocate", f.name, err)
 	}
 	size := offset + n
-	if err = f.fs.room(f.node, size); err != nil { // it keeps what it got, as with ext4
+	if err = f.fs.room(f.node, size); err != nil { // keep the partial allocation, as ext4 does
 		size = (int64(len(f.node.data)) + f.fs.space - f.fs.used()) &^ (dio.BlockSize - 1)
 		err = fail("allocate", f.name, err)
 	}

@@ -14,26 +14,25 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// ErrStopped: the process has died, see StopAt.
+// ErrStopped means that the simulated process has died; see StopAt.
 var ErrStopped = errors.New("diotest: stopped")
 
-// Event is a call that is about to be made: the method's name in small letters
-// ("open", "write", "sync", "syncfolder" ...), the file's name, and for reads,
-// writes and allocations the bytes.
+// Event describes a call that is about to be made: the method's name in lower case ("open", "write", "sync",
+// "syncfolder" ...), the file's name and, for reads, writes and allocations, the number of bytes.
 type Event struct {
 	Call string
 	Name string
 	Size int
 }
 
-// FS is a file system in memory, see the package comment.
+// FS is an in-memory file system; see the package comment.
 type FS struct {
 	lock    sync.Mutex
-	names   map[string]*node // as they are now; "." is the root
-	durable map[string]*node // as they would be after a crash that keeps no pending name
+	names   map[string]*node // the current entries; "." is the root
+	durable map[string]*node // the entries after a crash that loses all pending changes
 	pending []rename
 	locks   map[string]bool
-	space   int64 // 0: as much as there is memory
+	space   int64 // disk size; 0 for unlimited
 	before  func(Event) error
 	calls   int
 	stopAt  int // 0: never
@@ -42,13 +41,13 @@ type FS struct {
 // A node is a file or a folder.
 type node struct {
 	folder  bool
-	data    []byte // as it is now
-	durable []byte // as it was when Sync last covered it
+	data    []byte // the current content
+	durable []byte // the content at the last Sync
 	pending []change
 }
 
-// A rename is a change of a name that no SyncFolder has covered: source "" makes
-// target, target "" removes source.
+// A rename is a directory change that no SyncFolder has covered. An empty source creates target, and an empty target
+// removes source.
 type rename struct {
 	source, target string
 	node           *node
@@ -65,7 +64,7 @@ func (r rename) apply(names map[string]*node) {
 	}
 }
 
-// New makes an empty one.
+// New returns an empty file system.
 func New() *FS {
 	root := &node{folder: true}
 	return &FS{
@@ -75,39 +74,38 @@ func New() *FS {
 	}
 }
 
-// Before has hook called ahead of every call. The error it returns is the call's.
+// Before installs a hook that runs before every call. If the hook returns an error, the call fails with it.
 func (m *FS) Before(hook func(Event) error) {
 	m.lock.Lock()
 	defer m.lock.Unlock()
 	m.before = hook
 }
 
-// StopAt has the n-th call from now, counted from 1, and all after it fail with
-// ErrStopped; 0: none.
+// StopAt makes the n-th call from now, counted from 1, and all later calls fail with ErrStopped. 0 disables this.
 func (m *FS) StopAt(n int) {
 	m.lock.Lock()
 	defer m.lock.Unlock()
 	m.calls, m.stopAt = 0, n
 }
 
-// Calls is how many calls there were since StopAt, or New.
+// Calls returns the number of calls since StopAt or New.
 func (m *FS) Calls() int {
 	m.lock.Lock()
 	defer m.lock.Unlock()
 	return m.calls
 }
 
-// SetSpace makes it a disk of n bytes; 0: without end. Files count with their size.
+// SetSpace limits the total size of the files to n bytes. 0 removes the limit.
 func (m *FS) SetSpace(n int64) {
 	m.lock.Lock()
 	defer m.lock.Unlock()
 	m.space = n
 }
 
-// dead says whether the process died before the call that is counted last.
+// dead reports whether the process had died before the most recent call.
 func (m *FS) dead() bool { return m.stopAt > 0 && m.calls > m.stopAt }
 
-// begin counts a call, asks the hook, and takes the lock if there is no error.
+// begin counts a call and runs the hook. It takes the lock unless it returns an error.
 func (m *FS) begin(call, name string, size int) error {
 	m.lock.Lock()
 	m.calls++
@@ -130,16 +128,16 @@ func (m *FS) begin(call, name string, size int) error {
 	return nil
 }
 
-// fail is the error of a call whose name is at fault.
+// fail wraps err in a *fs.PathError.
 func fail(call, name string, err error) error { return &fs.PathError{Op: call, Path: name, Err: err} }
 
-// change makes a change of a name, now and, in time, durable.
+// change applies a directory change, and queues it for the next SyncFolder.
 func (m *FS) change(r rename) {
 	r.apply(m.names)
 	m.pending = append(m.pending, r)
 }
 
-// parent is an error unless the folder that name is in exists.
+// parent returns an error unless the parent folder of name exists.
 func (m *FS) parent(name string) error {
 	if folder := m.names[path.Dir(name)]; folder == nil {
 		return fs.ErrNotExist
@@ -185,7 +183,7 @@ func (m *FS) Rename(source, target string) error {
 	case n == nil:
 		return fail("rename", source, fs.ErrNotExist)
 	case n.folder || old != nil && old.folder:
-		return fail("rename", source, syscall.EISDIR) // nobody renames folders
+		return fail("rename", source, syscall.EISDIR) // no engine renames folders
 	case source != target:
 		m.change(rename{source, target, n})
 	}
@@ -298,7 +296,7 @@ func (u unlock) Close() error {
 	return nil
 }
 
-// endless is the Space of a disk without end.
+// endless is the size that Space reports for an unlimited disk.
 const endless = 1 << 50
 
 func (m *FS) Space() (free, total int64, err error) {
@@ -320,7 +318,7 @@ func (m *FS) used() (sum int64) {
 	return sum
 }
 
-// room is an error if n may not grow to size.
+// room returns ENOSPC if n cannot grow to size.
 func (m *FS) room(n *node, size int64) error {
 	if more := size - int64(len(n.data)); m.space > 0 && more > 0 && m.used()+more > m.space {
 		return syscall.ENOSPC
