@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestFilesOfRedis reads the files that Redis's own tests load, where the suite was fetched, and has Redis say
-// whether they have become the same.
+// TestFilesOfRedis loads the files of Redis's own test suite, if it has been fetched, and compares the result with
+// Redis's.
 func TestFilesOfRedis(t *testing.T) {
 	names, _ := filepath.Glob("../../.cache/peers/redis-7.0.15/tests/assets/*.rdb")
 	if len(names) == 0 {
@@ -16,7 +16,7 @@ func TestFilesOfRedis(t *testing.T) {
 	}
 	for _, name := range names {
 		if filepath.Base(name) == "corrupt_ziplist.rdb" {
-			continue // nobody loads it
+			continue // neither server loads this file
 		}
 		data, err := os.ReadFile(name)
 		must(t, err)

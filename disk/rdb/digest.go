@@ -9,29 +9,29 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// Sum is Redis's digest of a value, or of all: equal on two servers that have the same.
+// Sum is Redis's digest of a value or of the whole keyspace. Two servers with the same data have the same digest.
 type Sum [sha1.Size]byte
 
-// add is for parts without an order.
+// add combines b into the digest so that the order of the parts does not matter.
 func (s *Sum) add(b []byte) {
 	for i, x := range sha1.Sum(b) {
 		s[i] ^= x
 	}
 }
 
-// mix is for parts in their order.
+// mix combines b into the digest so that the order of the parts matters.
 func (s *Sum) mix(b []byte) {
 	s.add(b)
 	*s = sha1.Sum(s[:])
 }
 
-// number is an integer as Redis has it on the network.
+// number encodes n as 32 bits in network byte order, as Redis does.
 func number(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }
 
-// A ScoreFormat appends a score as the digest takes it, which depends on the version of Redis.
+// A ScoreFormat appends a score in the form that the digest uses, which depends on the Redis version.
 type ScoreFormat func(dst []byte, score float64) []byte
 
-// SumOf is what DEBUG DIGEST-VALUE says of a key.
+// SumOf returns the result of DEBUG DIGEST-VALUE for a key.
 func SumOf(v *object.View, format ScoreFormat) (s Sum) {
 	s.value(v, format)
 	return s
@@ -40,7 +40,7 @@ func SumOf(v *object.View, format ScoreFormat) (s Sum) {
 func (s *Sum) value(v *object.View, format ScoreFormat) {
 	kind := int(v.Type)
 	if v.Type == object.TypeStream {
-		kind = 6 // 5 are modules
+		kind = 6 // type 5 is a module value
 	}
 	s.mix(number(kind))
 	switch v.Type {
@@ -93,7 +93,7 @@ func (s *Sum) stream(x *object.Stream) {
 	}
 }
 
-// AppendScore70 is the ScoreFormat of Redis 7.0: as C writes it with 17 digits.
+// AppendScore70 is the ScoreFormat of Redis 7.0, which uses C's %.17g.
 func AppendScore70(dst []byte, v float64) []byte {
 	switch {
 	case math.IsInf(v, 1):
@@ -104,7 +104,7 @@ func AppendScore70(dst []byte, v float64) []byte {
 	return strconv.AppendFloat(dst, v, 'g', 17, 64)
 }
 
-// Sum is what DEBUG DIGEST says. The caller has locked all keys.
+// Sum returns the result of DEBUG DIGEST. The caller must have locked all keys.
 func (k *Keyspace) Sum(nowMS int64, format ScoreFormat) (all Sum) {
 	databases := map[uint16]*Sum{}
 	last := uint16(0)

@@ -7,38 +7,38 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// A payload of DUMP is a value's kind and the value, then the version and the checksum of all before.
+// A DUMP payload consists of the value's kind, the value, the format version, and a checksum of all these.
 const (
 	version      = 10
-	versionTimed = 12 // of a hash whose fields expire
-	versionMax   = 14 // that is read: what is new since 11 and has no place here is refused where it stands
-	valkey       = 80 // Valkey 9's
+	versionTimed = 12 // for a hash with field expiry
+	versionMax   = 14 // newest version read; unsupported features after version 11 are rejected when they occur
+	valkey       = 80 // the version of Valkey 9
 	footer       = 2 + 8
 )
 
 func known(version int) bool { return version > 0 && version <= versionMax || version == valkey }
 
-// AppendDump appends what DUMP answers.
+// AppendDump appends the DUMP payload of a value.
 func (e *Encoder) AppendDump(dst []byte, v *object.View) []byte {
 	start := len(dst)
 	return appendFooter(e.appendValue(append(dst, byte(e.kindOf(v))), v), start)
 }
 
-// appendFooter ends the payload that begins at start.
+// appendFooter appends the version and checksum to the payload that begins at start.
 func appendFooter(dst []byte, start int) []byte {
 	v := uint16(version)
-	if len(dst) > start { // a payload of no functions is empty
+	if len(dst) > start { // a FUNCTION DUMP payload without functions is empty
 		v = kind(dst[start]).version()
 	}
 	dst = binary.LittleEndian.AppendUint16(dst, v)
 	return binary.LittleEndian.AppendUint64(dst, sum(0, dst[start:]))
 }
 
-// Dump is what DUMP answered, to be restored.
+// Dump is a DUMP payload that is to be restored.
 type Dump struct{ d decoder }
 
-// Open looks at a payload: ErrSum if it is none, or of a version that is not known, ErrDamaged if it is damaged
-// all the same. It is borrowed until Restore has returned.
+// Open validates a payload. It returns ErrSum for a wrong checksum or an unknown version, and ErrDamaged for invalid
+// content with a correct checksum. The payload is borrowed until Restore returns.
 func (x *Dump) Open(payload []byte) error {
 	if len(payload) < footer+1 {
 		return ErrSum
@@ -64,7 +64,8 @@ func (x *Dump) read(value []byte) error {
 	return err
 }
 
-// Restore gives a key the value, in place of what it has, and an expiry in milliseconds since the epoch; 0: none.
+// Restore stores the value under name, replacing any existing value. atMS is the expiry time in milliseconds since the
+// epoch, or 0 for none.
 func (x *Dump) Restore(s *object.Space, name []byte, atMS int64) error {
 	s.Remove(name)
 	d := &x.d

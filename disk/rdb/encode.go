@@ -7,25 +7,25 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// An Encoder writes values. One goroutine uses it.
+// An Encoder encodes values. It is not safe for concurrent use.
 type Encoder struct {
-	Plain  bool // strings are not packed: rdbcompression no
-	Valkey bool // hash fields that expire are written as Valkey does, which Redis cannot read
+	Plain  bool // do not compress strings, as with "rdbcompression no"
+	Valkey bool // write hashes with field expiry in Valkey's format, which Redis cannot read
 
 	lzf   lzf
-	raw   []byte // a string
-	text  []byte // the same, packed
+	raw   []byte // buffer for a string
+	text  []byte // buffer for its compressed form
 	pack  listpack
-	nodes []byte // of a stream
+	nodes []byte // buffer for a stream's listpacks
 }
 
-// packedMin is the shortest string that Redis packs, and 4 bytes what it wants to win.
+// Like Redis, the encoder compresses only strings of at least packedMin bytes, and only if that saves packedWin bytes.
 const (
 	packedMin = 21
 	packedWin = 4
 )
 
-// rawKept is how much memory for a string stays for the next one.
+// rawKept is the largest string buffer that is kept for reuse.
 const rawKept = 1 << 20
 
 func appendLength(dst []byte, n uint64) []byte {
@@ -40,7 +40,7 @@ func appendLength(dst []byte, n uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(dst, length64), n)
 }
 
-// appendString appends a string, as an integer or packed where that is shorter.
+// appendString appends a string. It uses the integer or compressed encoding if that is shorter.
 func (e *Encoder) appendString(dst, b []byte) []byte {
 	const longestInt = 11
 	if len(b) <= longestInt {
@@ -74,7 +74,7 @@ var kinds = [...]kind{
 	object.TypeHash: kindHash, object.TypeStream: kindStream2,
 }
 
-// appendValue appends what a key has, without its kind. Redis makes of it what its own settings say.
+// appendValue appends a key's value without its kind. Redis converts it according to its own settings when it loads it.
 func (e *Encoder) appendValue(dst []byte, v *object.View) []byte {
 	switch v.Type {
 	case object.TypeString:
@@ -98,7 +98,7 @@ func (e *Encoder) appendValue(dst []byte, v *object.View) []byte {
 	case object.TypeSortedSet:
 		z := v.SortedSet()
 		dst = appendLength(dst, uint64(z.Len()))
-		for i := z.Range(z.Len()-1, z.Len(), true); i.Next(); { // from its end, as Redis: it is faster to read
+		for i := z.Range(z.Len()-1, z.Len(), true); i.Next(); { // in descending order, like Redis, because that loads faster
 			dst = e.appendString(dst, i.Key())
 			dst = binary.LittleEndian.AppendUint64(dst, math.Float64bits(i.Score()))
 		}

@@ -3,21 +3,21 @@ package rdb
 import "errors"
 
 var (
-	// ErrDamaged: the bytes are not what Redis writes.
+	// ErrDamaged means that the data is not valid RDB.
 	ErrDamaged = errors.New("rdb: damaged")
-	// ErrEnd: the file ends within.
+	// ErrEnd means that the file is truncated.
 	ErrEnd = errors.New("rdb: the file ends too early")
-	// ErrSum: the checksum is another one.
-	ErrSum = errors.New("rdb: CRC error: the checksum is another one")
-	// ErrVersion: the file, or something in it, is of a version that is not known.
+	// ErrSum means that the checksum does not match.
+	ErrSum = errors.New("rdb: CRC error: the checksum does not match")
+	// ErrVersion means that the file, or something in it, has an unknown version.
 	ErrVersion = errors.New("rdb: unknown version")
-	// ErrTooLong: a string is longer than Redis's clients can send.
+	// ErrTooLong means that a string is longer than a Redis client can send.
 	ErrTooLong = errors.New("rdb: a string is too long")
-	// ErrModule: a key has the value of a module, which is left out.
-	ErrModule = errors.New("rdb: the value of a module")
-	// ErrFlash: a value is on flash, and cannot be in a dump.
+	// ErrModule means that a key holds a module value, which is skipped.
+	ErrModule = errors.New("rdb: module values are not supported")
+	// ErrFlash means that a value is on flash, and so cannot be included in a dump.
 	ErrFlash = errors.New("rdb: a value is on flash")
 
-	// errEmpty: a container without anything in it. Redis does not load it.
-	errEmpty = errors.New("rdb: nothing is in it")
+	// errEmpty means that a container has no elements. Redis does not load such a key.
+	errEmpty = errors.New("rdb: the value is empty")
 )

@@ -50,7 +50,7 @@ func (d *decoder) timedListpack() {
 	p := &d.parts
 	p.listpack(d.value)
 	for field, ok := p.next(); ok && d.ok(); field, ok = p.next() {
-		d.key = append(d.key[:0], field...) // an integer's text does not outlast two more elements
+		d.key = append(d.key[:0], field...) // the text of an integer is overwritten two elements later
 		if value, atMS := p.must(), p.integer(); !p.damaged {
 			d.check(d.timedField(d.key, value, atMS))
 		}
@@ -105,8 +105,8 @@ func (e *Encoder) appendTimedField(dst, name, value []byte, atMS, earliest int64
 	return dst
 }
 
-// MapFieldExpiry returns a payload of DUMP in which f has replaced the expiry times of a hash's fields. That is the given
-// payload if none changes, or if it is damaged.
+// MapFieldExpiry returns a DUMP payload in which the expiry times of a hash's fields are mapped through f. It returns
+// the original payload if no time changes, or if the payload is damaged.
 func MapFieldExpiry(payload []byte, f func(atMS int64) int64) []byte {
 	var x Dump
 	if len(payload) == 0 || kind(payload[0]).version() == version || x.Open(payload) != nil {
@@ -161,6 +161,6 @@ func (k kind) version() uint16 {
 	return version
 }
 
-// isKnownIn reports whether a kind has the meaning here that it has in a format version. Release candidates of
+// isKnownIn reports whether this package interprets the kind as the given format version does. Release candidates of
 // Redis 7.4 used Valkey's number for another layout.
 func (k kind) isKnownIn(version int) bool { return k != kindHashValkey || version == valkey }

@@ -2,7 +2,7 @@ package rdb
 
 import "encoding/binary"
 
-// AppendFunctions appends what FUNCTION DUMP answers: libraries as in a file, and the footer.
+// AppendFunctions appends a FUNCTION DUMP payload: the libraries, encoded as in a file, and the footer.
 func (e *Encoder) AppendFunctions(dst []byte, texts [][]byte) []byte {
 	start := len(dst)
 	for _, text := range texts {
@@ -11,7 +11,7 @@ func (e *Encoder) AppendFunctions(dst []byte, texts [][]byte) []byte {
 	return appendFooter(dst, start)
 }
 
-// ReadFunctions returns the libraries of what FUNCTION DUMP answered.
+// ReadFunctions returns the libraries in a FUNCTION DUMP payload.
 func ReadFunctions(payload []byte) (texts [][]byte, err error) {
 	end := len(payload) - footer
 	if end < 0 || !known(int(binary.LittleEndian.Uint16(payload[end:]))) || binary.LittleEndian.Uint64(payload[end+2:]) != sum(0, payload[:end+2]) {

@@ -11,32 +11,32 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// input reads what files and payloads are made of. The first error stays, and everything after it is
-// empty: whoever goes over n parts asks ok each time.
+// input reads the primitive encodings of files and payloads. The first error is sticky, and later reads return zero
+// values, so a loop over n elements must check ok on each iteration.
 type input struct {
-	file io.Reader // nil: buf has all
+	file io.Reader // nil if buf holds the whole input
 	buf  []byte
 	at   int
 	err  error
 
-	summed int    // up to where buf is in crc
-	crc    uint64 // of what was read before
-	read   int64  // bytes of the file that were in buf before
+	summed int    // how much of buf is included in crc
+	crc    uint64 // checksum of the input so far
+	read   int64  // bytes of the file that precede buf
 	total  func(read int64)
 
-	key, value, blob []byte // strings that were read
+	key, value, blob []byte // reusable string buffers
 
-	copies bool   // what is taken is kept in copied, too
-	from   int    // up to where buf is there
-	copied []byte //
+	copies bool // consumed bytes are also appended to copied
+	from   int  // how much of buf has been copied
+	copied []byte
 }
 
 const (
 	inputBytes = 256 << 10
-	maxString  = 512 << 20 // as package object has it
+	maxString  = 512 << 20 // the limit of package object
 )
 
-// How a length says that something else follows.
+// The first byte of a length selects its encoding.
 const (
 	lengthPlain   = 0 << 6 // 6 bits
 	lengthMore    = 1 << 6 // 14 bits
@@ -60,7 +60,7 @@ func (in *input) fail(err error) {
 	in.summed = in.at
 }
 
-// fill reads more, keeping what was not taken; false: there is nothing more.
+// fill reads more input, and keeps the unconsumed bytes. It returns false at the end of the input.
 func (in *input) fill() bool {
 	if in.file == nil || in.err != nil {
 		return false
@@ -82,14 +82,14 @@ func (in *input) fill() bool {
 	return n > 0 || err == nil && in.fill()
 }
 
-// sum is the checksum of all that was taken.
+// sum returns the checksum of all consumed bytes.
 func (in *input) sum() uint64 {
 	in.crc = sum(in.crc, in.buf[in.summed:in.at])
 	in.summed = in.at
 	return in.crc
 }
 
-// copy keeps what was taken since the last time.
+// copy appends the bytes consumed since the last call to copied.
 func (in *input) copy() {
 	if in.copies {
 		in.copied = append(in.copied, in.buf[in.from:in.at]...)
@@ -99,7 +99,7 @@ func (in *input) copy() {
 
 var noBytes [16]byte
 
-// take returns the next n bytes, at most 16; zeros when there are fewer.
+// take consumes and returns the next n bytes, at most 16. It returns zeros if the input is too short.
 func (in *input) take(n int) []byte {
 	for len(in.buf)-in.at < n {
 		if !in.fill() {
@@ -116,7 +116,7 @@ func (in *input) byte() byte     { return in.take(1)[0] }
 func (in *input) uint32() uint32 { return binary.LittleEndian.Uint32(in.take(4)) }
 func (in *input) uint64() uint64 { return binary.LittleEndian.Uint64(in.take(8)) }
 
-// length reads a length, or with special what kind of string follows.
+// length reads a length. If special is true, n is the encoding of the following string instead.
 func (in *input) length() (n uint64, special bool) {
 	switch b := in.byte(); {
 	case b&lengthSpecial == lengthPlain:
@@ -134,7 +134,7 @@ func (in *input) length() (n uint64, special bool) {
 	return 0, false
 }
 
-// count reads a length that is one. Loops over so many parts end at the first error.
+// count reads a plain length. A loop over that many elements must stop at the first error.
 func (in *input) count() uint64 {
 	n, special := in.length()
 	if special {
@@ -144,7 +144,7 @@ func (in *input) count() uint64 {
 	return n
 }
 
-// string appends a string.
+// string reads a string and appends it to dst.
 func (in *input) string(dst []byte) []byte {
 	n, special := in.length()
 	if !special {
@@ -164,7 +164,8 @@ func (in *input) string(dst []byte) []byte {
 	return dst
 }
 
-// bytes appends n bytes as they come: who claims more than there is gets no memory for it.
+// bytes reads n bytes and appends them to dst. It allocates only as data arrives, so a false length cannot exhaust
+// memory.
 func (in *input) bytes(dst []byte, n uint64) []byte {
 	switch {
 	case n > maxString:
@@ -213,7 +214,7 @@ func (in *input) packed(dst []byte) []byte {
 	return dst
 }
 
-// skip reads a string that nobody wants.
+// skip reads a string and discards it.
 func (in *input) skip() { in.value = in.string(in.value[:0]) }
 
 // text reads a short string.
@@ -237,7 +238,7 @@ func (in *input) score() float64 {
 	}
 }
 
-// number is a score that is a string.
+// number parses a score that is stored as a string.
 func (in *input) number(b []byte) float64 {
 	v, err := strconv.ParseFloat(string(b), 64)
 	if err != nil && !errors.Is(err, strconv.ErrRange) {

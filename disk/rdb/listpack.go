@@ -6,10 +6,10 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// listpack is one that is written.
+// listpack builds a Redis listpack.
 type listpack struct {
 	b []byte
-	n int // elements
+	n int // number of elements
 }
 
 func (p *listpack) begin() { p.b, p.n = append(p.b[:0], make([]byte, listpackHead)...), 0 }
@@ -34,7 +34,7 @@ func (p *listpack) integer(v int64) {
 	p.close(at)
 }
 
-// text appends a string, which may be an integer's.
+// text appends a string. It uses an integer encoding if the string is a canonical integer.
 func (p *listpack) text(b []byte) {
 	if v, ok := object.ParseInt(b); ok {
 		p.integer(v)
@@ -53,8 +53,8 @@ func (p *listpack) text(b []byte) {
 	p.close(at)
 }
 
-// close appends the length of the element that began at a place: 7 bits a byte, the highest first, and a
-// mark on all but that.
+// close appends the back length of the element that starts at offset at. The length has 7 bits per byte, most
+// significant first, and every byte but the first has its top bit set.
 func (p *listpack) close(at int) {
 	n := len(p.b) - at
 	for i := backLength(n) - 1; i >= 0; i-- {
@@ -67,9 +67,9 @@ func (p *listpack) close(at int) {
 	p.n++
 }
 
-// finish ends a stream's listpack, whose first element is how many entries it has.
+// finish completes a stream's listpack, whose first element is its number of entries.
 func (p *listpack) finish(entries int) {
-	p.b[listpackHead] = byte(entries) // below 128: as integer writes it
+	p.b[listpackHead] = byte(entries) // a value below 128 is encoded as a single byte
 	p.b = append(p.b, packedEnd)
 	binary.LittleEndian.PutUint32(p.b, uint32(len(p.b)))
 	binary.LittleEndian.PutUint16(p.b[4:], uint16(min(p.n, 1<<16-1)))

@@ -1,23 +1,23 @@
 package rdb
 
-// LZF: a control byte below 32 is followed by so many bytes and one more, as they are. Of any other one
-// the highest 3 bits are a length, of which a byte more follows when it is 7. The others, with the next byte,
-// say how far back to copy from: two bytes more than the length.
+// In LZF, a control byte c below 32 is followed by c+1 literal bytes. In any other control byte, the top 3 bits are a
+// length; if they are 7, the next byte is added to it. The low 5 bits and one more byte give the distance back to a
+// match of length+2 bytes.
 const (
 	lzfLiteralsMax = 32
 	lzfMatchMax    = 264
 	lzfDistanceMax = 1 << 13
 	lzfHashBits    = 13
 
-	// lzfRatioMax is how much longer than its packed form a string can be.
+	// lzfRatioMax is the highest possible compression ratio.
 	lzfRatioMax = lzfMatchMax / 3
 )
 
-// lzf packs strings. Its table says where three bytes were seen last; what it has of strings before does
-// no harm, since the bytes are compared.
+// lzf compresses strings. Its hash table records where each sequence of three bytes was last seen. Stale entries from
+// earlier strings are harmless, because candidates are compared.
 type lzf struct{ seen [1 << lzfHashBits]uint32 }
 
-// pack appends src, packed. false: that is not shorter, and dst is as it was.
+// pack appends the compressed form of src. If that is not shorter, it returns dst unchanged and false.
 func (z *lzf) pack(dst, src []byte) ([]byte, bool) {
 	start, literals := len(dst), 0
 	for i := 0; i+2 < len(src); {
@@ -61,7 +61,7 @@ func appendLiterals(dst, b []byte) []byte {
 	return dst
 }
 
-// unpack appends what src was before, which has n bytes; false: it is damaged.
+// unpack appends the decompressed form of src, which must be n bytes long. It returns false if src is damaged.
 func unpack(dst, src []byte, n int) ([]byte, bool) {
 	start := len(dst)
 	for i := 0; i < len(src); {
@@ -96,7 +96,7 @@ func unpack(dst, src []byte, n int) ([]byte, bool) {
 			dst = append(dst, dst[at:at+length]...)
 			continue
 		}
-		for ; length > 0; length-- { // what is copied is copied again
+		for ; length > 0; length-- { // the match overlaps its own output
 			dst = append(dst, dst[at])
 			at++
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// newer are payloads of later servers: a stream of three entries, of which a group has two pending.
+// newer holds payloads from later servers: a stream of three entries, two of which are pending in a group.
 var newer = map[string]string{
 	"Redis 8.8": "1b011000000000000000010000000000000001c32d3311330000001400030100010101816602000102200a05000181760204200a0001400a0077600a4017400a0101ff0303010101000003" +
 		"010367727002010202000000000000000100000000000000018188a3a4a201000001000000000000000200000000000000018188a3a4a20100000101026d658188a3a4a20100008188a3a4" +
@@ -17,7 +17,7 @@ var newer = map[string]string{
 		"a20100000200000000000000010000000000000001000000000000000200000000000000015000cb6cabcf807682c7",
 }
 
-// TestNewer: what later servers write of a stream is read, with its group.
+// A stream written by a later server is loaded together with its group.
 func TestNewer(t *testing.T) {
 	for server, text := range newer {
 		payload, err := hex.DecodeString(text)

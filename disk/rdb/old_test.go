@@ -73,7 +73,7 @@ func stringsOf(parts ...string) (b []byte) {
 	return b
 }
 
-// streamOf is a stream of three entries in a form, with a group that has one of them pending.
+// streamOf encodes a stream of three entries as the kind k, with a group in which one entry is pending.
 func streamOf(k kind) []byte {
 	s := newKeyspaceOf(func(s *object.Space, name []byte) {
 		x, _ := s.EditStream(name)
@@ -113,7 +113,7 @@ func newKeyspaceOf(f func(s *object.Space, name []byte)) *keyspace {
 	return k
 }
 
-// oldForms are values as earlier versions of Redis wrote them, and later ones.
+// oldForms returns values in the encodings of earlier and later Redis versions.
 func oldForms() map[kind][]byte {
 	list := texts()
 	list = list[:len(list)&^1]
@@ -146,7 +146,7 @@ func oldForms() map[kind][]byte {
 	}
 }
 
-// TestOldForms: what Redis 7.0 makes of a value is what panda makes of it.
+// Panda decodes each encoding to the same value as Redis 7.0 does.
 func TestOldForms(t *testing.T) {
 	c := startRedis(t, t.TempDir())
 	var dump Dump
@@ -166,7 +166,7 @@ func TestOldForms(t *testing.T) {
 		if reply := c.Call("restore", "ours", "0", ours, "replace"); reply[0] != '+' {
 			t.Errorf("%d: ours: %s", form, reply)
 		}
-		if form == kindStream3 || form == kindSetPacked { // Redis 7.2's
+		if form == kindStream3 || form == kindSetPacked { // introduced by Redis 7.2
 			continue
 		}
 		if reply := c.Call("restore", "theirs", "0", string(payload), "replace"); reply[0] != '+' {
@@ -184,7 +184,7 @@ func TestOldForms(t *testing.T) {
 	}
 }
 
-// FuzzDump: whatever a client sends to RESTORE is refused, or is a value.
+// FuzzDump checks that any RESTORE payload is either rejected or gives a valid value.
 func FuzzDump(f *testing.F) {
 	for form, value := range oldForms() {
 		f.Add(append([]byte{byte(form)}, value...))
@@ -212,7 +212,7 @@ func FuzzDump(f *testing.F) {
 	})
 }
 
-// FuzzReader: a file of anything ends with an error, or at its end.
+// FuzzReader checks that reading any file ends with an error or at the end of the dump.
 func FuzzReader(f *testing.F) {
 	head := "REDIS0010\xfa\x09redis-ver\x067.0.15\xfe\x00\xfb\x01\x00\xfc\x00\x00\x00\x00\x00\x01\x00\x00"
 	for form, value := range oldForms() {

@@ -5,23 +5,23 @@ import (
 	"strconv"
 )
 
-// packed goes over the elements of Redis's packed forms: integers are read as text.
+// packed iterates over the elements of Redis's compact encodings. It returns integers as text.
 //
-//	listpack  bytes 4, elements 2, elements, 0xff; each: encoding, data, its length from behind
-//	ziplist   bytes 4, last 4, elements 2, elements, 0xff; each: length of the one before, encoding, data
-//	intset    bytes of an integer 4, integers 4, integers
+//	listpack  bytes 4, elements 2, elements, 0xff; each: encoding, data, back length
+//	ziplist   bytes 4, last 4, elements 2, elements, 0xff; each: previous length, encoding, data
+//	intset    integer width 4, integers 4, integers
 //	zipmap    pairs 1, pairs, 0xff; each: length, key, length, free 1, value, free bytes
 type packed struct {
 	rest    []byte
 	next1   func(p *packed) ([]byte, bool)
-	numbers [2][24]byte // text of integers: of this element, and of the one before
+	numbers [2][24]byte // text of the current and the previous integer
 	turn    int
-	width   int  // of an intset's integers
-	value   bool // of a zipmap's pair
+	width   int  // size of an intset's integers
+	value   bool // the next zipmap element is a value
 	damaged bool
 }
 
-// open is over the elements of b.
+// open starts iterating over b, skipping a header of head bytes.
 func (p *packed) open(b []byte, head int, next func(*packed) ([]byte, bool)) {
 	p.next1, p.damaged, p.value = next, len(b) < head, false
 	if p.rest = nil; !p.damaged {
@@ -51,7 +51,7 @@ func (p *packed) intset(b []byte) {
 	}
 }
 
-// next is the next element, good until the one after the next; false: there is none, or the rest is
+// next returns the next element, which stays valid during one more call. It returns false at the end, or if the data is
 // damaged.
 func (p *packed) next() ([]byte, bool) {
 	if p.damaged {
@@ -60,21 +60,21 @@ func (p *packed) next() ([]byte, bool) {
 	return p.next1(p)
 }
 
-// must is next where there is one.
+// must is like next, but treats a missing element as damage.
 func (p *packed) must() []byte {
 	b, ok := p.next()
 	p.damaged = p.damaged || !ok
 	return b
 }
 
-// integer is must for an integer.
+// integer is like must, and parses the element as an integer.
 func (p *packed) integer() int64 {
 	n, err := strconv.ParseInt(string(p.must()), 10, 64)
 	p.damaged = p.damaged || err != nil
 	return n
 }
 
-// cut takes n bytes off the rest.
+// cut consumes and returns n bytes.
 func (p *packed) cut(n uint64) []byte {
 	if p.damaged || n > uint64(len(p.rest)) {
 		p.rest, p.damaged = nil, true
@@ -85,7 +85,7 @@ func (p *packed) cut(n uint64) []byte {
 	return b
 }
 
-// number makes text of a little-endian integer of n bytes.
+// number consumes a little-endian integer of n bytes and returns it as text.
 func (p *packed) number(n uint64) ([]byte, bool) {
 	b := p.cut(n)
 	if p.damaged {
@@ -116,7 +116,7 @@ func nextOfIntset(p *packed) ([]byte, bool) {
 	return p.number(uint64(p.width))
 }
 
-// end reports whether the elements are over: then nothing may follow.
+// end reports whether the elements are exhausted. Any data after the end marker counts as damage.
 func (p *packed) end() bool {
 	if len(p.rest) > 0 && p.rest[0] != packedEnd {
 		return false
@@ -135,7 +135,7 @@ func nextOfListpack(p *packed) (e []byte, ok bool) {
 		e, ok = p.decimal(int64(b))
 	case b < 0xc0:
 		e, ok = p.text(uint64(b & 0x3f))
-	case b < 0xe0: // 13 bits with their sign
+	case b < 0xe0: // a signed 13-bit integer
 		low := p.cut(1)
 		if p.damaged {
 			return nil, false
@@ -164,7 +164,7 @@ func nextOfListpack(p *packed) (e []byte, ok bool) {
 	return e, ok && !p.damaged
 }
 
-// backLength is how many bytes a listpack has for an element's length.
+// backLength returns how many bytes a listpack uses for the back length of an element of n bytes.
 func backLength(n int) int {
 	switch {
 	case n < 1<<7:

@@ -15,18 +15,19 @@ import (
 var ErrBacklog = errors.New("rdb: keys change faster than the dump is written, and there is no memory for their old values")
 
 const (
-	// walkBuckets are some 100 keys.
+	// walkBuckets hash buckets hold about 100 keys.
 	walkBuckets = 16
-	// backlogShare of the memory for requests may hold what writers have handed over. Concurrent dumps divide it equally.
+	// The old values that writers hand over may use 1/backlogShare of the memory for requests. Concurrent dumps divide
+	// it equally.
 	backlogShare = 3
 )
 
-// A Pass writes a dump of one moment, step by step, while the keys change. It must be finished or closed.
+// A Pass writes a point-in-time dump step by step, while the keys change. It must be finished or closed.
 type Pass struct {
 	w        *Writer
 	snapshot *object.Snapshot
 	beganMS  int64
-	changes  int64 // of the keyspace, at that moment
+	changes  int64 // the keyspace's change count at that point in time
 	backlog  backlog
 
 	// The strings of one bucket are copied under its lock, and compressed after it. Compression takes most of a dump's
@@ -46,14 +47,15 @@ type copiedString struct {
 type backlog struct {
 	mu       sync.Mutex
 	w        Writer
-	full     [][]byte // what w has filled
+	full     [][]byte // buffers that w has filled
 	bytes    atomic.Int64
-	largest  atomic.Int64 // key. It does not count towards the limit: the scan would have needed that memory, too
-	bytesMax int64        // 0: no limit is known
+	largest  atomic.Int64 // size of the largest key; exempt from the limit, since the scan needs that much too
+	bytesMax int64        // 0 if no limit is known
 }
 
-// Begin begins a dump of this moment. locked: the caller has locked all keys, and may unlock them before the first step.
-// An event loop must lock them itself, so that it answers its clients while a script holds a key.
+// Begin starts a dump of the current state. If locked is true, the caller has locked all keys, and may unlock them
+// before the first step. An event loop must lock them itself, so that it can answer its clients while a script holds a
+// key.
 func (k *Keyspace) Begin(out io.Writer, locked bool) (p *Pass) {
 	if !locked {
 		k.Store.WithAllLocked(func() { p = k.Begin(out, true) })
@@ -108,8 +110,8 @@ func (p *Pass) checkBacklog() bool {
 // endChunk ends a series of keys. Each series selects its database again.
 func (b *backlog) endChunk() { b.full, b.w.buf, b.w.db = append(b.full, b.w.buf), nil, -1 }
 
-// takeBacklog moves one series of handed keys into the dump, and reports whether more are waiting. A full series is
-// written without a copy, and without the lock that writers wait for.
+// takeBacklog moves one series of handed-over keys into the dump, and reports whether more are waiting. A full series
+// is written without a copy, and without holding the lock that writers wait for.
 func (p *Pass) takeBacklog() (more bool, err error) {
 	b, w := &p.backlog, p.w
 	var full []byte
@@ -140,7 +142,7 @@ const (
 	Done
 )
 
-// Step adds some 100 keys, and writes when there is enough. locked: the caller holds all keys.
+// Step adds about 100 keys, and flushes when the buffer is full. locked means that the caller has locked all keys.
 func (p *Pass) Step(locked bool) (Progress, error) {
 	w, scanned := p.w, p.snapshot.Done()
 	more, err := p.takeBacklog()
@@ -193,7 +195,7 @@ func (p *Pass) addCopied() {
 // Close abandons an unfinished dump.
 func (p *Pass) Close() { p.snapshot.Close() }
 
-// errStopped: the server stops.
+// errStopped means that the server is shutting down.
 var errStopped = errors.New("rdb: stopped")
 
 // Finish writes the rest of the dump. between is called after each step, and ends the dump by returning false.

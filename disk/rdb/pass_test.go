@@ -27,7 +27,7 @@ func (k *keyspace) putField(t *testing.T, key string, field int, value []byte) {
 	must(t, err)
 }
 
-// Dumps whose readers have stopped share one limit, which also holds for keys that they never had.
+// Dumps whose readers have stalled share one memory limit, which also covers keys created after the dumps began.
 func TestStalledDumpsTakeBoundedMemory(t *testing.T) {
 	k := newKeyspace(t)
 	passes := []*Pass{beginLimited(k, io.Discard), beginLimited(k, io.Discard)}

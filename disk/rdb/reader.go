@@ -11,26 +11,26 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// A Reader goes over the keys of a dump file:
+// A Reader iterates over the keys of a dump file:
 //
 //	for r.Next() {
-//		r.Restore(space, nowMS) // or AppendDump, or Skip
+//		r.Restore(space) // or AppendDump, or Skip
 //	}
 //	r.Err()
 type Reader struct {
-	// Of the key that Next has come to. Name is borrowed until the next call of Next.
+	// These fields describe the current key. Name is valid until the next call of Next.
 	DB          uint16
 	Name        []byte
 	ExpiresAtMS int64 // 0: never
 	IdleMS      int64
 
-	Fields    map[string]string // what the file says of itself, as far as it was read: "redis-ver", …
-	Functions [][]byte          // libraries' code, likewise
-	Modules   []string          // whose data were left out
+	Fields    map[string]string // the auxiliary fields read so far, such as "redis-ver"
+	Functions [][]byte          // the code of the libraries read so far
+	Modules   []string          // modules whose data was skipped
 
 	d       decoder
 	kind    kind
-	began   bool // there is a value that nobody has read
+	began   bool // the current key's value has not been read yet
 	version int
 	ended   bool
 }
@@ -38,15 +38,15 @@ type Reader struct {
 const (
 	magic       = "REDIS"
 	magicValkey = "VALKEY"
-	headerSize  = len(magic) + 4 // Valkey's version has a digit less
+	headerSize  = len(magic) + 4 // Valkey's version has one digit less
 )
 
-// IsDump reports whether a file that begins so is a dump.
+// IsDump reports whether head is the start of a dump file.
 func IsDump(head []byte) bool {
 	return len(head) >= headerSize && (string(head[:len(magic)]) == magic || string(head[:len(magicValkey)]) == magicValkey)
 }
 
-// NewReader reads a file's head. progress is told now and then how much was read; nil: nobody.
+// NewReader reads a file's header. progress, if not nil, periodically receives the number of bytes read.
 func NewReader(f io.Reader, progress func(read int64)) (*Reader, error) {
 	r := &Reader{Fields: map[string]string{}}
 	r.d.input = input{file: f, buf: make([]byte, 0, inputBytes), total: progress}
@@ -65,7 +65,7 @@ func NewReader(f io.Reader, progress func(read int64)) (*Reader, error) {
 	return r, nil
 }
 
-// Err is why Next has returned false; nil: that was all.
+// Err returns the error that made Next return false, or nil at the end of the dump.
 func (r *Reader) Err() error {
 	if r.d.err != nil {
 		return fmt.Errorf("%w, at byte %d", r.d.err, r.d.read)
@@ -73,15 +73,15 @@ func (r *Reader) Err() error {
 	return nil
 }
 
-// Read is how many bytes were read.
+// Read returns the number of bytes consumed.
 func (r *Reader) Read() int64 { return r.d.read + int64(r.d.at) }
 
-// Rest is what follows the dump in the file.
+// Rest returns the data that follows the dump in the file.
 func (r *Reader) Rest() io.Reader {
 	return io.MultiReader(bytes.NewReader(r.d.buf[r.d.at:]), r.d.file)
 }
 
-// Next goes to the next key; false: there is none, see Err.
+// Next advances to the next key. It returns false at the end or after an error; see Err.
 func (r *Reader) Next() bool {
 	d := &r.d
 	if r.began {
@@ -138,7 +138,7 @@ func (r *Reader) database(db uint64) {
 	r.DB = uint16(db)
 }
 
-// end compares the checksum, which files have since version 5, and which may be 0: not taken.
+// end verifies the checksum. Files have one since version 5, and 0 means that it was not computed.
 func (r *Reader) end() {
 	r.ended = true
 	if r.version < 5 {
@@ -150,11 +150,11 @@ func (r *Reader) end() {
 	}
 }
 
-// Skip leaves a key out.
+// Skip skips the current key's value.
 func (r *Reader) Skip() error { return r.put(target{}) }
 
-// Restore gives the key its value in a Space, whose key it must have locked, in place of what was there.
-// ErrModule: nobody can, and the next key may be read.
+// Restore stores the current key in s, replacing any existing value. The key must be locked in s. After ErrModule the
+// value has been skipped, and reading may continue.
 func (r *Reader) Restore(s *object.Space) error {
 	s.Remove(r.Name)
 	err := r.put(target{space: s, name: r.Name, atMS: r.ExpiresAtMS})
@@ -177,7 +177,7 @@ func (r *Reader) put(t target) error {
 	return err
 }
 
-// AppendDump appends what DUMP would answer for the key.
+// AppendDump appends the DUMP payload of the current key.
 func (r *Reader) AppendDump(dst []byte) ([]byte, error) {
 	d := &r.d
 	d.copies, d.from, d.copied = true, d.at, d.copied[:0]

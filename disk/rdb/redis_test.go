@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// fillRedis makes keys of all types and forms.
+// fillRedis creates keys of all types and encodings.
 func fillRedis(c *redistest.Client, prefix string) {
 	do := func(args ...string) {
 		args[1] = prefix + args[1]
@@ -75,7 +75,7 @@ func startRedis(t *testing.T, folder string, args ...string) *redistest.Client {
 	return redistest.Start(t, append([]string{"--dir", folder, "--enable-debug-command", "yes"}, args...)...).Dial()
 }
 
-// details are what DEBUG DIGEST does not know.
+// details returns the properties that DEBUG DIGEST does not cover.
 func details(c *redistest.Client) (out []byte) {
 	for _, name := range []string{"stream", "empty stream"} {
 		out = append(out, c.Call("xinfo", "stream", name, "full", "count", "0")...)
@@ -86,7 +86,7 @@ func details(c *redistest.Client) (out []byte) {
 	return out
 }
 
-// TestRedisLoadsWhatWeWrite: Redis writes a file, panda reads it and writes it again, and Redis has the same.
+// Redis writes a file, panda loads and rewrites it, and Redis loads the same data from the result.
 func TestRedisLoadsWhatWeWrite(t *testing.T) {
 	for _, form := range []struct {
 		name string
@@ -145,7 +145,7 @@ func TestRedisLoadsWhatWeWrite(t *testing.T) {
 	}
 }
 
-// TestDumpBothWays: what DUMP answers there is restored here, and the other way round.
+// DUMP payloads from Redis can be restored in panda, and vice versa.
 func TestDumpBothWays(t *testing.T) {
 	c := startRedis(t, t.TempDir())
 	fillRedis(c, "")
@@ -172,7 +172,7 @@ func TestDumpBothWays(t *testing.T) {
 		}
 		payload[len(payload)/2] ^= 1
 		if dump.Open(payload) == nil {
-			t.Errorf("%s: damage was not seen", name.Text)
+			t.Errorf("%s: damage was not detected", name.Text)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func (k *keyspace) save(t testing.TB, w *Writer) {
 	must(t, w.Close())
 }
 
-// texts are strings that Redis writes in each of its ways.
+// texts returns strings that cover each of Redis's string encodings.
 func texts() (list []string) {
 	for _, v := range []int64{0, 1, -1, 12, 13, 127, 128, -128, -129, 4095, 4096, -4096, -4097, 32767, -32768, 32768, 1<<23 - 1, -1 << 23, 1 << 23, 1<<31 - 1, -1 << 31, 1 << 31, 1<<63 - 1, -1 << 63} {
 		list = append(list, fmt.Sprint(v))
@@ -80,7 +80,7 @@ func texts() (list []string) {
 	return append(list, "", "007", "-0", "1.5", " 1", "99999999999999999999")
 }
 
-// slow gives a few bytes at a time.
+// slow is a reader that returns a few bytes at a time.
 type slow struct {
 	rest []byte
 	n    int

@@ -15,56 +15,56 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// ErrBusy: a dump is being written.
+// ErrBusy means that a dump is being written.
 var ErrBusy = errors.New("a dump is being written")
 
-// Keyspace is what a dump is made of.
+// Keyspace is the source of a dump.
 type Keyspace struct {
 	Store     *slab.Store
 	Objects   *object.Shared
-	Changes   func() int64    // that there ever were
-	Plain     func() bool     // strings are not packed
-	Valkey    func() bool     // see Writer.UseValkeyFormat; nil: never
-	Functions func() [][]byte // libraries' code; nil: there are none
+	Changes   func() int64    // total number of changes so far
+	Plain     func() bool     // do not compress strings
+	Valkey    func() bool     // see Writer.UseValkeyFormat; may be nil
+	Functions func() [][]byte // the libraries' code; may be nil
 	UsedBytes func() int64
 }
 
-// A Saver keeps a keyspace's dump file. Any goroutine may use it.
+// A Saver writes a keyspace's dump file. It is safe for concurrent use.
 type Saver struct {
 	Keyspace Keyspace
-	File     func() (disk dio.FS, name string, err error)    // where the dump is
-	Whole    func(disk dio.FS, temporary, name string) error // called before a dump that is whole gets its name; may be nil
-	Ended    func(State)                                     // called when one was written, or failed; may be nil
+	File     func() (disk dio.FS, name string, err error)    // location of the dump file
+	Whole    func(disk dio.FS, temporary, name string) error // called before a complete dump is renamed; may be nil
+	Ended    func(State)                                     // called after a dump has succeeded or failed; may be nil
 
-	writing sync.Mutex // by who writes
+	writing sync.Mutex // held while a dump is being written
 	mu      sync.Mutex
 	state   State
 	stop    bool
 	ended   sync.WaitGroup
 }
 
-// State is what is known of a Saver's dumps.
+// State describes a Saver's dumps.
 type State struct {
-	Running bool // in the background
+	Running bool // a background dump is in progress
 	BeganMS int64
-	Keys    int64 // that are in the one which is written
+	Keys    int64 // keys written to the current dump
 
-	SavedMS int64 // when the last one began that was written; 0: none
-	Changes int64 // that there were then
-	TriedMS int64 // when the last one ended, written or not
+	SavedMS int64 // start time of the last successful dump; 0 if there is none
+	Changes int64 // the change count at that time
+	TriedMS int64 // end time of the last attempt
 	Took    time.Duration
-	Count   int64 // that were written
-	Err     error // of the last one
+	Count   int64 // number of successful dumps
+	Err     error // result of the last attempt
 }
 
-// State returns it.
+// State returns the current state.
 func (s *Saver) State() State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state
 }
 
-// Save writes a dump of this moment. locked: the caller holds all keys throughout.
+// Save writes a dump of the current state. locked means that the caller keeps all keys locked throughout.
 func (s *Saver) Save(locked bool) error {
 	if !s.writing.TryLock() {
 		return ErrBusy
@@ -73,8 +73,8 @@ func (s *Saver) Save(locked bool) error {
 	return s.save(s.Keyspace.Begin(nil, locked), locked, func() {})
 }
 
-// Start has a dump written in the background. locked: the caller has locked all keys, and the dump is of this moment.
-// Otherwise it is of a moment soon after.
+// Start starts a dump in the background. If locked is true, the caller has locked all keys, and the dump captures the
+// current state. Otherwise it captures a slightly later one.
 func (s *Saver) Start(locked bool) error {
 	if !s.writing.TryLock() {
 		return ErrBusy
@@ -103,7 +103,7 @@ func (s *Saver) Start(locked bool) error {
 	return nil
 }
 
-// Stop ends a dump that is being written in the background, and lets none begin. Save still works.
+// Stop cancels a background dump and prevents new ones. Save still works.
 func (s *Saver) Stop() {
 	s.mu.Lock()
 	s.stop = true
@@ -111,7 +111,7 @@ func (s *Saver) Stop() {
 	s.ended.Wait()
 }
 
-// GoOn ends Stop.
+// GoOn allows background dumps again after Stop.
 func (s *Saver) GoOn() {
 	s.mu.Lock()
 	s.stop = false
@@ -119,18 +119,19 @@ func (s *Saver) GoOn() {
 }
 
 const (
-	// A dump in the background walks and rests, so that no loop waits behind it for longer.
+	// A background dump alternates between scanning and pausing, so that it never delays a loop for longer than
+	// walkFor.
 	walkFor = 400 * time.Microsecond
 	restFor = time.Millisecond // the runtime has no shorter sleep
-	// oversleptMax bounds what it makes up for at once.
+	// oversleptMax limits how much lost time the dump catches up at once.
 	oversleptMax = 5 * time.Millisecond
-	// busyFor is how long it waits for a key that is locked.
+	// busyFor is how long the dump waits for a locked key.
 	busyFor = 20 * time.Microsecond
 )
 
-// newPacer returns the function that a dump in the background calls after each step. Between two sleeps it offers its
-// core to other threads, since the kernel often wakes an event loop there. On a busy machine both take much longer than
-// they should, so the dump omits them until it has made up for that.
+// newPacer returns the function that a background dump calls after each step. Between sleeps it yields its core to
+// other threads, since the kernel often wakes an event loop on that core. On a busy machine sleeping and yielding take
+// much longer than intended, so the dump skips them until it has caught up.
 func newPacer() (rest func()) {
 	since, overslept := time.Now(), time.Duration(0)
 	return func() {
@@ -193,7 +194,7 @@ func (s *Saver) save(p *Pass, locked bool, rest func()) error {
 	return err
 }
 
-// Reload writes a dump to memory and gives every key what that has. The caller has locked all keys of the Space.
+// Reload writes a dump to memory and restores every key from it. The caller must have locked all keys of the Space.
 func (k *Keyspace) Reload(s *object.Space) error {
 	var dump bytes.Buffer
 	if err := k.Begin(&dump, true).Finish(true, func(int64, Progress) bool { return true }); err != nil {
@@ -209,7 +210,7 @@ func (k *Keyspace) Reload(s *object.Space) error {
 	return errors.Join(err, r.Err())
 }
 
-// writeFile writes a file that is there when it is whole and durable, and not before.
+// writeFile writes a temporary file, and renames it to name once it is complete and durable.
 func (s *Saver) writeFile(disk dio.FS, name string, write func(io.Writer) error) error {
 	temporary := fmt.Sprintf("temp-%d.rdb", os.Getpid())
 	if err := disk.Remove(temporary); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -236,14 +237,14 @@ func (s *Saver) writeFile(disk dio.FS, name string, write func(io.Writer) error)
 	return disk.SyncFolder(".")
 }
 
-// appender writes at a file's end, and has what came before written meanwhile.
+// appender appends to a file and syncs it periodically.
 type appender struct {
 	file     dio.File
 	at       int64
 	unsynced int
 }
 
-// syncBytes is synced at a time, so that the end has not all to do.
+// syncBytes is how much is written between syncs, so that the final sync is short.
 const syncBytes = 32 << 20
 
 func (a *appender) Write(b []byte) (int, error) {

@@ -24,7 +24,7 @@ func saverOf(k *keyspace, folder string) *Saver {
 	}
 }
 
-// TestSaveWhileKeysChange: in a dump each key is whole, as it was at one moment.
+// A dump holds each key as it was at one point in time.
 func TestSaveWhileKeysChange(t *testing.T) {
 	k, dir := newKeyspace(t), t.TempDir()
 	const keys, fields = 300, 40
@@ -81,7 +81,7 @@ func TestSaveWhileKeysChange(t *testing.T) {
 func TestSaveThatFails(t *testing.T) {
 	k, dir := newKeyspace(t), t.TempDir()
 	s := saverOf(k, dir)
-	must(t, os.Mkdir(filepath.Join(dir, "dump.rdb"), 0o755)) // nothing can take its name
+	must(t, os.Mkdir(filepath.Join(dir, "dump.rdb"), 0o755)) // makes the rename fail
 	if err := s.Save(true); err == nil || s.State().Err == nil {
 		t.Error("no error")
 	}

@@ -7,13 +7,14 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// A stream is listpacks, each with the ID of its first entry, which is the master that the others say
-// only the difference from:
+// A stream is stored as a series of listpacks. Each is preceded by its master ID, which is the ID of its first entry,
+// and the entries store their IDs relative to it:
 //
-//	entries, deleted, fields of the master, their names, 0
-//	then each entry: flags, ID's two differences, [fields, if not the master's], values or names and values, elements of it all
+//	header: entry count, deleted count, master field count, master field names, 0
+//	each entry: flags, two ID deltas, [field count, unless the fields are the master's],
+//	            values or name-value pairs, element count
 //
-// then its length and IDs, and its groups.
+// The stream's length, its IDs and its consumer groups follow the listpacks.
 const (
 	entryDeleted    = 1
 	entrySameFields = 2
@@ -57,9 +58,9 @@ func (d *decoder) readStream(k kind) {
 	}
 }
 
-// skipProducers passes over what Redis 8 needs to know an entry that is added twice, which we add twice.
+// skipProducers skips the data with which Redis 8 detects duplicate entries. This server does not detect them.
 func (d *decoder) skipProducers() {
-	d.count() // how long, and how many names are kept
+	d.count() // retention time and maximum number of IDs
 	d.count()
 	for n := d.count(); n > 0 && d.ok(); n-- {
 		d.skip() // a producer
@@ -68,21 +69,21 @@ func (d *decoder) skipProducers() {
 			d.id()
 		}
 	}
-	d.count() // names that were ever kept, and met again
+	d.count() // counters of the IDs added and the duplicates found
 	d.count()
 }
 
 func (d *decoder) id() object.ID { return object.ID{MS: d.count(), Seq: d.count()} }
 
-// rawID reads an ID that stands as it is in memory.
+// rawID reads an ID that is stored as 16 raw bytes.
 func (d *decoder) rawID() object.ID { return idOf(d.take(idSize)) }
 
 // entries reads one listpack.
 func (d *decoder) entries(master object.ID, b []byte) {
 	p := &d.parts
 	p.listpack(b)
-	p.integer() // entries
-	p.integer() // deleted ones
+	p.integer() // number of entries
+	p.integer() // number of deleted entries
 	var names []byte
 	fields := p.integer()
 	for range fields {
@@ -141,7 +142,7 @@ func (d *decoder) entry(p *packed, flags string, master object.ID, fields int64,
 	}
 }
 
-// group reads one group: what is pending in it, then its consumers, and which of that each has.
+// group reads one consumer group: its pending entries, then its consumers with the pending IDs that each owns.
 func (d *decoder) group(k kind, first object.ID) {
 	d.key = d.string(d.key[:0])
 	last, read := d.id(), int64(-1)
@@ -154,7 +155,7 @@ func (d *decoder) group(k kind, first object.ID) {
 	if d.ok() && d.stream != nil {
 		var err error
 		if g, err = d.stream.MakeGroup(slices.Clone(d.key), last, read); err == nil && g == nil {
-			err = ErrDamaged // there is one of that name
+			err = ErrDamaged // duplicate group name
 		}
 		d.check(err)
 	}
@@ -167,7 +168,7 @@ func (d *decoder) group(k kind, first object.ID) {
 		left -= d.consumer(k, g, pending)
 	}
 	if k >= kindStream5 && d.count() > 0 {
-		d.fail(ErrVersion) // XNACK has taken them from their consumers, which we cannot say
+		d.fail(ErrVersion) // XNACK left entries without a consumer, which this server cannot represent
 	}
 	if left != 0 {
 		d.fail(ErrDamaged)
@@ -206,8 +207,8 @@ func (d *decoder) consumer(k kind, g *object.Group, pending []object.Pending) (n
 	return n
 }
 
-// entriesRead is what Redis takes for a group's count of entries where a file has none: -1, if the group
-// is somewhere in the middle.
+// entriesRead estimates a group's entries-read counter as Redis does for a file that lacks it. It returns -1 if the
+// group is in the middle of the stream.
 func entriesRead(s *object.Stream, first, last object.ID) int64 {
 	added := int64(s.Added())
 	switch {
@@ -227,13 +228,13 @@ func entriesRead(s *object.Stream, first, last object.ID) int64 {
 	return -1
 }
 
-// nodeBytes and nodeEntries are how much Redis has in one listpack, by its defaults.
+// nodeBytes and nodeEntries are Redis's default limits for one listpack of a stream.
 const (
 	nodeBytes   = 4096
 	nodeEntries = 100
 )
 
-// appendStream appends a stream as Redis 7.0 has it.
+// appendStream appends a stream in the format of Redis 7.0.
 func (e *Encoder) appendStream(dst []byte, s *object.Stream) []byte {
 	e.nodes = e.nodes[:0]
 	count := e.appendNodes(s)
@@ -263,7 +264,7 @@ func appendRawID(dst []byte, id object.ID) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, id.MS), id.Seq)
 }
 
-// appendNodes packs the entries, and says how many listpacks that are.
+// appendNodes encodes the entries as listpacks, and returns the number of listpacks.
 func (e *Encoder) appendNodes(s *object.Stream) (count int) {
 	var master object.ID
 	var names []byte
@@ -297,7 +298,7 @@ func (e *Encoder) appendNodes(s *object.Stream) (count int) {
 func (e *Encoder) beginNode(names []byte, fields object.Fields) []byte {
 	p := &e.pack
 	p.begin()
-	p.integer(0) // entries: see finish
+	p.integer(0) // entry count, which finish fills in
 	p.integer(0)
 	p.integer(int64(fields.Count() / 2))
 	for name, ok := fields.Next(); ok; name, ok = fields.Next() {

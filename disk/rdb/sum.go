@@ -5,8 +5,9 @@ import (
 	"hash/crc64"
 )
 
-// jones holds the tables of Redis's CRC-64, whose polynomial is 0xad93d23594c935a9; reflected, as Go wants it.
-// jones[k][b] is the sum of byte b followed by k zero bytes. Package crc64 would make these anew for every call.
+// jones holds the tables of Redis's CRC-64, whose polynomial is 0xad93d23594c935a9, in the reflected form that Go
+// expects. jones[k][b] is the checksum of byte b followed by k zero bytes. Package crc64 would rebuild these tables on
+// every call.
 var jones = func() (t [8]crc64.Table) {
 	t[0] = *crc64.MakeTable(0x95ac9329ac4bc9b5)
 	for k := 1; k < len(t); k++ {
@@ -17,7 +18,7 @@ var jones = func() (t [8]crc64.Table) {
 	return t
 }()
 
-// sum continues a checksum. Redis inverts neither its beginning nor its end.
+// sum updates a checksum. Redis inverts neither the initial nor the final value.
 func sum(crc uint64, b []byte) uint64 {
 	for ; len(b) >= 8; b = b[8:] {
 		crc ^= binary.LittleEndian.Uint64(b)

@@ -7,13 +7,13 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// target is the key that a value goes into.
+// target is the key into which a value is decoded.
 type target struct {
-	space  *object.Space // nil: the value is only looked at
+	space  *object.Space // nil if the value is only validated
 	name   []byte
-	atMS   int64 // when it expires
-	n      int   // parts that came
-	failed error // of the space, and not of what is read
+	atMS   int64 // expiry time
+	n      int   // number of elements read
+	failed error // an error from the space, as opposed to the input
 
 	list   *object.List
 	set    *object.Set
@@ -24,7 +24,7 @@ type target struct {
 	visitTimed func(name, value []byte, atMS int64) // gets the fields of a hash with expiry times; may be nil
 }
 
-// open makes the container. The key has none yet.
+// open creates the container. The key must not exist.
 func (t *target) open(k kind) {
 	t.close(nil)
 	if t.n = 0; t.space == nil {
@@ -49,7 +49,7 @@ func (t *target) open(k kind) {
 	}
 }
 
-// close has the rest of the value read without a key that it goes into.
+// close detaches the container, so that the rest of the value is read and discarded.
 func (t *target) close(err error) {
 	t.failed, t.list, t.set, t.scores, t.hash, t.stream = err, nil, nil, nil, nil, nil
 }
@@ -96,7 +96,7 @@ type decoder struct {
 	parts packed
 }
 
-// put reads a value into the target's key, which has none.
+// put decodes a value into the target key, which must not exist.
 func (d *decoder) put(k kind) error {
 	d.atMS = min(d.atMS, object.EndMaxMS)
 	d.open(k)
@@ -117,7 +117,7 @@ func (d *decoder) put(k kind) error {
 		}
 	case kindStream, kindStream2, kindStream3, kindStream4, kindStream5:
 		d.readStream(k)
-		d.n++ // an empty one may be
+		d.n++ // an empty stream is valid
 	case kindHashValkey, kindHashTimed, kindHashTimedPacked:
 		d.timedHash(k)
 	case kindModule:
@@ -135,7 +135,7 @@ func (d *decoder) put(k kind) error {
 	return d.err
 }
 
-// check looks at an error of the target's.
+// check handles an error from the target.
 func (d *decoder) check(err error) {
 	switch {
 	case err == ErrDamaged:
@@ -145,7 +145,7 @@ func (d *decoder) check(err error) {
 	}
 }
 
-// plain reads parts that stand one after the other.
+// plain reads a value that is stored as a plain sequence of elements.
 func (d *decoder) plain(k kind) {
 	for n := d.count(); n > 0 && d.ok(); n-- {
 		d.key = d.string(d.key[:0])
@@ -179,9 +179,9 @@ func (d *decoder) plain(k kind) {
 	}
 }
 
-// nodes reads a list that is made of several packed ones.
+// nodes reads a quicklist, which is a list of packed nodes.
 func (d *decoder) nodes(k kind) {
-	const single = 1 // a long element stands alone
+	const single = 1 // the node is a single large element
 	for n := d.count(); n > 0 && d.ok(); n-- {
 		form := uint64(0)
 		if k == kindListPacked {
@@ -198,7 +198,7 @@ func (d *decoder) nodes(k kind) {
 	}
 }
 
-// whole reads a value, or a list's node, that is one packed string.
+// whole reads a value or a list node that is stored as one packed string.
 func (d *decoder) whole(k kind, b []byte) {
 	p := &d.parts
 	switch k {
@@ -232,7 +232,7 @@ func (d *decoder) whole(k kind, b []byte) {
 	}
 }
 
-// module reads over a module's data, and says whose it is.
+// module skips a module's data, and returns the module's name.
 func (d *decoder) module() (name string) {
 	name = moduleName(d.count())
 	for d.ok() {
@@ -254,7 +254,7 @@ func (d *decoder) module() (name string) {
 	return name
 }
 
-// moduleName is the nine letters that stand in an ID, 6 bits each; the last 10 bits are a version.
+// moduleName decodes the nine 6-bit letters of a module ID. The remaining 10 bits are a version.
 func moduleName(id uint64) string {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	var b [9]byte

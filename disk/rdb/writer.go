@@ -9,11 +9,11 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// A Writer writes a dump file: fields and functions, keys, then Close.
+// A Writer writes a dump file. Add the fields and functions first, then the keys, and then call Close.
 type Writer struct {
 	Encoder
-	Keys  int64 // that were added
-	Bytes int64 // that were written
+	Keys  int64 // number of keys added
+	Bytes int64 // number of bytes written
 
 	out io.Writer
 	buf []byte
@@ -25,7 +25,7 @@ type Writer struct {
 // writerBytes is how much is written at a time.
 const writerBytes = 256 << 10
 
-// NewWriter begins a file.
+// NewWriter starts a dump file.
 func NewWriter(out io.Writer) *Writer {
 	w := &Writer{out: out, db: -1, buf: make([]byte, 0, 2*writerBytes)}
 	w.buf = fmt.Appendf(w.buf, "%s%04d", magic, version)
@@ -38,14 +38,14 @@ func (w *Writer) UseValkeyFormat() {
 	w.buf = fmt.Appendf(w.buf[:0], "%s%03d", magicValkey, valkey)
 }
 
-// Field says something of the file itself. Redis knows redis-ver, redis-bits, ctime, used-mem and aof-base,
-// and reads over others.
+// Field adds an auxiliary field that describes the file. Redis interprets redis-ver, redis-bits, ctime, used-mem and
+// aof-base, and ignores other fields.
 func (w *Writer) Field(name, value string) {
 	w.buf = w.appendString(append(w.buf, codeField), []byte(name))
 	w.buf = w.appendString(w.buf, []byte(value))
 }
 
-// StandardFields are those that Redis writes itself.
+// StandardFields adds the fields that Redis itself writes.
 func (w *Writer) StandardFields(createdS, usedBytes int64) {
 	w.Field("redis-ver", "7.0.15")
 	w.Field("redis-bits", "64")
@@ -59,17 +59,17 @@ func (w *Writer) Function(code []byte) {
 	w.buf = w.appendString(append(w.buf, codeFunction), code)
 }
 
-// Add adds a key. It writes nothing to the file: the key is locked.
+// Add buffers a key. It does no I/O, because the caller holds the key's lock.
 func (w *Writer) Add(v *object.View) {
 	if !v.HasString() {
-		w.err = fmt.Errorf("%w: of key %.100q", ErrFlash, v.Name)
+		w.err = fmt.Errorf("%w: key %.100q", ErrFlash, v.Name)
 		return
 	}
 	w.beginKey(v.DB, v.ExpiresAtMS, w.kindOf(v), v.Name)
 	w.buf = w.appendValue(w.buf, v)
 }
 
-// beginKey adds all of a key but its value.
+// beginKey buffers everything of a key except its value.
 func (w *Writer) beginKey(db uint16, expiresAtMS int64, k kind, name []byte) {
 	if int(db) != w.db {
 		w.db = int(db)
@@ -82,10 +82,10 @@ func (w *Writer) beginKey(db uint16, expiresAtMS int64, k kind, name []byte) {
 	w.Keys++
 }
 
-// Full reports whether there is enough for Flush.
+// Full reports whether the buffer should be flushed.
 func (w *Writer) Full() bool { return len(w.buf) >= writerBytes }
 
-// Flush writes what was added.
+// Flush writes the buffered data.
 func (w *Writer) Flush() error {
 	if w.err == nil {
 		w.crc = sum(w.crc, w.buf)
