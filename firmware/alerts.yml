@@ -23,7 +23,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.protocol }} on {{ $labels.instance }} answers {{ $value | humanize }} requests a second with an error"
-          description: "redis_errors_total and the console's Queries page show which."
+          description: "redis_errors_total and the console's Queries page show which errors occur."
       - alert: PandaMemoryFull
         expr: rate(redis_errors_total{err="OOM"}[5m]) > 0 or rate(memcached_item_no_memory_total[5m]) > 0
         for: 2m
@@ -153,7 +153,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "The replica of MySQL shard {{ $labels.shard }} on {{ $labels.instance }} has halted or lacks its copy"
+          summary: "The replica of MySQL shard {{ $labels.shard }} on {{ $labels.instance }} has halted or has no copy of the data"
           description: "panda cluster status shows the cause, such as a full disk."
       - alert: PandaShardDiskStalled
         expr: panda_mysql_shard_disk_stalled == 1

@@ -1,10 +1,9 @@
 #!/bin/sh
-# Installs what the tests of firmware want: memcached's command-line clients, and a
+# Installs what the tests of firmware need: memcached's command-line clients, and a
 # clean Debian 12 as a tar file, .cache/peers/debian-12.tar, made by debootstrap.
 #
-# It may be run again at any time: what is there already is left alone. It never
-# fails: what could not be had is named on standard output, and the tests that need
-# it skip by name.
+# It can be run repeatedly, and leaves installed items alone. It never fails: it prints
+# what it could not install, and the tests that need it are skipped.
 set -u
 [ "${PANDA_TEST:-}" = long ] || exit 0 # only long tests need these
 
@@ -23,7 +22,7 @@ for package in debootstrap libmemcached-tools; do
 		{ apt-get -q update && apt-get -q -y -o DPkg::Lock::Timeout=120 --no-install-recommends install "$package"; } >/dev/null 2>&1 ||
 		missing "$package" "apt-get install failed"
 done
-# The boot image's test fetches a kernel, for which apt has to know its packages.
+# The boot image's test fetches a kernel, so apt needs its package lists.
 [ -n "$(apt-cache search --names-only '^linux-image-amd64$')" ] || apt-get -q update >/dev/null 2>&1
 [ -e "$debian" ] && exit 0
 

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Puts a built panda below a folder, with all that belongs to it:
+# Installs a built panda and its supporting files under a folder:
 #
 #     install.sh PANDA ROOT PREFIX [RUNS]
 #
-# ROOT (DESTDIR) is where the files go, "" for this machine; PREFIX is what they will
-# be told to be in. RUNS is a panda that runs here, if PANDA is for another machine:
-# it prints the man pages and the completion. It needs no compiler.
+# ROOT (DESTDIR) is where the files are written, or "" for this machine. PREFIX is their
+# location at run time. If PANDA is built for another machine, RUNS is a panda that runs on
+# this one and generates the man pages and completions. The script needs no compiler.
 set -eu
 
 panda=$1
@@ -20,7 +20,7 @@ umask 022
 mkdir -p "$to/bin" "$to/share/man/man1" "$to/share/bash-completion/completions" "$to/$ZSH_COMPLETION" \
 	"$to/share/fish/vendor_completions.d" "$to/share/doc/panda" "$to/lib/systemd/system"
 
-# By a new name first: a program that runs cannot be written over.
+# Copy to a temporary name first, because a running program cannot be overwritten.
 cp "$panda" "$to/bin/.panda.new"
 chmod 755 "$to/bin/.panda.new"
 mv -f "$to/bin/.panda.new" "$to/bin/panda"

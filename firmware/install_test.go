@@ -15,7 +15,7 @@ import (
 // debian is a clean Debian 12, which install-peers.sh makes.
 const debian = "../.cache/peers/debian-12.tar"
 
-// run runs a program in a folder, with its output where the test fails.
+// run runs a program in a folder. If it fails, the test fails with its output.
 func run(t *testing.T, folder string, environment []string, name string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command(name, args...)
@@ -28,7 +28,7 @@ func run(t *testing.T, folder string, environment []string, name string, args ..
 	return string(printed)
 }
 
-// needs skips a test that wants programs which are not here.
+// needs skips the test if one of the programs is missing.
 func needs(t *testing.T, programs ...string) {
 	t.Helper()
 	for _, name := range programs {
@@ -38,7 +38,7 @@ func needs(t *testing.T, programs ...string) {
 	}
 }
 
-// clone copies the files that git knows, or would, as they are now.
+// clone copies the current content of the tracked and untracked files, except ignored ones.
 func clone(t *testing.T) string {
 	t.Helper()
 	needs(t, "git", "make")
@@ -70,7 +70,7 @@ func TestGoInstall(t *testing.T) {
 	folder, bin := clone(t), t.TempDir()
 	run(t, folder, []string{"GOBIN=" + bin, "CGO_ENABLED=0"}, "go", "install", "-trimpath", "github.com/pandabeardb/panda/appliance/cmd/panda")
 	if printed := run(t, folder, nil, filepath.Join(bin, "panda"), "version"); !strings.HasPrefix(printed, "panda ") {
-		t.Errorf("it says %q", printed)
+		t.Errorf("the output is %q", printed)
 	}
 	module, err := os.ReadFile("../go.mod")
 	if err != nil {
@@ -83,7 +83,7 @@ func TestGoInstall(t *testing.T) {
 	}
 }
 
-// TestMakeInstall: a page for each command, completion, and units that name the program.
+// make install writes a man page for each command, the completions, and units with the program's path.
 func TestMakeInstall(t *testing.T) {
 	testenv.LongOnly(t)
 	folder, root := clone(t), t.TempDir()
@@ -112,8 +112,7 @@ func TestMakeInstall(t *testing.T) {
 	}
 }
 
-// packages makes those of this machine's architecture, in a copy of the tree, and
-// returns their folder.
+// packages builds the packages for this machine's architecture in a copy of the tree, and returns their folder.
 func packages(t *testing.T) string {
 	t.Helper()
 	needs(t, "sha256sum", "gzip")
@@ -122,12 +121,12 @@ func packages(t *testing.T) string {
 	return filepath.Join(folder, "bin/packages")
 }
 
-// TestPackages: the same source gives the same bytes, wherever it lies; and the .deb
-// installs in a clean Debian 12, serves a client of memcached's by the unit's command,
-// and admits only the system's root as MySQL's, and leaves only the data and its user after a purge.
+// TestPackages checks that the build is reproducible in any directory, and installs the .deb in a clean Debian 12. The
+// unit's command must serve a memcached client, and admit only the system's root as MySQL's root. A purge must leave
+// only the data and its user.
 func TestPackages(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("skipped: packages are for Linux, and are made there")
+		t.Skip("skipped: packages are built only on Linux")
 	}
 	testenv.LongOnly(t)
 	made := packages(t)
@@ -156,7 +155,7 @@ func testDebian(t *testing.T, made string) {
 		t.Skip("skipped: there is no clean Debian 12: firmware/install-peers.sh makes it")
 	}
 	if printed, err := exec.Command("unshare", "--net", "--mount", "ip", "link", "set", "lo", "up").CombinedOutput(); err != nil {
-		t.Skipf("skipped: no namespaces of our own: %v: %s", err, printed)
+		t.Skipf("skipped: cannot create namespaces: %v: %s", err, printed)
 	}
 	root := t.TempDir()
 	run(t, ".", nil, "tar", "-C", root, "-xpf", debian)
@@ -180,7 +179,7 @@ func testDebian(t *testing.T, made string) {
 	}
 }
 
-// debianState lists a root's files, but for dpkg's own notes, and its users and groups.
+// debianState lists the users, groups and files of a root, except dpkg's own records.
 func debianState(t *testing.T, root string) []string {
 	t.Helper()
 	return strings.Split(run(t, root, nil, "sh", "-c", `

@@ -1,5 +1,5 @@
-# Turns what a command prints with --help into the man page of name, which short
-# says in a line. Sections are those of cobra; help of another form, such as memcached's own, is printed as it is.
+# Converts a command's --help output to a man page. name is the page's name, and short its one-line summary.
+# The sections are cobra's. Help in another format, such as memcached's own, is printed verbatim.
 
 function escape(text) {
 	gsub(/\\/, "\\e", text)
@@ -8,7 +8,7 @@ function escape(text) {
 	return text
 }
 
-# entry prints "  name    what it is" as a tagged paragraph.
+# entry prints "  name    description" as a tagged paragraph.
 function entry(line,    i) {
 	sub(/^ +/, "", line)
 	i = match(line, /  +/)
@@ -26,7 +26,7 @@ function verbatim(section,    i) {
 	print ".fi"
 }
 
-# entries prints a list. What is set in further than a flag can be goes on with the one before.
+# entries prints a list. A line indented further than a flag continues the previous entry.
 function entries(section,    i, line) {
 	for (i = 1; i <= count[section]; i++) {
 		line = lines[section, i]
@@ -35,7 +35,7 @@ function entries(section,    i, line) {
 	}
 }
 
-# prose prints paragraphs; lines that are set in are kept as they are.
+# prose prints paragraphs; indented lines are kept verbatim.
 function prose(section,    i, line, kept) {
 	for (i = 1; i <= count[section]; i++) {
 		line = lines[section, i]
@@ -65,7 +65,7 @@ BEGIN { section = "Description" }
 END {
 	title = toupper(name)
 
-	print ".\\\" Made of what the command prints with --help."
+	print ".\\\" Generated from the command's --help output."
 	print ".TH " escape(title) " 1 \"\" \"" escape(version) "\" \"Panda Bear Database\""
 	print ".SH NAME\n" escape(name) " \\- " escape(short)
 	if (!known) {

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Writes man pages, made of what the commands print with --help:
+# Generates man pages from the commands' --help output:
 #
 #     manual.sh PANDA FOLDER
 #
-# panda.1 is the program's, panda-status.1 that of `panda status`, and so on.
+# panda.1 describes the program, panda-status.1 describes `panda status`, and so on.
 # It needs a shell and awk only, since `make install` may run without Go.
 set -eu
 LC_ALL=C
@@ -17,13 +17,13 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 1' INT TERM
 
-# commands prints the commands that a help lists, but for help itself, each with
-# what it is.
+# commands prints the commands listed in a help text, except help itself, each with
+# its description.
 commands() {
 	awk '/^[^ ]/ { listed = /^Available Commands:/ } listed && /^  [a-z]/ && $1 != "help"' "$1"
 }
 
-# page writes the page of a command, and those of its own commands: page SHORT WORD...
+# page writes the pages of a command and its subcommands: page SHORT WORD...
 page() {
 	short=$1
 	shift

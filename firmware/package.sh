@@ -1,10 +1,10 @@
 #!/bin/sh
-# Makes a .deb and a .tar.gz for each architecture, and SHA256SUMS of them:
+# Builds a .deb and a .tar.gz for each architecture, and a SHA256SUMS file for them:
 #
 #     package.sh FOLDER ARCHITECTURE...
 #
-# The same source gives the same bytes: SOURCE_DATE_EPOCH, by default the time of the
-# last commit, dates all files. nfpm writes the .deb; it is run as a tool, and is not
+# The build is reproducible: all files are dated by SOURCE_DATE_EPOCH, which defaults to
+# the time of the last commit. nfpm writes the .deb. It is run as a tool, and is not
 # in go.mod.
 set -eu
 
@@ -27,7 +27,7 @@ build() { # architecture, file
 	GOARCH=$1 CGO_ENABLED=0 $GO build -trimpath -pgo="${PROFILE:-off}" -ldflags='-s -w' -o "$2" ./appliance/cmd/panda
 }
 
-# dated gives all files below a folder the one time.
+# dated sets the time of all files under a folder to SOURCE_DATE_EPOCH.
 dated() {
 	find "$1" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 }
@@ -40,7 +40,7 @@ for ARCH in "$@"; do
 	export ARCH
 	GOOS=linux build "$ARCH" "$work/panda"
 
-	# The archive's tree is made for /usr/local: it can be unpacked there.
+	# The archive is laid out for unpacking in /usr/local.
 	name=panda-$VERSION-linux-$ARCH
 	sh firmware/install.sh "$work/panda" "$work/$name" "" "$work/runs"
 	sed -i.old 's,^\(ExecSt[a-z]*\)=/bin/panda,\1=/usr/local/bin/panda,' "$work/$name/lib/systemd/system/"panda*.service
@@ -52,8 +52,8 @@ for ARCH in "$@"; do
 	export STAGE
 	rm -rf "$STAGE"
 	ZSH_COMPLETION=share/zsh/vendor-completions sh firmware/install.sh "$work/panda" "$STAGE" /usr "$work/runs"
-	# The package makes a user, whom files can be given to.
-	sed -i.old -e 's,^DynamicUser=yes,User=panda,' -e 's,^# A user that exists while the service does\.,# The user that the package made.,' "$STAGE/usr/lib/systemd/system/panda.service"
+	# The package creates a permanent user, who can own files.
+	sed -i.old -e 's,^DynamicUser=yes,User=panda,' -e 's,^# The user exists only while the service runs\.,# The package creates this user.,' "$STAGE/usr/lib/systemd/system/panda.service"
 	rm "$STAGE/usr/lib/systemd/system/panda.service.old"
 	mkdir -p "$STAGE/etc/panda"
 	mv "$STAGE/usr/share/doc/panda/panda.toml" "$STAGE/etc/panda/panda.toml"

@@ -24,7 +24,7 @@ import (
 	"github.com/pandabeardb/panda/firmware/tune"
 )
 
-// Program is panda's name in an image.
+// Program is the path of panda in the boot image.
 const Program = "/init"
 
 const (
@@ -36,18 +36,18 @@ const (
 	keysFile    = "/etc/keys"
 	lineFile    = "/etc/line"
 
-	diskPatience   = 10 * time.Second // that a disk may take to show itself, once its driver is there
-	diskTime       = 3 * time.Minute  // that the one may take that the machine was started from: some hundred disks start one by one
+	diskPatience   = 10 * time.Second // how long a disk may take to appear after its driver is loaded
+	diskTime       = 3 * time.Minute  // the same for the boot disk; hundreds of disks may spin up one by one
 	driverPatience = 30 * time.Second
-	timePatience   = 30 * time.Second // that time servers may take, once it is clear that the clock is wrong
-	lookEvery      = 20 * time.Millisecond
+	timePatience   = 30 * time.Second // how long to wait for time servers if the clock is clearly wrong
+	pollEvery      = 20 * time.Millisecond
 	filesMax       = 1 << 20
 )
 
-// errInMemory: the machine has no partition for data, and is to have none.
+// errInMemory means that the machine intentionally has no data partition.
 var errInMemory = errors.New("data is in memory only")
 
-// A system is the machine.
+// A system is the state of the machine.
 type system struct {
 	journal  journal
 	drivers  *drivers
@@ -55,24 +55,24 @@ type system struct {
 	slots    release.Slots
 	node     *node
 	disk     string
-	data     error // why there is no data partition; nil: it is mounted
+	data     error // why there is no data partition; nil if it is mounted
 	address  atomic.Value
 
-	variables sync.Once // the firmware's
+	variables sync.Once // mounts the firmware's variables
 }
 
-// Run is the machine's life: it does not return.
+// Run boots and supervises the machine. It does not return.
 func Run() {
 	s := &system{data: errInMemory}
 	s.mount()
 	s.openConsole()
-	version, _ := os.ReadFile(versionFile) // only an image has it
+	version, _ := os.ReadFile(versionFile) // exists only in an image
 	s.slots.Running = strings.TrimSpace(string(version))
 	s.journal.say("%s", s.slots.Running)
 	text, err := os.ReadFile(driversFile)
 	s.journal.must("drivers", err)
 	s.drivers = readDrivers(string(text))
-	s.hangs(s.onTrial())
+	s.restartOnHang(s.onTrial())
 	s.readLine()
 	s.findDisk()
 	go s.moreDrivers()
@@ -83,13 +83,13 @@ func Run() {
 	s.tune()
 	s.awaitTime(time.Now, timePatience)
 	alive, err := openWatchdog()
-	if err != nil { // the kernel's own, which helps when all but the kernel stands still
+	if err != nil { // fall back to the kernel's software watchdog, which works unless the kernel itself hangs
 		s.journal.must("watchdog", s.drivers.insert("softdog"))
 		alive, err = openWatchdog()
 	}
 	s.journal.must("watchdog", err)
 	s.node = &node{
-		program: Program, arguments: s.arguments(), user: userID, socket: notifySocket, patience: signTime,
+		program: Program, arguments: s.arguments(), user: userID, socket: notifySocket, patience: heartbeatTimeout,
 		journal: &s.journal, served: s.served, failed: s.failed,
 	}
 	if !s.journal.must("node", s.node.listen()) {
@@ -105,11 +105,12 @@ func (s *system) mount() {
 		err := os.MkdirAll(m.at, 0o755)
 		s.journal.must("mount "+m.at, errors.Join(err, unix.Mount(m.kind, m.at, m.kind, unix.MS_NOSUID, "")))
 	}
-	_ = os.Chmod("/tmp", 0o1777) // the node says so if it cannot write there
+	_ = os.Chmod("/tmp", 0o1777) // the node reports it if it cannot write there
 }
 
-// openConsole has the log on the console, which is a serial port where there is one, and on the screen. The port is no
-// console if firmware has replaced the kernel's command line; one that is not there takes no lines.
+// openConsole sends the log to the console, which is a serial port if there is one, and to the screen. If the firmware
+// has replaced the kernel's command line, the port is not a console and is opened separately. Writing to a missing port
+// has no effect.
 func (s *system) openConsole() {
 	const screen, port = "tty0", "ttyS0"
 	names := []string{"console"}
@@ -123,16 +124,16 @@ func (s *system) openConsole() {
 	for _, name := range names {
 		f, err := os.OpenFile("/dev/"+name, os.O_WRONLY|unix.O_NOCTTY, 0)
 		if s.journal.must("console", err) {
-			s.journal.to(func(line string) { _, _ = f.WriteString(line + "\n") }) // there is no other place to tell it
+			s.journal.to(func(line string) { _, _ = f.WriteString(line + "\n") }) // there is nowhere to report an error
 		}
 	}
 }
 
-// findDisk loads drivers until there is a disk with an image, or it seems that there is none. It goes on while they find
-// more devices: the disk of NoCloud may be behind another one. A machine that was started from a disk never serves
-// without it: what clients store would be lost.
+// findDisk loads drivers until a disk with an image appears, or it seems that there is none. It continues while the
+// drivers find more devices, because the NoCloud disk may appear later. A machine that booted from a disk never serves
+// without it, since the clients' data would be lost.
 func (s *system) findDisk() {
-	told := false
+	warned := false
 	for began := time.Now(); s.disk == ""; {
 		found, err := s.drivers.load()
 		s.journal.must("drivers", err)
@@ -145,18 +146,18 @@ func (s *system) findDisk() {
 		}
 		waited := time.Since(began)
 		if waited > diskPatience && !s.fromDisk() {
-			s.journal.say("no disk has an image: the machine was started over the network")
+			s.journal.say("no disk holds an image, so the machine was booted from the network")
 			return
 		}
-		if waited > diskPatience && !told {
-			s.journal.say("the disk that the machine was started from does not show itself: waiting for it, up to %s", diskTime)
-			told = true
+		if waited > diskPatience && !warned {
+			s.journal.say("the boot disk has not appeared; waiting up to %s for it", diskTime)
+			warned = true
 		}
 		if waited > diskTime {
-			s.journal.say("the disk has not come: the machine restarts")
+			s.journal.say("the boot disk did not appear; restarting the machine")
 			s.end(unix.LINUX_REBOOT_CMD_RESTART)
 		}
-		time.Sleep(max(lookEvery, waited/10))
+		time.Sleep(max(pollEvery, waited/10))
 	}
 	s.mountBoot()
 }
@@ -167,7 +168,7 @@ func (s *system) mountBoot() {
 	}
 }
 
-// moreDrivers loads those of devices that show themselves late, behind hubs for example.
+// moreDrivers loads the drivers of devices that appear late, such as those behind hubs.
 func (s *system) moreDrivers() {
 	for began := time.Now(); time.Since(began) < driverPatience; time.Sleep(time.Second) {
 		_, err := s.drivers.load()
@@ -175,7 +176,7 @@ func (s *system) moreDrivers() {
 	}
 }
 
-// readLine reads what the kernel's command line tells the machine.
+// readLine reads the machine's settings from the kernel's command line.
 func (s *system) readLine() {
 	line, err := os.ReadFile("/proc/cmdline")
 	s.journal.must("the kernel's command line", err)
@@ -183,8 +184,8 @@ func (s *system) readLine() {
 	s.journal.must("the kernel's command line", err)
 }
 
-// lineSettings are those of the kernel's command line. Firmware that starts a machine over the network gives it another one
-// than the image's own, often of no words at all: what the image's says holds all the same.
+// lineSettings parses the kernel's command line. In a network boot, the firmware replaces the image's own command line,
+// often with an empty one. The settings in the image's line still apply in that case.
 func lineSettings(line, own string) (machine.Settings, error) {
 	settings, err := machine.Line(line)
 	if strings.Contains(line, strings.TrimSpace(own)) {
@@ -194,7 +195,7 @@ func lineSettings(line, own string) (machine.Settings, error) {
 	return settings.Over(under), errors.Join(err, e)
 }
 
-// findSettings reads what the machine is told elsewhere.
+// findSettings adds the settings from machine.conf and NoCloud.
 func (s *system) findSettings() {
 	file, err := machine.File(readFile(filepath.Join(bootFolder, machineFile)))
 	s.journal.must(machineFile, err)
@@ -218,14 +219,15 @@ func readFile(name string) string {
 	if info, err := os.Stat(name); err != nil || info.Size() > filesMax {
 		return ""
 	}
-	b, _ := os.ReadFile(name) // it was there
+	b, _ := os.ReadFile(name) // the file existed a moment ago
 	return string(b)
 }
 
-// prepareData mounts the partitions that are made at the first start. Versions are on the image's disk, wherever the data is.
+// prepareData mounts the partitions that the first boot creates. Versions are always stored on the image's disk, even
+// if the data is on another.
 func (s *system) prepareData() {
 	name, err := s.dataDisk()
-	if !s.journal.must("disk for data", err) {
+	if !s.journal.must("data disk", err) {
 		s.data = err
 	}
 	if s.disk != "" {
@@ -236,8 +238,8 @@ func (s *system) prepareData() {
 	}
 }
 
-// dataDisk is the disk that has the data, or is to have it; "": none. One that is named may show itself later than that of
-// the image.
+// dataDisk returns the disk that holds or will hold the data, or "" if there is none. A disk named in the settings may
+// appear later than the image's disk.
 func (s *system) dataDisk() (name string, err error) {
 	switch named := s.settings.Disk; named {
 	case "none":
@@ -245,21 +247,21 @@ func (s *system) dataDisk() (name string, err error) {
 	case "":
 		return s.disk, nil
 	default:
-		for began := time.Now(); ; time.Sleep(lookEvery) {
+		for began := time.Now(); ; time.Sleep(pollEvery) {
 			name, err = disk.FindData(named, s.disk)
 			if err != nil || disk.Exists(name) || time.Since(began) > driverPatience {
 				break
 			}
 		}
 		if err == nil && name != named {
-			s.journal.say("%s has the data, and %s has none: disks may change their names", name, named)
+			s.journal.say("using the data on %s because %s has none; the disks' names may have changed", name, named)
 		}
 		return name, err
 	}
 }
 
 func (s *system) prepare(name string, data bool) {
-	if name == s.disk { // the kernel reads no table of a disk that is in use
+	if name == s.disk { // the kernel does not reread the partition table of a disk in use
 		s.journal.must("boot partition", unix.Unmount(bootFolder, 0))
 		defer s.mountBoot()
 	}
@@ -286,7 +288,7 @@ func (s *system) prepare(name string, data bool) {
 	}
 }
 
-// identify gives the machine an id of its own, by which a cluster tells machines apart: copies lie on different ones.
+// identify gives the machine a unique ID, which a cluster uses to place replicas on different machines.
 func (s *system) identify() {
 	const kept = dataFolder + "/machine-id"
 	id := []byte(readFile(kept))
@@ -299,11 +301,11 @@ func (s *system) identify() {
 	s.journal.must("the machine's id", os.WriteFile("/etc/machine-id", id, 0o644))
 }
 
-// tune sets the kernel for the machine that it is.
+// tune adapts the kernel's settings to the hardware.
 func (s *system) tune() {
 	_, err := tune.Apply("/", "/run/tune.json", tune.Settings(tune.Read("/")))
 	s.journal.must("tune", err)
-	// The node may listen on an address that has not come yet.
+	// The node may listen on an address that has not been assigned yet.
 	for _, file := range []string{"/proc/sys/net/ipv4/ip_nonlocal_bind", "/proc/sys/net/ipv6/ip_nonlocal_bind"} {
 		s.journal.must("tune", os.WriteFile(file, []byte("1"), 0o644))
 	}
@@ -311,7 +313,7 @@ func (s *system) tune() {
 	s.journal.must("memory", unix.Prlimit(0, unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}, nil))
 }
 
-// filesOpenMax is LimitNOFILE= of the unit.
+// filesOpenMax matches LimitNOFILE= in the systemd unit.
 const filesOpenMax = 1 << 20
 
 func (s *system) connect() {
@@ -332,46 +334,46 @@ func (s *system) connect() {
 	s.journal.must("network", err)
 }
 
-// written is when this program was not there yet: a clock that says an earlier time has lost the right one.
-var written = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+// earliestTime is a date before this program existed. A clock that shows an earlier time is wrong.
+var earliestTime = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-// awaitTime keeps a node from starting in 1970, if the network has the time. A node goes on from the time that it starts
-// with: what it stores for an hour would have ended long ago at the next start.
+// awaitTime waits for a time server, so that the node does not start in 1970. The node's clock continues from its start
+// time, so an item stored with a TTL of one hour would be long expired at the next start.
 func (s *system) awaitTime(now func() time.Time, patience time.Duration) {
-	for began := time.Now(); now().Before(written); time.Sleep(lookEvery) {
+	for began := time.Now(); now().Before(earliestTime); time.Sleep(pollEvery) {
 		if time.Since(began) > patience {
-			s.journal.say("the clock says %s, and no time server has answered: what is to expire is lost when the clock is set right. ntp = in %s names one", now().Format(time.DateOnly), machineFile)
+			s.journal.say("the clock says %s, and no time server has answered: items with a TTL will be lost when the clock is corrected. Name a server with ntp = in %s", now().Format(time.DateOnly), machineFile)
 			return
 		}
 	}
 }
 
-// served is called each time that the node comes to serve.
+// served is called each time the node becomes ready.
 func (s *system) served() {
 	uptime, _, _ := strings.Cut(readFile("/proc/uptime"), " ")
 	if uptime == "" {
 		uptime = "?"
 	}
 	s.journal.say("%s serves, %s s after the kernel started%s", s.slots.Running, uptime, s.beforeKernel())
-	s.hangs(false) // from here on the watchdog looks after it, and a busy host of virtual machines is no reason to restart
+	s.restartOnHang(false) // the watchdog takes over, and a busy hypervisor is no reason to restart
 	if s.slots.Trial() {
 		s.journal.must("the version cannot be marked as good", writable(laterFolder, s.slots.Bless))
 	}
 }
 
-// failed is called each time that the node ends by itself. A new version that does so is not given time.
+// failed is called each time the node exits unexpectedly. A version on trial is not restarted in place.
 func (s *system) failed(why string) {
 	s.journal.say("%s", why)
 	if s.slots.Trial() {
-		s.journal.say("%s does not come to serve: the machine restarts, and falls back when that has not helped", s.slots.Running)
+		s.journal.say("%s failed to start; restarting the machine, which falls back to the previous version if it fails again", s.slots.Running)
 		s.end(unix.LINUX_REBOOT_CMD_RESTART)
 	}
 }
 
-// writing is held by whoever writes to a partition, which another one would make read-only meanwhile.
+// writing holds a lock per partition, so that one writer cannot remount it read-only while another is writing.
 var writing = map[string]*sync.Mutex{bootFolder: {}, laterFolder: {}}
 
-// writable has a partition that is only read be written to.
+// writable remounts a read-only partition for writing while do runs.
 func writable(at string, do func() error) error {
 	writing[at].Lock()
 	defer writing[at].Unlock()
@@ -381,7 +383,7 @@ func writable(at string, do func() error) error {
 	return errors.Join(do(), unix.Mount("", at, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
 }
 
-// awaitEnd turns the machine off when its button is pressed, and restarts it on Ctrl-Alt-Del.
+// awaitEnd powers the machine off when its power button is pressed, and restarts it on Ctrl-Alt-Del.
 func (s *system) awaitEnd() {
 	s.journal.must("Ctrl-Alt-Del", unix.Reboot(unix.LINUX_REBOOT_CMD_CAD_OFF))
 	keys := make(chan os.Signal, 1)
@@ -397,22 +399,22 @@ func (s *system) awaitEnd() {
 	s.stop(how)
 }
 
-// stop ends the node, then the machine.
+// stop stops the node, and then restarts or powers off the machine.
 func (s *system) stop(how int) {
 	s.journal.say("stopping")
-	_ = s.node.stopped(func() error { // it does not return
+	_ = s.node.stopped(func() error { // does not return
 		s.end(how)
 		return nil
 	})
 }
 
-// end writes everything to the disks, and ends the machine.
+// end syncs the disks, and then restarts or powers off the machine.
 func (s *system) end(how int) {
 	for _, at := range []string{dataFolder, laterFolder, bootFolder} {
-		_ = unix.Mount("", at, "", unix.MS_REMOUNT|unix.MS_RDONLY, "") // not all are mounted
+		_ = unix.Mount("", at, "", unix.MS_REMOUNT|unix.MS_RDONLY, "") // some may not be mounted
 	}
 	unix.Sync()
-	time.Sleep(200 * time.Millisecond) // the console's last lines
+	time.Sleep(200 * time.Millisecond) // lets the console print its last lines
 	s.journal.must("end", unix.Reboot(how))
 	select {}
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// TestDriversWanted: a device's driver is found by what its bus says.
+// A device's driver is found by its modalias string.
 func TestDriversWanted(t *testing.T) {
 	d := readDrivers("module mii\nmodule e1000 mii\nalways ext4\nalias pci:v00008086d0000100Esv*sd*bc*sc*i* e1000\nalias virtio:d00000002v* virtio_blk\n")
 	for device, want := range map[string][]string{
@@ -30,7 +30,7 @@ func TestDriversWanted(t *testing.T) {
 	}
 }
 
-// TestJournal: a place that is slow misses lines, and holds up nobody; whoever comes later gets what was before.
+// A slow output drops lines instead of blocking, and an output added later receives the earlier lines.
 func TestJournal(t *testing.T) {
 	var j journal
 	stuck := make(chan bool)
@@ -48,7 +48,8 @@ func TestJournal(t *testing.T) {
 	}
 }
 
-// asNode makes this test's binary the program that a machine runs: it serves, says that it lives or not, and ends or not.
+// asNode makes the test binary act as the supervised node. It reports that it is ready, and then sends heartbeats,
+// hangs or exits.
 const asNode = "as-a-node"
 
 func TestMain(m *testing.M) {
@@ -61,14 +62,14 @@ func TestMain(m *testing.M) {
 		if os.Args[2] == "ends" {
 			os.Exit(3)
 		}
-		<-time.After(time.Minute) // the machine ends it before
+		<-time.After(time.Minute) // the supervisor kills it first
 	}
 	os.Exit(m.Run())
 }
 
-// TestNodeStartsAgain: one that ends, and one that hangs.
+// A node is restarted after it exits and after it hangs.
 func TestNodeStartsAgain(t *testing.T) {
-	for how, want := range map[string]string{"ends": "exit status 3", "hangs": "since it hung"} {
+	for how, want := range map[string]string{"ends": "exit status 3", "hangs": "because it hung"} {
 		t.Run(how, func(t *testing.T) {
 			failed := make(chan string, 10)
 			n := &node{
@@ -81,20 +82,20 @@ func TestNodeStartsAgain(t *testing.T) {
 			go n.run(func() {})
 			for range 2 {
 				if why := <-failed; !strings.Contains(why, want) {
-					t.Errorf("it failed: %s, want %s", why, want)
+					t.Errorf("the node failed with %s, want %s", why, want)
 				}
 			}
 			stopped := make(chan bool)
 			go n.stopped(func() error {
 				close(stopped)
-				select {} // or it would be started again
+				select {} // otherwise the node would be restarted
 			})
 			<-stopped
 		})
 	}
 }
 
-// TestReplacedLine: words of the image hold, whatever firmware makes of the kernel's command line.
+// The image's own settings apply even if the firmware replaces the kernel's command line.
 func TestReplacedLine(t *testing.T) {
 	const own = "quiet panda.disk=sda panda.key=a "
 	for line, want := range map[string]string{
@@ -110,7 +111,7 @@ func TestReplacedLine(t *testing.T) {
 	}
 }
 
-// TestLostData: with a partition that cannot be reached the node is told to use it, and does not start.
+// If the data partition is unreachable, the node is still configured to use it, and so does not start.
 func TestLostData(t *testing.T) {
 	for data, want := range map[error]int{nil: 5, errInMemory: 0, errors.New("mount: it is damaged"): 5} {
 		s := &system{data: data}
@@ -120,24 +121,24 @@ func TestLostData(t *testing.T) {
 	}
 }
 
-// TestWrongMachine: nobody locks himself out by a slip.
+// A mistake in machine.conf cannot lock the administrator out.
 func TestWrongMachine(t *testing.T) {
 	const before = "key = ssh-ed25519 AAAA me\n"
 	for text, want := range map[string]string{
 		before + "ip = 10.0.0.5/24\n": "<nil>",
 		before + "ip = 10.0.0.5\n":    "line 2: ip",
-		"":                            "it has no key",
+		"":                            "the new file has no key",
 	} {
-		if got := fmt.Sprint(wrongMachine(before, text)); !strings.HasPrefix(got, want) {
+		if got := fmt.Sprint(checkMachineFile(before, text)); !strings.HasPrefix(got, want) {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}
 	}
-	if err := wrongMachine("# as it came\n", "hostname = a\n"); err != nil {
+	if err := checkMachineFile("# as it came\n", "hostname = a\n"); err != nil {
 		t.Errorf("a machine whose keys come from elsewhere: %v", err)
 	}
 }
 
-// TestLostTime: a node starts when the clock is right, or when nobody says what time it is.
+// The node starts when the clock is right, or when no time server answers in time.
 func TestLostTime(t *testing.T) {
 	s := &system{}
 	clock := []time.Time{time.Unix(0, 0), time.Unix(1, 0), time.Now()}
@@ -147,15 +148,15 @@ func TestLostTime(t *testing.T) {
 		return now
 	}, time.Hour)
 	if len(clock) != 0 || len(s.journal.lines) != 0 {
-		t.Errorf("it has not waited for the time: %d, %q", len(clock), s.journal.lines)
+		t.Errorf("did not wait for the time: %d, %q", len(clock), s.journal.lines)
 	}
 	s.awaitTime(func() time.Time { return time.Unix(0, 0) }, 0)
 	if len(s.journal.lines) != 1 || !strings.Contains(s.journal.lines[0], "1970-01-01") {
-		t.Errorf("it says %q", s.journal.lines)
+		t.Errorf("the log is %q", s.journal.lines)
 	}
 }
 
-// TestSyslog: a server gets lines with how bad they are.
+// The syslog server receives each line with its severity.
 func TestSyslog(t *testing.T) {
 	c, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -166,7 +167,7 @@ func TestSyslog(t *testing.T) {
 	j.add("before")
 	j.to(syslogTo(c.LocalAddr().String()))
 	j.add("level=ERROR msg=x")
-	for _, want := range []string{"<30>", "<27>"} { // the system's daemons: information, and an error
+	for _, want := range []string{"<30>", "<27>"} { // facility daemon, with the severities info and error
 		b := make([]byte, 1024)
 		if err := c.SetDeadline(time.Now().Add(10 * time.Second)); err != nil {
 			t.Fatal(err)

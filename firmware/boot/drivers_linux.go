@@ -18,18 +18,18 @@ const driversFile = "/lib/drivers"
 
 const driversFolder = "/lib/modules/"
 
-// drivers are the modules of the image.
+// drivers holds the kernel modules of the image.
 type drivers struct {
 	needs   map[string][]string
 	aliases []alias
 	always  []string
-	seen    map[string]bool // devices' names for what they are
+	seen    map[string]bool // modalias strings already handled
 
 	lock  sync.Mutex
-	tried map[string]func() error // modules, with what came of it
+	tried map[string]func() error // modules that were tried, with their results
 }
 
-// An alias says which devices a module is for: those that a pattern fits, which begins with a text of its own.
+// An alias maps the devices that match pattern to a module. begin is the pattern's literal prefix.
 type alias struct{ begin, pattern, module string }
 
 func readDrivers(text string) *drivers {
@@ -52,26 +52,27 @@ func readDrivers(text string) *drivers {
 	return d
 }
 
-// wanted are the modules for a device, by what its bus says it is.
+// wanted returns the modules for a device's modalias string.
 func (d *drivers) wanted(device string) (names []string) {
 	for _, a := range d.aliases {
-		if !strings.HasPrefix(device, a.begin) { // as most: there are thousands of patterns
+		if !strings.HasPrefix(device, a.begin) { // a fast check, since there are thousands of patterns
 			continue
 		}
-		if ok, _ := path.Match(a.pattern, device); ok { // a pattern that is none fits nothing
+		if ok, _ := path.Match(a.pattern, device); ok { // an invalid pattern matches nothing
 			names = append(names, a.module)
 		}
 	}
 	return names
 }
 
-// load loads what the devices want that have come since, all at once: some drivers wait for their hardware. A driver finds
-// more devices: found reports whether it is worth looking again. One goroutine calls it at a time.
+// load loads the drivers for the devices that have appeared since the last call. It loads them concurrently, because
+// some wait for their hardware. A new driver may reveal more devices, so found reports whether to call load again.
+// Calls must not overlap.
 func (d *drivers) load() (found bool, err error) {
 	wanted := slices.Clone(d.always)
-	files, _ := filepath.Glob("/sys/bus/*/devices/*/modalias") // the pattern is right
+	files, _ := filepath.Glob("/sys/bus/*/devices/*/modalias") // the pattern is valid
 	for _, file := range files {
-		text, _ := os.ReadFile(file) // a device may have gone
+		text, _ := os.ReadFile(file) // the device may have disappeared
 		device := strings.TrimSpace(string(text))
 		if device != "" && !d.seen[device] {
 			d.seen[device] = true
@@ -89,14 +90,14 @@ func (d *drivers) load() (found bool, err error) {
 	return found, err
 }
 
-// has reports whether a module was loaded, or tried.
+// has reports whether loading a module has been attempted.
 func (d *drivers) has(name string) bool {
 	d.lock.Lock()
 	defer d.lock.Unlock()
 	return d.tried[name] != nil
 }
 
-// insert loads a module, once. Whoever wants it too waits for it.
+// insert loads a module once. Concurrent callers wait for the same result.
 func (d *drivers) insert(name string) error {
 	d.lock.Lock()
 	once := d.tried[name]
@@ -108,7 +109,7 @@ func (d *drivers) insert(name string) error {
 	return once()
 }
 
-// insertNow loads a module after those that it needs. One whose hardware is not there says so, and does no harm.
+// insertNow loads a module after its dependencies. It is not an error if the module's hardware is absent.
 func (d *drivers) insertNow(name string) error {
 	for _, other := range d.needs[name] {
 		if err := d.insert(other); err != nil {

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	journalLines = 2000 // that are kept
-	journalQueue = 1000 // lines that a slow console or network may be late; more are left out there
+	journalLines = 2000 // lines kept in memory
+	journalQueue = 1000 // lines that a slow output may lag behind before it drops some
 	lineMax      = 64 << 10
 )
 
@@ -21,7 +21,7 @@ type journal struct {
 	outs  []chan string
 }
 
-// to adds a place that gets all lines, those before too.
+// to adds an output, which receives the lines kept so far and all later ones.
 func (j *journal) to(write func(line string)) {
 	j.lock.Lock()
 	defer j.lock.Unlock()
@@ -56,14 +56,14 @@ func (j *journal) add(line string) {
 	}
 }
 
-// say logs what the machine does.
+// say logs a message from the init process.
 func (j *journal) say(format string, args ...any) {
 	for line := range strings.SplitSeq(fmt.Sprintf(format, args...), "\n") {
 		j.add("panda: " + line)
 	}
 }
 
-// must logs an error, if there is one, and reports whether there is none.
+// must logs err unless it is nil, and reports whether it is nil.
 func (j *journal) must(what string, err error) bool {
 	if err != nil {
 		j.say("%s: %v", what, err)
@@ -71,11 +71,11 @@ func (j *journal) must(what string, err error) bool {
 	return err == nil
 }
 
-// take logs what a program prints, until it closes its output.
+// take logs a program's output until the program closes it.
 func (j *journal) take(r io.Reader) {
 	b := bufio.NewReaderSize(r, lineMax)
 	for {
-		line, _, err := b.ReadLine() // a longer one is several
+		line, _, err := b.ReadLine() // a longer line is split
 		if err != nil {
 			return
 		}
@@ -83,7 +83,7 @@ func (j *journal) take(r io.Reader) {
 	}
 }
 
-// print writes the lines that are kept.
+// print writes the lines kept in memory.
 func (j *journal) print(w io.Writer) error {
 	j.lock.Lock()
 	text := strings.Join(j.lines, "\n") + "\n"

@@ -22,13 +22,13 @@ import (
 const (
 	hostKeyFile = dataFolder + "/machine-key"
 	managePort  = ":22"
-	answerTime  = 500 * time.Millisecond // that a client has to read the last answer
+	answerTime  = 500 * time.Millisecond // time for the client to read the last reply
 )
 
-// manage lets in whoever has a key. Without one nobody is.
+// manage runs the SSH server for the configured keys. Without a key it does not start.
 func (s *system) manage() {
 	if len(s.settings.Keys) == 0 {
-		s.journal.say("no key is given: the machine is managed by its boot partition alone")
+		s.journal.say("no SSH key is configured; the machine can be managed only through its boot partition")
 		return
 	}
 	host, err := s.hostKey()
@@ -48,7 +48,8 @@ func (s *system) manage() {
 	s.journal.must("management", server.Serve(l))
 }
 
-// hostKey is the machine's own, made at its first start. Without a data partition it is another one after each.
+// hostKey returns the machine's SSH host key, which the first boot creates. Without a data partition, every boot
+// creates a new one.
 func (s *system) hostKey() ([]byte, error) {
 	key, err := os.ReadFile(hostKeyFile)
 	if err == nil && len(key) > 0 {
@@ -74,7 +75,7 @@ func replace(name string, b []byte, mode os.FileMode) error {
 
 // Status implements remote.Machine.
 func (s *system) Status(out io.Writer) error {
-	name, _ := os.Hostname() // "" is what it then has
+	name, _ := os.Hostname() // the name is empty after an error
 	fmt.Fprintf(out, "machine   %s, %v\n", name, s.address.Load())
 	fmt.Fprintf(out, "node      %s\n", *s.node.status.Load())
 	fmt.Fprintln(out, "console   http://127.0.0.1:8088 through ssh -N -L 8088:127.0.0.1:8088, unless admin.address says otherwise")
@@ -88,18 +89,18 @@ func (s *system) Status(out io.Writer) error {
 		fmt.Fprintf(out, "data      %d MB, %d MB free\n", fs.Blocks*uint64(fs.Bsize)>>20, fs.Bavail*uint64(fs.Bsize)>>20)
 	}
 	entries := s.slots.Entries()
-	if !slices.ContainsFunc(entries, func(e release.Entry) bool { return e.Runs }) { // it came over the network
+	if !slices.ContainsFunc(entries, func(e release.Entry) bool { return e.Runs }) { // booted from the network
 		entries = append(entries, release.Entry{Version: s.slots.Running, Runs: true})
 	}
 	for _, e := range entries {
-		how := "is there to fall back to"
+		how := "is available as a fallback"
 		switch {
 		case e.Runs:
 			how = "runs"
 		case e.Left == 0:
-			how = "did not come to serve"
+			how = "failed to start"
 		case e.Left > 0:
-			how = "is started next"
+			how = "will be started next"
 		}
 		if _, err := fmt.Fprintf(out, "version   %s %s\n", e.Version, how); err != nil {
 			return err
@@ -126,7 +127,7 @@ func (s *system) Update(in io.Reader, out io.Writer) error {
 		return err
 	}
 	if s.slots.Later == "" {
-		return s.slots.Install(f) // which says why not
+		return s.slots.Install(f) // returns the appropriate error
 	}
 	if err := writable(laterFolder, func() error { return s.slots.Install(f) }); err != nil {
 		return err
@@ -143,11 +144,11 @@ var settingsFiles = []string{machineFile, serveFile, redisFile, mysqlFile, sqlFi
 // Read implements remote.Machine.
 func (s *system) Read(name string, out io.Writer) error {
 	if !slices.Contains(settingsFiles, name) {
-		return fmt.Errorf("there are only %q", settingsFiles)
+		return fmt.Errorf("the file must be one of %q", settingsFiles)
 	}
 	b, err := os.ReadFile(filepath.Join(bootFolder, name))
 	if errors.Is(err, os.ErrNotExist) {
-		return nil // as an empty one
+		return nil // a missing file reads as empty
 	}
 	if err == nil {
 		_, err = out.Write(b)
@@ -158,31 +159,31 @@ func (s *system) Read(name string, out io.Writer) error {
 // Write implements remote.Machine.
 func (s *system) Write(name string, in io.Reader) error {
 	if !slices.Contains(settingsFiles, name) {
-		return fmt.Errorf("there are only %q", settingsFiles)
+		return fmt.Errorf("the file must be one of %q", settingsFiles)
 	}
 	b, err := io.ReadAll(io.LimitReader(in, filesMax+1))
 	if err != nil {
 		return err
 	}
 	if len(b) > filesMax {
-		return fmt.Errorf("%s may have %d bytes", name, filesMax)
+		return fmt.Errorf("%s must not exceed %d bytes", name, filesMax)
 	}
 	if name == machineFile {
-		if err := wrongMachine(readFile(filepath.Join(bootFolder, name)), string(b)); err != nil {
+		if err := checkMachineFile(readFile(filepath.Join(bootFolder, name)), string(b)); err != nil {
 			return err
 		}
 	}
 	return writable(bootFolder, func() error { return replace(filepath.Join(bootFolder, name), b, 0o644) })
 }
 
-// wrongMachine says what is wrong with a machine.conf that comes over the network: it could lock out whoever sends it.
-func wrongMachine(before, text string) error {
+// checkMachineFile validates a machine.conf received over the network, since a bad one could lock its sender out.
+func checkMachineFile(before, text string) error {
 	s, err := machine.File(text)
 	if err != nil {
 		return err
 	}
 	if had, _ := machine.File(before); len(had.Keys) > 0 && len(s.Keys) == 0 {
-		return errors.New("it has no key, and the one before has: nobody could manage the machine any more")
+		return errors.New("the new file has no key, unlike the current one, so the machine could no longer be managed")
 	}
 	return nil
 }

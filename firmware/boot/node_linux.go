@@ -13,44 +13,44 @@ import (
 )
 
 const (
-	notifySocket = "@panda/machine"
-	signTime     = 30 * time.Second // as WatchdogSec= of the unit
-	stopTime     = 15 * time.Minute // as TimeoutStopSec=
-	startTime    = 15 * time.Minute // as TimeoutStartSec=: recovery is in it
-	againMin     = 500 * time.Millisecond
-	againMax     = 5 * time.Second
-	dumpTime     = 3 * time.Second // that a hung node has to say where it hangs
-	tickTime     = time.Second
-	userID       = 65534 // nobody's
+	notifySocket     = "@panda/machine"
+	heartbeatTimeout = 30 * time.Second // like WatchdogSec= in the systemd unit
+	stopTime         = 15 * time.Minute // like TimeoutStopSec=
+	startTime        = 15 * time.Minute // like TimeoutStartSec=; includes recovery
+	restartDelayMin  = 500 * time.Millisecond
+	restartDelayMax  = 5 * time.Second
+	dumpTime         = 3 * time.Second // time for a hung node to print its stack traces
+	tickTime         = time.Second
+	userID           = 65534 // the conventional unprivileged user
 )
 
-// A node is the program that serves, as a child.
+// A node supervises the server, which runs as a child process.
 type node struct {
 	program   string
 	arguments []string
-	user      uint32        // that it runs as; 0: ours
-	socket    string        // where it gives signs of life
-	patience  time.Duration // without one
+	user      uint32        // user ID of the child; 0 keeps that of this process
+	socket    string        // the socket that receives its notifications
+	patience  time.Duration // maximum time between heartbeats
 	journal   *journal
-	served    func()           // each time that it comes to serve
-	failed    func(why string) // each time that it ends by itself
+	served    func()           // called each time it becomes ready
+	failed    func(why string) // called each time it exits unexpectedly
 
-	status   atomic.Pointer[string]
-	signs    chan string
-	commands chan func(*child)
+	status        atomic.Pointer[string]
+	notifications chan string
+	commands      chan func(*child)
 }
 
-// A child is one run of it.
+// A child is one run of the server.
 type child struct {
 	process *exec.Cmd
 	ended   chan error
 	began   time.Time
-	last    time.Time // sign of life; zero: it does not serve yet
+	last    time.Time // time of the last heartbeat; zero until it is ready
 }
 
-// listen hears the signs of life.
+// listen opens the notification socket and starts reading from it.
 func (n *node) listen() error {
-	n.signs, n.commands = make(chan string, 16), make(chan func(*child))
+	n.notifications, n.commands = make(chan string, 16), make(chan func(*child))
 	n.say("starting")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: n.socket, Net: "unixgram"})
 	if err != nil {
@@ -64,7 +64,7 @@ func (n *node) listen() error {
 				return
 			}
 			for line := range strings.SplitSeq(string(b[:size]), "\n") {
-				n.signs <- line
+				n.notifications <- line
 			}
 		}
 	}()
@@ -100,28 +100,28 @@ func (n *node) start() (*child, error) {
 	return c, nil
 }
 
-// run keeps the program running. alive is called again and again, as long as this loop lives.
+// run keeps the program running. It calls alive periodically for as long as its loop makes progress.
 func (n *node) run(alive func()) {
 	tick := time.NewTicker(tickTime)
 	defer tick.Stop()
-	wait := againMin
+	wait := restartDelayMin
 	for {
 		c, err := n.start()
 		for err == nil {
 			select {
 			case err = <-c.ended:
-				err = fmt.Errorf("the node has ended: %v", err)
-			case line := <-n.signs:
-				n.heard(c, line)
+				err = fmt.Errorf("the node has exited: %v", err)
+			case line := <-n.notifications:
+				n.handleNotification(c, line)
 			case do := <-n.commands:
 				during(tick, alive, func() { do(c) })
 			case <-tick.C:
 				alive()
-				err = n.look(c)
+				err = n.killIfHung(c)
 			}
 		}
 		if c != nil && !c.last.IsZero() {
-			wait = againMin
+			wait = restartDelayMin
 		}
 		n.say(err.Error())
 		n.failed(err.Error())
@@ -130,18 +130,18 @@ func (n *node) run(alive func()) {
 			select {
 			case <-again:
 				waiting = false
-			case <-n.signs: // of the one that has ended
+			case <-n.notifications: // discard notifications from the exited child
 			case do := <-n.commands:
 				during(tick, alive, func() { do(nil) })
 			case <-tick.C:
 				alive()
 			}
 		}
-		wait = min(2*wait, againMax)
+		wait = min(2*wait, restartDelayMax)
 	}
 }
 
-// during does what may take minutes, in which the machine is no less alive.
+// during runs do, which may take minutes, and keeps calling alive in the meantime.
 func during(tick *time.Ticker, alive, do func()) {
 	done := make(chan struct{})
 	go func() {
@@ -158,8 +158,8 @@ func during(tick *time.Ticker, alive, do func()) {
 	}
 }
 
-// heard takes a line of sd_notify's protocol.
-func (n *node) heard(c *child, line string) {
+// handleNotification handles one line of the sd_notify protocol.
+func (n *node) handleNotification(c *child, line string) {
 	switch text, _ := strings.CutPrefix(line, "STATUS="); {
 	case line == "READY=1":
 		c.last = time.Now()
@@ -171,8 +171,8 @@ func (n *node) heard(c *child, line string) {
 	}
 }
 
-// look ends a node that hangs, or does not come to serve, once it has said where it is.
-func (n *node) look(c *child) error {
+// killIfHung kills a node that hangs or does not become ready, after letting it print its stack traces.
+func (n *node) killIfHung(c *child) error {
 	silent, limit := time.Since(c.last), n.patience
 	if c.last.IsZero() {
 		silent, limit = time.Since(c.began), startTime
@@ -180,28 +180,28 @@ func (n *node) look(c *child) error {
 	if silent < limit {
 		return nil
 	}
-	n.journal.say("the node hangs: no sign of life for %s", silent.Round(time.Second))
-	_ = c.process.Process.Signal(syscall.SIGQUIT) // it may have ended
+	n.journal.say("the node hangs: no heartbeat for %s", silent.Round(time.Second))
+	_ = c.process.Process.Signal(syscall.SIGQUIT) // it may have exited
 	select {
 	case <-c.ended:
 	case <-time.After(dumpTime):
 		_ = c.process.Process.Kill()
 		<-c.ended
 	}
-	return errors.New("the node was ended, since it hung")
+	return errors.New("the node was killed because it hung")
 }
 
-// stopped ends the node, and does something while it does not run.
+// stopped stops the node, and calls do before it is restarted.
 func (n *node) stopped(do func() error) error {
 	result := make(chan error)
 	n.commands <- func(c *child) {
 		if c != nil {
-			_ = c.process.Process.Signal(syscall.SIGTERM) // it may have ended
+			_ = c.process.Process.Signal(syscall.SIGTERM) // it may have exited
 			late := time.AfterFunc(stopTime, func() {
-				n.journal.say("the node does not end, and is killed")
+				n.journal.say("the node did not stop in time; killing it")
 				_ = c.process.Process.Kill()
 			})
-			c.ended <- <-c.ended // for run, which starts it again
+			c.ended <- <-c.ended // put the result back for run, which restarts the node
 			late.Stop()
 		}
 		result <- do()

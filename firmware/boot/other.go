@@ -2,8 +2,8 @@
 
 package boot
 
-// Program is panda's name in an image: there is none here.
+// Program is the path of panda in the boot image. It is empty on systems other than Linux.
 const Program = ""
 
-// Run is for Linux.
+// Run does nothing on systems other than Linux.
 func Run() {}

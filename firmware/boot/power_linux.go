@@ -7,17 +7,17 @@ import (
 	"time"
 )
 
-// watchPowerButton calls pressed when somebody presses it, or a virtual machine's host does.
+// watchPowerButton calls pressed when the power button is pressed, physically or by a hypervisor.
 func watchPowerButton(pressed func()) {
 	const (
-		eventSize  = 24 // a time, kind, code, value
+		eventSize  = 24 // struct input_event: time, type, code, value
 		kindKey    = 1  // EV_KEY
 		keyPower   = 116
-		buttonWait = 10 * time.Second // drivers of buttons are loaded last
+		buttonWait = 10 * time.Second // button drivers are loaded last
 	)
 	watched := map[string]bool{}
 	for range buttonWait / time.Second {
-		files, _ := filepath.Glob("/dev/input/event*") // the pattern is right
+		files, _ := filepath.Glob("/dev/input/event*") // the pattern is valid
 		for _, name := range files {
 			if watched[name] {
 				continue

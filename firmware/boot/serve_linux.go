@@ -13,17 +13,18 @@ const (
 	itemsFolder = dataFolder + "/items"
 	mysqlFolder = dataFolder + "/mysql"
 
-	clusterFolder = dataFolder + "/cluster" // what the node remembers of its cluster
+	clusterFolder = dataFolder + "/cluster" // the node's cluster state
 
 	// Files of the boot partition.
 	machineFile = "machine.conf"
 	serveFile   = "panda.toml"
 	redisFile   = "redis.conf"
 	mysqlFile   = "my.cnf"
-	sqlFile     = "init.sql" // which my.cnf may name
+	sqlFile     = "init.sql" // my.cnf may refer to it
 )
 
-// arguments are those of `panda serve`. What the machine chooses is a default: the files and the command line win.
+// arguments returns the arguments of `panda serve`. The machine's choices are only defaults, which the files and the
+// kernel's command line override.
 func (s *system) arguments() (list []string) {
 	file := filepath.Join(bootFolder, serveFile)
 	if _, err := os.Stat(file); err != nil {
@@ -34,7 +35,7 @@ func (s *system) arguments() (list []string) {
 	byDefault := func(name, value string) { list = append(list, "--default", name+"="+value) }
 	byDefault("memcache.listen", "*")
 	byDefault("redis.listen", "*")
-	byDefault("memcache.backlog", "65535") // which the kernel was tuned for: clients that all come back at once are not refused
+	byDefault("memcache.backlog", "65535") // matches the kernel tuning, so that a burst of reconnecting clients is not refused
 	byDefault("memory.limit", strconv.Itoa(tune.Read("/").StoreMB())+"MB")
 	for _, d := range s.dataDefaults() {
 		byDefault(d[0], d[1])
@@ -50,8 +51,9 @@ func (s *system) arguments() (list []string) {
 	return list
 }
 
-// dataDefaults are names and values. A partition that should be there and is not leaves the folders out of reach, and
-// the node does not start: empty, it would lose what clients store, and a new version would count as good.
+// dataDefaults returns the data settings as name-value pairs. If the data partition should exist but is missing, the
+// folders are unreachable and the node does not start. An empty node would lose the clients' writes, and would mark a
+// new version as good.
 func (s *system) dataDefaults() [][2]string {
 	if errors.Is(s.data, errInMemory) {
 		return nil

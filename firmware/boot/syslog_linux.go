@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// syslogEvery is how often a server is tried that cannot be reached.
+// syslogEvery is the interval between attempts to reach the server.
 const syslogEvery = 2 * time.Second
 
-// syslogTo returns what sends lines to a server at host:port by UDP, or at tcp://host:port. Until the network is there, it waits.
+// syslogTo returns a function that sends lines to a server at host:port by UDP, or at tcp://host:port. The function
+// blocks until the network is up.
 func syslogTo(address string) func(line string) {
 	network := "udp"
 	if rest, isTCP := strings.CutPrefix(address, "tcp://"); isTCP {
@@ -31,6 +32,6 @@ func syslogTo(address string) func(line string) {
 		case strings.Contains(line, "level=WARN"):
 			send = w.Warning
 		}
-		_ = send(line) // there is nobody else to tell
+		_ = send(line) // there is nowhere to report an error
 	}
 }

@@ -1,5 +1,5 @@
-# An image of the binary and nothing else, which takes memcached's flags as the
-# official image of memcached does, with or without the program's name:
+# An image that contains only the binary. Like the official memcached image, it takes
+# memcached's flags, with or without the program's name:
 #
 #     docker build -t panda -f firmware/container/Dockerfile .
 #     docker run -p 11211:11211 panda -m 1024
@@ -15,7 +15,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -o /image/usr/local/bin/panda ./appliance/cmd/panda
-# The user of the official image, and the name by which the binary is memcached.
+# Add the official image's user, and the link that makes the binary act as memcached.
 RUN ln -s panda /image/usr/local/bin/memcached \
 	&& mkdir -p /image/etc /data \
 	&& mkdir -m 1777 /image/tmp \
@@ -24,12 +24,13 @@ RUN ln -s panda /image/usr/local/bin/memcached \
 
 FROM scratch
 COPY --from=build /image /
-# For panda_data and dump.rdb, if a volume is mounted there: it gets this owner.
+# The directory for panda_data and dump.rdb. A volume mounted here inherits its owner.
 COPY --from=build --chown=11211:11211 /data /var/lib/panda
 COPY LICENSE /
 ENV PATH=/usr/local/bin
 USER memcache
 WORKDIR /var/lib/panda
 EXPOSE 11211 6379
-# getopt passes over a word that is no flag: "memcached" may stand before them. "redis-server", "mysqld" and "serve" run those.
+# getopt skips arguments that are not flags, so "memcached" may precede the flags.
+# A first argument of "redis-server", "mysqld" or "serve" runs that command instead.
 ENTRYPOINT ["memcached"]

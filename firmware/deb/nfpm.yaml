@@ -1,4 +1,4 @@
-# What the .deb says of itself: https://nfpm.goreleaser.com/docs/configuration/
+# Metadata of the .deb: https://nfpm.goreleaser.com/docs/configuration/
 # firmware/package.sh fills $STAGE, whose files come from firmware/install.sh.
 name: panda
 arch: ${ARCH}
@@ -10,10 +10,11 @@ maintainer: Panda Bear Database <https://github.com/pandabeardb/panda/issues>
 homepage: https://github.com/pandabeardb/panda
 license: Apache-2.0
 description: |-
-  one server in the place of memcached, Redis and MySQL 5.5
+  one server that replaces memcached, Redis and MySQL 5.5
   Panda Bear Database answers the clients of these servers as the originals do,
-  from one static binary. The service is not started by the package, since the
-  original may still have its port: systemctl enable --now panda
+  from one static binary. The package does not start the service, because the
+  original may still be using its port. To start it:
+  systemctl enable --now panda
   Its web console and Prometheus metrics are then at http://127.0.0.1:8088.
 depends:
   - passwd

@@ -13,13 +13,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// nodePatience is how long the kernel may take to show a partition that a table has.
+// nodePatience is how long the kernel may take to create a partition's device node.
 const nodePatience = 5 * time.Second
 
-// Partitions are where a machine's are mounted. "": there is none.
+// Partitions holds the device paths of a disk's partitions. A missing partition is "".
 type Partitions struct{ Boot, Later, Data string }
 
-// Device is the file of a disk's partition.
+// Device returns the device path of a disk's partition.
 func Device(disk string, number int) string {
 	if last := disk[len(disk)-1]; last >= '0' && last <= '9' { // nvme0n1p1, mmcblk0p1
 		disk += "p"
@@ -27,7 +27,7 @@ func Device(disk string, number int) string {
 	return "/dev/" + disk + strconv.Itoa(number)
 }
 
-// Prepare makes a disk's partitions, formats those that are new, and returns their devices.
+// Prepare creates a disk's partitions, formats the new ones, and returns their devices.
 func Prepare(name string) (devices Partitions, err error) {
 	text, _ := os.ReadFile("/sys/class/block/" + name + "/queue/logical_block_size")
 	sector, err := strconv.Atoi(strings.TrimSpace(string(text)))
@@ -49,17 +49,18 @@ func Prepare(name string) (devices Partitions, err error) {
 	}
 	if t.changed {
 		if err := t.write(disk); err != nil {
-			return devices, fmt.Errorf("%s: its table of partitions cannot be written: %w", name, err)
+			return devices, fmt.Errorf("%s: cannot write the partition table: %w", name, err)
 		}
 		if err := unix.IoctlSetInt(int(disk.Fd()), unix.BLKRRPART, 0); err != nil {
-			return devices, fmt.Errorf("%s: the kernel does not read its table of partitions: %w", name, err)
+			return devices, fmt.Errorf("%s: the kernel cannot reread the partition table: %w", name, err)
 		}
 	}
 	return devices, errors.Join(refused, t.format(disk, name, &devices))
 }
 
-// format gives new partitions their file systems, then their names. Versions have one with few and large clusters, as on the
-// boot partition: it is made at once, and firmware loads from it as fast.
+// format creates the file systems of new partitions, and then gives the partitions their final names. Like the boot
+// partition, the one for versions uses a few large clusters, which are quick to create and quick for the firmware to
+// load.
 func (t *table) format(disk *os.File, name string, devices *Partitions) error {
 	for _, one := range []struct {
 		name   string
@@ -100,7 +101,7 @@ func await(device string) error {
 	}
 }
 
-// Run runs a program of the image. What it says is in the error.
+// Run runs a program in the image. If it fails, the error includes its output.
 func Run(program string, args ...string) error {
 	out, err := exec.Command("/sbin/"+program, args...).CombinedOutput()
 	if err != nil {
@@ -109,8 +110,8 @@ func Run(program string, args ...string) error {
 	return nil
 }
 
-// MountData checks the data partition, lets its file system grow to the partition's end, and mounts it. repaired is
-// what the check had to mend.
+// MountData checks the data partition, grows its file system to fill the partition, and mounts it. repaired describes
+// what the check repaired.
 func MountData(device, at string) (repaired string, err error) {
 	if repaired, err = check(device); err != nil {
 		return repaired, err
@@ -121,14 +122,14 @@ func MountData(device, at string) (repaired string, err error) {
 	return repaired, Mount(device, at, "ext4", unix.MS_NOATIME)
 }
 
-// check mends all that it can, since nobody can log in to do it. What is then wrong in the files themselves their own
-// checksums tell.
+// check repairs everything that it can, since an operator cannot log in to do so. The files' own checksums detect any
+// remaining damage.
 func check(device string) (repaired string, err error) {
-	const mended = 2 // the highest exit code that says so
-	if err = Run("e2fsck", "-p", device); exitCode(err) > mended {
+	const repairedMax = 2 // the highest exit code that means "repaired"
+	if err = Run("e2fsck", "-p", device); exitCode(err) > repairedMax {
 		err = Run("e2fsck", "-y", device)
 	}
-	if err == nil || exitCode(err) > mended {
+	if err == nil || exitCode(err) > repairedMax {
 		return "", err
 	}
 	return err.Error(), nil
@@ -148,13 +149,13 @@ func grow(device string) error {
 	if err != nil || uint64(size) < fs.size+growMin {
 		return err
 	}
-	if err := Run("e2fsck", "-f", "-p", device); exitCode(err) != 0 { // resize2fs wants it
+	if err := Run("e2fsck", "-f", "-p", device); exitCode(err) != 0 { // resize2fs requires a full check
 		return err
 	}
 	return Run("resize2fs", device)
 }
 
-// exitCode is a program's; one that cannot be started has a high one.
+// exitCode returns a program's exit code, or 127 if it could not be started.
 func exitCode(err error) int {
 	var exit *exec.ExitError
 	switch {
@@ -166,7 +167,7 @@ func exitCode(err error) int {
 	return 127
 }
 
-// Mount mounts a device at a folder, which it makes.
+// Mount mounts a device on a folder, which it creates if necessary.
 func Mount(device, at, kind string, flags uintptr) error {
 	if err := os.MkdirAll(at, 0o755); err != nil {
 		return err

@@ -23,7 +23,7 @@ func newDisk(t *testing.T, size int64) *os.File {
 	return f
 }
 
-// layOut does what Prepare does with a disk's table, and returns its partitions: name, begin and end in MiB.
+// layOut changes a disk's table as Prepare does, and returns each partition's name, start and end in MiB.
 func layOut(t *testing.T, f *os.File, formatted bool) string {
 	t.Helper()
 	d, err := readTable(f, 512)
@@ -57,7 +57,7 @@ func list(t *testing.T, f *os.File) string {
 	return text
 }
 
-// writeImage writes what an image begins with.
+// writeImage writes the start of an image to the disk.
 func writeImage(t *testing.T, f *os.File) {
 	t.Helper()
 	d := &table{sector: 512, size: 40 * mib, gpt: &gpt.Table{}}
@@ -68,7 +68,7 @@ func writeImage(t *testing.T, f *os.File) {
 	}
 }
 
-// TestFirstStart follows a disk from the image over its first starts to a larger disk, and to a new image.
+// TestFirstStart follows a disk from a fresh image through its first boots, an enlargement and a new image.
 func TestFirstStart(t *testing.T) {
 	f := newDisk(t, 2<<30)
 	writeImage(t, f)
@@ -84,7 +84,7 @@ func TestFirstStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	want(layOut(t, f, true), "panda 1-36; panda-later 64-320; panda-data 320-3071; ")
-	if err := f.Truncate(3<<30 + 10*mib); err != nil { // not worth it
+	if err := f.Truncate(3<<30 + 10*mib); err != nil { // too little to grow the partition
 		t.Fatal(err)
 	}
 	want(layOut(t, f, true), "panda 1-36; panda-later 64-320; panda-data 320-3071; ")
@@ -99,8 +99,8 @@ func TestFirstStart(t *testing.T) {
 	want(layOut(t, f, false), "panda 1-36; panda-later-new 64-320; panda-data 320-3081; ")
 }
 
-// TestStrangersDisk: one that is not empty and not ours is refused, an empty one has data only.
-func TestStrangersDisk(t *testing.T) {
+// A foreign disk is refused unless it is empty, and an empty disk gets only a data partition.
+func TestForeignDisk(t *testing.T) {
 	f := newDisk(t, 2<<30)
 	if got := layOut(t, f, false); got != "panda-data-new 1-2047; " {
 		t.Errorf("an empty disk gets %s", got)
@@ -127,7 +127,7 @@ func TestStrangersDisk(t *testing.T) {
 	}
 }
 
-// TestCutOffTable: of a table that was written half the other copy holds, and the first is made whole.
+// If the primary table is torn, the backup is used and the primary is rewritten.
 func TestCutOffTable(t *testing.T) {
 	f := newDisk(t, 2<<30)
 	want := layOut(t, f, true)
@@ -136,7 +136,7 @@ func TestCutOffTable(t *testing.T) {
 	}
 	d, err := readTable(f, 512)
 	if err != nil || !d.changed {
-		t.Fatalf("it is read with %v, and is to be written: %v", err, d != nil && d.changed)
+		t.Fatalf("read error %v, needs rewriting: %v", err, d != nil && d.changed)
 	}
 	if err := d.write(f); err != nil {
 		t.Fatal(err)
@@ -146,7 +146,7 @@ func TestCutOffTable(t *testing.T) {
 	}
 }
 
-// TestNeighbours: a partition that somebody made beside ours stays, and stops the data's from growing.
+// A foreign partition next to ours is kept, and limits the growth of the data partition.
 func TestNeighbours(t *testing.T) {
 	f := newDisk(t, 2<<30)
 	d := &table{sector: 512, size: 2 << 30, gpt: &gpt.Table{}}

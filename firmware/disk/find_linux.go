@@ -9,18 +9,18 @@ import (
 
 const blocksFolder = "/sys/block"
 
-// A known disk has partitions of ours.
+// A known disk is one that has panda's partitions.
 type known struct {
 	name        string
 	removable   bool
-	image, data bool // which; a data partition that is yet to be formatted does not count
+	image, data bool // which partitions it has; an unformatted data partition does not count
 }
 
-// look finds the known disks, in the order of their names.
-func look(blocks string) (list []known) {
-	partitions, _ := filepath.Glob(filepath.Join(blocks, "*/*/partition")) // the pattern is right
+// knownDisks returns the known disks, sorted by name.
+func knownDisks(blocks string) (list []known) {
+	partitions, _ := filepath.Glob(filepath.Join(blocks, "*/*/partition")) // the pattern is valid
 	for _, file := range partitions {
-		text, _ := os.ReadFile(filepath.Join(filepath.Dir(file), "uevent")) // a disk may have gone
+		text, _ := os.ReadFile(filepath.Join(filepath.Dir(file), "uevent")) // the disk may have disappeared
 		_, name, _ := strings.Cut(string(text), "\nPARTNAME=")
 		name, _, _ = strings.Cut(name, "\n")
 		if name != bootName && name != dataName {
@@ -37,9 +37,9 @@ func look(blocks string) (list []known) {
 	return list
 }
 
-// FindBoot returns the disk that has an image, as sda; "" as long as there is none. Of several it is one that is not
-// removable, if it can be, and one that has data already.
-func FindBoot() string { return findBoot(look(blocksFolder)) }
+// FindBoot returns the name of the disk that holds an image, such as sda, or "" if there is none yet. Among several, it
+// prefers a fixed disk, and then one that already has data.
+func FindBoot() string { return findBoot(knownDisks(blocksFolder)) }
 
 func findBoot(disks []known) string {
 	best, most := "", 0
@@ -58,14 +58,17 @@ func findBoot(disks []known) string {
 	return best
 }
 
-// FindData returns the disk that has the data, where settings name another one than that of the image. Names change when
-// disks come and go, and from start to start: where the named one has no data, and another one has, that is the one.
-func FindData(named, boot string) (string, error) { return findData(look(blocksFolder), named, boot) }
+// FindData returns the disk that holds the data when the settings name a disk other than the image's. Names can change
+// between boots and when disks are added or removed. If the named disk has no data and exactly one other has, FindData
+// returns that one.
+func FindData(named, boot string) (string, error) {
+	return findData(knownDisks(blocksFolder), named, boot)
+}
 
 func findData(disks []known, named, boot string) (string, error) {
 	var others []string
 	for _, d := range disks {
-		if d.name == named && d.data && named != boot { // that of the image has a partition, too, which is not used
+		if d.name == named && d.data && named != boot { // the image's disk also has a data partition, which is unused
 			return named, nil
 		}
 		if d.data && !d.image {
@@ -78,7 +81,7 @@ func findData(disks []known, named, boot string) (string, error) {
 	case 1:
 		return others[0], nil
 	}
-	return "", fmt.Errorf("%s has no data, and several others have: %s", named, strings.Join(others, ", "))
+	return "", fmt.Errorf("%s has no data partition, but several other disks do: %s", named, strings.Join(others, ", "))
 }
 
 // Exists reports whether the kernel knows a disk.

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// pretend makes a folder as the kernel's, from disks with the names of their partitions.
+// pretend builds a fake /sys/block from disks and the names of their partitions.
 func pretend(t *testing.T, disks map[string][]string) string {
 	t.Helper()
 	blocks := t.TempDir()
@@ -35,12 +35,12 @@ func pretend(t *testing.T, disks map[string][]string) string {
 }
 
 var (
-	fresh  = []string{bootName}                      // an image that was never started
-	served = []string{bootName, laterName, dataName} // one that was
+	fresh  = []string{bootName}                      // an image that has never booted
+	served = []string{bootName, laterName, dataName} // an image that has booted
 	data   = []string{dataName}
 )
 
-// TestTwoImages: a machine goes on with the disk that has its data.
+// With two images, the machine uses the disk that holds its data.
 func TestTwoImages(t *testing.T) {
 	for want, disks := range map[string]map[string][]string{
 		"":    {"sda": {"root"}},
@@ -48,28 +48,28 @@ func TestTwoImages(t *testing.T) {
 		"sdc": {"sda": data, "sdc": fresh, "usb": served},
 		"usb": {"sda": data, "usb": fresh},
 	} {
-		if got := findBoot(look(pretend(t, disks))); got != want {
-			t.Errorf("of %v it is %q, want %s", disks, got, want)
+		if got := findBoot(knownDisks(pretend(t, disks))); got != want {
+			t.Errorf("for %v got %q, want %s", disks, got, want)
 		}
 	}
 }
 
-// TestRenamedDisks: the data is found where it is, when disks have other names than at the start before.
+// The data is found even if the disks' names have changed since the previous boot.
 func TestRenamedDisks(t *testing.T) {
 	for _, one := range []struct {
 		disks      map[string][]string
 		boot, want string
 	}{
 		{map[string][]string{"sda": served, "sdb": data}, "sda", "sdb"},
-		{map[string][]string{"sda": served, "sdb": nil}, "sda", "sdb"},              // the first start
-		{map[string][]string{"sda": data, "sdb": served}, "sdb", "sda"},             // the two have changed places
-		{map[string][]string{"sda": served, "sdb": nil, "sdc": data}, "sda", "sdc"}, // a new one has come before it
-		{map[string][]string{"sda": served, "sdb": served}, "sda", "sdb"},           // it had an image before
-		{map[string][]string{"sdb": nil}, "", "sdb"},                                // over the network
+		{map[string][]string{"sda": served, "sdb": nil}, "sda", "sdb"},              // the first boot
+		{map[string][]string{"sda": data, "sdb": served}, "sdb", "sda"},             // the two disks have swapped names
+		{map[string][]string{"sda": served, "sdb": nil, "sdc": data}, "sda", "sdc"}, // a new disk has taken its name
+		{map[string][]string{"sda": served, "sdb": served}, "sda", "sdb"},           // the data disk held an image earlier
+		{map[string][]string{"sdb": nil}, "", "sdb"},                                // network boot
 		{map[string][]string{"sda": served, "sdb": nil, "sdc": data, "sdd": data}, "sda", ""},
 	} {
-		if got, err := findData(look(pretend(t, one.disks)), "sdb", one.boot); got != one.want || (err == nil) != (got != "") {
-			t.Errorf("of %v it is %q, %v; want %q", one.disks, got, err, one.want)
+		if got, err := findData(knownDisks(pretend(t, one.disks)), "sdb", one.boot); got != one.want || (err == nil) != (got != "") {
+			t.Errorf("for %v got %q, %v; want %q", one.disks, got, err, one.want)
 		}
 	}
 }

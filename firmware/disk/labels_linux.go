@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 )
 
-// labelPlaces are where file systems have their names, with what stands elsewhere if it is one of them.
+// labelPlaces lists where each file system stores its label, and the signature that identifies the file system.
 var labelPlaces = []struct {
 	kind          string
 	label, length int64
@@ -18,9 +18,9 @@ var labelPlaces = []struct {
 	{"vfat", 0x2b, 11, "FAT", 0x36},
 }
 
-// FindLabel looks for a file system by its name, in any case, on disks and their partitions.
+// FindLabel searches disks and partitions for a file system with the given label, ignoring case.
 func FindLabel(label string) (device, kind string) {
-	found, _ := filepath.Glob("/sys/class/block/*") // the pattern is right
+	found, _ := filepath.Glob("/sys/class/block/*") // the pattern is valid
 	for _, entry := range found {
 		device = "/dev/" + filepath.Base(entry)
 		f, err := os.Open(device)

@@ -15,30 +15,30 @@ import (
 const (
 	mib        = 1 << 20
 	laterBegin = 64 * mib
-	laterSize  = 256 * mib // several times a version, for those to come
+	laterSize  = 256 * mib // several times the size of a version, to allow for growth
 	dataBegin  = laterBegin + laterSize
 	diskMin    = 1 << 30
-	growMin    = 64 * mib // less is not worth a new table
+	growMin    = 64 * mib // growing by less is not worth rewriting the table
 
-	// Names of partitions, and of the data's file system.
+	// Names of the partitions. dataName is also the label of the data file system.
 	bootName  = "panda"
 	laterName = "panda-later"
 	dataName  = "panda-data"
-	newSuffix = "-new" // of one that is to be formatted
+	newSuffix = "-new" // marks a partition that has not been formatted yet
 )
 
-// extended is the kind of partition in which systemd-boot looks for versions, beside its own.
+// extended is the partition type (XBOOTLDR) that systemd-boot searches for versions, in addition to its own partition.
 const extended gpt.Type = "BC13C2FF-59E6-4262-A352-B275FD6F7172"
 
-// A table is a disk's, as it should be.
+// A table is a disk's partition table, including changes not yet written.
 type table struct {
 	gpt     *gpt.Table
 	sector  uint64
-	size    uint64 // of the disk, in bytes
+	size    uint64 // disk size in bytes
 	changed bool
 }
 
-// readTable reads a disk's table; of an empty disk it is an empty one.
+// readTable reads a disk's partition table. A blank disk gives an empty table.
 func readTable(disk *os.File, sector int) (*table, error) {
 	size, err := disk.Seek(0, io.SeekEnd)
 	if err != nil {
@@ -57,16 +57,16 @@ func readTable(disk *os.File, sector int) (*table, error) {
 		return t, nil
 	}
 	if err == nil {
-		if _, data := t.find(dataName); data != nil { // a power failure cut off the writing of the first copy, which alone the kernel reads
+		if _, data := t.find(dataName); data != nil { // a power failure tore the primary copy, the only one that the kernel reads
 			t.changed = true
 			return t, nil
 		}
-		err = errors.New("its table is damaged")
+		err = errors.New("its partition table is damaged")
 	}
-	return nil, fmt.Errorf("%s is in use, and has no partition of panda: it is left alone (%w)", disk.Name(), err)
+	return nil, fmt.Errorf("%s is in use and has no panda partition, so it is left alone (%w)", disk.Name(), err)
 }
 
-// find is a partition with its number, from 1; nil: there is none.
+// find returns a partition and its number, counted from 1, or nil if there is none.
 func (t *table) find(name string) (number int, p *gpt.Partition) {
 	for _, p := range t.gpt.Partitions {
 		if p.Type != gpt.Unused && strings.TrimSuffix(p.Name, newSuffix) == name {
@@ -76,10 +76,10 @@ func (t *table) find(name string) (number int, p *gpt.Partition) {
 	return 0, nil
 }
 
-// end is the last byte that a partition can have, and one.
+// end returns the offset just past the last byte that a partition may use.
 func (t *table) end() uint64 { return (t.size - mib) / mib * mib }
 
-// add makes a partition that is to be formatted, unless somebody else's is there.
+// add adds an unformatted partition. It fails if a foreign partition is in the way.
 func (t *table) add(name string, kind gpt.Type, begin, end uint64) error {
 	if _, p := t.find(name); p != nil || end > t.end() {
 		return nil
@@ -87,7 +87,7 @@ func (t *table) add(name string, kind gpt.Type, begin, end uint64) error {
 	number := 1
 	for _, p := range t.gpt.Partitions {
 		if p.Type != gpt.Unused && p.Start*t.sector < end && (p.End+1)*t.sector > begin {
-			return fmt.Errorf("partition %d is in use, where %s would be: it is left alone", p.Index, name)
+			return fmt.Errorf("partition %d occupies the place of %s, and is left alone", p.Index, name)
 		}
 		number = max(number, p.Index+1)
 	}
@@ -96,7 +96,7 @@ func (t *table) add(name string, kind gpt.Type, begin, end uint64) error {
 	return nil
 }
 
-// layOut adds the partitions that the disk has not, and lets the data's grow.
+// layOut adds the missing partitions, and grows the data partition.
 func (t *table) layOut(disk io.ReaderAt) (err error) {
 	begin := uint64(mib)
 	if _, boot := t.find(bootName); boot != nil {
@@ -109,7 +109,7 @@ func (t *table) layOut(disk io.ReaderAt) (err error) {
 		return err
 	}
 	if fs, err := readExt4(disk, int64(data.Start*t.sector)); err == nil && fs.label == dataName && data.Name != dataName {
-		data.Name, t.changed = dataName, true // of the image before, or of a start that was cut off
+		data.Name, t.changed = dataName, true // left by an earlier image or an interrupted boot
 	}
 	last := t.end()/t.sector - 1
 	for _, p := range t.gpt.Partitions {
@@ -123,18 +123,18 @@ func (t *table) layOut(disk io.ReaderAt) (err error) {
 	return err
 }
 
-// write puts the table onto the disk, at both of its ends.
+// write writes the table to both ends of the disk.
 func (t *table) write(disk *os.File) error {
 	for _, p := range t.gpt.Partitions {
 		p.Size = (p.End - p.Start + 1) * t.sector
 	}
-	// A new one, since a table that was read keeps the disk's old end.
+	// Build a new table, because one that was read remembers the disk's old size.
 	t.gpt = &gpt.Table{LogicalSectorSize: int(t.sector), PhysicalSectorSize: int(t.sector), GUID: t.gpt.GUID, ProtectiveMBR: true, Partitions: t.gpt.Partitions}
 	t.changed = false
 	return errors.Join(t.gpt.Write(disk, int64(t.size)), disk.Sync())
 }
 
-// ext4 is what a file system's first block says of it.
+// ext4 holds fields of an ext4 superblock.
 type ext4 struct {
 	label string
 	size  uint64
@@ -147,7 +147,7 @@ func readExt4(disk io.ReaderAt, at int64) (fs ext4, err error) {
 		return fs, err
 	}
 	if binary.LittleEndian.Uint16(b[magicAt:]) != 0xef53 {
-		return fs, errors.New("there is no ext4")
+		return fs, errors.New("no ext4 file system found")
 	}
 	fs.label = strings.TrimRight(string(b[labelAt:labelAt+16]), "\x00")
 	blocks := uint64(binary.LittleEndian.Uint32(b[4:])) | uint64(binary.LittleEndian.Uint32(b[highAt:]))<<32

@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/firmware/remote"
 )
 
-// TestBoots: from power on to clients of all protocols.
+// TestBoots powers the machine on, and connects with clients of all protocols.
 func TestBoots(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, 4<<30)
@@ -29,16 +29,16 @@ func TestBoots(t *testing.T) {
 	m.put("init.sql", "CREATE DATABASE IF NOT EXISTS shop;\nGRANT ALL ON shop.* TO 'app'@'%' IDENTIFIED BY 'secret';\n")
 	m.start()
 	answered := m.await(memcachePort, "set key 0 0 5\r\nvalue\r\nget key\r\n", "STORED\r\nVALUE key 0 5\r\nvalue\r\nEND\r\n")
-	used := m.processorTime() // which is the same however busy this host is
+	used := m.processorTime() // independent of this host's load
 	m.await(redisPort, "GET key\r\n", "$5\r\nvalue\r\n")
 	db, err := sql.Open("mysql", fmt.Sprintf("app:secret@tcp(%s)/shop?timeout=20s", m.ports[mysqlPort]))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	m.until(func() (problem string) { // the others do not wait for its new data directory
-		if greeting := talk(m.ports[mysqlPort], "", 5); !strings.HasSuffix(greeting, "\x00\x00\x00\n") { // a length, a number, the protocol's
-			return fmt.Sprintf("MySQL's clients are greeted by %q", greeting)
+	m.until(func() (problem string) { // the other protocols do not wait for MySQL's new data directory
+		if greeting := talk(m.ports[mysqlPort], "", 5); !strings.HasSuffix(greeting, "\x00\x00\x00\n") { // packet length, sequence number, protocol version
+			return fmt.Sprintf("MySQL's greeting is %q", greeting)
 		}
 		return ""
 	})
@@ -51,10 +51,10 @@ func TestBoots(t *testing.T) {
 	if err := db.QueryRow("SELECT a FROM t").Scan(&got); err != nil || got != "row" {
 		t.Errorf("MySQL's client reads %q, %v", got, err)
 	}
-	t.Logf("answered %s after power on, with %s of processors\n%s", answered.Round(100*time.Millisecond), used, m.log())
+	t.Logf("answered %s after power-on, using %s of CPU time\n%s", answered.Round(100*time.Millisecond), used, m.log())
 }
 
-// TestKeepsMachines: a new image does not take the place of one that has become a machine's disk.
+// Building an image does not overwrite one that has been used as a machine's disk.
 func TestKeepsMachines(t *testing.T) {
 	out := t.TempDir()
 	disk := filepath.Join(out, "panda.img")
@@ -62,13 +62,13 @@ func TestKeepsMachines(t *testing.T) {
 		t.Fatal(err)
 	}
 	said, err := exec.Command("sh", "image.sh", "no-panda", out).CombinedOutput()
-	if err == nil || !strings.Contains(string(said), "the disk of a machine") {
+	if err == nil || !strings.Contains(string(said), "used as a machine's disk") {
 		t.Errorf("%v %s", err, said)
 	}
 }
 
-// TestKilled: what was acknowledged is there after each of ten ends under load. The data is on a disk of its own, which has
-// another name whenever an empty one stands before it.
+// Acknowledged writes survive each of ten power failures under load. The data is on a separate disk, whose name changes
+// whenever an empty disk is attached before it.
 func TestKilled(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -76,7 +76,7 @@ func TestKilled(t *testing.T) {
 	m.put("machine.conf", "disk = vdb\nset = persist.fsync=always\nset = mysql.datadir=\n")
 	data, empty := m.disk("data"), m.disk("empty")
 	const ends = 10
-	last := 0 // that was acknowledged
+	last := 0 // the last acknowledged key
 	for end := range ends + 1 {
 		if end%2 == 0 {
 			m.start(data...)
@@ -86,7 +86,7 @@ func TestKilled(t *testing.T) {
 		m.await(memcachePort, "version\r\n", "VERSION ")
 		for n := range last {
 			if want := fmt.Sprintf("VALUE k%d 0 %d\r\n%d", n, len(fmt.Sprint(n)), n); !strings.HasPrefix(talk(m.ports[memcachePort], fmt.Sprintf("get k%d\r\n", n), len(want)), want) {
-				t.Fatalf("after %d ends k%d of %d is missing\n%s", end, n, last, m.log())
+				t.Fatalf("after %d power failures, k%d of %d is missing\n%s", end, n, last, m.log())
 			}
 		}
 		if end == ends {
@@ -98,7 +98,7 @@ func TestKilled(t *testing.T) {
 		}
 		reply := make([]byte, len("STORED\r\n"))
 		killed := make(chan struct{})
-		time.AfterFunc(time.Second, func() { // with a request on its way
+		time.AfterFunc(time.Second, func() { // while a request is in flight
 			m.kill()
 			close(killed)
 		})
@@ -113,10 +113,11 @@ func TestKilled(t *testing.T) {
 		c.Close()
 		<-killed
 	}
-	t.Logf("%d items outlived %d ends", last, ends)
+	t.Logf("%d items survived %d power failures", last, ends)
 }
 
-// TestUpdates: a version that serves stays, one that does not falls back by itself, a stranger's is refused.
+// A version that serves is kept, one that does not falls back automatically, and one with a foreign signature is
+// refused.
 func TestUpdates(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -136,17 +137,17 @@ func TestUpdates(t *testing.T) {
 		return string(b)
 	}
 	good := file("good")
-	if got := manage("update", strings.Replace(good, "signature ", "signature AAAA", 1)); !strings.Contains(got, "signature is of none") {
-		t.Errorf("a version that nobody has signed: %s", got)
+	if got := manage("update", strings.Replace(good, "signature ", "signature AAAA", 1)); !strings.Contains(got, "signature does not match") {
+		t.Errorf("an update with an invalid signature: %s", got)
 	}
-	// serves waits until the machine has restarted as often, and returns the version that then runs.
+	// serves waits until the machine has started the given number of times, and returns the running version.
 	serves := func(starts int) string {
 		t.Helper()
 		for began := time.Now(); strings.Count(m.log(), " serves, ") < starts; {
 			if time.Since(began) > bootTime {
-				t.Fatalf("it does not serve\n%s", m.log())
+				t.Fatalf("the machine does not serve\n%s", m.log())
 			}
-			<-time.After(200 * time.Millisecond) // nothing tells when the machine is up
+			<-time.After(200 * time.Millisecond) // there is no notification when the machine is up
 		}
 		m.await(memcachePort, "get key\r\n", "VALUE key 0 5\r\nvalue\r\nEND\r\n")
 		status := manage("status", "")
@@ -169,13 +170,13 @@ func TestUpdates(t *testing.T) {
 	if got := manage("update", file("bad")); !strings.Contains(got, "is installed") {
 		t.Fatal(got)
 	}
-	if now := serves(3); now != after || !strings.Contains(manage("status", ""), "did not come to serve") {
-		t.Errorf("%s runs, want %s, to which it falls back\n%s", now, after, m.log())
+	if now := serves(3); now != after || !strings.Contains(manage("status", ""), "failed to start") {
+		t.Errorf("%s is running, want the fallback %s\n%s", now, after, m.log())
 	}
 	t.Log(manage("status", ""))
 }
 
-// TestFullDisk: what is stored waits for room, and the rest goes on. The machine has its settings from a disk of NoCloud.
+// On a full disk, writes wait and everything else continues. The machine takes its settings from a NoCloud disk.
 func TestFullDisk(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -194,7 +195,7 @@ func TestFullDisk(t *testing.T) {
 		if err := c.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
 			t.Fatal(err)
 		}
-		// The same keys again and again, so that the log is what grows.
+		// Overwrite the same keys, so that only the log grows.
 		if _, err := fmt.Fprintf(c, "set big%d 0 0 %d\r\n%s\r\n", stored%1000, len(value), value); err != nil {
 			break
 		}
@@ -207,12 +208,12 @@ func TestFullDisk(t *testing.T) {
 	}
 	m.await(memcachePort, "get key\r\n", "VALUE key 0 5\r\nvalue\r\nEND\r\n")
 	if !strings.Contains(m.log(), "disk") {
-		t.Errorf("the log does not tell\n%s", m.log())
+		t.Errorf("the log does not mention the disk\n%s", m.log())
 	}
 	t.Logf("after %d MB the disk is full", stored/2)
 }
 
-// managed lets this test in, and returns what says words to the machine.
+// managed authorizes this test's key, and returns a function that sends commands to the machine.
 func (m *machine) managed() func(word, in string) string {
 	m.t.Helper()
 	key, err := remote.NewHostKey()

@@ -20,26 +20,26 @@ import (
 )
 
 const (
-	quickTime  = 45 * time.Second // what make test may wait
-	enoughTime = 75 * time.Second // of processors, with which a machine should have come to serve by then
+	quickTime  = 45 * time.Second // how long make test may wait
+	enoughTime = 75 * time.Second // CPU time within which a machine should be serving
 
-	bootTime = 15 * time.Minute // what software emulation may take, firmware included, while others use the processors
+	bootTime = 15 * time.Minute // limit for software emulation, including the firmware, on a busy host
 	firmware = "/usr/share/OVMF/OVMF_"
 
 	memcachePort, redisPort, mysqlPort, managePort = "11211", "6379", "3306", "22"
 )
 
-// A machine is one that QEMU emulates. It reaches nothing, and only this host reaches it.
+// A machine is a QEMU guest. It has no outbound network, and only this host can reach it.
 type machine struct {
 	t       *testing.T
 	folder  string
-	ports   map[string]string // the machine's to this host's addresses
+	ports   map[string]string // maps the guest's ports to addresses on this host
 	process *exec.Cmd
 	ended   sync.WaitGroup
 	began   time.Time
 }
 
-// imageFile is the image to boot: that of make image-test, or one that is packed quickly.
+// imageFile returns the image to boot: the one from make image-test, or one built with fast compression.
 func imageFile(t *testing.T) string {
 	t.Helper()
 	if name := os.Getenv("PANDA_IMAGE"); name != "" {
@@ -57,10 +57,10 @@ func imageFile(t *testing.T) string {
 		exec.Command("go", "build", "-o", panda, "../../appliance/cmd/panda"),
 		exec.Command("sh", "image.sh", panda, out),
 	} {
-		c.Env = append(os.Environ(), "IMAGE_KEY="+filepath.Join(out, "key"), "ZSTD_CLEVEL=3") // half a minute sooner
+		c.Env = append(os.Environ(), "IMAGE_KEY="+filepath.Join(out, "key"), "ZSTD_CLEVEL=3") // saves half a minute
 		text, err := c.CombinedOutput()
 		if c.ProcessState.ExitCode() == 69 {
-			t.Skip("skipped: Debian's packages cannot be had")
+			t.Skip("skipped: cannot download Debian's packages")
 		}
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", c, err, text)
@@ -69,7 +69,7 @@ func imageFile(t *testing.T) string {
 	return filepath.Join(out, "panda.img")
 }
 
-// newMachine makes one with a disk that begins with the image.
+// newMachine creates a machine whose disk starts with the image.
 func newMachine(t *testing.T, size int64) *machine {
 	t.Helper()
 	variables := firmware + "VARS_4M.fd"
@@ -96,7 +96,7 @@ func newMachine(t *testing.T, size int64) *machine {
 	return m
 }
 
-// put writes a file of the boot partition.
+// put writes a file to the boot partition.
 func (m *machine) put(name, text string) {
 	m.t.Helper()
 	c := exec.Command("mcopy", "-o", "-i", filepath.Join(m.folder, "disk")+"@@1M", "-", "::"+name)
@@ -106,7 +106,7 @@ func (m *machine) put(name, text string) {
 	}
 }
 
-// cloud makes a disk of NoCloud.
+// cloud creates a NoCloud disk.
 func (m *machine) cloud(user string) (file string) {
 	m.t.Helper()
 	file = filepath.Join(m.folder, "cloud")
@@ -121,7 +121,7 @@ func (m *machine) cloud(user string) (file string) {
 	return file
 }
 
-// disk makes an empty one, and returns what adds it to the machine.
+// disk creates an empty disk, and returns the QEMU arguments that attach it.
 func (m *machine) disk(name string) []string {
 	m.t.Helper()
 	file := filepath.Join(m.folder, name)
@@ -131,7 +131,7 @@ func (m *machine) disk(name string) []string {
 	return []string{"-drive", "if=none,id=" + name + ",format=raw,file=" + file, "-device", "virtio-blk-pci,drive=" + name}
 }
 
-// start turns it on.
+// start powers the machine on.
 func (m *machine) start(more ...string) {
 	m.t.Helper()
 	forwards := ""
@@ -139,7 +139,8 @@ func (m *machine) start(more ...string) {
 		forwards += ",hostfwd=tcp:" + outer + "-:" + inner
 	}
 	file := func(name string) string { return filepath.Join(m.folder, name) }
-	// Without erms and fsrm: where those are, the kernel copies by an instruction that is emulated byte by byte.
+	// Disable erms and fsrm, with which the kernel would copy memory using an instruction that is emulated byte by
+	// byte.
 	m.process = exec.Command("nice", append([]string{"-n", "10", "qemu-system-x86_64", // other tests go first
 		"-accel", "tcg,thread=multi", "-cpu", "max,-erms,-fsrm", "-M", "q35", "-m", "1024", "-smp", "2", "-nodefaults", "-display", "none",
 		"-drive", "if=pflash,format=raw,unit=0,readonly=on,file=" + firmware + "CODE_4M.fd", "-drive", "if=pflash,format=raw,unit=1,file=" + file("vars"),
@@ -160,31 +161,31 @@ func (m *machine) start(more ...string) {
 	})
 }
 
-// kill is a power failure.
+// kill simulates a power failure.
 func (m *machine) kill() {
 	if m.process != nil {
-		_ = m.process.Process.Kill() // it may have ended
+		_ = m.process.Process.Kill() // it may have exited
 		m.ended.Wait()
 	}
 }
 
 func (m *machine) log() string {
-	b, _ := os.ReadFile(filepath.Join(m.folder, "console")) // without one it has said nothing
+	b, _ := os.ReadFile(filepath.Join(m.folder, "console")) // a missing file means no output yet
 	return string(b)
 }
 
-// await asks until the answer is right, and returns how long the machine has run.
+// await repeats a request until the reply is right, and returns the machine's uptime.
 func (m *machine) await(port, request, want string) time.Duration {
 	m.t.Helper()
 	return m.until(func() (problem string) {
 		if got := talk(m.ports[port], request, len(want)); got != want {
-			return fmt.Sprintf("%q is answered %q", request, got)
+			return fmt.Sprintf("the reply to %q is %q", request, got)
 		}
 		return ""
 	})
 }
 
-// until tries until there is no problem, and returns how long the machine has run.
+// until retries until try reports no problem, and returns the machine's uptime.
 func (m *machine) until(try func() (problem string)) time.Duration {
 	m.t.Helper()
 	problem := ""
@@ -197,20 +198,20 @@ func (m *machine) until(try func() (problem string)) time.Duration {
 		}
 		if os.Getenv("PANDA_IMAGE") == "" && time.Since(m.began) > quickTime {
 			if used := m.processorTime(); used < enoughTime {
-				m.t.Skipf("skipped: others use the processors: in %s the machine had %s of them", quickTime, used)
+				m.t.Skipf("skipped: the host is busy: in %s the machine got %s of CPU time", quickTime, used)
 			}
 			break
 		}
-		<-time.After(50 * time.Millisecond) // nothing tells when the machine is up
+		<-time.After(50 * time.Millisecond) // there is no notification when the machine is up
 	}
 	m.t.Fatalf("%s; the console says\n%s", problem, m.log())
 	return 0
 }
 
-// processorTime is what the emulation has used.
+// processorTime returns the emulator's CPU time.
 func (m *machine) processorTime() time.Duration {
-	const userField, ticks = 11, 100                                         // of those after the name; a second has 100
-	b, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", m.process.Process.Pid)) // one that has ended has used none
+	const userField, ticks = 11, 100                                         // index among the fields after the name; ticks per second
+	b, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", m.process.Process.Pid)) // an exited process counts as zero
 	_, rest, _ := strings.Cut(string(b), ") ")
 	f := strings.Fields(rest)
 	if len(f) < userField+2 {
@@ -221,7 +222,7 @@ func (m *machine) processorTime() time.Duration {
 	return time.Duration(user+system) * time.Second / ticks
 }
 
-// talk returns what comes back; "" when nobody answers.
+// talk sends a request and returns the reply, or "" if there is none.
 func talk(address, request string, size int) string {
 	c, err := net.DialTimeout("tcp", address, time.Second)
 	if err != nil {
@@ -237,7 +238,7 @@ func talk(address, request string, size int) string {
 	return string(reply[:n])
 }
 
-// long are tests that make image-test runs, and CI does not.
+// long skips the test unless make image-test is running it. CI does not.
 func long(t *testing.T) {
 	t.Helper()
 	if os.Getenv("PANDA_IMAGE_LONG") == "" {

@@ -14,10 +14,10 @@ import (
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
-// CloudFiles are those of a NoCloud disk. "": it is not there.
+// CloudFiles holds the content of the files on a NoCloud disk. A missing file is "".
 type CloudFiles struct{ Meta, User, Network string }
 
-// configFile is what write_files has to name for its content to be the node's settings.
+// configFile is the path in write_files whose content becomes the node's settings.
 const configFile = "/etc/panda/panda.toml"
 
 type cloudMeta struct {
@@ -28,7 +28,7 @@ type cloudMeta struct {
 type cloudUser struct {
 	Hostname string   `yaml:"hostname"`
 	Keys     []string `yaml:"ssh_authorized_keys"`
-	User     any      `yaml:"user"` // the default one, if it is described
+	User     any      `yaml:"user"` // the default user, if it is described
 	Users    []any    `yaml:"users"`
 	NTP      struct {
 		Servers, Pools []string
@@ -64,7 +64,7 @@ func (s *Settings) cloudUser(text string) (err error) {
 		return err
 	}
 	if !bytes.HasPrefix(plain, []byte("#cloud-config")) {
-		return errors.New("only #cloud-config is read: there is no shell that could run a script")
+		return errors.New("only #cloud-config is supported, because there is no shell to run a script")
 	}
 	var user cloudUser
 	if err = yaml.Unmarshal(plain, &user); !isPartial(err) {
@@ -78,9 +78,9 @@ func (s *Settings) cloudUser(text string) (err error) {
 		fields, _ := u.(map[string]any)
 		keys := texts(fields["ssh_authorized_keys"])
 		_, sudo := fields["sudo"]
-		isDefault := i == 0 && !sudo // it may do everything, unless that is taken from it
+		isDefault := i == 0 && !sudo // the default user has full privileges unless sudo restricts them
 		if len(keys) > 0 && !isDefault && !isAdmin(fields) {
-			err = errors.Join(err, fmt.Errorf("users: the keys of %v are left out: elsewhere it would not manage the machine, without sudo", fields["name"]))
+			err = errors.Join(err, fmt.Errorf("users: the keys of %v are ignored, because that user lacks full sudo privileges", fields["name"]))
 			continue
 		}
 		s.Keys = append(s.Keys, keys...)
@@ -88,10 +88,10 @@ func (s *Settings) cloudUser(text string) (err error) {
 	s.NTP = append(user.NTP.Servers, user.NTP.Pools...)
 	for i, name := range slices.Sorted(maps.Keys(user.Rsyslog.Remotes)) {
 		if i > 0 {
-			err = errors.Join(err, fmt.Errorf("rsyslog: %s is left out: only one server gets the log", name))
+			err = errors.Join(err, fmt.Errorf("rsyslog: %s is ignored, because only one server is supported", name))
 			continue
 		}
-		err = errors.Join(err, s.give("syslog", rsyslogAddress(user.Rsyslog.Remotes[name])))
+		err = errors.Join(err, s.apply("syslog", rsyslogAddress(user.Rsyslog.Remotes[name])))
 	}
 	for _, f := range user.Files {
 		switch f.Encoding {
@@ -100,13 +100,13 @@ func (s *Settings) cloudUser(text string) (err error) {
 			b, e := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(f.Content), ""))
 			f.Content, err = string(b), errors.Join(err, e)
 		default:
-			err = errors.Join(err, fmt.Errorf("write_files: %s is left out: its encoding %s is not read", f.Path, f.Encoding))
+			err = errors.Join(err, fmt.Errorf("write_files: %s is ignored, because the encoding %s is not supported", f.Path, f.Encoding))
 			continue
 		}
 		if f.Path == configFile {
 			s.Config = f.Content
 		} else {
-			err = errors.Join(err, fmt.Errorf("write_files: %s is not written, only %s is read", f.Path, configFile))
+			err = errors.Join(err, fmt.Errorf("write_files: %s is ignored, because only %s is supported", f.Path, configFile))
 		}
 	}
 	more, e := File(strings.Join(user.Panda, "\n"))
@@ -127,22 +127,22 @@ func rsyslogAddress(target string) string {
 	return strings.TrimPrefix(address, "@")
 }
 
-// isAdmin reports whether cloud-init would make a user that may do everything. The default one, to whom keys at the top
-// belong, may.
+// isAdmin reports whether cloud-init would give the user full privileges. It is not needed for the default user, who
+// owns the top-level keys and has them implicitly.
 func isAdmin(user map[string]any) bool {
 	return user["name"] == "root" || slices.ContainsFunc(texts(user["sudo"]), func(rule string) bool {
-		// ALL=(ALL) NOPASSWD: ALL, and not a rule for some commands
+		// Accept "ALL=(ALL) NOPASSWD: ALL", but not a rule for specific commands.
 		return strings.HasSuffix(strings.TrimSpace(rule), "ALL") && !strings.ContainsAny(rule, "/!,")
 	})
 }
 
-// isPartial reports whether there is something to go on with: what is of another kind than expected is left out alone.
+// isPartial reports whether decoding produced a usable result. A type error drops only the affected value.
 func isPartial(err error) bool {
 	var kinds *yaml.TypeError
 	return err == nil || errors.As(err, &kinds)
 }
 
-// texts are the texts in whatever a value is: one, a list, a map of any.
+// texts returns all strings in a YAML value, which may be a string, a list or a map.
 func texts(v any) (list []string) {
 	switch v := v.(type) {
 	case string:
@@ -155,7 +155,7 @@ func texts(v any) (list []string) {
 		for _, one := range v {
 			list = append(list, texts(one)...)
 		}
-	case map[any]any: // names that are numbers
+	case map[any]any: // a map with numeric keys
 		for _, one := range v {
 			list = append(list, texts(one)...)
 		}

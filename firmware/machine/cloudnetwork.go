@@ -22,7 +22,7 @@ type cloudNetwork struct {
 	Other     map[string]any `yaml:",inline"`
 }
 
-// A cloudCard is a card of version 2.
+// A cloudCard is a network interface in version 2.
 type cloudCard struct {
 	Match struct {
 		MAC string `yaml:"macaddress"`
@@ -40,7 +40,7 @@ type cloudCard struct {
 // A cloudPart is an entry of version 1: a card, a name server or a route.
 type cloudPart struct {
 	Type, Name string
-	Address    any    // of a name server
+	Address    any    // address of a name server
 	MAC        string `yaml:"mac_address"`
 	MTU        string
 	Subnets    []struct {
@@ -51,7 +51,7 @@ type cloudPart struct {
 	Route cloudRoute `yaml:",inline"`
 }
 
-// A cloudRoute has the spellings of both versions.
+// A cloudRoute has the route fields of both versions.
 type cloudRoute struct {
 	To, Via                                        string
 	Destination, Network, Netmask, Prefix, Gateway string
@@ -77,7 +77,7 @@ func (s *Settings) cloudNetwork(text string) error {
 	}
 	r.reportKeys(n.Other)
 	if len(n.Ethernets) > 1 {
-		return errors.Join(r.err, errors.New("it has several cards, of which none is set up: name one, and its addresses, in machine.conf"))
+		return errors.Join(r.err, errors.New("several interfaces are listed, so none is configured; name one card and its addresses in machine.conf"))
 	}
 	for name, card := range n.Ethernets {
 		r.readCard(name, card)
@@ -89,16 +89,16 @@ func (s *Settings) cloudNetwork(text string) error {
 func (r *networkReader) set(name string, values ...string) {
 	for _, v := range values {
 		if v != "" {
-			r.err = errors.Join(r.err, r.settings.give(name, v))
+			r.err = errors.Join(r.err, r.settings.apply(name, v))
 		}
 	}
 }
 
-// reportKeys names the keys that have no effect here, unless they are switched off.
+// reportKeys reports the keys that have no effect here, unless they are set to false.
 func (r *networkReader) reportKeys(other map[string]any) {
 	for _, key := range slices.Sorted(maps.Keys(other)) {
 		if !slices.Contains(harmlessKeys, key) && other[key] != false {
-			r.err = errors.Join(r.err, fmt.Errorf("%s is left out", key))
+			r.err = errors.Join(r.err, fmt.Errorf("%s is ignored", key))
 		}
 	}
 }
@@ -131,7 +131,7 @@ func (r *networkReader) readParts(parts []cloudPart) {
 				case "dhcp", "dhcp4":
 					r.settings.DHCP = true
 				case "dhcp6", "ipv6_dhcpv6-stateful":
-					r.err = errors.Join(r.err, fmt.Errorf("subnet %s is left out", subnet.Type))
+					r.err = errors.Join(r.err, fmt.Errorf("subnet %s is ignored", subnet.Type))
 				}
 				r.set("ip", withLength(subnet.Address, subnet.Netmask))
 				r.set("gateway", subnet.Gateway)
@@ -139,7 +139,7 @@ func (r *networkReader) readParts(parts []cloudPart) {
 				r.set("dns", texts(subnet.DNS)...)
 			}
 		default:
-			r.err = errors.Join(r.err, fmt.Errorf("%s %s is left out", part.Type, part.Name))
+			r.err = errors.Join(r.err, fmt.Errorf("%s %s is ignored", part.Type, part.Name))
 		}
 	}
 }
@@ -162,8 +162,8 @@ func (r *networkReader) readRoutes(routes ...cloudRoute) {
 	}
 }
 
-// cardName is the hardware address, or else the name if it is one of the kernel's. Those that udev gives elsewhere, as
-// enp1s0, no card has here, and "" is the first that has a link.
+// cardName returns the hardware address, or else the name if it is a kernel name such as eth0. Names that udev assigns,
+// such as enp1s0, do not exist here. For those it returns "", which selects the first card with a link.
 func cardName(address, name string) string {
 	if address == "" && strings.HasPrefix(name, "eth") {
 		return name

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// text is Settings as one line, without what is empty.
+// text formats the nonempty fields of Settings as one line.
 func text(s Settings) string {
 	var parts []string
 	for _, p := range []struct {
@@ -40,21 +40,21 @@ func TestLine(t *testing.T) {
 	s, err := Line(`quiet panda.ip=10.0.0.5/24,2001:db8::5/64 panda.gateway=10.0.0.1 root=/dev/x panda.set=memory.limit=8GB panda.set=loops=2 "panda.key=ssh-ed25519 AAAA me"` + "\n")
 	check(t, s, err, "ip=[10.0.0.5/24 2001:db8::5/64]; gateway=[10.0.0.1]; key=[ssh-ed25519 AAAA me]; set=[memory.limit=8GB loops=2]", "")
 	s, err = Line("panda.ip=10.0.0.5 panda.dns=10.0.0.1 panda.else=1")
-	check(t, s, err, "dns=[10.0.0.1]", `ip "10.0.0.5": it wants an address with its network's length`)
+	check(t, s, err, "dns=[10.0.0.1]", `ip "10.0.0.5": expected an address with a prefix length`)
 }
 
 func TestFile(t *testing.T) {
 	s, err := File("\ufeff# a comment\r\n\r\n HostName = cache1\r\nsyslog=10.0.0.9\nsyslog = [2001:db8::9]:1514\nkey = ssh-ed25519 AAAA me # home\ndisk=/dev/sdb\nntp=a, b:1\n")
 	check(t, s, err, "hostname=cache1; ntp=[a b:1]; syslog=[2001:db8::9]:1514; disk=sdb; key=[ssh-ed25519 AAAA me # home]", "")
 	s, err = File("ip\nhostname = x\nset = loops\n")
-	check(t, s, err, "hostname=x", "line 1: ip: it has no value\nline 3: set")
+	check(t, s, err, "hostname=x", "line 1: ip: the value is missing\nline 3: set")
 }
 
 func TestComments(t *testing.T) {
 	s, err := File("disk = sdb # data\nset = loops=2\t# two\nhostname = a#b\nroute = 10.1.2.3/16  via 10.0.0.1, 10.2.0.0/16 #two\n")
 	check(t, s, err, "hostname=a#b; route=[{10.1.0.0/16 10.0.0.1} {10.2.0.0/16 invalid IP}]; disk=sdb; set=[loops=2]", "")
 	s, err = File("ntp = 10.0.0.1   time servers; without, those that DHCP names\nmtu = 9000\n")
-	check(t, s, err, "mtu=9000", "line 1: ntp \"10.0.0.1   time servers; without, those that DHCP names\": a value is one word")
+	check(t, s, err, "mtu=9000", "line 1: ntp \"10.0.0.1   time servers; without, those that DHCP names\": a value must be one word")
 }
 
 // TestShippedExamples removes the # from each example in the image's machine.conf.
@@ -69,7 +69,7 @@ func TestShippedExamples(t *testing.T) {
 		"dns=[10.0.0.1]; ntp=[10.0.0.1]; syslog=10.0.0.9:514; disk=nvme1n1; set=[memory.limit=8GB]", "")
 }
 
-// TestCloudNetworkLosesNothing: each key of a network-config is applied or reported.
+// Each key of a network-config is either applied or reported.
 func TestCloudNetworkLosesNothing(t *testing.T) {
 	s, err := Cloud(CloudFiles{User: "#cloud-config\nrsyslog: {remotes: {a: 'daemon.* @@logs:1514'}}\n", Network: `network:
   version: 2
@@ -84,7 +84,7 @@ func TestCloudNetworkLosesNothing(t *testing.T) {
   vlans:
     vlan7: {id: 7, link: eth0}
 `})
-	check(t, s, err, "card=eth0; ip=[10.0.0.5/24]; dhcp=true; route=[{10.1.0.0/16 10.0.0.2} {10.2.0.1/32 invalid IP}]; mtu=1450; syslog=tcp://logs:1514", "network-config: vlans is left out")
+	check(t, s, err, "card=eth0; ip=[10.0.0.5/24]; dhcp=true; route=[{10.1.0.0/16 10.0.0.2} {10.2.0.1/32 invalid IP}]; mtu=1450; syslog=tcp://logs:1514", "network-config: vlans is ignored")
 	s, err = Cloud(CloudFiles{Network: `version: 1
 config:
   - type: physical
@@ -101,7 +101,7 @@ config:
 	check(t, s, err, "card=eth0; ip=[10.0.0.5/24]; dhcp=true; gateway=[10.0.0.1]; route=[{10.1.0.0/16 10.0.0.2} {10.3.0.0/16 10.0.0.3}]; mtu=9000", "")
 }
 
-// TestWindows: files as Notepad and PowerShell save them.
+// TestWindows parses files as Notepad and PowerShell save them.
 func TestWindows(t *testing.T) {
 	wide := "\xff\xfe"
 	for _, c := range "hostname = a\r\nkey = k\r\n" {
@@ -148,10 +148,10 @@ config:
     subnets: [{type: static, address: 10.0.0.5, netmask: 255.255.255.0, gateway: 10.0.0.1}]
   - {type: nameserver, address: [10.0.0.2]}
 `})
-	check(t, s, err, "card=52:54:00:12:34:56; ip=[10.0.0.5/24]; gateway=[10.0.0.1]; dns=[10.0.0.2]", "only #cloud-config is read")
+	check(t, s, err, "card=52:54:00:12:34:56; ip=[10.0.0.5/24]; gateway=[10.0.0.1]; dns=[10.0.0.2]", "only #cloud-config is supported")
 }
 
-// TestCloudOfOthers: what is known goes on, whatever stands beside it.
+// Supported keys are applied even if unsupported or invalid ones are present.
 func TestCloudOfOthers(t *testing.T) {
 	s, err := Cloud(CloudFiles{
 		Meta:    "public-keys:\n  0: {openssh-key: ssh-ed25519 AAAA a}\n",
@@ -161,7 +161,7 @@ func TestCloudOfOthers(t *testing.T) {
 	check(t, s, err, "ip=[10.0.0.5/24]; key=[ssh-ed25519 AAAA a ssh-ed25519 AAAA b]; config=loops = 2", "user-data: yaml: unmarshal errors")
 }
 
-// TestCloudUsers: whoever could not manage another machine does not manage this one.
+// A user who would not be an administrator under cloud-init is not one here either.
 func TestCloudUsers(t *testing.T) {
 	s, err := Cloud(CloudFiles{User: `#cloud-config
 user: {name: admin, ssh_authorized_keys: [default]}
@@ -173,15 +173,15 @@ users:
   - {name: d, sudo: "ALL=(root) NOPASSWD: /usr/bin/systemctl restart nginx", ssh_authorized_keys: [d]}
   - {name: e, sudo: "ALL=(ALL:ALL) NOPASSWD:ALL", ssh_authorized_keys: [e]}
 `})
-	check(t, s, err, "key=[default root a e]", "the keys of b are left out")
+	check(t, s, err, "key=[default root a e]", "the keys of b are ignored")
 	s, err = Cloud(CloudFiles{User: "#cloud-config\nuser: {name: f, sudo: false, ssh_authorized_keys: [f]}\n"})
-	check(t, s, err, "", "the keys of f are left out")
+	check(t, s, err, "", "the keys of f are ignored")
 }
 
 func FuzzSettings(f *testing.F) {
 	f.Add("panda.ip=1.2.3.4/5 \"panda.key=a b\"", "#cloud-config\npanda: [a]\n")
 	f.Fuzz(func(t *testing.T, line, yaml string) {
-		a, _ := Line(line) // no text may do harm
+		a, _ := Line(line) // no input may cause a panic
 		b, _ := File(line)
 		c, _ := Cloud(CloudFiles{Meta: yaml, User: "#cloud-config\n" + yaml, Network: yaml})
 		_ = a.Over(b).Over(c)

@@ -13,22 +13,22 @@ import (
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
-// Settings are what a machine is told. What is empty was not told.
+// Settings is a machine's configuration. An empty field is not set.
 type Settings struct {
 	Hostname  string
-	Card      string         // name or hardware address of the network card; "": the first that has a link
-	Addresses []netip.Prefix // none: by DHCP, and by the routers' advertisements
-	DHCP      bool           // ask for an address even if Addresses has some
+	Card      string         // name or hardware address of the network card; "" for the first with a link
+	Addresses []netip.Prefix // if empty, DHCP and router advertisements are used
+	DHCP      bool           // use DHCP even if Addresses is not empty
 	Gateways  []netip.Addr
 	Routes    []Route
-	MTU       int // 0: the one that DHCP names, or the card's own
+	MTU       int // 0 for the value from DHCP, or the card's default
 	DNS       []netip.Addr
 	NTP       []string // time servers, each host or host:port
-	Syslog    string   // host:port that gets the log by UDP, or tcp://host:port
-	Disk      string   // that has the data: a name as sda; "": the one that the machine started from; "none"
-	Keys      []string // of those who may manage the machine, as in authorized_keys
+	Syslog    string   // the log server: host:port for UDP, or tcp://host:port
+	Disk      string   // the data disk: a name such as sda, "" for the boot disk, or "none"
+	Keys      []string // the administrators' keys, as lines of authorized_keys
 	Set       []string // settings of `panda serve`, NAME=VALUE
-	Config    string   // a panda.toml
+	Config    string   // content of a panda.toml
 }
 
 // A Route leads to a network through a router, or directly over the card if Via is not valid.
@@ -40,7 +40,7 @@ type Route struct {
 // The smallest MTU that IPv4 allows, and the largest that a DHCP option can hold.
 const mtuMin, mtuMax = 68, 65535
 
-// names are the words of the file and, after "panda.", of the command line.
+// names maps each setting's name to its setter. On the kernel's command line the names have the prefix "panda.".
 var names = map[string]func(s *Settings, value string) error{
 	"hostname": func(s *Settings, v string) error { s.Hostname = v; return nil },
 	"card":     func(s *Settings, v string) error { s.Card = v; return nil },
@@ -63,7 +63,7 @@ func (s *Settings) addAddress(value string) error {
 	}
 	p, err := netip.ParsePrefix(value)
 	if err != nil {
-		return errors.New("it wants an address with its network's length, as 10.0.0.5/24")
+		return errors.New("expected an address with a prefix length, such as 10.0.0.5/24")
 	}
 	s.Addresses = append(s.Addresses, p)
 	return nil
@@ -76,7 +76,7 @@ func (s *Settings) addRoute(value string) (err error) {
 		r.Via, err = netip.ParseAddr(via)
 	}
 	if err != nil {
-		return errors.New("it wants a network and its router, as 10.1.0.0/16 via 10.0.0.1")
+		return errors.New("expected a network and its router, such as 10.1.0.0/16 via 10.0.0.1")
 	}
 	r.To = r.To.Masked()
 	s.Routes = append(s.Routes, r)
@@ -86,7 +86,7 @@ func (s *Settings) addRoute(value string) (err error) {
 func (s *Settings) setMTU(value string) error {
 	n, err := strconv.Atoi(value)
 	if err != nil || n < mtuMin || n > mtuMax {
-		return fmt.Errorf("it wants a number from %d to %d", mtuMin, mtuMax)
+		return fmt.Errorf("expected a number from %d to %d", mtuMin, mtuMax)
 	}
 	s.MTU = n
 	return nil
@@ -95,7 +95,7 @@ func (s *Settings) setMTU(value string) error {
 func addAddr(to *[]netip.Addr, value string) error {
 	a, err := netip.ParseAddr(value)
 	if err != nil {
-		return errors.New("it wants an address, as 10.0.0.1")
+		return errors.New("expected an address, such as 10.0.0.1")
 	}
 	*to = append(*to, a)
 	return nil
@@ -113,27 +113,27 @@ func (s *Settings) setSyslog(value string) error {
 
 func (s *Settings) addSetting(value string) error {
 	if name, _, ok := strings.Cut(value, "="); !ok || name == "" {
-		return errors.New("it wants NAME=VALUE")
+		return errors.New("expected NAME=VALUE")
 	}
 	s.Set = append(s.Set, value)
 	return nil
 }
 
-// give sets one value, or several with commas between where a name has a list of addresses.
-func (s *Settings) give(name, value string) error {
+// apply sets one setting. Except for key and set, the value may be a comma-separated list.
+func (s *Settings) apply(name, value string) error {
 	set := names[name]
 	if set == nil {
 		return fmt.Errorf("unknown setting %q", name)
 	}
 	if value == "" {
-		return fmt.Errorf("%s: it has no value", name)
+		return fmt.Errorf("%s: the value is missing", name)
 	}
 	values := []string{value}
 	if name != "key" && name != "set" {
 		values = strings.Split(value, ",")
 		for _, v := range values {
 			if name != "route" && len(strings.Fields(v)) > 1 {
-				return fmt.Errorf("%s %q: a value is one word; a comment begins with #", name, value)
+				return fmt.Errorf("%s %q: a value must be one word; a comment begins with #", name, value)
 			}
 		}
 	}
@@ -146,8 +146,8 @@ func (s *Settings) give(name, value string) error {
 	return err
 }
 
-// Line reads the kernel's command line, where panda.ip=10.0.0.5/24 is what "ip = 10.0.0.5/24" is in the file.
-// A value with blanks stands in quotes.
+// Line parses the kernel's command line, where panda.ip=10.0.0.5/24 corresponds to "ip = 10.0.0.5/24" in the file. A
+// value with spaces must be quoted.
 func Line(line string) (s Settings, err error) {
 	quoted := false
 	words := strings.FieldsFunc(line, func(c rune) bool {
@@ -159,7 +159,7 @@ func Line(line string) (s Settings, err error) {
 	for _, word := range words {
 		name, value, _ := strings.Cut(strings.ReplaceAll(word, `"`, ""), "=")
 		if name, ok := strings.CutPrefix(name, "panda."); ok {
-			err = errors.Join(err, s.give(name, value))
+			err = errors.Join(err, s.apply(name, value))
 		}
 	}
 	return s, err
@@ -182,14 +182,14 @@ func File(text string) (s Settings, err error) {
 		if name = strings.ToLower(strings.TrimSpace(name)); name != "key" {
 			value = comment.ReplaceAllString(value, "")
 		}
-		if e := s.give(name, strings.TrimSpace(value)); e != nil {
+		if e := s.apply(name, strings.TrimSpace(value)); e != nil {
 			err = errors.Join(err, fmt.Errorf("line %d: %w", number, e))
 		}
 	}
 	return s, err
 }
 
-// Over is s with what under has and s has not.
+// Over returns s, with its unset fields taken from under.
 func (s Settings) Over(under Settings) Settings {
 	for _, v := range []struct{ have, other *string }{
 		{&s.Hostname, &under.Hostname}, {&s.Card, &under.Card}, {&s.Syslog, &under.Syslog}, {&s.Disk, &under.Disk}, {&s.Config, &under.Config},
@@ -215,6 +215,6 @@ func (s Settings) Over(under Settings) Settings {
 		s.NTP = under.NTP
 	}
 	s.Keys = append(under.Keys[:len(under.Keys):len(under.Keys)], s.Keys...)
-	s.Set = append(under.Set[:len(under.Set):len(under.Set)], s.Set...) // the last one of a name holds
+	s.Set = append(under.Set[:len(under.Set):len(under.Set)], s.Set...) // the last value of a name wins
 	return s
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// timeServer answers with a time that is off.
+// timeServer starts an NTP server whose clock is off by the given duration.
 func timeServer(t *testing.T, off time.Duration) (address string) {
 	t.Helper()
 	c, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -25,8 +25,8 @@ func timeServer(t *testing.T, off time.Duration) (address string) {
 			}
 			const since1900 = 2208988800
 			answer := make([]byte, 48)
-			answer[0], answer[1] = 4<<3|4, 1 // version 4, a server; next to a clock
-			copy(answer[24:], b[40:48])      // when it was asked
+			answer[0], answer[1] = 4<<3|4, 1 // version 4, server mode; stratum 1
+			copy(answer[24:], b[40:48])      // the origin timestamp
 			now := time.Now().Add(off)
 			for _, at := range []int{16, 32, 40} {
 				binary.BigEndian.PutUint32(answer[at:], uint32(now.Unix()+since1900))
@@ -40,7 +40,7 @@ func timeServer(t *testing.T, off time.Duration) (address string) {
 	return c.LocalAddr().String()
 }
 
-// TestClock: a clock that is far off is set, another one drifts; a server that does not answer is passed over.
+// A large offset steps the clock, and a small one slews it. A server that does not answer is skipped.
 func TestClock(t *testing.T) {
 	silent, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {

@@ -23,21 +23,21 @@ const (
 	renewMin = time.Minute
 )
 
-// Tests have others.
+// Tests override these.
 var (
 	resolverFile = "/etc/resolv.conf"
 	hostsFile    = "/etc/hosts"
-	cardPatience = 30 * time.Second // drivers, and switches that first look for loops
+	cardPatience = 30 * time.Second // allows for slow drivers, and for switches that run spanning tree first
 )
 
-// Connect brings up loopback and a card, and keeps its address until the context ends. What changes is told, with
-// the time servers that the network has.
-func Connect(ctx context.Context, s machine.Settings, tell func(text string, timeServers []string)) error {
+// Connect brings up loopback and one network card, and maintains the card's address until the context ends. It reports
+// each change to notify, together with the time servers that DHCP names.
+func Connect(ctx context.Context, s machine.Settings, notify func(text string, timeServers []string)) error {
 	lo, err := netlink.LinkByName("lo")
 	if err != nil {
 		return err
 	}
-	// Without the file a name server would be asked who localhost is: for ssh -L, and whether a client of MySQL's is that.
+	// Without this file, lookups of localhost for ssh -L and for MySQL's host checks would go to a name server.
 	if err := errors.Join(netlink.LinkSetUp(lo), os.WriteFile(hostsFile, []byte("127.0.0.1 localhost\n::1 localhost\n"), 0o644)); err != nil {
 		return err
 	}
@@ -54,20 +54,20 @@ func Connect(ctx context.Context, s machine.Settings, tell func(text string, tim
 	}
 	if len(s.Addresses) > 0 {
 		err = errors.Join(err, setRoutes(card, s.Routes, s.Gateways))
-		tell(fmt.Sprintf("%s has %v", card.Attrs().Name, s.Addresses), nil)
+		notify(fmt.Sprintf("%s has %v", card.Attrs().Name, s.Addresses), nil)
 		if !s.DHCP {
 			return err
 		}
 	}
 	if err != nil {
-		tell(err.Error(), nil)
+		notify(err.Error(), nil)
 	}
-	return keepLease(ctx, card, s, tell)
+	return keepLease(ctx, card, s, notify)
 }
 
-// findCard waits for the card with a name or a hardware address; without one, for the first that has a link: after a
-// power failure switches may come up long after the machine. Only one that has no other beside it is taken without. All
-// are up meanwhile, since one that is down has no link.
+// findCard waits for the card with the given name or hardware address. If wanted is empty, it waits for the first card
+// with a link, since switches may start long after the machine when power returns. A card without a link is chosen only
+// if it is the only one. All candidates are brought up, because a card that is down shows no link.
 func findCard(ctx context.Context, wanted string) (netlink.Link, error) {
 	for began := time.Now(); ctx.Err() == nil; {
 		links, err := netlink.LinkList()
@@ -103,9 +103,9 @@ func findCard(ctx context.Context, wanted string) (netlink.Link, error) {
 			case cards == 1:
 				return any, nil
 			case len(others) > 0:
-				return nil, fmt.Errorf("no card is %s: there are %s", wanted, strings.Join(others, ", "))
+				return nil, fmt.Errorf("no card matches %s; the cards are %s", wanted, strings.Join(others, ", "))
 			case cards == 0:
-				return nil, errors.Join(errors.New("there is no network card that the image has a driver for"), err)
+				return nil, errors.Join(errors.New("the image has no driver for any network card in this machine"), err)
 			}
 		}
 		pause(ctx, 20*time.Millisecond)
@@ -113,7 +113,7 @@ func findCard(ctx context.Context, wanted string) (netlink.Link, error) {
 	return nil, ctx.Err()
 }
 
-const rawRunning = 0x40 // IFF_RUNNING: there is somebody at the cable's other end
+const rawRunning = 0x40 // IFF_RUNNING: the card has a link
 
 func pause(ctx context.Context, d time.Duration) {
 	select {
@@ -133,7 +133,7 @@ func setAddress(card netlink.Link, a netip.Prefix, valid time.Duration) error {
 	return nil
 }
 
-const flagNoDAD = 0x02 // IFA_F_NODAD: the address is used at once
+const flagNoDAD = 0x02 // IFA_F_NODAD: the address is usable immediately
 
 // setMTU leaves the card as it is if mtu is 0.
 func setMTU(card netlink.Link, mtu int) error {
@@ -181,9 +181,9 @@ func resolve(servers []netip.Addr) error {
 	return os.WriteFile(resolverFile, []byte(text), 0o644)
 }
 
-// keepLease asks for an address until there is one, then for the same again. One that is not given again ends
-// in the kernel, when its time is over.
-func keepLease(ctx context.Context, card netlink.Link, s machine.Settings, tell func(string, []string)) error {
+// keepLease requests an address until it gets one, and then keeps renewing it. If renewal fails, the kernel removes the
+// address when the lease expires.
+func keepLease(ctx context.Context, card netlink.Link, s machine.Settings, notify func(string, []string)) error {
 	client, err := nclient4.New(card.Attrs().Name, nclient4.WithTimeout(askEvery), nclient4.WithRetry(1))
 	if err != nil {
 		return err
@@ -194,7 +194,7 @@ func keepLease(ctx context.Context, card netlink.Link, s machine.Settings, tell 
 		l, err := client.Request(ctx, requestOptions(s.Hostname)...)
 		if err != nil {
 			if !silent {
-				tell(fmt.Sprintf("%s: no address by DHCP yet (%v)", card.Attrs().Name, err), nil)
+				notify(fmt.Sprintf("%s: no address by DHCP yet (%v)", card.Attrs().Name, err), nil)
 			}
 			silent = true
 			pause(ctx, askEvery)
@@ -203,11 +203,11 @@ func keepLease(ctx context.Context, card netlink.Link, s machine.Settings, tell 
 		valid := l.ACK.IPAddressLeaseTime(time.Hour)
 		text, err := takeLease(card, l.ACK, s, valid)
 		if text != had && text != "" {
-			tell(text, addresses(l.ACK.NTPServers()))
+			notify(text, addresses(l.ACK.NTPServers()))
 			had = text
 		}
-		if err != nil { // the next one may be whole: the machine is not left without an address
-			tell(err.Error(), nil)
+		if err != nil { // request a new lease soon, so that the machine is not left without an address
+			notify(err.Error(), nil)
 			valid = 0
 		}
 		silent = false

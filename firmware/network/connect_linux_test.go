@@ -20,10 +20,10 @@ import (
 	"github.com/pandabeardb/panda/firmware/machine"
 )
 
-const inside = "PANDA_TEST_NETWORK" // is set in the process that has a network of its own
+const inside = "PANDA_TEST_NETWORK" // set in the process that has its own network namespace
 
-// TestConnect has two cards with a cable between them, in a network of its own: a DHCP server at one, the machine at
-// the other.
+// TestConnect creates a veth pair in its own network namespace, with a DHCP server at one end and the machine at the
+// other.
 func TestConnect(t *testing.T) {
 	if os.Getenv(inside) == "" {
 		c := exec.Command(os.Args[0], "-test.run=^TestConnect$", "-test.v")
@@ -31,7 +31,7 @@ func TestConnect(t *testing.T) {
 		c.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 		out, err := c.CombinedOutput()
 		if os.IsPermission(err) {
-			t.Skip("skipped: a network of its own needs root: ", err)
+			t.Skip("skipped: a network namespace needs root: ", err)
 		}
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -53,8 +53,8 @@ func TestConnect(t *testing.T) {
 	cardPatience = 0
 	_, err := findCard(t.Context(), "enp3s0")
 	cardPatience = patience
-	if err == nil || !strings.Contains(err.Error(), "no card is enp3s0: there are") || !strings.Contains(err.Error(), "near ") {
-		t.Errorf("a card that another system calls so: %v", err)
+	if err == nil || !strings.Contains(err.Error(), "no card matches enp3s0; the cards are") || !strings.Contains(err.Error(), "near ") {
+		t.Errorf("a card with a udev name: %v", err)
 	}
 	server, err := server4.NewServer("far", &net.UDPAddr{Port: 67}, giveAddress(t))
 	if err != nil {
@@ -63,9 +63,9 @@ func TestConnect(t *testing.T) {
 	go func() { _ = server.Serve() }() // until it is closed
 	defer server.Close()
 
-	told, timeServers := connect(t, machine.Settings{Card: "near"})
-	if told != "near has 10.9.0.7/24 by DHCP" || !slices.Equal(timeServers, []string{"10.9.0.1"}) {
-		t.Errorf("%s, time from %v", told, timeServers)
+	reported, timeServers := connect(t, machine.Settings{Card: "near"})
+	if reported != "near has 10.9.0.7/24 by DHCP" || !slices.Equal(timeServers, []string{"10.9.0.1"}) {
+		t.Errorf("%s, time from %v", reported, timeServers)
 	}
 	state := func() string {
 		dns, _ := os.ReadFile(resolverFile)
@@ -90,7 +90,7 @@ func TestConnect(t *testing.T) {
 	}
 }
 
-// connect returns what the machine tells first.
+// connect returns the first message that Connect reports.
 func connect(t *testing.T, s machine.Settings) (text string, timeServers []string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()

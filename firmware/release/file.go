@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	headerMax = 1024    // four times what a header has
+	headerMax = 1024    // four times the size of a header
 	sizeMax   = 1 << 30 // far above any image
 )
 
 var versionForm = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.-]{0,63}$`)
 
-// Write makes the file of a version.
+// Write writes the signed update file of a version.
 func Write(w io.Writer, version string, program []byte, key ed25519.PrivateKey) error {
 	if !versionForm.MatchString(version) {
-		return fmt.Errorf("%q is no version", version)
+		return fmt.Errorf("%q is not a valid version", version)
 	}
 	head := fmt.Appendf(nil, "panda-appliance 1\nversion %s\nsize %d\nsha256 %x\n", version, len(program), sha256.Sum256(program))
 	head = fmt.Appendf(head, "signature %s\n\n", base64.StdEncoding.EncodeToString(ed25519.Sign(key, head)))
@@ -33,7 +33,8 @@ func Write(w io.Writer, version string, program []byte, key ed25519.PrivateKey) 
 	return err
 }
 
-// File is a version that comes. Its program is read from it; what is not whole ends with an error, never with io.EOF.
+// File is an update file that is being received. Reading from it returns the program. A truncated or damaged program
+// ends with an error, never with io.EOF.
 type File struct {
 	Version string
 	Size    int64
@@ -43,14 +44,14 @@ type File struct {
 	want    []byte
 }
 
-// Read reads a header, and refuses one that none of the keys has signed.
+// Read reads the header of an update file, and rejects it unless one of the keys has signed it.
 func Read(r io.Reader, keys []ed25519.PublicKey) (*File, error) {
 	b := bufio.NewReaderSize(r, headerMax)
 	var head []byte
 	for {
 		line, err := b.ReadSlice('\n')
 		if err != nil || len(head)+len(line) > headerMax {
-			return nil, errors.New("this is no version of the appliance")
+			return nil, errors.New("this is not an update file for the appliance")
 		}
 		text, ok := bytes.CutPrefix(line, []byte("signature "))
 		if !ok {
@@ -59,18 +60,18 @@ func Read(r io.Reader, keys []ed25519.PublicKey) (*File, error) {
 		}
 		signature, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text)))
 		if err != nil || !signed(head, signature, keys) {
-			return nil, errors.New("the signature is of none of the keys that this machine trusts")
+			return nil, errors.New("the signature does not match any key that this machine trusts")
 		}
 		break
 	}
 	f := &File{from: b, sum: sha256.New()}
 	digits := ""
 	if _, err := fmt.Sscanf(string(head), "panda-appliance 1\nversion %s\nsize %d\nsha256 %s\n", &f.Version, &f.Size, &digits); err != nil {
-		return nil, fmt.Errorf("this version of the appliance has a form that is not known here: %w", err)
+		return nil, fmt.Errorf("the update file has an unknown format: %w", err)
 	}
 	var err error
 	if f.want, err = hex.DecodeString(digits); err != nil || !versionForm.MatchString(f.Version) || f.Size <= 0 || f.Size > sizeMax {
-		return nil, errors.New("the header has values that cannot be")
+		return nil, errors.New("the header contains invalid values")
 	}
 	f.left = f.Size
 	_, err = b.Discard(1) // the empty line
@@ -89,7 +90,7 @@ func signed(head, signature []byte, keys []ed25519.PublicKey) bool {
 func (f *File) Read(b []byte) (n int, err error) {
 	if f.left == 0 {
 		if !bytes.Equal(f.sum.Sum(nil), f.want) {
-			return 0, errors.New("the program is damaged: its checksum is another")
+			return 0, errors.New("the program is damaged: its checksum does not match")
 		}
 		return 0, io.EOF
 	}
@@ -99,18 +100,18 @@ func (f *File) Read(b []byte) (n int, err error) {
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 		if f.left == 0 {
-			err = nil // the next call compares the sums
+			err = nil // the next call verifies the checksum
 		}
 	}
 	return n, err
 }
 
-// ParseKeys reads public keys, one a line, in base64.
+// ParseKeys parses base64 public keys, one per line.
 func ParseKeys(text string) (keys []ed25519.PublicKey, err error) {
 	for line := range strings.FieldsSeq(text) {
 		b, e := base64.StdEncoding.DecodeString(line)
 		if e != nil || len(b) != ed25519.PublicKeySize {
-			err = errors.Join(err, fmt.Errorf("%q is no public key of ed25519", line))
+			err = errors.Join(err, fmt.Errorf("%q is not an ed25519 public key", line))
 			continue
 		}
 		keys = append(keys, b)

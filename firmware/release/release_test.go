@@ -33,7 +33,7 @@ func trusted(t *testing.T, seed byte) []ed25519.PublicKey {
 	return keys
 }
 
-// TestFile: every byte of a file counts, and so does who signed it.
+// A file is rejected if any byte is changed, or if another key signed it.
 func TestFile(t *testing.T) {
 	whole := packed(t, "1.2", "program")
 	read := func(b []byte, signer byte) (string, error) {
@@ -48,16 +48,16 @@ func TestFile(t *testing.T) {
 		t.Fatalf("%q, %v", got, err)
 	}
 	if _, err := read(whole, 2); err == nil {
-		t.Error("a stranger's signature is taken")
+		t.Error("a foreign signature was accepted")
 	}
 	for i := range whole {
 		if _, err := read(whole[:i], 1); err == nil {
-			t.Errorf("cut after %d bytes it is taken", i)
+			t.Errorf("a file truncated to %d bytes was accepted", i)
 		}
 		other := bytes.Clone(whole)
 		other[i] ^= 1
 		if got, err := read(other, 1); err == nil && got != "1.2 program" {
-			t.Errorf("with another byte at %d it is taken as %q", i, got)
+			t.Errorf("with byte %d changed, the file was accepted as %q", i, got)
 		}
 	}
 }
@@ -66,7 +66,7 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte("panda-appliance 1\nversion 1\nsize 1\nsha256 00\nsignature AAAA\n\nx"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if _, err := Read(bytes.NewReader(b), trusted(t, 1)); err == nil {
-			t.Error("taken without a signature")
+			t.Error("a file without a signature was accepted")
 		}
 	})
 }
@@ -84,7 +84,7 @@ func TestSlots(t *testing.T) {
 		}
 		return s.Install(f)
 	}
-	// start does what systemd-boot does: it takes the first entry, and one of its tries.
+	// start imitates systemd-boot: it selects the first entry, and uses up one of its attempts.
 	start := func() {
 		e := s.Entries()[0]
 		if s.Running = e.Version; e.Left > 0 {
@@ -101,7 +101,7 @@ func TestSlots(t *testing.T) {
 		}
 	}
 	if err := install("1"); err == nil {
-		t.Error("the running version is installed once more")
+		t.Error("the running version was installed again")
 	}
 	if err := install("2"); err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func TestSlots(t *testing.T) {
 	}
 	start()
 	want("2", false)
-	if err := install("3"); err != nil { // which never serves
+	if err := install("3"); err != nil { // this version never serves
 		t.Fatal(err)
 	}
 	for range triesFirst {
@@ -122,7 +122,7 @@ func TestSlots(t *testing.T) {
 	}
 	start()
 	want("2", false)
-	if err := install("1"); err != nil { // an old one, because somebody wants it
+	if err := install("1"); err != nil { // a deliberate downgrade
 		t.Fatal(err)
 	}
 	start()
@@ -132,7 +132,7 @@ func TestSlots(t *testing.T) {
 	}
 }
 
-// TestDamagedUpdate: nothing of it can be started.
+// A damaged update leaves nothing that could be booted.
 func TestDamagedUpdate(t *testing.T) {
 	s := &Slots{Boot: t.TempDir(), Later: t.TempDir(), Running: "1"}
 	b := packed(t, "2", "program")

@@ -15,41 +15,41 @@ import (
 const (
 	entriesFolder = "loader/entries"
 	programFolder = "panda"
-	triesFirst    = 2 // a power failure during the first start is no reason to fall back
+	triesFirst    = 2 // so that a power failure during the first boot does not cause a fallback
 )
 
-// Slots are where a machine has its versions.
+// Slots locates the versions installed on a machine.
 type Slots struct {
-	Boot    string // the boot partition, with the version that the image came with
-	Later   string // the partition of later ones
-	Running string // the version that runs
+	Boot    string // the boot partition, which holds the image's original version
+	Later   string // the partition for later versions
+	Running string // the running version
 }
 
-// Entry is a version that can be started.
+// Entry is a bootable version.
 type Entry struct {
 	Version string
-	Number  int // the higher, the later it was installed; 0: it came with the image
-	Left    int // tries; -1: it has served
+	Number  int // increases with each installation; 0 for the image's original version
+	Left    int // boot attempts left; -1 once the version has served
 	Runs    bool
 	file    string
 }
 
 var countedForm = regexp.MustCompile(`^(.*?)(?:\+(\d+)(?:-\d+)?)?\.conf$`)
 
-// Entries are all versions, in the order in which systemd-boot would start them.
+// Entries returns all versions, in the order in which systemd-boot would try them.
 func (s *Slots) Entries() (list []Entry) {
 	for _, root := range []string{s.Later, s.Boot} {
 		if root == "" {
 			continue
 		}
-		files, _ := filepath.Glob(filepath.Join(root, entriesFolder, "*.conf")) // the pattern is right
+		files, _ := filepath.Glob(filepath.Join(root, entriesFolder, "*.conf")) // the pattern is valid
 		for _, file := range files {
 			m := countedForm.FindStringSubmatch(filepath.Base(file))
 			e := Entry{Version: m[1], Left: -1, file: file}
 			if m[2] != "" {
 				e.Left, _ = strconv.Atoi(m[2])
 			}
-			text, _ := os.ReadFile(file) // without one it is number 0
+			text, _ := os.ReadFile(file) // an unreadable entry gets number 0
 			for line := range strings.Lines(string(text)) {
 				if v, ok := strings.CutPrefix(line, "version "); ok {
 					e.Number, _ = strconv.Atoi(strings.TrimSpace(v))
@@ -73,12 +73,12 @@ func (s *Slots) Entries() (list []Entry) {
 	return list
 }
 
-// Trial reports whether the version that runs has yet to serve for the first time.
+// Trial reports whether the running version has not served yet.
 func (s *Slots) Trial() bool {
 	return slices.ContainsFunc(s.Entries(), func(e Entry) bool { return e.Runs && e.Left >= 0 })
 }
 
-// Bless has the version that runs count as good.
+// Bless marks the running version as good.
 func (s *Slots) Bless() error {
 	for _, e := range s.Entries() {
 		if e.Runs && e.Left >= 0 {
@@ -89,10 +89,11 @@ func (s *Slots) Bless() error {
 	return nil
 }
 
-// Install puts a version where the next start finds it first. Others than the running one make room for it.
+// Install installs a version as the first choice for the next boot. It makes room by removing the later versions other
+// than the running one.
 func (s *Slots) Install(f *File) error {
 	if f.Version == s.Running {
-		return fmt.Errorf("%s runs already", f.Version)
+		return fmt.Errorf("%s is already running", f.Version)
 	}
 	if s.Later == "" {
 		return errors.New("this machine has no partition for later versions: it was started over the network, or its disk is too small")
@@ -109,7 +110,7 @@ func (s *Slots) Install(f *File) error {
 	return write(filepath.Join(s.Later, entriesFolder, fmt.Sprintf("%s+%d.conf", f.Version, triesFirst)), strings.NewReader(text))
 }
 
-// clear removes what does not run, entries first, and returns the next number.
+// clear removes the later versions that are not running, entries before programs, and returns the next entry number.
 func (s *Slots) clear() (number int, err error) {
 	runs := filepath.Join(s.Later, programFolder, s.Running+".efi")
 	for _, e := range s.Entries() {
@@ -121,7 +122,7 @@ func (s *Slots) clear() (number int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	programs, _ := filepath.Glob(filepath.Join(s.Later, programFolder, "*")) // the pattern is right
+	programs, _ := filepath.Glob(filepath.Join(s.Later, programFolder, "*")) // the pattern is valid
 	for _, p := range programs {
 		if p != runs {
 			err = errors.Join(err, os.Remove(p))
@@ -130,7 +131,7 @@ func (s *Slots) clear() (number int, err error) {
 	return number + 1, err
 }
 
-// write makes a file that is there whole, or not by this name.
+// write creates a file atomically: it gets its name only when it is complete.
 func write(name string, from io.Reader) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err

@@ -19,16 +19,16 @@ import (
 
 const port = "22"
 
-// Client says words to a machine.
+// Client sends commands to a machine.
 type Client struct {
 	Address string // host or host:port
-	Key     string // file of a private key
-	Known   string // file of known hosts; a machine that is not in it is added
+	Key     string // path of a private key
+	Known   string // path of the known hosts file, to which new machines are added
 	Tell    func(text string)
 }
 
-// Call says a word, and returns when it has been done. in may be nil.
-func (c *Client) Call(word string, in io.Reader, out io.Writer) error {
+// Call sends a command and waits for it to finish. in may be nil.
+func (c *Client) Call(command string, in io.Reader, out io.Writer) error {
 	address := c.Address
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		address = net.JoinHostPort(address, port)
@@ -39,7 +39,7 @@ func (c *Client) Call(word string, in io.Reader, out io.Writer) error {
 	}
 	key, err := ssh.ParsePrivateKey(text)
 	if locked := (*ssh.PassphraseMissingError)(nil); errors.As(err, &locked) {
-		return fmt.Errorf("%s has a passphrase, for which ssh can ask: ssh ssh://panda@%s %s", c.Key, c.Address, word)
+		return fmt.Errorf("%s has a passphrase; use ssh, which can prompt for it: ssh ssh://panda@%s %s", c.Key, c.Address, command)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", c.Key, err)
@@ -59,7 +59,7 @@ func (c *Client) Call(word string, in io.Reader, out io.Writer) error {
 	defer session.Close()
 	var problem bytes.Buffer
 	session.Stdin, session.Stdout, session.Stderr = in, out, &problem
-	err = session.Run(word)
+	err = session.Run(command)
 	if problem.Len() > 0 {
 		return errors.New(string(bytes.TrimPrefix(bytes.TrimSpace(problem.Bytes()), []byte("panda: "))))
 	}
@@ -70,7 +70,7 @@ func (c *Client) Call(word string, in io.Reader, out io.Writer) error {
 	return err
 }
 
-// check compares a machine's key with the one that it had before.
+// check compares a machine's host key with the recorded one.
 func (c *Client) check(host string, remote net.Addr, key ssh.PublicKey) error {
 	if err := os.MkdirAll(filepath.Dir(c.Known), 0o700); err != nil {
 		return err
@@ -90,14 +90,14 @@ func (c *Client) check(host string, remote net.Addr, key ssh.PublicKey) error {
 		return err
 	}
 	if len(unknown.Want) > 0 {
-		return fmt.Errorf("%s has another key than before, %s: if it was made anew, remove its line from %s", host, ssh.FingerprintSHA256(key), c.Known)
+		return fmt.Errorf("the key of %s has changed to %s; if the machine was reinstalled, remove its line from %s", host, ssh.FingerprintSHA256(key), c.Known)
 	}
-	c.Tell(fmt.Sprintf("%s is new here; its console shows the same key: %s", host, ssh.FingerprintSHA256(key)))
+	c.Tell(fmt.Sprintf("%s is a new host; check that its console shows the same key: %s", host, ssh.FingerprintSHA256(key)))
 	_, err = fmt.Fprintln(f, knownhosts.Line([]string{host}, key))
 	return err
 }
 
-// NewHostKey makes a machine's own key, PEM.
+// NewHostKey generates a host key in PEM format.
 func NewHostKey() ([]byte, error) {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -110,7 +110,7 @@ func NewHostKey() ([]byte, error) {
 	return pem.EncodeToMemory(block), nil
 }
 
-// PublicLine is the line of authorized_keys for a private key.
+// PublicLine returns the authorized_keys line for a private key.
 func PublicLine(private []byte) (string, error) {
 	key, err := ssh.ParsePrivateKey(private)
 	if err != nil {
@@ -119,7 +119,7 @@ func PublicLine(private []byte) (string, error) {
 	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key.PublicKey()))), nil
 }
 
-// Fingerprint is how a machine's key is shown to people.
+// Fingerprint returns the SHA-256 fingerprint of a host key.
 func Fingerprint(host []byte) string {
 	key, err := ssh.ParsePrivateKey(host)
 	if err != nil {

@@ -16,22 +16,22 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// pretended is a machine that says what it was asked.
-type pretended struct {
+// fakeMachine is a fake machine that records its commands.
+type fakeMachine struct {
 	installed, written string
-	cutOff             chan error // gets what a write to "cut" ends with, or endless data
+	cutOff             chan error // receives the result of a write to "cut", or of sending endless data
 	endless            bool
 }
 
-func (p *pretended) Status(out io.Writer) error { return say(out, "fine") }
-func (p *pretended) Log(out io.Writer) error    { return say(out, "lines") }
-func (p *pretended) Restart() error             { return nil }
-func (p *pretended) Off() error                 { return nil }
-func (p *pretended) Read(name string, out io.Writer) error {
+func (p *fakeMachine) Status(out io.Writer) error { return say(out, "fine") }
+func (p *fakeMachine) Log(out io.Writer) error    { return say(out, "lines") }
+func (p *fakeMachine) Restart() error             { return nil }
+func (p *fakeMachine) Off() error                 { return nil }
+func (p *fakeMachine) Read(name string, out io.Writer) error {
 	return say(out, "text of "+name)
 }
 
-func (p *pretended) Data(out io.Writer) error {
+func (p *fakeMachine) Data(out io.Writer) error {
 	if !p.endless {
 		return errors.New("there is no data")
 	}
@@ -43,7 +43,7 @@ func (p *pretended) Data(out io.Writer) error {
 	}
 }
 
-func (p *pretended) Write(name string, in io.Reader) error {
+func (p *fakeMachine) Write(name string, in io.Reader) error {
 	b, err := io.ReadAll(in)
 	if name == "cut" {
 		p.cutOff <- err
@@ -53,7 +53,7 @@ func (p *pretended) Write(name string, in io.Reader) error {
 	return err
 }
 
-func (p *pretended) Update(in io.Reader, out io.Writer) error {
+func (p *fakeMachine) Update(in io.Reader, out io.Writer) error {
 	b, err := io.ReadAll(in)
 	p.installed = string(b)
 	return errors.Join(err, say(out, "installed"))
@@ -90,7 +90,7 @@ func TestWords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	machine := &pretended{}
+	machine := &fakeMachine{}
 	start := func(host []byte, address string) net.Listener {
 		server, err := NewServer(machine, host, []string{line})
 		if err != nil {
@@ -104,11 +104,11 @@ func TestWords(t *testing.T) {
 		return l
 	}
 	l := start(host, "127.0.0.1:0")
-	told := ""
-	c := &Client{Address: l.Addr().String(), Key: own, Known: filepath.Join(folder, "known"), Tell: func(text string) { told += text }}
-	call := func(word, in string) string {
+	reported := ""
+	c := &Client{Address: l.Addr().String(), Key: own, Known: filepath.Join(folder, "known"), Tell: func(text string) { reported += text }}
+	call := func(command, in string) string {
 		var out bytes.Buffer
-		if err := c.Call(word, strings.NewReader(in), &out); err != nil {
+		if err := c.Call(command, strings.NewReader(in), &out); err != nil {
 			return "error: " + err.Error()
 		}
 		return out.String()
@@ -119,18 +119,18 @@ func TestWords(t *testing.T) {
 		{"status x", "", "error: there is no shell here"}, {"read", "", "error: there is no shell here"}, {"sh -c id", "", "error: there is no shell here"},
 	} {
 		if got := call(one[0], one[1]); !strings.HasPrefix(got, one[2]) || one[2] == "" && got != "" {
-			t.Errorf("%s is answered %q, want %q", one[0], got, one[2])
+			t.Errorf("the reply to %s is %q, want %q", one[0], got, one[2])
 		}
 	}
 	if machine.installed != "version" || machine.written != "panda.toml: loops = 1" {
 		t.Errorf("%+v came", machine)
 	}
-	if !strings.Contains(told, Fingerprint(host)) || strings.Count(told, "is new here") != 1 {
-		t.Errorf("of the machine's key is told %q", told)
+	if !strings.Contains(reported, Fingerprint(host)) || strings.Count(reported, "is a new host") != 1 {
+		t.Errorf("the message about the host key is %q", reported)
 	}
 	c.Key = other
 	if got := call("status", ""); !strings.Contains(got, "unable to authenticate") {
-		t.Errorf("a stranger is answered %q", got)
+		t.Errorf("an unknown key got the reply %q", got)
 	}
 	c.Key = own
 	l.Close()
@@ -138,13 +138,13 @@ func TestWords(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer start(host, l.Addr().String()).Close()
-	if got := call("status", ""); !strings.Contains(got, "another key than before") {
-		t.Errorf("a machine in the place of another one: %q", got)
+	if got := call("status", ""); !strings.Contains(got, "has changed to") {
+		t.Errorf("a machine with a changed host key: %q", got)
 	}
 }
 
 // connect serves a machine on loopback, and logs in.
-func connect(t *testing.T, m Machine, stillMax time.Duration) *ssh.Client {
+func connect(t *testing.T, m Machine, stallMax time.Duration) *ssh.Client {
 	t.Helper()
 	folder := t.TempDir()
 	line := newKey(t, filepath.Join(folder, "own"))
@@ -156,7 +156,7 @@ func connect(t *testing.T, m Machine, stillMax time.Duration) *ssh.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server.stillMax = stillMax
+	server.stallMax = stallMax
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -179,10 +179,10 @@ func connect(t *testing.T, m Machine, stillMax time.Duration) *ssh.Client {
 	return conn
 }
 
-// TestCutOff: a file whose sender is gone before its end is not taken for a whole one.
+// A file whose sender disconnects early is not accepted as complete.
 func TestCutOff(t *testing.T) {
-	m := &pretended{cutOff: make(chan error, 1)}
-	conn := connect(t, m, stillMax)
+	m := &fakeMachine{cutOff: make(chan error, 1)}
+	conn := connect(t, m, stallMax)
 	session, err := conn.NewSession()
 	if err != nil {
 		t.Fatal(err)
@@ -196,18 +196,18 @@ func TestCutOff(t *testing.T) {
 	}
 	conn.Close()
 	if err := <-m.cutOff; err == nil {
-		t.Error("half a file is taken for a whole one")
+		t.Error("a truncated file was accepted as complete")
 	}
 }
 
-// TestStandsStill: a client that asks for all data and takes none of it does not keep the node stopped.
-func TestStandsStill(t *testing.T) {
-	m := &pretended{cutOff: make(chan error, 1), endless: true}
+// A client that requests all data but reads none does not keep the node stopped.
+func TestStalledClient(t *testing.T) {
+	m := &fakeMachine{cutOff: make(chan error, 1), endless: true}
 	session, err := connect(t, m, 100*time.Millisecond).NewSession()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := session.StdoutPipe(); err != nil { // which nobody reads
+	if _, err := session.StdoutPipe(); err != nil { // the pipe is never read
 		t.Fatal(err)
 	}
 	if err := session.Start("data"); err != nil {
@@ -216,7 +216,7 @@ func TestStandsStill(t *testing.T) {
 	<-m.cutOff
 }
 
-// TestForward: a port of the machine itself is reached.
+// A loopback port of the machine can be forwarded.
 func TestForward(t *testing.T) {
 	inner, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -229,7 +229,7 @@ func TestForward(t *testing.T) {
 			c.Close()
 		}
 	}()
-	c, err := connect(t, &pretended{}, stillMax).Dial("tcp", inner.Addr().String())
+	c, err := connect(t, &fakeMachine{}, stallMax).Dial("tcp", inner.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -243,7 +243,7 @@ func TestForward(t *testing.T) {
 	}
 }
 
-// TestOwnAddress asks nobody: only the rule is tried.
+// TestOwnAddress tests only the rule, and makes no connection.
 func TestOwnAddress(t *testing.T) {
 	for host, want := range map[string]bool{"localhost": true, "127.0.0.1": true, "::1": true, "127.9.9.9": true, "192.0.2.1": false, "example": false, "": false, "0.0.0.0": false} {
 		if got := ownAddress(host); got != want {
@@ -252,7 +252,7 @@ func TestOwnAddress(t *testing.T) {
 	}
 }
 
-// TestPassphrase: whose key has one is told the way.
+// For a key with a passphrase, the error suggests the equivalent ssh command.
 func TestPassphrase(t *testing.T) {
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -268,6 +268,6 @@ func TestPassphrase(t *testing.T) {
 	}
 	c := &Client{Address: "127.0.0.1:1", Key: file}
 	if err := c.Call("status", nil, io.Discard); err == nil || !strings.HasSuffix(err.Error(), "ssh ssh://panda@127.0.0.1:1 status") {
-		t.Errorf("it says %v", err)
+		t.Errorf("the error is %v", err)
 	}
 }

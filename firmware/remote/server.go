@@ -16,43 +16,43 @@ import (
 const (
 	connectionsMax = 16
 	loginTime      = 20 * time.Second
-	stillMax       = 2 * time.Minute // that a client may take nothing, or send nothing: for `data` the node does not run
+	stallMax       = 2 * time.Minute // how long a client may stall; during `data` the node is stopped
 )
 
-// Machine is what is managed. in is what the client sends; an error is told to him.
+// Machine is the machine being managed. in is the client's input, and errors are sent to the client.
 type Machine interface {
 	Status(out io.Writer) error
 	Log(out io.Writer) error
 	Update(in io.Reader, out io.Writer) error
-	Read(name string, out io.Writer) error // a file of settings
+	Read(name string, out io.Writer) error // prints a settings file
 	Write(name string, in io.Reader) error
-	Data(out io.Writer) error // all files of the data partition, as tar
+	Data(out io.Writer) error // writes all files of the data partition as a tar archive
 	Restart() error
 	Off() error
 }
 
-// A word is what a client can say.
-type word struct {
+// A command is an operation that a client can request.
+type command struct {
 	name, help string
-	takes      bool // a name
+	takes      bool // the command takes a file name
 	run        func(m Machine, name string, in io.Reader, out io.Writer) error
 }
 
-var words = []word{
-	{"status", "version, addresses, disks, and whether the node serves", false, func(m Machine, _ string, _ io.Reader, out io.Writer) error { return m.Status(out) }},
-	{"log", "the last lines of the log", false, func(m Machine, _ string, _ io.Reader, out io.Writer) error { return m.Log(out) }},
-	{"update", "install the version that comes on standard input, and restart into it", false, func(m Machine, _ string, in io.Reader, out io.Writer) error { return m.Update(in, out) }},
-	{"read", "print a file of settings: machine.conf, panda.toml, redis.conf, my.cnf or init.sql", true, func(m Machine, name string, _ io.Reader, out io.Writer) error { return m.Read(name, out) }},
-	{"write", "replace such a file by standard input; it holds from the next restart on", true, func(m Machine, name string, in io.Reader, _ io.Writer) error { return m.Write(name, in) }},
-	{"data", "stop the node, print all its files as tar, and start it again", false, func(m Machine, _ string, _ io.Reader, out io.Writer) error { return m.Data(out) }},
+var commands = []command{
+	{"status", "show the version, addresses and disks, and whether the node is serving", false, func(m Machine, _ string, _ io.Reader, out io.Writer) error { return m.Status(out) }},
+	{"log", "show the last lines of the log", false, func(m Machine, _ string, _ io.Reader, out io.Writer) error { return m.Log(out) }},
+	{"update", "install the update file from standard input, and restart into it", false, func(m Machine, _ string, in io.Reader, out io.Writer) error { return m.Update(in, out) }},
+	{"read", "print a settings file: machine.conf, panda.toml, redis.conf, my.cnf or init.sql", true, func(m Machine, name string, _ io.Reader, out io.Writer) error { return m.Read(name, out) }},
+	{"write", "replace a settings file with standard input; takes effect at the next restart", true, func(m Machine, name string, in io.Reader, _ io.Writer) error { return m.Write(name, in) }},
+	{"data", "stop the node, print all its files as a tar archive, and start it again", false, func(m Machine, _ string, _ io.Reader, out io.Writer) error { return m.Data(out) }},
 	{"restart", "restart the machine", false, func(m Machine, _ string, _ io.Reader, _ io.Writer) error { return m.Restart() }},
 	{"off", "turn the machine off", false, func(m Machine, _ string, _ io.Reader, _ io.Writer) error { return m.Off() }},
 }
 
-// Help lists the words.
+// Help lists the commands.
 func Help() string {
 	text := ""
-	for _, w := range words {
+	for _, w := range commands {
 		name := w.name
 		if w.takes {
 			name += " FILE"
@@ -67,10 +67,11 @@ type Server struct {
 	machine  Machine
 	config   ssh.ServerConfig
 	places   chan struct{}
-	stillMax time.Duration
+	stallMax time.Duration
 }
 
-// NewServer lets in whoever has one of the keys, which are lines of authorized_keys. host is the machine's own key, PEM.
+// NewServer returns a server that accepts the given keys, which are lines of authorized_keys. host is the machine's
+// host key in PEM format.
 func NewServer(m Machine, host []byte, keys []string) (*Server, error) {
 	signer, err := ssh.ParsePrivateKey(host)
 	if err != nil {
@@ -80,7 +81,7 @@ func NewServer(m Machine, host []byte, keys []string) (*Server, error) {
 	for _, line := range keys {
 		key, _, options, _, e := ssh.ParseAuthorizedKey([]byte(line))
 		if e == nil && len(options) > 0 {
-			e = errors.New("options of a key are not understood")
+			e = errors.New("key options are not supported")
 		}
 		if e != nil {
 			err = errors.Join(err, fmt.Errorf("key %q: %w", line, e))
@@ -89,9 +90,9 @@ func NewServer(m Machine, host []byte, keys []string) (*Server, error) {
 		known = append(known, key.Marshal())
 	}
 	if len(known) == 0 {
-		return nil, errors.Join(errors.New("there is no key that could let somebody in"), err)
+		return nil, errors.Join(errors.New("no usable key is configured"), err)
 	}
-	s := &Server{machine: m, places: make(chan struct{}, connectionsMax), stillMax: stillMax}
+	s := &Server{machine: m, places: make(chan struct{}, connectionsMax), stallMax: stallMax}
 	s.config.PublicKeyCallback = func(_ ssh.ConnMetadata, key ssh.PublicKey) (*ssh.Permissions, error) {
 		if !slices.ContainsFunc(known, func(k []byte) bool { return string(k) == string(key.Marshal()) }) {
 			return nil, errors.New("unknown key")
@@ -103,7 +104,7 @@ func NewServer(m Machine, host []byte, keys []string) (*Server, error) {
 	return s, err
 }
 
-// Serve takes connections until the listener is closed. One too many is closed at once.
+// Serve accepts connections until the listener is closed. It closes connections beyond the limit immediately.
 func (s *Server) Serve(l net.Listener) error {
 	for {
 		c, err := l.Accept()
@@ -139,13 +140,13 @@ func (s *Server) connection(c net.Conn) {
 		case "direct-tcpip":
 			go forward(channel)
 		default:
-			_ = channel.Reject(ssh.UnknownChannelType, "there is none of this kind") // who does not hear it is gone
+			_ = channel.Reject(ssh.UnknownChannelType, "unsupported channel type") // fails only if the client has disconnected
 		}
 	}
 	conn.Close()
 }
 
-// session runs the one word that a client says.
+// session runs the client's single command.
 func (s *Server) session(conn io.Closer, offered ssh.NewChannel) {
 	channel, requests, err := offered.Accept()
 	if err != nil {
@@ -154,47 +155,48 @@ func (s *Server) session(conn io.Closer, offered ssh.NewChannel) {
 	defer channel.Close()
 	for r := range requests {
 		if r.Type != "exec" && r.Type != "shell" {
-			_ = r.Reply(false, nil) // terminals, variables; who does not hear it is gone
+			_ = r.Reply(false, nil) // refuses terminals and environment variables; an error means a disconnect
 			continue
 		}
-		var said struct{ Text string }
-		if r.Type == "exec" && ssh.Unmarshal(r.Payload, &said) != nil {
+		var request struct{ Text string }
+		if r.Type == "exec" && ssh.Unmarshal(r.Payload, &request) != nil {
 			return
 		}
 		if r.Reply(true, nil) != nil {
 			return
 		}
 		code := uint32(0)
-		if err := s.run(strings.Fields(said.Text), moving{channel, conn, s.stillMax}); err != nil {
+		if err := s.run(strings.Fields(request.Text), timedChannel{channel, conn, s.stallMax}); err != nil {
 			code = 1
 			fmt.Fprintln(channel.Stderr(), "panda:", err)
 		}
-		_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Code uint32 }{code})) // who does not hear it is gone
+		_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Code uint32 }{code})) // fails only if the client has disconnected
 		return
 	}
 }
 
-// moving is a client's channel. A client that stands still loses its connection, and whoever serves it goes on.
-type moving struct {
+// timedChannel is a client's channel with a timeout. If the client stalls, its connection is closed, which unblocks the
+// command.
+type timedChannel struct {
 	ssh.Channel
 	conn     io.Closer
-	stillMax time.Duration
+	stallMax time.Duration
 }
 
-func (m moving) Read(b []byte) (n int, err error)  { return m.within(m.Channel.Read, b) }
-func (m moving) Write(b []byte) (n int, err error) { return m.within(m.Channel.Write, b) }
+func (m timedChannel) Read(b []byte) (n int, err error)  { return m.within(m.Channel.Read, b) }
+func (m timedChannel) Write(b []byte) (n int, err error) { return m.within(m.Channel.Write, b) }
 
-func (m moving) within(do func([]byte) (int, error), b []byte) (n int, err error) {
-	limit := time.AfterFunc(m.stillMax, func() { m.conn.Close() })
+func (m timedChannel) within(do func([]byte) (int, error), b []byte) (n int, err error) {
+	limit := time.AfterFunc(m.stallMax, func() { m.conn.Close() })
 	defer limit.Stop()
 	return do(b)
 }
 
-// whole reads what a client sends. A connection that breaks looks like its end: a client that has ended it is still
-// there, and answers.
-type whole struct{ ssh.Channel }
+// checkedInput reads a client's input, and distinguishes its end from a broken connection. Both give io.EOF, but only a
+// client that is still connected answers a keepalive request.
+type checkedInput struct{ ssh.Channel }
 
-func (w whole) Read(b []byte) (n int, err error) {
+func (w checkedInput) Read(b []byte) (n int, err error) {
 	n, err = w.Channel.Read(b)
 	if errors.Is(err, io.EOF) {
 		if _, gone := w.SendRequest("keepalive@openssh.com", true, nil); gone != nil {
@@ -204,27 +206,27 @@ func (w whole) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-func (s *Server) run(said []string, c ssh.Channel) error {
-	if len(said) > 0 {
-		for _, w := range words {
-			if w.name != said[0] || len(said) > 1 != w.takes || len(said) > 2 {
+func (s *Server) run(request []string, c ssh.Channel) error {
+	if len(request) > 0 {
+		for _, w := range commands {
+			if w.name != request[0] || len(request) > 1 != w.takes || len(request) > 2 {
 				continue
 			}
 			name := ""
 			if w.takes {
-				name = said[1]
+				name = request[1]
 			}
-			return w.run(s.machine, name, whole{c}, c)
+			return w.run(s.machine, name, checkedInput{c}, c)
 		}
 	}
-	return errors.New("there is no shell here, only these words:\n" + strings.TrimSuffix(Help(), "\n"))
+	return errors.New("there is no shell here, only these commands:\n" + strings.TrimSuffix(Help(), "\n"))
 }
 
 func ownAddress(host string) bool {
 	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 
-// forward connects a client with a port of the machine's own, where the console and the metrics are.
+// forward connects a client to a loopback port of the machine, such as that of the console and the metrics.
 func forward(offered ssh.NewChannel) {
 	var want struct {
 		Host     string
@@ -241,7 +243,7 @@ func forward(offered ssh.NewChannel) {
 		to, err = net.DialTimeout("tcp", net.JoinHostPort(want.Host, fmt.Sprint(want.Port)), loginTime)
 	}
 	if err != nil {
-		_ = offered.Reject(ssh.ConnectionFailed, err.Error()) // who does not hear it is gone
+		_ = offered.Reject(ssh.ConnectionFailed, err.Error()) // fails only if the client has disconnected
 		return
 	}
 	defer to.Close()
@@ -253,7 +255,7 @@ func forward(offered ssh.NewChannel) {
 	go ssh.DiscardRequests(requests)
 	var both sync.WaitGroup
 	both.Go(func() {
-		_, _ = io.Copy(to, channel) // either end may go
+		_, _ = io.Copy(to, channel) // either side may disconnect
 		_ = to.(*net.TCPConn).CloseWrite()
 	})
 	both.Go(func() {

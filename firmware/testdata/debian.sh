@@ -1,5 +1,5 @@
-# Installs a .deb in a Debian that lies in a folder, has its unit's command serve a
-# client, and purges it. The caller gave it a network and mounts of its own.
+# Installs a .deb in a Debian chroot, serves a client with the unit's command, and purges
+# the package. The caller provides private network and mount namespaces.
 #
 #     debian.sh ROOT FILE.deb
 root=$1
@@ -17,7 +17,7 @@ done
 inside bash -n /usr/share/bash-completion/completions/panda
 inside dpkg-query -W -f '${Conffiles}' panda | grep ' /etc/panda/panda.toml '
 
-# What systemd would do: the unit's user, state folder and command.
+# Imitate systemd, using the unit's user, state folder and command.
 unit=$root/usr/lib/systemd/system/panda.service
 user=$(sed -n 's/^User=//p' "$unit")
 command=$(sed -n 's/^ExecStart=//p' "$unit")

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 )
 
-// Apply sets what is not so yet. What was there before is kept in a file, for Undo; a second Apply adds
-// to it, and does not replace what the first one found.
+// Apply writes the settings that differ from their current values. It first saves the current values in the file kept,
+// for Undo. A second Apply adds to that file, and does not overwrite the values that the first one saved.
 func Apply(root, kept string, list []Setting) (changed int, err error) {
 	before, err := readKept(kept)
 	if err != nil {
@@ -37,7 +37,7 @@ func Apply(root, kept string, list []Setting) (changed int, err error) {
 	return changed, err
 }
 
-// Undo puts back what Apply found.
+// Undo restores the values that Apply saved.
 func Undo(root, kept string) (changed int, err error) {
 	before, err := readKept(kept)
 	if err != nil {
@@ -76,7 +76,7 @@ func readKept(name string) (before map[string]string, err error) {
 		err = json.Unmarshal(b, &before)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("what was set before is not readable in %s: %w", name, err)
+		return nil, fmt.Errorf("cannot read the saved settings in %s: %w", name, err)
 	}
 	return before, nil
 }

@@ -8,21 +8,21 @@ import (
 	"strings"
 )
 
-// Host is what a machine has.
+// Host describes a machine's hardware.
 type Host struct {
-	Root       string // "/" but in tests
-	CPUs       []int  // online
-	Cores      int    // with as many threads each as there are
-	Nodes      []Node // of memory
+	Root       string // "/" except in tests
+	CPUs       []int  // the online processors
+	Cores      int    // physical cores, not counting hardware threads
+	Nodes      []Node // NUMA nodes
 	MemoryMB   int
 	Virtual    bool
-	LimitCPUs  float64 // of the process's cgroup; 0: none
-	LimitMB    int     // likewise
+	LimitCPUs  float64 // CPU limit of the process's cgroup; 0 if there is none
+	LimitMB    int     // memory limit of that cgroup; 0 if there is none
 	Interfaces []Interface
 	Disks      []Disk
 }
 
-// Node is a node of memory, with the processors that are near to it.
+// Node is a NUMA node with its processors.
 type Node struct {
 	ID   int
 	CPUs []int
@@ -31,19 +31,19 @@ type Node struct {
 // Interface is a network card.
 type Interface struct {
 	Name   string
-	Node   int   // -1: no one's
-	Queues int   // that receive
-	IRQs   []int // of its queues
+	Node   int   // NUMA node; -1 if there is none
+	Queues int   // number of receive queues
+	IRQs   []int // interrupts of the queues
 }
 
 // Disk is a block device.
 type Disk struct {
 	Name     string
 	Rotates  bool
-	Schedule []string // that it can have
+	Schedule []string // the available I/O schedulers
 }
 
-// read returns a file's text without blanks around it; "": there is none.
+// read returns a file's text without surrounding white space, or "" if the file cannot be read.
 func (h *Host) read(name string) string {
 	b, err := os.ReadFile(filepath.Join(h.Root, name))
 	if err != nil {
@@ -53,7 +53,7 @@ func (h *Host) read(name string) string {
 }
 
 func (h *Host) names(pattern string) (names []string) {
-	paths, _ := filepath.Glob(filepath.Join(h.Root, pattern)) // the pattern is right
+	paths, _ := filepath.Glob(filepath.Join(h.Root, pattern)) // the pattern is valid
 	for _, p := range paths {
 		names = append(names, filepath.Base(p))
 	}
@@ -68,7 +68,7 @@ func (h *Host) number(name string, without int) int {
 	return n
 }
 
-// Read looks at a machine below a folder that has its proc and sys.
+// Read describes the machine whose proc and sys are under root.
 func Read(root string) *Host {
 	h := &Host{Root: root}
 	h.CPUs = numbers(h.read("sys/devices/system/cpu/online"))
@@ -107,7 +107,7 @@ func (h *Host) cores() int {
 	return len(seen)
 }
 
-// readLimits reads what the process's cgroup, and those above it, allow.
+// readLimits reads the limits of the process's cgroup and its ancestors.
 func (h *Host) readLimits() {
 	_, group, ok := strings.Cut(h.read("proc/self/cgroup"), "0::")
 	if !ok {
@@ -135,7 +135,7 @@ func (h *Host) readInterfaces() {
 	for _, name := range h.names("sys/class/net/*") {
 		at := "sys/class/net/" + name
 		if _, err := os.Stat(filepath.Join(h.Root, at, "device")); err != nil {
-			continue // no card: lo, bridges, tunnels
+			continue // not a physical card: lo, bridges, tunnels
 		}
 		i := Interface{Name: name, Node: h.number(at+"/device/numa_node", -1), Queues: len(h.names(at + "/queues/rx-*"))}
 		vectors := h.names(at + "/device/msi_irqs/*")
@@ -143,7 +143,7 @@ func (h *Host) readInterfaces() {
 			number, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
 			f := strings.Fields(rest)
 			if len(f) == 0 || f[len(f)-1] == name || !strings.HasPrefix(f[len(f)-1], name) && !slices.Contains(vectors, number) || isControl(f[len(f)-1]) {
-				continue // the name alone is the interrupt of no queue
+				continue // an interrupt named just after the card does not belong to a queue
 			}
 			if irq, err := strconv.Atoi(number); err == nil {
 				i.IRQs = append(i.IRQs, irq)
@@ -153,7 +153,7 @@ func (h *Host) readInterfaces() {
 	}
 }
 
-// isControl reports whether an interrupt is a card's own, and no queue's.
+// isControl reports whether an interrupt belongs to the card itself rather than to a queue.
 func isControl(name string) bool {
 	return strings.Contains(name, "config") || strings.Contains(name, "control") || strings.Contains(name, "async") || strings.Contains(name, "misc")
 }
@@ -162,7 +162,7 @@ func (h *Host) readDisks() {
 	for _, name := range h.names("sys/block/*") {
 		at := "sys/block/" + name
 		if _, err := os.Stat(filepath.Join(h.Root, at, "device")); err != nil {
-			continue // made of others, or of memory
+			continue // a virtual device, backed by other disks or by memory
 		}
 		h.Disks = append(h.Disks, Disk{
 			Name: name, Rotates: h.read(at+"/queue/rotational") == "1",
@@ -171,7 +171,7 @@ func (h *Host) readDisks() {
 	}
 }
 
-// numbers reads a list such as 0-3,8.
+// numbers parses a list such as 0-3,8.
 func numbers(text string) (list []int) {
 	for part := range strings.SplitSeq(text, ",") {
 		from, to, several := strings.Cut(part, "-")

@@ -7,26 +7,26 @@ import (
 	"strings"
 )
 
-// Setting is one that a host should have. A reason with figures was measured; the others want hardware that was not there,
-// and are what those who make it say.
+// Setting is a kernel setting that a host should have. A reason that gives figures is based on a measurement. The
+// others follow the hardware vendors' advice and were not measured.
 type Setting struct {
-	File   string `json:"file"` // below proc or sys
+	File   string `json:"file"` // a path under proc or sys
 	Now    string `json:"now"`
 	Want   string `json:"want"`
 	Reason string `json:"reason"`
 }
 
-// Changes reports whether it is not so yet.
+// Changes reports whether the current value differs from the desired one.
 func (s *Setting) Changes() bool { return s.Now != s.Want }
 
-// plan collects settings whose files there are.
+// plan collects the settings whose files exist.
 type plan struct {
 	h    *Host
 	list []Setting
 }
 
-// set wants a value. Of a choice in brackets, as "always [madvise] never", the chosen one is what the
-// file has.
+// set adds a desired value. If the file lists choices, such as "always [madvise] never", its current value is the one
+// in brackets.
 func (p *plan) set(file, want, reason string) {
 	now := p.h.read(file)
 	if now == "" {
@@ -38,12 +38,12 @@ func (p *plan) set(file, want, reason string) {
 	p.list = append(p.list, Setting{file, now, want, reason})
 }
 
-// atLeast wants a number, or a higher one that is there.
+// atLeast adds a desired minimum, and keeps a higher current value.
 func (p *plan) atLeast(file string, want int, reason string) {
 	p.set(file, strconv.Itoa(max(want, p.h.number(file, 0))), reason)
 }
 
-// Settings are those that a host should have, also where they are so already.
+// Settings returns the settings that a host should have, including those that it has already.
 func Settings(h *Host) []Setting {
 	p := &plan{h: h}
 	p.memory()
@@ -52,7 +52,7 @@ func Settings(h *Host) []Setting {
 	for _, d := range h.Disks {
 		want, reason := "none", "the disk orders requests better than the kernel"
 		if d.Rotates {
-			want, reason = "mq-deadline", "reads do not wait behind a snapshot that is written"
+			want, reason = "mq-deadline", "reads do not wait behind the writes of a snapshot"
 		}
 		if slices.Contains(d.Schedule, want) {
 			p.set("sys/block/"+d.Name+"/queue/scheduler", want, reason)
@@ -60,7 +60,7 @@ func Settings(h *Host) []Setting {
 	}
 	if !h.Virtual {
 		for _, cpu := range h.CPUs {
-			p.set(fmt.Sprintf("sys/devices/system/cpu/cpu%d/cpufreq/scaling_governor", cpu), "performance", "a request does not wait for the clock to rise")
+			p.set(fmt.Sprintf("sys/devices/system/cpu/cpu%d/cpufreq/scaling_governor", cpu), "performance", "requests do not wait for the CPU frequency to rise")
 		}
 	}
 	return p.list
@@ -68,25 +68,25 @@ func Settings(h *Host) []Setting {
 
 func (p *plan) memory() {
 	const pages = "sys/kernel/mm/transparent_hugepage/"
-	p.set(pages+"enabled", "madvise", "panda asks for huge pages where it wants them; other programs get none they do not need")
-	p.set(pages+"defrag", "defer+madvise", "nobody else waits while the kernel makes room for a huge page")
+	p.set(pages+"enabled", "madvise", "panda requests huge pages where it needs them, and other programs do not get them by default")
+	p.set(pages+"defrag", "defer+madvise", "other programs do not stall while the kernel compacts memory for a huge page")
 	p.set("proc/sys/vm/swappiness", "1", "an item that was swapped out costs milliseconds")
 	if len(p.h.Nodes) > 1 {
-		p.set("proc/sys/kernel/numa_balancing", "0", "all loops use all memory: moving pages between nodes brings nothing")
-		p.set("proc/sys/vm/zone_reclaim_mode", "0", "memory of another node is better than none")
+		p.set("proc/sys/kernel/numa_balancing", "0", "all loops use all memory, so moving pages between NUMA nodes gains nothing")
+		p.set("proc/sys/vm/zone_reclaim_mode", "0", "using another NUMA node's memory is better than reclaiming local memory")
 	}
 }
 
 func (p *plan) network() {
-	p.atLeast("proc/sys/net/core/somaxconn", 65535, "memcache.backlog can be as high: of 6,000 clients that came while a node stood still, 1,900 had to ask again with 4,096")
-	if p.h.read("proc/sys/net/ipv4/tcp_congestion_control") != "bbr" { // which does so by itself
-		p.set("proc/sys/net/ipv4/tcp_slow_start_after_idle", "0", "a large reply after a pause goes out at full speed: 1 MB over 100 ms took 0.13 s, not 0.74")
+	p.atLeast("proc/sys/net/core/somaxconn", 65535, "allows a large memcache.backlog: with 4,096, 1,900 of 6,000 clients that connected to a stalled node had to retry")
+	if p.h.read("proc/sys/net/ipv4/tcp_congestion_control") != "bbr" { // BBR does this by itself
+		p.set("proc/sys/net/ipv4/tcp_slow_start_after_idle", "0", "a large reply after an idle period is sent at full speed: 1 MB at 100 ms latency took 0.13 s instead of 0.74 s")
 	}
-	p.atLeast("proc/sys/fs/nr_open", 1<<20, "as many connections as the unit allows")
+	p.atLeast("proc/sys/fs/nr_open", 1<<20, "allows as many connections as the systemd unit does")
 }
 
-// interrupts has each processor near a card take some of its queues, and all share the work where
-// there are few queues.
+// interrupts distributes each card's queues over the processors of its NUMA node. If the card has few queues, it also
+// spreads packet processing over all these processors.
 func (p *plan) interrupts() {
 	for _, i := range p.h.Interfaces {
 		near := p.h.near(i.Node)
@@ -101,12 +101,12 @@ func (p *plan) interrupts() {
 			continue
 		}
 		for n := range i.Queues {
-			p.set(fmt.Sprintf("sys/class/net/%s/queues/rx-%d/rps_cpus", i.Name, n), mask(near, len(p.h.CPUs)), i.Name+" has few queues: other processors help")
+			p.set(fmt.Sprintf("sys/class/net/%s/queues/rx-%d/rps_cpus", i.Name, n), mask(near, len(p.h.CPUs)), i.Name+" has few queues, so other processors share its packet processing")
 		}
 	}
 }
 
-// near are the processors of a node; of none, all.
+// near returns the processors of a NUMA node, or all processors if the node is unknown.
 func (h *Host) near(node int) []int {
 	for _, n := range h.Nodes {
 		if n.ID == node && len(n.CPUs) > 0 {
@@ -116,8 +116,8 @@ func (h *Host) near(node int) []int {
 	return h.CPUs
 }
 
-// mask is a set of processors as the kernel writes it: 32 bits a word, the highest first, as many
-// digits as there are processors.
+// mask formats a set of processors as the kernel does: in 32-bit words, highest first, with just enough digits for the
+// machine's processors.
 func mask(cpus []int, of int) string {
 	words := make([]uint32, max(1, (of+31)/32))
 	for _, cpu := range cpus {
@@ -135,7 +135,7 @@ func mask(cpus []int, of int) string {
 	return text
 }
 
-// Loops is how many loops panda should have there: one for each core that it may use.
+// Loops returns how many event loops panda should run on the host: one for each core that it may use.
 func (h *Host) Loops() int {
 	n := max(1, h.Cores)
 	if h.LimitCPUs > 0 {
@@ -144,8 +144,8 @@ func (h *Host) Loops() int {
 	return n
 }
 
-// StoreMB is the memory that a store may have on a host that has nothing else to do: the kernel, connections and the
-// cache of files take the rest.
+// StoreMB returns how much memory the store may use on a dedicated host. The rest is for the kernel, connections and
+// the page cache.
 func (h *Host) StoreMB() int {
 	total := h.MemoryMB
 	if h.LimitMB > 0 {

@@ -10,13 +10,13 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata anew")
+var rewrite = flag.Bool("rewrite", false, "regenerate testdata")
 
-// machine is one that is pretended.
+// machine describes a simulated host.
 type machine struct {
 	name             string
 	cpus, nodes      int
-	threads          int // of a core
+	threads          int // per core
 	queues           int
 	virtual, rotates bool
 	limitCPUs        string // cpu.max
@@ -49,7 +49,7 @@ func (m *machine) build(t *testing.T) (root string) {
 	for i := range m.cpus {
 		first := i / m.threads * m.threads
 		put(cpu+"cpu"+strconv.Itoa(i)+"/topology/thread_siblings_list", fmt.Sprintf("%d-%d", first, first+m.threads-1))
-		if !m.virtual && i < 2 { // two stand for all
+		if !m.virtual && i < 2 { // two are enough to represent all
 			put(cpu+"cpu"+strconv.Itoa(i)+"/cpufreq/scaling_governor", "schedutil")
 		}
 	}
@@ -122,8 +122,7 @@ func TestMachines(t *testing.T) {
 	}
 }
 
-// TestApplyAndUndo: a second Apply changes nothing, and Undo leaves all files as they were, also after
-// somebody has applied twice.
+// A second Apply changes nothing, and Undo restores all files, even after two calls of Apply.
 func TestApplyAndUndo(t *testing.T) {
 	root, kept := machines[4].build(t), filepath.Join(t.TempDir(), "state", "tune.json")
 	before := snapshot(t, root)
@@ -151,7 +150,7 @@ func TestApplyAndUndo(t *testing.T) {
 	}
 }
 
-// chosen is what a file of a choice would say: a pretended one has only what was written.
+// chosen returns the selected choice in a file's text. A simulated file holds only the value that was written.
 func chosen(text string) string {
 	if _, after, ok := strings.Cut(text, "["); ok {
 		text, _, _ = strings.Cut(after, "]")

@@ -11,9 +11,10 @@ import (
 	"strings"
 )
 
-// addDrivers adds modules, and lib/drivers: what each needs, and which devices want it.
+// addDrivers adds kernel modules, and the file lib/drivers, which lists their dependencies and the devices that they
+// support.
 func addDrivers(a *archive, folder string, wanted []string) error {
-	k := &kernel{folder: folder, paths: map[string]string{}, needs: map[string][]string{}, within: map[string]bool{}, added: map[string]bool{}}
+	k := &kernel{folder: folder, paths: map[string]string{}, needs: map[string][]string{}, builtIn: map[string]bool{}, added: map[string]bool{}}
 	aliases, err := k.index()
 	if err != nil {
 		return err
@@ -21,7 +22,7 @@ func addDrivers(a *archive, folder string, wanted []string) error {
 	list := ""
 	for _, name := range wanted {
 		module, always := strings.CutPrefix(name, "+")
-		if module = nameOf(module); k.within[module] {
+		if module = nameOf(module); k.builtIn[module] {
 			continue
 		}
 		if err := k.add(a, module, &list); err != nil {
@@ -42,14 +43,14 @@ func addDrivers(a *archive, folder string, wanted []string) error {
 }
 
 type kernel struct {
-	folder string
-	paths  map[string]string   // of modules
-	needs  map[string][]string // modules, by path
-	within map[string]bool     // what is no module
-	added  map[string]bool
+	folder  string
+	paths   map[string]string   // path of each module
+	needs   map[string][]string // paths of each module's dependencies
+	builtIn map[string]bool     // drivers built into the kernel
+	added   map[string]bool
 }
 
-// index reads what depmod wrote.
+// index reads the files that depmod wrote.
 func (k *kernel) index() (aliases string, err error) {
 	texts := map[string]string{}
 	for _, name := range []string{"modules.dep", "modules.builtin", "modules.alias"} {
@@ -61,12 +62,12 @@ func (k *kernel) index() (aliases string, err error) {
 		k.paths[nameOf(path)], k.needs[nameOf(path)] = path, strings.Fields(list)
 	}
 	for path := range strings.FieldsSeq(texts["modules.builtin"]) {
-		k.within[nameOf(path)] = true
+		k.builtIn[nameOf(path)] = true
 	}
 	return texts["modules.alias"], err
 }
 
-// add adds a module after those that it needs.
+// add adds a module after its dependencies.
 func (k *kernel) add(a *archive, module string, list *string) error {
 	if k.added[module] {
 		return nil
@@ -101,8 +102,8 @@ func (k *kernel) add(a *archive, module string, list *string) error {
 	return nil
 }
 
-// stripped is a module without what only debuggers read, and without its signature: to check both takes the kernel longer
-// than all else that it does with a module, and the version's own signature covers them.
+// stripped returns a module without its debug information and signature. Checking them takes the kernel longer than the
+// rest of loading the module, and the version's own signature already covers the modules.
 func stripped(module []byte) ([]byte, error) {
 	folder, err := os.MkdirTemp("", "driver")
 	if err != nil {

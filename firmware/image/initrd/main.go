@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// programs are Debian's in the image.
+// programs lists the Debian programs that the image includes.
 var programs = []string{"mke2fs", "e2fsck", "resize2fs", "mkfs.fat"}
 
 type options struct{ root, panda, version, keys, line, out string }
@@ -75,8 +75,8 @@ type file struct {
 	data []byte
 }
 
-// archive is a cpio archive of the form "newc": headers of 110 hexadecimal digits, names, and data, each filled up to
-// four bytes. Files stand in the order of their names.
+// archive is a cpio archive in the "newc" format. Each entry has a header of 110 hexadecimal digits, a name and the
+// data, padded to four bytes. The entries are sorted by name.
 type archive struct{ files map[string]file }
 
 func (a *archive) add(name string, mode uint32, data []byte) {

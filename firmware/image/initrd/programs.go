@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// libraryFolders are Debian's, for every architecture.
+// libraryFolders matches Debian's library folders on every architecture.
 var libraryFolders = []string{"lib/*-linux-gnu*", "usr/lib/*-linux-gnu*", "lib64", "usr/lib64"}
 
 // addPrograms adds programs with the libraries that they need.
 func addPrograms(a *archive, root string, names []string) error {
 	for _, name := range names {
-		from, err := one(root, []string{"sbin", "usr/sbin"}, name)
+		from, err := findFile(root, []string{"sbin", "usr/sbin"}, name)
 		if err != nil {
 			return err
 		}
@@ -48,7 +48,7 @@ func addProgram(a *archive, root, from, to string) error {
 			return err
 		}
 		path := strings.Trim(string(loader), "/\x00")
-		at, err := one(root, libraryFolders, filepath.Base(path))
+		at, err := findFile(root, libraryFolders, filepath.Base(path))
 		if err != nil {
 			return err
 		}
@@ -62,9 +62,9 @@ func addProgram(a *archive, root, from, to string) error {
 	}
 	for _, name := range libraries {
 		if strings.HasPrefix(name, "ld-linux") {
-			continue // the loader is there already
+			continue // the loader has been added already
 		}
-		at, err := one(root, libraryFolders, name)
+		at, err := findFile(root, libraryFolders, name)
 		if err != nil {
 			return err
 		}
@@ -75,8 +75,8 @@ func addProgram(a *archive, root, from, to string) error {
 	return nil
 }
 
-// one finds a file in one of several folders, and follows it if it is a link.
-func one(root string, folders []string, name string) (string, error) {
+// findFile finds a file in one of several folders, and resolves symbolic links.
+func findFile(root string, folders []string, name string) (string, error) {
 	for _, folder := range folders {
 		found, err := filepath.Glob(filepath.Join(root, folder, name))
 		if err != nil {
@@ -86,5 +86,5 @@ func one(root string, folders []string, name string) (string, error) {
 			return filepath.EvalSymlinks(found[0])
 		}
 	}
-	return "", fmt.Errorf("the packages have no %s", name)
+	return "", fmt.Errorf("the packages do not contain %s", name)
 }

@@ -30,7 +30,8 @@ func main() {
 	}
 }
 
-// printKey makes a key where there is none: whoever keeps it can update the machines.
+// printKey prints the public key, and first creates the key file if it does not exist. Anyone who has that file can
+// update the machines.
 func printKey(name string) error {
 	key, err := readKey(name)
 	if errors.Is(err, os.ErrNotExist) {
@@ -56,7 +57,7 @@ func readKey(name string) (ed25519.PrivateKey, error) {
 	}
 	seed, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text)))
 	if err != nil || len(seed) != ed25519.SeedSize {
-		return nil, fmt.Errorf("%s has no key", name)
+		return nil, fmt.Errorf("%s does not contain a key", name)
 	}
 	return ed25519.NewKeyFromSeed(seed), nil
 }
