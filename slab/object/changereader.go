@@ -2,19 +2,19 @@ package object
 
 import "encoding/binary"
 
-// Told decodes a change to a container or to part of a string, as it appears in the stream of effects. It
+// ChangeReader decodes a change to a container or to part of a string, as it appears in the stream of effects. It
 // serves code that translates changes, for example into commands for a Redis server.
-type Told struct {
+type ChangeReader struct {
 	Type Type
 	r    reader
 }
 
-// ReadTold returns a Told for a record's value, or false if the value is not a change.
-func ReadTold(value []byte) (t Told, ok bool) {
+// ReadChange returns a ChangeReader for a record's value, or false if the value is not a change.
+func ReadChange(value []byte) (t ChangeReader, ok bool) {
 	if len(value) < changeHead || value[0] > byte(TypeStream) {
-		return Told{}, false
+		return ChangeReader{}, false
 	}
-	return Told{Type(value[0]), reader{value[changeHead:], false}}, true
+	return ChangeReader{Type(value[0]), reader{value[changeHead:], false}}, true
 }
 
 // Doing is the operation of a Step.
@@ -81,7 +81,7 @@ func (v *View) Stamp() uint64 { return v.it.Stamp() }
 func (s *Space) SelectStored(db uint16) { s.db, s.follows = db, false }
 
 // Next reads the next step. It returns false at the end or after an error; see Damaged.
-func (t *Told) Next(s *Step) bool {
+func (t *ChangeReader) Next(s *Step) bool {
 	r := &t.r
 	if len(r.rest) == 0 || r.damaged {
 		return false
@@ -125,7 +125,7 @@ func (t *Told) Next(s *Step) bool {
 }
 
 // entry reads an entry of a hash, set or sorted set.
-func (t *Told) entry(s *Step) {
+func (t *ChangeReader) entry(s *Step) {
 	r := &t.r
 	if t.Type == TypeSortedSet && s.Do == PutEntry {
 		if b := r.take(scoreShape.fixed); b != nil {
@@ -139,7 +139,7 @@ func (t *Told) entry(s *Step) {
 }
 
 // Damaged reports whether Next has found a malformed step.
-func (t *Told) Damaged() bool { return t.r.damaged }
+func (t *ChangeReader) Damaged() bool { return t.r.damaged }
 
 func (r *reader) id() ID {
 	if b := r.take(idSize); b != nil {

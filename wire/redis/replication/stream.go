@@ -151,7 +151,7 @@ func (t *translator) dropSide(db int, name []byte, h *streamHeld, x *object.Side
 func hasDeletedPending(value []byte) bool {
 	missing := map[object.ID]bool{}
 	for _, isEntries := range []bool{false, true} {
-		steps, _ := object.ReadTold(value)
+		steps, _ := object.ReadChange(value)
 		for s := (object.Step{}); steps.Next(&s); {
 			if !isEntries && s.Do == object.PutSide && s.Side.Kind == object.SidePending {
 				missing[s.Side.ID] = true

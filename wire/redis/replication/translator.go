@@ -215,7 +215,7 @@ func (t *translator) change(db int, k key, r *record.Record) bool {
 
 // steps writes a partial change or a new container. If it cannot, it writes nothing and returns false.
 func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
-	steps, ok := object.ReadTold(r.Value)
+	steps, ok := object.ReadChange(r.Value)
 	if !ok {
 		return false
 	}
