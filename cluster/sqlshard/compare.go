@@ -60,15 +60,15 @@ type compareRequest struct {
 	Outvoted string // or what the replica has wrong
 	// Sources are the nodes whose copy may replace an outvoted replica. Release 1.0.0-rc1 names none.
 	Sources []route.NodeID `json:",omitempty"`
-	Vote    bool           `json:",omitempty"` // or it asks for compareReply.Applied
+	Vote    uint64         `json:",omitempty"` // or it asks whether the entry with this index has fitted
 	// KnowsUnreadable says that the leader understands sql.SumUnreadable. Release 1.0.0-rc1 would count it as a vote.
 	KnowsUnreadable bool `json:",omitempty"`
 }
 
 type compareReply struct {
 	Sum, Error string
-	Damaged    bool   `json:",omitempty"`
-	Applied    uint64 `json:",omitempty"`
+	Damaged    bool `json:",omitempty"`
+	Fitted     bool `json:",omitempty"`
 }
 
 // Compare has all replicas sum each table at one index, under load, and has the wrong ones replaced. It runs on the leader.
@@ -221,8 +221,8 @@ func ServeComparison(conn net.Conn, find func(consensus.GroupID) *Shard) {
 	}()
 	var reply compareReply
 	err := errClosed
-	if s := find(q.Group); s != nil && q.Vote {
-		reply.Applied, err = s.vote(), nil
+	if s := find(q.Group); s != nil && q.Vote != 0 {
+		reply.Fitted, err = s.hasFitted(q.Vote)
 	} else if s != nil {
 		reply.Sum, err = s.answer(ctx, &q)
 		reply.Damaged = s.Damaged()

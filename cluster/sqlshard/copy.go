@@ -196,6 +196,7 @@ func receiveCopy(storage Storage, stream io.Reader) error {
 	if binary.LittleEndian.Uint32(trailer) != want {
 		return errors.New("the copy has a wrong checksum")
 	}
+	header.State.Copied = header.State.Index
 	return header.State.Write(folder)
 }
 

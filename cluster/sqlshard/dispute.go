@@ -43,7 +43,7 @@ func (m *machine) dispute(in *instance, cause *sql.DisputeError) error {
 func (s *Shard) findMajority(ctx context.Context, index uint64, candidates []route.NodeID) (nodes []route.NodeID, err error) {
 	voters := slices.DeleteFunc(s.Group().Status().Members, func(m consensus.Member) bool { return !m.Voter })
 	for _, node := range candidates {
-		if reply, err := s.ask(ctx, node, compareRequest{Vote: true}, voteWaitMax); err == nil && reply.Applied >= index {
+		if reply, err := s.ask(ctx, node, compareRequest{Vote: index}, voteWaitMax); err == nil && reply.Fitted {
 			nodes = append(nodes, node)
 		}
 	}
@@ -53,12 +53,14 @@ func (s *Shard) findMajority(ctx context.Context, index uint64, candidates []rou
 	return nodes, nil
 }
 
-// vote returns the index up to which the entries have fitted this replica's rows, or 0.
-func (m *machine) vote() uint64 {
-	if index, usable := m.Applied(); usable && !m.merges.Load() {
-		return index
+// hasFitted reports whether this replica has applied an entry to its own rows. A later copy has only its source's word for it.
+func (m *machine) hasFitted(entry uint64) (bool, error) {
+	applied, usable := m.Applied()
+	if !usable || m.merges.Load() || applied < entry {
+		return false, nil
 	}
-	return 0
+	state, err := replicated.ReadState(m.options.Storage.Data())
+	return err == nil && state.Copied < entry, err
 }
 
 // Disputes reports whether the replica has halted before an entry that does not fit its rows.

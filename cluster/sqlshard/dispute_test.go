@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
@@ -106,6 +107,27 @@ func TestDisputingFollowerIsOutvotedOnlyByAMajority(t *testing.T) {
 		c.start(away)
 		c.wantCopies(wrong, 1)
 		c.wantEverywhere("SELECT v, w FROM d.t", "0 7\n0 7")
+	})
+}
+
+func TestCopyOfTheLeaderOutvotesNoFollower(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(customers)
+		right, wiped := c.nodes[1], c.nodes[2]
+		c.tamper(c.nodes[0], conflicts[0].undone)
+		c.transfer(c.nodes[0])
+		c.run(conflicts[0].statement)
+		c.await("both followers halt", func() bool { return right.Disputes() && wiped.Disputes() })
+		c.stop(wiped)
+		wiped.data = diotest.New()
+		c.start(wiped)
+		c.await("the leader is copied", func() bool { return wiped.Group().Status().Usable })
+		if elapse(30 * time.Second); !right.Disputes() || right.replaced != nil {
+			t.Fatal("the last right replica was replaced")
+		}
+		c.check(right.ReplaceOthers(context.Background()))
+		c.await("the others are copied", func() bool { return c.nodes[0].replaced != nil && wiped.replaced != nil })
+		c.wantEverywhere("SELECT * FROM d.t ORDER BY 1", conflicts[0].merged)
 	})
 }
 

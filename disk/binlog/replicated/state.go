@@ -44,6 +44,8 @@ type State struct {
 
 	// Results says that the log has entries with results, which release 1.0.0-rc1 cannot apply.
 	Results bool `json:"results,omitempty"`
+	// Copied is the index at which the directory was copied from another replica.
+	Copied uint64 `json:"copied,omitempty"`
 
 	Index uint64           `json:"index"`
 	End   disk.LogPosition `json:"end"`
