@@ -23,6 +23,8 @@ var (
 	ErrLastChanges = errors.New("the target may lack the source's last changes")
 	// ErrTargetLost: the target has lost data during the import.
 	ErrTargetLost = errors.New("the target may have lost what it was sent")
+	// ErrSecondImport: the target gets the source's changes already.
+	ErrSecondImport = errors.New("another import from this source is connected to the target, which would get every change twice")
 	// ErrSameServer: both addresses lead to one server.
 	ErrSameServer = errors.New("the source and the target are the same server")
 	// ErrPauseOnReplica: a replica cannot stop its master's writes.

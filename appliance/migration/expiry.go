@@ -2,13 +2,10 @@ package migration
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/wire/redis/resp"
@@ -18,9 +15,8 @@ import (
 // several imports may fill one target at once. The keys of an import that was killed are found by a scan.
 
 const (
-	clientPrefix = "panda-import-" // begins the name of an import's connections to the target
-	sampledKeys  = 200             // of each database of a target that has keys; also the size of a scan's steps
-	noKeyLimit   = math.MaxInt
+	sampledKeys = 200 // of each database of a target that has keys; also the size of a scan's steps
+	noKeyLimit  = math.MaxInt
 )
 
 // The scripts take the postponed range, and 'restore' unless they only look. They return whether they found a postponed
@@ -201,7 +197,7 @@ func (m *migration) prune() error {
 // RestoreExpiry restores the expiry times that a killed import has left postponed in c.Target, and returns the number
 // of those keys. It changes nothing while another import is connected.
 func RestoreExpiry(ctx context.Context, c Config) (keys int, err error) {
-	c.nameConnections()
+	c.nameConnections(nil)
 	m := newMigration(&c, &Progress{})
 	err = m.withNewTarget(func() error {
 		if err := m.findAbandoned(ctx, noKeyLimit); err != nil {
@@ -225,17 +221,13 @@ func (m *migration) findAbandoned(ctx context.Context, keysMax int) error {
 		return nil
 	}
 	for _, server := range servers { // after the scan, so that no import that wrote those keys is overlooked
-		if err := checkNoOtherImport(server); err != nil {
+		if id, err := otherImport(server); err != nil {
 			return err
+		} else if id != "" {
+			return ErrOtherImport
 		}
 	}
 	return nil
-}
-
-func (c *Config) nameConnections() {
-	if c.Target.clientName == "" {
-		c.Target.clientName = clientPrefix + rand.Text()
-	}
 }
 
 // scanKeys calls visit with the names of a server's keys, about keysMax of each database.
@@ -282,19 +274,4 @@ func (m *migration) notePostponed(db int, names []resp.Value) error {
 		return err
 	}
 	return m.visit(keys, "find", func(key string) { m.postponed.add(db, key, true) })
-}
-
-func checkNoOtherImport(server Endpoint) error {
-	l, err := server.dial()
-	if err != nil {
-		return err
-	}
-	defer l.Close()
-	clients, err := l.askValue("CLIENT", "LIST")
-	if err == nil && slices.ContainsFunc(strings.Fields(string(clients.Text)), func(field string) bool {
-		return strings.HasPrefix(field, "name="+clientPrefix) && field != "name="+server.clientName
-	}) {
-		return ErrOtherImport
-	}
-	return err
 }

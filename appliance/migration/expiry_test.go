@@ -65,7 +65,7 @@ func startScripted(t *testing.T, target *redistest.Original, configure ...func(*
 		}
 	}()
 	t.Cleanup(func() { x.stream.Close() })
-	fmt.Fprint(x.stream, "+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC id 0\r\n$18\r\nREDIS0009\xff\x00\x00\x00\x00\x00\x00\x00\x00")
+	fmt.Fprint(x.stream, "+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC ", l.Addr(), " 0\r\n$18\r\nREDIS0009\xff\x00\x00\x00\x00\x00\x00\x00\x00")
 	x.send("SELECT 0")
 	return x
 }
@@ -73,7 +73,7 @@ func startScripted(t *testing.T, target *redistest.Original, configure ...func(*
 // answer serves a connection to the source. It returns the connection if that asks for replication, and otherwise closes it.
 func (x *scriptedImport) answer(c net.Conn) net.Conn {
 	for lines := bufio.NewScanner(c); lines.Scan(); {
-		switch info := fmt.Sprint("master_replid:id\r\nmaster_repl_offset:", x.sent.Load(), "\r\n", *x.moreInfo.Load()); lines.Text() {
+		switch info := fmt.Sprint("master_replid:", x.listener.Addr(), "\r\nmaster_repl_offset:", x.sent.Load(), "\r\n", *x.moreInfo.Load()); lines.Text() {
 		case "REPLCONF":
 			return c
 		case "WRITE":

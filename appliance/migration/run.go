@@ -63,24 +63,21 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 		}
 		defer (*spool).close()
 	}
-	if !c.Replace {
-		c.nameConnections()
-	}
-	t, err := openTarget(&c.Target, c.Overwrite || c.Replace)
-	if err != nil {
-		return err
-	}
 	m := newMigration(&c, p)
-	m.source, m.target = s, t
-	var l *link
-	if !c.Replace { // a replica's keys wait for their master anyway, and are not evicted
+	var err error
+	if m.source = s; c.Replace { // a replica's keys wait for their master anyway, and are not evicted
+		m.target, err = openTarget(&c.Target, true)
+	} else {
 		err = m.prepareImport(ctx)
 	}
+	var l *link
 	if err == nil {
 		l, err = s.begin()
 	}
 	if err != nil {
-		t.finish()
+		if m.target != nil {
+			m.target.finish()
+		}
 		return err
 	}
 	p.Syncing.Store(true)
@@ -375,6 +372,9 @@ func (m *migration) follow() error {
 		buf = buf[:rest+n]
 		if err == io.EOF { // and not an error that wraps it, of a connection
 			return nil
+		}
+		if err == nil && m.watch != nil {
+			err = m.watch.checkSometimes()
 		}
 		if err != nil {
 			return err

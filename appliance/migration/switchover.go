@@ -17,11 +17,17 @@ type switchover struct {
 	lastInfo infoFields // the source's then; nil if it did not answer
 }
 
-// prepareImport refuses an import that cannot succeed, and notes the target's state.
+// prepareImport refuses an import that cannot succeed, opens the target and notes its state.
 func (m *migration) prepareImport(ctx context.Context) error {
 	c := m.config
-	m.postpones, m.watch = true, watchTarget(m.target)
 	info, err := c.Source.info()
+	if err := m.openAsOnlyImport(info); err != nil {
+		return err
+	}
+	m.postpones, m.watch = true, watchTarget(m.target)
+	if info.hasImport() {
+		c.Note("the source has another import, or a replica without a port. If that one fills the same cluster through another node, end both and begin again")
+	}
 	switch {
 	case errors.Is(err, errRefused) && !errors.Is(err, errLogin) && !m.isSingleCopy():
 		c.Note(fmt.Sprintf("the source refuses INFO, without which the import cannot confirm that it has the last changes, and will fail at its end (%v)", err))
@@ -39,6 +45,24 @@ func (m *migration) prepareImport(ctx context.Context) error {
 	}
 	warnOfKilledImport(ctx, c)
 	return m.listOldKeys(ctx)
+}
+
+// openAsOnlyImport opens the target before it looks for another import, so that two that start together do not miss each other.
+func (m *migration) openAsOnlyImport(source infoFields) (err error) {
+	c := m.config
+	c.nameConnections(source)
+	servers := []Endpoint{c.Target}
+	if m.target, err = openTarget(&c.Target, c.Overwrite); err == nil {
+		servers = m.target.servers()
+	} else if !errors.Is(err, ErrNotEmpty) { // which the other import would explain
+		return err
+	}
+	for _, server := range servers {
+		if err := c.checkOnlyImport(server, source); err != nil {
+			return err
+		}
+	}
+	return err
 }
 
 // isSingleCopy reports whether the source goes on after the import, for which its dump is then enough.

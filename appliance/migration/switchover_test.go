@@ -143,3 +143,28 @@ func TestAppendOnlyFileIsRefused(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestSecondImportOfASource(t *testing.T) {
+	r := newRig(t)
+	run(r.sourceClient, "SET balance 100")
+	c := r.config(t)
+	ended, p := make(chan error, 1), new(Progress)
+	go func() { ended <- Run(t.Context(), c, p) }()
+	tick := time.Tick(10 * time.Millisecond)
+	for !p.Following.Load() && len(ended) == 0 {
+		<-tick
+	}
+	for _, overwrite := range []bool{false, true} {
+		second := c
+		second.Overwrite, second.Once = overwrite, true
+		if err := Run(t.Context(), second, new(Progress)); !errors.Is(err, ErrSecondImport) {
+			t.Errorf("with overwrite %v: %v", overwrite, err)
+		}
+	}
+	for run(r.targetIs, "FLUSHALL"); len(ended) == 0; <-tick {
+		run(r.sourceClient, "INCR balance")
+	}
+	if err := <-ended; !errors.Is(err, ErrTargetLost) {
+		t.Errorf("after a flush: %v", err)
+	}
+}

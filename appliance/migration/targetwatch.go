@@ -3,18 +3,23 @@ package migration
 import (
 	"fmt"
 	"strconv"
+	"time"
 )
+
+// watchEvery limits how long an import goes on writing to a target that has lost its data.
+const watchEvery = time.Second
 
 // A targetWatch finds out whether the target has lost data that it had accepted.
 type targetWatch struct {
 	servers    []Endpoint
 	before     []infoFields // nil for a server that refuses INFO
-	hasFlushed bool         // the import has passed on a flush of the source
-	keys       int64        // the target's number at the end, if INFO does not cover all of them; otherwise -1
+	checkedAt  time.Time
+	hasFlushed bool  // the import has passed on a flush of the source
+	keys       int64 // the target's number at the end, if INFO does not cover all of them; otherwise -1
 }
 
 func watchTarget(t sink) *targetWatch {
-	w := &targetWatch{servers: t.servers(), keys: -1}
+	w := &targetWatch{servers: t.servers(), keys: -1, checkedAt: time.Now()}
 	for _, server := range w.servers {
 		info, _ := server.info() // the keys are counted instead
 		w.before = append(w.before, info)
@@ -33,15 +38,11 @@ func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
 		if err == nil && before != nil {
 			after, err = server.info()
 		}
-		switch {
-		case err != nil:
+		if err != nil {
 			return fmt.Errorf("%w: %w", ErrTarget, err)
-		case after["run_id"] != before["run_id"]:
-			return fmt.Errorf("%w: %s was restarted", ErrTargetLost, server.Address)
-		case after["role"] == "slave" && before["role"] == "master":
-			return fmt.Errorf("%w: %s has become a replica", ErrTargetLost, server.Address)
-		case after.flushes() > before.flushes() && !w.hasFlushed:
-			return fmt.Errorf("%w: a client has flushed %s", ErrTargetLost, server.Address)
+		}
+		if err := w.compare(i, after); err != nil {
+			return err
 		}
 		p.Evicted.Add(max(0, after.number("evicted_keys")-before.number("evicted_keys")))
 		keys += n
@@ -49,6 +50,38 @@ func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
 	}
 	if !isCovered {
 		w.keys = keys
+	}
+	return nil
+}
+
+// checkSometimes returns an error if a server has lost its data. It asks at most once in watchEvery.
+func (w *targetWatch) checkSometimes() error {
+	if time.Since(w.checkedAt) < watchEvery {
+		return nil
+	}
+	defer func() { w.checkedAt = time.Now() }()
+	for i, server := range w.servers {
+		if w.before[i] == nil {
+			continue
+		}
+		if info, err := server.info(); err == nil { // else finish asks again
+			if err := w.compare(i, info); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// compare returns an error if a server's INFO shows that it has lost its data.
+func (w *targetWatch) compare(server int, after infoFields) error {
+	switch before, address := w.before[server], w.servers[server].Address; {
+	case after["run_id"] != before["run_id"]:
+		return fmt.Errorf("%w: %s was restarted", ErrTargetLost, address)
+	case after.isReplica() && before["role"] == "master":
+		return fmt.Errorf("%w: %s has become a replica", ErrTargetLost, address)
+	case after.flushes() > before.flushes() && !w.hasFlushed:
+		return fmt.Errorf("%w: a client has flushed %s", ErrTargetLost, address)
 	}
 	return nil
 }

@@ -1,0 +1,76 @@
+package migration
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Imports find each other in the target's CLIENT LIST. The name of their connections is clientPrefix, a random word, the
+// source's run ID, and its replication ID, which a Redis master shares with its replicas but renews for the first one.
+
+const (
+	clientPrefix = "panda-import-"
+	// closingTime is how long a server may still list the connection of an import that has just ended.
+	closingTime = time.Second
+)
+
+// nameConnections names the connections to the target. source is the source's INFO, or nil.
+func (c *Config) nameConnections(source infoFields) {
+	c.Target.clientName = clientPrefix + rand.Text() + "-" + c.sourceID(source) + "-" + source["master_replid"]
+}
+
+func (c *Config) sourceID(source infoFields) string {
+	return cmp.Or(source["run_id"], fmt.Sprintf("%x", c.Source.Address))
+}
+
+// otherImport returns the CLIENT ID of another import's connection, or "". With sourceIDs it must have one of them.
+func otherImport(server Endpoint, sourceIDs ...string) (id string, err error) {
+	l, err := server.dial()
+	if err != nil {
+		return "", err
+	}
+	defer l.Close()
+	clients, err := l.askValue("CLIENT", "LIST")
+	for line := range strings.Lines(string(clients.Text)) {
+		_, name, _ := strings.Cut(line, " name=")
+		if name, _, _ = strings.Cut(name, " "); !strings.HasPrefix(name, clientPrefix) || name == server.clientName {
+			continue
+		}
+		matches := func(word string) bool { return word != "" && slices.Contains(sourceIDs, word) }
+		if len(sourceIDs) == 0 || slices.ContainsFunc(strings.Split(name, "-"), matches) {
+			id, _, _ = strings.Cut(strings.TrimPrefix(line, "id="), " ")
+			return id, nil
+		}
+	}
+	return "", err
+}
+
+// checkOnlyImport fails if another import copies the same source to a server, which would get every change twice.
+func (c *Config) checkOnlyImport(server Endpoint, source infoFields) error {
+	for deadline := time.Now().Add(closingTime); ; time.Sleep(closingTime / 10) {
+		id, err := otherImport(server, c.sourceID(source), source["master_replid"], source["master_replid2"]) // also from before a failover
+		switch {
+		case errors.Is(err, errRefused), err == nil && id == "":
+			return nil
+		case err != nil:
+			return fmt.Errorf("%w: %w", ErrTarget, err)
+		case time.Now().After(deadline):
+			return fmt.Errorf("%w: end that one first, or run CLIENT KILL ID %s on %s", ErrSecondImport, id, server.Address)
+		}
+	}
+}
+
+// hasImport reports whether a source has a replica without a port, as an import is.
+func (f infoFields) hasImport() bool {
+	for i := range f.number("connected_slaves") {
+		if strings.Contains(f[fmt.Sprint("slave", i)], ",port=0,") {
+			return true
+		}
+	}
+	return false
+}
