@@ -25,6 +25,11 @@ import (
 // errItems: who wants that must say so.
 var errItems = errors.New("the items would be lost")
 
+var errFlashItems = fmt.Errorf("%w: a node with flash keeps them only with a memory file or a data folder; --without-items upgrades nevertheless", errItems)
+
+// storesItems reports whether the next process finds the node's items in files.
+func storesItems(c *config.Config) bool { return c.MemoryFile != "" || c.Persist.On() }
+
 // plain reports whether the node's items are in the memory of its process alone.
 func plain(c *config.Config) bool { return !exclusive(c) }
 
@@ -133,7 +138,7 @@ func (s *succession) offerMemory() *slab.Handover {
 // checkLoss refuses to go on with a successor that does not take the items, unless who
 // asked for the upgrade wants that. SIGUSR2 cannot say: the log does.
 func (s *succession) checkLoss() error {
-	if s.left || s.node == nil || s.node.store == nil || !plain(&s.config) {
+	if s.left || s.node == nil || s.node.store == nil || storesItems(&s.config) {
 		return nil
 	}
 	items := s.node.store.Stats().Items
@@ -141,6 +146,8 @@ func (s *succession) checkLoss() error {
 	case items == 0:
 	case s.request.reply == nil, s.request.WithoutItems:
 		s.step("%d items stay behind: the new process begins without them", items)
+	case s.config.Flash.On():
+		return errFlashItems
 	default:
 		return fmt.Errorf("%w: the new process, by its version or its settings, cannot take over the %d items of this one; "+
 			"--without-items upgrades nevertheless", errItems, items)

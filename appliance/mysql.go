@@ -34,7 +34,8 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	if err != nil {
 		return err
 	}
-	options.Inherited, options.Carried, options.MemoryImages = n.given.claimFile, carried.MySQL, carried.MemoryTables
+	options.Inherited, options.Carried = n.given.claimFile, carried.MySQL
+	options.MemoryImages, options.Counters = carried.MemoryTables, carried.AutoIncrements
 	options.Monitored = n.admin != nil
 	options.MayStop = n.guard(access.MySQL, access.Node)
 	if err := options.Secure(&n.config.Secure); err != nil {

@@ -163,12 +163,18 @@ func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
 		"--memory", "64MB", "--mysql-binary-log", "--set", "mysql.config="+myCnf)
 	ask("USE d; CREATE TABLE m (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(9)) ENGINE=MEMORY; INSERT INTO m (v) VALUES ('a'), (NULL), (''), ('gone'); " +
 		"DELETE FROM m WHERE id = 4; UPDATE seeded SET n = 2")
+	ask("USE d; CREATE TABLE unused (id SERIAL) AUTO_INCREMENT = 1000; CREATE TABLE queue (id SERIAL); CREATE TABLE parts (id SERIAL) PARTITION BY HASH (id) PARTITIONS 2; " +
+		"INSERT INTO queue VALUES (), (); INSERT INTO parts VALUES (), (), (); DELETE FROM queue; DELETE FROM parts")
 	exchangeLines(t, memcache, "cache_memlimit 100; lru temp_ttl 77; quit")
 	next := upgradeTo(t, upgradeTo(t, r.Process.Pid))
 	defer endProcess(t, next)
 	ask("INSERT INTO d.m (v) VALUES ('new')")
 	if got := ask("SELECT CONCAT((SELECT GROUP_CONCAT(id, '=', IFNULL(v, 'null') SEPARATOR ' ') FROM d.m), ' ', (SELECT SUM(n) FROM d.seeded)) v"); got != "v 1=a 2=null 3= 5=new 2" {
 		t.Error(got)
+	}
+	if got := ask("USE d; INSERT INTO unused VALUES (); INSERT INTO queue VALUES (); INSERT INTO parts VALUES (); " +
+		"SELECT CONCAT_WS(' ', unused.id, queue.id, parts.id) v FROM unused, queue, parts"); got != "v 1000 3 4" {
+		t.Errorf("InnoDB's AUTO_INCREMENT values: %s", got)
 	}
 	steps := regexp.MustCompile("DELETE FROM `d`.`seeded`|\\(d.seeded\\)").FindAllString(ask("SHOW BINLOG EVENTS IN 'mysql-bin.000003'"), -1)
 	if got := strings.Join(steps, " "); got != "DELETE FROM `d`.`seeded` (d.seeded) DELETE FROM `d`.`seeded` (d.seeded)" {

@@ -263,13 +263,13 @@ func (s *succession) keepListeners() error {
 func (s *succession) leave(complaint string) {
 	s.left = true
 	s.node.drainMySQL()
-	last, memoryTables, hasMySQL := s.node.runtimeChanges(), s.node.mysql.MemoryImages(), s.node.mysql != nil
+	last, addTableState, hasMySQL := s.node.runtimeChanges(), s.node.mysql.TableState(), s.node.mysql != nil
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	if err := s.node.leave(ctx); err != nil {
 		s.log.Warn(complaint, "error", err)
 	}
-	if last.MemoryTables = memoryTables(); hasMySQL { // the successor waits for the data directory
+	if addTableState(&last); hasMySQL { // the successor waits for the data directory
 		if err := last.Write(s.carried); err != nil {
 			s.step("WARNING: MySQL's last changes of variables and the rows of its MEMORY tables are not passed on: %v", err)
 		}

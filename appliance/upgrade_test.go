@@ -352,8 +352,12 @@ func TestUpgradeWithFlash(t *testing.T) {
 	needUpgrades(t)
 	r, folder, address := startNodeProcess(t, "--set", "flash.files="+filepath.Join(t.TempDir(), "flash")+":64MB")
 	pid := r.Process.Pid
+	talk("tcp", address, "set kept 7 0 4\r\nhere")
+	if code, printed := askUpgrade(t, "--pid", strconv.Itoa(pid)); code != 1 || !strings.Contains(printed, errFlashItems.Error()) {
+		t.Fatalf("exit code %d: %s", code, printed)
+	}
 	whileVisited(t, [][2]string{{"tcp", address}, {"unix", filepath.Join(folder, "s")}}, func() {
-		pid = upgradeTo(t, pid)
+		pid = upgradeTo(t, pid, "--without-items")
 	})
 	endProcess(t, pid)
 }

@@ -2,6 +2,7 @@ package appliance
 
 import (
 	"bufio"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -16,8 +17,8 @@ import (
 )
 
 // requesterPrefix and a node's process id are an abstract Unix socket at which panda upgrade listens, because a node of
-// 1.0.0-rc1 or earlier relays nothing between that command and the successor. The command sends a line with the value of
-// --allow-loss, and the successor answers with its warnings, one on each line.
+// 1.0.0-rc1 or earlier relays nothing between that command and the successor. The command sends its UpgradeOptions as a
+// line of JSON, and the successor answers with its warnings, one on each line.
 const requesterPrefix = "@panda/requester/"
 
 // warningBytesMax is room for the names of thousands of tables.
@@ -53,9 +54,12 @@ func (p *process) checkPredecessor() error {
 	if err != nil {
 		return err
 	}
-	requester, allowsLoss := dialRequester(os.Getppid())
+	requester, options := dialRequester(os.Getppid())
 	if requester != nil {
 		defer requester.Close()
+		if p.config.Flash.On() && !storesItems(&p.config) && !options.WithoutItems {
+			return errFlashItems
+		}
 	}
 	warn := func(text string, what []string) {
 		if len(what) == 0 {
@@ -66,7 +70,7 @@ func (p *process) checkPredecessor() error {
 			fmt.Fprintln(requester, text)
 		}
 	}
-	if len(found.Losses) > 0 && !allowsLoss {
+	if len(found.Losses) > 0 && !options.AllowLoss {
 		return fmt.Errorf("the running release passes no run-time changes on, so %w", lossError("may", found.Losses))
 	}
 	warn("the upgrade may lose ", found.Losses)
@@ -102,23 +106,24 @@ func (p *process) examinePredecessor() (found predecessor.Findings, err error) {
 }
 
 // dialRequester connects to the panda upgrade that root or this user runs for a process. conn is nil if there is none.
-func dialRequester(pid int) (conn net.Conn, allowsLoss bool) {
+func dialRequester(pid int) (conn net.Conn, o UpgradeOptions) {
 	conn, err := net.DialTimeout("unix", requesterPrefix+strconv.Itoa(pid), controlTimeout)
 	if err != nil {
-		return nil, false
+		return nil, o
 	}
 	if uid, _, err := peerOf(conn.(*net.UnixConn)); err != nil || uid != 0 && uid != os.Geteuid() {
 		conn.Close()
-		return nil, false
+		return nil, o
 	}
 	conn.SetDeadline(time.Now().Add(controlTimeout))
-	line, _ := bufio.NewReader(conn).ReadString('\n')
-	return conn, line == "true\n"
+	line, _ := bufio.NewReader(conn).ReadBytes('\n') // unread bytes would make Close discard the warnings
+	json.Unmarshal(line, &o)                         // after a failure, no loss is allowed
+	return conn, o
 }
 
 // listenAsRequester serves dialRequester for the successor of a process of the user nodeUID. finish ends that, and
 // returns the successor's warnings.
-func listenAsRequester(pid, nodeUID int, allowLoss bool) (finish func() []string, err error) {
+func listenAsRequester(pid, nodeUID int, o UpgradeOptions) (finish func() []string, err error) {
 	l, err := net.Listen("unix", requesterPrefix+strconv.Itoa(pid))
 	if err != nil {
 		return func() []string { return nil }, err
@@ -130,7 +135,7 @@ func listenAsRequester(pid, nodeUID int, allowLoss bool) (finish func() []string
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			if uid, _, err := peerOf(conn.(*net.UnixConn)); err == nil && uid == nodeUID {
 				conn.SetDeadline(time.Now().Add(controlTimeout))
-				fmt.Fprintln(conn, allowLoss)
+				json.NewEncoder(conn).Encode(o)
 				text, _ := io.ReadAll(io.LimitReader(conn, warningBytesMax))
 				warnings = append(warnings, strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })...)
 			}

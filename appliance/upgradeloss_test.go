@@ -93,6 +93,18 @@ func TestUpgradeFromAnEarlierReleaseWithPasswords(t *testing.T) {
 	n.wantRefusal(current, "CONFIG SET", "d.m", "max_connections", "STOP SLAVE")
 }
 
+func TestUpgradeFromAnEarlierReleaseWithFlash(t *testing.T) {
+	testenv.LongOnly(t)
+	needUpgrades(t)
+	pid := launchProgram(t, exec.Command(mysqlcluster.BuildRelease(t, "1.0.0-rc1"), "serve", "--config", os.DevNull, "--listen", ports.Address(t), "--redis-listen", ports.Address(t),
+		"--admin", "", "--set", "flash.files="+filepath.Join(t.TempDir(), "flash")+":64MB")).Process.Pid
+	until(t, "the node", func() bool { pids, _ := Nodes(); return slices.Contains(pids, pid) })
+	if code, printed := askUpgrade(t, "--binary", program(t, "panda"), "--pid", strconv.Itoa(pid)); code != 1 || !strings.Contains(printed, errFlashItems.Error()) {
+		t.Fatalf("exit code %d: %s", code, printed)
+	}
+	upgradeTo(t, pid, "--binary", program(t, "panda"), "--without-items")
+}
+
 func TestUpgradeOfASlave(t *testing.T) {
 	testenv.LongOnly(t)
 	current := program(t, "panda")

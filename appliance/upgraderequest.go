@@ -41,7 +41,7 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 	if err != nil || peer != pid {
 		return 0, fmt.Errorf("process %d: %w (%v)", pid, errNotTheNode, err)
 	}
-	warnings, err := listenAsRequester(pid, uid, o.AllowLoss)
+	warnings, err := listenAsRequester(pid, uid, o)
 	if err != nil && o.AllowLoss {
 		return 0, fmt.Errorf("is another upgrade running? %w", err)
 	}

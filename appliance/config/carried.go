@@ -23,8 +23,9 @@ type Carried struct {
 	MySQL      map[string]string // see mysqld.Service.RuntimeChanges
 	Memcache   map[string]string // see memcache.Server.RuntimeChanges
 
-	MemoryTables map[string][]byte // see mysqld.Service.MemoryImages; only in FinalCarried
-	DataFolder   string            // that has the items; "": none has, or they may be left behind
+	MemoryTables   map[string][]byte // see mysqld.Service.TableState; only in FinalCarried
+	AutoIncrements map[string]uint64 // likewise
+	DataFolder     string            // that has the items; "": none has, or they may be left behind
 }
 
 // carriedFile is nil unless the previous process has passed one on. An older release leaves the variable in the
@@ -53,7 +54,7 @@ func readCarried() (c Carried, err error) {
 // ReadCarried returns what the previous process passed on when it started this one.
 var ReadCarried = sync.OnceValues(func() (Carried, error) {
 	c, err := readCarried()
-	c.MemoryTables = nil // the file has them if this program starts again after a failed upgrade
+	c.MemoryTables, c.AutoIncrements = nil, nil // the file has them if this program starts again after a failed upgrade
 	return c, err
 })
 

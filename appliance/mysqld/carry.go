@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/slave"
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -84,7 +85,7 @@ func (m *Server) assignCarried(changes map[string]string, wanted func(name strin
 }
 
 // UpgradeLosses names what an upgrade would lose. carried says that the next process takes RuntimeChanges and
-// MemoryImages, which a cluster's replicas lack. s may be nil.
+// TableState, which a cluster's replicas lack. s may be nil.
 func (s *Service) UpgradeLosses(carried bool) (losses []string) {
 	if s == nil {
 		return nil
@@ -122,15 +123,17 @@ func (c *Config) SettableVariables() (map[string]string, error) {
 	return values, nil
 }
 
-// MemoryImages returns a function that gives the content of the MEMORY tables of the node's own server, also once that is
-// closed. s may be nil.
-func (s *Service) MemoryImages() func() map[string][]byte {
+// TableState returns a function that adds to c what the tables of the node's own server have only in memory. Call that
+// once the server is closed. s may be nil.
+func (s *Service) TableState() func(c *config.Carried) {
 	if s != nil {
 		s.mu.RLock()
 		defer s.mu.RUnlock()
-		if s.own != nil {
-			return s.own.engine.MemoryImages
+		if own := s.own; own != nil {
+			return func(c *config.Carried) {
+				c.MemoryTables, c.AutoIncrements = own.engine.MemoryImages(), own.dir.AutoIncrements()
+			}
 		}
 	}
-	return func() map[string][]byte { return nil }
+	return func(*config.Carried) {}
 }

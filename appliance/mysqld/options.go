@@ -27,7 +27,8 @@ type Config struct {
 	Admin        string            // the address of the admin port of `panda mysqld`; "": none
 	OpenToAll    bool              // --skip-grant-tables
 	Carried      map[string]string // the RuntimeChanges of the previous process
-	MemoryImages map[string][]byte // its Service.MemoryImages; the start empties the map
+	MemoryImages map[string][]byte // from its Service.TableState; the start empties the map
+	Counters     map[string]uint64 // its AUTO_INCREMENT counters, likewise
 	NoNetwork    bool
 	Resolves     bool // names of clients are looked up
 	CoreFile     bool

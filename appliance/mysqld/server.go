@@ -63,6 +63,8 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if m.dir, err = datadir.Open(c.DataDir, directory); err != nil {
 		return m, err
 	}
+	m.dir.ResumeAutoIncrements(c.Counters)
+	clear(c.Counters)
 	if m.logLock, err = c.lockBinaryLog(c.binaryLogFiles()); err != nil {
 		return m, err
 	}

@@ -77,6 +77,38 @@ func (e *Engine) nextAutoIncrement(path string, stored uint64) uint64 {
 	return max(l.counter.next, l.counter.least, stored)
 }
 
+// AutoIncrements returns, by path, the AUTO_INCREMENT counters that are in memory. The files do not store them. No
+// statement may run, and the engine may be closed.
+func (e *Engine) AutoIncrements() map[string]uint64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	counters := map[string]uint64{}
+	for path, entry := range e.tables {
+		next := entry.autoIncrement
+		if l := e.states[path]; l != nil {
+			next = max(next, l.counter.next, l.counter.least)
+		}
+		if next > 0 {
+			counters[path] = next
+		}
+	}
+	return counters
+}
+
+// ResumeAutoIncrements continues the counters of an earlier AutoIncrements. No statement may have run.
+func (e *Engine) ResumeAutoIncrements(counters map[string]uint64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for path, next := range counters {
+		if entry := e.tables[path]; entry != nil {
+			entry.autoIncrement = next
+		}
+		if l := e.states[path]; l != nil { // purge has opened it
+			l.counter.least = next
+		}
+	}
+}
+
 // ReserveAutoIncrement is Reserve once no other transaction has the table's AUTO-INC lock.
 func (t *Transaction) ReserveAutoIncrement(opened disk.OpenTable, n int, offset, step uint64) (first uint64, err error) {
 	err = t.withAutoIncrement(opened, func(l *tableState) (err error) {

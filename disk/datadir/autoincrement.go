@@ -1,0 +1,16 @@
+package datadir
+
+// AutoIncrements is innodb.Engine.AutoIncrements. The other engines store their counters.
+func (d *Dir) AutoIncrements() map[string]uint64 {
+	if e, err := d.innodb(); err == nil {
+		return e.AutoIncrements()
+	}
+	return nil
+}
+
+// ResumeAutoIncrements is innodb.Engine.ResumeAutoIncrements.
+func (d *Dir) ResumeAutoIncrements(counters map[string]uint64) {
+	if e, err := d.innodb(); err == nil {
+		e.ResumeAutoIncrements(counters)
+	}
+}
