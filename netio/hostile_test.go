@@ -25,6 +25,7 @@ import (
 
 	"github.com/pandabeardb/panda/internal/alloctest"
 	"github.com/pandabeardb/panda/internal/invariant"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire"
 )
@@ -194,26 +195,17 @@ func TestYielderBesideQuietOne(t *testing.T) {
 	}()
 	quiet := dial(t, "tcp", addr)
 	r := bufio.NewReader(quiet)
-	const attempts = 5 // the machine may be busy for a while
-	for attempt := 1; ; attempt++ {
-		times := make([]time.Duration, 300)
-		for i := range times {
-			start := time.Now()
-			send(t, quiet, "echo q\n")
-			if got, err := r.ReadString('\n'); err != nil || got != "q\n" {
-				t.Fatalf("got %q, %v", got, err)
-			}
-			times[i] = time.Since(start)
+	times := make([]time.Duration, 300)
+	for i := range times {
+		start := time.Now()
+		send(t, quiet, "echo q\n")
+		if got, err := r.ReadString('\n'); err != nil || got != "q\n" {
+			t.Fatalf("got %q, %v", got, err)
 		}
-		slices.Sort(times)
-		t.Logf("beside a yielder: median %v, worst %v", times[150], times[299])
-		if times[285] <= 10*time.Millisecond {
-			return
-		}
-		if attempt == attempts {
-			t.Fatalf("one in twenty replies took %v", times[285])
-		}
+		times[i] = time.Since(start)
 	}
+	slices.Sort(times)
+	testenv.Within(t, "the 95th percentile of the replies", times[285], 10*time.Millisecond)
 }
 
 func TestThousandsOfIdleConnections(t *testing.T) {

@@ -112,10 +112,13 @@ func TestTLSLongestWaitIsCut(t *testing.T) {
 func TestTLSStalledPeersDoNotBlockOthers(t *testing.T) {
 	for _, fast := range []bool{false, true} {
 		c := Config{TickEvery: 10 * time.Millisecond}
-		s, addr := shaking(t, c, Limits{MaxConns: 3, Fast: fast}, func(h *handshakes) { h.timeout, h.timeoutWhenFull = time.Hour, 50*time.Millisecond })
+		s, addr := shaking(t, c, Limits{MaxConns: 3, Fast: fast}, func(h *handshakes) { h.timeout, h.timeoutWhenFull = time.Hour, time.Hour })
 		for i := range 3 {
 			dialStalling(t, s, addr, "\x16\x03\x01", i+1)
 		}
+		s.handshakes.mu.Lock()
+		s.handshakes.timeoutWhenFull = 50 * time.Millisecond
+		s.handshakes.mu.Unlock()
 		served := false
 		for deadline := time.Now().Add(10 * time.Second); !served && time.Now().Before(deadline); {
 			served = greeted(addr)
