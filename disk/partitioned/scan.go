@@ -63,7 +63,7 @@ func (t *Table) partsOf(scan *disk.Scan) []int {
 // partsForKey returns the only partition that can have the row of a unique key, or all parts for any other scan. It serves
 // the lookups of upserts and replication, which have no plan. In other partitions they would lock gaps for nothing.
 func (t *Table) partsForKey(scan *disk.Scan) []int {
-	if scan.Index < 0 || scan.LowOpen || scan.HighOpen || t.union != nil || t.route == nil {
+	if scan.Index < 0 || scan.LowOpen || scan.HighOpen || !t.routeFinds {
 		return t.all
 	}
 	x := &t.table.Indexes[scan.Index] // a unique key has all columns that choose the partition

@@ -11,12 +11,13 @@ import (
 
 // A Table stores its rows in other tables. Without parts it represents a table that has no data files.
 type Table struct {
-	table   *disk.Table
-	parts   []disk.OpenTable
-	all     []int                                       // the numbers of all parts
-	union   *frm.Union                                  // nil unless it is a MERGE table
-	openErr error                                       // the reason why it cannot be used
-	route   func(values [][]byte) (part int, err error) // nil if rows cannot be inserted
+	table      *disk.Table
+	parts      []disk.OpenTable
+	all        []int                                       // the numbers of all parts
+	union      *frm.Union                                  // nil unless it is a MERGE table
+	openErr    error                                       // the reason why it cannot be used
+	route      func(values [][]byte) (part int, err error) // nil if rows cannot be inserted
+	routeFinds bool                                        // route also names the partition of every existing row
 	sharedAutoIncrement
 }
 
@@ -55,8 +56,10 @@ func newTable(t *disk.Table, parts []disk.OpenTable) *Table {
 	return &Table{table: t, parts: parts, all: all}
 }
 
-// Route sets the function that finds a row's partition.
-func (t *Table) Route(place func(values [][]byte) (part int, err error)) { t.route = place }
+// Route implements disk.Partitioned.
+func (t *Table) Route(place func(values [][]byte) (part int, err error), finds bool) {
+	t.route, t.routeFinds = place, finds
+}
 
 // Parts returns the tables that store the rows.
 func (t *Table) Parts() []disk.OpenTable { return t.parts }
@@ -214,7 +217,7 @@ func (t *Table) AppendsAtEnd() bool {
 
 // CurrentRows returns a table that has only the rows that exist now.
 func (t *Table) CurrentRows() disk.OpenTable {
-	now := &Table{table: t.table, all: t.all, union: t.union, openErr: t.openErr, route: t.route}
+	now := &Table{table: t.table, all: t.all, union: t.union, openErr: t.openErr, route: t.route, routeFinds: t.routeFinds}
 	for _, p := range t.parts {
 		now.parts = append(now.parts, p.(disk.ConcurrentInserter).CurrentRows())
 	}

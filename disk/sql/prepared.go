@@ -18,15 +18,14 @@ import (
 
 // A Prepared is a prepared statement: it is parsed once and executed with new parameters each time.
 type Prepared struct {
-	session         *Session
-	tree            ast.Statement
-	text            []byte
-	schema          string // the current database when it was prepared, in which it runs
-	schemaCollation uint16 // of schema; 0: unknown
-	dialect         dialect
-	parameters      int
-	columns         []Column
-	executing       bool
+	session    *Session
+	tree       ast.Statement
+	text       []byte
+	schema     string // the current database when it was prepared, in which it runs
+	dialect    dialect
+	parameters int
+	columns    []Column
+	executing  bool
 }
 
 // Prepare parses a statement for later execution.
@@ -70,7 +69,7 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 	}
 	_, changed := privilege.Targets(statement)
 	s.stmt.usedTable = len(changed) > 0
-	p := &Prepared{session: s, tree: statement, text: text, schema: s.schema, schemaCollation: s.variables.Database, dialect: dialect{s.variables.Mode, s.variables.Client}, parameters: parser.CountParameters(statement)}
+	p := &Prepared{session: s, tree: statement, text: text, schema: s.schema, dialect: dialect{s.variables.Mode, s.variables.Client}, parameters: parser.CountParameters(statement)}
 	if p.parameters > parametersMax {
 		return nil, errno.New(errno.PsManyParam)
 	}
@@ -149,8 +148,9 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 // inOwnSchema runs do in the database that was current when the statement was prepared, with its default collation.
 func (p *Prepared) inOwnSchema(do func() error) error {
 	s := p.session
-	if p.schema != s.schema && p.schemaCollation != 0 {
-		ofSchema, variable := s.variables.ReplaceSchemaCollation(p.schemaCollation)
+	if p.schema != s.schema && p.schema != "" {
+		id, _ := s.server.schemaCollation(p.schema, s.serverCollation()) // the statement may not need the database
+		ofSchema, variable := s.variables.ReplaceSchemaCollation(id)
 		defer func() {
 			if s.variables.RestoreSchemaCollation(ofSchema, variable); s.schema == "" { // the statement may have dropped it
 				s.variables.SetSchemaCollation(s.serverCollation())

@@ -24,6 +24,9 @@ func (p *pipeline) compileIndexMerge(op *planner.Scan, next func() bool) func() 
 	var scanners []*scanner
 	for n := range branches {
 		branch := &planner.Scan{Table: t, Access: branches[n].AccessPath, Pruning: op.Pruning, Filter: []eval.Expression{branches[n].Condition}, StopsEarly: op.StopsEarly}
+		if branch.Access.UniqueLookup { // its result is cached by the key alone, and so must not depend on other conditions
+			branch.Pruning = nil
+		}
 		scanners = append(scanners, p.newScanner(branch, func() bool {
 			for i := range n {
 				if p.matches(scanners[i].op.Filter) {

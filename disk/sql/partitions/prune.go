@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
@@ -54,16 +55,26 @@ func newPruner(d *Definition, r *Router) *pruner {
 	return p
 }
 
-// canPrune reports whether values that compare as equal always go to the same partition of a level.
+// canPrune reports whether values that compare as equal always go to the same partition of a level, whether MySQL or the
+// Router has placed them.
 func (p *pruner) canPrune(s *scheme) bool {
-	if s.Kind == ast.ByKey && (p.table.Version < newKeyHashVersion || oldKeyHash.Match(p.table.Partitions)) {
+	if s.Kind == ast.ByKey && (p.table.Version < newKeyHashVersion || oldKeyHash.Match(p.table.Partitions) || s.hashesPrefix) {
 		return false
 	}
 	return !slices.ContainsFunc(s.columns, func(at int) bool {
-		kind := p.table.Columns[at].Type
-		return kind == disk.TypeFloat || kind == disk.TypeDouble || kind == disk.TypeEnum || kind == disk.TypeSet || kind.IsString() && s.function != nil
+		switch c := &p.table.Columns[at]; c.Type {
+		case disk.TypeFloat, disk.TypeDouble, disk.TypeEnum, disk.TypeSet, disk.TypeBit:
+			return true
+		case disk.TypeYear:
+			return c.Length == 2
+		default:
+			return c.Type.IsString() && (s.function != nil || c.IsText() && !collation.Ordered(c.Collation))
+		}
 	})
 }
+
+// findsEveryRow reports whether the Router names the partition of every existing row.
+func (p *pruner) findsEveryRow() bool { return p.main.prunable && (p.sub == nil || p.sub.prunable) }
 
 func (p *pruner) PruningKeys() [][]int { return p.keys }
 
@@ -125,7 +136,7 @@ func (p *pruner) matching(f *eval.Context, s *scheme, b *box, mode eval.Mode) []
 	switch {
 	case !s.prunable:
 	case len(free) == 0:
-		if p.markRow(f, s, b.row, found) {
+		if !p.hasPartialDate(s, b.row) && p.markRow(f, s, b.row, found) {
 			return found
 		}
 	case s.function == nil && s.Kind != ast.ByKey:
@@ -138,6 +149,20 @@ func (p *pruner) matching(f *eval.Context, s *scheme, b *box, mode eval.Mode) []
 		found[i] = true
 	}
 	return found
+}
+
+// hasPartialDate reports whether a function that is not monotonic reads a date with a zero month or day. MySQL may have
+// computed another value from it.
+func (p *pruner) hasPartialDate(s *scheme, row [][]byte) bool {
+	return s.function != nil && slices.ContainsFunc(s.columns, func(at int) bool {
+		c := &p.table.Columns[at]
+		if row[at] == nil || c.Type != disk.TypeDate && c.Type.WholeSeconds() != disk.TypeDateTime || resolutionOf(s.Expr, c) != notMonotonic {
+			return false
+		}
+		v := p.valueOf(at, row[at])
+		m := v.AsTemporal()
+		return m.Month == 0 || m.Day == 0
+	})
 }
 
 // markRow marks the partition of a row, if it has one. It reports false if the partitioning function fails.
@@ -239,7 +264,7 @@ const (
 func resolutionOf(function ast.Expr, c *disk.Column) resolution {
 	switch e := function.(type) {
 	case *ast.Column:
-		if c.Type.IsInteger() && (c.Type != disk.TypeYear || c.Length != 2) {
+		if c.Type.IsInteger() {
 			return integers
 		}
 	case *ast.Call:

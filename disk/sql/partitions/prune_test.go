@@ -33,6 +33,7 @@ var layouts = []layout{
 	{"BIGINT", "INT", "RANGE (a DIV 2 + b) " + intBounds},
 	{"TINYINT", "VARCHAR(5)", "LIST (a) SUBPARTITION BY KEY (b) SUBPARTITIONS 2 (PARTITION p0 VALUES IN (0, 10, 20), PARTITION p1 VALUES IN (NULL, 1, 127), PARTITION p2 VALUES IN (-10, 9, 11))"},
 	{"INT", "INT", "HASH (a) PARTITIONS 7"},
+	{"YEAR", "INT", "HASH (a) PARTITIONS 5"},
 	{"SMALLINT", "INT", "LINEAR HASH (a - b) PARTITIONS 5"},
 	{"INT", "CHAR(5)", "KEY (b, a) PARTITIONS 5"},
 	{"DECIMAL(6,1)", "DATE", "LINEAR KEY (a) PARTITIONS 6"},
@@ -159,4 +160,38 @@ func readPartitions(c *mysqld.Conn, where string) string {
 		return ""
 	}
 	return string(rows[0][3])
+}
+
+// TestRowsThatMySQLPlacedAreFound looks up each row of tables for which MySQL chooses other partitions than panda.
+func TestRowsThatMySQLPlacedAreFound(t *testing.T) {
+	tables := []struct{ definition, values string }{
+		{"(a VARCHAR(9), b INT DEFAULT 1, n INT, PRIMARY KEY (a(3), b)) PARTITION BY KEY () PARTITIONS 5", "'1abc' '2abc' '3abc' '4abc'"},
+		{"(a BIT(12), n INT) PARTITION BY KEY (a) PARTITIONS 5", "0 1 2 3 5 300"},
+		{"(a CHAR(2) COLLATE latin2_czech_cs, n INT) PARTITION BY RANGE COLUMNS (a) (PARTITION p0 VALUES LESS THAN ('b'), PARTITION p1 VALUES LESS THAN (MAXVALUE))", "'a' 'A' 'B' 'C' 'c'"},
+		{"(a DATETIME, n INT) PARTITION BY HASH (HOUR(a)) PARTITIONS 5", "'2020-00-00T11:00:00' '2020-01-00T12:00:00' '2020-01-01T13:00:00'"},
+	}
+	dir := mysqld.NewDir(t)
+	original := mysqld.Start(t, dir)
+	setup := "CREATE DATABASE placed; USE placed"
+	for i, table := range tables {
+		setup += fmt.Sprintf("; CREATE TABLE t%d %s; INSERT INTO t%[1]d (a) VALUES (%[3]s)", i, table.definition, strings.ReplaceAll(table.values, " ", "), ("))
+	}
+	original.Must("%s", setup)
+	original.Stop()
+	c, err := mysqld.StartPanda(t, dir).As("root")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for i, table := range tables {
+		for value := range strings.FieldsSeq(table.values) {
+			query := fmt.Sprintf("SELECT COUNT(*) FROM placed.t%d WHERE a = %s", i, value)
+			if i == 0 {
+				query += " AND b = 1"
+			}
+			if got, want := answer(c, query)+answer(c, query+" FOR UPDATE"), strings.Repeat(answer(c, "SELECT 1"), 2); got != want {
+				t.Errorf("%s: %s, want %s", query, got, want)
+			}
+		}
+	}
 }

@@ -43,6 +43,8 @@ type scheme struct {
 	columns  []int
 	bounds   []bound // one per partition for RANGE, one per value for LIST
 	prunable bool    // set by newPruner
+	// hashesPrefix says that KEY() takes its columns from a key with a prefix. MySQL leaves such a column out of the hash.
+	hashesPrefix bool
 }
 
 // A bound is an upper limit of a RANGE partition or a value of a LIST partition.
@@ -84,7 +86,7 @@ func (p *Router) compileScheme(by *ast.Partitioning, parts int) (*scheme, error)
 			return nil, errno.New(errno.FieldNotFoundPartError)
 		}
 		for _, part := range p.table.Indexes[at].Parts {
-			r.columns = append(r.columns, part.Column)
+			r.columns, r.hashesPrefix = append(r.columns, part.Column), r.hashesPrefix || part.Prefix
 		}
 	}
 	for _, name := range names {

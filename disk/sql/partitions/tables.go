@@ -73,8 +73,9 @@ func AttachRouter(s *planner.Source) {
 	if p == nil || !slices.EqualFunc(d.FileSuffixes(), fileSuffixes(rows), strings.EqualFold) {
 		return
 	}
-	rows.Route(p.Locate)
-	if pruner := newPruner(d, p); pruner != nil {
+	pruner := newPruner(d, p)
+	rows.Route(p.Locate, pruner != nil && pruner.findsEveryRow())
+	if pruner != nil {
 		s.Partitioner = pruner
 	}
 }

@@ -238,9 +238,9 @@ const notInListMax = 1000
 
 func (x *keyExtractor) appendIn(found []keyrange.Condition, e *expressions.In) []keyrange.Condition {
 	c := x.column(e.X)
-	if c == nil || slices.ContainsFunc(e.List, func(item eval.Expression) bool { // dates among numbers are compared in other ways
-		t := item.Type()
-		return c.Type().IsTemporal() && t.Column != disk.TypeNull && t.Class() != e.List[0].Type().Class() || !comparesInIndexOrder(c.Definition, t, !e.Not)
+	if c == nil || slices.ContainsFunc(e.List, func(item eval.Expression) bool { // a list of mixed types is compared in other ways
+		t, kind := item.Type(), c.Definition.Type
+		return (c.Type().IsTemporal() || kind == disk.TypeYear || kind == disk.TypeBit) && t.Column != disk.TypeNull && t.Class() != e.List[0].Type().Class() || !comparesInIndexOrder(c.Definition, t, !e.Not)
 	}) {
 		return found
 	}
@@ -284,6 +284,8 @@ func comparesInIndexOrder(c *disk.Column, t *values.Type, equality bool) bool {
 			equality && (t.Collation == collation.Binary || binaryCollationWins(t.Collation, c.Collation)))
 	case c.Type == disk.TypeTime:
 		return equality || t.Class() == values.ClassInt || t.Column == disk.TypeTime && !t.Textual && !t.Merged
+	case c.Type == disk.TypeYear && c.Length == 2: // it is compared by two digits, and stored with its century
+		return equality
 	case c.Type == disk.TypeYear || c.Type == disk.TypeBit:
 		return equality || t.Class() == values.ClassInt
 	case c.Type == disk.TypeDate || c.Type == disk.TypeDateTime || c.Type == disk.TypeTimestamp:
