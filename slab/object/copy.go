@@ -49,7 +49,7 @@ func (s *Space) move(source []byte, db uint16, target []byte) (ok bool, err erro
 	k := *s.closedIn(db, target)
 	to, _ := s.look(&k)
 	defer to.Settle()
-	if it, err = s.replaceBy(&to, &k, it); err != nil {
+	if it, err = s.replaceBy(&from, &to, &k, it); err != nil {
 		return true, err
 	}
 	s.note(&k, typeOf(it), Written|Made)
@@ -57,8 +57,9 @@ func (s *Space) move(source []byte, db uint16, target []byte) (ok bool, err erro
 	return true, nil
 }
 
-// replaceBy stores a copy of an item under key k, and transfers the item's nodes to the copy.
-func (s *Space) replaceBy(to *slab.Locked, k *slab.Key, it slab.Item) (slab.Item, error) {
+// replaceBy stores a copy of an item under key k, and transfers the item's nodes to the copy. If it fails, the
+// item keeps them.
+func (s *Space) replaceBy(from, to *slab.Locked, k *slab.Key, it slab.Item) (slab.Item, error) {
 	spec := s.spec(it, 0)
 	spec.ValueLen, spec.Evictable, spec.Object = it.ValueLen(), it.Evictable(), it.IsObject()
 	moved, err := s.reserve(k, spec)
@@ -82,10 +83,11 @@ func (s *Space) replaceBy(to *slab.Locked, k *slab.Key, it slab.Item) (slab.Item
 			to.Rehome(roots[i])
 		}
 	}
-	if !to.PutObject(moved, s.nowMS, s.packAll(moved)) { // the index is full, which is rare; the container is lost
-		for _, n := range roots {
+	if !to.PutObject(moved, s.nowMS, s.packAll(moved)) { // the index is full
+		for i, n := range roots {
 			if n != 0 {
-				s.h.FreeTree(n)
+				binary.LittleEndian.PutUint64(v[slab.ObjectRoots+8*i:], uint64(n))
+				from.Rehome(n)
 			}
 		}
 		return it, ErrMemory
