@@ -146,7 +146,7 @@ func (s *session) refusalFor(row *command.Spec, args [][]byte) string {
 		}
 	}
 	if row.Scripts && (s.tx != nil || srv.saving.failed.Load() || srv.replica.Active()) { // else worker.refuses is enough
-		flags, _ = srv.requestFlags(row, args)
+		flags = srv.requestFlags(row, args)
 	}
 	s.admit(row, flags, args)
 	switch {

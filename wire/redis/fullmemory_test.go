@@ -101,14 +101,14 @@ func (p *fullPair) compare(requests [][]string) {
 		reply = p.panda.call(args...)
 		refused = refused || strings.HasPrefix(reply, "-") && strings.Contains(reply, "OOM")
 	}
-	if len(requests) > 1 && strings.Count(reply, "\n-OOM") == 1 { // the only writer may be a script without flags
-		readers := slices.DeleteFunc(slices.Clone(requests), func(args []string) bool { return !isReadingScript(args) })
-		refused = len(requests)-len(readers) == 3
-	}
+	refused = refused || len(requests) > 1 && strings.Contains(reply, "\n-OOM") // for a script without flags
 	if took := time.Since(began); took > hangLimit {
 		p.t.Fatalf("%.20q took %v", requests[0], took)
 	}
 	p.followEvictions()
+	if requests[0][0] == "pfadd" && strings.HasPrefix(reply, "-INVALIDOBJ") { // Redis checks only the part that it changes
+		requests = [][]string{{"pfcount", requests[0][1], requests[0][1]}}
+	}
 	if refused {
 		p.refused++
 		if info := p.panda.call("info", "keyspace"); strings.HasPrefix(p.policy, "allkeys") || p.policy != "noeviction" && !strings.Contains(info, "expires=0,") {
@@ -226,11 +226,6 @@ func bulkyLibrary(i int, flags string) string {
 	return fmt.Sprintf("#!lua name=l%d\nredis.register_function{function_name='f%[1]d', flags={%s}, callback=function(KEYS, ARGV) %s end}", i, list, bulkyBody(flags))
 }
 
-// readOnlyMark is the last argument of the scripts that do not write.
-const readOnlyMark = "read"
-
-func isReadingScript(args []string) bool { return args[len(args)-1] == readOnlyMark }
-
 func (g bulkyRequests) script() []string {
 	i := g.IntN(len(scriptFlags))
 	flags := scriptFlags[i]
@@ -238,7 +233,7 @@ func (g bulkyRequests) script() []string {
 	args := [][]string{{"eval", text}, {"evalsha", fmt.Sprintf("%x", sha1.Sum([]byte(text)))}, {"fcall", fmt.Sprint("f", i)}}[g.IntN(3)]
 	if strings.Contains(flags, "no-writes") {
 		args[0] += []string{"", "_ro"}[g.IntN(2)]
-		return append(args, "0", "1", g.key("x"), readOnlyMark)
+		return append(args, "0", "1", "x")
 	}
 	if strings.Contains(flags, "allow-oom") { // nothing but the reserve limits these
 		return append(args, "0", "1", "x", "v")
@@ -260,7 +255,7 @@ func (g bulkyRequests) next() [][]string {
 		return [][]string{g.script()}
 	case 2: // only its scripts can get such a transaction refused
 		for range 1 + g.IntN(4) {
-			requests = append(requests, [][]string{g.script(), {"lpop", g.key("l")}}[g.IntN(2)])
+			requests = append(requests, [][]string{g.script(), {"lpop", "x1"}}[g.IntN(2)])
 		}
 	default:
 		return [][]string{g.write()}
@@ -462,11 +457,19 @@ func TestTransactionWithScriptIsRefusedWhole(t *testing.T) {
 	c := newRig(t).dial()
 	c.call("rpush", "todo", "job")
 	c.call("config", "set", "maxmemory", "1")
-	c.call("multi")
-	c.call("lpop", "todo")
-	c.call("eval", body, "0")
-	if got := c.call("exec"); !strings.HasPrefix(got, "-EXECABORT") || c.call("llen", "todo") != ":1\r\n" {
-		t.Errorf("a script without flags: %q", got)
+	pop, store := []string{"lpop", "todo"}, []string{"eval", body, "0"} // a script without flags
+	for _, step := range []struct {
+		first, second []string
+		refusals      int
+		lengths       string
+	}{{store, pop, 2, ":1\r\n:0\r\n"}, {pop, store, 0, ":0\r\n:1\r\n"}, {pop, store, 1, ":0\r\n:1\r\n"},
+		{[]string{"eval", "return redis.call('del', 'done')", "0"}, pop, 0, ":0\r\n:0\r\n"}} {
+		c.call("multi")
+		c.call(step.first...)
+		c.call(step.second...)
+		if got := c.call("exec"); strings.Count(got, "-OOM") != step.refusals || c.call("llen", "todo")+c.call("llen", "done") != step.lengths {
+			t.Errorf("%s, %s: %q", step.first, step.second, got)
+		}
 	}
 	c.call("multi")
 	c.call("eval", "#!lua flags=allow-oom\n"+body, "0")

@@ -136,11 +136,10 @@ func (srv *Server) declaredFlags(row *command.Spec, args [][]byte) (flags script
 }
 
 // requestFlags returns the flags by which a request is admitted. A script that declares its flags counts as a command
-// with those, so that it is refused before it starts, and its transaction with it. isUndeclared reports a script
-// that may write without saying so.
-func (srv *Server) requestFlags(row *command.Spec, args [][]byte) (flags command.Flags, isUndeclared bool) {
+// with those, so that it is refused before it starts, and its transaction with it.
+func (srv *Server) requestFlags(row *command.Spec, args [][]byte) (flags command.Flags) {
 	if !row.Scripts {
-		return row.Flags, false
+		return row.Flags
 	}
 	declared, found := srv.declaredFlags(row, args)
 	if flags = row.Flags; found && !declared.AllowStale {
@@ -148,11 +147,11 @@ func (srv *Server) requestFlags(row *command.Spec, args [][]byte) (flags command
 	}
 	switch {
 	case !declared.Given || declared.NoWrites:
-		return flags, !declared.Given && !strings.HasSuffix(row.Name, "_ro")
+		return flags
 	case declared.AllowOOM:
-		return flags | command.Write, false
+		return flags | command.Write
 	}
-	return flags | command.Write | command.DenyOOM, false
+	return flags | command.Write | command.DenyOOM
 }
 
 // refuses returns the error if a script's flags do not allow it to run now, or else "".

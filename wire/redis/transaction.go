@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -19,9 +20,6 @@ type transaction struct {
 	subscribes bool          // a command changes subscriptions
 	bytes      int           // see storedBytes
 	writes     bool          // a command may change the data of replicas
-
-	writers       int  // how many of them may change keys
-	hasUndeclared bool // one of them is a script without flags
 }
 
 type queued struct {
@@ -41,14 +39,7 @@ type watchedKey struct {
 
 // queue keeps a request until EXEC.
 func (t *transaction) queue(srv *Server, row *command.Spec, args [][]byte, user *acl.User) {
-	flags, isUndeclared := srv.requestFlags(row, args)
-	if isUndeclared || flags&command.Write != 0 {
-		t.writers++
-	}
-	// Full memory fails an undeclared script only when it tries to store something, which would leave the other writes done.
-	if t.hasUndeclared = t.hasUndeclared || isUndeclared; t.hasUndeclared && t.writers > 1 {
-		t.flags |= command.DenyOOM
-	}
+	flags := srv.requestFlags(row, args)
 	t.writes = t.writes || srv.writes(row, args)
 	t.commands = append(t.commands, queued{row, resp.CloneArgs(args), user})
 	if row.Flags&command.DenyOOM != 0 || row.Scripts {
@@ -136,7 +127,16 @@ func exec(c *command.Call) {
 	start, wait := c.Start, c.MayWait
 	c.Array(len(t.commands))
 	w.locked, w.timeUS, c.MayWait, c.OnlyPops = true, 0, false, c.Tracked && t.onlyPops()
+	made, isCutShort := w.made.Load(), false
 	for _, q := range t.commands {
+		// Memory can still be full for a script without flags, which fails only when it tries to store something. As within
+		// such a script, the first change admits all later ones, and a refusal before it refuses them all.
+		w.oom = w.oom && len(w.space.Changes()) == 0 && w.made.Load() == made
+		if isCutShort && w.server.writes(q.row, q.args) {
+			c.Error(command.ErrMemory)
+			w.server.errors.NoteText(command.ErrMemory)
+			continue
+		}
 		if !s.user.Free() {
 			if text := s.forbidden(q.row, q.args, "multi"); text != "" {
 				_, why, _ := strings.Cut(text, " ")
@@ -149,12 +149,13 @@ func exec(c *command.Call) {
 		}
 		if q.user == nil {
 			w.run(q.row, q.args)
-			continue
+		} else {
+			own := s.user
+			s.user = q.user
+			w.run(q.row, q.args)
+			s.user = own
 		}
-		own := s.user
-		s.user = q.user
-		w.run(q.row, q.args)
-		s.user = own
+		isCutShort = isCutShort || w.oom && q.row.Scripts && len(w.space.Changes()) == 0 && bytes.HasPrefix(c.Buf[c.Start:], []byte("-OOM"))
 	}
 	s.deliveries.releaseHeld(c)
 	w.locked = false
