@@ -134,8 +134,11 @@ func TestImportFromPandaGetsTheLastWrites(t *testing.T) {
 	launchProgram(t, exec.Command(program(t, "panda"), "redis-server", "--port", port, "--bind", "127.0.0.1", "--dir", t.TempDir(), "--save", ""))
 	until(t, "the source", func() bool { return isAnswered("127.0.0.1:"+port, "ping", "+PONG") })
 	source := redistest.Connect(t, "tcp", "127.0.0.1:"+port)
-	redistest.Start(t, "--replicaof", "127.0.0.1 "+port)
+	other := redistest.Start(t, "--replicaof", "127.0.0.1 "+port, "--replica-announce-port", "1", "--enable-debug-command", "yes").Dial()
 	for round := range 10 {
+		if round == 5 {
+			other.Send("debug", "sleep", "1000") // a replica that stalls
+		}
 		target := redistest.Start(t)
 		client := target.Dial()
 		config := migration.Config{Source: migration.Endpoint{Network: "tcp", Address: "127.0.0.1:" + port}, Pause: time.Duration(round%2) * time.Minute,
@@ -163,7 +166,7 @@ func TestImportNoticesLossOnAnotherNode(t *testing.T) {
 	testenv.LongOnly(t)
 	nodes, original := startRedisPair(t, ""), redistest.Start(t, "--repl-diskless-sync-delay", "0")
 	client, lost := redisClient(t, nodes[1]), keyOf(nodes[1], "k")
-	original.Dial().Call("mset", keyOf(nodes[0], "k"), "v", keyOf(nodes[1], "kept"), "v", lost, "v")
+	original.Dial().Call("set", lost, "v")
 	config := migration.Config{Source: migration.Endpoint{Network: "unix", Address: original.Socket()}, Spool: t.TempDir(),
 		Target: migration.Endpoint{Network: "tcp", Address: redisAddr(nodes[0]).String()}, Note: func(text string) { t.Log(text) }}
 	for want, key := range []string{"none", lost} {
@@ -172,6 +175,7 @@ func TestImportNoticesLossOnAnotherNode(t *testing.T) {
 		done := make(chan error, 1)
 		go func() { done <- migration.Run(ctx, config, &p) }()
 		until(t, "the dump", func() bool { return p.Following.Load() || len(done) > 0 })
+		runLines(original.Dial(), "", "flushall", "set "+keyOf(nodes[0], "k")+" v", "set "+lost+" v", "wait 1 9000")
 		client.Call("del", key)
 		stop()
 		if err := <-done; err != nil || p.Missing.Load() != int64(want) {

@@ -28,6 +28,9 @@ type redisImport struct {
 
 const redisTarget = "redis://127.0.0.1:6379"
 
+const repeatAdvice = "To repeat the import, remove the cause and empty the target with FLUSHALL, " +
+	"but only if the source still has all data, and the target has nothing of its own or of clients that have moved"
+
 // sourceWatch is long enough to notice an application that was not stopped.
 const sourceWatch = time.Second
 
@@ -169,11 +172,10 @@ func (r *redisImport) summarize(p *migration.Progress, err error, took time.Dura
 		code = config.ExitFailure
 	}
 	if p.Syncing.Load() && !p.Complete.Load() || p.Refused.Load()+p.Evicted.Load()+p.Missing.Load() > 0 {
-		again := "empty the target with FLUSHALL, and import again"
-		if r.config.Overwrite {
-			again = "and import again; empty the target with FLUSHALL first, unless it has data of its own"
+		fmt.Fprintln(stderr, "panda: the copy may be incomplete.", repeatAdvice)
+		if errors.Is(err, migration.ErrLastChanges) && p.Refused.Load() == 0 {
+			fmt.Fprintf(stderr, "panda: the target has what the source had sent until %s\n", time.UnixMilli(p.HeardMS.Load()).Format(time.DateTime))
 		}
-		fmt.Fprintf(stderr, "panda: do not rely on this copy. Remove the cause, %s\n", again)
 	}
 	return code
 }
@@ -210,7 +212,11 @@ func (d *followDisplay) step() {
 		if d.pauses {
 			next = "Press Ctrl-C, then move the clients within the pause"
 		}
-		d.line(fmt.Sprintf("%d keys are there; what changes follows. %s. Until the import ends, expiry times on the target are postponed", p.Keys.Load(), next))
+		are := fmt.Sprint(p.Keys.Load(), " keys are")
+		if p.Keys.Load() == 1 {
+			are = "1 key is"
+		}
+		d.line(fmt.Sprintf("%s there; what changes follows. %s. Until the import ends, expiry times on the target are postponed", are, next))
 		d.bar = nil
 	case d.bar != nil:
 		d.bar.ChangeMax64(total + 1) // a bar that is full has ended

@@ -74,7 +74,7 @@ func (m *migration) endPostponing() error {
 	if n == 0 {
 		return nil
 	}
-	m.config.Note(fmt.Sprintf("restoring the expiry times of up to %d keys", n))
+	m.config.Note("restoring the expiry times of up to " + keyCount(int64(n)))
 	if err := m.withNewTarget(m.restorePostponed); err != nil {
 		return fmt.Errorf("%w: %w", ErrPostponed, err)
 	}

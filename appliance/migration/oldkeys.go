@@ -10,7 +10,7 @@ import (
 )
 
 // With Config.Overwrite the target may have keys that the source lacks. A command of the source would add to such a key
-// where it has created a new one. So the import lists them, and deletes each before the first command that names it.
+// where it has created a new one. So the import lists them, and deletes each before the first command that writes it.
 
 // listOldKeys notes the names of the target's keys.
 func (m *migration) listOldKeys(ctx context.Context) error {
@@ -31,7 +31,8 @@ func (m *migration) listOldKeys(ctx context.Context) error {
 	return nil
 }
 
-// deleteOldKeys deletes the old keys that a command of the source names.
+// deleteOldKeys deletes the old keys that a command of the source writes. It fails if the command reads one, which
+// would change its result.
 func (m *migration) deleteOldKeys(name string, args [][]byte) error {
 	if len(m.oldKeys) == 0 {
 		return nil
@@ -57,7 +58,11 @@ func (m *migration) deleteOldKeys(name string, args [][]byte) error {
 	}
 	keys, _ := row.AppendKeys(nil, args)
 	for _, k := range keys {
-		if k.Access&command.NotKey == 0 {
+		switch _, isOld := m.oldKeys[m.db][string(args[k.Arg])]; {
+		case !isOld || k.Access&command.NotKey != 0:
+		case k.Access&command.Reads != 0:
+			return fmt.Errorf("%w: the source's %s reads key %.100q, which only the target has; rename or delete it there", ErrTarget, name, args[k.Arg])
+		default:
 			if err := m.deleteOldKey(m.db, args[k.Arg]); err != nil {
 				return err
 			}
@@ -83,8 +88,8 @@ func (m *migration) deleteOldKey(db int, key []byte) error {
 
 // noteOldKeys tells of those that remain.
 func (m *migration) noteOldKeys() {
-	if n := m.oldKeys.len(); n > 0 {
-		m.config.Note(fmt.Sprintf("%d keys that the target had before are not on the source, and were kept. If an earlier import left them, "+
-			"the source has deleted them since: empty the target with FLUSHALL and import again", n))
+	if n := m.oldKeys.len(); n > 0 && m.lastInfo["cluster_enabled"] != "1" {
+		m.config.Note(fmt.Sprintf("the target keeps %s that the source does not have. If an earlier import of this same source left them, "+
+			"the source has deleted them since", keyCount(int64(n))))
 	}
 }

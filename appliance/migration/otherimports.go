@@ -65,12 +65,12 @@ func (c *Config) checkOnlyImport(server Endpoint, source infoFields) error {
 	}
 }
 
-// hasImport reports whether a source has a replica without a port, as an import is.
-func (f infoFields) hasImport() bool {
+// importLags returns, for each of a source's replicas without a port, as an import is, how many bytes it has not acknowledged.
+func (f infoFields) importLags() (lags []int64) {
 	for i := range f.number("connected_slaves") {
-		if strings.Contains(f[fmt.Sprint("slave", i)], ",port=0,") {
-			return true
+		if name := fmt.Sprint("slave", i); strings.Contains(f[name], ",port=0,") {
+			lags = append(lags, f.number("master_repl_offset")-f.part(name, "offset"))
 		}
 	}
-	return false
+	return lags
 }

@@ -43,11 +43,20 @@ type Progress struct {
 	Offset       atomic.Int64 // in the source's history
 	Commands     atomic.Int64 // that came after it
 	Behind       atomic.Int64 // bytes of commands that have arrived and are not applied
+	HeardMS      atomic.Int64 // when the last of them, or the dump, was taken up
 	Refused      atomic.Int64
 	First        atomic.Pointer[string] // error of the target's
 	Evicted      atomic.Int64           // keys that the target has evicted meanwhile; set at the end
 	Missing      atomic.Int64           // how many keys it has fewer than the source, where evictions cannot be counted; likewise
 	LeftOut      atomic.Int64           // keys with values of modules
+}
+
+// keyCount returns "1 key" or "n keys".
+func keyCount(n int64) string {
+	if n == 1 {
+		return "1 key"
+	}
+	return fmt.Sprint(n, " keys")
 }
 
 // Run takes the source's data over and follows it until ctx ends, which is no error.
@@ -155,6 +164,7 @@ func (m *migration) run(ctx context.Context, stop func()) error {
 		}
 		return err
 	}
+	m.progress.HeardMS.Store(m.beganMS)
 	m.progress.Following.Store(true)
 	m.source.dump.close()
 	done := make(chan struct{})
@@ -369,7 +379,9 @@ func (m *migration) follow() error {
 			buf = append(buf[:rest], make([]byte, rest)...)
 		}
 		n, err = s.commands.Read(buf[rest:cap(buf)])
-		buf = buf[:rest+n]
+		if buf = buf[:rest+n]; n > 0 {
+			p.HeardMS.Store(time.Now().UnixMilli())
+		}
 		if err == io.EOF { // and not an error that wraps it, of a connection
 			return nil
 		}
@@ -416,10 +428,11 @@ func (m *migration) apply(args [][]byte) error {
 	case "REPLCONF":
 		return nil
 	case "PING":
+		m.pingOffset.Store(m.source.applied.Load())
 		return m.ping()
-	case "FLUSHALL", "FLUSHDB":
+	case "FLUSHALL", "FLUSHDB", "SWAPDB":
 		if m.watch != nil {
-			m.watch.hasFlushed = true
+			m.watch.flushes++
 		}
 	}
 	m.inTransaction = name == "MULTI" || m.inTransaction && name != "EXEC"

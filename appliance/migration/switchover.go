@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 )
 
@@ -13,8 +15,9 @@ import (
 
 // switchover is the moment at which an import asked for the source's last changes.
 type switchover struct {
-	askedAt  time.Time
-	lastInfo infoFields // the source's then; nil if it did not answer
+	pingOffset atomic.Int64 // where in the commands the last PING ends
+	askedAt    time.Time
+	lastInfo   infoFields // the source's then; nil if it did not answer
 }
 
 // prepareImport refuses an import that cannot succeed, opens the target and notes its state.
@@ -25,18 +28,16 @@ func (m *migration) prepareImport(ctx context.Context) error {
 		return err
 	}
 	m.postpones, m.watch = true, watchTarget(m.target)
-	if info.hasImport() {
+	if len(info.importLags()) > 0 {
 		c.Note("the source has another import, or a replica without a port. If that one fills the same cluster through another node, end both and begin again")
 	}
 	switch {
-	case errors.Is(err, errRefused) && !errors.Is(err, errLogin) && !m.isSingleCopy():
-		c.Note(fmt.Sprintf("the source refuses INFO, without which the import cannot confirm that it has the last changes, and will fail at its end (%v)", err))
+	case errors.Is(err, errRefused) && !errors.Is(err, errLogin) && c.Pause > 0:
+		return fmt.Errorf("%w: --pause needs INFO: %w", ErrSource, err)
 	case info["run_id"] != "" && info["run_id"] == m.watch.before[0]["run_id"]:
 		return ErrSameServer
 	case info.isReplica() && c.Pause > 0:
 		return ErrPauseOnReplica
-	case info.isReplica() && info.isPanda() && !c.Once:
-		c.Note("the source is a replica that is panda: the import cannot confirm that it has the last changes, and will fail at its end. Import from the master")
 	case info["cluster_enabled"] == "1":
 		c.Note("the source is one node of a Redis Cluster: import each of the other masters too, with --overwrite")
 	}
@@ -106,6 +107,9 @@ func (m *migration) receiveLastChanges() error {
 		hasArrived, err = m.askHowFar(info)
 	}
 	switch {
+	case errors.Is(err, errRefused) && !c.Once && c.Pause == 0:
+		c.Note(fmt.Sprintf("the source does not say how far it is (%v). Waiting for its next ping; make sure that no client writes to it", err))
+		hasArrived = m.awaitQuietPing()
 	case err != nil && m.isSingleCopy():
 		c.Note(fmt.Sprintf("the source does not say how far it is, so the copy may end with its dump (%v)", err))
 		m.lastInfo = nil
@@ -133,12 +137,37 @@ func (m *migration) askHowFar(info infoFields) (hasArrived func() bool, err erro
 		return nil, err
 	}
 	defer l.Close()
-	asked, replicas := m.ackRequests.Load(), info["connected_slaves"]
-	count, err := l.ask("WAIT", replicas, strconv.FormatInt((replyTimeout-5*time.Second).Milliseconds(), 10))
-	if n, _ := strconv.ParseInt(count, 10, 64); err == nil && n < info.number("connected_slaves") {
-		err = fmt.Errorf("only %d of the source's %s replicas have confirmed them", n, replicas)
+	// WAIT has the source send its changes and a request for an acknowledgement. The latter may also be an older one of
+	// another client, unless all replicas have answered this WAIT, or the import had nothing left to apply before it.
+	for isCaughtUp, deadline := false, time.Now().Add(replyTimeout); time.Now().Before(deadline); {
+		asked, replicas := m.ackRequests.Load(), info["connected_slaves"]
+		count, err := l.ask("WAIT", replicas, "100")
+		if n, _ := strconv.ParseInt(count, 10, 64); err != nil || isCaughtUp || n >= info.number("connected_slaves") {
+			return func() bool { return m.ackRequests.Load() > asked && s.linked.Load() }, err
+		}
+		if info, err = l.info("replication"); err != nil {
+			return nil, err
+		}
+		lags := info.importLags()
+		isCaughtUp = len(lags) > 0 && slices.Max(lags) == 0
 	}
-	return func() bool { return m.ackRequests.Load() > asked && s.linked.Load() }, err // so this import was one of them
+	return nil, errors.New("the source does not confirm them")
+}
+
+// pingQuiet is how long nothing may follow a ping: one that was held up on the way comes together with later changes.
+const pingQuiet = 300 * time.Millisecond
+
+// awaitQuietPing returns a test for the arrival of the last changes of a source that cannot be asked for them.
+func (m *migration) awaitQuietPing() (hasArrived func() bool) {
+	commands := m.source.commands
+	from := commands.came()
+	last, lastAt := from, time.Now()
+	return func() bool {
+		if n := commands.came(); n != last {
+			last, lastAt = n, time.Now()
+		}
+		return last > from && last == m.pingOffset.Load() && time.Since(lastAt) >= pingQuiet
+	}
 }
 
 // endImport checks both sides unless the import has failed with err, and restores the expiry times.

@@ -39,10 +39,12 @@ func TestAccidentsFailTheImport(t *testing.T) {
 	}{
 		{"FLUSHALL", "PING", nil},
 		{"PING", "FLUSHALL", ErrTargetLost},
+		{"SWAPDB 2 3", "FLUSHDB", ErrTargetLost},
+		{"PING", "SWAPDB 0 1", ErrTargetLost},
 		{"PING", "CLIENT KILL TYPE normal", ErrTarget},
-		{"ACL SETUSER default -info", "PING", ErrLastChanges},
+		{"ACL SETUSER default -info", "PING", nil},
 	} {
-		r := newRig(t)
+		r := newRig(t, "--repl-ping-replica-period", "1")
 		run(r.sourceClient, "SET k v")
 		err := importAround(r.config(t), new(Progress), func() {
 			run(r.sourceClient, accident.onSource)
@@ -122,11 +124,16 @@ func TestTargetWithOldKeys(t *testing.T) {
 	err := importAround(c, new(Progress), func() {
 		run(r.sourceClient, "SET moved new", "COPY moved copied DB 1", "MOVE moved 1", "SWAPDB 1 2", "SELECT 2", "MULTI", "RPUSH queue job", "INCR count", "EXEC")
 	})
-	if err != nil || !strings.HasPrefix(notes, "1 keys that the target had") {
+	if err != nil || !strings.HasPrefix(notes, "the target keeps 1 key ") {
 		t.Errorf("%q: %v", notes, err)
 	}
 	run(r.sourceClient, "SET own v")
 	r.same(t)
+	run(r.sourceClient, "DEL own")
+	err = importAround(c, new(Progress), func() { run(r.sourceClient, "BITOP OR both count own") })
+	if run(r.targetIs, "SELECT 2"); !errors.Is(err, ErrTarget) || string(r.targetIs.Call("EXISTS", "own")) != ":1\r\n" {
+		t.Errorf("a key that the source only reads: %v", err)
+	}
 	c.Source = c.Target
 	if err := Run(t.Context(), c, new(Progress)); !errors.Is(err, ErrSameServer) {
 		t.Errorf("from the target: %v", err)

@@ -11,11 +11,11 @@ const watchEvery = time.Second
 
 // A targetWatch finds out whether the target has lost data that it had accepted.
 type targetWatch struct {
-	servers    []Endpoint
-	before     []infoFields // nil for a server that refuses INFO
-	checkedAt  time.Time
-	hasFlushed bool  // the import has passed on a flush of the source
-	keys       int64 // the target's number at the end, if INFO does not cover all of them; otherwise -1
+	servers   []Endpoint
+	before    []infoFields // nil for a server that refuses INFO
+	checkedAt time.Time
+	flushes   int64 // how many flushes and swaps of the source the import has passed on
+	keys      int64 // the target's number at the end, if INFO does not cover all of them; otherwise -1
 }
 
 func watchTarget(t sink) *targetWatch {
@@ -80,14 +80,14 @@ func (w *targetWatch) compare(server int, after infoFields) error {
 		return fmt.Errorf("%w: %s was restarted", ErrTargetLost, address)
 	case after.isReplica() && before["role"] == "master":
 		return fmt.Errorf("%w: %s has become a replica", ErrTargetLost, address)
-	case after.flushes() > before.flushes() && !w.hasFlushed:
-		return fmt.Errorf("%w: a client has flushed %s", ErrTargetLost, address)
+	case after.flushes()-before.flushes() > w.flushes:
+		return fmt.Errorf("%w: a client has flushed or swapped a database of %s", ErrTargetLost, address)
 	}
 	return nil
 }
 
 func (f infoFields) flushes() int64 {
-	return f.part("cmdstat_flushall", "calls") + f.part("cmdstat_flushdb", "calls")
+	return f.part("cmdstat_flushall", "calls") + f.part("cmdstat_flushdb", "calls") + f.part("cmdstat_swapdb", "calls")
 }
 
 // mayHaveOtherOwners reports whether a server may be a node of a panda cluster that forwards keys to others. Such a node
