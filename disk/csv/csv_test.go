@@ -227,7 +227,7 @@ func TestCut(t *testing.T) {
 	for used, want := range map[bool]string{true: "1,a,a,1\n7,\"b\",\"\x00a\",7\n", false: "1,a,a,1\n2,\"b\n7,\"b\",\"\x00a\",7\n"} {
 		folder := diotest.New()
 		write(t, folder, "t.CSV", "1,a,a,1\n2,\"b")
-		writeMeta(folder, "t", 2, used)
+		writeMeta(folder, "t", 1, used)
 		r, x := begin(t, folder)
 		if rows, err := read(t, r); len(rows) != 1 || err != nil {
 			t.Errorf("%v %v", rows, err)
@@ -237,6 +237,18 @@ func TestCut(t *testing.T) {
 		}
 		if have := textOf(t, folder, "t.CSV"); have != want {
 			t.Errorf("used %v: the file is %q, want %q", used, have, want)
+		}
+	}
+}
+
+func TestTruncated(t *testing.T) {
+	for text, refused := range map[string]bool{"1,a,a,1\n2,\"b": true, "1,a,a,1": true, "1,a,a,1\n": false, "1,a,a,1\r\n\x1a": false, "": false} {
+		folder := diotest.New()
+		write(t, folder, "t.CSV", text)
+		writeMeta(folder, "t", 2, false)
+		r, x := begin(t, folder)
+		if err := x.Insert(r, row(7, "b")); (err != nil) != refused || refused && textOf(t, folder, "t.CSV") != text {
+			t.Errorf("%q: %v", text, err)
 		}
 	}
 }

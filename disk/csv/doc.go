@@ -15,6 +15,9 @@
 // written by hand may omit the quotes. Strings are in their column's character set, and a TIMESTAMP
 // is in the machine's time zone.
 //
+// Users edit and replace these files, so only two kinds of damage can be detected: a line that is no row, and a
+// file that has become shorter and ends inside a line.
+//
 // # Invariants
 //
 //  1. A scan reads the file that it opened to its end, whatever happens to the table meanwhile.

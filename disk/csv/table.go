@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"strings"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
@@ -57,10 +58,44 @@ func (t *table) open() error {
 	t.file, t.end = &file{f, 1}, size
 	var whole bool
 	if t.count, whole = readMeta(t.engine.disk, t.definition.Path); !whole {
-		err = t.recount() // nobody has closed it
+		return t.recount() // nobody has closed it
 	}
-	return err
+	if err = t.checkEnd(); err != nil {
+		t.file, t.end = nil, 0
+		return errors.Join(err, f.Close())
+	}
+	return nil
 }
+
+// checkEnd refuses a file that ends inside a line and has fewer rows than when it was closed. One that ends with a whole
+// line may have been shortened on purpose.
+func (t *table) checkEnd() error {
+	if t.end == 0 || t.count == 0 {
+		return nil
+	}
+	var last [1]byte
+	if _, err := t.file.ReadAt(last[:], t.end-1); err != nil || strings.IndexByte(lastBytes, last[0]) >= 0 {
+		return err
+	}
+	found := table{file: t.file, end: t.end}
+	if err := found.recount(); err != nil || found.count >= t.count {
+		return err
+	}
+	err := fmt.Errorf("%s%s: %w", t.definition.Path, dataEnd, ErrTruncated)
+	switch {
+	case t.engine.write:
+		refusal := errno.New(errno.CrashedOnUsage, t.definition.Name)
+		refusal.Text += "; " + err.Error()
+		return refusal
+	case t.engine.damaged == nil:
+		return err
+	}
+	t.engine.damaged(err)
+	return nil
+}
+
+// lastBytes can end a whole file: a line's end, or the Ctrl-Z of DOS.
+const lastBytes = "\n\r\x1a"
 
 func (t *table) usable() error {
 	if t.closed {

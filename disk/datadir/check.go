@@ -156,6 +156,7 @@ func (c *Checker) Repair(t *disk.Table) (backups []string, err error) {
 		if err := engine.Repair(part); err != nil {
 			return append(backups, backup), err
 		}
+		_ = keepOwner(base+myisam.SumsSuffix, old) // the server replaces a file that it cannot read
 		if backups = append(backups, backup); errors.Join(keepOwner(base+".MYD", old), keepOwner(base+".MYI", old)) != nil {
 			return backups, fmt.Errorf("%s: the new files could not be given to the owner of the old ones", base)
 		}

@@ -2,9 +2,18 @@ package datadir
 
 import (
 	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb"
+	"github.com/pandabeardb/panda/disk/myisam"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // IsDataLost reports whether Open failed because InnoDB lacks a table's file, or has no such table in its dictionary.
@@ -27,4 +36,74 @@ func (d *Dir) InferTable(n Name) *disk.Table {
 		t.Partitions = []byte("PARTITION BY") // Drop reads the list from that file
 	}
 	return t
+}
+
+// CheckNotLost returns an error if a MyISAM table has rows, although it has no .frm file.
+func (d *Dir) CheckNotLost(schema, table string) error {
+	at := PathOf(schema, table)
+	f, err := d.disk.Open(at+".MYD", dio.ReadOnly)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	size, err := f.Size()
+	if size > 0 && !d.exists(at+".frm") {
+		return fmt.Errorf("%s.frm is missing; put it back, or remove %[1]s.MYD to give up the table's rows", at)
+	}
+	return err
+}
+
+// MismatchError returns the client's error for a MyISAM block with a wrong checksum, and nil for any other error.
+func MismatchError(err error) *errno.Error {
+	place, ok := errors.AsType[*myisam.PlaceError](err)
+	if !ok || !errors.Is(place, myisam.ErrMismatch) {
+		return nil
+	}
+	table, _, _ := strings.Cut(strings.TrimSuffix(path.Base(place.File), path.Ext(place.File)), partitionSeparator)
+	e := errno.New(errno.CrashedOnUsage, collation.TableName(table))
+	e.Text += "; " + place.Error()
+	return e
+}
+
+func (d *Dir) myisamParts(t *disk.Table) []*disk.Table {
+	parts, _ := d.storedParts(t) // opening the table reports it
+	return slices.DeleteFunc(parts, func(p *disk.Table) bool { return !strings.EqualFold(p.Engine, "MyISAM") })
+}
+
+// HasMismatch reads a MyISAM table, which may be open, and reports whether a block has a wrong checksum.
+func (d *Dir) HasMismatch(t *disk.Table) bool {
+	return slices.ContainsFunc(d.myisamParts(t), func(p *disk.Table) bool { return d.myisam.Mismatch(p) != nil })
+}
+
+// Protect verifies an open table's checksums and trigger files, and adds what detects damage in those that another
+// program has written.
+func (d *Dir) Protect(t *disk.Table) error {
+	if !d.o.Write {
+		return nil
+	}
+	for _, part := range d.myisamParts(t) {
+		if err := d.myisam.Protect(part); err != nil {
+			return err
+		}
+	}
+	return d.confirmTriggerNames(Name{Schema: t.Schema, Table: t.Name, Path: t.Path})
+}
+
+// NeedsRecovery reports whether Open would first read all rows of a MyISAM table that was not closed properly.
+func (d *Dir) NeedsRecovery(t *disk.Table) bool {
+	return slices.ContainsFunc(d.myisamParts(t), d.myisam.NeedsRecovery)
+}
+
+// Mend rebuilds the parts of a closed table that have wrong checksums, and returns warnings for the user.
+func (d *Dir) Mend(t *disk.Table) (warnings []string, err error) {
+	for _, part := range d.myisamParts(t) {
+		more, err := d.myisam.Mend(part)
+		if warnings = append(warnings, more...); err != nil {
+			return warnings, err
+		}
+	}
+	return warnings, nil
 }

@@ -38,7 +38,8 @@ type Dir struct {
 	syncKeepsName bool                   // see syncKeepsName
 	creating      atomic.Pointer[string] // the path of the table whose .frm file is not valid yet
 
-	triggerNames sync.Map // by folder, the first result of listTriggerNames
+	triggerNames sync.Map   // by folder, the first result of listTriggerNames
+	triggersMu   sync.Mutex // serializes changes of .TRG and .TRN files
 
 	ddlMu sync.Mutex // serializes changes of definitions
 	// unfinishedDDL is the path of a partitioned table whose logged operation could be neither completed nor undone.
@@ -74,6 +75,8 @@ type Options struct {
 	Replica bool
 	// Budget is memory that several directories share. It replaces PoolBytes.
 	Budget *Budget
+
+	scratch bool // the files end with the process
 }
 
 // uncommittedMemoryDivisor limits the changes of open transactions to this fraction (1/n) of memory.
@@ -152,7 +155,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		}
 		return e, err
 	})
-	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica})
+	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica, Unchecked: o.scratch})
 	d.archive = archive.New(folder, o.Write)
 	d.csv = csv.New(folder, o.Write, o.Damaged)
 	if o.Write { // what a crash has left is settled before anybody looks

@@ -18,8 +18,6 @@ import (
 // A Schema is a database.
 type Schema struct{ Name string }
 
-const schemaFile = "db.opt"
-
 // Schemas lists the databases.
 func (d *Dir) Schemas() (schemas []Schema, err error) {
 	folders, err := d.disk.List(".")
@@ -68,6 +66,9 @@ func (d *Dir) DropSchema(name string) error {
 	tables, err := d.listFRMFiles(folder)
 	if err == nil && len(tables) > 0 {
 		err = fmt.Errorf("%s: %w", name, ErrNotEmpty)
+	}
+	if err == nil {
+		err = d.removeCheckFiles(folder)
 	}
 	if err == nil {
 		err = d.disk.Remove(folder + "/" + schemaFile)

@@ -15,7 +15,7 @@
 //   - snapshot.go, snapshotfs.go: copy-on-write snapshots of all files, for backups
 //   - check.go: offline verification and repair
 //   - scratch.go, scratchfs.go: a second directory without syncs, for temporary tables
-//   - views.go: view and trigger files
+//   - views.go, triggers.go, schemafile.go: the files of views, triggers and databases
 //
 // # Crash-safe DDL
 //

@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/myisam"
 )
 
 // exchangeLogFile records the replacement of one table by another when either is not InnoDB. That takes two steps:
@@ -63,7 +64,7 @@ func (d *Dir) recoverExchange() error {
 	if err == nil && ready && whole {
 		err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name})
 	}
-	for _, end := range []string{".MYD", ".MYI", ".CSV", ".CSM", ".ARZ", ".frm"} {
+	for _, end := range []string{".MYD", ".MYI", myisam.SumsSuffix, ".CSV", ".CSM", ".ARZ", ".frm"} {
 		if err == nil && !whole && d.exists(by.Path+end) {
 			err = d.renameDurably(by.Path+end, old.Path+end)
 		}

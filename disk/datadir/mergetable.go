@@ -23,7 +23,7 @@ func (u mergeEngine) Create(t *disk.Table, details *disk.Details) error {
 	if details != nil {
 		list.Tables, list.Insert = details.Union, details.InsertInto
 	}
-	return u.d.writeAtomically(t.Path+mergeExtension, frm.AppendUnion(nil, list))
+	return u.d.writeAtomically(t.Path+mergeExtension, frm.AppendCheckedUnion(nil, list))
 }
 
 func (u mergeEngine) Drop(t *disk.Table) error { return u.d.removeIfExists(t.Path + mergeExtension) }
@@ -48,6 +48,9 @@ func (d *Dir) readMergeList(t *disk.Table) (paths []string, u frm.Union, err err
 	data, err := d.readFile(t.Path + mergeExtension)
 	if err != nil {
 		return nil, u, err
+	}
+	if err = frm.CheckUnion(data); err != nil {
+		return nil, u, fmt.Errorf("%s%s: %w", t.Path, mergeExtension, err)
 	}
 	u = frm.ParseUnion(data)
 	for _, table := range u.Tables {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -54,6 +53,8 @@ func (d *Dir) myisamOpenError(t *disk.Table, err error) error {
 	var at *fs.PathError
 	switch {
 	case !d.o.Write:
+	case errors.Is(err, myisam.ErrMismatch):
+		return MismatchError(err)
 	case errors.Is(err, myisam.ErrFormat):
 		return errno.BadIndexFile(t.Name)
 	case errors.Is(err, myisam.ErrRowsLost):
@@ -168,21 +169,4 @@ func (d *Dir) View(n Name) (*frm.View, error) {
 		return nil, fmt.Errorf("%s.frm: %w", n.Path, err)
 	}
 	return v, nil
-}
-
-// wholeSchemaFile matches a db.opt that is intact, although it may name no collation or an unknown one.
-var wholeSchemaFile = regexp.MustCompile(`(?m)^default-collation=\w+\r?\n|\Adefault-character-set=\w+\s*\n\z`)
-
-// SchemaCollation returns the default collation of a table's database, or 0 if it is unspecified.
-func (d *Dir) SchemaCollation(n Name) (uint16, error) {
-	name := path.Join(path.Dir(n.Path), schemaFile)
-	data, err := d.readFile(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return 0, nil
-	}
-	id := frm.ParseSchema(data)
-	if len(data) > 0 && id == 0 && d.o.Write && !wholeSchemaFile.Match(data) { // MySQL does not sync it, so a crash may leave it empty
-		err = fmt.Errorf("%s is damaged; ALTER DATABASE with the right CHARACTER SET and COLLATE replaces it", name)
-	}
-	return id, err
 }

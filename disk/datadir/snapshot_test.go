@@ -13,6 +13,30 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
+func TestCopyChecksMyISAM(t *testing.T) {
+	root := t.TempDir()
+	d, err := Open(root, Options{Write: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	if err = d.CreateSchema("s", 8); err == nil {
+		_, err = makeFilled(d, "t", "MyISAM", 3)
+	}
+	for _, damaged := range []bool{false, true} {
+		if damaged {
+			err = os.Truncate(filepath.Join(root, "s/t.MYD"), 0)
+		}
+		s, failed := d.Snapshot()
+		if err != nil || failed != nil {
+			t.Fatal(err, failed)
+		}
+		if err := errors.Join(s.CopyChecked(func([]byte) error { return nil }), s.Close()); (MismatchError(err) != nil) != damaged {
+			t.Errorf("damaged %v: %v", damaged, err)
+		}
+	}
+}
+
 // TestSnapshotKeepsItsMoment changes files in every way, before and between the reads of a snapshot.
 func TestSnapshotKeepsItsMoment(t *testing.T) {
 	random := rand.New(rand.NewPCG(uint64(testenv.Seed(t)), 1))

@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+	"github.com/pandabeardb/panda/disk/myisam"
 )
 
 // CopyChecked is Copy, but fails before it passes on a page that a PageCheck refuses.
@@ -33,20 +34,27 @@ func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 	return nil
 }
 
-// A PageCheck verifies the checksums of the InnoDB pages that are in use, while the files of a Snapshot are read in order.
+// A PageCheck verifies the checksums of the InnoDB pages that are in use and of MyISAM's blocks, while the files of a Snapshot are read in order.
 // IsDamage is true of its errors. A tablespace that belongs to no table is not checked, since nothing reads it.
 type PageCheck struct {
 	definitions map[string]bool
+	myisam      map[string]*myisam.CopyCheck // by path, of the tables whose checksums are still to come
 	system      pageChecker
 	systemFiles int // that File was called for
 }
 
 // NewPageCheck returns the PageCheck for the files of one snapshot.
 func NewPageCheck(files []SnapshotFile) *PageCheck {
-	c := &PageCheck{definitions: map[string]bool{}, system: pageChecker{system: true}}
+	c := &PageCheck{definitions: map[string]bool{}, myisam: map[string]*myisam.CopyCheck{}, system: pageChecker{system: true}}
+	seen := map[string]bool{}
 	for _, f := range files {
+		seen[f.Name] = true
 		if table, ok := strings.CutSuffix(f.Name, ".frm"); ok {
 			c.definitions[table] = true
+		}
+		// MySQL leaves the checksums of a table that it drops or converts, and a crash may have interrupted a repair.
+		if part, ok := strings.CutSuffix(f.Name, myisam.SumsSuffix); ok && seen[part+".MYD"] && seen[part+".MYI"] && !seen[part+myisam.RepairSuffix+".MYI"] {
+			c.myisam[part] = &myisam.CopyCheck{Path: part}
 		}
 	}
 	return c
@@ -61,6 +69,19 @@ func (c *PageCheck) File(name string) func(data []byte) error {
 		return c.system.check
 	case c.definitions[tableOfTablespace(name)]:
 		return (&pageChecker{file: name}).check
+	}
+	part, end, _ := strings.Cut(name, ".")
+	table, _, _ := strings.Cut(part, partitionSeparator)
+	if check := c.myisam[part]; check != nil && c.definitions[table] {
+		switch "." + end {
+		case ".MYD":
+			return check.Data
+		case ".MYI":
+			return check.Index
+		case myisam.SumsSuffix:
+			delete(c.myisam, part)
+			return check.Sums
+		}
 	}
 	return func([]byte) error { return nil }
 }

@@ -14,7 +14,11 @@ import (
 )
 
 // A table's triggers are in its .TRG file, and each has a .TRN file that names the table. The .TRG file is written first
-// and removed last, so a .TRN file without it shows a loss.
+// and removed last, so a .TRN file without it shows a loss. Earlier releases could leave a .TRN file behind, so only
+// one with confirmedLine counts.
+
+// confirmedLine ends a .TRN file whose table is known to have had a .TRG file. MySQL ignores it.
+const confirmedLine = "panda_needs_trg=1\n"
 
 // ErrTriggersMissing reports that loss.
 var ErrTriggersMissing = fmt.Errorf("%w: it is missing", frm.ErrDamaged)
@@ -23,7 +27,8 @@ var ErrTriggersMissing = fmt.Errorf("%w: it is missing", frm.ErrDamaged)
 func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
 	data, err := d.readFile(n.Path + ".TRG")
 	if errors.Is(err, fs.ErrNotExist) {
-		if left := d.leftTriggerNames(n); len(left) > 0 && !d.o.Force {
+		left := slices.DeleteFunc(d.leftTriggerNames(n), func(file string) bool { return !d.isConfirmed(file) })
+		if len(left) > 0 && !d.o.Force {
 			return nil, fmt.Errorf("%s.TRG: %w; put it back, or remove %s to give up the table's triggers", n.Path, ErrTriggersMissing, strings.Join(left, " and "))
 		}
 		return nil, nil
@@ -36,6 +41,39 @@ func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
 		return nil, fmt.Errorf("%s.TRG: %w", n.Path, err)
 	}
 	return triggers, nil
+}
+
+func (d *Dir) isConfirmed(file string) bool {
+	data, _ := d.readFile(file) // what cannot be read is no evidence
+	return strings.HasSuffix(string(data), "\n"+confirmedLine)
+}
+
+// confirmTriggerNames adds confirmedLine to the .TRN files that MySQL or an earlier release wrote for a table.
+func (d *Dir) confirmTriggerNames(n Name) error {
+	triggers, err := d.Triggers(n)
+	for _, t := range triggers {
+		if file := triggerNameFile(n, t); file != "" && !d.isConfirmed(file) {
+			d.triggersMu.Lock()
+			if d.tableOfTrigger(file) == n.Table && d.exists(n.Path+".TRG") {
+				_ = d.writeTriggerName(file, n) // the triggers work without it, also on a full disk
+			}
+			d.triggersMu.Unlock()
+		}
+	}
+	return err
+}
+
+// triggerNameFile returns the path of a trigger's .TRN file, or "" if its name cannot be found.
+func triggerNameFile(n Name, t frm.Trigger) string {
+	name := triggerName(t.Create)
+	if name == "" {
+		return ""
+	}
+	return path.Dir(n.Path) + "/" + collation.FileName(name) + ".TRN"
+}
+
+func (d *Dir) writeTriggerName(file string, n Name) error {
+	return d.writeAtomically(file, append(frm.AppendTriggerTable(nil, n.Table), confirmedLine...))
 }
 
 // leftTriggerNames returns the .TRN files that name a table without a .TRG file. Each database is searched once.
@@ -75,6 +113,8 @@ func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
 	if err := d.checkWritable(); err != nil {
 		return err
 	}
+	d.triggersMu.Lock()
+	defer d.triggersMu.Unlock()
 	folder, old := path.Dir(n.Path), d.leftTriggerNames(n)
 	had := d.exists(n.Path + ".TRG")
 	if had {
@@ -96,10 +136,10 @@ func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
 		}
 		return errors.Join(d.disk.Remove(n.Path+".TRG"), d.disk.SyncFolder(folder))
 	}
-	err := d.writeAtomically(n.Path+".TRG", frm.AppendTriggers(nil, triggers))
+	err := d.writeAtomically(n.Path+".TRG", frm.AppendCheckedTriggers(nil, triggers))
 	for _, t := range triggers {
-		if name := triggerName(t.Create); name != "" && err == nil {
-			err = d.writeAtomically(folder+"/"+collation.FileName(name)+".TRN", frm.AppendTriggerTable(nil, n.Table))
+		if file := triggerNameFile(n, t); file != "" && err == nil {
+			err = d.writeTriggerName(file, n)
 		}
 	}
 	return err

@@ -19,6 +19,9 @@ func parseLines(data []byte, kind string) (lines, error) {
 	if !ok {
 		return nil, fmt.Errorf("%w: it does not begin with TYPE=%s", ErrFormat, kind)
 	}
+	if !strings.HasSuffix(text, "\n") { // MySQL refuses it, too
+		return nil, fmt.Errorf("%w: the file ends inside a line; restore it", ErrDamaged)
+	}
 	l := lines{}
 	for line := range strings.Lines(text) {
 		if name, value, ok := strings.Cut(strings.TrimSuffix(line, "\n"), "="); ok {

@@ -2,6 +2,8 @@ package frm
 
 import (
 	"fmt"
+	"hash/crc32"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -39,18 +41,46 @@ func ParseTriggers(data []byte) (triggers []Trigger, err error) {
 		}
 		triggers = append(triggers, t)
 	}
+	if sum, ok := l[triggersSumLine]; ok && sum != sumTriggers(triggers) {
+		return nil, fmt.Errorf("%w: the triggers do not match their checksum; restore the file, or, if you edited it, remove its line %s", ErrDamaged, triggersSumLine)
+	}
 	return triggers, nil
+}
+
+// triggersSumLine names a line that MySQL skips, and drops when it writes the file. Its number is the version.
+const triggersSumLine = "panda_checksum_1"
+
+var triggerKeyword = regexp.MustCompile(`(?i)trigger`)
+
+// sumTriggers leaves out the definers, which administrators replace with sed.
+func sumTriggers(triggers []Trigger) string {
+	sum := crc32.NewIEEE()
+	for _, t := range triggers {
+		if at := triggerKeyword.FindStringIndex(t.Create); at != nil {
+			t.Create = t.Create[at[0]:]
+		}
+		fmt.Fprintln(sum, t.Create, t.SQLMode, t.ClientCharset, t.ConnectionCollation, t.SchemaCollation)
+	}
+	return fmt.Sprintf("%08x", sum.Sum32())
+}
+
+// AppendCheckedTriggers is AppendTriggers with a checksum. It comes first, so that a truncated file still has it.
+func AppendCheckedTriggers(dst []byte, triggers []Trigger) []byte {
+	return appendTriggerLines(fmt.Appendf(dst, "TYPE=TRIGGERS\n%s=%s\n", triggersSumLine, sumTriggers(triggers)), triggers)
 }
 
 // AppendTriggers appends a .TRG file, as MySQL 5.5 writes it.
 func AppendTriggers(dst []byte, triggers []Trigger) []byte {
+	return appendTriggerLines(append(dst, "TYPE=TRIGGERS\n"...), triggers)
+}
+
+func appendTriggerLines(dst []byte, triggers []Trigger) []byte {
 	column := func(of func(*Trigger) string) (list []string) {
 		for i := range triggers {
 			list = append(list, of(&triggers[i]))
 		}
 		return list
 	}
-	dst = append(dst, "TYPE=TRIGGERS\n"...)
 	dst = appendList(dst, "triggers", column(func(t *Trigger) string { return t.Create }))
 	modes := column(func(t *Trigger) string { return strconv.FormatUint(t.SQLMode, 10) })
 	dst = append(append(append(dst, "sql_modes="...), strings.Join(modes, " ")...), '\n')

@@ -1,6 +1,8 @@
 package frm
 
 import (
+	"bytes"
+	"fmt"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/collation"
@@ -36,6 +38,26 @@ func AppendUnion(dst []byte, u *Union) []byte {
 		dst = append(append(append(dst, insertMethod...), u.Insert...), '\n')
 	}
 	return dst
+}
+
+// Comments around the list show a truncated file. Entries can still be added and removed by hand.
+const (
+	unionStart = "#LIST ends with #END"
+	unionEnd   = "#END"
+)
+
+// AppendCheckedUnion is AppendUnion with the comments that CheckUnion looks for.
+func AppendCheckedUnion(dst []byte, u *Union) []byte {
+	return append(AppendUnion(append(dst, unionStart+"\n"...), u), unionEnd+"\n"...)
+}
+
+// CheckUnion returns an error if a file of AppendCheckedUnion has lost its end.
+func CheckUnion(data []byte) error {
+	rest, started := bytes.CutPrefix(data, []byte(unionStart))
+	if started && !bytes.Contains(rest, []byte("\n"+unionEnd)) || !started && len(data) > 0 && strings.HasPrefix(unionStart, string(data)) {
+		return fmt.Errorf("%w: the list of tables is truncated; restore the file, or complete the list and end it with the line %s", ErrDamaged, unionEnd)
+	}
+	return nil
 }
 
 // Options are what SHOW CREATE TABLE says of a MERGE table.

@@ -48,6 +48,10 @@ func ParseView(data []byte) (*View, error) {
 	if v.Query == "" {
 		return nil, fmt.Errorf("%w: the view has no query", ErrDamaged)
 	}
+	if sum, ok := l["md5"]; ok && sum != fmt.Sprintf("%x", md5.Sum([]byte(v.Query))) {
+		return nil, fmt.Errorf("%w: the view's query does not match its checksum; restore the file or use CREATE OR REPLACE VIEW, "+
+			"or, if you edited it, remove its line md5", ErrDamaged)
+	}
 	return v, nil
 }
 

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 )
 
 // A Check is what is in a table's files.
@@ -38,6 +40,9 @@ func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 	if r.index == nil {
 		return nil, r.noIndex()
 	}
+	if !r.header.keysFit(t) {
+		return nil, fmt.Errorf("%s.MYI: %w: its keys do not fit the table's definition", t.Path, ErrDamaged)
+	}
 	c := &Check{Header: r.header}
 	if s := &r.header.State; s.OpenCount > 0 || s.Changed&2 != 0 {
 		damaged(fmt.Errorf("%s.MYI: %w", t.Path, ErrOpen))
@@ -52,6 +57,13 @@ func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 		c.Keys = append(c.Keys, r.checkKey(i, c.Rows, damaged, func([]byte, int64) {}))
 	}
 	return c, nil
+}
+
+// keysFit reports whether each key is one of a table's indexes, and lies within its rows.
+func (h *Header) keysFit(t *disk.Table) bool {
+	outside := func(s Segment) bool { return s.Start > h.Base.RowBytes || s.NullAt > h.Base.RowBytes }
+	return len(h.Keys) <= len(t.Indexes) && len(h.Keys) == len(h.State.Roots) &&
+		!slices.ContainsFunc(h.Keys, func(k Key) bool { return k.Algorithm <= 1 && slices.ContainsFunc(k.Segments, outside) })
 }
 
 // checkRows counts rows and places, and adds up checksums.
@@ -122,6 +134,7 @@ type keyWalk struct {
 	*KeyCheck
 	reader  keyReader
 	compare []comparer
+	ordered bool // compare has MySQL's order
 	last    []byte
 	damaged func(error)
 	visit   func(key []byte, row int64)
@@ -137,6 +150,9 @@ func (r *rows) checkKey(i int, count int64, damaged func(error), visit func(key 
 	}
 	w := keyWalk{KeyCheck: &c, damaged: damaged, visit: visit, pages: r.indexSize / keyBlockUnit}
 	w.reader = keyReader{header: r.header, key: key, window: window{file: r.index, name: r.table.Path + ".MYI", size: r.indexSize, chunk: windowLookup}}
+	w.ordered = !slices.ContainsFunc(key.Segments, func(s Segment) bool {
+		return s.text() && s.Collation != collation.Binary && !collation.Proved(s.Collation)
+	})
 	for j := range key.Segments {
 		w.compare = append(w.compare, key.Segments[j].comparer())
 	}
@@ -166,7 +182,7 @@ func (w *keyWalk) walk(offset int64, level int) {
 	}
 	for _, e := range p.entries {
 		key := p.text[e.start:e.end]
-		if w.Keys > 0 && w.before(key) {
+		if w.Keys > 0 && w.ordered && w.before(key) {
 			w.damaged(fmt.Errorf("key %s: %w: its keys are not in order", w.Name, w.reader.fail(offset)))
 		}
 		w.last = append(w.last[:0], key...)

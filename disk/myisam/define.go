@@ -21,6 +21,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		return err
 	}
 	if err = e.make(t.Path+".MYD", nil); err == nil {
+		e.protectEmpty(t.Path, header)
 		err = e.make(t.Path+".MYI", header)
 	}
 	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)))
@@ -58,6 +59,7 @@ func (e *Engine) Drop(t *disk.Table) error {
 			failed = errors.Join(failed, err)
 		}
 	}
+	e.removeSumFile(t.Path)
 	return errors.Join(failed, e.disk.SyncFolder(path.Dir(t.Path)))
 }
 
@@ -71,6 +73,9 @@ func (e *Engine) Rename(t, to *disk.Table) error {
 		if err = e.disk.Rename(t.Path+".MYI", to.Path+".MYI"); err != nil {
 			err = errors.Join(err, e.disk.Rename(to.Path+".MYD", t.Path+".MYD"))
 		}
+	}
+	if err == nil {
+		e.renameSumFile(t.Path, to.Path)
 	}
 	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)), e.disk.SyncFolder(path.Dir(to.Path)))
 }
@@ -91,6 +96,7 @@ func (e *Engine) Truncate(t *disk.Table) error {
 			return err
 		}
 	}
+	e.protectEmpty(t.Path, header)
 	if err = e.make(renewed, header); err == nil {
 		err = e.make(t.Path+".MYD", nil)
 	}
@@ -107,7 +113,7 @@ func (e *Engine) mark(name string, h *Header) error {
 		return err
 	}
 	state := h.State
-	state.OpenCount, state.Records = state.OpenCount+1, 0
+	state.OpenCount, state.Records, state.stamp = state.OpenCount+1, 0, 0
 	_, err = f.WriteAt(state.appendState(nil), stateAt)
 	return errors.Join(err, f.Sync(), f.Close())
 }

@@ -9,6 +9,8 @@
 //   - store is a writable table, shared by all sessions that have it open. Each index is a B-tree
 //     whose pages stay in memory, unpacked, until a commit writes them.
 //   - transaction applies changes immediately and cannot roll back.
+//   - guard has the checksums of an open table, and checkedFile verifies and updates those of one file.
+//   - CopyCheck verifies them for a backup.
 //   - plan computes the header of a new table.
 //
 // # Row formats
@@ -23,6 +25,28 @@
 // The first change marks the table as open in its .MYI file, and closing the table clears the mark.
 // If the mark is found later, the files are checked before they are changed. If they are
 // inconsistent, they are rebuilt from the readable rows (repair.go), unless more than one row would be lost.
+// A table in which another program has disabled a B-tree is rebuilt, too.
+//
+// # Checksums
+//
+// MySQL's formats have none, so TABLE.crc.opt has a copy of the header, and a CRC-32C for each 4 KiB of the .MYD file and
+// each 1 KiB of the .MYI file. They are in memory while the table is open. Every read verifies them, every write updates
+// them, and closing a changed table saves them without a sync. The numbers are big-endian:
+//
+//	"PCRC" | version 1 (4) | size of the .MYD (8) | size of the .MYI (8) | size of the header (4) | the header
+//	the .MYD's CRCs | the .MYI's CRCs | CRC of all this (4)
+//
+// The checksums apply only while the table's header shows that no other program has written it:
+//
+//   - It has the stamp of the copy. That is a random number, which is new after each period of writing. MySQL, myisamchk
+//     and earlier releases overwrite it whenever they finish a change, and files from a backup have another.
+//   - Its flag stateChanged is clear. Those programs set it before they begin a change, so one that crashes leaves a trace.
+//
+// Otherwise they are ignored, as is a file that is missing, damaged or of another version. Blocks then get checksums as
+// they are read or written. Engine.Protect and crash recovery read all blocks.
+//
+// While a table is marked as open, the saved checksums describe its earlier rows. Before it overwrites those, the store
+// sets one of 32 bits in the header and syncs it. After a crash, the checksums of the other regions still apply.
 //
 // # Limits
 //
@@ -36,4 +60,7 @@
 //     error with the file name and offset.
 //  2. An offset in a .MYD file that once began a block always begins one, so scans stay valid while
 //     rows change.
+//  3. Saved checksums apply only to bytes that no program has changed since. Losing them never fails a statement.
+//  4. Only an explicit repair accepts rows that do not match their checksums.
+//  5. Opening and reading a table that was closed properly, with all its keys, changes no file.
 package myisam

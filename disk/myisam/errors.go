@@ -3,6 +3,7 @@ package myisam
 import (
 	"errors"
 	"fmt"
+	"strings"
 )
 
 var (
@@ -16,6 +17,9 @@ var (
 	ErrShort = errors.New("the file ends here, and the table does not: was it copied whole?")
 	// ErrChecksum: a row is not as it was written.
 	ErrChecksum = errors.New("the row is damaged: its checksum is wrong")
+	// ErrMismatch means that a block has changed since its checksum was computed.
+	ErrMismatch = errors.New("the checksum is wrong; restore the table's files, or use REPAIR TABLE, which keeps the rows as they are now")
+	errHeader   = fmt.Errorf("in the header, %w", ErrMismatch)
 	// ErrOpen: the server that had the table was not stopped cleanly.
 	ErrOpen = errors.New("the table was not closed properly")
 	// ErrRowsLost: a repair after a crash would drop rows.
@@ -33,3 +37,9 @@ type PlaceError struct {
 
 func (e *PlaceError) Error() string { return fmt.Sprintf("%s: offset %d: %v", e.File, e.Offset, e.Err) }
 func (e *PlaceError) Unwrap() error { return e.Err }
+
+// isInData reports whether an error begins with a wrong checksum in a data file.
+func isInData(err error) bool {
+	place, ok := errors.AsType[*PlaceError](err)
+	return ok && errors.Is(place, ErrMismatch) && strings.HasSuffix(place.File, ".MYD")
+}

@@ -3,6 +3,7 @@ package myisam
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 // A Header is how a .MYI begins: the table's state and the shape of its rows and keys.
@@ -13,6 +14,9 @@ type Header struct {
 	Keys    []Key
 	Columns []Column
 	Size    int // bytes of all this
+
+	raw    []byte // as it was parsed
+	baseAt int    // where the part begins that never changes
 }
 
 // State is what changes with the rows.
@@ -32,7 +36,21 @@ type State struct {
 	FreePages     []int64 // one a size of page, 1024 bytes and so on; -1: none
 	KeyMap        uint64  // keys that are in use
 	PerKey        []int64 // rows with the same values in a key's first columns, one a part of each; 0: not counted
+
+	// MySQL writes its process ID and counters in place of these whenever it changes the table.
+	stamp       uint64 // ties the table to its checksums
+	overwritten uint32 // a bit for each region of the data file that has changed since they were saved
+	writes      uint32 // of the state since then; 0: the table is not in use
 }
+
+func (s *State) appendStamp(dst []byte) []byte {
+	b := builder(dst)
+	b.u(8, s.stamp)
+	b.u(4, uint64(s.overwritten), uint64(s.writes))
+	return b
+}
+
+func (s *State) keyMapAt() int { return rootsAt + 8*(len(s.Roots)+len(s.FreePages)) + 12 }
 
 // Base is what does not.
 type Base struct {
@@ -145,6 +163,7 @@ func ParseHeader(data []byte) (h *Header, err error) {
 	if r.failed {
 		return nil, fmt.Errorf("%w: its header ends early", ErrDamaged)
 	}
+	h.raw, h.baseAt = slices.Clone(data[:min(max(h.Size, rootsAt), len(data))]), baseAt
 	return h, nil
 }
 
@@ -157,7 +176,7 @@ func (h *Header) parseState(r *reader, keys, blockSizes int) {
 	s.FreeBytes = int64(r.u(8))
 	r.skip(8)
 	s.AutoIncrement, s.Checksum = r.u(8), r.u(8)
-	r.skip(16)
+	s.stamp, s.overwritten, s.writes = r.u(8), uint32(r.u(4)), uint32(r.u(4))
 	for range keys {
 		s.Roots = append(s.Roots, int64(r.u(8)))
 	}

@@ -164,7 +164,7 @@ func (s *Segment) append(dst []byte, r *record) []byte {
 		if s.BitStart == 2 {
 			n |= int(value[1]) << 8
 		}
-		value = value[s.BitStart : int(s.BitStart)+n]
+		value = value[s.BitStart:min(int(s.BitStart)+n, len(value))] // a crash may have torn the row
 	case s.Flags&segmentBlob != 0:
 		value = r.blobs[s.blob]
 	case s.Flags&segmentSwapped != 0:

@@ -1,6 +1,8 @@
 package myisam
 
 import (
+	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +11,30 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio"
 )
+
+// RepairSuffix follows a table's name in the names of the files that are to replace its own.
+const RepairSuffix = "#repaired"
+
+// NeedsRecovery reports whether Open would first read a whole table, because it was not closed properly or lacks keys.
+func (e *Engine) NeedsRecovery(t *disk.Table) bool {
+	if !e.write || e.idle(t) != nil {
+		return false
+	}
+	h, err := ReadHeader(e.disk, t.Path+".MYI")
+	return err == nil && h.needsRecovery()
+}
+
+func (h *Header) needsRecovery() bool { return h.canChange() && (h.unclean() || h.disabledKeys() != 0) }
+
+// disabledKeys has a bit for each B-tree that another program has disabled, as with DISABLE KEYS. Queries need them all.
+func (h *Header) disabledKeys() (keys uint64) {
+	for i, k := range h.Keys {
+		if k.Flags&(disk.IndexFulltext|disk.IndexSpatial) == 0 {
+			keys |= 1 << i
+		}
+	}
+	return keys &^ h.State.KeyMap
+}
 
 // unclean says whether a table was in use when its server died, or is known to be damaged.
 func (h *Header) unclean() bool { return h.State.OpenCount > 0 || h.State.Changed&stateCrashed != 0 }
@@ -20,11 +46,21 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	defer e.settling.Unlock()
 	name := t.Path + ".MYI"
 	h, err := ReadHeader(e.disk, name)
-	if err != nil || !h.unclean() {
+	if err != nil || !h.needsRecovery() {
 		return h, err
 	}
-	whole := h.State.Changed&stateCrashed == 0
-	if _, err = e.Check(t, func(err error) { whole = whole && errors.Is(err, ErrOpen) }); err != nil {
+	if !h.unclean() {
+		_ = e.rewrite(t, h) // if it fails, as on a full disk, the rows and the other keys can still be read
+		return ReadHeader(e.disk, name)
+	}
+	whole := h.State.Changed&stateCrashed == 0 && h.disabledKeys() == 0
+	var mismatch error // in rows that the crash cannot have touched
+	_, err = e.Verify(t, func(err error) {
+		if whole = whole && errors.Is(err, ErrOpen); mismatch == nil && isInData(err) {
+			mismatch = err
+		}
+	})
+	if err = cmp.Or(mismatch, err); err != nil {
 		return nil, err
 	}
 	if whole {
@@ -43,7 +79,9 @@ func (e *Engine) closeProperly(name string, h *Header) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteAt([]byte{0, 0, h.State.Changed &^ stateCrashed}, stateAt)
+	state := h.State
+	state.OpenCount, state.Changed, state.stamp = 0, state.Changed&^stateCrashed, 0
+	_, err = f.WriteAt(state.appendState(nil), stateAt)
 	return errors.Join(err, f.Close())
 }
 
@@ -56,7 +94,7 @@ func (e *Engine) repair(t *disk.Table, expected *State) error {
 	}
 	data.Close()
 	copied := *t
-	copied.Path = t.Path + "#repaired"
+	copied.Path = t.Path + RepairSuffix
 	if err := e.emptyLike(t.Path+".MYI", &copied); err != nil {
 		return err
 	}
@@ -76,7 +114,7 @@ func (e *Engine) Rebuild(t *disk.Table) (rows int64, err error) {
 		return 0, err
 	}
 	copied := *t
-	copied.Path = t.Path + "#repaired"
+	copied.Path = t.Path + RepairSuffix
 	if err = e.Create(&copied, nil); err != nil {
 		return 0, err
 	}
@@ -89,14 +127,17 @@ func (e *Engine) Rebuild(t *disk.Table) (rows int64, err error) {
 
 // exchange fills new files with a table's rows, and puts them in the place of its own: first the data, so that an end
 // between the two is seen.
-func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, enough func(rows int64) bool) (rows int64, err error) {
-	if rows, err = e.copyRows(source, copied); err == nil && !enough(rows) {
+func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, enough func(rows int64) bool) (count int64, err error) {
+	if count, err = e.copyRows(source, copied); err == nil && !enough(count) {
 		err = ErrRowsLost
+	}
+	if old := source.(*rows); err == nil && old.guard != nil { // its checksums must not apply to the new data file
+		err = e.mark(old.table.Path+".MYI", old.header)
 	}
 	if err != nil {
 		return 0, errors.Join(err, e.Drop(copied))
 	}
-	return rows, e.renameFiles(copied.Path, source.Table().Path)
+	return count, e.renameFiles(copied.Path, source.Table().Path)
 }
 
 // renameFiles renames a table's data file, and then its index file.
@@ -106,6 +147,7 @@ func (e *Engine) renameFiles(from, to string) error {
 			return err
 		}
 	}
+	e.renameSumFile(from, to)
 	return e.disk.SyncFolder(path.Dir(to))
 }
 
@@ -115,20 +157,24 @@ func (e *Engine) Optimize(t *disk.Table) error {
 	if err := e.idle(t); err != nil {
 		return err
 	}
-	index := t.Path + ".MYI"
-	h, err := ReadHeader(e.disk, index)
+	h, err := ReadHeader(e.disk, t.Path+".MYI")
 	if err != nil || !e.write || !h.canChange() || h.State.FreeBytes == 0 {
 		return err
 	}
+	return e.rewrite(t, h)
+}
+
+// rewrite replaces the files of a closed table by new ones with the same rows.
+func (e *Engine) rewrite(t *disk.Table, h *Header) error {
 	if linked, err := e.isLinked(t.Path); linked || err != nil { // the copy would land on the data directory's volume
 		return err
 	}
 	copied := *t
-	copied.Path = t.Path + "#repaired"
+	copied.Path = t.Path + RepairSuffix
 	if err := e.copyTable(t, &copied, h.State.Records); err != nil {
 		return errors.Join(err, e.Drop(&copied))
 	}
-	if err := e.mark(index, h); err != nil { // a crash between the two renames then leads to a repair
+	if err := e.mark(t.Path+".MYI", h); err != nil { // a crash between the two renames then leads to a repair
 		return errors.Join(err, e.Drop(&copied))
 	}
 	return e.renameFiles(copied.Path, t.Path)
@@ -150,7 +196,7 @@ func (e *Engine) copyTable(from, to *disk.Table, want int64) error {
 	if err := e.emptyLike(from.Path+".MYI", to); err != nil {
 		return err
 	}
-	source, err := e.Open(from)
+	source, err := (&Engine{disk: e.disk}).Open(from)
 	if err != nil {
 		return err
 	}
@@ -173,9 +219,10 @@ func (e *Engine) emptyLike(index string, copied *disk.Table) error {
 	}
 	header := make([]byte, h.Base.KeyStart)
 	n, err := f.ReadAt(header, 0)
-	if err = errors.Join(err, f.Close()); err != nil || n < h.Size {
+	if err = errors.Join(err, f.Close()); err != nil || n < max(h.Size, h.State.keyMapAt()+8) {
 		return errors.Join(ErrDamaged, err)
 	}
+	binary.BigEndian.PutUint64(header[h.State.keyMapAt():], h.State.KeyMap|h.disabledKeys())
 	h.State = State{DeletedFirst: -1, IndexBytes: h.Base.KeyStart, AutoIncrement: h.State.AutoIncrement, Roots: h.State.Roots, FreePages: h.State.FreePages}
 	for i := range h.State.Roots {
 		h.State.Roots[i] = -1
@@ -220,7 +267,7 @@ func (s *State) appendState(dst []byte) []byte {
 	b.u(2, uint64(s.OpenCount))
 	b.u(1, uint64(s.Changed), 0xff)
 	b.u(8, uint64(s.Records), uint64(s.Deleted), uint64(s.Places), uint64(s.DeletedFirst), uint64(s.IndexBytes), uint64(s.DataBytes), uint64(s.FreeBytes), 0, s.AutoIncrement, s.Checksum)
-	b.u(4, 0, 0, 0, 0)
+	b = s.appendStamp(b)
 	for _, offset := range s.Roots {
 		b.u(8, uint64(offset))
 	}

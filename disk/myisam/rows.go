@@ -15,6 +15,7 @@ import (
 // An Engine reads the MyISAM tables of a data directory.
 type Engine struct {
 	forceRepair bool
+	unchecked   bool
 	disk        dio.FS
 	damaged     func(error) // what is passed over; nil: nothing is
 	write       bool
@@ -34,11 +35,13 @@ type Options struct {
 	Write bool
 	// ForceRepair lets the repair after a crash drop any number of unreadable rows.
 	ForceRepair bool
+	// Unchecked keeps no checksums, for tables that end with the process.
+	Unchecked bool
 }
 
 // Open returns the engine of a data directory.
 func Open(folder dio.FS, o Options) *Engine {
-	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, stores: map[string]*store{}}
+	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, unchecked: o.Unchecked, stores: map[string]*store{}}
 }
 
 // rows is an open table.
@@ -51,6 +54,7 @@ type rows struct {
 	size      int64
 	index     dio.File // nil: it is not there
 	indexSize int64
+	guard     *guard   // nil: the table has no checksums, or its store has them
 	packing   *packing // of a table that myisampack has packed; nil: it has not
 	blobs     []int    // of each column the header's column that has its long values; -1: none
 }
@@ -90,10 +94,15 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e.write && r.header.unclean() && r.header.canChange() {
-		if r.header, err = e.settle(t); err != nil {
-			return nil, err
+	saved, err := e.validSums(t.Path, r.header)
+	recovers := err == nil && e.write && r.header.needsRecovery()
+	if recovers {
+		if r.header, err = e.settle(t); err == nil {
+			saved, err = e.validSums(t.Path, r.header)
 		}
+	}
+	if err != nil {
+		return nil, err
 	}
 	if e.damaged == nil && r.header.unclean() {
 		return nil, fmt.Errorf("%s.MYI: %w", t.Path, ErrOpen)
@@ -102,18 +111,16 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 		return nil, fmt.Errorf("%s.MYI: %w", t.Path, err)
 	}
 	if e.write && r.header.canChange() {
-		s, err := e.acquire(t.Path, r.header)
+		s, err := e.acquire(t.Path, r.header, saved)
 		if err != nil {
 			return nil, err
 		}
+		if recovers {
+			_ = s.protect() // a block that the disk cannot read fails only the statements that need it
+		}
 		return r.change(s)
 	}
-	if r.data, r.size, err = e.open(r.name, dio.ReadOnly|dio.Direct); err != nil {
-		return nil, err
-	}
-	// Through the page cache: it is read in small pieces, some of them often.
-	if r.index, r.indexSize, err = e.open(t.Path+".MYI", dio.ReadOnly); err != nil {
-		r.data.Close()
+	if err = r.openFiles(saved); err != nil {
 		return nil, err
 	}
 	if e.damaged == nil || r.header.Options&optionCompress != 0 { // which has zeros at its end
@@ -126,6 +133,27 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 		}
 	}
 	return r, nil
+}
+
+// openFiles opens the files of a table that is only read.
+func (r *rows) openFiles(saved *sumFile) (err error) {
+	e, path := r.engine, r.table.Path
+	if r.data, r.size, err = e.open(r.name, dio.ReadOnly|dio.Direct); err != nil {
+		return err
+	}
+	// Through the page cache: it is read in small pieces, some of them often.
+	if r.index, r.indexSize, err = e.open(path+".MYI", dio.ReadOnly); err != nil {
+		r.data.Close()
+		return err
+	}
+	if saved == nil {
+		return nil
+	}
+	if r.guard, err = e.newGuard(path, r.header, saved, r.data, r.index); err != nil {
+		return errors.Join(err, r.Close())
+	}
+	r.data, r.index = r.guard.data, r.guard.index
+	return nil
 }
 
 // withoutIndex opens a table of which only the rows are left: where they have their columns

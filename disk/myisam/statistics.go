@@ -61,8 +61,7 @@ func (t *table) AnalyzeKeys(nullsEqual bool) (changed bool, err error) {
 	for _, n := range counted {
 		b = binary.BigEndian.AppendUint32(b, uint32(n))
 	}
-	state := &s.header.State
-	_, err = s.index.WriteAt(b, int64(rootsAt+8*(len(state.Roots)+len(state.FreePages))+12+8+perKeyAt))
+	_, err = s.index.WriteAt(b, int64(s.header.State.keyMapAt()+8+perKeyAt))
 	return true, errors.Join(err, s.writeState())
 }
 

@@ -22,6 +22,7 @@ type store struct {
 	mu          sync.RWMutex
 	header      *Header
 	data, index dio.File
+	guard       *guard  // nil: the table has no checksums
 	trees       []*tree // one a key; nil: it is not in use
 	changes     uint64  // cursors look for their key anew when it grew
 	synced      uint64  // changes at the last Engine.Sync
@@ -53,7 +54,7 @@ func (e *Engine) opened(path string) *store {
 func (h *Header) canChange() bool { return h.Options&(optionCompress|optionReadOnly) == 0 }
 
 // acquire opens a table's store, or uses it once more.
-func (e *Engine) acquire(path string, h *Header) (*store, error) {
+func (e *Engine) acquire(path string, h *Header, saved *sumFile) (*store, error) {
 	if s := e.opened(path); s != nil {
 		return s, nil
 	}
@@ -66,6 +67,9 @@ func (e *Engine) acquire(path string, h *Header) (*store, error) {
 	}
 	if s.index, err = e.disk.Open(path+".MYI", 0); err != nil {
 		return nil, errors.Join(err, s.data.Close())
+	}
+	if err = s.attachGuard(saved); err != nil {
+		return nil, errors.Join(err, s.data.Close(), s.index.Close())
 	}
 	for i := range h.Keys {
 		var x *tree
@@ -125,21 +129,31 @@ func (s *store) close() error {
 	defer s.mu.Unlock()
 	s.closed = true
 	err := s.flush()
-	if err == nil && s.marked && s.failed == nil {
-		if err = errors.Join(s.data.Sync(), s.index.Sync()); err == nil {
+	if err == nil && s.marked {
+		if s.failed == nil { // else it keeps its mark, and gets checksums so that its repair accepts no damaged rows
 			s.header.State.OpenCount--
-			err = s.writeState()
+		}
+		if err = errors.Join(s.data.Sync(), s.index.Sync()); err == nil {
+			err = s.seal()
 		}
 	}
 	return errors.Join(err, s.data.Close(), s.index.Close())
 }
 
+// Offsets in the header.
 const (
-	stateAt       = 24
-	rootsAt       = stateAt + 100
-	stateChanged  = 1
+	sizeAt   = 6
+	stateAt  = 24
+	countsAt = stateAt + 4 // after the flags, which checks set
+	stampAt  = stateAt + 84
+	rootsAt  = stampAt + 16
+)
+
+// Bits of State.Changed.
+const (
+	stateChanged  = 1 // every other program sets it before its first change, and this engine never does
 	stateCrashed  = 2
-	stateUnsorted = 8 | 16 // not analyzed, keys not optimized
+	stateUnsorted = stateNotAnalyzed | 16
 )
 
 // begin marks the files as open before the first change: until they are closed, who finds
@@ -150,16 +164,19 @@ func (s *store) begin() error {
 	}
 	s.changes++
 	s.dirty = true
-	s.header.State.Changed |= stateChanged | stateUnsorted
+	s.header.State.Changed |= stateUnsorted
 	if s.marked {
 		return s.trim()
 	}
-	var head [3]byte
-	binary.BigEndian.PutUint16(head[:], uint16(s.header.State.OpenCount+1))
-	head[2] = s.header.State.Changed
-	_, err := s.index.WriteAt(head[:], stateAt)
-	if err = errors.Join(err, s.switchOff()); err == nil {
+	s.header.State.writes = 1
+	marked := s.header.State
+	marked.OpenCount++
+	_, err := s.index.WriteAt(marked.appendState(nil), stateAt)
+	if err == nil {
 		err = s.index.Sync() // before any change: the machine may go down between two files
+	}
+	if err == nil {
+		err = s.switchOff()
 	}
 	if err == nil {
 		s.marked = true
@@ -193,8 +210,8 @@ func (s *store) switchOff() error {
 		return nil
 	}
 	h.KeyMap = used
-	_, err := s.index.WriteAt(binary.BigEndian.AppendUint64(nil, used), int64(rootsAt+8*(len(h.Roots)+len(h.FreePages))+12))
-	return err
+	_, err := s.index.WriteAt(binary.BigEndian.AppendUint64(nil, used), int64(h.keyMapAt()))
+	return errors.Join(err, s.index.Sync())
 }
 
 // fail remembers that a change was made by half: the table is damaged from here on.
@@ -219,6 +236,7 @@ func (s *store) flush() error {
 			return s.fail(err)
 		}
 	}
+	s.header.State.writes = max(s.header.State.writes+1, 1)
 	if err := s.writeState(); err != nil {
 		return s.fail(err)
 	}

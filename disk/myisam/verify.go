@@ -28,12 +28,20 @@ func (e *Engine) Verify(t *disk.Table, damaged func(error)) (count int64, err er
 	}
 	r := opened.(*rows)
 	defer r.Close()
-	for _, err := range []error{r.checkDeletedList(c.Free), r.checkFreePages(), r.compareKeys(c)} {
+	for _, err := range []error{r.checkSizes(), r.checkDeletedList(c.Free), r.checkFreePages(), r.compareKeys(c)} {
 		if err != nil {
 			damaged(err)
 		}
 	}
 	return c.Rows, nil
+}
+
+// checkSizes checks that no new row or key page would overwrite one that exists.
+func (r *rows) checkSizes() error {
+	if s := &r.header.State; r.packing == nil && (r.size > s.DataBytes || r.indexSize > s.IndexBytes && s.KeyMap != 0) {
+		return fmt.Errorf("%s: %w: its files have %d and %d bytes, and the index file says %d and %d", r.table, ErrDamaged, r.size, r.indexSize, s.DataBytes, s.IndexBytes)
+	}
+	return nil
 }
 
 // checkDeletedList checks that the list of deleted rows has exactly the count free places of the data file.
@@ -127,12 +135,15 @@ var ErrPacked = errors.New("a table that myisampack has compressed cannot be rep
 // Repair makes a table's files anew from the rows that can be read. Of rows with the same unique key it keeps the first.
 func (e *Engine) Repair(t *disk.Table) error {
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
-	switch {
-	case err != nil:
+	if err != nil {
 		_, err = e.Rebuild(t)
 		return err
-	case h.Options&optionCompress != 0:
+	}
+	if h.Options&optionCompress != 0 {
 		return ErrPacked
+	}
+	if _, err = e.restoreHeader(t.Path, h); err != nil {
+		return err
 	}
 	return e.repair(t, &State{})
 }

@@ -46,6 +46,9 @@ func (w *window) at(offset int64, n int) ([]byte, error) {
 	if in := int(offset - w.start); in+n <= got {
 		return w.data[in : in+n : in+n], nil
 	}
+	if errors.Is(err, ErrMismatch) { // it names its place
+		return nil, err
+	}
 	if err == nil || errors.Is(err, io.EOF) {
 		err = errors.Join(ErrDamaged, io.ErrUnexpectedEOF)
 	}

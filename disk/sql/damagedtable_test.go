@@ -37,8 +37,8 @@ func TestDropDamagedTables(t *testing.T) {
 	g := openHouse(t, root).guest("test")
 	g.run("DROP TABLE inno, isam, arch, parts, nofile, orphan", "")
 	g.run("DROP DATABASE other", "")
-	if left, _ := filepath.Glob(filepath.Join(root, "test", "*")); len(left) != 1 {
-		t.Errorf("files besides db.opt: %v", left)
+	if left, _ := filepath.Glob(filepath.Join(root, "test", "*")); len(left) != 2 {
+		t.Errorf("files besides db.opt and db.required.opt: %v", left)
 	}
 	g.run("CREATE DATABASE other", "")
 	for name, options := range kinds {

@@ -66,6 +66,8 @@ func toMySQLError(err error) *errno.Error {
 		return errno.New(errno.TooBigRowsize, innodbRecordBytesMax)
 	case errors.Is(err, frm.ErrTooMany):
 		return errno.New(errno.TooManyFields)
+	case datadir.MismatchError(err) != nil:
+		return datadir.MismatchError(err)
 	case errors.Is(err, datadir.ErrIndexTooNew):
 		return errno.New(errno.TableDefChanged)
 	case errors.Is(err, datadir.ErrBadMergeTable):

@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/admin"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -35,6 +36,44 @@ func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
 		return 0, err
 	}
 	return r.server.tables.Rebuild(schema, name)
+}
+
+// Mend rebuilds a MyISAM table that does not match its checksums. It holds its exclusive lock only meanwhile.
+func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
+	dir, ok := r.server.tables.Dir.(*datadir.Dir)
+	source, err := r.Find(schema, name)
+	if errno.IsTableFileError(err) {
+		source, err = r.server.tables.OpenDefinition(schema, name)
+	}
+	if err != nil || !ok || source.View != nil || r.isTemporary(schema, name) || !dir.HasMismatch(source.Table) {
+		return nil, err
+	}
+	if r.replica != nil { // this replica alone would keep wrong values, or lose rows
+		refusal := errno.New(errno.CrashedOnUsage, name)
+		refusal.Text += "; in a cluster, `panda cluster slots --check` replaces this replica with a copy of a good one"
+		return nil, refusal
+	}
+	if err = r.txn.Commit(); err != nil {
+		return nil, err
+	}
+	r.releaseTransactionMDL() // two sessions that upgrade their locks would deadlock
+	defer r.releaseTransactionMDL()
+	if source, err = r.lockForDrop(schema, name); err != nil || source.View != nil {
+		return nil, err
+	}
+	err = r.server.tables.Redefine(source, func() (err error) {
+		warnings, err = dir.Mend(source.Table)
+		return err
+	})
+	return warnings, err
+}
+
+func (r adminHost) Protect(source *planner.Source) error {
+	dir, ok := r.server.tables.Dir.(*datadir.Dir)
+	if !ok || r.isTemporary(source.Schema, source.Name) || r.server.isVirtual(source.Schema) {
+		return nil
+	}
+	return dir.Protect(source.Table)
 }
 
 // ReclaimSpace rewrites a MyISAM table that has deleted rows. It holds its exclusive lock only meanwhile.

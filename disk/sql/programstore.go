@@ -96,6 +96,9 @@ func (s *Session) reloadEditedPrograms() {
 
 func (s *Server) readSystemTable(table, query string, each func(row []values.Value)) error {
 	if !s.hasSystemTable(table) {
+		if dir, ok := s.tables.Dir.(*datadir.Dir); ok {
+			return dir.CheckNotLost(mysqlSchema, table)
+		}
 		return nil
 	}
 	return s.withInternalSession(func(own *Session) error {

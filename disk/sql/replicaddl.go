@@ -223,7 +223,7 @@ func (r *Replica) strayFiles(schema string) (paths []string) {
 	folder := collation.FileName(schema)
 	files, _ := r.folder.List(folder) // removing the folder reports a failure
 	for _, f := range files {
-		if f.Name() != "db.opt" {
+		if !datadir.IsSchemaFile(f.Name()) {
 			paths = append(paths, folder+"/"+f.Name())
 		}
 	}

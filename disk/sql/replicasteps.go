@@ -11,6 +11,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
@@ -147,7 +148,16 @@ func (s *Session) dropView(schema, name string) error {
 
 // putSchema creates a locked database, or changes its collation.
 func (s *Session) putSchema(name string, id uint16) error {
-	return s.noteStep(definitionStep{Action: stepPutSchema, Schema: name, Collation: id}, s.server.tables.Dir.CreateSchema(name, id))
+	err := s.server.tables.Dir.CreateSchema(name, id)
+	if dir, ok := s.server.tables.Dir.(*datadir.Dir); ok && err == nil && (!dir.IsReplica() || s.isClusterUpgraded()) {
+		dir.RequireSchemaFile(name)
+	}
+	return s.noteStep(definitionStep{Action: stepPutSchema, Schema: name, Collation: id}, err)
+}
+
+// isClusterUpgraded reports whether no node can run 1.0.0-rc1, which cannot drop a database that has files unknown to it.
+func (s *Session) isClusterUpgraded() bool {
+	return s.replica != nil && (s.replica.log.HasResults() || s.notedSteps() != nil && s.replica.log.SendsResults())
 }
 
 // applySteps makes the changes of one statement. Dropping what is gone succeeds, because a crash may have interrupted them.

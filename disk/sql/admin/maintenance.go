@@ -31,7 +31,7 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 				return nil, nil, err
 			}
 		}
-		source, rewritten, err := openForMaintenance(s, q.Action, in, t.Name)
+		source, rewritten, err := openForMaintenance(s, q.Action, in, t.Name, func(text string) { said("warning", text) })
 		if err != nil {
 			told := s.ClientError(err)
 			if told == nil {
@@ -65,12 +65,21 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 	return columns, rows, nil
 }
 
-// openForMaintenance finds a table. For OPTIMIZE it first frees the space of deleted rows.
-func openForMaintenance(s Session, action ast.AdminAction, schema, name string) (source *planner.Source, rewritten bool, err error) {
-	if action == ast.AdminOptimize {
-		if rewritten, err = s.ReclaimSpace(schema, name); err != nil {
-			return nil, false, err
-		}
+// openForMaintenance finds a table. For OPTIMIZE it first frees the space of deleted rows, and for REPAIR it rebuilds
+// files with wrong checksums.
+func openForMaintenance(s Session, action ast.AdminAction, schema, name string, warn func(string)) (source *planner.Source, rewritten bool, err error) {
+	var warnings []string
+	switch action {
+	case ast.AdminOptimize:
+		rewritten, err = s.ReclaimSpace(schema, name)
+	case ast.AdminRepair:
+		warnings, err = s.Mend(schema, name)
+	}
+	for _, text := range warnings {
+		warn(text)
+	}
+	if err != nil {
+		return nil, false, err
 	}
 	source, err = s.Find(schema, name)
 	return source, rewritten, err
@@ -121,8 +130,11 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 			return []string{"status: Table is already up to date"}
 		}
 	}
-	if action == ast.AdminCheck {
+	if action == ast.AdminCheck || action == ast.AdminRepair && engine == "CSV" { // only an editor can repair that
 		zero, err := scanAllIndexes(s, source)
+		if err == nil {
+			err = s.Protect(source)
+		}
 		if err != nil {
 			return []string{"Error: " + err.Error(), "error: Corrupt"}
 		}

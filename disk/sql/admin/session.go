@@ -26,6 +26,10 @@ type Session interface {
 	Rebuild(schema, name string) (rows int64, err error)
 	// ReclaimSpace frees the space of a MyISAM table's deleted rows. The table must be found again afterwards.
 	ReclaimSpace(schema, name string) (rewritten bool, err error)
+	// Mend rebuilds a MyISAM table if it does not match its checksums. The table must be found again afterwards.
+	Mend(schema, name string) (warnings []string, err error)
+	// Protect verifies the checksums of a table's files, and adds those that are missing.
+	Protect(source *planner.Source) error
 	// ClientError maps an error to a MySQL error. It returns nil if there is no equivalent.
 	ClientError(err error) *errno.Error
 }

@@ -34,11 +34,13 @@ type Cache struct {
 	open       map[string]*planner.Source // by path
 	memory     map[string]*memory.Table   // rows of MEMORY tables, until the server stops
 	redefining map[string]chan struct{}   // by path; the channel is closed when the table's DDL has finished
+	recovering map[string]chan struct{}   // likewise, for the crash recovery of a MyISAM table
 }
 
 // New returns an empty cache for a directory. View definitions are parsed with the given options.
 func New(dir Directory, grammar *parser.Options) *Cache {
-	t := &Cache{Dir: dir, parserOptions: grammar, open: map[string]*planner.Source{}, memory: map[string]*memory.Table{}, redefining: map[string]chan struct{}{}}
+	t := &Cache{Dir: dir, parserOptions: grammar, open: map[string]*planner.Source{}, memory: map[string]*memory.Table{},
+		redefining: map[string]chan struct{}{}, recovering: map[string]chan struct{}{}}
 	t.loadStatistics()
 	return t
 }
@@ -73,7 +75,7 @@ func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 		return nil, err
 	}
 	t.mu.Lock()
-	if busy := t.redefining[found.Path]; busy != nil { // of who has no lock of the table's, as information_schema
+	if busy := cmp.Or(t.redefining[found.Path], t.recovering[found.Path]); busy != nil { // of who has no lock of the table's, as information_schema
 		t.mu.Unlock()
 		<-busy
 		return t.Open(schema, name)
@@ -85,12 +87,15 @@ func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 	s := &planner.Source{Schema: found.Schema, Name: found.Table}
 	s.Table, err = t.Dir.Definition(found)
 	if err == nil && strings.EqualFold(s.Table.Engine, "MRG_MYISAM") {
-		for _, busy := range t.redefining { // it may be one of its parts, whose locks the caller takes only later
+		if busy := t.anyBusyTable(); busy != nil { // it may be one of its parts, whose locks the caller takes only later
 			t.mu.Unlock()
 			defer t.mu.Lock()
 			<-busy
 			return t.Open(schema, name)
 		}
+	}
+	if err == nil {
+		err = t.recover(s.Table)
 	}
 	switch {
 	case errors.Is(err, frm.ErrView):
@@ -115,6 +120,35 @@ func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 	}
 	t.open[found.Path] = s
 	return s, nil
+}
+
+func (t *Cache) anyBusyTable() chan struct{} {
+	for _, tables := range []map[string]chan struct{}{t.redefining, t.recovering} {
+		for _, busy := range tables {
+			return busy
+		}
+	}
+	return nil
+}
+
+// recover checks and repairs a table that a crash has left open. That reads all its rows, so it releases t.mu meanwhile.
+func (t *Cache) recover(table *disk.Table) error {
+	if r, ok := t.Dir.(tableRebuilder); !ok || !r.NeedsRecovery(table) {
+		return nil
+	}
+	done := make(chan struct{})
+	t.recovering[table.Path] = done
+	t.mu.Unlock()
+	defer func() {
+		t.mu.Lock()
+		delete(t.recovering, table.Path)
+		close(done)
+	}()
+	rows, err := t.Dir.Open(table)
+	if err != nil {
+		return err
+	}
+	return rows.Close()
 }
 
 // OpenDefinition is Open, but also succeeds for a table whose rows cannot be read. Its Rows is then nil.
@@ -250,7 +284,11 @@ func (t *Cache) redefine(schema, name, path string, do func() error) error {
 	done := make(chan struct{})
 	t.mu.Lock()
 	t.redefining[path] = done
+	recovered := t.recovering[path]
 	t.mu.Unlock()
+	if recovered != nil { // by a reader without a lock, as information_schema
+		<-recovered
+	}
 	t.Evict(schema, name)
 	err := do()
 	t.mu.Lock()
@@ -406,6 +444,7 @@ func (t *Cache) Close() (err error) {
 type tableRebuilder interface {
 	Rebuild(t *disk.Table) (rows int64, err error)
 	Optimize(t *disk.Table) error
+	NeedsRecovery(t *disk.Table) bool
 }
 
 var _ tableRebuilder = (*datadir.Dir)(nil)

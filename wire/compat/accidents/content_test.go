@@ -19,7 +19,7 @@ const schema = `SET GLOBAL log_bin_trust_function_creators = 1; CREATE DATABASE 
 	CREATE TABLE plain (id INT PRIMARY KEY, v VARCHAR(200)) ENGINE=MyISAM; CREATE TABLE text (id INT NOT NULL, v VARCHAR(200) NOT NULL) ENGINE=CSV;
 	CREATE TABLE packed (id INT, v VARCHAR(200)) ENGINE=ARCHIVE;
 	CREATE VIEW needles AS SELECT COUNT(*) n FROM shared WHERE v LIKE 'needle%';
-	CREATE TABLE audited (id INT); CREATE TRIGGER logs AFTER INSERT ON audited FOR EACH ROW INSERT INTO audit VALUES (NEW.id + LENGTH('needle'));
+	CREATE TABLE audited (id INT); CREATE TRIGGER logs AFTER INSERT ON audited FOR EACH ROW INSERT INTO audit VALUES (NEW.id + ASCII(SUBSTR('needle', 2)));
 	CREATE FUNCTION word() RETURNS CHAR(9) RETURN 'needle'; CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO SELECT 'needle';
 	GRANT SELECT ON shop.shared TO clerk@localhost IDENTIFIED BY 'pencil'; GRANT SELECT (id) ON shop.own TO clerk@localhost;
 	GRANT EXECUTE ON FUNCTION shop.word TO clerk@localhost; GRANT SHOW VIEW ON shop.* TO clerk@localhost`

@@ -49,11 +49,11 @@ var accidents = map[string]accident{
 	}),
 }
 
-// undetectable lists the damage that a format cannot show, by a pattern for STATE/FILE/ACCIDENT.
+// undetectable lists the damage that cannot be told from a legitimate state, by a pattern for STATE/FILE/ACCIDENT.
 var undetectable = map[string]string{
-	`\.(MYD|CSV)/content$|/needles\.frm/content$`:       "MyISAM's and CSV's rows have no checksum, and MySQL uses a view that was edited by hand",
-	`\.(CSV|MRG)/(emptied|truncated)$`:                  "a shorter list of rows or of tables is valid, and users edit these files",
-	`(/db\.opt|/event\.frm)/removed$|/db\.opt/emptied$`: "a database may lack a default collation, and an old directory events",
+	`\.CSV/(content|emptied)$`:   "users edit, replace and empty these files",
+	`^killed/.*\.CSV/truncated$`: "a crash can cut off the rows that were added since the table was closed",
+	`\.MRG/emptied$`:             "MySQL writes an empty file for UNION=()",
 }
 
 // isNew matches the accidents that leave MySQL nothing, so that it begins as on a new disk.
@@ -63,7 +63,7 @@ var isNew = regexp.MustCompile(`^(stopped|killed)/mysql/removed$`)
 var repeatedFiles = regexp.MustCompile(`/mysql/(help_|time_zone|ndb_|servers|func|slow_log|general_log|host|plugin|proxies_priv|procs_priv|columns_priv)[^/]*$|/shop/(audit|secret|audited)\.(frm|ibd)$|#P#p1`)
 
 // gateSample matches the combinations that the gate tries.
-var gateSample = regexp.MustCompile(`^(stopped|killed)/0+2.log/truncated$|^stopped/mysql/(shop/audited.TRG/removed|mysql/(removed|unreadable)|mysql/user.MYD/emptied|ibdata1/removed|ib_logfile0/removed)$|` +
+var gateSample = regexp.MustCompile(`^(stopped|killed)/0+2.log/truncated$|^stopped/mysql/(shop/audited.TRG/removed|mysql/(removed|unreadable)|mysql/user.MYD/(emptied|content)|ibdata1/removed|ib_logfile0/removed)$|` +
 	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/own.ibd/removed)$`)
 
 // unusedFiles are those of a cluster node's own directory, which it no longer reads.

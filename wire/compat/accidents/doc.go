@@ -9,7 +9,7 @@
 //
 // A cluster's node may also refuse by running without MySQL, if its status says so.
 //
-// Some formats cannot show some damage. undetectable lists those by name, and docs/mysql-files.md tells the operator.
+// Some damage looks like a legitimate state. undetectable lists it by name, and docs/mysql-files.md tells the operator.
 //
 // The gate tries a fixed sample, and PANDA_TEST=long every combination.
 package accidents

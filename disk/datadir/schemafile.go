@@ -1,0 +1,67 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/frm"
+)
+
+const (
+	// schemaFile has a database's default collation. A database that was made with mkdir has none.
+	schemaFile = "db.opt"
+	// schemaMarkFile is empty, and says that the database has had a schemaFile. MySQL's DROP DATABASE removes any .opt file.
+	schemaMarkFile = "db.required.opt"
+)
+
+// wholeSchemaFile matches a db.opt that is intact, although it may name no collation or an unknown one.
+var wholeSchemaFile = regexp.MustCompile(`(?m)^default-collation=\w+\r?\n|\Adefault-character-set=\w+\s*\n\z`)
+
+// SchemaCollation returns the default collation of a table's database, or 0 if it is unspecified.
+func (d *Dir) SchemaCollation(n Name) (uint16, error) {
+	const advice = "ALTER DATABASE with the right CHARACTER SET and COLLATE replaces it"
+	name, mark := path.Join(path.Dir(n.Path), schemaFile), path.Join(path.Dir(n.Path), schemaMarkFile)
+	data, err := d.readFile(name)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 { // MySQL does not sync it, so a crash may leave it empty
+		if !d.o.Write || !d.exists(mark) {
+			return 0, nil
+		}
+		if data, _ = d.readFile(name); len(data) == 0 { // else the database has just been created
+			return 0, fmt.Errorf("%s is missing or empty; %s", name, advice)
+		}
+		err = nil
+	}
+	id := frm.ParseSchema(data)
+	if len(data) > 0 && id == 0 && d.o.Write && !wholeSchemaFile.Match(data) {
+		err = fmt.Errorf("%s is damaged; %s", name, advice)
+	}
+	return id, err
+}
+
+// RequireSchemaFile makes it an error if a database loses the db.opt file that CreateSchema has written.
+func (d *Dir) RequireSchemaFile(name string) {
+	// The database is complete without the mark, so neither a failure nor a crash that loses it matters.
+	if f, err := d.disk.Open(collation.FileName(name)+"/"+schemaMarkFile, dio.Create); err == nil {
+		f.Close()
+	}
+}
+
+// IsSchemaFile reports whether DropSchema removes a file of this name.
+func IsSchemaFile(name string) bool { return strings.HasSuffix(name, ".opt") }
+
+// removeCheckFiles removes a database's .opt files other than db.opt, which only serve to detect damage.
+func (d *Dir) removeCheckFiles(folder string) error {
+	files, err := d.disk.List(folder)
+	for _, f := range files {
+		if f.Name() != schemaFile && IsSchemaFile(f.Name()) {
+			err = errors.Join(err, d.disk.Remove(folder+"/"+f.Name()))
+		}
+	}
+	return err
+}

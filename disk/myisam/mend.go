@@ -1,0 +1,113 @@
+package myisam
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/pandabeardb/panda/disk"
+)
+
+// Mismatch reads a table, which may be open, and returns the first place in each file that does not match its checksum.
+// Other faults are not reported.
+func (e *Engine) Mismatch(t *disk.Table) error {
+	if err := e.readAll(t); errors.Is(err, ErrMismatch) {
+		return err
+	}
+	return nil
+}
+
+func (e *Engine) readAll(t *disk.Table) error {
+	if s := e.opened(t.Path); s != nil {
+		defer s.release()
+		if s.guard == nil {
+			return nil
+		}
+		return s.guard.readAll()
+	}
+	h, err := ReadHeader(e.disk, t.Path+".MYI")
+	if err != nil {
+		return err
+	}
+	saved, err := e.validSums(t.Path, h)
+	if saved == nil {
+		return err
+	}
+	r := &rows{engine: &Engine{disk: e.disk}, table: t, header: h, name: t.Path + ".MYD"}
+	if err = r.openFiles(saved); err != nil {
+		return err
+	}
+	defer r.Close()
+	return r.guard.readAll()
+}
+
+// Protect verifies all blocks of an open table, and gives checksums to those that have none.
+func (e *Engine) Protect(t *disk.Table) error {
+	s := e.opened(t.Path)
+	if s == nil { // it is packed, or the directory is read-only
+		return nil
+	}
+	return errors.Join(s.protect(), s.release())
+}
+
+// restoreHeader replaces a damaged header with its copy in the file of checksums, and marks the table for a repair.
+func (e *Engine) restoreHeader(table string, damaged *Header) (restored bool, err error) {
+	saved := e.readSumFile(table)
+	if _, err := saved.restrictTo(damaged, table); err == nil {
+		return false, nil
+	}
+	h, err := ParseHeader(saved.header)
+	if err != nil {
+		return false, err
+	}
+	h.State.Changed |= stateCrashed
+	if damaged.State.writes != 0 { // the table has changed since
+		h.State.overwritten, h.State.writes = damaged.State.overwritten, damaged.State.writes
+		h.State.AutoIncrement = max(h.State.AutoIncrement, damaged.State.AutoIncrement)
+	}
+	copy(h.raw[stateAt:], h.State.appendState(nil))
+	f, err := e.disk.Open(table+".MYI", 0)
+	if err != nil {
+		return false, err
+	}
+	_, err = f.WriteAt(h.raw, 0)
+	return true, errors.Join(err, f.Sync(), f.Close())
+}
+
+// Mend rebuilds a closed table from its readable rows if it has a Mismatch, and returns warnings for the user.
+func (e *Engine) Mend(t *disk.Table) (warnings []string, err error) {
+	if err := e.idle(t); err != nil {
+		return nil, err
+	}
+	found := e.Mismatch(t)
+	if found == nil {
+		return nil, nil
+	}
+	before, err := ReadHeader(e.disk, t.Path+".MYI")
+	if err != nil {
+		return nil, err
+	}
+	restored, err := e.restoreHeader(t.Path, before)
+	if restored && err == nil {
+		found = e.Mismatch(t)
+		before, err = ReadHeader(e.disk, t.Path+".MYI")
+	}
+	if err == nil {
+		err = e.repair(t, &State{})
+	}
+	if err != nil {
+		return nil, err
+	}
+	after, err := ReadHeader(e.disk, t.Path+".MYI")
+	if err != nil {
+		return nil, err
+	}
+	if isInData(found) {
+		warnings = append(warnings, t.Path+".MYD did not match its checksums. Its readable rows were kept, and some may have wrong values")
+	} else {
+		warnings = append(warnings, t.Path+".MYI did not match its checksums, and was rebuilt from the rows")
+	}
+	if after.State.Records != before.State.Records {
+		warnings = append(warnings, fmt.Sprintf("Number of rows changed from %d to %d", before.State.Records, after.State.Records))
+	}
+	return warnings, nil
+}

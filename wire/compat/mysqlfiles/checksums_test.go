@@ -1,0 +1,247 @@
+package mysqlfiles
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+const checkedSchema = `create database d charset utf8; use d;
+	create table fixed (id int primary key, n int, v char(9)) engine=myisam;
+	create table dynamic (id int primary key, n int, v varchar(9), key (v)) engine=myisam;
+	create table parts (id int primary key, n int, v char(9)) engine=myisam partition by hash (id) partitions 2;
+	create table merged (id int primary key, n int, v char(9)) engine=merge union=(fixed);
+	create table text (id int not null, v char(9) not null) engine=csv;
+	create table fired (v char(9)); create trigger fires before insert on fired for each row set new.v = 'needle';
+	create view seen as select 'needle\'\\é' v;
+	insert into fixed values (1, 0, 'needle'), (2, 0, 'needle'), (3, 0, 'needle'); insert into dynamic select * from fixed;
+	insert into parts select * from fixed; insert into text select id, v from fixed`
+
+var checkedTables = []string{"fixed", "dynamic", "parts"}
+
+// A checkedDir is a server on a directory with checkedSchema.
+type checkedDir struct {
+	*mysqld.Server
+	t *testing.T
+}
+
+func newCheckedDir(t *testing.T) checkedDir {
+	s := checkedDir{mysqld.StartPanda(t, mysqld.NewDir(t)), t}
+	s.Must("set names utf8; %s; flush tables", checkedSchema)
+	return s
+}
+
+func (s checkedDir) path(file string) string { return filepath.Join(s.Dir, "d", file) }
+
+func (s checkedDir) read(file string) []byte {
+	s.t.Helper()
+	data, err := os.ReadFile(s.path(file))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return data
+}
+
+// write replaces a file's content, or removes the file if that is nil.
+func (s checkedDir) write(file string, data []byte) {
+	s.t.Helper()
+	err := os.WriteFile(s.path(file), data, 0o660)
+	if data == nil {
+		err = os.Remove(s.path(file))
+	}
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s checkedDir) edit(file, old, new string) {
+	s.write(file, bytes.Replace(s.read(file), []byte(old), []byte(new), 1))
+}
+
+// want requires that the rows or the error of some statements contain a text.
+func (s checkedDir) want(statements, text string) {
+	s.t.Helper()
+	var have []byte
+	if err := s.Each(statements, func(row [][]byte) error {
+		have = append(append(have, bytes.Join(row, []byte(" "))...), ';')
+		return nil
+	}); err != nil {
+		have = []byte(err.Error())
+	}
+	if !strings.Contains(string(have), text) {
+		s.t.Errorf("%s: got %q, want %q", statements, have, text)
+	}
+}
+
+func (s checkedDir) restart(start func(testing.TB, string, ...string) *mysqld.Server) checkedDir {
+	s.Stop()
+	s.Server = start(s.t, s.Dir)
+	s.Must("set names utf8; use d")
+	return s
+}
+
+// MySQL and panda take turns. The updates change nothing in the header but its stamp.
+func TestChecksumsBesideMySQL(t *testing.T) {
+	s := newCheckedDir(t)
+	for round := range 2 {
+		if round%2 == 0 {
+			s = s.restart(mysqld.Start)
+			s.Must("create or replace definer = root@localhost view seen as select 'needle\\'\\\\é' v")
+		} else {
+			s = s.restart(mysqld.StartPanda)
+		}
+		for _, table := range checkedTables {
+			s.want("update "+table+" set n = n + 1; select sum(n) from "+table, fmt.Sprintf("%d;", 3*round+3))
+			s.want("check table "+table, "status OK")
+		}
+		s.want("select count(*) from merged", "3;")
+		s.want("select * from seen", `needle'\é;`)
+		s.want("delete from fired; insert into fired values (''); select * from fired", "needle;")
+	}
+	s.Must("flush tables")
+	s.edit("fixed.MYD", "needle", "noodle")
+	s.want("select * from fixed", "checksum is wrong")
+	s = s.restart(mysqld.Start)
+	s.Must("drop trigger fires; drop table dynamic; rename table parts to moved")
+	s = s.restart(mysqld.StartPanda)
+	s.Must("select * from moved; drop database d; %s", checkedSchema)
+	s = s.restart(mysqld.Start)
+	s.Must("drop database d")
+}
+
+// Whatever MySQL does to a table's header, panda does not take it for damage.
+func TestChecksumsAfterMaintenance(t *testing.T) {
+	s := newCheckedDir(t)
+	statements := []string{"check table %s", "check table %s for upgrade", "analyze table %s", "optimize table %s", "repair table %s quick", "checksum table %s",
+		"alter table %s disable keys", "alter table %s auto_increment = 9", "alter table %s comment 'x'", "lock tables %s write; unlock tables",
+		"delete from %s", "delete from %s where id = 9", "insert ignore into %s values (1, 0, '')", "load index into cache %s"}
+	for i := range statements {
+		s.Must("create table t%d like dynamic; insert into t%[1]d select * from dynamic", i)
+	}
+	s = s.restart(mysqld.Start)
+	for i, statement := range statements {
+		s.Must(statement, fmt.Sprint("t", i))
+	}
+	s = s.restart(mysqld.StartPanda)
+	for i, statement := range statements {
+		s.want(fmt.Sprintf("select count(*) in (0, sum(v = 'needle')) from t%d force index (v) /* %s */", i, statement), "1;")
+	}
+}
+
+func TestWrongChecksums(t *testing.T) {
+	s := newCheckedDir(t)
+	s.Must("rename table dynamic to other; alter table other add w int, rename dynamic; flush tables")
+	for table, file := range map[string]string{"fixed": "fixed", "dynamic": "dynamic", "parts": "parts#P#p1"} {
+		s.edit(file+".MYD", "needle", "noodle")
+		s.want("select * from "+table, "Table '"+table+"' is marked as crashed")
+		s.want("update "+table+" set n = 1 where id = 3", "REPAIR TABLE")
+		s.want("alter table "+table+" add x int", "REPAIR TABLE")
+		s.want("check table "+table, "Corrupt")
+		s.want("repair table "+table, "may have wrong values")
+		s.want("select count(*), sum(v = 'noodle') from "+table, "3 1;")
+	}
+	s.Must("flush tables")
+	s.edit("dynamic.MYI", "eedle", "oodle")
+	s.want("select id from dynamic force index (v) where v = 'needle'", "checksum is wrong")
+	s.want("lock tables dynamic write; repair table dynamic; unlock tables", "rebuilt from the rows")
+	s.want("select count(*) from dynamic force index (v) where v = 'needle'", "2;")
+}
+
+// Files from a backup are accepted, also when they are copied over an open table before FLUSH TABLES.
+func TestRestoredMyISAMFiles(t *testing.T) {
+	s := newCheckedDir(t)
+	for _, beforeBackup := range []string{"flush tables", "update fixed set id = id + 10"} {
+		for _, beforeRestore := range []string{"do 0", "flush tables", "flush tables; select * from fixed"} {
+			s.Must("%s", beforeBackup)
+			data, index := s.read("fixed.MYD"), s.read("fixed.MYI")
+			s.Must("update fixed set n = 7; %s", beforeRestore)
+			s.write("fixed.MYD", data)
+			s.write("fixed.MYI", index)
+			s.want("flush tables; select sum(n), count(*) from fixed", "0 3;")
+		}
+	}
+}
+
+func TestChecksumsAfterMyISAMTools(t *testing.T) {
+	tools, s := filepath.Join(mysqld.Home(t, "mariadb"), "usr", "bin"), newCheckedDir(t)
+	s.Must("alter table fixed modify id int auto_increment")
+	s.Must("insert into dynamic values (0, 0, 'gone'); update dynamic set id = 9 where id = 1; delete from dynamic where id = 0")
+	for _, commands := range []string{"myisamchk", "myisamchk -e -U", "myisamchk -a", "myisamchk -A99", "myisamchk -S", "myisamchk -R1", "myisamchk -r",
+		"myisamchk -o", "myisamchk -rq", "myisampack -f; myisamchk -rq", "myisamchk -u"} {
+		for _, table := range []string{"fixed", "dynamic"} {
+			s.Must("flush tables")
+			for command := range strings.SplitSeq(commands, ";") {
+				words := strings.Fields(command)
+				if out, err := exec.Command(filepath.Join(tools, words[0]), append(words[1:], s.path(table+".MYI"))...).CombinedOutput(); err != nil {
+					t.Fatalf("%s: %v\n%s", command, err, out)
+				}
+			}
+			s.want("select count(*), '"+commands+"' from "+table+" where v like 'nee%' and id > 0; check table "+table+"; flush tables", "3 myisam")
+			if strings.HasPrefix(commands, "myisampack") { // a packed table has no checksums
+				continue
+			}
+			whole := s.read(table + ".MYD")
+			s.write(table+".MYD", append([]byte{whole[0], whole[1], whole[2], ^whole[3]}, whole[4:]...))
+			s.want("select *, '"+commands+"' from "+table, "checksum is wrong")
+			s.write(table+".MYD", whole)
+		}
+	}
+}
+
+// Each damaged definition is refused, and the way out that its error names works.
+func TestDamagedTexts(t *testing.T) {
+	s := newCheckedDir(t)
+	s.Stop()
+	s.edit("seen.frm", "needle", "noodle")
+	s.edit("fired.TRG", "needle", "noodle")
+	s.edit("merged.MRG", "fixed\n#END\n", "")
+	s.edit("text.CSV", "3,\"needle\"\n", "3,\"nee")
+	s.write("db.opt", nil)
+	s.Server = mysqld.StartPanda(t, s.Dir)
+	s.want("show create database d", "ALTER DATABASE")
+	s.Must("alter database d charset utf8; use d")
+
+	s.want("select * from seen", "remove its line md5")
+	s.edit("seen.frm", "md5=", "#")
+	s.want("select * from seen", "noodle")
+
+	s.want("insert into fired values ('')", "remove its line panda_checksum_1")
+	s.edit("fired.TRG", "panda_checksum_1=", "#")
+	s.want("insert into fired values (''); select * from fired", "noodle;")
+
+	s.want("select * from merged", "#END")
+	s.write("merged.MRG", []byte("fixed"))
+	s.want("select count(*) from merged", "3;")
+
+	s.want("select * from text", "ends inside a line")
+	s.want("insert into text values (4, '')", "ends inside a line")
+	s.want("repair table text", "ends inside a line")
+	s.edit("text.CSV", "3,\"nee", "")
+	s.want("select count(*) from text", "2;")
+
+	if err := os.Mkdir(filepath.Join(s.Dir, "made"), 0o770); err != nil {
+		t.Fatal(err)
+	}
+	s.Must("use made; create table t (a int); drop database made; drop database d")
+}
+
+// A .TRN file shows that a .TRG file is lost only if panda has written or checked both.
+func TestLeftTriggerName(t *testing.T) {
+	s := newCheckedDir(t)
+	s.Stop()
+	s.write("stale.TRN", []byte("TYPE=TRIGGERNAME\ntrigger_table=fixed\n"))
+	s.write("fires.TRN", []byte("TYPE=TRIGGERNAME\ntrigger_table=fired\n"))
+	s.edit("fired.TRG", "`root`", "`toor`") // the checksum leaves out definers
+	s = s.restart(mysqld.StartPanda)
+	s.Must("insert into fixed values (4, 0, ''); check table fired")
+	s.write("fired.TRG", nil)
+	s = s.restart(mysqld.StartPanda)
+	s.want("insert into fired values ('')", "remove d/fires.TRN")
+	s.Must("drop database d")
+}
