@@ -9,7 +9,7 @@
 //
 // testing.AllocsPerRun truncates its average, so it would report an allocation in every second call
 // as none. Zero and AtMost compare totals, and detect one allocation in 200 calls. They make up to
-// three attempts, because the runtime occasionally allocates on its own, whereas code that
+// five attempts, because the runtime occasionally allocates on its own, whereas code that
 // allocates does so in every attempt.
 //
 // # Caveats
