@@ -64,14 +64,6 @@ const (
 	RowFormatCompact
 )
 
-// innoDB is InnoDB's legacy engine number.
-const innoDB = 12
-
-// Transactional reports whether changes to the table can be rolled back: it is an InnoDB table, partitioned or not.
-func (t *Table) Transactional() bool {
-	return strings.EqualFold(t.Engine, "InnoDB") || len(t.Partitions) > 0 && t.PartitionsEngine == innoDB
-}
-
 // A Column is one column of a Table.
 type Column struct {
 	Name       string

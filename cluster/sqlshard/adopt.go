@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
@@ -36,9 +35,9 @@ func Unreplicable(dir *datadir.Dir) (problems []Problem, err error) {
 		}
 		engine := t.Engine
 		if len(t.Partitions) > 0 {
-			engine = frm.EngineName(t.PartitionsEngine)
+			engine = disk.EngineName(t.PartitionsEngine)
 		}
-		if remedy := remedyFor(t, strings.ToUpper(engine)); remedy != "" {
+		if remedy := remedyFor(t); remedy != "" {
 			problems = append(problems, Problem{n.String(), engine, remedy})
 		}
 	}
@@ -46,14 +45,15 @@ func Unreplicable(dir *datadir.Dir) (problems []Problem, err error) {
 }
 
 // remedyFor returns what makes a table fit for a cluster, or "" if it is.
-func remedyFor(t *disk.Table, engine string) string {
+func remedyFor(t *disk.Table) string {
+	engine := t.RowEngine()
 	alter := "ALTER TABLE " + frm.QuoteIdentifier(t.Schema) + "." + frm.QuoteIdentifier(t.Name) + " "
 	switch system := t.Schema == "mysql"; {
-	case system && engine != "MYISAM" && slices.Contains(catalogTables, t.Name):
+	case system && engine != disk.MyISAM && slices.Contains(catalogTables, t.Name):
 		return alter + "ENGINE=MyISAM"
-	case system && (engine == "MYISAM" || engine == "CSV") || slices.Contains([]string{"INNODB", "MEMORY", "HEAP", "PERFORMANCE_SCHEMA"}, engine):
+	case system && (engine == disk.MyISAM || engine == disk.CSV) || slices.Contains([]disk.EngineKind{disk.InnoDB, disk.Memory, disk.PerformanceSchema}, engine):
 		return ""
-	case engine == "MRG_MYISAM":
+	case engine == disk.Merge:
 		return "replace it by a partitioned table or a view"
 	}
 	for i := range t.Indexes {

@@ -92,7 +92,7 @@ func (d *Dir) emptyPartitions(table, files string) error {
 		return err
 	}
 	t.Path = table
-	return d.truncateEachPartition(t, partitionList(strings.Fields(files), frm.EngineName(t.PartitionsEngine)))
+	return d.truncateEachPartition(t, partitionList(strings.Fields(files), disk.EngineName(t.PartitionsEngine)))
 }
 
 func partitionList(files []string, engine string) (list []frm.Partition) {

@@ -16,7 +16,7 @@ import (
 // withPartitions returns the definition of the table s.t. Its PARTITION BY clause is only the list of names.
 func withPartitions(t *testing.T, engine string, names ...string) (*disk.Table, *disk.Details) {
 	table := &disk.Table{Schema: "s", Name: "t", Path: "s/t", Engine: partitionedKind, Collation: 8,
-		Partitions: []byte(strings.Join(names, " ")), PartitionsEngine: frm.EngineNumber(engine),
+		Partitions: []byte(strings.Join(names, " ")), PartitionsEngine: disk.EngineNumber(engine),
 		Columns: []disk.Column{{Name: "c", Type: disk.TypeLong, Length: 11, Flags: disk.FlagSigned, Collation: 8}}}
 	if err := frm.Layout(table, nil); err != nil {
 		t.Fatal(err)

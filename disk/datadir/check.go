@@ -35,7 +35,7 @@ func (d *Dir) NewChecker(progress func(bytes int64)) (*Checker, error) {
 
 // storedParts returns the tables that hold a table's rows: itself, or its partitions.
 func (d *Dir) storedParts(t *disk.Table) (parts []*disk.Table, err error) {
-	if !strings.EqualFold(t.Engine, "partition") && len(t.Partitions) == 0 {
+	if t.Kind() != disk.PartitionEngine && len(t.Partitions) == 0 {
 		return []*disk.Table{t}, nil
 	}
 	engines, paths, err := d.listPartitions(t)
@@ -80,10 +80,10 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 	}
 	for _, part := range parts {
 		n := int64(0)
-		switch strings.ToUpper(part.Engine) {
-		case "INNODB":
+		switch part.Kind() {
+		case disk.InnoDB:
 			n, err = c.innodb.CheckTable(part, damaged)
-		case "MYISAM":
+		case disk.MyISAM:
 			n, err = c.dir.myisam.Verify(part, damaged)
 			if info, failed := os.Stat(filepath.Join(c.dir.path, part.Path+".MYD")); failed == nil {
 				c.progress(info.Size())
@@ -110,7 +110,7 @@ func (c *Checker) readRows(t *disk.Table) (rows int64, err error) {
 		return 0, err
 	}
 	defer cursor.Close()
-	if strings.EqualFold(t.Engine, "MRG_MYISAM") { // its children are checked by themselves
+	if t.Kind() == disk.Merge { // its children are checked by themselves
 		return 0, nil
 	}
 	defer c.progress(opened.Bytes())
@@ -141,7 +141,7 @@ func (c *Checker) Repair(t *disk.Table) (backups []string, err error) {
 	engine := myisam.Open(folder, myisam.Options{Write: true})
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	for _, part := range parts {
-		if !strings.EqualFold(part.Engine, "MyISAM") {
+		if part.Kind() != disk.MyISAM {
 			return backups, ErrNoRepair
 		}
 		base := filepath.Join(c.dir.path, part.Path)

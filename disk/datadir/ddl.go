@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -123,22 +122,22 @@ func (d *Dir) engineFor(t *disk.Table) (disk.Definer, error) {
 	if err := d.checkWritable(); err != nil {
 		return nil, err
 	}
-	switch engine := strings.ToUpper(t.Engine); engine {
-	case "INNODB":
+	switch t.Kind() {
+	case disk.InnoDB:
 		return d.innodb()
-	case "MYISAM":
+	case disk.MyISAM:
 		if definer, ok := any(d.myisam).(disk.Definer); ok {
 			return definer, nil
 		}
-	case "ARCHIVE":
+	case disk.Archive:
 		return d.archive, nil
-	case "CSV":
+	case disk.CSV:
 		return d.csv, nil
-	case "MRG_MYISAM":
+	case disk.Merge:
 		return mergeEngine{d}, nil
-	case "MEMORY", "HEAP", "BLACKHOLE":
+	case disk.Memory, disk.Blackhole:
 		return nil, nil
-	case "FEDERATED":
+	case disk.Federated:
 		return unsupportedEngine{}, nil
 	}
 	return nil, engineError(t)

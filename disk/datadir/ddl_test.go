@@ -35,7 +35,7 @@ func defineAtRandom(m *diotest.FS, parts int) error {
 			}
 			details := &disk.Details{}
 			if parts > 0 {
-				t.Partitions, t.PartitionsEngine, t.Engine = []byte(" PARTITION BY HASH (c0)"), frm.EngineNumber("InnoDB"), "partition"
+				t.Partitions, t.PartitionsEngine, t.Engine = []byte(" PARTITION BY HASH (c0)"), disk.EngineNumber("InnoDB"), "partition"
 				details.Partitions = []string{"p0", "p1", "p2"}[:parts]
 			}
 			if err = frm.Layout(t, nil); err == nil {

@@ -75,7 +75,7 @@ func (d *Dir) recoverExchange() error {
 	return errors.Join(d.disk.Remove(exchangeLogFile), d.disk.SyncFolder("."))
 }
 
-func isInnoDB(t *disk.Table) bool { return strings.EqualFold(t.Engine, "InnoDB") }
+func isInnoDB(t *disk.Table) bool { return t.Kind() == disk.InnoDB }
 
 // partitionedKind replaces the engine name of a partitioned table in exchangeLogFile.
 const partitionedKind = "partition"

@@ -21,7 +21,7 @@ func makeFilled(d *Dir, name, engine string, rows int) (*disk.Table, error) {
 		Columns: []disk.Column{{Name: "c", Type: disk.TypeLong, Length: 11, Flags: disk.FlagSigned, Collation: 8}}}
 	details := &disk.Details{}
 	if engine == partitionedKind {
-		t.Partitions, t.PartitionsEngine = []byte(" PARTITION BY HASH (c)"), frm.EngineNumber("InnoDB")
+		t.Partitions, t.PartitionsEngine = []byte(" PARTITION BY HASH (c)"), disk.EngineNumber("InnoDB")
 		details.Partitions = []string{"p0", "p1"}
 	}
 	err := frm.Layout(t, nil)

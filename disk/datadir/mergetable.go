@@ -37,7 +37,7 @@ func (u mergeEngine) Truncate(t *disk.Table) error {
 	paths, _, err := u.d.readMergeList(t)
 	for i := 0; i < len(paths) && err == nil; i++ {
 		part := *t
-		part.Path, part.Engine = paths[i], "MyISAM"
+		part.Path, part.Engine = paths[i], disk.MyISAM.String()
 		err = u.d.Truncate(&part)
 	}
 	return err
@@ -80,7 +80,7 @@ func (d *Dir) openMergeTable(t *disk.Table) (disk.OpenTable, error) {
 	}
 	engines := make([]string, len(paths))
 	for i, at := range paths {
-		engines[i] = "MyISAM"
+		engines[i] = disk.MyISAM.String()
 		part, err := d.Definition(Name{Path: at})
 		if err != nil || !sameRowLayout(t, part) || !hasIndexes(t, part) {
 			broken := errors.Join(fmt.Errorf("%s: %w: %s", t, ErrBadMergeTable, at), err)
@@ -107,7 +107,7 @@ func hasIndexes(t, part *disk.Table) bool {
 
 // sameRowLayout reports whether an underlying table has the row layout of its MERGE table.
 func sameRowLayout(t, part *disk.Table) bool {
-	if len(t.Columns) != len(part.Columns) || t.RowLength != part.RowLength || !strings.EqualFold(part.Engine, "MyISAM") {
+	if len(t.Columns) != len(part.Columns) || t.RowLength != part.RowLength || part.Kind() != disk.MyISAM {
 		return false
 	}
 	for i := range t.Columns {

@@ -16,31 +16,31 @@ import (
 )
 
 // enginesWithoutFiles lists the engines whose rows are not stored in the data directory.
-var enginesWithoutFiles = []string{"MEMORY", "HEAP", "BLACKHOLE", "FEDERATED", "PERFORMANCE_SCHEMA"}
+var enginesWithoutFiles = []disk.EngineKind{disk.Memory, disk.Blackhole, disk.Federated, disk.PerformanceSchema}
 
 // Open opens a table with its storage engine.
 func (d *Dir) Open(t *disk.Table) (disk.OpenTable, error) {
-	switch engine := strings.ToUpper(t.Engine); {
-	case engine == "INNODB":
+	switch engine := t.Kind(); {
+	case engine == disk.InnoDB:
 		e, err := d.innodb()
 		if err != nil {
 			return nil, err
 		}
 		return e.Open(t)
-	case engine == "MYISAM":
+	case engine == disk.MyISAM:
 		rows, err := d.myisam.Open(t)
 		return rows, d.myisamOpenError(t, err)
-	case engine == "ARCHIVE":
+	case engine == disk.Archive:
 		rows, err := d.archive.Open(t)
 		if err != nil {
 			return partitioned.NewUnusable(t, nil, err), nil
 		}
 		return rows, nil
-	case engine == "CSV":
+	case engine == disk.CSV:
 		return d.csv.Open(t)
-	case engine == "PARTITION" || len(t.Partitions) > 0:
+	case engine == disk.PartitionEngine || len(t.Partitions) > 0:
 		return d.openPartitions(t)
-	case engine == "MRG_MYISAM":
+	case engine == disk.Merge:
 		return d.openMergeTable(t)
 	case slices.Contains(enginesWithoutFiles, engine):
 		return partitioned.New(t, nil), nil
@@ -70,7 +70,7 @@ func (d *Dir) myisamOpenError(t *disk.Table, err error) error {
 
 // Rebuild recreates a MyISAM table's index file from its definition and its rows, and returns the number of rows.
 func (d *Dir) Rebuild(t *disk.Table) (rows int64, err error) {
-	if !strings.EqualFold(t.Engine, "MyISAM") {
+	if t.Kind() != disk.MyISAM {
 		return 0, nil
 	}
 	return d.myisam.Rebuild(t)
@@ -147,9 +147,9 @@ func (d *Dir) findPartitions(t *disk.Table) (partitions []frm.Partition, err err
 			continue
 		}
 		if file, ok := strings.CutSuffix(rest, ".ibd"); ok {
-			partitions = append(partitions, frm.Partition{File: file, Engine: "InnoDB"})
+			partitions = append(partitions, frm.Partition{File: file, Engine: disk.InnoDB.String()})
 		} else if file, ok := strings.CutSuffix(rest, ".MYD"); ok {
-			partitions = append(partitions, frm.Partition{File: file, Engine: "MyISAM"})
+			partitions = append(partitions, frm.Partition{File: file, Engine: disk.MyISAM.String()})
 		}
 	}
 	if err == nil && len(partitions) == 0 {

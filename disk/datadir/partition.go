@@ -33,7 +33,7 @@ func (d *Dir) createPartitions(t *disk.Table, details *disk.Details, definition 
 	if err := checkNameLength(t.Name, details.Partitions); err != nil {
 		return err
 	}
-	list := partitionList(details.Partitions, frm.EngineName(t.PartitionsEngine))
+	list := partitionList(details.Partitions, disk.EngineName(t.PartitionsEngine))
 	if len(list) == 0 {
 		return fmt.Errorf("%s: %w", t, ErrNoPartitions)
 	}

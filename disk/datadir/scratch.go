@@ -36,7 +36,7 @@ func OpenScratch(tempDir string) (*Scratch, error) {
 
 // FitsScratch reports whether a Scratch can hold a table: its engine has files, and can write all its indexes.
 func FitsScratch(t *disk.Table) bool {
-	return (isInnoDB(t) || strings.EqualFold(t.Engine, "MyISAM")) && !slices.ContainsFunc(t.Indexes, func(x disk.Index) bool {
+	return (isInnoDB(t) || t.Kind() == disk.MyISAM) && !slices.ContainsFunc(t.Indexes, func(x disk.Index) bool {
 		return slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool {
 			c := &t.Columns[p.Column]
 			return c.IsText() && !collation.Proved(c.Collation)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
@@ -22,8 +21,8 @@ type transaction struct {
 	dir        *Dir
 	o          disk.TransactionOptions
 	parts      []disk.Transaction
-	byEngine   map[string]disk.Transaction // engines other than InnoDB, by name; also in parts
-	savepoints [][]disk.Savepoint          // for each Savepoint, one per part
+	byEngine   map[disk.EngineKind]disk.Transaction // engines other than InnoDB; also in parts
+	savepoints [][]disk.Savepoint                   // for each Savepoint, one per part
 
 	// The first elements of parts and savepoints, which are all that most transactions need.
 	firstPart      [1]disk.Transaction
@@ -48,20 +47,20 @@ func (d *Dir) Begin(o disk.TransactionOptions) (disk.Transaction, error) {
 
 // transactionFor returns the transaction of a table's engine.
 func (t *transaction) transactionFor(r disk.OpenTable) (disk.Transaction, error) {
-	engine := r.Table().Engine
-	if strings.EqualFold(engine, "InnoDB") {
+	engine := r.Table().Kind()
+	if engine == disk.InnoDB {
 		return t.parts[0], nil
 	}
 	if other := t.byEngine[engine]; other != nil {
 		return other, nil
 	}
 	var e writableEngine
-	switch strings.ToUpper(engine) {
-	case "MYISAM":
+	switch engine {
+	case disk.MyISAM:
 		e = t.dir.myisam
-	case "ARCHIVE":
+	case disk.Archive:
 		e = t.dir.archive
-	case "CSV":
+	case disk.CSV:
 		e = t.dir.csv
 	default:
 		return nil, fmt.Errorf("%s: tables of the engine %s: %w", r.Table(), r.Table().Engine, disk.ErrReadOnly)
@@ -71,7 +70,7 @@ func (t *transaction) transactionFor(r disk.OpenTable) (disk.Transaction, error)
 		return nil, err
 	}
 	if t.byEngine == nil {
-		t.byEngine = map[string]disk.Transaction{}
+		t.byEngine = map[disk.EngineKind]disk.Transaction{}
 	}
 	t.byEngine[engine], t.parts = other, append(t.parts, other)
 	return other, nil

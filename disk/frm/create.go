@@ -360,7 +360,7 @@ var shownEngines = map[string]string{"MRG_MYISAM": "MRG_MyISAM"}
 func appendOptions(dst []byte, t *disk.Table, more *disk.Details) []byte {
 	engine := t.Engine
 	if len(t.Partitions) > 0 {
-		engine = engineName(t.PartitionsEngine)
+		engine = disk.EngineName(t.PartitionsEngine)
 	}
 	if shown := shownEngines[engine]; shown != "" {
 		engine = shown
@@ -371,7 +371,7 @@ func appendOptions(dst []byte, t *disk.Table, more *disk.Details) []byte {
 			dst = strconv.AppendUint(append(dst, name...), n, 10)
 		}
 	}
-	if more != nil && more.AutoIncrement > 1 && (t.Engine == "MyISAM" || slices.ContainsFunc(t.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })) {
+	if more != nil && more.AutoIncrement > 1 && (t.Kind() == disk.MyISAM || slices.ContainsFunc(t.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })) {
 		number(" AUTO_INCREMENT=", more.AutoIncrement)
 	}
 	if info, ok := collation.Lookup(t.Collation); ok {

@@ -2,7 +2,6 @@ package frm
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -40,7 +39,7 @@ func Layout(t *disk.Table, defaults [][]byte) error {
 	}
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		layoutColumn(c, strings.EqualFold(t.Engine, "MyISAM") || strings.EqualFold(t.Engine, "ARCHIVE"))
+		layoutColumn(c, t.Kind() == disk.MyISAM || t.Kind() == disk.Archive)
 		if c.Type.IsBlob() || c.Type == disk.TypeVarChar && t.RowFormat != disk.RowFormatFixed {
 			t.Options |= disk.OptionPackRecord
 		}

@@ -67,7 +67,7 @@ func Parse(data []byte) (*disk.Table, error) {
 		parseExtra(&reader{data: defaults.data[:min(h.extraBytes, len(defaults.data))]}, form[46] == longComment, t)
 	}
 	if t.Engine == "" {
-		t.Engine = engineName(h.engine)
+		t.Engine = disk.EngineName(h.engine)
 	}
 	return t, parseColumns(data, form, &h, t)
 }

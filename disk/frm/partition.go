@@ -3,6 +3,8 @@ package frm
 import (
 	"encoding/binary"
 	"fmt"
+
+	"github.com/pandabeardb/panda/disk"
 )
 
 // A Partition is one of a partitioned table's, as its .par file has it.
@@ -42,7 +44,7 @@ func ParsePartitions(data []byte) (partitions []Partition, err error) {
 	}
 	r := &reader{data: data[names:]}
 	for i := range count {
-		partitions = append(partitions, Partition{string(r.until(0)), engineName(data[parEngines+i])})
+		partitions = append(partitions, Partition{string(r.until(0)), disk.EngineName(data[parEngines+i])})
 	}
 	if r.failed {
 		return nil, damaged
@@ -54,7 +56,7 @@ func ParsePartitions(data []byte) (partitions []Partition, err error) {
 func AppendPartitions(dst []byte, partitions []Partition) []byte {
 	var engines, names []byte
 	for _, p := range partitions {
-		engines = append(engines, engineNumber(p.Engine))
+		engines = append(engines, disk.EngineNumber(p.Engine))
 		names = append(append(names, p.File...), 0)
 	}
 	start := len(dst)

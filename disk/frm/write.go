@@ -88,7 +88,7 @@ func appendHead(dst []byte, t *disk.Table, keyRoom, keyBytes, extraBytes, end in
 	if t.MaxRows == 1 && t.MinRows == 1 && len(t.Indexes) == 0 {
 		single = 1
 	}
-	dst = append(dst, 0xfe, 1, version, engineNumber(t.Engine))
+	dst = append(dst, 0xfe, 1, version, disk.EngineNumber(t.Engine))
 	dst = u32(u16(u16(u16(dst, 3), blockSize), 1), end)
 	dst = u16(u16(dst, min(keyRoom, 0xffff)), t.RowLength)
 	dst = append(u32(u32(dst, int(t.MaxRows)), int(t.MinRows)), single, 2)

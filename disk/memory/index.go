@@ -3,7 +3,6 @@ package memory
 import (
 	"bytes"
 	"math"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -51,7 +50,7 @@ type indexKey struct {
 
 func newIndexKey(t *disk.Table, x *disk.Index) *indexKey {
 	const btree = 1
-	k := &indexKey{unique: x.Unique, newestFirst: strings.EqualFold(t.Engine, "MEMORY") && x.Algorithm != btree}
+	k := &indexKey{unique: x.Unique, newestFirst: t.Kind() == disk.Memory && x.Algorithm != btree}
 	for _, p := range x.Parts {
 		c := &t.Columns[p.Column]
 		k.columns = append(k.columns, p.Column)

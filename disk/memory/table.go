@@ -3,7 +3,6 @@ package memory
 import (
 	"encoding/binary"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
@@ -197,7 +196,7 @@ func (m *Table) replaceRow(id []byte, to [][]byte) (old, now *record, err error)
 // updatedAutoIncrement returns the AUTO_INCREMENT value of an updated row, or 0 if it does not advance the counter.
 // In InnoDB tables only INSERT advances it.
 func (m *Table) updatedAutoIncrement(r *record) uint64 {
-	if strings.EqualFold(m.definition.Engine, "InnoDB") {
+	if m.definition.Kind() == disk.InnoDB {
 		return 0
 	}
 	for i := range m.definition.Columns {

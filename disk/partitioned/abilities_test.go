@@ -61,7 +61,7 @@ func hasMethods(value any, methods []string) bool {
 
 // openTwoPartitions returns an empty table with a primary key.
 func openTwoPartitions(t *testing.T, d *datadir.Dir, engine string) disk.OpenTable {
-	table := &disk.Table{Schema: "s", Name: engine, Engine: "partition", Collation: 8, Partitions: []byte(" PARTITION BY HASH (c)"), PartitionsEngine: frm.EngineNumber(engine),
+	table := &disk.Table{Schema: "s", Name: engine, Engine: "partition", Collation: 8, Partitions: []byte(" PARTITION BY HASH (c)"), PartitionsEngine: disk.EngineNumber(engine),
 		Columns: []disk.Column{{Name: "c", Type: disk.TypeLong, Length: 11, Flags: disk.FlagSigned, Collation: 8}},
 		Indexes: []disk.Index{{Name: "PRIMARY", Unique: true, Parts: []disk.KeyPart{{Column: 0, Length: 4}}}}}
 	if err := frm.Layout(table, nil); err != nil {

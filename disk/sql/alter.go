@@ -2,7 +2,6 @@ package sql
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -11,7 +10,7 @@ import (
 )
 
 // execAlterTable executes ALTER TABLE: it changes the definition as an alterPlan decides, and then renames the table.
-func (s *Session) execAlterTable(q *ast.AlterTable, out Output) error {
+func (s schemaChange) execAlterTable(q *ast.AlterTable, out Output) error {
 	schema := s.resolveSchema(q.Table.Schema)
 	s.closeHandlers(schema, q.Table.Name)
 	source, err := s.lockAndFind(schema, q.Table.Name, firstAlterLock(q))
@@ -112,7 +111,7 @@ func (p *alterPlan) checkMove() error {
 }
 
 // checkReservedName keeps users of a cluster from giving a table such a name, since its changes would not be replicated.
-func (s *Session) checkReservedName(name string) error {
+func (s schemaChange) checkReservedName(name string) error {
 	if s.replica != nil && disk.IsAlterCopy(name) {
 		return errno.New(errno.WrongTableName, name)
 	}
@@ -120,7 +119,7 @@ func (s *Session) checkReservedName(name string) error {
 }
 
 // moveTable renames a temporary or permanent table.
-func (s *Session) moveTable(from, to *ast.TableName, temporary bool) error {
+func (s schemaChange) moveTable(from, to *ast.TableName, temporary bool) error {
 	if !temporary {
 		return s.renameTable(from, to, !restoresName)
 	}
@@ -133,6 +132,6 @@ func (s *Session) moveTable(from, to *ast.TableName, temporary bool) error {
 }
 
 // isMergeTable reports whether t is a MERGE table.
-func isMergeTable(t *disk.Table) bool { return strings.EqualFold(t.Engine, "MRG_MYISAM") }
+func isMergeTable(t *disk.Table) bool { return t.Kind() == disk.Merge }
 
-func isInnoDB(t *disk.Table) bool { return strings.EqualFold(t.Engine, "InnoDB") }
+func isInnoDB(t *disk.Table) bool { return t.Kind() == disk.InnoDB }

@@ -68,7 +68,7 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	if c.copied, err = s.copyRows(source, c.made, d, order, c.lost, ignore); err != nil {
 		return err
 	}
-	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && (dmlHost{s}).IsReferenced(source) { // the duplicates that IGNORE drops may have children
+	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && (dmlHost{s.Session}).IsReferenced(source) { // the duplicates that IGNORE drops may have children
 		return errno.New(errno.RowIsReferenced)
 	}
 	return c.noted.finish()
@@ -94,7 +94,7 @@ func (c *copyAlter) discard() error {
 }
 
 // copyName returns a name for the intermediate table. Followers may still have the one of the session's last statement.
-func (s *Session) copyName() string {
+func (s schemaChange) copyName() string {
 	number := uint32(s.server.started.Unix())
 	if s.replica != nil {
 		number = rand.Uint32() | 1<<31
@@ -103,7 +103,7 @@ func (s *Session) copyName() string {
 }
 
 // dropUnfinishedTable drops a table that was created by a statement which then failed.
-func (s *Session) dropUnfinishedTable(made *planner.Source, temporary bool) error {
+func (s schemaChange) dropUnfinishedTable(made *planner.Source, temporary bool) error {
 	if temporary {
 		s.dropTempTable(made.Schema + "." + made.Name)
 		return nil
@@ -115,7 +115,7 @@ func (s *Session) dropUnfinishedTable(made *planner.Source, temporary bool) erro
 }
 
 // replaceTable replaces an old table with a new one. noted may be nil.
-func (s *Session) replaceTable(old, made *planner.Source, name string, temporary bool, noted *notedCopy) error {
+func (s schemaChange) replaceTable(old, made *planner.Source, name string, temporary bool, noted *notedCopy) error {
 	if temporary {
 		return s.moveTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: made.Schema, Name: name}, true)
 	}
@@ -161,7 +161,7 @@ type tableReplacer interface {
 }
 
 // copyRows copies all rows, converting the values of columns whose type has changed.
-func (s *Session) copyRows(from, to *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, lost []int, ignore bool) (copied uint64, err error) {
+func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, lost []int, ignore bool) (copied uint64, err error) {
 	w, err := s.openWriter(s.newEvalContext(s.newPlanner(nil), nil), to, to.Name, mdl.SharedWrite, ignore)
 	if err != nil {
 		return 0, err
@@ -181,7 +181,7 @@ func (s *Session) copyRows(from, to *planner.Source, d *ddl.Builder, ordered []a
 }
 
 // scanForCopy returns all rows of a table, in the order of ALTER TABLE … ORDER BY if there is one.
-func (s *Session) scanForCopy(from *planner.Source, ordered []ast.OrderItem) (disk.Cursor, error) {
+func (s schemaChange) scanForCopy(from *planner.Source, ordered []ast.OrderItem) (disk.Cursor, error) {
 	if len(ordered) == 0 {
 		lock := disk.LockShared
 		if r := s.client.replicator; r != nil && r.ahead { // the log must not wait for its rows

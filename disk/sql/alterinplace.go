@@ -54,16 +54,12 @@ func (p *alterPlan) inPlaceAlterer() inPlaceAlterer {
 
 // An inPlaceAlter is the alterMethod that builds new indexes while other sessions use the table.
 type inPlaceAlter struct {
-	session *Session
+	session schemaChange
 	dir     inPlaceAlterer
 	source  *planner.Source
 	now     *disk.Table
 	indexes *datadir.IndexBuild // nil if now has no new index
 	step    *definitionStep     // nil unless the session is a leader
-}
-
-func (s *Session) alterInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table) error {
-	return runAlter(&inPlaceAlter{session: s, dir: dir, source: source, now: now})
 }
 
 func (m *inPlaceAlter) build() (err error) {
@@ -103,7 +99,7 @@ func (m *inPlaceAlter) describeDuplicate(err error) error {
 }
 
 // beginIndexBuild returns nil if now has no new index.
-func (s *Session) beginIndexBuild(dir inPlaceAlterer, source *planner.Source, now *disk.Table, killed func() <-chan struct{}) *datadir.IndexBuild {
+func (s schemaChange) beginIndexBuild(dir inPlaceAlterer, source *planner.Source, now *disk.Table, killed func() <-chan struct{}) *datadir.IndexBuild {
 	now.Path = source.Table.Path
 	wait, _ := s.locks.owner.WaitLimit()
 	return dir.BeginIndexBuild(source.Rows, now, disk.TransactionOptions{LockWait: wait, Connection: s.client.ID, Killed: killed})
@@ -111,7 +107,7 @@ func (s *Session) beginIndexBuild(dir inPlaceAlterer, source *planner.Source, no
 
 // buildIndexes brings a build to the point where little remains to be done under the exclusive lock. Its waits hold up no
 // other session, so that lock is not requested behind a dump or another long transaction.
-func (s *Session) buildIndexes(source *planner.Source, build *datadir.IndexBuild, step *definitionStep) error {
+func (s schemaChange) buildIndexes(source *planner.Source, build *datadir.IndexBuild, step *definitionStep) error {
 	awaitFollowers := func() error { return nil }
 	if s.sendsSteps() {
 		awaitFollowers = s.shareWork(source, nil, step)
@@ -129,7 +125,7 @@ func (s *Session) buildIndexes(source *planner.Source, build *datadir.IndexBuild
 	return err
 }
 
-func (s *Session) runIndexBuild(source *planner.Source, build *datadir.IndexBuild) error {
+func (s schemaChange) runIndexBuild(source *planner.Source, build *datadir.IndexBuild) error {
 	err := s.waitForHolders(source, mdl.SharedNoWrite) // their earlier changes are not in the build's log
 	if err == nil {
 		err = s.withoutCascades(func() error { return nil }, source)
@@ -141,12 +137,12 @@ func (s *Session) runIndexBuild(source *planner.Source, build *datadir.IndexBuil
 	return err
 }
 
-func (s *Session) waitForHolders(source *planner.Source, mode mdl.Mode) error {
+func (s schemaChange) waitForHolders(source *planner.Source, mode mdl.Mode) error {
 	return s.locks.manager.WaitForHolders(&s.locks.owner, s.locks.keyOf(source.Schema, source.Name), mode)
 }
 
 // finishInPlace replaces a table's definition, and notes the step. build and step may be nil.
-func (s *Session) finishInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table, build *datadir.IndexBuild, step *definitionStep) error {
+func (s schemaChange) finishInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table, build *datadir.IndexBuild, step *definitionStep) error {
 	if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive); err != nil {
 		return err
 	}
@@ -164,7 +160,7 @@ func (s *Session) finishInPlace(dir inPlaceAlterer, source *planner.Source, now 
 
 // excludeWriters prepares the copy of a table that was locked for an index build. They may have used AUTO_INCREMENT
 // values since the definition was read.
-func (s *Session) excludeWriters(source *planner.Source, d *ddl.Builder) error {
+func (s schemaChange) excludeWriters(source *planner.Source, d *ddl.Builder) error {
 	if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.SharedNoWrite); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ type partitionAlterer interface {
 
 // A partitionAlter is the alterMethod that touches only the partitions which a statement names, and moves no row.
 type partitionAlter struct {
-	session *Session
+	session schemaChange
 	dir     partitionAlterer
 	source  *planner.Source
 	now     *disk.Table
@@ -127,5 +127,5 @@ func (f *follower) alterStoredPartitions(step *definitionStep) error {
 		return errOtherDefinition
 	}
 	now.Path = source.Table.Path
-	return runAlter(&partitionAlter{session: f.Session, dir: f.replica.dir, source: source, now: now, details: step.details(), emptied: step.Emptied})
+	return runAlter(&partitionAlter{session: f.schemaChange(), dir: f.replica.dir, source: source, now: now, details: step.details(), emptied: step.Emptied})
 }

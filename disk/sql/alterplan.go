@@ -13,7 +13,7 @@ import (
 
 // An alterPlan is the new definition that an ALTER TABLE gives a table.
 type alterPlan struct {
-	session   *Session
+	session   schemaChange
 	statement *ast.AlterTable
 	source    *planner.Source
 	temporary bool
@@ -124,7 +124,7 @@ func (p *alterPlan) chooseMethod() (alterMethod, error) {
 }
 
 // validateAlteredKeys checks the foreign keys from and to a table that is being altered under the name copy.
-func (s *Session) validateAlteredKeys(d *ddl.Builder, old *disk.Table, copy string) (err error) {
+func (s schemaChange) validateAlteredKeys(d *ddl.Builder, old *disk.Table, copy string) (err error) {
 	was, becomes := s.foreignKeyCatalog(old), s.foreignKeyCatalog(&d.Table)
 	if was != nil {
 		err = was.ValidateExisting(d, old, copy)

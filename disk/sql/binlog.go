@@ -239,7 +239,7 @@ func (s *Session) loggedFile(file io.Reader) io.Reader {
 
 // checkLoggingVariable refuses to change how a transaction or statement is logged in the middle of it, also if the
 // binary log is off.
-func (s *Session) checkLoggingVariable(c *variables.Change, scope ast.Scope) error {
+func (s setStatement) checkLoggingVariable(c *variables.Change, scope ast.Scope) error {
 	codes, guarded := loggingVariables[c.Name()]
 	l := s.binlog
 	switch {

@@ -23,7 +23,7 @@ func affectsBinaryLog(what ast.FlushOption) bool {
 }
 
 // execFlushLogs executes a FLUSH that affects the binary log. FLUSH MASTER is an old spelling of RESET MASTER.
-func (s *Session) execFlushLogs(q *ast.Flush, out Output) error {
+func (s masterCommands) execFlushLogs(q *ast.Flush, out Output) error {
 	rest := *q
 	rest.What = slices.DeleteFunc(slices.Clone(q.What), func(what ast.FlushOption) bool { return what == ast.FlushMaster })
 	var err error
@@ -38,18 +38,18 @@ func (s *Session) execFlushLogs(q *ast.Flush, out Output) error {
 	if err != nil {
 		return err
 	}
-	return s.execDDL(&rest, nil, out)
+	return s.schemaChange().execDDL(&rest, nil, out)
 }
 
 // execReset executes RESET on a server that has a binary log.
-func (s *Session) execReset(q *ast.Reset, out Output) error {
+func (s masterCommands) execReset(q *ast.Reset, out Output) error {
 	rest := &ast.Reset{What: slices.DeleteFunc(slices.Clone(q.What), func(what ast.ResetOption) bool { return what == ast.ResetMaster })}
 	if len(rest.What) < len(q.What) {
 		if err := s.server.resetMaster(); err != nil {
 			return err
 		}
 	}
-	return s.execDDL(rest, nil, out)
+	return s.schemaChange().execDDL(rest, nil, out)
 }
 
 func (s *Server) resetMaster() error {
@@ -58,7 +58,7 @@ func (s *Server) resetMaster() error {
 }
 
 // execPurge executes PURGE BINARY LOGS. Files that a slave is reading stay.
-func (s *Session) execPurge(q *ast.Purge, parameters []values.Value) error {
+func (s masterCommands) execPurge(q *ast.Purge, parameters []values.Value) error {
 	log := s.server.master.shared.Log
 	var purged []logfiles.FileInfo
 	var err error
@@ -93,7 +93,7 @@ func (s *Session) execPurge(q *ast.Purge, parameters []values.Value) error {
 
 // showMaster executes the SHOW statements of a master. handled is false for others, and for those that a server without
 // a binary log answers elsewhere.
-func (s *Session) showMaster(q *ast.Show, parameters []values.Value, out Output) (handled bool, err error) {
+func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out Output) (handled bool, err error) {
 	shared := s.server.master.shared
 	switch {
 	case q.What == ast.ShowSlaveHosts:
@@ -129,7 +129,7 @@ func unsignedColumn(name string, digits int) Column {
 	return c
 }
 
-func (s *Session) showSlaveHosts(out Output) error {
+func (s masterCommands) showSlaveHosts(out Output) error {
 	columns := []Column{unsignedColumn("Server_id", 10), results.StringColumn("Host", 20), unsignedColumn("Port", 7), unsignedColumn("Master_id", 10)}
 	secrets := s.server.master.showPasswords
 	if secrets {
@@ -152,7 +152,7 @@ func logEventColumns() []Column {
 }
 
 // showLogEvents executes SHOW BINLOG EVENTS or SHOW RELAYLOG EVENTS.
-func (s *Session) showLogEvents(files *logfiles.Set, q *ast.Show, parameters []values.Value, out Output) error {
+func (s masterCommands) showLogEvents(files *logfiles.Set, q *ast.Show, parameters []values.Value, out Output) error {
 	fail := func(why string) error { return errno.New(errno.ErrorWhenExecutingCommand, "SHOW BINLOG EVENTS", why) }
 	skip, count, err := s.evalLimit(q.Limit, parameters)
 	if err != nil {
@@ -203,7 +203,7 @@ func (s *Session) showLogEvents(files *logfiles.Set, q *ast.Show, parameters []v
 }
 
 // evalLimit evaluates a LIMIT clause, which may be nil.
-func (s *Session) evalLimit(limit *ast.Limit, parameters []values.Value) (offset, count uint64, err error) {
+func (s masterCommands) evalLimit(limit *ast.Limit, parameters []values.Value) (offset, count uint64, err error) {
 	if limit == nil {
 		return 0, math.MaxUint64, nil
 	}

@@ -50,26 +50,26 @@ func (s *Session) execDefinition(statement ast.Statement, parameters []values.Va
 			return err
 		}
 	}
-	return s.withReplicatedEngine(statement, func(q ast.Statement) error { return s.execAndLogDDL(q, parameters, out) })
+	return s.schemaChange().withReplicatedEngine(statement, func(q ast.Statement) error { return s.execAndLogDDL(q, parameters, out) })
 }
 
 func (s *Session) execAndLogDDL(statement ast.Statement, parameters []values.Value, out Output) error {
 	l := s.binlog
 	if l == nil {
-		return s.execDDL(statement, parameters, out)
+		return s.schemaChange().execDDL(statement, parameters, out)
 	}
 	if err := l.checkCreator(statement); err != nil {
 		return err
 	}
-	run := func(out Output) error { return s.execDDL(statement, parameters, out) }
+	run := func(out Output) error { return s.schemaChange().execDDL(statement, parameters, out) }
 	switch q := statement.(type) {
 	case *ast.Purge:
-		return s.sendOK(s.execPurge(q, parameters), out)
+		return s.sendOK(s.masterCommands().execPurge(q, parameters), out)
 	case *ast.Reset:
-		return s.execReset(q, out)
+		return s.masterCommands().execReset(q, out)
 	case *ast.Flush:
 		if slices.ContainsFunc(q.What, affectsBinaryLog) {
-			return s.execFlushLogs(q, out)
+			return s.masterCommands().execFlushLogs(q, out)
 		}
 	case *ast.DropTable:
 		return l.dropTables(q, out, run)
@@ -171,7 +171,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 	case *ast.DropView:
 		d.tables, d.intent.Remedy = true, remedyFinish
 	case *ast.CreateTrigger:
-		d.tables, d.Text = true, l.toClient(programs.TriggerText(q, s.newProgramAttributes().Definer, s.variables.Mode))
+		d.tables, d.Text = true, l.toClient(programs.TriggerText(q, s.schemaChange().newProgramAttributes().Definer, s.variables.Mode))
 	case *ast.DropTrigger:
 		d.tables = true
 	case *ast.CreateSchema:
@@ -280,7 +280,7 @@ func (l *sessionLog) describeProgram(d *loggedDDL, statement ast.Statement) (_ *
 	case *ast.CreateRoutine:
 		routine(q.Schema, q.Name, q.Function)
 		warnings, count := s.stmt.warnings, s.dmlState.WarningCount
-		if made, err := s.defineRoutine(q); err == nil { // else the statement fails, too
+		if made, err := s.schemaChange().defineRoutine(q); err == nil { // else the statement fails, too
 			d.Text = made.LoggedCreate(q.Schema != "")
 		}
 		s.stmt.warnings, s.dmlState.WarningCount = warnings, count
@@ -310,7 +310,7 @@ func definerClause(a frm.Account) string {
 }
 
 func (l *sessionLog) defaultDefiner() frm.Account {
-	user, host := programs.SplitDefiner(l.session.newProgramAttributes().Definer)
+	user, host := programs.SplitDefiner(l.session.schemaChange().newProgramAttributes().Definer)
 	return frm.Account{User: user, Host: host}
 }
 

@@ -113,7 +113,7 @@ func (s *Session) listFields(table, like string, out Output) error {
 		return err
 	}
 	shown := &admin.DefaultsCollector{ByColumn: map[string][]byte{}}
-	if err := s.execShow(&ast.Show{What: ast.ShowColumns, Name: table, Like: likePattern(like)}, nil, shown); err != nil {
+	if err := s.showStatement().execShow(&ast.Show{What: ast.ShowColumns, Name: table, Like: likePattern(like)}, nil, shown); err != nil {
 		return err
 	}
 	var columns []Column

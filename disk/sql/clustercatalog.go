@@ -138,7 +138,7 @@ func (s infoSchemaHost) Gather(q infoschema.Lookup, own func() (infoschema.Rows,
 }
 
 // findModel finds the table of CREATE TABLE … LIKE. One in another shard has no Rows.
-func (s *Session) findModel(schema, name string) (*planner.Source, error) {
+func (s schemaChange) findModel(schema, name string) (*planner.Source, error) {
 	const attemptsMax, pause = 40, 50 * time.Millisecond // the nodes disagree for a moment after a move
 	for attempt := 1; ; attempt++ {
 		if schema == "" || s.server.isVirtual(schema) || s.isTemporary(schema, name) || s.server.ownsDatabase(schema) {
@@ -152,7 +152,7 @@ func (s *Session) findModel(schema, name string) (*planner.Source, error) {
 	}
 }
 
-func (s *Session) fetchModel(schema, name string) (*planner.Source, error) {
+func (s schemaChange) fetchModel(schema, name string) (*planner.Source, error) {
 	shards := s.server.cluster.Shards(schema)
 	if len(shards) == 0 {
 		return nil, errno.New(errno.NoSuchTable, schema, name)

@@ -29,16 +29,16 @@ import (
 )
 
 // execDDL executes DDL and the administrative statements.
-func (s *Session) execDDL(statement ast.Statement, parameters []values.Value, out Output) error {
+func (s schemaChange) execDDL(statement ast.Statement, parameters []values.Value, out Output) error {
 	switch q := statement.(type) {
 	case *ast.LockTables:
-		return s.sendOK(s.execLockTables(q), out)
+		return s.sendOK(s.tableLocking().execLockTables(q), out)
 	case *ast.Admin:
 		return s.execAdmin(q, out)
 	case *ast.Flush:
-		return s.sendOK(s.execFlush(q), out)
+		return s.sendOK(s.tableLocking().execFlush(q), out)
 	case *ast.Reset:
-		if err := s.resetSlave(q); err != nil {
+		if err := s.slaveCommands().resetSlave(q); err != nil {
 			return err
 		}
 		return s.sendOK(admin.Reset(q), out)
@@ -49,27 +49,27 @@ func (s *Session) execDDL(statement ast.Statement, parameters []values.Value, ou
 	case *ast.AlterSchema:
 		return s.alterSchema(q, out)
 	case *ast.CreateRoutine:
-		return s.sendOK(changePrograms(s, q, s.createRoutine), out)
+		return s.sendOK(changePrograms(s.Session, q, s.createRoutine), out)
 	case *ast.AlterRoutine:
-		return s.sendOK(changePrograms(s, q, s.alterRoutine), out)
+		return s.sendOK(changePrograms(s.Session, q, s.alterRoutine), out)
 	case *ast.DropRoutine:
-		return s.sendOK(changePrograms(s, q, s.dropRoutine), out)
+		return s.sendOK(changePrograms(s.Session, q, s.dropRoutine), out)
 	case *ast.CreateEvent:
-		return s.sendOK(changePrograms(s, q, s.defineEvent), out)
+		return s.sendOK(changePrograms(s.Session, q, s.defineEvent), out)
 	case *ast.DropEvent:
-		return s.sendOK(changePrograms(s, q, s.dropEvent), out)
+		return s.sendOK(changePrograms(s.Session, q, s.dropEvent), out)
 	case *ast.CreateTrigger:
 		return s.sendOK(s.createTrigger(q), out)
 	case *ast.DropTrigger:
 		return s.sendOK(s.dropTrigger(q), out)
 	case *ast.Grant:
-		return s.sendOK(s.execGrant(q), out)
+		return s.sendOK(s.accountChange().execGrant(q), out)
 	case *ast.CreateUser:
-		return s.sendOK(changeAccounts(s, q, accounts.Insert, (*accounts.Accounts).Create), out)
+		return s.sendOK(changeAccounts(s.Session, q, accounts.Insert, (*accounts.Accounts).Create), out)
 	case *ast.DropUser:
-		return s.sendOK(changeAccounts(s, q, accounts.Delete, (*accounts.Accounts).Drop), out)
+		return s.sendOK(changeAccounts(s.Session, q, accounts.Delete, (*accounts.Accounts).Drop), out)
 	case *ast.RenameUser:
-		return s.sendOK(changeAccounts(s, q, accounts.Update, (*accounts.Accounts).Rename), out)
+		return s.sendOK(changeAccounts(s.Session, q, accounts.Update, (*accounts.Accounts).Rename), out)
 	case *ast.CreateView:
 		return s.sendOK(s.createView(q), out)
 	case *ast.DropView:
@@ -97,7 +97,7 @@ func changePrograms[T ast.Statement](s *Session, q T, change func(T) error) erro
 	return s.locks.changeCatalog(programsLock, func() error { return change(q) })
 }
 
-func (s *Session) createSchema(q *ast.CreateSchema, out Output) error {
+func (s schemaChange) createSchema(q *ast.CreateSchema, out Output) error {
 	id, err := ddl.ResolveCollation(q.Charset, q.Collation, s.serverCollation())
 	if err != nil {
 		return err
@@ -127,7 +127,7 @@ func (s *Session) createSchema(q *ast.CreateSchema, out Output) error {
 }
 
 // alterSchema changes the default collation of a database.
-func (s *Session) alterSchema(q *ast.AlterSchema, out Output) error {
+func (s schemaChange) alterSchema(q *ast.AlterSchema, out Output) error {
 	name := s.resolveSchema(q.Name)
 	if name == "" {
 		return errno.New(errno.NoDbError)
@@ -158,7 +158,7 @@ func (s *Session) alterSchema(q *ast.AlterSchema, out Output) error {
 	return s.sendAffected(1, out)
 }
 
-func (s *Session) dropSchema(q *ast.DropSchema, out Output) error {
+func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 	if !parser.IsValidName(q.Name) {
 		return errno.New(errno.WrongDbName, q.Name)
 	}
@@ -223,7 +223,7 @@ func (s *Session) dropSchema(q *ast.DropSchema, out Output) error {
 }
 
 // checkTableName checks that a table name is valid and that its database exists.
-func (s *Session) checkTableName(schema, name string) error {
+func (s schemaChange) checkTableName(schema, name string) error {
 	if !parser.IsValidName(name) {
 		return errno.New(errno.WrongTableName, name)
 	}
@@ -246,7 +246,7 @@ func (s *Session) sendAffected(n uint64, out Output) error {
 }
 
 // tableDefaults returns the settings that apply where CREATE TABLE specifies none.
-func (s *Session) tableDefaults(schema string) (*ddl.Defaults, error) {
+func (s schemaChange) tableDefaults(schema string) (*ddl.Defaults, error) {
 	id, err := s.server.schemaCollation(schema, s.serverCollation())
 	return &ddl.Defaults{
 		Schema: s.schema, Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
@@ -258,7 +258,7 @@ func (s *Session) tableDefaults(schema string) (*ddl.Defaults, error) {
 }
 
 // evalDefault evaluates a column's default value.
-func (s *Session) evalDefault(e ast.Expr, c *disk.Column) ([]byte, error) {
+func (s schemaChange) evalDefault(e ast.Expr, c *disk.Column) ([]byte, error) {
 	v, t, err := s.evalExpr(e, nil)
 	if err != nil {
 		return nil, err
@@ -277,7 +277,7 @@ func (s *Session) evalDefault(e ast.Expr, c *disk.Column) ([]byte, error) {
 	return value, err
 }
 
-func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out Output) error {
+func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value, out Output) error {
 	schema := s.resolveSchema(q.Table.Schema)
 	if schema == "" {
 		return errno.New(errno.NoDbError)
@@ -349,7 +349,7 @@ func (s *Session) createTable(q *ast.CreateTable, parameters []values.Value, out
 }
 
 // findLike returns the table whose definition CREATE TABLE … LIKE copies, and nil for other forms.
-func (s *Session) findLike(q *ast.CreateTable) (*planner.Source, error) {
+func (s schemaChange) findLike(q *ast.CreateTable) (*planner.Source, error) {
 	if q.Like == nil {
 		return nil, nil
 	}
@@ -367,7 +367,7 @@ func (s *Session) findLike(q *ast.CreateTable) (*planner.Source, error) {
 
 // reportTableExists returns the result of CREATE TABLE for an existing table. The definition must still be valid,
 // apart from its defaults.
-func (s *Session) reportTableExists(schema string, q *ast.CreateTable) error {
+func (s schemaChange) reportTableExists(schema string, q *ast.CreateTable) error {
 	if q.Like == nil && q.Query == nil {
 		_, _, _, err := s.buildDefinition(schema, q, nil, nil)
 		if e, ok := err.(*errno.Error); err != nil && !(ok && e.Code == errno.InvalidDefault) {
@@ -378,7 +378,7 @@ func (s *Session) reportTableExists(schema string, q *ast.CreateTable) error {
 }
 
 // tableExists reports whether the table that CREATE TABLE names already exists.
-func (s *Session) tableExists(schema string, q *ast.CreateTable) (exists bool, err error) {
+func (s schemaChange) tableExists(schema string, q *ast.CreateTable) (exists bool, err error) {
 	if q.Temporary {
 		return s.tempTables[schema+"."+q.Table.Name] != nil, nil
 	}
@@ -394,13 +394,13 @@ func (s *Session) tableExists(schema string, q *ast.CreateTable) (exists bool, e
 // findPermanentTable finds a permanent table, even if a temporary table hides it.
 func (s *Session) findPermanentTable(schema, name string) (*planner.Source, error) {
 	if s.isTemporary(schema, name) {
-		defer s.ignoreTemporary(schema, name)()
+		defer s.schemaChange().ignoreTemporary(schema, name)()
 	}
 	return s.Find(schema, name)
 }
 
 // ignoreTemporary makes a name mean the permanent table until reveal is called.
-func (s *Session) ignoreTemporary(schema, name string) (reveal func()) {
+func (s schemaChange) ignoreTemporary(schema, name string) (reveal func()) {
 	key := schema + "." + name
 	hidden := s.tempTables[key]
 	delete(s.tempTables, key)
@@ -412,7 +412,7 @@ func (s *Session) ignoreTemporary(schema, name string) (reveal func()) {
 }
 
 // reserveTableName locks an unused name so that no other session can create that table.
-func (s *Session) reserveTableName(schema, name string) error {
+func (s schemaChange) reserveTableName(schema, name string) error {
 	if err := s.acquireMDL(schema, name, name, mdl.Exclusive); err != nil {
 		return err
 	}
@@ -423,7 +423,7 @@ func (s *Session) reserveTableName(schema, name string) error {
 }
 
 // buildDefinition builds the definition for CREATE TABLE from its column list, from LIKE, or from a query's result.
-func (s *Session) buildDefinition(schema string, q *ast.CreateTable, model *planner.Source, parameters []values.Value) (d *ddl.Builder, query *planner.Query, p *planner.Planner, err error) {
+func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *planner.Source, parameters []values.Value) (d *ddl.Builder, query *planner.Query, p *planner.Planner, err error) {
 	given, err := s.tableDefaults(schema)
 	if err != nil {
 		return nil, nil, nil, err
@@ -489,7 +489,7 @@ func (s *Session) buildDefinition(schema string, q *ast.CreateTable, model *plan
 }
 
 // createInDirectory creates a permanent table.
-func (s *Session) createInDirectory(d *ddl.Builder) error {
+func (s schemaChange) createInDirectory(d *ddl.Builder) error {
 	t := d.Table
 	if err := ddl.CheckEngineSupport(&t); err != nil {
 		return err
@@ -503,7 +503,7 @@ func (s *Session) createInDirectory(d *ddl.Builder) error {
 }
 
 // createFromDefinition creates and opens a permanent or a temporary table.
-func (s *Session) createFromDefinition(d *ddl.Builder, temporary bool) (*planner.Source, error) {
+func (s schemaChange) createFromDefinition(d *ddl.Builder, temporary bool) (*planner.Source, error) {
 	if t := d.Table; temporary {
 		if err := ddl.CheckEngineSupport(&t); err != nil {
 			return nil, err
@@ -511,7 +511,7 @@ func (s *Session) createFromDefinition(d *ddl.Builder, temporary bool) (*planner
 		if len(d.Details.ForeignKeys) > 0 {
 			return nil, ddl.CannotAddForeignKey(t.Schema, t.Name)
 		}
-		if len(d.Details.Union) > 0 && t.Engine == "MRG_MYISAM" {
+		if len(d.Details.Union) > 0 && t.Kind() == disk.Merge {
 			return nil, errno.New(errno.NotSupportedYet, "temporary MERGE tables")
 		}
 		return s.createTempTable(&t, d.Details.AutoIncrement)
@@ -531,7 +531,7 @@ func (s *Session) createFromDefinition(d *ddl.Builder, temporary bool) (*planner
 }
 
 // insertSelected inserts the query's rows into the new table of CREATE TABLE … SELECT.
-func (s *Session) insertSelected(q *ast.CreateTable, source *planner.Source, query *planner.Query, p *planner.Planner, parameters []values.Value) (*dml.Insert, error) {
+func (s schemaChange) insertSelected(q *ast.CreateTable, source *planner.Source, query *planner.Query, p *planner.Planner, parameters []values.Value) (*dml.Insert, error) {
 	f := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(f)
 	w, err := s.openWriter(f, source, source.Name, mdl.SharedWrite, q.Ignore)
@@ -545,7 +545,7 @@ func (s *Session) insertSelected(q *ast.CreateTable, source *planner.Source, que
 	return i, s.inTransaction(i.Run)
 }
 
-func (s *Session) dropTables(q *ast.DropTable) error {
+func (s schemaChange) dropTables(q *ast.DropTable) error {
 	for i, t := range q.Tables { // lock all tables before dropping any
 		if slices.ContainsFunc(q.Tables[:i], func(o *ast.TableName) bool {
 			return o.Name == t.Name && s.resolveSchema(o.Schema) == s.resolveSchema(t.Schema)
@@ -604,7 +604,7 @@ func (s *Session) dropTables(q *ast.DropTable) error {
 
 // referencingKey returns a foreign key of another table that prevents dropping a table, or nil. Keys of tables in
 // the database that is being dropped do not count.
-func (s *Session) referencingKey(source *planner.Source, going string) (*disk.ForeignKeyError, error) {
+func (s schemaChange) referencingKey(source *planner.Source, going string) (*disk.ForeignKeyError, error) {
 	r, ok := s.server.tables.Dir.(ddl.ForeignKeyCatalog)
 	if !ok || !s.variables.ForeignKeyChecks || source.Table == nil || !isInnoDB(source.Table) || s.tempTables[source.Schema+"."+source.Name] == source {
 		return nil, nil
@@ -619,7 +619,7 @@ func (s *Session) referencingKey(source *planner.Source, going string) (*disk.Fo
 }
 
 // foreignKeyCatalog returns the means to validate a table's foreign keys, or nil if its engine has none.
-func (s *Session) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator {
+func (s schemaChange) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator {
 	r, ok := s.server.tables.Dir.(ddl.ForeignKeyCatalog)
 	if !ok || !isInnoDB(t) {
 		return nil
@@ -641,7 +641,7 @@ func (s *Session) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator {
 }
 
 // lockForDrop is like lockExclusive, but also accepts a table whose data files cannot be read.
-func (s *Session) lockForDrop(schema, name string) (*planner.Source, error) {
+func (s schemaChange) lockForDrop(schema, name string) (*planner.Source, error) {
 	source, err := s.lockExclusive(schema, name)
 	if errno.IsTableFileError(err) {
 		return s.server.tables.OpenDefinition(schema, name)
@@ -650,7 +650,7 @@ func (s *Session) lockForDrop(schema, name string) (*planner.Source, error) {
 }
 
 // lockForRemoval is like lockForDrop, but accepts any damage, also of the table's definition.
-func (s *Session) lockForRemoval(schema, name string) (*planner.Source, error) {
+func (s schemaChange) lockForRemoval(schema, name string) (*planner.Source, error) {
 	source, err := s.lockExclusive(schema, name)
 	if tablecache.IsDamage(err) {
 		return s.server.tables.OpenForDrop(schema, name)
@@ -661,7 +661,7 @@ func (s *Session) lockForRemoval(schema, name string) (*planner.Source, error) {
 	return source, err
 }
 
-func (s *Session) dropTable(schema, name string) error {
+func (s schemaChange) dropTable(schema, name string) error {
 	source, err := s.server.tables.OpenForDrop(schema, name)
 	if err == nil {
 		err = s.saveIntent()
@@ -681,7 +681,7 @@ func fileNameOf(source *planner.Source) datadir.Name {
 }
 
 // renameTable renames a permanent table or a view. It ignores temporary tables.
-func (s *Session) renameTable(from, to *ast.TableName, restores bool) error {
+func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error {
 	defer s.ignoreTemporary(s.resolveSchema(from.Schema), from.Name)()
 	source, err := s.lockExclusive(s.resolveSchema(from.Schema), from.Name)
 	if err != nil {
@@ -725,7 +725,7 @@ func (s *Session) renameTable(from, to *ast.TableName, restores bool) error {
 const restoresName = true
 
 // renameFiles renames a base table and its triggers. Both names are locked.
-func (s *Session) renameFiles(source *planner.Source, schema, name string) error {
+func (s schemaChange) renameFiles(source *planner.Source, schema, name string) error {
 	triggers, err := s.server.tables.Dir.Triggers(fileNameOf(source))
 	if err != nil {
 		return err
@@ -755,7 +755,7 @@ func (s *Session) renameFiles(source *planner.Source, schema, name string) error
 }
 
 // reserveRenameTarget locks the new name of a table, and fails if the name is taken.
-func (s *Session) reserveRenameTarget(to *ast.TableName, temporary bool) error {
+func (s schemaChange) reserveRenameTarget(to *ast.TableName, temporary bool) error {
 	schema := s.resolveSchema(to.Schema)
 	if temporary && s.tempTables[schema+"."+to.Name] == nil {
 		return nil
@@ -773,7 +773,7 @@ func (s *Session) reserveRenameTarget(to *ast.TableName, temporary bool) error {
 }
 
 // renameTables executes RENAME TABLE: it renames all the tables or none.
-func (s *Session) renameTables(q *ast.RenameTable) error {
+func (s schemaChange) renameTables(q *ast.RenameTable) error {
 	for i, pair := range q.Pairs {
 		err := s.renameTable(pair[0], pair[1], !restoresName)
 		if err == nil {
@@ -796,7 +796,7 @@ func (s *Session) renameTables(q *ast.RenameTable) error {
 	return nil
 }
 
-func (s *Session) truncateTable(name *ast.TableName) error {
+func (s schemaChange) truncateTable(name *ast.TableName) error {
 	source, err := s.lockForDrop(s.resolveSchema(name.Schema), name.Name)
 	if err != nil {
 		return err
@@ -826,13 +826,13 @@ func (s *Session) truncateTable(name *ast.TableName) error {
 }
 
 // truncateFiles empties a locked permanent table.
-func (s *Session) truncateFiles(source *planner.Source) error {
+func (s schemaChange) truncateFiles(source *planner.Source) error {
 	err := s.server.tables.Redefine(source, func() error { return s.server.tables.Dir.Truncate(source.Table) })
 	return s.noteStep(definitionStep{Action: stepTruncate, Schema: source.Schema, Name: source.Name}, err)
 }
 
 // truncateMergeChildren empties the underlying tables of a MERGE table, if they are all what it expects.
-func (s *Session) truncateMergeChildren(source *planner.Source) error {
+func (s schemaChange) truncateMergeChildren(source *planner.Source) error {
 	rows, err := source.Rows.Scan(&disk.Scan{Index: -1})
 	if err != nil {
 		return err

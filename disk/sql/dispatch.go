@@ -78,21 +78,21 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 	case *ast.SelectStatement:
 		return s.execSelect(q.Query, parameters, out)
 	case *ast.Insert:
-		return s.execInsert(q, parameters, out)
+		return s.insertStatement().execInsert(q, parameters, out)
 	case *ast.Update:
 		return s.execUpdate(q, parameters, out)
 	case *ast.LoadData:
-		return s.execLoadData(q, parameters, out)
+		return s.fileTransfer().execLoadData(q, parameters, out)
 	case *ast.Handler:
 		return s.execHandler(q, parameters, out)
 	case *ast.Delete:
 		return s.execDelete(q, parameters, out)
 	case *ast.SetStatement:
-		return s.sendOK(s.execSet(q, parameters), out)
+		return s.sendOK(s.setStatement().execSet(q, parameters), out)
 	case *ast.Show:
-		return s.execShow(q, parameters, out)
+		return s.showStatement().execShow(q, parameters, out)
 	case *ast.Describe:
-		return s.execShow(describeAsShow(q), nil, out)
+		return s.showStatement().execShow(describeAsShow(q), nil, out)
 	case *ast.Use:
 		return s.sendOK(s.Use(q.Schema), out)
 	case *ast.Do:
@@ -110,15 +110,15 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 	case *ast.Signal:
 		return s.sendOK(s.withOwnConditions(false, func() error { return programs.ExecSignal(s.newProgramHost(out), q) }), out)
 	case *ast.Explain:
-		return s.execExplain(q, parameters, out)
+		return s.showStatement().execExplain(q, parameters, out)
 	case *ast.Help:
 		return s.execHelp(q, out)
 	case *ast.Comment:
 		return s.sendOK(nil, out)
 	case *ast.UnlockTables:
-		return s.sendOK(s.execUnlockTables(), out)
+		return s.sendOK(s.tableLocking().execUnlockTables(), out)
 	case *ast.Replication:
-		return s.sendOK(s.execReplication(q), out)
+		return s.sendOK(s.slaveCommands().execReplication(q), out)
 	case *ast.Binlog:
 		return s.sendOK(s.execBinlog(q), out)
 	case *ast.Kill:

@@ -40,10 +40,12 @@
 //
 // # Where things are
 //
+//   - The types that execute a family of statements, such as schemaChange for DDL: families.go.
 //   - COMMIT, ROLLBACK, savepoints and XA statements: transaction.go.
 //   - Metadata locks: locks.go. The row locks of reads: readlocks.go. Table locks of MyISAM and MEMORY: datalocks.go.
 //     The global read lock: flush.go.
-//   - CREATE, DROP and RENAME: ddl.go. ALTER TABLE: alter.go. Views: view.go.
+//   - CREATE, DROP and RENAME: ddl.go. Views: view.go.
+//   - ALTER TABLE: alter.go. Its alterPlan chooses one of alterinplace.go, alterpartitions.go and altercopy.go.
 //   - Routines, triggers and events: routine.go, trigger.go, event.go and scheduler.go.
 //   - Privilege checks: authorize.go. GRANT and the grant tables: grants.go.
 //   - SHOW: show.go and infoschema.go. SET: set.go.

@@ -33,7 +33,7 @@ func (s *Session) DumpBinaryLog(request *master.Request, stream master.Stream) e
 				return err
 			}
 		}
-		s.setCommand(dumpCommand)
+		s.masterCommands().setCommand(dumpCommand)
 		period, semiSync := s.evalSession.Variables["master_heartbeat_period"], s.evalSession.Variables["rpl_semi_sync_slave"]
 		request.Heartbeat = time.Duration(period.Int())
 		request.SemiSync = semiSync.Int() != 0 && s.server.variables.IsActive(variables.SemiSyncMasterPlugin)
@@ -52,7 +52,7 @@ func (s *Session) DumpBinaryLog(request *master.Request, stream master.Stream) e
 	})
 }
 
-func (s *Session) setCommand(command string) {
+func (s masterCommands) setCommand(command string) {
 	s.processInfo.Lock()
 	defer s.processInfo.Unlock()
 	s.command = command

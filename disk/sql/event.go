@@ -15,7 +15,7 @@ import (
 )
 
 // defineEvent executes CREATE EVENT and ALTER EVENT.
-func (s *Session) defineEvent(q *ast.CreateEvent) error {
+func (s schemaChange) defineEvent(q *ast.CreateEvent) error {
 	schema := s.resolveSchema(q.Schema)
 	if schema == "" {
 		return errno.New(errno.NoDbError)
@@ -29,11 +29,11 @@ func (s *Session) defineEvent(q *ast.CreateEvent) error {
 	return s.createEvent(q, schema)
 }
 
-func (s *Session) createEvent(q *ast.CreateEvent, schema string) error {
+func (s schemaChange) createEvent(q *ast.CreateEvent, schema string) error {
 	if s.server.events.Get(schema, q.Name) != nil {
 		return s.noteOrError(q.IfNotExists, errno.New(errno.EventAlreadyExists, q.Name))
 	}
-	made, err := programs.DefineEvent(&programHost{session: s}, q, schema, s.newProgramAttributes())
+	made, err := programs.DefineEvent(&programHost{session: s.Session}, q, schema, s.newProgramAttributes())
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (s *Session) createEvent(q *ast.CreateEvent, schema string) error {
 	return s.saveEvent(made)
 }
 
-func (s *Session) alterEvent(q *ast.CreateEvent, schema string) error {
+func (s schemaChange) alterEvent(q *ast.CreateEvent, schema string) error {
 	if to := q.RenameTo; to != nil {
 		target := s.resolveSchema(to.Schema)
 		if exists, err := s.server.hasSchema(target); err != nil || !exists {
@@ -64,7 +64,7 @@ func (s *Session) alterEvent(q *ast.CreateEvent, schema string) error {
 		return errno.New(errno.EventDoesNotExist, q.Name)
 	}
 	changed := *old
-	if err := changed.Alter(&programHost{session: s}, q); err != nil {
+	if err := changed.Alter(&programHost{session: s.Session}, q); err != nil {
 		return err
 	}
 	now := s.newProgramAttributes()
@@ -96,7 +96,7 @@ func (s *Session) alterEvent(q *ast.CreateEvent, schema string) error {
 }
 
 // saveEvent checks that an event's body compiles, and then stores and schedules the event.
-func (s *Session) saveEvent(d *programs.EventDefinition) (err error) {
+func (s schemaChange) saveEvent(d *programs.EventDefinition) (err error) {
 	if d.SchemaCollation, err = s.server.schemaCollation(d.Schema, s.serverCollation()); err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (s *Session) saveEvent(d *programs.EventDefinition) (err error) {
 	return nil
 }
 
-func (s *Session) dropEvent(q *ast.DropEvent) error {
+func (s schemaChange) dropEvent(q *ast.DropEvent) error {
 	schema := s.resolveSchema(q.Schema)
 	if schema == "" {
 		return errno.New(errno.NoDbError)
@@ -128,7 +128,7 @@ func (s *Session) dropEvent(q *ast.DropEvent) error {
 }
 
 // showCreateEvent executes SHOW CREATE EVENT.
-func (s *Session) showCreateEvent(q *ast.Show, out Output) error {
+func (s showStatement) showCreateEvent(q *ast.Show, out Output) error {
 	d := s.server.events.Get(s.resolveSchema(q.Schema), q.Name)
 	if d == nil {
 		return errno.New(errno.EventDoesNotExist, q.Name)

@@ -16,7 +16,7 @@ import (
 )
 
 // execExplain executes EXPLAIN.
-func (s *Session) execExplain(q *ast.Explain, parameters []values.Value, out Output) error {
+func (s showStatement) execExplain(q *ast.Explain, parameters []values.Value, out Output) error {
 	s.stmt.inExplain = true
 	defer func() { s.stmt.inExplain = false }()
 	if q.Analyze {
@@ -50,7 +50,7 @@ func (s *Session) execExplain(q *ast.Explain, parameters []values.Value, out Out
 }
 
 // explainAnalyze runs a query and returns its operator tree with measurements.
-func (s *Session) explainAnalyze(q *ast.Query, parameters []values.Value, out Output) error {
+func (s showStatement) explainAnalyze(q *ast.Query, parameters []values.Value, out Output) error {
 	var profile executor.Profile
 	var tree string
 	err := s.inTransaction(func() error {
@@ -85,7 +85,7 @@ func (s *Session) explainAnalyze(q *ast.Query, parameters []values.Value, out Ou
 }
 
 // noteRewrittenQuery adds the note of EXPLAIN EXTENDED, which shows the query with its names resolved.
-func (s *Session) noteRewrittenQuery(q *ast.Query, parameters []values.Value) error {
+func (s showStatement) noteRewrittenQuery(q *ast.Query, parameters []values.Value) error {
 	p := s.newPlanner(parameters)
 	p.QualifyNames = true
 	if _, err := p.PlanQuery(q); err != nil {

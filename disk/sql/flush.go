@@ -11,7 +11,7 @@ import (
 )
 
 // execFlush executes FLUSH.
-func (s *Session) execFlush(q *ast.Flush) error {
+func (s tableLocking) execFlush(q *ast.Flush) error {
 	for _, what := range q.What {
 		switch what {
 		case ast.FlushTables:
@@ -42,10 +42,10 @@ func (s *Session) execFlush(q *ast.Flush) error {
 			return errno.New(errno.NotSupportedYet, fmt.Sprint("FLUSH ", strings.ToUpper(what.String())))
 		}
 	}
-	return s.flushRelayLog(q)
+	return s.slaveCommands().flushRelayLog(q)
 }
 
-func (s *Session) flushTables(q *ast.Flush) error {
+func (s tableLocking) flushTables(q *ast.Flush) error {
 	for _, h := range s.handlers {
 		if len(q.Tables) == 0 || slices.ContainsFunc(q.Tables, func(t *ast.TableName) bool { return h.IsOnTable(s.resolveSchema(t.Schema), t.Name) }) {
 			h.ResetPosition()

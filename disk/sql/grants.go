@@ -113,10 +113,10 @@ func (t grantTableReader) Rows(table string, each func(names []string, row []val
 // changeAccounts executes GRANT, REVOKE, CREATE USER, DROP USER or RENAME USER. Unless needs is 0, the statement
 // requires CREATE USER, or that privilege on the mysql database.
 func changeAccounts[T ast.Statement](s *Session, q T, needs accounts.Privileges, change func(*accounts.Accounts, T, *accounts.Grantor) ([]accounts.Change, error)) error {
-	if err := s.checkOwnAccounts(); err != nil {
+	if err := s.accountChange().checkOwnAccounts(); err != nil {
 		return err
 	}
-	return s.changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
+	return s.accountChange().changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
 		if err := by.Context.RequireGlobal(accounts.CreateUser); err != nil && by.Context.OnSchema(mysqlSchema)&needs != needs {
 			return nil, err
 		}
@@ -125,18 +125,18 @@ func changeAccounts[T ast.Statement](s *Session, q T, needs accounts.Privileges,
 }
 
 // execGrant executes GRANT and REVOKE.
-func (s *Session) execGrant(q *ast.Grant) error {
+func (s accountChange) execGrant(q *ast.Grant) error {
 	var needs accounts.Privileges
 	if q.Revoke && q.All && q.Name == "" && q.Proxy == nil { // REVOKE ALL PRIVILEGES, GRANT OPTION
 		needs = accounts.Update
 	}
-	return changeAccounts(s, q, needs, (*accounts.Accounts).Grant)
+	return changeAccounts(s.Session, q, needs, (*accounts.Accounts).Grant)
 }
 
 // checkSetPassword checks the privilege and the hash of SET PASSWORD.
-func (s *Session) checkSetPassword(account *ast.Account, hash string) error {
+func (s setStatement) checkSetPassword(account *ast.Account, hash string) error {
 	rights := s.securityContext()
-	if err := s.checkOwnAccounts(); err != nil || rights == nil {
+	if err := s.accountChange().checkOwnAccounts(); err != nil || rights == nil {
 		return err
 	}
 	_, _, err := (&accounts.Grantor{Context: rights}).CheckSetPassword(account, hash)
@@ -144,9 +144,9 @@ func (s *Session) checkSetPassword(account *ast.Account, hash string) error {
 }
 
 // setPassword executes SET PASSWORD.
-func (s *Session) setPassword(account *ast.Account, hash string) error {
+func (s setStatement) setPassword(account *ast.Account, hash string) error {
 	run := func() error {
-		return s.changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
+		return s.accountChange().changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
 			return a.SetPassword(account, hash, by)
 		})
 	}
@@ -157,7 +157,7 @@ func (s *Session) setPassword(account *ast.Account, hash string) error {
 }
 
 // changeGrantTables changes rows of the grant tables under their lock, and reloads the accounts.
-func (s *Session) changeGrantTables(change func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error)) error {
+func (s accountChange) changeGrantTables(change func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error)) error {
 	return s.locks.changeCatalog(accountsLock, func() error { return firstError(s.writeGrantTables(change), s.server.syncSystemTables()) })
 }
 
@@ -170,7 +170,7 @@ func (s *Server) syncSystemTables() error {
 	return nil
 }
 
-func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error)) error {
+func (s accountChange) writeGrantTables(change func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error)) error {
 	a := s.server.accounts.Load()
 	if a == nil {
 		return errno.New(errno.OptionPreventsStatement, "--skip-grant-tables")
@@ -189,7 +189,7 @@ func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *account
 		Context: rights, Schema: s.schema, NoAutoCreate: s.evalSession.Mode&eval.ModeNoAutoCreateUser != 0, OldPasswords: s.variables.OldPasswords,
 		SafeCreate: s.server.options.SafeUserCreate, Columns: s.columnNames,
 		RoutineExists: func(schema, name string, function bool) bool {
-			_, exists, _ := s.describeElsewhere(Object{Database: schema, Name: name, Routine: true, Function: function})
+			_, exists, _ := s.showStatement().describeElsewhere(Object{Database: schema, Name: name, Routine: true, Function: function})
 			return exists || s.server.routines.Get(schema, name, function) != nil
 		},
 	})
@@ -217,11 +217,11 @@ func (s *Session) writeGrantTables(change func(a *accounts.Accounts, by *account
 }
 
 // columnNames returns the column names of a table or view, and whether it exists.
-func (s *Session) columnNames(schema, table string) (names []string, exists bool) {
-	if names, exists, elsewhere := s.describeElsewhere(Object{Database: schema, Name: table}); elsewhere {
+func (s accountChange) columnNames(schema, table string) (names []string, exists bool) {
+	if names, exists, elsewhere := s.showStatement().describeElsewhere(Object{Database: schema, Name: table}); elsewhere {
 		return names, exists
 	}
-	source, err := infoSchemaHost{s}.Table(schema, table)
+	source, err := infoSchemaHost{s.Session}.Table(schema, table)
 	if err != nil {
 		return nil, false
 	}
@@ -235,7 +235,7 @@ func (s *Session) columnNames(schema, table string) (names []string, exists bool
 }
 
 // showGrants executes SHOW GRANTS.
-func (s *Session) showGrants(q *ast.Show, out Output) error {
+func (s showStatement) showGrants(q *ast.Show, out Output) error {
 	a := s.server.accounts.Load()
 	if a == nil {
 		return errno.New(errno.OptionPreventsStatement, "--skip-grant-tables")

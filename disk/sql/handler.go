@@ -9,7 +9,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
-	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -32,7 +31,7 @@ func (r adminHost) CheckView(view *planner.Source) (why []string) {
 }
 
 func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
-	if _, err = r.lockForDrop(schema, name); err != nil {
+	if _, err = r.schemaChange().lockForDrop(schema, name); err != nil {
 		return 0, err
 	}
 	return r.server.tables.Rebuild(schema, name)
@@ -58,7 +57,7 @@ func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 	}
 	r.releaseTransactionMDL() // two sessions that upgrade their locks would deadlock
 	defer r.releaseTransactionMDL()
-	if source, err = r.lockForDrop(schema, name); err != nil || source.View != nil {
+	if source, err = r.schemaChange().lockForDrop(schema, name); err != nil || source.View != nil {
 		return nil, err
 	}
 	err = r.server.tables.Redefine(source, func() (err error) {
@@ -96,7 +95,7 @@ func (r adminHost) ReclaimSpace(schema, name string) (rewritten bool, err error)
 // mayHaveDeletedRows reports whether a MyISAM table has free space in its data file, or has partitions, which may.
 func mayHaveDeletedRows(source *planner.Source) bool {
 	d, ok := source.Rows.(disk.Describer)
-	if !ok || source.View != nil || !sameName(partitions.Engine(source.Table), "MyISAM") {
+	if !ok || source.View != nil || source.Table.RowEngine() != disk.MyISAM {
 		return false
 	}
 	details, err := d.Details()

@@ -11,7 +11,7 @@ import (
 )
 
 // planInsert returns the cached plan of an INSERT, or plans it. Its table is already locked.
-func (s *Session) planInsert(q *ast.Insert, parameters []values.Value) (*dml.Insert, *planner.Source, *planner.Planner, error) {
+func (s insertStatement) planInsert(q *ast.Insert, parameters []values.Value) (*dml.Insert, *planner.Source, *planner.Planner, error) {
 	if k, _ := s.lookupPlan(q, parameters); k != nil {
 		return k.insertion.Clone(), k.sources[0], k.planner, nil
 	}
@@ -26,7 +26,7 @@ func (s *Session) planInsert(q *ast.Insert, parameters []values.Value) (*dml.Ins
 	return i, source, p, err
 }
 
-func (s *Session) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *dml.Insert, source *planner.Source, err error) {
+func (s insertStatement) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *dml.Insert, source *planner.Source, err error) {
 	if source, err = s.Find(s.resolveSchema(q.Table.Schema), q.Table.Name); err != nil {
 		return nil, nil, err
 	}
@@ -44,13 +44,13 @@ func (s *Session) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *dml.Ins
 
 // ignoresDelayed reports whether INSERT DELAYED is a plain INSERT for every engine. In MySQL it is one in functions
 // and triggers, on a slave, and while statements are logged as text.
-func (s *Session) ignoresDelayed() bool {
+func (s insertStatement) ignoresDelayed() bool {
 	s.plans.markUncacheable()
 	return s.calls.inSubStatement() || s.client.replicator != nil || s.binlog != nil && s.variables.BinaryLog && s.variables.BinlogFormat == variables.FormatStatement
 }
 
 // insertTarget checks the privileges for an INSERT, and turns one into a view into one into the base table.
-func (s *Session) insertTarget(p *planner.Planner, source *planner.Source, q *ast.Insert) (target *planner.InsertTarget, _ *ast.Insert, checks []dml.ViewCondition, err error) {
+func (s insertStatement) insertTarget(p *planner.Planner, source *planner.Source, q *ast.Insert) (target *planner.InsertTarget, _ *ast.Insert, checks []dml.ViewCondition, err error) {
 	defer func(client planner.PrivilegeChecker) { p.Privileges = client }(p.Privileges)
 	if source.View != nil {
 		find := func(schema, name string) (*planner.Source, error) { return s.OpenTable(schema, name, "") }
@@ -66,7 +66,7 @@ func (s *Session) insertTarget(p *planner.Planner, source *planner.Source, q *as
 }
 
 // execInsert executes INSERT and REPLACE.
-func (s *Session) execInsert(q *ast.Insert, parameters []values.Value, out Output) error {
+func (s insertStatement) execInsert(q *ast.Insert, parameters []values.Value, out Output) error {
 	i, source, p, err := s.planInsert(q, parameters)
 	if err != nil {
 		return err

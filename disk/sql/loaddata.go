@@ -22,7 +22,7 @@ import (
 )
 
 // fileCharset returns the character set of a data file: the named one, or else the database's.
-func (s *Session) fileCharset(name string) (uint16, error) {
+func (s fileTransfer) fileCharset(name string) (uint16, error) {
 	if name == "" {
 		return s.variables.Database, nil
 	}
@@ -35,7 +35,7 @@ func (s *Session) fileCharset(name string) (uint16, error) {
 
 // resolveFilePath returns the path of a file that a statement names, if secure_file_priv allows it. A bare name is
 // in the database's directory; other relative paths start at the data directory.
-func (s *Session) resolveFilePath(name string) (string, error) {
+func (s fileTransfer) resolveFilePath(name string) (string, error) {
 	if v := s.variables; v.Filesystem != collation.Binary {
 		converted, _ := values.ConvertCharset(nil, []byte(name), utf8ID, v.Filesystem) // the parser has made it UTF-8
 		name = string(converted)
@@ -54,7 +54,7 @@ func (s *Session) resolveFilePath(name string) (string, error) {
 
 // loadFile implements LOAD_FILE(). It returns nil if the session may not read the file, or if the file is not
 // world-readable.
-func (s *Session) loadFile(name string) []byte {
+func (s fileTransfer) loadFile(name string) []byte {
 	if r := s.securityContext(); r != nil && r.RequireGlobal(accounts.File) != nil {
 		return nil
 	}
@@ -74,7 +74,7 @@ func (s *Session) loadFile(name string) []byte {
 }
 
 // selectIntoFile executes SELECT … INTO OUTFILE and INTO DUMPFILE. The file must not exist.
-func (s *Session) selectIntoFile(into *ast.Into, plan *planner.Query, f *eval.Context, out Output) error {
+func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, f *eval.Context, out Output) error {
 	name := into.Outfile + into.Dumpfile
 	at, err := s.resolveFilePath(name)
 	if err != nil {
@@ -118,7 +118,7 @@ func (s *Session) selectIntoFile(into *ast.Into, plan *planner.Query, f *eval.Co
 }
 
 // execLoadData executes LOAD DATA.
-func (s *Session) execLoadData(q *ast.LoadData, parameters []values.Value, out Output) error {
+func (s fileTransfer) execLoadData(q *ast.LoadData, parameters []values.Value, out Output) error {
 	if q.Local && s.server.variables.Number("local_infile") == 0 {
 		return errno.New(errno.NotAllowedCommand)
 	}
@@ -149,7 +149,7 @@ func (s *Session) execLoadData(q *ast.LoadData, parameters []values.Value, out O
 }
 
 // planLoading plans a LOAD DATA, and returns the base table that gets the rows.
-func (s *Session) planLoading(p *planner.Planner, q *ast.LoadData) (*dml.LoadData, *planner.Source, error) {
+func (s fileTransfer) planLoading(p *planner.Planner, q *ast.LoadData) (*dml.LoadData, *planner.Source, error) {
 	charset, err := s.fileCharset(q.Charset)
 	if err != nil {
 		return nil, nil, err
@@ -168,7 +168,7 @@ func (s *Session) planLoading(p *planner.Planner, q *ast.LoadData) (*dml.LoadDat
 			return nil, nil, err
 		}
 	}
-	target, insert, checks, err := s.insertTarget(p, source, dml.AsInsert(q, shown.Columns))
+	target, insert, checks, err := s.insertStatement().insertTarget(p, source, dml.AsInsert(q, shown.Columns))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -177,7 +177,7 @@ func (s *Session) planLoading(p *planner.Planner, q *ast.LoadData) (*dml.LoadDat
 }
 
 // readLoadFile reads the input of LOAD DATA from the client or from the server's file system.
-func (s *Session) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output) error {
+func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output) error {
 	if r := s.client.replicator; r != nil && r.loadFile != nil {
 		return l.Load(s.loggedFile(r.loadFile))
 	}

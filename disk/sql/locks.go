@@ -136,7 +136,7 @@ func (s *Session) lockAndFind(schema, name string, mode mdl.Mode) (*planner.Sour
 }
 
 // execLockTables executes LOCK TABLES.
-func (s *Session) execLockTables(q *ast.LockTables) error {
+func (s tableLocking) execLockTables(q *ast.LockTables) error {
 	names := mdl.LockedTables{}
 	for _, t := range q.Tables {
 		alias := cmp.Or(t.Table.Alias, t.Table.Name)
@@ -181,7 +181,7 @@ func (s *Session) execLockTables(q *ast.LockTables) error {
 }
 
 // lockWithUnderlying locks a table for LOCK TABLES, together with the underlying tables of a view or MERGE table.
-func (s *Session) lockWithUnderlying(source *planner.Source, alias string, mode mdl.Mode, locked mdl.LockedTables, snapshots map[mdl.TableRef]*planner.Source) error {
+func (s tableLocking) lockWithUnderlying(source *planner.Source, alias string, mode mdl.Mode, locked mdl.LockedTables, snapshots map[mdl.TableRef]*planner.Source) error {
 	own, pinned := mode, s.onlyReads() && (source.View != nil || source.Table.Transactional())
 	if pinned {
 		own = mdl.SharedRead
@@ -216,7 +216,7 @@ func (s *Session) lockWithUnderlying(source *planner.Source, alias string, mode 
 }
 
 // underlyingTables returns the tables that hold the rows of a view or MERGE table.
-func (s *Session) underlyingTables(source *planner.Source) (all []*planner.Source, err error) {
+func (s tableLocking) underlyingTables(source *planner.Source) (all []*planner.Source, err error) {
 	if source.View != nil {
 		s.plans.openedTables = s.plans.openedTables[:0]
 		if _, err = s.planView(source); err != nil {
@@ -240,7 +240,7 @@ func (s *Session) underlyingTables(source *planner.Source) (all []*planner.Sourc
 }
 
 // execUnlockTables ends LOCK TABLES and FLUSH TABLES WITH READ LOCK.
-func (s *Session) execUnlockTables() error {
+func (s tableLocking) execUnlockTables() error {
 	err := s.endLockTables()
 	s.locks.releaseGlobalRead()
 	return err

@@ -10,7 +10,7 @@ import (
 
 // mergeMembers returns the members that a MERGE table has if it is in a given database, because its file does not qualify
 // those beside it. It fails if the user may not merge them. Other tables have none.
-func (s *Session) mergeMembers(table *planner.Source, schema string) (members []*ast.TableName, insertInto string, err error) {
+func (s schemaChange) mergeMembers(table *planner.Source, schema string) (members []*ast.TableName, insertInto string, err error) {
 	of, ok := table.Rows.(disk.Describer)
 	if !ok || !isMergeTable(table.Table) {
 		return nil, "", nil
@@ -30,7 +30,7 @@ func (s *Session) mergeMembers(table *planner.Source, schema string) (members []
 }
 
 // copyMergeMembers gives the definition of CREATE TABLE … LIKE the members of its model.
-func (s *Session) copyMergeMembers(d *ddl.Builder, model *planner.Source) error {
+func (s schemaChange) copyMergeMembers(d *ddl.Builder, model *planner.Source) error {
 	members, insertInto, err := s.mergeMembers(model, model.Schema)
 	d.SetMergeTables(members)
 	d.Details.InsertInto = insertInto
@@ -38,7 +38,7 @@ func (s *Session) copyMergeMembers(d *ddl.Builder, model *planner.Source) error 
 }
 
 // checkMergeMove checks the privileges on the tables that a MERGE table will use after a move to another database.
-func (s *Session) checkMergeMove(table *planner.Source, schema string) (err error) {
+func (s schemaChange) checkMergeMove(table *planner.Source, schema string) (err error) {
 	if schema != table.Schema && s.privilegeChecker() != nil {
 		_, _, err = s.mergeMembers(table, schema)
 	}

@@ -134,7 +134,7 @@ func (o *obstacleSearch) checkTable(n datadir.Name) error {
 		if !o.inMemory.add(source) {
 			o.note(n.Schema, tooMuchInMemory)
 		}
-	case !sameName(partitions.Engine(source.Table), "InnoDB"):
+	case source.Table.RowEngine() != disk.InnoDB:
 		o.note(n.Schema, fmt.Sprintf("%s has the engine %s", n, partitions.Engine(source.Table)))
 	default:
 		return o.checkForeignKeys(source)

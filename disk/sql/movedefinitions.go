@@ -176,7 +176,7 @@ func (r *replicator) store(m *movedDefinition) error {
 	case "":
 		return r.storeProgram(m)
 	case stepPutSchema:
-		return r.putSchema(step.Schema, step.Collation)
+		return r.schemaChange().putSchema(step.Schema, step.Collation)
 	}
 	if err := r.acquireMDL(step.Schema, step.Name, step.Name, mdl.Exclusive); err != nil {
 		return err
@@ -187,20 +187,20 @@ func (r *replicator) store(m *movedDefinition) error {
 		if err != nil {
 			return err
 		}
-		return r.noteStep(*step, r.server.tables.Dir.Create(t, step.details()))
+		return r.schemaChange().noteStep(*step, r.server.tables.Dir.Create(t, step.details()))
 	case stepPutView:
 		v, err := frm.ParseView(step.File)
 		if err != nil {
 			return err
 		}
-		return r.putView(step.Schema, step.Name, v)
+		return r.schemaChange().putView(step.Schema, step.Name, v)
 	}
 	source, err := r.server.tables.Open(step.Schema, step.Name)
 	triggers, unreadable := frm.ParseTriggers(step.File)
 	if err = errors.Join(err, unreadable); err != nil {
 		return err
 	}
-	return r.setTriggers(source, triggers)
+	return r.schemaChange().setTriggers(source, triggers)
 }
 
 // storeProgram writes the row of a routine or an event. The target loads them when all are there.

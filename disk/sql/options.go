@@ -3,6 +3,7 @@ package sql
 import (
 	"strings"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/memory"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -71,7 +72,7 @@ func (s *Session) ScannedTable() bool { return s.stmt.previousReads.RndNext > 0 
 
 // limitHeap gives a MEMORY table the session's max_heap_table_size, if it has no limit yet.
 func (s *Session) limitHeap(source *planner.Source) {
-	if m, ok := source.Rows.(*memory.Table); ok && (strings.EqualFold(source.Table.Engine, "MEMORY") || strings.EqualFold(source.Table.Engine, "HEAP")) {
+	if m, ok := source.Rows.(*memory.Table); ok && source.Table.Kind() == disk.Memory {
 		m.LimitOnce(s.variables.MaxHeapTableSize)
 	}
 }

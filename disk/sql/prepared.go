@@ -96,11 +96,11 @@ func (s *Session) resolvePrepared(statement ast.Statement) (columns []Column, er
 			columns = results.ColumnsOf(plan)
 		}
 	case *ast.Show:
-		return s.showColumns(q)
+		return s.showStatement().showColumns(q)
 	case *ast.Describe:
-		return s.showColumns(describeAsShow(q))
+		return s.showStatement().showColumns(describeAsShow(q))
 	case *ast.Insert:
-		_, _, err = s.buildInsertPlan(p, q)
+		_, _, err = s.insertStatement().buildInsertPlan(p, q)
 	case *ast.Update:
 		_, err = p.PlanModify(q.From, q.Where, q.Set, q.Order, q.Limit)
 	case *ast.Delete:

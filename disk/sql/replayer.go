@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/applier"
@@ -66,7 +67,7 @@ func (s *Server) replaySettings(log *recorder.Server) ReplaySettings {
 		r.Fulltext = &own
 	}
 	if log != nil && log.Replicated {
-		r.DefaultEngine = "InnoDB"
+		r.DefaultEngine = disk.InnoDB.String()
 	} else if log != nil {
 		r.DefaultEngine, r.Filtered = log.Engine, len(log.Filter.Do)+len(log.Filter.Ignore) > 0
 	}

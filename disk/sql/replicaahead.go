@@ -123,11 +123,13 @@ func (rs *replicaSession) endAhead() {
 }
 
 // sendsSteps reports whether the session runs DDL as a leader whose followers will apply its steps.
-func (s *Session) sendsSteps() bool { return s.notedSteps() != nil && s.replica.log.SendsResults() }
+func (s *Session) sendsSteps() bool {
+	return s.schemaChange().notedSteps() != nil && s.replica.log.SendsResults()
+}
 
 // shareWork has the followers begin the work of a step, and puts its ID there. create may be nil. await returns when they
 // have done it.
-func (s *Session) shareWork(source *planner.Source, create, step *definitionStep) (await func() error) {
+func (s schemaChange) shareWork(source *planner.Source, create, step *definitionStep) (await func() error) {
 	rs := s.replica
 	rs.changeSharedWork(func(shared *sharedWork) {
 		const termShift = 32
@@ -189,8 +191,8 @@ func (c *notedCopy) share(old *planner.Source) {
 	s := c.session
 	c.summed, c.cascaded = s.sendsSteps() && isReplicatedTable(old) && isReplicatedTable(c.made) && isCompared(old.Schema, old.Name), s.replica.copyCascades.Load()
 	if c.summed && old.Table.Transactional() && c.made.Table.Transactional() {
-		create := (*s.notedSteps())[c.at-1]
-		c.await = s.shareWork(old, &create, &c.step)
+		create := (*s.schemaChange().notedSteps())[c.at-1]
+		c.await = s.schemaChange().shareWork(old, &create, &c.step)
 	}
 }
 
@@ -199,7 +201,7 @@ func (c *notedCopy) finish() error {
 	if c == nil || !c.summed {
 		return nil
 	}
-	sum, err := c.session.sumCopy(c.made)
+	sum, err := c.session.schemaChange().sumCopy(c.made)
 	if c.step.Sum = sum.String(); err != nil || c.await == nil {
 		return err
 	}
@@ -218,14 +220,14 @@ func (c *notedCopy) seal() (err error) {
 // note takes the outcome of the replacement, and notes it and the copy as one step.
 func (c *notedCopy) note(err error) error {
 	if c != nil && err == nil {
-		steps := c.session.notedSteps()
+		steps := c.session.schemaChange().notedSteps()
 		*steps = append(slices.Clip((*steps)[:c.at]), c.step)
 	}
 	return err
 }
 
 // sumCopy returns the sum of the rows that ALTER TABLE has committed to its copy.
-func (s *Session) sumCopy(made *planner.Source) (*rowSum, error) {
+func (s schemaChange) sumCopy(made *planner.Source) (*rowSum, error) {
 	sum, err := s.scanSum(s.server.replica.closing, made)
 	return sum, errors.Join(err, s.txn.Commit())
 }

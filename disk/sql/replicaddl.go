@@ -16,28 +16,24 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/parser"
-	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/recorder"
 )
 
 // These hooks make DDL give the same table on all replicas.
 
-func isMemoryTable(t *disk.Table) bool {
-	engine := partitions.Engine(t)
-	return sameName(engine, "MEMORY") || sameName(engine, "HEAP")
-}
+func isMemoryTable(t *disk.Table) bool { return t.RowEngine() == disk.Memory }
 
 // isReplicatedTable reports whether all replicas have a table's rows. MyISAM is for the system tables.
 func isReplicatedTable(source *planner.Source) bool {
-	engine := partitions.Engine(source.Table)
-	return (sameName(engine, "InnoDB") || sameName(engine, "MyISAM")) && !recorder.IsLogTable(source.Schema, source.Name)
+	engine := source.Table.RowEngine()
+	return (engine == disk.InnoDB || engine == disk.MyISAM) && !recorder.IsLogTable(source.Schema, source.Name)
 }
 
 // checkReplicatedRows refuses to store rows that only the leader would have. The mysql database may have CSV tables for
 // the query logs, and RENAME can take those anywhere.
 func checkReplicatedRows(source *planner.Source) error {
-	if engine := partitions.Engine(source.Table); sameName(engine, "CSV") && !recorder.IsLogTable(source.Schema, source.Name) {
+	if source.Table.RowEngine() == disk.CSV && !recorder.IsLogTable(source.Schema, source.Name) {
 		return errno.New(errno.NotSupportedYet, "changing the rows of a CSV table in a cluster")
 	}
 	return nil
@@ -47,23 +43,23 @@ func checkReplicatedRows(source *planner.Source) error {
 var catalogTables = []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "proc", "event", "plugin"}
 
 // replicaEngine returns the engine that a permanent table gets in a cluster if a statement asks for one.
-func (s *Session) replicaEngine(engine, schema, table string) (string, error) {
-	switch known := ddl.CanonicalEngineName(engine); {
-	case known != "" && known != "MyISAM" && schema == mysqlSchema && slices.Contains(catalogTables, table):
-		s.warn("Warning", errno.New(errno.WarnUsingOtherHandler, "MyISAM", table))
-		return "MyISAM", nil
-	case known == "" || known == "InnoDB" || known == "MEMORY" || schema == mysqlSchema && (known == "MyISAM" || known == "CSV"):
+func (s schemaChange) replicaEngine(engine, schema, table string) (string, error) {
+	switch known := disk.EngineNamed(ddl.CanonicalEngineName(engine)); {
+	case known != disk.OtherEngine && known != disk.MyISAM && schema == mysqlSchema && slices.Contains(catalogTables, table):
+		s.warn("Warning", errno.New(errno.WarnUsingOtherHandler, disk.MyISAM.String(), table))
+		return disk.MyISAM.String(), nil
+	case known == disk.OtherEngine || known == disk.InnoDB || known == disk.Memory || schema == mysqlSchema && (known == disk.MyISAM || known == disk.CSV):
 		return engine, nil
-	case known == "MRG_MYISAM":
+	case known == disk.Merge:
 		return "", errno.New(errno.NotSupportedYet, "MERGE tables in a cluster")
 	}
-	s.warn("Warning", errno.New(errno.WarnUsingOtherHandler, "InnoDB", table))
-	return "InnoDB", nil
+	s.warn("Warning", errno.New(errno.WarnUsingOtherHandler, disk.InnoDB.String(), table))
+	return disk.InnoDB.String(), nil
 }
 
 // withReplicatedEngine runs DDL with InnoDB instead of the engines that are not replicated, both in the statement
 // and as the default.
-func (s *Session) withReplicatedEngine(statement ast.Statement, run func(ast.Statement) error) (err error) {
+func (s schemaChange) withReplicatedEngine(statement ast.Statement, run func(ast.Statement) error) (err error) {
 	var options *ast.TableOptions
 	var table *ast.TableName
 	switch q := statement.(type) {
@@ -95,7 +91,7 @@ func (s *Session) withReplicatedEngine(statement ast.Statement, run func(ast.Sta
 }
 
 // replicaLike is withReplicatedEngine for the definition that CREATE TABLE … LIKE has copied.
-func (s *Session) replicaLike(t *disk.Table, temporary bool) (err error) {
+func (s schemaChange) replicaLike(t *disk.Table, temporary bool) (err error) {
 	if s.server.replica != nil && !temporary {
 		t.Engine, err = s.replicaEngine(t.Engine, t.Schema, t.Name)
 	}
@@ -235,7 +231,7 @@ func (r *Replica) strayFiles(schema string) (paths []string) {
 func cascadesLock(t *disk.Table) string { return "cascades to " + t.Path }
 
 // holdCascades is called before ALTER TABLE replaces a definition, when no transaction has cascaded to the table.
-func (s *Session) holdCascades(t *disk.Table) error {
+func (s schemaChange) holdCascades(t *disk.Table) error {
 	if s.notedSteps() == nil {
 		return nil
 	}
@@ -283,7 +279,7 @@ func (s *Server) parentsOf(schema, name string) (parents []*ast.TableName) {
 }
 
 // pinAlter gives ALTER TABLE the leader's time, and all that decides how it numbers rows. details may be nil.
-func (s *Session) pinAlter(details *disk.Details) {
+func (s schemaChange) pinAlter(details *disk.Details) {
 	switch f := s.client.replicator; {
 	case s.replica != nil:
 		note := &s.replica.note
@@ -300,7 +296,7 @@ func (s *Session) pinAlter(details *disk.Details) {
 
 // replicaCopyOrder returns the order in which ALTER TABLE must copy rows. Replicas store the rows of a table without a
 // key in different orders, so that they would number them differently, or keep different ones of several duplicates.
-func (s *Session) replicaCopyOrder(source *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, ignore bool) ([]ast.OrderItem, error) {
+func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, ignore bool) ([]ast.OrderItem, error) {
 	if s.server.replica == nil || s.isTemporary(source.Schema, source.Name) {
 		return ordered, nil
 	}
@@ -308,7 +304,7 @@ func (s *Session) replicaCopyOrder(source *planner.Source, d *ddl.Builder, order
 		return nil, errno.New(errno.NotSupportedYet, "converting a table whose rows only the leader has; use CREATE TABLE ... SELECT")
 	}
 	numbers := slices.ContainsFunc(d.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
-	if !numbers && !ignore || sameName(partitions.Engine(source.Table), "InnoDB") && ddl.HasNotNullUniqueKey(source.Table) {
+	if !numbers && !ignore || source.Table.RowEngine() == disk.InnoDB && ddl.HasNotNullUniqueKey(source.Table) {
 		return ordered, nil
 	}
 	var byValue, byBytes []string // values that a collation takes as equal still differ

@@ -189,7 +189,7 @@ func (p *preparation) copyRows(f *follower, old *planner.Source) error {
 	}
 	f.txn.Commit() // undoing the rows would take as long as copying them; if it fails, Abort does
 	f.txn.Abort()
-	return errors.Join(err, f.dropTable(old.Schema, p.work.Create.Name))
+	return errors.Join(err, f.schemaChange().dropTable(old.Schema, p.work.Create.Name))
 }
 
 func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err error) {
@@ -200,11 +200,11 @@ func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err err
 		return errOtherDefinition
 	}
 	p.user.Store(f.Session)
-	if p.build = f.beginIndexBuild(f.replica.dir, source, p.table, func() <-chan struct{} { return p.user.Load().evalSession.Killed }); p.build == nil {
+	if p.build = f.schemaChange().beginIndexBuild(f.replica.dir, source, p.table, func() <-chan struct{} { return p.user.Load().evalSession.Killed }); p.build == nil {
 		return errOtherDefinition
 	}
 	taken := false
-	if err = f.runIndexBuild(source, p.build); err == nil {
+	if err = f.schemaChange().runIndexBuild(source, p.build); err == nil {
 		taken, err = p.hold(f, p.build.CatchUp)
 	}
 	if taken {

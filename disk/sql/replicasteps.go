@@ -84,7 +84,7 @@ type copyColumn struct {
 }
 
 // notedSteps returns the steps of the running statement, or nil unless the session defines something as a leader.
-func (s *Session) notedSteps() *[]definitionStep {
+func (s schemaChange) notedSteps() *[]definitionStep {
 	if s.replica == nil || s.binlog == nil || s.binlog.ddl == nil {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (s *Session) notedSteps() *[]definitionStep {
 }
 
 // noteStep notes a change unless it has failed with err, which it returns.
-func (s *Session) noteStep(step definitionStep, err error) error {
+func (s schemaChange) noteStep(step definitionStep, err error) error {
 	if steps := s.notedSteps(); steps != nil && err == nil {
 		*steps = append(*steps, step)
 	}
@@ -100,7 +100,7 @@ func (s *Session) noteStep(step definitionStep, err error) error {
 }
 
 // noteDefinition is noteStep for a table's new definition. details may be nil.
-func (s *Session) noteDefinition(action string, t *disk.Table, details *disk.Details, err error) error {
+func (s schemaChange) noteDefinition(action string, t *disk.Table, details *disk.Details, err error) error {
 	if s.notedSteps() == nil || err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func definitionOf(action string, t *disk.Table, details *disk.Details) (step def
 }
 
 // noteCopy is called when ALTER TABLE has created the table into which it copies the rows.
-func (s *Session) noteCopy(old, made *planner.Source, origin []int, ordered []ast.OrderItem, lost []int, ignore bool) *notedCopy {
+func (s schemaChange) noteCopy(old, made *planner.Source, origin []int, ordered []ast.OrderItem, lost []int, ignore bool) *notedCopy {
 	steps := s.notedSteps()
 	if steps == nil || s.isTemporary(old.Schema, old.Name) {
 		return nil
@@ -131,23 +131,23 @@ func (s *Session) noteCopy(old, made *planner.Source, origin []int, ordered []as
 			c.Order = append(c.Order, copyColumn{column.Name, o.Descending})
 		}
 	}
-	noted := &notedCopy{session: s, made: made, at: len(*steps), step: definitionStep{Action: stepCopy, Schema: old.Schema, Name: old.Name, ToName: made.Name, Copy: c}}
+	noted := &notedCopy{session: s.Session, made: made, at: len(*steps), step: definitionStep{Action: stepCopy, Schema: old.Schema, Name: old.Name, ToName: made.Name, Copy: c}}
 	noted.share(old)
 	return noted
 }
 
 // putView creates or replaces a view whose name is locked.
-func (s *Session) putView(schema, name string, v *frm.View) error {
+func (s schemaChange) putView(schema, name string, v *frm.View) error {
 	return s.noteStep(definitionStep{Action: stepPutView, Schema: schema, Name: name, File: frm.AppendView(nil, v)}, s.server.tables.PutView(schema, name, v))
 }
 
 // dropView removes a view whose name is locked.
-func (s *Session) dropView(schema, name string) error {
+func (s schemaChange) dropView(schema, name string) error {
 	return s.noteStep(definitionStep{Action: stepDropView, Schema: schema, Name: name}, s.server.tables.DropView(schema, name))
 }
 
 // putSchema creates a locked database, or changes its collation.
-func (s *Session) putSchema(name string, id uint16) error {
+func (s schemaChange) putSchema(name string, id uint16) error {
 	err := s.server.tables.Dir.CreateSchema(name, id)
 	if dir, ok := s.server.tables.Dir.(*datadir.Dir); ok && err == nil && (!dir.IsReplica() || s.isClusterUpgraded()) {
 		dir.RequireSchemaFile(name)
@@ -157,7 +157,7 @@ func (s *Session) putSchema(name string, id uint16) error {
 
 // isClusterUpgraded reports whether no node can run 1.0.0-rc1, which cannot drop a database that has files unknown to it.
 func (s *Session) isClusterUpgraded() bool {
-	return s.replica != nil && (s.replica.log.HasResults() || s.notedSteps() != nil && s.replica.log.SendsResults())
+	return s.replica != nil && (s.replica.log.HasResults() || s.schemaChange().notedSteps() != nil && s.replica.log.SendsResults())
 }
 
 // applySteps makes the changes of one statement. Dropping what is gone succeeds, because a crash may have interrupted them.
@@ -219,9 +219,9 @@ func (f *follower) applyStep(step *definitionStep) error {
 	schema, name := step.Schema, step.Name
 	switch step.Action {
 	case stepPutSchema:
-		return f.putSchema(schema, step.Collation)
+		return f.schemaChange().putSchema(schema, step.Collation)
 	case stepDropPrograms:
-		return f.locks.changeCatalog(programsLock, func() error { return f.dropPrograms(schema) })
+		return f.locks.changeCatalog(programsLock, func() error { return f.schemaChange().dropPrograms(schema) })
 	case stepDropSchema:
 		return f.dropEmptiedSchema(schema)
 	case stepCreate:
@@ -230,18 +230,18 @@ func (f *follower) applyStep(step *definitionStep) error {
 		}
 		return f.createStored(step)
 	case stepDrop:
-		return ignoreMissing(f.dropTable(schema, name))
+		return ignoreMissing(f.schemaChange().dropTable(schema, name))
 	case stepPutView:
 		v, err := frm.ParseView(step.File)
 		if err != nil {
 			return err
 		}
-		return f.putView(schema, name, v)
+		return f.schemaChange().putView(schema, name, v)
 	case stepDropView:
 		if _, err := f.server.tables.ResolveName(schema, name); err != nil {
 			return ignoreMissing(err)
 		}
-		return f.dropView(schema, name)
+		return f.schemaChange().dropView(schema, name)
 	case stepRedefine:
 		return f.redefineStored(step)
 	case stepPartitions:
@@ -313,7 +313,7 @@ func (step *definitionStep) details() *disk.Details {
 func (f *follower) createStored(step *definitionStep) error {
 	t, err := step.table()
 	if err == nil && disk.IsAlterCopy(step.Name) { // an earlier attempt may have left it
-		err = ignoreMissing(f.dropTable(step.Schema, step.Name))
+		err = ignoreMissing(f.schemaChange().dropTable(step.Schema, step.Name))
 	}
 	if err != nil {
 		return err
@@ -322,24 +322,24 @@ func (f *follower) createStored(step *definitionStep) error {
 }
 
 func (f *follower) changeStored(step *definitionStep) error {
-	source, err := f.lockForDrop(step.Schema, step.Name)
+	source, err := f.schemaChange().lockForDrop(step.Schema, step.Name)
 	switch {
 	case err != nil:
 		return err
 	case source.View != nil:
 		return errno.New(errno.WrongObject, step.Schema, step.Name, "BASE TABLE")
 	case step.Action == stepRename:
-		return f.renameFiles(source, step.ToSchema, step.ToName)
+		return f.schemaChange().renameFiles(source, step.ToSchema, step.ToName)
 	case step.Action == stepTruncate:
-		return f.truncateFiles(source)
+		return f.schemaChange().truncateFiles(source)
 	case len(step.File) == 0:
-		return f.setTriggers(source, nil)
+		return f.schemaChange().setTriggers(source, nil)
 	}
 	triggers, err := frm.ParseTriggers(step.File)
 	if err != nil {
 		return err
 	}
-	return f.setTriggers(source, triggers)
+	return f.schemaChange().setTriggers(source, triggers)
 }
 
 func (f *follower) redefineStored(step *definitionStep) error {
@@ -354,12 +354,12 @@ func (f *follower) redefineStored(step *definitionStep) error {
 	if p := f.prepared; p != nil {
 		f.prepared = nil
 		defer p.build.Close() // if it cannot free the pages, the next start does
-		return f.finishInPlace(f.replica.dir, source, p.table, p.build, nil)
+		return f.schemaChange().finishInPlace(f.replica.dir, source, p.table, p.build, nil)
 	}
 	if source.View != nil || !f.replica.dir.CanAlterInPlace(source.Rows, now) {
 		return errOtherDefinition
 	}
-	return f.alterInPlace(f.replica.dir, source, now)
+	return runAlter(&inPlaceAlter{session: f.schemaChange(), dir: f.replica.dir, source: source, now: now})
 }
 
 func (f *follower) copyStored(step *definitionStep) error {
@@ -382,9 +382,9 @@ func (f *follower) copyStored(step *definitionStep) error {
 	}
 	if f.prepared = nil; err != nil {
 		f.txn.Abort()
-		return errors.Join(err, f.dropUnfinishedTable(made, false))
+		return errors.Join(err, f.schemaChange().dropUnfinishedTable(made, false))
 	}
-	return f.replaceTable(old, made, old.Name, false, nil)
+	return f.schemaChange().replaceTable(old, made, old.Name, false, nil)
 }
 
 // copyAsLeader copies the rows of a table with the settings of the leader's session, and returns their sum. That is nil
@@ -410,12 +410,12 @@ func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum
 		ordered = append(ordered, ast.OrderItem{Expr: &ast.Column{Name: o.Name}, Descending: o.Descending})
 	}
 	d := &ddl.Builder{Table: *made.Table, Origin: c.Origin}
-	if ordered, err = f.replicaCopyOrder(old, d, ordered, c.Ignore); err == nil {
-		_, err = f.copyRows(old, made, d, ordered, c.LostPartitions, c.Ignore)
+	if ordered, err = f.schemaChange().replicaCopyOrder(old, d, ordered, c.Ignore); err == nil {
+		_, err = f.schemaChange().copyRows(old, made, d, ordered, c.LostPartitions, c.Ignore)
 	}
 	if err != nil {
 		return nil, err
 	}
 	f.reportAltered()
-	return f.sumCopy(made)
+	return f.schemaChange().sumCopy(made)
 }

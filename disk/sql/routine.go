@@ -35,7 +35,7 @@ func (s *Session) compileRoutine(r *programs.Routine) (*programs.Program, error)
 	return r.Program(func() *eval.Session { return s.server.programSession(r.Mode, r.Client, r.Connection) })
 }
 
-func (s *Session) createRoutine(q *ast.CreateRoutine) error {
+func (s schemaChange) createRoutine(q *ast.CreateRoutine) error {
 	schema := s.resolveSchema(q.Schema)
 	if schema == "" {
 		return errno.New(errno.NoDbError)
@@ -63,7 +63,7 @@ func (s *Session) createRoutine(q *ast.CreateRoutine) error {
 	if !s.grantsAutomatically() {
 		return nil
 	}
-	return s.changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
+	return s.accountChange().changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
 		if s.client.replicator != nil {
 			return grantToDefiner(a, *by, made)
 		}
@@ -73,7 +73,7 @@ func (s *Session) createRoutine(q *ast.CreateRoutine) error {
 
 // defineRoutine returns the definition that CREATE stores. Its strings default to the collation of the routine's own
 // database, which need not be the current one.
-func (s *Session) defineRoutine(q *ast.CreateRoutine) (_ *programs.Routine, err error) {
+func (s schemaChange) defineRoutine(q *ast.CreateRoutine) (_ *programs.Routine, err error) {
 	schema, attributes, returns := s.resolveSchema(q.Schema), s.newProgramAttributes(), ""
 	if attributes.SchemaCollation, err = s.server.schemaCollation(schema, s.serverCollation()); err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (s *Session) defineRoutine(q *ast.CreateRoutine) (_ *programs.Routine, err 
 	return programs.DefineRoutine(q, schema, returns, attributes), nil
 }
 
-func (s *Session) dropRoutine(q *ast.DropRoutine) error {
+func (s schemaChange) dropRoutine(q *ast.DropRoutine) error {
 	schema := s.resolveSchema(q.Schema)
 	r := s.server.routines.Get(schema, q.Name, q.Function)
 	if r == nil {
@@ -97,14 +97,14 @@ func (s *Session) dropRoutine(q *ast.DropRoutine) error {
 	if !s.grantsAutomatically() {
 		return nil
 	}
-	return s.changeGrantTables(func(a *accounts.Accounts, _ *accounts.Grantor) ([]accounts.Change, error) {
+	return s.accountChange().changeGrantTables(func(a *accounts.Accounts, _ *accounts.Grantor) ([]accounts.Change, error) {
 		return a.RevokeOnRoutine(r.Schema, r.Name, r.Function), nil
 	})
 }
 
 // newProgramAttributes returns the definer and settings to store with a program that the session creates. The caller
 // adds the collation of its database.
-func (s *Session) newProgramAttributes() programs.Attributes {
+func (s schemaChange) newProgramAttributes() programs.Attributes {
 	now := s.evalSession.Now.Local()
 	return programs.Attributes{
 		Definer: s.client.AccountUser + "@" + s.client.AccountHost, Mode: s.variables.Mode, Client: s.variables.Client, Connection: s.variables.Connection,
@@ -113,7 +113,7 @@ func (s *Session) newProgramAttributes() programs.Attributes {
 }
 
 // dropPrograms drops the routines and events of a database that is being dropped.
-func (s *Session) dropPrograms(schema string) (err error) {
+func (s schemaChange) dropPrograms(schema string) (err error) {
 	for _, d := range s.server.events.List() {
 		if d.Schema == schema {
 			err = errors.Join(err, s.server.events.DropEvent(s.server, d))
@@ -128,7 +128,7 @@ func (s *Session) dropPrograms(schema string) (err error) {
 	return err
 }
 
-func (s *Session) alterRoutine(q *ast.AlterRoutine) error {
+func (s schemaChange) alterRoutine(q *ast.AlterRoutine) error {
 	r, err := s.findRoutine(ast.CallProcedure{Schema: q.Schema, Name: q.Name}, q.Function)
 	if err != nil {
 		return err
@@ -142,7 +142,7 @@ func (s *Session) alterRoutine(q *ast.AlterRoutine) error {
 }
 
 // showCreateRoutine executes SHOW CREATE PROCEDURE and SHOW CREATE FUNCTION.
-func (s *Session) showCreateRoutine(q *ast.Show, function bool, out Output) error {
+func (s showStatement) showCreateRoutine(q *ast.Show, function bool, out Output) error {
 	r, err := s.findRoutine(ast.CallProcedure{Schema: q.Schema, Name: q.Name}, function)
 	if err != nil {
 		return errno.New(errno.SpDoesNotExist, programs.KindOf(function), q.Name)

@@ -100,7 +100,7 @@ func (t *tempStorage) close() {
 }
 
 // createTempTable gives the session an empty temporary table, in place of any with the same name.
-func (s *Session) createTempTable(t *disk.Table, autoIncrement uint64) (*planner.Source, error) {
+func (s schemaChange) createTempTable(t *disk.Table, autoIncrement uint64) (*planner.Source, error) {
 	rows, err := s.server.tempStorage.create(t, autoIncrement, s.evalSession.TempDir)
 	if err != nil {
 		return nil, err

@@ -117,7 +117,7 @@ func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, paramet
 // selectInto executes SELECT … INTO. Variables accept at most one row.
 func (s *Session) selectInto(into *ast.Into, plan *planner.Query, p *planner.Planner, parameters []values.Value, out Output) error {
 	if len(into.Variables) == 0 {
-		return s.selectIntoFile(into, plan, s.newEvalContext(p, parameters), out)
+		return s.fileTransfer().selectIntoFile(into, plan, s.newEvalContext(p, parameters), out)
 	}
 	if len(into.Variables) != len(plan.Columns) {
 		return errno.New(errno.WrongNumberOfColumnsInSelect)

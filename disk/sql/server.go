@@ -161,8 +161,8 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 		Random:       cipher.NewConnectionRandom(),
 		User:         c.User + "@" + c.Host, Account: c.AccountUser + "@" + c.AccountHost, Version: s.variables.Version(),
 		Variables: map[string]values.Value{}, VariableTypes: map[string]values.Type{}, Warn: session.warn,
-		UserLocks: &s.userLocks, LoadFile: session.loadFile, TempDir: s.variables.Text("tmpdir"),
-		OnWait: session.setWaitState, MasterWait: session.waitForMaster,
+		UserLocks: &s.userLocks, LoadFile: session.fileTransfer().loadFile, TempDir: s.variables.Text("tmpdir"),
+		OnWait: session.setWaitState, MasterWait: session.slaveCommands().waitForMaster,
 		Fulltext: s.options.Fulltext, FoldNames: s.options.FoldNames, SysdateIsNow: s.options.SysdateIsNow,
 		BooleanSyntax: func() string { return s.variables.Text("ft_boolean_syntax") },
 	}

@@ -233,13 +233,7 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 			s.profiles.End(s.variables.ProfilingHistorySize, s.variables.Profiling)
 		}()
 	}
-	if s.binlog != nil {
-		out = s.binlog.beginCommand(text, out)
-	}
-	if s.replica != nil {
-		err = s.replica.begin(statement)
-	}
-	if err == nil {
+	if out, err = s.beginStatement(statement, text, out); err == nil {
 		err = s.checkResourceLimits(statement)
 	}
 	s.profiles.EndStage("starting")
@@ -269,10 +263,7 @@ func (s *Session) runAsStatement(text []byte, do func() error) (err error) {
 	s.resetStatement(text)
 	defer s.stmt.publishCounters(s.counters)
 	defer s.setProcessInfo(nil)
-	if s.replica != nil {
-		err = s.replica.begin(nil)
-	}
-	if err == nil {
+	if _, err = s.beginStatement(nil, text, nil); err == nil {
 		err = do()
 	}
 	err = s.endStatement(err)
@@ -283,6 +274,18 @@ func (s *Session) runAsStatement(text []byte, do func() error) (err error) {
 func (s *Session) releaseStatementLocks() {
 	s.releaseTransactionMDL()
 	s.locks.releaseStatement()
+}
+
+// beginStatement prepares the logging and replication of a statement, and returns the Output that it must use. Work
+// that no client sent has no statement and no Output.
+func (s *Session) beginStatement(statement ast.Statement, text []byte, out Output) (Output, error) {
+	if s.binlog != nil && statement != nil {
+		out = s.binlog.beginCommand(text, out)
+	}
+	if s.replica != nil {
+		return out, s.replica.begin(statement)
+	}
+	return out, nil
 }
 
 // endStatement releases the locks of a statement that has ended with err, and completes its logging and replication.

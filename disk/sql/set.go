@@ -91,7 +91,7 @@ func (s *Session) systemVariable(v *ast.SystemVariable) (eval.Expression, error)
 
 // execSet executes SET. It evaluates and checks all assignments before it makes the first, so an error leaves the
 // variables unchanged, and every expression sees the old values.
-func (s *Session) execSet(q *ast.SetStatement, parameters []values.Value) error {
+func (s setStatement) execSet(q *ast.SetStatement, parameters []values.Value) error {
 	if !s.calls.inSubStatement() && s.txn.Active() && slices.ContainsFunc(q.Items, setsTransaction) {
 		if err := s.txn.EndNonTransactional(); err != nil {
 			return err
@@ -144,7 +144,7 @@ type checkedAssignment struct {
 }
 
 // checkAssignment evaluates an assignment and checks that it can be made.
-func (s *Session) checkAssignment(a *ast.Assignment, parameters []values.Value) (c checkedAssignment, err error) {
+func (s setStatement) checkAssignment(a *ast.Assignment, parameters []values.Value) (c checkedAssignment, err error) {
 	switch a.Kind {
 	case ast.AssignUser:
 		c.value, c.typ, err = s.evalExpr(a.Value, parameters)
@@ -174,7 +174,7 @@ func (s *Session) checkAssignment(a *ast.Assignment, parameters []values.Value) 
 }
 
 // systemValue computes the value for a system variable. It returns nil for DEFAULT.
-func (s *Session) systemValue(e ast.Expr, parameters []values.Value) (*values.Value, error) {
+func (s setStatement) systemValue(e ast.Expr, parameters []values.Value) (*values.Value, error) {
 	if e == nil {
 		return nil, nil
 	}
@@ -191,7 +191,7 @@ func (s *Session) systemValue(e ast.Expr, parameters []values.Value) (*values.Va
 }
 
 // checkVariable checks a system variable's new value, and that the session's state permits the change.
-func (s *Session) checkVariable(a *ast.Assignment, v *values.Value) (variables.Change, error) {
+func (s setStatement) checkVariable(a *ast.Assignment, v *values.Value) (variables.Change, error) {
 	c, warnings, err := s.variables.Check(a.Group, a.Name, a.Scope, v)
 	for _, warning := range warnings {
 		s.warn("Warning", warning)
@@ -209,7 +209,7 @@ func (s *Session) checkVariable(a *ast.Assignment, v *values.Value) (variables.C
 	case s.replica != nil:
 		err = checkReplicaVariable(name, v)
 	}
-	return c, cmp.Or(err, s.checkSlaveVariable(c.Name(), a.Scope), s.checkLoggingVariable(&c, a.Scope))
+	return c, cmp.Or(err, s.slaveCommands().checkSlaveVariable(c.Name(), a.Scope), s.checkLoggingVariable(&c, a.Scope))
 }
 
 // isForNextTransaction reports whether an assignment means SET TRANSACTION, as @@tx_isolation and @@tx_read_only
@@ -219,7 +219,7 @@ func isForNextTransaction(a *ast.Assignment, c *variables.Change) bool {
 }
 
 // assign makes an assignment that checkAssignment has accepted.
-func (s *Session) assign(a *ast.Assignment, c *checkedAssignment) error {
+func (s setStatement) assign(a *ast.Assignment, c *checkedAssignment) error {
 	switch a.Kind {
 	case ast.AssignUser:
 		s.setUserVariable(a.Name, &c.value, c.typ)
@@ -241,7 +241,7 @@ func (s *Session) assign(a *ast.Assignment, c *checkedAssignment) error {
 }
 
 // setTransaction executes SET TRANSACTION.
-func (s *Session) setTransaction(a *ast.Assignment) error {
+func (s setStatement) setTransaction(a *ast.Assignment) error {
 	if a.Access != ast.AccessUnchanged {
 		if err := s.setCharacteristic("tx_read_only", a.Scope, values.OfBool(a.Access == ast.ReadOnly)); err != nil {
 			return err
@@ -254,7 +254,7 @@ func (s *Session) setTransaction(a *ast.Assignment) error {
 }
 
 // setCharacteristic sets tx_isolation or tx_read_only; without a scope, for the next transaction only.
-func (s *Session) setCharacteristic(name string, scope ast.Scope, v values.Value) error {
+func (s setStatement) setCharacteristic(name string, scope ast.Scope, v values.Value) error {
 	c, _, err := s.variables.Check("", name, scope, &v)
 	switch {
 	case err != nil:
@@ -269,7 +269,7 @@ func (s *Session) setCharacteristic(name string, scope ast.Scope, v values.Value
 var isolationLevels = [...]disk.Isolation{disk.ReadUncommitted, disk.ReadCommitted, disk.RepeatableRead, disk.Serializable}
 
 // setNextTransaction applies a change of tx_isolation or tx_read_only to the next transaction only.
-func (s *Session) setNextTransaction(c *variables.Change) error {
+func (s setStatement) setNextTransaction(c *variables.Change) error {
 	switch {
 	case c.Name() == "tx_isolation":
 		return s.txn.SetNextIsolation(isolationLevels[c.Number()])
@@ -280,7 +280,7 @@ func (s *Session) setNextTransaction(c *variables.Change) error {
 }
 
 // applyVariable sets a system variable and applies its side effects, such as the commit when autocommit is enabled.
-func (s *Session) applyVariable(c *variables.Change, scope ast.Scope, toDefault bool) (err error) {
+func (s setStatement) applyVariable(c *variables.Change, scope ast.Scope, toDefault bool) (err error) {
 	name, isGlobal := c.Name(), scope == ast.ScopeGlobal
 	switch {
 	case name == "read_only" && c.Number() != 0:
@@ -294,7 +294,7 @@ func (s *Session) applyVariable(c *variables.Change, scope ast.Scope, toDefault 
 	}
 	before := s.variables.Autocommit
 	s.variables.Apply(c)
-	s.applySlaveVariable(name, scope)
+	s.slaveCommands().applySlaveVariable(name, scope)
 	if s.route != nil && isGlobal && !c.IsOfNamedKeyCache() {
 		s.route.noteGlobal(name, toDefault)
 	}

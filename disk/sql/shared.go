@@ -148,7 +148,7 @@ func (s *Server) copiesGrants() bool {
 }
 
 // checkOwnAccounts refuses a statement on accounts that has reached another shard than home, as an event's can.
-func (s *Session) checkOwnAccounts() error {
+func (s accountChange) checkOwnAccounts() error {
 	if s.server.copiesGrants() {
 		return errno.New(errno.NotSupportedYet, "changing accounts from a spread database")
 	}
@@ -157,7 +157,7 @@ func (s *Session) checkOwnAccounts() error {
 
 // forwardGrants has the home shard make the changes that CREATE or DROP of a routine causes in another shard. They
 // are made after the statement. A replica that repeats the statement has nothing to do.
-func (s *Session) forwardGrants(changes []accounts.Change) {
+func (s accountChange) forwardGrants(changes []accounts.Change) {
 	for i := range changes {
 		if r := s.client.replicator; r != nil && r.servesHome {
 			r.forwardedGrants = append(r.forwardedGrants, changes[i].SQL())
@@ -194,14 +194,14 @@ func (s *Server) Describe(o Object) (columns []string, exists bool) {
 		return nil, s.routines.Get(o.Database, o.Name, o.Function) != nil
 	}
 	s.withInternalSession(func(own *Session) error {
-		columns, exists = own.columnNames(o.Database, o.Name)
+		columns, exists = own.accountChange().columnNames(o.Database, o.Name)
 		return nil
 	})
 	return columns, exists
 }
 
 // describeElsewhere looks up an object if it belongs to another shard.
-func (s *Session) describeElsewhere(o Object) (columns []string, exists, elsewhere bool) {
+func (s showStatement) describeElsewhere(o Object) (columns []string, exists, elsewhere bool) {
 	server := s.server
 	if s.seesAllDatabases() || server.ownsDatabase(o.Database) || server.isVirtual(o.Database) {
 		return nil, false, false

@@ -19,8 +19,8 @@ import (
 )
 
 // execShow executes SHOW.
-func (s *Session) execShow(q *ast.Show, parameters []values.Value, out Output) error {
-	if handled, err := s.showMaster(q, parameters, out); handled {
+func (s showStatement) execShow(q *ast.Show, parameters []values.Value, out Output) error {
+	if handled, err := s.masterCommands().showMaster(q, parameters, out); handled {
 		return err
 	}
 	switch q.What {
@@ -45,9 +45,9 @@ func (s *Session) execShow(q *ast.Show, parameters []values.Value, out Output) e
 	case ast.ShowMasterLogs:
 		return errno.New(errno.NoBinaryLogging)
 	case ast.ShowRelaylogEvents:
-		return s.showRelayLogEvents(q, parameters, out)
+		return s.slaveCommands().showRelayLogEvents(q, parameters, out)
 	case ast.ShowSlaveStatus:
-		return s.showSlaveStatus(out)
+		return s.slaveCommands().showSlaveStatus(out)
 	case ast.ShowGrants:
 		return s.showGrants(q, out)
 	case ast.ShowProfiles:
@@ -69,12 +69,12 @@ func (s *Session) execShow(q *ast.Show, parameters []values.Value, out Output) e
 }
 
 // showFromInfoSchema answers a SHOW with a query on information_schema.
-func (s *Session) showFromInfoSchema(q *ast.Show, found infoschema.ShowQuery, parameters []values.Value, out Output) error {
+func (s showStatement) showFromInfoSchema(q *ast.Show, found infoschema.ShowQuery, parameters []values.Value, out Output) error {
 	return s.asQuery(q, found, func(query *ast.Query) error { return s.execSelect(query, parameters, out) })
 }
 
 // showColumns are those of a SHOW that is a query of information_schema; otherwise nil.
-func (s *Session) showColumns(q *ast.Show) (columns []Column, err error) {
+func (s showStatement) showColumns(q *ast.Show) (columns []Column, err error) {
 	found, ok := infoschema.LookupShow(q)
 	if !ok {
 		return nil, nil
@@ -90,7 +90,7 @@ func (s *Session) showColumns(q *ast.Show) (columns []Column, err error) {
 }
 
 // asQuery calls use with the query that a SHOW stands for.
-func (s *Session) asQuery(q *ast.Show, found infoschema.ShowQuery, use func(*ast.Query) error) error {
+func (s showStatement) asQuery(q *ast.Show, found infoschema.ShowQuery, use func(*ast.Query) error) error {
 	schema := s.resolveSchema(q.Schema)
 	if found.NeedsSchema() {
 		if schema == "" {
@@ -145,7 +145,7 @@ func (s *Session) sendRows(out Output, columns []Column, rows ...[]values.Value)
 
 func stringValue(t string) values.Value { return values.OfString([]byte(t)) }
 
-func (s *Session) showWarnings(q *ast.Show, parameters []values.Value, out Output) error {
+func (s showStatement) showWarnings(q *ast.Show, parameters []values.Value, out Output) error {
 	var rows [][]values.Value
 	for _, w := range s.stmt.warnings.Conditions {
 		if q.What == ast.ShowErrors && w.Level != "Error" {
@@ -167,7 +167,7 @@ func (s *Session) showWarnings(q *ast.Show, parameters []values.Value, out Outpu
 }
 
 // limitRows applies a LIMIT clause, which may be nil.
-func (s *Session) limitRows(rows [][]values.Value, limit *ast.Limit, parameters []values.Value) ([][]values.Value, error) {
+func (s showStatement) limitRows(rows [][]values.Value, limit *ast.Limit, parameters []values.Value) ([][]values.Value, error) {
 	if limit == nil {
 		return rows, nil
 	}
@@ -182,7 +182,7 @@ func (s *Session) limitRows(rows [][]values.Value, limit *ast.Limit, parameters 
 	return rows[:min(count.Uint(), uint64(len(rows)))], err
 }
 
-func (s *Session) showCreateTable(q *ast.Show, out Output) error {
+func (s showStatement) showCreateTable(q *ast.Show, out Output) error {
 	alias := q.Name
 	if q.What == ast.ShowCreateView && s.isTemporary(s.resolveSchema(q.Schema), q.Name) { // the table does not hide a view
 		alias = ""
@@ -219,14 +219,14 @@ func (s *Session) showCreateTable(q *ast.Show, out Output) error {
 // otherVendorModes are the modes that imitate other database systems, and so omit MySQL's own options.
 const otherVendorModes = eval.ModePostgreSQL | eval.ModeOracle | eval.ModeMSSQL | eval.ModeDB2 | eval.ModeMaxDB | eval.ModeAnsi
 
-func (s *Session) showCreateStyle() deparse.Style {
+func (s showStatement) showCreateStyle() deparse.Style {
 	is := func(modes eval.Mode) bool { return s.evalSession.Mode&modes != 0 }
 	return deparse.Style{DoubleQuotes: is(eval.ModeAnsiQuotes), NoTableOptions: is(otherVendorModes | eval.ModeNoTableOptions),
 		NoKeyOptions: is(otherVendorModes | eval.ModeNoKeyOptions), NoFieldOptions: is(eval.ModeNoFieldOptions), OmitQuotes: !s.variables.QuoteShowCreate,
 		MySQL40: is(eval.ModeMySQL323 | eval.ModeMySQL40), HeapName: is(eval.ModeMySQL323)}
 }
 
-func (s *Session) showCreateView(source *planner.Source, out Output) error {
+func (s showStatement) showCreateView(source *planner.Source, out Output) error {
 	v := source.View.Definition
 	created := frm.AppendCreateView(nil, v, source.Schema, source.Name)
 	if source.Schema == s.schema {
@@ -235,12 +235,12 @@ func (s *Session) showCreateView(source *planner.Source, out Output) error {
 	created = deparse.Restyle(created, deparse.Style{DoubleQuotes: s.showCreateStyle().DoubleQuotes})
 	columns := []Column{results.StringColumn("View", 64), results.StringColumn("Create View", 1024), results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32)}
 	if _, err := s.describeView(source); err != nil {
-		infoSchemaHost{s}.WarnInvalidView(source)
+		infoSchemaHost{s.Session}.WarnInvalidView(source)
 	}
 	return s.sendRows(out, columns, []values.Value{stringValue(source.Name), values.OfString(created), stringValue(v.ClientCharset), stringValue(v.ConnectionCollation)})
 }
 
-func (s *Session) showCreateSchema(q *ast.Show, out Output) error {
+func (s showStatement) showCreateSchema(q *ast.Show, out Output) error {
 	if q.Name == "" {
 		q.Name = q.Schema
 	}
@@ -271,7 +271,7 @@ func describeAsShow(q *ast.Describe) *ast.Show {
 }
 
 // showEngine executes SHOW ENGINE. Only InnoDB reports anything.
-func (s *Session) showEngine(q *ast.Show, out Output) error {
+func (s showStatement) showEngine(q *ast.Show, out Output) error {
 	columns := []Column{results.StringColumn("Type", 10), results.StringColumn("Name", 512), results.StringColumn("Status", 10)}
 	switch known := ddl.CanonicalEngineName(q.Name); {
 	case known == "" && !strings.EqualFold(q.Name, "all"):
@@ -279,14 +279,14 @@ func (s *Session) showEngine(q *ast.Show, out Output) error {
 	case q.What != ast.ShowEngineStatus || known != "" && known != "InnoDB":
 		return s.sendRows(out, columns)
 	}
-	state, err := infoSchemaHost{s}.InnoDB()
+	state, err := infoSchemaHost{s.Session}.InnoDB()
 	if err != nil {
 		return err
 	}
 	return s.sendRows(out, columns, []values.Value{stringValue("InnoDB"), stringValue(""), stringValue(state.Status())})
 }
 
-func (s *Session) showProfiles(out Output) error {
+func (s showStatement) showProfiles(out Output) error {
 	var rows [][]values.Value
 	for _, p := range s.profiles.List() {
 		rows = append(rows, []values.Value{values.OfInt(int64(p.ID)), values.OfDouble(p.Duration().Seconds()), stringValue(p.Text)})
@@ -295,7 +295,7 @@ func (s *Session) showProfiles(out Output) error {
 	return s.sendRows(out, []Column{results.IntegerColumn("Query_ID", 10), took, results.StringColumn("Query", 300)}, rows...)
 }
 
-func (s *Session) showPrivileges(out Output) error {
+func (s showStatement) showPrivileges(out Output) error {
 	var rows [][]values.Value
 	for _, p := range infoschema.Privileges() {
 		rows = append(rows, []values.Value{stringValue(p[0]), stringValue(p[1]), stringValue(p[2])})
@@ -303,7 +303,7 @@ func (s *Session) showPrivileges(out Output) error {
 	return s.sendRows(out, []Column{results.StringColumn("Privilege", 10), results.StringColumn("Context", 15), results.StringColumn("Comment", 100)}, rows...)
 }
 
-func (s *Session) showOpenTables(q *ast.Show, out Output) error {
+func (s showStatement) showOpenTables(q *ast.Show, out Output) error {
 	columns := []Column{results.StringColumn("Database", 64), results.StringColumn("Table", 64), results.IntegerColumn("In_use", 1), results.IntegerColumn("Name_locked", 4)}
 	where := q.Where
 	if q.Like != nil {

@@ -42,7 +42,7 @@ func (s *Server) OpenSlave(o slave.Options) *slave.Slave {
 }
 
 // execReplication executes CHANGE MASTER, START SLAVE and STOP SLAVE.
-func (s *Session) execReplication(q *ast.Replication) error {
+func (s slaveCommands) execReplication(q *ast.Replication) error {
 	if s.server.slave == nil || s.client.replicator != nil { // a slave thread would wait for itself
 		return errno.New(errno.BadSlave)
 	}
@@ -77,7 +77,7 @@ func (s *Session) execReplication(q *ast.Replication) error {
 }
 
 // resetSlave executes the parts of RESET that concern the slave.
-func (s *Session) resetSlave(q *ast.Reset) error {
+func (s slaveCommands) resetSlave(q *ast.Reset) error {
 	all := slices.Contains(q.What, ast.ResetSlaveAll)
 	if s.server.slave == nil || !all && !slices.Contains(q.What, ast.ResetSlave) {
 		return nil
@@ -89,7 +89,7 @@ func (s *Session) resetSlave(q *ast.Reset) error {
 }
 
 // flushRelayLog executes the parts of FLUSH that concern the slave.
-func (s *Session) flushRelayLog(q *ast.Flush) error {
+func (s slaveCommands) flushRelayLog(q *ast.Flush) error {
 	if s.server.slave == nil || !slices.Contains(q.What, ast.FlushLogs) && !slices.Contains(q.What, ast.FlushRelayLogs) {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (s *Session) flushRelayLog(q *ast.Flush) error {
 }
 
 // showSlaveStatus executes SHOW SLAVE STATUS.
-func (s *Session) showSlaveStatus(out Output) error {
+func (s slaveCommands) showSlaveStatus(out Output) error {
 	fields, configured := cmp.Or(s.server.slave, &slave.Slave{}).Status()
 	var columns []Column
 	var row []values.Value
@@ -121,15 +121,15 @@ func (s *Session) showSlaveStatus(out Output) error {
 }
 
 // showRelayLogEvents executes SHOW RELAYLOG EVENTS.
-func (s *Session) showRelayLogEvents(q *ast.Show, parameters []values.Value, out Output) error {
+func (s slaveCommands) showRelayLogEvents(q *ast.Show, parameters []values.Value, out Output) error {
 	if s.server.slave == nil || s.server.slave.RelayFiles() == nil {
 		return s.sendRows(out, logEventColumns())
 	}
-	return s.showLogEvents(s.server.slave.RelayFiles(), q, parameters, out)
+	return s.masterCommands().showLogEvents(s.server.slave.RelayFiles(), q, parameters, out)
 }
 
 // waitForMaster implements MASTER_POS_WAIT.
-func (s *Session) waitForMaster(file string, position, seconds int64) (events int64, ok bool) {
+func (s slaveCommands) waitForMaster(file string, position, seconds int64) (events int64, ok bool) {
 	if s.server.slave == nil || s.client.replicator != nil {
 		return 0, false
 	}
@@ -140,7 +140,7 @@ func (s *Session) waitForMaster(file string, position, seconds int64) (events in
 }
 
 // checkSlaveVariable refuses to set the skip counter under a running SQL thread.
-func (s *Session) checkSlaveVariable(name string, scope ast.Scope) error {
+func (s slaveCommands) checkSlaveVariable(name string, scope ast.Scope) error {
 	if s.server.slave != nil && scope == ast.ScopeGlobal && sameName(name, "sql_slave_skip_counter") && s.server.slave.Running().SQL {
 		return errno.New(errno.SlaveMustStop)
 	}
@@ -148,7 +148,7 @@ func (s *Session) checkSlaveVariable(name string, scope ast.Scope) error {
 }
 
 // applySlaveVariable passes a global variable that has just been set to the slave.
-func (s *Session) applySlaveVariable(name string, scope ast.Scope) {
+func (s slaveCommands) applySlaveVariable(name string, scope ast.Scope) {
 	switch global := s.server.variables; {
 	case s.server.slave == nil || scope != ast.ScopeGlobal:
 	case sameName(name, "sql_slave_skip_counter"):

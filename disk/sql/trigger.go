@@ -90,7 +90,7 @@ func (s dmlHost) Warn(level string, e *errno.Error) { s.warn(level, e) }
 // IsReferenced reports whether deleting a row of a table may delete other rows through foreign keys.
 func (s dmlHost) IsReferenced(source *planner.Source) bool {
 	d, ok := source.Rows.(disk.Describer)
-	if by, err := s.referencingKey(source, ""); by != nil || err != nil || !ok { // a temporary table has no foreign keys
+	if by, err := s.schemaChange().referencingKey(source, ""); by != nil || err != nil || !ok { // a temporary table has no foreign keys
 		return ok
 	}
 	details, err := d.Details()
@@ -122,7 +122,7 @@ func (s dmlHost) FireTriggers(w *dml.Writer, when, event string, old, changed []
 	return nil
 }
 
-func (s *Session) createTrigger(q *ast.CreateTrigger) error {
+func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 	schema := s.resolveSchema(q.Table.Schema)
 	source, err := s.lockExclusive(schema, q.Table.Name)
 	if err != nil {
@@ -176,7 +176,7 @@ func (s *Session) createTrigger(q *ast.CreateTrigger) error {
 	return s.setTriggers(source, append(all, stored))
 }
 
-func (s *Session) setTriggers(source *planner.Source, all []frm.Trigger) error {
+func (s schemaChange) setTriggers(source *planner.Source, all []frm.Trigger) error {
 	err := s.server.tables.Dir.SetTriggers(datadir.Name{Schema: source.Schema, Table: source.Name, Path: source.Table.Path}, all)
 	s.server.tables.Evict(source.Schema, source.Name)
 	step := definitionStep{Action: stepPutTriggers, Schema: source.Schema, Name: source.Name}
@@ -210,7 +210,7 @@ func (s *Session) findTrigger(schema, name string) (*trigger, *planner.Source, e
 	return nil, nil, nil
 }
 
-func (s *Session) dropTrigger(q *ast.DropTrigger) error {
+func (s schemaChange) dropTrigger(q *ast.DropTrigger) error {
 	found, source, err := s.findTrigger(s.resolveSchema(q.Schema), q.Name)
 	for locked := ""; found != nil && source.Name != locked; { // it may move to another table while this waits
 		locked = source.Name
@@ -246,7 +246,7 @@ func (s *Session) dropTrigger(q *ast.DropTrigger) error {
 }
 
 // showCreateTrigger executes SHOW CREATE TRIGGER.
-func (s *Session) showCreateTrigger(q *ast.Show, out Output) error {
+func (s showStatement) showCreateTrigger(q *ast.Show, out Output) error {
 	t, source, err := s.findTrigger(s.resolveSchema(q.Schema), q.Name)
 	if err != nil {
 		return err

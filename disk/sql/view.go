@@ -28,7 +28,7 @@ const (
 )
 
 // createView executes CREATE VIEW and ALTER VIEW. The view stores its query with all names fully qualified.
-func (s *Session) createView(q *ast.CreateView) error {
+func (s schemaChange) createView(q *ast.CreateView) error {
 	schema := s.resolveSchema(q.View.Schema)
 	if schema == "" {
 		return errno.New(errno.NoDbError)
@@ -94,7 +94,7 @@ func (s *Session) createView(q *ast.CreateView) error {
 }
 
 // checkViewTables refuses a definition, just planned, that reads a temporary table or the view itself.
-func (s *Session) checkViewTables(schema, name string) error {
+func (s schemaChange) checkViewTables(schema, name string) error {
 	for _, t := range s.plans.openedTables {
 		switch {
 		case s.tempTables[t.Schema+"."+t.Name] == t:
@@ -107,7 +107,7 @@ func (s *Session) checkViewTables(schema, name string) error {
 }
 
 // lockViewName locks the name of an existing or new view exclusively.
-func (s *Session) lockViewName(schema, name string) error {
+func (s schemaChange) lockViewName(schema, name string) error {
 	if err := s.locks.lockSchema(schema, mdl.SharedRead); err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (s *Session) lockViewName(schema, name string) error {
 }
 
 // buildViewDefinition returns the contents of a view's .frm file.
-func (s *Session) buildViewDefinition(q *ast.CreateView, readsJSON bool) *frm.View {
+func (s schemaChange) buildViewDefinition(q *ast.CreateView, readsJSON bool) *frm.View {
 	client, _ := collation.Lookup(s.variables.Client)
 	connection, _ := collation.Lookup(s.variables.Connection)
 	text := string(deparse.AppendQuery(nil, q.Query, &deparse.Options{Charset: connection.Charset, ReadsJSON: readsJSON}))
@@ -146,7 +146,7 @@ func (s *Session) buildViewDefinition(q *ast.CreateView, readsJSON bool) *frm.Vi
 
 // supportsCheckOption reports whether a view may have WITH CHECK OPTION: its FROM has no outer join and nothing that
 // is not updatable.
-func (s *Session) supportsCheckOption(from ast.TableRef) bool {
+func (s schemaChange) supportsCheckOption(from ast.TableRef) bool {
 	switch t := from.(type) {
 	case *ast.Join:
 		return !t.Outer && s.supportsCheckOption(t.Left) && s.supportsCheckOption(t.Right)
@@ -158,7 +158,7 @@ func (s *Session) supportsCheckOption(from ast.TableRef) bool {
 }
 
 // dropViews executes DROP VIEW.
-func (s *Session) dropViews(q *ast.DropView) error {
+func (s schemaChange) dropViews(q *ast.DropView) error {
 	missing := ""
 	var notView error // reported after the others are dropped
 	for _, n := range q.Views {
@@ -194,7 +194,7 @@ func (s *Session) dropViews(q *ast.DropView) error {
 }
 
 // renameView renames a view within its database.
-func (s *Session) renameView(source *planner.Source, schema, name string) error {
+func (s schemaChange) renameView(source *planner.Source, schema, name string) error {
 	if schema != source.Schema {
 		return errno.New(errno.ForbidSchemaChange, source.Schema, schema)
 	}

@@ -19,8 +19,9 @@
 //  7. No package is named util, common, helpers, types or manager.
 //  8. The top directory has only the entries in topLevel.
 //  9. Build tags name only platforms, race and !race.
-//  10. Functions that ARCHITECTURE.md names exist.
+//  10. Functions that ARCHITECTURE.md names exist, and it has at most 20,000 bytes.
 //  11. disk/sql makes no type assertion to an unnamed interface.
+//  12. sql.Session has at most 230 methods.
 //
 // Each rule is also tested on small in-memory trees, to show that it can fail. imports/ states
 // policy: do not change it merely to make a build pass.

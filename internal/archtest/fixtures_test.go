@@ -121,3 +121,10 @@ func TestUnnamedInterfacesAreFound(t *testing.T) {
 	text := "package a\nvar _, _ = x.(interface{ M() })\nvar _, _ = x.(named)\n"
 	wantFindings(t, fixture(t, "disk/sql/a/a.go", text, "slab/a.go", text).UnnamedInterfaces(), "disk/sql/a/a.go:2")
 }
+
+func TestMethodCountRefusesOneTooMany(t *testing.T) {
+	text := "package a\nfunc (*T) a() {}\nfunc (T) b() {}\nfunc (U) c() {}\n"
+	tree := fixture(t, "disk/a/a.go", text, "slab/a.go", text)
+	wantFindings(t, tree.MethodCount("disk/a", "T", 2))
+	wantFindings(t, tree.MethodCount("disk/a", "T", 1), "T has 2 methods")
+}

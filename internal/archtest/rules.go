@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/build/constraint"
 	"go/token"
+	"go/types"
 	"path"
 	"slices"
 	"strings"
@@ -216,6 +217,26 @@ func (t *Tree) UnnamedInterfaces() (findings []string) {
 			}
 			return true
 		})
+	}
+	return findings
+}
+
+// MethodCount reports a type of the package in dir that has more than limit methods.
+func (t *Tree) MethodCount(dir, name string, limit int) (findings []string) {
+	count := 0
+	for _, f := range t.files {
+		for _, declaration := range f.ast.Decls {
+			method, ok := declaration.(*ast.FuncDecl)
+			if !ok || method.Recv == nil || f.test || path.Dir(t.at(method)) != dir {
+				continue
+			}
+			if strings.TrimPrefix(types.ExprString(method.Recv.List[0].Type), "*") == name {
+				count++
+			}
+		}
+	}
+	if count > limit {
+		findings = append(findings, fmt.Sprintf("%s: %s has %d methods, more than %d; give a family of them its own type", dir, name, count, limit))
 	}
 	return findings
 }

@@ -64,6 +64,9 @@ func TestBuildTags(t *testing.T)     { report(t, loadRepository(t).BuildTags()) 
 
 func TestNames(t *testing.T) {
 	text, err := os.ReadFile("../../ARCHITECTURE.md")
+	if len(text) > 20_000 {
+		t.Errorf("ARCHITECTURE.md has %d bytes, more than 20,000; move details to a package comment", len(text))
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,3 +74,7 @@ func TestNames(t *testing.T) {
 }
 
 func TestUnnamedInterfaces(t *testing.T) { report(t, loadRepository(t).UnnamedInterfaces()) }
+
+func TestSessionStaysSmall(t *testing.T) {
+	report(t, loadRepository(t).MethodCount("disk/sql", "Session", 230))
+}

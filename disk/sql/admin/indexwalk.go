@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -90,7 +89,7 @@ func (w *indexWalk) scanFrom(row *disk.Row) *disk.Scan {
 // inStorageOrder is after for a table without a clustered key. Where IDs do not ascend, it counts the rows instead.
 func (w *indexWalk) inStorageOrder(last *disk.Row, each func(*disk.Row) error) error {
 	t, scan := w.source.Table, &disk.Scan{Index: -1, WithIDs: true}
-	ascending := len(t.Partitions) == 0 && slices.Contains([]string{"INNODB", "MYISAM", "MEMORY", "HEAP"}, strings.ToUpper(t.Engine))
+	ascending := slices.Contains([]disk.EngineKind{disk.InnoDB, disk.MyISAM, disk.Memory}, t.Kind())
 	if ascending && last != nil {
 		scan.FromID = last.ID
 	}

@@ -98,9 +98,9 @@ func operationName(action ast.AdminAction) string {
 
 // maintainTable performs an action on one table and returns its messages, each as "type: text".
 func maintainTable(s Session, action ast.AdminAction, source *planner.Source, rewritten bool) []string {
-	engine := ""
+	var engine disk.EngineKind
 	if source.View == nil {
-		engine = strings.ToUpper(source.Table.Engine)
+		engine = source.Table.Kind()
 	}
 	if action == ast.AdminAnalyze || action == ast.AdminOptimize {
 		source.Analyze()
@@ -117,7 +117,7 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 			lines[i] = "Error: " + lines[i]
 		}
 		return append(lines, "error: Corrupt")
-	case engine == "MEMORY", engine == "INNODB" && action == ast.AdminRepair, engine == "ARCHIVE" && action == ast.AdminAnalyze, engine == "CSV" && (action == ast.AdminAnalyze || action == ast.AdminOptimize):
+	case engine == disk.Memory, engine == disk.InnoDB && action == ast.AdminRepair, engine == disk.Archive && action == ast.AdminAnalyze, engine == disk.CSV && (action == ast.AdminAnalyze || action == ast.AdminOptimize):
 		return []string{"note: The storage engine for the table doesn't support " + action.String()}
 	case action == ast.AdminOptimize && source.Table.Transactional():
 		return []string{"note: Table does not support optimize, doing recreate + analyze instead", "status: OK"}
@@ -130,7 +130,7 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 			return []string{"status: Table is already up to date"}
 		}
 	}
-	if action == ast.AdminCheck || action == ast.AdminRepair && engine == "CSV" { // only an editor can repair that
+	if action == ast.AdminCheck || action == ast.AdminRepair && engine == disk.CSV { // only an editor can repair that
 		zero, err := scanAllIndexes(s, source)
 		if err == nil {
 			err = s.Protect(source)
@@ -138,7 +138,7 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 		if err != nil {
 			return []string{"Error: " + err.Error(), "error: Corrupt"}
 		}
-		if zero && engine == "MYISAM" {
+		if zero && engine == disk.MyISAM {
 			return []string{"warning: Found row where the auto_increment column has the value 0", "status: OK"}
 		}
 	}

@@ -55,7 +55,7 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 		return errno.New(errno.CantRemoveAllFields)
 	}
 	counted := slices.IndexFunc(old.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
-	keepsCounter := counted >= 0 && slices.Contains(d.Origin, counted) || counted < 0 && d.Table.Engine == "MyISAM"
+	keepsCounter := counted >= 0 && slices.Contains(d.Origin, counted) || counted < 0 && d.Table.Kind() == disk.MyISAM
 	if !keepsCounter && options.AutoIncrement == 0 { // a new AUTO_INCREMENT column counts from 1
 		d.Details.AutoIncrement = 0
 	}
@@ -355,6 +355,6 @@ func HasNotNullUniqueKey(t *disk.Table) bool {
 
 // StoresRowsInFiles reports whether a table's rows are stored in files.
 func StoresRowsInFiles(t *disk.Table) bool {
-	return strings.EqualFold(t.Engine, "InnoDB") || strings.EqualFold(t.Engine, "MyISAM") || isCSV(t) ||
-		strings.EqualFold(t.Engine, "ARCHIVE") || len(t.Partitions) > 0
+	return t.Kind() == disk.InnoDB || t.Kind() == disk.MyISAM || isCSV(t) ||
+		t.Kind() == disk.Archive || len(t.Partitions) > 0
 }

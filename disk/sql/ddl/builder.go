@@ -376,7 +376,7 @@ func (d *Builder) Finish() error {
 		}
 		if c.Type == disk.TypeBit {
 			c.Flags &^= disk.FlagBitAsChar
-			if strings.EqualFold(t.Engine, "InnoDB") || isCSV(t) {
+			if t.Kind() == disk.InnoDB || isCSV(t) {
 				c.Flags |= disk.FlagBitAsChar
 			}
 		}
@@ -408,7 +408,7 @@ func (d *Builder) Finish() error {
 
 // checkReservedNames rejects the names of InnoDB's internal columns and index.
 func (d *Builder) checkReservedNames() error {
-	if !strings.EqualFold(d.Table.Engine, "InnoDB") {
+	if d.Table.Kind() != disk.InnoDB {
 		return nil
 	}
 	for i := range d.Table.Columns {
@@ -442,7 +442,7 @@ func (d *Builder) checkAutoIncrement() error {
 	}
 	for i := range d.Table.Indexes {
 		for n, p := range d.Table.Indexes[i].Parts {
-			if p.Column == found && (n == 0 || d.Table.Engine != "InnoDB" && d.Table.Engine != "MEMORY") {
+			if p.Column == found && (n == 0 || d.Table.Kind() != disk.InnoDB && d.Table.Kind() != disk.Memory) {
 				return nil
 			}
 		}

@@ -1,13 +1,11 @@
 package ddl
 
 import (
-	"strings"
-
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-func isCSV(t *disk.Table) bool { return strings.EqualFold(t.Engine, "CSV") }
+func isCSV(t *disk.Table) bool { return t.Kind() == disk.CSV }
 
 // checkCSV rejects what a CSV table cannot have: indexes, and AUTO_INCREMENT, which needs one.
 func (d *Builder) checkCSV() error {
@@ -30,7 +28,7 @@ func CheckEngineSupport(t *disk.Table) error {
 	if err := checkArchiveIndexes(t); err != nil {
 		return err
 	}
-	memory, csv := strings.EqualFold(t.Engine, "MEMORY"), isCSV(t)
+	memory, csv := t.Kind() == disk.Memory, isCSV(t)
 	for i := range t.Columns {
 		switch c := &t.Columns[i]; {
 		case memory && c.Type.IsBlob():
@@ -46,7 +44,7 @@ func CheckEngineSupport(t *disk.Table) error {
 
 // checkArchiveIndexes rejects all indexes of an ARCHIVE table but one on its AUTO_INCREMENT column.
 func checkArchiveIndexes(t *disk.Table) error {
-	if !strings.EqualFold(t.Engine, "ARCHIVE") || len(t.Indexes) == 0 {
+	if t.Kind() != disk.Archive || len(t.Indexes) == 0 {
 		return nil
 	}
 	switch parts := t.Indexes[0].Parts; {

@@ -92,7 +92,7 @@ func (r *ForeignKeyValidator) parent(t *disk.Table, key *disk.ForeignKey) (*disk
 // ValidateExisting checks that an altered table still supports its existing foreign keys and those that refer to it.
 // copied is the name of its temporary copy.
 func (r *ForeignKeyValidator) ValidateExisting(d *Builder, old *disk.Table, copied string) error {
-	innodb := strings.EqualFold(d.Table.Engine, "InnoDB")
+	innodb := d.Table.Kind() == disk.InnoDB
 	if !innodb && len(d.Details.ForeignKeys) > 0 {
 		return errno.New(errno.RowIsReferenced)
 	}

@@ -25,9 +25,9 @@ const (
 // keyLengthLimits returns an engine's maximum lengths of a key and of a key part.
 func (d *Builder) keyLengthLimits() (key, part int) {
 	switch {
-	case d.longKeyParts, strings.EqualFold(d.Table.Engine, "MEMORY"):
+	case d.longKeyParts, d.Table.Kind() == disk.Memory:
 		return 3072, 3072
-	case strings.EqualFold(d.Table.Engine, "InnoDB"):
+	case d.Table.Kind() == disk.InnoDB:
 		return 3072, frm.ShortKeyPartBytesMax
 	}
 	return 1000, 1000
@@ -38,7 +38,7 @@ func (d *Builder) keyLengthLimits() (key, part int) {
 // Otherwise its other long keys are cut to a prefix, as there.
 func (d *Builder) chooseKeyLimit() {
 	t := &d.Table
-	if !d.context.LargePrefix || !strings.EqualFold(t.Engine, "InnoDB") {
+	if !d.context.LargePrefix || t.Kind() != disk.InnoDB {
 		return
 	}
 	if t.RowFormat == disk.RowFormatDefault && t.KeyBlockSize == 0 && slices.ContainsFunc(t.Indexes, d.needsLongPart) {
@@ -150,7 +150,7 @@ func (d *Builder) finishKeys() error {
 		x := &t.Indexes[i]
 		x.Flags &^= disk.IndexNullable
 		switch {
-		case x.Ordered() || t.Engine != "InnoDB" && t.Engine != "MEMORY":
+		case x.Ordered() || t.Kind() != disk.InnoDB && t.Kind() != disk.Memory:
 		case x.Flags&disk.IndexFulltext != 0:
 			return errno.New(errno.TableCantHandleFt)
 		default:
@@ -301,7 +301,7 @@ func (d *Builder) AddForeignKey(f *ast.ForeignKey) error {
 	if len(d.Details.ForeignKeys) >= foreignKeysMax {
 		return errno.New(errno.TooManyKeys, foreignKeysMax)
 	}
-	innodb := strings.EqualFold(d.Table.Engine, "InnoDB")
+	innodb := d.Table.Kind() == disk.InnoDB
 	if len(f.References) != len(f.Columns) && (innodb || len(f.References) > 0) {
 		return errno.New(errno.WrongFkDef, f.Name, "Key reference and table reference don't match")
 	}

@@ -18,7 +18,7 @@ func EffectiveChanges(changes []ast.AlterSpec, old, now *disk.Table) []ast.Alter
 		}
 		a, b := &old.Columns[at], &now.Columns[at]
 		more := len(b.Values) >= len(a.Values) && slices.EqualFunc(a.Values, b.Values[:len(a.Values)], bytes.Equal)
-		named := strings.EqualFold(a.Name, b.Name) || old.Engine == "MyISAM"
+		named := strings.EqualFold(a.Name, b.Name) || old.Kind() == disk.MyISAM
 		return named && a.Type == b.Type && a.Collation == b.Collation && a.Pack == b.Pack && a.Check == b.Check &&
 			(a.Flags^b.Flags)&^disk.FlagNoDefault == 0 && more && (a.Length == b.Length || len(a.Values) > 0 || a.Type.IsInteger())
 	})

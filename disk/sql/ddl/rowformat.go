@@ -2,7 +2,6 @@ package ddl
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -10,7 +9,7 @@ import (
 
 // RowFormatWarnings returns the warnings for a row format that InnoDB does not use. The definition keeps the format.
 func RowFormatWarnings(t *disk.Table, mayCompress bool) (notes []*errno.Error) {
-	if !strings.EqualFold(t.Engine, "InnoDB") {
+	if t.Kind() != disk.InnoDB {
 		return nil
 	}
 	note := func(text string) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -321,7 +320,7 @@ func queryReadsTable(query *planner.Query, source *planner.Source) bool {
 
 // isMerge reports whether a table is a MERGE table, whose rows are also those of other tables.
 func isMerge(s *planner.Source) bool {
-	return s != nil && s.Table != nil && strings.EqualFold(s.Table.Engine, "MRG_MYISAM")
+	return s != nil && s.Table != nil && s.Table.Kind() == disk.Merge
 }
 
 // insertBuffered buffers all rows of a query and then inserts them.
@@ -484,7 +483,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 // showsRowPlaces reports whether clients can tell an overwritten row from a new one: by the order of a scan, or by the old row
 // that a snapshot still has. A primary key gives an InnoDB row the same place either way.
 func (i *Insert) showsRowPlaces() bool {
-	return i.table.Engine == "MyISAM" || i.transactional && i.table.KeyIndex() < 0 && !i.IsReferenced(i.Source)
+	return i.table.Kind() == disk.MyISAM || i.transactional && i.table.KeyIndex() < 0 && !i.IsReferenced(i.Source)
 }
 
 // canReplaceInPlace reports whether REPLACE can overwrite the row that conflicts in an index, instead of deleting

@@ -105,11 +105,11 @@ func fillTables(w *filler) error {
 		format := rowFormats[t.RowFormat]
 		switch {
 		case format != "":
-		case strings.EqualFold(engine, "InnoDB") && isCompressed(s.Rows):
+		case t.RowEngine() == disk.InnoDB && isCompressed(s.Rows):
 			format = "Compressed"
-		case strings.EqualFold(engine, "InnoDB"):
+		case t.RowEngine() == disk.InnoDB:
 			format = "Compact"
-		case t.Options&disk.OptionPackRecord != 0 && !strings.EqualFold(t.Engine, "MEMORY"):
+		case t.Options&disk.OptionPackRecord != 0 && t.Kind() != disk.Memory:
 			format = "Dynamic"
 		default:
 			format = "Fixed"
@@ -122,7 +122,7 @@ func fillTables(w *filler) error {
 			}
 		}
 		rows, bytes := disk.EstimateRows(s.Rows), s.Rows.Bytes()
-		if t.Engine == "CSV" { // which does not tell
+		if t.Kind() == disk.CSV { // which does not tell
 			bytes = 0
 		}
 		if s.Schema != Schema {
@@ -153,9 +153,9 @@ func (w *filler) fileTimes(dir string, t *disk.Table) (made, changed any) {
 	}
 	switch {
 	case t.Path == "" || dir == "":
-	case t.Engine == "InnoDB":
+	case t.Kind() == disk.InnoDB:
 		return at(".frm"), nil
-	case t.Engine == "MyISAM":
+	case t.Kind() == disk.MyISAM:
 		return at(".frm"), at(".MYD")
 	}
 	return nil, nil
@@ -362,7 +362,7 @@ func fillStatistics(w *filler) error {
 
 // isHashIndex reports whether an index is an unordered index of a MEMORY table.
 func isHashIndex(t *disk.Table, x *disk.Index) bool {
-	return strings.EqualFold(t.Engine, "MEMORY") && x.Algorithm != usingBTree
+	return t.Kind() == disk.Memory && x.Algorithm != usingBTree
 }
 
 const usingBTree = 1
@@ -370,7 +370,7 @@ const usingBTree = 1
 // cardinality estimates the number of distinct values in a prefix of an index, as MySQL 5.5 does.
 func cardinality(s *planner.Source, x *disk.Index, columns int) any {
 	rows := disk.EstimateRows(s.Rows)
-	if strings.EqualFold(s.Table.Engine, "MEMORY") {
+	if s.Table.Kind() == disk.Memory {
 		switch {
 		case !isHashIndex(s.Table, x) || columns < len(x.Parts):
 			return null
@@ -387,7 +387,7 @@ func cardinality(s *planner.Source, x *disk.Index, columns int) any {
 		}
 		return rows / n
 	}
-	if g, ok := s.Rows.(disk.RangeEstimator); ok && strings.EqualFold(s.Table.Engine, "InnoDB") {
+	if g, ok := s.Rows.(disk.RangeEstimator); ok && s.Table.Kind() == disk.InnoDB {
 		return rows / max(int64(g.RecordsPerKey(at, columns)/2), 1) // InnoDB tells half of them
 	}
 	return rows

@@ -60,7 +60,7 @@ func FromTable(t *disk.Table) (*Definition, error) {
 		}
 		return true
 	})
-	d := New(by, text, frm.EngineName(t.PartitionsEngine))
+	d := New(by, text, disk.EngineName(t.PartitionsEngine))
 	d.sessionDependent = d.dependsOnSession(t)
 	return d, nil
 }
@@ -163,7 +163,7 @@ func (d *Definition) Apply(t *disk.Table, details *disk.Details, p *Router) erro
 	if len(d.Partitions) > 0 {
 		b.WriteByte(')')
 	}
-	t.Partitions, t.PartitionsEngine, t.Engine = []byte(b.String()), frm.EngineNumber(d.engine), "partition"
+	t.Partitions, t.PartitionsEngine, t.Engine = []byte(b.String()), disk.EngineNumber(d.engine), "partition"
 	details.Partitions = d.FileSuffixes()
 	return nil
 }
@@ -230,10 +230,10 @@ func quoteIfNeeded(name string) string {
 
 // CheckFunctions rejects engines, functions and columns that partitioning does not allow.
 func (d *Definition) CheckFunctions(t *disk.Table) error {
-	if t.Engine == "CSV" || t.Engine == "MRG_MYISAM" {
+	if t.Kind() == disk.CSV || t.Kind() == disk.Merge {
 		return errno.New(errno.PartitionMergeError)
 	}
-	if t.Engine == "MEMORY" {
+	if t.Kind() == disk.Memory {
 		return errno.New(errno.NotSupportedYet, "partitioned MEMORY tables")
 	}
 	by := []ast.Expr{d.Expr}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
-	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -118,7 +117,7 @@ func NamedParts(t *disk.Table, c *ast.AlterSpec) (parts []int) {
 // Engine returns the engine of a table, or that of its partitions.
 func Engine(t *disk.Table) string {
 	if len(t.Partitions) > 0 {
-		return frm.EngineName(t.PartitionsEngine)
+		return disk.EngineName(t.PartitionsEngine)
 	}
 	return t.Engine
 }
@@ -130,7 +129,7 @@ func Detach(d *ddl.Builder) (*Definition, error) {
 		return nil, nil
 	}
 	parts, err := FromTable(&d.Table)
-	d.Table.Engine, d.Table.Partitions, d.Table.PartitionsEngine = frm.EngineName(d.Table.PartitionsEngine), nil, 0
+	d.Table.Engine, d.Table.Partitions, d.Table.PartitionsEngine = disk.EngineName(d.Table.PartitionsEngine), nil, 0
 	return parts, err
 }
 

@@ -16,7 +16,7 @@ import (
 // mode needs neither the index nor the scan.
 func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(f *eval.Context, each func(*disk.Row)) error, err error) {
 	t := s.planner.byNumber[columns[0].Row]
-	if t.Table != nil && t.Source != nil && (sameName(t.Table.Engine, "InnoDB") || sameName(t.Table.Engine, "MEMORY") || sameName(t.Table.Engine, "CSV") || sameName(t.Table.Engine, "ARCHIVE")) {
+	if t.Table != nil && t.Source != nil && (t.Table.Kind() == disk.InnoDB || t.Table.Kind() == disk.Memory || t.Table.Kind() == disk.CSV || t.Table.Kind() == disk.Archive) {
 		return nil, errno.New(errno.TableCantHandleFt)
 	}
 	if boolean {

@@ -34,7 +34,7 @@ func (t *Table) isIndexed(column int) bool {
 // isHashIndex reports whether an index is unordered and finds rows only by complete keys.
 func (t *Table) isHashIndex(x *disk.Index) bool {
 	const btree = 1
-	return sameName(t.Table.Engine, "MEMORY") && x.Algorithm != btree && !t.isVirtual()
+	return t.Table.Kind() == disk.Memory && x.Algorithm != btree && !t.isVirtual()
 }
 
 // canScanReverse reports whether the table's indexes can be read in descending order.
@@ -129,7 +129,7 @@ func (t *Table) forcesIndex() bool {
 // IsCoveringIndex reports whether an index contains every column that is read from the table. An InnoDB index also
 // contains the primary key; a MEMORY index holds only row positions.
 func (t *Table) IsCoveringIndex(x *disk.Index) bool {
-	if sameName(t.Table.Engine, "MEMORY") {
+	if t.Table.Kind() == disk.Memory {
 		return false
 	}
 	primary := t.primaryKey()

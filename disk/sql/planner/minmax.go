@@ -37,7 +37,7 @@ func (s *Select) isPlainCount() bool {
 func (s *Select) countsTables() bool {
 	return s.isPlainCount() && !s.Tables[0].planner.Session.Limits.Unoptimized && !s.readsFirstRow() && !s.anyExpression(volatileOrAssigns) &&
 		!slices.ContainsFunc(s.Tables, func(t *Table) bool {
-			return t.Materialized == nil && (t.isVirtual() || !sameName(t.Table.Engine, "MyISAM") && !sameName(t.Table.Engine, "MEMORY"))
+			return t.Materialized == nil && (t.isVirtual() || t.Table.Kind() != disk.MyISAM && t.Table.Kind() != disk.Memory)
 		})
 }
 

@@ -179,7 +179,7 @@ func (s *Select) keysHaveIndexOrder(keys []SortKey) (found, whole bool) {
 func (s *Select) orderingIndex(t *Table, columns []int) int {
 	return slices.IndexFunc(t.Table.Indexes, func(x disk.Index) bool {
 		i := slices.IndexFunc(t.Table.Indexes, func(y disk.Index) bool { return y.Name == x.Name })
-		return x.Ordered() && !t.isHashIndex(&x) && (i == t.Access.Index || !t.Access.Restricted()) && t.indexProvidesOrder(i, 0, columns) && (s.limitBelowRowCount(t) || t.IsCoveringIndex(&x) || sameName(t.Table.Engine, "InnoDB"))
+		return x.Ordered() && !t.isHashIndex(&x) && (i == t.Access.Index || !t.Access.Restricted()) && t.indexProvidesOrder(i, 0, columns) && (s.limitBelowRowCount(t) || t.IsCoveringIndex(&x) || t.Table.Kind() == disk.InnoDB)
 	})
 }
 

@@ -109,7 +109,7 @@ func (d *Directory) Create(t *disk.Table, details *disk.Details) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	t.Path = path(t.Schema, t.Name)
-	m := memory.New(t, strings.EqualFold(t.Engine, "InnoDB"))
+	m := memory.New(t, t.Kind() == disk.InnoDB)
 	if details != nil && details.AutoIncrement > 0 {
 		m.AdvancePast(details.AutoIncrement - 1)
 	}

@@ -86,7 +86,7 @@ func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 	}
 	s := &planner.Source{Schema: found.Schema, Name: found.Table}
 	s.Table, err = t.Dir.Definition(found)
-	if err == nil && strings.EqualFold(s.Table.Engine, "MRG_MYISAM") {
+	if err == nil && s.Table.Kind() == disk.Merge {
 		if busy := t.anyBusyTable(); busy != nil { // it may be one of its parts, whose locks the caller takes only later
 			t.mu.Unlock()
 			defer t.mu.Lock()
@@ -216,7 +216,7 @@ func appendTableNames(all []*ast.TableName, from ast.TableRef) []*ast.TableName 
 }
 
 func isMemoryEngine(t *disk.Table) bool {
-	return strings.EqualFold(t.Engine, "MEMORY") || strings.EqualFold(t.Engine, "HEAP")
+	return t.Kind() == disk.Memory
 }
 
 // loadView parses the query in a view's file.
@@ -341,7 +341,7 @@ func (t *Cache) close(path string) {
 // MergeChildren returns the underlying tables of a MERGE table.
 func MergeChildren(s *planner.Source) (all []datadir.Name) {
 	d, ok := s.Rows.(disk.Describer)
-	if !ok || s.Table == nil || !strings.EqualFold(s.Table.Engine, "MRG_MYISAM") {
+	if !ok || s.Table == nil || s.Table.Kind() != disk.Merge {
 		return nil
 	}
 	details, err := d.Details()

@@ -3,7 +3,6 @@ package values
 import (
 	"bytes"
 	"hash/crc32"
-	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -66,7 +65,7 @@ func nullPlaceholder(t *disk.Table, c *disk.Column) []byte {
 	if c.Type == disk.TypeBit {
 		return make([]byte, (c.Length+7)/8)
 	}
-	if strings.EqualFold(t.Engine, "InnoDB") && len(t.Defaults) >= c.Offset+c.Pack {
+	if t.Kind() == disk.InnoDB && len(t.Defaults) >= c.Offset+c.Pack {
 		if c.Type != disk.TypeVarChar {
 			return t.Defaults[c.Offset : c.Offset+c.Pack]
 		}

@@ -1,0 +1,50 @@
+package sql
+
+// Each family of statements has a type of its own, which lasts for one statement. It can use all of its Session,
+// but other code reaches its methods only by naming the family. internal/archtest limits the methods of Session itself.
+
+// A schemaChange executes one DDL statement: it creates, alters, renames or drops databases, tables, views and
+// stored programs. A follower uses the same steps to repeat the change of its leader.
+type schemaChange struct{ *Session }
+
+func (s *Session) schemaChange() schemaChange { return schemaChange{s} }
+
+// An insertStatement plans and executes INSERT or REPLACE.
+type insertStatement struct{ *Session }
+
+func (s *Session) insertStatement() insertStatement { return insertStatement{s} }
+
+// A tableLocking executes LOCK TABLES, UNLOCK TABLES or FLUSH.
+type tableLocking struct{ *Session }
+
+func (s *Session) tableLocking() tableLocking { return tableLocking{s} }
+
+// A showStatement executes SHOW, DESCRIBE or EXPLAIN.
+type showStatement struct{ *Session }
+
+func (s *Session) showStatement() showStatement { return showStatement{s} }
+
+// A setStatement executes SET.
+type setStatement struct{ *Session }
+
+func (s *Session) setStatement() setStatement { return setStatement{s} }
+
+// An accountChange executes a statement that changes the grant tables.
+type accountChange struct{ *Session }
+
+func (s *Session) accountChange() accountChange { return accountChange{s} }
+
+// A fileTransfer reads or writes a file for LOAD DATA, LOAD_FILE() or SELECT … INTO OUTFILE.
+type fileTransfer struct{ *Session }
+
+func (s *Session) fileTransfer() fileTransfer { return fileTransfer{s} }
+
+// masterCommands executes the statements that manage and show the binary log.
+type masterCommands struct{ *Session }
+
+func (s *Session) masterCommands() masterCommands { return masterCommands{s} }
+
+// slaveCommands executes the statements that control and show the slave.
+type slaveCommands struct{ *Session }
+
+func (s *Session) slaveCommands() slaveCommands { return slaveCommands{s} }
